@@ -25,6 +25,8 @@ Any other limit is absolute and has a unit ('p99 < 2ms', 'throughput > 20k',
   throughput, capacity, migration, pause, errors
   p50, p90, p99, p99.9                    response time
   service.p50 … service.p99.9             service time
+  undisturbed.p50 … undisturbed.p99.9     response time while nothing else took
+                                          this machine's CPUs
   delivery.p50 … delivery.p99.9, lost     messages: until a receiver had read
                                           them (the slowest group); lost ones
   cpu                                     CPU time of the servers per operation

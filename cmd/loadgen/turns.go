@@ -45,7 +45,7 @@ func (s *series) takeTurns(ctx context.Context, primary *compare.Metric) error {
 		}
 		each := time.Since(began) / time.Duration(n+1)
 		most = min(s.runs, max(compare.MinRuns, int(s.most/each)))
-		c, err := compare.Compare(s.sides, compare.Options{Primary: primary})
+		c, err := compare.Compare(s.sides, compare.Options{Primary: primary, OnlyPrimary: true})
 		if err == nil && n+1 >= compare.MinRuns {
 			interim = "; " + interimChanges(c)
 			if n+1 >= most || c.Decided(most) {

@@ -12,10 +12,16 @@ import (
 )
 
 // TestTurns loads two systems in turns. Both must have the same number of turns
-// and the same seeds.
+// and the same seeds. Only an open loop has figures of the undisturbed time.
 func TestTurns(t *testing.T) {
 	t.Parallel()
-	p := start(t, quickly("--rate", "0", "--vs", "reference", "--runs", "2", "--turns", "10ms", "--seed", "4")...)
+	for _, rate := range []string{"0", "1000"} {
+		t.Run("rate "+rate, func(t *testing.T) { checkTurns(t, rate) })
+	}
+}
+
+func checkTurns(t *testing.T, rate string) {
+	p := start(t, quickly("--rate", rate, "--vs", "reference", "--runs", "2", "--turns", "10ms", "--seed", "4")...)
 	if code := p.wait(); code != exitOK {
 		t.Fatalf("exit %d:\n%s", code, p.stderr.String())
 	}
@@ -29,6 +35,9 @@ func TestTurns(t *testing.T) {
 		}
 		if rec.Turns == nil || rec.Turns.Count != 30 || rec.Turns.Millis != 10 || rec.Config.Seed != seed || rec.Totals.Succeeded == 0 {
 			t.Errorf("%s: turns %+v, seed %d, %d requests", name, rec.Turns, rec.Config.Seed, rec.Totals.Succeeded)
+		}
+		if u := rec.Undisturbed; (u == nil) != (rate == "0") || u != nil && u.Response.Count > rec.Totals.Requests {
+			t.Errorf("%s: undisturbed %+v, of %d requests", name, u, rec.Totals.Requests)
 		}
 	}
 }

@@ -41,6 +41,9 @@ type Options struct {
 	// for an open loop, throughput for a closed one.
 	Primary *Metric
 	Seed    uint64 // of the bootstrap
+	// OnlyPrimary leaves out all other metrics. Use it for interim results,
+	// since it takes a fraction of the time.
+	OnlyPrimary bool
 }
 
 // Comparison is the result of Compare. Its JSON is the output of --format json.
@@ -160,7 +163,10 @@ func Compare(sides []Side, o Options) (*Comparison, error) {
 	}
 	c.Primary = primary.Name
 	c.judgeComparable()
-	shown := c.metrics(primary)
+	shown := []*Metric{primary}
+	if !o.OnlyPrimary {
+		shown = c.metrics(primary)
+	}
 	for i := range c.Sides {
 		c.Sides[i].figures(shown, o.Seed)
 		if rate := sides[i].Capacity; rate > 0 && c.Sides[i].Figure("capacity") == nil {

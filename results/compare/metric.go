@@ -77,6 +77,13 @@ func buildMetrics() []*Metric {
 	}
 	for _, q := range quantiles {
 		all = append(all, &Metric{
+			Name: "undisturbed." + q.name, Title: "undisturbed " + q.name, Unit: Micros,
+			value: func(r *results.Record) (float64, bool) { return undisturbed(r, q.of) },
+			shows: func(r *results.Record) bool { return q.name == "p99" && r.Turns != nil && r.Disturber() != "" },
+		})
+	}
+	for _, q := range quantiles {
+		all = append(all, &Metric{
 			Name: "delivery." + q.name, Title: "delivery " + q.name, Unit: Micros,
 			value: func(r *results.Record) (float64, bool) { return delivery(r, q.of) },
 		})
@@ -118,6 +125,15 @@ func hits(r *results.Record) (float64, bool) {
 		return 0, false
 	}
 	return *r.Totals.HitRatio, true
+}
+
+// undisturbed returns a quantile of the response times of the requests that were
+// due while nothing disturbed the load generator's machine.
+func undisturbed(r *results.Record, quantile func(results.Latency) float64) (float64, bool) {
+	if r.Undisturbed == nil || r.Undisturbed.Response.Count == 0 {
+		return 0, false
+	}
+	return quantile(r.Undisturbed.Response), true
 }
 
 // delivery returns a quantile of the time between a message's due time and its

@@ -1,12 +1,15 @@
 package compare
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
+	"sort"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
 	"gonum.org/v1/gonum/stat/distuv"
 
 	"slotbench/internal/lists"
@@ -55,6 +58,8 @@ func poolOf(m *Metric, runs []*results.Record) (pool, error) {
 			return quantileOf(runs, q.share, func(r *results.Record) string { return r.Totals.ResponseHDR })
 		case "service." + q.name:
 			return quantileOf(runs, q.share, func(r *results.Record) string { return r.Totals.ServiceHDR })
+		case "undisturbed." + q.name:
+			return quantileOf(runs, q.share, func(r *results.Record) string { return r.Undisturbed.ResponseHDR })
 		}
 	}
 	// The other metrics are quotients: divide the sum of all numerators by
@@ -84,48 +89,49 @@ func poolOf(m *Metric, runs []*results.Record) (pool, error) {
 // quantileOf returns a function that computes a quantile of all requests in a
 // bootstrap sample. share is the quantile, such as 0.99.
 func quantileOf(runs []*results.Record, share float64, text func(*results.Record) string) (pool, error) {
-	counts := map[int64][]int64{} // by time, then by run
-	totals := make([]int64, len(runs))
+	bars := make([][]hdrhistogram.Bar, len(runs))
+	var nanos []int64 // every time that occurs in a run, in ascending order
 	for i, r := range runs {
 		h, err := results.Histogram(text(r))
 		if err != nil {
 			return nil, err
 		}
 		if h == nil {
-			return nil, fmt.Errorf("a run has no times")
+			return nil, errors.New("a run has no times")
 		}
-		for _, bar := range h.Distribution() {
-			if bar.Count > 0 {
-				if counts[bar.To] == nil {
-					counts[bar.To] = make([]int64, len(runs))
-				}
-				counts[bar.To][i] += bar.Count
-				totals[i] += bar.Count
-			}
+		bars[i] = slices.DeleteFunc(h.Distribution(), func(bar hdrhistogram.Bar) bool { return bar.Count == 0 })
+		for _, bar := range bars[i] {
+			nanos = append(nanos, bar.To)
 		}
 	}
-	longest := make([]int64, 0, len(counts))
-	for nanos := range counts {
-		longest = append(longest, nanos)
-	}
-	slices.SortFunc(longest, func(a, b int64) int { return int(b - a) })
-	rows := lists.Map(longest, func(nanos int64) []int64 { return counts[nanos] })
+	slices.Sort(nanos)
+	nanos = slices.Compact(nanos)
+	atLeast := lists.Map(bars, func(run []hdrhistogram.Bar) []int64 { return countAtLeast(run, nanos) })
 	return func(times []int) float64 {
-		above := 0.0
-		for i, n := range times {
-			above += float64(int64(n) * totals[i])
-		}
-		above *= 1 - share
-		for row := range rows {
+		requests := func(from int) (sum float64) { // of the sample, with a time of at least nanos[from]
 			for i, n := range times {
-				above -= float64(int64(n) * rows[row][i])
+				sum += float64(int64(n) * atLeast[i][from])
 			}
-			if above < 0 {
-				return float64(longest[row]) / 1e3
-			}
+			return sum
 		}
-		return float64(longest[len(longest)-1]) / 1e3
+		tail := requests(0) * (1 - share)
+		beyond := sort.Search(len(nanos), func(from int) bool { return requests(from) <= tail })
+		return float64(nanos[max(0, beyond-1)]) / 1e3
 	}, nil
+}
+
+// countAtLeast returns for each of the times how many requests took at least
+// that long. bars and nanos are in ascending order.
+func countAtLeast(bars []hdrhistogram.Bar, nanos []int64) []int64 {
+	counts, sum := make([]int64, len(nanos)), int64(0)
+	for i, least := range slices.Backward(nanos) {
+		for len(bars) > 0 && bars[len(bars)-1].To >= least {
+			sum += bars[len(bars)-1].Count
+			bars = bars[:len(bars)-1]
+		}
+		counts[i] = sum
+	}
+	return counts
 }
 
 // together returns the logarithm of b/a with its interval. Each bootstrap

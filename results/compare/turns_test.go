@@ -3,6 +3,7 @@ package compare
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -137,38 +138,6 @@ func checkEarlyEnds(t *testing.T, draw func(*rand.Rand) (a, b []*results.Record)
 	}
 }
 
-// TestPooledQuantile compares the quantile of a bootstrap sample with a plain
-// count.
-func TestPooledQuantile(t *testing.T) {
-	run := func(first, last int64) *results.Record {
-		h := hdrhistogram.New(1, results.MaxNanos, 3)
-		for micros := first; micros <= last; micros++ {
-			if err := h.RecordValue(micros * 1000); err != nil {
-				t.Fatal(err)
-			}
-		}
-		text, err := h.Encode(hdrhistogram.V2CompressedEncodingCookieBase)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return &results.Record{Totals: results.Totals{ResponseHDR: string(text)}}
-	}
-	runs := []*results.Record{run(1, 1000), run(1001, 2000)}
-	m, _ := MetricNamed("p90")
-	p, err := poolOf(m, runs)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, c := range []struct {
-		times []int
-		want  float64
-	}{{[]int{1, 1}, 1800}, {[]int{2, 0}, 900}, {[]int{0, 2}, 1900}, {[]int{9, 1}, 1000}} {
-		if got := p(c.times); math.Abs(got/c.want-1) > 0.005 {
-			t.Errorf("%v: p90 %g, want %g", c.times, got, c.want)
-		}
-	}
-}
-
 // TestTurnWarnings expects three warnings: for a disturbed machine, for a
 // system that works in the turns of others, and for processes that were never
 // restarted.
@@ -188,5 +157,59 @@ func TestTurnWarnings(t *testing.T) {
 	}
 	if warnings = warnings[1:]; !strings.Contains(warnings[0], "saving used 30 % of a CPU") || !strings.Contains(warnings[1], "never restarted: theirs.") {
 		t.Errorf("%q", warnings)
+	}
+}
+
+// timedRun returns a run in turns whose requests took the given times, all of
+// them in undisturbed time.
+func timedRun(t *testing.T, nanos []int64) *results.Record {
+	t.Helper()
+	h := hdrhistogram.New(1, 2000, 3) // exact for these times
+	for _, one := range nanos {
+		if err := h.RecordValue(one); err != nil {
+			t.Fatal(err)
+		}
+	}
+	text, err := h.Encode(hdrhistogram.V2CompressedEncodingCookieBase)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &results.Record{Totals: results.Totals{ResponseHDR: string(text)}, Undisturbed: &results.Undisturbed{ResponseHDR: string(text)}}
+}
+
+// TestPooledQuantile compares the quantiles of bootstrap samples with those
+// of a sorted list of all their times.
+func TestPooledQuantile(t *testing.T) {
+	random := rand.New(rand.NewPCG(5, 6))
+	nanos, runs := make([][]int64, 6), make([]*results.Record, 6)
+	for i := range runs {
+		for range 200 + random.IntN(900) {
+			nanos[i] = append(nanos[i], 1+random.Int64N(300*int64(i+1)))
+		}
+		runs[i] = timedRun(t, nanos[i])
+	}
+	for name, share := range map[string]float64{"p50": 0.5, "p90": 0.9, "p99.9": 0.999, "undisturbed.p99": 0.99} {
+		m, err := MetricNamed(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		quantile, err := poolOf(m, runs)
+		if err != nil {
+			t.Fatal(err)
+		}
+		random := rand.New(rand.NewPCG(7, 8))
+		for range 20 {
+			times := make([]int, len(runs))
+			draw(times, random)
+			var all []int64
+			for i, n := range times {
+				all = append(all, slices.Repeat(nanos[i], n)...)
+			}
+			slices.Sort(all)
+			want := float64(all[len(all)-1-int(float64(len(all))*(1-share))]) / 1e3
+			if got := quantile(times); got != want {
+				t.Fatalf("%s of the runs %v is %g µs, want %g", name, times, got, want)
+			}
+		}
 	}
 }

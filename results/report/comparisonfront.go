@@ -69,6 +69,8 @@ func metricMeaning(m *compare.Metric) string {
 		return "Server CPU is the CPU time that the servers take for an operation."
 	case share == "":
 		return ""
+	case strings.HasPrefix(m.Name, "undisturbed."):
+		return fmt.Sprintf("%s is the time within which %s of the requests were answered while nothing else took this machine's CPUs.", upperFirst(m.Title), share)
 	case strings.HasPrefix(m.Name, "delivery."):
 		return fmt.Sprintf("%s is the time within which %s of the messages were delivered.", upperFirst(m.Title), share)
 	}

@@ -14,6 +14,7 @@ import (
 // therefore names at most maxOfFamily of them.
 var families = [][]string{
 	{"p99", "p50", "p99.9", "p90", "service.p99", "service.p50", "service.p99.9", "service.p90"},
+	{"undisturbed.p99"},
 	{"delivery.p99", "delivery.p50", "delivery.p99.9", "delivery.p90"},
 	{"throughput"}, {"capacity"}, {"cpu"}, {"memory", "memory.key"}, {"migration"}, {"pause"},
 }

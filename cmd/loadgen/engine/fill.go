@@ -33,7 +33,7 @@ func (e *engine) fill(m *measurement) {
 	m.library.fill(rec, e.LibraryOptions)
 	e.fillOffered()
 	e.fillNodes(m)
-	e.fillTurns()
+	e.fillTurns(m)
 	e.fillEvents(m)
 	e.fillSkew(m)
 	e.certify(m)

@@ -80,7 +80,7 @@ func (e *engine) measure(ctx context.Context) error {
 	m.standby = e.standby(ctx)
 	m.noise = e.watchNoise(m.standby)
 	defer m.noise.End()
-	m.recorder = e.newRecorder(sampled, moments(m.noise))
+	m.recorder = e.newRecorder(sampled, e.moments(m.noise))
 	load := e.load(0)
 	load.Began = m.startNoiseClock(0)
 	e.limit(&load)

@@ -64,11 +64,15 @@ func (e *engine) fillNoise(m *measurement) {
 	e.rec.Undisturbed.Share = share
 }
 
-// moments returns w as results.Moments, or nil if w is nil. A nil pointer in an
-// interface would not equal nil.
-func moments(w *machine.Watch) results.Moments {
-	if w == nil {
-		return nil
+// moments returns the recorder's source of disturbed times, or nil if there is
+// none. w is the run's own Watch, which may be nil. A closed loop in turns has
+// none: it keeps the CPUs busy itself, and its latencies are mostly queueing.
+func (e *engine) moments(w *machine.Watch) results.Moments {
+	switch {
+	case w != nil:
+		return w
+	case e.Seat != nil && !e.Closed():
+		return &e.Seat.moments
 	}
-	return w
+	return nil
 }

@@ -49,6 +49,10 @@ func (e *engine) sendTurns(ctx context.Context, sink request.Sink) (request.Tall
 		window.shift = max(0, int64(n))*(length-window.cold) - window.cold
 		load := e.turnLoad(set, n+settling)
 		load.Nanos = length
+		if window.counts && seat.noise != nil {
+			seat.moments.watch, seat.moments.nanos = seat.noise, length-window.cold
+			load.Began = func(origin time.Time) { seat.moments.begin(origin.Sub(seat.began) + time.Duration(window.cold)) }
+		}
 		tally, err := e.send(ctx, load, window)
 		seen := window.positions()
 		if n < 0 && n >= -settling/2 { // in the first turns the whole system is still cold, so they show nothing about later turns
@@ -124,16 +128,21 @@ func (e *engine) noteTurns(count int, window *turnWindow, idle idleUse) {
 		turns.AwayCPUs = max(0, float64(idle.cpu)/float64(idle.wall))
 	}
 	e.rec.Turns = turns
+	e.rec.Config.WarmupSeconds = settling * float64(window.length) / 1e9
 	e.rec.Config.DurationSeconds = float64(count) * float64(window.length-window.cold) / 1e9
 }
 
 // fillTurns corrects the results of a measurement in turns. Rates must count
 // only the measured time, but the last answers of a turn arrive after it. The
 // servers' CPU time must count only the share of requests that were measured.
-func (e *engine) fillTurns() {
+func (e *engine) fillTurns(m *measurement) {
 	rec := e.rec
 	if rec.Turns == nil {
 		return
+	}
+	if disturbed := rec.Turns.DisturbedShare; disturbed != nil && m.result.Undisturbed != nil {
+		rec.Undisturbed = m.result.Undisturbed
+		rec.Undisturbed.Share = 1 - *disturbed
 	}
 	factor := rec.Totals.Seconds / rec.Config.DurationSeconds
 	rec.Totals.Seconds = rec.Config.DurationSeconds

@@ -39,6 +39,7 @@ type Turns struct {
 	missing int            // number of sides that are not ready yet
 	servers []int          // pids of the servers of all sides that are ready
 	noise   *machine.Watch // finds disturbances during the turns of all sides; nil: not watched
+	began   time.Time      // when the first turn began; the times of noise count from it
 }
 
 // errLeft ends a run because another side left before its last turn.
@@ -81,12 +82,15 @@ const turnStream = 0x7475726e
 // Seat lets one side take part in the turns.
 type Seat struct {
 	*Turns
-	side int
-	left int // number of turns that this side still has
+	side    int
+	left    int       // number of turns that this side still has
+	moments turnNoise // which times of this side's turns were disturbed
 }
 
 // Seat returns the Seat of a side. The caller must call Leave after the run.
-func (t *Turns) Seat(side int) *Seat { return &Seat{t, side, len(t.order) / len(t.baton)} }
+func (t *Turns) Seat(side int) *Seat {
+	return &Seat{Turns: t, side: side, left: len(t.order) / len(t.baton)}
+}
 
 // ready reports that the side is ready for its first turn. servers are the pids
 // of its servers. The last side that is ready starts a Watch for all sides, so
@@ -98,8 +102,9 @@ func (s *Seat) ready(servers []int, watch func(servers []int) *machine.Watch) {
 	if s.missing--; s.missing > 0 {
 		return
 	}
-	if s.noise = watch(s.servers); s.noise != nil {
-		s.noise.Begin(time.Now())
+	s.noise, s.began = watch(s.servers), time.Now()
+	if s.noise != nil {
+		s.noise.Begin(s.began)
 	}
 	s.baton[s.order[0]] <- struct{}{}
 }
