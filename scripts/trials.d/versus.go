@@ -48,7 +48,8 @@ type versusKind struct {
 var versusKinds = []versusKind{
 	{name: "equal", first: "equal", second: "equal", rate: "0", oneIn: 1},
 	{name: "planted", first: "equal", second: "planted", rate: "0", oneIn: 1},
-	{name: "planted p99", first: "slow", second: "slower", rate: "2000", oneIn: 2},
+	{name: "planted p99", first: "slow", second: "slower", rate: "1000", oneIn: 1},
+	{name: "equal p99", first: "slow", second: "slow", rate: "1000", oneIn: 2},
 	{name: "equal, whole runs", first: "equal", second: "equal", rate: "0", whole: true, oneIn: 5},
 	{name: "planted, whole runs", first: "equal", second: "planted", rate: "0", whole: true, oneIn: 5},
 }
@@ -56,23 +57,30 @@ var versusKinds = []versusKind{
 type versusTrial struct {
 	dir, programs, target, seconds string
 	loops                          int
+	wait                           time.Duration
 	noise                          float64
+	kinds                          []versusKind // the kinds to measure
 }
 
 func versusMain() {
 	var v versusTrial
 	comparisons := flag.Int("comparisons", 100, "of each kind")
 	only := flag.Bool("only-print", false, "measure nothing")
+	kinds := flag.String("kinds", "", "make only these kinds, as 'equal;planted p99' (default: all)")
 	flag.StringVar(&v.dir, "out", "runs/calibrate-versus", "folder of the comparisons")
 	flag.StringVar(&v.programs, "programs", "", "folder that holds loadgen (default: it is built)")
 	flag.StringVar(&v.target, "target", "local:redis", "what both sides are")
 	flag.StringVar(&v.seconds, "time", "60s", "of each comparison")
 	flag.IntVar(&v.loops, "count-to", 15_000, "the planted difference: how far the second server counts for one request in a hundred")
+	flag.DurationVar(&v.wait, "wait", 5*time.Millisecond, "how long the slow commands take that decide p99; on the second server 10 % longer")
 	flag.Float64Var(&v.noise, "noise", 0.2, "share of each of two CPUs that other processes take")
 	trial.Main("calibrate-versus", versusUsage, func(ctx context.Context) error {
 		if *comparisons < 1 || v.noise < 0 || v.noise >= 1 {
 			return trial.ErrUsage
 		}
+		v.kinds = slices.DeleteFunc(slices.Clone(versusKinds), func(kind versusKind) bool {
+			return *kinds != "" && !slices.Contains(strings.Split(*kinds, ";"), kind.name)
+		})
 		var err error
 		if !*only {
 			err = v.measure(ctx, *comparisons)
@@ -81,26 +89,33 @@ func versusMain() {
 	})
 }
 
-// versusWorkload is the workload of a side. The last operation runs a script
-// that counts to a number, so a larger number takes the server more time. Both
-// the number and the operation's weight in percent are filled in.
-const versusWorkload = `name: counting
+// versusWorkload is the workload of a side. Its last operation runs a script.
+// The script, its argument and its weight are filled in.
+const versusWorkload = `name: planted
 keys: 20000
 popularity: {kind: uniform}
 value_size: "100"
 scripts:
-  count: "for i = 1, tonumber(ARGV[1]) do end return 1"
+  planted: %q
 families:
   - {name: page, key: "page:%%d"}
 operations:
   - {command: GET, weight: 85}
   - {command: SET, weight: 14}
-  - {command: "EVALSHA {script:count} 1 {key} %d", name: COUNT, weight: %d}
+  - {command: "EVALSHA {script:planted} 1 {key} %d", name: SCRIPT, weight: %d}
 `
 
-// slowCount is the number to which the slow commands count, for about 2 ms. Two
-// requests in a hundred are such commands, so that p99 is their median.
-const slowCount = 400_000
+// countScript counts to its argument.
+const countScript = "for i = 1, tonumber(ARGV[1]) do end return 1"
+
+// waitScript keeps the server busy for the microseconds in its argument. It
+// fails on servers whose clock stands still during a script, such as Valkey.
+const waitScript = `local function now() local t = redis.call('TIME') return t[1] * 1e6 + t[2] end
+local last = now() + ARGV[1]
+for i = 1, 1e5 do
+  if now() >= last then return 1 end
+end
+return redis.error_reply('TIME stands still in the scripts of this server')`
 
 // versusFailures is the number of failed comparisons in a row that end the trial.
 const versusFailures = 3
@@ -118,11 +133,14 @@ func (v *versusTrial) measure(ctx context.Context, comparisons int) error {
 	if err := os.MkdirAll(v.dir, 0o755); err != nil {
 		return err
 	}
-	for _, load := range []struct {
-		name          string
-		loops, weight int
-	}{{"equal", 0, 1}, {"planted", v.loops, 1}, {"slow", slowCount, 2}, {"slower", slowCount * 11 / 10, 2}} {
-		if err := os.WriteFile(v.workload(load.name), fmt.Appendf(nil, versusWorkload, load.loops, load.weight), 0o644); err != nil {
+	micros := v.wait.Microseconds()
+	for name, text := range map[string]string{
+		"equal":   fmt.Sprintf(versusWorkload, countScript, 0, 1),
+		"planted": fmt.Sprintf(versusWorkload, countScript, v.loops, 1),
+		"slow":    fmt.Sprintf(versusWorkload, waitScript, micros, 2), // two requests in a hundred wait, so p99 is their median
+		"slower":  fmt.Sprintf(versusWorkload, waitScript, micros*11/10, 2),
+	} {
+		if err := os.WriteFile(v.workload(name), []byte(text), 0o644); err != nil {
 			return err
 		}
 	}
@@ -133,7 +151,7 @@ func (v *versusTrial) measure(ctx context.Context, comparisons int) error {
 		go disturb(noisy, v.noise)
 	}
 	for n := range comparisons {
-		for _, kind := range versusKinds {
+		for _, kind := range v.kinds {
 			out := filepath.Join(v.dir, strings.ReplaceAll(kind.name, ", ", "-"), fmt.Sprintf("%03d", n+1))
 			if _, err := os.Stat(out + ".json"); err == nil || n%kind.oneIn != 0 {
 				continue
@@ -210,7 +228,7 @@ func (v *versusTrial) print() error {
 		if err != nil {
 			return err
 		}
-		for _, metric := range []string{"throughput", "p50", "p99", "p99.9", "cpu"} {
+		for _, metric := range []string{"throughput", "p50", "p99", "undisturbed.p99", "p99.9", "cpu"} {
 			var shown int
 			var ratios, widths []float64
 			for _, file := range files {
@@ -235,7 +253,7 @@ func (v *versusTrial) print() error {
 				found = true
 				slices.Sort(ratios)
 				slices.Sort(widths)
-				fmt.Printf("%-20s %-10s apart in %3d of %3d; median %+.1f %% ± %.1f\n", kind.name, metric, shown, n, 100*(ratios[n/2]-1), 100*widths[n/2])
+				fmt.Printf("%-20s %-16s apart in %3d of %3d; median %+.1f %% ± %.1f\n", kind.name, metric, shown, n, 100*(ratios[n/2]-1), 100*widths[n/2])
 			}
 		}
 	}
