@@ -14,7 +14,7 @@ import (
 // systems have their turns.
 type idleUse struct {
 	cpu, wall time.Duration
-	asked     time.Time     // time of the last measurement; zero if there was none since the last turn
+	measured  time.Time     // time of the last measurement; zero if there was none since the last turn
 	before    time.Duration // the servers' CPU time at that measurement
 }
 
@@ -32,22 +32,24 @@ func (e *engine) sendTurns(ctx context.Context, sink request.Sink) (request.Tall
 	length := int64(seat.length)
 	window := &turnWindow{sink: sink, length: length, workers: make([]turnCount, e.driver.Workers())}
 	seat.ready(serverProcesses(e.before), e.startWatch)
-	for n := -settling; seat.left > 0; n++ {
+	for n := -warmupTurns; seat.left > 0; n++ {
 		if err := seat.take(ctx); err != nil {
 			if ctx.Err() != nil {
 				err = nil // an interrupted run returns the results so far
 			}
 			return total, err
 		}
-		if !idle.asked.IsZero() {
-			idle.cpu, idle.wall, idle.asked = idle.cpu+e.serversCPU(ctx)-idle.before, idle.wall+time.Since(idle.asked), time.Time{}
+		if !idle.measured.IsZero() {
+			idle.cpu += e.serversCPU(ctx) - idle.before
+			idle.wall += time.Since(idle.measured)
+			idle.measured = time.Time{}
 		}
 		if n == 0 {
 			window.cold = seat.cold.nanos()
 		}
 		window.counts = n >= 0
 		window.shift = max(0, int64(n))*(length-window.cold) - window.cold
-		load := e.turnLoad(set, n+settling)
+		load := e.turnLoad(set, n+warmupTurns)
 		load.Nanos = length
 		if window.counts && seat.noise != nil {
 			seat.moments.watch, seat.moments.nanos = seat.noise, length-window.cold
@@ -55,11 +57,11 @@ func (e *engine) sendTurns(ctx context.Context, sink request.Sink) (request.Tall
 		}
 		tally, err := e.send(ctx, load, window)
 		seen := window.positions()
-		if n < 0 && n >= -settling/2 { // in the first turns the whole system is still cold, so they show nothing about later turns
+		if n < 0 && n >= -warmupTurns/2 { // in the first turns the whole system is still cold, so they show nothing about later turns
 			seat.cold.sides[seat.side].merge(seen)
 		}
-		if (n+settling)%idleEvery == idleEvery-1 {
-			idle.before, idle.asked = e.serversCPU(ctx), time.Now()
+		if (n+warmupTurns)%idleEvery == idleEvery-1 {
+			idle.before, idle.measured = e.serversCPU(ctx), time.Now()
 		}
 		seat.pass()
 		if err != nil {
@@ -128,7 +130,7 @@ func (e *engine) noteTurns(count int, window *turnWindow, idle idleUse) {
 		turns.AwayCPUs = max(0, float64(idle.cpu)/float64(idle.wall))
 	}
 	e.rec.Turns = turns
-	e.rec.Config.WarmupSeconds = settling * float64(window.length) / 1e9
+	e.rec.Config.WarmupSeconds = warmupTurns * float64(window.length) / 1e9
 	e.rec.Config.DurationSeconds = float64(count) * float64(window.length-window.cold) / 1e9
 }
 

@@ -18,9 +18,9 @@ const (
 	MaxTurn = 10 * time.Second
 )
 
-// settling is the number of turns at the beginning that do not count. They warm
+// warmupTurns is the number of turns at the beginning that do not count. They warm
 // up the systems, and show how long the cold beginning of a turn lasts.
-const settling = 8
+const warmupTurns = 8
 
 // Turns lets several runs send their measured loads in turns. On a shared
 // machine, disturbances then affect all of them alike. Each run is a side. The
@@ -29,7 +29,7 @@ const settling = 8
 type Turns struct {
 	length time.Duration
 	order  []int           // the side that has each turn
-	baton  []chan struct{} // a channel for each side; it receives a message when the side's turn begins
+	starts []chan struct{} // a channel for each side; it receives a message when the side's turn begins
 	broken chan struct{}   // closed if a side leaves before its last turn
 	over   chan struct{}   // closed after the last turn of all sides
 	at     int             // index of the current turn; only the side that has the turn changes it
@@ -52,14 +52,14 @@ var errLeft = errors.New("the other system's run ended early")
 func (t *Turns) Next(sides int, length, measured time.Duration, seed uint64) *Turns {
 	next := &Turns{
 		length: length, missing: sides, broken: make(chan struct{}), over: make(chan struct{}),
-		order: turnOrder(sides, settling+max(1, int((measured+length/2)/length)), seed),
+		order: turnOrder(sides, warmupTurns+max(1, int((measured+length/2)/length)), seed),
 		cold:  &coldStart{length: int64(length), sides: make([]positions, sides)},
 	}
 	if t != nil && t.length == length {
 		next.cold = t.cold
 	}
 	for range sides {
-		next.baton = append(next.baton, make(chan struct{}, 1))
+		next.starts = append(next.starts, make(chan struct{}, 1))
 	}
 	return next
 }
@@ -89,7 +89,7 @@ type Seat struct {
 
 // Seat returns the Seat of a side. The caller must call Leave after the run.
 func (t *Turns) Seat(side int) *Seat {
-	return &Seat{Turns: t, side: side, left: len(t.order) / len(t.baton)}
+	return &Seat{Turns: t, side: side, left: len(t.order) / len(t.starts)}
 }
 
 // ready reports that the side is ready for its first turn. servers are the pids
@@ -106,13 +106,13 @@ func (s *Seat) ready(servers []int, watch func(servers []int) *machine.Watch) {
 	if s.noise != nil {
 		s.noise.Begin(s.began)
 	}
-	s.baton[s.order[0]] <- struct{}{}
+	s.starts[s.order[0]] <- struct{}{}
 }
 
 // take waits until the side's next turn begins.
 func (s *Seat) take(ctx context.Context) error {
 	select {
-	case <-s.baton[s.side]:
+	case <-s.starts[s.side]:
 		return nil
 	case <-s.broken:
 		return errLeft
@@ -126,7 +126,7 @@ func (s *Seat) pass() {
 	s.left--
 	s.at++
 	if s.at < len(s.order) {
-		s.baton[s.order[s.at]] <- struct{}{}
+		s.starts[s.order[s.at]] <- struct{}{}
 		return
 	}
 	s.noise.End()

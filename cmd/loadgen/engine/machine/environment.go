@@ -173,17 +173,11 @@ func parsePressure(text string) int64 {
 // parseCount parses a decimal number. It returns -1 if the text is not a
 // number.
 func parseCount(digits string) int64 {
-	if digits == "" || len(digits) > 18 {
+	n, err := strconv.ParseUint(digits, 10, 60) // 60 bits, so that sums of a few can't overflow
+	if err != nil {
 		return -1
 	}
-	var n int64
-	for _, d := range []byte(digits) {
-		if d < '0' || d > '9' {
-			return -1
-		}
-		n = n*10 + int64(d-'0')
-	}
-	return n
+	return int64(n)
 }
 
 // FillUsage records how much CPU time the machine and this process used between

@@ -72,7 +72,7 @@ func StartWatch(servers []int, interval time.Duration) *Watch {
 	w := &Watch{started: time.Now(), ends: make(chan struct{}), woken: make([]atomic.Int64, len(cpus)), servers: servers}
 	w.used = -serversCPU(servers)
 	for i, cpu := range cpus {
-		w.threads.Go(func() { w.wake(i, cpu, newOccupants(servers)) })
+		w.threads.Go(func() { w.wake(i, cpu, newServerClock(servers)) })
 	}
 	w.threads.Go(func() { w.sample(interval) })
 	return w

@@ -30,21 +30,24 @@ type sample struct {
 func (w *Watch) sample(interval time.Duration) {
 	every := max(interval, minSampleEvery)
 	for {
-		w.series.add(sample{w.now(), ReadUsage(), w.disturbed.Load(), w.longest.Swap(0)})
+		w.takeSample()
 		if len(w.series.samples) == maxSamples {
 			w.series.thin()
 			every *= 2
 		}
 		select {
 		case <-w.ends:
-			w.series.add(sample{w.now(), ReadUsage(), w.disturbed.Load(), w.longest.Swap(0)})
+			w.takeSample()
 			return
 		case <-time.After(every):
 		}
 	}
 }
 
-func (s *series) add(one sample) { s.samples = append(s.samples, one) }
+// takeSample adds the present values of the counters to the series.
+func (w *Watch) takeSample() {
+	w.series.samples = append(w.series.samples, sample{w.now(), ReadUsage(), w.disturbed.Load(), w.longest.Swap(0)})
+}
 
 // thin removes every other sample.
 func (s *series) thin() {

@@ -11,8 +11,8 @@ import (
 
 const milli = int64(time.Millisecond)
 
-// asleep returns a Watch without threads. Its load begins at 100 ms.
-func asleep(wakers int) *Watch {
+// withoutThreads returns a Watch without threads. Its load begins at 100 ms.
+func withoutThreads(wakers int) *Watch {
 	w := &Watch{started: time.Now(), ends: make(chan struct{}), woken: make([]atomic.Int64, wakers)}
 	w.Begin(w.started.Add(100 * time.Millisecond))
 	return w
@@ -20,7 +20,7 @@ func asleep(wakers int) *Watch {
 
 func TestDisturbedMoments(t *testing.T) {
 	free, busy := func() bool { return false }, func() bool { return true }
-	w := asleep(2)
+	w := withoutThreads(2)
 	w.woke(0, 110*milli, 114*milli, 3*milli, free)                 // something else used the CPU
 	w.woke(1, 120*milli, 124*milli, 3*milli, busy)                 // a server used the CPU
 	w.woke(1, 130*milli, 131*milli+lateNanos/2, lateNanos/2, free) // almost on time
@@ -49,7 +49,7 @@ func TestDisturbedMoments(t *testing.T) {
 // TestLongDisturbance checks a disturbance that lasts longer than a Watch keeps
 // its marks.
 func TestLongDisturbance(t *testing.T) {
-	w := asleep(1)
+	w := withoutThreads(1)
 	w.woke(0, 100*milli, 10_100*milli, 9_999*milli, func() bool { return false })
 	w.ended.Store(20_100 * milli)
 	if share, _ := w.Share(); math.Abs(share-0.5) > 0.001 {
@@ -73,9 +73,9 @@ func TestShareWithoutLoad(t *testing.T) {
 // times. It also checks this after every other sample was dropped.
 func TestSeries(t *testing.T) {
 	for _, thin := range []bool{false, true} {
-		w := asleep(1)
+		w := withoutThreads(1)
 		for i := range int64(9) { // a sample every 100 ms; from the second to the fourth, 40 of 400 moments are disturbed
-			w.series.add(sample{at: i * 100 * milli, disturbed: 40 * min(max(0, i-1), 3), longest: i * milli})
+			w.series.samples = append(w.series.samples, sample{at: i * 100 * milli, disturbed: 40 * min(max(0, i-1), 3), longest: i * milli})
 		}
 		if thin {
 			w.series.thin()

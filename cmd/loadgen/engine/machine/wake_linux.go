@@ -28,7 +28,7 @@ func wakerCPUs() []int {
 
 // wake runs one waker. The waker's thread ends with its goroutine, because the
 // thread's settings must not affect other goroutines.
-func (w *Watch) wake(waker, cpu int, servers *occupants) {
+func (w *Watch) wake(waker, cpu int, servers *serverClock) {
 	runtime.LockOSThread()
 	if cpu != anyCPU {
 		var set unix.CPUSet

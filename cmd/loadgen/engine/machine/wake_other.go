@@ -10,8 +10,8 @@ func wakerCPUs() []int { return nil }
 
 func serversCPU([]int) time.Duration { return 0 }
 
-type occupants struct{}
+type serverClock struct{}
 
-func newOccupants([]int) *occupants { return nil }
+func newServerClock([]int) *serverClock { return nil }
 
-func (w *Watch) wake(int, int, *occupants) {}
+func (w *Watch) wake(int, int, *serverClock) {}

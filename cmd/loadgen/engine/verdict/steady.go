@@ -46,11 +46,11 @@ func steadyStretches(rec *results.Record) []stretch {
 	return all
 }
 
-// quietIntervals returns the intervals of a stretch that can be compared with
+// comparableIntervals returns the intervals of a stretch that can be compared with
 // each other. It leaves out the first and last interval of the measurement, and
 // intervals that overlap an event or the end of the stretch. It also leaves out
 // the time after the end of the load, when only late answers arrive.
-func quietIntervals(rec *results.Record, s stretch) []results.Interval {
+func comparableIntervals(rec *results.Record, s stretch) []results.Interval {
 	var quiet []results.Interval
 	end := s.end
 	if rec.Totals.Seconds > 0 {
@@ -62,7 +62,7 @@ func quietIntervals(rec *results.Record, s stretch) []results.Interval {
 	for i, interval := range rec.Intervals {
 		edge := i == 0 || i == len(rec.Intervals)-1
 		inside := interval.AtSeconds >= s.start && interval.AtSeconds+interval.Seconds <= end
-		if !edge && inside && !eventful(interval, rec.Events) {
+		if !edge && inside && !nearEvent(interval, rec.Events) {
 			quiet = append(quiet, interval)
 		}
 	}
@@ -75,7 +75,7 @@ func Steadiness(rec *results.Record) {
 	for i := range rec.Phases {
 		p := &rec.Phases[i]
 		if p.Kind == workloads.PhaseSteady {
-			p.Steadiness = steadiness(quietIntervals(rec, stretch{p.Name, p.StartSeconds, p.EndSeconds}))
+			p.Steadiness = steadiness(comparableIntervals(rec, stretch{p.Name, p.StartSeconds, p.EndSeconds}))
 		}
 	}
 }
@@ -108,7 +108,7 @@ func judgeDrift(rec *results.Record) []reason {
 	var reasons []reason
 	fellBehind := len(judgeOffered(rec))+len(judgePhases(rec)) > 0
 	for _, s := range steadyStretches(rec) {
-		quiet := quietIntervals(rec, s)
+		quiet := comparableIntervals(rec, s)
 		found := steadiness(quiet)
 		if found == nil {
 			continue
@@ -241,17 +241,17 @@ func autocorrelation(x []float64) float64 {
 	for _, v := range x {
 		mean += v / float64(len(x))
 	}
-	var both, all float64
+	var products, squares float64 // of the deviations from the mean
 	for i, v := range x {
-		all += (v - mean) * (v - mean)
+		squares += (v - mean) * (v - mean)
 		if i > 0 {
-			both += (v - mean) * (x[i-1] - mean)
+			products += (v - mean) * (x[i-1] - mean)
 		}
 	}
-	if all <= roundingShare*roundingShare*(mean*mean+all)*float64(len(x)) {
+	if squares <= roundingShare*roundingShare*(mean*mean+squares)*float64(len(x)) {
 		return 0 // the values differ only because of rounding
 	}
-	return both / all
+	return products / squares
 }
 
 // settledAfter finds the point from which a series is steady, and returns the
@@ -271,4 +271,27 @@ func settledAfter(x []float64) (first int, ok bool) {
 		}
 	}
 	return first, first < n/2
+}
+
+// throughput returns the mean throughput over the intervals, and its standard
+// error. It assumes that requests arrive as a Poisson process.
+func throughput(intervals []results.Interval) (perSec, scatter float64) {
+	var requests int64
+	var seconds float64
+	for _, interval := range intervals {
+		requests += interval.Requests
+		seconds += interval.Seconds
+	}
+	if seconds <= 0 {
+		return 0, 0
+	}
+	return float64(requests) / seconds, math.Sqrt(float64(requests)) / seconds
+}
+
+// nearEvent reports whether an interval overlaps an event, or begins less than
+// one interval after an event.
+func nearEvent(interval results.Interval, events []results.Event) bool {
+	return slices.ContainsFunc(events, func(e results.Event) bool {
+		return interval.AtSeconds < e.AtSeconds+e.Seconds+interval.Seconds && interval.AtSeconds+interval.Seconds > e.AtSeconds
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -49,7 +50,7 @@ type reason struct {
 func Judge(rec *results.Record) results.Verdict {
 	var reasons []reason
 	for _, rule := range []func(*results.Record) []reason{
-		judgeHarm, judgeErrors, judgeEvents, judgeAbsence, judgeIntegrity, judgeLeft, judgeAgents, judgeLibrary, judgeLag, judgeBusy, judgeStarved, judgeNoise, judgeCalibration, judgeOffered, judgePhases, judgeDrift, judgeSwing,
+		judgeHarm, judgeErrors, judgeEvents, judgeOutages, judgeIntegrity, judgeLeftChanged, judgeAgents, judgeLibrary, judgeLag, judgeBusy, judgeStarved, judgeNoise, judgeCalibration, judgeOffered, judgePhases, judgeDrift, judgeSwing,
 	} {
 		reasons = append(reasons, rule(rec)...)
 	}
@@ -138,11 +139,7 @@ func backlog(t results.Totals) int64 {
 // ErrorKinds returns a text with the most frequent kinds of errors, in
 // descending order.
 func ErrorKinds(kinds map[string]int64) string {
-	names := make([]string, 0, len(kinds))
-	for name := range kinds {
-		names = append(names, name)
-	}
-	slices.SortFunc(names, func(a, b string) int {
+	names := slices.SortedFunc(maps.Keys(kinds), func(a, b string) int {
 		return cmp.Or(cmp.Compare(kinds[b], kinds[a]), strings.Compare(a, b))
 	})
 	rest := ""
@@ -216,16 +213,21 @@ func Short(answered int64, due float64) bool {
 // spin while it waits for the next request to be due; that time does not count
 // as busy.
 func judgeBusy(rec *results.Record) []reason {
-	var busiest float64
-	for _, share := range rec.Client.BusyShare {
-		busiest = max(busiest, share)
-	}
+	busiest := largest(rec.Client.BusyShare)
 	if busiest <= busyLimit || len(rec.Agents) > 0 {
 		return nil
 	}
 	return []reason{{results.ClientBound, fmt.Sprintf(
 		"a worker of the load generator was busy %.0f %% of the time, more than %.0f %%: "+
 			"add --threads where CPUs are free, or lower the load", 100*busiest, 100*busyLimit)}}
+}
+
+// largest returns the largest of the shares, or 0 if there is none.
+func largest(shares []float64) float64 {
+	if len(shares) == 0 {
+		return 0
+	}
+	return slices.Max(shares)
 }
 
 // judgeStarved reports workers that had to wait for a CPU. Such a worker was
@@ -253,7 +255,7 @@ func tooFew(t results.Totals) bool {
 
 func judgeOffered(rec *results.Record) []reason {
 	p := rec.Pacing
-	if p == nil || tooFew(rec.Totals) || lostAny(rec) {
+	if p == nil || tooFew(rec.Totals) || anyAgentLost(rec) {
 		return nil
 	}
 	var reasons []reason
@@ -280,27 +282,4 @@ func judgeOffered(rec *results.Record) []reason {
 			"%.0f requests a second were answered of %.0f offered: %s did not keep up", rec.Totals.OpsPerSec, p.OfferedPerSec, cause)})
 	}
 	return reasons
-}
-
-// throughput returns the mean throughput over the intervals, and its standard
-// error. It assumes that requests arrive as a Poisson process.
-func throughput(intervals []results.Interval) (perSec, scatter float64) {
-	var requests int64
-	var seconds float64
-	for _, interval := range intervals {
-		requests += interval.Requests
-		seconds += interval.Seconds
-	}
-	if seconds <= 0 {
-		return 0, 0
-	}
-	return float64(requests) / seconds, math.Sqrt(float64(requests)) / seconds
-}
-
-// eventful reports whether an interval overlaps an event, or begins less than
-// one interval after an event.
-func eventful(interval results.Interval, events []results.Event) bool {
-	return slices.ContainsFunc(events, func(e results.Event) bool {
-		return interval.AtSeconds < e.AtSeconds+e.Seconds+interval.Seconds && interval.AtSeconds+interval.Seconds > e.AtSeconds
-	})
 }

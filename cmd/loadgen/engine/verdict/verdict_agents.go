@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"fmt"
+	"slices"
 
 	"slotbench/internal/human"
 	"slotbench/results"
@@ -12,10 +13,7 @@ func judgeAgents(rec *results.Record) []reason {
 	var reasons []reason
 	limit := results.LagLimitMicros(rec.Totals.Response.P99)
 	for _, a := range rec.Agents {
-		busiest := 0.0
-		for _, share := range a.Load.BusyShare {
-			busiest = max(busiest, share)
-		}
+		busiest := largest(a.Load.BusyShare)
 		switch {
 		case a.Lost != "":
 			reasons = append(reasons, reason{results.ShortOffered, fmt.Sprintf("%s: its share of the load and its figures are missing", a.Lost)})
@@ -51,10 +49,7 @@ func bottleneck(rec *results.Record) string {
 	limit := results.LagLimitMicros(rec.Totals.Response.P99)
 	worst, name := 0.0, ""
 	for _, a := range rec.Agents {
-		behind := a.Load.LagP99US / limit // if it is above 1, the agent was late
-		for _, share := range a.Load.BusyShare {
-			behind = max(behind, share/busyLimit)
-		}
+		behind := max(a.Load.LagP99US/limit, largest(a.Load.BusyShare)/busyLimit) // above 1, the agent exceeded a limit
 		if behind > max(worst, 1) {
 			worst, name = behind, a.Name
 		}
@@ -62,13 +57,8 @@ func bottleneck(rec *results.Record) string {
 	return name
 }
 
-// lostAny reports whether an agent was lost, so that its part of the load is
+// anyAgentLost reports whether an agent was lost, so that its part of the load is
 // missing.
-func lostAny(rec *results.Record) bool {
-	for _, a := range rec.Agents {
-		if a.Lost != "" {
-			return true
-		}
-	}
-	return false
+func anyAgentLost(rec *results.Record) bool {
+	return slices.ContainsFunc(rec.Agents, func(a results.Agent) bool { return a.Lost != "" })
 }

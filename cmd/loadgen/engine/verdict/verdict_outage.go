@@ -16,9 +16,9 @@ const (
 	swingFloor = 1000  // µs; smaller differences do not matter
 )
 
-// judgeAbsence reports outages in which no request failed. judgeEvents reports
+// judgeOutages reports outages in which no request failed. judgeEvents reports
 // all other outages.
-func judgeAbsence(rec *results.Record) []reason {
+func judgeOutages(rec *results.Record) []reason {
 	var reasons []reason
 	for _, e := range rec.Events {
 		asked := e.Kind != string(timeline.Outage)
@@ -37,8 +37,8 @@ func judgeAbsence(rec *results.Record) []reason {
 	return reasons
 }
 
-// judgeLeft reports changes on the target that the run could not undo.
-func judgeLeft(rec *results.Record) []reason {
+// judgeLeftChanged reports changes on the target that the run could not undo.
+func judgeLeftChanged(rec *results.Record) []reason {
 	var reasons []reason
 	for _, left := range rec.LeftChanged {
 		reasons = append(reasons, reason{results.Valid, "the target is not as it was found: " + left})
@@ -70,11 +70,11 @@ func judgeSwing(rec *results.Record) []reason {
 			continue
 		}
 		found := reason{results.Unsteady, fmt.Sprintf("the response p50 swung between %s and %s, which it had at %.3g s", human.Micros(low), human.Micros(high.P50US), high.AtSeconds)}
-		if eventful(high, rec.Events) {
+		if nearEvent(high, rec.Events) {
 			found.status, found.text = results.Valid, found.text+", in an event"
 		}
 		if !slices.ContainsFunc(rec.Events, func(e results.Event) bool { // if there was an outage, another rule has already reported it
-			return e.Outage != nil && eventful(high, []results.Event{e})
+			return e.Outage != nil && nearEvent(high, []results.Event{e})
 		}) {
 			reasons = append(reasons, found)
 		}

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// TestOccupants checks that the CPU time of a server counts, and also that of a
+// TestServerClock checks that the CPU time of a server counts, and also that of a
 // child process.
-func TestOccupants(t *testing.T) {
+func TestServerClock(t *testing.T) {
 	const program = "(while :; do :; done) & while read -r line; do :; done; kill $!"
 	server := exec.Command("sh", "-c", program)
 	input, err := server.StdinPipe()
@@ -23,12 +23,12 @@ func TestOccupants(t *testing.T) {
 		input.Close() // ends the server and its child
 		_ = server.Wait()
 	}()
-	o := newOccupants([]int{server.Process.Pid})
+	o := newServerClock([]int{server.Process.Pid})
 	o.note()
 	for o.ran() < int64(10*time.Millisecond) { // the CPU time can only come from the child
 		time.Sleep(time.Millisecond)
 	}
-	if gone := newOccupants([]int{1 << 24}); gone.sum() != 0 || serversCPU(gone.servers) != 0 {
+	if gone := newServerClock([]int{1 << 24}); gone.sum() != 0 || serversCPU(gone.servers) != 0 {
 		t.Error("a process that does not exist has used CPU time")
 	}
 	if serversCPU([]int{os.Getpid()}) <= 0 {

@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// occupants measures the CPU time of the servers under test on this machine. If
+// serverClock measures the CPU time of the servers under test on this machine. If
 // a waker is late because a server used its CPU, that is no disturbance.
-type occupants struct {
+type serverClock struct {
 	servers []int
 	before  int64 // the servers' CPU time at the last measurement
 	skipped int   // number of calls of note since the last measurement
@@ -25,17 +25,17 @@ type occupants struct {
 // include some time before the sleep.
 const notedAtOnce = 16
 
-func newOccupants(servers []int) *occupants { return &occupants{servers: servers} }
+func newServerClock(servers []int) *serverClock { return &serverClock{servers: servers} }
 
 // note measures the CPU time that the servers have used so far.
-func (o *occupants) note() {
+func (o *serverClock) note() {
 	o.skipped++
 	if o.skipped > len(o.servers)/notedAtOnce {
 		o.before, o.skipped = o.sum(), 0
 	}
 }
 
-func (o *occupants) sum() (nanos int64) {
+func (o *serverClock) sum() (nanos int64) {
 	for _, pid := range o.servers {
 		nanos += cpuNanos(pid)
 	}
@@ -46,7 +46,7 @@ func (o *occupants) sum() (nanos int64) {
 // last measurement by note. For child processes, such as those that write
 // snapshots, it includes all of their CPU time, because note does not measure
 // them.
-func (o *occupants) ran() int64 {
+func (o *serverClock) ran() int64 {
 	nanos := o.sum() - o.before
 	for _, pid := range o.servers {
 		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/children", pid, pid))
