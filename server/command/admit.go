@@ -1,9 +1,6 @@
 package command
 
-import (
-	"slices"
-	"strings"
-)
+import "strings"
 
 // admit looks up the command and makes all checks that do not depend on keys.
 // If a check fails, admit replies with the error and returns nil.
@@ -37,41 +34,27 @@ func (c *Context) reject(cmd *Command) {
 	}
 }
 
-// maxQuotedBytes is the largest number of bytes of a client's text that an
-// error message quotes.
-const maxQuotedBytes = 128
-
 // unknown replies with the error for an unknown command. If container is not
 // nil, the error is about an unknown subcommand of container.
 func (c *Context) unknown(container *Command) {
 	if container != nil {
-		if why, absent := container.Absent[strings.ToLower(string(quoted(c.Args[1], maxNameBytes)))]; absent {
+		if why, absent := container.Absent[lowerName(c.Args[1])]; absent {
 			c.Errorf("ERR %s %s is not supported: %s", strings.ToUpper(container.Name), strings.ToUpper(string(c.Args[1])), why)
 			return
 		}
 		c.Errorf("ERR unknown subcommand '%s'. Try %s HELP.",
-			quoted(c.Args[1], maxQuotedBytes), strings.ToUpper(container.Name))
+			excerpt(c.Args[1]), strings.ToUpper(container.Name))
 		return
 	}
 	var begin []byte
 	for _, arg := range c.Args[1:] {
-		if len(begin) >= maxQuotedBytes {
+		if len(begin) >= maxExcerptBytes {
 			break
 		}
-		room := maxQuotedBytes - len(begin)
+		room := maxExcerptBytes - len(begin)
 		begin = append(begin, '\'')
-		begin = append(begin, quoted(arg, room)...)
+		begin = append(begin, cString(arg[:min(len(arg), room)])...)
 		begin = append(begin, "' "...)
 	}
-	c.Errorf("ERR unknown command '%s', with args beginning with: %s", quoted(c.Args[0], maxQuotedBytes), begin)
-}
-
-// quoted returns the first limit bytes of a client's text, for an error
-// message. It stops at a zero byte, as Redis does.
-func quoted(text []byte, limit int) []byte {
-	text = text[:min(len(text), limit)]
-	if zero := slices.Index(text, 0); zero >= 0 {
-		return text[:zero]
-	}
-	return text
+	c.Errorf("ERR unknown command '%s', with args beginning with: %s", excerpt(c.Args[0]), begin)
 }

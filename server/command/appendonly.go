@@ -39,11 +39,6 @@ type AppendOnlyState struct {
 	DelayedWrites         int64 // number of writes that a slow sync has delayed
 }
 
-// appendOnlyCommands returns the commands of the append-only file.
-func appendOnlyCommands() []Command {
-	return []Command{{Name: "bgrewriteaof", Arity: 1, Flags: Admin | NoScript | NoAsyncLoading, Run: rewriteAppendOnly}}
-}
-
 func rewriteAppendOnly(c *Context) {
 	if c.AppendOnly == nil {
 		c.Error("ERR this node has no append-only file")
@@ -69,7 +64,7 @@ func (c *Context) appendOnlyState() AppendOnlyState {
 }
 
 // infoAppendOnly writes the lines about the append-only file to the section
-// persistence of INFO.
+// persistence of INFO. As in Redis, two lines about modules are among them.
 func infoAppendOnly(p *infoPage) {
 	s := p.appendOnlyState()
 	p.lines(
@@ -86,13 +81,8 @@ func infoAppendOnly(p *infoPage) {
 	if s.Fault != "" {
 		p.line("aof_last_write_error", s.Fault)
 	}
-	p.line("aof_last_cow_size", 0)
-}
-
-// infoAppendOnlySizes writes the lines of INFO that appear only while the
-// append-only file is on.
-func infoAppendOnlySizes(p *infoPage) {
-	if s := p.appendOnlyState(); s.On {
+	p.lines("aof_last_cow_size", 0, "module_fork_in_progress", 0, "module_fork_last_cow_size", 0)
+	if s.On {
 		p.lines(
 			"aof_current_size", s.Bytes,
 			"aof_base_size", s.BaseBytes,

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bytes"
 	"errors"
 	"math"
 	"slices"
@@ -50,14 +51,43 @@ func (c *Context) patternArg(at int) (pattern []byte, ok bool) {
 	return c.Args[at], true
 }
 
-// countArg returns the argument at a position, which must be an integer of at
-// least 0. If ok is false, countArg has replied with an error.
-func (c *Context) countArg(at int) (n int64, ok bool) {
-	if n, ok = parseInt(c.Args[at]); !ok || n < 0 {
-		c.Error(errNotPositive)
+// noLimit is the upper bound for an integer argument that has none.
+const noLimit = math.MaxInt64
+
+// intBetween returns the argument at a position, which must be an integer from
+// least to most. If ok is false, intBetween has replied with an error: with
+// errNotInt if the argument is not an integer, and otherwise with message.
+func (c *Context) intBetween(at int, least, most int64, message string) (n int64, ok bool) {
+	n, ok = c.IntArg(at)
+	if ok && (n < least || n > most) {
+		c.Error(message)
+		return 0, false
+	}
+	return n, ok
+}
+
+// validInt is like intBetween, but also replies with message if the argument is
+// not an integer. Redis has commands of both kinds.
+func (c *Context) validInt(at int, least, most int64, message string) (n int64, ok bool) {
+	n, ok = parseInt(c.Args[at])
+	if !ok || n < least || n > most {
+		c.Error(message)
 		return 0, false
 	}
 	return n, true
+}
+
+// popCount returns the optional count of a command such as SPOP, or 1 if there
+// is none. If ok is false, popCount has replied with an error.
+func (c *Context) popCount() (n int64, ok bool) {
+	switch len(c.Args) {
+	case 2:
+		return 1, true
+	case 3:
+		return c.validInt(2, 0, noLimit, errNotPositive)
+	}
+	c.Error(errSyntax)
+	return 0, false
 }
 
 // indexRange converts the indexes start and stop of a sequence with n elements
@@ -153,4 +183,57 @@ func (c *Context) IntArgs(at int) (first, second int64, ok bool) {
 // The words are in lower case; arg may be in any case.
 func wordIndex(arg []byte, words ...string) int {
 	return slices.IndexFunc(words, func(word string) bool { return isWord(arg, word) })
+}
+
+// wordArg returns the position in words of the word that equals an argument. If
+// there is none, ok is false, and wordArg has replied with message.
+func (c *Context) wordArg(at int, message string, words ...string) (index int, ok bool) {
+	index = wordIndex(c.Args[at], words...)
+	if index < 0 {
+		c.Error(message)
+	}
+	return index, index >= 0
+}
+
+// eitherArg reports whether an argument is the first of two permitted words. If
+// it is neither, ok is false, and eitherArg has replied with an error.
+func (c *Context) eitherArg(at int, first, second string) (isFirst, ok bool) {
+	index, ok := c.wordArg(at, errSyntax, first, second)
+	return index == 0, ok
+}
+
+// cString returns the part of text before the first zero byte. Redis passes some
+// arguments to functions of C, which see only that part.
+func cString(text []byte) []byte {
+	text, _, _ = bytes.Cut(text, []byte{0})
+	return text
+}
+
+// maxExcerptBytes is the largest number of bytes of a client's text that an
+// error message quotes.
+const maxExcerptBytes = 128
+
+// excerpt returns the part of a client's text that an error message quotes.
+func excerpt(text []byte) []byte { return cString(text[:min(len(text), maxExcerptBytes)]) }
+
+// lowerName returns the name of a command or subcommand in lower case.
+func lowerName(name []byte) string { return strings.ToLower(string(excerpt(name))) }
+
+// parseUnsigned parses a decimal number by the rules of strtoull in C: it may
+// have a sign and leading zeros, and a negative number wraps around.
+func parseUnsigned(text []byte) (n uint64, ok bool) {
+	negative := len(text) > 0 && text[0] == '-'
+	if negative || len(text) > 0 && text[0] == '+' {
+		text = text[1:]
+	}
+	for _, d := range text {
+		if d < '0' || d > '9' || n > math.MaxUint64/10 || n*10 > math.MaxUint64-uint64(d-'0') {
+			return 0, false
+		}
+		n = n*10 + uint64(d-'0')
+	}
+	if negative {
+		n = -n
+	}
+	return n, len(text) > 0
 }

@@ -55,19 +55,15 @@ func setBit(c *Context) {
 	if !ok {
 		return
 	}
-	on, ok := parseInt(c.Args[3])
-	if !ok || on != 0 && on != 1 {
-		c.Error(errBit)
+	on, ok := c.validInt(3, 0, 1, errBit)
+	if !ok {
 		return
 	}
 	bitmap, ok := c.openBitmap(c.Args[1], offset+1)
 	if !ok {
 		return
 	}
-	old := int64(0)
-	if at := offset >> 3; bitmap.at(at)&mask(offset) != 0 {
-		old = 1
-	}
+	old := int64(digit(bitAt(bitmap.value, offset)))
 	if bitmap.longer || bitmap.embedded || old != on {
 		value := bitmap.write()
 		if on == 1 {
@@ -92,9 +88,8 @@ type bitmap struct {
 // openBitmap looks up a String that the caller will extend to at least the
 // given number of bits. If ok is false, openBitmap has replied with an error.
 func (c *Context) openBitmap(key []byte, bits int64) (b bitmap, ok bool) {
-	e, found := c.Lookup(key)
-	if found && e.Type != store.String {
-		c.WrongType()
+	e, found, ok := c.collection(key, store.String)
+	if !ok {
 		return b, false
 	}
 	b = bitmap{table: c.TableOf(key), key: key, value: e.Value, bytes: max(len(e.Value), int((bits+7)>>3))}
@@ -103,12 +98,9 @@ func (c *Context) openBitmap(key []byte, bits int64) (b bitmap, ok bool) {
 	return b, true
 }
 
-// at returns the byte at position i, or 0 after the end of the value.
-func (b *bitmap) at(i int64) byte {
-	if i >= int64(len(b.value)) {
-		return 0
-	}
-	return b.value[i]
+// bitAt reports whether a bit is set. The bits after the end of value are clear.
+func bitAt(value []byte, offset int64) bool {
+	return offset>>3 < int64(len(value)) && value[offset>>3]&mask(offset) != 0
 }
 
 // write extends the value to its new length, and returns its memory for
@@ -120,10 +112,7 @@ func getBit(c *Context) {
 	if !ok {
 		return
 	}
-	value, _, ok := c.String(c.Args[1])
-	if !ok {
-		return
+	if value, _, ok := c.String(c.Args[1]); ok {
+		c.truth(bitAt(value, offset))
 	}
-	at := offset >> 3
-	c.truth(at < int64(len(value)) && value[at]&mask(offset) != 0)
 }

@@ -26,34 +26,15 @@ func newBitRange(start, end int64, valueBytes int, inBits bool) (r bitRange, emp
 	return bitRange{first * 8, last*8 + 7}, false
 }
 
-// bitUnit parses the argument BIT or BYTE. If ok is false, bitUnit has replied
-// with an error.
-func (c *Context) bitUnit(at int) (inBits, ok bool) {
-	switch {
-	case isWord(c.Args[at], "bit"):
-		return true, true
-	case isWord(c.Args[at], "byte"):
-		return false, true
-	}
-	c.Error(errSyntax)
-	return false, false
-}
-
 func bitCount(c *Context) {
 	value, found, ok := c.String(c.Args[1])
 	switch {
 	case !ok:
 		return
-	case !found:
-		c.Int(0)
-		return
-	}
-	switch len(c.Args) {
-	case 2:
+	case !found || len(c.Args) == 2:
 		c.Int(countBits(value))
 		return
-	case 4, 5:
-	default:
+	case len(c.Args) == 3 || len(c.Args) > 5:
 		c.Error(errSyntax)
 		return
 	}
@@ -67,7 +48,7 @@ func bitCount(c *Context) {
 	}
 	inBits := false
 	if len(c.Args) == 5 {
-		if inBits, ok = c.bitUnit(4); !ok {
+		if inBits, ok = c.eitherArg(4, "bit", "byte"); !ok {
 			return
 		}
 	}
@@ -109,12 +90,8 @@ func countBits(value []byte) int64 {
 }
 
 func bitPos(c *Context) {
-	bit, ok := c.IntArg(2)
+	bit, ok := c.intBetween(2, 0, 1, "ERR The bit argument must be 1 or 0.")
 	if !ok {
-		return
-	}
-	if bit != 0 && bit != 1 {
-		c.Error("ERR The bit argument must be 1 or 0.")
 		return
 	}
 	value, found, ok := c.String(c.Args[1])
@@ -157,7 +134,7 @@ func (c *Context) bitPosRange(value []byte) (r bitRange, empty, endGiven, ok boo
 		}
 	}
 	if n > 5 {
-		if inBits, ok = c.bitUnit(5); !ok {
+		if inBits, ok = c.eitherArg(5, "bit", "byte"); !ok {
 			return r, false, false, false
 		}
 	}

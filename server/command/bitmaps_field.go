@@ -126,9 +126,11 @@ func (c *Context) fieldOps(ops []fieldOp) (_ []fieldOp, ok bool) {
 			op.verb = fieldIncrement
 		case isWord(word, "overflow") && left >= 1:
 			at++
-			if rule, ok = c.overflowRule(c.Args[at]); !ok {
+			index, ok := c.wordArg(at, "ERR Invalid OVERFLOW type specified", "wrap", "sat", "fail")
+			if !ok {
 				return nil, false
 			}
+			rule = overflowRule(index) // the words have the order of the constants
 			continue
 		default:
 			c.Error(errSyntax)
@@ -151,17 +153,6 @@ func (c *Context) fieldOps(ops []fieldOp) (_ []fieldOp, ok bool) {
 		ops = append(ops, op)
 	}
 	return ops, true
-}
-
-// overflowRule parses the argument after OVERFLOW. If ok is false, overflowRule
-// has replied with an error.
-func (c *Context) overflowRule(word []byte) (overflowRule, bool) {
-	rule := wordIndex(word, "wrap", "sat", "fail") // the words have the order of the constants
-	if rule < 0 {
-		c.Error("ERR Invalid OVERFLOW type specified")
-		return 0, false
-	}
-	return overflowRule(rule), true
 }
 
 // parseFieldType parses the type of a field: i1 to i64 for signed numbers, or

@@ -146,11 +146,7 @@ func (c *Context) park() Outcome {
 // the slots that c has locked. The key that has changed first is served first.
 func (c *Context) serveHeld() {
 	held := c.view()
-	for {
-		q := c.nextReady(held)
-		if q == nil {
-			return
-		}
+	for q := c.nextReady(held); q != nil; q = c.nextReady(held) {
 		c.serveQueue(q)
 	}
 }

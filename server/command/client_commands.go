@@ -1,7 +1,9 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -39,12 +41,7 @@ const errClientName = "ERR Client names cannot contain spaces, newlines or speci
 
 // printableName reports whether text may be a client's name.
 func printableName(text []byte) bool {
-	for _, b := range text {
-		if b < '!' || b > '~' {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(text, func(b byte) bool { return b < '!' || b > '~' })
 }
 
 func clientSetName(c *Context) {
@@ -72,7 +69,7 @@ func clientSetInfo(c *Context) {
 	case isWord(c.Args[2], "lib-ver"):
 		field = &c.Client.LibVersion
 	default:
-		c.Errorf("ERR Unrecognized option '%s'", quoted(c.Args[2], maxQuotedBytes))
+		c.Errorf("ERR Unrecognized option '%s'", excerpt(c.Args[2]))
 		return
 	}
 	if !printableName(c.Args[3]) {
@@ -101,13 +98,10 @@ func clientReply(c *Context) {
 
 // onOff parses the argument ON or OFF and sets the field to it.
 func (c *Context) onOff(field *bool) {
-	on := isWord(c.Args[2], "on")
-	if !on && !isWord(c.Args[2], "off") {
-		c.Error(errSyntax)
-		return
+	if on, ok := c.eitherArg(2, "on", "off"); ok {
+		*field = on
+		c.OK()
 	}
-	*field = on
-	c.OK()
 }
 
 // replyBufferBytes is the size of a client's first reply buffer in Redis. Redis
@@ -163,10 +157,7 @@ func (client *Client) flagLetters() string {
 			letters = append(letters, flag.letter)
 		}
 	}
-	if len(letters) == 0 {
-		return "N"
-	}
-	return string(letters)
+	return cmp.Or(string(letters), "N")
 }
 
 // clientUnblock ends the wait of another client. That client gets the reply of
@@ -185,27 +176,18 @@ func clientUnblock(c *Context) {
 		c.Error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR")
 		return
 	}
-	w := c.blocked.find(id)
-	ended := false
-	switch {
+	switch w := c.blocked.find(id); {
 	case w == nil:
+		c.Int(0)
 	case failing:
-		ended = w.Fail("UNBLOCKED client unblocked via CLIENT UNBLOCK")
+		c.truth(w.Fail("UNBLOCKED client unblocked via CLIENT UNBLOCK"))
 	default:
-		ended = w.TimeOut()
+		c.truth(w.TimeOut())
 	}
-	c.truth(ended)
 }
 
 func clientInfo(c *Context) {
-	var line string
-	c.Node.EachClient(func(client *Client) bool {
-		if client.ID == c.Client.ID {
-			line = c.describe(client)
-		}
-		return false
-	})
-	c.Verbatim(line)
+	c.listClients(func(client *Client) bool { return client.ID == c.Client.ID })
 }
 
 // matchType returns a function that reports whether a client is of the type in
@@ -223,7 +205,7 @@ func (c *Context) matchType(arg []byte) (match func(*Client) bool, ok bool) {
 	case "master":
 		return (*Client).isUpstream, true
 	}
-	c.Errorf("ERR Unknown client type '%s'", quoted(arg, maxQuotedBytes))
+	c.Errorf("ERR Unknown client type '%s'", excerpt(arg))
 	return nil, false
 }
 
@@ -251,6 +233,11 @@ func clientList(c *Context) {
 		c.Error(errSyntax)
 		return
 	}
+	c.listClients(match)
+}
+
+// listClients replies with a line for each client for which match returns true.
+func (c *Context) listClients(match func(*Client) bool) {
 	var list strings.Builder
 	c.Node.EachClient(func(client *Client) bool {
 		if match(client) {
@@ -337,7 +324,7 @@ func (c *Context) killFilter() (match func(*Client) bool, ok bool) {
 			filters = append(filters, func(client *Client) bool { return client.LocalAddr == value })
 		case isWord(word, "user"):
 			if value != defaultUser {
-				c.Errorf("ERR No such user '%s'", quoted(c.Args[at+1], maxQuotedBytes))
+				c.Errorf("ERR No such user '%s'", excerpt(c.Args[at+1]))
 				return nil, false
 			}
 		case isWord(word, "skipme") && isWord(c.Args[at+1], "yes"):

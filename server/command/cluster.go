@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 	"slotbench/server/store"
 	"slotbench/server/topology"
@@ -141,12 +142,8 @@ const errSlot = "ERR Invalid or out of range slot"
 // slotArg parses an argument that must be a slot number below count. If ok is
 // false, slotArg has replied with an error.
 func (c *Context) slotArg(at int, count slot.Count) (s slot.Slot, ok bool) {
-	n, ok := parseInt(c.Args[at])
-	if !ok || n < 0 || n >= int64(count) {
-		c.Error(errSlot)
-		return 0, false
-	}
-	return slot.Slot(n), true
+	n, ok := c.validInt(at, 0, int64(count)-1, errSlot)
+	return slot.Slot(n), ok
 }
 
 func (c *Context) slotArgs() (slots []slot.Slot, ok bool) {
@@ -260,33 +257,26 @@ func (c *Context) movedAlong(s, named slot.Slot) (bool, error) {
 func keySlot(c *Context) { c.Int(int64(slot.Of(c.Args[2]))) }
 
 func countKeysInSlot(c *Context) {
-	n, ok := c.IntArg(2)
-	switch {
-	case !ok:
-	case n < 0 || n >= int64(slot.DefaultCount):
-		c.Error("ERR Invalid slot")
-	default:
+	if n, ok := c.intBetween(2, 0, int64(slot.DefaultCount)-1, "ERR Invalid slot"); ok {
 		c.Int(c.keysInProtocolSlot(slot.Slot(n)))
 	}
 }
 
 // keysInProtocolSlot returns the number of keys in a slot of the protocol.
-func (c *Context) keysInProtocolSlot(named slot.Slot) (keys int64) {
+func (c *Context) keysInProtocolSlot(named slot.Slot) int64 {
 	n := c.Store.Count()
-	for _, s := range n.Sharing(named) {
-		if n >= slot.DefaultCount {
-			keys += c.keysIn(s)
-			continue
-		}
-		t := c.Store.Lock(s, c.NowMillis)
-		eachKey(t, func(key []byte, _ store.Entry) {
-			if slot.Of(key) == named {
-				keys++
-			}
-		})
-		c.Store.Unlock(s)
+	if n >= slot.DefaultCount {
+		return lists.SumOf(n.Sharing(named), c.keysIn)
 	}
-	return keys
+	return c.countKeys(n.Sharing(named)[0], func(key []byte) bool { return slot.Of(key) == named })
+}
+
+// countKeys reads every key of a slot, and counts those for which match returns
+// true.
+func (c *Context) countKeys(s slot.Slot, match func(key []byte) bool) (n int64) {
+	defer c.Store.Unlock(s)
+	eachKey(c.Store.Lock(s, c.NowMillis), func(key []byte, _ store.Entry) { n += int64(digit(match(key))) })
+	return n
 }
 
 // countedAtMost is the largest number of keys in a slot for which keysIn reads
@@ -302,10 +292,7 @@ func (c *Context) keysIn(s slot.Slot) int64 {
 	if a.Expiring == 0 || a.Keys > countedAtMost {
 		return a.Keys
 	}
-	t, n := c.Store.Lock(s, c.NowMillis), int64(0)
-	eachKey(t, func([]byte, store.Entry) { n++ })
-	c.Store.Unlock(s)
-	return n
+	return c.countKeys(s, func([]byte) bool { return true })
 }
 
 func getKeysInSlot(c *Context) {

@@ -1,10 +1,11 @@
 package command
 
 import (
+	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 )
 
@@ -115,7 +116,7 @@ func getSlotMigrations(c *Context) {
 		if m.Import {
 			operation = "IMPORT"
 		}
-		fields := []any{"name", m.Name, "operation", operation, "slot_ranges", rangesText(c.Store.Count().Protocol(m.Ranges)), "target_node", m.Target, "source_node", m.Source,
+		fields := []any{"name", m.Name, "operation", operation, "slot_ranges", c.rangesText(m.Ranges), "target_node", m.Target, "source_node", m.Source,
 			"create_time", m.CreatedSeconds, "last_update_time", m.UpdatedSeconds, "last_ack_time", m.AcknowledgedSeconds,
 			"state", m.State, "message", m.Message, "cow_size", 0, "remaining_repl_size", m.WaitingBytes}
 		for _, p := range m.Phases {
@@ -125,16 +126,16 @@ func getSlotMigrations(c *Context) {
 	}
 }
 
-// rangesText formats ranges for CLUSTER GETSLOTMIGRATIONS, as in "5-5 7-9".
-func rangesText(ranges []slot.Range) string {
-	var b strings.Builder
-	for i, r := range ranges {
-		if i > 0 {
-			b.WriteByte(' ')
-		}
-		b.WriteString(strconv.Itoa(int(r.First)) + "-" + strconv.Itoa(int(r.Last)))
-	}
-	return b.String()
+// formatRanges formats the first and the last slot of each range with format,
+// and joins the results with separator.
+func formatRanges(ranges []slot.Range, format, separator string) string {
+	texts := lists.Map(ranges, func(r slot.Range) string { return fmt.Sprintf(format, r.First, r.Last) })
+	return strings.Join(texts, separator)
+}
+
+// rangesText formats ranges with the slot numbers of the protocol: "5-5 7-9".
+func (c *Context) rangesText(ranges []slot.Range) string {
+	return formatRanges(c.Store.Count().Protocol(ranges), "%d-%d", " ")
 }
 
 // mayMoveSlots reports whether a migration may begin on this node. If it
@@ -238,7 +239,7 @@ func migrateSlots(c *Context) {
 	var ordered []slot.Range
 	for at := 2; at < len(c.Args); {
 		// valkey-cli 9.1 sends the word with a zero byte at the end.
-		if !isWord(quoted(c.Args[at], maxQuotedBytes), "slotsrange") {
+		if !isWord(excerpt(c.Args[at]), "slotsrange") {
 			c.Error(errSyntax)
 			return
 		}
@@ -265,7 +266,7 @@ func migrateSlots(c *Context) {
 			c.Error(errSyntax)
 			return
 		}
-		target := string(quoted(c.Args[next+1], maxQuotedBytes))
+		target := string(excerpt(c.Args[next+1]))
 		_, known := c.Cluster.Map().Lookup(target)
 		switch {
 		case len(target) != nodeIDBytes:

@@ -1,6 +1,10 @@
 package command
 
-import "slotbench/internal/slot"
+import (
+	"slices"
+
+	"slotbench/internal/slot"
+)
 
 // CLUSTER MIGRATION moves whole slots in Redis 8.4, where the target copies the
 // keys from the source. In this server, the target instead asks the source to
@@ -103,13 +107,7 @@ func (c *Context) importSlots() {
 // task as canceled if it does not try the task again. This server never tries a
 // failed migration again, so it reports all failed ones as canceled.
 func (c *Context) replyTasks(id string) {
-	all := c.SlotMigrations.All()
-	tasks := all[:0]
-	for _, m := range all {
-		if id == "" || m.Name == id {
-			tasks = append(tasks, m)
-		}
-	}
+	tasks := slices.DeleteFunc(c.SlotMigrations.All(), func(m SlotMigration) bool { return id != "" && m.Name != id })
 	c.Array(len(tasks))
 	for _, m := range tasks {
 		operation, state, over := "migrate", m.State, true
@@ -138,7 +136,7 @@ func (c *Context) replyTasks(id string) {
 		if began, ended := phases["pause_began_us"], phases["took_over_us"]; !m.Import && ended > began {
 			pauseMillis = (ended - began) / 1000
 		}
-		c.Fields("id", m.Name, "slots", rangesText(c.Store.Count().Protocol(m.Ranges)), "source", m.Source, "dest", m.Target, "operation", operation,
+		c.Fields("id", m.Name, "slots", c.rangesText(m.Ranges), "source", m.Source, "dest", m.Target, "operation", operation,
 			"state", state, "last_error", m.Message, "retries", 0, "create_time", m.CreatedSeconds*1000,
 			"start_time", start, "end_time", end, "write_pause_ms", pauseMillis)
 	}

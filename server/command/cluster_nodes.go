@@ -1,9 +1,12 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 	"slotbench/server/topology"
 )
@@ -48,10 +51,7 @@ func clusterInfo(c *Context) {
 		if n.Myself {
 			myEpoch = n.ConfigEpoch
 		}
-		owned := 0
-		for _, r := range n.Slots {
-			owned += r.Len()
-		}
+		owned := lists.SumOf(n.Slots, slot.Range.Len)
 		assigned += owned
 		switch {
 		case n.Failed:
@@ -111,14 +111,11 @@ func memberLine(n topology.Member) string {
 	if n.Hostname != "" {
 		text.WriteString("," + n.Hostname)
 	}
-	primary, link := "-", "disconnected"
-	if n.Of != "" {
-		primary = n.Of
-	}
+	link := "disconnected"
 	if n.Linked || n.Myself {
 		link = "connected"
 	}
-	fmt.Fprintf(&text, " %s %s %d %d %d %s", memberFlags(n), primary, n.PingSentMillis, n.PongMillis, n.ConfigEpoch, link)
+	fmt.Fprintf(&text, " %s %s %d %d %d %s", memberFlags(n), cmp.Or(n.Of, "-"), n.PingSentMillis, n.PongMillis, n.ConfigEpoch, link)
 	for _, r := range n.Slots {
 		text.WriteString(" " + r.String())
 	}
@@ -138,10 +135,7 @@ func memberFlags(n topology.Member) string {
 			flags = append(flags, f.name)
 		}
 	}
-	if flags == nil {
-		return "noflags"
-	}
-	return strings.Join(flags, ",")
+	return cmp.Or(strings.Join(flags, ","), "noflags")
 }
 
 // clusterNodes replies to CLUSTER NODES, with a line for each node:
@@ -173,11 +167,7 @@ func clusterReplicas(c *Context) {
 		c.Error("ERR The specified node is not a master")
 		return
 	}
-	replicas := replicasOf(members, primary)
-	c.Array(len(replicas))
-	for _, n := range replicas {
-		c.BulkString(memberLine(n))
-	}
+	c.bulkStrings(c.Array, lists.Map(replicasOf(members, primary.ID), memberLine))
 }
 
 // memberArg returns the member whose id is the argument after the subcommand.
@@ -188,13 +178,14 @@ func (c *Context) memberArg(members []topology.Member) (n topology.Member, ok bo
 			return n, true
 		}
 	}
-	c.Errorf("ERR Unknown node %s", quoted(c.Args[2], maxQuotedBytes))
+	c.Errorf("ERR Unknown node %s", excerpt(c.Args[2]))
 	return n, false
 }
 
-func replicasOf(members []topology.Member, primary topology.Member) (replicas []topology.Member) {
+// replicasOf returns the replicas of the node with the given id.
+func replicasOf(members []topology.Member, id string) (replicas []topology.Member) {
 	for _, n := range members {
-		if n.Of != "" && n.Of == primary.ID {
+		if n.Of == id {
 			replicas = append(replicas, n)
 		}
 	}
@@ -202,34 +193,26 @@ func replicasOf(members []topology.Member, primary topology.Member) (replicas []
 }
 
 func clusterSlots(c *Context) {
-	m := c.Cluster.Map()
-	byID := make(map[string]topology.Member)
-	members := c.clusterMembers()
-	for _, n := range members {
-		byID[n.ID] = n
-	}
-	var spans []topology.Span
+	m, members := c.Cluster.Map(), c.clusterMembers()
+	head, ranges := c.openArray(), 0
 	for _, span := range m.Spans() {
-		for _, r := range m.Count().Protocol([]slot.Range{span.Range}) {
-			spans = append(spans, topology.Span{Range: r, Owner: span.Owner})
-		}
-	}
-	c.Array(len(spans))
-	for _, span := range spans {
 		owner := m.Nodes()[span.Owner]
 		nodes := []topology.Node{owner}
-		for _, n := range replicasOf(members, byID[owner.ID]) {
+		for _, n := range replicasOf(members, owner.ID) {
 			if !n.Failed && c.hasData(n) {
 				nodes = append(nodes, n.Node)
 			}
 		}
-		c.Array(2 + len(nodes))
-		c.Int(int64(span.First))
-		c.Int(int64(span.Last))
-		for _, n := range nodes {
-			c.slotsNode(n, m.Manners().Endpoint)
+		for _, r := range m.Count().Protocol([]slot.Range{span.Range}) {
+			c.Array(2 + len(nodes))
+			c.replyWith(int(r.First), int(r.Last))
+			for _, n := range nodes {
+				c.slotsNode(n, m.Manners().Endpoint)
+			}
+			ranges++
 		}
 	}
+	c.closeArray(head, ranges)
 }
 
 // slotsNode writes a node in the format of CLUSTER SLOTS. The preferred form of
@@ -257,15 +240,10 @@ func (c *Context) slotsNode(n topology.Node, endpoint topology.Endpoint) {
 func clusterShards(c *Context) {
 	members := c.clusterMembers()
 	endpoint := c.Cluster.Map().Manners().Endpoint
-	var primaries []topology.Member
-	for _, n := range members {
-		if n.Primary {
-			primaries = append(primaries, n)
-		}
-	}
+	primaries := slices.DeleteFunc(slices.Clone(members), func(n topology.Member) bool { return !n.Primary })
 	c.Array(len(primaries))
 	for _, primary := range primaries {
-		nodes := append([]topology.Member{primary}, replicasOf(members, primary)...)
+		nodes := append([]topology.Member{primary}, replicasOf(members, primary.ID)...)
 		c.Fields("slots", func() {
 			c.Array(2 * len(primary.Slots))
 			for _, r := range primary.Slots {
@@ -307,23 +285,18 @@ func (c *Context) shardNode(n topology.Member, endpoint topology.Endpoint) {
 // clusterLinks replies to CLUSTER LINKS. It reports all buffer sizes as 0,
 // since messages stay in the operating system's buffers only for a moment.
 func clusterLinks(c *Context) {
-	type link struct {
-		direction, node string
-		since           int64
+	head, links := c.openArray(), 0
+	link := func(direction, node string, sinceMillis int64) {
+		if sinceMillis != 0 {
+			c.Fields("direction", direction, "node", node, "create-time", sinceMillis, "events", "r", "send-buffer-allocated", 0, "send-buffer-used", 0)
+			links++
+		}
 	}
-	var links []link
 	for _, n := range c.clusterMembers() {
-		if n.LinkSinceMillis != 0 {
-			links = append(links, link{"to", n.ID, n.LinkSinceMillis})
-		}
-		if n.InLinkSinceMillis != 0 {
-			links = append(links, link{"from", n.ID, n.InLinkSinceMillis})
-		}
+		link("to", n.ID, n.LinkSinceMillis)
+		link("from", n.ID, n.InLinkSinceMillis)
 	}
-	c.Array(len(links))
-	for _, l := range links {
-		c.Fields("direction", l.direction, "node", l.node, "create-time", l.since, "events", "r", "send-buffer-allocated", 0, "send-buffer-used", 0)
-	}
+	c.closeArray(head, links)
 }
 
 func failureReports(c *Context) {

@@ -1,9 +1,7 @@
 package command
 
 import (
-	"fmt"
-	"strings"
-
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 )
 
@@ -38,12 +36,8 @@ func dflySlotInfo(c *Context) {
 	}
 	slots := make([]slot.Slot, 0, len(c.Args)-3)
 	for at := 3; at < len(c.Args); at++ {
-		n, ok := c.IntArg(at)
+		n, ok := c.intBetween(at, 0, int64(c.Store.Count())-1, "ERR Invalid slot id")
 		if !ok {
-			return
-		}
-		if n < 0 || n >= int64(c.Store.Count()) {
-			c.Error("ERR Invalid slot id")
 			return
 		}
 		slots = append(slots, slot.Slot(n))
@@ -69,39 +63,20 @@ func dflyMigrationStatus(c *Context) {
 		peer      int
 	}
 	m := c.Cluster.Map()
-	slots := map[way][]slot.Slot{}
+	moving := map[way][]slot.Slot{}
 	for _, open := range m.Opened() {
 		w := way{open.Migrating, open.Peer}
-		slots[w] = append(slots[w], open.Slot)
+		moving[w] = append(moving[w], open.Slot)
 	}
-	var ways []way
-	for _, migrating := range []bool{false, true} {
+	head, n := c.openArray(), 0
+	for _, direction := range []string{"in", "out"} {
 		for peer, node := range m.Nodes() {
-			w := way{migrating, peer}
-			if slots[w] != nil && (len(c.Args) == 2 || string(c.Args[2]) == node.ID) {
-				ways = append(ways, w)
+			slots := moving[way{direction == "out", peer}]
+			if slots != nil && (len(c.Args) == 2 || string(c.Args[2]) == node.ID) {
+				c.row(direction, node.ID, "SYNC", lists.SumOf(slots, c.keysIn), "0", formatRanges(slot.Ranges(slots), "[%d, %d]", ", "))
+				n++
 			}
 		}
 	}
-	c.Array(len(ways))
-	for _, w := range ways {
-		direction := "in"
-		if w.migrating {
-			direction = "out"
-		}
-		keys := int64(0)
-		for _, s := range slots[w] {
-			keys += c.keysIn(s)
-		}
-		c.row(direction, m.Nodes()[w.peer].ID, "SYNC", keys, "0", bracketed(slot.Ranges(slots[w])))
-	}
-}
-
-// bracketed formats ranges as Dragonfly does: "[0, 9], [20, 20]".
-func bracketed(ranges []slot.Range) string {
-	texts := make([]string, len(ranges))
-	for i, r := range ranges {
-		texts[i] = fmt.Sprintf("[%d, %d]", r.First, r.Last)
-	}
-	return strings.Join(texts, ", ")
+	c.closeArray(head, n)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 	"slotbench/server/store"
 )
@@ -31,17 +32,13 @@ type slotStat struct {
 func slotStats(c *Context) {
 	switch kind := c.Args[2]; {
 	case isWord(kind, "slotsrange") && len(c.Args) == 5:
-		c.slotStatsOfRange()
+		if r, ok := c.slotRangeArg(3, slot.DefaultCount, "ERR Start slot number %d is greater than end slot number %d"); ok {
+			c.replySlotStats(c.ownSlotStats(r))
+		}
 	case isWord(kind, "orderby"):
 		c.slotStatsByMetric()
 	default:
 		c.Error("ERR unknown subcommand or wrong number of arguments for 'SLOT-STATS'. Try CLUSTER HELP.")
-	}
-}
-
-func (c *Context) slotStatsOfRange() {
-	if r, ok := c.slotRangeArg(3, slot.DefaultCount, "ERR Start slot number %d is greater than end slot number %d"); ok {
-		c.replySlotStats(c.ownSlotStats(r))
 	}
 }
 
@@ -83,60 +80,39 @@ func (c *Context) replySlotStats(stats []slotStat) {
 	}
 }
 
-// slotOrder holds the arguments of CLUSTER SLOT-STATS ORDERBY.
-type slotOrder struct {
-	of        func(store.Account) int64
-	limit     int
-	ascending bool
-}
-
-func (c *Context) slotOrder() (o slotOrder, ok bool) {
-	o.limit = int(slot.DefaultCount)
-	at := slices.IndexFunc(slotMetrics, func(m slotMetric) bool { return isWord(c.Args[3], m.name) })
-	if at < 0 {
+// slotStatsByMetric handles CLUSTER SLOT-STATS ORDERBY.
+func (c *Context) slotStatsByMetric() {
+	metric := lists.Find(slotMetrics, func(m *slotMetric) bool { return isWord(c.Args[3], m.name) })
+	if metric == nil {
 		c.Error("ERR Unrecognized sort metric for ORDERBY.")
-		return o, false
+		return
 	}
-	o.of = slotMetrics[at].of
-	limited, directed := false, false
+	limit, direction := int64(0), 0 // 0: not given; direction 1: ascending, -1: descending
 	for at := 4; at < len(c.Args); at++ {
 		twice := false
 		switch arg := c.Args[at]; {
 		case isWord(arg, "limit") && at+1 < len(c.Args):
-			twice, limited = limited, true
 			at++
-			n, isInt := parseInt(c.Args[at])
-			if !isInt || n < 1 || n > int64(slot.DefaultCount) {
-				c.Errorf("ERR Limit has to lie in between 1 and %d (maximum number of slots).", slot.DefaultCount)
-				return o, false
+			n, ok := c.validInt(at, 1, int64(slot.DefaultCount), "ERR Limit has to lie in between 1 and 16384 (maximum number of slots).")
+			if !ok {
+				return
 			}
-			o.limit = int(n)
-		case isWord(arg, "asc"), isWord(arg, "desc"):
-			twice, directed = directed, true
-			o.ascending = isWord(arg, "asc")
+			twice, limit = limit != 0, n
+		case isWord(arg, "asc"):
+			twice, direction = direction != 0, 1
+		case isWord(arg, "desc"):
+			twice, direction = direction != 0, -1
 		default:
 			c.Error(errSyntax)
-			return o, false
+			return
 		}
 		if twice {
 			c.Error("ERR Multiple filters of the same type are disallowed.")
-			return o, false
+			return
 		}
 	}
-	return o, true
-}
-
-func (c *Context) slotStatsByMetric() {
-	order, ok := c.slotOrder()
-	if !ok {
-		return
-	}
+	limit, direction = cmp.Or(limit, noLimit), cmp.Or(direction, -1)
 	stats := c.ownSlotStats(slot.Range{Last: slot.Slot(slot.DefaultCount - 1)})
-	slices.SortStableFunc(stats, func(a, b slotStat) int {
-		if order.ascending {
-			return cmp.Compare(order.of(a.account), order.of(b.account))
-		}
-		return cmp.Compare(order.of(b.account), order.of(a.account))
-	})
-	c.replySlotStats(stats[:min(order.limit, len(stats))])
+	slices.SortStableFunc(stats, func(a, b slotStat) int { return direction * cmp.Compare(metric.of(a.account), metric.of(b.account)) })
+	c.replySlotStats(stats[:min(limit, int64(len(stats)))])
 }

@@ -13,12 +13,10 @@ func syncSlots(c *Context) {
 	case isWord(verb, "capa"): // the other node announces what it supports, and expects no reply
 	case isWord(verb, "finish"):
 		c.Error("ERR No such slot migration job")
-	default:
-		if wordIndex(verb, "snapshot-eof", "request-pause", "paused", "request-failover", "failover-granted", "ack") < 0 {
-			c.Error(errSyntax)
-			return
-		}
+	case wordIndex(verb, "snapshot-eof", "request-pause", "paused", "request-failover", "failover-granted", "ack") >= 0:
 		c.Errorf("ERR CLUSTER SYNCSLOTS %s should only be used by slot migration clients", strings.ToUpper(string(verb)))
+	default:
+		c.Error(errSyntax)
 	}
 }
 

@@ -41,9 +41,8 @@ func eachElement(e store.Entry, visit func(element []byte) bool) {
 	}
 	switch {
 	case e.Type == store.SortedSet:
-		var z zset
-		z.hold(e)
-		z.eachFrom(0, false, func(member []byte, _ float64) bool { return visit(member) })
+		z := zsetOf(e)
+		z.eachFrom(0, func(member []byte, _ float64) bool { return visit(member) })
 	case len(e.Value) == 0:
 	case e.Type == store.Set && e.Form == store.Intset:
 		for i := range value.IntsetLen(e.Value) {

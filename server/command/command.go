@@ -14,8 +14,6 @@
 // NODE.
 package command
 
-import "strings"
-
 // Flags is a set of properties of a command. COMMAND shows most of them.
 type Flags uint32
 
@@ -162,26 +160,12 @@ type Command struct {
 	subs map[string]*Command // Subcommands by name
 }
 
-// FullName returns the name together with that of the container: "get",
-// "client|list".
-func (c *Command) FullName() string { return c.full }
-
 // arityOK reports whether the command accepts n arguments.
 func (c *Command) arityOK(n int) bool {
 	if c.Arity >= 0 {
 		return n == c.Arity
 	}
 	return n >= -c.Arity
-}
-
-// lacks reports whether args contain a subcommand that Redis has and this
-// server does not have.
-func (c *Command) lacks(args [][]byte) bool {
-	if c == nil || len(args) < 2 {
-		return false
-	}
-	_, absent := c.Absent[strings.ToLower(string(quoted(args[1], maxNameBytes)))]
-	return absent
 }
 
 // appendKeys appends the positions of the keys in args. It returns false if

@@ -11,7 +11,7 @@ const Version = "7.0.15"
 // ASKING.
 func connectionCommands() []Command {
 	const session = NoScript | Loading | Stale | Fast | NoAuth | AllowBusy
-	rows := []Command{
+	return []Command{
 		{Name: "ping", Arity: -1, Flags: Fast | WhenSubscribed, Run: ping},
 		{Name: "echo", Arity: 2, Flags: Loading | Stale | Fast, Run: func(c *Context) { c.Bulk(c.Args[1]) }},
 		{Name: "hello", Arity: -1, Flags: session, Run: hello},
@@ -23,12 +23,10 @@ func connectionCommands() []Command {
 		{Name: "quit", Arity: -1, Flags: session | AtOnce | WhenSubscribed, Run: quit},
 		{Name: "reset", Arity: 1, Flags: session | AtOnce | WhenSubscribed, Run: reset},
 		{Name: "client", Arity: -2, Subcommands: clientCommands(), Absent: absentClient},
+		{Name: "asking", Arity: 1, Flags: Fast, Categories: "connection", Run: func(c *Context) { c.setInCluster(&c.Client.Asking, true) }},
+		{Name: "readonly", Arity: 1, Flags: Loading | Stale | Fast, Categories: "connection", Run: func(c *Context) { c.setInCluster(&c.Client.ReadOnly, true) }},
+		{Name: "readwrite", Arity: 1, Flags: Loading | Stale | Fast, Categories: "connection", Run: func(c *Context) { c.setInCluster(&c.Client.ReadOnly, false) }},
 	}
-	return append(rows,
-		Command{Name: "asking", Arity: 1, Flags: Fast, Run: asking, Categories: "connection"},
-		Command{Name: "readonly", Arity: 1, Flags: Loading | Stale | Fast, Categories: "connection", Run: func(c *Context) { c.setReadOnly(true) }},
-		Command{Name: "readwrite", Arity: 1, Flags: Loading | Stale | Fast, Categories: "connection", Run: func(c *Context) { c.setReadOnly(false) }},
-	)
 }
 
 func ping(c *Context) {
@@ -48,7 +46,7 @@ func ping(c *Context) {
 	case 2:
 		c.Bulk(c.Args[1])
 	default:
-		c.Error("ERR wrong number of arguments for 'ping' command")
+		c.wrongCount(c.Command)
 	}
 }
 
@@ -66,7 +64,7 @@ func selectDB(c *Context) {
 	case c.Router != nil:
 		c.Error("ERR SELECT is not allowed in cluster mode")
 	default:
-		c.Error("ERR DB index is out of range")
+		c.Error(errDBIndex)
 	}
 }
 
@@ -86,21 +84,13 @@ func reset(c *Context) {
 
 const errNoCluster = "ERR This instance has cluster support disabled"
 
-func asking(c *Context) {
+// setInCluster sets a flag of the client that has a meaning only in a cluster.
+func (c *Context) setInCluster(flag *bool, on bool) {
 	if c.Router == nil {
 		c.Error(errNoCluster)
 		return
 	}
-	c.Client.Asking = true
-	c.OK()
-}
-
-func (c *Context) setReadOnly(on bool) {
-	if c.Router == nil {
-		c.Error(errNoCluster)
-		return
-	}
-	c.Client.ReadOnly = on
+	*flag = on
 	c.OK()
 }
 
@@ -144,7 +134,7 @@ func (c *Context) authenticate(user, password []byte) bool {
 }
 
 func hello(c *Context) {
-	proto := c.Client.Proto
+	proto, name := c.Client.Proto, c.Client.Name
 	if len(c.Args) > 1 {
 		n, ok := parseInt(c.Args[1])
 		switch {
@@ -157,8 +147,6 @@ func hello(c *Context) {
 		}
 		proto = int(n)
 	}
-	var name []byte
-	named := false
 	for at := 2; at < len(c.Args); at++ {
 		left := len(c.Args) - 1 - at
 		switch {
@@ -170,13 +158,13 @@ func hello(c *Context) {
 			at += 2
 		case isWord(c.Args[at], "setname") && left >= 1:
 			at++
-			name, named = c.Args[at], true
-			if !printableName(name) {
+			name = string(c.Args[at])
+			if !printableName(c.Args[at]) {
 				c.Error(errClientName)
 				return
 			}
 		default:
-			c.Errorf("ERR Syntax error in HELLO option '%s'", quoted(c.Args[at], maxQuotedBytes))
+			c.Errorf("ERR Syntax error in HELLO option '%s'", excerpt(c.Args[at]))
 			return
 		}
 	}
@@ -185,14 +173,7 @@ func hello(c *Context) {
 			"AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time")
 		return
 	}
-	c.Client.Proto = proto
-	if named {
-		c.Client.Name = string(name)
-	}
-	c.replyHello()
-}
-
-func (c *Context) replyHello() {
+	c.Client.Proto, c.Client.Name = proto, name
 	mode, role := "standalone", "master"
 	if c.Router != nil {
 		mode = "cluster"

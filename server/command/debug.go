@@ -89,7 +89,7 @@ func debug(c *Context) {
 			return
 		}
 	}
-	if why, absent := absentDebug[strings.ToUpper(string(quoted(name, maxNameBytes)))]; absent {
+	if why, absent := absentDebug[strings.ToUpper(lowerName(name))]; absent {
 		c.Errorf("ERR DEBUG %s is not supported: %s", strings.ToUpper(string(name)), why)
 		return
 	}
@@ -109,14 +109,11 @@ func (c *Context) debugAllowed() bool {
 }
 
 func (c *Context) debugHelp() {
-	c.Array(3 + 2*len(debugVerbs))
-	c.Simple("DEBUG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:")
+	var lines []string
 	for _, verb := range debugVerbs {
-		c.Simple(strings.TrimSpace(verb.name + " " + verb.syntax))
-		c.Simple("    " + verb.summary)
+		lines = append(lines, strings.TrimSpace(verb.name+" "+verb.syntax), "    "+verb.summary)
 	}
-	c.Simple("HELP")
-	c.Simple("    Prints this help.")
+	c.replyHelp(lines)
 }
 
 // debugSleep blocks the event loop for the given time, as Redis does. It
@@ -179,7 +176,7 @@ func debugObject(c *Context) {
 	}
 	usedAtMillis, _ := table.UsedAtMillis(key)
 	c.Simple(fmt.Sprintf("Value at:0x0 refcount:1 encoding:%s serializedlength:%d lru:%d lru_seconds_idle:%d",
-		encodings[e.Type](e, c.Node.Limits()), len(value.AppendDump(nil, e))-dumpFrameBytes, usedAtMillis/1000&maxLRUClock, max(0, c.NowMillis-usedAtMillis)/1000))
+		encoding(e, c.Node.Limits()), len(value.AppendDump(nil, e))-dumpFrameBytes, usedAtMillis/1000&maxLRUClock, max(0, c.NowMillis-usedAtMillis)/1000))
 }
 
 // dumpFrameBytes is the number of bytes that DUMP adds to a value: the type,

@@ -45,9 +45,8 @@ func (d *digest) add(e store.Entry) {
 	case store.Set:
 		eachElement(e, func(member []byte) bool { d.xor(member); return true })
 	case store.SortedSet:
-		var z zset
-		z.hold(e)
-		z.eachFrom(0, false, func(member []byte, score float64) bool {
+		z := zsetOf(e)
+		z.eachFrom(0, func(member []byte, score float64) bool {
 			d.pair(member, value.AppendScore(nil, score))
 			return true
 		})

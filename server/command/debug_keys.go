@@ -73,7 +73,7 @@ func debugPopulate(c *Context) {
 		c.wrongSubcommand()
 		return
 	}
-	count, ok := c.countArg(2)
+	count, ok := c.validInt(2, 0, noLimit, errNotPositive)
 	if !ok {
 		return
 	}
@@ -82,8 +82,7 @@ func debugPopulate(c *Context) {
 		prefix = string(c.Args[3])
 	}
 	if len(c.Args) > 4 {
-		if size, ok = parseInt(c.Args[4]); !ok || size < 0 || size > store.MaxValueBytes {
-			c.Error(errNotPositive)
+		if size, ok = c.validInt(4, 0, store.MaxValueBytes, errNotPositive); !ok {
 			return
 		}
 	}

@@ -24,13 +24,10 @@ var protocolSamples = []struct {
 		}
 	}},
 	{"null", (*Context).Null},
-	{"array", func(c *Context) {
-		c.Array(3)
-		c.countTo(3)
-	}},
+	{"array", func(c *Context) { c.row(0, 1, 2) }},
 	{"set", func(c *Context) {
 		c.Set(3)
-		c.countTo(3)
+		c.replyWith(0, 1, 2)
 	}},
 	{"map", func(c *Context) {
 		c.Map(3)
@@ -43,9 +40,7 @@ var protocolSamples = []struct {
 		if c.Client.Proto > 2 {
 			c.Out = append(c.Out, "|1\r\n"...)
 			c.BulkString("key-popularity")
-			c.Array(2)
-			c.BulkString("key:123")
-			c.Int(90)
+			c.row("key:123", 90)
 		}
 		c.BulkString("Some real reply following the attribute")
 	}},
@@ -62,13 +57,6 @@ var protocolSamples = []struct {
 	{"verbatim", func(c *Context) { c.Verbatim("This is a verbatim\nstring") }},
 	{"true", func(c *Context) { c.Out = resp.AppendBool(c.Out, c.Client.Proto, true) }},
 	{"false", func(c *Context) { c.Out = resp.AppendBool(c.Out, c.Client.Proto, false) }},
-}
-
-// countTo writes the integers from 0 to n-1 to the reply.
-func (c *Context) countTo(n int64) {
-	for i := range n {
-		c.Int(i)
-	}
 }
 
 func debugProtocol(c *Context) {

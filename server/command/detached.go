@@ -65,7 +65,7 @@ func (c *Context) runHolding() {
 		}
 		ready := make(chan struct{})
 		resume := func() { close(ready) }
-		if cmd.Flags&(Write|MayWrite) != 0 && (c.awaitKeys(c.positions, c.Args, resume) || !c.roamingLocked && c.heldBack(cmd.Flags, resume)) {
+		if cmd.Flags&(Write|MayWrite) != 0 && (c.awaitKeys(resume) || !c.roamingLocked && c.heldBack(cmd.Flags, resume)) {
 			c.release()
 			if !c.await(ready) {
 				return

@@ -68,6 +68,9 @@ func (c *Context) Run(p Prepared, bytesIn int) Outcome {
 		}
 		return Done
 	}
+	if outcome == Detached {
+		c.Client.Last = c.Command
+	}
 	if outcome == Parked || outcome == Detached {
 		c.Client.Asking = c.asking
 	}
@@ -95,7 +98,6 @@ func (c *Context) run() Outcome {
 	}
 	if cmd.First == 0 && cmd.Keys == nil {
 		if cmd.Flags&OffLoop != 0 || cmd.LeavesLoop != nil && cmd.LeavesLoop(c.Args) {
-			c.Client.Last = cmd
 			return Detached
 		}
 		c.execute(cmd)
@@ -105,7 +107,6 @@ func (c *Context) run() Outcome {
 		return Done
 	}
 	if c.bytesIn > lightBytes && c.manyArguments(cmd) {
-		c.Client.Last = cmd
 		return Detached
 	}
 	if cmd.Flags&Holding != 0 {
@@ -126,7 +127,6 @@ func (c *Context) runLocked(cmd *Command) Outcome {
 		return Done
 	}
 	if cmd.Flags&(OffLoop|hasWork) != 0 && (cmd.Flags&OffLoop != 0 || c.heavy(cmd)) {
-		c.Client.Last = cmd
 		return Detached
 	}
 	if cmd.Flags&Write != 0 {

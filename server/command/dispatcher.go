@@ -1,10 +1,12 @@
 package command
 
 import (
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"slotbench/internal/slot"
 	"slotbench/server/store"
 )
 
@@ -117,13 +119,23 @@ func NewDispatcher(config Config) *Dispatcher {
 	if config.Go == nil {
 		config.Go = func(do func()) { go do() }
 	}
+	if config.MigrateLinks == nil {
+		config.MigrateLinks = func() int { return 0 }
+	}
 	if config.NowMillis == nil {
 		config.NowMillis = func() int64 { return time.Now().UnixMilli() }
 	}
 	d := &Dispatcher{Config: config, table: newTable(append(groups(), config.Commands)), repeating: make(chan struct{}, 1)}
+	d.blocked.queues = make(map[string]*waitQueue)
+	d.blocked.waiters = make(map[int64]*Waiter)
+	d.latency.events = make(map[string]*latencyEvent)
+	d.localKeys.names = make(map[string]struct{})
+	d.monitors.clients = make(map[int64]func([]byte))
+	d.occupied.slots = make(map[slot.Slot]int)
 	d.SetSlowLog(DefaultSlowMicros, DefaultSlowEntries)
-	d.arena, _ = config.Store.(*store.Arena)
-	d.openEviction()
+	if arena, ok := config.Store.(*store.Arena); ok {
+		d.arena, d.eviction.evictor = arena, store.NewEvictor(arena, rand.Uint64, d.mayEvict)
+	}
 	d.scripting.open(d)
 	if watched, ok := config.Router.(interface{ OnChange(func()) }); ok {
 		watched.OnChange(d.topologyChanged)

@@ -2,6 +2,7 @@ package command
 
 import (
 	_ "embed"
+	"slices"
 	"strings"
 )
 
@@ -53,23 +54,26 @@ func (c *Context) help() {
 		c.Error(errNoCluster)
 		return
 	}
-	lines := []string{strings.ToUpper(container.Name) + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"}
+	var lines []string
 	for _, sub := range container.Subcommands {
 		if sub.Name == "help" || !c.has(&sub) {
 			continue
 		}
 		lines = append(lines, strings.TrimSpace(strings.ToUpper(sub.Name)+" "+sub.Syntax), "    "+sub.Summary+".")
 	}
-	lines = append(lines, "HELP", "    Prints this help.")
-	c.Array(len(lines))
-	for _, line := range lines {
-		c.Simple(line)
-	}
+	c.replyHelp(lines)
+}
+
+// replyHelp replies to the subcommand HELP. lines describes the other
+// subcommands.
+func (c *Context) replyHelp(lines []string) {
+	title := strings.ToUpper(string(c.Args[0])) + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"
+	c.simpleStrings(c.Array, slices.Concat([]string{title}, lines, []string{"HELP", "    Prints this help."}))
 }
 
 // wrongSubcommand replies with the error for a subcommand that does not exist
 // or has a wrong number of arguments.
 func (c *Context) wrongSubcommand() {
 	c.Errorf("ERR unknown subcommand or wrong number of arguments for '%s'. Try %s HELP.",
-		quoted(c.Args[1], maxQuotedBytes), strings.ToUpper(string(c.Args[0])))
+		excerpt(c.Args[1]), strings.ToUpper(string(c.Args[0])))
 }

@@ -48,23 +48,15 @@ func (c *Context) restoreOptions() (o restoreOptions, ok bool) {
 			o.absolute = true
 		case isWord(arg, "idletime") && more && o.frequency < 0:
 			at++
-			n, ok := c.IntArg(at)
+			n, ok := c.intBetween(at, 0, noLimit, "ERR Invalid IDLETIME value, must be >= 0")
 			if !ok {
-				return o, false
-			}
-			if n < 0 {
-				c.Error("ERR Invalid IDLETIME value, must be >= 0")
 				return o, false
 			}
 			idle, o.idleSeconds = true, min(n, store.MaxIdleSeconds)
 		case isWord(arg, "freq") && more && !idle:
 			at++
-			n, ok := c.IntArg(at)
+			n, ok := c.intBetween(at, 0, store.MaxFrequency, "ERR Invalid FREQ value, must be >= 0 and <= 255")
 			if !ok {
-				return o, false
-			}
-			if n < 0 || n > store.MaxFrequency {
-				c.Error("ERR Invalid FREQ value, must be >= 0 and <= 255")
 				return o, false
 			}
 			o.frequency = int(n)
@@ -87,12 +79,8 @@ func restore(c *Context) {
 		c.Error("BUSYKEY Target key name already exists.")
 		return
 	}
-	ttl, ok := c.IntArg(2)
+	ttl, ok := c.intBetween(2, 0, noLimit, "ERR Invalid TTL value, must be >= 0")
 	if !ok {
-		return
-	}
-	if ttl < 0 {
-		c.Error("ERR Invalid TTL value, must be >= 0")
 		return
 	}
 	e, err := value.ReadDump(c.Args[3], c.Node.Limits())

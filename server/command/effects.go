@@ -1,6 +1,7 @@
 package command
 
 import (
+	"slices"
 	"strconv"
 
 	"slotbench/internal/resp"
@@ -112,12 +113,7 @@ func (c *Context) effectOfSet(key, value []byte, atMillis int64) {
 // effectWithoutGet records the running SET, but without the option GET.
 func (c *Context) effectWithoutGet() {
 	if c.recording() {
-		args := append([][]byte(nil), c.Args[1:3]...)
-		for _, word := range c.Args[3:] {
-			if !isWord(word, "get") {
-				args = append(args, word)
-			}
-		}
-		c.Effect("SET", args...)
+		options := slices.DeleteFunc(slices.Clone(c.Args[3:]), func(word []byte) bool { return isWord(word, "get") })
+		c.Effect("SET", slices.Concat(c.Args[1:3], options)...)
 	}
 }

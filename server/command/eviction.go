@@ -2,7 +2,6 @@ package command
 
 import (
 	"math"
-	"math/rand/v2"
 	"runtime"
 	"sync/atomic"
 	"time"
@@ -111,13 +110,6 @@ func (e Eviction) nanos() int64 {
 		return int64(10 * unit * math.Pow(1.15, float64(e.Tenacity-10)))
 	}
 	return math.MaxInt64
-}
-
-// openEviction prepares eviction. It does nothing if the store is not an Arena.
-func (d *Dispatcher) openEviction() {
-	if d.arena != nil {
-		d.eviction.evictor = store.NewEvictor(d.arena, rand.Uint64, d.mayEvict)
-	}
 }
 
 // mayEvict reports whether a key may be evicted. If key is nil, it reports

@@ -30,7 +30,7 @@ type expireOptions struct{ nx, xx, gt, lt bool }
 func (c *Context) expireOptions(args [][]byte) (o expireOptions, ok bool) {
 	for _, arg := range args {
 		if !setOption(arg, option{"nx", &o.nx}, option{"xx", &o.xx}, option{"gt", &o.gt}, option{"lt", &o.lt}) {
-			c.Errorf("ERR Unsupported option %s", quoted(arg, maxQuotedBytes))
+			c.Errorf("ERR Unsupported option %s", excerpt(arg))
 			return o, false
 		}
 	}

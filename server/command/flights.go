@@ -1,6 +1,7 @@
 package command
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -135,16 +136,11 @@ func (f *Flights) Await(key []byte, resume func()) bool {
 // awaitFlight reports whether the command must wait because one of its keys is
 // in flight or its slot is held. If so, the client will be resumed afterwards.
 func (c *Context) awaitFlight() bool {
-	return c.Flights.active.Load() != 0 && c.awaitKeys(c.positions, c.Args, c.Client.Resume)
+	return c.Flights.active.Load() != 0 && c.awaitKeys(c.Client.Resume)
 }
 
-// awaitKeys reports whether one of the keys at the given positions in args is
-// in flight, or its slot is held. If so, resume is called afterwards.
-func (c *Context) awaitKeys(positions []int, args [][]byte, resume func()) bool {
-	for _, at := range positions {
-		if c.Flights.Await(args[at], resume) {
-			return true
-		}
-	}
-	return false
+// awaitKeys reports whether one of the command's keys is in flight, or its slot
+// is held. If so, resume is called afterwards.
+func (c *Context) awaitKeys(resume func()) bool {
+	return slices.ContainsFunc(c.positions, func(at int) bool { return c.Flights.Await(c.Args[at], resume) })
 }

@@ -43,7 +43,7 @@ func functionList(c *Context) {
 			}
 			named = true
 		default:
-			c.Errorf("ERR Unknown argument %s", quoted(word, maxQuotedBytes))
+			c.Errorf("ERR Unknown argument %s", excerpt(word))
 			return
 		}
 	}

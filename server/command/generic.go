@@ -164,11 +164,7 @@ func copyKey(c *Context) {
 // dbArg parses an argument that must be the number of a database. If ok is
 // false, dbArg has replied with an error.
 func (c *Context) dbArg(at int) (n int64, ok bool) {
-	if n, ok = c.IntArg(at); ok && n != int64(int32(n)) {
-		c.Errorf("ERR value is out of range, value must between %d and %d", math.MinInt32, math.MaxInt32)
-		return n, false
-	}
-	return n, ok
+	return c.intBetween(at, math.MinInt32, math.MaxInt32, "ERR value is out of range, value must between -2147483648 and 2147483647")
 }
 
 func move(c *Context) {

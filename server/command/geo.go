@@ -1,11 +1,10 @@
 package command
 
 import (
-	"math"
 	"strconv"
+	"strings"
 
 	"slotbench/internal/geo"
-	"slotbench/internal/resp"
 )
 
 // geoCommands returns the geo commands. They store places as members of a
@@ -48,23 +47,17 @@ func (c *Context) placeArgs(at int) (p geo.Place, ok bool) {
 	return p, true
 }
 
-// sixDecimals formats a number with six decimals, as C does with %f.
+// sixDecimals formats a number as C does with %f. Unlike Go, C writes an
+// infinity as "inf" or "-inf".
 func sixDecimals(f float64) string {
-	switch {
-	case math.IsInf(f, 1):
-		return "inf"
-	case math.IsInf(f, -1):
-		return "-inf"
-	}
-	return strconv.FormatFloat(f, 'f', 6, 64)
+	return strings.ToLower(strings.TrimPrefix(strconv.FormatFloat(f, 'f', 6, 64), "+"))
 }
 
 // unitArg parses a unit such as km, and returns its length in metres. If ok is
 // false, unitArg has replied with an error.
 func (c *Context) unitArg(at int) (metres float64, ok bool) {
-	unit := wordIndex(c.Args[at], "m", "km", "ft", "mi")
-	if unit < 0 {
-		c.Error("ERR unsupported unit provided. please use M, KM, FT, MI")
+	unit, ok := c.wordArg(at, "ERR unsupported unit provided. please use M, KM, FT, MI", "m", "km", "ft", "mi")
+	if !ok {
 		return 0, false
 	}
 	return [...]float64{1, 1000, 0.3048, 1609.34}[unit], true
@@ -73,18 +66,9 @@ func (c *Context) unitArg(at int) (metres float64, ok bool) {
 func geoAdd(c *Context) {
 	var o addOptions
 	places := 2
-options:
-	for ; places < len(c.Args); places++ {
-		switch wordIndex(c.Args[places], "nx", "xx", "ch") {
-		case 0:
-			o.onlyNew = true
-		case 1:
-			o.onlyOld = true
-		case 2:
-			o.countChanged = true
-		default:
-			break options
-		}
+	options := []option{{"nx", &o.onlyNew}, {"xx", &o.onlyOld}, {"ch", &o.countChanged}}
+	for places < len(c.Args) && setOption(c.Args[places], options...) {
+		places++
 	}
 	if n := len(c.Args) - places; n == 0 || n%3 != 0 || o.onlyNew && o.onlyOld {
 		c.Error(errSyntax)
@@ -160,14 +144,8 @@ func (c *Context) eachPlace(missing func(), reply func(geo.Place)) {
 // place replies with the longitude and the latitude of a place.
 func (c *Context) place(p geo.Place) {
 	c.Array(2)
-	for _, degrees := range [...]float64{p.Longitude, p.Latitude} {
-		text := geo.AppendDegrees(c.scratch[:0], degrees)
-		if c.Client.Proto < 3 {
-			c.Out = resp.AppendBulk(c.Out, text)
-			continue
-		}
-		c.Out = append(append(append(c.Out, ','), text...), '\r', '\n')
-	}
+	c.doubleText(geo.AppendDegrees(c.scratch[:0], p.Longitude))
+	c.doubleText(geo.AppendDegrees(c.scratch[:0], p.Latitude))
 }
 
 // distance writes a distance with four decimals to the reply.

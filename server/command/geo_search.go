@@ -105,10 +105,7 @@ func (c *Context) geoOption(q *geoQuery, kind geoKind, at int) (used int, ok boo
 	case isWord(word, "desc"):
 		q.sorted, q.farther = true, true
 	case isWord(word, "count") && left >= 1:
-		if q.count, ok = c.IntArg(at + 1); ok && q.count <= 0 {
-			c.Error("ERR COUNT must be > 0")
-			return 0, false
-		}
+		q.count, ok = c.intBetween(at+1, 1, noLimit, "ERR COUNT must be > 0")
 		return 1, ok
 	case kind < searchArea && c.Command.Flags&Write != 0 && left >= 1 && wordIndex(word, "store", "storedist") >= 0:
 		q.store, q.distances = c.Args[at+1], isWord(word, "storedist")
@@ -315,8 +312,7 @@ func placesAround(kind geoKind) func(*Context) int {
 		}
 		n = 0
 		c.withoutReply(func() {
-			q := geoQuery{}
-			q.source.hold(e)
+			q := geoQuery{source: zsetOf(e)}
 			if !c.parseSearch(&q, kind) {
 				return
 			}

@@ -146,21 +146,21 @@ func meet(c *Context, g Gossiping) {
 	}
 	port, ok := parseInt(c.Args[3])
 	if !ok {
-		c.Errorf("ERR Invalid TCP base port specified: %s", quoted(c.Args[3], maxQuotedBytes))
+		c.Errorf("ERR Invalid TCP base port specified: %s", excerpt(c.Args[3]))
 		return
 	}
 	busPort := port + busPortDistance
 	if len(c.Args) == 5 {
 		if busPort, ok = parseInt(c.Args[4]); !ok {
-			c.Errorf("ERR Invalid TCP bus port specified: %s", quoted(c.Args[4], maxQuotedBytes))
+			c.Errorf("ERR Invalid TCP bus port specified: %s", excerpt(c.Args[4]))
 			return
 		}
 	}
 	if port < 1 || port > 65535 || busPort < 1 || busPort > 65535 {
-		c.Errorf("ERR Invalid node address specified: %s:%s", quoted(c.Args[2], maxQuotedBytes), quoted(c.Args[3], maxQuotedBytes))
+		c.Errorf("ERR Invalid node address specified: %s:%s", excerpt(c.Args[2]), excerpt(c.Args[3]))
 		return
 	}
-	c.okOrError(g.Meet(string(quoted(c.Args[2], maxQuotedBytes)), int(port), int(busPort)))
+	c.okOrError(g.Meet(string(excerpt(c.Args[2])), int(port), int(busPort)))
 }
 
 func clusterReset(c *Context, g Gossiping) {

@@ -28,16 +28,8 @@ func hashCommands() []Command {
 		{Name: "hstrlen", Arity: 3, Flags: ReadOnly | Fast, First: 1, KeySpec: "RO", Run: hStrLen},
 		{Name: "hexists", Arity: 3, Flags: ReadOnly | Fast, First: 1, KeySpec: "RO", Run: hExists},
 		{Name: "hrandfield", Arity: -2, Flags: ReadOnly, First: 1, KeySpec: "RO ACCESS", Run: hRandField},
-		{Name: "hscan", Arity: -3, Flags: ReadOnly, First: 1, KeySpec: "RO ACCESS", Run: hScan},
+		{Name: "hscan", Arity: -3, Flags: ReadOnly, First: 1, KeySpec: "RO ACCESS", Run: func(c *Context) { c.scanCollection(store.Hash) }},
 	}
-}
-
-// hashEncoding returns the encoding of a hash, as OBJECT ENCODING shows it.
-func hashEncoding(e store.Entry, _ *Limits) string {
-	if e.Object != nil {
-		return "hashtable"
-	}
-	return "listpack"
 }
 
 // hashLen returns the number of fields. If the key does not exist, it returns
@@ -123,15 +115,12 @@ func hMGet(c *Context) {
 const replyHeadBytes = 8
 
 func hGetAll(c *Context) {
-	e, found, ok := c.collection(c.Args[1], store.Hash)
+	e, _, ok := c.collection(c.Args[1], store.Hash)
 	if !ok {
 		return
 	}
 	n := hashLen(e)
 	c.Map(n)
-	if !found {
-		return
-	}
 	if e.Object != nil {
 		eachField(e, func(field, value listpack.Value) {
 			c.Bulk(field.Text)
@@ -153,14 +142,11 @@ func hVals(c *Context) { c.fieldsOrValues(true) }
 // fieldsOrValues replies with all values of a hash if values is true, and
 // otherwise with all fields.
 func (c *Context) fieldsOrValues(values bool) {
-	e, found, ok := c.collection(c.Args[1], store.Hash)
+	e, _, ok := c.collection(c.Args[1], store.Hash)
 	if !ok {
 		return
 	}
 	c.Array(hashLen(e))
-	if !found {
-		return
-	}
 	eachField(e, func(field, value listpack.Value) {
 		if values {
 			c.element(value)
@@ -188,19 +174,4 @@ func hExists(c *Context) {
 		_, found := fieldValue(e, c.Args[2])
 		c.truth(found)
 	}
-}
-
-func hScan(c *Context) {
-	s, e, ok := c.scanCollection(store.Hash)
-	if !ok {
-		return
-	}
-	next := uint64(0)
-	if h, large := e.Object.(*value.Hash); large {
-		next = h.Scan(s.cursor, s.count, func(field, value []byte) { s.add(field, value) })
-	} else {
-		var a, b [maxIntBytes]byte
-		eachField(e, func(field, value listpack.Value) { s.add(field.Bytes(a[:]), value.Bytes(b[:])) })
-	}
-	c.endScan(&s, next)
 }

@@ -33,62 +33,82 @@ func (s *sampler) take() bool {
 // different ones were found than to visit all `of` elements.
 func sparse(want, of int) bool { return want*3 < of }
 
-// randomCount parses the number of random elements that a client requests. If
-// it is negative, repeat is true, and elements may repeat. If ok is false,
-// randomCount has replied with an error.
-func (c *Context) randomCount(at int) (n int, repeat, ok bool) {
-	count, ok := c.IntArg(at)
-	switch {
-	case !ok:
-		return 0, false, false
-	case count == math.MinInt64:
-		c.Errorf("ERR value is out of range, value must between %d and %d", -math.MaxInt64, math.MaxInt64)
-		return 0, false, false
-	case count < 0:
-		return int(-count), true, true
+// randomQuery describes the elements with which HRANDFIELD, SRANDMEMBER or
+// ZRANDMEMBER must reply.
+type randomQuery struct {
+	entry  store.Entry // the collection
+	n      int         // number of elements; at most the size of the collection, unless repeat is true
+	repeat bool        // an element may be chosen several times
+	shape  pairShape
+}
+
+// beginRandom parses the arguments key [count [option]] and looks up the key.
+// If there is a count, it also begins the array of the reply. If ok is false,
+// beginRandom has written the whole reply.
+func (c *Context) beginRandom(want store.Type, option string) (q randomQuery, ok bool) {
+	if len(c.Args) == 2 {
+		e, found, ok := c.collection(c.Args[1], want)
+		if ok && !found {
+			c.Null()
+		}
+		return randomQuery{entry: e, n: 1, repeat: true}, ok && found
 	}
-	return int(count), false, true
+	count, ok := c.intBetween(2, -math.MaxInt64, math.MaxInt64,
+		"ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807")
+	if !ok {
+		return q, false
+	}
+	withValues := len(c.Args) == 4 && isWord(c.Args[3], option)
+	q = randomQuery{n: int(max(count, -count)), repeat: count < 0, shape: c.shapeOf(withValues)}
+	switch {
+	case len(c.Args) > 3 && !withValues:
+		c.Error(errSyntax)
+		return q, false
+	case withValues && q.n > math.MaxInt64/2:
+		c.Error(errRange)
+		return q, false
+	}
+	if q.entry, _, ok = c.collection(c.Args[1], want); !ok {
+		return q, false
+	}
+	switch size := collectionLen(q.entry); {
+	case size == 0 || !q.repeat:
+		q.n = min(q.n, size)
+	case q.n > maxRandomPicks:
+		c.Error(errRange)
+		return q, false
+	}
+	c.beginMembers(q.n, q.shape)
+	return q, true
+}
+
+// collectionLen returns the number of elements of a hash, set or sorted set. If
+// the key does not exist, it returns 0.
+func collectionLen(e store.Entry) int {
+	switch e.Type {
+	case store.Hash:
+		return hashLen(e)
+	case store.Set:
+		return setLen(e)
+	}
+	z := zsetOf(e)
+	return z.size()
 }
 
 func hRandField(c *Context) {
-	if len(c.Args) == 2 {
-		c.oneRandomField()
-		return
-	}
-	count, repeat, withValues, ok := c.randomArgs("withvalues")
+	q, ok := c.beginRandom(store.Hash, "withvalues")
 	if !ok {
 		return
 	}
-	e, _, ok := c.collection(c.Args[1], store.Hash)
-	if !ok {
-		return
-	}
-	n, ok := c.picks(count, repeat, hashLen(e))
-	if !ok {
-		return
-	}
-	shape := c.shapeOf(withValues)
-	c.beginMembers(n, shape)
-	c.randomFields(e, n, repeat, func(field, value listpack.Value) {
-		if shape == valueInPair {
+	c.randomFields(q.entry, q.n, q.repeat, func(field, value listpack.Value) {
+		if q.shape == valueInPair {
 			c.Array(2)
 		}
 		c.element(field)
-		if shape != withoutValue {
+		if q.shape != withoutValue {
 			c.element(value)
 		}
 	})
-}
-
-func (c *Context) oneRandomField() {
-	e, found, ok := c.collection(c.Args[1], store.Hash)
-	switch {
-	case !ok:
-	case !found:
-		c.Null()
-	default:
-		c.randomFields(e, 1, true, func(field, _ listpack.Value) { c.element(field) })
-	}
 }
 
 // randomFields calls visit for n random fields of a hash. If repeat is false,
@@ -145,39 +165,4 @@ func randomElements(lp []byte, n, step int, random func() uint64, visit func(at 
 	for range n {
 		visit(positions[random()%count])
 	}
-}
-
-// randomArgs parses the arguments [count [option]] of HRANDFIELD and
-// ZRANDMEMBER. If the client has given the option, `with` is true. If ok is
-// false, randomArgs has replied with an error.
-func (c *Context) randomArgs(option string) (n int, repeat, with, ok bool) {
-	if n, repeat, ok = c.randomCount(2); !ok {
-		return 0, false, false, false
-	}
-	with = len(c.Args) == 4 && isWord(c.Args[3], option)
-	switch {
-	case len(c.Args) > 3 && !with:
-		c.Error(errSyntax)
-		return 0, false, false, false
-	case with && n > math.MaxInt64/2:
-		c.Error(errRange)
-		return 0, false, false, false
-	}
-	return n, repeat, with, true
-}
-
-// picks returns how many random elements the reply must have. The client has
-// requested count, and the collection has size elements. If ok is false, picks
-// has replied with an error.
-func (c *Context) picks(count int, repeat bool, size int) (n int, ok bool) {
-	switch {
-	case size == 0:
-		return 0, true
-	case !repeat:
-		return min(count, size), true
-	case count > maxRandomPicks:
-		c.Error(errRange)
-		return 0, false
-	}
-	return count, true
 }

@@ -122,12 +122,10 @@ func setAll(h *value.Hash, pairs [][]byte) (added int64) {
 // pairs are not in lp.
 func (c *Context) setLarge(key []byte, e store.Entry, lp []byte, pairs [][]byte) (added int64) {
 	h := value.NewHash()
-	if len(lp) > 0 {
-		eachField(store.Entry{Value: lp}, func(field, value listpack.Value) {
-			var a, b [maxIntBytes]byte
-			h.Set(field.Bytes(a[:]), value.Bytes(b[:]))
-		})
-	}
+	eachField(store.Entry{Value: lp}, func(field, value listpack.Value) {
+		var a, b [maxIntBytes]byte
+		h.Set(field.Bytes(a[:]), value.Bytes(b[:]))
+	})
 	added = setAll(h, pairs)
 	c.TableOf(key).Set(key, store.Entry{Type: store.Hash, Object: h, ExpireAtMillis: e.ExpireAtMillis})
 	return added

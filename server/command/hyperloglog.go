@@ -2,7 +2,6 @@ package command
 
 import (
 	"encoding/binary"
-	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -215,7 +214,7 @@ func pfDebug(c *Context) {
 			c.Int(int64(hyperloglog.Rank(s, register)))
 		}
 	default:
-		c.Errorf("ERR Unknown PFDEBUG subcommand '%s'", quoted(how, maxQuotedBytes))
+		c.Errorf("ERR Unknown PFDEBUG subcommand '%s'", excerpt(how))
 	}
 }
 
@@ -247,7 +246,7 @@ func pfSelfTest(c *Context) {
 		b, errB := hyperloglog.Count(dense)
 		off, tolerated := math.Abs(float64(b)-float64(n)), math.Ceil(selfTestDeviation*1.04/math.Sqrt(hyperloglog.Len)*float64(n))
 		if errA != nil || errB != nil || a != b || off > tolerated {
-			c.Error(fmt.Sprintf("ERR TESTFAILED %d elements: the sparse form has %d, the dense one %d", n, a, b))
+			c.Errorf("ERR TESTFAILED %d elements: the sparse form has %d, the dense one %d", n, a, b)
 			return
 		}
 	}

@@ -37,11 +37,11 @@ func (i *Importer) Apply(args [][]byte, text []byte, mine func(slot.Slot) bool) 
 	cmd, _ := c.find(args)
 	switch {
 	case cmd == nil || cmd.Flags&(Admin|Alone|AllSlots) != 0:
-		return ImportError(fmt.Sprintf("the other node sent %s, which changes no keys of a slot here", quoted(args[0], maxQuotedBytes)))
+		return ImportError(fmt.Sprintf("the other node sent %s, which changes no keys of a slot here", excerpt(args[0])))
 	case cmd.Name == "ping", cmd.Name == "select" && len(args) == 2 && isWord(args[1], "0"):
 		return nil
 	case cmd.Name == "select":
-		return ImportError(fmt.Sprintf("the slots have keys in database %s, and there is only database 0 here", quoted(args[1], maxQuotedBytes)))
+		return ImportError(fmt.Sprintf("the slots have keys in database %s, and there is only database 0 here", excerpt(args[1])))
 	}
 	positions, ok := cmd.appendKeys(nil, args)
 	if !ok || len(positions) == 0 {
@@ -59,7 +59,7 @@ func (i *Importer) Apply(args [][]byte, text []byte, mine func(slot.Slot) bool) 
 	var refusal error
 	err := i.together(func() {
 		if reply := i.applier.Apply(args, len(text)); len(reply) > 0 && reply[0] == '-' {
-			refusal = ImportError(fmt.Sprintf("%s: %s", cmd.full, quoted(reply[1:], maxQuotedBytes)))
+			refusal = ImportError(fmt.Sprintf("%s: %s", cmd.full, excerpt(reply[1:])))
 			return
 		}
 		i.record(text)

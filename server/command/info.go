@@ -17,27 +17,27 @@ import (
 	"slotbench/server/store"
 )
 
-// infoSections holds the sections of INFO in their order. If more is true, the
+// infoSections holds the sections of INFO in their order. An optional
 // section appears only if the client names it, or requests "all" or
 // "everything".
 var infoSections = []struct {
-	name  string
-	more  bool // not among the default sections
-	write func(*infoPage)
+	title    string
+	optional bool
+	write    func(*infoPage)
 }{
-	{"server", false, infoServer},
-	{"clients", false, infoClients},
-	{"memory", false, infoMemory},
-	{"persistence", false, infoPersistence},
-	{"stats", false, infoStats},
-	{"replication", false, infoReplication},
-	{"cpu", false, infoCPU},
-	{"modules", false, func(*infoPage) {}},
-	{"commandstats", true, infoCommandStats},
-	{"errorstats", false, infoErrorStats},
-	{"latencystats", true, infoLatencyStats},
-	{"cluster", false, infoCluster},
-	{"keyspace", false, infoKeyspace},
+	{"Server", false, infoServer},
+	{"Clients", false, infoClients},
+	{"Memory", false, infoMemory},
+	{"Persistence", false, infoPersistence},
+	{"Stats", false, infoStats},
+	{"Replication", false, infoReplication},
+	{"CPU", false, infoCPU},
+	{"Modules", false, func(*infoPage) {}},
+	{"Commandstats", true, infoCommandStats},
+	{"Errorstats", false, infoErrorStats},
+	{"Latencystats", true, infoLatencyStats},
+	{"Cluster", false, infoCluster},
+	{"Keyspace", false, infoKeyspace},
 }
 
 // infoPage holds the reply to INFO while the sections write their lines.
@@ -63,17 +63,13 @@ func info(c *Context) {
 	page := &infoPage{Context: c, node: c.Node.Info(), account: store.Total(c.Store), replication: c.replicationState()}
 	page.figures = c.memory(page.node, page.account)
 	for _, section := range infoSections {
-		if !all && !wanted[section.name] && (section.more || !defaults) {
+		if !all && !wanted[strings.ToLower(section.title)] && (section.optional || !defaults) {
 			continue
 		}
 		if page.text.Len() > 0 {
 			page.text.WriteString("\r\n")
 		}
-		title := strings.ToUpper(section.name[:1]) + section.name[1:]
-		if section.name == "cpu" {
-			title = "CPU"
-		}
-		page.text.WriteString("# " + title + "\r\n")
+		page.text.WriteString("# " + section.title + "\r\n")
 		section.write(page)
 	}
 	c.Verbatim(page.text.String())
@@ -232,7 +228,7 @@ func infoStats(p *infoPage) {
 		"pubsub_patterns", p.pubsub.channels(toPattern),
 		"pubsubshard_channels", p.pubsub.channels(toShard),
 		"latest_fork_usec", 0, "total_forks", 0,
-		"migrate_cached_sockets", p.migrateLinks(),
+		"migrate_cached_sockets", p.MigrateLinks(),
 		"slave_expires_tracked_keys", p.localKeys.len(),
 		"active_defrag_hits", 0, "active_defrag_misses", 0, "active_defrag_key_hits", 0, "active_defrag_key_misses", 0,
 		"total_active_defrag_time", 0, "current_active_defrag_time", 0,
@@ -252,15 +248,6 @@ func (d *Dispatcher) received() int64 {
 		return 0
 	}
 	return d.Following.Received()
-}
-
-// migrateLinks returns the number of connections that MIGRATE keeps open to use
-// again.
-func (d *Dispatcher) migrateLinks() int {
-	if d.MigrateLinks == nil {
-		return 0
-	}
-	return d.MigrateLinks()
 }
 
 func infoCPU(p *infoPage) {
@@ -310,24 +297,14 @@ func infoErrorStats(p *infoPage) {
 	}
 }
 
-// infoPercentiles holds the percentiles that the section latencystats of INFO
-// shows.
-var infoPercentiles = []float64{50, 99, 99.9}
-
 func infoLatencyStats(p *infoPage) {
 	for _, cmd := range p.all {
 		counts, calls := p.durationsOf(cmd)
 		if calls == 0 || p.latency.hidden.Load() {
 			continue
 		}
-		text := ""
-		for _, percent := range infoPercentiles {
-			if text != "" {
-				text += ","
-			}
-			text += fmt.Sprintf("p%s=%.3f", strconv.FormatFloat(percent, 'f', -1, 64), float64(percentile(&counts, calls, percent/100))/1000)
-		}
-		p.line("latency_percentiles_usec_"+cmd.full, text)
+		micros := func(percent float64) float64 { return float64(percentile(&counts, calls, percent/100)) / 1000 }
+		p.line("latency_percentiles_usec_"+cmd.full, fmt.Sprintf("p50=%.3f,p99=%.3f,p99.9=%.3f", micros(50), micros(99), micros(99.9)))
 	}
 }
 

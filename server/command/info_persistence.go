@@ -32,8 +32,6 @@ func infoPersistence(p *infoPage) {
 		"rdb_last_load_keys_loaded", s.LoadedKeys,
 	)
 	infoAppendOnly(p)
-	p.lines("module_fork_in_progress", 0, "module_fork_last_cow_size", 0)
-	infoAppendOnlySizes(p)
 	if s.Loading != nil {
 		infoLoading(p, s.Loading)
 	}
@@ -42,10 +40,7 @@ func infoPersistence(p *infoPage) {
 // infoLoading writes the lines that INFO has while the server is loading its
 // data.
 func infoLoading(p *infoPage, l *LoadingState) {
-	percent, left := 0.0, int64(1)
-	if l.TotalBytes > 0 {
-		percent = 100 * share(l.LoadedBytes, l.TotalBytes)
-	}
+	left := int64(1)
 	if l.LoadedBytes > 0 {
 		left = l.Seconds * max(0, l.TotalBytes-l.LoadedBytes) / l.LoadedBytes
 	}
@@ -54,7 +49,7 @@ func infoLoading(p *infoPage, l *LoadingState) {
 		"loading_total_bytes", l.TotalBytes,
 		"loading_rdb_used_mem", l.UsedMemory,
 		"loading_loaded_bytes", l.LoadedBytes,
-		"loading_loaded_perc", fmt.Sprintf("%.2f", percent),
+		"loading_loaded_perc", fmt.Sprintf("%.2f", 100*share(l.LoadedBytes, l.TotalBytes)),
 		"loading_eta_seconds", left,
 	)
 }

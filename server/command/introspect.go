@@ -61,9 +61,9 @@ func (t *table) named(name []byte) *Command {
 func (c *Context) describeCommand(cmd *Command) {
 	c.Array(10)
 	c.replyWith(cmd.full, cmd.Arity)
-	c.simpleSet(cmd.flagNames())
+	c.simpleStrings(c.Set, cmd.flagNames())
 	c.replyWith(cmd.First, cmd.Last, cmd.Step)
-	c.simpleSet(cmd.categories())
+	c.simpleStrings(c.Set, cmd.categories())
 	c.bulkStrings(c.Set, cmd.Tips)
 	c.keySpecs(cmd)
 	if len(cmd.Subcommands) == 0 {
@@ -73,14 +73,6 @@ func (c *Context) describeCommand(cmd *Command) {
 	c.Array(len(cmd.Subcommands))
 	for i := range cmd.Subcommands {
 		c.describeCommand(&cmd.Subcommands[i])
-	}
-}
-
-// simpleSet replies with a set. Its elements are simple strings.
-func (c *Context) simpleSet(words []string) {
-	c.Set(len(words))
-	for _, word := range words {
-		c.Simple(word)
 	}
 }
 
@@ -160,10 +152,10 @@ func commandDocs(c *Context) {
 func (c *Context) document(cmd *Command) {
 	fields := []any{"summary", cmd.Summary, "since", cmd.Since, "group", cmd.Group, "complexity", cmd.Complexity}
 	if cmd.Internal {
-		fields = append(fields, "doc_flags", func() { c.simpleSet([]string{"syscmd"}) })
+		fields = append(fields, "doc_flags", func() { c.simpleStrings(c.Set, []string{"syscmd"}) })
 	}
 	if cmd.DeprecatedSince != "" {
-		fields = append(fields, "doc_flags", func() { c.simpleSet([]string{"deprecated"}) },
+		fields = append(fields, "doc_flags", func() { c.simpleStrings(c.Set, []string{"deprecated"}) },
 			"deprecated_since", cmd.DeprecatedSince, "replaced_by", "`"+cmd.ReplacedBy+"`")
 	}
 	if len(cmd.Subcommands) > 0 {
@@ -244,6 +236,6 @@ func (c *Context) commandKeys(withFlags bool) {
 		}
 		c.Array(2)
 		c.Bulk(args[at])
-		c.simpleSet(keySpecWords(flags[min(i, len(flags)-1)]))
+		c.simpleStrings(c.Set, keySpecWords(flags[min(i, len(flags)-1)]))
 	}
 }

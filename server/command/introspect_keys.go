@@ -1,6 +1,9 @@
 package command
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // keySpec describes where some of a command's keys are among the arguments. The
 // format is that of COMMAND INFO in Redis 7: search says how to find the first
@@ -18,6 +21,12 @@ type specPart struct {
 }
 
 func atIndex(n int) specPart { return specPart{kind: "index", fields: []any{"index", n}} }
+
+// afterWord describes a key that follows a word. The search for the word begins
+// at the position `from`.
+func afterWord(word string, from int) specPart {
+	return specPart{kind: "keyword", fields: []any{"keyword", word, "startfrom", from}}
+}
 
 // inRange describes keys that follow each other, with a distance of step.
 // `last` is the position of the last one. It counts from the first key or, if
@@ -51,8 +60,7 @@ func storedCounted() []keySpec {
 // streamSpecs describes the keys of XREAD: the first half of the arguments
 // after the word STREAMS. That word is at the position `from` or later.
 func streamSpecs(from int) []keySpec {
-	return []keySpec{{readSpec, specPart{kind: "keyword", fields: []any{"keyword", "STREAMS", "startfrom", from}},
-		specPart{kind: "range", fields: []any{"lastkey", -1, "keystep", 1, "limit", 2}}}}
+	return []keySpec{{readSpec, afterWord("STREAMS", from), specPart{kind: "range", fields: []any{"lastkey", -1, "keystep", 1, "limit", 2}}}}
 }
 
 // byPattern stands for the keys that SORT reads because of BY or GET. Their
@@ -62,10 +70,8 @@ var byPattern = keySpec{readSpec, unknownPart, unknownPart}
 // storedAfter describes a source key, and a destination key after the word
 // STORE or STOREDIST. That word is at the position index or later.
 func storedAfter(index int) []keySpec {
-	after := func(word string) specPart {
-		return specPart{kind: "keyword", fields: []any{"keyword", word, "startfrom", index}}
-	}
-	return []keySpec{{readSpec, atIndex(1), inRange(0, 1)}, {replaceSpec, after("STORE"), inRange(0, 1)}, {replaceSpec, after("STOREDIST"), inRange(0, 1)}}
+	return []keySpec{{readSpec, atIndex(1), inRange(0, 1)},
+		{replaceSpec, afterWord("STORE", index), inRange(0, 1)}, {replaceSpec, afterWord("STOREDIST", index), inRange(0, 1)}}
 }
 
 // specsByName describes the keys of the commands for which the fields First,
@@ -95,7 +101,7 @@ var specsByName = map[string][]keySpec{
 	"xreadgroup": streamSpecs(4),
 	"sort_ro":    {{readSpec, atIndex(1), inRange(0, 1)}, byPattern},
 	"migrate": {{takeSpec, atIndex(3), inRange(0, 1)},
-		{takeSpec + " INCOMPLETE", specPart{kind: "keyword", fields: []any{"keyword", "KEYS", "startfrom", -2}}, inRange(-1, 1)}},
+		{takeSpec + " INCOMPLETE", afterWord("KEYS", -2), inRange(-1, 1)}},
 }
 
 // specs describes where the keys of the command are. "|" divides KeySpec into
@@ -127,7 +133,7 @@ func (c *Context) keySpecs(cmd *Command) {
 	specs := cmd.specs()
 	c.Set(len(specs))
 	for _, spec := range specs {
-		c.Fields("flags", func() { c.simpleSet(keySpecWords(spec.flags)) },
+		c.Fields("flags", func() { c.simpleStrings(c.Set, keySpecWords(spec.flags)) },
 			"begin_search", func() { c.specPart(spec.search) }, "find_keys", func() { c.specPart(spec.find) })
 	}
 }
@@ -151,27 +157,21 @@ func keySpecWords(spec string) []string {
 // flagsOfKeys returns the access flags for each key in args. If there are more
 // keys than flags, the last flags apply to the other keys.
 func (c *Command) flagsOfKeys(args [][]byte) []string {
+	has := func(from int, word string) bool {
+		return slices.ContainsFunc(args[from:], func(arg []byte) bool { return isWord(arg, word) })
+	}
+	switch {
+	case c.full == "set" && has(3, "get"), c.full == "bitfield" && (has(2, "set") || has(2, "incrby")):
+		return []string{changeSpec}
+	case c.full == "set":
+		return []string{replaceSpec}
+	case c.full == "bitfield":
+		return []string{readSpec}
+	}
 	var flags []string
-	switch specs := c.specs(); {
-	case c.full == "set": // with the option GET, SET also reads the key
-		flags = []string{replaceSpec}
-		for _, arg := range args[3:] {
-			if isWord(arg, "get") {
-				flags[0] = changeSpec
-			}
-		}
-	case c.full == "bitfield": // without SET and INCRBY, BITFIELD only reads the key
-		flags = []string{readSpec}
-		for _, arg := range args[2:] {
-			if isWord(arg, "set") || isWord(arg, "incrby") {
-				flags[0] = changeSpec
-			}
-		}
-	default:
-		for _, spec := range specs {
-			if spec.search.kind != "unknown" || spec.flags == replaceSpec {
-				flags = append(flags, strings.TrimSuffix(spec.flags, " INCOMPLETE"))
-			}
+	for _, spec := range c.specs() {
+		if spec.search.kind != "unknown" || spec.flags == replaceSpec {
+			flags = append(flags, strings.TrimSuffix(spec.flags, " INCOMPLETE"))
 		}
 	}
 	if len(flags) == 0 {

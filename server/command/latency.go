@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"slotbench/internal/lists"
 )
 
 // latencyCommands returns LATENCY and its subcommands.
@@ -76,9 +78,6 @@ func (m *latencyMonitor) note(event string, nowMillis, nanos int64) {
 	defer m.mu.Unlock()
 	e := m.events[event]
 	if e == nil {
-		if m.events == nil {
-			m.events = make(map[string]*latencyEvent)
-		}
 		e = new(latencyEvent)
 		m.events[event] = e
 	}
@@ -170,10 +169,7 @@ func latencyDoctor(c *Context) {
 	var text strings.Builder
 	for _, name := range m.names() {
 		e := m.events[name]
-		sum := int64(0)
-		for _, s := range e.spikes {
-			sum += s.millis
-		}
+		sum := lists.SumOf(e.spikes, func(s spike) int64 { return s.millis })
 		highest := slices.MaxFunc(e.spikes, func(a, b spike) int { return cmp.Compare(a.millis, b.millis) })
 		fmt.Fprintf(&text, "%s: %d spikes, %d ms on average, the highest %d ms at %d, %d ms ever.\n",
 			name, len(e.spikes), sum/int64(len(e.spikes)), highest.millis, highest.atSeconds, e.maxMillis)

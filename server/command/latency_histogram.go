@@ -2,7 +2,6 @@ package command
 
 import (
 	"math/bits"
-	"strings"
 	"sync/atomic"
 )
 
@@ -97,10 +96,8 @@ func latencyHistogram(c *Context) {
 			continue
 		}
 		asked = append(asked, cmd)
-		if !strings.Contains(cmd.full, "|") {
-			for i := range cmd.Subcommands {
-				asked = append(asked, &cmd.Subcommands[i])
-			}
+		for i := range cmd.Subcommands {
+			asked = append(asked, &cmd.Subcommands[i])
 		}
 	}
 	var histograms []any
@@ -115,8 +112,7 @@ func latencyHistogram(c *Context) {
 // histogram replies with the histogram of one command. calls is the sum of
 // counts.
 func (c *Context) histogram(counts *[durationClasses]int64, calls int64) {
-	type step struct{ micros, calls int64 }
-	var steps []step
+	var steps []any // durations and numbers of calls in turn
 	class, sum := 0, int64(0)
 	for micros := int64(1); sum < calls; micros *= 2 {
 		before := sum
@@ -124,13 +120,11 @@ func (c *Context) histogram(counts *[durationClasses]int64, calls int64) {
 			sum += counts[class]
 		}
 		if sum > before {
-			steps = append(steps, step{micros, sum})
+			steps = append(steps, micros, sum)
 		}
 	}
 	c.Fields("calls", calls, "histogram_usec", func() {
-		c.Map(len(steps))
-		for _, s := range steps {
-			c.replyWith(s.micros, s.calls)
-		}
+		c.Map(len(steps) / 2)
+		c.replyWith(steps...)
 	})
 }

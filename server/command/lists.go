@@ -102,17 +102,6 @@ func (c *Context) listOf(key []byte, e store.Entry, found bool) list {
 	return l
 }
 
-// listEncoding returns the encoding of a list, as OBJECT ENCODING shows it. In
-// Redis 7.0, this is always quicklist. In later versions, a list that fits in
-// one node is a listpack. This server may store such a list as a large one.
-func listEncoding(e store.Entry, limits *Limits) string {
-	large, isLarge := e.Object.(*value.List)
-	if limits.Names70 || isLarge && large.Split() {
-		return "quicklist"
-	}
-	return "listpack"
-}
-
 // fits reports whether the list can stay packed if texts are added.
 func (l *list) fits(texts [][]byte) bool {
 	had := max(len(l.packed), listpack.EmptyBytes)

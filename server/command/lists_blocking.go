@@ -31,11 +31,7 @@ func (c *Context) blockingPop(fromHead bool) {
 }
 
 func bLMove(c *Context) {
-	fromHead, ok := c.listEnd(3)
-	if !ok {
-		return
-	}
-	if toHead, ok := c.listEnd(4); ok {
+	if fromHead, toHead, ok := c.moveEnds(); ok {
 		c.blockingMove(fromHead, toHead, 5)
 	}
 }

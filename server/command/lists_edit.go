@@ -39,9 +39,8 @@ func lSet(c *Context) {
 }
 
 func lInsert(c *Context) {
-	after := isWord(c.Args[2], "after")
-	if !after && !isWord(c.Args[2], "before") {
-		c.Error(errSyntax)
+	after, ok := c.eitherArg(2, "after", "before")
+	if !ok {
 		return
 	}
 	l, ok := c.list(c.Args[1])

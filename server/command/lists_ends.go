@@ -20,13 +20,11 @@ func (c *Context) popCommand(fromHead bool) {
 		c.wrongCount(c.Command)
 		return
 	}
-	count, several := int64(1), len(c.Args) == 3
-	if several {
-		var ok bool
-		if count, ok = c.countArg(2); !ok {
-			return
-		}
+	count, ok := c.popCount()
+	if !ok {
+		return
 	}
+	several := len(c.Args) == 3
 	l, ok := c.list(c.Args[1])
 	switch {
 	case !ok:
@@ -93,47 +91,30 @@ type multiPop struct {
 // or RIGHT for lists, and MIN or MAX for sorted sets. If ok is false,
 // c.multiPop has replied with an error.
 func (c *Context) multiPop(at int, first, last string) (m multiPop, ok bool) {
-	n, ok := parseInt(c.Args[at])
-	if !ok || n < 1 {
-		c.Error("ERR numkeys should be greater than 0")
+	n, ok := c.validInt(at, 1, noLimit, errNumKeys)
+	if !ok {
 		return m, false
 	}
-	args := c.Args[at+1:]
-	if n >= int64(len(args)) { // at least one argument must follow the keys
+	if n >= int64(len(c.Args)-at-1) { // at least one argument must follow the keys
 		c.Error(errSyntax)
 		return m, false
 	}
-	m.keys, args = args[:n], args[n:]
-	m.last = isWord(args[0], last)
-	if !m.last && !isWord(args[0], first) {
-		c.Error(errSyntax)
+	end := at + 1 + int(n)
+	m.keys = c.Args[at+1 : end]
+	if m.last, ok = c.eitherArg(end, last, first); !ok {
 		return m, false
 	}
-	for args = args[1:]; len(args) > 0; args = args[2:] {
-		if m.count != 0 || !isWord(args[0], "count") || len(args) < 2 {
+	for at = end + 1; at < len(c.Args); at += 2 {
+		if m.count != 0 || !isWord(c.Args[at], "count") || at+1 == len(c.Args) {
 			c.Error(errSyntax)
 			return m, false
 		}
-		if m.count, ok = parseInt(args[1]); !ok || m.count < 1 {
-			c.Error("ERR count should be greater than 0")
+		if m.count, ok = c.validInt(at+1, 1, noLimit, "ERR count should be greater than 0"); !ok {
 			return m, false
 		}
 	}
 	m.count = max(1, m.count)
 	return m, true
-}
-
-// listEnd parses the argument LEFT or RIGHT. If ok is false, listEnd has
-// replied with an error.
-func (c *Context) listEnd(at int) (head, ok bool) {
-	switch {
-	case isWord(c.Args[at], "left"):
-		return true, true
-	case isWord(c.Args[at], "right"):
-		return false, true
-	}
-	c.Error(errSyntax)
-	return false, false
 }
 
 func lMPop(c *Context) {

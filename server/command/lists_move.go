@@ -2,13 +2,17 @@ package command
 
 import "bytes"
 
-func lMove(c *Context) {
-	fromHead, ok := c.listEnd(3)
-	if !ok {
-		return
+// moveEnds parses the two arguments LEFT or RIGHT of LMOVE and BLMOVE. If ok is
+// false, moveEnds has replied with an error.
+func (c *Context) moveEnds() (fromHead, toHead, ok bool) {
+	if fromHead, ok = c.eitherArg(3, "left", "right"); ok {
+		toHead, ok = c.eitherArg(4, "left", "right")
 	}
-	toHead, ok := c.listEnd(4)
-	if ok && !c.moveElement(fromHead, toHead) {
+	return fromHead, toHead, ok
+}
+
+func lMove(c *Context) {
+	if fromHead, toHead, ok := c.moveEnds(); ok && !c.moveElement(fromHead, toHead) {
 		c.Null()
 	}
 }

@@ -1,6 +1,9 @@
 package command
 
-import "math"
+import (
+	"cmp"
+	"math"
+)
 
 func lLen(c *Context) {
 	if l, ok := c.list(c.Args[1]); ok {
@@ -53,44 +56,31 @@ type positionQuery struct {
 	rank    int64 // the reply begins with the rank-th match; the first one has rank 1
 	toHead  bool
 	count   int64 // largest number of matches; 0: all; -1: reply with one match, and not with an array
-	maxScan int64 // largest number of elements to compare
+	maxScan int64 // largest number of elements to compare; 0: no limit
 }
 
 func (c *Context) positionQuery() (q positionQuery, ok bool) {
-	q = positionQuery{rank: 1, count: -1, maxScan: math.MaxInt}
+	q = positionQuery{rank: 1, count: -1}
 	for at := 3; at < len(c.Args); at += 2 {
-		word := c.Args[at]
-		if at+1 == len(c.Args) {
+		switch word, more := c.Args[at], at+1 < len(c.Args); {
+		case isWord(word, "rank") && more:
+			if q.rank, ok = c.IntArg(at + 1); ok && q.rank == 0 {
+				c.Error("ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... " +
+					"or use negative to start from the end of the list")
+				return q, false
+			}
+			q.rank, q.toHead = max(q.rank, -q.rank), q.rank < 0
+		case isWord(word, "count") && more:
+			q.count, ok = c.validInt(at+1, 0, noLimit, "ERR COUNT can't be negative")
+		case isWord(word, "maxlen") && more:
+			q.maxScan, ok = c.validInt(at+1, 0, noLimit, "ERR MAXLEN can't be negative")
+		default:
 			c.Error(errSyntax)
 			return q, false
 		}
-		n, isInt := parseInt(c.Args[at+1])
-		switch {
-		case isWord(word, "rank") && !isInt:
-			c.Error(errNotInt)
-		case isWord(word, "rank") && n == 0:
-			c.Error("ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... " +
-				"or use negative to start from the end of the list")
-		case isWord(word, "rank"):
-			q.rank, q.toHead = max(n, -n), n < 0
-			continue
-		case isWord(word, "count") && (!isInt || n < 0):
-			c.Error("ERR COUNT can't be negative")
-		case isWord(word, "count"):
-			q.count = n
-			continue
-		case isWord(word, "maxlen") && (!isInt || n < 0):
-			c.Error("ERR MAXLEN can't be negative")
-		case isWord(word, "maxlen"):
-			q.maxScan = n
-			if n == 0 {
-				q.maxScan = math.MaxInt
-			}
-			continue
-		default:
-			c.Error(errSyntax)
+		if !ok {
+			return q, false
 		}
-		return q, false
 	}
 	return q, true
 }
@@ -106,7 +96,7 @@ func lPos(c *Context) {
 	}
 	var found []int
 	matches := int64(0)
-	l.search(c.Args[2], q.toHead, int(q.maxScan), func(index int) bool {
+	l.search(c.Args[2], q.toHead, cmp.Or(int(q.maxScan), math.MaxInt), func(index int) bool {
 		matches++
 		if matches >= q.rank {
 			found = append(found, index)

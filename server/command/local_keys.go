@@ -37,9 +37,6 @@ func (c *Context) noteLocal() {
 func (l *localKeys) add(key []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.names == nil {
-		l.names = make(map[string]struct{})
-	}
 	if len(l.names) < maxLocalKeys {
 		l.names[string(key)] = struct{}{}
 	}

@@ -25,12 +25,7 @@ func memoryUsage(c *Context) {
 	switch {
 	case len(c.Args) == 3:
 	case len(c.Args) == 5 && isWord(c.Args[3], "samples"):
-		samples, ok := c.IntArg(4)
-		if !ok {
-			return
-		}
-		if samples < 0 {
-			c.Error(errSyntax)
+		if _, ok := c.intBetween(4, 0, noLimit, errSyntax); !ok {
 			return
 		}
 	default:

@@ -24,9 +24,6 @@ func monitor(c *Context) {
 	m := &c.monitors
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.clients == nil {
-		m.clients = make(map[int64]func([]byte))
-	}
 	m.clients[c.Client.ID] = c.Client.Push
 	c.setAlert(alertMonitored, true)
 	c.Client.state |= monitoring

@@ -125,7 +125,7 @@ func (c *Context) admitInner() *Command {
 	}
 	message := ""
 	switch {
-	case cmd == nil && c.prepared.container.lacks(c.Args):
+	case c.prepared.container != nil && c.prepared.container.Absent[lowerName(c.Args[1])] != "":
 		c.Error("ERR This Redis command is not allowed from script")
 		return nil
 	case cmd == nil:

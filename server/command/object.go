@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"slotbench/server/store"
+	"slotbench/server/value"
 )
 
 // objectCommands returns OBJECT and its subcommands, which show how a key is
@@ -17,15 +18,27 @@ func objectCommands() []Command {
 	}}}
 }
 
-// encodings holds a function for each type. It returns the encoding of a value,
-// as OBJECT ENCODING shows it.
-var encodings = map[store.Type]func(e store.Entry, limits *Limits) string{
-	store.String:    stringEncoding,
-	store.List:      listEncoding,
-	store.Hash:      hashEncoding,
-	store.Set:       setEncoding,
-	store.SortedSet: sortedSetEncoding,
-	store.Stream:    streamEncoding,
+// encoding returns the encoding of a value, as OBJECT ENCODING shows it.
+//
+// Redis 7.0 stores neither lists nor sets as listpacks. In later versions, a
+// list that fits in one node is a listpack, although this server may store it
+// as a value.List.
+func encoding(e store.Entry, limits *Limits) string {
+	switch large := e.Object != nil; {
+	case e.Type == store.String:
+		return stringEncoding(e)
+	case e.Type == store.Stream:
+		return "stream"
+	case e.Type == store.List && (limits.Names70 || large && e.Object.(*value.List).Split()):
+		return "quicklist"
+	case e.Type == store.SortedSet && large:
+		return "skiplist"
+	case e.Type == store.Set && !large && e.Form == store.Intset:
+		return "intset"
+	case e.Type == store.Set && (large || limits.Names70), e.Type == store.Hash && large:
+		return "hashtable"
+	}
+	return "listpack"
 }
 
 // maxEmbedded is the largest length of a string with the encoding embstr in
@@ -34,7 +47,7 @@ const maxEmbedded = 44
 
 // stringEncoding returns the encoding that a String would have in Redis. It
 // depends on the value, and on how the value was set.
-func stringEncoding(e store.Entry, _ *Limits) string {
+func stringEncoding(e store.Entry) string {
 	_, isInt := parseInt(e.Value)
 	switch {
 	case e.Form == store.Changed || len(e.Value) > maxEmbedded:
@@ -57,7 +70,7 @@ func (c *Context) peek() (e store.Entry, found bool) {
 
 func objectEncoding(c *Context) {
 	if e, found := c.peek(); found {
-		c.BulkString(encodings[e.Type](e, c.Node.Limits()))
+		c.BulkString(encoding(e, c.Node.Limits()))
 	}
 }
 
@@ -100,7 +113,7 @@ func objectRefCount(c *Context) {
 	if !found {
 		return
 	}
-	if e.Type == store.String && stringEncoding(e, nil) == "int" {
+	if e.Type == store.String && stringEncoding(e) == "int" {
 		if n, _ := parseInt(e.Value); n >= 0 && n < sharedIntegers {
 			c.Int(sharedReferences)
 			return

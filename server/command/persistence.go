@@ -62,6 +62,7 @@ func persistenceCommands() []Command {
 		{Name: "save", Arity: 1, Flags: Admin | NoScript | NoAsyncLoading | NoMulti | OffLoop, Run: save},
 		{Name: "bgsave", Arity: -1, Flags: Admin | NoScript | NoAsyncLoading, Run: saveInBackground},
 		{Name: "lastsave", Arity: 1, Flags: Loading | Stale | Fast, Run: lastSave, Categories: "admin dangerous"},
+		{Name: "bgrewriteaof", Arity: 1, Flags: Admin | NoScript | NoAsyncLoading, Run: rewriteAppendOnly},
 	}
 }
 

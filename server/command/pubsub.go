@@ -1,6 +1,8 @@
 package command
 
 import (
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -93,11 +95,7 @@ func (s *subscriber) count(kind subscription) int {
 func (p *pubsub) namesOf(s *subscriber, kind subscription) []string {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
-	names := make([]string, 0, len(s.names[kind]))
-	for name := range s.names[kind] {
-		names = append(names, name)
-	}
-	return names
+	return slices.Collect(maps.Keys(s.names[kind]))
 }
 
 // counts returns how many subscriptions of each kind a client has.

@@ -28,7 +28,7 @@ func pubsubSubcommands() []Command {
 	return []Command{
 		{Name: "channels", Arity: -2, Flags: flags, Run: func(c *Context) { c.channels(toChannel) }},
 		{Name: "numsub", Arity: -2, Flags: flags, Run: func(c *Context) { c.listeners(toChannel) }},
-		{Name: "numpat", Arity: 2, Flags: flags, Run: numPatterns},
+		{Name: "numpat", Arity: 2, Flags: flags, Run: func(c *Context) { c.Int(int64(c.pubsub.channels(toPattern))) }},
 		{Name: "shardchannels", Arity: -2, Flags: flags, Run: func(c *Context) { c.channels(toShard) }},
 		{Name: "shardnumsub", Arity: -2, Flags: flags, Run: func(c *Context) { c.listeners(toShard) }},
 	}
@@ -165,10 +165,4 @@ func (c *Context) listeners(kind subscription) {
 		c.Bulk(name)
 		c.Int(int64(len(c.pubsub.subs[kind][string(name)])))
 	}
-}
-
-func numPatterns(c *Context) {
-	c.pubsub.mu.RLock()
-	defer c.pubsub.mu.RUnlock()
-	c.Int(int64(len(c.pubsub.subs[toPattern])))
 }

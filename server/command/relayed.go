@@ -31,9 +31,9 @@ func (c *Context) find(args [][]byte) (cmd, container *Command) {
 	if !c.trusted || cmd != nil && cmd.Group != "cluster" {
 		return cmd, container
 	}
-	name := strings.ToLower(string(quoted(args[0], maxNameBytes)))
+	name := lowerName(args[0])
 	if name == "cluster" && len(args) > 1 {
-		name += "|" + strings.ToLower(string(quoted(args[1], maxNameBytes)))
+		name += "|" + lowerName(args[1])
 	}
 	if relayed := c.relayed[name]; relayed != nil {
 		return relayed, nil

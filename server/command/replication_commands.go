@@ -12,14 +12,14 @@ import (
 // such as PSYNC, and the commands that show the state of replication.
 func replicateCommands() []Command {
 	const ofReplicas = Admin | NoScript | WhenReplica
-	rows := []Command{
+	return []Command{
 		{Name: "psync", Arity: -3, Flags: ofReplicas | NoAsyncLoading | NoMulti, Run: psync},
 		{Name: "sync", Arity: 1, Flags: ofReplicas | NoAsyncLoading | NoMulti, Run: syncAll},
 		{Name: "replconf", Arity: -1, Flags: ofReplicas | Loading | Stale | AllowBusy, Run: replconf},
 		{Name: "role", Arity: 1, Flags: NoScript | Loading | Stale | Fast, Run: role, Categories: "admin dangerous"},
 		{Name: "failover", Arity: -1, Flags: Admin | NoScript | Stale, Run: failover},
+		{Name: "wait", Arity: 3, Flags: NoScript, Categories: "connection", Run: waitReplicas},
 	}
-	return append(rows, Command{Name: "wait", Arity: 3, Flags: NoScript, Categories: "connection", Run: waitReplicas})
 }
 
 func failover(c *Context) {
@@ -122,12 +122,8 @@ func replconf(c *Context) {
 		case isWord(option, "getack"): // a replica replies to this, but a primary does not
 			return
 		case isWord(option, "rdb-only"):
-			only, ok := c.IntArg(at + 1)
+			only, ok := c.intBetween(at+1, 0, 1, "ERR value is out of range, value must between 0 and 1")
 			if !ok {
-				return
-			}
-			if only != 0 && only != 1 {
-				c.Error("ERR value is out of range, value must between 0 and 1")
 				return
 			}
 			r.DataOnly = only == 1
@@ -135,12 +131,12 @@ func replconf(c *Context) {
 		// server has no functions, so no data are left to send.
 		case isWord(option, "rdb-filter-only"):
 			if len(value) > 0 && !isWord(value, "functions") {
-				c.Errorf("ERR Unsupported rdb-filter-only option: %s", quoted(value, maxQuotedBytes))
+				c.Errorf("ERR Unsupported rdb-filter-only option: %s", excerpt(value))
 				return
 			}
 			r.Empty = true
 		default:
-			c.Errorf("ERR Unrecognized REPLCONF option: %s", quoted(option, maxQuotedBytes))
+			c.Errorf("ERR Unrecognized REPLCONF option: %s", excerpt(option))
 			return
 		}
 	}
@@ -214,8 +210,7 @@ func replicaof(c *Context) {
 		host = nil
 	default:
 		var ok bool
-		if port, ok = parseInt(c.Args[2]); !ok || port < 0 || port > 65535 {
-			c.Error("ERR Invalid master port")
+		if port, ok = c.validInt(2, 0, 65535, "ERR Invalid master port"); !ok {
 			return
 		}
 	}

@@ -3,19 +3,23 @@ package command
 import (
 	"fmt"
 	"slices"
+	"strconv"
 
+	"slotbench/internal/rdb"
 	"slotbench/internal/resp"
 )
 
 // Many commands reply with these errors. The texts are Redis's.
 const (
-	errSyntax      = "ERR syntax error"
-	errNotInt      = "ERR value is not an integer or out of range"
-	errNotFloat    = "ERR value is not a valid float"
-	errRange       = "ERR value is out of range"
-	errNotPositive = "ERR value is out of range, must be positive"
-	errWrongType   = "WRONGTYPE Operation against a key holding the wrong kind of value"
-	errNoKey       = "ERR no such key"
+	errSyntax        = "ERR syntax error"
+	errNotInt        = "ERR value is not an integer or out of range"
+	errNotFloat      = "ERR value is not a valid float"
+	errRange         = "ERR value is out of range"
+	errNotPositive   = "ERR value is out of range, must be positive"
+	errWrongType     = "WRONGTYPE Operation against a key holding the wrong kind of value"
+	errNoKey         = "ERR no such key"
+	errNumKeys       = "ERR numkeys should be greater than 0"
+	errNegativeLimit = "ERR LIMIT can't be negative"
 )
 
 // OK writes the reply +OK.
@@ -67,6 +71,17 @@ func (c *Context) Set(n int) { c.Out = resp.AppendSet(c.Out, c.Client.Proto, n) 
 // Double writes a floating-point number to the reply.
 func (c *Context) Double(f float64) { c.Out = resp.AppendDouble(c.Out, c.Client.Proto, f) }
 
+// doubleText writes a floating-point number that is already formatted.
+func (c *Context) doubleText(text []byte) {
+	if c.Client.Proto < 3 {
+		c.Out = resp.AppendBulk(c.Out, text)
+		return
+	}
+	c.Out = append(c.Out, ',')
+	c.Out = append(c.Out, text...)
+	c.Out = append(c.Out, '\r', '\n')
+}
+
 // Verbatim writes a text for people to the reply. In RESP3, it is a verbatim
 // string.
 func (c *Context) Verbatim(s string) { c.Out = resp.AppendVerbatim(c.Out, c.Client.Proto, s) }
@@ -93,8 +108,44 @@ func (c *Context) bulkStrings(begin func(n int), texts []string) {
 	}
 }
 
+// simpleStrings is like bulkStrings, but writes the texts as simple strings.
+func (c *Context) simpleStrings(begin func(n int), texts []string) {
+	begin(len(texts))
+	for _, text := range texts {
+		c.Simple(text)
+	}
+}
+
+// openHeadBytes is the length of the first line of an array with fewer than ten
+// elements.
+const openHeadBytes = len("*0\r\n")
+
+// openArray begins an array whose length is not yet known. The caller must pass
+// the result to closeArray.
+func (c *Context) openArray() (at int) {
+	at = len(c.Out)
+	c.Array(0)
+	return at
+}
+
+// closeArray sets the length of the array or map that begins at position `at`
+// of the reply.
+func (c *Context) closeArray(at, n int) {
+	if n < 10 {
+		c.Out[at+1] = '0' + byte(n)
+		return
+	}
+	var scratch [maxIntBytes]byte
+	digits := strconv.AppendInt(scratch[:0], int64(n), 10)
+	c.Out = append(c.Out, digits[1:]...)
+	copy(c.Out[at+openHeadBytes+len(digits)-1:], c.Out[at+openHeadBytes:])
+	copy(c.Out[at+1:], digits)
+	copy(c.Out[at+1+len(digits):], "\r\n")
+}
+
 // Fields replies with a map. The arguments are names and values in turn. A
-// value can be a text, a number, or a function that writes the value.
+// value can be a text, a number, a stream ID, or a function that writes the
+// value.
 func (c *Context) Fields(namesAndValues ...any) {
 	c.Map(len(namesAndValues) / 2)
 	for i := 0; i < len(namesAndValues); i += 2 {
@@ -121,6 +172,8 @@ func (c *Context) replyWith(values ...any) {
 			c.Int(v)
 		case float64:
 			c.Double(v)
+		case rdb.StreamID:
+			c.streamID(v)
 		case func():
 			v()
 		default:

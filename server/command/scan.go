@@ -1,12 +1,13 @@
 package command
 
 import (
-	"bytes"
 	"strconv"
 
+	"slotbench/internal/listpack"
 	"slotbench/internal/resp"
 	"slotbench/internal/slot"
 	"slotbench/server/store"
+	"slotbench/server/value"
 )
 
 // scanCommands returns the commands KEYS and SCAN.
@@ -36,63 +37,47 @@ func keys(c *Context) {
 	if !ok {
 		return
 	}
-	var found []byte
-	n := 0
+	head, n := c.openArray(), 0
 	for s := range int(c.Store.Count()) {
 		if c.Store.Account(slot.Slot(s)).Keys > 0 && !c.arrivals.hides(slot.Slot(s)) {
-			c.slotKeys(slot.Slot(s), keysStep, func(key []byte) bool {
-				if resp.MatchPattern(pattern, key) {
-					found = resp.AppendBulk(found, key)
-					n++
-				}
-				return true
-			})
+			n += c.matchingKeys(slot.Slot(s), pattern)
 		}
 	}
-	c.Array(n)
-	c.Out = append(c.Out, found...)
+	c.closeArray(head, n)
 }
 
-// slotKeys calls visit for each key of a slot, until visit returns false. The
-// slot is locked during the call. After `step` keys, slotKeys unlocks the slot
-// for a moment. It may miss keys that are added or deleted meanwhile.
-func (c *Context) slotKeys(s slot.Slot, step int, visit func(key []byte) bool) {
+// matchingKeys writes the keys of a slot that match a pattern to the reply, and
+// returns their number. It may miss keys that are added or deleted meanwhile.
+func (c *Context) matchingKeys(s slot.Slot, pattern []byte) int {
 	seen := make(map[string]struct{}) // Scan may return a key twice if the table changes
-	for position, going := uint64(0), true; going; going = going && position != 0 {
-		t := c.Store.Lock(s, c.NowMillis)
-		position = t.Scan(position, step, func(key []byte, _ store.Entry) {
-			if _, twice := seen[string(key)]; going && !twice {
+	for position := uint64(0); ; {
+		position = c.Store.Lock(s, c.NowMillis).Scan(position, keysStep, func(key []byte, _ store.Entry) {
+			if _, twice := seen[string(key)]; !twice && resp.MatchPattern(pattern, key) {
 				seen[string(key)] = struct{}{}
-				going = visit(key)
+				c.Bulk(key)
 			}
 		})
 		c.Store.Unlock(s)
+		if position == 0 {
+			return len(seen)
+		}
 	}
 }
 
-// parseCursor parses the cursor of SCAN. It uses the rules of strtoul in C, as
-// Redis does: the number may have a sign, and ends at a zero byte.
-func parseCursor(text []byte) (uint64, bool) {
-	if zero := bytes.IndexByte(text, 0); zero >= 0 {
-		text = text[:zero]
+// cursorArg parses the cursor of SCAN or a similar command. As in Redis, an empty
+// text means 0. If ok is false, cursorArg has replied with an error.
+func (c *Context) cursorArg(at int) (cursor uint64, ok bool) {
+	text := cString(c.Args[at])
+	cursor, ok = parseUnsigned(text)
+	if !ok && len(text) > 0 {
+		c.Error("ERR invalid cursor")
+		return 0, false
 	}
-	if len(text) == 0 {
-		return 0, true
-	}
-	digits := text
-	if text[0] == '-' || text[0] == '+' {
-		digits = text[1:]
-	}
-	n, err := strconv.ParseUint(string(digits), 10, 64)
-	if text[0] == '-' {
-		n = -n
-	}
-	return n, err == nil
+	return cursor, true
 }
 
 // scanState holds the arguments and the result of SCAN, HSCAN, SSCAN or ZSCAN.
 type scanState struct {
-	cursor  uint64
 	pattern []byte // the elements must match it; nil: return all
 	kind    string // return only keys of this type; "": of all types
 	count   int
@@ -108,12 +93,8 @@ func (c *Context) scanOptions(s *scanState, from int) (ok bool) {
 	for at := from; at < len(c.Args); at += 2 {
 		switch arg, more := c.Args[at], at+1 < len(c.Args); {
 		case isWord(arg, "count") && more:
-			n, ok := c.IntArg(at + 1)
+			n, ok := c.intBetween(at+1, 1, noLimit, errSyntax)
 			if !ok {
-				return false
-			}
-			if n < 1 {
-				c.Error(errSyntax)
 				return false
 			}
 			s.count = int(min(n, maxScanCount))
@@ -158,15 +139,11 @@ func (c *Context) endScan(s *scanState, next uint64) {
 
 func scan(c *Context) {
 	var s scanState
-	var ok bool
-	if s.cursor, ok = parseCursor(c.Args[1]); !ok {
-		c.Error(errCursor)
+	cursor, ok := c.cursorArg(1)
+	if !ok || !c.scanOptions(&s, 2) {
 		return
 	}
-	if !c.scanOptions(&s, 2) {
-		return
-	}
-	next := store.Scan(c.Store, s.cursor, c.NowMillis, s.count, func(key []byte, e store.Entry) {
+	next := store.Scan(c.Store, cursor, c.NowMillis, s.count, func(key []byte, e store.Entry) {
 		hidden := c.arrivals.hidden.Load() != nil && c.arrivals.hides(c.Store.Count().Of(key))
 		if !hidden && (s.kind == "" || isWord([]byte(s.kind), e.Type.String())) {
 			s.add(key)
@@ -175,22 +152,39 @@ func scan(c *Context) {
 	c.endScan(&s, next)
 }
 
-const errCursor = "ERR invalid cursor"
-
-// scanCollection does what HSCAN, SSCAN and ZSCAN have in common. It parses the
-// cursor, looks up the key, and then parses the options. If several arguments
-// are wrong, the order determines the error; it is Redis's. If ok is false,
-// scanCollection has already replied.
-func (c *Context) scanCollection(want store.Type) (s scanState, e store.Entry, ok bool) {
-	if s.cursor, ok = parseCursor(c.Args[2]); !ok {
-		c.Error(errCursor)
-		return s, e, false
+// scanCollection handles HSCAN, SSCAN and ZSCAN. It parses the cursor, looks up
+// the key, and then parses the options. Redis has the same order, which
+// determines the error if several arguments are wrong. A small collection is
+// returned at once.
+func (c *Context) scanCollection(want store.Type) {
+	cursor, ok := c.cursorArg(2)
+	if !ok {
+		return
 	}
+	var s scanState
 	e, found, ok := c.collection(c.Args[1], want)
-	if ok && !found {
-		c.endScan(&s, 0)
+	if !ok || found && !c.scanOptions(&s, 3) {
+		return
 	}
-	return s, e, ok && found && c.scanOptions(&s, 3)
+	var a, b [scoreTextBytes]byte
+	addScored := func(member []byte, score float64) { s.add(member, value.AppendScore(a[:0], score)) }
+	next := uint64(0)
+	switch large := e.Object != nil; {
+	case want == store.Hash && large:
+		next = e.Object.(*value.Hash).Scan(cursor, s.count, func(field, text []byte) { s.add(field, text) })
+	case want == store.Hash:
+		eachField(e, func(field, text listpack.Value) { s.add(field.Bytes(a[:]), text.Bytes(b[:])) })
+	case want == store.Set && large:
+		next = e.Object.(*value.Set).Scan(cursor, s.count, func(member []byte) { s.add(member) })
+	case want == store.Set:
+		eachElement(e, func(member []byte) bool { s.add(member); return true })
+	case large:
+		next = e.Object.(*value.SortedSet).Scan(cursor, s.count, addScored)
+	default:
+		z := zsetOf(e)
+		z.eachFrom(0, func(member []byte, score float64) bool { addScored(member, score); return true })
+	}
+	c.endScan(&s, next)
 }
 
 // eachKey calls visit for each key of a table whose slot is locked. It may call

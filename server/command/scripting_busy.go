@@ -18,30 +18,39 @@ func (c *Context) busyAfter() time.Duration {
 	return time.Duration(max(0, millis)) * time.Millisecond
 }
 
-// register must be called when a script begins to run off the event loop. From
-// then on, SCRIPT KILL can end it. After busyAfter, it counts as busy, and
-// other clients get the error BUSY.
-func (s *scripting) register(r *scriptRun, busyAfter time.Duration, d *Dispatcher) {
+// finishRun runs the rest of a script off the event loop. Meanwhile, SCRIPT KILL
+// can end the script. After busyAfter, it counts as busy.
+func (c *Context) finishRun(r *scriptRun) {
+	d, s := c.Dispatcher, &c.scripting
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.long[r] = false
-	if busyAfter == 0 {
-		return
+	s.mu.Unlock()
+	if after := c.busyAfter(); after > 0 {
+		timer := time.AfterFunc(after, func() { d.markBusy(r) })
+		defer timer.Stop()
 	}
-	r.timer = time.AfterFunc(busyAfter, func() {
-		s.mu.Lock()
-		_, runs := s.long[r]
-		if runs {
-			s.long[r] = true
-			if r.roams || r.roamingLocked {
-				s.roaming.setBusy()
-			}
+	r.runner.Finish()
+	s.mu.Lock()
+	delete(s.long, r)
+	s.mu.Unlock()
+}
+
+// markBusy marks a script as busy, unless it has ended. Clients that wait for
+// its slots are resumed, and get the error BUSY.
+func (d *Dispatcher) markBusy(r *scriptRun) {
+	s := &d.scripting
+	s.mu.Lock()
+	_, runs := s.long[r]
+	if runs {
+		s.long[r] = true
+		if r.roams || r.roamingLocked {
+			s.roaming.setBusy()
 		}
-		s.mu.Unlock()
-		if runs {
-			d.wakeWaiting() // they get the error BUSY
-		}
-	})
+	}
+	s.mu.Unlock()
+	if runs {
+		d.wakeWaiting()
+	}
 }
 
 // roam takes the lock roaming for a script. It returns false if the lock is not
@@ -57,18 +66,6 @@ func (s *scripting) roam(r *scriptRun) bool {
 	}
 	s.mu.Unlock()
 	return true
-}
-
-// deregister removes a script that register has added. Call it when the script
-// has ended.
-func (s *scripting) deregister(r *scriptRun) {
-	s.mu.Lock()
-	delete(s.long, r)
-	if r.timer != nil {
-		r.timer.Stop()
-		r.timer = nil
-	}
-	s.mu.Unlock()
 }
 
 // kill ends all scripts that run off the event loop and have not yet changed

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"slotbench/server/script"
 	"slotbench/server/store"
@@ -26,15 +25,12 @@ type scripting struct {
 	long map[*scriptRun]bool
 }
 
-// Scripts can read the version of the server from these values.
-const (
-	scriptVersion       = "7.0.15"
-	scriptVersionNumber = 0x0007000f
-)
+// versionNumber is Version as scripts read it from redis.REDIS_VERSION_NUM.
+const versionNumber = 0x0007000f
 
 func (s *scripting) open(d *Dispatcher) {
 	s.engine = script.NewEngine(script.Config{
-		Clock: d.Clock, Done: d.Done, Version: scriptVersion, VersionNumber: scriptVersionNumber,
+		Clock: d.Clock, Done: d.Done, Version: Version, VersionNumber: versionNumber,
 	})
 	s.wide = wideCommands(d.all)
 	s.long = make(map[*scriptRun]bool)
@@ -56,13 +52,12 @@ type scriptRun struct {
 	runner        *script.Runner
 	script        *script.Script
 	client        Client
-	begun         int64       // time when the run began, in nanoseconds
-	lastError     string      // last error of a command that the script has called; "": none
-	timer         *time.Timer // timer after which the script counts as busy
-	roams         bool        // this run has taken the lock roaming
-	roamingLocked bool        // runScript has taken the lock roaming for this run
-	all           bool        // all slots are locked
-	wider         bool        // the script must begin again, since it needs further slots
+	begun         int64  // time when the run began, in nanoseconds
+	lastError     string // last error of a command that the script has called; "": none
+	roams         bool   // this run has taken the lock roaming
+	roamingLocked bool   // runScript has taken the lock roaming for this run
+	all           bool   // all slots are locked
+	wider         bool   // the script must begin again, since it needs further slots
 }
 
 // startScript begins a script on the event loop. If the script does not end
@@ -70,17 +65,14 @@ type scriptRun struct {
 func (c *Context) startScript(cmd *Command) Outcome {
 	job, ready, ok := c.scriptJob()
 	if ready && !ok {
-		c.showAny(cmd)
-		c.countUnrun(cmd)
+		c.failUnstarted()
 		return Done
 	}
 	if !ready || job.Script.Wide.Load() {
-		c.Client.Last = cmd
 		return Detached
 	}
 	roams := c.roams(job)
 	if roams && !c.scripting.roaming.TryLock() {
-		c.Client.Last = cmd
 		return Detached
 	}
 	r, o := c.prepareRun(cmd)
@@ -94,12 +86,13 @@ func (c *Context) startScript(cmd *Command) Outcome {
 	return c.startRun(r, job)
 }
 
-// countUnrun counts a call of a script that could not begin. As in Redis, it
-// counts as failed.
-func (c *Context) countUnrun(cmd *Command) {
+// failUnstarted counts a script that could not begin, and shows it to MONITOR.
+// As in Redis, the call counts as failed.
+func (c *Context) failUnstarted() {
+	c.showAny(c.Command)
 	c.commands++
-	c.stats.calls[cmd.id].Calls.Add(1)
-	c.stats.calls[cmd.id].Failed.Add(1)
+	c.stats.calls[c.Command.id].Calls.Add(1)
+	c.stats.calls[c.Command.id].Failed.Add(1)
 }
 
 // roams reports whether a script may use keys that it does not declare. It then
@@ -143,7 +136,7 @@ func (c *Context) startRun(r *scriptRun, job script.Job) Outcome {
 		c.slots, c.Table = c.slots[:0], nil // the script unlocks the slots when it ends
 		r.loopOwner.Client, r.loopOwner.detached, r.inner.detached = &r.client, true, true
 		c.occupy(r.loopOwner.lockedView.slots)
-		c.Client.script, c.Client.Last = r, c.Command
+		c.Client.script = r
 		return Detached
 	}
 	c.slots = append(c.slots[:0], r.loopOwner.lockedView.slots...) // the script may have locked further slots
@@ -151,7 +144,6 @@ func (c *Context) startRun(r *scriptRun, job script.Job) Outcome {
 	c.spareScript = r
 	c.release()
 	if wider {
-		c.Client.Last = c.Command
 		return Detached
 	}
 	return Done
@@ -161,9 +153,7 @@ func (c *Context) startRun(r *scriptRun, job script.Job) Outcome {
 func (c *Context) finishScript() {
 	r := c.Client.script
 	c.Client.script = nil
-	c.scripting.register(r, c.busyAfter(), c.Dispatcher)
-	r.runner.Finish()
-	c.scripting.deregister(r)
+	c.finishRun(r)
 	c.slots = append(c.slots[:0], r.loopOwner.lockedView.slots...)
 	wider := r.end(c)
 	r.drop()
@@ -179,8 +169,7 @@ func (c *Context) runScript() {
 	for {
 		job, _, ok := c.scriptJob()
 		if !ok {
-			c.showAny(c.Command)
-			c.countUnrun(c.Command)
+			c.failUnstarted()
 			return
 		}
 		roams := c.roams(job) || job.Script.Wide.Load()
@@ -226,9 +215,7 @@ func eval(c *Context) {
 	r := &scriptRun{all: all, roamingLocked: c.roamingLocked}
 	if !r.start(c, job, c.Out) {
 		r.inner.detached = c.detached
-		c.scripting.register(r, c.busyAfter(), c.Dispatcher)
-		r.runner.Finish()
-		c.scripting.deregister(r)
+		c.finishRun(r)
 	}
 	if c.mode == Direct {
 		c.slots = append(c.slots[:0], c.lockedView.slots...) // the script may have locked further slots

@@ -20,7 +20,7 @@ func setCommands() []Command {
 		{Name: "smembers", Arity: 2, Flags: ReadOnly, First: 1, KeySpec: "RO ACCESS", Run: sMembers},
 		{Name: "spop", Arity: -2, Flags: Write | Fast, First: 1, KeySpec: "RW ACCESS DELETE", Run: sPop},
 		{Name: "srandmember", Arity: -2, Flags: ReadOnly, First: 1, KeySpec: "RO ACCESS", Run: sRandMember},
-		{Name: "sscan", Arity: -3, Flags: ReadOnly, First: 1, KeySpec: "RO ACCESS", Run: sScan},
+		{Name: "sscan", Arity: -3, Flags: ReadOnly, First: 1, KeySpec: "RO ACCESS", Run: func(c *Context) { c.scanCollection(store.Set) }},
 	}, setAlgebraCommands()...)
 }
 
@@ -177,19 +177,69 @@ func (c *Context) members(e store.Entry) {
 	}
 }
 
-func sScan(c *Context) {
-	s, e, ok := c.scanCollection(store.Set)
+func sPop(c *Context) {
+	key := c.Args[1]
+	count, ok := c.popCount()
 	if !ok {
 		return
 	}
-	next := uint64(0)
-	if set, large := e.Object.(*value.Set); large {
-		next = set.Scan(s.cursor, s.count, func(member []byte) { s.add(member) })
-	} else {
-		eachElement(e, func(member []byte) bool {
-			s.add(member)
-			return true
-		})
+	e, found, ok := c.collection(key, store.Set)
+	if !ok {
+		return
 	}
-	c.endScan(&s, next)
+	n := int(min(count, int64(setLen(e))))
+	switch {
+	case len(c.Args) == 3 && n == setLen(e):
+		c.members(e)
+	case len(c.Args) == 3:
+		c.Set(n)
+	case !found:
+		c.Null()
+	}
+	if n > 0 {
+		c.popMembers(key, e, n)
+	}
+}
+
+// popMembers removes n random members from a set, and replies with them. There
+// is one exception: if the client has given a count and all members are
+// removed, the caller has already replied.
+func (c *Context) popMembers(key []byte, e store.Entry, n int) {
+	pop := func(member []byte) bool {
+		c.Bulk(member)
+		c.Effect("SREM", key, member)
+		return true
+	}
+	if n == setLen(e) {
+		if len(c.Args) == 2 {
+			eachElement(e, pop)
+		} else {
+			c.Effect("DEL", key)
+		}
+		c.TableOf(key).Delete(key)
+		return
+	}
+	if set, large := e.Object.(*value.Set); large {
+		for range n {
+			member := set.Random(c.Random())
+			pop(member)
+			set.Remove(member)
+		}
+		c.TableOf(key).Changed(key)
+		return
+	}
+	b := c.buildSet(e)
+	for left := setLen(e); n > 0; left, n = left-1, n-1 {
+		i := int(c.Random() % uint64(left))
+		if b.form == store.Intset {
+			pop(strconv.AppendInt(c.scratch[:0], value.IntsetAt(b.pack, i), 10))
+			b.pack = value.IntsetCut(b.pack, i)
+			continue
+		}
+		at := listpack.Seek(b.pack, i)
+		v, _ := listpack.Read(b.pack, at)
+		pop(v.Bytes(c.scratch[:]))
+		b.pack = repack(b.pack, at, 1)
+	}
+	c.keepSet(key, e, &b)
 }

@@ -176,12 +176,11 @@ func difference(sets []store.Entry, out *setBuild) {
 }
 
 func sInterCard(c *Context) {
-	n, ok := parseInt(c.Args[1])
-	switch {
-	case !ok || n < 1:
-		c.Error("ERR numkeys should be greater than 0")
+	n, ok := c.validInt(1, 1, noLimit, errNumKeys)
+	if !ok {
 		return
-	case n > int64(len(c.Args)-2):
+	}
+	if n > int64(len(c.Args)-2) {
 		c.Error("ERR Number of keys can't be greater than number of args")
 		return
 	}
@@ -191,8 +190,7 @@ func sInterCard(c *Context) {
 			c.Error(errSyntax)
 			return
 		}
-		if limit, ok = parseInt(c.Args[at+1]); !ok || limit < 0 {
-			c.Error("ERR LIMIT can't be negative")
+		if limit, ok = c.validInt(at+1, 0, noLimit, errNegativeLimit); !ok {
 			return
 		}
 	}

@@ -9,18 +9,6 @@ import (
 	"slotbench/server/value"
 )
 
-// setEncoding returns the encoding of a set, as OBJECT ENCODING shows it. Redis
-// 7.0 does not store sets as listpacks.
-func setEncoding(e store.Entry, limits *Limits) string {
-	switch {
-	case e.Object == nil && e.Form == store.Intset:
-		return "intset"
-	case e.Object == nil && !limits.Names70:
-		return "listpack"
-	}
-	return "hashtable"
-}
-
 // setLen returns the number of members. If the key does not exist, it returns
 // 0.
 func setLen(e store.Entry) int {

@@ -9,35 +9,13 @@ import (
 )
 
 func sRandMember(c *Context) {
-	if len(c.Args) == 2 {
-		e, found, ok := c.collection(c.Args[1], store.Set)
-		switch {
-		case !ok:
-		case !found:
-			c.Null()
-		default:
-			c.randomMembers(e, 1, true, func(member []byte) { c.Bulk(member) })
-		}
-		return
-	}
 	if len(c.Args) > 3 {
 		c.Error(errSyntax)
 		return
 	}
-	count, repeat, ok := c.randomCount(2)
-	if !ok {
-		return
+	if q, ok := c.beginRandom(store.Set, ""); ok {
+		c.randomMembers(q.entry, q.n, q.repeat, c.Bulk)
 	}
-	e, _, ok := c.collection(c.Args[1], store.Set)
-	if !ok {
-		return
-	}
-	n, ok := c.picks(count, repeat, setLen(e))
-	if !ok {
-		return
-	}
-	c.Array(n)
-	c.randomMembers(e, n, repeat, func(member []byte) { c.Bulk(member) })
 }
 
 // randomMembers calls visit for n random members of a set. If repeat is false,
@@ -78,76 +56,52 @@ func (c *Context) randomMembers(e store.Entry, n int, repeat bool, visit func(me
 	}
 }
 
-func sPop(c *Context) {
-	key := c.Args[1]
-	count := int64(1)
-	if len(c.Args) > 3 {
-		c.Error(errSyntax)
-		return
-	}
-	if len(c.Args) == 3 {
-		var ok bool
-		if count, ok = c.countArg(2); !ok {
-			return
-		}
-	}
-	e, found, ok := c.collection(key, store.Set)
+func zRandMember(c *Context) {
+	q, ok := c.beginRandom(store.SortedSet, "withscores")
 	if !ok {
 		return
 	}
-	n := int(min(count, int64(setLen(e))))
-	switch {
-	case len(c.Args) == 3 && n == setLen(e):
-		c.members(e)
-	case len(c.Args) == 3:
-		c.Set(n)
-	case !found:
-		c.Null()
-	}
-	if n > 0 {
-		c.popMembers(key, e, n)
+	z := zsetOf(q.entry)
+	switch size := z.size(); {
+	case q.repeat:
+		for range q.n {
+			c.replyRank(&z, int(c.Random()%uint64(size)), q.shape)
+		}
+	case sparse(q.n, size):
+		c.fewRandomMembers(&z, q.n, q.shape)
+	default:
+		c.manyRandomMembers(&z, q.n, q.shape)
 	}
 }
 
-// popMembers removes n random members from a set, and replies with them. There
-// is one exception: if the client has given a count and all members are
-// removed, the caller has already replied.
-func (c *Context) popMembers(key []byte, e store.Entry, n int) {
-	pop := func(member []byte) bool {
-		c.Bulk(member)
-		c.Effect("SREM", key, member)
-		return true
-	}
-	if n == setLen(e) {
-		if len(c.Args) == 2 {
-			eachElement(e, pop)
-		} else {
-			c.Effect("DEL", key)
+// fewRandomMembers replies with n different random members. It is fast if n is
+// much smaller than the set. It chooses their ranks with Floyd's algorithm.
+func (c *Context) fewRandomMembers(z *zset, n int, shape pairShape) {
+	size := z.size()
+	chosen := make(map[int]bool, n)
+	for last := size - n; last < size; last++ {
+		rank := int(c.Random() % uint64(last+1))
+		if chosen[rank] {
+			rank = last
 		}
-		c.TableOf(key).Delete(key)
-		return
+		chosen[rank] = true
+		c.replyRank(z, rank, shape)
 	}
-	if set, large := e.Object.(*value.Set); large {
-		for range n {
-			member := set.Random(c.Random())
-			pop(member)
-			set.Remove(member)
+}
+
+// manyRandomMembers replies with n different random members. It visits all
+// members, and so is fast if n is nearly the size of the set.
+func (c *Context) manyRandomMembers(z *zset, n int, shape pairShape) {
+	s := sampler{n, z.size(), c.Random}
+	z.eachFrom(0, func(member []byte, score float64) bool {
+		if s.want > 0 && s.take() {
+			c.replyMember(member, score, shape)
 		}
-		c.TableOf(key).Changed(key)
-		return
-	}
-	b := c.buildSet(e)
-	for left := setLen(e); n > 0; left, n = left-1, n-1 {
-		i := int(c.Random() % uint64(left))
-		if b.form == store.Intset {
-			pop(strconv.AppendInt(c.scratch[:0], value.IntsetAt(b.pack, i), 10))
-			b.pack = value.IntsetCut(b.pack, i)
-			continue
-		}
-		at := listpack.Seek(b.pack, i)
-		v, _ := listpack.Read(b.pack, at)
-		pop(v.Bytes(c.scratch[:]))
-		b.pack = repack(b.pack, at, 1)
-	}
-	c.keepSet(key, e, &b)
+		return s.want > 0
+	})
+}
+
+// replyRank replies with the member that has the given rank.
+func (c *Context) replyRank(z *zset, rank int, shape pairShape) {
+	c.replySpan(z, rankSpan{rank, 1}, false, shape)
 }

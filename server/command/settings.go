@@ -47,7 +47,7 @@ func configGet(c *Context) {
 
 func configSet(c *Context) {
 	if len(c.Args)%2 != 0 {
-		c.Error("ERR wrong number of arguments for 'config|set' command")
+		c.wrongCount(c.Command)
 		return
 	}
 	var names, values []string
@@ -55,20 +55,10 @@ func configSet(c *Context) {
 		names = append(names, string(c.Args[at]))
 		values = append(values, string(c.Args[at+1]))
 	}
-	if err := c.Node.Settings().Set(names, values); err != nil {
-		c.Error("ERR " + err.Error())
-		return
-	}
-	c.OK()
+	c.okOrError(c.Node.Settings().Set(names, values))
 }
 
-func configRewrite(c *Context) {
-	if err := c.Node.Settings().Rewrite(); err != nil {
-		c.Error("ERR " + err.Error())
-		return
-	}
-	c.OK()
-}
+func configRewrite(c *Context) { c.okOrError(c.Node.Settings().Rewrite()) }
 
 func configResetStat(c *Context) {
 	c.resetStats()

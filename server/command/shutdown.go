@@ -3,42 +3,37 @@ package command
 import (
 	"errors"
 	"math"
+	"slices"
 	"strconv"
 	"time"
 )
-
-// shutdownOptions holds the options in the arguments of SHUTDOWN.
-type shutdownOptions struct{ save, noSave, force, now, abort bool }
-
-func (c *Context) shutdownOptions() (o shutdownOptions, ok bool) {
-	for _, arg := range c.Args[1:] {
-		if !setOption(arg, option{"now", &o.now}, option{"force", &o.force}, option{"nosave", &o.noSave}, option{"save", &o.save}, option{"abort", &o.abort}) {
-			return o, false
-		}
-	}
-	return o, !(o.abort && len(c.Args) > 2 || o.save && o.noSave)
-}
 
 // shutdown handles SHUTDOWN. It saves the data if the server has save points,
 // and then ends the server. If the data cannot be saved, the server continues,
 // unless the client has given FORCE.
 func shutdown(c *Context) {
-	o, ok := c.shutdownOptions()
+	var save, noSave, force, now, abort bool
+	for _, arg := range c.Args[1:] {
+		if !setOption(arg, option{"now", &now}, option{"force", &force}, option{"nosave", &noSave}, option{"save", &save}, option{"abort", &abort}) {
+			c.Error(errSyntax)
+			return
+		}
+	}
 	switch {
-	case !ok:
+	case abort && len(c.Args) > 2, save && noSave:
 		c.Error(errSyntax)
 		return
-	case o.abort && c.abortShutdown():
+	case abort && c.abortShutdown():
 		c.OK()
 		return
-	case o.abort:
+	case abort:
 		c.Error("ERR No shutdown in progress.")
 		return
-	case o.save && c.Persistence == nil:
+	case save && c.Persistence == nil:
 		c.Error(errNoSnapshots)
 		return
 	}
-	if err := c.Shutdown(o.save, o.noSave, o.force, o.now); err != nil {
+	if err := c.Shutdown(save, noSave, force, now); err != nil {
 		c.Errorf("ERR Errors trying to SHUTDOWN. Check logs. (%v)", err)
 		return
 	}
@@ -110,12 +105,7 @@ func (d *Dispatcher) catchUp() bool {
 // replicasHave reports whether all replicas have applied the changes up to
 // offset.
 func (s ReplicationState) replicasHave(offset int64) bool {
-	for _, r := range s.Replicas {
-		if r.Offset < offset {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(s.Replicas, func(r ReplicaState) bool { return r.Offset < offset })
 }
 
 // abortShutdown makes catchUp return, so that the server continues. It returns

@@ -29,9 +29,6 @@ func (d *Dispatcher) occupy(slots []lockedSlot) {
 	if len(slots) == int(d.Store.Count()) {
 		o.all++
 	} else {
-		if o.slots == nil {
-			o.slots = make(map[slot.Slot]int)
-		}
 		for _, l := range slots {
 			o.slots[l.slot]++
 		}

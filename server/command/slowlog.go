@@ -171,8 +171,7 @@ func slowlogGet(c *Context) {
 	case 2:
 	case 3:
 		var ok bool
-		if count, ok = parseInt(c.Args[2]); !ok || count < -1 {
-			c.Error("ERR count should be greater than or equal to -1")
+		if count, ok = c.validInt(2, -1, noLimit, "ERR count should be greater than or equal to -1"); !ok {
 			return
 		}
 	default:

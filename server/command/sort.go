@@ -127,11 +127,7 @@ func sortKey(c *Context) {
 	if !ok {
 		return
 	}
-	e, found := c.Lookup(c.Args[1])
-	if found && e.Type != store.List && e.Type != store.Set && e.Type != store.SortedSet {
-		c.WrongType()
-		return
-	}
+	e, _ := c.Lookup(c.Args[1])
 	if o.unsorted && e.Type == store.Set && (o.store != nil || c.mode == InScript || c.mode == InReadOnlyScript) {
 		// Sort the elements anyway. A set has no fixed order, but a stored
 		// result, or one in a script, must always be the same.
@@ -166,13 +162,9 @@ func (j *sortJob) order() bool {
 		item := &j.items[i]
 		item.by = item.element
 		if o.by != nil {
-			var found bool
-			if item.by, found = j.follow(o.by, item.element); !found {
-				item.by = nil
-				continue
-			}
+			item.by = j.follow(o.by, item.element)
 		}
-		if o.alpha {
+		if item.by == nil || o.alpha {
 			continue
 		}
 		var ok bool
@@ -214,11 +206,7 @@ func (j *sortJob) each(visit func(value []byte)) {
 			visit(item.element)
 		}
 		for _, pattern := range j.options.get {
-			value, found := j.follow(pattern, item.element)
-			if !found {
-				value = nil
-			}
-			visit(value)
+			visit(j.follow(pattern, item.element))
 		}
 	}
 }

@@ -33,17 +33,21 @@ const maxReachTries = 3
 // also locks the slots of those keys. If read returns false, it has replied
 // with an error.
 func (j *sortJob) read(e store.Entry) bool {
-	j.load(e)
-	if !sortReaches(j.Args) {
-		return true
-	}
 	for try := 0; ; try++ {
+		if e.Type != store.None && e.Type != store.List && e.Type != store.Set && e.Type != store.SortedSet {
+			j.WrongType()
+			return false
+		}
+		j.load(e)
+		if !sortReaches(j.Args) {
+			return true
+		}
 		missing := j.missingSlots()
 		if len(missing) == 0 {
 			return true
 		}
 		if try == maxReachTries {
-			missing = j.everySlot()
+			missing = slices.Collect(slot.In([]slot.Range{{Last: slot.Slot(j.Store.Count() - 1)}}))
 		}
 		j.lockMore(missing)
 		if o := j.options; o.store != nil && j.Flights.Await(o.store, func() {}) {
@@ -51,13 +55,6 @@ func (j *sortJob) read(e store.Entry) bool {
 			return false
 		}
 		e, _ = j.TableOf(j.Args[1]).Peek(j.Args[1]) // the key may have changed while its slot was not locked
-		switch e.Type {
-		case store.None, store.List, store.Set, store.SortedSet:
-		default:
-			j.WrongType()
-			return false
-		}
-		j.load(e)
 	}
 }
 
@@ -102,27 +99,25 @@ func (j *sortJob) target(pattern, element []byte) (key, field []byte, ok bool) {
 }
 
 // follow returns the value to which a pattern leads: a String or a field of a
-// hash. For the pattern "#", this is the element itself. The value is valid
-// until the table changes.
-func (j *sortJob) follow(pattern, element []byte) (value []byte, found bool) {
-	if len(pattern) == 1 && pattern[0] == '#' {
-		return element, true
+// hash. For the pattern "#", this is the element itself. If there is no such
+// value, follow returns nil. The value is valid until the table changes.
+func (j *sortJob) follow(pattern, element []byte) []byte {
+	if string(pattern) == "#" {
+		return element
 	}
 	key, field, ok := j.target(pattern, element)
 	if !ok {
-		return nil, false
+		return nil
 	}
-	e, found := j.tableOf(j.Store.Count().Of(key)).Get(key)
-	switch {
-	case !found:
-		return nil, false
+	switch e, _ := j.tableOf(j.Store.Count().Of(key)).Get(key); {
 	case field != nil && e.Type == store.Hash:
-		v, found := fieldValue(e, field)
-		return nonNil(v.Bytes(nil)), found
+		if v, found := fieldValue(e, field); found {
+			return nonNil(v.Bytes(nil))
+		}
 	case field == nil && e.Type == store.String:
-		return nonNil(e.Value), true
+		return nonNil(e.Value)
 	}
-	return nil, false
+	return nil
 }
 
 // nonNil returns an empty slice instead of nil. For SORT, nil means that there
@@ -151,16 +146,6 @@ func (j *sortJob) missingSlots() (missing []slot.Slot) {
 		}
 	}
 	return missing
-}
-
-func (j *sortJob) everySlot() []slot.Slot {
-	var all []slot.Slot
-	for s := range int(j.Store.Count()) {
-		if !j.holds(slot.Slot(s)) {
-			all = append(all, slot.Slot(s))
-		}
-	}
-	return all
 }
 
 // parseSortScore parses a number as SORT in Redis does.

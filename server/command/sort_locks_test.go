@@ -2,9 +2,12 @@ package command
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
+
+	"slotbench/internal/slot"
 )
 
 // TestSortSeesOneMoment runs SORT by keys of many slots while another client
@@ -67,13 +70,8 @@ func TestSortNeedsMoreSlots(t *testing.T) {
 	c.Args, c.Command = words("SORT l BY w* GET w*"), c.byName["sort"]
 	c.slots = append(c.slots[:0], lockedSlot{slot: c.Store.Count().Of([]byte("l"))})
 	c.holdSlots()
-	j := sortJob{Context: c}
-	if all := j.everySlot(); len(all) != int(c.Store.Count())-1 {
-		t.Errorf("%d slots beside the one that is held", len(all))
-	} else {
-		c.lockMore(all)
-	}
-	if len(j.everySlot()) != 0 || c.Table != c.tableOf(c.Slot) {
+	c.lockMore(slices.Collect(slot.In([]slot.Range{{Last: slot.Slot(c.Store.Count() - 1)}})))
+	if len(c.slots) != int(c.Store.Count()) || c.Table != c.tableOf(c.Slot) {
 		t.Error("not all slots are held")
 	}
 	c.release()

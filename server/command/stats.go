@@ -33,9 +33,6 @@ func (s *Stats) countError(message string) {
 	code, _, _ := strings.Cut(message, " ")
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.codes == nil {
-		s.codes = make(map[string]int64)
-	}
 	if _, known := s.codes[code]; known || len(s.codes) < maxErrorCodes {
 		s.codes[code]++
 	}
@@ -67,7 +64,7 @@ type CallStats struct {
 
 // NewStats returns new counters, and includes them in the sums that INFO shows.
 func (d *Dispatcher) NewStats() *Stats {
-	stats := &Stats{calls: make([]CallStats, len(d.all))}
+	stats := &Stats{calls: make([]CallStats, len(d.all)), codes: make(map[string]int64)}
 	d.mu.Lock()
 	d.stats = append(d.stats, stats)
 	d.mu.Unlock()

@@ -1,8 +1,9 @@
 package command
 
 import (
+	"bytes"
+	"cmp"
 	"math"
-	"strconv"
 
 	"slotbench/internal/rdb"
 	"slotbench/internal/resp"
@@ -52,9 +53,6 @@ func streamCommands() []Command {
 	}
 }
 
-// streamEncoding returns the encoding of a stream, as OBJECT ENCODING shows it.
-func streamEncoding(store.Entry, *Limits) string { return "stream" }
-
 // stream looks up a stream. If the key does not exist, it returns nil. If the
 // key has another type, ok is false, and c.stream has replied with an error.
 func (c *Context) stream(key []byte) (s *value.Stream, ok bool) {
@@ -63,6 +61,16 @@ func (c *Context) stream(key []byte) (s *value.Stream, ok bool) {
 		return nil, ok
 	}
 	return e.Object.(*value.Stream), true
+}
+
+// existingStream looks up the stream whose key is the argument at a position. If
+// ok is false, existingStream has replied with an error. For a key that does not
+// exist, the error is `missing`.
+func (c *Context) existingStream(at int, missing string) (s *value.Stream, ok bool) {
+	if s, ok = c.stream(c.Args[at]); ok && s == nil {
+		c.Error(missing)
+	}
+	return s, s != nil
 }
 
 const errStreamID = "ERR Invalid stream ID specified as stream command argument"
@@ -78,25 +86,14 @@ func parseStreamID(text []byte, seq uint64) (id rdb.StreamID, auto, ok bool) {
 	if len(text) > maxStreamIDBytes {
 		return id, false, false
 	}
-	text = quoted(text, len(text))
-	hyphen := -1
-	for at, b := range text {
-		if b == '-' {
-			hyphen = at
-			break
-		}
-	}
-	if hyphen < 0 {
-		id.Millis, ok = parseUint(text)
+	millis, rest, hasSeq := bytes.Cut(cString(text), []byte("-"))
+	id.Millis, ok = parseUint(millis)
+	switch {
+	case !ok || !hasSeq:
 		id.Seq = seq
-		return id, false, ok
-	}
-	if id.Millis, ok = parseUint(text[:hyphen]); !ok {
-		return id, false, false
-	}
-	if rest := text[hyphen+1:]; string(rest) == "*" {
+	case string(rest) == "*":
 		auto = true
-	} else {
+	default:
 		id.Seq, ok = parseUint(rest)
 	}
 	return id, auto, ok
@@ -108,32 +105,23 @@ func parseUint(text []byte) (n uint64, ok bool) {
 	if n, isInt := parseInt(text); isInt {
 		return uint64(n), n >= 0
 	}
-	negative := len(text) > 0 && text[0] == '-'
-	if negative || len(text) > 0 && text[0] == '+' {
-		text = text[1:]
-	}
-	for _, d := range text {
-		if d < '0' || d > '9' || n > math.MaxUint64/10 || n*10 > math.MaxUint64-uint64(d-'0') {
-			return 0, false
-		}
-		n = n*10 + uint64(d-'0')
-	}
-	if negative {
-		n = -n
-	}
-	return n, len(text) > 0
+	return parseUnsigned(text)
 }
 
-// streamIDArg returns the argument at a position, which must be an ID. If ok is
-// false, streamIDArg has replied with an error.
-func (c *Context) streamIDArg(at int) (id rdb.StreamID, ok bool) {
-	id, auto, ok := parseStreamID(c.Args[at], 0)
+// explicitID is like parseStreamID, but refuses "*" as the second number. If ok
+// is false, explicitID has replied with an error.
+func (c *Context) explicitID(text []byte, seq uint64) (id rdb.StreamID, ok bool) {
+	id, auto, ok := parseStreamID(text, seq)
 	if !ok || auto {
 		c.Error(errStreamID)
 		return id, false
 	}
 	return id, true
 }
+
+// streamIDArg returns the argument at a position, which must be an ID. If ok is
+// false, streamIDArg has replied with an error.
+func (c *Context) streamIDArg(at int) (id rdb.StreamID, ok bool) { return c.explicitID(c.Args[at], 0) }
 
 // streamIDArgs returns the arguments from a position to the end, which must all
 // be IDs. If ok is false, streamIDArgs has replied with an error.
@@ -156,20 +144,16 @@ func (c *Context) streamBound(at int, start bool) (id rdb.StreamID, ok bool) {
 		seq, step, which = math.MaxUint64, rdb.StreamID.Previous, "end"
 	}
 	open := len(text) > 1 && text[0] == '('
-	switch first := string(quoted(text, 2)); {
+	switch whole := cString(text); {
 	case open:
 		text = text[1:]
-	case first == "-":
+	case string(whole) == "-":
 		return id, true
-	case first == "+":
+	case string(whole) == "+":
 		return rdb.MaxStreamID, true
 	}
-	id, auto, ok := parseStreamID(text, seq)
-	if !ok || auto {
-		c.Error(errStreamID)
-		return id, false
-	}
-	if open {
+	id, ok = c.explicitID(text, seq)
+	if ok && open {
 		if id, ok = step(id); !ok {
 			c.Errorf("ERR invalid %s ID for the interval", which)
 		}
@@ -195,6 +179,16 @@ func (c *Context) streamEntry(i *value.StreamIterator) {
 	}
 }
 
+// streamEntries replies with an array of the next entries of an iterator, at most
+// `most` of them.
+func (c *Context) streamEntries(i value.StreamIterator, most int64) {
+	head, n := c.openArray(), 0
+	for ; int64(n) < most && i.Next(); n++ {
+		c.streamEntry(&i)
+	}
+	c.closeArray(head, n)
+}
+
 // oneEntry writes the entry with the given ID to the reply. If there is none,
 // it returns false.
 func (c *Context) oneEntry(s *value.Stream, id rdb.StreamID) bool {
@@ -204,33 +198,6 @@ func (c *Context) oneEntry(s *value.Stream, id rdb.StreamID) bool {
 	}
 	c.streamEntry(&i)
 	return true
-}
-
-// openHeadBytes is the length of the first line of an array with fewer than ten
-// elements.
-const openHeadBytes = len("*0\r\n")
-
-// openArray begins an array whose length is not yet known. The caller must pass
-// the result to closeArray.
-func (c *Context) openArray() (at int) {
-	at = len(c.Out)
-	c.Array(0)
-	return at
-}
-
-// closeArray sets the length of the array or map that begins at position `at`
-// of the reply.
-func (c *Context) closeArray(at, n int) {
-	if n < 10 {
-		c.Out[at+1] = '0' + byte(n)
-		return
-	}
-	var scratch [maxIntBytes]byte
-	digits := strconv.AppendInt(scratch[:0], int64(n), 10)
-	c.Out = append(c.Out, digits[1:]...)
-	copy(c.Out[at+openHeadBytes+len(digits)-1:], c.Out[at+openHeadBytes:])
-	copy(c.Out[at+1:], digits)
-	copy(c.Out[at+1+len(digits):], "\r\n")
 }
 
 // streamIn returns the stream under a key, or nil if there is none. The look-up
@@ -273,26 +240,19 @@ func unreadOfStreams(c *Context) (entries int) {
 		if s == nil || s.Len() < loopWork/8 {
 			continue
 		}
-		n := s.Len()
 		c.withoutReply(func() {
 			q, ok := c.streamQuery()
 			if !ok {
-				n = 0
 				return
 			}
 			from, _, given := parseStreamID(c.Args[at+len(q.ids)], 0)
 			if g := s.Group(q.group); q.group != nil && g != nil && !given {
 				from, given = g.Last, true
 			}
-			n = 0
 			if given {
-				n = s.EstimateBetween(from, rdb.MaxStreamID)
-			}
-			if q.most > 0 {
-				n = int(min(int64(n), q.most))
+				entries += min(s.EstimateBetween(from, rdb.MaxStreamID), int(cmp.Or(q.most, noLimit)))
 			}
 		})
-		entries += n
 	}
 	return entries
 }

@@ -52,19 +52,20 @@ func (c *Context) streamEdit(adds bool) (e streamEdit, ok bool) {
 				e.Nodes = sign == "~"
 				at++
 			}
-			if !c.trimBound(&e, at) {
+			if e.ByID {
+				e.From, ok = c.streamIDArg(at)
+			} else {
+				e.Keep, ok = c.intBetween(at, 0, noLimit, "ERR The MAXLEN argument must be >= 0.")
+			}
+			if !ok {
 				return e, false
 			}
 		case isWord(arg, "limit") && more:
 			at++
-			if e.Limit, ok = c.IntArg(at); !ok {
+			if e.Limit, ok = c.intBetween(at, 0, noLimit, "ERR The LIMIT argument must be >= 0."); !ok {
 				return e, false
 			}
 			limited = true
-			if e.Limit < 0 {
-				c.Error("ERR The LIMIT argument must be >= 0.")
-				return e, false
-			}
 		case adds && isWord(arg, "nomkstream"):
 			e.noMake = true
 		case adds:
@@ -99,20 +100,6 @@ func (c *Context) streamEdit(adds bool) (e streamEdit, ok bool) {
 		return e, true
 	}
 	return e, false
-}
-
-// trimBound parses the number or ID after MAXLEN or MINID. If ok is false,
-// trimBound has replied with an error.
-func (c *Context) trimBound(e *streamEdit, at int) (ok bool) {
-	if e.ByID {
-		e.From, ok = c.streamIDArg(at)
-		return ok
-	}
-	if e.Keep, ok = c.IntArg(at); ok && e.Keep < 0 {
-		c.Error("ERR The MAXLEN argument must be >= 0.")
-		return false
-	}
-	return ok
 }
 
 // trimmed returns arguments for the effect. With them, a replica removes
@@ -268,11 +255,7 @@ func xSetID(c *Context) {
 		more := at+1 < len(c.Args)
 		switch {
 		case isWord(c.Args[at], "entriesadded") && more:
-			if added, ok = c.IntArg(at + 1); !ok {
-				return
-			}
-			if added < 0 {
-				c.Error("ERR entries_added must be positive")
+			if added, ok = c.intBetween(at+1, 0, noLimit, "ERR entries_added must be positive"); !ok {
 				return
 			}
 		case isWord(c.Args[at], "maxdeletedid") && more:
@@ -289,12 +272,9 @@ func xSetID(c *Context) {
 		}
 	}
 	key := c.Args[1]
-	s, ok := c.stream(key)
+	s, ok := c.existingStream(1, errNoKey)
 	switch {
 	case !ok:
-		return
-	case s == nil:
-		c.Error(errNoKey)
 		return
 	case s.Length > 0 && id.Compare(s.LastEntry()) < 0:
 		c.Error("ERR The ID specified in XSETID is smaller than the target stream top item")

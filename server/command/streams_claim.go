@@ -36,10 +36,8 @@ func (c *Context) effectOfReading(key []byte, g *value.StreamGroup) {
 // commands give pending entries to a consumer.
 type claim struct {
 	source   streamSource
-	group    []byte
-	name     []byte // name of the new consumer
-	minIdle  int64  // claim only entries that were last delivered at least so many milliseconds ago
-	atMillis int64  // the entries count as delivered at this time
+	minIdle  int64 // claim only entries that were last delivered at least so many milliseconds ago
+	atMillis int64 // the entries count as delivered at this time
 	// retries is the new number of deliveries. With -1, the old number grows by
 	// 1, or stays the same if onlyIDs is true.
 	retries  int64
@@ -48,18 +46,17 @@ type claim struct {
 	consumer *value.StreamConsumer // nil until the first entry is claimed
 }
 
-// claim looks up the group for XCLAIM or XAUTOCLAIM. If ok is false, c.claim
-// has replied with an error.
-func (c *Context) claim() (l claim, ok bool) {
-	l = claim{group: c.Args[2], name: c.Args[3], retries: -1}
+// findGroup looks up the stream and the group. If ok is false, findGroup has
+// replied with an error.
+func (l *claim) findGroup(c *Context) (ok bool) {
 	l.source.key = c.Args[1]
 	l.source.stream, l.source.group, ok = c.streamGroup(c.Args[1], c.Args[2])
-	return l, ok
+	return ok
 }
 
-// idle parses the argument min-idle-time. If ok is false, c.idle has replied
-// with an error.
-func (c *Context) idle(l *claim) (ok bool) {
+// parseMinIdle parses the argument min-idle-time. If ok is false, parseMinIdle
+// has replied with an error.
+func (l *claim) parseMinIdle(c *Context) (ok bool) {
 	if l.minIdle, ok = parseInt(c.Args[4]); !ok {
 		c.Errorf("ERR Invalid min-idle-time argument for %s", strings.ToUpper(c.Command.Name))
 	}
@@ -78,7 +75,7 @@ func (l *claim) drop(c *Context, id rdb.StreamID) {
 // must still have it.
 func (l *claim) take(c *Context, id rdb.StreamID, deliveries uint64) {
 	if l.consumer == nil {
-		l.consumer = c.groupMember(&l.source, l.group, l.name, false)
+		l.consumer = c.groupMember(&l.source, c.Args[2], c.Args[3], false)
 	}
 	switch {
 	case l.retries >= 0:
@@ -112,8 +109,8 @@ func has(s *value.Stream, id rdb.StreamID) bool {
 }
 
 func xClaim(c *Context) {
-	l, ok := c.claim()
-	if !ok || !c.idle(&l) {
+	l := claim{retries: -1}
+	if !l.findGroup(c) || !l.parseMinIdle(c) {
 		return
 	}
 	var ids []rdb.StreamID
@@ -192,7 +189,7 @@ func (c *Context) claimOptions(l *claim, at int) (force bool, last rdb.StreamID,
 		case isWord(arg, "retrycount") && more:
 			number = &l.retries
 		default:
-			c.Errorf("ERR Unrecognized XCLAIM option '%s'", quoted(arg, len(arg)))
+			c.Errorf("ERR Unrecognized XCLAIM option '%s'", cString(arg))
 			return force, last, false
 		}
 		at++
@@ -218,7 +215,7 @@ const (
 
 func xAutoClaim(c *Context) {
 	l := claim{retries: -1, atMillis: c.NowMillis}
-	if !c.idle(&l) {
+	if !l.parseMinIdle(c) {
 		return
 	}
 	next, ok := c.streamBound(5, true)
@@ -230,8 +227,7 @@ func xAutoClaim(c *Context) {
 		switch {
 		case isWord(c.Args[at], "count") && at+1 < len(c.Args):
 			at++
-			if left, ok = parseInt(c.Args[at]); !ok || left < 1 || left > maxClaimed {
-				c.Error("ERR COUNT must be > 0")
+			if left, ok = c.validInt(at, 1, maxClaimed, "ERR COUNT must be > 0"); !ok {
 				return
 			}
 		case isWord(c.Args[at], "justid"):
@@ -241,11 +237,9 @@ func xAutoClaim(c *Context) {
 			return
 		}
 	}
-	found, ok := c.claim()
-	if !ok {
+	if !l.findGroup(c) {
 		return
 	}
-	l.source, l.group, l.name = found.source, found.group, found.name
 	var claimed, deleted []rdb.StreamID
 	d := l.source.group.NextDelivered(next)
 	for tries := claimAttempts * left; d != nil && tries > 0 && left > 0; tries-- {

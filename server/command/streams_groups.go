@@ -18,7 +18,7 @@ func (c *Context) streamGroup(key, name []byte) (s *value.Stream, g *value.Strea
 		g = s.Group(name)
 	}
 	if g == nil {
-		c.Errorf("NOGROUP No such key '%s' or consumer group '%s'", quoted(key, len(key)), quoted(name, len(name)))
+		c.Errorf("NOGROUP No such key '%s' or consumer group '%s'", cString(key), cString(name))
 	}
 	return s, g, g != nil
 }
@@ -39,11 +39,7 @@ func (c *Context) groupEdit(creates bool) (e groupEdit, ok bool) {
 			e.mkStream = true
 		case isWord(arg, "entriesread") && at+1 < len(c.Args):
 			at++
-			if e.read, ok = c.IntArg(at); !ok {
-				return e, false
-			}
-			if e.read < -1 {
-				c.Error("ERR value for ENTRIESREAD must be positive or -1")
+			if e.read, ok = c.intBetween(at, -1, noLimit, "ERR value for ENTRIESREAD must be positive or -1"); !ok {
 				return e, false
 			}
 		default:
@@ -54,32 +50,20 @@ func (c *Context) groupEdit(creates bool) (e groupEdit, ok bool) {
 	return e, true
 }
 
-// streamToGroup returns the stream in the arguments of XGROUP. If it does not
-// exist, ok is false, and streamToGroup has replied with an error.
-func (c *Context) streamToGroup() (s *value.Stream, ok bool) {
-	if s, ok = c.stream(c.Args[2]); ok && s == nil {
-		c.Error("ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM " +
-			"option to create an empty stream automatically.")
-	}
-	return s, s != nil
-}
+const errGroupWithoutKey = "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM " +
+	"option to create an empty stream automatically."
 
-// groupToEdit returns the group in the arguments of XGROUP, and its stream. If
-// one of them does not exist, ok is false, and groupToEdit has replied with an
-// error.
-func (c *Context) groupToEdit() (s *value.Stream, g *value.StreamGroup, ok bool) {
-	if s, ok = c.streamToGroup(); !ok {
+// existingGroup returns the stream and the group in the arguments of XGROUP or
+// XINFO. If ok is false, existingGroup has replied with an error. For a key that
+// does not exist, the error is `missing`.
+func (c *Context) existingGroup(missing string) (s *value.Stream, g *value.StreamGroup, ok bool) {
+	if s, ok = c.existingStream(2, missing); !ok {
 		return nil, nil, false
 	}
 	if g = s.Group(c.Args[3]); g == nil {
-		c.noGroup()
+		c.Errorf("NOGROUP No such consumer group '%s' for key name '%s'", cString(c.Args[3]), cString(c.Args[2]))
 	}
 	return s, g, g != nil
-}
-
-// noGroup replies with the error for a group that does not exist.
-func (c *Context) noGroup() {
-	c.Errorf("NOGROUP No such consumer group '%s' for key name '%s'", quoted(c.Args[3], len(c.Args[3])), quoted(c.Args[2], len(c.Args[2])))
 }
 
 // XGROUP CREATE can have at most maxCreateArgs arguments. XGROUP SETID must
@@ -100,7 +84,7 @@ func xGroupCreate(c *Context) {
 		return
 	}
 	if s == nil && !e.mkStream {
-		c.streamToGroup()
+		c.Error(errGroupWithoutKey)
 		return
 	}
 	if len(c.Args) > maxCreateArgs {
@@ -136,7 +120,7 @@ func xGroupSetID(c *Context) {
 	if !ok {
 		return
 	}
-	s, g, ok := c.groupToEdit()
+	s, g, ok := c.existingGroup(errGroupWithoutKey)
 	if !ok {
 		return
 	}
@@ -162,7 +146,7 @@ func xGroupSetID(c *Context) {
 }
 
 func xGroupDestroy(c *Context) {
-	s, ok := c.streamToGroup()
+	s, ok := c.existingStream(2, errGroupWithoutKey)
 	if !ok {
 		return
 	}
@@ -174,7 +158,7 @@ func xGroupDestroy(c *Context) {
 }
 
 func xGroupCreateConsumer(c *Context) {
-	_, g, ok := c.groupToEdit()
+	_, g, ok := c.existingGroup(errGroupWithoutKey)
 	if !ok {
 		return
 	}
@@ -186,7 +170,7 @@ func xGroupCreateConsumer(c *Context) {
 }
 
 func xGroupDelConsumer(c *Context) {
-	_, g, ok := c.groupToEdit()
+	_, g, ok := c.existingGroup(errGroupWithoutKey)
 	if !ok {
 		return
 	}

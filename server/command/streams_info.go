@@ -7,21 +7,12 @@ import (
 	"slotbench/server/value"
 )
 
-// streamOfInfo returns the stream in the arguments of XINFO. If it does not
-// exist, ok is false, and streamOfInfo has replied with an error.
-func (c *Context) streamOfInfo() (s *value.Stream, ok bool) {
-	if s, ok = c.stream(c.Args[2]); ok && s == nil {
-		c.Error(errNoKey)
-	}
-	return s, s != nil
-}
-
 // describedEntries is the number of entries that XINFO STREAM FULL shows in
 // each list if the client has not given COUNT.
 const describedEntries = 10
 
 func xInfoStream(c *Context) {
-	s, ok := c.streamOfInfo()
+	s, ok := c.existingStream(2, errNoKey)
 	if !ok {
 		return
 	}
@@ -43,14 +34,14 @@ func xInfoStream(c *Context) {
 			most = math.MaxInt64
 		}
 	}
-	id := func(id rdb.StreamID) func() { return func() { c.streamID(id) } }
 	fields := []any{
 		"length", s.Len(), "radix-tree-keys", s.Nodes(), "radix-tree-nodes", s.RadixNodes(),
-		"last-generated-id", id(s.Last), "max-deleted-entry-id", id(s.MaxDeleted),
-		"entries-added", int64(s.Added), "recorded-first-entry-id", id(s.First),
+		"last-generated-id", s.Last, "max-deleted-entry-id", s.MaxDeleted,
+		"entries-added", int64(s.Added), "recorded-first-entry-id", s.First,
 	}
 	if full {
-		fields = append(fields, "entries", func() { c.firstEntries(s, most) }, "groups", func() { c.fullGroups(s, most) })
+		fields = append(fields, "entries", func() { c.streamEntries(s.Between(rdb.StreamID{}, rdb.MaxStreamID, false), most) },
+			"groups", func() { c.fullGroups(s, most) })
 	} else {
 		fields = append(fields, "groups", len(s.Groups()),
 			"first-entry", func() { c.endEntry(s, false) }, "last-entry", func() { c.endEntry(s, true) })
@@ -69,34 +60,12 @@ func (c *Context) endEntry(s *value.Stream, last bool) {
 	}
 }
 
-// firstEntries replies with the first entries of the stream, at most `most` of
-// them.
-func (c *Context) firstEntries(s *value.Stream, most int64) {
-	head, n := c.openArray(), int64(0)
-	for i := s.Between(rdb.StreamID{}, rdb.MaxStreamID, false); n < most && i.Next(); n++ {
-		c.streamEntry(&i)
+// orNull returns a value for Fields: n if it is known, and otherwise null.
+func (c *Context) orNull(n int64, known bool) any {
+	if known {
+		return n
 	}
-	c.closeArray(head, int(n))
-}
-
-// groupRead replies with the number of entries that the group has read, or with
-// null if the number is unknown.
-func (c *Context) groupRead(g *value.StreamGroup) {
-	if g.Read == value.UnknownRead {
-		c.Null()
-	} else {
-		c.Int(g.Read)
-	}
-}
-
-// groupLag replies with the number of entries that the group has not yet read,
-// or with null if the number is unknown.
-func (c *Context) groupLag(s *value.Stream, g *value.StreamGroup) {
-	if lag, known := s.Lag(g); known {
-		c.Int(lag)
-	} else {
-		c.Null()
-	}
+	return c.Null
 }
 
 // fullGroups replies with a full description of all groups. It contains at most
@@ -104,8 +73,8 @@ func (c *Context) groupLag(s *value.Stream, g *value.StreamGroup) {
 func (c *Context) fullGroups(s *value.Stream, most int64) {
 	c.Array(len(s.Groups()))
 	for _, g := range s.Groups() {
-		c.Fields("name", g.Name, "last-delivered-id", func() { c.streamID(g.Last) },
-			"entries-read", func() { c.groupRead(g) }, "lag", func() { c.groupLag(s, g) },
+		c.Fields("name", g.Name, "last-delivered-id", g.Last,
+			"entries-read", c.orNull(g.Read, g.Read != value.UnknownRead), "lag", c.orNull(s.Lag(g)),
 			"pel-count", g.Pending(), "pending", func() { c.firstPending(g, nil, most) },
 			"consumers", func() {
 				c.Array(len(g.Consumers()))
@@ -128,41 +97,31 @@ func (c *Context) firstPending(g *value.StreamGroup, of *value.StreamConsumer, m
 		}
 		n++
 		if of == nil {
-			c.Array(4)
-			c.streamID(d.ID)
-			c.BulkString(g.Owner(d).Name)
+			c.row(d.ID, g.Owner(d).Name, d.AtMillis, int64(d.Count))
 		} else {
-			c.Array(3)
-			c.streamID(d.ID)
+			c.row(d.ID, d.AtMillis, int64(d.Count))
 		}
-		c.Int(d.AtMillis)
-		c.Int(int64(d.Count))
 		return true
 	})
 	c.closeArray(head, int(n))
 }
 
 func xInfoGroups(c *Context) {
-	s, ok := c.streamOfInfo()
+	s, ok := c.existingStream(2, errNoKey)
 	if !ok {
 		return
 	}
 	c.Array(len(s.Groups()))
 	for _, g := range s.Groups() {
 		c.Fields("name", g.Name, "consumers", len(g.Consumers()), "pending", g.Pending(),
-			"last-delivered-id", func() { c.streamID(g.Last) },
-			"entries-read", func() { c.groupRead(g) }, "lag", func() { c.groupLag(s, g) })
+			"last-delivered-id", g.Last,
+			"entries-read", c.orNull(g.Read, g.Read != value.UnknownRead), "lag", c.orNull(s.Lag(g)))
 	}
 }
 
 func xInfoConsumers(c *Context) {
-	s, ok := c.streamOfInfo()
+	_, g, ok := c.existingGroup(errNoKey)
 	if !ok {
-		return
-	}
-	g := s.Group(c.Args[3])
-	if g == nil {
-		c.noGroup()
 		return
 	}
 	c.Array(len(g.Consumers()))

@@ -38,17 +38,11 @@ func (c *Context) xRange(reverse bool) {
 	s, ok := c.stream(c.Args[1])
 	switch {
 	case !ok:
-		return
 	case s == nil:
 		c.Array(0)
-		return
 	case most <= 0:
 		c.NullArray()
-		return
+	default:
+		c.streamEntries(s.Between(from, to, reverse), most)
 	}
-	head, n := c.openArray(), 0
-	for i := s.Between(from, to, reverse); int64(n) < most && i.Next(); n++ {
-		c.streamEntry(&i)
-	}
-	c.closeArray(head, n)
 }

@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"slices"
 
@@ -141,7 +142,7 @@ func (c *Context) streamSource(q *streamQuery, i int) (s streamSource, ok bool) 
 			c.Error("NOGROUP the consumer group this client was blocked on no longer exists")
 			return s, false
 		default:
-			c.Errorf("NOGROUP No such key '%s' or consumer group '%s' in XREADGROUP with GROUP option", quoted(s.key, len(s.key)), quoted(q.group, len(q.group)))
+			c.Errorf("NOGROUP No such key '%s' or consumer group '%s' in XREADGROUP with GROUP option", cString(s.key), cString(q.group))
 			return s, false
 		}
 	}
@@ -162,13 +163,9 @@ func (c *Context) streamSource(q *streamQuery, i int) (s streamSource, ok bool) 
 		s.unread = true
 		return s, true
 	}
-	var auto bool
-	if s.after, auto, ok = parseStreamID(q.ids[i], 0); !ok || auto {
-		c.Error(errStreamID)
-		return s, false
-	}
+	s.after, ok = c.explicitID(q.ids[i], 0)
 	s.unread = s.group != nil && s.after == rdb.MaxStreamID // the largest ID means the same as >, as in Redis
-	return s, true
+	return s, ok
 }
 
 // xRead handles XREAD and XREADGROUP.
@@ -254,11 +251,7 @@ func (c *Context) readStream(q *streamQuery, s *streamSource, begins bool) bool 
 	from, _ := s.after.Next()
 	switch {
 	case s.group == nil:
-		head, n := c.openArray(), int64(0)
-		for i := s.stream.Between(from, rdb.MaxStreamID, false); (q.most == 0 || n < q.most) && i.Next(); n++ {
-			c.streamEntry(&i)
-		}
-		c.closeArray(head, int(n))
+		c.streamEntries(s.stream.Between(from, rdb.MaxStreamID, false), cmp.Or(q.most, noLimit))
 	case s.unread:
 		c.deliver(q, s, from)
 	default:

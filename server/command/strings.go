@@ -1,10 +1,6 @@
 package command
 
-import (
-	"math"
-
-	"slotbench/server/store"
-)
+import "slotbench/server/store"
 
 // stringCommands returns the string commands.
 func stringCommands() []Command {
@@ -286,13 +282,10 @@ func (c *Context) expiryOption(o stringOptions) (atMillis int64, ok bool) {
 	if !ok {
 		return 0, false
 	}
-	base := c.NowMillis
-	if o.absolute {
-		base = 0
-	}
-	if n <= 0 || n > math.MaxInt64/o.unitMillis || n*o.unitMillis > math.MaxInt64-base {
+	atMillis, ok = expiryMillis(n, o.unitMillis, c.NowMillis, !o.absolute)
+	if !ok || n <= 0 {
 		c.Errorf("ERR invalid expire time in '%s' command", c.Command.full)
 		return 0, false
 	}
-	return base + n*o.unitMillis, true
+	return atMillis, true
 }

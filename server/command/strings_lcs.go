@@ -105,10 +105,7 @@ func newLCSSteps(a, b []byte, keep bool) lcsSteps {
 			where[x][j/64] |= 1 << (j % 64)
 		}
 	}
-	above := make([]uint64, s.words)
-	for w := range above {
-		above[w] = math.MaxUint64
-	}
+	above := slices.Repeat([]uint64{math.MaxUint64}, s.words)
 	row := above
 	if keep {
 		s.rows = make([]uint64, len(a)*s.words)
@@ -191,14 +188,9 @@ func (c *Context) replyMatches(matches []lcsMatch, o lcsOptions, total int64) {
 	c.BulkString("matches")
 	c.Array(len(matches))
 	for _, m := range matches {
-		elements := 2
-		if o.matchLengths {
-			elements = 3
-		}
-		c.Array(elements)
-		for _, start := range []int{m.a, m.b} {
-			c.row(start, start+m.length-1)
-		}
+		c.Array(2 + digit(o.matchLengths))
+		c.row(m.a, m.a+m.length-1)
+		c.row(m.b, m.b+m.length-1)
 		if o.matchLengths {
 			c.Int(int64(m.length))
 		}

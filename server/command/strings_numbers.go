@@ -16,15 +16,9 @@ func incrBy(c *Context) {
 }
 
 func decrBy(c *Context) {
-	by, ok := c.IntArg(2)
-	if !ok {
-		return
+	if by, ok := c.intBetween(2, -math.MaxInt64, noLimit, "ERR decrement would overflow"); ok {
+		c.increment(-by)
 	}
-	if by == math.MinInt64 {
-		c.Error("ERR decrement would overflow")
-		return
-	}
-	c.increment(-by)
 }
 
 // increment adds a number to the integer under a key, and replies with the sum.
@@ -43,14 +37,14 @@ func (c *Context) increment(by int64) {
 		}
 	}
 	if n, ok = c.sumOf(n, by); ok {
-		c.rewrite(key, strconv.AppendInt(c.scratch[:0], n, 10))
+		c.rewrite(key, strconv.AppendInt(c.scratch[:0], n, 10), store.Plain)
 		c.Int(n)
 	}
 }
 
 // rewrite replaces the value of a String. The key keeps its expiry.
-func (c *Context) rewrite(key, value []byte) {
-	copy(c.TableOf(key).Resize(key, len(value), store.Plain), value)
+func (c *Context) rewrite(key, value []byte, form store.Form) {
+	copy(c.TableOf(key).Resize(key, len(value), form), value)
 }
 
 // INCRBYFLOAT computes with as many bits as an 80-bit long double in C. Its
@@ -86,7 +80,7 @@ func incrByFloat(c *Context) {
 		return
 	}
 	text := formatLongDouble(sum)
-	copy(c.TableOf(key).Resize(key, len(text), store.Text), text)
+	c.rewrite(key, text, store.Text)
 	c.Effect("SET", key, text, []byte("KEEPTTL"))
 	c.Bulk(text)
 }
@@ -101,10 +95,8 @@ func parseLongDouble(text []byte) (*big.Float, bool) {
 	if isWord(unsigned, "inf") || isWord(unsigned, "infinity") {
 		return new(big.Float).SetInf(text[0] == '-'), len(text)-len(unsigned) <= 1
 	}
-	for _, b := range text {
-		if !bytes.ContainsRune([]byte("0123456789+-.eE"), rune(b)) {
-			return nil, false
-		}
+	if len(bytes.Trim(text, "0123456789+-.eE")) > 0 { // big.ParseFloat accepts more characters than strtold
+		return nil, false
 	}
 	f, _, err := big.ParseFloat(string(text), 10, longDoubleBits, big.ToNearestEven)
 	if err != nil || f.IsInf() {

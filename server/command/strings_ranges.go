@@ -49,12 +49,8 @@ func slice(value []byte, start, end int64) []byte {
 }
 
 func setRange(c *Context) {
-	offset, ok := c.IntArg(2)
+	offset, ok := c.intBetween(2, 0, noLimit, "ERR offset is out of range")
 	if !ok {
-		return
-	}
-	if offset < 0 {
-		c.Error("ERR offset is out of range")
 		return
 	}
 	key, part := c.Args[1], c.Args[3]

@@ -30,7 +30,6 @@ func groups() [][]Command {
 		replicateCommands(),
 		scriptingCommands(), functionCommands(),
 		persistenceCommands(),
-		appendOnlyCommands(),
 		replicaofCommands(),
 	}
 }

@@ -2,6 +2,7 @@ package command
 
 import (
 	"slices"
+	"strings"
 
 	"slotbench/server/topology"
 )
@@ -82,10 +83,7 @@ func (c *Context) failTransaction(cmd *Command) {
 		c.Client.tx.failed = true
 		return
 	}
-	why := string(c.Out[c.replyAt+1:])
-	if len(why) > len("ERR ") && why[:4] == "ERR " {
-		why = why[4:]
-	}
+	why := strings.TrimPrefix(string(c.Out[c.replyAt+1:]), "ERR ")
 	c.Out = append(append(c.Out[:c.replyAt], "-EXECABORT Transaction discarded because of: "...), why...)
 	c.endTransaction()
 	c.unwatch()
@@ -95,7 +93,6 @@ func (c *Context) failTransaction(cmd *Command) {
 func (c *Context) exec() Outcome {
 	tx, client := c.Client.tx, c.Client
 	if !c.detached && (tx.flags&OffLoop != 0 && !tx.failed || c.manyArgumentsQueued(tx)) {
-		client.Last = c.execCommand
 		return Detached
 	}
 	for {
@@ -129,7 +126,6 @@ func (c *Context) exec() Outcome {
 	}
 	if !c.detached && c.heavyTransaction(tx) {
 		c.release()
-		client.Last = c.execCommand
 		return Detached
 	}
 	c.runTransaction(tx)

@@ -2,6 +2,7 @@ package command
 
 import (
 	linked "container/list"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -118,9 +119,7 @@ func (d *Dispatcher) nextReady(held *heldSlots) *waitQueue {
 		if held != nil && (q.later || held.table(q.slot) == nil) {
 			continue
 		}
-		copy(b.ready[i:], b.ready[i+1:])
-		b.ready[len(b.ready)-1] = nil
-		b.ready = b.ready[:len(b.ready)-1]
+		b.ready = slices.Delete(b.ready, i, i+1)
 		q.ready, q.later = false, false
 		d.pending.Add(-1)
 		return q
@@ -136,9 +135,6 @@ func (b *blocked) enqueue(d *Dispatcher, k *waitedKey, t store.Table) {
 	q := b.queues[string(k.key)]
 	if q == nil {
 		q = &waitQueue{dispatcher: d, key: slices.Clone(k.key), slot: k.slot}
-		if b.queues == nil {
-			b.queues = make(map[string]*waitQueue)
-		}
 		b.queues[string(q.key)] = q
 		t.Watch(k.key, q)
 	}
@@ -149,9 +145,6 @@ func (b *blocked) enqueue(d *Dispatcher, k *waitedKey, t store.Table) {
 func (b *blocked) add(w *Waiter) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.waiters == nil {
-		b.waiters = make(map[int64]*Waiter)
-	}
 	b.waiters[w.client.ID] = w
 	if w.replicas > 0 {
 		b.waits++
@@ -226,11 +219,7 @@ func (b *blocked) othersOf(q *waitQueue) (keys [][]byte) {
 func (b *blocked) all() []*Waiter {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	all := make([]*Waiter, 0, len(b.waiters))
-	for _, w := range b.waiters {
-		all = append(all, w)
-	}
-	return all
+	return slices.Collect(maps.Values(b.waiters))
 }
 
 // find returns the blocked client with the given id, or nil.
@@ -279,7 +268,8 @@ func (d *Dispatcher) EndWait(client *Client) {
 	client.Waiter = nil
 }
 
-// end ends the wait with a reply. The caller must have called claim.
+// end ends the wait with a reply. The caller must have changed the state from
+// waiting, so that no other goroutine ends the wait too.
 func (w *Waiter) end(reply []byte) {
 	w.state.Store(ended)
 	w.dispatcher.blocked.remove(w)
@@ -294,8 +284,7 @@ func (w *Waiter) cancel(reply []byte) bool {
 	if !w.state.CompareAndSwap(waiting, ended) {
 		return false
 	}
-	w.dispatcher.blocked.remove(w)
-	w.deliver(reply)
+	w.end(reply)
 	return true
 }
 

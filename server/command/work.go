@@ -36,6 +36,9 @@ type workRow struct {
 	of       func(c *Context) int
 }
 
+// maxWorkUnits limits the result of workRow.of, so that the work cannot overflow.
+const maxWorkUnits = 1 << 40
+
 // attachWork sets the field Work of the commands in rows.
 func (t *table) attachWork(rows []workRow) {
 	for _, row := range rows {
@@ -44,7 +47,7 @@ func (t *table) attachWork(rows []workRow) {
 			if at < 0 || t.all[at].Work != nil {
 				panic("command: a row of work names no command, or one for the second time: " + name)
 			}
-			t.all[at].Work = func(c *Context) int { return saturated(row.of(c), row.steps) }
+			t.all[at].Work = func(c *Context) int { return min(row.of(c), maxWorkUnits) * row.steps }
 		}
 	}
 	for _, cmd := range t.all {
@@ -52,12 +55,6 @@ func (t *table) attachWork(rows []workRow) {
 			cmd.Flags |= hasWork
 		}
 	}
-}
-
-// saturated returns n*factor. It limits n, so that the result cannot overflow.
-func saturated(n, factor int) int {
-	const plenty = 1 << 40
-	return min(n, plenty) * factor
 }
 
 // arguments returns the approximate work for the arguments of the command.

@@ -3,20 +3,20 @@ package command
 import (
 	"math"
 
-	"slotbench/server/value"
+	"slotbench/server/store"
 )
 
 // workRows says how to estimate the work of all commands that may take long. If
 // an exact number would need too much time, the estimate is an upper limit.
 func workRows() []workRow {
 	return []workRow{
-		{"hgetall", 8, wholeOf(1)},
-		{"hkeys hvals", 4, wholeOf(1)},
-		{"smembers", 2, wholeOf(1)},
+		{"hgetall", 8, allElements},
+		{"hkeys hvals", 4, allElements},
+		{"smembers", 2, allElements},
 		{"hrandfield srandmember zrandmember", 6, randomPicks},
-		{"spop zpopmin zpopmax", 8, atMost(2)},
+		{"spop zpopmin zpopmax", 8, poppedElements},
 
-		{"lpop rpop", 2, atMost(2)},
+		{"lpop rpop", 2, poppedElements},
 		{"lmpop", 2, poppedOfFirst},
 		{"zmpop", 8, poppedOfFirst},
 		{"lrange", 2, indexSpan},
@@ -50,7 +50,7 @@ func workRows() []workRow {
 		{"xpending xautoclaim", 4, deliveries(1)},
 		{"xgroup|destroy xgroup|delconsumer", 4, deliveries(2)},
 		{"xdel xclaim", 40, func(c *Context) int { return len(c.Args) }},
-		{"xtrim", 1, wholeOf(1)},
+		{"xtrim", 1, allElements},
 		{"xinfo|stream", 1, described},
 		{"georadius georadius_ro", placeSteps, placesAround(aroundPlace)},
 		{"georadiusbymember georadiusbymember_ro", placeSteps, placesAround(aroundMember)},
@@ -58,13 +58,13 @@ func workRows() []workRow {
 		{"geosearchstore", placeSteps, placesAround(storeArea)},
 		{"pfcount pfmerge", 400, func(c *Context) int { return len(c.positions) - 1 }},
 
-		{"sort sort_ro", 20, wholeOf(1)},
-		{"dump", 8, inSteps(1)},
-		{"copy", 1, inSteps(1)},
-		{"restore", 4, textOf(3)},
+		{"sort sort_ro", 20, allElements},
+		{"dump", 8, valueSteps},
+		{"copy", 1, valueSteps},
+		{"restore", 4, restoredElements},
 
-		{"getrange substr", 1, inSteps(1)},
-		{"append", 1, inSteps(1)},
+		{"getrange substr", 1, valueSteps},
+		{"append", 1, valueSteps},
 		{"setrange setbit", 1, written},
 		{"bitcount bitpos", 1, scanned},
 		{"bitop", 2, stepsOfSources},
@@ -72,23 +72,17 @@ func workRows() []workRow {
 	}
 }
 
-// wholeOf returns a function that counts the elements of the value under a key.
-// `at` is the position of the key in the arguments, also in the functions
-// below.
-func wholeOf(at int) func(*Context) int {
-	return func(c *Context) int { return elements(c.entry(at)) }
-}
+// allElements returns the number of elements of the command's first key.
+func allElements(c *Context) int { return elements(c.entry(1)) }
 
-// inSteps returns a function that divides the size of the value under a key by
-// stepBytes.
-func inSteps(at int) func(*Context) int {
-	return func(c *Context) int {
-		e := c.entry(at)
-		if e.Object != nil {
-			return int(e.Object.Bytes() / stepBytes)
-		}
-		return len(e.Value) / stepBytes
+// valueSteps returns the number of steps that are needed to copy the value of the
+// command's first key.
+func valueSteps(c *Context) int {
+	e := c.entry(1)
+	if e.Object != nil {
+		return int(e.Object.Bytes() / stepBytes)
 	}
+	return len(e.Value) / stepBytes
 }
 
 // scannedBytes is the number of bytes in which BITCOUNT can count the bits in
@@ -98,24 +92,18 @@ const scannedBytes = 8 * stepBytes
 // scanned returns the number of steps that BITCOUNT needs for the value.
 func scanned(c *Context) int { return len(c.entry(1).Value) / scannedBytes }
 
-// textOf returns a function that divides the length of an argument by
-// packedElementBytes. For RESTORE, this is the largest possible number of
-// elements.
-func textOf(at int) func(*Context) int {
-	return func(c *Context) int { return len(c.Args[at]) / packedElementBytes }
-}
+// restoredElements returns the largest possible number of elements in the payload
+// of RESTORE.
+func restoredElements(c *Context) int { return len(c.Args[3]) / packedElementBytes }
 
-// atMost returns a function for commands with a count, such as LPOP. It returns
-// the number of elements or, if that is smaller, the count. `at` is the
-// position of the count.
-func atMost(at int) func(*Context) int {
-	return func(c *Context) int {
-		if len(c.Args) <= at {
-			return 1
-		}
-		n, _ := parseInt(c.Args[at])
-		return min(elements(c.entry(1)), int(max(n, 0)))
+// poppedElements returns the number of elements that a command such as LPOP
+// removes.
+func poppedElements(c *Context) int {
+	if len(c.Args) < 3 {
+		return 1
 	}
+	n, _ := parseInt(c.Args[2])
+	return min(elements(c.entry(1)), int(max(n, 0)))
 }
 
 // randomPicks returns the number of elements that a command such as SRANDMEMBER
@@ -220,15 +208,14 @@ func ranged(q rangeQuery, at int) func(*Context) int {
 	return func(c *Context) (n int) {
 		e := c.entry(at)
 		n = elements(e)
-		large, ok := e.Object.(*value.SortedSet)
-		if !ok || n < loopWork/8 {
+		if e.Type != store.SortedSet || e.Object == nil || n < loopWork/8 {
 			return n
 		}
 		c.withoutReply(func() {
 			n = 0
 			query := q
 			if c.zQuery(&query, at+1) {
-				z := zset{large: large}
+				z := zsetOf(e)
 				n = z.find(&query).n
 			}
 		})

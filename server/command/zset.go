@@ -23,11 +23,7 @@ import (
 //   - zset_score: parsing scores and the bounds of ranges
 //   - zset_packed: reading and changing small sets
 func sortedSetCommands() []Command {
-	return slices.Concat(sortedSetMemberRows(), sortedSetRangeRows(), sortedSetSeveralRows())
-}
-
-func sortedSetMemberRows() []Command {
-	return []Command{
+	return slices.Concat([]Command{
 		{Name: "zadd", Arity: -4, Flags: Write | DenyOOM | Fast, First: 1, KeySpec: "RW UPDATE", Run: zAdd},
 		{Name: "zincrby", Arity: 4, Flags: Write | DenyOOM | Fast, First: 1, KeySpec: "RW ACCESS UPDATE", Run: zIncrBy},
 		{Name: "zrem", Arity: -3, Flags: Write | Fast, First: 1, KeySpec: "RW DELETE", Run: zRem},
@@ -37,10 +33,10 @@ func sortedSetMemberRows() []Command {
 		{Name: "zrank", Arity: 3, Flags: ReadOnly | Fast, First: 1, KeySpec: "RO ACCESS", Run: func(c *Context) { c.zRank(false) }},
 		{Name: "zrevrank", Arity: 3, Flags: ReadOnly | Fast, First: 1, KeySpec: "RO ACCESS", Run: func(c *Context) { c.zRank(true) }},
 		{Name: "zrandmember", Arity: -2, Flags: ReadOnly, First: 1, KeySpec: "RO ACCESS", Run: zRandMember},
-		{Name: "zscan", Arity: -3, Flags: ReadOnly, First: 1, KeySpec: "RO ACCESS", Run: zScan},
+		{Name: "zscan", Arity: -3, Flags: ReadOnly, First: 1, KeySpec: "RO ACCESS", Run: func(c *Context) { c.scanCollection(store.SortedSet) }},
 		{Name: "zpopmin", Arity: -2, Flags: Write | Fast, First: 1, KeySpec: "RW ACCESS DELETE", Run: func(c *Context) { c.zPop(false) }},
 		{Name: "zpopmax", Arity: -2, Flags: Write | Fast, First: 1, KeySpec: "RW ACCESS DELETE", Run: func(c *Context) { c.zPop(true) }},
-	}
+	}, sortedSetRangeRows(), sortedSetSeveralRows())
 }
 
 // zset is the sorted set of a key. If the key does not exist, both packed and
@@ -57,24 +53,22 @@ type zset struct {
 // false, and c.zset has replied with an error.
 func (c *Context) zset(key []byte) (z zset, ok bool) {
 	e, found := c.Lookup(key)
-	z = zset{table: c.TableOf(key), key: key}
-	if !found {
-		return z, true
-	}
-	if e.Type != store.SortedSet {
+	if found && e.Type != store.SortedSet {
 		c.WrongType()
 		return z, false
 	}
-	z.hold(e)
+	z = zsetOf(e)
+	z.table, z.key = c.TableOf(key), key
 	return z, true
 }
 
-// hold sets z to the sorted set in an entry.
-func (z *zset) hold(e store.Entry) {
-	z.packed, z.large, z.expireAtMillis = e.Value, nil, e.ExpireAtMillis
+// zsetOf returns the sorted set in an entry. The result has no table and key, so
+// it can only be read.
+func zsetOf(e store.Entry) zset {
 	if e.Object != nil {
-		z.packed, z.large = nil, e.Object.(*value.SortedSet)
+		return zset{large: e.Object.(*value.SortedSet), expireAtMillis: e.ExpireAtMillis}
 	}
+	return zset{packed: e.Value, expireAtMillis: e.ExpireAtMillis}
 }
 
 // exists reports whether the key exists.
@@ -108,20 +102,15 @@ func (z *zset) score(member []byte) (float64, bool) {
 	return score, true
 }
 
-// enlarge converts the set from a listpack to a value.SortedSet.
+// enlarge converts a packed or absent set to a value.SortedSet.
 func (z *zset) enlarge() {
-	z.large = unpackSortedSet(z.packed)
-	z.packed = nil
+	large := value.NewSortedSet()
+	z.eachFrom(0, func(member []byte, score float64) bool {
+		large.Put(member, score)
+		return true
+	})
+	z.packed, z.large = nil, large
 	z.table.Set(z.key, store.Entry{Type: store.SortedSet, Object: z.large, ExpireAtMillis: z.expireAtMillis})
-}
-
-// sortedSetEncoding returns the encoding of a sorted set, as OBJECT ENCODING
-// shows it.
-func sortedSetEncoding(e store.Entry, _ *Limits) string {
-	if e.Object != nil {
-		return "skiplist"
-	}
-	return "listpack"
 }
 
 // storeSortedSet stores a sorted set under a key, and replies with the number

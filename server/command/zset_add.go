@@ -172,9 +172,6 @@ func (c *Context) insertMember(z *zset, score float64, member []byte) {
 	limits := c.Node.Limits()
 	if z.large == nil && (z.size() >= limits.SortedSetEntries || len(member) > limits.SortedSetValueBytes ||
 		len(z.packed)+len(member) > maxPackedBytes) {
-		if z.packed == nil {
-			z.packed = emptyPacked
-		}
 		z.enlarge()
 	}
 	if z.large != nil {
@@ -190,11 +187,6 @@ func (c *Context) insertMember(z *zset, score float64, member []byte) {
 	at := packedPlace(z.packed, score, member)
 	z.packed = edit(z.table, z.key, z.packed, listpack.Splice(z.packed, at, 0, member, text))
 }
-
-// emptyPacked is a listpack without members. If the first member of a new set
-// is too long for a listpack, insertMember begins with emptyPacked and converts
-// it.
-var emptyPacked = listpack.AppendNew(nil)
 
 // firstMember creates a set with one member. It writes the listpack into the
 // unused part of the reply buffer, which saves an allocation.
@@ -242,31 +234,20 @@ func zRem(c *Context) {
 	}
 	n := int64(0)
 	for _, member := range c.Args[2:] {
-		if !z.exists() {
-			break
-		}
-		if z.large != nil {
-			if z.large.Remove(member) {
+		switch {
+		case z.large != nil:
+			n += int64(digit(z.large.Remove(member)))
+		case z.packed != nil:
+			if at := listpack.Find(z.packed, listpack.First, member, 2); at >= 0 {
 				n++
-				z.deleteIfEmpty()
+				z.cutPacked(at, 1)
 			}
-		} else if at := listpack.Find(z.packed, listpack.First, member, 2); at >= 0 {
-			n++
-			z.cutPacked(at, 1)
 		}
 	}
-	if n > 0 && z.large != nil {
-		z.table.Changed(z.key)
+	if z.large != nil {
+		settleObject(z.table, z.key, n > 0, z.large.Len() == 0)
 	}
 	c.Int(n)
-}
-
-// deleteIfEmpty deletes the key if the last member of a large set was removed.
-func (z *zset) deleteIfEmpty() {
-	if z.large.Len() == 0 {
-		z.table.Delete(z.key)
-		z.large = nil
-	}
 }
 
 // cutPacked removes members from a listpack, beginning at the position `at`. If

@@ -140,9 +140,8 @@ func (c *Context) mergeOptions(how zMerging, sources []mergeSource, at int, stor
 			}
 			at += 1 + len(sources)
 		case (how == zUnion || how == zIntersection) && left >= 2 && isWord(arg, "aggregate"):
-			i := wordIndex(c.Args[at+1], "sum", "min", "max") // the words have the order of the constants
-			if i < 0 {
-				c.Error(errSyntax)
+			i, ok := c.wordArg(at+1, errSyntax, "sum", "min", "max") // the words have the order of the constants
+			if !ok {
 				return o, false
 			}
 			o.aggregate = aggregate(i)
@@ -151,8 +150,7 @@ func (c *Context) mergeOptions(how zMerging, sources []mergeSource, at int, stor
 			o.withScores = true
 			at++
 		case how == zCardinality && left >= 2 && isWord(arg, "limit"):
-			if o.limit, ok = parseInt(c.Args[at+1]); !ok || o.limit < 0 {
-				c.Error("ERR LIMIT can't be negative")
+			if o.limit, ok = c.validInt(at+1, 0, noLimit, errNegativeLimit); !ok {
 				return o, false
 			}
 			at += 2
@@ -179,7 +177,7 @@ func (c *Context) mergeSource(s *mergeSource, key []byte) bool {
 	switch {
 	case !found:
 	case e.Type == store.SortedSet:
-		s.sorted.hold(e)
+		s.sorted = zsetOf(e)
 	case e.Type == store.Set:
 		s.set = e
 	default:
@@ -206,7 +204,7 @@ func (s *mergeSource) each(visit func(member []byte, score float64) bool) {
 		eachElement(s.set, func(member []byte) bool { return visit(member, 1) })
 		return
 	}
-	s.sorted.eachFrom(0, false, visit)
+	s.sorted.eachFrom(0, visit)
 }
 
 // mergeSets returns the union, intersection or difference of several sets.
@@ -249,9 +247,6 @@ func mergeSets(how zMerging, sources []mergeSource, a aggregate) *value.SortedSe
 // eachCommonScored calls visit for each member that is in all sets, until visit
 // returns false. The score is combined from all sets.
 func eachCommonScored(sources []mergeSource, a aggregate, visit func(member []byte, score float64) bool) {
-	if sources[0].size() == 0 {
-		return
-	}
 	sources[0].each(func(member []byte, score float64) bool {
 		score = scoreOrZero(sources[0].weight * score)
 		for i := range sources[1:] {

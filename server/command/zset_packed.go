@@ -82,19 +82,6 @@ func staysBetween(lp []byte, scoreAt int, score float64) bool {
 	return score < after
 }
 
-// unpackSortedSet converts a listpack to a value.SortedSet.
-func unpackSortedSet(lp []byte) *value.SortedSet {
-	s := value.NewSortedSet()
-	var scratch [maxIntBytes]byte
-	for at := listpack.First; at < listpack.End(lp); {
-		v, scoreAt := listpack.Read(lp, at)
-		var score float64
-		score, at = packedScore(lp, scoreAt)
-		s.Put(v.Bytes(scratch[:]), score)
-	}
-	return s
-}
-
 // packSortedSet converts a value.SortedSet to a listpack. If a member is too
 // long, or the listpack would be too large, it returns nil.
 func packSortedSet(s *value.SortedSet, maxMemberBytes int) []byte {

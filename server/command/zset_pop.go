@@ -8,16 +8,9 @@ import (
 
 // zPop handles ZPOPMIN and, if `last` is true, ZPOPMAX.
 func (c *Context) zPop(last bool) {
-	if len(c.Args) > 3 {
-		c.Error(errSyntax)
+	count, ok := c.popCount()
+	if !ok {
 		return
-	}
-	count := int64(1)
-	if len(c.Args) == 3 {
-		var ok bool
-		if count, ok = c.countArg(2); !ok {
-			return
-		}
 	}
 	z, ok := c.zset(c.Args[1])
 	if !ok {
@@ -90,24 +83,21 @@ func (c *Context) popFirstOf(keys [][]byte, count int64, last bool, shape pairSh
 			continue
 		}
 		n := int(min(count, int64(z.size())))
-		if shape == valueInPair {
-			c.Array(2)
-			c.Bulk(key)
-			c.Array(n)
-		} else {
-			c.Array(3)
-			c.Bulk(key)
-		}
-		c.popScored(&z, n, last, shape)
 		name := "ZPOPMIN"
 		if last {
 			name = "ZPOPMAX"
 		}
 		if shape == valueInPair {
+			c.Array(2)
+			c.Bulk(key)
+			c.Array(n)
 			c.Effect(name, key, strconv.AppendInt(c.scratch[:0], int64(n), 10))
 		} else {
+			c.Array(3)
+			c.Bulk(key)
 			c.Effect(name, key)
 		}
+		c.popScored(&z, n, last, shape)
 		return true
 	}
 	return false

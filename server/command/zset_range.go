@@ -242,7 +242,7 @@ func zRangeStore(c *Context) {
 	}
 	result, packed, limits := value.NewSortedSet(), true, c.Node.Limits()
 	if s := z.find(&q); s.n > 0 {
-		z.eachFrom(s.first, false, func(member []byte, score float64) bool {
+		z.eachFrom(s.first, func(member []byte, score float64) bool {
 			packed = packed && result.Len() < limits.SortedSetEntries && len(member) <= limits.SortedSetValueBytes
 			if packed && score == 0 {
 				score = 0 // replace -0 by 0, as Redis does in a listpack

@@ -1,10 +1,6 @@
 package command
 
-import (
-	"slotbench/internal/listpack"
-	"slotbench/server/store"
-	"slotbench/server/value"
-)
+import "slotbench/internal/listpack"
 
 func zCard(c *Context) {
 	if z, ok := c.zset(c.Args[1]); ok {
@@ -71,101 +67,24 @@ func (z *zset) rank(member []byte) (rank int, found bool) {
 	return rank, to >= 0
 }
 
-func zRandMember(c *Context) {
-	if len(c.Args) == 2 {
-		c.oneRandomMember()
-		return
-	}
-	count, repeat, withScores, ok := c.randomArgs("withscores")
-	if !ok {
-		return
-	}
-	z, ok := c.zset(c.Args[1])
-	if !ok {
-		return
-	}
-	n, ok := c.picks(count, repeat, z.size())
-	if !ok {
-		return
-	}
-	shape := c.shapeOf(withScores)
-	c.beginMembers(n, shape)
-	switch size := z.size(); {
-	case repeat:
-		for range n {
-			c.replyRank(&z, int(c.Random()%uint64(size)), shape)
-		}
-	case sparse(n, size):
-		c.fewRandomMembers(&z, n, shape)
-	default:
-		c.manyRandomMembers(&z, n, shape)
-	}
-}
-
-func (c *Context) oneRandomMember() {
-	z, ok := c.zset(c.Args[1])
-	switch {
-	case !ok:
-	case z.exists():
-		c.replyRank(&z, int(c.Random()%uint64(z.size())), withoutValue)
-	default:
-		c.Null()
-	}
-}
-
-// fewRandomMembers replies with n different random members. It is fast if n is
-// much smaller than the set. It chooses their ranks with Floyd's algorithm.
-func (c *Context) fewRandomMembers(z *zset, n int, shape pairShape) {
-	size := z.size()
-	chosen := make(map[int]bool, n)
-	for last := size - n; last < size; last++ {
-		rank := int(c.Random() % uint64(last+1))
-		if chosen[rank] {
-			rank = last
-		}
-		chosen[rank] = true
-		c.replyRank(z, rank, shape)
-	}
-}
-
-// manyRandomMembers replies with n different random members. It visits all
-// members, and so is fast if n is nearly the size of the set.
-func (c *Context) manyRandomMembers(z *zset, n int, shape pairShape) {
-	s := sampler{n, z.size(), c.Random}
-	z.eachFrom(0, false, func(member []byte, score float64) bool {
-		if s.want > 0 && s.take() {
-			c.replyMember(member, score, shape)
-		}
-		return s.want > 0
-	})
-}
-
-// replyRank replies with the member that has the given rank.
-func (c *Context) replyRank(z *zset, rank int, shape pairShape) {
-	c.replySpan(z, rankSpan{rank, 1}, false, shape)
-}
-
-// eachFrom calls visit for each member, beginning at a rank, until visit
-// returns false. If reverse is true, it goes towards the first member.
-func (z *zset) eachFrom(rank int, reverse bool, visit func(member []byte, score float64) bool) {
+// eachFrom calls visit for each member in ascending order, beginning at a rank,
+// until visit returns false.
+func (z *zset) eachFrom(rank int, visit func(member []byte, score float64) bool) {
 	if z.large != nil {
-		z.large.EachFrom(rank, reverse, visit)
+		z.large.EachFrom(rank, false, visit)
 		return
 	}
-	if z.packed == nil || rank < 0 {
+	if z.packed == nil {
 		return
-	}
-	step := pairAfter
-	if reverse {
-		step = pairBefore
 	}
 	var scratch [maxIntBytes]byte
-	for at := listpack.Seek(z.packed, 2*rank); at >= 0 && at < listpack.End(z.packed); at = step(z.packed, at) {
+	for at := listpack.Seek(z.packed, 2*rank); at >= 0 && at < listpack.End(z.packed); {
 		v, scoreAt := listpack.Read(z.packed, at)
-		score, _ := packedScore(z.packed, scoreAt)
+		score, next := packedScore(z.packed, scoreAt)
 		if !visit(v.Bytes(scratch[:]), score) {
 			return
 		}
+		at = next
 	}
 }
 
@@ -196,22 +115,4 @@ func (z *zset) member(ref uint32, scratch []byte) []byte {
 	}
 	v, _ := listpack.Read(z.packed, int(ref))
 	return v.Bytes(scratch)
-}
-
-func zScan(c *Context) {
-	s, e, ok := c.scanCollection(store.SortedSet)
-	if !ok {
-		return
-	}
-	var z zset
-	z.hold(e)
-	var scratch [scoreTextBytes]byte
-	visit := func(member []byte, score float64) { s.add(member, value.AppendScore(scratch[:0], score)) }
-	next := uint64(0)
-	if z.large != nil {
-		next = z.large.Scan(s.cursor, s.count, visit)
-	} else {
-		z.eachFrom(0, false, func(member []byte, score float64) bool { visit(member, score); return true })
-	}
-	c.endScan(&s, next)
 }

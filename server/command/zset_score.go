@@ -2,10 +2,11 @@ package command
 
 import (
 	"bytes"
+	"errors"
 	"math"
 	"strconv"
+	"strings"
 
-	"slotbench/internal/resp"
 	"slotbench/server/value"
 )
 
@@ -26,7 +27,7 @@ func parseScore(text []byte) (float64, bool) {
 		return f, true
 	}
 	f, outside, ok := parseDouble(text)
-	return f, ok && !outside && !math.IsNaN(f)
+	return f, ok && !outside
 }
 
 // parseShortInt parses an integer with few digits and without a sign. Most
@@ -46,103 +47,33 @@ func parseShortInt(text []byte) (float64, bool) {
 }
 
 // parseDouble parses a number by the rules of strtod in C. ok is false unless
-// the whole text is a number. outside means that the number is too large or too
-// small for a double. f is then an infinity or 0.
+// the whole text is a number; NaN does not count as one. outside means that the
+// number is too large or too small for a double. f is then an infinity or 0.
 func parseDouble(text []byte) (f float64, outside, ok bool) {
-	unsigned := text
-	if len(text) > 0 && (text[0] == '-' || text[0] == '+') {
-		unsigned = text[1:]
+	unsigned := bytes.TrimLeft(text, "+-")
+	if len(unsigned) >= 3 && isWord(unsigned[:3], "nan") {
+		return math.NaN(), false, false
 	}
-	switch {
-	case isWord(unsigned, "inf") || isWord(unsigned, "infinity"):
-		f = math.Inf(1)
-		if text[0] == '-' {
-			f = -f
+	number, exponent := string(text), "e"
+	if len(unsigned) > 2 && isWord(unsigned[:2], "0x") {
+		exponent = "p"
+		if !bytes.ContainsAny(text, "pP") { // Go needs an exponent here, but C does not
+			number += "p0"
 		}
-		return f, false, true
-	case isNaN(unsigned):
-		return math.NaN(), false, true
 	}
-	hex := len(unsigned) > 2 && unsigned[0] == '0' && unsigned[1]|0x20 == 'x'
-	nonzero, exponent, ok := scanNumber(unsigned, hex)
-	if !ok {
+	f, err := strconv.ParseFloat(number, 64)
+	if errors.Is(err, strconv.ErrSyntax) || strings.Contains(number, "_") { // only Go accepts underscores
 		return 0, false, false
 	}
-	var err error
-	if hex && !exponent {
-		f, err = strconv.ParseFloat(string(text)+"p0", 64)
-	} else {
-		f, err = strconv.ParseFloat(string(text), 64)
+	if f == 0 { // the number is too small if a digit before the exponent is not 0
+		rest := bytes.TrimLeft(unsigned, "0.xX")
+		return f, len(rest) > 0 && !isWord(rest[:1], exponent), true
 	}
-	return f, err != nil || nonzero && f == 0, true
-}
-
-// isNaN reports whether strtod in C would return NaN for a text.
-func isNaN(text []byte) bool {
-	if len(text) < 3 || !isWord(text[:3], "nan") {
-		return false
-	}
-	text = text[3:]
-	if len(text) < 2 || text[0] != '(' || text[len(text)-1] != ')' {
-		return len(text) == 0
-	}
-	for _, b := range text[1 : len(text)-1] {
-		if !(b >= '0' && b <= '9' || b|0x20 >= 'a' && b|0x20 <= 'z' || b == '_') {
-			return false
-		}
-	}
-	return true
-}
-
-// scanNumber checks whether a text is a number without a sign: digits, at most
-// one point, and perhaps an exponent. nonzero reports whether any digit is not
-// 0. exponent reports whether the text has an exponent.
-func scanNumber(text []byte, hex bool) (nonzero, exponent, ok bool) {
-	mark := byte('e')
-	if hex {
-		text, mark = text[2:], 'p'
-	}
-	digits, points := 0, 0
-	for at, b := range text {
-		lower := b | 0x20
-		switch {
-		case b >= '0' && b <= '9' || hex && lower >= 'a' && lower <= 'f':
-			digits++
-			nonzero = nonzero || b != '0'
-		case b == '.':
-			points++
-		case lower == mark:
-			return nonzero, true, digits > 0 && points <= 1 && isExponent(text[at+1:])
-		default:
-			return false, false, false
-		}
-	}
-	return nonzero, false, digits > 0 && points <= 1
-}
-
-func isExponent(text []byte) bool {
-	if len(text) > 0 && (text[0] == '-' || text[0] == '+') {
-		text = text[1:]
-	}
-	for _, b := range text {
-		if b < '0' || b > '9' {
-			return false
-		}
-	}
-	return len(text) > 0
+	return f, err != nil, true
 }
 
 // Score writes a score to the reply.
-func (c *Context) Score(f float64) {
-	text := value.AppendScore(c.scratch[:0], f)
-	if c.Client.Proto < 3 {
-		c.Out = resp.AppendBulk(c.Out, text)
-		return
-	}
-	c.Out = append(c.Out, ',')
-	c.Out = append(c.Out, text...)
-	c.Out = append(c.Out, '\r', '\n')
-}
+func (c *Context) Score(f float64) { c.doubleText(value.AppendScore(c.scratch[:0], f)) }
 
 // scoreRange is the range of scores from min to max.
 type scoreRange struct {
@@ -177,19 +108,16 @@ func parseScoreBound(text []byte) (f float64, open, ok bool) {
 
 // parseLooseDouble parses a number by the rules of parseDouble, with some
 // exceptions. The text may begin with spaces, or end at a zero byte. An empty
-// text means 0. NaN is not permitted.
+// text means 0.
 func parseLooseDouble(text []byte) (f float64, outside, ok bool) {
 	if f, ok = parseShortInt(text); ok {
 		return f, false, true
 	}
-	if zero := bytes.IndexByte(text, 0); zero >= 0 {
-		text = text[:zero]
-	}
+	text = cString(text)
 	if len(text) == 0 {
 		return 0, false, true
 	}
-	f, outside, ok = parseDouble(bytes.TrimLeft(text, " \t\n\v\f\r"))
-	return f, outside, ok && !math.IsNaN(f)
+	return parseDouble(bytes.TrimLeft(text, " \t\n\v\f\r"))
 }
 
 // lexBound is the first or the last text of a range of members.
