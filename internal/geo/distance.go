@@ -21,30 +21,17 @@ func from(p Place) origin {
 	return origin{p.Longitude * radian, latitude, cosine(latitude)}
 }
 
+// to returns the distance to a place in metres, by the haversine formula.
 func (o origin) to(p Place) float64 {
-	a, northward := o.haversine(p)
-	if a < 0 {
-		return northward
-	}
-	return alongCircle(a)
-}
-
-// haversine returns the square of half the chord between two places on a sphere
-// of radius 1. If both places have the same longitude, it returns -1 and their
-// distance in metres instead.
-func (o origin) haversine(p Place) (a, northward float64) {
 	v := sine((p.Longitude*radian - o.longitude) / 2)
 	latitude := p.Latitude * radian
-	if v == 0 {
-		return -1, earthRadius * math.Abs(latitude-o.latitude)
+	if v == 0 { // both places have the same longitude
+		return earthRadius * math.Abs(latitude-o.latitude)
 	}
 	u := sine((latitude - o.latitude) / 2)
-	return float64(u*u) + float64(o.cosine*cosine(latitude)*v*v), 0
+	haversine := float64(u*u) + float64(o.cosine*cosine(latitude)*v*v)
+	return 2 * earthRadius * arcsine(math.Sqrt(min(haversine, 1))) // for opposite places, rounding can give more than 1
 }
-
-// alongCircle converts a haversine to a distance in metres. For opposite
-// places, rounding can make the haversine greater than 1.
-func alongCircle(a float64) float64 { return 2 * earthRadius * arcsine(math.Sqrt(min(a, 1))) }
 
 // The results of package math are off by up to one unit in the last place,
 // which would show in stored distances. Redis uses C's functions, which nearly

@@ -116,7 +116,7 @@ type Spot struct {
 // rank is lower. If so, pass the spot to Put.
 func Lacks(s []byte, m Mark) (spot Spot, lacks bool, err error) {
 	if IsDense(s) {
-		return Spot{mark: m}, denseRank(s, m.register) < m.rank, nil
+		return Spot{mark: m}, Rank(s, m.register) < m.rank, nil
 	}
 	if m.rank > maxSparseRank {
 		return Spot{mark: m}, true, nil
@@ -164,8 +164,8 @@ func Densify(s []byte) ([]byte, error) {
 	return d, nil
 }
 
-// denseRank returns a register of a dense sketch.
-func denseRank(s []byte, register int) uint8 {
+// Rank returns a register of a dense sketch. register must be below Len.
+func Rank(s []byte, register int) uint8 {
 	at, shift := headerBytes+register*6/8, register*6&7
 	pair := uint16(s[at])
 	if shift > 2 {
@@ -233,10 +233,6 @@ func Absorb(s []byte, r *Registers, densify bool, maxSparseBytes int) ([]byte, e
 	SetStale(s)
 	return s, nil
 }
-
-// Rank returns the rank of a register of a dense sketch. register must be below
-// Len.
-func Rank(s []byte, register int) uint8 { return denseRank(s, register) }
 
 // Len is the number of registers.
 const Len = registers

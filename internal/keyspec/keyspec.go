@@ -8,6 +8,7 @@
 package keyspec
 
 import (
+	"slices"
 	"strings"
 
 	"slotbench/internal/rdb"
@@ -80,10 +81,5 @@ func (c *Command) Script() bool {
 }
 
 func (c *Command) any(bits Effect) bool {
-	for _, s := range c.specs {
-		if s.effect.Has(bits) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.specs, func(s spec) bool { return s.effect.Has(bits) })
 }

@@ -84,22 +84,13 @@ func ipairsNext(f frame) int {
 	if v == lua.LNil {
 		return f.push(lua.LNil)
 	}
-	f.L.Push(number(float64(i)))
-	f.L.Push(v)
-	return 2
+	return f.pushAll(number(float64(i)), v)
 }
 
-func baseIpairs(f frame) int {
-	t := f.table(1)
-	f.L.Push(f.inext)
-	f.L.Push(t)
-	f.L.Push(small[0])
-	return 3
-}
+func baseIpairs(f frame) int { return f.pushAll(f.inext, f.table(1), small[0]) }
 
 func baseNext(f frame) int {
-	t := f.table(1)
-	shown := f.shown(t)
+	shown := f.shown(f.table(1))
 	key := f.L.Get(2)
 	for {
 		var value lua.LValue
@@ -109,19 +100,11 @@ func baseNext(f frame) int {
 		if name, ok := key.(lua.LString); ok && shown == f.globals && isHidden(string(name)) {
 			continue
 		}
-		f.L.Push(key)
-		f.L.Push(value)
-		return 2
+		return f.pushAll(key, value)
 	}
 }
 
-func basePairs(f frame) int {
-	t := f.table(1)
-	f.L.Push(f.Runner.next)
-	f.L.Push(t)
-	f.L.Push(lua.LNil)
-	return 3
-}
+func basePairs(f frame) int { return f.pushAll(f.next, f.table(1), lua.LNil) }
 
 func baseLoadString(f frame) int {
 	source := f.str(1)
@@ -136,9 +119,7 @@ func baseLoad(f frame) int {
 	var source []byte
 	for {
 		f.L.Push(f.L.Get(1))
-		f.call(0, 1)
-		piece, ok := f.L.Get(-1).(lua.LString)
-		f.L.Pop(1)
+		piece, ok := f.call(0).(lua.LString)
 		if !ok || piece == "" {
 			return f.load(string(source), name)
 		}
@@ -154,8 +135,7 @@ func baseLoad(f frame) int {
 // values.
 func (f frame) load(source, name string) int {
 	if strings.HasPrefix(source, "\x1b") {
-		f.L.Push(lua.LNil)
-		return 1 + f.push(lua.LString("binary chunks are not supported"))
+		return f.pushAll(lua.LNil, lua.LString("binary chunks are not supported"))
 	}
 	given := name
 	if name != "" && (name[0] == '=' || name[0] == '@') {
@@ -171,8 +151,7 @@ func (f frame) load(source, name string) int {
 	f.sources[name] = given
 	proto, err := compileChunk(source, name)
 	if err != nil {
-		f.L.Push(lua.LNil)
-		return 1 + f.push(lua.LString(err.Error()))
+		return f.pushAll(lua.LNil, lua.LString(err.Error()))
 	}
 	return f.push(f.state.NewFunctionFromProto(proto))
 }
@@ -191,11 +170,8 @@ func basePcall(f frame) int {
 }
 
 func baseXpcall(f frame) int {
-	handler, ok := f.L.Get(2).(*lua.LFunction)
+	handler, _ := f.L.Get(2).(*lua.LFunction)
 	f.L.SetTop(1)
-	if !ok {
-		handler = nil
-	}
 	return f.protected(0, handler)
 }
 
@@ -209,8 +185,7 @@ func (f frame) protected(nargs int, handler *lua.LFunction) int {
 		if f.L.GetTop() == 0 {
 			kind = "boolean"
 		}
-		f.L.Push(lua.LFalse)
-		return 1 + f.push(lua.LString("attempt to call a "+kind+" value"))
+		return f.pushAll(lua.LFalse, lua.LString("attempt to call a "+kind+" value"))
 	}
 	f.deeper()
 	nativeDepth, resumeDepth := f.nativeDepth, f.resumeDepth
@@ -221,8 +196,7 @@ func (f frame) protected(nargs int, handler *lua.LFunction) int {
 		return f.L.GetTop() - bottom
 	}
 	f.L.SetTop(bottom)
-	f.L.Push(lua.LFalse)
-	return 1 + f.push(thrown(err))
+	return f.pushAll(lua.LFalse, thrown(err))
 }
 
 // thrown returns the Lua value that an error of gopher-lua contains.
@@ -310,10 +284,8 @@ func baseToString(f frame) int {
 		return f.push(lua.LString(v.String()))
 	}
 	if meta := f.L.GetMetaField(v, "__tostring"); meta != lua.LNil {
-		f.L.Push(meta)
-		f.L.Push(v)
-		f.call(1, 1)
-		return 1
+		f.pushAll(meta, v)
+		return f.push(f.call(1))
 	}
 	return f.push(lua.LString(f.text(v)))
 }
@@ -347,29 +319,21 @@ func baseUnpack(f frame) int {
 // concat implements a..b..c, and pushes the result.
 func concat(f frame) int {
 	top := f.L.GetTop()
-	total, plain := 0, true
-	for i := 1; i <= top && plain; i++ {
+	total := 0
+	for i := 1; i <= top; i++ {
 		switch v := f.L.Get(i).(type) {
 		case lua.LString:
 			total += len(v)
 		case lua.LNumber:
 			total += 24
 		default:
-			plain = false
+			return concatSlowly(f, top)
 		}
-	}
-	if !plain {
-		return concatSlowly(f, top)
 	}
 	f.room(total)
 	b := f.build[:0]
 	for i := 1; i <= top; i++ {
-		switch v := f.L.Get(i).(type) {
-		case lua.LString:
-			b = append(b, v...)
-		case lua.LNumber:
-			b = appendNumber(b, float64(v))
-		}
+		b, _ = appendText(b, f.L.Get(i))
 	}
 	f.build = b
 	return f.push(lua.LString(b))
@@ -398,12 +362,8 @@ func concatSlowly(f frame, top int) int {
 			}
 			f.fail("attempt to concatenate a %s value", wrong.Type())
 		}
-		f.L.Push(op)
-		f.L.Push(left)
-		f.L.Push(right)
-		f.call(2, 1)
-		right = f.L.Get(-1)
-		f.L.Pop(1)
+		f.pushAll(op, left, right)
+		right = f.call(2)
 	}
 	return f.push(right)
 }

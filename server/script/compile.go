@@ -143,16 +143,13 @@ func compileChunk(source, name string) (proto *lua.FunctionProto, err error) {
 
 // syntaxError returns a syntax error with Lua's wording, as far as possible.
 func syntaxError(err error, name string) error {
-	var parsed *parse.Error
-	var compiled *lua.CompileError
-	switch {
-	case errors.As(err, &parsed):
-		near, line := parsed.Token, parsed.Pos.Line
-		if line == parse.EOF {
+	if parsed, ok := errors.AsType[*parse.Error](err); ok {
+		if parsed.Pos.Line == parse.EOF {
 			return fmt.Errorf("%s: %s near '<eof>'", name, parsed.Message)
 		}
-		return fmt.Errorf("%s:%d: %s near '%s'", name, line, parsed.Message, near)
-	case errors.As(err, &compiled):
+		return fmt.Errorf("%s:%d: %s near '%s'", name, parsed.Pos.Line, parsed.Message, parsed.Token)
+	}
+	if compiled, ok := errors.AsType[*lua.CompileError](err); ok {
 		return fmt.Errorf("%s:%d: %s", name, compiled.Line, compiled.Message)
 	}
 	return fmt.Errorf("%s: %w", name, err)

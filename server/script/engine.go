@@ -212,12 +212,8 @@ func (e *Engine) Runner() *Runner {
 // or closes it.
 func (r *Runner) Release() {
 	e := r.engine
-	if r.Stale() {
-		r.close()
-		return
-	}
 	e.idleMu.Lock()
-	kept := len(e.idle) < maxIdleStates
+	kept := !r.Stale() && len(e.idle) < maxIdleStates
 	if kept {
 		e.idle = append(e.idle, r)
 	}

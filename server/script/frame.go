@@ -114,6 +114,14 @@ func (f frame) push(v lua.LValue) int {
 	return 1
 }
 
+// pushAll pushes several values onto the stack, and returns their number.
+func (f frame) pushAll(values ...lua.LValue) int {
+	for _, v := range values {
+		f.L.Push(v)
+	}
+	return len(values)
+}
+
 func (f frame) pushNumber(n float64) int { return f.push(number(n)) }
 
 // pushBuilt pushes a string with the bytes b, and keeps the memory of b for the
@@ -175,12 +183,15 @@ func (f frame) text(v lua.LValue) string {
 	return v.String()
 }
 
-// call calls a Lua function from Go. nargs and nret are the numbers of
-// arguments and results.
-func (f frame) call(nargs, nret int) {
+// call calls the Lua function that lies below its nargs arguments on the stack.
+// It removes them all, and returns the function's first result.
+func (f frame) call(nargs int) lua.LValue {
 	f.deeper()
-	f.L.Call(nargs, nret)
+	f.L.Call(nargs, 1)
 	f.nativeDepth--
+	result := f.L.Get(-1)
+	f.L.Pop(1)
+	return result
 }
 
 // deeper increases nativeDepth, the number of nested Go functions that call
@@ -246,13 +257,8 @@ func reword(message string) string {
 // clampInt converts a number to an int. A number outside the range of 32 bits
 // becomes the nearest limit.
 func clampInt(f float64) int {
-	switch {
-	case math.IsNaN(f):
+	if math.IsNaN(f) {
 		return 0
-	case f >= math.MaxInt32:
-		return math.MaxInt32
-	case f <= math.MinInt32:
-		return math.MinInt32
 	}
-	return int(f)
+	return int(max(math.MinInt32, min(f, math.MaxInt32)))
 }

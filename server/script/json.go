@@ -1,9 +1,11 @@
 package script
 
 import (
+	"fmt"
 	"maps"
 	"math"
 	"strconv"
+	"strings"
 
 	lua "github.com/yuin/gopher-lua"
 )
@@ -74,11 +76,7 @@ func jsonInteger(field func(*jsonConfig) *int, most int) function {
 			f.bad(2, "found too many arguments")
 		}
 		if f.L.Get(1) != lua.LNil {
-			n := f.integer(1)
-			if n < 1 || n > most {
-				f.bad(1, "expected integer between 1 and "+strconv.Itoa(most))
-			}
-			*p = n
+			*p = f.intBetween(1, 1, most)
 		}
 		return f.pushNumber(float64(*p))
 	}
@@ -92,6 +90,16 @@ func jsonSwitch(field func(*jsonConfig) *bool) function {
 		}
 		return f.push(lua.LBool(*p))
 	}
+}
+
+// intBetween returns the argument at a position, which must be an integer from
+// least to most.
+func (f frame) intBetween(at, least, most int) int {
+	n := f.integer(at)
+	if n < least || n > most {
+		f.bad(at, fmt.Sprintf("expected integer between %d and %d", least, most))
+	}
+	return n
 }
 
 // onOff returns the argument at a position as a boolean. It accepts true,
@@ -126,19 +134,11 @@ func jsonSparse(f frame) int {
 		f.json.sparseConvert = f.onOff(1)
 	}
 	for at, p := range []*int{&f.json.sparseRatio, &f.json.sparseSafe} {
-		if f.L.Get(at+2) == lua.LNil {
-			continue
+		if f.L.Get(at+2) != lua.LNil {
+			*p = f.intBetween(at+2, 0, math.MaxInt32)
 		}
-		n := f.integer(at + 2)
-		if n < 0 || n > math.MaxInt32 {
-			f.bad(at+2, "expected integer between 0 and 2147483647")
-		}
-		*p = n
 	}
-	f.L.Push(lua.LBool(f.json.sparseConvert))
-	f.L.Push(number(float64(f.json.sparseRatio)))
-	f.L.Push(number(float64(f.json.sparseSafe)))
-	return 3
+	return f.pushAll(lua.LBool(f.json.sparseConvert), number(float64(f.json.sparseRatio)), number(float64(f.json.sparseSafe)))
 }
 
 func jsonEncode(f frame) int {
@@ -241,6 +241,13 @@ func (f frame) arrayLength(t *lua.LTable) int {
 
 const hexDigits = "0123456789abcdef"
 
+// In a JSON string, a backslash and a character of escapeLetters stand for the
+// character at the same position in escaped.
+const (
+	escapeLetters = `"\/btnfr`
+	escaped       = "\"\\/\b\t\n\f\r"
+)
+
 func appendJSONString(b []byte, s string) []byte {
 	b = append(b, '"')
 	for i := range len(s) {
@@ -249,16 +256,8 @@ func appendJSONString(b []byte, s string) []byte {
 			b = append(b, '\\', c)
 		case c >= 0x20 && c != 0x7f:
 			b = append(b, c)
-		case c == '\b':
-			b = append(b, `\b`...)
-		case c == '\t':
-			b = append(b, `\t`...)
-		case c == '\n':
-			b = append(b, `\n`...)
-		case c == '\f':
-			b = append(b, `\f`...)
-		case c == '\r':
-			b = append(b, `\r`...)
+		case strings.IndexByte(escaped, c) >= 0:
+			b = append(b, '\\', escapeLetters[strings.IndexByte(escaped, c)])
 		default:
 			b = append(b, `\u00`...)
 			b = append(b, hexDigits[c>>4], hexDigits[c&15])

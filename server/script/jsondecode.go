@@ -3,6 +3,7 @@ package script
 import (
 	"strconv"
 	"strings"
+	"unicode/utf16"
 	"unicode/utf8"
 
 	lua "github.com/yuin/gopher-lua"
@@ -143,6 +144,9 @@ func (p *jsonParser) more(end tokenKind, name string, t *token) bool {
 	return false
 }
 
+// marks holds the kinds of the tokens that are a single character.
+var marks = [256]tokenKind{'{': objectBegin, '}': objectEnd, '[': arrayBegin, ']': arrayEnd, ':': colonToken, ',': commaToken}
+
 // next returns the next token.
 func (p *jsonParser) next() token {
 	for p.at < len(p.text) && strings.IndexByte(" \t\n\r", p.text[p.at]) >= 0 {
@@ -154,9 +158,6 @@ func (p *jsonParser) next() token {
 		return t
 	}
 	c := p.text[p.at]
-	marks := map[byte]tokenKind{
-		'{': objectBegin, '}': objectEnd, '[': arrayBegin, ']': arrayEnd, ':': colonToken, ',': commaToken,
-	}
 	rest := p.text[p.at:]
 	switch {
 	case marks[c] != "":
@@ -212,7 +213,7 @@ func isInvalidNumber(text string) bool {
 func (p *jsonParser) number(t *token) {
 	end := p.at + numberPrefix(p.text[p.at:])
 	n, ok := parseNumber(p.text[p.at:end])
-	if end == p.at || !ok {
+	if !ok {
 		t.kind, t.text = faultToken, "invalid number"
 		return
 	}
@@ -220,57 +221,38 @@ func (p *jsonParser) number(t *token) {
 	p.at = end
 }
 
-// numberPrefix returns the length of the number at the beginning of a text.
+// numberPrefix returns the length of the text at the beginning that may be a
+// number. parseNumber checks whether it is one.
 func numberPrefix(text string) int {
-	i := 0
-	if i < len(text) && (text[i] == '-' || text[i] == '+') {
-		i++
-	}
-	rest := strings.ToLower(text[i:min(len(text), i+len("infinity"))])
+	const decimal = "0123456789"
+	rest := withoutSign(text)
+	begin := strings.ToLower(rest[:min(len(rest), len("infinity"))])
 	for _, word := range []string{"infinity", "inf", "nan"} {
-		if strings.HasPrefix(rest, word) {
-			return i + len(word)
+		if strings.HasPrefix(begin, word) {
+			return len(text) - len(rest) + len(word)
 		}
 	}
-	isDigitOf, exponent := isDigit, byte('e')
-	if strings.HasPrefix(rest, "0x") {
-		i += 2
-		isDigitOf, exponent = func(c byte) bool { return inClass(c, 'x') }, 'p'
+	digits, mark := decimal, byte('e')
+	if strings.HasPrefix(begin, "0x") {
+		rest, digits, mark = rest[2:], decimal+"abcdefABCDEF", 'p'
 	}
-	digits := 0
-	run := func() {
-		for i < len(text) && isDigitOf(text[i]) {
-			i++
-			digits++
+	rest = strings.TrimLeft(rest, digits)
+	if fraction, found := strings.CutPrefix(rest, "."); found {
+		rest = strings.TrimLeft(fraction, digits)
+	}
+	if rest != "" && rest[0]|0x20 == mark {
+		if exponent := withoutSign(rest[1:]); exponent != "" && isDigit(exponent[0]) {
+			rest = strings.TrimLeft(exponent, decimal)
 		}
 	}
-	run()
-	if i < len(text) && text[i] == '.' {
-		i++
-		run()
-	}
-	if digits == 0 {
-		return 0
-	}
-	if i < len(text) && text[i]|0x20 == exponent {
-		j := i + 1
-		if j < len(text) && (text[j] == '-' || text[j] == '+') {
-			j++
-		}
-		if j < len(text) && isDigit(text[j]) {
-			for j < len(text) && isDigit(text[j]) {
-				j++
-			}
-			i = j
-		}
-	}
-	return i
+	return len(text) - len(rest)
 }
 
-// escapes maps each character that can follow a backslash to the character that
-// it stands for.
-var escapes = map[byte]byte{
-	'"': '"', '\\': '\\', '/': '/', 'b': '\b', 't': '\t', 'n': '\n', 'f': '\f', 'r': '\r',
+func withoutSign(text string) string {
+	if text != "" && (text[0] == '-' || text[0] == '+') {
+		return text[1:]
+	}
+	return text
 }
 
 // string parses a string, and stores it in t. The present position is the
@@ -285,38 +267,30 @@ func (p *jsonParser) string(t *token) {
 		return
 	}
 	var b []byte
-	for ; p.at < len(p.text); p.at++ {
-		c := p.text[p.at]
-		switch {
-		case c == '"':
+	for p.at < len(p.text) {
+		switch rest = p.text[p.at:]; {
+		case rest[0] == '"':
 			p.at++
 			t.text = string(b)
 			return
-		case c != '\\':
-			b = append(b, c)
-			continue
-		}
-		p.at++
-		if p.at >= len(p.text) {
-			*t = token{kind: faultToken, at: p.at - 1, text: "invalid escape code"}
+		case rest[0] != '\\':
+			b = append(b, rest[0])
+			p.at++
+		case strings.HasPrefix(rest, `\u`):
+			code, size := unicodeEscape(rest)
+			if size == 0 {
+				*t = token{kind: faultToken, at: p.at, text: "invalid unicode escape code"}
+				return
+			}
+			b = utf8.AppendRune(b, code)
+			p.at += size
+		case len(rest) > 1 && strings.IndexByte(escapeLetters, rest[1]) >= 0:
+			b = append(b, escaped[strings.IndexByte(escapeLetters, rest[1])])
+			p.at += 2
+		default:
+			*t = token{kind: faultToken, at: p.at, text: "invalid escape code"}
 			return
 		}
-		c = p.text[p.at]
-		if plain, ok := escapes[c]; ok {
-			b = append(b, plain)
-			continue
-		}
-		if c != 'u' {
-			*t = token{kind: faultToken, at: p.at - 1, text: "invalid escape code"}
-			return
-		}
-		code, size := unicodeEscape(p.text[p.at-1:])
-		if size == 0 {
-			*t = token{kind: faultToken, at: p.at - 1, text: "invalid unicode escape code"}
-			return
-		}
-		b = utf8.AppendRune(b, code)
-		p.at += size - 2
 	}
 	*t = token{kind: faultToken, at: len(p.text), text: "unexpected end of string"}
 }
@@ -336,14 +310,12 @@ func unicodeEscape(text string) (code rune, size int) {
 	switch {
 	case !ok:
 		return 0, 0
-	case high < 0xd800 || high >= 0xe000:
+	case !utf16.IsSurrogate(high):
 		return high, 6
-	case high >= 0xdc00:
+	}
+	low, _ := unit(text[6:])
+	if code = utf16.DecodeRune(high, low); code == utf8.RuneError {
 		return 0, 0
 	}
-	low, ok := unit(text[6:])
-	if !ok || low < 0xdc00 || low >= 0xe000 {
-		return 0, 0
-	}
-	return (high-0xd800)<<10 + (low - 0xdc00) + 0x10000, 12
+	return code, 12
 }

@@ -1,6 +1,7 @@
 package script
 
 import (
+	"fmt"
 	"math"
 	"math/bits"
 
@@ -46,8 +47,7 @@ func dyadic(compute func(a, b float64) float64) function {
 
 func mathFrexp(f frame) int {
 	fraction, exponent := math.Frexp(f.num(1))
-	f.L.Push(number(fraction))
-	return 1 + f.pushNumber(float64(exponent))
+	return f.pushAll(number(fraction), number(float64(exponent)))
 }
 
 func mathLdexp(f frame) int { return f.pushNumber(math.Ldexp(f.num(1), clampInt(f.num(2)))) }
@@ -58,8 +58,7 @@ func mathModf(f frame) int {
 	if math.IsInf(n, 0) {
 		fraction = math.Copysign(0, n)
 	}
-	f.L.Push(number(whole))
-	return 1 + f.pushNumber(fraction)
+	return f.pushAll(number(whole), number(fraction))
 }
 
 func mathMax(f frame) int { return f.best(func(a, b float64) bool { return a > b }) }
@@ -147,17 +146,10 @@ func bitToHex(f frame) int {
 	if f.L.Get(2) != lua.LNil {
 		n = int32(f.bits(2))
 	}
-	digits := hexDigits
+	format := "%08x"
 	if n < 0 {
-		n, digits = -n, "0123456789ABCDEF"
+		n, format = -n, "%08X"
 	}
-	if n < 0 || n > 8 {
-		n = 8
-	}
-	var b [8]byte
-	for i := n - 1; i >= 0; i-- {
-		b[i] = digits[x&15]
-		x >>= 4
-	}
-	return f.pushBuilt(b[:n])
+	text := fmt.Appendf(nil, format, x)
+	return f.pushBuilt(text[8-min(uint32(n), 8):])
 }

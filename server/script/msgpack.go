@@ -225,12 +225,8 @@ func (u *unpacker) value(depth int) lua.LValue {
 		return lua.LFalse
 	case 0xc3:
 		return lua.LTrue
-	case 0xd9:
-		return lua.LString(u.take(int(u.uint(1))))
-	case 0xda:
-		return lua.LString(u.take(int(u.uint(2))))
-	case 0xdb:
-		return lua.LString(u.take(int(u.uint(4))))
+	case 0xd9, 0xda, 0xdb:
+		return lua.LString(u.take(int(u.uint(1 << (c - 0xd9)))))
 	case 0xca:
 		return number(float64(math.Float32frombits(uint32(u.uint(4)))))
 	case 0xcb:
@@ -241,14 +237,10 @@ func (u *unpacker) value(depth int) lua.LValue {
 		return number(float64(int64(u.uint(8))))
 	case 0xd0, 0xd1, 0xd2, 0xd3:
 		return number(integerOf(u.take(1<<(c-0xd0)), true, true))
-	case 0xdc:
-		return u.array(int(u.uint(2)), depth)
-	case 0xdd:
-		return u.array(int(u.uint(4)), depth)
-	case 0xde:
-		return u.mapOf(int(u.uint(2)), depth)
-	case 0xdf:
-		return u.mapOf(int(u.uint(4)), depth)
+	case 0xdc, 0xdd:
+		return u.array(int(u.uint(2<<(c-0xdc))), depth)
+	case 0xde, 0xdf:
+		return u.mapOf(int(u.uint(2<<(c-0xde))), depth)
 	}
 	u.f.fail("Bad data format in input.")
 	return lua.LNil

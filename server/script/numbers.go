@@ -48,6 +48,17 @@ func number(f float64) lua.LValue {
 	return lua.LNumber(f)
 }
 
+// appendText appends a string or a number. For other values, ok is false.
+func appendText(dst []byte, v lua.LValue) (_ []byte, ok bool) {
+	switch v := v.(type) {
+	case lua.LString:
+		return append(dst, v...), true
+	case lua.LNumber:
+		return appendNumber(dst, float64(v)), true
+	}
+	return dst, false
+}
+
 // maxNumberBytes is the length of the longest text that parseNumber accepts.
 const maxNumberBytes = 200
 
@@ -68,10 +79,10 @@ func parseNumber(text string) (float64, bool) {
 	if len(digits) > 2 && digits[0] == '0' && digits[1]|0x20 == 'x' {
 		if !strings.ContainsAny(digits, ".pP") {
 			n, err := strconv.ParseUint(digits[2:], 16, 64)
-			if err != nil {
-				return 0, false
+			if text[0] == '-' {
+				return -float64(n), err == nil
 			}
-			return signed(float64(n), text), true
+			return float64(n), err == nil
 		}
 		if !strings.ContainsAny(digits, "pP") {
 			text += "p0"
@@ -82,14 +93,6 @@ func parseNumber(text string) (float64, bool) {
 		return 0, false
 	}
 	return f, true
-}
-
-// signed returns f, or -f if text begins with a minus sign.
-func signed(f float64, text string) float64 {
-	if text[0] == '-' {
-		return -f
-	}
-	return f
 }
 
 // parseBase parses an integer in any base other than ten, as Lua's tonumber

@@ -26,52 +26,40 @@ var redisLibrary = library{
 }
 
 func redisCall(f frame) int {
-	reply := f.command(true)
-	if reply[0] == '-' {
-		f.raiseReply(reply)
-	}
-	v, _ := f.value(reply)
+	v, _ := f.value(f.mustRun())
 	return f.push(v)
 }
 
 // redisCallQuiet implements redis.call where the script does not use the
 // result. It does not convert the reply to a Lua value.
 func redisCallQuiet(f frame) int {
-	if reply := f.command(true); reply[0] == '-' {
-		f.raiseReply(reply)
-	}
+	f.mustRun()
 	return 0
 }
 
 func redisPcall(f frame) int {
-	reply := f.command(false)
-	if len(reply) == 0 { // command has pushed the error
-		return 1
+	args, problem := f.arguments()
+	if problem != nil {
+		return f.push(problem)
 	}
-	v, _ := f.value(reply)
+	f.ask(args)
+	v, _ := f.value(f.reply)
 	return f.push(v)
 }
 
-func (f frame) raiseReply(reply []byte) {
-	v, _ := f.value(reply)
-	f.raise(v)
-}
-
-// command runs the Redis command whose arguments are on the stack, and returns
-// the reply. If the arguments are invalid, command raises the error if raise is
-// set. Otherwise, it pushes the error and returns nil.
-func (f frame) command(raise bool) []byte {
+// mustRun runs the Redis command whose arguments are on the stack, and returns
+// the reply. It raises an error if the arguments are invalid or the reply is an
+// error.
+func (f frame) mustRun() []byte {
 	args, problem := f.arguments()
-	if problem != "" {
-		v := f.field("err", lua.LString(problem))
-		if raise {
-			f.raise(v)
-		}
-		f.L.Push(v)
-		return nil
+	if problem != nil {
+		f.raise(problem)
 	}
-	f.budget.spend(callInstructions)
 	f.ask(args)
+	if f.reply[0] == '-' {
+		v, _ := f.value(f.reply)
+		f.raise(v)
+	}
 	return f.reply
 }
 
@@ -79,6 +67,7 @@ func (f frame) command(raise bool) []byte {
 // Host panics, ask keeps the panic's value, and run raises the panic again.
 // Otherwise, Lua would treat the panic as an error of the script.
 func (f frame) ask(args [][]byte) {
+	f.budget.spend(callInstructions)
 	returned := false
 	defer func() {
 		if !returned {
@@ -96,11 +85,11 @@ func (f frame) ask(args [][]byte) {
 }
 
 // arguments returns the arguments of a Redis command, which are on the stack.
-// If they are invalid, problem is the error message.
-func (f frame) arguments() (args [][]byte, problem string) {
+// If they are invalid, problem is the error.
+func (f frame) arguments() (args [][]byte, problem *lua.LTable) {
 	top := f.L.GetTop()
 	if top == 0 {
-		return nil, "ERR Please specify at least one argument for this redis lib call"
+		return nil, f.errorTable("Please specify at least one argument for this redis lib call")
 	}
 	f.packed, f.ends = f.packed[:0], f.ends[:0]
 	for i := 1; i <= top; i++ {
@@ -110,7 +99,7 @@ func (f frame) arguments() (args [][]byte, problem string) {
 		case lua.LNumber:
 			f.packed = appendArgument(f.packed, float64(v))
 		default:
-			return nil, "ERR Lua redis lib command arguments must be strings or integers"
+			return nil, f.errorTable("Lua redis lib command arguments must be strings or integers")
 		}
 		f.ends = append(f.ends, len(f.packed))
 	}
@@ -120,7 +109,7 @@ func (f frame) arguments() (args [][]byte, problem string) {
 		f.argv = append(f.argv, f.packed[begin:end:end])
 		begin = end
 	}
-	return f.argv, ""
+	return f.argv, nil
 }
 
 // appendArgument formats a number as an argument of a Redis command. The format
@@ -135,12 +124,9 @@ func appendArgument(dst []byte, n float64) []byte {
 func redisErrorReply(f frame) int {
 	text, ok := f.L.Get(1).(lua.LString)
 	if f.L.GetTop() != 1 || !ok {
-		return f.push(f.field("err", lua.LString("ERR wrong number or type of arguments")))
+		return f.push(f.errorTable("wrong number or type of arguments"))
 	}
-	message := string(text)
-	if rest, coded := strings.CutPrefix(message, "-"); coded {
-		message = rest
-	}
+	message := strings.TrimPrefix(string(text), "-")
 	if !strings.Contains(message, " ") {
 		message = "ERR " + message
 	}
@@ -150,14 +136,19 @@ func redisErrorReply(f frame) int {
 func redisStatusReply(f frame) int {
 	text, ok := f.L.Get(1).(lua.LString)
 	if f.L.GetTop() != 1 || !ok {
-		return f.push(f.field("err", lua.LString("ERR wrong number or type of arguments")))
+		return f.push(f.errorTable("wrong number or type of arguments"))
 	}
 	return f.push(f.field("ok", text))
 }
 
-// refuse raises an error as the functions of the table redis do: as a table
-// with the field err.
-func (f frame) refuse(message string) { f.raise(f.field("err", lua.LString("ERR "+message))) }
+// errorTable returns an error in the form that the functions of the table redis
+// use: a table with the field err.
+func (f frame) errorTable(message string) *lua.LTable {
+	return f.field("err", lua.LString("ERR "+message))
+}
+
+// refuse raises an error in the form of errorTable.
+func (f frame) refuse(message string) { f.raise(f.errorTable(message)) }
 
 func redisHash(f frame) int {
 	if f.L.GetTop() != 1 {
@@ -218,8 +209,8 @@ func redisSetRepl(f frame) int {
 
 func redisAllowed(f frame) int {
 	args, problem := f.arguments()
-	if problem != "" {
-		f.raise(f.field("err", lua.LString(problem)))
+	if problem != nil {
+		f.raise(problem)
 	}
 	allowed, known := f.job.Host.Allowed(args)
 	if !known {

@@ -2,6 +2,7 @@ package script
 
 import (
 	"bytes"
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -20,7 +21,8 @@ func (f frame) value(raw []byte) (lua.LValue, int) {
 	}
 	switch line[0] {
 	case ':':
-		return integerValue(line[1:]), next
+		n, _ := resp.ParseInt(line[1:])
+		return number(float64(n)), next
 	case '$', '=':
 		n, _ := strconv.Atoi(string(line[1:]))
 		if n < 0 || next+n+2 > len(raw) {
@@ -111,14 +113,6 @@ func (f frame) field(name string, v lua.LValue) *lua.LTable {
 	return t
 }
 
-func integerValue(digits []byte) lua.LValue {
-	if len(digits) == 1 && digits[0] >= '0' && digits[0] <= '9' {
-		return small[digits[0]-'0']
-	}
-	n, _ := strconv.ParseInt(string(digits), 10, 64)
-	return number(float64(n))
-}
-
 // cutLine returns the first line of raw without the line end. next is the
 // position of the following line.
 func cutLine(raw []byte) (line []byte, next int) {
@@ -174,7 +168,7 @@ func (r *Runner) appendTable(out []byte, t *lua.LTable, depth int) []byte {
 	}
 	if text, ok := stringField(t, "err"); ok {
 		r.failed = r.failed || depth == 0
-		return appendErrorLine(out, text)
+		return resp.AppendError(out, text)
 	}
 	if text, ok := stringField(t, "ok"); ok {
 		return resp.AppendSimple(out, lineEnds.Replace(text))
@@ -235,14 +229,7 @@ func appendVerbatim(out []byte, proto int, text, format string) []byte {
 	if proto != 3 {
 		return resp.AppendBulk(out, text)
 	}
-	format = (format + "   ")[:3]
-	out = append(out, '=')
-	out = strconv.AppendInt(out, int64(len(text)+4), 10)
-	out = append(out, "\r\n"...)
-	out = append(out, format...)
-	out = append(out, ':')
-	out = append(out, text...)
-	return append(out, "\r\n"...)
+	return fmt.Appendf(out, "=%d\r\n%s:%s\r\n", len(text)+4, (format + "   ")[:3], text)
 }
 
 // stringField returns a field of a table if the field is a string.
@@ -255,24 +242,15 @@ func stringField(t *lua.LTable, name string) (string, bool) {
 // line.
 var lineEnds = strings.NewReplacer("\r", " ", "\n", " ")
 
-func appendErrorLine(out []byte, text string) []byte {
-	out = append(out, '-')
-	out = append(out, lineEnds.Replace(text)...)
-	return append(out, "\r\n"...)
-}
-
 // appendFailure appends the error reply for a script that ended with an error.
 func (r *Runner) appendFailure(out []byte, err error) []byte {
-	message := ""
+	var message string
 	switch v := thrown(err).(type) {
 	case *lua.LTable:
-		text, ok := stringField(v, "err")
-		if !ok {
-			text = "ERR unknown error"
+		message = "ERR unknown error"
+		if text, ok := stringField(v, "err"); ok {
+			message = text
 		}
-		message = text
-	case lua.LString:
-		message = "ERR " + string(v)
 	default:
 		message = "ERR " + v.String()
 	}
@@ -288,5 +266,5 @@ func (r *Runner) appendFailure(out []byte, err error) []byte {
 		}
 		message += " script: " + r.job.Script.Hash + ", on " + chunk + ":" + strconv.Itoa(r.errorLine) + "."
 	}
-	return appendErrorLine(out, message)
+	return resp.AppendError(out, message)
 }

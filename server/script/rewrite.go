@@ -35,7 +35,7 @@ const (
 //     takes time because that table is read-only.
 type rewriter struct {
 	name   string
-	scopes [][]string // names of the local variables; the innermost scope is last
+	locals []string // names of the visible local variables; those of the innermost scope are last
 	depth  int
 	err    error
 	arg    bool // the script uses arg, the table with the further arguments of a function
@@ -59,30 +59,17 @@ func (w *rewriter) enter(line int) bool {
 	return w.err == nil
 }
 
-// push begins a scope with some local variables. pop ends it.
-func (w *rewriter) push(names ...string) { w.scopes = append(w.scopes, names) }
-func (w *rewriter) pop()                 { w.scopes = w.scopes[:len(w.scopes)-1] }
+func (w *rewriter) declare(names ...string) { w.locals = append(w.locals, names...) }
 
-func (w *rewriter) declare(names ...string) {
-	last := len(w.scopes) - 1
-	w.scopes[last] = append(w.scopes[last], names...)
-}
-
-func (w *rewriter) isLocal(name string) bool {
-	for _, scope := range w.scopes {
-		if slices.Contains(scope, name) {
-			return true
-		}
-	}
-	return false
-}
+func (w *rewriter) isLocal(name string) bool { return slices.Contains(w.locals, name) }
 
 func (w *rewriter) block(stmts []ast.Stmt, names ...string) {
-	w.push(slices.Clone(names)...)
+	outer := len(w.locals)
+	w.declare(names...)
 	for _, s := range stmts {
 		w.stmt(s)
 	}
-	w.pop()
+	w.locals = w.locals[:outer]
 }
 
 func (w *rewriter) stmt(s ast.Stmt) {
@@ -107,12 +94,12 @@ func (w *rewriter) stmt(s ast.Stmt) {
 		s.Condition = w.expr(s.Condition)
 		w.block(s.Stmts)
 	case *ast.RepeatStmt:
-		w.push()
+		outer := len(w.locals)
 		for _, inner := range s.Stmts {
 			w.stmt(inner)
 		}
 		s.Condition = w.expr(s.Condition) // the condition can use the block's local variables
-		w.pop()
+		w.locals = w.locals[:outer]
 	case *ast.IfStmt:
 		s.Condition = w.expr(s.Condition)
 		w.block(s.Then)

@@ -49,7 +49,7 @@ type Runner struct {
 	state  *lua.LState
 	budget *budget
 	resume func() (struct{}, bool)
-	end    func()
+	close  func()
 	yield  func(struct{}) bool
 
 	job         Job
@@ -95,7 +95,7 @@ func newRunner(e *Engine) *Runner {
 	r.openLibraries()
 	r.handler = r.state.NewFunction(r.locate)
 	r.state.SetContext(r.budget)
-	r.resume, r.end = iter.Pull(func(yield func(struct{}) bool) {
+	r.resume, r.close = iter.Pull(func(yield func(struct{}) bool) {
 		r.yield = yield
 		for {
 			r.run()
@@ -107,8 +107,6 @@ func newRunner(e *Engine) *Runner {
 	})
 	return r
 }
-
-func (r *Runner) close() { r.end() }
 
 // Start begins a script, and reports whether the script has ended. If not, call
 // Finish on a goroutine that may be busy for long.
@@ -189,8 +187,8 @@ func (r *Runner) run() {
 	L := r.state
 	r.proto, r.nativeDepth, r.resumeDepth = 2, 0, 0
 	random := r.randomState
-	r.fill(r.keys, r.job.Keys, "KEYS")
-	r.fill(r.args, r.job.Args, "ARGV")
+	r.keys = r.fill(r.keys, r.job.Keys, "KEYS")
+	r.args = r.fill(r.args, r.job.Args, "ARGV")
 	L.Push(r.function(r.job.Script))
 	r.errorChunk, r.errorLine = "", 0
 	err := L.PCall(0, 1, r.handler)
@@ -234,24 +232,21 @@ func (r *Runner) function(s *Script) *lua.LFunction {
 	return f
 }
 
-// fill sets KEYS or ARGV to a table with the values. It reuses the previous
-// script's table, unless that script has left something else in it.
-func (r *Runner) fill(t *lua.LTable, values [][]byte, name string) {
+// fill sets KEYS or ARGV to a table with the values, and returns the table. It
+// reuses the previous script's table t, unless that script has left something
+// else in it.
+func (r *Runner) fill(t *lua.LTable, values [][]byte, name string) *lua.LTable {
 	for range t.MaxN() {
 		t.Remove(t.MaxN())
 	}
 	if key, _ := t.Next(lua.LNil); key != lua.LNil || t.Metatable != lua.LNil || t.MaxN() != 0 || t.Len() != 0 {
 		t = r.state.CreateTable(len(values), 0)
-		if name == "KEYS" {
-			r.keys = t
-		} else {
-			r.args = t
-		}
 		r.globals.RawSetString(name, t)
 	}
 	for i, v := range values {
 		t.RawSetInt(i+1, lua.LString(v))
 	}
+	return t
 }
 
 // locate is called when an error is raised. It stores the position in the

@@ -191,8 +191,7 @@ func globalIndex(f frame) int {
 	if value == lua.LNil {
 		return missingGlobal(f)
 	}
-	f.L.Push(value)
-	return 1
+	return f.push(value)
 }
 
 // isHidden reports whether scripts cannot use a global by its name. Only the

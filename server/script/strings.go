@@ -1,6 +1,7 @@
 package script
 
 import (
+	"slices"
 	"strings"
 
 	lua "github.com/yuin/gopher-lua"
@@ -16,15 +17,12 @@ var stringLibrary = library{name: "string", functions: map[string]function{
 // string. n is the string's length. Negative positions count from the end.
 func span(i, j, n int) (from, to int) {
 	if i < 0 {
-		i = max(i+n+1, 1)
-	} else if i == 0 {
-		i = 1
+		i += n + 1
 	}
 	if j < 0 {
 		j += n + 1
-	} else if j > n {
-		j = n
 	}
+	i, j = max(i, 1), min(j, n)
 	if i > j {
 		return 0, 0
 	}
@@ -90,11 +88,8 @@ func stringRep(f frame) int {
 }
 
 func stringReverse(f frame) int {
-	s := f.str(1)
-	b := make([]byte, len(s))
-	for i := range b {
-		b[i] = s[len(s)-1-i]
-	}
+	b := []byte(f.str(1))
+	slices.Reverse(b)
 	return f.pushBuilt(b)
 }
 
@@ -122,9 +117,7 @@ func (f frame) search(find bool) int {
 		if at < 0 {
 			return f.push(lua.LNil)
 		}
-		f.L.Push(number(float64(from + at + 1)))
-		f.L.Push(number(float64(from + at + len(p))))
-		return 2
+		return f.pushAll(number(float64(from+at+1)), number(float64(from+at+len(p))))
 	}
 	p, anchored := strings.CutPrefix(p, "^")
 	m := matcher{f: f, text: s, pattern: p}
@@ -133,8 +126,7 @@ func (f frame) search(find bool) int {
 			if !find {
 				return m.push(at, end)
 			}
-			f.L.Push(number(float64(at + 1)))
-			f.L.Push(number(float64(end)))
+			f.pushAll(number(float64(at+1)), number(float64(end)))
 			return 2 + m.pushCaptures()
 		}
 		if at >= len(s) || anchored {
@@ -228,8 +220,7 @@ func stringGsub(f frame) int {
 	if at < len(s) {
 		b = append(b, s[at:]...)
 	}
-	f.L.Push(lua.LString(b))
-	return 1 + f.pushNumber(float64(n))
+	return f.pushAll(lua.LString(b), number(float64(n)))
 }
 
 // replace implements string.gsub for one match, m.text[from:to]. It appends the
@@ -240,13 +231,8 @@ func (m *matcher) replace(b []byte, with lua.LValue, from, to int) []byte {
 	var value lua.LValue
 	switch with := with.(type) {
 	case *lua.LFunction:
-		level := m.level
-		captures := m.captures
 		f.L.Push(with)
-		f.call(m.push(from, to), 1)
-		value = f.L.Get(-1)
-		f.L.Pop(1)
-		m.level, m.captures = level, captures
+		value = f.call(m.push(from, to))
 	case *lua.LTable:
 		key := lua.LValue(lua.LString(m.text[from:to]))
 		if m.level > 0 {
@@ -256,11 +242,8 @@ func (m *matcher) replace(b []byte, with lua.LValue, from, to int) []byte {
 	default:
 		return m.expand(b, f.text(with), from, to)
 	}
-	switch v := value.(type) {
-	case lua.LString:
-		return append(b, v...)
-	case lua.LNumber:
-		return appendNumber(b, float64(v))
+	if b, ok := appendText(b, value); ok {
+		return b
 	}
 	if lua.LVAsBool(value) {
 		f.fail("invalid replacement value (a %s)", value.Type())

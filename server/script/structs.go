@@ -73,11 +73,6 @@ func (l *layout) next() option {
 			l.f.fail("integral size %d is larger than limit of %d", size, maxIntegerBytes)
 		}
 		return option{letter, size}
-	case '>', '<', ' ', '!', 's':
-	default:
-		l.f.bad(1, "invalid format option '"+string([]byte{letter})+"'")
-	}
-	switch letter {
 	case '>':
 		l.big = true
 	case '<':
@@ -88,6 +83,9 @@ func (l *layout) next() option {
 			l.f.fail("alignment %d is not a power of 2", align)
 		}
 		l.align = align
+	case ' ', 's':
+	default:
+		l.f.bad(1, "invalid format option '"+string([]byte{letter})+"'")
 	}
 	return option{letter: letter}
 }
@@ -165,12 +163,11 @@ func structSize(f frame) int {
 	total := 0
 	for l.at < len(l.format) {
 		o := l.next()
-		if o.letter == 's' || o.letter == 'c' && o.size == 0 {
-			name := string([]byte{o.letter})
-			if o.letter == 'c' {
-				name = "c0"
-			}
-			f.bad(1, "option '"+name+"' has no fixed size")
+		switch {
+		case o.letter == 's':
+			f.bad(1, "option 's' has no fixed size")
+		case o.letter == 'c' && o.size == 0:
+			f.bad(1, "option 'c0' has no fixed size")
 		}
 		total += l.padding(o, total)
 		if total > math.MaxInt32-o.size {
@@ -188,7 +185,7 @@ func structUnpack(f frame) int {
 	if at < 0 {
 		f.bad(3, "offset must be 1 or greater")
 	}
-	n := 0
+	bottom := f.L.GetTop() // the results follow the arguments
 	for l.at < len(l.format) {
 		o := l.next()
 		at += l.padding(o, at)
@@ -201,22 +198,18 @@ func structUnpack(f frame) int {
 		switch o.letter {
 		case 'b', 'B', 'h', 'H', 'l', 'L', 'T', 'i', 'I':
 			f.L.Push(number(integerOf(piece, l.big, isLower(o.letter))))
-			n++
 		case 'f':
 			f.L.Push(number(float64(math.Float32frombits(uint32(wordOf(piece, l.big))))))
-			n++
 		case 'd':
 			f.L.Push(number(math.Float64frombits(wordOf(piece, l.big))))
-			n++
 		case 'c':
 			if size == 0 {
-				size, n = f.previousSize(n), n-1
+				size = f.previousSize(f.L.GetTop() - bottom)
 				if size > len(data)-at {
 					f.bad(2, "data string too short")
 				}
 			}
 			f.L.Push(lua.LString(data[at : at+size]))
-			n++
 		case 's':
 			size = strings.IndexByte(data[at:], 0)
 			if size < 0 {
@@ -224,12 +217,11 @@ func structUnpack(f frame) int {
 			}
 			f.L.Push(lua.LString(data[at : at+size]))
 			size++
-			n++
 		}
 		at += size
 	}
 	f.L.Push(number(float64(at + 1)))
-	return n + 1
+	return f.L.GetTop() - bottom
 }
 
 // previousSize removes the last number from the stack, and returns it. The

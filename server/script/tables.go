@@ -17,12 +17,9 @@ func tableConcat(f frame) int {
 	first, last := f.optInt(3, 1), f.optInt(4, t.Len())
 	b := f.build[:0]
 	for i := first; i <= last; i++ {
-		switch v := t.RawGetInt(i).(type) {
-		case lua.LString:
-			b = append(b, v...)
-		case lua.LNumber:
-			b = appendNumber(b, float64(v))
-		default:
+		v := t.RawGetInt(i)
+		var ok bool
+		if b, ok = appendText(b, v); !ok {
 			f.fail("invalid value (%s) at index %d in table for 'concat'", v.Type(), i)
 		}
 		if i < last {
@@ -37,8 +34,9 @@ func tableForeach(f frame) int {
 	t := f.shown(f.table(1))
 	visit := f.L.CheckFunction(2)
 	for key, value := t.Next(lua.LNil); key != lua.LNil; key, value = t.Next(key) {
-		if f.visit(visit, key, value) {
-			return 1
+		f.pushAll(visit, key, value)
+		if result := f.call(2); result != lua.LNil {
+			return f.push(result)
 		}
 	}
 	return 0
@@ -48,25 +46,12 @@ func tableForeachi(f frame) int {
 	t := f.shown(f.table(1))
 	visit := f.L.CheckFunction(2)
 	for i := range t.Len() {
-		if f.visit(visit, number(float64(i+1)), t.RawGetInt(i+1)) {
-			return 1
+		f.pushAll(visit, number(float64(i+1)), t.RawGetInt(i+1))
+		if result := f.call(2); result != lua.LNil {
+			return f.push(result)
 		}
 	}
 	return 0
-}
-
-// visit calls a Lua function with a key and a value. If the function's result
-// is not nil, visit leaves the result on the stack and returns true.
-func (f frame) visit(visit, key, value lua.LValue) (stop bool) {
-	f.L.Push(visit)
-	f.L.Push(key)
-	f.L.Push(value)
-	f.call(2, 1)
-	if f.L.Get(-1) != lua.LNil {
-		return true
-	}
-	f.L.Pop(1)
-	return false
 }
 
 func tableGetn(f frame) int { return f.pushNumber(float64(f.shown(f.table(1)).Len())) }
@@ -132,13 +117,8 @@ func tableSort(f frame) int {
 	less := func(a, b lua.LValue) bool {
 		f.budget.spend(1)
 		if before != nil {
-			f.L.Push(before)
-			f.L.Push(a)
-			f.L.Push(b)
-			f.call(2, 1)
-			result := lua.LVAsBool(f.L.Get(-1))
-			f.L.Pop(1)
-			return result
+			f.pushAll(before, a, b)
+			return lua.LVAsBool(f.call(2))
 		}
 		return f.less(a, b)
 	}
