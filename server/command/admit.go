@@ -58,3 +58,113 @@ func (c *Context) unknown(container *Command) {
 	}
 	c.Errorf("ERR unknown command '%s', with args beginning with: %s", excerpt(c.Args[0]), begin)
 }
+
+// divert checks for rare conditions that affect a command, such as a
+// transaction, a subscription, a pause or an occupied slot. If diverted is
+// true, the command must not run now, and o is its outcome.
+func (c *Context) divert(cmd *Command) (o Outcome, diverted bool) {
+	client, alert := c.Client, c.alert.Load()
+	tx := client.tx
+	switch {
+	case client.state&replicating != 0 && cmd.Flags&WhenReplica == 0: // a connection to a replica carries changes, so it cannot carry replies
+		client.CloseAfterReply = true
+		return Done, true
+	case tx != nil && cmd.Flags&NoMulti != 0:
+		c.Error("ERR Command not allowed inside a transaction")
+		c.reject(cmd)
+		return Done, true
+	case alert&(alertOccupied|alertBusy) != 0 && c.busy(cmd):
+		c.reject(cmd)
+		return Done, true
+	case tx != nil && cmd.Flags&AtOnce == 0 && !c.queueable(cmd):
+		return c.notHeld(cmd), true
+	case alert&alertFull != 0 && c.outOfMemory(cmd), alert&alertStanding != 0 && c.barred(cmd):
+		c.reject(cmd)
+		return Done, true
+	case cmd.Flags&WhenSubscribed == 0 && client.Proto == 2 && c.Subscribed(client):
+		c.Errorf("ERR Can't execute '%s': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context", cmd.full)
+		c.reject(cmd)
+		return Done, true
+	case alert&alertPaused != 0 && client.state&replicating == 0 && c.awaitPause(cmd):
+		return Parked, true
+	case tx != nil && cmd == c.execCommand:
+		return c.exec(), true
+	case tx != nil && cmd.Flags&AtOnce == 0:
+		c.enqueue(cmd)
+		return Done, true
+	case alert&alertOccupied != 0 && c.awaitOccupied(cmd):
+		return Parked, true
+	}
+	return Done, false
+}
+
+// awaitOccupied reports whether the command needs slots that a command off the
+// event loops has locked. If so, the client will be resumed when the slots are
+// free.
+func (c *Context) awaitOccupied(cmd *Command) bool {
+	switch {
+	case cmd.Flags&OffLoop != 0:
+		return false
+	case cmd.reaches(c.Args):
+		return c.occupied.anyOccupied(c.Client.Resume)
+	case cmd.First == 0 && cmd.Keys == nil:
+		return false
+	}
+	occupied := false
+	c.withoutReply(func() { occupied = c.findSlots(cmd) && c.occupied.awaitVacant(c.slots, c.Client.Resume) })
+	c.slots = c.slots[:0]
+	return occupied
+}
+
+// queueable reports whether this node has the keys of a command that follows
+// MULTI. If not, queueable has replied with an error or a redirection.
+func (c *Context) queueable(cmd *Command) bool {
+	c.positions = c.positions[:0]
+	if cmd.First == 0 && cmd.Keys == nil {
+		return true
+	}
+	if c.Router == nil {
+		var ok bool
+		if c.positions, ok = cmd.appendKeys(c.positions, c.Args); !ok {
+			c.positions = c.positions[:0]
+		}
+		return true
+	}
+	if !c.lockSlots(cmd) {
+		return false
+	}
+	here := len(c.positions) == 0 || c.routeHere(cmd, c.Client.tx.asking)
+	c.release()
+	return here
+}
+
+// enqueue adds a command to the transaction, after queueable has returned true.
+func (c *Context) enqueue(cmd *Command) {
+	tx := c.Client.tx
+	if !tx.failed && (c.Client.watch == nil || !c.Client.watch.dirty.Load()) { // otherwise EXEC will run none of the commands
+		args := CloneArgs(c.Args)
+		tx.queue = append(tx.queue, queued{args, c.bytesIn})
+		tx.bytes += int64(c.bytesIn + queuedOverhead + argumentOverhead*len(args))
+		flags := c.flagsNow(cmd, args)
+		tx.flags |= flags
+		if len(tx.queue) == 1 {
+			tx.every = flags
+		}
+		tx.every &= flags
+		if cmd.reaches(args) {
+			tx.flags |= AllSlots
+		}
+		for _, at := range c.positions {
+			if cmd.Flags&Pubsub != 0 {
+				tx.channels = append(tx.channels, args[at])
+				continue
+			}
+			tx.keys = append(tx.keys, args[at])
+			if cmd.Flags&(Write|MayWrite) != 0 {
+				tx.written = append(tx.written, args[at])
+			}
+		}
+		c.Client.QueuedBytes = tx.bytes
+	}
+	c.Simple("QUEUED")
+}

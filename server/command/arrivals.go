@@ -2,6 +2,7 @@ package command
 
 import (
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -114,4 +115,164 @@ func (d *Dispatcher) EndArrivals(empty func([]slot.Slot)) {
 	a.mu.Lock()
 	a.hide(d.Store.Count())
 	a.mu.Unlock()
+}
+
+// relayedCommands returns commands that only an Applier runs, since they come
+// from a primary or an append-only file. They report that whole slots have
+// moved, together with their keys. Clients cannot send them, and COMMAND does
+// not show them.
+func relayedCommands() []Command {
+	row := func(name string, arity int, run func(*Context)) Command {
+		return Command{Name: name, Arity: arity, Flags: Admin | NoScript | OffLoop | AllSlots, Run: run, Doc: Doc{Group: "cluster"}}
+	}
+	return []Command{
+		row("trimslots", -5, func(c *Context) { c.emptyRanges(3) }), // Redis 8.4: TRIMSLOTS RANGES count first last ...
+		row("sflush", -3, func(c *Context) { c.emptyRanges(1) }),    // Redis 8: SFLUSH first last ... [SYNC|ASYNC]
+		row("cluster|flushslot", -3, flushSlot),                     // Valkey 9: CLUSTER FLUSHSLOT slot [SYNC|ASYNC]
+		row("cluster|syncslots", -3, followSlots),
+		row("cluster|setslot", -4, (*Context).OK), // Valkey 8; ignored, since the nodes also exchange this in messages
+		row("cluster|failover", -3, followOrder),
+	}
+}
+
+// find looks up the command in args. It finds the commands of relayedCommands
+// only if c belongs to an Applier.
+func (c *Context) find(args [][]byte) (cmd, container *Command) {
+	cmd, container = c.Dispatcher.find(args)
+	if !c.trusted || cmd != nil && cmd.Group != "cluster" {
+		return cmd, container
+	}
+	name := lowerName(args[0])
+	if name == "cluster" && len(args) > 1 {
+		name += "|" + lowerName(args[1])
+	}
+	if relayed := c.relayed[name]; relayed != nil {
+		return relayed, nil
+	}
+	return cmd, container
+}
+
+// emptyRanges deletes all keys of the slots in the arguments. The ranges begin
+// at the argument `first`.
+func (c *Context) emptyRanges(first int) {
+	for at := first; at+1 < len(c.Args); at += 2 {
+		from, ok := c.slotArg(at, c.Store.Count())
+		if !ok {
+			return
+		}
+		to, ok := c.slotArg(at+1, c.Store.Count())
+		if !ok {
+			return
+		}
+		for s := range slot.In([]slot.Range{{First: from, Last: to}}) {
+			c.emptySlot(s)
+		}
+	}
+	c.OK()
+}
+
+func flushSlot(c *Context) {
+	if s, ok := c.slotArg(2, c.Store.Count()); ok {
+		c.emptySlot(s)
+		c.OK()
+	}
+}
+
+func (c *Context) emptySlot(s slot.Slot) {
+	if c.Store.Account(s).Keys == 0 {
+		return
+	}
+	t := c.Store.Lock(s, c.NowMillis)
+	if c.alert.Load()&alertPreserved != 0 {
+		c.preserve([]lockedSlot{{s, t}})
+	}
+	t.Clear()
+	c.Store.Unlock(s)
+}
+
+// failedOver is the error of a migration that has failed because a replica has
+// replaced the target.
+const failedOver = "A failover occurred during slot import"
+
+// followSlots handles CLUSTER SYNCSLOTS from the primary. The primary reports
+// that it is importing slots, or that an import has ended. followSlots ignores
+// the other reports.
+func followSlots(c *Context) {
+	c.OK()
+	words := make(map[string]string) // the word after each keyword
+	for at := 3; at+1 < len(c.Args); at += 2 {
+		word := strings.ToLower(string(c.Args[at]))
+		if word == "slotsrange" {
+			break // ranges follow, up to the end
+		}
+		words[word] = string(c.Args[at+1])
+	}
+	switch verb := c.Args[2]; {
+	case isWord(verb, "establish"): // Valkey sends SOURCE id NAME name SLOTSRANGE first last ...
+		name := words["name"]
+		ranges := c.rangesAfter("slotsrange")
+		if name != "" && len(ranges) > 0 {
+			c.Arrive(false, ValkeyArrival(name, ranges))
+		}
+	case isWord(verb, "finish"): // Valkey sends STATE state NAME name MESSAGE message
+		c.arrived(words["name"])
+	case isWord(verb, "conf"): // Redis sends ASM-TASK task
+		if task, found := words["asm-task"]; found {
+			c.Arrive(false, RedisArrival(task, c.Store.Count()))
+		}
+	}
+}
+
+// rangesAfter returns the ranges of slots in the arguments after a word.
+func (c *Context) rangesAfter(word string) (ranges []slot.Range) {
+	at := 3
+	for at < len(c.Args) && !isWord(c.Args[at], word) {
+		at++
+	}
+	for at++; at+1 < len(c.Args); at += 2 {
+		first, numeric := parseInt(c.Args[at])
+		last, numeric2 := parseInt(c.Args[at+1])
+		if !numeric || !numeric2 {
+			break
+		}
+		if first >= 0 && first <= last && last < int64(c.Store.Count()) {
+			ranges = append(ranges, slot.Range{First: slot.Slot(first), Last: slot.Slot(last)})
+		}
+	}
+	return ranges
+}
+
+// ValkeyArrival returns an Arrival for a migration in the format of Valkey.
+func ValkeyArrival(name string, ranges []slot.Range) Arrival {
+	return Arrival{Name: name, Ranges: ranges, Open: true,
+		Failed: []string{"CLUSTER", "SYNCSLOTS", "FINISH", "STATE", "FAILED", "NAME", name, "MESSAGE", failedOver}}
+}
+
+// RedisArrival returns an Arrival for a migration in the format of Redis:
+// "id:source:target:import:state:0-5 7-9". If the text has another format, the
+// Arrival has no slots.
+func RedisArrival(task string, count slot.Count) (a Arrival) {
+	parts := strings.Split(task, ":")
+	if len(parts) < 6 || parts[3] != "import" && parts[3] != "migrate" {
+		return a
+	}
+	a.Ranges, _ = slot.ParseRanges(parts[5], count)
+	over := parts[4] == "completed" || parts[4] == "failed" || parts[4] == "canceled"
+	a.Open = parts[3] == "import" && !over
+	parts[4] = "failed"
+	a.Failed = []string{"CLUSTER", "SYNCSLOTS", "CONF", "ASM-TASK", strings.Join(parts, ":")}
+	return a
+}
+
+// followOrder handles CLUSTER FAILOVER FORCE REPLICAID id. A primary that shuts
+// down sends this to its replicas. The replica with that id must take over.
+func followOrder(c *Context) {
+	c.OK()
+	g := c.gossip()
+	if g == nil || len(c.Args) != 5 || !isWord(c.Args[3], "replicaid") || string(c.Args[4]) != c.Cluster.Map().Self().ID {
+		return
+	}
+	// Failover may wait until this stream has ended, so it needs another
+	// goroutine.
+	c.Go(func() { _ = g.Failover(true, false) })
 }

@@ -1,6 +1,12 @@
 package command
 
-import "strconv"
+import (
+	"bytes"
+	"strconv"
+	"strings"
+
+	"slotbench/server/store"
+)
 
 func (c *Context) pushCommand(toHead, ifPresent bool) {
 	l, ok := c.list(c.Args[1])
@@ -151,4 +157,132 @@ func (c *Context) popFirst(m multiPop) bool {
 		}
 	}
 	return false
+}
+
+// moveEnds parses the two arguments LEFT or RIGHT of LMOVE and BLMOVE. If ok is
+// false, moveEnds has replied with an error.
+func (c *Context) moveEnds() (fromHead, toHead, ok bool) {
+	if fromHead, ok = c.eitherArg(3, "left", "right"); ok {
+		toHead, ok = c.eitherArg(4, "left", "right")
+	}
+	return fromHead, toHead, ok
+}
+
+func lMove(c *Context) {
+	if fromHead, toHead, ok := c.moveEnds(); ok && !c.moveElement(fromHead, toHead) {
+		c.Null()
+	}
+}
+
+// moveElement moves an element from the list in the first argument to the list
+// in the second one, and replies with it. If a key has another type, it replies
+// with an error. If the source list is empty, it returns false without a reply.
+func (c *Context) moveElement(fromHead, toHead bool) bool {
+	source, target := c.Args[1], c.Args[2]
+	from, ok := c.list(source)
+	if !ok {
+		return true
+	}
+	if from.length == 0 {
+		return false
+	}
+	to, ok := c.list(target)
+	if !ok {
+		return true
+	}
+	replyAt := len(c.Out)
+	c.replyEnd(&from, fromHead)
+	text := replied(c.Out[replyAt:])
+	switch same := string(source) == string(target); {
+	// Do not remove the only element, since that would delete the key and its
+	// expiry.
+	case same && from.length == 1:
+		from.touch()
+	// Remove the element first, since the list might not have room for another
+	// one.
+	case same && (from.large == nil || !from.large.Split()):
+		from.dropEnd(fromHead)
+		to = c.listAgain(target)
+		c.push(&to, [][]byte{text}, toHead)
+	default:
+		c.push(&to, [][]byte{text}, toHead)
+		from = c.listAgain(source)
+		from.dropEnd(fromHead)
+	}
+	return true
+}
+
+// listAgain looks up a list a second time. This is necessary after the table
+// has changed.
+func (c *Context) listAgain(key []byte) list {
+	e, found := c.TableOf(key).Peek(key)
+	return c.listOf(key, e, found)
+}
+
+// replied returns the text of the bulk string in a reply. The text stays valid
+// when the list changes.
+func replied(reply []byte) []byte {
+	return reply[bytes.IndexByte(reply, '\n')+1 : len(reply)-2]
+}
+
+func (c *Context) blockingPop(fromHead bool) {
+	timeoutMillis, ok := c.TimeoutArg(len(c.Args) - 1)
+	if !ok {
+		return
+	}
+	keys := c.Args[1 : len(c.Args)-1]
+	for _, key := range c.Candidates(keys) {
+		l, ok := c.list(key)
+		if !ok {
+			return
+		}
+		if l.length > 0 {
+			c.Array(2)
+			c.Bulk(key)
+			c.popOne(&l, fromHead)
+			c.Effect(popName(fromHead), key)
+			return
+		}
+	}
+	if !c.Block(store.List, timeoutMillis, keys) {
+		c.NullArray()
+	}
+}
+
+func bLMove(c *Context) {
+	if fromHead, toHead, ok := c.moveEnds(); ok {
+		c.blockingMove(fromHead, toHead, 5)
+	}
+}
+
+// blockingMove handles BLMOVE and BRPOPLPUSH. If the source list is empty, the
+// client waits for an element. timeoutArg is the position of the timeout in the
+// arguments.
+func (c *Context) blockingMove(fromHead, toHead bool, timeoutArg int) {
+	timeoutMillis, ok := c.TimeoutArg(timeoutArg)
+	switch {
+	case !ok:
+	case c.moveElement(fromHead, toHead):
+		if !c.failed {
+			c.Effect(strings.ToUpper(c.Command.Name[len("b"):]), c.Args[1:timeoutArg]...)
+		}
+	case !c.Block(store.List, timeoutMillis, c.Args[1:2]):
+		c.Null()
+	}
+}
+
+func bLMPop(c *Context) {
+	timeoutMillis, ok := c.TimeoutArg(1)
+	if !ok {
+		return
+	}
+	m, ok := c.multiPop(2, "left", "right")
+	if !ok {
+		return
+	}
+	keys := m.keys
+	m.keys = c.Candidates(keys)
+	if !c.popFirst(m) && !c.Block(store.List, timeoutMillis, keys) {
+		c.NullArray()
+	}
 }

@@ -14,8 +14,7 @@ import (
 // streamCommands returns the stream commands. Their handlers are in these
 // files:
 //   - streams_add: adding and removing entries
-//   - streams_range: reading ranges of entries
-//   - streams_read: XREAD and XREADGROUP
+//   - streams_read: XREAD, XREADGROUP and XRANGE
 //   - streams_groups: consumer groups and their pending entries
 //   - streams_claim: giving pending entries to another consumer
 //   - streams_info: XINFO

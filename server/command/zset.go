@@ -15,11 +15,10 @@ import (
 //
 // The handlers and their functions are in these files:
 //   - zset_add: adding and removing members
-//   - zset_read: reading single members
+//   - zset_read: reading single members, and writing members to the reply
 //   - zset_range: reading and removing ranges of members
 //   - zset_pop: removing the first or the last members
 //   - zset_merge: combining several sets
-//   - zset_replies: writing members to the reply
 //   - zset_score: parsing scores and the bounds of ranges
 //   - zset_packed: reading and changing small sets
 func sortedSetCommands() []Command {
