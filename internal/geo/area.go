@@ -36,11 +36,11 @@ const slack = 1 + 1e-9
 func NewSearch(a Area) *Search {
 	s := &Search{area: a, origin: from(a.Centre), reach: a.Radius * a.Unit, limit: 1}
 	s.sine = math.Sin(s.origin.latitude)
-	aside := s.reach
+	halfWidth := s.reach
 	if a.Box {
-		s.reach, aside = a.Height*a.Unit/2, a.Width*a.Unit/2
+		s.reach, halfWidth = a.Height*a.Unit/2, a.Width*a.Unit/2
 	}
-	if half := aside / earthRadius / 2; half < math.Pi/2 {
+	if half := halfWidth / earthRadius / 2; half < math.Pi/2 {
 		s.limit = math.Pow(math.Sin(half), 2)
 	}
 	return s
@@ -154,8 +154,8 @@ func (a Area) bounds() (west, east, south, north float64) {
 	if a.Centre.Latitude < 0 {
 		widest = a.Centre.Latitude - up
 	}
-	aside := width / earthRadius / math.Cos(widest*radian) / radian
-	return a.Centre.Longitude - aside, a.Centre.Longitude + aside, a.Centre.Latitude - up, a.Centre.Latitude + up
+	halfWidth := width / earthRadius / math.Cos(widest*radian) / radian
+	return a.Centre.Longitude - halfWidth, a.Centre.Longitude + halfWidth, a.Centre.Latitude - up, a.Centre.Latitude + up
 }
 
 // step returns the precision of the cells to search. At step n, the map has 2^n

@@ -91,9 +91,9 @@ func nearest(x float64) (a *angle, rest float64) {
 	return &angles[i], x - float64(i)/angleParts
 }
 
-// turned returns a·cos h + b·sin h. The angle h is at most half of
+// rotate returns a·cos h + b·sin h. The angle h is at most half of
 // 1/angleParts.
-func turned(a, b exact, h float64) exact {
+func rotate(a, b exact, h float64) exact {
 	q := h * h
 	cosine := q * (-1.0/2 + q*(1.0/24-q/720))     // cos h - 1
 	sine := h * q * (-1.0/6 + q*(1.0/120-q/5040)) // sin h - h
@@ -107,7 +107,7 @@ func turned(a, b exact, h float64) exact {
 
 func exactSine(x float64) exact {
 	a, rest := nearest(x)
-	return turned(a.sine, a.cosine, rest)
+	return rotate(a.sine, a.cosine, rest)
 }
 
 // sine returns the sine of an angle between -pi and pi.
@@ -116,7 +116,7 @@ func sine(x float64) float64 { return math.Copysign(exactSine(math.Abs(x)).value
 // cosine returns the cosine of an angle between -pi and pi.
 func cosine(x float64) float64 {
 	a, rest := nearest(math.Abs(x))
-	return turned(a.cosine, a.sine.negative(), rest).value
+	return rotate(a.cosine, a.sine.negative(), rest).value
 }
 
 // quickSine returns the sine of an angle between -pi and pi with a relative error

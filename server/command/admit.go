@@ -73,12 +73,12 @@ func (c *Context) divert(cmd *Command) (o Outcome, diverted bool) {
 		c.Error("ERR Command not allowed inside a transaction")
 		c.reject(cmd)
 		return Done, true
-	case alert&(alertOccupied|alertBusy) != 0 && c.busy(cmd):
+	case alert&(alertOccupied|alertBusy) != 0 && c.refusedAsBusy(cmd):
 		c.reject(cmd)
 		return Done, true
 	case tx != nil && cmd.Flags&AtOnce == 0 && !c.queueable(cmd):
-		return c.notHeld(cmd), true
-	case alert&alertFull != 0 && c.outOfMemory(cmd), alert&alertStanding != 0 && c.barred(cmd):
+		return c.lockFailed(cmd), true
+	case alert&alertFull != 0 && c.outOfMemory(cmd), alert&alertStanding != 0 && c.refusedByStanding(cmd):
 		c.reject(cmd)
 		return Done, true
 	case cmd.Flags&WhenSubscribed == 0 && client.Proto == 2 && c.Subscribed(client):
@@ -145,7 +145,7 @@ func (c *Context) enqueue(cmd *Command) {
 		args := CloneArgs(c.Args)
 		tx.queue = append(tx.queue, queued{args, c.bytesIn})
 		tx.bytes += int64(c.bytesIn + queuedOverhead + argumentOverhead*len(args))
-		flags := c.flagsNow(cmd, args)
+		flags := c.flagsFor(cmd, args)
 		tx.flags |= flags
 		if len(tx.queue) == 1 {
 			tx.every = flags

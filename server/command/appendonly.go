@@ -68,9 +68,9 @@ func (c *Context) appendOnlyState() AppendOnlyState {
 func infoAppendOnly(p *infoPage) {
 	s := p.appendOnlyState()
 	p.lines(
-		"aof_enabled", digit(s.On),
-		"aof_rewrite_in_progress", digit(s.Rewriting),
-		"aof_rewrite_scheduled", digit(s.Scheduled),
+		"aof_enabled", boolToInt(s.On),
+		"aof_rewrite_in_progress", boolToInt(s.Rewriting),
+		"aof_rewrite_scheduled", boolToInt(s.Scheduled),
 		"aof_last_rewrite_time_sec", s.LastRewriteSeconds,
 		"aof_current_rewrite_time_sec", s.CurrentRewriteSeconds,
 		"aof_last_bgrewrite_status", okUnless(s.LastRewriteFailed),
@@ -88,7 +88,7 @@ func infoAppendOnly(p *infoPage) {
 			"aof_base_size", s.BaseBytes,
 			"aof_pending_rewrite", 0,
 			"aof_buffer_length", s.BufferBytes,
-			"aof_pending_bio_fsync", digit(s.Syncing),
+			"aof_pending_bio_fsync", boolToInt(s.Syncing),
 			"aof_delayed_fsync", s.DelayedWrites,
 		)
 	}

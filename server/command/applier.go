@@ -34,7 +34,7 @@ func (d *Dispatcher) NewApplier() *Applier {
 // is valid until the next call. Commands after MULTI wait, and run together at
 // EXEC. If the reply is an error, this server can no longer follow the stream.
 func (a *Applier) Apply(args [][]byte, size int) (reply []byte) {
-	c, args := a.context, withoutFieldTimes(args)
+	c, args := a.context, withoutFieldExpiry(args)
 	c.Args, c.bytesIn, c.NowMillis = args, size, c.Config.NowMillis()
 	c.Out, c.replyAt, c.failed = c.Out[:0], 0, false
 	c.prepared = Prepared{}
@@ -51,11 +51,11 @@ func (a *Applier) Apply(args [][]byte, size int) (reply []byte) {
 	return c.Out
 }
 
-// withoutFieldTimes converts HSETEX key KEEPTTL FIELDS … to HSET key …, and
+// withoutFieldExpiry converts HSETEX key KEEPTTL FIELDS … to HSET key …, and
 // returns other commands unchanged. Newer servers put such an HSETEX into the
 // stream when a hash changes. This server does not support an expiry for
 // fields.
-func withoutFieldTimes(args [][]byte) [][]byte {
+func withoutFieldExpiry(args [][]byte) [][]byte {
 	if len(args) < 7 || !isWord(args[0], "hsetex") || !isWord(args[2], "keepttl") || !isWord(args[3], "fields") {
 		return args
 	}
@@ -86,10 +86,10 @@ func (a *Applier) Paused(over func()) bool { return a.context.PausesWrites(over)
 // Together calls `do`, which applies commands and records them in the journal.
 // Dispatcher.Moment waits until `do` has returned.
 func (a *Applier) Together(do func()) {
-	repeating := a.context.repeating
-	repeating <- struct{}{}
+	applying := a.context.applying
+	applying <- struct{}{}
 	do()
-	<-repeating
+	<-applying
 }
 
 func (a *Applier) run(cmd *Command) {
@@ -250,13 +250,14 @@ func (i *Importer) Hold(s slot.Slot, bytes int64, do func(t store.Table, record 
 	})
 }
 
-// together calls `do` as Applier.Together does. If this node is just handing
-// over its role to a replica, it first waits until that has ended.
+// together calls `do` as Applier.Together does. If this node is handing over
+// its role to a replica, together first waits until that has ended.
 func (i *Importer) together(do func()) error {
 	for c := i.applier.context; ; {
 		held := false
 		i.applier.Together(func() {
-			if held = c.Held(); !held {
+			held = c.Held()
+			if !held {
 				do()
 			}
 		})

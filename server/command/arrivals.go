@@ -129,9 +129,9 @@ func relayedCommands() []Command {
 		row("trimslots", -5, func(c *Context) { c.emptyRanges(3) }), // Redis 8.4: TRIMSLOTS RANGES count first last ...
 		row("sflush", -3, func(c *Context) { c.emptyRanges(1) }),    // Redis 8: SFLUSH first last ... [SYNC|ASYNC]
 		row("cluster|flushslot", -3, flushSlot),                     // Valkey 9: CLUSTER FLUSHSLOT slot [SYNC|ASYNC]
-		row("cluster|syncslots", -3, followSlots),
+		row("cluster|syncslots", -3, followSyncSlots),
 		row("cluster|setslot", -4, (*Context).OK), // Valkey 8; ignored, since the nodes also exchange this in messages
-		row("cluster|failover", -3, followOrder),
+		row("cluster|failover", -3, followFailover),
 	}
 }
 
@@ -194,10 +194,10 @@ func (c *Context) emptySlot(s slot.Slot) {
 // replaced the target.
 const failedOver = "A failover occurred during slot import"
 
-// followSlots handles CLUSTER SYNCSLOTS from the primary. The primary reports
-// that it is importing slots, or that an import has ended. followSlots ignores
-// the other reports.
-func followSlots(c *Context) {
+// followSyncSlots handles CLUSTER SYNCSLOTS from the primary. The primary
+// reports that it is importing slots, or that an import has ended.
+// followSyncSlots ignores the other reports.
+func followSyncSlots(c *Context) {
 	c.OK()
 	words := make(map[string]string) // the word after each keyword
 	for at := 3; at+1 < len(c.Args); at += 2 {
@@ -264,9 +264,10 @@ func RedisArrival(task string, count slot.Count) (a Arrival) {
 	return a
 }
 
-// followOrder handles CLUSTER FAILOVER FORCE REPLICAID id. A primary that shuts
-// down sends this to its replicas. The replica with that id must take over.
-func followOrder(c *Context) {
+// followFailover handles CLUSTER FAILOVER FORCE REPLICAID id. A primary that
+// shuts down sends this to its replicas. The replica with that id must take
+// over.
+func followFailover(c *Context) {
 	c.OK()
 	g := c.gossip()
 	if g == nil || len(c.Args) != 5 || !isWord(c.Args[3], "replicaid") || string(c.Args[4]) != c.Cluster.Map().Self().ID {

@@ -67,7 +67,7 @@ func setBit(c *Context) {
 	if !ok {
 		return
 	}
-	old := int64(digit(bitAt(bitmap.value, offset)))
+	old := int64(boolToInt(bitAt(bitmap.value, offset)))
 	if bitmap.longer || bitmap.embedded || old != on {
 		value := bitmap.write()
 		if on == 1 {
@@ -117,7 +117,7 @@ func getBit(c *Context) {
 		return
 	}
 	if value, _, ok := c.String(c.Args[1]); ok {
-		c.truth(bitAt(value, offset))
+		c.boolInt(bitAt(value, offset))
 	}
 }
 

@@ -26,8 +26,8 @@ type briefs struct {
 
 // If one of these bits is set in Dispatcher.alert, GET or SET must use Run.
 const (
-	leaveGetToRun = alertDiverts
-	leaveSetToRun = alertDiverts | alertRecorded | alertPreserved
+	getNeedsRun = alertDiverts
+	setNeedsRun = alertDiverts | alertRecorded | alertPreserved
 )
 
 // Briefly reports whether GET commands, and whether SET commands, may use the
@@ -38,7 +38,7 @@ func (c *Context) Briefly() (gets, sets bool) {
 		return false, false
 	}
 	alert := c.alert.Load()
-	return alert&leaveGetToRun == 0 && c.timedOnce(c.brief.get), alert&leaveSetToRun == 0 && c.timedOnce(c.brief.set)
+	return alert&getNeedsRun == 0 && c.timedOnce(c.brief.get), alert&setNeedsRun == 0 && c.timedOnce(c.brief.set)
 }
 
 // timedOnce reports whether at least one call of a command was timed. The first
@@ -71,7 +71,7 @@ func (c *Context) holdBriefly(h *store.Hint, leave uint32) (b store.Brief, ok bo
 // GetBriefly runs a GET and appends its reply to out. If ok is false, nothing
 // has changed, and the caller must use Run.
 func (c *Context) GetBriefly(client *Client, h *store.Hint, text, out []byte) (_ []byte, ok bool) {
-	b, ok := c.holdBriefly(h, leaveGetToRun)
+	b, ok := c.holdBriefly(h, getNeedsRun)
 	if !ok {
 		return out, false
 	}
@@ -107,7 +107,7 @@ func (c *Context) GetBriefly(client *Client, h *store.Hint, text, out []byte) (_
 // SetBriefly runs a SET and appends its reply to out. If ok is false, nothing
 // has changed, and the caller must use Run.
 func (c *Context) SetBriefly(client *Client, h *store.Hint, value, text, out []byte) (_ []byte, ok bool) {
-	b, ok := c.holdBriefly(h, leaveSetToRun)
+	b, ok := c.holdBriefly(h, setNeedsRun)
 	if !ok {
 		return out, false
 	}

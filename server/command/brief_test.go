@@ -111,7 +111,7 @@ func TestBriefCommandsAreLikeOthers(t *testing.T) {
 	}
 }
 
-func TestBriefCommandsAreLeftToRun(t *testing.T) {
+func TestBriefCommandsFallBackToRun(t *testing.T) {
 	b := newTestContext(t, nil)
 	expect := func(when string, gets, sets bool) {
 		t.Helper()

@@ -180,9 +180,9 @@ func clientUnblock(c *Context) {
 	case w == nil:
 		c.Int(0)
 	case failing:
-		c.truth(w.Fail("UNBLOCKED client unblocked via CLIENT UNBLOCK"))
+		c.boolInt(w.Fail("UNBLOCKED client unblocked via CLIENT UNBLOCK"))
 	default:
-		c.truth(w.TimeOut())
+		c.boolInt(w.TimeOut())
 	}
 }
 

@@ -216,7 +216,7 @@ func setSlot(c *Context) {
 		return
 	}
 	for _, s := range c.Store.Count().Sharing(named) {
-		along, err := c.movedAlong(s, named)
+		along, err := c.alreadyMoved(s, named)
 		if !along && err == nil {
 			err = change(s)
 		}
@@ -228,15 +228,15 @@ func setSlot(c *Context) {
 	c.OK()
 }
 
-// movedAlong reports whether a slot has already moved, so that CLUSTER SETSLOT
+// alreadyMoved reports whether a slot has already moved, so that CLUSTER SETSLOT
 // need not change it.
 //
 // If a cluster has fewer slots than the protocol, each of its slots contains
 // several slots of the protocol. These move together, but programs such as
 // redis-cli move them one after the other. For all but the first one,
-// movedAlong returns true. It returns an error if the slot now belongs to a
+// alreadyMoved returns true. It returns an error if the slot now belongs to a
 // node that the command does not concern.
-func (c *Context) movedAlong(s, named slot.Slot) (bool, error) {
+func (c *Context) alreadyMoved(s, named slot.Slot) (bool, error) {
 	if c.Store.Count() >= slot.DefaultCount || isWord(c.Args[3], "stable") {
 		return false, nil
 	}
@@ -275,13 +275,13 @@ func (c *Context) keysInProtocolSlot(named slot.Slot) int64 {
 // true.
 func (c *Context) countKeys(s slot.Slot, match func(key []byte) bool) (n int64) {
 	defer c.Store.Unlock(s)
-	eachKey(c.Store.Lock(s, c.NowMillis), func(key []byte, _ store.Entry) { n += int64(digit(match(key))) })
+	eachKey(c.Store.Lock(s, c.NowMillis), func(key []byte, _ store.Entry) { n += int64(boolToInt(match(key))) })
 	return n
 }
 
-// countedAtMost is the largest number of keys in a slot for which keysIn reads
+// maxCountedKeys is the largest number of keys in a slot for which keysIn reads
 // every key.
-const countedAtMost = 1000
+const maxCountedKeys = 1000
 
 // keysIn returns the number of keys in a slot. If the slot has few keys, keysIn
 // does not count expired ones. GETKEYSINSLOT does not return expired keys
@@ -289,7 +289,7 @@ const countedAtMost = 1000
 // for keys that it never gets.
 func (c *Context) keysIn(s slot.Slot) int64 {
 	a := c.Store.Account(s)
-	if a.Expiring == 0 || a.Keys > countedAtMost {
+	if a.Expiring == 0 || a.Keys > maxCountedKeys {
 		return a.Keys
 	}
 	return c.countKeys(s, func([]byte) bool { return true })

@@ -76,7 +76,7 @@ func TestRedirectsOfOpenSlots(t *testing.T) {
 	}
 }
 
-func TestAbsentSubcommandsSayWhy(t *testing.T) {
+func TestUnsupportedSubcommandsGiveAReason(t *testing.T) {
 	c, _ := startNodeA(t)
 	expectReply(t, c, "CLUSTER MEET 10.0.0.3 3", `-"ERR CLUSTER MEET is not supported: nodes learn of each other by DFLYCLUSTER CONFIG"`)
 	expectReply(t, c, "cluster failover", `-"ERR CLUSTER FAILOVER is not supported: no node takes over by itself: push a configuration with another primary"`)
@@ -248,10 +248,10 @@ func TestSlotStatsOfOtherSlotCounts(t *testing.T) {
 	}
 }
 
-// TestMovedSlotsFreeTheirClients moves slots to another node while clients use
+// TestMovedSlotsReleaseTheirClients moves slots to another node while clients use
 // them. One client is blocked, one has subscribed to a channel, and one watches
 // a key.
-func TestMovedSlotsFreeTheirClients(t *testing.T) {
+func TestMovedSlotsReleaseTheirClients(t *testing.T) {
 	addr := startNode(t, true)
 	s := newTestServer(t, addr)
 	id := s.stats.Text("CLUSTER", "MYID")

@@ -73,9 +73,9 @@ func (c *Context) collection(key []byte, want store.Type) (e store.Entry, found,
 	return e, found, true
 }
 
-// settleObject must be called after a command has changed a large value in
+// finishChange must be called after a command has changed a large value in
 // place. It deletes the key if the value is now empty.
-func settleObject(table store.Table, key []byte, changed, empty bool) {
+func finishChange(table store.Table, key []byte, changed, empty bool) {
 	switch {
 	case empty:
 		table.Delete(key)
@@ -96,12 +96,12 @@ func repack(lp []byte, at, count int, add ...[]byte) []byte {
 	return lp[:before+edit.Grow()]
 }
 
-// maxPackBytes is the largest buffer that keepPack keeps.
+// maxPackBytes is the largest buffer that recyclePack keeps.
 const maxPackBytes = 64 << 10
 
-// keepPack keeps the buffer in which a command has built a listpack, so that
+// recyclePack keeps the buffer in which a command has built a listpack, so that
 // the next command can use it again.
-func (c *Context) keepPack(pack []byte) {
+func (c *Context) recyclePack(pack []byte) {
 	if cap(pack) <= maxPackBytes {
 		c.pack = pack
 	}

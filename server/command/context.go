@@ -66,13 +66,13 @@ type Context struct {
 	spareScript   *scriptRun // ended script whose memory the next script uses
 	script        *scriptRun // the script that runs the commands of this Context
 	roamingLocked bool       // the running script has taken the lock roaming
-	// again means that the script must begin anew. It needs further slots, or
-	// uses keys that it has not declared.
-	again   bool
-	nested  int64 // total duration of the inner commands, in nanoseconds
-	trusted bool  // the Context belongs to an Applier: it ignores restrictions, and records nothing in the journal
-	unit    *unit // the unit that records the command's effects for the journal
-	ownUnit unit  // value of unit if no outer Context has one
+	// restartScript means that the script must begin anew. It needs further
+	// slots, or uses keys that it has not declared.
+	restartScript bool
+	nested        int64 // total duration of the inner commands, in nanoseconds
+	trusted       bool  // the Context belongs to an Applier: it ignores restrictions, and records nothing in the journal
+	unit          *unit // the unit that records the command's effects for the journal
+	ownUnit       unit  // value of unit if no outer Context has one
 
 	changesBefore int64 // number of changes of the command's tables before it ran
 
@@ -116,12 +116,12 @@ func (c *Context) Lookup(key []byte) (store.Entry, bool) {
 	} else {
 		e, found = table.Get(key)
 	}
-	c.count(found)
+	c.countLookup(found)
 	return e, found
 }
 
-// count counts a hit or a miss if the command only reads.
-func (c *Context) count(found bool) {
+// countLookup counts a hit or a miss if the command only reads.
+func (c *Context) countLookup(found bool) {
 	switch {
 	case c.Command.Flags&ReadOnly == 0:
 	case found:
@@ -140,7 +140,7 @@ func (c *Context) String(key []byte) (value []byte, found, ok bool) {
 		return c.onlyString(e.Value, e.Type, found)
 	}
 	value, kind, found := c.TableOf(key).GetString(key)
-	c.count(found)
+	c.countLookup(found)
 	return c.onlyString(value, kind, found)
 }
 

@@ -143,7 +143,7 @@ func isSwitchedOn(arg []byte) bool {
 }
 
 func debugInScripts(c *Context) {
-	c.scripting.debugs.Store(isSwitchedOn(c.Args[2]))
+	c.scripting.allowDebug.Store(isSwitchedOn(c.Args[2]))
 	c.OK()
 }
 

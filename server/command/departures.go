@@ -32,8 +32,7 @@ type Departures interface {
 	Emptied()
 }
 
-// departing wraps a Departures, since an atomic pointer cannot refer to an
-// interface.
+// departing wraps a Departures, so that an atomic.Pointer can hold it.
 type departing struct{ to Departures }
 
 // SetDepartures sets the receiver of changes. Nil removes it. The receiver gets

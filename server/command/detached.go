@@ -59,13 +59,13 @@ func (c *Context) runHolding() {
 			c.reject(cmd)
 			break
 		}
-		if cmd.Flags&Write != 0 && c.becameReplica() || cmd.Flags&DenyOOM != 0 && c.full() {
+		if cmd.Flags&Write != 0 && c.becameReplica() || cmd.Flags&DenyOOM != 0 && c.slotFull() {
 			c.reject(cmd)
 			break
 		}
 		ready := make(chan struct{})
 		resume := func() { close(ready) }
-		if cmd.Flags&(Write|MayWrite) != 0 && (c.awaitKeys(resume) || !c.roamingLocked && c.heldBack(cmd.Flags, resume)) {
+		if cmd.Flags&(Write|MayWrite) != 0 && (c.awaitKeys(resume) || !c.roamingLocked && c.awaitLateHold(cmd.Flags, resume)) {
 			c.release()
 			if !c.await(ready) {
 				return
@@ -73,7 +73,7 @@ func (c *Context) runHolding() {
 			continue
 		}
 		if cmd.Flags&Holding != 0 {
-			c.show(cmd) // MONITOR must show the script before the commands that it calls
+			c.feedMonitors(cmd) // MONITOR must show the script before the commands that it calls
 		}
 		nanos := c.execute(cmd)
 		c.charge(cmd, nanos, len(c.Out)-c.replyAt)

@@ -151,9 +151,10 @@ func lifetime(unit time.Duration, absolute bool) func(*generator) []string {
 	}
 }
 
-// lasting returns a generator of relative times to live in the given unit. It
-// never generates 1, since such a key could expire at any moment of the test.
-func lasting(unit time.Duration) func(*generator) []string {
+// longLifetime returns a generator of relative times to live in the given unit.
+// It never generates 1, since such a key could expire at any moment of the
+// test.
+func longLifetime(unit time.Duration) func(*generator) []string {
 	generate := lifetime(unit, false)
 	return func(g *generator) []string {
 		for {
@@ -199,7 +200,7 @@ func init() {
 		"most":     of("3 4 5 10 (5 (3 2.5 +inf inf 2 | (x -inf ( nan"),
 		"lexleast": of("- [m (m [n5 (f [ ( | + x [zz"), "lexmost": of("+ [n (n [m9 (z [zz | - x ["),
 		"pattern": of("* m* *1 [mn]? ?1 s:* \\* | [ [^m]* m** nomatch"),
-		"seconds": lasting(time.Second), "millis": lasting(time.Millisecond),
+		"seconds": longLifetime(time.Second), "millis": longLifetime(time.Millisecond),
 		"atseconds": lifetime(time.Second, true), "atmillis": lifetime(time.Millisecond, true),
 		"freq": of("0 5 255 | 256 -1 x"), "idle": of("0 5 1000 | -1 x"),
 		"bitfield": of("u8 i5 u1 i8 u16 i16 u32 i64 u63 | u64 i65 u0 x8 i"), "bitoffset": of("0 1 3 8 10 17 #0 #1 #2 #3 | -1 # x #-1"),

@@ -19,20 +19,20 @@ type comparison func(d *differ, command []string, theirs, ours resp.Value) (faul
 // exact is a comparison that requires equal replies.
 func exact(d *differ, _ []string, theirs, ours resp.Value) string {
 	if d.newer {
-		theirs, ours = numbersShort(theirs), numbersShort(ours)
+		theirs, ours = withShortNumbers(theirs), withShortNumbers(ours)
 	}
 	return difference(oneLine(theirs), oneLine(ours))
 }
 
-// numbersShort returns a reply whose decimal numbers have as few digits as
+// withShortNumbers returns a reply whose decimal numbers have as few digits as
 // possible. Versions after Redis 7.0 write them in this way.
-func numbersShort(v resp.Value) resp.Value {
+func withShortNumbers(v resp.Value) resp.Value {
 	if f, err := strconv.ParseFloat(v.Text, 64); err == nil && strings.Contains(v.Text, ".") {
 		v.Text = strconv.FormatFloat(f, 'g', -1, 64)
 	}
 	v.Elems = slices.Clone(v.Elems)
 	for i, e := range v.Elems {
-		v.Elems[i] = numbersShort(e)
+		v.Elems[i] = withShortNumbers(e)
 	}
 	return v
 }
@@ -203,17 +203,17 @@ func scanned(at, group int) comparison {
 	}
 }
 
-// endsSoon is a comparison for commands that make a key expire soon. The
-// replies must be equal. Then endsSoon waits until the key has expired on both
+// expiresSoon is a comparison for commands that make a key expire soon. The
+// replies must be equal. Then expiresSoon waits until the key has expired on both
 // servers.
-func endsSoon(d *differ, command []string, theirs, ours resp.Value) string {
+func expiresSoon(d *differ, command []string, theirs, ours resp.Value) string {
 	if fault := exact(d, command, theirs, ours); fault != "" || len(command) < 2 {
 		return fault
 	}
 	limit := time.Now().Add(tolerance)
 	for _, s := range []*peer.Conn{d.theirs, d.ours} {
 		for ttl := s.Value("PTTL", command[1]); ; ttl = s.Value("PTTL", command[1]) {
-			if left, _ := ttl.Int(); left < 0 || left > int64(lastsMillis) {
+			if left, _ := ttl.Int(); left < 0 || left > int64(minLifetimeMillis) {
 				break
 			}
 			if time.Now().After(limit) {
@@ -224,9 +224,9 @@ func endsSoon(d *differ, command []string, theirs, ours resp.Value) string {
 	return ""
 }
 
-// lastsMillis is less than any generated time to live. A key with a shorter
+// minLifetimeMillis is less than any generated time to live. A key with a shorter
 // time to live is one that must expire soon.
-const lastsMillis = int64(spread/time.Millisecond) / 2
+const minLifetimeMillis = int64(spread/time.Millisecond) / 2
 
 // quote formats a command so that redis-cli can run it.
 func quote(words []string) string {

@@ -77,21 +77,21 @@ func TestDifferential(t *testing.T) {
 	}
 }
 
-// TestDifferentialOfTwins compares two real redis-servers. If it finds a
-// difference, the test itself is at fault.
-func TestDifferentialOfTwins(t *testing.T) {
+// TestDifferentialOfTwoRedisServers compares two real redis-servers. If it
+// finds a difference, the test itself is at fault.
+func TestDifferentialOfTwoRedisServers(t *testing.T) {
 	d := newDiffer(t, peer.Start(t, "--databases", "1"))
 	for number := range 2 {
-		d.episode(3, number, twinSteps)
+		d.episode(3, number, twoRedisSteps)
 	}
 }
 
-const twinSteps = 400
+const twoRedisSteps = 400
 
-// TestDifferentialFinds compares two real redis-servers, and sets one of them
-// to different limits. The test must find the difference, and must reduce the
-// commands to one or two steps.
-func TestDifferentialFinds(t *testing.T) {
+// TestDifferentialFindsADifference compares two real redis-servers, and sets
+// one of them to different limits. The test must find the difference, and must
+// reduce the commands to one or two steps.
+func TestDifferentialFindsADifference(t *testing.T) {
 	d := newDiffer(t, peer.Start(t, "--databases", "1"))
 	d.plant = []string{"CONFIG", "SET", "zset-max-listpack-entries", "2"}
 	if d.episode(1, 0, episodeSteps) {

@@ -113,7 +113,7 @@ func (c *Context) run() Outcome {
 		return c.startScript(cmd)
 	}
 	if !c.lockSlots(cmd) {
-		return c.notHeld(cmd)
+		return c.lockFailed(cmd)
 	}
 	outcome := c.runLocked(cmd)
 	c.release()
@@ -130,11 +130,11 @@ func (c *Context) runLocked(cmd *Command) Outcome {
 		return Detached
 	}
 	if cmd.Flags&Write != 0 {
-		if c.becameReplica() || cmd.Flags&DenyOOM != 0 && c.full() {
+		if c.becameReplica() || cmd.Flags&DenyOOM != 0 && c.slotFull() {
 			c.reject(cmd)
 			return Done
 		}
-		if c.awaitFlight() || c.awaitPreserved() || c.heldBack(cmd.Flags, c.Client.Resume) {
+		if c.awaitFlight() || c.awaitPreserved() || c.awaitLateHold(cmd.Flags, c.Client.Resume) {
 			return Parked
 		}
 	}

@@ -24,21 +24,21 @@ type Dispatcher struct {
 	occupied occupancy
 	blocked  blocked
 	paused   pause
-	// ending is closed by SHUTDOWN ABORT. It is nil, except while SHUTDOWN
-	// waits for replicas.
-	ending     atomic.Pointer[chan struct{}]
-	monitors   monitors
-	slow       slowlog
-	pubsub     pubsub
-	rerouted   atomic.Bool // the topology has changed since the last call of settle
-	ticking    sync.Mutex
-	ticker     *Context // only Tick uses this Context
-	oldWatches oldWatches
-	scripting  scripting
-	mu         sync.Mutex
-	stats      []*Stats
-	latency    latencyMonitor
-	vitals     vitals
+	// shutdownAborted is closed by SHUTDOWN ABORT. It is nil, except while
+	// SHUTDOWN waits for replicas.
+	shutdownAborted atomic.Pointer[chan struct{}]
+	monitors        monitors
+	slow            slowlog
+	pubsub          pubsub
+	rerouted        atomic.Bool // the topology has changed since the last call of settle
+	ticking         sync.Mutex
+	ticker          *Context // only Tick uses this Context
+	oldWatches      oldWatches
+	scripting       scripting
+	mu              sync.Mutex
+	stats           []*Stats
+	latency         latencyMonitor
+	vitals          vitals
 	// plainBytes is set by DEBUG QUICKLIST-PACKED-THRESHOLD, and passed to
 	// value.List.SetPlainBytes.
 	plainBytes atomic.Int64
@@ -55,10 +55,10 @@ type Dispatcher struct {
 	localKeys localKeys
 	listings  listings
 	arrivals  arrivals
-	// repeating is used as a lock: it has room for a single element. An Applier
+	// applying is used as a lock: it has room for a single element. An Applier
 	// holds the lock until its changes are in the journal. Moment holds the
 	// lock while it runs.
-	repeating chan struct{}
+	applying chan struct{}
 }
 
 // Each alert bit stands for a condition that is rare. Most commands check all
@@ -125,7 +125,7 @@ func NewDispatcher(config Config) *Dispatcher {
 	if config.NowMillis == nil {
 		config.NowMillis = func() int64 { return time.Now().UnixMilli() }
 	}
-	d := &Dispatcher{Config: config, table: newTable(append(groups(), config.Commands)), repeating: make(chan struct{}, 1)}
+	d := &Dispatcher{Config: config, table: newTable(append(groups(), config.Commands)), applying: make(chan struct{}, 1)}
 	d.blocked.queues = make(map[string]*waitQueue)
 	d.blocked.waiters = make(map[int64]*Waiter)
 	d.localKeys.names = make(map[string]struct{})

@@ -477,10 +477,10 @@ func comparableEffects(stream string) string {
 	return chosen.ReplaceAllString(stream, "m?")
 }
 
-// TestEffectsAreThoseOfRedis runs the same commands on both servers. It
+// TestEffectsAsRedis runs the same commands on both servers. It
 // compares the effects in the journal with the changes that the real server
 // sends to its replica.
-func TestEffectsAreThoseOfRedis(t *testing.T) {
+func TestEffectsAsRedis(t *testing.T) {
 	addr := peer.Start(t, "--repl-diskless-sync", "no", "--enable-debug-command", "yes", "--databases", "1")
 	link, observer := follow(t, addr), peer.Dial(t, addr)
 	theirs := make(map[string]*peer.Conn)

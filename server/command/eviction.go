@@ -65,9 +65,9 @@ const maxEvictNanos = int64(20 * time.Millisecond)
 // deleting keys.
 const backgroundPause = 100 * time.Microsecond
 
-// policyNow returns the present settings. If none were set, the policy is
+// evictionPolicy returns the present settings. If none were set, the policy is
 // NoEviction.
-func (d *Dispatcher) policyNow() Eviction {
+func (d *Dispatcher) evictionPolicy() Eviction {
 	if e := d.eviction.policy.Load(); e != nil {
 		return *e
 	}
@@ -93,7 +93,7 @@ func (e Eviction) countsUses() bool { return evictionPolicies[e.Policy].By == st
 
 // EvictedBy returns the property by which the present policy chooses keys.
 func (d *Dispatcher) EvictedBy() store.Criterion {
-	if e, ok := evictionPolicies[d.policyNow().Policy]; ok {
+	if e, ok := evictionPolicies[d.evictionPolicy().Policy]; ok {
 		return e.By
 	}
 	return store.AtRandom
@@ -133,7 +133,7 @@ func (d *Dispatcher) mayEvict(s slot.Slot, key []byte) bool {
 // waited for as long as the settings permit. It returns false if there is no
 // key left that it may delete.
 func (d *Dispatcher) evict(nowMillis int64) bool {
-	e, v := d.policyNow(), &d.eviction
+	e, v := d.evictionPolicy(), &d.eviction
 	policy, evicts := evictionPolicies[e.Policy]
 	if !evicts || v.evictor == nil {
 		return false

@@ -57,7 +57,7 @@ func (c *Context) execute(cmd *Command) (nanos int64) {
 			c.record(cmd)
 		}
 		if alert&alertMonitored != 0 {
-			c.show(cmd)
+			c.feedMonitors(cmd)
 		}
 	}
 	calls.Calls.Add(1)

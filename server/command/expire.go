@@ -131,7 +131,7 @@ const (
 func replyTTL(c *Context, unitMillis int64, relative bool) {
 	key := c.Args[1]
 	e, found := c.TableOf(key).Peek(key)
-	c.count(found)
+	c.countLookup(found)
 	switch {
 	case !found:
 		c.Int(ttlNoKey)
@@ -155,7 +155,7 @@ func rounded(millis, unitMillis int64) int64 {
 }
 
 func persist(c *Context) {
-	c.truth(c.persist(c.Args[1]))
+	c.boolInt(c.persist(c.Args[1]))
 }
 
 // persist removes the expiry of a key. It returns false if the key does not

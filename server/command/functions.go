@@ -37,7 +37,8 @@ func functionList(c *Context) {
 		case !withCode && isWord(word, "withcode"):
 			withCode = true
 		case !named && isWord(word, "libraryname"):
-			if at++; at == len(c.Args) {
+			at++
+			if at == len(c.Args) {
 				c.Error("ERR library name argument was not given")
 				return
 			}

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestGarbageIsDue calls due for a sequence of samples. Each line is one
-// sample.
-func TestGarbageIsDue(t *testing.T) {
+// TestGarbageCollectionIsDue calls due for a sequence of samples. Each line is
+// one sample.
+func TestGarbageCollectionIsDue(t *testing.T) {
 	const mb = 1 << 20
 	g := garbage{heap: 4 * mb}
 	cycles := int64(0)

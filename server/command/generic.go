@@ -48,8 +48,8 @@ func exists(c *Context) {
 	n := int64(0)
 	for _, key := range c.Args[1:] {
 		_, found := c.TableOf(key).Peek(key)
-		c.count(found)
-		n += int64(digit(found))
+		c.countLookup(found)
+		n += int64(boolToInt(found))
 	}
 	c.Int(n)
 }
@@ -66,7 +66,7 @@ func touch(c *Context) {
 
 func typeOf(c *Context) {
 	e, found := c.TableOf(c.Args[1]).Peek(c.Args[1])
-	c.count(found)
+	c.countLookup(found)
 	c.Simple(e.Type.String())
 }
 

@@ -9,16 +9,16 @@ import (
 
 // comparison returns a negative number if a comes before b, 0 if they are
 // equal, and a positive number otherwise.
-type comparison func(a, b *found) int
+type comparison func(a, b *geoResult) int
 
 // sortByDistance sorts the results by distance, or at least the first n of
 // them. Places at the same distance come in the same order as in Redis. Redis
 // uses a stable sort if it needs all results, and a quicksort if it needs only
 // some. So this function does the same.
-func sortByDistance(search *geo.Search, all []found, n int, farther bool) {
-	compare := func(a, b *found) int { return search.Compare(&a.Hit, &b.Hit) }
+func sortByDistance(search *geo.Search, all []geoResult, n int, farther bool) {
+	compare := func(a, b *geoResult) int { return search.Compare(&a.Hit, &b.Hit) }
 	if farther {
-		compare = func(a, b *found) int { return search.Compare(&b.Hit, &a.Hit) }
+		compare = func(a, b *geoResult) int { return search.Compare(&b.Hit, &a.Hit) }
 	}
 	if n < len(all) {
 		sortFirst(all, n, compare)
@@ -38,17 +38,17 @@ func sortByDistance(search *geo.Search, all []found, n int, farther bool) {
 // For few elements, sortFirst uses simpler methods. These are the largest
 // numbers of elements for each.
 const (
-	insertionMost = 6
-	middleMost    = 7  // the pivot is the middle element
-	medianMost    = 40 // the pivot is the median of three elements; with more elements, of nine
+	maxInsertionSort = 6
+	maxMiddlePivot   = 7  // the pivot is the middle element
+	maxMedianPivot   = 40 // the pivot is the median of three elements; with more elements, of nine
 )
 
 // sortFirst sorts the first n elements. The others may be in any order
 // afterwards. It is the quicksort by Bentley and McIlroy from "Engineering a
 // Sort Function". All implementations of it exchange the same elements, so
 // equal elements come in the same order as in Redis.
-func sortFirst(all []found, n int, compare comparison) {
-	for len(all) > insertionMost {
+func sortFirst(all []geoResult, n int, compare comparison) {
+	for len(all) > maxInsertionSort {
 		p := pivot(all, compare)
 		all[0], all[p] = all[p], all[0]
 		less, greater := partition(all, compare)
@@ -70,9 +70,9 @@ func sortFirst(all []found, n int, compare comparison) {
 
 // pivot returns the position of the element with which partition compares the
 // others.
-func pivot(all []found, compare comparison) int {
+func pivot(all []geoResult, compare comparison) int {
 	middle, last := len(all)/2, len(all)-1
-	if len(all) <= middleMost {
+	if len(all) <= maxMiddlePivot {
 		return middle
 	}
 	median := func(i, j, k int) int {
@@ -85,7 +85,7 @@ func pivot(all []found, compare comparison) int {
 		}
 		return i
 	}
-	if len(all) <= medianMost {
+	if len(all) <= maxMedianPivot {
 		return median(0, middle, last)
 	}
 	d := len(all) / 8
@@ -95,7 +95,7 @@ func pivot(all []found, compare comparison) int {
 // partition moves the elements that are less than all[0] to the beginning, and
 // those that are greater to the end. It returns how many are less and how many
 // are greater.
-func partition(all []found, compare comparison) (less, greater int) {
+func partition(all []geoResult, compare comparison) (less, greater int) {
 	// The elements are divided into these parts, until none is unknown:
 	// equal [:a], less [a:b], unknown [b:c+1], greater [c+1:d+1], equal [d+1:]
 	a, b, c, d := 1, 1, len(all)-1, len(all)-1

@@ -46,7 +46,7 @@ type geoQuery struct {
 }
 
 // source returns the position of the source key among the arguments.
-func (kind geoKind) source() int { return 1 + digit(kind == storeArea) }
+func (kind geoKind) source() int { return 1 + boolToInt(kind == storeArea) }
 
 // parseSearch parses all arguments after the source key into q. If ok is false,
 // parseSearch has replied with an error.
@@ -74,7 +74,7 @@ func (c *Context) parseSearch(q *geoQuery, kind geoKind) (ok bool) {
 		}
 		at += used
 	}
-	return c.geoAgrees(q, kind)
+	return c.geoOptionsValid(q, kind)
 }
 
 // geoOption parses the option at a position, and returns the number of its
@@ -129,9 +129,9 @@ func (c *Context) geoOption(q *geoQuery, kind geoKind, at int) (used int, ok boo
 	return 0, true
 }
 
-// geoAgrees reports whether the options may be combined. If not, it has replied
-// with an error.
-func (c *Context) geoAgrees(q *geoQuery, kind geoKind) bool {
+// geoOptionsValid reports whether the options may be combined. If not, it has
+// replied with an error.
+func (c *Context) geoOptionsValid(q *geoQuery, kind geoKind) bool {
 	const exactlyOne = "ERR exactly one of %s can be specified for %s"
 	switch {
 	case q.store != nil && (q.withPlace || q.withDistance || q.withScore):
@@ -200,8 +200,8 @@ func (c *Context) boxArgs(a *geo.Area, at int) (ok bool) {
 	return ok
 }
 
-// found is a place that a search has found.
-type found struct {
+// geoResult is a place that a search has found.
+type geoResult struct {
 	ref uint32 // the member, as zset.member expects it
 	geo.Hit
 }
@@ -210,7 +210,7 @@ type found struct {
 const fewPlaces = 16
 
 // find returns the places in the area, in the same order as Redis.
-func (q *geoQuery) find() (all []found) {
+func (q *geoQuery) find() (all []geoResult) {
 	for _, scores := range q.area.Ranges() {
 		q.source.eachFromScore(scores.Min, func(ref uint32, score float64) bool {
 			if score >= scores.Max {
@@ -218,9 +218,9 @@ func (q *geoQuery) find() (all []found) {
 			}
 			if hit, inside := q.search.Within(score); inside {
 				if all == nil {
-					all = make([]found, 0, fewPlaces)
+					all = make([]geoResult, 0, fewPlaces)
 				}
-				all = append(all, found{ref, hit})
+				all = append(all, geoResult{ref, hit})
 			}
 			return !q.enough(all)
 		})
@@ -233,7 +233,7 @@ func (q *geoQuery) find() (all []found) {
 
 // enough reports whether the search may end early: the option ANY is given, and
 // COUNT places have been found.
-func (q *geoQuery) enough(all []found) bool {
+func (q *geoQuery) enough(all []geoResult) bool {
 	return q.any && len(all) > 0 && int64(len(all)) >= q.count
 }
 
@@ -243,7 +243,7 @@ func (c *Context) geoSearch(kind geoKind) {
 	if !ok || !c.parseSearch(&q, kind) {
 		return
 	}
-	var all []found
+	var all []geoResult
 	if q.source.exists() {
 		q.search = geo.NewSearch(q.area)
 		all = q.find()
@@ -267,8 +267,8 @@ func (c *Context) geoSearch(kind geoKind) {
 
 // foundPlace replies with a place, and with the details that the options
 // request.
-func (c *Context) foundPlace(q *geoQuery, f *found) {
-	if details := digit(q.withDistance) + digit(q.withScore) + digit(q.withPlace); details > 0 {
+func (c *Context) foundPlace(q *geoQuery, f *geoResult) {
+	if details := boolToInt(q.withDistance) + boolToInt(q.withScore) + boolToInt(q.withPlace); details > 0 {
 		c.Array(1 + details)
 	}
 	var scratch [20]byte
@@ -284,7 +284,7 @@ func (c *Context) foundPlace(q *geoQuery, f *found) {
 	}
 }
 
-func (c *Context) storePlaces(q *geoQuery, all []found) {
+func (c *Context) storePlaces(q *geoQuery, all []geoResult) {
 	result := value.NewSortedSet()
 	var scratch [20]byte
 	for _, f := range all {
@@ -301,10 +301,10 @@ func (c *Context) storePlaces(q *geoQuery, all []found) {
 // Command.Work.
 const placeSteps = 6
 
-// placesAround returns a function for Command.Work. The function counts the
+// examinedPlaces returns a function for Command.Work. The function counts the
 // places that a search will examine. If the sorted set is small, it returns the
 // number of all its members.
-func placesAround(kind geoKind) func(*Context) int {
+func examinedPlaces(kind geoKind) func(*Context) int {
 	return func(c *Context) (n int) {
 		e := c.entry(kind.source())
 		if n = elements(e); e.Object == nil || n < loopWork/placeSteps {

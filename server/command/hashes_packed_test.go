@@ -19,10 +19,10 @@ func fields(n int, value string) string {
 	return line
 }
 
-// steady holds commands that must not allocate memory. Each line leaves the
-// collections as large as they were before. Semicolons separate the commands of
-// a line.
-var steady = []string{
+// allocationFree holds commands that must not allocate memory. Each line leaves
+// the collections as large as they were before. Semicolons separate the
+// commands of a line.
+var allocationFree = []string{
 	"HSET h field3 other" + strings.Repeat("x", 5),
 	"HSET h field3 9; HSET h field3 1234567",
 	"HSET h" + fields(10, "value"),
@@ -74,7 +74,7 @@ func TestSmallCollectionsAllocateNothing(t *testing.T) {
 	b.run("SADD big" + strings.ReplaceAll(fields(200, ""), "field", "m"))
 	b.run("HSET large" + fields(600, "x"))
 	b.run("SADD other x")
-	for _, line := range steady {
+	for _, line := range allocationFree {
 		b.expectNoAllocations(strings.Split(line, "; ")...)
 	}
 }
@@ -202,10 +202,10 @@ func TestPopsReturnEachMemberOnce(t *testing.T) {
 	}
 }
 
-// TestSamplesDiffer checks the commands that return random elements. They must
+// TestRandomElements checks the commands that return random elements. They must
 // return the requested number, and must not repeat elements unless the client
 // permits it. After many calls, each element must have been returned.
-func TestSamplesDiffer(t *testing.T) {
+func TestRandomElements(t *testing.T) {
 	for _, size := range []int{5, 100, 1000} {
 		b := newTestContext(t, nil)
 		b.run("SADD s" + strings.ReplaceAll(fields(size, ""), " ", " x"))

@@ -84,12 +84,12 @@ func (c *Context) setFields(key []byte, e store.Entry, pairs [][]byte) (added in
 				added++
 			}
 			if listpack.Len(lp)/2 > limits.HashEntries {
-				c.keepPack(lp)
+				c.recyclePack(lp)
 				return added + c.setLarge(key, e, lp, rest[2:])
 			}
 		}
 	}
-	c.keepPack(lp)
+	c.recyclePack(lp)
 	if e.Type == store.None {
 		table.Set(key, store.Entry{Type: store.Hash, Value: lp})
 	} else {
@@ -197,7 +197,7 @@ func hDel(c *Context) {
 				removed++
 			}
 		}
-		settleObject(table, key, removed > 0, h.Len() == 0)
+		finishChange(table, key, removed > 0, h.Len() == 0)
 		c.Int(removed)
 		return
 	}
@@ -208,7 +208,7 @@ func hDel(c *Context) {
 			removed++
 		}
 	}
-	c.keepPack(lp)
+	c.recyclePack(lp)
 	switch {
 	case len(lp) == listpack.EmptyBytes:
 		table.Delete(key)
@@ -230,7 +230,8 @@ func hIncrBy(c *Context) {
 	}
 	n := int64(0)
 	if v, found := fieldValue(e, field); found {
-		if n = v.Int; !v.IsInt {
+		n = v.Int
+		if !v.IsInt {
 			if n, ok = parseInt(v.Text); !ok {
 				c.Error("ERR hash value is not an integer")
 				return

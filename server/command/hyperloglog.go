@@ -38,9 +38,9 @@ func (c *Context) sketch(key []byte) (s []byte, found, ok bool) {
 // elements fit into it.
 const maxSketchGrowth = 64
 
-// ownSketch returns a copy of s that the caller may change. If s is nil, it
+// copySketch returns a copy of s that the caller may change. If s is nil, it
 // returns a new, empty HyperLogLog.
-func (c *Context) ownSketch(s []byte) []byte {
+func (c *Context) copySketch(s []byte) []byte {
 	own := slices.Grow(c.pack[:0], len(s)+maxSketchGrowth)
 	if s == nil {
 		return hyperloglog.AppendNew(own)
@@ -48,10 +48,10 @@ func (c *Context) ownSketch(s []byte) []byte {
 	return append(own, s...)
 }
 
-// storeSketch stores a HyperLogLog that ownSketch has returned.
+// storeSketch stores a HyperLogLog that copySketch has returned.
 func (c *Context) storeSketch(key, s []byte) {
 	copy(c.TableOf(key).Resize(key, len(s), store.Changed), s)
-	c.keepPack(s)
+	c.recyclePack(s)
 }
 
 func pfAdd(c *Context) {
@@ -63,7 +63,7 @@ func pfAdd(c *Context) {
 	changed := !found
 	own := !found // s is a copy, which must be stored at the end
 	if !found {
-		s = c.ownSketch(nil)
+		s = c.copySketch(nil)
 		hyperloglog.SetStale(s)
 	}
 	var err error
@@ -79,7 +79,7 @@ func pfAdd(c *Context) {
 			case hyperloglog.IsDense(s):
 				s = c.TableOf(key).Resize(key, len(s), store.Changed)
 			default:
-				s, own = c.ownSketch(s), true
+				s, own = c.copySketch(s), true
 			}
 			changed = true
 			s, err = hyperloglog.Put(s, spot, longest)
@@ -95,7 +95,7 @@ func pfAdd(c *Context) {
 		c.Error(err.Error())
 		return
 	}
-	c.truth(changed)
+	c.boolInt(changed)
 }
 
 func pfCount(c *Context) {
@@ -165,7 +165,7 @@ func pfMerge(c *Context) {
 		return
 	}
 	s, _, _ := c.sketch(key)
-	merged, err := hyperloglog.Absorb(c.ownSketch(s), all, dense, c.Node.Limits().SparseSketchBytes)
+	merged, err := hyperloglog.Absorb(c.copySketch(s), all, dense, c.Node.Limits().SparseSketchBytes)
 	if err != nil {
 		c.Error(err.Error())
 		return
@@ -206,7 +206,7 @@ func pfDebug(c *Context) {
 			c.storeSketch(key, s)
 		}
 		if isWord(how, "todense") {
-			c.truth(!dense)
+			c.boolInt(!dense)
 			return
 		}
 		c.Array(hyperloglog.Len)

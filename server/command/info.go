@@ -117,7 +117,7 @@ func infoServer(p *infoPage) {
 		"config_file", p.node.ConfigFile,
 		"event_loops", p.node.Loops,
 		"active_event_loops", p.node.ActiveLoops,
-		"io_threads_active", digit(p.node.ActiveLoops > 1),
+		"io_threads_active", boolToInt(p.node.ActiveLoops > 1),
 	)
 }
 
@@ -168,7 +168,7 @@ func infoMemory(p *infoPage) {
 	p.lines("used_memory_scripts_eval", scriptBytes, "number_of_cached_scripts", scripts, "number_of_functions", 0, "number_of_libraries", 0)
 	sized("total_system_memory", p.node.SystemBytes)
 	sized("maxmemory", p.maxmemory.bytes.Load())
-	p.line("maxmemory_policy", p.policyNow().Policy)
+	p.line("maxmemory_policy", p.evictionPolicy().Policy)
 	ratio("allocator_frag_ratio", "allocator_frag_bytes", m.active, m.used)
 	ratio("allocator_rss_ratio", "allocator_rss_bytes", m.resident, m.active)
 	ratio("rss_overhead_ratio", "rss_overhead_bytes", m.rss, m.resident)
@@ -309,7 +309,7 @@ func infoLatencyStats(p *infoPage) {
 }
 
 func infoCluster(p *infoPage) {
-	p.line("cluster_enabled", digit(p.node.ClusterEnabled))
+	p.line("cluster_enabled", boolToInt(p.node.ClusterEnabled))
 }
 
 func infoKeyspace(p *infoPage) {

@@ -251,7 +251,8 @@ func percentile(counts *[durationClasses]int64, calls int64, share float64) (nan
 			continue
 		}
 		nanos = classNanos(class)
-		if want -= n; want <= 0 {
+		want -= n
+		if want <= 0 {
 			break
 		}
 	}

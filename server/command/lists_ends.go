@@ -124,7 +124,7 @@ func (c *Context) multiPop(at int, first, last string) (m multiPop, ok bool) {
 }
 
 func lMPop(c *Context) {
-	if m, ok := c.multiPop(1, "left", "right"); ok && !c.popFirst(m) {
+	if m, ok := c.multiPop(1, "left", "right"); ok && !c.popFirstList(m) {
 		c.NullArray()
 	}
 }
@@ -138,10 +138,10 @@ func popName(fromHead bool) string {
 	return "RPOP"
 }
 
-// popFirst removes elements from the first list that is not empty, and replies
-// with them. If a key has another type, it replies with an error. If all lists
-// are empty, it returns false without a reply.
-func (c *Context) popFirst(m multiPop) bool {
+// popFirstList removes elements from the first list that is not empty, and
+// replies with them. If a key has another type, it replies with an error. If
+// all lists are empty, it returns false without a reply.
+func (c *Context) popFirstList(m multiPop) bool {
 	for _, key := range m.keys {
 		l, ok := c.list(key)
 		if !ok {
@@ -192,7 +192,7 @@ func (c *Context) moveElement(fromHead, toHead bool) bool {
 	}
 	replyAt := len(c.Out)
 	c.replyEnd(&from, fromHead)
-	text := replied(c.Out[replyAt:])
+	text := bulkText(c.Out[replyAt:])
 	switch same := string(source) == string(target); {
 	// Do not remove the only element, since that would delete the key and its
 	// expiry.
@@ -219,9 +219,9 @@ func (c *Context) listAgain(key []byte) list {
 	return c.listOf(key, e, found)
 }
 
-// replied returns the text of the bulk string in a reply. The text stays valid
+// bulkText returns the text of the bulk string in a reply. The text stays valid
 // when the list changes.
-func replied(reply []byte) []byte {
+func bulkText(reply []byte) []byte {
 	return reply[bytes.IndexByte(reply, '\n')+1 : len(reply)-2]
 }
 
@@ -282,7 +282,7 @@ func bLMPop(c *Context) {
 	}
 	keys := m.keys
 	m.keys = c.Candidates(keys)
-	if !c.popFirst(m) && !c.Block(store.List, timeoutMillis, keys) {
+	if !c.popFirstList(m) && !c.Block(store.List, timeoutMillis, keys) {
 		c.NullArray()
 	}
 }

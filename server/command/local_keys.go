@@ -63,7 +63,8 @@ func (l *localKeys) expire(st store.Store, nowMillis int64) (left bool) {
 			}
 			st.Unlock(s)
 		}
-		if checked++; checked == localKeysStep {
+		checked++
+		if checked == localKeysStep {
 			break
 		}
 	}

@@ -22,7 +22,7 @@ type memoryLimit struct {
 	others  atomic.Int64
 	cycles  atomic.Int64 // number of garbage collections when others was measured
 	dropped atomic.Int64 // Footprint.Dropped when measureMemory last ran
-	excess  atomic.Int64 // bytes above maxmemory when keepLimit last ran
+	excess  atomic.Int64 // bytes above maxmemory when enforceLimit last ran
 }
 
 // SetMaxMemory sets the value of maxmemory. 0 means no limit.
@@ -32,7 +32,7 @@ func (d *Dispatcher) SetMaxMemory(bytes int64) {
 	// The event loops evict keys only if the excess grows. A goroutine evicts
 	// the rest.
 	d.maxmemory.excess.Store(d.excess())
-	d.keepLimit(d.NowMillis())
+	d.enforceLimit(d.NowMillis())
 }
 
 // tickMemory measures the memory and enforces the limit. Memory also changes if
@@ -41,7 +41,7 @@ func (d *Dispatcher) tickMemory(nowMillis int64) {
 	if d.maxmemory.bytes.Load() != 0 {
 		d.measureMemory(readMemory(), d.footprint())
 	}
-	d.keepLimit(nowMillis)
+	d.enforceLimit(nowMillis)
 }
 
 // measureMemory returns the memory in use, without garbage. Call it several
@@ -85,13 +85,13 @@ func (d *Dispatcher) excess() int64 {
 // loop calls it once a round, after the commands of the clients.
 func (c *Context) KeepMaxMemory() {
 	if c.maxmemory.bytes.Load() != 0 {
-		c.keepLimit(c.NowMillis)
+		c.enforceLimit(c.NowMillis)
 	}
 }
 
-// keepLimit evicts keys if the memory in use exceeds maxmemory. If this is not
+// enforceLimit evicts keys if the memory in use exceeds maxmemory. If this is not
 // enough, it sets an alert, which makes outOfMemory refuse commands.
-func (d *Dispatcher) keepLimit(nowMillis int64) {
+func (d *Dispatcher) enforceLimit(nowMillis int64) {
 	full := false
 	excess := d.excess()
 	if excess > 0 {
@@ -110,9 +110,9 @@ func (d *Dispatcher) keepLimit(nowMillis int64) {
 
 // outOfMemory reports whether a client's command must be refused because of
 // maxmemory. If so, it has replied with an error. After MULTI, it also refuses
-// commands that need no memory, since the queue of commands does.
+// commands without DenyOOM, since queueing a command needs memory.
 func (c *Context) outOfMemory(cmd *Command) bool {
-	flags := c.flagsNow(cmd, c.Args)
+	flags := c.flagsFor(cmd, c.Args)
 	if tx := c.Client.tx; tx != nil {
 		if cmd == c.execCommand {
 			flags |= tx.flags
@@ -120,7 +120,7 @@ func (c *Context) outOfMemory(cmd *Command) bool {
 			flags |= DenyOOM
 		}
 	}
-	if flags&DenyOOM == 0 || !c.overMaxMemory() || c.elsewhere(cmd, flags) {
+	if flags&DenyOOM == 0 || !c.overMaxMemory() || c.willRedirect(cmd, flags) {
 		return false
 	}
 	c.Error(errOOM)
@@ -133,7 +133,7 @@ func (c *Context) overMaxMemory() bool {
 	if c.alert.Load()&alertFull == 0 {
 		return false
 	}
-	c.keepLimit(c.NowMillis) // try again, since keys may have been deleted or may now have an expiry
+	c.enforceLimit(c.NowMillis) // try again, since keys may have been deleted or may now have an expiry
 	return c.alert.Load()&alertFull != 0
 }
 

@@ -30,9 +30,9 @@ func (d *Dispatcher) Moment(ctx context.Context, do func()) error {
 	}
 	for patience := momentPatience; ; patience = min(2*patience, maxMomentPatience) {
 		select {
-		case d.repeating <- struct{}{}:
+		case d.applying <- struct{}{}:
 		case <-ctx.Done():
-			return heldTooLong(ctx)
+			return errHeldTooLong(ctx)
 		}
 		d.occupy(all)
 		held := d.lockAll(all, time.Now().Add(patience))
@@ -44,7 +44,7 @@ func (d *Dispatcher) Moment(ctx context.Context, do func()) error {
 			d.scripting.roaming.Unlock()
 		}
 		d.vacate(all)
-		<-d.repeating
+		<-d.applying
 		if held {
 			return nil
 		}
@@ -56,12 +56,12 @@ func (d *Dispatcher) Moment(ctx context.Context, do func()) error {
 			}
 		}
 		if ctx.Err() != nil {
-			return heldTooLong(ctx)
+			return errHeldTooLong(ctx)
 		}
 	}
 }
 
-func heldTooLong(ctx context.Context) error {
+func errHeldTooLong(ctx context.Context) error {
 	return fmt.Errorf("a command holds its keys for too long: %w", context.Cause(ctx))
 }
 

@@ -16,10 +16,10 @@ import (
 	"slotbench/server/value"
 )
 
-// crowdedLines holds commands that several event loops run at the same time.
+// contendedLines holds commands that several event loops run at the same time.
 // They use few keys, which are often in several slots. Some of the commands
 // must run off the event loop.
-var crowdedLines = []string{
+var contendedLines = []string{
 	"SET %s %s", "INCR n%s%s", "APPEND %s %s", "DEL %s %s", "MSET %s 1 %s 2", "RPUSH l%s %s", "LPOP l%s %s", "SADD s%s %s", "SPOP s%s",
 	"LMOVE l%s l%s LEFT RIGHT", "RENAME %s %s", "GET %s", "SINTERSTORE s%s s%s s1",
 	`EVAL "redis.call('INCR', 'n' .. KEYS[1]); return redis.call('RPUSH', 'l' .. KEYS[2], ARGV[1])" 2 %s %s x`,
@@ -27,18 +27,18 @@ var crowdedLines = []string{
 	"FLUSHALL",
 }
 
-// crowdedLoop runs random commands in the same way as an event loop.
-func crowdedLoop(t *testing.T, d *commands.Dispatcher, seed uint64, steps int) {
+// contendedLoop runs random commands in the same way as an event loop.
+func contendedLoop(t *testing.T, d *commands.Dispatcher, seed uint64, steps int) {
 	g := rand.New(rand.NewPCG(seed, 7))
 	x := d.NewContext(d.NewStats())
 	resumed := make(chan struct{}, 1)
 	client := &commands.Client{ID: int64(seed + 1), Proto: 2, Authenticated: true, Resume: func() { resumed <- struct{}{} }}
 	for range steps {
-		at := g.IntN(len(crowdedLines))
-		if at == len(crowdedLines)-1 && g.IntN(20) > 0 { // run FLUSHALL rarely, so that most keys exist
+		at := g.IntN(len(contendedLines))
+		if at == len(contendedLines)-1 && g.IntN(20) > 0 { // run FLUSHALL rarely, so that most keys exist
 			continue
 		}
-		line := crowdedLines[at]
+		line := contendedLines[at]
 		var names []any
 		for i := 0; i+1 < len(line); i++ {
 			if line[i:i+2] == "%s" {
@@ -104,7 +104,7 @@ func TestSnapshotAndJournalGiveAllKeys(t *testing.T) {
 	}
 	var running sync.WaitGroup
 	for i := range loops {
-		running.Go(func() { crowdedLoop(t, w.d, uint64(i), steps) })
+		running.Go(func() { contendedLoop(t, w.d, uint64(i), steps) })
 	}
 	type beginning struct {
 		*keySnapshot

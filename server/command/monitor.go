@@ -45,18 +45,19 @@ func (d *Dispatcher) endMonitor(client *Client) {
 	}
 }
 
-// show sends the running command to the clients that have sent MONITOR. As in
-// Redis, it leaves out administrative commands.
-func (c *Context) show(cmd *Command) {
+// feedMonitors sends the running command to the clients that have sent MONITOR.
+// As in Redis, it leaves out administrative commands.
+func (c *Context) feedMonitors(cmd *Command) {
 	if cmd.Flags&(SkipMonitor|Admin) == 0 {
-		c.showAny(cmd)
+		c.feedMonitorsAlways(cmd)
 	}
 }
 
-// showAny sends the running command to the clients that have sent MONITOR,
-// whatever command it is. Functions that run scripts call it before the script
-// begins. MONITOR then shows the script before the commands that it calls.
-func (c *Context) showAny(cmd *Command) {
+// feedMonitorsAlways sends the running command to the clients that have sent
+// MONITOR, whatever command it is. Functions that run scripts call it before
+// the script begins. MONITOR then shows the script before the commands that it
+// calls.
+func (c *Context) feedMonitorsAlways(cmd *Command) {
 	if c.alert.Load()&alertMonitored == 0 {
 		return
 	}

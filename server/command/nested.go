@@ -92,13 +92,13 @@ func (c *Context) call(args [][]byte, bytesIn int) Called {
 		return Refused
 	}
 	c.Command = cmd
-	if called := c.enter(cmd); called != Ran {
+	if called := c.findHeldSlots(cmd); called != Ran {
 		c.stats.calls[cmd.id].Rejected.Add(1)
 		c.stats.countError(c.errorText)
 		return called
 	}
 	if cmd.Flags&Holding != 0 {
-		c.show(cmd) // MONITOR must show a script before the commands that it calls
+		c.feedMonitors(cmd) // MONITOR must show a script before the commands that it calls
 	}
 	if cmd.Flags&hasWork != 0 {
 		c.detachHeavy(cmd)
@@ -133,7 +133,7 @@ func (c *Context) admitInner() *Command {
 		return nil
 	case !cmd.arityOK(len(c.Args)):
 		message = "ERR Wrong number of args calling Redis command from script"
-	case c.mode != InTransaction && cmd.Flags&NoScript != 0 && !(cmd.Name == "debug" && c.scripting.debugs.Load()):
+	case c.mode != InTransaction && cmd.Flags&NoScript != 0 && !(cmd.Name == "debug" && c.scripting.allowDebug.Load()):
 		message = "ERR This Redis command is not allowed from script"
 	case c.mode >= InScript && cmd.Flags&Stale == 0 && c.alert.Load()&alertStanding != 0 && !c.trusted && c.standing.Load().stale():
 		message = "ERR Can not execute the command on a stale replica"
@@ -155,9 +155,9 @@ func (c *Context) admitInner() *Command {
 	return nil
 }
 
-// enter finds the keys of the command in the slots that are locked. The result
-// is Ran if the command may run.
-func (c *Context) enter(cmd *Command) Called {
+// findHeldSlots finds the keys of the command in the slots that are locked. The
+// result is Ran if the command may run.
+func (c *Context) findHeldSlots(cmd *Command) Called {
 	held := c.Store.(*heldSlots)
 	c.slots, c.Table = c.slots[:0], nil
 	if cmd.reaches(c.Args) && !held.all() {
@@ -180,7 +180,7 @@ func (c *Context) enter(cmd *Command) Called {
 			continue
 		}
 		if c.Router != nil && len(c.slots) > 0 && !c.trusted {
-			c.Error(c.beyond())
+			c.Error(c.notLockedError())
 			return Refused
 		}
 		t := held.table(s)
@@ -190,7 +190,7 @@ func (c *Context) enter(cmd *Command) Called {
 			}
 		}
 		if t == nil {
-			c.Error(c.beyond())
+			c.Error(c.notLockedError())
 			return Beyond
 		}
 		c.slots = slices.Insert(c.slots, place, lockedSlot{s, t})
@@ -198,28 +198,29 @@ func (c *Context) enter(cmd *Command) Called {
 	if len(c.slots) == 1 {
 		c.Slot, c.Table = c.slots[0].slot, c.slots[0].table
 	}
-	if c.mode >= InScript && c.Router != nil && len(c.positions) > 0 && !c.local(cmd) {
+	if c.mode >= InScript && c.Router != nil && len(c.positions) > 0 && !c.hasKeysHere(cmd) {
 		return Refused
 	}
-	if cmd.Flags&DenyOOM != 0 && c.full() {
+	if cmd.Flags&DenyOOM != 0 && c.slotFull() {
 		return Refused
 	}
 	return Ran
 }
 
-// beyond returns the text of the error for a key whose slot is not locked.
-func (c *Context) beyond() string {
+// notLockedError returns the text of the error for a key whose slot is not
+// locked.
+func (c *Context) notLockedError() string {
 	if c.Router != nil {
 		return "ERR Script attempted to access a non local key in a cluster node"
 	}
 	return "ERR Script attempted to access a key that it did not declare"
 }
 
-// local reports whether this node has the keys of a command that a script
+// hasKeysHere reports whether this node has the keys of a command that a script
 // calls. It may lack them while the slot is moving to another node. On a
-// replica, local always returns true, since the script was checked when it
+// replica, hasKeysHere always returns true, since the script was checked when it
 // began, and it cannot write.
-func (c *Context) local(cmd *Command) bool {
+func (c *Context) hasKeysHere(cmd *Command) bool {
 	route := c.route(c.Slot, cmd.Flags)
 	if route.Kind == topology.Mine || route.Kind == topology.Copied || c.decideHere(cmd, route, c.asking) == runHere {
 		return true
@@ -228,7 +229,7 @@ func (c *Context) local(cmd *Command) bool {
 		c.Error(errDownToWrites)
 		return false
 	}
-	c.Error(c.beyond())
+	c.Error(c.notLockedError())
 	return false
 }
 

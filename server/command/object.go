@@ -58,9 +58,9 @@ func stringEncoding(e store.Entry) string {
 	return "embstr"
 }
 
-// peek looks up the key in the arguments of OBJECT. If the key does not exist,
-// peek replies with null and returns found = false.
-func (c *Context) peek() (e store.Entry, found bool) {
+// objectEntry looks up the key in the arguments of OBJECT. If the key does not
+// exist, peek replies with null and returns found = false.
+func (c *Context) objectEntry() (e store.Entry, found bool) {
 	e, found = c.TableOf(c.Args[2]).Peek(c.Args[2])
 	if !found {
 		c.Null()
@@ -69,7 +69,7 @@ func (c *Context) peek() (e store.Entry, found bool) {
 }
 
 func objectEncoding(c *Context) {
-	if e, found := c.peek(); found {
+	if e, found := c.objectEntry(); found {
 		c.BulkString(encoding(e, c.Node.Limits()))
 	}
 }
@@ -77,9 +77,9 @@ func objectEncoding(c *Context) {
 const errPolicyChange = " Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust."
 
 func objectFreq(c *Context) {
-	switch _, found := c.peek(); {
+	switch _, found := c.objectEntry(); {
 	case !found:
-	case c.policyNow().countsUses():
+	case c.evictionPolicy().countsUses():
 		counter, _ := c.TableOf(c.Args[2]).Frequency(c.Args[2])
 		c.Int(int64(counter))
 	default:
@@ -88,9 +88,9 @@ func objectFreq(c *Context) {
 }
 
 func objectIdleTime(c *Context) {
-	switch _, found := c.peek(); {
+	switch _, found := c.objectEntry(); {
 	case !found:
-	case c.policyNow().countsUses():
+	case c.evictionPolicy().countsUses():
 		c.Error("ERR An LFU maxmemory policy is selected, idle time not tracked." + errPolicyChange)
 	default:
 		usedAtMillis, _ := c.TableOf(c.Args[2]).UsedAtMillis(c.Args[2])
@@ -109,7 +109,7 @@ const (
 // objectRefCount replies with the same number as Redis. In this server, keys
 // never share a value.
 func objectRefCount(c *Context) {
-	e, found := c.peek()
+	e, found := c.objectEntry()
 	if !found {
 		return
 	}

@@ -158,7 +158,7 @@ func (c *Context) awaitPause(cmd *Command) bool {
 		c.endOverdue(c.NowMillis)
 		return false
 	}
-	flags := c.flagsNow(cmd, c.Args)
+	flags := c.flagsFor(cmd, c.Args)
 	if tx := c.Client.tx; tx != nil && cmd == c.execCommand {
 		flags |= tx.flags
 	}
@@ -199,10 +199,10 @@ func (d *Dispatcher) PausesWrites(over func()) bool {
 	return true
 }
 
-// heldBack reports whether a write must wait because a hold has begun after
-// awaitPause has checked. The slots of the command are already locked. heldBack
-// ignores CLIENT PAUSE, since the command came before the pause.
-func (c *Context) heldBack(flags Flags, resume func()) bool {
+// awaitLateHold reports whether a write must wait because a hold has begun
+// after awaitPause has checked. The slots of the command are already locked.
+// awaitLateHold ignores CLIENT PAUSE, since the command came before the pause.
+func (c *Context) awaitLateHold(flags Flags, resume func()) bool {
 	return !c.trusted && c.alert.Load()&alertPaused != 0 && c.paused.await(byHandover, flags, c.NowMillis, resume)
 }
 

@@ -20,7 +20,7 @@ func TestHoldWritesStopsChanges(t *testing.T) {
 	}
 	var running sync.WaitGroup
 	for i := range loops {
-		running.Go(func() { crowdedLoop(t, w.d, uint64(i), steps) })
+		running.Go(func() { contendedLoop(t, w.d, uint64(i), steps) })
 	}
 	for range holds {
 		if err := w.d.HoldWrites(ctx, 2_000_000); err != nil { // the clocks of the event loops show 1,000,000

@@ -136,7 +136,7 @@ func (c *Context) persistenceState() PersistenceState {
 func infoPersistence(p *infoPage) {
 	s := p.persistenceState()
 	p.lines(
-		"loading", digit(s.Loading != nil),
+		"loading", boolToInt(s.Loading != nil),
 		"async_loading", 0,
 		"current_cow_peak", 0,
 		"current_cow_size", 0,
@@ -145,7 +145,7 @@ func infoPersistence(p *infoPage) {
 		"current_save_keys_processed", s.SavedKeys,
 		"current_save_keys_total", s.AllKeys,
 		"rdb_changes_since_last_save", s.Changes,
-		"rdb_bgsave_in_progress", digit(s.Saving),
+		"rdb_bgsave_in_progress", boolToInt(s.Saving),
 		"rdb_last_save_time", s.LastSaveSeconds,
 		"rdb_last_bgsave_status", okUnless(s.LastFailed),
 	)

@@ -44,7 +44,7 @@ type Abandoner interface {
 // preserveAll must be called before all slots are emptied. If the Preserver is
 // an Abandoner, it stops the Preserver. Otherwise, it saves all slots.
 func (d *Dispatcher) preserveAll(all []lockedSlot) {
-	if by, gives := d.preserving.by.(Abandoner); gives {
+	if by, ok := d.preserving.by.(Abandoner); ok {
 		by.Abandon()
 		d.SetPreserver(nil)
 		return

@@ -32,9 +32,9 @@ func (s *sampler) take() bool {
 	return taken
 }
 
-// sparse reports whether it is faster to draw elements at random until `want`
-// different ones were found than to visit all `of` elements.
-func sparse(want, of int) bool { return want*3 < of }
+// drawingIsFaster reports whether it is faster to draw elements at random until
+// `want` different ones were found than to visit all `of` elements.
+func drawingIsFaster(want, of int) bool { return want*3 < of }
 
 // randomQuery describes the elements with which HRANDFIELD, SRANDMEMBER or
 // ZRANDMEMBER must reply.
@@ -131,7 +131,7 @@ func (c *Context) randomFields(e store.Entry, n int, repeat bool, visit func(fie
 			value, _ := listpack.Read(e.Value, next)
 			visit(field, value)
 		})
-	case large && sparse(n, h.Len()):
+	case large && drawingIsFaster(n, h.Len()):
 		for drawn := make(map[string]bool, n); len(drawn) < n; {
 			field, value := h.Random(c.Random())
 			if !drawn[string(field)] {
@@ -200,7 +200,7 @@ func (c *Context) randomMembers(e store.Entry, n int, repeat bool, visit func(me
 			v, _ := listpack.Read(e.Value, at)
 			visit(v.Bytes(c.scratch[:]))
 		})
-	case large && sparse(n, set.Len()):
+	case large && drawingIsFaster(n, set.Len()):
 		for drawn := make(map[string]bool, n); len(drawn) < n; {
 			if member := set.Random(c.Random()); !drawn[string(member)] {
 				drawn[string(member)] = true
@@ -229,7 +229,7 @@ func zRandMember(c *Context) {
 		for range q.n {
 			c.replyRank(&z, int(c.Random()%uint64(size)), q.shape)
 		}
-	case sparse(q.n, size):
+	case drawingIsFaster(q.n, size):
 		c.fewRandomMembers(&z, q.n, q.shape)
 	default:
 		c.manyRandomMembers(&z, q.n, q.shape)

@@ -174,7 +174,7 @@ func (c *Context) routeHere(cmd *Command, asking bool) bool {
 	}
 	flags := cmd.Flags
 	if flags&Holding != 0 { // the flags of a script may say that it only reads
-		flags = c.flagsNow(cmd, c.Args)
+		flags = c.flagsFor(cmd, c.Args)
 	}
 	route := c.route(c.Slot, flags)
 	if route.Kind == topology.Mine || c.readsCopy(route, flags) {

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// replicateCommands returns the commands that replicas send to their primary,
+// replicationCommands returns the commands that replicas send to their primary,
 // such as PSYNC, and the commands that show the state of replication.
-func replicateCommands() []Command {
+func replicationCommands() []Command {
 	const ofReplicas = Admin | NoScript | WhenReplica
 	return []Command{
 		{Name: "psync", Arity: -3, Flags: ofReplicas | NoAsyncLoading | NoMulti, Run: psync},

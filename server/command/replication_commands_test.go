@@ -8,28 +8,28 @@ import (
 	"slotbench/server/store"
 )
 
-// turningStore is a Store that makes the node a replica when a command begins
+// demotingStore is a Store that makes the node a replica when a command begins
 // to lock a slot.
-type turningStore struct {
+type demotingStore struct {
 	store.Store
 	turn func()
 }
 
-func (s turningStore) TryLock(at slot.Slot, nowMillis int64) (store.Table, bool) {
+func (s demotingStore) TryLock(at slot.Slot, nowMillis int64) (store.Table, bool) {
 	s.turn()
 	return s.Store.TryLock(at, nowMillis)
 }
 
-// TestWriteIsRefusedOnceAReplica makes the node a replica while a write waits
+// TestWriteIsRefusedAfterDemotion makes the node a replica while a write waits
 // for the lock of its slot. The write must be refused, although it passed all
 // earlier checks.
-func TestWriteIsRefusedOnceAReplica(t *testing.T) {
+func TestWriteIsRefusedAfterDemotion(t *testing.T) {
 	for _, lines := range [][]string{{"SET k v"}, {"MSET {k}1 v {k}2 v"}, {"MULTI", "SET k v", "EXEC"}} {
 		b := newTestContext(t, nil)
 		for _, line := range lines[:len(lines)-1] {
 			b.run(line)
 		}
-		b.Store = turningStore{b.Store, func() { b.SetStanding(Standing{Replica: true}) }}
+		b.Store = demotingStore{b.Store, func() { b.SetStanding(Standing{Replica: true}) }}
 		b.expect(lines[len(lines)-1], "-"+errReadOnly+"\r\n")
 		if n := store.Keys(b.Config.Store); n != 0 {
 			t.Errorf("%q: the replica has %d keys of its own", lines, n)
@@ -37,7 +37,7 @@ func TestWriteIsRefusedOnceAReplica(t *testing.T) {
 	}
 }
 
-func TestBlockedClientsAreFreedOnceAReplica(t *testing.T) {
+func TestDemotionUnblocksClients(t *testing.T) {
 	b := newTestContext(t, nil)
 	received := ""
 	b.Client.Deliver = func(reply []byte) { received = string(reply) }

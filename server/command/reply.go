@@ -187,13 +187,13 @@ func (c *Context) wrongCount(cmd *Command) {
 	c.Errorf("ERR wrong number of arguments for '%s' command", cmd.full)
 }
 
-// digit returns 1 for true and 0 for false.
-func digit(yes bool) int {
+// boolToInt returns 1 for true and 0 for false.
+func boolToInt(yes bool) int {
 	if yes {
 		return 1
 	}
 	return 0
 }
 
-// truth replies with 1 for true and 0 for false.
-func (c *Context) truth(yes bool) { c.Int(int64(digit(yes))) }
+// boolInt replies with 1 for true and 0 for false.
+func (c *Context) boolInt(yes bool) { c.Int(int64(boolToInt(yes))) }

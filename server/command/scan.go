@@ -134,7 +134,7 @@ func (c *Context) endScan(s *scanState, next uint64) {
 	c.Array(s.n)
 	c.Out = append(c.Out, s.found...)
 	if s.found != nil {
-		c.keepPack(s.found)
+		c.recyclePack(s.found)
 	}
 }
 

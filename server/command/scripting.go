@@ -66,9 +66,9 @@ func (c *Context) scriptJob() (job script.Job, ready, ok bool) {
 	return job, true, true
 }
 
-// flagsNow returns the flags of a command with the given arguments. They differ
+// flagsFor returns the flags of a command with the given arguments. They differ
 // from cmd.Flags only if a script declares flags in its first line.
-func (c *Context) flagsNow(cmd *Command, args [][]byte) Flags {
+func (c *Context) flagsFor(cmd *Command, args [][]byte) Flags {
 	if cmd.Flags&Holding == 0 {
 		return cmd.Flags
 	}
@@ -147,7 +147,7 @@ func wideCommands(all []*Command) *regexp.Regexp {
 func scriptExists(c *Context) {
 	c.Array(len(c.Args) - 2)
 	for _, hash := range c.Args[2:] {
-		c.truth(c.scripting.engine.Lookup(hash) != nil)
+		c.boolInt(c.scripting.engine.Lookup(hash) != nil)
 	}
 }
 

@@ -99,12 +99,13 @@ func (s *scripting) holds(slots []lockedSlot) bool {
 	return false
 }
 
-// busy reports whether a command must be refused because a busy script has
-// locked a slot that it needs. If so, busy has replied with an error.
+// refusedAsBusy reports whether a command must be refused because a busy script
+// has locked a slot that it needs. If so, refusedAsBusy has replied with an
+// error.
 //
 // On a standalone server, a script with undeclared keys may need any slot. If
 // such a script is busy, only commands with the flag AllowBusy can run.
-func (c *Context) busy(cmd *Command) bool {
+func (c *Context) refusedAsBusy(cmd *Command) bool {
 	holds := false
 	switch {
 	case cmd.Flags&AllowBusy != 0:

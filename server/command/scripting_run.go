@@ -14,9 +14,9 @@ import (
 
 // scripting holds the scripts of a Dispatcher.
 type scripting struct {
-	engine *script.Engine
-	wide   *regexp.Regexp // matches the text of scripts that need all slots
-	debugs atomic.Bool    // scripts may call DEBUG
+	engine     *script.Engine
+	wide       *regexp.Regexp // matches the text of scripts that need all slots
+	allowDebug atomic.Bool    // scripts may call DEBUG
 
 	roaming roaming
 
@@ -47,18 +47,18 @@ func (s *scripting) open(d *Dispatcher) {
 //
 // Other scripts run off the event loop from the beginning, in runScript.
 type scriptRun struct {
-	owner         *Context // the context that has locked the slots
-	inner         *Context // the context that runs the commands
-	loopOwner     *Context // used as owner by a script that begins on the event loop
-	runner        *script.Runner
-	script        *script.Script
-	client        Client
-	begun         int64  // time when the run began, in nanoseconds
-	lastError     string // last error of a command that the script has called; "": none
-	roams         bool   // this run has taken the lock roaming
-	roamingLocked bool   // runScript has taken the lock roaming for this run
-	all           bool   // all slots are locked
-	wider         bool   // the script must begin again, since it needs further slots
+	owner          *Context // the context that has locked the slots
+	inner          *Context // the context that runs the commands
+	loopOwner      *Context // used as owner by a script that begins on the event loop
+	runner         *script.Runner
+	script         *script.Script
+	client         Client
+	begun          int64  // time when the run began, in nanoseconds
+	lastError      string // last error of a command that the script has called; "": none
+	roams          bool   // this run has taken the lock roaming
+	roamingLocked  bool   // runScript has taken the lock roaming for this run
+	all            bool   // all slots are locked
+	needsMoreSlots bool   // the script must begin again, since it needs further slots
 }
 
 // startScript begins a script on the event loop. If the script does not end
@@ -90,7 +90,7 @@ func (c *Context) startScript(cmd *Command) Outcome {
 // failUnstarted counts a script that could not begin, and shows it to MONITOR.
 // As in Redis, the call counts as failed.
 func (c *Context) failUnstarted() {
-	c.showAny(c.Command)
+	c.feedMonitorsAlways(c.Command)
 	c.commands++
 	c.stats.calls[c.Command.id].Calls.Add(1)
 	c.stats.calls[c.Command.id].Failed.Add(1)
@@ -107,14 +107,14 @@ func (c *Context) roams(job script.Job) bool {
 // event loop.
 func (c *Context) prepareRun(cmd *Command) (r *scriptRun, o Outcome) {
 	if !c.lockSlots(cmd) {
-		return nil, c.notHeld(cmd)
+		return nil, c.lockFailed(cmd)
 	}
 	if c.Router != nil && len(c.positions) > 0 && !c.routeHere(cmd, c.asking) {
 		c.reject(cmd)
 		c.release()
 		return nil, Done
 	}
-	if cmd.Flags&MayWrite != 0 && (c.awaitFlight() || c.awaitPreserved() || c.heldBack(cmd.Flags, c.Client.Resume)) {
+	if cmd.Flags&MayWrite != 0 && (c.awaitFlight() || c.awaitPreserved() || c.awaitLateHold(cmd.Flags, c.Client.Resume)) {
 		c.release()
 		return nil, Parked
 	}
@@ -131,7 +131,7 @@ func (c *Context) prepareRun(cmd *Command) (r *scriptRun, o Outcome) {
 // startRun starts a script. The slots that c has locked now belong to the
 // script.
 func (c *Context) startRun(r *scriptRun, job script.Job) Outcome {
-	c.showAny(r.loopOwner.Command)
+	c.feedMonitorsAlways(r.loopOwner.Command)
 	done := r.start(r.loopOwner, job, c.Out)
 	if !done {
 		c.slots, c.Table = c.slots[:0], nil // the script unlocks the slots when it ends
@@ -141,10 +141,10 @@ func (c *Context) startRun(r *scriptRun, job script.Job) Outcome {
 		return Detached
 	}
 	c.slots = append(c.slots[:0], r.loopOwner.lockedView.slots...) // the script may have locked further slots
-	wider := r.end(c)
+	needsMoreSlots := r.end(c)
 	c.spareScript = r
 	c.release()
-	if wider {
+	if needsMoreSlots {
 		return Detached
 	}
 	return Done
@@ -156,10 +156,10 @@ func (c *Context) finishScript() {
 	c.Client.script = nil
 	c.finishRun(r)
 	c.slots = append(c.slots[:0], r.loopOwner.lockedView.slots...)
-	wider := r.end(c)
+	needsMoreSlots := r.end(c)
 	r.drop()
 	c.release()
-	if wider {
+	if needsMoreSlots {
 		c.runScript()
 	}
 }
@@ -182,19 +182,19 @@ func (c *Context) runScript() {
 		ready := make(chan struct{})
 		// Check for a hold after roaming is locked. A new hold must wait for
 		// that lock.
-		if roams && c.heldBack(c.Command.Flags, func() { close(ready) }) {
+		if roams && c.awaitLateHold(c.Command.Flags, func() { close(ready) }) {
 			c.scripting.roaming.Unlock()
 			if !c.await(ready) {
 				return
 			}
 			continue
 		}
-		c.again, c.roamingLocked = false, roams
+		c.restartScript, c.roamingLocked = false, roams
 		c.runHolding()
 		if roams {
 			c.scripting.roaming.Unlock()
 		}
-		if !c.again {
+		if !c.restartScript {
 			return
 		}
 	}
@@ -205,14 +205,14 @@ func (c *Context) runScript() {
 func eval(c *Context) {
 	job, _, ok := c.scriptJob()
 	if !ok {
-		c.showAny(c.Command)
+		c.feedMonitorsAlways(c.Command)
 		return
 	}
 	all := job.Script.Wide.Load() && c.mode == Direct
 	if all && !c.HoldAll() {
 		return
 	}
-	c.showAny(c.Command)
+	c.feedMonitorsAlways(c.Command)
 	r := &scriptRun{all: all, roamingLocked: c.roamingLocked}
 	if !r.start(c, job, c.Out) {
 		r.inner.detached = c.detached
@@ -224,7 +224,7 @@ func eval(c *Context) {
 			c.Table = c.slots[0].table
 		}
 	}
-	c.again = r.end(c)
+	c.restartScript = r.end(c)
 	r.drop()
 }
 
@@ -241,7 +241,7 @@ func (r *scriptRun) start(owner *Context, job script.Job, out []byte) (done bool
 	if r.runner == nil {
 		r.runner = owner.scripting.engine.Runner()
 	}
-	r.owner, r.script, r.client, r.wider = owner, job.Script, *owner.Client, false
+	r.owner, r.script, r.client, r.needsMoreSlots = owner, job.Script, *owner.Client, false
 	r.lastError = ""
 	r.client.script, r.client.tx, r.client.Reply = nil, nil, ReplyOn
 	r.inner = owner.Inner(mode, &r.client)
@@ -254,7 +254,7 @@ func (r *scriptRun) start(owner *Context, job script.Job, out []byte) (done bool
 // end must be called when the script has ended. It adds the reply and the
 // counters to c. If the script must begin again with further slots, end returns
 // true and adds no reply.
-func (r *scriptRun) end(c *Context) (wider bool) {
+func (r *scriptRun) end(c *Context) (needsMoreSlots bool) {
 	out, failed := r.runner.Take()
 	r.owner.endUnit() // record expired keys that were deleted, even if the script begins again
 	c.Client.changed = r.owner.Client.changed
@@ -262,7 +262,7 @@ func (r *scriptRun) end(c *Context) (wider bool) {
 		c.scripting.roaming.Unlock()
 		r.roams = false
 	}
-	if r.wider && !r.runner.Wrote() {
+	if r.needsMoreSlots && !r.runner.Wrote() {
 		c.Out = c.Out[:c.replyAt]
 		return true
 	}
@@ -345,7 +345,7 @@ func (r *scriptRun) beginAgain(cmd *Command) {
 		helps = !r.all
 	}
 	if helps && !r.runner.Wrote() && r.owner.mode == Direct {
-		r.wider = true
+		r.needsMoreSlots = true
 		r.runner.GiveUp()
 	}
 }

@@ -180,9 +180,9 @@ return 0`
 	}
 }
 
-// TestScriptsAreSeen checks the slow log and MONITOR. Both must show a script,
-// and MONITOR must show it before the commands that it calls.
-func TestScriptsAreSeen(t *testing.T) {
+// TestScriptsInSlowLogAndMonitor checks the slow log and MONITOR. Both must
+// show a script, and MONITOR must show it before the commands that it calls.
+func TestScriptsInSlowLogAndMonitor(t *testing.T) {
 	addr := startNode(t, false)
 	runner, monitor := peer.Dial(t, addr), peer.Dial(t, addr)
 	runner.Text("CONFIG", "SET", "slowlog-log-slower-than", "0")

@@ -41,7 +41,7 @@ func (c *Context) addMembers(key []byte, e store.Entry, members [][]byte) (added
 				added++
 			}
 		}
-		settleObject(c.TableOf(key), key, added > 0, false)
+		finishChange(c.TableOf(key), key, added > 0, false)
 		return added
 	}
 	for len(members) > 0 && setHas(e, members[0]) {
@@ -62,7 +62,7 @@ func (c *Context) addMembers(key []byte, e store.Entry, members [][]byte) (added
 			added++
 		}
 	}
-	c.keepSet(key, e, &b)
+	c.storeSet(key, e, &b)
 	return added
 }
 
@@ -106,7 +106,7 @@ func (c *Context) removeMembers(key []byte, e store.Entry, members [][]byte) (re
 				removed++
 			}
 		}
-		settleObject(c.TableOf(key), key, removed > 0, set.Len() == 0)
+		finishChange(c.TableOf(key), key, removed > 0, set.Len() == 0)
 		return removed
 	}
 	for len(members) > 0 && !setHas(e, members[0]) {
@@ -121,13 +121,13 @@ func (c *Context) removeMembers(key []byte, e store.Entry, members [][]byte) (re
 			removed++
 		}
 	}
-	c.keepSet(key, e, &b)
+	c.storeSet(key, e, &b)
 	return removed
 }
 
 func sIsMember(c *Context) {
 	if e, _, ok := c.collection(c.Args[1], store.Set); ok {
-		c.truth(setHas(e, c.Args[2]))
+		c.boolInt(setHas(e, c.Args[2]))
 	}
 }
 
@@ -138,7 +138,7 @@ func sMIsMember(c *Context) {
 	}
 	c.Array(len(c.Args) - 2)
 	for _, member := range c.Args[2:] {
-		c.truth(setHas(e, member))
+		c.boolInt(setHas(e, member))
 	}
 }
 
@@ -241,5 +241,5 @@ func (c *Context) popMembers(key []byte, e store.Entry, n int) {
 		pop(v.Bytes(c.scratch[:]))
 		b.pack = repack(b.pack, at, 1)
 	}
-	c.keepSet(key, e, &b)
+	c.storeSet(key, e, &b)
 }

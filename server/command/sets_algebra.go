@@ -43,7 +43,7 @@ func sMove(c *Context) {
 	// has changed the table, and the first result is no longer valid.
 	source, _ := c.TableOf(from).Peek(from)
 	if string(from) == string(to) {
-		c.truth(setHas(source, member[0]))
+		c.boolInt(setHas(source, member[0]))
 		return
 	}
 	moved := c.removeMembers(from, source, member)
@@ -93,7 +93,7 @@ func (c *Context) replySets(operation setOperation, distinct bool) {
 	b := c.buildSet(store.Entry{})
 	b.reply = distinct
 	operation(sets, &b)
-	c.keepPack(b.pack)
+	c.recyclePack(b.pack)
 	if distinct {
 		c.Set(b.replied)
 		c.Out = append(c.Out, b.pack...)
@@ -112,7 +112,7 @@ func (c *Context) storeSets(operation setOperation) {
 	b := c.buildSet(store.Entry{})
 	operation(sets, &b)
 	c.Int(int64(setLen(b.entry())))
-	c.keepSet(c.Args[1], store.Entry{}, &b)
+	c.storeSet(c.Args[1], store.Entry{}, &b)
 }
 
 // eachCommon calls visit for each member that is in all sets, until visit

@@ -177,10 +177,10 @@ func (b *setBuild) remove(member []byte) (removed bool) {
 	return at >= 0
 }
 
-// keepSet stores the set under a key. e is the old entry of the key. The key
-// keeps its expiry. If the set is empty, keepSet deletes the key.
-func (c *Context) keepSet(key []byte, e store.Entry, b *setBuild) {
-	c.keepPack(b.pack)
+// storeSet stores the set under a key. e is the old entry of the key. The key
+// keeps its expiry. If the set is empty, storeSet deletes the key.
+func (c *Context) storeSet(key []byte, e store.Entry, b *setBuild) {
+	c.recyclePack(b.pack)
 	table, now := c.TableOf(key), b.entry()
 	switch {
 	case setLen(now) == 0:

@@ -49,7 +49,7 @@ func shutdown(c *Context) {
 // continues after SHUTDOWN ABORT.
 func (d *Dispatcher) Shutdown(always, never, force, now bool) error {
 	d.beginHold(byClients, hold{until: math.MaxInt64})
-	if !now && !d.catchUp() {
+	if !now && !d.waitForReplicas() {
 		d.endHold(byClients)
 		return errAborted
 	}
@@ -69,9 +69,9 @@ var errAborted = errors.New("SHUTDOWN ABORT")
 // all changes.
 const replicaCheckInterval = 5 * time.Millisecond
 
-// catchUp waits until all replicas have all changes, but at most for
+// waitForReplicas waits until all replicas have all changes, but at most for
 // shutdown-timeout. It returns false after SHUTDOWN ABORT.
-func (d *Dispatcher) catchUp() bool {
+func (d *Dispatcher) waitForReplicas() bool {
 	timeout, _ := d.Node.Settings().Get("shutdown-timeout")
 	seconds, _ := strconv.Atoi(timeout) // an error gives 0, which means not to wait
 	if d.Replication == nil || seconds == 0 {
@@ -82,8 +82,8 @@ func (d *Dispatcher) catchUp() bool {
 		return true
 	}
 	aborted := make(chan struct{})
-	d.ending.Store(&aborted)
-	defer d.ending.Store(nil)
+	d.shutdownAborted.Store(&aborted)
+	defer d.shutdownAborted.Store(nil)
 	d.Replication.AskReplicas()
 	deadline := time.After(time.Duration(seconds) * time.Second)
 	tick := time.NewTicker(replicaCheckInterval)
@@ -108,10 +108,10 @@ func (s ReplicationState) replicasHave(offset int64) bool {
 	return !slices.ContainsFunc(s.Replicas, func(r ReplicaState) bool { return r.Offset < offset })
 }
 
-// abortShutdown makes catchUp return, so that the server continues. It returns
-// false if no SHUTDOWN is waiting for replicas.
+// abortShutdown makes waitForReplicas return, so that the server continues. It
+// returns false if no SHUTDOWN is waiting for replicas.
 func (d *Dispatcher) abortShutdown() bool {
-	aborted := d.ending.Swap(nil)
+	aborted := d.shutdownAborted.Swap(nil)
 	if aborted != nil {
 		close(*aborted)
 	}

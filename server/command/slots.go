@@ -12,15 +12,15 @@ import (
 )
 
 // lockSlots locks the slots of the command's keys. If it returns false, no slot
-// is locked, and there are two cases. Either c.waits is true, and the client
-// will be resumed when the slot is free. Or lockSlots has replied with an
+// is locked. If c.waits is then true, the client
+// will be resumed when the slot is free. Otherwise, lockSlots has replied with an
 // error, for example because the keys are in several slots of a cluster.
 func (c *Context) lockSlots(cmd *Command) bool {
 	if c.prepared.keyed && cmd.Last == 1 && cmd.Keys == nil && !c.detached { // most commands have one key
 		c.Slot = c.prepared.slot
 		t, ok := c.Store.TryLock(c.Slot, c.NowMillis)
 		if !ok {
-			if t = c.lockSoon(c.Slot); t == nil {
+			if t = c.lockSpinning(c.Slot); t == nil {
 				c.waits = true
 				return false
 			}
@@ -36,9 +36,9 @@ func (c *Context) lockSlots(cmd *Command) bool {
 	return c.holdUnlessBusy()
 }
 
-// notHeld returns the outcome of a command for which lockSlots has returned
+// lockFailed returns the outcome of a command for which lockSlots has returned
 // false.
-func (c *Context) notHeld(cmd *Command) Outcome {
+func (c *Context) lockFailed(cmd *Command) Outcome {
 	if c.waits {
 		c.waits = false
 		return Parked
@@ -127,7 +127,7 @@ func (c *Context) holdSlots() bool {
 		s := c.slots[i].slot
 		t, ok := c.Store.TryLock(s, c.NowMillis)
 		if !ok {
-			t = c.lockSoon(s)
+			t = c.lockSpinning(s)
 		}
 		if t == nil {
 			for _, held := range c.slots[:i] {
@@ -152,10 +152,10 @@ const (
 	lockPauseNanos = 20 * time.Microsecond // pause between later attempts
 )
 
-// lockSoon locks a slot that is locked at present. It waits only for other
-// event loops. If a command off the event loops has locked the slot, lockSoon
+// lockSpinning locks a slot that is locked at present. It waits only for other
+// event loops. If a command off the event loops has locked the slot, lockSpinning
 // returns nil, and the client will be resumed.
-func (c *Context) lockSoon(s slot.Slot) store.Table {
+func (c *Context) lockSpinning(s slot.Slot) store.Table {
 	one := [1]lockedSlot{{slot: s}}
 	for tries := 0; ; tries++ {
 		if c.alert.Load()&alertOccupied != 0 && c.occupied.awaitVacant(one[:], c.resume()) {
@@ -211,9 +211,9 @@ func (c *Context) release() {
 	c.slots, c.Table = c.slots[:0], nil
 }
 
-// full reports whether a slot of the command has no room for more data. If so,
-// full has replied with an error.
-func (c *Context) full() bool {
+// slotFull reports whether a slot of the command has no room for more data. If
+// so, full has replied with an error.
+func (c *Context) slotFull() bool {
 	for _, locked := range c.slots {
 		if c.Store.Full(locked.slot, int64(c.bytesIn)) {
 			c.Error(errOOM)

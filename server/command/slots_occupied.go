@@ -45,7 +45,8 @@ func (d *Dispatcher) vacate(slots []lockedSlot) {
 		o.all--
 	} else {
 		for _, l := range slots {
-			if o.slots[l.slot]--; o.slots[l.slot] == 0 {
+			o.slots[l.slot]--
+			if o.slots[l.slot] == 0 {
 				delete(o.slots, l.slot)
 			}
 		}

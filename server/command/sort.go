@@ -135,9 +135,8 @@ func sortKey(c *Context) {
 		// result, or one in a script, must always be the same.
 		o.unsorted, o.alpha, o.by = false, true, nil
 	}
-	// Do not record the command in the usual way, which fails if the set of
-	// locked slots changes. SORT may lock further slots below. Therefore,
-	// job.store records the command itself.
+	// SORT may lock further slots below, and record would then mistake their
+	// change counters for changes. So job.store records the command itself.
 	c.noEffect()
 	job := sortJob{Context: c, options: o}
 	if !job.read(e) {
@@ -189,7 +188,7 @@ func (j *sortJob) order() bool {
 func (a sortItem) compare(b sortItem, alpha bool) int {
 	switch {
 	case alpha && (a.by == nil || b.by == nil):
-		return digit(a.by != nil) - digit(b.by != nil)
+		return boolToInt(a.by != nil) - boolToInt(b.by != nil)
 	case alpha:
 		return bytes.Compare(a.by, b.by)
 	case a.score < b.score:

@@ -66,11 +66,11 @@ func (s *Standing) refusal(some, every Flags, ping bool) string {
 	return ""
 }
 
-// barred reports whether a command must be refused because of the node's
-// Standing. If so, barred has replied with an error. It returns false for a
-// command that will be redirected to another node.
-func (c *Context) barred(cmd *Command) bool {
-	some := c.flagsNow(cmd, c.Args)
+// refusedByStanding reports whether a command must be refused because of the
+// node's Standing. If so, refusedByStanding has replied with an error. It
+// returns false for a command that will be redirected to another node.
+func (c *Context) refusedByStanding(cmd *Command) bool {
+	some := c.flagsFor(cmd, c.Args)
 	every := some
 	if tx := c.Client.tx; tx != nil && cmd == c.execCommand {
 		some |= tx.flags
@@ -79,21 +79,22 @@ func (c *Context) barred(cmd *Command) bool {
 		}
 	}
 	refusal := c.standing.Load().refusal(some, every, cmd.Name == "ping")
-	if refusal == "" || c.elsewhere(cmd, some) {
+	if refusal == "" || c.willRedirect(cmd, some) {
 		return false
 	}
 	c.Error(refusal)
 	return true
 }
 
-// elsewhere reports whether a command will be redirected to another node. flags
-// are its flags with these arguments.
-func (c *Context) elsewhere(cmd *Command, flags Flags) (elsewhere bool) {
+// willRedirect reports whether a command will be redirected to another node.
+// flags are its flags with these arguments.
+func (c *Context) willRedirect(cmd *Command, flags Flags) (elsewhere bool) {
 	if c.Router == nil || cmd.First == 0 && cmd.Keys == nil {
 		return false
 	}
 	c.withoutReply(func() {
-		if elsewhere = !c.findSlots(cmd); elsewhere || len(c.slots) == 0 {
+		elsewhere = !c.findSlots(cmd)
+		if elsewhere || len(c.slots) == 0 {
 			return
 		}
 		route := c.route(c.Slot, flags)
@@ -103,10 +104,10 @@ func (c *Context) elsewhere(cmd *Command, flags Flags) (elsewhere bool) {
 	return elsewhere
 }
 
-// becameReplica reports whether the node has become a replica since barred has
-// checked the command. The command is a write, and its slots are locked. If
-// becameReplica returns true, it has replied with an error, since the change
-// would not be on the primary.
+// becameReplica reports whether the node has become a replica since
+// refusedByStanding has checked the command. The command is a write, and its
+// slots are locked. If becameReplica returns true, it has replied with an
+// error, since the change would not be on the primary.
 func (c *Context) becameReplica() bool {
 	if c.trusted || c.alert.Load()&alertStanding == 0 {
 		return false

@@ -52,9 +52,9 @@ func awaitInfo(conn *peer.Conn, section, line string) {
 	}
 }
 
-// TestStandingsAreThoseOfRedis brings both servers into each state in which
+// TestRefusalsByNodeStateAsRedis brings both servers into each state in which
 // commands are refused. It compares which commands are refused, and the errors.
-func TestStandingsAreThoseOfRedis(t *testing.T) {
+func TestRefusalsByNodeStateAsRedis(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // acts as a primary that never replies
 	if err != nil {
 		t.Fatal(err)

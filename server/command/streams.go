@@ -188,9 +188,9 @@ func (c *Context) streamEntries(i value.StreamIterator, most int64) {
 	c.closeArray(head, n)
 }
 
-// oneEntry writes the entry with the given ID to the reply. If there is none,
+// replyEntry writes the entry with the given ID to the reply. If there is none,
 // it returns false.
-func (c *Context) oneEntry(s *value.Stream, id rdb.StreamID) bool {
+func (c *Context) replyEntry(s *value.Stream, id rdb.StreamID) bool {
 	i := s.Between(id, id, false)
 	if !i.Next() {
 		return false
@@ -207,9 +207,9 @@ func (c *Context) streamIn(key []byte) *value.Stream {
 	return s
 }
 
-// rangeOfStream estimates how many entries XRANGE or XREVRANGE will return. It
+// rangeEntries estimates how many entries XRANGE or XREVRANGE will return. It
 // is a function for Command.Work.
-func rangeOfStream(c *Context) (entries int) {
+func rangeEntries(c *Context) (entries int) {
 	s := c.streamIn(c.Args[1])
 	if s == nil || s.Len() < loopWork/8 {
 		return 0
@@ -231,9 +231,9 @@ func rangeOfStream(c *Context) (entries int) {
 	return entries
 }
 
-// unreadOfStreams estimates how many entries XREAD or XREADGROUP will return.
+// unreadEntries estimates how many entries XREAD or XREADGROUP will return.
 // It is a function for Command.Work.
-func unreadOfStreams(c *Context) (entries int) {
+func unreadEntries(c *Context) (entries int) {
 	for _, at := range c.positions {
 		s := c.streamIn(c.Args[at])
 		if s == nil || s.Len() < loopWork/8 {
@@ -256,10 +256,10 @@ func unreadOfStreams(c *Context) (entries int) {
 	return entries
 }
 
-// deliveries returns a function for Command.Work. The function returns the
+// pendingEntries returns a function for Command.Work. The function returns the
 // number of pending entries of a consumer group. key is the position of the
 // stream's key.
-func deliveries(key int) func(*Context) int {
+func pendingEntries(key int) func(*Context) int {
 	return func(c *Context) int {
 		if s := c.streamIn(c.Args[key]); s != nil {
 			if g := s.Group(c.Args[key+1]); g != nil {
@@ -270,9 +270,9 @@ func deliveries(key int) func(*Context) int {
 	}
 }
 
-// described estimates the work of XINFO STREAM for Command.Work. The command
-// takes long only if the client has given FULL and COUNT.
-func described(c *Context) int {
+// streamInfoSteps estimates the work of XINFO STREAM for Command.Work. The
+// command takes long only if the client has given FULL and COUNT.
+func streamInfoSteps(c *Context) int {
 	s := c.streamIn(c.Args[2])
 	switch {
 	case s == nil:

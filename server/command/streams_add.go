@@ -16,11 +16,11 @@ type streamEdit struct {
 	value.StreamTrim
 
 	// The fields below are only for XADD.
-	idAt   int // position of the ID in the arguments
-	id     rdb.StreamID
-	auto   bool // the ID is *: the server chooses both numbers
-	autoNo bool // the ID is like 123-*: the server chooses the second number
-	noMake bool // the option NOMKSTREAM: do not create the stream
+	idAt       int // position of the ID in the arguments
+	id         rdb.StreamID
+	auto       bool // the ID is *: the server chooses both numbers
+	autoSeq    bool // the ID is like 123-*: the server chooses the second number
+	noMkStream bool // the option NOMKSTREAM: do not create the stream
 }
 
 // With ~ and without LIMIT, trimming removes at most the entries of
@@ -67,9 +67,9 @@ func (c *Context) streamEdit(adds bool) (e streamEdit, ok bool) {
 			}
 			limited = true
 		case adds && isWord(arg, "nomkstream"):
-			e.noMake = true
+			e.noMkStream = true
 		case adds:
-			if e.id, e.autoNo, ok = parseStreamID(arg, 0); !ok {
+			if e.id, e.autoSeq, ok = parseStreamID(arg, 0); !ok {
 				c.Error(errStreamID)
 				return e, false
 			}
@@ -102,9 +102,9 @@ func (c *Context) streamEdit(adds bool) (e streamEdit, ok bool) {
 	return e, false
 }
 
-// trimmed returns arguments for the effect. With them, a replica removes
-// exactly the entries that were removed here.
-func (e *streamEdit) trimmed(s *value.Stream) [][]byte {
+// exactTrim returns the trimming options for the journal. With them, a replica
+// removes exactly the entries that were removed here.
+func (e *streamEdit) exactTrim(s *value.Stream) [][]byte {
 	if e.ByID {
 		return [][]byte{[]byte("MINID"), []byte("="), s.FirstKept().Append(nil)}
 	}
@@ -121,7 +121,7 @@ func xAdd(c *Context) {
 		c.wrongCount(c.Command)
 		return
 	}
-	if !e.auto && !e.autoNo && e.id == (rdb.StreamID{}) {
+	if !e.auto && !e.autoSeq && e.id == (rdb.StreamID{}) {
 		c.Error("ERR The ID specified in XADD must be greater than 0-0")
 		return
 	}
@@ -132,7 +132,7 @@ func xAdd(c *Context) {
 	}
 	made := s == nil
 	if made {
-		if e.noMake {
+		if e.noMkStream {
 			c.Null()
 			return
 		}
@@ -160,13 +160,13 @@ func xAdd(c *Context) {
 		c.TableOf(key).Changed(key)
 	}
 	c.streamID(e.id)
-	if (e.auto || e.autoNo || e.trims && e.Nodes) && c.recording() {
+	if (e.auto || e.autoSeq || e.trims && e.Nodes) && c.recording() {
 		args := append(make([][]byte, 0, len(c.Args)+2), key)
 		switch {
 		case e.trims && !e.Nodes:
 			args = append(args, c.Args[2:e.idAt]...)
 		case removed > 0:
-			args = append(args, e.trimmed(s)...)
+			args = append(args, e.exactTrim(s)...)
 		}
 		c.Effect("XADD", append(append(args, e.id.Append(nil)), pairs...)...)
 	}
@@ -185,7 +185,7 @@ func (c *Context) nextStreamID(e *streamEdit, last rdb.StreamID) bool {
 		e.id = rdb.StreamID{Millis: now}
 	case e.auto:
 		e.id, _ = last.Next()
-	case e.autoNo && e.id.Millis == last.Millis && last.Seq < math.MaxUint64:
+	case e.autoSeq && e.id.Millis == last.Millis && last.Seq < math.MaxUint64:
 		e.id.Seq = last.Seq + 1
 	}
 	if e.id.Compare(last) <= 0 {
@@ -213,7 +213,7 @@ func xTrim(c *Context) {
 	if removed > 0 {
 		c.TableOf(key).Changed(key)
 		if e.Nodes && c.recording() {
-			c.Effect("XTRIM", append([][]byte{key}, e.trimmed(s)...)...)
+			c.Effect("XTRIM", append([][]byte{key}, e.exactTrim(s)...)...)
 		}
 	}
 	c.Int(int64(removed))

@@ -88,7 +88,7 @@ func (l *claim) take(c *Context, id rdb.StreamID, deliveries uint64) {
 	if l.onlyIDs {
 		c.streamID(id)
 	} else {
-		c.oneEntry(l.source.stream, id)
+		c.replyEntry(l.source.stream, id)
 	}
 	c.effectOfDelivery(l.source.key, l.source.group, id)
 }
@@ -102,8 +102,8 @@ func (l *claim) end(c *Context) {
 	c.noEffect() // the effects of each entry were already recorded
 }
 
-// has reports whether the stream contains an entry with the given ID.
-func has(s *value.Stream, id rdb.StreamID) bool {
+// hasEntry reports whether the stream contains an entry with the given ID.
+func hasEntry(s *value.Stream, id rdb.StreamID) bool {
 	i := s.Between(id, id, false)
 	return i.Next()
 }
@@ -142,7 +142,7 @@ func xClaim(c *Context) {
 	for _, id := range ids {
 		d := g.Delivered(id)
 		switch {
-		case !has(l.source.stream, id):
+		case !hasEntry(l.source.stream, id):
 			if d != nil {
 				l.drop(c, id)
 			}
@@ -245,7 +245,7 @@ func xAutoClaim(c *Context) {
 	for tries := claimAttempts * left; d != nil && tries > 0 && left > 0; tries-- {
 		id := d.ID
 		switch {
-		case !has(l.source.stream, id):
+		case !hasEntry(l.source.stream, id):
 			l.drop(c, id)
 			deleted = append(deleted, id)
 			left--

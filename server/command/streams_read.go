@@ -11,9 +11,9 @@ import (
 	"slotbench/server/value"
 )
 
-// unreadEntries is the largest number of entries that a client receives after
-// it was blocked. It applies unless the client has given COUNT.
-const unreadEntries = 1000
+// maxUnblockedEntries is the largest number of entries that a client receives
+// after it was blocked. It applies unless the client has given COUNT.
+const maxUnblockedEntries = 1000
 
 // A client that is blocked in XREADGROUP gets errStreamGone if the stream is
 // deleted.
@@ -179,7 +179,7 @@ func xRead(c *Context) {
 		first = slices.IndexFunc(q.keys, func(key []byte) bool { return bytes.Equal(key, c.readyKey[0]) })
 		last = first + 1
 		if q.most == 0 {
-			q.most = unreadEntries
+			q.most = maxUnblockedEntries
 		}
 	}
 	var few [8]streamSource
@@ -304,7 +304,7 @@ func (c *Context) redeliver(q *streamQuery, s *streamSource, from rdb.StreamID) 
 			return false
 		}
 		n++
-		if !c.oneEntry(s.stream, d.ID) {
+		if !c.replyEntry(s.stream, d.ID) {
 			c.Array(2)
 			c.streamID(d.ID)
 			c.NullArray()

@@ -174,9 +174,9 @@ func mGet(c *Context) {
 	}
 }
 
-// pairs checks that the arguments are pairs of a key and a value. If not, it
+// checkPairs checks that the arguments are pairs of a key and a value. If not, it
 // replies with an error and returns false.
-func (c *Context) pairs() bool {
+func (c *Context) checkPairs() bool {
 	if len(c.Args)%2 == 0 {
 		c.wrongCount(c.Command)
 		return false
@@ -185,7 +185,7 @@ func (c *Context) pairs() bool {
 }
 
 func mSet(c *Context) {
-	if !c.pairs() {
+	if !c.checkPairs() {
 		return
 	}
 	for i := 1; i < len(c.Args); i += 2 {
@@ -195,7 +195,7 @@ func mSet(c *Context) {
 }
 
 func mSetNX(c *Context) {
-	if !c.pairs() {
+	if !c.checkPairs() {
 		return
 	}
 	for i := 1; i < len(c.Args); i += 2 {
@@ -320,12 +320,12 @@ func getRange(c *Context) {
 	if !ok {
 		return
 	}
-	c.Bulk(slice(value, start, end))
+	c.Bulk(substring(value, start, end))
 }
 
-// slice returns the bytes from position start to position end, including both.
-// Negative positions count from the end.
-func slice(value []byte, start, end int64) []byte {
+// substring returns the bytes from position start to position end, including
+// both. Negative positions count from the end.
+func substring(value []byte, start, end int64) []byte {
 	if start < 0 && end < 0 && start > end {
 		return nil
 	}

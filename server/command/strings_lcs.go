@@ -188,7 +188,7 @@ func (c *Context) replyMatches(matches []lcsMatch, o lcsOptions, total int64) {
 	c.BulkString("matches")
 	c.Array(len(matches))
 	for _, m := range matches {
-		c.Array(2 + digit(o.matchLengths))
+		c.Array(2 + boolToInt(o.matchLengths))
 		c.row(m.a, m.a+m.length-1)
 		c.row(m.b, m.b+m.length-1)
 		if o.matchLengths {

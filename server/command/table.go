@@ -27,7 +27,7 @@ func groups() [][]Command {
 		clusterCommands(),
 		dflyclusterCommands(),
 		migrateCommands(),
-		replicateCommands(),
+		replicationCommands(),
 		scriptingCommands(), functionCommands(),
 		persistenceCommands(),
 		replicaofCommands(),

@@ -102,14 +102,14 @@ func (c *Context) exec() Outcome {
 			return Parked
 		}
 		if !c.holdUnlessBusy() {
-			return c.notHeld(c.execCommand)
+			return c.lockFailed(c.execCommand)
 		}
 		ready := make(chan struct{})
 		resume := client.Resume
 		if c.detached {
 			resume = func() { close(ready) }
 		}
-		if !slices.ContainsFunc(tx.written, func(key []byte) bool { return c.Flights.Await(key, resume) }) && !c.heldBack(tx.flags, resume) {
+		if !slices.ContainsFunc(tx.written, func(key []byte) bool { return c.Flights.Await(key, resume) }) && !c.awaitLateHold(tx.flags, resume) {
 			break
 		}
 		c.release()
@@ -196,7 +196,7 @@ func (c *Context) runTransaction(tx *transaction) {
 	default:
 		c.runQueue(tx.queue)
 	}
-	c.show(c.execCommand)
+	c.feedMonitors(c.execCommand)
 	c.commands++
 	c.stats.calls[c.execCommand.id].Calls.Add(1)
 	c.Client.Last = c.execCommand

@@ -242,7 +242,7 @@ func (b *blocked) timed() (n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, w := range b.waiters {
-		n += digit(w.TimeoutMillis > 0)
+		n += boolToInt(w.TimeoutMillis > 0)
 	}
 	return n
 }
@@ -277,7 +277,7 @@ func (w *Waiter) end(reply []byte) {
 	w.deliver(reply)
 }
 
-// cancel ends the wait with a reply. If the command is just running again,
+// cancel ends the wait with a reply. If the command is running again right now,
 // cancel returns false. The reply is then used only if the command finds
 // nothing.
 func (w *Waiter) cancel(reply []byte) bool {

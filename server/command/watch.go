@@ -21,9 +21,9 @@ type watching struct {
 }
 
 type watchedKey struct {
-	key   string
-	slot  slot.Slot
-	there bool // the key existed at the time of WATCH
+	key     string
+	slot    slot.Slot
+	existed bool // the key existed at the time of WATCH
 }
 
 var _ store.Watcher = (*watching)(nil)
@@ -72,9 +72,9 @@ func watch(c *Context) {
 			continue
 		}
 		t := c.TableOf(key)
-		_, there := t.Peek(key) // if the key has expired, Peek deletes it now, before the watch begins
+		_, existed := t.Peek(key) // if the key has expired, Peek deletes it now, before the watch begins
 		t.Watch(key, w)
-		w.add(watchedKey{string(key), c.Store.Count().Of(key), there})
+		w.add(watchedKey{string(key), c.Store.Count().Of(key), existed})
 	}
 	c.OK()
 }
@@ -90,7 +90,7 @@ func (c *Context) watchedChanged(held *heldSlots) bool {
 	for _, k := range w.keys {
 		// If the key has expired, Peek usually deletes it and calls Touch. But
 		// during a pause, or on a replica, the store keeps such keys.
-		if _, there := held.table(k.slot).Peek([]byte(k.key)); !there && k.there {
+		if _, existed := held.table(k.slot).Peek([]byte(k.key)); !existed && k.existed {
 			return true
 		}
 		if c.Router != nil {
@@ -131,7 +131,7 @@ func (w *watching) forget(d *Dispatcher, nowMillis int64) {
 	if w.over.Swap(true) {
 		return
 	}
-	if len(w.keys) > forgetAtOnce {
+	if len(w.keys) > maxForgetOnLoop {
 		d.oldWatches.mu.Lock()
 		d.oldWatches.watching = append(d.oldWatches.watching, w)
 		d.oldWatches.mu.Unlock()
@@ -147,9 +147,9 @@ type oldWatches struct {
 	watching []*watching
 }
 
-// forgetAtOnce is the largest number of keys that forget handles on an event
+// maxForgetOnLoop is the largest number of keys that forget handles on an event
 // loop.
-const forgetAtOnce = 1000
+const maxForgetOnLoop = 1000
 
 // forgetOldWatches handles the WATCHes in oldWatches.
 func (d *Dispatcher) forgetOldWatches(nowMillis int64) {

@@ -118,7 +118,7 @@ func (c *Context) heavyTransaction(tx *transaction) bool {
 func (c *Context) workInside(cmd *Command, args [][]byte) (steps int) {
 	c.Args, c.Command, c.bytesIn = args, cmd, 0
 	c.withoutReply(func() {
-		if c.enter(cmd) == Ran {
+		if c.findHeldSlots(cmd) == Ran {
 			steps = cmd.Work(c)
 		}
 	})
@@ -129,9 +129,9 @@ func (c *Context) workInside(cmd *Command, args [][]byte) (steps int) {
 // withoutReply calls `look`, and removes what `look` has written to the reply.
 // An error is not lost, since the command itself will later write it again.
 func (c *Context) withoutReply(look func()) {
-	outAt, failed, wording := len(c.Out), c.failed, c.errorText
+	outAt, failed, text := len(c.Out), c.failed, c.errorText
 	look()
-	c.Out, c.failed, c.errorText = c.Out[:outAt], failed, wording
+	c.Out, c.failed, c.errorText = c.Out[:outAt], failed, text
 }
 
 // packedElementBytes is the approximate size of the smallest element in a

@@ -13,15 +13,15 @@ func workRows() []workRow {
 		{"hgetall", 8, allElements},
 		{"hkeys hvals", 4, allElements},
 		{"smembers", 2, allElements},
-		{"hrandfield srandmember zrandmember", 6, randomPicks},
+		{"hrandfield srandmember zrandmember", 6, visitedAtRandom},
 		{"spop zpopmin zpopmax", 8, poppedElements},
 
 		{"lpop rpop", 2, poppedElements},
-		{"lmpop", 2, poppedOfFirst},
-		{"zmpop", 8, poppedOfFirst},
+		{"lmpop", 2, multiPopElements},
+		{"zmpop", 8, multiPopElements},
 		{"lrange", 2, indexSpan},
-		{"ltrim", 1, dropped},
-		{"lrem lpos linsert", 1, scannedList},
+		{"ltrim", 1, trimSteps},
+		{"lrem lpos linsert", 1, listSearchSteps},
 
 		{"sunion", 12, sumFrom(0)},
 		{"sdiff", 4, sumFrom(0)},
@@ -34,28 +34,28 @@ func workRows() []workRow {
 		{"zinter zintercard", 4, leastFrom(0)},
 		{"zunionstore zdiffstore", 8, sumFrom(1)},
 		{"zinterstore", 6, leastFrom(1)},
-		{"zrange", 1, ranged(rangeQuery{}, 1)},
-		{"zrevrange", 1, ranged(rangeQuery{reverse: true, fixed: true}, 1)},
-		{"zrangebyscore", 1, ranged(rangeQuery{kind: byScore, fixed: true}, 1)},
-		{"zrevrangebyscore", 1, ranged(rangeQuery{kind: byScore, reverse: true, fixed: true}, 1)},
-		{"zrangebylex", 1, ranged(rangeQuery{kind: byLex, fixed: true}, 1)},
-		{"zrevrangebylex", 1, ranged(rangeQuery{kind: byLex, reverse: true, fixed: true}, 1)},
-		{"zrangestore", 6, ranged(rangeQuery{storing: true}, 2)},
-		{"zremrangebyrank", 6, ranged(rangeQuery{fixed: true}, 1)},
-		{"zremrangebyscore", 6, ranged(rangeQuery{kind: byScore, fixed: true}, 1)},
-		{"zremrangebylex", 6, ranged(rangeQuery{kind: byLex, fixed: true}, 1)},
+		{"zrange", 1, rangeMembers(rangeQuery{}, 1)},
+		{"zrevrange", 1, rangeMembers(rangeQuery{reverse: true, fixed: true}, 1)},
+		{"zrangebyscore", 1, rangeMembers(rangeQuery{kind: byScore, fixed: true}, 1)},
+		{"zrevrangebyscore", 1, rangeMembers(rangeQuery{kind: byScore, reverse: true, fixed: true}, 1)},
+		{"zrangebylex", 1, rangeMembers(rangeQuery{kind: byLex, fixed: true}, 1)},
+		{"zrevrangebylex", 1, rangeMembers(rangeQuery{kind: byLex, reverse: true, fixed: true}, 1)},
+		{"zrangestore", 6, rangeMembers(rangeQuery{storing: true}, 2)},
+		{"zremrangebyrank", 6, rangeMembers(rangeQuery{fixed: true}, 1)},
+		{"zremrangebyscore", 6, rangeMembers(rangeQuery{kind: byScore, fixed: true}, 1)},
+		{"zremrangebylex", 6, rangeMembers(rangeQuery{kind: byLex, fixed: true}, 1)},
 
-		{"xrange xrevrange", 8, rangeOfStream},
-		{"xread xreadgroup", 8, unreadOfStreams},
-		{"xpending xautoclaim", 4, deliveries(1)},
-		{"xgroup|destroy xgroup|delconsumer", 4, deliveries(2)},
+		{"xrange xrevrange", 8, rangeEntries},
+		{"xread xreadgroup", 8, unreadEntries},
+		{"xpending xautoclaim", 4, pendingEntries(1)},
+		{"xgroup|destroy xgroup|delconsumer", 4, pendingEntries(2)},
 		{"xdel xclaim", 40, func(c *Context) int { return len(c.Args) }},
 		{"xtrim", 1, allElements},
-		{"xinfo|stream", 1, described},
-		{"georadius georadius_ro", placeSteps, placesAround(aroundPlace)},
-		{"georadiusbymember georadiusbymember_ro", placeSteps, placesAround(aroundMember)},
-		{"geosearch", placeSteps, placesAround(searchArea)},
-		{"geosearchstore", placeSteps, placesAround(storeArea)},
+		{"xinfo|stream", 1, streamInfoSteps},
+		{"georadius georadius_ro", placeSteps, examinedPlaces(aroundPlace)},
+		{"georadiusbymember georadiusbymember_ro", placeSteps, examinedPlaces(aroundMember)},
+		{"geosearch", placeSteps, examinedPlaces(searchArea)},
+		{"geosearchstore", placeSteps, examinedPlaces(storeArea)},
 		{"pfcount pfmerge", 400, func(c *Context) int { return len(c.positions) - 1 }},
 
 		{"sort sort_ro", 20, allElements},
@@ -65,10 +65,10 @@ func workRows() []workRow {
 
 		{"getrange substr", 1, valueSteps},
 		{"append", 1, valueSteps},
-		{"setrange setbit", 1, written},
-		{"bitcount bitpos", 1, scanned},
-		{"bitop", 2, stepsOfSources},
-		{"lcs", 1, cells},
+		{"setrange setbit", 1, growthSteps},
+		{"bitcount bitpos", 1, bitCountSteps},
+		{"bitop", 2, bitOpSteps},
+		{"lcs", 1, lcsWork},
 	}
 }
 
@@ -89,8 +89,8 @@ func valueSteps(c *Context) int {
 // one step.
 const scannedBytes = 8 * stepBytes
 
-// scanned returns the number of steps that BITCOUNT needs for the value.
-func scanned(c *Context) int { return len(c.entry(1).Value) / scannedBytes }
+// bitCountSteps returns the number of steps that BITCOUNT needs for the value.
+func bitCountSteps(c *Context) int { return len(c.entry(1).Value) / scannedBytes }
 
 // restoredElements returns the largest possible number of elements in the payload
 // of RESTORE.
@@ -106,9 +106,9 @@ func poppedElements(c *Context) int {
 	return min(elements(c.entry(1)), int(max(n, 0)))
 }
 
-// randomPicks returns the number of elements that a command such as SRANDMEMBER
-// must visit.
-func randomPicks(c *Context) int {
+// visitedAtRandom returns the number of elements that a command such as
+// SRANDMEMBER must visit.
+func visitedAtRandom(c *Context) int {
 	if len(c.Args) < 3 {
 		return 1
 	}
@@ -117,15 +117,15 @@ func randomPicks(c *Context) int {
 		return int(min(-max(n, -math.MaxInt64), maxRandomPicks))
 	}
 	size := elements(c.entry(1))
-	if sparse(int(min(n, int64(size))), size) {
+	if drawingIsFaster(int(min(n, int64(size))), size) {
 		return int(n)
 	}
 	return size // the command visits all elements once
 }
 
-// poppedOfFirst returns an upper limit for the number of elements that LMPOP or
-// ZMPOP removes.
-func poppedOfFirst(c *Context) int {
+// multiPopElements returns an upper limit for the number of elements that LMPOP
+// or ZMPOP removes.
+func multiPopElements(c *Context) int {
 	last := len(c.Args) - 1
 	if !isWord(c.Args[last-1], "count") {
 		return 1
@@ -182,28 +182,28 @@ func indexSpan(c *Context) int {
 	return to - from
 }
 
-// scannedTogether is the number of list elements that a search compares in one
+// searchedPerStep is the number of list elements that a search compares in one
 // step.
-const scannedTogether = 8
+const searchedPerStep = 8
 
-// scannedList returns the number of steps that a search through a whole list
+// listSearchSteps returns the number of steps that a search through a whole list
 // needs.
-func scannedList(c *Context) int { return elements(c.entry(1)) / scannedTogether }
+func listSearchSteps(c *Context) int { return elements(c.entry(1)) / searchedPerStep }
 
-// droppedTogether is the number of list elements that LTRIM removes in one
+// trimmedPerStep is the number of list elements that LTRIM removes in one
 // step. The number is large, since LTRIM removes whole nodes.
-const droppedTogether = 16
+const trimmedPerStep = 16
 
-// dropped returns the number of steps that LTRIM needs to remove elements.
-func dropped(c *Context) int {
+// trimSteps returns the number of steps that LTRIM needs to remove elements.
+func trimSteps(c *Context) int {
 	n, from, to := c.indexes()
-	return (n - (to - from)) / droppedTogether
+	return (n - (to - from)) / trimmedPerStep
 }
 
-// ranged returns a function that counts the members in a range of a sorted set.
-// `at` is the position of the key, and the range follows it. If the set is
-// small, the function returns the number of all members.
-func ranged(q rangeQuery, at int) func(*Context) int {
+// rangeMembers returns a function that counts the members in a range of a
+// sorted set. `at` is the position of the key, and the range follows it. If the
+// set is small, the function returns the number of all members.
+func rangeMembers(q rangeQuery, at int) func(*Context) int {
 	q.count = -1
 	return func(c *Context) (n int) {
 		e := c.entry(at)
@@ -223,9 +223,9 @@ func ranged(q rangeQuery, at int) func(*Context) int {
 	}
 }
 
-// written returns the number of steps that SETRANGE or SETBIT needs. This is 0
-// if the value does not grow.
-func written(c *Context) int {
+// growthSteps returns the number of steps that SETRANGE or SETBIT needs. This
+// is 0 if the value does not grow.
+func growthSteps(c *Context) int {
 	n, _ := parseInt(c.Args[2])
 	if c.Command.Name == "setbit" {
 		n /= 8
@@ -237,21 +237,21 @@ func written(c *Context) int {
 	return 0
 }
 
-// stepsOfSources returns the number of steps that BITOP needs to read its
+// bitOpSteps returns the number of steps that BITOP needs to read its
 // sources.
-func stepsOfSources(c *Context) (steps int) {
+func bitOpSteps(c *Context) (steps int) {
 	for _, at := range c.positions[1:] {
 		steps += len(c.entry(at).Value) / stepBytes
 	}
 	return steps
 }
 
-// cellsAStep is the number of cells in the table of LCS that are computed in
+// cellsPerStep is the number of cells in the table of LCS that are computed in
 // one step.
-const cellsAStep = 1 << 11
+const cellsPerStep = 1 << 11
 
-// cells returns the number of steps that LCS needs.
-func cells(c *Context) int {
+// lcsWork returns the number of steps that LCS needs.
+func lcsWork(c *Context) int {
 	a, b := len(c.entry(1).Value), len(c.entry(2).Value)
-	return a*b/cellsAStep + (a+b)/stepBytes
+	return a*b/cellsPerStep + (a+b)/stepBytes
 }

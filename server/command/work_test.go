@@ -141,7 +141,7 @@ func (b *testContext) finish(line string) string {
 
 const largeSize = 100_000
 
-func TestMuchWorkLeavesTheLoop(t *testing.T) {
+func TestHeavyCommandsLeaveTheLoop(t *testing.T) {
 	b := newTestContext(t, nil)
 	b.fill(largeSize)
 	for line := range strings.Lines(strings.TrimSpace(heavyLines)) {
@@ -159,7 +159,7 @@ func TestMuchWorkLeavesTheLoop(t *testing.T) {
 	}
 }
 
-func TestLittleWorkStays(t *testing.T) {
+func TestLightCommandsStayOnTheLoop(t *testing.T) {
 	b := newTestContext(t, nil)
 	b.fill(largeSize)
 	for line := range strings.Lines(strings.TrimSpace(lightLines)) {

@@ -35,7 +35,7 @@ func sortedSetCommands() []Command {
 		{Name: "zscan", Arity: -3, Flags: ReadOnly, First: 1, KeySpec: "RO ACCESS", Run: func(c *Context) { c.scanCollection(store.SortedSet) }},
 		{Name: "zpopmin", Arity: -2, Flags: Write | Fast, First: 1, KeySpec: "RW ACCESS DELETE", Run: func(c *Context) { c.zPop(false) }},
 		{Name: "zpopmax", Arity: -2, Flags: Write | Fast, First: 1, KeySpec: "RW ACCESS DELETE", Run: func(c *Context) { c.zPop(true) }},
-	}, sortedSetRangeRows(), sortedSetSeveralRows())
+	}, sortedSetRangeRows(), sortedSetMultiKeyRows())
 }
 
 // zset is the sorted set of a key. If the key does not exist, both packed and

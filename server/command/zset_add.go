@@ -236,7 +236,7 @@ func zRem(c *Context) {
 	for _, member := range c.Args[2:] {
 		switch {
 		case z.large != nil:
-			n += int64(digit(z.large.Remove(member)))
+			n += int64(boolToInt(z.large.Remove(member)))
 		case z.packed != nil:
 			if at := listpack.Find(z.packed, listpack.First, member, 2); at >= 0 {
 				n++
@@ -245,7 +245,7 @@ func zRem(c *Context) {
 		}
 	}
 	if z.large != nil {
-		settleObject(z.table, z.key, n > 0, z.large.Len() == 0)
+		finishChange(z.table, z.key, n > 0, z.large.Len() == 0)
 	}
 	c.Int(n)
 }

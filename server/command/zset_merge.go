@@ -9,7 +9,7 @@ import (
 	"slotbench/server/value"
 )
 
-func sortedSetSeveralRows() []Command {
+func sortedSetMultiKeyRows() []Command {
 	replying := func(name string, how zMerging) Command {
 		return Command{Name: name, Arity: -3, Flags: ReadOnly | MovableKeys, KeySpec: "RO ACCESS", Keys: countedKeys(1, 1),
 			Run: func(c *Context) { c.zMerge(how, 1) }}

@@ -38,7 +38,7 @@ func (c *Context) popScored(z *zset, n int, last bool, shape pairShape) {
 
 func zMPop(c *Context) {
 	p, ok := c.multiPop(1, "min", "max")
-	if ok && !c.popFirstOf(p.keys, p.count, p.last, valueInPair) {
+	if ok && !c.popFirstSortedSet(p.keys, p.count, p.last, valueInPair) {
 		c.NullArray()
 	}
 }
@@ -49,7 +49,7 @@ func bzMPop(c *Context) {
 		return
 	}
 	timeoutMillis, ok := c.TimeoutArg(1)
-	if ok && !c.popFirstOf(c.Candidates(p.keys), p.count, p.last, valueInPair) && !c.Block(store.SortedSet, timeoutMillis, p.keys) {
+	if ok && !c.popFirstSortedSet(c.Candidates(p.keys), p.count, p.last, valueInPair) && !c.Block(store.SortedSet, timeoutMillis, p.keys) {
 		c.NullArray()
 	}
 }
@@ -62,18 +62,18 @@ func (c *Context) blockingPopScored(last bool) {
 		return
 	}
 	keys := c.Args[1:end]
-	if !c.popFirstOf(c.Candidates(keys), 1, last, valueBeside) && !c.Block(store.SortedSet, timeoutMillis, keys) {
+	if !c.popFirstSortedSet(c.Candidates(keys), 1, last, valueBeside) && !c.Block(store.SortedSet, timeoutMillis, keys) {
 		c.NullArray()
 	}
 }
 
-// popFirstOf removes at most count members from the first set that is not
+// popFirstSortedSet removes at most count members from the first set that is not
 // empty. It replies with the key and the members. If all sets are empty, it
 // returns false without a reply.
 //
 // With the shape valueInPair, the reply has an array of members, as for ZMPOP.
 // Otherwise, it has a single member, as for BZPOPMIN.
-func (c *Context) popFirstOf(keys [][]byte, count int64, last bool, shape pairShape) bool {
+func (c *Context) popFirstSortedSet(keys [][]byte, count int64, last bool, shape pairShape) bool {
 	for _, key := range keys {
 		z, ok := c.zset(key)
 		if !ok {

@@ -43,7 +43,7 @@ func baseCollect(f frame) int {
 		_, all := heapBytes()
 		return f.pushNumber(float64(all) / 1024)
 	}
-	f.bad(1, "invalid option '"+option+"'")
+	f.badArgument(1, "invalid option '"+option+"'")
 	return 0
 }
 
@@ -79,7 +79,7 @@ func baseGetMetatable(f frame) int {
 }
 
 func ipairsNext(f frame) int {
-	t, i := f.shown(f.table(1)), f.integer(2)+1
+	t, i := f.underlying(f.table(1)), f.integer(2)+1
 	v := t.RawGetInt(i)
 	if v == lua.LNil {
 		return f.push(lua.LNil)
@@ -90,7 +90,7 @@ func ipairsNext(f frame) int {
 func baseIpairs(f frame) int { return f.pushAll(f.inext, f.table(1), small[0]) }
 
 func baseNext(f frame) int {
-	shown := f.shown(f.table(1))
+	shown := f.underlying(f.table(1))
 	key := f.L.Get(2)
 	for {
 		var value lua.LValue
@@ -187,7 +187,7 @@ func (f frame) protected(nargs int, handler *lua.LFunction) int {
 		}
 		return f.pushAll(lua.LFalse, lua.LString("attempt to call a "+kind+" value"))
 	}
-	f.deeper()
+	f.enterNative()
 	nativeDepth, resumeDepth := f.nativeDepth, f.resumeDepth
 	err := f.L.PCall(nargs, lua.MultRet, handler)
 	f.nativeDepth, f.resumeDepth = nativeDepth-1, resumeDepth
@@ -196,11 +196,11 @@ func (f frame) protected(nargs int, handler *lua.LFunction) int {
 		return f.L.GetTop() - bottom
 	}
 	f.L.SetTop(bottom)
-	return f.pushAll(lua.LFalse, thrown(err))
+	return f.pushAll(lua.LFalse, errorValue(err))
 }
 
-// thrown returns the Lua value that an error of gopher-lua contains.
-func thrown(err error) lua.LValue {
+// errorValue returns the Lua value that an error of gopher-lua contains.
+func errorValue(err error) lua.LValue {
 	failure, ok := err.(*lua.ApiError)
 	if !ok {
 		return lua.LString(err.Error())
@@ -213,7 +213,7 @@ func thrown(err error) lua.LValue {
 
 func baseRawEqual(f frame) int { return f.push(lua.LBool(f.L.RawEqual(f.any(1), f.any(2)))) }
 
-func baseRawGet(f frame) int { return f.push(f.shown(f.table(1)).RawGet(f.any(2))) }
+func baseRawGet(f frame) int { return f.push(f.underlying(f.table(1)).RawGet(f.any(2))) }
 
 func baseRawSet(f frame) int {
 	t := f.writable(f.table(1))
@@ -232,7 +232,7 @@ func baseSelect(f frame) int {
 		at += top
 	}
 	if at < 1 {
-		f.bad(1, "index out of range")
+		f.badArgument(1, "index out of range")
 	}
 	return max(0, top-at)
 }
@@ -241,7 +241,7 @@ func baseSetMetatable(f frame) int {
 	t := f.table(1)
 	meta := f.L.Get(2)
 	if meta != lua.LNil && meta.Type() != lua.LTTable || f.L.GetTop() < 2 {
-		f.bad(2, "nil or table expected")
+		f.badArgument(2, "nil or table expected")
 	}
 	f.writable(t)
 	if old, ok := t.Metatable.(*lua.LTable); ok && old.RawGetString("__metatable") != lua.LNil {
@@ -267,7 +267,7 @@ func baseToNumber(f frame) int {
 	}
 	text := f.str(1)
 	if base < 2 || base > 36 {
-		f.bad(2, "base out of range")
+		f.badArgument(2, "base out of range")
 	}
 	if n, ok := parseBase(text, base); ok {
 		return f.pushNumber(n)
@@ -301,7 +301,7 @@ var typeNames = func() (names [lua.LTChannel + 1]lua.LValue) {
 func baseType(f frame) int { return f.push(typeNames[f.any(1).Type()]) }
 
 func baseUnpack(f frame) int {
-	t := f.shown(f.table(1))
+	t := f.underlying(f.table(1))
 	first, last := f.optInt(2, 1), f.optInt(3, t.Len())
 	if first > last {
 		return 0
@@ -330,7 +330,7 @@ func concat(f frame) int {
 			return concatSlowly(f, top)
 		}
 	}
-	f.room(total)
+	f.reserve(total)
 	b := f.build[:0]
 	for i := 1; i <= top; i++ {
 		b, _ = appendText(b, f.L.Get(i))
@@ -347,7 +347,7 @@ func concatSlowly(f frame, top int) int {
 		left := f.L.Get(i)
 		if lua.LVCanConvToString(left) && lua.LVCanConvToString(right) {
 			a, b := f.text(left), f.text(right)
-			f.room(len(a) + len(b))
+			f.reserve(len(a) + len(b))
 			right = lua.LString(a + b)
 			continue
 		}

@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// lookEvery is the number of Lua instructions after which look reads the
+	// checkEvery is the number of Lua instructions after which check reads the
 	// clock.
-	lookEvery = 64
+	checkEvery = 64
 	// A Redis command counts as callInstructions instructions.
 	callInstructions = 16
 	// grownBytes is the total size of new strings after which measure checks
@@ -26,10 +26,10 @@ type reason string
 
 // The reasons for ending a script. The client receives the text after "ERR ".
 const (
-	errKilled reason = "Script killed by user with SCRIPT KILL..."
-	errMemory reason = "Script uses too much memory"
-	errEnded  reason = "Script ended since the server shuts down"
-	errGiven  reason = "Script given up by its host"
+	errKilled   reason = "Script killed by user with SCRIPT KILL..."
+	errMemory   reason = "Script uses too much memory"
+	errShutdown reason = "Script ended since the server shuts down"
+	errGivenUp  reason = "Script given up by its host"
 )
 
 func (r reason) Error() string { return string(r) }
@@ -47,7 +47,7 @@ var closed = func() chan struct{} {
 // channel.
 type budget struct {
 	context.Context
-	left     int           // number of instructions before the next call of look
+	left     int           // number of instructions before the next call of check
 	done     chan struct{} // closed when the script must stop; nil until then
 	err      error         // the reason why the script must stop
 	runner   *Runner
@@ -55,7 +55,7 @@ type budget struct {
 	heapAt   int64 // clock time of the last call of measure
 	baseLive int64 // size of the live heap at the first call of measure
 	baseAll  int64 // the same including garbage; 0: measure was not called yet
-	looks    int   // number of calls of look
+	checks   int   // number of calls of check
 	grown    int   // total size of new strings since the last call of measure
 }
 
@@ -64,7 +64,7 @@ type budget struct {
 func (b *budget) Done() <-chan struct{} {
 	b.left--
 	if b.left < 0 {
-		b.look()
+		b.check()
 	}
 	return b.done
 }
@@ -74,16 +74,16 @@ func (b *budget) Err() error { return b.err }
 
 // begin prepares the budget for a script that begins at the clock time now.
 func (b *budget) begin(now int64) {
-	b.left, b.done, b.err = lookEvery, nil, nil
-	b.start, b.heapAt, b.baseAll, b.grown, b.looks = now, now, 0, 0, 0
+	b.left, b.done, b.err = checkEvery, nil, nil
+	b.start, b.heapAt, b.baseAll, b.grown, b.checks = now, now, 0, 0, 0
 }
 
-// look reads the clock. If the script has run for long, look moves it to
+// check reads the clock. If the script has run for long, check moves it to
 // another goroutine, so that the event loop can continue. If the script was
-// killed, look ends it.
-func (b *budget) look() {
-	b.left = lookEvery
-	b.looks++
+// killed, check ends it.
+func (b *budget) check() {
+	b.left = checkEvery
+	b.checks++
 	r := b.runner
 	now := r.engine.config.Clock()
 	if !r.detached {
@@ -95,7 +95,7 @@ func (b *budget) look() {
 	} else {
 		select {
 		case <-r.engine.config.Done:
-			b.stop(errEnded)
+			b.stop(errShutdown)
 		default:
 		}
 	}
@@ -117,7 +117,7 @@ func (b *budget) stop(why error) {
 func (b *budget) spend(instructions int) {
 	b.left -= instructions
 	if b.left < 0 {
-		b.look()
+		b.check()
 	}
 }
 
@@ -135,7 +135,7 @@ func (b *budget) grow(bytes int) {
 // If no collection has run although the heap has grown a lot, measure runs one.
 func (b *budget) measure() {
 	if b.grown > grownBytes {
-		b.runner.worn = true
+		b.runner.discard = true
 	}
 	b.grown = 0
 	limit := b.runner.engine.config.MemoryBytes
@@ -148,7 +148,7 @@ func (b *budget) measure() {
 		b.stop(errMemory)
 		return
 	}
-	if all-b.baseAll < uncollected*limit {
+	if all-b.baseAll < garbageFactor*limit {
 		return
 	}
 	b.runner.Detach() // a garbage collection takes long, so the event loop must not wait for it
@@ -159,9 +159,9 @@ func (b *budget) measure() {
 	}
 }
 
-// uncollected says when measure runs a garbage collection: when the heap,
+// garbageFactor says when measure runs a garbage collection: when the heap,
 // including garbage, has grown by this multiple of the limit for live memory.
-const uncollected = 4
+const garbageFactor = 4
 
 // heapBytes returns the size of the live objects at the last garbage
 // collection. all is the present size of the heap, including garbage.

@@ -25,7 +25,7 @@ var luaCoroutine = func() (m struct{ create, resume, running, status lua.LGFunct
 
 func coroutineCreate(f frame) int {
 	if f.L.Get(1).Type() != lua.LTFunction {
-		f.bad(1, "Lua function expected")
+		f.badArgument(1, "Lua function expected")
 	}
 	f.budget.grow(16 * registryValues)
 	f.budget.spend(callInstructions)
@@ -36,7 +36,7 @@ func coroutineCreate(f frame) int {
 
 func coroutineResume(f frame) int {
 	if f.L.Get(1).Type() != lua.LTThread {
-		f.bad(1, "coroutine expected")
+		f.badArgument(1, "coroutine expected")
 	}
 	if f.resumeDepth >= maxNativeDepth {
 		f.fail("C stack overflow")

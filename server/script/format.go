@@ -33,7 +33,7 @@ func stringFormat(f frame) int {
 		}
 		arg++
 		if arg > f.L.GetTop() {
-			f.bad(arg, "no value")
+			f.badArgument(arg, "no value")
 		}
 		var d directive
 		d, i = f.directive(format, i)

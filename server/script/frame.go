@@ -19,17 +19,17 @@ type frame struct {
 // fail raises an error whose message begins with the position in the script.
 func (f frame) fail(format string, args ...any) { f.L.RaiseError("%s", fmt.Sprintf(format, args...)) }
 
-// plain raises an error whose message has no position.
-func (f frame) plain(format string, args ...any) {
+// failWithoutPosition raises an error whose message has no position.
+func (f frame) failWithoutPosition(format string, args ...any) {
 	f.L.Error(lua.LString(fmt.Sprintf(format, args...)), 0)
 }
 
 // raise raises a Lua value as an error.
 func (f frame) raise(v lua.LValue) { f.L.Error(v, 0) }
 
-// bad raises an error about one of the arguments. The first argument has
+// badArgument raises an error about one of the arguments. The first argument has
 // position 1.
-func (f frame) bad(at int, why string) {
+func (f frame) badArgument(at int, why string) {
 	f.fail("bad argument #%d to '%s' (%s)", at, f.name, why)
 }
 
@@ -39,14 +39,14 @@ func (f frame) wrongType(at int, want string) {
 	if at <= f.L.GetTop() {
 		got = f.L.Get(at).Type().String()
 	}
-	f.bad(at, want+" expected, got "+got)
+	f.badArgument(at, want+" expected, got "+got)
 }
 
 // any returns the argument at a position. It raises an error if the argument is
 // missing.
 func (f frame) any(at int) lua.LValue {
 	if at > f.L.GetTop() {
-		f.bad(at, "value expected")
+		f.badArgument(at, "value expected")
 	}
 	return f.L.Get(at)
 }
@@ -157,9 +157,9 @@ func (f frame) checkBytes(n int) {
 	}
 }
 
-// room must be called before a string of n bytes is created. It raises an error
-// if the string would be too long, and counts its memory.
-func (f frame) room(n int) {
+// reserve must be called before a string of n bytes is created. It raises an
+// error if the string would be too long, and counts its memory.
+func (f frame) reserve(n int) {
 	f.checkBytes(n)
 	f.budget.grow(n)
 }
@@ -186,7 +186,7 @@ func (f frame) text(v lua.LValue) string {
 // call calls the Lua function that lies below its nargs arguments on the stack.
 // It removes them all, and returns the function's first result.
 func (f frame) call(nargs int) lua.LValue {
-	f.deeper()
+	f.enterNative()
 	f.L.Call(nargs, 1)
 	f.nativeDepth--
 	result := f.L.Get(-1)
@@ -194,18 +194,18 @@ func (f frame) call(nargs int) lua.LValue {
 	return result
 }
 
-// deeper increases nativeDepth, the number of nested Go functions that call
+// enterNative increases nativeDepth, the number of nested Go functions that call
 // Lua. It raises an error if there are too many.
-func (f frame) deeper() {
+func (f frame) enterNative() {
 	if f.nativeDepth >= maxNativeDepth {
 		f.fail("C stack overflow")
 	}
 	f.nativeDepth++
 }
 
-// faults lists error messages of gopher-lua by their beginning, with the
+// errorWordings lists error messages of gopher-lua by their beginning, with the
 // messages that Lua has instead.
-var faults = []struct{ begin, want string }{
+var errorWordings = []struct{ begin, want string }{
 	{"attempt to call a non-function object", "attempt to call a nil value"},
 	{"for statement init must be a number", "'for' initial value must be a number"},
 	{"for statement limit must be a number", "'for' limit must be a number"},
@@ -231,7 +231,7 @@ func reword(message string) string {
 			place, what = message[:at+2], message[at+2:]
 		}
 	}
-	for _, f := range faults {
+	for _, f := range errorWordings {
 		if strings.HasPrefix(what, f.begin) {
 			return place + f.want
 		}

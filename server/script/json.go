@@ -73,7 +73,7 @@ func jsonInteger(field func(*jsonConfig) *int, most int) function {
 	return func(f frame) int {
 		p := field(&f.json)
 		if f.L.GetTop() > 1 {
-			f.bad(2, "found too many arguments")
+			f.badArgument(2, "found too many arguments")
 		}
 		if f.L.Get(1) != lua.LNil {
 			*p = f.intBetween(1, 1, most)
@@ -97,7 +97,7 @@ func jsonSwitch(field func(*jsonConfig) *bool) function {
 func (f frame) intBetween(at, least, most int) int {
 	n := f.integer(at)
 	if n < least || n > most {
-		f.bad(at, fmt.Sprintf("expected integer between %d and %d", least, most))
+		f.badArgument(at, fmt.Sprintf("expected integer between %d and %d", least, most))
 	}
 	return n
 }
@@ -113,7 +113,7 @@ func (f frame) onOff(at int) bool {
 			return v == "on"
 		}
 	}
-	f.bad(at, "invalid option '"+f.str(at)+"'")
+	f.badArgument(at, "invalid option '"+f.str(at)+"'")
 	return false
 }
 
@@ -143,7 +143,7 @@ func jsonSparse(f frame) int {
 
 func jsonEncode(f frame) int {
 	if f.L.GetTop() != 1 {
-		f.bad(1, "expected 1 argument")
+		f.badArgument(1, "expected 1 argument")
 	}
 	b := f.appendJSON(f.build[:0], f.L.Get(1), 0)
 	return f.pushBuilt(b)
@@ -160,7 +160,7 @@ func (f frame) appendJSON(b []byte, v lua.LValue, depth int) []byte {
 	case lua.LBool:
 		return strconv.AppendBool(b, bool(v))
 	case *lua.LTable:
-		return f.appendJSONTable(b, f.shown(v), depth+1)
+		return f.appendJSONTable(b, f.underlying(v), depth+1)
 	case *lua.LNilType:
 		return append(b, "null"...)
 	case *lua.LUserData:

@@ -48,7 +48,7 @@ type jsonParser struct {
 
 func jsonDecode(f frame) int {
 	if f.L.GetTop() != 1 {
-		f.bad(1, "expected 1 argument")
+		f.badArgument(1, "expected 1 argument")
 	}
 	p := &jsonParser{f: f, text: f.str(1)}
 	if len(p.text) >= 2 && (p.text[0] == 0 || p.text[1] == 0) {

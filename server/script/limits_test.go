@@ -46,7 +46,7 @@ func TestRunawayScriptsEnd(t *testing.T) {
 		{"return math.random(1, 1/0) .. string.rep('x', 1/0)", "ERR"},
 	} {
 		runtime.GC() // frees the memory of the previous script
-		got := eval(t, smallEngine(), &fake{}, c.text, 2)
+		got := eval(t, smallEngine(), &fakeHost{}, c.text, 2)
 		if !strings.HasPrefix(got, "-") || !strings.Contains(got, c.want) {
 			t.Errorf("%s: %.200q, want an error with %q", c.text, got, c.want)
 		}
@@ -73,7 +73,7 @@ func TestKillStopsEverything(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := e.Runner()
-		if r.Start(Job{Script: s, Proto: 2, Host: &quick{}}) {
+		if r.Start(Job{Script: s, Proto: 2, Host: &countingHost{}}) {
 			t.Errorf("%s: has ended in Start", text)
 			continue
 		}
@@ -98,7 +98,7 @@ func TestDetach(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := e.Runner()
-	h := &fake{}
+	h := &fakeHost{}
 	h.onCall = func() {
 		if len(h.calls) == 1 {
 			r.Detach()
@@ -132,7 +132,7 @@ func TestStatesDoNotLeak(t *testing.T) {
 		{"local t = {} for i = 1, 100 do ARGV[i] = i end return #ARGV", ":100\r\n"},
 		{"return #ARGV", ":0\r\n"},
 	} {
-		if got := eval(t, e, &fake{}, c.text, 2); !strings.HasPrefix(got, c.want) {
+		if got := eval(t, e, &fakeHost{}, c.text, 2); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: %q, want %q", c.text, got, c.want)
 		}
 	}
@@ -171,7 +171,7 @@ func TestHostPanics(t *testing.T) {
 			t.Errorf("the host's panic became %v", p)
 		}
 	}()
-	eval(t, newTestEngine(), &fake{onCall: func() { panic("broken") }}, "return redis.pcall('x')", 2)
+	eval(t, newTestEngine(), &fakeHost{onCall: func() { panic("broken") }}, "return redis.pcall('x')", 2)
 }
 
 // libraryFuzz runs a script that passes a fuzzed text to a library. The script
@@ -187,7 +187,7 @@ func libraryFuzz(f *testing.F, text string, seeds ...string) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		r := e.Runner()
-		if !r.Start(Job{Script: s, Args: [][]byte{data}, Proto: 2, Host: &quick{}}) {
+		if !r.Start(Job{Script: s, Args: [][]byte{data}, Proto: 2, Host: &countingHost{}}) {
 			r.Kill() // end the script, since it has run long enough
 			r.Finish()
 		}

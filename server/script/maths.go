@@ -30,7 +30,7 @@ var mathLibrary = library{
 		"sinh": unary(math.Sinh), "sqrt": unary(math.Sqrt), "tan": unary(math.Tan), "tanh": unary(math.Tanh),
 		"deg":   unary(func(x float64) float64 { return x / (math.Pi / 180) }),
 		"rad":   unary(func(x float64) float64 { return x * (math.Pi / 180) }),
-		"atan2": dyadic(math.Atan2), "fmod": dyadic(math.Mod), "mod": dyadic(math.Mod), "pow": dyadic(math.Pow),
+		"atan2": binaryOp(math.Atan2), "fmod": binaryOp(math.Mod), "mod": binaryOp(math.Mod), "pow": binaryOp(math.Pow),
 		"frexp": mathFrexp, "ldexp": mathLdexp, "modf": mathModf, "max": mathMax, "min": mathMin,
 		"random": mathRandom, "randomseed": mathRandomSeed,
 	},
@@ -41,7 +41,7 @@ func unary(compute func(float64) float64) function {
 	return func(f frame) int { return f.pushNumber(compute(f.num(1))) }
 }
 
-func dyadic(compute func(a, b float64) float64) function {
+func binaryOp(compute func(a, b float64) float64) function {
 	return func(f frame) int { return f.pushNumber(compute(f.num(1), f.num(2))) }
 }
 
@@ -89,7 +89,7 @@ func mathRandom(f frame) int {
 		f.fail("wrong number of arguments")
 	}
 	if low > high {
-		f.bad(f.L.GetTop(), "interval is empty")
+		f.badArgument(f.L.GetTop(), "interval is empty")
 	}
 	return f.pushNumber(math.Floor(r*float64(high-low+1)) + float64(low))
 }

@@ -27,7 +27,7 @@ const (
 func msgpackPack(f frame) int {
 	top := f.L.GetTop()
 	if top == 0 {
-		f.bad(0, "MessagePack pack needs input.")
+		f.badArgument(0, "MessagePack pack needs input.")
 	}
 	b := f.build[:0]
 	for i := 1; i <= top; i++ {
@@ -50,7 +50,7 @@ func (f frame) appendPacked(b []byte, v lua.LValue, depth int) []byte {
 		return append(b, 0xc2)
 	case *lua.LTable:
 		if depth < maxPackDepth {
-			return f.appendPackedTable(b, f.shown(v), depth)
+			return f.appendPackedTable(b, f.underlying(v), depth)
 		}
 	}
 	return append(b, 0xc0)

@@ -77,14 +77,14 @@ func (m *matcher) match(s, p int) int {
 			}
 			p = end + 1
 		case '*':
-			return m.most(s, p, end)
+			return m.greedy(s, p, end)
 		case '+':
 			if !one {
 				return -1
 			}
-			return m.most(s+1, p, end)
+			return m.greedy(s+1, p, end)
 		case '-':
-			return m.least(s, p, end)
+			return m.lazy(s, p, end)
 		default:
 			if !one {
 				return -1
@@ -109,13 +109,14 @@ func (m *matcher) special(s, p int) (end, next int) {
 		}
 		return s, next
 	}
-	return m.back(s, m.pattern[p]), p + 1
+	return m.backReference(s, m.pattern[p]), p + 1
 }
 
 // step counts a step of the matcher. It ends the matcher if the script must
 // stop.
 func (m *matcher) step() {
-	if m.steps++; m.steps%commandSteps == 0 {
+	m.steps++
+	if m.steps%commandSteps == 0 {
 		m.f.budget.spend(callInstructions)
 		if why := m.f.budget.err; why != nil {
 			m.f.fail("%s", why)
@@ -123,10 +124,10 @@ func (m *matcher) step() {
 	}
 }
 
-// most matches an item with '*' or '+'. The item is the part of the pattern
-// from p to end. most first tries as many repetitions as possible, and then
+// greedy matches an item with '*' or '+'. The item is the part of the pattern
+// from p to end. greedy first tries as many repetitions as possible, and then
 // fewer.
-func (m *matcher) most(s, p, end int) int {
+func (m *matcher) greedy(s, p, end int) int {
 	n := 0
 	for s+n < len(m.text) && m.single(m.text[s+n], p, end) {
 		n++
@@ -140,9 +141,9 @@ func (m *matcher) most(s, p, end int) int {
 	return -1
 }
 
-// least matches an item with '-'. The item is the part of the pattern from p to
-// end. least first tries no repetition, and then more.
-func (m *matcher) least(s, p, end int) int {
+// lazy matches an item with '-'. The item is the part of the pattern from p to
+// end. lazy first tries no repetition, and then more.
+func (m *matcher) lazy(s, p, end int) int {
 	for {
 		if e := m.match(s, end+1); e >= 0 {
 			return e
@@ -201,7 +202,8 @@ func (m *matcher) balanced(s, p int) int {
 	for i := s + 1; i < len(m.text); i++ {
 		switch m.text[i] {
 		case m.pattern[p+1]:
-			if opens--; opens == 0 {
+			opens--
+			if opens == 0 {
 				return i + 1
 			}
 		case m.pattern[p]:
@@ -228,9 +230,9 @@ func (m *matcher) frontier(s, p int) (next int, ok bool) {
 	return end, !m.set(before, p, end-1) && m.set(here, p, end-1)
 }
 
-// back matches %1 to %9, which stand for the text of an earlier capture. It
-// returns the position after the match, or -1.
-func (m *matcher) back(s int, digit byte) int {
+// backReference matches %1 to %9, which stand for the text of an earlier
+// capture. It returns the position after the match, or -1.
+func (m *matcher) backReference(s int, digit byte) int {
 	at := int(digit) - '1'
 	if at < 0 || at >= m.level || m.captures[at].size == captureOpen {
 		m.f.fail("invalid capture index")

@@ -42,7 +42,7 @@ func redisPcall(f frame) int {
 	if problem != nil {
 		return f.push(problem)
 	}
-	f.ask(args)
+	f.callHost(args)
 	v, _ := f.value(f.reply)
 	return f.push(v)
 }
@@ -55,7 +55,7 @@ func (f frame) mustRun() []byte {
 	if problem != nil {
 		f.raise(problem)
 	}
-	f.ask(args)
+	f.callHost(args)
 	if f.reply[0] == '-' {
 		v, _ := f.value(f.reply)
 		f.raise(v)
@@ -63,16 +63,16 @@ func (f frame) mustRun() []byte {
 	return f.reply
 }
 
-// ask runs a command through the Host, and stores the reply in f.reply. If the
-// Host panics, ask keeps the panic's value, and run raises the panic again.
-// Otherwise, Lua would treat the panic as an error of the script.
-func (f frame) ask(args [][]byte) {
+// callHost runs a command through the Host, and stores the reply in f.reply. If
+// the Host panics, callHost keeps the panic's value, and run raises the panic
+// again. Otherwise, Lua would treat the panic as an error of the script.
+func (f frame) callHost(args [][]byte) {
 	f.budget.spend(callInstructions)
 	returned := false
 	defer func() {
 		if !returned {
 			f.fault = recover()
-			f.budget.stop(errGiven)
+			f.budget.stop(errGivenUp)
 			f.reply = append(f.reply[:0], "-ERR\r\n"...)
 		}
 	}()

@@ -154,7 +154,7 @@ func (r *Runner) appendReply(out []byte, v lua.LValue, depth int) []byte {
 		}
 		return resp.AppendNull(out, proto)
 	case *lua.LTable:
-		return r.appendTable(out, r.shown(v), depth)
+		return r.appendTable(out, r.underlying(v), depth)
 	}
 	return resp.AppendNull(out, proto)
 }
@@ -245,7 +245,7 @@ var lineEnds = strings.NewReplacer("\r", " ", "\n", " ")
 // appendFailure appends the error reply for a script that ended with an error.
 func (r *Runner) appendFailure(out []byte, err error) []byte {
 	var message string
-	switch v := thrown(err).(type) {
+	switch v := errorValue(err).(type) {
 	case *lua.LTable:
 		message = "ERR unknown error"
 		if text, ok := stringField(v, "err"); ok {

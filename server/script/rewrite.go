@@ -210,7 +210,7 @@ func (w *rewriter) expr(e ast.Expr) ast.Expr {
 func (w *rewriter) attribute(e *ast.AttrGetExpr) ast.Expr {
 	object, isName := e.Object.(*ast.IdentExpr)
 	key, isString := e.Key.(*ast.StringExpr)
-	if isName && isString && !w.isLocal(object.Value) && isFlat[object.Value+"."+key.Value] {
+	if isName && isString && !w.isLocal(object.Value) && hasGlobalAlias[object.Value+"."+key.Value] {
 		return ident(object.Value+"."+key.Value, e)
 	}
 	e.Object, e.Key = w.expr(e.Object), w.expr(e.Key)

@@ -15,7 +15,7 @@ const (
 	maxCallDepth       = 20_000 // largest number of nested Lua functions, as LUAI_MAXCALLS in Redis
 	maxNativeDepth     = 200    // largest number of nested Go functions that call Lua, as LUAI_MAXCCALLS in Redis
 	keepBufferBytes    = 64 << 10
-	wornLooks          = 1000 // after a script with more calls of budget.look, the Lua state is not reused
+	maxReusableChecks  = 1000 // after a script with more calls of budget.check, the Lua state is not reused
 )
 
 // maxArrayIndex is the largest index in the array part of a Lua table. Without
@@ -57,7 +57,7 @@ type Runner struct {
 	fault       any   // value of a panic in the Host
 	detached    bool  // the script has run for long, so Start has returned
 	running     bool  // a script has begun, and has not ended yet
-	worn        bool  // the Lua state must not be used for another script
+	discard     bool  // the Lua state must not be used for another script
 	uses        int   // number of scripts that have used the Lua state
 	flushes     int64 // Engine.flushes when the Lua state was created
 	proto       int   // protocol version that the script has chosen with redis.setresp
@@ -128,7 +128,7 @@ func (r *Runner) Finish() {
 	for r.running {
 		r.resume()
 	}
-	r.worn = r.worn || r.budget.looks > wornLooks // a long script may have left much memory in use
+	r.discard = r.discard || r.budget.checks > maxReusableChecks // a long script may have left much memory in use
 }
 
 // Detach makes Start return now. Call it on the script's goroutine, for
@@ -168,14 +168,14 @@ func (r *Runner) Kill() (ok bool) {
 
 // GiveUp ends the running script before its next instruction. The Host calls it
 // from Call, to run the script again later. The present reply has no meaning.
-func (r *Runner) GiveUp() { r.budget.stop(errGiven) }
+func (r *Runner) GiveUp() { r.budget.stop(errGivenUp) }
 
 // Detached reports whether Start has returned before the end of the script.
 func (r *Runner) Detached() bool { return r.detached }
 
 // Stale reports whether the Lua state should not be used for another script.
 func (r *Runner) Stale() bool {
-	return r.worn || r.uses > maxReuses || r.flushes != r.engine.flushes.Load()
+	return r.discard || r.uses > maxReuses || r.flushes != r.engine.flushes.Load()
 }
 
 // Wrote reports whether the script has run a command that may have changed
@@ -210,7 +210,7 @@ func (r *Runner) run() {
 	}
 	r.job.Out = append(r.job.Out, r.result...)
 	if L.G.CurrentThread != nil && L.G.CurrentThread != L {
-		r.worn = true
+		r.discard = true
 	}
 	if r.seeded {
 		r.seeded, r.randomState = false, random

@@ -49,9 +49,9 @@ func allLibraries() []library {
 	}
 }
 
-// isFlat holds the names of library functions and constants, such as
+// hasGlobalAlias holds the names of library functions and constants, such as
 // "redis.call", that also exist as a global. See rewriter.
-var isFlat = map[string]bool{}
+var hasGlobalAlias = map[string]bool{}
 
 func init() {
 	for _, lib := range allLibraries() {
@@ -59,10 +59,10 @@ func init() {
 			continue
 		}
 		for name := range lib.functions {
-			isFlat[lib.name+"."+name] = true
+			hasGlobalAlias[lib.name+"."+name] = true
 		}
 		for name := range lib.constants {
-			isFlat[lib.name+"."+name] = true
+			hasGlobalAlias[lib.name+"."+name] = true
 		}
 	}
 }
@@ -156,9 +156,9 @@ func (r *Runner) readOnly(table *lua.LTable) *lua.LTable {
 	return shown
 }
 
-// shown returns the table that a read-only table shows. For other tables, it
+// underlying returns the table that a read-only table shows. For other tables, it
 // returns t itself.
-func (r *Runner) shown(t *lua.LTable) *lua.LTable {
+func (r *Runner) underlying(t *lua.LTable) *lua.LTable {
 	if t.Metatable != lua.LNil {
 		if real, ok := r.real[t]; ok {
 			return real
@@ -170,7 +170,7 @@ func (r *Runner) shown(t *lua.LTable) *lua.LTable {
 // writable returns t, or raises an error if t is a read-only table.
 func (f frame) writable(t *lua.LTable) *lua.LTable {
 	if t.Metatable != lua.LNil && f.real[t] != nil {
-		f.plain(errReadOnly)
+		f.failWithoutPosition(errReadOnly)
 	}
 	return t
 }

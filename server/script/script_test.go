@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// fake is a Host that returns prepared replies.
-type fake struct {
+// fakeHost is a Host that returns prepared replies.
+type fakeHost struct {
 	calls   []string
 	replies map[string]string // replies by the name of the command
 	wrote   bool
@@ -15,7 +15,7 @@ type fake struct {
 	logged  []string
 }
 
-func (h *fake) Call(args [][]byte, proto int, out []byte) ([]byte, bool) {
+func (h *fakeHost) Call(args [][]byte, proto int, out []byte) ([]byte, bool) {
 	var words []string
 	for _, a := range args {
 		words = append(words, string(a))
@@ -31,9 +31,11 @@ func (h *fake) Call(args [][]byte, proto int, out []byte) ([]byte, bool) {
 	return append(out, reply...), h.wrote
 }
 
-func (h *fake) Allowed(args [][]byte) (allowed, known bool) { return true, string(args[0]) != "nosuch" }
+func (h *fakeHost) Allowed(args [][]byte) (allowed, known bool) {
+	return true, string(args[0]) != "nosuch"
+}
 
-func (h *fake) Log(_ LogLevel, line string) { h.logged = append(h.logged, line) }
+func (h *fakeHost) Log(_ LogLevel, line string) { h.logged = append(h.logged, line) }
 
 func newTestEngine() *Engine {
 	start := time.Now()
@@ -74,7 +76,7 @@ func TestReplies(t *testing.T) {
 		{"return tostring(1e15)", "$5\r\n1e+15\r\n"},
 		{"return #ARGV", ":0\r\n"},
 	} {
-		if got := eval(t, e, &fake{}, c.text, 2); got != c.want {
+		if got := eval(t, e, &fakeHost{}, c.text, 2); got != c.want {
 			t.Errorf("%s: %q, want %q", c.text, got, c.want)
 		}
 	}
@@ -95,7 +97,7 @@ return {0, 0}`
 
 func BenchmarkLimiter(b *testing.B) {
 	e := newTestEngine()
-	h := &quick{}
+	h := &countingHost{}
 	s, err := e.Load([]byte(limiter), false)
 	if err != nil {
 		b.Fatal(err)
@@ -121,12 +123,12 @@ func BenchmarkLimiter(b *testing.B) {
 	}
 }
 
-// quick is a Host that does nothing but count calls.
-type quick struct{ n int }
+// countingHost is a Host that does nothing but count calls.
+type countingHost struct{ n int }
 
-func (h *quick) Call(args [][]byte, proto int, out []byte) ([]byte, bool) {
+func (h *countingHost) Call(args [][]byte, proto int, out []byte) ([]byte, bool) {
 	h.n++
 	return append(out, ":5\r\n"...), true
 }
-func (h *quick) Allowed([][]byte) (bool, bool) { return true, true }
-func (h *quick) Log(LogLevel, string)          {}
+func (h *countingHost) Allowed([][]byte) (bool, bool) { return true, true }
+func (h *countingHost) Log(LogLevel, string)          {}

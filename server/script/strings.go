@@ -45,7 +45,7 @@ func stringChar(f frame) int {
 	for i := 1; i <= f.L.GetTop(); i++ {
 		c := f.integer(i)
 		if c < 0 || c > 255 {
-			f.bad(i, "invalid value")
+			f.badArgument(i, "invalid value")
 		}
 		b = append(b, byte(c))
 	}
@@ -83,7 +83,7 @@ func stringRep(f frame) int {
 	if n > MaxStringBytes/len(s) {
 		f.fail("not enough memory")
 	}
-	f.room(n * len(s))
+	f.reserve(n * len(s))
 	return f.push(lua.LString(strings.Repeat(s, n)))
 }
 
@@ -188,7 +188,7 @@ func stringGsub(f frame) int {
 	switch with.Type() {
 	case lua.LTString, lua.LTNumber, lua.LTTable, lua.LTFunction:
 	default:
-		f.bad(3, "string/function/table expected")
+		f.badArgument(3, "string/function/table expected")
 	}
 	limit := f.optInt(4, len(s)+1)
 	p, anchored := strings.CutPrefix(p, "^")

@@ -85,7 +85,7 @@ func (l *layout) next() option {
 		l.align = align
 	case ' ', 's':
 	default:
-		l.f.bad(1, "invalid format option '"+string([]byte{letter})+"'")
+		l.f.badArgument(1, "invalid format option '"+string([]byte{letter})+"'")
 	}
 	return option{letter: letter}
 }
@@ -130,7 +130,7 @@ func structPack(f frame) int {
 				size = len(s)
 			}
 			if len(s) < size {
-				f.bad(arg+1, "string too short")
+				f.badArgument(arg+1, "string too short")
 			}
 			b = append(b, s[:size]...)
 			if o.letter == 's' {
@@ -165,9 +165,9 @@ func structSize(f frame) int {
 		o := l.next()
 		switch {
 		case o.letter == 's':
-			f.bad(1, "option 's' has no fixed size")
+			f.badArgument(1, "option 's' has no fixed size")
 		case o.letter == 'c' && o.size == 0:
-			f.bad(1, "option 'c0' has no fixed size")
+			f.badArgument(1, "option 'c0' has no fixed size")
 		}
 		total += l.padding(o, total)
 		if total > math.MaxInt32-o.size {
@@ -183,14 +183,14 @@ func structUnpack(f frame) int {
 	data := f.str(2)
 	at := f.optInt(3, 1) - 1
 	if at < 0 {
-		f.bad(3, "offset must be 1 or greater")
+		f.badArgument(3, "offset must be 1 or greater")
 	}
 	bottom := f.L.GetTop() // the results follow the arguments
 	for l.at < len(l.format) {
 		o := l.next()
 		at += l.padding(o, at)
 		if at > len(data) || o.size > len(data)-at {
-			f.bad(2, "data string too short")
+			f.badArgument(2, "data string too short")
 		}
 		f.checkStack(2, "too many results") // the value, and after the last value the end position
 		piece := data[at : at+o.size]
@@ -206,7 +206,7 @@ func structUnpack(f frame) int {
 			if size == 0 {
 				size = f.previousSize(f.L.GetTop() - bottom)
 				if size > len(data)-at {
-					f.bad(2, "data string too short")
+					f.badArgument(2, "data string too short")
 				}
 			}
 			f.L.Push(lua.LString(data[at : at+size]))
@@ -234,7 +234,7 @@ func (f frame) previousSize(n int) int {
 	}
 	f.L.Pop(1)
 	if size < 0 || size > MaxStringBytes {
-		f.bad(2, "data string too short")
+		f.badArgument(2, "data string too short")
 	}
 	return int(size)
 }

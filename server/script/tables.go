@@ -12,7 +12,7 @@ var tableLibrary = library{name: "table", functions: map[string]function{
 }}
 
 func tableConcat(f frame) int {
-	t := f.shown(f.table(1))
+	t := f.underlying(f.table(1))
 	separator := f.optStr(2, "")
 	first, last := f.optInt(3, 1), f.optInt(4, t.Len())
 	b := f.build[:0]
@@ -31,7 +31,7 @@ func tableConcat(f frame) int {
 }
 
 func tableForeach(f frame) int {
-	t := f.shown(f.table(1))
+	t := f.underlying(f.table(1))
 	visit := f.L.CheckFunction(2)
 	for key, value := t.Next(lua.LNil); key != lua.LNil; key, value = t.Next(key) {
 		f.pushAll(visit, key, value)
@@ -43,7 +43,7 @@ func tableForeach(f frame) int {
 }
 
 func tableForeachi(f frame) int {
-	t := f.shown(f.table(1))
+	t := f.underlying(f.table(1))
 	visit := f.L.CheckFunction(2)
 	for i := range t.Len() {
 		f.pushAll(visit, number(float64(i+1)), t.RawGetInt(i+1))
@@ -54,7 +54,7 @@ func tableForeachi(f frame) int {
 	return 0
 }
 
-func tableGetn(f frame) int { return f.pushNumber(float64(f.shown(f.table(1)).Len())) }
+func tableGetn(f frame) int { return f.pushNumber(float64(f.underlying(f.table(1)).Len())) }
 
 func tableSetn(f frame) int {
 	f.table(1)
@@ -64,7 +64,7 @@ func tableSetn(f frame) int {
 
 func tableMaxn(f frame) int {
 	most := 0.0
-	f.shown(f.table(1)).ForEach(func(key, _ lua.LValue) {
+	f.underlying(f.table(1)).ForEach(func(key, _ lua.LValue) {
 		if n, ok := key.(lua.LNumber); ok {
 			most = max(most, float64(n))
 		}
@@ -145,10 +145,10 @@ func (f frame) less(a, b lua.LValue) bool {
 		}
 	}
 	if a.Type() != b.Type() {
-		f.plain("attempt to compare %s with %s", a.Type(), b.Type())
+		f.failWithoutPosition("attempt to compare %s with %s", a.Type(), b.Type())
 	}
 	if a.Type() != lua.LTString && f.L.GetMetaField(a, "__lt") == lua.LNil {
-		f.plain("attempt to compare two %s values", a.Type())
+		f.failWithoutPosition("attempt to compare two %s values", a.Type())
 	}
 	return f.L.LessThan(a, b)
 }
