@@ -117,7 +117,7 @@ func getBit(c *Context) {
 		return
 	}
 	if value, _, ok := c.String(c.Args[1]); ok {
-		c.boolInt(bitAt(value, offset))
+		c.oneOrZero(bitAt(value, offset))
 	}
 }
 

@@ -180,9 +180,9 @@ func clientUnblock(c *Context) {
 	case w == nil:
 		c.Int(0)
 	case failing:
-		c.boolInt(w.Fail("UNBLOCKED client unblocked via CLIENT UNBLOCK"))
+		c.oneOrZero(w.Fail("UNBLOCKED client unblocked via CLIENT UNBLOCK"))
 	default:
-		c.boolInt(w.TimeOut())
+		c.oneOrZero(w.TimeOut())
 	}
 }
 

@@ -155,7 +155,7 @@ func rounded(millis, unitMillis int64) int64 {
 }
 
 func persist(c *Context) {
-	c.boolInt(c.persist(c.Args[1]))
+	c.oneOrZero(c.persist(c.Args[1]))
 }
 
 // persist removes the expiry of a key. It returns false if the key does not

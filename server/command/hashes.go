@@ -172,6 +172,6 @@ func hStrLen(c *Context) {
 func hExists(c *Context) {
 	if e, _, ok := c.collection(c.Args[1], store.Hash); ok {
 		_, found := fieldValue(e, c.Args[2])
-		c.boolInt(found)
+		c.oneOrZero(found)
 	}
 }

@@ -95,7 +95,7 @@ func pfAdd(c *Context) {
 		c.Error(err.Error())
 		return
 	}
-	c.boolInt(changed)
+	c.oneOrZero(changed)
 }
 
 func pfCount(c *Context) {
@@ -206,7 +206,7 @@ func pfDebug(c *Context) {
 			c.storeSketch(key, s)
 		}
 		if isWord(how, "todense") {
-			c.boolInt(!dense)
+			c.oneOrZero(!dense)
 			return
 		}
 		c.Array(hyperloglog.Len)

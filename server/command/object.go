@@ -59,7 +59,7 @@ func stringEncoding(e store.Entry) string {
 }
 
 // objectEntry looks up the key in the arguments of OBJECT. If the key does not
-// exist, peek replies with null and returns found = false.
+// exist, objectEntry replies with null and returns found = false.
 func (c *Context) objectEntry() (e store.Entry, found bool) {
 	e, found = c.TableOf(c.Args[2]).Peek(c.Args[2])
 	if !found {

@@ -195,5 +195,5 @@ func boolToInt(yes bool) int {
 	return 0
 }
 
-// boolInt replies with 1 for true and 0 for false.
-func (c *Context) boolInt(yes bool) { c.Int(int64(boolToInt(yes))) }
+// oneOrZero replies with 1 for true and 0 for false.
+func (c *Context) oneOrZero(yes bool) { c.Int(int64(boolToInt(yes))) }

@@ -147,7 +147,7 @@ func wideCommands(all []*Command) *regexp.Regexp {
 func scriptExists(c *Context) {
 	c.Array(len(c.Args) - 2)
 	for _, hash := range c.Args[2:] {
-		c.boolInt(c.scripting.engine.Lookup(hash) != nil)
+		c.oneOrZero(c.scripting.engine.Lookup(hash) != nil)
 	}
 }
 

@@ -127,7 +127,7 @@ func (c *Context) removeMembers(key []byte, e store.Entry, members [][]byte) (re
 
 func sIsMember(c *Context) {
 	if e, _, ok := c.collection(c.Args[1], store.Set); ok {
-		c.boolInt(setHas(e, c.Args[2]))
+		c.oneOrZero(setHas(e, c.Args[2]))
 	}
 }
 
@@ -138,7 +138,7 @@ func sMIsMember(c *Context) {
 	}
 	c.Array(len(c.Args) - 2)
 	for _, member := range c.Args[2:] {
-		c.boolInt(setHas(e, member))
+		c.oneOrZero(setHas(e, member))
 	}
 }
 

@@ -43,7 +43,7 @@ func sMove(c *Context) {
 	// has changed the table, and the first result is no longer valid.
 	source, _ := c.TableOf(from).Peek(from)
 	if string(from) == string(to) {
-		c.boolInt(setHas(source, member[0]))
+		c.oneOrZero(setHas(source, member[0]))
 		return
 	}
 	moved := c.removeMembers(from, source, member)

@@ -212,7 +212,7 @@ func (c *Context) release() {
 }
 
 // slotFull reports whether a slot of the command has no room for more data. If
-// so, full has replied with an error.
+// so, slotFull has replied with an error.
 func (c *Context) slotFull() bool {
 	for _, locked := range c.slots {
 		if c.Store.Full(locked.slot, int64(c.bytesIn)) {

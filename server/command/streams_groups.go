@@ -154,7 +154,7 @@ func xGroupDestroy(c *Context) {
 	if removed {
 		c.TableOf(c.Args[2]).Changed(c.Args[2]) // clients that are blocked for this group get an error
 	}
-	c.boolInt(removed)
+	c.oneOrZero(removed)
 }
 
 func xGroupCreateConsumer(c *Context) {
@@ -166,7 +166,7 @@ func xGroupCreateConsumer(c *Context) {
 	if created {
 		c.TableOf(c.Args[2]).ChangedUnwatched(c.Args[2])
 	}
-	c.boolInt(created)
+	c.oneOrZero(created)
 }
 
 func xGroupDelConsumer(c *Context) {
