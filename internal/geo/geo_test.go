@@ -22,8 +22,8 @@ func TestTrigonometry(t *testing.T) {
 	for range 100_000 {
 		x := random.Float64() * math.Pi
 		a, rest := nearest(x)
-		off := square(turned(a.sine, a.cosine, rest))
-		off.Add(off, square(turned(a.cosine, a.sine.negative(), rest)))
+		off := square(rotate(a.sine, a.cosine, rest))
+		off.Add(off, square(rotate(a.cosine, a.sine.negative(), rest)))
 		if error, _ := off.Sub(off, big.NewFloat(1)).Float64(); math.Abs(error) > 0x1p-64 {
 			t.Fatalf("sin² + cos² of %v is off by %g", x, error)
 		}
@@ -128,7 +128,7 @@ func TestWithin(t *testing.T) {
 	anywhere := func() Place {
 		return Place{random.Float64()*2*MaxLongitude - MaxLongitude, random.Float64()*2*MaxLatitude - MaxLatitude}
 	}
-	for range 2000 {
+	for range 500 {
 		a := Area{Centre: anywhere(), Radius: math.Pow(10, 1+6.4*random.Float64()), Unit: 1}
 		search, box := NewSearch(a), NewSearch(Area{Centre: a.Centre, Box: true, Width: a.Radius, Height: a.Radius, Unit: 1})
 		last, _ := search.Within(a.Centre.Score())

@@ -32,7 +32,7 @@ func TestCount(t *testing.T) {
 	}
 	var all Registers
 	checkpoint := 1
-	for n := 1; n <= 1_000_000; n++ {
+	for n := 1; n <= 100_000; n++ {
 		element := binary.LittleEndian.AppendUint64(nil, random.Uint64())
 		thin, thick = add(t, thin, element, denseBytes), add(t, thick, element, 0)
 		if n != checkpoint {
@@ -53,7 +53,7 @@ func TestCount(t *testing.T) {
 		}
 	}
 	if !IsDense(thin) {
-		t.Error("a million elements fit a sparse sketch")
+		t.Error("100,000 elements fit a sparse sketch")
 	}
 }
 

@@ -5,6 +5,7 @@ import "testing"
 // TestBlockingAnswersAsRedis runs conversations in which some clients wait
 // until others change a key. oracleWithClients describes the format.
 func TestBlockingAnswersAsRedis(t *testing.T) {
+	t.Parallel()
 	oracleWithClients(t, false, `
 		a! BLPOP k 0
 		b: LPUSH k x
@@ -169,6 +170,7 @@ func TestUnblocking(t *testing.T) {
 }
 
 func TestBlockingInAClusterAnswersAsRedis(t *testing.T) {
+	t.Parallel()
 	oracleWithClients(t, true, `
 		a! BLPOP {x}1 {x}2 0
 		b: LPUSH {x}2 v

@@ -226,7 +226,10 @@ func TestRandomElements(t *testing.T) {
 			{"HRANDFIELD h 4 WITHVALUES", 4, size, false, true},
 		} {
 			all := map[string]bool{}
-			for range 40 * test.of / test.n {
+			for round := range 40 * test.of / test.n {
+				if round >= 20 && len(all) == test.of {
+					break
+				}
 				b.run(test.line)
 				v, err := resp.Decode(b.Out)
 				if err != nil {

@@ -17,6 +17,7 @@ var measured = regexp.MustCompile(`usec=\d+,usec_per_call=[\d.]+`)
 // TestCountersAsRedis compares the numbers of commands and of errors in INFO
 // with Redis's.
 func TestCountersAsRedis(t *testing.T) {
+	t.Parallel()
 	commands := [][]string{
 		{"GET", "k"}, {"GET", "k"}, {"SET", "k", "v"}, {"GET"}, {"LPUSH", "k", "x"}, {"NOSUCH"},
 		{"EVALSHA", strings.Repeat("0", 40), "0"}, {"EVALSHA", strings.Repeat("1", 40), "1", "k"}, {"EVAL", "return 1", "x"},

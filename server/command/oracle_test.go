@@ -54,6 +54,9 @@ func oracle(t *testing.T, cluster bool, conversation string) {
 	options := []string{"--databases", "1", "--enable-debug-command", "yes"}
 	if cluster {
 		options = []string{"--enable-debug-command", "yes", "--cluster-enabled", "yes", "--cluster-announce-ip", "127.0.0.1"}
+		// If the cluster was down, Redis stays down for the node timeout, and at
+		// most for five seconds.
+		options = append(options, "--cluster-node-timeout", "500")
 	}
 	theirs := peer.Start(t, options...)
 	a, b := newSide(t, theirs, cluster), newSide(t, startNode(t, cluster), cluster)

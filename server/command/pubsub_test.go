@@ -117,6 +117,7 @@ func TestPubsubAnswersAsRedisInRESP3(t *testing.T) {
 }
 
 func TestShardedPubsubAnswersAsRedis(t *testing.T) {
+	t.Parallel()
 	oracleWithClients(t, true, `
 		~a: HELLO 3
 		a: SSUBSCRIBE x

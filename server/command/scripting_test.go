@@ -11,6 +11,7 @@ import (
 // with Redis's. For the file that ends with cluster.txt, both servers run in
 // cluster mode.
 func TestScriptsLikeRedis(t *testing.T) {
+	t.Parallel()
 	files, err := filepath.Glob("testdata/scripts/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)

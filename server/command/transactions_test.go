@@ -144,6 +144,7 @@ func TestTransactionsAnswerAsRedis(t *testing.T) {
 }
 
 func TestTransactionsAnswerAsRedisInACluster(t *testing.T) {
+	t.Parallel()
 	oracle(t, true, `
 		~CLUSTER ADDSLOTSRANGE 0 16383
 		!cluster_state:ok

@@ -57,7 +57,7 @@ SINTERCARD 2 {k}set {k}set2
 SUNIONSTORE {k}to {k}set {k}none
 SINTERSTORE {k}to {k}set {k}set2
 SDIFFSTORE {k}to {k}set {k}set2
-SORT {k}list ALPHA
+SORT {k}list BY nosort
 SORT_RO {k}set ALPHA LIMIT 0 1
 LRANGE {k}list 0 -1
 LREM {k}list 1 none

@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// smallEngine returns an engine that ends a script when the heap has grown a
-// little.
-func smallEngine() *Engine {
+// limitedEngine returns an engine that ends a script when the heap has grown by
+// memoryBytes.
+func limitedEngine(memoryBytes int64) *Engine {
 	start := time.Now()
-	return NewEngine(Config{Clock: func() int64 { return int64(time.Since(start)) }, MemoryBytes: 16 << 20})
+	return NewEngine(Config{Clock: func() int64 { return int64(time.Since(start)) }, MemoryBytes: memoryBytes})
 }
 
 // TestRunawayScriptsEnd runs scripts that use memory, stack or time without
@@ -22,10 +22,10 @@ func TestRunawayScriptsEnd(t *testing.T) {
 		{"local s = 'x' while true do s = s .. s end", "memory"},
 		{"local s = string.rep('x', 1e6) while true do s = s .. s .. s end", "memory"},
 		{"return string.rep('x', 1e12)", "not enough memory"},
-		{"return (string.rep('x', 1e6):gsub('x', string.rep('y', 1e6)))", "memory"},
+		{"return (string.rep('x', 1e6):gsub('x', string.rep('y', 1e4)))", "memory"},
 		{"local t = {} for i = 1, 1e9 do t[i] = 'a' .. i end", "too much memory"},
 		{"local t = {} local n = 0 while true do n = n + 1 t['k' .. n] = {} end", "too much memory"},
-		{"local t = {} while true do local u = {} u[400000] = 1 t[#t + 1] = u end", "too much memory"},
+		{"local t = {} while true do local u = {} u[50000] = 1 t[#t + 1] = u end", "too much memory"},
 		{"local t = {} while true do t[#t + 1] = coroutine.create(function() end) end", "too much memory"},
 		{"local t = {} while true do t[#t + 1] = string.rep('x', 1e6) end", "too much memory"},
 		{"local function f() return 1 + f() end return f()", "stack overflow"},
@@ -40,13 +40,17 @@ func TestRunawayScriptsEnd(t *testing.T) {
 		{"return {unpack({}, 1, 1e8)}", "too many results to unpack"},
 		{"return cjson.decode(string.rep('[', 1e6))", "too many nested"},
 		{"return cmsgpack.unpack(string.rep('\\145', 1e6))", "stack overflow"},
-		{"return table.concat({string.rep('x', 1e8), string.rep('x', 1e8), string.rep('x', 1e8)})", "memory"},
+		{"return table.concat({string.rep('x', 2e7), string.rep('x', 2e7), string.rep('x', 2e7)})", "memory"},
 		{"return string.match(string.rep('(', 100), string.rep('(', 100))", "too many captures"},
 		{"return string.match(string.rep('a', 30000), string.rep('a?', 30000) .. 'b')", "pattern too complex"},
 		{"return math.random(1, 1/0) .. string.rep('x', 1/0)", "ERR"},
 	} {
 		runtime.GC() // frees the memory of the previous script
-		got := eval(t, smallEngine(), &fakeHost{}, c.text, 2)
+		limit := int64(16 << 20)
+		if strings.Contains(c.want, "memory") { // reach the limit sooner
+			limit = 2 << 20
+		}
+		got := eval(t, limitedEngine(limit), &fakeHost{}, c.text, 2)
 		if !strings.HasPrefix(got, "-") || !strings.Contains(got, c.want) {
 			t.Errorf("%s: %.200q, want an error with %q", c.text, got, c.want)
 		}
@@ -180,7 +184,7 @@ func libraryFuzz(f *testing.F, text string, seeds ...string) {
 	for _, s := range seeds {
 		f.Add([]byte(s))
 	}
-	e := smallEngine()
+	e := limitedEngine(16 << 20)
 	s, err := e.Load([]byte(text), true)
 	if err != nil {
 		f.Fatal(err)
