@@ -21,30 +21,17 @@ func from(p Place) origin {
 	return origin{p.Longitude * radian, latitude, cosine(latitude)}
 }
 
+// to returns the distance to a place in metres, by the haversine formula.
 func (o origin) to(p Place) float64 {
-	a, northward := o.haversine(p)
-	if a < 0 {
-		return northward
-	}
-	return alongCircle(a)
-}
-
-// haversine returns the square of half the chord between two places on a sphere
-// of radius 1. If both places have the same longitude, it returns -1 and their
-// distance in metres instead.
-func (o origin) haversine(p Place) (a, northward float64) {
 	v := sine((p.Longitude*radian - o.longitude) / 2)
 	latitude := p.Latitude * radian
-	if v == 0 {
-		return -1, earthRadius * math.Abs(latitude-o.latitude)
+	if v == 0 { // both places have the same longitude
+		return earthRadius * math.Abs(latitude-o.latitude)
 	}
 	u := sine((latitude - o.latitude) / 2)
-	return float64(u*u) + float64(o.cosine*cosine(latitude)*v*v), 0
+	haversine := float64(u*u) + float64(o.cosine*cosine(latitude)*v*v)
+	return 2 * earthRadius * arcsine(math.Sqrt(min(haversine, 1))) // for opposite places, rounding can give more than 1
 }
-
-// alongCircle converts a haversine to a distance in metres. For opposite
-// places, rounding can make the haversine greater than 1.
-func alongCircle(a float64) float64 { return 2 * earthRadius * arcsine(math.Sqrt(min(a, 1))) }
 
 // The results of package math are off by up to one unit in the last place,
 // which would show in stored distances. Redis uses C's functions, which nearly
@@ -104,9 +91,9 @@ func nearest(x float64) (a *angle, rest float64) {
 	return &angles[i], x - float64(i)/angleParts
 }
 
-// turned returns a·cos h + b·sin h. The angle h is at most half of
+// rotate returns a·cos h + b·sin h. The angle h is at most half of
 // 1/angleParts.
-func turned(a, b exact, h float64) exact {
+func rotate(a, b exact, h float64) exact {
 	q := h * h
 	cosine := q * (-1.0/2 + q*(1.0/24-q/720))     // cos h - 1
 	sine := h * q * (-1.0/6 + q*(1.0/120-q/5040)) // sin h - h
@@ -120,7 +107,7 @@ func turned(a, b exact, h float64) exact {
 
 func exactSine(x float64) exact {
 	a, rest := nearest(x)
-	return turned(a.sine, a.cosine, rest)
+	return rotate(a.sine, a.cosine, rest)
 }
 
 // sine returns the sine of an angle between -pi and pi.
@@ -129,7 +116,7 @@ func sine(x float64) float64 { return math.Copysign(exactSine(math.Abs(x)).value
 // cosine returns the cosine of an angle between -pi and pi.
 func cosine(x float64) float64 {
 	a, rest := nearest(math.Abs(x))
-	return turned(a.cosine, a.sine.negative(), rest).value
+	return rotate(a.cosine, a.sine.negative(), rest).value
 }
 
 // quickSine returns the sine of an angle between -pi and pi with a relative error

@@ -39,11 +39,6 @@ type AppendOnlyState struct {
 	DelayedWrites         int64 // number of writes that a slow sync has delayed
 }
 
-// appendOnlyCommands returns the commands of the append-only file.
-func appendOnlyCommands() []Command {
-	return []Command{{Name: "bgrewriteaof", Arity: 1, Flags: Admin | NoScript | NoAsyncLoading, Run: rewriteAppendOnly}}
-}
-
 func rewriteAppendOnly(c *Context) {
 	if c.AppendOnly == nil {
 		c.Error("ERR this node has no append-only file")
@@ -69,13 +64,13 @@ func (c *Context) appendOnlyState() AppendOnlyState {
 }
 
 // infoAppendOnly writes the lines about the append-only file to the section
-// persistence of INFO.
+// persistence of INFO. As in Redis, two lines about modules are among them.
 func infoAppendOnly(p *infoPage) {
 	s := p.appendOnlyState()
 	p.lines(
-		"aof_enabled", digit(s.On),
-		"aof_rewrite_in_progress", digit(s.Rewriting),
-		"aof_rewrite_scheduled", digit(s.Scheduled),
+		"aof_enabled", boolToInt(s.On),
+		"aof_rewrite_in_progress", boolToInt(s.Rewriting),
+		"aof_rewrite_scheduled", boolToInt(s.Scheduled),
 		"aof_last_rewrite_time_sec", s.LastRewriteSeconds,
 		"aof_current_rewrite_time_sec", s.CurrentRewriteSeconds,
 		"aof_last_bgrewrite_status", okUnless(s.LastRewriteFailed),
@@ -86,19 +81,14 @@ func infoAppendOnly(p *infoPage) {
 	if s.Fault != "" {
 		p.line("aof_last_write_error", s.Fault)
 	}
-	p.line("aof_last_cow_size", 0)
-}
-
-// infoAppendOnlySizes writes the lines of INFO that appear only while the
-// append-only file is on.
-func infoAppendOnlySizes(p *infoPage) {
-	if s := p.appendOnlyState(); s.On {
+	p.lines("aof_last_cow_size", 0, "module_fork_in_progress", 0, "module_fork_last_cow_size", 0)
+	if s.On {
 		p.lines(
 			"aof_current_size", s.Bytes,
 			"aof_base_size", s.BaseBytes,
 			"aof_pending_rewrite", 0,
 			"aof_buffer_length", s.BufferBytes,
-			"aof_pending_bio_fsync", digit(s.Syncing),
+			"aof_pending_bio_fsync", boolToInt(s.Syncing),
 			"aof_delayed_fsync", s.DelayedWrites,
 		)
 	}

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 	"slotbench/server/store"
 	"slotbench/server/topology"
@@ -141,12 +142,8 @@ const errSlot = "ERR Invalid or out of range slot"
 // slotArg parses an argument that must be a slot number below count. If ok is
 // false, slotArg has replied with an error.
 func (c *Context) slotArg(at int, count slot.Count) (s slot.Slot, ok bool) {
-	n, ok := parseInt(c.Args[at])
-	if !ok || n < 0 || n >= int64(count) {
-		c.Error(errSlot)
-		return 0, false
-	}
-	return slot.Slot(n), true
+	n, ok := c.validInt(at, 0, int64(count)-1, errSlot)
+	return slot.Slot(n), ok
 }
 
 func (c *Context) slotArgs() (slots []slot.Slot, ok bool) {
@@ -219,7 +216,7 @@ func setSlot(c *Context) {
 		return
 	}
 	for _, s := range c.Store.Count().Sharing(named) {
-		along, err := c.movedAlong(s, named)
+		along, err := c.alreadyMoved(s, named)
 		if !along && err == nil {
 			err = change(s)
 		}
@@ -231,15 +228,15 @@ func setSlot(c *Context) {
 	c.OK()
 }
 
-// movedAlong reports whether a slot has already moved, so that CLUSTER SETSLOT
+// alreadyMoved reports whether a slot has already moved, so that CLUSTER SETSLOT
 // need not change it.
 //
 // If a cluster has fewer slots than the protocol, each of its slots contains
 // several slots of the protocol. These move together, but programs such as
 // redis-cli move them one after the other. For all but the first one,
-// movedAlong returns true. It returns an error if the slot now belongs to a
+// alreadyMoved returns true. It returns an error if the slot now belongs to a
 // node that the command does not concern.
-func (c *Context) movedAlong(s, named slot.Slot) (bool, error) {
+func (c *Context) alreadyMoved(s, named slot.Slot) (bool, error) {
 	if c.Store.Count() >= slot.DefaultCount || isWord(c.Args[3], "stable") {
 		return false, nil
 	}
@@ -260,38 +257,31 @@ func (c *Context) movedAlong(s, named slot.Slot) (bool, error) {
 func keySlot(c *Context) { c.Int(int64(slot.Of(c.Args[2]))) }
 
 func countKeysInSlot(c *Context) {
-	n, ok := c.IntArg(2)
-	switch {
-	case !ok:
-	case n < 0 || n >= int64(slot.DefaultCount):
-		c.Error("ERR Invalid slot")
-	default:
+	if n, ok := c.intBetween(2, 0, int64(slot.DefaultCount)-1, "ERR Invalid slot"); ok {
 		c.Int(c.keysInProtocolSlot(slot.Slot(n)))
 	}
 }
 
 // keysInProtocolSlot returns the number of keys in a slot of the protocol.
-func (c *Context) keysInProtocolSlot(named slot.Slot) (keys int64) {
+func (c *Context) keysInProtocolSlot(named slot.Slot) int64 {
 	n := c.Store.Count()
-	for _, s := range n.Sharing(named) {
-		if n >= slot.DefaultCount {
-			keys += c.keysIn(s)
-			continue
-		}
-		t := c.Store.Lock(s, c.NowMillis)
-		eachKey(t, func(key []byte, _ store.Entry) {
-			if slot.Of(key) == named {
-				keys++
-			}
-		})
-		c.Store.Unlock(s)
+	if n >= slot.DefaultCount {
+		return lists.SumOf(n.Sharing(named), c.keysIn)
 	}
-	return keys
+	return c.countKeys(n.Sharing(named)[0], func(key []byte) bool { return slot.Of(key) == named })
 }
 
-// countedAtMost is the largest number of keys in a slot for which keysIn reads
+// countKeys reads every key of a slot, and counts those for which match returns
+// true.
+func (c *Context) countKeys(s slot.Slot, match func(key []byte) bool) (n int64) {
+	defer c.Store.Unlock(s)
+	eachKey(c.Store.Lock(s, c.NowMillis), func(key []byte, _ store.Entry) { n += int64(boolToInt(match(key))) })
+	return n
+}
+
+// maxCountedKeys is the largest number of keys in a slot for which keysIn reads
 // every key.
-const countedAtMost = 1000
+const maxCountedKeys = 1000
 
 // keysIn returns the number of keys in a slot. If the slot has few keys, keysIn
 // does not count expired ones. GETKEYSINSLOT does not return expired keys
@@ -299,13 +289,10 @@ const countedAtMost = 1000
 // for keys that it never gets.
 func (c *Context) keysIn(s slot.Slot) int64 {
 	a := c.Store.Account(s)
-	if a.Expiring == 0 || a.Keys > countedAtMost {
+	if a.Expiring == 0 || a.Keys > maxCountedKeys {
 		return a.Keys
 	}
-	t, n := c.Store.Lock(s, c.NowMillis), int64(0)
-	eachKey(t, func([]byte, store.Entry) { n++ })
-	c.Store.Unlock(s)
-	return n
+	return c.countKeys(s, func([]byte) bool { return true })
 }
 
 func getKeysInSlot(c *Context) {

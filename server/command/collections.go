@@ -41,9 +41,8 @@ func eachElement(e store.Entry, visit func(element []byte) bool) {
 	}
 	switch {
 	case e.Type == store.SortedSet:
-		var z zset
-		z.hold(e)
-		z.eachFrom(0, false, func(member []byte, _ float64) bool { return visit(member) })
+		z := zsetOf(e)
+		z.eachFrom(0, func(member []byte, _ float64) bool { return visit(member) })
 	case len(e.Value) == 0:
 	case e.Type == store.Set && e.Form == store.Intset:
 		for i := range value.IntsetLen(e.Value) {
@@ -74,9 +73,9 @@ func (c *Context) collection(key []byte, want store.Type) (e store.Entry, found,
 	return e, found, true
 }
 
-// settleObject must be called after a command has changed a large value in
+// finishChange must be called after a command has changed a large value in
 // place. It deletes the key if the value is now empty.
-func settleObject(table store.Table, key []byte, changed, empty bool) {
+func finishChange(table store.Table, key []byte, changed, empty bool) {
 	switch {
 	case empty:
 		table.Delete(key)
@@ -97,12 +96,12 @@ func repack(lp []byte, at, count int, add ...[]byte) []byte {
 	return lp[:before+edit.Grow()]
 }
 
-// maxPackBytes is the largest buffer that keepPack keeps.
+// maxPackBytes is the largest buffer that recyclePack keeps.
 const maxPackBytes = 64 << 10
 
-// keepPack keeps the buffer in which a command has built a listpack, so that
+// recyclePack keeps the buffer in which a command has built a listpack, so that
 // the next command can use it again.
-func (c *Context) keepPack(pack []byte) {
+func (c *Context) recyclePack(pack []byte) {
 	if cap(pack) <= maxPackBytes {
 		c.pack = pack
 	}

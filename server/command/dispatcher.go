@@ -1,10 +1,12 @@
 package command
 
 import (
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"slotbench/internal/slot"
 	"slotbench/server/store"
 )
 
@@ -22,21 +24,21 @@ type Dispatcher struct {
 	occupied occupancy
 	blocked  blocked
 	paused   pause
-	// ending is closed by SHUTDOWN ABORT. It is nil, except while SHUTDOWN
-	// waits for replicas.
-	ending     atomic.Pointer[chan struct{}]
-	monitors   monitors
-	slow       slowlog
-	pubsub     pubsub
-	rerouted   atomic.Bool // the topology has changed since the last call of settle
-	ticking    sync.Mutex
-	ticker     *Context // only Tick uses this Context
-	oldWatches oldWatches
-	scripting  scripting
-	mu         sync.Mutex
-	stats      []*Stats
-	latency    latencyMonitor
-	vitals     vitals
+	// shutdownAborted is closed by SHUTDOWN ABORT. It is nil, except while
+	// SHUTDOWN waits for replicas.
+	shutdownAborted atomic.Pointer[chan struct{}]
+	monitors        monitors
+	slow            slowlog
+	pubsub          pubsub
+	rerouted        atomic.Bool // the topology has changed since the last call of settle
+	ticking         sync.Mutex
+	ticker          *Context // only Tick uses this Context
+	oldWatches      oldWatches
+	scripting       scripting
+	mu              sync.Mutex
+	stats           []*Stats
+	latency         latencyMonitor
+	vitals          vitals
 	// plainBytes is set by DEBUG QUICKLIST-PACKED-THRESHOLD, and passed to
 	// value.List.SetPlainBytes.
 	plainBytes atomic.Int64
@@ -53,10 +55,10 @@ type Dispatcher struct {
 	localKeys localKeys
 	listings  listings
 	arrivals  arrivals
-	// repeating is used as a lock: it has room for a single element. An Applier
+	// applying is used as a lock: it has room for a single element. An Applier
 	// holds the lock until its changes are in the journal. Moment holds the
 	// lock while it runs.
-	repeating chan struct{}
+	applying chan struct{}
 }
 
 // Each alert bit stands for a condition that is rare. Most commands check all
@@ -117,17 +119,92 @@ func NewDispatcher(config Config) *Dispatcher {
 	if config.Go == nil {
 		config.Go = func(do func()) { go do() }
 	}
+	if config.MigrateLinks == nil {
+		config.MigrateLinks = func() int { return 0 }
+	}
 	if config.NowMillis == nil {
 		config.NowMillis = func() int64 { return time.Now().UnixMilli() }
 	}
-	d := &Dispatcher{Config: config, table: newTable(append(groups(), config.Commands)), repeating: make(chan struct{}, 1)}
+	d := &Dispatcher{Config: config, table: newTable(append(groups(), config.Commands)), applying: make(chan struct{}, 1)}
+	d.blocked.queues = make(map[string]*waitQueue)
+	d.blocked.waiters = make(map[int64]*Waiter)
+	d.localKeys.names = make(map[string]struct{})
+	d.monitors.clients = make(map[int64]func([]byte))
+	d.occupied.slots = make(map[slot.Slot]int)
 	d.SetSlowLog(DefaultSlowMicros, DefaultSlowEntries)
-	d.arena, _ = config.Store.(*store.Arena)
-	d.openEviction()
+	if arena, ok := config.Store.(*store.Arena); ok {
+		d.arena, d.eviction.evictor = arena, store.NewEvictor(arena, rand.Uint64, d.mayEvict)
+	}
 	d.scripting.open(d)
 	if watched, ok := config.Router.(interface{ OnChange(func()) }); ok {
 		watched.OnChange(d.topologyChanged)
 	}
 	d.vitals.startup = readMemory().used + d.footprint().Used
 	return d
+}
+
+// Config holds the parts of the server that a Dispatcher uses.
+type Config struct {
+	Store  store.Store
+	Router Router // finds the owner of a slot; nil: this is a standalone server
+	// Cluster changes the topology. It is nil on a standalone server. If it is
+	// not nil, Router is the same object.
+	Cluster Cluster
+	// Migrate runs the command MIGRATE. found reports whether any of the keys
+	// existed.
+	Migrate func(Migration) (found bool, err error)
+	// MigrateLinks returns the number of connections that MIGRATE keeps open to
+	// use again. Nil means 0.
+	MigrateLinks func() int
+	// Flights holds the keys that MIGRATE is moving at present. Nil means that
+	// there are never any.
+	Flights *Flights
+	Node    Node
+	// Clock returns a monotonic time in nanoseconds. It measures how long
+	// commands take.
+	Clock func() int64
+	// Done is closed when the server shuts down. Commands that wait off the
+	// event loop then stop waiting.
+	Done <-chan struct{}
+	// Stir makes the server call Tick soon, even if no command arrives. Stir
+	// returns at once. It may be nil if the server calls Tick often in any
+	// case.
+	Stir func()
+	// Journal receives the changes that replicas and the append-only file need.
+	// It receives nothing before RecordChanges is called. Nil discards the
+	// changes.
+	Journal Journal
+	// SlotMigrations moves whole slots to other nodes. Nil means that the
+	// server cannot do so.
+	SlotMigrations SlotMigrations
+	// Lease reports whether the node may still serve clients at the given time.
+	// Each event loop calls it at the beginning and the end of a round. After
+	// Lease has returned false, the Router refuses the commands of clients. Nil
+	// means that the node may always serve them.
+	Lease func(now time.Time) bool
+	// BeforeReplies completes the work that must be done before a client
+	// receives OK, such as writing to disk. After an event loop has run the
+	// commands of a round, it calls BeforeReplies before it writes the replies.
+	// It does so only if the journal has changed. After an error, the server
+	// ends without sending the replies. BeforeReplies may be nil.
+	BeforeReplies func() error
+	// Replication sends changes to this node's replicas. Following receives the
+	// changes of a primary. Both may be nil.
+	Replication Replication
+	Following   Following
+	// Persistence writes and reads the snapshot file. It may be nil.
+	Persistence Persistence
+	// AppendOnly writes and reads the append-only file. It may be nil.
+	AppendOnly AppendOnly
+	// Go calls `do` on another goroutine. The server does not end before `do`
+	// has returned. If Go is nil, a new goroutine calls `do`.
+	Go func(do func())
+	// NowMillis returns the Unix time for work off the event loops. Nil means
+	// the system's clock.
+	NowMillis func() int64
+	// Attach receives the dispatcher before the server accepts the first
+	// connection. It may be nil.
+	Attach func(*Dispatcher)
+	// Commands holds additional commands, which tests use.
+	Commands []Command
 }

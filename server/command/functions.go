@@ -37,13 +37,14 @@ func functionList(c *Context) {
 		case !withCode && isWord(word, "withcode"):
 			withCode = true
 		case !named && isWord(word, "libraryname"):
-			if at++; at == len(c.Args) {
+			at++
+			if at == len(c.Args) {
 				c.Error("ERR library name argument was not given")
 				return
 			}
 			named = true
 		default:
-			c.Errorf("ERR Unknown argument %s", quoted(word, maxQuotedBytes))
+			c.Errorf("ERR Unknown argument %s", excerpt(word))
 			return
 		}
 	}

@@ -48,8 +48,8 @@ func exists(c *Context) {
 	n := int64(0)
 	for _, key := range c.Args[1:] {
 		_, found := c.TableOf(key).Peek(key)
-		c.count(found)
-		n += int64(digit(found))
+		c.countLookup(found)
+		n += int64(boolToInt(found))
 	}
 	c.Int(n)
 }
@@ -66,7 +66,7 @@ func touch(c *Context) {
 
 func typeOf(c *Context) {
 	e, found := c.TableOf(c.Args[1]).Peek(c.Args[1])
-	c.count(found)
+	c.countLookup(found)
 	c.Simple(e.Type.String())
 }
 
@@ -164,11 +164,7 @@ func copyKey(c *Context) {
 // dbArg parses an argument that must be the number of a database. If ok is
 // false, dbArg has replied with an error.
 func (c *Context) dbArg(at int) (n int64, ok bool) {
-	if n, ok = c.IntArg(at); ok && n != int64(int32(n)) {
-		c.Errorf("ERR value is out of range, value must between %d and %d", math.MinInt32, math.MaxInt32)
-		return n, false
-	}
-	return n, ok
+	return c.intBetween(at, math.MinInt32, math.MaxInt32, "ERR value is out of range, value must between -2147483648 and 2147483647")
 }
 
 func move(c *Context) {
@@ -207,4 +203,30 @@ func randomKey(c *Context) {
 		}
 	}
 	c.Null()
+}
+
+// Redis frees an unlinked value in the background if it consists of more than
+// lazyParts allocations. Otherwise, Redis frees it at once.
+const lazyParts = 64
+
+// freedLazily reports whether Redis would free a value in the background after
+// UNLINK.
+func freedLazily(o store.Object) bool {
+	parts := 0
+	switch o := o.(type) {
+	case nil:
+	case *value.List:
+		parts = o.Nodes()
+	case *value.Stream:
+		if groups := o.Groups(); len(groups) > 0 {
+			parts = len(groups) * (1 + groups[0].Pending())
+		}
+		if parts+o.Nodes() > lazyParts {
+			return true
+		}
+		parts += int(o.RadixNodes())
+	default:
+		parts = elements(store.Entry{Object: o})
+	}
+	return parts > lazyParts
 }

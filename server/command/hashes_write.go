@@ -84,12 +84,12 @@ func (c *Context) setFields(key []byte, e store.Entry, pairs [][]byte) (added in
 				added++
 			}
 			if listpack.Len(lp)/2 > limits.HashEntries {
-				c.keepPack(lp)
+				c.recyclePack(lp)
 				return added + c.setLarge(key, e, lp, rest[2:])
 			}
 		}
 	}
-	c.keepPack(lp)
+	c.recyclePack(lp)
 	if e.Type == store.None {
 		table.Set(key, store.Entry{Type: store.Hash, Value: lp})
 	} else {
@@ -122,12 +122,10 @@ func setAll(h *value.Hash, pairs [][]byte) (added int64) {
 // pairs are not in lp.
 func (c *Context) setLarge(key []byte, e store.Entry, lp []byte, pairs [][]byte) (added int64) {
 	h := value.NewHash()
-	if len(lp) > 0 {
-		eachField(store.Entry{Value: lp}, func(field, value listpack.Value) {
-			var a, b [maxIntBytes]byte
-			h.Set(field.Bytes(a[:]), value.Bytes(b[:]))
-		})
-	}
+	eachField(store.Entry{Value: lp}, func(field, value listpack.Value) {
+		var a, b [maxIntBytes]byte
+		h.Set(field.Bytes(a[:]), value.Bytes(b[:]))
+	})
 	added = setAll(h, pairs)
 	c.TableOf(key).Set(key, store.Entry{Type: store.Hash, Object: h, ExpireAtMillis: e.ExpireAtMillis})
 	return added
@@ -199,7 +197,7 @@ func hDel(c *Context) {
 				removed++
 			}
 		}
-		settleObject(table, key, removed > 0, h.Len() == 0)
+		finishChange(table, key, removed > 0, h.Len() == 0)
 		c.Int(removed)
 		return
 	}
@@ -210,7 +208,7 @@ func hDel(c *Context) {
 			removed++
 		}
 	}
-	c.keepPack(lp)
+	c.recyclePack(lp)
 	switch {
 	case len(lp) == listpack.EmptyBytes:
 		table.Delete(key)
@@ -232,7 +230,8 @@ func hIncrBy(c *Context) {
 	}
 	n := int64(0)
 	if v, found := fieldValue(e, field); found {
-		if n = v.Int; !v.IsInt {
+		n = v.Int
+		if !v.IsInt {
 			if n, ok = parseInt(v.Text); !ok {
 				c.Error("ERR hash value is not an integer")
 				return

@@ -1,6 +1,12 @@
 package command
 
-import "strconv"
+import (
+	"bytes"
+	"strconv"
+	"strings"
+
+	"slotbench/server/store"
+)
 
 func (c *Context) pushCommand(toHead, ifPresent bool) {
 	l, ok := c.list(c.Args[1])
@@ -20,13 +26,11 @@ func (c *Context) popCommand(fromHead bool) {
 		c.wrongCount(c.Command)
 		return
 	}
-	count, several := int64(1), len(c.Args) == 3
-	if several {
-		var ok bool
-		if count, ok = c.countArg(2); !ok {
-			return
-		}
+	count, ok := c.popCount()
+	if !ok {
+		return
 	}
+	several := len(c.Args) == 3
 	l, ok := c.list(c.Args[1])
 	switch {
 	case !ok:
@@ -93,29 +97,25 @@ type multiPop struct {
 // or RIGHT for lists, and MIN or MAX for sorted sets. If ok is false,
 // c.multiPop has replied with an error.
 func (c *Context) multiPop(at int, first, last string) (m multiPop, ok bool) {
-	n, ok := parseInt(c.Args[at])
-	if !ok || n < 1 {
-		c.Error("ERR numkeys should be greater than 0")
+	n, ok := c.validInt(at, 1, noLimit, errNumKeys)
+	if !ok {
 		return m, false
 	}
-	args := c.Args[at+1:]
-	if n >= int64(len(args)) { // at least one argument must follow the keys
+	if n >= int64(len(c.Args)-at-1) { // at least one argument must follow the keys
 		c.Error(errSyntax)
 		return m, false
 	}
-	m.keys, args = args[:n], args[n:]
-	m.last = isWord(args[0], last)
-	if !m.last && !isWord(args[0], first) {
-		c.Error(errSyntax)
+	end := at + 1 + int(n)
+	m.keys = c.Args[at+1 : end]
+	if m.last, ok = c.eitherArg(end, last, first); !ok {
 		return m, false
 	}
-	for args = args[1:]; len(args) > 0; args = args[2:] {
-		if m.count != 0 || !isWord(args[0], "count") || len(args) < 2 {
+	for at = end + 1; at < len(c.Args); at += 2 {
+		if m.count != 0 || !isWord(c.Args[at], "count") || at+1 == len(c.Args) {
 			c.Error(errSyntax)
 			return m, false
 		}
-		if m.count, ok = parseInt(args[1]); !ok || m.count < 1 {
-			c.Error("ERR count should be greater than 0")
+		if m.count, ok = c.validInt(at+1, 1, noLimit, "ERR count should be greater than 0"); !ok {
 			return m, false
 		}
 	}
@@ -123,21 +123,8 @@ func (c *Context) multiPop(at int, first, last string) (m multiPop, ok bool) {
 	return m, true
 }
 
-// listEnd parses the argument LEFT or RIGHT. If ok is false, listEnd has
-// replied with an error.
-func (c *Context) listEnd(at int) (head, ok bool) {
-	switch {
-	case isWord(c.Args[at], "left"):
-		return true, true
-	case isWord(c.Args[at], "right"):
-		return false, true
-	}
-	c.Error(errSyntax)
-	return false, false
-}
-
 func lMPop(c *Context) {
-	if m, ok := c.multiPop(1, "left", "right"); ok && !c.popFirst(m) {
+	if m, ok := c.multiPop(1, "left", "right"); ok && !c.popFirstList(m) {
 		c.NullArray()
 	}
 }
@@ -151,10 +138,10 @@ func popName(fromHead bool) string {
 	return "RPOP"
 }
 
-// popFirst removes elements from the first list that is not empty, and replies
-// with them. If a key has another type, it replies with an error. If all lists
-// are empty, it returns false without a reply.
-func (c *Context) popFirst(m multiPop) bool {
+// popFirstList removes elements from the first list that is not empty, and
+// replies with them. If a key has another type, it replies with an error. If
+// all lists are empty, it returns false without a reply.
+func (c *Context) popFirstList(m multiPop) bool {
 	for _, key := range m.keys {
 		l, ok := c.list(key)
 		if !ok {
@@ -170,4 +157,132 @@ func (c *Context) popFirst(m multiPop) bool {
 		}
 	}
 	return false
+}
+
+// moveEnds parses the two arguments LEFT or RIGHT of LMOVE and BLMOVE. If ok is
+// false, moveEnds has replied with an error.
+func (c *Context) moveEnds() (fromHead, toHead, ok bool) {
+	if fromHead, ok = c.eitherArg(3, "left", "right"); ok {
+		toHead, ok = c.eitherArg(4, "left", "right")
+	}
+	return fromHead, toHead, ok
+}
+
+func lMove(c *Context) {
+	if fromHead, toHead, ok := c.moveEnds(); ok && !c.moveElement(fromHead, toHead) {
+		c.Null()
+	}
+}
+
+// moveElement moves an element from the list in the first argument to the list
+// in the second one, and replies with it. If a key has another type, it replies
+// with an error. If the source list is empty, it returns false without a reply.
+func (c *Context) moveElement(fromHead, toHead bool) bool {
+	source, target := c.Args[1], c.Args[2]
+	from, ok := c.list(source)
+	if !ok {
+		return true
+	}
+	if from.length == 0 {
+		return false
+	}
+	to, ok := c.list(target)
+	if !ok {
+		return true
+	}
+	replyAt := len(c.Out)
+	c.replyEnd(&from, fromHead)
+	text := bulkText(c.Out[replyAt:])
+	switch same := string(source) == string(target); {
+	// Do not remove the only element, since that would delete the key and its
+	// expiry.
+	case same && from.length == 1:
+		from.touch()
+	// Remove the element first, since the list might not have room for another
+	// one.
+	case same && (from.large == nil || !from.large.Split()):
+		from.dropEnd(fromHead)
+		to = c.listAgain(target)
+		c.push(&to, [][]byte{text}, toHead)
+	default:
+		c.push(&to, [][]byte{text}, toHead)
+		from = c.listAgain(source)
+		from.dropEnd(fromHead)
+	}
+	return true
+}
+
+// listAgain looks up a list a second time. This is necessary after the table
+// has changed.
+func (c *Context) listAgain(key []byte) list {
+	e, found := c.TableOf(key).Peek(key)
+	return c.listOf(key, e, found)
+}
+
+// bulkText returns the text of the bulk string in a reply. The text stays valid
+// when the list changes.
+func bulkText(reply []byte) []byte {
+	return reply[bytes.IndexByte(reply, '\n')+1 : len(reply)-2]
+}
+
+func (c *Context) blockingPop(fromHead bool) {
+	timeoutMillis, ok := c.TimeoutArg(len(c.Args) - 1)
+	if !ok {
+		return
+	}
+	keys := c.Args[1 : len(c.Args)-1]
+	for _, key := range c.Candidates(keys) {
+		l, ok := c.list(key)
+		if !ok {
+			return
+		}
+		if l.length > 0 {
+			c.Array(2)
+			c.Bulk(key)
+			c.popOne(&l, fromHead)
+			c.Effect(popName(fromHead), key)
+			return
+		}
+	}
+	if !c.Block(store.List, timeoutMillis, keys) {
+		c.NullArray()
+	}
+}
+
+func bLMove(c *Context) {
+	if fromHead, toHead, ok := c.moveEnds(); ok {
+		c.blockingMove(fromHead, toHead, 5)
+	}
+}
+
+// blockingMove handles BLMOVE and BRPOPLPUSH. If the source list is empty, the
+// client waits for an element. timeoutArg is the position of the timeout in the
+// arguments.
+func (c *Context) blockingMove(fromHead, toHead bool, timeoutArg int) {
+	timeoutMillis, ok := c.TimeoutArg(timeoutArg)
+	switch {
+	case !ok:
+	case c.moveElement(fromHead, toHead):
+		if !c.failed {
+			c.Effect(strings.ToUpper(c.Command.Name[len("b"):]), c.Args[1:timeoutArg]...)
+		}
+	case !c.Block(store.List, timeoutMillis, c.Args[1:2]):
+		c.Null()
+	}
+}
+
+func bLMPop(c *Context) {
+	timeoutMillis, ok := c.TimeoutArg(1)
+	if !ok {
+		return
+	}
+	m, ok := c.multiPop(2, "left", "right")
+	if !ok {
+		return
+	}
+	keys := m.keys
+	m.keys = c.Candidates(keys)
+	if !c.popFirstList(m) && !c.Block(store.List, timeoutMillis, keys) {
+		c.NullArray()
+	}
 }

@@ -37,9 +37,6 @@ func (c *Context) noteLocal() {
 func (l *localKeys) add(key []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.names == nil {
-		l.names = make(map[string]struct{})
-	}
 	if len(l.names) < maxLocalKeys {
 		l.names[string(key)] = struct{}{}
 	}
@@ -66,7 +63,8 @@ func (l *localKeys) expire(st store.Store, nowMillis int64) (left bool) {
 			}
 			st.Unlock(s)
 		}
-		if checked++; checked == localKeysStep {
+		checked++
+		if checked == localKeysStep {
 			break
 		}
 	}

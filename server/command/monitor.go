@@ -24,9 +24,6 @@ func monitor(c *Context) {
 	m := &c.monitors
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.clients == nil {
-		m.clients = make(map[int64]func([]byte))
-	}
 	m.clients[c.Client.ID] = c.Client.Push
 	c.setAlert(alertMonitored, true)
 	c.Client.state |= monitoring
@@ -48,18 +45,19 @@ func (d *Dispatcher) endMonitor(client *Client) {
 	}
 }
 
-// show sends the running command to the clients that have sent MONITOR. As in
-// Redis, it leaves out administrative commands.
-func (c *Context) show(cmd *Command) {
+// feedMonitors sends the running command to the clients that have sent MONITOR.
+// As in Redis, it leaves out administrative commands.
+func (c *Context) feedMonitors(cmd *Command) {
 	if cmd.Flags&(SkipMonitor|Admin) == 0 {
-		c.showAny(cmd)
+		c.feedMonitorsAlways(cmd)
 	}
 }
 
-// showAny sends the running command to the clients that have sent MONITOR,
-// whatever command it is. Functions that run scripts call it before the script
-// begins. MONITOR then shows the script before the commands that it calls.
-func (c *Context) showAny(cmd *Command) {
+// feedMonitorsAlways sends the running command to the clients that have sent
+// MONITOR, whatever command it is. Functions that run scripts call it before
+// the script begins. MONITOR then shows the script before the commands that it
+// calls.
+func (c *Context) feedMonitorsAlways(cmd *Command) {
 	if c.alert.Load()&alertMonitored == 0 {
 		return
 	}

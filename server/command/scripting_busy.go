@@ -2,6 +2,7 @@ package command
 
 import (
 	"slices"
+	"sync"
 	"time"
 )
 
@@ -18,30 +19,39 @@ func (c *Context) busyAfter() time.Duration {
 	return time.Duration(max(0, millis)) * time.Millisecond
 }
 
-// register must be called when a script begins to run off the event loop. From
-// then on, SCRIPT KILL can end it. After busyAfter, it counts as busy, and
-// other clients get the error BUSY.
-func (s *scripting) register(r *scriptRun, busyAfter time.Duration, d *Dispatcher) {
+// finishRun runs the rest of a script off the event loop. Meanwhile, SCRIPT KILL
+// can end the script. After busyAfter, it counts as busy.
+func (c *Context) finishRun(r *scriptRun) {
+	d, s := c.Dispatcher, &c.scripting
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.long[r] = false
-	if busyAfter == 0 {
-		return
+	s.mu.Unlock()
+	if after := c.busyAfter(); after > 0 {
+		timer := time.AfterFunc(after, func() { d.markBusy(r) })
+		defer timer.Stop()
 	}
-	r.timer = time.AfterFunc(busyAfter, func() {
-		s.mu.Lock()
-		_, runs := s.long[r]
-		if runs {
-			s.long[r] = true
-			if r.roams || r.roamingLocked {
-				s.roaming.setBusy()
-			}
+	r.runner.Finish()
+	s.mu.Lock()
+	delete(s.long, r)
+	s.mu.Unlock()
+}
+
+// markBusy marks a script as busy, unless it has ended. Clients that wait for
+// its slots are resumed, and get the error BUSY.
+func (d *Dispatcher) markBusy(r *scriptRun) {
+	s := &d.scripting
+	s.mu.Lock()
+	_, runs := s.long[r]
+	if runs {
+		s.long[r] = true
+		if r.roams || r.roamingLocked {
+			s.roaming.setBusy()
 		}
-		s.mu.Unlock()
-		if runs {
-			d.wakeWaiting() // they get the error BUSY
-		}
-	})
+	}
+	s.mu.Unlock()
+	if runs {
+		d.wakeWaiting()
+	}
 }
 
 // roam takes the lock roaming for a script. It returns false if the lock is not
@@ -57,18 +67,6 @@ func (s *scripting) roam(r *scriptRun) bool {
 	}
 	s.mu.Unlock()
 	return true
-}
-
-// deregister removes a script that register has added. Call it when the script
-// has ended.
-func (s *scripting) deregister(r *scriptRun) {
-	s.mu.Lock()
-	delete(s.long, r)
-	if r.timer != nil {
-		r.timer.Stop()
-		r.timer = nil
-	}
-	s.mu.Unlock()
 }
 
 // kill ends all scripts that run off the event loop and have not yet changed
@@ -101,12 +99,13 @@ func (s *scripting) holds(slots []lockedSlot) bool {
 	return false
 }
 
-// busy reports whether a command must be refused because a busy script has
-// locked a slot that it needs. If so, busy has replied with an error.
+// refusedAsBusy reports whether a command must be refused because a busy script
+// has locked a slot that it needs. If so, refusedAsBusy has replied with an
+// error.
 //
 // On a standalone server, a script with undeclared keys may need any slot. If
 // such a script is busy, only commands with the flag AllowBusy can run.
-func (c *Context) busy(cmd *Command) bool {
+func (c *Context) refusedAsBusy(cmd *Command) bool {
 	holds := false
 	switch {
 	case cmd.Flags&AllowBusy != 0:
@@ -126,4 +125,75 @@ func (c *Context) busy(cmd *Command) bool {
 		c.Error(errBusy)
 	}
 	return holds
+}
+
+// roaming is a lock that prevents deadlocks between goroutines that wait for
+// slot locks. Two kinds of goroutines wait for a slot while they already hold
+// others: scripts with undeclared keys, which lock slots in any order, and
+// commands off the event loop that lock several slots. Only the goroutine that
+// holds roaming may do so. Take roaming before any slot lock, or use TryLock.
+//
+// If a script holds roaming for too long, the others may stop waiting for it.
+type roaming struct {
+	mu     sync.Mutex
+	freed  sync.Cond
+	taken  bool
+	busy   bool
+	onBusy func(busy bool) // called with true when a script has held the lock for too long, and with false when it is free again
+}
+
+func (l *roaming) open(onBusy func(busy bool)) {
+	l.freed.L, l.onBusy = &l.mu, onBusy
+}
+
+// TryLock takes the lock and returns true if the lock is free.
+func (l *roaming) TryLock() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.taken {
+		return false
+	}
+	l.taken = true
+	return true
+}
+
+// Lock waits until the lock is free, and takes it.
+func (l *roaming) Lock() { l.wait(true) }
+
+// LockUnlessBusy waits until the lock is free, takes it, and returns true. If a
+// script has held the lock for too long, it stops waiting and returns false.
+func (l *roaming) LockUnlessBusy() bool { return l.wait(false) }
+
+func (l *roaming) wait(patient bool) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for l.taken {
+		if l.busy && !patient {
+			return false
+		}
+		l.freed.Wait()
+	}
+	l.taken = true
+	return true
+}
+
+// Unlock releases the lock.
+func (l *roaming) Unlock() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.taken = false
+	if l.busy {
+		l.busy = false
+		l.onBusy(false)
+	}
+	l.freed.Signal()
+}
+
+// setBusy must be called when a script has held the lock for too long.
+func (l *roaming) setBusy() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.busy = true
+	l.onBusy(true)
+	l.freed.Broadcast()
 }

@@ -6,17 +6,17 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
+	"slotbench/internal/slot"
 	"slotbench/server/script"
 	"slotbench/server/store"
 )
 
 // scripting holds the scripts of a Dispatcher.
 type scripting struct {
-	engine *script.Engine
-	wide   *regexp.Regexp // matches the text of scripts that need all slots
-	debugs atomic.Bool    // scripts may call DEBUG
+	engine     *script.Engine
+	wide       *regexp.Regexp // matches the text of scripts that need all slots
+	allowDebug atomic.Bool    // scripts may call DEBUG
 
 	roaming roaming
 
@@ -26,15 +26,12 @@ type scripting struct {
 	long map[*scriptRun]bool
 }
 
-// Scripts can read the version of the server from these values.
-const (
-	scriptVersion       = "7.0.15"
-	scriptVersionNumber = 0x0007000f
-)
+// versionNumber is Version as scripts read it from redis.REDIS_VERSION_NUM.
+const versionNumber = 0x0007000f
 
 func (s *scripting) open(d *Dispatcher) {
 	s.engine = script.NewEngine(script.Config{
-		Clock: d.Clock, Done: d.Done, Version: scriptVersion, VersionNumber: scriptVersionNumber,
+		Clock: d.Clock, Done: d.Done, Version: Version, VersionNumber: versionNumber,
 	})
 	s.wide = wideCommands(d.all)
 	s.long = make(map[*scriptRun]bool)
@@ -50,19 +47,18 @@ func (s *scripting) open(d *Dispatcher) {
 //
 // Other scripts run off the event loop from the beginning, in runScript.
 type scriptRun struct {
-	owner         *Context // the context that has locked the slots
-	inner         *Context // the context that runs the commands
-	loopOwner     *Context // used as owner by a script that begins on the event loop
-	runner        *script.Runner
-	script        *script.Script
-	client        Client
-	begun         int64       // time when the run began, in nanoseconds
-	lastError     string      // last error of a command that the script has called; "": none
-	timer         *time.Timer // timer after which the script counts as busy
-	roams         bool        // this run has taken the lock roaming
-	roamingLocked bool        // runScript has taken the lock roaming for this run
-	all           bool        // all slots are locked
-	wider         bool        // the script must begin again, since it needs further slots
+	owner          *Context // the context that has locked the slots
+	inner          *Context // the context that runs the commands
+	loopOwner      *Context // used as owner by a script that begins on the event loop
+	runner         *script.Runner
+	script         *script.Script
+	client         Client
+	begun          int64  // time when the run began, in nanoseconds
+	lastError      string // last error of a command that the script has called; "": none
+	roams          bool   // this run has taken the lock roaming
+	roamingLocked  bool   // runScript has taken the lock roaming for this run
+	all            bool   // all slots are locked
+	needsMoreSlots bool   // the script must begin again, since it needs further slots
 }
 
 // startScript begins a script on the event loop. If the script does not end
@@ -70,17 +66,14 @@ type scriptRun struct {
 func (c *Context) startScript(cmd *Command) Outcome {
 	job, ready, ok := c.scriptJob()
 	if ready && !ok {
-		c.showAny(cmd)
-		c.countUnrun(cmd)
+		c.failUnstarted()
 		return Done
 	}
 	if !ready || job.Script.Wide.Load() {
-		c.Client.Last = cmd
 		return Detached
 	}
 	roams := c.roams(job)
 	if roams && !c.scripting.roaming.TryLock() {
-		c.Client.Last = cmd
 		return Detached
 	}
 	r, o := c.prepareRun(cmd)
@@ -94,12 +87,13 @@ func (c *Context) startScript(cmd *Command) Outcome {
 	return c.startRun(r, job)
 }
 
-// countUnrun counts a call of a script that could not begin. As in Redis, it
-// counts as failed.
-func (c *Context) countUnrun(cmd *Command) {
+// failUnstarted counts a script that could not begin, and shows it to MONITOR.
+// As in Redis, the call counts as failed.
+func (c *Context) failUnstarted() {
+	c.feedMonitorsAlways(c.Command)
 	c.commands++
-	c.stats.calls[cmd.id].Calls.Add(1)
-	c.stats.calls[cmd.id].Failed.Add(1)
+	c.stats.calls[c.Command.id].Calls.Add(1)
+	c.stats.calls[c.Command.id].Failed.Add(1)
 }
 
 // roams reports whether a script may use keys that it does not declare. It then
@@ -113,14 +107,14 @@ func (c *Context) roams(job script.Job) bool {
 // event loop.
 func (c *Context) prepareRun(cmd *Command) (r *scriptRun, o Outcome) {
 	if !c.lockSlots(cmd) {
-		return nil, c.notHeld(cmd)
+		return nil, c.lockFailed(cmd)
 	}
 	if c.Router != nil && len(c.positions) > 0 && !c.routeHere(cmd, c.asking) {
 		c.reject(cmd)
 		c.release()
 		return nil, Done
 	}
-	if cmd.Flags&MayWrite != 0 && (c.awaitFlight() || c.awaitPreserved() || c.heldBack(cmd.Flags, c.Client.Resume)) {
+	if cmd.Flags&MayWrite != 0 && (c.awaitFlight() || c.awaitPreserved() || c.awaitLateHold(cmd.Flags, c.Client.Resume)) {
 		c.release()
 		return nil, Parked
 	}
@@ -137,21 +131,20 @@ func (c *Context) prepareRun(cmd *Command) (r *scriptRun, o Outcome) {
 // startRun starts a script. The slots that c has locked now belong to the
 // script.
 func (c *Context) startRun(r *scriptRun, job script.Job) Outcome {
-	c.showAny(r.loopOwner.Command)
+	c.feedMonitorsAlways(r.loopOwner.Command)
 	done := r.start(r.loopOwner, job, c.Out)
 	if !done {
 		c.slots, c.Table = c.slots[:0], nil // the script unlocks the slots when it ends
 		r.loopOwner.Client, r.loopOwner.detached, r.inner.detached = &r.client, true, true
 		c.occupy(r.loopOwner.lockedView.slots)
-		c.Client.script, c.Client.Last = r, c.Command
+		c.Client.script = r
 		return Detached
 	}
 	c.slots = append(c.slots[:0], r.loopOwner.lockedView.slots...) // the script may have locked further slots
-	wider := r.end(c)
+	needsMoreSlots := r.end(c)
 	c.spareScript = r
 	c.release()
-	if wider {
-		c.Client.Last = c.Command
+	if needsMoreSlots {
 		return Detached
 	}
 	return Done
@@ -161,14 +154,12 @@ func (c *Context) startRun(r *scriptRun, job script.Job) Outcome {
 func (c *Context) finishScript() {
 	r := c.Client.script
 	c.Client.script = nil
-	c.scripting.register(r, c.busyAfter(), c.Dispatcher)
-	r.runner.Finish()
-	c.scripting.deregister(r)
+	c.finishRun(r)
 	c.slots = append(c.slots[:0], r.loopOwner.lockedView.slots...)
-	wider := r.end(c)
+	needsMoreSlots := r.end(c)
 	r.drop()
 	c.release()
-	if wider {
+	if needsMoreSlots {
 		c.runScript()
 	}
 }
@@ -179,8 +170,7 @@ func (c *Context) runScript() {
 	for {
 		job, _, ok := c.scriptJob()
 		if !ok {
-			c.showAny(c.Command)
-			c.countUnrun(c.Command)
+			c.failUnstarted()
 			return
 		}
 		roams := c.roams(job) || job.Script.Wide.Load()
@@ -192,19 +182,19 @@ func (c *Context) runScript() {
 		ready := make(chan struct{})
 		// Check for a hold after roaming is locked. A new hold must wait for
 		// that lock.
-		if roams && c.heldBack(c.Command.Flags, func() { close(ready) }) {
+		if roams && c.awaitLateHold(c.Command.Flags, func() { close(ready) }) {
 			c.scripting.roaming.Unlock()
 			if !c.await(ready) {
 				return
 			}
 			continue
 		}
-		c.again, c.roamingLocked = false, roams
+		c.restartScript, c.roamingLocked = false, roams
 		c.runHolding()
 		if roams {
 			c.scripting.roaming.Unlock()
 		}
-		if !c.again {
+		if !c.restartScript {
 			return
 		}
 	}
@@ -215,20 +205,18 @@ func (c *Context) runScript() {
 func eval(c *Context) {
 	job, _, ok := c.scriptJob()
 	if !ok {
-		c.showAny(c.Command)
+		c.feedMonitorsAlways(c.Command)
 		return
 	}
 	all := job.Script.Wide.Load() && c.mode == Direct
 	if all && !c.HoldAll() {
 		return
 	}
-	c.showAny(c.Command)
+	c.feedMonitorsAlways(c.Command)
 	r := &scriptRun{all: all, roamingLocked: c.roamingLocked}
 	if !r.start(c, job, c.Out) {
 		r.inner.detached = c.detached
-		c.scripting.register(r, c.busyAfter(), c.Dispatcher)
-		r.runner.Finish()
-		c.scripting.deregister(r)
+		c.finishRun(r)
 	}
 	if c.mode == Direct {
 		c.slots = append(c.slots[:0], c.lockedView.slots...) // the script may have locked further slots
@@ -236,7 +224,7 @@ func eval(c *Context) {
 			c.Table = c.slots[0].table
 		}
 	}
-	c.again = r.end(c)
+	c.restartScript = r.end(c)
 	r.drop()
 }
 
@@ -253,7 +241,7 @@ func (r *scriptRun) start(owner *Context, job script.Job, out []byte) (done bool
 	if r.runner == nil {
 		r.runner = owner.scripting.engine.Runner()
 	}
-	r.owner, r.script, r.client, r.wider = owner, job.Script, *owner.Client, false
+	r.owner, r.script, r.client, r.needsMoreSlots = owner, job.Script, *owner.Client, false
 	r.lastError = ""
 	r.client.script, r.client.tx, r.client.Reply = nil, nil, ReplyOn
 	r.inner = owner.Inner(mode, &r.client)
@@ -266,7 +254,7 @@ func (r *scriptRun) start(owner *Context, job script.Job, out []byte) (done bool
 // end must be called when the script has ended. It adds the reply and the
 // counters to c. If the script must begin again with further slots, end returns
 // true and adds no reply.
-func (r *scriptRun) end(c *Context) (wider bool) {
+func (r *scriptRun) end(c *Context) (needsMoreSlots bool) {
 	out, failed := r.runner.Take()
 	r.owner.endUnit() // record expired keys that were deleted, even if the script begins again
 	c.Client.changed = r.owner.Client.changed
@@ -274,7 +262,7 @@ func (r *scriptRun) end(c *Context) (wider bool) {
 		c.scripting.roaming.Unlock()
 		r.roams = false
 	}
-	if r.wider && !r.runner.Wrote() {
+	if r.needsMoreSlots && !r.runner.Wrote() {
 		c.Out = c.Out[:c.replyAt]
 		return true
 	}
@@ -325,4 +313,110 @@ func (c *Context) chargeScript(nanos int64) {
 func (r *scriptRun) drop() {
 	r.runner.Release()
 	r.runner = nil
+}
+
+var _ script.Host = (*scriptRun)(nil)
+
+// Call runs a command for the script, and appends its reply to out.
+func (r *scriptRun) Call(args [][]byte, proto int, out []byte) (reply []byte, wrote bool) {
+	inner := r.inner
+	r.client.Proto = proto
+	inner.Out = out
+	called := inner.Call(args)
+	if inner.failed {
+		r.lastError = inner.errorText
+	}
+	reply = inner.Out
+	inner.Out = nil
+	if called == Beyond {
+		r.beginAgain(inner.Command)
+	}
+	return reply, called == Ran && inner.Command.Flags&(Write|MayWrite) != 0
+}
+
+// beginAgain stops the script because it needs a slot that is not locked. If
+// this may help, the script then begins again, with all slots locked or with
+// the lock roaming. This is possible only if the script has not changed any
+// key.
+func (r *scriptRun) beginAgain(cmd *Command) {
+	helps := !r.roams && !r.roamingLocked
+	if cmd.Flags&AllSlots != 0 || cmd.Reaches != nil {
+		r.script.Wide.Store(true)
+		helps = !r.all
+	}
+	if helps && !r.runner.Wrote() && r.owner.mode == Direct {
+		r.needsMoreSlots = true
+		r.runner.GiveUp()
+	}
+}
+
+// Allowed reports whether the user may run a command. This server has a single
+// user, who may run all commands. known reports whether the command exists with
+// this number of arguments.
+func (r *scriptRun) Allowed(args [][]byte) (allowed, known bool) {
+	cmd, _ := r.owner.find(args)
+	return cmd != nil, cmd != nil && cmd.arityOK(len(args))
+}
+
+// scriptLogger is implemented by a Node that has a log for scripts.
+type scriptLogger interface {
+	LogScript(level script.LogLevel, line string)
+}
+
+// Log writes a line to the log of the node.
+func (r *scriptRun) Log(level script.LogLevel, line string) {
+	if logger, ok := r.owner.Node.(scriptLogger); ok {
+		logger.LogScript(level, line)
+	}
+}
+
+// reachTries is the largest number of times that a script tries to lock the
+// slot of an undeclared key. This takes some seconds. If the slot is still
+// locked then, its owner may itself be waiting for a slot of this script.
+const reachTries = 100_000
+
+// reach locks the slot of a key that the script has not declared. If this is
+// impossible, it returns nil. Unless the script holds the lock roaming, reach
+// does not wait for a slot while the script holds others.
+func (r *scriptRun) reach(s slot.Slot, key []byte) store.Table {
+	o := r.owner
+	if o.mode != Direct {
+		return nil
+	}
+	if o.Router != nil && len(o.lockedView.slots) > 0 && r.script.Flags&(script.Compatible|script.AllowCrossSlot) == 0 {
+		r.inner.Error("ERR Script attempted to access keys that do not hash to the same slot")
+		return nil
+	}
+	if o.Flights.active.Load() != 0 && o.Flights.Await(key, func() {}) {
+		return nil // MIGRATE is sending the key, and may wait for a slot of this script
+	}
+	if waits := len(o.lockedView.slots) > 0 || o.Router == nil; waits && !r.roams && !r.roamingLocked {
+		r.script.Roams.Store(true)
+		if !o.scripting.roam(r) {
+			return nil
+		}
+	}
+	t, ok := o.Store.TryLock(s, o.NowMillis)
+	for tries := 0; !ok; tries++ {
+		if tries == lockYields {
+			r.runner.Detach() // the script leaves the event loop, which must not wait
+		}
+		if tries == reachTries {
+			return nil
+		}
+		if tries%lockYields == lockYields-1 && o.scripting.holds([]lockedSlot{{slot: s}}) {
+			r.inner.Error(errBusy)
+			return nil
+		}
+		backOff(tries)
+		t, ok = o.Store.TryLock(s, o.NowMillis)
+	}
+	more := lockedSlot{s, t}
+	if r.inner.detached {
+		o.occupy([]lockedSlot{more})
+	}
+	o.scripting.mu.Lock()
+	o.lockedView.add(more)
+	o.scripting.mu.Unlock()
+	return t
 }

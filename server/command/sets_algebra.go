@@ -43,7 +43,7 @@ func sMove(c *Context) {
 	// has changed the table, and the first result is no longer valid.
 	source, _ := c.TableOf(from).Peek(from)
 	if string(from) == string(to) {
-		c.truth(setHas(source, member[0]))
+		c.oneOrZero(setHas(source, member[0]))
 		return
 	}
 	moved := c.removeMembers(from, source, member)
@@ -93,7 +93,7 @@ func (c *Context) replySets(operation setOperation, distinct bool) {
 	b := c.buildSet(store.Entry{})
 	b.reply = distinct
 	operation(sets, &b)
-	c.keepPack(b.pack)
+	c.recyclePack(b.pack)
 	if distinct {
 		c.Set(b.replied)
 		c.Out = append(c.Out, b.pack...)
@@ -112,7 +112,7 @@ func (c *Context) storeSets(operation setOperation) {
 	b := c.buildSet(store.Entry{})
 	operation(sets, &b)
 	c.Int(int64(setLen(b.entry())))
-	c.keepSet(c.Args[1], store.Entry{}, &b)
+	c.storeSet(c.Args[1], store.Entry{}, &b)
 }
 
 // eachCommon calls visit for each member that is in all sets, until visit
@@ -176,12 +176,11 @@ func difference(sets []store.Entry, out *setBuild) {
 }
 
 func sInterCard(c *Context) {
-	n, ok := parseInt(c.Args[1])
-	switch {
-	case !ok || n < 1:
-		c.Error("ERR numkeys should be greater than 0")
+	n, ok := c.validInt(1, 1, noLimit, errNumKeys)
+	if !ok {
 		return
-	case n > int64(len(c.Args)-2):
+	}
+	if n > int64(len(c.Args)-2) {
 		c.Error("ERR Number of keys can't be greater than number of args")
 		return
 	}
@@ -191,8 +190,7 @@ func sInterCard(c *Context) {
 			c.Error(errSyntax)
 			return
 		}
-		if limit, ok = parseInt(c.Args[at+1]); !ok || limit < 0 {
-			c.Error("ERR LIMIT can't be negative")
+		if limit, ok = c.validInt(at+1, 0, noLimit, errNegativeLimit); !ok {
 			return
 		}
 	}

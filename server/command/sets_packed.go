@@ -9,18 +9,6 @@ import (
 	"slotbench/server/value"
 )
 
-// setEncoding returns the encoding of a set, as OBJECT ENCODING shows it. Redis
-// 7.0 does not store sets as listpacks.
-func setEncoding(e store.Entry, limits *Limits) string {
-	switch {
-	case e.Object == nil && e.Form == store.Intset:
-		return "intset"
-	case e.Object == nil && !limits.Names70:
-		return "listpack"
-	}
-	return "hashtable"
-}
-
 // setLen returns the number of members. If the key does not exist, it returns
 // 0.
 func setLen(e store.Entry) int {
@@ -189,10 +177,10 @@ func (b *setBuild) remove(member []byte) (removed bool) {
 	return at >= 0
 }
 
-// keepSet stores the set under a key. e is the old entry of the key. The key
-// keeps its expiry. If the set is empty, keepSet deletes the key.
-func (c *Context) keepSet(key []byte, e store.Entry, b *setBuild) {
-	c.keepPack(b.pack)
+// storeSet stores the set under a key. e is the old entry of the key. The key
+// keeps its expiry. If the set is empty, storeSet deletes the key.
+func (c *Context) storeSet(key []byte, e store.Entry, b *setBuild) {
+	c.recyclePack(b.pack)
 	table, now := c.TableOf(key), b.entry()
 	switch {
 	case setLen(now) == 0:

@@ -3,42 +3,37 @@ package command
 import (
 	"errors"
 	"math"
+	"slices"
 	"strconv"
 	"time"
 )
-
-// shutdownOptions holds the options in the arguments of SHUTDOWN.
-type shutdownOptions struct{ save, noSave, force, now, abort bool }
-
-func (c *Context) shutdownOptions() (o shutdownOptions, ok bool) {
-	for _, arg := range c.Args[1:] {
-		if !setOption(arg, option{"now", &o.now}, option{"force", &o.force}, option{"nosave", &o.noSave}, option{"save", &o.save}, option{"abort", &o.abort}) {
-			return o, false
-		}
-	}
-	return o, !(o.abort && len(c.Args) > 2 || o.save && o.noSave)
-}
 
 // shutdown handles SHUTDOWN. It saves the data if the server has save points,
 // and then ends the server. If the data cannot be saved, the server continues,
 // unless the client has given FORCE.
 func shutdown(c *Context) {
-	o, ok := c.shutdownOptions()
+	var save, noSave, force, now, abort bool
+	for _, arg := range c.Args[1:] {
+		if !setOption(arg, option{"now", &now}, option{"force", &force}, option{"nosave", &noSave}, option{"save", &save}, option{"abort", &abort}) {
+			c.Error(errSyntax)
+			return
+		}
+	}
 	switch {
-	case !ok:
+	case abort && len(c.Args) > 2, save && noSave:
 		c.Error(errSyntax)
 		return
-	case o.abort && c.abortShutdown():
+	case abort && c.abortShutdown():
 		c.OK()
 		return
-	case o.abort:
+	case abort:
 		c.Error("ERR No shutdown in progress.")
 		return
-	case o.save && c.Persistence == nil:
+	case save && c.Persistence == nil:
 		c.Error(errNoSnapshots)
 		return
 	}
-	if err := c.Shutdown(o.save, o.noSave, o.force, o.now); err != nil {
+	if err := c.Shutdown(save, noSave, force, now); err != nil {
 		c.Errorf("ERR Errors trying to SHUTDOWN. Check logs. (%v)", err)
 		return
 	}
@@ -54,7 +49,7 @@ func shutdown(c *Context) {
 // continues after SHUTDOWN ABORT.
 func (d *Dispatcher) Shutdown(always, never, force, now bool) error {
 	d.beginHold(byClients, hold{until: math.MaxInt64})
-	if !now && !d.catchUp() {
+	if !now && !d.waitForReplicas() {
 		d.endHold(byClients)
 		return errAborted
 	}
@@ -74,9 +69,9 @@ var errAborted = errors.New("SHUTDOWN ABORT")
 // all changes.
 const replicaCheckInterval = 5 * time.Millisecond
 
-// catchUp waits until all replicas have all changes, but at most for
+// waitForReplicas waits until all replicas have all changes, but at most for
 // shutdown-timeout. It returns false after SHUTDOWN ABORT.
-func (d *Dispatcher) catchUp() bool {
+func (d *Dispatcher) waitForReplicas() bool {
 	timeout, _ := d.Node.Settings().Get("shutdown-timeout")
 	seconds, _ := strconv.Atoi(timeout) // an error gives 0, which means not to wait
 	if d.Replication == nil || seconds == 0 {
@@ -87,8 +82,8 @@ func (d *Dispatcher) catchUp() bool {
 		return true
 	}
 	aborted := make(chan struct{})
-	d.ending.Store(&aborted)
-	defer d.ending.Store(nil)
+	d.shutdownAborted.Store(&aborted)
+	defer d.shutdownAborted.Store(nil)
 	d.Replication.AskReplicas()
 	deadline := time.After(time.Duration(seconds) * time.Second)
 	tick := time.NewTicker(replicaCheckInterval)
@@ -110,18 +105,13 @@ func (d *Dispatcher) catchUp() bool {
 // replicasHave reports whether all replicas have applied the changes up to
 // offset.
 func (s ReplicationState) replicasHave(offset int64) bool {
-	for _, r := range s.Replicas {
-		if r.Offset < offset {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(s.Replicas, func(r ReplicaState) bool { return r.Offset < offset })
 }
 
-// abortShutdown makes catchUp return, so that the server continues. It returns
-// false if no SHUTDOWN is waiting for replicas.
+// abortShutdown makes waitForReplicas return, so that the server continues. It
+// returns false if no SHUTDOWN is waiting for replicas.
 func (d *Dispatcher) abortShutdown() bool {
-	aborted := d.ending.Swap(nil)
+	aborted := d.shutdownAborted.Swap(nil)
 	if aborted != nil {
 		close(*aborted)
 	}

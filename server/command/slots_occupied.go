@@ -29,9 +29,6 @@ func (d *Dispatcher) occupy(slots []lockedSlot) {
 	if len(slots) == int(d.Store.Count()) {
 		o.all++
 	} else {
-		if o.slots == nil {
-			o.slots = make(map[slot.Slot]int)
-		}
 		for _, l := range slots {
 			o.slots[l.slot]++
 		}
@@ -48,7 +45,8 @@ func (d *Dispatcher) vacate(slots []lockedSlot) {
 		o.all--
 	} else {
 		for _, l := range slots {
-			if o.slots[l.slot]--; o.slots[l.slot] == 0 {
+			o.slots[l.slot]--
+			if o.slots[l.slot] == 0 {
 				delete(o.slots, l.slot)
 			}
 		}

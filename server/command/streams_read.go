@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"slices"
 
@@ -10,9 +11,9 @@ import (
 	"slotbench/server/value"
 )
 
-// unreadEntries is the largest number of entries that a client receives after
-// it was blocked. It applies unless the client has given COUNT.
-const unreadEntries = 1000
+// maxUnblockedEntries is the largest number of entries that a client receives
+// after it was blocked. It applies unless the client has given COUNT.
+const maxUnblockedEntries = 1000
 
 // A client that is blocked in XREADGROUP gets errStreamGone if the stream is
 // deleted.
@@ -141,7 +142,7 @@ func (c *Context) streamSource(q *streamQuery, i int) (s streamSource, ok bool) 
 			c.Error("NOGROUP the consumer group this client was blocked on no longer exists")
 			return s, false
 		default:
-			c.Errorf("NOGROUP No such key '%s' or consumer group '%s' in XREADGROUP with GROUP option", quoted(s.key, len(s.key)), quoted(q.group, len(q.group)))
+			c.Errorf("NOGROUP No such key '%s' or consumer group '%s' in XREADGROUP with GROUP option", cString(s.key), cString(q.group))
 			return s, false
 		}
 	}
@@ -162,13 +163,9 @@ func (c *Context) streamSource(q *streamQuery, i int) (s streamSource, ok bool) 
 		s.unread = true
 		return s, true
 	}
-	var auto bool
-	if s.after, auto, ok = parseStreamID(q.ids[i], 0); !ok || auto {
-		c.Error(errStreamID)
-		return s, false
-	}
+	s.after, ok = c.explicitID(q.ids[i], 0)
 	s.unread = s.group != nil && s.after == rdb.MaxStreamID // the largest ID means the same as >, as in Redis
-	return s, true
+	return s, ok
 }
 
 // xRead handles XREAD and XREADGROUP.
@@ -182,7 +179,7 @@ func xRead(c *Context) {
 		first = slices.IndexFunc(q.keys, func(key []byte) bool { return bytes.Equal(key, c.readyKey[0]) })
 		last = first + 1
 		if q.most == 0 {
-			q.most = unreadEntries
+			q.most = maxUnblockedEntries
 		}
 	}
 	var few [8]streamSource
@@ -254,11 +251,7 @@ func (c *Context) readStream(q *streamQuery, s *streamSource, begins bool) bool 
 	from, _ := s.after.Next()
 	switch {
 	case s.group == nil:
-		head, n := c.openArray(), int64(0)
-		for i := s.stream.Between(from, rdb.MaxStreamID, false); (q.most == 0 || n < q.most) && i.Next(); n++ {
-			c.streamEntry(&i)
-		}
-		c.closeArray(head, int(n))
+		c.streamEntries(s.stream.Between(from, rdb.MaxStreamID, false), cmp.Or(q.most, noLimit))
 	case s.unread:
 		c.deliver(q, s, from)
 	default:
@@ -311,7 +304,7 @@ func (c *Context) redeliver(q *streamQuery, s *streamSource, from rdb.StreamID) 
 			return false
 		}
 		n++
-		if !c.oneEntry(s.stream, d.ID) {
+		if !c.replyEntry(s.stream, d.ID) {
 			c.Array(2)
 			c.streamID(d.ID)
 			c.NullArray()
@@ -324,4 +317,49 @@ func (c *Context) redeliver(q *streamQuery, s *streamSource, from rdb.StreamID) 
 	})
 	c.closeArray(head, int(n))
 	c.TableOf(s.key).ChangedUnwatched(s.key)
+}
+
+func xLen(c *Context) {
+	if s, ok := c.stream(c.Args[1]); ok && s != nil {
+		c.Int(int64(s.Length))
+	} else if ok {
+		c.Int(0)
+	}
+}
+
+// xRange handles XRANGE and, with reverse, XREVRANGE. XREVRANGE replies in
+// descending order, and has the end of the range as its first argument.
+func (c *Context) xRange(reverse bool) {
+	startAt, endAt := 2, 3
+	if reverse {
+		startAt, endAt = endAt, startAt
+	}
+	from, ok := c.streamBound(startAt, true)
+	if !ok {
+		return
+	}
+	to, ok := c.streamBound(endAt, false)
+	if !ok {
+		return
+	}
+	most := int64(math.MaxInt64)
+	for at := 4; at < len(c.Args); at += 2 {
+		if !isWord(c.Args[at], "count") || at+1 == len(c.Args) {
+			c.Error(errSyntax)
+			return
+		}
+		if most, ok = c.IntArg(at + 1); !ok {
+			return
+		}
+	}
+	s, ok := c.stream(c.Args[1])
+	switch {
+	case !ok:
+	case s == nil:
+		c.Array(0)
+	case most <= 0:
+		c.NullArray()
+	default:
+		c.streamEntries(s.Between(from, to, reverse), most)
+	}
 }

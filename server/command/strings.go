@@ -1,10 +1,6 @@
 package command
 
-import (
-	"math"
-
-	"slotbench/server/store"
-)
+import "slotbench/server/store"
 
 // stringCommands returns the string commands.
 func stringCommands() []Command {
@@ -178,9 +174,9 @@ func mGet(c *Context) {
 	}
 }
 
-// pairs checks that the arguments are pairs of a key and a value. If not, it
+// checkPairs checks that the arguments are pairs of a key and a value. If not, it
 // replies with an error and returns false.
-func (c *Context) pairs() bool {
+func (c *Context) checkPairs() bool {
 	if len(c.Args)%2 == 0 {
 		c.wrongCount(c.Command)
 		return false
@@ -189,7 +185,7 @@ func (c *Context) pairs() bool {
 }
 
 func mSet(c *Context) {
-	if !c.pairs() {
+	if !c.checkPairs() {
 		return
 	}
 	for i := 1; i < len(c.Args); i += 2 {
@@ -199,7 +195,7 @@ func mSet(c *Context) {
 }
 
 func mSetNX(c *Context) {
-	if !c.pairs() {
+	if !c.checkPairs() {
 		return
 	}
 	for i := 1; i < len(c.Args); i += 2 {
@@ -286,13 +282,79 @@ func (c *Context) expiryOption(o stringOptions) (atMillis int64, ok bool) {
 	if !ok {
 		return 0, false
 	}
-	base := c.NowMillis
-	if o.absolute {
-		base = 0
-	}
-	if n <= 0 || n > math.MaxInt64/o.unitMillis || n*o.unitMillis > math.MaxInt64-base {
+	atMillis, ok = expiryMillis(n, o.unitMillis, c.NowMillis, !o.absolute)
+	if !ok || n <= 0 {
 		c.Errorf("ERR invalid expire time in '%s' command", c.Command.full)
 		return 0, false
 	}
-	return base + n*o.unitMillis, true
+	return atMillis, true
+}
+
+const errTooLong = "ERR string exceeds maximum allowed size (proto-max-bulk-len)"
+
+func appendTo(c *Context) {
+	key, suffix := c.Args[1], c.Args[2]
+	value, found, ok := c.String(key)
+	if !ok {
+		return
+	}
+	length := len(value)
+	if length+len(suffix) > store.MaxValueBytes {
+		c.Error(errTooLong)
+		return
+	}
+	if found {
+		copy(c.TableOf(key).Resize(key, length+len(suffix), store.Changed)[length:], suffix)
+	} else {
+		c.put(key, suffix, 0)
+	}
+	c.Int(int64(length + len(suffix)))
+}
+
+func getRange(c *Context) {
+	start, end, ok := c.IntArgs(2)
+	if !ok {
+		return
+	}
+	value, _, ok := c.String(c.Args[1])
+	if !ok {
+		return
+	}
+	c.Bulk(substring(value, start, end))
+}
+
+// substring returns the bytes from position start to position end, including
+// both. Negative positions count from the end.
+func substring(value []byte, start, end int64) []byte {
+	if start < 0 && end < 0 && start > end {
+		return nil
+	}
+	first, last := textRange(start, end, int64(len(value)))
+	if first > last {
+		return nil
+	}
+	return value[first : last+1]
+}
+
+func setRange(c *Context) {
+	offset, ok := c.intBetween(2, 0, noLimit, "ERR offset is out of range")
+	if !ok {
+		return
+	}
+	key, part := c.Args[1], c.Args[3]
+	value, _, ok := c.String(key)
+	if !ok {
+		return
+	}
+	if len(part) == 0 {
+		c.Int(int64(len(value)))
+		return
+	}
+	if offset > store.MaxValueBytes || int(offset)+len(part) > store.MaxValueBytes {
+		c.Error(errTooLong)
+		return
+	}
+	length := max(len(value), int(offset)+len(part))
+	copy(c.TableOf(key).Resize(key, length, store.Changed)[offset:], part)
+	c.Int(int64(length))
 }

@@ -2,6 +2,8 @@ package command
 
 import (
 	linked "container/list"
+	"maps"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -118,9 +120,7 @@ func (d *Dispatcher) nextReady(held *heldSlots) *waitQueue {
 		if held != nil && (q.later || held.table(q.slot) == nil) {
 			continue
 		}
-		copy(b.ready[i:], b.ready[i+1:])
-		b.ready[len(b.ready)-1] = nil
-		b.ready = b.ready[:len(b.ready)-1]
+		b.ready = slices.Delete(b.ready, i, i+1)
 		q.ready, q.later = false, false
 		d.pending.Add(-1)
 		return q
@@ -136,9 +136,6 @@ func (b *blocked) enqueue(d *Dispatcher, k *waitedKey, t store.Table) {
 	q := b.queues[string(k.key)]
 	if q == nil {
 		q = &waitQueue{dispatcher: d, key: slices.Clone(k.key), slot: k.slot}
-		if b.queues == nil {
-			b.queues = make(map[string]*waitQueue)
-		}
 		b.queues[string(q.key)] = q
 		t.Watch(k.key, q)
 	}
@@ -149,9 +146,6 @@ func (b *blocked) enqueue(d *Dispatcher, k *waitedKey, t store.Table) {
 func (b *blocked) add(w *Waiter) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.waiters == nil {
-		b.waiters = make(map[int64]*Waiter)
-	}
 	b.waiters[w.client.ID] = w
 	if w.replicas > 0 {
 		b.waits++
@@ -226,11 +220,7 @@ func (b *blocked) othersOf(q *waitQueue) (keys [][]byte) {
 func (b *blocked) all() []*Waiter {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	all := make([]*Waiter, 0, len(b.waiters))
-	for _, w := range b.waiters {
-		all = append(all, w)
-	}
-	return all
+	return slices.Collect(maps.Values(b.waiters))
 }
 
 // find returns the blocked client with the given id, or nil.
@@ -252,7 +242,7 @@ func (b *blocked) timed() (n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, w := range b.waiters {
-		n += digit(w.TimeoutMillis > 0)
+		n += boolToInt(w.TimeoutMillis > 0)
 	}
 	return n
 }
@@ -279,14 +269,15 @@ func (d *Dispatcher) EndWait(client *Client) {
 	client.Waiter = nil
 }
 
-// end ends the wait with a reply. The caller must have called claim.
+// end ends the wait with a reply. The caller must have changed the state from
+// waiting, so that no other goroutine ends the wait too.
 func (w *Waiter) end(reply []byte) {
 	w.state.Store(ended)
 	w.dispatcher.blocked.remove(w)
 	w.deliver(reply)
 }
 
-// cancel ends the wait with a reply. If the command is just running again,
+// cancel ends the wait with a reply. If the command is running again right now,
 // cancel returns false. The reply is then used only if the command finds
 // nothing.
 func (w *Waiter) cancel(reply []byte) bool {
@@ -294,8 +285,7 @@ func (w *Waiter) cancel(reply []byte) bool {
 	if !w.state.CompareAndSwap(waiting, ended) {
 		return false
 	}
-	w.dispatcher.blocked.remove(w)
-	w.deliver(reply)
+	w.end(reply)
 	return true
 }
 
@@ -354,4 +344,75 @@ func (c *Context) followTopology() {
 		x.redirect(decided, route.Addr)
 		w.cancel(x.Out)
 	}
+}
+
+// waitReplicas handles WAIT. It replies with the number of replicas that have
+// the client's changes. The client is blocked until enough replicas have them,
+// or until the timeout has passed.
+func waitReplicas(c *Context) {
+	if _, following := c.upstream(); following {
+		c.Error("ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica " +
+			"is configured to be writable (which is not the default) writes to replicas are just local and are not propagated.")
+		return
+	}
+	replicas, ok := c.IntArg(1)
+	if !ok {
+		return
+	}
+	timeout, ok := c.millisArg(2, math.MaxInt64)
+	if !ok {
+		return
+	}
+	have := c.acknowledged(c.Client.changed)
+	if have >= replicas || c.mode != Direct || c.detached || c.Replication == nil {
+		c.Int(have)
+		return
+	}
+	c.waiter = &Waiter{dispatcher: c.Dispatcher, TimeoutMillis: timeout, command: c.Command, args: CloneArgs(c.Args),
+		replicas: replicas, changed: c.Client.changed}
+}
+
+// acknowledged returns how many replicas have applied the changes up to offset.
+func (d *Dispatcher) acknowledged(offset int64) int64 {
+	if d.Replication == nil {
+		return 0
+	}
+	return int64(d.Replication.Acknowledged(offset))
+}
+
+// awaitReplicas must be called when a client has just been blocked in WAIT. It
+// asks the replicas for their offsets.
+func (d *Dispatcher) awaitReplicas(w *Waiter) {
+	d.Replication.AskReplicas()
+	w.countReplicas() // a replica may have reported its offset before the client was in blocked.waiters
+}
+
+// replicasAcknowledged must be called when a replica has reported its offset.
+// It ends each WAIT for which enough replicas now have the changes.
+func (d *Dispatcher) replicasAcknowledged() {
+	for _, w := range d.blocked.forReplicas() {
+		w.countReplicas()
+	}
+}
+
+// countReplicas ends the wait if enough replicas have the client's changes.
+func (w *Waiter) countReplicas() {
+	if have := w.dispatcher.acknowledged(w.changed); have >= w.replicas {
+		w.cancel(resp.AppendInt(nil, have))
+	}
+}
+
+// forReplicas returns the clients that are blocked in WAIT.
+func (b *blocked) forReplicas() (all []*Waiter) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.waits == 0 {
+		return nil
+	}
+	for _, w := range b.waiters {
+		if w.replicas > 0 {
+			all = append(all, w)
+		}
+	}
+	return all
 }

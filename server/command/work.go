@@ -36,6 +36,9 @@ type workRow struct {
 	of       func(c *Context) int
 }
 
+// maxWorkUnits limits the result of workRow.of, so that the work cannot overflow.
+const maxWorkUnits = 1 << 40
+
 // attachWork sets the field Work of the commands in rows.
 func (t *table) attachWork(rows []workRow) {
 	for _, row := range rows {
@@ -44,7 +47,7 @@ func (t *table) attachWork(rows []workRow) {
 			if at < 0 || t.all[at].Work != nil {
 				panic("command: a row of work names no command, or one for the second time: " + name)
 			}
-			t.all[at].Work = func(c *Context) int { return saturated(row.of(c), row.steps) }
+			t.all[at].Work = func(c *Context) int { return min(row.of(c), maxWorkUnits) * row.steps }
 		}
 	}
 	for _, cmd := range t.all {
@@ -52,12 +55,6 @@ func (t *table) attachWork(rows []workRow) {
 			cmd.Flags |= hasWork
 		}
 	}
-}
-
-// saturated returns n*factor. It limits n, so that the result cannot overflow.
-func saturated(n, factor int) int {
-	const plenty = 1 << 40
-	return min(n, plenty) * factor
 }
 
 // arguments returns the approximate work for the arguments of the command.
@@ -121,7 +118,7 @@ func (c *Context) heavyTransaction(tx *transaction) bool {
 func (c *Context) workInside(cmd *Command, args [][]byte) (steps int) {
 	c.Args, c.Command, c.bytesIn = args, cmd, 0
 	c.withoutReply(func() {
-		if c.enter(cmd) == Ran {
+		if c.findHeldSlots(cmd) == Ran {
 			steps = cmd.Work(c)
 		}
 	})
@@ -132,9 +129,9 @@ func (c *Context) workInside(cmd *Command, args [][]byte) (steps int) {
 // withoutReply calls `look`, and removes what `look` has written to the reply.
 // An error is not lost, since the command itself will later write it again.
 func (c *Context) withoutReply(look func()) {
-	outAt, failed, wording := len(c.Out), c.failed, c.errorText
+	outAt, failed, text := len(c.Out), c.failed, c.errorText
 	look()
-	c.Out, c.failed, c.errorText = c.Out[:outAt], failed, wording
+	c.Out, c.failed, c.errorText = c.Out[:outAt], failed, text
 }
 
 // packedElementBytes is the approximate size of the smallest element in a

@@ -57,7 +57,7 @@ SINTERCARD 2 {k}set {k}set2
 SUNIONSTORE {k}to {k}set {k}none
 SINTERSTORE {k}to {k}set {k}set2
 SDIFFSTORE {k}to {k}set {k}set2
-SORT {k}list ALPHA
+SORT {k}list BY nosort
 SORT_RO {k}set ALPHA LIMIT 0 1
 LRANGE {k}list 0 -1
 LREM {k}list 1 none
@@ -141,7 +141,7 @@ func (b *testContext) finish(line string) string {
 
 const largeSize = 100_000
 
-func TestMuchWorkLeavesTheLoop(t *testing.T) {
+func TestHeavyCommandsLeaveTheLoop(t *testing.T) {
 	b := newTestContext(t, nil)
 	b.fill(largeSize)
 	for line := range strings.Lines(strings.TrimSpace(heavyLines)) {
@@ -159,7 +159,7 @@ func TestMuchWorkLeavesTheLoop(t *testing.T) {
 	}
 }
 
-func TestLittleWorkStays(t *testing.T) {
+func TestLightCommandsStayOnTheLoop(t *testing.T) {
 	b := newTestContext(t, nil)
 	b.fill(largeSize)
 	for line := range strings.Lines(strings.TrimSpace(lightLines)) {

@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// smallEngine returns an engine that ends a script when the heap has grown a
-// little.
-func smallEngine() *Engine {
+// limitedEngine returns an engine that ends a script when the heap has grown by
+// memoryBytes.
+func limitedEngine(memoryBytes int64) *Engine {
 	start := time.Now()
-	return NewEngine(Config{Clock: func() int64 { return int64(time.Since(start)) }, MemoryBytes: 16 << 20})
+	return NewEngine(Config{Clock: func() int64 { return int64(time.Since(start)) }, MemoryBytes: memoryBytes})
 }
 
 // TestRunawayScriptsEnd runs scripts that use memory, stack or time without
@@ -22,10 +22,10 @@ func TestRunawayScriptsEnd(t *testing.T) {
 		{"local s = 'x' while true do s = s .. s end", "memory"},
 		{"local s = string.rep('x', 1e6) while true do s = s .. s .. s end", "memory"},
 		{"return string.rep('x', 1e12)", "not enough memory"},
-		{"return (string.rep('x', 1e6):gsub('x', string.rep('y', 1e6)))", "memory"},
+		{"return (string.rep('x', 1e6):gsub('x', string.rep('y', 1e4)))", "memory"},
 		{"local t = {} for i = 1, 1e9 do t[i] = 'a' .. i end", "too much memory"},
 		{"local t = {} local n = 0 while true do n = n + 1 t['k' .. n] = {} end", "too much memory"},
-		{"local t = {} while true do local u = {} u[400000] = 1 t[#t + 1] = u end", "too much memory"},
+		{"local t = {} while true do local u = {} u[50000] = 1 t[#t + 1] = u end", "too much memory"},
 		{"local t = {} while true do t[#t + 1] = coroutine.create(function() end) end", "too much memory"},
 		{"local t = {} while true do t[#t + 1] = string.rep('x', 1e6) end", "too much memory"},
 		{"local function f() return 1 + f() end return f()", "stack overflow"},
@@ -40,13 +40,17 @@ func TestRunawayScriptsEnd(t *testing.T) {
 		{"return {unpack({}, 1, 1e8)}", "too many results to unpack"},
 		{"return cjson.decode(string.rep('[', 1e6))", "too many nested"},
 		{"return cmsgpack.unpack(string.rep('\\145', 1e6))", "stack overflow"},
-		{"return table.concat({string.rep('x', 1e8), string.rep('x', 1e8), string.rep('x', 1e8)})", "memory"},
+		{"return table.concat({string.rep('x', 2e7), string.rep('x', 2e7), string.rep('x', 2e7)})", "memory"},
 		{"return string.match(string.rep('(', 100), string.rep('(', 100))", "too many captures"},
 		{"return string.match(string.rep('a', 30000), string.rep('a?', 30000) .. 'b')", "pattern too complex"},
 		{"return math.random(1, 1/0) .. string.rep('x', 1/0)", "ERR"},
 	} {
 		runtime.GC() // frees the memory of the previous script
-		got := eval(t, smallEngine(), &fake{}, c.text, 2)
+		limit := int64(16 << 20)
+		if strings.Contains(c.want, "memory") { // reach the limit sooner
+			limit = 2 << 20
+		}
+		got := eval(t, limitedEngine(limit), &fakeHost{}, c.text, 2)
 		if !strings.HasPrefix(got, "-") || !strings.Contains(got, c.want) {
 			t.Errorf("%s: %.200q, want an error with %q", c.text, got, c.want)
 		}
@@ -73,7 +77,7 @@ func TestKillStopsEverything(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := e.Runner()
-		if r.Start(Job{Script: s, Proto: 2, Host: &quick{}}) {
+		if r.Start(Job{Script: s, Proto: 2, Host: &countingHost{}}) {
 			t.Errorf("%s: has ended in Start", text)
 			continue
 		}
@@ -98,7 +102,7 @@ func TestDetach(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := e.Runner()
-	h := &fake{}
+	h := &fakeHost{}
 	h.onCall = func() {
 		if len(h.calls) == 1 {
 			r.Detach()
@@ -132,7 +136,7 @@ func TestStatesDoNotLeak(t *testing.T) {
 		{"local t = {} for i = 1, 100 do ARGV[i] = i end return #ARGV", ":100\r\n"},
 		{"return #ARGV", ":0\r\n"},
 	} {
-		if got := eval(t, e, &fake{}, c.text, 2); !strings.HasPrefix(got, c.want) {
+		if got := eval(t, e, &fakeHost{}, c.text, 2); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: %q, want %q", c.text, got, c.want)
 		}
 	}
@@ -171,7 +175,7 @@ func TestHostPanics(t *testing.T) {
 			t.Errorf("the host's panic became %v", p)
 		}
 	}()
-	eval(t, newTestEngine(), &fake{onCall: func() { panic("broken") }}, "return redis.pcall('x')", 2)
+	eval(t, newTestEngine(), &fakeHost{onCall: func() { panic("broken") }}, "return redis.pcall('x')", 2)
 }
 
 // libraryFuzz runs a script that passes a fuzzed text to a library. The script
@@ -180,14 +184,14 @@ func libraryFuzz(f *testing.F, text string, seeds ...string) {
 	for _, s := range seeds {
 		f.Add([]byte(s))
 	}
-	e := smallEngine()
+	e := limitedEngine(16 << 20)
 	s, err := e.Load([]byte(text), true)
 	if err != nil {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		r := e.Runner()
-		if !r.Start(Job{Script: s, Args: [][]byte{data}, Proto: 2, Host: &quick{}}) {
+		if !r.Start(Job{Script: s, Args: [][]byte{data}, Proto: 2, Host: &countingHost{}}) {
 			r.Kill() // end the script, since it has run long enough
 			r.Finish()
 		}

@@ -15,7 +15,7 @@ const (
 	maxCallDepth       = 20_000 // largest number of nested Lua functions, as LUAI_MAXCALLS in Redis
 	maxNativeDepth     = 200    // largest number of nested Go functions that call Lua, as LUAI_MAXCCALLS in Redis
 	keepBufferBytes    = 64 << 10
-	wornLooks          = 1000 // after a script with more calls of budget.look, the Lua state is not reused
+	maxReusableChecks  = 1000 // after a script with more calls of budget.check, the Lua state is not reused
 )
 
 // maxArrayIndex is the largest index in the array part of a Lua table. Without
@@ -49,7 +49,7 @@ type Runner struct {
 	state  *lua.LState
 	budget *budget
 	resume func() (struct{}, bool)
-	end    func()
+	close  func()
 	yield  func(struct{}) bool
 
 	job         Job
@@ -57,7 +57,7 @@ type Runner struct {
 	fault       any   // value of a panic in the Host
 	detached    bool  // the script has run for long, so Start has returned
 	running     bool  // a script has begun, and has not ended yet
-	worn        bool  // the Lua state must not be used for another script
+	discard     bool  // the Lua state must not be used for another script
 	uses        int   // number of scripts that have used the Lua state
 	flushes     int64 // Engine.flushes when the Lua state was created
 	proto       int   // protocol version that the script has chosen with redis.setresp
@@ -95,7 +95,7 @@ func newRunner(e *Engine) *Runner {
 	r.openLibraries()
 	r.handler = r.state.NewFunction(r.locate)
 	r.state.SetContext(r.budget)
-	r.resume, r.end = iter.Pull(func(yield func(struct{}) bool) {
+	r.resume, r.close = iter.Pull(func(yield func(struct{}) bool) {
 		r.yield = yield
 		for {
 			r.run()
@@ -107,8 +107,6 @@ func newRunner(e *Engine) *Runner {
 	})
 	return r
 }
-
-func (r *Runner) close() { r.end() }
 
 // Start begins a script, and reports whether the script has ended. If not, call
 // Finish on a goroutine that may be busy for long.
@@ -130,7 +128,7 @@ func (r *Runner) Finish() {
 	for r.running {
 		r.resume()
 	}
-	r.worn = r.worn || r.budget.looks > wornLooks // a long script may have left much memory in use
+	r.discard = r.discard || r.budget.checks > maxReusableChecks // a long script may have left much memory in use
 }
 
 // Detach makes Start return now. Call it on the script's goroutine, for
@@ -170,14 +168,14 @@ func (r *Runner) Kill() (ok bool) {
 
 // GiveUp ends the running script before its next instruction. The Host calls it
 // from Call, to run the script again later. The present reply has no meaning.
-func (r *Runner) GiveUp() { r.budget.stop(errGiven) }
+func (r *Runner) GiveUp() { r.budget.stop(errGivenUp) }
 
 // Detached reports whether Start has returned before the end of the script.
 func (r *Runner) Detached() bool { return r.detached }
 
 // Stale reports whether the Lua state should not be used for another script.
 func (r *Runner) Stale() bool {
-	return r.worn || r.uses > maxReuses || r.flushes != r.engine.flushes.Load()
+	return r.discard || r.uses > maxReuses || r.flushes != r.engine.flushes.Load()
 }
 
 // Wrote reports whether the script has run a command that may have changed
@@ -189,8 +187,8 @@ func (r *Runner) run() {
 	L := r.state
 	r.proto, r.nativeDepth, r.resumeDepth = 2, 0, 0
 	random := r.randomState
-	r.fill(r.keys, r.job.Keys, "KEYS")
-	r.fill(r.args, r.job.Args, "ARGV")
+	r.keys = r.fill(r.keys, r.job.Keys, "KEYS")
+	r.args = r.fill(r.args, r.job.Args, "ARGV")
 	L.Push(r.function(r.job.Script))
 	r.errorChunk, r.errorLine = "", 0
 	err := L.PCall(0, 1, r.handler)
@@ -212,7 +210,7 @@ func (r *Runner) run() {
 	}
 	r.job.Out = append(r.job.Out, r.result...)
 	if L.G.CurrentThread != nil && L.G.CurrentThread != L {
-		r.worn = true
+		r.discard = true
 	}
 	if r.seeded {
 		r.seeded, r.randomState = false, random
@@ -234,24 +232,21 @@ func (r *Runner) function(s *Script) *lua.LFunction {
 	return f
 }
 
-// fill sets KEYS or ARGV to a table with the values. It reuses the previous
-// script's table, unless that script has left something else in it.
-func (r *Runner) fill(t *lua.LTable, values [][]byte, name string) {
+// fill sets KEYS or ARGV to a table with the values, and returns the table. It
+// reuses the previous script's table t, unless that script has left something
+// else in it.
+func (r *Runner) fill(t *lua.LTable, values [][]byte, name string) *lua.LTable {
 	for range t.MaxN() {
 		t.Remove(t.MaxN())
 	}
 	if key, _ := t.Next(lua.LNil); key != lua.LNil || t.Metatable != lua.LNil || t.MaxN() != 0 || t.Len() != 0 {
 		t = r.state.CreateTable(len(values), 0)
-		if name == "KEYS" {
-			r.keys = t
-		} else {
-			r.args = t
-		}
 		r.globals.RawSetString(name, t)
 	}
 	for i, v := range values {
 		t.RawSetInt(i+1, lua.LString(v))
 	}
+	return t
 }
 
 // locate is called when an error is raised. It stores the position in the
