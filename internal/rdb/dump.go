@@ -11,6 +11,22 @@ const (
 	footerBytes  = versionBytes + crcBytes
 )
 
+// splitPayload returns the parts of a payload without checking them. value is
+// nil if the payload is too short to have a type.
+func splitPayload(payload []byte) (t Type, version uint16, value []byte) {
+	footer := len(payload) - footerBytes
+	if footer <= 0 {
+		return 0, 0, nil
+	}
+	return Type(payload[0]), binary.LittleEndian.Uint16(payload[footer:]), payload[1:footer]
+}
+
+// appendFooter appends the footer of the payload that begins at dst[start].
+func appendFooter(dst []byte, start int, version uint16) []byte {
+	dst = binary.LittleEndian.AppendUint16(dst, version)
+	return binary.LittleEndian.AppendUint64(dst, CRC64(0, dst[start:]))
+}
+
 // open returns the part of a payload before its footer, and the version in the
 // footer.
 func open(payload []byte) (body []byte, version uint16, err error) {
@@ -25,6 +41,16 @@ func open(payload []byte) (body []byte, version uint16, err error) {
 		return nil, 0, ErrChecksum
 	}
 	return body, version, nil
+}
+
+// KindOf returns the kind of the value in a DUMP payload, or None if it is
+// unknown.
+func KindOf(payload []byte) Kind {
+	t, version, value := splitPayload(payload)
+	if value == nil {
+		return None
+	}
+	return layoutOf(t, version).kind
 }
 
 // PlainText returns the text of a payload that holds an unencoded string, as
@@ -57,10 +83,7 @@ func BeginDump(dst []byte, t Type) Dump {
 }
 
 // End returns dst with the complete payload.
-func (d *Dump) End() []byte {
-	dst := binary.LittleEndian.AppendUint16(d.Data, Version)
-	return binary.LittleEndian.AppendUint64(dst, CRC64(0, dst[d.start:]))
-}
+func (d *Dump) End() []byte { return appendFooter(d.Data, d.start, Version) }
 
 // AppendDump appends the payload of a value that consists of one text: a string,
 // or a value of a packed type.
@@ -70,12 +93,15 @@ func AppendDump(dst []byte, t Type, text []byte) []byte {
 	return d.End()
 }
 
+// AppendPayload appends the DUMP payload of a value to dst. value holds the
+// bytes of the value in a file, and version is the version of the file.
+func AppendPayload(dst []byte, t Type, version uint16, value []byte) []byte {
+	return appendFooter(append(append(dst, byte(t)), value...), len(dst), version)
+}
+
 // AppendEmptyDump appends a payload without a value, which FUNCTION DUMP returns
 // if there are no functions.
-func AppendEmptyDump(dst []byte) []byte {
-	d := Dump{Encoder{Chunk: Chunk{Data: dst}}, len(dst)}
-	return d.End()
-}
+func AppendEmptyDump(dst []byte) []byte { return appendFooter(dst, len(dst), Version) }
 
 // IsEmptyDump reports whether a payload has no value, such as those of
 // AppendEmptyDump. Like ReadDump, it returns ErrChecksum for a damaged payload.

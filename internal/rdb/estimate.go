@@ -75,7 +75,7 @@ func (e *Estimator) Collection(name int, s Shape) uint64 {
 		if m.tracked {
 			bytes += objectBytes + trackedStream
 		} else {
-			bytes = objectBytes + m.streamBytes + allocated(max(streamNodeBytes, bytes))
+			bytes = objectBytes + streamBytes + allocated(max(streamNodeBytes, bytes))
 		}
 	default:
 		bytes = objectBytes + s.TextBytes

@@ -43,7 +43,7 @@ const packedFields = 512
 // stepsOfHash returns the number of steps that an insertion makes to move the
 // table of a hash with n fields.
 func (g *growth) stepsOfHash(n uint64) uint64 {
-	smaller := power(n) / 2
+	smaller := tablePlaces(n) / 2
 	if smaller == packedFields || g.smallHashes && smaller > packedFields {
 		return 0
 	}
@@ -87,20 +87,18 @@ const (
 // free. This estimate assumes the average case, in which one byte is free.
 func (g *growth) sparseLog(length uint64) uint64 {
 	room := uint64(2 * (emptyLog + logNeeds))
-	for first := true; ; first = false {
-		if !first {
-			needs := room - 1 + logNeeds
-			room = 2 * needs
-			if g.logs != logDoubles {
-				room = needs + min(needs, logAdds)
-			}
-		}
+	for {
 		given := allocated(sdsBytes(room))
 		if g.logs != logGrows {
 			room = given - (sdsBytes(room) - room)
 		}
 		if room >= min(length, longestLog) {
 			return max(given, allocated(sdsBytes(length)))
+		}
+		needs := room - 1 + logNeeds
+		room = 2 * needs
+		if g.logs != logDoubles {
+			room = needs + min(needs, logAdds)
 		}
 	}
 }

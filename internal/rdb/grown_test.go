@@ -69,7 +69,7 @@ func TestTablesThatGrow(t *testing.T) {
 		{"8.0.6", 12, 20, 32, 48}, {"8.0.6", 12, 1100, 2048, 2048},
 	} {
 		m := newModel(&Info{Product: Redis, Server: test.server, Version: test.format}, false)
-		set, hash := m.set(test.n, 0)-objectBytes-m.dictBytes, m.hash(test.n, 0)-objectBytes-m.dictBytes
+		set, hash := m.set(test.n, 0)-objectBytes-dictBytes, m.hash(test.n, 0)-objectBytes-dictBytes
 		if set != places*test.set || hash != places*test.hash {
 			t.Errorf("%s, %d elements: %d places of a set, %d of a hash; want %d, %d", test.server, test.n, set/places, hash/places, test.set, test.hash)
 		}

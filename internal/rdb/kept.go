@@ -1,7 +1,5 @@
 package rdb
 
-import "encoding/binary"
-
 // MaxKept is the length of the longest value that Kept returns after a call of
 // Keep.
 const MaxKept = 64 << 10
@@ -30,21 +28,21 @@ func (s *Skimmer) version() uint16 {
 	return uint16(s.info.Version)
 }
 
-// keep calls read to skip a value, and keeps the value.
-func (s *Skimmer) keep(t Type, read func(*Skimmer) uint64) uint64 {
+// keep calls skip, and keeps the value that it skips.
+func (s *Skimmer) keep(skip func(*Skimmer) uint64) uint64 {
 	if !s.keeps {
-		return read(s)
+		return skip(s)
 	}
 	if s.keepsWhole {
 		s.w.record()
-		bytes := read(s)
-		s.keptType, s.kept = t, s.w.take()
+		bytes := skip(s)
+		s.kept = s.w.take()
 		return bytes
 	}
 	s.w.fill(MaxKept) // so that the value stays in one piece; the file may end earlier
 	base, from := s.w.base, s.w.at
-	bytes := read(s)
-	s.keptType, s.kept = t, nil
+	bytes := skip(s)
+	s.kept = nil
 	if s.w.err == nil && s.w.base == base && s.w.at-from <= MaxKept {
 		s.kept = s.w.buf[from:s.w.at:s.w.at]
 	}
@@ -56,20 +54,18 @@ func (s *Skimmer) keep(t Type, read func(*Skimmer) uint64) uint64 {
 // payload may be incomplete; the kind is known from its start. The checksum is
 // not verified.
 func SkimDump(payload []byte, name int) (e Entry, t Type, version uint16, value []byte) {
-	if len(payload) <= footerBytes {
+	t, version, value = splitPayload(payload)
+	if value == nil {
 		return e, 0, 0, nil
 	}
-	t, value = Type(payload[0]), payload[1:len(payload)-footerBytes]
-	version = binary.LittleEndian.Uint16(payload[len(payload)-footerBytes:])
 	s := Skimmer{w: window{buf: value}, info: Info{Version: int(version)}}
 	if version >= ValkeyVersion {
 		s.info.Product = Valkey
 	}
 	s.model = newModel(&s.info, false)
-	if read := s.reader(t); read != nil {
-		s.key = make([]byte, name)
-		s.entry.Key = s.key
-		s.take(t, read)
+	if l := layoutOf(t, version); l.skip != nil {
+		s.entry.Kind, s.entry.Key = l.kind, make([]byte, name)
+		s.skipValue(l)
 	}
 	if s.w.err != nil {
 		value = nil

@@ -19,42 +19,43 @@ const (
 )
 
 // appendLZF appends the decompressed src to dst. It returns an error unless the
-// result has exactly the given length.
+// result has exactly the given length. With an error, it still appends the bytes
+// that it could decompress, up to this length.
 func appendLZF(dst, src []byte, length int) ([]byte, error) {
-	start := len(dst)
+	start, full := len(dst), len(dst)+length
 	dst = slices.Grow(dst, length)
 	for at := 0; at < len(src); {
 		control := int(src[at])
 		at++
 		if control < maxLiteral {
 			end := at + control + 1
-			if end > len(src) || len(dst)-start+control+1 > length {
-				return dst[:start], ErrFormat
+			if end > len(src) || len(dst)+control+1 > full {
+				return append(dst, src[at:min(len(src), at+full-len(dst))]...), ErrFormat
 			}
 			dst, at = append(dst, src[at:end]...), end
 			continue
 		}
 		count := control >> 5
-		if count == longCopy {
-			if at >= len(src) {
-				return dst[:start], ErrFormat
-			}
+		if count == longCopy && at < len(src) {
 			count += int(src[at])
 			at++
 		}
 		if at >= len(src) {
-			return dst[:start], ErrFormat
+			return dst, ErrFormat
 		}
 		count += minCopy
 		from := len(dst) - 1 - (control&0x1F<<8 | int(src[at]))
 		at++
-		if from < start || len(dst)-start+count > length {
-			return dst[:start], ErrFormat
+		if from < start {
+			return dst, ErrFormat
+		}
+		if len(dst)+count > full {
+			return appendCopy(dst, from, full-len(dst)), ErrFormat
 		}
 		dst = appendCopy(dst, from, count)
 	}
-	if len(dst)-start != length {
-		return dst[:start], ErrFormat
+	if len(dst) != full {
+		return dst, ErrFormat
 	}
 	return dst, nil
 }

@@ -19,12 +19,15 @@ import (
 const (
 	objectBytes      = 16
 	pointerBytes     = 8
+	dictBytes        = 56 // a hash table without its elements
+	dictEntryBytes   = 24
 	quicklistBytes   = 40
 	quicklistNode    = 40
 	zsetBytes        = 16
 	skiplistBytes    = 32
 	skiplistLevels   = 32
 	skiplistLevel    = 16
+	streamBytes      = 80
 	streamNACKBytes  = 24
 	streamGroupBytes = 40
 	consumerBytes    = 24
@@ -84,13 +87,9 @@ type model struct {
 	// instead of tables with linked entries.
 	tables bool
 	// tracked is true if the server records the memory of its collections (8.8);
-	// see tracked.go.
-	tracked bool
-	// dictBytes is the size of a hash table without its elements.
-	// memberEntryBytes and fieldEntryBytes are the sizes of an entry in the
-	// tables of sets and hashes.
-	dictBytes, memberEntryBytes, fieldEntryBytes uint64
-	streamBytes, consumerBytes                   uint64
+	// see trackedStream.
+	tracked       bool
+	consumerBytes uint64
 	growth
 }
 
@@ -112,20 +111,33 @@ const (
 // must be set for files of cluster nodes.
 func (i *Info) LinksSlots() bool { return i.version() < version74 }
 
+// version returns the version of the server that wrote the file. If the file
+// does not name it, version returns the first one that writes files of this
+// format.
 func (i *Info) version() int {
-	if version := parseVersion(i.Server); version > 0 {
-		return version
+	switch named := parseVersion(i.Server); {
+	case named > 0:
+		return named
+	case i.Product == Valkey:
+		return version90
+	case i.Version >= formatOfRedis86:
+		return 80600
+	case i.Version >= formatOfRedis74:
+		return version74
+	case i.Version >= formatOfRedis72:
+		return version72
 	}
-	return impliedVersion(i)
+	return 70000
 }
 
 func newModel(info *Info, cluster bool) model {
 	version := info.version()
 	m := model{
-		entryBytes: 24, dictBytes: 56, memberEntryBytes: 24, fieldEntryBytes: 24, streamBytes: 80, consumerBytes: consumerBytes,
-		embeddedBytes: 64, headBytes: objectBytes, smallLists: version >= version72,
+		entryBytes: dictEntryBytes, consumerBytes: consumerBytes, embeddedBytes: 64, headBytes: objectBytes,
+		smallLists: version >= version72,
 	}
-	if info.Valkey(version) && version >= version81 || info.Product == Redis && version >= version82 {
+	m.tables = info.Valkey(version) && version >= version81
+	if m.tables || info.Product == Redis && version >= version82 {
 		m.keyInObject, m.entryBytes = true, 0
 	}
 	if version >= version72 {
@@ -137,7 +149,6 @@ func newModel(info *Info, cluster bool) model {
 	if cluster && info.LinksSlots() {
 		m.entryBytes += 2 * pointerBytes // pointers to the next and the previous key of the slot
 	}
-	m.tables = info.Valkey(version) && version >= version81
 	m.tracked = info.Product == Redis && version >= version88
 	m.growth = newGrowth(info, version, m.tables)
 	return m
@@ -162,22 +173,6 @@ func parseVersion(text string) int {
 		scale /= 100
 	}
 	return version
-}
-
-// impliedVersion returns the first server version that writes files of this
-// format.
-func impliedVersion(info *Info) int {
-	switch {
-	case info.Product == Valkey:
-		return version90
-	case info.Version >= formatOfRedis86:
-		return 80600
-	case info.Version >= formatOfRedis74:
-		return version74
-	case info.Version >= formatOfRedis72:
-		return version72
-	}
-	return 70000
 }
 
 // key returns the memory of a key without its value.
@@ -220,23 +215,16 @@ func (m *model) embedded(key int, expires bool, length uint64) uint64 {
 
 // string returns the memory of a key with a string.
 func (m *model) string(encoding Encoding, key int, expires bool, length uint64) uint64 {
-	if m.keyInObject {
-		whole := allocated(m.object(key, expires))
-		switch encoding {
-		case EncodingInt:
-			return whole
-		case EncodingEmbedded:
-			return allocated(m.embedded(key, expires, length))
-		}
-		return whole + m.raw(length)
+	keyBytes := m.key(key, expires)
+	switch {
+	case encoding == EncodingInt:
+		return objectBytes + keyBytes
+	case encoding != EncodingEmbedded:
+		return objectBytes + keyBytes + m.raw(length)
+	case m.keyInObject:
+		return allocated(m.embedded(key, expires, length))
 	}
-	switch encoding {
-	case EncodingInt:
-		return objectBytes + m.key(key, expires)
-	case EncodingEmbedded:
-		return allocated(objectBytes+embeddedString+length) + m.key(key, expires)
-	}
-	return objectBytes + m.raw(length) + m.key(key, expires)
+	return allocated(objectBytes+embeddedString+length) + keyBytes
 }
 
 // packed returns the memory of an object with a packed value.
@@ -275,15 +263,15 @@ func (m *model) table(n, steps uint64) uint64 {
 	if m.tables {
 		return hashtableBytes + bucketsBytes(n, steps)
 	}
-	places := power(n)
+	places := tablePlaces(n)
 	if smaller := places / 2; steps > 0 && smaller >= smallestTable && float64((n-smaller)*steps) <= filled*float64(smaller) {
 		places += smaller
 	}
-	return m.dictBytes + pointerBytes*places
+	return dictBytes + pointerBytes*places
 }
 
-// power returns the number of places in a table for n elements.
-func power(n uint64) uint64 {
+// tablePlaces returns the number of places in a table for n elements.
+func tablePlaces(n uint64) uint64 {
 	if n <= smallestTable {
 		return smallestTable
 	}
@@ -320,12 +308,12 @@ func bucketsBytes(n, steps uint64) uint64 {
 // member returns the memory of a member in a set.
 func (m *model) member(length uint64) uint64 {
 	if m.tracked {
-		return m.memberEntryBytes + sdsBytes(length)
+		return dictEntryBytes + sdsBytes(length)
 	}
 	if m.tables {
 		return allocated(sdsBytes(length))
 	}
-	return m.memberEntryBytes + allocated(sdsBytes(length))
+	return dictEntryBytes + allocated(sdsBytes(length))
 }
 
 func (m *model) set(n, bytes uint64) uint64 { return objectBytes + m.table(n, m.setSteps) + bytes }
@@ -340,7 +328,7 @@ const (
 // field returns the memory of a field in a hash with its value.
 func (m *model) field(field, value uint64, expires bool) uint64 {
 	if !m.tables {
-		return m.fieldEntryBytes + allocated(sdsBytes(field)) + allocated(sdsBytes(value))
+		return dictEntryBytes + allocated(sdsBytes(field)) + allocated(sdsBytes(value))
 	}
 	head := sdsBytes(field)
 	if expires {
@@ -365,25 +353,49 @@ var levelShares = [...]uint64{192, 48, 12, 3, 1}
 
 // scored returns the memory of a member in a sorted set.
 func (m *model) scored(length uint64) uint64 {
-	if m.tracked {
-		return m.trackedScored(length)
-	}
-	bytes := uint64(0)
+	bytes, text := uint64(0), sdsBytes(length)
 	for i, share := range levelShares {
 		node := 24 + skiplistLevel*uint64(i+1)
-		if m.tables {
-			bytes += share * allocated(node-pointerBytes+1+sdsBytes(length))
-		} else {
+		switch {
+		case m.tracked:
+			bytes += share * allocatedByRedis(node-pointerBytes+text)
+		case m.tables:
+			bytes += share * allocated(node-pointerBytes+1+text)
+		default:
 			bytes += share * allocated(node)
 		}
 	}
 	bytes /= 256
-	if m.tables {
+	switch {
+	case m.tracked:
+		return bytes + dictEntryBytes
+	case m.tables:
 		return bytes
 	}
-	return bytes + m.memberEntryBytes + allocated(sdsBytes(length))
+	return bytes + dictEntryBytes + allocated(text)
 }
 
 func (m *model) sortedSet(n, bytes uint64) uint64 {
 	return objectBytes + zsetBytes + skiplistBytes + allocated(24+skiplistLevels*skiplistLevel) + m.table(n, m.sortedSetSteps) + bytes
+}
+
+// Redis 8.8 records the memory of sets and streams, and MEMORY USAGE reports
+// it. It counts the requested bytes, not the sizes that jemalloc allocates. A
+// sorted set stores each member within its skiplist node. The constants were
+// measured with Redis 8.8.
+const (
+	trackedStream   = 240 // a stream with one node of entries, in addition to the node itself
+	trackedNode     = 56  // each further node, in addition to the node itself
+	trackedGroup    = 190
+	trackedConsumer = 106 // in addition to its name
+	trackedPending  = 152 // an unacknowledged entry, in the trees of the group and of the consumer
+)
+
+// allocatedByRedis returns the size that jemalloc allocates for n bytes in
+// Redis's own build. Up to 64 bytes, the sizes are multiples of 8.
+func allocatedByRedis(n uint64) uint64 {
+	if n <= 64 {
+		return (n + 7) &^ 7
+	}
+	return allocated(n)
 }

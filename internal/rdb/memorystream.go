@@ -6,12 +6,12 @@ package rdb
 // bytes is the memory of the other nodes.
 func (m *model) stream(tree *radixTree, bytes, last uint64) uint64 {
 	if m.tracked {
-		return trackedStreamBytes(tree, bytes, last)
+		return objectBytes + trackedStream + trackedNode*(max(tree.ids, 1)-1) + bytes + last
 	}
 	if tree.ids > 0 {
 		bytes += allocated(max(last, streamNodeBytes))
 	}
-	return objectBytes + m.streamBytes + m.radix(tree) + bytes
+	return objectBytes + streamBytes + m.radix(tree) + bytes
 }
 
 // radix returns the memory of a radix tree.
@@ -36,4 +36,13 @@ func (m *model) consumer(name uint64, pending *radixTree) uint64 {
 		return trackedConsumer + name
 	}
 	return m.consumerBytes + name + m.radix(pending)
+}
+
+// streamNode returns the memory of a full stream node. length is the length of
+// its content.
+func (m *model) streamNode(length uint64) uint64 {
+	if m.tracked {
+		return length
+	}
+	return allocated(length)
 }

@@ -1,5 +1,7 @@
 package rdb
 
+import "slices"
+
 // Encoding is the internal encoding of a value on a server, as in OBJECT
 // ENCODING.
 type Encoding uint8
@@ -47,24 +49,14 @@ func (k Kind) String() string { return kindNames[k] }
 // ParseKind returns the kind for a name that TYPE returns, such as zset. For
 // any other name, it returns None.
 func ParseKind(name string) Kind {
-	for i, known := range kindNames {
-		if name == known {
-			return Kind(i)
-		}
-	}
 	if name == "sortedset" { // the name in redis-rdb-tools
 		return SortedSet
 	}
-	return None
+	return Kind(max(slices.Index(kindNames[:], name), int(None)))
 }
 
 // ParseEncoding returns the encoding for a name that OBJECT ENCODING returns.
 // For any other name, it returns EncodingUnknown.
 func ParseEncoding(name string) Encoding {
-	for i, known := range encodingNames {
-		if name == known {
-			return Encoding(i)
-		}
-	}
-	return EncodingUnknown
+	return Encoding(max(slices.Index(encodingNames[:], name), int(EncodingUnknown)))
 }

@@ -10,41 +10,41 @@ import (
 // packing is a function that passes the elements of a packed value to v and
 // returns their number. It checks the value completely. Before it finds an
 // error, it may have passed some elements.
-type packing func(c *cursor, p []byte, v Visitor) (elements int)
+type packing func(w *window, p []byte, v Visitor) (elements int)
 
 // maxIntegerBytes is the length of the longest text of a 64-bit integer.
 const maxIntegerBytes = 20
 
 // packed returns a function that reads a string with packed elements. each is
 // the number of texts that form one element, such as 2 in a hash.
-func packed(read packing, each int) func(*cursor, Visitor) {
-	return func(c *cursor, v Visitor) {
-		if p := c.string(); c.err == nil && read(c, p, v)%each != 0 {
-			c.fail(ErrFormat)
+func packed(read packing, each int) func(*window, Visitor) {
+	return func(w *window, v Visitor) {
+		if p := w.string(); w.err == nil && read(w, p, v)%each != 0 {
+			w.fail(ErrFormat)
 		}
 	}
 }
 
 // packedScored returns a function that reads a string with packed members and
 // scores.
-func packedScored(read packing) func(*cursor, Visitor) {
-	return func(c *cursor, v Visitor) {
-		packed(read, 2)(c, &groupVisitor{Visitor: v, cursor: c, last: 1, do: func(text []byte) { c.score(v, c.parseDouble(text)) }})
+func packedScored(read packing) func(*window, Visitor) {
+	return func(w *window, v Visitor) {
+		packed(read, 2)(w, &groupVisitor{Visitor: v, window: w, last: 1, do: func(text []byte) { w.score(v, w.parseDouble(text)) }})
 	}
 }
 
 // packedExpiring returns a function that reads a string with packed fields,
 // values and expiry times. headBytes is the number of bytes before the string.
-func packedExpiring(headBytes int) func(*cursor, Visitor) {
-	return func(c *cursor, v Visitor) {
-		c.bytes(headBytes)
-		packed(listpacked, 3)(c, &groupVisitor{Visitor: v, cursor: c, last: 2, do: func(text []byte) {
+func packedExpiring(headBytes int) func(*window, Visitor) {
+	return func(w *window, v Visitor) {
+		w.bytes(headBytes)
+		packed(listpacked, 3)(w, &groupVisitor{Visitor: v, window: w, last: 2, do: func(text []byte) {
 			at, err := strconv.ParseInt(string(text), 10, 64)
 			switch {
 			case err != nil:
-				c.fail(ErrFormat)
+				w.fail(ErrFormat)
 			case at != 0:
-				c.expires(v, at)
+				w.expires(v, at)
 			}
 		}})
 	}
@@ -55,7 +55,7 @@ func packedExpiring(headBytes int) func(*cursor, Visitor) {
 // others to another Visitor.
 type groupVisitor struct {
 	Visitor
-	cursor   *cursor
+	window   *window
 	at, last int
 	do       func(text []byte)
 }
@@ -68,15 +68,15 @@ func (t *groupVisitor) Text(text []byte) {
 		return
 	}
 	t.at = 0
-	if t.cursor.err == nil {
+	if t.window.err == nil {
 		t.do(text)
 	}
 }
 
 // listpacked reads the elements of a listpack.
-func listpacked(c *cursor, p []byte, v Visitor) (elements int) {
+func listpacked(w *window, p []byte, v Visitor) (elements int) {
 	if listpack.Validate(p) != nil {
-		c.fail(ErrFormat)
+		w.fail(ErrFormat)
 		return 0
 	}
 	var scratch [maxIntegerBytes]byte
@@ -92,22 +92,22 @@ func listpacked(c *cursor, p []byte, v Visitor) (elements int) {
 // in 4 bytes, followed by the members in ascending order. All are little-endian.
 const intsetHeadBytes = 8
 
-func intset(c *cursor, p []byte, v Visitor) (elements int) {
+func intset(w *window, p []byte, v Visitor) (elements int) {
 	if len(p) < intsetHeadBytes {
-		c.fail(ErrFormat)
+		w.fail(ErrFormat)
 		return 0
 	}
 	width, n := binary.LittleEndian.Uint32(p), uint64(binary.LittleEndian.Uint32(p[4:]))
 	members := p[intsetHeadBytes:]
 	if width != 2 && width != 4 && width != 8 || n*uint64(width) != uint64(len(members)) {
-		c.fail(ErrFormat)
+		w.fail(ErrFormat)
 		return 0
 	}
 	var scratch [maxIntegerBytes]byte
 	for before := int64(0); len(members) > 0; elements++ {
 		member := littleEndian(members[:width])
 		if elements > 0 && member <= before {
-			c.fail(ErrFormat)
+			w.fail(ErrFormat)
 			return elements
 		}
 		v.Text(strconv.AppendInt(scratch[:0], member, 10))
@@ -127,9 +127,9 @@ func littleEndian(p []byte) int64 {
 }
 
 // ziplists reads a list that consists of ziplists.
-func ziplists(c *cursor, v Visitor) {
-	for n := c.count(1); n > 0 && c.err == nil; n-- {
-		packed(ziplist, 1)(c, v)
+func ziplists(w *window, v Visitor) {
+	for n := w.elements(1); n > 0 && w.err == nil; n-- {
+		packed(ziplist, 1)(w, v)
 	}
 }
 
@@ -139,17 +139,17 @@ const (
 	nodePacked = 2 // a listpack
 )
 
-func nodes(c *cursor, v Visitor) {
-	for n := c.count(2); n > 0 && c.err == nil; n-- {
-		switch container := c.length(); {
-		case container == nodePacked:
-			packed(listpacked, 1)(c, v)
-		case container == nodePlain:
-			if text := c.string(); c.err == nil {
+func nodes(w *window, v Visitor) {
+	for n := w.elements(2); n > 0 && w.err == nil; n-- {
+		switch w.count() {
+		case nodePacked:
+			packed(listpacked, 1)(w, v)
+		case nodePlain:
+			if text := w.string(); w.err == nil {
 				v.Text(text)
 			}
 		default:
-			c.fail(ErrFormat)
+			w.fail(ErrFormat)
 		}
 	}
 }

@@ -2,15 +2,6 @@ package rdb
 
 import "encoding/binary"
 
-// KindOf returns the kind of the value in a DUMP payload, or None if it is
-// unknown.
-func KindOf(payload []byte) Kind {
-	if len(payload) <= footerBytes {
-		return None
-	}
-	return layoutOf(Type(payload[0]), binary.LittleEndian.Uint16(payload[len(payload)-footerBytes:])).kind
-}
-
 // The format versions that introduced newer types. Up to typeStream3, the number
 // of a type has the same meaning on all servers. So every server that supports
 // such a type can read its payloads, whatever server wrote them.
@@ -26,14 +17,9 @@ const (
 // could read them. Widen does not change damaged payloads, or those with a type
 // that only one product has.
 func Widen(payload []byte) {
-	if len(payload) <= footerBytes {
-		return
-	}
-	bodyBytes := len(payload) - footerBytes
-	version := binary.LittleEndian.Uint16(payload[bodyBytes:])
-	sum := binary.LittleEndian.Uint64(payload[bodyBytes+versionBytes:])
+	t, version, _ := splitPayload(payload)
 	oldest := uint16(0)
-	switch t := Type(payload[0]); {
+	switch {
 	case t <= typeStream && t != typeModule && t != typeModule2:
 		oldest = versionOfRedis5
 	case t > typeStream && t <= TypeStream2:
@@ -41,24 +27,88 @@ func Widen(payload []byte) {
 	case t == TypeSetListpack || t == typeStream3:
 		oldest = versionOfRedis72
 	}
-	if oldest > 0 && oldest < version && CRC64(0, payload[:bodyBytes+versionBytes]) == sum {
-		sign(payload, bodyBytes, oldest)
+	sumAt := len(payload) - crcBytes
+	if oldest > 0 && oldest < version && CRC64(0, payload[:sumAt]) == binary.LittleEndian.Uint64(payload[sumAt:]) {
+		appendFooter(payload[:len(payload)-footerBytes], 0, oldest) // overwrites the old footer
 	}
 }
 
-// sign writes the footer of a payload after its first bodyBytes bytes.
-func sign(payload []byte, bodyBytes int, version uint16) {
-	binary.LittleEndian.PutUint16(payload[bodyBytes:], version)
-	binary.LittleEndian.PutUint64(payload[bodyBytes+versionBytes:], CRC64(0, payload[:bodyBytes+versionBytes]))
+// Older converts a DUMP payload of Redis 7.2 or later, or of Valkey, to a form
+// that Redis 7.0 can read. Only packed sets and streams need this. Streams lose
+// the times when consumers were active, and the data with which Redis 8.6 and
+// later avoids adding an entry twice.
+//
+// Older returns all other payloads unchanged. Among them are streams of Redis
+// 8.8 with entries that consumers gave back (XNACK), because older servers
+// can't represent these.
+func Older(payload []byte) []byte {
+	switch t, version, _ := splitPayload(payload); t {
+	case TypeSetListpack:
+		return olderSet(payload)
+	case typeStream3:
+		return olderStream(payload, 3)
+	case typeStream4, typeStream5:
+		if version < ValkeyVersion { // these numbers have other meanings in Valkey's payloads
+			return olderStream(payload, 4+int(t-typeStream4))
+		}
+	}
+	return payload
 }
 
-// AppendPayload appends the DUMP payload of a value to dst. value holds the
-// bytes of the value in a file, and version is the version of the file.
-func AppendPayload(dst []byte, t Type, version uint16, value []byte) []byte {
-	start := len(dst)
-	dst = append(append(dst, byte(t)), value...)
-	bodyBytes := len(dst) - start
-	dst = append(dst, make([]byte, footerBytes)...)
-	sign(dst[start:], bodyBytes, version)
-	return dst
+func olderSet(payload []byte) []byte {
+	var v Value
+	if err := v.ReadDump(payload); err != nil {
+		return payload
+	}
+	d := BeginDump(make([]byte, 0, len(payload)+binary.MaxVarintLen64), TypeSet)
+	d.Count(v.Len())
+	for i := range v.Len() {
+		d.Text(v.Text(i))
+	}
+	return d.End()
+}
+
+// olderStream converts a stream from the third or a later layout to the second.
+func olderStream(payload []byte, layout int) []byte {
+	body := payload[1 : len(payload)-footerBytes]
+	s := NewMemorySkimmer(body)
+	w := &s.w
+	for nodes := w.count(); nodes > 0 && w.err == nil; nodes-- {
+		w.skipString()
+		w.skipString()
+	}
+	w.counts(8) // number of entries, and five ids and numbers of the stream
+	older, copied := make([]byte, 0, len(body)), 0
+	for groups := w.count(); groups > 0 && w.err == nil; groups-- {
+		w.skipString()
+		w.counts(3)
+		for pending := w.count(); pending > 0 && w.err == nil; pending-- {
+			w.skip(streamIDBytes + millisBytes)
+			w.count()
+		}
+		for consumers := w.count(); consumers > 0 && w.err == nil; consumers-- {
+			w.skipString()
+			w.skip(millisBytes)
+			older = append(older, body[copied:w.at]...)
+			w.skip(millisBytes) // time when the consumer was active
+			copied = w.at
+			w.skip(uint64(w.elements(streamIDBytes)) * streamIDBytes)
+		}
+		if layout >= 5 {
+			older = append(older, body[copied:w.at]...)
+			if w.count() > 0 { // entries that were given back
+				return payload
+			}
+			copied = w.at
+		}
+	}
+	if layout >= 4 {
+		older = append(older, body[copied:w.at]...)
+		s.producers()
+		copied = w.at
+	}
+	if w.err != nil || w.at != len(body) {
+		return payload
+	}
+	return AppendPayload(make([]byte, 0, len(payload)), TypeStream2, versionOfRedis70, append(older, body[copied:]...))
 }

@@ -7,12 +7,16 @@
 //	walk.go    values, element by element   packed.go  values in one string
 //	value.go   a complete and checked value, as RESTORE needs it
 //	dump.go    payloads of DUMP
+//	layouts.go the table of types, with the functions that read and skip each
 //	names.go   kinds and encodings, in the words of TYPE and OBJECT ENCODING
 //	skim*.go   whole files: the keys and their memory, without the values
 //	memory.go  the memory that values need on a server
 package rdb
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+)
 
 // The versions of DUMP payloads. Like Redis, this package reads the payloads of
 // all older servers.
@@ -89,31 +93,29 @@ const (
 )
 
 // The errors of RESTORE, without "-ERR " at the start. All except ErrChecksum
-// begin like ErrFormat.
+// wrap ErrFormat.
 var (
 	ErrChecksum = errors.New("DUMP payload version or checksum are wrong")
 	//lint:ignore ST1005 Redis's words
 	ErrFormat = errors.New("Bad data format")
-	//lint:ignore ST1005 Redis's words
-	ErrStream = errors.New("Bad data format: streams are not supported")
-	// ErrStreamProducers is returned for streams that remember what producers
-	// have added (Redis 8.6).
-	//lint:ignore ST1005 Redis's words
-	ErrStreamProducers = errors.New("Bad data format: producers of streams are not supported")
-	// ErrStreamReturned is returned for streams with entries that consumers gave
-	// back (Redis 8.8).
-	//lint:ignore ST1005 Redis's words
-	ErrStreamReturned = errors.New("Bad data format: entries of streams that were given back are not supported")
-	//lint:ignore ST1005 Redis's words
-	ErrModule = errors.New("Bad data format: values of modules are not supported")
-	//lint:ignore ST1005 Redis's words
-	ErrArray = errors.New("Bad data format: arrays are not supported")
-	// ErrTemplate is returned for hashes with shared field names (Redis 8.10).
-	//lint:ignore ST1005 Redis's words
-	ErrTemplate = errors.New("Bad data format: template-encoded hashes are not supported")
-	// ErrPathHash is returned for path hashes (Valkey 9.2).
-	//lint:ignore ST1005 Redis's words
-	ErrPathHash = errors.New("Bad data format: path hashes are not supported")
-	//lint:ignore ST1005 Redis's words
-	ErrFieldExpiry = errors.New("Bad data format: hash fields that expire are not supported")
+
+	ErrStream          = unsupported("streams")
+	ErrStreamProducers = unsupported("producers of streams")                    // Redis 8.6
+	ErrStreamReturned  = unsupported("entries of streams that were given back") // Redis 8.8
+	ErrModule          = unsupported("values of modules")
+	ErrArray           = unsupported("arrays")
+	ErrTemplate        = unsupported("template-encoded hashes") // Redis 8.10
+	ErrPathHash        = unsupported("path hashes")             // Valkey 9.2
+	ErrFieldExpiry     = unsupported("hash fields that expire")
 )
+
+func unsupported(what string) error { return fmt.Errorf("%w: %s are not supported", ErrFormat, what) }
+
+// BlockBytes is the block size of the files that Dragonfly writes with SAVE RDB.
+// Their last block is filled up with arbitrary bytes.
+const BlockBytes = 4096
+
+// Padded reports whether the bytes after a dump may be the filling of the
+// file's last block. end is the length of the dump, and more is the number of
+// these bytes.
+func Padded(end, more int64) bool { return more < BlockBytes && (end+more)%BlockBytes == 0 }

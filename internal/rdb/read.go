@@ -13,16 +13,13 @@ import (
 // Reader returns an error that names it. So no data is lost silently.
 type Reader struct {
 	s      Skimmer
-	value  cursor
 	unread bool // the value of the last key was not read yet
 }
 
 // NewReader returns a Reader of a stream. If sums is set, it verifies the
 // checksum of the file.
 func NewReader(in io.Reader, sums bool) *Reader {
-	r := &Reader{s: Skimmer{w: window{in: in, summing: sums}, whole: true}}
-	r.value.file = &r.s.w
-	return r
+	return &Reader{s: Skimmer{w: window{in: in, summing: sums}, whole: true}}
 }
 
 // Info returns the information about the file that was read so far.
@@ -62,29 +59,23 @@ func (r *Reader) Next() (*Entry, error) {
 // and v.Len() is 0, unless v.Large has received the collection.
 func (r *Reader) Read(v *Value) error {
 	r.unread = false
-	t, version, _ := r.s.Kept()
-	l := layoutOf(t, version)
+	t, w := r.s.keptType, &r.s.w
+	l := layoutOf(t, r.s.version())
 	v.reset(t, l.kind)
-	c := &r.value
-	c.err = l.readable()
-	if l.kind == None {
-		c.err = r.s.unknown("value type", byte(t))
+	if l.walk == nil {
+		return r.Fail(r.s.unknown("value type", byte(t)))
 	}
-	if c.err == nil {
-		c.enter()
-		l.walk(c, (*collector)(v))
+	l.walk(w, (*collector)(v))
+	if cap(w.long)+cap(w.decoded) > 4*windowBytes {
+		w.long, w.decoded = nil, nil
 	}
-	if c.err == nil {
-		c.leave()
-		if len(v.ends) > 0 || v.over {
-			c.err = v.settle()
+	if w.err != nil {
+		return r.s.failure()
+	}
+	if len(v.ends) > 0 || v.tooLong {
+		if err := v.finish(); err != nil {
+			return r.Fail(err)
 		}
-	}
-	if cap(c.long)+cap(c.text) > 4*windowBytes {
-		c.long, c.text = nil, nil
-	}
-	if c.err != nil {
-		return r.Fail(c.err)
 	}
 	return nil
 }
@@ -96,24 +87,13 @@ func (r *Reader) Fail(err error) error {
 	return r.s.failure()
 }
 
-// checkVersion sets an error if the version of the file is not supported.
-func (s *Skimmer) checkVersion() {
-	newest := NewestRedis
-	if s.info.Product == Valkey {
-		newest = NewestValkey
-	}
-	if s.w.err == nil && s.info.Version > newest {
-		s.w.fail(fmt.Errorf("the file has %s's format version %d, and versions up to %d can be loaded", s.info.Product, s.info.Version, newest))
-	}
-}
-
 // refuses reports whether an opcode introduces data that would be lost. If so,
 // it sets an error.
 func (s *Skimmer) refuses(op byte) bool {
 	w := &s.w
 	switch op {
 	case opFunction:
-		code := w.key(nil)
+		code := w.string()
 		w.fail(fmt.Errorf("the function library %q cannot be loaded: functions are not supported", libraryName(code)))
 	case opModuleAux:
 		id := w.count()

@@ -166,9 +166,9 @@ func TestNewestVersions(t *testing.T) {
 	}
 }
 
-// TestLargeValuesAreHandedOn reads a set that is larger than HeldBytes, and the
+// TestLargeValuesGoToAVisitor reads a set that is larger than HeldBytes, and the
 // keys after it.
-func TestLargeValuesAreHandedOn(t *testing.T) {
+func TestLargeValuesGoToAVisitor(t *testing.T) {
 	var out bytes.Buffer
 	w := NewWriter(&out, Format{})
 	_ = w.Begin() // End returns the error

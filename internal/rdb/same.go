@@ -2,7 +2,6 @@ package rdb
 
 import (
 	"bytes"
-	"encoding/binary"
 	"hash/maphash"
 	"math"
 )
@@ -28,9 +27,9 @@ func SameButRead(a, b []byte) bool {
 	return KindOf(a) == Stream && KindOf(b) == Stream && !Same(a, b) && sameDigest(a, b, true)
 }
 
-func sameDigest(a, b []byte, butRead bool) bool {
-	sumA, okA := digestOf(a, butRead)
-	sumB, okB := digestOf(b, butRead)
+func sameDigest(a, b []byte, ignoreRead bool) bool {
+	sumA, okA := digestOf(a, ignoreRead)
+	sumB, okB := digestOf(b, ignoreRead)
 	return okA && okB && sumA == sumB
 }
 
@@ -40,23 +39,22 @@ var digestSeed = maphash.MakeSeed()
 // digest computes a checksum of a value. For sets and hashes, it does not
 // depend on the order of the elements.
 type digest struct {
-	kind     Kind
-	sum      uint64
-	elements uint64
-	butRead  bool   // ignore the number of entries that groups have read
-	field    uint64 // hash of the last field or member, to which the next text or score belongs
+	kind       Kind
+	sum        uint64
+	elements   uint64
+	ignoreRead bool   // ignore the number of entries that groups have read
+	field      uint64 // hash of the last field or member, to which the next text or score belongs
 }
 
 // digestOf returns the digest of the value in a payload. ok is false if the
 // value can't be read.
-func digestOf(payload []byte, butRead bool) (sum uint64, ok bool) {
-	d := digest{kind: KindOf(payload), butRead: butRead}
+func digestOf(payload []byte, ignoreRead bool) (sum uint64, ok bool) {
+	d := digest{kind: KindOf(payload), ignoreRead: ignoreRead}
 	if d.kind == Stream {
 		payload = Older(payload)
 		if Type(payload[0]) != TypeStream2 {
 			return 0, false
 		}
-		return d.stream(payload[1 : len(payload)-footerBytes])
 	}
 	if err := WalkDump(&d, payload); err != nil {
 		return 0, false
@@ -66,10 +64,7 @@ func digestOf(payload []byte, butRead bool) (sum uint64, ok bool) {
 
 // chain combines two hashes. The result depends on their order.
 func chain(before, next uint64) uint64 {
-	var p [16]byte
-	binary.LittleEndian.PutUint64(p[:], before)
-	binary.LittleEndian.PutUint64(p[8:], next)
-	return maphash.Bytes(digestSeed, p[:])
+	return maphash.Comparable(digestSeed, [2]uint64{before, next})
 }
 
 // Text adds a text.
@@ -95,39 +90,31 @@ func (d *digest) Score(score float64) { d.sum += chain(d.field, math.Float64bits
 // Expires adds the expiry of an element.
 func (d *digest) Expires(atMillis int64) { d.sum += chain(d.field, ^uint64(atMillis)) }
 
-// stream adds all parts of a stream in the layout of Redis 7.0.
-func (d *digest) stream(body []byte) (sum uint64, ok bool) {
-	c := cursor{rest: body}
-	text := func() { d.Text(c.string()) }
-	number := func(times int) (last uint64) {
-		for ; times > 0; times-- {
-			last = c.length()
-			d.sum = chain(d.sum, last)
-		}
-		return last
+// addPart adds a part of a stream to a digest.
+func addPart[T comparable](d *digest, part T) {
+	d.sum = chain(d.sum, maphash.Comparable(digestSeed, part))
+}
+
+// The following methods implement StreamVisitor.
+
+func (d *digest) Head(h StreamHead)       { addPart(d, h) }
+func (d *digest) Pending(p StreamPending) { addPart(d, p) }
+func (d *digest) Owns(id StreamID)        { addPart(d, id) }
+
+func (d *digest) Node(first StreamID, entries []byte) {
+	addPart(d, first)
+	d.Text(entries)
+}
+
+func (d *digest) Group(g StreamGroup) {
+	d.Text(g.Name)
+	addPart(d, g.Last)
+	if !d.ignoreRead {
+		addPart(d, g.Read)
 	}
-	for nodes := number(1); nodes > 0 && c.err == nil; nodes-- {
-		text()
-		text()
-	}
-	number(8)
-	for groups := number(1); groups > 0 && c.err == nil; groups-- {
-		text()
-		number(2)
-		if read := c.length(); !d.butRead {
-			d.sum = chain(d.sum, read)
-		}
-		for pending := number(1); pending > 0 && c.err == nil; pending-- {
-			d.Text(c.bytes(streamIDBytes + millisBytes))
-			number(1)
-		}
-		for consumers := number(1); consumers > 0 && c.err == nil; consumers-- {
-			text()
-			d.Text(c.bytes(millisBytes))
-			for pending := number(1); pending > 0 && c.err == nil; pending-- {
-				d.Text(c.bytes(streamIDBytes))
-			}
-		}
-	}
-	return d.sum, c.err == nil && len(c.rest) == 0
+}
+
+func (d *digest) Consumer(name []byte, seenAtMillis int64) {
+	d.Text(name)
+	addPart(d, seenAtMillis)
 }

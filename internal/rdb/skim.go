@@ -1,7 +1,6 @@
 package rdb
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -46,13 +45,11 @@ func Magic(head []byte) (p Product, version int, ok bool) {
 	default:
 		return 0, 0, false
 	}
-	for _, b := range digits {
-		if b < '0' || b > '9' {
-			return 0, 0, false
-		}
-		version = 10*version + int(b-'0')
+	n, err := strconv.ParseUint(string(digits), 10, 16)
+	if err != nil {
+		return 0, 0, false
 	}
-	return p, version, version > 0
+	return p, int(n), n > 0
 }
 
 // The newest supported versions. A file with a newer version is read up to the
@@ -61,6 +58,14 @@ const (
 	NewestRedis  = 15 // Redis 8.10
 	NewestValkey = 82 // Valkey 10
 )
+
+// newest returns the newest supported version of the product's format.
+func (p Product) newest() int {
+	if p == Valkey {
+		return NewestValkey
+	}
+	return NewestRedis
+}
 
 // Info holds the information that a file contains about itself.
 type Info struct {
@@ -150,7 +155,7 @@ type Skimmer struct {
 	sum   uint64 // checksum in the file
 	right bool   // the checksum is correct
 
-	beats int
+	sincePulse int // number of elements since the last call of Pulse
 }
 
 // NewSkimmer returns a Skimmer of a stream. If sums is set, it reads every byte
@@ -224,7 +229,8 @@ func (s *Skimmer) Next() (*Entry, error) {
 			}
 			break
 		}
-		if s.opcode(op); s.ended && s.w.err == nil {
+		s.opcode(op)
+		if s.ended && s.w.err == nil {
 			return nil, io.EOF
 		}
 	}
@@ -233,8 +239,7 @@ func (s *Skimmer) Next() (*Entry, error) {
 
 // failure returns the error with its position.
 func (s *Skimmer) failure() error {
-	var stopped stop
-	if errors.As(s.w.err, &stopped) {
+	if stopped, ok := errors.AsType[stop](s.w.err); ok {
 		return stopped.error
 	}
 	return &FormatError{s.start, s.w.offset(), string(s.key[:min(len(s.key), maxErrorKeyBytes)]), s.w.err}
@@ -243,16 +248,16 @@ func (s *Skimmer) failure() error {
 // stop wraps an error of Pulse.
 type stop struct{ error }
 
-// beatEvery is the number of elements between two calls of Pulse.
-const beatEvery = 1 << 14
+// pulseEvery is the number of elements between two calls of Pulse.
+const pulseEvery = 1 << 14
 
 // countElement counts an element, and calls Pulse from time to time.
 func (s *Skimmer) countElement() {
-	s.beats++
-	if s.beats < beatEvery {
+	s.sincePulse++
+	if s.sincePulse < pulseEvery {
 		return
 	}
-	s.beats = 0
+	s.sincePulse = 0
 	if s.Pulse == nil || s.w.err != nil {
 		return
 	}
@@ -267,8 +272,8 @@ func (s *Skimmer) magic() {
 		s.w.fail(errors.New("no RDB file: it begins with neither REDIS nor VALKEY and a version"))
 	}
 	s.model = newModel(&s.info, s.Cluster)
-	if s.whole {
-		s.checkVersion()
+	if newest := s.info.Product.newest(); s.whole && s.info.Version > newest {
+		s.w.fail(fmt.Errorf("the file has %s's format version %d, and versions up to %d can be loaded", s.info.Product, s.info.Version, newest))
 	}
 }
 
@@ -309,8 +314,7 @@ const maxIdleSeconds = 1 << 32
 // maxDB is the largest database number.
 const maxDB = 1<<31 - 1
 
-// opcode reads the data of an opcode. Such data stand between the keys of a
-// file.
+// opcode reads the data of an opcode. Opcodes come between the keys of a file.
 func (s *Skimmer) opcode(op byte) {
 	w := &s.w
 	if s.whole && s.refuses(op) {
@@ -318,7 +322,8 @@ func (s *Skimmer) opcode(op byte) {
 	}
 	switch op {
 	case opEnterpriseAge, opEnterpriseSlot:
-		if w.count(); s.info.Product != Redis {
+		w.count()
+		if s.info.Product != Redis {
 			w.fail(s.unknown("opcode", op))
 		}
 	case opTemplate: // opCommand has the same number
@@ -328,16 +333,20 @@ func (s *Skimmer) opcode(op byte) {
 			s.template()
 		}
 	case opKeyMeta: // opSlotImport has the same number
-		s.keyMetaOrSlotImport()
+		if s.info.Product == Valkey {
+			s.slotImport()
+		} else {
+			s.keyMeta()
+		}
 	case opSlotInfo: // slot, number of keys, number of keys that expire
 		w.counts(3)
 		s.info.Cluster = true
 	case opFunction:
-		w.text()
+		w.skipString()
 		s.info.Functions++
 	case opModuleAux:
 		w.count() // id of the module
-		s.moduleValues(nil)
+		s.moduleValues()
 		s.info.ModuleAux++
 	case opIdle:
 		s.entry.Idle, s.entry.HasIdle = time.Duration(min(w.count(), maxIdleSeconds))*time.Second, true
@@ -348,11 +357,9 @@ func (s *Skimmer) opcode(op byte) {
 	case opResizeDB:
 		w.counts(2)
 	case opExpireMS:
-		s.entry.ExpireMillis = w.millis()
+		s.entry.ExpireMillis = w.fixed64()
 	case opExpire:
-		if p := w.bytes(4); p != nil {
-			s.entry.ExpireMillis = 1000 * int64(int32(binary.LittleEndian.Uint32(p)))
-		}
+		s.entry.ExpireMillis = 1000 * littleEndian(w.bytes(4))
 	case opSelectDB:
 		db := w.count()
 		if db > maxDB {
@@ -367,27 +374,11 @@ func (s *Skimmer) opcode(op byte) {
 	}
 }
 
-// keyMetaOrSlotImport reads the data of opcode 243, whose meaning depends on the
-// product.
-func (s *Skimmer) keyMetaOrSlotImport() {
-	w := &s.w
-	if s.info.Product == Valkey {
-		i := SlotImport{Name: string(w.key(nil))}
-		for n := w.count(); n > 0 && w.err == nil; n-- {
-			first, last := w.count(), w.count()
-			if first > last || last >= uint64(slot.DefaultCount) {
-				w.fail(fmt.Errorf("slots %d to %d are being imported", first, last))
-				return
-			}
-			i.Ranges = append(i.Ranges, slot.Range{First: slot.Slot(first), Last: slot.Slot(last)})
-		}
-		s.info.SlotImports = append(s.info.SlotImports, i)
-		s.info.Cluster = true
-		return
-	}
-	for n := w.count(); n > 0 && w.err == nil; n-- {
-		w.skip(4) // class of the metadata
-		s.moduleValues(nil)
+// keyMeta skips the data of modules about the next key.
+func (s *Skimmer) keyMeta() {
+	for n := s.w.count(); n > 0 && s.w.err == nil; n-- {
+		s.w.skip(4) // class of the metadata
+		s.moduleValues()
 	}
 }
 
@@ -395,16 +386,15 @@ func (s *Skimmer) keyMetaOrSlotImport() {
 const checksumVersion = 5
 
 func (s *Skimmer) end() {
-	sum := s.w.checksum
 	if s.info.Version < checksumVersion {
 		s.ended = true
 		return
 	}
 	seen := uint64(0)
 	if s.w.summing {
-		seen = sum()
+		seen = s.w.checksum()
 	}
-	s.sum = uint64(s.w.millis())
+	s.sum = uint64(s.w.fixed64())
 	s.ended = s.w.err == nil
 	s.right = s.ended && s.w.summing && (s.sum == seen || s.sum == 0)
 }
@@ -417,7 +407,7 @@ const maxAuxBytes = 64
 func (s *Skimmer) aux() {
 	name := s.auxText()
 	if name == "cluster-asm-task" {
-		s.info.SlotTask = string(s.w.key(nil)) // may be longer than maxAuxBytes
+		s.info.SlotTask = string(s.w.string()) // may be longer than maxAuxBytes
 		return
 	}
 	value := s.auxText()

@@ -247,7 +247,7 @@ func TestSkimFaults(t *testing.T) {
 		{head().op(byte(TypeHashListpack)).texts("k", "1").end(), "an integer where packed memory"},
 		{head().op(byte(TypeListNodes)).texts("k").lengths(1, 7).end(), "node of kind 7"},
 		{head().op(byte(TypeString)).texts("k").lengths(1 << 60).end(), "ends early"},
-		{head().op(byte(TypeString)).lengths(1 << 60).end(), "a key longer than"},
+		{head().op(byte(TypeString)).lengths(1 << 60).end(), "a string longer than"},
 		{head().op(byte(TypeString)).op(encodedLZF).lengths(3, 1<<40).end(), "cannot be as long"},
 		{head().op(byte(TypeSet)).op(0xC5).end(), "no length"},
 		{head().op(byte(TypeSet)).texts("k").op(encodedInt8).op(1).end(), "encoded string where a length"},
@@ -272,14 +272,14 @@ func TestSkimFaults(t *testing.T) {
 
 // TestSkimStops checks that Pulse can end reading, even within a value.
 func TestSkimStops(t *testing.T) {
-	d := newDumpFile("REDIS0011").op(byte(TypeSet)).texts("k").lengths(100 * beatEvery)
-	for range 100 * beatEvery {
+	d := newDumpFile("REDIS0011").op(byte(TypeSet)).texts("k").lengths(100 * pulseEvery)
+	for range 100 * pulseEvery {
 		d.texts("m")
 	}
 	s := NewMemorySkimmer(d.end())
 	stop := errors.New("stop")
 	s.Pulse = func(int64) error { return stop }
-	if _, err := s.Next(); !errors.Is(err, stop) || s.Offset() > 3*beatEvery {
+	if _, err := s.Next(); !errors.Is(err, stop) || s.Offset() > 3*pulseEvery {
 		t.Fatalf("%v at %d", err, s.Offset())
 	}
 }
@@ -338,9 +338,15 @@ func TestHeadOfCompressed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	head := lzfHead(make([]byte, 0, blobHeadBytes), []byte(packed))
-	if string(head) != string(whole[:blobHeadBytes]) {
-		t.Fatalf("%q, want %q", head, whole[:blobHeadBytes])
+	for length := range len(whole) {
+		if head, err := appendLZF(nil, []byte(packed), length); err == nil || !bytes.Equal(head, whole[:length]) {
+			t.Fatalf("%q, %v; want %q and an error", head, err, whole[:length])
+		}
+	}
+	for cut := range len(packed) {
+		if head, err := appendLZF(nil, []byte(packed[:cut]), len(whole)); err == nil || !bytes.HasPrefix(whole, head) {
+			t.Fatalf("cut at %d: %q, %v; want a prefix and an error", cut, head, err)
+		}
 	}
 }
 

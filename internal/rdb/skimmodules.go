@@ -8,10 +8,8 @@ import (
 // array skips a sparse array of Redis 8.8, and returns its memory.
 func (s *Skimmer) array() uint64 {
 	const tags = 4 // 0 string, 1 integer, 2 float, 3 short string
-	e := &s.entry
-	e.Kind, e.Encoding = Array, EncodingArray
 	n := s.w.count()
-	e.Elements = n
+	s.entry.Encoding, s.entry.Elements = EncodingArray, n
 	if flag := s.w.count(); flag == 1 {
 		s.w.count() // index for the next insertion
 	} else if flag != 0 {
@@ -26,7 +24,7 @@ func (s *Skimmer) array() uint64 {
 			bytes += doubleBytes
 		case 0, 3:
 			bytes += doubleBytes
-			if length := s.w.text(); tag == 0 {
+			if length := s.w.skipString(); tag == 0 {
 				bytes += allocated(sdsBytes(length))
 			}
 		default:
@@ -59,23 +57,19 @@ func (s *Skimmer) oldModule() uint64 {
 // strings in the file, because a file does not show how the module stores them
 // in memory.
 func (s *Skimmer) module() uint64 {
-	s.entry.Kind, s.entry.Encoding, s.entry.Elements = Module, EncodingModule, 1
+	s.entry.Encoding, s.entry.Elements = EncodingModule, 1
 	s.w.count() // id of the module
-	bytes := uint64(0)
-	s.moduleValues(&bytes)
-	return objectBytes + moduleValueBytes + bytes
+	return objectBytes + moduleValueBytes + s.moduleValues()
 }
 
-func (s *Skimmer) moduleValues(bytes *uint64) {
+// moduleValues skips the values that a module has written, and returns their
+// size.
+func (s *Skimmer) moduleValues() (sum uint64) {
 	w := &s.w
-	sum := uint64(0)
 	for w.err == nil {
 		switch op := w.count(); op {
 		case moduleEOF:
-			if bytes != nil {
-				*bytes = sum
-			}
-			return
+			return sum
 		case moduleSigned, moduleUnsigned:
 			w.count()
 			sum += doubleBytes
@@ -86,10 +80,11 @@ func (s *Skimmer) moduleValues(bytes *uint64) {
 			w.skip(doubleBytes)
 			sum += doubleBytes
 		case moduleString:
-			sum += allocated(w.text() + 1)
+			sum += allocated(w.skipString() + 1)
 		default:
 			w.fail(fmt.Errorf("a module's value of kind %d", op))
 		}
 		s.countElement()
 	}
+	return sum
 }

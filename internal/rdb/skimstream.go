@@ -3,16 +3,18 @@ package rdb
 // streamIDBytes is the length of an unpacked entry id.
 const streamIDBytes = 16
 
+func skipStream(layout int) func(*Skimmer) uint64 {
+	return func(s *Skimmer) uint64 { return s.stream(layout) }
+}
+
 // stream skips a stream in one of its five layouts, and returns its memory.
 func (s *Skimmer) stream(layout int) uint64 {
 	w, e := &s.w, &s.entry
 	var scratch [blobHeadBytes]byte
 	bytes, last := uint64(0), uint64(0)
 	var tree radixTree
-	var id []byte
-	s.elements(Stream, EncodingStream, func() {
-		id = w.key(id[:0]) // the ids in the node are relative to this one
-		tree.add(id)
+	s.elements(EncodingStream, func() {
+		tree.add(w.string()) // the ids in the node are relative to this one
 		_, length := w.blob(&scratch)
 		if last > 0 {
 			bytes += s.model.streamNode(last)
@@ -37,7 +39,7 @@ func (s *Skimmer) stream(layout int) uint64 {
 // group skips a consumer group, and returns its memory.
 func (s *Skimmer) group(layout int) uint64 {
 	w := &s.w
-	w.text()
+	w.skipString()
 	w.counts(2) // last delivered id
 	if layout >= 2 {
 		w.count() // number of entries read
@@ -51,7 +53,7 @@ func (s *Skimmer) group(layout int) uint64 {
 	}
 	bytes := s.model.group(&pending)
 	for n := w.count(); n > 0 && w.err == nil; n-- {
-		name := w.text()
+		name := w.skipString()
 		w.skip(millisBytes) // time when the consumer was seen
 		if layout >= 3 {
 			w.skip(millisBytes) // time when the consumer was active
@@ -80,11 +82,11 @@ func (s *Skimmer) ids(tree *radixTree) {
 func (s *Skimmer) producers() uint64 {
 	w := &s.w
 	bytes := uint64(0)
-	w.counts(2) // time to keep the data, and number of producers
+	w.counts(2) // limits for the data of producers
 	for n := w.count(); n > 0 && w.err == nil; n-- {
-		bytes += allocated(w.text())
+		bytes += allocated(w.skipString())
 		for ids := w.count(); ids > 0 && w.err == nil; ids-- {
-			bytes += allocated(w.text()) + streamIDBytes
+			bytes += allocated(w.skipString()) + streamIDBytes
 			w.counts(2)
 			s.countElement()
 		}

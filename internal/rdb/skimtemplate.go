@@ -32,7 +32,7 @@ func (s *Skimmer) template() {
 // names skips n texts.
 func (s *Skimmer) names(n uint64) {
 	for ; n > 0 && s.w.err == nil; n-- {
-		s.w.text()
+		s.w.skipString()
 		s.countElement()
 	}
 }
@@ -63,10 +63,17 @@ func (s *Skimmer) ownNames() (fields uint64) {
 	return fields
 }
 
-// templateListpack skips a listpack with the number of a template and the
-// values, and returns the memory of the hash.
+// templateListpack skips the names of the fields, and then does the same as
+// templateListpackRef.
 func (s *Skimmer) templateListpack() uint64 {
-	bytes := s.packed(Hash, EncodingTemplateListpack, 1)
+	s.ownNames()
+	return s.templateListpackRef()
+}
+
+// templateListpackRef skips a listpack with the number of a template and the
+// values, and returns the memory of the hash.
+func (s *Skimmer) templateListpackRef() uint64 {
+	bytes := s.packed(EncodingTemplateListpack, 1)
 	if s.entry.Elements == 0 {
 		s.w.fail(errors.New("a hash without its template's number"))
 		return 0
@@ -78,11 +85,10 @@ func (s *Skimmer) templateListpack() uint64 {
 // templateArray skips the values of a hash with the given number of fields, and
 // returns the memory of the hash.
 func (s *Skimmer) templateArray(fields uint64) uint64 {
-	e := &s.entry
-	e.Kind, e.Encoding, e.Elements = Hash, EncodingTemplateArray, fields
+	s.entry.Encoding, s.entry.Elements = EncodingTemplateArray, fields
 	bytes := uint64(0)
 	for n := fields; n > 0 && s.w.err == nil; n-- {
-		bytes += pointerBytes + allocated(sdsBytes(s.w.text()))
+		bytes += pointerBytes + allocated(sdsBytes(s.w.skipString()))
 		s.countElement()
 	}
 	return objectBytes + pointerBytes + bytes

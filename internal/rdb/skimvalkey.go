@@ -3,6 +3,8 @@ package rdb
 import (
 	"errors"
 	"fmt"
+
+	"slotbench/internal/slot"
 )
 
 // This file handles numbers that have other meanings in Valkey's files than in
@@ -16,27 +18,14 @@ const (
 	valkeySetExpiring Type = 24 // 10.0
 )
 
-// valkeyReader does the same as reader for Valkey's own types.
-func valkeyReader(t Type) func(*Skimmer) uint64 {
-	switch t {
-	case TypeHashExpiring:
-		return func(s *Skimmer) uint64 { return s.hash(nil, expiryAfter) }
-	case valkeyPathHash:
-		return (*Skimmer).pathHash
-	case valkeySetExpiring:
-		return (*Skimmer).setExpiring
-	}
-	return nil
-}
-
 // expiryAfter reads the expiry that follows an element, and reports whether the
 // element expires. -1 means never.
-func expiryAfter(w *window) bool { return w.millis() != -1 }
+func expiryAfter(w *window) bool { return w.fixed64() != -1 }
 
 func (s *Skimmer) setExpiring() uint64 {
 	bytes := uint64(0)
-	s.elements(Set, EncodingHashtable, func() {
-		length := s.w.text()
+	s.elements(EncodingHashtable, func() {
+		length := s.w.skipString()
 		if expiryAfter(&s.w) {
 			length += fieldExpiryBytes
 		}
@@ -49,10 +38,10 @@ func (s *Skimmer) setExpiring() uint64 {
 // are the paths.
 func (s *Skimmer) pathHash() uint64 {
 	bytes := uint64(0)
-	s.elements(PathHash, EncodingPathHash, func() {
-		path, packed := s.w.text(), uint64(listpackHead)
+	s.elements(EncodingPathHash, func() {
+		path, packed := s.w.skipString(), uint64(listpackHead)
 		for n := s.w.count(); n > 0 && s.w.err == nil; n-- {
-			packed += listpackEntry(s.w.text()) + listpackEntry(s.w.text())
+			packed += listpackEntry(s.w.skipString()) + listpackEntry(s.w.skipString())
 			s.countElement()
 		}
 		bytes += radixTreeNode + path + objectBytes + allocated(packed)
@@ -97,4 +86,20 @@ func (s *Skimmer) lineEnd() {
 	if end := s.w.bytes(2); end != nil && string(end) != "\r\n" {
 		s.w.fail(errors.New("a command with an argument that is longer than it says"))
 	}
+}
+
+// slotImport reads the description of slots that the server was importing.
+func (s *Skimmer) slotImport() {
+	w := &s.w
+	i := SlotImport{Name: string(w.string())}
+	for n := w.count(); n > 0 && w.err == nil; n-- {
+		first, last := w.count(), w.count()
+		if first > last || last >= uint64(slot.DefaultCount) {
+			w.fail(fmt.Errorf("slots %d to %d are being imported", first, last))
+			return
+		}
+		i.Ranges = append(i.Ranges, slot.Range{First: slot.Slot(first), Last: slot.Slot(last)})
+	}
+	s.info.SlotImports = append(s.info.SlotImports, i)
+	s.info.Cluster = true
 }

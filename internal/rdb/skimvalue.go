@@ -18,42 +18,37 @@ func (s *Skimmer) value(t Type) {
 		s.w.fail(fmt.Errorf("opcode %d, which only Dragonfly's own snapshots (.dfs) have: let it write an RDB file with SAVE RDB", t))
 		return
 	}
-	s.key = s.w.key(s.key[:0])
+	s.key = append(s.key[:0], s.w.string()...)
 	e := &s.entry
 	e.Key = s.key
 	if s.w.err != nil {
 		s.key = s.key[:0] // the key is incomplete
 		return
 	}
-	if s.whole {
-		e.Kind, s.keptType = layoutOf(t, s.version()).kind, t
-		return
-	}
-	read := s.reader(t)
-	if read == nil {
+	l := layoutOf(t, s.version())
+	e.Kind, s.keptType = l.kind, t
+	switch {
+	case s.whole: // the Reader reads the value
+	case l.skip == nil:
 		s.w.fail(s.unknown("value type", byte(t)))
-		return
+	default:
+		s.skipValue(l)
 	}
-	s.take(t, read)
 }
 
 // unknown returns the error for something that can't be skipped.
 func (s *Skimmer) unknown(what string, number byte) error {
-	newest := NewestRedis
-	if s.info.Product == Valkey {
-		newest = NewestValkey
-	}
-	if s.info.Version > newest {
+	if newest := s.info.Product.newest(); s.info.Version > newest {
 		return fmt.Errorf("%s %d, which is not known: the file is of %s's version %d, and versions up to %d are read",
 			what, number, s.info.Product, s.info.Version, newest)
 	}
 	return fmt.Errorf("%s %d, which %s %d does not have", what, number, s.info.Product, s.info.Version)
 }
 
-// take skips a value and sets its memory in the entry.
-func (s *Skimmer) take(t Type, read func(*Skimmer) uint64) {
+// skipValue skips a value and sets its memory in the entry.
+func (s *Skimmer) skipValue(l layout) {
 	e := &s.entry
-	bytes := s.keep(t, read)
+	bytes := s.keep(l.skip)
 	expires := e.ExpireMillis != 0
 	if e.Kind != String {
 		e.MemoryBytes = bytes + s.model.key(len(e.Key), expires)
@@ -68,72 +63,15 @@ func (s *Skimmer) take(t Type, read func(*Skimmer) uint64) {
 	e.MemoryBytes = s.model.string(e.Encoding, len(e.Key), expires, bytes)
 }
 
-// reader returns the function that skips the values of a type, or nil. The
-// function returns the approximate memory of the value, except for strings,
-// where it returns the length.
-func (s *Skimmer) reader(t Type) func(*Skimmer) uint64 {
-	switch {
-	case t >= TypeHashExpiring && s.info.Product == Valkey:
-		return valkeyReader(t)
-	case int(t) >= len(readers):
-		return nil
-	}
-	return readers[t]
-}
-
-var readers = [...]func(*Skimmer) uint64{
-	TypeString:                (*Skimmer).string,
-	TypeList:                  (*Skimmer).plainList,
-	TypeSet:                   (*Skimmer).set,
-	TypeSortedSetText:         func(s *Skimmer) uint64 { return s.sortedSet(s.textScore) },
-	TypeHash:                  func(s *Skimmer) uint64 { return s.hash(nil, nil) },
-	TypeSortedSet:             func(s *Skimmer) uint64 { return s.sortedSet(func() { s.w.skip(doubleBytes) }) },
-	typeModule:                (*Skimmer).oldModule,
-	typeModule2:               (*Skimmer).module,
-	TypeHashZipmap:            func(s *Skimmer) uint64 { return s.packed(Hash, EncodingZipmap, 1) },
-	TypeListZiplist:           func(s *Skimmer) uint64 { return s.packed(List, EncodingZiplist, 1) },
-	TypeSetIntset:             func(s *Skimmer) uint64 { return s.packed(Set, EncodingIntset, 1) },
-	TypeSortedSetZiplist:      func(s *Skimmer) uint64 { return s.packed(SortedSet, EncodingZiplist, 2) },
-	TypeHashZiplist:           func(s *Skimmer) uint64 { return s.packed(Hash, EncodingZiplist, 2) },
-	TypeListZiplists:          func(s *Skimmer) uint64 { return s.nodes(EncodingZiplist, false) },
-	typeStream:                func(s *Skimmer) uint64 { return s.stream(1) },
-	TypeHashListpack:          func(s *Skimmer) uint64 { return s.packed(Hash, EncodingListpack, 2) },
-	TypeSortedSetListpack:     func(s *Skimmer) uint64 { return s.packed(SortedSet, EncodingListpack, 2) },
-	TypeListNodes:             func(s *Skimmer) uint64 { return s.nodes(EncodingListpack, true) },
-	TypeStream2:               func(s *Skimmer) uint64 { return s.stream(2) },
-	TypeSetListpack:           func(s *Skimmer) uint64 { return s.packed(Set, EncodingListpack, 1) },
-	typeStream3:               func(s *Skimmer) uint64 { return s.stream(3) },
-	typeHashExpiring0:         func(s *Skimmer) uint64 { return s.hash(fieldTime, nil) },
-	typeHashListpackExpiring0: func(s *Skimmer) uint64 { return s.packed(Hash, EncodingListpackExpiring, 3) },
-	typeHashExpiring: func(s *Skimmer) uint64 {
-		s.w.skip(millisBytes) // the earliest expiry of a field
-		return s.hash(fieldTime, nil)
-	},
-	typeHashListpackExpiring: func(s *Skimmer) uint64 {
-		s.w.skip(millisBytes)
-		return s.packed(Hash, EncodingListpackExpiring, 3)
-	},
-	typeStream4: func(s *Skimmer) uint64 { return s.stream(4) },
-	typeStream5: func(s *Skimmer) uint64 { return s.stream(5) },
-	typeArray:   (*Skimmer).array,
-	typeHashTemplateListpack: func(s *Skimmer) uint64 {
-		s.ownNames()
-		return s.templateListpack()
-	},
-	typeHashTemplateListpackRef: (*Skimmer).templateListpack,
-	typeHashTemplateArray:       func(s *Skimmer) uint64 { return s.templateArray(s.ownNames()) },
-	typeHashTemplateArrayRef:    (*Skimmer).templateArrayRef,
-}
-
 // string skips a string and returns the length of its text. It reads the text
 // only if it may be an integer.
 func (s *Skimmer) string() uint64 {
 	e := &s.entry
-	e.Kind, e.Encoding, s.sparseLog = String, EncodingRaw, false
+	e.Encoding, s.sparseLog = EncodingRaw, false
 	n, encoding := s.w.length()
 	switch encoding {
 	case 0:
-		s.sparseLog = n >= emptyLog && s.w.begins(0, sparseLogHead)
+		s.sparseLog = n >= emptyLog && s.w.hasAt(0, sparseLogHead)
 		if n <= maxIntegerBytes && !s.sparseLog {
 			if _, isInteger := resp.ParseInt(s.w.bytes(int(n))); isInteger {
 				e.Encoding = EncodingInt
@@ -144,7 +82,7 @@ func (s *Skimmer) string() uint64 {
 	case encodedLZF:
 		var compressed uint64
 		compressed, n = s.w.lzf()
-		s.sparseLog = compressed > uint64(len(sparseLogHead)) && s.w.begins(1, sparseLogHead) // the first byte is the length of a literal
+		s.sparseLog = compressed > uint64(len(sparseLogHead)) && s.w.hasAt(1, sparseLogHead) // the first byte is the length of a literal
 		s.w.skip(compressed)
 	default:
 		n, e.Encoding = digits(s.w.integer(encoding)), EncodingInt
@@ -156,10 +94,9 @@ func (s *Skimmer) string() uint64 {
 const sparseLogHead = "HYLL\x01"
 
 // elements calls do for each element of a collection.
-func (s *Skimmer) elements(kind Kind, encoding Encoding, do func()) {
-	s.entry.Kind, s.entry.Encoding = kind, encoding
+func (s *Skimmer) elements(encoding Encoding, do func()) {
 	n := s.w.count()
-	s.entry.Elements = n
+	s.entry.Encoding, s.entry.Elements = encoding, n
 	for ; n > 0 && s.w.err == nil; n-- {
 		do()
 		s.countElement()
@@ -170,62 +107,77 @@ func (s *Skimmer) elements(kind Kind, encoding Encoding, do func()) {
 // memory.
 func (s *Skimmer) plainList() uint64 {
 	bytes := uint64(0)
-	s.elements(List, EncodingQuicklist, func() { bytes += listpackEntry(s.w.text()) })
+	s.elements(EncodingQuicklist, func() { bytes += listpackEntry(s.w.skipString()) })
 	return s.model.list(bytes/quicklistNodeBytes+1, allocated(min(bytes, quicklistNodeBytes))*(bytes/quicklistNodeBytes+1), false)
 }
 
 func (s *Skimmer) set() uint64 {
 	bytes := uint64(0)
-	s.elements(Set, EncodingHashtable, func() { bytes += s.model.member(s.w.text()) })
+	s.elements(EncodingHashtable, func() { bytes += s.model.member(s.w.skipString()) })
 	return s.model.set(s.entry.Elements, bytes)
 }
 
-func (s *Skimmer) sortedSet(score func()) uint64 {
-	bytes := uint64(0)
-	s.elements(SortedSet, EncodingSkiplist, func() {
-		bytes += s.model.scored(s.w.text())
-		score()
-	})
-	return s.model.sortedSet(s.entry.Elements, bytes)
-}
-
-// textScore skips a score in text form.
-func (s *Skimmer) textScore() {
-	if n := s.w.byte(); n < textNaN {
-		s.w.skip(uint64(n))
+// skipSortedSet returns a function that skips members and their scores.
+func skipSortedSet(skipScore func(*window)) func(*Skimmer) uint64 {
+	return func(s *Skimmer) (bytes uint64) {
+		s.elements(EncodingSkiplist, func() {
+			bytes += s.model.scored(s.w.skipString())
+			skipScore(&s.w)
+		})
+		return s.model.sortedSet(s.entry.Elements, bytes)
 	}
 }
 
-// hash skips fields and values, and returns the memory of the hash. before and
-// after, if not nil, read the data before and after each pair, and report
-// whether the field expires.
-func (s *Skimmer) hash(before, after func(*window) bool) uint64 {
-	bytes := uint64(0)
-	s.elements(Hash, EncodingHashtable, func() {
-		expires := before != nil && before(&s.w)
-		field, value := s.w.text(), s.w.text()
-		expires = after != nil && after(&s.w) || expires
-		bytes += s.model.field(field, value, expires)
-	})
-	return s.model.hash(s.entry.Elements, bytes)
+func skipDouble(w *window) { w.skip(doubleBytes) }
+
+func skipTextDouble(w *window) {
+	if n := w.byte(); n < textNaN {
+		w.skip(uint64(n))
+	}
 }
 
-// fieldTime reads a field's expiry, relative to the earliest one in the hash,
+// skipHash returns a function that skips fields and values. before and after, if
+// not nil, read the data before and after each pair, and report whether the
+// field expires.
+func skipHash(before, after func(*window) bool) func(*Skimmer) uint64 {
+	return func(s *Skimmer) (bytes uint64) {
+		s.elements(EncodingHashtable, func() {
+			expires := before != nil && before(&s.w)
+			field, value := s.w.skipString(), s.w.skipString()
+			expires = after != nil && after(&s.w) || expires
+			bytes += s.model.field(field, value, expires)
+		})
+		return s.model.hash(s.entry.Elements, bytes)
+	}
+}
+
+// afterEarliestExpiry returns a function that skips the earliest expiry of a
+// hash's fields, and then calls skip.
+func afterEarliestExpiry(skip func(*Skimmer) uint64) func(*Skimmer) uint64 {
+	return func(s *Skimmer) uint64 {
+		s.w.skip(millisBytes)
+		return skip(s)
+	}
+}
+
+// expiryBefore reads a field's expiry, relative to the earliest one in the hash,
 // and reports whether the field expires. 0 means never.
-func fieldTime(w *window) bool { return w.count() != 0 }
+func expiryBefore(w *window) bool { return w.count() != 0 }
+
+func skipPacked(encoding Encoding, each uint64) func(*Skimmer) uint64 {
+	return func(s *Skimmer) uint64 { return s.packed(encoding, each) }
+}
 
 // packed skips a packed value, and returns its memory. each is the number of
 // entries that form one element, such as 2 in a hash.
-func (s *Skimmer) packed(kind Kind, encoding Encoding, each uint64) uint64 {
+func (s *Skimmer) packed(encoding Encoding, each uint64) uint64 {
 	var scratch [blobHeadBytes]byte
 	head, length := s.w.blob(&scratch)
-	e := &s.entry
-	e.Kind, e.Encoding = kind, encoding
 	entries, ok := packedEntries(encoding, head)
-	if !ok && s.w.err == nil {
+	if !ok {
 		s.w.fail(fmt.Errorf("a %s that is damaged", encoding))
 	}
-	e.Elements = entries / each
+	s.entry.Encoding, s.entry.Elements = encoding, entries/each
 	return s.model.packed(encoding, length)
 }
 
@@ -244,25 +196,21 @@ func packedEntries(encoding Encoding, head []byte) (uint64, bool) {
 	if len(head) < at+bytes {
 		return 0, false
 	}
-	switch bytes {
-	case 1:
-		return uint64(head[at]), true
-	case 4:
-		return uint64(binary.LittleEndian.Uint32(head[at:])), true
-	}
-	return uint64(binary.LittleEndian.Uint16(head[at:])), true
+	var count [8]byte
+	copy(count[:], head[at:at+bytes])
+	return binary.LittleEndian.Uint64(count[:]), true
 }
 
-// nodes skips a list that consists of nodes, and returns its memory. marked is
-// true if the kind of each node precedes it.
+// nodes skips a list that consists of nodes in an encoding, and returns its
+// memory. marked is true if the kind of each node precedes it.
 func (s *Skimmer) nodes(encoding Encoding, marked bool) uint64 {
 	bytes, elements, plain := uint64(0), uint64(0), false
 	var scratch [blobHeadBytes]byte
-	s.elements(List, EncodingQuicklist, func() {
+	s.elements(EncodingQuicklist, func() {
 		if marked {
 			switch mark := s.w.count(); {
 			case mark == nodePlain:
-				bytes += allocated(s.w.text())
+				bytes += allocated(s.w.skipString())
 				elements++
 				plain = true
 				return
@@ -273,7 +221,7 @@ func (s *Skimmer) nodes(encoding Encoding, marked bool) uint64 {
 		}
 		head, length := s.w.blob(&scratch)
 		entries, ok := packedEntries(encoding, head)
-		if !ok && s.w.err == nil {
+		if !ok {
 			s.w.fail(errors.New("a list's node that is damaged"))
 		}
 		elements += entries

@@ -48,45 +48,43 @@ type StreamPending struct {
 }
 
 // streams returns a function that reads a stream in one of the five layouts.
-func streams(layout int) func(*cursor, Visitor) {
-	return func(c *cursor, v Visitor) {
+func streams(layout int) func(*window, Visitor) {
+	return func(w *window, v Visitor) {
 		if held, ok := v.(*collector); ok {
 			v = held.visitStream()
 		}
 		to, ok := v.(StreamVisitor)
 		if !ok {
-			c.fail(ErrStream)
+			w.fail(ErrStream)
 			return
 		}
-		for n := c.count(1); n > 0 && c.err == nil; n-- {
-			first := c.string()
-			if c.err != nil || len(first) != streamIDBytes {
-				c.fail(ErrFormat)
+		for n := w.elements(1); n > 0 && w.err == nil; n-- {
+			first := w.string()
+			if w.err != nil || len(first) != streamIDBytes {
+				w.fail(ErrFormat)
 				return
 			}
 			id := readStreamID(first)
-			if entries := c.string(); c.err == nil {
+			if entries := w.string(); w.err == nil {
 				to.Node(id, entries)
 			}
 		}
-		h := StreamHead{Length: c.length(), Last: c.streamID(), Uncounted: layout == 1}
+		h := StreamHead{Length: w.count(), Last: w.streamID(), Uncounted: layout == 1}
 		if layout >= 2 {
-			h.First, h.MaxDeleted, h.Added = c.streamID(), c.streamID(), c.length()
+			h.First, h.MaxDeleted, h.Added = w.streamID(), w.streamID(), w.count()
 		}
-		if c.err == nil {
+		if w.err == nil {
 			to.Head(h)
 		}
-		for n := c.count(1); n > 0 && c.err == nil; n-- {
-			c.streamGroup(to, layout)
+		for n := w.elements(1); n > 0 && w.err == nil; n-- {
+			w.streamGroup(to, layout)
 		}
 		if layout >= 4 {
-			c.length() // time for which the data of a producer is kept
-			c.length() // number of producers
-			if c.length() > 0 {
-				c.fail(ErrStreamProducers)
+			w.counts(2) // limits for the data of producers
+			if w.count() > 0 {
+				w.fail(ErrStreamProducers)
 			}
-			c.length() // number of entries that producers have added
-			c.length() // number of entries that they tried to add again
+			w.counts(2) // numbers of added and of refused entries
 		}
 	}
 }
@@ -102,57 +100,49 @@ func (v *collector) visitStream() Visitor {
 }
 
 // streamID reads an ID that is written as two numbers.
-func (c *cursor) streamID() StreamID { return StreamID{c.length(), c.length()} }
+func (w *window) streamID() StreamID { return StreamID{w.count(), w.count()} }
 
 // fixedStreamID reads an ID that is written as bytes.
-func (c *cursor) fixedStreamID() StreamID {
-	if p := c.bytes(streamIDBytes); p != nil {
+func (w *window) fixedStreamID() StreamID {
+	if p := w.bytes(streamIDBytes); p != nil {
 		return readStreamID(p)
 	}
 	return StreamID{}
 }
 
-// millis reads a time.
-func (c *cursor) millis() int64 {
-	if p := c.bytes(millisBytes); p != nil {
-		return int64(binary.LittleEndian.Uint64(p))
-	}
-	return 0
-}
-
-func (c *cursor) streamGroup(to StreamVisitor, layout int) {
-	name := append([]byte(nil), c.string()...)
-	g := StreamGroup{Name: name, Last: c.streamID()}
+func (w *window) streamGroup(to StreamVisitor, layout int) {
+	name := append([]byte(nil), w.string()...)
+	g := StreamGroup{Name: name, Last: w.streamID()}
 	if layout >= 2 {
-		g.Read = int64(c.length())
+		g.Read = int64(w.count())
 	}
-	if c.err != nil {
+	if w.err != nil {
 		return
 	}
 	to.Group(g)
-	for n := c.count(streamIDBytes); n > 0 && c.err == nil; n-- {
-		if p := (StreamPending{c.fixedStreamID(), c.millis(), c.length()}); c.err == nil {
+	for n := w.elements(streamIDBytes); n > 0 && w.err == nil; n-- {
+		if p := (StreamPending{w.fixedStreamID(), w.fixed64(), w.count()}); w.err == nil {
 			to.Pending(p)
 		}
 	}
-	for n := c.count(1); n > 0 && c.err == nil; n-- {
-		name = append(name[:0], c.string()...)
-		seen := c.millis()
+	for n := w.elements(1); n > 0 && w.err == nil; n-- {
+		name = append(name[:0], w.string()...)
+		seen := w.fixed64()
 		if layout >= 3 {
-			c.millis() // time when the consumer last got an entry; Redis 7.0 does not store it
+			w.fixed64() // time when the consumer last got an entry; Redis 7.0 does not store it
 		}
-		if c.err != nil {
+		if w.err != nil {
 			return
 		}
 		to.Consumer(name, seen)
-		for n := c.count(streamIDBytes); n > 0 && c.err == nil; n-- {
-			if id := c.fixedStreamID(); c.err == nil {
+		for n := w.elements(streamIDBytes); n > 0 && w.err == nil; n-- {
+			if id := w.fixedStreamID(); w.err == nil {
 				to.Owns(id)
 			}
 		}
 	}
-	if layout >= 5 && c.length() > 0 {
-		c.fail(ErrStreamReturned)
+	if layout >= 5 && w.count() > 0 {
+		w.fail(ErrStreamReturned)
 	}
 }
 

@@ -2,7 +2,6 @@ package rdb
 
 import (
 	"encoding/binary"
-	"strconv"
 
 	"slotbench/internal/resp"
 )
@@ -80,42 +79,15 @@ func AppendString(dst, text []byte) []byte {
 
 // stringSize returns the number of bytes that AppendString appends.
 func stringSize(text []byte) int {
-	n, ok := integer(text)
-	switch size := len(text); {
-	case ok && n == int64(int8(n)):
-		return 2
-	case ok && n == int64(int16(n)):
-		return 3
-	case ok:
-		return 5
-	case size < 1<<6:
-		return 1 + size
-	case size < 1<<14:
-		return 2 + size
-	case size < 1<<32:
-		return 5 + size
-	default:
-		return 9 + size
+	var scratch [9]byte
+	if _, ok := integer(text); ok {
+		return len(AppendString(scratch[:0], text))
 	}
+	return len(AppendLength(scratch[:0], uint64(len(text)))) + len(text)
 }
 
 // integer parses text if it is the canonical form of a 32-bit integer.
 func integer(text []byte) (int64, bool) {
 	n, ok := resp.ParseInt(text)
 	return n, ok && n == int64(int32(n))
-}
-
-// readInteger appends the text of a string that is encoded as an integer. size
-// is the number of bytes that it takes in p. It is 0 if there is no such string
-// or p ends early.
-func readInteger(dst, p []byte) (_ []byte, size int) {
-	switch {
-	case p[0] == encodedInt8 && len(p) >= 2:
-		return strconv.AppendInt(dst, int64(int8(p[1])), 10), 2
-	case p[0] == encodedInt16 && len(p) >= 3:
-		return strconv.AppendInt(dst, int64(int16(binary.LittleEndian.Uint16(p[1:]))), 10), 3
-	case p[0] == encodedInt32 && len(p) >= 5:
-		return strconv.AppendInt(dst, int64(int32(binary.LittleEndian.Uint32(p[1:]))), 10), 5
-	}
-	return dst, 0
 }

@@ -2,13 +2,13 @@ package rdb
 
 import (
 	"bytes"
-	"encoding/binary"
+	"cmp"
 	"hash/maphash"
 	"math"
+	"math/bits"
 	"slices"
 
 	"slotbench/internal/listpack"
-	"slotbench/internal/resp"
 )
 
 // Value is a checked value of a payload: a string, or a collection with at least
@@ -28,10 +28,10 @@ type Value struct {
 	texts   []byte   // of all elements, one after the other
 	ends    []uint32 // end of each text in texts
 	scores  []float64
-	longest int  // length of the longest text
-	over    bool // the texts exceed maxTextBytes
-	onward  Visitor
-	cursor  cursor
+	longest int     // length of the longest text
+	tooLong bool    // the texts exceed maxTextBytes
+	onward  Visitor // the result of Large, once it was called
+	window  window
 }
 
 // HeldBytes limits the texts of a Value with Large: it is the largest total
@@ -52,50 +52,36 @@ func (v *Value) ReadDump(payload []byte) error {
 	if len(body) == 0 {
 		return ErrFormat
 	}
-	size, err := v.read(Type(body[0]), version, body[1:])
-	if err == nil && size != len(body)-1 {
-		err = ErrFormat
-	}
-	return err
-}
-
-// read reads and checks the value at the start of p, which has type t. It
-// returns the number of bytes that the value takes.
-func (v *Value) read(t Type, version uint16, p []byte) (size int, err error) {
-	v.reset(t, layoutOf(t, version).kind)
+	t, value := Type(body[0]), body[1:]
+	l := layoutOf(t, version)
+	v.reset(t, l.kind)
 	if v.Kind != Stream {
-		v.texts = slices.Grow(v.texts, len(p))
+		v.texts = slices.Grow(v.texts, len(value))
 	}
-	_, size, err = v.cursor.walk((*collector)(v), t, version, p)
-	if err == nil {
-		err = v.settle()
+	if err := v.window.walkBytes((*collector)(v), l, value); err != nil {
+		return err
 	}
-	if err != nil {
-		return 0, err
+	if v.window.at != len(value) {
+		return ErrFormat
 	}
-	return size, nil
+	return v.finish()
 }
 
 // reset empties the Value.
 func (v *Value) reset(t Type, kind Kind) {
-	switch t {
-	case TypeHashZiplist, TypeHashListpack, TypeSortedSetZiplist, TypeSortedSetListpack, TypeSetListpack:
-		v.Packed = true
-	default:
-		v.Packed = false
-	}
+	v.Packed = t == TypeHashZiplist || t == TypeHashListpack || t == TypeSortedSetZiplist || t == TypeSortedSetListpack || t == TypeSetListpack
 	v.texts, v.ends, v.scores, v.longest = v.texts[:0], v.ends[:0], v.scores[:0], 0
-	v.Kind, v.over, v.onward = kind, false, nil
+	v.Kind, v.tooLong, v.onward = kind, false, nil
 }
 
-// settle checks the value after reading, and sorts it if necessary.
-func (v *Value) settle() error {
+// finish checks the value after reading, and sorts it if necessary.
+func (v *Value) finish() error {
 	switch {
 	case v.onward != nil:
 		return nil
-	case v.over || v.Len() == 0:
+	case v.tooLong || v.Len() == 0:
 		return ErrFormat
-	case v.Kind == Hash && v.anyTwice(2), (v.Kind == Set || v.Kind == SortedSet) && v.anyTwice(1):
+	case v.Kind == Hash && v.hasDuplicates(2), (v.Kind == Set || v.Kind == SortedSet) && v.hasDuplicates(1):
 		return ErrFormat
 	}
 	if v.Kind == SortedSet {
@@ -116,8 +102,8 @@ func (v *collector) Text(text []byte) {
 		v.onward.Text(text)
 		return
 	}
-	v.over = v.over || len(v.texts)+len(text) > maxTextBytes
-	if v.over {
+	v.tooLong = v.tooLong || len(v.texts)+len(text) > maxTextBytes
+	if v.tooLong {
 		return
 	}
 	v.texts = append(v.texts, text...)
@@ -181,13 +167,13 @@ func (v *Value) LongestBytes() int { return v.longest }
 // TextBytes returns the total length of all texts.
 func (v *Value) TextBytes() int { return len(v.texts) }
 
-// anyTwice reports whether there are duplicates among the texts whose index is a
-// multiple of step.
-func (v *Value) anyTwice(step int) bool {
+// hasDuplicates reports whether there are duplicates among the texts whose index
+// is a multiple of step.
+func (v *Value) hasDuplicates(step int) bool {
 	n := len(v.ends) / step
 	// The table uses open addressing. An entry is 1 + the index of a text, or 0
 	// if it is free. At least half of the entries are free.
-	table := make([]uint32, 1<<bitsFor(2*n))
+	table := make([]uint32, 1<<bits.Len(uint(2*n-1)))
 	mask := uint64(len(table) - 1)
 	seed := maphash.MakeSeed() // so that clients can't choose texts that collide
 	for i := 0; i < len(v.ends); i += step {
@@ -204,23 +190,12 @@ func (v *Value) anyTwice(step int) bool {
 	return false
 }
 
-// bitsFor returns the number of bits that are necessary to number n things.
-func bitsFor(n int) (bits int) {
-	for 1<<bits < n {
-		bits++
-	}
-	return bits
-}
-
 // sort sorts a sorted set if it is not in order. Servers write large ones in
 // reverse order.
 func (v *Value) sort() {
 	compare := func(i, j int) int {
-		switch a, b := v.scores[i], v.scores[j]; {
-		case a < b:
-			return -1
-		case a > b:
-			return 1
+		if order := cmp.Compare(v.scores[i], v.scores[j]); order != 0 {
+			return order
 		}
 		return bytes.Compare(v.Text(i), v.Text(j))
 	}
@@ -262,33 +237,3 @@ func (v *Value) Listpack(appendScore func(dst []byte, score float64) []byte) []b
 // elementBytes is the approximate number of bytes that a listpack needs in
 // addition to each text.
 const elementBytes = 4
-
-// Intset returns a set as an intset with the smallest possible width. ok is
-// false if a member is not a 64-bit integer.
-func (v *Value) Intset() (set []byte, ok bool) {
-	members := make([]int64, len(v.ends))
-	width := 2
-	for i := range members {
-		n, isInteger := resp.ParseInt(v.Text(i))
-		if !isInteger {
-			return nil, false
-		}
-		members[i] = n
-		switch {
-		case n < math.MinInt32 || n > math.MaxInt32:
-			width = 8
-		case n < math.MinInt16 || n > math.MaxInt16:
-			width = max(width, 4)
-		}
-	}
-	slices.Sort(members)
-	set = make([]byte, 0, intsetHeadBytes+width*len(members))
-	set = binary.LittleEndian.AppendUint32(set, uint32(width))
-	set = binary.LittleEndian.AppendUint32(set, uint32(len(members)))
-	for _, n := range members {
-		var p [8]byte
-		binary.LittleEndian.PutUint64(p[:], uint64(n))
-		set = append(set, p[:width]...)
-	}
-	return set, true
-}

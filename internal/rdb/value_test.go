@@ -120,10 +120,10 @@ func rewrite(v *Value, packed bool) []byte {
 		if v.Kind == Hash {
 			t = TypeHash
 		}
-		if set, ok := v.Intset(); ok && packed && t == TypeSet {
-			return AppendDump(nil, TypeSetIntset, set)
+		if packed && t == TypeSet {
+			return AppendDump(nil, TypeSetListpack, v.Listpack(nil))
 		}
-		if packed && t == TypeHash {
+		if packed {
 			return AppendDump(nil, TypeHashListpack, v.Listpack(appendScore))
 		}
 		d := BeginDump([]byte("before"), t)
@@ -186,28 +186,6 @@ func TestPackedFormsAreCanonical(t *testing.T) {
 	want := listpack.Append(listpack.Append(listpack.AppendNew(nil), []byte("5")), []byte("7"))
 	if got := v.Listpack(nil); !bytes.Equal(got, want) {
 		t.Errorf("%x, want %x", got, want)
-	}
-	for _, c := range []struct {
-		members string
-		want    string
-	}{
-		{"3 -1 300", "0200000003000000ffff03002c01"},
-		{"32768", "040000000100000000800000"},
-		{"-2147483649 1", "0800000002000000ffffff7fffffffff0100000000000000"},
-		{"1 a", ""}, {"01", ""}, {"9223372036854775808", ""}, {"", ""},
-	} {
-		d := BeginDump(nil, TypeSet)
-		members := strings.Split(c.members, " ")
-		d.Count(len(members))
-		for _, m := range members {
-			d.Text([]byte(m))
-		}
-		if err := v.ReadDump(d.End()); err != nil {
-			t.Fatal(c.members, err)
-		}
-		if set, ok := v.Intset(); fmt.Sprintf("%x", set) != c.want || ok != (c.want != "") {
-			t.Errorf("%q: %x, want %s", c.members, set, c.want)
-		}
 	}
 }
 

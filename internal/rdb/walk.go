@@ -1,7 +1,7 @@
 package rdb
 
 import (
-	"encoding/binary"
+	"errors"
 	"math"
 	"strconv"
 )
@@ -27,12 +27,12 @@ type Expirer interface {
 }
 
 // expires passes the expiry of the last element to v.
-func (c *cursor) expires(v Visitor, atMillis int64) {
-	if e, ok := v.(Expirer); ok && c.err == nil {
+func (w *window) expires(v Visitor, atMillis int64) {
+	if e, ok := v.(Expirer); ok && w.err == nil {
 		e.Expires(atMillis)
 		return
 	}
-	c.fail(ErrFieldExpiry)
+	w.fail(ErrFieldExpiry)
 }
 
 // Walk reads the value at the start of p, which has type t, and passes its
@@ -41,104 +41,38 @@ func (c *cursor) expires(v Visitor, atMillis int64) {
 // received some elements. Walk does not check whether the elements are distinct
 // or in the right order, or whether there are any.
 func Walk(v Visitor, t Type, version uint16, p []byte) (kind Kind, size int, err error) {
-	return new(cursor).walk(v, t, version, p)
+	l, w := layoutOf(t, version), &window{}
+	err = w.walkBytes(v, l, p)
+	return l.kind, w.at, err
 }
 
 // WalkDump passes the elements in a DUMP payload to v. It does not verify the
 // checksum.
 func WalkDump(v Visitor, payload []byte) error {
-	if len(payload) <= footerBytes {
+	t, version, value := splitPayload(payload)
+	if value == nil {
 		return ErrChecksum
 	}
-	body := payload[1 : len(payload)-footerBytes]
-	_, size, err := Walk(v, Type(payload[0]), binary.LittleEndian.Uint16(payload[len(payload)-footerBytes:]), body)
-	if err == nil && size != len(body) {
+	_, size, err := Walk(v, t, version, value)
+	if err == nil && size != len(value) {
 		err = ErrFormat
 	}
 	return err
 }
 
-func (c *cursor) walk(v Visitor, t Type, version uint16, p []byte) (kind Kind, size int, err error) {
-	l := layoutOf(t, version)
-	if err := l.readable(); err != nil {
-		return l.kind, 0, err
-	}
-	c.rest, c.err = p, nil
-	l.walk(c, v)
-	if c.err != nil {
-		return l.kind, 0, c.err
-	}
-	size = len(p) - len(c.rest)
-	c.rest = nil
-	return l.kind, size, nil
-}
-
-// layout holds the function that reads values of a type.
-type layout struct {
-	kind Kind
-	walk func(*cursor, Visitor)
-	why  error // the reason why values of the type are not supported
-}
-
-// readable returns an error if values of the layout are not supported.
-func (l layout) readable() error {
-	if l.walk == nil && l.why == nil {
+// walkBytes reads the value at the start of p, and passes its elements to v. Its
+// errors are those of RESTORE, which do not describe the damage.
+func (w *window) walkBytes(v Visitor, l layout, p []byte) error {
+	if l.walk == nil {
 		return ErrFormat
 	}
-	return l.why
-}
-
-var layouts = [...]layout{
-	TypeString:                {kind: String, walk: func(c *cursor, v Visitor) { v.Text(c.string()) }},
-	TypeList:                  {kind: List, walk: texts(1)},
-	TypeSet:                   {kind: Set, walk: texts(1)},
-	TypeSortedSetText:         {kind: SortedSet, walk: scored((*cursor).textDouble)},
-	TypeHash:                  {kind: Hash, walk: texts(2)},
-	TypeSortedSet:             {kind: SortedSet, walk: scored((*cursor).double)},
-	typeModule:                {kind: Module, why: ErrModule},
-	typeModule2:               {kind: Module, why: ErrModule},
-	TypeHashZipmap:            {kind: Hash, walk: packed(zipmap, 2)},
-	TypeListZiplist:           {kind: List, walk: packed(ziplist, 1)},
-	TypeSetIntset:             {kind: Set, walk: packed(intset, 1)},
-	TypeSortedSetZiplist:      {kind: SortedSet, walk: packedScored(ziplist)},
-	TypeHashZiplist:           {kind: Hash, walk: packed(ziplist, 2)},
-	TypeListZiplists:          {kind: List, walk: ziplists},
-	typeStream:                {kind: Stream, walk: streams(1)},
-	TypeHashListpack:          {kind: Hash, walk: packed(listpacked, 2)},
-	TypeSortedSetListpack:     {kind: SortedSet, walk: packedScored(listpacked)},
-	TypeListNodes:             {kind: List, walk: nodes},
-	TypeStream2:               {kind: Stream, walk: streams(2)},
-	TypeSetListpack:           {kind: Set, walk: packed(listpacked, 1)},
-	typeStream3:               {kind: Stream, walk: streams(3)},
-	typeHashExpiring0:         {kind: Hash, walk: expiring(0)},
-	typeHashListpackExpiring0: {kind: Hash, walk: packedExpiring(0)},
-	typeHashExpiring:          {kind: Hash, walk: expiring(millisBytes)},
-	typeHashListpackExpiring:  {kind: Hash, walk: packedExpiring(millisBytes)},
-	typeStream4:               {kind: Stream, walk: streams(4)},
-	typeStream5:               {kind: Stream, walk: streams(5)},
-	typeArray:                 {kind: Array, why: ErrArray},
-
-	typeHashTemplateListpack:    {kind: Hash, why: ErrTemplate},
-	typeHashTemplateListpackRef: {kind: Hash, why: ErrTemplate},
-	typeHashTemplateArray:       {kind: Hash, why: ErrTemplate},
-	typeHashTemplateArrayRef:    {kind: Hash, why: ErrTemplate},
-}
-
-// valkeyLayouts holds the layouts of Valkey's own types.
-var valkeyLayouts = map[Type]layout{
-	TypeHashExpiring:  {kind: Hash, walk: valkeyExpiring(2)},
-	valkeySetExpiring: {kind: Set, walk: valkeyExpiring(1)},
-	valkeyPathHash:    {kind: PathHash, why: ErrPathHash},
-}
-
-func layoutOf(t Type, version uint16) layout {
-	switch {
-	case t >= TypeHashExpiring && version >= ValkeyVersion:
-		return valkeyLayouts[t]
-	case int(t) < len(layouts):
-		return layouts[t]
+	w.buf, w.at, w.err = p, 0, nil
+	l.walk(w, v)
+	w.buf = nil
+	if w.err != nil && !errors.Is(w.err, ErrFormat) {
+		return ErrFormat
 	}
-	return layout{}
+	return w.err
 }
 
 const (
@@ -147,13 +81,7 @@ const (
 )
 
 // double reads a score in binary form.
-func (c *cursor) double() float64 {
-	p := c.bytes(doubleBytes)
-	if p == nil {
-		return 0
-	}
-	return math.Float64frombits(binary.LittleEndian.Uint64(p))
-}
+func (w *window) double() float64 { return math.Float64frombits(uint64(w.fixed64())) }
 
 // The first byte of a score in text form is its length or one of these values.
 const (
@@ -162,45 +90,43 @@ const (
 	textNegInfinity = 255
 )
 
-func (c *cursor) textDouble() float64 {
-	p := c.bytes(1)
-	switch {
-	case p == nil:
-		return 0
-	case p[0] == textNaN:
+func (w *window) textDouble() float64 {
+	length := w.byte()
+	switch length {
+	case textNaN:
 		return math.NaN()
-	case p[0] == textInfinity:
+	case textInfinity:
 		return math.Inf(1)
-	case p[0] == textNegInfinity:
+	case textNegInfinity:
 		return math.Inf(-1)
 	}
-	return c.parseDouble(c.bytes(int(p[0])))
+	return w.parseDouble(w.bytes(int(length)))
 }
 
-func (c *cursor) parseDouble(text []byte) float64 {
+func (w *window) parseDouble(text []byte) float64 {
 	f, err := strconv.ParseFloat(string(text), 64)
 	if err != nil {
-		c.fail(ErrFormat)
+		w.fail(ErrFormat)
 	}
 	return f
 }
 
 // score passes a score to v. NaN is an error.
-func (c *cursor) score(v Visitor, f float64) {
+func (w *window) score(v Visitor, f float64) {
 	if math.IsNaN(f) {
-		c.fail(ErrFormat)
+		w.fail(ErrFormat)
 	}
-	if c.err == nil {
+	if w.err == nil {
 		v.Score(f)
 	}
 }
 
 // texts returns a function that reads elements. each is the number of strings
 // that form an element.
-func texts(each int) func(*cursor, Visitor) {
-	return func(c *cursor, v Visitor) {
-		for n := c.count(each) * each; n > 0 && c.err == nil; n-- {
-			if text := c.string(); c.err == nil {
+func texts(each int) func(*window, Visitor) {
+	return func(w *window, v Visitor) {
+		for n := w.elements(each) * each; n > 0 && w.err == nil; n-- {
+			if text := w.string(); w.err == nil {
 				v.Text(text)
 			}
 		}
@@ -208,11 +134,11 @@ func texts(each int) func(*cursor, Visitor) {
 }
 
 // scored returns a function that reads members and their scores.
-func scored(score func(*cursor) float64) func(*cursor, Visitor) {
-	return func(c *cursor, v Visitor) {
-		for n := c.count(2); n > 0 && c.err == nil; n-- {
-			v.Text(c.string())
-			c.score(v, score(c))
+func scored(score func(*window) float64) func(*window, Visitor) {
+	return func(w *window, v Visitor) {
+		for n := w.elements(2); n > 0 && w.err == nil; n-- {
+			v.Text(w.string())
+			w.score(v, score(w))
 		}
 	}
 }
@@ -223,18 +149,18 @@ func scored(score func(*cursor) float64) func(*cursor, Visitor) {
 //
 // If headBytes is not 0, the hash begins with the earliest expiry. The expiry
 // of each field is then relative to this one: 1 means the same time.
-func expiring(headBytes int) func(*cursor, Visitor) {
-	return func(c *cursor, v Visitor) {
+func expiring(headBytes int) func(*window, Visitor) {
+	return func(w *window, v Visitor) {
 		zero := int64(0)
-		if head := c.bytes(headBytes); len(head) == millisBytes {
-			zero = int64(binary.LittleEndian.Uint64(head)) - 1
+		if headBytes > 0 {
+			zero = w.fixed64() - 1
 		}
-		for n := c.count(3); n > 0 && c.err == nil; n-- {
-			at := c.length()
-			v.Text(c.string())
-			v.Text(c.string())
+		for n := w.elements(3); n > 0 && w.err == nil; n-- {
+			at := w.count()
+			v.Text(w.string())
+			v.Text(w.string())
 			if at != 0 {
-				c.expires(v, zero+int64(at))
+				w.expires(v, zero+int64(at))
 			}
 		}
 	}
@@ -242,14 +168,14 @@ func expiring(headBytes int) func(*cursor, Visitor) {
 
 // valkeyExpiring returns a function that reads elements, each followed by its
 // expiry; -1 means never. each is the number of strings that form an element.
-func valkeyExpiring(each int) func(*cursor, Visitor) {
-	return func(c *cursor, v Visitor) {
-		for n := c.count(each + millisBytes); n > 0 && c.err == nil; n-- {
+func valkeyExpiring(each int) func(*window, Visitor) {
+	return func(w *window, v Visitor) {
+		for n := w.elements(each + millisBytes); n > 0 && w.err == nil; n-- {
 			for range each {
-				v.Text(c.string())
+				v.Text(w.string())
 			}
-			if at := c.bytes(millisBytes); at != nil && binary.LittleEndian.Uint64(at) != math.MaxUint64 {
-				c.expires(v, int64(binary.LittleEndian.Uint64(at)))
+			if at := w.fixed64(); at != -1 {
+				w.expires(v, at)
 			}
 		}
 	}

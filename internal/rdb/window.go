@@ -3,7 +3,9 @@ package rdb
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
+	"math"
 	"strconv"
 )
 
@@ -17,14 +19,18 @@ const maxEmptyReads = 100
 // errEnds is returned if a file ends too early.
 var errEnds = errors.New("the file ends early")
 
-// window reads a file from start to end. The file is in memory, or is a stream
-// of which the window holds a part. After an error, all reads return zeros.
+// window reads a file or a single value from start to end. The data are in
+// memory, or are a stream of which the window holds a part. After an error, all
+// reads return zeros.
 type window struct {
 	buf  []byte
 	at   int   // position in buf
 	base int64 // position of buf in the file
 	in   io.Reader
 	err  error
+
+	decoded []byte // the last string that had to be decoded
+	long    []byte // the last bytes that did not fit into buf
 
 	summing bool
 	sum     uint64 // checksum of the stream before buf
@@ -109,8 +115,8 @@ func (w *window) slide() {
 // checksum returns the checksum of all bytes before offset.
 func (w *window) checksum() uint64 { return CRC64(w.sum, w.buf[:w.at]) }
 
-// bytes returns the next n bytes, or nil if the file has fewer. n must not
-// exceed windowBytes. The result is valid until the next call.
+// bytes returns the next n bytes, or nil if the file has fewer. For a stream, n
+// must not exceed windowBytes. The result is valid until the next read.
 func (w *window) bytes(n int) []byte {
 	if len(w.buf)-w.at < n && !w.fill(n) {
 		w.fail(errEnds)
@@ -121,11 +127,11 @@ func (w *window) bytes(n int) []byte {
 	return p
 }
 
-// begins reports whether text follows after the next `after` bytes. It does not
-// change the position.
-func (w *window) begins(after int, text string) bool {
-	n := after + len(text)
-	return (len(w.buf)-w.at >= n || w.fill(n)) && string(w.buf[w.at+after:w.at+n]) == text
+// hasAt reports whether text begins offset bytes after the current position. It
+// does not change the position.
+func (w *window) hasAt(offset int, text string) bool {
+	n := offset + len(text)
+	return (len(w.buf)-w.at >= n || w.fill(n)) && string(w.buf[w.at+offset:w.at+n]) == text
 }
 
 func (w *window) byte() byte {
@@ -196,21 +202,28 @@ func (w *window) count() uint64 {
 	return n
 }
 
-// integer reads a string that is encoded as an integer.
-func (w *window) integer(encoding byte) int64 {
-	switch encoding {
-	case encodedInt8:
-		return int64(int8(w.byte()))
-	case encodedInt16:
-		if p := w.bytes(2); p != nil {
-			return int64(int16(binary.LittleEndian.Uint16(p)))
-		}
-	case encodedInt32:
-		if p := w.bytes(4); p != nil {
-			return int64(int32(binary.LittleEndian.Uint32(p)))
-		}
+// maxElements is the largest number of elements that a value may claim. It is
+// small enough that multiplying it by a small number does not overflow.
+const maxElements = math.MaxInt / 64
+
+// elements reads the number of elements that follow. elementBytes is the
+// smallest size of an element.
+func (w *window) elements(elementBytes int) int {
+	n := w.count()
+	switch {
+	case n > maxElements:
+		w.fail(ErrFormat)
+	case w.in == nil && n > uint64((len(w.buf)-w.at)/elementBytes):
+		w.fail(errEnds)
+	default:
+		return int(n)
 	}
 	return 0
+}
+
+// integer reads a string that is encoded as an integer of 1, 2 or 4 bytes.
+func (w *window) integer(encoding byte) int64 {
+	return littleEndian(w.bytes(1 << (encoding - encodedInt8)))
 }
 
 // lzf reads the two lengths before a compressed string.
@@ -222,8 +235,8 @@ func (w *window) lzf() (compressed, length uint64) {
 	return compressed, length
 }
 
-// text skips a string and returns the length of its text.
-func (w *window) text() uint64 {
+// skipString skips a string and returns the length of its text.
+func (w *window) skipString() uint64 {
 	n, encoding := w.length()
 	switch encoding {
 	case 0:
@@ -265,91 +278,75 @@ func (w *window) blob(dst *[blobHeadBytes]byte) (head []byte, length uint64) {
 		compressed, length := w.lzf()
 		// The compressed header always fits into this buffer.
 		var packed [2*blobHeadBytes + 4]byte
-		return lzfHead(dst[:0], w.head(packed[:], compressed)), length
+		head, _ = appendLZF(dst[:0], w.head(packed[:], compressed), blobHeadBytes) // the error means that the value has another length than its head
+		return head, length
 	}
 	w.integer(encoding)
 	w.fail(errors.New("an integer where packed memory should be"))
 	return nil, 0
 }
 
-// lzfHead decompresses the start of a string until dst is full. src may end at
-// any point.
-func lzfHead(dst, src []byte) []byte {
-	for len(src) > 1 && len(dst) < cap(dst) {
-		control := int(src[0])
-		src = src[1:]
-		if control < maxLiteral {
-			n := min(control+1, len(src))
-			dst = append(dst, src[:min(n, cap(dst)-len(dst))]...)
-			src = src[n:]
-			continue
-		}
-		count := control >> 5
-		if count == longCopy {
-			count += int(src[0])
-			src = src[1:]
-		}
-		if len(src) == 0 {
-			break
-		}
-		from := len(dst) - 1 - (control&0x1F<<8 | int(src[0]))
-		src = src[1:]
-		if from < 0 {
-			break
-		}
-		dst = appendCopy(dst, from, min(count+minCopy, cap(dst)-len(dst)))
-	}
-	return dst
-}
-
-// MaxKey is the largest length of a key. Servers do not allow longer ones.
-const MaxKey = MaxString
-
 // key appends a string to dst.
-func (w *window) key(dst []byte) []byte {
+var errLongString = fmt.Errorf("a string longer than %d bytes", MaxString)
+
+// string reads a string. It is valid until the next read.
+func (w *window) string() []byte {
 	n, encoding := w.length()
-	switch encoding {
-	case 0:
-		return w.append(dst, n)
-	case encodedLZF:
-		compressed, length := w.lzf()
-		if w.err != nil || length > MaxKey {
-			w.fail(errLongKey)
-			return dst
-		}
-		packed := w.append(nil, compressed)
-		if w.err != nil {
-			return dst
-		}
-		dst, err := appendLZF(dst, packed, int(length))
-		if err != nil {
-			w.fail(errors.New("a compressed string that is damaged"))
-		}
-		return dst
+	switch {
+	case encoding == 0 && n <= windowBytes:
+		return w.bytes(int(n))
+	case encoding == 0:
+		return w.many(n)
+	case encoding == encodedLZF:
+		w.decompress()
+	default:
+		w.decoded = strconv.AppendInt(w.decoded[:0], w.integer(encoding), 10)
 	}
-	return strconv.AppendInt(dst, w.integer(encoding), 10)
+	if w.err != nil {
+		return nil
+	}
+	return w.decoded
 }
 
-var errLongKey = errors.New("a key longer than " + strconv.Itoa(MaxKey) + " bytes")
-
-// append appends the next n bytes to dst. It does not allocate more memory than
-// the file has data.
-func (w *window) append(dst []byte, n uint64) []byte {
-	if n > MaxKey {
-		w.fail(errLongKey)
-		return dst
+// decompress reads a string in LZF into w.decoded.
+func (w *window) decompress() {
+	compressed, length := w.lzf()
+	if length > MaxString {
+		w.fail(errLongString)
 	}
+	packed := w.many(compressed)
+	if w.err != nil {
+		return
+	}
+	var err error
+	if w.decoded, err = appendLZF(w.decoded[:0], packed, int(length)); err != nil {
+		w.fail(errors.New("a compressed string that is damaged"))
+	}
+}
+
+// many is like bytes, but n may exceed windowBytes. It does not allocate more
+// memory than the file has data.
+func (w *window) many(n uint64) []byte {
+	switch {
+	case n > MaxString:
+		w.fail(errLongString)
+		return nil
+	case n <= windowBytes || w.in == nil:
+		return w.bytes(int(n))
+	}
+	w.long = w.long[:0]
 	for n > 0 && w.err == nil {
 		part := min(n, windowBytes)
-		dst = append(dst, w.bytes(int(part))...)
+		w.long = append(w.long, w.bytes(int(part))...)
 		n -= part
 	}
-	return dst
+	return w.long
 }
 
-// millis reads a time.
-func (w *window) millis() int64 {
-	if p := w.bytes(millisBytes); p != nil {
+// fixed64 reads a little-endian number of eight bytes: a time, a checksum, or
+// the bits of a score.
+func (w *window) fixed64() int64 {
+	if p := w.bytes(8); p != nil {
 		return int64(binary.LittleEndian.Uint64(p))
 	}
 	return 0

@@ -131,7 +131,8 @@ func (w *Writer) flushFull() error {
 
 func (w *Writer) flush() {
 	w.write(w.buf)
-	if w.buf = w.buf[:0]; cap(w.buf) > 4*outBytes { // the buffer has grown for a long compressed string
+	w.buf = w.buf[:0]
+	if cap(w.buf) > 4*outBytes { // the buffer has grown for a long compressed string
 		w.buf = make([]byte, 0, outBytes)
 	}
 }

@@ -33,91 +33,64 @@ const (
 // zipIntegers maps the encodings of integers to their sizes in bytes.
 var zipIntegers = map[byte]int{0xC0: 2, 0xD0: 4, 0xE0: 8, 0xF0: 3, 0xFE: 1}
 
-func ziplist(c *cursor, p []byte, v Visitor) (entries int) {
+func ziplist(w *window, p []byte, v Visitor) (entries int) {
 	if len(p) < zipHeadBytes+1 || binary.LittleEndian.Uint32(p) != uint32(len(p)) || p[len(p)-1] != zipMark {
-		c.fail(ErrFormat)
+		w.fail(ErrFormat)
 		return 0
 	}
 	last, said := binary.LittleEndian.Uint32(p[4:]), int(binary.LittleEndian.Uint16(p[8:]))
-	body := p[:len(p)-1]
-	at, start := zipHeadBytes, zipHeadBytes // start of the previous entry
-	for ; at < len(body); entries++ {
-		e := cursor{rest: body[at:]}
-		if e.zipBefore() != at-start {
-			c.fail(ErrFormat)
-			return entries
+	body := window{buf: p[:len(p)-1], at: zipHeadBytes}
+	previous := zipHeadBytes // position of the previous entry
+	for ; body.at < len(body.buf) && body.err == nil; entries++ {
+		at := body.at
+		if body.zipLength() != at-previous {
+			body.fail(ErrFormat)
 		}
-		e.zipEntry(v)
-		if e.err != nil {
-			c.fail(e.err)
-			return entries
-		}
-		start, at = at, len(body)-len(e.rest)
+		body.zipEntry(v)
+		previous = at
 	}
-	if said != entries && said != zipManyEntries || last != uint32(start) {
-		c.fail(ErrFormat)
+	if body.err != nil || said != entries && said != zipManyEntries || last != uint32(previous) {
+		w.fail(ErrFormat)
 	}
 	return entries
 }
 
-// zipBefore reads the length of the previous entry.
-func (c *cursor) zipBefore() int {
-	head := c.bytes(1)
-	switch {
-	case head == nil:
-		return -1
-	case head[0] < zipLongBefore:
-		return int(head[0])
-	case head[0] > zipLongBefore:
-		return -1
+// zipLength reads the length of a ziplist's previous entry, or of a text in a
+// zipmap.
+func (w *window) zipLength() int {
+	switch head := w.byte(); head {
+	case zipLongBefore:
+		return int(uint32(littleEndian(w.bytes(4))))
+	case zipMark:
+		w.fail(ErrFormat)
+		return 0
+	default:
+		return int(head)
 	}
-	if n := c.bytes(4); n != nil {
-		return int(binary.LittleEndian.Uint32(n))
-	}
-	return -1
 }
 
 // zipEntry reads the encoding and the data of an entry.
-func (c *cursor) zipEntry(v Visitor) {
-	head := c.bytes(1)
-	if head == nil {
-		return
-	}
-	if head[0] < zipNoString {
-		if text := c.bytes(c.zipLength(head[0])); c.err == nil {
-			v.Text(text)
-		}
-		return
-	}
-	var n int64
-	if size, ok := zipIntegers[head[0]]; ok {
-		n = littleEndian(c.bytes(size))
-	} else if head[0] >= zipSmallest && head[0] <= zipLargest {
-		n = int64(head[0] - zipSmallest)
-	} else {
-		c.fail(ErrFormat)
-	}
-	var scratch [maxIntegerBytes]byte
-	if c.err == nil {
-		v.Text(strconv.AppendInt(scratch[:0], n, 10))
-	}
-}
-
-// zipLength reads the rest of a string's length.
-func (c *cursor) zipLength(head byte) int {
-	switch {
+func (w *window) zipEntry(v Visitor) {
+	var text []byte
+	switch head := w.byte(); {
 	case head < zipString14:
-		return int(head)
+		text = w.bytes(int(head))
 	case head < zipString32:
-		if more := c.bytes(1); more != nil {
-			return int(head&0x3F)<<8 | int(more[0])
+		text = w.bytes(int(head&0x3F)<<8 | int(w.byte()))
+	case head < zipNoString:
+		if n := w.bytes(4); n != nil {
+			text = w.bytes(int(binary.BigEndian.Uint32(n)))
 		}
+	case head >= zipSmallest && head <= zipLargest:
+		text = strconv.AppendInt(nil, int64(head-zipSmallest), 10)
+	case zipIntegers[head] > 0:
+		text = strconv.AppendInt(nil, littleEndian(w.bytes(zipIntegers[head])), 10)
 	default:
-		if n := c.bytes(4); n != nil {
-			return int(binary.BigEndian.Uint32(n))
-		}
+		w.fail(ErrFormat)
 	}
-	return 0
+	if w.err == nil {
+		v.Text(text)
+	}
 }
 
 // Until Redis 2.6, small hashes were stored as zipmaps:
@@ -127,45 +100,25 @@ func (c *cursor) zipLength(head byte) int {
 // A length is one byte, or 254 and 4 bytes, little-endian.
 const zipmapMany = 254
 
-func zipmap(c *cursor, p []byte, v Visitor) (texts int) {
+func zipmap(w *window, p []byte, v Visitor) (texts int) {
 	if len(p) < 2 || p[len(p)-1] != zipMark {
-		c.fail(ErrFormat)
+		w.fail(ErrFormat)
 		return 0
 	}
-	e := cursor{rest: p[1 : len(p)-1]}
-	for ; len(e.rest) > 0; texts += 2 {
-		field := e.bytes(e.zipmapLength())
-		n := e.zipmapLength()
-		unused := e.bytes(1)
-		value := e.bytes(n)
-		if unused != nil {
-			e.bytes(int(unused[0]))
-		}
-		if e.err != nil {
+	body := window{buf: p[1 : len(p)-1]}
+	for ; body.at < len(body.buf); texts += 2 {
+		field := body.bytes(body.zipLength())
+		length, unused := body.zipLength(), body.byte()
+		value := body.bytes(length)
+		body.skip(uint64(unused))
+		if body.err != nil {
 			break
 		}
 		v.Text(field)
 		v.Text(value)
 	}
-	if e.err != nil || p[0] < zipmapMany && int(p[0]) != texts/2 {
-		c.fail(ErrFormat)
+	if body.err != nil || p[0] < zipmapMany && int(p[0]) != texts/2 {
+		w.fail(ErrFormat)
 	}
 	return texts
-}
-
-func (c *cursor) zipmapLength() int {
-	head := c.bytes(1)
-	switch {
-	case head == nil:
-		return 0
-	case head[0] < zipLongBefore:
-		return int(head[0])
-	case head[0] > zipLongBefore:
-		c.fail(ErrFormat)
-		return 0
-	}
-	if n := c.bytes(4); n != nil {
-		return int(binary.LittleEndian.Uint32(n))
-	}
-	return 0
 }

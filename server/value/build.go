@@ -31,7 +31,7 @@ func NewBuilder(l *Limits) *Builder {
 	return b
 }
 
-var errTwice = errors.New("an element occurs twice")
+var errDuplicate = errors.New("an element occurs twice")
 
 // Read reads the value of the key that r has returned last. ok is false for a
 // collection without elements, which cannot be the value of a key. A String is
@@ -49,8 +49,8 @@ func (b *Builder) Read(r *rdb.Reader) (e store.Entry, ok bool, err error) {
 		return store.Entry{Type: store.Stream, Object: s}, true, nil
 	}
 	if b.large.object != nil {
-		if b.large.twice {
-			return e, false, r.Fail(errTwice)
+		if b.large.duplicate {
+			return e, false, r.Fail(errDuplicate)
 		}
 		return store.Entry{Type: types[b.value.Kind], Object: b.large.object}, true, nil
 	}
@@ -63,30 +63,22 @@ func (b *Builder) Read(r *rdb.Reader) (e store.Entry, ok bool, err error) {
 // large receives the elements of a large collection, and adds them to a new
 // one.
 type large struct {
-	object store.Object
-	list   *List
-	set    *Set
-	sorted *SortedSet
-	hash   *Hash
-	text   []byte // the last member, whose score comes next, or the last field, whose value comes next
-	half   bool   // text is a field whose value comes next
-	twice  bool   // a member or a field has occurred twice
+	object    store.Object
+	text      []byte // the last member, whose score comes next, or the last field, whose value comes next
+	inPair    bool   // text is a field whose value comes next
+	duplicate bool   // a member or a field has occurred twice
 }
 
 func newLarge(kind rdb.Kind, l *Limits) (g large) {
 	switch kind {
 	case rdb.List:
-		g.list = NewList(ListFill(l.ListSize))
-		g.object = g.list
+		g.object = NewList(ListFill(l.ListSize))
 	case rdb.Set:
-		g.set = NewSet()
-		g.object = g.set
+		g.object = NewSet()
 	case rdb.SortedSet:
-		g.sorted = NewSortedSet()
-		g.object = g.sorted
+		g.object = NewSortedSet()
 	case rdb.Hash:
-		g.hash = NewHash()
-		g.object = g.hash
+		g.object = NewHash()
 	default:
 		panic("value: not a collection: " + kind.String())
 	}
@@ -97,22 +89,26 @@ func newLarge(kind rdb.Kind, l *Limits) (g large) {
 // field.
 func (g *large) Text(text []byte) {
 	added := true
-	switch {
-	case g.list != nil:
-		g.list.PushTail(text)
-	case g.set != nil:
-		added = g.set.Add(text)
-	case g.half:
-		added = g.hash.Set(g.text, text)
-		g.half = false
-	default:
-		g.text, g.half = append(g.text[:0], text...), g.hash != nil
+	switch o := g.object.(type) {
+	case *List:
+		o.PushTail(text)
+	case *Set:
+		added = o.Add(text)
+	case *SortedSet:
+		g.text = append(g.text[:0], text...)
+	case *Hash:
+		if g.inPair {
+			added = o.Set(g.text, text)
+		} else {
+			g.text = append(g.text[:0], text...)
+		}
+		g.inPair = !g.inPair
 	}
-	g.twice = g.twice || !added
+	g.duplicate = g.duplicate || !added
 }
 
 // Score receives the score of the member that Text has received before.
 func (g *large) Score(score float64) {
-	added, _ := g.sorted.Put(g.text, score)
-	g.twice = g.twice || !added
+	added, _ := g.object.(*SortedSet).Put(g.text, score)
+	g.duplicate = g.duplicate || !added
 }

@@ -2,6 +2,7 @@ package value
 
 import (
 	"slotbench/internal/rdb"
+	"slotbench/internal/resp"
 	"slotbench/server/store"
 )
 
@@ -38,16 +39,14 @@ func ReadDump(payload []byte, l *Limits) (e store.Entry, err error) {
 // the memory of v.
 func Decode(v *rdb.Value, l *Limits) (e store.Entry) {
 	e.Type = types[v.Kind]
-	switch v.Kind {
-	case rdb.String:
+	if v.Kind == rdb.String {
 		e.Value = v.Text(0)
 		return e
-	case rdb.Set:
-		if v.Len() <= l.SetIntsetEntries {
-			if set, ok := v.Intset(); ok {
-				e.Form, e.Value = store.Intset, set
-				return e
-			}
+	}
+	if v.Kind == rdb.Set && v.Len() <= l.SetIntsetEntries {
+		if set, ok := intsetOf(v); ok {
+			e.Form, e.Value = store.Intset, set
+			return e
 		}
 	}
 	if l.packs(v) {
@@ -57,7 +56,9 @@ func Decode(v *rdb.Value, l *Limits) (e store.Entry) {
 			return e
 		}
 	}
-	e.Object = objectOf(v, l)
+	made := newLarge(v.Kind, l)
+	v.Visit(&made)
+	e.Object = made.object
 	return e
 }
 
@@ -78,9 +79,16 @@ func (l *Limits) packs(v *rdb.Value) bool {
 	return v.TextBytes() <= PackedListBytes
 }
 
-// objectOf returns a collection as one of the types for large collections.
-func objectOf(v *rdb.Value, l *Limits) store.Object {
-	made := newLarge(v.Kind, l)
-	v.Visit(&made)
-	return made.object
+// intsetOf returns a set as an intset. ok is false if a member is not a 64-bit
+// integer.
+func intsetOf(v *rdb.Value) (is []byte, ok bool) {
+	is = IntsetNew(make([]byte, 0, IntsetHead+8*v.Len()))
+	for i := range v.Len() {
+		n, ok := resp.ParseInt(v.Text(i))
+		if !ok {
+			return nil, false
+		}
+		is, _ = IntsetAdd(is, n)
+	}
+	return is, true
 }

@@ -80,10 +80,10 @@ func encodePackedSet(to *rdb.Encoder, lp []byte) {
 func encodeObject(to *rdb.Encoder, o store.Object) {
 	switch o := o.(type) {
 	case *List:
-		nodes := 0
-		o.EachNode(func([]byte, bool) bool { nodes++; return true })
-		to.Count(nodes)
-		o.EachNode(func(text []byte, plain bool) bool { to.Node(text, plain); return true })
+		to.Count(o.Nodes())
+		for _, n := range o.nodes() {
+			to.Node(n.text(), n.plain)
+		}
 	case *Set:
 		to.Count(o.Len())
 		o.Each(func(member []byte) bool { to.Text(member); return true })

@@ -6,9 +6,6 @@ type Hash struct{ table }
 // NewHash returns a hash without fields.
 func NewHash() *Hash { return &Hash{newTable(true)} }
 
-// Len returns the number of fields.
-func (h *Hash) Len() int { return h.count }
-
 // Get returns the value of a field. The value is valid until the hash changes.
 func (h *Hash) Get(field []byte) (value []byte, ok bool) {
 	_, r, ok := h.find(field, hashOf(field))
@@ -43,8 +40,5 @@ func (h *Hash) Scan(cursor uint64, want int, visit func(field, value []byte)) (n
 // number. The hash must not be empty.
 func (h *Hash) Random(pick uint64) (field, value []byte) { return h.entry(h.random(pick)) }
 
-// Bytes returns the size of the hash's memory.
-func (h *Hash) Bytes() int64 { return h.size() }
-
 // Clone returns a deep copy.
-func (h *Hash) Clone() *Hash { return &Hash{h.copyOf()} }
+func (h *Hash) Clone() *Hash { return &Hash{h.clone()} }

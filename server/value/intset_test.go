@@ -5,7 +5,10 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"testing"
+
+	"slotbench/internal/rdb"
 )
 
 var edges = []int64{
@@ -64,6 +67,28 @@ func TestIntsetAsRedis(t *testing.T) {
 	const want = "04000000" + "03000000" + "fbffffff" + "01000000" + "70110100"
 	if got := hex.EncodeToString(is); got != want {
 		t.Errorf("the intset is %s, want %s", got, want)
+	}
+}
+
+// TestSmallSetsOfIntegersBecomeIntsets checks that a loaded intset is sorted and
+// has the smallest width.
+func TestSmallSetsOfIntegersBecomeIntsets(t *testing.T) {
+	for _, c := range []struct{ members, want string }{ // want is empty if the set is no intset
+		{"3 -1 300", "0200000003000000ffff03002c01"},
+		{"32768", "040000000100000000800000"},
+		{"1 -2147483649", "0800000002000000ffffff7fffffffff0100000000000000"},
+		{"1 a", ""}, {"01", ""}, {"9223372036854775808", ""}, {"", ""},
+	} {
+		members := strings.Split(c.members, " ")
+		d := rdb.BeginDump(nil, rdb.TypeSet)
+		d.Count(len(members))
+		for _, m := range members {
+			d.Text([]byte(m))
+		}
+		e, err := ReadDump(d.End(), &Limits{SetIntsetEntries: 512})
+		if got := hex.EncodeToString(e.Value); err != nil || got != c.want {
+			t.Errorf("%q: %s, %v; want %s", c.members, got, err, c.want)
+		}
 	}
 }
 

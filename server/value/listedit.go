@@ -193,7 +193,10 @@ func (l *List) Remove(text []byte, count int) (removed int) {
 	for i := range nodes {
 		n := &nodes[i]
 		n.first -= removed
-		found := l.found(n, &needle, text, removed == most)
+		found := 0
+		if removed < most {
+			found = n.matches(&needle, text)
+		}
 		passed := min(skip, found)
 		skip -= passed
 		if found > passed {
@@ -217,12 +220,9 @@ func (l *List) Remove(text []byte, count int) (removed int) {
 	return removed
 }
 
-// found returns the number of elements in a node that are equal to text. If
-// enough is true, it returns 0 at once.
-func (l *List) found(n *listNode, needle *listpack.Needle, text []byte, enough bool) int {
+// matches returns the number of elements in a node that are equal to text.
+func (n *listNode) matches(needle *listpack.Needle, text []byte) int {
 	switch {
-	case enough:
-		return 0
 	case !n.plain:
 		return needle.Count(n.text())
 	case bytes.Equal(n.text(), text):

@@ -39,7 +39,8 @@ func (l *List) push(texts [][]byte, toHead bool) {
 // otherwise, the caller must do so.
 func (l *List) start(node int, text []byte, toHead bool) {
 	n := l.open(node)
-	if n.plain = l.plain(text); !n.plain {
+	n.plain = l.plain(text)
+	if !n.plain {
 		l.begin(n, text, toHead)
 		return
 	}
@@ -65,11 +66,10 @@ func (l *List) PopHead() bool {
 	if l.from == l.to {
 		return false
 	}
-	n := &l.room[l.from]
-	if _, at := n.read(listpack.First); n.plain || at == listpack.End(n.text()) {
+	if n := &l.room[l.from]; l.count(0) == 1 {
 		l.close(0, 1)
 	} else {
-		l.cutHead(n, at, 1)
+		l.cutHead(n, listpack.Next(n.text(), listpack.First), 1)
 	}
 	l.noteShrinking()
 	return true
@@ -91,15 +91,15 @@ func (l *List) PopTail() bool {
 	return true
 }
 
-// cutHead removes the first elements of a node. The other arguments are the
-// position after these elements, and their number.
+// cutHead removes the first elements of a node: count elements, which end at the
+// position at.
 func (l *List) cutHead(n *listNode, at, count int) {
 	n.from = n.to - len(listpack.CutFirst(n.text(), at, count))
 	n.first += count
 }
 
-// cutTail removes the last elements of a node. The other arguments are the
-// position of the first of these elements, and their number.
+// cutTail removes the last elements of a node: count elements, which begin at
+// the position at.
 func (l *List) cutTail(n *listNode, at, count int) {
 	n.to = n.from + len(listpack.CutLast(n.text(), at, count))
 }

@@ -31,15 +31,6 @@ func (n *listNode) elements() int {
 	return listpack.Len(n.text())
 }
 
-// read returns the element at a position of the listpack, and the position
-// after the element.
-func (n *listNode) read(at int) (listpack.Value, int) {
-	if n.plain {
-		return listpack.Value{Text: n.text()}, 0
-	}
-	return listpack.Read(n.text(), at)
-}
-
 // alloc allocates at least n bytes for a node. Go's allocator rounds the size
 // up, and alloc makes the whole memory usable.
 func (l *List) alloc(n int) []byte {

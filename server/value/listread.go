@@ -15,10 +15,9 @@ func (l *List) At(index int) (v listpack.Value, ok bool) {
 	node, offset := l.seek(index)
 	n := &l.nodes()[node]
 	if n.plain {
-		v, _ = n.read(0)
-	} else {
-		v, _ = listpack.Read(n.text(), listpack.Seek(n.text(), offset))
+		return listpack.Value{Text: n.text()}, true
 	}
+	v, _ = listpack.Read(n.text(), listpack.Seek(n.text(), offset))
 	return v, true
 }
 
@@ -45,10 +44,11 @@ func (l *List) Range(index, count int, toHead bool, visit func(listpack.Value) b
 			if !RangePacked(n.text(), offset, have, toHead, visit) {
 				return
 			}
-		} else if v, _ := n.read(0); !visit(v) {
+		} else if !visit(listpack.Value{Text: n.text()}) {
 			return
 		}
-		if count -= have; count == 0 {
+		count -= have
+		if count == 0 {
 			return
 		}
 		node += step
@@ -85,24 +85,12 @@ func (l *List) Each(visit func(text []byte) bool) {
 	l.Range(0, l.Len(), false, func(v listpack.Value) bool { return visit(v.Bytes(scratch[:])) })
 }
 
-// EachNode calls visit for the nodes from head to tail until visit returns
-// false. text is a listpack or, if plain is true, a single long element. It is
-// valid only during the call of visit.
-func (l *List) EachNode(visit func(text []byte, plain bool) bool) {
-	for i := range l.nodes() {
-		if n := &l.nodes()[i]; !visit(n.text(), n.plain) {
-			return
-		}
-	}
-}
-
-// Search calls visit with the index of each element that is equal to text,
-// until visit returns false. It begins at the tail if toHead is true, and
-// otherwise at the head. The third argument limits the number of elements that
-// it compares.
-func (l *List) Search(text []byte, toHead bool, most int, visit func(index int) bool) {
+// Search calls visit with the index of each element that is equal to text, until
+// visit returns false. It begins at the tail if toHead is true, and otherwise at
+// the head. limit is the largest number of elements that it compares.
+func (l *List) Search(text []byte, toHead bool, limit int, visit func(index int) bool) {
 	needle, count := listpack.NewNeedle(text), l.to-l.from
-	for i := 0; i < count && most > 0; i++ {
+	for i := 0; i < count && limit > 0; i++ {
 		node := i
 		if toHead {
 			node = count - 1 - i
@@ -113,25 +101,25 @@ func (l *List) Search(text []byte, toHead bool, most int, visit func(index int) 
 			if bytes.Equal(n.text(), text) && !visit(base) {
 				return
 			}
-		} else if !searchNode(n.text(), have, &needle, toHead, most, func(index int) bool { return visit(base + index) }) {
+		} else if !searchNode(n.text(), have, &needle, toHead, limit, func(index int) bool { return visit(base + index) }) {
 			return
 		}
-		most -= have
+		limit -= have
 	}
 }
 
 // SearchPacked does the same as List.Search for a listpack.
-func SearchPacked(lp, text []byte, toHead bool, most int, visit func(index int) bool) {
+func SearchPacked(lp, text []byte, toHead bool, limit int, visit func(index int) bool) {
 	needle := listpack.NewNeedle(text)
-	searchNode(lp, listpack.Len(lp), &needle, toHead, most, visit)
+	searchNode(lp, listpack.Len(lp), &needle, toHead, limit, visit)
 }
 
 // searchNode does the same as List.Search for a listpack. count is the number
 // of its elements. searchNode returns false if visit has returned false.
-func searchNode(lp []byte, count int, needle *listpack.Needle, toHead bool, most int, visit func(index int) bool) bool {
+func searchNode(lp []byte, count int, needle *listpack.Needle, toHead bool, limit int, visit func(index int) bool) bool {
 	if toHead {
 		at := listpack.End(lp)
-		for index := count - 1; index >= max(0, count-most); index-- {
+		for index := count - 1; index >= max(0, count-limit); index-- {
 			at = listpack.Prev(lp, at)
 			if needle.Is(lp, at) && !visit(index) {
 				return false
@@ -140,7 +128,7 @@ func searchNode(lp []byte, count int, needle *listpack.Needle, toHead bool, most
 		return true
 	}
 	at := listpack.First
-	for index := range min(count, most) {
+	for index := range min(count, limit) {
 		if needle.Is(lp, at) && !visit(index) {
 			return false
 		}

@@ -130,7 +130,8 @@ func (o *ordered[T]) remove(id rdb.StreamID) bool {
 	if !found {
 		return false
 	}
-	if o.count--; o.count == 0 {
+	o.count--
+	if o.count == 0 {
 		*o = ordered[T]{}
 		return true
 	}
@@ -157,8 +158,7 @@ func (o *ordered[T]) alloc(room int) []T {
 	return make([]T, 0, room)
 }
 
-// resize moves a chunk to new memory. room is the number of records for which
-// there is room then.
+// resize moves a chunk to new memory, whose capacity is room records.
 func (o *ordered[T]) resize(chunk, room int) {
 	if old := o.chunks[chunk]; room != cap(old) {
 		o.room -= cap(old)

@@ -6,9 +6,6 @@ type Set struct{ table }
 // NewSet returns a set without members.
 func NewSet() *Set { return &Set{newTable(false)} }
 
-// Len returns the number of members.
-func (s *Set) Len() int { return s.count }
-
 // Has reports whether the set has a member.
 func (s *Set) Has(member []byte) bool {
 	_, _, ok := s.find(member, hashOf(member))
@@ -41,8 +38,5 @@ func (s *Set) Scan(cursor uint64, want int, visit func(member []byte)) (next uin
 // must be a uniformly distributed random number. The set must not be empty.
 func (s *Set) Random(pick uint64) []byte { return s.key(s.random(pick)) }
 
-// Bytes returns the size of the set's memory.
-func (s *Set) Bytes() int64 { return s.size() }
-
 // Clone returns a deep copy.
-func (s *Set) Clone() *Set { return &Set{s.copyOf()} }
+func (s *Set) Clone() *Set { return &Set{s.clone()} }

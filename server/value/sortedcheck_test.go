@@ -26,18 +26,18 @@ func (s *SortedSet) check() error {
 		}
 		fans++
 		leaves := -1
-		for i, kid := range n.fan.kids[:n.n] {
-			if kid.scores[0] != n.scores[i] || kid.refs[0] != n.refs[i] || kid.size() != n.fan.counts[i] {
+		for i, child := range n.fan.children[:n.n] {
+			if child.scores[0] != n.scores[i] || child.refs[0] != n.refs[i] || child.size() != n.fan.counts[i] {
 				return 0, fmt.Errorf("child %d differs from its entry in the parent", i)
 			}
-			at, err := walk(kid, depth+1)
+			at, err := walk(child, depth+1)
 			if err != nil || leaves >= 0 && at != leaves {
 				return 0, cmp.Or(err, fmt.Errorf("leaves at depths %d and %d", at, leaves))
 			}
 			leaves = at
 		}
-		for _, kid := range n.fan.kids[n.n:] {
-			if kid != nil {
+		for _, child := range n.fan.children[n.n:] {
+			if child != nil {
 				return 0, fmt.Errorf("a node has a child after its last entry")
 			}
 		}

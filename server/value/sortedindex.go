@@ -71,6 +71,15 @@ func (g *sortedSegment) put(tag uint16, ref uint32) {
 	g.n++
 }
 
+// putAll adds all references of another segment.
+func (g *sortedSegment) putAll(from *sortedSegment) {
+	for at, ref := range from.refs {
+		if ref != 0 {
+			g.put(from.tags[at], ref)
+		}
+	}
+}
+
 // add adds a reference. hashOf returns the hash of the member with a reference;
 // add needs it when it splits a segment.
 func (x *sortedIndex) add(hash uint64, ref uint32, hashOf func(ref uint32) uint64) {
@@ -91,11 +100,7 @@ func (x *sortedIndex) resize(g *sortedSegment, slots int) {
 	old := *g
 	x.bytes += int64(slots-len(g.refs)) * slotBytes
 	*g = *newSortedSegment(slots, g.depth)
-	for at, ref := range old.refs {
-		if ref != 0 {
-			g.put(old.tags[at], ref)
-		}
-	}
+	g.putAll(&old)
 }
 
 // span returns the elements of the directory whose index begins with the same
@@ -179,11 +184,7 @@ func (x *sortedIndex) shrink(hash uint64, g *sortedSegment) {
 	if left.depth != g.depth || right.depth != g.depth || left.n+right.n > maxSegment/2 {
 		return
 	}
-	for at, ref := range right.refs {
-		if ref != 0 {
-			left.put(right.tags[at], ref)
-		}
-	}
+	left.putAll(right)
 	left.depth--
 	for i := range both {
 		both[i] = left
@@ -191,11 +192,10 @@ func (x *sortedIndex) shrink(hash uint64, g *sortedSegment) {
 	x.bytes -= indexSegmentBytes + int64(len(right.refs))*slotBytes
 }
 
-// replace changes the reference of a member after its record has moved. The
-// last two arguments are the old and the new reference.
-func (x *sortedIndex) replace(hash uint64, ref, with uint32) {
+// replace changes the reference of a member after its record has moved.
+func (x *sortedIndex) replace(hash uint64, oldRef, newRef uint32) {
 	g := x.segment(hash)
-	g.refs[g.slot(hash, ref)] = with
+	g.refs[g.slot(hash, oldRef)] = newRef
 }
 
 func (x *sortedIndex) clone() sortedIndex {

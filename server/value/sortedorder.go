@@ -19,8 +19,8 @@ type sortedNode struct {
 
 // sortedFan holds the fields that only inner nodes have.
 type sortedFan struct {
-	kids   [nodeEntries]*sortedNode
-	counts [nodeEntries]uint32
+	children [nodeEntries]*sortedNode
+	counts   [nodeEntries]uint32
 }
 
 const (
@@ -82,9 +82,9 @@ func (s *SortedSet) upTo(n *sortedNode, score float64, member []byte) int {
 	return low
 }
 
-// child returns the index of the child that contains a member, or to which the
-// member would be added.
-func (s *SortedSet) child(n *sortedNode, score float64, member []byte) int {
+// childFor returns the index of the child that contains a member, or to which
+// the member would be added.
+func (s *SortedSet) childFor(n *sortedNode, score float64, member []byte) int {
 	return max(0, s.upTo(n, score, member)-1)
 }
 
@@ -93,7 +93,7 @@ func (s *SortedSet) child(n *sortedNode, score float64, member []byte) int {
 func (s *SortedSet) seek(score float64, member []byte) (leaf *sortedNode, at int) {
 	n := s.root
 	for n.fan != nil {
-		n = n.fan.kids[s.child(n, score, member)]
+		n = n.fan.children[s.childFor(n, score, member)]
 	}
 	return n, s.upTo(n, score, member) - 1
 }
@@ -104,15 +104,15 @@ func (s *SortedSet) locate(rank int) (leaf *sortedNode, at int) {
 	n := s.root
 	for n.fan != nil {
 		var i int
-		i, rank = n.childOf(rank)
-		n = n.fan.kids[i]
+		i, rank = n.childAtRank(rank)
+		n = n.fan.children[i]
 	}
 	return n, rank
 }
 
-// childOf returns the index of the child that contains the member at rank.
+// childAtRank returns the index of the child that contains the member at rank.
 // within is the member's rank among the members below this child.
-func (n *sortedNode) childOf(rank int) (i, within int) {
+func (n *sortedNode) childAtRank(rank int) (i, within int) {
 	for i = 0; rank >= int(n.fan.counts[i]); i++ {
 		rank -= int(n.fan.counts[i])
 	}
@@ -120,8 +120,8 @@ func (n *sortedNode) childOf(rank int) (i, within int) {
 }
 
 // countBefore returns the number of members before a position in the order. The
-// argument is a function that defines this position: it returns the number of
-// entries in a node that precede the position.
+// function before defines this position: it returns the number of entries in a
+// node that precede the position.
 func (s *SortedSet) countBefore(before func(n *sortedNode) int) int {
 	n, count := s.root, 0
 	for n != nil {
@@ -133,7 +133,7 @@ func (s *SortedSet) countBefore(before func(n *sortedNode) int) int {
 		for _, under := range n.fan.counts[:low] {
 			count += int(under)
 		}
-		n = n.fan.kids[low]
+		n = n.fan.children[low]
 	}
 	return count
 }
@@ -159,24 +159,24 @@ func (s *SortedSet) insertUnder(n *sortedNode, score float64, ref uint32, member
 	if n.fan == nil {
 		return s.placeIn(n, s.upTo(n, score, member), score, ref, nil)
 	}
-	i := s.child(n, score, member)
-	kid := n.fan.kids[i]
-	split := s.insertUnder(kid, score, ref, member)
-	n.scores[i], n.refs[i] = kid.scores[0], kid.refs[0]
+	i := s.childFor(n, score, member)
+	child := n.fan.children[i]
+	split := s.insertUnder(child, score, ref, member)
+	n.scores[i], n.refs[i] = child.scores[0], child.refs[0]
 	if split == nil {
 		n.fan.counts[i]++
 		return nil
 	}
-	n.fan.counts[i] = kid.size()
+	n.fan.counts[i] = child.size()
 	return s.placeIn(n, i+1, split.scores[0], split.refs[0], split)
 }
 
 // placeIn adds an entry to a node at this index. If the node is full, placeIn
-// splits it, and returns the second half as a new node. kid is the entry's
+// splits it, and returns the second half as a new node. child is the entry's
 // child, or nil in a leaf.
-func (s *SortedSet) placeIn(n *sortedNode, at int, score float64, ref uint32, kid *sortedNode) (right *sortedNode) {
+func (s *SortedSet) placeIn(n *sortedNode, at int, score float64, ref uint32, child *sortedNode) (right *sortedNode) {
 	if n.n < nodeEntries {
-		n.place(at, score, ref, kid)
+		n.place(at, score, ref, child)
 		return nil
 	}
 	half := nodeEntries / 2
@@ -187,24 +187,24 @@ func (s *SortedSet) placeIn(n *sortedNode, at int, score float64, ref uint32, ki
 	right.copyFrom(0, n, half, nodeEntries)
 	n.n = int32(half)
 	if at < half || at == 0 {
-		n.place(at, score, ref, kid)
+		n.place(at, score, ref, child)
 	} else {
-		right.place(at-half, score, ref, kid)
+		right.place(at-half, score, ref, child)
 	}
 	return right
 }
 
 // place adds an entry at this index to a node that is not full.
-func (n *sortedNode) place(at int, score float64, ref uint32, kid *sortedNode) {
+func (n *sortedNode) place(at int, score float64, ref uint32, child *sortedNode) {
 	end := int(n.n)
 	n.n++
 	copy(n.scores[at+1:n.n], n.scores[at:end])
 	copy(n.refs[at+1:n.n], n.refs[at:end])
 	n.scores[at], n.refs[at] = score, ref
 	if n.fan != nil {
-		copy(n.fan.kids[at+1:n.n], n.fan.kids[at:end])
+		copy(n.fan.children[at+1:n.n], n.fan.children[at:end])
 		copy(n.fan.counts[at+1:n.n], n.fan.counts[at:end])
-		n.fan.kids[at], n.fan.counts[at] = kid, kid.size()
+		n.fan.children[at], n.fan.counts[at] = child, child.size()
 	}
 }
 
@@ -214,9 +214,9 @@ func (n *sortedNode) copyFrom(at int, from *sortedNode, first, end int) {
 	copy(n.scores[at:], from.scores[first:end])
 	copy(n.refs[at:], from.refs[first:end])
 	if n.fan != nil {
-		copy(n.fan.kids[at:], from.fan.kids[first:end])
+		copy(n.fan.children[at:], from.fan.children[first:end])
 		copy(n.fan.counts[at:], from.fan.counts[first:end])
-		clear(from.fan.kids[first:end])
+		clear(from.fan.children[first:end])
 	}
 	n.n = int32(at + end - first)
 }
@@ -227,9 +227,9 @@ func (n *sortedNode) cut(at, k int) {
 	copy(n.scores[at:], n.scores[at+k:end])
 	copy(n.refs[at:], n.refs[at+k:end])
 	if n.fan != nil {
-		copy(n.fan.kids[at:], n.fan.kids[at+k:end])
+		copy(n.fan.children[at:], n.fan.children[at+k:end])
 		copy(n.fan.counts[at:], n.fan.counts[at+k:end])
-		clear(n.fan.kids[end-k : end])
+		clear(n.fan.children[end-k : end])
 	}
 	n.n -= int32(k)
 }
@@ -237,7 +237,7 @@ func (n *sortedNode) cut(at, k int) {
 // removeEntry removes a member from the order.
 func (s *SortedSet) removeEntry(score float64, member []byte) {
 	s.removeUnder(s.root, score, member)
-	s.lower()
+	s.collapseRoot()
 }
 
 // removeUnder removes a member from the part of the tree below n.
@@ -246,8 +246,8 @@ func (s *SortedSet) removeUnder(n *sortedNode, score float64, member []byte) {
 		n.cut(s.upTo(n, score, member)-1, 1)
 		return
 	}
-	i := s.child(n, score, member)
-	s.removeUnder(n.fan.kids[i], score, member)
+	i := s.childFor(n, score, member)
+	s.removeUnder(n.fan.children[i], score, member)
 	s.shrunk(n, i, 1)
 }
 
@@ -255,7 +255,7 @@ func (s *SortedSet) removeUnder(n *sortedNode, score float64, member []byte) {
 // All of them must be in the same leaf.
 func (s *SortedSet) removeRun(rank, k int) {
 	s.removeRunUnder(s.root, rank, k)
-	s.lower()
+	s.collapseRoot()
 }
 
 // removeRunUnder removes k members from the part of the tree below n. rank is
@@ -265,27 +265,27 @@ func (s *SortedSet) removeRunUnder(n *sortedNode, rank, k int) {
 		n.cut(rank, k)
 		return
 	}
-	i, within := n.childOf(rank)
-	s.removeRunUnder(n.fan.kids[i], within, k)
+	i, within := n.childAtRank(rank)
+	s.removeRunUnder(n.fan.children[i], within, k)
 	s.shrunk(n, i, k)
 }
 
 // shrunk must be called after k members below the i-th child of n were removed.
 // If the child has become small, shrunk merges it with a neighbour.
 func (s *SortedSet) shrunk(n *sortedNode, i, k int) {
-	kid := n.fan.kids[i]
+	child := n.fan.children[i]
 	n.fan.counts[i] -= uint32(k)
-	if kid.n == 0 {
-		s.freed(kid)
+	if child.n == 0 {
+		s.freed(child)
 		n.cut(i, 1)
 		return
 	}
-	n.scores[i], n.refs[i] = kid.scores[0], kid.refs[0]
-	if kid.n >= minEntries || n.n == 1 {
+	n.scores[i], n.refs[i] = child.scores[0], child.refs[0]
+	if child.n >= minEntries || n.n == 1 {
 		return
 	}
 	left := max(0, i-1)
-	a, b := n.fan.kids[left], n.fan.kids[left+1]
+	a, b := n.fan.children[left], n.fan.children[left+1]
 	if a.n+b.n > joinedEntries {
 		return
 	}
@@ -295,12 +295,12 @@ func (s *SortedSet) shrunk(n *sortedNode, i, k int) {
 	n.cut(left+1, 1)
 }
 
-// lower makes the tree less deep while its root has only one child. If the tree
-// is empty, lower removes the root.
-func (s *SortedSet) lower() {
+// collapseRoot makes the tree less deep while its root has only one child. If
+// the tree is empty, collapseRoot removes the root.
+func (s *SortedSet) collapseRoot() {
 	for s.root.fan != nil && s.root.n == 1 {
 		s.freed(s.root)
-		s.root = s.root.fan.kids[0]
+		s.root = s.root.fan.children[0]
 	}
 	if s.root.n == 0 {
 		s.freed(s.root)
@@ -308,18 +308,17 @@ func (s *SortedSet) lower() {
 	}
 }
 
-// replace changes the reference of a member after its record has moved. The
-// last two arguments are the old and the new reference.
-func (s *SortedSet) replace(score float64, member []byte, ref, with uint32) {
+// replace changes the reference of a member after its record has moved.
+func (s *SortedSet) replace(score float64, member []byte, oldRef, newRef uint32) {
 	for n := s.root; ; {
-		i := s.child(n, score, member)
-		if n.refs[i] == ref {
-			n.refs[i] = with
+		i := s.childFor(n, score, member)
+		if n.refs[i] == oldRef {
+			n.refs[i] = newRef
 		}
 		if n.fan == nil {
 			return
 		}
-		n = n.fan.kids[i]
+		n = n.fan.children[i]
 	}
 }
 
@@ -330,8 +329,8 @@ func (n *sortedNode) clone() *sortedNode {
 	c := *n
 	if n.fan != nil {
 		fan := *n.fan
-		for i, kid := range n.fan.kids[:n.n] {
-			fan.kids[i] = kid.clone()
+		for i, child := range n.fan.children[:n.n] {
+			fan.children[i] = child.clone()
 		}
 		c.fan = &fan
 	}

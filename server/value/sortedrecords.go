@@ -100,27 +100,33 @@ func unitsOf(memberBytes int) int {
 
 // add stores a new record, and returns its reference.
 func (r *sortedRecords) add(member []byte, score float64) uint32 {
-	g := unitsOf(len(member))
-	ref := r.room(g)
+	units := unitsOf(len(member))
+	ref := r.alloc(units)
 	b := r.at(ref)
 	binary.LittleEndian.PutUint64(b, math.Float64bits(score))
 	head := binary.PutUvarint(b[recordScoreBytes:], uint64(len(member)))
 	copy(b[recordScoreBytes+head:], member)
-	r.live[ref/pageUnits] += uint32(g)
-	r.liveUnits += g
+	r.countLive(ref, units)
 	return ref
 }
 
-// room returns the reference of g free units, which the caller can use for a
+// countLive adds to the number of units that records use in the page of ref. The
+// number may be negative.
+func (r *sortedRecords) countLive(ref uint32, units int) {
+	r.live[ref/pageUnits] += uint32(units)
+	r.liveUnits += units
+}
+
+// alloc returns the reference of free units, which the caller can use for a
 // record.
-func (r *sortedRecords) room(g int) uint32 {
-	if g > longUnits {
-		return r.newPage(g*unitBytes) * pageUnits
+func (r *sortedRecords) alloc(units int) uint32 {
+	if units > longUnits {
+		return r.newPage(units*unitBytes) * pageUnits
 	}
-	if ref := r.reuse(g); ref != 0 {
+	if ref := r.reuse(units); ref != 0 {
 		return ref
 	}
-	need := g * unitBytes
+	need := units * unitBytes
 	if r.tail == 0 || len(r.pages[r.tail])+need > pageBytes {
 		r.tail = r.newPage(0)
 	}
@@ -162,15 +168,13 @@ func (r *sortedRecords) newPage(n int) uint32 {
 
 // release removes a record, and makes its place free.
 func (r *sortedRecords) release(ref uint32) {
-	g := unitsOf(len(r.member(ref)))
-	number := ref / pageUnits
-	r.live[number] -= uint32(g)
-	r.liveUnits -= g
-	if g > longUnits {
-		r.dropPage(number)
+	units := unitsOf(len(r.member(ref)))
+	r.countLive(ref, -units)
+	if units > longUnits {
+		r.dropPage(ref / pageUnits)
 		return
 	}
-	r.putRoom(ref, g)
+	r.putRoom(ref, units)
 }
 
 // dropPage frees the memory of a page. The number can be used for another page.
@@ -180,33 +184,29 @@ func (r *sortedRecords) dropPage(number uint32) {
 	r.unused = append(r.unused, number)
 }
 
-// roomList returns the index of the list for free room with g units.
-func roomList(g int) int {
-	if g <= exactUnits {
-		return g
+// roomList returns the index of the list for free room of this size.
+func roomList(units int) int {
+	if units <= exactUnits {
+		return units
 	}
-	return exactUnits + bits.Len(uint(g-1)/exactUnits)
+	return exactUnits + bits.Len(uint(units-1)/exactUnits)
 }
 
-// putRoom makes g units free, and adds them to the list for their size.
-func (r *sortedRecords) putRoom(ref uint32, g int) {
-	list := roomList(g)
+// putRoom makes units free, and adds them to the list for their size.
+func (r *sortedRecords) putRoom(ref uint32, units int) {
+	list := roomList(units)
 	next := r.free[list]
-	writeRoom(r.at(ref), 0, next, g)
+	b := r.at(ref)
+	binary.LittleEndian.PutUint32(b, 0)
+	binary.LittleEndian.PutUint32(b[4:], roomMark)
+	binary.LittleEndian.PutUint32(b[8:], next)
+	binary.LittleEndian.PutUint32(b[12:], uint32(units))
 	if next != 0 {
 		binary.LittleEndian.PutUint32(r.at(next), ref)
 	}
 	r.free[list] = ref
 	r.filled |= 1 << list
-	r.freeUnits += g
-}
-
-// writeRoom writes the fields of free room with g units.
-func writeRoom(b []byte, before, next uint32, g int) {
-	binary.LittleEndian.PutUint32(b, before)
-	binary.LittleEndian.PutUint32(b[4:], roomMark)
-	binary.LittleEndian.PutUint32(b[8:], next)
-	binary.LittleEndian.PutUint32(b[12:], uint32(g))
+	r.freeUnits += units
 }
 
 // isRoom reports whether b begins with free room. Otherwise, it begins with a
@@ -215,7 +215,7 @@ func isRoom(b []byte) bool { return binary.LittleEndian.Uint32(b[4:]) == roomMar
 
 // roomAt returns two fields of free room: the next room in the same list, and
 // the number of units.
-func roomAt(b []byte) (next uint32, g int) {
+func roomAt(b []byte) (next uint32, units int) {
 	return binary.LittleEndian.Uint32(b[8:]), int(binary.LittleEndian.Uint32(b[12:]))
 }
 
@@ -223,33 +223,33 @@ func roomAt(b []byte) (next uint32, g int) {
 func (r *sortedRecords) unlinkRoom(ref uint32) {
 	b := r.at(ref)
 	before := binary.LittleEndian.Uint32(b)
-	next, g := roomAt(b)
+	next, units := roomAt(b)
 	if next != 0 {
 		binary.LittleEndian.PutUint32(r.at(next), before)
 	}
-	list := roomList(g)
+	list := roomList(units)
 	if before != 0 {
 		binary.LittleEndian.PutUint32(r.at(before)[8:], next)
-	} else if r.free[list] = next; next == 0 {
+	} else {
+		r.free[list] = next
+	}
+	if r.free[list] == 0 {
 		r.filled &^= 1 << list
 	}
-	r.freeUnits -= g
+	r.freeUnits -= units
 }
 
-// reuse finds free room with at least g units. It returns the reference of the
-// first g units, and keeps the rest free. It returns 0 if it finds none.
-func (r *sortedRecords) reuse(g int) uint32 {
-	for lists := r.filled >> roomList(g) << roomList(g); lists != 0; lists &= lists - 1 {
+// reuse finds free room with at least this many units. It returns the reference
+// of these units, and keeps the rest free. It returns 0 if it finds none.
+func (r *sortedRecords) reuse(units int) uint32 {
+	for lists := r.filled >> roomList(units) << roomList(units); lists != 0; lists &= lists - 1 {
 		ref := r.free[bits.TrailingZeros64(lists)]
-		for range maxRoomTries {
-			if ref == 0 {
-				break
-			}
+		for try := 0; try < maxRoomTries && ref != 0; try++ {
 			next, has := roomAt(r.at(ref))
-			if more := has - g; more == 0 || more >= minUnits {
+			if more := has - units; more == 0 || more >= minUnits {
 				r.unlinkRoom(ref)
 				if more > 0 {
-					r.putRoom(ref+uint32(g), more)
+					r.putRoom(ref+uint32(units), more)
 				}
 				return ref
 			}
@@ -290,21 +290,16 @@ func (r *sortedRecords) eachIn(number uint32, visit func(ref uint32, room bool))
 	page := r.pages[number]
 	for at := 0; at < len(page); {
 		ref := number*pageUnits + uint32(at/unitBytes)
-		var g int
+		var units int
 		room := isRoom(page[at:])
 		if room {
-			_, g = roomAt(page[at:])
+			_, units = roomAt(page[at:])
 		} else {
-			g = unitsOf(len(r.member(ref)))
+			units = unitsOf(len(r.member(ref)))
 		}
 		visit(ref, room)
-		at += g * unitBytes
+		at += units * unitBytes
 	}
-}
-
-// copyOut copies a record, and returns the reference of the copy.
-func (r *sortedRecords) copyOut(ref uint32) uint32 {
-	return r.add(r.member(ref), r.score(ref))
 }
 
 func (r *sortedRecords) clone() sortedRecords {

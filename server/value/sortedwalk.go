@@ -16,11 +16,11 @@ func (s *SortedSet) Rank(member []byte) (int, bool) {
 	score := s.records.score(ref)
 	n, rank := s.root, 0
 	for n.fan != nil {
-		i := s.child(n, score, member)
+		i := s.childFor(n, score, member)
 		for _, under := range n.fan.counts[:i] {
 			rank += int(under)
 		}
-		n = n.fan.kids[i]
+		n = n.fan.children[i]
 	}
 	return rank + s.upTo(n, score, member) - 1, true
 }
@@ -143,11 +143,31 @@ func (s *SortedSet) tidy() {
 
 // moveRecord moves a record to another page, and updates the references to it.
 func (s *SortedSet) moveRecord(ref uint32) {
-	to := s.records.copyOut(ref)
-	member := s.records.member(ref)
+	member, score := s.records.member(ref), s.records.score(ref)
+	to := s.records.add(member, score)
 	s.index.replace(s.hashOf(ref), ref, to)
-	s.replace(s.records.score(ref), member, ref, to)
-	g := unitsOf(len(member))
-	s.records.live[ref/pageUnits] -= uint32(g)
-	s.records.liveUnits -= g
+	s.replace(score, member, ref, to)
+	s.records.countLive(ref, -unitsOf(len(member)))
+}
+
+// Chains counts the slots of the index by the number of members whose search
+// begins there. Element i of the result is the number of slots with i such
+// members.
+func (s *SortedSet) Chains() []int {
+	chains := make([]int, maxSegment+1)
+	for i, g := range s.index.directory {
+		if i > 0 && g == s.index.directory[i-1] {
+			continue
+		}
+		begin := make([]int, len(g.refs))
+		for at, ref := range g.refs {
+			if ref != 0 {
+				begin[g.home(g.tags[at])]++
+			}
+		}
+		for _, members := range begin {
+			chains[min(members, maxSegment)]++
+		}
+	}
+	return chains
 }

@@ -16,10 +16,10 @@ type Stream struct {
 	// StreamHead holds the numbers that RDB files and XINFO contain. Only
 	// XSETID sets them directly.
 	rdb.StreamHead
-	nodes     []streamNode
-	forgotten int // number of removed nodes that still occupy memory before nodes[0]
-	groups    []*StreamGroup
-	bytes     int64 // size of the nodes' listpacks and of the groups
+	nodes        []streamNode
+	droppedNodes int // number of removed nodes that still occupy memory before nodes[0]
+	groups       []*StreamGroup
+	bytes        int64 // size of the nodes' listpacks and of the groups
 }
 
 // streamBytes is the size of a Stream without its nodes and groups.
@@ -58,7 +58,7 @@ func (s *Stream) RadixNodes() int64 {
 
 // Bytes returns the size of the stream's memory.
 func (s *Stream) Bytes() int64 {
-	return streamBytes + s.bytes + int64(cap(s.nodes)+s.forgotten)*streamNodeBytes + int64(cap(s.groups))*pointerBytes
+	return streamBytes + s.bytes + int64(cap(s.nodes)+s.droppedNodes)*streamNodeBytes + int64(cap(s.groups))*pointerBytes
 }
 
 const pointerBytes = int64(unsafe.Sizeof(uintptr(0)))
@@ -158,8 +158,9 @@ func (s *Stream) drop(node int) {
 	}
 	s.nodes[0] = streamNode{}
 	s.nodes = s.nodes[1:]
-	if s.forgotten++; s.forgotten > len(s.nodes) {
-		s.nodes, s.forgotten = slices.Clone(s.nodes), 0
+	s.droppedNodes++
+	if s.droppedNodes > len(s.nodes) {
+		s.nodes, s.droppedNodes = slices.Clone(s.nodes), 0
 	}
 }
 
@@ -180,7 +181,7 @@ func (s *Stream) Delete(id rdb.StreamID) bool {
 		return false
 	}
 	i.markDeleted()
-	s.lose(i.node, 1)
+	s.countDeleted(i.node, 1)
 	if s.nodes[i.node].head().live == 0 {
 		s.drop(i.node)
 	}
@@ -193,9 +194,9 @@ func (s *Stream) Delete(id rdb.StreamID) bool {
 	return true
 }
 
-// lose must be called after entries of a node were marked as deleted. It
+// countDeleted must be called after entries of a node were marked as deleted. It
 // updates the numbers of entries.
-func (s *Stream) lose(node int, entries int) {
+func (s *Stream) countDeleted(node int, entries int) {
 	s.Length -= uint64(entries)
 	h := s.nodes[node].head()
 	lp := listpack.PutInt(s.nodes[node].lp, listpack.First, int64(h.live-entries))

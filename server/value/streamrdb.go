@@ -60,7 +60,8 @@ func (b *StreamBuilder) Node(first rdb.StreamID, entries []byte) {
 // Head adds the numbers that describe the whole stream. It is called after the
 // last node, and compares the numbers with the nodes.
 func (b *StreamBuilder) Head(h rdb.StreamHead) {
-	if b.bad = b.bad || h.Length != uint64(b.live) || h.Last.Compare(b.last) < 0; b.bad {
+	b.bad = b.bad || h.Length != uint64(b.live) || h.Last.Compare(b.last) < 0
+	if b.bad {
 		return
 	}
 	if h.Uncounted {
@@ -123,7 +124,8 @@ func (b *StreamBuilder) Owns(id rdb.StreamID) {
 		return
 	}
 	d := b.group.pending.find(id)
-	if b.bad = d == nil || d.owner != noOwner; b.bad {
+	if d == nil || d.owner != noOwner {
+		b.bad = true
 		return
 	}
 	d.owner = b.consumer.number

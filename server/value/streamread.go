@@ -57,7 +57,8 @@ func (i *StreamIterator) Next() bool {
 	for {
 		if i.reverse {
 			for i.border <= i.head.firstElementAt {
-				if i.node--; i.node < 0 {
+				i.node--
+				if i.node < 0 {
 					return false
 				}
 				i.enter()
@@ -66,7 +67,8 @@ func (i *StreamIterator) Next() bool {
 		} else {
 			i.skipFields()
 			for i.border >= listpack.End(i.lp) {
-				if i.node++; i.node >= len(i.s.nodes) {
+				i.node++
+				if i.node >= len(i.s.nodes) {
 					return false
 				}
 				i.enter()
@@ -141,7 +143,7 @@ func (i *StreamIterator) Field() (name, value listpack.Value) {
 }
 
 // markDeleted marks the present entry as deleted. The caller must then call
-// Stream.lose.
+// Stream.countDeleted.
 func (i *StreamIterator) markDeleted() { i.lp[i.flagsAt] |= entryDeleted }
 
 // EstimateBetween estimates the number of entries between two IDs.

@@ -45,8 +45,7 @@ func (s *Stream) Trim(t StreamTrim) (removed int) {
 func (s *Stream) lastOf(node int) rdb.StreamID {
 	i := StreamIterator{s: s, node: node, reverse: true}
 	i.enter()
-	i.border = i.before(i.border)
-	i.read(i.border)
+	i.read(i.before(i.border))
 	return i.ID
 }
 
@@ -58,6 +57,6 @@ func (s *Stream) trimFirst(t StreamTrim) (removed int) {
 		i.markDeleted()
 		removed++
 	}
-	s.lose(0, removed) // like Redis, keep the node even if all of its entries are now deleted
+	s.countDeleted(0, removed) // like Redis, keep the node even if all of its entries are now deleted
 	return removed
 }

@@ -135,15 +135,22 @@ func (s *segment) home(hash uint64) int {
 	return int(hash << s.depth >> 32 * uint64(len(s.groups)) >> 32)
 }
 
+// next returns the index of the group after this one. The first group follows
+// the last.
+func (s *segment) next(at int) int {
+	if at+1 == len(s.groups) {
+		return 0
+	}
+	return at + 1
+}
+
 // insert adds an entry to its group or, if this is full, to the next group that
 // is not.
 func (s *segment) insert(hash uint64, r chunkRef) {
 	at := s.home(hash)
 	for s.groups[at].used == groupSlots {
 		s.groups[at].overflow++
-		if at++; at == len(s.groups) {
-			at = 0
-		}
+		at = s.next(at)
 	}
 	s.groups[at].put(tagOf(hash), r)
 	s.count++
@@ -183,9 +190,7 @@ func (t *table) find(key []byte, hash uint64) (p place, r chunkRef, ok bool) {
 		if g.overflow == 0 {
 			break
 		}
-		if p.group++; p.group == len(s.groups) {
-			p.group = 0
-		}
+		p.group = s.next(p.group)
 	}
 	return p, 0, false
 }
@@ -207,16 +212,16 @@ func (t *table) set(key, value []byte) (added bool) {
 	if !t.pairs {
 		return false
 	}
-	had := t.inUse(t.at(r))
-	if had != size {
-		now := t.alloc(size)
-		t.write(now, key, value)
-		t.segments[p.segment].groups[p.group].setRef(p.slot, now)
-		t.release(r, had)
-		t.tidy()
+	had := t.chunkSize(t.at(r))
+	if had == size {
+		t.write(r, key, value)
 		return false
 	}
-	t.write(r, key, value)
+	moved := t.alloc(size)
+	t.write(moved, key, value)
+	t.segments[p.segment].groups[p.group].setRef(p.slot, moved)
+	t.release(r, had)
+	t.tidy()
 	return false
 }
 
@@ -224,32 +229,27 @@ func (t *table) set(key, value []byte) (added bool) {
 func (t *table) remove(key []byte) bool {
 	hash := hashOf(key)
 	p, r, found := t.find(key, hash)
-	if found {
-		t.removeAt(p, r, hash)
+	if !found {
+		return false
 	}
-	return found
-}
-
-func (t *table) removeAt(p place, r chunkRef, hash uint64) {
 	s := &t.segments[p.segment]
 	for at := s.home(hash); at != p.group; {
 		s.groups[at].overflow--
-		if at++; at == len(s.groups) {
-			at = 0
-		}
+		at = s.next(at)
 	}
 	g := &s.groups[p.group]
 	g.setTag(p.slot, 0)
 	g.used--
 	s.count--
 	t.count--
-	t.release(r, t.inUse(t.at(r)))
+	t.release(r, t.chunkSize(t.at(r)))
 	if t.count == 0 {
 		*t = newTable(t.pairs)
-		return
+		return true
 	}
 	t.shrinkSegment(p.segment)
 	t.tidy()
+	return true
 }
 
 // tidyBytes is the approximate number of bytes that tidy handles in one call.
@@ -263,7 +263,7 @@ func (t *table) tidy() {
 		if !t.fragmented() {
 			return
 		}
-		t.beginEmptying(t.inUse)
+		t.beginEmptying(t.chunkSize)
 		t.emptyingAt = 0
 	}
 	data := t.list[t.emptying].data
@@ -308,9 +308,7 @@ func (t *table) relink(hash uint64, from, to chunkRef) {
 				return
 			}
 		}
-		if at++; at == len(s.groups) {
-			at = 0
-		}
+		at = s.next(at)
 	}
 	panic("value: a chunk in use that no slot refers to")
 }

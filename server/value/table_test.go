@@ -88,11 +88,11 @@ func (t *table) checkSlabs(tb testing.TB, inUse map[chunkRef]bool) {
 				continue
 			}
 			if number == t.emptying && at < t.emptyingAt { // this entry has been moved, but its old bytes remain
-				own += t.inUse(chunk)
+				own += t.chunkSize(chunk)
 			} else if !inUse[r] {
 				tb.Fatal("a chunk in use that no slot refers to")
 			}
-			at += t.inUse(chunk)
+			at += t.chunkSize(chunk)
 		}
 		if own != sl.free {
 			tb.Fatalf("a slab with %d free bytes counts %d", own, sl.free)

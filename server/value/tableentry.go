@@ -10,10 +10,9 @@ import (
 // is stored in one byte. For a greater one, this byte is lengthMark, and the
 // next four bytes contain the length.
 const (
-	longLength   = 254
-	longBytes    = 5
-	lengthMark   = longLength
-	maxHeadBytes = 2 * longBytes
+	longLength = 254
+	longBytes  = 5
+	lengthMark = longLength
 )
 
 func lengthBytes(n int) int {
@@ -51,8 +50,8 @@ func (t *table) lengths(chunk []byte) (key, value, head int) {
 	return key, 0, head
 }
 
-// inUse returns the size of a chunk that contains an entry.
-func (t *table) inUse(chunk []byte) int {
+// chunkSize returns the size of a chunk that contains an entry.
+func (t *table) chunkSize(chunk []byte) int {
 	key, value, head := t.lengths(chunk)
 	return chunkBytes(head + key + value)
 }

@@ -53,21 +53,21 @@ func (t *table) makeRoom(hash uint64) {
 			return
 		}
 		if w := width(int(s.count) + 1); w <= maxGroups && len(s.groups) < maxGroups || s.depth == maxDepth {
-			t.layOut(number, max(w, len(s.groups)+1))
+			t.rebuild(number, max(w, len(s.groups)+1))
 			return
 		}
 		t.split(number)
 	}
 }
 
-// layOut rebuilds a segment. width is its new number of groups.
-func (t *table) layOut(number, width int) {
+// rebuild rebuilds a segment. width is its new number of groups.
+func (t *table) rebuild(number, width int) {
 	s := &t.segments[number]
 	old := s.groups
 	t.groups += width - len(old)
 	t.widest = max(t.widest, width)
 	s.groups, s.count = make([]group, width), 0
-	t.each(old, func(hash uint64, r chunkRef) { s.insert(hash, r) })
+	t.each(old, s.insert)
 }
 
 // each calls visit for all entries in some groups.
@@ -178,7 +178,7 @@ func (t *table) shrinkSegment(number int) {
 		}
 	}
 	if w := width(int(s.count)); w < len(s.groups) {
-		t.layOut(number, w)
+		t.rebuild(number, w)
 	}
 }
 
@@ -189,7 +189,7 @@ func (t *table) join(a, b int) {
 	both := segment{groups: make([]group, w), prefix: one.prefix >> 1, depth: one.depth - 1}
 	for _, groups := range [][]group{one.groups, other.groups} {
 		t.groups -= len(groups)
-		t.each(groups, func(hash uint64, r chunkRef) { both.insert(hash, r) })
+		t.each(groups, both.insert)
 	}
 	t.groups += w
 	if one.depth == t.depth {
@@ -249,10 +249,10 @@ func (t *table) scan(cursor uint64, want int, visit func(key, value []byte)) uin
 		width := uint64(len(s.groups))
 		if uint64(home+1) < width {
 			from = uint64(s.prefix)<<(64-s.depth) | (uint64(home+1)<<32+width-1)/width<<(32-s.depth)
-		} else if from = uint64(s.prefix+1) << (64 - s.depth); from == 0 {
-			return 0
+		} else {
+			from = uint64(s.prefix+1) << (64 - s.depth) // 0 after the last segment
 		}
-		if seen >= want {
+		if from == 0 || seen >= want {
 			break
 		}
 	}
@@ -278,9 +278,7 @@ func (t *table) scanGroup(s *segment, home int, from uint64, visit func(key, val
 		if g.overflow == 0 {
 			break
 		}
-		if at++; at == len(s.groups) {
-			at = 0
-		}
+		at = s.next(at)
 	}
 	return seen
 }
@@ -305,14 +303,17 @@ func (t *table) random(pick uint64) chunkRef {
 	}
 }
 
-// size returns the size of the table's memory.
-func (t *table) size() int64 {
+// Len returns the number of fields or members.
+func (t *table) Len() int { return t.count }
+
+// Bytes returns the size of the table's memory.
+func (t *table) Bytes() int64 {
 	return tableBytes + t.bytes + int64(cap(t.list))*slabHead + int64(cap(t.vacant))*4 + int64(cap(t.free))*8 +
 		int64(cap(t.directory))*4 + int64(cap(t.segments))*segmentBytes + int64(t.groups)*groupBytes
 }
 
-// copyOf returns a deep copy.
-func (t *table) copyOf() table {
+// clone returns a deep copy.
+func (t *table) clone() table {
 	c := *t
 	c.slabs = t.slabs.clone()
 	c.directory = slices.Clone(t.directory)
@@ -321,4 +322,16 @@ func (t *table) copyOf() table {
 		c.segments[i].groups = slices.Clone(c.segments[i].groups)
 	}
 	return c
+}
+
+// Chains counts the groups of the index by the number of their entries. Element
+// i of the result is the number of groups with i entries.
+func (t *table) Chains() []int {
+	chains := make([]int, groupSlots+1)
+	for i := range t.segments {
+		for j := range t.segments[i].groups {
+			chains[t.segments[i].groups[j].used]++
+		}
+	}
+	return chains
 }

@@ -251,12 +251,9 @@ func (s *slabs) unlinkFree(chunk []byte) {
 // finds no such chunk.
 func (s *slabs) reuse(n int) (chunkRef, bool) {
 	class := n / granuleBytes
-	if class < len(s.free) && class < lastClass && s.free[class] != noChunk {
-		r := s.free[class]
-		s.take(r, s.at(r), n)
-		return r, true
+	if class >= len(s.free) || s.free[class] == noChunk {
+		class = s.nextFilled(class + minChunkBytes/granuleBytes)
 	}
-	class = s.nextFilled(class + minChunkBytes/granuleBytes)
 	if class < lastClass {
 		r := s.free[class]
 		s.take(r, s.at(r), n)
@@ -286,7 +283,8 @@ func (s *slabs) nextFilled(class int) int {
 	word := class / 64
 	rest := s.filled[word] &^ (1<<(class%64) - 1)
 	for rest == 0 {
-		if word++; word == len(s.filled) {
+		word++
+		if word == len(s.filled) {
 			return lastClass
 		}
 		rest = s.filled[word]
@@ -320,9 +318,9 @@ func (s *slabs) fragmented() bool {
 
 // beginEmptying chooses the slab in which the largest part is free, and stores
 // its number in s.emptying. It removes the free chunks of this slab from their
-// lists, so that they are not used any more. inUse returns the size of a chunk
-// that contains an entry.
-func (s *slabs) beginEmptying(inUse func(chunk []byte) int) {
+// lists, so that they are not used any more. chunkSize returns the size of a
+// chunk that contains an entry.
+func (s *slabs) beginEmptying(chunkSize func(chunk []byte) int) {
 	best, share := -1, 0.0
 	for i := range s.list {
 		if n := len(s.list[i].data); n > 0 && n <= slabBytes {
@@ -344,7 +342,7 @@ func (s *slabs) beginEmptying(inUse func(chunk []byte) int) {
 			s.unlinkFree(chunk)
 			at += freeChunkBytes(chunk)
 		} else {
-			at += inUse(chunk)
+			at += chunkSize(chunk)
 		}
 	}
 }
