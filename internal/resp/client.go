@@ -37,25 +37,19 @@ func (c *Client) Send(commands ...[]string) []Value {
 		_, c.Err = c.Write(frames)
 	}
 	for i := range replies {
-		replies[i] = c.receive()
+		var reply Reply
+		if c.Err == nil {
+			reply, c.Err = c.Next()
+		}
+		if c.Err == nil {
+			replies[i], c.Err = Decode(reply.Raw)
+		}
 	}
 	return replies
 }
 
 // Ask sends a command and returns its reply.
 func (c *Client) Ask(args ...string) Value { return c.Send(args)[0] }
-
-func (c *Client) receive() (v Value) {
-	if c.Err != nil {
-		return v
-	}
-	var reply Reply
-	reply, c.Err = c.Next()
-	if c.Err == nil {
-		v, c.Err = Decode(reply.Raw)
-	}
-	return v
-}
 
 // Info returns the value of a field in INFO.
 func (c *Client) Info(field string) string {

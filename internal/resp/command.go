@@ -40,11 +40,11 @@ func (c *CommandReader) Next(buf []byte, args [][]byte) (_ [][]byte, size int, e
 		if n <= 0 {
 			return args, at, nil
 		}
-		if n > MaxArgs || c.Unauthenticated && n > maxUnauthArgs {
-			if n <= MaxArgs {
-				return args, 0, protocolErrorf("unauthenticated multibulk length")
-			}
+		if n > MaxArgs {
 			return args, 0, protocolErrorf("invalid multibulk length")
+		}
+		if c.Unauthenticated && n > maxUnauthArgs {
+			return args, 0, protocolErrorf("unauthenticated multibulk length")
 		}
 		if whole, size := readWhole(buf, at, int(n), args, c.maxBulk()); size > 0 {
 			return whole, size, nil
@@ -134,13 +134,13 @@ func (c *CommandReader) resume(buf []byte, args [][]byte) (_ [][]byte, size int,
 		args = append(args, buf[c.ends[i]:c.ends[i+1]:c.ends[i+1]])
 	}
 	size = c.at
-	c.forget()
+	c.reset()
 	return args, size, nil
 }
 
-// forget prepares the reader for the next command and frees the memory of an
+// reset prepares the reader for the next command and frees the memory of an
 // unusually long one.
-func (c *CommandReader) forget() {
+func (c *CommandReader) reset() {
 	c.args, c.at, c.need = 0, 0, 0
 	if cap(c.ends) > 2048 {
 		c.ends = nil
@@ -151,10 +151,7 @@ func (c *CommandReader) forget() {
 // the line after it, or 0 while the line is incomplete. The parameters line and
 // length are names for error messages.
 func lengthLine(buf []byte, at int, line, length string) (n int64, next int, err error) {
-	window := buf[at:]
-	if len(window) > maxLengthLine {
-		window = window[:maxLengthLine]
-	}
+	window := buf[at:min(len(buf), at+maxLengthLine)]
 	end := bytes.IndexByte(window, '\r')
 	if end < 0 {
 		if len(buf)-at > maxLengthLine {
@@ -184,11 +181,7 @@ func (c *CommandReader) inline(buf []byte, args [][]byte) (_ [][]byte, size int,
 		return args, 0, nil
 	}
 	c.need = 0
-	line := buf[:end]
-	if n := len(line); n > 0 && line[n-1] == '\r' {
-		line = line[:n-1]
-	}
-	args, ok := SplitWords(line, args)
+	args, ok := SplitWords(bytes.TrimSuffix(buf[:end], []byte{'\r'}), args)
 	if !ok {
 		return args, 0, protocolErrorf("unbalanced quotes in request")
 	}

@@ -46,44 +46,27 @@ func LooksRESP(data []byte) bool {
 }
 
 func protocolWords(data []byte) (words []string, err error) {
-	early := func(at int) error { return fmt.Errorf("offset %d: the reply ends early", at) }
 	for at := 0; at < len(data); {
-		end := bytes.IndexByte(data[at:], '\n')
-		if end < 0 {
-			return words, early(at)
+		part, _, next, err := element(data, at)
+		if err != nil {
+			return words, fmt.Errorf("offset %d: %w", at, err)
 		}
-		line := bytes.TrimSuffix(data[at:at+end], []byte{'\r'})
-		began := at
-		at += end + 1
-		if len(line) == 0 {
-			return words, fmt.Errorf("offset %d: an empty line in a reply", began)
+		if next == 0 || next > len(data) {
+			return words, fmt.Errorf("offset %d: the reply ends early", at)
 		}
-		switch Kind(line[0]) {
-		case Int, Simple, Double, BigNumber:
-			words = append(words, string(line[1:]))
+		text := string(part.Text)
+		switch Kind(data[at]) { // part.Kind does not tell a null array from a null string
+		case Int, Simple, Double, BigNumber, Bulk, Null:
+			words = append(words, text)
 		case Bool:
-			words = append(words, strconv.FormatBool(string(line[1:]) == "t"))
-		case Null:
-			words = append(words, "")
-		case Bulk, Verbatim:
-			n, ok := ParseInt(line[1:])
-			if !ok || n > int64(len(data)-at-len("\r\n")) {
-				return words, early(began)
-			}
-			if n < 0 {
-				words = append(words, "")
-				continue
-			}
-			text := data[at : at+int(n)]
-			if Kind(line[0]) == Verbatim {
-				text = text[min(len("txt:"), len(text)):]
-			}
-			words = append(words, string(text))
-			at += int(n) + len("\r\n")
+			words = append(words, strconv.FormatBool(text == "t"))
+		case Verbatim:
+			words = append(words, text[min(len("txt:"), len(text)):])
 		case Array, Map, Set:
 		default:
-			return words, fmt.Errorf("offset %d: no part of a reply begins with %q", began, line[0])
+			return words, fmt.Errorf("offset %d: no part of a reply begins with %q", at, data[at])
 		}
+		at = next
 	}
 	return words, nil
 }

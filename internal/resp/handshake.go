@@ -28,10 +28,9 @@ type SyncIntroduction struct {
 
 // SyncHandshake is the replica's side of Redis's replication handshake, as a
 // state machine. It determines the commands that a replica sends until its
-// primary sends data. Each command waits for the reply to the previous one.
+// primary sends data. Each command waits for the reply to the previous one:
 //
-//	greeting ─► authenticating ─► telling port, address, abilities ─► asking ─► granted
-//	  PING        AUTH              REPLCONF …                         PSYNC
+//	PING ─► AUTH ─► REPLCONF … ─► PSYNC
 //
 // It opens no socket: Start and Answered return the commands.
 type SyncHandshake struct {
@@ -39,23 +38,9 @@ type SyncHandshake struct {
 	ID     string // replication ID of the replica's data, or "" if it has none
 	Offset int64  // offset up to which the replica has the data
 
-	stage stage
+	sent    string     // name of the command whose reply comes next
+	pending [][]string // the commands that are not sent yet
 }
-
-type stage uint8
-
-const (
-	greeting stage = iota
-	authenticating
-	tellingPort
-	tellingAddress
-	tellingAbilities
-	tellingVersion
-	tellingNode
-	tellingFilter
-	asking
-	granted
-)
 
 // SyncGrant is the primary's answer to PSYNC.
 type SyncGrant struct {
@@ -66,8 +51,34 @@ type SyncGrant struct {
 
 // Start returns the first command.
 func (h *SyncHandshake) Start() []string {
-	h.stage = greeting
-	return []string{"PING"}
+	h.sent, h.pending = "PING", nil
+	add := func(args ...string) { h.pending = append(h.pending, args) }
+	switch {
+	case h.Password != "" && h.User != "":
+		add("AUTH", h.User, h.Password)
+	case h.Password != "":
+		add("AUTH", h.Password)
+	}
+	if h.Port != 0 {
+		add("REPLCONF", "listening-port", strconv.Itoa(h.Port))
+	}
+	if h.AnnounceIP != "" {
+		add("REPLCONF", "ip-address", h.AnnounceIP)
+	}
+	add("REPLCONF", "capa", "eof", "capa", "psync2")
+	add("REPLCONF", "version", valkeyVersion)
+	if h.NodeID != "" {
+		add("REPLCONF", "set-cluster-node-id", h.NodeID)
+	}
+	if h.ChangesOnly {
+		add("REPLCONF", "rdb-filter-only", "")
+	}
+	if h.ID == "" {
+		add("PSYNC", "?", "-1")
+	} else {
+		add("PSYNC", h.ID, strconv.FormatInt(h.Offset+1, 10)) // the first missing byte; offsets count from 1
+	}
+	return []string{h.sent}
 }
 
 // Answered returns the next command. line is the primary's reply to the last
@@ -75,31 +86,20 @@ func (h *SyncHandshake) Start() []string {
 // synchronisation, next is nil and g describes the grant.
 func (h *SyncHandshake) Answered(line string) (next []string, g SyncGrant, err error) {
 	refused := strings.HasPrefix(line, "-")
-	switch h.stage {
-	case greeting:
-		if refused && !wantsAuth(line) {
-			return nil, g, fmt.Errorf("the primary answers PING with %q", line)
-		}
-	case authenticating:
-		if refused {
-			return nil, g, fmt.Errorf("the primary refuses masteruser and masterauth: %q", line)
-		}
-	case asking:
-		g, err = h.granted(line)
-		if err == nil {
-			h.stage = granted
-		}
+	switch {
+	case h.sent == "PING" && refused && !wantsAuth(line):
+		return nil, g, fmt.Errorf("the primary answers PING with %q", line)
+	case h.sent == "AUTH" && refused:
+		return nil, g, fmt.Errorf("the primary refuses masteruser and masterauth: %q", line)
+	case h.sent == "PSYNC":
+		g, err = h.parseGrant(line)
 		return nil, g, err
 	}
 	// A primary that does not support REPLCONF may still support PSYNC, so
 	// errors are ignored.
-	for {
-		h.stage++
-		next = h.command()
-		if next != nil {
-			return next, g, nil
-		}
-	}
+	next, h.pending = h.pending[0], h.pending[1:]
+	h.sent = next[0]
+	return next, g, nil
 }
 
 // wantsAuth reports whether the primary only rejected PING because AUTH must
@@ -109,53 +109,9 @@ func wantsAuth(line string) bool {
 		strings.HasPrefix(line, "-ERR operation not permitted")
 }
 
-// command returns the command of the current stage, or nil if the stage is not
-// necessary.
-func (h *SyncHandshake) command() []string {
-	switch h.stage {
-	case authenticating:
-		switch {
-		case h.Password == "":
-			return nil
-		case h.User == "":
-			return []string{"AUTH", h.Password}
-		}
-		return []string{"AUTH", h.User, h.Password}
-	case tellingPort:
-		if h.Port == 0 {
-			return nil
-		}
-		return []string{"REPLCONF", "listening-port", strconv.Itoa(h.Port)}
-	case tellingAddress:
-		if h.AnnounceIP == "" {
-			return nil
-		}
-		return []string{"REPLCONF", "ip-address", h.AnnounceIP}
-	case tellingAbilities:
-		return []string{"REPLCONF", "capa", "eof", "capa", "psync2"}
-	case tellingVersion:
-		return []string{"REPLCONF", "version", valkeyVersion}
-	case tellingNode:
-		if h.NodeID == "" {
-			return nil
-		}
-		return []string{"REPLCONF", "set-cluster-node-id", h.NodeID}
-	case tellingFilter:
-		if !h.ChangesOnly {
-			return nil
-		}
-		return []string{"REPLCONF", "rdb-filter-only", ""}
-	default: // asking
-		if h.ID == "" {
-			return []string{"PSYNC", "?", "-1"}
-		}
-		return []string{"PSYNC", h.ID, strconv.FormatInt(h.Offset+1, 10)} // the first missing byte; offsets count from 1
-	}
-}
-
-// granted parses the reply to PSYNC. Some errors, such as -LOADING and
+// parseGrant parses the reply to PSYNC. Some errors, such as -LOADING and
 // -NOMASTERLINK, are temporary, so the replica should try again after any error.
-func (h *SyncHandshake) granted(line string) (SyncGrant, error) {
+func (h *SyncHandshake) parseGrant(line string) (SyncGrant, error) {
 	words := strings.Fields(line)
 	if len(words) == 0 {
 		return SyncGrant{}, errors.New("the primary answers PSYNC with an empty line")

@@ -128,7 +128,7 @@ func TestAnswersToPSYNC(t *testing.T) {
 		{idA, "-ERR unknown command 'PSYNC'", "error"},
 		{idA, "  ", "error"},
 	} {
-		h := SyncHandshake{ID: c.asked, stage: asking}
+		h := SyncHandshake{ID: c.asked, sent: "PSYNC"}
 		_, g, err := h.Answered(c.line)
 		got := fmt.Sprint(g)
 		if err != nil {

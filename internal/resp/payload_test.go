@@ -45,7 +45,7 @@ func TestPayload(t *testing.T) {
 	}
 }
 
-func TestPayloadThatIsNone(t *testing.T) {
+func TestInvalidPayloads(t *testing.T) {
 	for sent, want := range map[string]string{
 		"-ERR bgsave failed\r\n":              "gives up the full sync",
 		"$-1\r\n":                             "in place of its data",

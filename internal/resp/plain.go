@@ -68,7 +68,8 @@ func plainLength(buf []byte, at int) (n, next int) {
 			}
 			return n, at + 2
 		}
-		if n = n*10 + int(digit); n == 0 { // "$0" and "$01" are left to a CommandReader
+		n = n*10 + int(digit)
+		if n == 0 { // "$0" and "$01" are left to a CommandReader
 			return 0, 0
 		}
 	}

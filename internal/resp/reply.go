@@ -167,10 +167,7 @@ func element(buf []byte, at int) (head Reply, more int64, next int, err error) {
 	if !isKind[head.Kind] {
 		return head, 0, 0, protocolErrorf("unknown reply type '%c'", printable(buf[at]))
 	}
-	window := buf[at:]
-	if len(window) > MaxInline+1 {
-		window = window[:MaxInline+1]
-	}
+	window := buf[at:min(len(buf), at+MaxInline+1)]
 	length := bytes.IndexByte(window, '\n')
 	if length < 0 {
 		if len(window) > MaxInline {
@@ -189,13 +186,13 @@ func element(buf []byte, at int) (head Reply, more int64, next int, err error) {
 		return head, 0, next, nil
 	case Null:
 		if len(line) > 0 {
-			return head, 0, 0, protocolErrorf("null with text %q in a reply", clip(line))
+			return head, 0, 0, protocolErrorf("null with text %.32q in a reply", line)
 		}
 		return head, 0, next, nil
 	case Bulk, BulkError, Verbatim:
 		n, ok := ParseInt(line)
 		if !ok || n < -1 || n > MaxBulk {
-			return head, 0, 0, protocolErrorf("invalid bulk length %q in a reply", clip(line))
+			return head, 0, 0, protocolErrorf("invalid bulk length %.32q in a reply", line)
 		}
 		if n < 0 {
 			head.Kind = Null
@@ -212,7 +209,7 @@ func element(buf []byte, at int) (head Reply, more int64, next int, err error) {
 	default: // an aggregate
 		n, ok := ParseInt(line)
 		if !ok || n < -1 || n > maxReplyLength {
-			return head, 0, 0, protocolErrorf("invalid aggregate length %q in a reply", clip(line))
+			return head, 0, 0, protocolErrorf("invalid aggregate length %.32q in a reply", line)
 		}
 		if n < 0 {
 			head.Kind = Null
@@ -224,11 +221,4 @@ func element(buf []byte, at int) (head Reply, more int64, next int, err error) {
 		head.Len = int(n)
 		return head, n, next, nil
 	}
-}
-
-func clip(line []byte) []byte {
-	if len(line) > 32 {
-		return line[:32]
-	}
-	return line
 }

@@ -1,7 +1,7 @@
 package resp
 
 import (
-	"fmt"
+	"errors"
 	"strconv"
 )
 
@@ -71,7 +71,7 @@ func (v Value) Field(name string) (Value, bool) {
 // Err returns the reply as an error, or nil if it is not an error.
 func (v Value) Err() error {
 	if v.Kind == Error || v.Kind == BulkError {
-		return fmt.Errorf("%s", v.Text)
+		return errors.New(v.Text)
 	}
 	return nil
 }

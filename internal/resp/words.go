@@ -1,5 +1,7 @@
 package resp
 
+import "encoding/hex"
+
 // SplitWords splits a line into words as redis-cli and inline commands do. White
 // space separates words. Within "…" it replaces the escapes \n, \r, \t, \b, \a,
 // \xHH and other escaped characters; within '…' only \'. A closing quote must
@@ -62,10 +64,9 @@ func splitWord(line []byte, at int) (word []byte, next int, ok bool) {
 // it.
 func unescape(line []byte, at int) (b byte, next int) {
 	if line[at+1] == 'x' && at+3 < len(line) {
-		high, okHigh := hexDigit(line[at+2])
-		low, okLow := hexDigit(line[at+3])
-		if okHigh && okLow {
-			return high<<4 | low, at + 4
+		var decoded [1]byte
+		if _, err := hex.Decode(decoded[:], line[at+2:at+4]); err == nil {
+			return decoded[0], at + 4
 		}
 	}
 	b = line[at+1]
@@ -84,25 +85,13 @@ func unescape(line []byte, at int) (b byte, next int) {
 	return b, at + 2
 }
 
-func hexDigit(b byte) (byte, bool) {
-	switch {
-	case b >= '0' && b <= '9':
-		return b - '0', true
-	case b >= 'a' && b <= 'f':
-		return b - 'a' + 10, true
-	case b >= 'A' && b <= 'F':
-		return b - 'A' + 10, true
-	}
-	return 0, false
-}
-
 func isSpace(b byte) bool { return b == ' ' || b >= '\t' && b <= '\r' || b == 0 }
 
 // AppendQuoted appends text as redis-cli shows strings on a terminal: between
 // double quotes, with the escapes \", \\, \n, \r, \t, \a and \b, and \xHH for
 // every other byte that is not printable ASCII. Unquote reverses it.
 func AppendQuoted(dst, text []byte) []byte {
-	const hex = "0123456789abcdef"
+	const digits = "0123456789abcdef"
 	dst = append(dst, '"')
 	for _, b := range text {
 		switch b {
@@ -120,7 +109,7 @@ func AppendQuoted(dst, text []byte) []byte {
 			dst = append(dst, `\b`...)
 		default:
 			if b < ' ' || b > '~' {
-				dst = append(dst, '\\', 'x', hex[b>>4], hex[b&15])
+				dst = append(dst, '\\', 'x', digits[b>>4], digits[b&15])
 			} else {
 				dst = append(dst, b)
 			}

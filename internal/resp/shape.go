@@ -13,7 +13,7 @@ import (
 type Shape struct {
 	line, mask uint64 // the first line, at most eight bytes, and the mask that selects it
 	size       int    // size of the whole reply
-	least      int    // bytes that the buffer must hold for the comparison
+	minBytes   int    // bytes that the buffer must hold for the comparison
 }
 
 // ShapeOf returns the shape of a whole reply, or the zero value if it has none.
@@ -30,7 +30,7 @@ func ShapeOf(raw []byte) Shape {
 		copy(line[:], raw[:i+1])
 		return Shape{
 			line: binary.LittleEndian.Uint64(line[:]), mask: math.MaxUint64 >> (56 - 8*i),
-			size: len(raw), least: max(8, len(raw)),
+			size: len(raw), minBytes: max(8, len(raw)),
 		}
 	}
 	return Shape{}
@@ -39,7 +39,7 @@ func ShapeOf(raw []byte) Shape {
 // Alike returns the size of the reply at the start of buf if it is complete and
 // has this shape. Otherwise it returns 0, and the caller must use Next.
 func (d *ReplyReader) Alike(s *Shape, buf []byte) int {
-	if s.size == 0 || len(buf) < s.least || binary.LittleEndian.Uint64(buf)&s.mask != s.line {
+	if s.size == 0 || len(buf) < s.minBytes || binary.LittleEndian.Uint64(buf)&s.mask != s.line {
 		return 0
 	}
 	if end := buf[s.size-2 : s.size]; end[0] != '\r' || end[1] != '\n' {
