@@ -3,6 +3,9 @@ package rebalance
 import (
 	"math"
 	"math/big"
+	"slices"
+
+	"slotbench/internal/lists"
 )
 
 // Attribution divides the difference between the fullest node and the mean into
@@ -60,17 +63,11 @@ const (
 // Without any load, there are no parts.
 func Attribute(loads []uint64, slotsOwned []int, causes []Cause, noiseDraws int64) Attribution {
 	a := Attribution{}
-	slots := int64(0)
-	for i, load := range loads {
-		if load > loads[a.Node] {
-			a.Node = i
-		}
-		slots += int64(slotsOwned[i])
-	}
-	total := totalLoad(loads)
+	total, slots := totalLoad(loads), int64(lists.Sum(slotsOwned))
 	if total.Sign() == 0 || slots == 0 {
 		return a
 	}
+	a.Node = slices.Index(loads, slices.Max(loads))
 	mean := new(big.Rat).SetFrac(total, big.NewInt(int64(len(loads))))
 	owned := big.NewRat(int64(slotsOwned[a.Node]), slots)
 	fair := func(of *big.Int) *big.Rat { return new(big.Rat).Mul(new(big.Rat).SetInt(of), owned) }
@@ -81,8 +78,7 @@ func Attribute(loads []uint64, slotsOwned []int, causes []Cause, noiseDraws int6
 		a.Parts = append(a.Parts, LoadPart{name, load, ratio(over, mean), without})
 	}
 	add(Ownership, new(big.Rat).Sub(fair(total), mean), evenlyOwned(loads, slotsOwned))
-	rest := make([]uint64, len(loads))
-	copy(rest, loads)
+	rest := slices.Clone(loads)
 	for _, c := range causes {
 		over := new(big.Rat).Sub(rat(c.Loads[a.Node]), fair(totalLoad(c.Loads)))
 		add(c.Name, over, skewWithoutPart(loads, c.Loads, slotsOwned))
@@ -137,7 +133,7 @@ func totalLoad(loads []uint64) *big.Int {
 	return total
 }
 
-func rat(n uint64) *big.Rat { return new(big.Rat).SetInt(new(big.Int).SetUint64(n)) }
+func rat(n uint64) *big.Rat { return new(big.Rat).SetUint64(n) }
 
 func ratio(a, b *big.Rat) float64 {
 	f, _ := new(big.Rat).Quo(a, b).Float64()

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"sort"
 
 	"slotbench/internal/lists"
 )
@@ -11,29 +12,24 @@ import (
 // tailOutside is the probability of a value below the band, and of one above it.
 const tailOutside = 0.025
 
-// The statistics treat each key as a draw that falls into a place, such as a
-// node. cells is a group of places with equal probabilities.
-type cells struct {
-	share float64 // probability that a draw falls into a given place of the group
-	many  int
+// placeGroup is a group of places with equal probabilities. The statistics treat
+// each key as a draw that falls into a place, such as a node.
+type placeGroup struct {
+	share  float64 // probability that a draw falls into a given place of the group
+	places int
 }
 
-// cellsOf groups nodes by the number of slots that they own. Nodes without
+// groupNodes groups nodes by the number of slots that they own. Nodes without
 // slots get no draws, but still count when the mean is calculated.
-func cellsOf(slotsOwned []int) []cells {
-	total := 0
+func groupNodes(slotsOwned []int) []placeGroup {
+	total := max(1, lists.Sum(slotsOwned))
 	sizes := make(map[int]int)
 	for _, owned := range slotsOwned {
-		total += owned
 		sizes[owned]++
 	}
-	var groups []cells
+	var groups []placeGroup
 	for _, owned := range slices.Sorted(maps.Keys(sizes)) {
-		share := 0.0
-		if total > 0 {
-			share = float64(owned) / float64(total)
-		}
-		groups = append(groups, cells{share, sizes[owned]})
+		groups = append(groups, placeGroup{float64(owned) / float64(total), sizes[owned]})
 	}
 	return groups
 }
@@ -53,46 +49,27 @@ func cellsOf(slotsOwned []int) []cells {
 //
 // The band ends where each bound reaches 2.5 %. A maximum is never below the
 // mean, so with few places the band starts at 1.
-func band(groups []cells, draws int64) (low, high float64) {
-	places := 0
-	owned := false
-	for _, g := range groups {
-		places += g.many
-		owned = owned || g.share > 0
-	}
-	if draws <= 0 || !owned {
+func band(groups []placeGroup, draws int64) (low, high float64) {
+	if draws <= 0 || !slices.ContainsFunc(groups, func(g placeGroup) bool { return g.share > 0 }) {
 		return 0, 0
 	}
+	places := lists.SumOf(groups, func(g placeGroup) int { return g.places })
 	mean := float64(draws) / float64(places)
-	highest := firstCount(draws, func(m int64) bool {
-		over := lists.SumOf(groups, func(g cells) float64 { return float64(g.many) * upperTail(draws, g.share, m) })
+	highest := sort.Search(int(draws), func(m int) bool {
+		over := lists.SumOf(groups, func(g placeGroup) float64 { return float64(g.places) * upperTail(draws, g.share, int64(m)) })
 		return over <= tailOutside
 	})
 	// The lower end is the smallest m for which P(max ≤ m) is above
 	// tailOutside. The probability of a maximum below m is therefore at
 	// most tailOutside.
-	lowest := firstCount(draws, func(m int64) bool {
-		logBelow := lists.SumOf(groups, func(g cells) float64 { return float64(g.many) * math.Log1p(-min(1, upperTail(draws, g.share, m))) })
+	lowest := sort.Search(int(draws), func(m int) bool {
+		logBelow := lists.SumOf(groups, func(g placeGroup) float64 {
+			return float64(g.places) * math.Log1p(-min(1, upperTail(draws, g.share, int64(m))))
+		})
 		return math.Exp(logBelow) > tailOutside
 	})
 	leastMaximum := math.Ceil(mean)
 	return max(float64(lowest), leastMaximum) / mean, max(float64(highest), leastMaximum) / mean
-}
-
-// firstCount returns the smallest count from 0 to draws for which the function
-// holds returns true. The function must also return true for every larger
-// count, and for draws in any case.
-func firstCount(draws int64, holds func(int64) bool) int64 {
-	from, to := int64(0), draws
-	for from < to {
-		middle := from + (to-from)/2
-		if holds(middle) {
-			to = middle
-		} else {
-			from = middle + 1
-		}
-	}
-	return from
 }
 
 // normalVariance is the largest variance for which the probabilities in a

@@ -31,37 +31,30 @@ func (p *Problem) Bound() float64 {
 	return total
 }
 
-// Tighten tries to raise a bound. It does so only if the cost of a known plan,
-// the argument moved, is further above the bound than the search aims for. The
-// difference may arise because heavy slots compete for the same nodes. A search
-// with limited steps can prove that. Tighten returns the old bound if it finds
-// no higher one.
+// Tighten tries to raise a bound. It does so only if moved, the cost of a known
+// plan, is further above the bound than the search aims for. The difference may
+// arise because heavy slots compete for the same nodes. A search with limited
+// steps can prove that. Tighten returns the old bound if it finds no higher one.
 func (p *Problem) Tighten(bound, moved float64) float64 {
-	if !p.ownMeasure() || moved <= bound*max(goodEnough, 1+p.Contiguity) {
+	if !p.costIsLoad() || moved <= bound*max(goodEnough, 1+p.Contiguity) {
 		return bound
 	}
 	return max(bound, prove(newState(p), bound, moved))
 }
 
 func (st *state) nodeBound(node int) float64 {
-	items := st.loose(node)
+	items := st.movable(node)
 	if st.leaves(node) {
-		cost := 0.0
-		for _, s := range items {
-			cost += st.p.Cost[s]
-		}
-		return cost
+		return sumAt(st.p.Cost, items)
 	}
 	excess := st.excess(node)
 	bound := 0.0
-	for m, over := range excess {
-		if over <= 0 {
-			continue
-		}
-		_, least := cheapestCover(st, items, m, over)
+	exceeded := active(excess)
+	for _, m := range exceeded {
+		_, least := cheapestCover(st, items, m, excess[m])
 		bound = max(bound, least)
 	}
-	if wanted := active(excess); len(wanted) > 1 {
+	if len(exceeded) > 1 {
 		_, dual := multipliers(st, items, excess)
 		bound = max(bound, dual)
 	}
@@ -129,11 +122,6 @@ func byLoad(loads []float64) []int {
 	return order
 }
 
-func pigeonholes(p *Problem, m int) float64 {
-	level, _ := pigeonhole(p, m, byLoad(p.Loads[m]))
-	return level
-}
-
 // pigeonhole returns the highest floor that follows from the pigeonhole
 // principle, with its k. It tries every k > 0: some node must hold k+1 of the
 // heaviest slots. The floor is a multiple of the largest target.
@@ -143,15 +131,45 @@ func pigeonhole(p *Problem, m int, order []int) (level float64, at int) {
 	if target == 0 {
 		return 0, 0
 	}
-	suffix := make([]float64, len(order)+1) // suffix[i] is the load of the i heaviest slots together
+	heaviest := make([]float64, len(order)+1) // heaviest[i] is the load of the i heaviest slots together
 	for i, s := range order {
-		suffix[i+1] = suffix[i] + loads[s]
+		heaviest[i+1] = heaviest[i] + loads[s]
 	}
 	for k := 1; k*nodes < len(order); k++ {
 		last := k*nodes + 1
-		if together := (suffix[last] - suffix[last-k-1]) / target; together > level {
+		if together := (heaviest[last] - heaviest[last-k-1]) / target; together > level {
 			level, at = together, k
 		}
 	}
 	return level, at
+}
+
+// SlotsToFloor considers the fullest node after a plan. It returns the least
+// number of further slots that this node would have to lose to come within the
+// tolerance of the floor f. It counts the heaviest slots first. It returns 0 if
+// the node is already within the tolerance.
+func (p *Problem) SlotsToFloor(after *Outcome, f Floor) int {
+	targets, fullest, most := p.Targets()[f.Measure], -1, 0.0
+	for i, load := range after.Loads[f.Measure] {
+		if targets[i] > 0 && load/targets[i] > most {
+			fullest, most = i, load/targets[i]
+		}
+	}
+	if fullest < 0 {
+		return 0
+	}
+	over := (most - f.Imbalance*(1+p.Tolerance)) * targets[fullest]
+	var loads []float64
+	for s, load := range p.Loads[f.Measure] {
+		if after.After.Owner(slot.Slot(s)) == fullest && !p.pinned(s) && !slices.Contains(f.Slots, slot.Slot(s)) {
+			loads = append(loads, load)
+		}
+	}
+	slices.SortFunc(loads, func(a, b float64) int { return cmp.Compare(b, a) })
+	slots := 0
+	for over > slack*targets[fullest] && slots < len(loads) {
+		over -= loads[slots]
+		slots++
+	}
+	return slots
 }

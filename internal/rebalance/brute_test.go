@@ -50,7 +50,7 @@ func cheapest(p *Problem) float64 {
 	var try func(s int)
 	try = func(s int) {
 		if s == len(p.Cost) {
-			if overload, cost := st.standing(); overload <= slack {
+			if overload, cost := st.overloadAndCost(); overload <= slack {
 				least = min(least, cost)
 			}
 			return
@@ -94,7 +94,7 @@ func TestSolveAgainstEveryDistribution(t *testing.T) {
 				t.Errorf("seed %d: pinned slot %d moves", seed, s)
 			}
 		}
-		overload, cost := st.standing()
+		overload, cost := st.overloadAndCost()
 		if tight := p.Tighten(bound, cost); overload <= slack && tight > best*(1+1e-9) {
 			t.Errorf("seed %d: tightened bound %v is over the optimum %v", seed, tight, best)
 		}

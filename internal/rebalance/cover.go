@@ -2,8 +2,10 @@ package rebalance
 
 import (
 	"cmp"
-	"math"
+	"maps"
 	"slices"
+
+	"slotbench/internal/lists"
 )
 
 // cover is a set of slots that an overfull node can lose to come within its
@@ -18,46 +20,27 @@ type cover struct {
 // that cost little more than the cheapest one, it takes the one that splits the
 // fewest ranges.
 func (st *state) chooseCover(node int, contiguity float64) cover {
-	items := st.loose(node)
+	items := st.movable(node)
 	excess := st.excess(node)
 	if st.leaves(node) || excess == nil {
 		return st.newCover(node, items)
 	}
-	covers := []cover{st.thrifty(node, items, excess)}
-	covers = append(covers, st.windows(node, items, excess)...)
-	least := math.Inf(1)
-	for _, c := range covers {
-		least = min(least, c.cost)
-	}
-	budget := least * (1 + contiguity)
-	best := covers[0]
-	for _, c := range covers[1:] {
-		affordable, bestAffordable := c.cost <= budget, best.cost <= budget
-		switch {
-		case affordable != bestAffordable:
-			if affordable {
-				best = c
-			}
-		case cmp.Or(cmp.Compare(c.fragments, best.fragments), cmp.Compare(c.cost, best.cost)) < 0:
-			best = c
-		}
-	}
-	return best
+	covers := append([]cover{st.cheapCover(node, items, excess)}, st.runCovers(node, items, excess)...)
+	cheapest := slices.MinFunc(covers, func(a, b cover) int { return cmp.Compare(a.cost, b.cost) })
+	covers = slices.DeleteFunc(covers, func(c cover) bool { return c.cost > cheapest.cost*(1+contiguity) })
+	return slices.MinFunc(covers, func(a, b cover) int {
+		return cmp.Or(cmp.Compare(a.fragments, b.fragments), cmp.Compare(a.cost, b.cost))
+	})
 }
 
 func (st *state) newCover(node int, slots []int) cover {
-	c := cover{slots: slices.Clone(slots)}
-	slices.Sort(c.slots)
-	for _, s := range c.slots {
-		c.cost += st.price(s)
-	}
-	c.fragments = st.newFragments(node, c.slots)
-	return c
+	slots = slices.Sorted(slices.Values(slots))
+	return cover{slots, lists.SumOf(slots, st.price), st.newFragments(node, slots)}
 }
 
-// thrifty returns the cheapest cover that it finds, whether or not that splits
-// ranges.
-func (st *state) thrifty(node int, items []int, excess []float64) cover {
+// cheapCover returns the cheapest cover that it finds, whether or not that
+// splits ranges.
+func (st *state) cheapCover(node int, items []int, excess []float64) cover {
 	wanted := active(excess)
 	if len(wanted) == 1 {
 		slots, _ := cheapestCover(st, items, wanted[0], excess[wanted[0]])
@@ -85,13 +68,13 @@ func (st *state) thrifty(node int, items []int, excess []float64) cover {
 			}
 		}
 	}
-	return st.newCover(node, st.spare(taken, rest))
+	return st.newCover(node, st.withoutSurplus(taken, rest))
 }
 
-// spare removes slots from a cover that is larger than necessary, the most
-// expensive slots first, and returns the others. The argument rest holds, for
-// each measure, the excess minus the load of the cover; it is never above 0.
-func (st *state) spare(taken []int, rest []float64) []int {
+// withoutSurplus removes slots from a cover that is larger than necessary, the
+// most expensive slots first, and returns the others. For each measure, rest
+// holds the excess minus the load of the cover; it is never above 0.
+func (st *state) withoutSurplus(taken []int, rest []float64) []int {
 	slices.SortStableFunc(taken, func(a, b int) int { return cmp.Compare(st.price(b), st.price(a)) })
 	return slices.DeleteFunc(taken, func(s int) bool {
 		for m := range rest {
@@ -106,19 +89,14 @@ func (st *state) spare(taken []int, rest []float64) []int {
 	})
 }
 
-// windows returns covers that consist of neighbouring slots. For every slot of
+// runCovers returns covers that consist of neighbouring slots. For every slot of
 // the node, it considers the shortest run that begins there and covers the
-// excess. It returns the cheapest run for each number of new ranges. A run
-// skips slots that are heavier than the whole excess.
-func (st *state) windows(node int, items []int, excess []float64) []cover {
+// excess. It returns the cheapest run for each number of new ranges. A run skips
+// slots that are heavier than the whole excess.
+func (st *state) runCovers(node int, items []int, excess []float64) []cover {
 	wanted := active(excess)
 	light := slices.DeleteFunc(slices.Clone(items), func(s int) bool {
-		for _, m := range wanted {
-			if st.p.Loads[m][s] > excess[m]*(1+st.p.Contiguity) {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(wanted, func(m int) bool { return st.p.Loads[m][s] > excess[m]*(1+st.p.Contiguity) })
 	})
 	best := map[int]cover{} // by number of fragments
 	have, cost, end := make([]float64, len(excess)), 0.0, 0
@@ -142,12 +120,7 @@ func (st *state) windows(node int, items []int, excess []float64) []cover {
 		}
 		cost -= st.price(light[first])
 	}
-	var found []cover
-	for _, c := range best {
-		found = append(found, st.newCover(node, c.slots))
-	}
-	slices.SortFunc(found, func(a, b cover) int { return cmp.Compare(a.fragments, b.fragments) })
-	return found
+	return lists.Map(slices.Sorted(maps.Keys(best)), func(fragments int) cover { return st.newCover(node, best[fragments].slots) })
 }
 
 func covers(have, excess []float64) bool {

@@ -16,53 +16,47 @@ import (
 // that have already left their original node, since moving these to yet another
 // node costs nothing more.
 type crowd struct {
-	st   *state
-	cap  [][]float64 // the limits by node and measure, calculated after the giants were placed; a giant is a slot above every node's limit
-	on   [][]int     // the slots that may move, by node
-	unit float64     // the cost of moving all slots of an average node
-	paid bool        // slots that are still on their original node may move as well
-	work int         // the number of pairs of bundles that were compared; a bundle is one slot or two
+	st      *state
+	cap     [][]float64 // the limits by node and measure, calculated after the giants were placed; a giant is a slot above every node's limit
+	on      [][]int     // the slots that may move, by node
+	unit    float64     // the cost of moving all slots of an average node
+	anySlot bool        // slots that are still on their original node may move as well
+	work    int         // the number of pairs of bundles that were compared; a bundle is one slot or two
 }
 
 // The limits of a crowd. An "average node" stands for the mean load of the
 // nodes.
 const (
-	crowdedShare  = 0.02 // a slot with at least this share of an average node is heavy
-	crowdedSlots  = maxHeavy
-	crowdedNodes  = 100  // up to this number of nodes, the types heavies and cover give better results
-	crowdSteps    = 40   // the largest number of trades per node, on average
-	crowdPairs    = 200  // the largest number of pairs of slots to try for a node
-	crowdPrice    = 0.02 // the overload, in average nodes, that justifies the cost of moving an average node
-	crowdWork     = 3e8  // the largest number of pairs of bundles to compare, which takes about ten seconds
-	crowdKicks    = 60   // the largest number of calls of perturb
-	crowdEnough   = 0.8  // if a trade removes this share of a node's overload, pairs of slots are not tried
-	leastProgress = 1e-7 // the least gain of a trade, in average nodes
+	crowdedNodes       = 100  // up to this number of nodes, the ordinary search gives better results
+	crowdSteps         = 40   // the largest number of trades per node, on average
+	crowdPairs         = 200  // the largest number of pairs of slots to try for a node
+	crowdPrice         = 0.02 // the overload, in average nodes, that justifies the cost of moving an average node
+	crowdWork          = 3e8  // the largest number of pairs of bundles to compare, which takes about ten seconds
+	crowdPerturbations = 60   // the largest number of calls of perturb
+	crowdEnough        = 0.8  // if a trade removes this share of a node's overload, pairs of slots are not tried
+	leastProgress      = 1e-7 // the least gain of a trade, in average nodes
 )
 
-// crowded reports whether the type crowd must search for the plan. That is so
-// if there are many nodes, and more heavy slots than the type heavies can
-// place.
+// crowded reports whether a crowd must search for the plan: whether there are
+// many nodes, and more heavy slots than a heavySearch can place.
 func (st *state) crowded() bool {
 	if len(st.load) <= crowdedNodes {
 		return false
 	}
-	lumps := 0
+	heavy := 0
 	for s := range st.owner {
-		for m, loads := range st.p.Loads {
-			if loads[s] >= crowdedShare*st.mean[m] && st.mean[m] > 0 {
-				lumps++
-				break
-			}
+		if st.share(s) >= heavyShare {
+			heavy++
 		}
 	}
-	return lumps > crowdedSlots
+	return heavy > maxHeavy
 }
 
 // pack moves slots until all nodes are within their limits, or until it finds
 // no better distribution.
 func (st *state) pack(contiguity float64) {
 	c := &crowd{st: st, on: make([][]int, len(st.load)), unit: lists.Sum(st.p.Cost) / float64(len(st.load))}
-	c.partGiants()
+	c.spreadGiants()
 	st.frozen = make([]bool, len(st.owner)) // giants stay where they are now
 	for s := range st.owner {
 		st.frozen[s] = c.giant(s) && !st.leaves(st.owner[s])
@@ -82,10 +76,11 @@ func (st *state) pack(contiguity float64) {
 	c.place(pool)
 	random := rand.New(rand.NewPCG(heavySeed, uint64(len(pool))))
 	best := st.clone()
-	for range crowdKicks {
-		for _, c.paid = range []bool{false, true} {
-			c.relieve()
-		}
+	for range crowdPerturbations {
+		c.anySlot = false
+		c.relieve()
+		c.anySlot = true
+		c.relieve()
 		if better(st, best) {
 			best = st.clone()
 		}
@@ -109,7 +104,7 @@ func (c *crowd) perturb(random *rand.Rand) bool {
 		s := c.on[from][random.IntN(len(c.on[from]))]
 		to, most := -1, math.Inf(-1)
 		for node := range c.st.load {
-			if _, room := c.with(node, s); node != from && !c.st.leaves(node) && room > most {
+			if _, room := c.afterAdding(node, s); node != from && !c.st.leaves(node) && room > most {
 				to, most = node, room
 			}
 		}
@@ -121,10 +116,10 @@ func (c *crowd) perturb(random *rand.Rand) bool {
 	return false
 }
 
-// partGiants spreads the giants over the nodes. A node with several giants
-// keeps the heaviest. The others go to nodes without a giant, beginning with
-// the node that has the least load.
-func (c *crowd) partGiants() {
+// spreadGiants spreads the giants over the nodes. A node with several giants
+// keeps the heaviest. The others go to nodes without a giant, beginning with the
+// node that has the least load.
+func (c *crowd) spreadGiants() {
 	st := c.st
 	giants := make([]int, len(st.load))
 	heavier := func(a, b int) int {
@@ -168,24 +163,13 @@ func (c *crowd) partGiants() {
 }
 
 func (c *crowd) giant(s int) bool {
-	for _, giants := range c.st.giants {
-		if slices.Contains(giants, s) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.st.giants, func(giants []int) bool { return slices.Contains(giants, s) })
 }
 
 // place places the slots in pool, the heaviest first. Each slot goes to the
 // node that has the least room left afterwards.
 func (c *crowd) place(pool []int) {
-	weight := make(map[int]float64, len(pool))
-	for _, s := range pool {
-		for m, loads := range c.st.p.Loads {
-			weight[s] = max(weight[s], loads[s]/max(c.st.mean[m], 1e-300))
-		}
-	}
-	slices.SortStableFunc(pool, func(a, b int) int { return cmp.Compare(weight[b], weight[a]) })
+	slices.SortStableFunc(pool, func(a, b int) int { return cmp.Compare(c.st.share(b), c.st.share(a)) })
 	for _, s := range pool { // the slots in pool no longer count as load of their old nodes
 		for m, loads := range c.st.p.Loads {
 			c.st.load[c.st.owner[s]][m] -= loads[s]
@@ -198,7 +182,7 @@ func (c *crowd) place(pool []int) {
 			if c.st.leaves(node) {
 				continue
 			}
-			over, room := c.with(node, s)
+			over, room := c.afterAdding(node, s)
 			switch {
 			case over <= slack && (!fits || room < least):
 				to, least, fits = node, room, true
@@ -213,9 +197,9 @@ func (c *crowd) place(pool []int) {
 	}
 }
 
-// The method with returns the overload of a node after it has received slot s,
-// and the room that remains. The measure with the most room counts.
-func (c *crowd) with(node, s int) (over, room float64) {
+// afterAdding returns the overload of a node after it has received slot s, and
+// the room that remains. The measure with the most room counts.
+func (c *crowd) afterAdding(node, s int) (over, room float64) {
 	for m, mean := range c.st.mean {
 		if mean > 0 {
 			left := (c.cap[node][m] - c.st.load[node][m] - c.st.p.Loads[m][s]) / mean

@@ -42,8 +42,8 @@ func TestCrowds(t *testing.T) {
 	}
 }
 
-// TestCrowdLeaves empties nodes, and balances two measures at once.
-func TestCrowdLeaves(t *testing.T) {
+// TestCrowdEmptiesNodes empties nodes, and balances two measures at once.
+func TestCrowdEmptiesNodes(t *testing.T) {
 	r := rand.New(rand.NewPCG(0, 2))
 	p := newProblem(even(300), lognormal(r, 16384, 0.5))
 	p.Loads = append(p.Loads, lognormal(r, 16384, 0.5))

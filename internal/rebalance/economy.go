@@ -30,16 +30,15 @@ func (r *Result) Economize(all bool) {
 	r.Whole = r.Problem.gather(r.Plan)
 	r.Plan = r.Whole
 	if !all {
-		r.Plan = r.Problem.stopWhereItPays(r.Whole)
+		r.Plan = r.Problem.bestTradeOff(r.Whole)
 	}
 }
 
-// stopWhereItPays returns the best of three plans, if the cost counts as well
-// as the balance. The first plan leaves out the slots that are not worth
-// moving. The second is the cheapest other plan that is as even as the first.
-// The third moves nothing.
-func (p *Problem) stopWhereItPays(whole *Outcome) *Outcome {
-	part := p.paying(whole)
+// bestTradeOff returns the best of three plans, judged by both cost and balance.
+// The first plan leaves out the slots that are not worth moving. The second is
+// the cheapest other plan that is as even as the first. The third moves nothing.
+func (p *Problem) bestTradeOff(whole *Outcome) *Outcome {
+	part := p.worthwhile(whole)
 	if part.Slots == whole.Slots {
 		return whole
 	}
@@ -57,7 +56,7 @@ func (p *Problem) stopWhereItPays(whole *Outcome) *Outcome {
 // worth returns a value for comparing states. A high overload lowers it, and so
 // does a high cost of reaching the state.
 func (st *state) worth() float64 {
-	overload, _ := st.standing()
+	overload, _ := st.overloadAndCost()
 	return -overload - st.effort()
 }
 
@@ -74,10 +73,10 @@ func (st *state) effort() float64 {
 	return effort
 }
 
-// paying returns a plan without the slots that are not worth moving. These are
-// light slots of a node that exceeds its tolerance even after the plan. They
+// worthwhile returns a plan without the slots that are not worth moving. These
+// are light slots of a node that exceeds its tolerance even after the plan. They
 // are in a range that, apart from heavy slots, has little load.
-func (p *Problem) paying(plan *Outcome) *Outcome {
+func (p *Problem) worthwhile(plan *Outcome) *Outcome {
 	after, targets, light := plan.After.Clone(), p.Targets(), p.light()
 	for _, move := range Moves(p.Before, plan.After) {
 		var slots []int
@@ -86,19 +85,13 @@ func (p *Problem) paying(plan *Outcome) *Outcome {
 				slots = append(slots, s)
 			}
 		}
-		worth, cost, full := 0.0, 0.0, false
-		for _, s := range slots {
-			cost += p.Cost[s] - p.SlotPrice
-		}
+		cost := lists.SumOf(slots, func(s int) float64 { return p.Cost[s] - p.SlotPrice })
+		worth, full := 0.0, false
 		for m, loads := range p.Loads {
 			if plan.Loads[m][move.From] <= targets[m][move.From]*(1+max(p.Tolerance, p.GiantTolerance)+slack) || targets[m][move.From] == 0 {
 				continue
 			}
-			load := 0.0
-			for _, s := range slots {
-				load += loads[s]
-			}
-			full, worth = true, max(worth, load/targets[m][move.From])
+			full, worth = true, max(worth, sumAt(loads, slots)/targets[m][move.From])
 		}
 		small := len(slots) > fewSlots && cost < p.SlotPrice/2*float64(len(slots))
 		if full && (small || worth < slotPrice*float64(len(slots)+rangePrice)) {
@@ -136,8 +129,8 @@ func (p *Problem) gather(plan *Outcome) *Outcome {
 		}
 		gathered := st.clone()
 		gathered.gather(from, light)
-		before, _ := st.standing()
-		if after, _ := gathered.standing(); after <= before+slack && gathered.effort() < st.effort() {
+		before, _ := st.overloadAndCost()
+		if after, _ := gathered.overloadAndCost(); after <= before+slack && gathered.effort() < st.effort() {
 			st = gathered
 		}
 	}

@@ -64,30 +64,30 @@ func TestFewSlotsStayScattered(t *testing.T) {
 	}
 }
 
-// TestPayingMoves checks a node that stays too full. The heavy slot must leave
-// the node. Light slots must leave only if they hold enough load.
-func TestPayingMoves(t *testing.T) {
+// TestWorthwhileMoves checks a node that stays too full. The heavy slot must
+// leave the node. Light slots must leave only if they hold enough load.
+func TestWorthwhileMoves(t *testing.T) {
 	p := giant() // the load of an average slot is 320
 	heavy, light := PlanMove{1000, 1000, 0, 2}, PlanMove{1001, 3000, 0, 2}
-	if got := Moves(p.Before, p.paying(p.plan(heavy, light)).After); !slices.Equal(got, []PlanMove{heavy}) {
+	if got := Moves(p.Before, p.worthwhile(p.plan(heavy, light)).After); !slices.Equal(got, []PlanMove{heavy}) {
 		t.Errorf("light slots: %v", got)
 	}
 	for s := 1001; s <= 3000; s++ {
 		p.Loads[0][s] = 250
 	}
 	all := PlanMove{1000, 3000, 0, 2}
-	if got := Moves(p.Before, p.paying(p.plan(heavy, light)).After); !slices.Equal(got, []PlanMove{all}) {
+	if got := Moves(p.Before, p.worthwhile(p.plan(heavy, light)).After); !slices.Equal(got, []PlanMove{all}) {
 		t.Errorf("slots that hold enough: %v", got)
 	}
 	p.SlotPrice, p.Cost = 1000, slices.Clone(p.Cost) // announcing a slot's new owner takes longer than moving 250 bytes
 	for s := range p.Cost {
 		p.Cost[s] += p.SlotPrice
 	}
-	if got := Moves(p.Before, p.paying(p.plan(heavy, light)).After); !slices.Equal(got, []PlanMove{heavy}) {
+	if got := Moves(p.Before, p.worthwhile(p.plan(heavy, light)).After); !slices.Equal(got, []PlanMove{heavy}) {
 		t.Errorf("small slots: %v", got)
 	}
 	p.Loads[0][5] = 100 // without the giant, the tolerance can be reached
-	if got := Moves(p.Before, p.paying(p.plan(all, PlanMove{4000, 4000, 0, 1})).After); len(got) != 2 {
+	if got := Moves(p.Before, p.worthwhile(p.plan(all, PlanMove{4000, 4000, 0, 1})).After); len(got) != 2 {
 		t.Errorf("without a giant: %v", got)
 	}
 }
@@ -115,7 +115,7 @@ func TestEconomize(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r.Economize(false); r.Plan.Slots != 0 || r.Whole.Slots < 1000 {
-		t.Errorf("the next look: %s, %d of %d slots", r, r.Plan.Slots, r.Whole.Slots)
+		t.Errorf("the next plan: %s, %d of %d slots", r, r.Plan.Slots, r.Whole.Slots)
 	}
 }
 
@@ -135,8 +135,8 @@ func TestRepeatedPlansEnd(t *testing.T) {
 			loads[random.IntN(len(loads))] = 100 * random.Float64()
 		}
 		p := &Problem{Before: slot.Even(1024, make([]slot.Node, nodes)), Loads: [][]float64{loads}, Cost: loads, Tolerance: 0.02, GiantTolerance: 0.1}
-		const looks = 4
-		for look := 0; ; look++ {
+		const maxPlans = 4
+		for plan := 0; ; plan++ {
 			r, err := Search(p)
 			if err != nil {
 				t.Fatal(err)
@@ -145,10 +145,10 @@ func TestRepeatedPlansEnd(t *testing.T) {
 			if r.Plan.Slots == 0 {
 				break
 			}
-			before, _ := p.stateAfter(p.Before).standing()
-			after, _ := p.stateAfter(r.Plan.After).standing()
-			if after >= before || look == looks {
-				t.Errorf("seed %d, look %d: %s; overload %.4f, then %.4f", seed, look, r, before, after)
+			before, _ := p.stateAfter(p.Before).overloadAndCost()
+			after, _ := p.stateAfter(r.Plan.After).overloadAndCost()
+			if after >= before || plan == maxPlans {
+				t.Errorf("seed %d, plan %d: %s; overload %.4f, then %.4f", seed, plan, r, before, after)
 				break
 			}
 			next := *p

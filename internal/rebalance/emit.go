@@ -2,6 +2,7 @@ package rebalance
 
 import (
 	_ "embed" // the scripts
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -15,21 +16,16 @@ import (
 // address of every node. If the plan has no ids, the script asks the nodes for
 // them.
 var Emitters = map[string]func(io.Writer, *Plan, *slot.Topology) error{
-	"plan":             emitPlan,
-	"redis-cli":        emitRedisCLI,
-	"migrateslots":     emitMigrateSlots,
-	"migration-import": emitMigrationImport,
+	"plan":             func(w io.Writer, p *Plan, _ *slot.Topology) error { return p.write(w) },
+	"redis-cli":        script{keysAbout, keysScript}.emit,
+	"migrateslots":     script{migrateSlotsAbout, migrateSlotsScript}.emit,
+	"migration-import": script{importAbout, importScript}.emit,
 	"dflycluster":      emitDragonfly,
 }
 
 // EmitNames returns the names of the formats.
 func EmitNames() []string {
 	return []string{"plan", "redis-cli", "migrateslots", "migration-import", "dflycluster"}
-}
-
-func emitPlan(w io.Writer, p *Plan, _ *slot.Topology) error {
-	_, err := p.WriteTo(w)
-	return err
 }
 
 // The parts of the scripts. Every script consists of its own head, of common.sh,
@@ -39,15 +35,20 @@ var (
 	commonScript string
 	//go:embed script/keys.sh
 	keysScript string
+	//go:embed script/migrateslots.sh
+	migrateSlotsScript string
+	//go:embed script/import.sh
+	importScript string
+	//go:embed script/dragonfly.sh
+	dragonflyScript string
 )
 
-// emitRedisCLI writes a script that moves slots key by key, as redis-cli
+// keysAbout describes a script that moves slots key by key, as redis-cli
 // --cluster reshard does. It works with every server version. The script
 // announces the new owner to the destination first, and then to the source. In
 // the other order, the slot would have no owner if the script stopped in
 // between.
-func emitRedisCLI(w io.Writer, p *Plan, _ *slot.Topology) error {
-	return emitScript(w, p, `Moves slots key by key: SETSLOT, GETKEYSINSLOT, MIGRATE.
+const keysAbout = `Moves slots key by key: SETSLOT, GETKEYSINSLOT, MIGRATE.
 #
 # Before it opens a slot, it checks that the nodes are those of the plan, and that
 # they can send keys to each other. If it is interrupted, it finishes the few slots
@@ -56,24 +57,56 @@ func emitRedisCLI(w io.Writer, p *Plan, _ *slot.Topology) error {
 # MIGRATE_AUTH  how nodes log in at each other when they send keys: "AUTH password"
 #               or "AUTH2 user password" (default: as in CLI or REDISCLI_AUTH)
 # BATCH         keys in one MIGRATE (default: 100)
-# STEP          slots that are open at once (default: 1024)`, keysScript)
-}
+# STEP          slots that are open at once (default: 1024)`
 
-// emitScript writes a script with the given description and commands.
-func emitScript(w io.Writer, p *Plan, what, does string) error {
-	text, err := preamble(p, what)
-	if err != nil {
-		return err
+// migrateSlotsAbout describes a script that uses the atomic migration of Valkey
+// 9. One command moves all ranges between the same two nodes. The next command
+// begins when that migration has ended.
+const migrateSlotsAbout = `Moves slots by CLUSTER MIGRATESLOTS, for Valkey 9 and later.
+# If it is interrupted, it cancels the running migration. Run it again to move the
+# rest.`
+
+// importAbout describes a script that uses the atomic migration of Redis 8.4,
+// which the destination starts.
+const importAbout = `Moves slots by CLUSTER MIGRATION IMPORT, for Redis 8.4 and later.
+# If it is interrupted, it cancels the running migration. Run it again to move the
+# rest.`
+
+// dragonflyAbout describes a script that sends two configurations to every node.
+// The first contains the old owners and the migrations. The second follows when
+// the migrations have finished, and contains only the new owners. The script
+// takes the replicas from the running cluster.
+const dragonflyAbout = `Moves slots by DFLYCLUSTER CONFIG.
+#
+# If it is interrupted, it waits for the running migrations and closes them. Run it
+# again to move the rest.
+#
+# ADMIN_SHIFT   what to add to a node's port below to get its port for migrations,
+#               which can be its ordinary port or its admin port (default: 0)
+# WAIT          seconds that a migration may take to connect (default: 30)`
+
+// errOrder is the error if a plan cannot be written as a script for Dragonfly.
+var errOrder = errors.New("a plan for Dragonfly moves each slot once, out of a topology that owns all")
+
+func emitDragonfly(w io.Writer, p *Plan, before *slot.Topology) error {
+	if before.Slots(slot.NoOwner) > 0 {
+		return errOrder
 	}
-	text.WriteString("lock\n" + does)
-	text.WriteString("unlock\necho \"done: $LEFT slots\"\n")
-	_, err = io.WriteString(w, text.String())
-	return err
+	for m := range p.Slots() {
+		if before.Owner(m.Slot) != m.From {
+			return errOrder
+		}
+	}
+	return script{dragonflyAbout, dragonflyScript}.emit(w, p, before)
 }
 
-// preamble returns the first part of a script: the description, the variables,
-// the nodes, the moves, and common.sh.
-func preamble(p *Plan, what string) (*strings.Builder, error) {
+// script is a kind of shell script: the description in its first comment, and
+// the commands that move the slots.
+type script struct{ about, commands string }
+
+// emit writes the script for a plan: the description, the variables, the nodes,
+// the moves, common.sh, and the commands.
+func (s script) emit(w io.Writer, p *Plan, _ *slot.Topology) error {
 	text := &strings.Builder{}
 	fmt.Fprintf(text, `#!/bin/sh
 # %s
@@ -82,12 +115,12 @@ func preamble(p *Plan, what string) (*strings.Builder, error) {
 #               -a PASSWORD (default: redis-cli)
 # REDISCLI_AUTH the password, if the list of processes must not show it
 #
-`, what)
+`, s.about)
 	var places strings.Builder
 	for i, node := range p.Nodes {
 		host, port, err := net.SplitHostPort(node.Addr)
 		if err != nil || host == "" || !plainWord(host) || !plainWord(port) || !plainWord(node.ID) {
-			return nil, fmt.Errorf("node %d: address %q, id %q: a script needs HOST:PORT of every node", i, node.Addr, node.ID)
+			return fmt.Errorf("node %d: address %q, id %q: a script needs HOST:PORT of every node", i, node.Addr, node.ID)
 		}
 		fmt.Fprintf(text, "# node %d: %s\n", i, strings.TrimSpace(node.Addr+" "+node.ID))
 		fmt.Fprintf(&places, "\t%d) host=%s port=%s wanted=%s ;;\n", i, host, port, node.ID)
@@ -98,10 +131,9 @@ func preamble(p *Plan, what string) (*strings.Builder, error) {
 	for _, m := range p.Moves {
 		fmt.Fprintf(text, "%d %d %d %d\n", m.Start, m.End, m.From, m.To)
 	}
-	text.WriteString("'\n\n")
-	text.WriteString(commonScript)
-	text.WriteString("\n")
-	return text, nil
+	fmt.Fprintf(text, "'\n\n%s\nlock\n%sunlock\necho \"done: $LEFT slots\"\n", commonScript, s.commands)
+	_, err := io.WriteString(w, text.String())
+	return err
 }
 
 // plainWord reports whether a text needs no quotes in a script.

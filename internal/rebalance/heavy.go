@@ -24,44 +24,39 @@ const (
 	infeasibility = 1e6 // the value of lackingPrice in the last phase, when no load may be left over
 )
 
-// heavies searches the best nodes for the heavy slots, which are few and do not
-// fit everywhere. For speed, it treats all other slots as if they could be
-// divided freely, like water. A node loses as much of this water as necessary,
-// the cheapest first, and the water fits wherever there is room. The cost of a
-// distribution of the heavy slots is then a sum over the nodes, which is fast
-// to calculate. The search makes random moves and swaps.
-type heavies struct {
+// heavySearch searches the best nodes for the heavy slots, which are few and do
+// not fit everywhere. For speed, it treats the other, light slots as if they
+// could be divided freely. A node loses as much of their load as necessary, the
+// cheapest first, and this load fits wherever there is room. The cost of a
+// distribution of the heavy slots is then a sum over the nodes, which is fast to
+// calculate. The search makes random moves and swaps.
+type heavySearch struct {
 	st      *state
 	slots   []int
 	giant   [][]bool // reports by measure, and by index in slots, whether a slot alone exceeds every node's limit
 	at      []int    // the node of each heavy slot
 	on      [][]int  // the heavy slots of each node, as indices into slots
 	cost    []float64
-	water   []water // by node
-	unit    float64 // the cost of moving all slots of an average node
-	penalty float64 // the cost of load that fits nowhere, for each average node
+	light   []lightSlots // by node
+	unit    float64      // the cost of moving all slots of an average node
+	penalty float64      // the cost of load that fits nowhere, for each average node
 }
 
-// water holds the light slots of a node: their load by measure, and the cost of
-// moving a part of that load away.
-type water struct {
+// lightSlots holds the light slots of a node: their load by measure, and the
+// cost of moving a part of that load away.
+type lightSlots struct {
 	load  []float64
 	loads [][]float64 // by measure: at index i, the total load of the first i slots, in ascending order of cost per load
 	costs [][]float64
-	all   float64
+	all   float64 // the cost of moving all of them
 }
 
-func newHeavies(st *state) *heavies {
-	h := &heavies{st: st, on: make([][]int, len(st.load)), cost: make([]float64, len(st.load)),
+func newHeavySearch(st *state) *heavySearch {
+	h := &heavySearch{st: st, on: make([][]int, len(st.load)), cost: make([]float64, len(st.load)),
 		unit: lists.Sum(st.p.Cost) / float64(len(st.load)), giant: make([][]bool, len(st.mean))}
-	h.penalty = lackingPrice * h.unit
 	weight := make([]float64, len(st.owner))
-	for m, loads := range st.p.Loads {
-		for s, load := range loads {
-			if st.mean[m] > 0 {
-				weight[s] = max(weight[s], load/st.mean[m])
-			}
-		}
+	for s := range weight {
+		weight[s] = st.share(s)
 	}
 	for _, s := range byLoad(weight) {
 		if weight[s] < heavyShare || len(h.slots) == maxHeavy {
@@ -81,14 +76,14 @@ func newHeavies(st *state) *heavies {
 		}
 	}
 	for i := range st.load {
-		h.water = append(h.water, newWater(st, i, heavy))
-		h.cost[i] = h.weigh(i, none, none)
+		h.light = append(h.light, newLightSlots(st, i, heavy))
 	}
+	h.reweigh(lackingPrice)
 	return h
 }
 
-func newWater(st *state, node int, heavy []bool) water {
-	w := water{load: make([]float64, len(st.mean))}
+func newLightSlots(st *state, node int, heavy []bool) lightSlots {
+	w := lightSlots{load: make([]float64, len(st.mean))}
 	var light []int
 	for s, home := range st.home {
 		if home != node || heavy[s] {
@@ -109,10 +104,10 @@ func newWater(st *state, node int, heavy []bool) water {
 	return w
 }
 
-// drain returns the cost of moving a load away from the node. The first
-// argument is the measure of the load, and the second its amount. If the light
-// slots have less load than that, lacking is the difference.
-func (w *water) drain(m int, excess float64) (cost, lacking float64) {
+// drain returns the cost of moving a load away from the node. excess is the
+// amount of the load by measure m. If the light slots have less load than that,
+// lacking is the difference.
+func (w *lightSlots) drain(m int, excess float64) (cost, lacking float64) {
 	loads, costs := w.loads[m], w.costs[m]
 	last := len(loads) - 1
 	if excess >= loads[last] {
@@ -126,34 +121,34 @@ func (w *water) drain(m int, excess float64) (cost, lacking float64) {
 // none takes the place of a slot where there is none.
 const none = -1
 
-// weigh returns the cost of a node after a change. The second argument is a
-// heavy slot that the node loses, and the third is one that it receives; both
-// may be none. The cost consists of moving heavy slots here from other nodes,
-// and of moving water away.
-func (h *heavies) weigh(node, without, with int) float64 {
+// weigh returns the cost of a node after a change. The node loses the heavy slot
+// lost, and receives the heavy slot received; both may be none. The cost
+// consists of moving heavy slots here from other nodes, and of moving light
+// slots away.
+func (h *heavySearch) weigh(node, lost, received int) float64 {
 	st := h.st
 	moved, own := 0.0, h.on[node]
 	for n := range len(own) + 1 {
-		at := with
+		at := received
 		if n < len(own) {
 			at = own[n]
 		}
-		if at != none && at != without && st.home[h.slots[at]] != node {
+		if at != none && at != lost && st.home[h.slots[at]] != node {
 			moved += st.p.Cost[h.slots[at]]
 		}
 	}
 	if st.leaves(node) {
-		return moved + h.water[node].all + h.penalty*float64(len(own))
+		return moved + h.light[node].all + h.penalty*float64(len(own))
 	}
 	drained, lacking := 0.0, 0.0
 	for m, loads := range st.p.Loads {
-		load, limit := h.water[node].load[m], st.limit[node][m]
+		load, limit := h.light[node].load[m], st.limit[node][m]
 		for n := range len(own) + 1 {
-			at := with
+			at := received
 			if n < len(own) {
 				at = own[n]
 			}
-			if at == none || at == without {
+			if at == none || at == lost {
 				continue
 			}
 			one := loads[h.slots[at]]
@@ -163,7 +158,7 @@ func (h *heavies) weigh(node, without, with int) float64 {
 			}
 		}
 		if excess := load - limit; excess > slack*st.mean[m] {
-			cost, lacks := h.water[node].drain(m, excess)
+			cost, lacks := h.light[node].drain(m, excess)
 			drained = max(drained, cost)
 			if lacks > slack*st.mean[m] {
 				lacking += lacks / st.mean[m]
@@ -175,7 +170,7 @@ func (h *heavies) weigh(node, without, with int) float64 {
 
 // reweigh sets the penalty for load that fits nowhere, and calculates the costs
 // of all nodes again.
-func (h *heavies) reweigh(lackingPrice float64) {
+func (h *heavySearch) reweigh(lackingPrice float64) {
 	h.penalty = lackingPrice * h.unit
 	for i := range h.cost {
 		h.cost[i] = h.weigh(i, none, none)
@@ -184,7 +179,7 @@ func (h *heavies) reweigh(lackingPrice float64) {
 
 // search looks for the cheapest distribution of the heavy slots, and moves them
 // there.
-func (h *heavies) search(stream uint64) {
+func (h *heavySearch) search(stream uint64) {
 	if len(h.slots) == 0 || len(h.on) < 2 {
 		return
 	}
@@ -200,7 +195,7 @@ func (h *heavies) search(stream uint64) {
 
 // anneal makes random moves and swaps. At first, it also accepts many that
 // raise the cost, and later fewer and fewer (simulated annealing).
-func (h *heavies) anneal(random *rand.Rand) {
+func (h *heavySearch) anneal(random *rand.Rand) {
 	best, least, now := slices.Clone(h.at), lists.Sum(h.cost), lists.Sum(h.cost)
 	steps := min(annealSteps, stepsPerPlace*len(h.slots)*len(h.on))
 	cooling := math.Pow(annealCold/annealHot, 1/float64(steps))
@@ -227,11 +222,7 @@ func (h *heavies) anneal(random *rand.Rand) {
 		if more > 0 && random.Float64() >= math.Exp(-more/heat) {
 			continue
 		}
-		h.relocate(a, to)
-		if b != none {
-			h.relocate(b, from)
-		}
-		h.cost[from], h.cost[to] = costFrom, costTo
+		h.swap(a, b, to, costFrom, costTo)
 		now += more
 		if now < least-slack*h.unit {
 			least = now
@@ -245,12 +236,9 @@ func (h *heavies) anneal(random *rand.Rand) {
 }
 
 // descend makes single moves and swaps until none lowers the cost any more.
-func (h *heavies) descend() {
+func (h *heavySearch) descend() {
 	changed := true
-	for range maxDescents {
-		if !changed {
-			return
-		}
+	for round := 0; changed && round < maxDescents; round++ {
 		changed = false
 		for a := range h.slots {
 			for to := range h.on {
@@ -266,7 +254,7 @@ func (h *heavies) descend() {
 // try moves heavy slot a to another node. In exchange, slot b moves from there
 // to the old node of a, unless b is none. try makes the change only if it
 // lowers the cost, and reports whether it does.
-func (h *heavies) try(a, b, to int) bool {
+func (h *heavySearch) try(a, b, to int) bool {
 	from := h.at[a]
 	if from == to || h.st.leaves(to) || b != none && h.st.leaves(from) || h.cost[from]+h.cost[to] == 0 {
 		return false
@@ -275,17 +263,24 @@ func (h *heavies) try(a, b, to int) bool {
 	if costFrom+costTo >= h.cost[from]+h.cost[to]-slack*h.unit {
 		return false
 	}
+	h.swap(a, b, to, costFrom, costTo)
+	return true
+}
+
+// swap makes the change that try describes, and stores the new costs of both
+// nodes.
+func (h *heavySearch) swap(a, b, to int, costFrom, costTo float64) {
+	from := h.at[a]
 	h.relocate(a, to)
 	if b != none {
 		h.relocate(b, from)
 	}
 	h.cost[from], h.cost[to] = costFrom, costTo
-	return true
 }
 
 // relocate moves a slot to a node. The caller must update the costs of both
 // nodes.
-func (h *heavies) relocate(at, to int) {
+func (h *heavySearch) relocate(at, to int) {
 	from := h.at[at]
 	if from == to {
 		return
@@ -298,7 +293,7 @@ func (h *heavies) relocate(at, to int) {
 // settle moves the heavy slots to the best nodes, and freezes them there: the
 // rest of the search does not move them.
 func (st *state) settle(stream uint64) {
-	h := newHeavies(st)
+	h := newHeavySearch(st)
 	h.search(stream)
 	st.frozen = make([]bool, len(st.owner))
 	for _, s := range h.slots {

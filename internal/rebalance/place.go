@@ -12,10 +12,7 @@ import (
 // of all overfull nodes.
 func (st *state) levels() [][]float64 {
 	nodes := len(st.load)
-	levels := make([][]float64, nodes)
-	for i := range levels {
-		levels[i] = make([]float64, len(st.mean))
-	}
+	levels := st.p.byNodeAndMeasure()
 	targets := st.p.Targets()
 	for m := range st.mean {
 		given := 0.0
@@ -44,10 +41,10 @@ func (st *state) levels() [][]float64 {
 
 // caps returns the present limits of all nodes, by node and measure.
 func (st *state) caps() [][]float64 {
-	caps := make([][]float64, len(st.load))
+	caps := st.p.byNodeAndMeasure()
 	for i := range caps {
 		for m := range st.mean {
-			caps[i] = append(caps[i], st.cap(i, m))
+			caps[i][m] = st.cap(i, m)
 		}
 	}
 	return caps
@@ -104,15 +101,10 @@ func (st *state) runs(from int, slots []int, levels [][]float64) [][]int {
 	}
 	weight := func(run []int) float64 {
 		heaviest := 0.0
-		for m := range st.mean {
-			if st.mean[m] == 0 {
-				continue
+		for m, mean := range st.mean {
+			if mean > 0 {
+				heaviest = max(heaviest, sumAt(st.p.Loads[m], run)/mean)
 			}
-			load := 0.0
-			for _, s := range run {
-				load += st.p.Loads[m][s]
-			}
-			heaviest = max(heaviest, load/st.mean[m])
 		}
 		return heaviest
 	}

@@ -1,11 +1,14 @@
 package rebalance
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"iter"
+	"math"
+	"strconv"
 	"strings"
 
 	"slotbench/internal/lists"
@@ -97,30 +100,22 @@ func ReadPlan(r io.Reader) (*Plan, error) {
 	p := &Plan{}
 	data = unpack.DecodeText(data)
 	err = json.Unmarshal(data, p)
-	var mismatch *json.UnmarshalTypeError
-	if errors.As(err, &mismatch) && strings.HasPrefix(mismatch.Value, "number") {
+	if mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && strings.HasPrefix(mismatch.Value, "number") {
 		if whole, failed := wholeNumbers(data); failed == nil {
 			p = &Plan{}
 			err = json.Unmarshal(whole, p)
 		}
 	}
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		err = fmt.Errorf("offset %d: %w", syntax.Offset, err)
+	}
 	if err != nil {
-		return nil, fmt.Errorf("plan: no JSON as analyze plan --emit plan writes it: %w", planFault(err))
+		return nil, fmt.Errorf("plan: no JSON as analyze plan --emit plan writes it: %w", err)
 	}
 	if err := p.validate(); err != nil {
 		return nil, fmt.Errorf("plan: %w", err)
 	}
 	return p, nil
-}
-
-// planFault returns the error for a plan that is not valid JSON, with the
-// position of the fault.
-func planFault(err error) error {
-	var syntax *json.SyntaxError
-	if errors.As(err, &syntax) {
-		return fmt.Errorf("offset %d: %w", syntax.Offset, err)
-	}
-	return err
 }
 
 // maxPlanFaults is the largest number of faults that an error names.
@@ -170,33 +165,50 @@ func (p *Plan) checkMove(m PlanMove, moved []bool) error {
 	return nil
 }
 
-// WriteTo writes the plan file, with a line for each move.
-func (p *Plan) WriteTo(w io.Writer) (int64, error) {
-	text := fmt.Appendf(nil, "{\"schema\":%d,\"slots\":%d,\"nodes\":", p.Schema, p.Count)
-	text, err := appendList(text, p.Nodes)
-	if err != nil {
-		return 0, err
-	}
-	text = append(text, ",\"moves\":"...)
-	if text, err = appendList(text, p.Moves); err != nil {
-		return 0, err
-	}
-	n, err := w.Write(append(text, "}\n"...))
-	return int64(n), err
+// write writes the plan file, with a line for each node and each move.
+func (p *Plan) write(w io.Writer) error {
+	_, err := fmt.Fprintf(w, `{"schema":%d,"slots":%d,"nodes":%s,"moves":%s}`+"\n", p.Schema, p.Count, jsonLines(p.Nodes), jsonLines(p.Moves))
+	return err
 }
 
-// appendList appends a JSON array, with a line for each element.
-func appendList[T any](text []byte, list []T) ([]byte, error) {
-	text = append(text, '[')
-	for i, element := range list {
-		if i > 0 {
-			text = append(text, ',')
-		}
-		one, err := json.Marshal(element)
-		if err != nil {
-			return nil, err
-		}
-		text = append(append(text, '\n'), one...)
+// jsonLines returns a JSON array, with a line for each element.
+func jsonLines[T PlanNode | PlanMove](list []T) string {
+	lines := lists.Map(list, func(element T) string {
+		text, _ := json.Marshal(element) // cannot fail for strings and integers
+		return "\n" + string(text)
+	})
+	return "[" + strings.Join(lines, ",") + "]"
+}
+
+// wholeNumbers returns valid JSON in which whole numbers have no fraction or
+// exponent: 5.0 and 5e0 become 5. Some programs save whole numbers in these
+// forms.
+func wholeNumbers(data []byte) ([]byte, error) {
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	decoder.UseNumber()
+	var value any
+	if err := decoder.Decode(&value); err != nil {
+		return nil, err
 	}
-	return append(text, ']'), nil
+	return json.Marshal(withWhole(value))
+}
+
+// withWhole rewrites the whole numbers within a value.
+func withWhole(value any) any {
+	switch v := value.(type) {
+	case map[string]any:
+		for name, field := range v {
+			v[name] = withWhole(field)
+		}
+	case []any:
+		for i, element := range v {
+			v[i] = withWhole(element)
+		}
+	case json.Number:
+		const exact = 1 << 53 // below this, a float64 holds every whole number exactly
+		if f, err := v.Float64(); err == nil && f == math.Trunc(f) && math.Abs(f) < exact {
+			return json.Number(strconv.FormatInt(int64(f), 10))
+		}
+	}
+	return value
 }

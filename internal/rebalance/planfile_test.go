@@ -21,7 +21,7 @@ func TestReadPlan(t *testing.T) {
 		t.Fatalf("%v, want %v", got, want)
 	}
 	var out bytes.Buffer
-	if _, err := p.WriteTo(&out); err != nil {
+	if err := p.write(&out); err != nil {
 		t.Fatal(err)
 	}
 	again, err := ReadPlan(&out)
@@ -30,9 +30,9 @@ func TestReadPlan(t *testing.T) {
 	}
 }
 
-// TestReadPlanAsSaved reads a plan in UTF-16. PowerShell writes this encoding
-// when it saves the output of a program.
-func TestReadPlanAsSaved(t *testing.T) {
+// TestReadPlanInOtherEncodings reads a plan in UTF-16. PowerShell writes this
+// encoding when it saves the output of a program.
+func TestReadPlanInOtherEncodings(t *testing.T) {
 	utf16 := []byte("\xff\xfe")
 	for _, b := range []byte(goodPlan) {
 		utf16 = append(utf16, b, 0)

@@ -14,32 +14,31 @@ const (
 // prover tries to raise a lower bound of the cost, which is possible if heavy
 // slots compete for the same nodes. It takes the heaviest slots one by one. For
 // each, it tries to leave the slot on its node, and to move it to every other
-// node. It treats all other slots as if they could be divided freely, like
-// water, which can only lower the cost. If every placement costs at least the
-// aim, the aim is a lower bound. prover works only if there is a single
-// measure, and the cost of a slot is its load.
+// node. It treats all other slots as if they could be divided freely, which can
+// only lower the cost. If every placement costs at least the aim, the aim is a
+// lower bound. prover works only if there is a single measure, and the cost of a
+// slot is its load.
 type prover struct {
-	st     *state
-	slots  []int // the heaviest first
-	giant  []bool
-	fixed  []float64   // by node: the load that can no longer leave
-	water  []float64   // by node: the load that can still leave
-	giants [][]float64 // by node: the loads of its giants, the slots that alone exceed every node's limit
-	cost   []float64   // by node
-	sum    float64
-	aim    float64
-	steps  int
+	st      *state
+	slots   []int // the heaviest first
+	giant   []bool
+	fixed   []float64   // by node: the load that can no longer leave
+	movable []float64   // by node: the load that can still leave
+	giants  [][]float64 // by node: the loads of its giants, the slots that alone exceed every node's limit
+	cost    []float64   // by node
+	sum     float64
+	aim     float64
+	steps   int
 }
 
-// ownMeasure reports whether there is only one measure, and whether it is also
+// costIsLoad reports whether there is only one measure, and whether it is also
 // the cost of moving a slot.
-func (p *Problem) ownMeasure() bool {
+func (p *Problem) costIsLoad() bool {
 	return len(p.Loads) == 1 && slices.Equal(p.Loads[0], p.Cost)
 }
 
-// prove returns a lower bound of the cost. The argument low is the bound so
-// far, and known the cost of a known plan. prove returns low if it cannot prove
-// a higher bound.
+// prove returns a lower bound of the cost. low is the bound so far, and known is
+// the cost of a known plan. prove returns low if it cannot prove a higher bound.
 func prove(st *state, low, known float64) float64 {
 	for _, share := range []float64{1, 0.9, 0.75, 0.5, 0.25} {
 		aim := low + (known*(1-proofGap)-low)*share
@@ -47,7 +46,7 @@ func prove(st *state, low, known float64) float64 {
 			return low
 		}
 		pr := newProver(st, aim)
-		if pr.none(0) && pr.steps <= maxProofSteps {
+		if pr.holds(0) && pr.steps <= maxProofSteps {
 			return aim
 		}
 	}
@@ -56,13 +55,13 @@ func prove(st *state, low, known float64) float64 {
 
 func newProver(st *state, aim float64) *prover {
 	nodes := len(st.load)
-	pr := &prover{st: st, aim: aim, fixed: make([]float64, nodes), water: make([]float64, nodes), giants: make([][]float64, nodes), cost: make([]float64, nodes)}
+	pr := &prover{st: st, aim: aim, fixed: make([]float64, nodes), movable: make([]float64, nodes), giants: make([][]float64, nodes), cost: make([]float64, nodes)}
 	loads := st.p.Loads[0]
 	for s, home := range st.home {
 		if st.p.pinned(s) {
 			pr.fixed[home] += loads[s]
 		} else {
-			pr.water[home] += loads[s]
+			pr.movable[home] += loads[s]
 		}
 	}
 	for _, s := range byLoad(loads)[:min(maxProofSlots, len(loads))] {
@@ -76,8 +75,7 @@ func newProver(st *state, aim float64) *prover {
 		pr.giants[st.home[s]] = append(pr.giants[st.home[s]], loads[s])
 	}
 	for i := range nodes {
-		pr.cost[i] = pr.drain(i)
-		pr.sum += pr.cost[i]
+		pr.setCost(i, pr.drain(i))
 	}
 	return pr
 }
@@ -96,13 +94,13 @@ func (pr *prover) drain(node int) float64 {
 	if pr.fixed[node] > limit+room {
 		return 2*pr.aim + 1
 	}
-	return max(0, pr.fixed[node]+pr.water[node]-limit-room)
+	return max(0, pr.fixed[node]+pr.movable[node]-limit-room)
 }
 
-// The method none tries all nodes for slot k and for the slots after it. It
-// reports whether every placement costs at least the aim. If the steps run out,
-// it returns false.
-func (pr *prover) none(k int) bool {
+// holds tries all nodes for slot k and for the slots after it. It reports
+// whether every placement costs at least the aim. If the steps run out, it
+// returns false.
+func (pr *prover) holds(k int) bool {
 	pr.steps++
 	if pr.steps > maxProofSteps {
 		return false
@@ -119,22 +117,22 @@ func (pr *prover) none(k int) bool {
 	}
 	load, home := pr.st.p.Loads[0][pr.slots[k]], pr.st.home[pr.slots[k]]
 	// Try to leave the slot on its node.
-	pr.water[home] -= load
+	pr.movable[home] -= load
 	pr.fixed[home] += load
 	before := pr.cost[home]
-	pr.set(home)
-	none := pr.none(k + 1)
+	pr.setCost(home, pr.drain(home))
+	holds := pr.holds(k + 1)
 	pr.fixed[home] -= load
-	pr.undo(home, before)
+	pr.setCost(home, before)
 	// Try to move the slot to each other node.
 	mine := pr.giants[home]
 	if pr.giant[k] {
 		pr.giants[home] = without(mine, load)
 	}
-	pr.set(home)
+	pr.setCost(home, pr.drain(home))
 	pr.sum += load
 	for to := range pr.fixed {
-		if !none || to == home || pr.st.leaves(to) {
+		if !holds || to == home || pr.st.leaves(to) {
 			continue
 		}
 		theirs, costThere := pr.giants[to], pr.cost[to]
@@ -142,26 +140,20 @@ func (pr *prover) none(k int) bool {
 		if pr.giant[k] {
 			pr.giants[to] = append(slices.Clone(theirs), load)
 		}
-		pr.set(to)
-		none = pr.none(k + 1)
+		pr.setCost(to, pr.drain(to))
+		holds = pr.holds(k + 1)
 		pr.fixed[to] -= load
 		pr.giants[to] = theirs
-		pr.undo(to, costThere)
+		pr.setCost(to, costThere)
 	}
 	pr.sum -= load
 	pr.giants[home] = mine
-	pr.undo(home, before)
-	pr.water[home] += load
-	return none
+	pr.setCost(home, before)
+	pr.movable[home] += load
+	return holds
 }
 
-func (pr *prover) set(node int) {
-	cost := pr.drain(node)
-	pr.sum += cost - pr.cost[node]
-	pr.cost[node] = cost
-}
-
-func (pr *prover) undo(node int, cost float64) {
+func (pr *prover) setCost(node int, cost float64) {
 	pr.sum += cost - pr.cost[node]
 	pr.cost[node] = cost
 }

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"slotbench/internal/lists"
 	"slotbench/internal/slot"
@@ -73,14 +74,12 @@ func (p *Problem) Validate() error {
 	if p.Weights != nil && len(p.Weights) != nodes {
 		fault("%d weights for %d nodes", len(p.Weights), nodes)
 	}
-	total := 0.0
 	for i, w := range p.Weights {
 		if !(w >= 0) || math.IsInf(w, 1) {
 			fault("weight %v of node %d: want a number from 0", w, i)
 		}
-		total += w
 	}
-	if p.Weights != nil && !(total > 0) {
+	if p.Weights != nil && !(lists.Sum(p.Weights) > 0) {
 		fault("every node has weight 0: nobody is left to own the slots")
 	}
 	if len(p.Loads) == 0 {
@@ -100,22 +99,22 @@ func (p *Problem) Validate() error {
 	if !(p.Tolerance >= 0) || math.IsInf(p.Tolerance, 1) {
 		fault("tolerance %v: want a number from 0", p.Tolerance)
 	}
-	return errors.Join(append(faults, p.checkOwners()...)...)
+	return errors.Join(append(faults, p.checkOwners())...)
 }
 
-// checkOwners returns an error for each slot without an owner, and for each
-// pinned slot of a node that must lose all slots.
-func (p *Problem) checkOwners() (faults []error) {
+// checkOwners returns an error if a slot has no owner, or is pinned to a node
+// that must lose all slots.
+func (p *Problem) checkOwners() error {
 	if p.Pinned != nil && len(p.Pinned) != int(p.Before.Count()) {
-		return []error{fmt.Errorf("pins for %d slots of %d", len(p.Pinned), p.Before.Count())}
+		return fmt.Errorf("pins for %d slots of %d", len(p.Pinned), p.Before.Count())
 	}
 	for s := range int(p.Before.Count()) {
 		owner := p.Before.Owner(slot.Slot(s))
 		switch {
 		case owner == slot.NoOwner:
-			return []error{fmt.Errorf("slot %d has no owner (%d slots have none): every slot must be served before it can be moved", s, p.Before.Slots(slot.NoOwner))}
+			return fmt.Errorf("slot %d has no owner (%d slots have none): every slot must be served before it can be moved", s, p.Before.Slots(slot.NoOwner))
 		case p.pinned(s) && owner < len(p.Weights) && p.Weights[owner] == 0:
-			return []error{fmt.Errorf("slot %d is pinned to node %d, which is to be emptied", s, owner)}
+			return fmt.Errorf("slot %d is pinned to node %d, which is to be emptied", s, owner)
 		}
 	}
 	return nil
@@ -133,9 +132,9 @@ func (p *Problem) weight(node int) float64 {
 // Targets returns the load that every node has in perfect balance, as
 // [measure][node].
 func (p *Problem) Targets() [][]float64 {
-	weights := 0.0
-	for i := range p.Before.Nodes {
-		weights += p.weight(i)
+	weights := float64(len(p.Before.Nodes))
+	if p.Weights != nil {
+		weights = lists.Sum(p.Weights)
 	}
 	targets := make([][]float64, len(p.Loads))
 	for m, loads := range p.Loads {
@@ -186,13 +185,7 @@ func (p *Problem) Assess(after *slot.Topology) *Outcome {
 }
 
 // Worst returns the largest imbalance of all measures.
-func (o *Outcome) Worst() float64 {
-	worst := 0.0
-	for _, imbalance := range o.Imbalance {
-		worst = max(worst, imbalance)
-	}
-	return worst
-}
+func (o *Outcome) Worst() float64 { return slices.Max(o.Imbalance) }
 
 // Fragments returns the total number of slot ranges of all nodes.
 func Fragments(t *slot.Topology) int {

@@ -2,6 +2,7 @@ package rebalance
 
 import (
 	"fmt"
+	"slices"
 )
 
 // Result holds a plan, with figures for comparison: the present state, the
@@ -21,8 +22,9 @@ type Result struct {
 	Stopped bool
 }
 
-// evenly is the largest difference between two imbalances that count as equal.
-const evenly = 1e-9
+// sameImbalance is the largest difference between two imbalances that count as
+// equal.
+const sameImbalance = 1e-9
 
 // Search solves a problem. The plan is at least as even as the result of
 // balancing by slot count. If that result is more even than the tolerance
@@ -41,20 +43,16 @@ func Search(p *Problem) (*Result, error) {
 		r.Floors = append(r.Floors, p.Floor(m))
 		floor = max(floor, r.Floors[m].Imbalance)
 	}
-	pins := false
-	for s := range p.Pinned {
-		pins = pins || p.pinned(s)
-	}
 	worst := r.Counted.Worst()
 	if floor > 1+p.Tolerance {
 		worst = max(worst, floor*(1+p.GiantTolerance))
 	}
-	if !pins && r.Plan.Worst() > worst+evenly {
+	if !slices.Contains(p.Pinned, true) && r.Plan.Worst() > worst+sameImbalance {
 		tight := *p
 		tight.Tolerance = max(0, worst/floor-1)
 		r.Problem, r.Tightened = &tight, true
 		r.Plan = tight.Assess(Solve(&tight))
-		if r.Plan.Worst() > worst+evenly {
+		if r.Plan.Worst() > worst+sameImbalance {
 			r.Plan = r.Counted
 		}
 	}

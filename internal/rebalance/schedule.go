@@ -46,10 +46,11 @@ func NewSchedule(costs []float64, perSecond float64, windows []Window, start tim
 	}
 	work := WorkSpan{Begin: open.Begin, End: open.Begin}
 	for i := 0; i < len(costs); {
-		took, err := duration(costs[i], perSecond)
-		if err != nil {
-			return nil, err
+		seconds := costs[i] / perSecond
+		if seconds > maxSlotSeconds {
+			return nil, fmt.Errorf("a slot takes %.0f days at this rate", seconds/86400)
 		}
+		took := time.Duration(seconds * float64(time.Second))
 		end := work.End.Add(took)
 		overruns := len(windows) > 0 && end.After(open.End)
 		if !overruns || took > longest && work.Slots == 0 {
@@ -75,15 +76,6 @@ func NewSchedule(costs []float64, perSecond float64, windows []Window, start tim
 		s.Spans = append(s.Spans, work)
 	}
 	return s, nil
-}
-
-// duration returns the time that a cost takes.
-func duration(cost, perSecond float64) (time.Duration, error) {
-	seconds := cost / perSecond
-	if seconds > maxSlotSeconds {
-		return 0, fmt.Errorf("a slot takes %.0f days at this rate", seconds/86400)
-	}
-	return time.Duration(seconds * float64(time.Second)), nil
 }
 
 // maxSlotSeconds is the longest time that a slot may take: a hundred days.

@@ -19,33 +19,33 @@ const (
 // of its target. If it finds none, it returns the distribution with the least
 // overload. The problem must be valid.
 func Solve(p *Problem) *slot.Topology {
-	var best *state
 	if st := newState(p); st.crowded() {
 		st.pack(p.Contiguity)
 		st.undoMoves()
 		st.exchange()
 		return st.topology()
 	}
+	var best *state
 	bound := p.Bound()
-	for _, way := range ways {
+	for _, variant := range variants {
 		if best != nil && p.stopped() {
 			break
 		}
 		st := newState(p)
-		if way.settle > 0 {
-			st.settle(way.settle)
+		if variant.settle > 0 {
+			st.settle(variant.settle)
 		}
-		st.repair(way.contiguity*p.Contiguity, way.even)
+		st.repair(variant.contiguity*p.Contiguity, variant.even)
 		st.frozen = nil
 		st.improve(bound * (1 + p.Contiguity))
 		if best == nil || better(st, best) {
 			best = st
 		}
-		overload, cost := best.standing()
+		overload, cost := best.overloadAndCost()
 		if overload > slack {
 			continue
 		}
-		if way.settle > 0 {
+		if variant.settle > 0 {
 			bound = p.Tighten(bound, cost)
 		}
 		if cost <= bound*max(goodEnough, 1+p.Contiguity) {
@@ -55,9 +55,9 @@ func Solve(p *Problem) *slot.Topology {
 	return best.topology()
 }
 
-// ways holds the variants of the search, the simplest first. Solve tries them
-// in turn until the cost is close to the bound.
-var ways = []struct {
+// variants holds the variants of the search, the simplest first. Solve tries
+// them in turn until the cost is close to the bound.
+var variants = []struct {
 	settle     uint64  // the random stream for placing the heavy slots before all others; 0: no such step
 	contiguity float64 // the part of Problem.Contiguity that the search may use
 	even       bool    // fill nodes up to a common share of their targets, and not up to their limits
@@ -113,7 +113,7 @@ func (st *state) repair(contiguity float64, even bool) {
 // slots by cheaper ones.
 func (st *state) improve(aim float64) {
 	for range maxSearchRounds {
-		over, cost := st.standing()
+		over, cost := st.overloadAndCost()
 		if over <= slack && cost <= aim || st.p.stopped() {
 			return
 		}
@@ -171,7 +171,7 @@ func (st *state) exchange() (changed bool) {
 		}
 		before := st.overload(home) + st.overload(away)
 		best, least := -1, st.p.Cost[x]*(1-slack)
-		for _, y := range st.loose(home) {
+		for _, y := range st.movable(home) {
 			tried++
 			if tried > maxSwaps {
 				return changed
@@ -234,7 +234,7 @@ func (st *state) relieve() (changed bool) {
 func (st *state) relieveOnce(from int, tried *int) bool {
 	type step struct{ x, y, to int }
 	best, gain := step{x: -1}, slack
-	mine := st.loose(from)
+	mine := st.movable(from)
 	for to := range st.load {
 		if to == from || st.leaves(to) {
 			continue
@@ -246,7 +246,7 @@ func (st *state) relieveOnce(from int, tried *int) bool {
 				best, gain = s, less
 			}
 		}
-		theirs := st.loose(to)
+		theirs := st.movable(to)
 		for _, x := range mine {
 			if *tried > maxSwaps/100 {
 				break

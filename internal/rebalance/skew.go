@@ -11,6 +11,7 @@ package rebalance
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"slotbench/internal/lists"
 )
@@ -53,28 +54,24 @@ func SkewOfNodes(loads []float64, slotsOwned []int, draws int64) NodeSkew {
 		panic(fmt.Sprintf("skew: %d loads for %d nodes", len(loads), len(slotsOwned)))
 	}
 	s := NodeSkew{Nodes: len(loads), Draws: draws}
-	sum, low := 0.0, math.Inf(1)
 	for i, load := range loads {
 		if !(load >= 0) || math.IsInf(load, 1) {
 			panic(fmt.Sprintf("skew: node %d has load %v", i, load))
 		}
-		sum += load
-		low = min(low, load)
-		if load > loads[s.Fullest] {
-			s.Fullest = i
-		}
 	}
+	sum := lists.Sum(loads)
 	if sum == 0 {
 		s.Reading = "no load"
 		return s
 	}
 	mean := sum / float64(len(loads))
-	s.MaxOverMean, s.MinOverMean = loads[s.Fullest]/mean, low/mean
+	s.Fullest = slices.Index(loads, slices.Max(loads))
+	s.MaxOverMean, s.MinOverMean = loads[s.Fullest]/mean, slices.Min(loads)/mean
 	squares := lists.SumOf(loads, func(load float64) float64 { return (load/mean - 1) * (load/mean - 1) })
 	s.CV = math.Sqrt(squares / float64(len(loads)))
-	s.BandLow, s.BandHigh = band(cellsOf(slotsOwned), draws)
+	s.BandLow, s.BandHigh = band(groupNodes(slotsOwned), draws)
 	s.BandExcess = excess(s.MaxOverMean, s.BandHigh)
-	s.Reading = s.read()
+	s.Reading = s.summary()
 	return s
 }
 
@@ -92,7 +89,7 @@ func EffectiveDraws(sum, sumOfSquares float64) int64 {
 // counts as inside.
 const bandSlack = 1e-9
 
-func (s *NodeSkew) read() string {
+func (s *NodeSkew) summary() string {
 	switch {
 	case s.Nodes == 1:
 		return "one node holds everything"

@@ -83,7 +83,7 @@ func SkewOfLoads(loadBySlot []uint64, draws int64) SlotSkew {
 	if draws > 0 {
 		s.expect(mean)
 	}
-	s.Reading = s.read()
+	s.Reading = s.summary()
 	return s
 }
 
@@ -106,7 +106,7 @@ func (s *SlotSkew) expect(mean float64) {
 	if dof := slots - 1; dof > 0 {
 		s.ChiSquareZ = (s.ChiSquare - dof) / math.Sqrt(2*dof)
 	}
-	s.BandLow, s.BandHigh = band([]cells{{1 / slots, s.Slots}}, s.Draws)
+	s.BandLow, s.BandHigh = band([]placeGroup{{1 / slots, s.Slots}}, s.Draws)
 	s.BandExcess = excess(s.MaxOverMean, s.BandHigh)
 	s.ExpectedCV = 1 / math.Sqrt(drawsPerSlot)
 }
@@ -125,7 +125,7 @@ func (s *SlotSkew) entropy(loadBySlot []uint64, sum float64) {
 // says that the distribution is not random.
 const oddScore = 4
 
-func (s *SlotSkew) read() string {
+func (s *SlotSkew) summary() string {
 	switch {
 	case s.Draws <= 0:
 		return "no band: the number of keys is unknown"

@@ -59,7 +59,7 @@ func TestUpperTailAgainstEveryOutcome(t *testing.T) {
 
 // For a small variance, the tail is summed, and for a large one, approximated.
 // Both results must agree where the method changes.
-func TestTailsMeet(t *testing.T) {
+func TestTailMethodsAgree(t *testing.T) {
 	for _, p := range []float64{1.0 / 16384, 1.0 / 12, 0.5, 0.9} {
 		n := normalVariance / (p * (1 - p))
 		for z := -5.0; z <= 5; z += 0.5 {
@@ -116,7 +116,7 @@ func TestBandCoversRandomThrows(t *testing.T) {
 		{[]int{1, 1, 1, 1, 1, 1, 1, 1, 1, 1}, 5},
 	} {
 		below, above := 0, 0
-		low, high := band(cellsOf(test.owned), int64(test.draws))
+		low, high := band(groupNodes(test.owned), int64(test.draws))
 		mean := float64(test.draws) / float64(len(test.owned))
 		for range throws {
 			maxOverMean := slices.Max(throw(random, test.draws, test.owned)) / mean
@@ -148,7 +148,7 @@ func TestBandAgainstHandCalculation(t *testing.T) {
 	near(t, "low", s.BandLow, 1, 1e-6)
 }
 
-func TestNodesWithoutAnythingToSay(t *testing.T) {
+func TestReadingsOfTrivialLoads(t *testing.T) {
 	for _, test := range []struct {
 		loads   []float64
 		owned   []int
@@ -172,7 +172,7 @@ func TestNodesWithoutAnythingToSay(t *testing.T) {
 	}
 }
 
-func TestNodesPanicsOnNonsense(t *testing.T) {
+func TestInvalidLoadsPanic(t *testing.T) {
 	for _, load := range []float64{-1, math.NaN(), math.Inf(1)} {
 		func() {
 			defer func() {
@@ -200,7 +200,7 @@ func TestEffectiveDraws(t *testing.T) {
 // The band for EffectiveDraws must contain the load of weighted keys as often
 // as it promises. The band for equally heavy keys would raise many false
 // alarms.
-func TestEffectiveDrawsMakeAnHonestBand(t *testing.T) {
+func TestBandForEffectiveDraws(t *testing.T) {
 	const seed, keys, nodes, throws = 5, 1000, 6, 600
 	random := rand.New(rand.NewPCG(seed, 0))
 	weights := make([]float64, keys)
@@ -212,7 +212,7 @@ func TestEffectiveDrawsMakeAnHonestBand(t *testing.T) {
 	}
 	owned := []int{1, 1, 1, 1, 1, 1}
 	outside, alarms := 0, 0
-	_, plainHigh := band(cellsOf(owned), keys)
+	_, plainHigh := band(groupNodes(owned), keys)
 	for range throws {
 		loads := make([]float64, nodes)
 		for _, w := range weights {

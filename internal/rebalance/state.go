@@ -33,16 +33,13 @@ func newState(p *Problem) *state {
 		st.home = append(st.home, p.Before.Owner(slot.Slot(s)))
 	}
 	st.owner = slices.Clone(st.home)
-	st.load, st.limit = make([][]float64, nodes), make([][]float64, nodes)
-	for i := range nodes {
-		st.load[i], st.limit[i] = make([]float64, len(p.Loads)), make([]float64, len(p.Loads))
-	}
+	st.load, st.limit = p.byNodeAndMeasure(), p.byNodeAndMeasure()
 	targets := p.Targets()
 	for m, loads := range p.Loads {
-		level := max(1, pigeonholes(p, m))
+		level, _ := pigeonhole(p, m, byLoad(loads))
 		widest := 0.0
 		for i := range nodes {
-			st.limit[i][m] = (1 + p.Tolerance) * level * targets[m][i]
+			st.limit[i][m] = (1 + p.Tolerance) * max(1, level) * targets[m][i]
 			widest = max(widest, st.limit[i][m])
 		}
 		st.mean[m] = lists.Sum(loads) / float64(nodes)
@@ -53,8 +50,29 @@ func newState(p *Problem) *state {
 			}
 		}
 	}
-	st.admitPins()
+	st.raiseLimitsForPins()
 	return st
+}
+
+// byNodeAndMeasure returns a table of zeros, as [node][measure].
+func (p *Problem) byNodeAndMeasure() [][]float64 {
+	return lists.Map(p.Before.Nodes, func(slot.Node) []float64 { return make([]float64, len(p.Loads)) })
+}
+
+// sumAt returns the sum of the loads or costs of some slots.
+func sumAt(bySlot []float64, slots []int) float64 {
+	return lists.SumOf(slots, func(s int) float64 { return bySlot[s] })
+}
+
+// share returns the load of a slot as a multiple of the mean node's load. The
+// measure with the largest share counts.
+func (st *state) share(s int) (share float64) {
+	for m, mean := range st.mean {
+		if mean > 0 {
+			share = max(share, st.p.Loads[m][s]/mean)
+		}
+	}
+	return share
 }
 
 // stateAfter returns the state of the cluster after a plan.
@@ -68,9 +86,9 @@ func (p *Problem) stateAfter(after *slot.Topology) *state {
 	return st
 }
 
-// admitPins raises the limit of a node if its pinned slots alone exceed the
-// limit. Such a node is treated like a node with a giant.
-func (st *state) admitPins() {
+// raiseLimitsForPins raises the limit of a node if its pinned slots alone exceed
+// the limit. Such a node is treated like a node with a giant.
+func (st *state) raiseLimitsForPins() {
 	for m, loads := range st.p.Loads {
 		pinned := make([]float64, len(st.load))
 		for s, load := range loads {
@@ -91,10 +109,7 @@ func (st *state) admitPins() {
 func (st *state) clone() *state {
 	c := *st
 	c.owner = slices.Clone(st.owner)
-	c.load = make([][]float64, len(st.load))
-	for i := range st.load {
-		c.load[i] = slices.Clone(st.load[i])
-	}
+	c.load = lists.Map(st.load, slices.Clone)
 	return &c
 }
 
@@ -141,14 +156,14 @@ func (st *state) overload(node int) float64 {
 			total += over / st.mean[m]
 		}
 	}
-	if total == 0 && st.leaves(node) && len(st.loose(node)) > 0 {
+	if total == 0 && st.leaves(node) && len(st.movable(node)) > 0 {
 		return slack // the remaining slots have no load, but must leave too
 	}
 	return total
 }
 
-// loose returns the slots of a node that may move, in ascending order.
-func (st *state) loose(node int) []int {
+// movable returns the slots of a node that may move, in ascending order.
+func (st *state) movable(node int) []int {
 	var slots []int
 	for s, owner := range st.owner {
 		if owner == node && !st.p.pinned(s) && (st.frozen == nil || !st.frozen[s]) {
@@ -177,9 +192,9 @@ func (st *state) price(s int) float64 {
 	return st.p.Cost[s]
 }
 
-// standing returns the total overload of the nodes, and the cost of reaching
-// the state.
-func (st *state) standing() (overload, cost float64) {
+// overloadAndCost returns the total overload of the nodes, and the cost of
+// reaching the state.
+func (st *state) overloadAndCost() (overload, cost float64) {
 	for i := range st.load {
 		overload += st.overload(i)
 	}
@@ -194,8 +209,8 @@ func (st *state) standing() (overload, cost float64) {
 // better reports whether state a has less overload than b, or costs less at the
 // same overload.
 func better(a, b *state) bool {
-	overA, costA := a.standing()
-	overB, costB := b.standing()
+	overA, costA := a.overloadAndCost()
+	overB, costB := b.overloadAndCost()
 	if math.Abs(overA-overB) > slack {
 		return overA < overB
 	}

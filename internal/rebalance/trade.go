@@ -56,7 +56,7 @@ func (c *crowd) relieve() {
 
 // movable returns the slots of a node that a trade may move.
 func (c *crowd) movable(node int) []int {
-	if c.paid {
+	if c.anySlot {
 		return c.on[node]
 	}
 	var away []int
@@ -68,24 +68,39 @@ func (c *crowd) movable(node int) []int {
 	return away
 }
 
-// bundles returns the groups of slots that a node can offer in a trade: each
-// slot alone. The parameter pairs adds pairs of slots, and the parameter
-// nothing adds an empty group.
-func (c *crowd) bundles(node int, nothing, pairs bool) (all [][2]int) {
-	if nothing {
-		all = append(all, [2]int{none, none})
-	}
+// bundle is up to two slots, with the sum of their loads by measure.
+type bundle struct {
+	slots [2]int
+	load  []float64
+}
+
+// bundles returns the bundles that a node can offer in a trade: an empty one,
+// followed by each slot alone. If pairs is set, there are also pairs of slots.
+func (c *crowd) bundles(node int, pairs bool) []bundle {
+	all := [][2]int{{none, none}}
 	slots := c.movable(node)
 	for i, s := range slots {
 		all = append(all, [2]int{s, none})
-		for _, other := range slots[:min(i, crowdPairs/len(slots))] {
-			if !pairs {
-				break
+		if pairs {
+			for _, other := range slots[:min(i, crowdPairs/len(slots))] {
+				all = append(all, [2]int{s, other})
 			}
-			all = append(all, [2]int{s, other})
 		}
 	}
-	return all
+	bundles := make([]bundle, len(all))
+	loads := make([]float64, len(all)*len(c.st.mean))
+	for i, slots := range all {
+		load := loads[i*len(c.st.mean) : (i+1)*len(c.st.mean)]
+		for _, s := range slots {
+			if s != none {
+				for m := range load {
+					load[m] += c.st.p.Loads[m][s]
+				}
+			}
+		}
+		bundles[i] = bundle{slots, load}
+	}
+	return bundles
 }
 
 // bestTrade returns the best trade of a node with any other. The gain of a
@@ -105,7 +120,7 @@ func (c *crowd) bestTrade(from int) trade {
 // bestOf returns the best trade of single slots. If pairs is set, it also tries
 // two slots at once.
 func (c *crowd) bestOf(from int, pairs bool) (best trade) {
-	mine := c.weighAll(c.bundles(from, false, pairs))
+	mine := c.bundles(from, pairs)[1:] // the node must give something
 	unchanged, more, less := make([]float64, len(c.st.mean)), make([]float64, len(c.st.mean)), make([]float64, len(c.st.mean))
 	overFrom := c.over(from, unchanged)
 	for to := range c.st.load {
@@ -116,7 +131,7 @@ func (c *crowd) bestOf(from int, pairs bool) (best trade) {
 		if before <= best.gain {
 			continue
 		}
-		theirs := c.weighAll(c.bundles(to, true, pairs))
+		theirs := c.bundles(to, pairs)
 		c.work += len(mine) * len(theirs)
 		for i := range mine {
 			for j := range theirs {
@@ -140,30 +155,6 @@ func (c *crowd) bestOf(from int, pairs bool) (best trade) {
 		}
 	}
 	return best
-}
-
-// bundle is up to two slots, with the sum of their loads.
-type bundle struct {
-	slots [2]int
-	load  []float64
-}
-
-// weighAll returns the groups of slots as bundles, with their loads.
-func (c *crowd) weighAll(all [][2]int) []bundle {
-	bundles := make([]bundle, len(all))
-	loads := make([]float64, len(all)*len(c.st.mean))
-	for i, slots := range all {
-		load := loads[i*len(c.st.mean) : (i+1)*len(c.st.mean)]
-		for _, s := range slots {
-			if s != none {
-				for m := range load {
-					load[m] += c.st.p.Loads[m][s]
-				}
-			}
-		}
-		bundles[i] = bundle{slots, load}
-	}
-	return bundles
 }
 
 // price returns the additional cost if slots move from one node to another. It

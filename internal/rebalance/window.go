@@ -43,8 +43,8 @@ var errWindow = errors.New("want [DAYS] HH:MM-HH:MM [ZONE], such as 'Mon-Fri 02:
 
 // ParseWindow parses a window such as "Mon-Fri 02:00-05:00 Europe/Berlin". Days
 // are names of three letters, and may form lists and ranges; the default is
-// every day. If the text has no time zone, the window is in the zone local. If
-// the end is not after the beginning, it is on the next day.
+// every day. If the text has no time zone, the parameter local is used. If the
+// end is not after the beginning, it is on the next day.
 func ParseWindow(text string, local *time.Location) (Window, error) {
 	w := Window{zone: local, text: strings.Join(strings.Fields(text), " ")}
 	fields := strings.Fields(text)
@@ -59,11 +59,11 @@ func ParseWindow(text string, local *time.Location) (Window, error) {
 	if len(fields) == 0 || len(fields) > 2 {
 		return w, fmt.Errorf("window %q: %w", text, errWindow)
 	}
-	begin, end, found := strings.Cut(fields[0], "-")
-	var errBegin, errEnd error
-	w.begin, errBegin = parseClock(begin)
-	w.end, errEnd = parseClock(end)
-	if err := errors.Join(errBegin, errEnd); !found || err != nil {
+	begin, end, _ := strings.Cut(fields[0], "-")
+	var beginOK, endOK bool
+	w.begin, beginOK = parseClock(begin)
+	w.end, endOK = parseClock(end)
+	if !beginOK || !endOK {
 		return w, fmt.Errorf("window %q: %w", text, errWindow)
 	}
 	if w.begin.hour == 24 {
@@ -113,18 +113,13 @@ func (w *Window) parseDays(text string) error {
 	return nil
 }
 
-func parseClock(text string) (clock, error) {
-	hour, minute, found := strings.Cut(text, ":")
-	if !found || len(hour) == 0 || len(hour) > 2 || len(minute) != 2 {
-		return clock{}, errWindow
-	}
+// parseClock parses H:MM or HH:MM.
+func parseClock(text string) (c clock, ok bool) {
+	hour, minute, _ := strings.Cut(text, ":")
 	h, errHour := strconv.ParseUint(hour, 10, 8)
 	m, errMinute := strconv.ParseUint(minute, 10, 8)
-	c := clock{int(h), int(m)}
-	if errHour != nil || errMinute != nil || m > 59 || c.minutes() > 24*60 {
-		return clock{}, errWindow
-	}
-	return c, nil
+	c = clock{int(h), int(m)}
+	return c, errHour == nil && errMinute == nil && len(hour) <= 2 && len(minute) == 2 && m < 60 && c.minutes() <= 24*60
 }
 
 // maxIdleDays is the number of days in which Next looks for the beginning of a

@@ -35,6 +35,6 @@ func TestFewSlotsOfAGiantsNode(t *testing.T) {
 	next := *p
 	next.Before = r.Plan.After
 	if r, err = Search(&next); err != nil || r.Plan.Slots != 0 {
-		t.Errorf("the next look: %s, %v", r, err)
+		t.Errorf("the next plan: %s, %v", r, err)
 	}
 }
