@@ -86,7 +86,7 @@ func (s *Keyspace) forget(c *collection) {
 func (s *Keyspace) addMemory(c *collection, bytes int) {
 	c.memoryBytes += bytes
 	s.elementBytes += bytes
-	if s.elementBytes > s.mostElements || c.list != nil && c.list.len() > maxListed {
+	if s.elementBytes > s.maxElementBytes || c.list != nil && c.list.len() > maxListed {
 		s.stopTracking(c)
 	}
 }
@@ -97,6 +97,19 @@ func (c *collection) grew(least, most uint64, textBytes uint64) {
 	c.least += least
 	c.most += most
 	c.textBytes += textBytes
+}
+
+// grewByAtMost records that up to n elements were set, of which each may be new
+// or not. So the collection is not empty.
+func (c *collection) grewByAtMost(n, textBytes uint64) {
+	c.grew(0, n, textBytes)
+	c.least = max(c.least, 1)
+}
+
+// contains reports whether a member or field is known to exist.
+func (c *collection) contains(member []byte) bool {
+	_, known := c.members[string(member)]
+	return known
 }
 
 // shrank records that elements were removed: between least and most of them.

@@ -16,15 +16,10 @@ const (
 )
 
 // combine stores a combination of sets or sorted sets in the command's first
-// key. Scores of the same member are added.
-func (s *Keyspace) combine(c *Command, kind rdb.Kind, how combination, sources [][]byte) {
-	s.combineScored(c, kind, how, sources, nil, "SUM")
-}
-
-// combineScored does the same as combine, but first multiplies the scores of
-// each source by its weight. aggregate names the function that joins the scores
-// of a member: SUM, MIN or MAX. If weights is nil, all weights are 1.
-func (s *Keyspace) combineScored(c *Command, kind rdb.Kind, how combination, sources [][]byte, weights []float64, aggregate string) {
+// key. It multiplies the scores of each source by its weight; if weights is nil,
+// all weights are 1. aggregate names the function that joins the scores of a
+// member: MIN, MAX, or otherwise their sum.
+func (s *Keyspace) combine(c *Command, kind rdb.Kind, how combination, sources [][]byte, weights []float64, aggregate string) {
 	parts := make([]*collection, len(sources))
 	exact := true
 	for i, name := range sources {

@@ -96,16 +96,16 @@ func (s *Keyspace) assume(name []byte, k keyspec.Key) {
 	switch e := k.Effect; {
 	case !e.Has(keyspec.Writes):
 	case e.Has(keyspec.Removes):
-		s.remove(s.at, name)
+		s.remove(s.selected, name)
 	case e.Has(keyspec.Present):
 		if !there || now.kind != k.Kind && k.Kind != rdb.None {
-			s.put(s.at, name, key{kind: k.Kind})
+			s.put(s.selected, name, key{kind: k.Kind})
 		}
 	case e.Has(keyspec.MayRemove):
 		if !there && k.Kind != rdb.None {
 			return // the command only removes elements, and there are none
 		}
 		now.unsure = true
-		s.put(s.at, name, now)
+		s.put(s.selected, name, now)
 	}
 }

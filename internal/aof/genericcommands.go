@@ -6,9 +6,9 @@ import (
 )
 
 var genericCommands = map[string]handler{
-	"SELECT":         {2, func(s *Keyspace, c *Command) { s.at = c.number(1, s.at) }},
+	"SELECT":         {2, func(s *Keyspace, c *Command) { s.selected = c.number(1, s.selected) }},
 	"FLUSHALL":       {1, (*Keyspace).flushAll},
-	"FLUSHDB":        {1, func(s *Keyspace, c *Command) { s.flush(s.at) }},
+	"FLUSHDB":        {1, func(s *Keyspace, c *Command) { s.flush(s.selected) }},
 	"SWAPDB":         {3, (*Keyspace).swap},
 	"DEL":            {2, (*Keyspace).delete},
 	"UNLINK":         {2, (*Keyspace).delete},
@@ -43,33 +43,33 @@ func (s *Keyspace) swap(c *Command) {
 
 func (s *Keyspace) delete(c *Command) {
 	for _, name := range c.Args[1:] {
-		s.remove(s.at, name)
+		s.remove(s.selected, name)
 	}
 }
 
 func (s *Keyspace) rename(c *Command) {
 	from, to := c.Args[1], c.Args[2]
 	k, there := s.source(from)
-	if !there || string(from) == string(to) || c.is(0, "RENAMENX") && s.taken(s.at, to) {
+	if !there || string(from) == string(to) || c.is(0, "RENAMENX") && s.taken(s.selected, to) {
 		return
 	}
-	s.drop(s.at, from)
-	s.put(s.at, to, k)
+	s.drop(s.selected, from)
+	s.put(s.selected, to, k)
 }
 
 func (s *Keyspace) moveKey(c *Command) {
-	name, to := c.Args[1], c.number(2, s.at)
+	name, to := c.Args[1], c.number(2, s.selected)
 	k, there := s.source(name)
-	if !there || to == s.at || s.taken(to, name) {
+	if !there || to == s.selected || s.taken(to, name) {
 		return
 	}
-	s.drop(s.at, name)
+	s.drop(s.selected, name)
 	s.put(to, name, k)
 }
 
 // copyKey applies COPY source destination [DB number] [REPLACE].
 func (s *Keyspace) copyKey(c *Command) {
-	to := s.at
+	to := s.selected
 	if at := c.option(3, "DB"); at > 0 {
 		to = c.number(at+1, to)
 	}
@@ -85,7 +85,7 @@ func (s *Keyspace) copyKey(c *Command) {
 // type.
 func (s *Keyspace) restore(c *Command) {
 	e, t, version, value := rdb.SkimDump(c.Args[3], len(c.Args[1]))
-	s.put(s.at, c.Args[1], s.loaded(&e, t, version, value))
+	s.put(s.selected, c.Args[1], s.loaded(&e, t, version, value))
 }
 
 // sort applies SORT key … STORE destination, whose result is a list.
@@ -139,10 +139,10 @@ func (s *Keyspace) store(name []byte, kind rdb.Kind, result *collection) {
 		result.least = max(result.least, 1)
 	}
 	if result.most == 0 {
-		s.remove(s.at, name)
+		s.remove(s.selected, name)
 		return
 	}
-	s.put(s.at, name, key{value: result, kind: kind})
+	s.put(s.selected, name, key{value: result, kind: kind})
 }
 
 // flushSlot applies CLUSTER FLUSHSLOT slot, which Valkey logs.
@@ -161,7 +161,7 @@ func (s *Keyspace) trimSlots(c *Command) {
 }
 
 // emptySlots marks slots whose keys the server has deleted. sweep removes the
-// keys of all these slots before the next command. To remove them slot by slot
+// keys of all these slots before the next command. Removing them slot by slot
 // would be slow, because a log may name thousands of slots and each search goes
 // through all keys.
 func (s *Keyspace) emptySlots(first, last int) {

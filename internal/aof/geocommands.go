@@ -1,7 +1,8 @@
 package aof
 
 import (
-	"slices"
+	"sort"
+	"strings"
 
 	"slotbench/internal/geo"
 	"slotbench/internal/rdb"
@@ -19,7 +20,7 @@ func (s *Keyspace) addPlaces(c *Command) {
 	flags, from := c.flags(2, "NX XX CH")
 	for i := from; i+2 < len(c.Args); i += 3 {
 		z := s.existing(c.Args[1], rdb.SortedSet)
-		there := z != nil && z.members != nil && contains(z, c.Args[i+2])
+		there := z != nil && z.contains(c.Args[i+2])
 		if flags["NX"] && there || flags["XX"] && !there {
 			continue
 		}
@@ -29,8 +30,8 @@ func (s *Keyspace) addPlaces(c *Command) {
 
 var unitMetres = map[string]float64{"m": 1, "km": 1000, "ft": 0.3048, "mi": 1609.34}
 
-// nearness holds the arguments of a search for places.
-type nearness struct {
+// geoQuery holds the arguments of a search for places.
+type geoQuery struct {
 	area      geo.Area
 	count     int  // largest number of results; 0 means all
 	any       bool // whether the results may be any places in the area, not only the nearest
@@ -40,7 +41,7 @@ type nearness struct {
 // storeNear applies GEOSEARCHSTORE destination source FROMMEMBER|FROMLONLAT …
 // BYRADIUS|BYBOX … [COUNT count [ANY]] [STOREDIST].
 func (s *Keyspace) storeNear(c *Command) {
-	n, known := nearness{}, false
+	n, known := geoQuery{}, false
 	for i := 3; i+1 < len(c.Args); i++ {
 		switch {
 		case c.is(i, "FROMMEMBER"):
@@ -50,11 +51,11 @@ func (s *Keyspace) storeNear(c *Command) {
 			n.area.Centre, known = geo.Place{Longitude: score(c.Args[i+1]), Latitude: score(c.Args[i+2])}, true
 			i += 2
 		case c.is(i, "BYRADIUS") && i+2 < len(c.Args):
-			n.area.Unit = unitMetres[string(appendLower(nil, c.Args[i+2]))]
+			n.area.Unit = unitMetres[strings.ToLower(string(c.Args[i+2]))]
 			n.area.Radius = score(c.Args[i+1])
 			i += 2
 		case c.is(i, "BYBOX") && i+3 < len(c.Args):
-			n.area.Unit = unitMetres[string(appendLower(nil, c.Args[i+3]))]
+			n.area.Unit = unitMetres[strings.ToLower(string(c.Args[i+3]))]
 			n.area.Box, n.area.Width, n.area.Height = true, score(c.Args[i+1]), score(c.Args[i+2])
 			i += 3
 		case c.is(i, "COUNT"):
@@ -63,14 +64,14 @@ func (s *Keyspace) storeNear(c *Command) {
 		}
 	}
 	n.any, n.distances = c.option(3, "ANY") > 0, c.option(3, "STOREDIST") > 0
-	s.storePlaces(c.Args[2], c.Args[1], &n, known && n.area.Unit > 0 && n.area.Centre.Valid())
+	s.storePlaces(c.Args[2], c.Args[1], &n, known)
 }
 
 // storeRadius applies GEORADIUS key longitude latitude radius unit …
 // STORE|STOREDIST destination. It also applies GEORADIUSBYMEMBER, which has a
 // member in place of the coordinates.
 func (s *Keyspace) storeRadius(c *Command) {
-	var n nearness
+	var n geoQuery
 	known, at := true, 4
 	if c.is(0, "GEORADIUSBYMEMBER") {
 		n.area.Centre, known = s.placeOfMember(c.Args[1], c.Args[2])
@@ -78,7 +79,7 @@ func (s *Keyspace) storeRadius(c *Command) {
 	} else {
 		n.area.Centre = geo.Place{Longitude: score(c.Args[2]), Latitude: score(c.Args[3])}
 	}
-	n.area.Unit = unitMetres[string(appendLower(nil, c.Args[at+1]))]
+	n.area.Unit = unitMetres[strings.ToLower(string(c.Args[at+1]))]
 	n.area.Radius = score(c.Args[at])
 	if i := c.option(at+2, "COUNT"); i > 0 {
 		n.count = c.number(i+1, 0)
@@ -87,7 +88,7 @@ func (s *Keyspace) storeRadius(c *Command) {
 	for _, word := range []string{"STORE", "STOREDIST"} {
 		if i := c.option(at+2, word); i > 0 && i+1 < len(c.Args) {
 			n.distances = word == "STOREDIST"
-			s.storePlaces(c.Args[1], c.Args[i+1], &n, known && n.area.Unit > 0 && n.area.Centre.Valid())
+			s.storePlaces(c.Args[1], c.Args[i+1], &n, known)
 		}
 	}
 }
@@ -100,8 +101,9 @@ func (s *Keyspace) placeOfMember(name, member []byte) (p geo.Place, known bool) 
 // storePlaces stores the places of one key that are within the searched area in
 // another key. If the places or the distances are unknown, it only records how
 // many places there can be.
-func (s *Keyspace) storePlaces(source, to []byte, n *nearness, known bool) {
+func (s *Keyspace) storePlaces(source, to []byte, n *geoQuery, known bool) {
 	all := s.collection(source)
+	known = known && n.area.Unit > 0 && n.area.Centre.Valid()
 	if all.most > 0 && (!known || all.members == nil || n.any) {
 		s.store(to, rdb.SortedSet, &collection{most: all.most, textBytes: all.textBytes, texts: true})
 		return
@@ -117,12 +119,7 @@ func (s *Keyspace) storePlaces(source, to []byte, n *nearness, known bool) {
 		}
 	}
 	if n.count > 0 && n.count < len(near) {
-		slices.SortFunc(near, func(a, b scored) int {
-			if before(a, b) {
-				return -1
-			}
-			return 1
-		})
+		sort.Slice(near, func(i, j int) bool { return before(near[i], near[j]) })
 		near = near[:n.count]
 	}
 	result := newCollection(rdb.SortedSet)
@@ -134,14 +131,4 @@ func (s *Keyspace) storePlaces(source, to []byte, n *nearness, known bool) {
 		s.addMember(result, []byte(m.member), score)
 	}
 	s.store(to, rdb.SortedSet, result)
-}
-
-func appendLower(dst, text []byte) []byte {
-	for _, b := range text {
-		if 'A' <= b && b <= 'Z' {
-			b += 'a' - 'A'
-		}
-		dst = append(dst, b)
-	}
-	return dst
 }

@@ -22,13 +22,8 @@ var hashCommands = map[string]handler{
 // value.
 func (s *Keyspace) setFields(c *Command, from, to int) {
 	h := s.change(c.Args[1], rdb.Hash)
-	if h.members == nil { // each field may be new or not
-		n := uint64((to - from) / 2)
-		least := uint64(0)
-		if h.least == 0 {
-			least = 1
-		}
-		h.grew(least, n, 0)
+	if h.members == nil {
+		h.grewByAtMost(uint64((to-from)/2), 0)
 		return
 	}
 	for i := from; i+1 < to; i += 2 {
@@ -39,22 +34,18 @@ func (s *Keyspace) setFields(c *Command, from, to int) {
 		}
 		if old, known := h.members[string(c.Args[i])]; known {
 			h.textBytes -= min(h.textBytes, uint64(old))
-			h.note(nil, length)
 		} else {
-			h.note(nil, length)
 			h.note(nil, c.length(i))
 		}
+		h.note(nil, length)
 		s.set(h, c.Args[i], float64(length))
 	}
 }
 
 func (s *Keyspace) setNewField(c *Command) {
-	if h := s.existing(c.Args[1], rdb.Hash); h != nil && h.members != nil {
-		if _, known := h.members[string(c.Args[2])]; known {
-			return
-		}
+	if h := s.existing(c.Args[1], rdb.Hash); h == nil || !h.contains(c.Args[2]) {
+		s.setFields(c, 2, 4)
 	}
-	s.setFields(c, 2, 4)
 }
 
 // setExpiringFields applies HSETEX key … FIELDS count field value …
@@ -70,7 +61,7 @@ func (s *Keyspace) take(name []byte, kind rdb.Kind, members [][]byte) {
 	if h == nil {
 		return
 	}
-	if h.members == nil { // logged commands removed at least one element
+	if h.members == nil { // a logged command has removed at least one element
 		h.shrank(1, uint64(len(members)))
 	} else {
 		for _, member := range members {

@@ -35,18 +35,18 @@ const (
 //	load.go        values from dumps and from RESTORE
 //	do.go          the table of commands; *commands.go contain their effects
 type Keyspace struct {
-	dbs map[int]database
-	at  int // the selected database
+	dbs      map[int]database
+	selected int // number of the selected database
 
-	keys, keyBytes int
-	elementBytes   int
-	mostKeys       int // MaxKeys, or less in tests
-	mostElements   int
-	missed         bool
-	emptied        []bool // slots whose keys sweep will remove; nil if there are none
-	estimator      *rdb.Estimator
-	seed           maphash.Seed
-	found          []keyspec.Key // the keys of the present command; reused
+	keys, keyBytes  int
+	elementBytes    int
+	maxKeys         int // MaxKeys, or less in tests
+	maxElementBytes int
+	missed          bool
+	emptied         []bool // slots whose keys sweep will remove; nil if there are none
+	estimator       *rdb.Estimator
+	seed            maphash.Seed
+	found           []keyspec.Key // the keys of the present command; reused
 }
 
 // database holds the keys of a database by name.
@@ -71,13 +71,13 @@ func (k *key) mayBeGone() bool {
 // uses it, unless Server sets another version.
 func NewKeyspace() *Keyspace {
 	return &Keyspace{
-		dbs: map[int]database{}, mostKeys: MaxKeys, mostElements: MaxElementBytes,
+		dbs: map[int]database{}, maxKeys: MaxKeys, maxElementBytes: MaxElementBytes,
 		estimator: rdb.NewEstimator(rdb.Info{}, false), seed: maphash.MakeSeed(),
 	}
 }
 
 // Hold replaces the limit MaxElementBytes.
-func (s *Keyspace) Hold(elementBytes int) { s.mostElements = elementBytes }
+func (s *Keyspace) Hold(elementBytes int) { s.maxElementBytes = elementBytes }
 
 // Server sets the server that wrote the log. The memory of keys depends on its
 // version.
@@ -86,10 +86,10 @@ func (s *Keyspace) Server(info rdb.Info, cluster bool) {
 }
 
 // Select selects the database for the following commands.
-func (s *Keyspace) Select(db int) { s.at = db }
+func (s *Keyspace) Select(db int) { s.selected = db }
 
 // DB returns the selected database.
-func (s *Keyspace) DB() int { return s.at }
+func (s *Keyspace) DB() int { return s.selected }
 
 // Missed reports whether keys were ignored because of MaxKeys or MaxKeyBytes.
 func (s *Keyspace) Missed() bool { return s.missed }
@@ -139,7 +139,7 @@ func (s *Keyspace) db(number int) database {
 
 // find returns a key of the selected database.
 func (s *Keyspace) find(name []byte) (key, bool) {
-	k, there := s.dbs[s.at][string(name)]
+	k, there := s.dbs[s.selected][string(name)]
 	return k, there
 }
 
@@ -172,7 +172,7 @@ func (s *Keyspace) put(db int, name []byte, k key) {
 		if old.value != k.value {
 			s.forget(old.value)
 		}
-	case s.keys >= s.mostKeys || s.keyBytes+len(name) > MaxKeyBytes:
+	case s.keys >= s.maxKeys || s.keyBytes+len(name) > MaxKeyBytes:
 		s.missed = true
 		s.forget(k.value)
 		return
@@ -185,12 +185,10 @@ func (s *Keyspace) put(db int, name []byte, k key) {
 
 // remove removes a key and its value.
 func (s *Keyspace) remove(db int, name []byte) {
-	k, there := s.dbs[db][string(name)]
-	if !there {
-		return
+	if k, there := s.dbs[db][string(name)]; there {
+		s.forget(k.value)
+		s.drop(db, name)
 	}
-	s.forget(k.value)
-	s.drop(db, name)
 }
 
 // drop removes a key, but keeps its value, which another key has taken over.
@@ -217,13 +215,13 @@ func (s *Keyspace) change(name []byte, kind rdb.Kind) *collection {
 	if k, there := s.find(name); there && k.kind == kind && k.value != nil {
 		if k.unsure {
 			k.unsure = false
-			s.dbs[s.at][string(name)] = k
+			s.dbs[s.selected][string(name)] = k
 		}
 		k.value.dumped = 0
 		return k.value
 	}
 	c := newCollection(kind)
-	s.put(s.at, name, key{value: c, kind: kind})
+	s.put(s.selected, name, key{value: c, kind: kind})
 	return c
 }
 
@@ -241,7 +239,7 @@ func (s *Keyspace) existing(name []byte, kind rdb.Kind) *collection {
 // removeIfEmpty removes a key if its collection is empty.
 func (s *Keyspace) removeIfEmpty(name []byte) {
 	if k, there := s.find(name); there && k.value != nil && k.value.most == 0 && k.kind != rdb.Stream {
-		s.remove(s.at, name)
+		s.remove(s.selected, name)
 	}
 }
 

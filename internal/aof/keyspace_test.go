@@ -79,7 +79,7 @@ func TestBoundedElements(t *testing.T) {
 	if got := keysOf(s); got != "0:z=zset/20000" {
 		t.Errorf("left: %s", got)
 	}
-	s.mostKeys = 1
+	s.maxKeys = 1
 	if do(s, "SET other 1"); !s.Missed() {
 		t.Error("a key too many is not noticed")
 	}

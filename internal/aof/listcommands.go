@@ -73,8 +73,8 @@ func (s *Keyspace) trim(c *Command) {
 		}
 		return
 	}
-	from, to := span(c.number(2, 0), c.number(3, -1), int(l.most))
 	n := int(l.most)
+	from, to := span(c.number(2, 0), c.number(3, -1), n)
 	s.pop(c.Args[1], n-to, false)
 	s.pop(c.Args[1], min(from, to), true)
 }
@@ -132,14 +132,17 @@ func (s *Keyspace) setElement(c *Command) {
 // insertElement applies LINSERT key BEFORE|AFTER pivot element.
 func (s *Keyspace) insertElement(c *Command) {
 	l := s.existing(c.Args[1], rdb.List)
-	if l == nil || l.list != nil && !l.list.insert(s.hash(c.Args[3]), s.hash(c.Args[4]), c.is(2, "AFTER")) {
+	if l == nil {
 		return
+	}
+	if l.list != nil {
+		if !l.list.insert(s.hash(c.Args[3]), s.hash(c.Args[4]), c.is(2, "AFTER")) {
+			return
+		}
+		s.addMemory(l, listedBytes)
 	}
 	l.note(c.Args[4], c.length(4))
 	l.grew(1, 1, 0)
-	if l.list != nil {
-		s.addMemory(l, listedBytes)
-	}
 }
 
 func (s *Keyspace) moveElement(c *Command, fromLeft, toLeft bool) {
@@ -154,7 +157,7 @@ func (s *Keyspace) moveElement(c *Command, fromLeft, toLeft bool) {
 	size := from.textBytes / max(from.most, 1)
 	s.pop(c.Args[1], 1, fromLeft)
 	to := s.change(c.Args[2], rdb.List)
-	if !known && to.list != nil {
+	if !known {
 		s.stopTracking(to)
 	}
 	to.textBytes, to.large, to.texts = to.textBytes+size, to.large || from.large, to.texts || from.texts

@@ -11,38 +11,28 @@ func (s *Keyspace) Load(e *rdb.Entry, t rdb.Type, version uint16, value []byte) 
 
 // loaded returns a key with a value from a dump.
 func (s *Keyspace) loaded(e *rdb.Entry, t rdb.Type, version uint16, value []byte) key {
-	k := key{kind: e.Kind}
-	switch e.Kind {
-	case rdb.String:
-		k.length, k.integer = e.TextBytes, e.Encoding == rdb.EncodingInt
-		return k
-	case rdb.List, rdb.Set, rdb.SortedSet, rdb.Hash:
-		k.value = newCollection(e.Kind)
-		r := reader{s: s, c: k.value, kind: e.Kind}
-		if value != nil {
-			_, _, err := rdb.Walk(&r, t, version, value)
-			if err == nil && k.value.most == e.Elements && r.text == nil {
-				break
-			}
-		}
-		s.stopTracking(k.value)
-		*k.value = collection{large: k.value.large, texts: k.value.texts, textBytes: k.value.textBytes}
-		fallthrough
-	default:
-		if k.value == nil {
-			k.value = &collection{}
-		}
-		k.value.least, k.value.most = e.Elements, e.Elements
-		if k.value.textBytes == 0 {
-			k.value.textBytes, k.value.texts = e.MemoryBytes/2, true
+	if e.Kind == rdb.String {
+		return key{kind: e.Kind, length: e.TextBytes, integer: e.Encoding == rdb.EncodingInt}
+	}
+	c, complete := newCollection(e.Kind), false
+	if value != nil && (c.members != nil || c.list != nil) {
+		r := loader{s: s, c: c, kind: e.Kind}
+		_, _, err := rdb.Walk(&r, t, version, value)
+		complete = err == nil && c.most == e.Elements && r.text == nil
+	}
+	if !complete {
+		s.stopTracking(c)
+		c.least, c.most = e.Elements, e.Elements
+		if c.textBytes == 0 {
+			c.textBytes, c.texts = e.MemoryBytes/2, true
 		}
 	}
-	k.value.dumped = e.MemoryBytes
-	return k
+	c.dumped = e.MemoryBytes
+	return key{kind: e.Kind, value: c}
 }
 
-// reader adds the elements of a dumped value to a collection.
-type reader struct {
+// loader adds the elements of a dumped value to a collection.
+type loader struct {
 	s    *Keyspace
 	c    *collection
 	kind rdb.Kind
@@ -50,7 +40,7 @@ type reader struct {
 }
 
 // Text adds an element, or a part of one: a member, a field or a value.
-func (r *reader) Text(text []byte) {
+func (r *loader) Text(text []byte) {
 	r.c.note(text, uint64(len(text)))
 	switch {
 	case r.kind == rdb.List:
@@ -67,7 +57,7 @@ func (r *reader) Text(text []byte) {
 }
 
 // Score sets the score of the last member.
-func (r *reader) Score(score float64) {
+func (r *loader) Score(score float64) {
 	if r.c.members != nil {
 		r.s.set(r.c, r.text, score)
 	}

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 
 	"slotbench/internal/resp"
 )
@@ -120,7 +121,7 @@ func parseLine(line []byte) (f File, err error) {
 // CheckName returns an error unless name is the name of a file directly in the
 // folder.
 func CheckName(name string) error {
-	if name == "" || name == "." || name == ".." || filepath.Base(name) != name || bytes.ContainsAny([]byte(name), `/\`) {
+	if name == "" || name == "." || name == ".." || filepath.Base(name) != name || strings.ContainsAny(name, `/\`) {
 		return fmt.Errorf("%q: want the name of a file, without a folder", name)
 	}
 	return nil
@@ -165,27 +166,88 @@ func (m Manifest) Live() []File {
 
 // Append appends the manifest's text as Redis writes it.
 func (m Manifest) Append(dst []byte) []byte {
+	files := slices.Concat(m.History, m.Increments)
 	if m.Base.Name != "" {
-		dst = m.Base.append(dst)
+		files = slices.Insert(files, 0, m.Base)
 	}
-	for _, f := range slices.Concat(m.History, m.Increments) {
-		dst = f.append(dst)
+	for _, f := range files {
+		name := []byte(f.Name)
+		if slices.ContainsFunc(name, needsQuotes) {
+			name = resp.AppendQuoted(nil, name)
+		}
+		dst = fmt.Appendf(dst, "file %s seq %d type %c\n", name, f.Seq, f.Kind)
 	}
 	return dst
 }
 
-func (f File) append(dst []byte) []byte {
-	dst = append(dst, "file "...)
-	if plain(f.Name) {
-		dst = append(dst, f.Name...)
-	} else {
-		dst = resp.AppendQuoted(dst, []byte(f.Name))
-	}
-	dst = strconv.AppendInt(append(dst, " seq "...), f.Seq, 10)
-	return append(dst, " type "+string(rune(f.Kind))+"\n"...)
+// needsQuotes reports whether a name with this byte must be in quotes.
+func needsQuotes(b byte) bool { return b <= ' ' || b > '~' || b == '"' || b == '\'' || b == '\\' }
+
+// WithIncrement adds a new increment at the end and returns the changed
+// manifest and the increment. Its file name starts with appendFilename.
+func (m Manifest) WithIncrement(appendFilename string) (Manifest, File) {
+	f := m.next(m.incrementSeq(), func(seq int64) string { return fmt.Sprintf("%s.%d.incr.aof", appendFilename, seq) })
+	f.Kind = Increment
+	m.Increments = append(slices.Clip(m.Increments), f)
+	return m, f
 }
 
-// plain reports whether a name needs no quotes.
-func plain(name string) bool {
-	return !slices.ContainsFunc([]byte(name), func(b byte) bool { return b <= ' ' || b > '~' || b == '"' || b == '\'' || b == '\\' })
+// next returns the file that follows number last. It skips numbers whose names
+// belong to files of the history, since these still exist.
+func (m Manifest) next(last int64, name func(seq int64) string) File {
+	for seq := last + 1; ; seq++ {
+		if !slices.ContainsFunc(m.History, func(old File) bool { return old.Name == name(seq) }) {
+			return File{Name: name(seq), Seq: seq}
+		}
+	}
+}
+
+// BaseFormat is the format of a base file, which is also the extension of its
+// name.
+type BaseFormat string
+
+// The formats of a base file.
+const (
+	RDB      BaseFormat = "rdb"
+	Commands BaseFormat = "aof"
+)
+
+// WithBase puts a new base file into the manifest, and returns both. before is
+// the number of the first increment that follows the new base. The old base and
+// all earlier increments become history.
+func (m Manifest) WithBase(appendFilename string, format BaseFormat, before int64) (Manifest, File) {
+	f := m.next(m.Base.Seq, func(seq int64) string { return fmt.Sprintf("%s.%d.base.%s", appendFilename, seq, format) })
+	f.Kind = Base
+	history := slices.Clone(m.History)
+	retire := func(f File) { f.Kind = History; history = append(history, f) }
+	if m.Base.Name != "" {
+		retire(m.Base)
+	}
+	var after []File
+	for _, increment := range m.Increments {
+		if increment.Seq < before {
+			retire(increment)
+		} else {
+			after = append(after, increment)
+		}
+	}
+	return Manifest{Base: f, History: history, Increments: after}, f
+}
+
+// WithoutHistory returns the manifest without the files that are to be deleted.
+func (m Manifest) WithoutHistory() Manifest {
+	m.History = nil
+	return m
+}
+
+// Upgraded returns the manifest for an append-only file of Redis 6 or older.
+// That is a single file, which becomes the base.
+func Upgraded(appendFilename string) Manifest {
+	return Manifest{Base: File{Name: appendFilename, Seq: 1, Kind: Base}}
+}
+
+// IsUpgrade reports whether the manifest equals the result of Upgraded. If an
+// upgrade was interrupted, the base file may not be in the folder yet.
+func (m Manifest) IsUpgrade(appendFilename string) bool {
+	return m.Base.Name == appendFilename && len(m.History)+len(m.Increments) == 0
 }

@@ -7,14 +7,14 @@ var setCommands = map[string]handler{
 	"SREM":        {3, func(s *Keyspace, c *Command) { s.take(c.Args[1], rdb.Set, c.Args[2:]) }},
 	"SPOP":        {2, (*Keyspace).popMembers},
 	"SMOVE":       {4, (*Keyspace).moveMember},
-	"SINTERSTORE": {3, func(s *Keyspace, c *Command) { s.combine(c, rdb.Set, intersection, c.Args[2:]) }},
-	"SUNIONSTORE": {3, func(s *Keyspace, c *Command) { s.combine(c, rdb.Set, union, c.Args[2:]) }},
-	"SDIFFSTORE":  {3, func(s *Keyspace, c *Command) { s.combine(c, rdb.Set, difference, c.Args[2:]) }},
+	"SINTERSTORE": {3, func(s *Keyspace, c *Command) { s.combine(c, rdb.Set, intersection, c.Args[2:], nil, "SUM") }},
+	"SUNIONSTORE": {3, func(s *Keyspace, c *Command) { s.combine(c, rdb.Set, union, c.Args[2:], nil, "SUM") }},
+	"SDIFFSTORE":  {3, func(s *Keyspace, c *Command) { s.combine(c, rdb.Set, difference, c.Args[2:], nil, "SUM") }},
 }
 
 func (s *Keyspace) addMembers(c *Command) {
 	m := s.change(c.Args[1], rdb.Set)
-	if m.members == nil { // logged commands removed at least one member
+	if m.members == nil { // a logged command has added at least one member
 		m.grew(1, uint64(len(c.Args)-2), c.length(2))
 		return
 	}
@@ -39,22 +39,15 @@ func (s *Keyspace) popMembers(c *Command) {
 		return
 	}
 	n := uint64(max(c.number(2, 1), 0))
-	if m.members != nil {
-		s.stopTracking(m) // the removed members are unknown
-	}
+	s.stopTracking(m) // the removed members are unknown
 	m.shrank(n, n)
 	s.removeIfEmpty(c.Args[1])
 }
 
 func (s *Keyspace) moveMember(c *Command) {
-	if m := s.existing(c.Args[1], rdb.Set); m == nil || m.members != nil && !contains(m, c.Args[3]) {
+	if m := s.existing(c.Args[1], rdb.Set); m == nil || m.members != nil && !m.contains(c.Args[3]) {
 		return
 	}
 	s.take(c.Args[1], rdb.Set, c.Args[3:4])
 	s.addMember(s.change(c.Args[2], rdb.Set), c.Args[3], 0)
-}
-
-func contains(m *collection, member []byte) bool {
-	_, known := m.members[string(member)]
-	return known
 }

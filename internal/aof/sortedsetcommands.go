@@ -3,6 +3,7 @@ package aof
 import (
 	"math"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 
@@ -73,12 +74,8 @@ func (c *Command) flags(at int, known string) (set map[string]bool, next int) {
 // setScore sets the score of a member, or adds value to it if add is true.
 func (s *Keyspace) setScore(name, member []byte, value float64, add bool) {
 	z := s.change(name, rdb.SortedSet)
-	if z.members == nil { // the member may be new or not
-		least := uint64(0)
-		if z.least == 0 {
-			least = 1
-		}
-		z.grew(least, 1, uint64(len(member)))
+	if z.members == nil {
+		z.grewByAtMost(1, uint64(len(member)))
 		return
 	}
 	if add {
@@ -90,8 +87,7 @@ func (s *Keyspace) setScore(name, member []byte, value float64, add bool) {
 // selection is a range of a sorted set's members, given as ranks, scores or
 // texts.
 type selection struct {
-	// find returns the positions of the selected members: from the first
-	// one up to, but not including, to.
+	// find returns the positions [from, to) of the selected members.
 	find func(s *Keyspace, z *collection) (from, to int)
 	// byNumber also returns these positions, for a sorted set whose n
 	// members are unknown. It is nil if the positions depend on the
@@ -151,20 +147,12 @@ func outside(member, end string, above bool) bool {
 func between(below, above func(scored) bool) selection {
 	return selection{find: func(s *Keyspace, z *collection) (from, to int) {
 		order := s.ordered(z)
-		first := func(from int, is func(scored) bool) int { // binary search for the first member for which the condition is true
-			low, high := from, order.Len()
-			for low < high {
-				middle := (low + high) / 2
-				if m, _ := order.GetAt(middle); is(m) {
-					high = middle
-				} else {
-					low = middle + 1
-				}
-			}
-			return low
+		at := func(i int) scored {
+			m, _ := order.GetAt(i)
+			return m
 		}
-		from = first(0, func(m scored) bool { return !below(m) })
-		return from, first(from, above)
+		from = sort.Search(order.Len(), func(i int) bool { return !below(at(i)) })
+		return from, from + sort.Search(order.Len()-from, func(i int) bool { return above(at(from + i)) })
 	}}
 }
 
@@ -266,5 +254,5 @@ func (s *Keyspace) combineSorted(c *Command, how combination) {
 	if at := c.option(3+n, "AGGREGATE"); at > 0 && at+1 < len(c.Args) {
 		aggregate = strings.ToUpper(string(c.Args[at+1]))
 	}
-	s.combineScored(c, rdb.SortedSet, how, c.Args[3:3+n], weights, aggregate)
+	s.combine(c, rdb.SortedSet, how, c.Args[3:3+n], weights, aggregate)
 }

@@ -1,14 +1,16 @@
 package aof
 
 import (
+	"bytes"
 	"math"
+	"slices"
 
 	"slotbench/internal/rdb"
 )
 
 var streamCommands = map[string]handler{
 	"XADD":          {5, (*Keyspace).addEntry},
-	"XTRIM":         {4, func(s *Keyspace, c *Command) { s.trimEntries(c.Args[1], c.mostEntries(2, len(c.Args))) }},
+	"XTRIM":         {4, func(s *Keyspace, c *Command) { s.trimEntries(c.Args[1], c.maxLen(2, len(c.Args))) }},
 	"XDEL":          {3, func(s *Keyspace, c *Command) { s.deleteEntries(c.Args[1], len(c.Args)-2) }},
 	"XGROUP CREATE": {5, (*Keyspace).makeGroup},
 }
@@ -24,30 +26,23 @@ func (s *Keyspace) addEntry(c *Command) {
 		x.note(c.Args[i], c.length(i))
 	}
 	x.grew(1, 1, 0)
-	s.trimEntries(c.Args[1], c.mostEntries(2, fields))
+	s.trimEntries(c.Args[1], c.maxLen(2, fields))
 }
 
 // isStreamID reports whether an argument is the ID of an entry: two numbers
 // joined by a hyphen, or * if the server chose it.
 func isStreamID(text []byte) bool {
-	if string(text) == "*" {
-		return true
-	}
-	hyphens := 0
-	for i, b := range text {
-		switch {
-		case b == '-' && i > 0 && i < len(text)-1:
-			hyphens++
-		case b < '0' || b > '9':
-			return false
-		}
-	}
-	return hyphens == 1
+	millis, seq, _ := bytes.Cut(text, []byte{'-'})
+	return string(text) == "*" || isDigits(millis) && isDigits(seq)
 }
 
-// mostEntries returns the argument of MAXLEN, which limits the number of
-// entries. Without MAXLEN, it returns math.MaxInt.
-func (c *Command) mostEntries(from, to int) int {
+func isDigits(text []byte) bool {
+	return len(text) > 0 && !slices.ContainsFunc(text, func(b byte) bool { return b < '0' || b > '9' })
+}
+
+// maxLen returns the argument of MAXLEN, which limits the number of entries.
+// Without MAXLEN, it returns math.MaxInt.
+func (c *Command) maxLen(from, to int) int {
 	at := c.option(from, "MAXLEN")
 	if at == 0 || at+1 >= to {
 		return math.MaxInt

@@ -35,7 +35,7 @@ var stringCommands = map[string]handler{
 // setString sets a key to a value. name and value are positions of arguments.
 func (s *Keyspace) setString(c *Command, name, value int) {
 	_, isInteger := resp.ParseInt(c.Args[value])
-	s.put(s.at, c.Args[name], key{kind: rdb.String, length: c.length(value), integer: isInteger})
+	s.put(s.selected, c.Args[name], key{kind: rdb.String, length: c.length(value), integer: isInteger})
 }
 
 // setPairs sets the keys in Args[from:to]. Each key is followed by its value.
@@ -48,7 +48,7 @@ func (s *Keyspace) setPairs(c *Command, from, to int) {
 // setNew applies SETNX and MSETNX, which set all keys or none.
 func (s *Keyspace) setNew(c *Command) {
 	for i := 1; i < len(c.Args); i += 2 {
-		if s.taken(s.at, c.Args[i]) {
+		if s.taken(s.selected, c.Args[i]) {
 			return
 		}
 	}
@@ -62,7 +62,7 @@ func (s *Keyspace) lengthen(c *Command, to func(uint64) uint64) {
 	if k.kind != rdb.String {
 		k = key{}
 	}
-	s.put(s.at, c.Args[1], key{kind: rdb.String, length: to(k.length)})
+	s.put(s.selected, c.Args[1], key{kind: rdb.String, length: to(k.length)})
 }
 
 func atLeast(length int) func(uint64) uint64 {
@@ -81,7 +81,7 @@ func (s *Keyspace) count(c *Command) {
 	if !there || k.kind != rdb.String {
 		k = key{length: 1}
 	}
-	s.put(s.at, c.Args[1], key{kind: rdb.String, length: k.length, integer: true})
+	s.put(s.selected, c.Args[1], key{kind: rdb.String, length: k.length, integer: true})
 }
 
 // bitField applies BITFIELD key [SET type offset value | INCRBY …], which
@@ -122,10 +122,10 @@ func (s *Keyspace) bitOperation(c *Command) {
 		longest, unsure = max(longest, k.length), unsure || k.unsure
 	}
 	if longest == 0 {
-		s.remove(s.at, c.Args[2])
+		s.remove(s.selected, c.Args[2])
 		return
 	}
-	s.put(s.at, c.Args[2], key{kind: rdb.String, length: longest, unsure: unsure})
+	s.put(s.selected, c.Args[2], key{kind: rdb.String, length: longest, unsure: unsure})
 }
 
 // The sizes of a HyperLogLog in bytes: an empty one, each element of a sparse
@@ -153,5 +153,5 @@ func (s *Keyspace) mergeHyperLogLogs(c *Command) {
 		k, _ := s.find(name)
 		longest = max(longest, k.length)
 	}
-	s.put(s.at, c.Args[1], key{kind: rdb.String, length: longest})
+	s.put(s.selected, c.Args[1], key{kind: rdb.String, length: longest})
 }
