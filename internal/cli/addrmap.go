@@ -1,68 +1,68 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"strconv"
 	"strings"
+
+	"github.com/spf13/pflag"
 )
 
-// AddressMap maps the addresses that a cluster announces to those at which it
-// can be reached. They differ with NAT, port forwarding or containers. The zero
-// value changes nothing.
-type AddressMap struct {
-	addrs map[string]string // maps host:port to host:port
-	hosts map[string]string // maps a host to another, with the same port
+// AddressRules holds the values of --map. They map the addresses that a cluster
+// announces to those at which it can be reached, which differ with NAT, port
+// forwarding or containers. A rule has the form ANNOUNCED=REACHABLE. Each side
+// is a host or host:port. A rule for a host keeps the port.
+type AddressRules []string
+
+// Register adds the flag.
+func (m *AddressRules) Register(f *pflag.FlagSet, cluster string) {
+	f.StringArrayVar((*[]string)(m), "map", nil, "reach an address that "+cluster+" announces at another one, `announced=reachable`, each a host or host:port; may be repeated")
 }
 
-// ParseAddressMap parses rules of the form ANNOUNCED=REACHABLE. Each side is a
-// host or host:port. A rule for a host keeps the port.
-func ParseAddressMap(rules []string) (AddressMap, error) {
-	m := AddressMap{addrs: map[string]string{}, hosts: map[string]string{}}
-	for _, rule := range rules {
-		announced, reachable, ok := strings.Cut(rule, "=")
-		from, fromPort, errFrom := split(announced)
-		to, toPort, errTo := split(reachable)
+// Reach returns a function that translates an announced address (host:port), or
+// nil if there are no rules. A rule with the port takes precedence over one for
+// the host. Without a rule, an address stays the same.
+func (m AddressRules) Reach() (func(addr string) string, error) {
+	if len(m) == 0 {
+		return nil, nil
+	}
+	reachable := map[hostPort]hostPort{}
+	for _, rule := range m {
+		left, right, _ := strings.Cut(rule, "=")
+		from, to := parseHostPort(left), parseHostPort(right)
 		switch {
-		case !ok || errFrom != nil || errTo != nil || from == "" || to == "":
-			return AddressMap{}, fmt.Errorf("%q: want ANNOUNCED=REACHABLE, as 10.0.0.5=127.0.0.1 or 10.0.0.5:6379=127.0.0.1:7001", rule)
-		case (fromPort == "") != (toPort == ""):
-			return AddressMap{}, fmt.Errorf("%q: one side has a port and the other has none: want both or neither", rule)
-		case fromPort == "":
-			m.hosts[from] = to
-		default:
-			m.addrs[net.JoinHostPort(from, fromPort)] = net.JoinHostPort(to, toPort)
+		case from.host == "" || to.host == "":
+			return nil, fmt.Errorf("--map %q: want ANNOUNCED=REACHABLE, as 10.0.0.5=127.0.0.1 or 10.0.0.5:6379=127.0.0.1:7001", rule)
+		case (from.port == "") != (to.port == ""):
+			return nil, fmt.Errorf("--map %q: one side has a port and the other has none: want both or neither", rule)
 		}
+		reachable[from] = to
 	}
-	return m, nil
+	return func(addr string) string {
+		host, port, _ := net.SplitHostPort(addr) // no rule has the empty host of an invalid address
+		to := cmp.Or(reachable[hostPort{host, port}], reachable[hostPort{host, ""}])
+		if to.host == "" {
+			return addr
+		}
+		return net.JoinHostPort(to.host, cmp.Or(to.port, port))
+	}, nil
 }
 
-// split parses host or host:port. An IPv6 address with a port needs brackets.
-func split(text string) (host, port string, err error) {
+// hostPort is one side of a rule. Its port may be empty.
+type hostPort struct{ host, port string }
+
+// parseHostPort parses host or host:port. An IPv6 address with a port needs
+// brackets. For an invalid text, the host of the result is empty.
+func parseHostPort(text string) hostPort {
 	text = strings.TrimSpace(text)
-	if net.ParseIP(strings.Trim(text, "[]")) != nil || !strings.Contains(text, ":") {
-		return strings.Trim(text, "[]"), "", nil
+	if host := strings.Trim(text, "[]"); net.ParseIP(host) != nil || !strings.Contains(text, ":") {
+		return hostPort{host: host}
 	}
-	host, port, err = net.SplitHostPort(text)
-	if number, errPort := strconv.ParseUint(port, 10, 16); err == nil && (errPort != nil || number == 0) {
-		return "", "", fmt.Errorf("port %q", port)
+	host, port, _ := net.SplitHostPort(text) // an error leaves the port empty
+	if number, err := strconv.ParseUint(port, 10, 16); err != nil || number == 0 {
+		return hostPort{}
 	}
-	return host, port, err
-}
-
-// Reach returns the address at which an announced address (host:port) is
-// reached. A rule with the port takes precedence over one for the host. Without
-// a rule, the address stays the same.
-func (m AddressMap) Reach(addr string) string {
-	if to, ok := m.addrs[addr]; ok {
-		return to
-	}
-	host, port, err := net.SplitHostPort(addr)
-	if err != nil {
-		return addr
-	}
-	if to, ok := m.hosts[host]; ok {
-		return net.JoinHostPort(to, port)
-	}
-	return addr
+	return hostPort{host, port}
 }

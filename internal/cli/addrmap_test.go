@@ -2,11 +2,12 @@ package cli
 
 import (
 	"net"
+	"strings"
 	"testing"
 )
 
 func TestReach(t *testing.T) {
-	m, err := ParseAddressMap([]string{"10.0.0.5=127.0.0.1", "10.0.0.5:7000=127.0.0.2:17000", "redis-1=::1", "[fd00::1]:6379=gate:9001"})
+	reach, err := AddressRules{"10.0.0.5=127.0.0.1", "10.0.0.5:7000=127.0.0.2:17000", "redis-1=::1", "[fd00::1]:6379=gate:9001"}.Reach()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -16,21 +17,22 @@ func TestReach(t *testing.T) {
 		"redis-1:1":      "[::1]:1",
 		"[fd00::1]:6379": "gate:9001",
 		"[fd00::1]:6380": "[fd00::1]:6380",
+		"10.0.0.5":       "10.0.0.5",
 		"10.0.0.6:6379":  "10.0.0.6:6379",
 	} {
-		if got := m.Reach(addr); got != want {
+		if got := reach(addr); got != want {
 			t.Errorf("%s: %s, want %s", addr, got, want)
 		}
 	}
-	if got := (AddressMap{}).Reach("a:1"); got != "a:1" {
-		t.Errorf("without rules: %s", got)
+	if reach, err := AddressRules(nil).Reach(); reach != nil || err != nil {
+		t.Errorf("without rules: a function or an error (%v), want neither", err)
 	}
 }
 
-func TestFaults(t *testing.T) {
+func TestInvalidRules(t *testing.T) {
 	for _, rule := range []string{"", "a", "a=", "=b", "a:1=b", "a=b:1", "a:0=b:1", "a:x=b:1", "a:70000=b:1"} {
-		if _, err := ParseAddressMap([]string{rule}); err == nil {
-			t.Errorf("%q is accepted", rule)
+		if _, err := (AddressRules{rule}).Reach(); err == nil || !strings.HasPrefix(err.Error(), "--map ") {
+			t.Errorf("%q: %v, want an error that names the flag", rule, err)
 		}
 	}
 }
@@ -40,14 +42,14 @@ func FuzzReach(f *testing.F) {
 	f.Add("10.0.0.5=127.0.0.1", "10.0.0.5:1")
 	f.Add("[::1]:6=[::2]:7", "[::1]:6")
 	f.Fuzz(func(t *testing.T, rule, addr string) {
-		m, err := ParseAddressMap([]string{rule})
+		reach, err := AddressRules{rule}.Reach()
 		if err != nil {
 			return
 		}
 		if _, _, err := net.SplitHostPort(addr); err != nil {
 			return
 		}
-		if _, _, err := net.SplitHostPort(m.Reach(addr)); err != nil {
+		if _, _, err := net.SplitHostPort(reach(addr)); err != nil {
 			t.Errorf("%q, %q: %v", rule, addr, err)
 		}
 	})

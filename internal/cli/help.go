@@ -65,10 +65,18 @@ func AddHelp(root *cobra.Command, h Help) {
 		}
 		human.Page(out, text.String())
 	})
-	addHelpAll(root, &all)
+	eachCommand(root, func(cmd *cobra.Command) { addHelpAll(cmd, &all) })
 	if len(os.Args) > 1 && strings.HasPrefix(os.Args[1], cobra.ShellCompRequestCmd) {
-		plainUsage(root)
+		eachCommand(root, plainUsage)
 		complete(root, "format", formatsOf)
+	}
+}
+
+// eachCommand calls do for a command and for all commands below it.
+func eachCommand(cmd *cobra.Command, do func(*cobra.Command)) {
+	do(cmd)
+	for _, child := range cmd.Commands() {
+		eachCommand(child, do)
 	}
 }
 
@@ -76,9 +84,6 @@ func AddHelp(root *cobra.Command, h Help) {
 // A shell would show them in its completions.
 func plainUsage(cmd *cobra.Command) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Usage = strings.ReplaceAll(f.Usage, "`", "") })
-	for _, child := range cmd.Commands() {
-		plainUsage(child)
-	}
 }
 
 // Complete makes the shell suggest the values of an option, in every command
@@ -87,14 +92,13 @@ func Complete(root *cobra.Command, option string, values ...string) {
 	complete(root, option, func(*pflag.Flag) []string { return values })
 }
 
-func complete(cmd *cobra.Command, option string, values func(*pflag.Flag) []string) {
-	if f := cmd.Flags().Lookup(option); f != nil {
-		// This fails only if the option has completions already.
-		_ = cmd.RegisterFlagCompletionFunc(option, cobra.FixedCompletions(values(f), cobra.ShellCompDirectiveDefault))
-	}
-	for _, child := range cmd.Commands() {
-		complete(child, option, values)
-	}
+func complete(root *cobra.Command, option string, values func(*pflag.Flag) []string) {
+	eachCommand(root, func(cmd *cobra.Command) {
+		if f := cmd.Flags().Lookup(option); f != nil {
+			// This fails only if the option has completions already.
+			_ = cmd.RegisterFlagCompletionFunc(option, cobra.FixedCompletions(values(f), cobra.ShellCompDirectiveDefault))
+		}
+	})
 }
 
 // enumeration matches the separators between the values in a description.
@@ -137,9 +141,6 @@ func addHelpAll(cmd *cobra.Command, all *bool) {
 		cmd.Flags().Var(helpAll{cmd, all}, "help-all", "print the help with all options")
 		cmd.Flags().Lookup("help-all").NoOptDefVal = "true"
 	}
-	for _, child := range cmd.Commands() {
-		addHelpAll(child, all)
-	}
 }
 
 // write writes the short help of a command: what it does, examples, and its
@@ -159,11 +160,11 @@ func (h Help) write(w io.Writer, cmd *cobra.Command) {
 			}
 		}
 	}
-	unlisted := 0 // the number of options that this help leaves out
 	if !cmd.HasParent() {
 		fmt.Fprintf(w, "\nOptions of a command: %[1]s COMMAND --help. All options: %[1]s --help-all.\nThe manual, by topic: %[1]s help.\n", cmd.Name())
 		return
 	}
+	unlisted := 0 // the number of options that this help leaves out
 	for _, group := range append([]Group{{"Options", h.own(cmd)}}, h.Groups...) {
 		head := "\n" + group.Title + ":\n"
 		for _, name := range group.Flags {
@@ -221,7 +222,7 @@ func (h Help) option(f *pflag.Flag) string {
 	if text := h.Texts[f.Name]; text != "" && h.Shared.Lookup(f.Name) != nil {
 		usage = text
 	} else {
-		usage = beginning(usage, helpWidth-maxBriefName-len(after)) + after
+		usage = shorten(usage, helpWidth-maxBriefName-len(after)) + after
 	}
 	pad := strings.Repeat(" ", maxBriefName)
 	lines := human.Wrap(usage, helpWidth-maxBriefName)
@@ -240,17 +241,10 @@ func defaultOf(f *pflag.Flag) string {
 	return fmt.Sprintf(" (default %s)", f.DefValue)
 }
 
-// describe returns the name of an option's value, and its description with the
-// default.
-func describe(f *pflag.Flag) (value, usage string) {
-	value, usage = pflag.UnquoteUsage(f)
-	return value, usage + defaultOf(f)
-}
-
-// beginning shortens a description to width by removing remarks at its end. A
-// remark begins with a bracket or a semicolon. If the text without remarks is
-// still too wide, beginning returns it in full.
-func beginning(text string, width int) string {
+// shorten cuts a description to width by removing remarks at its end. A remark
+// begins with a bracket or a semicolon. If the text without remarks is still too
+// wide, shorten returns it in full.
+func shorten(text string, width int) string {
 	if displaywidth.String(text) <= width {
 		return text
 	}

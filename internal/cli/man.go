@@ -55,7 +55,7 @@ func AddMan(root *cobra.Command, misuse func(format string, args ...any) error) 
 // writeMan writes a man page for the program and one for each of its commands.
 func writeMan(root *cobra.Command, folder string, date time.Time) error {
 	root.DisableAutoGenTag = true
-	describeValues(root)
+	eachCommand(root, describeValues)
 	err := doc.GenManTree(root, &doc.GenManHeader{
 		Section: "1", Date: &date, Source: "slotbench " + process.Version(), Manual: "slotbench",
 	}, folder)
@@ -97,12 +97,9 @@ func describeValues(cmd *cobra.Command) {
 		if f.Value.Type() == "bool" {
 			return
 		}
-		name, usage := describe(f)
-		f.Usage, f.DefValue, f.Value = usage, name, described{f.Value}
+		name, usage := pflag.UnquoteUsage(f)
+		f.Usage, f.DefValue, f.Value = usage+defaultOf(f), name, described{f.Value}
 	})
-	for _, child := range cmd.Commands() {
-		describeValues(child)
-	}
 }
 
 // described changes the type of an option's value, because man pages show the

@@ -28,7 +28,8 @@ func Interruptible(ctx context.Context, cause func(os.Signal) error, again func(
 		signal.Notify(signals, syscall.SIGHUP)
 	}
 	go func() {
-		for first := (time.Time{}); ; {
+		var first time.Time
+		for {
 			select {
 			case <-done:
 				return

@@ -15,20 +15,16 @@ var colours = regexp.MustCompile(`\x1b\[[0-9;]*m`)
 
 // checkedNode matches the first line about a node in the output of redis-cli
 // --cluster check: M for a primary or S for a replica, the id, and the address.
-var checkedNode = regexp.MustCompile(`^([MS]): ([0-9a-f]+) (\S+:\d+)`)
+var checkedNode = regexp.MustCompile(`(?m)^([MS]): ([0-9a-f]+) (\S+:\d+)`)
 
 // checkedSum matches the line about a primary at the start of this output.
 var checkedSum = regexp.MustCompile(`(?m)^\S+:\d+ \([0-9a-f]+\.\.\.\) -> \d+ keys \| \d+ slots \|`)
 
-// looksCheck reports whether a text looks like output of redis-cli --cluster.
-func looksCheck(text []byte) bool {
+// looksLikeCheck reports whether a text looks like output of redis-cli
+// --cluster.
+func looksLikeCheck(text []byte) bool {
 	plain := colours.ReplaceAll(text, nil)
-	for line := range strings.Lines(string(plain)) {
-		if checkedNode.MatchString(line) {
-			return true
-		}
-	}
-	return checkedSum.Match(plain)
+	return checkedNode.Match(plain) || checkedSum.Match(plain)
 }
 
 // checkBegins is the line after which redis-cli shows the present state of the
@@ -66,14 +62,9 @@ func parseCheck(text []byte) (*slot.Topology, error) {
 			continue
 		}
 		slots, _, _ = strings.Cut(slots, " (")
-		for word := range strings.SplitSeq(slots, ",") {
-			word = strings.Trim(word, "[] ")
-			if word == "" {
-				continue
-			}
-			if err := b.own(word, at); err != nil {
-				return nil, fmt.Errorf("%s: %w", b.nodes[at].Addr(), err)
-			}
+		words := strings.FieldsFunc(slots, func(r rune) bool { return strings.ContainsRune(",[] ", r) })
+		if err := b.own(at, words...); err != nil {
+			return nil, fmt.Errorf("%s: %w", b.nodes[at].Addr(), err)
 		}
 	}
 	if len(b.nodes) == 0 {

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"slotbench/internal/slot"
@@ -27,7 +29,7 @@ type cloudShard struct {
 // defaultPort is the port of shards without a port in the output.
 const defaultPort = 6379
 
-func looksCloud(text []byte) bool {
+func looksLikeCloud(text []byte) bool {
 	return (text[0] == '{' || text[0] == '[') && (bytes.Contains(text, []byte(`"Slots"`)) || bytes.Contains(text, []byte(`"Clusters"`)))
 }
 
@@ -47,17 +49,16 @@ func parseCloud(text []byte) (*slot.Topology, error) {
 func (b *builder) shards(value json.RawMessage) error {
 	var list []json.RawMessage
 	var object map[string]json.RawMessage
-	if value[0] == '[' {
-		if err := json.Unmarshal(value, &list); err != nil {
-			return fmt.Errorf("JSON: %w", err)
-		}
-	} else if value[0] == '{' {
-		if err := json.Unmarshal(value, &object); err != nil {
-			return fmt.Errorf("JSON: %w", err)
-		}
+	var err error
+	switch value[0] {
+	case '[':
+		err = json.Unmarshal(value, &list)
+	case '{':
+		err = json.Unmarshal(value, &object)
+		list = slices.Collect(maps.Values(object))
 	}
-	for _, inner := range object {
-		list = append(list, inner)
+	if err != nil {
+		return fmt.Errorf("JSON: %w", err)
 	}
 	if object["Slots"] == nil {
 		for _, inner := range list {
@@ -78,11 +79,9 @@ func (b *builder) shards(value json.RawMessage) error {
 	if _, known := b.index[n.ID]; known || n.ID == "" {
 		return fmt.Errorf("shard %q occurs twice or has no name: want the shards of one cluster", n.ID)
 	}
-	at := b.node(n)
-	for part := range strings.FieldsFuncSeq(s.Slots, func(r rune) bool { return r == ',' || r == ' ' }) {
-		if err := b.own(part, at); err != nil {
-			return fmt.Errorf("shard %s: %w", n.ID, err)
-		}
+	words := strings.FieldsFunc(s.Slots, func(r rune) bool { return r == ',' || r == ' ' })
+	if err := b.own(b.node(n), words...); err != nil {
+		return fmt.Errorf("shard %s: %w", n.ID, err)
 	}
 	return nil
 }

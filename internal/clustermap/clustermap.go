@@ -39,22 +39,19 @@ const (
 func Parse(text []byte) (*slot.Topology, Form, error) {
 	text = unpack.DecodeText(text)
 	trimmed := nodesText(text)
-	if len(trimmed) == 0 {
+	switch {
+	case len(trimmed) == 0:
 		return nil, "", errNoTopology
-	}
-	if looksNodes(trimmed) {
+	case looksLikeNodes(trimmed):
 		t, err := parseNodes(trimmed)
 		return t, Nodes, err
-	}
-	if looksCheck(trimmed) {
+	case looksLikeCheck(trimmed):
 		t, err := parseCheck(trimmed)
 		return t, Check, err
-	}
-	if trimmed[0] == '[' && bytes.Contains(trimmed, []byte(`"slot_ranges"`)) {
+	case trimmed[0] == '[' && bytes.Contains(trimmed, []byte(`"slot_ranges"`)):
 		t, err := parseDragonfly(trimmed)
 		return t, Dragonfly, err
-	}
-	if looksCloud(trimmed) {
+	case looksLikeCloud(trimmed):
 		t, err := parseCloud(trimmed)
 		return t, Cloud, err
 	}
@@ -102,18 +99,18 @@ func (b *builder) node(n slot.Node) int {
 	return at
 }
 
-// own assigns a range to a node.
-func (b *builder) own(slots string, node int) error {
-	first, last, several := strings.Cut(slots, "-")
-	if !several {
-		last = first
+// own assigns slots to a node. Each word is a slot or a range.
+func (b *builder) own(node int, words ...string) error {
+	for _, word := range words {
+		if !strings.Contains(word, "-") {
+			word += "-" + word
+		}
+		ranges, err := slot.ParseRanges(word, slot.DefaultCount)
+		if err != nil || len(ranges) != 1 {
+			return fmt.Errorf("slots %s: want FIRST-LAST within 0-%d", word, slot.DefaultCount-1)
+		}
+		b.ranges = append(b.ranges, owned{ranges[0], node})
 	}
-	text := first + "-" + last
-	ranges, err := slot.ParseRanges(text, slot.DefaultCount)
-	if err != nil || len(ranges) != 1 {
-		return fmt.Errorf("slots %s: want FIRST-LAST within 0-%d", text, slot.DefaultCount-1)
-	}
-	b.ranges = append(b.ranges, owned{ranges[0], node})
 	return nil
 }
 
@@ -171,7 +168,7 @@ const (
 	fieldSlots = 8
 )
 
-func looksNodes(text []byte) bool {
+func looksLikeNodes(text []byte) bool {
 	for line := range bytes.Lines(text) {
 		fields := bytes.Fields(line)
 		if len(fields) >= fieldSlots && bytes.ContainsAny(fields[fieldAddr], ":") && isFlags(string(fields[fieldFlags])) {
@@ -210,14 +207,9 @@ func parseNodes(text []byte) (*slot.Topology, error) {
 			return nil, fmt.Errorf("line %d: %w", number, err)
 		}
 		n.ID = fields[fieldID]
-		at := b.node(n)
-		for _, word := range fields[fieldSlots:] {
-			if strings.HasPrefix(word, "[") { // a slot that is moving
-				continue
-			}
-			if err := b.own(word, at); err != nil {
-				return nil, fmt.Errorf("line %d: %w", number, err)
-			}
+		slots := slices.DeleteFunc(fields[fieldSlots:], func(word string) bool { return strings.HasPrefix(word, "[") }) // [ marks a slot that is moving
+		if err := b.own(b.node(n), slots...); err != nil {
+			return nil, fmt.Errorf("line %d: %w", number, err)
 		}
 	}
 	return b.topology()
@@ -239,11 +231,8 @@ func parseAddr(text string) (slot.Node, error) {
 		name = ""
 	}
 	at := strings.LastIndexByte(addr, ':')
-	if at < 0 {
-		return slot.Node{}, fmt.Errorf("address %q: want HOST:PORT", text)
-	}
 	port, err := strconv.ParseUint(addr[at+1:], 10, 16)
-	if err != nil {
+	if at < 0 || err != nil {
 		return slot.Node{}, fmt.Errorf("address %q: want HOST:PORT", text)
 	}
 	return slot.Node{Host: strings.Trim(addr[:at], "[]"), Port: int(port), Hostname: name}, nil
@@ -277,11 +266,12 @@ func parseSlots(words []string) (*slot.Topology, error) {
 		if i+4 < len(words) && !isNumber(words[i+4]) {
 			n.ID = words[i+4]
 		}
-		if err := b.own(words[i]+"-"+words[i+1], b.node(n)); err != nil {
+		if err := b.own(b.node(n), words[i]+"-"+words[i+1]); err != nil {
 			return nil, err
 		}
-		for i += 4; i < len(words) && !beginsRange(words[i:]); i++ {
-			continue
+		i += 4
+		for i < len(words) && !beginsRange(words[i:]) {
+			i++
 		}
 	}
 	return b.topology()
@@ -296,9 +286,9 @@ func parseShards(words []string) (*slot.Topology, error) {
 			return nil, fmt.Errorf("CLUSTER SHARDS, word %d: %q: want slots", i+1, words[i])
 		}
 		i++
-		var ranges [][2]string
+		var ranges []string
 		for i+1 < len(words) && isNumber(words[i]) {
-			ranges = append(ranges, [2]string{words[i], words[i+1]})
+			ranges = append(ranges, words[i]+"-"+words[i+1])
 			i += 2
 		}
 		for i < len(words) && words[i] == "" { // redis-cli prints an empty line for an empty list
@@ -307,8 +297,7 @@ func parseShards(words []string) (*slot.Topology, error) {
 		if i < len(words) && words[i] == "nodes" {
 			i++
 		}
-		var n slot.Node
-		primary := slot.Node{}
+		var n, primary slot.Node
 		for ; i+1 < len(words) && words[i] != "slots"; i += 2 {
 			value := words[i+1]
 			switch words[i] {
@@ -329,15 +318,12 @@ func parseShards(words []string) (*slot.Topology, error) {
 		}
 		if primary.ID == "" {
 			if len(ranges) > 0 {
-				return nil, fmt.Errorf("CLUSTER SHARDS: slots %s-%s have no primary", ranges[0][0], ranges[0][1])
+				return nil, fmt.Errorf("CLUSTER SHARDS: slots %s have no primary", ranges[0])
 			}
 			continue
 		}
-		at := b.node(primary)
-		for _, r := range ranges {
-			if err := b.own(r[0]+"-"+r[1], at); err != nil {
-				return nil, err
-			}
+		if err := b.own(b.node(primary), ranges...); err != nil {
+			return nil, err
 		}
 	}
 	return b.topology()
@@ -361,7 +347,7 @@ func parseDragonfly(text []byte) (*slot.Topology, error) {
 	for _, shard := range shards {
 		at := b.node(slot.Node{ID: shard.Master.ID, Host: shard.Master.IP, Port: shard.Master.Port})
 		for _, r := range shard.Ranges {
-			if err := b.own(fmt.Sprintf("%d-%d", r.Start, r.End), at); err != nil {
+			if err := b.own(at, fmt.Sprintf("%d-%d", r.Start, r.End)); err != nil {
 				return nil, err
 			}
 		}

@@ -24,7 +24,7 @@ type Open struct {
 // text. If reporter is empty, the text does not show which slots are open.
 func OpenSlots(text []byte) (open []Open, reporter string, err error) {
 	text = nodesText(text)
-	if !looksNodes(text) {
+	if !looksLikeNodes(text) {
 		return nil, "", nil
 	}
 	number := 0
@@ -58,7 +58,7 @@ func nodesText(text []byte) []byte {
 			return bytes.TrimSpace(plain)
 		}
 	}
-	if looksNodes(trimmed) {
+	if looksLikeNodes(trimmed) {
 		return trimmed
 	}
 	if words, err := resp.Flatten(text); err == nil && len(words) == 1 {

@@ -81,9 +81,8 @@ func Parse(text string) (URL, error) {
 	}
 	scheme, user, hosts, rest := split(text)
 	u := URL{Scheme: scheme, Form: form}
-	// An @ after the host means that the password contains an unencoded /,
-	// ? or #. An exception are the sentinel_ parameters, whose values may
-	// contain an @.
+	// An @ after the host means that the password contains an unencoded /, ? or
+	// #. Only the values of sentinel_ parameters may contain an @.
 	path, query, _ := strings.Cut(rest, "?")
 	if strings.Contains(path, "@") || strings.Contains(query, "@") && !strings.HasPrefix(query, "sentinel_") {
 		return URL{}, errEncoding
@@ -122,10 +121,10 @@ func (u *URL) readUser(text string) error {
 	if !both {
 		name, password = "", text
 	}
-	var errs [2]error
-	u.Username, errs[0] = url.PathUnescape(name)
-	u.Password, errs[1] = url.PathUnescape(password)
-	if errs[0] != nil || errs[1] != nil { // these errors contain the text, so they are not returned
+	var errName, errPassword error
+	u.Username, errName = url.PathUnescape(name)
+	u.Password, errPassword = url.PathUnescape(password)
+	if errName != nil || errPassword != nil { // these errors contain the text, so they are not returned
 		return errEncoding
 	}
 	return nil
@@ -201,7 +200,11 @@ func RemoveSecrets(message string, words []string) string {
 	for _, word := range words {
 		at := strings.LastIndexByte(word, '@')
 		start := strings.Index(word, "//")
-		if start < 0 || at < start || !strings.HasPrefix(word[:start][strings.LastIndexAny(word[:start], " =,'\"")+1:], "redis") {
+		if start < 0 || at < start {
+			continue
+		}
+		scheme := word[strings.LastIndexAny(word[:start], " =,'\"")+1 : start]
+		if !strings.HasPrefix(scheme, "redis") {
 			continue
 		}
 		secret := word[start+len("//") : at+1]

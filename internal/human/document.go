@@ -11,6 +11,8 @@ package human
 import (
 	"strings"
 	"unicode"
+
+	"slotbench/internal/lists"
 )
 
 // Document is a report with a title and sections.
@@ -59,11 +61,7 @@ func (t Tone) String() string {
 
 // Say returns a line without a tone for each text.
 func Say(texts ...string) []Line {
-	lines := make([]Line, len(texts))
-	for i, text := range texts {
-		lines[i].Text = text
-	}
-	return lines
+	return lists.Map(texts, func(text string) Line { return Line{Text: text} })
 }
 
 // Item returns a line that is an item of a list.
@@ -91,12 +89,7 @@ func (d *Document) Filled() []Section {
 }
 
 func cleanLines(lines []Line) []Line {
-	cleaned := make([]Line, len(lines))
-	for i, l := range lines {
-		l.Text = Clean(l.Text)
-		cleaned[i] = l
-	}
-	return cleaned
+	return lists.Map(lines, func(l Line) Line { return Line{Clean(l.Text), l.Item, l.Tone} })
 }
 
 // Clean returns text on one line, without control characters and characters that

@@ -72,11 +72,7 @@ func (t *Table) markdown(out *bytes.Buffer) {
 	out.WriteString("|\n")
 	for _, row := range t.Rows {
 		for i, cell := range row {
-			text := escape(KeepUnits(cell))
-			if t.Columns[i].Kind == NameColumn {
-				text = code(cell)
-			}
-			fmt.Fprintf(out, "| %s ", text)
+			fmt.Fprintf(out, "| %s ", t.Columns[i].markdown(cell))
 		}
 		out.WriteString("|\n")
 	}
@@ -89,17 +85,21 @@ func (t *Table) markdownList(out *bytes.Buffer) {
 		fmt.Fprintf(out, "%s**%s**", bullet, escape(row[0]))
 		before := " "
 		for i, cell := range row[1:] {
-			text := escape(KeepUnits(cell))
-			if t.Columns[i+1].Kind == NameColumn {
-				text = code(cell)
-			}
-			if text != "" {
+			if text := t.Columns[i+1].markdown(cell); text != "" {
 				out.WriteString(before + text)
 				before = ": "
 			}
 		}
 		out.WriteByte('\n')
 	}
+}
+
+// markdown returns a cell of the column in Markdown.
+func (c Column) markdown(cell string) string {
+	if c.Kind == NameColumn {
+		return code(cell)
+	}
+	return escape(KeepUnits(cell))
 }
 
 // markdownEscapes escapes the characters that have a meaning anywhere in

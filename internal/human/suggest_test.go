@@ -18,7 +18,7 @@ func TestClosest(t *testing.T) {
 	}
 }
 
-func TestFlag(t *testing.T) {
+func TestSuggestFlag(t *testing.T) {
 	for typed, want := range map[string]string{
 		"--durration=5s": "unknown flag --durration: did you mean --duration?",
 		"-duration=5s":   "unknown flag -duration: did you mean --duration?",

@@ -3,6 +3,9 @@ package human
 import (
 	"fmt"
 	"slices"
+	"strings"
+
+	"slotbench/internal/lists"
 )
 
 // ColumnKind is the kind of a column's content. It determines the alignment, and
@@ -33,10 +36,7 @@ type Table struct {
 // text, the others numbers. The methods Texts, Names and Numbers change the
 // kinds of columns.
 func NewTable(heads ...string) *Table {
-	t := &Table{Columns: make([]Column, len(heads))}
-	for i, head := range heads {
-		t.Columns[i].Head = head
-	}
+	t := &Table{Columns: lists.Map(heads, func(head string) Column { return Column{Head: head} })}
 	return t.Texts(0)
 }
 
@@ -95,29 +95,23 @@ func (t *Table) WithoutEmpty() *Table {
 
 // Heads returns the heads of the columns, or nil if all are empty.
 func (t *Table) Heads() []string {
-	heads, any := make([]string, len(t.Columns)), false
-	for i, c := range t.Columns {
-		heads[i] = c.Head
-		any = any || c.Head != ""
-	}
-	if !any {
+	if !slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Head != "" }) {
 		return nil
 	}
-	return heads
+	return lists.Map(t.Columns, func(c Column) string { return c.Head })
 }
 
 // only returns a table with the given columns.
 func (t *Table) only(columns []int) *Table {
-	part := &Table{Columns: make([]Column, len(columns)), Rows: make([][]string, len(t.Rows))}
-	for to, from := range columns {
-		part.Columns[to] = t.Columns[from]
+	return &Table{
+		Columns: pick(t.Columns, columns),
+		Rows:    lists.Map(t.Rows, func(row []string) []string { return pick(row, columns) }),
 	}
-	for i, row := range t.Rows {
-		for _, from := range columns {
-			part.Rows[i] = append(part.Rows[i], row[from])
-		}
-	}
-	return part
+}
+
+// pick returns the elements with the given indices.
+func pick[T any](list []T, indices []int) []T {
+	return lists.Map(indices, func(i int) T { return list[i] })
 }
 
 func (t *Table) empty() bool { return t == nil || len(t.Rows) == 0 }
@@ -126,14 +120,22 @@ func (t *Table) cleaned() *Table {
 	if t.empty() {
 		return nil
 	}
-	clean := &Table{Columns: slices.Clone(t.Columns), Rows: make([][]string, len(t.Rows))}
-	for i := range clean.Columns {
-		clean.Columns[i].Head = Clean(clean.Columns[i].Head)
+	return &Table{
+		Columns: lists.Map(t.Columns, func(c Column) Column { return Column{Clean(c.Head), c.Kind} }),
+		Rows:    lists.Map(t.Rows, func(row []string) []string { return lists.Map(row, Clean) }),
 	}
-	for i, row := range t.Rows {
-		for _, cell := range row {
-			clean.Rows[i] = append(clean.Rows[i], Clean(cell))
-		}
+}
+
+// formulaBytes holds the characters at which spreadsheets recognise a formula.
+const formulaBytes = "=+-@\t\r"
+
+// SheetText prepares text from users for a cell of a CSV file. It puts an
+// apostrophe before text that a spreadsheet would run as a formula. Text that
+// already begins with an apostrophe gets another one, so that readers can
+// always remove one.
+func SheetText(text string) string {
+	if text != "" && (text[0] == '\'' || strings.IndexByte(formulaBytes, text[0]) >= 0) {
+		return "'" + text
 	}
-	return clean
+	return text
 }

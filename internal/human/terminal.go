@@ -54,14 +54,14 @@ const bullet = "- "
 func (d *Document) Terminal(w io.Writer, style Style) error {
 	p := &printer{Style: style}
 	if d.Title != "" {
-		p.line(Clean(d.Title), bold)
+		p.line("", Clean(d.Title), bold)
 	}
 	for _, s := range d.Filled() {
 		if s.Title != "" {
 			if p.out.Len() > 0 {
 				p.out.WriteByte('\n')
 			}
-			p.line(s.Title, bold)
+			p.line("", s.Title, bold)
 		}
 		p.lines(s.Lead)
 		for _, line := range s.Drawing {
@@ -88,33 +88,24 @@ type printer struct {
 
 func (p *printer) lines(lines []Line) {
 	for _, l := range lines {
+		mark := ""
 		if l.Item {
-			p.item(l.Text, colours[l.Tone])
-		} else {
-			p.line(l.Text, colours[l.Tone])
+			mark = bullet
 		}
+		p.line(mark, l.Text, colours[l.Tone])
 	}
 }
 
-func (p *printer) line(text, colour string) { p.wrapped(text, colour, "", "") }
-
-func (p *printer) item(text, colour string) {
-	p.wrapped(text, colour, bullet, strings.Repeat(" ", len(bullet)))
-}
-
-// wrapped writes a text in lines that fit into the width. The first line begins
-// with mark, the others with indent.
-func (p *printer) wrapped(text, colour, mark, indent string) {
+// line writes a text in lines that fit into the width. The first line begins
+// with mark, and the others are indented by its length.
+func (p *printer) line(mark, text, colour string) {
 	width := p.Width
 	if width > len(mark) {
 		width -= len(mark)
 	}
-	for i, part := range Wrap(text, width) {
-		if i == 0 {
-			part = mark + part
-		} else {
-			part = indent + part
-		}
+	for _, part := range Wrap(text, width) {
+		part = mark + part
+		mark = strings.Repeat(" ", len(mark))
 		if p.Color && colour != "" {
 			part = colour + part + plain
 		}

@@ -7,6 +7,7 @@ package human
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -79,23 +80,12 @@ func decimalsFor(x float64, digits int) int {
 
 // thousands inserts commas between the thousands of a decimal number.
 func thousands(text string) string {
-	whole, fraction, _ := strings.Cut(text, ".")
-	sign := ""
-	if strings.HasPrefix(whole, "-") {
-		sign, whole = "-", whole[1:]
+	whole, _, _ := strings.Cut(text, ".")
+	signBytes := strings.Count(whole, "-")
+	for at := len(whole) - 3; at > signBytes; at -= 3 {
+		text = text[:at] + "," + text[at:]
 	}
-	var b strings.Builder
-	b.WriteString(sign)
-	for i, digit := range whole {
-		if i > 0 && (len(whole)-i)%3 == 0 {
-			b.WriteByte(',')
-		}
-		b.WriteRune(digit)
-	}
-	if fraction != "" {
-		b.WriteString("." + fraction)
-	}
-	return b.String()
+	return text
 }
 
 // step is a unit of a scale, such as kB. size is its size in the next smaller
@@ -235,15 +225,6 @@ func Optional[T any](x *T, format func(T) string) string {
 // the number before it.
 func IsUnit(word string) bool {
 	word = strings.TrimRight(word, ".,;:)")
-	if word == "%" {
-		return true
-	}
-	for _, scale := range [][]step{durations, sizes} {
-		for _, unit := range scale {
-			if word == unit.name || word == unit.name+"/s" || word == unit.name+"/op" {
-				return true
-			}
-		}
-	}
-	return false
+	isName := func(unit step) bool { return word == unit.name || word == unit.name+"/s" || word == unit.name+"/op" }
+	return word == "%" || slices.ContainsFunc(durations, isName) || slices.ContainsFunc(sizes, isName)
 }

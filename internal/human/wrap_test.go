@@ -31,7 +31,7 @@ func TestWrap(t *testing.T) {
 	}
 }
 
-func TestKeep(t *testing.T) {
+func TestKeepUnits(t *testing.T) {
 	for text, want := range map[string]string{
 		"": "", "a": "a", "took 12.5 ms, 3 of 4 %": "took 12.5\u00a0ms, 3 of 4\u00a0%", " two  blanks ": " two  blanks ", "a ms": "a ms",
 	} {

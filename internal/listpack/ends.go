@@ -120,15 +120,15 @@ func (n *Needle) Count(lp []byte) (found int) {
 	return found
 }
 
-// Remove removes at most `most` elements that equal the text. It keeps the
-// first `skip` of them. It returns the list.
-func (n *Needle) Remove(lp []byte, skip, most int) []byte {
+// Remove removes up to limit elements that equal the text, and returns the list.
+// skip is the number of such elements that it first passes over.
+func (n *Needle) Remove(lp []byte, skip, limit int) []byte {
 	elements, removed := count(lp), 0
 	to, from := First, First // lp[from:at] must still be moved to lp[to:]
 	for at := First; at < End(lp); {
 		next := Next(lp, at)
 		switch {
-		case removed == most || !n.Is(lp, at):
+		case removed == limit || !n.Is(lp, at):
 		case skip > 0:
 			skip--
 		default:

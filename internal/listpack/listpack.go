@@ -198,15 +198,14 @@ func readOther(lp []byte, at int) (v Value, next int) {
 // Seek returns the position of the element with the given index, or -1 if there
 // is none. Negative indices count from the end.
 func Seek(lp []byte, index int) int {
-	if n := Len(lp); index < 0 {
+	n := Len(lp)
+	if index < 0 {
 		index += n
-		if index < 0 {
-			return -1
-		}
-	} else if index >= n {
+	}
+	if index < 0 || index >= n {
 		return -1
 	}
-	if n := Len(lp); index > n/2 {
+	if index > n/2 {
 		at := End(lp)
 		for ; index < n; index++ {
 			at = Prev(lp, at)

@@ -6,7 +6,6 @@ import (
 	"math"
 	"os"
 	"path"
-	"path/filepath"
 	"runtime"
 	"strconv"
 	"strings"
@@ -108,9 +107,6 @@ func Line(name string) string {
 }
 
 func file(name string) string {
-	text, err := os.ReadFile(filepath.Clean(name))
-	if err != nil {
-		return ""
-	}
+	text, _ := os.ReadFile(name) // a file that is missing counts as empty
 	return string(text)
 }

@@ -1,6 +1,8 @@
 package slot
 
 import (
+	"crypto/rand"
+	"encoding/hex"
 	"fmt"
 	"iter"
 	"math"
@@ -33,13 +35,19 @@ func Ranges(slots []Slot) []Range {
 	slices.Sort(sorted)
 	var ranges []Range
 	for _, s := range slices.Compact(sorted) {
-		if n := len(ranges); n > 0 && ranges[n-1].Last+1 == s {
-			ranges[n-1].Last = s
-			continue
-		}
-		ranges = append(ranges, Range{s, s})
+		ranges = appendSlot(ranges, s)
 	}
 	return ranges
+}
+
+// appendSlot adds a slot to the last range if it follows that range directly,
+// and otherwise as a new range.
+func appendSlot(ranges []Range, s Slot) []Range {
+	if n := len(ranges); n > 0 && ranges[n-1].Last+1 == s {
+		ranges[n-1].Last = s
+		return ranges
+	}
+	return append(ranges, Range{s, s})
 }
 
 // In returns the slots of some ranges, in their order.
@@ -77,8 +85,8 @@ func Text(ranges []Range) string {
 func ParseRanges(text string, n Count) ([]Range, error) {
 	var ranges []Range
 	for _, part := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' }) {
-		first, last, closed := strings.Cut(part, "-")
-		if !closed {
+		first, last, isRange := strings.Cut(part, "-")
+		if !isRange {
 			last = first
 		}
 		a, errA := strconv.ParseUint(first, 10, 16)
@@ -128,11 +136,7 @@ type Topology struct {
 
 // NewTopology returns a topology of n slots without owners.
 func NewTopology(n Count, nodes []Node) *Topology {
-	t := &Topology{Nodes: nodes, owners: make([]int16, n)}
-	for s := range t.owners {
-		t.owners[s] = NoOwner
-	}
-	return t
+	return &Topology{Nodes: nodes, owners: slices.Repeat([]int16{NoOwner}, int(n))}
 }
 
 // Even returns a topology that gives every node one range of about the same
@@ -188,14 +192,9 @@ func (t *Topology) SetRange(r Range, node int) {
 func (t *Topology) Owned(node int) []Range {
 	var ranges []Range
 	for s, owner := range t.owners {
-		if int(owner) != node {
-			continue
+		if int(owner) == node {
+			ranges = appendSlot(ranges, Slot(s))
 		}
-		if n := len(ranges); n > 0 && int(ranges[n-1].Last)+1 == s {
-			ranges[n-1].Last = Slot(s)
-			continue
-		}
-		ranges = append(ranges, Range{Slot(s), Slot(s)})
 	}
 	return ranges
 }
@@ -215,4 +214,12 @@ func (t *Topology) Slots(node int) int {
 // Clone returns a copy that shares nothing with t.
 func (t *Topology) Clone() *Topology {
 	return &Topology{Nodes: slices.Clone(t.Nodes), owners: slices.Clone(t.owners)}
+}
+
+// NewID returns 40 random hex digits: the form in which Redis names nodes,
+// migrations and replication histories.
+func NewID() string {
+	var id [20]byte
+	_, _ = rand.Read(id[:]) // never fails
+	return hex.EncodeToString(id[:])
 }

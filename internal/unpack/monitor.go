@@ -41,13 +41,10 @@ func parseMonitor(stamp, rest []byte) (m Monitor, ok bool) {
 	db, from, hasClient := bytes.Cut(client, []byte{' '})
 	m = Monitor{Stamp: stamp, Client: from, Arguments: arguments}
 	seconds, micros, isTime := bytes.Cut(stamp, []byte{'.'})
-	var right bool
-	if m.DB, right = digits(db); !right || !ended || !hasClient || !isTime {
-		return m, false
-	}
-	_, first := digits(seconds)
-	_, second := digits(micros)
-	return m, first && second
+	m.DB, ok = digits(db)
+	_, hasSeconds := digits(seconds)
+	_, hasMicros := digits(micros)
+	return m, ok && ended && hasClient && isTime && hasSeconds && hasMicros
 }
 
 // IsMonitorReply reports whether a line is the server's reply to MONITOR itself,

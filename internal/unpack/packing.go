@@ -3,6 +3,7 @@ package unpack
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"compress/bzip2"
 	"errors"
 	"fmt"
@@ -137,11 +138,7 @@ type bounded struct {
 }
 
 func (in *Input) bound(r io.Reader, name string) *bounded {
-	b := &bounded{Reader: r, name: name, packed: &in.read, free: RatioFreeBytes}
-	if in.o.freeBytes > 0 {
-		b.free = in.o.freeBytes
-	}
-	return b
+	return &bounded{Reader: r, name: name, packed: &in.read, free: cmp.Or(in.o.freeBytes, RatioFreeBytes)}
 }
 
 // Read reads decompressed bytes.

@@ -25,10 +25,6 @@ const (
 	unpackBlocks = 4
 )
 
-// maxEmptyReads is the largest number of consecutive reads without data or an
-// error.
-const maxEmptyReads = 100
-
 func readAhead(in io.Reader) *prefetcher {
 	u := &prefetcher{
 		full: make(chan []byte, unpackBlocks), free: make(chan []byte, unpackBlocks),
@@ -43,7 +39,7 @@ func readAhead(in io.Reader) *prefetcher {
 
 func (u *prefetcher) run(in io.Reader) {
 	defer close(u.full)
-	for empty := 0; ; {
+	for {
 		var block []byte
 		select {
 		case block = <-u.free:
@@ -52,10 +48,7 @@ func (u *prefetcher) run(in io.Reader) {
 		}
 		n, err := io.ReadAtLeast(in, block[:cap(block)], 1)
 		if n > 0 {
-			empty = 0
 			u.full <- block[:n]
-		} else if empty++; empty == maxEmptyReads && err == nil {
-			err = io.ErrNoProgress
 		}
 		if err != nil {
 			u.err = err
@@ -92,7 +85,6 @@ func (u *prefetcher) waitShare() float64 {
 // close stops the goroutine and waits for its end.
 func (u *prefetcher) close() {
 	close(u.quit)
-	for block := range u.full {
-		_ = block // the data are not needed
+	for range u.full { // the data are not needed
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"strings"
 )
 
 // Row is a row of a cache trace from Twitter or Meta.
@@ -78,7 +79,8 @@ func layoutOf(line []byte, f *fields) *Layout {
 		if n < l.least || n > l.most && l != Twitter { // Meta's keys do not contain commas
 			continue
 		}
-		if l.split(line, n, f); parseOp(f[l.op]) == Unknown {
+		l.split(line, n, f)
+		if parseOp(f[l.op]) == Unknown {
 			continue
 		}
 		if l.Timed() {
@@ -167,4 +169,111 @@ func whole(text []byte) (n int, ok bool) {
 	number, zeros, _ := bytes.Cut(text, []byte{'.'})
 	n, ok = digits(number)
 	return n, ok && len(bytes.Trim(zeros, "0")) == 0
+}
+
+// Header returns the layout that the header of a trace describes. The columns
+// may be in any order. It returns nil if the line does not name both a key and
+// an operation.
+func Header(line []byte) *Layout {
+	l := &Layout{time: absent, key: absent, keyBytes: absent, valueBytes: absent, op: absent, times: absent, ttl: absent}
+	names := strings.Split(strings.ToLower(string(line)), ",")
+	if len(names) > maxFields {
+		return nil
+	}
+	for i, name := range names {
+		var place *int
+		switch strings.Trim(name, " \"\r") {
+		case "timestamp", "time", "op_time":
+			place = &l.time
+		case "key", "anonymized key", "anonymized_key":
+			place = &l.key
+		case "key_size", "key size":
+			place = &l.keyBytes
+		case "value_size", "value size", "size":
+			place = &l.valueBytes
+		case "op", "operation":
+			place = &l.op
+		case "op_count":
+			place = &l.times
+		case "ttl":
+			place = &l.ttl
+		}
+		if place != nil && *place == absent {
+			*place = i
+		}
+	}
+	if min(l.key, l.op) == absent {
+		return nil
+	}
+	l.least, l.most = max(l.time, l.key, l.op)+1, len(names)
+	return l
+}
+
+// maxSeconds is the largest accepted time, because later ones would not fit into
+// 64-bit nanoseconds.
+const maxSeconds = 9_000_000_000
+
+// Nanos parses a time in seconds with at most nine decimals and returns
+// nanoseconds.
+func Nanos(text []byte) (nanos int64, ok bool) {
+	if seconds, ok := digits(text); ok { // true for most times
+		return int64(seconds) * 1e9, seconds <= maxSeconds
+	}
+	number, decimals, point := bytes.Cut(text, []byte{'.'})
+	seconds, ok := digits(number)
+	if !ok || seconds > maxSeconds || point && len(decimals) == 0 || len(decimals) > 9 {
+		return 0, false
+	}
+	for i := range 9 {
+		nanos *= 10
+		if i < len(decimals) {
+			if decimals[i] < '0' || decimals[i] > '9' {
+				return 0, false
+			}
+			nanos += int64(decimals[i] - '0')
+		}
+	}
+	return int64(seconds)*1e9 + nanos, true
+}
+
+// Op is the operation of a request to a cache.
+type Op uint8
+
+// The operations in the traces of memcached and CacheLib.
+const (
+	Unknown Op = iota
+	Get
+	Gets
+	GetLease
+	Set
+	SetLease
+	Add
+	Replace
+	CAS
+	Append
+	Prepend
+	Incr
+	Decr
+	Delete
+	Ops // number of operations
+)
+
+var opNames = [Ops]string{
+	"", "get", "gets", "get_lease", "set", "set_lease", "add", "replace", "cas", "append", "prepend", "incr", "decr", "delete",
+}
+
+// String returns the operation's name in lower case, as in traces.
+func (o Op) String() string { return opNames[o] }
+
+// Reads reports whether the operation does not change its key.
+func (o Op) Reads() bool { return o >= Get && o <= GetLease }
+
+// parseOp returns the operation with a name, in any case.
+func parseOp(name []byte) Op {
+	for o := Get; o < Ops; o++ {
+		if known := opNames[o]; len(known) == len(name) && bytes.EqualFold(name, []byte(known)) {
+			return o
+		}
+	}
+	return Unknown
 }

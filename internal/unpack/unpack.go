@@ -13,6 +13,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"slices"
 	"sync/atomic"
 	"time"
 )
@@ -56,8 +57,8 @@ type Input struct {
 	packed  *bufio.Reader
 	read    atomic.Int64 // number of compressed bytes that were read
 	next    func() (*File, error)
-	at      *File // the last returned file
-	closers []func()
+	current *File // the last returned file
+	closers closers
 }
 
 // File is a decompressed file. It must be read before the next call of
@@ -69,7 +70,7 @@ type File struct {
 	OnDisk *os.File // the file itself if it is neither compressed nor in an archive and can be read at any position, or nil
 
 	ahead   []*prefetcher
-	closers []func()
+	closers closers
 }
 
 // Open opens a file, or Options.Stdin if name is "-". When ctx ends, a blocked
@@ -94,11 +95,10 @@ func (in *Input) open(ctx context.Context, name string) (io.Reader, error) {
 		return in.piped(in.o.Stdin), nil
 	}
 	file, err := os.Open(name)
+	if path, ok := errors.AsType[*os.PathError](err); ok {
+		err = path.Err // the caller names the file
+	}
 	if err != nil {
-		var path *os.PathError
-		if errors.As(err, &path) {
-			err = path.Err // the caller names the file
-		}
 		return nil, err
 	}
 	in.closers = append(in.closers, func() { file.Close() })
@@ -131,14 +131,10 @@ func (in *Input) Next() (*File, error) {
 			return nil, err
 		}
 	}
-	in.at.close()
-	in.at = nil
-	f, err := in.next()
-	if err != nil {
-		return nil, err
-	}
-	in.at = f
-	return f, nil
+	in.current.close()
+	var err error
+	in.current, err = in.next()
+	return in.current, err
 }
 
 // begin recognises the format of the input and sets the function that finds its
@@ -178,21 +174,25 @@ func (in *Input) begin() error {
 
 // Close closes the input and all of its files.
 func (in *Input) Close() {
-	in.at.close()
-	for i := len(in.closers) - 1; i >= 0; i-- {
-		in.closers[i]()
-	}
-	in.closers = nil
+	in.current.close()
+	in.closers.run()
 }
 
 func (f *File) close() {
-	if f == nil {
-		return
+	if f != nil {
+		f.closers.run()
 	}
-	for i := len(f.closers) - 1; i >= 0; i-- {
-		f.closers[i]()
+}
+
+// closers holds the functions that release what was opened.
+type closers []func()
+
+// run calls the functions once, the last one first.
+func (c *closers) run() {
+	for _, release := range slices.Backward(*c) {
+		release()
 	}
-	f.closers = nil
+	*c = nil
 }
 
 // Waited returns the share of the time so far in which the reader waited for

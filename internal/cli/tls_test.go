@@ -32,16 +32,3 @@ func TestConfig(t *testing.T) {
 		t.Errorf("with a name: %+v, %v", config, err)
 	}
 }
-
-func TestAddressRules(t *testing.T) {
-	reach, err := AddressRules{"10.0.0.5=127.0.0.1"}.Reach()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := reach("10.0.0.5:7000"); got != "127.0.0.1:7000" {
-		t.Errorf("10.0.0.5:7000 is reached at %s", got)
-	}
-	if _, err := (AddressRules{"10.0.0.5"}).Reach(); err == nil || !strings.HasPrefix(err.Error(), "--map ") {
-		t.Errorf("half a rule: %v", err)
-	}
-}

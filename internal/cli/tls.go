@@ -55,24 +55,3 @@ func (o *TLS) Config() (*tls.Config, error) {
 	}
 	return config, nil
 }
-
-// AddressRules holds the values of --map, which ParseAddressMap parses.
-type AddressRules []string
-
-// Register adds the flag.
-func (m *AddressRules) Register(f *pflag.FlagSet, cluster string) {
-	f.StringArrayVar((*[]string)(m), "map", nil, "reach an address that "+cluster+" announces at another one, `announced=reachable`, each a host or host:port; may be repeated")
-}
-
-// Reach returns a function that translates an announced address (host:port), or
-// nil if there are no rules.
-func (m AddressRules) Reach() (func(addr string) string, error) {
-	if len(m) == 0 {
-		return nil, nil
-	}
-	mapped, err := ParseAddressMap(m)
-	if err != nil {
-		return nil, fmt.Errorf("--map %w", err)
-	}
-	return mapped.Reach, nil
-}
