@@ -66,18 +66,12 @@ func newCollection(kind rdb.Kind) *collection {
 	return c
 }
 
-// stopTracking frees the elements of a collection. Only their number is kept.
+// stopTracking frees the elements of a collection, which may be nil. Only their
+// number is kept.
 func (s *Keyspace) stopTracking(c *collection) {
-	s.elementBytes -= c.memoryBytes
-	c.members, c.order, c.list, c.memoryBytes = nil, nil, nil, 0
-}
-
-// forget subtracts the memory of a removed collection from the Keyspace's
-// total.
-func (s *Keyspace) forget(c *collection) {
 	if c != nil {
 		s.elementBytes -= c.memoryBytes
-		c.memoryBytes = 0
+		c.members, c.order, c.list, c.memoryBytes = nil, nil, nil, 0
 	}
 }
 

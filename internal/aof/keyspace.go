@@ -170,11 +170,11 @@ func (s *Keyspace) put(db int, name []byte, k key) {
 	switch {
 	case there:
 		if old.value != k.value {
-			s.forget(old.value)
+			s.stopTracking(old.value)
 		}
 	case s.keys >= s.maxKeys || s.keyBytes+len(name) > MaxKeyBytes:
 		s.missed = true
-		s.forget(k.value)
+		s.stopTracking(k.value)
 		return
 	default:
 		s.keys++
@@ -186,7 +186,7 @@ func (s *Keyspace) put(db int, name []byte, k key) {
 // remove removes a key and its value.
 func (s *Keyspace) remove(db int, name []byte) {
 	if k, there := s.dbs[db][string(name)]; there {
-		s.forget(k.value)
+		s.stopTracking(k.value)
 		s.drop(db, name)
 	}
 }
@@ -201,7 +201,7 @@ func (s *Keyspace) drop(db int, name []byte) {
 // flush empties a database.
 func (s *Keyspace) flush(db int) {
 	for name, k := range s.dbs[db] {
-		s.forget(k.value)
+		s.stopTracking(k.value)
 		s.keys--
 		s.keyBytes -= len(name)
 	}

@@ -85,6 +85,18 @@ func TestBoundedElements(t *testing.T) {
 	}
 }
 
+// The elements of a key beyond MaxKeys must not count towards MaxElementBytes.
+func TestIgnoredKeysTakeNoMemory(t *testing.T) {
+	s := NewKeyspace()
+	s.maxKeys = 0
+	for _, line := range []string{"SADD s m", "HSET h f v", "RPUSH l x", "ZADD z 1 m"} {
+		do(s, line)
+		if s.elementBytes != 0 {
+			t.Fatalf("%s: %d bytes are counted", line, s.elementBytes)
+		}
+	}
+}
+
 // INCR must not make a string longer each time.
 func TestCounterDoesNotGrow(t *testing.T) {
 	s := NewKeyspace()
