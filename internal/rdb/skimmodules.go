@@ -63,7 +63,7 @@ func (s *Skimmer) module() uint64 {
 }
 
 // moduleValues skips the values that a module has written, and returns their
-// size.
+// size, or 0 after an error.
 func (s *Skimmer) moduleValues() (sum uint64) {
 	w := &s.w
 	for w.err == nil {
@@ -86,5 +86,5 @@ func (s *Skimmer) moduleValues() (sum uint64) {
 		}
 		s.countElement()
 	}
-	return sum
+	return 0
 }
