@@ -66,9 +66,7 @@ func TestEveryEncoding(t *testing.T) {
 	}
 }
 
-// The wanted bytes are those of redis-server 7.0 after RPUSH k hello 1024 -1 and
-// a text of 70 bytes, without the 8 bytes for version and checksum at the end of
-// a dump.
+// The wanted bytes are those of redis-server 7.0 after RPUSH k hello 1024 -1 12.
 func TestBytesAsRedis(t *testing.T) {
 	lp := AppendNew(nil)
 	for _, text := range []string{"hello", "1024", "-1", "12"} {

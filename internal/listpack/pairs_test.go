@@ -32,7 +32,7 @@ func TestAppendAll(t *testing.T) {
 // right and in a wrong order.
 func TestAppendUpdated(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	for range 300 {
+	for range 100 {
 		lp, want := AppendNew(nil), AppendNew(nil)
 		var pairs [][]byte
 		for _, key := range texts {

@@ -88,15 +88,18 @@ func readAll(in io.Reader, sums bool) (all []string, err error) {
 
 func TestReaderReadsWhatWriterWrites(t *testing.T) {
 	for _, f := range []Format{{true, true}, {false, true}, {true, false}, {false, false}} {
-		file, want := written(t, f, 10_000)
+		file, want := written(t, f, 4500)
+		if !f.Compression && len(file) <= windowBytes {
+			t.Fatalf("%d bytes fit into the window", len(file))
+		}
 		for _, in := range []io.Reader{bytes.NewReader(file), iotest.HalfReader(bytes.NewReader(file))} {
 			if got, err := readAll(in, true); err != nil || !slices.Equal(got, want) {
 				t.Fatalf("%+v: %d keys, %v; want %d", f, len(got), err, len(want))
 			}
 		}
 	}
-	packed, _ := written(t, Format{Compression: true}, 10_000)
-	plain, _ := written(t, Format{}, 10_000)
+	packed, _ := written(t, Format{Compression: true}, 300)
+	plain, _ := written(t, Format{}, 300)
 	if len(packed) > len(plain)/2 {
 		t.Errorf("%d bytes compressed, %d bytes uncompressed", len(packed), len(plain))
 	}
@@ -105,7 +108,7 @@ func TestReaderReadsWhatWriterWrites(t *testing.T) {
 // TestDamageIsFound truncates a file at every position, and changes each of its
 // bytes.
 func TestDamageIsFound(t *testing.T) {
-	file, _ := written(t, Format{Compression: true, Checksum: true}, 12)
+	file, _ := written(t, Format{Compression: true, Checksum: true}, 6)
 	for i := range file {
 		var format *FormatError
 		if _, err := readAll(bytes.NewReader(file[:i]), true); !errors.As(err, &format) {

@@ -116,6 +116,7 @@ func uneven() *slot.Topology {
 // TestByCountIsRedisCLI compares the result of ByCount with that of the real
 // tool, slot by slot.
 func TestByCountIsRedisCLI(t *testing.T) {
+	t.Parallel()
 	cli := peer.CLI(t)
 	before := uneven()
 	c := startLive(t, before)
@@ -193,6 +194,7 @@ func sh(t *testing.T, script string, environment ...string) *exec.Cmd {
 // first finish these slots and then the others. It must stop if another program
 // has opened other slots.
 func TestScriptWithPasswordKilledAndRunAgain(t *testing.T) {
+	t.Parallel()
 	cli := peer.CLI(t)
 	before := slot.Even(slot.DefaultCount, make([]slot.Node, 2))
 	const secret = `s*"\x` // a shell, awk and redis-cli would each change this text if it were not quoted

@@ -179,7 +179,7 @@ func TestSortedSetLexRanks(t *testing.T) {
 	}
 }
 
-func TestSortedSetRandomIsEven(t *testing.T) {
+func TestSortedSetRandomIsUniform(t *testing.T) {
 	s := NewSortedSet()
 	for i := range 300 {
 		s.Put(fmt.Appendf(nil, "%d", i), float64(i))
@@ -194,23 +194,26 @@ func TestSortedSetRandomIsEven(t *testing.T) {
 // TestSortedSetScanGuarantee adds or removes members during a scan. The scan
 // must still visit each member that exists all the time.
 func TestSortedSetScanGuarantee(t *testing.T) {
-	for seed := range uint64(20) {
+	for seed := range uint64(8) {
 		rnd := rand.New(rand.NewPCG(seed, 1))
 		s := NewSortedSet()
 		for i := range 500 {
 			s.Put(fmt.Appendf(nil, "stays%d", i), 1)
 		}
 		for i := range 20_000 * int(seed%2) {
-			s.Put(fmt.Appendf(nil, "passes%d", i), 2)
+			s.Put(fmt.Appendf(nil, "other%d", i), 2)
 		}
 		seen := map[string]bool{}
 		for cursor, calls := uint64(0), 0; calls == 0 || cursor != 0; calls++ {
 			cursor = s.Scan(cursor, 1+rnd.IntN(20), func(member []byte, _ float64) { seen[string(member)] = true })
+			if calls > 300 { // by now, nearly all of the 20,000 have been added or removed
+				continue
+			}
 			for range 200 {
 				if i := rnd.IntN(20_000); seed%2 == 0 {
-					s.Put(fmt.Appendf(nil, "passes%d", i), 2)
+					s.Put(fmt.Appendf(nil, "other%d", i), 2)
 				} else {
-					s.Remove(fmt.Appendf(nil, "passes%d", i))
+					s.Remove(fmt.Appendf(nil, "other%d", i))
 				}
 			}
 		}

@@ -113,13 +113,12 @@ func TestStreamAsASlice(t *testing.T) {
 					continue
 				}
 				trim := StreamTrim{ByID: r.IntN(2) == 0, Keep: r.Int64N(int64(len(model) + 1)), From: some()}
-				keep := func(e entry) bool { return e.id.Compare(trim.From) >= 0 }
-				if !trim.ByID {
-					first := len(model) - int(trim.Keep)
-					keep = func(e entry) bool { return slices.Index(model, e) >= first }
-				}
 				before := len(model)
-				model = slices.DeleteFunc(slices.Clone(model), func(e entry) bool { return !keep(e) })
+				if trim.ByID {
+					model = slices.DeleteFunc(model, func(e entry) bool { return e.id.Compare(trim.From) < 0 })
+				} else {
+					model = model[before-int(trim.Keep):]
+				}
 				if removed := s.Trim(trim); removed != before-len(model) {
 					t.Fatalf("seed %d, step %d: %+v removes %d, want %d", seed, step, trim, removed, before-len(model))
 				}

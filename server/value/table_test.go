@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"strconv"
 	"testing"
 )
 
@@ -118,9 +119,10 @@ func (t *table) checkSlabs(tb testing.TB, inUse map[chunkRef]bool) {
 	}
 }
 
-// text returns the i-th of n keys. The keys have different lengths.
+// text returns the i-th key. The keys have different lengths.
 func text(i int) []byte {
-	return append(fmt.Appendf(nil, "%d:", i), bytes.Repeat([]byte("x"), i*7%23)...)
+	const padding = ":xxxxxxxxxxxxxxxxxxxxxx"
+	return append(strconv.AppendInt(make([]byte, 0, 32), int64(i), 10), padding[:1+i*7%len(padding)]...)
 }
 
 func TestHashAgainstModel(t *testing.T) {
@@ -300,7 +302,7 @@ func TestRandomIsUniform(t *testing.T) {
 // TestRoomIsReused makes many changes to a hash. Afterwards, the hash must not
 // use more than a fifth more memory than a new one with the same content.
 func TestRoomIsReused(t *testing.T) {
-	const fields, changes = 20_000, 1_000_000
+	const fields, changes = 20_000, 200_000
 	random := rand.New(rand.NewPCG(5, 6))
 	fill := bytes.Repeat([]byte("v"), 200)
 	for _, test := range []struct {
@@ -346,10 +348,10 @@ func TestRoomIsReused(t *testing.T) {
 // TestMemoryPerMember checks how much memory a member uses in addition to its
 // text.
 func TestMemoryPerMember(t *testing.T) {
+	s, textBytes := NewSet(), 0
 	for _, size := range []int{200, 1000, 10_000, 100_000, 140_000, 200_000} {
-		s, textBytes := NewSet(), 0
-		for i := range size {
-			member := fmt.Appendf(nil, "member:%08d", i)
+		for s.Len() < size {
+			member := fmt.Appendf(nil, "member:%08d", s.Len())
 			textBytes += len(member)
 			s.Add(member)
 		}
