@@ -164,7 +164,6 @@ const (
 	fieldID = iota
 	fieldAddr
 	fieldFlags
-	fieldPrimary
 	fieldSlots = 8
 )
 
