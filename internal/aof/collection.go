@@ -66,18 +66,12 @@ func newCollection(kind rdb.Kind) *collection {
 	return c
 }
 
-// stopTracking frees the elements of a collection. Only their number is kept.
+// stopTracking frees the elements of a collection, which may be nil. Only their
+// number is kept.
 func (s *Keyspace) stopTracking(c *collection) {
-	s.elementBytes -= c.memoryBytes
-	c.members, c.order, c.list, c.memoryBytes = nil, nil, nil, 0
-}
-
-// forget subtracts the memory of a removed collection from the Keyspace's
-// total.
-func (s *Keyspace) forget(c *collection) {
 	if c != nil {
 		s.elementBytes -= c.memoryBytes
-		c.memoryBytes = 0
+		c.members, c.order, c.list, c.memoryBytes = nil, nil, nil, 0
 	}
 }
 
@@ -86,7 +80,7 @@ func (s *Keyspace) forget(c *collection) {
 func (s *Keyspace) addMemory(c *collection, bytes int) {
 	c.memoryBytes += bytes
 	s.elementBytes += bytes
-	if s.elementBytes > s.mostElements || c.list != nil && c.list.len() > maxListed {
+	if s.elementBytes > s.maxElementBytes || c.list != nil && c.list.len() > maxListed {
 		s.stopTracking(c)
 	}
 }
@@ -97,6 +91,19 @@ func (c *collection) grew(least, most uint64, textBytes uint64) {
 	c.least += least
 	c.most += most
 	c.textBytes += textBytes
+}
+
+// grewByAtMost records that up to n elements were set, of which each may be new
+// or not. So the collection is not empty.
+func (c *collection) grewByAtMost(n, textBytes uint64) {
+	c.grew(0, n, textBytes)
+	c.least = max(c.least, 1)
+}
+
+// contains reports whether a member or field is known to exist.
+func (c *collection) contains(member []byte) bool {
+	_, known := c.members[string(member)]
+	return known
 }
 
 // shrank records that elements were removed: between least and most of them.

@@ -79,9 +79,21 @@ func TestBoundedElements(t *testing.T) {
 	if got := keysOf(s); got != "0:z=zset/20000" {
 		t.Errorf("left: %s", got)
 	}
-	s.mostKeys = 1
+	s.maxKeys = 1
 	if do(s, "SET other 1"); !s.Missed() {
 		t.Error("a key too many is not noticed")
+	}
+}
+
+// The elements of a key beyond MaxKeys must not count towards MaxElementBytes.
+func TestIgnoredKeysTakeNoMemory(t *testing.T) {
+	s := NewKeyspace()
+	s.maxKeys = 0
+	for _, line := range []string{"SADD s m", "HSET h f v", "RPUSH l x", "ZADD z 1 m"} {
+		do(s, line)
+		if s.elementBytes != 0 {
+			t.Fatalf("%s: %d bytes are counted", line, s.elementBytes)
+		}
 	}
 }
 
