@@ -30,7 +30,7 @@ func writeTable(out *strings.Builder, lines []string) {
 	}
 }
 
-// cells splits a row at its bars, except those behind a backslash.
+// cells splits a row at its bars, except those after a backslash.
 func cells(line string) []string {
 	const bar = "\x00"
 	line = strings.ReplaceAll(strings.TrimSpace(line), `\|`, bar)

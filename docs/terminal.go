@@ -2,9 +2,10 @@ package docs
 
 import (
 	"regexp"
-	"slotbench/internal/human"
 	"strings"
 	"unicode/utf8"
+
+	"slotbench/internal/human"
 )
 
 // terminalWidth is the longest line that Terminal writes, except for a single
@@ -64,12 +65,12 @@ func continues(line string) bool {
 
 func heading(line string) string {
 	text := strings.TrimLeft(line, "#")
-	under := map[int]string{1: "=", 2: "-", 3: "~"}[len(line)-len(text)]
+	underline := map[int]string{1: "=", 2: "-", 3: "~"}[len(line)-len(text)]
 	text = plain(strings.TrimSpace(text))
-	if under == "" {
+	if underline == "" {
 		return text + "\n"
 	}
-	return text + "\n" + strings.Repeat(under, utf8.RuneCountInString(text)) + "\n"
+	return text + "\n" + strings.Repeat(underline, utf8.RuneCountInString(text)) + "\n"
 }
 
 // plain removes the Markdown marks that a terminal does not show.
@@ -90,11 +91,5 @@ func writeParagraph(out *strings.Builder, lines []string) {
 	mark := listItem.FindString(lines[0])
 	indent := strings.Repeat(" ", len(mark))
 	text := plain(strings.Join(lines, " ")[len(mark):])
-	for i, line := range human.Wrap(text, terminalWidth-len(mark)) {
-		if i == 0 {
-			out.WriteString(mark + line + "\n")
-		} else {
-			out.WriteString(indent + line + "\n")
-		}
-	}
+	out.WriteString(mark + strings.Join(human.Wrap(text, terminalWidth-len(mark)), "\n"+indent) + "\n")
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 )
 
 // AddTopics adds a help topic for each page of the manual; "PROGRAM help TOPIC" prints
@@ -70,10 +71,7 @@ func child(parent *cobra.Command, name string) *cobra.Command {
 // closest returns the command or topic whose name is most similar to name, or
 // nil if none is similar.
 func closest(parent *cobra.Command, name string) []string {
-	names := []string{}
-	for _, command := range parent.Commands() {
-		names = append(names, command.Name())
-	}
+	names := lists.Map(parent.Commands(), (*cobra.Command).Name)
 	if best := human.ClosestName(name, names); best != "" {
 		return []string{best}
 	}

@@ -50,7 +50,8 @@ type BatchSink interface {
 	RecordBatch(worker int, b *Batch)
 }
 
-// RecordBatch records a batch, request by request if the sink is no BatchSink.
+// RecordBatch records a batch, request by request unless the sink is a
+// BatchSink.
 func RecordBatch(sink Sink, worker int, b *Batch) {
 	if together, ok := sink.(BatchSink); ok {
 		together.RecordBatch(worker, b)

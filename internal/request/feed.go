@@ -44,9 +44,9 @@ func NewFeed(load Load) *Feed {
 	return f
 }
 
-// Take fills rs with requests and returns their number. The first one may be
-// due later than now, but the others are due already. now is in nanoseconds
-// since the start of the phase.
+// Take fills rs with requests and returns their number. The first request may
+// be due in the future, but the others are already due. The argument now is in
+// nanoseconds since the start of the phase.
 //
 // Take returns 0 if there are no more requests. It returns NotYet if a source
 // waits for its input. The caller must then try again a little later.

@@ -1,7 +1,7 @@
 package request
 
 import (
-	"strconv"
+	"bytes"
 
 	"slotbench/internal/resp"
 )
@@ -38,71 +38,25 @@ const (
 
 // NoScript reports whether an error answer means that the server does not have
 // the script.
-func NoScript(text []byte) bool {
-	const word = "NOSCRIPT"
-	return len(text) >= len(word) && string(text[:len(word)]) == word
-}
-
-// AppendEval appends the EVAL command that does the same as frame, which holds
-// an EVALSHA. It reports false if frame is not one complete command with a
-// script and a number of keys.
-func AppendEval(dst, frame []byte, script string) ([]byte, bool) {
-	var reader resp.CommandReader
-	words, size, err := reader.Next(frame, nil)
-	if err != nil || size != len(frame) || len(words) < 3 {
-		return dst, false
-	}
-	dst = resp.AppendArray(dst, len(words))
-	dst = resp.AppendBulk(dst, "EVAL")
-	dst = resp.AppendBulk(dst, script)
-	for _, word := range words[2:] {
-		dst = resp.AppendBulk(dst, word)
-	}
-	return dst, true
-}
+func NoScript(text []byte) bool { return bytes.HasPrefix(text, []byte("NOSCRIPT")) }
 
 // Eval turns r from an EVALSHA into an EVAL of its form's script. The new frame
 // has its own memory. Eval returns false, and does not change r, if r has no
 // EVALSHA.
 func (r *Request) Eval() bool {
-	frame, ok := AppendEval(nil, r.Frame, r.Form.Script)
-	if !ok {
+	const keyIndex = 3 // after EVALSHA, the script and the number of keys
+	var reader resp.CommandReader
+	words, size, err := reader.Next(r.Frame, nil)
+	if err != nil || size != len(r.Frame) || len(words) <= keyIndex || !bytes.Equal(words[keyIndex], r.Key()) {
 		return false
 	}
-	key := string(r.Key())
-	at := argumentOffset(frame, 4) // EVAL, the script, the number of keys, the key
-	if at < 0 || at+len(key) > len(frame) || string(frame[at:at+len(key)]) != key {
-		return false
+	words[0], words[1] = []byte("EVAL"), []byte(r.Form.Script)
+	r.Frame = resp.AppendArray(nil, len(words))
+	for i, word := range words {
+		if i == keyIndex {
+			r.KeyAt = len(r.Frame) + resp.LengthBytes(len(word))
+		}
+		r.Frame = resp.AppendBulk(r.Frame, word)
 	}
-	r.Frame, r.KeyAt = frame, at
 	return true
-}
-
-// argumentOffset returns the position of a frame's n-th argument, counted from
-// 1, or -1 if there is none.
-func argumentOffset(frame []byte, n int) int {
-	at := lineEnd(frame, 0)
-	for ; at > 0 && at < len(frame); n-- {
-		text := lineEnd(frame, at)
-		size, err := strconv.Atoi(string(frame[at+1 : max(text-2, at+1)]))
-		if err != nil || text < 0 {
-			return -1
-		}
-		if n == 1 {
-			return text
-		}
-		at = text + size + 2
-	}
-	return -1
-}
-
-// lineEnd returns the start of the line that follows the given position, or -1
-// if there is none.
-func lineEnd(frame []byte, at int) int {
-	for i := at; i < len(frame); i++ {
-		if frame[i] == '\n' {
-			return i + 1
-		}
-	}
-	return -1
 }

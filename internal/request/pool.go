@@ -1,6 +1,9 @@
 package request
 
-import "math/rand/v2"
+import (
+	"encoding/binary"
+	"math/rand/v2"
+)
 
 // A pool holds PoolBytes+ChunkBytes random bytes, so that a whole chunk can
 // begin at each of the first PoolBytes positions. It fits into a core's
@@ -14,11 +17,7 @@ const (
 func NewPool(random *rand.PCG) []byte {
 	pool := make([]byte, 0, PoolBytes+ChunkBytes)
 	for len(pool) < cap(pool) {
-		bits := random.Uint64()
-		for range 8 {
-			pool = append(pool, byte(bits))
-			bits >>= 8
-		}
+		pool = binary.LittleEndian.AppendUint64(pool, random.Uint64())
 	}
 	return pool
 }

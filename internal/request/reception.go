@@ -12,17 +12,9 @@ const (
 
 // SentBy returns the command that sends messages to the command receive. It
 // returns "" if receive does not receive messages.
-func SentBy(receive string) string {
-	switch receive {
-	case Subscribe:
-		return "PUBLISH"
-	case ShardSubscribe:
-		return "SPUBLISH"
-	case ReadGroup:
-		return "XADD"
-	}
-	return ""
-}
+func SentBy(receive string) string { return senders[receive] }
+
+var senders = map[string]string{Subscribe: "PUBLISH", ShardSubscribe: "SPUBLISH", ReadGroup: "XADD"}
 
 // Reception describes one group of a workload's receivers, which get messages
 // while the requests run.

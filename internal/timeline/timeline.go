@@ -10,6 +10,7 @@
 package timeline
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -126,12 +127,7 @@ func options(names ...string) []Option {
 
 // describe returns the description of a kind, or nil if it is unknown.
 func describe(kind Kind) *Description {
-	for i := range Kinds {
-		if Kinds[i].Kind == kind {
-			return &Kinds[i]
-		}
-	}
-	return nil
+	return lists.Find(Kinds, func(d *Description) bool { return d.Kind == kind })
 }
 
 // setters holds the functions that parse the value of each option.
@@ -157,29 +153,34 @@ func Parse(text string) (Event, error) {
 	if len(text) > MaxTextBytes {
 		return e, fmt.Errorf("the event is %d bytes long, at most %d", len(text), MaxTextBytes)
 	}
+	if err := e.parse(); err != nil {
+		return e, fmt.Errorf("%q: %w", e.Text, err)
+	}
+	return e, nil
+}
+
+// parse sets the fields of the event from its Text.
+func (e *Event) parse() error {
 	parts, ok := resp.SplitWords([]byte(e.Text), nil)
 	if !ok {
-		return e, fmt.Errorf("%q: a quote is not closed, or text follows it directly", e.Text)
+		return errors.New("a quote is not closed, or text follows it directly")
 	}
 	if len(parts) < 2 {
-		return e, fmt.Errorf("%q: want at=WHEN KIND, as in at=5s migrate slots=100; kinds: %s", e.Text, kindNames())
+		return fmt.Errorf("want at=WHEN KIND, as in at=5s migrate slots=100; kinds: %s", kindNames())
 	}
 	at, timed := strings.CutPrefix(string(parts[0]), "at=")
 	if !timed {
-		return e, fmt.Errorf("%q: begins with %q; want at=WHEN, as at=5s or at=50%%", e.Text, parts[0])
+		return fmt.Errorf("begins with %q; want at=WHEN, as at=5s or at=50%%", parts[0])
 	}
 	if err := e.setAt(at); err != nil {
-		return e, fmt.Errorf("%q: %w", e.Text, err)
+		return err
 	}
 	e.Kind = Kind(parts[1])
 	description := describe(e.Kind)
 	if description == nil {
-		return e, fmt.Errorf("%q: unknown kind %q; want one of %s", e.Text, parts[1], kindNames())
+		return fmt.Errorf("unknown kind %q; want one of %s", parts[1], kindNames())
 	}
-	if err := e.setOptions(description, parts[2:]); err != nil {
-		return e, fmt.Errorf("%q: %w", e.Text, err)
-	}
-	return e, nil
+	return e.setOptions(description, parts[2:])
 }
 
 // setOptions parses options of the form name=value.
