@@ -1,7 +1,7 @@
 package replay
 
 import (
-	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -21,43 +21,27 @@ func (o *Options) Check() error {
 		if !Rereadable(name) {
 			continue
 		}
-		format := cmp.Or(o.Format, Auto)
-		why, err := check(name, format, o.Speed)
-		if err != nil {
+		var reasons error // why the traces of this file have no operation
+		err := o.eachTrace(context.Background(), name, func(in *input) error {
+			why := in.whyEmpty()
+			if why == "" {
+				return errEnough
+			}
+			reasons = errors.Join(reasons, fmt.Errorf("%s: no operation of a %s trace is in it: %s", in.name, in.format, why))
+			return nil
+		})
+		switch {
+		case errors.Is(err, errEnough):
+		case err != nil:
 			return err
-		}
-		if why != nil {
-			empty = append(empty, why)
+		case reasons != nil:
+			empty = append(empty, reasons)
 		}
 	}
 	if len(empty) > 0 && len(empty) == len(o.Files) {
 		return errors.Join(empty...)
 	}
 	return nil
-}
-
-// check checks all traces of one input. empty is the reason why none of them
-// contains an operation that can be replayed, or nil if one does.
-func check(name, format string, speed float64) (empty, err error) {
-	traces, err := open(name, format, nil, nil)
-	if err != nil {
-		return nil, err
-	}
-	defer traces.close()
-	for {
-		in, format, err := traces.next(speed)
-		if errors.Is(err, io.EOF) {
-			return empty, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-		why := in.whyEmpty()
-		if why == "" {
-			return nil, nil
-		}
-		empty = errors.Join(empty, fmt.Errorf("%s: no operation of a %s trace is in it: %s", in.name, format, why))
-	}
 }
 
 // whyEmpty returns the reason why no operation of a file can be replayed, or ""

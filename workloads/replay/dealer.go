@@ -16,6 +16,7 @@ import (
 //	parser → held (one tick) → batches → the streams' inboxes
 type dealer struct {
 	trace  *Trace
+	quit   <-chan struct{} // closed when the replay is stopped
 	random rand.PCG
 	seen   []uint64 // hashes of the keys that were written or read lately; nil if they are not needed
 
@@ -284,7 +285,7 @@ func (d *dealer) flush() error {
 		t.becomeReady()
 		select {
 		case <-t.room:
-		case <-t.quit:
+		case <-d.quit:
 			return errStopped
 		}
 	}

@@ -87,7 +87,8 @@ func (m *monitorTrace) decide(l *unpack.Monitor, e *entry) error {
 		}
 	}
 	c, found, err := keysOf(e.args, m.found[:0])
-	if m.found = found; err != nil {
+	m.found = found
+	if err != nil {
 		return err
 	}
 	m.keys, m.written = m.keys[:0], m.written[:0]

@@ -3,6 +3,7 @@ package replay
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,17 +19,11 @@ import (
 // to recognise its format. It is small, because a pipe may be slow.
 const sniffBytes = 4 << 10
 
-// traces is an opened input: a single trace, or the traces of an archive.
-type traces struct {
-	name, format string
-	files        *unpack.Input
-	pump         *pump
-}
-
-// input is one trace of an opened input.
+// input is one trace of a file. An archive may contain several.
 type input struct {
 	parser
 	name    string
+	format  string
 	untimed bool // whether the trace contains no times, so that only the order of its operations is known
 }
 
@@ -36,96 +31,98 @@ type input struct {
 // its recorded speed.
 var errUntimed = errors.New("the trace has no times (Meta's have had them since 2024): send its operations in their order, as fast as possible, with --speed 0")
 
-// open opens a file, or uses stdin. Closing quit ends reads of inputs that can
-// block, such as pipes.
-func open(name, format string, stdin io.Reader, quit <-chan struct{}) (*traces, error) {
-	if name == "-" && stdin == nil {
-		return nil, fmt.Errorf("%s: standard input can't be read again", name)
+// errEnough ends eachTrace early without a failure.
+var errEnough = errors.New("enough was read")
+
+// eachTrace calls use for each trace in a file: the file itself, or the members
+// of an archive. It stops at the first error and returns it. When ctx ends, a
+// blocked read of a pipe returns errStopped.
+func (o *Options) eachTrace(ctx context.Context, name string, use func(*input) error) error {
+	if name == "-" && o.Stdin == nil {
+		return fmt.Errorf("%s: standard input can't be read again", name)
 	}
-	t := &traces{name: name, format: format}
-	options := unpack.Options{Stdin: stdin}
-	if quit != nil {
-		options.Pipe = func(in io.Reader) io.Reader {
-			t.pump = newPump(in, quit)
-			return t.pump
+	ctx, cancel := context.WithCancel(ctx)
+	pipe := func(in io.Reader) io.Reader { return interruptible(ctx, in) }
+	// Open does not get ctx, so that an interrupted read always returns errStopped.
+	files, err := unpack.Open(context.Background(), name, unpack.Options{Stdin: o.Stdin, Pipe: pipe})
+	if err != nil {
+		cancel()
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	defer files.Close()
+	defer cancel() // before Close, which may wait for a blocked read
+	for {
+		file, err := files.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		in := &input{name: name, format: cmp.Or(o.Format, Auto)}
+		if file.Name != "" {
+			in.name += ":" + file.Name
+		}
+		err = in.openParser(file.Reader)
+		if err == nil && in.untimed && o.Speed > 0 {
+			err = errUntimed
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", in.name, err)
+		}
+		if err := use(in); err != nil {
+			return err
 		}
 	}
-	var err error
-	if t.files, err = unpack.Open(context.Background(), name, options); err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	return t, nil
 }
 
-// close closes the input.
-func (t *traces) close() {
-	if t.pump != nil {
-		close(t.pump.closed)
-	}
-	t.files.Close()
+// interruptible returns a reader of in that returns errStopped when ctx ends,
+// even if in blocks forever, as a pipe or a terminal may. A goroutine reads in.
+// After the end of ctx, it exits as soon as its current read returns.
+func interruptible(ctx context.Context, in io.Reader) io.Reader {
+	r, w := io.Pipe()
+	context.AfterFunc(ctx, func() { w.CloseWithError(errStopped) })
+	go func() {
+		_, err := io.Copy(w, in)
+		w.CloseWithError(err)
+	}()
+	return r
 }
 
-// next returns the next trace with its format. After the last one, the error is
-// io.EOF.
-func (t *traces) next(speed float64) (*input, string, error) {
-	file, err := t.files.Next()
-	if errors.Is(err, io.EOF) {
-		return nil, "", io.EOF
-	}
-	if err != nil {
-		return nil, "", fmt.Errorf("%s: %w", t.name, err)
-	}
-	in := &input{name: t.name}
-	if file.Name != "" {
-		in.name += ":" + file.Name
-	}
-	format, err := in.parse(file.Reader, t.format)
-	if err == nil && in.untimed && speed > 0 {
-		err = errUntimed
-	}
-	if err != nil {
-		return nil, "", fmt.Errorf("%s: %w", in.name, err)
-	}
-	return in, format, nil
-}
-
-// parse creates the parser for the format, and returns the format that it
-// recognised.
-func (in *input) parse(reader *bufio.Reader, format string) (string, error) {
+// openParser creates the parser for in.format. It replaces the format Auto with
+// the format that it recognises.
+func (in *input) openParser(reader *bufio.Reader) error {
 	head, err := reader.Peek(sniffBytes)
 	if len(head) == 0 && err != nil && !errors.Is(err, io.EOF) {
-		return "", err
+		return err
 	}
-	if format == Auto && looksOracle(in.name, head) {
-		format = Oracle
-	}
-	if format == Oracle {
-		in.parser = &oracleTrace{in: reader}
-		return format, nil
+	if in.format == Oracle || in.format == Auto && looksOracle(in.name, head) {
+		in.format, in.parser = Oracle, &oracleTrace{in: reader}
+		return nil
 	}
 	text, _ := unpack.TextReader(reader, sniffBytes)
-	if format == Auto {
+	if in.format == Auto {
 		head, _ = text.Peek(sniffBytes)
 		if len(head) == 0 {
-			return "", errors.New("nothing is in it: name a trace")
+			return errors.New("nothing is in it: name a trace")
 		}
-		format = recognise(head)
-		if format == "" {
-			if what := unpack.ForeignName(head); what != "" {
-				return "", fmt.Errorf("looks like %s", what)
-			}
-			return "", fmt.Errorf("the format of this trace is not recognised; it begins with %s: name the format with --trace-format (%s)",
-				snippet(head), strings.Join(Formats()[1:], ", "))
-		}
+		in.format = recognise(head)
 	}
-	if format == Monitor {
+	switch in.format {
+	case "":
+		if what := unpack.ForeignName(head); what != "" {
+			return fmt.Errorf("looks like %s", what)
+		}
+		return fmt.Errorf("the format of this trace is not recognised; it begins with %s: name the format with --trace-format (%s)",
+			snippet(head), strings.Join(Formats()[1:], ", "))
+	case Monitor:
 		in.parser = &monitorTrace{lines: lines{in: text}}
-		return format, nil
+	default:
+		head, _ = text.Peek(sniffBytes)
+		trace := newCSVTrace(text, in.format, head)
+		in.parser, in.untimed = trace, !trace.layout.Timed()
 	}
-	head, _ = text.Peek(sniffBytes)
-	trace := newCSVTrace(text, format, head)
-	in.parser, in.untimed = trace, !trace.layout.Timed()
-	return format, nil
+	return nil
 }
 
 // looksOracle reports whether the name or the content indicates an oracleGeneral
@@ -170,11 +167,6 @@ func Recognised(name string) bool {
 	if !Rereadable(name) {
 		return false
 	}
-	in, err := open(name, Auto, nil, nil)
-	if err != nil {
-		return false
-	}
-	defer in.close()
-	_, _, err = in.next(0)
-	return err == nil
+	err := new(Options).eachTrace(context.Background(), name, func(*input) error { return errEnough })
+	return errors.Is(err, errEnough)
 }

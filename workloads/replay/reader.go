@@ -1,85 +1,50 @@
 package replay
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"math"
 )
 
-// read reads the whole trace. It runs in its own goroutine.
-func (t *Trace) read() {
-	d := &dealer{trace: t, batches: make([]*batch, len(t.streams))}
+// read reads the trace until it ends or ctx does. It runs in its own goroutine.
+func (t *Trace) read(ctx context.Context) {
+	d := &dealer{trace: t, quit: ctx.Done(), batches: make([]*batch, len(t.streams))}
 	d.random.Seed(t.options.Seed, uint64(0x7265706C6179)) // the constant gives a random sequence that nothing else uses
 	if t.options.Fill || t.removal {
 		d.seen = make([]uint64, seenKeys)
 	}
-	err := d.readFiles()
-	if !errors.Is(err, errStopped) {
-		if emitErr := d.emit(math.MaxInt64); emitErr == nil {
-			_ = d.flush()
+	var err error
+	for _, name := range t.options.Files {
+		if err = t.options.eachTrace(ctx, name, d.readTrace); err != nil {
+			break
 		}
-	} else {
-		err = nil
 	}
-	t.mu.Lock()
-	t.err = err
-	t.mu.Unlock()
+	stopped := errors.Is(err, errStopped)
+	if !stopped && d.emit(math.MaxInt64) == nil {
+		_ = d.flush() // fails only if the replay is stopped
+	}
+	if !stopped && !errors.Is(err, errEnough) {
+		t.mu.Lock()
+		t.err = err
+		t.mu.Unlock()
+	}
 	t.ended.Store(true)
 	t.becomeReady()
 }
 
-// becomeReady lets Start return.
-func (t *Trace) becomeReady() {
-	if !t.full.Swap(true) {
-		close(t.ready)
-	}
-}
-
-// readFiles reads the files one after the other.
-func (d *dealer) readFiles() error {
-	t := d.trace
-	for _, name := range t.options.Files {
-		if done, err := d.readInput(name); err != nil || done {
-			return err
-		}
-	}
-	return nil
-}
-
-// readInput reads the traces of one input, one after the other.
-func (d *dealer) readInput(name string) (done bool, err error) {
-	t := d.trace
-	traces, err := open(name, t.options.Format, t.options.Stdin, t.quit)
-	if err != nil {
-		return false, err
-	}
-	defer traces.close()
-	for {
-		in, format, err := traces.next(t.options.Speed)
-		if errors.Is(err, io.EOF) {
-			return false, nil
-		}
-		if err != nil {
-			return false, err
-		}
-		t.mu.Lock()
-		t.counts.Format = format
-		t.mu.Unlock()
-		if done, err := d.readFile(in); err != nil || done {
-			return done, err
-		}
-	}
-}
-
-// readFile reads one file. done reports whether the limit was reached.
-func (d *dealer) readFile(in *input) (done bool, err error) {
+// readTrace reads one trace. It returns errEnough at Options.Limit.
+func (d *dealer) readTrace(in *input) error {
+	d.trace.mu.Lock()
+	d.trace.counts.Format = in.format
+	d.trace.mu.Unlock()
 	d.tick = in.tickNanos()
 	var e entry
 	for {
 		select {
-		case <-d.trace.quit:
-			return false, errStopped
+		case <-d.quit:
+			return errStopped
 		default:
 		}
 		err := in.next(&e)
@@ -87,28 +52,28 @@ func (d *dealer) readFile(in *input) (done bool, err error) {
 		var skipped skip
 		switch {
 		case errors.Is(err, io.EOF):
-			return false, nil
+			return nil
 		case errors.As(err, &bad):
 			if err := d.trace.countBad(in, bad); err != nil {
-				return false, err
+				return err
 			}
 			continue
 		case errors.As(err, &skipped):
 			d.trace.countSkipped(string(skipped))
 			if limit := d.trace.options.Limit; d.trace.countRead(0, false) >= limit && limit > 0 {
-				return true, nil
+				return errEnough
 			}
 			continue
 		case err != nil:
-			return false, fmt.Errorf("%s, after %s: %w", in.name, in.where(), err)
+			return fmt.Errorf("%s, after %s: %w", in.name, in.where(), err)
 		}
 		for range e.repeat {
 			read, limit := d.trace.countRead(e.nanos-d.first, d.begun), d.trace.options.Limit
 			if err := d.take(&e); err != nil {
-				return false, err
+				return err
 			}
 			if limit > 0 && read >= limit {
-				return true, nil
+				return errEnough
 			}
 		}
 	}

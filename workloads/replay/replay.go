@@ -13,6 +13,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -124,13 +125,11 @@ type Trace struct {
 	of      int  // number of machines that divide the streams; 0: this machine makes all streams
 	taken   bool // whether Take was called
 	streams []*Stream
-	started bool
 
-	quit  chan struct{}
-	done  sync.WaitGroup
-	room  chan struct{} // receives a value when a stream has used up a batch
-	full  atomic.Bool   // whether the first requests are ready, or the trace has ended
-	ready chan struct{} // closed when full becomes true
+	cancel      context.CancelFunc // ends the reading; nil before Start
+	done        sync.WaitGroup
+	room        chan struct{} // receives a value when a stream has used up a batch
+	becomeReady func()        // lets Start return, because the queue is full or the trace has ended
 
 	queued      atomic.Int64 // number of records in the queues of the streams
 	queuedBytes atomic.Int64
@@ -154,7 +153,7 @@ func New(o Options) *Trace {
 	o.Format = cmp.Or(o.Format, Auto)
 	o.MaxBad = cmp.Or(o.MaxBad, DefaultMaxBad)
 	return &Trace{
-		options: o, quit: make(chan struct{}), room: make(chan struct{}, 1), ready: make(chan struct{}),
+		options: o, room: make(chan struct{}, 1),
 		counts: Counts{Format: o.Format, Skipped: map[string]int64{}}, byName: map[string]uint8{},
 	}
 }
@@ -171,17 +170,19 @@ func (t *Trace) Closed() bool { return t.options.Speed == 0 }
 // slots are skipped. Start returns an error if the first file cannot be opened
 // or recognised, or if ctx ends first. The caller must call Stop in any case.
 func (t *Trace) Start(ctx context.Context, streams int, cluster bool) error {
-	if t.started {
+	if t.cancel != nil {
 		panic("replay: started twice")
 	}
-	t.started, t.cluster = true, cluster
-	t.pool = newPool(t.options.Seed)
+	t.cluster, t.pool = cluster, newPool(t.options.Seed)
 	for i := range streams {
 		t.streams = append(t.streams, &Stream{trace: t, number: int32(i)})
 	}
-	t.done.Go(t.read)
+	reading, cancel := context.WithCancel(context.Background())
+	ready := make(chan struct{})
+	t.cancel, t.becomeReady = cancel, sync.OnceFunc(func() { close(ready) })
+	t.done.Go(func() { t.read(reading) })
 	select {
-	case <-t.ready:
+	case <-ready:
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -195,12 +196,8 @@ func (t *Trace) Start(ctx context.Context, streams int, cluster bool) error {
 
 // Stop ends the reading and waits until the reader's goroutine has ended.
 func (t *Trace) Stop() {
-	if t.started {
-		select {
-		case <-t.quit:
-		default:
-			close(t.quit)
-		}
+	if t.cancel != nil {
+		t.cancel()
 		t.done.Wait()
 	}
 }
@@ -243,10 +240,7 @@ func (t *Trace) Counts() (Counts, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	c := t.counts
-	c.Skipped = map[string]int64{}
-	for kind, n := range t.counts.Skipped {
-		c.Skipped[kind] = n
-	}
+	c.Skipped = maps.Clone(c.Skipped)
 	c.Faults = append([]string{}, t.counts.Faults...)
 	c.Late, c.LateNanos, c.Ended = t.late.Load(), t.lateNanos.Load(), t.ended.Load()
 	return c, t.err

@@ -169,9 +169,7 @@ const (
 )
 
 func newPool(seed uint64) []byte {
-	var random rand.PCG
-	random.Seed(seed, 0x76616C7565)
-	return request.NewPool(&random)
+	return request.NewPool(rand.NewPCG(seed, 0x76616C7565))
 }
 
 // value appends a value, which depends only on the seed and the request's
