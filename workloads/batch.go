@@ -8,7 +8,7 @@ var _ request.BatchSource = (*stream)(nil)
 // Next would make. NextBatch returns false if the workload checks the answers
 // of some operation, because such requests need Next.
 func (s *stream) NextBatch(b *request.Batch, n int) bool {
-	if s.w.formed {
+	if s.w.hasForms {
 		return false
 	}
 	b.Stream, b.Seq = s.stream, s.seq+1
@@ -50,7 +50,7 @@ func (s *stream) add(b *request.Batch, pick *pick, nth uint32) {
 	})
 }
 
-// begin counts a request and returns the next step of its operation.
+// begin counts a request and sets the next step of its operation.
 func (s *stream) begin(op request.Op, p *program) {
 	s.seq++
 	s.next = noStep

@@ -101,14 +101,7 @@ func (c *Census) Record(worker int, r *request.Request) {
 // family's popularity. It returns false if the keys are new, or are derived
 // from another key.
 func (p *program) drawsByPopularity(f *family) bool {
-	if p.insert || p.follows {
-		return false
-	}
-	numbers := f.keys
-	if f.tags != nil {
-		numbers = f.tags.tags
-	}
-	return p.shared == 0 || p.shared >= numbers
+	return !p.insert && !p.follows && (p.shared == 0 || p.shared >= f.numbers())
 }
 
 // countArguments counts the sizes of values and the times to live of a request
@@ -127,16 +120,16 @@ func (c *Census) countArguments(s *censusShard, r *request.Request, p *program, 
 	at := 1
 	for i := range call.steps {
 		switch step := &call.steps[i]; step.kind {
-		case stepGroup:
+		case argGroup:
 			for range repeated {
 				for j := range call.group {
 					c.countArgument(s, r.Op, &call.group[j], words[at], f, seen)
 					at++
 				}
 			}
-		case stepKeys:
+		case argKeys:
 			at += repeated
-		case stepPairs:
+		case argPairs:
 			for range repeated {
 				c.countArgument(s, r.Op, &pairValue, words[at+1], f, seen)
 				at += 2
@@ -149,20 +142,20 @@ func (c *Census) countArguments(s *censusShard, r *request.Request, p *program, 
 }
 
 // pairValue is the step that writes the values of {pairs}.
-var pairValue = step{kind: stepValue}
+var pairValue = step{kind: argValue}
 
 // countArgument counts an argument if it is a value or a time to live.
 func (c *Census) countArgument(s *censusShard, op request.Op, step *step, word []byte, f *family, seen *familyCount) {
 	unit := time.Millisecond
 	switch step.kind {
-	case stepValue:
+	case argValue:
 		if !f.counter && step.sizes == nil {
 			seen.values.add(len(word))
 		}
 		return
-	case stepSeconds:
+	case argSeconds:
 		unit = time.Second
-	case stepMillis:
+	case argMillis:
 	default:
 		return
 	}

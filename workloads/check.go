@@ -34,7 +34,7 @@ func (s *Spec) newForm(calls []Mix, transaction bool) *request.Form {
 		}
 		checks = append(checks, one)
 		for _, w := range c.form.words {
-			if w.hole == holeScript {
+			if w.kind == argScript {
 				f.Script = s.Scripts[w.text]
 			}
 		}
@@ -90,7 +90,7 @@ func (c check) answer(r *request.Request, raw []byte) string {
 }
 
 func (c *check) expects(text []byte) bool {
-	return slices.ContainsFunc(c.expect, func(right []byte) bool { return bytes.Equal(text, right) })
+	return slices.ContainsFunc(c.expect, func(accepted []byte) bool { return bytes.Equal(text, accepted) })
 }
 
 // values checks that the values in an answer belong to the request's key. It
@@ -111,7 +111,7 @@ func (c *check) values(r *request.Request, first resp.Reply, rest *resp.Elements
 		}
 		if c.where == checkByKey && at+length <= len(r.Frame) {
 			key = r.Frame[at : at+length]
-			at, length = bulkBehind(r.Frame, at, length)
+			at, length = nextBulk(r.Frame, at, length)
 		}
 		if part.Kind == resp.Bulk && (c.where != checkSecond || i%2 == 1) {
 			if class := checkValue(part.Text, key); class != "" {
@@ -122,9 +122,9 @@ func (c *check) values(r *request.Request, first resp.Reply, rest *resp.Elements
 	return ""
 }
 
-// bulkBehind returns the position and length of the argument after the given
+// nextBulk returns the position and length of the argument after the given
 // one. The frame must come from a stream.
-func bulkBehind(frame []byte, at, length int) (nextAt, nextLength int) {
+func nextBulk(frame []byte, at, length int) (nextAt, nextLength int) {
 	at += length + len("\r\n$")
 	for ; at < len(frame) && frame[at] != '\r'; at++ {
 		nextLength = nextLength*10 + int(frame[at]-'0')
@@ -159,7 +159,7 @@ func checkExec(r *request.Request, raw []byte, checks []check) string {
 		case !ok:
 			return request.ClassUnexpected
 		case part.IsError():
-			return "EXEC:" + firstWord(part.Text)
+			return "EXEC:" + execErrorClass(part.Text)
 		case len(checks[i].expect) > 0 && part.Kind != resp.Null && !checks[i].expects(part.Text):
 			return request.ClassUnexpected
 		}
@@ -174,16 +174,16 @@ func checkExec(r *request.Request, raw []byte, checks []check) string {
 	return ""
 }
 
-// innerWords holds the first words of the errors that EXEC's answer may
+// execErrors holds the first words of the errors that EXEC's answer may
 // contain. Other errors are reported as "ERR". A constant is reported instead
 // of the word itself, which would keep the memory of the whole answer in use.
-var innerWords = []string{"ERR", "WRONGTYPE", "OOM", "MOVED", "NOSCRIPT", "READONLY", "NOAUTH", "NOPERM"}
+var execErrors = []string{"ERR", "WRONGTYPE", "OOM", "MOVED", "NOSCRIPT", "READONLY", "NOAUTH", "NOPERM"}
 
-func firstWord(text []byte) string {
-	for _, word := range innerWords {
+func execErrorClass(text []byte) string {
+	for _, word := range execErrors {
 		if bytes.HasPrefix(text, []byte(word)) {
 			return word
 		}
 	}
-	return innerWords[0]
+	return execErrors[0]
 }

@@ -4,11 +4,11 @@ package workloads
 // parts[part]. In a number, offset is 1 after the first digit.
 //
 // An automaton that reads the template's keys has a position as its state. It
-// is deterministic, because the function separated has checked the template.
+// is deterministic, because checkSeparated has accepted the template.
 type position struct{ part, offset int }
 
-// mayCollide reports whether two templates could make the same key. The
-// function separated must have accepted both. It walks through both templates
+// mayCollide reports whether two templates could make the same key. Both
+// must have passed checkSeparated. mayCollide walks through the two templates
 // at once. It may return true for templates that cannot collide, because it
 // ignores how large their numbers get. If it returns false, they certainly
 // cannot.

@@ -1,13 +1,5 @@
 package workloads
 
-import (
-	"maps"
-	"slices"
-	"strings"
-
-	"slotbench/internal/keyspec"
-)
-
 // command describes a Redis command: the arguments after its name, in the
 // language of form.go, and the types of keys that it works on.
 type command struct {
@@ -117,17 +109,6 @@ var commands = map[string]command{
 	"BITPOS":   {form: "{key} {number:0-1}", on: Bitmap},
 }
 
-// effects reports whether the command of a form changes its keys, and whether
-// it may delete one. It returns true twice for an unknown command.
-func (f *form) effects() (write, removes bool) {
-	args := [][]byte{[]byte(f.name)}
-	if len(f.words) > 0 {
-		args = append(args, []byte(f.words[0].text)) // may be a subcommand
-	}
-	c := keyspec.Find(args)
-	return c == nil || c.Writes(), c == nil || c.MayRemove()
-}
-
 // refusal returns the reason why workloads must not use a command, or "" if
 // they may use it.
 func refusal(name string) string {
@@ -149,11 +130,6 @@ func refusal(name string) string {
 		return "is about the server and not about a key; a workload may not send it"
 	}
 	return ""
-}
-
-// commandNames returns the commands in alphabetical order, for errors and help.
-func commandNames() string {
-	return strings.Join(slices.Sorted(maps.Keys(commands)), ", ")
 }
 
 // suits reports whether a command works on a family's keys by their type. Redis

@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -49,14 +50,13 @@ type Workload struct {
 	choice   choice
 	weights  []float64 // weights of the picks
 	pool     []byte
-	random   content // source of the content of bitmaps
-	packed   map[float64][]byte
-	verbs    []string // commands that the workload sends
-	absent   int64    // number of keys that the preload does not write
+	packed   map[float64][]byte // compressible pools by their ratio
+	verbs    []string           // commands that the workload sends
+	absent   int64              // number of keys that the preload does not write
 	// needsStreams is true if a stream's requests depend on the number of
 	// streams.
 	needsStreams bool
-	formed       bool // at least one program has a form
+	hasForms     bool // at least one program has a form
 }
 
 // pick is an operation with one of its families. The random choice of a request
@@ -77,18 +77,12 @@ func (s *Spec) Compile(o Options) (*Workload, error) {
 	if err := effective.Validate(); err != nil {
 		return nil, err
 	}
-	w := &Workload{spec: *effective, seed: o.Seed, streams: max(o.Streams, 1), keys: effective.Keys}
-	for i := range effective.Operations {
-		m := &effective.Operations[i]
-		w.needsStreams = w.needsStreams || m.Insert
-	}
+	w := &Workload{spec: *effective, seed: o.Seed, streams: max(o.Streams, 1), keys: effective.Keys, packed: map[float64][]byte{}}
 	random := newRandom(o.Seed, forPool, 0)
 	w.pool = request.NewPool(&random.pcg)
-	w.random = content{w.pool}
 	w.compileFamilies()
-	for _, f := range w.families {
-		w.needsStreams = w.needsStreams || f.popularity.kind == inSequence
-	}
+	w.needsStreams = slices.ContainsFunc(effective.Operations, func(m Mix) bool { return m.Insert }) ||
+		slices.ContainsFunc(w.families, func(f family) bool { return f.popularity.kind == inSequence })
 	if w.needsStreams && o.Streams <= 0 {
 		return nil, fmt.Errorf("workload %s: inserts and sequential keys are divided among the streams; set Options.Streams to their number", s.Name)
 	}
@@ -113,8 +107,7 @@ func (s *Spec) apply(o Options) (*Spec, error) {
 		if !s.usesSlot() {
 			return nil, fmt.Errorf("workload %s has no %%[slot]s in its keys, so it can't be aimed at slot %d", s.Name, *o.Slot)
 		}
-		chosen := *o.Slot
-		e.Slot = &chosen
+		e.Slot = new(*o.Slot)
 	}
 	e.Prefix = o.Prefix + s.Prefix
 	if o.Ratio != "" {
@@ -207,10 +200,7 @@ func apportion(keys int64, weights []float64) []int64 {
 
 // familyKeys returns the number of keys of each family.
 func (s *Spec) familyKeys() []int64 {
-	shares := make([]float64, len(s.Families))
-	for i := range s.Families {
-		shares[i] = valueOr(s.Families[i].Share, 1)
-	}
+	shares := lists.Map(s.Families, func(f Family) float64 { return valueOr(f.Share, 1) })
 	return apportion(s.Keys, shares)
 }
 
@@ -231,11 +221,10 @@ func (w *Workload) compileFamilies() {
 			terms, _ := parseSlots(in.Slots)
 			f.tags = placedTagging(keys, terms)
 		}
-		f.sizes, _ = parseSizes(w.spec.valueSize(in))
-		f.sizes.prepare()
-		f.content = w.newContent(w.spec.contentOf(in))
+		f.sizes = compileSizes(w.spec.valueSize(in))
+		f.content = w.newContent(cmp.Or(in.Content, w.spec.Content))
 		if in.KeySize != "" {
-			f.padding = w.newPadding(&f, in, uint64(i))
+			f.padding = newPadding(&f, compileSizes(in.KeySize), newRandom(w.seed, forKeySizes, uint64(i)))
 		}
 		f.popularity = newPopularity(w.spec.popularity(in), keys, w.seed, uint64(i))
 		last, _ := f.appendKey(nil, keys-1)
@@ -253,9 +242,9 @@ func (s *Spec) compileTemplate(in *Family) []part {
 		parts = append([]part{{text: s.Prefix}}, parts...)
 	}
 	product := int64(1)
-	divisor := map[string]Range{}
+	divisors, counts := map[string]int64{}, map[string]int64{}
 	for _, r := range in.Ranges {
-		divisor[r.Name] = Range{Count: product}
+		divisors[r.Name], counts[r.Name] = product, r.Count
 		product *= r.Count
 	}
 	for j := range parts {
@@ -267,43 +256,16 @@ func (s *Spec) compileTemplate(in *Family) []part {
 		case idField:
 			p.div = product
 		case rangeField:
-			p.div = divisor[p.name].Count
-			for _, r := range in.Ranges {
-				if r.Name == p.name {
-					p.mod = r.Count
-				}
-			}
+			p.div, p.mod = divisors[p.name], counts[p.name]
 		}
 	}
 	return parts
 }
 
-// newPadding returns the sizes of a family's filled keys. It assumes that the
-// text after the filler has the same length in every key as in the last key.
-func (w *Workload) newPadding(f *family, in *Family, number uint64) *padding {
-	sizes, _ := parseSizes(in.KeySize)
-	sizes.prepare()
-	behind := *f
-	behind.padding = &padding{sizes: make([]uint16, padTable)}
-	for i, p := range f.parts {
-		if p.kind == padField {
-			behind.parts, behind.hashTo, behind.hashFrom = f.parts[i+1:], 0, 0
-		}
-	}
-	text, _ := behind.appendKey(nil, f.keys-1)
-	return newPadding(&sizes, w.seed, number, len(text))
-}
-
 // valueSize returns the value size of the family. If the family has none, it
 // returns the spec's value size, or DefaultValueSize.
 func (s *Spec) valueSize(f *Family) string {
-	switch {
-	case f.ValueSize != "":
-		return f.ValueSize
-	case s.ValueSize != "":
-		return s.ValueSize
-	}
-	return DefaultValueSize
+	return cmp.Or(f.ValueSize, s.ValueSize, DefaultValueSize)
 }
 
 // DefaultValueSize is the size of values in bytes if neither the family nor the

@@ -11,12 +11,8 @@ import (
 )
 
 func (w *Workload) compileOperations() {
-	total := 0.0 // total weight of the requests; an operation makes one for each step
-	for i := range w.spec.Operations {
-		m := &w.spec.Operations[i]
-		total += valueOr(m.Weight, 1) * float64(m.requests())
-	}
-	var weights []float64
+	// total is the weight of all requests. An operation makes one for each step.
+	total := lists.SumOf(w.spec.Operations, func(m Mix) float64 { return valueOr(m.Weight, 1) * float64(m.requests()) })
 	for i := range w.spec.Operations {
 		m := &w.spec.Operations[i]
 		share := valueOr(m.Weight, 1) / total
@@ -26,11 +22,11 @@ func (w *Workload) compileOperations() {
 		sum := lists.SumOf(families, func(f int) float64 { return w.spec.Families[f].weight() })
 		for _, f := range families {
 			w.picks = append(w.picks, pick{first, uint16(f), newOpening(&w.families[f], &w.programs[first])})
-			weights = append(weights, share*w.spec.Families[f].weight()/sum)
+			w.weights = append(w.weights, share*w.spec.Families[f].weight()/sum)
 		}
 	}
-	w.formed = slices.ContainsFunc(w.programs, func(p program) bool { return p.form != nil })
-	w.weights, w.choice = weights, newChoice(weights)
+	w.hasForms = slices.ContainsFunc(w.programs, func(p program) bool { return p.form != nil })
+	w.choice = newChoice(w.weights)
 	w.ops = append(w.ops, Operation{Name: preloadName, Command: "SET", Write: true, Stamped: true, Keys: 1})
 }
 
@@ -42,8 +38,7 @@ func (w *Workload) addOperation(m *Mix, share float64) {
 		shared = w.sharedNumbers(m, families)
 	}
 	if m.Transaction {
-		p := program{name: "MULTI", transaction: true, last: true, shared: shared}
-		p.form = w.spec.newForm(calls, true)
+		p := program{transaction: true, last: true, shared: shared, form: w.spec.newForm(calls, true)}
 		op := Operation{Name: m.name(), Command: "MULTI", Weight: share}
 		for i := range calls {
 			w.addCall(&p, &op, &calls[i], families[i])
@@ -55,7 +50,6 @@ func (w *Workload) addOperation(m *Mix, share float64) {
 		p := program{last: i == len(calls)-1, follows: i > 0, shared: shared, insert: m.Insert, form: w.spec.newForm(calls[i:i+1], false)}
 		op := Operation{Name: m.stepName(i), Weight: share, Insert: m.Insert}
 		w.addCall(&p, &op, &calls[i], families[i])
-		p.name = op.Command
 		w.programs, w.ops = append(w.programs, p), append(w.ops, op)
 	}
 }
@@ -66,28 +60,21 @@ func (w *Workload) addCall(p *program, op *Operation, m *Mix, family int) {
 	made := w.spec.newCall(m, family)
 	p.calls = append(p.calls, made)
 	p.write = p.write || parsed.write
-	p.keys += made.mostKeys()
+	op.Keys += made.mostKeys()
 	op.Command = cmp.Or(op.Command, parsed.form.name)
-	op.Write, op.Keys = p.write, p.keys
-	op.Stamped = op.Stamped || parsed.form.has(holeValue, holePairs)
+	op.Write = p.write
+	op.Stamped = op.Stamped || parsed.form.has(argValue, argPairs)
 	op.Removes = op.Removes || parsed.removes || m.TTL != ""
 	w.verbs = append(w.verbs, parsed.form.name)
 }
 
-// sharedNumbers returns the number of keys in the smallest family of an
-// operation. For a family with tags, it counts the tags instead. Only numbers
-// below the result exist in all families.
+// sharedNumbers returns the smallest result of numbers among the families of an
+// operation. Only numbers below the result exist in all these families.
 func (w *Workload) sharedNumbers(m *Mix, families []int) int64 {
 	least := int64(MaxKeys)
 	for _, i := range append(w.spec.familiesOf(m), families...) {
-		if i == ownFamily {
-			continue
-		}
-		f := &w.families[i]
-		if f.tags != nil {
-			least = min(least, f.tags.tags)
-		} else {
-			least = min(least, f.keys)
+		if i != ownFamily {
+			least = min(least, w.families[i].numbers())
 		}
 	}
 	return least
@@ -143,19 +130,7 @@ func (m *Mix) stepName(i int) string {
 	if len(m.Steps) == 0 {
 		return m.name()
 	}
-	if m.Steps[i].Name != "" {
-		return m.Steps[i].Name
-	}
-	return fmt.Sprintf("%s %d %s", m.name(), i+1, commandName(m.Steps[i].Command))
-}
-
-// first returns the operation's first command. The operation's key is drawn
-// from the families of this command.
-func (m *Mix) first() Mix {
-	if len(m.Steps) > 0 {
-		return m.Steps[0].mix()
-	}
-	return *m
+	return cmp.Or(m.Steps[i].Name, fmt.Sprintf("%s %d %s", m.name(), i+1, commandName(m.Steps[i].Command)))
 }
 
 // familiesOf returns the indices of the families that an operation works on:
@@ -166,8 +141,8 @@ func (s *Spec) familiesOf(m *Mix) []int {
 	if len(m.Steps) > 0 && m.Steps[0].Family != "" {
 		names = []string{m.Steps[0].Family}
 	}
-	first := m.first()
-	c, _ := first.call()
+	calls, _ := m.calls(s)
+	c, _ := calls[0].call()
 	var found []int
 	for i := range s.Families {
 		f := &s.Families[i]

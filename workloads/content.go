@@ -1,7 +1,6 @@
 package workloads
 
 import (
-	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -47,12 +46,6 @@ func parseContent(text string) (kind string, ratio float64, err error) {
 	return "", 0, fmt.Errorf("%q is unknown; want random, unique or compressible:RATIO", clip(text))
 }
 
-// contentOf returns the content of the family, or the workload's content if the
-// family has none.
-func (s *Spec) contentOf(f *Family) string {
-	return cmp.Or(f.Content, s.Content)
-}
-
 // newContent returns the source of the bytes in a family's values. Families
 // with the same content share a pool.
 func (w *Workload) newContent(text string) content {
@@ -62,9 +55,6 @@ func (w *Workload) newContent(text string) content {
 		return content{}
 	case contentRandom:
 		return content{w.pool}
-	}
-	if w.packed == nil {
-		w.packed = map[float64][]byte{}
 	}
 	if w.packed[ratio] == nil {
 		w.packed[ratio] = newPackedPool(w.pool, ratio)

@@ -28,17 +28,14 @@ const (
 )
 
 // elementTemplates holds the default names of fields and members.
-var elementTemplates = map[Type]string{Hash: "field%d", Set: "member%d", SortedSet: "member%d", List: "", Bitmap: "", Stream: "field%d", Channel: ""}
+var elementTemplates = map[Type]string{Hash: "field%d", Set: "member%d", SortedSet: "member%d", Stream: "field%d"}
 
 // elementCount returns the number of elements in a new key of the family.
 func (f *Family) elementCount() string {
-	switch {
-	case f.Elements != "":
-		return f.Elements
-	case f.kind() == Bitmap:
-		return defaultBits
+	if f.kind() == Bitmap {
+		return cmp.Or(f.Elements, defaultBits)
 	}
-	return defaultElements
+	return cmp.Or(f.Elements, defaultElements)
 }
 
 // newElements returns the elements of a validated family.
@@ -47,14 +44,9 @@ func newElements(f *Family) elements {
 	if e.kind == String {
 		return e
 	}
-	e.count, _ = parseSizes(f.elementCount())
-	e.count.prepare()
-	e.universe = f.Universe
-	if e.universe == 0 {
-		e.universe = int64(max(e.count.max(), 1))
-	}
-	template := cmp.Or(f.Element, elementTemplates[e.kind])
-	parts, _ := parseElement(template)
+	e.count = compileSizes(f.elementCount())
+	e.universe = cmp.Or(f.Universe, int64(max(e.count.high, 1)))
+	parts, _ := parseElement(cmp.Or(f.Element, elementTemplates[e.kind]))
 	afterNumber := false
 	for _, p := range parts {
 		switch {
@@ -66,8 +58,7 @@ func newElements(f *Family) elements {
 			e.before += p.text
 		}
 	}
-	scores := cmp.Or(f.Scores, defaultScores)
-	low, high, _ := parseSpan(scores)
+	low, high, _ := parseSpan(cmp.Or(f.Scores, defaultScores))
 	e.low, e.span = uint64(low), uint64(high-low)
 	return e
 }
@@ -124,9 +115,14 @@ func (m *writer) element(e *elements, n int64) {
 	m.frame = append(m.frame, '\r', '\n')
 }
 
+// nameBytes returns the length of the longest name of an element.
+func (e *elements) nameBytes() float64 {
+	return float64(len(e.before) + max(decimalDigits(uint64(max(e.universe, 1)-1)), e.width) + len(e.after))
+}
+
 // meanBytes estimates the size of all elements of one key.
 func (e *elements) meanBytes(value float64) float64 {
-	name := float64(len(e.before) + max(decimalDigits(uint64(e.universe-1)), e.width) + len(e.after))
+	name := e.nameBytes()
 	switch e.kind {
 	case Hash:
 		return e.count.mean() * (name + value)

@@ -8,14 +8,12 @@ import (
 
 // validateEvents checks every event of the timeline.
 func (s *Spec) validateEvents(f *Faults) {
-	if len(s.Events) > timeline.MaxEvents {
-		f.add("events", "are %d, the limit is %d", len(s.Events), timeline.MaxEvents)
+	if f.overLimit("events", len(s.Events), timeline.MaxEvents) {
 		return
 	}
 	for i, text := range s.Events {
-		if _, err := timeline.Parse(text); err != nil {
-			f.add(fmt.Sprintf("events[%d]", i), "%v", err)
-		}
+		_, err := timeline.Parse(text)
+		f.addError(fmt.Sprintf("events[%d]", i), err)
 	}
 }
 

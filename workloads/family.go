@@ -65,16 +65,16 @@ func layOut(parts []part) (laid []part, hashFrom, hashTo int) {
 	if !opened {
 		return laid, 0, 0
 	}
-	shut, isShut := find(laid, open.part, open.offset+1, '}')
-	if !isShut || shut.part == open.part && shut.offset == open.offset+1 {
+	closing, closed := find(laid, open.part, open.offset+1, '}')
+	if !closed || closing.part == open.part && closing.offset == open.offset+1 {
 		return laid, 0, 0
 	}
-	laid = cut(laid, shut.part, shut.offset)
+	laid = cut(laid, closing.part, closing.offset)
 	before := len(laid)
 	laid = cut(laid, open.part, open.offset+1)
 	hashFrom = open.part + 1
-	hashTo = shut.part + len(laid) - before
-	if shut.offset > 0 { // the text before the '}' is a separate part
+	hashTo = closing.part + len(laid) - before
+	if closing.offset > 0 { // the text before the '}' is a separate part
 		hashTo++
 	}
 	return laid, hashFrom, hashTo
@@ -98,8 +98,7 @@ func cut(parts []part, i, offset int) []part {
 	if offset == 0 || offset == len(text) {
 		return parts
 	}
-	cut := append(append([]part{}, parts[:i]...), part{text: text[:offset]}, part{text: text[offset:]})
-	return append(cut, parts[i+1:]...)
+	return slices.Replace(parts, i, i+1, part{text: text[:offset]}, part{text: text[offset:]})
 }
 
 // appendKey appends key n of the family, and also returns its slot.
@@ -161,11 +160,22 @@ func (f *family) appendMember(dst []byte, n, tag, member int64) ([]byte, slot.Sl
 	return dst, slot.Slot(slot.CRC16(dst[from:to]) & uint16(slot.DefaultCount-1))
 }
 
+// numbers returns how many numbers the family can share with other families:
+// the number of its tags if it has any, and otherwise the number of its keys.
+func (f *family) numbers() int64 {
+	if f.tags != nil {
+		return f.tags.tags
+	}
+	return f.keys
+}
+
 // tagged reports whether several keys can have the same hash tag.
 func (f *family) tagged() bool {
-	return f.tags != nil && (f.tags.slots == nil || f.hashTo > 0 && !slices.ContainsFunc(f.parts[f.hashFrom:f.hashTo], func(p part) bool {
-		return p.kind == idField || p.kind == memberField
-	}))
+	if f.tags == nil || f.tags.slots == nil {
+		return f.tags != nil
+	}
+	hashed := f.parts[f.hashFrom:f.hashTo]
+	return len(hashed) > 0 && !hasField(hashed, idField) && !hasField(hashed, memberField)
 }
 
 // maxNumberBytes is the largest length of a number, with or without padding.

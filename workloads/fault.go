@@ -22,17 +22,14 @@ type Faults struct {
 func (f *Faults) Error() string {
 	lines := make([]string, len(f.List))
 	for i, fault := range f.List {
-		var b strings.Builder
-		b.WriteString(f.File)
+		where := f.File
 		if fault.Line > 0 {
-			fmt.Fprintf(&b, ":%d:%d", fault.Line, fault.Column)
+			where += fmt.Sprintf(":%d:%d", fault.Line, fault.Column)
 		}
-		b.WriteString(": ")
 		if fault.Field != "" {
-			b.WriteString(fault.Field + ": ")
+			where += ": " + fault.Field
 		}
-		b.WriteString(fault.Problem)
-		lines[i] = b.String()
+		lines[i] = where + ": " + fault.Problem
 	}
 	return strings.Join(lines, "\n")
 }
@@ -46,6 +43,16 @@ func (f *Faults) addIf(wrong bool, field, format string, args ...any) {
 	if wrong {
 		f.add(field, format, args...)
 	}
+}
+
+// addError adds a fault if err is not nil.
+func (f *Faults) addError(field string, err error) { f.addIf(err != nil, field, "%v", err) }
+
+// overLimit reports whether a list has more than limit elements, and adds a
+// fault if so.
+func (f *Faults) overLimit(field string, elements, limit int) bool {
+	f.addIf(elements > limit, field, "are %d, the limit is %d", elements, limit)
+	return elements > limit
 }
 
 // orNil returns f as an error, or nil if it has no faults.

@@ -11,17 +11,12 @@ import (
 // is all that the estimate needs. If the estimate is below 0, fitZipf returns
 // 0.
 func fitZipf(n int64, meanLog float64, draws int64) (exponent, margin float64) {
-	low, high := 0.0, float64(MaxExponent)
-	if expected, _ := logRank(n, 0); meanLog < expected {
-		for range 60 {
-			middle := (low + high) / 2
-			if expected, _ := logRank(n, middle); expected > meanLog {
-				low = middle
-			} else {
-				high = middle
-			}
-		}
-		exponent = (low + high) / 2
+	tooSmall := func(exponent float64) bool {
+		expected, _ := logRank(n, exponent)
+		return expected > meanLog
+	}
+	if tooSmall(0) {
+		exponent = bisect(0, MaxExponent, 60, tooSmall)
 	}
 	_, variance := logRank(n, exponent)
 	if variance <= 0 || draws == 0 {
@@ -29,6 +24,19 @@ func fitZipf(n int64, meanLog float64, draws int64) (exponent, margin float64) {
 	}
 	const standardErrors = 1.96 // of a 95 % confidence interval
 	return exponent, standardErrors / math.Sqrt(variance*float64(draws))
+}
+
+// bisect returns the number between low and high at which tooSmall changes from
+// true to false. It halves the interval the given number of times.
+func bisect(low, high float64, times int, tooSmall func(float64) bool) float64 {
+	for range times {
+		if middle := (low + high) / 2; tooSmall(middle) {
+			low = middle
+		} else {
+			high = middle
+		}
+	}
+	return (low + high) / 2
 }
 
 // exactRanks is the number of ranks that a sum adds one by one. An integral

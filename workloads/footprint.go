@@ -5,8 +5,6 @@ import (
 	"math"
 	"strconv"
 	"strings"
-
-	"slotbench/internal/resp"
 )
 
 // The memory that servers need in addition to the bytes of keys and values.
@@ -56,21 +54,13 @@ func (w *Workload) Footprints() []Footprint {
 	}
 	for i := range w.picks {
 		p := &w.picks[i]
-		for op := int(p.op); ; op++ {
-			program := &w.programs[op]
-			for c := range program.calls {
-				call := &program.calls[c]
-				family := int(p.family)
-				if call.family != ownFamily {
-					family = call.family
-				}
-				if g := w.growth(family, program, call, all[family].Preload); g.PerRequest != 0 {
+		for _, program := range w.programsOf(p) {
+			for _, call := range program.calls {
+				family := call.familyOr(p.family)
+				if g := w.growth(family, &program, &call, all[family].Preload); g.PerRequest != 0 {
 					g.PerRequest *= w.weights[i]
 					all[family].Growth = append(all[family].Growth, g)
 				}
-			}
-			if program.last {
-				break
 			}
 		}
 	}
@@ -96,15 +86,14 @@ func (f *family) footprint() float64 {
 	case Stream, Channel:
 		return key
 	}
-	return key + f.elements.count.mean()*f.elementBytes(float64(f.elements.count.max()))
+	return key + f.elements.count.mean()*f.elementBytes(float64(f.elements.count.high))
 }
 
 // elementBytes returns the memory of one element in a collection of count
 // elements.
 func (f *family) elementBytes(count float64) float64 {
 	e := &f.elements
-	name := float64(len(e.before) + max(decimalDigits(uint64(max(e.universe, 1)-1)), e.width) + len(e.after))
-	value := f.valueBytes()
+	name, value := e.nameBytes(), f.valueBytes()
 	packed := count <= packedElements
 	switch e.kind {
 	case Hash:
@@ -129,18 +118,15 @@ func (f *family) elementBytes(count float64) float64 {
 func (w *Workload) growth(family int, p *program, c *callProgram, preloaded float64) Growth {
 	f := &w.families[family]
 	g := Growth{Most: math.Inf(1), Seconds: math.Inf(1)}
-	payload, times, texts := w.written(f, c)
-	for _, step := range c.steps {
-		if step.ttl != nil && step.ttl.high > 0 {
-			g.Seconds = step.ttl.mean()
-		}
+	if c.ttl != nil {
+		g.Seconds = c.ttl.mean()
 	}
+	payload, times := c.written(f)
+	all, key := float64(f.keys), keyOverhead+f.meanKeyBytes()
 	if p.insert {
-		g.PerRequest = keyOverhead + f.meanKeyBytes() + payload
+		g.PerRequest = key + payload
 		return g
 	}
-	all := float64(f.keys)
-	key := keyOverhead + f.meanKeyBytes()
 	switch c.verb {
 	case "LPUSH", "RPUSH", "LPUSHX", "RPUSHX", "LINSERT", "APPEND":
 		g.PerRequest = payload
@@ -151,6 +137,7 @@ func (w *Workload) growth(family int, p *program, c *callProgram, preloaded floa
 		g.PerRequest = -f.elementBytes(f.elements.count.mean()) * times
 	case "XADD":
 		g.PerRequest = payload + entryOverhead
+		texts := c.constants()
 		for i, text := range texts {
 			if n, err := strconv.ParseFloat(text, 64); err == nil && i > 0 && (texts[i-1] == "MAXLEN" || texts[i-1] == "~" || texts[i-1] == "=") {
 				g.Most = all * (key + (n+streamNodeSlack)*g.PerRequest)
@@ -177,37 +164,30 @@ func (w *Workload) growth(family int, p *program, c *callProgram, preloaded floa
 }
 
 // written returns the mean number of bytes of values and elements that a call
-// writes. times is the number of repetitions of the part in brackets, and texts
-// holds the constant words.
-func (w *Workload) written(f *family, c *callProgram) (payload, times float64, texts []string) {
+// writes. times is the mean number of repetitions of the part in brackets.
+func (c *callProgram) written(f *family) (payload, times float64) {
 	times = 1
 	if c.varies {
 		times = max(1, c.items.mean())
 	}
 	one := func(s *step) float64 {
 		switch s.kind {
-		case stepValue:
+		case argValue:
 			if s.sizes != nil {
 				return valueSlack * s.sizes.mean()
 			}
 			return valueSlack * f.valueBytes()
-		case stepPairs:
+		case argPairs:
 			return times * valueSlack * f.valueBytes()
-		case stepElement:
+		case argElement:
 			return f.elementBytes(float64(f.elements.universe)) - valueSlack*f.valueBytes()
-		case stepSeconds, stepMillis:
+		case argSeconds, argMillis:
 			return ttlOverhead
 		}
 		return 0
 	}
 	for i := range c.steps {
 		payload += max(0, one(&c.steps[i]))
-		if c.steps[i].kind == stepText {
-			var reader resp.CommandReader
-			if words, _, err := reader.Next(append([]byte("*1\r\n"), c.steps[i].text...), nil); err == nil && len(words) == 1 {
-				texts = append(texts, strings.ToUpper(string(words[0])))
-			}
-		}
 	}
 	for i := range c.group {
 		payload += times * max(0, one(&c.group[i]))
@@ -215,29 +195,34 @@ func (w *Workload) written(f *family, c *callProgram) (payload, times float64, t
 	if f.elements.kind == List {
 		payload += times * listOverhead
 	}
-	return payload, times, texts
+	return payload, times
+}
+
+// constants returns the constant words outside the brackets, in capitals.
+func (c *callProgram) constants() (words []string) {
+	for _, s := range c.steps {
+		if s.kind == argText {
+			words = append(words, strings.ToUpper(s.word))
+		}
+	}
+	return words
 }
 
 // trimmed reports whether an operation trims the family's lists. kept is the
 // number of elements that remain.
 func (w *Workload) trimmed(family int) (kept float64, ok bool) {
-	for i := range w.picks {
-		for op := int(w.picks[i].op); ; op++ {
-			for c := range w.programs[op].calls {
-				call := &w.programs[op].calls[c]
-				if call.verb != "LTRIM" || call.family != family && (call.family != ownFamily || int(w.picks[i].family) != family) {
+	for _, p := range w.picks {
+		for _, program := range w.programsOf(&p) {
+			for _, call := range program.calls {
+				texts := call.constants()
+				if call.verb != "LTRIM" || call.familyOr(p.family) != family || len(texts) != 2 {
 					continue
 				}
-				if _, _, texts := w.written(&w.families[family], call); len(texts) == 2 {
-					first, errFirst := strconv.ParseFloat(texts[0], 64)
-					last, errLast := strconv.ParseFloat(texts[1], 64)
-					if errFirst == nil && errLast == nil && first >= 0 && last >= first {
-						return last - first + 1, true
-					}
+				first, errFirst := strconv.ParseFloat(texts[0], 64)
+				last, errLast := strconv.ParseFloat(texts[1], 64)
+				if errFirst == nil && errLast == nil && first >= 0 && last >= first {
+					return last - first + 1, true
 				}
-			}
-			if w.programs[op].last {
-				break
 			}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"slotbench/internal/human"
+	"slotbench/internal/keyspec"
 )
 
 // A form is a command with placeholders for the parts that change from request
@@ -18,56 +19,50 @@ import (
 // the operation's count requires. docs/workload-format.md lists the
 // placeholders.
 
-// placeholder is the kind of a placeholder in a form.
-type placeholder uint8
+// argKind is the kind of a word in a form, and of the step that writes it.
+type argKind uint8
 
 const (
-	holeText    placeholder = iota // a constant text
-	holeKey                        // the drawn key; with a parameter, the related key of the named family
-	holeKeys                       // several keys of one tag; their number is the operation's count
-	holePairs                      // several keys of one tag, each followed by a value
-	holeCount                      // number of repetitions of the brackets, or of keys
-	holeValue                      // a value; the parameter overrides the family's size
-	holeElement                    // name of a field or member
-	holeScore
-	holeLow // lower end of a range that covers a tenth of all scores
-	holeHigh
-	holeIndex  // index of a list element or a bit
-	holeNumber // a uniform number within the range in the parameter
-	holeSeq    // the number of the request in its stream
-	holeUnique // a text that no other request has
-	holeN      // the drawn key's number
-	holeSeconds
-	holeMillis
-	holePX // PX and the time to live in milliseconds, if the operation has one
-	holeStart
-	holeEnd
-	holeBy
-	holeScript // the SHA-1 of a script
+	argText    argKind = iota // a constant text
+	argKey                    // the drawn key; with a parameter, the related key of the named family
+	argKeys                   // several keys of one tag; their number is the operation's count
+	argPairs                  // several keys of one tag, each followed by a value
+	argCount                  // number of repetitions of the brackets, or of keys
+	argValue                  // a value; the parameter overrides the family's size
+	argElement                // name of a field or member
+	argScore
+	argLow // lower end of a range that covers a tenth of all scores
+	argHigh
+	argIndex  // index of a list element or a bit
+	argNumber // a uniform number within the range in the parameter
+	argSeq    // the number of the request in its stream
+	argUnique // a text that no other request has
+	argN      // the drawn key's number
+	argSeconds
+	argMillis
+	argPX // PX and the time to live in milliseconds, if the operation has one
+	argStart
+	argEnd
+	argBy
+	argScript // the SHA-1 of a script
+	argGroup  // the part in brackets; only steps have this kind
 )
 
-// holes holds the names of the placeholders, which are written in braces. A
-// parameter follows a colon.
-var holes = map[string]struct {
-	hole      placeholder
-	parameter bool // may have a parameter
-	needs     bool // must have a parameter
-}{
-	"key": {holeKey, true, false}, "keys": {holeKeys, false, false}, "pairs": {holePairs, false, false},
-	"count": {holeCount, false, false}, "value": {holeValue, true, false},
-	"field": {holeElement, false, false}, "member": {holeElement, false, false}, "element": {holeElement, false, false},
-	"score": {holeScore, false, false}, "low": {holeLow, false, false}, "high": {holeHigh, false, false},
-	"index": {holeIndex, false, false}, "number": {holeNumber, true, true},
-	"seq": {holeSeq, false, false}, "unique": {holeUnique, false, false}, "n": {holeN, false, false},
-	"seconds": {holeSeconds, false, false}, "millis": {holeMillis, false, false}, "px": {holePX, false, false},
-	"start": {holeStart, false, false}, "end": {holeEnd, false, false}, "by": {holeBy, false, false},
-	"script": {holeScript, true, true},
+// placeholders holds the names of the placeholders, which are written in
+// braces. A parameter follows a colon.
+var placeholders = map[string]argKind{
+	"key": argKey, "keys": argKeys, "pairs": argPairs, "count": argCount, "value": argValue,
+	"field": argElement, "member": argElement, "element": argElement, "index": argIndex,
+	"score": argScore, "low": argLow, "high": argHigh,
+	"number": argNumber, "seq": argSeq, "unique": argUnique, "n": argN,
+	"seconds": argSeconds, "millis": argMillis, "px": argPX,
+	"start": argStart, "end": argEnd, "by": argBy, "script": argScript,
 }
 
 // word is one word of a form.
 type word struct {
-	hole placeholder
-	text string // text of a holeText, or parameter of a placeholder
+	kind argKind
+	text string // text of an argText, or parameter of a placeholder
 }
 
 // form is a parsed form. The words words[from:to] are repeated. If from equals
@@ -130,47 +125,45 @@ func parseWord(field string) (word, error) {
 	if !strings.ContainsAny(field, "{}[]") {
 		return word{text: field}, nil
 	}
-	inner, isHole := strings.CutPrefix(field, "{")
-	inner, isShut := strings.CutSuffix(inner, "}")
-	if !isHole || !isShut || strings.ContainsAny(inner, "{}[]") {
+	inner, opened := strings.CutPrefix(field, "{")
+	inner, closed := strings.CutSuffix(inner, "}")
+	if !opened || !closed || strings.ContainsAny(inner, "{}[]") {
 		return word{}, fmt.Errorf("has %q; a word is either text or one placeholder, as {key}", clip(field))
 	}
 	name, parameter, given := strings.Cut(inner, ":")
-	h, known := holes[name]
+	kind, known := placeholders[name]
+	needsParameter := kind == argNumber || kind == argScript
+	takesParameter := needsParameter || kind == argKey || kind == argValue
 	switch {
 	case !known:
 		return word{}, fmt.Errorf("has %q; %s", clip(field), closestPlaceholder(name))
-	case given && !h.parameter:
+	case given && !takesParameter:
 		return word{}, fmt.Errorf("has %q; {%s} takes no parameter after a colon", clip(field), name)
-	case h.needs && parameter == "":
+	case needsParameter && parameter == "":
 		return word{}, fmt.Errorf("has %q without a parameter; write it as {number:1-100} or {script:NAME}", clip(field))
 	}
-	return word{h.hole, parameter}, nil
+	return word{kind, parameter}, nil
 }
 
 // closestPlaceholder returns a hint for an unknown placeholder: the most
 // similar name, or the command that lists all.
 func closestPlaceholder(name string) string {
-	if best := human.ClosestName(name, slices.Sorted(maps.Keys(holes))); best != "" {
+	if best := human.ClosestName(name, slices.Sorted(maps.Keys(placeholders))); best != "" {
 		return fmt.Sprintf("did you mean {%s}?", best)
 	}
 	return "`loadgen help workload-format` lists the placeholders"
 }
 
 // has reports whether the form has at least one of the given placeholders.
-func (f *form) has(wanted ...placeholder) bool {
-	for _, w := range f.words {
-		for _, h := range wanted {
-			if w.hole == h {
-				return true
-			}
-		}
-	}
-	return false
+func (f *form) has(wanted ...argKind) bool {
+	return slices.ContainsFunc(f.words, func(w word) bool { return slices.Contains(wanted, w.kind) })
 }
 
+// repeated reports whether word i is in the brackets.
+func (f *form) repeated(i int) bool { return f.from <= i && i < f.to }
+
 // repeats reports whether the form needs the operation's count.
-func (f *form) repeats() bool { return f.to > 0 || f.has(holeKeys, holePairs, holeCount) }
+func (f *form) repeats() bool { return f.to > 0 || f.has(argKeys, argPairs, argCount) }
 
 // call is one command of an operation.
 type call struct {
@@ -180,9 +173,12 @@ type call struct {
 	removes bool // may delete a key
 }
 
+// callOf returns the call of a form. It assumes that an unknown command both
+// changes and deletes its keys.
 func callOf(c command, f form) call {
-	write, removes := f.effects()
-	return call{c, f, write, removes}
+	args := [][]byte{[]byte(f.name), []byte(f.words[0].text)} // the first word may be a subcommand
+	known := keyspec.Find(args)
+	return call{c, f, known == nil || known.Writes(), known == nil || known.MayRemove()}
 }
 
 // call parses the operation's command: the name of a known command, or a form.
@@ -202,17 +198,18 @@ func (m *Mix) call() (call, error) {
 		return call{}, fmt.Errorf("%s %s", f.name, why)
 	}
 	if len(f.words) == 0 {
-		if best := human.ClosestName(f.name, slices.Sorted(maps.Keys(commands))); best != "" && best != m.Command {
+		names := slices.Sorted(maps.Keys(commands))
+		if best := human.ClosestName(f.name, names); best != "" && best != m.Command {
 			return call{}, fmt.Errorf("%q is unknown; did you mean %s? `loadgen help workload-format` lists the commands; any other is written with its arguments, as ZADD {key} {score} {member}",
 				clip(m.Command), best)
 		}
-		return call{}, fmt.Errorf("%q is unknown; want one of %s, or a command with its arguments, as ZADD {key} {score} {member}", clip(m.Command), commandNames())
+		return call{}, fmt.Errorf("%q is unknown; want one of %s, or a command with its arguments, as ZADD {key} {score} {member}", clip(m.Command), strings.Join(names, ", "))
 	}
-	if !f.has(holeKey, holeKeys, holePairs) {
+	if !f.has(argKey, argKeys, argPairs) {
 		return call{}, fmt.Errorf("%q has no key; put {key} in the place of the key", clip(m.Command))
 	}
-	// The arguments in a form can change the kind of answer. So take only the
-	// effects of the known command, and not its answer check.
+	// The arguments in a form can change the kind of answer, so the answer check
+	// of the known command does not apply.
 	c := commands[f.name]
 	c.ttl, c.check, c.many = false, checkNothing, false
 	return callOf(c, f), nil

@@ -32,7 +32,11 @@ type piece struct {
 func (p *Phase) Profile(capacity float64) (Profile, error) {
 	seconds := p.Duration().Seconds()
 	var pieces []piece
-	line := func(seconds, from, to float64) { pieces = append(pieces, piece{seconds: seconds, from: from, to: to}) }
+	began := 0.0
+	line := func(seconds, from, to float64) {
+		pieces = append(pieces, piece{seconds: seconds, from: from, to: to, beginsAfter: began})
+		began += seconds
+	}
 	rate, from, to := perSec(p.Rate, capacity), perSec(p.From, capacity), perSec(p.To, capacity)
 	switch p.Kind {
 	case PhaseWarmup, PhaseSteady:
@@ -65,11 +69,6 @@ func (p *Phase) Profile(capacity float64) (Profile, error) {
 	default:
 		panic("workloads: a phase of kind " + p.Kind + " has no profile")
 	}
-	began := 0.0
-	for i := range pieces {
-		pieces[i].beginsAfter = began
-		began += pieces[i].seconds
-	}
 	return Profile{pieces}, nil
 }
 
@@ -81,13 +80,7 @@ func (p Profile) Seconds() float64 {
 
 // Requests returns the number of requests that the profile offers, the integral
 // of its rate.
-func (p Profile) Requests() float64 {
-	total := 0.0
-	for i := range p.pieces {
-		total += p.pieces[i].integral(p.pieces[i].seconds)
-	}
-	return total
-}
+func (p Profile) Requests() float64 { return p.Before(math.Inf(1)) }
 
 // Before returns the number of requests that are due in the first t seconds.
 func (p Profile) Before(t float64) float64 {

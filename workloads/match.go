@@ -61,14 +61,12 @@ func (f *family) match(key []byte) (n, tag int64, ok bool) {
 // key contains its own number instead, matchTag returns that number and the tag
 // to which the key belongs.
 func (f *family) matchTag(id, tag, member int64) (n, tagOfKey int64, ok bool) {
-	for _, p := range f.parts {
-		if p.kind == idField {
-			if id >= f.keys {
-				return id, 0, f.tags.equal > 0
-			}
-			tag, _ = f.tags.tagOf(id)
-			return id, tag, true
+	if hasField(f.parts, idField) {
+		if id >= f.keys {
+			return id, 0, f.tags.equal > 0
 		}
+		tag, _ = f.tags.tagOf(id)
+		return id, tag, true
 	}
 	if f.tags.equal > 0 {
 		return tag*f.tags.equal + member, tag, true
@@ -87,10 +85,8 @@ func (f *family) matchPlaced(key []byte, id, rank, member int64) (n, tag int64, 
 		return 0, 0, false
 	}
 	first, size := f.tags.size(tag)
-	for _, p := range f.parts {
-		if p.kind == idField {
-			return id, tag, id >= first && id < first+size
-		}
+	if hasField(f.parts, idField) {
+		return id, tag, id >= first && id < first+size
 	}
 	return first + member, tag, member < size
 }

@@ -23,13 +23,15 @@ type padding struct {
 
 const padTable = 1 << 13
 
-// newPadding draws the sizes for the table. after is the number of bytes after
-// the filler.
-func newPadding(s *sizes, seed, number uint64, after int) *padding {
-	p := &padding{after: after}
-	random := newRandom(seed, forKeySizes, number)
+// newPadding draws the sizes of a family's padded keys. It assumes that the text
+// after the filler has the same length in every key as in the last key.
+func newPadding(f *family, keySizes sizes, r random) *padding {
+	filler := slices.IndexFunc(f.parts, func(p part) bool { return p.kind == padField })
+	tail := family{parts: f.parts[filler+1:], tags: f.tags}
+	text, _ := tail.appendKey(nil, f.keys-1)
+	p := &padding{after: len(text)}
 	for range padTable {
-		p.sizes = append(p.sizes, uint16(min(s.draw(&random), MaxKeySize)))
+		p.sizes = append(p.sizes, uint16(min(keySizes.draw(&r), MaxKeySize)))
 	}
 	return p
 }

@@ -20,39 +20,32 @@ import (
 // Parse reads a workload file. The error is a *Faults with the line and column
 // of each fault. file is the name that the error contains.
 func Parse(file string, data []byte) (*Spec, error) {
-	faults := &Faults{File: file}
+	refuse := func(fault Fault) (*Spec, error) { return nil, &Faults{File: file, List: []Fault{fault}} }
 	data = unpack.DecodeText(data)
 	if text := textBytes(data); text > MaxFileBytes {
-		faults.add("", "is %d bytes long, the limit is %d", text, MaxFileBytes)
-		return nil, faults
+		return refuse(Fault{Problem: fmt.Sprintf("is %d bytes long, the limit is %d", text, MaxFileBytes)})
 	} else if len(data)-text > MaxNumberBytes {
-		faults.add("", "has numbers of %d bytes, the limit is %d", len(data)-text, MaxNumberBytes)
-		return nil, faults
+		return refuse(Fault{Problem: fmt.Sprintf("has numbers of %d bytes, the limit is %d", len(data)-text, MaxNumberBytes)})
 	}
 	tree, err := parseTree(data)
 	if err != nil {
 		fault := syntaxFault(nil, err)
 		fault.Problem += invisibleSpace(data, fault.Line)
-		faults.List = append(faults.List, fault)
-		return nil, faults
+		return refuse(fault)
 	}
 	if len(tree.Docs) != 1 || tree.Docs[0].Body == nil {
-		faults.add("", "holds %d YAML documents; want one, with name, keys, families and operations", nonEmpty(tree))
-		return nil, faults
+		return refuse(Fault{Problem: fmt.Sprintf("holds %d YAML documents; want one, with name, keys, families and operations", nonEmpty(tree))})
 	}
 	body := tree.Docs[0].Body
 	scaleNumbers(body)
-	if alias := findAlias(body); alias != nil {
-		faults.List = append(faults.List, faultAt(body, alias.GetToken(), "aliases are not supported; write the value out"))
-		return nil, faults
+	if aliases := ast.Filter(ast.AliasType, body); len(aliases) > 0 {
+		return refuse(faultAt(body, aliases[0].GetToken(), "aliases are not supported; write the value out"))
 	}
 	spec := new(Spec)
 	if err := decode(body, spec); err != nil {
-		faults.List = append(faults.List, syntaxFault(body, err))
-		return nil, faults
+		return refuse(syntaxFault(body, err))
 	}
-	var found *Faults
-	if errors.As(spec.Validate(), &found) {
+	if found, ok := errors.AsType[*Faults](spec.Validate()); ok {
 		for i := range found.List {
 			locate(tree, &found.List[i])
 		}
@@ -145,15 +138,6 @@ type visitor func(ast.Node)
 // Visit implements ast.Visitor.
 func (v visitor) Visit(n ast.Node) ast.Visitor { v(n); return v }
 
-func findAlias(body ast.Node) (found ast.Node) {
-	ast.Walk(visitor(func(n ast.Node) {
-		if n.Type() == ast.AliasType && found == nil {
-			found = n
-		}
-	}), body)
-	return found
-}
-
 // invisibleSpace looks in a line for a character that looks like a space, but
 // is not a space in YAML. It returns a description of the character, or "".
 func invisibleSpace(data []byte, number int) string {
@@ -177,8 +161,8 @@ func invisibleSpace(data []byte, number int) string {
 // syntaxFault converts the decoder's error to a fault whose text contains no Go
 // types.
 func syntaxFault(body ast.Node, err error) Fault {
-	var described yaml.Error
-	if !errors.As(err, &described) {
+	described, ok := errors.AsType[yaml.Error](err)
+	if !ok {
 		return Fault{Problem: err.Error()}
 	}
 	problem := described.GetMessage()

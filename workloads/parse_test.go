@@ -238,7 +238,7 @@ func FuzzParse(f *testing.F) {
 		s.Keys = min(s.Keys, 2000)
 		for i := range s.Operations {
 			for _, m := range append([]Mix{s.Operations[i]}, stepMixes(&s.Operations[i])...) {
-				if count, err := parseSizes(m.repeat()); err == nil && count.max() > 5000 {
+				if count, err := parseSizes(m.repeat()); err == nil && count.high > 5000 {
 					return // frames of many megabytes only cost time
 				}
 			}
@@ -285,7 +285,7 @@ func FuzzForm(f *testing.F) {
 			t.Fatalf("%q is read as %+v", text, parsed)
 		}
 		m := Mix{Command: text}
-		if c, err := m.call(); err == nil && !c.form.has(holeKey, holeKeys, holePairs) {
+		if c, err := m.call(); err == nil && !c.form.has(argKey, argKeys, argPairs) {
 			t.Fatalf("%q names no key", text)
 		}
 	})
@@ -360,7 +360,7 @@ func TestSizes(t *testing.T) {
 		sum := 0.0
 		for range draws {
 			size := s.draw(&r)
-			if size < 0 || size > s.max() {
+			if size < 0 || size > s.high {
 				t.Fatalf("%s: %d", text, size)
 			}
 			sum += float64(size)
@@ -394,7 +394,7 @@ func FuzzSizes(f *testing.F) {
 		}
 		r := newRandom(1, forRequests, 0)
 		for range 20 {
-			if size := s.draw(&r); size < 0 || size > s.max() || size > MaxValueBytes {
+			if size := s.draw(&r); size < 0 || size > s.high || size > MaxValueBytes {
 				t.Fatalf("%q draws %d", text, size)
 			}
 		}

@@ -47,7 +47,7 @@ type Phase struct {
 }
 
 // phaseFields holds the fields of each kind of phase. All of them are required,
-// except for the ones in optionalPhaseFields.
+// except for the rate of a load phase.
 var phaseFields = map[string][]string{
 	PhaseLoad:   {"rate"},
 	PhaseWarmup: {"for", "rate"},
@@ -64,31 +64,14 @@ func PhaseKinds() []string {
 }
 
 // text returns a pointer to the field with the given name in workload files. It
-// does not support the field steps, because that is a number.
+// returns nil for an unknown name, and for steps, which is a number.
 func (p *Phase) text(field string) *string {
-	switch field {
-	case "name":
-		return &p.Name
-	case "for":
-		return &p.For
-	case "rate":
-		return &p.Rate
-	case "from":
-		return &p.From
-	case "to":
-		return &p.To
-	case "peak":
-		return &p.Peak
-	case "every":
-		return &p.Every
-	case "length":
-		return &p.Length
-	case "swing":
-		return &p.Swing
-	case "period":
-		return &p.Period
-	}
-	return nil
+	return map[string]*string{
+		"name": &p.Name, "for": &p.For, "rate": &p.Rate,
+		"from": &p.From, "to": &p.To,
+		"peak": &p.Peak, "every": &p.Every, "length": &p.Length,
+		"swing": &p.Swing, "period": &p.Period,
+	}[field]
 }
 
 // phaseFieldNames holds the names of all fields except kind and name, in the
@@ -144,12 +127,9 @@ func ParseNumber(text string) (float64, error) {
 func ParseRate(text string) (Rate, error) {
 	number, share := strings.CutSuffix(text, "%")
 	value, err := ParseNumber(number)
-	if share {
-		value *= 0.01
-	}
 	limit := MaxRatePerSec
 	if share {
-		limit = maxCapacityShare
+		value, limit = value*0.01, maxCapacityShare
 	}
 	if err != nil || !(value >= 0 && value <= limit) {
 		return Rate{}, fmt.Errorf("%q is no rate: want requests a second as 20000 or 20k, or a share of the probed capacity as 50%%", text)
@@ -175,8 +155,8 @@ func perSec(text string, capacity float64) float64 {
 // If so, the capacity must be probed first.
 func NeedsCapacity(phases []Phase) bool {
 	return slices.ContainsFunc(phases, func(p Phase) bool {
-		for _, field := range []string{"rate", "from", "to", "peak", "swing"} {
-			if rate, err := ParseRate(*p.text(field)); err == nil && rate.Share {
+		for _, text := range []string{p.Rate, p.From, p.To, p.Peak, p.Swing} {
+			if rate, err := ParseRate(text); err == nil && rate.Share {
 				return true
 			}
 		}

@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"math/bits"
 	"sync"
 
 	"slotbench/internal/slot"
@@ -32,11 +33,7 @@ func newPlacing() *placing {
 	}
 	crc := uint16(0)
 	for n := uint32(1); n < 1<<len(vectors); n++ { // in Gray code, so that each step changes one bit
-		bit := 0
-		for n>>bit&1 == 0 {
-			bit++
-		}
-		crc ^= vectors[bit]
+		crc ^= vectors[bits.TrailingZeros32(n)]
 		digits := n ^ n>>1
 		if old := p.digits[crc]; crc != 0 && (old == 0 || digits < old) {
 			p.digits[crc] = digits

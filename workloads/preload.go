@@ -150,6 +150,6 @@ func (s *preload) fill(f *family, r *request.Request) {
 func (s *preload) bits(f *family) {
 	size := (max(f.elements.count.draw(&s.random), 1) + 7) / 8
 	s.length(size)
-	s.frame = s.w.random.fill(s.frame, size, &s.random)
+	s.frame = content{s.w.pool}.fill(s.frame, size, &s.random)
 	s.frame = append(s.frame, '\r', '\n')
 }

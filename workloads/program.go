@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"crypto/sha1"
 	"encoding/hex"
 	"slices"
@@ -13,14 +14,12 @@ import (
 // program is a compiled operation, or one step of it: the constant bytes and the
 // steps from which a stream makes its frames.
 type program struct {
-	name    string // name of the command, or of the first one
 	write   bool
 	insert  bool
 	last    bool // whether it is the last step of its operation
 	follows bool // whether it is not the first step of its operation
 	calls   []callProgram
 	form    *request.Form // nil for one command whose answer is not checked
-	keys    int           // largest number of keys in one request
 	shared  int64         // number of key numbers that exist in the families of all its steps; 0 if no step needs them
 	// transaction is true if MULTI and EXEC enclose the calls.
 	transaction bool
@@ -28,16 +27,17 @@ type program struct {
 
 // callProgram makes one command of a frame.
 type callProgram struct {
-	verb   string // name of the command
-	family int    // family of the key, or ownFamily
-	head   []byte // length of the array and name of the command; only the name if varies is true
-	steps  []step // steps outside the brackets
-	group  []step // steps inside the brackets, which are repeated at stepGroup
-	items  sizes  // number of repetitions, or of keys
-	args   int    // length of the array without the repeated steps
-	each   int    // number of array elements in one repetition
-	varies bool   // whether the length of the array varies
-	names  bool   // whether the repeated steps write names of elements, which must all be different
+	verb   string    // name of the command
+	family int       // family of the key, or ownFamily
+	head   []byte    // length of the array and name of the command; only the name if varies is true
+	steps  []step    // steps outside the brackets
+	group  []step    // steps inside the brackets, which are repeated at argGroup
+	items  sizes     // number of repetitions, or of keys
+	ttl    *lifetime // times to live for argSeconds and argMillis; nil if the command sets none
+	args   int       // length of the array without the repeated steps
+	each   int       // number of array elements in one repetition
+	varies bool      // whether the length of the array varies
+	names  bool      // whether the repeated steps write names of elements, which must all be different
 }
 
 // ownFamily stands for the family from which the operation's key is drawn.
@@ -45,66 +45,38 @@ const ownFamily = -1
 
 // step writes one piece of a frame.
 type step struct {
-	kind   stepKind
-	family int    // for stepKey: a family, or ownFamily
-	text   []byte // for stepText
-	low    uint64 // for stepNumber: the smallest number; the largest is low+span
+	kind   argKind
+	family int    // for argKey: a family, or ownFamily
+	word   string // for argText: the constant word
+	text   []byte // for argText: the word as a bulk string
+	low    uint64 // for argNumber: the smallest number; the largest is low+span
 	span   uint64
-	ttl    *lifetime // for stepSeconds and stepMillis
-	sizes  *sizes    // for stepValue; nil means the sizes of the family
-}
-
-type stepKind uint8
-
-const (
-	stepKey stepKind = iota
-	stepValue
-	stepText
-	stepNumber
-	stepGroup
-	stepKeys
-	stepPairs
-	stepCount
-	stepElement
-	stepScore
-	stepLow
-	stepHigh
-	stepIndex
-	stepSeq
-	stepUnique
-	stepN
-	stepSeconds
-	stepMillis
-)
-
-// plainSteps holds the step for each placeholder that needs no parameters.
-var plainSteps = map[placeholder]stepKind{
-	holeKeys: stepKeys, holePairs: stepPairs, holeCount: stepCount, holeElement: stepElement, holeScore: stepScore,
-	holeLow: stepLow, holeHigh: stepHigh, holeIndex: stepIndex, holeSeq: stepSeq, holeUnique: stepUnique, holeN: stepN,
+	sizes  *sizes // for argValue; nil means the sizes of the family
 }
 
 // newCall compiles a validated command. family is the index of the family that
 // contains the command's keys, or ownFamily.
 func (s *Spec) newCall(m *Mix, family int) callProgram {
 	parsed, _ := m.call()
-	p := callProgram{verb: parsed.form.name, family: family, args: 1}
-	p.items, _ = parseSizes(m.repeat())
-	p.items.prepare()
+	p := callProgram{verb: parsed.form.name, family: family, args: 1, items: compileSizes(m.repeat())}
+	if m.TTL != "" {
+		life, _ := parseTTL(m.TTL)
+		p.ttl = &life
+	}
 	for i, w := range parsed.form.words {
 		steps := s.stepsOf(m, w)
-		inGroup := i >= parsed.form.from && i < parsed.form.to
 		switch {
-		case inGroup:
+		case parsed.form.repeated(i):
 			if i == parsed.form.from {
-				p.steps = append(p.steps, step{kind: stepGroup})
+				p.steps = append(p.steps, step{kind: argGroup})
 			}
 			p.group = append(p.group, steps...)
 			p.each += len(steps)
-			p.names = p.names || w.hole == holeElement
-		case w.hole == holeKeys:
+			p.names = p.names || w.kind == argElement
+		case w.kind == argKeys:
 			p.each++
 			p.steps = append(p.steps, steps...)
-		case w.hole == holePairs:
+		case w.kind == argPairs:
 			p.each += 2
 			p.steps = append(p.steps, steps...)
 		default:
@@ -123,61 +95,46 @@ func (s *Spec) newCall(m *Mix, family int) callProgram {
 // repeat returns the size form for the number of repetitions of the part in
 // brackets, or for the number of keys in a call.
 func (m *Mix) repeat() string {
-	switch {
-	case m.Keys > 0:
+	if m.Keys > 0 {
 		return strconv.Itoa(m.Keys)
-	case m.Count != "":
-		return m.Count
 	}
-	return "1"
+	return cmp.Or(m.Count, "1")
 }
 
 // stepsOf returns the steps for a word of a form. Each makes one argument.
 func (s *Spec) stepsOf(m *Mix, w word) []step {
 	text := func(text string) []step {
-		return []step{{kind: stepText, text: resp.AppendBulk(nil, text)}}
+		return []step{{kind: argText, word: text, text: resp.AppendBulk(nil, text)}}
 	}
 	number := func(n int64) []step { return text(strconv.FormatInt(n, 10)) }
-	life, _ := parseTTL(m.TTL)
-	if kind, plain := plainSteps[w.hole]; plain {
-		return []step{{kind: kind}}
-	}
-	switch w.hole {
-	case holeKey:
-		return []step{{kind: stepKey, family: s.familyNumber(w.text)}}
-	case holeValue:
-		one := step{kind: stepValue}
+	switch w.kind {
+	case argText:
+		return text(w.text)
+	case argKey:
+		return []step{{kind: argKey, family: s.familyNumber(w.text)}}
+	case argValue:
 		if w.text != "" {
-			own, _ := parseSizes(w.text)
-			own.prepare()
-			one.sizes = &own
+			return []step{{kind: argValue, sizes: new(compileSizes(w.text))}}
 		}
-		return []step{one}
-	case holeNumber:
+	case argNumber:
 		low, high, _ := parseSpan(w.text)
-		return []step{{kind: stepNumber, low: uint64(low), span: uint64(high - low)}}
-	case holeSeconds:
-		return []step{{kind: stepSeconds, ttl: &life}}
-	case holeMillis:
-		return []step{{kind: stepMillis, ttl: &life}}
-	case holePX:
+		return []step{{kind: argNumber, low: uint64(low), span: uint64(high - low)}}
+	case argPX:
 		if m.TTL == "" {
 			return nil
 		}
-		return append(text("PX"), step{kind: stepMillis, ttl: &life})
-	case holeStart:
+		return append(text("PX"), step{kind: argMillis})
+	case argStart:
 		return number(m.Start)
-	case holeEnd:
+	case argEnd:
 		return number(valueOr(m.End, -1))
-	case holeBy:
-		if m.By == 0 {
-			return number(1)
-		}
-		return number(m.By)
-	case holeScript:
-		return text(scriptSHA(s.Scripts[w.text]))
+	case argBy:
+		return number(cmp.Or(m.By, 1))
+	case argScript:
+		sum := sha1.Sum([]byte(s.Scripts[w.text]))
+		return text(hex.EncodeToString(sum[:]))
 	}
-	return text(w.text)
+	return []step{{kind: w.kind}}
 }
 
 // familyNumber returns the index of the family with the given name, or ownFamily
@@ -186,20 +143,29 @@ func (s *Spec) familyNumber(name string) int {
 	return slices.IndexFunc(s.Families, func(f Family) bool { return name != "" && f.Name == name })
 }
 
-// scriptSHA returns the SHA-1 by which EVALSHA identifies a script.
-func scriptSHA(source string) string {
-	sum := sha1.Sum([]byte(source))
-	return hex.EncodeToString(sum[:])
+// familyOr returns the family of the call's key. drawn is the family from which
+// the operation's key is drawn.
+func (p *callProgram) familyOr(drawn uint16) int {
+	if p.family == ownFamily {
+		return int(drawn)
+	}
+	return p.family
+}
+
+// programsOf returns the programs of a pick's operation, one for each request.
+func (w *Workload) programsOf(p *pick) []program {
+	programs := w.programs[p.op:]
+	return programs[:1+slices.IndexFunc(programs, func(p program) bool { return p.last })]
 }
 
 // mostKeys returns the largest number of keys in a call.
 func (p *callProgram) mostKeys() (keys int) {
 	for _, step := range p.steps {
 		switch step.kind {
-		case stepKey:
+		case argKey:
 			keys++
-		case stepKeys, stepPairs:
-			keys += p.items.max()
+		case argKeys, argPairs:
+			keys += p.items.high
 		}
 	}
 	return keys

@@ -94,37 +94,27 @@ var heavyFamilies = map[string]func(location, scale, shape float64) func(float64
 }
 
 // parseHeavy reads "location=15,scale=214.476,shape=0.348238,max=65536".
-func parseHeavy(name, text string) (sizes, error) {
+func parseHeavy(distribution, text string) (sizes, error) {
+	s := sizes{kind: sizeHeavy}
 	location, scale, shape := 0.0, 0.0, 0.0
-	low, high := 1, MaxValueBytes
-	for entry := range strings.SplitSeq(text, ",") {
-		field, value, _ := strings.Cut(entry, "=")
-		var err error
-		switch strings.TrimSpace(field) {
+	err := s.parseParameters(distribution, text, func(name, value string) (err error) {
+		switch name {
 		case "location":
-			location, err = parseParameter(field, value, -maxParameter, maxParameter)
+			location, err = parseParameter(name, value, -maxParameter, maxParameter)
 		case "scale":
-			scale, err = parseParameter(field, value, math.SmallestNonzeroFloat64, maxParameter)
+			scale, err = parseParameter(name, value, math.SmallestNonzeroFloat64, maxParameter)
 		case "shape":
-			shape, err = parseParameter(field, value, -maxShape, maxShape)
-		case "min":
-			low, err = parseBytes(value)
-		case "max":
-			high, err = parseBytes(value)
+			shape, err = parseParameter(name, value, -maxShape, maxShape)
 		default:
-			err = fmt.Errorf("%s has no %q; it takes location, scale, shape, min and max", name, clip(field))
+			err = fmt.Errorf("%s has no %q; it takes location, scale, shape, min and max", distribution, clip(name))
 		}
-		if err != nil {
-			return sizes{}, err
-		}
+		return err
+	})
+	if err == nil && scale == 0 {
+		err = fmt.Errorf("%s needs a scale", distribution)
 	}
-	switch {
-	case scale == 0:
-		return sizes{}, fmt.Errorf("%s needs a scale", name)
-	case low > high:
-		return sizes{}, fmt.Errorf("%s: min %d is above max %d", name, low, high)
-	}
-	return sizes{kind: sizeHeavy, low: low, high: high, heavy: &heavy{low: float64(low), high: float64(high), quantile: heavyFamilies[name](location, scale, shape)}}, nil
+	s.heavy = &heavy{low: float64(s.low), high: float64(s.high), quantile: heavyFamilies[distribution](location, scale, shape)}
+	return s, err
 }
 
 // The limits of a distribution's parameters.
@@ -136,7 +126,7 @@ const (
 func parseParameter(field, text string, low, high float64) (float64, error) {
 	value, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	if err != nil || !(value >= low && value <= high) {
-		return 0, fmt.Errorf("%s %q: want a number from %g to %g", strings.TrimSpace(field), clip(text), low, high)
+		return 0, fmt.Errorf("%s %q: want a number from %g to %g", field, clip(text), low, high)
 	}
 	return value, nil
 }
@@ -169,8 +159,8 @@ func parseMixture(entries []string, split func(string) (form, weight string)) (s
 	var weights []float64
 	for _, entry := range entries {
 		form, weightText := split(entry)
-		weight, err := strconv.ParseFloat(strings.TrimSpace(weightText), 64)
-		if err != nil || !(weight > 0) || weight > maxWeight {
+		weight, ok := parseWeight(weightText)
+		if !ok {
 			return sizes{}, fmt.Errorf("%q: the weight must be above 0 and at most %g", clip(entry), maxWeight)
 		}
 		if strings.Contains(form, "|") || strings.HasPrefix(strings.TrimSpace(form), "histogram:") {
@@ -181,7 +171,7 @@ func parseMixture(entries []string, split func(string) (form, weight string)) (s
 			return sizes{}, err
 		}
 		s.parts, weights = append(s.parts, part), append(weights, weight)
-		s.low, s.high = min(s.low, part.min()), max(s.high, part.max())
+		s.low, s.high = min(s.low, part.low), max(s.high, part.high)
 	}
 	s.choice = newChoice(weights)
 	return s, nil

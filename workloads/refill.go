@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"time"
 
 	"slotbench/internal/request"
@@ -21,10 +22,9 @@ func (w *Workload) Refill(workers int, preloaded bool) func(worker int, missed, 
 		writers[i] = &writer{w: w, stream: request.FillStream, random: newRandom(w.seed, forPreload, uint64(i))}
 	}
 	lifetimes := make([]*lifetime, len(w.families))
-	for i := range w.picks {
-		pick := &w.picks[i]
-		if l := w.lifetimeOf(pick.op); l != nil && lifetimes[pick.family] == nil {
-			lifetimes[pick.family] = l
+	for _, pick := range w.picks {
+		if w.ops[pick.op].Command == "SET" {
+			lifetimes[pick.family] = cmp.Or(lifetimes[pick.family], w.programs[pick.op].calls[0].ttl)
 		}
 	}
 	return func(worker int, missed, next *request.Request) bool {
@@ -48,21 +48,6 @@ func (w *Workload) Refill(workers int, preloaded bool) func(worker int, missed, 
 	}
 }
 
-// lifetimeOf returns the times to live that an operation's SET gives its keys,
-// or nil.
-func (w *Workload) lifetimeOf(op request.Op) *lifetime {
-	if w.ops[op].Command != "SET" {
-		return nil
-	}
-	steps := w.programs[op].calls[0].steps
-	for i := range steps {
-		if steps[i].kind == stepSeconds || steps[i].kind == stepMillis {
-			return steps[i].ttl
-		}
-	}
-	return nil
-}
-
 // refill makes the SET of the key that a request did not find.
 func (m *writer) refill(f *family, n int64, ttl *lifetime, missed, r *request.Request) {
 	number := uint64(f.first + n)
@@ -72,7 +57,7 @@ func (m *writer) refill(f *family, n int64, ttl *lifetime, missed, r *request.Re
 	if ttl == nil {
 		m.frame = append(m.frame, setHead...)
 	} else {
-		m.frame = append(m.frame, setForHead...)
+		m.frame = append(m.frame, expiringSetHead...)
 	}
 	key := missed.Key()
 	m.length(len(key))
@@ -87,4 +72,4 @@ func (m *writer) refill(f *family, n int64, ttl *lifetime, missed, r *request.Re
 	r.Frame, m.frame = m.frame, nil
 }
 
-const setForHead = "*5\r\n$3\r\nSET\r\n"
+const expiringSetHead = "*5\r\n$3\r\nSET\r\n"

@@ -15,19 +15,16 @@ var scaledFields = map[string]bool{"$.keys": true, "$.run.rate": false, "$.run.r
 // scaleNumbers replaces numbers such as 20k with plain ones. It leaves invalid
 // numbers unchanged, so that the decoder reports them.
 func scaleNumbers(body ast.Node) {
-	ast.Walk(visitor(func(n ast.Node) {
-		field, ok := n.(*ast.MappingValueNode)
-		if !ok {
-			return
-		}
+	for _, n := range ast.Filter(ast.MappingValueType, body) {
+		field := n.(*ast.MappingValueNode)
 		whole, scaled := scaledFields[field.Value.GetPath()]
 		text, isText := field.Value.(*ast.StringNode)
 		if !scaled || !isText {
-			return
+			continue
 		}
 		value, err := ParseNumber(text.Value)
 		if err != nil || math.IsInf(value, 0) || math.IsNaN(value) || whole && value != math.Trunc(value) {
-			return
+			continue
 		}
 		written := token.New(strconv.FormatFloat(value, 'f', -1, 64), text.Token.Origin, text.Token.Position)
 		var number ast.ScalarNode = ast.Float(written)
@@ -36,5 +33,5 @@ func scaleNumbers(body ast.Node) {
 		}
 		number.SetPath(text.GetPath())
 		field.Value = number
-	}), body)
+	}
 }

@@ -1,7 +1,5 @@
 package workloads
 
-import "math"
-
 // Sent compares the sent requests with the workload. The figures come from the
 // sample that a Census has counted.
 type Sent struct {
@@ -74,7 +72,7 @@ func (c *Census) Sent() Sent {
 		if o.ttls > 0 {
 			sent.Operations = append(sent.Operations, OperationSent{
 				Name: c.w.ops[i].Name, Operation: i, TTLs: o.ttls,
-				Mean: MeanSent{c.w.meanTTL(i), o.sum.Seconds() / float64(o.ttls)}, Min: o.low.Seconds(), Max: o.high.Seconds(),
+				Mean: MeanSent{c.w.programs[i].calls[0].ttl.mean(), o.sum.Seconds() / float64(o.ttls)}, Min: o.low.Seconds(), Max: o.high.Seconds(),
 			})
 		}
 	}
@@ -115,7 +113,7 @@ func (w *Workload) familySent(i int, seen *familyCount) FamilySent {
 		fitted, margin := fitZipf(f.keys, seen.logs/float64(seen.ranked), seen.ranked)
 		out.Exponent = &ExponentSent{Asked: f.popularity.zipf.exponent, Sent: fitted, Margin: margin, Samples: seen.ranked}
 	}
-	probabilities := w.familyProbabilities(f)
+	probabilities := f.probabilities()
 	keyMean, keySizes := f.askedKeyBytes(probabilities)
 	out.KeyBytes = seen.keys.sent(keyMean)
 	out.ValueBytes = seen.values.sent(f.sizes.mean())
@@ -161,18 +159,6 @@ func (f *family) askedKeyBytes(probabilities []float64) (mean float64, byBin []f
 		byBin[sizeBin(len(key))] += probability
 	}
 	return mean, byBin
-}
-
-// meanTTL returns the mean time to live that an operation specifies, in seconds.
-func (w *Workload) meanTTL(op int) float64 {
-	for _, call := range w.programs[op].calls {
-		for _, step := range call.steps {
-			if step.kind == stepSeconds || step.kind == stepMillis {
-				return step.ttl.mean()
-			}
-		}
-	}
-	return math.NaN()
 }
 
 // mean returns the expected time to live, in seconds.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"slotbench/internal/lists"
 )
 
 // MaxValueBytes is the size of the longest value that a workload makes.
@@ -18,7 +20,7 @@ const maxSizes = 1024
 // sizes is a distribution of value sizes in bytes.
 type sizes struct {
 	kind      sizeKind
-	low, high int // constant: low is the size; uniform: the range; lognormal: the limits
+	low, high int // smallest and largest size that can be drawn
 	median    float64
 	sigma     float64 // standard deviation of the size's logarithm
 	list      []int
@@ -41,6 +43,14 @@ const (
 
 // sizeForms lists the ways to write a value size, for errors and help.
 const sizeForms = `want bytes ("100", "1KiB"), a range ("100-1000"), sizes with weights ("100:70,1000:30"), "lognormal:median=200,sigma=1,max=65536", "gpareto:location=15,scale=214,shape=0.35", "gev:…", "histogram:0-63:10,64-255:30", or a mixture, "0.4 2-14 | 0.6 gpareto:…"`
+
+// compileSizes returns the distribution of a validated size form, prepared for
+// fast draws.
+func compileSizes(text string) sizes {
+	s, _ := parseSizes(text)
+	s.prepare()
+	return s
+}
 
 // parseSizes reads a value size in the form of --value-size and of workload
 // files.
@@ -80,7 +90,6 @@ func parseSizes(text string) (sizes, error) {
 func parseSizeList(text string) (sizes, error) {
 	s := sizes{kind: sizeList}
 	var weights []float64
-	sum := 0.0
 	for entry := range strings.SplitSeq(text, ",") {
 		if len(s.list) == maxSizes {
 			return sizes{}, fmt.Errorf("more than %d sizes", maxSizes)
@@ -90,52 +99,75 @@ func parseSizeList(text string) (sizes, error) {
 		if err != nil {
 			return sizes{}, err
 		}
-		weight, err := strconv.ParseFloat(strings.TrimSpace(weightText), 64)
-		if err != nil || !(weight > 0) || weight > maxWeight {
+		weight, ok := parseWeight(weightText)
+		if !ok {
 			return sizes{}, fmt.Errorf("%q: want SIZE:WEIGHT, the weight above 0 and at most %g", entry, maxWeight)
 		}
-		s.list, weights, sum = append(s.list, size), append(weights, weight), sum+weight
+		s.list, weights = append(s.list, size), append(weights, weight)
 	}
+	sum := lists.Sum(weights)
 	for i, size := range s.list {
 		s.listMean += float64(size) * weights[i] / sum
 	}
-	s.choice = newChoice(weights)
+	s.low, s.high, s.choice = slices.Min(s.list), slices.Max(s.list), newChoice(weights)
 	return s, nil
 }
 
-func parseLognormal(text string) (sizes, error) {
-	s := sizes{kind: sizeLognormal, low: 1, high: MaxValueBytes}
+// parseWeight reads the weight of an entry in a list. ok is false unless the
+// weight is above 0 and at most maxWeight.
+func parseWeight(text string) (weight float64, ok bool) {
+	weight, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+	return weight, err == nil && weight > 0 && weight <= maxWeight
+}
+
+// parseParameters reads the parameters of a distribution, such as
+// "scale=214,max=65536". It sets the limits of s from min and max, and passes
+// the other parameters to set.
+func (s *sizes) parseParameters(distribution, text string, set func(name, value string) error) (err error) {
+	s.low, s.high = 1, MaxValueBytes
 	for entry := range strings.SplitSeq(text, ",") {
 		name, value, _ := strings.Cut(entry, "=")
-		var err error
-		switch strings.TrimSpace(name) {
-		case "median":
-			var median int
-			median, err = parseBytes(value)
-			s.median = float64(median)
-		case "sigma":
-			s.sigma, err = strconv.ParseFloat(strings.TrimSpace(value), 64)
-			if err != nil || !(s.sigma > 0 && s.sigma <= 10) {
-				err = fmt.Errorf("sigma %q: want a number above 0 and at most 10", value)
-			}
+		switch name = strings.TrimSpace(name); name {
 		case "min":
 			s.low, err = parseBytes(value)
 		case "max":
 			s.high, err = parseBytes(value)
 		default:
-			err = fmt.Errorf("lognormal has no %q; it takes median, sigma, min and max", name)
+			err = set(name, value)
 		}
 		if err != nil {
-			return sizes{}, err
+			return err
 		}
 	}
-	switch {
-	case s.median < 1 || s.sigma == 0:
-		return sizes{}, errors.New("lognormal needs a median of at least 1 and a sigma")
-	case s.low > s.high:
-		return sizes{}, fmt.Errorf("lognormal: min %d is above max %d", s.low, s.high)
+	if s.low > s.high {
+		return fmt.Errorf("%s: min %d is above max %d", distribution, s.low, s.high)
 	}
-	return s, nil
+	return nil
+}
+
+// parseLognormal reads "median=200,sigma=1,max=65536".
+func parseLognormal(text string) (sizes, error) {
+	s := sizes{kind: sizeLognormal}
+	median := 0
+	err := s.parseParameters("lognormal", text, func(name, value string) (err error) {
+		switch name {
+		case "median":
+			median, err = parseBytes(value)
+		case "sigma":
+			s.sigma, err = strconv.ParseFloat(strings.TrimSpace(value), 64)
+			if err != nil || !(s.sigma > 0 && s.sigma <= 10) {
+				err = fmt.Errorf("sigma %q: want a number above 0 and at most 10", value)
+			}
+		default:
+			err = fmt.Errorf("lognormal has no %q; it takes median, sigma, min and max", name)
+		}
+		return err
+	})
+	if err == nil && (median < 1 || s.sigma == 0) {
+		err = errors.New("lognormal needs a median of at least 1 and a sigma")
+	}
+	s.median = float64(median)
+	return s, err
 }
 
 // parseBytes reads a whole number of bytes, or one followed by KiB or MiB.
@@ -172,23 +204,6 @@ func (s *sizes) draw(r *random) int {
 		return s.parts[s.choice.draw(r)].draw(r)
 	}
 	return s.low
-}
-
-// min returns the shortest value that can be drawn.
-func (s *sizes) min() int {
-	if s.kind == sizeList {
-		return slices.Min(s.list)
-	}
-	return s.low
-}
-
-// max returns the longest value that can be drawn.
-func (s *sizes) max() int {
-	longest := s.high
-	for _, size := range s.list {
-		longest = max(longest, size)
-	}
-	return longest
 }
 
 // mean returns the expected size in bytes.

@@ -6,10 +6,10 @@ import "slotbench/internal/slot"
 // for each key. This takes about a second for the largest family.
 const maxExpectedKeys = 4 << 20
 
-// familyProbabilities returns the probability of each key of a family. It
+// probabilities returns the probability of each key of a family. It
 // returns nil if the probabilities change during the load, or if there are too
 // many keys.
-func (w *Workload) familyProbabilities(f *family) []float64 {
+func (f *family) probabilities() []float64 {
 	if f.keys > maxExpectedKeys {
 		return nil
 	}
@@ -35,16 +35,14 @@ func (w *Workload) SlotShares() (shares []float64, why string) {
 		if w.programs[p.op].insert {
 			return nil, "the workload inserts keys"
 		}
-		probabilities := w.familyProbabilities(f)
+		probabilities := f.probabilities()
 		if probabilities == nil {
 			return nil, "the requested keys depend on the inserts"
 		}
-		for op := int(p.op); ; op++ {
-			w.addShares(shares, &w.programs[op], f, probabilities, weight)
+		for _, program := range w.programsOf(p) {
+			to := &w.families[program.calls[0].familyOr(p.family)]
+			program.addShares(shares, f, to, probabilities, weight)
 			total += weight
-			if w.programs[op].last {
-				break
-			}
 		}
 	}
 	for i := range shares {
@@ -69,19 +67,13 @@ func (w *Workload) StepsAtOnce() float64 {
 
 // addShares adds the requests of one step to the shares of the slots. In total,
 // it adds weight. probabilities holds the probability with which the operation
-// draws each key of f.
-func (w *Workload) addShares(shares []float64, p *program, f *family, probabilities []float64, weight float64) {
-	to := f
-	if family := p.calls[0].family; family != ownFamily {
-		to = &w.families[family]
-	}
+// draws each key of f. The step uses the related key of the family to.
+func (p *program) addShares(shares []float64, f, to *family, probabilities []float64, weight float64) {
 	slots := to.slots()
 	for n, probability := range probabilities {
-		tag := int64(0)
 		shared := int64(n)
 		if f.tags != nil {
-			tag, _ = f.tags.tagOf(int64(n))
-			shared = tag
+			shared, _ = f.tags.tagOf(int64(n))
 		}
 		wraps := p.shared > 0 && shared >= p.shared
 		if wraps {

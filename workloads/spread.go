@@ -123,9 +123,9 @@ func (s *sizes) byBin() []float64 {
 // upTo returns the probability that a drawn size is at most the given one.
 func (s *sizes) upTo(size int) float64 {
 	switch {
-	case size < s.min():
+	case size < s.low:
 		return 0
-	case size >= s.max():
+	case size >= s.high:
 		return 1
 	}
 	share := 0.0
@@ -140,27 +140,12 @@ func (s *sizes) upTo(size int) float64 {
 		}
 	case sizeLognormal: // sizes are rounded
 		return normalBelow((math.Log(float64(size)+0.5) - math.Log(s.median)) / s.sigma)
-	case sizeHeavy:
-		return s.heavy.upTo(float64(size) + 0.5)
+	case sizeHeavy: // search for the probability whose quantile is this size
+		return bisect(0, 1, 50, func(u float64) bool { return s.heavy.at(u) < float64(size)+0.5 })
 	case sizeMixture:
 		for i, probability := range s.choice.shares() {
 			share += probability * s.parts[i].upTo(size)
 		}
 	}
 	return share
-}
-
-// upTo returns the probability that an unrounded size is below the given one.
-// It searches for the probability whose quantile is this size.
-func (h *heavy) upTo(size float64) float64 {
-	low, high := 0.0, 1.0
-	for range 50 {
-		middle := (low + high) / 2
-		if h.at(middle) < size {
-			low = middle
-		} else {
-			high = middle
-		}
-	}
-	return (low + high) / 2
 }

@@ -120,10 +120,10 @@ func newOpening(f *family, p *program) opening {
 	head := string(c.head)
 	for i := range c.steps {
 		switch step := &c.steps[i]; {
-		case step.kind == stepText:
+		case step.kind == argText:
 			head += string(step.text)
 			continue
-		case step.kind == stepKey && step.family == ownFamily:
+		case step.kind == argKey && step.family == ownFamily:
 			return opening{newStencils(f, head), c.steps[i+1:]}
 		}
 		break

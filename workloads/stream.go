@@ -202,31 +202,31 @@ func (s *stream) steps(r *request.Request, steps []step, p *callProgram, d *draw
 	f := d.family
 	for i := range steps {
 		switch step := &steps[i]; step.kind {
-		case stepKey:
+		case argKey:
 			s.ownKey(r, step.family, d)
-		case stepValue:
+		case argValue:
 			s.value(f, step.sizes, s.call.keyAt, s.call.keyLen)
-		case stepText:
+		case argText:
 			s.frame = append(s.frame, step.text...)
-		case stepNumber:
+		case argNumber:
 			s.number(step.low + s.random.below(step.span+1))
-		case stepSeconds:
-			s.ttl(step.ttl, time.Second)
-		case stepMillis:
-			s.ttl(step.ttl, time.Millisecond)
-		case stepElement:
+		case argSeconds:
+			s.ttl(p.ttl, time.Second)
+		case argMillis:
+			s.ttl(p.ttl, time.Millisecond)
+		case argElement:
 			s.element(&f.elements, s.elementNumber(&f.elements))
-		case stepGroup:
+		case argGroup:
 			s.group(r, p, d)
-		case stepKeys, stepPairs:
-			s.many(r, step.kind == stepPairs, d)
-		case stepCount:
+		case argKeys, argPairs:
+			s.many(r, step.kind == argPairs, d)
+		case argCount:
 			s.number(uint64(s.call.count))
-		case stepUnique:
+		case argUnique:
 			s.unique()
-		case stepSeq:
+		case argSeq:
 			s.number(s.seq)
-		case stepN:
+		case argN:
 			s.number(uint64(d.n))
 		default:
 			s.number(s.drawNumber(step.kind, &f.elements))
@@ -277,12 +277,12 @@ const scoreParts = 10
 
 // drawNumber draws the number for a placeholder that stands for an index, a
 // score, or one end of a range of scores.
-func (s *stream) drawNumber(kind stepKind, e *elements) uint64 {
+func (s *stream) drawNumber(kind argKind, e *elements) uint64 {
 	c := &s.call
 	switch kind {
-	case stepIndex:
+	case argIndex:
 		return s.random.below(uint64(e.universe))
-	case stepScore:
+	case argScore:
 		return e.low + s.random.below(e.span+1)
 	}
 	if !c.haveScore {
@@ -290,7 +290,7 @@ func (s *stream) drawNumber(kind stepKind, e *elements) uint64 {
 		c.low = e.low + s.random.below(e.span+1)
 		c.high = min(c.low+e.span/scoreParts, e.low+e.span)
 	}
-	if kind == stepLow {
+	if kind == argLow {
 		return c.low
 	}
 	return c.high

@@ -62,10 +62,9 @@ func newTagging(keys, keysPerTag int64, exponent float64) *tagging {
 const maxGuide = 1 << 20
 
 func (g *tagging) index() {
-	if extra := bits.Len64(uint64(g.keys-1) >> 3); extra > bits.Len64(maxGuide-1) {
-		g.shift = uint(extra - bits.Len64(maxGuide-1))
-	}
-	g.shift += 3
+	// Each entry of guide covers at least 8 keys, and more if there are so many
+	// keys that guide would exceed maxGuide entries.
+	g.shift = uint(max(3, bits.Len64(uint64(g.keys-1))-bits.Len64(maxGuide-1)))
 	tag := 0
 	for key := int64(0); key < g.keys; key += 1 << g.shift {
 		for g.first[tag+1] <= key {

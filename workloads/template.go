@@ -2,6 +2,8 @@ package workloads
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -52,33 +54,20 @@ func parseTemplate(text string) ([]part, error) {
 	}
 	var parts []part
 	for text != "" {
-		percent := strings.IndexByte(text, '%')
-		if percent < 0 {
-			percent = len(text)
-		}
-		literal := text[:percent]
-		text = text[percent:]
-		for strings.HasPrefix(text, "%%") {
-			next := strings.IndexByte(text[2:], '%')
-			if next < 0 {
-				next = len(text) - 2
+		switch literal, _, _ := strings.Cut(text, "%"); {
+		case literal != "":
+			parts, text = append(parts, part{text: literal}), text[len(literal):]
+		case strings.HasPrefix(text, "%%"):
+			parts, text = append(parts, part{text: "%"}), text[2:]
+		default:
+			field, rest, err := parseField(text)
+			if err != nil {
+				return nil, err
 			}
-			literal += text[1 : 2+next]
-			text = text[2+next:]
+			parts, text = append(parts, field), rest
 		}
-		if literal != "" {
-			parts = append(parts, part{text: literal})
-		}
-		if text == "" {
-			break
-		}
-		field, rest, err := parseField(text)
-		if err != nil {
-			return nil, err
-		}
-		parts, text = append(parts, field), rest
 	}
-	return parts, separated(parts)
+	return parts, checkSeparated(parts)
 }
 
 // parseField parses a field at the beginning of text, including its percent
@@ -99,9 +88,7 @@ func parseField(text string) (field part, rest string, err error) {
 		if widthText[0] != '0' || len(widthText) > 3 {
 			return part{}, "", fmt.Errorf("has %q: numbers are padded with zeros, as %%08d", clip(text))
 		}
-		for _, digit := range widthText {
-			field.width = field.width*10 + int(digit-'0')
-		}
+		field.width, _ = strconv.Atoi(widthText)
 		if field.width == 0 || field.width > MaxFieldWidth {
 			return part{}, "", fmt.Errorf("has %q: a number is padded to 1 to %d digits", clip(text), MaxFieldWidth)
 		}
@@ -139,6 +126,11 @@ func parseField(text string) (field part, rest string, err error) {
 	return field, rest, nil
 }
 
+// hasField reports whether a template has a part of the given kind.
+func hasField(parts []part, kind fieldKind) bool {
+	return slices.ContainsFunc(parts, func(p part) bool { return p.kind == kind })
+}
+
 // clip shortens text for an error.
 func clip(text string) string {
 	const most = 24
@@ -148,8 +140,8 @@ func clip(text string) string {
 	return text
 }
 
-// separated returns an error if the text after a number could continue it.
-func separated(parts []part) error {
+// checkSeparated returns an error if the text after a number could continue it.
+func checkSeparated(parts []part) error {
 	for i, p := range parts {
 		if p.kind == literalField || i+1 == len(parts) {
 			continue

@@ -30,7 +30,7 @@ func parseTTL(text string) (lifetime, error) {
 	if !strings.ContainsAny(text, ":,") {
 		return parseOneTTL(text)
 	}
-	var all lifetime
+	all := lifetime{low: MaxTTL}
 	var weights []float64
 	for entry := range strings.SplitSeq(text, ",") {
 		if len(all.list) == maxTTLs {
@@ -41,14 +41,11 @@ func parseTTL(text string) (lifetime, error) {
 		if err != nil {
 			return lifetime{}, err
 		}
-		weight, err := strconv.ParseFloat(strings.TrimSpace(weightText), 64)
-		if err != nil || !(weight > 0) || weight > maxWeight || one.high == 0 {
+		weight, ok := parseWeight(weightText)
+		if !ok || one.high == 0 {
 			return lifetime{}, fmt.Errorf("%q: want TIME:WEIGHT, the weight above 0 and at most %g", clip(entry), maxWeight)
 		}
-		all.list, weights = append(all.list, lifetime{low: one.low, high: one.high}), append(weights, weight)
-	}
-	all.low, all.high = all.list[0].low, all.list[0].high
-	for _, one := range all.list {
+		all.list, weights = append(all.list, one), append(weights, weight)
 		all.low, all.high = min(all.low, one.low), max(all.high, one.high)
 	}
 	all.choice = newChoice(weights)

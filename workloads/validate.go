@@ -25,12 +25,10 @@ func (s *Spec) Validate() error {
 		f.add("slot", "is %d; slots are 0 to %d", *s.Slot, slot.DefaultCount-1)
 	}
 	validatePopularity(f, "popularity", &s.Popularity)
-	if _, err := parseSizes(s.valueSize(&Family{})); err != nil {
-		f.add("value_size", "%v", err)
-	}
-	if _, _, err := parseContent(s.Content); err != nil {
-		f.add("content", "%v", err)
-	}
+	_, err := parseSizes(s.valueSize(&Family{}))
+	f.addError("value_size", err)
+	_, _, err = parseContent(s.Content)
+	f.addError("content", err)
 	s.validateScripts(f)
 	s.validateFamilies(f)
 	s.validateOperations(f)
@@ -84,12 +82,12 @@ func validateWeight(f *Faults, at string, weight *float64) {
 }
 
 func (s *Spec) validateFamilies(f *Faults) {
+	if f.overLimit("families", len(s.Families), MaxFamilies) {
+		return
+	}
 	switch n := len(s.Families); {
 	case n == 0:
 		f.add("families", "is empty; define at least one family of keys")
-	case n > MaxFamilies:
-		f.add("families", "are %d, the limit is %d", n, MaxFamilies)
-		return
 	case s.Keys >= 1 && s.Keys < int64(n):
 		f.add("keys", "is %d, but each of the %d families has at least one key", s.Keys, n)
 	}
@@ -110,9 +108,8 @@ func (s *Spec) validateFamilies(f *Faults) {
 		validateWeight(f, at+".weight", in.Weight)
 		validatePopularity(f, at+".popularity", &in.Popularity)
 		if in.ValueSize != "" {
-			if _, err := parseSizes(in.ValueSize); err != nil {
-				f.add(at+".value_size", "%v", err)
-			}
+			_, err := parseSizes(in.ValueSize)
+			f.addError(at+".value_size", err)
 			f.addIf(in.Counter && in.kind() != List, at+".value_size", "has no meaning for counters, whose values are integers; leave it out")
 		}
 		validateCollection(f, at, in)
@@ -163,37 +160,41 @@ func (s *Spec) validateTags(f *Faults) {
 // validateKey checks that a template contains every number that its family uses,
 // with enough digits to distinguish all keys.
 func (s *Spec) validateKey(f *Faults, at string, in *Family, parts []part) {
-	shows := map[fieldKind]bool{}
 	shownRanges := map[string]bool{}
 	for _, p := range parts {
-		shows[p.kind] = true
 		if p.kind == rangeField {
 			shownRanges[p.name] = true
 			f.addIf(!slices.ContainsFunc(in.Ranges, func(r Range) bool { return r.Name == p.name }), at+".key", "shows %%[%s], but the family has no range of that name; add it to ranges, or show tag, member or slot", p.name)
 		}
 	}
-	f.addIf((shows[tagField] || shows[memberField]) && in.Tags == nil && in.Slots == "", at+".key", "shows %%[tag] or %%[member], but the family has no tags; add tags: {keys_per_tag: …}")
+	f.addIf((hasField(parts, tagField) || hasField(parts, memberField)) && in.Tags == nil && in.Slots == "", at+".key", "shows %%[tag] or %%[member], but the family has no tags; add tags: {keys_per_tag: …}")
 	if in.Slots != "" {
-		validateSlots(f, at, in, parts, shows)
-	} else if shows[slotField] && s.Slot == nil {
+		validateSlots(f, at, in, parts)
+	} else if hasField(parts, slotField) && s.Slot == nil {
 		f.add(at+".key", "shows %%[slot]s, but no slot is chosen; add slot: 0 to %d to the workload", slot.DefaultCount-1)
 	}
 	if in.Tags != nil {
 		f.addIf(len(in.Ranges) > 0, at+".ranges", "can't be combined with tags; leave out one of them")
 		f.addIf(in.Tags.KeysPerTag < 1 || in.Tags.KeysPerTag > MaxKeys, at+".tags.keys_per_tag", "is %d; want a mean of at least 1", in.Tags.KeysPerTag)
 		f.addIf(!(in.Tags.Exponent >= 0 && in.Tags.Exponent <= MaxExponent), at+".tags.exponent", "is %v; want a number from 0 (equal sizes) to %d", in.Tags.Exponent, MaxExponent)
-		f.addIf(!shows[idField] && !(shows[tagField] && shows[memberField]), at+".key", "gives several keys of a tag the same name; use %%[tag]d and %%[member]d, or %%d")
+		f.addIf(!namesEveryKey(parts), at+".key", "gives several keys of a tag the same name; use %%[tag]d and %%[member]d, or %%d")
 	}
 	s.validateRanges(f, at, in, shownRanges)
 }
 
+// namesEveryKey reports whether a template gives each key its own name, however
+// many keys there are.
+func namesEveryKey(parts []part) bool {
+	return hasField(parts, idField) || hasField(parts, tagField) && hasField(parts, memberField)
+}
+
 // validateSlots checks a family whose spec specifies the slots.
-func validateSlots(f *Faults, at string, in *Family, parts []part, shows map[fieldKind]bool) {
+func validateSlots(f *Faults, at string, in *Family, parts []part) {
 	f.addIf(in.Tags != nil || len(in.Ranges) > 0, at+".slots", "can't be combined with tags or ranges; leave out one of them (slots define tags too)")
 	terms, err := parseSlots(in.Slots)
-	f.addIf(err != nil, at+".slots", "%v", err)
+	f.addError(at+".slots", err)
 	several := slices.ContainsFunc(terms, func(t tagTerm) bool { return t.rank+t.tags > 1 })
-	f.addIf(!shows[idField] && !(shows[memberField] && (shows[tagField] || !several)), at+".key", "gives several keys of a slot the same name; use %%[tag]d and %%[member]d, or %%d")
+	f.addIf(!hasField(parts, idField) && !(hasField(parts, memberField) && (hasField(parts, tagField) || !several)), at+".key", "gives several keys of a slot the same name; use %%[tag]d and %%[member]d, or %%d")
 	laid, from, to := layOut(parts)
 	if to == 0 {
 		from, to = 0, len(laid)
@@ -211,7 +212,7 @@ func validateSlots(f *Faults, at string, in *Family, parts []part, shows map[fie
 }
 
 func (s *Spec) validateRanges(f *Faults, at string, in *Family, shown map[string]bool) {
-	f.addIf(len(in.Ranges) > MaxRanges, at+".ranges", "are %d, the limit is %d", len(in.Ranges), MaxRanges)
+	f.overLimit(at+".ranges", len(in.Ranges), MaxRanges)
 	product, names := int64(1), map[string]bool{"tag": true, "member": true, "slot": true}
 	for i, r := range in.Ranges {
 		where := fmt.Sprintf("%s.ranges[%d]", at, i)
@@ -229,7 +230,7 @@ func (s *Spec) validateRanges(f *Faults, at string, in *Family, shown map[string
 // validateCount checks that a template has enough different names for the
 // family's keys.
 func validateCount(f *Faults, at string, in *Family, keys int64, parts []part) {
-	if in.Tags != nil || in.Slots != "" || slices.ContainsFunc(parts, func(p part) bool { return p.kind == idField }) {
+	if in.Tags != nil || in.Slots != "" || hasField(parts, idField) {
 		return
 	}
 	product := int64(1)
@@ -253,9 +254,8 @@ func (r *Suggestions) validate(f *Faults) {
 		}
 	}
 	if r.Arrival != "" {
-		if _, err := ParseArrival(string(r.Arrival)); err != nil {
-			f.add("run.arrival", "%v", err)
-		}
+		_, err := ParseArrival(string(r.Arrival))
+		f.addError("run.arrival", err)
 	}
 }
 

@@ -26,12 +26,10 @@ func validateCollection(f *Faults, at string, in *Family) {
 	only("scores", in.Scores != "", SortedSet)
 	only("counter", in.Counter, String, Hash)
 	f.addIf((kind == Stream || kind == Channel) && valueOr(in.Preload, false), at+".preload", "is true, but of type %s nothing is preloaded; leave it out", kind)
-	if _, _, err := parseContent(in.Content); err != nil {
-		f.add(at+".content", "%v", err)
-	}
-	if _, err := parseElement(in.Element); err != nil {
-		f.add(at+".element", "%v", err)
-	}
+	_, _, err := parseContent(in.Content)
+	f.addError(at+".content", err)
+	_, err = parseElement(in.Element)
+	f.addError(at+".element", err)
 	f.addIf(in.Universe < 0 || in.Universe > MaxUniverse, at+".universe", "is %d; want the number of names to draw from, 1 to %d", in.Universe, int64(MaxUniverse))
 	if _, _, err := parseSpan(in.Scores); in.Scores != "" && err != nil {
 		f.add(at+".scores", "%v", err)
@@ -41,19 +39,27 @@ func validateCollection(f *Faults, at string, in *Family) {
 
 // validateElements checks the number of elements in a new key.
 func validateElements(f *Faults, at string, in *Family) {
-	count, err := parseSizes(in.elementCount())
 	most := MaxElements
 	if in.kind() == Bitmap {
 		most = MaxBits
 	}
+	elements := validateAmount(f, at+".elements", in.elementCount(), most)
+	f.addIf(in.Universe > 0 && in.kind() != List && int64(elements) > in.Universe, at+".universe", "is %d, but a key has up to %d elements; want at least as many names", in.Universe, elements)
+}
+
+// validateAmount checks that a size form gives only numbers from 1 to most. It
+// returns the largest number that the form gives, or 0 after a fault.
+func validateAmount(f *Faults, field, form string, most int) (largest int) {
+	amount, err := parseSizes(form)
 	switch {
 	case err != nil:
-		f.add(at+".elements", "%v", err)
-	case count.min() < 1 || count.max() > most:
-		f.add(at+".elements", "is %q; want 1 to %d", in.elementCount(), most)
-	case in.Universe > 0 && in.kind() != List && int64(count.max()) > in.Universe:
-		f.add(at+".universe", "is %d, but a key has up to %d elements; want at least as many names", in.Universe, count.max())
+		f.addError(field, err)
+	case amount.low < 1 || amount.high > most:
+		f.add(field, "is %q; want 1 to %d", form, most)
+	default:
+		return amount.high
 	}
+	return 0
 }
 
 func joinTypes(all []Type) string {
@@ -78,8 +84,8 @@ func validateKeySize(f *Faults, at string, in *Family, parts []part) {
 	default:
 		if sizes, err := parseSizes(in.KeySize); err != nil {
 			f.add(at+".key_size", "%v", err)
-		} else if sizes.max() > MaxKeySize {
-			f.add(at+".key_size", "goes up to %d bytes, the limit is %d; give it a max", sizes.max(), MaxKeySize)
+		} else if sizes.high > MaxKeySize {
+			f.add(at+".key_size", "goes up to %d bytes, the limit is %d; give it a max", sizes.high, MaxKeySize)
 		}
 	}
 }
@@ -115,8 +121,7 @@ const maxTerm = 1e6
 
 // validateScripts checks the scripts' names and sizes.
 func (s *Spec) validateScripts(f *Faults) {
-	if len(s.Scripts) > MaxScripts {
-		f.add("scripts", "are %d, the limit is %d", len(s.Scripts), MaxScripts)
+	if f.overLimit("scripts", len(s.Scripts), MaxScripts) {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Scripts)) {
@@ -136,11 +141,11 @@ func (s *Spec) validateScripts(f *Faults) {
 
 // callsScript reports whether an operation calls the script.
 func (s *Spec) callsScript(name string) bool {
-	hole := fmt.Sprintf("{script:%s}", name)
+	placeholder := fmt.Sprintf("{script:%s}", name)
 	for i := range s.Operations {
 		calls, _ := s.Operations[i].calls(s)
 		for _, m := range calls {
-			if strings.Contains(m.Command, hole) {
+			if strings.Contains(m.Command, placeholder) {
 				return true
 			}
 		}

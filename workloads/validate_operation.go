@@ -63,27 +63,26 @@ func (s *Spec) validateOperation(f *Faults, at string, m *Mix) {
 // validateForm checks the names that the placeholders of a command refer to.
 func (s *Spec) validateForm(f *Faults, at string, m *Mix, c *call) {
 	for i, w := range c.form.words {
-		switch w.hole {
-		case holeKey:
+		switch w.kind {
+		case argKey:
 			f.addIf(w.text != "" && s.familyNumber(w.text) == ownFamily, at+".command", "{key:%s} names none of the families", clip(w.text))
-		case holeValue:
+		case argValue:
 			if _, err := parseSizes(w.text); w.text != "" && err != nil {
 				f.add(at+".command", "{value:%s}: %v", clip(w.text), err)
 			}
-		case holeNumber:
+		case argNumber:
 			if _, _, err := parseSpan(w.text); err != nil {
 				f.add(at+".command", "{number:%s}: %v", clip(w.text), err)
 			}
-		case holeScript:
+		case argScript:
 			if _, known := s.Scripts[w.text]; !known {
 				f.add(at+".command", "{script:%s} names none of the scripts; write it under scripts", clip(w.text))
 			}
 			f.addIf(i != 0 || c.form.name != "EVALSHA" && c.form.name != "EVALSHA_RO", at+".command", "{script:%s} is not where the command takes a script; write EVALSHA {script:%s} 1 {key}", clip(w.text), clip(w.text))
 		}
-		inGroup := i >= c.form.from && i < c.form.to
-		f.addIf((w.hole == holeKeys || w.hole == holePairs || w.hole == holeKey && w.text == "") && inGroup, at+".command", "repeats a key in brackets; {keys} stands for several keys of one tag")
+		f.addIf((w.kind == argKeys || w.kind == argPairs || w.kind == argKey && w.text == "") && c.form.repeated(i), at+".command", "repeats a key in brackets; {keys} stands for several keys of one tag")
 	}
-	f.addIf(c.form.to > 0 && c.form.has(holeKeys, holePairs), at+".command", "has both brackets and {keys}; count can apply to only one of them")
+	f.addIf(c.form.to > 0 && c.form.has(argKeys, argPairs), at+".command", "has both brackets and {keys}; count can apply to only one of them")
 	if strings.HasPrefix(c.form.name, "EVALSHA") {
 		validateScriptCall(f, at, c)
 	}
@@ -93,16 +92,16 @@ func (s *Spec) validateForm(f *Faults, at string, m *Mix, c *call) {
 // validateScriptCall checks that EVALSHA has its keys in the right position.
 func validateScriptCall(f *Faults, at string, c *call) {
 	words := c.form.words
-	f.addIf(len(words) < 3 || words[0].hole != holeScript || words[2].hole != holeKey && words[2].hole != holeKeys, at+".command", "is no call of a script; write EVALSHA {script:NAME} 1 {key} and its arguments, or {count} {keys}")
+	f.addIf(len(words) < 3 || words[0].kind != argScript || words[2].kind != argKey && words[2].kind != argKeys, at+".command", "is no call of a script; write EVALSHA {script:NAME} 1 {key} and its arguments, or {count} {keys}")
 }
 
 // validateKeyOrder checks that a key comes before the value that is made for it.
 func (s *Spec) validateKeyOrder(f *Faults, at string, c *call) {
 	for _, w := range c.form.words {
-		switch w.hole {
-		case holeKey, holeKeys, holePairs:
+		switch w.kind {
+		case argKey, argKeys, argPairs:
 			return
-		case holeValue:
+		case argValue:
 			f.add(at+".command", "has {value} before its key; values carry a stamp of the key, so the key must come first")
 			return
 		}
@@ -117,41 +116,29 @@ func (s *Spec) validateArguments(f *Faults, at string, m *Mix, c *call) {
 	}
 	only("keys", m.Keys != 0, c.many)
 	only("count", m.Count != "", c.form.repeats() && !c.many)
-	only("ttl", m.TTL != "", c.form.has(holeSeconds, holeMillis, holePX))
-	only("start", m.Start != 0, c.form.has(holeStart))
-	only("end", m.End != nil, c.form.has(holeEnd))
-	only("by", m.By != 0, c.form.has(holeBy))
+	only("ttl", m.TTL != "", c.form.has(argSeconds, argMillis, argPX))
+	only("start", m.Start != 0, c.form.has(argStart))
+	only("end", m.End != nil, c.form.has(argEnd))
+	only("by", m.By != 0, c.form.has(argBy))
 	f.addIf(c.many && (m.Keys < 1 || m.Keys > MaxKeysPerCall), at+".keys", "is %d; want the number of keys in one %s, from 1 to %d", m.Keys, name, MaxKeysPerCall)
-	validateRepeat(f, at, m, c)
+	if m.Count != "" && !c.many {
+		most := MaxElements
+		if c.form.has(argKeys, argPairs) {
+			most = MaxKeysPerCall
+		}
+		validateAmount(f, at+".count", m.Count, most)
+	}
 	f.addIf(m.Start < 0 && name == "SETRANGE", at+".start", "is %d; SETRANGE wants an offset from 0", m.Start)
 	life, err := parseTTL(m.TTL)
 	switch {
 	case err != nil:
 		f.add(at+".ttl", "%v", err)
-	case m.TTL == "" && (c.ttl || c.form.has(holeSeconds, holeMillis)):
+	case m.TTL == "" && (c.ttl || c.form.has(argSeconds, argMillis)):
 		f.add(at+".ttl", `is missing; %s needs one, as "60s"`, name)
-	case c.form.has(holeSeconds) && !life.wholeSeconds():
+	case c.form.has(argSeconds) && !life.wholeSeconds():
 		f.add(at+".ttl", "%q: %s takes whole seconds", m.TTL, name)
 	}
-	f.addIf(m.Insert && (m.Command == "MSET" || !c.write || c.removes || !c.form.has(holeKey)), at+".insert", "can't be done by %s; SET, SETEX, PSETEX, SETNX, HSET, RPUSH, SADD, ZADD and their like insert", name)
-}
-
-// validateRepeat checks the count of an operation.
-func validateRepeat(f *Faults, at string, m *Mix, c *call) {
-	if m.Count == "" || c.many {
-		return
-	}
-	count, err := parseSizes(m.Count)
-	most := MaxElements
-	if c.form.has(holeKeys, holePairs) {
-		most = MaxKeysPerCall
-	}
-	switch {
-	case err != nil:
-		f.add(at+".count", "%v", err)
-	case count.min() < 1 || count.max() > most:
-		f.add(at+".count", "is %q; want 1 to %d", m.Count, most)
-	}
+	f.addIf(m.Insert && (m.Command == "MSET" || !c.write || c.removes || !c.form.has(argKey)), at+".insert", "can't be done by %s; SET, SETEX, PSETEX, SETNX, HSET, RPUSH, SADD, ZADD and their like insert", name)
 }
 
 // validateTargets checks that the operation has families, and that its command
@@ -166,7 +153,9 @@ func (s *Spec) validateTargets(f *Faults, at string, m *Mix, c *call) {
 		in := &s.Families[i]
 		sum += in.weight()
 		s.validateTarget(f, at+".families", m, c, in)
-		f.addIf(m.Insert && (in.Tags != nil && in.Tags.Exponent > 0 || in.Slots != "" || !canGrow(in)), at+".insert", "makes ever more keys, but family %q has a fixed number: it has tags of unequal size, or slots, or does not show %%d; name another in families", in.Name)
+		parts, _ := parseTemplate(in.Key)
+		fixedKeys := in.Tags != nil && in.Tags.Exponent > 0 || in.Slots != "" || !namesEveryKey(parts)
+		f.addIf(m.Insert && fixedKeys, at+".insert", "makes ever more keys, but family %q has a fixed number: it has tags of unequal size, or slots, or does not show %%d; name another in families", in.Name)
 	}
 	if len(targets) == 0 || sum == 0 {
 		hint := "give it one of type " + string(c.on)
@@ -191,23 +180,23 @@ func (s *Spec) validateTarget(f *Faults, at string, m *Mix, c *call, in *Family)
 	case c.text && in.Counter:
 		f.add(at, "%s would spoil the integers of family %q; take another", name, in.Name)
 	}
-	f.addIf((in.kind() == String || in.kind() == Channel) && c.form.has(holeElement, holeScore, holeLow, holeHigh, holeIndex), at, "%s draws an element, but family %q has none; give it a type that has", name, in.Name)
-	f.addIf((in.kind() == List || in.kind() == Bitmap) && c.form.has(holeElement), at, "%s draws the name of an element, but the elements of a %s have no names; take {index}", name, in.kind())
-	if c.form.has(holeKeys, holePairs) {
+	f.addIf((in.kind() == String || in.kind() == Channel) && c.form.has(argElement, argScore, argLow, argHigh, argIndex), at, "%s draws an element, but family %q has none; give it a type that has", name, in.Name)
+	f.addIf((in.kind() == List || in.kind() == Bitmap) && c.form.has(argElement), at, "%s draws the name of an element, but the elements of a %s have no names; take {index}", name, in.kind())
+	if c.form.has(argKeys, argPairs) {
 		s.validateMany(f, at, m, c, in)
 	}
-	if !c.form.has(holeValue, holePairs) {
+	if !c.form.has(argValue, argPairs) {
 		return
 	}
 	sizes, err := parseSizes(s.valueSize(in))
 	count, errCount := parseSizes(m.repeat())
-	if err == nil && errCount == nil && count.max()*sizes.max() > MaxCallBytes && !in.Counter {
+	if err == nil && errCount == nil && count.high*sizes.high > MaxCallBytes && !in.Counter {
 		field := ".count"
 		if c.many {
 			field = ".keys"
 		}
 		f.add(strings.TrimSuffix(at, ".families")+field, "is %s, with values of up to %d bytes in family %q; one call may hold %d bytes of them",
-			m.repeat(), sizes.max(), in.Name, MaxCallBytes)
+			m.repeat(), sizes.high, in.Name, MaxCallBytes)
 	}
 }
 
@@ -227,15 +216,4 @@ func (s *Spec) validateMany(f *Faults, at string, m *Mix, c *call, in *Family) {
 		return other.Insert && slices.ContainsFunc(s.familiesOf(&other), func(i int) bool { return s.Families[i].Name == in.Name })
 	})
 	f.addIf(inserted && (in.Tags == nil || s.popularity(in).Kind == Latest), at, "%s takes its keys from a fixed number of them, but others insert into family %q", c.form.name, in.Name)
-}
-
-// canGrow reports whether the numbers in a template can grow without limit, as
-// inserted keys require.
-func canGrow(in *Family) bool {
-	parts, _ := parseTemplate(in.Key)
-	shows := map[fieldKind]bool{}
-	for _, p := range parts {
-		shows[p.kind] = true
-	}
-	return shows[idField] || shows[tagField] && shows[memberField]
 }

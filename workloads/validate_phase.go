@@ -16,38 +16,25 @@ func ValidatePhases(phases []Phase) error {
 }
 
 func validatePhases(f *Faults, phases []Phase) {
-	if len(phases) > MaxPhases {
-		f.add("phases", "are %d, the limit is %d", len(phases), MaxPhases)
+	if f.overLimit("phases", len(phases), MaxPhases) {
 		return
 	}
-	const (
-		stageLoad = iota
-		stageWarmup
-		stageMeasured
-	)
-	stage, names := -1, map[string]bool{}
+	measuring, names := false, map[string]bool{}
 	for i := range phases {
 		p := &phases[i]
 		at := fmt.Sprintf("phases[%d]", i)
 		p.validate(f, at+".")
-		next := stageMeasured
-		switch p.Kind {
-		case PhaseLoad:
-			next = stageLoad
-		case PhaseWarmup:
-			next = stageWarmup
-		}
 		switch {
-		case next == stageLoad && i > 0:
+		case p.Kind == PhaseLoad && i > 0:
 			f.add(at+".kind", "load comes first and once: the run begins with it")
-		case next < stage:
+		case p.Kind == PhaseWarmup && measuring:
 			f.add(at+".kind", "%s comes before the measured phases; move it to the front, or make it a steady phase", p.Kind)
 		}
-		stage = max(stage, next)
+		measuring = measuring || p.Measured()
 		f.addIf(p.Name != "" && names[p.Name], at+".name", "%q occurs twice; give each phase its own name", p.Name)
 		names[p.Name] = true
 	}
-	f.addIf(len(phases) > 0 && stage < stageMeasured, "phases", "measure nothing; add a phase of kind %s", strings.Join(PhaseKinds()[2:], ", "))
+	f.addIf(len(phases) > 0 && !measuring, "phases", "measure nothing; add a phase of kind %s", strings.Join(PhaseKinds()[2:], ", "))
 }
 
 // validate adds the faults of one phase to f. at is the path of the phase; it
@@ -81,9 +68,8 @@ func (p *Phase) validateText(f *Faults, at, field string) {
 			f.add(at+field, `%q is no time from 1ns to %gh; want one as "30s"`, text, MaxPhaseDuration.Hours())
 		}
 	default:
-		if _, err := ParseRate(text); err != nil {
-			f.add(at+field, "%v", err)
-		}
+		_, err := ParseRate(text)
+		f.addError(at+field, err)
 	}
 }
 

@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,17 +12,8 @@ import (
 
 // validateReceivers checks subscribers and consumers.
 func (s *Spec) validateReceivers(f *Faults) {
-	if n := len(s.Subscribers); n > MaxReceptions {
-		f.add("subscribers", "are %d, the limit is %d", n, MaxReceptions)
-		return
-	}
-	if n := len(s.Consumers); n > MaxReceptions {
-		f.add("consumers", "are %d, the limit is %d", n, MaxReceptions)
-		return
-	}
-	if len(s.Subscribers)+len(s.Consumers) == 0 {
-		return
-	}
+	f.overLimit("subscribers", len(s.Subscribers), MaxReceptions)
+	f.overLimit("consumers", len(s.Consumers), MaxReceptions)
 	if len(f.List) > 0 {
 		return // the checks below need valid families and operations
 	}
@@ -36,11 +28,9 @@ func (s *Spec) validateReceivers(f *Faults) {
 		c, at := &s.Consumers[i], fmt.Sprintf("consumers[%d]", i)
 		validateReceiverName(f, at, c.name(), names)
 		s.validateConsumers(f, at, c)
-		if group := c.Family + " " + c.Group; groups[group] {
-			f.add(at+".group", "%q occurs twice for the same streams; add connections to it, or give the group another name", c.Group)
-		} else {
-			groups[group] = true
-		}
+		group := c.Family + " " + c.Group
+		f.addIf(groups[group], at+".group", "%q occurs twice for the same streams; add connections to it, or give the group another name", c.Group)
+		groups[group] = true
 	}
 }
 
@@ -134,7 +124,7 @@ func (s *Spec) worksOn(m *Mix, own, family int) bool {
 	if own != ownFamily {
 		return own == family
 	}
-	return slices.ContainsFunc(s.familiesOf(m), func(n int) bool { return n == family })
+	return slices.Contains(s.familiesOf(m), family)
 }
 
 // validateSender checks that a receiver can recognise each message. For this,
@@ -147,20 +137,17 @@ func (s *Spec) validateSender(f *Faults, at string, m, one *Mix, family int) {
 		f.add(at+".transaction", "sends a message whose delivery cannot be timed in a transaction; make %s an operation of its own", c.form.name)
 	case m.Insert:
 		f.add(at+".insert", "sends to new keys of family %q, which have no receivers; leave it out", s.Families[family].Name)
-	case !c.form.has(holeValue):
+	case !c.form.has(argValue):
 		f.add(at+".command", "sends no {value}, whose stamp identifies the message to the receiver")
 	}
 	for _, w := range c.form.words {
-		if w.hole != holeValue {
+		if w.kind != argValue {
 			continue
 		}
-		text := w.text
-		if text == "" {
-			text = s.valueSize(&s.Families[family])
-		}
-		if sizes, err := parseSizes(text); err == nil && sizes.min() < request.StampBytes {
+		text := cmp.Or(w.text, s.valueSize(&s.Families[family]))
+		if sizes, err := parseSizes(text); err == nil && sizes.low < request.StampBytes {
 			f.add(at+".command", "sends messages of %d bytes to family %q; received ones need at least %d, for the stamp that identifies them: set value_size",
-				sizes.min(), s.Families[family].Name, request.StampBytes)
+				sizes.low, s.Families[family].Name, request.StampBytes)
 		}
 	}
 }

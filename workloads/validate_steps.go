@@ -7,8 +7,7 @@ import (
 
 // validateSteps checks an operation of several commands.
 func (s *Spec) validateSteps(f *Faults, at string, m *Mix) {
-	if len(m.Steps) > MaxSteps {
-		f.add(at+".steps", "are %d, the limit is %d", len(m.Steps), MaxSteps)
+	if f.overLimit(at+".steps", len(m.Steps), MaxSteps) {
 		return
 	}
 	only := func(field string, isSet bool) {
@@ -41,7 +40,7 @@ func (s *Spec) validateStep(f *Faults, at string, m *Mix, i int) {
 	}
 	s.validateForm(f, at, &step, &c)
 	s.validateArguments(f, at, &step, &c)
-	f.addIf(m.Transaction && c.form.has(holeScript), at+".command", "calls a script in a transaction; do all of it in the script")
+	f.addIf(m.Transaction && c.form.has(argScript), at+".command", "calls a script in a transaction; do all of it in the script")
 	if family := m.Steps[i].Family; family != "" {
 		if n := s.familyNumber(family); n == ownFamily {
 			f.add(at+".family", "%q is none of the families", family)
@@ -86,13 +85,10 @@ func (s *Spec) validateOneSlot(f *Faults, at string, m *Mix) {
 func (s *Spec) hashedShape(family int) string {
 	in := &s.Families[family]
 	parts, err := parseTemplate(in.Key)
-	if err != nil {
+	if err != nil || in.Slots != "" { // each family with slots has its own distribution over them
 		return ""
 	}
 	parts, from, to := layOut(parts)
-	if in.Slots != "" {
-		return "" // each family has its own distribution over the slots
-	}
 	shared := idField
 	if in.Tags != nil {
 		shared = tagField

@@ -105,10 +105,7 @@ func (w *Workload) DataBytes() int64 {
 		if f.absent {
 			continue
 		}
-		value := f.sizes.mean()
-		if f.counter {
-			value = float64(decimalDigits(counterBelow - 1))
-		}
+		value := f.valueBytes()
 		if f.elements.kind != String {
 			value = f.elements.meanBytes(value)
 		}

@@ -61,42 +61,36 @@ const fewKeys = 1000
 
 // addTagged makes a family of the given number of keys with hash tags.
 func (m *maker) addTagged(keys float64) {
-	key := family{keys: keys, hash: spaceName(m.space)}
+	hashTag, slots := spaceName(m.space)+"%[tag]d", ""
 	if m.s.BySlot {
-		key.slots = m.layout.taggedSlots(m.t, m.known)
-		if !m.room(key.slots) {
-			key.slots = ""
-		}
+		slots = m.layout.taggedSlots(m.t, m.known)
 	}
-	if key.slots != "" {
-		key.form = "%s:{" + key.hash + "%%[tag]d-%%[slot]s}:%%[member]d"
-	} else {
-		key.tags = tagsOf(m.t, m.known, keys, m.scale)
-		key.form = "%s:{" + key.hash + "%%[tag]d}:%%[member]d"
+	if m.reserve(slots) {
+		m.addFamily(workloads.Family{Key: ":{" + hashTag + "-%[slot]s}:%[member]d", Slots: slots}, keys)
+		return
 	}
-	m.addFamily(key)
+	m.addFamily(workloads.Family{Key: ":{" + hashTag + "}:%[member]d", Tags: tagsOf(m.t, m.known, keys, m.scale)}, keys)
 }
 
 // addPlain makes a family of the given number of keys without hash tags.
 func (m *maker) addPlain(keys float64) {
-	key := family{keys: keys, form: "%s:%%d"}
-	placed := "%s:%%[member]d-%%[slot]s"
+	in := workloads.Family{Key: ":%d"}
 	mean := float64(m.t.KeyBytes) / float64(m.t.Keys)
 	if m.s.BySlot && float64(len("fa:-000000"))+digits(keys*m.scale/float64(slot.DefaultCount)) <= mean+maxAddedKeyBytes {
-		if slots := plainSlots(m.t); m.room(slots) {
-			key.slots, key.form = slots, placed
+		if slots := plainSlots(m.t); m.reserve(slots) {
+			in.Key, in.Slots = ":%[member]d-%[slot]s", slots
 		}
 	}
-	m.addFamily(key)
+	m.addFamily(in, keys)
 }
 
 // maxAddedKeyBytes is the largest number of bytes that may be added to keys so
 // that they can keep their slots.
 const maxAddedKeyBytes = 8
 
-// room reports whether the workload has room for a description of slots. If so,
-// it reserves the room.
-func (m *maker) room(slots string) bool {
+// reserve reserves room in the workload for a description of slots. It returns
+// false if the description is empty or does not fit.
+func (m *maker) reserve(slots string) bool {
 	if slots == "" || len(slots) > *m.slotBytes {
 		return false
 	}
@@ -123,30 +117,19 @@ func digits(n float64) float64 { return math.Floor(math.Log10(max(n, 1))) + 1 }
 // the keys finds a separate template for each family.
 func FamilyName(i int) string { return string([]byte{'f' + byte(i/26), 'a' + byte(i%26)}) }
 
-// family describes a family to make. form is the template of its keys, with a
-// placeholder for the family's name.
-type family struct {
-	keys              float64
-	tags              *workloads.Tags
-	slots, hash, form string
-}
-
-// addFamily adds a family to the workload.
-func (m *maker) addFamily(of family) {
-	name, keys := FamilyName(len(m.f.Spec.Families)), of.keys
-	share := max(1, math.Round(keys))
-	weight := share
-	in := workloads.Family{Name: name, Share: &share, Tags: of.tags, Slots: of.slots, Key: fmt.Sprintf(of.form, name)}
+// addFamily completes a family of the given number of keys and adds it to the
+// workload. It puts the family's name before in.Key.
+func (m *maker) addFamily(in workloads.Family, keys float64) {
+	in.Name = FamilyName(len(m.f.Spec.Families))
+	in.Key, in.Type = in.Name+in.Key, typeOf(m.t)
+	in.Share = new(max(1, math.Round(keys)))
+	weight := *in.Share
 	if m.ops > 0 {
 		weight = rounded(float64(m.t.Ops) * keys / float64(m.t.Keys) * min(1, mostOps/float64(m.ops)))
-		in.Weight = &weight
+		in.Weight, in.Popularity = &weight, popularity(m.t, m.s, keys*m.scale)
 	}
 	m.padKeys(&in, keys*m.scale)
-	in.Type = typeOf(m.t)
 	m.f.setSizes(&in, m.t, m.s)
-	if m.ops > 0 {
-		in.Popularity = popularity(m.t, m.s, keys*m.scale)
-	}
 	m.mix.add(&in, m.t, weight)
 	m.f.Spec.Families = append(m.f.Spec.Families, in)
 	m.f.Of = append(m.f.Of, m.group)

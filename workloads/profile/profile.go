@@ -84,11 +84,9 @@ func Fit(s Shape) *Fitted {
 	}}
 	f.group(s.Templates)
 	total, ops := uint64(0), uint64(0)
-	var sums []template.Stats
-	for _, group := range f.Groups {
-		t := sum(group)
-		sums = append(sums, t)
-		total, ops = total+t.Keys, ops+t.Ops
+	sums := lists.Map(f.Groups, sum)
+	for i := range sums {
+		total, ops = total+sums[i].Keys, ops+sums[i].Ops
 	}
 	f.Spec.Keys = int64(total)
 	scale := 1.0
@@ -97,20 +95,16 @@ func Fit(s Shape) *Fitted {
 		scale = float64(f.Spec.Keys) / float64(total)
 	}
 	mix := &mixture{ops: map[workloads.Type]*typeMix{}}
-	known := make([]map[sketch.ID]float64, len(sums))
-	for i := range sums {
-		known[i] = knownTags(&sums[i])
-	}
+	known := lists.Map(sums, func(t template.Stats) map[sketch.ID]float64 { return knownTags(&t) })
 	spaces, layouts := tagSpaces(sums, known), map[int]*tagLayout{}
 	slotBytes, spare := maxSlotBytes, maxFamilies-len(sums)
 	for _, i := range taggedFirst(sums) {
 		m := &maker{f: f, s: s, t: &sums[i], group: i, ops: ops, scale: scale, mix: mix, slotBytes: &slotBytes, spare: &spare}
 		m.space, m.known = spaces[i], known[i]
-		m.layout = layouts[m.space]
-		if m.layout == nil {
-			m.layout = layTags(sharing(known, spaces, m.space))
-			layouts[m.space] = m.layout
+		if layouts[m.space] == nil {
+			layouts[m.space] = layTags(sharing(known, spaces, m.space))
 		}
+		m.layout = layouts[m.space]
 		m.addFamilies()
 	}
 	f.Spec.Operations = mix.operations()
@@ -163,16 +157,9 @@ func (f *Fitted) note(format string, args ...any) {
 // others into the last group. The size of a template is its share of the keys
 // or its share of the bytes.
 func (f *Fitted) group(all []*template.Template) {
-	var used []*template.Template
-	for _, t := range all {
-		if t.Keys > 0 {
-			used = append(used, t)
-		}
-	}
-	keys, bytes := 0.0, 0.0
-	for _, t := range used {
-		keys, bytes = keys+float64(t.Keys), bytes+float64(t.Bytes)
-	}
+	used := slices.DeleteFunc(slices.Clone(all), func(t *template.Template) bool { return t.Keys == 0 })
+	keys := lists.SumOf(used, func(t *template.Template) float64 { return float64(t.Keys) })
+	bytes := lists.SumOf(used, func(t *template.Template) float64 { return float64(t.Bytes) })
 	weight := func(t *template.Template) float64 {
 		return max(float64(t.Keys)/keys, float64(t.Bytes)/max(bytes, 1))
 	}
@@ -205,7 +192,7 @@ func sum(group []*template.Template) template.Stats {
 
 // types maps the types of keys in a keyset to the types that families can have.
 var types = map[rdb.Kind]workloads.Type{
-	rdb.Hash: workloads.Hash, rdb.List: workloads.List, rdb.Set: workloads.Set, rdb.SortedSet: workloads.SortedSet,
+	rdb.String: workloads.String, rdb.Hash: workloads.Hash, rdb.List: workloads.List, rdb.Set: workloads.Set, rdb.SortedSet: workloads.SortedSet,
 }
 
 // typeOf returns the type that most keys of the template have. Streams and
@@ -217,20 +204,13 @@ func typeOf(t *template.Stats) workloads.Type {
 			most = rdb.Kind(k)
 		}
 	}
-	if made, ok := types[most]; ok {
-		return made
-	}
-	return workloads.String
+	return cmp.Or(types[most], workloads.String)
 }
 
 // setSizes sets the sizes of a family's values and collections.
 func (f *Fitted) setSizes(in *workloads.Family, t *template.Stats, s Shape) {
 	for k, n := range t.Kinds {
-		made, ok := types[rdb.Kind(k)]
-		if !ok {
-			made = workloads.String
-		}
-		if n > 0 && (made != in.Type || !ok && rdb.Kind(k) != rdb.String) {
+		if n > 0 && types[rdb.Kind(k)] != in.Type {
 			f.note("%s: %d keys of type %s become type %s", in.Name, n, rdb.Kind(k), in.Type)
 		}
 	}
@@ -239,18 +219,18 @@ func (f *Fitted) setSizes(in *workloads.Family, t *template.Stats, s Shape) {
 		f.note("the input has no sizes: values have 100 bytes")
 		return
 	}
-	less := Overhead(t, s.MemoryBytes)
+	overhead := Overhead(t, s.MemoryBytes)
 	if in.Type == workloads.String && len(t.Sizes) == 1 {
-		in.ValueSize = strconv.FormatUint(t.Bytes/t.Keys-min(t.Bytes/t.Keys, less), 10)
+		in.ValueSize = strconv.FormatUint(t.Bytes/t.Keys-min(t.Bytes/t.Keys, overhead), 10)
 		return
 	}
 	if in.Type == workloads.String {
-		in.ValueSize = sizes(t.Sizes, less, t.Bytes-min(t.Bytes, less*t.Keys))
+		in.ValueSize = sizes(t.Sizes, overhead, t.Bytes-min(t.Bytes, overhead*t.Keys))
 		return
 	}
 	elements := max(1, min(int64(math.Round(float64(t.Elements)/float64(t.Keys))), workloads.MaxElements))
 	in.Elements = strconv.FormatInt(elements, 10)
-	each := float64(t.Bytes)/float64(t.Keys) - float64(less)
+	each := float64(t.Bytes)/float64(t.Keys) - float64(overhead)
 	in.ValueSize = strconv.Itoa(int(max(1, math.Round(each/float64(elements)-float64(len("field0"))))))
 	f.note("collections have the average number and size of elements of their template")
 }
@@ -259,15 +239,15 @@ func (f *Fitted) setSizes(in *workloads.Family, t *template.Stats, s Shape) {
 // workload draws sizes evenly within a range, but in a real keyset larger
 // values are rarer. So sizes lowers the upper ends of the ranges until the
 // expected sum of all sizes is total.
-func sizes(counts map[uint16]uint64, less, total uint64) string {
+func sizes(counts map[uint16]uint64, overhead, total uint64) string {
 	type span struct{ least, most, keys uint64 }
 	var all []span
 	for class, keys := range counts {
 		least, most := template.SizesOf(class)
-		all = append(all, span{least - min(least, less), most - min(most, less), keys})
+		all = append(all, span{least - min(least, overhead), most - min(most, overhead), keys})
 	}
 	slices.SortFunc(all, func(a, b span) int { return cmp.Or(cmp.Compare(a.least, b.least), cmp.Compare(a.most, b.most)) })
-	for i := 1; i < len(all); { // join ranges that overlap after less was subtracted
+	for i := 1; i < len(all); { // join ranges that overlap after the overhead was subtracted
 		if all[i].least <= all[i-1].most {
 			all[i-1].most, all[i-1].keys = max(all[i].most, all[i-1].most), all[i-1].keys+all[i].keys
 			all = slices.Delete(all, i, i+1)

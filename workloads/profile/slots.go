@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/sketch"
 	"slotbench/internal/slot"
 	"slotbench/internal/template"
@@ -76,7 +77,6 @@ func sharedKeys(a, b map[sketch.ID]float64) float64 {
 // templates with the same tags use the same layout, so that they share these
 // tags in the workload, too.
 type tagLayout struct {
-	slots map[sketch.ID]slot.Slot
 	place map[sketch.ID]int
 	known [slot.DefaultCount]int // number of tags in each slot that have a place
 }
@@ -84,7 +84,7 @@ type tagLayout struct {
 // layTags assigns places to the tags of some groups. In each slot, the tag with
 // the most keys comes first.
 func layTags(groups []map[sketch.ID]float64) *tagLayout {
-	l := &tagLayout{slots: map[sketch.ID]slot.Slot{}, place: map[sketch.ID]int{}}
+	l := &tagLayout{place: map[sketch.ID]int{}}
 	keys := map[sketch.ID]float64{}
 	for _, known := range groups {
 		for tag, size := range known {
@@ -93,7 +93,7 @@ func layTags(groups []map[sketch.ID]float64) *tagLayout {
 	}
 	for _, tag := range slices.SortedFunc(maps.Keys(keys), func(a, b sketch.ID) int { return cmp.Or(cmp.Compare(keys[b], keys[a]), cmp.Compare(a, b)) }) {
 		s := slot.DefaultCount.FromCRC(tag.CRC())
-		l.slots[tag], l.place[tag] = s, l.known[s]
+		l.place[tag] = l.known[s]
 		l.known[s]++
 	}
 	return l
@@ -126,7 +126,7 @@ func (l *tagLayout) taggedSlots(t *template.Stats, known map[sketch.ID]float64) 
 	cells := make([][]uint64, slot.DefaultCount)
 	left := slices.Clone(bySlot)
 	for _, tag := range slices.Sorted(maps.Keys(known)) {
-		s := l.slots[tag]
+		s := slot.DefaultCount.FromCRC(tag.CRC())
 		if cells[s] == nil {
 			cells[s] = make([]uint64, l.known[s])
 		}
@@ -134,10 +134,8 @@ func (l *tagLayout) taggedSlots(t *template.Stats, known map[sketch.ID]float64) 
 		cells[s][l.place[tag]] = uint64(size)
 		left[s] -= size
 	}
-	others, keys := max(0, t.Parts.Estimate()-float64(len(known))), 0.0
-	for _, n := range left {
-		keys += float64(n)
-	}
+	others := max(0, t.Parts.Estimate()-float64(len(known)))
+	keys := lists.SumOf(left, func(n uint32) float64 { return float64(n) })
 	owed, guessed := 0.0, t.Spread.Tags != nil && t.Spread.Tags.Error() > 0
 	var w cellWriter
 	for s, n := range left {
