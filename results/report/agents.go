@@ -1,6 +1,8 @@
 package report
 
 import (
+	"slices"
+
 	"slotbench/internal/human"
 	"slotbench/results"
 )
@@ -18,14 +20,11 @@ func agentsSection(rec *results.Record) human.Section {
 	t := human.NewTable("agent", "sent", "rate", "p99", "own lag p99", "busiest thread", "CPU", "network out", "in", "clock ±").Names(0).Numbers(1, 2, 3, 4, 5, 6, 7, 8, 9)
 	var lost []human.Line
 	for _, a := range rec.Agents[:min(len(rec.Agents), maxAgentsShown)] {
-		l, busiest, lag := a.Load, 0.0, "–"
-		for _, share := range l.BusyShare {
-			busiest = max(busiest, share)
-		}
+		l, lag := a.Load, human.None
 		if l.Offered > 0 {
 			lag = human.Micros(l.LagP99US)
 		}
-		t.Add(a.Name, human.Count(l.Sent), human.Rate(l.OpsPerSec), human.Micros(l.ResponseP99US), lag, human.Percent(busiest),
+		t.Add(a.Name, human.Count(l.Sent), human.Rate(l.OpsPerSec), human.Micros(l.ResponseP99US), lag, human.Percent(busiest(l.BusyShare)),
 			human.Seconds(l.CPUSeconds), human.Bytes(l.BytesOut), human.Bytes(l.BytesIn), human.Micros(a.ClockErrorMicros))
 		if a.Lost != "" {
 			lost = append(lost, human.Line{Text: a.Lost, Tone: human.Bad})
@@ -33,3 +32,7 @@ func agentsSection(rec *results.Record) human.Section {
 	}
 	return human.Section{ID: sectionAgents, Title: "Agents", Table: t, Notes: lost}
 }
+
+// busiest returns the largest of the workers' busy shares, or 0 if there are
+// none.
+func busiest(shares []float64) float64 { return slices.Max(append([]float64{0}, shares...)) }

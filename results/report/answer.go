@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"slotbench/internal/human"
@@ -27,7 +26,7 @@ func answerText(rec *results.Record) string {
 	case rec.Verdict.NoClaim != "":
 		return fmt.Sprintf("No figure of %s can be quoted: %s", name, rec.Verdict.NoClaim)
 	case closed(rec):
-		return fmt.Sprintf("%s takes %s a second from %s; p99 is then %s", name, capacityText(t.OpsPerSec, slices.Max(append(rec.Client.BusyShare, 0))),
+		return fmt.Sprintf("%s takes %s a second from %s; p99 is then %s", name, capacityText(t.OpsPerSec, busiest(rec.Client.BusyShare)),
 			human.Counted(rec.Config.Connections, "client"), p99)
 	case rec.Probe != nil && len(rec.Phases) > 0:
 		return fmt.Sprintf("%s takes %s a second; over all phases, p99 is %s", name, capacityText(rec.Probe.OpsPerSec, rec.Probe.BusyShare), p99)
@@ -76,7 +75,7 @@ func worstOutage(rec *results.Record) *results.Event {
 		if e.Outage == nil || e.Outcome != results.EventDone {
 			continue
 		}
-		if worst == nil || cmp.Compare(orZero(e.Unavailable), orZero(worst.Unavailable)) > 0 {
+		if worst == nil || orZero(e.Unavailable) > orZero(worst.Unavailable) {
 			worst = e
 		}
 	}

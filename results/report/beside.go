@@ -1,26 +1,28 @@
 package report
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 	"slotbench/results"
 )
 
 // comparePart shows several records side by side. It gives ratios but draws no
 // conclusions, since single runs also differ by chance.
 func comparePart(records []*results.Record, names []string) part {
-	var pairs []string
+	var lines []namedHistogram
 	for i, rec := range records {
-		pairs = append(pairs, names[i], rec.Totals.ResponseHDR)
+		lines = append(lines, named(names[i], rec.Totals.ResponseHDR))
 	}
 	p := part{ID: "compare", Title: "Beside each other", Table: newPageTable("Runs beside each other", besideTable(records, names))}
 	p.Lines = human.Say("In brackets: the ratio to the first run. Single runs also differ by chance: loadgen compare --format html shows from several runs of each which differences count.")
 	if differ := besideDiffers(records); len(differ) > 0 {
 		p.Lines = append(p.Lines, human.Item("These runs are not alike: they differ in "+strings.Join(differ, ", ")+".").As(human.Fair))
 	}
-	if f := percentileFigure("compare", "Response time by percentile", "Response time by percentile, a line for each run.", histograms(pairs...)); f != nil {
+	if f := percentileFigure("compare", "Response time by percentile", "Response time by percentile, a line for each run.", lines); f != nil {
 		p.Figures = append(p.Figures, draw(f, "all"))
 	}
 	return p
@@ -44,11 +46,8 @@ func besideDiffers(records []*results.Record) []string {
 		{"threads", func(r *results.Record) any { return r.Config.Threads }},
 		{"driver", func(r *results.Record) any { return r.Config.Driver }},
 	} {
-		for _, rec := range records[1:] {
-			if row.of(rec) != row.of(records[0]) {
-				names = append(names, row.name)
-				break
-			}
+		if slices.ContainsFunc(records, func(rec *results.Record) bool { return row.of(rec) != row.of(records[0]) }) {
+			names = append(names, row.name)
 		}
 	}
 	return names
@@ -74,11 +73,7 @@ func besideTable(records []*results.Record, names []string) *human.Table {
 		t.Add(row...)
 	}
 	words := func(name string, text func(*results.Record) string) {
-		row := []string{name}
-		for _, rec := range records {
-			row = append(row, human.Clean(text(rec)))
-		}
-		t.Add(row...)
+		t.Add(cleanRow(name, lists.Map(records, text))...)
 	}
 	words("verdict", func(r *results.Record) string { return r.Verdict.Status })
 	words("target", func(r *results.Record) string { return strings.TrimSpace(r.Target.Product + " " + r.Target.Version) })
@@ -99,7 +94,7 @@ func besideTable(records []*results.Record, names []string) *human.Table {
 	add("node skew by operations", func(r *results.Record) (float64, bool) { return r.Skew.Ops.MaxOverMean, r.Skew.Ops.Nodes > 1 }, human.Ratio)
 	add("requests per client CPU second", func(r *results.Record) (float64, bool) {
 		return r.Client.RequestsPerCPUSecond, r.Client.CPUSeconds > 0
-	}, func(v float64) string { return human.Number(v) })
+	}, human.Number)
 	first := func(r *results.Record) *results.Migration {
 		if len(r.Migrations) == 0 {
 			return &results.Migration{}
@@ -108,11 +103,12 @@ func besideTable(records []*results.Record, names []string) *human.Table {
 	}
 	add("migration", func(r *results.Record) (float64, bool) { return first(r).Seconds, len(r.Migrations) > 0 }, human.Seconds)
 	add("pause", func(r *results.Record) (float64, bool) {
-		pause := first(r).PauseMillis
-		if pause == nil {
-			return 0, false
-		}
-		return *pause, true
+		return orZero(first(r).PauseMillis), first(r).PauseMillis != nil
 	}, human.Millis)
 	return t
+}
+
+// cleanRow returns a row of a table with texts that human.Clean has cleaned.
+func cleanRow(name string, cells []string) []string {
+	return lists.Map(append([]string{name}, cells...), human.Clean)
 }

@@ -20,12 +20,7 @@ func Capacity(w io.Writer, c *results.Capacity, sentence string, o Options) erro
 	if sentence != "" {
 		found.Notes = human.Say(sentence)
 	}
-	behind := 0
-	for _, trial := range c.Trials {
-		if trial.ClientBehind {
-			behind++
-		}
-	}
+	behind := countTrials(c.Trials, func(t results.CapacityTrial) bool { return t.ClientBehind })
 	probe := "not known"
 	if c.ProbePerSec > 0 {
 		probe = human.Rate(c.ProbePerSec)
@@ -55,12 +50,7 @@ func Capacity(w io.Writer, c *results.Capacity, sentence string, o Options) erro
 }
 
 func capacityRow(t *human.Table, name string, f results.CapacityFinding, trials []results.CapacityTrial, during bool) {
-	tried := 0
-	for _, trial := range trials {
-		if trial.During == during {
-			tried++
-		}
-	}
+	tried := countTrials(trials, func(t results.CapacityTrial) bool { return t.During == during })
 	figure, interval, sure := human.Rate(f.PerSec), human.Rate(f.Low)+" … "+human.Rate(f.High), human.Percent(f.Confidence)
 	switch {
 	case len(f.Searches) == 0:
@@ -69,4 +59,13 @@ func capacityRow(t *human.Table, name string, f results.CapacityFinding, trials 
 		figure = "never met"
 	}
 	t.Add(name, figure, interval, sure, human.Count(len(f.Searches)), human.Count(tried))
+}
+
+func countTrials(trials []results.CapacityTrial, matches func(results.CapacityTrial) bool) (n int) {
+	for _, trial := range trials {
+		if matches(trial) {
+			n++
+		}
+	}
+	return n
 }

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
@@ -29,19 +28,12 @@ func CheckComparisonFormat(format string) error { return checkFormat(format, Com
 // Comparison writes a comparison in one of ComparisonFormats.
 func Comparison(w io.Writer, format string, c *compare.Comparison, o Options) error {
 	switch format {
-	case FormatTable:
-		return comparisonDocument(byProduct(c), o).Terminal(w, o.style())
-	case FormatMarkdown:
-		return comparisonDocument(byProduct(c), o).Markdown(w)
+	case FormatTable, FormatMarkdown:
+		return o.write(w, comparisonDocument(byProduct(c), o), format == FormatMarkdown)
 	case FormatCSV:
 		return comparisonCSV(w, c)
 	case FormatJSON:
-		text, err := json.MarshalIndent(c, "", "  ")
-		if err != nil {
-			return fmt.Errorf("comparison: %w", err)
-		}
-		_, err = w.Write(append(text, '\n'))
-		return err
+		return writeJSON(w, "comparison", c)
 	case FormatHTML:
 		return ComparisonHTML(w, c, nil, o)
 	case FormatBenchstat:
@@ -61,11 +53,7 @@ func comparisonDocument(c *compare.Comparison, o Options) *human.Document {
 	if len(c.Gates) > 0 {
 		doc.Title = fmt.Sprintf("Gates %s: %s", gateOutcomes[compare.Worst(c.Gates)], doc.Title)
 	}
-	conclusions := human.Section{ID: sectionConclusion}
-	for i := range c.Against {
-		conclusions.Notes = append(conclusions.Notes, conclusion(c, &c.Against[i]))
-	}
-	doc.Sections = append(doc.Sections, conclusions, gatesSection(c))
+	doc.Sections = []human.Section{{ID: sectionConclusion, Notes: conclusions(c)}, gatesSection(c)}
 	if len(c.Against) == 0 {
 		doc.Sections = append(doc.Sections, aloneSection(&c.Sides[0]))
 	}
@@ -146,7 +134,7 @@ func changesSection(c *compare.Comparison, p *compare.Pair, base, other *compare
 			title += " *"
 		}
 		t.Add(title, figureText(base.Figure(change.Metric), narrow), figureText(other.Figure(change.Metric), narrow),
-			shownChange(change), intervalText(change.Interval), pText(change.Corrected)+countText(change, base, other), detectableCell(change), outcomeText(change))
+			shownChange(change), intervalText(change.Interval), pText(change.Corrected)+countText(change, base, other), human.Optional(change.Detectable, sizeText), outcomeText(change))
 	}
 	notes := human.Say("* decides the conclusion. ~ no difference shown.")
 	switch {
@@ -198,9 +186,6 @@ func warningsSection(c *compare.Comparison) human.Section {
 }
 
 func gatesSection(c *compare.Comparison) human.Section {
-	s := human.Section{ID: sectionGates, Title: "Gates"}
-	for _, g := range c.Gates {
-		s.Notes = append(s.Notes, human.Item(GateText(g)).As(gateTones[g.Outcome]))
-	}
-	return s
+	lines := lists.Map(c.Gates, func(g compare.GateResult) human.Line { return human.Item(GateText(g)).As(gateTones[g.Outcome]) })
+	return human.Section{ID: sectionGates, Title: "Gates", Notes: lines}
 }

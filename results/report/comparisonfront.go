@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 	"slotbench/results/compare"
+	"slotbench/results/report/chart"
 )
 
 // front is the first screen of a comparison's page. It has a sentence on the
@@ -19,7 +21,6 @@ type front struct {
 	Gates       string
 	GatesTone   human.Tone
 	Doubts      string
-	Names       []string
 	Groups      []sideBars
 	Legend      string
 	Differences *pageTable
@@ -59,10 +60,7 @@ var frontMetrics = []string{"capacity", "throughput", "p50", "p99", "cpu", "memo
 
 // metricMeaning explains a metric whose name only experts know, such as p99.
 func metricMeaning(m *compare.Metric) string {
-	quantile := m.Name[strings.IndexByte(m.Name, '.')+1:]
-	if strings.HasPrefix(m.Name, "p") {
-		quantile = m.Name
-	}
+	quantile := strings.TrimPrefix(strings.TrimPrefix(m.Name, "service."), "delivery.")
 	share := map[string]string{"p50": "half", "p90": "90 %", "p99": "99 %", "p99.9": "99.9 %"}[quantile]
 	switch {
 	case m.Name == "cpu":
@@ -80,16 +78,10 @@ func newFront(c *compare.Comparison) *front {
 	if len(c.Against) == 0 {
 		return nil
 	}
-	f := &front{Basis: basis(c)}
-	for i := range c.Against {
-		f.Conclusions = append(f.Conclusions, conclusion(c, &c.Against[i]))
-	}
+	f := &front{Conclusions: conclusions(c), Basis: basis(c)}
 	f.Gates, f.GatesTone = gatesSummary(c.Gates)
 	if n := len(c.Warnings); n > 0 {
 		f.Doubts = human.Counted(n, "warning")
-	}
-	for i := range c.Sides {
-		f.Names = append(f.Names, human.Clean(c.Sides[i].Name))
 	}
 	shown := map[string]bool{}
 	for _, name := range append([]string{c.Primary}, frontMetrics...) {
@@ -116,10 +108,8 @@ func newFront(c *compare.Comparison) *front {
 
 // basis returns a text on the metric and on the certainty of the conclusions.
 func basis(c *compare.Comparison) string {
-	least, most := c.Sides[0].Runs, c.Sides[0].Runs
-	for _, s := range c.Sides {
-		least, most = min(least, s.Runs), max(most, s.Runs)
-	}
+	runs := lists.Map(c.Sides, func(s compare.Summary) int { return s.Runs })
+	least, most := slices.Min(runs), slices.Max(runs)
 	text := human.Counted(least, "run") + " of each"
 	if most > least {
 		text = fmt.Sprintf("%d to %d runs of each", least, most)
@@ -127,12 +117,11 @@ func basis(c *compare.Comparison) string {
 	if least >= c.MinRuns {
 		text += fmt.Sprintf(", %.0f %% confidence", 100*c.Confidence)
 	}
+	meaning := ""
 	if m, err := compare.MetricNamed(c.Primary); err == nil {
-		if meaning := metricMeaning(m); meaning != "" {
-			return meaning + " " + upperFirst(text) + "."
-		}
+		meaning = metricMeaning(m)
 	}
-	return upperFirst(text) + "."
+	return strings.TrimSpace(meaning + " " + upperFirst(text) + ".")
 }
 
 // gatesSummary returns a text with the number of gates of each outcome, and its
@@ -180,7 +169,7 @@ func newSideBars(c *compare.Comparison, metric string) *sideBars {
 		g.Better = "higher is better"
 	}
 	for i := range sides {
-		row := sideBar{Name: human.Clean(sides[i].Name), Text: human.None, Colour: i % 8}
+		row := sideBar{Name: human.Clean(sides[i].Name), Text: human.None, Colour: i % chart.Colours}
 		if f := sides[i].Figure(metric); f != nil {
 			row.Text, row.Percent = unitText(f.Center, f.Unit), percentOf(f.Center, whole)
 			if f.Interval != nil {
@@ -189,28 +178,13 @@ func newSideBars(c *compare.Comparison, metric string) *sideBars {
 			}
 		}
 		if i > 0 {
-			row.change(c.Against[i-1].Change(metric))
+			if change := c.Against[i-1].Change(metric); differs(change) {
+				row.Change, row.Tone = changeText(change.Ratio)+" "+change.Outcome, outcomeTones[change.Outcome]
+			}
 		}
 		g.Rows = append(g.Rows, row)
 	}
 	return g
-}
-
-// change adds the side's difference from the first side to the bar. It adds
-// nothing if change is nil.
-func (b *sideBar) change(change *compare.Change) {
-	if change == nil {
-		return
-	}
-	switch change.Outcome {
-	case compare.Better:
-		b.Tone = human.Good
-	case compare.Worse:
-		b.Tone = human.Bad
-	default:
-		return
-	}
-	b.Change = changeText(change.Ratio) + " " + change.Outcome
 }
 
 // percentOf returns x in percent of the whole, at most 100.
@@ -222,17 +196,10 @@ func percentOf(x, whole float64) float64 {
 // side. The first table holds the properties in which the sides mainly differ,
 // the second all others.
 func comparedTables(c *compare.Comparison) (first, rest *human.Table) {
-	heads := []string{""}
-	systems, runs, capacity := []string{"system"}, []string{"runs"}, []string{"capacity"}
-	for i := range c.Sides {
-		s := &c.Sides[i]
-		heads = append(heads, human.Clean(s.Name))
-		systems = append(systems, human.Clean(s.Product))
-		runs = append(runs, human.Clean(verdictsText(s.Verdicts)))
-		if f := s.Figure("capacity"); f != nil {
-			capacity = append(capacity, unitText(f.Center, f.Unit))
-		}
+	row := func(name string, cell func(compare.Summary) string) []string {
+		return cleanRow(name, lists.Map(c.Sides, cell))
 	}
+	heads := row("", func(s compare.Summary) string { return s.Name })
 	newTable := func() *human.Table {
 		t := human.NewTable(heads...)
 		for i := range t.Columns {
@@ -241,16 +208,13 @@ func comparedTables(c *compare.Comparison) (first, rest *human.Table) {
 		return t
 	}
 	first, rest = newTable(), newTable()
-	first.Add(systems...)
-	first.Add(runs...)
-	if len(capacity) == len(heads) {
-		first.Add(capacity...)
+	first.Add(row("system", func(s compare.Summary) string { return s.Product })...)
+	first.Add(row("runs", func(s compare.Summary) string { return verdictsText(s.Verdicts) })...)
+	if !slices.ContainsFunc(c.Sides, func(s compare.Summary) bool { return s.Figure("capacity") == nil }) {
+		first.Add(row("capacity", func(s compare.Summary) string { return human.Rate(s.Figure("capacity").Center) })...)
 	}
 	for _, d := range c.Differences {
-		cells := []string{human.Clean(d.What)}
-		for _, value := range d.Values {
-			cells = append(cells, human.Clean(value))
-		}
+		cells := cleanRow(d.What, d.Values)
 		switch {
 		case d.What == "product" || d.What == "version" || d.What == "mode" || d.What == "nodes":
 			// the row of the system already contains these

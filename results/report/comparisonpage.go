@@ -2,7 +2,6 @@ package report
 
 import (
 	"fmt"
-	"html/template"
 	"io"
 	"math"
 	"slices"
@@ -12,7 +11,6 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"slotbench/internal/human"
-	"slotbench/results"
 	"slotbench/results/compare"
 	"slotbench/results/report/chart"
 )
@@ -28,7 +26,10 @@ func ComparisonHTML(w io.Writer, c *compare.Comparison, sides []compare.Side, o 
 	doc := comparisonDocument(c, o)
 	front := newFront(c)
 	var parts []part
-	for _, s := range pageSections(doc, front != nil) {
+	for _, s := range doc.Filled() {
+		if front != nil && (s.ID == sectionSides || s.ID == sectionConclusion) {
+			continue // the summary replaces these sections
+		}
 		p := newPart(nil, "compare", len(parts), s)
 		if s.ID == sectionGates || s.ID == sectionWarnings {
 			p.ID = "compare-" + s.ID // the summary links to this section
@@ -46,14 +47,6 @@ func ComparisonHTML(w io.Writer, c *compare.Comparison, sides []compare.Side, o 
 	return writePage(w, page{Title: human.Clean(doc.Title), Front: front, Parts: parts})
 }
 
-// pageSections returns the sections of a page. If fronted is true, it leaves
-// out the sections that the summary replaces.
-func pageSections(doc *human.Document, fronted bool) []human.Section {
-	return slices.DeleteFunc(doc.Filled(), func(s human.Section) bool {
-		return fronted && (s.ID == sectionSides || s.ID == sectionConclusion)
-	})
-}
-
 // versus returns the heading of a pair.
 func versus(p *compare.Pair) string { return human.Clean(p.Other + " vs " + p.Base) }
 
@@ -67,7 +60,7 @@ func intervalPictures(c *compare.Comparison, pair int) []still {
 		Format:      tickChange,
 	}
 	place := func(ratio float64) float64 { return max(ratio, 0) - 1 }
-	if widest(p) > maxLinearRatio {
+	if largestRatio(p) > maxLinearRatio {
 		place = func(ratio float64) float64 { return math.Log10(min(max(ratio, 1/maxDrawnRatio), maxDrawnRatio)) }
 		picture.Axis = "times as much as " + human.Clean(p.Base)
 		picture.Ticks = ratioTicks()
@@ -84,7 +77,8 @@ func intervalPictures(c *compare.Comparison, pair int) []still {
 	if len(picture.Rows) == 0 {
 		return nil
 	}
-	return []still{{Title: fmt.Sprintf("How far %s is from %s, with %.0f %% intervals", human.Clean(p.Other), human.Clean(p.Base), 100*c.Confidence), Wide: template.HTML(picture.Draw(wideChart)), Narrow: template.HTML(picture.Draw(narrowChart))}}
+	title := fmt.Sprintf("How far %s is from %s, with %.0f %% intervals", human.Clean(p.Other), human.Clean(p.Base), 100*c.Confidence)
+	return []still{plate{title: title, picture: picture}.draw()}
 }
 
 var intervalOutcomes = map[string]chart.Outcome{compare.Better: chart.Good, compare.Worse: chart.Bad}
@@ -105,8 +99,8 @@ const maxLinearRatio = 2.5
 // maxDrawnRatio is the largest ratio on the logarithmic axis.
 const maxDrawnRatio = 1000
 
-// widest returns the largest ratio in the picture of a pair.
-func widest(p *compare.Pair) float64 {
+// largestRatio returns the largest ratio in the picture of a pair.
+func largestRatio(p *compare.Pair) float64 {
 	most := 0.0
 	for _, change := range p.Changes {
 		if change.Interval != nil && !math.IsNaN(change.Ratio) {
@@ -133,18 +127,15 @@ func sidesFigure(sides []compare.Side) *figure {
 	for _, side := range sides {
 		var sum *hdrhistogram.Histogram
 		for _, run := range side.Runs {
-			h, err := results.Histogram(run.Record.Totals.ResponseHDR)
-			switch {
-			case err != nil || h == nil:
+			switch h := histogram(run.Record.Totals.ResponseHDR); {
+			case h == nil:
 			case sum == nil:
 				sum = h
 			default:
 				sum.Merge(h)
 			}
 		}
-		if sum != nil && sum.TotalCount() > 0 {
-			all = append(all, namedHistogram{human.Clean(side.Name), sum})
-		}
+		all = append(all, namedHistogram{side.Name, sum})
 	}
 	return percentileFigure("sides", "Response time by percentile", "Response time by percentile, a line for each side, of all its runs together.", all)
 }

@@ -63,13 +63,6 @@ func pText(p *float64) string {
 	return "p=" + strconv.FormatFloat(*p, 'f', 3, 64)
 }
 
-func detectableCell(c *compare.Change) string {
-	if c.Detectable == nil {
-		return human.None
-	}
-	return sizeText(*c.Detectable)
-}
-
 // sizeText returns a change without its sign.
 func sizeText(change float64) string { return strings.TrimPrefix(changeText(1+change), "+") }
 
@@ -99,33 +92,30 @@ func figureText(f *compare.Figure, narrow bool) string {
 const maxReach = 9.99
 
 func wholePercent(share float64) string {
-	decimals := 0
-	if share > maxReach {
+	switch {
+	case share > maxReach:
 		return "∞" // as in benchstat
+	case share < 0.0095:
+		return fmt.Sprintf("%.1f %%", share*100)
 	}
-	if share < 0.0095 {
-		decimals = 1
-	}
-	return strconv.FormatFloat(share*100, 'f', decimals, 64) + " %"
+	return fmt.Sprintf("%.0f %%", share*100)
+}
+
+// unitFormats holds the function that formats the figures of each unit.
+var unitFormats = map[compare.Unit]func(float64) string{
+	compare.PerSecond: human.Rate,
+	compare.Micros:    human.Micros,
+	compare.CPUMicros: func(us float64) string { return human.Micros(us) + "/op" },
+	compare.Seconds:   human.Seconds,
+	compare.Millis:    human.Millis,
+	compare.Bytes:     human.Bytes[float64],
+	compare.Share:     human.Percent,
 }
 
 // unitText returns a figure with its unit.
 func unitText(x float64, unit compare.Unit) string {
-	switch unit {
-	case compare.PerSecond:
-		return human.Rate(x)
-	case compare.Micros:
-		return human.Micros(x)
-	case compare.CPUMicros:
-		return human.Micros(x) + "/op"
-	case compare.Seconds:
-		return human.Seconds(x)
-	case compare.Millis:
-		return human.Millis(x)
-	case compare.Bytes:
-		return human.Bytes(x)
-	case compare.Share:
-		return human.Percent(x)
+	if format := unitFormats[unit]; format != nil {
+		return format(x)
 	}
 	return human.Number(x)
 }

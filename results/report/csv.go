@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 	"slotbench/results"
 )
 
@@ -18,11 +19,7 @@ import (
 // of its field in the JSON. The columns depend only on the schema;
 // docs/record-format.md lists them.
 func CSV(w io.Writer, records ...*results.Record) error {
-	lines := [][]string{rowOf[results.Record](nil).names}
-	for _, rec := range records {
-		lines = append(lines, rowOf(rec).cells)
-	}
-	return csv.NewWriter(w).WriteAll(lines)
+	return rowsCSV(w, lists.Map(records, func(rec *results.Record) results.Record { return *rec }))
 }
 
 // EventsCSV writes a header and one line for each event of the records. Each
@@ -147,13 +144,11 @@ func csvNumber(f float64) string {
 // csvText returns a single value as text. Numbers have no thousands separators.
 // Integers have all their digits.
 func csvText(v reflect.Value) string {
-	switch v.Kind() {
-	case reflect.Float64:
-		if f := v.Float(); !math.IsNaN(f) && !math.IsInf(f, 0) {
-			return csvNumber(f)
-		}
-		return ""
-	default:
+	if v.Kind() != reflect.Float64 {
 		return fmt.Sprint(v.Interface())
 	}
+	if f := v.Float(); !math.IsNaN(f) && !math.IsInf(f, 0) {
+		return csvNumber(f)
+	}
+	return ""
 }

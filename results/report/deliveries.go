@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 	"slotbench/results"
 )
 
@@ -23,12 +24,10 @@ func deliveriesSection(rec *results.Record) human.Section {
 		t.Add(d.Name, human.Count(d.Receivers), human.Count(d.Published), human.Count(d.Delivered), human.Optional(d.Lost, human.Count), human.Rate(d.PerSec),
 			latencyText(d.Response, d.Response.P50), latencyText(d.Response, d.Response.P99),
 			latencyText(d.Delay, d.Delay.P50), latencyText(d.Delay, d.Delay.P99))
-		if d.Group != nil {
-			s.Notes = append(s.Notes, human.Item(groupText(d)))
-		}
 		source := "channel"
 		if d.Group != nil {
 			source = "stream"
+			s.Notes = append(s.Notes, human.Item(groupText(d)))
 		}
 		if d.Reconnects+d.Moved+d.Extra+d.Errors > 0 {
 			s.Notes = append(s.Notes, human.Item(fmt.Sprintf("%s: %s, %s followed to another node, %s, %s beyond the expected", d.Name,
@@ -51,6 +50,6 @@ func groupText(d results.Delivery) string {
 }
 
 func deliveriesFigure(rec *results.Record) *figure {
-	all := histogramsOf(rec.Deliveries, func(d results.Delivery) (name, hdr string) { return d.Name, d.DelayHDR })
+	all := lists.Map(rec.Deliveries, func(d results.Delivery) namedHistogram { return named(d.Name, d.DelayHDR) })
 	return percentileFigure("deliveries", "Delivery delay", "Time from when a message was written until its receiver had read it by percentile, a line for each group of receivers.", all)
 }

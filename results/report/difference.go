@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 	"slotbench/results/compare"
 )
 
@@ -32,12 +33,14 @@ func fellBehind(change *compare.Change) bool {
 	return change != nil && change.Interval != nil && max(change.Ratio-1, 1-change.Ratio) >= lostThroughput && !change.Interval.Holds(1)
 }
 
+// differs reports whether a change, which may be nil, shows a difference.
+func differs(change *compare.Change) bool {
+	return change != nil && (change.Outcome == compare.Better || change.Outcome == compare.Worse)
+}
+
 // differences returns the changes that the conclusion names: the primary metric
 // first, then the metrics of each family.
 func differences(c *compare.Comparison, p *compare.Pair) []*compare.Change {
-	differs := func(change *compare.Change) bool {
-		return change != nil && (change.Outcome == compare.Better || change.Outcome == compare.Worse)
-	}
 	var all []*compare.Change
 	if primary := p.Primary(); differs(primary) {
 		all = append(all, primary)
@@ -63,6 +66,11 @@ func differences(c *compare.Comparison, p *compare.Pair) []*compare.Change {
 	return all
 }
 
+// conclusions returns the conclusion for each side other than the base.
+func conclusions(c *compare.Comparison) []human.Line {
+	return lists.Map(c.Against, func(p compare.Pair) human.Line { return conclusion(c, &p) })
+}
+
 // conclusion returns a sentence about the metrics in which the sides of a pair
 // differ.
 func conclusion(c *compare.Comparison, p *compare.Pair) human.Line {
@@ -70,10 +78,10 @@ func conclusion(c *compare.Comparison, p *compare.Pair) human.Line {
 	title := metricTitle(primary.Metric)
 	switch primary.Outcome {
 	case compare.NoClaim:
-		return human.Say(fmt.Sprintf("Nothing can be said of %s against %s: %s.", p.Other, p.Base, p.Claim))[0]
+		return human.Line{Text: fmt.Sprintf("Nothing can be said of %s against %s: %s.", p.Other, p.Base, p.Claim)}
 	case compare.TooFew:
-		return human.Say(fmt.Sprintf("Too few runs to tell %s from %s: at least %d a side are needed. The %s is %s, which may be chance.",
-			p.Other, p.Base, compare.MinRuns, title, changeText(primary.Ratio)))[0]
+		return human.Line{Text: fmt.Sprintf("Too few runs to tell %s from %s: at least %d a side are needed. The %s is %s, which may be chance.",
+			p.Other, p.Base, compare.MinRuns, title, changeText(primary.Ratio))}
 	}
 	all := differences(c, p)
 	primaryText := fmt.Sprintf("%s: %s, which may be chance", title, changeText(primary.Ratio))
@@ -81,7 +89,7 @@ func conclusion(c *compare.Comparison, p *compare.Pair) human.Line {
 		primaryText = fmt.Sprintf("%s was not measured: %s", title, primary.Note)
 	}
 	if len(all) == 0 {
-		return human.Say(fmt.Sprintf("No difference shown between %s and %s. %s.", p.Other, p.Base, upperFirst(primaryText)))[0]
+		return human.Line{Text: fmt.Sprintf("No difference shown between %s and %s. %s.", p.Other, p.Base, upperFirst(primaryText))}
 	}
 	by := map[string][]string{}
 	for _, change := range all {

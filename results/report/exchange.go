@@ -2,6 +2,8 @@ package report
 
 import (
 	"bytes"
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -68,27 +70,22 @@ func hgrm(w io.Writer, encoded string) error {
 func HDRLog(w io.Writer, rec *results.Record) error {
 	var out bytes.Buffer
 	log := hdrhistogram.NewHistogramLogWriter(&out)
-	started := begun(rec).UnixMilli()
-	steps := []func() error{
-		func() error {
-			return log.OutputComment("[slotbench: response times of " + human.Clean(rec.Name) + "]")
-		},
-		log.OutputLogFormatVersion,
-		func() error { return log.OutputStartTime(started) },
-		log.OutputLegend,
-	}
+	err := errors.Join(
+		log.OutputComment("[slotbench: response times of "+human.Clean(rec.Name)+"]"),
+		log.OutputLogFormatVersion(),
+		log.OutputStartTime(begun(rec).UnixMilli()),
+		log.OutputLegend(),
+	)
 	for _, e := range rec.Events {
-		steps = append(steps, func() error { return log.OutputComment("[event: " + eventText(e) + "]") })
+		err = cmp.Or(err, log.OutputComment("[event: "+eventText(e)+"]"))
 	}
 	for _, i := range rec.Intervals {
-		steps = append(steps, func() error { return logInterval(log, i) })
+		err = cmp.Or(err, logInterval(log, i))
 	}
-	for _, step := range steps {
-		if err := step(); err != nil {
-			return fmt.Errorf("interval log: %w", err)
-		}
+	if err != nil {
+		return fmt.Errorf("interval log: %w", err)
 	}
-	_, err := w.Write(out.Bytes())
+	_, err = w.Write(out.Bytes())
 	return err
 }
 

@@ -3,11 +3,13 @@ package report
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 	"slotbench/results"
 	"slotbench/results/report/chart"
 )
@@ -17,7 +19,7 @@ import (
 type figure struct {
 	chart.Lines
 	xText func(float64) string // formats the x value of a point
-	yText func(float64) string // formats the y value of a point; nil: as a time if the axis is logarithmic, otherwise as a rate
+	yText func(float64) string // formats the y value of a point, with more digits than the axis shows
 	table *human.Table
 	zoom  bool // the reader can zoom into the x axis
 }
@@ -33,21 +35,22 @@ const pointsPerDecade = 30
 // namedHistogram is a histogram with its name.
 type namedHistogram struct {
 	name string
-	h    *hdrhistogram.Histogram
+	h    *hdrhistogram.Histogram // nil if there are no samples
 }
 
-// histograms decodes histograms. Its arguments are pairs of a name and an
-// encoded histogram. It leaves out damaged and empty histograms, so that a
-// damaged record still has a report, though without this picture.
-func histograms(pairs ...string) []namedHistogram {
-	var all []namedHistogram
-	for i := 0; i+1 < len(pairs); i += 2 {
-		if h, err := results.Histogram(pairs[i+1]); err == nil && h != nil && h.TotalCount() > 0 {
-			all = append(all, namedHistogram{pairs[i], h})
-		}
+// histogram decodes a histogram of a record. It returns nil if the histogram is
+// damaged or empty, so that a damaged record still has a report, though with
+// fewer pictures.
+func histogram(hdr string) *hdrhistogram.Histogram {
+	h, err := results.Histogram(hdr)
+	if err != nil || h == nil || h.TotalCount() == 0 {
+		return nil
 	}
-	return all
+	return h
 }
+
+// named decodes a histogram and gives it a name.
+func named(name, hdr string) namedHistogram { return namedHistogram{name, histogram(hdr)} }
 
 // tablePercentiles holds the percentiles of the table beside a picture.
 var tablePercentiles = []float64{0, 25, 50, 75, 90, 95, 99, 99.5, 99.9, 99.95, 99.99, 99.999, 100}
@@ -56,6 +59,7 @@ var tablePercentiles = []float64{0, 25, 50, 75, 90, 95, 99, 99.5, 99.9, 99.95, 9
 // the share of slower requests, so that the distances from 90 % to 99 % and
 // from 99 % to 99.9 % are equal.
 func percentileFigure(id, title, description string, all []namedHistogram) *figure {
+	all = slices.DeleteFunc(all, func(n namedHistogram) bool { return n.h == nil })
 	all = all[:min(len(all), maxLines)]
 	if len(all) == 0 {
 		return nil
@@ -65,9 +69,11 @@ func percentileFigure(id, title, description string, all []namedHistogram) *figu
 			X: chart.Axis{Label: "percentile", Ticks: nines()},
 			Y: chart.Axis{Label: "latency", Log: true, Format: tickMicros}},
 		xText: func(x float64) string { return percentileText(100 * (1 - math.Pow(10, -x))) },
+		yText: human.Micros,
 		table: human.NewTable("percentile").Numbers(0),
 	}
 	for _, n := range all {
+		n.name = human.Clean(n.name)
 		f.Lines.Lines = append(f.Lines.Lines, percentileLine(n))
 		f.table.Columns = append(f.table.Columns, human.Column{Head: n.name})
 	}
@@ -161,11 +167,11 @@ func latencyFigure(rec *results.Record) *figure {
 	return percentileFigure("latency", "Latency by percentile",
 		fmt.Sprintf("Response time and service time by percentile on a logarithmic scale: response p50 %s, p99 %s, p99.9 %s, longest %s.",
 			latencyText(t.Response, t.Response.P50), latencyText(t.Response, t.Response.P99), latencyText(t.Response, t.Response.P999), latencyText(t.Response, t.Response.Max)),
-		histograms("response", t.ResponseHDR, "service", t.ServiceHDR, "redirected", t.RedirectedHDR, "undisturbed", calm))
+		[]namedHistogram{named("response", t.ResponseHDR), named("service", t.ServiceHDR), named("redirected", t.RedirectedHDR), named("undisturbed", calm)})
 }
 
 func phasesFigure(rec *results.Record) *figure {
-	all := histogramsOf(rec.Phases, func(p results.MeasuredPhase) (name, hdr string) { return phaseName(p), p.Totals.ResponseHDR })
+	all := lists.Map(rec.Phases, func(p results.MeasuredPhase) namedHistogram { return named(phaseName(p), p.Totals.ResponseHDR) })
 	return percentileFigure("phases", "Response time by phase", "Response time by percentile, a line for each phase.", all)
 }
 
@@ -173,35 +179,38 @@ func operationsFigure(rec *results.Record) *figure {
 	if len(rec.Operations) < 2 {
 		return nil
 	}
-	all := histogramsOf(rec.Operations, func(op results.Operation) (name, hdr string) { return op.Name, op.ResponseHDR })
+	all := lists.Map(rec.Operations, func(op results.Operation) namedHistogram { return named(op.Name, op.ResponseHDR) })
 	return percentileFigure("operations", "Response time by operation", "Response time by percentile, a line for each operation.", all)
 }
 
 // nodesFigures shows response and service time by node, if there are several
 // nodes.
-func nodesFigures(rec *results.Record) (response, service *figure) {
+func nodesFigures(rec *results.Record) []*figure {
 	if len(rec.Nodes) < 2 {
-		return nil, nil
+		return nil
 	}
-	responses := histogramsOf(rec.Nodes, func(n results.Node) (name, hdr string) { return n.Addr, n.ResponseHDR })
-	services := histogramsOf(rec.Nodes, func(n results.Node) (name, hdr string) { return n.Addr, n.ServiceHDR })
-	response = percentileFigure("nodes-response", "Response time by node", "Response time by percentile, a line for each node.", responses)
-	service = percentileFigure("nodes", "Service time by node", "Service time by percentile, a line for each node.", services)
-	return response, service
+	responses := lists.Map(rec.Nodes, func(n results.Node) namedHistogram { return named(n.Addr, n.ResponseHDR) })
+	services := lists.Map(rec.Nodes, func(n results.Node) namedHistogram { return named(n.Addr, n.ServiceHDR) })
+	return []*figure{
+		percentileFigure("nodes-response", "Response time by node", "Response time by percentile, a line for each node.", responses),
+		percentileFigure("nodes", "Service time by node", "Service time by percentile, a line for each node.", services),
+	}
 }
 
-// histogramsOf returns the histogram of each element, with its name.
-func histogramsOf[T any](list []T, of func(T) (name, hdr string)) []namedHistogram {
-	var pairs []string
-	for _, element := range list {
-		name, hdr := of(element)
-		pairs = append(pairs, human.Clean(name), hdr)
+// sectionFigures returns the figures for a section of a record's report.
+func sectionFigures(rec *results.Record, section string) []*figure {
+	var all []*figure
+	switch section {
+	case sectionLatency:
+		all = []*figure{latencyFigure(rec), throughputFigure(rec), quantilesFigure(rec), hitsFigure(rec)}
+	case sectionPhases:
+		all = []*figure{phasesFigure(rec)}
+	case sectionOperations:
+		all = []*figure{operationsFigure(rec), operationsTimeFigure(rec)}
+	case sectionDeliveries:
+		all = []*figure{deliveriesFigure(rec)}
+	case sectionNodes:
+		all = append(nodesFigures(rec), replicationFigure(rec))
 	}
-	return histograms(pairs...)
-}
-
-// overTime returns a figure over the time of the measurement.
-func overTime(rec *results.Record, lines chart.Lines, table *human.Table) *figure {
-	lines.Bands = bands(rec)
-	return &figure{Lines: lines, xText: human.Seconds, table: table, zoom: true}
+	return slices.DeleteFunc(all, func(f *figure) bool { return f == nil })
 }

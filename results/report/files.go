@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 	"slotbench/results"
 	"slotbench/results/report/chart"
 )
@@ -40,20 +41,30 @@ func Files(rec *results.Record, path string) ([]File, error) {
 			failed = fmt.Errorf("%s: %w", name, err)
 			return
 		}
-		if out.Len() > 0 {
-			files = append(files, File{name, out.Bytes()})
-		}
+		files = append(files, File{name, out.Bytes()})
 	}
 	add(FileHTML, func(w io.Writer) error { return HTML(w, []*results.Record{rec}, []string{path}) })
-	var shown []picture
-	for _, p := range pictures(rec) {
-		before := len(files)
-		add(p.file, p.write)
-		if len(files) > before {
-			shown = append(shown, p)
+	doc := build(rec, Options{Path: path})
+	addPicture := func(section, id, title, svg string) {
+		files = append(files, File{id + ".svg", []byte(svg)})
+		if s := lists.Find(doc.Sections, func(s *human.Section) bool { return s.ID == section }); s != nil {
+			s.Pictures = append(s.Pictures, human.Picture{Title: title, File: id + ".svg"})
 		}
 	}
-	add(FileMarkdown, func(w io.Writer) error { return withPictures(build(rec, Options{Path: path}), shown).Markdown(w) })
+	for _, section := range []string{sectionLatency, sectionPhases, sectionOperations, sectionDeliveries, sectionNodes, sectionCertificate, sectionClient} {
+		for _, f := range sectionFigures(rec, section) {
+			addPicture(section, f.ID, f.Title, chart.File(f.Lines, wideChart))
+		}
+		for _, p := range sectionPlates(rec, section, "") {
+			addPicture(section, p.id, p.title, chart.PictureFile(p.picture, wideChart))
+		}
+	}
+	if svg, err := slotMapFile(rec); err != nil {
+		failed = fmt.Errorf("slots.svg: %w", err)
+	} else if svg != "" {
+		addPicture(sectionSkew, "slots", "Operations by slot", svg)
+	}
+	add(FileMarkdown, doc.Markdown)
 	add(FileCSV, func(w io.Writer) error { return CSV(w, rec) })
 	add(FileMemtier, func(w io.Writer) error { return Memtier(w, rec) })
 	add(FileRedis, func(w io.Writer) error { return RedisBenchmarkCSV(w, rec) })
@@ -67,56 +78,4 @@ func Files(rec *results.Record, path string) ([]File, error) {
 		add(FileLog, func(w io.Writer) error { return HDRLog(w, rec) })
 	}
 	return files, failed
-}
-
-// withPictures adds each picture to its section of a report.
-func withPictures(doc *human.Document, pictures []picture) *human.Document {
-	for i := range doc.Sections {
-		s := &doc.Sections[i]
-		for _, p := range pictures {
-			if p.section == s.ID {
-				s.Pictures = append(s.Pictures, human.Picture{Title: p.title, File: p.file})
-			}
-		}
-	}
-	return doc
-}
-
-// picture is a picture of the Markdown report. It is a separate file.
-type picture struct {
-	section string // the section that shows the picture
-	file    string
-	title   string
-	write   func(io.Writer) error
-}
-
-// pictures returns the pictures of a record.
-func pictures(rec *results.Record) []picture {
-	var all []picture
-	nodesResponse, nodesService := nodesFigures(rec)
-	for _, p := range []struct {
-		section string
-		figure  *figure
-	}{
-		{sectionLatency, latencyFigure(rec)}, {sectionLatency, throughputFigure(rec)}, {sectionLatency, quantilesFigure(rec)}, {sectionLatency, hitsFigure(rec)},
-		{sectionPhases, phasesFigure(rec)}, {sectionOperations, operationsFigure(rec)}, {sectionOperations, operationsTimeFigure(rec)}, {sectionDeliveries, deliveriesFigure(rec)},
-		{sectionNodes, nodesResponse}, {sectionNodes, nodesService}, {sectionNodes, replicationFigure(rec)},
-	} {
-		if p.figure != nil {
-			all = append(all, picture{p.section, p.figure.ID + ".svg", p.figure.Title, func(w io.Writer) error {
-				_, err := io.WriteString(w, chart.File(p.figure.Lines, wideChart))
-				return err
-			}})
-		}
-	}
-	for _, section := range []string{sectionCertificate, sectionClient} {
-		all = append(all, platePictures(rec, section)...)
-	}
-	return append(all, picture{sectionSkew, "slots.svg", "Operations by slot", func(w io.Writer) error {
-		svg, err := slotMapFile(rec)
-		if err == nil {
-			_, err = io.WriteString(w, svg)
-		}
-		return err
-	}})
 }

@@ -59,10 +59,7 @@ func Gossip(w io.Writer, rows []GossipRow, markdown bool, o Options) error {
 	if len(slots.Rows) == 0 {
 		doc.Sections = doc.Sections[:1]
 	}
-	if markdown {
-		return doc.Markdown(w)
-	}
-	return doc.Terminal(w, o.style())
+	return o.write(w, &doc, markdown)
 }
 
 // GossipCSV writes rows as CSV; columns have the names of the JSON.

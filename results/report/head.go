@@ -61,11 +61,7 @@ func verdictSection(rec *results.Record) human.Section {
 	if rec.Partial != "" {
 		s.Notes = append(s.Notes, partialLine(rec))
 	}
-	reasons := rec.Verdict.Reasons
-	for _, reason := range reasons[:min(maxReasons, len(reasons))] {
-		s.Notes = append(s.Notes, human.Item(reason))
-	}
-	s.Notes = append(s.Notes, more(maxReasons, len(reasons), "reason")...)
+	s.Notes = append(s.Notes, atMost(maxReasons, lists.Map(rec.Verdict.Reasons, human.Item), "reason")...)
 	return s
 }
 
@@ -127,19 +123,14 @@ func errorsText(t results.Totals) string {
 
 // pauseText returns a pause together with the resolution of its measurement.
 func pauseText(m results.Migration) string {
+	resolution := strconv.FormatFloat(m.PauseResolution, 'g', 3, 64) + " ms" // in the form in which it was configured
 	switch {
 	case m.PauseMillis == nil:
 		return "not probed"
 	case *m.PauseMillis <= m.PauseResolution:
-		return "≤ " + resolutionText(m)
+		return "≤ " + resolution
 	}
-	return human.Millis(*m.PauseMillis) + " ± " + resolutionText(m)
-}
-
-// resolutionText returns the interval between probes as text, in the form in
-// which it was configured.
-func resolutionText(m results.Migration) string {
-	return strconv.FormatFloat(m.PauseResolution, 'g', 3, 64) + " ms"
+	return human.Millis(*m.PauseMillis) + " ± " + resolution
 }
 
 func harmText(m results.Migration) string {

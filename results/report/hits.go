@@ -77,18 +77,13 @@ func hitsFigure(rec *results.Record) *figure {
 		}
 		return 100 * *i.HitRatio
 	}
-	percent := func(share float64) string { return human.Percent(share / 100) }
-	f := &figure{
-		Lines: chart.Lines{ID: "hits", Title: "Hit ratio over time",
-			Description: fmt.Sprintf("Share of the reads that found their key in each interval; %s of all.", human.Percent(*rec.Totals.HitRatio)),
-			X:           timeAxis(all),
-			Y:           chart.Axis{Label: "hits among reads", Zero: true, Format: func(share float64) string { return fmt.Sprintf("%g %%", share) }},
-			Bands:       bands(rec)},
-		xText: human.Seconds, yText: percent,
-		table: human.NewTable("from", "for", "hit ratio", "p99").Numbers(0),
-		zoom:  true,
-	}
-	f.Lines.Lines = []chart.Line{intervalLine(all, "hit ratio", ratio)}
+	percent := func(x float64) string { return human.Percent(x / 100) }
+	f := overTime(rec, chart.Lines{ID: "hits", Title: "Hit ratio over time",
+		Description: fmt.Sprintf("Share of the reads that found their key in each interval; %s of all.", human.Percent(*rec.Totals.HitRatio)),
+		X:           timeAxis(all),
+		Y:           chart.Axis{Label: "hits among reads", Zero: true, Format: func(x float64) string { return fmt.Sprintf("%g %%", x) }},
+		Lines:       []chart.Line{intervalLine(all, "hit ratio", ratio)},
+	}, percent, human.NewTable("from", "for", "hit ratio", "p99").Numbers(0))
 	for _, i := range rec.Intervals {
 		f.table.Add(human.Seconds(i.AtSeconds), human.Seconds(i.Seconds), human.Optional(i.HitRatio, human.Percent), human.Micros(i.P99US))
 	}

@@ -13,15 +13,21 @@ import (
 	"unicode/utf8"
 
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 	"slotbench/results"
 	"slotbench/results/report/chart"
 )
 
 // The layout, style and script of pages. They become part of each page, so that
 // it loads no other file.
-//
-//go:embed page
-var pageFiles embed.FS
+var (
+	//go:embed page/*.html
+	pageFiles embed.FS
+	//go:embed page/page.css
+	pageStyle string
+	//go:embed page/page.js
+	pageScript string
+)
 
 var pageTemplate = template.Must(template.New("page.html").Funcs(template.FuncMap{
 	"keep":     human.KeepUnits,
@@ -105,12 +111,13 @@ func HTML(w io.Writer, records []*results.Record, paths []string) error {
 		return fmt.Errorf("no record to report")
 	}
 	p := page{Title: human.Clean(pageTitle(records[0]))}
-	names := runNames(records, paths)
+	var names []string
 	for i, rec := range records {
 		where := ""
 		if i < len(paths) {
 			where = paths[i]
 		}
+		names = append(names, runName(rec, i, where))
 		p.Runs = append(p.Runs, newRunPage(rec, i, names[i], where))
 	}
 	if len(records) > 1 {
@@ -122,37 +129,24 @@ func HTML(w io.Writer, records []*results.Record, paths []string) error {
 
 // writePage adds the content that is common to all pages, and writes the page.
 func writePage(w io.Writer, p page) error {
-	style, err := pageFiles.ReadFile("page/page.css")
-	if err != nil {
-		return err
-	}
-	code, err := pageFiles.ReadFile("page/page.js")
-	if err != nil {
-		return err
-	}
 	p.Light, p.Dark = template.CSS(chart.Variables(false)), template.CSS(chart.Variables(true))
-	p.Style, p.Script = template.CSS(string(style)+chart.Style()), template.JS(code)
+	p.Style, p.Script = template.CSS(pageStyle+chart.Style()), template.JS(pageScript)
 	var out bytes.Buffer
 	if err := pageTemplate.Execute(&out, p); err != nil {
 		return fmt.Errorf("page: %w", err)
 	}
-	_, err = w.Write(out.Bytes())
+	_, err := w.Write(out.Bytes())
 	return err
 }
 
-// runNames returns a name for each run, so that several runs can be shown
-// together. It consists of a number and the run's folder, or the workload and
-// target if the folder is unknown.
-func runNames(records []*results.Record, paths []string) []string {
-	names := make([]string, len(records))
-	for i, rec := range records {
-		name := rec.Name + " on " + strings.TrimSpace(rec.Target.Product+" "+rec.Target.Version)
-		if i < len(paths) && paths[i] != "" {
-			name = path.Base(strings.TrimSuffix(paths[i], "/"+results.RunFile))
-		}
-		names[i] = human.Clean(fmt.Sprintf("%d: %s", i+1, name))
+// runName returns the name of a run among several. It consists of a number and
+// the run's folder, or the workload and target if the path where is empty.
+func runName(rec *results.Record, index int, where string) string {
+	name := rec.Name + " on " + strings.TrimSpace(rec.Target.Product+" "+rec.Target.Version)
+	if where != "" {
+		name = path.Base(strings.TrimSuffix(where, "/"+results.RunFile))
 	}
-	return names
+	return human.Clean(fmt.Sprintf("%d: %s", index+1, name))
 }
 
 // pageTitle returns a title that fits on one line.
@@ -167,9 +161,7 @@ func newRunPage(rec *results.Record, number int, name, where string) runPage {
 		Command: human.Clean(strings.Join(rec.Command, " ")), Facts: factGroups(rec),
 	}
 	r.Sound = rec.Verdict.Status == results.Valid && !slices.ContainsFunc(rec.Checks, func(c results.Check) bool { return c.Level == results.LevelWarning })
-	for _, reason := range rec.Verdict.Reasons {
-		r.Reasons = append(r.Reasons, human.Clean(reason))
-	}
+	r.Reasons = lists.Map(rec.Verdict.Reasons, human.Clean)
 	if text, err := json.MarshalIndent(rec.Config.Workload, "", "  "); err == nil && len(rec.Config.Workload) > 0 {
 		r.Workload = string(text)
 	}
@@ -187,34 +179,15 @@ func newRunPage(rec *results.Record, number int, name, where string) runPage {
 
 func newPart(rec *results.Record, run string, number int, s human.Section) part {
 	p := part{ID: fmt.Sprintf("%s-%d", run, number), Title: s.Title, Lines: s.Notes, Folded: s.ID == sectionCertificate || s.ID == sectionClient}
-	if s.Table != nil {
-		p.Table = newPageTable(s.Title, s.Table)
-	}
-	var figures []*figure
+	p.Table = newPageTable(s.Title, s.Table)
 	switch s.ID {
-	case sectionLatency:
-		figures = []*figure{latencyFigure(rec), throughputFigure(rec), quantilesFigure(rec), hitsFigure(rec)}
-	case sectionPhases:
-		figures = []*figure{phasesFigure(rec)}
-	case sectionOperations:
-		figures = []*figure{operationsFigure(rec), operationsTimeFigure(rec)}
-	case sectionDeliveries:
-		figures = []*figure{deliveriesFigure(rec)}
 	case sectionNodes:
-		response, service := nodesFigures(rec)
-		figures = []*figure{response, service, replicationFigure(rec)}
 		p.Bars = nodeBars(rec)
 	case sectionSkew:
 		p.Map = newMapPart(rec, run)
 	}
-	for _, plate := range plates(rec, s.ID) {
-		p.Stills = append(p.Stills, newStill(plate, run))
-	}
-	for _, f := range figures {
-		if f != nil {
-			p.Figures = append(p.Figures, draw(f, run))
-		}
-	}
+	p.Stills = lists.Map(sectionPlates(rec, s.ID, run+"-"), (*plate).draw)
+	p.Figures = lists.Map(sectionFigures(rec, s.ID), func(f *figure) drawn { return draw(f, run) })
 	return p
 }
 
@@ -229,13 +202,12 @@ func unbroken(cell string) string {
 	return strings.ReplaceAll(cell, " ", "\u00a0")
 }
 
+// newPageTable returns a table for the template, or nil if t is nil.
 func newPageTable(caption string, t *human.Table) *pageTable {
-	rows := make([][]string, len(t.Rows))
-	for i, row := range t.Rows {
-		for _, cell := range row {
-			rows[i] = append(rows[i], unbroken(cell))
-		}
+	if t == nil {
+		return nil
 	}
+	rows := lists.Map(t.Rows, func(row []string) []string { return lists.Map(row, unbroken) })
 	return &pageTable{Caption: caption, Table: t, Head: t.Heads(), Rows: rows}
 }
 
@@ -244,12 +216,9 @@ func newMapPart(rec *results.Record, run string) *mapPart {
 	if v == nil {
 		return nil
 	}
-	m := &mapPart{
+	return &mapPart{
 		ID: run + "-map", Side: v.Side, Slots: v.Slots, Data: script(v),
 		Facts: newPageTable("Slots by node", v.facts), Top: newPageTable("Slots with the most operations", v.top),
+		Layers: lists.Map(v.Layers, func(l layer) string { return l.Name }),
 	}
-	for _, l := range v.Layers {
-		m.Layers = append(m.Layers, l.Name)
-	}
-	return m
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -23,9 +24,9 @@ type factGroup struct {
 // a page can be understood without other files.
 func factGroups(rec *results.Record) []factGroup {
 	groups := []factGroup{
-		{"Configuration", fields(reflect.ValueOf(rec.Config), "")},
-		{"Target", fields(reflect.ValueOf(rec.Target), "")},
-		{"Machine of the load generator", fields(reflect.ValueOf(rec.Environment), "")},
+		{"Configuration", fields(reflect.ValueOf(rec.Config))},
+		{"Target", fields(reflect.ValueOf(rec.Target))},
+		{"Machine of the load generator", fields(reflect.ValueOf(rec.Environment))},
 	}
 	when := [][2]string{{"started", rec.Started.Format("2006-01-02 15:04:05 -07:00")}, {"took in all", human.Seconds(rec.Seconds)}}
 	for _, p := range []struct {
@@ -37,41 +38,28 @@ func factGroups(rec *results.Record) []factGroup {
 				human.Seconds(p.phase.Seconds), human.Rate(p.phase.OpsPerSec), human.Counted(p.phase.Errors, "error"))})
 		}
 	}
-	groups = append(groups, factGroup{"Course", when})
-	return groups
+	return append(groups, factGroup{"Course", when})
 }
 
 // fields returns the single values of a struct with their names in the record.
-func fields(v reflect.Value, path string) [][2]string {
+func fields(v reflect.Value) [][2]string {
 	var rows [][2]string
 	for i := range v.NumField() {
-		field := v.Type().Field(i)
-		name := path + strings.ReplaceAll(results.JSONName(field), "_", " ")
+		name := results.JSONName(v.Type().Field(i))
 		switch value := v.Field(i); value.Kind() {
-		case reflect.Struct:
-			rows = append(rows, fields(value, name+" ")...)
 		case reflect.Map:
 			if settings, ok := value.Interface().(map[string]string); ok {
 				for _, key := range slices.Sorted(maps.Keys(settings)) {
-					rows = append(rows, [2]string{human.Clean(key), setting(settings[key])})
+					rows = append(rows, [2]string{human.Clean(key), cmp.Or(human.Clean(settings[key]), `""`)})
 				}
 			}
-		case reflect.Slice, reflect.Pointer, reflect.Interface:
-			// Other sections show the lists.
+		case reflect.Slice, reflect.Pointer:
+			// Other sections show these.
 		default:
-			rows = append(rows, [2]string{name, factText(results.JSONName(field), value)})
+			rows = append(rows, [2]string{strings.ReplaceAll(name, "_", " "), factText(name, value)})
 		}
 	}
 	return rows
-}
-
-// setting returns a setting of a target as text. It returns quotation marks for
-// an empty setting.
-func setting(text string) string {
-	if text == "" {
-		return `""`
-	}
-	return human.Clean(text)
 }
 
 // factText formats a single value. The end of the field's name gives the unit.
@@ -102,10 +90,7 @@ func factText(name string, v reflect.Value) string {
 		}
 		return "no"
 	}
-	if text := human.Clean(fmt.Sprint(v.Interface())); text != "" {
-		return text
-	}
-	return human.None
+	return cmp.Or(human.Clean(fmt.Sprint(v.Interface())), human.None)
 }
 
 // barGroup shows one figure of every node as a bar.
@@ -155,16 +140,10 @@ func nodeBars(rec *results.Record) []barGroup {
 	})
 	add("service p99", func(n results.Node) (float64, string) { return n.Service.P99, latencyText(n.Service, n.Service.P99) })
 	add("CPU", func(n results.Node) (float64, string) {
-		if n.CPUSeconds == nil {
-			return 0, human.None
-		}
-		return *n.CPUSeconds, human.Seconds(*n.CPUSeconds)
+		return orZero(n.CPUSeconds), human.Optional(n.CPUSeconds, human.Seconds)
 	})
 	add("memory", func(n results.Node) (float64, string) {
-		if n.RSSBytes == nil {
-			return 0, human.None
-		}
-		return float64(*n.RSSBytes), human.Bytes(*n.RSSBytes)
+		return float64(orZero(n.RSSBytes)), human.Optional(n.RSSBytes, human.Bytes)
 	})
 	return groups
 }

@@ -6,7 +6,7 @@ import (
 	"html/template"
 	"math"
 
-	"slotbench/internal/human"
+	"slotbench/internal/lists"
 	"slotbench/results/report/chart"
 )
 
@@ -18,13 +18,7 @@ type drawn struct {
 	Data                   template.JS // positions and texts of the points, for the page's script
 	Table                  *pageTable
 	Zoom                   bool
-	Events                 []drawnEvent
-}
-
-// drawnEvent describes the event that a band or an edge of a figure marks.
-type drawnEvent struct {
-	Label string
-	Edge  bool
+	Events                 []chart.Band
 }
 
 // pictureData holds the data of one drawing for the page's script.
@@ -64,14 +58,9 @@ func draw(f *figure, run string) drawn {
 	f.ID = run + "-" + f.ID
 	wide, narrow := f.Draw(wideChart), f.Draw(narrowChart)
 	d := drawn{
-		ID: f.ID, Title: f.Title, Description: f.Description, Zoom: f.zoom,
-		Wide: template.HTML(wide.SVG), Narrow: template.HTML(narrow.SVG),
-	}
-	if f.table != nil {
-		d.Table = newPageTable(f.Title, f.table)
-	}
-	for _, band := range f.Bands {
-		d.Events = append(d.Events, drawnEvent{band.Label, band.Edge})
+		ID: f.ID, Title: f.Title, Description: f.Description, Zoom: f.zoom, Events: f.Bands,
+		Wide: template.HTML(wide.SVG), Narrow: template.HTML(narrow.SVG), Table: newPageTable(f.Title, f.table),
+		Names: lists.Map(f.Lines.Lines, func(line chart.Line) string { return line.Name }),
 	}
 	data := struct {
 		Wide   pictureData `json:"wide"`
@@ -81,42 +70,16 @@ func draw(f *figure, run string) drawn {
 		Y      [][]string  `json:"yt"`
 		From   float64     `json:"from"` // times at the ends of the x axis in seconds, if the reader can zoom
 		To     float64     `json:"to"`
-	}{Wide: newPictureData(wide), Narrow: newPictureData(narrow)}
+	}{Wide: newPictureData(wide), Narrow: newPictureData(narrow), Names: d.Names}
 	for _, line := range f.Lines.Lines {
-		d.Names = append(d.Names, line.Name)
-		data.Names = append(data.Names, line.Name)
 		if len(line.X) > len(data.X) {
-			data.X = texts(line.X, f.xText)
+			data.X = lists.Map(line.X, f.xText)
 			data.From, data.To = line.X[0], line.X[len(line.X)-1]
 		}
-		data.Y = append(data.Y, texts(line.Y, valueText(f)))
+		data.Y = append(data.Y, lists.Map(line.Y, f.yText))
 	}
 	d.Data = script(data)
 	return d
-}
-
-// valueText returns a function that formats the values of a figure. It gives
-// more digits than the axis shows.
-func valueText(f *figure) func(float64) string {
-	if f.yText != nil {
-		return f.yText
-	}
-	if f.Y.Log {
-		return human.Micros
-	}
-	return human.Rate
-}
-
-func texts(values []float64, format func(float64) string) []string {
-	all := make([]string, len(values))
-	for i, v := range values {
-		if math.IsNaN(v) {
-			all[i] = human.None
-			continue
-		}
-		all[i] = format(v)
-	}
-	return all
 }
 
 // script returns a value as JavaScript. encoding/json escapes the characters

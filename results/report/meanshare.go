@@ -35,9 +35,8 @@ func meanParts(rec *results.Record) []meanPart {
 	} else {
 		parts = []meanPart{{"before the write", max(0, t.Response.Mean-t.Service.Mean), 1}}
 	}
-	own := 0.0
 	if c := rec.Calibration; c != nil && c.FloorServiceMeanUS != nil && !closed(rec) {
-		own = min(*c.FloorServiceMeanUS, t.Service.Mean)
+		own := min(*c.FloorServiceMeanUS, t.Service.Mean)
 		parts = append(parts, meanPart{"floor: client, kernel, loopback", own, 2}, meanPart{"server, network", t.Service.Mean - own, 0})
 	} else {
 		parts = append(parts, meanPart{"service: kernel, network, server", t.Service.Mean, 0})
@@ -63,7 +62,7 @@ func meanPartsText(rec *results.Record) string {
 	return fmt.Sprintf("%s = %s", human.Micros(rec.Totals.Response.Mean), strings.Join(parts, " + "))
 }
 
-func meanPlate(rec *results.Record) *plate {
+func meanPlate(rec *results.Record, id string) *plate {
 	parts := meanParts(rec)
 	if parts == nil {
 		return nil
@@ -74,14 +73,14 @@ func meanPlate(rec *results.Record) *plate {
 		row.Parts = append(row.Parts, chart.StackPart{Name: p.name, Value: p.us, Text: human.Micros(p.us), Colour: p.colour})
 		t.Add(p.name, human.Micros(p.us), human.Percent(p.us/rec.Totals.Response.Mean))
 	}
-	picture := chart.Stack{Title: "Where the mean response time goes", Description: "The mean response time and its parts: " + meanPartsText(rec) + ".",
+	picture := chart.Stack{ID: id, Title: "Where the mean response time goes", Description: "The mean response time and its parts: " + meanPartsText(rec) + ".",
 		Axis: "mean time", Format: tickMicros, Rows: []chart.StackRow{row}}
-	return &plate{id: "mean", title: picture.Title, table: t, picture: func(id string) chart.Picture { picture.ID = id; return picture }}
+	return &plate{id: id, title: picture.Title, table: t, picture: picture}
 }
 
 // floorPlate compares the run with the load generator's own response time and
 // largest rate.
-func floorPlate(rec *results.Record) *plate {
+func floorPlate(rec *results.Record, id string) *plate {
 	c := rec.Calibration
 	if c == nil || len(c.Floors) < 2 || rec.Totals.OpsPerSec <= 0 || rec.Totals.Response.Count == 0 {
 		return nil
@@ -106,6 +105,6 @@ func floorPlate(rec *results.Record) *plate {
 		X:     chart.Axis{Label: "operations a second", Log: true, Top: c.CeilingPerSec, Format: tickRate},
 		Y:     chart.Axis{Label: "response time", Log: true, Format: tickMicros},
 		Bands: []chart.Band{{From: c.CeilingPerSec, To: c.CeilingPerSec, Label: "ceiling " + human.Rate(c.CeilingPerSec)}}}
-	picture := chart.Panels{Title: "The run above the load generator's own floor", Description: text, Panels: []chart.Lines{panel}, Legend: lines}
-	return &plate{id: "calibration", title: picture.Title, table: t, picture: func(id string) chart.Picture { picture.ID = id; return picture }}
+	picture := chart.Panels{ID: id, Title: "The run above the load generator's own floor", Description: text, Panels: []chart.Lines{panel}, Legend: lines}
+	return &plate{id: id, title: picture.Title, table: t, picture: picture}
 }

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"math"
@@ -25,26 +24,25 @@ const memtierKB = 1024
 // memtierStats is one part of "ALL STATS", for one operation or for the totals.
 // Latencies are in milliseconds.
 type memtierStats struct {
-	Count               int64                    `json:"Count"`
-	OpsPerSec           float64                  `json:"Ops/sec"`
-	HitsPerSec          float64                  `json:"Hits/sec"`
-	MissesPerSec        float64                  `json:"Misses/sec"`
-	MovedPerSec         *float64                 `json:"MOVED/sec,omitempty"`
-	AskPerSec           *float64                 `json:"ASK/sec,omitempty"`
-	ConnectionErrorsSec float64                  `json:"Connection Errors/sec"`
-	ConnectionErrors    int64                    `json:"Connection Errors"`
-	Latency             float64                  `json:"Latency"`
-	Average             float64                  `json:"Average Latency"`
-	Accumulated         int64                    `json:"Accumulated Latency"`
-	Min                 float64                  `json:"Min Latency"`
-	Max                 float64                  `json:"Max Latency"`
-	KBPerSec            float64                  `json:"KB/sec"`
-	KBBoth              float64                  `json:"KB/sec RX/TX"`
-	KBIn                float64                  `json:"KB/sec RX"`
-	KBOut               float64                  `json:"KB/sec TX"`
-	TimeSerie           map[string]memtierSecond `json:"Time-Serie"`
-	Percentiles         map[string]any           `json:"Percentile Latencies"`
-	histogram           *hdrhistogram.Histogram  // nanoseconds; nil if empty
+	Count               int64          `json:"Count"`
+	OpsPerSec           float64        `json:"Ops/sec"`
+	HitsPerSec          float64        `json:"Hits/sec"`
+	MissesPerSec        float64        `json:"Misses/sec"`
+	MovedPerSec         *float64       `json:"MOVED/sec,omitempty"`
+	AskPerSec           *float64       `json:"ASK/sec,omitempty"`
+	ConnectionErrorsSec float64        `json:"Connection Errors/sec"`
+	ConnectionErrors    int64          `json:"Connection Errors"`
+	Latency             float64        `json:"Latency"`
+	Average             float64        `json:"Average Latency"`
+	Accumulated         int64          `json:"Accumulated Latency"`
+	Min                 float64        `json:"Min Latency"`
+	Max                 float64        `json:"Max Latency"`
+	KBPerSec            float64        `json:"KB/sec"`
+	KBBoth              float64        `json:"KB/sec RX/TX"`
+	KBIn                float64        `json:"KB/sec RX"`
+	KBOut               float64        `json:"KB/sec TX"`
+	TimeSerie           timeSerie      `json:"Time-Serie"`
+	Percentiles         map[string]any `json:"Percentile Latencies"`
 }
 
 // Memtier writes the record in the format of memtier_benchmark 2 with
@@ -73,12 +71,7 @@ func Memtier(w io.Writer, rec *results.Record) error {
 		},
 		"ALL STATS": all,
 	}
-	text, err := json.MarshalIndent(doc, "", "  ")
-	if err != nil {
-		return fmt.Errorf("memtier JSON: %w", err)
-	}
-	_, err = w.Write(append(text, '\n'))
-	return err
+	return writeJSON(w, "memtier JSON", doc)
 }
 
 // perThread returns the number of connections of each thread, for
@@ -125,20 +118,20 @@ func finite3(x float64) float64 {
 // memtierBlock returns the fields that "Totals" and all operations have in
 // common.
 func memtierBlock(count int64, perSec float64, l results.Latency, hdr string) memtierStats {
-	s := memtierStats{Count: count, OpsPerSec: finite3(perSec), TimeSerie: map[string]memtierSecond{}, Percentiles: map[string]any{}}
+	s := memtierStats{Count: count, OpsPerSec: finite3(perSec), TimeSerie: timeSerie{}, Percentiles: map[string]any{}}
 	if l.Count > 0 {
 		s.Average = finite3(l.Mean / 1e3)
 		s.Latency, s.Min, s.Max = s.Average, finite3(l.Min/1e3), finite3(l.Max/1e3)
 		s.Accumulated = int64(l.Mean * float64(l.Count) / 1e3)
 	}
-	s.histogram, _ = results.Histogram(hdr)
+	h := histogram(hdr)
 	for _, p := range memtierPercentiles {
-		// Write three decimals in the names of these percentiles, as
-		// newer versions of memtier_benchmark do.
-		s.Percentiles[memtierPercentile(p)] = quantileMillis(s.histogram, p)
-		s.Percentiles[fmt.Sprintf("p%.3f", p)] = quantileMillis(s.histogram, p)
+		// Write each percentile twice: with two decimals in its name, and with
+		// three as newer versions of memtier_benchmark do.
+		s.Percentiles[memtierPercentile(p)] = quantileMillis(h, p)
+		s.Percentiles[fmt.Sprintf("p%.3f", p)] = quantileMillis(h, p)
 	}
-	s.Percentiles["Histogram log format"] = map[string]any{"Compressed Histogram": microsHistogram(s.histogram)}
+	s.Percentiles["Histogram log format"] = map[string]any{"Compressed Histogram": microsHistogram(h)}
 	return s
 }
 
@@ -174,10 +167,9 @@ func microsHistogram(h *hdrhistogram.Histogram) string {
 func memtierOperation(rec *results.Record, op results.Operation) memtierStats {
 	s := memtierBlock(op.Requests-op.Errors, op.OpsPerSec, op.Response, op.ResponseHDR)
 	if over := op.Intervals; over != nil && len(over.Requests) == len(rec.Intervals) && len(over.ResponseHDR) == len(rec.Intervals) {
-		s.TimeSerie = timeSerie(len(rec.Intervals), func(i int) memtierPiece {
-			at := rec.Intervals[i]
-			return memtierPiece{at: at.AtSeconds, seconds: at.Seconds, count: over.Requests[i], hdr: over.ResponseHDR[i]}
-		})
+		for i, at := range rec.Intervals {
+			s.TimeSerie.add(results.Interval{AtSeconds: at.AtSeconds, Seconds: at.Seconds, Requests: over.Requests[i], ResponseHDR: over.ResponseHDR[i]})
+		}
 	}
 	if seconds := rec.Totals.Seconds; seconds > 0 {
 		s.MissesPerSec = finite3(float64(op.Misses) / seconds)
@@ -200,16 +192,14 @@ func memtierTotals(rec *results.Record) memtierStats {
 		}
 		s.ConnectionErrorsSec = perSecond(s.ConnectionErrors)
 		if t.Redirects != nil {
-			moved, ask := perSecond(t.Redirects.Moved), perSecond(t.Redirects.Ask)
-			s.MovedPerSec, s.AskPerSec = &moved, &ask
+			s.MovedPerSec, s.AskPerSec = new(perSecond(t.Redirects.Moved)), new(perSecond(t.Redirects.Ask))
 		}
 		s.KBIn, s.KBOut = finite3(float64(t.BytesIn)/memtierKB/t.Seconds), finite3(float64(t.BytesOut)/memtierKB/t.Seconds)
 		s.KBPerSec = finite3(s.KBIn + s.KBOut)
 		s.KBBoth = s.KBPerSec
 	}
-	s.TimeSerie = timeSerie(len(rec.Intervals), func(i int) memtierPiece {
-		one := rec.Intervals[i]
-		return memtierPiece{one.AtSeconds, one.Seconds, one.Requests, one.BytesIn, one.BytesOut, one.ResponseHDR}
-	})
+	for _, interval := range rec.Intervals {
+		s.TimeSerie.add(interval)
+	}
 	return s
 }

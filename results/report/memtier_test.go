@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"math"
 	"slices"
-	"strconv"
 	"testing"
 
 	"slotbench/results"
@@ -97,15 +96,14 @@ func TestMemtier(t *testing.T) {
 // are spread over their seconds, and short ones are joined. The sum must stay
 // the same.
 func TestTimeSerie(t *testing.T) {
-	var pieces []memtierPiece
+	got := timeSerie{}
 	for i := range 8 {
-		pieces = append(pieces, memtierPiece{at: float64(i)*0.25 - 0.0001, seconds: 0.25, count: 10, bytesIn: 7})
+		got.add(results.Interval{AtSeconds: float64(i)*0.25 - 0.0001, Seconds: 0.25, Requests: 10, BytesIn: 7})
 	}
-	pieces = append(pieces, memtierPiece{at: 1.9999, seconds: 4, count: 11, bytesOut: 3})
-	got := timeSerie(len(pieces), func(i int) memtierPiece { return pieces[i] })
+	got.add(results.Interval{AtSeconds: 1.9999, Seconds: 4, Requests: 11, BytesOut: 3})
 	var counts, in, out []int64
 	for at := range len(got) {
-		s := got[strconv.Itoa(at)]
+		s := got[at]
 		counts, in, out = append(counts, s.Count), append(in, s.BytesIn), append(out, s.BytesOut)
 	}
 	if !slices.Equal(counts, []int64{40, 40, 2, 3, 3, 3}) || !slices.Equal(in, []int64{28, 28, 0, 0, 0, 0}) || !slices.Equal(out, []int64{0, 0, 0, 1, 1, 1}) {

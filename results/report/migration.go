@@ -87,39 +87,35 @@ func movedText(m results.Migration) string {
 	if m.Asked != m.Slots {
 		slots = human.Count(m.Slots) + " of " + human.Counted(m.Asked, "slot")
 	}
-	parts := []string{slots + ", " + human.Counted(m.Keys, "key")}
+	text := slots + ", " + human.Counted(m.Keys, "key")
 	if m.Bytes >= 0 {
-		parts[0] += ", " + human.Bytes(m.Bytes)
+		text += ", " + human.Bytes(m.Bytes)
 	}
-	parts[0] += " in " + human.Seconds(m.Seconds)
+	text += " in " + human.Seconds(m.Seconds)
 	if m.Legs > 1 {
-		parts[0] += fmt.Sprintf(" (median of %d times, to and fro)", m.Legs)
+		text += fmt.Sprintf(" (median of %d times, to and fro)", m.Legs)
 	}
 	if m.Bytes >= 0 {
-		parts[0] += fmt.Sprintf(" (%s/s)", human.Bytes(m.MBPerSec*1e6))
+		text += fmt.Sprintf(" (%s/s)", human.Bytes(m.MBPerSec*1e6))
 	}
 	if m.From != "" || m.To != "" {
-		parts = append(parts, m.From+" → "+m.To)
+		text += "; " + m.From + " → " + m.To
 	}
 	if m.Strategy != "" {
-		strategy := m.Strategy
+		text += "; " + m.Strategy
 		if m.Batch > 0 {
-			strategy += fmt.Sprintf(", %s a command", human.Counted(m.Batch, "key"))
+			text += fmt.Sprintf(", %s a command", human.Counted(m.Batch, "key"))
 		}
-		parts = append(parts, strategy)
 	}
-	return strings.Join(parts, "; ") + fmt.Sprintf("; from %s on", human.Seconds(m.AtSeconds))
+	return text + fmt.Sprintf("; from %s on", human.Seconds(m.AtSeconds))
 }
 
 // windowText returns a p99 as text, or a remark that there are too few samples.
 func windowText(p99 *float64, samples int64) string {
-	if p99 == nil && samples >= results.MinWindowSamples {
-		return human.None
-	}
-	if p99 == nil {
+	if p99 == nil && samples < results.MinWindowSamples {
 		return fmt.Sprintf("too short (%s)", human.Counted(samples, "sample"))
 	}
-	return human.Micros(*p99)
+	return human.Optional(p99, human.Micros)
 }
 
 func redirectsText(r *results.Redirects) string {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 
 	"slotbench/internal/human"
 	"slotbench/results"
@@ -46,9 +47,7 @@ func (r *MigrationRow) Fill(rec *results.Record) {
 		return
 	}
 	m := rec.Migrations[0]
-	if m.Error != "" {
-		r.Error = m.Error
-	}
+	r.Error = cmp.Or(m.Error, r.Error)
 	r.Strategy, r.Seconds, r.Bytes = m.Strategy, m.Seconds, r.Keys*int64(r.ValueBytes)
 	if m.Seconds > 0 {
 		r.MBPerSec = float64(r.Bytes) / 1e6 / m.Seconds
@@ -75,9 +74,7 @@ func Migrations(w io.Writer, rows []MigrationRow, o Options) error {
 		}
 		if r.Product == "" || r.Error != "" && r.Seconds == 0 { // nothing moved, so there are no figures
 			row := []string{r.Target, r.Strategy, human.Count(r.Keys), human.Bytes(float64(r.Keys) * float64(r.ValueBytes))}
-			for len(row) < len(t.Columns)-1 {
-				row = append(row, human.None)
-			}
+			row = append(row, slices.Repeat([]string{human.None}, len(t.Columns)-len(row)-1)...)
 			t.Add(append(row, "FAILED")...)
 			continue
 		}

@@ -177,10 +177,7 @@ func (all *OperatingCosts) Write(w io.Writer, markdown bool, o Options) error {
 	if o.Path != "" {
 		doc.Sections[0].Notes = append(doc.Sections[0].Notes, human.Say("Records: "+o.Path)...)
 	}
-	if markdown {
-		return doc.Markdown(w)
-	}
-	return doc.Terminal(w, o.style())
+	return o.write(w, &doc, markdown)
 }
 
 func slotCountSection(rows []SlotCountCost) human.Section {

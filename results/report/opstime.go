@@ -3,15 +3,16 @@ package report
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"slotbench/internal/human"
 	"slotbench/results"
 	"slotbench/results/report/chart"
 )
 
-// minPieceSamples is the smallest number of requests for which an interval's
+// minIntervalSamples is the smallest number of requests for which an interval's
 // p99 is drawn. With fewer, the p99 would be the slowest request.
-const minPieceSamples = 100
+const minIntervalSamples = 100
 
 // operationsTimeFigure returns the p99 of each operation over time.
 func operationsTimeFigure(rec *results.Record) *figure {
@@ -20,19 +21,17 @@ func operationsTimeFigure(rec *results.Record) *figure {
 		return nil
 	}
 	f := overTime(rec, chart.Lines{ID: "operations-time", Title: "Response p99 by operation over time",
-		Description: fmt.Sprintf("The p99 of the response time of each operation in intervals with at least %d of its requests.", minPieceSamples),
-		X:           timeAxis(all), Y: chart.Axis{Label: "response p99", Log: true, Format: tickMicros}}, human.NewTable("from", "for").Numbers(0))
+		Description: fmt.Sprintf("The p99 of the response time of each operation in intervals with at least %d of its requests.", minIntervalSamples),
+		X:           timeAxis(all), Y: chart.Axis{Label: "response p99", Log: true, Format: tickMicros}}, human.Micros, human.NewTable("from", "for").Numbers(0))
 	for _, op := range rec.Operations[:min(len(rec.Operations), maxLines)] {
-		p99 := piecesP99(op, len(rec.Intervals))
-		if p99 == nil {
+		if op.Intervals == nil || len(op.Intervals.ResponseHDR) != len(rec.Intervals) {
 			continue
 		}
-		line, drawn := chart.Line{Name: human.Clean(op.Name)}, false
+		line := chart.Line{Name: human.Clean(op.Name)}
 		for i, at := range all {
-			line.X, line.Y = append(line.X, at.AtSeconds+at.Seconds/2), append(line.Y, p99[i])
-			drawn = drawn || !math.IsNaN(p99[i])
+			line.X, line.Y = append(line.X, at.AtSeconds+at.Seconds/2), append(line.Y, intervalP99(op.Intervals.ResponseHDR[i]))
 		}
-		if !drawn {
+		if !slices.ContainsFunc(line.Y, func(us float64) bool { return !math.IsNaN(us) }) {
 			continue
 		}
 		f.Lines.Lines = append(f.Lines.Lines, line)
@@ -44,10 +43,6 @@ func operationsTimeFigure(rec *results.Record) *figure {
 	for i, at := range all {
 		row := []string{human.Seconds(at.AtSeconds), human.Seconds(at.Seconds)}
 		for _, line := range f.Lines.Lines {
-			if math.IsNaN(line.Y[i]) {
-				row = append(row, human.None)
-				continue
-			}
 			row = append(row, human.Micros(line.Y[i]))
 		}
 		f.table.Add(row...)
@@ -55,19 +50,11 @@ func operationsTimeFigure(rec *results.Record) *figure {
 	return f
 }
 
-// piecesP99 returns the p99 of an operation in each of n intervals, in
-// microseconds. The value is NaN for intervals with too few requests. The
-// result is nil if the operation has no time series.
-func piecesP99(op results.Operation, n int) []float64 {
-	if op.Intervals == nil || len(op.Intervals.ResponseHDR) != n {
-		return nil
+// intervalP99 returns the p99 of an interval's histogram in microseconds, or NaN
+// if the interval has too few requests.
+func intervalP99(hdr string) float64 {
+	if h := histogram(hdr); h != nil && h.TotalCount() >= minIntervalSamples {
+		return float64(h.ValueAtPercentile(99)) / 1e3
 	}
-	all := make([]float64, n)
-	for i, text := range op.Intervals.ResponseHDR {
-		all[i] = math.NaN()
-		if h, err := results.Histogram(text); err == nil && h != nil && h.TotalCount() >= minPieceSamples {
-			all[i] = float64(h.ValueAtPercentile(99)) / 1e3
-		}
-	}
-	return all
+	return math.NaN()
 }

@@ -2,7 +2,7 @@ package report
 
 import (
 	"html/template"
-	"io"
+	"slices"
 
 	"slotbench/internal/human"
 	"slotbench/results"
@@ -13,26 +13,21 @@ import (
 // content.
 type plate struct {
 	id, title string
-	picture   func(id string) chart.Picture
+	picture   chart.Picture
 	table     *human.Table
 }
 
-// plates returns the pictures for a section of a record's report.
-func plates(rec *results.Record, section string) []plate {
-	var all []plate
-	add := func(p *plate) {
-		if p != nil {
-			all = append(all, *p)
-		}
-	}
+// sectionPlates returns the plates for a section of a record's report. Their IDs
+// begin with prefix.
+func sectionPlates(rec *results.Record, section, prefix string) []*plate {
+	var all []*plate
 	switch section {
 	case sectionCertificate:
-		add(spreadPlate(rec))
+		all = []*plate{spreadPlate(rec, prefix+"certificate")}
 	case sectionClient:
-		add(meanPlate(rec))
-		add(floorPlate(rec))
+		all = []*plate{meanPlate(rec, prefix+"mean"), floorPlate(rec, prefix+"calibration")}
 	}
-	return all
+	return slices.DeleteFunc(all, func(p *plate) bool { return p == nil })
 }
 
 // still is a plate that was drawn for the page's template. It has no table if
@@ -43,25 +38,10 @@ type still struct {
 	Table        *pageTable
 }
 
-// newStill draws a plate for both screen widths.
-func newStill(p plate, run string) still {
-	id := run + "-" + p.id
-	picture := p.picture(id)
-	s := still{ID: id, Title: p.title, Wide: template.HTML(picture.Draw(wideChart)), Narrow: template.HTML(picture.Draw(narrowChart))}
-	if p.table != nil {
-		s.Table = newPageTable(p.title, p.table)
+// draw draws a plate for both screen widths.
+func (p plate) draw() still {
+	return still{
+		ID: p.id, Title: p.title, Table: newPageTable(p.title, p.table),
+		Wide: template.HTML(p.picture.Draw(wideChart)), Narrow: template.HTML(p.picture.Draw(narrowChart)),
 	}
-	return s
-}
-
-// platePictures returns the plates of a section as files of the Markdown report.
-func platePictures(rec *results.Record, section string) []picture {
-	var all []picture
-	for _, p := range plates(rec, section) {
-		all = append(all, picture{section, p.id + ".svg", p.title, func(w io.Writer) error {
-			_, err := io.WriteString(w, chart.PictureFile(p.picture(p.id), wideChart))
-			return err
-		}})
-	}
-	return all
 }

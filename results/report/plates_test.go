@@ -31,7 +31,7 @@ func calibrated() *results.Calibration {
 // out.
 func TestCertificatePlates(t *testing.T) {
 	rec := measured()
-	p := spreadPlate(rec)
+	p := spreadPlate(rec, "id")
 	var rows []string
 	for _, row := range p.table.Rows {
 		rows = append(rows, strings.Join(row, "|"))
@@ -45,11 +45,11 @@ func TestCertificatePlates(t *testing.T) {
 		t.Errorf("table %q", rows)
 	}
 	rec.Certificate.Families[0].Ranks.Sent = nil // a damaged record
-	if p := spreadPlate(rec); len(p.table.Rows) != 2 {
+	if p := spreadPlate(rec, "id"); len(p.table.Rows) != 2 {
 		t.Errorf("%d rows of a damaged certificate", len(p.table.Rows))
 	}
 	rec.Certificate = nil
-	if spreadPlate(rec) != nil {
+	if spreadPlate(rec, "id") != nil {
 		t.Error("a record without a certificate has a picture of one")
 	}
 }

@@ -5,12 +5,14 @@
 package report
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 	"slotbench/results"
 )
 
@@ -41,11 +43,14 @@ const (
 	FormatHDRLog   = "hdrlog"
 )
 
-// writers holds the formats of Write, in the order in which they are listed.
-var writers = []struct {
+// formatWriter is a format with the function that writes it.
+type formatWriter struct {
 	format string
 	write  func(io.Writer, *results.Record, Options) error
-}{
+}
+
+// writers holds the formats of Write, in the order in which they are listed.
+var writers = []formatWriter{
 	{FormatTable, Table},
 	{FormatCSV, func(w io.Writer, rec *results.Record, _ Options) error { return CSV(w, rec) }},
 	{FormatEvents, func(w io.Writer, rec *results.Record, _ Options) error { return EventsCSV(w, rec) }},
@@ -66,11 +71,7 @@ var writers = []struct {
 
 // Formats returns the names of the formats of Write.
 func Formats() []string {
-	names := make([]string, len(writers))
-	for i, w := range writers {
-		names[i] = w.format
-	}
-	return names
+	return lists.Map(writers, func(w formatWriter) string { return w.format })
 }
 
 // CheckFormat returns an error if Write does not support the format.
@@ -95,6 +96,24 @@ func Write(w io.Writer, format string, rec *results.Record, o Options) error {
 
 // style returns the style of documents on a terminal.
 func (o Options) style() human.Style { return human.Style{Width: o.Width, Color: o.Color} }
+
+// write writes a document as Markdown, or else for a terminal.
+func (o Options) write(w io.Writer, doc *human.Document, markdown bool) error {
+	if markdown {
+		return doc.Markdown(w)
+	}
+	return doc.Terminal(w, o.style())
+}
+
+// writeJSON writes a value as indented JSON. what names the value in errors.
+func writeJSON(w io.Writer, what string, value any) error {
+	encoder := json.NewEncoder(w)
+	encoder.SetIndent("", "  ")
+	if err := encoder.Encode(value); err != nil {
+		return fmt.Errorf("%s: %w", what, err)
+	}
+	return nil
+}
 
 // Table writes the report for a terminal.
 func Table(w io.Writer, rec *results.Record, o Options) error {

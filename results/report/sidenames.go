@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/lists"
 	"slotbench/results/compare"
 )
 
@@ -35,12 +36,9 @@ func byProduct(c *compare.Comparison) *compare.Comparison {
 	word := regexp.MustCompile(`(^|[\s"(])(` + strings.Join(old, "|") + `)($|[\s",:;)])`)
 	rename := func(text string) string {
 		return word.ReplaceAllStringFunc(text, func(found string) string {
-			for i := range c.Sides {
-				if parts := word.FindStringSubmatch(found); parts[2] == c.Sides[i].Name {
-					return parts[1] + names[i] + parts[3]
-				}
-			}
-			return found
+			parts := word.FindStringSubmatch(found)
+			side := slices.IndexFunc(c.Sides, func(s compare.Summary) bool { return s.Name == parts[2] })
+			return parts[1] + names[side] + parts[3]
 		})
 	}
 	named := *c
@@ -61,12 +59,9 @@ func byProduct(c *compare.Comparison) *compare.Comparison {
 		return all
 	}
 	named.Against, named.Among = pairs(c.Against), pairs(c.Among)
-	named.Gates, named.Warnings = slices.Clone(c.Gates), slices.Clone(c.Warnings)
+	named.Gates, named.Warnings = slices.Clone(c.Gates), lists.Map(c.Warnings, rename)
 	for i := range named.Gates {
 		named.Gates[i].Side, named.Gates[i].Why = rename(named.Gates[i].Side), rename(named.Gates[i].Why)
-	}
-	for i := range named.Warnings {
-		named.Warnings[i] = rename(named.Warnings[i])
 	}
 	return &named
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -24,11 +25,8 @@ type layer struct {
 func slotLayers(rec *results.Record) []layer {
 	var all []layer
 	add := func(name, unit string, values []float64) {
-		for _, v := range values {
-			if v > 0 { // leave out a layer without any value
-				all = append(all, layer{name, unit, values})
-				return
-			}
+		if slices.ContainsFunc(values, func(v float64) bool { return v > 0 }) { // leave out a layer without any value
+			all = append(all, layer{name, unit, values})
 		}
 	}
 	add("operations", "", floats(rec.Skew.Slots))
@@ -193,17 +191,12 @@ func hottestTable(layers []layer, rec *results.Record, owner []int) *human.Table
 func largestFirst(values []float64, n int) []int {
 	var top []int
 	for i, v := range values {
-		if v <= 0 || len(top) == n && v <= values[top[n-1]] {
-			continue
+		if v > 0 {
+			top = append(top, i)
 		}
-		at := len(top)
-		for at > 0 && values[top[at-1]] < v {
-			at--
-		}
-		top = append(top[:at], append([]int{i}, top[at:]...)...)
-		top = top[:min(len(top), n)]
 	}
-	return top
+	slices.SortStableFunc(top, func(a, b int) int { return cmp.Compare(values[b], values[a]) })
+	return top[:min(len(top), n)]
 }
 
 // slotMapFile returns the map of operations as a file.

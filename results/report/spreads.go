@@ -45,13 +45,13 @@ func spreads(c *results.Certificate) []distribution {
 
 // spreadPlate compares the specified with the sent requests. It has a small
 // picture for each distribution.
-func spreadPlate(rec *results.Record) *plate {
+func spreadPlate(rec *results.Record, id string) *plate {
 	all := spreads(rec.Certificate)
 	if len(all) == 0 {
 		return nil
 	}
 	picture := chart.Panels{
-		Title: "Requested and sent distributions",
+		ID: id, Title: "Requested and sent distributions",
 		Description: "For each family of keys: the share of the requests that one key gets, by its rank of popularity, on logarithmic axes; " +
 			"and the share of the requests with values, keys and tags not above a size. The table says how far requested and sent sizes are apart.",
 		Legend: []chart.Line{{Name: "requested"}, {Name: "sent", Dots: true}}, Area: "95 of 100 by chance",
@@ -59,8 +59,7 @@ func spreadPlate(rec *results.Record) *plate {
 	for _, s := range all[:min(len(all), maxSpreads)] {
 		picture.Panels = append(picture.Panels, s.panel())
 	}
-	return &plate{id: "certificate", title: picture.Title, table: spreadTable(all),
-		picture: func(id string) chart.Picture { picture.ID = id; return picture }}
+	return &plate{id: id, title: picture.Title, table: spreadTable(all), picture: picture}
 }
 
 func (s distribution) panel() chart.Lines {

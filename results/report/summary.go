@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 	"slotbench/results"
 )
 
@@ -66,12 +67,8 @@ func briefVerdictSection(rec *results.Record) human.Section {
 	if rec.Partial != "" {
 		s.Notes = append(s.Notes, partialLine(rec))
 	}
-	reasons := rec.Verdict.Reasons
-	shown := min(max(summaryReasons, len(rec.Harm)), len(reasons)) // the first reasons are the lasting changes in rec.Harm
-	for _, reason := range reasons[:shown] {
-		s.Notes = append(s.Notes, human.Item(reason))
-	}
-	s.Notes = append(s.Notes, more(shown, len(reasons), "reason")...)
+	shown := max(summaryReasons, len(rec.Harm)) // the first reasons are the lasting changes in rec.Harm
+	s.Notes = append(s.Notes, atMost(shown, lists.Map(rec.Verdict.Reasons, human.Item), "reason")...)
 	if n := rec.Integrity; n != nil && len(n.Examples) > 0 {
 		s.Notes = append(s.Notes, human.Item("lost or doubled keys: "+strings.Join(n.Examples[:min(maxExamples, len(n.Examples))], ", ")))
 	}
@@ -127,23 +124,8 @@ func briefWarnings(rec *results.Record) []human.Line {
 // keys.
 func nextSteps(rec *results.Record, o Options) []human.Line {
 	var lines []human.Line
-	switch rec.Verdict.Status {
-	case results.Errors:
-		lines = append(lines, human.Item("find the cause of the errors: the report has them by kind and operation"))
-	case results.ClientBound, results.Unsteady:
-		if rec.Verdict.Cause != "" {
-			lines = append(lines, human.Item("run again on a machine that is disturbed less, or at another time"))
-			break
-		}
-		if rec.Verdict.Status == results.Unsteady {
-			lines = append(lines, human.Item("run again with a longer --warmup or --duration"))
-			break
-		}
-		lines = append(lines, human.Item("run again with a free CPU for the load generator, or with a lower "+paceFlag(rec)))
-	case results.ShortOffered:
-		lines = append(lines, human.Item("run again with a lower "+paceFlag(rec)+"; loadgen capacity finds the highest rate that the target takes"))
-	case results.Valid:
-		lines = append(lines, human.Item("single runs differ by chance: repeat with --runs 10 before you compare"))
+	if advice := verdictAdvice(rec); advice != "" {
+		lines = append(lines, human.Item(advice))
 	}
 	if rec.Target.Launched && rec.Verdict.Status == results.Valid {
 		lines = append(lines, human.Item("measure your own server: loadgen redis://HOST:PORT"))
@@ -159,6 +141,21 @@ func nextSteps(rec *results.Record, o Options) []human.Line {
 		lines = append(lines, human.Item("see all figures: loadgen report "+filepath.Dir(o.Path)))
 	}
 	return lines
+}
+
+// verdictAdvice returns what to do after a run with its verdict.
+func verdictAdvice(rec *results.Record) string {
+	status := rec.Verdict.Status
+	if rec.Verdict.Cause != "" && (status == results.ClientBound || status == results.Unsteady) {
+		return "run again on a machine that is disturbed less, or at another time"
+	}
+	return map[string]string{
+		results.Errors:       "find the cause of the errors: the report has them by kind and operation",
+		results.Unsteady:     "run again with a longer --warmup or --duration",
+		results.ClientBound:  "run again with a free CPU for the load generator, or with a lower " + paceFlag(rec),
+		results.ShortOffered: "run again with a lower " + paceFlag(rec) + "; loadgen capacity finds the highest rate that the target takes",
+		results.Valid:        "single runs differ by chance: repeat with --runs 10 before you compare",
+	}[status]
 }
 
 // paceFlag returns the command-line flag that sets the rate or intensity of the

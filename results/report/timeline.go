@@ -10,6 +10,13 @@ import (
 	"slotbench/results/report/chart"
 )
 
+// overTime returns a figure over the time of the measurement. yText formats the
+// values of its points.
+func overTime(rec *results.Record, lines chart.Lines, yText func(float64) string, table *human.Table) *figure {
+	lines.Bands = bands(rec)
+	return &figure{Lines: lines, xText: human.Seconds, yText: yText, table: table, zoom: true}
+}
+
 // bands returns the phases and events of a run as marks for the pictures over
 // time.
 func bands(rec *results.Record) []chart.Band {
@@ -19,7 +26,7 @@ func bands(rec *results.Record) []chart.Band {
 			human.Clean(phaseName(p)), human.Seconds(p.StartSeconds), human.Seconds(p.EndSeconds), offeredText(p))})
 	}
 	for _, e := range rec.Events {
-		if !happened(e) {
+		if e.AtSeconds < 0 { // the event did not take place
 			continue
 		}
 		all = append(all, chart.Band{From: e.AtSeconds, To: e.AtSeconds + e.Seconds, Name: human.Clean(e.Name), Label: eventText(e)})
@@ -27,9 +34,6 @@ func bands(rec *results.Record) []chart.Band {
 	}
 	return all
 }
-
-// happened reports whether an event took place.
-func happened(e results.Event) bool { return e.AtSeconds >= 0 }
 
 // eventText describes an event in a few words.
 func eventText(e results.Event) string {
@@ -106,7 +110,7 @@ func throughputFigure(rec *results.Record) *figure {
 	}
 	f := overTime(rec, chart.Lines{ID: "throughput", Title: "Throughput over time",
 		Description: fmt.Sprintf("Operations a second over %s; %s in the mean.", human.Seconds(rec.Totals.Seconds), human.Rate(rec.Totals.OpsPerSec)),
-		X:           timeAxis(all), Y: chart.Axis{Label: "operations a second", Zero: true, Format: tickRate}}, throughputTable(rec))
+		X:           timeAxis(all), Y: chart.Axis{Label: "operations a second", Zero: true, Format: tickRate}}, human.Rate, throughputTable(rec))
 	f.Lines.Lines = []chart.Line{intervalLine(all, "succeeded", func(i results.Interval) float64 { return perSecond(i.Requests, i) })}
 	if offered := offeredOf(rec); offered != nil {
 		f.Lines.Lines = append(f.Lines.Lines, intervalLine(all, "offered", offered))
@@ -136,25 +140,28 @@ func offeredOf(rec *results.Record) func(results.Interval) float64 {
 	return func(results.Interval) float64 { return rec.Config.RatePerSec }
 }
 
+// timeOrNaN returns a response time of an interval, or NaN if no request ended
+// in the interval. NaN is a gap in a line, and human.None in a table.
+func timeOrNaN(us float64) float64 {
+	if us <= 0 {
+		return math.NaN()
+	}
+	return us
+}
+
 // quantilesFigure shows the response time over time.
 func quantilesFigure(rec *results.Record) *figure {
 	all := intervals(rec)
 	if len(all) < 2 {
 		return nil
 	}
-	some := func(us float64) float64 {
-		if us <= 0 {
-			return math.NaN() // no request ended in this interval
-		}
-		return us
-	}
 	f := overTime(rec, chart.Lines{ID: "quantiles", Title: "Response time over time",
 		Description: fmt.Sprintf("p50, p99 and p99.9 of the response time in each interval; p99 of the whole %s.", latencyText(rec.Totals.Response, rec.Totals.Response.P99)),
-		X:           timeAxis(all), Y: chart.Axis{Label: "response time", Log: true, Format: tickMicros}}, quantilesTable(rec))
+		X:           timeAxis(all), Y: chart.Axis{Label: "response time", Log: true, Format: tickMicros}}, human.Micros, quantilesTable(rec))
 	f.Lines.Lines = []chart.Line{
-		intervalLine(all, "p50", func(i results.Interval) float64 { return some(i.P50US) }),
-		intervalLine(all, "p99", func(i results.Interval) float64 { return some(i.P99US) }),
-		intervalLine(all, "p99.9", func(i results.Interval) float64 { return some(i.P999US) }),
+		intervalLine(all, "p50", func(i results.Interval) float64 { return timeOrNaN(i.P50US) }),
+		intervalLine(all, "p99", func(i results.Interval) float64 { return timeOrNaN(i.P99US) }),
+		intervalLine(all, "p99.9", func(i results.Interval) float64 { return timeOrNaN(i.P999US) }),
 	}
 	return f
 }
@@ -171,16 +178,9 @@ func throughputTable(rec *results.Record) *human.Table {
 // quantilesTable returns the response times of each interval.
 func quantilesTable(rec *results.Record) *human.Table {
 	t := human.NewTable("from", "for", "p50", "p99", "p99.9", "max").Numbers(0)
+	text := func(us float64) string { return human.Micros(timeOrNaN(us)) }
 	for _, i := range rec.Intervals {
-		row := []string{human.Seconds(i.AtSeconds), human.Seconds(i.Seconds)}
-		for _, us := range []float64{i.P50US, i.P99US, i.P999US, i.MaxUS} {
-			if us <= 0 {
-				row = append(row, human.None)
-				continue
-			}
-			row = append(row, human.Micros(us))
-		}
-		t.Add(row...)
+		t.Add(human.Seconds(i.AtSeconds), human.Seconds(i.Seconds), text(i.P50US), text(i.P99US), text(i.P999US), text(i.MaxUS))
 	}
 	return t
 }

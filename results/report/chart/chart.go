@@ -9,7 +9,10 @@ import (
 	"fmt"
 	"html"
 	"math"
+	"slices"
 	"strings"
+
+	"slotbench/internal/lists"
 )
 
 // Lines is a picture of one or more lines over a common axis.
@@ -106,33 +109,33 @@ func (c Lines) Draw(width int) Plot {
 	return p
 }
 
+// extent returns the smallest and the largest of the finite values that of
+// selects from the lines.
 func (c Lines) extent(of func(Line) []float64) [2]float64 {
-	low, high := math.Inf(1), math.Inf(-1)
-	for _, line := range c.Lines {
-		for _, v := range of(line) {
-			if !math.IsNaN(v) && !math.IsInf(v, 0) {
-				low, high = min(low, v), max(high, v)
-			}
-		}
+	values := finite(slices.Concat(lists.Map(c.Lines, of)...))
+	if len(values) == 0 {
+		return [2]float64{0, 1}
 	}
-	if low > high {
-		low, high = 0, 1
-	}
-	return [2]float64{low, high}
+	return [2]float64{slices.Min(values), slices.Max(values)}
+}
+
+// finite removes NaN and infinities from values.
+func finite(values []float64) []float64 {
+	return slices.DeleteFunc(values, func(v float64) bool { return math.IsNaN(v) || math.IsInf(v, 0) })
 }
 
 func (c Lines) drawAxes(b *strings.Builder, p *Plot, x, y scale) {
 	for _, t := range y.ticks {
 		at := px(y.at(t.At))
 		fmt.Fprintf(b, `<line class="grid" x1="%s" x2="%s" y1="%s" y2="%s"/><text class="tick" x="%s" y="%s" text-anchor="end" dy="0.32em">%s</text>`,
-			px(p.Left), px(p.Right), at, at, px(p.Left-6), at, html.EscapeString(t.Label))
+			px(p.Left), px(p.Right), at, at, px(p.Left-6), at, escape(t.Label))
 	}
 	b.WriteString(`<g class="xticks">`)
 	x.draw(b, p.Top, p.Bottom)
 	b.WriteString(`</g>`)
 	fmt.Fprintf(b, `<line class="axis" x1="%s" x2="%s" y1="%s" y2="%s"/>`, px(p.Left), px(p.Right), px(p.Bottom), px(p.Bottom))
-	fmt.Fprintf(b, `<text class="label" x="%s" y="%s" text-anchor="middle">%s</text>`, px((p.Left+p.Right)/2), px(p.Bottom+34), html.EscapeString(c.X.Label))
-	fmt.Fprintf(b, `<text class="label" x="%s" y="%s">%s</text>`, px(4), px(p.Top-15), html.EscapeString(c.Y.Label))
+	fmt.Fprintf(b, `<text class="label" x="%s" y="%s" text-anchor="middle">%s</text>`, px((p.Left+p.Right)/2), px(p.Bottom+34), escape(c.X.Label))
+	fmt.Fprintf(b, `<text class="label" x="%s" y="%s">%s</text>`, px(4), px(p.Top-15), escape(c.Y.Label))
 }
 
 func (c Lines) drawBands(b *strings.Builder, p *Plot, x scale) {
@@ -143,11 +146,11 @@ func (c Lines) drawBands(b *strings.Builder, p *Plot, x scale) {
 		}
 		if band.Edge {
 			at := px(x.at(band.From))
-			fmt.Fprintf(b, `<line class="edge" x1="%s" x2="%s" y1="%s" y2="%s"><title>%s</title></line>`, at, at, px(p.Top), px(p.Bottom), html.EscapeString(band.Label))
+			fmt.Fprintf(b, `<line class="edge" x1="%s" x2="%s" y1="%s" y2="%s"><title>%s</title></line>`, at, at, px(p.Top), px(p.Bottom), escape(band.Label))
 			continue
 		}
 		fmt.Fprintf(b, `<rect class="band" x="%s" y="%s" width="%s" height="%s"><title>%s</title></rect>`,
-			px(from), px(p.Top), px(to-from), px(p.Bottom-p.Top), html.EscapeString(band.Label))
+			px(from), px(p.Top), px(to-from), px(p.Bottom-p.Top), escape(band.Label))
 	}
 }
 
@@ -165,7 +168,12 @@ func place(l Line, x, y scale) (xs, ys []float64) {
 func (a Area) path(x, y scale, bottom float64) string {
 	xs, highs := place(Line{X: a.X, Y: a.High}, x, y)
 	_, lows := place(Line{X: a.X, Y: a.Low}, x, y)
-	var there, back []float64 // x and y alternate
+	var upper, lower []string // points as "x y"
+	var lastHigh, lastLow float64
+	add := func(x, high, low float64) {
+		upper, lower = append(upper, px(x)+" "+px(high)), append(lower, px(x)+" "+px(low))
+		lastHigh, lastLow = high, low
+	}
 	for i := range xs {
 		if math.IsNaN(xs[i]) || math.IsNaN(highs[i]) {
 			continue
@@ -174,27 +182,16 @@ func (a Area) path(x, y scale, bottom float64) string {
 		if !math.IsNaN(lows[i]) {
 			low = min(low, lows[i])
 		}
-		if n := len(there); a.Step && n > 0 {
-			there, back = append(there, xs[i], there[n-1]), append(back, xs[i], back[n-1])
+		if a.Step && len(upper) > 0 {
+			add(xs[i], lastHigh, lastLow)
 		}
-		there, back = append(there, xs[i], min(highs[i], bottom)), append(back, xs[i], low)
+		add(xs[i], min(highs[i], bottom), low)
 	}
-	var b strings.Builder
-	step := func(command string, at []float64) { fmt.Fprintf(&b, "%s%s %s", command, px(at[0]), px(at[1])) }
-	for i := 0; i < len(there); i += 2 {
-		command := "L"
-		if i == 0 {
-			command = "M"
-		}
-		step(command, there[i:])
+	if len(upper) == 0 {
+		return ""
 	}
-	for i := len(back) - 2; i >= 0; i -= 2 {
-		step("L", back[i:])
-	}
-	if len(there) > 0 {
-		b.WriteString("Z")
-	}
-	return b.String()
+	slices.Reverse(lower)
+	return "M" + strings.Join(append(upper, lower...), "L") + "Z"
 }
 
 // dotRadius is the radius of a line's dots, in pixels.
@@ -272,5 +269,5 @@ func (l Line) drawLegend(b *strings.Builder, number, x int) (next int) {
 		fmt.Fprintf(b, `<path class="line l%d" d="M%d 10H%d"/>`, number%Colours, x, x+22)
 	}
 	fmt.Fprintf(b, `<text x="%d" y="14">%s</text>`, x+27, escape(l.Name))
-	return x + 27 + legendChar*len([]rune(l.Name)) + 18
+	return x + 27 + charWidth*len([]rune(l.Name)) + 18
 }

@@ -26,7 +26,7 @@ func File(c Lines, width int) string {
 	for i, line := range c.Lines {
 		x = line.drawLegend(&legend, i, x)
 	}
-	if x+legendChar*len([]rune(unit)) < width-marginRight {
+	if x+charWidth*len([]rune(unit)) < width-marginRight {
 		fmt.Fprintf(&legend, `<text x="%d" y="14" text-anchor="end">%s</text>`, width-marginRight, escape(unit))
 	}
 	p := c.Draw(width)

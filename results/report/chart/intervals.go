@@ -3,6 +3,7 @@ package chart
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 )
 
@@ -53,14 +54,11 @@ const (
 func (c Intervals) Draw(width int) string {
 	height := marginTop + len(c.Rows)*rowHeight + marginBottom // the legend is in the top margin
 	bottom := float64(height - marginBottom)
-	low, high := 0.0, 0.0
+	values := []float64{0}
 	for _, r := range c.Rows {
-		for _, v := range []float64{r.At, r.Low, r.High} {
-			if !math.IsNaN(v) && !math.IsInf(v, 0) {
-				low, high = min(low, v), max(high, v)
-			}
-		}
+		values = append(values, finite([]float64{r.At, r.Low, r.High})...)
 	}
+	low, high := slices.Min(values), slices.Max(values)
 	pad := max((high-low)*0.06, 1e-3)
 	x := newScale(Axis{Format: c.Format, Ticks: c.Ticks}, [2]float64{low - pad, high + pad}, nameWidth, float64(width-marginRight), tickGap)
 	var b strings.Builder
@@ -69,7 +67,7 @@ func (c Intervals) Draw(width int) string {
 	for _, word := range outcomeWords {
 		mark(&b, word.outcome, at, 12)
 		fmt.Fprintf(&b, `<text x="%s" y="16">%s</text>`, px(at+12), word.text)
-		at += float64(12 + legendChar*len(word.text) + 22)
+		at += float64(12 + charWidth*len(word.text) + 22)
 	}
 	x.draw(&b, float64(marginTop), bottom)
 	zero := px(x.at(0))

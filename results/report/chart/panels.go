@@ -21,10 +21,7 @@ const (
 	panelHeight = 210
 	panelHead   = 22
 	legendRow   = 24
-	legendChar  = 7
 )
-
-var _ Picture = Panels{}
 
 // Draw draws the panels, width pixels wide in all, in as many columns as fit.
 func (c Panels) Draw(width int) string {

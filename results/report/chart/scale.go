@@ -136,8 +136,7 @@ func roundUp(v float64) float64 {
 // power of ten; 1 and 3 times each power; the powers alone; or only some of the
 // powers.
 func logTicks(from, to float64, room int) []float64 {
-	mantissas := [][]float64{{1, 2, 5}, {1, 3}, {1}}
-	for _, set := range mantissas {
+	for _, set := range [][]float64{{1, 2, 5}, {1, 3}, {1}} {
 		if ticks := decadeTicks(from, to, set, 1); len(ticks) <= max(room, 2) {
 			return ticks
 		}

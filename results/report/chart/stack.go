@@ -40,8 +40,6 @@ const (
 	charWidth    = 7
 )
 
-var _ Picture = Stack{}
-
 // Draw draws the bars, width pixels wide.
 func (c Stack) Draw(width int) string {
 	const left = 16
