@@ -74,7 +74,7 @@ const MaxCalibrationFloors = 32
 func ParseCalibration(text []byte) (*CalibrationFile, error) {
 	c := new(CalibrationFile)
 	if err := json.Unmarshal(text, c); err != nil {
-		return nil, located(text, err)
+		return nil, withLine(text, err)
 	}
 	switch {
 	case c.Schema != Schema:

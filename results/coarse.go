@@ -3,6 +3,8 @@ package results
 import (
 	"math"
 	"math/bits"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
 // A coarse distribution divides each power of two into coarseCells cells of 16
@@ -86,4 +88,22 @@ func (d *coarseDist) quantile(percent float64) int64 {
 	return 0
 }
 
+// micros returns a quantile in microseconds.
+func (d *coarseDist) micros(percent float64) float64 { return float64(d.quantile(percent)) / 1e3 }
+
 func (d *coarseDist) latency() Latency { return d.moments.latency(d.quantile) }
+
+// encoded returns the result of hdr. The error is always nil.
+func (d *coarseDist) encoded() (string, error) { return d.hdr(), nil }
+
+// hdr returns the distribution as an HDR histogram with the same cells; see
+// encodeHistogram.
+func (d *coarseDist) hdr() string {
+	h := hdrhistogram.New(1<<coarseUnitBits, MaxNanos, 2)
+	for cell, n := range &d.cells {
+		if n > 0 {
+			_ = h.RecordValues(min(coarseTop(cell), MaxNanos), int64(n)) // cannot fail: the value is within the histogram's range
+		}
+	}
+	return encodeHistogram(h)
+}

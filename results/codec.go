@@ -2,6 +2,7 @@ package results
 
 import (
 	"encoding/binary"
+	"maps"
 	"math"
 	"slices"
 
@@ -152,11 +153,7 @@ func (c *codec) dist(d *dist) {
 func (c *codec) redirects(r *Redirects) { c.int(&r.Moved, &r.Ask, &r.TryAgain, &r.Requests) }
 
 func (c *codec) kinds(kinds map[string]int64) {
-	names := make([]string, 0, len(kinds))
-	for name := range kinds {
-		names = append(names, name)
-	}
-	slices.Sort(names)
+	names := slices.Sorted(maps.Keys(kinds))
 	for i := range c.size(len(names), MaxErrorKinds+1) {
 		name, n := "", int64(0)
 		if !c.reads {

@@ -282,23 +282,13 @@ func (d *Deliveries) Results(seconds float64) ([]Delivery, error) {
 		one := Delivery{
 			Name: r.in.Name, Command: r.in.Command, Receivers: len(r.in.Receivers),
 			Published: sums.published, Expected: sums.expected, Delivered: sums.delivered, Extra: sums.extra, Untold: sums.untracked,
-			Response: response.latency(), Delay: delay.latency(),
-		}
-		if seconds > 0 {
-			one.PerSec = float64(sums.delivered) / seconds
-		}
-		var err error
-		if one.ResponseHDR, err = response.encoded(); err != nil {
-			return nil, err
-		}
-		if one.DelayHDR, err = delay.encoded(); err != nil {
-			return nil, err
+			PerSec:   perSecond(sums.delivered, seconds),
+			Response: response.latency(), Delay: delay.latency(), ResponseHDR: response.hdr(), DelayHDR: delay.hdr(),
 		}
 		if r.in.Command == request.ReadGroup {
 			one.Group = &GroupDelivery{Group: r.in.Group, LagMax: r.peak.Load()}
 		} else {
-			lost := sums.expected - sums.delivered
-			one.Lost = &lost
+			one.Lost = new(sums.expected - sums.delivered)
 		}
 		all = append(all, one)
 	}

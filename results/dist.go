@@ -96,15 +96,8 @@ func (d *dist) quantile(percent float64) int64 {
 
 func (d *dist) latency() Latency { return d.moments.latency(d.quantile) }
 
-// encoded returns the whole histogram as HDR V2, compressed, in base64; "" if it
-// is empty.
-func (d *dist) encoded() (string, error) {
-	if d.n == 0 {
-		return "", nil
-	}
-	text, err := d.h.Encode(hdrhistogram.V2CompressedEncodingCookieBase)
-	return string(text), err
-}
+// hdr returns the whole histogram; see encodeHistogram.
+func (d *dist) hdr() string { return encodeHistogram(d.h) }
 
 // latency returns the distribution in microseconds, in the form of the record.
 func (m *moments) latency(quantile func(percent float64) int64) Latency {

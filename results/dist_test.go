@@ -104,17 +104,13 @@ func TestSumBeyond64Bits(t *testing.T) {
 
 func TestEncodedHistogramIsReadByTheLibrary(t *testing.T) {
 	d := newDist()
-	if text, err := d.encoded(); text != "" || err != nil {
-		t.Errorf("of none: %q, %v", text, err)
+	if text := d.hdr(); text != "" {
+		t.Errorf("an empty distribution is encoded as %q", text)
 	}
 	for v := range int64(5000) {
 		d.record(v*1000, 1)
 	}
-	text, err := d.encoded()
-	if err != nil {
-		t.Fatal(err)
-	}
-	back, err := hdrhistogram.Decode([]byte(text))
+	back, err := hdrhistogram.Decode([]byte(d.hdr()))
 	if err != nil || !back.Equals(d.h) {
 		t.Errorf("read back differently: %v", err)
 	}

@@ -2,6 +2,7 @@ package results
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -48,7 +49,7 @@ func complete(v reflect.Value, path string, bad *[]string) (ok bool) {
 		for i := range v.NumField() {
 			field := v.Type().Field(i)
 			if field.IsExported() && v.Field(i).CanSet() {
-				complete(v.Field(i), joinPath(path, JSONName(field)), bad)
+				complete(v.Field(i), strings.TrimPrefix(path+"."+JSONName(field), "."), bad)
 			}
 		}
 	case reflect.Slice:
@@ -93,17 +94,7 @@ func finite(value any) any {
 // JSONName returns a struct field's name in JSON.
 func JSONName(field reflect.StructField) string {
 	name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-	if name == "" {
-		return field.Name
-	}
-	return name
-}
-
-func joinPath(path, name string) string {
-	if path == "" {
-		return name
-	}
-	return path + "." + name
+	return cmp.Or(name, field.Name)
 }
 
 // joinNumbers puts each indented list of numbers on one line. The list of

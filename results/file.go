@@ -1,6 +1,7 @@
 package results
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -60,8 +61,8 @@ func WriteFile(path string, text []byte) (err error) {
 }
 
 // syncDir writes the folder's entries to disk, so that a renamed file survives
-// a crash. The caller may ignore the error: the file itself is complete, and
-// some file systems cannot sync a folder.
+// a crash. It ignores a failure to open or sync the folder: the file itself is
+// complete, and some file systems cannot sync a folder.
 func syncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {
@@ -103,7 +104,7 @@ func Unmarshal(text []byte) (*Record, error) {
 		Schema *int `json:"schema"`
 	}
 	if err := json.Unmarshal(text, &head); err != nil {
-		return nil, located(text, err)
+		return nil, withLine(text, err)
 	}
 	switch {
 	case head.Schema == nil:
@@ -115,29 +116,21 @@ func Unmarshal(text []byte) (*Record, error) {
 	}
 	rec := new(Record)
 	if err := json.Unmarshal(text, rec); err != nil {
-		return nil, located(text, err)
+		return nil, withLine(text, err)
 	}
 	return rec, nil
 }
 
-// located adds the line number to an error of the JSON reader.
-func located(text []byte, err error) error {
+// withLine adds the line number to an error of the JSON reader.
+func withLine(text []byte, err error) error {
 	var offset int64
-	var syntax *json.SyntaxError
-	var typed *json.UnmarshalTypeError
-	switch {
-	case errors.As(err, &syntax):
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 		offset = syntax.Offset
-	case errors.As(err, &typed):
-		offset = typed.Offset
-	default:
+	} else if mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		offset = mismatch.Offset
+	} else {
 		return err
 	}
-	line := 1
-	for _, b := range text[:min(offset, int64(len(text)))] {
-		if b == '\n' {
-			line++
-		}
-	}
+	line := 1 + bytes.Count(text[:min(offset, int64(len(text)))], []byte{'\n'})
 	return fmt.Errorf("line %d: %w", line, err)
 }

@@ -19,20 +19,12 @@ func Histogram(text string) (*hdrhistogram.Histogram, error) {
 	return h, nil
 }
 
-// encoded returns the distribution as an HDR histogram with the same cells:
-// format V2, compressed, in base64. It returns "" if the distribution is empty.
-func (d *coarseDist) encoded() (string, error) {
-	if d.n == 0 {
-		return "", nil
+// encodeHistogram returns a histogram in the form of the record: HDR V2,
+// compressed, in base64. It returns "" if the histogram is empty.
+func encodeHistogram(h *hdrhistogram.Histogram) string {
+	if h.TotalCount() == 0 {
+		return ""
 	}
-	h := hdrhistogram.New(1<<coarseUnitBits, MaxNanos, 2)
-	for cell, n := range &d.cells {
-		if n > 0 {
-			if err := h.RecordValues(min(coarseTop(cell), MaxNanos), int64(n)); err != nil {
-				return "", err
-			}
-		}
-	}
-	text, err := h.Encode(hdrhistogram.V2CompressedEncodingCookieBase)
-	return string(text), err
+	text, _ := h.Encode(hdrhistogram.V2CompressedEncodingCookieBase) // cannot fail: the format is valid, and the output is memory
+	return string(text)
 }

@@ -1,43 +1,48 @@
 package results
 
-// remoteProgress holds the progress of a recorder in another process.
-type remoteProgress struct {
+// progress holds the current figures of a recorder, in this or another process.
+type progress struct {
 	requests, errors, lag int64
 	until, width          int64 // end and length of the last complete interval; 0: there is none
 	succeeded             int64 // successful requests in that interval
 	last, total           *coarseDist
 }
 
-func newRemoteProgress() *remoteProgress {
-	return &remoteProgress{last: newCoarseDist(), total: newCoarseDist()}
+func (c *codec) progress(p *progress) {
+	c.int(&p.requests, &p.errors, &p.lag, &p.until, &p.width, &p.succeeded)
+	c.coarse(p.last)
+	c.coarse(p.total)
 }
 
-func (c *codec) progress(h *remoteProgress) {
-	c.int(&h.requests, &h.errors, &h.lag, &h.until, &h.width, &h.succeeded)
-	c.coarse(h.last)
-	c.coarse(h.total)
+// ownProgress returns the progress of this process, and the hit ratio of its
+// last complete interval. The caller holds r.series.mu while it uses the
+// progress.
+func (r *Recorder) ownProgress() (p *progress, hitRatio *float64) {
+	t := &r.series
+	// Use the span before the newest one, because some workers have not yet
+	// added their part to the newest.
+	last := max(0, t.used-2)
+	s := t.spans[last]
+	p = &progress{succeeded: s.succeeded, last: s.response, total: t.total}
+	if t.used > 0 {
+		p.until, p.width = t.begin+int64(last+1)*t.width, t.width
+	}
+	for _, s := range r.parts() {
+		p.requests += s.live.requests.Load()
+		p.errors += s.live.errors.Load()
+		p.lag = max(p.lag, s.live.lag.Load())
+	}
+	return p, s.reads.ratio()
 }
 
 // News returns the progress of a recording, so that it can be sent to another
 // process. That process passes it to Hear. News may be called at any time.
 func (r *Recorder) News() []byte {
-	h := newRemoteProgress()
-	t := &r.series
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, s := range r.parts() {
-		h.requests += s.live.requests.Load()
-		h.errors += s.live.errors.Load()
-		h.lag = max(h.lag, s.live.lag.Load())
-	}
-	h.total = t.total
-	if t.used > 0 {
-		last := max(0, t.used-2) // as in liveLocal
-		h.until, h.width = t.begin+int64(last+1)*t.width, t.width
-		h.succeeded, h.last = t.spans[last].succeeded, t.spans[last].response
-	}
+	r.series.mu.Lock()
+	defer r.series.mu.Unlock()
+	own, _ := r.ownProgress()
 	c := &codec{text: []byte{stateVersion}}
-	c.progress(h)
+	c.progress(own)
 	return c.text
 }
 
@@ -48,17 +53,15 @@ func (r *Recorder) Hear(from int, news []byte) error {
 	if len(news) == 0 || news[0] != stateVersion {
 		return errState
 	}
-	c, h := &codec{text: news, at: 1, reads: true}, newRemoteProgress()
-	c.progress(h)
+	c := &codec{text: news, at: 1, reads: true}
+	p := &progress{last: newCoarseDist(), total: newCoarseDist()}
+	c.progress(p)
 	if c.bad {
 		return errState
 	}
 	r.series.mu.Lock()
 	defer r.series.mu.Unlock()
-	if r.remote == nil {
-		r.remote = map[int]*remoteProgress{}
-	}
-	r.remote[from] = h
+	r.remote[from] = p
 	return nil
 }
 
@@ -68,44 +71,6 @@ func (r *Recorder) Forget(from int) {
 	r.series.mu.Lock()
 	defer r.series.mu.Unlock()
 	delete(r.remote, from)
-}
-
-// addRemote adds the progress of other processes to l. The caller holds
-// r.series.mu.
-func (r *Recorder) addRemote(l *Live) {
-	if len(r.remote) == 0 {
-		return
-	}
-	all := newCoarseDist()
-	for from, h := range r.remote {
-		l.Requests += h.requests
-		l.Errors += h.errors
-		if lag := float64(h.lag) / 1e3; lag > l.LagP99US {
-			l.LagP99US, l.Latest = lag, from
-		}
-		if h.width > 0 {
-			l.Until = max(l.Until, h.until)
-			l.OpsPerSec += float64(h.succeeded) * 1e9 / float64(h.width)
-			all.merge(h.last)
-		}
-	}
-	if all.n > 0 {
-		l.P50US, l.P99US = float64(all.quantile(50))/1e3, float64(all.quantile(99))/1e3
-	}
-}
-
-// allResponses returns the response times of all processes until now. The
-// caller holds r.series.mu.
-func (r *Recorder) allResponses() *coarseDist {
-	if len(r.remote) == 0 {
-		return r.series.total
-	}
-	all := newCoarseDist()
-	all.merge(r.series.total)
-	for _, h := range r.remote {
-		all.merge(h.total)
-	}
-	return all
 }
 
 // Edges returns the due times at which the recorder has divided the run into

@@ -13,6 +13,5 @@ func (r *reads) ratio() *float64 {
 	if r.hits+r.misses == 0 {
 		return nil
 	}
-	share := float64(r.hits) / float64(r.hits+r.misses)
-	return &share
+	return new(float64(r.hits) / float64(r.hits+r.misses))
 }

@@ -1,6 +1,7 @@
 package results
 
 import (
+	"cmp"
 	"time"
 
 	"slotbench/internal/request"
@@ -64,7 +65,7 @@ type Recorder struct {
 	past         *shard  // records of earlier phases; nil: there are none
 	phaseSeconds float64 // total length of earlier phases
 
-	remote map[int]*remoteProgress // progress of recorders in other processes; guarded by series.mu
+	remote map[int]*progress // progress of recorders in other processes; guarded by series.mu
 }
 
 var _ request.BatchSink = (*Recorder)(nil)
@@ -82,7 +83,7 @@ func NewRecorder(o RecorderOptions) *Recorder {
 	if o.TagsOneIn == 0 {
 		o.TagsOneIn = DefaultTagsOneIn
 	}
-	r := &Recorder{options: o}
+	r := &Recorder{options: o, remote: map[int]*progress{}}
 	r.series.init(int64(o.Interval))
 	for w := range o.Workers {
 		r.shards = append(r.shards, newShard(&o, w))
@@ -99,7 +100,7 @@ func NewRecorder(o RecorderOptions) *Recorder {
 // is.
 func (r *Recorder) Record(worker int, q *request.Request) {
 	s := r.shards[worker]
-	if r.apart(q.Op) {
+	if r.isFill(q.Op) {
 		s.ops[q.Op].fill(q)
 		return
 	}
@@ -122,9 +123,9 @@ func (r *Recorder) Record(worker int, q *request.Request) {
 	s.alike.add(q)
 }
 
-// apart reports whether the requests of an operation are left out of the
-// totals.
-func (r *Recorder) apart(op request.Op) bool {
+// isFill reports whether an operation writes keys after cache misses. Its
+// requests are left out of the totals.
+func (r *Recorder) isFill(op request.Op) bool {
 	return r.options.Fills && int(op) == len(r.options.Ops)-1
 }
 
@@ -183,9 +184,9 @@ func (r *Recorder) settle(s *shard) {
 			s.failed(op, q, n)
 			return
 		}
-		s.unreached(op, q, n)
+		s.unanswered(op, q, cmp.Or(q.Err, q.Status.String()), n)
 	default:
-		s.unanswered(op, q, n)
+		s.unanswered(op, q, q.Status.String(), n)
 	}
 	response := q.Done - q.Due
 	op.response.record(response, n)

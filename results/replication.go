@@ -1,6 +1,10 @@
 package results
 
-import "slices"
+import (
+	"slices"
+
+	"slotbench/internal/lists"
+)
 
 // Replication shows how far the replicas were behind their primaries during the
 // measurement, sampled at regular intervals.
@@ -22,7 +26,7 @@ type ReplicationPoint struct {
 }
 
 // MaxReplicationPoints is the largest number of samples in a record. Beyond it,
-// Replication deletes every second sample and then samples half as often.
+// Add deletes every second sample and doubles EverySeconds.
 const MaxReplicationPoints = 600
 
 // Add adds a sample.
@@ -42,10 +46,7 @@ func (r *Replication) Add(p ReplicationPoint) {
 
 // Close computes the median. Call it after the last sample.
 func (r *Replication) Close() {
-	behind := make([]int64, len(r.Points))
-	for i, p := range r.Points {
-		behind[i] = p.BehindBytes
-	}
+	behind := lists.Map(r.Points, func(p ReplicationPoint) int64 { return p.BehindBytes })
 	slices.Sort(behind)
 	if len(behind) > 0 {
 		r.BehindP50 = behind[(len(behind)-1)/2]

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/request"
 )
 
@@ -134,11 +135,7 @@ func (s *shard) add(from *shard) {
 	}
 	s.grow(len(from.nodes))
 	for i := range from.nodes {
-		s.nodes[i].ops += from.nodes[i].ops
-		if s.nodes[i].service != nil {
-			s.nodes[i].response.merge(from.nodes[i].response)
-			s.nodes[i].service.merge(from.nodes[i].service)
-		}
+		s.nodes[i].merge(&from.nodes[i])
 	}
 	for i, segment := range from.segments {
 		s.segment(i).merge(segment)
@@ -150,6 +147,14 @@ func (s *shard) add(from *shard) {
 		s.pacing.merge(from.pacing)
 	}
 	s.calm.merge(from.calm)
+}
+
+func (n *nodeShard) merge(from *nodeShard) {
+	n.ops += from.ops
+	if n.service != nil && from.service != nil {
+		n.response.merge(from.response)
+		n.service.merge(from.service)
+	}
 }
 
 func (o *opShard) merge(from *opShard) {
@@ -171,7 +176,7 @@ func (p *pacingShard) merge(from *pacingShard) {
 func (r *Recorder) totals(m *shard, seconds float64) Totals {
 	response, service, misses := newDist(), newDist(), int64(0)
 	for i := range m.ops {
-		if r.apart(request.Op(i)) {
+		if r.isFill(request.Op(i)) {
 			continue
 		}
 		response.merge(m.ops[i].response)
@@ -195,15 +200,12 @@ func (r *Recorder) totals(m *shard, seconds float64) Totals {
 		AtSaturation:   r.options.Closed,
 		Response:       response.latency(),
 		Service:        service.latency(),
+		ResponseHDR:    response.hdr(),
+		ServiceHDR:     service.hdr(),
 		HistogramRange: histogramRange,
 	}
-	// Encoding cannot fail for a histogram that was created here.
-	t.ResponseHDR, _ = response.encoded()
-	t.ServiceHDR, _ = service.encoded()
 	if !r.options.HideRedirects {
-		redirects, latency := m.redirects, m.redirect.latency()
-		t.Redirects, t.Redirected = &redirects, &latency
-		t.RedirectedHDR, _ = m.redirect.encoded()
+		t.Redirects, t.Redirected, t.RedirectedHDR = new(m.redirects), new(m.redirect.latency()), m.redirect.hdr()
 	}
 	return t
 }
@@ -219,62 +221,47 @@ func (r *Recorder) operations(m *shard, seconds float64) []Operation {
 	all := make([]Operation, 0, len(m.ops))
 	for i := range m.ops {
 		op := &m.ops[i]
-		one := Operation{
-			Name:      r.options.Ops[i],
-			Requests:  op.requests,
-			Errors:    op.errors,
-			Misses:    op.misses,
-			OpsPerSec: perSecond(op.requests-op.errors, seconds),
-			Response:  op.response.latency(),
-			Service:   op.service.latency(),
-		}
-		one.ResponseHDR, _ = op.response.encoded()
-		one.ServiceHDR, _ = op.service.encoded()
-		all = append(all, one)
+		all = append(all, Operation{
+			Name:        r.options.Ops[i],
+			Requests:    op.requests,
+			Errors:      op.errors,
+			Misses:      op.misses,
+			OpsPerSec:   perSecond(op.requests-op.errors, seconds),
+			Response:    op.response.latency(),
+			Service:     op.service.latency(),
+			ResponseHDR: op.response.hdr(),
+			ServiceHDR:  op.service.hdr(),
+		})
 	}
 	return all
 }
 
 func nodeResults(nodes []nodeShard) []NodeResult {
-	all := make([]NodeResult, len(nodes))
-	sum := int64(0)
-	for i := range nodes {
-		sum += nodes[i].ops
-		all[i].Ops = nodes[i].ops
-		if nodes[i].service != nil {
-			all[i].Response, all[i].Service = nodes[i].response.latency(), nodes[i].service.latency()
-			all[i].ResponseHDR, _ = nodes[i].response.encoded()
-			all[i].ServiceHDR, _ = nodes[i].service.encoded()
+	sum := lists.SumOf(nodes, func(n nodeShard) int64 { return n.ops })
+	return lists.Map(nodes, func(n nodeShard) NodeResult {
+		result := NodeResult{Ops: n.ops, Share: float64(n.ops) / float64(max(sum, 1))}
+		if n.service != nil {
+			result.Response, result.ResponseHDR = n.response.latency(), n.response.hdr()
+			result.Service, result.ServiceHDR = n.service.latency(), n.service.hdr()
 		}
-	}
-	for i := range all {
-		if sum > 0 {
-			all[i].Share = float64(all[i].Ops) / float64(sum)
-		}
-	}
-	return all
+		return result
+	})
 }
 
 // hottestSlots returns the number of slots with operations, and the slots with
 // the most operations.
 func hottestSlots(counts []int64, top int) (used int, hottest []HotSlot) {
-	total := int64(0)
+	total := lists.Sum(counts)
 	hottest = []HotSlot{}
 	for i, n := range counts {
 		if n > 0 {
-			used++
-			total += n
-			hottest = append(hottest, HotSlot{Slot: i, Ops: n})
+			hottest = append(hottest, HotSlot{Slot: i, Ops: n, Share: float64(n) / float64(total)})
 		}
 	}
 	slices.SortFunc(hottest, func(a, b HotSlot) int {
 		return cmp.Or(cmp.Compare(b.Ops, a.Ops), cmp.Compare(a.Slot, b.Slot))
 	})
-	hottest = slices.Clone(hottest[:min(top, len(hottest))])
-	for i := range hottest {
-		hottest[i].Share = float64(hottest[i].Ops) / float64(total)
-	}
-	return used, hottest
+	return len(hottest), slices.Clone(hottest[:min(top, len(hottest))])
 }
 
 // checks returns remarks that readers need to judge the numbers.

@@ -124,25 +124,22 @@ func (t *series) coarsen() {
 func (t *series) intervals(origin int64) []Interval {
 	all := make([]Interval, 0, t.used)
 	for i, s := range t.spans[:t.used] {
-		piece := Interval{
-			AtSeconds:  float64(t.begin+int64(i)*t.width-origin) / 1e9,
-			Seconds:    float64(t.width) / 1e9,
-			Requests:   s.succeeded,
-			Errors:     s.errors,
-			Redirected: s.redirected,
-			BytesOut:   s.bytesOut,
-			BytesIn:    s.bytesIn,
-			LagMaxUS:   float64(s.lag) / 1e3,
-			HitRatio:   s.reads.ratio(),
-		}
-		if s.response.n > 0 {
-			piece.P50US = float64(s.response.quantile(50)) / 1e3
-			piece.P99US = float64(s.response.quantile(99)) / 1e3
-			piece.P999US = float64(s.response.quantile(99.9)) / 1e3
-			piece.ResponseHDR, _ = s.response.encoded()
-			piece.MaxUS = float64(s.response.max) / 1e3
-		}
-		all = append(all, piece)
+		all = append(all, Interval{
+			AtSeconds:   float64(t.begin+int64(i)*t.width-origin) / 1e9,
+			Seconds:     float64(t.width) / 1e9,
+			Requests:    s.succeeded,
+			Errors:      s.errors,
+			Redirected:  s.redirected,
+			BytesOut:    s.bytesOut,
+			BytesIn:     s.bytesIn,
+			LagMaxUS:    float64(s.lag) / 1e3,
+			HitRatio:    s.reads.ratio(),
+			P50US:       s.response.micros(50),
+			P99US:       s.response.micros(99),
+			P999US:      s.response.micros(99.9),
+			MaxUS:       float64(s.response.max) / 1e3,
+			ResponseHDR: s.response.hdr(),
+		})
 	}
 	return all
 }
@@ -167,33 +164,32 @@ type Live struct {
 func (r *Recorder) Live() Live {
 	r.series.mu.Lock()
 	defer r.series.mu.Unlock()
-	l := r.liveLocal()
-	r.addRemote(&l)
+	own, hitRatio := r.ownProgress()
+	l := Live{HitRatio: hitRatio}
+	l.add(own, 0)
+	last := newCoarseDist()
+	for from, p := range r.remote {
+		l.add(p, from)
+		last.merge(p.last)
+	}
+	if last.n == 0 {
+		last = own.last
+	}
+	l.P50US, l.P99US = last.micros(50), last.micros(99)
 	return l
 }
 
-// liveLocal returns the current figures of this process. The caller holds the
-// lock of the series.
-func (r *Recorder) liveLocal() (l Live) {
-	t := &r.series
-	for _, s := range r.parts() {
-		l.Requests += s.live.requests.Load()
-		l.Errors += s.live.errors.Load()
-		l.LagP99US = max(l.LagP99US, float64(s.live.lag.Load())/1e3)
+// add adds the counts and rates of one process.
+func (l *Live) add(p *progress, process int) {
+	l.Requests += p.requests
+	l.Errors += p.errors
+	if lag := float64(p.lag) / 1e3; lag > l.LagP99US {
+		l.LagP99US, l.Latest = lag, process
 	}
-	if t.used == 0 {
-		return l
+	if p.width > 0 {
+		l.Until = max(l.Until, p.until)
+		l.OpsPerSec += float64(p.succeeded) * 1e9 / float64(p.width)
 	}
-	// Use the span before the newest one, to which some workers have not
-	// yet added their part.
-	last := max(0, t.used-2)
-	s := t.spans[last]
-	l.Until = t.begin + int64(last+1)*t.width
-	l.OpsPerSec, l.HitRatio = float64(s.succeeded)*1e9/float64(t.width), s.reads.ratio()
-	if s.response.n > 0 {
-		l.P50US, l.P99US = float64(s.response.quantile(50))/1e3, float64(s.response.quantile(99))/1e3
-	}
-	return l
 }
 
 // LiveBounds holds the upper limits of the counts in LiveResponse.Below, in
@@ -216,7 +212,11 @@ func (r *Recorder) LiveResponse() LiveResponse {
 	t := &r.series
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	d := r.allResponses()
+	d := newCoarseDist()
+	d.merge(t.total)
+	for _, p := range r.remote {
+		d.merge(p.total)
+	}
 	l := LiveResponse{Count: uint64(d.n), SumSeconds: d.sum.float() / 1e9, Below: make([]uint64, len(LiveBounds))}
 	cell, seen := 0, uint64(0)
 	for i, bound := range LiveBounds {

@@ -82,16 +82,15 @@ func (s *opSpan) merge(from *opSpan) {
 	s.unanswered += from.unanswered
 }
 
-// encoded returns the histogram in base64. Each time is counted at the upper
+// hdr returns the histogram in base64. Each time is counted at the upper
 // end of its cell.
-func (s *opSpan) encoded() string {
+func (s *opSpan) hdr() string {
 	fine := newCoarseDist()
 	fine.moments = s.moments
 	for i, n := range s.cells {
 		fine.cells[min((i+1)*opCells, coarseSize)-1] = uint64(n)
 	}
-	text, _ := fine.encoded() // encoding cannot fail for a histogram that was created here
-	return text
+	return fine.hdr()
 }
 
 // operation returns the time series of one operation, or nil if it is not among
@@ -112,7 +111,7 @@ func (t *series) operation(op int) *OperationIntervals {
 		all.Requests[i] = of.n - of.unanswered
 		all.MeanUS[i] = math.Round(of.sum.float()/float64(of.n)) / 1e3
 		all.MinUS[i], all.MaxUS[i] = float64(of.min)/1e3, float64(of.max)/1e3
-		all.ResponseHDR[i] = of.encoded()
+		all.ResponseHDR[i] = of.hdr()
 	}
 	return all
 }

@@ -181,19 +181,12 @@ func (s *shard) failed(op *opShard, q *request.Request, n int64) {
 	s.failure(op, cmp.Or(q.Err, q.Status.String()), n)
 }
 
-// unreached counts n requests that were never sent, because no server took them
-// in time. Their times are lower bounds, like those of unanswered requests.
-func (s *shard) unreached(op *opShard, q *request.Request, n int64) {
+// unanswered counts n requests that got no reply, or that no server took in
+// time. Their times are lower bounds.
+func (s *shard) unanswered(op *opShard, q *request.Request, kind string, n int64) {
 	s.atLeast += n
 	s.span.ops[q.Op].unanswered += n
-	s.failure(op, cmp.Or(q.Err, q.Status.String()), n)
-}
-
-// unanswered counts n requests that were sent but got no reply.
-func (s *shard) unanswered(op *opShard, q *request.Request, n int64) {
-	s.atLeast += n
-	s.span.ops[q.Op].unanswered += n
-	s.failure(op, q.Status.String(), n)
+	s.failure(op, kind, n)
 }
 
 func (s *shard) failure(op *opShard, kind string, n int64) {

@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/bits"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/request"
 	"slotbench/internal/slot"
 )
@@ -184,16 +185,19 @@ func (t *slotTimes) halve() {
 	t.halved++
 }
 
-// merge adds another worker's counts.
+// merge adds the counts of another slotAccounts. If a has fewer slots, each of
+// them gets the counts of a range of slots.
 func (a *slotAccounts) merge(from *slotAccounts) {
 	a.settle()
 	from.settle()
+	width := len(from.counts) / len(a.counts)
 	for i := range from.counts {
-		c, f := &a.counts[i], &from.counts[i]
-		a.setOps(i, a.opsOf(i)+from.opsOf(i))
+		to := i / width
+		c, f := &a.counts[to], &from.counts[i]
+		a.setOps(to, a.opsOf(to)+from.opsOf(i))
 		c.bytes += f.bytes
 		c.longest = max(c.longest, f.longest)
-		a.times[i].merge(&from.times[i])
+		a.times[to].merge(&from.times[i])
 	}
 }
 
@@ -231,10 +235,7 @@ func (t *slotTimes) merge(from *slotTimes) {
 // quantile estimates a quantile in nanoseconds, such as 0.99 for the p99. No
 // time is above longest.
 func (t *slotTimes) quantile(share, longest float64) float64 {
-	total := 0.0
-	for _, c := range t.cells {
-		total += float64(c)
-	}
+	total := lists.SumOf(t.cells[:], func(c uint16) float64 { return float64(c) })
 	rank, seen := share*total, 0.0
 	for i, c := range t.cells {
 		n := float64(c)
@@ -274,16 +275,8 @@ func (t *slotTimes) within(cell int, share float64) float64 {
 // figures. If n is below the protocol's number of slots, each result is for a
 // range of the protocol's slots.
 func (a *slotAccounts) results(n slot.Count) (ops []int64, rest *BySlot) {
-	a.settle()
 	folded := newSlotAccounts(int(n), 0)
-	width := len(a.counts) / int(n)
-	for i := range a.counts {
-		into, c := &folded.counts[i/width], &a.counts[i]
-		folded.setOps(i/width, folded.opsOf(i/width)+a.opsOf(i))
-		into.bytes += c.bytes
-		into.longest = max(into.longest, c.longest)
-		folded.times[i/width].merge(&a.times[i])
-	}
+	folded.merge(a)
 	ops = make([]int64, n)
 	rest = &BySlot{
 		Bytes: make([]int64, n), MeanUS: make([]float64, n), P99US: make([]float64, n), MaxUS: make([]float64, n),
@@ -291,18 +284,18 @@ func (a *slotAccounts) results(n slot.Count) (ops []int64, rest *BySlot) {
 	for i := range folded.counts {
 		c, t := &folded.counts[i], &folded.times[i]
 		longest := float64(int64(c.longest) << slotLongestBits)
-		ops[i], rest.Bytes[i], rest.MaxUS[i] = folded.opsOf(i), c.bytes, shortened(longest/1e3)
+		ops[i], rest.Bytes[i], rest.MaxUS[i] = folded.opsOf(i), c.bytes, threeDigits(longest/1e3)
 		if t.timed > 0 {
-			rest.MeanUS[i] = shortened(float64(t.nanos) / float64(t.timed) / 1e3)
-			rest.P99US[i] = shortened(t.quantile(0.99, longest) / 1e3)
+			rest.MeanUS[i] = threeDigits(float64(t.nanos) / float64(t.timed) / 1e3)
+			rest.P99US[i] = threeDigits(t.quantile(0.99, longest) / 1e3)
 		}
 	}
 	return ops, rest
 }
 
-// shortened returns x with three significant digits. There are 16384 such
+// threeDigits returns x with three significant digits. There are 16384 such
 // figures, and all their digits would make up most of a record.
-func shortened(x float64) float64 {
+func threeDigits(x float64) float64 {
 	if x <= 0 {
 		return 0
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 
 	"github.com/klauspost/compress/zstd"
 
@@ -128,12 +127,7 @@ func renumbered(nodes []nodeShard, numbers []int) ([]nodeShard, error) {
 	into := shard{}
 	into.grow(most + 1)
 	for i := range nodes {
-		to := numbers[i]
-		into.nodes[to].ops += nodes[i].ops
-		if into.nodes[to].service != nil && nodes[i].service != nil {
-			into.nodes[to].response.merge(nodes[i].response)
-			into.nodes[to].service.merge(nodes[i].service)
-		}
+		into.nodes[numbers[i]].merge(&nodes[i])
 	}
 	return into.nodes, nil
 }
@@ -167,34 +161,4 @@ func (t *series) add(from *series) error {
 		s.empty(t.spans[i])
 	}
 	return nil
-}
-
-// merge adds the content of another sketch. If there are too many tags for a
-// set, it drops the rarest; their counts are at most the smallest one that
-// remains.
-func (t *tagSketch) merge(from *tagSketch) {
-	both := []*tagSketch{t, from}
-	merged := *t
-	for set := range t.entries {
-		var all []*tagEntry
-		for _, sketch := range both {
-			for i := range sketch.entries[set] {
-				e := &sketch.entries[set][i]
-				if e.count > 0 && !holds(all, e.hash) {
-					all = append(all, mergeTag(both, e))
-				}
-			}
-		}
-		sortTags(all)
-		merged.entries[set], merged.hashes[set] = [tagWays]tagEntry{}, [tagWays]uint64{}
-		for i, e := range all[:min(len(all), tagWays)] {
-			merged.entries[set][i], merged.hashes[set][i] = *e, e.hash
-		}
-	}
-	merged.samples += from.samples
-	*t = merged
-}
-
-func holds(all []*tagEntry, hash uint64) bool {
-	return slices.ContainsFunc(all, func(e *tagEntry) bool { return e.hash == hash })
 }

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"slotbench/internal/hash"
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 )
 
@@ -103,21 +105,11 @@ func (t *tagSketch) floor(hash uint64) int64 {
 // the largest number of tags to return. They are sorted by the smallest count
 // that is certain.
 func hottestTags(sketches []*tagSketch, top int) []HotTag {
-	merged := map[uint64]*tagEntry{}
-	samples, oneIn := int64(0), int64(1)
-	for _, t := range sketches {
-		samples, oneIn = samples+t.samples, t.oneIn
-		for s := range t.entries {
-			for i := range t.entries[s] {
-				if e := &t.entries[s][i]; e.count > 0 && merged[e.hash] == nil {
-					merged[e.hash] = mergeTag(sketches, e)
-				}
-			}
-		}
-	}
-	found := make([]*tagEntry, 0, len(merged))
-	for _, e := range merged {
-		found = append(found, e)
+	samples := lists.SumOf(sketches, func(t *tagSketch) int64 { return t.samples })
+	oneIn := sketches[0].oneIn
+	var found []*tagEntry
+	for set := range tagSets {
+		found = append(found, mergeSet(sketches, set)...)
 	}
 	slices.SortFunc(found, func(a, b *tagEntry) int {
 		return cmp.Or(cmp.Compare(b.count-b.error, a.count-a.error), cmp.Compare(b.count, a.count), cmp.Compare(a.hash, b.hash))
@@ -133,6 +125,19 @@ func hottestTags(sketches []*tagSketch, top int) []HotTag {
 		})
 	}
 	return tags
+}
+
+// mergeSet returns a new entry for each tag in one set of the sketches, with
+// the counts of all sketches.
+func mergeSet(sketches []*tagSketch, set int) (all []*tagEntry) {
+	for _, t := range sketches {
+		for _, e := range t.entries[set] {
+			if e.count > 0 && !slices.ContainsFunc(all, func(found *tagEntry) bool { return found.hash == e.hash }) {
+				all = append(all, mergeTag(sketches, &e))
+			}
+		}
+	}
+	return all
 }
 
 // mergeTag adds up the counts of a tag in all sketches. A sketch may lack the
@@ -166,11 +171,8 @@ func tagText(e *tagEntry) string {
 			}
 		}
 	}
-	for _, r := range text {
-		if r == utf8.RuneError || !unicode.IsPrint(r) {
-			text = strconv.Quote(text)
-			break
-		}
+	if strings.ContainsFunc(text, func(r rune) bool { return r == utf8.RuneError || !unicode.IsPrint(r) }) {
+		text = strconv.Quote(text)
 	}
 	if e.long {
 		text += "…"
@@ -178,10 +180,19 @@ func tagText(e *tagEntry) string {
 	return text
 }
 
-// sortTags sorts entries by count, the largest first. Of equal counts, the one
-// with the smallest error comes first.
-func sortTags(found []*tagEntry) {
-	slices.SortFunc(found, func(a, b *tagEntry) int {
-		return cmp.Or(cmp.Compare(b.count, a.count), cmp.Compare(a.error, b.error), cmp.Compare(a.hash, b.hash))
-	})
+// merge adds the content of another sketch. If there are too many tags for a
+// set, it drops the rarest; their counts are at most the smallest one that
+// remains.
+func (t *tagSketch) merge(from *tagSketch) {
+	for set := range tagSets {
+		all := mergeSet([]*tagSketch{t, from}, set)
+		slices.SortFunc(all, func(a, b *tagEntry) int {
+			return cmp.Or(cmp.Compare(b.count, a.count), cmp.Compare(a.error, b.error), cmp.Compare(a.hash, b.hash))
+		})
+		t.entries[set], t.hashes[set] = [tagWays]tagEntry{}, [tagWays]uint64{}
+		for i, e := range all[:min(len(all), tagWays)] {
+			t.entries[set][i], t.hashes[set][i] = *e, e.hash
+		}
+	}
+	t.samples += from.samples
 }

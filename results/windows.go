@@ -193,10 +193,7 @@ func (s *segmentShard) window(at, length int64) Window {
 		OpsPerSec: perSecond(s.requests-s.errors, float64(length)/1e9),
 		HitRatio:  s.reads.ratio(),
 	}
-	micros := func(nanos int64) *float64 {
-		us := float64(nanos) / 1e3
-		return &us
-	}
+	micros := func(nanos int64) *float64 { return new(float64(nanos) / 1e3) }
 	if w.Samples > 0 {
 		w.MaxUS = micros(s.response.max)
 	}

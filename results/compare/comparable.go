@@ -97,7 +97,7 @@ func (d Difference) sentence(sides []Summary) string {
 func (c *Comparison) judgeComparable() {
 	warnings := []string{}
 	c.Differs, c.Differences = []string{}, []Difference{}
-	all := spectra(c.Sides)
+	all := collectFacets(c.Sides)
 	kinds := map[facetKind][]string{}
 	paths := slices.SortedFunc(maps.Keys(all), func(a, b string) int {
 		return cmp.Or(cmp.Compare(all[a].rank(a), all[b].rank(b)), cmp.Compare(a, b))
@@ -168,9 +168,7 @@ func (c *Comparison) rateWarnings() []string {
 func (c *Comparison) seedWarnings() []string {
 	sets := make([][]uint64, len(c.Sides))
 	for i, side := range c.Sides {
-		for _, run := range side.runs {
-			sets[i] = append(sets[i], run.Record.Config.Seed)
-		}
+		sets[i] = lists.Map(side.runs, func(run Run) uint64 { return run.Record.Config.Seed })
 		slices.Sort(sets[i])
 		sets[i] = slices.Compact(sets[i])
 	}

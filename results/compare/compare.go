@@ -10,6 +10,7 @@
 package compare
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -154,10 +155,7 @@ func Compare(sides []Side, o Options) (*Comparison, error) {
 	if err := c.checkLoops(); err != nil {
 		return nil, err
 	}
-	primary := o.Primary
-	if primary == nil {
-		primary = c.usualPrimary()
-	}
+	primary := cmp.Or(o.Primary, c.usualPrimary())
 	c.Primary = primary.Name
 	c.judgeComparable()
 	shown := c.metrics(primary)
@@ -233,15 +231,10 @@ func summarise(side Side) (Summary, error) {
 // if the load had a given rate, and throughput if the load saturated the
 // target. At saturation, latency mostly shows how long requests queue.
 func (c *Comparison) usualPrimary() *Metric {
-	name := "p99"
 	if c.Sides[0].runs[0].Record.Totals.AtSaturation {
-		name = "throughput"
+		return knownMetric("throughput")
 	}
-	m, err := MetricNamed(name)
-	if err != nil {
-		panic("compare: " + err.Error())
-	}
-	return m
+	return knownMetric("p99")
 }
 
 // metrics returns the metrics that at least one run has, and the primary one.
@@ -254,7 +247,7 @@ func (c *Comparison) metrics(primary *Metric) []*Metric {
 				return ok && (m.shows == nil || m.shows(run.Record))
 			})
 		})
-		if m == primary || has && !m.gated {
+		if m == primary || has && !m.gateOnly {
 			shown = append(shown, m)
 		}
 	}
@@ -302,14 +295,10 @@ func (s *Summary) figures(metrics []*Metric, seed uint64) {
 
 // newFigure estimates the location of a metric's values with its interval. If
 // some values have no logarithm, it returns their median.
-func newFigure(m *Metric, values, logs []float64, whole bool, seed uint64) Figure {
+func newFigure(m *Metric, values, logs []float64, allPositive bool, seed uint64) Figure {
 	f := Figure{Metric: m.Name, Unit: m.Unit, Values: values}
-	if !whole {
+	if !allPositive || len(values) == 1 {
 		f.Center = lists.Median(values)
-		return f
-	}
-	if len(values) == 1 {
-		f.Center = values[0]
 		return f
 	}
 	where := location(logs, seed)

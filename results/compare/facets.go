@@ -114,33 +114,27 @@ func flatten(all []facet, path string, value any) []facet {
 	return all
 }
 
-// spectrum holds the distinct values of a property in each side. "" stands for
-// a run without the property.
-type spectrum struct {
+// facetValues holds the distinct values of a property in each side, sorted.
+type facetValues struct {
 	kind   facetKind
 	values [][]string // by side
 }
 
-// spectra collects the facets of all sides.
-func spectra(sides []Summary) map[string]*spectrum {
-	all := map[string]*spectrum{}
+// collectFacets collects the facets of all sides.
+func collectFacets(sides []Summary) map[string]*facetValues {
+	all := map[string]*facetValues{}
 	for i, side := range sides {
 		for _, run := range side.runs {
 			for _, f := range facets(run.Record) {
 				s := all[f.path]
 				if s == nil {
-					s = &spectrum{kind: f.kind, values: make([][]string, len(sides))}
+					s = &facetValues{kind: f.kind, values: make([][]string, len(sides))}
 					all[f.path] = s
 				}
-				if !slices.Contains(s.values[i], f.value) {
-					s.values[i] = append(s.values[i], f.value)
+				if at, found := slices.BinarySearch(s.values[i], f.value); !found {
+					s.values[i] = slices.Insert(s.values[i], at, f.value)
 				}
 			}
-		}
-	}
-	for _, s := range all {
-		for i := range s.values {
-			slices.Sort(s.values[i])
 		}
 	}
 	return all
@@ -153,7 +147,7 @@ const settingPrefix = "setting "
 // identify the sides come first, then the work, the client and the machine, and
 // last the target's many settings. Settings that one side lacks come at the
 // very end.
-func (s *spectrum) rank(path string) int {
+func (s *facetValues) rank(path string) int {
 	switch {
 	case !strings.HasPrefix(path, settingPrefix):
 		return [...]int{ofTarget: 0, ofLoad: 1, ofClient: 2, ofMachine: 3}[s.kind]
@@ -164,29 +158,25 @@ func (s *spectrum) rank(path string) int {
 }
 
 // differs reports whether the facet differs between the sides.
-func (s *spectrum) differs() bool {
+func (s *facetValues) differs() bool {
 	return slices.ContainsFunc(s.values[1:], func(values []string) bool { return !slices.Equal(values, s.values[0]) })
 }
 
 // maxFacetText is the largest length of a value in a sentence.
 const maxFacetText = 40
 
-func (s *spectrum) text(side int) string {
+func (s *facetValues) text(side int) string {
 	values := make([]string, len(s.values[side]))
 	for i, v := range s.values[side] {
 		if runes := []rune(v); len(runes) > maxFacetText {
 			v = string(runes[:maxFacetText]) + "…"
 		}
-		v = cmp.Or(v, NoValue)
-		values[i] = v
-	}
-	if len(values) == 0 {
-		return NoValue
+		values[i] = cmp.Or(v, NoValue)
 	}
 	if len(values) > 3 {
 		values = append(values[:3], "…")
 	}
-	return strings.Join(values, " or ")
+	return cmp.Or(strings.Join(values, " or "), NoValue)
 }
 
 // Key returns a text that is equal for runs of the same configuration and target,

@@ -100,7 +100,7 @@ func (g Gate) relative(percent float64, signed bool, fault func(string, ...any) 
 		return fault("a change needs a sign: +%s%% or -%s%%", size, size)
 	case percent <= -100:
 		return fault("nothing falls by %s%%", size)
-	case g.Metric.gated:
+	case g.Metric.gateOnly:
 		return fault("%s is a share: want an absolute limit, as %s", g.Metric.Name, unitExamples[g.Metric.Unit])
 	}
 	g.Relative, g.Limit = true, percent/100
@@ -184,8 +184,8 @@ func judge(g Gate, p *Pair, s *Summary) GateResult {
 		}
 		f := newFigure(g.Metric, values, logs, why == "", 0)
 		r.Value, r.Interval = &f.Center, f.Interval
-		if why != "" { // zeros have no logarithm, so there is no interval: all runs must agree
-			r.Interval = widest(values)
+		if why != "" && len(values) >= MinRuns { // zeros have no logarithm, so there is no interval: all runs must agree
+			r.Interval = &Interval{slices.Min(values), slices.Max(values)}
 		}
 	}
 	claim := ""
@@ -194,18 +194,6 @@ func judge(g Gate, p *Pair, s *Summary) GateResult {
 	}
 	r.decide(g, claim)
 	return r
-}
-
-// widest returns the range of a metric's values, of which some are 0.
-func widest(values []float64) *Interval {
-	if len(values) < MinRuns {
-		return nil
-	}
-	i := Interval{values[0], values[0]}
-	for _, v := range values {
-		i.Low, i.High = min(i.Low, v), max(i.High, v)
-	}
-	return &i
 }
 
 // decide compares the interval with the limit.
@@ -224,6 +212,7 @@ func (r *GateResult) decide(g Gate, claim string) {
 	}
 }
 
+// keeps reports whether x is within the limit.
 func (g Gate) keeps(x float64) bool {
 	if g.Less {
 		return x <= g.Limit
@@ -274,29 +263,18 @@ func JudgeRun(gates []Gate, rec *results.Record) []GateResult {
 // because the load generator sent its requests late. In that case the service
 // time keeps the limit, and so does the response time minus the lateness.
 func (g Gate) brokenByClient(rec *results.Record, value float64) bool {
-	if rec.Pacing == nil || rec.Pacing.Error.P99 <= results.LagLimitMicros(rec.Totals.Response.P99) {
+	quantile := g.Metric.responseQuantile
+	if quantile == nil || rec.Pacing == nil || rec.Pacing.Error.P99 <= results.LagLimitMicros(rec.Totals.Response.P99) {
 		return false
 	}
-	for _, q := range quantiles {
-		if q.name == g.Metric.Name {
-			return g.keeps(q.of(rec.Totals.Service)) && g.keeps(value-q.of(rec.Pacing.Error))
-		}
-	}
-	return false
+	return g.keeps(quantile(rec.Totals.Service)) && g.keeps(value-quantile(rec.Pacing.Error))
 }
 
 // brokenByNoise reports whether a response time is beyond the limit only because
 // the load generator's machine was disturbed.
 func (g Gate) brokenByNoise(rec *results.Record) bool {
-	if !rec.Undisturbed.Suffices() {
-		return false
-	}
-	for _, q := range quantiles {
-		if q.name == g.Metric.Name {
-			return g.keeps(q.of(rec.Undisturbed.Response))
-		}
-	}
-	return false
+	quantile := g.Metric.responseQuantile
+	return quantile != nil && rec.Undisturbed.Suffices() && g.keeps(quantile(rec.Undisturbed.Response))
 }
 
 // Worst returns the outcome of all gates together: broken if any gate is

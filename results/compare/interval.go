@@ -1,9 +1,11 @@
 package compare
 
 import (
+	"cmp"
 	"math"
 	"math/rand/v2"
 	"slices"
+	"sort"
 
 	"gonum.org/v1/gonum/stat"
 	"gonum.org/v1/gonum/stat/combin"
@@ -98,10 +100,7 @@ func leastP(a, b int) float64 {
 // location returns the location of the runs x: the median of the means of all
 // pairs, with an interval as in distance.
 func location(x []float64, seed uint64) shift {
-	negative := make([]float64, len(x))
-	for i := range x {
-		negative[i] = -x[i]
-	}
+	negative := lists.Map(x, func(v float64) float64 { return -v })
 	pairs := pairsOf(negative, x) // x[j] - (-x[i]) is twice the mean of a pair
 	for i := range pairs {
 		pairs[i].difference /= 2
@@ -131,15 +130,7 @@ func pairsOf(a, b []float64) []pair {
 			pairs = append(pairs, pair{y - x, int32(i), int32(j)})
 		}
 	}
-	slices.SortFunc(pairs, func(p, q pair) int {
-		switch {
-		case p.difference < q.difference:
-			return -1
-		case p.difference > q.difference:
-			return 1
-		}
-		return 0
-	})
+	slices.SortFunc(pairs, func(p, q pair) int { return cmp.Compare(p.difference, q.difference) })
 	return pairs
 }
 
@@ -194,11 +185,8 @@ func expanded(estimate float64, estimates []float64, n, freedom float64) shift {
 // estimates, in normal standard deviations and as a negative number.
 func tailZ(estimate float64, estimates []float64) float64 {
 	below, _ := slices.BinarySearch(estimates, 0)
-	above := len(estimates) - below
-	for above > 0 && estimates[len(estimates)-above] == 0 {
-		above--
-	}
-	zeros := len(estimates) - below - above
+	notAbove := sort.Search(len(estimates), func(i int) bool { return estimates[i] > 0 })
+	zeros, above := notAbove-below, len(estimates)-notAbove
 	tail := float64(min(below, above)) + float64(zeros)/2
 	spread := stat.StdDev(estimates, nil)
 	switch {

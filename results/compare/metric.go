@@ -30,12 +30,15 @@ type Metric struct {
 	Unit   Unit
 	Higher bool // higher is better; otherwise lower is
 	// value returns the metric of a run; ok is false if the run has none.
-	value func(*results.Record) (float64, bool)
-	gated bool // only for gates: it does not compare the speed of systems
+	value    func(*results.Record) (float64, bool)
+	gateOnly bool // only gates use the metric, because it does not compare the speed of systems
 	// shows reports whether the metric is of interest for a run. The metric
 	// is shown if it is of interest for any run. Nil means that it is of
 	// interest for every run that has a value.
 	shows func(*results.Record) bool
+	// responseQuantile selects the metric's quantile from a latency. It is nil
+	// unless the metric is a quantile of the response time.
+	responseQuantile func(results.Latency) float64
 }
 
 // Value returns the metric's figure in a run, false if it has none.
@@ -58,22 +61,17 @@ var quantiles = []struct {
 
 func buildMetrics() []*Metric {
 	all := []*Metric{{Name: "throughput", Title: "throughput", Unit: PerSecond, Higher: true, value: throughput}}
-	for _, kind := range []struct {
-		prefix, title string
-		of            func(*results.Record) results.Latency
-	}{
-		{"", "response ", func(r *results.Record) results.Latency { return r.Totals.Response }},
-		{"service.", "service ", func(r *results.Record) results.Latency { return r.Totals.Service }},
-	} {
-		for _, q := range quantiles {
-			all = append(all, &Metric{
-				Name: kind.prefix + q.name, Title: kind.title + q.name, Unit: Micros,
-				value: func(r *results.Record) (float64, bool) {
-					l := kind.of(r)
-					return q.of(l), l.Count > 0
-				},
-			})
-		}
+	for _, q := range quantiles {
+		all = append(all, &Metric{
+			Name: q.name, Title: "response " + q.name, Unit: Micros, responseQuantile: q.of,
+			value: func(r *results.Record) (float64, bool) { return q.of(r.Totals.Response), r.Totals.Response.Count > 0 },
+		})
+	}
+	for _, q := range quantiles {
+		all = append(all, &Metric{
+			Name: "service." + q.name, Title: "service " + q.name, Unit: Micros,
+			value: func(r *results.Record) (float64, bool) { return q.of(r.Totals.Service), r.Totals.Service.Count > 0 },
+		})
 	}
 	for _, q := range quantiles {
 		all = append(all, &Metric{
@@ -90,8 +88,8 @@ func buildMetrics() []*Metric {
 			shows: func(r *results.Record) bool { ratio, ok := hits(r); return ok && ratio < 1 }},
 		&Metric{Name: "migration", Title: "migration", Unit: Seconds, value: migration},
 		&Metric{Name: "pause", Title: "pause", Unit: Millis, value: pause},
-		&Metric{Name: "errors", Title: "errors", Unit: Share, value: failures, gated: true},
-		&Metric{Name: "lost", Title: "messages lost", Unit: Share, value: undelivered, gated: true},
+		&Metric{Name: "errors", Title: "errors", Unit: Share, value: failures, gateOnly: true},
+		&Metric{Name: "lost", Title: "messages lost", Unit: Share, value: undelivered, gateOnly: true},
 	)
 }
 
@@ -99,15 +97,22 @@ func buildMetrics() []*Metric {
 // and p999 is p99.9.
 func MetricNamed(name string) (*Metric, error) {
 	plain := strings.TrimPrefix(strings.ToLower(name), "response.")
-	if strings.HasSuffix(plain, "p999") {
-		plain = strings.TrimSuffix(plain, "p999") + "p99.9"
-	}
+	plain = strings.Replace(plain, "p999", "p99.9", 1)
 	i := slices.IndexFunc(Metrics, func(m *Metric) bool { return m.Name == plain })
 	if i < 0 {
 		names := lists.Map(Metrics, func(m *Metric) string { return m.Name })
 		return nil, fmt.Errorf("metric %q: want one of %s", name, strings.Join(names, ", "))
 	}
 	return Metrics[i], nil
+}
+
+// knownMetric returns the metric with a name that this package has supplied.
+func knownMetric(name string) *Metric {
+	m, err := MetricNamed(name)
+	if err != nil {
+		panic("compare: " + err.Error())
+	}
+	return m
 }
 
 func throughput(r *results.Record) (float64, bool) { return r.Totals.OpsPerSec, r.Totals.Requests > 0 }

@@ -68,10 +68,8 @@ func (change *Change) setEstimate(s shift, runs int) {
 	change.Interval = &Interval{exp(s.interval.Low), exp(s.interval.High)}
 	change.Ratio = min(max(change.Ratio, change.Interval.Low), change.Interval.High)
 	change.P = &s.p
-	detectable, power := min(math.Expm1(s.detectable()), math.MaxFloat64), s.power(fivePercent)
-	change.Detectable, change.Power5 = &detectable, &power
-	needed := s.runsFor(fivePercent, runs)
-	change.RunsFor5 = &needed
+	change.Detectable = new(min(math.Expm1(s.detectable()), math.MaxFloat64))
+	change.Power5, change.RunsFor5 = new(s.power(fivePercent)), new(s.runsFor(fivePercent, runs))
 }
 
 // correct adjusts the p values for the number of comparisons, by Holm's method.
@@ -101,8 +99,7 @@ func holm(family []*Change) {
 	floor := 0.0
 	for i, change := range family {
 		floor = max(floor, min(1, *change.P*float64(len(family)-i)))
-		corrected := floor
-		change.Corrected = &corrected
+		change.Corrected = new(floor)
 	}
 }
 
@@ -113,19 +110,14 @@ func (p *Pair) conclude() {
 		if change.Outcome != "" {
 			continue
 		}
-		m, err := MetricNamed(change.Metric)
-		if err != nil {
-			panic("compare: " + err.Error())
-		}
-		apart := !change.Interval.Holds(1)
 		switch {
 		case p.Claim != "":
 			change.Outcome = NoClaim
-		case !apart:
+		case change.Interval.Holds(1):
 			change.Outcome = NoneShown
 		case *change.Corrected > 1-Confidence:
 			change.Outcome = NotAfter
-		case change.Ratio > 1 == m.Higher:
+		case (change.Ratio > 1) == knownMetric(change.Metric).Higher:
 			change.Outcome = Better
 		default:
 			change.Outcome = Worse

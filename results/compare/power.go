@@ -41,13 +41,10 @@ func (s shift) standardError() float64 {
 }
 
 // runsFor returns how many runs on each side would show a difference (of
-// logarithms) with probability Power, at most MaxRuns. It assumes that the
+// logarithms, not 0) with probability Power, at most MaxRuns. It assumes that the
 // scatter stays the same. The error of the estimate falls with the square root
 // of the number of runs.
 func (s shift) runsFor(difference float64, runs int) int {
-	if difference == 0 {
-		return MaxRuns
-	}
 	times := s.detectable() / math.Abs(difference)
 	return max(MinRuns, int(min(MaxRuns, math.Ceil(float64(runs)*times*times))))
 }
