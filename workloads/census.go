@@ -1,9 +1,11 @@
 package workloads
 
 import (
+	"bytes"
+	"encoding/gob"
+	"errors"
 	"math"
 	"strconv"
-	"time"
 
 	"slotbench/internal/request"
 	"slotbench/internal/resp"
@@ -21,11 +23,13 @@ type Census struct {
 
 var _ request.Sink = (*Census)(nil)
 
+// censusShard holds the counts of one worker. Its counts, and those of the types
+// in it, are exported for encoding/gob.
 type censusShard struct {
-	samples  int64
-	strange  int64 // requests whose key no family contains
-	families []familyCount
-	ops      []opCount
+	Samples  int64
+	Strange  int64 // requests whose key no family contains
+	Families []familyCount
+	TTLs     []sizeCount // by operation: the times to live that it set, in milliseconds
 	reader   resp.CommandReader
 	words    [][]byte
 	_        [64]byte // padding, because workers write to neighbouring elements
@@ -33,19 +37,13 @@ type censusShard struct {
 
 // familyCount holds the counts of one family.
 type familyCount struct {
-	samples int64
-	ranked  int64     // requests whose keys were chosen by popularity
-	logs    float64   // sum of the logarithms of these keys' ranks
-	ranks   binCounts // these requests, by the rank of their key, from 1
-	tags    sizeCount // for each request, the number of keys that share its key's hash tag
-	keys    sizeCount
-	values  sizeCount
-}
-
-// opCount counts the times to live that one operation set.
-type opCount struct {
-	ttls           int64
-	sum, low, high time.Duration
+	Samples int64
+	Ranked  int64     // requests whose keys were chosen by popularity
+	Logs    float64   // sum of the logarithms of these keys' ranks
+	Ranks   binCounts // these requests, by the rank of their key, from 1
+	Tags    sizeCount // for each request, the number of keys that share its key's hash tag
+	Keys    sizeCount
+	Values  sizeCount
 }
 
 // NewCensus returns a census for the given number of workers. Each worker
@@ -55,8 +53,8 @@ func (w *Workload) NewCensus(workers, oneIn int) *Census {
 	c := &Census{w: w, oneIn: oneIn, shards: make([]censusShard, max(workers, 1))}
 	for i := range c.shards {
 		s := &c.shards[i]
-		s.families = make([]familyCount, len(w.families))
-		s.ops = make([]opCount, len(w.ops))
+		s.Families = make([]familyCount, len(w.families))
+		s.TTLs = make([]sizeCount, len(w.ops))
 	}
 	return c
 }
@@ -68,7 +66,7 @@ func (c *Census) Record(worker int, r *request.Request) {
 	if int(r.Op) >= len(c.w.programs) {
 		return
 	}
-	s.samples++
+	s.Samples++
 	p := &c.w.programs[r.Op]
 	for i := range c.w.families {
 		f := &c.w.families[i]
@@ -76,25 +74,25 @@ func (c *Census) Record(worker int, r *request.Request) {
 		if !ok {
 			continue
 		}
-		seen := &s.families[i]
-		seen.samples++
-		seen.keys.add(r.KeyLen)
+		seen := &s.Families[i]
+		seen.Samples++
+		seen.Keys.add(r.KeyLen)
 		if f.tags != nil && tag < f.tags.tags {
 			_, size := f.tags.size(tag)
-			seen.tags.add(int(size))
+			seen.Tags.add(int(size))
 		}
 		if p.drawsByPopularity(f) && n < f.keys {
 			rank := f.popularity.rankOf(n) + 1
-			seen.ranked++
-			seen.logs += math.Log(float64(rank))
-			seen.ranks[sizeBin(int(rank))]++
+			seen.Ranked++
+			seen.Logs += math.Log(float64(rank))
+			seen.Ranks[sizeBin(int(rank))]++
 		}
 		if len(p.calls) == 1 {
-			c.countArguments(s, r, p, f, seen)
+			s.countArguments(r, p, f, seen)
 		}
 		return
 	}
-	s.strange++
+	s.Strange++
 }
 
 // drawsByPopularity reports whether an operation draws its keys by their
@@ -106,7 +104,7 @@ func (p *program) drawsByPopularity(f *family) bool {
 
 // countArguments counts the sizes of values and the times to live of a request
 // of one command.
-func (c *Census) countArguments(s *censusShard, r *request.Request, p *program, f *family, seen *familyCount) {
+func (s *censusShard) countArguments(r *request.Request, p *program, f *family, seen *familyCount) {
 	call := &p.calls[0]
 	words, size, err := s.reader.Next(r.Frame, s.words[:0])
 	s.words = words
@@ -123,7 +121,7 @@ func (c *Census) countArguments(s *censusShard, r *request.Request, p *program, 
 		case argGroup:
 			for range repeated {
 				for j := range call.group {
-					c.countArgument(s, r.Op, &call.group[j], words[at], f, seen)
+					s.countArgument(r.Op, &call.group[j], words[at], f, seen)
 					at++
 				}
 			}
@@ -131,11 +129,11 @@ func (c *Census) countArguments(s *censusShard, r *request.Request, p *program, 
 			at += repeated
 		case argPairs:
 			for range repeated {
-				c.countArgument(s, r.Op, &pairValue, words[at+1], f, seen)
+				s.countArgument(r.Op, &pairValue, words[at+1], f, seen)
 				at += 2
 			}
 		default:
-			c.countArgument(s, r.Op, step, words[at], f, seen)
+			s.countArgument(r.Op, step, words[at], f, seen)
 			at++
 		}
 	}
@@ -145,28 +143,42 @@ func (c *Census) countArguments(s *censusShard, r *request.Request, p *program, 
 var pairValue = step{kind: argValue}
 
 // countArgument counts an argument if it is a value or a time to live.
-func (c *Census) countArgument(s *censusShard, op request.Op, step *step, word []byte, f *family, seen *familyCount) {
-	unit := time.Millisecond
+func (s *censusShard) countArgument(op request.Op, step *step, word []byte, f *family, seen *familyCount) {
 	switch step.kind {
 	case argValue:
 		if !f.counter && step.sizes == nil {
-			seen.values.add(len(word))
+			seen.Values.add(len(word))
 		}
-		return
-	case argSeconds:
-		unit = time.Second
-	case argMillis:
-	default:
-		return
+	case argSeconds, argMillis:
+		ttl, err := strconv.Atoi(string(word))
+		if step.kind == argSeconds {
+			ttl *= 1000
+		}
+		if err == nil {
+			s.TTLs[op].add(ttl)
+		}
 	}
-	n, err := strconv.ParseInt(string(word), 10, 64)
-	if err != nil {
-		return
+}
+
+// State returns all counts in a form that Add reads. Call it after the workers
+// have ended.
+func (c *Census) State() ([]byte, error) {
+	var text bytes.Buffer
+	err := gob.NewEncoder(&text).Encode(c.merged())
+	return text.Bytes(), err
+}
+
+// Add adds the counts of a census from another process, which must have used
+// the same workload.
+func (c *Census) Add(state []byte) error {
+	var from censusShard
+	if err := gob.NewDecoder(bytes.NewReader(state)).Decode(&from); err != nil {
+		return err
 	}
-	life, o := time.Duration(n)*unit, &s.ops[op]
-	if o.ttls == 0 {
-		o.low = life
+	all := &c.shards[0]
+	if len(from.Families) != len(all.Families) || len(from.TTLs) != len(all.TTLs) {
+		return errors.New("a census of another workload")
 	}
-	o.ttls++
-	o.sum, o.low, o.high = o.sum+life, min(o.low, life), max(o.high, life)
+	all.merge(&from)
+	return nil
 }

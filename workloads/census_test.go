@@ -159,6 +159,22 @@ operations:
 	}
 }
 
+// TestMeanOfLongLifetimes records times to live whose sum is more than a
+// time.Duration holds, which is 292 years.
+func TestMeanOfLongLifetimes(t *testing.T) {
+	w := mustParse(t, benchmarkHead+"operations: [{command: SET, ttl: 365d}]", Options{})
+	source, census := w.Stream(0), w.NewCensus(1, 1)
+	var r request.Request
+	for range 1000 {
+		source.Next(&r)
+		census.Record(0, &r)
+	}
+	const year = 365 * 86400
+	if got := census.Sent().Operations[0]; got.Mean != (MeanSent{year, year}) || got.Min != year || got.Max != year {
+		t.Errorf("%+v, want %d seconds", got, year)
+	}
+}
+
 // TestSlotSharesOfSteps tests SlotShares for operations whose steps use related
 // keys. The expected shares must match the shares in a long load.
 func TestSlotSharesOfSteps(t *testing.T) {

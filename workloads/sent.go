@@ -62,17 +62,18 @@ type OperationSent struct {
 // Sent summarises the counts of all workers, which must have ended.
 func (c *Census) Sent() Sent {
 	all := c.merged()
-	sent := Sent{OneIn: c.oneIn, Samples: all.samples, Strange: all.strange, Families: []FamilySent{}, Operations: []OperationSent{}}
+	sent := Sent{OneIn: c.oneIn, Samples: all.Samples, Strange: all.Strange, Families: []FamilySent{}, Operations: []OperationSent{}}
 	for i := range c.w.families {
-		if all.families[i].samples > 0 {
-			sent.Families = append(sent.Families, c.w.familySent(i, &all.families[i]))
+		if all.Families[i].Samples > 0 {
+			sent.Families = append(sent.Families, c.w.familySent(i, &all.Families[i]))
 		}
 	}
-	for i, o := range all.ops {
-		if o.ttls > 0 {
+	for i := range all.TTLs {
+		if o := &all.TTLs[i]; o.Count > 0 {
 			sent.Operations = append(sent.Operations, OperationSent{
-				Name: c.w.ops[i].Name, Operation: i, TTLs: o.ttls,
-				Mean: MeanSent{c.w.programs[i].calls[0].ttl.mean(), o.sum.Seconds() / float64(o.ttls)}, Min: o.low.Seconds(), Max: o.high.Seconds(),
+				Name: c.w.ops[i].Name, Operation: i, TTLs: o.Count,
+				Mean: MeanSent{c.w.programs[i].calls[0].ttl.mean(), float64(o.Sum) / 1e3 / float64(o.Count)},
+				Min:  float64(o.Low) / 1e3, Max: float64(o.High) / 1e3,
 			})
 		}
 	}
@@ -82,44 +83,38 @@ func (c *Census) Sent() Sent {
 // merge adds the counts of another worker and clears them, so that a second call
 // of Sent does not count them twice.
 func (s *censusShard) merge(from *censusShard) {
-	s.samples, s.strange = s.samples+from.samples, s.strange+from.strange
-	for i := range s.families {
-		a, b := &s.families[i], &from.families[i]
-		a.samples, a.ranked, a.logs = a.samples+b.samples, a.ranked+b.ranked, a.logs+b.logs
-		a.ranks.merge(&b.ranks)
-		a.tags.merge(&b.tags)
-		a.keys.merge(&b.keys)
-		a.values.merge(&b.values)
+	s.Samples, s.Strange = s.Samples+from.Samples, s.Strange+from.Strange
+	for i := range s.Families {
+		a, b := &s.Families[i], &from.Families[i]
+		a.Samples, a.Ranked, a.Logs = a.Samples+b.Samples, a.Ranked+b.Ranked, a.Logs+b.Logs
+		a.Ranks.merge(&b.Ranks)
+		a.Tags.merge(&b.Tags)
+		a.Keys.merge(&b.Keys)
+		a.Values.merge(&b.Values)
 		*b = familyCount{}
 	}
-	for i := range s.ops {
-		a, b := &s.ops[i], &from.ops[i]
-		if a.ttls == 0 {
-			a.low = b.low
-		} else if b.ttls > 0 {
-			a.low = min(a.low, b.low)
-		}
-		a.ttls, a.sum, a.high = a.ttls+b.ttls, a.sum+b.sum, max(a.high, b.high)
-		*b = opCount{}
+	for i := range s.TTLs {
+		s.TTLs[i].merge(&from.TTLs[i])
+		from.TTLs[i] = sizeCount{}
 	}
-	from.samples, from.strange = 0, 0
+	from.Samples, from.Strange = 0, 0
 }
 
 func (w *Workload) familySent(i int, seen *familyCount) FamilySent {
 	f := &w.families[i]
-	out := FamilySent{Name: f.name, Samples: seen.samples, Popularity: w.spec.popularity(&w.spec.Families[i]).String()}
+	out := FamilySent{Name: f.name, Samples: seen.Samples, Popularity: w.spec.popularity(&w.spec.Families[i]).String()}
 	kind := f.popularity.kind
-	if seen.ranked > 0 && f.keys > 1 && (kind == byZipf || kind == uniformly) {
-		fitted, margin := fitZipf(f.keys, seen.logs/float64(seen.ranked), seen.ranked)
-		out.Exponent = &ExponentSent{Asked: f.popularity.zipf.exponent, Sent: fitted, Margin: margin, Samples: seen.ranked}
+	if seen.Ranked > 0 && f.keys > 1 && (kind == byZipf || kind == uniformly) {
+		fitted, margin := fitZipf(f.keys, seen.Logs/float64(seen.Ranked), seen.Ranked)
+		out.Exponent = &ExponentSent{Asked: f.popularity.zipf.exponent, Sent: fitted, Margin: margin, Samples: seen.Ranked}
 	}
 	probabilities := f.probabilities()
 	keyMean, keySizes := f.askedKeyBytes(probabilities)
-	out.KeyBytes = seen.keys.sent(keyMean)
-	out.ValueBytes = seen.values.sent(f.sizes.mean())
-	out.KeySizes = seen.keys.spread(keySizes)
-	out.ValueSizes = seen.values.spread(f.sizes.byBin())
-	out.Ranks = f.popularity.spread(&seen.ranks)
+	out.KeyBytes = seen.Keys.sent(keyMean)
+	out.ValueBytes = seen.Values.sent(f.sizes.mean())
+	out.KeySizes = seen.Keys.spread(keySizes)
+	out.ValueSizes = seen.Values.spread(f.sizes.byBin())
+	out.Ranks = f.popularity.spread(&seen.Ranks)
 	if f.tagged() && probabilities != nil {
 		asked, tagSizes := 0.0, make([]float64, sizeBins)
 		for n, probability := range probabilities {
@@ -128,19 +123,19 @@ func (w *Workload) familySent(i int, seen *familyCount) FamilySent {
 			asked += probability * float64(size)
 			tagSizes[sizeBin(int(size))] += probability
 		}
-		out.TagKeys = &MeanSent{asked, float64(seen.tags.sum) / float64(seen.samples)}
-		out.TagSizes = seen.tags.spread(tagSizes)
+		out.TagKeys = &MeanSent{asked, float64(seen.Tags.Sum) / float64(seen.Samples)}
+		out.TagSizes = seen.Tags.spread(tagSizes)
 	}
 	return out
 }
 
 func (c *sizeCount) sent(asked float64) *SizesSent {
-	if c.count == 0 {
+	if c.Count == 0 {
 		return nil
 	}
 	return &SizesSent{
-		Mean: MeanSent{asked, float64(c.sum) / float64(c.count)}, Samples: c.count,
-		P50: c.quantile(0.5), P99: c.quantile(0.99), Min: c.low, Max: c.high,
+		Mean: MeanSent{asked, float64(c.Sum) / float64(c.Count)}, Samples: c.Count,
+		P50: c.quantile(0.5), P99: c.quantile(0.99), Min: c.Low, Max: c.High,
 	}
 }
 

@@ -8,9 +8,9 @@ import (
 // sizeCount is a histogram of sizes. It is exact below 16. Above, it has eight
 // bins for each power of two.
 type sizeCount struct {
-	count, sum int64
-	low, high  int
-	bins       binCounts
+	Count, Sum int64
+	Low, High  int
+	Bins       binCounts
 }
 
 // binCounts holds the count of each bin.
@@ -48,36 +48,36 @@ func binTop(bin int) int {
 }
 
 func (c *sizeCount) add(size int) {
-	if c.count == 0 {
-		c.low = size
+	if c.Count == 0 {
+		c.Low = size
 	}
-	c.count++
-	c.sum += int64(size)
-	c.low, c.high = min(c.low, size), max(c.high, size)
-	c.bins[sizeBin(size)]++
+	c.Count++
+	c.Sum += int64(size)
+	c.Low, c.High = min(c.Low, size), max(c.High, size)
+	c.Bins[sizeBin(size)]++
 }
 
 func (c *sizeCount) merge(from *sizeCount) {
-	if from.count == 0 {
+	if from.Count == 0 {
 		return
 	}
-	if c.count == 0 {
-		c.low = from.low
+	if c.Count == 0 {
+		c.Low = from.Low
 	}
-	c.count, c.sum = c.count+from.count, c.sum+from.sum
-	c.low, c.high = min(c.low, from.low), max(c.high, from.high)
-	c.bins.merge(&from.bins)
+	c.Count, c.Sum = c.Count+from.Count, c.Sum+from.Sum
+	c.Low, c.High = min(c.Low, from.Low), max(c.High, from.High)
+	c.Bins.merge(&from.Bins)
 }
 
 // quantile returns the size that the given share of all sizes does not exceed.
 // The result may be too high by up to an eighth.
 func (c *sizeCount) quantile(share float64) int {
-	want, seen := int64(math.Ceil(share*float64(c.count))), int64(0)
-	for bin, n := range c.bins {
+	want, seen := int64(math.Ceil(share*float64(c.Count))), int64(0)
+	for bin, n := range c.Bins {
 		seen += int64(n)
 		if seen >= want && seen > 0 {
-			return min(binTop(bin), c.high)
+			return min(binTop(bin), c.High)
 		}
 	}
-	return c.high
+	return c.High
 }

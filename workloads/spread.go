@@ -39,7 +39,7 @@ func (c *binCounts) spread(asked []float64, last int64) *SpreadSent {
 
 // spread compares the counted sizes with the expected shares by bin.
 func (c *sizeCount) spread(asked []float64) *SpreadSent {
-	return c.bins.spread(asked, math.MaxInt64)
+	return c.Bins.spread(asked, math.MaxInt64)
 }
 
 // spread compares the ranks of the requested keys with the popularity. It

@@ -36,11 +36,11 @@ func TestSizesSpread(t *testing.T) {
 		for range draws {
 			c.add(s.draw(&r))
 		}
-		if far := apart(&c.bins, s.byBin()); far > 1.5 {
+		if far := apart(&c.Bins, s.byBin()); far > 1.5 {
 			t.Errorf("%s: %.2f times as far as chance", form, far)
 		}
 		other, _ := parseSizes(strings.Replace(forms[(i+1)%len(forms)], "0-63:10", "0-63:12", 1))
-		if far := apart(&c.bins, other.byBin()); far < 3 {
+		if far := apart(&c.Bins, other.byBin()); far < 3 {
 			t.Errorf("%s passes for another", form)
 		}
 	}
