@@ -38,5 +38,5 @@ func replicationFigure(rec *results.Record) *figure {
 	return overTime(rec, chart.Lines{ID: "replication", Title: "Replication lag over time", Description: replicationLine(rec) + ".",
 		X:     chart.Axis{Label: "seconds of the measurement", Origin: true, Top: r.Points[len(r.Points)-1].AtSeconds, Format: tickSeconds},
 		Y:     chart.Axis{Label: "bytes behind the primary", Zero: true, Format: human.Bytes[float64]},
-		Lines: []chart.Line{line}}, human.Rate, t)
+		Lines: []chart.Line{line}}, human.Bytes, t)
 }
