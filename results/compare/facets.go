@@ -2,6 +2,7 @@ package compare
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -190,4 +191,17 @@ func Key(rec *results.Record) string {
 	}
 	slices.Sort(parts)
 	return strings.Join(parts, "\n")
+}
+
+// libraryText returns the version and the options of the client library that sent
+// the load, or "".
+func libraryText(l *results.Library) string {
+	if l == nil {
+		return ""
+	}
+	text, err := json.Marshal(l.Options)
+	if err != nil || len(l.Options) == 0 {
+		return l.Version
+	}
+	return l.Version + " with " + string(text)
 }

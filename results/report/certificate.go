@@ -2,10 +2,13 @@ package report
 
 import (
 	"fmt"
+	"math"
+	"strconv"
 	"strings"
 
 	"slotbench/internal/human"
 	"slotbench/results"
+	"slotbench/results/report/chart"
 )
 
 // certificateSection compares the sent requests with the workload. It shows only
@@ -72,3 +75,238 @@ func gapNote(s *results.CertifiedSpread) string {
 
 // meanText returns a mean with three significant digits.
 func meanText(x float64) string { return human.Significant(x, 3) }
+
+// maxSpreads is the largest number of distributions that are drawn. The table
+// has all of them.
+const maxSpreads = 24
+
+// distribution is one distribution of the certificate: how requests spread over
+// the values of a property, grouped into bins.
+type distribution struct {
+	family, of string
+	ranks      bool // the bins are ranks of keys by popularity, not sizes; the first bins hold few keys
+	*results.CertifiedSpread
+}
+
+// spreads returns the certificate's distributions that have more than one bin.
+// A picture of a single bin would show nothing.
+func spreads(c *results.Certificate) []distribution {
+	if c == nil {
+		return nil
+	}
+	var all []distribution
+	for _, f := range c.Families {
+		for _, s := range []distribution{
+			{f.Name, "popularity", true, f.Ranks}, {f.Name, "value bytes", false, f.ValueSizes},
+			{f.Name, "key bytes", false, f.KeySizes}, {f.Name, "keys of the tag", false, f.TagSizes},
+		} {
+			if s.CertifiedSpread != nil && len(s.UpTo) > 1 && len(s.Sent) == len(s.UpTo) && (len(s.Asked) == 0 || len(s.Asked) == len(s.UpTo)) {
+				all = append(all, s)
+			}
+		}
+	}
+	return all
+}
+
+// spreadPlate compares the specified with the sent requests. It has a small
+// picture for each distribution.
+func spreadPlate(rec *results.Record, id string) *plate {
+	all := spreads(rec.Certificate)
+	if len(all) == 0 {
+		return nil
+	}
+	picture := chart.Panels{
+		ID: id, Title: "Requested and sent distributions",
+		Description: "For each family of keys: the share of the requests that one key gets, by its rank of popularity, on logarithmic axes; " +
+			"and the share of the requests with values, keys and tags not above a size. The table says how far requested and sent sizes are apart.",
+		Legend: []chart.Line{{Name: "requested"}, {Name: "sent", Dots: true}}, Area: "95 of 100 by chance",
+	}
+	for _, s := range all[:min(len(all), maxSpreads)] {
+		picture.Panels = append(picture.Panels, s.panel())
+	}
+	return &plate{id: id, title: picture.Title, table: spreadTable(all), picture: picture}
+}
+
+func (s distribution) panel() chart.Lines {
+	name := human.Clean(s.family) + ": " + s.of
+	if s.ranks {
+		return s.rankPanel(name)
+	}
+	p := chart.Lines{Title: name,
+		Description: fmt.Sprintf("The share of the requests with %s up to a size: requested and sent are at most %s apart.", s.of, gapText(s)),
+		X:           chart.Axis{Label: s.of, Log: s.UpTo[0] > 0 && float64(s.UpTo[len(s.UpTo)-1]) > 8*float64(s.UpTo[0]), Format: tickRate},
+		Y:           chart.Axis{Label: "share of requests up to", Zero: true, Top: 1, Format: tickShare}}
+	sent := s.cumulated("sent", s.Sent)
+	sent.Dots = true
+	if len(s.Asked) > 0 {
+		asked := s.cumulated("requested", s.Asked)
+		asked.X, asked.Y = append([]float64{asked.X[0]}, asked.X...), append([]float64{0}, asked.Y...)
+		asked.Step = true
+		p.Areas = []chart.Area{s.sampledCumulated()}
+		p.Lines = []chart.Line{asked, sent}
+		return p
+	}
+	p.Lines = []chart.Line{{Name: "requested"}, sent} // the first line is empty, so that the second has the same colour as elsewhere
+	return p
+}
+
+// cumulated returns a line that shows, at the end of each bin, the share of the
+// requests up to there.
+func (s distribution) cumulated(name string, shares []float64) chart.Line {
+	line, sum := chart.Line{Name: name}, 0.0
+	for i, share := range shares {
+		sum += share
+		line.X, line.Y = append(line.X, float64(s.UpTo[i])), append(line.Y, min(sum, 1))
+	}
+	return line
+}
+
+// chanceDeviations is a number of standard deviations: 95 of 100 samples are at
+// most this far from the mean.
+const chanceDeviations = 1.96
+
+// sampledCumulated returns an area around the specified distribution. It
+// contains 95 of 100 random samples of that distribution.
+func (s distribution) sampledCumulated() chart.Area {
+	a := chart.Area{Step: true}
+	for i, share := range s.cumulated("", s.Asked).Y {
+		off := chanceDeviations * math.Sqrt(max(0, share*(1-share)/float64(s.Samples)))
+		a.X = append(a.X, float64(s.UpTo[i]))
+		a.Low, a.High = append(a.Low, max(0, share-off)), append(a.High, min(1, share+off))
+	}
+	return a
+}
+
+// rankPanel shows the frequency of keys by rank on logarithmic axes, on which
+// Zipf's law is a straight line.
+func (s distribution) rankPanel(name string) chart.Lines {
+	p := chart.Lines{Title: name, Description: fmt.Sprintf("The share of the requests for a key by its rank of popularity, of %d requests that were looked at.", s.Samples),
+		X: chart.Axis{Label: "rank of the key", Log: true, Format: tickRate},
+		Y: chart.Axis{Label: "share of requests for one key", Log: true, Format: tickPower}}
+	asked, sent, area := chart.Line{Name: "requested"}, chart.Line{Name: "sent", Dots: true}, chart.Area{}
+	for _, b := range s.rankBins() {
+		at := math.Sqrt(float64(b.first) * float64(b.last))
+		keys := float64(b.last - b.first + 1)
+		if len(s.Asked) > 0 {
+			off := chanceDeviations * math.Sqrt(b.asked/float64(s.Samples))
+			asked.X, asked.Y = append(asked.X, at), append(asked.Y, b.asked/keys)
+			area.X = append(area.X, at)
+			area.Low, area.High = append(area.Low, (b.asked-off)/keys), append(area.High, (b.asked+off)/keys)
+		}
+		if b.sent > 0 { // a logarithmic axis cannot show 0
+			sent.X, sent.Y = append(sent.X, at), append(sent.Y, b.sent/keys)
+		}
+	}
+	p.Lines, p.Areas = []chart.Line{asked, sent}, []chart.Area{area}
+	return p
+}
+
+// rankBin holds the ranks from first to last, and their shares of the requests.
+type rankBin struct {
+	first, last int64
+	asked, sent float64
+}
+
+// minExpected is the smallest expected number of requests in a bin of ranks.
+// Bins with fewer are joined. Many of them would have no request, and a
+// logarithmic axis cannot show 0.
+const minExpected = 5
+
+// rankBins returns the bins of ranks. It joins neighbouring bins in which few
+// requests are expected. The last bin also holds the remainder.
+func (s distribution) rankBins() []rankBin {
+	var all []rankBin
+	next := rankBin{first: 1}
+	for i, last := range s.UpTo {
+		next.last = last
+		next.sent += s.Sent[i]
+		enough := true
+		if len(s.Asked) > 0 {
+			next.asked += s.Asked[i]
+			enough = next.asked*float64(s.Samples) >= minExpected
+		}
+		if enough || len(all) == 0 && i == len(s.UpTo)-1 {
+			all = append(all, next)
+			next = rankBin{first: last + 1}
+		}
+	}
+	if n := len(all); next.last >= next.first && n > 0 {
+		all[n-1].last = next.last
+		all[n-1].asked, all[n-1].sent = all[n-1].asked+next.asked, all[n-1].sent+next.sent
+	}
+	return all
+}
+
+// gap returns two numbers. far is the largest distance between the cumulated
+// shares of specified and sent requests (the Kolmogorov-Smirnov statistic). In
+// 95 of 100 random samples of a continuous distribution, the distance is below
+// byChance. With few different values, it is even smaller.
+func (s distribution) gap() (far, byChance float64) {
+	asked, sent := 0.0, 0.0
+	for i := range s.Asked {
+		asked, sent = asked+s.Asked[i], sent+s.Sent[i]
+		far = max(far, math.Abs(asked-sent))
+	}
+	const kolmogorov = 1.358
+	return far, kolmogorov / math.Sqrt(float64(max(1, s.Samples)))
+}
+
+func gapText(s distribution) string {
+	if len(s.Asked) == 0 {
+		return human.None
+	}
+	far, _ := s.gap()
+	return human.Percent(far)
+}
+
+// quantile returns a quantile, such as 0.99 for the p99. It is the last value
+// of the bin in which the sum of shares reaches the quantile.
+func (s distribution) quantile(shares []float64, share float64) string {
+	sum := 0.0
+	for i, one := range shares {
+		sum += one
+		if sum >= share-1e-4 { // the tolerance allows for rounded shares
+			return human.Count(s.UpTo[i])
+		}
+	}
+	return human.None
+}
+
+// spreadTable returns a table with the specified and the sent quantiles of each
+// distribution, and the distance between them.
+func spreadTable(all []distribution) *human.Table {
+	t := human.NewTable("family", "of", "p50 requested", "sent", "p90 requested", "sent", "p99 requested", "sent", "largest gap", "by chance below", "samples").Texts(1)
+	for _, s := range all {
+		row := []string{human.Clean(s.family), s.of}
+		if s.ranks {
+			row[1] += ", rank"
+		}
+		for _, share := range []float64{0.5, 0.9, 0.99} {
+			row = append(row, s.quantile(s.Asked, share), s.quantile(s.Sent, share))
+		}
+		_, byChance := s.gap()
+		t.Add(append(row, gapText(s), human.Percent(byChance), human.Count(s.Samples))...)
+	}
+	return t
+}
+
+// tickShare formats a share as the label of a tick.
+func tickShare(share float64) string {
+	return strconv.FormatFloat(share*100, 'g', 4, 64) + " %"
+}
+
+// tickPower formats a number for an axis of many decades: 10⁻³, 2·10⁻³.
+func tickPower(v float64) string {
+	if v <= 0 {
+		return "0"
+	}
+	exponent := int(math.Floor(math.Log10(v) + 1e-9))
+	power := "10" + strings.NewReplacer("-", "⁻", "0", "⁰", "1", "¹", "2", "²", "3", "³", "4", "⁴", "5", "⁵", "6", "⁶", "7", "⁷", "8", "⁸", "9", "⁹").Replace(strconv.Itoa(exponent))
+	if exponent == 0 {
+		power = "1"
+	}
+	if m := math.Round(v / math.Pow10(exponent)); m > 1 {
+		return strconv.FormatFloat(m, 'g', 2, 64) + "·" + power
+	}
+	return power
+}

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -121,3 +122,108 @@ func remark(level, text string) human.Line {
 	}
 	return line
 }
+
+// addLibrary adds rows about the requests of a client library, and about its own
+// limits.
+func addLibrary(t *human.Table, l *results.Library) {
+	if l == nil {
+		return
+	}
+	text := fmt.Sprintf("%s on %s, %s", human.Clean(l.Version), human.Clean(l.Runtime), human.Counted(len(l.BusyShare), "process"))
+	if l.CPUPerRequest != nil {
+		text += fmt.Sprintf(": %s of CPU time a request", human.Micros(*l.CPUPerRequest))
+	}
+	if l.Repeated != nil && *l.Repeated > 0 {
+		text += fmt.Sprintf("; it wrote %s again", human.Counted(*l.Repeated, "command"))
+	}
+	t.Add("library", text)
+	var parts []string
+	for _, part := range []struct {
+		name string
+		took results.Latency
+	}{{"called", l.Taken}, {"written", l.Written}, {"answered", l.Answered}, {"delivered", l.Delivered}} {
+		if part.took.Count > 0 {
+			parts = append(parts, fmt.Sprintf("%s after %s (p99 %s)", part.name, human.Micros(part.took.P50), human.Micros(part.took.P99)))
+		}
+	}
+	t.Add("request", "due, "+strings.Join(parts, ", "))
+	if own := l.Own; own != nil {
+		t.Add("library alone", fmt.Sprintf("with a server that does no work: at most %s; at %s p50 %s, p99 %s",
+			human.Rate(own.CeilingPerSec), human.Rate(own.RatePerSec), human.Micros(own.P50US), human.Micros(own.P99US)))
+	}
+}
+
+// busyAtCeiling is the busy share of the load generator from which it counts as
+// the limit in a calibration.
+const busyAtCeiling = 0.9
+
+// CalibrationFile writes the load generator's largest rate and its own response
+// times.
+func CalibrationFile(w io.Writer, c *results.CalibrationFile, o Options) error {
+	ceiling := human.Facts()
+	ceiling.Add("ceiling", fmt.Sprintf("%s closed loop; %s requests per CPU second of its threads; the busiest was busy %s",
+		human.Rate(c.CeilingPerSec), human.Number(c.PerCPUSecond), human.Percent(c.BusyShare)))
+	floors := human.NewTable("floor at", "p50", "p99", "p99.9", "samples").Numbers(0)
+	for _, f := range c.Floors {
+		floors.Add(human.Rate(f.RatePerSec), human.Micros(f.P50US), human.Micros(f.P99US), human.Micros(f.P999US), human.Count(f.Samples))
+	}
+	latency := human.Section{Title: "Latency that is the load generator's own", Table: floors}
+	if c.BusyShare < busyAtCeiling {
+		latency.Notes = append(latency.Notes, human.Item("at the ceiling the client had time to spare: the responders or the machine were the limit, and the client can do more where they have CPUs of their own"))
+	}
+	if o.Path != "" {
+		latency.Notes = append(latency.Notes, human.Say("Saved as "+o.Path)...)
+	}
+	doc := human.Document{
+		Title: fmt.Sprintf("the load generator by itself: %s, %s driver, %s × pipeline %d, %s, %s that do nothing",
+			c.Workload, c.Driver, human.Counted(c.Connections, "connection"), c.Pipeline, human.Counted(c.Threads, "thread"), human.Counted(c.Nodes, "responder")),
+		Sections: []human.Section{{Title: "Throughput", Table: ceiling}, latency},
+	}
+	return doc.Terminal(w, o.style())
+}
+
+// calibrationText returns a text on the load generator's share in a run's
+// figures, or "" if it is unknown.
+func calibrationText(c *results.Calibration) string {
+	if c == nil {
+		return ""
+	}
+	text := fmt.Sprintf("headroom %s: the ceiling is %s", human.Ratio(c.Headroom)+"×", human.Rate(c.CeilingPerSec))
+	if c.HarnessShare != nil {
+		text = fmt.Sprintf("%s of the response p99 is the load generator's own (floor %s at %s); ", human.Percent(*c.HarnessShare), human.Micros(c.FloorP99US), human.Rate(c.FloorRate)) + text
+	}
+	if c.Differs != "" {
+		text += "; roughly: measured with another " + c.Differs
+	}
+	return text
+}
+
+// maxAgentsShown is the largest number of machines in the table. The record has
+// all of them.
+const maxAgentsShown = 64
+
+// agentsSection describes the load that each machine sent. It is empty if one
+// process sent the whole load.
+func agentsSection(rec *results.Record) human.Section {
+	if len(rec.Agents) == 0 {
+		return human.Section{}
+	}
+	t := human.NewTable("agent", "sent", "rate", "p99", "own lag p99", "busiest thread", "CPU", "network out", "in", "clock ±").Names(0).Numbers(1, 2, 3, 4, 5, 6, 7, 8, 9)
+	var lost []human.Line
+	for _, a := range rec.Agents[:min(len(rec.Agents), maxAgentsShown)] {
+		l, lag := a.Load, human.None
+		if l.Offered > 0 {
+			lag = human.Micros(l.LagP99US)
+		}
+		t.Add(a.Name, human.Count(l.Sent), human.Rate(l.OpsPerSec), human.Micros(l.ResponseP99US), lag, human.Percent(busiest(l.BusyShare)),
+			human.Seconds(l.CPUSeconds), human.Bytes(l.BytesOut), human.Bytes(l.BytesIn), human.Micros(a.ClockErrorMicros))
+		if a.Lost != "" {
+			lost = append(lost, human.Line{Text: a.Lost, Tone: human.Bad})
+		}
+	}
+	return human.Section{ID: sectionAgents, Title: "Agents", Table: t, Notes: lost}
+}
+
+// busiest returns the largest of the workers' busy shares, or 0 if there are
+// none.
+func busiest(shares []float64) float64 { return slices.Max(append([]float64{0}, shares...)) }

@@ -11,6 +11,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 	"slotbench/results/compare"
 	"slotbench/results/report/chart"
 )
@@ -138,4 +139,219 @@ func sidesFigure(sides []compare.Side) *figure {
 		all = append(all, namedHistogram{side.Name, sum})
 	}
 	return percentileFigure("sides", "Response time by percentile", "Response time by percentile, a line for each side, of all its runs together.", all)
+}
+
+// front is the first screen of a comparison's page. It has a sentence on the
+// result of each side, the main figures as bars, and the properties in which
+// the sides differ.
+type front struct {
+	Conclusions []human.Line
+	Basis       string // the evidence for the conclusions
+	Gates       string
+	GatesTone   human.Tone
+	Doubts      string
+	Groups      []sideBars
+	Legend      string
+	Differences *pageTable
+	Rest        *pageTable // the remaining differences
+	RestTitle   string
+}
+
+// sideBars shows one metric of all sides as bars.
+type sideBars struct {
+	Title, Better string
+	Rows          []sideBar
+}
+
+// sideBar is the bar of one side. Positions and lengths are in percent of the
+// longest possible bar, the track.
+type sideBar struct {
+	Name, Text, Change string
+	Tone               human.Tone
+	Colour             int
+	Percent            float64
+	Interval           bool // there is a confidence interval, drawn from From on
+	From, Width        float64
+	Cut                bool // the interval is longer than the track
+}
+
+// The limits of the first screen.
+const (
+	maxFrontDiffers = 8
+	maxFrontBars    = 12
+	// maxReachOver limits the length of a drawn interval, as a multiple of
+	// the longest bar.
+	maxReachOver = 1.5
+)
+
+// frontMetrics holds the metrics that are shown as bars after the primary one.
+var frontMetrics = []string{"capacity", "throughput", "p50", "p99", "cpu", "memory"}
+
+// metricMeaning explains a metric whose name only experts know, such as p99.
+func metricMeaning(m *compare.Metric) string {
+	quantile := strings.TrimPrefix(strings.TrimPrefix(m.Name, "service."), "delivery.")
+	share := map[string]string{"p50": "half", "p90": "90 %", "p99": "99 %", "p99.9": "99.9 %"}[quantile]
+	switch {
+	case m.Name == "cpu":
+		return "Server CPU is the CPU time that the servers take for an operation."
+	case share == "":
+		return ""
+	case strings.HasPrefix(m.Name, "delivery."):
+		return fmt.Sprintf("%s is the time within which %s of the messages were delivered.", upperFirst(m.Title), share)
+	}
+	return fmt.Sprintf("%s is the time within which %s of the requests were answered.", upperFirst(m.Title), share)
+}
+
+// newFront returns the first screen, or nil if there is only one side.
+func newFront(c *compare.Comparison) *front {
+	if len(c.Against) == 0 {
+		return nil
+	}
+	f := &front{Conclusions: conclusions(c), Basis: basis(c)}
+	f.Gates, f.GatesTone = gatesSummary(c.Gates)
+	if n := len(c.Warnings); n > 0 {
+		f.Doubts = human.Counted(n, "warning")
+	}
+	shown := map[string]bool{}
+	for _, name := range append([]string{c.Primary}, frontMetrics...) {
+		if name == "throughput" && name != c.Primary && !slices.ContainsFunc(c.Against, func(p compare.Pair) bool { return fellBehind(p.Change(name)) }) {
+			continue // all sides reached the rate that they were offered
+		}
+		if g := newSideBars(c, name); g != nil && !shown[name] {
+			f.Groups = append(f.Groups, *g)
+		}
+		shown[name] = true
+	}
+	f.Legend = fmt.Sprintf("Changes are relative to %s, and shown only if chance does not explain them.", human.Clean(c.Sides[0].Name))
+	if c.Sides[0].Runs >= c.MinRuns {
+		f.Legend += fmt.Sprintf(" Thin lines are %.0f %% intervals.", 100*c.Confidence)
+	}
+	first, rest := comparedTables(c)
+	f.Differences = newPageTable("What was compared", first)
+	if n := len(rest.Rows); n > 0 {
+		f.Rest = newPageTable("More that differs", rest)
+		f.RestTitle = fmt.Sprintf("%d more properties differ", n)
+	}
+	return f
+}
+
+// basis returns a text on the metric and on the certainty of the conclusions.
+func basis(c *compare.Comparison) string {
+	runs := lists.Map(c.Sides, func(s compare.Summary) int { return s.Runs })
+	least, most := slices.Min(runs), slices.Max(runs)
+	text := human.Counted(least, "run") + " of each"
+	if most > least {
+		text = fmt.Sprintf("%d to %d runs of each", least, most)
+	}
+	if least >= c.MinRuns {
+		text += fmt.Sprintf(", %.0f %% confidence", 100*c.Confidence)
+	}
+	meaning := ""
+	if m, err := compare.MetricNamed(c.Primary); err == nil {
+		meaning = metricMeaning(m)
+	}
+	return strings.TrimSpace(meaning + " " + upperFirst(text) + ".")
+}
+
+// gatesSummary returns a text with the number of gates of each outcome, and its
+// colour.
+func gatesSummary(gates []compare.GateResult) (text string, tone human.Tone) {
+	if len(gates) == 0 {
+		return "", human.Plain
+	}
+	counts := map[string]int{}
+	for _, g := range gates {
+		counts[g.Outcome]++
+	}
+	var parts []string
+	for _, outcome := range []string{compare.Broken, compare.CannotTell, compare.Held} {
+		if n := counts[outcome]; n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", n, gateOutcomes[outcome]))
+		}
+	}
+	return strings.Join(parts, ", "), gateTones[compare.Worst(gates)]
+}
+
+// newSideBars returns a metric's bars. They begin at zero, so that their lengths
+// are proportional to the figures. It returns nil if no side has the metric.
+func newSideBars(c *compare.Comparison, metric string) *sideBars {
+	m, err := compare.MetricNamed(metric)
+	if err != nil {
+		return nil
+	}
+	sides := c.Sides[:min(len(c.Sides), maxFrontBars)]
+	longest, reach := 0.0, 0.0
+	for i := range sides {
+		if f := sides[i].Figure(metric); f != nil {
+			longest, reach = max(longest, f.Center), max(reach, f.Center)
+			if f.Interval != nil {
+				reach = max(reach, f.Interval.High)
+			}
+		}
+	}
+	whole := min(reach, maxReachOver*longest)
+	if whole <= 0 || math.IsInf(whole, 0) || math.IsNaN(whole) {
+		return nil
+	}
+	g := &sideBars{Title: upperFirst(m.Title), Better: "lower is better"}
+	if m.Higher {
+		g.Better = "higher is better"
+	}
+	for i := range sides {
+		row := sideBar{Name: human.Clean(sides[i].Name), Text: human.None, Colour: i % chart.Colours}
+		if f := sides[i].Figure(metric); f != nil {
+			row.Text, row.Percent = unitText(f.Center, f.Unit), percentOf(f.Center, whole)
+			if f.Interval != nil {
+				row.Interval, row.From, row.Cut = true, percentOf(f.Interval.Low, whole), f.Interval.High > whole
+				row.Width = percentOf(min(whole, f.Interval.High)-f.Interval.Low, whole)
+			}
+		}
+		if i > 0 {
+			if change := c.Against[i-1].Change(metric); differs(change) {
+				row.Change, row.Tone = changeText(change.Ratio)+" "+change.Outcome, outcomeTones[change.Outcome]
+			}
+		}
+		g.Rows = append(g.Rows, row)
+	}
+	return g
+}
+
+// percentOf returns x in percent of the whole, at most 100.
+func percentOf(x, whole float64) float64 {
+	return math.Round(1000*min(1, max(0, x/whole))) / 10
+}
+
+// comparedTables returns the properties of the sides, with a column for each
+// side. The first table holds the properties in which the sides mainly differ,
+// the second all others.
+func comparedTables(c *compare.Comparison) (first, rest *human.Table) {
+	row := func(name string, cell func(compare.Summary) string) []string {
+		return cleanRow(name, lists.Map(c.Sides, cell))
+	}
+	heads := row("", func(s compare.Summary) string { return s.Name })
+	newTable := func() *human.Table {
+		t := human.NewTable(heads...)
+		for i := range t.Columns {
+			t.Texts(i)
+		}
+		return t
+	}
+	first, rest = newTable(), newTable()
+	first.Add(row("system", func(s compare.Summary) string { return s.Product })...)
+	first.Add(row("runs", func(s compare.Summary) string { return verdictsText(s.Verdicts) })...)
+	if !slices.ContainsFunc(c.Sides, func(s compare.Summary) bool { return s.Figure("capacity") == nil }) {
+		first.Add(row("capacity", func(s compare.Summary) string { return human.Rate(s.Figure("capacity").Center) })...)
+	}
+	for _, d := range c.Differences {
+		cells := cleanRow(d.What, d.Values)
+		switch {
+		case d.What == "product" || d.What == "version" || d.What == "mode" || d.What == "nodes":
+			// the row of the system already contains these
+		case len(first.Rows) < maxFrontDiffers && !slices.Contains(d.Values, compare.NoValue):
+			first.Add(cells...)
+		default: // also properties that only some sides have: they follow from the products, which the first row names
+			rest.Add(cells...)
+		}
+	}
+	return first, rest
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"math"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"slotbench/internal/human"
 	"slotbench/internal/lists"
 	"slotbench/results"
+	"slotbench/results/compare"
 )
 
 // CSV writes a header and one line for each record. A column's name is the path
@@ -151,4 +153,105 @@ func csvText(v reflect.Value) string {
 		return csvNumber(f)
 	}
 	return ""
+}
+
+// rowsCSV writes structs as CSV, with the names of their JSON fields as the
+// header.
+func rowsCSV[Row any](w io.Writer, rows []Row) error {
+	lines := [][]string{rowOf[Row](nil).names}
+	for _, row := range rows {
+		lines = append(lines, rowOf(&row).cells)
+	}
+	return csv.NewWriter(w).WriteAll(lines)
+}
+
+// metricRow is one figure of a record. The unit is in ASCII, since spreadsheets
+// often misread µs.
+type metricRow struct {
+	Metric string  `json:"metric"`
+	Value  float64 `json:"value"`
+	Unit   string  `json:"unit"`
+}
+
+// MetricsCSV writes a line for each figure of the records. Plotting tools and
+// pivot tables need this form. A metric has the same name as its column in CSV.
+func MetricsCSV(w io.Writer, records ...*results.Record) error {
+	return linesCSV(w, records, func(rec *results.Record) []metricRow { return rowOf(rec).figures })
+}
+
+// IntervalsCSV writes a line for each interval of the measurement: throughput,
+// errors and response times over time.
+func IntervalsCSV(w io.Writer, records ...*results.Record) error {
+	return linesCSV(w, records, func(rec *results.Record) []results.Interval { return rec.Intervals })
+}
+
+// fieldUnits maps the ends of field names to their units.
+var fieldUnits = []struct{ end, unit string }{
+	{"_per_sec", "1/s"}, {"_us", "us"}, {"_ms", "ms"}, {"seconds", "s"}, {"_bytes", "B"}, {"_share", "share"},
+}
+
+// unitOf returns the unit at the end of a field's name. If there is none, it
+// takes the unit of the object that contains the field, as for response_us.p99.
+// Counts and ratios have no unit.
+func unitOf(path string) string {
+	names := strings.Split(path, ".")
+	if last := names[len(names)-1]; last == "count" {
+		return ""
+	}
+	for i := len(names) - 1; i >= 0; i-- {
+		for _, u := range fieldUnits {
+			if strings.HasSuffix(names[i], u.end) {
+				return u.unit
+			}
+		}
+	}
+	return ""
+}
+
+// comparisonCSV writes a line for each pair and metric. Comparisons with the
+// first side come first.
+func comparisonCSV(w io.Writer, c *compare.Comparison) error {
+	lines := [][]string{{"base", "other", "metric", "unit", "primary", "base.runs", "other.runs", "base.center", "other.center",
+		"ratio", "ratio.low", "ratio.high", "p", "p.corrected", "detectable", "power_5", "runs_for_5", "outcome", "note"}}
+	for _, p := range slices.Concat(c.Against, c.Among) {
+		base, other := c.Side(p.Base), c.Side(p.Other)
+		for j := range p.Changes {
+			lines = append(lines, csvChange(&p, &p.Changes[j], base, other))
+		}
+	}
+	return csv.NewWriter(w).WriteAll(lines)
+}
+
+func csvChange(p *compare.Pair, change *compare.Change, base, other *compare.Summary) []string {
+	number := func(x *float64) string {
+		if x == nil {
+			return ""
+		}
+		return csvNumber(*x)
+	}
+	center := func(f *compare.Figure) string {
+		if f == nil {
+			return ""
+		}
+		return number(&f.Center)
+	}
+	var low, high *float64
+	if change.Interval != nil {
+		low, high = &change.Interval.Low, &change.Interval.High
+	}
+	ratioText, runsText := "", ""
+	if change.Ratio > 0 {
+		ratioText = number(&change.Ratio)
+	}
+	if change.RunsFor5 != nil {
+		runsText = strconv.Itoa(*change.RunsFor5)
+	}
+	unit := ""
+	if m, err := compare.MetricNamed(change.Metric); err == nil {
+		unit = strings.ReplaceAll(string(m.Unit), "µ", "u") // spreadsheets often misread µ
+	}
+	return []string{human.SheetText(human.Clean(p.Base)), human.SheetText(human.Clean(p.Other)), change.Metric, unit, strconv.FormatBool(change.Primary),
+		strconv.Itoa(base.Runs), strconv.Itoa(other.Runs), center(base.Figure(change.Metric)), center(other.Figure(change.Metric)),
+		ratioText, number(low), number(high), number(change.P), number(change.Corrected), number(change.Detectable),
+		number(change.Power5), runsText, change.Outcome, human.Clean(change.Note)}
 }

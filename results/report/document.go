@@ -1,7 +1,15 @@
 package report
 
 import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 	"slotbench/results"
 )
 
@@ -71,4 +79,162 @@ func more(shown, all int, thing string) []human.Line {
 // than most. In that case it adds a line with their number.
 func atMost(most int, lines []human.Line, thing string) []human.Line {
 	return append(lines[:min(most, len(lines))], more(most, len(lines), thing)...)
+}
+
+// headline returns the workload and the target of the run.
+func headline(rec *results.Record) string { return rec.Name + " on " + targetText(rec) }
+
+func targetText(rec *results.Record) string {
+	t := rec.Target
+	how := "attached"
+	if t.Launched {
+		how = "launched"
+	}
+	product := productName(t.Product, t.Version)
+	if product == "" {
+		return rec.Config.Target
+	}
+	return fmt.Sprintf("%s (%s, %s, %s)", product, t.Mode, human.Counted(rec.NodesAtStart(), "node"), how)
+}
+
+func loadText(rec *results.Record) string {
+	c := rec.Config
+	clients := fmt.Sprintf("%s × pipeline %d", human.Counted(c.Connections, "connection"), c.Pipeline)
+	if closed(rec) {
+		return "closed loop, " + clients
+	}
+	if rec.Replay != nil {
+		return fmt.Sprintf("%s in the mean (%s), %s", human.Rate(c.RatePerSec), c.RateFrom, clients)
+	}
+	from := c.RateFrom
+	if rec.Probe != nil {
+		from = strings.TrimSpace(fmt.Sprintf("%s, probe: %s", from, human.Rate(rec.Probe.OpsPerSec)))
+	}
+	if from != "" {
+		from = " (" + from + ")"
+	}
+	at := human.Rate(c.RatePerSec)
+	if c.RatePerSec == 0 { // the run ended before its rate was known
+		at = "a rate that was not settled"
+	}
+	return fmt.Sprintf("%s arrivals at %s%s, %s", c.Arrival, at, from, clients)
+}
+
+// closed reports whether the load was a closed loop, in which clients wait for
+// answers.
+func closed(rec *results.Record) bool { return rec.Totals.AtSaturation }
+
+func verdictSection(rec *results.Record) human.Section {
+	s := human.Section{ID: sectionVerdict, Notes: append(human.Say(answerText(rec)+"."), verdictLine(rec))}
+	if rec.Partial != "" {
+		s.Notes = append(s.Notes, partialLine(rec))
+	}
+	s.Notes = append(s.Notes, atMost(maxReasons, lists.Map(rec.Verdict.Reasons, human.Item), "reason")...)
+	return s
+}
+
+// partialText returns the reason why a run ended early, and the length of its
+// measurement. It returns "" for a complete run.
+func partialText(rec *results.Record) string {
+	if rec.Partial == "" || rec.Config.Requests > 0 || rec.Config.DurationSeconds <= rec.Totals.Seconds {
+		return rec.Partial
+	}
+	return fmt.Sprintf("%s; %s of %s were measured", rec.Partial, human.Seconds(rec.Totals.Seconds), human.Seconds(rec.Config.DurationSeconds))
+}
+
+func verdictLine(rec *results.Record) human.Line {
+	return human.Line{Text: "Verdict: " + statusText(rec), Tone: tone(rec.Verdict.Status)}
+}
+
+// statusText returns the verdict, and the name of the machine that caused it.
+func statusText(rec *results.Record) string {
+	if rec.Verdict.Agent == "" {
+		return rec.Verdict.Status
+	}
+	return rec.Verdict.Status + ": agent " + rec.Verdict.Agent
+}
+
+func partialLine(rec *results.Record) human.Line {
+	return human.Line{Text: "PARTIAL RUN: " + partialText(rec), Tone: human.Bad}
+}
+
+// tone returns the colour for a verdict.
+func tone(status string) human.Tone {
+	switch status {
+	case results.Valid:
+		return human.Good
+	case results.Errors:
+		return human.Bad
+	}
+	return human.Fair
+}
+
+// latencyText returns a percentile as text, or a mark if there is no sample.
+func latencyText(l results.Latency, us float64) string {
+	if l.Count == 0 {
+		return human.None
+	}
+	return human.Micros(us)
+}
+
+// errorsText lists the errors by kind, the most frequent first.
+func errorsText(t results.Totals) string {
+	if t.Errors == 0 {
+		return "no errors"
+	}
+	parts := byCount(t.ErrorKinds)
+	if others := len(parts) - maxKinds; others > 0 {
+		parts = append(parts[:maxKinds], human.Counted(others, "more kind"))
+	}
+	return fmt.Sprintf("%s (%s)", human.Counted(t.Errors, "error"), strings.Join(parts, ", "))
+}
+
+// pauseText returns a pause together with the resolution of its measurement.
+func pauseText(m results.Migration) string {
+	resolution := strconv.FormatFloat(m.PauseResolution, 'g', 3, 64) + " ms" // in the form in which it was configured
+	switch {
+	case m.PauseMillis == nil:
+		return "not probed"
+	case *m.PauseMillis <= m.PauseResolution:
+		return "≤ " + resolution
+	}
+	return human.Millis(*m.PauseMillis) + " ± " + resolution
+}
+
+func harmText(m results.Migration) string {
+	return fmt.Sprintf("%s lost, %s doubled, %s unknown", human.Count(m.Lost), human.Count(m.Doubled), human.Count(m.Unknown))
+}
+
+// byCount returns a text with the number and name of each kind, the most
+// frequent first.
+func byCount(counts map[string]int64) []string {
+	kinds := slices.SortedFunc(maps.Keys(counts), func(a, b string) int {
+		return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b))
+	})
+	return lists.Map(kinds, func(kind string) string { return human.Count(counts[kind]) + " " + kind })
+}
+
+// replaySection describes how the run replayed its trace.
+func replaySection(rec *results.Record) human.Section {
+	r := rec.Replay
+	if r == nil {
+		return human.Section{}
+	}
+	t := human.Facts()
+	how := "to its end or limit"
+	if !r.Whole {
+		how = "not to its end"
+	}
+	t.Add("trace", fmt.Sprintf("%s, %s over %s as recorded, read %s", r.Format, human.Counted(r.Read, "operation"), human.Seconds(r.SpanSeconds), how))
+	t.Add("requests", fmt.Sprintf("%s sent for them", human.Count(r.Requests)))
+	if len(r.Skipped) > 0 {
+		t.Add("not replayed", strings.Join(byCount(r.Skipped), ", "))
+	}
+	if r.BadLines > 0 {
+		t.Add("bad lines", human.Counted(r.BadLines, "line")+": "+strings.Join(r.Faults, "; "))
+	}
+	if r.Late > 0 {
+		t.Add("reader late", fmt.Sprintf("for %s, by up to %s or more: the client's lag", human.Counted(r.Late, "request"), human.Millis(r.LateMillis)))
+	}
+	return human.Section{ID: "replay", Title: "Replay", Table: t}
 }

@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/human"
 	"slotbench/internal/lists"
 	"slotbench/results"
+	"slotbench/results/report/chart"
 )
 
 func nodesSection(rec *results.Record) human.Section {
@@ -114,4 +115,93 @@ func hottestTags(all []results.HotTag) string {
 	return strings.Join(lists.Map(all[:min(maxExamples, len(all))], func(h results.HotTag) string {
 		return fmt.Sprintf("{%s} (%s, slot %d)", h.Tag, human.Percent(h.Share), h.Slot)
 	}), ", ")
+}
+
+// farOver is the smallest factor at which a load is called "far" more uneven
+// than chance. It is the ratio of two distances from the mean load: that of the
+// busiest node, and the largest that chance explains.
+const farOver = 3
+
+// lopsided is the largest ratio of the busiest node's load to the mean that is
+// called even. A higher ratio is called uneven, even if chance explains it.
+const lopsided = 1.25
+
+// uneven reports whether the busiest node has a larger load than chance
+// explains.
+func uneven(s results.NodeSkew) bool {
+	return s.Nodes > 1 && s.BandHigh > 0 && s.MaxOverMean > s.BandHigh
+}
+
+// overMean returns the ratio of the busiest node's load to the mean as text, or
+// a mark for an unknown ratio.
+func overMean(s results.NodeSkew) string {
+	if s.MaxOverMean <= 0 {
+		return human.None
+	}
+	return human.Ratio(s.MaxOverMean)
+}
+
+// unevenness returns words that compare the skew with that of keys placed at
+// random.
+func unevenness(s results.NodeSkew) string {
+	switch {
+	case uneven(s) && s.MaxOverMean-1 > farOver*(s.BandHigh-1):
+		return "far more uneven than chance"
+	case uneven(s):
+		return "more uneven than chance"
+	}
+	if s.MaxOverMean > lopsided {
+		return "uneven, but no more than chance makes it with so few keys"
+	}
+	return "good: as even as chance allows"
+}
+
+// evenText returns a text on how far the busiest node's load is above the mean
+// if keys are placed at random.
+func evenText(s results.NodeSkew) string {
+	if s.BandHigh == 0 {
+		return "the ratio of an even spread is not known"
+	}
+	return fmt.Sprintf("an even spread gives %s–%s", human.Ratio(s.BandLow), human.Ratio(s.BandHigh))
+}
+
+// readingText describes the skew in a sentence.
+func readingText(k results.Skew) string {
+	if k.Ops.Nodes > 1 && k.Ops.BandHigh > 0 {
+		return "operations by node: " + unevenness(k.Ops)
+	}
+	return k.Reading
+}
+
+// replicationLine returns a sentence on how far the replicas were behind their
+// primaries, or "" if there are none.
+func replicationLine(rec *results.Record) string {
+	r := rec.Replication
+	if r == nil || len(r.Points) == 0 {
+		return ""
+	}
+	text := fmt.Sprintf("Replication: %s, %s behind in the median and %s at most", human.Counted(r.Replicas, "replica"),
+		human.Bytes(r.BehindP50), human.Bytes(r.BehindMax))
+	if r.FullSyncs > 0 {
+		text += "; full syncs: " + human.Count(r.FullSyncs)
+	}
+	return text
+}
+
+// replicationFigure shows how far the replicas were behind over time.
+func replicationFigure(rec *results.Record) *figure {
+	r := rec.Replication
+	if r == nil || len(r.Points) < 2 {
+		return nil
+	}
+	line := chart.Line{Name: "behind"}
+	t := human.NewTable("at", "replicas", "behind", "full syncs").Numbers(0)
+	for _, p := range r.Points {
+		line.X, line.Y = append(line.X, p.AtSeconds), append(line.Y, float64(p.BehindBytes))
+		t.Add(human.Seconds(p.AtSeconds), human.Count(p.Replicas), human.Bytes(p.BehindBytes), human.Count(p.FullSyncs))
+	}
+	return overTime(rec, chart.Lines{ID: "replication", Title: "Replication lag over time", Description: replicationLine(rec) + ".",
+		X:     chart.Axis{Label: "seconds of the measurement", Origin: true, Top: r.Points[len(r.Points)-1].AtSeconds, Format: tickSeconds},
+		Y:     chart.Axis{Label: "bytes behind the primary", Zero: true, Format: human.Bytes[float64]},
+		Lines: []chart.Line{line}}, human.Bytes, t)
 }
