@@ -8,6 +8,12 @@ import (
 	"testing"
 )
 
+var (
+	linkTarget  = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	headingText = regexp.MustCompile(`(?m)^#+ (.+)$`)
+	notInAnchor = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
+)
+
 func TestPagesHaveTitles(t *testing.T) {
 	pages := Pages()
 	if len(pages) == 0 {
@@ -34,7 +40,7 @@ func TestRelativeLinksExist(t *testing.T) {
 	links := 0
 	for _, file := range append(files, top...) {
 		text := read(t, file)
-		for _, m := range regexp.MustCompile(`\]\(([^)\s]+)\)`).FindAllStringSubmatch(text, -1) {
+		for _, m := range linkTarget.FindAllStringSubmatch(text, -1) {
 			if strings.Contains(m[1], "://") {
 				continue
 			}
@@ -68,8 +74,8 @@ func read(t *testing.T, file string) string {
 // anchors returns the anchor of each heading of a page, as GitHub makes them.
 func anchors(text string) map[string]bool {
 	found := map[string]bool{}
-	for _, m := range regexp.MustCompile(`(?m)^#+ (.+)$`).FindAllStringSubmatch(text, -1) {
-		name := regexp.MustCompile(`[^\p{L}\p{N} _-]`).ReplaceAllString(strings.ToLower(m[1]), "")
+	for _, m := range headingText.FindAllStringSubmatch(text, -1) {
+		name := notInAnchor.ReplaceAllString(strings.ToLower(m[1]), "")
 		found[strings.ReplaceAll(name, " ", "-")] = true
 	}
 	return found

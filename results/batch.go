@@ -53,7 +53,7 @@ func (r *Recorder) RecordBatch(worker int, b *request.Batch) {
 		s.untilTag -= left
 	}
 	r.settle(s)
-	a, g := &s.alike, &s.groups
+	a, g := &s.pending, &s.groups
 	a.bytesOut, a.bytesIn = 0, 0
 	for i := range b.Items {
 		e := &b.Items[i]
@@ -88,13 +88,13 @@ func (a *slotAccounts) countBatch(b *request.Batch) {
 		c := &a.counts[at]
 		c.ops++
 		if c.ops == 0 {
-			a.rounds[at]++
+			a.overflows[at]++
 		}
 		c.bytes += int64(e.End-e.At) + int64(e.BytesIn)
 		c.longest = max(c.longest, longest)
 		a.until--
 		if a.until == 0 {
-			a.keep(&slotEntry{slot: at, nanos: nanos})
+			a.recordTime(&slotEntry{slot: at, nanos: nanos})
 		}
 	}
 }

@@ -1,8 +1,6 @@
 package results
 
-import (
-	"slotbench/internal/request"
-)
+import "slotbench/internal/request"
 
 // MeasuredPhase is a part of the measurement with its own offered load. It
 // begins after all requests of the phase before have ended. Requests that
@@ -68,13 +66,13 @@ func (r *Recorder) EndPhase(t request.Tally, start int64) MeasuredPhase {
 		phase.Offered, phase.Sent, phase.Lag = m.pacing.offered, m.pacing.sent, m.pacing.lag.latency()
 	}
 	r.phaseSeconds += seconds
-	r.keep(m)
+	r.addToPast(m)
 	return phase
 }
 
-// keep adds the records of a phase to those of earlier phases, and gives the
+// addToPast adds the records of a phase to those of earlier phases, and gives the
 // workers empty shards.
-func (r *Recorder) keep(m *shard) {
+func (r *Recorder) addToPast(m *shard) {
 	if r.past != nil {
 		m = r.merge([]*shard{r.past, m})
 	}

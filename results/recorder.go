@@ -114,13 +114,13 @@ func (r *Recorder) Record(worker int, q *request.Request) {
 			r.sample(worker, s, q)
 		}
 	}
-	if s.alike.takes(q) {
-		s.alike.add(q)
+	if s.pending.accepts(q) {
+		s.pending.add(q)
 		return
 	}
 	r.settle(s)
-	s.alike.begin(q)
-	s.alike.add(q)
+	s.pending.begin(q)
+	s.pending.add(q)
 }
 
 // isFill reports whether an operation writes keys after cache misses. Its
@@ -138,17 +138,17 @@ func (r *Recorder) sample(worker int, s *shard, q *request.Request) {
 	}
 }
 
-// settle records the equal requests that were collected in s.alike.
+// settle records the equal requests that were collected in s.pending.
 func (r *Recorder) settle(s *shard) {
-	q, n := &s.alike.q, s.alike.n
+	q, n := &s.pending.q, s.pending.n
 	if n == 0 {
 		return
 	}
-	s.alike.n = 0
+	s.pending.n = 0
 	if q.Done >= s.spanEnd {
-		s.turn(&r.series, q)
+		s.nextInterval(&r.series, q)
 	}
-	s.bytesOut, s.bytesIn = s.bytesOut+s.alike.bytesOut, s.bytesIn+s.alike.bytesIn
+	s.bytesOut, s.bytesIn = s.bytesOut+s.pending.bytesOut, s.bytesIn+s.pending.bytesIn
 	op := &s.ops[q.Op]
 	op.requests += n
 	segment := s.segment(r.windows.segment(q.Due))
@@ -220,8 +220,8 @@ func (a *requestGroup) add(q *request.Request) {
 	a.bytesIn += int64(q.BytesIn)
 }
 
-// takes reports whether q belongs to the group.
-func (a *requestGroup) takes(q *request.Request) bool {
+// accepts reports whether q belongs to the group.
+func (a *requestGroup) accepts(q *request.Request) bool {
 	f := &a.q
 	return a.n > 0 && q.Done == f.Done && q.Due == f.Due && q.Written == f.Written && q.Ready == f.Ready &&
 		q.Op == f.Op && q.Status == f.Status && q.Node == f.Node && q.Write == f.Write &&

@@ -32,8 +32,8 @@ type span struct {
 
 func newSpan() *span { return &span{response: newCoarseDist()} }
 
-// empty moves all content of the span to into.
-func (s *span) empty(into *span) {
+// moveTo moves all content of the span to another span.
+func (s *span) moveTo(into *span) {
 	into.spanCounts.merge(s.spanCounts)
 	into.response.merge(s.response)
 	s.response.reset()
@@ -63,10 +63,10 @@ func (t *series) init(width int64) {
 	}
 }
 
-// turn adds a worker's records of the interval that began at start, if begun is
+// nextInterval adds a worker's records of the interval that began at start, if begun is
 // true. It returns the start and end of the interval in which the worker's next
 // request ended.
-func (t *series) turn(s *workerSpan, start int64, begun bool, due, done int64) (spanStart, spanEnd int64) {
+func (t *series) nextInterval(s *workerSpan, start int64, begun bool, due, done int64) (spanStart, spanEnd int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !t.begun {
@@ -114,7 +114,7 @@ func (t *series) coarsen() {
 	}
 	t.width *= 2
 	for i := 1; i < t.used; i++ {
-		t.spans[i].empty(t.spans[i/2])
+		t.spans[i].moveTo(t.spans[i/2])
 	}
 	t.used = (t.used + 1) / 2
 }

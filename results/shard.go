@@ -16,7 +16,7 @@ const publishEvery = 64
 // shard holds the records of one worker. Only that worker uses it before the end
 // of the run, except for the field live.
 type shard struct {
-	alike             requestGroup
+	pending           requestGroup
 	groups            groups
 	requests, errors  int64
 	sent              int64 // requests that were written at least once
@@ -37,11 +37,11 @@ type shard struct {
 	tags     *tagSketch
 	untilTag int64 // number of requests until the next sample
 
-	span      *workerSpan // records of the current interval
-	tookOut   int64       // part of bytesOut that belongs to earlier intervals; tookIn is the same for bytesIn
-	tookIn    int64
-	spanStart int64
-	spanEnd   int64 // the interval ends just before this time; math.MinInt64 before the first request
+	span       *workerSpan // records of the current interval
+	earlierOut int64       // part of bytesOut that belongs to earlier intervals; earlierIn is the same for bytesIn
+	earlierIn  int64
+	spanStart  int64
+	spanEnd    int64 // the interval ends just before this time; math.MinInt64 before the first request
 
 	live struct {
 		requests, errors atomic.Int64
@@ -264,8 +264,8 @@ func (s *shard) publish() {
 	s.live.errors.Store(s.errors)
 }
 
-// turn ends the current interval, and begins the one in which q ended.
-func (s *shard) turn(all *series, q *request.Request) {
+// nextInterval ends the current interval, and begins the one in which q ended.
+func (s *shard) nextInterval(all *series, q *request.Request) {
 	s.publish()
 	if s.pacing != nil {
 		s.live.lag.Store(s.pacing.lag.quantile(99))
@@ -274,14 +274,14 @@ func (s *shard) turn(all *series, q *request.Request) {
 	if begun {
 		s.countBytes()
 	}
-	s.spanStart, s.spanEnd = all.turn(s.span, s.spanStart, begun, q.Due, q.Done)
+	s.spanStart, s.spanEnd = all.nextInterval(s.span, s.spanStart, begun, q.Due, q.Done)
 }
 
 // countBytes sets the bytes of the current interval: all bytes without those of
 // earlier intervals.
 func (s *shard) countBytes() {
-	s.span.bytesOut, s.span.bytesIn = s.bytesOut-s.tookOut, s.bytesIn-s.tookIn
-	s.tookOut, s.tookIn = s.bytesOut, s.bytesIn
+	s.span.bytesOut, s.span.bytesIn = s.bytesOut-s.earlierOut, s.bytesIn-s.earlierIn
+	s.earlierOut, s.earlierIn = s.bytesOut, s.bytesIn
 }
 
 // reads counts the reads that found their key, and those that did not.

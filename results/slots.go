@@ -59,7 +59,7 @@ func slotCellEdge(cell int) int64 {
 // slotCount holds one worker's counts for one slot.
 type slotCount struct {
 	bytes   int64
-	ops     uint32 // modulo 2^32; slotAccounts.rounds counts the overflows
+	ops     uint32 // modulo 2^32; slotAccounts.overflows counts the overflows
 	longest uint32 // longest response time in units of 128 ns, at most the largest uint32
 }
 
@@ -74,15 +74,15 @@ type slotTimes struct {
 // processor's cache. Requests are therefore collected and counted in batches,
 // so that the processor can read the memory for many of them at the same time.
 type slotAccounts struct {
-	counts  []slotCount
-	rounds  map[slot.Slot]int64 // number of overflows of a slot's ops
-	times   []slotTimes
-	waiting [slotsAtOnce]slotEntry
-	entries int   // number of requests that wait to be counted
-	until   int64 // number of requests until the next one whose time is recorded
-	kept    int64
-	random  uint64
-	fetched uint32 // result of fetch; without it, the compiler would remove the reads
+	counts    []slotCount
+	overflows map[slot.Slot]int64 // number of overflows of a slot's ops
+	times     []slotTimes
+	waiting   [slotsAtOnce]slotEntry
+	entries   int   // number of requests that wait to be counted
+	until     int64 // number of requests until the next one whose time is recorded
+	kept      int64
+	random    uint64
+	fetched   uint32 // result of fetch; without it, the compiler would remove the reads
 }
 
 // slotsAtOnce is the number of requests that are added to their slots' accounts
@@ -98,7 +98,7 @@ type slotEntry struct {
 }
 
 func newSlotAccounts(slots int, seed uint64) slotAccounts {
-	return slotAccounts{counts: make([]slotCount, slots), rounds: map[slot.Slot]int64{}, times: make([]slotTimes, slots), until: 1, random: seed*2 + 1}
+	return slotAccounts{counts: make([]slotCount, slots), overflows: map[slot.Slot]int64{}, times: make([]slotTimes, slots), until: 1, random: seed*2 + 1}
 }
 
 // count adds a written request to the waiting ones. settle counts them.
@@ -122,7 +122,7 @@ func (a *slotAccounts) settle() {
 		c := &a.counts[e.slot]
 		c.ops++
 		if c.ops == 0 {
-			a.rounds[e.slot]++
+			a.overflows[e.slot]++
 		}
 		c.bytes += e.bytes
 		if !e.failed {
@@ -130,15 +130,15 @@ func (a *slotAccounts) settle() {
 		}
 		a.until--
 		if a.until == 0 {
-			a.keep(e)
+			a.recordTime(e)
 		}
 	}
 	a.entries = 0
 }
 
-// keep adds a request's time to its slot's distribution. It also chooses the
+// recordTime adds a request's time to its slot's distribution. It also chooses the
 // next request whose time is recorded.
-func (a *slotAccounts) keep(e *slotEntry) {
+func (a *slotAccounts) recordTime(e *slotEntry) {
 	a.kept++
 	weight := int64(1)
 	a.until = 1
@@ -156,9 +156,9 @@ func (a *slotAccounts) keep(e *slotEntry) {
 	}
 }
 
-// scatter distributes numbers evenly when it multiplies them (Knuth's
+// goldenMultiplier distributes numbers evenly when it multiplies them (Knuth's
 // multiplicative hashing: 2^64 over the golden ratio).
-const scatter = 0x9E3779B97F4A7C15
+const goldenMultiplier = 0x9E3779B97F4A7C15
 
 func (t *slotTimes) add(nanos, weight int64) {
 	t.timed += weight
@@ -171,7 +171,7 @@ func (t *slotTimes) add(nanos, weight int64) {
 	// Round the fraction up or down at random, in proportion to its size,
 	// so that the rounding does not follow a period in the load.
 	step := weight >> t.halved
-	if part := uint64(weight) & (1<<t.halved - 1); uint64(t.timed)*scatter>>(64-t.halved) < part {
+	if part := uint64(weight) & (1<<t.halved - 1); uint64(t.timed)*goldenMultiplier>>(64-t.halved) < part {
 		step++
 	}
 	*cell += uint16(step)
@@ -203,13 +203,13 @@ func (a *slotAccounts) merge(from *slotAccounts) {
 
 // opsOf returns the number of operations of a slot.
 func (a *slotAccounts) opsOf(i int) int64 {
-	return a.rounds[slot.Slot(i)]<<32 + int64(a.counts[i].ops)
+	return a.overflows[slot.Slot(i)]<<32 + int64(a.counts[i].ops)
 }
 
 func (a *slotAccounts) setOps(i int, ops int64) {
 	a.counts[i].ops = uint32(ops)
-	if rounds := ops >> 32; rounds > 0 {
-		a.rounds[slot.Slot(i)] = rounds
+	if overflows := ops >> 32; overflows > 0 {
+		a.overflows[slot.Slot(i)] = overflows
 	}
 }
 
@@ -256,15 +256,15 @@ func (t *slotTimes) quantile(share, longest float64) float64 {
 // share of the cell's times below the quantile. within assumes that the density
 // changes in the cell in the same way as between the neighbouring cells.
 func (t *slotTimes) within(cell int, share float64) float64 {
-	before, behind := 0.5, 0.5 // add half a time, so that neither is 0
+	before, after := 0.5, 0.5 // add half a time, so that neither is 0
 	if cell > 0 {
 		before += float64(t.cells[cell-1])
 	}
 	if cell < slotCells-1 {
-		behind += float64(t.cells[cell+1])
+		after += float64(t.cells[cell+1])
 	}
 	// A cell is twice as long as the one before, and half as long as the next.
-	fall := math.Sqrt(behind / before / 4)
+	fall := math.Sqrt(after / before / 4)
 	if math.Abs(fall-1) < 1e-3 {
 		return share
 	}

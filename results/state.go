@@ -158,7 +158,7 @@ func (t *series) add(from *series) error {
 	t.used = max(t.used, from.used)
 	t.total.merge(from.total)
 	for i, s := range from.spans[:from.used] {
-		s.empty(t.spans[i])
+		s.moveTo(t.spans[i])
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ type windows struct {
 	edges   [2 * MaxWindows]atomic.Int64
 	times   [2 * MaxWindows]int64 // times at which the edges were set; used for lengths and rates
 	set     atomic.Int32          // number of valid edges; they are ascending and never change
-	void    [2 * MaxWindows]bool  // edges of dropped windows, which no longer divide the run
+	dropped [2 * MaxWindows]bool  // edges of dropped windows, which no longer divide the run
 }
 
 // windowSpan holds the indices of a window's edges.
@@ -84,16 +84,16 @@ func (r *Recorder) DropWindow(number int) {
 		return
 	}
 	span := &w.spans[number]
-	span.dropped, w.void[span.opened] = true, true
+	span.dropped, w.dropped[span.opened] = true, true
 	if span.closed != stillOpen {
-		w.void[span.closed] = true
+		w.dropped[span.closed] = true
 	}
 }
 
 // next returns the nearest edge, beginning with i and going on by step, whose
 // window was not dropped. step is 1 or -1.
 func (w *windows) next(i, step int) int {
-	for i >= 0 && i < int(w.set.Load()) && w.void[i] {
+	for i >= 0 && i < int(w.set.Load()) && w.dropped[i] {
 		i += step
 	}
 	return i

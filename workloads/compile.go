@@ -39,20 +39,20 @@ type Operation struct {
 // Workload is a compiled spec. It never changes, so any number of goroutines
 // may share it.
 type Workload struct {
-	spec     Spec
-	seed     uint64
-	streams  int
-	keys     int64
-	families []family
-	ops      []Operation
-	programs []program
-	picks    []pick // the elements that choice draws
-	choice   choice
-	weights  []float64 // weights of the picks
-	pool     []byte
-	packed   map[float64][]byte // compressible pools by their ratio
-	verbs    []string           // commands that the workload sends
-	absent   int64              // number of keys that the preload does not write
+	spec         Spec
+	seed         uint64
+	streams      int
+	keys         int64
+	families     []family
+	ops          []Operation
+	programs     []program
+	picks        []pick // the elements that choice draws
+	choice       choice
+	weights      []float64 // weights of the picks
+	pool         []byte
+	compressible map[float64][]byte // compressible pools by their ratio
+	commands     []string           // commands that the workload sends
+	absent       int64              // number of keys that the preload does not write
 	// needsStreams is true if a stream's requests depend on the number of
 	// streams.
 	needsStreams bool
@@ -77,7 +77,7 @@ func (s *Spec) Compile(o Options) (*Workload, error) {
 	if err := effective.Validate(); err != nil {
 		return nil, err
 	}
-	w := &Workload{spec: *effective, seed: o.Seed, streams: max(o.Streams, 1), keys: effective.Keys, packed: map[float64][]byte{}}
+	w := &Workload{spec: *effective, seed: o.Seed, streams: max(o.Streams, 1), keys: effective.Keys, compressible: map[float64][]byte{}}
 	random := newRandom(o.Seed, forPool, 0)
 	w.pool = request.NewPool(&random.pcg)
 	w.compileFamilies()

@@ -65,7 +65,7 @@ func (w *Workload) addCall(p *program, op *Operation, m *Mix, family int) {
 	op.Write = p.write
 	op.Stamped = op.Stamped || parsed.form.has(argValue, argPairs)
 	op.Removes = op.Removes || parsed.removes || m.TTL != ""
-	w.verbs = append(w.verbs, parsed.form.name)
+	w.commands = append(w.commands, parsed.form.name)
 }
 
 // sharedNumbers returns the smallest result of numbers among the families of an

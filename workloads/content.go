@@ -56,27 +56,27 @@ func (w *Workload) newContent(text string) content {
 	case contentRandom:
 		return content{w.pool}
 	}
-	if w.packed[ratio] == nil {
-		w.packed[ratio] = newPackedPool(w.pool, ratio)
+	if w.compressible[ratio] == nil {
+		w.compressible[ratio] = newCompressiblePool(w.pool, ratio)
 	}
-	return content{w.packed[ratio]}
+	return content{w.compressible[ratio]}
 }
 
 // A compressible pool consists of blocks that begin with random bytes and end
 // with zeros. The zeros of each block also cost a compressor some bytes.
 const (
-	packedBlock = 256
-	runBytes    = 6 // approximate size of a compressed run of zeros: 3 to 8 bytes in LZ4, LZF and Deflate
+	compressibleBlock = 256
+	runBytes          = 6 // approximate size of a compressed run of zeros: 3 to 8 bytes in LZ4, LZF and Deflate
 )
 
-func newPackedPool(random []byte, ratio float64) []byte {
+func newCompressiblePool(random []byte, ratio float64) []byte {
 	pool := make([]byte, len(random))
-	fresh := int(math.Round(packedBlock/ratio)) - runBytes
-	fresh = min(max(fresh, 0), packedBlock)
-	if packedBlock-fresh <= runBytes { // too little to compress, so use only random bytes
-		fresh = packedBlock
+	fresh := int(math.Round(compressibleBlock/ratio)) - runBytes
+	fresh = min(max(fresh, 0), compressibleBlock)
+	if compressibleBlock-fresh <= runBytes { // too little to compress, so use only random bytes
+		fresh = compressibleBlock
 	}
-	for at := 0; at < len(pool); at += packedBlock {
+	for at := 0; at < len(pool); at += compressibleBlock {
 		end := min(at+fresh, len(pool))
 		copy(pool[at:end], random[at:end])
 	}

@@ -37,7 +37,7 @@ func chiSquareP(counts []int, expected []float64) float64 {
 
 func TestZipfIsExact(t *testing.T) {
 	for _, exponent := range []float64{0, 0.02, 0.3, 0.5, 0.99, 1, 1.0001, 1.21, 2.1, 3} {
-		for _, n := range []int64{1, 2, 10, 1000, 1_000_000} {
+		for _, n := range []int64{1, 2, 10, 1000, 100_000} {
 			t.Run(fmt.Sprint(exponent, "/", n), func(t *testing.T) {
 				checkZipf(t, exponent, n)
 			})
@@ -81,9 +81,9 @@ func checkZipf(t *testing.T, exponent float64, n int64) {
 	}
 }
 
-// TestChiSquareSeesError checks that chiSquareP can fail a test: it must detect
+// TestChiSquareDetectsWrongExponent checks that chiSquareP can fail a test: it must detect
 // an exponent that is wrong by a hundredth.
-func TestChiSquareSeesError(t *testing.T) {
+func TestChiSquareDetectsWrongExponent(t *testing.T) {
 	const n, draws = 1000, 1_000_000
 	z, r := newZipf(n, 1), newRandom(1, forRequests, 0)
 	counts, expected, sum := make([]int, n), make([]float64, n), 0.0

@@ -174,7 +174,7 @@ func TestTailsFit(t *testing.T) {
 	}
 }
 
-func TestMeansAreThoseOfTheDraws(t *testing.T) {
+func TestMeansMatchDraws(t *testing.T) {
 	for _, test := range sizeCases {
 		s, _ := parseSizes(strings.Replace(test.text, "min=1,max=64MiB", "max=100KiB", 1))
 		r := newRandom(4, forRequests, 0)
@@ -274,6 +274,10 @@ func TestLifetimesByWeight(t *testing.T) {
 // TestContentCompresses compresses values of 4 KiB. They must reach their ratio,
 // or not become smaller if their content is random.
 func TestContentCompresses(t *testing.T) {
+	z, err := flate.NewWriter(nil, flate.BestSpeed)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for text, want := range map[string]float64{
 		"random": 1, "unique": 1, "compressible:1": 1, "compressible:2": 2, "compressible:3": 3, "compressible:5": 5, "compressible:10": 10,
 	} {
@@ -284,10 +288,7 @@ func TestContentCompresses(t *testing.T) {
 		for range 100 {
 			value := f.content.fill(nil, 4096, &r)
 			var packed bytes.Buffer
-			z, err := flate.NewWriter(&packed, flate.BestSpeed)
-			if err != nil {
-				t.Fatal(err)
-			}
+			z.Reset(&packed)
 			if _, err := z.Write(value); err != nil {
 				t.Fatal(err)
 			}

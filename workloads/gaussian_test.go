@@ -13,9 +13,8 @@ import (
 // distribution.
 func TestGaussianProbabilities(t *testing.T) {
 	const keys = 1000
-	pointed := func(x float64) *float64 { return &x }
 	for _, p := range []Popularity{
-		{Kind: Gaussian}, {Kind: Gaussian, Mean: pointed(0), Deviation: 0.01}, {Kind: Gaussian, Mean: pointed(1), Deviation: 1}, {Kind: Gaussian, Mean: pointed(0.3007), Deviation: 0.3},
+		{Kind: Gaussian}, {Kind: Gaussian, Mean: new(0.0), Deviation: 0.01}, {Kind: Gaussian, Mean: new(1.0), Deviation: 1}, {Kind: Gaussian, Mean: new(0.3007), Deviation: 0.3},
 	} {
 		c := newPopularity(p, keys, 1, 0)
 		normal := distuv.Normal{Mu: valueOr(p.Mean, 0.5) * keys, Sigma: cmp.Or(p.Deviation, 1.0/6) * keys}

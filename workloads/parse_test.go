@@ -43,9 +43,9 @@ func TestParseAcceptsValidFile(t *testing.T) {
 	}
 }
 
-// TestParseAsSaved checks that a file has the same meaning with the line
+// TestParseEncodings checks that a file has the same meaning with the line
 // endings, encodings and other differences that editors and shells cause.
-func TestParseAsSaved(t *testing.T) {
+func TestParseEncodings(t *testing.T) {
 	want, err := Parse("mine.yaml", []byte(validFile))
 	if err != nil {
 		t.Fatal(err)
@@ -129,9 +129,9 @@ func TestFaultsHavePositions(t *testing.T) {
 	}
 }
 
-// TestHostileFilesEnd parses files of the largest size and nesting, which must
+// TestParseRejectsHugeFiles parses files of the largest size and nesting, which must
 // not take long.
-func TestHostileFilesEnd(t *testing.T) {
+func TestParseRejectsHugeFiles(t *testing.T) {
 	for _, unit := range []string{"[", "{", "- ", "a: ", "? ", "&a ", "*a ", "!t ", "|\n", "'", "- {a: [", "\t", "---\n", "a:\n ", "# \n", "families:\n", "%"} {
 		if _, err := Parse("f", []byte(strings.Repeat(unit, MaxFileBytes/len(unit)))); err == nil {
 			t.Errorf("%q over and over is accepted", unit)
@@ -191,7 +191,7 @@ func TestOptionsAreChecked(t *testing.T) {
 		{"mixed", Options{Ratio: "0:0"}, "want SET:GET"},
 		{"mixed", Options{Ratio: "NaN:1"}, "want SET:GET"},
 		{"mixed", Options{Prefix: "}"}, "brace"},
-		{"mixed", Options{Slot: slotOne()}, "no %[slot]s"},
+		{"mixed", Options{Slot: new(slot.Slot(1))}, "no %[slot]s"},
 	} {
 		s, err := Load(test.preset)
 		if err != nil {
@@ -211,8 +211,6 @@ func TestOptionsAreChecked(t *testing.T) {
 		}
 	}
 }
-
-func slotOne() *slot.Slot { s := slot.Slot(1); return &s }
 
 func FuzzParse(f *testing.F) {
 	f.Add([]byte(validFile))
@@ -250,9 +248,9 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// TestManyHeavySizesEndSoon parses a file with as many size distributions as
+// TestParseManyHeavyTailedSizes parses a file with as many size distributions as
 // possible. Every operation uses all of them.
-func TestManyHeavySizesEndSoon(t *testing.T) {
+func TestParseManyHeavyTailedSizes(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("name: n\nkeys: 64\nfamilies:\n")
 	for i := range 50 {

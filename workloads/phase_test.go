@@ -83,9 +83,9 @@ func dues(p Profile, a Arrival, seed uint64, n int) []int64 {
 	return merged
 }
 
-// TestConstantPhaseIsTheInverse merges the streams. The k-th request must be due
+// TestConstantArrivalsFollowTheRate merges the streams. The k-th request must be due
 // exactly when the integral of the rate is k.
-func TestConstantPhaseIsTheInverse(t *testing.T) {
+func TestConstantArrivalsFollowTheRate(t *testing.T) {
 	for _, text := range phaseTexts {
 		p := profileOf(t, text)
 		merged := dues(p, Constant, 1, 7)

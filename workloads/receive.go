@@ -73,7 +73,7 @@ func (w *Workload) Receptions() []request.Reception {
 		s := &w.spec.Subscribers[i]
 		f := &w.families[w.spec.receivedFamily(s.Family, Channel)]
 		all = append(all, request.Reception{
-			Name: s.name(), Command: s.Command, AnyNode: s.Nodes == nodesAny, Receivers: w.deal(s, f, uint64(i)),
+			Name: s.name(), Command: s.Command, AnyNode: s.Nodes == nodesAny, Receivers: w.chooseChannels(s, f, uint64(i)),
 		})
 	}
 	for i := range w.spec.Consumers {
@@ -82,16 +82,16 @@ func (w *Workload) Receptions() []request.Reception {
 		block, _ := parseBlock(c.Block)
 		batch := cmp.Or(c.Count, DefaultBatch)
 		all = append(all, request.Reception{
-			Name: c.name(), Command: request.ReadGroup, Receivers: dealStreams(f, c.Connections),
+			Name: c.name(), Command: request.ReadGroup, Receivers: assignStreams(f, c.Connections),
 			Group: w.spec.Prefix + c.Group, Batch: batch, Block: block,
 		})
 	}
 	return all
 }
 
-// deal chooses the channels of each connection, in turn or by popularity. No
+// chooseChannels chooses the channels of each connection, in turn or by popularity. No
 // connection gets the same channel twice.
-func (w *Workload) deal(s *Subscribers, f *family, number uint64) [][]string {
+func (w *Workload) chooseChannels(s *Subscribers, f *family, number uint64) [][]string {
 	each := max(s.Channels, 1)
 	receivers := make([][]string, s.Connections)
 	drawn := newPopularity(s.Popularity, f.keys, w.seed, number)
@@ -114,9 +114,9 @@ func (w *Workload) deal(s *Subscribers, f *family, number uint64) [][]string {
 	return receivers
 }
 
-// dealStreams assigns at least one consumer to each stream, and at least one
+// assignStreams assigns at least one consumer to each stream, and at least one
 // stream to each consumer.
-func dealStreams(f *family, consumers int) [][]string {
+func assignStreams(f *family, consumers int) [][]string {
 	receivers := make([][]string, consumers)
 	for n := range max(f.keys, int64(consumers)) {
 		i := n % int64(consumers)

@@ -26,8 +26,8 @@ type sizes struct {
 	list      []int
 	choice    choice
 	listMean  float64
-	heavy     *heavy  // for gpareto and gev
-	parts     []sizes // for mixture and histogram
+	heavy     *heavyTailed // for gpareto and gev
+	parts     []sizes      // for mixture and histogram
 }
 
 type sizeKind uint8
@@ -240,12 +240,12 @@ func (s *sizes) lognormalMean() float64 {
 // x.
 func normalBelow(x float64) float64 { return math.Erfc(-x/math.Sqrt2) / 2 }
 
-// heavy is a distribution of sizes with a heavy tail. Sizes are drawn by its
+// heavyTailed is a distribution of sizes with a heavy tail. Sizes are drawn by its
 // quantile function. The function is computed once for evenly spaced
 // probabilities, the knots. A draw interpolates between two knots, which is ten
 // times faster than computing the function. In the first and the last section,
 // the function may be infinitely steep, so a draw computes it.
-type heavy struct {
+type heavyTailed struct {
 	low, high float64 // sizes outside this range become low or high
 	quantile  func(u float64) float64
 	knots     []float64 // knots[i] is the quantile of i/heavyKnots; nil before prepare
@@ -269,9 +269,9 @@ func (s *sizes) prepare() {
 
 // at returns the quantile of u, limited to the range from low to high. 0 ≤ u <
 // 1.
-func (h *heavy) at(u float64) float64 { return min(max(h.quantile(u), h.low), h.high) }
+func (h *heavyTailed) at(u float64) float64 { return min(max(h.quantile(u), h.low), h.high) }
 
-func (h *heavy) draw(r *random) int {
+func (h *heavyTailed) draw(r *random) int {
 	u := r.unit()
 	at := u * heavyKnots
 	i := int(at)
@@ -285,7 +285,7 @@ func (h *heavy) draw(r *random) int {
 
 // mean estimates the expected size: the mean of the quantiles at many evenly
 // spaced probabilities.
-func (h *heavy) mean() float64 {
+func (h *heavyTailed) mean() float64 {
 	const slices = 1 << 14
 	sum := 0.0
 	for i := range slices {
@@ -345,7 +345,7 @@ func parseHeavy(distribution, text string) (sizes, error) {
 	if err == nil && scale == 0 {
 		err = fmt.Errorf("%s needs a scale", distribution)
 	}
-	s.heavy = &heavy{low: float64(s.low), high: float64(s.high), quantile: heavyFamilies[distribution](location, scale, shape)}
+	s.heavy = &heavyTailed{low: float64(s.low), high: float64(s.high), quantile: heavyFamilies[distribution](location, scale, shape)}
 	return s, err
 }
 

@@ -11,10 +11,10 @@ import (
 // TestDigitsReachEverySlot moves keys with different texts before and after the
 // digits to every slot.
 func TestDigitsReachEverySlot(t *testing.T) {
-	for _, behind := range []string{"", "x", ":17:xxxxxxxxxxxxxxxxxxxxx"} {
+	for _, after := range []string{"", "x", ":17:xxxxxxxxxxxxxxxxxxxxx"} {
 		for want := range slot.Slot(slot.DefaultCount) {
-			text := fmt.Appendf(nil, "user-%d-000000%s", want%7, behind)
-			at := len(text) - len(behind) - placeDigits
+			text := fmt.Appendf(nil, "user-%d-000000%s", want%7, after)
+			at := len(text) - len(after) - placeDigits
 			placings().place(text, at, want)
 			if got := slot.Slot(slot.CRC16(text) & uint16(slot.DefaultCount-1)); got != want {
 				t.Fatalf("%s is in slot %d, want %d", text, got, want)
@@ -59,7 +59,7 @@ operations:
   - {command: MGET, keys: 3, families: [cart]}
 `
 
-func TestKeysLieInTheirSlots(t *testing.T) {
+func TestKeysAreInTheirSlots(t *testing.T) {
 	w := mustParse(t, placedKeys, Options{Streams: 1})
 	want := []map[slot.Slot]int{{0: 43, 100: 7, 16383: 50}, {0: 3, 100: 17}, {7: 1, 8: 2, 9: 3, 9000: 44}, {70: 5, 71: 10, 72: 15}}
 	tags := map[string][]string{}

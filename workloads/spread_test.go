@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// apart returns the distance between counts and shares, divided by the distance
+// distanceOverChance returns the distance between counts and shares, divided by the distance
 // that is expected by chance.
-func apart(counts *binCounts, shares []float64) float64 {
+func distanceOverChance(counts *binCounts, shares []float64) float64 {
 	all := make([]int64, sizeBins)
 	for i, n := range counts {
 		all[i] = int64(n)
@@ -36,11 +36,11 @@ func TestSizesSpread(t *testing.T) {
 		for range draws {
 			c.add(s.draw(&r))
 		}
-		if far := apart(&c.Bins, s.byBin()); far > 1.5 {
+		if far := distanceOverChance(&c.Bins, s.byBin()); far > 1.5 {
 			t.Errorf("%s: %.2f times as far as chance", form, far)
 		}
 		other, _ := parseSizes(strings.Replace(forms[(i+1)%len(forms)], "0-63:10", "0-63:12", 1))
-		if far := apart(&c.Bins, other.byBin()); far < 3 {
+		if far := distanceOverChance(&c.Bins, other.byBin()); far < 3 {
 			t.Errorf("%s passes for another", form)
 		}
 	}
@@ -69,7 +69,7 @@ func TestRanksSpread(t *testing.T) {
 		}
 		shares := make([]float64, sizeBins)
 		copy(shares, s.Asked)
-		if far := apart(&counts, shares); far > 1.5 {
+		if far := distanceOverChance(&counts, shares); far > 1.5 {
 			t.Errorf("%+v: %.2f times as far as chance", p, far)
 		}
 		if last := s.Tops[len(s.Tops)-1]; last > keys || s.Samples != draws {

@@ -56,12 +56,12 @@ func newStencils(f *family, head string) *stencils {
 	if numberAt < from || numberAt >= to {
 		return x // the digits are outside the hashed part
 	}
-	behind := 0
+	after := 0
 	for _, p := range f.parts[numberAt+1 : to] {
-		behind += len(p.text)
+		after += len(p.text)
 	}
 	for place := range x.pairs {
-		text := make([]byte, 2+2*place+behind)
+		text := make([]byte, 2+2*place+after)
 		for n := range x.pairs[place] {
 			text[0], text[1] = byte(n/10), byte(n%10)
 			x.pairs[place][n] = slot.CRC16(text)

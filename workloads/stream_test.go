@@ -233,9 +233,9 @@ func TestPreloadWritesEveryKeyOnce(t *testing.T) {
 	}
 }
 
-// TestInsertsAreNewAndLatestFollows runs all streams and checks that inserted
+// TestLatestReadsInsertedKeys runs all streams and checks that inserted
 // keys are new and consecutive, and that popularity latest reads them.
-func TestInsertsAreNewAndLatestFollows(t *testing.T) {
+func TestLatestReadsInsertedKeys(t *testing.T) {
 	const streams, keys = 4, 1000
 	w := mustParse(t, `
 name: latest

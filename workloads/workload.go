@@ -30,7 +30,7 @@ func (w *Workload) Preloaded() int64 {
 // Commands returns the sorted names of all commands that the workload sends,
 // including the commands of the preload and of the receivers.
 func (w *Workload) Commands() []string {
-	names := slices.Clone(w.verbs)
+	names := slices.Clone(w.commands)
 	for i := range w.families {
 		switch f := &w.families[i]; {
 		case f.absent:

@@ -22,7 +22,7 @@ type zipf struct {
 
 type zipfBlock struct {
 	first, size uint64
-	surely      float64 // weight of the last rank divided by the weight of the first; a random number below it keeps any rank
+	lowestRatio float64 // weight of the last rank divided by the weight of the first; a random number below it keeps any rank
 }
 
 // The sizes of the table and of its blocks.
@@ -57,7 +57,7 @@ func (z *zipf) draw(r *random) int64 {
 		}
 		b := &z.blocks[i-z.single]
 		rank := b.first + r.below(b.size)
-		if u := r.unit(); u < b.surely || u < rankWeight(float64(rank)/float64(b.first), z.exponent) {
+		if u := r.unit(); u < b.lowestRatio || u < rankWeight(float64(rank)/float64(b.first), z.exponent) {
 			return int64(rank)
 		}
 	}

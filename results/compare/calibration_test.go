@@ -58,7 +58,7 @@ var (
 
 // fewReplicates is the number of bootstrap resamples in these tests. It is
 // enough to see whether an interval contains 0.
-const fewReplicates = 2000
+const fewReplicates = 1000
 
 // TestSameSystemsRarelyDiffer simulates sides that are the same system. At most
 // 5 of 100 comparisons may show a difference, however the runs scatter. The

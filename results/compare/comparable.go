@@ -19,8 +19,8 @@ const (
 	minOrderRuns = 2    // smallest number of runs of a side whose order is checked
 )
 
-// refuse returns an error if a comparison of the sides would have no meaning.
-func refuse(sides []Side) error {
+// checkSides returns an error if a comparison of the sides would have no meaning.
+func checkSides(sides []Side) error {
 	if len(sides) == 0 {
 		return errors.New("no runs to compare")
 	}
@@ -92,9 +92,9 @@ func (d Difference) sentence(sides []Summary) string {
 	return d.What + ": " + strings.Join(parts, ", ")
 }
 
-// judgeComparable finds the differences between the sides, and adds a warning
+// findDifferences finds the differences between the sides, and adds a warning
 // for each that makes the comparison doubtful.
-func (c *Comparison) judgeComparable() {
+func (c *Comparison) findDifferences() {
 	warnings := []string{}
 	c.Differs, c.Differences = []string{}, []Difference{}
 	all := collectFacets(c.Sides)
@@ -189,14 +189,14 @@ func (c *Comparison) verdictWarnings() (warnings []string) {
 		}
 		for _, verdict := range []string{results.Errors, results.ClientBound, results.ShortOffered, results.Unsteady} {
 			if n := side.Verdicts[verdict]; n > 0 {
-				warnings = append(warnings, fmt.Sprintf("%s: %d of %d runs have the verdict %s%s", side.Name, n, side.Runs, verdict, verdictMeans[verdict]))
+				warnings = append(warnings, fmt.Sprintf("%s: %d of %d runs have the verdict %s%s", side.Name, n, side.Runs, verdict, verdictRemarks[verdict]))
 			}
 		}
 	}
 	return warnings
 }
 
-var verdictMeans = map[string]string{
+var verdictRemarks = map[string]string{
 	results.Errors:       ": nothing is claimed of them",
 	results.ClientBound:  ": what differs may be the load generator",
 	results.ShortOffered: ": the target did not take the rate",

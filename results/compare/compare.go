@@ -140,7 +140,7 @@ var fivePercent = math.Log(1.05)
 // describes the scatter of its runs. It returns an error if the comparison would
 // have no meaning.
 func Compare(sides []Side, o Options) (*Comparison, error) {
-	if err := refuse(sides); err != nil {
+	if err := checkSides(sides); err != nil {
 		return nil, err
 	}
 	c := &Comparison{Schema: Schema, Confidence: Confidence, Power: Power, MinRuns: MinRuns,
@@ -157,7 +157,7 @@ func Compare(sides []Side, o Options) (*Comparison, error) {
 	}
 	primary := cmp.Or(o.Primary, c.usualPrimary())
 	c.Primary = primary.Name
-	c.judgeComparable()
+	c.findDifferences()
 	shown := c.metrics(primary)
 	for i := range c.Sides {
 		c.Sides[i].figures(shown, o.Seed)

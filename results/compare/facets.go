@@ -91,9 +91,9 @@ func facets(rec *results.Record) []facet {
 // probed reports whether the run determined its rate itself.
 func probed(rec *results.Record) bool { return rec.Probe != nil && rec.Config.RatePerSec > 0 }
 
-// ofEachRun lists the values that differ in every run, or do not affect the
+// ignoredPaths lists the values that differ in every run, or do not affect the
 // load.
-var ofEachRun = []string{"workload.prefix", "workload.seed", "workload.description", "workload.source"}
+var ignoredPaths = []string{"workload.prefix", "workload.seed", "workload.description", "workload.source"}
 
 // flatten appends the values in a workload's YAML to all, one facet for each
 // value.
@@ -101,7 +101,7 @@ func flatten(all []facet, path string, value any) []facet {
 	switch value := value.(type) {
 	case map[string]any:
 		for key, inner := range value {
-			if inPath := path + "." + key; !slices.Contains(ofEachRun, inPath) {
+			if inPath := path + "." + key; !slices.Contains(ignoredPaths, inPath) {
 				all = flatten(all, inPath, inner)
 			}
 		}

@@ -27,11 +27,11 @@ const (
 	MaxRuns = 300
 
 	replicates = 10_000 // of the bootstrap
-	// fewTail is the smallest number of bootstrap estimates from which p is
+	// minTail is the smallest number of bootstrap estimates from which p is
 	// computed. Only estimates are counted whose sign is not that of
 	// the result. If there are fewer, p is computed from the standard
 	// error.
-	fewTail = 25
+	minTail = 25
 )
 
 // Interval is a range of ratios or of a metric's own unit.
@@ -192,10 +192,10 @@ func tailZ(estimate float64, estimates []float64) float64 {
 	switch {
 	case estimate == 0:
 		return 0
-	case tail >= fewTail:
+	case tail >= minTail:
 		return min(0, distuv.UnitNormal.Quantile(tail/float64(len(estimates))))
 	}
-	atLeast := distuv.UnitNormal.Quantile(fewTail / float64(len(estimates)))
+	atLeast := distuv.UnitNormal.Quantile(minTail / float64(len(estimates)))
 	if spread == 0 {
 		return atLeast
 	}

@@ -36,7 +36,7 @@ func Capacity(w io.Writer, c *results.Capacity, sentence string, o Options) erro
 	if c.Environment.SharedHost {
 		how.Notes = append(how.Notes, human.Item("servers and load generator share this machine: they slow each other down"))
 	}
-	how.Notes = append(how.Notes, whereLines(o)...)
+	how.Notes = append(how.Notes, pathLines(o)...)
 	doc := human.Document{
 		Title: fmt.Sprintf("capacity for %s of %s %s (%s): the highest rate with %s and without errors",
 			c.Name, c.Target.Product, c.Target.Version, c.Target.Mode, c.Objective),

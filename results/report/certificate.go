@@ -108,9 +108,9 @@ func spreads(c *results.Certificate) []distribution {
 	return all
 }
 
-// spreadPlate compares the specified with the sent requests. It has a small
+// distributionsFigure compares the specified with the sent requests. It has a small
 // picture for each distribution.
-func spreadPlate(rec *results.Record, id string) *plate {
+func distributionsFigure(rec *results.Record, id string) *staticFigure {
 	all := spreads(rec.Certificate)
 	if len(all) == 0 {
 		return nil
@@ -124,7 +124,7 @@ func spreadPlate(rec *results.Record, id string) *plate {
 	for _, s := range all[:min(len(all), maxSpreads)] {
 		picture.Panels = append(picture.Panels, s.panel())
 	}
-	return &plate{id: id, title: picture.Title, table: spreadTable(all), picture: picture}
+	return &staticFigure{id: id, title: picture.Title, table: spreadTable(all), picture: picture}
 }
 
 func (s distribution) panel() chart.Lines {

@@ -57,7 +57,7 @@ func comparisonDocument(c *compare.Comparison, o Options) *human.Document {
 	}
 	doc.Sections = []human.Section{{ID: sectionConclusion, Notes: conclusions(c)}, gatesSection(c)}
 	if len(c.Against) == 0 {
-		doc.Sections = append(doc.Sections, aloneSection(&c.Sides[0]))
+		doc.Sections = append(doc.Sections, singleSideSection(&c.Sides[0]))
 	}
 	for i := range c.Against {
 		doc.Sections = append(doc.Sections, changesSection(c, &c.Against[i], &c.Sides[0], &c.Sides[1+i], o))
@@ -86,8 +86,8 @@ func verdictsText(verdicts map[string]int) string {
 	return strings.Join(parts, ", ")
 }
 
-// aloneSection describes how the runs of a single side scatter.
-func aloneSection(side *compare.Summary) human.Section {
+// singleSideSection describes how the runs of a single side scatter.
+func singleSideSection(side *compare.Summary) human.Section {
 	t := human.NewTable("", "middle", "95 % interval", "least", "most")
 	for i := range side.Figures {
 		f := &side.Figures[i]
@@ -325,7 +325,7 @@ func GateText(g compare.GateResult) string {
 		if g.Interval != nil && g.Outcome == compare.CannotTell {
 			text += fmt.Sprintf("%s … %s; ", show(g.Interval.Low), show(g.Interval.High))
 		}
-		text += "limit " + shortest(show(g.Limit)) + ")"
+		text += "limit " + withoutEndZeros(show(g.Limit)) + ")"
 	}
 	if g.Why != "" {
 		text += ": " + g.Why
@@ -336,8 +336,8 @@ func GateText(g compare.GateResult) string {
 // endZeros matches zeros at the end of a decimal fraction.
 var endZeros = regexp.MustCompile(`\.0+( |$)|(\.\d*?[1-9])0+( |$)`)
 
-// shortest returns a figure without needless zeros: +5 %, not +5.0 %.
-func shortest(figure string) string { return endZeros.ReplaceAllString(figure, "$2$1$3") }
+// withoutEndZeros returns a figure without needless zeros: +5 %, not +5.0 %.
+func withoutEndZeros(figure string) string { return endZeros.ReplaceAllString(figure, "$2$1$3") }
 
 // upperFirst returns text with a capital first letter, to begin a sentence.
 func upperFirst(text string) string { return strings.ToUpper(text[:1]) + text[1:] }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -34,9 +35,8 @@ func contender(name string, n int, slower float64) compare.Side {
 }
 
 // comparisons returns the comparisons whose reports are compared with golden
-// files.
-func comparisons(t *testing.T) map[string]*compare.Comparison {
-	t.Helper()
+// files. All tests share the result and must not change it.
+var comparisons = sync.OnceValue(func() map[string]*compare.Comparison {
 	failing := contender("local:redis", 6, 1)
 	failing.Runs[2].Record.Verdict.Status = results.Errors
 	failing.Runs[4].Record.Partial = "interrupted"
@@ -50,20 +50,20 @@ func comparisons(t *testing.T) map[string]*compare.Comparison {
 	} {
 		c, err := compare.Compare(sides, compare.Options{Seed: 1})
 		if err != nil {
-			t.Fatal(name, err)
+			panic(err)
 		}
 		gates, err := compare.ParseGates([]string{"p99 < +5%", "p99<2ms", "pause < 1ms"})
 		if err != nil {
-			t.Fatal(err)
+			panic(err)
 		}
 		c.Gates = c.Judge(gates)
 		all[name] = c
 	}
 	return all
-}
+})
 
 func TestComparisonGolden(t *testing.T) {
-	for name, c := range comparisons(t) {
+	for name, c := range comparisons() {
 		for _, form := range []struct {
 			suffix, format string
 			options        Options
@@ -104,7 +104,7 @@ func TestComparisonGolden(t *testing.T) {
 }
 
 func TestComparisonJSONAndBenchstat(t *testing.T) {
-	c := comparisons(t)["slower"]
+	c := comparisons()["slower"]
 	var out bytes.Buffer
 	if err := Comparison(&out, FormatJSON, c, Options{}); err != nil {
 		t.Fatal(err)

@@ -17,7 +17,7 @@ import (
 )
 
 // ComparisonHTML writes a comparison as one page that loads no other file. The
-// page begins with a summary. Below it are the texts and tables of Comparison,
+// page begins with an overview. Below it are the texts and tables of Comparison,
 // pictures of the intervals, and the latencies of each side over all its runs.
 func ComparisonHTML(w io.Writer, c *compare.Comparison, sides []compare.Side, o Options) error {
 	c, sides = byProduct(c), slices.Clone(sides)
@@ -25,15 +25,15 @@ func ComparisonHTML(w io.Writer, c *compare.Comparison, sides []compare.Side, o 
 		sides[i].Name = c.Sides[i].Name
 	}
 	doc := comparisonDocument(c, o)
-	front := newFront(c)
+	top := newOverview(c)
 	var parts []part
 	for _, s := range doc.Filled() {
-		if front != nil && (s.ID == sectionSides || s.ID == sectionConclusion) {
-			continue // the summary replaces these sections
+		if top != nil && (s.ID == sectionSides || s.ID == sectionConclusion) {
+			continue // the overview replaces these sections
 		}
 		p := newPart(nil, "compare", len(parts), s)
 		if s.ID == sectionGates || s.ID == sectionWarnings {
-			p.ID = "compare-" + s.ID // the summary links to this section
+			p.ID = "compare-" + s.ID // the overview links to this section
 		}
 		for i := range c.Against {
 			if s.Title == versus(&c.Against[i]) {
@@ -45,7 +45,7 @@ func ComparisonHTML(w io.Writer, c *compare.Comparison, sides []compare.Side, o 
 	if f := sidesFigure(sides); f != nil {
 		parts = append(parts, part{ID: "compare-latency", Title: "Response time of the sides", Figures: []drawn{draw(f, "compare")}})
 	}
-	return writePage(w, page{Title: human.Clean(doc.Title), Front: front, Parts: parts})
+	return writePage(w, page{Title: human.Clean(doc.Title), Overview: top, Parts: parts})
 }
 
 // versus returns the heading of a pair.
@@ -53,7 +53,7 @@ func versus(p *compare.Pair) string { return human.Clean(p.Other + " vs " + p.Ba
 
 // intervalPictures shows the differences between the sides of a pair, with a row
 // for each metric.
-func intervalPictures(c *compare.Comparison, pair int) []still {
+func intervalPictures(c *compare.Comparison, pair int) []drawnStatic {
 	p := &c.Against[pair]
 	picture := chart.Intervals{
 		ID: fmt.Sprintf("intervals-%d", pair), Title: versus(p), Axis: "change against " + human.Clean(p.Base),
@@ -79,7 +79,7 @@ func intervalPictures(c *compare.Comparison, pair int) []still {
 		return nil
 	}
 	title := fmt.Sprintf("How far %s is from %s, with %.0f %% intervals", human.Clean(p.Other), human.Clean(p.Base), 100*c.Confidence)
-	return []still{plate{title: title, picture: picture}.draw()}
+	return []drawnStatic{staticFigure{title: title, picture: picture}.draw()}
 }
 
 var intervalOutcomes = map[string]chart.Outcome{compare.Better: chart.Good, compare.Worse: chart.Bad}
@@ -141,10 +141,10 @@ func sidesFigure(sides []compare.Side) *figure {
 	return percentileFigure("sides", "Response time by percentile", "Response time by percentile, a line for each side, of all its runs together.", all)
 }
 
-// front is the first screen of a comparison's page. It has a sentence on the
+// overview is the first screen of a comparison's page. It has a sentence on the
 // result of each side, the main figures as bars, and the properties in which
 // the sides differ.
-type front struct {
+type overview struct {
 	Conclusions []human.Line
 	Basis       string // the evidence for the conclusions
 	Gates       string
@@ -175,17 +175,17 @@ type sideBar struct {
 	Cut                bool // the interval is longer than the track
 }
 
-// The limits of the first screen.
+// The limits of the overview.
 const (
-	maxFrontDiffers = 8
-	maxFrontBars    = 12
-	// maxReachOver limits the length of a drawn interval, as a multiple of
+	maxOverviewDiffers = 8
+	maxOverviewBars    = 12
+	// maxIntervalFactor limits the length of a drawn interval, as a multiple of
 	// the longest bar.
-	maxReachOver = 1.5
+	maxIntervalFactor = 1.5
 )
 
-// frontMetrics holds the metrics that are shown as bars after the primary one.
-var frontMetrics = []string{"capacity", "throughput", "p50", "p99", "cpu", "memory"}
+// overviewMetrics holds the metrics that are shown as bars after the primary one.
+var overviewMetrics = []string{"capacity", "throughput", "p50", "p99", "cpu", "memory"}
 
 // metricMeaning explains a metric whose name only experts know, such as p99.
 func metricMeaning(m *compare.Metric) string {
@@ -202,19 +202,19 @@ func metricMeaning(m *compare.Metric) string {
 	return fmt.Sprintf("%s is the time within which %s of the requests were answered.", upperFirst(m.Title), share)
 }
 
-// newFront returns the first screen, or nil if there is only one side.
-func newFront(c *compare.Comparison) *front {
+// newOverview returns the overview, or nil if there is only one side.
+func newOverview(c *compare.Comparison) *overview {
 	if len(c.Against) == 0 {
 		return nil
 	}
-	f := &front{Conclusions: conclusions(c), Basis: basis(c)}
+	f := &overview{Conclusions: conclusions(c), Basis: basis(c)}
 	f.Gates, f.GatesTone = gatesSummary(c.Gates)
 	if n := len(c.Warnings); n > 0 {
 		f.Doubts = human.Counted(n, "warning")
 	}
 	shown := map[string]bool{}
-	for _, name := range append([]string{c.Primary}, frontMetrics...) {
-		if name == "throughput" && name != c.Primary && !slices.ContainsFunc(c.Against, func(p compare.Pair) bool { return fellBehind(p.Change(name)) }) {
+	for _, name := range append([]string{c.Primary}, overviewMetrics...) {
+		if name == "throughput" && name != c.Primary && !slices.ContainsFunc(c.Against, func(p compare.Pair) bool { return throughputMatters(p.Change(name)) }) {
 			continue // all sides reached the rate that they were offered
 		}
 		if g := newSideBars(c, name); g != nil && !shown[name] {
@@ -279,7 +279,7 @@ func newSideBars(c *compare.Comparison, metric string) *sideBars {
 	if err != nil {
 		return nil
 	}
-	sides := c.Sides[:min(len(c.Sides), maxFrontBars)]
+	sides := c.Sides[:min(len(c.Sides), maxOverviewBars)]
 	longest, reach := 0.0, 0.0
 	for i := range sides {
 		if f := sides[i].Figure(metric); f != nil {
@@ -289,7 +289,7 @@ func newSideBars(c *compare.Comparison, metric string) *sideBars {
 			}
 		}
 	}
-	whole := min(reach, maxReachOver*longest)
+	whole := min(reach, maxIntervalFactor*longest)
 	if whole <= 0 || math.IsInf(whole, 0) || math.IsNaN(whole) {
 		return nil
 	}
@@ -347,7 +347,7 @@ func comparedTables(c *compare.Comparison) (first, rest *human.Table) {
 		switch {
 		case d.What == "product" || d.What == "version" || d.What == "mode" || d.What == "nodes":
 			// the row of the system already contains these
-		case len(first.Rows) < maxFrontDiffers && !slices.Contains(d.Values, compare.NoValue):
+		case len(first.Rows) < maxOverviewDiffers && !slices.Contains(d.Values, compare.NoValue):
 			first.Add(cells...)
 		default: // also properties that only some sides have: they follow from the products, which the first row names
 			rest.Add(cells...)

@@ -9,9 +9,9 @@ import (
 	"slotbench/results/compare"
 )
 
-// TestFrontConclusions checks the first sentence of a page.
-func TestFrontConclusions(t *testing.T) {
-	all := comparisons(t)
+// TestOverviewConclusions checks the first sentence of a page.
+func TestOverviewConclusions(t *testing.T) {
+	all := comparisons()
 	for _, test := range []struct {
 		of, text string
 		tone     human.Tone
@@ -22,12 +22,12 @@ func TestFrontConclusions(t *testing.T) {
 		{"few", "Too few runs to tell local:redis from reference: at least 5 a side are needed. The response p99 is ×13.6, which may be chance.", human.Plain},
 		{"errors", "Nothing can be said of local:redis against reference: 1 of 5 runs of local:redis have the verdict ERRORS.", human.Plain},
 	} {
-		f := newFront(all[test.of])
+		f := newOverview(all[test.of])
 		if got := f.Conclusions[0]; got.Text != test.text || got.Tone != test.tone {
 			t.Errorf("%s: %+v", test.of, got)
 		}
 	}
-	f := newFront(all["three"])
+	f := newOverview(all["three"])
 	if f.Gates != "2 failed, 1 cannot tell, 3 passed" || f.GatesTone != human.Bad {
 		t.Errorf("gates %q, %s", f.Gates, f.GatesTone)
 	}
@@ -35,8 +35,8 @@ func TestFrontConclusions(t *testing.T) {
 		t.Errorf("basis %q", f.Basis)
 	}
 	alone, err := compare.Compare([]compare.Side{contender("only", 5, 1)}, compare.Options{})
-	if err != nil || newFront(alone) != nil {
-		t.Errorf("a front of one side: %v", err)
+	if err != nil || newOverview(alone) != nil {
+		t.Errorf("an overview of one side: %v", err)
 	}
 }
 
@@ -67,10 +67,10 @@ func TestSideBars(t *testing.T) {
 	}
 }
 
-// TestFrontLinks checks that the targets of the links on the first screen exist.
-func TestFrontLinks(t *testing.T) {
+// TestOverviewLinks checks that the targets of the links in the overview exist.
+func TestOverviewLinks(t *testing.T) {
 	var out bytes.Buffer
-	if err := ComparisonHTML(&out, comparisons(t)["errors"], nil, Options{}); err != nil {
+	if err := ComparisonHTML(&out, comparisons()["errors"], nil, Options{}); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{`href="#compare-gates"`, `<section id="compare-gates"`, `href="#compare-warnings"`, `<section id="compare-warnings"`, `class="interval"`, "What was compared"} {

@@ -12,27 +12,27 @@ import (
 	"slotbench/results/compare"
 )
 
-// families holds the metrics that a conclusion can name, the most important
+// metricFamilies holds the metrics that a conclusion can name, the most important
 // first. The metrics of a family measure nearly the same. A conclusion
-// therefore names at most maxOfFamily of them.
-var families = [][]string{
+// therefore names at most maxPerFamily of them.
+var metricFamilies = [][]string{
 	{"p99", "p50", "p99.9", "p90", "service.p99", "service.p50", "service.p99.9", "service.p90"},
 	{"delivery.p99", "delivery.p50", "delivery.p99.9", "delivery.p90"},
 	{"throughput"}, {"capacity"}, {"cpu"}, {"memory", "memory.key"}, {"migration"}, {"pause"},
 }
 
-// maxOfFamily is the largest number of metrics of a family in a conclusion.
-const maxOfFamily = 2
+// maxPerFamily is the largest number of metrics of a family in a conclusion.
+const maxPerFamily = 2
 
-// lostThroughput is the smallest change of the throughput that matters if both
+// minThroughputChange is the smallest change of the throughput that matters if both
 // sides were offered the same load.
-const lostThroughput = 0.01
+const minThroughputChange = 0.01
 
-// fellBehind reports whether a change of the throughput is worth mentioning
+// throughputMatters reports whether a change of the throughput is worth mentioning
 // although both sides were offered the same load: it is certain, and at least
-// lostThroughput.
-func fellBehind(change *compare.Change) bool {
-	return change != nil && change.Interval != nil && max(change.Ratio-1, 1-change.Ratio) >= lostThroughput && !change.Interval.Holds(1)
+// minThroughputChange.
+func throughputMatters(change *compare.Change) bool {
+	return change != nil && change.Interval != nil && max(change.Ratio-1, 1-change.Ratio) >= minThroughputChange && !change.Interval.Holds(1)
 }
 
 // differs reports whether a change, which may be nil, shows a difference.
@@ -47,14 +47,14 @@ func differences(c *compare.Comparison, p *compare.Pair) []*compare.Change {
 	if primary := p.Primary(); differs(primary) {
 		all = append(all, primary)
 	}
-	for _, family := range families {
+	for _, family := range metricFamilies {
 		named := 0
 		for _, name := range family {
 			change := p.Change(name)
 			switch {
-			case named == maxOfFamily, !differs(change):
+			case named == maxPerFamily, !differs(change):
 				continue
-			case name == "throughput" && c.Primary != name && !fellBehind(change):
+			case name == "throughput" && c.Primary != name && !throughputMatters(change):
 				continue
 			case named > 0 && strings.Contains(name, "."): // a variant of a metric that is already named
 				continue

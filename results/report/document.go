@@ -43,8 +43,8 @@ const (
 	sectionWarnings    = "warnings"
 )
 
-// build returns the whole report of a run, the most important part first.
-func build(rec *results.Record, o Options) *human.Document {
+// runDocument returns the whole report of a run, the most important part first.
+func runDocument(rec *results.Record, o Options) *human.Document {
 	doc := &human.Document{Title: headline(rec)}
 	doc.Sections = append(doc.Sections,
 		verdictSection(rec),
@@ -100,7 +100,7 @@ func targetText(rec *results.Record) string {
 func loadText(rec *results.Record) string {
 	c := rec.Config
 	clients := fmt.Sprintf("%s × pipeline %d", human.Counted(c.Connections, "connection"), c.Pipeline)
-	if closed(rec) {
+	if closedLoop(rec) {
 		return "closed loop, " + clients
 	}
 	if rec.Replay != nil {
@@ -120,9 +120,9 @@ func loadText(rec *results.Record) string {
 	return fmt.Sprintf("%s arrivals at %s%s, %s", c.Arrival, at, from, clients)
 }
 
-// closed reports whether the load was a closed loop, in which clients wait for
+// closedLoop reports whether the load was a closed loop, in which clients wait for
 // answers.
-func closed(rec *results.Record) bool { return rec.Totals.AtSaturation }
+func closedLoop(rec *results.Record) bool { return rec.Totals.AtSaturation }
 
 func verdictSection(rec *results.Record) human.Section {
 	s := human.Section{ID: sectionVerdict, Notes: append(human.Say(answerText(rec)+"."), verdictLine(rec))}

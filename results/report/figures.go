@@ -66,7 +66,7 @@ func percentileFigure(id, title, description string, all []namedHistogram) *figu
 	}
 	f := &figure{
 		Lines: chart.Lines{ID: id, Title: title, Description: description,
-			X: chart.Axis{Label: "percentile", Ticks: nines()},
+			X: chart.Axis{Label: "percentile", Ticks: percentileTicks()},
 			Y: chart.Axis{Label: "latency", Log: true, Format: tickMicros}},
 		xText: func(x float64) string { return percentileText(100 * (1 - math.Pow(10, -x))) },
 		yText: human.Micros,
@@ -104,8 +104,8 @@ func percentileLine(n namedHistogram) chart.Line {
 	return line
 }
 
-// nines returns the ticks of a latency picture's x axis: 90 %, 99 % and so on.
-func nines() []chart.Tick {
+// percentileTicks returns the ticks of a latency picture's x axis: 90 %, 99 % and so on.
+func percentileTicks() []chart.Tick {
 	ticks := []chart.Tick{{At: 0, Label: "0 %"}, {At: math.Log10(2), Label: "50 %"}, {At: 1, Label: "90 %"}, {At: 2, Label: "99 %"}}
 	for i, label := 3, "99.9"; i < 10; i, label = i+1, label+"9" {
 		ticks = append(ticks, chart.Tick{At: float64(i), Label: label + " %"})
@@ -160,14 +160,14 @@ func tickSeconds(s float64) string { return strconv.FormatFloat(s, 'g', 6, 64) +
 
 // latencyFigure shows the latency of the whole run by percentile.
 func latencyFigure(rec *results.Record) *figure {
-	t, calm := rec.Totals, ""
+	t, undisturbed := rec.Totals, ""
 	if disturbed(rec) {
-		calm = rec.Undisturbed.ResponseHDR
+		undisturbed = rec.Undisturbed.ResponseHDR
 	}
 	return percentileFigure("latency", "Latency by percentile",
 		fmt.Sprintf("Response time and service time by percentile on a logarithmic scale: response p50 %s, p99 %s, p99.9 %s, longest %s.",
 			latencyText(t.Response, t.Response.P50), latencyText(t.Response, t.Response.P99), latencyText(t.Response, t.Response.P999), latencyText(t.Response, t.Response.Max)),
-		[]namedHistogram{named("response", t.ResponseHDR), named("service", t.ServiceHDR), named("redirected", t.RedirectedHDR), named("undisturbed", calm)})
+		[]namedHistogram{named("response", t.ResponseHDR), named("service", t.ServiceHDR), named("redirected", t.RedirectedHDR), named("undisturbed", undisturbed)})
 }
 
 func phasesFigure(rec *results.Record) *figure {

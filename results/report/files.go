@@ -44,7 +44,7 @@ func Files(rec *results.Record, path string) ([]File, error) {
 		files = append(files, File{name, out.Bytes()})
 	}
 	add(FileHTML, func(w io.Writer) error { return HTML(w, []*results.Record{rec}, []string{path}) })
-	doc := build(rec, Options{Path: path})
+	doc := runDocument(rec, Options{Path: path})
 	addPicture := func(section, id, title, svg string) {
 		files = append(files, File{id + ".svg", []byte(svg)})
 		if s := lists.Find(doc.Sections, func(s *human.Section) bool { return s.ID == section }); s != nil {
@@ -55,7 +55,7 @@ func Files(rec *results.Record, path string) ([]File, error) {
 		for _, f := range sectionFigures(rec, section) {
 			addPicture(section, f.ID, f.Title, chart.File(f.Lines, wideChart))
 		}
-		for _, p := range sectionPlates(rec, section, "") {
+		for _, p := range sectionStaticFigures(rec, section, "") {
 			addPicture(section, p.id, p.title, chart.PictureFile(p.picture, wideChart))
 		}
 	}

@@ -17,8 +17,6 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write the golden files anew")
 
-func point[T any](v T) *T { return &v }
-
 // spread returns an invented distribution of n times with the given median.
 func spread(n int64, p50 float64) results.Latency {
 	return results.Latency{Count: n, Min: p50 / 3, Mean: p50 * 1.13, P50: p50, P90: p50 * 2.1, P95: p50 * 2.6,
@@ -43,14 +41,14 @@ func full() *results.Record {
 		Totals: results.Totals{
 			Requests: 200_104, Succeeded: 200_104, Hits: 180_000, Misses: 12, Seconds: 10.002, OpsPerSec: 20_006.39,
 			Response: spread(200_104, 188.9), Service: spread(200_104, 131.1),
-			Redirects: &results.Redirects{Moved: 131, Ask: 412, Requests: 520}, Redirected: point(spread(520, 402)),
+			Redirects: &results.Redirects{Moved: 131, Ask: 412, Requests: 520}, Redirected: new(spread(520, 402)),
 		},
 		Client: results.Client{CPUSeconds: 3.217, WorkerCPUSeconds: []float64{3.1}, RequestsPerCPUSecond: 62_202, BusyShare: []float64{0.318}, RSSBytes: 48_300_000, GCPauseMaxUS: 87, GCCycles: 2},
 		Pacing: &results.Pacing{OfferedPerSec: 20_037, Offered: 200_104, Sent: 200_104, Error: spread(200_104, 8.9), Wait: spread(200_104, 1.2)},
 		Nodes: []results.Node{
-			{Addr: "127.0.0.1:7001", Slots: 5361, SlotsStart: 5461, Keys: 32_001, KeysStart: 33_402, Ops: 66_021, OpsShare: 0.33, CPUSeconds: point(2.31), RSSBytes: point(int64(61_200_000)), Response: spread(66_021, 188), Service: spread(66_021, 130)},
-			{Addr: "127.0.0.1:7002", Slots: 5562, SlotsStart: 5462, Keys: 34_602, KeysStart: 33_201, Ops: 68_775, OpsShare: 0.3437, CPUSeconds: point(2.4), RSSBytes: point(int64(61_900_000)), Response: spread(68_775, 190), Service: spread(68_775, 132)},
-			{Addr: "127.0.0.1:7003", Slots: 5461, SlotsStart: 5461, Keys: 33_397, KeysStart: 33_397, Ops: 65_308, OpsShare: 0.3264, CPUSeconds: point(2.28), RSSBytes: point(int64(60_800_000)), Response: spread(65_308, 189), Service: spread(65_308, 131)},
+			{Addr: "127.0.0.1:7001", Slots: 5361, SlotsStart: 5461, Keys: 32_001, KeysStart: 33_402, Ops: 66_021, OpsShare: 0.33, CPUSeconds: new(2.31), RSSBytes: new(int64(61_200_000)), Response: spread(66_021, 188), Service: spread(66_021, 130)},
+			{Addr: "127.0.0.1:7002", Slots: 5562, SlotsStart: 5462, Keys: 34_602, KeysStart: 33_201, Ops: 68_775, OpsShare: 0.3437, CPUSeconds: new(2.4), RSSBytes: new(int64(61_900_000)), Response: spread(68_775, 190), Service: spread(68_775, 132)},
+			{Addr: "127.0.0.1:7003", Slots: 5461, SlotsStart: 5461, Keys: 33_397, KeysStart: 33_397, Ops: 65_308, OpsShare: 0.3264, CPUSeconds: new(2.28), RSSBytes: new(int64(60_800_000)), Response: spread(65_308, 189), Service: spread(65_308, 131)},
 		},
 		Integrity: &results.Integrity{Slots: 100, Keys: 1401, Stamped: 1401},
 		Checks: []results.Check{
@@ -77,11 +75,11 @@ func full() *results.Record {
 	}
 	rec.Migrations = []results.Migration{{
 		Phases:       []results.MigrationPhase{{Name: "snapshot", AtMillis: 0.4, Millis: 301, LongestMillis: 12.5}, {Name: "takeover", AtMillis: 3.1, Millis: 28, LongestMillis: 1.2}},
-		ServedMillis: point(1.7), CPUSeconds: point(0.42),
+		ServedMillis: new(1.7), CPUSeconds: new(0.42),
 		Slots: 100, Asked: 100, From: "127.0.0.1:7001", To: "127.0.0.1:7002", Strategy: "key by key", Batch: 100, Keys: 1401, Bytes: 312_400,
 		AtSeconds: 5.0003, Seconds: 0.4213, SlotMillis: &results.Spread{Min: 2.04, Median: 3.1, Max: 12.2}, MBPerSec: 0.7415,
-		PauseMillis: point(3.12), PauseResolution: 1, PauseBefore: point(1.2), ProbedSlots: 10, ProbeRequests: 8000,
-		P99BeforeUS: point(790.5), P99AfterUS: point(811.4), SamplesBefore: 100_000, SamplesDuring: 912, SamplesAfter: 99_192,
+		PauseMillis: new(3.12), PauseResolution: 1, PauseBefore: new(1.2), ProbedSlots: 10, ProbeRequests: 8000,
+		P99BeforeUS: new(790.5), P99AfterUS: new(811.4), SamplesBefore: 100_000, SamplesDuring: 912, SamplesAfter: 99_192,
 		Redirects: &results.Redirects{Moved: 131, Ask: 412, Requests: 520},
 	}}
 	return rec
@@ -104,15 +102,15 @@ func outage() *results.Record {
 	rec.Verdict = results.Verdict{Status: results.Errors, Reasons: []string{"4244 of 8669 requests failed while 127.0.0.1:7001 was away, from 2.36 s on, which no event asked for"}}
 	rec.Events = []results.Event{{
 		AtSeconds: 2.3595, Seconds: 3.8418, Name: "node away", Detail: "its process ended by itself", Kind: "outage", Target: "127.0.0.1:7001", Outcome: results.EventDone,
-		Before:      &results.Window{Seconds: 2.363, Requests: 4697, OpsPerSec: 1987.5, Samples: 4697, P99US: point(3868.0)},
-		During:      &results.Window{AtSeconds: 2.363, Seconds: 4.37, Requests: 8669, Errors: 4244, OpsPerSec: 1012.2, Samples: 7224, P99US: point(925368.0)},
-		After:       &results.Window{AtSeconds: 6.735, Seconds: 3.265, Requests: 6530, OpsPerSec: 2018.6, Samples: 6530, P99US: point(3568.0)},
-		FirstFailed: point(2.3595), LastFailed: point(6.1996), Unavailable: point(3.8418), Successor: "127.0.0.1:7006",
+		Before:      &results.Window{Seconds: 2.363, Requests: 4697, OpsPerSec: 1987.5, Samples: 4697, P99US: new(3868.0)},
+		During:      &results.Window{AtSeconds: 2.363, Seconds: 4.37, Requests: 8669, Errors: 4244, OpsPerSec: 1012.2, Samples: 7224, P99US: new(925368.0)},
+		After:       &results.Window{AtSeconds: 6.735, Seconds: 3.265, Requests: 6530, OpsPerSec: 2018.6, Samples: 6530, P99US: new(3568.0)},
+		FirstFailed: new(2.3595), LastFailed: new(6.1996), Unavailable: new(3.8418), Successor: "127.0.0.1:7006",
 		Outage: &results.Outage{
 			ClusterUnavailable: 1.1237, Resolution: 0.0017, Requests: 4244, Unanswered: 2799,
 			ErrorKinds: map[string]int64{"CLUSTERDOWN": 1445, "conn-refused": 2795, "unknown": 4},
-			Suspected:  point(4.8808), Agreed: point(5.0958), Election: point(6.1326), Promoted: point(6.1839), Served: point(6.2013), StagesBy: 0.0125,
-			Returned: point(9.7989), ReturnedAs: results.ReturnedReplica, LostWrites: point(int64(2)),
+			Suspected:  new(4.8808), Agreed: new(5.0958), Election: new(6.1326), Promoted: new(6.1839), Served: new(6.2013), StagesBy: 0.0125,
+			Returned: new(9.7989), ReturnedAs: results.ReturnedReplica, LostWrites: new(int64(2)),
 		},
 	}}
 	return rec
@@ -128,7 +126,7 @@ func interrupted() *results.Record {
 	rec.Totals.ErrorKinds = map[string]int64{"timeout": 1200, "CLUSTERDOWN": 21, "unknown": 5, "ERR": 4, "OOM": 1, "A": 1, "B": 1, "C": 1}
 	m := &rec.Migrations[0]
 	m.Slots, m.Lost, m.Error = 61, 2, "slot 5400: MIGRATE to 127.0.0.1:7002: i/o timeout"
-	m.P99BeforeUS, m.SamplesBefore, m.PauseMillis = nil, 12, point(0.8)
+	m.P99BeforeUS, m.SamplesBefore, m.PauseMillis = nil, 12, new(0.8)
 	rec.Migrations = append(rec.Migrations, *m, *m, *m)
 	rec.Integrity.Examples = []string{"cart:{user:1}", "x\x1b[31mred\n"}
 	for i := range 20 {

@@ -45,14 +45,14 @@ const (
 
 // page holds the data of the template.
 type page struct {
-	Title  string
-	Light  template.CSS
-	Dark   template.CSS
-	Style  template.CSS
-	Script template.JS
-	Front  *front // first screen of a comparison; nil for other pages
-	Parts  []part // content about all runs together
-	Runs   []runPage
+	Title    string
+	Light    template.CSS
+	Dark     template.CSS
+	Style    template.CSS
+	Script   template.JS
+	Overview *overview // first screen of a comparison; nil for other pages
+	Parts    []part    // content about all runs together
+	Runs     []runPage
 }
 
 // runPage is a run's part of a page.
@@ -81,7 +81,7 @@ type part struct {
 	Figures   []drawn
 	Map       *mapPart
 	Bars      []barGroup
-	Stills    []still
+	Stills    []drawnStatic
 	Table     *pageTable
 	Lines     []human.Line
 }
@@ -123,7 +123,7 @@ func HTML(w io.Writer, records []*results.Record, paths []string) error {
 	}
 	if len(records) > 1 {
 		p.Title = fmt.Sprintf("%d runs beside each other", len(records))
-		p.Parts = []part{comparePart(records, names)}
+		p.Parts = []part{sideBySidePart(records, names)}
 	}
 	return writePage(w, p)
 }
@@ -169,7 +169,7 @@ func newRunPage(rec *results.Record, number int, name, where string) runPage {
 	for _, row := range figuresTable(rec).Rows {
 		r.Cards = append(r.Cards, card{human.Clean(row[0]), human.Clean(row[1]), human.Clean(row[2])})
 	}
-	for _, s := range build(rec, Options{}).Filled() {
+	for _, s := range runDocument(rec, Options{}).Filled() {
 		if s.ID == sectionVerdict || s.ID == sectionMeasured {
 			continue // the head of the page shows it
 		}
@@ -187,7 +187,7 @@ func newPart(rec *results.Record, run string, number int, s human.Section) part 
 	case sectionSkew:
 		p.Map = newMapPart(rec, run)
 	}
-	p.Stills = lists.Map(sectionPlates(rec, s.ID, run+"-"), (*plate).draw)
+	p.Stills = lists.Map(sectionStaticFigures(rec, s.ID, run+"-"), (*staticFigure).draw)
 	p.Figures = lists.Map(sectionFigures(rec, s.ID), func(f *figure) drawn { return draw(f, run) })
 	return p
 }

@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -24,10 +25,9 @@ import (
 	"slotbench/results/compare"
 )
 
-// measured returns a record with all the figures that a recorder adds:
-// histograms, intervals and slots.
-func measured() *results.Record {
-	rec := full()
+// recorded returns the result of a recorder after an invented load. All tests
+// share the result and must not change it.
+var recorded = sync.OnceValue(func() results.Result {
 	r := results.NewRecorder(results.RecorderOptions{Ops: []string{"GET", "SET"}, Nodes: 3, Interval: 100e6})
 	random := rand.New(rand.NewPCG(1, 2))
 	const requests, every = 30_000, 100_000
@@ -38,9 +38,15 @@ func measured() *results.Record {
 			Outcome: request.Outcome{Ready: due + 5000, Written: due + 9000, Done: due + int64(150e3*math.Exp(random.NormFloat64()/2)), Node: int16(s) / 5462, BytesIn: 20},
 		})
 	}
-	got := r.Result(request.Tally{End: requests * every}, 1e9/every)
+	return r.Result(request.Tally{End: requests * every}, 1e9/every)
+})
+
+// measured returns a record with all the figures that a recorder adds:
+// histograms, intervals and slots.
+func measured() *results.Record {
+	rec, got := full(), recorded()
 	redirects := rec.Totals.Redirects
-	rec.Totals, rec.Operations, rec.Intervals, rec.BySlot = got.Totals, got.Operations, got.Intervals, got.BySlot
+	rec.Totals, rec.Operations, rec.Intervals, rec.BySlot = got.Totals, slices.Clone(got.Operations), got.Intervals, got.BySlot
 	rec.Totals.Redirects = redirects
 	rec.Skew.Slots, rec.Skew.SlotsUsed, rec.Skew.HottestSlot = got.Slots, got.SlotsUsed, got.HottestSlots
 	for i := range rec.Nodes {
@@ -199,7 +205,7 @@ func TestExchangeFormats(t *testing.T) {
 			break
 		}
 		all += h.TotalCount()
-		if want := int64(math.Round(rec.Intervals[i].AtSeconds * 1e3)); h.StartTimeMs()-begun(rec).UnixMilli()/1000*1000 != want && h.StartTimeMs() != want {
+		if want := int64(math.Round(rec.Intervals[i].AtSeconds * 1e3)); h.StartTimeMs()-measurementStart(rec).UnixMilli()/1000*1000 != want && h.StartTimeMs() != want {
 			t.Errorf("interval %d begins at %d ms, want %d", i, h.StartTimeMs(), want)
 		}
 	}

@@ -133,7 +133,7 @@ func nodeBars(rec *results.Record) []barGroup {
 	add("operations", func(n results.Node) (float64, string) {
 		return float64(n.Ops), human.Count(n.Ops) + " (" + human.Percent(n.OpsShare) + ")"
 	})
-	add("keys", func(n results.Node) (float64, string) { return float64(max(0, n.Keys)), known(n.Keys) })
+	add("keys", func(n results.Node) (float64, string) { return float64(max(0, n.Keys)), countOrNone(n.Keys) })
 	add("slots", func(n results.Node) (float64, string) { return float64(n.Slots), human.Count(n.Slots) })
 	add("response p99", func(n results.Node) (float64, string) {
 		return n.Response.P99, latencyText(n.Response, n.Response.P99)

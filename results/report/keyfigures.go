@@ -22,7 +22,7 @@ func figuresTable(rec *results.Record) *human.Table {
 	}
 	t.Add(throughputRow(rec)...)
 	t.Add("p99 latency", latencyText(rec.Totals.Response, rec.Totals.Response.P99), latencySentence(rec))
-	if missed(rec) {
+	if hasMisses(rec) {
 		t.Add("hit ratio", human.Percent(*rec.Totals.HitRatio), hitsSentence(rec))
 	}
 	if len(rec.Migrations) > 0 {
@@ -69,7 +69,7 @@ func outageFigures(e *results.Event) *human.Table {
 func capacitySentence(rec *results.Record) string {
 	text := fmt.Sprintf("%s, each waiting for its answer", human.Counted(rec.Config.Connections, "client"))
 	switch {
-	case rec.Probe.BusyShare > busyClient:
+	case rec.Probe.BusyShare > maxClientBusyShare:
 		text += "; loadgen itself was busy, so the target may take more"
 	case rec.Environment.SharedHost:
 		text += "; loadgen shares the servers' CPUs"
@@ -85,9 +85,9 @@ func unmovedText(rec *results.Record, slots int) string {
 	return fmt.Sprintf("%s were to move; none did", human.Counted(slots, "slot"))
 }
 
-// keptUp is the smallest share of the offered requests that must succeed. If
+// minSucceededShare is the smallest share of the offered requests that must succeed. If
 // fewer succeed, the report says that the rate was too high.
-const keptUp = 0.95
+const minSucceededShare = 0.95
 
 // throughputRow returns a row with the offered rate. For a closed loop, which
 // has none, it returns the reached rate.
@@ -99,7 +99,7 @@ func throughputRow(rec *results.Record) []string {
 		return []string{"throughput", human.None, fmt.Sprintf("none to quote: %s; %s", rec.Verdict.NoClaim, errorsText(t))}
 	case t.Requests == 0:
 		return []string{"throughput", reached, "no request ended in the measurement"}
-	case closed(rec):
+	case closedLoop(rec):
 		return []string{"throughput", reached, fmt.Sprintf("the most that %s could get; %s", human.Counted(rec.Config.Connections, "client"), errorsText(t))}
 	case p == nil || p.Offered == 0:
 		return []string{"throughput", reached, errorsText(t)}
@@ -112,7 +112,7 @@ func throughputRow(rec *results.Record) []string {
 	switch {
 	case share >= 1:
 		row[2] += "all requests succeeded"
-	case share < keptUp && rec.Verdict.Status != results.Valid: // with such a share, a run is valid only if an event was expected to cause errors
+	case share < minSucceededShare && rec.Verdict.Status != results.Valid: // with such a share, a run is valid only if an event was expected to cause errors
 		row[2] += fmt.Sprintf("too much: only %s succeeded, %s; %s", human.Percent(share), reached, errorsText(t))
 	default:
 		row[2] += fmt.Sprintf("%s of the requests succeeded; %s", human.Percent(share), errorsText(t))
@@ -129,8 +129,8 @@ func latencySentence(rec *results.Record) string {
 	switch {
 	case response.Count == 0:
 		return "no request was answered"
-	case closed(rec):
-		return "at saturation, where clients queue: for the latency under a normal load, set " + paceFlag(rec)
+	case closedLoop(rec):
+		return "at saturation, where clients queue: for the latency under a normal load, set " + rateFlag(rec)
 	case disturbed(rec):
 		return undisturbedSentence(rec)
 	case p != nil && p.Error.P99 > results.LagLimitMicros(response.P99):
@@ -194,7 +194,7 @@ func skewSentence(rec *results.Record) string {
 	default: // loadgen wrote the keys
 		text += ", since the workload prefers some keys"
 	}
-	return text + "; " + evenText(s)
+	return text + "; " + evenSpreadText(s)
 }
 
 // answerText returns the result of a run in one sentence: the cost of an outage,
@@ -213,7 +213,7 @@ func answerText(rec *results.Record) string {
 		return "Nothing was measured on " + name
 	case rec.Verdict.NoClaim != "":
 		return fmt.Sprintf("No figure of %s can be quoted: %s", name, rec.Verdict.NoClaim)
-	case closed(rec):
+	case closedLoop(rec):
 		return fmt.Sprintf("%s takes %s a second from %s; p99 is then %s", name, capacityText(t.OpsPerSec, busiest(rec.Client.BusyShare)),
 			human.Counted(rec.Config.Connections, "client"), p99)
 	case rec.Probe != nil && len(rec.Phases) > 0:
@@ -228,16 +228,16 @@ func answerText(rec *results.Record) string {
 // rateNumber returns a rate without its unit.
 func rateNumber(rate float64) string { return strings.TrimSuffix(human.Rate(rate), "/s") }
 
-// busyClient is the largest busy share of the load generator's threads at which
+// maxClientBusyShare is the largest busy share of the load generator's threads at which
 // the measured rate counts as the target's limit. A busier load generator may
 // have been the limit itself.
-const busyClient = 0.9
+const maxClientBusyShare = 0.9
 
 // capacityText returns a sentence on the largest rate of a closed loop. The
 // rate is only a lower bound if the load generator had no CPU time left.
 func capacityText(rate, busy float64) string {
 	word := "about"
-	if busy > busyClient {
+	if busy > maxClientBusyShare {
 		word = "at least"
 	}
 	return fmt.Sprintf("%s %s requests", word, human.Significant(rate, 2))
@@ -277,14 +277,14 @@ func orZero[T any](x *T) (value T) {
 	return value
 }
 
-// outageActs holds the words for taking a node away, by kind of event.
-var outageActs = map[string]string{
+// outageVerbs holds the words for taking a node away, by kind of event.
+var outageVerbs = map[string]string{
 	"failover": "Failing over", "kill": "Killing", "stop": "Stopping", "partition": "Cutting off",
 }
 
 // outageAnswer returns a sentence on the effects of a node's absence.
 func outageAnswer(e *results.Event) string {
-	act := cmp.Or(outageActs[e.Kind], "Losing") + " " + cmp.Or(e.Target, "a node")
+	act := cmp.Or(outageVerbs[e.Kind], "Losing") + " " + cmp.Or(e.Target, "a node")
 	var costs []string
 	if e.Unavailable != nil {
 		costs = append(costs, human.Seconds(*e.Unavailable)+" without its slots")

@@ -26,10 +26,10 @@ func TestAnswer(t *testing.T) {
 			"No figure of slotbench reference 0.1 (3 nodes) can be quoted: half of it failed"},
 		{outage(), "Losing 127.0.0.1:7001 cost 3.84 s without its slots, 4,244 failed requests and an acknowledged write of 2 keys"},
 		{change(outage, func(r *results.Record) {
-			r.Events[0].Kind, r.Events[0].Unavailable, r.Events[0].Outage = "failover", nil, &results.Outage{LostWrites: point(int64(0))}
+			r.Events[0].Kind, r.Events[0].Unavailable, r.Events[0].Outage = "failover", nil, &results.Outage{LostWrites: new(int64(0))}
 		}), "Failing over 127.0.0.1:7001 cost clients nothing: no request failed or waited long"},
 		{change(outage, func(r *results.Record) {
-			r.Events[0].Kind, r.Events[0].Outage.SplitWrites = "partition", point(int64(31))
+			r.Events[0].Kind, r.Events[0].Outage.SplitWrites = "partition", new(int64(31))
 		}), "Cutting off 127.0.0.1:7001 cost 3.84 s without its slots, 4,244 failed requests and 31 acknowledged writes"},
 	} {
 		if got := answerText(test.rec); got != test.want {

@@ -28,7 +28,7 @@ func latencySection(rec *results.Record) human.Section {
 		add("redirected", *r)
 	}
 	title := "Latency (response: from when a request was due)"
-	if closed(rec) {
+	if closedLoop(rec) {
 		title = "Latency at saturation (response: from when a client was free)"
 	}
 	return human.Section{ID: sectionLatency, Title: title, Table: t}
@@ -48,7 +48,7 @@ func operationsSection(rec *results.Record) human.Section {
 // maxPhases is the largest number of phases in the table.
 const maxPhases = 24
 
-// phasesSection has a line for each phase of the measurement.
+// phasesSection returns a table with a row for each phase of the measurement.
 func phasesSection(rec *results.Record) human.Section {
 	all := rec.Phases
 	if len(all) == 0 || rec.Replay != nil { // a replay is a single phase with its own section

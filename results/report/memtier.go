@@ -90,7 +90,7 @@ func memtierName(op string) string {
 }
 
 func memtierRuntime(rec *results.Record) map[string]any {
-	begin := begun(rec).UnixMilli()
+	begin := measurementStart(rec).UnixMilli()
 	total := int64(math.Round(rec.Totals.Seconds * 1e3))
 	return map[string]any{
 		"Start time": begin, "Finish time": begin + total, "Total duration": total, "Time unit": "MILLISECONDS",
@@ -98,18 +98,18 @@ func memtierRuntime(rec *results.Record) map[string]any {
 	}
 }
 
-// begun returns the time at which the measurement began. Old records lack it;
-// for them, begun returns the start of the run.
-func begun(rec *results.Record) time.Time {
+// measurementStart returns the time at which the measurement began. Old records lack it;
+// for them, measurementStart returns the start of the run.
+func measurementStart(rec *results.Record) time.Time {
 	if rec.Measured.IsZero() {
 		return rec.Started
 	}
 	return rec.Measured
 }
 
-// finite3 returns x rounded to three decimals, or 0 if x is not a finite
+// threeDecimals returns x rounded to three decimals, or 0 if x is not a finite
 // number.
-func finite3(x float64) float64 {
+func threeDecimals(x float64) float64 {
 	if math.IsNaN(x) || math.IsInf(x, 0) {
 		return 0
 	}
@@ -119,10 +119,10 @@ func finite3(x float64) float64 {
 // memtierBlock returns the fields that "Totals" and all operations have in
 // common.
 func memtierBlock(count int64, perSec float64, l results.Latency, hdr string) memtierStats {
-	s := memtierStats{Count: count, OpsPerSec: finite3(perSec), TimeSerie: timeSerie{}, Percentiles: map[string]any{}}
+	s := memtierStats{Count: count, OpsPerSec: threeDecimals(perSec), TimeSerie: timeSerie{}, Percentiles: map[string]any{}}
 	if l.Count > 0 {
-		s.Average = finite3(l.Mean / 1e3)
-		s.Latency, s.Min, s.Max = s.Average, finite3(l.Min/1e3), finite3(l.Max/1e3)
+		s.Average = threeDecimals(l.Mean / 1e3)
+		s.Latency, s.Min, s.Max = s.Average, threeDecimals(l.Min/1e3), threeDecimals(l.Max/1e3)
 		s.Accumulated = int64(l.Mean * float64(l.Count) / 1e3)
 	}
 	h := histogram(hdr)
@@ -143,7 +143,7 @@ func quantileMillis(h *hdrhistogram.Histogram, percent float64) float64 {
 	if h == nil {
 		return 0
 	}
-	return finite3(float64(h.ValueAtPercentile(percent)) / 1e6)
+	return threeDecimals(float64(h.ValueAtPercentile(percent)) / 1e6)
 }
 
 // microsHistogram returns the histogram in microseconds, which is the unit of
@@ -173,9 +173,9 @@ func memtierOperation(rec *results.Record, op results.Operation) memtierStats {
 		}
 	}
 	if seconds := rec.Totals.Seconds; seconds > 0 {
-		s.MissesPerSec = finite3(float64(op.Misses) / seconds)
+		s.MissesPerSec = threeDecimals(float64(op.Misses) / seconds)
 		if op.Name == "GET" { // for other commands the record does not show whether they read
-			s.HitsPerSec = finite3(float64(s.Count-op.Misses) / seconds)
+			s.HitsPerSec = threeDecimals(float64(s.Count-op.Misses) / seconds)
 		}
 	}
 	return s
@@ -185,7 +185,7 @@ func memtierTotals(rec *results.Record) memtierStats {
 	t := rec.Totals
 	s := memtierBlock(t.Succeeded, t.OpsPerSec, t.Response, t.ResponseHDR)
 	if t.Seconds > 0 {
-		perSecond := func(n int64) float64 { return finite3(float64(n) / t.Seconds) }
+		perSecond := func(n int64) float64 { return threeDecimals(float64(n) / t.Seconds) }
 		s.HitsPerSec, s.MissesPerSec = perSecond(t.Hits), perSecond(t.Misses)
 		s.ConnectionErrors = t.Unknown // old records do not count connections
 		if rec.Client.Dropped != nil {
@@ -195,8 +195,8 @@ func memtierTotals(rec *results.Record) memtierStats {
 		if t.Redirects != nil {
 			s.MovedPerSec, s.AskPerSec = new(perSecond(t.Redirects.Moved)), new(perSecond(t.Redirects.Ask))
 		}
-		s.KBIn, s.KBOut = finite3(float64(t.BytesIn)/memtierKB/t.Seconds), finite3(float64(t.BytesOut)/memtierKB/t.Seconds)
-		s.KBPerSec = finite3(s.KBIn + s.KBOut)
+		s.KBIn, s.KBOut = threeDecimals(float64(t.BytesIn)/memtierKB/t.Seconds), threeDecimals(float64(t.BytesOut)/memtierKB/t.Seconds)
+		s.KBPerSec = threeDecimals(s.KBIn + s.KBOut)
 		s.KBBoth = s.KBPerSec
 	}
 	for _, interval := range rec.Intervals {
@@ -217,9 +217,9 @@ func (s memtierSecond) MarshalJSON() ([]byte, error) {
 	all := map[string]any{"Bytes RX": s.BytesIn, "Bytes TX": s.BytesOut, "Count": s.Count}
 	if h := s.histogram; h != nil && s.Count > 0 {
 		mean := h.Mean() / 1e6
-		all["Average Latency"] = finite3(mean)
+		all["Average Latency"] = threeDecimals(mean)
 		all["Accumulated Latency"] = int64(math.Round(mean * float64(s.Count)))
-		all["Min Latency"], all["Max Latency"] = finite3(float64(h.Min())/1e6), finite3(float64(h.Max())/1e6)
+		all["Min Latency"], all["Max Latency"] = threeDecimals(float64(h.Min())/1e6), threeDecimals(float64(h.Max())/1e6)
 		for _, p := range memtierPercentiles {
 			all[memtierPercentile(p)] = quantileMillis(h, p)
 		}

@@ -23,7 +23,7 @@ func nodesSection(rec *results.Record) human.Section {
 		all = all[:maxNodes]
 	}
 	for _, n := range all {
-		t.Add(n.Addr, changed(int64(n.SlotsStart), int64(n.Slots)), changed(n.KeysStart, n.Keys),
+		t.Add(n.Addr, startToEnd(int64(n.SlotsStart), int64(n.Slots)), startToEnd(n.KeysStart, n.Keys),
 			human.Count(n.Ops), human.Percent(n.OpsShare), human.Optional(n.CPUSeconds, human.Seconds), human.Optional(n.RSSBytes, human.Bytes),
 			latencyText(n.Response, n.Response.P50), latencyText(n.Response, n.Response.P99),
 			latencyText(n.Service, n.Service.P50), latencyText(n.Service, n.Service.P99))
@@ -39,12 +39,12 @@ func nodesSection(rec *results.Record) human.Section {
 	return s
 }
 
-// changed returns a number at the end of the run. If it was different at the
-// start, changed returns both. A negative number is unknown, for example
+// startToEnd returns a number at the end of the run. If it was different at the
+// start, startToEnd returns both. A negative number is unknown, for example
 // because the node is gone.
-func changed(start, end int64) string { return human.Then(known(start), known(end)) }
+func startToEnd(start, end int64) string { return human.Then(countOrNone(start), countOrNone(end)) }
 
-func known(n int64) string {
+func countOrNone(n int64) string {
 	if n < 0 {
 		return human.None
 	}
@@ -60,7 +60,7 @@ func skewSection(rec *results.Record) human.Section {
 		skew results.NodeSkew
 	}{{"nodes by operations", k.Ops}, {"nodes by keys", k.Keys}} {
 		if s := by.skew; s.Nodes > 1 && s.Total > 0 {
-			t.Add(by.name, fmt.Sprintf("busiest / mean %s; %s; %s in all", overMean(s), evenText(s), human.Count(s.Total)))
+			t.Add(by.name, fmt.Sprintf("busiest / mean %s; %s; %s in all", overMean(s), evenSpreadText(s), human.Count(s.Total)))
 		}
 	}
 	if k.SlotsUsed > 0 {
@@ -93,7 +93,7 @@ func skewSection(rec *results.Record) human.Section {
 		}
 		t.Add("counts by slot", agreement)
 	}
-	if text := readingText(k); text != "" {
+	if text := skewText(k); text != "" {
 		t.Add("reading", text)
 	}
 	return human.Section{ID: sectionSkew, Title: "Skew", Table: t}
@@ -117,14 +117,14 @@ func hottestTags(all []results.HotTag) string {
 	}), ", ")
 }
 
-// farOver is the smallest factor at which a load is called "far" more uneven
+// farUnevenFactor is the smallest factor at which a load is called "far" more uneven
 // than chance. It is the ratio of two distances from the mean load: that of the
 // busiest node, and the largest that chance explains.
-const farOver = 3
+const farUnevenFactor = 3
 
-// lopsided is the largest ratio of the busiest node's load to the mean that is
+// maxEvenRatio is the largest ratio of the busiest node's load to the mean that is
 // called even. A higher ratio is called uneven, even if chance explains it.
-const lopsided = 1.25
+const maxEvenRatio = 1.25
 
 // uneven reports whether the busiest node has a larger load than chance
 // explains.
@@ -145,28 +145,28 @@ func overMean(s results.NodeSkew) string {
 // random.
 func unevenness(s results.NodeSkew) string {
 	switch {
-	case uneven(s) && s.MaxOverMean-1 > farOver*(s.BandHigh-1):
+	case uneven(s) && s.MaxOverMean-1 > farUnevenFactor*(s.BandHigh-1):
 		return "far more uneven than chance"
 	case uneven(s):
 		return "more uneven than chance"
 	}
-	if s.MaxOverMean > lopsided {
+	if s.MaxOverMean > maxEvenRatio {
 		return "uneven, but no more than chance makes it with so few keys"
 	}
 	return "good: as even as chance allows"
 }
 
-// evenText returns a text on how far the busiest node's load is above the mean
+// evenSpreadText returns a text on how far the busiest node's load is above the mean
 // if keys are placed at random.
-func evenText(s results.NodeSkew) string {
+func evenSpreadText(s results.NodeSkew) string {
 	if s.BandHigh == 0 {
 		return "the ratio of an even spread is not known"
 	}
 	return fmt.Sprintf("an even spread gives %s–%s", human.Ratio(s.BandLow), human.Ratio(s.BandHigh))
 }
 
-// readingText describes the skew in a sentence.
-func readingText(k results.Skew) string {
+// skewText describes the skew in a sentence.
+func skewText(k results.Skew) string {
 	if k.Ops.Nodes > 1 && k.Ops.BandHigh > 0 {
 		return "operations by node: " + unevenness(k.Ops)
 	}

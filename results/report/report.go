@@ -117,12 +117,14 @@ func writeJSON(w io.Writer, what string, value any) error {
 
 // Table writes the report for a terminal.
 func Table(w io.Writer, rec *results.Record, o Options) error {
-	return build(rec, o).Terminal(w, o.style())
+	return runDocument(rec, o).Terminal(w, o.style())
 }
 
 // Markdown writes the report for GitHub. Its pictures are separate files: see
 // Files.
-func Markdown(w io.Writer, rec *results.Record, o Options) error { return build(rec, o).Markdown(w) }
+func Markdown(w io.Writer, rec *results.Record, o Options) error {
+	return runDocument(rec, o).Markdown(w)
+}
 
 // JSON writes the content of run.json.
 func JSON(w io.Writer, rec *results.Record) error {

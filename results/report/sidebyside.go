@@ -10,16 +10,16 @@ import (
 	"slotbench/results"
 )
 
-// comparePart shows several records side by side. It gives ratios but draws no
+// sideBySidePart shows several records side by side. It gives ratios but draws no
 // conclusions, since single runs also differ by chance.
-func comparePart(records []*results.Record, names []string) part {
+func sideBySidePart(records []*results.Record, names []string) part {
 	var lines []namedHistogram
 	for i, rec := range records {
 		lines = append(lines, named(names[i], rec.Totals.ResponseHDR))
 	}
-	p := part{ID: "compare", Title: "Beside each other", Table: newPageTable("Runs beside each other", besideTable(records, names))}
+	p := part{ID: "compare", Title: "Beside each other", Table: newPageTable("Runs beside each other", sideBySideTable(records, names))}
 	p.Lines = human.Say("In brackets: the ratio to the first run. Single runs also differ by chance: loadgen compare --format html shows from several runs of each which differences count.")
-	if differ := besideDiffers(records); len(differ) > 0 {
+	if differ := differingSettings(records); len(differ) > 0 {
 		p.Lines = append(p.Lines, human.Item("These runs are not alike: they differ in "+strings.Join(differ, ", ")+".").As(human.Fair))
 	}
 	if f := percentileFigure("compare", "Response time by percentile", "Response time by percentile, a line for each run.", lines); f != nil {
@@ -28,8 +28,8 @@ func comparePart(records []*results.Record, names []string) part {
 	return p
 }
 
-// besideDiffers lists the settings that differ between the runs.
-func besideDiffers(records []*results.Record) []string {
+// differingSettings lists the settings that differ between the runs.
+func differingSettings(records []*results.Record) []string {
 	var names []string
 	for _, row := range []struct {
 		name string
@@ -53,8 +53,8 @@ func besideDiffers(records []*results.Record) []string {
 	return names
 }
 
-// besideTable has a row for each figure and a column for each run.
-func besideTable(records []*results.Record, names []string) *human.Table {
+// sideBySideTable returns a table with a row for each figure and a column for each run.
+func sideBySideTable(records []*results.Record, names []string) *human.Table {
 	t := human.NewTable(append([]string{""}, names...)...)
 	add := func(name string, value func(*results.Record) (float64, bool), format func(float64) string) {
 		row := []string{name}
@@ -78,7 +78,7 @@ func besideTable(records []*results.Record, names []string) *human.Table {
 	words("verdict", func(r *results.Record) string { return r.Verdict.Status })
 	words("target", func(r *results.Record) string { return strings.TrimSpace(r.Target.Product + " " + r.Target.Version) })
 	words("workload", func(r *results.Record) string { return r.Name })
-	add("offered", func(r *results.Record) (float64, bool) { return r.Config.RatePerSec, !closed(r) }, human.Rate)
+	add("offered", func(r *results.Record) (float64, bool) { return r.Config.RatePerSec, !closedLoop(r) }, human.Rate)
 	add("throughput", func(r *results.Record) (float64, bool) { return r.Totals.OpsPerSec, r.Totals.Requests > 0 }, human.Rate)
 	add("errors", func(r *results.Record) (float64, bool) { return float64(r.Totals.Errors), true }, func(v float64) string { return human.Count(int64(v)) })
 	for _, q := range []struct {

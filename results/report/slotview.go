@@ -208,7 +208,7 @@ func slotMapFile(rec *results.Record) (string, error) {
 	l := layers[0]
 	return chart.SlotMap{
 		Title:       "Operations by slot",
-		Description: strings.TrimSuffix(fmt.Sprintf("%d slots, row by row from slot 0. %s", len(l.Values), readingText(rec.Skew)), " "),
+		Description: strings.TrimSuffix(fmt.Sprintf("%d slots, row by row from slot 0. %s", len(l.Values), skewText(rec.Skew)), " "),
 		Values:      l.Values, Format: func(v float64) string { return l.text(v) + " operations" },
 	}.File()
 }

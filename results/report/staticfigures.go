@@ -14,38 +14,38 @@ import (
 	"slotbench/results/report/chart"
 )
 
-// plate is a picture that needs no interaction, with a table of the same
+// staticFigure is a picture that needs no interaction, with a table of the same
 // content.
-type plate struct {
+type staticFigure struct {
 	id, title string
 	picture   chart.Picture
 	table     *human.Table
 }
 
-// sectionPlates returns the plates for a section of a record's report. Their IDs
+// sectionStaticFigures returns the static figures for a section of a record's report. Their IDs
 // begin with prefix.
-func sectionPlates(rec *results.Record, section, prefix string) []*plate {
-	var all []*plate
+func sectionStaticFigures(rec *results.Record, section, prefix string) []*staticFigure {
+	var all []*staticFigure
 	switch section {
 	case sectionCertificate:
-		all = []*plate{spreadPlate(rec, prefix+"certificate")}
+		all = []*staticFigure{distributionsFigure(rec, prefix+"certificate")}
 	case sectionClient:
-		all = []*plate{meanPlate(rec, prefix+"mean"), floorPlate(rec, prefix+"calibration")}
+		all = []*staticFigure{meanPartsFigure(rec, prefix+"mean"), floorFigure(rec, prefix+"calibration")}
 	}
-	return slices.DeleteFunc(all, func(p *plate) bool { return p == nil })
+	return slices.DeleteFunc(all, func(p *staticFigure) bool { return p == nil })
 }
 
-// still is a plate that was drawn for the page's template. It has no table if
+// drawnStatic is a staticFigure that was drawn for the page's template. It has no table if
 // the section already has one.
-type still struct {
+type drawnStatic struct {
 	ID, Title    string
 	Wide, Narrow template.HTML
 	Table        *pageTable
 }
 
-// draw draws a plate for both screen widths.
-func (p plate) draw() still {
-	return still{
+// draw draws a staticFigure for both screen widths.
+func (p staticFigure) draw() drawnStatic {
+	return drawnStatic{
 		ID: p.id, Title: p.title, Table: newPageTable(p.title, p.table),
 		Wide: template.HTML(p.picture.Draw(wideChart)), Narrow: template.HTML(p.picture.Draw(narrowChart)),
 	}
@@ -73,23 +73,23 @@ func meanParts(rec *results.Record) []meanPart {
 	} else {
 		parts = []meanPart{{"before the write", max(0, t.Response.Mean-t.Service.Mean), 1}}
 	}
-	if c := rec.Calibration; c != nil && c.FloorServiceMeanUS != nil && !closed(rec) {
+	if c := rec.Calibration; c != nil && c.FloorServiceMeanUS != nil && !closedLoop(rec) {
 		own := min(*c.FloorServiceMeanUS, t.Service.Mean)
 		parts = append(parts, meanPart{"floor: client, kernel, loopback", own, 2}, meanPart{"server, network", t.Service.Mean - own, 0})
 	} else {
 		parts = append(parts, meanPart{"service: kernel, network, server", t.Service.Mean, 0})
 	}
 	sum := lists.SumOf(parts, func(p meanPart) float64 { return p.us })
-	if math.Abs(sum/t.Response.Mean-1) > addUpLimit {
+	if math.Abs(sum/t.Response.Mean-1) > maxSumError {
 		return nil
 	}
 	return parts
 }
 
-// addUpLimit is the largest accepted difference between the sum of the parts
+// maxSumError is the largest accepted difference between the sum of the parts
 // and the whole, as a share of the whole. There is a difference if requests
 // failed, because failed requests count only in some parts.
-const addUpLimit = 0.02
+const maxSumError = 0.02
 
 // meanPartsText returns the parts as one line of text.
 func meanPartsText(rec *results.Record) string {
@@ -100,7 +100,7 @@ func meanPartsText(rec *results.Record) string {
 	return fmt.Sprintf("%s = %s", human.Micros(rec.Totals.Response.Mean), strings.Join(parts, " + "))
 }
 
-func meanPlate(rec *results.Record, id string) *plate {
+func meanPartsFigure(rec *results.Record, id string) *staticFigure {
 	parts := meanParts(rec)
 	if parts == nil {
 		return nil
@@ -113,12 +113,12 @@ func meanPlate(rec *results.Record, id string) *plate {
 	}
 	picture := chart.Stack{ID: id, Title: "Where the mean response time goes", Description: "The mean response time and its parts: " + meanPartsText(rec) + ".",
 		Axis: "mean time", Format: tickMicros, Rows: []chart.StackRow{row}}
-	return &plate{id: id, title: picture.Title, table: t, picture: picture}
+	return &staticFigure{id: id, title: picture.Title, table: t, picture: picture}
 }
 
-// floorPlate compares the run with the load generator's own response time and
+// floorFigure compares the run with the load generator's own response time and
 // largest rate.
-func floorPlate(rec *results.Record, id string) *plate {
+func floorFigure(rec *results.Record, id string) *staticFigure {
 	c := rec.Calibration
 	if c == nil || len(c.Floors) < 2 || rec.Totals.OpsPerSec <= 0 || rec.Totals.Response.Count == 0 {
 		return nil
@@ -144,5 +144,5 @@ func floorPlate(rec *results.Record, id string) *plate {
 		Y:     chart.Axis{Label: "response time", Log: true, Format: tickMicros},
 		Bands: []chart.Band{{From: c.CeilingPerSec, To: c.CeilingPerSec, Label: "ceiling " + human.Rate(c.CeilingPerSec)}}}
 	picture := chart.Panels{ID: id, Title: "The run above the load generator's own floor", Description: text, Panels: []chart.Lines{panel}, Legend: lines}
-	return &plate{id: id, title: picture.Title, table: t, picture: picture}
+	return &staticFigure{id: id, title: picture.Title, table: t, picture: picture}
 }

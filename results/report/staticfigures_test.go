@@ -22,16 +22,16 @@ func certified() *results.Certificate {
 }
 
 func calibrated() *results.Calibration {
-	return &results.Calibration{CeilingPerSec: 90_000, FloorRate: 10_000, FloorP50US: 60, FloorP99US: 90, HarnessShare: point(0.2), Headroom: 9,
-		FloorServiceMeanUS: point(55.0), Floors: []results.CalibrationFloor{{RatePerSec: 1000, P50US: 50, P99US: 80}, {RatePerSec: 50_000, P50US: 70, P99US: 200}}}
+	return &results.Calibration{CeilingPerSec: 90_000, FloorRate: 10_000, FloorP50US: 60, FloorP99US: 90, HarnessShare: new(0.2), Headroom: 9,
+		FloorServiceMeanUS: new(55.0), Floors: []results.CalibrationFloor{{RatePerSec: 1000, P50US: 50, P99US: 80}, {RatePerSec: 50_000, P50US: 70, P99US: 200}}}
 }
 
-// TestCertificatePlates checks that the table shows the distance between the
+// TestDistributionsFigure checks that the table shows the distance between the
 // specified and the sent sizes. Distributions without a picture must be left
 // out.
-func TestCertificatePlates(t *testing.T) {
+func TestDistributionsFigure(t *testing.T) {
 	rec := measured()
-	p := spreadPlate(rec, "id")
+	p := distributionsFigure(rec, "id")
 	var rows []string
 	for _, row := range p.table.Rows {
 		rows = append(rows, strings.Join(row, "|"))
@@ -45,11 +45,11 @@ func TestCertificatePlates(t *testing.T) {
 		t.Errorf("table %q", rows)
 	}
 	rec.Certificate.Families[0].Ranks.Sent = nil // a damaged record
-	if p := spreadPlate(rec, "id"); len(p.table.Rows) != 2 {
+	if p := distributionsFigure(rec, "id"); len(p.table.Rows) != 2 {
 		t.Errorf("%d rows of a damaged certificate", len(p.table.Rows))
 	}
 	rec.Certificate = nil
-	if spreadPlate(rec, "id") != nil {
+	if distributionsFigure(rec, "id") != nil {
 		t.Error("a record without a certificate has a picture of one")
 	}
 }

@@ -39,7 +39,7 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 			{Title: "Outages and failed events", Notes: briefEvents(rec)},
 			{Title: "Warnings", Notes: briefWarnings(rec)},
 			{Title: "Next", Notes: nextSteps(rec, o)},
-			{Notes: whereLines(o)},
+			{Notes: pathLines(o)},
 		},
 	}
 	return doc.Terminal(w, o.style())
@@ -152,23 +152,23 @@ func verdictAdvice(rec *results.Record) string {
 	return map[string]string{
 		results.Errors:       "find the cause of the errors: the report has them by kind and operation",
 		results.Unsteady:     "run again with a longer --warmup or --duration",
-		results.ClientBound:  "run again with a free CPU for the load generator, or with a lower " + paceFlag(rec),
-		results.ShortOffered: "run again with a lower " + paceFlag(rec) + "; loadgen capacity finds the highest rate that the target takes",
+		results.ClientBound:  "run again with a free CPU for the load generator, or with a lower " + rateFlag(rec),
+		results.ShortOffered: "run again with a lower " + rateFlag(rec) + "; loadgen capacity finds the highest rate that the target takes",
 		results.Valid:        "single runs differ by chance: repeat with --runs 10 before you compare",
 	}[status]
 }
 
-// paceFlag returns the command-line flag that sets the rate or intensity of the
+// rateFlag returns the command-line flag that sets the rate or intensity of the
 // load.
-func paceFlag(rec *results.Record) string {
+func rateFlag(rec *results.Record) string {
 	if rec.Replay != nil {
 		return "--speed"
 	}
 	return "--rate"
 }
 
-// whereLines returns the paths of the page and the record.
-func whereLines(o Options) []human.Line {
+// pathLines returns the paths of the page and the record.
+func pathLines(o Options) []human.Line {
 	switch {
 	case o.Path == "":
 		return nil

@@ -127,7 +127,7 @@ func throughputFigure(rec *results.Record) *figure {
 // returns nil if no such rate is known.
 func offeredOf(rec *results.Record) func(results.Interval) float64 {
 	switch {
-	case closed(rec) || rec.Replay != nil || rec.Config.RatePerSec <= 0 || len(rec.Intervals) == 0:
+	case closedLoop(rec) || rec.Replay != nil || rec.Config.RatePerSec <= 0 || len(rec.Intervals) == 0:
 		return nil
 	case rec.Intervals[0].Offered != nil:
 		return func(i results.Interval) float64 {
@@ -236,9 +236,9 @@ func intervalP99(hdr string) float64 {
 	return math.NaN()
 }
 
-// missed reports whether some reads found no key. Only then is the hit ratio
+// hasMisses reports whether some reads found no key. Only then is the hit ratio
 // shown.
-func missed(rec *results.Record) bool {
+func hasMisses(rec *results.Record) bool {
 	return rec.Totals.HitRatio != nil && *rec.Totals.HitRatio < 1
 }
 
@@ -293,7 +293,7 @@ func hitsAround(e *results.Event) string {
 // hitsFigure shows the hit ratio over time.
 func hitsFigure(rec *results.Record) *figure {
 	all := intervals(rec)
-	if len(all) < 2 || !missed(rec) {
+	if len(all) < 2 || !hasMisses(rec) {
 		return nil
 	}
 	ratio := func(i results.Interval) float64 {

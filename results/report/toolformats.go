@@ -22,7 +22,7 @@ func RedisBenchmarkCSV(w io.Writer, rec *results.Record) error {
 	fmt.Fprintln(&out, `"test","rps","avg_latency_ms","min_latency_ms","p50_latency_ms","p95_latency_ms","p99_latency_ms","max_latency_ms"`)
 	for _, op := range rec.Operations {
 		l := op.Response
-		fmt.Fprintf(&out, `"%s","%.2f"`, strings.ReplaceAll(human.Clean(op.Name), `"`, `""`), finite3(op.OpsPerSec))
+		fmt.Fprintf(&out, `"%s","%.2f"`, strings.ReplaceAll(human.Clean(op.Name), `"`, `""`), threeDecimals(op.OpsPerSec))
 		for _, us := range []float64{l.Mean, l.Min, l.P50, l.P95, l.P99, l.Max} {
 			if l.Count == 0 {
 				us = 0
@@ -73,7 +73,7 @@ func HDRLog(w io.Writer, rec *results.Record) error {
 	err := errors.Join(
 		log.OutputComment("[slotbench: response times of "+human.Clean(rec.Name)+"]"),
 		log.OutputLogFormatVersion(),
-		log.OutputStartTime(begun(rec).UnixMilli()),
+		log.OutputStartTime(measurementStart(rec).UnixMilli()),
 		log.OutputLegend(),
 	)
 	for _, e := range rec.Events {

@@ -42,10 +42,10 @@ func zipfSum(n, s float64) float64 {
 // ones.
 const tagRanks = 16
 
-// likeEqual decides whether many tags count as equal in size: the largest tag
-// must have at most likeEqual times the mean number of keys. Such a difference
+// maxEqualRatio decides whether many tags count as equal in size: the largest tag
+// must have at most maxEqualRatio times the mean number of keys. Such a difference
 // can arise by chance when all tags are equally likely.
-const likeEqual = 3
+const maxEqualRatio = 3
 
 // tagsOf returns hash tags for the given number of keys. Their number is the
 // estimated number of the template's tags. Their exponent is the one that fits
@@ -61,7 +61,7 @@ func tagsOf(t *template.Stats, known map[sketch.ID]float64, keys, scale float64)
 	slices.Reverse(top)
 	top = top[:min(len(top), tagRanks)]
 	many = math.Ceil(keys / float64(tags.KeysPerTag))
-	if many*scale > workloads.MaxTags/2 || len(top) == 0 || top[0] < likeEqual*keys/many || many < 2 {
+	if many*scale > workloads.MaxTags/2 || len(top) == 0 || top[0] < maxEqualRatio*keys/many || many < 2 {
 		return tags
 	}
 	best := math.Inf(1)

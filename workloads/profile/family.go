@@ -12,8 +12,8 @@ import (
 	"slotbench/workloads"
 )
 
-// maker makes the families of one group of templates.
-type maker struct {
+// familyMaker makes the families of one group of templates.
+type familyMaker struct {
 	f      *Fitted
 	s      Shape
 	t      *template.Stats
@@ -33,7 +33,7 @@ type maker struct {
 // addFamilies makes a family for the keys with hash tags, and another for the
 // keys without. It makes only one family if there is no room for a second, or
 // if one of the two would be small.
-func (m *maker) addFamilies() {
+func (m *familyMaker) addFamilies() {
 	tagged, keys := float64(m.t.Tagged), float64(m.t.Keys)
 	smallPart := min(tagged, keys-tagged) * fewKeys
 	if smallPart > keys && *m.spare > 0 {
@@ -60,7 +60,7 @@ func (m *maker) addFamilies() {
 const fewKeys = 1000
 
 // addTagged makes a family of the given number of keys with hash tags.
-func (m *maker) addTagged(keys float64) {
+func (m *familyMaker) addTagged(keys float64) {
 	hashTag, slots := spaceName(m.space)+"%[tag]d", ""
 	if m.s.BySlot {
 		slots = m.layout.taggedSlots(m.t, m.known)
@@ -73,7 +73,7 @@ func (m *maker) addTagged(keys float64) {
 }
 
 // addPlain makes a family of the given number of keys without hash tags.
-func (m *maker) addPlain(keys float64) {
+func (m *familyMaker) addPlain(keys float64) {
 	in := workloads.Family{Key: ":%d"}
 	mean := float64(m.t.KeyBytes) / float64(m.t.Keys)
 	if m.s.BySlot && float64(len("fa:-000000"))+digits(keys*m.scale/float64(slot.DefaultCount)) <= mean+maxAddedKeyBytes {
@@ -90,7 +90,7 @@ const maxAddedKeyBytes = 8
 
 // reserve reserves room in the workload for a description of slots. It returns
 // false if the description is empty or does not fit.
-func (m *maker) reserve(slots string) bool {
+func (m *familyMaker) reserve(slots string) bool {
 	if slots == "" || len(slots) > *m.slotBytes {
 		return false
 	}
@@ -119,13 +119,13 @@ func FamilyName(i int) string { return string([]byte{'f' + byte(i/26), 'a' + byt
 
 // addFamily completes a family of the given number of keys and adds it to the
 // workload. It puts the family's name before in.Key.
-func (m *maker) addFamily(in workloads.Family, keys float64) {
+func (m *familyMaker) addFamily(in workloads.Family, keys float64) {
 	in.Name = FamilyName(len(m.f.Spec.Families))
 	in.Key, in.Type = in.Name+in.Key, typeOf(m.t)
 	in.Share = new(max(1, math.Round(keys)))
 	weight := *in.Share
 	if m.ops > 0 {
-		weight = rounded(float64(m.t.Ops) * keys / float64(m.t.Keys) * min(1, mostOps/float64(m.ops)))
+		weight = rounded(float64(m.t.Ops) * keys / float64(m.t.Keys) * min(1, maxWeightSum/float64(m.ops)))
 		in.Weight, in.Popularity = &weight, popularity(m.t, m.s, keys*m.scale)
 	}
 	m.padKeys(&in, keys*m.scale)
@@ -135,9 +135,9 @@ func (m *maker) addFamily(in workloads.Family, keys float64) {
 	m.f.Of = append(m.f.Of, m.group)
 }
 
-// mostOps is the largest sum of weights that Fit writes, because workload files
+// maxWeightSum is the largest sum of weights that Fit writes, because workload files
 // limit the sum.
-const mostOps = 1e11
+const maxWeightSum = 1e11
 
 // rounded returns a number with five significant digits.
 func rounded(x float64) float64 {
@@ -153,7 +153,7 @@ func rounded(x float64) float64 {
 
 // padKeys adds a filler, so that the keys have the same mean length as in the
 // template.
-func (m *maker) padKeys(in *workloads.Family, keys float64) {
+func (m *familyMaker) padKeys(in *workloads.Family, keys float64) {
 	own := float64(len(in.Name)+len(":")) + digits(keys)
 	perSlot := keys / float64(slot.DefaultCount)
 	switch {

@@ -99,10 +99,10 @@ func Fit(s Shape) *Fitted {
 	spaces, layouts := tagSpaces(sums, known), map[int]*tagLayout{}
 	slotBytes, spare := maxSlotBytes, maxFamilies-len(sums)
 	for _, i := range taggedFirst(sums) {
-		m := &maker{f: f, s: s, t: &sums[i], group: i, ops: ops, scale: scale, mix: mix, slotBytes: &slotBytes, spare: &spare}
+		m := &familyMaker{f: f, s: s, t: &sums[i], group: i, ops: ops, scale: scale, mix: mix, slotBytes: &slotBytes, spare: &spare}
 		m.space, m.known = spaces[i], known[i]
 		if layouts[m.space] == nil {
-			layouts[m.space] = layTags(sharing(known, spaces, m.space))
+			layouts[m.space] = layTags(groupsInSpace(known, spaces, m.space))
 		}
 		m.layout = layouts[m.space]
 		m.addFamilies()
@@ -137,8 +137,8 @@ func taggedFirst(sums []template.Stats) []int {
 	return order
 }
 
-// sharing returns the known tags of each group that uses the given tag space.
-func sharing(known []map[sketch.ID]float64, spaces []int, space int) (groups []map[sketch.ID]float64) {
+// groupsInSpace returns the known tags of each group that uses the given tag space.
+func groupsInSpace(known []map[sketch.ID]float64, spaces []int, space int) (groups []map[sketch.ID]float64) {
 	for i := range known {
 		if spaces[i] == space {
 			groups = append(groups, known[i])

@@ -15,9 +15,9 @@ import (
 	"slotbench/workloads"
 )
 
-// planted returns keys of three kinds in the ratio 6:3:1, each with its own
+// syntheticKeys returns keys of three kinds in the ratio 6:3:1, each with its own
 // sizes.
-func planted(n int) []keyset.Key {
+func syntheticKeys(n int) []keyset.Key {
 	var all []keyset.Key
 	for i := range n {
 		key := keyset.Key{Count: 1, HasBytes: true}
@@ -34,11 +34,11 @@ func planted(n int) []keyset.Key {
 	return all
 }
 
-// TestFit makes a workload from planted keys. For each kind, the new keys must
+// TestFit makes a workload from synthetic keys. For each kind, the new keys must
 // have the same numbers and lengths. They must not contain any of the old
 // words.
 func TestFit(t *testing.T) {
-	keys := planted(10_000)
+	keys := syntheticKeys(10_000)
 	miner := template.New()
 	for i := range keys {
 		miner.Add(&keys[i])
@@ -91,7 +91,7 @@ func TestFit(t *testing.T) {
 func TestTagsAreShared(t *testing.T) {
 	miner := template.New()
 	miner.Spread = true
-	there, tagsThere := map[slot.Slot]int{}, map[string]int{}
+	oldSlots, oldTags := map[slot.Slot]int{}, map[string]int{}
 	for i := range 9000 {
 		tag := i % 90 * (i % 7)
 		text := fmt.Sprintf("basket:{shopper-%d}:%d", tag, 100_000+i)
@@ -102,9 +102,9 @@ func TestTagsAreShared(t *testing.T) {
 			text = fmt.Sprintf("address:with-a-long-name:%d", 100_000+i)
 		}
 		miner.Add(&keyset.Key{Text: []byte(text), Count: 1})
-		there[slot.Of([]byte(text))]++
+		oldSlots[slot.Of([]byte(text))]++
 		if tag, tagged := slot.Tag([]byte(text)); tagged {
-			tagsThere[string(tag)]++
+			oldTags[string(tag)]++
 		}
 	}
 	fitted := Fit(Shape{Name: "fit", Templates: miner.Templates(), BySlot: true})
@@ -112,18 +112,18 @@ func TestTagsAreShared(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	here, tagsHere := map[slot.Slot]int{}, map[string]int{}
+	newSlots, newTags := map[slot.Slot]int{}, map[string]int{}
 	for i := range w.Keys() {
 		key := w.AppendKey(nil, i)
-		here[slot.Of(key)]++
+		newSlots[slot.Of(key)]++
 		if tag, tagged := slot.Tag(key); tagged {
-			tagsHere[string(tag)]++
+			newTags[string(tag)]++
 		}
 	}
-	if !maps.Equal(there, here) {
-		t.Errorf("%d slots for %d, or other numbers of keys in them", len(here), len(there))
+	if !maps.Equal(oldSlots, newSlots) {
+		t.Errorf("%d slots for %d, or other numbers of keys in them", len(newSlots), len(oldSlots))
 	}
-	if a, b := slices.Sorted(maps.Values(tagsThere)), slices.Sorted(maps.Values(tagsHere)); !slices.Equal(a, b) {
+	if a, b := slices.Sorted(maps.Values(oldTags)), slices.Sorted(maps.Values(newTags)); !slices.Equal(a, b) {
 		t.Errorf("tags of %v keys for %v", b, a)
 	}
 }

@@ -188,7 +188,7 @@ type cellWriter struct {
 
 const (
 	maxCellLine = 110
-	fewEmpty    = 3 // largest number of consecutive slots without keys that are written one by one
+	maxEmptyRun = 3 // largest number of consecutive slots without keys that are written one by one
 )
 
 // cell writes the number of keys of each tag in a slot. After these tags, it
@@ -220,7 +220,7 @@ func (w *cellWriter) cell(s int, tags []uint64, rest, restTags uint64) {
 	if len(cell) == 0 {
 		return
 	}
-	if s-w.next > fewEmpty {
+	if s-w.next > maxEmptyRun {
 		w.word(strconv.AppendInt([]byte("@"), int64(s), 10))
 		w.next = s
 	}

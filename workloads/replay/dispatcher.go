@@ -11,13 +11,13 @@ import (
 	"slotbench/internal/hash"
 )
 
-// dealer is the state of the goroutine that reads the trace. A tick is the
-// resolution of the trace's clock, such as a second. The dealer holds all
+// dispatcher is the state of the goroutine that reads the trace. A tick is the
+// resolution of the trace's clock, such as a second. The dispatcher holds all
 // operations of a tick until the tick is over. Then it spreads them over the
 // tick, and distributes the resulting requests to the streams.
 //
 //	parser → held (one tick) → batches → the streams' inboxes
-type dealer struct {
+type dispatcher struct {
 	trace  *Trace
 	quit   <-chan struct{} // closed when the replay is stopped
 	random rand.PCG
@@ -33,12 +33,12 @@ type dealer struct {
 	bytes   []byte
 	offsets []int64
 
-	number  uint64 // number of the last request
-	due     int64
-	batches []*batch // one for each stream; nil if it is empty
-	pending int      // number of requests since the last flush
-	dealt   int      // number of these requests for streams of this machine
-	weight  int      // size of their commands in bytes
+	number       uint64 // number of the last request
+	due          int64
+	batches      []*batch // one for each stream; nil if it is empty
+	pending      int      // number of requests since the last flush
+	pendingOwn   int      // number of these requests for streams of this machine
+	pendingBytes int      // size of their commands in bytes
 
 	render renderer
 }
@@ -47,7 +47,7 @@ type dealer struct {
 type held struct {
 	op         uint8
 	write      bool
-	args, keys span // parts of the dealer's args and keys
+	args, keys span // parts of the dispatcher's args and keys
 	value      int
 	valueBytes int
 }
@@ -59,7 +59,7 @@ var errStopped = errors.New("stopped")
 
 // take holds an operation. If the operation begins a new tick, take first emits
 // the operations of the previous tick.
-func (d *dealer) take(e *entry) error {
+func (d *dispatcher) take(e *entry) error {
 	nanos := e.nanos
 	if !d.begun {
 		d.begun, d.first, d.last = true, nanos, nanos
@@ -109,7 +109,7 @@ func (d *dealer) take(e *entry) error {
 
 // emit makes the requests of all held operations. next is the time of the next
 // operation.
-func (d *dealer) emit(next int64) error {
+func (d *dispatcher) emit(next int64) error {
 	if len(d.held) == 0 {
 		return nil
 	}
@@ -128,7 +128,7 @@ func (d *dealer) emit(next int64) error {
 		}
 		for c := range copies {
 			d.due = t.due(start, at+(until-at)*c/copies)
-			if err := d.deal(h, int(c)); err != nil {
+			if err := d.dispatch(h, int(c)); err != nil {
 				return err
 			}
 		}
@@ -152,7 +152,7 @@ func (t *Trace) due(start, offset int64) int64 {
 // spread distributes the held operations over their tick in their order, either
 // evenly or at the random times of independent arrivals. The random times are
 // the partial sums of exponential gaps, scaled to the tick.
-func (d *dealer) spread(length int64) {
+func (d *dispatcher) spread(length int64) {
 	n := len(d.held)
 	d.offsets = d.offsets[:0]
 	if d.trace.Closed() || n == 1 {
@@ -180,13 +180,13 @@ func (d *dealer) spread(length int64) {
 }
 
 // exponential returns an exponentially distributed number with mean 1.
-func (d *dealer) exponential() float64 {
+func (d *dispatcher) exponential() float64 {
 	return -math.Log(1 - float64(d.random.Uint64()>>11)*0x1p-53)
 }
 
-// deal makes the requests for one copy of an operation. number is the number of
+// dispatch makes the requests for one copy of an operation. number is the number of
 // the copy.
-func (d *dealer) deal(h *held, number int) error {
+func (d *dispatcher) dispatch(h *held, number int) error {
 	why := d.render.keysOf(d, h, number)
 	if why != "" {
 		if number == 0 { // count it once, not for each copy
@@ -215,7 +215,7 @@ func (d *dealer) deal(h *held, number int) error {
 const fillOp = "fill"
 
 // remove makes requests that delete the keys of an operation.
-func (d *dealer) remove(h *held) error {
+func (d *dispatcher) remove(h *held) error {
 	fills := d.trace.options.Fill && h.valueBytes > 0
 	if !h.write && !fills {
 		return nil
@@ -234,7 +234,7 @@ func (d *dealer) remove(h *held) error {
 
 // remember adds a key to the table of recently seen keys. It reports whether
 // the key was already there.
-func (d *dealer) remember(key []byte) bool {
+func (d *dispatcher) remember(key []byte) bool {
 	// The hash is mixed, because its low bits choose the place in the table.
 	mixed := hash.SplitMix(hash.FNV1a(key)) | 1 // 0 marks an empty place
 	place := &d.seen[mixed%seenKeys]
@@ -246,7 +246,7 @@ func (d *dealer) remember(key []byte) bool {
 // add adds a request to the batch of its stream, unless another machine makes
 // that stream. If h is not nil, add renders its command; otherwise the command
 // is already rendered.
-func (d *dealer) add(op uint8, write bool, h *held) error {
+func (d *dispatcher) add(op uint8, write bool, h *held) error {
 	d.number++
 	d.pending++
 	if stream := int(hash.SplitMix(uint64(d.render.slot)) % uint64(len(d.batches))); d.trace.owns(stream) {
@@ -259,17 +259,17 @@ func (d *dealer) add(op uint8, write bool, h *held) error {
 			d.batches[stream] = b
 		}
 		b.add(&d.render, record{due: d.due, number: d.number, op: op, write: write})
-		d.dealt++
-		d.weight += len(d.render.head) + len(d.render.tail)
+		d.pendingOwn++
+		d.pendingBytes += len(d.render.head) + len(d.render.tail)
 	}
-	if d.pending >= flushRecords || d.weight >= flushBytes {
+	if d.pending >= flushRecords || d.pendingBytes >= flushBytes {
 		return d.flush()
 	}
 	return nil
 }
 
 // flush passes the batches to their streams. It waits while the queue is full.
-func (d *dealer) flush() error {
+func (d *dispatcher) flush() error {
 	t := d.trace
 	for i, b := range d.batches {
 		if b != nil {
@@ -281,9 +281,9 @@ func (d *dealer) flush() error {
 	}
 	t.horizon.Store(d.due)
 	t.mu.Lock()
-	t.counts.Dealt += int64(d.dealt)
+	t.counts.Dealt += int64(d.pendingOwn)
 	t.mu.Unlock()
-	d.pending, d.dealt, d.weight = 0, 0, 0
+	d.pending, d.pendingOwn, d.pendingBytes = 0, 0, 0
 	for t.queued.Load() > queuedRecords || t.queuedBytes.Load() > queuedBytes {
 		t.becomeReady()
 		select {
@@ -297,7 +297,7 @@ func (d *dealer) flush() error {
 
 // read reads the trace until it ends or ctx does. It runs in its own goroutine.
 func (t *Trace) read(ctx context.Context) {
-	d := &dealer{trace: t, quit: ctx.Done(), batches: make([]*batch, len(t.streams))}
+	d := &dispatcher{trace: t, quit: ctx.Done(), batches: make([]*batch, len(t.streams))}
 	d.random.Seed(t.options.Seed, uint64(0x7265706C6179)) // the constant gives a random sequence that nothing else uses
 	if t.options.Fill || t.removal {
 		d.seen = make([]uint64, seenKeys)
@@ -322,7 +322,7 @@ func (t *Trace) read(ctx context.Context) {
 }
 
 // readTrace reads one trace. It returns errEnough at Options.Limit.
-func (d *dealer) readTrace(in *input) error {
+func (d *dispatcher) readTrace(in *input) error {
 	d.trace.mu.Lock()
 	d.trace.counts.Format = in.format
 	d.trace.mu.Unlock()

@@ -67,12 +67,12 @@ func (m *monitorTrace) parse(line []byte, e *entry) error {
 	case len(e.args) > MaxArguments:
 		return faultf("more than %d arguments", MaxArguments)
 	}
-	return m.decide(&l, e)
+	return m.fillEntry(&l, e)
 }
 
-// decide fills the entry for a command, or returns the reason why the command is
+// fillEntry fills the entry for a command, or returns the reason why the command is
 // not replayed.
-func (m *monitorTrace) decide(l *unpack.Monitor, e *entry) error {
+func (m *monitorTrace) fillEntry(l *unpack.Monitor, e *entry) error {
 	if l.Script() {
 		return skip("called by a script, which is replayed itself")
 	}

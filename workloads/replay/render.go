@@ -32,7 +32,7 @@ func (r *renderer) key(i int) []byte {
 
 // keysOf makes the keys for a copy of an operation. If the copy has to be
 // skipped, keysOf returns the reason, and otherwise "".
-func (r *renderer) keysOf(d *dealer, h *held, number int) string {
+func (r *renderer) keysOf(d *dispatcher, h *held, number int) string {
 	r.keyBytes, r.ends = r.keyBytes[:0], r.ends[:0]
 	for i, k := range d.keys[h.keys.from:h.keys.to] {
 		arg := d.args[h.args.from+k]
@@ -75,7 +75,7 @@ func appendKey(dst []byte, prefix string, key []byte, number int) []byte {
 }
 
 // command renders an operation with the keys from keysOf.
-func (r *renderer) command(d *dealer, h *held) {
+func (r *renderer) command(d *dispatcher, h *held) {
 	args, keys := d.args[h.args.from:h.args.to], d.keys[h.keys.from:h.keys.to]
 	r.begin(len(args))
 	out := &r.head

@@ -518,9 +518,9 @@ func TestStopWhileTheQueueIsFull(t *testing.T) {
 	trace.Stop()
 }
 
-// TestStopWhileAPipeIsSilent checks that neither Start nor Stop waits forever
+// TestStopWhileAPipeIsIdle checks that neither Start nor Stop waits forever
 // for input that never comes.
-func TestStopWhileAPipeIsSilent(t *testing.T) {
+func TestStopWhileAPipeIsIdle(t *testing.T) {
 	silent, end := io.Pipe()
 	defer end.Close()
 	trace := New(Options{Files: []string{"-"}, Stdin: silent, Format: Twitter, Speed: 1})

@@ -64,11 +64,11 @@ type Stream struct {
 	mu    sync.Mutex
 	inbox []*batch // mu guards it
 
-	batch    *batch
-	at       int
-	timed    bool  // whether the stream has a schedule
-	promised bool  // whether the schedule has already returned the due time of the next request
-	polled   int64 // the last time at which the stream was told to try again later
+	batch       *batch
+	at          int
+	timed       bool  // whether the stream has a schedule
+	dueReturned bool  // whether the schedule has already returned the due time of the next request
+	polled      int64 // the last time at which the stream was told to try again later
 }
 
 var _ request.Source = (*Stream)(nil)
@@ -103,18 +103,18 @@ func (s *Stream) head() *record {
 // Next then makes a request without a frame.
 func (s *Stream) Schedule() request.Schedule {
 	s.timed = true
-	return (*timing)(s)
+	return (*streamSchedule)(s)
 }
 
-type timing Stream
+type streamSchedule Stream
 
 // Next returns the due time of the next request. If that request has not been
 // read yet, it returns the time of the next attempt.
-func (c *timing) Next() int64 {
+func (c *streamSchedule) Next() int64 {
 	s, t := (*Stream)(c), c.trace
 	ended := t.ended.Load() // must be read before looking for requests
 	if r := s.head(); r != nil {
-		s.promised = true
+		s.dueReturned = true
 		if late := s.polled - r.due; late > 0 {
 			t.late.Add(1)
 			for old := t.lateNanos.Load(); late > old && !t.lateNanos.CompareAndSwap(old, late); old = t.lateNanos.Load() {
@@ -122,7 +122,7 @@ func (c *timing) Next() int64 {
 		}
 		return r.due
 	}
-	s.promised = false
+	s.dueReturned = false
 	if !ended {
 		s.polled = max(t.horizon.Load(), s.polled+pollNanos)
 	}
@@ -137,11 +137,11 @@ func (s *Stream) Next(r *request.Request) bool {
 	if rec == nil && ended {
 		return false
 	}
-	if rec == nil || s.timed && !s.promised {
+	if rec == nil || s.timed && !s.dueReturned {
 		r.Frame = r.Frame[:0]
 		return true
 	}
-	s.promised = false
+	s.dueReturned = false
 	from := int(rec.at)
 	head, tail := s.batch.bytes[from:from+int(rec.head)], s.batch.bytes[from+int(rec.head):from+int(rec.head+rec.tail)]
 	r.Op, r.Write, r.Slot = request.Op(rec.op), rec.write, rec.slot

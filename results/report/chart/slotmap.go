@@ -11,16 +11,16 @@ import (
 	"strings"
 )
 
-// strength returns the opacity of a slot's colour, 0 … 1. share is the position
+// opacity returns the opacity of a slot's colour, 0 … 1. share is the position
 // of the slot's value on the scale. The opacity grows slowly at first, so that
 // slots with much load stand out.
-func strength(share float64) float64 {
+func opacity(share float64) float64 {
 	share = min(max(share, 0), 1)
-	return faintest + (1-faintest)*share*share
+	return minOpacity + (1-minOpacity)*share*share
 }
 
-// faintest is the strength of the smallest value.
-const faintest = 0.1
+// minOpacity is the opacity of the smallest value.
+const minOpacity = 0.1
 
 // Side returns the side length of the smallest square with room for the given
 // number of slots.
@@ -55,7 +55,7 @@ func (m SlotMap) File() (string, error) {
 	mask := image.NewGray(image.Rect(0, 0, side, side)) // the page's colour scheme determines the colour, the mask only the opacity
 	for i, v := range m.Values {
 		if v > 0 {
-			mask.SetGray(i%side, i/side, color.Gray{Y: uint8(math.Round(255 * strength(logShare(v, low, high))))})
+			mask.SetGray(i%side, i/side, color.Gray{Y: uint8(math.Round(255 * opacity(logShare(v, low, high))))})
 		}
 	}
 	var encoded bytes.Buffer
@@ -82,7 +82,7 @@ func (m SlotMap) key(b *strings.Builder, y int, low, high float64) {
 	b.WriteString(`<defs><linearGradient id="k">`)
 	for i := range keySteps + 1 {
 		share := float64(i) / keySteps
-		fmt.Fprintf(b, `<stop offset="%.2f" style="stop-color:var(--hot);stop-opacity:%.3f"/>`, share, strength(share))
+		fmt.Fprintf(b, `<stop offset="%.2f" style="stop-color:var(--hot);stop-opacity:%.3f"/>`, share, opacity(share))
 	}
 	fmt.Fprintf(b, `</linearGradient></defs><rect x="1" y="%d" width="%d" height="12" fill="url(#k)"/>`, y, keyWidth)
 	fmt.Fprintf(b, `<text x="%d" y="%d">%s … %s</text>`, keyWidth+8, y+11, escape(m.Format(low)), escape(m.Format(high)))
