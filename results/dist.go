@@ -1,6 +1,7 @@
 package results
 
 import (
+	"fmt"
 	"math"
 	"math/bits"
 
@@ -96,15 +97,8 @@ func (d *dist) quantile(percent float64) int64 {
 
 func (d *dist) latency() Latency { return d.moments.latency(d.quantile) }
 
-// encoded returns the whole histogram as HDR V2, compressed, in base64; "" if it
-// is empty.
-func (d *dist) encoded() (string, error) {
-	if d.n == 0 {
-		return "", nil
-	}
-	text, err := d.h.Encode(hdrhistogram.V2CompressedEncodingCookieBase)
-	return string(text), err
-}
+// hdr returns the whole histogram; see encodeHistogram.
+func (d *dist) hdr() string { return encodeHistogram(d.h) }
 
 // latency returns the distribution in microseconds, in the form of the record.
 func (m *moments) latency(quantile func(percent float64) int64) Latency {
@@ -143,3 +137,26 @@ func (s *sum) merge(other sum) {
 }
 
 func (s sum) float() float64 { return float64(s.high)*(1<<64) + float64(s.low) }
+
+// Histogram decodes a histogram of times in nanoseconds from a record. It
+// returns nil for "", which stands for no sample.
+func Histogram(text string) (*hdrhistogram.Histogram, error) {
+	if text == "" {
+		return nil, nil
+	}
+	h, err := hdrhistogram.Decode([]byte(text))
+	if err != nil {
+		return nil, fmt.Errorf("histogram: %w", err)
+	}
+	return h, nil
+}
+
+// encodeHistogram returns a histogram in the form of the record: HDR V2,
+// compressed, in base64. It returns "" if the histogram is empty.
+func encodeHistogram(h *hdrhistogram.Histogram) string {
+	if h.TotalCount() == 0 {
+		return ""
+	}
+	text, _ := h.Encode(hdrhistogram.V2CompressedEncodingCookieBase) // cannot fail: the format is valid, and the output is memory
+	return string(text)
+}

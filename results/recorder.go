@@ -1,6 +1,7 @@
 package results
 
 import (
+	"cmp"
 	"time"
 
 	"slotbench/internal/request"
@@ -64,7 +65,7 @@ type Recorder struct {
 	past         *shard  // records of earlier phases; nil: there are none
 	phaseSeconds float64 // total length of earlier phases
 
-	remote map[int]*remoteProgress // progress of recorders in other processes; guarded by series.mu
+	remote map[int]*progress // progress of recorders in other processes; guarded by series.mu
 }
 
 var _ request.BatchSink = (*Recorder)(nil)
@@ -82,7 +83,7 @@ func NewRecorder(o RecorderOptions) *Recorder {
 	if o.TagsOneIn == 0 {
 		o.TagsOneIn = DefaultTagsOneIn
 	}
-	r := &Recorder{options: o}
+	r := &Recorder{options: o, remote: map[int]*progress{}}
 	r.series.init(int64(o.Interval))
 	for w := range o.Workers {
 		r.shards = append(r.shards, newShard(&o, w))
@@ -99,7 +100,7 @@ func NewRecorder(o RecorderOptions) *Recorder {
 // is.
 func (r *Recorder) Record(worker int, q *request.Request) {
 	s := r.shards[worker]
-	if r.apart(q.Op) {
+	if r.isFill(q.Op) {
 		s.ops[q.Op].fill(q)
 		return
 	}
@@ -113,18 +114,18 @@ func (r *Recorder) Record(worker int, q *request.Request) {
 			r.sample(worker, s, q)
 		}
 	}
-	if s.alike.takes(q) {
-		s.alike.add(q)
+	if s.pending.accepts(q) {
+		s.pending.add(q)
 		return
 	}
 	r.settle(s)
-	s.alike.begin(q)
-	s.alike.add(q)
+	s.pending.begin(q)
+	s.pending.add(q)
 }
 
-// apart reports whether the requests of an operation are left out of the
-// totals.
-func (r *Recorder) apart(op request.Op) bool {
+// isFill reports whether an operation writes keys after cache misses. Its
+// requests are left out of the totals.
+func (r *Recorder) isFill(op request.Op) bool {
 	return r.options.Fills && int(op) == len(r.options.Ops)-1
 }
 
@@ -137,17 +138,17 @@ func (r *Recorder) sample(worker int, s *shard, q *request.Request) {
 	}
 }
 
-// settle records the equal requests that were collected in s.alike.
+// settle records the equal requests that were collected in s.pending.
 func (r *Recorder) settle(s *shard) {
-	q, n := &s.alike.q, s.alike.n
+	q, n := &s.pending.q, s.pending.n
 	if n == 0 {
 		return
 	}
-	s.alike.n = 0
+	s.pending.n = 0
 	if q.Done >= s.spanEnd {
-		s.turn(&r.series, q)
+		s.nextInterval(&r.series, q)
 	}
-	s.bytesOut, s.bytesIn = s.bytesOut+s.alike.bytesOut, s.bytesIn+s.alike.bytesIn
+	s.bytesOut, s.bytesIn = s.bytesOut+s.pending.bytesOut, s.bytesIn+s.pending.bytesIn
 	op := &s.ops[q.Op]
 	op.requests += n
 	segment := s.segment(r.windows.segment(q.Due))
@@ -183,9 +184,9 @@ func (r *Recorder) settle(s *shard) {
 			s.failed(op, q, n)
 			return
 		}
-		s.unreached(op, q, n)
+		s.unanswered(op, q, cmp.Or(q.Err, q.Status.String()), n)
 	default:
-		s.unanswered(op, q, n)
+		s.unanswered(op, q, q.Status.String(), n)
 	}
 	response := q.Done - q.Due
 	op.response.record(response, n)
@@ -219,8 +220,8 @@ func (a *requestGroup) add(q *request.Request) {
 	a.bytesIn += int64(q.BytesIn)
 }
 
-// takes reports whether q belongs to the group.
-func (a *requestGroup) takes(q *request.Request) bool {
+// accepts reports whether q belongs to the group.
+func (a *requestGroup) accepts(q *request.Request) bool {
 	f := &a.q
 	return a.n > 0 && q.Done == f.Done && q.Due == f.Due && q.Written == f.Written && q.Ready == f.Ready &&
 		q.Op == f.Op && q.Status == f.Status && q.Node == f.Node && q.Write == f.Write &&

@@ -32,8 +32,8 @@ type span struct {
 
 func newSpan() *span { return &span{response: newCoarseDist()} }
 
-// empty moves all content of the span to into.
-func (s *span) empty(into *span) {
+// moveTo moves all content of the span to another span.
+func (s *span) moveTo(into *span) {
 	into.spanCounts.merge(s.spanCounts)
 	into.response.merge(s.response)
 	s.response.reset()
@@ -63,10 +63,10 @@ func (t *series) init(width int64) {
 	}
 }
 
-// turn adds a worker's records of the interval that began at start, if begun is
+// nextInterval adds a worker's records of the interval that began at start, if begun is
 // true. It returns the start and end of the interval in which the worker's next
 // request ended.
-func (t *series) turn(s *workerSpan, start int64, begun bool, due, done int64) (spanStart, spanEnd int64) {
+func (t *series) nextInterval(s *workerSpan, start int64, begun bool, due, done int64) (spanStart, spanEnd int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !t.begun {
@@ -114,7 +114,7 @@ func (t *series) coarsen() {
 	}
 	t.width *= 2
 	for i := 1; i < t.used; i++ {
-		t.spans[i].empty(t.spans[i/2])
+		t.spans[i].moveTo(t.spans[i/2])
 	}
 	t.used = (t.used + 1) / 2
 }
@@ -124,25 +124,22 @@ func (t *series) coarsen() {
 func (t *series) intervals(origin int64) []Interval {
 	all := make([]Interval, 0, t.used)
 	for i, s := range t.spans[:t.used] {
-		piece := Interval{
-			AtSeconds:  float64(t.begin+int64(i)*t.width-origin) / 1e9,
-			Seconds:    float64(t.width) / 1e9,
-			Requests:   s.succeeded,
-			Errors:     s.errors,
-			Redirected: s.redirected,
-			BytesOut:   s.bytesOut,
-			BytesIn:    s.bytesIn,
-			LagMaxUS:   float64(s.lag) / 1e3,
-			HitRatio:   s.reads.ratio(),
-		}
-		if s.response.n > 0 {
-			piece.P50US = float64(s.response.quantile(50)) / 1e3
-			piece.P99US = float64(s.response.quantile(99)) / 1e3
-			piece.P999US = float64(s.response.quantile(99.9)) / 1e3
-			piece.ResponseHDR, _ = s.response.encoded()
-			piece.MaxUS = float64(s.response.max) / 1e3
-		}
-		all = append(all, piece)
+		all = append(all, Interval{
+			AtSeconds:   float64(t.begin+int64(i)*t.width-origin) / 1e9,
+			Seconds:     float64(t.width) / 1e9,
+			Requests:    s.succeeded,
+			Errors:      s.errors,
+			Redirected:  s.redirected,
+			BytesOut:    s.bytesOut,
+			BytesIn:     s.bytesIn,
+			LagMaxUS:    float64(s.lag) / 1e3,
+			HitRatio:    s.reads.ratio(),
+			P50US:       s.response.micros(50),
+			P99US:       s.response.micros(99),
+			P999US:      s.response.micros(99.9),
+			MaxUS:       float64(s.response.max) / 1e3,
+			ResponseHDR: s.response.hdr(),
+		})
 	}
 	return all
 }
@@ -167,33 +164,32 @@ type Live struct {
 func (r *Recorder) Live() Live {
 	r.series.mu.Lock()
 	defer r.series.mu.Unlock()
-	l := r.liveLocal()
-	r.addRemote(&l)
+	own, hitRatio := r.ownProgress()
+	l := Live{HitRatio: hitRatio}
+	l.add(own, 0)
+	last := newCoarseDist()
+	for from, p := range r.remote {
+		l.add(p, from)
+		last.merge(p.last)
+	}
+	if last.n == 0 {
+		last = own.last
+	}
+	l.P50US, l.P99US = last.micros(50), last.micros(99)
 	return l
 }
 
-// liveLocal returns the current figures of this process. The caller holds the
-// lock of the series.
-func (r *Recorder) liveLocal() (l Live) {
-	t := &r.series
-	for _, s := range r.parts() {
-		l.Requests += s.live.requests.Load()
-		l.Errors += s.live.errors.Load()
-		l.LagP99US = max(l.LagP99US, float64(s.live.lag.Load())/1e3)
+// add adds the counts and rates of one process.
+func (l *Live) add(p *progress, process int) {
+	l.Requests += p.requests
+	l.Errors += p.errors
+	if lag := float64(p.lag) / 1e3; lag > l.LagP99US {
+		l.LagP99US, l.Latest = lag, process
 	}
-	if t.used == 0 {
-		return l
+	if p.width > 0 {
+		l.Until = max(l.Until, p.until)
+		l.OpsPerSec += float64(p.succeeded) * 1e9 / float64(p.width)
 	}
-	// Use the span before the newest one, to which some workers have not
-	// yet added their part.
-	last := max(0, t.used-2)
-	s := t.spans[last]
-	l.Until = t.begin + int64(last+1)*t.width
-	l.OpsPerSec, l.HitRatio = float64(s.succeeded)*1e9/float64(t.width), s.reads.ratio()
-	if s.response.n > 0 {
-		l.P50US, l.P99US = float64(s.response.quantile(50))/1e3, float64(s.response.quantile(99))/1e3
-	}
-	return l
 }
 
 // LiveBounds holds the upper limits of the counts in LiveResponse.Below, in
@@ -216,7 +212,11 @@ func (r *Recorder) LiveResponse() LiveResponse {
 	t := &r.series
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	d := r.allResponses()
+	d := newCoarseDist()
+	d.merge(t.total)
+	for _, p := range r.remote {
+		d.merge(p.total)
+	}
 	l := LiveResponse{Count: uint64(d.n), SumSeconds: d.sum.float() / 1e9, Below: make([]uint64, len(LiveBounds))}
 	cell, seen := 0, uint64(0)
 	for i, bound := range LiveBounds {
@@ -226,4 +226,118 @@ func (r *Recorder) LiveResponse() LiveResponse {
 		l.Below[i] = seen
 	}
 	return l
+}
+
+// workerSpan holds a worker's records of the current interval. The worker adds
+// them to the common series at the end of the interval.
+type workerSpan struct {
+	spanCounts
+	ops []workerOpSpan
+}
+
+// workerOpSpan holds a worker's records of one operation in an interval.
+type workerOpSpan struct {
+	response   *coarseDist
+	unanswered int64 // requests without a reply, whose times are lower bounds
+}
+
+func newWorkerSpan(ops int) *workerSpan {
+	p := &workerSpan{ops: make([]workerOpSpan, ops)}
+	for i := range p.ops {
+		p.ops[i].response = newCoarseDist()
+	}
+	return p
+}
+
+// opSpan holds the requests of one operation that ended in one interval. There
+// are many opSpans. To save memory, each of their cells covers opCells cells of
+// a coarseDist. A quantile is at most 3.2 % too high.
+type opSpan struct {
+	moments
+	unanswered int64
+	cells      [coarseSize / opCells]uint32
+}
+
+const opCells = 4
+
+// op returns the span of an operation, and creates it if necessary.
+func (s *span) op(i int) *opSpan {
+	for i >= len(s.ops) {
+		s.ops = append(s.ops, nil)
+	}
+	if s.ops[i] == nil {
+		s.ops[i] = &opSpan{moments: moments{min: math.MaxInt64}}
+	}
+	return s.ops[i]
+}
+
+// takeOps adds the records of another span's operations to s. The caller no
+// longer needs that span. takeOps therefore uses its memory where possible:
+// that is fast, and a worker waits for the result.
+func (s *span) takeOps(ops []*opSpan) {
+	if len(s.ops) < len(ops) {
+		s.ops, ops = ops, s.ops
+	}
+	for i, op := range ops {
+		switch {
+		case op == nil:
+		case s.ops[i] == nil:
+			s.ops[i] = op
+		default:
+			s.ops[i].merge(op)
+		}
+	}
+}
+
+// take adds a worker's records.
+func (s *opSpan) take(p *workerOpSpan) {
+	first, last := coarseCell(min(p.response.min, MaxNanos)), coarseCell(min(p.response.max, MaxNanos))
+	for i := first; i <= last; i++ {
+		s.cells[i/opCells] += uint32(p.response.cells[i])
+	}
+	s.moments.merge(&p.response.moments)
+	s.unanswered += p.unanswered
+}
+
+func (s *opSpan) merge(from *opSpan) {
+	first, last := coarseCell(min(from.min, MaxNanos))/opCells, coarseCell(min(from.max, MaxNanos))/opCells
+	for i := first; i <= last; i++ {
+		s.cells[i] += from.cells[i]
+	}
+	s.moments.merge(&from.moments)
+	s.unanswered += from.unanswered
+}
+
+// hdr returns the histogram in base64. Each time is counted at the upper
+// end of its cell.
+func (s *opSpan) hdr() string {
+	fine := newCoarseDist()
+	fine.moments = s.moments
+	for i, n := range s.cells {
+		fine.cells[min((i+1)*opCells, coarseSize)-1] = uint64(n)
+	}
+	return fine.hdr()
+}
+
+// operation returns the time series of one operation, or nil if it is not among
+// the first MaxSeriesOps.
+func (t *series) operation(op int) *OperationIntervals {
+	if op >= MaxSeriesOps {
+		return nil
+	}
+	all := &OperationIntervals{
+		Requests: make([]int64, t.used), MeanUS: make([]float64, t.used), MinUS: make([]float64, t.used),
+		MaxUS: make([]float64, t.used), ResponseHDR: make([]string, t.used),
+	}
+	for i, s := range t.spans[:t.used] {
+		if op >= len(s.ops) || s.ops[op] == nil {
+			continue
+		}
+		of := s.ops[op]
+		all.Requests[i] = of.n - of.unanswered
+		all.MeanUS[i] = math.Round(of.sum.float()/float64(of.n)) / 1e3
+		all.MinUS[i], all.MaxUS[i] = float64(of.min)/1e3, float64(of.max)/1e3
+		all.ResponseHDR[i] = of.hdr()
+	}
+	return all
 }

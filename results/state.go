@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 
 	"github.com/klauspost/compress/zstd"
 
@@ -128,12 +127,7 @@ func renumbered(nodes []nodeShard, numbers []int) ([]nodeShard, error) {
 	into := shard{}
 	into.grow(most + 1)
 	for i := range nodes {
-		to := numbers[i]
-		into.nodes[to].ops += nodes[i].ops
-		if into.nodes[to].service != nil && nodes[i].service != nil {
-			into.nodes[to].response.merge(nodes[i].response)
-			into.nodes[to].service.merge(nodes[i].service)
-		}
+		into.nodes[numbers[i]].merge(&nodes[i])
 	}
 	return into.nodes, nil
 }
@@ -164,37 +158,104 @@ func (t *series) add(from *series) error {
 	t.used = max(t.used, from.used)
 	t.total.merge(from.total)
 	for i, s := range from.spans[:from.used] {
-		s.empty(t.spans[i])
+		s.moveTo(t.spans[i])
 	}
 	return nil
 }
 
-// merge adds the content of another sketch. If there are too many tags for a
-// set, it drops the rarest; their counts are at most the smallest one that
-// remains.
-func (t *tagSketch) merge(from *tagSketch) {
-	both := []*tagSketch{t, from}
-	merged := *t
-	for set := range t.entries {
-		var all []*tagEntry
-		for _, sketch := range both {
-			for i := range sketch.entries[set] {
-				e := &sketch.entries[set][i]
-				if e.count > 0 && !holds(all, e.hash) {
-					all = append(all, mergeTag(both, e))
-				}
-			}
-		}
-		sortTags(all)
-		merged.entries[set], merged.hashes[set] = [tagWays]tagEntry{}, [tagWays]uint64{}
-		for i, e := range all[:min(len(all), tagWays)] {
-			merged.entries[set][i], merged.hashes[set][i] = *e, e.hash
-		}
-	}
-	merged.samples += from.samples
-	*t = merged
+// progress holds the current figures of a recorder, in this or another process.
+type progress struct {
+	requests, errors, lag int64
+	until, width          int64 // end and length of the last complete interval; 0: there is none
+	succeeded             int64 // successful requests in that interval
+	last, total           *coarseDist
 }
 
-func holds(all []*tagEntry, hash uint64) bool {
-	return slices.ContainsFunc(all, func(e *tagEntry) bool { return e.hash == hash })
+func (c *codec) progress(p *progress) {
+	c.int(&p.requests, &p.errors, &p.lag, &p.until, &p.width, &p.succeeded)
+	c.coarse(p.last)
+	c.coarse(p.total)
+}
+
+// ownProgress returns the progress of this process, and the hit ratio of its
+// last complete interval. The caller holds r.series.mu while it uses the
+// progress.
+func (r *Recorder) ownProgress() (p *progress, hitRatio *float64) {
+	t := &r.series
+	// Use the span before the newest one, because some workers have not yet
+	// added their part to the newest.
+	last := max(0, t.used-2)
+	s := t.spans[last]
+	p = &progress{succeeded: s.succeeded, last: s.response, total: t.total}
+	if t.used > 0 {
+		p.until, p.width = t.begin+int64(last+1)*t.width, t.width
+	}
+	for _, s := range r.parts() {
+		p.requests += s.live.requests.Load()
+		p.errors += s.live.errors.Load()
+		p.lag = max(p.lag, s.live.lag.Load())
+	}
+	return p, s.reads.ratio()
+}
+
+// News returns the progress of a recording, so that it can be sent to another
+// process. That process passes it to Hear. News may be called at any time.
+func (r *Recorder) News() []byte {
+	r.series.mu.Lock()
+	defer r.series.mu.Unlock()
+	own, _ := r.ownProgress()
+	c := &codec{text: []byte{stateVersion}}
+	c.progress(own)
+	return c.text
+}
+
+// Hear stores the progress that the News of another process returned. It
+// replaces the earlier progress of that process. Live and LiveResponse include
+// it.
+func (r *Recorder) Hear(from int, news []byte) error {
+	if len(news) == 0 || news[0] != stateVersion {
+		return errState
+	}
+	c := &codec{text: news, at: 1, reads: true}
+	p := &progress{last: newCoarseDist(), total: newCoarseDist()}
+	c.progress(p)
+	if c.bad {
+		return errState
+	}
+	r.series.mu.Lock()
+	defer r.series.mu.Unlock()
+	r.remote[from] = p
+	return nil
+}
+
+// Forget deletes the stored progress of a process. Call it when Add has taken
+// over the process's complete State.
+func (r *Recorder) Forget(from int) {
+	r.series.mu.Lock()
+	defer r.series.mu.Unlock()
+	delete(r.remote, from)
+}
+
+// Edges returns the due times at which the recorder has divided the run into
+// segments until now.
+func (r *Recorder) Edges() []int64 {
+	w := &r.windows
+	edges := make([]int64, w.set.Load())
+	for i := range edges {
+		edges[i] = w.edges[i].Load()
+	}
+	return edges
+}
+
+// FollowEdges divides the run at the same times as another recorder, whose
+// Edges returned edges. It may be called while workers record.
+func (r *Recorder) FollowEdges(edges []int64) {
+	w := &r.windows
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for i := int(w.set.Load()); i < min(len(edges), len(w.edges)); i++ {
+		w.edges[i].Store(edges[i])
+		w.times[i] = edges[i]
+		w.set.Store(int32(i + 1))
+	}
 }

@@ -175,6 +175,6 @@ func (c *calmShard) result() *Undisturbed {
 		return nil
 	}
 	u := &Undisturbed{Response: c.response.latency(), Lag: c.lag.latency(), PromptP99US: c.prompt.latency().P99}
-	u.ResponseHDR, _ = c.response.encoded()
+	u.ResponseHDR = c.response.hdr()
 	return u
 }

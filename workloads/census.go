@@ -1,9 +1,12 @@
 package workloads
 
 import (
+	"bytes"
+	"encoding/gob"
+	"errors"
 	"math"
+	"math/bits"
 	"strconv"
-	"time"
 
 	"slotbench/internal/request"
 	"slotbench/internal/resp"
@@ -21,11 +24,13 @@ type Census struct {
 
 var _ request.Sink = (*Census)(nil)
 
+// censusShard holds the counts of one worker. Its counts, and those of the types
+// in it, are exported for encoding/gob.
 type censusShard struct {
-	samples  int64
-	strange  int64 // requests whose key no family contains
-	families []familyCount
-	ops      []opCount
+	Samples  int64
+	Strange  int64 // requests whose key no family contains
+	Families []familyCount
+	TTLs     []sizeCount // by operation: the times to live that it set, in milliseconds
 	reader   resp.CommandReader
 	words    [][]byte
 	_        [64]byte // padding, because workers write to neighbouring elements
@@ -33,19 +38,13 @@ type censusShard struct {
 
 // familyCount holds the counts of one family.
 type familyCount struct {
-	samples int64
-	ranked  int64     // requests whose keys were chosen by popularity
-	logs    float64   // sum of the logarithms of these keys' ranks
-	ranks   binCounts // these requests, by the rank of their key, from 1
-	tags    sizeCount // for each request, the number of keys that share its key's hash tag
-	keys    sizeCount
-	values  sizeCount
-}
-
-// opCount counts the times to live that one operation set.
-type opCount struct {
-	ttls           int64
-	sum, low, high time.Duration
+	Samples int64
+	Ranked  int64     // requests whose keys were chosen by popularity
+	Logs    float64   // sum of the logarithms of these keys' ranks
+	Ranks   binCounts // these requests, by the rank of their key, from 1
+	Tags    sizeCount // for each request, the number of keys that share its key's hash tag
+	Keys    sizeCount
+	Values  sizeCount
 }
 
 // NewCensus returns a census for the given number of workers. Each worker
@@ -55,8 +54,8 @@ func (w *Workload) NewCensus(workers, oneIn int) *Census {
 	c := &Census{w: w, oneIn: oneIn, shards: make([]censusShard, max(workers, 1))}
 	for i := range c.shards {
 		s := &c.shards[i]
-		s.families = make([]familyCount, len(w.families))
-		s.ops = make([]opCount, len(w.ops))
+		s.Families = make([]familyCount, len(w.families))
+		s.TTLs = make([]sizeCount, len(w.ops))
 	}
 	return c
 }
@@ -68,7 +67,7 @@ func (c *Census) Record(worker int, r *request.Request) {
 	if int(r.Op) >= len(c.w.programs) {
 		return
 	}
-	s.samples++
+	s.Samples++
 	p := &c.w.programs[r.Op]
 	for i := range c.w.families {
 		f := &c.w.families[i]
@@ -76,44 +75,37 @@ func (c *Census) Record(worker int, r *request.Request) {
 		if !ok {
 			continue
 		}
-		seen := &s.families[i]
-		seen.samples++
-		seen.keys.add(r.KeyLen)
+		seen := &s.Families[i]
+		seen.Samples++
+		seen.Keys.add(r.KeyLen)
 		if f.tags != nil && tag < f.tags.tags {
 			_, size := f.tags.size(tag)
-			seen.tags.add(int(size))
+			seen.Tags.add(int(size))
 		}
 		if p.drawsByPopularity(f) && n < f.keys {
 			rank := f.popularity.rankOf(n) + 1
-			seen.ranked++
-			seen.logs += math.Log(float64(rank))
-			seen.ranks[sizeBin(int(rank))]++
+			seen.Ranked++
+			seen.Logs += math.Log(float64(rank))
+			seen.Ranks[sizeBin(int(rank))]++
 		}
 		if len(p.calls) == 1 {
-			c.countArguments(s, r, p, f, seen)
+			s.countArguments(r, p, f, seen)
 		}
 		return
 	}
-	s.strange++
+	s.Strange++
 }
 
 // drawsByPopularity reports whether an operation draws its keys by their
 // family's popularity. It returns false if the keys are new, or are derived
 // from another key.
 func (p *program) drawsByPopularity(f *family) bool {
-	if p.insert || p.follows {
-		return false
-	}
-	numbers := f.keys
-	if f.tags != nil {
-		numbers = f.tags.tags
-	}
-	return p.shared == 0 || p.shared >= numbers
+	return !p.insert && !p.follows && (p.shared == 0 || p.shared >= f.numbers())
 }
 
 // countArguments counts the sizes of values and the times to live of a request
 // of one command.
-func (c *Census) countArguments(s *censusShard, r *request.Request, p *program, f *family, seen *familyCount) {
+func (s *censusShard) countArguments(r *request.Request, p *program, f *family, seen *familyCount) {
 	call := &p.calls[0]
 	words, size, err := s.reader.Next(r.Frame, s.words[:0])
 	s.words = words
@@ -127,53 +119,144 @@ func (c *Census) countArguments(s *censusShard, r *request.Request, p *program, 
 	at := 1
 	for i := range call.steps {
 		switch step := &call.steps[i]; step.kind {
-		case stepGroup:
+		case argGroup:
 			for range repeated {
 				for j := range call.group {
-					c.countArgument(s, r.Op, &call.group[j], words[at], f, seen)
+					s.countArgument(r.Op, &call.group[j], words[at], f, seen)
 					at++
 				}
 			}
-		case stepKeys:
+		case argKeys:
 			at += repeated
-		case stepPairs:
+		case argPairs:
 			for range repeated {
-				c.countArgument(s, r.Op, &pairValue, words[at+1], f, seen)
+				s.countArgument(r.Op, &pairValue, words[at+1], f, seen)
 				at += 2
 			}
 		default:
-			c.countArgument(s, r.Op, step, words[at], f, seen)
+			s.countArgument(r.Op, step, words[at], f, seen)
 			at++
 		}
 	}
 }
 
 // pairValue is the step that writes the values of {pairs}.
-var pairValue = step{kind: stepValue}
+var pairValue = step{kind: argValue}
 
 // countArgument counts an argument if it is a value or a time to live.
-func (c *Census) countArgument(s *censusShard, op request.Op, step *step, word []byte, f *family, seen *familyCount) {
-	unit := time.Millisecond
+func (s *censusShard) countArgument(op request.Op, step *step, word []byte, f *family, seen *familyCount) {
 	switch step.kind {
-	case stepValue:
+	case argValue:
 		if !f.counter && step.sizes == nil {
-			seen.values.add(len(word))
+			seen.Values.add(len(word))
 		}
-		return
-	case stepSeconds:
-		unit = time.Second
-	case stepMillis:
-	default:
+	case argSeconds, argMillis:
+		ttl, err := strconv.Atoi(string(word))
+		if step.kind == argSeconds {
+			ttl *= 1000
+		}
+		if err == nil {
+			s.TTLs[op].add(ttl)
+		}
+	}
+}
+
+// State returns all counts in a form that Add reads. Call it after the workers
+// have ended.
+func (c *Census) State() ([]byte, error) {
+	var text bytes.Buffer
+	err := gob.NewEncoder(&text).Encode(c.merged())
+	return text.Bytes(), err
+}
+
+// Add adds the counts of a census from another process, which must have used
+// the same workload.
+func (c *Census) Add(state []byte) error {
+	var from censusShard
+	if err := gob.NewDecoder(bytes.NewReader(state)).Decode(&from); err != nil {
+		return err
+	}
+	all := &c.shards[0]
+	if len(from.Families) != len(all.Families) || len(from.TTLs) != len(all.TTLs) {
+		return errors.New("a census of another workload")
+	}
+	all.merge(&from)
+	return nil
+}
+
+// sizeCount is a histogram of sizes. It is exact below 16. Above, it has eight
+// bins for each power of two.
+type sizeCount struct {
+	Count, Sum int64
+	Low, High  int
+	Bins       binCounts
+}
+
+// binCounts holds the count of each bin.
+type binCounts [sizeBins]uint32
+
+func (c *binCounts) merge(from *binCounts) {
+	for i, n := range from {
+		c[i] += n
+	}
+}
+
+const (
+	exactSizes = 16
+	sizeSteps  = 8
+	sizeBins   = exactSizes + 28*sizeSteps
+)
+
+// sizeBin returns the bin of a size. Each size below exactSizes has its own
+// bin; above, there are sizeSteps bins for each power of two.
+func sizeBin(size int) int {
+	if size < exactSizes {
+		return size
+	}
+	log := bits.Len(uint(size)) - 1 // 4 at least
+	return min(exactSizes+(log-4)*sizeSteps+(size>>(log-3))&(sizeSteps-1), sizeBins-1)
+}
+
+// binTop returns the largest size of a bin.
+func binTop(bin int) int {
+	if bin < exactSizes {
+		return bin
+	}
+	log, step := (bin-exactSizes)/sizeSteps+4, (bin-exactSizes)%sizeSteps
+	return (sizeSteps+step+1)<<(log-3) - 1
+}
+
+func (c *sizeCount) add(size int) {
+	if c.Count == 0 {
+		c.Low = size
+	}
+	c.Count++
+	c.Sum += int64(size)
+	c.Low, c.High = min(c.Low, size), max(c.High, size)
+	c.Bins[sizeBin(size)]++
+}
+
+func (c *sizeCount) merge(from *sizeCount) {
+	if from.Count == 0 {
 		return
 	}
-	n, err := strconv.ParseInt(string(word), 10, 64)
-	if err != nil {
-		return
+	if c.Count == 0 {
+		c.Low = from.Low
 	}
-	life, o := time.Duration(n)*unit, &s.ops[op]
-	if o.ttls == 0 {
-		o.low = life
+	c.Count, c.Sum = c.Count+from.Count, c.Sum+from.Sum
+	c.Low, c.High = min(c.Low, from.Low), max(c.High, from.High)
+	c.Bins.merge(&from.Bins)
+}
+
+// quantile returns the size that the given share of all sizes does not exceed.
+// The result may be too high by up to an eighth.
+func (c *sizeCount) quantile(share float64) int {
+	want, seen := int64(math.Ceil(share*float64(c.Count))), int64(0)
+	for bin, n := range c.Bins {
+		seen += int64(n)
+		if seen >= want && seen > 0 {
+			return min(binTop(bin), c.High)
+		}
 	}
-	o.ttls++
-	o.sum, o.low, o.high = o.sum+life, min(o.low, life), max(o.high, life)
+	return c.High
 }

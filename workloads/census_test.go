@@ -3,6 +3,7 @@ package workloads
 import (
 	"fmt"
 	"math"
+	"reflect"
 	"testing"
 
 	"slotbench/internal/request"
@@ -159,6 +160,22 @@ operations:
 	}
 }
 
+// TestMeanOfLongLifetimes records times to live whose sum is more than a
+// time.Duration holds, which is 292 years.
+func TestMeanOfLongLifetimes(t *testing.T) {
+	w := mustParse(t, benchmarkHead+"operations: [{command: SET, ttl: 365d}]", Options{})
+	source, census := w.Stream(0), w.NewCensus(1, 1)
+	var r request.Request
+	for range 1000 {
+		source.Next(&r)
+		census.Record(0, &r)
+	}
+	const year = 365 * 86400
+	if got := census.Sent().Operations[0]; got.Mean != (MeanSent{year, year}) || got.Min != year || got.Max != year {
+		t.Errorf("%+v, want %d seconds", got, year)
+	}
+}
+
 // TestSlotSharesOfSteps tests SlotShares for operations whose steps use related
 // keys. The expected shares must match the shares in a long load.
 func TestSlotSharesOfSteps(t *testing.T) {
@@ -237,4 +254,46 @@ func ExampleDistance() {
 	apart, _ := Distance([]int64{60, 40}, []float64{0.5, 0.5}, 1)
 	fmt.Printf("%.2f\n", apart)
 	// Output: 0.10
+}
+
+// TestAddedCensuses checks that the sum of two censuses equals a single one that
+// has seen all requests.
+func TestAddedCensuses(t *testing.T) {
+	spec, err := Load("mixed")
+	if err != nil {
+		t.Fatal(err)
+	}
+	w, err := spec.Compile(Options{Seed: 1, Keys: 1000})
+	if err != nil {
+		t.Fatal(err)
+	}
+	one, all := w.NewCensus(1, 1), w.NewCensus(1, 1)
+	for i := range 2 {
+		own, stream := w.NewCensus(1, 1), w.Stream(i)
+		var r request.Request
+		for range 500 {
+			stream.Next(&r)
+			one.Record(0, &r)
+			own.Record(0, &r)
+		}
+		state, err := own.State()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := all.Add(state); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want, got := one.Sent(), all.Sent()
+	for i := range want.Families { // the logarithms were added in another order
+		if e := want.Families[i].Exponent; e != nil {
+			if d := e.Sent - got.Families[i].Exponent.Sent; d > 1e-9 || d < -1e-9 {
+				t.Errorf("exponent %v, want %v", got.Families[i].Exponent.Sent, e.Sent)
+			}
+			want.Families[i].Exponent, got.Families[i].Exponent = nil, nil
+		}
+	}
+	if want.Samples != 1000 || !reflect.DeepEqual(want, got) {
+		t.Errorf("%+v\nwant %+v", got, want)
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/hash"
 	"slotbench/internal/slot"
 )
 
@@ -65,16 +66,16 @@ func layOut(parts []part) (laid []part, hashFrom, hashTo int) {
 	if !opened {
 		return laid, 0, 0
 	}
-	shut, isShut := find(laid, open.part, open.offset+1, '}')
-	if !isShut || shut.part == open.part && shut.offset == open.offset+1 {
+	closing, closed := find(laid, open.part, open.offset+1, '}')
+	if !closed || closing.part == open.part && closing.offset == open.offset+1 {
 		return laid, 0, 0
 	}
-	laid = cut(laid, shut.part, shut.offset)
+	laid = cut(laid, closing.part, closing.offset)
 	before := len(laid)
 	laid = cut(laid, open.part, open.offset+1)
 	hashFrom = open.part + 1
-	hashTo = shut.part + len(laid) - before
-	if shut.offset > 0 { // the text before the '}' is a separate part
+	hashTo = closing.part + len(laid) - before
+	if closing.offset > 0 { // the text before the '}' is a separate part
 		hashTo++
 	}
 	return laid, hashFrom, hashTo
@@ -98,8 +99,7 @@ func cut(parts []part, i, offset int) []part {
 	if offset == 0 || offset == len(text) {
 		return parts
 	}
-	cut := append(append([]part{}, parts[:i]...), part{text: text[:offset]}, part{text: text[offset:]})
-	return append(cut, parts[i+1:]...)
+	return slices.Replace(parts, i, i+1, part{text: text[:offset]}, part{text: text[offset:]})
 }
 
 // appendKey appends key n of the family, and also returns its slot.
@@ -161,11 +161,22 @@ func (f *family) appendMember(dst []byte, n, tag, member int64) ([]byte, slot.Sl
 	return dst, slot.Slot(slot.CRC16(dst[from:to]) & uint16(slot.DefaultCount-1))
 }
 
+// numbers returns how many numbers the family can share with other families:
+// the number of its tags if it has any, and otherwise the number of its keys.
+func (f *family) numbers() int64 {
+	if f.tags != nil {
+		return f.tags.tags
+	}
+	return f.keys
+}
+
 // tagged reports whether several keys can have the same hash tag.
 func (f *family) tagged() bool {
-	return f.tags != nil && (f.tags.slots == nil || f.hashTo > 0 && !slices.ContainsFunc(f.parts[f.hashFrom:f.hashTo], func(p part) bool {
-		return p.kind == idField || p.kind == memberField
-	}))
+	if f.tags == nil || f.tags.slots == nil {
+		return f.tags != nil
+	}
+	hashed := f.parts[f.hashFrom:f.hashTo]
+	return len(hashed) > 0 && !hasField(hashed, idField) && !hasField(hashed, memberField)
 }
 
 // maxNumberBytes is the largest length of a number, with or without padding.
@@ -240,4 +251,59 @@ func (f *family) meanKeyBytes() float64 {
 		total, count = total+len(key), count+1
 	}
 	return float64(total) / float64(count)
+}
+
+// filler returns the byte with which a part pads keys.
+func (p *part) filler() byte {
+	if p.zeros {
+		return '0'
+	}
+	return 'x'
+}
+
+// padding holds the sizes of a family's filled keys. A hash of the key's number
+// selects the size from a table, so that a key always has the same size.
+type padding struct {
+	sizes []uint16
+	after int // largest number of bytes after the filler
+}
+
+const padTable = 1 << 13
+
+// newPadding draws the sizes of a family's padded keys. It assumes that the text
+// after the filler has the same length in every key as in the last key.
+func newPadding(f *family, keySizes sizes, r random) *padding {
+	filler := slices.IndexFunc(f.parts, func(p part) bool { return p.kind == padField })
+	tail := family{parts: f.parts[filler+1:], tags: f.tags}
+	text, _ := tail.appendKey(nil, f.keys-1)
+	p := &padding{after: len(text)}
+	for range padTable {
+		p.sizes = append(p.sizes, uint16(min(keySizes.draw(&r), MaxKeySize)))
+	}
+	return p
+}
+
+// most returns the largest size of a filled key, or 0 if the keys have no
+// filler.
+func (p *padding) most() int {
+	if p == nil {
+		return 0
+	}
+	return int(slices.Max(p.sizes))
+}
+
+// fill appends the filler of key n. start is the position of the key in dst.
+// The filler has as many bytes as the key needs to reach its size, but at least
+// one.
+func (p *padding) fill(dst []byte, start int, n int64, filler byte) []byte {
+	size := int(p.sizes[hash.SplitMix(uint64(n))&(padTable-1)])
+	dst = append(dst, filler)
+	if missing := size - p.after - (len(dst) - start); missing > 0 {
+		from := len(dst)
+		dst = slices.Grow(dst, missing)[:from+missing]
+		for i := from; i < len(dst); i++ {
+			dst[i] = filler
+		}
+	}
+	return dst
 }

@@ -43,9 +43,9 @@ func TestParseAcceptsValidFile(t *testing.T) {
 	}
 }
 
-// TestParseAsSaved checks that a file has the same meaning with the line
+// TestParseEncodings checks that a file has the same meaning with the line
 // endings, encodings and other differences that editors and shells cause.
-func TestParseAsSaved(t *testing.T) {
+func TestParseEncodings(t *testing.T) {
 	want, err := Parse("mine.yaml", []byte(validFile))
 	if err != nil {
 		t.Fatal(err)
@@ -129,9 +129,9 @@ func TestFaultsHavePositions(t *testing.T) {
 	}
 }
 
-// TestHostileFilesEnd parses files of the largest size and nesting, which must
+// TestParseRejectsHugeFiles parses files of the largest size and nesting, which must
 // not take long.
-func TestHostileFilesEnd(t *testing.T) {
+func TestParseRejectsHugeFiles(t *testing.T) {
 	for _, unit := range []string{"[", "{", "- ", "a: ", "? ", "&a ", "*a ", "!t ", "|\n", "'", "- {a: [", "\t", "---\n", "a:\n ", "# \n", "families:\n", "%"} {
 		if _, err := Parse("f", []byte(strings.Repeat(unit, MaxFileBytes/len(unit)))); err == nil {
 			t.Errorf("%q over and over is accepted", unit)
@@ -191,7 +191,7 @@ func TestOptionsAreChecked(t *testing.T) {
 		{"mixed", Options{Ratio: "0:0"}, "want SET:GET"},
 		{"mixed", Options{Ratio: "NaN:1"}, "want SET:GET"},
 		{"mixed", Options{Prefix: "}"}, "brace"},
-		{"mixed", Options{Slot: slotOne()}, "no %[slot]s"},
+		{"mixed", Options{Slot: new(slot.Slot(1))}, "no %[slot]s"},
 	} {
 		s, err := Load(test.preset)
 		if err != nil {
@@ -211,8 +211,6 @@ func TestOptionsAreChecked(t *testing.T) {
 		}
 	}
 }
-
-func slotOne() *slot.Slot { s := slot.Slot(1); return &s }
 
 func FuzzParse(f *testing.F) {
 	f.Add([]byte(validFile))
@@ -238,7 +236,7 @@ func FuzzParse(f *testing.F) {
 		s.Keys = min(s.Keys, 2000)
 		for i := range s.Operations {
 			for _, m := range append([]Mix{s.Operations[i]}, stepMixes(&s.Operations[i])...) {
-				if count, err := parseSizes(m.repeat()); err == nil && count.max() > 5000 {
+				if count, err := parseSizes(m.repeat()); err == nil && count.high > 5000 {
 					return // frames of many megabytes only cost time
 				}
 			}
@@ -250,9 +248,9 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// TestManyHeavySizesEndSoon parses a file with as many size distributions as
+// TestParseManyHeavyTailedSizes parses a file with as many size distributions as
 // possible. Every operation uses all of them.
-func TestManyHeavySizesEndSoon(t *testing.T) {
+func TestParseManyHeavyTailedSizes(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("name: n\nkeys: 64\nfamilies:\n")
 	for i := range 50 {
@@ -285,7 +283,7 @@ func FuzzForm(f *testing.F) {
 			t.Fatalf("%q is read as %+v", text, parsed)
 		}
 		m := Mix{Command: text}
-		if c, err := m.call(); err == nil && !c.form.has(holeKey, holeKeys, holePairs) {
+		if c, err := m.call(); err == nil && !c.form.has(argKey, argKeys, argPairs) {
 			t.Fatalf("%q names no key", text)
 		}
 	})
@@ -360,7 +358,7 @@ func TestSizes(t *testing.T) {
 		sum := 0.0
 		for range draws {
 			size := s.draw(&r)
-			if size < 0 || size > s.max() {
+			if size < 0 || size > s.high {
 				t.Fatalf("%s: %d", text, size)
 			}
 			sum += float64(size)
@@ -394,7 +392,7 @@ func FuzzSizes(f *testing.F) {
 		}
 		r := newRandom(1, forRequests, 0)
 		for range 20 {
-			if size := s.draw(&r); size < 0 || size > s.max() || size > MaxValueBytes {
+			if size := s.draw(&r); size < 0 || size > s.high || size > MaxValueBytes {
 				t.Fatalf("%q draws %d", text, size)
 			}
 		}

@@ -1,6 +1,10 @@
 package workloads
 
-import "math"
+import (
+	"math"
+
+	"slotbench/internal/lists"
+)
 
 // Sent compares the sent requests with the workload. The figures come from the
 // sample that a Census has counted.
@@ -64,17 +68,18 @@ type OperationSent struct {
 // Sent summarises the counts of all workers, which must have ended.
 func (c *Census) Sent() Sent {
 	all := c.merged()
-	sent := Sent{OneIn: c.oneIn, Samples: all.samples, Strange: all.strange, Families: []FamilySent{}, Operations: []OperationSent{}}
+	sent := Sent{OneIn: c.oneIn, Samples: all.Samples, Strange: all.Strange, Families: []FamilySent{}, Operations: []OperationSent{}}
 	for i := range c.w.families {
-		if all.families[i].samples > 0 {
-			sent.Families = append(sent.Families, c.w.familySent(i, &all.families[i]))
+		if all.Families[i].Samples > 0 {
+			sent.Families = append(sent.Families, c.w.familySent(i, &all.Families[i]))
 		}
 	}
-	for i, o := range all.ops {
-		if o.ttls > 0 {
+	for i := range all.TTLs {
+		if o := &all.TTLs[i]; o.Count > 0 {
 			sent.Operations = append(sent.Operations, OperationSent{
-				Name: c.w.ops[i].Name, Operation: i, TTLs: o.ttls,
-				Mean: MeanSent{c.w.meanTTL(i), o.sum.Seconds() / float64(o.ttls)}, Min: o.low.Seconds(), Max: o.high.Seconds(),
+				Name: c.w.ops[i].Name, Operation: i, TTLs: o.Count,
+				Mean: MeanSent{c.w.programs[i].calls[0].ttl.mean(), float64(o.Sum) / 1e3 / float64(o.Count)},
+				Min:  float64(o.Low) / 1e3, Max: float64(o.High) / 1e3,
 			})
 		}
 	}
@@ -84,44 +89,38 @@ func (c *Census) Sent() Sent {
 // merge adds the counts of another worker and clears them, so that a second call
 // of Sent does not count them twice.
 func (s *censusShard) merge(from *censusShard) {
-	s.samples, s.strange = s.samples+from.samples, s.strange+from.strange
-	for i := range s.families {
-		a, b := &s.families[i], &from.families[i]
-		a.samples, a.ranked, a.logs = a.samples+b.samples, a.ranked+b.ranked, a.logs+b.logs
-		a.ranks.merge(&b.ranks)
-		a.tags.merge(&b.tags)
-		a.keys.merge(&b.keys)
-		a.values.merge(&b.values)
+	s.Samples, s.Strange = s.Samples+from.Samples, s.Strange+from.Strange
+	for i := range s.Families {
+		a, b := &s.Families[i], &from.Families[i]
+		a.Samples, a.Ranked, a.Logs = a.Samples+b.Samples, a.Ranked+b.Ranked, a.Logs+b.Logs
+		a.Ranks.merge(&b.Ranks)
+		a.Tags.merge(&b.Tags)
+		a.Keys.merge(&b.Keys)
+		a.Values.merge(&b.Values)
 		*b = familyCount{}
 	}
-	for i := range s.ops {
-		a, b := &s.ops[i], &from.ops[i]
-		if a.ttls == 0 {
-			a.low = b.low
-		} else if b.ttls > 0 {
-			a.low = min(a.low, b.low)
-		}
-		a.ttls, a.sum, a.high = a.ttls+b.ttls, a.sum+b.sum, max(a.high, b.high)
-		*b = opCount{}
+	for i := range s.TTLs {
+		s.TTLs[i].merge(&from.TTLs[i])
+		from.TTLs[i] = sizeCount{}
 	}
-	from.samples, from.strange = 0, 0
+	from.Samples, from.Strange = 0, 0
 }
 
 func (w *Workload) familySent(i int, seen *familyCount) FamilySent {
 	f := &w.families[i]
-	out := FamilySent{Name: f.name, Samples: seen.samples, Popularity: w.spec.popularity(&w.spec.Families[i]).String()}
+	out := FamilySent{Name: f.name, Samples: seen.Samples, Popularity: w.spec.popularity(&w.spec.Families[i]).String()}
 	kind := f.popularity.kind
-	if seen.ranked > 0 && f.keys > 1 && (kind == byZipf || kind == uniformly) {
-		fitted, margin := fitZipf(f.keys, seen.logs/float64(seen.ranked), seen.ranked)
-		out.Exponent = &ExponentSent{Asked: f.popularity.zipf.exponent, Sent: fitted, Margin: margin, Samples: seen.ranked}
+	if seen.Ranked > 0 && f.keys > 1 && (kind == byZipf || kind == uniformly) {
+		fitted, margin := fitZipf(f.keys, seen.Logs/float64(seen.Ranked), seen.Ranked)
+		out.Exponent = &ExponentSent{Asked: f.popularity.zipf.exponent, Sent: fitted, Margin: margin, Samples: seen.Ranked}
 	}
-	probabilities := w.familyProbabilities(f)
+	probabilities := f.probabilities()
 	keyMean, keySizes := f.askedKeyBytes(probabilities)
-	out.KeyBytes = seen.keys.sent(keyMean)
-	out.ValueBytes = seen.values.sent(f.sizes.mean())
-	out.KeySizes = seen.keys.spread(keySizes)
-	out.ValueSizes = seen.values.spread(f.sizes.byBin())
-	out.Ranks = f.popularity.spread(&seen.ranks)
+	out.KeyBytes = seen.Keys.sent(keyMean)
+	out.ValueBytes = seen.Values.sent(f.sizes.mean())
+	out.KeySizes = seen.Keys.spread(keySizes)
+	out.ValueSizes = seen.Values.spread(f.sizes.byBin())
+	out.Ranks = f.popularity.spread(&seen.Ranks)
 	if f.tagged() && probabilities != nil {
 		asked, tagSizes := 0.0, make([]float64, sizeBins)
 		for n, probability := range probabilities {
@@ -130,19 +129,19 @@ func (w *Workload) familySent(i int, seen *familyCount) FamilySent {
 			asked += probability * float64(size)
 			tagSizes[sizeBin(int(size))] += probability
 		}
-		out.TagKeys = &MeanSent{asked, float64(seen.tags.sum) / float64(seen.samples)}
-		out.TagSizes = seen.tags.spread(tagSizes)
+		out.TagKeys = &MeanSent{asked, float64(seen.Tags.Sum) / float64(seen.Samples)}
+		out.TagSizes = seen.Tags.spread(tagSizes)
 	}
 	return out
 }
 
 func (c *sizeCount) sent(asked float64) *SizesSent {
-	if c.count == 0 {
+	if c.Count == 0 {
 		return nil
 	}
 	return &SizesSent{
-		Mean: MeanSent{asked, float64(c.sum) / float64(c.count)}, Samples: c.count,
-		P50: c.quantile(0.5), P99: c.quantile(0.99), Min: c.low, Max: c.high,
+		Mean: MeanSent{asked, float64(c.Sum) / float64(c.Count)}, Samples: c.Count,
+		P50: c.quantile(0.5), P99: c.quantile(0.99), Min: c.Low, Max: c.High,
 	}
 }
 
@@ -163,18 +162,6 @@ func (f *family) askedKeyBytes(probabilities []float64) (mean float64, byBin []f
 	return mean, byBin
 }
 
-// meanTTL returns the mean time to live that an operation specifies, in seconds.
-func (w *Workload) meanTTL(op int) float64 {
-	for _, call := range w.programs[op].calls {
-		for _, step := range call.steps {
-			if step.kind == stepSeconds || step.kind == stepMillis {
-				return step.ttl.mean()
-			}
-		}
-	}
-	return math.NaN()
-}
-
 // mean returns the expected time to live, in seconds.
 func (l *lifetime) mean() float64 {
 	if len(l.list) == 0 {
@@ -193,4 +180,99 @@ func (c *Census) merged() *censusShard {
 		c.shards[0].merge(&c.shards[i])
 	}
 	return &c.shards[0]
+}
+
+// fitZipf estimates the exponent of Zipf's law from draws among n ranks, and
+// returns 1.96 standard errors as the margin. The mean logarithm of the ranks
+// is all that the estimate needs. If the estimate is below 0, fitZipf returns
+// 0.
+func fitZipf(n int64, meanLog float64, draws int64) (exponent, margin float64) {
+	tooSmall := func(exponent float64) bool {
+		expected, _ := logRank(n, exponent)
+		return expected > meanLog
+	}
+	if tooSmall(0) {
+		exponent = bisect(0, MaxExponent, 60, tooSmall)
+	}
+	_, variance := logRank(n, exponent)
+	if variance <= 0 || draws == 0 {
+		return exponent, 0
+	}
+	const standardErrors = 1.96 // of a 95 % confidence interval
+	return exponent, standardErrors / math.Sqrt(variance*float64(draws))
+}
+
+// bisect returns the number between low and high at which tooSmall changes from
+// true to false. It halves the interval the given number of times.
+func bisect(low, high float64, times int, tooSmall func(float64) bool) float64 {
+	for range times {
+		if middle := (low + high) / 2; tooSmall(middle) {
+			low = middle
+		} else {
+			high = middle
+		}
+	}
+	return (low + high) / 2
+}
+
+// exactRanks is the number of ranks that a sum adds one by one. An integral
+// replaces the sum over all further ranks, with an error below 1e-9.
+const exactRanks = 4096
+
+// logRank returns the mean and variance of the logarithm of a rank.
+func logRank(n int64, exponent float64) (mean, variance float64) {
+	var sum, first, second float64
+	for rank := int64(1); rank <= min(n, exactRanks); rank++ {
+		log := math.Log(float64(rank))
+		weight := math.Exp(-exponent * log)
+		sum, first, second = sum+weight, first+weight*log, second+weight*log*log
+	}
+	if n > exactRanks { // integrate over the logarithm of the rank by Simpson's rule
+		const pieces = 512
+		from, to := math.Log(exactRanks+0.5), math.Log(float64(n)+0.5)
+		step := (to - from) / pieces
+		for i := range pieces + 1 {
+			factor := 2.0
+			switch {
+			case i == 0 || i == pieces:
+				factor = 1
+			case i%2 == 1:
+				factor = 4
+			}
+			log := from + float64(i)*step
+			weight := factor * step / 3 * math.Exp((1-exponent)*log)
+			sum, first, second = sum+weight, first+weight*log, second+weight*log*log
+		}
+	}
+	mean = first / sum
+	return mean, second/sum - mean*mean
+}
+
+// Distance returns the total variation distance between counts and shares: the
+// share of the counts that would have to move to match the shares. byChance is
+// the mean distance if the counts are drawn at random according to the shares.
+// Each draw adds atOnce counts (1 if every count is drawn independently). There
+// must be at least as many shares as counts.
+func Distance(counts []int64, shares []float64, atOnce float64) (apart, byChance float64) {
+	total := lists.SumOf(counts, func(c int64) float64 { return float64(c) })
+	if total == 0 {
+		return 0, 0
+	}
+	for i, c := range counts {
+		apart += math.Abs(float64(c)/total - shares[i])
+		byChance += poissonDeviation(shares[i]*total/atOnce) * atOnce / total
+	}
+	return apart / 2, byChance / 2
+}
+
+// poissonDeviation returns the mean absolute deviation from the mean for a
+// number with a Poisson distribution (Crow, Annals of Mathematical Statistics
+// 29, 1958).
+func poissonDeviation(mean float64) float64 {
+	if mean <= 0 {
+		return 0
+	}
+	whole := math.Floor(mean)
+	logGamma, _ := math.Lgamma(whole + 1)
+	return 2 * math.Exp((whole+1)*math.Log(mean)-mean-logGamma)
 }

@@ -56,12 +56,12 @@ func newStencils(f *family, head string) *stencils {
 	if numberAt < from || numberAt >= to {
 		return x // the digits are outside the hashed part
 	}
-	behind := 0
+	after := 0
 	for _, p := range f.parts[numberAt+1 : to] {
-		behind += len(p.text)
+		after += len(p.text)
 	}
 	for place := range x.pairs {
-		text := make([]byte, 2+2*place+behind)
+		text := make([]byte, 2+2*place+after)
 		for n := range x.pairs[place] {
 			text[0], text[1] = byte(n/10), byte(n%10)
 			x.pairs[place][n] = slot.CRC16(text)
@@ -120,10 +120,10 @@ func newOpening(f *family, p *program) opening {
 	head := string(c.head)
 	for i := range c.steps {
 		switch step := &c.steps[i]; {
-		case step.kind == stepText:
+		case step.kind == argText:
 			head += string(step.text)
 			continue
-		case step.kind == stepKey && step.family == ownFamily:
+		case step.kind == argKey && step.family == ownFamily:
 			return opening{newStencils(f, head), c.steps[i+1:]}
 		}
 		break

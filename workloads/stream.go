@@ -202,31 +202,31 @@ func (s *stream) steps(r *request.Request, steps []step, p *callProgram, d *draw
 	f := d.family
 	for i := range steps {
 		switch step := &steps[i]; step.kind {
-		case stepKey:
+		case argKey:
 			s.ownKey(r, step.family, d)
-		case stepValue:
+		case argValue:
 			s.value(f, step.sizes, s.call.keyAt, s.call.keyLen)
-		case stepText:
+		case argText:
 			s.frame = append(s.frame, step.text...)
-		case stepNumber:
+		case argNumber:
 			s.number(step.low + s.random.below(step.span+1))
-		case stepSeconds:
-			s.ttl(step.ttl, time.Second)
-		case stepMillis:
-			s.ttl(step.ttl, time.Millisecond)
-		case stepElement:
+		case argSeconds:
+			s.ttl(p.ttl, time.Second)
+		case argMillis:
+			s.ttl(p.ttl, time.Millisecond)
+		case argElement:
 			s.element(&f.elements, s.elementNumber(&f.elements))
-		case stepGroup:
+		case argGroup:
 			s.group(r, p, d)
-		case stepKeys, stepPairs:
-			s.many(r, step.kind == stepPairs, d)
-		case stepCount:
+		case argKeys, argPairs:
+			s.many(r, step.kind == argPairs, d)
+		case argCount:
 			s.number(uint64(s.call.count))
-		case stepUnique:
+		case argUnique:
 			s.unique()
-		case stepSeq:
+		case argSeq:
 			s.number(s.seq)
-		case stepN:
+		case argN:
 			s.number(uint64(d.n))
 		default:
 			s.number(s.drawNumber(step.kind, &f.elements))
@@ -277,12 +277,12 @@ const scoreParts = 10
 
 // drawNumber draws the number for a placeholder that stands for an index, a
 // score, or one end of a range of scores.
-func (s *stream) drawNumber(kind stepKind, e *elements) uint64 {
+func (s *stream) drawNumber(kind argKind, e *elements) uint64 {
 	c := &s.call
 	switch kind {
-	case stepIndex:
+	case argIndex:
 		return s.random.below(uint64(e.universe))
-	case stepScore:
+	case argScore:
 		return e.low + s.random.below(e.span+1)
 	}
 	if !c.haveScore {
@@ -290,7 +290,7 @@ func (s *stream) drawNumber(kind stepKind, e *elements) uint64 {
 		c.low = e.low + s.random.below(e.span+1)
 		c.high = min(c.low+e.span/scoreParts, e.low+e.span)
 	}
-	if kind == stepLow {
+	if kind == argLow {
 		return c.low
 	}
 	return c.high
@@ -318,5 +318,62 @@ func (s *stream) many(r *request.Request, values bool, d *drawn) {
 		if values {
 			s.value(f, nil, at, length)
 		}
+	}
+}
+
+var _ request.BatchSource = (*stream)(nil)
+
+// NextBatch appends n requests to an empty batch. They equal the requests that
+// Next would make. NextBatch returns false if the workload checks the answers
+// of some operation, because such requests need Next.
+func (s *stream) NextBatch(b *request.Batch, n int) bool {
+	if s.w.hasForms {
+		return false
+	}
+	b.Stream, b.Seq = s.stream, s.seq+1
+	for nth := range uint32(n) {
+		if s.next == noStep {
+			pick := &s.w.picks[s.w.choice.draw(&s.random)]
+			s.draw(&s.w.families[pick.family], &s.cursors[pick.family], &s.w.programs[pick.op])
+			if pick.opening.stencils != nil {
+				s.add(b, pick, nth)
+				continue
+			}
+			s.fill(&s.made, pick.op, b.Room())
+		} else {
+			s.fill(&s.made, s.next, b.Room())
+		}
+		b.Add(&s.made)
+	}
+	return true
+}
+
+// add adds a request whose frame begins with a stencil.
+func (s *stream) add(b *request.Batch, pick *pick, nth uint32) {
+	p, o, n := &s.w.programs[pick.op], &pick.opening, uint64(s.drawnKey.n)
+	s.begin(pick.op, p)
+	one := o.stencils.pick(n)
+	at := len(b.Frames)
+	frames, keySlot := o.stencils.fill(b.Frames, one, n)
+	if len(o.rest) > 0 {
+		s.call = callState{keyAt: at + one.keyAt, keyLen: one.keyLen}
+		s.made.KeyLen = one.keyLen
+		s.frame = frames
+		s.steps(&s.made, o.rest, &p.calls[0], &s.drawnKey)
+		frames, s.frame = s.frame, nil
+	}
+	b.Frames = frames
+	b.Items = append(b.Items, request.Item{
+		At: uint32(at), End: uint32(len(frames)), KeyAt: uint32(one.keyAt), KeyLen: uint32(one.keyLen),
+		Nth: nth, Slot: keySlot, Op: pick.op, Write: p.write,
+	})
+}
+
+// begin counts a request and sets the next step of its operation.
+func (s *stream) begin(op request.Op, p *program) {
+	s.seq++
+	s.next = noStep
+	if !p.last {
+		s.next = op + 1
 	}
 }

@@ -2,6 +2,8 @@ package workloads
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -52,33 +54,20 @@ func parseTemplate(text string) ([]part, error) {
 	}
 	var parts []part
 	for text != "" {
-		percent := strings.IndexByte(text, '%')
-		if percent < 0 {
-			percent = len(text)
-		}
-		literal := text[:percent]
-		text = text[percent:]
-		for strings.HasPrefix(text, "%%") {
-			next := strings.IndexByte(text[2:], '%')
-			if next < 0 {
-				next = len(text) - 2
+		switch literal, _, _ := strings.Cut(text, "%"); {
+		case literal != "":
+			parts, text = append(parts, part{text: literal}), text[len(literal):]
+		case strings.HasPrefix(text, "%%"):
+			parts, text = append(parts, part{text: "%"}), text[2:]
+		default:
+			field, rest, err := parseField(text)
+			if err != nil {
+				return nil, err
 			}
-			literal += text[1 : 2+next]
-			text = text[2+next:]
+			parts, text = append(parts, field), rest
 		}
-		if literal != "" {
-			parts = append(parts, part{text: literal})
-		}
-		if text == "" {
-			break
-		}
-		field, rest, err := parseField(text)
-		if err != nil {
-			return nil, err
-		}
-		parts, text = append(parts, field), rest
 	}
-	return parts, separated(parts)
+	return parts, checkSeparated(parts)
 }
 
 // parseField parses a field at the beginning of text, including its percent
@@ -99,9 +88,7 @@ func parseField(text string) (field part, rest string, err error) {
 		if widthText[0] != '0' || len(widthText) > 3 {
 			return part{}, "", fmt.Errorf("has %q: numbers are padded with zeros, as %%08d", clip(text))
 		}
-		for _, digit := range widthText {
-			field.width = field.width*10 + int(digit-'0')
-		}
+		field.width, _ = strconv.Atoi(widthText)
 		if field.width == 0 || field.width > MaxFieldWidth {
 			return part{}, "", fmt.Errorf("has %q: a number is padded to 1 to %d digits", clip(text), MaxFieldWidth)
 		}
@@ -139,6 +126,11 @@ func parseField(text string) (field part, rest string, err error) {
 	return field, rest, nil
 }
 
+// hasField reports whether a template has a part of the given kind.
+func hasField(parts []part, kind fieldKind) bool {
+	return slices.ContainsFunc(parts, func(p part) bool { return p.kind == kind })
+}
+
 // clip shortens text for an error.
 func clip(text string) string {
 	const most = 24
@@ -148,8 +140,8 @@ func clip(text string) string {
 	return text
 }
 
-// separated returns an error if the text after a number could continue it.
-func separated(parts []part) error {
+// checkSeparated returns an error if the text after a number could continue it.
+func checkSeparated(parts []part) error {
 	for i, p := range parts {
 		if p.kind == literalField || i+1 == len(parts) {
 			continue
@@ -171,4 +163,99 @@ func (p *part) holds(b byte) bool {
 		return b == p.filler()
 	}
 	return '0' <= b && b <= '9' || p.hex && 'a' <= b && b <= 'f'
+}
+
+// position is a point in a template, after offset bytes of the text
+// parts[part]. In a number, offset is 1 after the first digit.
+//
+// An automaton that reads the template's keys has a position as its state. It
+// is deterministic, because checkSeparated has accepted the template.
+type position struct{ part, offset int }
+
+// mayCollide reports whether two templates could make the same key. Both
+// must have passed checkSeparated. mayCollide walks through the two templates
+// at once. It may return true for templates that cannot collide, because it
+// ignores how large their numbers get. If it returns false, they certainly
+// cannot.
+func mayCollide(a, b []part) bool {
+	type state struct{ a, b position }
+	seen := map[state]bool{{}: true}
+	for queue := []state{{}}; len(queue) > 0; queue = queue[1:] {
+		current := queue[0]
+		if current.a.ends(a) && current.b.ends(b) {
+			return true
+		}
+		for _, c := range append(current.a.probeBytes(a), current.b.probeBytes(b)...) {
+			nextA, okA := current.a.step(a, c)
+			nextB, okB := current.b.step(b, c)
+			if next := (state{nextA, nextB}); okA && okB && !seen[next] {
+				seen[next] = true
+				queue = append(queue, next)
+			}
+		}
+	}
+	return false
+}
+
+// step returns the position after one more byte of a key. ok is false if the
+// template does not allow this byte here.
+func (at position) step(parts []part, c byte) (position, bool) {
+	if at.part == len(parts) {
+		return at, false
+	}
+	p := &parts[at.part]
+	if p.kind != literalField {
+		if p.holds(c) {
+			return position{at.part, 1}, true
+		}
+		if at.offset == 0 {
+			return at, false
+		}
+		return position{at.part + 1, 0}.step(parts, c) // the number has ended
+	}
+	if p.text[at.offset] != c {
+		return at, false
+	}
+	if at.offset+1 == len(p.text) {
+		return position{at.part + 1, 0}, true
+	}
+	return position{at.part, at.offset + 1}, true
+}
+
+// probeBytes returns a few bytes that together lead to every position which can
+// follow this one. One digit stands for all digits of a number. If the other
+// template has a text here, its own probeBytes add the digit of that text.
+func (at position) probeBytes(parts []part) []byte {
+	if at.part == len(parts) {
+		return nil
+	}
+	p := &parts[at.part]
+	if p.kind == literalField {
+		return []byte{p.text[at.offset]}
+	}
+	bytes := []byte{p.begin()}
+	if p.hex {
+		bytes = append(bytes, 'a')
+	}
+	if at.offset == 1 && at.part+1 < len(parts) {
+		bytes = append(bytes, parts[at.part+1].begin())
+	}
+	return bytes
+}
+
+// begin returns a byte that a part can begin with.
+func (p *part) begin() byte {
+	switch p.kind {
+	case literalField:
+		return p.text[0]
+	case padField:
+		return p.filler()
+	}
+	return '0'
+}
+
+// ends reports whether a key may end here.
+func (at position) ends(parts []part) bool {
+	return at.part == len(parts) ||
+		at.part == len(parts)-1 && parts[at.part].kind != literalField && at.offset == 1
 }

@@ -3,11 +3,13 @@ package workloads
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
 	"time"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 )
 
@@ -25,12 +27,10 @@ func (s *Spec) Validate() error {
 		f.add("slot", "is %d; slots are 0 to %d", *s.Slot, slot.DefaultCount-1)
 	}
 	validatePopularity(f, "popularity", &s.Popularity)
-	if _, err := parseSizes(s.valueSize(&Family{})); err != nil {
-		f.add("value_size", "%v", err)
-	}
-	if _, _, err := parseContent(s.Content); err != nil {
-		f.add("content", "%v", err)
-	}
+	_, err := parseSizes(s.valueSize(&Family{}))
+	f.addError("value_size", err)
+	_, _, err = parseContent(s.Content)
+	f.addError("content", err)
 	s.validateScripts(f)
 	s.validateFamilies(f)
 	s.validateOperations(f)
@@ -84,12 +84,12 @@ func validateWeight(f *Faults, at string, weight *float64) {
 }
 
 func (s *Spec) validateFamilies(f *Faults) {
+	if f.overLimit("families", len(s.Families), MaxFamilies) {
+		return
+	}
 	switch n := len(s.Families); {
 	case n == 0:
 		f.add("families", "is empty; define at least one family of keys")
-	case n > MaxFamilies:
-		f.add("families", "are %d, the limit is %d", n, MaxFamilies)
-		return
 	case s.Keys >= 1 && s.Keys < int64(n):
 		f.add("keys", "is %d, but each of the %d families has at least one key", s.Keys, n)
 	}
@@ -110,9 +110,8 @@ func (s *Spec) validateFamilies(f *Faults) {
 		validateWeight(f, at+".weight", in.Weight)
 		validatePopularity(f, at+".popularity", &in.Popularity)
 		if in.ValueSize != "" {
-			if _, err := parseSizes(in.ValueSize); err != nil {
-				f.add(at+".value_size", "%v", err)
-			}
+			_, err := parseSizes(in.ValueSize)
+			f.addError(at+".value_size", err)
 			f.addIf(in.Counter && in.kind() != List, at+".value_size", "has no meaning for counters, whose values are integers; leave it out")
 		}
 		validateCollection(f, at, in)
@@ -163,37 +162,41 @@ func (s *Spec) validateTags(f *Faults) {
 // validateKey checks that a template contains every number that its family uses,
 // with enough digits to distinguish all keys.
 func (s *Spec) validateKey(f *Faults, at string, in *Family, parts []part) {
-	shows := map[fieldKind]bool{}
 	shownRanges := map[string]bool{}
 	for _, p := range parts {
-		shows[p.kind] = true
 		if p.kind == rangeField {
 			shownRanges[p.name] = true
 			f.addIf(!slices.ContainsFunc(in.Ranges, func(r Range) bool { return r.Name == p.name }), at+".key", "shows %%[%s], but the family has no range of that name; add it to ranges, or show tag, member or slot", p.name)
 		}
 	}
-	f.addIf((shows[tagField] || shows[memberField]) && in.Tags == nil && in.Slots == "", at+".key", "shows %%[tag] or %%[member], but the family has no tags; add tags: {keys_per_tag: …}")
+	f.addIf((hasField(parts, tagField) || hasField(parts, memberField)) && in.Tags == nil && in.Slots == "", at+".key", "shows %%[tag] or %%[member], but the family has no tags; add tags: {keys_per_tag: …}")
 	if in.Slots != "" {
-		validateSlots(f, at, in, parts, shows)
-	} else if shows[slotField] && s.Slot == nil {
+		validateSlots(f, at, in, parts)
+	} else if hasField(parts, slotField) && s.Slot == nil {
 		f.add(at+".key", "shows %%[slot]s, but no slot is chosen; add slot: 0 to %d to the workload", slot.DefaultCount-1)
 	}
 	if in.Tags != nil {
 		f.addIf(len(in.Ranges) > 0, at+".ranges", "can't be combined with tags; leave out one of them")
 		f.addIf(in.Tags.KeysPerTag < 1 || in.Tags.KeysPerTag > MaxKeys, at+".tags.keys_per_tag", "is %d; want a mean of at least 1", in.Tags.KeysPerTag)
 		f.addIf(!(in.Tags.Exponent >= 0 && in.Tags.Exponent <= MaxExponent), at+".tags.exponent", "is %v; want a number from 0 (equal sizes) to %d", in.Tags.Exponent, MaxExponent)
-		f.addIf(!shows[idField] && !(shows[tagField] && shows[memberField]), at+".key", "gives several keys of a tag the same name; use %%[tag]d and %%[member]d, or %%d")
+		f.addIf(!namesEveryKey(parts), at+".key", "gives several keys of a tag the same name; use %%[tag]d and %%[member]d, or %%d")
 	}
 	s.validateRanges(f, at, in, shownRanges)
 }
 
+// namesEveryKey reports whether a template gives each key its own name, however
+// many keys there are.
+func namesEveryKey(parts []part) bool {
+	return hasField(parts, idField) || hasField(parts, tagField) && hasField(parts, memberField)
+}
+
 // validateSlots checks a family whose spec specifies the slots.
-func validateSlots(f *Faults, at string, in *Family, parts []part, shows map[fieldKind]bool) {
+func validateSlots(f *Faults, at string, in *Family, parts []part) {
 	f.addIf(in.Tags != nil || len(in.Ranges) > 0, at+".slots", "can't be combined with tags or ranges; leave out one of them (slots define tags too)")
 	terms, err := parseSlots(in.Slots)
-	f.addIf(err != nil, at+".slots", "%v", err)
+	f.addError(at+".slots", err)
 	several := slices.ContainsFunc(terms, func(t tagTerm) bool { return t.rank+t.tags > 1 })
-	f.addIf(!shows[idField] && !(shows[memberField] && (shows[tagField] || !several)), at+".key", "gives several keys of a slot the same name; use %%[tag]d and %%[member]d, or %%d")
+	f.addIf(!hasField(parts, idField) && !(hasField(parts, memberField) && (hasField(parts, tagField) || !several)), at+".key", "gives several keys of a slot the same name; use %%[tag]d and %%[member]d, or %%d")
 	laid, from, to := layOut(parts)
 	if to == 0 {
 		from, to = 0, len(laid)
@@ -211,7 +214,7 @@ func validateSlots(f *Faults, at string, in *Family, parts []part, shows map[fie
 }
 
 func (s *Spec) validateRanges(f *Faults, at string, in *Family, shown map[string]bool) {
-	f.addIf(len(in.Ranges) > MaxRanges, at+".ranges", "are %d, the limit is %d", len(in.Ranges), MaxRanges)
+	f.overLimit(at+".ranges", len(in.Ranges), MaxRanges)
 	product, names := int64(1), map[string]bool{"tag": true, "member": true, "slot": true}
 	for i, r := range in.Ranges {
 		where := fmt.Sprintf("%s.ranges[%d]", at, i)
@@ -229,7 +232,7 @@ func (s *Spec) validateRanges(f *Faults, at string, in *Family, shown map[string
 // validateCount checks that a template has enough different names for the
 // family's keys.
 func validateCount(f *Faults, at string, in *Family, keys int64, parts []part) {
-	if in.Tags != nil || in.Slots != "" || slices.ContainsFunc(parts, func(p part) bool { return p.kind == idField }) {
+	if in.Tags != nil || in.Slots != "" || hasField(parts, idField) {
 		return
 	}
 	product := int64(1)
@@ -253,9 +256,8 @@ func (r *Suggestions) validate(f *Faults) {
 		}
 	}
 	if r.Arrival != "" {
-		if _, err := ParseArrival(string(r.Arrival)); err != nil {
-			f.add("run.arrival", "%v", err)
-		}
+		_, err := ParseArrival(string(r.Arrival))
+		f.addError("run.arrival", err)
 	}
 }
 
@@ -263,4 +265,147 @@ func (r *Suggestions) validate(f *Faults) {
 func (r *Suggestions) Length() time.Duration {
 	d, _ := time.ParseDuration(r.Duration)
 	return d
+}
+
+// validateCollection checks the type and elements of a family's keys.
+func validateCollection(f *Faults, at string, in *Family) {
+	kind := in.kind()
+	if !slices.Contains(types, kind) {
+		f.add(at+".type", "%q is unknown; want one of %s", kind, joinTypes(types))
+		return
+	}
+	only := func(field string, isSet bool, kinds ...Type) {
+		f.addIf(isSet && !slices.Contains(kinds, kind), at+"."+field, "has no meaning for type %s, only for %s; leave it out", kind, joinTypes(kinds))
+	}
+	only("elements", in.Elements != "", Hash, List, Set, SortedSet, Bitmap)
+	only("element", in.Element != "", Hash, Set, SortedSet, Stream)
+	only("universe", in.Universe != 0, Hash, List, Set, SortedSet, Bitmap, Stream)
+	only("scores", in.Scores != "", SortedSet)
+	only("counter", in.Counter, String, Hash)
+	f.addIf((kind == Stream || kind == Channel) && valueOr(in.Preload, false), at+".preload", "is true, but of type %s nothing is preloaded; leave it out", kind)
+	_, _, err := parseContent(in.Content)
+	f.addError(at+".content", err)
+	_, err = parseElement(in.Element)
+	f.addError(at+".element", err)
+	f.addIf(in.Universe < 0 || in.Universe > MaxUniverse, at+".universe", "is %d; want the number of names to draw from, 1 to %d", in.Universe, int64(MaxUniverse))
+	if _, _, err := parseSpan(in.Scores); in.Scores != "" && err != nil {
+		f.add(at+".scores", "%v", err)
+	}
+	validateElements(f, at, in)
+}
+
+// validateElements checks the number of elements in a new key.
+func validateElements(f *Faults, at string, in *Family) {
+	most := MaxElements
+	if in.kind() == Bitmap {
+		most = MaxBits
+	}
+	elements := validateAmount(f, at+".elements", in.elementCount(), most)
+	f.addIf(in.Universe > 0 && in.kind() != List && int64(elements) > in.Universe, at+".universe", "is %d, but a key has up to %d elements; want at least as many names", in.Universe, elements)
+}
+
+// validateAmount checks that a size form gives only numbers from 1 to most. It
+// returns the largest number that the form gives, or 0 after a fault.
+func validateAmount(f *Faults, field, form string, most int) (largest int) {
+	amount, err := parseSizes(form)
+	switch {
+	case err != nil:
+		f.addError(field, err)
+	case amount.low < 1 || amount.high > most:
+		f.add(field, "is %q; want 1 to %d", form, most)
+	default:
+		return amount.high
+	}
+	return 0
+}
+
+func joinTypes(all []Type) string {
+	return strings.Join(lists.Map(all, func(t Type) string { return string(t) }), ", ")
+}
+
+// validateKeySize checks the filler of a template. A template with a filler
+// needs a key size, and a key size needs a filler.
+func validateKeySize(f *Faults, at string, in *Family, parts []part) {
+	fillers := 0
+	for _, p := range parts {
+		if p.kind == padField {
+			fillers++
+		}
+	}
+	switch {
+	case in.KeySize == "" && fillers > 0:
+		f.add(at+".key", "uses %%[pad], but the family has no key_size; set it")
+	case in.KeySize == "":
+	case fillers != 1:
+		f.add(at+".key", "uses %%[pad] %d times; use it once, where the key is padded to its key_size", fillers)
+	default:
+		if sizes, err := parseSizes(in.KeySize); err != nil {
+			f.add(at+".key_size", "%v", err)
+		} else if sizes.high > MaxKeySize {
+			f.add(at+".key_size", "goes up to %d bytes, the limit is %d; give it a max", sizes.high, MaxKeySize)
+		}
+	}
+}
+
+// validateKeyRange checks the fields of key-range popularity.
+func validateKeyRange(f *Faults, at string, p *Popularity) {
+	if p.Ranges < 1 || p.Ranges > MaxKeyRanges {
+		f.add(at+".key_ranges", "is %d; want the number of ranges to divide the keys into, 1 to %d", p.Ranges, MaxKeyRanges)
+		return
+	}
+	if len(p.Terms) != 4 {
+		f.add(at+".terms", "has %d numbers; want [a, b, c, d] of a·exp(b·i) + c·exp(d·i)", len(p.Terms))
+		return
+	}
+	for _, t := range p.Terms {
+		if math.IsNaN(t) || math.Abs(t) > maxTerm {
+			f.add(at+".terms", "has %v; want numbers from %g to %g", t, -maxTerm, maxTerm)
+			return
+		}
+	}
+	first := rangeWeights(p.Terms, 1)[0] // only the first weight must be positive; the weights of the other ranges may be 0
+	f.addIf(!(first > 0) || math.IsInf(first, 1), at+".terms", "make the weight of the first range %v; want one above 0", first)
+	for _, weight := range rangeWeights(p.Terms, p.Ranges) {
+		if weight > maxWeight || math.IsNaN(weight) {
+			f.add(at+".terms", "make a range weigh %g, the limit is %g", weight, maxWeight)
+			return
+		}
+	}
+}
+
+// maxTerm is the largest absolute value of a term of key-range.
+const maxTerm = 1e6
+
+// validateScripts checks the scripts' names and sizes.
+func (s *Spec) validateScripts(f *Faults) {
+	if f.overLimit("scripts", len(s.Scripts), MaxScripts) {
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Scripts)) {
+		source := s.Scripts[name]
+		switch {
+		case name == "" || strings.ContainsAny(name, " {}[].:"):
+			f.add("scripts", "has the name %q; want one without spaces, dots, colons and brackets", clip(name))
+		case strings.TrimSpace(source) == "":
+			f.add("scripts."+name, "is empty; write Lua, as return redis.call('GET', KEYS[1])")
+		case len(source) > MaxScriptBytes:
+			f.add("scripts."+name, "is %d bytes long, the limit is %d", len(source), MaxScriptBytes)
+		case !s.callsScript(name):
+			f.add("scripts."+name, "is called by no operation; call it by EVALSHA {script:%s} 1 {key}, or leave it out", name)
+		}
+	}
+}
+
+// callsScript reports whether an operation calls the script.
+func (s *Spec) callsScript(name string) bool {
+	placeholder := fmt.Sprintf("{script:%s}", name)
+	for i := range s.Operations {
+		calls, _ := s.Operations[i].calls(s)
+		for _, m := range calls {
+			if strings.Contains(m.Command, placeholder) {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -19,8 +19,8 @@ const (
 	minOrderRuns = 2    // smallest number of runs of a side whose order is checked
 )
 
-// refuse returns an error if a comparison of the sides would have no meaning.
-func refuse(sides []Side) error {
+// checkSides returns an error if a comparison of the sides would have no meaning.
+func checkSides(sides []Side) error {
 	if len(sides) == 0 {
 		return errors.New("no runs to compare")
 	}
@@ -92,12 +92,12 @@ func (d Difference) sentence(sides []Summary) string {
 	return d.What + ": " + strings.Join(parts, ", ")
 }
 
-// judgeComparable finds the differences between the sides, and adds a warning
+// findDifferences finds the differences between the sides, and adds a warning
 // for each that makes the comparison doubtful.
-func (c *Comparison) judgeComparable() {
+func (c *Comparison) findDifferences() {
 	warnings := []string{}
 	c.Differs, c.Differences = []string{}, []Difference{}
-	all := spectra(c.Sides)
+	all := collectFacets(c.Sides)
 	kinds := map[facetKind][]string{}
 	paths := slices.SortedFunc(maps.Keys(all), func(a, b string) int {
 		return cmp.Or(cmp.Compare(all[a].rank(a), all[b].rank(b)), cmp.Compare(a, b))
@@ -168,9 +168,7 @@ func (c *Comparison) rateWarnings() []string {
 func (c *Comparison) seedWarnings() []string {
 	sets := make([][]uint64, len(c.Sides))
 	for i, side := range c.Sides {
-		for _, run := range side.runs {
-			sets[i] = append(sets[i], run.Record.Config.Seed)
-		}
+		sets[i] = lists.Map(side.runs, func(run Run) uint64 { return run.Record.Config.Seed })
 		slices.Sort(sets[i])
 		sets[i] = slices.Compact(sets[i])
 	}
@@ -191,14 +189,14 @@ func (c *Comparison) verdictWarnings() (warnings []string) {
 		}
 		for _, verdict := range []string{results.Errors, results.ClientBound, results.ShortOffered, results.Unsteady} {
 			if n := side.Verdicts[verdict]; n > 0 {
-				warnings = append(warnings, fmt.Sprintf("%s: %d of %d runs have the verdict %s%s", side.Name, n, side.Runs, verdict, verdictMeans[verdict]))
+				warnings = append(warnings, fmt.Sprintf("%s: %d of %d runs have the verdict %s%s", side.Name, n, side.Runs, verdict, verdictRemarks[verdict]))
 			}
 		}
 	}
 	return warnings
 }
 
-var verdictMeans = map[string]string{
+var verdictRemarks = map[string]string{
 	results.Errors:       ": nothing is claimed of them",
 	results.ClientBound:  ": what differs may be the load generator",
 	results.ShortOffered: ": the target did not take the rate",

@@ -1,9 +1,11 @@
 package compare
 
 import (
+	"cmp"
 	"math"
 	"math/rand/v2"
 	"slices"
+	"sort"
 
 	"gonum.org/v1/gonum/stat"
 	"gonum.org/v1/gonum/stat/combin"
@@ -25,11 +27,11 @@ const (
 	MaxRuns = 300
 
 	replicates = 10_000 // of the bootstrap
-	// fewTail is the smallest number of bootstrap estimates from which p is
+	// minTail is the smallest number of bootstrap estimates from which p is
 	// computed. Only estimates are counted whose sign is not that of
 	// the result. If there are fewer, p is computed from the standard
 	// error.
-	fewTail = 25
+	minTail = 25
 )
 
 // Interval is a range of ratios or of a metric's own unit.
@@ -98,10 +100,7 @@ func leastP(a, b int) float64 {
 // location returns the location of the runs x: the median of the means of all
 // pairs, with an interval as in distance.
 func location(x []float64, seed uint64) shift {
-	negative := make([]float64, len(x))
-	for i := range x {
-		negative[i] = -x[i]
-	}
+	negative := lists.Map(x, func(v float64) float64 { return -v })
 	pairs := pairsOf(negative, x) // x[j] - (-x[i]) is twice the mean of a pair
 	for i := range pairs {
 		pairs[i].difference /= 2
@@ -131,15 +130,7 @@ func pairsOf(a, b []float64) []pair {
 			pairs = append(pairs, pair{y - x, int32(i), int32(j)})
 		}
 	}
-	slices.SortFunc(pairs, func(p, q pair) int {
-		switch {
-		case p.difference < q.difference:
-			return -1
-		case p.difference > q.difference:
-			return 1
-		}
-		return 0
-	})
+	slices.SortFunc(pairs, func(p, q pair) int { return cmp.Compare(p.difference, q.difference) })
 	return pairs
 }
 
@@ -194,22 +185,62 @@ func expanded(estimate float64, estimates []float64, n, freedom float64) shift {
 // estimates, in normal standard deviations and as a negative number.
 func tailZ(estimate float64, estimates []float64) float64 {
 	below, _ := slices.BinarySearch(estimates, 0)
-	above := len(estimates) - below
-	for above > 0 && estimates[len(estimates)-above] == 0 {
-		above--
-	}
-	zeros := len(estimates) - below - above
+	notAbove := sort.Search(len(estimates), func(i int) bool { return estimates[i] > 0 })
+	zeros, above := notAbove-below, len(estimates)-notAbove
 	tail := float64(min(below, above)) + float64(zeros)/2
 	spread := stat.StdDev(estimates, nil)
 	switch {
 	case estimate == 0:
 		return 0
-	case tail >= fewTail:
+	case tail >= minTail:
 		return min(0, distuv.UnitNormal.Quantile(tail/float64(len(estimates))))
 	}
-	atLeast := distuv.UnitNormal.Quantile(fewTail / float64(len(estimates)))
+	atLeast := distuv.UnitNormal.Quantile(minTail / float64(len(estimates)))
 	if spread == 0 {
 		return atLeast
 	}
 	return min(atLeast, -math.Abs(estimate)/spread)
+}
+
+// detectable returns the smallest difference (of logarithms) that runs like
+// these show with probability Power. A difference is shown if its estimate is
+// farther from 0 than half the width of the interval. The result is therefore
+// the standard error times a sum: Student's t for the confidence plus Student's
+// t for the power.
+func (s shift) detectable() float64 {
+	t := s.student()
+	return s.standardError() * (t.Quantile((1+Confidence)/2) + t.Quantile(Power))
+}
+
+// power returns the probability that runs like these show a given difference (of
+// logarithms).
+func (s shift) power(difference float64) float64 {
+	e := s.standardError()
+	if e == 0 {
+		return 1
+	}
+	t := s.student()
+	confident, distance := t.Quantile((1+Confidence)/2), math.Abs(difference)/e
+	return t.CDF(distance-confident) + t.CDF(-distance-confident)
+}
+
+func (s shift) student() distuv.StudentsT {
+	return distuv.StudentsT{Mu: 0, Sigma: 1, Nu: s.freedom}
+}
+
+// standardError returns the standard error, computed from the interval's width.
+// Few runs usually scatter less than many would; the median of χ² corrects
+// that.
+func (s shift) standardError() float64 {
+	middle := distuv.ChiSquared{K: s.freedom}.Quantile(0.5)
+	return s.half / s.student().Quantile((1+Confidence)/2) * math.Sqrt(s.freedom/middle)
+}
+
+// runsFor returns how many runs on each side would show a difference (of
+// logarithms, not 0) with probability Power, at most MaxRuns. It assumes that the
+// scatter stays the same. The error of the estimate falls with the square root
+// of the number of runs.
+func (s shift) runsFor(difference float64, runs int) int {
+	times := s.detectable() / math.Abs(difference)
+	return max(MinRuns, int(min(MaxRuns, math.Ceil(float64(runs)*times*times))))
 }

@@ -1,11 +1,12 @@
 package report
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -29,19 +30,12 @@ func CheckComparisonFormat(format string) error { return checkFormat(format, Com
 // Comparison writes a comparison in one of ComparisonFormats.
 func Comparison(w io.Writer, format string, c *compare.Comparison, o Options) error {
 	switch format {
-	case FormatTable:
-		return comparisonDocument(byProduct(c), o).Terminal(w, o.style())
-	case FormatMarkdown:
-		return comparisonDocument(byProduct(c), o).Markdown(w)
+	case FormatTable, FormatMarkdown:
+		return o.write(w, comparisonDocument(byProduct(c), o), format == FormatMarkdown)
 	case FormatCSV:
 		return comparisonCSV(w, c)
 	case FormatJSON:
-		text, err := json.MarshalIndent(c, "", "  ")
-		if err != nil {
-			return fmt.Errorf("comparison: %w", err)
-		}
-		_, err = w.Write(append(text, '\n'))
-		return err
+		return writeJSON(w, "comparison", c)
 	case FormatHTML:
 		return ComparisonHTML(w, c, nil, o)
 	case FormatBenchstat:
@@ -61,13 +55,9 @@ func comparisonDocument(c *compare.Comparison, o Options) *human.Document {
 	if len(c.Gates) > 0 {
 		doc.Title = fmt.Sprintf("Gates %s: %s", gateOutcomes[compare.Worst(c.Gates)], doc.Title)
 	}
-	conclusions := human.Section{ID: sectionConclusion}
-	for i := range c.Against {
-		conclusions.Notes = append(conclusions.Notes, conclusion(c, &c.Against[i]))
-	}
-	doc.Sections = append(doc.Sections, conclusions, gatesSection(c))
+	doc.Sections = []human.Section{{ID: sectionConclusion, Notes: conclusions(c)}, gatesSection(c)}
 	if len(c.Against) == 0 {
-		doc.Sections = append(doc.Sections, aloneSection(&c.Sides[0]))
+		doc.Sections = append(doc.Sections, singleSideSection(&c.Sides[0]))
 	}
 	for i := range c.Against {
 		doc.Sections = append(doc.Sections, changesSection(c, &c.Against[i], &c.Sides[0], &c.Sides[1+i], o))
@@ -96,8 +86,8 @@ func verdictsText(verdicts map[string]int) string {
 	return strings.Join(parts, ", ")
 }
 
-// aloneSection describes how the runs of a single side scatter.
-func aloneSection(side *compare.Summary) human.Section {
+// singleSideSection describes how the runs of a single side scatter.
+func singleSideSection(side *compare.Summary) human.Section {
 	t := human.NewTable("", "middle", "95 % interval", "least", "most")
 	for i := range side.Figures {
 		f := &side.Figures[i]
@@ -146,7 +136,7 @@ func changesSection(c *compare.Comparison, p *compare.Pair, base, other *compare
 			title += " *"
 		}
 		t.Add(title, figureText(base.Figure(change.Metric), narrow), figureText(other.Figure(change.Metric), narrow),
-			shownChange(change), intervalText(change.Interval), pText(change.Corrected)+countText(change, base, other), detectableCell(change), outcomeText(change))
+			shownChange(change), intervalText(change.Interval), pText(change.Corrected)+countText(change, base, other), human.Optional(change.Detectable, sizeText), outcomeText(change))
 	}
 	notes := human.Say("* decides the conclusion. ~ no difference shown.")
 	switch {
@@ -198,9 +188,162 @@ func warningsSection(c *compare.Comparison) human.Section {
 }
 
 func gatesSection(c *compare.Comparison) human.Section {
-	s := human.Section{ID: sectionGates, Title: "Gates"}
-	for _, g := range c.Gates {
-		s.Notes = append(s.Notes, human.Item(GateText(g)).As(gateTones[g.Outcome]))
-	}
-	return s
+	lines := lists.Map(c.Gates, func(g compare.GateResult) human.Line { return human.Item(GateText(g)).As(gateTones[g.Outcome]) })
+	return human.Section{ID: sectionGates, Title: "Gates", Notes: lines}
 }
+
+// countText returns the number of runs on each side, to be shown beside a p
+// value.
+func countText(c *compare.Change, base, other *compare.Summary) string {
+	if c.P == nil {
+		return ""
+	}
+	if base.Runs == other.Runs {
+		return fmt.Sprintf(" n=%d", base.Runs)
+	}
+	return fmt.Sprintf(" n=%d+%d", base.Runs, other.Runs)
+}
+
+// shownChange returns a change as text, or ~ if no difference was found.
+// benchstat prints the same mark.
+func shownChange(c *compare.Change) string {
+	switch c.Outcome {
+	case compare.NotMeasured:
+		return human.None
+	case compare.NoneShown, compare.NotAfter:
+		return "~"
+	}
+	return changeText(c.Ratio)
+}
+
+// changeText returns a ratio as a signed change in per cent.
+func changeText(ratio float64) string {
+	if ratio >= maxPercentRatio {
+		return "×" + human.Significant(ratio, 3)
+	}
+	return human.Change(ratio - 1)
+}
+
+// maxPercentRatio is the ratio from which a change is shown as a factor, since
+// large percentages are hard to read.
+const maxPercentRatio = 10
+
+func intervalText(i *compare.Interval) string {
+	if i == nil {
+		return human.None
+	}
+	return changeText(i.Low) + " … " + changeText(i.High)
+}
+
+func pText(p *float64) string {
+	switch {
+	case p == nil:
+		return human.None
+	case *p < 0.001:
+		return "p<0.001"
+	}
+	return "p=" + strconv.FormatFloat(*p, 'f', 3, 64)
+}
+
+// sizeText returns a change without its sign.
+func sizeText(change float64) string { return strings.TrimPrefix(changeText(1+change), "+") }
+
+func metricTitle(name string) string {
+	m, err := compare.MetricNamed(name)
+	if err != nil {
+		return name
+	}
+	return m.Title
+}
+
+// figureText returns a side's figure with the width of its interval.
+func figureText(f *compare.Figure, narrow bool) string {
+	if f == nil {
+		return human.None
+	}
+	text := unitText(f.Center, f.Unit)
+	if f.Interval != nil && f.Center > 0 && !narrow {
+		reach := max(f.Interval.High/f.Center-1, 1-f.Interval.Low/f.Center)
+		text += " ± " + wholePercent(reach)
+	}
+	return text
+}
+
+// maxReach is the largest width of an interval that is printed as a number,
+// relative to the figure.
+const maxReach = 9.99
+
+func wholePercent(share float64) string {
+	switch {
+	case share > maxReach:
+		return "∞" // as in benchstat
+	case share < 0.0095:
+		return fmt.Sprintf("%.1f %%", share*100)
+	}
+	return fmt.Sprintf("%.0f %%", share*100)
+}
+
+// unitFormats holds the function that formats the figures of each unit.
+var unitFormats = map[compare.Unit]func(float64) string{
+	compare.PerSecond: human.Rate,
+	compare.Micros:    human.Micros,
+	compare.CPUMicros: func(us float64) string { return human.Micros(us) + "/op" },
+	compare.Seconds:   human.Seconds,
+	compare.Millis:    human.Millis,
+	compare.Bytes:     human.Bytes[float64],
+	compare.Share:     human.Percent,
+}
+
+// unitText returns a figure with its unit.
+func unitText(x float64, unit compare.Unit) string {
+	if format := unitFormats[unit]; format != nil {
+		return format(x)
+	}
+	return human.Number(x)
+}
+
+// gateOutcomes holds the words for the outcomes of gates in reports. The JSON
+// has the original words.
+var gateOutcomes = map[string]string{compare.Held: "passed", compare.Broken: "failed", compare.CannotTell: "cannot tell"}
+
+// GateText returns the outcome of a gate in a sentence, with the figure and the
+// limit. It adds the interval only if the outcome is CannotTell.
+func GateText(g compare.GateResult) string {
+	show := func(x float64) string {
+		if g.Relative {
+			return human.Change(x)
+		}
+		return unitText(x, g.Unit)
+	}
+	text := "gate " + strconv.Quote(g.Gate)
+	if g.Side != "" {
+		text += " on " + g.Side
+	}
+	text += ": " + gateOutcomes[g.Outcome]
+	if g.Value != nil {
+		text += fmt.Sprintf(": %s %s (", metricTitle(g.Metric), show(*g.Value))
+		if g.Interval != nil && g.Outcome == compare.CannotTell {
+			text += fmt.Sprintf("%s … %s; ", show(g.Interval.Low), show(g.Interval.High))
+		}
+		text += "limit " + withoutEndZeros(show(g.Limit)) + ")"
+	}
+	if g.Why != "" {
+		text += ": " + g.Why
+	}
+	return text
+}
+
+// endZeros matches zeros at the end of a decimal fraction.
+var endZeros = regexp.MustCompile(`\.0+( |$)|(\.\d*?[1-9])0+( |$)`)
+
+// withoutEndZeros returns a figure without needless zeros: +5 %, not +5.0 %.
+func withoutEndZeros(figure string) string { return endZeros.ReplaceAllString(figure, "$2$1$3") }
+
+// upperFirst returns text with a capital first letter, to begin a sentence.
+func upperFirst(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
+
+// outcomeTones holds the colours of the outcomes that show a difference. All
+// other outcomes are neutral.
+var outcomeTones = map[string]human.Tone{compare.Better: human.Good, compare.Worse: human.Bad}
+
+var gateTones = map[string]human.Tone{compare.Held: human.Good, compare.CannotTell: human.Fair, compare.Broken: human.Bad}

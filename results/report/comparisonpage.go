@@ -2,7 +2,6 @@ package report
 
 import (
 	"fmt"
-	"html/template"
 	"io"
 	"math"
 	"slices"
@@ -12,13 +11,13 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"slotbench/internal/human"
-	"slotbench/results"
+	"slotbench/internal/lists"
 	"slotbench/results/compare"
 	"slotbench/results/report/chart"
 )
 
 // ComparisonHTML writes a comparison as one page that loads no other file. The
-// page begins with a summary. Below it are the texts and tables of Comparison,
+// page begins with an overview. Below it are the texts and tables of Comparison,
 // pictures of the intervals, and the latencies of each side over all its runs.
 func ComparisonHTML(w io.Writer, c *compare.Comparison, sides []compare.Side, o Options) error {
 	c, sides = byProduct(c), slices.Clone(sides)
@@ -26,12 +25,15 @@ func ComparisonHTML(w io.Writer, c *compare.Comparison, sides []compare.Side, o 
 		sides[i].Name = c.Sides[i].Name
 	}
 	doc := comparisonDocument(c, o)
-	front := newFront(c)
+	top := newOverview(c)
 	var parts []part
-	for _, s := range pageSections(doc, front != nil) {
+	for _, s := range doc.Filled() {
+		if top != nil && (s.ID == sectionSides || s.ID == sectionConclusion) {
+			continue // the overview replaces these sections
+		}
 		p := newPart(nil, "compare", len(parts), s)
 		if s.ID == sectionGates || s.ID == sectionWarnings {
-			p.ID = "compare-" + s.ID // the summary links to this section
+			p.ID = "compare-" + s.ID // the overview links to this section
 		}
 		for i := range c.Against {
 			if s.Title == versus(&c.Against[i]) {
@@ -43,15 +45,7 @@ func ComparisonHTML(w io.Writer, c *compare.Comparison, sides []compare.Side, o 
 	if f := sidesFigure(sides); f != nil {
 		parts = append(parts, part{ID: "compare-latency", Title: "Response time of the sides", Figures: []drawn{draw(f, "compare")}})
 	}
-	return writePage(w, page{Title: human.Clean(doc.Title), Front: front, Parts: parts})
-}
-
-// pageSections returns the sections of a page. If fronted is true, it leaves
-// out the sections that the summary replaces.
-func pageSections(doc *human.Document, fronted bool) []human.Section {
-	return slices.DeleteFunc(doc.Filled(), func(s human.Section) bool {
-		return fronted && (s.ID == sectionSides || s.ID == sectionConclusion)
-	})
+	return writePage(w, page{Title: human.Clean(doc.Title), Overview: top, Parts: parts})
 }
 
 // versus returns the heading of a pair.
@@ -59,7 +53,7 @@ func versus(p *compare.Pair) string { return human.Clean(p.Other + " vs " + p.Ba
 
 // intervalPictures shows the differences between the sides of a pair, with a row
 // for each metric.
-func intervalPictures(c *compare.Comparison, pair int) []still {
+func intervalPictures(c *compare.Comparison, pair int) []drawnStatic {
 	p := &c.Against[pair]
 	picture := chart.Intervals{
 		ID: fmt.Sprintf("intervals-%d", pair), Title: versus(p), Axis: "change against " + human.Clean(p.Base),
@@ -67,7 +61,7 @@ func intervalPictures(c *compare.Comparison, pair int) []still {
 		Format:      tickChange,
 	}
 	place := func(ratio float64) float64 { return max(ratio, 0) - 1 }
-	if widest(p) > maxLinearRatio {
+	if largestRatio(p) > maxLinearRatio {
 		place = func(ratio float64) float64 { return math.Log10(min(max(ratio, 1/maxDrawnRatio), maxDrawnRatio)) }
 		picture.Axis = "times as much as " + human.Clean(p.Base)
 		picture.Ticks = ratioTicks()
@@ -84,7 +78,8 @@ func intervalPictures(c *compare.Comparison, pair int) []still {
 	if len(picture.Rows) == 0 {
 		return nil
 	}
-	return []still{{Title: fmt.Sprintf("How far %s is from %s, with %.0f %% intervals", human.Clean(p.Other), human.Clean(p.Base), 100*c.Confidence), Wide: template.HTML(picture.Draw(wideChart)), Narrow: template.HTML(picture.Draw(narrowChart))}}
+	title := fmt.Sprintf("How far %s is from %s, with %.0f %% intervals", human.Clean(p.Other), human.Clean(p.Base), 100*c.Confidence)
+	return []drawnStatic{staticFigure{title: title, picture: picture}.draw()}
 }
 
 var intervalOutcomes = map[string]chart.Outcome{compare.Better: chart.Good, compare.Worse: chart.Bad}
@@ -105,8 +100,8 @@ const maxLinearRatio = 2.5
 // maxDrawnRatio is the largest ratio on the logarithmic axis.
 const maxDrawnRatio = 1000
 
-// widest returns the largest ratio in the picture of a pair.
-func widest(p *compare.Pair) float64 {
+// largestRatio returns the largest ratio in the picture of a pair.
+func largestRatio(p *compare.Pair) float64 {
 	most := 0.0
 	for _, change := range p.Changes {
 		if change.Interval != nil && !math.IsNaN(change.Ratio) {
@@ -133,18 +128,232 @@ func sidesFigure(sides []compare.Side) *figure {
 	for _, side := range sides {
 		var sum *hdrhistogram.Histogram
 		for _, run := range side.Runs {
-			h, err := results.Histogram(run.Record.Totals.ResponseHDR)
-			switch {
-			case err != nil || h == nil:
+			switch h := histogram(run.Record.Totals.ResponseHDR); {
+			case h == nil:
 			case sum == nil:
 				sum = h
 			default:
 				sum.Merge(h)
 			}
 		}
-		if sum != nil && sum.TotalCount() > 0 {
-			all = append(all, namedHistogram{human.Clean(side.Name), sum})
-		}
+		all = append(all, namedHistogram{side.Name, sum})
 	}
 	return percentileFigure("sides", "Response time by percentile", "Response time by percentile, a line for each side, of all its runs together.", all)
+}
+
+// overview is the first screen of a comparison's page. It has a sentence on the
+// result of each side, the main figures as bars, and the properties in which
+// the sides differ.
+type overview struct {
+	Conclusions []human.Line
+	Basis       string // the evidence for the conclusions
+	Gates       string
+	GatesTone   human.Tone
+	Doubts      string
+	Groups      []sideBars
+	Legend      string
+	Differences *pageTable
+	Rest        *pageTable // the remaining differences
+	RestTitle   string
+}
+
+// sideBars shows one metric of all sides as bars.
+type sideBars struct {
+	Title, Better string
+	Rows          []sideBar
+}
+
+// sideBar is the bar of one side. Positions and lengths are in percent of the
+// longest possible bar, the track.
+type sideBar struct {
+	Name, Text, Change string
+	Tone               human.Tone
+	Colour             int
+	Percent            float64
+	Interval           bool // there is a confidence interval, drawn from From on
+	From, Width        float64
+	Cut                bool // the interval is longer than the track
+}
+
+// The limits of the overview.
+const (
+	maxOverviewDiffers = 8
+	maxOverviewBars    = 12
+	// maxIntervalFactor limits the length of a drawn interval, as a multiple of
+	// the longest bar.
+	maxIntervalFactor = 1.5
+)
+
+// overviewMetrics holds the metrics that are shown as bars after the primary one.
+var overviewMetrics = []string{"capacity", "throughput", "p50", "p99", "cpu", "memory"}
+
+// metricMeaning explains a metric whose name only experts know, such as p99.
+func metricMeaning(m *compare.Metric) string {
+	quantile := strings.NewReplacer("service.", "", "undisturbed.", "", "delivery.", "").Replace(m.Name)
+	share := map[string]string{"p50": "half", "p90": "90 %", "p99": "99 %", "p99.9": "99.9 %"}[quantile]
+	switch {
+	case m.Name == "cpu":
+		return "Server CPU is the CPU time that the servers take for an operation."
+	case share == "":
+		return ""
+	case strings.HasPrefix(m.Name, "undisturbed."):
+		return fmt.Sprintf("%s is the time within which %s of the requests were answered while nothing else took this machine's CPUs.", upperFirst(m.Title), share)
+	case strings.HasPrefix(m.Name, "delivery."):
+		return fmt.Sprintf("%s is the time within which %s of the messages were delivered.", upperFirst(m.Title), share)
+	}
+	return fmt.Sprintf("%s is the time within which %s of the requests were answered.", upperFirst(m.Title), share)
+}
+
+// newOverview returns the overview, or nil if there is only one side.
+func newOverview(c *compare.Comparison) *overview {
+	if len(c.Against) == 0 {
+		return nil
+	}
+	f := &overview{Conclusions: conclusions(c), Basis: basis(c)}
+	f.Gates, f.GatesTone = gatesSummary(c.Gates)
+	if n := len(c.Warnings); n > 0 {
+		f.Doubts = human.Counted(n, "warning")
+	}
+	shown := map[string]bool{}
+	for _, name := range append([]string{c.Primary}, overviewMetrics...) {
+		if name == "throughput" && name != c.Primary && !slices.ContainsFunc(c.Against, func(p compare.Pair) bool { return throughputMatters(p.Change(name)) }) {
+			continue // all sides reached the rate that they were offered
+		}
+		if g := newSideBars(c, name); g != nil && !shown[name] {
+			f.Groups = append(f.Groups, *g)
+		}
+		shown[name] = true
+	}
+	f.Legend = fmt.Sprintf("Changes are relative to %s, and shown only if chance does not explain them.", human.Clean(c.Sides[0].Name))
+	if c.Sides[0].Runs >= c.MinRuns {
+		f.Legend += fmt.Sprintf(" Thin lines are %.0f %% intervals.", 100*c.Confidence)
+	}
+	first, rest := comparedTables(c)
+	f.Differences = newPageTable("What was compared", first)
+	if n := len(rest.Rows); n > 0 {
+		f.Rest = newPageTable("More that differs", rest)
+		f.RestTitle = fmt.Sprintf("%d more properties differ", n)
+	}
+	return f
+}
+
+// basis returns a text on the metric and on the certainty of the conclusions.
+func basis(c *compare.Comparison) string {
+	runs := lists.Map(c.Sides, func(s compare.Summary) int { return s.Runs })
+	least, most := slices.Min(runs), slices.Max(runs)
+	text := human.Counted(least, "run") + " of each"
+	if most > least {
+		text = fmt.Sprintf("%d to %d runs of each", least, most)
+	}
+	if least >= c.MinRuns {
+		text += fmt.Sprintf(", %.0f %% confidence", 100*c.Confidence)
+	}
+	meaning := ""
+	if m, err := compare.MetricNamed(c.Primary); err == nil {
+		meaning = metricMeaning(m)
+	}
+	return strings.TrimSpace(meaning + " " + upperFirst(text) + ".")
+}
+
+// gatesSummary returns a text with the number of gates of each outcome, and its
+// colour.
+func gatesSummary(gates []compare.GateResult) (text string, tone human.Tone) {
+	if len(gates) == 0 {
+		return "", human.Plain
+	}
+	counts := map[string]int{}
+	for _, g := range gates {
+		counts[g.Outcome]++
+	}
+	var parts []string
+	for _, outcome := range []string{compare.Broken, compare.CannotTell, compare.Held} {
+		if n := counts[outcome]; n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", n, gateOutcomes[outcome]))
+		}
+	}
+	return strings.Join(parts, ", "), gateTones[compare.Worst(gates)]
+}
+
+// newSideBars returns a metric's bars. They begin at zero, so that their lengths
+// are proportional to the figures. It returns nil if no side has the metric.
+func newSideBars(c *compare.Comparison, metric string) *sideBars {
+	m, err := compare.MetricNamed(metric)
+	if err != nil {
+		return nil
+	}
+	sides := c.Sides[:min(len(c.Sides), maxOverviewBars)]
+	longest, reach := 0.0, 0.0
+	for i := range sides {
+		if f := sides[i].Figure(metric); f != nil {
+			longest, reach = max(longest, f.Center), max(reach, f.Center)
+			if f.Interval != nil {
+				reach = max(reach, f.Interval.High)
+			}
+		}
+	}
+	whole := min(reach, maxIntervalFactor*longest)
+	if whole <= 0 || math.IsInf(whole, 0) || math.IsNaN(whole) {
+		return nil
+	}
+	g := &sideBars{Title: upperFirst(m.Title), Better: "lower is better"}
+	if m.Higher {
+		g.Better = "higher is better"
+	}
+	for i := range sides {
+		row := sideBar{Name: human.Clean(sides[i].Name), Text: human.None, Colour: i % chart.Colours}
+		if f := sides[i].Figure(metric); f != nil {
+			row.Text, row.Percent = unitText(f.Center, f.Unit), percentOf(f.Center, whole)
+			if f.Interval != nil {
+				row.Interval, row.From, row.Cut = true, percentOf(f.Interval.Low, whole), f.Interval.High > whole
+				row.Width = percentOf(min(whole, f.Interval.High)-f.Interval.Low, whole)
+			}
+		}
+		if i > 0 {
+			if change := c.Against[i-1].Change(metric); differs(change) {
+				row.Change, row.Tone = changeText(change.Ratio)+" "+change.Outcome, outcomeTones[change.Outcome]
+			}
+		}
+		g.Rows = append(g.Rows, row)
+	}
+	return g
+}
+
+// percentOf returns x in percent of the whole, at most 100.
+func percentOf(x, whole float64) float64 {
+	return math.Round(1000*min(1, max(0, x/whole))) / 10
+}
+
+// comparedTables returns the properties of the sides, with a column for each
+// side. The first table holds the properties in which the sides mainly differ,
+// the second all others.
+func comparedTables(c *compare.Comparison) (first, rest *human.Table) {
+	row := func(name string, cell func(compare.Summary) string) []string {
+		return cleanRow(name, lists.Map(c.Sides, cell))
+	}
+	heads := row("", func(s compare.Summary) string { return s.Name })
+	newTable := func() *human.Table {
+		t := human.NewTable(heads...)
+		for i := range t.Columns {
+			t.Texts(i)
+		}
+		return t
+	}
+	first, rest = newTable(), newTable()
+	first.Add(row("system", func(s compare.Summary) string { return s.Product })...)
+	first.Add(row("runs", func(s compare.Summary) string { return verdictsText(s.Verdicts) })...)
+	if !slices.ContainsFunc(c.Sides, func(s compare.Summary) bool { return s.Figure("capacity") == nil }) {
+		first.Add(row("capacity", func(s compare.Summary) string { return human.Rate(s.Figure("capacity").Center) })...)
+	}
+	for _, d := range c.Differences {
+		cells := cleanRow(d.What, d.Values)
+		switch {
+		case d.What == "product" || d.What == "version" || d.What == "mode" || d.What == "nodes":
+			// the row of the system already contains these
+		case len(first.Rows) < maxOverviewDiffers && !slices.Contains(d.Values, compare.NoValue):
+			first.Add(cells...)
+		default: // also properties that only some sides have: they follow from the products, which the first row names
+			rest.Add(cells...)
+		}
+	}
+	return first, rest
 }

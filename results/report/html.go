@@ -7,21 +7,28 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"math"
 	"path"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 	"slotbench/results"
 	"slotbench/results/report/chart"
 )
 
 // The layout, style and script of pages. They become part of each page, so that
 // it loads no other file.
-//
-//go:embed page
-var pageFiles embed.FS
+var (
+	//go:embed page/*.html
+	pageFiles embed.FS
+	//go:embed page/page.css
+	pageStyle string
+	//go:embed page/page.js
+	pageScript string
+)
 
 var pageTemplate = template.Must(template.New("page.html").Funcs(template.FuncMap{
 	"keep":     human.KeepUnits,
@@ -38,14 +45,14 @@ const (
 
 // page holds the data of the template.
 type page struct {
-	Title  string
-	Light  template.CSS
-	Dark   template.CSS
-	Style  template.CSS
-	Script template.JS
-	Front  *front // first screen of a comparison; nil for other pages
-	Parts  []part // content about all runs together
-	Runs   []runPage
+	Title    string
+	Light    template.CSS
+	Dark     template.CSS
+	Style    template.CSS
+	Script   template.JS
+	Overview *overview // first screen of a comparison; nil for other pages
+	Parts    []part    // content about all runs together
+	Runs     []runPage
 }
 
 // runPage is a run's part of a page.
@@ -74,7 +81,7 @@ type part struct {
 	Figures   []drawn
 	Map       *mapPart
 	Bars      []barGroup
-	Stills    []still
+	Stills    []drawnStatic
 	Table     *pageTable
 	Lines     []human.Line
 }
@@ -105,54 +112,42 @@ func HTML(w io.Writer, records []*results.Record, paths []string) error {
 		return fmt.Errorf("no record to report")
 	}
 	p := page{Title: human.Clean(pageTitle(records[0]))}
-	names := runNames(records, paths)
+	var names []string
 	for i, rec := range records {
 		where := ""
 		if i < len(paths) {
 			where = paths[i]
 		}
+		names = append(names, runName(rec, i, where))
 		p.Runs = append(p.Runs, newRunPage(rec, i, names[i], where))
 	}
 	if len(records) > 1 {
 		p.Title = fmt.Sprintf("%d runs beside each other", len(records))
-		p.Parts = []part{comparePart(records, names)}
+		p.Parts = []part{sideBySidePart(records, names)}
 	}
 	return writePage(w, p)
 }
 
 // writePage adds the content that is common to all pages, and writes the page.
 func writePage(w io.Writer, p page) error {
-	style, err := pageFiles.ReadFile("page/page.css")
-	if err != nil {
-		return err
-	}
-	code, err := pageFiles.ReadFile("page/page.js")
-	if err != nil {
-		return err
-	}
 	p.Light, p.Dark = template.CSS(chart.Variables(false)), template.CSS(chart.Variables(true))
-	p.Style, p.Script = template.CSS(string(style)+chart.Style()), template.JS(code)
+	p.Style, p.Script = template.CSS(pageStyle+chart.Style()), template.JS(pageScript)
 	var out bytes.Buffer
 	if err := pageTemplate.Execute(&out, p); err != nil {
 		return fmt.Errorf("page: %w", err)
 	}
-	_, err = w.Write(out.Bytes())
+	_, err := w.Write(out.Bytes())
 	return err
 }
 
-// runNames returns a name for each run, so that several runs can be shown
-// together. It consists of a number and the run's folder, or the workload and
-// target if the folder is unknown.
-func runNames(records []*results.Record, paths []string) []string {
-	names := make([]string, len(records))
-	for i, rec := range records {
-		name := rec.Name + " on " + strings.TrimSpace(rec.Target.Product+" "+rec.Target.Version)
-		if i < len(paths) && paths[i] != "" {
-			name = path.Base(strings.TrimSuffix(paths[i], "/"+results.RunFile))
-		}
-		names[i] = human.Clean(fmt.Sprintf("%d: %s", i+1, name))
+// runName returns the name of a run among several. It consists of a number and
+// the run's folder, or the workload and target if the path where is empty.
+func runName(rec *results.Record, index int, where string) string {
+	name := rec.Name + " on " + strings.TrimSpace(rec.Target.Product+" "+rec.Target.Version)
+	if where != "" {
+		name = path.Base(strings.TrimSuffix(where, "/"+results.RunFile))
 	}
-	return names
+	return human.Clean(fmt.Sprintf("%d: %s", index+1, name))
 }
 
 // pageTitle returns a title that fits on one line.
@@ -167,16 +162,14 @@ func newRunPage(rec *results.Record, number int, name, where string) runPage {
 		Command: human.Clean(strings.Join(rec.Command, " ")), Facts: factGroups(rec),
 	}
 	r.Sound = rec.Verdict.Status == results.Valid && !slices.ContainsFunc(rec.Checks, func(c results.Check) bool { return c.Level == results.LevelWarning })
-	for _, reason := range rec.Verdict.Reasons {
-		r.Reasons = append(r.Reasons, human.Clean(reason))
-	}
+	r.Reasons = lists.Map(rec.Verdict.Reasons, human.Clean)
 	if text, err := json.MarshalIndent(rec.Config.Workload, "", "  "); err == nil && len(rec.Config.Workload) > 0 {
 		r.Workload = string(text)
 	}
 	for _, row := range figuresTable(rec).Rows {
 		r.Cards = append(r.Cards, card{human.Clean(row[0]), human.Clean(row[1]), human.Clean(row[2])})
 	}
-	for _, s := range build(rec, Options{}).Filled() {
+	for _, s := range runDocument(rec, Options{}).Filled() {
 		if s.ID == sectionVerdict || s.ID == sectionMeasured {
 			continue // the head of the page shows it
 		}
@@ -187,34 +180,15 @@ func newRunPage(rec *results.Record, number int, name, where string) runPage {
 
 func newPart(rec *results.Record, run string, number int, s human.Section) part {
 	p := part{ID: fmt.Sprintf("%s-%d", run, number), Title: s.Title, Lines: s.Notes, Folded: s.ID == sectionCertificate || s.ID == sectionClient}
-	if s.Table != nil {
-		p.Table = newPageTable(s.Title, s.Table)
-	}
-	var figures []*figure
+	p.Table = newPageTable(s.Title, s.Table)
 	switch s.ID {
-	case sectionLatency:
-		figures = []*figure{latencyFigure(rec), throughputFigure(rec), quantilesFigure(rec), hitsFigure(rec)}
-	case sectionPhases:
-		figures = []*figure{phasesFigure(rec)}
-	case sectionOperations:
-		figures = []*figure{operationsFigure(rec), operationsTimeFigure(rec)}
-	case sectionDeliveries:
-		figures = []*figure{deliveriesFigure(rec)}
 	case sectionNodes:
-		response, service := nodesFigures(rec)
-		figures = []*figure{response, service, replicationFigure(rec)}
 		p.Bars = nodeBars(rec)
 	case sectionSkew:
 		p.Map = newMapPart(rec, run)
 	}
-	for _, plate := range plates(rec, s.ID) {
-		p.Stills = append(p.Stills, newStill(plate, run))
-	}
-	for _, f := range figures {
-		if f != nil {
-			p.Figures = append(p.Figures, draw(f, run))
-		}
-	}
+	p.Stills = lists.Map(sectionStaticFigures(rec, s.ID, run+"-"), (*staticFigure).draw)
+	p.Figures = lists.Map(sectionFigures(rec, s.ID), func(f *figure) drawn { return draw(f, run) })
 	return p
 }
 
@@ -229,13 +203,12 @@ func unbroken(cell string) string {
 	return strings.ReplaceAll(cell, " ", "\u00a0")
 }
 
+// newPageTable returns a table for the template, or nil if t is nil.
 func newPageTable(caption string, t *human.Table) *pageTable {
-	rows := make([][]string, len(t.Rows))
-	for i, row := range t.Rows {
-		for _, cell := range row {
-			rows[i] = append(rows[i], unbroken(cell))
-		}
+	if t == nil {
+		return nil
 	}
+	rows := lists.Map(t.Rows, func(row []string) []string { return lists.Map(row, unbroken) })
 	return &pageTable{Caption: caption, Table: t, Head: t.Heads(), Rows: rows}
 }
 
@@ -244,12 +217,91 @@ func newMapPart(rec *results.Record, run string) *mapPart {
 	if v == nil {
 		return nil
 	}
-	m := &mapPart{
+	return &mapPart{
 		ID: run + "-map", Side: v.Side, Slots: v.Slots, Data: script(v),
 		Facts: newPageTable("Slots by node", v.facts), Top: newPageTable("Slots with the most operations", v.top),
+		Layers: lists.Map(v.Layers, func(l layer) string { return l.Name }),
 	}
-	for _, l := range v.Layers {
-		m.Layers = append(m.Layers, l.Name)
+}
+
+// drawn is a figure that was drawn for both screen widths.
+type drawn struct {
+	ID, Title, Description string
+	Wide, Narrow           template.HTML
+	Names                  []string
+	Data                   template.JS // positions and texts of the points, for the page's script
+	Table                  *pageTable
+	Zoom                   bool
+	Events                 []chart.Band
+}
+
+// pictureData holds the data of one drawing for the page's script.
+type pictureData struct {
+	Left   float64     `json:"left"`
+	Right  float64     `json:"right"`
+	Top    float64     `json:"top"`
+	Bottom float64     `json:"bottom"`
+	X      [][]float64 `json:"x"`
+	Y      [][]*number `json:"y"` // null: not drawn
+}
+
+// number is a position in pixels. Its JSON has one decimal.
+type number float64
+
+// MarshalJSON writes exactly one decimal, without the rounding errors of binary
+// fractions.
+func (n number) MarshalJSON() ([]byte, error) { return fmt.Appendf(nil, "%.1f", float64(n)), nil }
+
+func newPictureData(p chart.Plot) pictureData {
+	d := pictureData{Left: p.Left, Right: p.Right, Top: p.Top, Bottom: p.Bottom}
+	for i := range p.PX {
+		xs, ys := make([]float64, len(p.PX[i])), make([]*number, len(p.PY[i]))
+		for j := range xs {
+			xs[j] = math.Round(p.PX[i][j]*10) / 10
+			if y := p.PY[i][j]; !math.IsNaN(y) {
+				ys[j] = (*number)(&y)
+			}
+		}
+		d.X, d.Y = append(d.X, xs), append(d.Y, ys)
 	}
-	return m
+	return d
+}
+
+// draw draws a figure for both screen widths.
+func draw(f *figure, run string) drawn {
+	f.ID = run + "-" + f.ID
+	wide, narrow := f.Draw(wideChart), f.Draw(narrowChart)
+	d := drawn{
+		ID: f.ID, Title: f.Title, Description: f.Description, Zoom: f.zoom, Events: f.Bands,
+		Wide: template.HTML(wide.SVG), Narrow: template.HTML(narrow.SVG), Table: newPageTable(f.Title, f.table),
+		Names: lists.Map(f.Lines.Lines, func(line chart.Line) string { return line.Name }),
+	}
+	data := struct {
+		Wide   pictureData `json:"wide"`
+		Narrow pictureData `json:"narrow"`
+		Names  []string    `json:"names"`
+		X      []string    `json:"xt"` // the x values of the longest line, as text
+		Y      [][]string  `json:"yt"`
+		From   float64     `json:"from"` // times at the ends of the x axis in seconds, if the reader can zoom
+		To     float64     `json:"to"`
+	}{Wide: newPictureData(wide), Narrow: newPictureData(narrow), Names: d.Names}
+	for _, line := range f.Lines.Lines {
+		if len(line.X) > len(data.X) {
+			data.X = lists.Map(line.X, f.xText)
+			data.From, data.To = line.X[0], line.X[len(line.X)-1]
+		}
+		data.Y = append(data.Y, lists.Map(line.Y, f.yText))
+	}
+	d.Data = script(data)
+	return d
+}
+
+// script returns a value as JavaScript. encoding/json escapes the characters
+// that could end the script element.
+func script(v any) template.JS {
+	text, err := json.Marshal(v)
+	if err != nil { // happens only for NaN and infinity
+		return "null"
+	}
+	return template.JS(text)
 }

@@ -25,26 +25,25 @@ const memtierKB = 1024
 // memtierStats is one part of "ALL STATS", for one operation or for the totals.
 // Latencies are in milliseconds.
 type memtierStats struct {
-	Count               int64                    `json:"Count"`
-	OpsPerSec           float64                  `json:"Ops/sec"`
-	HitsPerSec          float64                  `json:"Hits/sec"`
-	MissesPerSec        float64                  `json:"Misses/sec"`
-	MovedPerSec         *float64                 `json:"MOVED/sec,omitempty"`
-	AskPerSec           *float64                 `json:"ASK/sec,omitempty"`
-	ConnectionErrorsSec float64                  `json:"Connection Errors/sec"`
-	ConnectionErrors    int64                    `json:"Connection Errors"`
-	Latency             float64                  `json:"Latency"`
-	Average             float64                  `json:"Average Latency"`
-	Accumulated         int64                    `json:"Accumulated Latency"`
-	Min                 float64                  `json:"Min Latency"`
-	Max                 float64                  `json:"Max Latency"`
-	KBPerSec            float64                  `json:"KB/sec"`
-	KBBoth              float64                  `json:"KB/sec RX/TX"`
-	KBIn                float64                  `json:"KB/sec RX"`
-	KBOut               float64                  `json:"KB/sec TX"`
-	TimeSerie           map[string]memtierSecond `json:"Time-Serie"`
-	Percentiles         map[string]any           `json:"Percentile Latencies"`
-	histogram           *hdrhistogram.Histogram  // nanoseconds; nil if empty
+	Count               int64          `json:"Count"`
+	OpsPerSec           float64        `json:"Ops/sec"`
+	HitsPerSec          float64        `json:"Hits/sec"`
+	MissesPerSec        float64        `json:"Misses/sec"`
+	MovedPerSec         *float64       `json:"MOVED/sec,omitempty"`
+	AskPerSec           *float64       `json:"ASK/sec,omitempty"`
+	ConnectionErrorsSec float64        `json:"Connection Errors/sec"`
+	ConnectionErrors    int64          `json:"Connection Errors"`
+	Latency             float64        `json:"Latency"`
+	Average             float64        `json:"Average Latency"`
+	Accumulated         int64          `json:"Accumulated Latency"`
+	Min                 float64        `json:"Min Latency"`
+	Max                 float64        `json:"Max Latency"`
+	KBPerSec            float64        `json:"KB/sec"`
+	KBBoth              float64        `json:"KB/sec RX/TX"`
+	KBIn                float64        `json:"KB/sec RX"`
+	KBOut               float64        `json:"KB/sec TX"`
+	TimeSerie           timeSerie      `json:"Time-Serie"`
+	Percentiles         map[string]any `json:"Percentile Latencies"`
 }
 
 // Memtier writes the record in the format of memtier_benchmark 2 with
@@ -73,12 +72,7 @@ func Memtier(w io.Writer, rec *results.Record) error {
 		},
 		"ALL STATS": all,
 	}
-	text, err := json.MarshalIndent(doc, "", "  ")
-	if err != nil {
-		return fmt.Errorf("memtier JSON: %w", err)
-	}
-	_, err = w.Write(append(text, '\n'))
-	return err
+	return writeJSON(w, "memtier JSON", doc)
 }
 
 // perThread returns the number of connections of each thread, for
@@ -96,7 +90,7 @@ func memtierName(op string) string {
 }
 
 func memtierRuntime(rec *results.Record) map[string]any {
-	begin := begun(rec).UnixMilli()
+	begin := measurementStart(rec).UnixMilli()
 	total := int64(math.Round(rec.Totals.Seconds * 1e3))
 	return map[string]any{
 		"Start time": begin, "Finish time": begin + total, "Total duration": total, "Time unit": "MILLISECONDS",
@@ -104,18 +98,18 @@ func memtierRuntime(rec *results.Record) map[string]any {
 	}
 }
 
-// begun returns the time at which the measurement began. Old records lack it;
-// for them, begun returns the start of the run.
-func begun(rec *results.Record) time.Time {
+// measurementStart returns the time at which the measurement began. Old records lack it;
+// for them, measurementStart returns the start of the run.
+func measurementStart(rec *results.Record) time.Time {
 	if rec.Measured.IsZero() {
 		return rec.Started
 	}
 	return rec.Measured
 }
 
-// finite3 returns x rounded to three decimals, or 0 if x is not a finite
+// threeDecimals returns x rounded to three decimals, or 0 if x is not a finite
 // number.
-func finite3(x float64) float64 {
+func threeDecimals(x float64) float64 {
 	if math.IsNaN(x) || math.IsInf(x, 0) {
 		return 0
 	}
@@ -125,20 +119,20 @@ func finite3(x float64) float64 {
 // memtierBlock returns the fields that "Totals" and all operations have in
 // common.
 func memtierBlock(count int64, perSec float64, l results.Latency, hdr string) memtierStats {
-	s := memtierStats{Count: count, OpsPerSec: finite3(perSec), TimeSerie: map[string]memtierSecond{}, Percentiles: map[string]any{}}
+	s := memtierStats{Count: count, OpsPerSec: threeDecimals(perSec), TimeSerie: timeSerie{}, Percentiles: map[string]any{}}
 	if l.Count > 0 {
-		s.Average = finite3(l.Mean / 1e3)
-		s.Latency, s.Min, s.Max = s.Average, finite3(l.Min/1e3), finite3(l.Max/1e3)
+		s.Average = threeDecimals(l.Mean / 1e3)
+		s.Latency, s.Min, s.Max = s.Average, threeDecimals(l.Min/1e3), threeDecimals(l.Max/1e3)
 		s.Accumulated = int64(l.Mean * float64(l.Count) / 1e3)
 	}
-	s.histogram, _ = results.Histogram(hdr)
+	h := histogram(hdr)
 	for _, p := range memtierPercentiles {
-		// Write three decimals in the names of these percentiles, as
-		// newer versions of memtier_benchmark do.
-		s.Percentiles[memtierPercentile(p)] = quantileMillis(s.histogram, p)
-		s.Percentiles[fmt.Sprintf("p%.3f", p)] = quantileMillis(s.histogram, p)
+		// Write each percentile twice: with two decimals in its name, and with
+		// three as newer versions of memtier_benchmark do.
+		s.Percentiles[memtierPercentile(p)] = quantileMillis(h, p)
+		s.Percentiles[fmt.Sprintf("p%.3f", p)] = quantileMillis(h, p)
 	}
-	s.Percentiles["Histogram log format"] = map[string]any{"Compressed Histogram": microsHistogram(s.histogram)}
+	s.Percentiles["Histogram log format"] = map[string]any{"Compressed Histogram": microsHistogram(h)}
 	return s
 }
 
@@ -149,7 +143,7 @@ func quantileMillis(h *hdrhistogram.Histogram, percent float64) float64 {
 	if h == nil {
 		return 0
 	}
-	return finite3(float64(h.ValueAtPercentile(percent)) / 1e6)
+	return threeDecimals(float64(h.ValueAtPercentile(percent)) / 1e6)
 }
 
 // microsHistogram returns the histogram in microseconds, which is the unit of
@@ -174,15 +168,14 @@ func microsHistogram(h *hdrhistogram.Histogram) string {
 func memtierOperation(rec *results.Record, op results.Operation) memtierStats {
 	s := memtierBlock(op.Requests-op.Errors, op.OpsPerSec, op.Response, op.ResponseHDR)
 	if over := op.Intervals; over != nil && len(over.Requests) == len(rec.Intervals) && len(over.ResponseHDR) == len(rec.Intervals) {
-		s.TimeSerie = timeSerie(len(rec.Intervals), func(i int) memtierPiece {
-			at := rec.Intervals[i]
-			return memtierPiece{at: at.AtSeconds, seconds: at.Seconds, count: over.Requests[i], hdr: over.ResponseHDR[i]}
-		})
+		for i, at := range rec.Intervals {
+			s.TimeSerie.add(results.Interval{AtSeconds: at.AtSeconds, Seconds: at.Seconds, Requests: over.Requests[i], ResponseHDR: over.ResponseHDR[i]})
+		}
 	}
 	if seconds := rec.Totals.Seconds; seconds > 0 {
-		s.MissesPerSec = finite3(float64(op.Misses) / seconds)
+		s.MissesPerSec = threeDecimals(float64(op.Misses) / seconds)
 		if op.Name == "GET" { // for other commands the record does not show whether they read
-			s.HitsPerSec = finite3(float64(s.Count-op.Misses) / seconds)
+			s.HitsPerSec = threeDecimals(float64(s.Count-op.Misses) / seconds)
 		}
 	}
 	return s
@@ -192,7 +185,7 @@ func memtierTotals(rec *results.Record) memtierStats {
 	t := rec.Totals
 	s := memtierBlock(t.Succeeded, t.OpsPerSec, t.Response, t.ResponseHDR)
 	if t.Seconds > 0 {
-		perSecond := func(n int64) float64 { return finite3(float64(n) / t.Seconds) }
+		perSecond := func(n int64) float64 { return threeDecimals(float64(n) / t.Seconds) }
 		s.HitsPerSec, s.MissesPerSec = perSecond(t.Hits), perSecond(t.Misses)
 		s.ConnectionErrors = t.Unknown // old records do not count connections
 		if rec.Client.Dropped != nil {
@@ -200,16 +193,79 @@ func memtierTotals(rec *results.Record) memtierStats {
 		}
 		s.ConnectionErrorsSec = perSecond(s.ConnectionErrors)
 		if t.Redirects != nil {
-			moved, ask := perSecond(t.Redirects.Moved), perSecond(t.Redirects.Ask)
-			s.MovedPerSec, s.AskPerSec = &moved, &ask
+			s.MovedPerSec, s.AskPerSec = new(perSecond(t.Redirects.Moved)), new(perSecond(t.Redirects.Ask))
 		}
-		s.KBIn, s.KBOut = finite3(float64(t.BytesIn)/memtierKB/t.Seconds), finite3(float64(t.BytesOut)/memtierKB/t.Seconds)
-		s.KBPerSec = finite3(s.KBIn + s.KBOut)
+		s.KBIn, s.KBOut = threeDecimals(float64(t.BytesIn)/memtierKB/t.Seconds), threeDecimals(float64(t.BytesOut)/memtierKB/t.Seconds)
+		s.KBPerSec = threeDecimals(s.KBIn + s.KBOut)
 		s.KBBoth = s.KBPerSec
 	}
-	s.TimeSerie = timeSerie(len(rec.Intervals), func(i int) memtierPiece {
-		one := rec.Intervals[i]
-		return memtierPiece{one.AtSeconds, one.Seconds, one.Requests, one.BytesIn, one.BytesOut, one.ResponseHDR}
-	})
+	for _, interval := range rec.Intervals {
+		s.TimeSerie.add(interval)
+	}
 	return s
+}
+
+// memtierSecond is one second of a "Time-Serie". Latencies are in milliseconds.
+// A second without samples has no latencies.
+type memtierSecond struct {
+	BytesIn, BytesOut, Count int64
+	histogram                *hdrhistogram.Histogram // nanoseconds
+}
+
+// MarshalJSON returns the second with the field names of memtier_benchmark.
+func (s memtierSecond) MarshalJSON() ([]byte, error) {
+	all := map[string]any{"Bytes RX": s.BytesIn, "Bytes TX": s.BytesOut, "Count": s.Count}
+	if h := s.histogram; h != nil && s.Count > 0 {
+		mean := h.Mean() / 1e6
+		all["Average Latency"] = threeDecimals(mean)
+		all["Accumulated Latency"] = int64(math.Round(mean * float64(s.Count)))
+		all["Min Latency"], all["Max Latency"] = threeDecimals(float64(h.Min())/1e6), threeDecimals(float64(h.Max())/1e6)
+		for _, p := range memtierPercentiles {
+			all[memtierPercentile(p)] = quantileMillis(h, p)
+		}
+	}
+	return json.Marshal(all)
+}
+
+// timeSerie is a "Time-Serie", by second. It has whole seconds, since other
+// tools use the count of a second as a rate.
+type timeSerie map[int]*memtierSecond
+
+// maxSerieSeconds is the longest series, in seconds: a day.
+const maxSerieSeconds = 86_400
+
+// add adds an interval. Shorter intervals of the same second are joined. The
+// count of a longer interval is spread evenly over its seconds, and each of
+// these seconds gets the latencies of the whole interval.
+func (t timeSerie) add(i results.Interval) {
+	// Round up an interval that begins just before a second: the first
+	// interval may begin a little before 0, which shifts all others.
+	first := int(min(max(0, math.Floor(i.AtSeconds+i.Seconds/20)), maxSerieSeconds))
+	length := int(min(max(1, math.Round(i.Seconds)), maxSerieSeconds))
+	h := histogram(i.ResponseHDR)
+	for k := range length {
+		s := t[first+k]
+		if s == nil {
+			s = &memtierSecond{}
+			t[first+k] = s
+		}
+		s.Count += evenPart(i.Requests, k, length)
+		s.BytesIn += evenPart(i.BytesIn, k, length)
+		s.BytesOut += evenPart(i.BytesOut, k, length)
+		switch {
+		case h == nil:
+		case s.histogram == nil:
+			s.histogram = h
+		default: // merge into a copy, because other seconds may have the same histogram
+			s.histogram = hdrhistogram.Import(s.histogram.Export())
+			s.histogram.Merge(h)
+		}
+	}
+}
+
+// evenPart divides n into almost equal parts, which differ by at most 1. It
+// returns part k.
+func evenPart(n int64, k, parts int) int64 {
+	upTo := func(k int) int64 { return n/int64(parts)*int64(k) + n%int64(parts)*int64(k)/int64(parts) }
+	return upTo(k+1) - upTo(k)
 }

@@ -4,11 +4,20 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 	"slotbench/results"
 	"slotbench/results/report/chart"
 )
+
+// overTime returns a figure over the time of the measurement. yText formats the
+// values of its points.
+func overTime(rec *results.Record, lines chart.Lines, yText func(float64) string, table *human.Table) *figure {
+	lines.Bands = bands(rec)
+	return &figure{Lines: lines, xText: human.Seconds, yText: yText, table: table, zoom: true}
+}
 
 // bands returns the phases and events of a run as marks for the pictures over
 // time.
@@ -19,7 +28,7 @@ func bands(rec *results.Record) []chart.Band {
 			human.Clean(phaseName(p)), human.Seconds(p.StartSeconds), human.Seconds(p.EndSeconds), offeredText(p))})
 	}
 	for _, e := range rec.Events {
-		if !happened(e) {
+		if e.AtSeconds < 0 { // the event did not take place
 			continue
 		}
 		all = append(all, chart.Band{From: e.AtSeconds, To: e.AtSeconds + e.Seconds, Name: human.Clean(e.Name), Label: eventText(e)})
@@ -27,9 +36,6 @@ func bands(rec *results.Record) []chart.Band {
 	}
 	return all
 }
-
-// happened reports whether an event took place.
-func happened(e results.Event) bool { return e.AtSeconds >= 0 }
 
 // eventText describes an event in a few words.
 func eventText(e results.Event) string {
@@ -106,7 +112,7 @@ func throughputFigure(rec *results.Record) *figure {
 	}
 	f := overTime(rec, chart.Lines{ID: "throughput", Title: "Throughput over time",
 		Description: fmt.Sprintf("Operations a second over %s; %s in the mean.", human.Seconds(rec.Totals.Seconds), human.Rate(rec.Totals.OpsPerSec)),
-		X:           timeAxis(all), Y: chart.Axis{Label: "operations a second", Zero: true, Format: tickRate}}, throughputTable(rec))
+		X:           timeAxis(all), Y: chart.Axis{Label: "operations a second", Zero: true, Format: tickRate}}, human.Rate, throughputTable(rec))
 	f.Lines.Lines = []chart.Line{intervalLine(all, "succeeded", func(i results.Interval) float64 { return perSecond(i.Requests, i) })}
 	if offered := offeredOf(rec); offered != nil {
 		f.Lines.Lines = append(f.Lines.Lines, intervalLine(all, "offered", offered))
@@ -121,7 +127,7 @@ func throughputFigure(rec *results.Record) *figure {
 // returns nil if no such rate is known.
 func offeredOf(rec *results.Record) func(results.Interval) float64 {
 	switch {
-	case closed(rec) || rec.Replay != nil || rec.Config.RatePerSec <= 0 || len(rec.Intervals) == 0:
+	case closedLoop(rec) || rec.Replay != nil || rec.Config.RatePerSec <= 0 || len(rec.Intervals) == 0:
 		return nil
 	case rec.Intervals[0].Offered != nil:
 		return func(i results.Interval) float64 {
@@ -136,25 +142,28 @@ func offeredOf(rec *results.Record) func(results.Interval) float64 {
 	return func(results.Interval) float64 { return rec.Config.RatePerSec }
 }
 
+// timeOrNaN returns a response time of an interval, or NaN if no request ended
+// in the interval. NaN is a gap in a line, and human.None in a table.
+func timeOrNaN(us float64) float64 {
+	if us <= 0 {
+		return math.NaN()
+	}
+	return us
+}
+
 // quantilesFigure shows the response time over time.
 func quantilesFigure(rec *results.Record) *figure {
 	all := intervals(rec)
 	if len(all) < 2 {
 		return nil
 	}
-	some := func(us float64) float64 {
-		if us <= 0 {
-			return math.NaN() // no request ended in this interval
-		}
-		return us
-	}
 	f := overTime(rec, chart.Lines{ID: "quantiles", Title: "Response time over time",
 		Description: fmt.Sprintf("p50, p99 and p99.9 of the response time in each interval; p99 of the whole %s.", latencyText(rec.Totals.Response, rec.Totals.Response.P99)),
-		X:           timeAxis(all), Y: chart.Axis{Label: "response time", Log: true, Format: tickMicros}}, quantilesTable(rec))
+		X:           timeAxis(all), Y: chart.Axis{Label: "response time", Log: true, Format: tickMicros}}, human.Micros, quantilesTable(rec))
 	f.Lines.Lines = []chart.Line{
-		intervalLine(all, "p50", func(i results.Interval) float64 { return some(i.P50US) }),
-		intervalLine(all, "p99", func(i results.Interval) float64 { return some(i.P99US) }),
-		intervalLine(all, "p99.9", func(i results.Interval) float64 { return some(i.P999US) }),
+		intervalLine(all, "p50", func(i results.Interval) float64 { return timeOrNaN(i.P50US) }),
+		intervalLine(all, "p99", func(i results.Interval) float64 { return timeOrNaN(i.P99US) }),
+		intervalLine(all, "p99.9", func(i results.Interval) float64 { return timeOrNaN(i.P999US) }),
 	}
 	return f
 }
@@ -171,16 +180,137 @@ func throughputTable(rec *results.Record) *human.Table {
 // quantilesTable returns the response times of each interval.
 func quantilesTable(rec *results.Record) *human.Table {
 	t := human.NewTable("from", "for", "p50", "p99", "p99.9", "max").Numbers(0)
+	text := func(us float64) string { return human.Micros(timeOrNaN(us)) }
 	for _, i := range rec.Intervals {
-		row := []string{human.Seconds(i.AtSeconds), human.Seconds(i.Seconds)}
-		for _, us := range []float64{i.P50US, i.P99US, i.P999US, i.MaxUS} {
-			if us <= 0 {
-				row = append(row, human.None)
-				continue
-			}
-			row = append(row, human.Micros(us))
-		}
-		t.Add(row...)
+		t.Add(human.Seconds(i.AtSeconds), human.Seconds(i.Seconds), text(i.P50US), text(i.P99US), text(i.P999US), text(i.MaxUS))
 	}
 	return t
+}
+
+// minIntervalSamples is the smallest number of requests for which an interval's
+// p99 is drawn. With fewer, the p99 would be the slowest request.
+const minIntervalSamples = 100
+
+// operationsTimeFigure returns the p99 of each operation over time.
+func operationsTimeFigure(rec *results.Record) *figure {
+	all := intervals(rec)
+	if len(all) < 2 || len(rec.Operations) < 2 {
+		return nil
+	}
+	f := overTime(rec, chart.Lines{ID: "operations-time", Title: "Response p99 by operation over time",
+		Description: fmt.Sprintf("The p99 of the response time of each operation in intervals with at least %d of its requests.", minIntervalSamples),
+		X:           timeAxis(all), Y: chart.Axis{Label: "response p99", Log: true, Format: tickMicros}}, human.Micros, human.NewTable("from", "for").Numbers(0))
+	for _, op := range rec.Operations[:min(len(rec.Operations), maxLines)] {
+		if op.Intervals == nil || len(op.Intervals.ResponseHDR) != len(rec.Intervals) {
+			continue
+		}
+		line := chart.Line{Name: human.Clean(op.Name)}
+		for i, at := range all {
+			line.X, line.Y = append(line.X, at.AtSeconds+at.Seconds/2), append(line.Y, intervalP99(op.Intervals.ResponseHDR[i]))
+		}
+		if !slices.ContainsFunc(line.Y, func(us float64) bool { return !math.IsNaN(us) }) {
+			continue
+		}
+		f.Lines.Lines = append(f.Lines.Lines, line)
+		f.table.Columns = append(f.table.Columns, human.Column{Head: line.Name})
+	}
+	if len(f.Lines.Lines) == 0 {
+		return nil
+	}
+	for i, at := range all {
+		row := []string{human.Seconds(at.AtSeconds), human.Seconds(at.Seconds)}
+		for _, line := range f.Lines.Lines {
+			row = append(row, human.Micros(line.Y[i]))
+		}
+		f.table.Add(row...)
+	}
+	return f
+}
+
+// intervalP99 returns the p99 of an interval's histogram in microseconds, or NaN
+// if the interval has too few requests.
+func intervalP99(hdr string) float64 {
+	if h := histogram(hdr); h != nil && h.TotalCount() >= minIntervalSamples {
+		return float64(h.ValueAtPercentile(99)) / 1e3
+	}
+	return math.NaN()
+}
+
+// hasMisses reports whether some reads found no key. Only then is the hit ratio
+// shown.
+func hasMisses(rec *results.Record) bool {
+	return rec.Totals.HitRatio != nil && *rec.Totals.HitRatio < 1
+}
+
+// hitsSentence describes the hit ratio over time, and while slots moved.
+func hitsSentence(rec *results.Record) string {
+	low, high := math.Inf(1), math.Inf(-1)
+	for _, i := range intervals(rec) {
+		if i.HitRatio != nil {
+			low, high = min(low, *i.HitRatio), max(high, *i.HitRatio)
+		}
+	}
+	text := "of the reads found their key"
+	if low < high {
+		text += fmt.Sprintf("; %s to %s over time", human.Percent(low), human.Percent(high))
+	}
+	if len(rec.Migrations) > 0 {
+		if hits := hitsAround(migrationEvent(rec, worstMigration(rec.Migrations))); hits != "" {
+			text += "; slots moved: " + hits
+		}
+	}
+	return text
+}
+
+// migrationEvent returns the event of a migration, nil if there is none.
+func migrationEvent(rec *results.Record, m results.Migration) *results.Event {
+	return lists.Find(rec.Events, func(e *results.Event) bool { return e.AtSeconds == m.AtSeconds && e.During != nil })
+}
+
+// hitsAround returns the hit ratios before, during and after an event, or "" if
+// no read missed.
+func hitsAround(e *results.Event) string {
+	if e == nil {
+		return ""
+	}
+	var parts []string
+	lowest := 1.0
+	for _, w := range []struct {
+		name string
+		of   *results.Window
+	}{{"before", e.Before}, {"during", e.During}, {"after", e.After}} {
+		if w.of != nil && w.of.HitRatio != nil {
+			parts = append(parts, w.name+" "+human.Percent(*w.of.HitRatio))
+			lowest = min(lowest, *w.of.HitRatio)
+		}
+	}
+	if lowest == 1 {
+		return ""
+	}
+	return strings.Join(parts, ", ")
+}
+
+// hitsFigure shows the hit ratio over time.
+func hitsFigure(rec *results.Record) *figure {
+	all := intervals(rec)
+	if len(all) < 2 || !hasMisses(rec) {
+		return nil
+	}
+	ratio := func(i results.Interval) float64 {
+		if i.HitRatio == nil {
+			return math.NaN()
+		}
+		return 100 * *i.HitRatio
+	}
+	percent := func(x float64) string { return human.Percent(x / 100) }
+	f := overTime(rec, chart.Lines{ID: "hits", Title: "Hit ratio over time",
+		Description: fmt.Sprintf("Share of the reads that found their key in each interval; %s of all.", human.Percent(*rec.Totals.HitRatio)),
+		X:           timeAxis(all),
+		Y:           chart.Axis{Label: "hits among reads", Zero: true, Format: func(x float64) string { return fmt.Sprintf("%g %%", x) }},
+		Lines:       []chart.Line{intervalLine(all, "hit ratio", ratio)},
+	}, percent, human.NewTable("from", "for", "hit ratio", "p99").Numbers(0))
+	for _, i := range rec.Intervals {
+		f.table.Add(human.Seconds(i.AtSeconds), human.Seconds(i.Seconds), human.Optional(i.HitRatio, human.Percent), human.Micros(i.P99US))
+	}
+	return f
 }

@@ -12,8 +12,8 @@ import (
 	"slotbench/workloads"
 )
 
-// maker makes the families of one group of templates.
-type maker struct {
+// familyMaker makes the families of one group of templates.
+type familyMaker struct {
 	f      *Fitted
 	s      Shape
 	t      *template.Stats
@@ -33,7 +33,7 @@ type maker struct {
 // addFamilies makes a family for the keys with hash tags, and another for the
 // keys without. It makes only one family if there is no room for a second, or
 // if one of the two would be small.
-func (m *maker) addFamilies() {
+func (m *familyMaker) addFamilies() {
 	tagged, keys := float64(m.t.Tagged), float64(m.t.Keys)
 	smallPart := min(tagged, keys-tagged) * fewKeys
 	if smallPart > keys && *m.spare > 0 {
@@ -60,43 +60,37 @@ func (m *maker) addFamilies() {
 const fewKeys = 1000
 
 // addTagged makes a family of the given number of keys with hash tags.
-func (m *maker) addTagged(keys float64) {
-	key := family{keys: keys, hash: spaceName(m.space)}
+func (m *familyMaker) addTagged(keys float64) {
+	hashTag, slots := spaceName(m.space)+"%[tag]d", ""
 	if m.s.BySlot {
-		key.slots = m.layout.taggedSlots(m.t, m.known)
-		if !m.room(key.slots) {
-			key.slots = ""
-		}
+		slots = m.layout.taggedSlots(m.t, m.known)
 	}
-	if key.slots != "" {
-		key.form = "%s:{" + key.hash + "%%[tag]d-%%[slot]s}:%%[member]d"
-	} else {
-		key.tags = tagsOf(m.t, m.known, keys, m.scale)
-		key.form = "%s:{" + key.hash + "%%[tag]d}:%%[member]d"
+	if m.reserve(slots) {
+		m.addFamily(workloads.Family{Key: ":{" + hashTag + "-%[slot]s}:%[member]d", Slots: slots}, keys)
+		return
 	}
-	m.addFamily(key)
+	m.addFamily(workloads.Family{Key: ":{" + hashTag + "}:%[member]d", Tags: tagsOf(m.t, m.known, keys, m.scale)}, keys)
 }
 
 // addPlain makes a family of the given number of keys without hash tags.
-func (m *maker) addPlain(keys float64) {
-	key := family{keys: keys, form: "%s:%%d"}
-	placed := "%s:%%[member]d-%%[slot]s"
+func (m *familyMaker) addPlain(keys float64) {
+	in := workloads.Family{Key: ":%d"}
 	mean := float64(m.t.KeyBytes) / float64(m.t.Keys)
 	if m.s.BySlot && float64(len("fa:-000000"))+digits(keys*m.scale/float64(slot.DefaultCount)) <= mean+maxAddedKeyBytes {
-		if slots := plainSlots(m.t); m.room(slots) {
-			key.slots, key.form = slots, placed
+		if slots := plainSlots(m.t); m.reserve(slots) {
+			in.Key, in.Slots = ":%[member]d-%[slot]s", slots
 		}
 	}
-	m.addFamily(key)
+	m.addFamily(in, keys)
 }
 
 // maxAddedKeyBytes is the largest number of bytes that may be added to keys so
 // that they can keep their slots.
 const maxAddedKeyBytes = 8
 
-// room reports whether the workload has room for a description of slots. If so,
-// it reserves the room.
-func (m *maker) room(slots string) bool {
+// reserve reserves room in the workload for a description of slots. It returns
+// false if the description is empty or does not fit.
+func (m *familyMaker) reserve(slots string) bool {
 	if slots == "" || len(slots) > *m.slotBytes {
 		return false
 	}
@@ -123,38 +117,27 @@ func digits(n float64) float64 { return math.Floor(math.Log10(max(n, 1))) + 1 }
 // the keys finds a separate template for each family.
 func FamilyName(i int) string { return string([]byte{'f' + byte(i/26), 'a' + byte(i%26)}) }
 
-// family describes a family to make. form is the template of its keys, with a
-// placeholder for the family's name.
-type family struct {
-	keys              float64
-	tags              *workloads.Tags
-	slots, hash, form string
-}
-
-// addFamily adds a family to the workload.
-func (m *maker) addFamily(of family) {
-	name, keys := FamilyName(len(m.f.Spec.Families)), of.keys
-	share := max(1, math.Round(keys))
-	weight := share
-	in := workloads.Family{Name: name, Share: &share, Tags: of.tags, Slots: of.slots, Key: fmt.Sprintf(of.form, name)}
+// addFamily completes a family of the given number of keys and adds it to the
+// workload. It puts the family's name before in.Key.
+func (m *familyMaker) addFamily(in workloads.Family, keys float64) {
+	in.Name = FamilyName(len(m.f.Spec.Families))
+	in.Key, in.Type = in.Name+in.Key, typeOf(m.t)
+	in.Share = new(max(1, math.Round(keys)))
+	weight := *in.Share
 	if m.ops > 0 {
-		weight = rounded(float64(m.t.Ops) * keys / float64(m.t.Keys) * min(1, mostOps/float64(m.ops)))
-		in.Weight = &weight
+		weight = rounded(float64(m.t.Ops) * keys / float64(m.t.Keys) * min(1, maxWeightSum/float64(m.ops)))
+		in.Weight, in.Popularity = &weight, popularity(m.t, m.s, keys*m.scale)
 	}
 	m.padKeys(&in, keys*m.scale)
-	in.Type = typeOf(m.t)
 	m.f.setSizes(&in, m.t, m.s)
-	if m.ops > 0 {
-		in.Popularity = popularity(m.t, m.s, keys*m.scale)
-	}
 	m.mix.add(&in, m.t, weight)
 	m.f.Spec.Families = append(m.f.Spec.Families, in)
 	m.f.Of = append(m.f.Of, m.group)
 }
 
-// mostOps is the largest sum of weights that Fit writes, because workload files
+// maxWeightSum is the largest sum of weights that Fit writes, because workload files
 // limit the sum.
-const mostOps = 1e11
+const maxWeightSum = 1e11
 
 // rounded returns a number with five significant digits.
 func rounded(x float64) float64 {
@@ -170,7 +153,7 @@ func rounded(x float64) float64 {
 
 // padKeys adds a filler, so that the keys have the same mean length as in the
 // template.
-func (m *maker) padKeys(in *workloads.Family, keys float64) {
+func (m *familyMaker) padKeys(in *workloads.Family, keys float64) {
 	own := float64(len(in.Name)+len(":")) + digits(keys)
 	perSlot := keys / float64(slot.DefaultCount)
 	switch {

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"html/template"
 	"math"
 	"slices"
 	"strings"
@@ -12,6 +13,43 @@ import (
 	"slotbench/results"
 	"slotbench/results/report/chart"
 )
+
+// staticFigure is a picture that needs no interaction, with a table of the same
+// content.
+type staticFigure struct {
+	id, title string
+	picture   chart.Picture
+	table     *human.Table
+}
+
+// sectionStaticFigures returns the static figures for a section of a record's report. Their IDs
+// begin with prefix.
+func sectionStaticFigures(rec *results.Record, section, prefix string) []*staticFigure {
+	var all []*staticFigure
+	switch section {
+	case sectionCertificate:
+		all = []*staticFigure{distributionsFigure(rec, prefix+"certificate")}
+	case sectionClient:
+		all = []*staticFigure{meanPartsFigure(rec, prefix+"mean"), floorFigure(rec, prefix+"calibration")}
+	}
+	return slices.DeleteFunc(all, func(p *staticFigure) bool { return p == nil })
+}
+
+// drawnStatic is a staticFigure that was drawn for the page's template. It has no table if
+// the section already has one.
+type drawnStatic struct {
+	ID, Title    string
+	Wide, Narrow template.HTML
+	Table        *pageTable
+}
+
+// draw draws a staticFigure for both screen widths.
+func (p staticFigure) draw() drawnStatic {
+	return drawnStatic{
+		ID: p.id, Title: p.title, Table: newPageTable(p.title, p.table),
+		Wide: template.HTML(p.picture.Draw(wideChart)), Narrow: template.HTML(p.picture.Draw(narrowChart)),
+	}
+}
 
 // meanPart is a part of the mean response time. Unlike percentiles, means can be
 // added.
@@ -35,24 +73,23 @@ func meanParts(rec *results.Record) []meanPart {
 	} else {
 		parts = []meanPart{{"before the write", max(0, t.Response.Mean-t.Service.Mean), 1}}
 	}
-	own := 0.0
-	if c := rec.Calibration; c != nil && c.FloorServiceMeanUS != nil && !closed(rec) {
-		own = min(*c.FloorServiceMeanUS, t.Service.Mean)
+	if c := rec.Calibration; c != nil && c.FloorServiceMeanUS != nil && !closedLoop(rec) {
+		own := min(*c.FloorServiceMeanUS, t.Service.Mean)
 		parts = append(parts, meanPart{"floor: client, kernel, loopback", own, 2}, meanPart{"server, network", t.Service.Mean - own, 0})
 	} else {
 		parts = append(parts, meanPart{"service: kernel, network, server", t.Service.Mean, 0})
 	}
 	sum := lists.SumOf(parts, func(p meanPart) float64 { return p.us })
-	if math.Abs(sum/t.Response.Mean-1) > addUpLimit {
+	if math.Abs(sum/t.Response.Mean-1) > maxSumError {
 		return nil
 	}
 	return parts
 }
 
-// addUpLimit is the largest accepted difference between the sum of the parts
+// maxSumError is the largest accepted difference between the sum of the parts
 // and the whole, as a share of the whole. There is a difference if requests
 // failed, because failed requests count only in some parts.
-const addUpLimit = 0.02
+const maxSumError = 0.02
 
 // meanPartsText returns the parts as one line of text.
 func meanPartsText(rec *results.Record) string {
@@ -63,7 +100,7 @@ func meanPartsText(rec *results.Record) string {
 	return fmt.Sprintf("%s = %s", human.Micros(rec.Totals.Response.Mean), strings.Join(parts, " + "))
 }
 
-func meanPlate(rec *results.Record) *plate {
+func meanPartsFigure(rec *results.Record, id string) *staticFigure {
 	parts := meanParts(rec)
 	if parts == nil {
 		return nil
@@ -74,14 +111,14 @@ func meanPlate(rec *results.Record) *plate {
 		row.Parts = append(row.Parts, chart.StackPart{Name: p.name, Value: p.us, Text: human.Micros(p.us), Colour: p.colour})
 		t.Add(p.name, human.Micros(p.us), human.Percent(p.us/rec.Totals.Response.Mean))
 	}
-	picture := chart.Stack{Title: "Where the mean response time goes", Description: "The mean response time and its parts: " + meanPartsText(rec) + ".",
+	picture := chart.Stack{ID: id, Title: "Where the mean response time goes", Description: "The mean response time and its parts: " + meanPartsText(rec) + ".",
 		Axis: "mean time", Format: tickMicros, Rows: []chart.StackRow{row}}
-	return &plate{id: "mean", title: picture.Title, table: t, picture: func(id string) chart.Picture { picture.ID = id; return picture }}
+	return &staticFigure{id: id, title: picture.Title, table: t, picture: picture}
 }
 
-// floorPlate compares the run with the load generator's own response time and
+// floorFigure compares the run with the load generator's own response time and
 // largest rate.
-func floorPlate(rec *results.Record) *plate {
+func floorFigure(rec *results.Record, id string) *staticFigure {
 	c := rec.Calibration
 	if c == nil || len(c.Floors) < 2 || rec.Totals.OpsPerSec <= 0 || rec.Totals.Response.Count == 0 {
 		return nil
@@ -106,6 +143,6 @@ func floorPlate(rec *results.Record) *plate {
 		X:     chart.Axis{Label: "operations a second", Log: true, Top: c.CeilingPerSec, Format: tickRate},
 		Y:     chart.Axis{Label: "response time", Log: true, Format: tickMicros},
 		Bands: []chart.Band{{From: c.CeilingPerSec, To: c.CeilingPerSec, Label: "ceiling " + human.Rate(c.CeilingPerSec)}}}
-	picture := chart.Panels{Title: "The run above the load generator's own floor", Description: text, Panels: []chart.Lines{panel}, Legend: lines}
-	return &plate{id: "calibration", title: picture.Title, table: t, picture: func(id string) chart.Picture { picture.ID = id; return picture }}
+	picture := chart.Panels{ID: id, Title: "The run above the load generator's own floor", Description: text, Panels: []chart.Lines{panel}, Legend: lines}
+	return &staticFigure{id: id, title: picture.Title, table: t, picture: picture}
 }

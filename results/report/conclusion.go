@@ -1,0 +1,172 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"slotbench/internal/human"
+	"slotbench/internal/lists"
+	"slotbench/results/compare"
+)
+
+// metricFamilies holds the metrics that a conclusion can name, the most important
+// first. The metrics of a family measure nearly the same. A conclusion
+// therefore names at most maxPerFamily of them.
+var metricFamilies = [][]string{
+	{"p99", "p50", "p99.9", "p90", "service.p99", "service.p50", "service.p99.9", "service.p90"},
+	{"undisturbed.p99"},
+	{"delivery.p99", "delivery.p50", "delivery.p99.9", "delivery.p90"},
+	{"throughput"}, {"capacity"}, {"cpu"}, {"memory", "memory.key"}, {"migration"}, {"pause"},
+}
+
+// maxPerFamily is the largest number of metrics of a family in a conclusion.
+const maxPerFamily = 2
+
+// minThroughputChange is the smallest change of the throughput that matters if both
+// sides were offered the same load.
+const minThroughputChange = 0.01
+
+// throughputMatters reports whether a change of the throughput is worth mentioning
+// although both sides were offered the same load: it is certain, and at least
+// minThroughputChange.
+func throughputMatters(change *compare.Change) bool {
+	return change != nil && change.Interval != nil && max(change.Ratio-1, 1-change.Ratio) >= minThroughputChange && !change.Interval.Holds(1)
+}
+
+// differs reports whether a change, which may be nil, shows a difference.
+func differs(change *compare.Change) bool {
+	return change != nil && (change.Outcome == compare.Better || change.Outcome == compare.Worse)
+}
+
+// differences returns the changes that the conclusion names: the primary metric
+// first, then the metrics of each family.
+func differences(c *compare.Comparison, p *compare.Pair) []*compare.Change {
+	var all []*compare.Change
+	if primary := p.Primary(); differs(primary) {
+		all = append(all, primary)
+	}
+	for _, family := range metricFamilies {
+		named := 0
+		for _, name := range family {
+			change := p.Change(name)
+			switch {
+			case named == maxPerFamily, !differs(change):
+				continue
+			case name == "throughput" && c.Primary != name && !throughputMatters(change):
+				continue
+			case named > 0 && strings.Contains(name, "."): // a variant of a metric that is already named
+				continue
+			}
+			named++
+			if !change.Primary {
+				all = append(all, change)
+			}
+		}
+	}
+	return all
+}
+
+// conclusions returns the conclusion for each side other than the base.
+func conclusions(c *compare.Comparison) []human.Line {
+	return lists.Map(c.Against, func(p compare.Pair) human.Line { return conclusion(c, &p) })
+}
+
+// conclusion returns a sentence about the metrics in which the sides of a pair
+// differ.
+func conclusion(c *compare.Comparison, p *compare.Pair) human.Line {
+	primary := p.Primary()
+	title := metricTitle(primary.Metric)
+	switch primary.Outcome {
+	case compare.NoClaim:
+		return human.Line{Text: fmt.Sprintf("Nothing can be said of %s against %s: %s.", p.Other, p.Base, p.Claim)}
+	case compare.TooFew:
+		return human.Line{Text: fmt.Sprintf("Too few runs to tell %s from %s: at least %d a side are needed. The %s is %s, which may be chance.",
+			p.Other, p.Base, compare.MinRuns, title, changeText(primary.Ratio))}
+	}
+	all := differences(c, p)
+	primaryText := fmt.Sprintf("%s: %s, which may be chance", title, changeText(primary.Ratio))
+	if primary.Outcome == compare.NotMeasured {
+		primaryText = fmt.Sprintf("%s was not measured: %s", title, primary.Note)
+	}
+	if len(all) == 0 {
+		return human.Line{Text: fmt.Sprintf("No difference shown between %s and %s. %s.", p.Other, p.Base, upperFirst(primaryText))}
+	}
+	by := map[string][]string{}
+	for _, change := range all {
+		by[change.Outcome] = append(by[change.Outcome], fmt.Sprintf("%s (%s)", metricTitle(change.Metric), changeText(change.Ratio)))
+	}
+	first, second := compare.Worse, compare.Better
+	if all[0].Outcome == compare.Better {
+		first, second = second, first
+	}
+	line := human.Line{Tone: outcomeTones[first]}
+	line.Text = fmt.Sprintf("%s is %s than %s in %s", p.Other, strings.ToUpper(first), p.Base, enumerated(by[first]))
+	if len(by[second]) > 0 {
+		line.Text += fmt.Sprintf(", but %s in %s", strings.ToUpper(second), enumerated(by[second]))
+		line.Tone = human.Fair
+	}
+	line.Text += "."
+	if !slices.Contains(all, primary) {
+		line.Text += fmt.Sprintf(" No difference shown in %s.", primaryText)
+	}
+	return line
+}
+
+// productNames holds the products' names in the makers' spelling.
+var productNames = map[string]string{"redis": "Redis", "valkey": "Valkey", "dragonfly": "Dragonfly"}
+
+// productName returns a product with its version.
+func productName(product, version string) string {
+	return strings.TrimSpace(cmp.Or(productNames[product], product) + " " + version)
+}
+
+// byProduct returns the comparison with sides that are named by product and
+// version, such as "Redis 7.0.15". It does so only if the user did not name the
+// sides and these names differ. Formats for scripts keep the names of the
+// targets.
+func byProduct(c *compare.Comparison) *compare.Comparison {
+	var old, names []string
+	for _, s := range c.Sides {
+		product, _, _ := strings.Cut(s.Product, " (")
+		product, version, _ := strings.Cut(product, " ")
+		name := productName(product, version)
+		if s.Name != s.Target || name == "" || slices.Contains(names, name) {
+			return c
+		}
+		old, names = append(old, regexp.QuoteMeta(s.Name)), append(names, name)
+	}
+	word := regexp.MustCompile(`(^|[\s"(])(` + strings.Join(old, "|") + `)($|[\s",:;)])`)
+	rename := func(text string) string {
+		return word.ReplaceAllStringFunc(text, func(found string) string {
+			parts := word.FindStringSubmatch(found)
+			side := slices.IndexFunc(c.Sides, func(s compare.Summary) bool { return s.Name == parts[2] })
+			return parts[1] + names[side] + parts[3]
+		})
+	}
+	named := *c
+	named.Sides = slices.Clone(c.Sides)
+	for i := range named.Sides {
+		_, nodes, _ := strings.Cut(c.Sides[i].Product, " (")
+		named.Sides[i].Name, named.Sides[i].Product = names[i], strings.TrimSuffix(nodes, ")")
+	}
+	pairs := func(all []compare.Pair) []compare.Pair {
+		all = slices.Clone(all)
+		for i := range all {
+			p := &all[i]
+			p.Base, p.Other, p.Claim, p.Changes = rename(p.Base), rename(p.Other), rename(p.Claim), slices.Clone(p.Changes)
+			for j := range p.Changes {
+				p.Changes[j].Note = rename(p.Changes[j].Note)
+			}
+		}
+		return all
+	}
+	named.Against, named.Among = pairs(c.Against), pairs(c.Among)
+	named.Gates, named.Warnings = slices.Clone(c.Gates), lists.Map(c.Warnings, rename)
+	for i := range named.Gates {
+		named.Gates[i].Side, named.Gates[i].Why = rename(named.Gates[i].Side), rename(named.Gates[i].Why)
+	}
+	return &named
+}
