@@ -1,6 +1,7 @@
 package targets
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -22,18 +23,11 @@ func PlanMoves(t *slot.Topology, n int) ([]Move, error) {
 	if len(present) < 2 {
 		return nil, fmt.Errorf("cannot migrate: the target has one node")
 	}
-	from := present[0]
-	for _, node := range present {
-		if t.Slots(node) > t.Slots(from) {
-			from = node
-		}
-	}
-	to := from
-	for _, node := range slices.Backward(present) {
-		if node != from && (to == from || t.Slots(node) < t.Slots(to)) {
-			to = node
-		}
-	}
+	bySlots := func(a, b int) int { return cmp.Compare(t.Slots(a), t.Slots(b)) }
+	from := slices.MaxFunc(present, bySlots)
+	others := slices.DeleteFunc(present, func(node int) bool { return node == from })
+	slices.Reverse(others)
+	to := slices.MinFunc(others, bySlots)
 	if owned := t.Slots(from); owned < n {
 		return nil, fmt.Errorf("cannot migrate %d slots: no node owns more than %d", n, owned)
 	}
@@ -58,17 +52,8 @@ func PlanBetween(t *slot.Topology, from, to []int, n int) []Move {
 	}
 	moves := make([]Move, 0, n)
 	for len(moves) < n {
-		source, destination := from[0], to[0]
-		for _, node := range from {
-			if len(slots[node]) > len(slots[source]) {
-				source = node
-			}
-		}
-		for _, node := range to {
-			if counts[node] < counts[destination] {
-				destination = node
-			}
-		}
+		source := slices.MaxFunc(from, func(a, b int) int { return cmp.Compare(len(slots[a]), len(slots[b])) })
+		destination := slices.MinFunc(to, func(a, b int) int { return cmp.Compare(counts[a], counts[b]) })
 		last := len(slots[source]) - 1
 		if last < 0 {
 			break

@@ -31,11 +31,11 @@ func (c *cluster) openMigrations(ctx context.Context, t *slot.Topology) ([]openM
 		if node.Away {
 			continue
 		}
-		underway, err := c.Migrations(ctx, i)
+		migrations, err := c.Migrations(ctx, i)
 		if err != nil {
 			return nil, err
 		}
-		for _, u := range underway {
+		for _, u := range migrations {
 			if u.Incoming {
 				in = append(in, openMigration{u, indexOf(u.Peer), i})
 				continue
@@ -52,6 +52,16 @@ func (c *cluster) openMigrations(ctx context.Context, t *slot.Topology) ([]openM
 	return out, nil
 }
 
+// closedConfiguration returns the current configuration. It returns an error if a
+// migration is not closed.
+func (c *cluster) closedConfiguration(ctx context.Context) (nodes.Pushed, error) {
+	config, err := c.Configuration(ctx)
+	if err != nil {
+		return config, err
+	}
+	return config, c.checkClosed(ctx, config)
+}
+
 // checkClosed returns an error if a migration is not closed. The next
 // configuration would undo such a migration. The cluster would then lose all
 // writes that its destination has acknowledged. The error contains the command
@@ -66,7 +76,7 @@ func (c *cluster) checkClosed(ctx context.Context, p nodes.Pushed) error {
 	for i, s := range open {
 		ranges := "slots"
 		if len(s.Ranges) > 0 {
-			ranges = "slots " + nodes.RangesText(s.Ranges)
+			ranges = "slots " + slot.Text(s.Ranges)
 		}
 		texts[i] = fmt.Sprintf("%s from %s to %s (%s)", ranges, addrOf(p.Topology, s.from), addrOf(p.Topology, s.to), s.State)
 		known = known && s.State == pushed.Finished && s.to >= 0 && len(s.Ranges) > 0

@@ -10,12 +10,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/shirou/gopsutil/v3/mem"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 	"slotbench/targets"
 	"slotbench/targets/launch"
@@ -31,18 +33,15 @@ type Options struct {
 	CPUs     []int    // the CPUs that all servers share; nil: any
 	Yield    bool     // the servers have a lower priority than this program, if both need a CPU
 	Args     []string // further options of the servers, after those that Launch sets
-	Guard    []string // see launch.Spec
 }
 
 // Validate returns an error if the options are invalid.
 func (o Options) Validate() error {
-	switch {
-	case o.Nodes < 1 || o.Nodes > pushed.MaxNodes:
-		return fmt.Errorf("launch: %d nodes: want 1 to %d", o.Nodes, pushed.MaxNodes)
-	case o.Emulated && o.Nodes != 1:
+	err := launch.CheckSize(o.Nodes, 0)
+	if err == nil && o.Emulated && o.Nodes != 1 {
 		return errors.New("launch: an emulated cluster has one node")
 	}
-	return nil
+	return err
 }
 
 // Launch starts servers on this machine, without persistence and with one
@@ -58,7 +57,7 @@ func Launch(ctx context.Context, o Options) (targets.Cluster, error) {
 	}
 	c, err := pushed.Launch(ctx, pushed.Options{
 		Nodes: o.Nodes, Spec: func(port int) launch.Spec { return o.spec(port, memory.Total) },
-		AdminPorts: true, Whole: o.Emulated, CPUs: o.CPUs,
+		AdminPorts: true, Emulated: o.Emulated, CPUs: o.CPUs,
 	})
 	if err != nil {
 		return nil, err
@@ -76,8 +75,8 @@ func Launch(ctx context.Context, o Options) (targets.Cluster, error) {
 func (o Options) spec(port int, memoryBytes uint64) launch.Spec {
 	binary := cmp.Or(o.Binary, "dragonfly")
 	args := []string{
-		"--bind=" + pushed.Host, "--port=" + strconv.Itoa(port),
-		"--admin_bind=" + pushed.Host, "--admin_port=" + strconv.Itoa(pushed.AdminPort(port)),
+		"--bind=" + launch.Host, "--port=" + strconv.Itoa(port),
+		"--admin_bind=" + launch.Host, "--admin_port=" + strconv.Itoa(pushed.AdminPort(port)),
 		"--proactor_threads=1", "--dbfilename=", "--noversion_check",
 		"--maxmemory=" + strconv.FormatUint(memoryBytes, 10), "--logtostderr",
 	}
@@ -86,11 +85,8 @@ func (o Options) spec(port int, memoryBytes uint64) launch.Spec {
 	} else {
 		args = append(args, "--cluster_mode=yes", "--cluster_node_id=node-"+strconv.Itoa(port))
 	}
-	return launch.Spec{Guard: o.Guard, Path: binary, Args: append(args, o.Args...), CPUs: o.CPUs, Yield: o.Yield}
+	return launch.Spec{Path: binary, Args: append(args, o.Args...), CPUs: o.CPUs, Yield: o.Yield}
 }
-
-// maxPort is the highest port number.
-const maxPort = 65535
 
 // Over returns a target for attached nodes of Dragonfly. Closing the target
 // closes the connections to the nodes. If migrations must use a node's admin
@@ -98,7 +94,7 @@ const maxPort = 65535
 // port. Otherwise it is 0.
 func Over(ctx context.Context, n *nodes.Nodes, adminOffset int) (targets.Cluster, error) {
 	for _, node := range n.List() {
-		if port := node.Port + adminOffset; port < 1 || port > maxPort {
+		if port := node.Port + adminOffset; port < 1 || port > math.MaxUint16 {
 			return nil, errors.Join(fmt.Errorf("attach: an admin port %d above port %d: there is no port %d", adminOffset, node.Port, port), n.Close())
 		}
 	}
@@ -142,11 +138,7 @@ func (c *cluster) Describe(ctx context.Context) (targets.Description, error) {
 	if !d.Can.Migrate {
 		return d, nil
 	}
-	config, err := c.Configuration(ctx)
-	if err == nil {
-		err = c.checkClosed(ctx, config)
-	}
-	if err != nil {
+	if _, err := c.closedConfiguration(ctx); err != nil {
 		d.Can.Migrate, d.Can.Cannot["migrate"] = false, err.Error()
 		return d, nil
 	}
@@ -175,11 +167,7 @@ func (c *cluster) CountKeys(ctx context.Context, node int, slots []slot.Slot) ([
 	if len(stats) != len(slots) {
 		return nil, fmt.Errorf("node %s: DFLYCLUSTER GETSLOTINFO: %d answers for %d slots", c.List()[node].Addr(), len(stats), len(slots))
 	}
-	counts := make([]int64, len(slots))
-	for i, s := range stats {
-		counts[i] = s.Keys
-	}
-	return counts, nil
+	return lists.Map(stats, func(s targets.SlotStats) int64 { return s.Keys }), nil
 }
 
 // scanCount is the number of keys that one SCAN looks at.
@@ -188,11 +176,11 @@ const scanCount = 10_000
 // KeysInSlot returns names of keys that a node holds in a slot. limit is the
 // largest number of names. KeysInSlots is faster for several slots.
 func (c *cluster) KeysInSlot(ctx context.Context, node int, s slot.Slot, limit int) ([]string, error) {
-	lists, err := c.KeysInSlots(ctx, node, []slot.Slot{s}, limit)
+	keys, err := c.KeysInSlots(ctx, node, []slot.Slot{s}, limit)
 	if err != nil {
 		return nil, err
 	}
-	return lists[0], nil
+	return keys[0], nil
 }
 
 // KeysInSlots returns names of keys that a node holds in each of the slots.
@@ -211,7 +199,7 @@ func (c *cluster) KeysInSlots(ctx context.Context, node int, slots []slot.Slot, 
 		wanted += min(limit, int(count))
 	}
 	found := map[string]bool{}
-	lists := make([][]string, len(slots))
+	keys := make([][]string, len(slots))
 	for cursor := "0"; len(found) < wanted; {
 		answer, err := c.Do(ctx, node, "SCAN", cursor, "COUNT", scanCount)
 		if err != nil {
@@ -225,14 +213,14 @@ func (c *cluster) KeysInSlots(ctx context.Context, node int, slots []slot.Slot, 
 		for _, key := range page {
 			name, _ := key.(string)
 			i, asked := index[slot.Of([]byte(name))]
-			if asked && !found[name] && len(lists[i]) < limit {
+			if asked && !found[name] && len(keys[i]) < limit {
 				found[name] = true
-				lists[i] = append(lists[i], name)
+				keys[i] = append(keys[i], name)
 			}
 		}
 		if cursor = fmt.Sprint(pair[0]); cursor == "0" {
 			break
 		}
 	}
-	return lists, nil
+	return keys, nil
 }

@@ -24,11 +24,7 @@ func (c *cluster) Migrate(ctx context.Context, moves []targets.Move, how targets
 	if _, err := (targets.Abilities{Strategies: []targets.Strategy{targets.Pushed}}).Choose(how.Strategy); err != nil {
 		return nil, err
 	}
-	config, err := c.Configuration(ctx)
-	if err == nil {
-		err = c.checkClosed(ctx, config)
-	}
-	if err != nil {
+	if _, err := c.closedConfiguration(ctx); err != nil {
 		return nil, fmt.Errorf("migrate slots: %w", err)
 	}
 	return c.MigrateRanges(ctx, moves, how, &mover{cluster: c})
@@ -59,10 +55,7 @@ var _ nodes.RangeMover = (*mover)(nil)
 // Begin pushes a configuration with the migration.
 func (m *mover) Begin(ctx context.Context, b nodes.Batch) (string, error) {
 	m.before, m.finished, m.cancelled, m.errors = nodes.Pushed{}, false, false, 0
-	before, err := m.Configuration(ctx)
-	if err == nil {
-		err = m.checkClosed(ctx, before)
-	}
+	before, err := m.closedConfiguration(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -106,7 +99,7 @@ func (m *mover) Progress(ctx context.Context, b nodes.Batch, task string) (nodes
 		m.errors++
 		if m.errors >= maxErrors {
 			progress.Ended = true
-			if !m.Launched() { // launched nodes always have the right port
+			if !m.Launched { // launched nodes always have the right port
 				progress.Message += "; " + m.portAdvice(b)
 			}
 			return progress, m.Push(ctx, m.before)
@@ -192,7 +185,7 @@ func (m *mover) after(b nodes.Batch) nodes.Pushed {
 // whether it reports the migration at all. If the source does not answer,
 // status asks the destination whether the migration has finished.
 func (m *mover) status(ctx context.Context, b nodes.Batch, task string) (status pushed.Migration, known bool, err error) {
-	underway, err := m.Migrations(ctx, b.From)
+	migrations, err := m.Migrations(ctx, b.From)
 	if err != nil {
 		incoming, _ := m.Migrations(ctx, b.To)
 		for _, u := range incoming {
@@ -202,7 +195,7 @@ func (m *mover) status(ctx context.Context, b nodes.Batch, task string) (status 
 		}
 		return status, false, err
 	}
-	for _, u := range underway {
+	for _, u := range migrations {
 		if !u.Incoming && u.Peer == task {
 			return u, true, nil
 		}

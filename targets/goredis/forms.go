@@ -18,11 +18,7 @@ func (c *logicalClient) transact(ctx context.Context, r *request.Request) error 
 		c.run.end(err.Error(), false)
 		return err
 	}
-	pipe := c.run.client.TxPipeline()
-	for _, cmd := range commands {
-		_ = pipe.Process(ctx, cmd) // only adds the command to the pipeline
-	}
-	_, _ = pipe.Exec(ctx) // each command has its own error
+	sendPipeline(ctx, c.run.client.TxPipeline(), commands)
 	c.freeAt = c.run.now()
 	worst := commands[0]
 	values := make([]any, len(commands))
@@ -56,12 +52,7 @@ func newTransaction(ctx context.Context, run *run, r *request.Request) ([]*comma
 		if name := string(args[0]); len(args) == 1 && (name == "MULTI" || name == "EXEC") {
 			continue
 		}
-		values := make([]any, len(args))
-		for i, arg := range args {
-			values[i] = arg
-		}
-		values[0] = string(args[0])
-		commands = append(commands, &command{Cmd: redis.NewCmd(ctx, values...), request: r, run: run})
+		commands = append(commands, &command{Cmd: libraryCommand(ctx, args), request: r, run: run})
 	}
 	if len(commands) == 0 {
 		return nil, errors.New("go-redis: a transaction without a command")
@@ -83,7 +74,7 @@ func (c *logicalClient) settleForm(ctx context.Context, cmd *command) error {
 			return err
 		}
 		r.Err = ""
-		_ = c.run.client.Process(ctx, again) // cmd has the error
+		_ = c.run.client.Process(ctx, again) // again has the error
 		again.finish(c.run.now())
 		cmd = again
 	}

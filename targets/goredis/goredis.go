@@ -33,11 +33,11 @@ package goredis
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -71,8 +71,8 @@ type Driver struct {
 
 	running sync.Mutex // held during a phase; guards the fields below
 	closed  bool
-	client  client // nil before the first phase, and after a phase whose last requests were abandoned
-	pool    int    // number of the client's connections to each node
+	client  redis.UniversalClient // nil before the first phase, and after a phase whose last requests were abandoned
+	pool    int                   // number of the client's connections to each node
 
 	seenMu sync.Mutex // guards the fields below
 	seen   []string   // addresses by index: first addrs, then the nodes that redirects named
@@ -84,15 +84,6 @@ type Driver struct {
 }
 
 var _ request.Driver = (*Driver)(nil)
-
-// client has the methods that go-redis's client for a cluster and its client
-// for a single server have in common.
-type client interface {
-	Process(ctx context.Context, cmd redis.Cmder) error
-	Pipeline() redis.Pipeliner
-	TxPipeline() redis.Pipeliner
-	Close() error
-}
 
 // New returns a driver for a target with the given topology. The target is a
 // single server if the topology is nil, or if access is for a single server.
@@ -154,10 +145,8 @@ func (d *Driver) Quotes() map[string]string { return d.quotes.All() }
 func (d *Driver) index(addr string) int16 {
 	d.seenMu.Lock()
 	defer d.seenMu.Unlock()
-	for i, known := range d.seen {
-		if known == addr {
-			return int16(i)
-		}
+	if i := slices.Index(d.seen, addr); i >= 0 {
+		return int16(i)
 	}
 	if i, known := d.names[addr]; known {
 		return i
@@ -195,10 +184,7 @@ func (d *Driver) open(connections int) {
 	}
 	_ = d.drop() // errors of idle connections do not matter
 	d.pool = connections
-	var tlsConfig *tls.Config
-	if d.access.TLS != nil {
-		tlsConfig = d.access.TLS.Clone()
-	}
+	tlsConfig := d.access.TLS.Clone() // nil without TLS
 	common := redis.UniversalOptions{
 		Addrs: d.addrs, Username: d.access.Username, Password: d.access.Password, TLSConfig: tlsConfig,
 		OnConnect:   endpoint.Login(d.access.Username, d.access.Password, d.options.Protocol),

@@ -10,6 +10,7 @@ import (
 
 	"slotbench/internal/request"
 	"slotbench/internal/resp"
+	"slotbench/targets/nodes"
 )
 
 // command is a request in the form that go-redis accepts.
@@ -30,16 +31,21 @@ func newCommand(ctx context.Context, run *run, r *request.Request) (*command, er
 	if err != nil || size != len(r.Frame) || len(args) == 0 {
 		return nil, errors.Join(errors.New("go-redis: a request's frame is not one command"), err)
 	}
+	cmd := libraryCommand(ctx, args)
+	if position := r.KeyPosition(args); position > 0 && position <= maxKeyPosition {
+		cmd.SetFirstKeyPos(int8(position))
+	}
+	return &command{Cmd: cmd, request: r, run: run}, nil
+}
+
+// libraryCommand returns go-redis's command with the given words.
+func libraryCommand(ctx context.Context, args [][]byte) *redis.Cmd {
 	values := make([]any, len(args))
 	for i, arg := range args {
 		values[i] = arg
 	}
 	values[0] = string(args[0])
-	cmd := redis.NewCmd(ctx, values...)
-	if position := r.KeyPosition(args); position > 0 && position <= maxKeyPosition {
-		cmd.SetFirstKeyPos(int8(position))
-	}
-	return &command{Cmd: cmd, request: r, run: run}, nil
+	return redis.NewCmd(ctx, values...)
 }
 
 // NoRetry reports whether go-redis must not repeat the command, because it may
@@ -47,13 +53,7 @@ func newCommand(ctx context.Context, run *run, r *request.Request) (*command, er
 // a pipeline only if NoRetry returns false for all of its commands.
 func (c *command) NoRetry() bool {
 	err := c.Err()
-	return !isAnswer(err) && !neverSent(err)
-}
-
-// isAnswer reports whether an error is a reply of the server.
-func isAnswer(err error) bool {
-	var answer redis.Error
-	return errors.As(err, &answer)
+	return !nodes.IsAnswer(err) && !neverSent(err)
 }
 
 // neverSent reports whether an attempt failed before it had a connection.
@@ -112,7 +112,7 @@ func (c *command) end(node int16, err error) {
 		return
 	}
 	c.request.Node = node
-	if err == nil || !isAnswer(err) {
+	if !nodes.IsAnswer(err) {
 		return
 	}
 	switch word, _, _ := strings.Cut(err.Error(), " "); word {

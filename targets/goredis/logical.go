@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/request"
 	"slotbench/targets"
+	"slotbench/targets/nodes"
 )
 
 // logicalClient simulates one client. It sends a batch of requests, waits for
@@ -31,16 +32,13 @@ func newLogicalClient(r *run, number int) *logicalClient {
 func (c *logicalClient) openLoop(ctx context.Context) error {
 	wake := time.NewTimer(0)
 	defer wake.Stop()
-	for {
-		if c.stopped() {
-			return nil
-		}
+	for !c.stopped() {
 		n := c.run.feed.Take(c.requests, c.run.now())
 		if n == 0 {
 			return nil
 		}
 		if n == request.NotYet {
-			c.starve()
+			c.awaitSource()
 			continue
 		}
 		batch := c.requests[:n]
@@ -64,18 +62,17 @@ func (c *logicalClient) openLoop(ctx context.Context) error {
 			return err
 		}
 	}
+	return nil
 }
 
 // starvedWait is the time until the next attempt to get a request, if the
 // source had none ready.
 const starvedWait = 500 * time.Microsecond
 
-// starve waits for starvedWait or until the phase ends.
-func (c *logicalClient) starve() {
-	timer := time.NewTimer(starvedWait)
-	defer timer.Stop()
+// awaitSource waits for starvedWait or until the phase ends.
+func (c *logicalClient) awaitSource() {
 	select {
-	case <-timer.C:
+	case <-time.After(starvedWait):
 	case <-c.run.stop:
 	}
 }
@@ -102,14 +99,15 @@ func (c *logicalClient) closedLoop(ctx context.Context, s *request.Share) error 
 				s.Left = 0
 				break
 			}
-			if starved = len(c.requests[n].Frame) == 0; starved {
+			starved = len(c.requests[n].Frame) == 0
+			if starved {
 				break
 			}
 			s.Left--
 			n++
 		}
 		if n == 0 && starved {
-			c.starve()
+			c.awaitSource()
 			c.freeAt = c.run.now() // the wait for the source is not part of a response time
 			continue
 		}
@@ -158,7 +156,7 @@ func (c *logicalClient) send(ctx context.Context, batch []*request.Request) erro
 	case 1:
 		_ = c.run.client.Process(ctx, commands[0]) // commands[0] has the error
 	default:
-		c.pipeline(ctx, commands)
+		sendPipeline(ctx, c.run.client.Pipeline(), commands)
 	}
 	c.freeAt = c.run.now()
 	for _, cmd := range commands {
@@ -185,8 +183,8 @@ func (c *logicalClient) send(ctx context.Context, batch []*request.Request) erro
 	return nil
 }
 
-func (c *logicalClient) pipeline(ctx context.Context, commands []*command) {
-	pipe := c.run.client.Pipeline()
+// sendPipeline sends commands together, and waits for their replies.
+func sendPipeline(ctx context.Context, pipe redis.Pipeliner, commands []*command) {
 	for _, cmd := range commands {
 		_ = pipe.Process(ctx, cmd) // only adds the command to the pipeline
 	}
@@ -202,29 +200,21 @@ func (c *command) finish(now int64) {
 		r.Status, r.BytesIn = request.OK, payloadBytes(c.Val())
 	case err == redis.Nil:
 		r.Status = request.Miss
-	case isAnswer(err):
+	case nodes.IsAnswer(err):
 		r.Status, r.Err, r.BytesIn = request.Failed, targets.AnswerClass(err.Error()), int32(len(err.Error()))
 		c.run.driver.quotes.Note(r.Err, err.Error())
 	case r.Written == 0 && c.run.wasCut.Load():
 		r.Status = request.Unsent
 	case r.Written == 0:
 		r.Status, r.Err, r.Node = request.Failed, errorClass(err), -1
-		c.run.checkReachable()
+		c.run.reachability.Suspect()
 	case c.run.wasCut.Load():
 		r.Status = request.CutOff
 	case isTimeout(err):
 		r.Status, r.Err = request.TimedOut, targets.ClassTimeout
 	default:
 		r.Status, r.Err = request.Unknown, errorClass(err)
-		c.run.checkReachable()
-	}
-}
-
-// checkReachable asks watchTarget to check whether any node can be reached.
-func (r *run) checkReachable() {
-	select {
-	case r.failed <- struct{}{}:
-	default:
+		c.run.reachability.Suspect()
 	}
 }
 

@@ -20,14 +20,14 @@ import (
 // run is the state of one phase.
 type run struct {
 	driver *Driver
-	client client
+	client redis.UniversalClient
 	load   request.Load
 	feed   *request.Feed // nil in a closed loop
 	start  time.Time
 
-	cut    context.CancelFunc // cancels all calls to go-redis
-	wasCut atomic.Bool
-	failed chan struct{} // receives a value when an attempt could not get a connection
+	cut          context.CancelFunc // cancels all calls to go-redis
+	wasCut       atomic.Bool
+	reachability nodes.GoneWatch
 
 	ending sync.Once
 	stop   chan struct{} // closed when no more requests may be sent
@@ -66,7 +66,7 @@ func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, err
 	load.Pipeline = max(load.Pipeline, 1)
 	r := &run{
 		driver: d, client: d.client, load: load, start: load.Start,
-		stop: make(chan struct{}), failed: make(chan struct{}, 1),
+		stop: make(chan struct{}), reachability: make(nodes.GoneWatch, 1),
 	}
 	if r.start.IsZero() {
 		r.start = time.Now()
@@ -156,9 +156,7 @@ func (r *run) cutOff() {
 func (r *run) watchTime(ctx, watch context.Context) {
 	var timeUp <-chan time.Time
 	if r.load.Nanos > 0 {
-		timer := time.NewTimer(time.Duration(r.load.Nanos - r.now()))
-		defer timer.Stop()
-		timeUp = timer.C
+		timeUp = time.After(time.Duration(r.load.Nanos - r.now()))
 	}
 	select {
 	case <-watch.Done():
@@ -180,7 +178,7 @@ func (r *run) watchTime(ctx, watch context.Context) {
 // watchTarget ends the phase at once if no node can be reached for GoneAfter.
 // It returns when watch ends.
 func (r *run) watchTarget(watch context.Context) {
-	if err := nodes.AwaitGone(watch, r.failed, r.driver.options.GoneAfter, r.reach); err != nil {
+	if err := r.reachability.Await(watch, r.driver.options.GoneAfter, r.reach); err != nil {
 		r.end(err.Error(), true)
 		r.cutOff()
 	}

@@ -2,6 +2,7 @@ package launch
 
 import (
 	"errors"
+	"io"
 	"net"
 	"strconv"
 	"time"
@@ -14,54 +15,54 @@ const (
 	acceptPause = 10 * time.Millisecond // wait after an error, for example if the process has no file descriptors left
 )
 
-// accept accepts connections from listener. It forwards each of them to the
-// server's client port plus offset. It returns when the listener is closed.
-func (d *Proxy) accept(listener net.Listener, offset int) {
-	for {
-		conn, err := listener.Accept()
-		if errors.Is(err, net.ErrClosed) {
-			return
+// serve starts to accept connections, until the listener is closed. For each
+// connection, a new goroutine calls handle and then closes the connection.
+func (n *Network) serve(listener net.Listener, handle func(net.Conn)) {
+	n.wait.Go(func() {
+		for {
+			conn, err := listener.Accept()
+			switch {
+			case errors.Is(err, net.ErrClosed):
+				return
+			case err != nil:
+				time.Sleep(acceptPause)
+			case n.keep(conn):
+				n.wait.Go(func() {
+					defer n.drop(conn)
+					handle(conn)
+				})
+			}
 		}
-		if err != nil {
-			time.Sleep(acceptPause)
-			continue
-		}
-		if !d.network.keep(conn) {
-			return
-		}
-		from := d.network.owner(conn.RemoteAddr())
-		d.network.wait.Go(func() { d.network.forward(conn, from, d, int(d.port.Load())+offset) })
-	}
+	})
 }
 
-// keep registers a connection, so that Close closes it. If the network is
-// already closed, keep closes the connection and returns false.
-func (n *Network) keep(conn net.Conn) bool {
+// keep registers a connection or a listener, so that Close closes it. If the
+// network is already closed, keep closes it at once and returns false.
+func (n *Network) keep(conn io.Closer) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.shut {
+	if n.open == nil {
 		_ = conn.Close()
 		return false
 	}
-	n.conns[conn] = struct{}{}
+	n.open[conn] = struct{}{}
 	return true
 }
 
-// drop closes a registered connection.
-func (n *Network) drop(conn net.Conn) {
+// drop closes a registered connection or listener.
+func (n *Network) drop(conn io.Closer) {
 	n.mu.Lock()
-	delete(n.conns, conn)
+	delete(n.open, conn)
 	n.mu.Unlock()
 	_ = conn.Close()
 }
 
 // forward passes data between an accepted connection and a server, until either
-// side closes its connection. port is the server's port. The two proxies are
-// those of the server that opened the connection (nil for a client) and of the
-// server that it reaches. During a partition, forward waits before it connects:
-// a real client would send its packets again.
-func (n *Network) forward(conn net.Conn, from, to *Proxy, port int) {
-	defer n.drop(conn)
+// side closes its connection. to is the server's proxy, and port the server's own
+// port. During a partition, forward waits before it connects: a real client would
+// send its packets again.
+func (n *Network) forward(conn net.Conn, to *Proxy, port int) {
+	from := n.owner(conn)
 	if !n.await(from, to) {
 		return
 	}

@@ -57,9 +57,8 @@ const (
 
 // Spec describes a server to launch.
 type Spec struct {
-	Guard []string // command line of a guard; nil means this program with GuardArg
-	Path  string   // path of the server, or a name to search in PATH
-	Args  []string // arguments of the server
+	Path string   // path of the server, or a name to search in PATH
+	Args []string // arguments of the server
 	// Upgrade is the path of another server, which replaces the first one
 	// at every restart. "" means Path. The other server does not get the
 	// first Own arguments.
@@ -73,13 +72,8 @@ type Spec struct {
 	// the server. Such a server cannot be restarted. The caller closes its
 	// copies after Start.
 	Input, Output *os.File
-}
 
-func (s Spec) stopTimeout() time.Duration {
-	if s.Grace > 0 {
-		return s.Grace
-	}
-	return DefaultGrace
+	guard string // replaces this program as the guard in tests
 }
 
 // order tells a guard to start the server, or to send it a signal.

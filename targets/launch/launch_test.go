@@ -346,13 +346,12 @@ func TestFreePortIsNotTaken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	taken, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
-	if err != nil {
-		t.Skip("somebody was faster: ", err)
-	}
-	defer taken.Close()
-	if canListen("127.0.0.1", port) == nil {
-		t.Error("a port that is taken counts as free")
+	for _, free := range []int{port, port + BusOffset} {
+		listener, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(free)))
+		if err != nil {
+			t.Skip("another process has taken the port since: ", err)
+		}
+		defer listener.Close()
 	}
 	if port < firstPort || port+BusOffset >= 32768 {
 		t.Errorf("port %d is outside %d-%d", port, firstPort, lastPort)
@@ -373,7 +372,7 @@ func TestTail(t *testing.T) {
 
 func TestGuardCannotBeFound(t *testing.T) {
 	spec := server("polite")
-	spec.Guard = []string{filepath.Join(t.TempDir(), "none")}
+	spec.guard = filepath.Join(t.TempDir(), "none")
 	if _, err := Start(context.Background(), spec); err == nil {
 		t.Error("started without a guard")
 	}

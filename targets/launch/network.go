@@ -22,9 +22,9 @@ package launch
 import (
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/netip"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -40,8 +40,7 @@ type Network struct {
 
 	mu      sync.Mutex // guards the fields below
 	proxies []*Proxy
-	shut    bool
-	conns   map[net.Conn]struct{}
+	open    map[io.Closer]struct{} // connections and listeners that Close must close; nil after Close
 }
 
 // cut describes the current partition.
@@ -58,8 +57,7 @@ type Proxy struct {
 
 	network      *Network
 	clients, bus net.Listener
-	port         atomic.Int32 // port at which the server listens; 0 if unknown, or if the server was removed
-	gone         bool         // true if the server was removed; network.mu guards this field
+	port         atomic.Int32 // port at which the server listens; 0 before Open and after close
 }
 
 // errClosed is the error of calls after Close.
@@ -72,7 +70,7 @@ func NewNetwork(host string) (*Network, error) {
 	if err != nil {
 		return nil, fmt.Errorf("partitions need a loopback address for each server, as Linux has them: %w", err)
 	}
-	return &Network{host: host, done: make(chan struct{}), conns: map[net.Conn]struct{}{}}, probe.Close()
+	return &Network{host: host, done: make(chan struct{}), open: map[io.Closer]struct{}{}}, probe.Close()
 }
 
 // source returns the address from which the i-th server must open its
@@ -84,35 +82,37 @@ func source(i int) string {
 // Add opens the ports of a proxy for another server. Call Proxy.Open when the
 // server listens.
 func (n *Network) Add() (*Proxy, error) {
-	clients, bus, err := ListenPair(n.host)
+	clients, bus, err := listenOnFreePort(n.host, true)
 	if err != nil {
 		return nil, err
 	}
+	if !n.keep(clients) || !n.keep(bus) {
+		_ = bus.Close()
+		return nil, errClosed
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.shut {
-		return nil, errors.Join(errClosed, clients.Close(), bus.Close())
-	}
-	d := &Proxy{network: n, clients: clients, bus: bus, Port: clients.Addr().(*net.TCPAddr).Port, Source: source(len(n.proxies))}
-	d.Bus = d.Port + BusOffset
-	n.proxies = append(n.proxies, d)
-	return d, nil
+	p := &Proxy{network: n, clients: clients, bus: bus, Port: clients.Addr().(*net.TCPAddr).Port, Source: source(len(n.proxies))}
+	p.Bus = p.Port + BusOffset
+	n.proxies = append(n.proxies, p)
+	return p, nil
 }
 
 // Open sets the port at which the server listens. From then on, the proxy
 // forwards connections to it.
-func (d *Proxy) Open(port int) {
-	d.port.Store(int32(port))
-	d.network.wait.Go(func() { d.accept(d.clients, 0) })
-	d.network.wait.Go(func() { d.accept(d.bus, BusOffset) })
+func (p *Proxy) Open(port int) {
+	p.port.Store(int32(port))
+	n := p.network
+	n.serve(p.clients, func(conn net.Conn) { n.forward(conn, p, port) })
+	n.serve(p.bus, func(conn net.Conn) { n.forward(conn, p, port+BusOffset) })
 }
 
 // Reach returns the address at which a server listens. announced is the address
 // that the server announces to others. Reach returns addresses outside the
 // network unchanged.
 func (n *Network) Reach(announced string) string {
-	if d := n.proxyOf(announced); d != nil {
-		return net.JoinHostPort(n.host, strconv.Itoa(int(d.port.Load())))
+	if p := n.proxyOf(announced); p != nil {
+		return net.JoinHostPort(n.host, strconv.Itoa(int(p.port.Load())))
 	}
 	return announced
 }
@@ -125,9 +125,9 @@ func (n *Network) proxyOf(announced string) *Proxy {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for _, d := range n.proxies {
-		if strconv.Itoa(d.Port) == port && d.port.Load() != 0 {
-			return d
+	for _, p := range n.proxies {
+		if strconv.Itoa(p.Port) == port && p.port.Load() != 0 {
+			return p
 		}
 	}
 	return nil
@@ -139,11 +139,11 @@ func (n *Network) proxyOf(announced string) *Proxy {
 func (n *Network) Cut(side []string) error {
 	next := &cut{side: map[*Proxy]bool{}, over: make(chan struct{})}
 	for _, addr := range side {
-		d := n.proxyOf(addr)
-		if d == nil {
+		p := n.proxyOf(addr)
+		if p == nil {
 			return fmt.Errorf("partition: no server was launched as %s", addr)
 		}
-		next.side[d] = true
+		next.side[p] = true
 	}
 	n.replace(next)
 	return nil
@@ -168,54 +168,37 @@ func (n *Network) Apart(a, b string) bool {
 // IsCut reports whether there is a partition.
 func (n *Network) IsCut() bool { return n.cut.Load() != nil }
 
-// Remove closes the proxy's ports after the proxy's server has ended. The
-// connections end with the server.
-func (n *Network) Remove(d *Proxy) error {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.shut || d.gone {
-		return nil
-	}
-	d.gone = true
-	d.port.Store(0)
-	return errors.Join(d.clients.Close(), d.bus.Close())
+// close closes the ports of the proxy. Open connections continue.
+func (p *Proxy) close() {
+	p.port.Store(0)
+	p.network.drop(p.clients)
+	p.network.drop(p.bus)
 }
 
 // Close closes all connections and ports.
-func (n *Network) Close() error {
+func (n *Network) Close() {
 	n.mu.Lock()
-	if n.shut {
-		n.mu.Unlock()
-		return nil
+	if n.open != nil {
+		close(n.done)
 	}
-	n.shut = true
-	close(n.done)
-	var errs []error
-	for _, d := range n.proxies {
-		if !d.gone {
-			errs = append(errs, d.clients.Close(), d.bus.Close())
-		}
+	for c := range n.open {
+		_ = c.Close() // a connection may have ended already
 	}
-	for conn := range n.conns {
-		_ = conn.Close() // the connection may have ended already
-	}
+	n.open = nil
 	n.mu.Unlock()
 	n.wait.Wait()
-	return errors.Join(errs...)
 }
 
-// owner returns the proxy of the server that uses a source address. It returns
-// nil if the address is a client's.
-func (n *Network) owner(remote net.Addr) *Proxy {
-	from, ok := remote.(*net.TCPAddr)
-	if !ok {
-		return nil
-	}
+// owner returns the proxy of the server that has opened a connection. It returns
+// nil if a client has opened it.
+func (n *Network) owner(conn net.Conn) *Proxy {
+	from, _, _ := net.SplitHostPort(conn.RemoteAddr().String())
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	i := slices.IndexFunc(n.proxies, func(d *Proxy) bool { return d.Source == from.IP.String() })
-	if i < 0 {
-		return nil
+	for _, p := range n.proxies {
+		if p.Source == from {
+			return p
+		}
 	}
-	return n.proxies[i]
+	return nil
 }

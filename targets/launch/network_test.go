@@ -25,11 +25,7 @@ func newNetwork(t *testing.T) *Network {
 	if err != nil {
 		t.Skip(err)
 	}
-	t.Cleanup(func() {
-		if err := n.Close(); err != nil {
-			t.Errorf("close: %v", err)
-		}
-	})
+	t.Cleanup(n.Close)
 	return n
 }
 
@@ -37,7 +33,7 @@ func (s *echoServer) addr() string { return net.JoinHostPort(host, strconv.Itoa(
 
 func newServer(t *testing.T, n *Network, name string) *echoServer {
 	t.Helper()
-	d, err := n.Add()
+	p, err := n.Add()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +42,7 @@ func newServer(t *testing.T, n *Network, name string) *echoServer {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = listener.Close() })
-	s := &echoServer{d, name, make(chan string, 16)}
+	s := &echoServer{p, name, make(chan string, 16)}
 	go func() {
 		for {
 			conn, err := listener.Accept()
@@ -62,7 +58,7 @@ func newServer(t *testing.T, n *Network, name string) *echoServer {
 			}()
 		}
 	}()
-	d.Open(listener.Addr().(*net.TCPAddr).Port)
+	p.Open(listener.Addr().(*net.TCPAddr).Port)
 	return s
 }
 
@@ -165,9 +161,7 @@ func TestCloseWhileCut(t *testing.T) {
 	}
 	held := talk(t, a.Source, b)
 	held.say("held")
-	if err := n.Close(); err != nil {
-		t.Fatal(err)
-	}
+	n.Close()
 	if line, err := held.lines.ReadString('\n'); err == nil {
 		t.Errorf("heard %q", line)
 	}

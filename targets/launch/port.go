@@ -29,41 +29,33 @@ var errEnded = errors.New("the server ended instead of serving")
 // cluster bus is free as well. Another process may take the port before the
 // caller uses it.
 func freePort(host string, bus bool) (int, error) {
-	var err error
-	for range pickTries {
-		port := firstPort + rand.IntN(lastPort-firstPort+1)
-		if err = canListen(host, port); err == nil && bus {
-			err = canListen(host, port+BusOffset)
-		}
-		if err == nil {
-			return port, nil
-		}
+	clients, second, err := listenOnFreePort(host, bus)
+	if err != nil {
+		return 0, err
 	}
-	return 0, fmt.Errorf("no free port among %d tried from %d to %d: %w", pickTries, firstPort, lastPort, err)
+	if bus {
+		err = second.Close()
+	}
+	return clients.Addr().(*net.TCPAddr).Port, errors.Join(err, clients.Close())
 }
 
-// ListenPair listens on a free port of a host, and on the port BusOffset above
-// it. A proxy of a Redis Cluster node needs both.
-func ListenPair(host string) (clients, bus net.Listener, err error) {
+// listenOnFreePort listens on a free port of a host. If withBus is true, it also
+// listens on the port BusOffset above it.
+func listenOnFreePort(host string, withBus bool) (clients, bus net.Listener, err error) {
 	for range pickTries {
 		port := firstPort + rand.IntN(lastPort-firstPort+1)
 		if clients, err = net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port))); err != nil {
 			continue
 		}
-		if bus, err = net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port+BusOffset))); err == nil {
+		if withBus {
+			bus, err = net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port+BusOffset)))
+		}
+		if err == nil {
 			return clients, bus, nil
 		}
 		_ = clients.Close()
 	}
-	return nil, nil, fmt.Errorf("no two free ports among %d tried from %d to %d: %w", pickTries, firstPort, lastPort, err)
-}
-
-func canListen(host string, port int) error {
-	listener, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port)))
-	if err != nil {
-		return err
-	}
-	return listener.Close()
+	return nil, nil, fmt.Errorf("no free port among %d tried from %d to %d: %w", pickTries, firstPort, lastPort, err)
 }
 
 // OnFreePort launches a server on a free port of a host. spec returns the
@@ -98,9 +90,7 @@ func OnFreePort(ctx context.Context, host string, bus bool, spec func(port int) 
 func (p *Process) await(ctx context.Context, port int, ready func(context.Context, *Process, int) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	watched := make(chan struct{})
 	go func() {
-		defer close(watched)
 		select {
 		case <-p.Ended():
 			cancel(errEnded)
@@ -109,10 +99,8 @@ func (p *Process) await(ctx context.Context, port int, ready func(context.Contex
 	}()
 	err := ready(ctx, p, port)
 	if err != nil && errors.Is(context.Cause(ctx), errEnded) {
-		err = errEnded
+		return errEnded
 	}
-	cancel(nil)
-	<-watched
 	return err
 }
 

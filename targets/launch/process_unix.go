@@ -35,26 +35,17 @@ type Process struct {
 
 // Start launches a guard, which starts the server. When Start returns, the
 // server's process exists, but may not accept connections yet.
-func Start(ctx context.Context, spec Spec) (*Process, error) {
-	path, err := exec.LookPath(spec.Path)
-	if err == nil {
-		path, err = filepath.Abs(path) // absolute, because the server starts in another folder
+func Start(ctx context.Context, spec Spec) (_ *Process, err error) {
+	spec.Path, err = locate(spec.Path)
+	if err == nil && spec.Upgrade != "" {
+		spec.Upgrade, err = locate(spec.Upgrade)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("launch: %w", err)
 	}
-	spec.Path = path
-	if spec.Upgrade != "" {
-		if spec.Upgrade, err = exec.LookPath(spec.Upgrade); err == nil {
-			spec.Upgrade, err = filepath.Abs(spec.Upgrade)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("launch: %w", err)
-		}
-	}
 	p := &Process{spec: spec, answers: make(chan report), ended: make(chan struct{})}
 	if err := p.startGuard(); err != nil {
-		return nil, fmt.Errorf("launch %s: start its guard: %w", path, err)
+		return nil, fmt.Errorf("launch %s: start its guard: %w", spec.Path, err)
 	}
 	if err := p.start(ctx); err != nil {
 		return nil, errors.Join(err, p.Close())
@@ -62,15 +53,21 @@ func Start(ctx context.Context, spec Spec) (*Process, error) {
 	return p, nil
 }
 
+// locate returns the path of a program. It is absolute, because servers start in
+// another folder.
+func locate(program string) (string, error) {
+	path, err := exec.LookPath(program)
+	if err != nil {
+		return "", err
+	}
+	return filepath.Abs(path)
+}
+
 // startGuard starts the guard, with pipes for orders and reports.
 func (p *Process) startGuard() error {
-	argv := p.spec.Guard
-	if argv == nil {
-		self, err := os.Executable()
-		if err != nil {
-			return err
-		}
-		argv = []string{self, GuardArg}
+	self, err := os.Executable()
+	if err != nil {
+		return err
 	}
 	theirOrders, orders, err := os.Pipe()
 	if err != nil {
@@ -82,7 +79,7 @@ func (p *Process) startGuard() error {
 		orders.Close()
 		return err
 	}
-	guard := exec.Command(argv[0], argv[1:]...)
+	guard := exec.Command(cmp.Or(p.spec.guard, self), GuardArg)
 	guard.Stdout, guard.Stderr = &p.output, &p.output
 	guard.ExtraFiles = []*os.File{theirOrders, theirReports} // ordersFD, reportsFD
 	if p.spec.Input != nil {
@@ -262,7 +259,7 @@ func (p *Process) Close() error {
 // server still runs then, the guard kills it when Close closes the guard's
 // pipe.
 func (p *Process) terminate() {
-	ctx, cancel := context.WithTimeout(context.Background(), p.spec.stopTimeout())
+	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(p.spec.Grace, DefaultGrace))
 	defer cancel()
 	if p.Signal(ctx, syscall.SIGTERM) != nil {
 		return

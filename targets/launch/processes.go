@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"syscall"
 
 	"slotbench/targets"
 )
@@ -44,11 +43,12 @@ func (all *Processes) Process(addr string) (*Process, error) {
 	return nil, fmt.Errorf("node %s was not launched: %w", addr, targets.ErrUnsupported)
 }
 
-// First returns the server that was added first.
-func (all *Processes) First() *Process {
+// Explain returns the state and the last output of the server that was added
+// first.
+func (all *Processes) Explain() string {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	return all.servers[0].process
+	return all.servers[0].process.Explain()
 }
 
 // Signal pauses, resumes or kills a server. After targets.Kill, it also waits
@@ -58,9 +58,9 @@ func (all *Processes) Signal(ctx context.Context, addr string, signal targets.Si
 	if err != nil {
 		return err
 	}
-	number, err := signalNumber(signal)
-	if err != nil {
-		return err
+	number, known := signals[signal]
+	if !known {
+		return fmt.Errorf("unknown signal %q", signal)
 	}
 	return p.Signal(ctx, number)
 }
@@ -88,23 +88,4 @@ func (all *Processes) Close() error {
 	}
 	closing.Wait()
 	return errors.Join(errs...)
-}
-
-// Placement returns a text on the CPUs to which a target's servers are pinned.
-func Placement(cpus []int) string {
-	if len(cpus) == 0 {
-		return ""
-	}
-	text := fmt.Sprint(cpus)
-	return "CPUs " + text[1:len(text)-1]
-}
-
-var errSignal = errors.New("unknown signal")
-
-func signalNumber(signal targets.Signal) (syscall.Signal, error) {
-	number, ok := signals[signal]
-	if !ok {
-		return 0, fmt.Errorf("%w %q", errSignal, signal)
-	}
-	return number, nil
 }

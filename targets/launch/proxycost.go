@@ -18,22 +18,21 @@ const costRounds = 500
 
 // Cost measures the time for sending one byte to a listener in this process and
 // getting it back, both directly and through the proxy.
-func (n *Network) Cost(ctx context.Context) (cost targets.ProxyCost, err error) {
-	d, err := n.Add()
+func (n *Network) Cost(ctx context.Context) (targets.ProxyCost, error) {
+	p, err := n.Add()
 	if err != nil {
 		return targets.ProxyCost{}, err
 	}
+	defer p.close()
 	responder, err := net.Listen("tcp", net.JoinHostPort(n.host, "0"))
 	if err != nil {
 		return targets.ProxyCost{}, err
 	}
 	defer responder.Close()
-	n.wait.Go(func() { n.respond(responder) })
-	d.Open(responder.Addr().(*net.TCPAddr).Port)
-	defer func() { err = errors.Join(err, n.Remove(d)) }()
-
+	n.serve(responder, func(conn net.Conn) { _, _ = io.Copy(conn, conn) }) // returns every byte to its sender
+	p.Open(responder.Addr().(*net.TCPAddr).Port)
 	var ways [2]net.Conn
-	for i, addr := range []string{responder.Addr().String(), d.clients.Addr().String()} {
+	for i, addr := range []string{responder.Addr().String(), p.clients.Addr().String()} {
 		if ways[i], err = (&net.Dialer{Timeout: dialLimit}).DialContext(ctx, "tcp", addr); err != nil {
 			return targets.ProxyCost{}, err
 		}
@@ -50,20 +49,6 @@ func (n *Network) Cost(ctx context.Context) (cost targets.ProxyCost, err error) 
 		}
 	}
 	return targets.ProxyCost{Direct: lists.Median(took[0]), Proxied: lists.Median(took[1])}, nil
-}
-
-// respond returns every byte to its sender until the listener is closed.
-func (n *Network) respond(responder net.Listener) {
-	for {
-		conn, err := responder.Accept()
-		if err != nil || !n.keep(conn) {
-			return
-		}
-		n.wait.Go(func() {
-			defer n.drop(conn)
-			_, _ = io.Copy(conn, conn) // returns when the measurement is over
-		})
-	}
 }
 
 func roundTrip(conn net.Conn) (time.Duration, error) {

@@ -3,6 +3,8 @@ package launch
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"time"
 
 	"slotbench/internal/slot"
@@ -10,15 +12,87 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// startLimit is the longest time from the launch of a server to its first
-// reply.
-const startLimit = 30 * time.Second
+// Host is the address on which servers are launched. Other machines cannot reach
+// it.
+const Host = "127.0.0.1"
+
+// The limits of a launched cluster.
+const (
+	MaxServers = 64               // primaries and replicas together
+	StartLimit = 30 * time.Second // longest time from the launch of a server to its first reply
+)
+
+// CheckSize returns an error if a cluster of this size cannot be launched.
+// replicas is the number of replicas of each primary.
+func CheckSize(primaries, replicas int) error {
+	switch {
+	case primaries < 1 || primaries > MaxServers:
+		return fmt.Errorf("launch: %d nodes: want 1 to %d", primaries, MaxServers)
+	case replicas < 0 || primaries*(1+replicas) > MaxServers:
+		return fmt.Errorf("launch: %d nodes with %d replicas each: want 0 replicas or more, and %d servers at most", primaries, replicas, MaxServers)
+	}
+	return nil
+}
 
 // Servers holds the nodes of a cluster, and the processes of the nodes that
-// this program has launched.
+// this program has launched. It has the methods that are the same for all
+// products.
 type Servers struct {
 	*nodes.Nodes
 	Processes Processes
+	Launched  bool   // false if the servers were attached
+	CPUs      []int  // CPUs to which launched servers are pinned; nil means any
+	FixedSize string // why nodes cannot be added to the launched servers; "" if they can
+}
+
+// attachedOnly is the reason why attached servers cannot be controlled.
+const attachedOnly = "the servers were attached, not launched"
+
+// Describe returns the description of the nodes, and whether their processes can
+// be controlled.
+func (s *Servers) Describe(ctx context.Context) (targets.Description, error) {
+	d, err := s.Nodes.Describe(ctx)
+	d.Launched, d.Can.Signal, d.Can.Resize = s.Launched, s.Launched, s.Launched && s.FixedSize == ""
+	if len(s.CPUs) > 0 {
+		d.Placement = "CPUs " + strings.Trim(fmt.Sprint(s.CPUs), "[]")
+	}
+	d.Can.Cannot = map[string]string{}
+	if !s.Launched {
+		d.Can.Cannot["signal"], d.Can.Cannot["resize"] = attachedOnly, attachedOnly
+	}
+	return d, err
+}
+
+// CheckResizable returns an error if nodes cannot be added or removed.
+func (s *Servers) CheckResizable() error {
+	switch {
+	case !s.Launched:
+		return fmt.Errorf("%s: %w", attachedOnly, targets.ErrUnsupported)
+	case s.FixedSize != "":
+		return fmt.Errorf("%s: %w", s.FixedSize, targets.ErrUnsupported)
+	}
+	return nil
+}
+
+// Stats returns the statistics of each node. For launched nodes these include
+// CPU time and memory of the process, even if the node was a replica at first.
+func (s *Servers) Stats(ctx context.Context) ([]targets.NodeStats, error) {
+	return s.stats(ctx, s.Nodes)
+}
+
+// stats returns the statistics of some of the cluster's servers.
+func (s *Servers) stats(ctx context.Context, some *nodes.Nodes) ([]targets.NodeStats, error) {
+	for i, node := range some.List() {
+		if p, err := s.Processes.Process(node.Addr()); err == nil {
+			some.SetPID(i, p.PID())
+		}
+	}
+	return some.Stats(ctx)
+}
+
+// Close closes the connections and ends the launched servers.
+func (s *Servers) Close(context.Context) error {
+	return errors.Join(s.Nodes.Close(), s.Processes.Close())
 }
 
 // StartServer starts a server on a free port of a host. It returns when the
@@ -26,7 +100,7 @@ type Servers struct {
 // free as well.
 func StartServer(ctx context.Context, host string, bus bool, spec func(port int) Spec) (*Process, slot.Node, error) {
 	p, port, err := OnFreePort(ctx, host, bus, spec, func(ctx context.Context, p *Process, port int) error {
-		ctx, cancel := context.WithTimeout(ctx, startLimit)
+		ctx, cancel := context.WithTimeout(ctx, StartLimit)
 		defer cancel()
 		one := nodes.New(nodes.Options{}, []slot.Node{{Host: host, Port: port}})
 		defer one.Close()
@@ -58,7 +132,7 @@ func (s *Servers) Restart(ctx context.Context, node int) error {
 	if err := p.Restart(ctx); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, startLimit)
+	ctx, cancel := context.WithTimeout(ctx, StartLimit)
 	defer cancel()
 	return s.AwaitServing(ctx, node, p.PID())
 }
@@ -68,10 +142,7 @@ func (s *Servers) Restart(ctx context.Context, node int) error {
 func (s *Servers) StatsOf(ctx context.Context, replicas []slot.Node) (all []targets.NodeStats, err error) {
 	for _, replica := range replicas {
 		one := s.Beside(replica)
-		if p, err := s.Processes.Process(replica.Addr()); err == nil {
-			one.SetPID(0, p.PID())
-		}
-		stats, failed := one.Stats(ctx)
+		stats, failed := s.stats(ctx, one)
 		if failed == nil {
 			all = append(all, stats...)
 		}

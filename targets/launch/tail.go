@@ -15,7 +15,7 @@ const (
 // tail is a writer that stores the last lines of its input.
 type tail struct {
 	mu      sync.Mutex
-	lines   []string // complete lines, the oldest first
+	lines   []string // complete lines with their newlines, the oldest first
 	partial []byte   // the last, incomplete line
 }
 
@@ -28,20 +28,12 @@ func (t *tail) Write(p []byte) (int, error) {
 		room := maxTailBytes - len(t.partial)
 		t.partial = append(t.partial, line[:min(len(line), room)]...)
 		if whole {
-			t.push()
+			t.lines = append(t.lines, strings.TrimRight(string(t.partial), "\r")+"\n")
+			t.lines, t.partial = t.lines[max(0, len(t.lines)-maxTailLines):], t.partial[:0]
 		}
 		rest = after
 	}
 	return len(p), nil
-}
-
-func (t *tail) push() {
-	if len(t.lines) == maxTailLines {
-		copy(t.lines, t.lines[1:])
-		t.lines = t.lines[:maxTailLines-1]
-	}
-	t.lines = append(t.lines, strings.TrimRight(string(t.partial), "\r"))
-	t.partial = t.partial[:0]
 }
 
 // String returns the stored lines. They include the last line, even if it is
@@ -49,11 +41,5 @@ func (t *tail) push() {
 func (t *tail) String() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	var text strings.Builder
-	for _, line := range t.lines {
-		text.WriteString(line)
-		text.WriteByte('\n')
-	}
-	text.Write(t.partial)
-	return text.String()
+	return strings.Join(t.lines, "") + string(t.partial)
 }

@@ -26,12 +26,14 @@
 package library
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
 	"sync"
 	"time"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/request"
 	"slotbench/internal/slot"
 	"slotbench/targets"
@@ -62,7 +64,6 @@ type Options struct {
 	// Filler, if not nil, is another driver. It sends the loads whose only
 	// purpose is to write keys.
 	Filler request.Driver
-	Guard  []string // as in launch.Spec
 
 	hangs time.Duration // replaces hangLimit in tests
 }
@@ -96,19 +97,11 @@ func New(topology *slot.Topology, o Options) (*Driver, error) {
 	case o.Clients < 1 || (o.Clients+o.Processes-1)/o.Processes > MaxClients:
 		return nil, fmt.Errorf("%d clients in %d processes of a driver: want 1 to %d in each", o.Clients, o.Processes, MaxClients)
 	}
-	if o.hangs == 0 {
-		o.hangs = hangLimit
-	}
-	if o.GoneAfter == 0 {
-		o.GoneAfter = targets.DefaultGoneAfter
-	}
+	o.hangs, o.GoneAfter = cmp.Or(o.hangs, hangLimit), cmp.Or(o.GoneAfter, targets.DefaultGoneAfter)
 	o.Processes = min(o.Processes, o.Clients)
 	d := &Driver{options: o, topology: topology, nodes: o.Settings.Addrs}
 	if topology != nil && len(topology.Nodes) > 0 {
-		d.nodes = nil
-		for _, node := range topology.Nodes {
-			d.nodes = append(d.nodes, node.Addr())
-		}
+		d.nodes = lists.Map(topology.Nodes, slot.Node.Addr)
 	}
 	d.processes, d.used = make([]*process, o.Processes), make([]time.Duration, o.Processes)
 	if err := d.start(); err != nil {
@@ -127,12 +120,7 @@ func (d *Driver) start() error {
 		}
 	}
 	starting.Wait()
-	for _, err := range errs {
-		if err != nil { // the others failed for the same reason
-			return err
-		}
-	}
-	return nil
+	return cmp.Or(errs...) // the first error is enough: the others have the same cause
 }
 
 // clientsOf returns the number of clients of one driver.
@@ -212,9 +200,7 @@ func (d *Driver) node(s slot.Slot) int16 {
 // must accept one. Otherwise it returns the error of the last attempt.
 func (d *Driver) reachable(all bool) (err error) {
 	for _, addr := range d.nodes {
-		if there, ok := d.options.Settings.Map[addr]; ok {
-			addr = there
-		}
+		addr = cmp.Or(d.options.Settings.Map[addr], addr)
 		var conn net.Conn
 		if conn, err = net.DialTimeout("tcp", addr, targets.DefaultConnectTimeout); err == nil {
 			conn.Close()

@@ -32,17 +32,17 @@ type process struct {
 	in, out  int // pipes to its standard input and from its standard output
 	greeting Greeting
 
-	unsent  []byte // messages that did not fit into the pipe
-	unread  []byte // an incomplete answer
-	longest int    // largest length of an answer's text
-	calls   []call
-	free    []int         // indices of calls that are not in use
-	heard   int64         // time of the last answer; after a time without requests, the time of the next request
-	worked  int64         // the same as heard, but ignoring answers to empty requests
-	shows   bool          // the library reports how often it wrote a command
-	asked   int64         // time of the last empty request; 0: the driver has answered since
-	spent   time.Duration // CPU time of the driver at the time asked
-	empty   int           // number of empty requests without an answer
+	unsent      []byte // messages that did not fit into the pipe
+	unread      []byte // an incomplete answer
+	longest     int    // largest length of an answer's text
+	calls       []call
+	free        []int         // indices of calls that are not in use
+	heard       int64         // time of the last answer; after a time without requests, the time of the next request
+	worked      int64         // the same as heard, but ignoring answers to empty requests
+	countsSends bool          // the library reports how often it wrote a command
+	asked       int64         // time of the last empty request; 0: the driver has answered since
+	spent       time.Duration // CPU time of the driver at the time asked
+	empty       int           // number of empty requests without an answer
 }
 
 // call is a request that the driver has not answered yet.
@@ -78,7 +78,7 @@ func startProcess(o *Options, clients int) (_ *process, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), startLimit)
 	defer cancel()
 	p.running, err = launch.Start(ctx, launch.Spec{
-		Guard: o.Guard, Path: o.Command[0], Args: o.Command[1:], CPUs: o.CPUs, Dir: o.Dir, Grace: time.Second,
+		Path: o.Command[0], Args: o.Command[1:], CPUs: o.CPUs, Dir: o.Dir, Grace: time.Second,
 		Input: theirs[0], Output: theirs[1],
 	})
 	for _, file := range theirs {
@@ -107,18 +107,16 @@ func (p *process) greet(o *Options, clients int) error {
 	}
 	p.unsent = append(append(p.unsent, text...), '\n')
 	deadline := monotonic() + int64(startLimit)
-	var line []byte
-	for whole := false; !whole; {
+	for !bytes.Contains(p.unread, []byte{'\n'}) {
+		if len(p.unread) > greetingBytes {
+			return p.broken(errNoAnswer)
+		}
 		if err := p.await(deadline, "greeted"); err != nil {
 			return err
 		}
-		if line, p.unread, whole = bytes.Cut(p.unread, []byte{'\n'}); !whole {
-			p.unread, line = line, nil
-			if len(p.unread) > greetingBytes {
-				return p.broken(errNoAnswer)
-			}
-		}
 	}
+	line, rest, _ := bytes.Cut(p.unread, []byte{'\n'})
+	p.unread = rest
 	if err := json.Unmarshal(line, &p.greeting); err != nil {
 		return p.broken(fmt.Errorf("its first line is no greeting, but %.100q (a driver may print only to its standard error)", line))
 	}
@@ -228,7 +226,8 @@ func (p *process) give(index int, now int64, reader *resp.CommandReader, words [
 		p.heard, p.worked = now, now
 	}
 	generation := c.number>>indexBits + 1
-	if c.number = generation<<indexBits | uint32(index); c.number == aliveNumber || generation >= 1<<indexBits {
+	c.number = generation<<indexBits | uint32(index)
+	if c.number == aliveNumber || generation >= 1<<indexBits {
 		c.number = 1<<indexBits | uint32(index)
 	}
 	c.given = now

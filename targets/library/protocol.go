@@ -1,6 +1,7 @@
 package library
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -149,13 +150,7 @@ const clockSlack = 100_000
 // arguments are the time at which the driver got the request, and the time at
 // which its answer was read.
 func (a *answer) checkTimes(sent, now int64) error {
-	written, answered := a.written, a.answered
-	if written == 0 {
-		written = a.taken
-	}
-	if answered == 0 {
-		answered = a.done
-	}
+	written, answered := cmp.Or(a.written, a.taken), cmp.Or(a.answered, a.done)
 	for _, step := range []struct {
 		earlier, later int64
 		text           string

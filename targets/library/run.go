@@ -3,6 +3,7 @@
 package library
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,16 +36,16 @@ type run struct {
 	stopped     bool  // no more requests are made
 	stoppedAt   int64
 
-	lost    chan struct{}          // receives a value when a library could not connect to a server
-	gone    atomic.Pointer[string] // the reason why the target counts as unreachable, or nil
-	idle    int64                  // time spent waiting, in nanoseconds
-	tally   request.Tally
-	one     [1]*request.Request
-	filling request.Request // its memory is reused for each write after a miss
-	reader  resp.CommandReader
-	words   [][]byte
-	buffer  []byte
-	polling []unix.PollFd
+	reachability nodes.GoneWatch
+	gone         atomic.Pointer[string] // the reason why the target counts as unreachable, or nil
+	idle         int64                  // time spent waiting, in nanoseconds
+	tally        request.Tally
+	one          [1]*request.Request
+	filling      request.Request // its memory is reused for each write after a miss
+	reader       resp.CommandReader
+	words        [][]byte
+	buffer       []byte
+	polling      []unix.PollFd
 }
 
 // Run sends one phase. The times in outcomes and in the tally count from the
@@ -73,7 +74,7 @@ func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, err
 	}
 	r := &run{
 		Driver: d, load: load, limit: min(load.Connections*max(1, load.Pipeline), d.options.Clients),
-		lost: make(chan struct{}, 1), buffer: make([]byte, readBytes),
+		reachability: make(nodes.GoneWatch, 1), buffer: make([]byte, readBytes),
 	}
 	start := load.Start
 	if start.IsZero() {
@@ -111,10 +112,7 @@ func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, err
 // all requests are answered, or when the drain is over. It returns an error if
 // a driver is unusable.
 func (r *run) loop(ctx context.Context) error {
-	drain := int64(targets.DefaultDrain)
-	if r.load.DrainNanos != 0 {
-		drain = max(0, r.load.DrainNanos)
-	}
+	drain := max(0, cmp.Or(r.load.DrainNanos, int64(targets.DefaultDrain)))
 	for {
 		now := monotonic()
 		if text := r.gone.Load(); text != nil {
@@ -324,13 +322,13 @@ func (r *run) answers(p *process) error {
 		if err := a.checkTimes(c.given, now); err != nil {
 			return err
 		}
-		if again, err := r.settle(p, index, &a, now); again || err != nil {
-			if err != nil {
-				return err
-			}
-			continue
+		again, err := r.settle(p, index, &a, now)
+		if err != nil {
+			return err
 		}
-		r.release(p, index, now)
+		if !again {
+			r.release(p, index, now)
+		}
 	}
 }
 
@@ -353,11 +351,12 @@ func (r *run) settle(p *process, index int, a *answer, now int64) (again bool, e
 	q.Ready = q.Due + max(0, a.taken-max(c.start, r.origin+q.Due))
 	q.Sent, q.BytesIn = a.sent, int32(min(a.bytes, 1<<31-1))
 	q.Status, q.Err, q.Node = request.OK, "", r.node(q.Slot)
-	p.shows = p.shows || a.sent > 0
+	p.countsSends = p.countsSends || a.sent > 0
 	switch a.ending {
 	case endedOK:
 		if r.options.Settings.Replies && q.Form != nil && q.Form.Check != nil {
-			if q.Err = q.Form.Check(q, a.text); q.Err != "" {
+			q.Err = q.Form.Check(q, a.text)
+			if q.Err != "" {
 				q.Status = request.Failed
 			}
 		}
@@ -375,11 +374,11 @@ func (r *run) settle(p *process, index int, a *answer, now int64) (again bool, e
 		r.quotes.Note(targets.ClassTimeout, string(a.text))
 	case endedLost:
 		q.Status, q.Err = request.Unknown, request.Unknown.String()
-		if p.shows && a.sent == 0 { // the library never sent the request to a server
+		if p.countsSends && a.sent == 0 { // the library never sent the request to a server
 			q.Status, q.Err, q.Node, q.Written, q.BytesIn = request.Failed, targets.ClassConnFailed, -1, 0, 0
 		}
 		r.quotes.Note(q.Err, string(a.text))
-		r.checkReachable()
+		r.reachability.Suspect()
 	}
 	r.record(q)
 	return r.refill(p, index, now)
@@ -449,19 +448,11 @@ func (r *run) cutOff() {
 	}
 }
 
-// checkReachable asks watchTarget to check whether any node can be reached.
-func (r *run) checkReachable() {
-	select {
-	case r.lost <- struct{}{}:
-	default:
-	}
-}
-
 // watchTarget ends the phase if no node could be reached for GoneAfter. It returns
 // when ctx ends.
 func (r *run) watchTarget(ctx context.Context) {
 	reach := func(context.Context) error { return r.reachable(false) }
-	if err := nodes.AwaitGone(ctx, r.lost, r.options.GoneAfter, reach); err != nil {
+	if err := r.reachability.Await(ctx, r.options.GoneAfter, reach); err != nil {
 		text := err.Error()
 		r.gone.Store(&text)
 	}

@@ -7,17 +7,15 @@ import (
 
 // Pause waits for the given time. If ctx ends before, Pause returns the reason.
 func Pause(ctx context.Context, wait time.Duration) error {
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
 	select {
 	case <-ctx.Done():
 		return context.Cause(ctx)
-	case <-timer.C:
+	case <-time.After(wait):
 		return nil
 	}
 }
 
-// Until repeats a request until the function returns no error. If ctx ends
+// Until calls ask at an interval until it returns no error. If ctx ends
 // before, Until returns the last useful error: errors that only report the end
 // of ctx do not count.
 func Until(ctx context.Context, every time.Duration, ask func(context.Context) error) error {

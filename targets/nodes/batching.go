@@ -19,8 +19,8 @@ const (
 
 // batching holds the number of keys for the next MIGRATE of one source.
 type batching struct {
-	keys int
-	free bool // the number of keys may be adapted
+	keys   int
+	adapts bool // the number of keys may be adapted
 }
 
 // batchingOf returns the batching of a source.
@@ -29,7 +29,7 @@ func (m *mover) batchingOf(ctx context.Context, source int) *batching {
 	if !known {
 		b = &batching{keys: m.how.Batch}
 		if m.batches != nil {
-			b.free = m.nodes[source].servesMeanwhile(ctx)
+			b.adapts = m.nodes[source].servesMeanwhile(ctx)
 			m.batches[source] = b
 		}
 	}
@@ -51,19 +51,11 @@ func (n node) servesMeanwhile(ctx context.Context) bool {
 // limits the growth, because the first keys may not be typical.
 func (b *batching) learn(keys int, took time.Duration) {
 	const growth = 4
-	if !b.free || keys == 0 || took <= 0 {
+	if !b.adapts || keys == 0 || took <= 0 {
 		return
 	}
 	fitting := int(int64(keys) * int64(batchBudget) / int64(took))
 	b.keys = max(1, min(fitting, growth*keys, maxBudgetBatch))
-}
-
-// batchingKeys returns the number of keys for the next MIGRATE of a source.
-func (m *mover) batchingKeys(source int) int {
-	if b, known := m.batches[source]; known {
-		return b.keys
-	}
-	return m.how.Batch
 }
 
 // fitBatch returns as many keys from the start of a batch as one MIGRATE may
@@ -91,15 +83,4 @@ func (m *mover) fitBatch(ctx context.Context, from node, batch []string) ([]stri
 		return batch, nil
 	}
 	return batch, m.how.Pace(ctx, bytes)
-}
-
-// listCount returns the number of keys to list for the next MIGRATE. carried is
-// the number of keys that the current one moves. If few large keys fill a
-// MIGRATE, the list can be short, since the size of every listed key is
-// measured.
-func (m *mover) listCount(source, carried int) int {
-	if m.how.BatchBytes <= 0 {
-		return m.batchingKeys(source)
-	}
-	return min(m.how.Batch, 2*carried+1)
 }

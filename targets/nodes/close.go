@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
@@ -113,7 +112,7 @@ func (m *mover) followFailover(ctx context.Context, move targets.Move, view View
 		return move, err
 	}
 	m.nodes = m.all.all()
-	move.From = slices.IndexFunc(m.nodes, func(n node) bool { return n.ID == owner })
+	move.From = indexByID(m.nodes, owner)
 	if move.From < 0 {
 		return move, fmt.Errorf("the new owner of slot %d is not known yet", move.Slot)
 	}
@@ -129,7 +128,7 @@ func (m *mover) followFailover(ctx context.Context, move targets.Move, view View
 // then reports the problem.
 func (m *mover) awaitNewOwner(ctx context.Context, move targets.Move) {
 	from, to := m.nodes[move.From], m.nodes[move.To]
-	_ = settle(ctx, func(ctx context.Context) error {
+	_ = settle(ctx, settleLimit, func(ctx context.Context) error {
 		view, err := to.view(ctx)
 		if err != nil {
 			return err
@@ -152,8 +151,7 @@ func (n *Nodes) CloseSlot(ctx context.Context, s slot.Slot, from, to string) err
 		return err
 	}
 	nodes := n.all()
-	at := func(id string) int { return slices.IndexFunc(nodes, func(n node) bool { return n.ID == id }) }
-	move := targets.Move{Slot: s, From: at(from), To: at(to)}
+	move := targets.Move{Slot: s, From: indexByID(nodes, from), To: indexByID(nodes, to)}
 	if min(move.From, move.To) < 0 || move.From == move.To {
 		return fmt.Errorf("close slot %d: %s and %s are not two primaries of the cluster", s, from, to)
 	}

@@ -3,8 +3,6 @@ package nodes
 import (
 	"context"
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
 	"slotbench/targets"
@@ -33,17 +31,17 @@ func awaitEpochs(ctx context.Context, nodes []node, moves []targets.Move) error 
 		if gossips, err := to.gossips(ctx); err != nil || !gossips {
 			return err
 		}
-		if err := settleWithin(ctx, epochLimit, func(ctx context.Context) error {
-			own, err := from.epochs(ctx)
+		if err := settle(ctx, epochLimit, func(ctx context.Context) error {
+			own, err := from.view(ctx)
 			if err != nil {
 				return err
 			}
-			seen, err := to.epochs(ctx)
+			seen, err := to.view(ctx)
 			if err != nil {
 				return err
 			}
-			if seen[from.ID] < own[from.ID] {
-				return fmt.Errorf("migrate: %s has not heard yet that %s is at epoch %d", to.Addr(), from.Addr(), own[from.ID])
+			if epoch := own.Statuses[from.ID].Epoch; seen.Statuses[from.ID].Epoch < epoch {
+				return fmt.Errorf("migrate: %s has not heard yet that %s is at epoch %d", to.Addr(), from.Addr(), epoch)
 			}
 			return nil
 		}); err != nil {
@@ -58,20 +56,4 @@ func awaitEpochs(ctx context.Context, nodes []node, moves []targets.Move) error 
 func (n node) gossips(ctx context.Context) (bool, error) {
 	info, err := n.fields(ctx, "CLUSTER", "INFO")
 	return info.Int("cluster_stats_messages_received") > 0, err
-}
-
-// epochs returns the configuration epochs of all nodes as seen by one of them.
-func (n node) epochs(ctx context.Context) (map[string]uint64, error) {
-	answer, err := n.do(ctx, "CLUSTER", "NODES")
-	if err != nil {
-		return nil, err
-	}
-	epochs := map[string]uint64{}
-	text, _ := answer.(string)
-	for line := range strings.Lines(text) {
-		if fields := strings.Fields(line); len(fields) >= 8 {
-			epochs[fields[0]], _ = strconv.ParseUint(fields[6], 10, 64)
-		}
-	}
-	return epochs, nil
 }

@@ -12,7 +12,7 @@ import (
 // failure although it has given up the slots. The destination then has them, or
 // will soon take them.
 func (r *rangeMigration) findOwner(ctx context.Context, b Batch, task string) (moved bool, where string) {
-	err := settleWithin(context.WithoutCancel(ctx), cmp.Or(r.patience, settleLimit), func(ctx context.Context) (err error) {
+	err := settle(context.WithoutCancel(ctx), cmp.Or(r.patience, settleLimit), func(ctx context.Context) (err error) {
 		moved, err = r.hasMoved(ctx, b)
 		return err
 	})

@@ -70,11 +70,7 @@ func (n *Nodes) Giants(ctx context.Context, slots []slot.Slot) ([]Giant, error) 
 	}
 	var found []Giant
 	for owner, slots := range byOwner {
-		node, err := n.node(owner)
-		if err != nil {
-			return nil, err
-		}
-		giants, err := node.giants(ctx, slots)
+		giants, err := n.node(owner).giants(ctx, slots)
 		if err != nil {
 			return nil, err
 		}
@@ -112,9 +108,9 @@ func (n node) giants(ctx context.Context, slots []slot.Slot) (found []Giant, err
 			return nil, err
 		}
 		for i, answer := range answers {
-			keys, err := answer.StringSlice()
+			keys, err := n.listedKeys(answer, part[i])
 			if err != nil {
-				return nil, fmt.Errorf("node %s: list the keys of slot %d: %w", n.Addr(), part[i], err)
+				return nil, err
 			}
 			large, err := n.largeKeys(ctx, keys)
 			if err != nil {
@@ -174,13 +170,10 @@ func (n node) nodeTimeout(ctx context.Context) time.Duration {
 // of elements, the other reads some of them. Lists and streams are not in this
 // map. Servers send them in packed form, like strings, so that only their size
 // matters.
-var giantCommands = map[string]struct {
-	length string
-	read   func(key string) []any
-}{
-	"hash": {"HLEN", func(key string) []any { return []any{"HSCAN", key, 0, "COUNT", giantElements} }},
-	"set":  {"SCARD", func(key string) []any { return []any{"SSCAN", key, 0, "COUNT", giantElements} }},
-	"zset": {"ZCARD", func(key string) []any { return []any{"ZSCAN", key, 0, "COUNT", giantElements} }},
+var giantCommands = map[string]struct{ length, scan string }{
+	"hash": {"HLEN", "HSCAN"},
+	"set":  {"SCARD", "SSCAN"},
+	"zset": {"ZCARD", "ZSCAN"},
 }
 
 // timeToMove estimates how long it takes to move a key. For that it measures
@@ -203,7 +196,7 @@ func (n node) timeToMove(ctx context.Context, g *Giant) (time.Duration, error) {
 	reads := make([]time.Duration, giantReads)
 	for i := range reads {
 		began := time.Now()
-		if _, err := n.pipeline(ctx, CallTimeout, [][]any{how.read(g.Key)}); err != nil {
+		if _, err := n.pipeline(ctx, CallTimeout, [][]any{{how.scan, g.Key, 0, "COUNT", giantElements}}); err != nil {
 			return 0, err
 		}
 		reads[i] = time.Since(began)

@@ -10,17 +10,27 @@ import (
 // answer.
 const gonePoll = 50 * time.Millisecond
 
-// AwaitGone waits until no node of a target could be reached for the time
-// limit, and returns the reason. It returns nil when ctx ends.
-//
-// reach tries to connect to any node. AwaitGone first calls it when suspect
-// receives a value, which means that a request could not reach a node.
-func AwaitGone(ctx context.Context, suspect <-chan struct{}, limit time.Duration, reach func(context.Context) error) error {
+// GoneWatch detects that no node of a target can be reached any more. Make it
+// with a capacity of 1.
+type GoneWatch chan struct{}
+
+// Suspect reports that a request could not reach a node. It never waits.
+func (w GoneWatch) Suspect() {
+	select {
+	case w <- struct{}{}:
+	default:
+	}
+}
+
+// Await waits until no node could be reached for the time limit, and returns the
+// reason. It returns nil when ctx ends. reach tries to connect to any node.
+// Await calls it only after Suspect.
+func (w GoneWatch) Await(ctx context.Context, limit time.Duration, reach func(context.Context) error) error {
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-suspect:
+		case <-w:
 		}
 		lost := time.Now()
 		for err := reach(ctx); err != nil; err = reach(ctx) {

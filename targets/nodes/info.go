@@ -41,14 +41,8 @@ func (f Info) Keys() int64 {
 	keys := int64(0)
 	for name, value := range f {
 		number, isDB := strings.CutPrefix(name, "db")
-		if _, err := strconv.ParseUint(number, 10, 16); !isDB || err != nil {
-			continue
-		}
-		for field := range strings.SplitSeq(value, ",") {
-			if count, ok := strings.CutPrefix(field, "keys="); ok {
-				n, _ := strconv.ParseInt(count, 10, 64)
-				keys += n
-			}
+		if _, err := strconv.ParseUint(number, 10, 16); isDB && err == nil {
+			keys += max(0, subfields(value).Int("keys"))
 		}
 	}
 	return keys
@@ -106,11 +100,7 @@ func (n *Nodes) Info(ctx context.Context, i int) (Info, error) { return n.Fields
 // Fields sends a command to a node and returns the fields of the reply. The
 // reply must have the format of INFO, as that of CLUSTER INFO has.
 func (n *Nodes) Fields(ctx context.Context, i int, command ...any) (Info, error) {
-	node, err := n.node(i)
-	if err != nil {
-		return nil, err
-	}
-	return node.fields(ctx, command...)
+	return n.node(i).fields(ctx, command...)
 }
 
 func (n node) fields(ctx context.Context, command ...any) (Info, error) {
@@ -136,11 +126,7 @@ var settings = []string{
 // affect a run's results. If the server forbids CONFIG, the result has one
 // entry that says so.
 func (n *Nodes) Settings(ctx context.Context) (map[string]string, error) {
-	node, err := n.node(0)
-	if err != nil {
-		return nil, err
-	}
-	answers, err := forEach(ctx, node, settings, func(name string) []any { return []any{"CONFIG", "GET", name} })
+	answers, err := forEach(ctx, n.node(0), settings, func(name string) []any { return []any{"CONFIG", "GET", name} })
 	if err != nil {
 		return nil, err
 	}
@@ -171,7 +157,8 @@ func (n *Nodes) Describe(ctx context.Context) (targets.Description, error) {
 	}
 	if n.options.Cluster {
 		d.Mode = "cluster"
-		if d.Can.Migrate = len(n.all()) > 1; d.Can.Migrate {
+		d.Can.Migrate = len(n.all()) > 1
+		if d.Can.Migrate {
 			if d.Can.Strategies, _, err = n.strategies(ctx, targets.Atomic); err != nil {
 				return d, err
 			}

@@ -16,9 +16,9 @@ import (
 // The node has no keys left in the slot at that time. For a moment, no node
 // serves the slot, until the destination becomes its owner.
 //
-// If the destination does not take the slot, the caller must call the returned
-// function back. It gives the slot to the node again.
-func (m *mover) releaseLastSlot(ctx context.Context, move targets.Move) (back func(), err error) {
+// If the destination does not take the slot, the caller must call undo, which
+// gives the slot to the node again.
+func (m *mover) releaseLastSlot(ctx context.Context, move targets.Move) (undo func(), err error) {
 	nothing := func() {}
 	from := m.nodes[move.From]
 	if !m.how.KeepPrimary || m.owned[move.From] > 1 {
@@ -32,12 +32,9 @@ func (m *mover) releaseLastSlot(ctx context.Context, move targets.Move) (back fu
 		return nothing, nil
 	}
 	for _, replica := range view.Replicas {
-		if replica.Of != from.ID {
-			continue
+		if replica.Of == from.ID {
+			_, _ = m.all.Ask(ctx, replica.Node, "CLUSTER", "DELSLOTS", int(move.Slot)) // if the replica does not answer, it gets the change later by gossip
 		}
-		one := m.all.Beside(replica.Node)
-		_, _ = one.Do(ctx, 0, "CLUSTER", "DELSLOTS", int(move.Slot)) // if the replica does not answer, it gets the change later by gossip
-		_ = one.Close()
 	}
 	if _, err := from.do(ctx, "CLUSTER", "DELSLOTS", int(move.Slot)); err != nil {
 		return nothing, err

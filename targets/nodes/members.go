@@ -28,11 +28,9 @@ func (n *Nodes) Members(ctx context.Context) ([]targets.Member, error) {
 	for len(next) > 0 {
 		views, failures := n.viewsOf(ctx, next)
 		errs = append(errs, failures...)
-		for i := range next {
-			asked[next[i].Addr()] = true
-		}
 		var found []slot.Node
 		for i, view := range views {
+			asked[next[i].Addr()] = true
 			if view.Myself == "" {
 				continue
 			}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"slotbench/internal/slot"
@@ -40,6 +39,9 @@ import (
 // move is completed.
 func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how targets.Migration) ([]targets.Moved, error) {
 	m, err := n.newMover(ctx, moves, how)
+	if err == nil {
+		err = m.prepare(ctx, moves)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +63,10 @@ func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how t
 			return moved, err
 		}
 	}
-	return moved, m.verify(ctx, moved)
+	if err := checkEmptied(ctx, m.nodes, moved, n.CountKeys); err != nil {
+		return moved, err
+	}
+	return moved, settle(ctx, settleLimit, func(ctx context.Context) error { return checkAgreed(ctx, m.nodes, moved) })
 }
 
 // The limits of a migration.
@@ -82,14 +87,14 @@ type mover struct {
 	owned map[int]int         // for each source, the number of its slots in the moves
 	ports map[[2]int]int      // port for MIGRATE, by source and destination
 	auth  []any               // MIGRATE's AUTH or AUTH2 with its arguments; nil without a password
-	bytes map[slot.Slot]int64 // see Bytes
+	bytes map[slot.Slot]int64 // size of each slot, as Bytes returns it
 
-	batches map[int]*batching // indexed by source
-
-	largest int // number of keys in the largest MIGRATE of the current slots
+	batches map[int]*batching // by source; nil if the number of keys in a MIGRATE is not adapted
+	largest int               // number of keys in the largest MIGRATE of the current slots
 }
 
-// newMover returns a mover. It returns an error if the moves cannot begin.
+// newMover returns a mover. It returns an error if the owners of the slots, the
+// user's permissions or the nodes' ports prevent the moves.
 func (n *Nodes) newMover(ctx context.Context, moves []targets.Move, how targets.Migration) (*mover, error) {
 	nodes, err := n.checkMoves(ctx, moves)
 	if err != nil {
@@ -98,25 +103,36 @@ func (n *Nodes) newMover(ctx context.Context, moves []targets.Move, how targets.
 	if err := n.checkAllowed(ctx, nodes, moves); err != nil {
 		return nil, err
 	}
-	m := &mover{all: n, nodes: nodes, how: withDefaults(how), auth: n.auth(), owned: map[int]int{}}
-	if m.ports, err = n.migratePorts(ctx, nodes, moves); err != nil {
-		return nil, err
+	m := &mover{all: n, nodes: nodes, how: withDefaults(how), auth: n.auth(), owned: map[int]int{}, ports: map[[2]int]int{}}
+	if how.Batch <= 0 && how.BatchBytes <= 0 && how.Pace == nil {
+		m.batches = map[int]*batching{}
 	}
-	if err := awaitEpochs(ctx, nodes, moves); err != nil {
-		return nil, err
+	for _, move := range moves {
+		back := targets.Move{From: move.To, To: move.From} // slots may have to move back
+		for _, way := range []targets.Move{move, back} {
+			if _, err := m.migratePort(ctx, way); err != nil {
+				return nil, err
+			}
+		}
 	}
-	topology, err := n.Topology(ctx)
+	return m, nil
+}
+
+// prepare waits for the sources' epochs, and reads how many slots the nodes own
+// and how large the slots are. It returns an error if a key is too large to move.
+func (m *mover) prepare(ctx context.Context, moves []targets.Move) error {
+	if err := awaitEpochs(ctx, m.nodes, moves); err != nil {
+		return err
+	}
+	topology, err := m.all.Topology(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for _, move := range moves {
 		m.owned[move.From], m.owned[move.To] = topology.Slots(move.From), topology.Slots(move.To)
 	}
-	if how.Batch <= 0 && how.BatchBytes <= 0 && how.Pace == nil {
-		m.batches = map[int]*batching{}
-	}
-	m.bytes = n.sizesFor(ctx, moves, how)
-	return m, n.refuseGiants(ctx, moves, m.bytes)
+	m.bytes = slotSizes(ctx, moves, m.how, m.all.Bytes)
+	return m.all.refuseGiants(ctx, moves, m.bytes)
 }
 
 // withDefaults returns how with defaults in its unset fields.
@@ -141,37 +157,10 @@ func (n *Nodes) auth() []any {
 // Movable returns an error if slots can't be moved key by key. It changes
 // nothing.
 func (n *Nodes) Movable(ctx context.Context, moves []targets.Move) error {
-	nodes, err := n.checkMoves(ctx, moves)
-	if err != nil {
-		return err
-	}
-	if err := n.checkAllowed(ctx, nodes, moves); err != nil {
-		return err
-	}
-	if _, err = n.migratePorts(ctx, nodes, moves); err != nil {
+	if _, err := n.newMover(ctx, moves, targets.Migration{}); err != nil {
 		return err
 	}
 	return n.refuseGiants(ctx, moves, nil)
-}
-
-// migratePorts returns the ports to which MIGRATE must connect, for each pair
-// of source and destination. It includes both directions, because slots may
-// have to move back.
-func (n *Nodes) migratePorts(ctx context.Context, nodes []node, moves []targets.Move) (map[[2]int]int, error) {
-	ports := map[[2]int]int{}
-	for _, move := range moves {
-		for _, pair := range [][2]int{{move.From, move.To}, {move.To, move.From}} {
-			if _, known := ports[pair]; known {
-				continue
-			}
-			port, err := n.migratePort(ctx, nodes[pair[0]], nodes[pair[1]])
-			if err != nil {
-				return nil, err
-			}
-			ports[pair] = port
-		}
-	}
-	return ports, nil
 }
 
 // checkMoves returns an error if a slot is not at the source of its move, or is
@@ -210,15 +199,6 @@ func (n *Nodes) checkMoves(ctx context.Context, moves []targets.Move) ([]node, e
 	return nodes, nil
 }
 
-// verify checks that the old owners have no keys in the moved slots. It also
-// waits until every node names the new owners.
-func (m *mover) verify(ctx context.Context, moved []targets.Moved) error {
-	if err := checkEmptied(ctx, m.nodes, moved, m.all.CountKeys); err != nil {
-		return err
-	}
-	return settle(ctx, func(ctx context.Context) error { return checkAgreed(ctx, m.nodes, moved) })
-}
-
 // checkEmptied returns an error if an old owner has keys in the moved slots. It
 // skips a node that became a replica after its last slot had moved, because
 // such a node copies the keys of the new owner.
@@ -250,13 +230,8 @@ func checkEmptied(ctx context.Context, nodes []node, moved []targets.Moved,
 	return nil
 }
 
-// settle repeats a request until the function returns no error, for at most
-// settleLimit.
-func settle(ctx context.Context, ask func(context.Context) error) error {
-	return settleWithin(ctx, settleLimit, ask)
-}
-
-func settleWithin(ctx context.Context, limit time.Duration, ask func(context.Context) error) error {
+// settle calls ask until it returns no error, but no longer than limit.
+func settle(ctx context.Context, limit time.Duration, ask func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	return Until(ctx, settlePoll, ask)
@@ -266,7 +241,7 @@ func settleWithin(ctx context.Context, limit time.Duration, ask func(context.Con
 // of its move. That is also true if somebody else has moved the slot to a third
 // node since. It is false if a replica has replaced the source.
 func hasMoved(nodes []node, owner string, from int) bool {
-	i := slices.IndexFunc(nodes, func(n node) bool { return n.ID == owner })
+	i := indexByID(nodes, owner)
 	return i >= 0 && i != from
 }
 

@@ -33,8 +33,8 @@ func (m *mover) open(ctx context.Context, moving []*movingSlot) (failed int, err
 		return 0, err
 	}
 	for i, p := range moving {
-		if p.batch, err = answers[i].StringSlice(); err != nil {
-			return i, fmt.Errorf("node %s: list the keys of slot %d: %w", from.Addr(), p.Slot, err)
+		if p.batch, err = from.listedKeys(answers[i], p.Slot); err != nil {
+			return i, err
 		}
 	}
 	return 0, nil
@@ -44,8 +44,10 @@ func (m *mover) open(ctx context.Context, moving []*movingSlot) (failed int, err
 // is the number of keys that are moved by the MIGRATE sent with this command.
 func (m *mover) listCommand(ctx context.Context, p *movingSlot, carried int) []any {
 	most := m.batchingOf(ctx, p.From).keys
-	if carried > 0 {
-		most = m.listCount(p.From, carried)
+	if carried > 0 && m.how.BatchBytes > 0 {
+		// The size of every listed key is measured. If a few large keys
+		// fill a MIGRATE, a short list is enough.
+		most = min(m.how.Batch, 2*carried+1)
 	}
 	return []any{"CLUSTER", "GETKEYSINSLOT", int(p.Slot), most}
 }
@@ -191,10 +193,11 @@ func isBroken(answer string) bool { return strings.HasPrefix(answer, "IOERR") }
 // tries to connect.
 const noConnection = "connecting to the client"
 
-// migratePort returns the port to which MIGRATE connects for a move.
+// migratePort returns the port to which MIGRATE connects for a move. It asks
+// the nodes only once for each pair.
 func (m *mover) migratePort(ctx context.Context, move targets.Move) (int, error) {
 	pair := [2]int{move.From, move.To}
-	if _, known := m.ports[pair]; !known { // a replica has replaced a node since the ports were found
+	if _, known := m.ports[pair]; !known {
 		port, err := m.all.migratePort(ctx, m.nodes[move.From], m.nodes[move.To])
 		if err != nil {
 			return 0, err
@@ -218,12 +221,12 @@ const noReplicas = "NOREPLICAS"
 // then at the source, then at all other nodes.
 func (m *mover) handOver(ctx context.Context, moves []targets.Move) (failed int, err error) {
 	from, to := moves[0].From, moves[0].To
-	back, err := m.releaseLastSlot(ctx, moves[0])
+	undo, err := m.releaseLastSlot(ctx, moves[0])
 	if err != nil {
 		return 0, err
 	}
 	if failed, err := m.nodes[to].setSlots(ctx, moves, "NODE", m.nodes[to].ID); err != nil {
-		back()
+		undo()
 		return failed, err
 	}
 	m.owned[from] -= len(moves)

@@ -12,7 +12,7 @@ import (
 // nodes can be reached. All Nodes with the same options share it.
 type hostNames struct {
 	hosts endpoint.Hosts
-	asked string
+	asked string              // host of the node that was asked first
 	next  func(string) string // original Options.Reach
 
 	mu sync.Mutex
@@ -20,36 +20,36 @@ type hostNames struct {
 }
 
 // learn stores the hosts of the given nodes.
-func (w *hostNames) learn(nodes ...slot.Node) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (h *hostNames) learn(nodes ...slot.Node) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	for _, n := range nodes {
-		w.at[n.Addr()] = w.hosts.Of(n, w.asked)
+		h.at[n.Addr()] = h.hosts.Of(n, h.asked)
 	}
 }
 
 // reach returns the address to which this program must connect, given an
 // address that a node announces. It is the value of Options.Reach.
-func (w *hostNames) reach(addr string) string {
-	if w.next != nil {
-		if at := w.next(addr); at != addr { // the user has given a rule for this address
+func (h *hostNames) reach(addr string) string {
+	if h.next != nil {
+		if at := h.next(addr); at != addr { // the user has given a rule for this address
 			return at
 		}
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if at, known := w.at[addr]; known {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if at, known := h.at[addr]; known {
 		addr = at
 	}
-	if w.next != nil {
-		return w.next(addr)
+	if h.next != nil {
+		return h.next(addr)
 	}
 	return addr
 }
 
 // ReachedBy returns options with which all nodes in a view can be reached. They
 // use the hosts that the cluster prefers, or other hosts that answer. asked
-// contains one of the nodes, and host is its address.
+// holds the node that returned the view, and host is that node's host.
 func (o Options) ReachedBy(ctx context.Context, asked *Nodes, view View, host string) Options {
 	all := view.Servers()
 	slots, _ := asked.Do(ctx, 0, "CLUSTER", "SLOTS") // if the command is refused, use the addresses

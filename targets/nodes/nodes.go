@@ -12,8 +12,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
-	"log"
 	"slices"
 	"sync"
 	"time"
@@ -67,14 +65,15 @@ type node struct {
 	passive bool // it was not a primary in the latest topology
 	gone    bool // it was removed: its index remains in use, but it receives no requests
 	client  *redis.Client
+	err     error // returned for every request, because the node does not exist or was removed
 }
 
 // Silence prevents go-redis from writing to the terminal, where it would
 // disturb the report. The same information is in the errors that go-redis
 // returns.
-var Silence = sync.OnceFunc(func() { redis.SetLogger(silentLogger{log.New(io.Discard, "", 0)}) })
+var Silence = sync.OnceFunc(func() { redis.SetLogger(silentLogger{}) })
 
-type silentLogger struct{ *log.Logger }
+type silentLogger struct{}
 
 // Printf drops a message.
 func (silentLogger) Printf(context.Context, string, ...any) {}
@@ -128,11 +127,19 @@ func (n *Nodes) Addr(node int) (string, error) {
 	return list[node].Addr(), nil
 }
 
-// SetID records a node's id.
-func (n *Nodes) SetID(i int, id string) {
+// LearnID asks a node for its id, records the id and returns it.
+func (n *Nodes) LearnID(ctx context.Context, i int) (string, error) {
+	id, err := n.Do(ctx, i, "CLUSTER", "MYID")
+	if err != nil { // older versions of Dragonfly have another command
+		var older error
+		if id, older = n.Do(ctx, i, "DFLYCLUSTER", "MYID"); older != nil {
+			return "", err
+		}
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.nodes[i].ID = id
+	n.nodes[i].ID = fmt.Sprint(id)
+	return n.nodes[i].ID, nil
 }
 
 // SetPID records the process of a node on this machine.
@@ -149,16 +156,18 @@ func (n *Nodes) all() []node {
 	return slices.Clone(n.nodes)
 }
 
-func (n *Nodes) node(i int) (node, error) {
+// node returns the node with an index. If there is none, or if it was removed,
+// every request to the result fails.
+func (n *Nodes) node(i int) node {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if i < 0 || i >= len(n.nodes) {
-		return node{}, fmt.Errorf("there is no node %d among %d", i, len(n.nodes))
+		return node{err: fmt.Errorf("there is no node %d among %d", i, len(n.nodes))}
 	}
 	if n.nodes[i].gone {
-		return node{}, fmt.Errorf("node %d (%s) was removed", i, n.nodes[i].Addr())
+		return node{err: fmt.Errorf("node %d (%s) was removed", i, n.nodes[i].Addr())}
 	}
-	return n.nodes[i], nil
+	return n.nodes[i]
 }
 
 // Access returns the options with which a driver connects to these nodes.
@@ -238,15 +247,22 @@ func (n *Nodes) Close() error {
 // Do sends a command to a node and returns the reply. An error reply is
 // returned as an error.
 func (n *Nodes) Do(ctx context.Context, i int, args ...any) (any, error) {
-	node, err := n.node(i)
-	if err != nil {
-		return nil, err
-	}
-	return node.do(ctx, args...)
+	return n.node(i).do(ctx, args...)
+}
+
+// Ask works like Do for a server that need not be in the list, such as a replica.
+// It uses a new connection.
+func (n *Nodes) Ask(ctx context.Context, server slot.Node, args ...any) (any, error) {
+	one := n.Beside(server)
+	defer one.Close()
+	return one.Do(ctx, 0, args...)
 }
 
 // do sends a command with the default time limit.
 func (n node) do(ctx context.Context, args ...any) (any, error) {
+	if n.err != nil {
+		return nil, n.err
+	}
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 	answer, err := n.client.Do(ctx, args...).Result()
@@ -259,6 +275,9 @@ func (n node) do(ctx context.Context, args ...any) (any, error) {
 // pipeline sends commands in one write and returns their replies, including
 // error replies. It returns an error only if some replies are missing.
 func (n node) pipeline(ctx context.Context, timeout time.Duration, commands [][]any) ([]*redis.Cmd, error) {
+	if n.err != nil {
+		return nil, n.err
+	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	answers := make([]*redis.Cmd, len(commands))
@@ -268,7 +287,7 @@ func (n node) pipeline(ctx context.Context, timeout time.Duration, commands [][]
 		}
 		return nil
 	})
-	if err != nil && !isAnswer(err) {
+	if err != nil && !IsAnswer(err) {
 		return nil, fmt.Errorf("node %s: %s: %w", n.Addr(), commandName(commands[0]), err)
 	}
 	return answers, nil
@@ -280,11 +299,11 @@ func forEach[T any](ctx context.Context, n node, list []T, command func(T) []any
 	return n.pipeline(ctx, CallTimeout, lists.Map(list, command))
 }
 
-// isAnswer reports whether an error is a reply of the node, rather than a
-// failure to get one.
-func isAnswer(err error) bool {
-	var answer redis.Error
-	return errors.As(err, &answer)
+// IsAnswer reports whether an error of go-redis is a server's reply, rather than
+// a failure to get one.
+func IsAnswer(err error) bool {
+	_, is := errors.AsType[redis.Error](err)
+	return is
 }
 
 // commandName returns the first two words of a command for messages. They never
@@ -296,16 +315,17 @@ func commandName(args []any) string {
 	return fmt.Sprint(args[0])
 }
 
-// AskServing calls a function for each node that owns slots in a topology. The
-// calls run at the same time. It returns all errors together.
-func AskServing(t *slot.Topology, ask func(i int, node slot.Node) error) error {
-	errs := make([]error, len(t.Nodes))
+// AskServing calls ask for each node that owns slots in a topology. The calls
+// run at the same time. It returns their results by the index of the node, and
+// all errors together.
+func AskServing[T any](t *slot.Topology, ask func(i int) (T, error)) ([]T, error) {
+	results, errs := make([]T, len(t.Nodes)), make([]error, len(t.Nodes))
 	var asking sync.WaitGroup
-	for i, node := range t.Serving() {
-		asking.Go(func() { errs[i] = ask(i, node) })
+	for i := range t.Serving() {
+		asking.Go(func() { results[i], errs[i] = ask(i) })
 	}
 	asking.Wait()
-	return errors.Join(errs...)
+	return results, errors.Join(errs...)
 }
 
 // each calls a function for each node that was not removed. The calls run at
@@ -321,4 +341,9 @@ func (n *Nodes) each(ask func(i int, node node) error) error {
 	}
 	asked.Wait()
 	return errors.Join(errs...)
+}
+
+// indexByID returns the index of the node with an id, or -1.
+func indexByID(nodes []node, id string) int {
+	return slices.IndexFunc(nodes, func(n node) bool { return n.ID == id })
 }

@@ -62,6 +62,10 @@ func (n *Nodes) Transits(ctx context.Context) ([]Transit, error) {
 	return all, err
 }
 
+// listMigrations holds the commands that list atomic migrations: Valkey's, then
+// Redis's.
+var listMigrations = [][]any{{"CLUSTER", "GETSLOTMIGRATIONS"}, {"CLUSTER", "MIGRATION", "STATUS", "ALL"}}
+
 // migrationFields holds the names of the fields that describe an atomic
 // migration, and the states in which it has ended. The first entry is for
 // Valkey and the second for Redis, where a failed migration starts again by
@@ -77,9 +81,7 @@ var migrationFields = [2]struct {
 // atomicMigrations returns the atomic migrations in which a node takes part. It
 // returns none if the node does not support them.
 func (n node) atomicMigrations(ctx context.Context) ([]Transit, error) {
-	answers, err := n.pipeline(ctx, CallTimeout, [][]any{
-		{"CLUSTER", "GETSLOTMIGRATIONS"}, {"CLUSTER", "MIGRATION", "STATUS", "ALL"},
-	})
+	answers, err := n.pipeline(ctx, CallTimeout, listMigrations)
 	if err != nil {
 		return nil, err
 	}

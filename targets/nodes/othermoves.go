@@ -149,7 +149,7 @@ func (m *mover) leaveSlot(ctx context.Context, move targets.Move, id string) err
 	}
 	m.nodes = m.all.all()
 	from, to := m.nodes[move.From], m.nodes[move.To]
-	third := slices.IndexFunc(m.nodes, func(n node) bool { return n.ID == id })
+	third := indexByID(m.nodes, id)
 	if third < 0 {
 		return fmt.Errorf("%w to a node that is not known: %s", errTaken, id)
 	}

@@ -83,7 +83,7 @@ func TestPhasesOfBothSides(t *testing.T) {
 // the time that the last one took. It may change only if the source serves
 // other commands during a MIGRATE.
 func TestBatchesFitTheirBudget(t *testing.T) {
-	b := batching{keys: 100, free: true}
+	b := batching{keys: 100, adapts: true}
 	for _, step := range []struct {
 		took time.Duration
 		want int

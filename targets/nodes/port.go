@@ -45,11 +45,7 @@ func (n *Nodes) migratePort(ctx context.Context, from, to node) (int, error) {
 // Setting returns a configuration parameter of a node, or "" if the node does
 // not have it.
 func (n *Nodes) Setting(ctx context.Context, i int, name string) (string, error) {
-	node, err := n.node(i)
-	if err != nil {
-		return "", err
-	}
-	return node.setting(ctx, name)
+	return n.node(i).setting(ctx, name)
 }
 
 func (n node) setting(ctx context.Context, name string) (string, error) {
@@ -117,7 +113,7 @@ func (n *Nodes) tryPorts(ctx context.Context, from, to node, other int) (int, er
 	defer func() { _, _ = from.do(context.WithoutCancel(ctx), "DEL", key) }() // if this fails, the key expires
 	for _, port := range []int{to.Port, other} {
 		_, err := from.do(ctx, append([]any{"MIGRATE", to.Host, port, key, 0, trialTimeout.Milliseconds(), "COPY"}, n.auth()...)...)
-		if err != nil && isAnswer(err) && !isBroken(err.Error()) {
+		if err != nil && IsAnswer(err) && !isBroken(err.Error()) {
 			return port, nil
 		}
 	}

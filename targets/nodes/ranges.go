@@ -79,10 +79,7 @@ func (n *Nodes) MigrateRanges(ctx context.Context, moves []targets.Move, how tar
 	if err != nil {
 		return nil, err
 	}
-	r := &rangeMigration{nodes: nodes, by: by, how: how}
-	if r.bytes = knownSizes(moves, how); r.bytes == nil {
-		r.bytes = by.Bytes(ctx, moves)
-	}
+	r := &rangeMigration{nodes: nodes, by: by, how: how, bytes: slotSizes(ctx, moves, how, by.Bytes)}
 	moved := make([]targets.Moved, 0, len(moves))
 	for _, batch := range batches(moves) {
 		if err := ctx.Err(); err != nil {
@@ -95,7 +92,7 @@ func (n *Nodes) MigrateRanges(ctx context.Context, moves []targets.Move, how tar
 			return moved, err
 		}
 	}
-	return moved, settle(ctx, func(ctx context.Context) error {
+	return moved, settle(ctx, settleLimit, func(ctx context.Context) error {
 		if err := checkAgreed(ctx, nodes, moved); err != nil {
 			return err
 		}
@@ -104,37 +101,29 @@ func (n *Nodes) MigrateRanges(ctx context.Context, moves []targets.Move, how tar
 }
 
 // batches returns one batch for each pair of nodes, in the order in which the
-// pairs first appear in moves.
+// pairs first appear in moves. A pair with more than maxBatchRanges ranges gets
+// several batches.
 func batches(moves []targets.Move) []Batch {
-	var all []Batch
-	index := map[[2]int]int{}
+	var pairs [][2]int
+	slots := map[[2]int][]slot.Slot{}
 	for _, move := range moves {
 		pair := [2]int{move.From, move.To}
-		i, known := index[pair]
-		if !known {
-			i = len(all)
-			index[pair], all = i, append(all, Batch{From: move.From, To: move.To})
+		if slots[pair] == nil {
+			pairs = append(pairs, pair)
 		}
-		all[i].Moves = append(all[i].Moves, move)
+		slots[pair] = append(slots[pair], move.Slot)
 	}
-	var cut []Batch
-	for _, batch := range all {
-		cut = append(cut, batch.split()...)
-	}
-	return cut
-}
-
-// split divides a batch into parts with at most maxBatchRanges ranges.
-func (b Batch) split() []Batch {
-	var parts []Batch
-	for ranges := range slices.Chunk(slot.Ranges(b.slots()), maxBatchRanges) {
-		part := Batch{From: b.From, To: b.To, Ranges: ranges}
-		for s := range slot.In(part.Ranges) {
-			part.Moves = append(part.Moves, targets.Move{Slot: s, From: b.From, To: b.To})
+	var all []Batch
+	for _, pair := range pairs {
+		for ranges := range slices.Chunk(slot.Ranges(slots[pair]), maxBatchRanges) {
+			b := Batch{From: pair[0], To: pair[1], Ranges: ranges}
+			for s := range slot.In(ranges) {
+				b.Moves = append(b.Moves, targets.Move{Slot: s, From: b.From, To: b.To})
+			}
+			all = append(all, b)
 		}
-		parts = append(parts, part)
 	}
-	return parts
+	return all
 }
 
 // bounds returns the given command, followed by the first and last slot of each
@@ -239,8 +228,8 @@ func (r *rangeMigration) await(ctx context.Context, b Batch, task string) (Progr
 	}
 }
 
-// end cancels a batch after an error. It returns whether the batch's slots have
-// moved.
+// end cancels a batch after an error. The result shows whether the batch's
+// slots have moved.
 func (r *rangeMigration) end(ctx context.Context, b Batch, task string, cause error) (Progress, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closePatience)
 	defer cancel()
@@ -261,7 +250,7 @@ func (r *rangeMigration) end(ctx context.Context, b Batch, task string, cause er
 
 func (r *rangeMigration) moveError(b Batch, cause error, outcome string) error {
 	return fmt.Errorf("migrate slots %s from %s to %s: %w; %s",
-		RangesText(b.Ranges), r.nodes[b.From].Addr(), r.nodes[b.To].Addr(), cause, outcome)
+		slot.Text(b.Ranges), r.nodes[b.From].Addr(), r.nodes[b.To].Addr(), cause, outcome)
 }
 
 // movedSlots returns the moves of a batch whose slots have moved, with the
@@ -285,6 +274,3 @@ func (r *rangeMigration) movedSlots(ctx context.Context, b Batch, started time.T
 	}
 	return moved
 }
-
-// RangesText returns the ranges as text for messages.
-func RangesText(ranges []slot.Range) string { return slot.Text(ranges) }

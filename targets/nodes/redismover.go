@@ -31,8 +31,8 @@ const (
 )
 
 // Begin starts an import.
-func (p redisMover) Begin(ctx context.Context, b Batch) (string, error) {
-	_, to := p.pair(b)
+func (m redisMover) Begin(ctx context.Context, b Batch) (string, error) {
+	_, to := m.pair(b)
 	answer, err := to.do(ctx, b.bounds("CLUSTER", "MIGRATION", "IMPORT")...)
 	if err != nil {
 		return "", err
@@ -60,16 +60,16 @@ func (n node) importTask(ctx context.Context, task string) (map[string]string, e
 
 // Progress returns the progress that the destination reports. While the slots
 // move, it uses the source's state, which shows the current phase.
-func (p redisMover) Progress(ctx context.Context, b Batch, task string) (Progress, error) {
-	from, to := p.pair(b)
+func (m redisMover) Progress(ctx context.Context, b Batch, task string) (Progress, error) {
+	from, to := m.pair(b)
 	record, err := to.importTask(ctx, task)
 	switch {
 	case err != nil:
 		return Progress{}, err
 	case record == nil:
-		return p.progressByOwners(ctx, b)
+		return m.progressByOwners(ctx, b)
 	}
-	progress, err := p.readRecord(ctx, b, record)
+	progress, err := m.readRecord(ctx, b, record)
 	if err != nil || progress.Ended || progress.State == "failed" {
 		return progress, err
 	}
@@ -82,7 +82,7 @@ func (p redisMover) Progress(ctx context.Context, b Batch, task string) (Progres
 // readRecord returns the progress from the destination's description of a task.
 // The destination restarts a failed task by itself. readRecord cancels the task
 // after maxRetries.
-func (p redisMover) readRecord(ctx context.Context, b Batch, task map[string]string) (Progress, error) {
+func (m redisMover) readRecord(ctx context.Context, b Batch, task map[string]string) (Progress, error) {
 	progress := Progress{State: task["state"], Message: task["last_error"]}
 	switch progress.State {
 	case "completed":
@@ -94,7 +94,7 @@ func (p redisMover) readRecord(ctx context.Context, b Batch, task map[string]str
 		if _, err := fmt.Sscan(task["retries"], &retries); err != nil || retries < maxRetries {
 			return progress, nil
 		}
-		if err := p.Cancel(ctx, b, task["id"]); err != nil {
+		if err := m.Cancel(ctx, b, task["id"]); err != nil {
 			return progress, err
 		}
 		progress.Ended = true
@@ -108,8 +108,8 @@ func (p redisMover) readRecord(ctx context.Context, b Batch, task map[string]str
 // refuse CLUSTER SETSLOT for these slots. If the destination had nothing to
 // cancel, Cancel does not ask the source, because the slots may just have
 // moved.
-func (p redisMover) Cancel(ctx context.Context, b Batch, task string) error {
-	from, to := p.pair(b)
+func (m redisMover) Cancel(ctx context.Context, b Batch, task string) error {
+	from, to := m.pair(b)
 	cancelled, err := to.do(ctx, "CLUSTER", "MIGRATION", "CANCEL", "ID", task)
 	if err != nil || cancelled == int64(0) {
 		return err
@@ -122,10 +122,10 @@ func (p redisMover) Cancel(ctx context.Context, b Batch, task string) error {
 // These come from both nodes: how long the source delayed writes, and when the
 // destination took over the slots. Phases waits until the source has finished
 // its task, because before that the source refuses the next migration.
-func (p redisMover) Phases(ctx context.Context, b Batch, task string, seen targets.Phases) targets.Phases {
+func (m redisMover) Phases(ctx context.Context, b Batch, task string, seen targets.Phases) targets.Phases {
 	ctx, cancel := context.WithTimeout(ctx, sourceLag)
 	defer cancel()
-	from, to := p.pair(b)
+	from, to := m.pair(b)
 	source, err := from.importTask(ctx, task)
 	for err == nil && source != nil && source["state"] != "completed" {
 		if err = Pause(ctx, rangePoll); err == nil {
@@ -139,11 +139,11 @@ func (p redisMover) Phases(ctx context.Context, b Batch, task string, seen targe
 	if err != nil {
 		return seen
 	}
-	sourceAhead, _, err := p.ClockAhead(ctx, b.From)
+	sourceAhead, _, err := m.ClockAhead(ctx, b.From)
 	if err != nil {
 		return seen
 	}
-	destinationAhead, _, err := p.ClockAhead(ctx, b.To)
+	destinationAhead, _, err := m.ClockAhead(ctx, b.To)
 	if err != nil {
 		return seen
 	}
@@ -185,8 +185,8 @@ func importPhases(seen targets.Phases, source, destination map[string]string, so
 
 // ManualCommands returns commands that show the task at the destination, and
 // that cancel it at both nodes in the right order.
-func (p redisMover) ManualCommands(b Batch, task string) string {
-	from, to := p.pair(b)
+func (m redisMover) ManualCommands(b Batch, task string) string {
+	from, to := m.pair(b)
 	which := "ALL"
 	if task != "" {
 		which = "ID " + task

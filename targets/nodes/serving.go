@@ -11,8 +11,8 @@ import (
 const servingPoll = 5 * time.Millisecond
 
 // AwaitServing waits until a node replies and has loaded its data. It also
-// checks the node's process id and records it, because another server may have
-// used the port before.
+// checks the node's process id, because another server may have used the port
+// before.
 func (n *Nodes) AwaitServing(ctx context.Context, i, pid int) error {
 	err := Until(ctx, servingPoll, func(ctx context.Context) error {
 		info, err := n.Info(ctx, i)
@@ -25,7 +25,6 @@ func (n *Nodes) AwaitServing(ctx context.Context, i, pid int) error {
 		case info["loading"] == "1":
 			return fmt.Errorf("node %s is loading", n.List()[i].Addr())
 		}
-		n.SetPID(i, pid)
 		return nil
 	})
 	if err != nil {

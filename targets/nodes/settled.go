@@ -15,7 +15,7 @@ import (
 // claims its old slots. The others see it as a primary without slots, until it
 // becomes a replica a moment later.
 func (n *Nodes) AwaitSettled(ctx context.Context) error {
-	return settle(ctx, func(ctx context.Context) error {
+	return settle(ctx, settleLimit, func(ctx context.Context) error {
 		t, err := n.Topology(ctx)
 		if err != nil {
 			return err

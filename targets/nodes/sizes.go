@@ -15,20 +15,12 @@ const (
 	sizedAtOnce   = 16        // number of slots whose keys are listed in one round trip
 )
 
-// sizesFor returns the size of each slot in bytes. If the caller of the
-// migration has provided the sizes, it returns these. Otherwise it asks the
-// nodes.
-func (n *Nodes) sizesFor(ctx context.Context, moves []targets.Move, how targets.Migration) map[slot.Slot]int64 {
-	if known := knownSizes(moves, how); known != nil {
-		return known
-	}
-	return n.Bytes(ctx, moves)
-}
-
-// knownSizes returns the sizes that the caller of a migration provides, or nil.
-func knownSizes(moves []targets.Move, how targets.Migration) map[slot.Slot]int64 {
+// slotSizes returns the size of each slot in bytes. It uses how.Sizes if the
+// caller of the migration has set it, and otherwise measure.
+func slotSizes(ctx context.Context, moves []targets.Move, how targets.Migration,
+	measure func(context.Context, []targets.Move) map[slot.Slot]int64) map[slot.Slot]int64 {
 	if how.Sizes == nil {
-		return nil
+		return measure(ctx, moves)
 	}
 	sizes := make(map[slot.Slot]int64, len(moves))
 	for _, move := range moves {
@@ -57,10 +49,7 @@ func (n *Nodes) Bytes(ctx context.Context, moves []targets.Move) map[slot.Slot]i
 	}
 	left := maxSizedInAll
 	for source, slots := range bySource {
-		from, err := n.node(source)
-		if err != nil {
-			continue
-		}
+		from := n.node(source)
 		if accounted && from.accountedBytes(ctx, slices.Min(slots), slices.Max(slots), bytes) {
 			continue
 		}

@@ -2,7 +2,6 @@ package nodes
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -25,11 +24,10 @@ func (n *Nodes) clusterOnly(what string) error {
 
 // CountKeys returns the number of keys that a node holds in each of the slots.
 func (n *Nodes) CountKeys(ctx context.Context, i int, slots []slot.Slot) ([]int64, error) {
-	node, err := n.node(i)
-	if err = errors.Join(err, n.clusterOnly("count the keys of slots")); err != nil {
+	if err := n.clusterOnly("count the keys of slots"); err != nil {
 		return nil, err
 	}
-	return node.countKeys(ctx, slots)
+	return n.node(i).countKeys(ctx, slots)
 }
 
 func (n node) countKeys(ctx context.Context, slots []slot.Slot) ([]int64, error) {
@@ -53,19 +51,20 @@ func (n node) countKeys(ctx context.Context, slots []slot.Slot) ([]int64, error)
 // KeysInSlot returns names of keys that a node holds in a slot. limit is the
 // largest number of names.
 func (n *Nodes) KeysInSlot(ctx context.Context, i int, s slot.Slot, limit int) ([]string, error) {
-	node, err := n.node(i)
-	if err = errors.Join(err, n.clusterOnly("list the keys of a slot")); err != nil {
+	if err := n.clusterOnly("list the keys of a slot"); err != nil {
 		return nil, err
 	}
-	return node.keysInSlot(ctx, s, limit)
-}
-
-func (n node) keysInSlot(ctx context.Context, s slot.Slot, limit int) ([]string, error) {
-	answers, err := n.listKeys(ctx, []slot.Slot{s}, limit)
+	node := n.node(i)
+	answers, err := node.listKeys(ctx, []slot.Slot{s}, limit)
 	if err != nil {
 		return nil, err
 	}
-	keys, err := answers[0].StringSlice()
+	return node.listedKeys(answers[0], s)
+}
+
+// listedKeys returns the keys in the node's reply to CLUSTER GETKEYSINSLOT.
+func (n node) listedKeys(answer *redis.Cmd, s slot.Slot) ([]string, error) {
+	keys, err := answer.StringSlice()
 	if err != nil {
 		return nil, fmt.Errorf("node %s: list the keys of slot %d: %w", n.Addr(), s, err)
 	}
@@ -80,11 +79,7 @@ func (n node) listKeys(ctx context.Context, slots []slot.Slot, limit int) ([]*re
 
 // hasSlotStats reports whether the nodes keep statistics by slot.
 func (n *Nodes) hasSlotStats(ctx context.Context) (bool, error) {
-	node, err := n.node(0)
-	if err != nil {
-		return false, err
-	}
-	answers, err := node.pipeline(ctx, CallTimeout, [][]any{{"CLUSTER", "SLOT-STATS", "SLOTSRANGE", 0, 0}})
+	answers, err := n.node(0).pipeline(ctx, CallTimeout, [][]any{{"CLUSTER", "SLOT-STATS", "SLOTSRANGE", 0, 0}})
 	if err != nil {
 		return false, err
 	}

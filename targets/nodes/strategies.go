@@ -85,9 +85,7 @@ func (n *Nodes) atomicMover(ctx context.Context) (RangeMover, error) {
 	all := n.all()
 	can := make([][2]bool, len(all))
 	err := n.each(func(i int, node node) error {
-		answers, err := node.pipeline(ctx, CallTimeout, [][]any{
-			{"CLUSTER", "GETSLOTMIGRATIONS"}, {"CLUSTER", "MIGRATION", "STATUS", "ALL"},
-		})
+		answers, err := node.pipeline(ctx, CallTimeout, listMigrations)
 		if err != nil {
 			return err
 		}

@@ -36,7 +36,7 @@ type movingSlot struct {
 // nextGroup returns the first moves, as many as may be made at the same time.
 func (m *mover) nextGroup(ctx context.Context, moves []targets.Move) []targets.Move {
 	first, bytes := moves[0], m.bytes[moves[0].Slot]
-	if bytes < 0 || len(moves) == 1 || !m.batchingOf(ctx, first.From).free || m.how.KeepPrimary && m.owned[first.From] <= togetherSlots {
+	if bytes < 0 || len(moves) == 1 || !m.batchingOf(ctx, first.From).adapts || m.how.KeepPrimary && m.owned[first.From] <= togetherSlots {
 		return moves[:1]
 	}
 	n := 1

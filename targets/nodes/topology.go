@@ -1,6 +1,7 @@
 package nodes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +20,15 @@ type View struct {
 	Replicas  []Replica            // replicas that have not failed, in the order of the reply
 	Failed    []Primary            // failed primaries with their slots
 	Open      map[slot.Slot]string // slots that the node is migrating or importing, with the id of the other node
+	Statuses  map[string]Status    // by id, for every server in the reply
+}
+
+// Status holds what one node reports about a server, besides its address and
+// slots.
+type Status struct {
+	Flags   []string // such as "master" and "fail?"
+	Epoch   uint64   // the server's configuration epoch
+	BusPort int      // 0 if unknown
 }
 
 // Primary is a node that may own slots.
@@ -46,7 +56,7 @@ var errNoView = errors.New("not the text of CLUSTER NODES")
 // it is importing. If a node does not have its own address yet, the host on its
 // line is empty. ParseView then uses the argument host.
 func ParseView(text, host string) (View, error) {
-	view := View{Open: map[slot.Slot]string{}}
+	view := View{Open: map[slot.Slot]string{}, Statuses: map[string]Status{}}
 	for line := range strings.Lines(text) {
 		line = strings.TrimRight(line, "\r\n")
 		if line == "" {
@@ -68,8 +78,13 @@ func (v *View) addLine(line, host string) error {
 	if len(fields) < 8 {
 		return fmt.Errorf("%d fields, want at least 8", len(fields))
 	}
-	flags := strings.Split(fields[2], ",")
-	has := func(flag string) bool { return slices.Contains(flags, flag) }
+	status := Status{Flags: strings.Split(fields[2], ",")}
+	status.Epoch, _ = strconv.ParseUint(fields[6], 10, 64)
+	_, bus, _ := strings.Cut(fields[1], "@")
+	_, _ = fmt.Sscanf(bus, "%d", &status.BusPort) // a host name may follow the number
+	v.Statuses[fields[0]] = status
+
+	has := func(flag string) bool { return slices.Contains(status.Flags, flag) }
 	if has("myself") {
 		v.Myself = fields[0]
 	}
@@ -191,11 +206,7 @@ func (v View) Servers() (all []slot.Node) {
 
 // View asks a node for its view of the cluster.
 func (n *Nodes) View(ctx context.Context, i int) (View, error) {
-	node, err := n.node(i)
-	if err != nil {
-		return View{}, err
-	}
-	return node.view(ctx)
+	return n.node(i).view(ctx)
 }
 
 func (n node) view(ctx context.Context) (View, error) {
@@ -237,18 +248,27 @@ func (n *Nodes) Topology(ctx context.Context) (*slot.Topology, error) {
 		t.SetRange(slot.Range{First: 0, Last: slot.Slot(slot.DefaultCount - 1)}, alone)
 		return t, nil
 	}
+	view, err := n.FirstView(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return n.place(view), nil
+}
+
+// FirstView returns the view of the first node that answers.
+func (n *Nodes) FirstView(ctx context.Context) (View, error) {
 	var errs []error
-	for i, node := range n.all() {
+	for _, node := range n.all() {
 		if node.gone {
 			continue
 		}
-		t, err := n.TopologyOf(ctx, i)
+		view, err := node.view(ctx)
 		if err == nil {
-			return t, nil
+			return view, nil
 		}
 		errs = append(errs, err)
 	}
-	return nil, errors.Join(errs...)
+	return View{}, cmp.Or(errors.Join(errs...), errors.New("the cluster has no nodes left"))
 }
 
 // TopologyOf returns the owner of each slot, as one node reports it.
@@ -276,10 +296,8 @@ func (n *Nodes) place(view View) *slot.Topology {
 	for i := range t.Nodes {
 		t.Nodes[i].Away = true
 	}
-	for _, i := range index {
-		t.Nodes[i].Away = false
-	}
 	for i, primary := range view.Primaries {
+		t.Nodes[index[i]].Away = false
 		for _, r := range primary.Owned {
 			t.SetRange(r, index[i])
 		}
@@ -309,9 +327,6 @@ func (n *Nodes) indexOf(primary slot.Node) int {
 // sameHost reports whether two hosts are the same. It recognises different
 // spellings of the same IP address.
 func sameHost(a, b string) bool {
-	if a == b {
-		return true
-	}
-	ipA, ipB := net.ParseIP(a), net.ParseIP(b)
-	return ipA != nil && ipA.Equal(ipB)
+	ip := net.ParseIP(a)
+	return a == b || ip != nil && ip.Equal(net.ParseIP(b))
 }

@@ -38,7 +38,7 @@ func (n *Nodes) Unserved(ctx context.Context, t *slot.Topology, wanted *[slot.De
 	if t.Slots(slot.NoOwner) == 0 {
 		return nil, nil
 	}
-	view, err := n.firstView(ctx, t)
+	view, err := n.firstPrimaryView(ctx, t)
 	if err != nil {
 		return nil, err
 	}
@@ -71,8 +71,8 @@ func (n *Nodes) Unserved(ctx context.Context, t *slot.Topology, wanted *[slot.De
 	return all, nil
 }
 
-// firstView returns the view of the first primary that answers.
-func (n *Nodes) firstView(ctx context.Context, t *slot.Topology) (view View, err error) {
+// firstPrimaryView returns the view of the first primary that answers.
+func (n *Nodes) firstPrimaryView(ctx context.Context, t *slot.Topology) (view View, err error) {
 	err = errors.New("the cluster has no primary that answers")
 	for i, node := range t.Nodes {
 		if node.Away {

@@ -16,8 +16,8 @@ var _ RangeMover = valkeyMover{}
 // Begin starts a migration at the source. It returns an error if another
 // migration runs there, because the source can only cancel all migrations
 // together.
-func (p valkeyMover) Begin(ctx context.Context, b Batch) (string, error) {
-	from, to := p.pair(b)
+func (m valkeyMover) Begin(ctx context.Context, b Batch) (string, error) {
+	from, to := m.pair(b)
 	before, err := from.exportTasks(ctx)
 	if err != nil {
 		return "", err
@@ -46,8 +46,8 @@ func (p valkeyMover) Begin(ctx context.Context, b Batch) (string, error) {
 }
 
 // Progress returns the progress that the source reports.
-func (p valkeyMover) Progress(ctx context.Context, b Batch, task string) (Progress, error) {
-	from, _ := p.pair(b)
+func (m valkeyMover) Progress(ctx context.Context, b Batch, task string) (Progress, error) {
+	from, _ := m.pair(b)
 	jobs, err := from.exportTasks(ctx)
 	if err != nil {
 		return Progress{}, err
@@ -58,14 +58,14 @@ func (p valkeyMover) Progress(ctx context.Context, b Batch, task string) (Progre
 		}
 		progress := exportProgress(job)
 		if _, told := reportedPhases(job, 0); told && progress.Moved {
-			if ahead, _, err := p.ClockAhead(ctx, b.From); err == nil {
+			if ahead, _, err := m.ClockAhead(ctx, b.From); err == nil {
 				phases, _ := reportedPhases(job, ahead)
 				progress.Phases = &phases
 			}
 		}
 		return progress, nil
 	}
-	return p.progressByOwners(ctx, b)
+	return m.progressByOwners(ctx, b)
 }
 
 // progressByOwners returns the progress of a migration that the source no
@@ -98,15 +98,15 @@ func exportProgress(job map[string]string) Progress {
 }
 
 // Cancel cancels all migrations from the source.
-func (p valkeyMover) Cancel(ctx context.Context, b Batch, _ string) error {
-	from, _ := p.pair(b)
+func (m valkeyMover) Cancel(ctx context.Context, b Batch, _ string) error {
+	from, _ := m.pair(b)
 	_, err := from.do(ctx, "CLUSTER", "CANCELSLOTMIGRATIONS")
 	return err
 }
 
 // ManualCommands returns commands that show and cancel the source's migrations.
-func (p valkeyMover) ManualCommands(b Batch, _ string) string {
-	from, _ := p.pair(b)
+func (m valkeyMover) ManualCommands(b Batch, _ string) string {
+	from, _ := m.pair(b)
 	return fmt.Sprintf("To show the migration, and to cancel it:\n  valkey-cli -h %s -p %d CLUSTER GETSLOTMIGRATIONS\n"+
 		"  valkey-cli -h %s -p %d CLUSTER CANCELSLOTMIGRATIONS", from.Host, from.Port, from.Host, from.Port)
 }
@@ -123,9 +123,9 @@ func (n node) exportTasks(ctx context.Context) ([]map[string]string, error) {
 // ClockAhead returns a node's clock minus ours. It also returns the duration of
 // the request. The difference of the clocks is wrong by at most half of that.
 func (n *Nodes) ClockAhead(ctx context.Context, i int) (ahead, took time.Duration, err error) {
-	node, err := n.node(i)
-	if err != nil {
-		return 0, 0, err
+	node := n.node(i)
+	if node.err != nil {
+		return 0, 0, node.err
 	}
 	began := time.Now()
 	theirs, err := node.client.Time(ctx).Result()

@@ -9,6 +9,7 @@ import (
 
 	"slotbench/internal/resp"
 	"slotbench/internal/slot"
+	"slotbench/targets/launch"
 )
 
 // cluster appends the reply to a CLUSTER command. Client libraries ask for the
@@ -20,7 +21,7 @@ func (r *responder) cluster(out []byte, args [][]byte) []byte {
 	case len(args) < 2:
 	case bytes.EqualFold(args[1], []byte("SLOTS")):
 		out = resp.AppendInt(resp.AppendInt(resp.AppendArray(resp.AppendArray(out, 1), 3), 0), last)
-		out = resp.AppendInt(resp.AppendBulk(resp.AppendArray(out, 3), host), int64(r.port))
+		out = resp.AppendInt(resp.AppendBulk(resp.AppendArray(out, 3), launch.Host), int64(r.port))
 		return resp.AppendBulk(out, id)
 	case bytes.EqualFold(args[1], []byte("INFO")):
 		return resp.AppendBulk(out, "cluster_state:ok\r\ncluster_slots_assigned:16384\r\ncluster_known_nodes:1\r\ncluster_size:1\r\n")

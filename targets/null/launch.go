@@ -23,16 +23,12 @@ type Options struct {
 	Nodes      int
 	ValueBytes int   // size of the values in replies
 	CPUs       []int // CPUs to run on; nil means any
-	Guard      []string
 }
 
 // The limits of a launch.
 const (
-	MaxNodes      = 64
 	MaxValueBytes = 1 << 20
-	startLimit    = 30 * time.Second
 	startPoll     = 5 * time.Millisecond
-	host          = "127.0.0.1"
 )
 
 // Main runs this process as a responder. args are the port and the size of
@@ -47,7 +43,7 @@ func Main(args []string, stderr io.Writer) int {
 		err = fmt.Errorf("a value of %d bytes: want 0 to %d", valueBytes, MaxValueBytes)
 	}
 	if err == nil {
-		err = serve(net.JoinHostPort(host, args[0]), valueBytes)
+		err = serve(net.JoinHostPort(launch.Host, args[0]), valueBytes)
 	}
 	fmt.Fprintln(stderr, "null responder:", err)
 	return 1
@@ -64,34 +60,34 @@ var _ targets.Cluster = (*cluster)(nil)
 // Launch starts the responders, each in its own process. Close stops them. They
 // also stop when this program ends, even if it is killed.
 func Launch(ctx context.Context, o Options) (targets.Cluster, error) {
-	if len(o.Command) == 0 || o.Nodes < 1 || o.Nodes > MaxNodes || o.ValueBytes < 0 || o.ValueBytes > MaxValueBytes {
-		return nil, fmt.Errorf("launch: %d null responders with values of %d bytes: want 1 to %d, and 0 to %d bytes", o.Nodes, o.ValueBytes, MaxNodes, MaxValueBytes)
+	if len(o.Command) == 0 || o.Nodes < 1 || o.Nodes > launch.MaxServers || o.ValueBytes < 0 || o.ValueBytes > MaxValueBytes {
+		return nil, fmt.Errorf("launch: %d null responders with values of %d bytes: want 1 to %d, and 0 to %d bytes", o.Nodes, o.ValueBytes, launch.MaxServers, MaxValueBytes)
 	}
 	c := &cluster{}
 	var list []slot.Node
 	for range o.Nodes {
 		spec := func(port int) launch.Spec {
 			args := append(append([]string{}, o.Command[1:]...), strconv.Itoa(port), strconv.Itoa(o.ValueBytes))
-			return launch.Spec{Guard: o.Guard, Path: o.Command[0], Args: args, CPUs: o.CPUs}
+			return launch.Spec{Path: o.Command[0], Args: args, CPUs: o.CPUs}
 		}
-		p, port, err := launch.OnFreePort(ctx, host, false, spec, serves)
+		p, port, err := launch.OnFreePort(ctx, launch.Host, false, spec, awaitListening)
 		if err != nil {
 			return nil, errors.Join(err, c.Close(ctx))
 		}
 		c.launched = append(c.launched, p)
-		list = append(list, slot.Node{ID: strconv.Itoa(port), Host: host, Port: port})
+		list = append(list, slot.Node{ID: strconv.Itoa(port), Host: launch.Host, Port: port})
 	}
 	c.topology = slot.Even(slot.DefaultCount, list)
 	return c, nil
 }
 
-// serves returns when a responder accepts connections.
-func serves(ctx context.Context, _ *launch.Process, port int) error {
-	ctx, cancel := context.WithTimeout(ctx, startLimit)
+// awaitListening returns when a responder accepts connections.
+func awaitListening(ctx context.Context, _ *launch.Process, port int) error {
+	ctx, cancel := context.WithTimeout(ctx, launch.StartLimit)
 	defer cancel()
 	return nodes.Until(ctx, startPoll, func(ctx context.Context) error {
 		var dialer net.Dialer
-		conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
+		conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(launch.Host, strconv.Itoa(port)))
 		if err != nil {
 			return err
 		}
@@ -107,7 +103,7 @@ func (c *cluster) Describe(context.Context) (targets.Description, error) {
 // Topology returns the owners of the slots, which never change.
 func (c *cluster) Topology(context.Context) (*slot.Topology, error) { return c.topology.Clone(), nil }
 
-// Stats returns only CPU time and memory, which come from the processes.
+// Stats returns only the address and the process id of each responder.
 func (c *cluster) Stats(context.Context) ([]targets.NodeStats, error) {
 	stats := make([]targets.NodeStats, len(c.launched))
 	for i, p := range c.launched {
@@ -121,11 +117,7 @@ func (c *cluster) Stats(context.Context) ([]targets.NodeStats, error) {
 
 // Access returns the data that a driver needs to connect.
 func (c *cluster) Access() targets.Access {
-	access := targets.Access{Cluster: true}
-	for _, node := range c.topology.Nodes {
-		access.Addrs = append(access.Addrs, node.Addr())
-	}
-	return access
+	return targets.Access{Cluster: true, Addrs: lists.Map(c.topology.Nodes, slot.Node.Addr)}
 }
 
 // Close ends the processes.

@@ -49,17 +49,17 @@ func parseMigrations(answer any) ([]Migration, error) {
 		if len(fields) < 5 {
 			return nil, fmt.Errorf("an entry has %d fields, want 5 or more", len(fields))
 		}
-		u := Migration{Incoming: fields[0] == "in", Peer: fmt.Sprint(fields[1]), State: fmt.Sprint(fields[2])}
+		m := Migration{Incoming: fields[0] == "in", Peer: fmt.Sprint(fields[1]), State: fmt.Sprint(fields[2])}
 		if message := fmt.Sprint(fields[4]); message != "0" {
-			u.Message = message
+			m.Message = message
 		}
 		if len(fields) > 5 {
 			var err error
-			if u.Ranges, err = parseBracketed(fmt.Sprint(fields[5])); err != nil {
+			if m.Ranges, err = parseBracketed(fmt.Sprint(fields[5])); err != nil {
 				return nil, err
 			}
 		}
-		found = append(found, u)
+		found = append(found, m)
 	}
 	return found, nil
 }

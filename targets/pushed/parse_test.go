@@ -90,8 +90,8 @@ func FuzzParseMigrations(f *testing.F) {
 	f.Add(recordedStatus)
 	f.Add(`[["in","b","SYNC",0,"0","[1-2, 3]"]]`)
 	f.Fuzz(func(t *testing.T, text string) {
-		underway, err := parseMigrations(answer(text))
-		for _, u := range underway {
+		migrations, err := parseMigrations(answer(text))
+		for _, u := range migrations {
 			for _, r := range u.Ranges {
 				if err != nil || r.First > r.Last || r.Last >= slot.Slot(slot.DefaultCount) {
 					t.Fatal(fmt.Sprint(u, err))

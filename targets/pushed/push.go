@@ -38,7 +38,7 @@ func (c *Cluster) push(ctx context.Context, p nodes.Pushed, to []int) error {
 		errs = append(errs, err)
 	}
 	for _, replica := range p.Replicas {
-		if _, err := c.ask(ctx, replica.Node, "DFLYCLUSTER", "CONFIG", text); err != nil && replica.Health == "" {
+		if _, err := c.Ask(ctx, replica.Node, "DFLYCLUSTER", "CONFIG", text); err != nil && replica.Health == "" {
 			errs = append(errs, fmt.Errorf("replica %w", err))
 		}
 	}
@@ -59,13 +59,6 @@ func pushOrder(p nodes.Pushed) []int {
 		}
 	}
 	return append(first, rest...)
-}
-
-// ask sends a command to a server that is not in the list of primaries.
-func (c *Cluster) ask(ctx context.Context, at slot.Node, args ...any) (any, error) {
-	beside := c.Beside(at)
-	defer beside.Close()
-	return beside.Do(ctx, 0, args...)
 }
 
 // Configuration returns the current configuration. A new configuration must
@@ -117,7 +110,7 @@ func (c *Cluster) addHidden(ctx context.Context, known []nodes.PushedReplica, pr
 		if slices.ContainsFunc(known, func(r nodes.PushedReplica) bool { return r.Addr() == found.Addr() }) {
 			continue
 		}
-		id, err := c.ask(ctx, found, "CLUSTER", "MYID")
+		id, err := c.Ask(ctx, found, "CLUSTER", "MYID")
 		if err != nil {
 			continue
 		}

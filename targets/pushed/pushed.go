@@ -22,25 +22,15 @@ type Options struct {
 	Replicas   int                        // number of replicas of each node
 	Spec       func(port int) launch.Spec // returns the command line of a node on a port
 	AdminPorts bool                       // each node also listens on the port that AdminPort returns
-	Whole      bool                       // a single node that has all slots without a configuration
+	Emulated   bool                       // a single node that has all slots without a configuration
 	CPUs       []int                      // CPUs to which Spec pins the nodes; only for the description
 }
-
-// MaxNodes is the largest number of launched nodes.
-const MaxNodes = 64
-
-// Host is the address on which nodes are launched. Other machines can't reach
-// it.
-const Host = "127.0.0.1"
 
 // AdminPort returns the second port of a launched node, given its first one.
 func AdminPort(port int) int { return port + launch.BusOffset }
 
-// The reasons why the target does not support some operations.
-const (
-	attachedOnly = "the servers were attached, not launched"
-	noReplicas   = "no replica takes over in a cluster that is configured from outside"
-)
+// noReplicas is the reason why these clusters have no failover.
+const noReplicas = "no replica takes over in a cluster that is configured from outside"
 
 // Cluster is a launched or attached cluster.
 type Cluster struct {
@@ -54,13 +44,14 @@ var _ targets.Cluster = (*Cluster)(nil)
 // Launch starts the nodes, which own equal numbers of slots. Close stops them.
 // They also stop when this program ends, even if it is killed.
 func Launch(ctx context.Context, o Options) (*Cluster, error) {
-	c := &Cluster{options: o, Servers: launch.Servers{Nodes: nodes.New(nodes.Options{Cluster: true}, nil)}}
+	c := &Cluster{options: o, Servers: launch.Servers{Nodes: nodes.New(nodes.Options{Cluster: true}, nil), Launched: true, CPUs: o.CPUs}}
 	for range o.Nodes {
 		if _, err := c.start(ctx); err != nil {
 			return nil, errors.Join(err, c.Close(ctx))
 		}
 	}
-	if o.Whole {
+	if o.Emulated {
+		c.FixedSize = "its one node has all slots"
 		return c, nil
 	}
 	replicas, err := c.startReplicas(ctx)
@@ -72,7 +63,7 @@ func Launch(ctx context.Context, o Options) (*Cluster, error) {
 		err = c.awaitCopies(ctx, replicas)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("launch: %w\n%s", err, c.Processes.First().Explain()), c.Close(ctx))
+		return nil, errors.Join(fmt.Errorf("launch: %w\n%s", err, c.Processes.Explain()), c.Close(ctx))
 	}
 	return c, nil
 }
@@ -81,46 +72,22 @@ func Launch(ctx context.Context, o Options) (*Cluster, error) {
 // processes. It pushes configurations only to move slots.
 func Over(n *nodes.Nodes) *Cluster { return &Cluster{Servers: launch.Servers{Nodes: n}} }
 
-// Launched reports whether the nodes were launched by this program.
-func (c *Cluster) Launched() bool { return c.options.Spec != nil }
-
 // start starts another node, which has no configuration yet.
 func (c *Cluster) start(ctx context.Context) (node int, err error) {
-	p, added, err := launch.StartServer(ctx, Host, c.options.AdminPorts, c.options.Spec)
+	p, added, err := launch.StartServer(ctx, launch.Host, c.options.AdminPorts, c.options.Spec)
 	if err != nil {
 		return 0, err
 	}
 	c.Processes.Add(added.Addr(), p)
 	node = c.Add(added)
-	c.SetPID(node, p.PID())
-	_, err = c.learnID(ctx, node)
+	_, err = c.LearnID(ctx, node)
 	return node, err
-}
-
-// learnID asks a node for its id, records the id and returns it.
-func (c *Cluster) learnID(ctx context.Context, i int) (string, error) {
-	id, err := c.Do(ctx, i, "CLUSTER", "MYID")
-	if err != nil { // older versions of Dragonfly do not support it
-		var older error
-		id, older = c.Do(ctx, i, "DFLYCLUSTER", "MYID")
-		if older != nil {
-			return "", err
-		}
-	}
-	text := fmt.Sprint(id)
-	c.SetID(i, text)
-	return text, nil
 }
 
 // Describe returns the description of the cluster.
 func (c *Cluster) Describe(ctx context.Context) (targets.Description, error) {
-	d, err := c.Nodes.Describe(ctx)
-	d.Launched, d.Placement = c.Launched(), launch.Placement(c.options.CPUs)
-	d.Can.Signal, d.Can.SlotStats, d.Can.Resize = c.Launched(), d.OwnSlots == slot.DefaultCount, c.Launched()
-	d.Can.Cannot = map[string]string{"failover": noReplicas}
-	if !c.Launched() {
-		d.Can.Cannot["signal"], d.Can.Cannot["resize"] = attachedOnly, attachedOnly
-	}
+	d, err := c.Servers.Describe(ctx)
+	d.Can.SlotStats, d.Can.Cannot["failover"] = d.OwnSlots == slot.DefaultCount, noReplicas
 	return d, err
 }
 
@@ -131,18 +98,18 @@ func (c *Cluster) Start(ctx context.Context, node int) error {
 	if err := c.Restart(ctx, node); err != nil {
 		return err
 	}
-	if c.options.Whole {
-		_, err := c.learnID(ctx, node)
+	if c.options.Emulated {
+		_, err := c.LearnID(ctx, node)
 		return err
 	}
 	c.pushing.Lock()
 	defer c.pushing.Unlock()
-	known, err := c.configurationBeside(ctx, node)
+	known, err := c.configurationOfOthers(ctx, node)
 	if err != nil {
 		return err
 	}
 	was := c.List()[node].ID // the id that the other nodes still have
-	id, err := c.learnID(ctx, node)
+	id, err := c.LearnID(ctx, node)
 	if err != nil {
 		return err
 	}
@@ -154,9 +121,9 @@ func (c *Cluster) Start(ctx context.Context, node int) error {
 	return c.push(ctx, known, pushOrder(known))
 }
 
-// configurationBeside returns the configuration as another node reports it. If
-// there is no other node, this one owned all slots.
-func (c *Cluster) configurationBeside(ctx context.Context, node int) (nodes.Pushed, error) {
+// configurationOfOthers returns the configuration as a node other than the
+// given one reports it. If there is no other node, the given one gets all slots.
+func (c *Cluster) configurationOfOthers(ctx context.Context, node int) (nodes.Pushed, error) {
 	var errs []error
 	for i := range c.List() {
 		if i == node || c.Gone(i) {
@@ -174,9 +141,4 @@ func (c *Cluster) configurationBeside(ctx context.Context, node int) (nodes.Push
 		return nodes.Pushed{Topology: slot.Even(slot.DefaultCount, c.List())}, nil
 	}
 	return nodes.Pushed{}, fmt.Errorf("no other node reports the owners of the slots: %w", errors.Join(errs...))
-}
-
-// Close closes the connections and ends the nodes.
-func (c *Cluster) Close(context.Context) error {
-	return errors.Join(c.Nodes.Close(), c.Processes.Close())
 }

@@ -27,11 +27,11 @@ func (c *Cluster) startReplicas(ctx context.Context) ([]nodes.PushedReplica, err
 	var all []nodes.PushedReplica
 	for _, primary := range c.List() {
 		for range c.options.Replicas {
-			p, replica, err := launch.StartServer(ctx, Host, c.options.AdminPorts, c.options.Spec)
+			p, replica, err := launch.StartServer(ctx, launch.Host, c.options.AdminPorts, c.options.Spec)
 			var id any
 			if err == nil {
 				c.Processes.Add(replica.Addr(), p)
-				id, err = c.ask(ctx, replica, "CLUSTER", "MYID")
+				id, err = c.Ask(ctx, replica, "CLUSTER", "MYID")
 			}
 			if err != nil {
 				return nil, fmt.Errorf("a replica of %s: %w", primary.Addr(), err)
@@ -101,13 +101,13 @@ func (c *Cluster) Migrate(ctx context.Context, moves []targets.Move, strategy ta
 	if c.options.Replicas == 0 || len(moved) == 0 {
 		return moved, err
 	}
-	telling, cancel := context.WithTimeout(context.WithoutCancel(ctx), copyLimit)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), copyLimit)
 	defer cancel()
 	c.pushing.Lock()
 	defer c.pushing.Unlock()
-	config, errPush := c.Configuration(telling)
+	config, errPush := c.Configuration(ctx)
 	if errPush == nil {
-		errPush = c.push(telling, config, nil)
+		errPush = c.push(ctx, config, nil)
 	}
 	return moved, errors.Join(err, errPush)
 }

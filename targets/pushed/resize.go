@@ -17,7 +17,7 @@ func (c *Cluster) Failover(context.Context, int) error {
 // slots. It returns an error if a migration is running, because a new
 // configuration would end it.
 func (c *Cluster) AddNode(ctx context.Context) (int, error) {
-	if err := c.checkResizable(); err != nil {
+	if err := c.CheckResizable(); err != nil {
 		return 0, fmt.Errorf("add a node: %w", err)
 	}
 	c.pushing.Lock()
@@ -40,7 +40,7 @@ func (c *Cluster) AddNode(ctx context.Context) (int, error) {
 // RemoveNode pushes a configuration that lacks the given node, and ends the
 // node. It returns an error if the node owns slots.
 func (c *Cluster) RemoveNode(ctx context.Context, node int) error {
-	if err := c.checkResizable(); err != nil {
+	if err := c.CheckResizable(); err != nil {
 		return fmt.Errorf("remove a node: %w", err)
 	}
 	addr, err := c.Addr(node)
@@ -74,24 +74,13 @@ func (c *Cluster) checkNothingOpen(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		underway, err := c.Migrations(ctx, i)
+		migrations, err := c.Migrations(ctx, i)
 		if err != nil {
 			return err
 		}
-		if len(view.Open) > 0 || len(underway) > 0 {
+		if len(view.Open) > 0 || len(migrations) > 0 {
 			return errors.New("slots are migrating: wait until they have arrived")
 		}
-	}
-	return nil
-}
-
-// checkResizable returns an error if nodes can't be added or removed.
-func (c *Cluster) checkResizable() error {
-	switch {
-	case !c.Launched():
-		return fmt.Errorf("%s: %w", attachedOnly, targets.ErrUnsupported)
-	case c.options.Whole:
-		return fmt.Errorf("its one node has all slots: %w", targets.ErrUnsupported)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ type consumer struct {
 	read    []byte // the encoded XREADGROUP command
 	frame   []byte
 	unacked int64 // number of entries that were read, but whose acknowledgement is not sent or not confirmed
-	listens bool
+	listens bool  // it has begun to read, at least once
 }
 
 // errNoGroup means that a stream or its group does not exist, for example after
@@ -49,11 +49,7 @@ var errMoved = errors.New("moved")
 func (c *consumer) run() {
 	args := []string{request.ReadGroup, "GROUP", c.in.Group, c.name, "COUNT", strconv.Itoa(c.in.Batch),
 		"BLOCK", strconv.FormatInt(c.in.Block.Milliseconds(), 10), "STREAMS"}
-	args = append(args, c.streams...)
-	for range c.streams {
-		args = append(args, ">")
-	}
-	c.read = resp.AppendCommand(nil, args...)
+	c.read = resp.AppendCommand(nil, slices.Concat(args, c.streams, slices.Repeat([]string{">"}, len(c.streams)))...)
 	counts := &c.all.counts[c.number]
 	from := "$" // skip entries from before the run
 	for {
@@ -89,12 +85,12 @@ func (c *consumer) serve(from string) error {
 	if err != nil {
 		return err
 	}
-	defer conn.close()
+	defer conn.Close()
 	c.all.counts[c.number].connections.Add(1)
 	defer c.all.counts[c.number].connections.Add(-1)
 	defer func() { c.addUnacknowledged(-c.unacked) }()
 	for _, stream := range c.streams {
-		reply, err := conn.ask("XGROUP", "CREATE", stream, c.in.Group, from, "MKSTREAM")
+		reply, err := conn.Ask("XGROUP", "CREATE", stream, c.in.Group, from, "MKSTREAM")
 		if err != nil {
 			return fmt.Errorf("node %s: XGROUP CREATE %s: %w", c.addr, stream, err)
 		}
@@ -104,12 +100,12 @@ func (c *consumer) serve(from string) error {
 	}
 	if !c.listens {
 		c.listens = true
-		c.all.oneListens()
+		c.all.markListening()
 	}
 	acks := 0
 	c.frame = append(c.frame[:0], c.read...)
 	for {
-		if err := conn.send(c.frame); err != nil {
+		if err := conn.Send(c.frame); err != nil {
 			return fmt.Errorf("node %s: %w", c.addr, err)
 		}
 		c.frame = c.frame[:0]

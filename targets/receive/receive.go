@@ -14,10 +14,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/request"
 	"slotbench/internal/slot"
 	"slotbench/targets"
@@ -84,9 +86,7 @@ func Open(ctx context.Context, access targets.Access, t *slot.Topology, receptio
 		access: access, sink: sink, dials: make(chan struct{}, maxDials), counts: make([]counts, len(receptions)),
 		ready: make(chan struct{}), failed: make(chan error, 1),
 	}
-	for _, node := range t.Nodes {
-		r.addrs = append(r.addrs, node.Addr())
-	}
+	r.addrs = lists.Map(t.Nodes, slot.Node.Addr)
 	if access.Cluster {
 		r.topology = t.Clone()
 	}
@@ -99,9 +99,7 @@ func Open(ctx context.Context, access targets.Access, t *slot.Topology, receptio
 	for i := range receptions {
 		r.begin(i, &receptions[i])
 	}
-	r.oneListens()
-	limit := time.NewTimer(OpenTimeout)
-	defer limit.Stop()
+	r.markListening()
 	var err error
 	select {
 	case <-r.ready:
@@ -109,7 +107,7 @@ func Open(ctx context.Context, access targets.Access, t *slot.Topology, receptio
 	case err = <-r.failed:
 	case <-ctx.Done():
 		err = context.Cause(ctx)
-	case <-limit.C:
+	case <-time.After(OpenTimeout):
 		err = fmt.Errorf("%d channels or consumers did not listen within %s", r.waiting.Load(), OpenTimeout)
 	}
 	r.Close()
@@ -170,16 +168,11 @@ func (r *Receivers) owner(key string) string {
 
 // next returns the address to try next if the node at addr does not answer.
 func (r *Receivers) next(addr string) string {
-	for i, known := range r.addrs {
-		if known == addr {
-			return r.addrs[(i+1)%len(r.addrs)]
-		}
-	}
-	return r.addrs[0]
+	return r.addrs[(slices.Index(r.addrs, addr)+1)%len(r.addrs)]
 }
 
-// oneListens records that one more receiver is subscribed or reading.
-func (r *Receivers) oneListens() {
+// markListening records that one more receiver is subscribed or reading.
+func (r *Receivers) markListening() {
 	if r.waiting.Add(-1) == 0 {
 		close(r.ready)
 	}
@@ -208,15 +201,8 @@ func (r *Receivers) followPrimary() {
 	term, end := context.WithCancel(r.ctx)
 	r.term = term
 	r.reading.Go(func() {
-		ticks := time.NewTicker(retryAfter)
-		defer ticks.Stop()
-		for {
-			select {
-			case <-ticks.C:
-			case <-r.ctx.Done():
-				end()
-				return
-			}
+		defer func() { end() }()
+		for r.pause() {
 			if now := r.access.Primary(); now != current {
 				r.mu.Lock()
 				end()

@@ -2,6 +2,8 @@ package receive
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 
 	"slotbench/internal/resp"
@@ -48,7 +50,7 @@ func (s *subscriber) subscribe(channel, addr string) {
 	}
 	l.waiting = append(l.waiting, channel)
 	if l.conn != nil && l.askWaiting() != nil {
-		_ = l.conn.Close() // run then subscribes to the channels again
+		l.conn.Close() // run then subscribes to the channels again
 	}
 }
 
@@ -61,7 +63,7 @@ func (l *link) askWaiting() error {
 	}
 	l.asked = append(l.asked, l.waiting...)
 	l.waiting = nil
-	return l.conn.send(frame)
+	return l.conn.Send(frame)
 }
 
 // run opens the connection and serves it until it closes or has no channel
@@ -76,15 +78,12 @@ func (l *link) run() {
 	} else {
 		counts.connections.Add(1)
 		l.listen(conn)
-		conn.close()
+		conn.Close()
 		counts.connections.Add(-1)
 	}
 	l.mu.Lock()
 	delete(l.links, l.addr)
-	left := append(l.waiting, l.asked...)
-	for channel := range l.held {
-		left = append(left, channel)
-	}
+	left := slices.AppendSeq(append(l.waiting, l.asked...), maps.Keys(l.held))
 	l.mu.Unlock()
 	if len(left) == 0 || !l.all.pause() {
 		return
@@ -156,7 +155,7 @@ func (l *link) confirmed(channel string) {
 	l.known[channel] = true
 	l.mu.Unlock()
 	if isFirst {
-		l.all.oneListens()
+		l.all.markListening()
 	}
 }
 
@@ -188,10 +187,9 @@ func (l *link) subscriptionFailed(text []byte) {
 	}
 	l.all.counts[l.number].errors.Add(1)
 	l.all.failOpen(fmt.Errorf("node %s: %s %s: %s", l.addr, l.command, channel, text))
-	again := l.addr
 	l.all.reading.Go(func() {
 		if l.all.pause() {
-			l.subscribe(channel, again)
+			l.subscribe(channel, l.addr)
 		}
 	})
 }

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/redis/go-redis/v9"
-
 	"slotbench/internal/endpoint"
 	"slotbench/internal/lists"
 	"slotbench/internal/slot"
@@ -140,8 +138,7 @@ const neededRules = "+info +dbsize +config|get +cluster"
 // explainTLS returns err. If the cause is that the server requires TLS, the
 // returned error says so.
 func (a address) explainTLS(ctx context.Context, node slot.Node, err error) error {
-	var answer redis.Error
-	if a.tls || errors.As(err, &answer) {
+	if a.tls || nodes.IsAnswer(err) {
 		return err
 	}
 	return endpoint.ExplainTLS(ctx, node.Addr(), err)
@@ -196,8 +193,11 @@ func primaries(view nodes.View) []slot.Node {
 func checkServes(ctx context.Context, all *nodes.Nodes) error {
 	for i, node := range all.List() {
 		state, err := all.Fields(ctx, i, "CLUSTER", "INFO")
+		if nodes.IsAnswer(err) {
+			return err
+		}
 		if err != nil {
-			return unreachableError(all, node, err)
+			return endpoint.Unreached(err, node.Addr(), all.Access().Dial(node.Addr()))
 		}
 		if state["cluster_state"] != "ok" {
 			if t, err := all.Topology(ctx); err == nil {
@@ -210,14 +210,4 @@ func checkServes(ctx context.Context, all *nodes.Nodes) error {
 		}
 	}
 	return nil
-}
-
-// unreachableError returns the error for a node that did not answer. It
-// explains where the node's address comes from.
-func unreachableError(all *nodes.Nodes, node slot.Node, err error) error {
-	var answer redis.Error
-	if errors.As(err, &answer) {
-		return err
-	}
-	return endpoint.Unreached(err, node.Addr(), all.Access().Dial(node.Addr()))
 }

@@ -45,9 +45,9 @@ func (c *cluster) Failover(ctx context.Context, node int) error {
 	if err := c.promote(ctx, h); err != nil {
 		return err
 	}
-	if c.launched == nil {
+	if !c.Launched {
 		c.mu.Lock()
-		c.failed = append(c.failed, h)
+		c.failovers = append(c.failovers, h)
 		c.mu.Unlock()
 	}
 	return nil
@@ -69,9 +69,7 @@ func (c *cluster) successor(ctx context.Context, primary slot.Node) (slot.Node, 
 				continue
 			}
 			tried[replica.ID] = true
-			one := c.Beside(replica.Node)
-			_, err := one.Do(ctx, 0, "PING")
-			_ = one.Close()
+			_, err := c.Ask(ctx, replica.Node, "PING")
 			if err == nil {
 				return replica.Node, nil
 			}
@@ -86,11 +84,10 @@ func (c *cluster) successor(ctx context.Context, primary slot.Node) (slot.Node, 
 func (c *cluster) promote(ctx context.Context, h handover) error {
 	ctx, cancel := context.WithTimeout(ctx, failoverLimit)
 	defer cancel()
-	replica, primary := c.Beside(h.to), c.Beside(h.from)
+	replica := c.Beside(h.to)
 	defer replica.Close()
-	defer primary.Close()
 	order := []any{"CLUSTER", "FAILOVER"}
-	if _, err := primary.Do(ctx, 0, "PING"); err != nil {
+	if _, err := c.Ask(ctx, h.from, "PING"); err != nil {
 		order = append(order, "FORCE")
 	}
 	var ordered time.Time
@@ -116,11 +113,18 @@ func (c *cluster) promote(ctx context.Context, h handover) error {
 // its primary. Such a node would not vote for it. A replica that has lost an
 // election waits for four node timeouts before the next one.
 func (c *cluster) checkVoters(ctx context.Context, h handover) error {
-	knows := func(r nodes.Replica) bool { return r.ID == h.to.ID && r.Of == h.from.ID }
+	return c.checkViews(ctx, "the replica", func(view nodes.View) bool {
+		replica, known := view.Replica(h.to.ID)
+		return view.Myself == h.to.ID || known && replica.Of == h.from.ID
+	})
+}
+
+// checkViews returns an error if a node's view does not show a change yet. what
+// names the change for the error. It ignores nodes that do not answer.
+func (c *cluster) checkViews(ctx context.Context, what string, shows func(nodes.View) bool) error {
 	for i, node := range c.List() {
-		view, err := c.View(ctx, i)
-		if err == nil && view.Myself != h.to.ID && !slices.ContainsFunc(view.Replicas, knows) {
-			return fmt.Errorf("node %s does not see the replica yet", node.Addr())
+		if view, err := c.View(ctx, i); err == nil && !shows(view) {
+			return fmt.Errorf("node %s does not see %s yet", node.Addr(), what)
 		}
 	}
 	return nil
@@ -138,11 +142,8 @@ func (c *cluster) isPromoted(ctx context.Context, replica *nodes.Nodes, h handov
 	if err != nil || !owns(view) {
 		return false, err
 	}
-	for i, node := range c.List() {
-		view, err := c.View(ctx, i)
-		if err == nil && !owns(view) { // ignore nodes that do not answer
-			return false, fmt.Errorf("node %s does not see the new primary yet", node.Addr())
-		}
+	if err := c.checkViews(ctx, "the new primary", owns); err != nil {
+		return false, err
 	}
 	_, err = c.Topology(ctx) // add the new primary to the list
 	return err == nil, err
@@ -151,15 +152,14 @@ func (c *cluster) isPromoted(ctx context.Context, replica *nodes.Nodes, h handov
 // failBack reverses the failovers of an attached cluster, the last one first.
 func (c *cluster) failBack(ctx context.Context) error {
 	c.mu.Lock()
-	made := c.failed
-	c.failed = nil
+	made := c.failovers
+	c.failovers = nil
 	c.mu.Unlock()
 	var errs []error
 	for _, failover := range slices.Backward(made) {
 		back := handover{from: failover.to, to: failover.from}
-		one := c.Beside(back.to)
-		_, err := one.Do(ctx, 0, "PING")
-		if err = errors.Join(err, one.Close()); err == nil { // otherwise the node cannot become the primary again
+		_, err := c.Ask(ctx, back.to, "PING")
+		if err == nil { // otherwise the node cannot become the primary again
 			err = c.promote(ctx, back)
 		}
 		if err != nil {

@@ -39,12 +39,8 @@ func (c *cluster) Observe(ctx context.Context, node int, s slot.Slot) (targets.S
 			continue
 		}
 		ask = append(ask, func() (targets.Sighting, error) {
-			answer, err := c.Do(ctx, i, "CLUSTER", "NODES")
-			if err != nil {
-				return targets.Sighting{}, err
-			}
-			text, _ := answer.(string)
-			return sightingIn(text, other.Host, list[node].ID, s)
+			view, err := c.View(ctx, i)
+			return sightingIn(view, list[node].ID, s), err
 		}, func() (targets.Sighting, error) {
 			info, err := c.Fields(ctx, i, "CLUSTER", "INFO")
 			return targets.Sighting{Epoch: info.Int("cluster_current_epoch")}, err
@@ -74,26 +70,16 @@ func askAll(about slot.Node, ask []func() (targets.Sighting, error)) (all target
 	return all, nil
 }
 
-// sightingIn returns what the reply to CLUSTER NODES says about the node with
-// the given id, and about the owner of slot s. host is the address of the
-// server that replied.
-func sightingIn(text, host, id string, s slot.Slot) (targets.Sighting, error) {
-	var seen targets.Sighting
-	view, err := nodes.ParseView(text, host)
-	if err != nil {
-		return seen, err
-	}
-	for line := range strings.Lines(text) {
-		if fields := strings.Fields(line); len(fields) > 2 && fields[0] == id {
-			flags := strings.Split(fields[2], ",")
-			seen.Agreed = slices.Contains(flags, "fail")
-			seen.Suspected = seen.Agreed || slices.Contains(flags, "fail?")
-		}
-	}
+// sightingIn returns what a view says about the node with the given id, and about
+// the owner of slot s.
+func sightingIn(view nodes.View, id string, s slot.Slot) (seen targets.Sighting) {
+	flags := view.Statuses[id].Flags
+	seen.Agreed = slices.Contains(flags, "fail")
+	seen.Suspected = seen.Agreed || slices.Contains(flags, "fail?")
 	if owner, known := view.Primary(view.Owner(s)); known && owner.ID != id {
 		seen.Successor = owner.Addr()
 	}
-	return seen, nil
+	return seen
 }
 
 // joinSightings merges the results from two servers.
@@ -137,18 +123,11 @@ func (w *watch) observe(ctx context.Context, node slot.Node) (targets.Sighting, 
 // Otherwise, the flags in the reply describe node.
 func parseSentinelPrimary(answer any, node slot.Node) (targets.Sighting, error) {
 	var seen targets.Sighting
-	fields := map[string]string{}
-	switch answer := answer.(type) {
-	case []any:
-		for i := 0; i+1 < len(answer); i += 2 {
-			fields[fmt.Sprint(answer[i])] = fmt.Sprint(answer[i+1])
-		}
-	case map[any]any:
-		for name, value := range answer {
-			fields[fmt.Sprint(name)] = fmt.Sprint(value)
-		}
+	field := func(name string) string {
+		text, _ := nodes.Value(answer, name).(string)
+		return text
 	}
-	at, err := parseSentinelAddr([]any{fields["ip"], fields["port"]})
+	at, err := parseSentinelAddr([]any{field("ip"), field("port")})
 	if err != nil {
 		return seen, err
 	}
@@ -156,7 +135,7 @@ func parseSentinelPrimary(answer any, node slot.Node) (targets.Sighting, error) 
 		seen.Successor = at.Addr()
 		return seen, nil
 	}
-	flags := strings.Split(fields["flags"], ",")
+	flags := strings.Split(field("flags"), ",")
 	seen.Agreed = slices.Contains(flags, "o_down")
 	seen.Suspected = seen.Agreed || slices.Contains(flags, "s_down")
 	seen.Electing = slices.Contains(flags, "failover_in_progress")

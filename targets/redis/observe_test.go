@@ -5,6 +5,7 @@ import (
 
 	"slotbench/internal/slot"
 	"slotbench/targets"
+	"slotbench/targets/nodes"
 )
 
 // TestSightings parses the replies of a server while node "a" has failed and
@@ -26,7 +27,8 @@ func TestSightings(t *testing.T) {
 		"back": {b + "r 127.0.0.1:3@13 master - 0 0 3 connected 0-8191\na 127.0.0.1:1@11 slave r 0 0 3 connected\n",
 			targets.Sighting{Successor: "127.0.0.1:3"}},
 	} {
-		if got, err := sightingIn(test.text, "h", "a", 5); err != nil || got != test.want {
+		view, err := nodes.ParseView(test.text, "h")
+		if got := sightingIn(view, "a", 5); err != nil || got != test.want {
 			t.Errorf("%s: %+v, %v; want %+v", name, got, err, test.want)
 		}
 	}
@@ -38,7 +40,7 @@ func TestSightings(t *testing.T) {
 		"all well": {[]any{"ip", "127.0.0.1", "port", "1", "flags", "master"}, targets.Sighting{}},
 		"elects": {[]any{"ip", "127.0.0.1", "port", "1", "flags", "master,s_down,o_down,failover_in_progress"},
 			targets.Sighting{Suspected: true, Agreed: true, Electing: true}},
-		"replaced": {map[any]any{"ip": "127.0.0.1", "port": "3", "flags": "master"}, targets.Sighting{Successor: "127.0.0.1:3"}},
+		"replaced": {[]any{"ip", "127.0.0.1", "port", "3", "flags", "master"}, targets.Sighting{Successor: "127.0.0.1:3"}},
 	} {
 		if got, err := parseSentinelPrimary(test.answer, node); err != nil || got != test.want {
 			t.Errorf("sentinel, %s: %+v, %v; want %+v", name, got, err, test.want)
@@ -52,8 +54,8 @@ func TestSightings(t *testing.T) {
 func FuzzSighting(f *testing.F) {
 	f.Add("a 127.0.0.1:1@11 myself,master,fail? - 0 0 1 connected 0-8191\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		seen, err := sightingIn(text, "h", "a", 5)
-		if err == nil && seen.Agreed && !seen.Suspected {
+		view, err := nodes.ParseView(text, "h")
+		if seen := sightingIn(view, "a", 5); err == nil && seen.Agreed && !seen.Suspected {
 			t.Errorf("%q: %+v", text, seen)
 		}
 	})

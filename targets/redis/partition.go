@@ -25,9 +25,9 @@ const noPartitions = "its nodes were not launched behind a proxy"
 func proxyOptions(d *launch.Proxy) []string {
 	port := strconv.Itoa(d.Port)
 	return []string{
-		"--bind-source-addr", d.Source, "--cluster-announce-ip", host,
+		"--bind-source-addr", d.Source, "--cluster-announce-ip", launch.Host,
 		"--cluster-announce-port", port, "--cluster-announce-bus-port", strconv.Itoa(d.Bus),
-		"--replica-announce-ip", host, "--replica-announce-port", port,
+		"--replica-announce-ip", launch.Host, "--replica-announce-port", port,
 	}
 }
 
@@ -37,7 +37,7 @@ func (c *cluster) Partition(ctx context.Context, named []int, along bool) (heal 
 	if c.network == nil {
 		return nil, fmt.Errorf("partition: %s: %w", noPartitions, targets.ErrUnsupported)
 	}
-	view, err := c.view(ctx)
+	view, err := c.FirstView(ctx)
 	if err != nil {
 		return nil, err
 	}

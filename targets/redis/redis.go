@@ -13,7 +13,6 @@ import (
 
 	"slotbench/targets"
 	"slotbench/targets/launch"
-	"slotbench/targets/nodes"
 )
 
 // cluster is an attached or launched cluster, or a single server.
@@ -23,41 +22,30 @@ import (
 // index as a replica without slots.
 type cluster struct {
 	launch.Servers
-	launched  *LaunchOptions // options of a launched target; nil: attached
-	placement string
-	// setsTimeout is true if a launched cluster gets another node timeout
-	// after it has formed.
-	setsTimeout bool
-	watch       *watch          // follows the primary that Sentinels choose; nil: there are no Sentinels
-	network     *launch.Network // the proxy between launched servers; nil: they connect directly
+	options LaunchOptions   // zero for an attached target
+	watch   *watch          // follows the primary that Sentinels choose; nil: there are no Sentinels
+	network *launch.Network // the proxy between launched servers; nil: they connect directly
 
-	mu     sync.Mutex
-	failed []handover // failovers of an attached cluster, which Close must reverse
+	mu        sync.Mutex
+	failovers []handover // failovers of an attached cluster, which Close must reverse
 }
 
 var _ targets.Cluster = (*cluster)(nil)
 
 // Describe returns the description of the target.
 func (c *cluster) Describe(ctx context.Context) (targets.Description, error) {
-	d, err := c.Nodes.Describe(ctx)
+	d, err := c.Servers.Describe(ctx)
 	if err != nil {
 		return d, err
 	}
-	d.Launched = c.launched != nil
-	d.Can.Signal = d.Launched
-	d.Placement = c.placement
-	d.Can.Resize = d.Launched && d.Mode == "cluster"
 	d.Can.Partition = c.network != nil
-	d.Can.Cannot = map[string]string{}
-	if !d.Launched {
-		d.Can.Cannot["signal"], d.Can.Cannot["resize"] = attachedOnly, attachedOnly
-	}
 	if c.watch != nil {
 		info, err := c.Info(ctx, 0)
 		if err != nil {
 			return d, err
 		}
-		if d.Can.Failover = info.Int("connected_slaves") > 0; !d.Can.Failover {
+		d.Can.Failover = info.Int("connected_slaves") > 0
+		if !d.Can.Failover {
 			d.Can.Cannot["failover"] = "the server has no replicas"
 		}
 		d.Can.Cannot["migrate"] = noCluster
@@ -67,45 +55,19 @@ func (c *cluster) Describe(ctx context.Context) (targets.Description, error) {
 		d.Can.Cannot["failover"], d.Can.Cannot["resize"], d.Can.Cannot["migrate"] = noCluster, noCluster, noCluster
 		return d, nil
 	}
-	view, err := c.view(ctx)
+	view, err := c.FirstView(ctx)
 	if err != nil {
 		return d, err
 	}
-	if d.Can.Failover = len(view.Replicas) > 0; !d.Can.Failover {
+	d.Can.Failover = len(view.Replicas) > 0
+	if !d.Can.Failover {
 		d.Can.Cannot["failover"] = "the cluster has no replicas (launch it with --replicas 1)"
 	}
 	return d, nil
 }
 
-// The reasons why a target does not support some operations.
-const (
-	attachedOnly = "the servers were attached, not launched"
-	noCluster    = "the server is not part of a cluster"
-)
-
-// view returns the state of the cluster that the first answering node reports.
-func (c *cluster) view(ctx context.Context) (nodes.View, error) {
-	var errs []error
-	for i := range c.List() {
-		view, err := c.View(ctx, i)
-		if err == nil {
-			return view, nil
-		}
-		errs = append(errs, err)
-	}
-	return nodes.View{}, errors.Join(errs...)
-}
-
-// Stats returns the statistics of each node. For launched nodes these include
-// CPU time and memory of the process, even if the node was a replica at first.
-func (c *cluster) Stats(ctx context.Context) ([]targets.NodeStats, error) {
-	for i, node := range c.List() {
-		if p, err := c.Processes.Process(node.Addr()); err == nil {
-			c.SetPID(i, p.PID())
-		}
-	}
-	return c.Nodes.Stats(ctx)
-}
+// noCluster is the reason why a single server does not support some operations.
+const noCluster = "the server is not part of a cluster"
 
 // Start restarts a killed server that was launched. The server has the same
 // port and the same id in its cluster, but no keys. Start returns when the
@@ -123,13 +85,12 @@ func (c *cluster) Start(ctx context.Context, node int) error {
 // Close closes the connections, and ends the servers that were launched. In an
 // attached cluster, it reverses the failovers that the target has made.
 func (c *cluster) Close(ctx context.Context) error {
+	if c.network != nil {
+		defer c.network.Close()
+	}
 	var watching error
 	if c.watch != nil {
 		watching = c.watch.close()
 	}
-	ended := errors.Join(watching, c.failBack(ctx), c.Nodes.Close(), c.Processes.Close())
-	if c.network != nil {
-		ended = errors.Join(ended, c.network.Close())
-	}
-	return ended
+	return errors.Join(watching, c.failBack(ctx), c.Servers.Close(ctx))
 }

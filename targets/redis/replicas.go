@@ -17,7 +17,7 @@ const replicaLimit = 10 * time.Second
 // Replicas waits until the cluster's replicas serve, and returns them. It
 // leaves out replicas that are marked as failed.
 func (c *cluster) Replicas(ctx context.Context) ([]targets.Replica, error) {
-	view, err := c.view(ctx)
+	view, err := c.FirstView(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -59,13 +59,13 @@ func (c *cluster) addReplicas(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, formLimit)
 	defer cancel()
 	for _, primary := range c.List() {
-		for range c.launched.Replicas {
+		for range c.options.Replicas {
 			if err := c.addReplica(ctx, primary); err != nil {
 				return fmt.Errorf("a replica of %s: %w", primary.Addr(), err)
 			}
 		}
 	}
-	want := len(c.List()) * c.launched.Replicas
+	want := len(c.List()) * c.options.Replicas
 	return until(ctx, "the replicas did not join", func(ctx context.Context) error {
 		for i, node := range c.List() {
 			view, err := c.View(ctx, i)
@@ -88,7 +88,7 @@ func (c *cluster) addReplicas(ctx context.Context) error {
 
 // addReplica starts a replica, and returns when it is connected to its primary.
 func (c *cluster) addReplica(ctx context.Context, primary slot.Node) error {
-	node, _, err := c.start(ctx)
+	node, err := c.start(ctx)
 	if err != nil {
 		return err
 	}
@@ -125,7 +125,7 @@ func (c *cluster) Standby(ctx context.Context) ([]targets.NodeStats, error) {
 func (c *cluster) replicas(ctx context.Context) ([]slot.Node, error) {
 	var found []slot.Node
 	if c.Nodes.Access().Cluster {
-		view, err := c.view(ctx)
+		view, err := c.FirstView(ctx)
 		for _, replica := range view.Replicas {
 			found = append(found, replica.Node)
 		}

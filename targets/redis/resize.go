@@ -8,74 +8,59 @@ import (
 	"strings"
 
 	"slotbench/internal/slot"
-	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
-
-// checkResizable returns an error if nodes can't be added or removed.
-func (c *cluster) checkResizable() error {
-	switch {
-	case c.launched == nil:
-		return fmt.Errorf("%s: %w", attachedOnly, targets.ErrUnsupported)
-	case c.launched.Nodes == 1:
-		return fmt.Errorf("%s: %w", noCluster, targets.ErrUnsupported)
-	}
-	return nil
-}
 
 // AddNode launches a primary without slots and without replicas. It returns the
 // new node's index when all nodes list it.
 func (c *cluster) AddNode(ctx context.Context) (int, error) {
-	if err := c.checkResizable(); err != nil {
+	if err := c.CheckResizable(); err != nil {
 		return 0, fmt.Errorf("add a node: %w", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, joinLimit)
 	defer cancel()
-	node, pid, err := c.start(ctx)
+	node, err := c.start(ctx)
 	if err != nil {
 		return 0, err
 	}
 	joining := c.Beside(node)
 	defer joining.Close()
-	id, err := joining.Do(ctx, 0, "CLUSTER", "MYID")
-	if err != nil {
-		return 0, errors.Join(err, c.Processes.Remove(node.Addr()))
+	node.ID, err = joining.LearnID(ctx, 0)
+	if err == nil {
+		err = until(ctx, "add node "+node.Addr(), func(ctx context.Context) error { return c.join(ctx, joining, node) })
 	}
-	node.ID = fmt.Sprint(id)
-	err = until(ctx, fmt.Sprintf("add node %s", node.Addr()), func(ctx context.Context) error { return c.join(ctx, joining, node) })
 	if err == nil {
 		err = c.setServing(ctx, joining, 0)
 	}
 	if err != nil {
 		return 0, errors.Join(err, c.Processes.Remove(node.Addr()))
 	}
-	index := c.Add(node)
-	c.SetPID(index, pid)
-	return index, nil
+	return c.Add(node), nil
 }
 
 // join connects a node with the nodes that do not list it yet. It returns an
 // error until all nodes list it and it serves.
 func (c *cluster) join(ctx context.Context, joining *nodes.Nodes, node slot.Node) error {
-	strangers := 0
+	unaware := 0
 	for i, known := range c.List() {
 		view, err := c.View(ctx, i)
 		if err != nil {
 			continue // this node is down, and will get the new one by gossip
 		}
 		if !knows(view, node.ID) {
-			strangers++
+			unaware++
 			if _, err := joining.Do(ctx, 0, "CLUSTER", "MEET", known.Host, known.Port); err != nil {
 				return err
 			}
 		}
 	}
-	if strangers > 0 {
-		return fmt.Errorf("%d nodes do not know it yet", strangers)
+	if unaware > 0 {
+		return fmt.Errorf("%d nodes do not know it yet", unaware)
 	}
 	return checkServes(ctx, joining)
 }
 
+// knows reports whether a view lists a primary with the given id.
 func knows(view nodes.View, id string) bool {
 	_, known := view.Primary(id)
 	return known
@@ -84,7 +69,7 @@ func knows(view nodes.View, id string) bool {
 // RemoveNode ends a launched node and its replicas, and removes them from the
 // other nodes' lists. It returns an error if the node owns slots.
 func (c *cluster) RemoveNode(ctx context.Context, node int) error {
-	if err := c.checkResizable(); err != nil {
+	if err := c.CheckResizable(); err != nil {
 		return fmt.Errorf("remove a node: %w", err)
 	}
 	topology, err := c.Topology(ctx)
@@ -98,7 +83,7 @@ func (c *cluster) RemoveNode(ctx context.Context, node int) error {
 	if owned := topology.Slots(node); owned > 0 {
 		return fmt.Errorf("remove node %s: it owns %d slots: migrate them first", removed.Addr(), owned)
 	}
-	view, err := c.view(ctx)
+	view, err := c.FirstView(ctx)
 	if err != nil {
 		return err
 	}
@@ -110,25 +95,23 @@ func (c *cluster) RemoveNode(ctx context.Context, node int) error {
 	}
 	errs := []error{c.Forget(node)}
 	for _, leaver := range leaving {
-		errs = append(errs, c.removeNode(ctx, view, leaver, leaving))
+		errs = append(errs, c.endAndForget(ctx, view, leaver, leaving))
 	}
 	return errors.Join(errs...)
 }
 
-// removeNode ends a node. All nodes that remain then remove it from their
+// endAndForget ends a node. All nodes that remain then remove it from their
 // lists.
-func (c *cluster) removeNode(ctx context.Context, view nodes.View, leaver slot.Node, leaving []slot.Node) error {
+func (c *cluster) endAndForget(ctx context.Context, view nodes.View, leaver slot.Node, leaving []slot.Node) error {
 	err := c.Processes.Remove(leaver.Addr()) // end it first, because a running node would add itself again
 	for _, node := range view.Servers() {
 		if slices.ContainsFunc(leaving, func(n slot.Node) bool { return n.ID == node.ID }) {
 			continue
 		}
-		one := c.Beside(node)
-		_, forgetErr := one.Do(ctx, 0, "CLUSTER", "FORGET", leaver.ID)
+		_, forgetErr := c.Ask(ctx, node, "CLUSTER", "FORGET", leaver.ID)
 		if forgetErr != nil && !strings.Contains(forgetErr.Error(), "Unknown node") {
 			err = errors.Join(err, forgetErr)
 		}
-		err = errors.Join(err, one.Close())
 	}
 	return err
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -36,7 +35,7 @@ func (c *cluster) Promote(ctx context.Context, id string) error {
 	}
 	primary, there := find(members, replica.Of)
 	if !there { // the server does not answer: use the address that others report
-		view, err := c.view(ctx)
+		view, err := c.FirstView(ctx)
 		if err != nil {
 			return err
 		}
@@ -45,7 +44,7 @@ func (c *cluster) Promote(ctx context.Context, id string) error {
 		}
 	}
 	c.mu.Lock()
-	c.failed = slices.DeleteFunc(c.failed, func(h handover) bool { return h.from.ID == id })
+	c.failovers = slices.DeleteFunc(c.failovers, func(h handover) bool { return h.from.ID == id })
 	c.mu.Unlock()
 	return c.promote(ctx, handover{from: primary.Node, to: replica.Node})
 }
@@ -88,7 +87,7 @@ func (c *cluster) Follow(ctx context.Context, id, of string) error {
 		return nil
 	}
 	if _, err := one.Do(ctx, 0, "CLUSTER", "REPLICATE", "NO", "ONE"); err != nil {
-		if err := c.resetSoftly(ctx, one, replica, members); err != nil {
+		if err := resetSoftly(ctx, one, replica, members); err != nil {
 			return err
 		}
 	}
@@ -108,13 +107,14 @@ func (c *cluster) Follow(ctx context.Context, id, of string) error {
 
 // resetSoftly makes a replica an empty primary. The reset removes all other
 // nodes from its list, so that it must join the cluster again.
-func (c *cluster) resetSoftly(ctx context.Context, one *nodes.Nodes, replica targets.Member, members []targets.Member) error {
+func resetSoftly(ctx context.Context, one *nodes.Nodes, replica targets.Member, members []targets.Member) error {
 	i := slices.IndexFunc(members, func(m targets.Member) bool { return m.ID != replica.ID && m.Of == "" })
 	if i < 0 {
 		return fmt.Errorf("%s is a replica, and no primary answers whose cluster it could join", replica.Addr())
 	}
 	meet := []any{"CLUSTER", "MEET", members[i].Host, members[i].Port}
-	if bus := c.busPort(ctx, one, members[i].ID); bus != 0 {
+	view, _ := one.View(ctx, 0) // without a view, the server uses the default port of the bus
+	if bus := view.Statuses[members[i].ID].BusPort; bus != 0 {
 		meet = append(meet, bus)
 	}
 	if _, err := one.Do(ctx, 0, "CLUSTER", "RESET", "SOFT"); err != nil {
@@ -124,41 +124,13 @@ func (c *cluster) resetSoftly(ctx context.Context, one *nodes.Nodes, replica tar
 	return err
 }
 
-// busPort returns the port of a server's cluster bus as another server reports
-// it. It returns 0 if that is unknown.
-func (c *cluster) busPort(ctx context.Context, asked *nodes.Nodes, id string) int {
-	text, err := asked.Command(ctx, 0, "CLUSTER", "NODES")
-	if err != nil {
-		return 0
-	}
-	for line := range strings.Lines(text) {
-		fields := strings.Fields(line)
-		if len(fields) < 2 || fields[0] != id {
-			continue
-		}
-		var bus int
-		if _, after, found := strings.Cut(fields[1], "@"); found {
-			_, _ = fmt.Sscanf(after, "%d", &bus)
-		}
-		return bus
-	}
-	return 0
-}
-
 // checkSeenAs returns an error if some server does not yet report another
 // server's new role. The first id names the server with the new role. The
 // second id names its new primary, or is "" if the server itself is now a
 // primary.
 func (c *cluster) checkSeenAs(ctx context.Context, id, of string) error {
-	for i, node := range c.List() {
-		view, err := c.View(ctx, i)
-		if err != nil {
-			continue
-		}
+	return c.checkViews(ctx, "it", func(view nodes.View) bool {
 		replica, _ := view.Replica(id)
-		if replica.Of != of || of == "" && !knows(view, id) {
-			return fmt.Errorf("node %s does not see it yet", node.Addr())
-		}
-	}
-	return nil
+		return replica.Of == of && (of != "" || knows(view, id))
+	})
 }

@@ -51,15 +51,8 @@ func (a address) follow(servers *nodes.Nodes, access nodes.Options) *watch {
 	ctx, end := context.WithCancel(context.Background())
 	w.end = end
 	w.asking.Go(func() {
-		ticks := time.NewTicker(watchEvery)
-		defer ticks.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-ticks.C:
-			}
-			_ = w.refresh(ctx) // ignore the error: the next tick repeats the request
+		for nodes.Pause(ctx, watchEvery) == nil {
+			_ = w.refresh(ctx) // ignore the error: the request is repeated
 		}
 	})
 	return w
@@ -102,13 +95,6 @@ func (w *watch) ask(ctx context.Context, args ...any) (any, error) {
 		errs = append(errs, err)
 	}
 	return nil, errors.Join(errs...)
-}
-
-// seen returns all changes of the primary until now.
-func (w *watch) seen() []targets.Switch {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return slices.Clone(w.switches)
 }
 
 // failover makes the Sentinels choose another primary, and returns when that
@@ -182,7 +168,9 @@ func (c *cluster) Switches() []targets.Switch {
 	if c.watch == nil {
 		return nil
 	}
-	return c.watch.seen()
+	c.watch.mu.Lock()
+	defer c.watch.mu.Unlock()
+	return slices.Clone(c.watch.switches)
 }
 
 // Access returns the data that a driver needs to connect. With Sentinels, it

@@ -12,7 +12,6 @@ package reference
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strconv"
 
 	"slotbench/targets"
@@ -32,7 +31,6 @@ type Options struct {
 	CPUs     []int    // CPUs that all nodes share; nil means any
 	Yield    bool     // whether this program has priority over the nodes on a shared CPU
 	Args     []string // additional options of a node, which follow those of this package
-	Guard    []string // see launch.Spec
 	Upgrade  string   // path of another server, with which nodes are restarted; "": the same server
 	// Gossip makes the nodes agree on the owners of the slots among themselves,
 	// as in Redis Cluster, and lets replicas replace their primaries.
@@ -53,12 +51,8 @@ func (o Options) Validate() error {
 		return errors.New("launch: the reference cluster needs the command of a node")
 	case o.Partitions && !o.Gossip && !o.Consensus:
 		return errors.New("launch: nodes that are configured from outside have no cluster bus to be cut off from")
-	case o.Nodes < 1 || o.Nodes > pushed.MaxNodes:
-		return fmt.Errorf("launch: %d nodes: want 1 to %d", o.Nodes, pushed.MaxNodes)
-	case o.Replicas < 0 || o.Nodes*(1+o.Replicas) > pushed.MaxNodes:
-		return fmt.Errorf("launch: %d nodes with %d replicas each: want 0 replicas or more, and %d servers at most", o.Nodes, o.Replicas, pushed.MaxNodes)
 	}
-	return nil
+	return launch.CheckSize(o.Nodes, o.Replicas)
 }
 
 // Launch starts a cluster whose nodes own equal numbers of slots. Close stops
@@ -69,7 +63,7 @@ func Launch(ctx context.Context, o Options) (targets.Cluster, error) {
 	}
 	if o.Gossip || o.Consensus {
 		return redis.Launch(ctx, redis.LaunchOptions{
-			Command: o.Command, Nodes: o.Nodes, Replicas: o.Replicas, CPUs: o.CPUs, Yield: o.Yield, Args: o.Args, Guard: o.Guard, Upgrade: o.Upgrade, Partitions: o.Partitions,
+			Command: o.Command, Nodes: o.Nodes, Replicas: o.Replicas, CPUs: o.CPUs, Yield: o.Yield, Args: o.Args, Upgrade: o.Upgrade, Partitions: o.Partitions,
 			Consensus: o.Consensus,
 		})
 	}
@@ -79,6 +73,6 @@ func Launch(ctx context.Context, o Options) (targets.Cluster, error) {
 // spec returns the description of a node that listens on port.
 func (o Options) spec(port int) launch.Spec {
 	args := append([]string{}, o.Command[1:]...)
-	args = append(args, "--port", strconv.Itoa(port), "--bind", pushed.Host, "--cluster-enabled", "yes", "--control", "pushed")
-	return launch.Spec{Guard: o.Guard, Path: o.Command[0], Upgrade: o.Upgrade, Own: len(o.Command) - 1, Args: append(args, o.Args...), CPUs: o.CPUs, Yield: o.Yield}
+	args = append(args, "--port", strconv.Itoa(port), "--bind", launch.Host, "--cluster-enabled", "yes", "--control", "pushed")
+	return launch.Spec{Path: o.Command[0], Upgrade: o.Upgrade, Own: len(o.Command) - 1, Args: append(args, o.Args...), CPUs: o.CPUs, Yield: o.Yield}
 }

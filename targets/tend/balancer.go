@@ -103,9 +103,7 @@ func (b *Balancer) begin(ctx context.Context, own, dead Holder) (err error) {
 	if err != nil {
 		return err
 	}
-	for _, m := range members {
-		line.Servers = append(line.Servers, ServerBefore{ID: m.ID, Addr: m.Addr(), Of: m.Of})
-	}
+	line.Servers = lists.Map(members, serverBefore)
 	if err := b.options.Keep(line); err != nil {
 		return err
 	}
@@ -145,7 +143,7 @@ func (b *Balancer) checkNothingMoves(ctx context.Context) error {
 	t := transits[0]
 	if t.Task != "" {
 		return fmt.Errorf("slots %s are moving from %s to %s by atomic migration %s, which this balancer did not start: start again when it has ended",
-			nodes.RangesText(t.Slots), b.name(t.From), b.name(t.To), t.Task)
+			slot.Text(t.Slots), b.name(t.From), b.name(t.To), t.Task)
 	}
 	return fmt.Errorf("slot %s is open between %s and %s, and this balancer did not open it: another program moves it, or has left it half moved; "+
 		"if no program moves it, close it: redis-cli --cluster fix %s", t.Slots[0], b.name(t.From), b.name(t.To), b.name(t.From))
@@ -172,12 +170,7 @@ type Step struct {
 // serves no other requests during the command.
 const batchBytes = 64 << 10
 
-func (s *Step) bytes() (sum int64) {
-	for _, one := range s.Slots {
-		sum += s.Bytes(one)
-	}
-	return sum
-}
+func (s *Step) bytes() int64 { return lists.SumOf(s.Slots, s.Bytes) }
 
 func (s *Step) moves() []targets.Move {
 	return lists.Map(s.Slots, func(one slot.Slot) targets.Move { return targets.Move{Slot: one, From: s.From, To: s.To} })
@@ -193,7 +186,7 @@ func (b *Balancer) Move(ctx context.Context, s *Step) (moved []targets.Moved, er
 		}
 	}
 	slices.Sort(s.Slots) // closeLeft relies on this order of the moves
-	b.brake.follow(s)
+	b.brake.follow(s.moves()[0])
 	pace := b.brake.pace
 	if b.options.Strategy != targets.KeyByKey { // the servers determine the speed of an atomic migration
 		pace = nil
@@ -215,12 +208,12 @@ func (b *Balancer) Move(ctx context.Context, s *Step) (moved []targets.Moved, er
 		return nil, err
 	}
 	begun := time.Now()
-	var keeping error
+	var logErr error
 	moved, err = b.nodes.Migrate(ctx, s.moves(), targets.Migration{
 		Strategy: b.options.Strategy, KeepPrimary: true, BatchBytes: batchBytes, Pace: pace, Sizes: s.Bytes,
-		Begin: func(m targets.Move) { b.brake.probes.follow(m.From, m.To, m.Slot) },
+		Begin: b.brake.follow,
 		End: func(m targets.Moved) {
-			keeping = errors.Join(keeping, b.options.Keep(&MoveLine{Event: EventMoved, Time: stamp(time.Now()), Step: b.step,
+			logErr = errors.Join(logErr, b.options.Keep(&MoveLine{Event: EventMoved, Time: stamp(time.Now()), Step: b.step,
 				Slots: SlotRanges{{First: m.Slot, Last: m.Slot}}, Keys: m.Keys, Bytes: m.Bytes, Seconds: m.Took.Seconds()}))
 		},
 	})
@@ -232,7 +225,7 @@ func (b *Balancer) Move(ctx context.Context, s *Step) (moved []targets.Moved, er
 	if err != nil {
 		done.Error = err.Error()
 	}
-	return moved, errors.Join(err, keeping, b.options.Keep(done))
+	return moved, errors.Join(err, logErr, b.options.Keep(done))
 }
 
 // ErrSlotsOpen means that slots are half moved, with keys on two nodes. The

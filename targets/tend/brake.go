@@ -15,20 +15,20 @@ import (
 // which data may move. Probes are small requests whose latency the caller
 // measures.
 const (
-	judgeEvery  = 2 * time.Second // length of a period, after which the rate changes
-	firstRate   = 8e6             // bytes a second in the first period
-	firstShare  = 4               // the first rate is at least this multiple of BrakeLimits.Least
-	leastRate   = 1e6             // lowest rate; with less, data would hardly move at all
-	faster      = 1.25            // factor for the rate after a period in which the latency kept its limit
-	slower      = 0.5             // factor for the rate after a period in which it did not
-	firstPause  = time.Second
-	longPause   = 4 * time.Second
-	lateCredit  = 20 * time.Millisecond  // a caller that is late may catch up with at most this much time
-	sparedShare = 0.01                   // share of the probes that may exceed the latency limit
-	sparedCount = 3                      // number of further probes that may exceed the limit, because one disturbance affects several
-	calmProbes  = 1000                   // number of stored latencies from times in which no data moved
-	leastCalm   = 100                    // smallest number of these latencies from which a limit is computed
-	leastLimit  = 500 * time.Microsecond // smallest limit that is computed from BrakeLimits.Factor; shorter times vary at random
+	ratePeriod     = 2 * time.Second // length of a period, after which the rate changes
+	firstRate      = 8e6             // bytes a second in the first period
+	firstShare     = 4               // the first rate is at least this multiple of BrakeLimits.Least
+	leastRate      = 1e6             // lowest rate; with less, data would hardly move at all
+	faster         = 1.25            // factor for the rate after a period in which the latency kept its limit
+	slower         = 0.5             // factor for the rate after a period in which it did not
+	firstPause     = time.Second
+	longPause      = 4 * time.Second
+	lateCredit     = 20 * time.Millisecond  // see Pace.Credit
+	toleratedShare = 0.01                   // share of the probes that may exceed the latency limit
+	toleratedCount = 3                      // number of further probes that may exceed the limit, because one disturbance affects several
+	baselineProbes = 1000                   // number of stored latencies from times in which no data moved
+	leastBaseline  = 100                    // smallest number of these latencies from which a limit is computed
+	leastLimit     = 500 * time.Microsecond // smallest limit that is computed from BrakeLimits.Factor; shorter times vary at random
 )
 
 // BrakeLimits holds the limits that the brake enforces.
@@ -52,94 +52,90 @@ type BrakeLimits struct {
 // Brake decides when data may move. Its methods must not be called
 // concurrently.
 type Brake struct {
-	limits BrakeLimits
-	rate   float64 // current limit in bytes per second
+	limits      BrakeLimits
+	pace        Pace          // its Rate is the current limit
+	most        float64       // highest rate; +Inf without a limit
+	paused      time.Time     // end of the current pause
+	pause       time.Duration // length of the next pause
+	periodStart time.Time     // start of the current period
+	limit       time.Duration // latency limit of the current period
+	probes      int           // number of probes in the current period
+	slow        int           // number of these that exceeded the limit
+	obstacle    string        // the last argument of Obstruct
 
-	free     time.Time // time at which the next bytes may move according to the rate
-	paused   time.Time // end of the current pause
-	pause    time.Duration
-	judging  time.Time     // start of the current period
-	limit    time.Duration // latency limit of the current period
-	probes   int
-	slow     int
-	obstacle string
-
-	calm []time.Duration // latencies of the last probes that were sent while no data moved
-	next int             // index of the oldest latency when calm is full
+	baseline []time.Duration // latencies of the last probes that were sent while no data moved
+	next     int             // index of the oldest latency when baseline is full
 }
 
-// NewBrake returns a brake. calm holds the latencies of probes that were sent
+// NewBrake returns a brake. baseline holds the latencies of probes that were sent
 // before any data moved.
-func NewBrake(l BrakeLimits, calm []time.Duration, now time.Time) *Brake {
-	b := &Brake{limits: l, judging: now, pause: firstPause, rate: math.Inf(1)}
+func NewBrake(l BrakeLimits, baseline []time.Duration, now time.Time) *Brake {
+	b := &Brake{limits: l, periodStart: now, pause: firstPause, most: math.Inf(1)}
 	if l.BytesPerSecond > 0 {
-		b.rate = l.BytesPerSecond
+		b.most = l.BytesPerSecond
 	}
+	b.pace.Rate, b.pace.Credit = b.most, lateCredit
 	if l.Latency > 0 || l.Factor > 0 {
-		b.rate = min(max(firstRate, firstShare*l.Least), b.rate)
+		b.pace.Rate = min(max(firstRate, firstShare*l.Least), b.pace.Rate)
 	}
-	for _, took := range calm {
-		b.Rest(took)
+	for _, took := range baseline {
+		b.Baseline(took)
 	}
 	return b
 }
 
-// Rest records the latency of a probe that was sent while no data moved.
-func (b *Brake) Rest(took time.Duration) {
-	if len(b.calm) < calmProbes {
-		b.calm = append(b.calm, took)
+// Baseline records the latency of a probe that was sent while no data moved.
+func (b *Brake) Baseline(took time.Duration) {
+	if len(b.baseline) < baselineProbes {
+		b.baseline = append(b.baseline, took)
 		return
 	}
-	b.calm[b.next] = took
-	b.next = (b.next + 1) % calmProbes
+	b.baseline[b.next] = took
+	b.next = (b.next + 1) % baselineProbes
 }
 
 // Limit returns the current latency limit for 99 % of the probes, or 0 if there
 // is no limit.
 func (b *Brake) Limit() time.Duration {
-	if b.limits.Factor == 0 || len(b.calm) < leastCalm {
+	if b.limits.Factor == 0 || len(b.baseline) < leastBaseline {
 		return b.limits.Latency
 	}
-	sorted := slices.Sorted(slices.Values(b.calm))
+	sorted := slices.Sorted(slices.Values(b.baseline))
 	return max(leastLimit, time.Duration(b.limits.Factor*float64(sorted[len(sorted)*99/100])))
 }
 
 // Probe records the latency of a probe that ended at now.
 func (b *Brake) Probe(now time.Time, took time.Duration) {
 	if now.Before(b.paused) {
-		b.Rest(took)
+		b.Baseline(took)
 		return
 	}
 	if b.probes == 0 {
-		b.judging, b.limit = now, b.Limit()
+		b.periodStart, b.limit = now, b.Limit()
 	}
 	b.probes++
 	if b.limit > 0 && took > b.limit {
 		b.slow++
 	}
-	if now.Sub(b.judging) >= judgeEvery {
-		b.judge(now)
+	if now.Sub(b.periodStart) >= ratePeriod {
+		b.adjustRate(now)
 	}
 }
 
-// judge sets the rate for the next period from the latencies in the last one.
-func (b *Brake) judge(now time.Time) {
-	most := math.Inf(1)
-	if b.limits.BytesPerSecond > 0 {
-		most = b.limits.BytesPerSecond
-	}
-	spared := sparedCount + sparedShare*float64(b.probes)
+// adjustRate sets the rate for the next period from the latencies in the last one.
+func (b *Brake) adjustRate(now time.Time) {
+	tolerated := toleratedCount + toleratedShare*float64(b.probes)
 	switch {
-	case float64(b.slow) > spared:
-		b.rate = max(b.rate*slower, min(max(leastRate, b.limits.Least), most))
+	case float64(b.slow) > tolerated:
+		b.pace.Rate = max(b.pace.Rate*slower, min(max(leastRate, b.limits.Least), b.most))
 		b.paused = now.Add(b.pause)
 		if b.limits.Least == 0 {
 			b.pause = min(2*b.pause, longPause)
 		}
-	case float64(b.slow) > spared/2: // the latency is near its limit: keep the rate
+	case float64(b.slow) > tolerated/2: // the latency is near its limit: keep the rate
 		b.pause = firstPause
 	default:
-		b.rate = min(b.rate*faster, most)
+		b.pace.Rate = min(b.pace.Rate*faster, b.most)
 		b.pause = firstPause
 	}
 	b.probes, b.slow = 0, 0
@@ -163,12 +159,9 @@ func (b *Brake) Next(now time.Time, bytes int64) (wait time.Duration, why string
 		return obstacleWait, b.obstacle
 	case now.Before(b.paused):
 		return b.paused.Sub(now), "latency"
-	case now.Before(b.free):
-		return b.free.Sub(now), ""
+	case now.Before(b.pace.free):
+		return b.pace.free.Sub(now), ""
 	}
-	if earliest := now.Add(-lateCredit); b.free.Before(earliest) {
-		b.free = earliest
-	}
-	b.free = b.free.Add(time.Duration(float64(bytes) / b.rate * float64(time.Second)))
+	b.pace.Reserve(now, bytes)
 	return 0, ""
 }

@@ -13,7 +13,7 @@ import (
 func drive(l BrakeLimits, length time.Duration, latency func(bytesPerSecond float64) time.Duration) float64 {
 	const parcel, probeEvery = 64_000, 5 * time.Millisecond
 	start := time.Unix(0, 0)
-	b := NewBrake(l, slices.Repeat([]time.Duration{latency(0)}, leastCalm), start)
+	b := NewBrake(l, slices.Repeat([]time.Duration{latency(0)}, leastBaseline), start)
 	next, recent, moved := start, 0.0, 0.0
 	for now := start; now.Sub(start) < length; now = now.Add(time.Millisecond) {
 		recent *= 0.99
@@ -35,9 +35,9 @@ func drive(l BrakeLimits, length time.Duration, latency func(bytesPerSecond floa
 }
 
 func TestRate(t *testing.T) {
-	calm := func(float64) time.Duration { return time.Millisecond }
+	baseline := func(float64) time.Duration { return time.Millisecond }
 	for _, limit := range []float64{5e5, 5e6, 3e7} {
-		if got := drive(BrakeLimits{BytesPerSecond: limit}, 20*time.Second, calm); got > 1.01*limit || got < 0.9*limit {
+		if got := drive(BrakeLimits{BytesPerSecond: limit}, 20*time.Second, baseline); got > 1.01*limit || got < 0.9*limit {
 			t.Errorf("%.3g bytes a second, want %.3g", got, limit)
 		}
 	}
@@ -89,5 +89,18 @@ func TestObstruct(t *testing.T) {
 	b.Obstruct("")
 	if wait, _ := b.Next(now, 1); wait != 0 {
 		t.Errorf("%v", wait)
+	}
+}
+
+func TestPace(t *testing.T) {
+	start := time.Unix(1000, 0)
+	now, p := start, Pace{Rate: 1000, Credit: 50 * time.Millisecond}
+	for range 10 {
+		now = now.Add(p.Reserve(now, 500))
+	}
+	// The last 500 bytes may move when the time for all bytes before them is
+	// over, less the credit.
+	if took := now.Sub(start); took != 9*500*time.Millisecond-p.Credit {
+		t.Errorf("5000 bytes at 1000 a second took %v", took)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"strings"
 	"sync"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 	"slotbench/targets"
 )
@@ -56,11 +57,7 @@ type SlotRanges []slot.Range
 
 // MarshalText returns the ranges, separated by commas.
 func (r SlotRanges) MarshalText() ([]byte, error) {
-	words := make([]string, len(r))
-	for i := range r {
-		words[i] = r[i].String()
-	}
-	return []byte(strings.Join(words, ",")), nil
+	return []byte(strings.Join(lists.Map(r, slot.Range.String), ",")), nil
 }
 
 // UnmarshalText parses the output of MarshalText.
@@ -111,74 +108,73 @@ type UndoLog struct {
 
 // Reset removes all changes and Keep, so that the UndoLog can be used for
 // another target.
-func (b *UndoLog) Reset() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.Keep, b.changes = nil, RunChanges{}
+func (u *UndoLog) Reset() {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.Keep, u.changes = nil, RunChanges{}
 }
 
 // Servers records the servers and their roles before the run. It does nothing
 // if there are changes to undo, because the servers then no longer have their
 // original roles.
-func (b *UndoLog) Servers(members []targets.Member) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if !b.changes.Empty() {
+func (u *UndoLog) Servers(members []targets.Member) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if !u.changes.Empty() {
 		return
 	}
-	b.changes.Servers = nil
-	for _, m := range members {
-		b.changes.Servers = append(b.changes.Servers, ServerBefore{m.ID, m.Addr(), m.Of})
-	}
+	u.changes.Servers = lists.Map(members, serverBefore)
 }
+
+func serverBefore(m targets.Member) ServerBefore { return ServerBefore{m.ID, m.Addr(), m.Of} }
 
 // Note adds changes to the list before they are made. Its argument is a
 // function that adds them. If Note returns an error, the caller must not make
 // the changes.
-func (b *UndoLog) Note(add func(*RunChanges)) error {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	was := b.changes.clone()
-	add(&b.changes)
-	if err := b.keep(); err != nil {
-		b.changes = was
+func (u *UndoLog) Note(add func(*RunChanges)) error {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	was := u.changes.clone()
+	add(&u.changes)
+	if err := u.keep(); err != nil {
+		u.changes = was
 		return fmt.Errorf("nothing was changed, because the file that says how to restore it could not be written: %w", err)
 	}
 	return nil
 }
 
 // Left replaces the changes by the ones that PutBack could not undo.
-func (b *UndoLog) Left(left *RunChanges) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	left.Servers = b.changes.Servers
-	b.changes = *left
-	_ = b.keep() // if this fails, a later repair only checks more than necessary
+func (u *UndoLog) Left(left *RunChanges) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	left.Servers = u.changes.Servers
+	u.changes = *left
+	_ = u.keep() // if this fails, a later repair only checks more than necessary
 }
 
 // Serving returns the id of the current primary in a server's shard, or "" if
 // there is none. The shard is the one that the server belonged to before the
 // run.
-func (b *UndoLog) Serving(members []targets.Member, id string) string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return newClusterView(b.changes.Servers, members).serving(id)
+func (u *UndoLog) Serving(members []targets.Member, id string) string {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return newClusterView(u.changes.Servers, members).serving(id)
 }
 
 // Changes returns a copy of the changes to undo.
-func (b *UndoLog) Changes() *RunChanges {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	now := b.changes.clone()
+func (u *UndoLog) Changes() *RunChanges {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	now := u.changes.clone()
 	return &now
 }
 
-func (b *UndoLog) keep() error {
-	if b.Keep == nil {
+func (u *UndoLog) keep() error {
+	if u.Keep == nil {
 		return nil
 	}
-	b.changes.Schema = ChangesSchema
-	return b.Keep(&b.changes)
+	u.changes.Schema = ChangesSchema
+	return u.Keep(&u.changes)
 }
 
 func (c *RunChanges) clone() RunChanges {
@@ -235,12 +231,8 @@ func (c *RunChanges) Moving(moves map[slot.Slot]SlotChange) {
 // Replaced records that a replica replaces the server with the given id. If
 // that server was itself a replica before the run, there is nothing to undo.
 func (c *RunChanges) Replaced(id string) {
-	for _, s := range c.Servers {
-		if s.ID == id && s.Of != "" {
-			return
-		}
-	}
-	if !slices.Contains(c.Promoted, id) {
+	wasReplica := slices.ContainsFunc(c.Servers, func(s ServerBefore) bool { return s.ID == id && s.Of != "" })
+	if !wasReplica && !slices.Contains(c.Promoted, id) {
 		c.Promoted = append(c.Promoted, id)
 	}
 }
@@ -272,14 +264,4 @@ func (c *RunChanges) Lines() []string {
 		lines = append(lines, fmt.Sprintf("%s still needs the command %q", name(u.Server), strings.Join(u.Words, " ")))
 	}
 	return lines
-}
-
-// Staying removes slots from the changes. PutBack then leaves them where they
-// are.
-func (c *RunChanges) Staying(slots []slot.Slot) {
-	changes := c.SlotChanges()
-	for _, s := range slots {
-		delete(changes, s)
-	}
-	c.SetSlotChanges(changes)
 }

@@ -39,7 +39,7 @@ func (b *Balancer) closeLeft(ctx context.Context, left LeftOpen) error {
 			slots = append(slots, s)
 		}
 	}
-	b.options.Say(fmt.Sprintf("the last run was interrupted while slots moved: closing %s", nodes.RangesText(slot.Ranges(slots))))
+	b.options.Say(fmt.Sprintf("the last run was interrupted while slots moved: closing %s", slot.Text(slot.Ranges(slots))))
 	var faults []error
 	for _, s := range slots {
 		if err := b.nodes.CloseSlot(ctx, s, left.Step.From, left.Step.To); err != nil {
@@ -68,7 +68,7 @@ func (b *Balancer) awaitTasks(ctx context.Context, slots []slot.Slot) error {
 			return nil
 		}
 		if !said {
-			b.options.Say(fmt.Sprintf("the servers still move slots %s for the last run: waiting until they have finished", nodes.RangesText(transits[running].Slots)))
+			b.options.Say(fmt.Sprintf("the servers still move slots %s for the last run: waiting until they have finished", slot.Text(transits[running].Slots)))
 		}
 		if err := nodes.Pause(ctx, taskPoll); err != nil {
 			return err

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"slotbench/internal/human"
+	"slotbench/internal/slot"
+	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
 
@@ -27,64 +29,76 @@ type BalanceLimits struct {
 
 // The times for measuring and for pauses.
 const (
-	calmTime          = 2 * time.Second // time for which the latency is measured before anything moves
-	gaugeEvery        = time.Second
-	obstaclePatience  = time.Minute // longest pause of a move; then the move fails, and its slot is completed or undone
-	pauseWorthTelling = time.Second
+	baselineTime          = 2 * time.Second // time for which the latency is measured before anything moves
+	nodeCheckEvery        = time.Second
+	obstaclePatience      = time.Minute // longest pause of a move; then the move fails, and its slot is completed or undone
+	shortestReportedPause = time.Second
 )
 
 // clusterBrake slows down the moves of a balancer, so that they keep
-// BalanceLimits.
+// BalanceLimits. Three goroutines send probes. The first asks the node that the
+// moving slot leaves, and the second the node that gets the slot. The third asks
+// all nodes in turn for a key in a slot that does not move.
 type clusterBrake struct {
 	limits BalanceLimits
 	nodes  *nodes.Nodes
-	probes *slotProbes
 	keep   func(*MoveLine) error
 	say    func(string)
 	before float64 // p99 of the latency before anything moved, in milliseconds
 	stop   context.CancelFunc
 	group  sync.WaitGroup
 
-	mu       sync.Mutex
-	brake    *Brake
-	from, to int // indexes of the nodes between which slots move; -1: nothing moves
+	mu        sync.Mutex
+	brake     *Brake
+	from, to  int // indexes of the nodes between which slots move; -1: nothing moves
+	moving    slot.Slot
+	latencies Latencies // since the last call of drain
 }
 
 // startClusterBrake measures the cluster's latency before anything moves. Then
 // it starts to check the nodes regularly.
 func startClusterBrake(ctx context.Context, n *nodes.Nodes, l BalanceLimits, keep func(*MoveLine) error, say func(string)) (*clusterBrake, error) {
 	b := &clusterBrake{limits: l, nodes: n, keep: keep, say: say, from: -1, to: -1, brake: NewBrake(BrakeLimits{}, nil, time.Now())}
-	b.probes = startProbes(ctx, n, b.probed)
+	watching, stop := context.WithCancel(context.WithoutCancel(ctx))
+	b.stop = stop
+	tags := slotTags()
+	for lane := range 3 {
+		next := func(number int) Probe {
+			node, s := b.nextTarget(lane, number)
+			return Probe{Node: node, Key: fmt.Sprintf("slotbench:{%s}:probe", tags[s]), Every: ProbeEvery}
+		}
+		b.group.Go(func() { SendProbes(watching, n, next, b.probed) })
+	}
 	if l.Latency > 0 || l.LatencyFactor > 0 { // only these limits need the latency before the first move
-		if err := nodes.Pause(ctx, calmTime); err != nil {
-			b.probes.end()
+		if err := nodes.Pause(ctx, baselineTime); err != nil {
+			b.end()
 			return nil, err
 		}
 	}
-	calm := b.probes.drain()
-	b.before = moveLatency(&calm).P99Millis
+	baseline := b.drain()
+	b.before = moveLatency(&baseline).P99Millis
 	b.mu.Lock()
-	b.brake = NewBrake(BrakeLimits{BytesPerSecond: l.BytesPerSecond, Latency: l.Latency, Factor: l.LatencyFactor}, calm.kept, time.Now())
+	b.brake = NewBrake(BrakeLimits{BytesPerSecond: l.BytesPerSecond, Latency: l.Latency, Factor: l.LatencyFactor}, baseline.kept, time.Now())
 	limit := b.brake.Limit()
 	b.mu.Unlock()
 	if limit > 0 {
 		say(fmt.Sprintf("99 %% of small requests take at most %s now; slots move more slowly when that rises above %s", human.Millis(b.before), human.Seconds(limit.Seconds())))
 	}
-	watching, stop := context.WithCancel(context.WithoutCancel(ctx))
-	b.stop = stop
 	b.group.Go(func() { b.watch(watching) })
 	return b, nil
 }
 
+// probed records the latency of a probe.
 func (b *clusterBrake) probed(at time.Time, took time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.brake.Probe(at, took)
+	b.latencies.Add(took)
 }
 
-// watch checks the nodes of the current step every gaugeEvery.
+// watch checks the nodes of the current step every nodeCheckEvery.
 func (b *clusterBrake) watch(ctx context.Context) {
-	for nodes.Pause(ctx, gaugeEvery) == nil {
+	for nodes.Pause(ctx, nodeCheckEvery) == nil {
 		b.mu.Lock()
 		from, to := b.from, b.to
 		b.mu.Unlock()
@@ -118,12 +132,11 @@ func (b *clusterBrake) obstacle(ctx context.Context, from, to int) string {
 	return ""
 }
 
-// follow sets the nodes that are checked to those of the next step.
-func (b *clusterBrake) follow(s *Step) {
-	b.probes.follow(s.From, s.To, s.Slots[0])
+// follow sets the slot that moves next, and its two nodes.
+func (b *clusterBrake) follow(m targets.Move) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.from, b.to = s.From, s.To
+	b.from, b.to, b.moving = m.From, m.To, m.Slot
 }
 
 // pace waits until the given number of bytes may move. It returns an error if
@@ -147,7 +160,7 @@ func (b *clusterBrake) pace(ctx context.Context, bytes int64) error {
 			return err
 		}
 	}
-	if waited < pauseWorthTelling {
+	if waited < shortestReportedPause {
 		return nil
 	}
 	b.say(fmt.Sprintf("paused for %s: %s", human.Seconds(waited.Seconds()), reason))
@@ -156,7 +169,7 @@ func (b *clusterBrake) pace(ctx context.Context, bytes int64) error {
 
 // latency returns the latency of the probes since the last call of latency.
 func (b *clusterBrake) latency() *MoveLatency {
-	latencies := b.probes.drain()
+	latencies := b.drain()
 	l := moveLatency(&latencies)
 	l.BeforeMillis = b.before
 	return l
@@ -165,7 +178,6 @@ func (b *clusterBrake) latency() *MoveLatency {
 func (b *clusterBrake) end() {
 	b.stop()
 	b.group.Wait()
-	b.probes.end()
 }
 
 // Room returns the number of bytes that a node can still receive. free is the
@@ -176,4 +188,52 @@ func Room(maxmemory, used, uncounted int64, free float64) float64 {
 		return math.Inf(1)
 	}
 	return float64(maxmemory)*(1-free) - float64(used-uncounted)
+}
+
+// nextTarget returns the node and the slot of the next probe. lane is the
+// number of the goroutine, from 0.
+func (b *clusterBrake) nextTarget(lane, number int) (node int, s slot.Slot) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch {
+	case lane == 0 && b.from >= 0:
+		return b.from, b.moving
+	case lane == 1 && b.to >= 0:
+		return b.to, b.moving
+	}
+	return (number + lane) % len(b.nodes.List()), LockSlot()
+}
+
+// drain returns the latencies since its last call, and removes them.
+func (b *clusterBrake) drain() Latencies {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	taken := b.latencies
+	b.latencies = Latencies{}
+	return taken
+}
+
+// moveLatency returns the quantiles of the latencies in the form of the
+// balancer's log.
+func moveLatency(l *Latencies) *MoveLatency {
+	q := l.Quantiles()
+	millis := func(d time.Duration) float64 { return float64(d.Microseconds()) / 1e3 }
+	return &MoveLatency{Probes: q.Probes, P50Millis: millis(q.P50), P99Millis: millis(q.P99)}
+}
+
+// slotKeyTags is the number of hash tags that are tried. With so many, there is
+// one for each slot.
+const slotKeyTags = 1 << 20
+
+// slotTags returns a hash tag for each slot.
+func slotTags() []string {
+	tags, missing := make([]string, slot.DefaultCount), int(slot.DefaultCount)
+	for i := 0; i < slotKeyTags && missing > 0; i++ {
+		tag := fmt.Sprint(i)
+		if s := slot.Of([]byte(tag)); tags[s] == "" {
+			tags[s] = tag
+			missing--
+		}
+	}
+	return tags
 }

@@ -40,39 +40,39 @@ type clusterView struct {
 }
 
 func newClusterView(before []ServerBefore, members []targets.Member) *clusterView {
-	n := &clusterView{before: map[string]ServerBefore{}, byID: map[string]targets.Member{}}
+	v := &clusterView{before: map[string]ServerBefore{}, byID: map[string]targets.Member{}}
 	for _, s := range before {
-		n.before[s.ID] = s
+		v.before[s.ID] = s
 	}
 	for _, m := range members {
-		n.byID[m.ID] = m
+		v.byID[m.ID] = m
 		for s := range slot.In(m.Owned) {
-			n.owners[s] = append(n.owners[s], m.ID)
+			v.owners[s] = append(v.owners[s], m.ID)
 		}
 	}
-	return n
+	return v
 }
 
 // root returns the id of the primary that a server's shard had before the run.
 // A shard is a primary with its replicas.
-func (n *clusterView) root(id string) string { return cmp.Or(n.before[id].Of, id) }
+func (v *clusterView) root(id string) string { return cmp.Or(v.before[id].Of, id) }
 
 // sameShard reports whether two servers belonged to the same shard.
-func (n *clusterView) sameShard(a, b string) bool { return n.root(a) == n.root(b) }
+func (v *clusterView) sameShard(a, b string) bool { return v.root(a) == v.root(b) }
 
 // serving returns the id of the current primary in a server's shard, or "" if
 // there is none.
-func (n *clusterView) serving(id string) string {
-	if m, there := n.byID[id]; there && m.Of == "" && len(m.Owned) > 0 {
+func (v *clusterView) serving(id string) string {
+	if m, there := v.byID[id]; there && m.Of == "" && len(m.Owned) > 0 {
 		return id
 	}
 	best := ""
-	for _, other := range slices.Sorted(maps.Keys(n.byID)) {
-		m := n.byID[other]
-		if m.Of != "" || !n.sameShard(id, other) {
+	for _, other := range slices.Sorted(maps.Keys(v.byID)) {
+		m := v.byID[other]
+		if m.Of != "" || !v.sameShard(id, other) {
 			continue
 		}
-		if best == "" || len(m.Owned) > len(n.byID[best].Owned) || other == id && len(m.Owned) == len(n.byID[best].Owned) {
+		if best == "" || len(m.Owned) > len(v.byID[best].Owned) || other == id && len(m.Owned) == len(v.byID[best].Owned) {
 			best = other
 		}
 	}
@@ -80,71 +80,69 @@ func (n *clusterView) serving(id string) string {
 }
 
 // name returns the address of a server, or its id if that is unknown.
-func (n *clusterView) name(id string) string {
-	return cmp.Or(n.before[id].Addr, n.byID[id].Addr(), id)
+func (v *clusterView) name(id string) string {
+	return cmp.Or(v.before[id].Addr, v.byID[id].Addr(), id)
 }
 
-// decide returns the next steps. held contains slots that are on their old node
+// decide returns the next steps. leftover contains slots that are on their old node
 // again, but still have keys at the other one. lost contains slots that no
 // server of the cluster owns.
-func decide(c *RunChanges, members []targets.Member, held, lost map[slot.Slot]bool) plan {
-	n := newClusterView(c.Servers, members)
+func decide(c *RunChanges, members []targets.Member, leftover, lost map[slot.Slot]bool) plan {
+	v := newClusterView(c.Servers, members)
 	var p plan
-	n.primaries(c, &p)
+	v.primaries(c, &p)
 	if len(p.promote) > 0 {
 		return p // first restore the primaries, because slots move to them
 	}
-	n.slots(c, held, lost, &p)
+	v.slots(c, leftover, lost, &p)
 	if len(p.closing)+len(p.moves) == 0 {
-		n.roles(c, &p)
+		v.roles(c, &p)
 	}
 	return p
 }
 
 // primaries adds steps that restore primaries which a replica replaced during
 // the run.
-func (n *clusterView) primaries(c *RunChanges, p *plan) {
+func (v *clusterView) primaries(c *RunChanges, p *plan) {
 	for _, id := range c.Promoted {
-		m, there := n.byID[id]
+		m, there := v.byID[id]
 		switch {
 		case !there:
-			p.stuck = append(p.stuck, fmt.Sprintf("%s, which was a primary before the run, does not answer", n.name(id)))
+			p.stuck = append(p.stuck, fmt.Sprintf("%s, which was a primary before the run, does not answer", v.name(id)))
 		case m.Of == "":
-		case n.sameShard(id, m.Of):
+		case v.sameShard(id, m.Of):
 			p.promote = append(p.promote, id)
 		default:
-			p.theirs = append(p.theirs, fmt.Sprintf("%s now replicates %s, which belonged to another shard", n.name(id), n.name(m.Of)))
+			p.theirs = append(p.theirs, fmt.Sprintf("%s now replicates %s, which belonged to another shard", v.name(id), v.name(m.Of)))
 		}
 	}
 }
 
 // slots adds steps that end interrupted moves, and that return the slots which
 // the run has moved.
-func (n *clusterView) slots(c *RunChanges, held, lost map[slot.Slot]bool, p *plan) {
+func (v *clusterView) slots(c *RunChanges, leftover, lost map[slot.Slot]bool, p *plan) {
 	missing, theirs := map[string][]slot.Slot{}, map[string][]slot.Slot{}
 	changes := c.SlotChanges()
 	for _, s := range slices.Sorted(maps.Keys(changes)) {
 		change := changes[s]
-		home, at := n.serving(change.Home), n.serving(change.At)
-		open := n.isOurs(s, home, change) || n.isOurs(s, at, change)
+		home, at := v.serving(change.Home), v.serving(change.At)
+		open := v.isOurs(s, home, change) || v.isOurs(s, at, change)
 		owner := ""
-		if len(n.owners[s]) == 1 {
-			owner = n.owners[s][0]
+		if len(v.owners[s]) == 1 {
+			owner = v.owners[s][0]
 		}
 		switch {
 		case home == "" && (owner == at || owner == ""):
 			missing[change.Home] = append(missing[change.Home], s)
 		case at == "" && (owner == "" || open):
 			missing[change.At] = append(missing[change.At], s)
-		case len(n.owners[s]) > 1:
-			p.stuck = append(p.stuck, fmt.Sprintf("slot %d is claimed by %d nodes", s, len(n.owners[s])))
+		case len(v.owners[s]) > 1:
+			p.stuck = append(p.stuck, fmt.Sprintf("slot %d is claimed by %d nodes", s, len(v.owners[s])))
 		case home == at: // one node has replaced the other: nothing to move
-		case owner == "" && (open || lost[s]), owner == at && open && !change.Stay:
+		case owner == "" && (open || lost[s]), owner == at && open:
 			p.closing = append(p.closing, move{s, at, home})
-		case owner == home && (open || held[s]):
+		case owner == home && (open || leftover[s]):
 			p.closing = append(p.closing, move{s, home, at})
-		case owner == at && open:
-			p.closing = append(p.closing, move{s, at, home})
 		case owner == "":
 			p.stuck = append(p.stuck, fmt.Sprintf("slot %d has no owner that answers", s))
 		case owner == home || change.Stay:
@@ -155,35 +153,35 @@ func (n *clusterView) slots(c *RunChanges, held, lost map[slot.Slot]bool, p *pla
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(missing)) {
-		p.stuck = append(p.stuck, fmt.Sprintf("no primary answers in the place of %s: %s", n.name(id), ShortSlots(missing[id])))
+		p.stuck = append(p.stuck, fmt.Sprintf("no primary answers in the place of %s: %s", v.name(id), ShortSlots(missing[id])))
 	}
 	for _, id := range slices.Sorted(maps.Keys(theirs)) {
-		p.theirs = append(p.theirs, fmt.Sprintf("%s stay on %s, where somebody else moved them", ShortSlots(theirs[id]), n.name(id)))
+		p.theirs = append(p.theirs, fmt.Sprintf("%s stay on %s, where somebody else moved them", ShortSlots(theirs[id]), v.name(id)))
 	}
 }
 
 // isOurs reports whether a slot is marked as moving at a server because of the
 // run's own move.
-func (n *clusterView) isOurs(s slot.Slot, at string, change SlotChange) bool {
-	peer, open := n.byID[at].Open[s]
-	return open && (n.sameShard(peer, change.Home) || n.sameShard(peer, change.At))
+func (v *clusterView) isOurs(s slot.Slot, at string, change SlotChange) bool {
+	peer, open := v.byID[at].Open[s]
+	return open && (v.sameShard(peer, change.Home) || v.sameShard(peer, change.At))
 }
 
 // roles adds steps that restore the roles of servers. Moves of slots can change
 // them: a primary that loses its last slot becomes a replica of the slot's new
 // owner, and a replica may change to a primary that has none. A replica that
 // has replaced its own primary keeps its new role.
-func (n *clusterView) roles(c *RunChanges, p *plan) {
+func (v *clusterView) roles(c *RunChanges, p *plan) {
 	involved := map[string]bool{} // the shards from which or to which the run moved slots
 	for _, s := range c.Slots {
-		involved[n.root(s.Home)], involved[n.root(s.At)] = true, true
+		involved[v.root(s.Home)], involved[v.root(s.At)] = true, true
 	}
 	for _, was := range c.Servers {
-		m, there := n.byID[was.ID]
-		if !there || m.Of == "" || n.sameShard(was.ID, m.Of) || !involved[n.root(was.ID)] && !involved[n.root(m.Of)] {
+		m, there := v.byID[was.ID]
+		if !there || m.Of == "" || v.sameShard(was.ID, m.Of) || !involved[v.root(was.ID)] && !involved[v.root(m.Of)] {
 			continue
 		}
-		if of := n.serving(was.ID); was.Of != "" && of != "" {
+		if of := v.serving(was.ID); was.Of != "" && of != "" {
 			p.follow = append(p.follow, newReplica{was.ID, of})
 		} else if was.Of == "" {
 			p.follow = append(p.follow, newReplica{was.ID, ""})

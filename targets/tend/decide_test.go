@@ -39,10 +39,10 @@ func server(t *testing.T, text string) targets.Member {
 func TestDecide(t *testing.T) {
 	before := []ServerBefore{{ID: "a"}, {ID: "a1", Of: "a"}, {ID: "a2", Of: "a"}, {ID: "b"}, {ID: "b1", Of: "b"}, {ID: "c"}, {ID: "e"}}
 	for name, test := range map[string]struct {
-		at, promoted string
-		now          string
-		held, lost   slot.Slot
-		want         string
+		at, promoted   string
+		now            string
+		leftover, lost slot.Slot
+		want           string
 	}{
 		"all slots at the destination":            {at: "b", now: "a 0-4|b 5-99|c 100-199", want: "5 b-a 6 b-a 7 b-a"},
 		"all slots at home":                       {at: "b", now: "a 0-7|b 8-99", want: ""},
@@ -53,7 +53,7 @@ func TestDecide(t *testing.T) {
 		"another program moved one slot":          {at: "b", now: "a 0-4|b 5,7-99|c 6,100-199", want: "5 b-a 7 b-a theirs"},
 		"one slot is still open":                  {at: "b", now: "a 0-4,6-7 6>b|b 5,8-99 6>a", want: "close 6 a-b 5 b-a"},
 		"another program has one slot open":       {at: "b", now: "a 0-7 6>c|b 8-99|c 100 6>a", want: ""},
-		"keys were left at the destination":       {at: "b", now: "a 0-7|b 8-99", held: 7, want: "close 7 a-b"},
+		"keys were left at the destination":       {at: "b", now: "a 0-7|b 8-99", leftover: 7, want: "close 7 a-b"},
 		"an open slot has no owner":               {at: "e", now: "a 0-6 7>e|b 8-99|e 7>a", want: "close 7 e-a"},
 		"a closed slot has no owner":              {at: "b", now: "a 0-4|b 5-6,8-99", lost: 7, want: "close 7 b-a 5 b-a 6 b-a"},
 		"the owner of one slot does not answer":   {at: "b", now: "a 0-4|b 6-99", want: "6 b-a 7 b-a stuck"},
@@ -73,7 +73,7 @@ func TestDecide(t *testing.T) {
 			for text := range strings.SplitSeq(test.now, "|") {
 				members = append(members, server(t, text))
 			}
-			if got := text(decide(&c, members, map[slot.Slot]bool{test.held: test.held > 0}, map[slot.Slot]bool{test.lost: test.lost > 0})); got != test.want {
+			if got := text(decide(&c, members, map[slot.Slot]bool{test.leftover: test.leftover > 0}, map[slot.Slot]bool{test.lost: test.lost > 0})); got != test.want {
 				t.Errorf("%q, want %q", got, test.want)
 			}
 		})

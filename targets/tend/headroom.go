@@ -6,7 +6,9 @@ package tend
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,9 +17,9 @@ import (
 
 // The limits for writing to servers that hold other people's keys.
 const (
-	lookEvery = 100 * time.Millisecond // time between two checks
-	reserve   = 0.01                   // share of a node's limit that must remain free
-	ahead     = 3                      // in addition, this multiple of the growth since the last check must remain free
+	roomCheckEvery = 100 * time.Millisecond // time between two checks
+	reserve        = 0.01                   // share of a node's limit that must remain free
+	growthReserve  = 3                      // in addition, this multiple of the growth since the last check must remain free
 )
 
 // BytesLeft returns the number of bytes that a node can store before it evicts
@@ -67,7 +69,7 @@ func Crowding(before, last, now targets.NodeStats) string {
 	if !limited {
 		return ""
 	}
-	if left < max(reserve*float64(now.LimitBytes), ahead*float64(now.UsedBytes-last.UsedBytes)) {
+	if left < max(reserve*float64(now.LimitBytes), growthReserve*float64(now.UsedBytes-last.UsedBytes)) {
 		return fmt.Sprintf("node %s has %s left of its maxmemory of %s, %s: the writing stopped before that",
 			now.Addr, Mebibytes(left), Mebibytes(float64(now.LimitBytes)), AtLimit(now.Policy))
 	}
@@ -81,24 +83,20 @@ func Crowding(before, last, now targets.NodeStats) string {
 // WatchRoom does nothing.
 func WatchRoom(ctx context.Context, before []targets.NodeStats, stats func(context.Context) ([]targets.NodeStats, error),
 	crowding func(before, last, now targets.NodeStats) string, full func(error)) (stop func()) {
-	limited := false
-	for _, node := range before {
-		limited = limited || node.LimitBytes > 0
-	}
-	if !limited {
+	if !slices.ContainsFunc(before, func(node targets.NodeStats) bool { return node.LimitBytes > 0 }) {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var watching sync.WaitGroup
 	watching.Go(func() {
-		for last := before; ctx.Err() == nil; time.Sleep(lookEvery) {
+		for last := before; ctx.Err() == nil; time.Sleep(roomCheckEvery) {
 			now, _ := stats(ctx) // ignore nodes that do not answer; other checks report them
 			for i := range min(len(now), len(before)) {
 				if now[i].Addr == "" || last[i].Addr == "" {
 					continue
 				}
 				if why := crowding(before[i], last[i], now[i]); why != "" {
-					full(fmt.Errorf("%s", why))
+					full(errors.New(why))
 					return
 				}
 			}

@@ -4,7 +4,9 @@
 //
 //	lock.go      keeps two programs from changing a cluster at the same time
 //	balancer.go  moves the slots of a plan step by step; movelog.go: its log
+//	logframe.go  reads the logs of balancers and of copies
 //	brake.go     decides how fast data may move while clients use the cluster
+//	pace.go      keeps a limit on bytes a second
 //	probes.go    measures the latency of its nodes with small requests
 //	headroom.go  computes how much memory the servers have left
 //	changes.go   lists the changes of a run; putback.go undoes them
@@ -41,11 +43,11 @@ func LockSlot() slot.Slot { return slot.Of([]byte(LockKey)) }
 
 // The times that determine when a lock is renewed and when it expires.
 const (
-	lockLife   = 20 * time.Second
-	lockRenew  = lockLife / 5
-	lockPoll   = 250 * time.Millisecond
-	lockMargin = lockLife / 4 // if the lock is not renewed, work must stop this long before the lock expires
-	awayLimit  = lockLife / 2 // if the server does not answer for this time, work begins without a lock
+	lockLife     = 20 * time.Second
+	lockRenew    = lockLife / 5
+	lockPoll     = 250 * time.Millisecond
+	lockMargin   = lockLife / 4 // if the lock is not renewed, work must stop this long before the lock expires
+	silenceLimit = lockLife / 2 // if the server does not answer for this time, work begins without a lock
 )
 
 // Holder is the value of a lock. It describes the program that holds the lock,
@@ -70,22 +72,13 @@ func NewHolder(command string) Holder {
 	}
 	return Holder{
 		Run: strings.ToLower(rand.Text()), By: fmt.Sprintf("%s, process %d (%s)", host, os.Getpid(), command),
-		Since: time.Now().UTC().Format("2006-01-02T15:04:05.000Z"),
+		Since: stamp(time.Now()),
 	}
 }
 
-// text returns the value of the lock as text. The text begins with mark(h.Run).
-func (h Holder) text() string {
-	text, err := json.Marshal(h)
-	if err != nil {
-		panic("tend: " + err.Error()) // strings can always be encoded
-	}
-	return string(text)
-}
-
-// mark returns the beginning of the value that every lock of a run has,
-// whatever the run is moving.
-func mark(run string) string { return fmt.Sprintf(`{"run":%q,`, run) }
+// valuePrefix returns the beginning of the JSON of a run's Holder. It does not
+// depend on the slots that the run is moving.
+func valuePrefix(run string) string { return fmt.Sprintf(`{"run":%q,`, run) }
 
 // setLock sets a lock unless another program holds it. In that case it returns
 // the other program's value. It calls DEL first: a server whose memory is full
@@ -108,8 +101,8 @@ var ErrLockLost = errors.New("the lock was lost")
 // Options configures a lock.
 type Options struct {
 	Key string // key of the lock; "": LockKey
-	// The field What describes the holder's work in messages. The default
-	// is "moves slots of this cluster".
+	// What describes the holder's work in messages. The default is
+	// "moves slots of this cluster".
 	What string
 	Own  Holder
 	// Before is the id of an earlier run. If that run still holds the lock,
@@ -195,7 +188,7 @@ func (l *Lock) take(ctx context.Context) (dead Holder, err error) {
 		switch {
 		case ctx.Err() != nil:
 			return dead, context.Cause(ctx)
-		case errors.Is(err, errAway):
+		case errors.Is(err, errNoAnswer):
 			if err := nodes.Pause(ctx, lockPoll); err != nil {
 				return dead, err
 			}
@@ -252,15 +245,15 @@ func (l *Lock) Note(ctx context.Context, change func(*Holder)) error {
 	if other != nil {
 		err = Busy{*other, l.o.What}
 	}
-	if err != nil && !errors.Is(err, errAway) {
+	if err != nil && !errors.Is(err, errNoAnswer) {
 		return fmt.Errorf("%w: %w", ErrLockLost, err)
 	}
 	return nil
 }
 
-// errAway means that the server does not answer now, but may store the lock
+// errNoAnswer means that the server does not answer now, but may store the lock
 // later.
-var errAway = errors.New("the server of the lock does not answer")
+var errNoAnswer = errors.New("the server of the lock does not answer")
 
 // set writes the lock. If another program holds it, set returns that program.
 // If the server cannot store the lock, set warns the user and returns no error.
@@ -276,15 +269,14 @@ func (l *Lock) set(ctx context.Context, change func(*Holder)) (other *Holder, er
 	asking, cancel := context.WithTimeout(ctx, lockRenew)
 	defer cancel()
 	text, err := l.write(asking)
-	var answer redis.Error
-	away := err != nil && !errors.As(err, &answer)
+	silent := err != nil && !nodes.IsAnswer(err)
 	switch {
 	case err != nil && strings.Contains(err.Error(), "WRONGTYPE"):
 		return nil, l.foreign("something else")
-	case away && !l.renewed.IsZero() && asked.Sub(l.renewed) > lockLife-lockMargin:
+	case silent && !l.renewed.IsZero() && asked.Sub(l.renewed) > lockLife-lockMargin:
 		return nil, fmt.Errorf("it could not be renewed: %w", err)
-	case away && (!l.renewed.IsZero() || time.Since(l.begun) < awayLimit):
-		return nil, errAway
+	case silent && (!l.renewed.IsZero() || time.Since(l.begun) < silenceLimit):
+		return nil, errNoAnswer
 	case err != nil:
 		l.renewed = time.Time{}
 		if !l.warned && ctx.Err() == nil {
@@ -306,13 +298,12 @@ func (l *Lock) set(ctx context.Context, change func(*Holder)) (other *Holder, er
 // write stores the lock. If another program holds it, write returns that
 // program's value.
 func (l *Lock) write(ctx context.Context) (other string, err error) {
-	own, before, text := mark(l.own.Run), mark(l.o.Before), l.own.text()
+	own, before, text := valuePrefix(l.own.Run), valuePrefix(l.o.Before), string(Marshal(l.own))
 	other, err = l.client.Eval(ctx, setLock, []string{l.o.Key}, own, before, text, lockLife.Milliseconds()).Text()
-	var answer redis.Error
 	switch {
 	case errors.Is(err, redis.Nil):
 		return "", nil
-	case err == nil || !errors.As(err, &answer):
+	case !nodes.IsAnswer(err):
 		return other, err
 	}
 	// Perhaps the user may set a key, but not run scripts.
@@ -328,7 +319,7 @@ func (l *Lock) write(ctx context.Context) (other string, err error) {
 
 // remove deletes the lock if it belongs to this run.
 func (l *Lock) remove(ctx context.Context) error {
-	own := mark(l.own.Run)
+	own := valuePrefix(l.own.Run)
 	if l.client.Eval(ctx, removeLock, []string{l.o.Key}, own).Err() == nil {
 		return nil
 	}
@@ -344,17 +335,17 @@ func (l *Lock) remove(ctx context.Context) error {
 	return nil
 }
 
-// Release ends the renewal of the lock. If whole is true, it also deletes the
-// key. Otherwise slots are still half moved, and the key describes them until
-// it expires.
-func (l *Lock) Release(ctx context.Context, whole bool) error {
+// Release ends the renewal of the lock. closed reports that no slot is half
+// moved. Release then also deletes the key. Otherwise the key describes the half
+// moved slots until it expires.
+func (l *Lock) Release(ctx context.Context, closed bool) error {
 	close(l.ended)
 	l.group.Wait()
 	l.lose(nil)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var err error
-	if whole && !l.renewed.IsZero() {
+	if closed && !l.renewed.IsZero() {
 		err = l.remove(ctx)
 	}
 	return errors.Join(err, l.client.Close())

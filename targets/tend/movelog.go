@@ -1,7 +1,7 @@
 // The log of a balancer lists the slots that it moves. Each line is a JSON
 // object. The log records which slots were about to move, the reason, and the
 // outcome. If a balancer is killed, the next one reads from the log which slots
-// may be half moved. The package opens no files.
+// may be half moved. The caller opens the log's file.
 //
 //	{"event":"begin","schema":1,"time":"…","run":"5f0c…","by":"host, process 12","why":"…"}
 //	{"event":"move","time":"…","step":1,"slots":"256,368","from":"4f64…","to":"a2c1…","bytes":2930000}
@@ -12,11 +12,6 @@
 package tend
 
 import (
-	"bufio"
-	"bytes"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"io"
 	"slices"
 
@@ -73,13 +68,10 @@ type MoveLatency struct {
 }
 
 // Append appends the line to dst, with a newline at its end.
-func (l *MoveLine) Append(dst []byte) []byte {
-	text, err := json.Marshal(l)
-	if err != nil {
-		panic("movelog: " + err.Error()) // strings and finite numbers can always be encoded
-	}
-	return append(append(dst, text...), '\n')
-}
+func (l *MoveLine) Append(dst []byte) []byte { return append(append(dst, Marshal(l)...), '\n') }
+
+// Begins implements LogLine.
+func (l MoveLine) Begins() (bool, int) { return l.Event == EventBegin && l.Run != "", l.Schema }
 
 // LeftOpen describes what the last run in a log left unfinished.
 type LeftOpen struct {
@@ -112,39 +104,9 @@ func (l *LeftOpen) add(line *MoveLine) {
 // all complete lines. After them, there may be a part of a line if the balancer
 // was killed.
 func ReadMoveLog(in io.Reader) (left LeftOpen, size int64, err error) {
-	size, err = ReadLines(in, func(number int, l *MoveLine) error {
-		switch {
-		case number == 1 && (l.Event != EventBegin || l.Run == ""):
-			return errors.New("not the log of a balancer: it does not start with a begin event")
-		case l.Event == EventBegin && l.Schema > MoveLogSchema:
-			return fmt.Errorf("line %d: schema %d is newer than this program, which reads up to %d", number, l.Schema, MoveLogSchema)
-		}
+	size, err = ReadLog(in, "balancer", MoveLogSchema, func(l *MoveLine) error {
 		left.add(l)
 		return nil
 	})
 	return left, size, err
-}
-
-// ReadLines reads a log whose lines are JSON objects. It passes every line to a
-// function, together with the line's number, which begins with 1. size is the
-// length of all complete lines.
-func ReadLines[Line any](in io.Reader, each func(number int, l *Line) error) (size int64, err error) {
-	lines := bufio.NewReaderSize(in, 1<<16)
-	for number := 1; ; number++ {
-		text, err := lines.ReadBytes('\n')
-		if errors.Is(err, io.EOF) {
-			return size, nil
-		}
-		if err != nil {
-			return size, err
-		}
-		l := new(Line)
-		if err := json.Unmarshal(bytes.TrimSpace(text), l); err != nil {
-			return size, fmt.Errorf("line %d does not belong to this kind of log: %w", number, err)
-		}
-		if err := each(number, l); err != nil {
-			return size, err
-		}
-		size += int64(len(text))
-	}
 }

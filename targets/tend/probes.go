@@ -2,12 +2,9 @@ package tend
 
 import (
 	"context"
-	"errors"
 	"math"
 	"slices"
 	"time"
-
-	"github.com/redis/go-redis/v9"
 
 	"slotbench/targets/nodes"
 )
@@ -35,8 +32,7 @@ func SendProbes(ctx context.Context, n *nodes.Nodes, next func(number int) Probe
 		asking, cancel := context.WithTimeout(ctx, probeLimit)
 		defer cancel()
 		_, err := n.Do(asking, p.Node, "EXISTS", p.Key)
-		var reply redis.Error // MOVED and other error replies also count as replies
-		return err == nil || errors.As(err, &reply) || asking.Err() != nil
+		return err == nil || nodes.IsAnswer(err) || asking.Err() != nil // MOVED and other error replies also count
 	}, observe)
 }
 

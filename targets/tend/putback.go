@@ -1,6 +1,7 @@
 package tend
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,7 +45,7 @@ func PutBack(ctx context.Context, cluster targets.Cluster, c *RunChanges) Outcom
 		if err != nil {
 			p, faults = plan{stuck: []string{err.Error()}}, nil
 		} else {
-			p = decide(c, members, r.held(ctx, c, members), r.lost(ctx, c, members))
+			p = decide(c, members, r.leftover(ctx, c, members), r.lost(ctx, c, members))
 			if p.idle() && len(p.stuck) == 0 {
 				left.Slots, left.Promoted = nil, nil
 				return Outcome{Left: &left, Kept: p.theirs}
@@ -144,7 +145,7 @@ func (r *restoration) carryOut(ctx context.Context, p plan) (done int, faults []
 }
 
 // move moves slots back to their old nodes. If a move fails, it continues with
-// the next one.
+// the next one. It returns the first error.
 func (r *restoration) move(ctx context.Context, moves []move) (done int, err error) {
 	if len(moves) == 0 {
 		return 0, nil
@@ -177,19 +178,16 @@ func (r *restoration) move(ctx context.Context, moves []move) (done int, err err
 		}
 		list = list[min(len(moved)+1, len(list)):]
 	}
-	if len(errs) > 0 {
-		return done, errs[0]
-	}
-	return done, nil
+	return done, cmp.Or(errs...)
 }
 
-// held returns the slots that are on their old node, but still have keys at the
+// leftover returns the slots that are on their old node, but still have keys at the
 // other one, because a move was interrupted.
-func (r *restoration) held(ctx context.Context, c *RunChanges, members []targets.Member) map[slot.Slot]bool {
-	held := map[slot.Slot]bool{}
+func (r *restoration) leftover(ctx context.Context, c *RunChanges, members []targets.Member) map[slot.Slot]bool {
+	leftover := map[slot.Slot]bool{}
 	t, err := r.cluster.Topology(ctx)
 	if err != nil {
-		return held
+		return leftover
 	}
 	n := newClusterView(c.Servers, members)
 	atHome := map[string][]slot.Slot{}
@@ -207,11 +205,11 @@ func (r *restoration) held(ctx context.Context, c *RunChanges, members []targets
 		counts, err := r.cluster.CountKeys(ctx, i, atHome[at])
 		for j := range counts {
 			if err == nil && counts[j] > 0 {
-				held[atHome[at][j]] = true
+				leftover[atHome[at][j]] = true
 			}
 		}
 	}
-	return held
+	return leftover
 }
 
 // lost returns the slots that no server claims to own. Another program's move

@@ -52,7 +52,7 @@ func (c *core) checkAnswer(f *flight, reply *resp.Reply) {
 		c.checkReplicas(f, reply)
 		return
 	}
-	c.checkOwn(f, reply)
+	c.checkContent(f, reply)
 }
 
 // beforeWait handles the reply of a write that is followed by a WAIT. The reply
@@ -62,7 +62,7 @@ func (c *core) beforeWait(f *flight, reply *resp.Reply) {
 		f.Status = request.Miss
 		return
 	}
-	c.checkOwn(f, reply)
+	c.checkContent(f, reply)
 }
 
 // checkReplicas marks a write as failed if the reply to its WAIT shows that too
@@ -73,7 +73,7 @@ func (c *core) checkReplicas(f *flight, reply *resp.Reply) {
 	}
 }
 
-func (c *core) checkOwn(f *flight, reply *resp.Reply) {
+func (c *core) checkContent(f *flight, reply *resp.Reply) {
 	if f.Form.Check == nil {
 		return
 	}

@@ -187,14 +187,15 @@ func (c *core) bundleAnswers(k *conn, data []byte, now int64) (consumed int) {
 	if k.firstAt != 0 {
 		first = k.firstAt
 	}
-	at, odd := b.answered, false
+	at, unusual := b.answered, false
 	for at < len(b.all) && consumed < len(data) {
 		status := request.OK
 		size := c.answered.plain(&k.reader, data[consumed:], &status)
 		consumed += size
 		if size == 0 {
 			reply, n, err := k.reader.Next(data[consumed:])
-			if odd = err != nil || n > 0 && (reply.IsError() || reply.Kind == resp.Push); odd || n == 0 {
+			unusual = err != nil || n > 0 && (reply.IsError() || reply.Kind == resp.Push)
+			if unusual || n == 0 {
 				break
 			}
 			if reply.Kind == resp.Null {
@@ -202,7 +203,7 @@ func (c *core) bundleAnswers(k *conn, data []byte, now int64) (consumed int) {
 			}
 			consumed += n
 			size = len(reply.Raw)
-			c.answered.line, c.answered.meant = resp.ShapeOf(reply.Raw), status
+			c.answered.line, c.answered.status = resp.ShapeOf(reply.Raw), status
 		}
 		e := &b.all[at]
 		e.BytesIn, e.Status = int32(min(size, math.MaxInt32)), status
@@ -218,7 +219,7 @@ func (c *core) bundleAnswers(k *conn, data []byte, now int64) (consumed int) {
 	if at > b.answered {
 		c.finishBundle(k, b, at, first, now)
 	}
-	if odd {
+	if unusual {
 		c.unbundle(k)
 	}
 	return consumed
@@ -227,10 +228,10 @@ func (c *core) bundleAnswers(k *conn, data []byte, now int64) (consumed int) {
 // answerPattern stores the form of the last replies. Most replies have the same
 // form as the one before, and can then be recognised quickly.
 type answerPattern struct {
-	bulk  resp.Shape
-	size  int // size of the last bulk string whose form was not the one in bulk
-	line  resp.Shape
-	meant request.Status // status for replies that have the form in line
+	bulk   resp.Shape
+	size   int // size of the last bulk string whose form was not the one in bulk
+	line   resp.Shape
+	status request.Status // status for replies that have the form in line
 }
 
 // plain returns the size of the next reply if it is a bulk string, or if it has
@@ -240,7 +241,7 @@ func (l *answerPattern) plain(reader *resp.ReplyReader, data []byte, status *req
 		return size
 	}
 	if size := reader.Alike(&l.line, data); size > 0 {
-		*status = l.meant
+		*status = l.status
 		return size
 	}
 	size := reader.Bulk(data)

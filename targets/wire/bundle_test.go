@@ -30,16 +30,16 @@ func (b *batches) NextBatch(into *request.Batch, n int) bool {
 	return true
 }
 
-// trouble simulates a cluster that sends every kind of reply. Its connections
+// erratic simulates a cluster that sends every kind of reply. Its connections
 // transfer data in pieces, and some of them break. Its behaviour depends on the
 // seed, the time and the key, but not on how the core stores its requests.
-type trouble struct {
+type erratic struct {
 	*cluster
 	seed uint64
 	rare uint64 // one reply in this number is unusual
 }
 
-func (v *trouble) draw(n uint64, what ...any) uint64 {
+func (v *erratic) draw(n uint64, what ...any) uint64 {
 	hash := v.seed
 	for _, b := range fmt.Append(nil, what...) {
 		hash = (hash ^ uint64(b)) * 0x100000001b3
@@ -47,7 +47,7 @@ func (v *trouble) draw(n uint64, what ...any) uint64 {
 	return rand.New(rand.NewPCG(hash, 1)).Uint64N(n)
 }
 
-func (v *trouble) serve(k *conn, command []string) (string, int64) {
+func (v *erratic) serve(k *conn, command []string) (string, int64) {
 	at := v.s.now + int64(v.draw(3, v.s.now, k.id))*10*micro
 	if command[0] != "ASKING" && v.draw(v.rare, "odd", command[1]) == 0 {
 		odd := []string{"-ERR no\r\n", "*2\r\n:1\r\n+a\r\n", ">2\r\n+invalidate\r\n_\r\n$1\r\nv\r\n", "|1\r\n+a\r\n:1\r\n:5\r\n"}
@@ -61,11 +61,11 @@ func (v *trouble) serve(k *conn, command []string) (string, int64) {
 	return reply, at
 }
 
-// play runs a phase on a cluster with trouble, with or without bundles. It
+// play runs a phase on an erratic cluster, with or without bundles. It
 // returns the recorded requests.
 func play(t *testing.T, seed uint64, nodes int, batched bool) (ended []request.Request, sent int64) {
 	s := newSim(t, nodes, nodes > 1, Options{Timeout: 40_000_000})
-	v := &trouble{playCluster(s), seed, 3 + 40*(seed%3)}
+	v := &erratic{simulateCluster(s), seed, 3 + 40*(seed%3)}
 	if nodes > 1 {
 		for at := range slot.Slot(200) {
 			v.owner[at*64] = int32(at) % int32(nodes)

@@ -29,7 +29,8 @@ func (c *core) openMore(n *node, now int64) {
 	want := (n.queue.len + c.pipeline - 1) / c.pipeline
 	for id := 0; id < len(c.clients) && n.dialing < want && n.live < len(c.clients); id++ {
 		if k := c.connOf(n, int32(id)); k.state == connClosed {
-			if c.tryDial(k, now); k.state == connClosed {
+			c.tryDial(k, now)
+			if k.state == connClosed {
 				return
 			}
 		}
@@ -39,7 +40,8 @@ func (c *core) openMore(n *node, now int64) {
 // connected handles the event that a connection was established.
 func (c *core) connected(k *conn, now int64) {
 	k.heard = false
-	if k.greetingLeft = c.greeting.answers; k.greetingLeft > 0 {
+	k.greetingLeft = c.greeting.answers
+	if k.greetingLeft > 0 {
 		k.state = connGreeting
 		c.markDirty(k)
 		return
@@ -158,7 +160,7 @@ func (c *core) close(k *conn) {
 	k.generation++
 	k.head, k.partial = k.sent, 0
 	k.reader, k.firstAt, k.firstError = resp.ReplyReader{}, 0, k.firstError[:0]
-	c.doomed = append(c.doomed, k.socket)
+	c.closing = append(c.closing, k.socket)
 	k.socket = socket{}
 	c.markRoom(k)
 }

@@ -45,7 +45,7 @@ func (o Options) limits() limits {
 //	stop, abort                              the phase must end
 //
 // After turn, the caller opens the connections in dial and closes the ones in
-// doomed. For each connection in dirty, it writes the result of gather. wake
+// closing. For each connection in dirty, it writes the result of gather. wake
 // returns the latest time for the next turn.
 type core struct {
 	worker   int
@@ -68,9 +68,9 @@ type core struct {
 	answered answerPattern
 
 	// Work for the caller, which empties these lists.
-	dial   []*conn
-	dirty  []*conn
-	doomed []socket
+	dial    []*conn
+	dirty   []*conn
+	closing []socket
 
 	// The state of the current phase.
 	phase

@@ -12,9 +12,9 @@ import (
 // refuses is therefore sent to another node. When another node has served such
 // a request, all refused requests are sent elsewhere.
 
-// secondOpinionNanos is the time between two requests that check a node's
+// recheckNanos is the time between two requests that check a node's
 // CLUSTERDOWN at another node.
-const secondOpinionNanos = 50e6
+const recheckNanos = 50e6
 
 // clusterDown is the class of the error with which a node refuses all requests.
 var clusterDown = []byte("CLUSTERDOWN")
@@ -31,7 +31,7 @@ func (c *core) askOthers(k *conn, f *flight, text []byte, now int64) bool {
 	if other == nil {
 		return false
 	}
-	n.believedUntil = now + secondOpinionNanos
+	n.believedUntil = now + recheckNanos
 	f.hops++
 	f.FirstByte, f.node, f.detour = 0, int16(other.index), true
 	c.place(f, true, now)

@@ -12,7 +12,7 @@ import (
 // refuses all requests. from is the time from which the other nodes report its
 // successor.
 func cutOff(s *sim, successor int32, from int64) *cluster {
-	c := playCluster(s)
+	c := simulateCluster(s)
 	owners := c.owners
 	c.owners = func(at slot.Slot) int32 {
 		if owner := owners(at); owner != 0 || s.now < from {
@@ -30,7 +30,7 @@ func cutOff(s *sim, successor int32, from int64) *cluster {
 }
 
 // TestSuccessorOfANodeThatIsCutOff checks that requests reach the successor of
-// a node that replies CLUSTERDOWN, at most secondOpinionNanos after the other
+// a node that replies CLUSTERDOWN, at most recheckNanos after the other
 // nodes report it.
 func TestSuccessorOfANodeThatIsCutOff(t *testing.T) {
 	key := "" // in a slot of node 0
@@ -49,7 +49,7 @@ func TestSuccessorOfANodeThatIsCutOff(t *testing.T) {
 		switch {
 		case r.Due < promoted-milli && (r.Status != request.Failed || r.Err != "CLUSTERDOWN"):
 			t.Errorf("due at %d ms, before there was a successor: %+v", r.Due/milli, r.Outcome)
-		case r.Due > promoted+secondOpinionNanos+10*milli && (r.Status != request.OK || r.Node != 2):
+		case r.Due > promoted+recheckNanos+10*milli && (r.Status != request.OK || r.Node != 2):
 			t.Errorf("due at %d ms, long after there was one: %+v", r.Due/milli, r.Outcome)
 		}
 	}

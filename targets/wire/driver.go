@@ -133,7 +133,7 @@ func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, err
 		<-told
 	}
 	d.sum(&tally, len(phases), all)
-	if !tellsCPU || d.target.portable(d.options) {
+	if !measuresCPU || d.target.portable(d.options) {
 		tally.CPUNanos = nil // not known: other threads did a part of the work
 	}
 	err := errors.Join(faults...)

@@ -17,29 +17,24 @@ type errorClasses struct {
 }
 
 // of returns the class of an error. The result does not share memory with text.
-func (w *errorClasses) of(text []byte) string {
-	word := text
-	if space := bytes.IndexByte(text, ' '); space >= 0 {
-		word = text[:space]
-	}
-	if known, ok := w.seen[string(word)]; ok {
+func (e *errorClasses) of(text []byte) string {
+	word, _, _ := bytes.Cut(text, []byte(" "))
+	if known, ok := e.seen[string(word)]; ok {
 		return known
 	}
-	if len(word) == 0 || len(word) > targets.MaxClassBytes || len(w.seen) >= maxClasses {
+	if len(e.seen) >= maxClasses {
 		return targets.ClassOther
 	}
-	for _, b := range word {
-		if b <= ' ' || b > '~' {
-			return targets.ClassOther
-		}
+	class := targets.AnswerClass(string(word))
+	if class == targets.ClassOther {
+		return class
 	}
-	if w.seen == nil {
-		w.seen = make(map[string]string)
+	if e.seen == nil {
+		e.seen = make(map[string]string)
 	}
-	owned := string(word)
-	w.seen[owned] = owned
-	if w.quotes != nil {
-		w.quotes.Note(owned, string(text))
+	e.seen[class] = class
+	if e.quotes != nil {
+		e.quotes.Note(class, string(text))
 	}
-	return owned
+	return class
 }

@@ -10,7 +10,7 @@ type executor interface {
 // work carries out the core's decisions since the last call: it closes and
 // opens connections, and sends requests.
 func (c *core) work(h executor) {
-	c.closeDoomed(h)
+	c.closeSockets(h)
 	for i := 0; i < len(c.dial); i++ { // if a connection fails at once, dial may add another one to the list
 		h.dial(c.dial[i])
 	}
@@ -23,7 +23,7 @@ func (c *core) work(h executor) {
 		}
 	}
 	c.dirty = c.dirty[:0]
-	c.closeDoomed(h)
+	c.closeSockets(h)
 }
 
 // run executes one phase with the sockets of an engine. The last argument is
@@ -50,7 +50,7 @@ func (c *core) run(l engine, p phase, all *shared) {
 			l.wait()
 		}
 	}
-	c.closeDoomed(l)
+	c.closeSockets(l)
 }
 
 // issueAllFree lets all free clients of a closed loop send their next batches,
@@ -62,9 +62,9 @@ func (c *core) issueAllFree(l engine) {
 	}
 }
 
-func (c *core) closeDoomed(h executor) {
-	if len(c.doomed) > 0 {
-		h.shut(c.doomed)
-		c.doomed = c.doomed[:0]
+func (c *core) closeSockets(h executor) {
+	if len(c.closing) > 0 {
+		h.shut(c.closing)
+		c.closing = c.closing[:0]
 	}
 }

@@ -71,7 +71,8 @@ func (q *flights) pop() *flight {
 	if f == nil {
 		return nil
 	}
-	if q.head = f.next; q.head == nil {
+	q.head = f.next
+	if q.head == nil {
 		q.tail = nil
 	}
 	f.next = nil
@@ -94,71 +95,71 @@ type flightPool struct {
 
 // prepare prepares the pool for a phase. If the kind of loop changes, it
 // discards all flights.
-func (h *flightPool) prepare(closed bool) {
-	if closed == (h.pages != nil) {
+func (p *flightPool) prepare(closed bool) {
+	if closed == (p.pages != nil) {
 		return
 	}
-	*h = flightPool{}
+	*p = flightPool{}
 	if closed {
-		h.pages = &pages{}
+		p.pages = &pages{}
 	}
 }
 
 // take returns a flight with an empty outcome and memory for the request's
 // bytes.
-func (h *flightPool) take() *flight {
-	if h.idle == nil {
-		h.build()
+func (p *flightPool) take() *flight {
+	if p.idle == nil {
+		p.build()
 	}
-	f := h.idle
-	h.idle, f.next = f.next, nil
-	h.len--
+	f := p.idle
+	p.idle, f.next = f.next, nil
+	p.len--
 	f.Outcome, f.Form = request.Outcome{Node: -1}, nil
 	f.hops, f.answers = 0, 0
 	f.asking, f.detour, f.returned, f.skip, f.started = false, false, false, false, false
-	if h.pages != nil {
-		f.Frame = h.pages.room()
+	if p.pages != nil {
+		f.Frame = p.pages.room()
 	}
 	return f
 }
 
 // build adds slabFlights new flights to the pool.
-func (h *flightPool) build() {
+func (p *flightPool) build() {
 	slab := make([]flight, slabFlights)
 	var frames []byte
-	if h.pages == nil {
+	if p.pages == nil {
 		frames = make([]byte, slabFlights*frameBytes)
 	}
 	for i := range slab {
-		if h.pages == nil {
+		if p.pages == nil {
 			slab[i].Frame = frames[i*frameBytes : i*frameBytes : (i+1)*frameBytes]
 		}
-		slab[i].next = h.idle
-		h.idle = &slab[i]
+		slab[i].next = p.idle
+		p.idle = &slab[i]
 	}
-	h.len += slabFlights
+	p.len += slabFlights
 }
 
 // filled must be called when the bytes of a request from take are complete.
-func (h *flightPool) filled(f *flight) {
-	if h.pages != nil {
-		f.page = h.pages.hold(f.Frame)
+func (p *flightPool) filled(f *flight) {
+	if p.pages != nil {
+		f.page = p.pages.hold(f.Frame)
 	}
 }
 
-func (h *flightPool) put(f *flight) {
-	if h.pages != nil {
-		h.pages.drop(f.page)
+func (p *flightPool) put(f *flight) {
+	if p.pages != nil {
+		p.pages.drop(f.page)
 		f.page, f.Frame = nil, nil
 	}
-	f.next = h.idle
-	h.idle = f
-	h.len++
+	f.next = p.idle
+	p.idle = f
+	p.len++
 }
 
 // trim discards the unused flights if a phase needed an unusual number of them.
-func (h *flightPool) trim() {
-	if h.len > keptFlights {
-		*h = flightPool{}
+func (p *flightPool) trim() {
+	if p.len > keptFlights {
+		*p = flightPool{}
 	}
 }

@@ -15,9 +15,6 @@ const (
 	// time, the thread waits in the usual way, and other goroutines can use
 	// the processor.
 	rawWaitMillis = 10
-	// keptRestBytes is the largest buffer for incomplete replies that a
-	// connection keeps.
-	keptRestBytes = 64 << 10
 	// deepPipeline is the smallest size of a batch with which a client of a
 	// closed loop sends its next batch as soon as it has all replies. The
 	// data is then still in the first-level cache. With smaller batches,
@@ -55,7 +52,7 @@ func (l *loop) close() {
 	for _, k := range l.core.conns {
 		l.core.close(k)
 	}
-	l.core.closeDoomed(l)
+	l.core.closeSockets(l)
 	l.poller.close()
 }
 
@@ -204,8 +201,8 @@ func (l *loop) receive(k *conn) (more, drained bool) {
 	return more, false
 }
 
-func (l *loop) shut(doomed []socket) {
-	for _, s := range doomed {
+func (l *loop) shut(closing []socket) {
+	for _, s := range closing {
 		if s.open {
 			unix.Close(s.fd)
 		}

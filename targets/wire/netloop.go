@@ -30,7 +30,7 @@ type netLoop struct {
 	spin   bool
 	start  time.Time
 	idle   int64
-	news   chan netEvent
+	events chan netEvent
 	woken  chan struct{}
 	done   chan struct{} // closed by the method close
 	timer  *time.Timer
@@ -62,7 +62,7 @@ type netEvent struct {
 
 func newNetLoop(c *core, t target, o Options) *netLoop {
 	return &netLoop{
-		core: c, tls: t.tls, spin: o.Spin, news: make(chan netEvent, netEvents), woken: make(chan struct{}, 1),
+		core: c, tls: t.tls, spin: o.Spin, events: make(chan netEvent, netEvents), woken: make(chan struct{}, 1),
 		done: make(chan struct{}), timer: time.NewTimer(time.Hour), links: map[int]*link{},
 		pages: sync.Pool{New: func() any { page := make([]byte, netReadBytes); return &page }},
 	}
@@ -85,12 +85,12 @@ func (l *netLoop) close() {
 	for _, k := range l.core.conns {
 		l.core.close(k)
 	}
-	l.core.closeDoomed(l)
+	l.core.closeSockets(l)
 	close(l.done)
 	l.serves.Wait()
 	for {
 		select {
-		case n := <-l.news:
+		case n := <-l.events:
 			if n.conn != nil {
 				_ = n.conn.Close()
 			}
@@ -111,7 +111,7 @@ func (l *netLoop) wait() {
 	if due > before {
 		l.timer.Reset(time.Duration(due - before))
 		select {
-		case n := <-l.news:
+		case n := <-l.events:
 			l.idle += l.now() - before
 			l.take(n)
 		case <-l.woken:
@@ -127,7 +127,7 @@ func (l *netLoop) wait() {
 func (l *netLoop) catchUp() {
 	for range netEvents {
 		select {
-		case n := <-l.news:
+		case n := <-l.events:
 			l.take(n)
 		default:
 			return
@@ -182,18 +182,14 @@ func (l *netLoop) received(k *conn, data []byte) {
 		return
 	}
 	rest := data[consumed:]
-	if cap(k.rest) > keptNetRestBytes && len(rest) <= keptNetRestBytes {
+	if cap(k.rest) > keptRestBytes && len(rest) <= keptRestBytes {
 		k.rest = nil
 	}
 	k.rest = append(k.rest[:0], rest...)
 }
 
-// keptNetRestBytes is the largest buffer for incomplete replies that a
-// connection keeps.
-const keptNetRestBytes = 64 << 10
-
-func (l *netLoop) shut(doomed []socket) {
-	for _, s := range doomed {
+func (l *netLoop) shut(closing []socket) {
+	for _, s := range closing {
 		if n := l.links[s.fd]; s.open && n != nil {
 			delete(l.links, s.fd)
 			n.cancel()
@@ -225,7 +221,7 @@ func (l *netLoop) send(k *conn) {
 // tell passes an event to the loop. It returns false if the loop is closed.
 func (l *netLoop) tell(n netEvent) bool {
 	select {
-	case l.news <- n:
+	case l.events <- n:
 		return true
 	case <-l.done:
 		return false

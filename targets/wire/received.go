@@ -13,7 +13,8 @@ import (
 // In the next call, data must begin with these remaining bytes.
 func (c *core) received(k *conn, data []byte, now int64) (consumed int) {
 	if k.bundle != nil {
-		if consumed = c.bundleAnswers(k, data, now); k.bundle != nil || consumed == len(data) {
+		consumed = c.bundleAnswers(k, data, now)
+		if k.bundle != nil || consumed == len(data) {
 			return consumed
 		}
 	}

@@ -68,7 +68,7 @@ type cluster struct {
 	to       map[slot.Slot]int32 // destination of each moving slot; it already has all keys of the slot
 }
 
-func playCluster(s *sim) *cluster {
+func simulateCluster(s *sim) *cluster {
 	c := &cluster{s: s, owner: map[slot.Slot]int32{}, to: map[slot.Slot]int32{}, asking: map[*conn]bool{}}
 	topology := append([]int16(nil), s.core.owners...)
 	c.owners = func(at slot.Slot) int32 { return int32(topology[at]) }
@@ -126,7 +126,7 @@ func (r *repeat) Next(q *request.Request) bool {
 func TestMovedPatchesTheSlotAndIsFollowed(t *testing.T) {
 	for _, open := range []bool{false, true} {
 		s := newSim(t, 3, true, Options{})
-		c := playCluster(s)
+		c := simulateCluster(s)
 		at := slot.Of([]byte("a0"))
 		from := s.core.owners[at]
 		c.owner[at] = (c.owners(at) + 1) % 3
@@ -148,7 +148,7 @@ func TestMovedPatchesTheSlotAndIsFollowed(t *testing.T) {
 
 func TestMovedToAnUnknownNode(t *testing.T) {
 	s := newSim(t, 2, true, Options{})
-	playCluster(s)
+	simulateCluster(s)
 	s.serve = func(k *conn, command []string) (string, int64) {
 		switch {
 		case k.node.index == 2:
@@ -171,7 +171,7 @@ func TestMovedToAnUnknownNode(t *testing.T) {
 func TestAskingGoesRightBeforeItsCommandInOneWrite(t *testing.T) {
 	for _, open := range []bool{false, true} {
 		s := newSim(t, 3, true, Options{})
-		c := playCluster(s)
+		c := simulateCluster(s)
 		at := slot.Of([]byte("a0"))
 		c.to[at] = (c.owners(at) + 1) % 3
 		s.begin(oneKey("a", 2, open))
@@ -198,7 +198,7 @@ func TestAskingGoesRightBeforeItsCommandInOneWrite(t *testing.T) {
 
 func TestAskingSurvivesPartialWrites(t *testing.T) {
 	s := newSim(t, 3, true, Options{})
-	c := playCluster(s)
+	c := simulateCluster(s)
 	at := slot.Of([]byte("a0"))
 	c.to[at] = (c.owners(at) + 1) % 3
 	s.takes = func(_ *conn, n int) int { return min(n, 5) }
@@ -211,7 +211,7 @@ func TestAskingSurvivesPartialWrites(t *testing.T) {
 
 func TestTryAgainBacksOff(t *testing.T) {
 	s := newSim(t, 3, true, Options{})
-	c := playCluster(s)
+	c := simulateCluster(s)
 	at := slot.Of([]byte("a0"))
 	c.to[at] = (c.owners(at) + 1) % 3
 	c.tryAgain = 3
@@ -252,7 +252,7 @@ func TestHopsAreLimited(t *testing.T) {
 
 func TestRedirectedAndGivenUpIsNotUnsent(t *testing.T) {
 	s := newSim(t, 2, true, Options{})
-	c := playCluster(s)
+	c := simulateCluster(s)
 	at := slot.Of([]byte("a0"))
 	c.owner[at] = (c.owners(at) + 1) % 2
 	s.accept = func(k *conn) (string, int64) {

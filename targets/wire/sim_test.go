@@ -18,7 +18,7 @@ type sim struct {
 	t      *testing.T
 	core   *core
 	now    int64
-	news   newsHeap
+	events eventHeap
 	seq    int
 	ended  []request.Request // the recorded requests, with copies of their bytes
 	dialed []string          // every connection attempt: "node/client@time"
@@ -39,21 +39,21 @@ type inbox struct {
 	rest       []byte // incomplete replies
 }
 
-type news struct {
+type event struct {
 	at  int64
 	seq int
 	do  func()
 }
 
-type newsHeap []news
+type eventHeap []event
 
-func (h newsHeap) Len() int      { return len(h) }
-func (h newsHeap) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
-func (h newsHeap) Less(i, j int) bool {
+func (h eventHeap) Len() int      { return len(h) }
+func (h eventHeap) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
+func (h eventHeap) Less(i, j int) bool {
 	return h[i].at < h[j].at || h[i].at == h[j].at && h[i].seq < h[j].seq
 }
-func (h *newsHeap) Push(x any) { *h = append(*h, x.(news)) }
-func (h *newsHeap) Pop() any {
+func (h *eventHeap) Push(x any) { *h = append(*h, x.(event)) }
+func (h *eventHeap) Pop() any {
 	last := (*h)[len(*h)-1]
 	*h = (*h)[:len(*h)-1]
 	return last
@@ -102,7 +102,7 @@ func (s *sim) Record(_ int, r *request.Request) {
 // at makes the simulation call a function at the given time.
 func (s *sim) at(when int64, do func()) {
 	s.seq++
-	heap.Push(&s.news, news{max(when, s.now), s.seq, do})
+	heap.Push(&s.events, event{max(when, s.now), s.seq, do})
 }
 
 // begin starts a phase of one worker.
@@ -136,15 +136,15 @@ func (s *sim) step() {
 		return
 	}
 	next := s.core.wake()
-	if len(s.news) > 0 {
-		next = min(next, s.news[0].at)
+	if len(s.events) > 0 {
+		next = min(next, s.events[0].at)
 	}
 	if next == math.MaxInt64 {
 		s.t.Fatal("the core waits for nothing")
 	}
 	s.now = max(s.now, next)
-	for len(s.news) > 0 && s.news[0].at <= s.now {
-		heap.Pop(&s.news).(news).do()
+	for len(s.events) > 0 && s.events[0].at <= s.now {
+		heap.Pop(&s.events).(event).do()
 	}
 }
 
@@ -170,7 +170,7 @@ func (s *sim) network() {
 			}
 		})
 	}
-	c.dial, c.doomed = c.dial[:0], c.doomed[:0]
+	c.dial, c.closing = c.dial[:0], c.closing[:0]
 	for i := 0; i < len(c.dirty); i++ {
 		k := c.dirty[i]
 		k.dirty = false

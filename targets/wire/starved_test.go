@@ -6,9 +6,9 @@ import (
 	"slotbench/internal/request"
 )
 
-// fitful is a source that has requests only from time to time. Request i is
+// intermittent is a source that has requests only from time to time. Request i is
 // ready at the time readyAt[i]. Before that, the source must be asked again.
-type fitful struct {
+type intermittent struct {
 	keySource
 	now      *int64
 	readyAt  []int64 // by request
@@ -18,9 +18,9 @@ type fitful struct {
 	next     int64
 }
 
-func (f *fitful) has() bool { return f.made < f.n && *f.now >= f.readyAt[f.made] }
+func (f *intermittent) has() bool { return f.made < f.n && *f.now >= f.readyAt[f.made] }
 
-func (f *fitful) Next(r *request.Request) bool {
+func (f *intermittent) Next(r *request.Request) bool {
 	if f.made == f.n {
 		return false
 	}
@@ -33,10 +33,10 @@ func (f *fitful) Next(r *request.Request) bool {
 	return f.keySource.Next(r)
 }
 
-// fitfulTimes is the schedule of a fitful source.
-type fitfulTimes struct{ *fitful }
+// intermittentTimes is the schedule of an intermittent source.
+type intermittentTimes struct{ *intermittent }
 
-func (f fitfulTimes) Next() int64 {
+func (f intermittentTimes) Next() int64 {
 	if f.made == f.n {
 		return f.next
 	}
@@ -51,9 +51,9 @@ func (f fitfulTimes) Next() int64 {
 // must keep its due time, so that the delay counts as the load generator's lag.
 func TestLateSource(t *testing.T) {
 	s := newSim(t, 1, false, Options{})
-	source := &fitful{keySource: keySource{prefix: "k", n: 3}, now: &s.now,
+	source := &intermittent{keySource: keySource{prefix: "k", n: 3}, now: &s.now,
 		readyAt: []int64{0, 50 * milli, 50 * milli}, dues: []int64{milli, 10 * milli, 90 * milli}}
-	s.begin(request.Load{Connections: 2, Pipeline: 1, Streams: []request.Stream{{Source: source, Schedule: fitfulTimes{source}}}})
+	s.begin(request.Load{Connections: 2, Pipeline: 1, Streams: []request.Stream{{Source: source, Schedule: intermittentTimes{source}}}})
 	s.run()
 	if len(s.ended) != 3 {
 		t.Fatalf("%d requests", len(s.ended))
@@ -75,9 +75,9 @@ func TestLateSource(t *testing.T) {
 func TestClientWithoutRequests(t *testing.T) {
 	s := newSim(t, 1, false, Options{})
 	s.serve = func(*conn, []string) (string, int64) { return "+OK\r\n", s.now + milli }
-	hungry := &fitful{keySource: keySource{stream: 1, prefix: "h", n: 2}, now: &s.now, readyAt: []int64{0, 100 * milli}}
+	starved := &intermittent{keySource: keySource{stream: 1, prefix: "h", n: 2}, now: &s.now, readyAt: []int64{0, 100 * milli}}
 	s.begin(request.Load{Connections: 2, Pipeline: 4, Streams: []request.Stream{
-		{Source: &keySource{prefix: "k", n: 400}}, {Source: hungry},
+		{Source: &keySource{prefix: "k", n: 400}}, {Source: starved},
 	}})
 	s.run()
 	if len(s.ended) != 402 {
@@ -88,7 +88,7 @@ func TestClientWithoutRequests(t *testing.T) {
 			t.Errorf("request %d of stream %d took %d µs", r.Seq, r.Stream, r.ResponseNanos()/micro)
 		}
 	}
-	if hungry.asked == 0 || hungry.asked > 1000 {
-		t.Errorf("asked in vain %d times", hungry.asked)
+	if starved.asked == 0 || starved.asked > 1000 {
+		t.Errorf("asked in vain %d times", starved.asked)
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// tellsCPU reports that threadCPU works on this system.
-const tellsCPU = true
+// measuresCPU reports that threadCPU works on this system.
+const measuresCPU = true
 
 // pin binds the calling thread to a CPU.
 func pin(cpu int) error {

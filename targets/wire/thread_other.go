@@ -4,8 +4,8 @@ package wire
 
 import "errors"
 
-// tellsCPU reports that threadCPU does not work on this system.
-const tellsCPU = false
+// measuresCPU reports that threadCPU does not work on this system.
+const measuresCPU = false
 
 // pin returns an error.
 func pin(int) error { return errors.New("threads can be pinned on Linux only") }

@@ -185,14 +185,10 @@ func (d *Dragonfly) Health(node int) map[string]string {
 	health := map[string]string{}
 	for _, shard := range d.members[node].shards {
 		for _, r := range *shard.Replicas {
-			health[r.ID] = r.health()
+			health[r.ID] = cmp.Or(r.Health, "online")
 		}
 	}
 	return health
-}
-
-func (n dflyNode) health() string {
-	return cmp.Or(n.Health, "online")
 }
 
 // configure applies a whole configuration, or refuses it, as Dragonfly does.

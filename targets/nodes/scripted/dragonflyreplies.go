@@ -29,11 +29,7 @@ func (d *Dragonfly) answer(node int, words []string) []byte {
 	case "DBSIZE":
 		return resp.AppendInt(nil, int64(len(m.keys)))
 	case "SCAN":
-		page := resp.AppendArray(resp.AppendBulk(resp.AppendArray(nil, 2), "0"), len(m.keys))
-		for _, key := range slices.Sorted(maps.Keys(m.keys)) {
-			page = resp.AppendBulk(page, key)
-		}
-		return page
+		return List(resp.AppendBulk(nil, "0"), Fields(slices.Sorted(maps.Keys(m.keys))...))
 	case "GET", "SET", "DEL", "EXISTS":
 		return d.answerForKey(node, words)
 	}
@@ -187,7 +183,7 @@ func (d *Dragonfly) shards(m *member) []byte {
 			}
 			list = resp.AppendBulk(resp.AppendBulk(resp.AppendInt(list, int64(n.Port)), "role"), role)
 			list = resp.AppendInt(resp.AppendBulk(list, "replication-offset"), 0)
-			list = resp.AppendBulk(resp.AppendBulk(list, "health"), n.health())
+			list = resp.AppendBulk(resp.AppendBulk(list, "health"), cmp.Or(n.Health, "online"))
 		}
 	}
 	return list

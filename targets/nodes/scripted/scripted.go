@@ -4,7 +4,6 @@
 package scripted
 
 import (
-	"bytes"
 	"net"
 	"slices"
 	"strconv"
@@ -12,7 +11,6 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/lists"
 	"slotbench/internal/resp"
 	"slotbench/internal/slot"
 )
@@ -120,34 +118,26 @@ func (c *Cluster) accept(listener net.Listener, node int) {
 // serve answers the commands of one connection in order.
 func (c *Cluster) serve(conn net.Conn, node int) {
 	defer conn.Close()
-	var reader resp.CommandReader
-	var buf []byte
-	chunk := make([]byte, 16<<10)
+	commands := resp.Conn{Conn: conn} // a command has the form of an array reply
 	for {
-		args, size, err := reader.Next(buf, nil)
-		if err != nil {
+		command, err := commands.Next()
+		if err != nil || command.Len < 1 {
 			return
 		}
-		if size > 0 {
-			words := lists.Map(args, func(arg []byte) string { return string(arg) })
-			buf = bytes.Clone(buf[size:])
-			words[0] = strings.ToUpper(words[0])
-			if len(words) > 1 && slices.Contains(withSubcommands, words[0]) {
-				words[1] = strings.ToUpper(words[1])
-			}
-			c.mu.Lock()
-			reply := c.answer(node, words)
-			c.mu.Unlock()
-			if _, err := conn.Write(reply); err != nil {
-				return
-			}
-			continue
+		var words []string
+		for word := range resp.List(command.Raw) {
+			words = append(words, string(word.Text))
 		}
-		n, err := conn.Read(chunk)
-		if err != nil {
+		words[0] = strings.ToUpper(words[0])
+		if len(words) > 1 && slices.Contains(withSubcommands, words[0]) {
+			words[1] = strings.ToUpper(words[1])
+		}
+		c.mu.Lock()
+		reply := c.answer(node, words)
+		c.mu.Unlock()
+		if _, err := conn.Write(reply); err != nil {
 			return
 		}
-		buf = append(buf, chunk[:n]...)
 	}
 }
 
@@ -161,18 +151,8 @@ func OK() []byte { return resp.AppendSimple(nil, "OK") }
 
 // List returns an array reply with the given raw replies.
 func List(replies ...[]byte) []byte {
-	list := resp.AppendArray(nil, len(replies))
-	for _, reply := range replies {
-		list = append(list, reply...)
-	}
-	return list
+	return append(resp.AppendArray(nil, len(replies)), slices.Concat(replies...)...)
 }
 
 // Fields returns an array reply with names and values in turn.
-func Fields(texts ...string) []byte {
-	list := resp.AppendArray(nil, len(texts))
-	for _, text := range texts {
-		list = resp.AppendBulk(list, text)
-	}
-	return list
-}
+func Fields(texts ...string) []byte { return resp.AppendCommand(nil, texts...) }

@@ -110,8 +110,8 @@ func (c *changes) recordCopy(name []byte, size int) {
 
 // changedKeys finds the keys that the commands of a replication stream change.
 type changedKeys struct {
-	away bool // the stream has selected another database than 0
-	keys []keyspec.Key
+	otherDB bool // the stream has selected another database than 0
+	keys    []keyspec.Key
 	// emptied holds the slots that the last command has emptied.
 	emptied []slot.Range
 }
@@ -127,18 +127,18 @@ func (s *changedKeys) appendNames(names [][]byte, args [][]byte) (_ [][]byte, al
 	}
 	switch name {
 	case "SELECT":
-		s.away = len(args) > 1 && string(args[1]) != "0"
+		s.otherDB = len(args) > 1 && string(args[1]) != "0"
 		return names, false
 	case "FLUSHALL":
 		return names, true
 	case "FLUSHDB":
-		return names, !s.away
+		return names, !s.otherDB
 	case "SWAPDB":
 		return names, slices.ContainsFunc(args[1:], func(db []byte) bool { return string(db) == "0" })
 	case "MOVE", "COPY": // one of the two keys may be in another database
 		return append(names, args[1:]...), false
 	}
-	if s.away {
+	if s.otherDB {
 		return names, false
 	}
 	command := keyspec.Find(args)

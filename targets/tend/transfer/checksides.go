@@ -25,35 +25,23 @@ func (c *copying) checkSides(ctx context.Context, from Source) (err error) {
 	} else if !isRunning {
 		return c.checkFileRoom(from)
 	}
-	t, err := source.nodes.Topology(ctx)
+	has, to, err := c.readSides(ctx, source)
 	if err != nil {
 		return err
 	}
-	has, err := infos(ctx, source.nodes, t)
-	if err != nil {
-		return fmt.Errorf("source: %w", err)
-	}
-	to, err := infos(ctx, c.to.all, c.to.now.Load())
-	if err != nil {
-		return fmt.Errorf("target: %w", err)
-	}
-	if err := refuseSame(has, to, t, c.to.now.Load()); err != nil {
+	if err := refuseSame(has, to); err != nil {
 		return err
 	}
 	if c.Switch != nil {
-		if err := checkServed(ctx, source.nodes, t, nil); err != nil {
+		if err := checkServed(ctx, source.nodes, has.topology, nil); err != nil {
 			return fmt.Errorf("source: %w", err)
 		}
 		if err := c.refuseSwitch(ctx, source); err != nil {
 			return err
 		}
 	}
-	c.warnAboutEviction(ctx, source, has)
-	if err = c.checkRoom(ctx, source, has); err != nil && c.DryRun {
-		c.warn(err.Error())
-		return nil
-	}
-	return err
+	c.warnAboutEviction(ctx, source, has.infos)
+	return c.warnIfDry(c.checkRoom(ctx, source, has.infos))
 }
 
 // checkSourceAtEnd records the slots of the source that no node serves. It is
@@ -68,9 +56,9 @@ func (c *copying) checkSourceAtEnd(ctx context.Context, source running) error {
 	return c.noteUnread(ctx, source.nodes, t, nil)
 }
 
-// explainSilence returns a network error with an explanation. It names the
+// explainNetworkError returns a network error with an explanation. It names the
 // nodes that do not answer, and their slots, which the copy could not finish.
-func (c *copying) explainSilence(ctx context.Context, from Source, err error) error {
+func (c *copying) explainNetworkError(ctx context.Context, from Source, err error) error {
 	sides := map[string]*nodes.Nodes{"target": c.to.all}
 	if source, isRunning := from.(running); isRunning {
 		sides["source"] = source.nodes

@@ -6,8 +6,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
 	"slotbench/internal/slot"
@@ -32,9 +30,9 @@ type clocks struct {
 	here   int64            // for this machine's clock
 }
 
-// A source server's expiry times are based on some clock. sourceAhead returns
-// how far this clock is ahead of the reference clock. It is usually the
-// server's own clock. An old server returns only the remaining time to live,
+// sourceAhead returns how far the clock of a source server's expiry times is
+// ahead of the reference clock. That clock is usually the server's
+// own. An old server returns only the remaining time to live,
 // which the copy adds to this machine's time.
 func (k *clocks) sourceAhead(addr string, old bool) int64 {
 	if old {
@@ -130,7 +128,8 @@ func compareAll(source, target map[string]time.Duration, to []slot.Node) (k cloc
 		if i == 0 {
 			base, whose = source[addr], "that of the source's node "+addr
 		}
-		if k.source[addr] = aheadMillis(source[addr], base); k.source[addr] != 0 {
+		k.source[addr] = aheadMillis(source[addr], base)
+		if k.source[addr] != 0 {
 			texts = append(texts, aheadText("source node "+addr, k.source[addr]))
 		}
 	}
@@ -140,18 +139,15 @@ func compareAll(source, target map[string]time.Duration, to []slot.Node) (k cloc
 		if !asked {
 			continue
 		}
-		if k.target[i] = aheadMillis(clock, base); k.target[i] != 0 {
+		k.target[i] = aheadMillis(clock, base)
+		if k.target[i] != 0 {
 			texts = append(texts, aheadText("target node "+node.Addr(), k.target[i]))
 		}
 	}
 	if len(texts) == 0 {
 		return k, ""
 	}
-	const most = 3 // largest number of nodes in the text
-	if more := len(texts) - most; more > 0 {
-		texts = append(texts[:most], fmt.Sprintf("%d more", more))
-	}
-	return k, fmt.Sprintf("clocks differ from %s: %s", whose, strings.Join(texts, ", "))
+	return k, fmt.Sprintf("clocks differ from %s: %s", whose, firstFew(texts, 3))
 }
 
 func aheadText(who string, millis int64) string {
@@ -182,19 +178,15 @@ func clockOf(ctx context.Context, n *nodes.Nodes, i int) (ahead time.Duration, e
 
 // clocksOf returns how far the clocks of all primaries of one side are ahead of
 // this machine's clock, by address.
-func (c *copying) clocksOf(ctx context.Context, n *nodes.Nodes, t *slot.Topology) (ahead map[string]time.Duration, err error) {
-	ahead = map[string]time.Duration{}
+func (c *copying) clocksOf(ctx context.Context, n *nodes.Nodes, t *slot.Topology) (map[string]time.Duration, error) {
 	clock := c.clock
 	if clock == nil {
 		clock = clockOf
 	}
-	var mu sync.Mutex
-	err = nodes.AskServing(t, func(i int, node slot.Node) error {
-		one, err := clock(ctx, n, i)
-		mu.Lock()
-		defer mu.Unlock()
-		ahead[node.Addr()] = one
-		return err
-	})
+	clocks, err := nodes.AskServing(t, func(i int) (time.Duration, error) { return clock(ctx, n, i) })
+	ahead := map[string]time.Duration{}
+	for i, node := range t.Serving() {
+		ahead[node.Addr()] = clocks[i]
+	}
 	return ahead, err
 }

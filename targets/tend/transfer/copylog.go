@@ -1,7 +1,7 @@
 // The log of a copy lists the keys that it writes. Each line is a JSON object.
 // The log records which keys were about to be written, and which have been.
 // When an interrupted copy continues, it reads from the log which keys of the
-// target it has written itself. The package opens no files.
+// target it has written itself.
 //
 //	{"event":"begin","schema":1,"time":"…","source":["10.0.0.1:6379"],"target":["10.0.1.1:6379"]}
 //	{"event":"write","batch":1,"node":"10.0.1.1:6379","keys":[{"key":"user:1","sum":"9f86d081884c7d65"}]}
@@ -13,8 +13,6 @@ package transfer
 import (
 	"encoding/base64"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"io"
 	"strconv"
 	"unicode/utf8"
@@ -115,11 +113,7 @@ func appendText(dst, text []byte) []byte {
 	if plain {
 		return append(append(append(dst, '"'), text...), '"')
 	}
-	quoted, err := json.Marshal(string(text))
-	if err != nil {
-		panic("copylog: " + err.Error()) // strings can always be encoded
-	}
-	return append(dst, quoted...)
+	return append(dst, tend.Marshal(string(text))...)
 }
 
 // UnmarshalJSON parses the JSON form of a key.
@@ -144,11 +138,7 @@ func (k *LogKey) UnmarshalJSON(text []byte) error {
 func (l *LogLine) Append(dst []byte) []byte {
 	head := *l
 	head.Keys = nil
-	text, err := json.Marshal(&head)
-	if err != nil {
-		panic("copylog: " + err.Error()) // strings and integers can always be encoded
-	}
-	dst = append(dst, text...)
+	dst = append(dst, tend.Marshal(&head)...)
 	if len(l.Keys) > 0 {
 		dst = append(dst[:len(dst)-1], `,"keys":[`...)
 		for i := range l.Keys {
@@ -162,17 +152,12 @@ func (l *LogLine) Append(dst []byte) []byte {
 	return append(dst, '\n')
 }
 
+// Begins implements tend.LogLine.
+func (l LogLine) Begins() (bool, int) { return l.Event == EventBegin, l.Schema }
+
 // ReadLog reads a log and passes every line to a function. size is the length
 // of all complete lines. After them, there may be a part of a line if the copy
 // was killed.
 func ReadLog(in io.Reader, each func(*LogLine) error) (size int64, err error) {
-	return tend.ReadLines(in, func(number int, l *LogLine) error {
-		switch {
-		case number == 1 && l.Event != EventBegin:
-			return errors.New("not the log of a copy: it does not start with a begin event")
-		case l.Event == EventBegin && l.Schema > LogSchema:
-			return fmt.Errorf("line %d: schema %d is newer than this program, which reads up to %d", number, l.Schema, LogSchema)
-		}
-		return each(l)
-	})
+	return tend.ReadLog(in, "copy", LogSchema, each)
 }

@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -16,16 +17,17 @@ import (
 	"time"
 
 	"slotbench/internal/aof"
+	"slotbench/internal/lists"
 	"slotbench/internal/resp"
 	"slotbench/targets/nodes"
 )
 
 // The limits of loading a file.
 const (
-	connectLimit = 30 * time.Second // longest wait until the server asks for the data
-	lookEvery    = 200 * time.Millisecond
-	sendBytes    = 256 << 10
-	maxLineBytes = 4 << 10
+	connectLimit     = 30 * time.Second // longest wait until the server asks for the data
+	memoryCheckEvery = 200 * time.Millisecond
+	sendBytes        = 256 << 10
+	maxCommandBytes  = 4 << 10
 )
 
 // historyID is the replication ID that the server gets. No other server uses
@@ -82,19 +84,9 @@ func (l *FileLog) Into(ctx context.Context, server *nodes.Nodes, o FeedOptions) 
 // watchMemory cancels the load if the server uses too much memory. The last
 // argument is the limit in bytes.
 func watchMemory(ctx context.Context, cancel context.CancelCauseFunc, server *nodes.Nodes, most int64) {
-	ticks := time.NewTicker(lookEvery)
-	defer ticks.Stop()
-	for most > 0 {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticks.C:
-		}
-		info, err := server.Info(ctx, 0)
-		if err != nil {
-			continue // ignore the error: the server is busy
-		}
-		if used, _ := strconv.ParseInt(info["used_memory"], 10, 64); used > most {
+	for most > 0 && nodes.Pause(ctx, memoryCheckEvery) == nil {
+		info, _ := server.Info(ctx, 0) // a server that does not answer is busy
+		if info.Int("used_memory") > most {
 			cancel(fmt.Errorf("its keys take more than the %d MB of memory that may be used for them here", most>>20))
 			return
 		}
@@ -112,14 +104,15 @@ func (l *FileLog) serve(ctx context.Context, listener *net.TCPListener, o FeedOp
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	r := &replica{conn: conn, in: bufio.NewReaderSize(conn, maxLineBytes), out: bufio.NewWriterSize(conn, sendBytes)}
+	r := &replica{conn: conn, in: bufio.NewReaderSize(conn, maxCommandBytes), out: bufio.NewWriterSize(conn, sendBytes)}
 	r.total.Store(-1)
 	if err := r.greet(); err != nil {
 		return err
 	}
+	sent := cmp.Or(o.Sent, new(atomic.Int64))
 	acknowledged := make(chan error, 1)
 	for i, name := range l.files {
-		if err := r.send(name, i == 0, i == len(l.files)-1, o.Sent); err != nil {
+		if err := r.send(name, i == 0, i == len(l.files)-1, sent); err != nil {
 			return fmt.Errorf("%s: %w", filepath.Base(name), err)
 		}
 		if i == 0 {
@@ -127,9 +120,7 @@ func (l *FileLog) serve(ctx context.Context, listener *net.TCPListener, o FeedOp
 		}
 	}
 	r.total.Store(r.offset)
-	if _, err := r.out.Write(resp.AppendCommand(nil, "REPLCONF", "GETACK", "*")); err != nil {
-		return fmt.Errorf("%w (%w)", errRefused, err)
-	}
+	_, _ = r.out.Write(resp.AppendCommand(nil, "REPLCONF", "GETACK", "*")) // Flush returns the error
 	if err := r.out.Flush(); err != nil {
 		return fmt.Errorf("%w (%w)", errRefused, err)
 	}
@@ -189,29 +180,21 @@ func (r *replica) listen() error {
 // command reads a command that the server sends. It skips empty lines, which
 // only show that the server still works.
 func (r *replica) command() (words []string, err error) {
-	line, err := r.line()
-	for err == nil && line == "" {
-		line, err = r.line()
-	}
-	count, wrong := strconv.Atoi(strings.TrimPrefix(line, "*"))
-	if err == nil && (wrong != nil || count < 1 || count > maxLineBytes) {
-		err = fmt.Errorf("it says %q", line)
-	}
-	for range count {
-		if err == nil {
-			_, err = r.line() // skip the length; a replica's words contain no newline
+	var reader resp.CommandReader
+	var text []byte
+	for len(text) <= maxCommandBytes {
+		line, err := r.in.ReadSlice('\n')
+		if err != nil {
+			return nil, err
 		}
-		if err == nil {
-			line, err = r.line()
-			words = append(words, line)
+		text = append(text, line...)
+		args, size, err := reader.Next(text, nil)
+		if err != nil || size > 0 && len(args) > 0 {
+			return lists.Map(args, func(arg []byte) string { return string(arg) }), err
 		}
+		text = text[size:]
 	}
-	return words, err
-}
-
-func (r *replica) line() (string, error) {
-	line, err := r.in.ReadSlice('\n')
-	return strings.TrimRight(string(line), "\r\n"), err
+	return nil, fmt.Errorf("it says %.100q", text)
 }
 
 // send sends a file to the server. Only the first file may begin with a dump.
@@ -226,9 +209,6 @@ func (r *replica) send(name string, first, last bool, sent *atomic.Int64) error 
 	dump, err := dumpBytes(file)
 	if err != nil {
 		return err
-	}
-	if sent == nil {
-		sent = new(atomic.Int64)
 	}
 	if first {
 		err = r.sendDump(io.LimitReader(file, dump), dump, sent)
@@ -303,7 +283,8 @@ func (r *replica) sendCommands(file io.Reader, sent *atomic.Int64) error {
 			return fmt.Errorf("%w (%w)", errRefused, err)
 		}
 		r.offset += int64(len(held))
-		if held = held[:0]; cap(held) > sendBytes {
+		held = held[:0]
+		if cap(held) > sendBytes {
 			held = nil
 		}
 	}

@@ -25,9 +25,9 @@ const (
 // The limits for a single request while other clients use the source. A request
 // within these limits delays them by a fraction of a millisecond.
 const (
-	sparedKeys   = 100
-	sparedBytes  = 32 << 10  // size in the server's memory; it determines the time of DUMP more than the payload's size does
-	sparedGather = 256 << 10 // values from this size are read in pieces; without other clients, the limit is gatherFrom
+	throttledKeys       = 100
+	throttledBytes      = 32 << 10  // size in the server's memory; it determines the time of DUMP more than the payload's size does
+	throttledGatherFrom = 256 << 10 // values from this size are read in pieces; without other clients, the limit is gatherFrom
 )
 
 // fetcher reads the values of keys by their names.
@@ -36,9 +36,9 @@ type fetcher struct {
 	l           *link
 	redirecting *redirectingClient
 	sink        *sink
-	mean        int   // mean size of the last values
-	old         bool  // the server is older than Redis 7.0, and has no PEXPIRETIME
-	ahead       int64 // how far the clock of the server's expiry times is ahead; see clocks.sourceAhead
+	mean        int    // mean size of the last values
+	expiryWord  []byte // the command that reads a key's expiry time
+	ahead       int64  // how far the clock of the server's expiry times is ahead; see clocks.sourceAhead
 	wanted      [][]byte
 	sizes       []int // sizes of the wanted values in the server's memory; 0: unknown
 }
@@ -56,7 +56,10 @@ func (c *copying) fetch(ctx context.Context, from *route, addr string, named <-c
 		_, err := l.ask("PEXPIRETIME", "{}")
 		l.old = err != nil && strings.Contains(err.Error(), "unknown command")
 	}
-	f.old, f.ahead = l.old, c.clocks.sourceAhead(addr, l.old)
+	f.expiryWord, f.ahead = wordExpiry, c.clocks.sourceAhead(addr, l.old)
+	if l.old {
+		f.expiryWord = []byte("PTTL")
+	}
 	for names := range named {
 		if err = f.read(names); err != nil {
 			return err
@@ -70,8 +73,8 @@ func (f *fetcher) read(names [][]byte) error {
 	f.c.count.Seen.Add(int64(len(names)))
 	for len(names) > 0 {
 		n := len(names)
-		if f.c.sparing.needed() {
-			n = min(n, sparedKeys)
+		if f.c.throttle.needed() {
+			n = min(n, throttledKeys)
 		}
 		if err := f.readGroup(names[:n]); err != nil {
 			return err
@@ -81,7 +84,7 @@ func (f *fetcher) read(names [][]byte) error {
 	return nil
 }
 
-// readGroup reads a group of keys with one request.
+// readGroup reads those keys of a group that the filters accept.
 func (f *fetcher) readGroup(names [][]byte) error {
 	f.wanted = f.wanted[:0]
 	ended := "" // prefix of a run that has ended
@@ -145,13 +148,13 @@ func (f *fetcher) isRunning(prefix string) (bool, error) {
 // window returns how many of the next values to read at once. sizes holds their
 // sizes.
 func (f *fetcher) window(sizes []int) (n int) {
-	if !f.c.sparing.needed() {
+	if !f.c.throttle.needed() {
 		return min(len(sizes), max(1, windowBytes/max(1, f.mean)))
 	}
 	for total := 0; n < len(sizes); n++ {
 		size := cmp.Or(sizes[n], f.mean)
 		total += size
-		if total > sparedBytes && n > 0 {
+		if total > throttledBytes && n > 0 {
 			break
 		}
 	}
@@ -165,7 +168,7 @@ func (f *fetcher) awaitTurn(keys, bytes int) error {
 	if f.c.changed != nil {
 		return nil
 	}
-	return f.c.sparing.wait(f.sink.ctx, keys, bytes)
+	return f.c.throttle.wait(f.sink.ctx, keys, bytes)
 }
 
 // readLarge reads the large values among the wanted ones, each in pieces.
@@ -175,11 +178,11 @@ func (f *fetcher) readLarge() error {
 		return nil
 	}
 	from := gatherFrom
-	if f.c.sparing.needed() {
-		from = sparedGather
+	if f.c.throttle.needed() {
+		from = throttledGatherFrom
 	}
 	for _, name := range f.wanted {
-		f.l.out = appendWords(f.l.out, []byte("MEMORY"), []byte("USAGE"), name)
+		f.l.queue([]byte("MEMORY"), []byte("USAGE"), name)
 	}
 	if err := f.l.send(); err != nil {
 		return err
@@ -212,7 +215,7 @@ func (f *fetcher) readLarge() error {
 			f.wanted, f.sizes = append(f.wanted, name), append(f.sizes, from)
 			continue
 		}
-		f.l.out = f.appendExpiry(f.l.out, name)
+		f.l.queue(f.expiryWord, name)
 		if err := f.l.send(); err != nil {
 			return err
 		}
@@ -220,12 +223,7 @@ func (f *fetcher) readLarge() error {
 		if err != nil {
 			return err
 		}
-		if expireMillis == goneMillis {
-			err = f.sink.deleteKey(name)
-		} else {
-			err = f.put(name, payload, expireMillis)
-		}
-		if err != nil {
+		if err := f.put(name, payload, expireMillis); err != nil {
 			return err
 		}
 	}
@@ -255,7 +253,7 @@ func (f *fetcher) pickKinds() error {
 			continue
 		}
 		f.c.count.LeftOut.Add(1)
-		if _, copied := f.c.owned.find(name); copied && f.c.changed != nil { // keep the key: it had a wanted type when it was copied
+		if _, copied := f.c.owned.find(name); copied && f.c.changed != nil { // the key had a wanted type when it was copied, so the target's value is outdated
 			if err := f.sink.deleteKey(name); err != nil {
 				return err
 			}
@@ -271,8 +269,8 @@ func (f *fetcher) pickKinds() error {
 // target than on the source.
 func (f *fetcher) readValues(names [][]byte) error {
 	for _, name := range names {
-		f.l.out = appendWords(f.l.out, wordDump, name)
-		f.l.out = f.appendExpiry(f.l.out, name)
+		f.l.queue(wordDump, name)
+		f.l.queue(f.expiryWord, name)
 	}
 	if err := f.l.send(); err != nil {
 		return err
@@ -289,7 +287,7 @@ func (f *fetcher) readValues(names [][]byte) error {
 		}
 		gone := reply.Kind == resp.Null
 		payload := reply.Text
-		if !f.expiryAtHand() { // copy the value, since reading the next reply may overwrite the link's buffer
+		if !f.expiryBuffered() { // copy the value, since reading the next reply may overwrite the link's buffer
 			payload = append([]byte(nil), payload...)
 		}
 		expireMillis, err := f.expiry(f.l.next)
@@ -300,7 +298,7 @@ func (f *fetcher) readValues(names [][]byte) error {
 		switch {
 		case away:
 			err = f.readMoved(name)
-		case gone || expireMillis == goneMillis:
+		case gone:
 			err = f.sink.deleteKey(name)
 		default:
 			err = f.put(name, payload, expireMillis)
@@ -313,11 +311,11 @@ func (f *fetcher) readValues(names [][]byte) error {
 	return nil
 }
 
-// expiryAtHand reports whether the buffer already contains the replies about
-// the expiry time. If it does not, reading them would overwrite the value in
+// expiryBuffered reports whether the buffer already contains the reply about
+// the expiry time. If it does not, reading that reply would overwrite the value in
 // the buffer.
-func (f *fetcher) expiryAtHand() bool {
-	const answerBytes = 64 // more than the size of the replies to TIME and PTTL
+func (f *fetcher) expiryBuffered() bool {
+	const answerBytes = 64 // more than the size of the reply to PEXPIRETIME or PTTL
 	return f.l.Buffered() >= answerBytes
 }
 
@@ -334,23 +332,19 @@ func (f *fetcher) readMoved(name []byte) error {
 		return f.sink.deleteKey(name)
 	}
 	payload := append([]byte(nil), reply.Text...)
-	expireMillis, err := f.expiry(func() (resp.Reply, error) {
-		if f.old {
-			return f.redirecting.ask(name, []byte("PTTL"), name)
-		}
-		return f.redirecting.ask(name, wordExpiry, name)
-	})
+	expireMillis, err := f.expiry(func() (resp.Reply, error) { return f.redirecting.ask(name, f.expiryWord, name) })
 	if err != nil {
 		return err
-	}
-	if expireMillis == goneMillis {
-		return f.sink.deleteKey(name)
 	}
 	return f.put(name, payload, expireMillis)
 }
 
-// put passes a value to the sink, which writes it to the target.
+// put passes a value to the sink, which writes it to the target. If the key
+// has disappeared since its value was read, put deletes it instead.
 func (f *fetcher) put(name, payload []byte, expireMillis int64) error {
+	if expireMillis == goneMillis {
+		return f.sink.deleteKey(name)
+	}
 	if f.c.changed != nil {
 		f.c.changed.recordCopy(name, len(payload))
 	}
@@ -365,21 +359,10 @@ var (
 	wordExpiry = []byte("PEXPIRETIME")
 )
 
-// appendWords works like resp.AppendCommand, but accepts byte slices as words.
-func appendWords(dst []byte, words ...[]byte) []byte { return resp.AppendCommand(dst, words...) }
-
-// appendExpiry appends the commands that read the expiry of a key.
-func (f *fetcher) appendExpiry(dst, name []byte) []byte {
-	if f.old {
-		return appendWords(dst, []byte("PTTL"), name)
-	}
-	return appendWords(dst, wordExpiry, name)
-}
-
 // goneMillis is a server's reply for a key that does not exist.
 const goneMillis = -2
 
-// expiry reads the replies to the commands of appendExpiry. next returns the
+// expiry reads the reply to the command f.expiryWord. next returns the
 // next reply. expiry returns the Unix time in milliseconds at which the key
 // expires. It returns 0 if the key never expires, and goneMillis if the key
 // does not exist.
@@ -394,7 +377,7 @@ func (f *fetcher) expiry(next func() (resp.Reply, error)) (int64, error) {
 		return goneMillis, err
 	case millis < 0:
 		return 0, nil
-	case f.old:
+	case f.l.old:
 		return time.Now().UnixMilli() + millis, nil
 	}
 	return millis, nil

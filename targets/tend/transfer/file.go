@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"time"
@@ -56,7 +57,7 @@ func (f file) check(ctx context.Context, in *os.File) error {
 	if err != nil {
 		return err
 	}
-	head := make([]byte, 9)
+	head := make([]byte, magicBytes)
 	if _, err := io.ReadFull(in, head); err != nil {
 		return errors.New("too short for an RDB file")
 	}
@@ -80,32 +81,38 @@ func (f file) check(ctx context.Context, in *os.File) error {
 	if _, err := io.ReadFull(in, last); err != nil {
 		return err
 	}
-	if said := binary.LittleEndian.Uint64(last); said != 0 && said != sum && !wholeWithin(in, info.Size()) {
+	if stored := binary.LittleEndian.Uint64(last); stored != 0 && stored != sum && !isPaddedDump(in, info.Size()) {
 		return errors.New("the checksum is wrong: the file is damaged or cut off, and nothing of it was copied")
 	}
 	_, err = in.Seek(0, io.SeekStart)
 	return err
 }
 
-// wholeWithin reports whether a file contains a complete dump with a correct
+// isPaddedDump reports whether a file contains a complete dump with a correct
 // checksum. Only bytes that fill the last block may follow.
-func wholeWithin(in *os.File, size int64) bool {
+func isPaddedDump(in *os.File, size int64) bool {
 	if size%rdb.BlockBytes != 0 {
 		return false
 	}
-	if _, err := in.Seek(0, io.SeekStart); err != nil {
-		return false
+	end, err := skimDump(in)
+	return err == nil && rdb.Padded(end, size-end)
+}
+
+// skimDump reads the dump at the start of a file, checks its checksum, and
+// returns its length.
+func skimDump(in io.ReaderAt) (int64, error) {
+	s := rdb.NewSkimmer(bufio.NewReader(io.NewSectionReader(in, 0, math.MaxInt64)), true)
+	var err error
+	for err == nil {
+		_, err = s.Next()
 	}
-	s := rdb.NewSkimmer(bufio.NewReader(in), true)
-	for {
-		if _, err := s.Next(); errors.Is(err, io.EOF) {
-			break
-		} else if err != nil {
-			return false
-		}
+	if !errors.Is(err, io.EOF) {
+		return 0, err
 	}
-	said, right := s.Checksum()
-	return (said == 0 || right) && rdb.Padded(s.Offset(), size-s.Offset())
+	if sum, right := s.Checksum(); sum != 0 && !right {
+		return 0, errors.New("the checksum is wrong")
+	}
+	return s.Offset(), nil
 }
 
 // keys reads the keys of the file.

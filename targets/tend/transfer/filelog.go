@@ -11,7 +11,6 @@
 package transfer
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -109,26 +108,16 @@ func holdsCommands(path string) (bool, error) {
 // error before anything is sent.
 func dumpBytes(file *os.File) (int64, error) {
 	head := make([]byte, magicBytes)
-	n, err := io.ReadFull(file, head)
-	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
-		return 0, err
-	}
-	if _, err := file.Seek(0, io.SeekStart); err != nil {
+	n, err := file.ReadAt(head, 0)
+	if err != nil && !errors.Is(err, io.EOF) {
 		return 0, err
 	}
 	if _, _, is := rdb.Magic(head[:n]); !is {
 		return 0, nil
 	}
-	s := rdb.NewSkimmer(bufio.NewReader(file), true)
-	for err == nil {
-		_, err = s.Next()
-	}
-	if !errors.Is(err, io.EOF) {
+	size, err := skimDump(file)
+	if err != nil {
 		return 0, fmt.Errorf("the dump at its head: %w", err)
 	}
-	if sum, right := s.Checksum(); sum != 0 && !right {
-		return 0, errors.New("the dump at its head: the checksum is wrong")
-	}
-	_, err = file.Seek(0, io.SeekStart)
-	return s.Offset(), err
+	return size, nil
 }

@@ -5,8 +5,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
-	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -83,27 +82,15 @@ func lastBegin(path string) (last *LogLine, err error) {
 		return nil, err
 	}
 	defer file.Close()
-	lines := bufio.NewReaderSize(file, 1<<16)
-	for atLineStart := true; ; {
-		text, err := lines.ReadSlice('\n')
-		if atLineStart && bytes.HasPrefix(text, []byte(`{"event":"begin"`)) {
-			text = bytes.Clone(text)
-			for errors.Is(err, bufio.ErrBufferFull) { // the line can be longer than the buffer if the cluster has hundreds of nodes
-				var more []byte
-				more, err = lines.ReadSlice('\n')
-				text = append(text, more...)
-			}
+	lines := bufio.NewScanner(file)
+	lines.Buffer(make([]byte, 1<<16), math.MaxInt)
+	for lines.Scan() {
+		if bytes.HasPrefix(lines.Bytes(), []byte(`{"event":"begin"`)) {
 			var l LogLine
-			if json.Unmarshal(text, &l) == nil {
+			if json.Unmarshal(lines.Bytes(), &l) == nil {
 				last = &l
 			}
 		}
-		atLineStart = !errors.Is(err, bufio.ErrBufferFull)
-		if errors.Is(err, io.EOF) {
-			return last, nil
-		}
-		if err != nil && atLineStart {
-			return last, err
-		}
 	}
+	return last, lines.Err()
 }

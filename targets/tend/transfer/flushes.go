@@ -74,7 +74,8 @@ func (f *follower) copyEarlier(ctx context.Context, which func(name []byte) bool
 		if !f.c.picks(name) || !which(name) {
 			return nil
 		}
-		if names = append(names, string(name)); len(names) < flushedAtOnce {
+		names = append(names, string(name))
+		if len(names) < flushedAtOnce {
 			return nil
 		}
 		err := f.copy(ctx, names)

@@ -5,21 +5,21 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"slotbench/internal/slot"
 	"slotbench/targets/nodes"
 )
 
 // The intervals of a follower.
 const (
-	roundPause   = 20 * time.Millisecond // pause after each copy of the changed keys; several changes of a key in this time are copied once
-	troublePause = 200 * time.Millisecond
-	placesEvery  = time.Second // time between two searches for new primaries
-	notedEvery   = time.Minute // time between two lines in the log that say that the copy still follows the source
-	lastRound    = 10 * time.Second
+	roundPause     = 20 * time.Millisecond // pause after each copy of the changed keys; several changes of a key in this time are copied once
+	retryPause     = 200 * time.Millisecond
+	primariesEvery = time.Second // time between two searches for new primaries
+	logEvery       = time.Minute // time between two lines in the log that say that the copy still follows the source
+	lastRoundLimit = 10 * time.Second
 )
 
 // follower keeps the target equal to a running source.
@@ -47,12 +47,14 @@ type follower struct {
 	troubles map[string]string // the last error of each node, by address
 	failure  error
 
-	watchedAt, noted time.Time
-	tried            time.Time // end of the last attempt to let clients switch to the target
-	tries            int
-	mark             mark
-	current          time.Time // the target has all writes that the source acknowledged before this time
-	watching         sync.WaitGroup
+	copied    bool      // everything was copied once
+	watchedAt time.Time // time of the last search for new primaries
+	noted     time.Time // time of the last call of note
+	tried     time.Time // end of the last attempt to let clients switch to the target
+	tries     int
+	mark      mark
+	current   time.Time // the target has all writes that the source acknowledged before this time
+	watching  sync.WaitGroup
 }
 
 // mark holds the replication offsets of all primaries of the source at one
@@ -72,10 +74,9 @@ func (c *copying) follow(ctx context.Context, source running) (err error) {
 	f := &follower{c: c, source: source, changed: newChanges(), counts: c.count, watchers: map[string]*watcher{}, troubles: map[string]string{}}
 	c.prober.enter(before)
 	c.tell("the source is asked for its changes, which it may send after some seconds")
-	copied := false
 	defer context.AfterFunc(ctx, func() {
 		if f.counts.Following.Load() { // let the current round end
-			time.AfterFunc(lastRound, func() { cancel(context.Cause(ctx)) })
+			time.AfterFunc(lastRoundLimit, func() { cancel(context.Cause(ctx)) })
 		} else {
 			cancel(context.Cause(ctx))
 		}
@@ -88,10 +89,10 @@ func (c *copying) follow(ctx context.Context, source running) (err error) {
 	defer f.changed.end()
 	defer cancel(nil)
 	for {
-		if ctx.Err() != nil && copied {
+		if ctx.Err() != nil && f.copied {
 			return f.note(false)
 		}
-		done, err := f.step(work, &copied)
+		done, err := f.step(work)
 		switch {
 		case work.Err() != nil:
 			return context.Cause(work)
@@ -102,7 +103,7 @@ func (c *copying) follow(ctx context.Context, source running) (err error) {
 		case err != nil:
 			f.reportTrouble("", err)
 			_ = c.to.refresh(work) // perhaps a replica has replaced a primary; if no node answers, the next attempt fails too
-			_ = nodes.Pause(ctx, troublePause)
+			_ = nodes.Pause(ctx, retryPause)
 		default:
 			f.reportTrouble("", nil)
 			_ = nodes.Pause(ctx, roundPause)
@@ -111,19 +112,18 @@ func (c *copying) follow(ctx context.Context, source running) (err error) {
 }
 
 // step does the next part of the work: it reads every key, or copies the
-// changed keys. It sets *copied when everything was copied once. done reports
-// whether clients may switch to the target.
-func (f *follower) step(ctx context.Context, copied *bool) (done bool, err error) {
+// changed keys. done reports whether clients may switch to the target.
+func (f *follower) step(ctx context.Context) (done bool, err error) {
 	if err := f.failed(); err != nil {
 		return false, err
 	}
-	if now := time.Now(); now.Sub(f.watchedAt) >= placesEvery {
+	if now := time.Now(); now.Sub(f.watchedAt) >= primariesEvery {
 		if err := f.watchPrimaries(ctx); err != nil {
 			return false, err
 		}
-		if *copied {
-			mended, err := f.c.copyFailedAgain(ctx, f.source)
-			if mended { // keys may exist again that were considered deleted
+		if f.copied {
+			copiedAgain, err := f.c.copyFailedAgain(ctx, f.source)
+			if copiedAgain { // keys may exist again that were considered deleted
 				f.readAgain()
 			}
 			if err != nil {
@@ -138,13 +138,14 @@ func (f *follower) step(ctx context.Context, copied *bool) (done bool, err error
 		return false, nil
 	case again:
 		if err := f.readAll(ctx, flush); err != nil {
-			if f.readAgain(); flush {
+			f.readAgain()
+			if flush {
 				f.recordFlush()
 			}
 			return false, err
 		}
-		if !*copied {
-			*copied = true
+		if !f.copied {
+			f.copied = true
 			f.counts.Following.Store(true)
 			f.c.recordEnd()
 			f.c.tell("everything is copied, and the copy goes on with what changes")
@@ -157,7 +158,7 @@ func (f *follower) step(ctx context.Context, copied *bool) (done bool, err error
 	if err := f.round(ctx, time.Now()); err != nil {
 		return false, err
 	}
-	if time.Since(f.noted) >= notedEvery {
+	if time.Since(f.noted) >= logEvery {
 		if err := f.note(false); err != nil {
 			return false, err
 		}
@@ -175,25 +176,24 @@ func (f *follower) step(ctx context.Context, copied *bool) (done bool, err error
 // every key must be read again, and whether the source has deleted all its
 // keys. If ready is true, it resets the other two.
 func (f *follower) due() (ready, again, flush bool) {
-	ready, again, flush = f.peek()
-	if ready {
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		again, flush = f.again, f.flush
-		f.again, f.flush = false, false
-	}
-	return ready, again, flush
-}
-
-// peek returns the same as due, but resets nothing.
-func (f *follower) peek() (ready, again, flush bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	ready = len(f.watchers) > 0
 	for _, w := range f.watchers {
 		ready = ready && w.begun.Load()
 	}
-	return ready, f.again, f.flush
+	again, flush = f.again, f.flush
+	if ready {
+		f.again, f.flush = false, false
+	}
+	return ready, again, flush
+}
+
+// mustReadAgain reports whether every key must be read again.
+func (f *follower) mustReadAgain() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.again
 }
 
 // readAgain orders that every key is read again.
@@ -339,20 +339,14 @@ func (f *follower) round(ctx context.Context, due time.Time) error {
 // measure reads the replication offsets of all primaries. If a primary does not
 // answer, it returns an empty mark. The reported lag then grows.
 func (f *follower) measure(ctx context.Context) mark {
-	m := mark{at: time.Now(), offsets: map[string]int64{}}
-	var mu sync.Mutex
-	if nodes.AskServing(f.from.now.Load(), func(i int, node slot.Node) error {
-		info, err := f.source.nodes.Fields(ctx, i, "INFO", "replication")
-		offset := info.Int("master_repl_offset")
-		if err == nil && offset < 0 {
-			err = errors.New("the source reports no master_repl_offset")
+	m, t := mark{at: time.Now(), offsets: map[string]int64{}}, f.from.now.Load()
+	infos, err := nodes.AskServing(t, func(i int) (nodes.Info, error) { return f.source.nodes.Fields(ctx, i, "INFO", "replication") })
+	for i, node := range t.Serving() {
+		offset := infos[i].Int("master_repl_offset")
+		if err != nil || offset < 0 {
+			return mark{}
 		}
-		mu.Lock()
-		defer mu.Unlock()
 		m.offsets[node.Addr()] = offset
-		return err
-	}) != nil {
-		m.at = time.Time{}
 	}
 	return m
 }
@@ -399,11 +393,10 @@ func isTemporary(err error) bool {
 	if errors.As(err, &network) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, context.DeadlineExceeded) {
 		return true
 	}
-	text := err.Error()
-	for _, word := range []string{"CLUSTERDOWN", "LOADING", "MASTERDOWN", "TRYAGAIN", "READONLY", "MOVED", "nobody owns"} {
-		if strings.Contains(text, word) {
-			return true
-		}
-	}
-	return false
+	return containsAny(err.Error(), "CLUSTERDOWN", "LOADING", "MASTERDOWN", "TRYAGAIN", "READONLY", "MOVED", "nobody owns")
+}
+
+// containsAny reports whether a text contains one of the parts.
+func containsAny(text string, parts ...string) bool {
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
 }

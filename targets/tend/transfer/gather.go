@@ -97,7 +97,7 @@ const payloadRoom = 64
 // request sends a command and returns the reply. ok is false if the server
 // refuses the command.
 func (g *gathering) request(words ...[]byte) (reply resp.Reply, ok bool, err error) {
-	g.l.out = resp.AppendCommand(g.l.out, words...)
+	g.l.queue(words...)
 	if err := g.l.send(); err != nil {
 		return reply, false, err
 	}
@@ -131,7 +131,7 @@ func (g *gathering) read() (whole, steady bool, err error) {
 	}
 	count := pieceCommands[g.kind].count
 	g.l.out = resp.AppendCommand(g.l.out, "MULTI")
-	g.l.out = resp.AppendCommand(g.l.out, count, g.name)
+	g.l.queue(count, g.name)
 	if reply, _, err = g.request([]byte("EXEC")); err != nil {
 		return false, false, err
 	}

@@ -9,27 +9,40 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// infos returns the INFO of each primary of the source or target, by index. The
-// entries of other nodes are nil.
-func infos(ctx context.Context, n *nodes.Nodes, t *slot.Topology) ([]nodes.Info, error) {
-	all := make([]nodes.Info, len(t.Nodes))
-	err := nodes.AskServing(t, func(i int, _ slot.Node) (err error) {
-		all[i], err = n.Info(ctx, i)
-		return err
-	})
-	return all, err
+// side holds the owners of the slots of the source or target, and the INFO of
+// each primary by index. The entries of other nodes are nil.
+type side struct {
+	topology *slot.Topology
+	infos    []nodes.Info
+}
+
+// readSides reads the INFO of all primaries of source and target.
+func (c *copying) readSides(ctx context.Context, source running) (from, to side, err error) {
+	if from.topology, err = source.nodes.Topology(ctx); err != nil {
+		return from, to, err
+	}
+	from.infos, err = nodes.AskServing(from.topology, func(i int) (nodes.Info, error) { return source.nodes.Info(ctx, i) })
+	if err != nil {
+		return from, to, fmt.Errorf("source: %w", err)
+	}
+	to.topology = c.to.now.Load()
+	to.infos, err = nodes.AskServing(to.topology, func(i int) (nodes.Info, error) { return c.to.all.Info(ctx, i) })
+	if err != nil {
+		return from, to, fmt.Errorf("target: %w", err)
+	}
+	return from, to, nil
 }
 
 // refuseSame returns an error if source and target have a server in common. It
 // compares the servers' own ids, since the addresses may differ.
-func refuseSame(from, to []nodes.Info, source, target *slot.Topology) error {
+func refuseSame(from, to side) error {
 	runs := map[string]int{}
-	for i, info := range from {
+	for i, info := range from.infos {
 		runs[runOf(info)] = i
 	}
-	for i, info := range to {
+	for i, info := range to.infos {
 		if at, known := runs[runOf(info)]; known && runOf(info) != "" {
-			return fmt.Errorf("source and target are the same: node %s of the source is node %s of the target", source.Nodes[at].Addr(), target.Nodes[i].Addr())
+			return fmt.Errorf("source and target are the same: node %s of the source is node %s of the target", from.topology.Nodes[at].Addr(), to.topology.Nodes[i].Addr())
 		}
 	}
 	return nil

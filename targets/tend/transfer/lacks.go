@@ -34,44 +34,50 @@ type Lack struct {
 	Text string `json:"text"`
 }
 
-// holdings holds everything besides the keys of database 0 that a server offers
+// inventory holds everything besides the keys of database 0 that a server offers
 // to its clients, or that a whole cluster offers.
-type holdings struct {
-	keys      map[string]int64  // number of keys in each database except database 0
-	functions map[string]string // code of the libraries, by name
-	users     map[string]bool   // names of users that may log in
-	scripts   int64             // number of cached scripts; negative: unknown
-	bySum     bool              // clients have called scripts with EVALSHA
-	events    string            // notify-keyspace-events
-	evicts    string            // eviction policy; "": the server never evicts keys
-	clients   int64             // number of connected clients
-	room      int64             // number of further clients that may connect
-	unknown   map[string]error  // errors for the kinds that could not be read
+type inventory struct {
+	keys        map[string]int64  // number of keys in each database except database 0
+	functions   map[string]string // code of the libraries, by name
+	users       map[string]bool   // names of users that may log in
+	scripts     int64             // number of cached scripts; negative: unknown
+	usesEvalSHA bool              // clients have called scripts with EVALSHA
+	events      string            // notify-keyspace-events
+	evicts      string            // eviction policy; "": the server never evicts keys
+	clients     int64             // number of connected clients
+	room        int64             // number of further clients that may connect
+	unknown     map[string]error  // errors for the kinds that could not be read
 }
 
-// holdingsOf reads the holdings from the primaries of the source or target. For
+// inventoryOf reads the inventory from the primaries of the source or target. For
 // the source, the result contains everything that at least one node has. For
 // the target, it contains only what all nodes have.
-func holdingsOf(ctx context.Context, n *nodes.Nodes, all []nodes.Info, isSource bool) (side *holdings) {
+func inventoryOf(ctx context.Context, n *nodes.Nodes, all []nodes.Info, isSource bool) (side *inventory) {
 	for i, info := range all {
 		if info == nil {
 			continue
 		}
-		switch h := nodeHoldings(ctx, n, i, info); {
-		case side == nil:
+		h := nodeInventory(ctx, n, i, info)
+		if side == nil {
 			side = h
-		case isSource:
+			continue
+		}
+		for db, keys := range h.keys { // the keys of a database are spread over the nodes
+			side.keys[db] += keys
+		}
+		maps.Copy(side.unknown, h.unknown)
+		if isSource {
 			side.merge(h)
-		default:
+		} else {
 			side.intersect(h)
 		}
 	}
 	return side
 }
 
-// nodeHoldings reads the holdings of one node.
-func nodeHoldings(ctx context.Context, n *nodes.Nodes, i int, info nodes.Info) *holdings {
-	h := &holdings{keys: map[string]int64{}, functions: map[string]string{}, users: map[string]bool{}, unknown: map[string]error{},
+// nodeInventory reads the inventory of one node.
+func nodeInventory(ctx context.Context, n *nodes.Nodes, i int, info nodes.Info) *inventory {
+	h := &inventory{keys: map[string]int64{}, functions: map[string]string{}, users: map[string]bool{}, unknown: map[string]error{},
 		scripts: info.Int("number_of_cached_scripts"), clients: info.Int("connected_clients"), room: info.Int("maxclients")}
 	for name, value := range info {
 		if number, isDB := strings.CutPrefix(name, "db"); isDB && number != "0" {
@@ -84,7 +90,7 @@ func nodeHoldings(ctx context.Context, n *nodes.Nodes, i int, info nodes.Info) *
 		h.evicts = policy
 	}
 	if calls, err := n.Fields(ctx, i, "INFO", "commandstats"); err == nil {
-		h.bySum = calls["cmdstat_evalsha"] != ""
+		h.usesEvalSHA = calls["cmdstat_evalsha"] != ""
 	}
 	note := func(what string, err error) {
 		if err != nil {
@@ -99,15 +105,11 @@ func nodeHoldings(ctx context.Context, n *nodes.Nodes, i int, info nodes.Info) *
 	return h
 }
 
-// merge adds the holdings of another node. It is used for the source.
-func (h *holdings) merge(other *holdings) {
-	for db, keys := range other.keys {
-		h.keys[db] += keys
-	}
+// merge adds the inventory of another node. It is used for the source.
+func (h *inventory) merge(other *inventory) {
 	maps.Copy(h.functions, other.functions)
 	maps.Copy(h.users, other.users)
-	maps.Copy(h.unknown, other.unknown)
-	h.bySum = h.bySum || other.bySum
+	h.usesEvalSHA = h.usesEvalSHA || other.usesEvalSHA
 	h.scripts, h.clients = max(h.scripts, other.scripts), max(h.clients, other.clients)
 	h.events += other.events
 	if other.evicts == "" {
@@ -117,13 +119,9 @@ func (h *holdings) merge(other *holdings) {
 
 // intersect removes everything that another node lacks. It is used for the
 // target.
-func (h *holdings) intersect(other *holdings) {
-	for db, keys := range other.keys { // add the counts, since the keys of a database are spread over the nodes
-		h.keys[db] += keys
-	}
+func (h *inventory) intersect(other *inventory) {
 	maps.DeleteFunc(h.functions, func(name, code string) bool { return other.functions[name] != code })
 	maps.DeleteFunc(h.users, func(name string, _ bool) bool { return !other.users[name] })
-	maps.Copy(h.unknown, other.unknown)
 	h.scripts, h.room = min(h.scripts, other.scripts), min(h.room, other.room)
 	h.events = without(h.events, without(h.events, other.events))
 	h.evicts = cmp.Or(h.evicts, other.evicts)
@@ -162,18 +160,15 @@ func askUsers(ctx context.Context, n *nodes.Nodes, i int, into map[string]bool) 
 // otherwise. A server without the command has nothing that the command would
 // list.
 func unlessUnknown(err error) error {
-	text := strings.ToLower(err.Error())
-	for _, unknown := range []string{"unknown command", "unknown subcommand", "is not supported"} { // the last one is the reference server's
-		if strings.Contains(text, unknown) {
-			return nil
-		}
+	if containsAny(strings.ToLower(err.Error()), "unknown command", "unknown subcommand", "is not supported") { // the last one is the reference server's
+		return nil
 	}
 	return err
 }
 
 // compare returns the things that the source has, that the target lacks, and
 // that clients may need.
-func (from *holdings) compare(to *holdings) (lacks []Lack) {
+func (from *inventory) compare(to *inventory) (lacks []Lack) {
 	add := func(what, format string, args ...any) {
 		lacks = append(lacks, Lack{what, fmt.Sprintf(format, args...)})
 	}
@@ -188,7 +183,7 @@ func (from *holdings) compare(to *holdings) (lacks []Lack) {
 	if names := missing(from.users, func(name string) bool { return to.users[name] }); names != "" && to.unknown[Users] == nil {
 		add(Users, "users that may log in: %s (see ACL LIST)", names)
 	}
-	if from.bySum && from.scripts > to.scripts && to.scripts >= 0 {
+	if from.usesEvalSHA && from.scripts > to.scripts && to.scripts >= 0 {
 		add(Scripts, "%s that EVALSHA finds, and %s on the target: clients that do not send EVAL after NOSCRIPT need SCRIPT LOAD there",
 			human.Counted(from.scripts, "cached script"), human.Count(to.scripts))
 	}
@@ -212,17 +207,16 @@ func (from *holdings) compare(to *holdings) (lacks []Lack) {
 // missing returns a text with the first few names for which isThere returns
 // false.
 func missing[T any](all map[string]T, isThere func(name string) bool) string {
-	const most = 5
-	var names []string
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if !isThere(name) {
-			names = append(names, name)
-		}
+	return firstFew(slices.DeleteFunc(slices.Sorted(maps.Keys(all)), isThere), 5)
+}
+
+// firstFew joins texts with commas. Of those after the first few, it gives only
+// the number.
+func firstFew(texts []string, few int) string {
+	if more := len(texts) - few; more > 0 {
+		texts = append(texts[:few], fmt.Sprintf("%d more", more))
 	}
-	if more := len(names) - most; more > 0 {
-		names = append(names[:most], fmt.Sprintf("%d more", more))
-	}
-	return strings.Join(names, ", ")
+	return strings.Join(texts, ", ")
 }
 
 // without returns the flags that are in the first text but not in the second.
@@ -242,19 +236,11 @@ func without(flags, others string) string {
 // lacking compares source and target. It returns the things that the target
 // lacks and that clients may need.
 func (c *copying) lacking(ctx context.Context, source running) ([]Lack, error) {
-	t, err := source.nodes.Topology(ctx)
+	has, to, err := c.readSides(ctx, source)
 	if err != nil {
 		return nil, err
 	}
-	has, err := infos(ctx, source.nodes, t)
-	if err != nil {
-		return nil, err
-	}
-	to, err := infos(ctx, c.to.all, c.to.now.Load())
-	if err != nil {
-		return nil, err
-	}
-	from, target := holdingsOf(ctx, source.nodes, has, true), holdingsOf(ctx, c.to.all, to, false)
+	from, target := inventoryOf(ctx, source.nodes, has.infos, true), inventoryOf(ctx, c.to.all, to.infos, false)
 	return slices.DeleteFunc(from.compare(target), func(l Lack) bool { return slices.Contains(c.Without, l.What) }), nil
 }
 

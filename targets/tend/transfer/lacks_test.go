@@ -48,9 +48,9 @@ func TestSwitchNeeds(t *testing.T) {
 	}
 }
 
-func TestHoldings(t *testing.T) {
-	from := holdings{keys: map[string]int64{"1": 5}, functions: map[string]string{"f": "x"}, users: map[string]bool{"u": true}, scripts: 3, events: "AKE", clients: 20, bySum: true}
-	to := holdings{keys: map[string]int64{"1": 5}, functions: map[string]string{"f": "y"}, users: map[string]bool{"u": true}, scripts: 2, events: "KEg$lshzxetdm", evicts: "allkeys-lru", room: 10}
+func TestInventory(t *testing.T) {
+	from := inventory{keys: map[string]int64{"1": 5}, functions: map[string]string{"f": "x"}, users: map[string]bool{"u": true}, scripts: 3, events: "AKE", clients: 20, usesEvalSHA: true}
+	to := inventory{keys: map[string]int64{"1": 5}, functions: map[string]string{"f": "y"}, users: map[string]bool{"u": true}, scripts: 2, events: "KEg$lshzxetdm", evicts: "allkeys-lru", room: 10}
 	var got []string
 	for _, l := range from.compare(&to) {
 		got = append(got, l.What+" "+l.Text)
@@ -59,7 +59,7 @@ func TestHoldings(t *testing.T) {
 	if !slices.EqualFunc(got, want, strings.HasPrefix) {
 		t.Errorf("%q", got)
 	}
-	from.bySum = false // clients have used only EVAL, which sends the whole script
+	from.usesEvalSHA = false // clients have used only EVAL, which sends the whole script
 	if got := from.compare(&to); len(got) != 3 {
 		t.Errorf("%q", got)
 	}

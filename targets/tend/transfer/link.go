@@ -17,19 +17,18 @@ const answerLimit = 2 * time.Minute
 // link is a connection that sends commands in pipelines. Only one goroutine may
 // use it at a time.
 type link struct {
-	*resp.Conn
+	*nodes.Conn
 	addr      string
 	announced string          // address that the cluster announces
 	ctx       context.Context // context of the copy; waiting reads end with it
-	unhook    func() bool
-	out       []byte // commands to send
+	out       []byte          // commands to send
 
 	used bool // the link was used before, and then kept for later use
 	old  bool // the server is older than Redis 7.0, and has no PEXPIRETIME
 	// sizeless is true if the server does not report the sizes of its
 	// values.
 	sizeless bool
-	sparing  *throttle // limits the speed of reading if it delays other clients; nil: no limit
+	throttle *throttle // limits the speed of reading if it delays other clients; nil: no limit
 }
 
 // dial connects to a server and logs in. announced is the server's address as
@@ -39,7 +38,7 @@ func dial(ctx context.Context, access targets.Access, announced string) (*link, 
 	if err != nil {
 		return nil, err
 	}
-	conn.Patience = answerLimit
+	conn.Patience, conn.WriteLimit = answerLimit, answerLimit
 	l := &link{Conn: conn, addr: access.Dial(announced), announced: announced}
 	l.use(ctx)
 	return l, nil
@@ -48,21 +47,17 @@ func dial(ctx context.Context, access targets.Access, announced string) (*link, 
 // use makes the connection close when ctx ends.
 func (l *link) use(ctx context.Context) {
 	l.ctx = ctx
-	l.unhook = context.AfterFunc(ctx, func() { _ = l.Close() })
+	l.Bind(ctx)
 }
 
-func (l *link) close() {
-	l.unhook()
-	_ = l.Close() // an error here does not matter
-}
+// queue adds a command to those that send will write.
+func (l *link) queue(words ...[]byte) { l.out = resp.AppendCommand(l.out, words...) }
 
 // send sends the commands in l.out.
 func (l *link) send() error {
-	if err := l.SetWriteDeadline(time.Now().Add(answerLimit)); err != nil {
-		return l.withAddr(err)
-	}
-	_, err := l.Write(l.out)
-	if l.out = l.out[:0]; cap(l.out) > keptBytes {
+	err := l.Send(l.out)
+	l.out = l.out[:0]
+	if cap(l.out) > keptBytes {
 		l.out = nil
 	}
 	return l.withAddr(err)
@@ -91,15 +86,11 @@ func (e serverError) Error() string { return string(e) }
 // ask sends one command and returns the reply. An error reply is returned as an
 // error. The reply is valid until the next call.
 func (l *link) ask(args ...string) (resp.Reply, error) {
-	l.out = resp.AppendCommand(l.out, args...)
-	if err := l.send(); err != nil {
-		return resp.Reply{}, err
-	}
-	reply, err := l.next()
+	reply, err := l.Ask(args...)
 	if err == nil && reply.IsError() {
-		err = l.withAddr(fmt.Errorf("%s: %w", args[0], serverError(reply.Text)))
+		err = fmt.Errorf("%s: %w", args[0], serverError(reply.Text))
 	}
-	return reply, err
+	return reply, l.withAddr(err)
 }
 
 // next returns the next complete reply. It is valid until the next call.

@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"hash/maphash"
+	"maps"
 	"sync"
 )
 
@@ -59,9 +60,7 @@ func (o *owned) claim(i *item, free bool) (c claimed) {
 func (o *owned) startReading() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	for at, sum := range o.sums {
-		o.earlier[at] = sum
-	}
+	maps.Copy(o.earlier, o.sums)
 	o.sums, o.twice = map[uint64]uint64{}, map[uint64]bool{}
 }
 

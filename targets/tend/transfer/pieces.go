@@ -34,10 +34,10 @@ const (
 // errNoPieces is the error for a value that only RESTORE can write.
 var errNoPieces = errors.New("the value cannot be written in pieces")
 
-// divisible reports whether a value is written in pieces: it must be large, and
+// needsPieces reports whether a value is written in pieces: it must be large, and
 // commands must be able to write its type. Streams are written as a whole,
 // since no command can restore all their metadata.
-func divisible(i *item) bool {
+func needsPieces(i *item) bool {
 	switch kindOf(i) {
 	case rdb.String:
 		return len(i.payload) >= plainFrom
@@ -248,10 +248,10 @@ func (p *pieces) number(command, key []byte) int64 {
 // them, it runs none, and p.refusal is set. The replies are valid until the
 // next call.
 func (p *pieces) transaction(commands ...[][]byte) (replies []resp.Reply, err error) {
-	reply, err := p.redirecting.converse(p.temp, string(commands[0][0]), func(l *link) (resp.Reply, error) {
+	reply, err := p.redirecting.run(p.temp, string(commands[0][0]), func(l *link) (resp.Reply, error) {
 		l.out = resp.AppendCommand(l.out, "MULTI")
 		for _, words := range commands {
-			l.out = resp.AppendCommand(l.out, words...)
+			l.queue(words...)
 		}
 		l.out = resp.AppendCommand(l.out, "EXEC")
 		if err := l.send(); err != nil {

@@ -127,7 +127,7 @@ func TestGather(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.close()
+	defer l.Close()
 	read := 0
 	for _, key := range s.Value("KEYS", "*").Elems {
 		payload, err := l.gather([]byte(key.Text), func(int, int) error { return nil })

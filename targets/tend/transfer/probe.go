@@ -3,6 +3,7 @@ package transfer
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"slotbench/targets/nodes"
@@ -15,8 +16,8 @@ import (
 const (
 	probeFirst  = 4 * time.Millisecond   // time between two probes before the copy
 	probeLater  = 200 * time.Millisecond // time between two probes while a copy follows its source
-	probeBeside = 500 * time.Millisecond // length of the measurement before the copy, and of the one after it
-	probesAfter = int(probeBeside / tend.ProbeEvery)
+	probeMargin = 500 * time.Millisecond // length of the measurement before the copy, and of the one after it
+	probesAfter = int(probeMargin / tend.ProbeEvery)
 )
 
 // Latency holds the latency of small requests to one side before, during and
@@ -38,9 +39,9 @@ const (
 // sideProbes measures the latency of the source or the target.
 type sideProbes struct {
 	to       *route
+	now      *atomic.Int32 // the current phase, which both sides share
 	mu       sync.Mutex
 	phase    [phases]tend.Latencies
-	now      int       // the current phase
 	observer *throttle // also gets each latency; may be nil
 }
 
@@ -61,10 +62,10 @@ func (p *sideProbes) next(number int) tend.Probe {
 func (p *sideProbes) interval() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	switch {
-	case p.now == before:
+	switch now := p.now.Load(); {
+	case now == before:
 		return probeFirst
-	case p.now == after && p.phase[after].Count() > probesAfter:
+	case now == after && p.phase[after].Count() > probesAfter:
 		return probeLater
 	}
 	return tend.ProbeEvery
@@ -74,15 +75,9 @@ func (p *sideProbes) interval() time.Duration {
 func (p *sideProbes) add(_ time.Time, took time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.phase[p.now].Add(took)
-	p.observer.probed(took, p.now == before)
-}
-
-// enter records that a phase of the copy begins.
-func (p *sideProbes) enter(phase int) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.now = phase
+	now := p.now.Load()
+	p.phase[now].Add(took)
+	p.observer.probed(took, now == before)
 }
 
 func (p *sideProbes) latency() *Latency {
@@ -108,26 +103,23 @@ type prober struct {
 // before the copy. observer gets each latency of the source.
 func newProber(ctx context.Context, from, to *route, observer *throttle) *prober {
 	ctx, end := context.WithCancel(ctx)
-	p := &prober{end: end, target: &sideProbes{to: to}}
+	p := &prober{end: end, target: &sideProbes{to: to, now: new(atomic.Int32)}}
 	sides := []*sideProbes{p.target}
 	if from != nil {
-		p.source = &sideProbes{to: from, observer: observer}
+		p.source = &sideProbes{to: from, now: p.target.now, observer: observer}
 		sides = append(sides, p.source)
 	}
 	for _, side := range sides {
 		p.probing.Go(func() { tend.SendProbes(ctx, side.to.all, side.next, side.add) })
 	}
-	_ = nodes.Pause(ctx, probeBeside)
+	_ = nodes.Pause(ctx, probeMargin)
 	return p
 }
 
-func (p *prober) enter(phase int) {
-	if p == nil {
-		return
-	}
-	p.target.enter(phase)
-	if p.source != nil {
-		p.source.enter(phase)
+// enter records that a phase of the copy begins.
+func (p *prober) enter(phase int32) {
+	if p != nil {
+		p.target.now.Store(phase)
 	}
 }
 
@@ -137,7 +129,7 @@ func (p *prober) finish(ctx context.Context) *Latencies {
 		return nil
 	}
 	if p.target.latency().After.Probes < probesAfter {
-		_ = nodes.Pause(ctx, probeBeside)
+		_ = nodes.Pause(ctx, probeMargin)
 	}
 	p.end()
 	p.probing.Wait()

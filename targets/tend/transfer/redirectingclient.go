@@ -31,7 +31,7 @@ func newRedirectingClient(ctx context.Context, to *route) *redirectingClient {
 
 func (r *redirectingClient) close() {
 	for _, l := range r.links {
-		l.close()
+		l.Close()
 	}
 }
 
@@ -51,13 +51,13 @@ func redirects(reply resp.Reply) bool {
 // ask sends a command about a key, until the node that has the key replies. The
 // reply may be an error. It is valid until the next call.
 func (r *redirectingClient) ask(key []byte, args ...[]byte) (resp.Reply, error) {
-	return r.converse(key, string(args[0]), singleCommand(args), false)
+	return r.run(key, string(args[0]), singleCommand(args), false)
 }
 
 // singleCommand returns an exchange that consists of one command.
 func singleCommand(args [][]byte) exchange {
 	return func(l *link) (resp.Reply, error) {
-		l.out = resp.AppendCommand(l.out, args...)
+		l.queue(args...)
 		failed := l.send()
 		reply, err := l.next()
 		if failed != nil && (err != nil || !reply.IsError()) { // an error reply is better than err: it explains why the server has closed the connection
@@ -67,13 +67,13 @@ func singleCommand(args [][]byte) exchange {
 	}
 }
 
-// converse works like ask, but for any exchange. If a connection fails, it
+// run works like ask, but for any exchange. If a connection fails, it
 // repeats the exchange, although the server may already have run the commands.
 // If once is true, it returns an error instead.
-func (r *redirectingClient) converse(key []byte, name string, say exchange, once bool) (resp.Reply, error) {
+func (r *redirectingClient) run(key []byte, name string, ex exchange, once bool) (resp.Reply, error) {
 	deadline := time.Now().Add(redirectLimit)
 	for {
-		reply, err := r.follow(key, say)
+		reply, err := r.follow(key, ex)
 		if err != nil && once {
 			return reply, err
 		}
@@ -105,13 +105,13 @@ type exchange func(l *link) (resp.Reply, error)
 // follow runs an exchange with the owner of a key's slot. If the owner
 // redirects it to another node, follow runs it there. This works even while
 // CLUSTER NODES still names the old owner.
-func (r *redirectingClient) follow(key []byte, say exchange) (resp.Reply, error) {
+func (r *redirectingClient) follow(key []byte, ex exchange) (resp.Reply, error) {
 	node, err := r.to.owner(r.ctx, key)
 	if err != nil {
 		return resp.Reply{}, err
 	}
 	from := r.to.nodes()[node].Addr()
-	reply, err := r.send(from, false, say)
+	reply, err := r.send(from, false, ex)
 	if err != nil || !reply.IsError() {
 		return reply, err
 	}
@@ -119,12 +119,12 @@ func (r *redirectingClient) follow(key []byte, say exchange) (resp.Reply, error)
 	if word == "" {
 		return reply, nil
 	}
-	return r.send(addr, word == "ASK", say)
+	return r.send(addr, word == "ASK", ex)
 }
 
 // send runs an exchange with one server. If the link fails, the next call opens
 // a new one.
-func (r *redirectingClient) send(addr string, asking bool, say exchange) (reply resp.Reply, err error) {
+func (r *redirectingClient) send(addr string, asking bool, ex exchange) (reply resp.Reply, err error) {
 	l := r.links[addr]
 	if l == nil {
 		if l, err = r.to.dial(r.ctx, addr); err != nil {
@@ -136,10 +136,10 @@ func (r *redirectingClient) send(addr string, asking bool, say exchange) (reply 
 		_, err = l.ask("ASKING")
 	}
 	if err == nil {
-		reply, err = say(l)
+		reply, err = ex(l)
 	}
 	if err != nil {
-		l.close()
+		l.Close()
 		delete(r.links, addr)
 	}
 	return reply, err

@@ -2,7 +2,6 @@ package transfer
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -63,9 +62,12 @@ func (c *copying) checkFileRoom(from Source) error {
 	if err != nil {
 		return err
 	}
-	one := slot.NewTopology(slot.DefaultCount, make([]slot.Node, 1))
-	one.SetRange(slot.Range{First: 0, Last: slot.Slot(slot.DefaultCount - 1)}, 0)
-	err = c.tooLarge(one, []nodes.Info{{"used_memory_dataset": strconv.FormatInt(info.Size(), 10)}}, []float64{1})
+	one := slot.Even(slot.DefaultCount, make([]slot.Node, 1))
+	return c.warnIfDry(c.tooLarge(one, []nodes.Info{{"used_memory_dataset": strconv.FormatInt(info.Size(), 10)}}, []float64{1}))
+}
+
+// warnIfDry returns err. In a dry run, it turns err into a warning.
+func (c *copying) warnIfDry(err error) error {
 	if err != nil && c.DryRun {
 		c.warn(err.Error())
 		return nil
@@ -160,7 +162,7 @@ func (c *copying) guardRoom(ctx context.Context) (_ context.Context, end func())
 		last.UsedBytes = max(last.UsedBytes, now.UsedBytes-int64(growthShare*float64(now.LimitBytes)))
 		return tend.Crowding(before, last, now)
 	}
-	if keys := c.heldBefore(); keys == 0 {
+	if c.foreignKeys() == 0 {
 		crowding = func(before, _, now targets.NodeStats) string { return tend.Evicted(before, now) }
 	}
 	stop := tend.WatchRoom(ctx, c.before, c.to.all.Stats, crowding, func(full error) {
@@ -172,21 +174,12 @@ func (c *copying) guardRoom(ctx context.Context) (_ context.Context, end func())
 	}
 }
 
-// heldBefore estimates how many keys the target has that the copy has not
+// foreignKeys estimates how many keys the target has that the copy has not
 // written.
-func (c *copying) heldBefore() (keys int64) {
+func (c *copying) foreignKeys() (keys int64) {
 	for _, node := range c.before {
 		keys += max(0, node.Keys)
 	}
 	_, ours := c.owned.counts()
 	return max(0, keys-int64(ours))
-}
-
-// roomError returns the error with which guardRoom has ended a copy, or nil.
-func roomError(ctx context.Context) error {
-	var full errFull
-	if errors.As(context.Cause(ctx), &full) {
-		return full
-	}
-	return nil
 }

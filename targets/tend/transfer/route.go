@@ -29,7 +29,7 @@ type route struct {
 }
 
 func newRoute(ctx context.Context, all *nodes.Nodes) (*route, error) {
-	r := &route{all: all, access: all.Access(), replicas: map[string]bool{}}
+	r := &route{all: all, access: all.Access(), replicas: map[string]bool{}, idle: map[string][]*link{}}
 	return r, r.refresh(ctx)
 }
 
@@ -66,7 +66,7 @@ func (r *route) dial(ctx context.Context, addr string) (*link, error) {
 	if err != nil {
 		return nil, err
 	}
-	var refused serverError // old servers refuse the command; checkSides warns the user about them
+	var refused serverError // old servers refuse the command; warnAboutEviction tells the user
 	if _, err = l.ask("CLIENT", "NO-TOUCH", "ON"); errors.As(err, &refused) {
 		err = nil
 	}
@@ -74,7 +74,7 @@ func (r *route) dial(ctx context.Context, addr string) (*link, error) {
 		_, err = l.ask("READONLY")
 	}
 	if err != nil {
-		l.close()
+		l.Close()
 		return nil, err
 	}
 	return l, nil
@@ -83,21 +83,18 @@ func (r *route) dial(ctx context.Context, addr string) (*link, error) {
 // done takes a connection back for later use. After an error, it closes the
 // connection.
 func (r *route) done(l *link, err error) {
-	kept := l.unhook() && err == nil
+	kept := l.Unbind() && err == nil
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !kept {
-		_ = l.Close()
+		l.Close()
 		for _, other := range r.idle[l.announced] { // the server may have restarted, so that the other connections have probably failed too
-			_ = other.Close()
+			other.Close()
 		}
 		delete(r.idle, l.announced)
 		return
 	}
 	l.used = true
-	if r.idle == nil {
-		r.idle = map[string][]*link{}
-	}
 	r.idle[l.announced] = append(r.idle[l.announced], l)
 }
 
@@ -107,10 +104,10 @@ func (r *route) close() {
 	defer r.mu.Unlock()
 	for _, links := range r.idle {
 		for _, l := range links {
-			_ = l.Close()
+			l.Close()
 		}
 	}
-	r.idle = nil
+	clear(r.idle)
 }
 
 func (r *route) nodes() []slot.Node { return r.now.Load().Nodes }

@@ -78,10 +78,8 @@ func (c *copying) findFailed(now map[string]history) (slots *[slot.DefaultCount]
 			slots = new([slot.DefaultCount]bool)
 		}
 		addrs = append(addrs, node.Addr())
-		for s := range slot.Slot(slot.DefaultCount) {
-			if topology.Owner(s) == i {
-				slots[s] = c.Slots == nil || c.Slots[s]
-			}
+		for s := range slot.In(topology.Owned(i)) {
+			slots[s] = c.Slots == nil || c.Slots[s]
 		}
 	}
 	return slots, addrs
@@ -103,7 +101,7 @@ func (c *copying) settle(ctx context.Context, from Source) error {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case err != nil && isTemporary(err) && time.Now().Before(deadline): // perhaps a replica is just replacing its primary
-			_ = nodes.Pause(ctx, troublePause)
+			_ = nodes.Pause(ctx, retryPause)
 		case err != nil || !again:
 			return err
 		default:
@@ -114,8 +112,8 @@ func (c *copying) settle(ctx context.Context, from Source) error {
 }
 
 // copyFailedAgain copies the slots of nodes that may have lost data again.
-// mended reports whether there were any.
-func (c *copying) copyFailedAgain(ctx context.Context, from Source) (mended bool, err error) {
+// copiedAgain reports whether there were any.
+func (c *copying) copyFailedAgain(ctx context.Context, from Source) (copiedAgain bool, err error) {
 	if err := c.to.refresh(ctx); err != nil {
 		return false, err
 	}

@@ -3,7 +3,6 @@ package transfer
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"slotbench/internal/rdb"
@@ -58,7 +57,7 @@ func (w *writer) single(i *item) error {
 		if err != nil || !act.writes() || w.c.DryRun {
 			return err
 		}
-		if act == supplant && w.c.snapshot != nil {
+		if act == replaceForeign && w.c.snapshot != nil {
 			if err := w.keepKeys([][]byte{i.key}, w.redirecting.ask); err != nil {
 				return err
 			}
@@ -89,7 +88,7 @@ func (w *writer) single(i *item) error {
 // set writes or deletes one key. If the target refuses that, refusal is its
 // error reply.
 func (w *writer) set(i *item, act action) (refusal string, err error) {
-	inPieces := act != remove && divisible(i)
+	inPieces := act != remove && needsPieces(i)
 	if !inPieces {
 		refusal, err = w.whole(i, act)
 		tooLong := strings.Contains(refusal, answerTooLong) || refusal == answerCloses
@@ -108,7 +107,7 @@ func (w *writer) set(i *item, act action) (refusal string, err error) {
 // whole writes one key with a single command.
 func (w *writer) whole(i *item, act action) (refusal string, err error) {
 	for try := 1; ; try++ {
-		reply, err := w.redirecting.converse(i.key, "RESTORE", singleCommand(w.restoreWords(i, act)), true)
+		reply, err := w.redirecting.run(i.key, "RESTORE", singleCommand(w.restoreWords(i, act)), true)
 		switch {
 		case err == nil && reply.IsError():
 			return string(reply.Text), nil
@@ -141,7 +140,7 @@ func (w *writer) refusal(i *item, text string) (again bool, err error) {
 			return true, nil
 		}
 		return false, w.leave(i, text)
-	case isLarge && slices.ContainsFunc(answersLarge, func(word string) bool { return strings.Contains(text, word) }):
+	case isLarge && containsAny(text, answersLarge...):
 		return false, w.leave(i, text)
 	case strings.HasPrefix(text, answerMemory):
 		return false, fmt.Errorf("the target has no memory left (%s): give it more, then start the copy again", text)

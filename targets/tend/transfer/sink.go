@@ -48,7 +48,7 @@ func (s *sink) put(key, payload []byte, expireMillis int64) error {
 		s.c.count.LeftOut.Add(1)
 		return nil
 	}
-	if err := s.c.pace.wait(s.ctx, len(payload)); err != nil {
+	if err := s.c.pace.Wait(s.ctx, int64(len(payload))); err != nil {
 		return err
 	}
 	return s.route(key, payload, expireMillis)

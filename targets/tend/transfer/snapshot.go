@@ -43,23 +43,21 @@ func (w *writer) keep(b *batch) error {
 	}
 	var names [][]byte
 	for n := range b.items {
-		if w.actions[n] == supplant {
+		if w.actions[n] == replaceForeign {
 			names = append(names, b.items[n].key)
 		}
 	}
-	for len(names) > 0 {
-		n := min(len(names), snapshotKeys)
-		for _, name := range names[:n] {
-			w.l.out = appendWords(w.l.out, wordDump, name)
-			w.l.out = appendWords(w.l.out, wordExpiry, name)
+	for some := range slices.Chunk(names, snapshotKeys) {
+		for _, name := range some {
+			w.l.queue(wordDump, name)
+			w.l.queue(wordExpiry, name)
 		}
 		if err := w.l.send(); err != nil {
 			return err
 		}
-		if err := w.keepKeys(names[:n], func([]byte, ...[]byte) (resp.Reply, error) { return w.l.next() }); err != nil {
+		if err := w.keepKeys(some, func([]byte, ...[]byte) (resp.Reply, error) { return w.l.next() }); err != nil {
 			return err
 		}
-		names = names[n:]
 	}
 	return nil
 }

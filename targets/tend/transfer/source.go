@@ -1,12 +1,12 @@
 package transfer
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -16,7 +16,7 @@ import (
 )
 
 // scanCount is the number of keys that a server examines for one SCAN, which
-// takes about a millisecond. If other clients use the server, sparedKeys
+// takes about a millisecond. If other clients use the server, throttledKeys
 // replaces it.
 const scanCount = 1000
 
@@ -121,8 +121,8 @@ func (r running) readNode(ctx context.Context, c *copying, from *route, addr str
 		if err != nil {
 			return err
 		}
-		defer l.close()
-		l.sparing = c.sparing
+		defer l.Close()
+		l.throttle = c.throttle
 		return list(l, func(names [][]byte) error {
 			select {
 			case named <- names:
@@ -139,8 +139,8 @@ func (r running) readNode(ctx context.Context, c *copying, from *route, addr str
 func (l *link) scan(each func([][]byte) error) error {
 	for cursor := "0"; ; {
 		count := scanCount
-		if l.sparing.needed() {
-			count = sparedKeys
+		if l.throttle.needed() {
+			count = throttledKeys
 		}
 		reply, err := l.ask("SCAN", cursor, "COUNT", strconv.Itoa(count))
 		if err != nil {
@@ -162,12 +162,11 @@ func (l *link) scan(each func([][]byte) error) error {
 	}
 }
 
-// namesOf returns copies of the texts in a reply, except for the cursor in a
-// reply to SCAN.
+// namesOf returns copies of the texts in a reply. For SCAN, the first text is the
+// cursor.
 func namesOf(reply resp.Reply) ([][]byte, error) {
-	copied := resp.Reply{Raw: append([]byte(nil), reply.Raw...)}
 	var names [][]byte
-	parts := resp.ElementsOf(copied.Raw)
+	parts := resp.ElementsOf(bytes.Clone(reply.Raw))
 	for part, ok := parts.Next(); ok; part, ok = parts.Next() {
 		if part.Kind == resp.Bulk {
 			names = append(names, part.Text)
@@ -188,9 +187,8 @@ type slotState struct {
 
 // readSlotState reads the owners of the slots, and which slots are moving.
 func (r running) readSlotState(ctx context.Context, from *route) (p slotState, err error) {
-	p.open = map[slot.Slot]bool{}
+	p = slotState{owners: from.now.Load(), open: map[slot.Slot]bool{}}
 	if !from.access.Cluster {
-		p.owners = from.now.Load()
 		return p, nil
 	}
 	if err := from.refresh(ctx); err != nil {
@@ -288,7 +286,7 @@ func (l *link) listSlots(slots []slot.Slot, each func([][]byte) error) error {
 	for _, s := range slots {
 		number := strconv.Itoa(int(s))
 		count, err := l.ask("CLUSTER", "COUNTKEYSINSLOT", number)
-		if err != nil && (strings.Contains(err.Error(), "wrong number of arguments") || strings.Contains(err.Error(), "nknown")) {
+		if err != nil && containsAny(err.Error(), "wrong number of arguments", "unknown", "Unknown") {
 			return l.scanSlots(slots, each) // Dragonfly cannot list the keys of a slot
 		}
 		if err != nil {

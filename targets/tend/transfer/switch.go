@@ -108,7 +108,7 @@ func (f *follower) catchUp(ctx context.Context, until time.Time) (equal bool, er
 			}
 			return false, err
 		}
-		if _, again, _ := f.peek(); again {
+		if f.mustReadAgain() {
 			return false, nil
 		}
 		if noted {
@@ -146,8 +146,6 @@ func (f *follower) release(ctx context.Context) error {
 
 // order sends a command to all primaries of the source at the same time.
 func (f *follower) order(ctx context.Context, words ...any) error {
-	return nodes.AskServing(f.from.now.Load(), func(i int, _ slot.Node) error {
-		_, err := f.source.nodes.Do(ctx, i, words...)
-		return err
-	})
+	_, err := nodes.AskServing(f.from.now.Load(), func(i int) (any, error) { return f.source.nodes.Do(ctx, i, words...) })
+	return err
 }

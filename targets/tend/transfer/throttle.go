@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -37,47 +38,41 @@ type throttle struct {
 // newThrottle starts to check whether other clients use the source. The caller
 // must pass the latency of each probe to probed.
 func newThrottle(ctx context.Context, from *route, latency time.Duration, factor float64, tell func(string)) *throttle {
-	s := &throttle{from: from, tell: tell}
-	s.brake = tend.NewBrake(tend.BrakeLimits{Latency: latency, Factor: factor, Least: leastRate}, nil, time.Now())
-	ctx, s.end = context.WithCancel(ctx)
-	first := s.countOthers(ctx)
-	s.ends.Go(func() { s.watch(ctx, first) })
-	return s
+	t := &throttle{from: from, tell: tell}
+	t.brake = tend.NewBrake(tend.BrakeLimits{Latency: latency, Factor: factor, Least: leastRate}, nil, time.Now())
+	ctx, t.end = context.WithCancel(ctx)
+	first := t.countOthers(ctx)
+	t.ends.Go(func() { t.watch(ctx, first) })
+	return t
 }
 
 // watch checks regularly whether other clients use the source. before is the
 // result of countOthers at the start.
-func (s *throttle) watch(ctx context.Context, before int64) {
-	every := probeBeside * 9 / 10 // the first check ends shortly before the copy begins
+func (t *throttle) watch(ctx context.Context, before int64) {
+	every := probeMargin * 9 / 10 // the first check ends shortly before the copy begins
 	for at := time.Now(); ; every = usedEvery {
 		if nodes.Pause(ctx, every) != nil {
 			return
 		}
-		now := s.countOthers(ctx)
-		s.used.Store(float64(now-before) >= usedFrom*time.Since(at).Seconds())
+		now := t.countOthers(ctx)
+		t.used.Store(float64(now-before) >= usedFrom*time.Since(at).Seconds())
 		before, at = now, time.Now()
 	}
 }
 
 // copyCommands holds the commands that a copy sends. Other clients that send
 // only such commands are not detected.
-var copyCommands = func() map[string]bool {
-	names := map[string]bool{}
-	for name := range strings.FieldsSeq("auth hello info ping time randomkey function acl replconf psync client config cluster scan exists type memory|usage dump pttl pexpiretime " +
-		"watch unwatch multi exec getrange strlen lrange llen hscan hpexpiretime hlen sscan scard zscan zcard") {
-		names[name] = true
-	}
-	return names
-}()
+var copyCommands = strings.Fields("auth hello info ping time randomkey function acl replconf psync client config cluster scan exists type memory|usage dump pttl pexpiretime " +
+	"watch unwatch multi exec getrange strlen lrange llen hscan hpexpiretime hlen sscan scard zscan zcard")
 
 // countOthers returns the number of commands that the source has executed for
 // other clients.
-func (s *throttle) countOthers(ctx context.Context) (calls int64) {
-	for i := range s.from.now.Load().Serving() {
-		stats, _ := s.from.all.Fields(ctx, i, "INFO", "commandstats")
+func (t *throttle) countOthers(ctx context.Context) (calls int64) {
+	for i := range t.from.now.Load().Serving() {
+		stats, _ := t.from.all.Fields(ctx, i, "INFO", "commandstats")
 		for field, value := range stats {
 			name := strings.TrimPrefix(field, "cmdstat_")
-			if group, _, _ := strings.Cut(name, "|"); copyCommands[name] || copyCommands[group] {
+			if group, _, _ := strings.Cut(name, "|"); slices.Contains(copyCommands, name) || slices.Contains(copyCommands, group) {
 				continue
 			}
 			count, _, _ := strings.Cut(strings.TrimPrefix(value, "calls="), ",")
@@ -89,33 +84,33 @@ func (s *throttle) countOthers(ctx context.Context) (calls int64) {
 }
 
 // needed reports whether other clients use the source at the moment.
-func (s *throttle) needed() bool { return s != nil && s.used.Load() }
+func (t *throttle) needed() bool { return t != nil && t.used.Load() }
 
-// probed records the latency of a small request. calm is true before the copy
+// probed records the latency of a small request. beforeCopy is true until the copy
 // begins.
-func (s *throttle) probed(took time.Duration, calm bool) {
-	if s == nil {
+func (t *throttle) probed(took time.Duration, beforeCopy bool) {
+	if t == nil {
 		return
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if calm {
-		s.brake.Rest(took)
-	} else if s.used.Load() {
-		s.brake.Probe(time.Now(), took)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if beforeCopy {
+		t.brake.Baseline(took)
+	} else if t.used.Load() {
+		t.brake.Probe(time.Now(), took)
 	}
 }
 
 // wait waits until the copy may read the given numbers of keys and bytes.
-func (s *throttle) wait(ctx context.Context, keys, bytes int) error {
-	for s.needed() {
-		s.mu.Lock()
-		left, why := s.brake.Next(time.Now(), int64(keys*keyCost+bytes))
-		tell := s.tell
+func (t *throttle) wait(ctx context.Context, keys, bytes int) error {
+	for t.needed() {
+		t.mu.Lock()
+		left, why := t.brake.Next(time.Now(), int64(keys*keyCost+bytes))
+		tell := t.tell
 		if why != "" {
-			s.tell = nil
+			t.tell = nil
 		}
-		s.mu.Unlock()
+		t.mu.Unlock()
 		if why != "" && tell != nil {
 			tell("other clients use the source, and their small requests take longer than the limit allows, so the copy reads more slowly; --max-latency sets the limit, or off removes it")
 		}
@@ -129,9 +124,9 @@ func (s *throttle) wait(ctx context.Context, keys, bytes int) error {
 	return nil
 }
 
-func (s *throttle) finish() {
-	if s != nil {
-		s.end()
-		s.ends.Wait()
+func (t *throttle) finish() {
+	if t != nil {
+		t.end()
+		t.ends.Wait()
 	}
 }

@@ -35,8 +35,8 @@ func TestOtherClientsAreCounted(t *testing.T) {
 // the source. Otherwise, one request could keep the source busy for long.
 func TestWindow(t *testing.T) {
 	s := &throttle{}
-	f := &fetcher{c: &copying{sparing: s}, mean: 100}
-	sizes := []int{sparedBytes / 2, sparedBytes / 2, 100, 2 * sparedBytes, 0, 0}
+	f := &fetcher{c: &copying{throttle: s}, mean: 100}
+	sizes := []int{throttledBytes / 2, throttledBytes / 2, 100, 2 * throttledBytes, 0, 0}
 	if got := f.window(sizes); got != len(sizes) {
 		t.Errorf("%d values at once without other clients, want all %d", got, len(sizes))
 	}

@@ -20,6 +20,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,11 +32,13 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/rdb"
 	"slotbench/internal/resp"
 	"slotbench/internal/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
+	"slotbench/targets/tend"
 )
 
 // Conflict determines what happens to a key that the target already has, and
@@ -155,7 +158,7 @@ type Source interface {
 type copying struct {
 	Options
 	to      *route
-	pace    *pace
+	pace    *tend.Pace
 	owned   *owned
 	batches []chan *batch // batches to write, by node of the target
 	free    chan *batch   // empty batches for reuse
@@ -167,7 +170,7 @@ type copying struct {
 	begun     time.Time
 	took      time.Duration      // time until everything was copied
 	histories map[string]history // origins of the data on the target's primaries, by address; see history
-	sparing   *throttle          // limits the speed if other clients use the source; may be nil
+	throttle  *throttle          // limits the speed if other clients use the source; may be nil
 	prober    *prober            // measures latencies; nil without Options.Probe
 	latency   *Latencies
 	verified  *Verified
@@ -196,10 +199,8 @@ func Copy(ctx context.Context, from Source, to *nodes.Nodes, o Options) (summary
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
-	c := &copying{Options: o, wanted: o.Slots, begun: time.Now(), count: o.Progress, pace: newPace(o.MaxRate), owned: newOwned(), refused: map[string]Refusal{}, runs: map[string]bool{}}
-	if c.count == nil {
-		c.count = new(Progress)
-	}
+	c := &copying{Options: o, wanted: o.Slots, begun: time.Now(), count: cmp.Or(o.Progress, new(Progress)), owned: newOwned(), refused: map[string]Refusal{}, runs: map[string]bool{}}
+	c.pace = &tend.Pace{Rate: float64(o.MaxRate), Credit: paceCredit}
 	if c.to, err = newRoute(ctx, to); err != nil {
 		return nil, err
 	}
@@ -227,17 +228,17 @@ func Copy(ctx context.Context, from Source, to *nodes.Nodes, o Options) (summary
 		defer func() { err = errors.Join(err, c.snapshot.close(err == nil)) }()
 	}
 	if o.Probe && !o.DryRun {
-		var beside *route
+		var probed *route
 		if isRunning {
-			if beside, err = newRoute(ctx, source.nodes); err != nil {
+			if probed, err = newRoute(ctx, source.nodes); err != nil {
 				return nil, err
 			}
 		}
 		if isRunning && (o.MaxLatency > 0 || o.LatencyFactor > 0) {
-			c.sparing = newThrottle(ctx, beside, o.MaxLatency, o.LatencyFactor, c.tell)
-			defer c.sparing.finish()
+			c.throttle = newThrottle(ctx, probed, o.MaxLatency, o.LatencyFactor, c.tell)
+			defer c.throttle.finish()
 		}
-		c.prober = newProber(ctx, beside, c.to, c.sparing)
+		c.prober = newProber(ctx, probed, c.to, c.throttle)
 	}
 	c.recordBegin()
 	guarded, end := c.guardRoom(ctx)
@@ -249,13 +250,13 @@ func Copy(ctx context.Context, from Source, to *nodes.Nodes, o Options) (summary
 		}
 	}
 	end()
-	switch full := roomError(guarded); {
-	case err == nil && full != nil:
+	switch full, isFull := errors.AsType[errFull](context.Cause(guarded)); {
+	case err == nil && isFull:
 		err = full // a copy that follows its source returns no error when its context ends
 	case err == nil && o.Follow:
 		err = c.checkSourceAtEnd(ctx, source)
 	case err != nil && ctx.Err() == nil && isTemporary(err):
-		err = c.explainSilence(ctx, from, err)
+		err = c.explainNetworkError(ctx, from, err)
 	}
 	if s, undo := from.(snapshot); undo && err == nil && !o.DryRun {
 		err = s.disown()
@@ -355,14 +356,13 @@ func (c *copying) tell(text string) {
 }
 
 // addresses returns the addresses of all nodes.
-func addresses(n *nodes.Nodes) (all []string) {
-	for _, node := range n.List() {
-		all = append(all, node.Addr())
-	}
-	return all
-}
+func addresses(n *nodes.Nodes) []string { return lists.Map(n.List(), slot.Node.Addr) }
 
 // linksPerNode is the number of connections for reading from a node, and also
 // for writing to a node. While one connection waits for replies, the node can
 // handle the requests of the other.
 const linksPerNode = 2
+
+// paceCredit is the longest time whose bytes the copy may read at once after a
+// pause.
+const paceCredit = 50 * time.Millisecond

@@ -275,17 +275,3 @@ func TestFilters(t *testing.T) {
 		}
 	}
 }
-
-func TestPace(t *testing.T) {
-	now := time.Unix(1000, 0)
-	p := newPace(1000)
-	p.now = func() time.Time { return now }
-	for range 10 {
-		now = now.Add(p.reserve(500))
-	}
-	// The last 500 bytes may be copied when the time for all bytes before
-	// them is over, or earlier by the length of the burst.
-	if took := now.Sub(time.Unix(1000, 0)); took != 9*500*time.Millisecond-burst {
-		t.Errorf("5000 bytes at 1000 a second took %v", took)
-	}
-}

@@ -2,7 +2,6 @@ package transfer
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"slotbench/internal/slot"
@@ -62,11 +61,8 @@ func (r running) readReplicas(ctx context.Context, c *copying, from *route) erro
 		return err
 	}
 	for _, u := range missing {
-		if u.Replica == "" {
+		if u.Replica == "" || !from.servesStale(ctx, u.Replica) {
 			continue
-		}
-		if serves, err := from.servesStale(ctx, u.Replica); err != nil || !serves {
-			continue // continue as if the replica did not exist
 		}
 		from.replicas[u.Replica] = true
 		if err := r.readNode(ctx, c, from, u.Replica, (*link).scan); err != nil {
@@ -78,16 +74,12 @@ func (r running) readReplicas(ctx context.Context, c *copying, from *route) erro
 
 // servesStale reports whether a replica answers requests although its primary
 // does not. The setting replica-serve-stale-data may forbid that.
-func (r *route) servesStale(ctx context.Context, addr string) (bool, error) {
+func (r *route) servesStale(ctx context.Context, addr string) bool {
 	l, err := dial(ctx, r.access, addr)
 	if err != nil {
-		return false, err
+		return false
 	}
-	defer l.close()
-	var refused serverError
+	defer l.Close()
 	_, err = l.ask("SCAN", "0", "COUNT", "1")
-	if errors.As(err, &refused) {
-		return false, nil
-	}
-	return err == nil, err
+	return err == nil
 }

@@ -27,7 +27,7 @@ type Verified struct {
 // verify reads the source again, and compares every key that the copy has
 // written with the target. Clients may write to both sides at the same time.
 func (c *copying) verify(ctx context.Context, from Source) (*Verified, error) {
-	again := &copying{Options: c.Options, wanted: c.wanted, to: c.to, pace: c.pace, owned: c.owned, clocks: c.clocks, count: new(Progress), sparing: c.sparing, runs: c.runs}
+	again := &copying{Options: c.Options, wanted: c.wanted, to: c.to, pace: c.pace, owned: c.owned, clocks: c.clocks, count: new(Progress), throttle: c.throttle, runs: c.runs}
 	c.count.Verifying.Store(true)
 	v := &Verified{Examples: []string{}}
 	err := again.pass(ctx, from, func(ctx context.Context, node int) error {
@@ -54,8 +54,8 @@ func (w *verifier) batch(l *link, b *batch) error {
 		return w.compareLarge(l, &b.items[0])
 	}
 	for n := range b.items {
-		l.out = appendWords(l.out, wordDump, b.items[n].key)
-		l.out = appendWords(l.out, wordExpiry, b.items[n].key)
+		l.queue(wordDump, b.items[n].key)
+		l.queue(wordExpiry, b.items[n].key)
 	}
 	if err := l.send(); err != nil {
 		return err
@@ -163,13 +163,13 @@ func (w *verifier) compareLarge(l *link, i *item) error {
 	if err != nil {
 		return err
 	}
-	same := false
+	var same bool
 	if payload == nil { // only DUMP can read the value, or it is on another node
 		same, err = w.compareMoved(i)
-	} else if reply, failed := w.redirecting.ask(i.key, wordExpiry, i.key); failed == nil {
-		same = rdb.Same(payload, i.payload) && expiresAt(reply, i)
 	} else {
-		err = failed
+		var expiry resp.Reply
+		expiry, err = w.redirecting.ask(i.key, wordExpiry, i.key)
+		same = rdb.Same(payload, i.payload) && expiresAt(expiry, i)
 	}
 	if err == nil {
 		w.judge(i, same)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"strconv"
 	"strings"
@@ -14,9 +13,8 @@ import (
 	"time"
 
 	"slotbench/internal/aof"
-	"slotbench/targets/nodes"
-
 	"slotbench/internal/resp"
+	"slotbench/targets/nodes"
 )
 
 // The intervals and time limits of a watcher.
@@ -37,11 +35,11 @@ type watcher struct {
 	f    *follower
 	addr string // address that the cluster announces
 
-	begun  atomic.Bool  // the watcher has begun to record changes
-	offset atomic.Int64 // replication offset up to which all changes are recorded
-	id     string       // id of the replication history
-	about  changedKeys
-	end    context.CancelFunc
+	begun    atomic.Bool  // the watcher has begun to record changes
+	offset   atomic.Int64 // replication offset up to which all changes are recorded
+	id       string       // id of the replication history
+	commands changedKeys
+	end      context.CancelFunc
 }
 
 // errNoPSYNC is the error for a server that accepts no replicas.
@@ -68,8 +66,7 @@ func (w *watcher) run(ctx context.Context) {
 
 // isForbidden reports whether a server refuses PSYNC permanently.
 func isForbidden(err error) bool {
-	text := err.Error()
-	return strings.Contains(text, "PSYNC") && (strings.Contains(text, "unknown command") || strings.Contains(text, "NOPERM") || strings.Contains(text, "not allowed"))
+	return strings.Contains(err.Error(), "PSYNC") && containsAny(err.Error(), "unknown command", "NOPERM", "not allowed")
 }
 
 // serve reads the changes over one connection, until the connection fails.
@@ -78,10 +75,10 @@ func (w *watcher) serve(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer l.close()
-	conn := &timeoutConn{Conn: l.Conn, limit: prepareLimit}
+	defer l.Close()
+	conn := &timeoutConn{link: l, limit: prepareLimit}
 	in := bufio.NewReaderSize(conn, 64<<10)
-	g, err := w.shakeHands(l, in)
+	g, err := w.handshake(l, in)
 	if err != nil {
 		return l.withAddr(err)
 	}
@@ -93,7 +90,7 @@ func (w *watcher) serve(ctx context.Context) error {
 		if err != nil {
 			return l.withAddr(fmt.Errorf("full sync: %w", err))
 		}
-		w.id, w.about = g.ID, changedKeys{}
+		w.id, w.commands = g.ID, changedKeys{}
 		w.offset.Store(g.Offset)
 	} else if g.ID != "" {
 		g.Full = g.ID != w.id // a replica has replaced the primary, and may lack changes that were read from the old one
@@ -107,12 +104,11 @@ func (w *watcher) serve(ctx context.Context) error {
 	return l.withAddr(w.stream(conn, in))
 }
 
-// shakeHands asks the primary for all changes that are not recorded yet.
-func (w *watcher) shakeHands(l *link, in *bufio.Reader) (resp.SyncGrant, error) {
+// handshake asks the primary for all changes that are not recorded yet.
+func (w *watcher) handshake(l *link, in *bufio.Reader) (resp.SyncGrant, error) {
 	h := resp.SyncHandshake{SyncIntroduction: resp.SyncIntroduction{ChangesOnly: true}, ID: w.id, Offset: w.offset.Load()}
-	for say := h.Start(); ; {
-		l.out = resp.AppendCommand(l.out, say...)
-		if err := l.send(); err != nil {
+	for command := h.Start(); ; {
+		if err := l.Send(resp.AppendCommand(nil, command...)); err != nil {
 			return resp.SyncGrant{}, err
 		}
 		line, err := resp.ReadSyncLine(in)
@@ -123,7 +119,7 @@ func (w *watcher) shakeHands(l *link, in *bufio.Reader) (resp.SyncGrant, error) 
 		if err != nil || next == nil {
 			return g, err
 		}
-		say = next
+		command = next
 	}
 }
 
@@ -142,11 +138,11 @@ func (w *watcher) stream(conn *timeoutConn, in *bufio.Reader) error {
 		case err == nil:
 			heard = now
 			var all bool
-			names, all = w.about.appendNames(names[:0], args)
+			names, all = w.commands.appendNames(names[:0], args)
 			if all {
 				w.f.recordFlush()
 			}
-			w.f.flushes.add(w.addr, w.about.emptied)
+			w.f.flushes.add(w.addr, w.commands.emptied)
 			w.f.changed.add(names)
 			w.offset.Store(commands.Offset)
 		case !silent:
@@ -159,10 +155,7 @@ func (w *watcher) stream(conn *timeoutConn, in *bufio.Reader) error {
 		}
 		due = now.Add(watchAck)
 		ack := resp.AppendCommand(nil, "REPLCONF", "ACK", strconv.FormatInt(commands.Offset, 10))
-		if err := conn.SetWriteDeadline(now.Add(answerLimit)); err != nil {
-			return err
-		}
-		if _, err := conn.Write(ack); err != nil {
+		if err := conn.Send(ack); err != nil {
 			return err
 		}
 	}
@@ -171,13 +164,13 @@ func (w *watcher) stream(conn *timeoutConn, in *bufio.Reader) error {
 // timeoutConn is a connection on which a read fails after some time without
 // data.
 type timeoutConn struct {
-	net.Conn
+	*link
 	limit time.Duration
 }
 
-func (p *timeoutConn) Read(b []byte) (int, error) {
-	if err := p.SetReadDeadline(time.Now().Add(p.limit)); err != nil {
+func (c *timeoutConn) Read(b []byte) (int, error) {
+	if err := c.SetReadDeadline(time.Now().Add(c.limit)); err != nil {
 		return 0, err
 	}
-	return p.Conn.Read(b)
+	return c.link.Read(b)
 }

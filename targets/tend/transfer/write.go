@@ -7,21 +7,20 @@ import (
 	"strconv"
 
 	"slotbench/internal/rdb"
-	"slotbench/internal/resp"
 )
 
 // action says how the copy changes a key on the target.
 type action byte
 
 const (
-	create       action = iota
-	supplant            // replace a value that the copy has not written, as the user has allowed
-	replace             // replace a value that an earlier run of the copy wrote
-	replaceAgain        // replace a value that this run wrote, since the key was read twice
-	keep                // leave the target's value
-	unchanged           // leave the value, since an earlier run wrote the same one
-	remove              // delete the key, since the source no longer has it
-	unsettled           // the method single decides later, since the key's slot is moving
+	create         action = iota
+	replaceForeign        // replace a value that the copy has not written, as the user has allowed
+	replace               // replace a value that an earlier run of the copy wrote
+	replaceAgain          // replace a value that this run wrote, since the key was read twice
+	keep                  // leave the target's value
+	unchanged             // leave the value, since an earlier run wrote the same one
+	remove                // delete the key, since the source no longer has it
+	undecided             // the method single decides later, since the key's slot is moving
 )
 
 func (a action) writes() bool { return a <= replaceAgain || a == remove }
@@ -96,7 +95,7 @@ func (w *writer) logBatch(b *batch) (number int64, err error) {
 		switch i := &b.items[n]; w.actions[n] {
 		case keep:
 			kept = append(kept, LogKey{Name: i.key})
-		case unchanged, remove, unsettled:
+		case unchanged, remove, undecided:
 		default:
 			if w.actions[n] == replaceAgain && w.c.owned.isUnknownInLog(i.key) {
 				continue // the log already marks the checksum as unknown
@@ -128,7 +127,7 @@ var wordExists = []byte("EXISTS")
 // overwritten.
 func (w *writer) decide(b *batch, conflict *error) error {
 	for n := range b.items {
-		w.l.out = appendWords(w.l.out, wordExists, b.items[n].key)
+		w.l.queue(wordExists, b.items[n].key)
 	}
 	if err := w.l.send(); err != nil {
 		return err
@@ -140,7 +139,7 @@ func (w *writer) decide(b *batch, conflict *error) error {
 		if err != nil {
 			return err
 		}
-		act := unsettled
+		act := undecided
 		switch {
 		case redirects(reply):
 			w.later = append(w.later, i)
@@ -185,7 +184,7 @@ func (c *copying) judge(i *item, there bool) (action, error) {
 	c.count.Bytes.Add(int64(len(i.payload)))
 	if there && !before.ours {
 		c.count.Replaced.Add(1)
-		return supplant, nil
+		return replaceForeign, nil
 	}
 	if before.ours {
 		return replace, nil
@@ -210,7 +209,7 @@ func conflictError(key []byte) error {
 func (w *writer) restore(b *batch) error {
 	for n := range b.items {
 		if w.actions[n].writes() {
-			w.l.out = resp.AppendCommand(w.l.out, w.restoreWords(&b.items[n], w.actions[n])...)
+			w.l.queue(w.restoreWords(&b.items[n], w.actions[n])...)
 		}
 	}
 	if len(w.l.out) == 0 {

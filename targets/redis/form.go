@@ -1,0 +1,136 @@
+package redis
+
+import (
+	"context"
+	"fmt"
+
+	"slotbench/internal/slot"
+	"slotbench/targets/nodes"
+)
+
+// form makes a cluster of the servers, adds the replicas, and sets the
+// configuration for normal operation.
+func (c *cluster) form(ctx context.Context) error {
+	if err := c.formPrimaries(ctx); err != nil {
+		return err
+	}
+	if err := c.addReplicas(ctx); err != nil {
+		return err
+	}
+	for i := range c.List() {
+		if err := c.setServing(ctx, c.Nodes, i); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// formPrimaries makes a cluster of the empty primaries, and waits until it serves.
+func (c *cluster) formPrimaries(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, formLimit)
+	defer cancel()
+	form := formByGossip
+	if c.options.Consensus {
+		form = formByConsensus
+	}
+	topology, err := form(ctx, c.Nodes)
+	if err != nil {
+		return err
+	}
+	return until(ctx, "the cluster did not form", func(ctx context.Context) error { return checkFormed(ctx, c.Nodes, topology) })
+}
+
+// formByGossip gives each node an equal number of slots, and its own epoch, so
+// that two nodes never claim slots with the same epoch. Then it connects each
+// node with the others. It returns the topology that the cluster will have.
+func formByGossip(ctx context.Context, n *nodes.Nodes) (*slot.Topology, error) {
+	list := n.List()
+	topology := slot.Even(slot.DefaultCount, list)
+	for i := range list {
+		if _, err := n.LearnID(ctx, i); err != nil {
+			return nil, err
+		}
+		if _, err := n.Do(ctx, i, "CLUSTER", "SET-CONFIG-EPOCH", i+1); err != nil {
+			return nil, err
+		}
+		add := []any{"CLUSTER", "ADDSLOTS"}
+		for s := range slot.In(topology.Owned(i)) {
+			add = append(add, int(s))
+		}
+		if _, err := n.Do(ctx, i, add...); err != nil {
+			return nil, err
+		}
+		for _, earlier := range list[:i] {
+			if _, err := n.Do(ctx, i, "CLUSTER", "MEET", earlier.Host, earlier.Port); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return topology, nil
+}
+
+// formByConsensus makes one cluster of servers that agree by consensus. At
+// first, each server is a cluster of its own with all slots. The others then
+// join the first one, which gives each of them an equal number of slots.
+func formByConsensus(ctx context.Context, n *nodes.Nodes) (*slot.Topology, error) {
+	list := n.List()
+	own, err := n.OwnSlots(ctx)
+	if err != nil {
+		return nil, err
+	}
+	topology := own.Even(list)
+	for i := range list {
+		if i > 0 {
+			if _, err := n.Do(ctx, i, "CLUSTER", "MEET", list[0].Host, list[0].Port); err != nil {
+				return nil, err
+			}
+		}
+		if _, err := n.LearnID(ctx, i); err != nil {
+			return nil, err
+		}
+	}
+	for i, node := range n.List()[1:] {
+		share := topology.Owned(i + 1)
+		give := []any{"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"}
+		for _, r := range share {
+			give = append(give, int(r.First), int(r.Last))
+		}
+		if err := until(ctx, "the first node gives no slots away", func(ctx context.Context) error {
+			// If the leader changes, a command may have an effect
+			// although its reply is an error.
+			if view, err := n.View(ctx, 0); err == nil && view.Owner(share[0].First) == node.ID {
+				return nil
+			}
+			_, err := n.Do(ctx, 0, append(give, "NODE", node.ID)...)
+			return err
+		}); err != nil {
+			return nil, err
+		}
+	}
+	return topology, nil
+}
+
+// checkFormed returns an error unless every node serves and reports the right
+// owners of all slots.
+func checkFormed(ctx context.Context, n *nodes.Nodes, want *slot.Topology) error {
+	if err := checkServes(ctx, n); err != nil {
+		return err
+	}
+	list := n.List()
+	for i, node := range list {
+		view, err := n.View(ctx, i)
+		if err != nil {
+			return err
+		}
+		if len(view.Primaries) != len(list) {
+			return fmt.Errorf("node %s knows %d of %d nodes", node.Addr(), len(view.Primaries), len(list))
+		}
+		for j := range list {
+			first := want.Owned(j)[0].First
+			if owner := view.Owner(first); owner != list[j].ID {
+				return fmt.Errorf("node %s sees slot %d at %q, not at %q", node.Addr(), first, owner, list[j].ID)
+			}
+		}
+	}
+	return nil
+}
