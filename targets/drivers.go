@@ -1,6 +1,17 @@
 package targets
 
-import "time"
+import (
+	"context"
+	"errors"
+	"io"
+	"maps"
+	"net"
+	"os"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+)
 
 // The defaults and limits that the drivers share.
 const (
@@ -11,3 +22,103 @@ const (
 	MaxPipeline           = 1 << 16         // largest number of unanswered requests on one connection
 	MaxNodes              = 4096            // largest number of nodes, including those that redirects add
 )
+
+// The classes of errors that are not a server's reply. Every driver sets
+// request.Outcome.Err to one of them. For an error reply, the class is its
+// first word.
+const (
+	ClassTimeout     = "timeout"
+	ClassRefused     = "conn-refused"
+	ClassReset       = "conn-reset"
+	ClassClosed      = "conn-closed" // the server closed the connection normally
+	ClassConnTimeout = "conn-timeout"
+	ClassConnFailed  = "conn-failed"
+	ClassNoFiles     = "too-many-files"
+	ClassNoPort      = "no-local-port"
+	ClassUnresolved  = "host-unresolved"
+	ClassProtocol    = "protocol" // the reply was not RESP, or no request was waiting for it
+	ClassQueue       = "queue-full"
+	ClassOther       = "other-error"
+
+	// MaxClassBytes is the longest first word of an error reply that can be
+	// a class.
+	MaxClassBytes = 32
+)
+
+// ClassOf returns the class of an error that is not a server's reply. The
+// second argument is the result for an unknown error.
+func ClassOf(err error, otherwise string) string {
+	var failure net.Error
+	switch {
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return ClassRefused
+	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
+		return ClassReset
+	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE):
+		return ClassNoFiles
+	case errors.Is(err, syscall.EADDRNOTAVAIL):
+		return ClassNoPort
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed):
+		return ClassClosed
+	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.DeadlineExceeded), errors.As(err, &failure) && failure.Timeout():
+		return ClassConnTimeout
+	}
+	return otherwise
+}
+
+// AnswerClass returns the class of an error answer, which is its first word.
+func AnswerClass(text string) string {
+	word, _, _ := strings.Cut(text, " ")
+	if word == "" || len(word) > MaxClassBytes {
+		return ClassOther
+	}
+	for _, b := range []byte(word) {
+		if b <= ' ' || b > '~' {
+			return ClassOther
+		}
+	}
+	return strings.Clone(word)
+}
+
+// The limits of the stored texts of error replies.
+const (
+	MaxQuotes     = 64  // largest number of classes
+	MaxQuoteBytes = 200 // largest size of a text
+)
+
+// Quotes holds the text of the first error reply of each class. A class alone,
+// such as ERR, does not say what went wrong. Several workers may share Quotes.
+// The zero value is empty.
+type Quotes struct {
+	mu    sync.Mutex
+	first map[string]string
+}
+
+// Note stores the text of an error reply if it is the first of its class.
+func (q *Quotes) Note(class, text string) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if _, known := q.first[class]; known || len(q.first) >= MaxQuotes {
+		return
+	}
+	if q.first == nil {
+		q.first = map[string]string{}
+	}
+	q.first[class] = strings.Clone(text[:min(len(text), MaxQuoteBytes)])
+}
+
+// All returns the stored texts by class.
+func (q *Quotes) All() map[string]string {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return maps.Clone(q.first)
+}
+
+// Library describes the client library that sends a load in separate processes.
+type Library struct {
+	Name    string // name of the driver, such as "redis-py"
+	Version string // name and version of the library, as the driver reports them
+	Runtime string // version of the language's runtime
+	// CPU is the CPU time of each process since it started, negative if unknown.
+	CPU []time.Duration
+}

@@ -3,6 +3,7 @@ package targets
 import (
 	"context"
 	"errors"
+	"time"
 
 	"slotbench/internal/slot"
 )
@@ -45,4 +46,40 @@ type MoveChecker interface {
 	// unfinished move, a missing permission or a port that cannot be
 	// reached. It changes nothing.
 	CheckMoves(ctx context.Context, moves []Move) error
+}
+
+// Partitionable is a Cluster that can interrupt the connections between its
+// nodes.
+type Partitionable interface {
+	// Partition separates the nodes with the given indexes from all others
+	// until the caller calls heal. Clients can reach both sides.
+	//
+	// If along is true, each replica is on its primary's side. Otherwise,
+	// all replicas are on the side with more than half of the primaries
+	// that own slots, because only there can they be elected. If neither
+	// side has more than half, the replicas are not on the side of the
+	// given nodes.
+	Partition(ctx context.Context, nodes []int, along bool) (heal func(), err error)
+	// ProxyCost measures the delay that the proxy between the servers adds.
+	ProxyCost(ctx context.Context) (ProxyCost, error)
+}
+
+// ProxyCost holds two median round-trip times of one byte between two processes
+// on this machine: directly and through the proxy.
+type ProxyCost struct{ Direct, Proxied time.Duration }
+
+// Sighting holds what a cluster's other servers report about a server that may
+// have failed. A Cluster whose servers can replace each other has the method
+//
+//	Observe(ctx context.Context, node int, s slot.Slot) (Sighting, error)
+//
+// It asks a few servers. s is one of the slots that the node owned.
+type Sighting struct {
+	Suspected bool // a server cannot reach the node: PFAIL in a cluster, subjectively down for a Sentinel
+	Agreed    bool // the servers agree that the node has failed: FAIL in a cluster, objectively down for Sentinels
+	Electing  bool // a replacement is being elected
+	// Epoch grows with each election. It is 0 if the servers do not count
+	// elections.
+	Epoch     int64
+	Successor string // address of the server that now owns the slot, or "" if there is none
 }

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"os"
 	"syscall"
+
+	"slotbench/targets"
 )
 
 var errSystem = errors.New("launching servers needs a Unix system; attach to one that runs instead")
@@ -45,3 +47,5 @@ func (p *Process) state() string { return "" }
 
 // Close does nothing.
 func (p *Process) Close() error { return nil }
+
+var signals = map[targets.Signal]syscall.Signal{targets.Kill: syscall.SIGKILL}

@@ -14,6 +14,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"slotbench/targets"
 )
 
 // Process is a launched server with its guard, the process that starts and ends
@@ -269,4 +271,10 @@ func (p *Process) terminate() {
 	case <-p.Ended():
 	case <-ctx.Done():
 	}
+}
+
+var signals = map[targets.Signal]syscall.Signal{
+	targets.Pause:  syscall.SIGSTOP,
+	targets.Resume: syscall.SIGCONT,
+	targets.Kill:   syscall.SIGKILL,
 }

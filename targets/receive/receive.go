@@ -14,6 +14,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -268,3 +269,46 @@ func Links(t *slot.Topology, isCluster bool, receptions []request.Reception) int
 
 // errNotRESP is the error for a reply that the command cannot have.
 var errNotRESP = errors.New("an answer that the command does not have")
+
+// messageConn is a connection on which messages arrive.
+type messageConn struct {
+	*nodes.Conn
+	arrivals *timedConn
+}
+
+// dial opens a connection and authenticates. Receivers.Close also closes this
+// connection.
+func (r *Receivers) dial(addr string) (*messageConn, error) {
+	select {
+	case r.dials <- struct{}{}:
+		defer func() { <-r.dials }()
+	case <-r.ctx.Done():
+		return nil, context.Cause(r.ctx)
+	}
+	term := r.primaryContext()
+	if r.access.Primary != nil {
+		addr = r.access.Primary()
+	}
+	conn, err := nodes.Connect(r.ctx, r.access, addr)
+	if err != nil {
+		return nil, err
+	}
+	replies := &conn.Conn
+	timed := &timedConn{Conn: replies.Conn}
+	replies.Conn, replies.ReadBytes = timed, startBuffer
+	conn.WriteLimit = writeLimit
+	conn.Bind(term)
+	return &messageConn{Conn: conn, arrivals: timed}, nil
+}
+
+// timedConn records the time at which the last bytes were read.
+type timedConn struct {
+	net.Conn
+	readAt time.Time
+}
+
+func (c *timedConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	c.readAt = time.Now()
+	return n, err
+}

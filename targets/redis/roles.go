@@ -2,9 +2,13 @@ package redis
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
+	"time"
 
+	"slotbench/internal/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
@@ -133,4 +137,161 @@ func (c *cluster) checkSeenAs(ctx context.Context, id, of string) error {
 		replica, _ := view.Replica(id)
 		return replica.Of == of && (of != "" || knows(view, id))
 	})
+}
+
+// handover records a failover: the server that was the primary, and the replica
+// that replaced it.
+type handover struct{ from, to slot.Node }
+
+// Failover promotes a replica of a node: the first replica that answers. It
+// returns when all nodes report that the replica serves the slots. If the
+// primary does not answer, Failover forces the promotion.
+//
+// The promoted replica becomes a new node at the end of the list. The old
+// primary keeps its index, and becomes a replica of the new one. On an attached
+// cluster, Close reverses the failover.
+func (c *cluster) Failover(ctx context.Context, node int) error {
+	if c.watch != nil {
+		return c.watch.failover(ctx)
+	}
+	if !c.Access().Cluster {
+		return fmt.Errorf("failover: %s: %w", noCluster, targets.ErrUnsupported)
+	}
+	topology, err := c.Topology(ctx)
+	if err != nil {
+		return err
+	}
+	if node < 0 || node >= len(topology.Nodes) {
+		return fmt.Errorf("failover: there is no node %d among %d", node, len(topology.Nodes))
+	}
+	h := handover{from: topology.Nodes[node]}
+	if h.to, err = c.successor(ctx, h.from); err != nil {
+		return err
+	}
+	if err := c.promote(ctx, h); err != nil {
+		return err
+	}
+	if !c.Launched {
+		c.mu.Lock()
+		c.failovers = append(c.failovers, h)
+		c.mu.Unlock()
+	}
+	return nil
+}
+
+// successor returns the replica that will replace a primary: the first replica
+// that answers. It asks all nodes for replicas, because gossip reaches some of
+// them late.
+func (c *cluster) successor(ctx context.Context, primary slot.Node) (slot.Node, error) {
+	found := fmt.Errorf("failover: %s has no replica: %w", primary.Addr(), targets.ErrUnsupported)
+	tried := map[string]bool{}
+	for i := range c.List() {
+		view, err := c.View(ctx, i)
+		if err != nil {
+			continue
+		}
+		for _, replica := range view.Replicas {
+			if replica.Of != primary.ID || tried[replica.ID] {
+				continue
+			}
+			tried[replica.ID] = true
+			_, err := c.Ask(ctx, replica.Node, "PING")
+			if err == nil {
+				return replica.Node, nil
+			}
+			found = fmt.Errorf("failover: no replica of %s answers: %w", primary.Addr(), err)
+		}
+	}
+	return slot.Node{}, found
+}
+
+// promote makes a replica the primary, and waits until all nodes report it as
+// such.
+func (c *cluster) promote(ctx context.Context, h handover) error {
+	ctx, cancel := context.WithTimeout(ctx, failoverLimit)
+	defer cancel()
+	replica := c.Beside(h.to)
+	defer replica.Close()
+	order := []any{"CLUSTER", "FAILOVER"}
+	if _, err := c.Ask(ctx, h.from, "PING"); err != nil {
+		order = append(order, "FORCE")
+	}
+	var ordered time.Time
+	return until(ctx, fmt.Sprintf("failover from %s to %s", h.from.Addr(), h.to.Addr()), func(ctx context.Context) error {
+		serves, err := c.isPromoted(ctx, replica, h)
+		if err != nil || serves {
+			return err
+		}
+		if err := c.checkVoters(ctx, h); err != nil && ordered.IsZero() {
+			return err
+		}
+		if time.Since(ordered) > failoverAgain {
+			if _, err := replica.Do(ctx, 0, order...); err != nil && !strings.Contains(err.Error(), "to a replica") {
+				return err
+			}
+			ordered = time.Now()
+		}
+		return errors.New("the replica has not been promoted yet")
+	})
+}
+
+// checkVoters returns an error if a node does not yet list the replica under
+// its primary. Such a node would not vote for it. A replica that has lost an
+// election waits for four node timeouts before the next one.
+func (c *cluster) checkVoters(ctx context.Context, h handover) error {
+	return c.checkViews(ctx, "the replica", func(view nodes.View) bool {
+		replica, known := view.Replica(h.to.ID)
+		return view.Myself == h.to.ID || known && replica.Of == h.from.ID
+	})
+}
+
+// checkViews returns an error if a node's view does not show a change yet. what
+// names the change for the error. It ignores nodes that do not answer.
+func (c *cluster) checkViews(ctx context.Context, what string, shows func(nodes.View) bool) error {
+	for i, node := range c.List() {
+		if view, err := c.View(ctx, i); err == nil && !shows(view) {
+			return fmt.Errorf("node %s does not see %s yet", node.Addr(), what)
+		}
+	}
+	return nil
+}
+
+// isPromoted reports whether a replica reports itself as a primary with slots.
+// If it does, but another node does not report that yet, isPromoted returns an
+// error.
+func (c *cluster) isPromoted(ctx context.Context, replica *nodes.Nodes, h handover) (bool, error) {
+	owns := func(view nodes.View) bool {
+		p, _ := view.Primary(h.to.ID)
+		return len(p.Owned) > 0
+	}
+	view, err := replica.View(ctx, 0)
+	if err != nil || !owns(view) {
+		return false, err
+	}
+	if err := c.checkViews(ctx, "the new primary", owns); err != nil {
+		return false, err
+	}
+	_, err = c.Topology(ctx) // add the new primary to the list
+	return err == nil, err
+}
+
+// failBack reverses the failovers of an attached cluster, the last one first.
+func (c *cluster) failBack(ctx context.Context) error {
+	c.mu.Lock()
+	made := c.failovers
+	c.failovers = nil
+	c.mu.Unlock()
+	var errs []error
+	for _, failover := range slices.Backward(made) {
+		back := handover{from: failover.to, to: failover.from}
+		_, err := c.Ask(ctx, back.to, "PING")
+		if err == nil { // otherwise the node cannot become the primary again
+			err = c.promote(ctx, back)
+		}
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s is not the primary again: %w; to take it back by hand: redis-cli -h %s -p %d CLUSTER FAILOVER",
+				back.to.Addr(), err, back.to.Host, back.to.Port))
+		}
+	}
+	return errors.Join(errs...)
 }

@@ -4,11 +4,186 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
+	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
+
+// The limits of following Sentinels.
+const (
+	watchEvery = 100 * time.Millisecond // time between two requests for the primary's address; a new primary is found with at most this delay
+	watchLimit = time.Second            // longest wait for one reply
+
+	maxBehindBytes = 64 << 10 // a replica counts as up to date if it is at most this far behind its primary, which is normal under load
+)
+
+// watch follows the primary that Sentinels choose. A server that becomes the
+// primary for the first time is a new node at the end of the list. The old
+// primary keeps its index, which is used again if it returns as the primary.
+type watch struct {
+	master    string
+	sentinels []*nodes.Nodes
+	servers   *nodes.Nodes
+	current   atomic.Pointer[string] // address of the primary
+	end       context.CancelFunc
+	asking    sync.WaitGroup
+
+	mu       sync.Mutex
+	switches []targets.Switch
+}
+
+// follow starts to follow the Sentinels of a URL. watch.close ends that.
+func (a address) follow(servers *nodes.Nodes, access nodes.Options) *watch {
+	access.Username, access.Password, access.Cluster = a.sentinelUsername, a.sentinelPassword, false
+	w := &watch{master: a.master, servers: servers}
+	for _, host := range a.hosts {
+		w.sentinels = append(w.sentinels, nodes.New(access, []slot.Node{host}))
+	}
+	first := servers.List()[0].Addr()
+	w.current.Store(&first)
+	ctx, end := context.WithCancel(context.Background())
+	w.end = end
+	w.asking.Go(func() {
+		for nodes.Pause(ctx, watchEvery) == nil {
+			_ = w.refresh(ctx) // ignore the error: the request is repeated
+		}
+	})
+	return w
+}
+
+// primary returns the latest known address of the primary.
+func (w *watch) primary() string { return *w.current.Load() }
+
+// refresh asks the Sentinels once for the primary. If it is another server than
+// before, refresh records it.
+func (w *watch) refresh(ctx context.Context) error {
+	answer, err := w.ask(ctx, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", w.master)
+	if err != nil {
+		return err
+	}
+	node, err := parseSentinelAddr(answer)
+	if err != nil {
+		return err
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if from, to := w.primary(), node.Addr(); from != to {
+		w.servers.Appoint(node)
+		w.current.Store(&to)
+		w.switches = append(w.switches, targets.Switch{At: time.Now(), From: from, To: to})
+	}
+	return nil
+}
+
+// ask sends a command to the Sentinels, one after the other, until one answers.
+func (w *watch) ask(ctx context.Context, args ...any) (any, error) {
+	var errs []error
+	for _, sentinel := range w.sentinels {
+		ctx, cancel := context.WithTimeout(ctx, watchLimit)
+		answer, err := sentinel.Do(ctx, 0, args...)
+		cancel()
+		if err == nil {
+			return answer, nil
+		}
+		errs = append(errs, err)
+	}
+	return nil, errors.Join(errs...)
+}
+
+// failover makes the Sentinels choose another primary, and returns when that
+// server reports itself as the primary. They refuse while no replica is
+// suitable, for example just after a failover. failover then tries again.
+func (w *watch) failover(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, failoverLimit)
+	defer cancel()
+	from, ordered := w.primary(), false
+	return until(ctx, fmt.Sprintf("failover of %s from %s by its Sentinels", w.master, from), func(ctx context.Context) error {
+		if err := w.refresh(ctx); err != nil {
+			return err
+		}
+		if to := w.primary(); to != from { // perhaps an earlier order had an effect although its reply was lost
+			return w.checkPrimary(ctx, to)
+		}
+		if !ordered {
+			if err := w.checkReplicas(ctx, from); err != nil {
+				return err
+			}
+			_, err := w.ask(ctx, "SENTINEL", "FAILOVER", w.master)
+			if err != nil && !strings.Contains(err.Error(), "INPROG") {
+				return err
+			}
+			ordered = true
+		}
+		return errors.New("they have not appointed another primary yet")
+	})
+}
+
+// checkReplicas returns an error if the primary has no replica that is up to
+// date. Sentinels may then promote another replica, and recent writes would be
+// lost.
+func (w *watch) checkReplicas(ctx context.Context, addr string) error {
+	info, err := w.info(ctx, addr)
+	if err == nil && !info.ReplicaWithin(maxBehindBytes) {
+		err = fmt.Errorf("%s has no replica that is up to date", addr)
+	}
+	return err
+}
+
+// checkPrimary returns an error if the new primary does not yet report itself
+// as a primary.
+func (w *watch) checkPrimary(ctx context.Context, addr string) error {
+	info, err := w.info(ctx, addr)
+	if err == nil && info["role"] != "master" {
+		err = fmt.Errorf("%s is no primary yet", addr)
+	}
+	return err
+}
+
+// info returns the INFO of the server at an address.
+func (w *watch) info(ctx context.Context, addr string) (nodes.Info, error) {
+	at := slices.IndexFunc(w.servers.List(), func(node slot.Node) bool { return node.Addr() == addr })
+	if at < 0 {
+		return nil, fmt.Errorf("%s is not known", addr)
+	}
+	return w.servers.Info(ctx, at)
+}
+
+// close stops following the Sentinels.
+func (w *watch) close() error {
+	w.end()
+	w.asking.Wait()
+	return errors.Join(lists.Map(w.sentinels, (*nodes.Nodes).Close)...)
+}
+
+// Switches returns the changes of the primary that Sentinels have made since
+// the target was attached.
+func (c *cluster) Switches() []targets.Switch {
+	if c.watch == nil {
+		return nil
+	}
+	c.watch.mu.Lock()
+	defer c.watch.mu.Unlock()
+	return slices.Clone(c.watch.switches)
+}
+
+// Access returns the data that a driver needs to connect. With Sentinels, it
+// includes a function that returns the current primary.
+func (c *cluster) Access() targets.Access {
+	access := c.Nodes.Access()
+	if c.watch != nil {
+		access.Primary = c.watch.primary
+		access.Addrs = []string{c.watch.primary()}
+	}
+	return access
+}
 
 // primaryOf asks the Sentinels for the address of the primary, one after the
 // other until one replies.

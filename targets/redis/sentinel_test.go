@@ -1,136 +1,137 @@
 package redis
 
 import (
-	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 
-	"slotbench/internal/endpoint"
 	"slotbench/internal/resp"
 	"slotbench/targets/nodes/scripted"
 )
 
-func TestParseURL(t *testing.T) {
-	for text, want := range map[string]string{
-		"redis://h":                   "h:6379",
-		"redis://[::1]":               "[::1]:6379",
-		"redis://[::1]:7":             "[::1]:7",
-		"rediss://u:p@h:1/0":          "h:1 tls u p",
-		"redis://secret@h":            "h:6379 - secret",
-		"redis+sentinel://h/mymaster": "h:26379 of mymaster",
-		"redis+sentinel://a:1,b/m/0":  "a:1 b:26379 of m",
-		"rediss+sentinel://u:p@a:1/m": "a:1 tls u p of m",
-		"redis-sentinel://:p@a,b#m":   "a:26379 b:26379 - p of m",
-		"redis-sentinel://a:5/0#m":    "a:5 of m",
-		"redis+sentinel://a/m?sentinel_username=x&sentinel_password=y%40": "a:26379 of m by x y@",
-	} {
-		a, err := parseURL(text)
-		if err != nil {
-			t.Errorf("%s: %v", text, err)
-			continue
-		}
-		var got []string
-		for _, host := range a.hosts {
-			got = append(got, host.Addr())
-		}
-		if a.tls {
-			got = append(got, "tls")
-		}
-		if a.password != "" {
-			got = append(got, cmp.Or(a.username, "-"), a.password)
-		}
-		if a.master != "" {
-			got = append(got, "of "+a.master)
-		}
-		if a.sentinelPassword != "" {
-			got = append(got, "by "+a.sentinelUsername+" "+a.sentinelPassword)
-		}
-		if strings.Join(got, " ") != want {
-			t.Errorf("%s: %s, want %s", text, strings.Join(got, " "), want)
-		}
-	}
-	for text, want := range map[string]string{
-		"redis+sentinel://h": "name of a primary", "redis+sentinel://h/m/1": "database 0", "redis+sentinel://h/m?x=1": `"x"`,
-		"redis+sentinel://a,,b/m": "no host", "redis+sentinel://" + strings.Repeat("h,", endpoint.MaxSentinels) + "h/m": "at most",
-		"redis-sentinel://a/2#m": "database 0", "redis://a:1,b:2": "want host:port", "tcp://x": "scheme",
-	} {
-		if a, err := parseURL(text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %+v, %v; want %q", text, a, err, want)
-		}
-	}
+// sentinels simulates three servers. Server 2 is a Sentinel that makes server 0
+// or 1 the primary. The replica is up to date from the fifth INFO command to
+// the primary.
+type sentinels struct {
+	*scripted.Cluster
+	primary  atomic.Int32
+	asked    atomic.Int32 // number of INFO commands to the primary
+	ordered  atomic.Int32 // number of failovers
+	tooEarly atomic.Bool  // a failover was ordered before the replica was up to date
 }
 
-func FuzzParseURL(f *testing.F) {
-	f.Add("redis+sentinel://u:p@a:1,b/m/0?sentinel_password=x")
-	f.Add("redis-sentinel://a#m")
-	f.Add("rediss://[::1]:7/0")
-	f.Fuzz(func(t *testing.T, text string) {
-		a, err := parseURL(text)
-		if err != nil {
-			return
-		}
-		if len(a.hosts) == 0 || len(a.hosts) > endpoint.MaxSentinels || !IsURL(text) {
-			t.Fatalf("%q: %+v", text, a)
-		}
-		for _, host := range a.hosts {
-			if host.Host == "" || host.Port < 1 || host.Port > 65535 {
-				t.Fatalf("%q: %+v", text, host)
-			}
-		}
-	})
-}
-
-// TestSentinelIsNoServer checks that Attach returns an error for the address of
-// a Sentinel, for Redis and Valkey.
-func TestSentinelIsNoServer(t *testing.T) {
-	for _, field := range []string{"redis_mode", "server_mode"} {
-		servers := scripted.Start(t, 1, func(_ int, words []string) []byte {
-			if words[0] == "INFO" {
-				return resp.AppendBulk(nil, "redis_version:7.2.4\r\n"+field+":sentinel\r\n")
-			}
-			return scripted.Unknown(words)
-		})
-		_, err := Attach(context.Background(), "redis://"+servers.Nodes[0].Addr(), AttachOptions{})
-		if err == nil || !strings.Contains(err.Error(), "is a Sentinel") {
-			t.Errorf("%s: %v", field, err)
-		}
-	}
-}
-
-// TestAttachThroughSentinels checks that Attach asks the Sentinels one after
-// the other, with their own password.
-func TestAttachThroughSentinels(t *testing.T) {
-	var authed bool
-	servers := scripted.Start(t, 3, nil)
-	servers.Answers(func(node int, words []string) []byte {
-		primary := servers.Nodes[2]
+func startSentinels(t *testing.T) *sentinels {
+	s := &sentinels{}
+	s.Cluster = scripted.Start(t, 3, func(node int, words []string) []byte {
+		primary := s.Nodes[s.primary.Load()]
 		switch {
-		case words[0] == "AUTH":
-			authed = authed || words[1] == "watcher"
+		case words[0] == "INFO" && node == int(s.primary.Load()):
+			offset := 0
+			if s.asked.Add(1) > 4 {
+				offset = 1 << 20
+			}
+			other := s.Nodes[1-node]
+			return resp.AppendBulk(nil, fmt.Sprintf("redis_version:7.0.0\r\nrole:master\r\ncluster_enabled:0\r\nconnected_slaves:1\r\nmaster_repl_offset:%d\r\nslave0:ip=%s,port=%d,state=online,offset=%d\r\n",
+				1<<20, other.Host, other.Port, offset))
+		case words[0] == "INFO":
+			return resp.AppendBulk(nil, "redis_version:7.0.0\r\nrole:slave\r\ncluster_enabled:0\r\n")
+		case words[0] == "SENTINEL" && words[1] == "FAILOVER":
+			s.tooEarly.Store(s.tooEarly.Load() || s.asked.Load() <= 4)
+			order := s.ordered.Add(1)
+			if order == 1 {
+				return resp.AppendError(nil, "NOGOODSLAVE No suitable replica to promote")
+			}
+			s.primary.Store(1 - s.primary.Load())
+			if order == 3 {
+				return resp.AppendError(nil, "ERR the answer was lost, the order was carried out")
+			}
 			return scripted.OK()
-		case words[0] == "INFO" && node == 2:
-			return resp.AppendBulk(nil, "redis_version:7.0.0\r\nrole:master\r\ncluster_enabled:0\r\n")
-		case words[0] == "SENTINEL" && node == 1 && words[2] == "mymaster":
+		case words[0] == "SENTINEL":
 			return scripted.Fields(primary.Host, strconv.Itoa(primary.Port))
-		case words[0] == "SENTINEL" && node == 1:
-			return resp.AppendNullArray(nil, 2)
 		}
 		return scripted.Unknown(words)
 	})
-	hosts := servers.Nodes[0].Addr() + "," + servers.Nodes[1].Addr()
-	ctx := context.Background()
-	c, err := Attach(ctx, "redis+sentinel://"+hosts+"/mymaster?sentinel_username=watcher&sentinel_password=x", AttachOptions{})
+	return s
+}
+
+// TestSentinelsAreFollowed makes the Sentinels choose another primary. It must
+// become the node that owns the slots. Failures of the old primary must not
+// count as errors.
+func TestSentinelsAreFollowed(t *testing.T) {
+	s := startSentinels(t)
+	ctx := t.Context()
+	c, err := Attach(ctx, "redis+sentinel://"+s.Nodes[2].Addr()+"/main", AttachOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer c.Close(ctx)
-	if access := c.Access(); len(access.Addrs) != 1 || access.Addrs[0] != servers.Nodes[2].Addr() || access.Password != "" || !authed {
-		t.Errorf("%+v, authed %v", access, authed)
+	d, err := c.Describe(ctx)
+	if err != nil || !d.Can.Failover || d.Can.Migrate || d.Mode != "standalone" {
+		t.Errorf("described as %+v, %v", d, err)
 	}
-	_, err = Attach(ctx, "redis+sentinel://"+hosts+"/other", AttachOptions{})
-	if err == nil || !strings.Contains(err.Error(), `"other"`) || !strings.Contains(err.Error(), "no such name") {
-		t.Errorf("another name: %v", err)
+	primary := c.Access().Primary
+	if primary() != s.Nodes[0].Addr() {
+		t.Errorf("the primary is %s", primary())
+	}
+	s.primary.Store(1)
+	if err := until(ctx, "follow", func(context.Context) error {
+		if primary() != s.Nodes[1].Addr() {
+			return errors.New("the primary is still " + primary())
+		}
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	topology, err := c.Topology(ctx)
+	if err != nil || len(topology.Nodes) != 2 || topology.Owner(7) != 1 || !topology.Nodes[0].Away || topology.Nodes[1].Away {
+		t.Errorf("%+v, %v", topology, err)
+	}
+	if stats, err := c.Stats(ctx); err != nil || !stats[0].Replica || stats[1].Replica {
+		t.Errorf("%+v, %v", stats, err)
+	}
+	switches := c.(*cluster).Switches()
+	if len(switches) != 1 || switches[0].From != s.Nodes[0].Addr() || switches[0].To != s.Nodes[1].Addr() {
+		t.Errorf("%+v", switches)
+	}
+	if standby, err := c.(*cluster).Standby(ctx); err != nil || len(standby) != 1 {
+		t.Errorf("%+v, %v", standby, err)
+	}
+}
+
+// TestSentinelFailover makes a failover and then another one back. The replica
+// is not up to date at first, the Sentinel refuses once, and the reply to the
+// second order is lost. No third node may appear, and no failover may be
+// ordered twice.
+func TestSentinelFailover(t *testing.T) {
+	s := startSentinels(t)
+	ctx := t.Context()
+	c, err := Attach(ctx, "redis+sentinel://"+s.Nodes[2].Addr()+"/main", AttachOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close(ctx)
+	for i, want := range []int{1, 0} {
+		if err := c.Failover(ctx, i); err != nil {
+			t.Fatal(err)
+		}
+		topology, err := c.Topology(ctx)
+		if err != nil || topology.Owner(0) != want || len(topology.Nodes) != 2 {
+			t.Errorf("failover %d: %+v, %v", i, topology, err)
+		}
+	}
+	if s.tooEarly.Load() || s.ordered.Load() != 3 {
+		t.Errorf("ordered %d times, too early: %v", s.ordered.Load(), s.tooEarly.Load())
+	}
+	var addrs []string
+	for _, node := range c.(*cluster).List() {
+		addrs = append(addrs, node.Addr())
+	}
+	if !slices.Equal(addrs, []string{s.Nodes[0].Addr(), s.Nodes[1].Addr()}) {
+		t.Errorf("nodes %s", strings.Join(addrs, " "))
 	}
 }

@@ -2,10 +2,14 @@ package transfer
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"slotbench/internal/resp"
+	"slotbench/internal/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
@@ -97,4 +101,119 @@ func (l *link) ask(args ...string) (resp.Reply, error) {
 func (l *link) next() (resp.Reply, error) {
 	reply, err := l.Next()
 	return reply, l.withAddr(err)
+}
+
+// route holds the owner of each slot of the source or target, and connections
+// to the nodes.
+type route struct {
+	all    *nodes.Nodes
+	access targets.Access
+	now    atomic.Pointer[slot.Topology]
+
+	// replicas holds the addresses of replicas that are read because their
+	// primaries do not answer. An address is added before the replica is
+	// read.
+	replicas map[string]bool
+
+	mu   sync.Mutex
+	idle map[string][]*link // unused connections, by address
+}
+
+func newRoute(ctx context.Context, all *nodes.Nodes) (*route, error) {
+	r := &route{all: all, access: all.Access(), replicas: map[string]bool{}, idle: map[string][]*link{}}
+	return r, r.refresh(ctx)
+}
+
+// refresh reads the owners of the slots again.
+func (r *route) refresh(ctx context.Context) error {
+	t, err := r.all.Topology(ctx)
+	if err != nil {
+		return fmt.Errorf("read the owners of the slots: %w", err)
+	}
+	r.now.Store(t)
+	return nil
+}
+
+// link returns a connection to a node. The caller gives it back with done.
+func (r *route) link(ctx context.Context, addr string) (*link, error) {
+	r.mu.Lock()
+	idle := r.idle[addr]
+	if len(idle) == 0 {
+		r.mu.Unlock()
+		return r.dial(ctx, addr)
+	}
+	l := idle[len(idle)-1]
+	r.idle[addr] = idle[:len(idle)-1]
+	r.mu.Unlock()
+	l.use(ctx)
+	return l, nil
+}
+
+// dial connects to a server, and asks it not to count reads as a use of keys.
+// Otherwise, an evicting server would consider all copied keys as used, and
+// evict other keys first.
+func (r *route) dial(ctx context.Context, addr string) (*link, error) {
+	l, err := dial(ctx, r.access, addr)
+	if err != nil {
+		return nil, err
+	}
+	var refused serverError // old servers refuse the command; warnAboutEviction tells the user
+	if _, err = l.ask("CLIENT", "NO-TOUCH", "ON"); errors.As(err, &refused) {
+		err = nil
+	}
+	if err == nil && r.replicas[addr] {
+		_, err = l.ask("READONLY")
+	}
+	if err != nil {
+		l.Close()
+		return nil, err
+	}
+	return l, nil
+}
+
+// done takes a connection back for later use. After an error, it closes the
+// connection.
+func (r *route) done(l *link, err error) {
+	kept := l.Unbind() && err == nil
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !kept {
+		l.Close()
+		for _, other := range r.idle[l.announced] { // the server may have restarted, so that the other connections have probably failed too
+			other.Close()
+		}
+		delete(r.idle, l.announced)
+		return
+	}
+	l.used = true
+	r.idle[l.announced] = append(r.idle[l.announced], l)
+}
+
+// close closes the unused connections.
+func (r *route) close() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, links := range r.idle {
+		for _, l := range links {
+			l.Close()
+		}
+	}
+	clear(r.idle)
+}
+
+func (r *route) nodes() []slot.Node { return r.now.Load().Nodes }
+
+// owner returns the index of the node that owns a key's slot.
+func (r *route) owner(ctx context.Context, key []byte) (int, error) {
+	s := slot.Of(key)
+	if node := r.now.Load().Owner(s); node != slot.NoOwner {
+		return node, nil
+	}
+	if err := r.refresh(ctx); err != nil {
+		return 0, err
+	}
+	if node := r.now.Load().Owner(s); node != slot.NoOwner {
+		return node, nil
+	}
+	return 0, fmt.Errorf("nobody owns slot %d", s)
 }

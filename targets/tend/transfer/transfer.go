@@ -4,19 +4,17 @@
 // only the copied keys to its target. The options determine what happens to
 // keys that the target already has.
 //
-//	source.go  keys of running servers        file.go     keys of RDB files
-//	sink.go    picks keys and routes them     pace.go     the limit on bytes a second
-//	write.go   writes batches                 single.go   writes keys that a batch could not
-//	pieces.go  writes large values            settle.go   repeats what a failed node has lost
-//	link.go    a connection                   owned.go    the keys that the copy has written
-//	journal.go the log                        tidy.go     deletes keys that the source has deleted
-//	verify.go  compares source and target     snapshot.go saves replaced values, to restore them
-//	follow.go  copies further changes         watcher.go  reads the changes of one source node
-//	changes.go names of changed keys          switch.go   finds a moment for clients to switch
-//	clocks.go  expiry with different clocks   lacks.go    what clients need besides the keys
-//	unread.go  slots that no node serves      findlog.go  finds the log after failovers
-//	room.go    checks the target's memory     checksides.go  refuses impossible copies
-//	probe.go   measures the latency of both sides
+//	checksides.go refuses impossible copies    room.go     checks the target's memory
+//	source.go     keys of running servers      file.go     keys of RDB files
+//	link.go       connections to the nodes     sink.go     picks keys and routes them
+//	write.go      writes batches               single.go   writes keys that a batch could not
+//	pieces.go     writes large values          settle.go   repeats what a failed node has lost
+//	journal.go    finds and writes the log     owned.go    the keys that the copy has written
+//	verify.go     compares source and target   tidy.go     deletes keys that the source has deleted
+//	follow.go     copies further changes       watcher.go  reads the changes of one source node
+//	changes.go    names of changed keys        switch.go   finds a moment for clients to switch
+//	clocks.go     expiry with different clocks lacks.go    what clients need besides the keys
+//	probe.go      the latency of both sides    snapshot.go saves replaced values, to restore them
 package transfer
 
 import (

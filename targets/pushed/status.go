@@ -3,9 +3,12 @@ package pushed
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"slotbench/internal/slot"
+	"slotbench/targets"
+	"slotbench/targets/nodes"
 )
 
 // Finished is the state of a migration after its destination has begun to serve
@@ -80,4 +83,67 @@ func parseBracketed(text string) ([]slot.Range, error) {
 		ranges = append(ranges, parsed[0])
 	}
 	return ranges, nil
+}
+
+// maxAsked is the largest number of slots in one command.
+const maxAsked = 2048
+
+// SlotStats returns the statistics of each node's slots from DFLYCLUSTER
+// GETSLOTINFO. They include the numbers of reads and writes.
+func (c *Cluster) SlotStats(ctx context.Context) ([][]targets.SlotStats, error) {
+	topology, err := c.Topology(ctx)
+	if err != nil {
+		return nil, err
+	}
+	stats := make([][]targets.SlotStats, len(topology.Nodes))
+	for i := range topology.Nodes {
+		if stats[i], err = c.SlotInfo(ctx, i, slices.Collect(slot.In(topology.Owned(i)))); err != nil {
+			return nil, err
+		}
+	}
+	return stats, nil
+}
+
+// SlotInfo returns a node's statistics of the given slots, whichever node owns
+// these.
+func (c *Cluster) SlotInfo(ctx context.Context, node int, slots []slot.Slot) (stats []targets.SlotStats, err error) {
+	for part := range slices.Chunk(slots, maxAsked) {
+		args := []any{"DFLYCLUSTER", "GETSLOTINFO", "SLOTS"}
+		for _, s := range part {
+			args = append(args, int(s))
+		}
+		answer, err := c.Do(ctx, node, args...)
+		if err != nil {
+			return nil, err
+		}
+		if stats, err = appendStats(stats, answer); err != nil {
+			return nil, fmt.Errorf("node %s: %w", c.List()[node].Addr(), err)
+		}
+	}
+	return stats, nil
+}
+
+// appendStats parses the reply to GETSLOTINFO, and appends its statistics. The
+// reply has the number of each slot, followed by names and values.
+func appendStats(stats []targets.SlotStats, answer any) ([]targets.SlotStats, error) {
+	list, ok := answer.([]any)
+	if !ok {
+		return nil, fmt.Errorf("DFLYCLUSTER GETSLOTINFO: the answer is no list")
+	}
+	for _, entry := range list {
+		fields, _ := entry.([]any)
+		if len(fields) == 0 {
+			return nil, fmt.Errorf("DFLYCLUSTER GETSLOTINFO: an entry is no list")
+		}
+		number, ok := fields[0].(int64)
+		if !ok {
+			return nil, fmt.Errorf("DFLYCLUSTER GETSLOTINFO: an entry does not begin with its slot")
+		}
+		of := func(name string) int64 { return nodes.IntValue(fields[1:], name) }
+		stats = append(stats, targets.SlotStats{
+			Slot: slot.Slot(number), Keys: of("key_count"), Bytes: of("memory_bytes"),
+			Reads: of("total_reads"), Writes: of("total_writes"),
+		})
+	}
+	return stats, nil
 }

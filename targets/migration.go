@@ -4,9 +4,66 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
+	"time"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 )
+
+// Strategy is a method of moving slots to another node.
+type Strategy string
+
+// The strategies. Abilities.Strategies lists those that a target supports.
+const (
+	// KeyByKey marks the slot as migrating with CLUSTER SETSLOT and sends its
+	// keys with MIGRATE.
+	KeyByKey Strategy = "key-by-key"
+	// Atomic lets the servers themselves move ranges of slots: Valkey 9 with
+	// CLUSTER MIGRATESLOTS, Redis 8.4 with CLUSTER MIGRATION IMPORT.
+	Atomic Strategy = "atomic"
+	// Pushed is Dragonfly's own migration, which DFLYCLUSTER CONFIG starts.
+	Pushed Strategy = "pushed"
+)
+
+// Choose returns the requested strategy if the target supports it. Without a
+// request (""), it returns the target's first strategy. Otherwise it returns
+// ErrUnsupported with a list of the supported strategies.
+func (a Abilities) Choose(asked Strategy) (Strategy, error) {
+	switch {
+	case len(a.Strategies) == 0:
+		return "", fmt.Errorf("migrate slots: %w", ErrUnsupported)
+	case asked == "":
+		return a.Strategies[0], nil
+	case slices.Contains(a.Strategies, asked):
+		return asked, nil
+	}
+	can := lists.Map(a.Strategies, func(strategy Strategy) string { return string(strategy) })
+	return "", fmt.Errorf("strategy %q: %w, which can do %s", asked, ErrUnsupported, strings.Join(can, ", "))
+}
+
+// Phase is one part of a slot's move: its start on this machine's clock, and
+// its duration. Began is zero if there was no such part or its time is unknown.
+type Phase struct {
+	Began time.Time
+	Took  time.Duration
+}
+
+// Phases holds the parts of a slot's move to its new owner:
+//
+//	snapshot  the source copies the keys while clients use them
+//	tail      the source sends the writes since the snapshot
+//	pause     writes to the slot wait
+//	takeover  all nodes accept the new owner; after a pause, writes wait until the end of the takeover
+//
+// All slots that move together have the same Phases.
+type Phases struct {
+	Snapshot, Tail, Pause, Takeover Phase
+	// Resolution is the possible error of the times. It is above 0 if they
+	// come from regular requests for the servers' state, and 0 if the
+	// servers report the times.
+	Resolution time.Duration
+}
 
 // PlanMoves returns n moves, each of one slot, from the node with the most
 // slots to the node with the fewest. If several nodes have the most slots, it
