@@ -54,8 +54,8 @@ func (c *cluster) openMigrations(ctx context.Context, t *slot.Topology) ([]openM
 	return out, nil
 }
 
-// closedConfiguration returns the current configuration. It returns an error if a
-// migration is not closed.
+// closedConfiguration returns the current configuration. It returns an error if
+// a migration is not closed.
 func (c *cluster) closedConfiguration(ctx context.Context) (nodes.Pushed, error) {
 	config, err := c.Configuration(ctx)
 	if err != nil {

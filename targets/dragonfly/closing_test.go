@@ -64,9 +64,9 @@ func TestWrongPort(t *testing.T) {
 	}
 }
 
-// TestReplacedMeanwhile checks that Migrate does not replace a configuration
-// that somebody else pushes during the migration.
-func TestReplacedMeanwhile(t *testing.T) {
+// TestConfigurationReplacedDuringMigration checks that Migrate does not replace
+// a configuration that somebody else pushes during the migration.
+func TestConfigurationReplacedDuringMigration(t *testing.T) {
 	for _, closed := range []bool{false, true} {
 		d := start(t, 0, "SYNC", "SYNC", "FINISHED")
 		c := open(t, d, 0).(*cluster)

@@ -116,11 +116,20 @@ func checkMoved(t *testing.T, c targets.Cluster) {
 	if err != nil || len(stats[0]) != 8192-100 || len(stats[1]) != 8192+100 {
 		t.Errorf("%v", err)
 	}
-	for s := range slot.Slot(100) {
-		keys, err := c.KeysInSlot(ctx, 1, s, 10)
-		if counted, _ := c.CountKeys(ctx, 1, []slot.Slot{s}); err != nil || int64(len(keys)) != counted[0] {
-			t.Errorf("slot %d: %v, %v", s, keys, err)
+	slots := slices.Collect(slot.In([]slot.Range{{First: 0, Last: 99}}))
+	keys, errKeys := c.(targets.SlotsLister).KeysInSlots(ctx, 1, slots, 10)
+	counts, errCounts := c.CountKeys(ctx, 1, slots)
+	if err := errors.Join(errKeys, errCounts); err != nil {
+		t.Fatal(err)
+	}
+	for s, count := range counts {
+		if int64(len(keys[s])) != count {
+			t.Errorf("slot %d has %d keys, listed as %v", s, count, keys[s])
 		}
+	}
+	fullest := slices.Index(counts, slices.Max(counts))
+	if alone, err := c.KeysInSlot(ctx, 1, slots[fullest], 10); err != nil || !slices.Equal(alone, keys[fullest]) {
+		t.Errorf("slot %d: %v, %v; want %v", fullest, alone, err, keys[fullest])
 	}
 	if _, err := c.Migrate(ctx, moves(200, 201), targets.Migration{Strategy: targets.KeyByKey}); !errors.Is(err, targets.ErrUnsupported) {
 		t.Errorf("key by key: %v", err)

@@ -184,6 +184,7 @@ func TestOpenLoop(t *testing.T) {
 // TestRedirectsAreSeen moves slots, which must cause redirects. No request may
 // be lost or executed twice.
 func TestRedirectsAreSeen(t *testing.T) {
+	t.Parallel()
 	c := redistest.Launch(t, 3)
 	ctx := soon(t)
 	d := driver(t, c, Options{})
@@ -290,6 +291,7 @@ func TestTargetGone(t *testing.T) {
 // the last replies. The phase must still end, and every request that was due
 // must have an outcome.
 func TestDrainGivesUp(t *testing.T) {
+	t.Parallel()
 	c := redistest.Launch(t, 1)
 	d := driver(t, c, Options{})
 	ctx := soon(t)

@@ -190,8 +190,8 @@ func (n *Network) Close() {
 	n.wait.Wait()
 }
 
-// owner returns the proxy of the server that has opened a connection. It returns
-// nil if a client has opened it.
+// owner returns the proxy of the server that has opened a connection. It
+// returns nil if a client has opened it.
 func (n *Network) owner(conn net.Conn) *Proxy {
 	from, _, _ := net.SplitHostPort(conn.RemoteAddr().String())
 	n.mu.Lock()
@@ -254,9 +254,9 @@ func (n *Network) drop(conn io.Closer) {
 }
 
 // forward passes data between an accepted connection and a server, until either
-// side closes its connection. to is the server's proxy, and port the server's own
-// port. During a partition, forward waits before it connects: a real client would
-// send its packets again.
+// side closes its connection. to is the server's proxy, and port the server's
+// own port. During a partition, forward waits before it connects: a real client
+// would send its packets again.
 func (n *Network) forward(conn net.Conn, to *Proxy, port int) {
 	from := n.owner(conn)
 	if !n.await(from, to) {
@@ -267,17 +267,17 @@ func (n *Network) forward(conn net.Conn, to *Proxy, port int) {
 		return
 	}
 	n.wait.Go(func() {
-		n.carry(conn, onward, from, to)
+		n.copyData(conn, onward, from, to)
 		n.drop(conn)
 	})
-	n.carry(onward, conn, from, to)
+	n.copyData(onward, conn, from, to)
 	n.drop(onward)
 }
 
-// carry copies the data that arrives on one connection to the other, until the
-// first one ends. During a partition between the servers a and b, it delays
+// copyData copies the data that arrives on one connection to the other, until
+// the first one ends. During a partition between the servers a and b, it delays
 // both the data and the end.
-func (n *Network) carry(to, from net.Conn, a, b *Proxy) {
+func (n *Network) copyData(to, from net.Conn, a, b *Proxy) {
 	buffer := make([]byte, chunkBytes)
 	for {
 		size, err := from.Read(buffer)

@@ -62,14 +62,14 @@ func newServer(t *testing.T, n *Network, name string) *echoServer {
 	return s
 }
 
-// talker is a connection to a server, opened from a given source address.
-type talker struct {
+// lineClient is a connection to a server, opened from a given source address.
+type lineClient struct {
 	t     *testing.T
 	conn  net.Conn
 	lines *bufio.Reader
 }
 
-func talk(t *testing.T, from string, to *echoServer) *talker {
+func connect(t *testing.T, from string, to *echoServer) *lineClient {
 	t.Helper()
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}}
 	conn, err := dialer.Dial("tcp", to.addr())
@@ -77,20 +77,20 @@ func talk(t *testing.T, from string, to *echoServer) *talker {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	return &talker{t, conn, bufio.NewReader(conn)}
+	return &lineClient{t, conn, bufio.NewReader(conn)}
 }
 
-func (k *talker) say(line string) {
+func (k *lineClient) send(line string) {
 	k.t.Helper()
 	if _, err := fmt.Fprintln(k.conn, line); err != nil {
 		k.t.Fatal(err)
 	}
 }
 
-func (k *talker) hear(want string) {
+func (k *lineClient) expect(want string) {
 	k.t.Helper()
 	if line, err := k.lines.ReadString('\n'); err != nil || line != want+"\n" {
-		k.t.Fatalf("heard %q, %v; want %q", line, err, want)
+		k.t.Fatalf("received %q, %v; want %q", line, err, want)
 	}
 }
 
@@ -99,9 +99,9 @@ func (k *talker) hear(want string) {
 func TestCut(t *testing.T) {
 	n := newNetwork(t)
 	a, b, c := newServer(t, n, "a"), newServer(t, n, "b"), newServer(t, n, "c")
-	old := talk(t, a.Source, b)
-	old.say("before")
-	old.hear("b before")
+	old := connect(t, a.Source, b)
+	old.send("before")
+	old.expect("b before")
 	<-b.got
 
 	if err := n.Cut([]string{a.addr()}); err != nil {
@@ -110,12 +110,12 @@ func TestCut(t *testing.T) {
 	if !n.IsCut() || !n.Apart(a.addr(), b.addr()) || n.Apart(b.addr(), c.addr()) {
 		t.Error("the sides are not those that were asked for")
 	}
-	old.say("held")
-	fresh := talk(t, a.Source, b)
-	fresh.say("fresh")
-	for _, free := range []*talker{talk(t, c.Source, b), talk(t, host, b), talk(t, host, b)} {
-		free.say("through")
-		free.hear("b through")
+	old.send("held")
+	fresh := connect(t, a.Source, b)
+	fresh.send("fresh")
+	for _, free := range []*lineClient{connect(t, c.Source, b), connect(t, host, b), connect(t, host, b)} {
+		free.send("through")
+		free.expect("b through")
 		if got := <-b.got; got != "through" {
 			t.Fatalf("b got %q across the cut", got)
 		}
@@ -126,8 +126,8 @@ func TestCut(t *testing.T) {
 	default:
 	}
 	n.Heal()
-	old.hear("b held")
-	fresh.hear("b fresh")
+	old.expect("b held")
+	fresh.expect("b fresh")
 	if n.IsCut() || n.Apart(a.addr(), b.addr()) {
 		t.Error("it has not healed")
 	}
@@ -143,12 +143,12 @@ func TestCutAgain(t *testing.T) {
 	if err := n.Cut([]string{a.addr()}); err != nil {
 		t.Fatal(err)
 	}
-	toB := talk(t, a.Source, b)
-	toB.say("held")
+	toB := connect(t, a.Source, b)
+	toB.send("held")
 	if err := n.Cut([]string{c.addr()}); err != nil {
 		t.Fatal(err)
 	}
-	toB.hear("b held")
+	toB.expect("b held")
 }
 
 // TestCloseWhileCut checks that Close ends connections whose data is being
@@ -159,11 +159,11 @@ func TestCloseWhileCut(t *testing.T) {
 	if err := n.Cut([]string{a.addr()}); err != nil {
 		t.Fatal(err)
 	}
-	held := talk(t, a.Source, b)
-	held.say("held")
+	held := connect(t, a.Source, b)
+	held.send("held")
 	n.Close()
 	if line, err := held.lines.ReadString('\n'); err == nil {
-		t.Errorf("heard %q", line)
+		t.Errorf("received %q", line)
 	}
 	if _, err := n.Add(); err == nil {
 		t.Error("a closed Network accepts another server")

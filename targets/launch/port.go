@@ -39,8 +39,8 @@ func freePort(host string, bus bool) (int, error) {
 	return clients.Addr().(*net.TCPAddr).Port, errors.Join(err, clients.Close())
 }
 
-// listenOnFreePort listens on a free port of a host. If withBus is true, it also
-// listens on the port BusOffset above it.
+// listenOnFreePort listens on a free port of a host. If withBus is true, it
+// also listens on the port BusOffset above it.
 func listenOnFreePort(host string, withBus bool) (clients, bus net.Listener, err error) {
 	for range pickTries {
 		port := firstPort + rand.IntN(lastPort-firstPort+1)

@@ -55,8 +55,8 @@ func Start(ctx context.Context, spec Spec) (_ *Process, err error) {
 	return p, nil
 }
 
-// locate returns the path of a program. It is absolute, because servers start in
-// another folder.
+// locate returns the path of a program. It is absolute, because servers start
+// in another folder.
 func locate(program string) (string, error) {
 	path, err := exec.LookPath(program)
 	if err != nil {

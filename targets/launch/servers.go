@@ -14,8 +14,8 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// Host is the address on which servers are launched. Other machines cannot reach
-// it.
+// Host is the address on which servers are launched. Other machines cannot
+// reach it.
 const Host = "127.0.0.1"
 
 // The limits of a launched cluster.
@@ -50,8 +50,8 @@ type Servers struct {
 // attachedOnly is the reason why attached servers cannot be controlled.
 const attachedOnly = "the servers were attached, not launched"
 
-// Describe returns the description of the nodes, and whether their processes can
-// be controlled.
+// Describe returns the description of the nodes, and whether their processes
+// can be controlled.
 func (s *Servers) Describe(ctx context.Context) (targets.Description, error) {
 	d, err := s.Nodes.Describe(ctx)
 	d.Launched, d.Can.Signal, d.Can.Resize = s.Launched, s.Launched, s.Launched && s.FixedSize == ""

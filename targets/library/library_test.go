@@ -232,6 +232,7 @@ func TestMissedKeysAreWritten(t *testing.T) {
 }
 
 func TestFaultyDriversEndTheRun(t *testing.T) {
+	t.Parallel()
 	for fault, why := range map[string]string{
 		"dies": "out of luck", "prints": "no answer", "closes": "closed its standard output", "talks": "does not have", "lies": "CLOCK_MONOTONIC", "stops": "hangs", "repeats": "does not have", "keeps": "none of its 4 requests",
 	} {
@@ -278,6 +279,7 @@ func TestRequestsWithoutAnswerAreCutOff(t *testing.T) {
 // over, although its server accepts connections. The error must name the
 // driver.
 func TestSilentDriverIsNamed(t *testing.T) {
+	t.Parallel()
 	server, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -75,7 +75,7 @@ func (n node) missingRules(ctx context.Context, peer node, slots []slot.Slot) ([
 	var rules []string
 	for _, answer := range answers {
 		rule := missingRule(answer)
-		if rule == "" || rule == allKeys || slices.Contains(rules, rule) { // such a rule is complete, because its command has no real key
+		if rule == "" || rule == allKeys || slices.Contains(rules, rule) { // allKeys is checked below, with real keys
 			continue
 		}
 		rules = append(rules, rule)

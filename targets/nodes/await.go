@@ -122,8 +122,8 @@ func (w GoneWatch) Suspect() {
 	}
 }
 
-// Await waits until no node could be reached for the time limit, and returns the
-// reason. It returns nil when ctx ends. reach tries to connect to any node.
+// Await waits until no node could be reached for the time limit, and returns
+// the reason. It returns nil when ctx ends. reach tries to connect to any node.
 // Await calls it only after Suspect.
 func (w GoneWatch) Await(ctx context.Context, limit time.Duration, reach func(context.Context) error) error {
 	for {

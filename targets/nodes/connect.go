@@ -22,7 +22,8 @@ type Conn struct {
 	resp.Conn
 	WriteLimit time.Duration // time limit of Send
 
-	// Unbind reverses Bind. It returns false if the context has already ended.
+	// Unbind reverses Bind. It returns false if the context has already
+	// ended.
 	Unbind func() bool
 }
 
@@ -68,7 +69,8 @@ func (c *Conn) login(access targets.Access) error {
 	return err
 }
 
-// Bind makes the connection close when ctx ends, so that a waiting read returns.
+// Bind makes the connection close when ctx ends, so that a waiting read
+// returns.
 func (c *Conn) Bind(ctx context.Context) {
 	c.Unbind = context.AfterFunc(ctx, func() { _ = c.Conn.Close() })
 }

@@ -22,14 +22,14 @@ import (
 // failed, and replicas replace them. Such keys, the giants, are therefore not
 // moved.
 const (
-	GiantBytes     = 8 << 20              // smallest size of a giant; smaller keys are not examined
-	giantListed    = 100_000              // largest number of keys in a slot that are examined
-	giantPart      = 3                    // a key may take up to cluster-node-timeout divided by this number, since nodes ping each other twice in that time
-	usualTimeout   = 15 * time.Second     // assumed cluster-node-timeout if a server does not report it
-	giantElements  = 10_000               // number of elements that are read to measure the server's speed
-	giantReads     = 3                    // number of measurements, of which the median counts
-	giantFactor    = 2                    // time to move an element, divided by the time to read it
-	giantByteNanos = 10 * time.Nanosecond // time for each byte, on a network with 1 Gbit/s
+	GiantBytes          = 8 << 20              // smallest size of a giant; smaller keys are not examined
+	maxExaminedKeys     = 100_000              // largest number of keys in a slot that are examined
+	giantTimeoutDivisor = 3                    // a key may take up to cluster-node-timeout divided by this number, since nodes ping each other twice in that time
+	usualTimeout        = 15 * time.Second     // assumed cluster-node-timeout if a server does not report it
+	giantElements       = 10_000               // number of elements that are read to measure the server's speed
+	giantReads          = 3                    // number of measurements, of which the median counts
+	giantFactor         = 2                    // time to move an element, divided by the time to read it
+	giantByteNanos      = 10 * time.Nanosecond // time for each byte, on a network with 1 Gbit/s
 )
 
 // Giant is a key that cannot be moved, because its nodes would not serve other
@@ -103,7 +103,7 @@ func (n *Nodes) refuseGiants(ctx context.Context, moves []targets.Move, bytes ma
 func (n node) giants(ctx context.Context, slots []slot.Slot) (found []Giant, err error) {
 	timeout := time.Duration(0)
 	for part := range slices.Chunk(slots, sizedAtOnce) {
-		answers, err := n.listKeys(ctx, part, giantListed)
+		answers, err := n.listKeys(ctx, part, maxExaminedKeys)
 		if err != nil {
 			return nil, err
 		}
@@ -118,7 +118,7 @@ func (n node) giants(ctx context.Context, slots []slot.Slot) (found []Giant, err
 			}
 			for _, g := range large {
 				if timeout == 0 {
-					if n.servesMeanwhile(ctx) {
+					if n.servesDuringMigrate(ctx) {
 						return nil, nil
 					}
 					timeout = n.nodeTimeout(ctx)
@@ -127,7 +127,7 @@ func (n node) giants(ctx context.Context, slots []slot.Slot) (found []Giant, err
 				if g.Takes, err = n.timeToMove(ctx, &g); err != nil {
 					return nil, err
 				}
-				if g.Takes > timeout/giantPart {
+				if g.Takes > timeout/giantTimeoutDivisor {
 					found = append(found, g)
 				}
 			}

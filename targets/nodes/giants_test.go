@@ -12,9 +12,10 @@ import (
 	"slotbench/targets/nodes/scripted"
 )
 
-// TestGiantsStay uses a key that has few bytes, but takes longer to move than
-// the node timeout allows. The key must be found, and its slot must not move.
-func TestGiantsStay(t *testing.T) {
+// TestGiantKeysAreNotMoved uses a key that has few bytes, but takes longer to
+// move than the node timeout allows. The key must be found, and its slot must
+// not move.
+func TestGiantKeysAreNotMoved(t *testing.T) {
 	type held struct {
 		kind            string
 		bytes, elements int64

@@ -121,7 +121,8 @@ func (n *Nodes) newMover(ctx context.Context, moves []targets.Move, how targets.
 }
 
 // prepare waits for the sources' epochs, and reads how many slots the nodes own
-// and how large the slots are. It returns an error if a key is too large to move.
+// and how large the slots are. It returns an error if a key is too large to
+// move.
 func (m *mover) prepare(ctx context.Context, moves []targets.Move) error {
 	if err := awaitEpochs(ctx, m.nodes, moves); err != nil {
 		return err

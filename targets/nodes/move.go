@@ -40,14 +40,14 @@ func (m *mover) open(ctx context.Context, moving []*movingSlot) (failed int, err
 	return 0, nil
 }
 
-// listCommand returns the command that lists the next keys of a slot. carried
+// listCommand returns the command that lists the next keys of a slot. sending
 // is the number of keys that are moved by the MIGRATE sent with this command.
-func (m *mover) listCommand(ctx context.Context, p *movingSlot, carried int) []any {
+func (m *mover) listCommand(ctx context.Context, p *movingSlot, sending int) []any {
 	most := m.batchingOf(ctx, p.From).keys
-	if carried > 0 && m.how.BatchBytes > 0 {
+	if sending > 0 && m.how.BatchBytes > 0 {
 		// The size of every listed key is measured. If a few large keys
 		// fill a MIGRATE, a short list is enough.
-		most = min(m.how.Batch, 2*carried+1)
+		most = min(m.how.Batch, 2*sending+1)
 	}
 	return []any{"CLUSTER", "GETKEYSINSLOT", int(p.Slot), most}
 }

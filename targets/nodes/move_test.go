@@ -11,9 +11,9 @@ import (
 	"slotbench/targets/nodes/scripted"
 )
 
-// TestOneSlotWaitsForReplicas uses a node that refuses the first slot because
-// its replicas do not answer. The other slots must not be sent.
-func TestOneSlotWaitsForReplicas(t *testing.T) {
+// TestSetSlotsStopsAfterTheFirstRefusal uses a node that refuses the first slot
+// because its replicas do not answer. The other slots must not be sent.
+func TestSetSlotsStopsAfterTheFirstRefusal(t *testing.T) {
 	var asked atomic.Int32
 	c := scripted.Start(t, 1, func(_ int, words []string) []byte {
 		if words[0] != "CLUSTER" {

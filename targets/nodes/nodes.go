@@ -251,8 +251,8 @@ func (n *Nodes) Do(ctx context.Context, i int, args ...any) (any, error) {
 	return n.node(i).do(ctx, args...)
 }
 
-// Ask works like Do for a server that need not be in the list, such as a replica.
-// It uses a new connection.
+// Ask works like Do for a server that need not be in the list, such as a
+// replica. It uses a new connection.
 func (n *Nodes) Ask(ctx context.Context, server slot.Node, args ...any) (any, error) {
 	one := n.Beside(server)
 	defer one.Close()
@@ -300,8 +300,8 @@ func forEach[T any](ctx context.Context, n node, list []T, command func(T) []any
 	return n.pipeline(ctx, CallTimeout, lists.Map(list, command))
 }
 
-// IsAnswer reports whether an error of go-redis is a server's reply, rather than
-// a failure to get one.
+// IsAnswer reports whether an error of go-redis is a server's reply, rather
+// than a failure to get one.
 func IsAnswer(err error) bool {
 	_, is := errors.AsType[redis.Error](err)
 	return is

@@ -111,7 +111,7 @@ func FuzzParseView(f *testing.F) {
 	})
 }
 
-func TestPlaceKeepsTheOrder(t *testing.T) {
+func TestNodesKeepTheirIndexes(t *testing.T) {
 	n := New(Options{Cluster: true}, []slot.Node{{Host: "127.0.0.1", Port: 2}, {ID: idB, Host: "127.0.0.1", Port: 1}})
 	defer n.Close()
 	view := View{Primaries: []Primary{
@@ -120,7 +120,7 @@ func TestPlaceKeepsTheOrder(t *testing.T) {
 		{slot.Node{ID: idA, Host: "127.0.0.1", Port: 2}, []slot.Range{{First: 0, Last: 9}}},
 	}}
 	for range 2 {
-		topology := n.place(view)
+		topology := n.topologyFrom(view)
 		if len(topology.Nodes) != 3 || topology.Owner(5) != 0 || topology.Owner(15) != 1 || topology.Owner(25) != 2 ||
 			topology.Owner(30) != slot.NoOwner || topology.Nodes[0].ID != idA {
 			t.Errorf("%v: 5 is %d's, 15 %d's, 25 %d's", topology.Nodes, topology.Owner(5), topology.Owner(15), topology.Owner(25))

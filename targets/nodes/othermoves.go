@@ -47,7 +47,7 @@ func (m *mover) checkUnmoved(ctx context.Context, moves []targets.Move, towards 
 const (
 	abandonedAfter = 5 * time.Second        // a slot that stays open for longer counts as abandoned
 	othersLimit    = time.Minute            // longest wait for all slots together
-	calmTime       = 500 * time.Millisecond // other moves are over if no slot was open for this time; other tools open one slot after the other
+	quietTime      = 500 * time.Millisecond // other moves are over if no slot was open for this time; other tools open one slot after the other
 )
 
 // openSlot is a slot that is open at a node, towards another node.
@@ -91,21 +91,21 @@ func (m *mover) awaitOthers(ctx context.Context, moves []targets.Move) {
 				}
 			}
 		}
-		if m.all.calm(openNow) {
+		if m.all.othersAreQuiet(openNow) {
 			return
 		}
 	}
 }
 
-// calm reports whether no other tool has had a slot open for calmTime. openNow
-// reports that a slot is open at this moment.
-func (n *Nodes) calm(openNow bool) bool {
+// othersAreQuiet reports whether no other tool has had a slot open for
+// quietTime. openNow reports that a slot is open at this moment.
+func (n *Nodes) othersAreQuiet(openNow bool) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if openNow {
 		n.othersSeen = time.Now()
 	}
-	return time.Since(n.othersSeen) > calmTime
+	return time.Since(n.othersSeen) > quietTime
 }
 
 // isAbandoned reports whether a slot is known to be open although nobody moves
@@ -132,7 +132,7 @@ func newOwner(own View, s slot.Slot, from, to node) string {
 		return "" // the node that replaced the source has the slot
 	}
 	third := func(id string) bool { return id != "" && id != from.ID && id != to.ID }
-	if peer, lives := own.Primary(own.Open[s]); lives && third(peer.ID) {
+	if peer, isPrimary := own.Primary(own.Open[s]); isPrimary && third(peer.ID) {
 		return peer.ID
 	}
 	if id := own.Owner(s); third(id) {

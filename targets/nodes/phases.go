@@ -58,7 +58,7 @@ const (
 // reportedPhases returns the phases of a migration whose server reports their
 // times. The second result is false if the server reports none. The last
 // argument is the server's clock minus ours.
-func reportedPhases(job map[string]string, ahead time.Duration) (p targets.Phases, told bool) {
+func reportedPhases(job map[string]string, ahead time.Duration) (p targets.Phases, reported bool) {
 	at := func(name string) time.Time {
 		micros, err := strconv.ParseInt(job[name], 10, 64)
 		if err != nil || micros <= 0 {

@@ -34,7 +34,7 @@ func TestPhasesFromStates(t *testing.T) {
 func TestReportedPhases(t *testing.T) {
 	job := map[string]string{"snapshot_began_us": "5000000", "snapshot_done_us": "6000000", "caught_up_us": "6100000",
 		"pause_began_us": "6200000", "granted_us": "6200300", "took_over_us": "6200800"}
-	got, told := reportedPhases(job, 2*time.Second)
+	got, reported := reportedPhases(job, 2*time.Second)
 	at := func(micros int64) time.Time { return time.UnixMicro(micros) }
 	want := targets.Phases{
 		Snapshot: targets.Phase{Began: at(3000000), Took: time.Second},
@@ -42,11 +42,11 @@ func TestReportedPhases(t *testing.T) {
 		Pause:    targets.Phase{Began: at(4200000), Took: 300 * time.Microsecond},
 		Takeover: targets.Phase{Began: at(4200300), Took: 500 * time.Microsecond},
 	}
-	if !told || got != want {
-		t.Errorf("%+v, %v; want %+v", got, told, want)
+	if !reported || got != want {
+		t.Errorf("%+v, %v; want %+v", got, reported, want)
 	}
 	for _, without := range []map[string]string{{}, {"snapshot_began_us": "0"}, {"snapshot_began_us": "x", "snapshot_done_us": "7"}} {
-		if _, told := reportedPhases(without, 0); told {
+		if _, reported := reportedPhases(without, 0); reported {
 			t.Errorf("%v: phases without times", without)
 		}
 	}
@@ -88,12 +88,13 @@ func TestBatchesFitTheirBudget(t *testing.T) {
 		took time.Duration
 		want int
 	}{
-		{time.Millisecond, 400},       // 2000 keys would fit, but the growth is limited to a factor of four
-		{batchBudget, 400},            // exactly the budget
-		{4 * batchBudget, 100},        // over the budget
-		{1000 * batchBudget, 1},       // a single key takes longer than the budget
-		{batchBudget / 100, 4},        //
-		{0, 4}, {batchBudget / 4, 16}, // without a measured time
+		{time.Millisecond, 400}, // 2000 keys would fit, but the growth is limited to a factor of four
+		{batchBudget, 400},      // exactly the budget
+		{4 * batchBudget, 100},  // over the budget
+		{1000 * batchBudget, 1}, // a single key takes longer than the budget
+		{batchBudget / 100, 4},  // the growth is limited again
+		{0, 4},                  // without a measured time
+		{batchBudget / 4, 16},
 	} {
 		b.learn(b.keys, step.took)
 		if b.keys != step.want {

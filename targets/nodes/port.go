@@ -28,12 +28,12 @@ func (n *Nodes) migratePort(ctx context.Context, from, to node) (int, error) {
 	other := to.otherPort(ctx, overTLS)
 	switch {
 	case known && other == 0:
-		kind, say := "plain", "no"
+		kind, value := "plain", "no"
 		if !overTLS {
-			kind, say = "TLS", "yes"
+			kind, value = "TLS", "yes"
 		}
 		return 0, fmt.Errorf("migrate: %s has tls-cluster %s and would send keys to a %s port, which %s does not have (or does not report in CLUSTER SHARDS or CONFIG GET)",
-			from.Addr(), say, kind, to.Addr())
+			from.Addr(), value, kind, to.Addr())
 	case known:
 		return other, nil
 	case other == 0: // the node has only one port

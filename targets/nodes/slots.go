@@ -181,7 +181,7 @@ func slotSizes(ctx context.Context, moves []targets.Move, how targets.Migration,
 // if it has more than maxSized keys, or if all slots have more than
 // maxSizedInAll keys.
 func (n *Nodes) Bytes(ctx context.Context, moves []targets.Move) map[slot.Slot]int64 {
-	accounted, err := n.hasSlotStats(ctx)
+	hasStats, err := n.hasSlotStats(ctx)
 	bytes := make(map[slot.Slot]int64, len(moves))
 	bySource := map[int][]slot.Slot{}
 	for _, move := range moves {
@@ -194,7 +194,7 @@ func (n *Nodes) Bytes(ctx context.Context, moves []targets.Move) map[slot.Slot]i
 	left := maxSizedInAll
 	for source, slots := range bySource {
 		from := n.node(source)
-		if accounted && from.accountedBytes(ctx, slices.Min(slots), slices.Max(slots), bytes) {
+		if hasStats && from.reportedBytes(ctx, slices.Min(slots), slices.Max(slots), bytes) {
 			continue
 		}
 		for part := range slices.Chunk(slots, sizedAtOnce) {
@@ -206,17 +206,17 @@ func (n *Nodes) Bytes(ctx context.Context, moves []targets.Move) map[slot.Slot]i
 	return bytes
 }
 
-// accountedBytes sets the sizes of some slots from the source's statistics. The
+// reportedBytes sets the sizes of some slots from the source's statistics. The
 // slots are those from first to last. It returns false if the statistics have
 // no sizes.
-func (n node) accountedBytes(ctx context.Context, first, last slot.Slot, bytes map[slot.Slot]int64) (known bool) {
+func (n node) reportedBytes(ctx context.Context, first, last slot.Slot, bytes map[slot.Slot]int64) (known bool) {
 	stats, err := n.slotStats(ctx, first, last)
 	if err != nil {
 		return false
 	}
-	for _, account := range stats {
-		if _, wanted := bytes[account.Slot]; wanted && account.Bytes >= 0 {
-			bytes[account.Slot], known = account.Bytes, true
+	for _, one := range stats {
+		if _, wanted := bytes[one.Slot]; wanted && one.Bytes >= 0 {
+			bytes[one.Slot], known = one.Bytes, true
 		}
 	}
 	return known
@@ -224,20 +224,20 @@ func (n node) accountedBytes(ctx context.Context, first, last slot.Slot, bytes m
 
 // addLengths adds up the lengths of the keys and strings in the given slots. It
 // returns the number of keys that it measured.
-func (n node) addLengths(ctx context.Context, slots []slot.Slot, bytes map[slot.Slot]int64) (looked int) {
+func (n node) addLengths(ctx context.Context, slots []slot.Slot, bytes map[slot.Slot]int64) (measured int) {
 	answers, err := n.listKeys(ctx, slots, maxSized+1)
 	if err != nil {
 		return 0
 	}
 	for i, answer := range answers {
 		keys, err := answer.StringSlice()
-		looked += len(keys)
+		measured += len(keys)
 		if err != nil || len(keys) > maxSized {
 			continue
 		}
 		bytes[slots[i]] = n.lengths(ctx, keys)
 	}
-	return looked
+	return measured
 }
 
 // lengths returns the total length of the given keys and their strings. It

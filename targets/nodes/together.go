@@ -150,16 +150,16 @@ func (m *mover) batchingOf(ctx context.Context, source int) *batching {
 	if !known {
 		b = &batching{keys: m.how.Batch}
 		if m.batches != nil {
-			b.adapts = m.nodes[source].servesMeanwhile(ctx)
+			b.adapts = m.nodes[source].servesDuringMigrate(ctx)
 			m.batches[source] = b
 		}
 	}
 	return b
 }
 
-// servesMeanwhile reports whether a node serves other commands during a
+// servesDuringMigrate reports whether a node serves other commands during a
 // MIGRATE.
-func (n node) servesMeanwhile(ctx context.Context) bool {
+func (n node) servesDuringMigrate(ctx context.Context) bool {
 	info, err := n.fields(ctx, "INFO")
 	if err != nil {
 		return false

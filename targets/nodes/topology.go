@@ -254,7 +254,7 @@ func (n *Nodes) Topology(ctx context.Context) (*slot.Topology, error) {
 	if err != nil {
 		return nil, err
 	}
-	return n.place(view), nil
+	return n.topologyFrom(view), nil
 }
 
 // FirstView returns the view of the first node that answers.
@@ -279,11 +279,12 @@ func (n *Nodes) TopologyOf(ctx context.Context, i int) (*slot.Topology, error) {
 	if err != nil {
 		return nil, err
 	}
-	return n.place(view), nil
+	return n.topologyFrom(view), nil
 }
 
-// place returns a topology with the nodes of the list and the slots of a view.
-func (n *Nodes) place(view View) *slot.Topology {
+// topologyFrom returns a topology with the nodes of the list and the slots of a
+// view.
+func (n *Nodes) topologyFrom(view View) *slot.Topology {
 	n.mu.Lock()
 	index := make([]int, len(view.Primaries))
 	for i := range n.nodes {
@@ -377,12 +378,12 @@ func (n *Nodes) Members(ctx context.Context) ([]targets.Member, error) {
 // not answer, the view's field Myself is empty.
 func (n *Nodes) viewsOf(ctx context.Context, servers []slot.Node) ([]View, []error) {
 	views, errs := make([]View, len(servers)), make([]error, len(servers))
-	places := make(chan struct{}, maxAsked)
+	semaphore := make(chan struct{}, maxAsked)
 	var asking sync.WaitGroup
 	for i, server := range servers {
 		asking.Go(func() {
-			places <- struct{}{}
-			defer func() { <-places }()
+			semaphore <- struct{}{}
+			defer func() { <-semaphore }()
 			one := n.Beside(server)
 			defer one.Close()
 			views[i], errs[i] = one.View(ctx, 0)

@@ -57,7 +57,7 @@ func (m valkeyMover) Progress(ctx context.Context, b Batch, task string) (Progre
 			continue
 		}
 		progress := exportProgress(job)
-		if _, told := reportedPhases(job, 0); told && progress.Moved {
+		if _, reported := reportedPhases(job, 0); reported && progress.Moved {
 			if ahead, _, err := m.ClockAhead(ctx, b.From); err == nil {
 				phases, _ := reportedPhases(job, ahead)
 				progress.Phases = &phases

@@ -122,7 +122,8 @@ func (c *Cluster) Start(ctx context.Context, node int) error {
 }
 
 // configurationOfOthers returns the configuration as a node other than the
-// given one reports it. If there is no other node, the given one gets all slots.
+// given one reports it. If there is no other node, the given one gets all
+// slots.
 func (c *Cluster) configurationOfOthers(ctx context.Context, node int) (nodes.Pushed, error) {
 	var errs []error
 	for i := range c.List() {

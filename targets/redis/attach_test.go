@@ -82,9 +82,9 @@ func FuzzParseURL(f *testing.F) {
 	})
 }
 
-// TestSentinelIsNoServer checks that Attach returns an error for the address of
-// a Sentinel, for Redis and Valkey.
-func TestSentinelIsNoServer(t *testing.T) {
+// TestAttachRefusesASentinel checks that Attach returns an error for the
+// address of a Sentinel, for Redis and Valkey.
+func TestAttachRefusesASentinel(t *testing.T) {
 	for _, field := range []string{"redis_mode", "server_mode"} {
 		servers := scripted.Start(t, 1, func(_ int, words []string) []byte {
 			if words[0] == "INFO" {

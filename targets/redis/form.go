@@ -25,7 +25,8 @@ func (c *cluster) form(ctx context.Context) error {
 	return nil
 }
 
-// formPrimaries makes a cluster of the empty primaries, and waits until it serves.
+// formPrimaries makes a cluster of the empty primaries, and waits until it
+// serves.
 func (c *cluster) formPrimaries(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, formLimit)
 	defer cancel()

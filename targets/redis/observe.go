@@ -70,8 +70,8 @@ func askAll(about slot.Node, ask []func() (targets.Sighting, error)) (all target
 	return all, nil
 }
 
-// sightingIn returns what a view says about the node with the given id, and about
-// the owner of slot s.
+// sightingIn returns what a view says about the node with the given id, and
+// about the owner of slot s.
 func sightingIn(view nodes.View, id string, s slot.Slot) (seen targets.Sighting) {
 	flags := view.Statuses[id].Flags
 	seen.Agreed = slices.Contains(flags, "fail")

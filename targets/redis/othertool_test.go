@@ -42,8 +42,8 @@ func (a otherTool) begin() {
 	a.do(a.from, "CLUSTER", "SETSLOT", number, "MIGRATING", to)
 }
 
-// carry moves keys, at most as many as keys says.
-func (a otherTool) carry(keys int) {
+// moveKeys moves at most the given number of keys.
+func (a otherTool) moveKeys(keys int) {
 	a.t.Helper()
 	_, port, _ := strings.Cut(a.c.Access().Addrs[2], ":")
 	for range keys {
@@ -58,7 +58,7 @@ func (a otherTool) carry(keys int) {
 // finish moves the remaining keys, and sets the new owner.
 func (a otherTool) finish(keys int) {
 	a.t.Helper()
-	a.carry(keys)
+	a.moveKeys(keys)
 	_, to := a.ids()
 	for _, node := range []int{2, a.from, 1 - a.from} {
 		a.do(node, "CLUSTER", "SETSLOT", strconv.Itoa(int(a.s)), "NODE", to)
@@ -78,7 +78,7 @@ func TestMigrateBesideAnotherTool(t *testing.T) {
 	}{
 		{"opened before its turn", func(a otherTool) { a.s++; a.begin() }, func(a otherTool) { a.s++; a.finish(keys) }, 1},
 		{"opened", func(a otherTool) { a.begin() }, func(a otherTool) { a.finish(keys) }, 0},
-		{"opened, with keys there", func(a otherTool) { a.begin(); a.carry(5) }, func(a otherTool) { a.finish(keys) }, 0},
+		{"opened, with keys there", func(a otherTool) { a.begin(); a.moveKeys(5) }, func(a otherTool) { a.finish(keys) }, 0},
 		{"moved", func(a otherTool) { a.begin(); a.finish(keys) }, func(otherTool) {}, 0},
 	} {
 		first := slot.Slot(100 + 2*i)
@@ -112,19 +112,22 @@ func TestMigrateBesideAnotherTool(t *testing.T) {
 func TestOwnerChangeAwaitsOtherMoves(t *testing.T) {
 	t.Parallel()
 	for from, theirs := range []slot.Slot{7, 8000} {
-		t.Run(strconv.Itoa(from), func(t *testing.T) { changeOwnerBeside(t, otherTool{t: t, s: theirs, from: from}) })
+		t.Run(strconv.Itoa(from), func(t *testing.T) {
+			t.Parallel()
+			changeOwnerDuringMove(t, otherTool{t: t, s: theirs, from: from})
+		})
 	}
 }
 
-func changeOwnerBeside(t *testing.T, a otherTool) {
-	const ours, keys, looks = 100, 10, 5
+func changeOwnerDuringMove(t *testing.T, a otherTool) {
+	const ours, keys, checks = 100, 10, 5
 	c := redistest.Launch(t, 3)
 	fill(t, clusterClient(t, c), []slot.Slot{ours}, keys)
 	a.c = c
 	done := make(chan bool, 1)
 	watch := func() {
 		held := true
-		for seen := 0; held && seen < looks; {
+		for seen := 0; held && seen < checks; {
 			if a.do(1, "CLUSTER", "COUNTKEYSINSLOT", strconv.Itoa(ours)) == strconv.Itoa(keys) {
 				seen++
 			}

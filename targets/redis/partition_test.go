@@ -48,8 +48,8 @@ func TestSplitBrain(t *testing.T) {
 		}
 	}
 	command := func(node int, args ...string) (string, error) { return c.Command(ctx, node, args...) }
-	parted := c.(targets.Partitionable)
-	heal, err := parted.Partition(ctx, []int{0}, false)
+	partitionable := c.(targets.Partitionable)
+	heal, err := partitionable.Partition(ctx, []int{0}, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +97,7 @@ func TestSplitBrain(t *testing.T) {
 // servers have no proxy.
 func TestNoPartitionWithoutAProxy(t *testing.T) {
 	t.Parallel()
-	c := redistest.Launch(t, 2)
+	c := redistest.Launch(t, 1)
 	if _, err := c.(targets.Partitionable).Partition(soon(t), []int{0}, false); !errors.Is(err, targets.ErrUnsupported) {
 		t.Errorf("%v, want ErrUnsupported", err)
 	}

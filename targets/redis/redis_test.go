@@ -42,10 +42,10 @@ func soon(t testing.TB) context.Context {
 	return ctx
 }
 
-func TestAttachAloneWithPassword(t *testing.T) {
+func TestAttachToSingleServerWithPassword(t *testing.T) {
 	t.Parallel()
-	answers := nodes.Options{Password: "s3cret:@/"}
-	node := redistest.Start(t, answers, "--port", "--requirepass", "s3cret:@/")
+	access := nodes.Options{Password: "s3cret:@/"}
+	node := redistest.Start(t, access, "--port", "--requirepass", "s3cret:@/")
 	ctx := soon(t)
 	if _, err := redis.Attach(ctx, "redis://"+node.Addr(), redis.AttachOptions{}); err == nil || !strings.Contains(err.Error(), "redis://user:password@") {
 		t.Errorf("attached without the password: %v", err)
@@ -88,7 +88,7 @@ func TestAttachAloneWithPassword(t *testing.T) {
 			t.Errorf("%s: %v, want ErrUnsupported", what, err)
 		}
 	}
-	if a := c.Access(); a.Cluster || a.Password != answers.Password || a.Addrs[0] != node.Addr() {
+	if a := c.Access(); a.Cluster || a.Password != access.Password || a.Addrs[0] != node.Addr() {
 		t.Errorf("access %+v", a)
 	}
 }
@@ -140,15 +140,9 @@ func TestAttachRefuses(t *testing.T) {
 		"redis://h?x=1":              "parameters",
 		"redis://u:se%zzcret@h":      "want redis://",
 		"redis://127.0.0.1:1/":       "refused",
-		"redis://someone@127.0.0.1:": "refused",
+		"redis://secret@127.0.0.1:1": "refused",
 	} {
 		_, err := redis.Attach(ctx, url, redis.AttachOptions{})
-		if url == "redis://someone@127.0.0.1:" {
-			if err != nil && strings.Contains(err.Error(), "someone") {
-				t.Errorf("%s: the error contains the password: %v", url, err)
-			}
-			continue
-		}
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "cret") {
 			t.Errorf("%s: %v, want %q", url, err, want)
 		}
@@ -200,9 +194,9 @@ func fill(t testing.TB, client *goredis.ClusterClient, slots []slot.Slot, n int)
 	return keys
 }
 
-// writeOn increments all keys until stop is closed. It returns the number of
-// acknowledged increments of each key.
-func writeOn(t testing.TB, client *goredis.ClusterClient, keys []string, stop <-chan struct{}) <-chan map[string]int64 {
+// incrementKeys increments all keys until stop is closed. It returns the number
+// of acknowledged increments of each key.
+func incrementKeys(t testing.TB, client *goredis.ClusterClient, keys []string, stop <-chan struct{}) <-chan map[string]int64 {
 	result := make(chan map[string]int64, 1)
 	go func() {
 		counts := map[string]int64{}
@@ -258,7 +252,7 @@ func TestMigrateUnderWrites(t *testing.T) {
 		all = append(all, keys[s]...)
 	}
 	stop := make(chan struct{})
-	counts := writeOn(t, client, all, stop)
+	counts := incrementKeys(t, client, all, stop)
 	var mu sync.Mutex
 	begun, ended := 0, 0
 	moved, err := c.Migrate(ctx, moves, targets.Migration{
@@ -310,9 +304,9 @@ func checkCounts(t testing.TB, c targets.Cluster, node int, slots []slot.Slot, w
 	}
 }
 
-// TestMigrateBrokenOff interrupts a migration. No slot may stay marked as
+// TestMigrateInterrupted interrupts a migration. No slot may stay marked as
 // moving, and no key may be lost.
-func TestMigrateBrokenOff(t *testing.T) {
+func TestMigrateInterrupted(t *testing.T) {
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	moves, slots := plan(t, c, 3)
@@ -329,7 +323,7 @@ func TestMigrateBrokenOff(t *testing.T) {
 		}
 	}})
 	if !errors.Is(err, context.Canceled) {
-		t.Fatalf("broken off with %v", err)
+		t.Fatalf("interrupted with %v", err)
 	}
 	t.Log(len(moved), err)
 	checkNothingOpen(t, c)
@@ -344,10 +338,10 @@ func TestMigrateBrokenOff(t *testing.T) {
 	checkCounts(t, c, moves[0].From, slots[2:], keysEach)
 }
 
-// TestMigrateBrokenOffInTheMiddle interrupts a migration after some keys have
+// TestMigrateInterruptedWithinASlot interrupts a migration after some keys have
 // arrived. The migration must be completed, because the destination may already
 // have changed these keys.
-func TestMigrateBrokenOffInTheMiddle(t *testing.T) {
+func TestMigrateInterruptedWithinASlot(t *testing.T) {
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	moves, slots := plan(t, c, 2)
@@ -416,10 +410,10 @@ func TestMigrateRefusesLeftovers(t *testing.T) {
 	checkCounts(t, c, moves[0].From, slots, 1)
 }
 
-// TestMigrateMeetsAKey creates a key at the destination after the migration has
-// counted the keys there. The migration must not overwrite the key, not even
-// while it ends the move after the failure.
-func TestMigrateMeetsAKey(t *testing.T) {
+// TestMigrateKeepsAKeyOfTheDestination creates a key at the destination after
+// the migration has counted the keys there. The migration must not overwrite
+// the key, not even while it ends the move after the failure.
+func TestMigrateKeepsAKeyOfTheDestination(t *testing.T) {
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	moves, slots := plan(t, c, 1)
@@ -472,10 +466,10 @@ func checkNothingOpen(t testing.TB, c targets.Cluster) {
 	}
 }
 
-// TestMigrateToAStoppedNode uses a destination that does not answer. The slot
+// TestMigrateToAKilledNode uses a destination that does not answer. The slot
 // stays marked as moving, and the error must contain the commands that end the
 // move.
-func TestMigrateToAStoppedNode(t *testing.T) {
+func TestMigrateToAKilledNode(t *testing.T) {
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	moves, slots := plan(t, c, 1)

@@ -122,9 +122,9 @@ func TestCloseSlotWithoutOwner(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	places := c.(targets.Restorable)
+	restorable := c.(targets.Restorable)
 	for s, way := range map[slot.Slot][2]int{5: {0, 1}, 6: {1, 0}, 7: {1, 0}} {
-		if err := places.CloseSlot(ctx, s, ids[way[0]], ids[way[1]]); err != nil {
+		if err := restorable.CloseSlot(ctx, s, ids[way[0]], ids[way[1]]); err != nil {
 			t.Fatal(err)
 		}
 	}

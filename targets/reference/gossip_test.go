@@ -35,6 +35,7 @@ func eventually(t *testing.T, ask func() error) {
 // themselves, and accept it as a replica when it returns. No acknowledged write
 // may be lost.
 func TestGossipingNodesElect(t *testing.T) {
+	t.Parallel()
 	c := start(t, Options{Nodes: 3, Replicas: 1, Gossip: true, Args: []string{"--cluster-node-timeout", "1000"}})
 	ctx := soon(t)
 	if d, err := c.Describe(ctx); err != nil || d.Product != "slotbench" || !d.Can.Failover || !d.Can.Resize || !d.Can.Signal {
@@ -94,6 +95,7 @@ func TestGossipingNodesElect(t *testing.T) {
 // TestFailoverAndResizeWithGossip checks that ordered failovers, new nodes and
 // the removal of nodes work as with real servers.
 func TestFailoverAndResizeWithGossip(t *testing.T) {
+	t.Parallel()
 	c := start(t, Options{Nodes: 3, Replicas: 1, Gossip: true})
 	ctx := soon(t)
 	if err := c.Failover(ctx, 1); err != nil {
@@ -116,6 +118,7 @@ func TestFailoverAndResizeWithGossip(t *testing.T) {
 // accept writes until it detects that the others do not answer. The others must
 // replace it.
 func TestGossipingNodesArePartitioned(t *testing.T) {
+	t.Parallel()
 	c := start(t, Options{Nodes: 3, Replicas: 1, Gossip: true, Partitions: true, Args: []string{"--cluster-node-timeout", "1000"}})
 	ctx := soon(t)
 	heal, err := c.(targets.Partitionable).Partition(ctx, []int{2}, false)

@@ -77,6 +77,7 @@ func client(t testing.TB, c targets.Cluster) *goredis.ClusterClient {
 }
 
 func TestMigrateUnderWrites(t *testing.T) {
+	t.Parallel()
 	c := start(t, Options{Nodes: 3})
 	ctx := soon(t)
 	d, err := c.Describe(ctx)
@@ -133,30 +134,30 @@ func TestMigrateUnderWrites(t *testing.T) {
 	if err != nil || len(moved) != len(moves) {
 		t.Fatalf("%d moved, %v", len(moved), err)
 	}
-	carried := int64(0)
+	movedKeys := int64(0)
 	for _, done := range moved {
-		carried += done.Keys
+		movedKeys += done.Keys
 		if done.Bytes < 0 || done.Keys > 0 && done.Bytes < done.Keys {
 			t.Errorf("%+v", done)
 		}
 	}
-	if carried != int64(len(keys)) {
-		t.Errorf("%d keys carried, want %d", carried, len(keys))
+	if movedKeys != int64(len(keys)) {
+		t.Errorf("%d keys moved, want %d", movedKeys, len(keys))
 	}
 	for key, want := range written {
 		if got, err := client.Get(ctx, key).Int64(); err != nil || got != want {
 			t.Errorf("%s is %d after %d increments (%v)", key, got, want, err)
 		}
 	}
-	checkAccounts(t, c, moves, int64(len(keys)))
+	checkSlotStats(t, c, moves, int64(len(keys)))
 }
 
-// checkAccounts compares the sums of the nodes' figures by slot with the
+// checkSlotStats compares the sums of the nodes' figures by slot with the
 // figures of the whole nodes.
-func checkAccounts(t testing.TB, c targets.Cluster, moves []targets.Move, keys int64) {
+func checkSlotStats(t testing.TB, c targets.Cluster, moves []targets.Move, keys int64) {
 	t.Helper()
 	ctx := soon(t)
-	accounts, err := c.SlotStats(ctx)
+	bySlot, err := c.SlotStats(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -165,7 +166,7 @@ func checkAccounts(t testing.TB, c targets.Cluster, moves []targets.Move, keys i
 		t.Fatal(err)
 	}
 	slots, total := 0, int64(0)
-	for node, list := range accounts {
+	for node, list := range bySlot {
 		held := int64(0)
 		for _, s := range list {
 			held += s.Keys
@@ -309,7 +310,8 @@ func TestAddAndRemoveNode(t *testing.T) {
 // TestReplicas checks that replicas have the keys of their primaries, including
 // keys in slots that have moved.
 func TestReplicas(t *testing.T) {
-	c := start(t, Options{Nodes: 2, Replicas: 1})
+	t.Parallel()
+	c := start(t, Options{Nodes: 2, Replicas: 1, Args: []string{"--repl-diskless-sync-delay", "0"}})
 	ctx := soon(t)
 	lister := c.(targets.ReplicasLister)
 	replicas, err := lister.Replicas(ctx)

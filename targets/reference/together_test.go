@@ -14,6 +14,7 @@ import (
 // it interrupts a migration. The slots that were moving must keep their keys,
 // and none may stay marked as moving.
 func TestSmallSlotsMoveTogether(t *testing.T) {
+	t.Parallel()
 	c := start(t, Options{Nodes: 2})
 	ctx := soon(t)
 	client := client(t, c)
@@ -48,7 +49,7 @@ func TestSmallSlotsMoveTogether(t *testing.T) {
 	for _, one := range moved {
 		begun[one.Started.UnixNano()] = true
 		if one.Keys != held[one.Slot] {
-			t.Errorf("slot %d: %d keys were carried, want %d", one.Slot, one.Keys, held[one.Slot])
+			t.Errorf("slot %d: %d keys were moved, want %d", one.Slot, one.Keys, held[one.Slot])
 		}
 	}
 	if len(begun) > len(moves)/2 {

@@ -154,7 +154,7 @@ func TestBalancer(t *testing.T) {
 	}()
 	step.From, step.To = 2, 0
 	if _, err := b.Move(broken, step); err == nil || errors.Is(err, ErrSlotsOpen) {
-		t.Errorf("a move that was broken off: %v", err)
+		t.Errorf("a move that was interrupted: %v", err)
 	}
 	if transits, err := n.Transits(ctx); err != nil || len(transits) > 0 {
 		t.Errorf("on their way: %v, %v", transits, err)

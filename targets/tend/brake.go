@@ -67,8 +67,8 @@ type Brake struct {
 	next     int             // index of the oldest latency when baseline is full
 }
 
-// NewBrake returns a brake. baseline holds the latencies of probes that were sent
-// before any data moved.
+// NewBrake returns a brake. baseline holds the latencies of probes that were
+// sent before any data moved.
 func NewBrake(l BrakeLimits, baseline []time.Duration, now time.Time) *Brake {
 	b := &Brake{limits: l, periodStart: now, pause: firstPause, most: math.Inf(1)}
 	if l.BytesPerSecond > 0 {
@@ -122,7 +122,8 @@ func (b *Brake) Probe(now time.Time, took time.Duration) {
 	}
 }
 
-// adjustRate sets the rate for the next period from the latencies in the last one.
+// adjustRate sets the rate for the next period from the latencies in the last
+// one.
 func (b *Brake) adjustRate(now time.Time) {
 	tolerated := toleratedCount + toleratedShare*float64(b.probes)
 	switch {

@@ -98,8 +98,8 @@ func TestPace(t *testing.T) {
 	for range 10 {
 		now = now.Add(p.Reserve(now, 500))
 	}
-	// The last 500 bytes may move when the time for all bytes before them is
-	// over, less the credit.
+	// The last 500 bytes may move when the time for all bytes before them
+	// is over, less the credit.
 	if took := now.Sub(start); took != 9*500*time.Millisecond-p.Credit {
 		t.Errorf("5000 bytes at 1000 a second took %v", took)
 	}

@@ -37,8 +37,8 @@ const (
 
 // clusterBrake slows down the moves of a balancer, so that they keep
 // BalanceLimits. Three goroutines send probes. The first asks the node that the
-// moving slot leaves, and the second the node that gets the slot. The third asks
-// all nodes in turn for a key in a slot that does not move.
+// moving slot leaves, and the second the node that gets the slot. The third
+// asks all nodes in turn for a key in a slot that does not move.
 type clusterBrake struct {
 	limits BalanceLimits
 	nodes  *nodes.Nodes

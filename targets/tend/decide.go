@@ -84,8 +84,8 @@ func (v *clusterView) name(id string) string {
 	return cmp.Or(v.before[id].Addr, v.byID[id].Addr(), id)
 }
 
-// decide returns the next steps. leftover contains slots that are on their old node
-// again, but still have keys at the other one. lost contains slots that no
+// decide returns the next steps. leftover contains slots that are on their old
+// node again, but still have keys at the other one. lost contains slots that no
 // server of the cluster owns.
 func decide(c *RunChanges, members []targets.Member, leftover, lost map[slot.Slot]bool) plan {
 	v := newClusterView(c.Servers, members)

@@ -339,8 +339,8 @@ func (l *Lock) remove(ctx context.Context) error {
 }
 
 // Release ends the renewal of the lock. closed reports that no slot is half
-// moved. Release then also deletes the key. Otherwise the key describes the half
-// moved slots until it expires.
+// moved. Release then also deletes the key. Otherwise the key describes the
+// half moved slots until it expires.
 func (l *Lock) Release(ctx context.Context, closed bool) error {
 	close(l.ended)
 	l.group.Wait()

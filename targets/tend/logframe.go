@@ -1,6 +1,6 @@
 // The logs of balancers and of copies have the same frame. Each line is a JSON
-// object. The first line of each run has the event "begin" and the version of the
-// format. If a program was killed, the last line may be incomplete.
+// object. The first line of each run has the event "begin" and the version of
+// the format. If a program was killed, the last line may be incomplete.
 
 package tend
 
@@ -25,8 +25,8 @@ func Marshal(value any) []byte {
 
 // LogLine is a line of a log.
 type LogLine interface {
-	// Begins reports whether the line begins a run, and returns its version of
-	// the format.
+	// Begins reports whether the line begins a run, and returns its version
+	// of the format.
 	Begins() (begins bool, schema int)
 }
 

@@ -19,8 +19,8 @@ type Pace struct {
 }
 
 // Reserve reserves the next free time for the given number of bytes. It returns
-// how long the caller must wait until then, which may be negative. Rate must not
-// be 0.
+// how long the caller must wait until then, which may be negative. Rate must
+// not be 0.
 func (p *Pace) Reserve(now time.Time, bytes int64) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -181,8 +181,8 @@ func (r *restoration) move(ctx context.Context, moves []move) (done int, err err
 	return done, cmp.Or(errs...)
 }
 
-// leftover returns the slots that are on their old node, but still have keys at the
-// other one, because a move was interrupted.
+// leftover returns the slots that are on their old node, but still have keys at
+// the other one, because a move was interrupted.
 func (r *restoration) leftover(ctx context.Context, c *RunChanges, members []targets.Member) map[slot.Slot]bool {
 	leftover := map[slot.Slot]bool{}
 	t, err := r.cluster.Topology(ctx)

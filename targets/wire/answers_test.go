@@ -197,9 +197,9 @@ func TestWrongAnswersFail(t *testing.T) {
 	}
 }
 
-// TestFlightForgetsItsForm uses the memory of a finished transaction for a
+// TestReusedFlightHasNoForm uses the memory of a finished transaction for a
 // request without a Form. The request must not inherit the Form.
-func TestFlightForgetsItsForm(t *testing.T) {
+func TestReusedFlightHasNoForm(t *testing.T) {
 	s := newSim(t, 1, false, Options{})
 	answer := answerTransaction(func(*conn) string { return "+QUEUED\r\n" })
 	s.serve = func(k *conn, command []string) (string, int64) { return answer(k, command), s.now }

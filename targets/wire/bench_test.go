@@ -129,7 +129,7 @@ func BenchmarkCore(b *testing.B) {
 	}
 }
 
-func TestFlightHasItsSize(t *testing.T) {
+func TestFlightBytesIsTheSizeOfAFlight(t *testing.T) {
 	if size := unsafe.Sizeof(flight{}); size != flightBytes {
 		t.Errorf("a flight takes %d bytes, flightBytes is %d", size, flightBytes)
 	}

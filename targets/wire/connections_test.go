@@ -10,7 +10,7 @@ import (
 	"slotbench/targets"
 )
 
-func TestLostAfterTheWriteIsUnknownAndNeverRepeated(t *testing.T) {
+func TestWrittenRequestOfALostConnectionIsUnknown(t *testing.T) {
 	s := newSim(t, 1, false, Options{})
 	sent := make(map[string]int)
 	s.serve = func(k *conn, command []string) (string, int64) {
@@ -76,7 +76,7 @@ func TestUnwrittenRequestsAreQueuedAgainInOrder(t *testing.T) {
 	}
 }
 
-func TestTimeoutIsAtLeastThisLong(t *testing.T) {
+func TestRequestTimesOut(t *testing.T) {
 	s := newSim(t, 1, false, Options{Timeout: 100e6})
 	s.serve = func(_ *conn, command []string) (string, int64) {
 		if command[1] == "k1" {

@@ -34,14 +34,14 @@ func (v *slowServer) doneAt(now int64) int64 {
 	return v.freeAt
 }
 
-// TestStallShowsInResponseAsInTheory stops the server for a time S in a run of
-// N requests. The requests are due at rate λ. After the stall, the server
-// answers the waiting requests at rate C.
+// TestResponseTimeAfterAStallMatchesTheory stops the server for a time S in a
+// run of N requests. The requests are due at rate λ. After the stall, the
+// server answers the waiting requests at rate C.
 //
 // In theory, the response p99 is S − 0.01·N·(1/λ − 1/C), which is 908 ms here.
 // The service p99 stays small, since only 50 requests were written before or
 // during the stall.
-func TestStallShowsInResponseAsInTheory(t *testing.T) {
+func TestResponseTimeAfterAStallMatchesTheory(t *testing.T) {
 	const (
 		n        = 50_000
 		interval = 200 * micro // λ = 5,000/s
@@ -192,7 +192,7 @@ func TestDroppedConnectionsAreCounted(t *testing.T) {
 	}
 }
 
-func TestWaitingForAConnectionIsNoLag(t *testing.T) {
+func TestWaitForAConnectionIsNotLag(t *testing.T) {
 	s := newSim(t, 1, false, Options{})
 	s.accept = func(*conn) (string, int64) { return "", 3 * milli }
 	s.serve = func(*conn, []string) (string, int64) { return "$1\r\nv\r\n", s.now + milli }
@@ -278,7 +278,7 @@ func TestEndOfAPhase(t *testing.T) {
 	}
 }
 
-func TestRequestsAreSharedOutOverStreams(t *testing.T) {
+func TestRequestsAreDividedAmongStreams(t *testing.T) {
 	load := request.Load{Connections: 4, Requests: 10}
 	for i := range 4 {
 		load.Streams = append(load.Streams, request.Stream{Source: &keySource{stream: int32(i), n: 100}})

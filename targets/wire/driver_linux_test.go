@@ -19,9 +19,9 @@ import (
 	"slotbench/targets"
 )
 
-func run(t *testing.T, d *Driver, load request.Load) (*ledger, request.Tally) {
+func run(t *testing.T, d *Driver, load request.Load) (*outcomeLog, request.Tally) {
 	t.Helper()
-	sink := &ledger{}
+	sink := &outcomeLog{}
 	load.Sink = sink
 	tally, err := d.Run(t.Context(), load)
 	if err != nil {
@@ -224,7 +224,7 @@ func TestContextEndsAPhase(t *testing.T) {
 		return []byte("+OK\r\n"), false
 	})
 	d := drive(t, server.access(), nil, Options{Threads: 2})
-	sink := &ledger{}
+	sink := &outcomeLog{}
 	load := closedLoad(4, 2, 1<<40)
 	load.Sink = sink
 	tally, err := d.Run(ctx, load)
@@ -341,7 +341,7 @@ func TestPinnedAndSpinning(t *testing.T) {
 	}
 	d = drive(t, server.access(), nil, Options{CPUs: []int{1023}, Threads: 2})
 	load := closedLoad(2, 1, 10)
-	load.Sink = &ledger{}
+	load.Sink = &outcomeLog{}
 	if tally, err := d.Run(t.Context(), load); err == nil || tally.Aborted == "" {
 		t.Errorf("pinned to a CPU that is not there: %v, %+v", err, tally)
 	}
@@ -372,7 +372,7 @@ func TestNewSaysWhatIsWrong(t *testing.T) {
 
 func TestRunSaysWhatIsWrong(t *testing.T) {
 	d := drive(t, targets.Access{Addrs: []string{"127.0.0.1:1"}}, nil, Options{})
-	sink := &ledger{}
+	sink := &outcomeLog{}
 	good := closedLoad(2, 1, 2)
 	for want, change := range map[string]func(*request.Load){
 		"without streams": func(l *request.Load) { l.Streams = nil },

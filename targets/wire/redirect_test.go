@@ -123,7 +123,7 @@ func (r *repeat) Next(q *request.Request) bool {
 	return true
 }
 
-func TestMovedPatchesTheSlotAndIsFollowed(t *testing.T) {
+func TestMovedUpdatesTheOwnerAndIsFollowed(t *testing.T) {
 	for _, open := range []bool{false, true} {
 		s := newSim(t, 3, true, Options{})
 		c := simulateCluster(s)
@@ -250,7 +250,7 @@ func TestHopsAreLimited(t *testing.T) {
 	}
 }
 
-func TestRedirectedAndGivenUpIsNotUnsent(t *testing.T) {
+func TestAbandonedRedirectCountsAsCutOff(t *testing.T) {
 	s := newSim(t, 2, true, Options{})
 	c := simulateCluster(s)
 	at := slot.Of([]byte("a0"))

@@ -135,13 +135,13 @@ func drive(t testing.TB, access targets.Access, topology *slot.Topology, o Optio
 	return d
 }
 
-// ledger is a sink that stores the ended requests of several workers.
-type ledger struct {
+// outcomeLog is a sink that stores the ended requests of several workers.
+type outcomeLog struct {
 	mu    sync.Mutex
 	ended []request.Request
 }
 
-func (l *ledger) Record(_ int, r *request.Request) {
+func (l *outcomeLog) Record(_ int, r *request.Request) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	kept := *r
@@ -149,7 +149,7 @@ func (l *ledger) Record(_ int, r *request.Request) {
 	l.ended = append(l.ended, kept)
 }
 
-func (l *ledger) statuses() map[request.Status]int {
+func (l *outcomeLog) statuses() map[request.Status]int {
 	s := sim{ended: l.ended}
 	return s.statuses()
 }

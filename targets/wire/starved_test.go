@@ -6,8 +6,8 @@ import (
 	"slotbench/internal/request"
 )
 
-// intermittent is a source that has requests only from time to time. Request i is
-// ready at the time readyAt[i]. Before that, the source must be asked again.
+// intermittent is a source that has requests only from time to time. Request i
+// is ready at the time readyAt[i]. Before that, the source must be asked again.
 type intermittent struct {
 	keySource
 	now      *int64

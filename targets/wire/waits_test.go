@@ -37,13 +37,13 @@ func TestWriteThatWaits(t *testing.T) {
 		}
 		return ""
 	}
-	for own, of := range map[string]map[string]request.Outcome{
+	for own, byWaitReply := range map[string]map[string]request.Outcome{
 		"+OK\r\n":            {":1\r\n": {Status: request.OK}, ":0\r\n": {Status: request.Failed, Err: request.ClassUnreplicated}},
 		"$-1\r\n":            {":2\r\n": {Status: request.Miss}, ":0\r\n": {Status: request.Failed, Err: request.ClassUnreplicated}},
 		"+ODD\r\n":           {":1\r\n": {Status: request.Failed, Err: request.ClassUnexpected}},
 		"-OOM no memory\r\n": {":1\r\n": {Status: request.Failed, Err: "OOM"}},
 	} {
-		for waited, want := range of {
+		for waited, want := range byWaitReply {
 			s := newSim(t, 1, false, Options{})
 			s.serve = func(_ *conn, command []string) (string, int64) {
 				if command[0] == "WAIT" {

@@ -60,10 +60,10 @@ func LaunchWith(t testing.TB, o redis.LaunchOptions) targets.Cluster {
 }
 
 // Start launches one server and returns its address. portOption is the name of
-// the server's option for the port. args are its further options. answers holds
+// the server's option for the port. args are its further options. access holds
 // the options for connecting, whose TLS and password must match args. The
 // server ends with the test.
-func Start(t testing.TB, answers nodes.Options, portOption string, args ...string) slot.Node {
+func Start(t testing.TB, access nodes.Options, portOption string, args ...string) slot.Node {
 	t.Helper()
 	binary := peer.Binary(t)
 	ctx, cancel := context.WithTimeout(context.Background(), startLimit)
@@ -73,7 +73,7 @@ func Start(t testing.TB, answers nodes.Options, portOption string, args ...strin
 		return launch.Spec{Path: binary, Args: append(own, args...)}
 	}
 	ready := func(ctx context.Context, p *launch.Process, port int) error {
-		one := nodes.New(answers, []slot.Node{{Host: "127.0.0.1", Port: port}})
+		one := nodes.New(access, []slot.Node{{Host: "127.0.0.1", Port: port}})
 		defer one.Close()
 		return one.AwaitServing(ctx, 0, p.PID())
 	}

@@ -79,7 +79,7 @@ func TestDeadShard(t *testing.T) {
 	if err := cluster.Signal(t.Context(), 2, targets.Kill); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the others take the node for dead", func() bool {
+	until(t, "the other nodes mark the node as failed", func() bool {
 		topology, err := n.Topology(t.Context())
 		return err == nil && topology.Slots(slot.NoOwner) > 0
 	})
@@ -159,7 +159,7 @@ func TestDeadPrimary(t *testing.T) {
 	if err := cluster.Signal(t.Context(), 2, targets.Kill); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the others take the node for dead", func() bool {
+	until(t, "the other nodes mark the node as failed", func() bool {
 		topology, err := n.Topology(t.Context())
 		return err == nil && topology.Slots(slot.NoOwner) > 0
 	})
@@ -184,7 +184,7 @@ func TestClocksDiffer(t *testing.T) {
 		}
 		return 0, nil
 	}}
-	look := func(want int64, warned int) {
+	check := func(want int64, warned int) {
 		t.Helper()
 		s := mustCopy(t, from, to, o)
 		if got := target.Text("PEXPIRETIME", "session"); got != strconv.FormatInt(want, 10) || target.Text("PEXPIRETIME", "forever") != "-1" {
@@ -194,9 +194,9 @@ func TestClocksDiffer(t *testing.T) {
 			t.Errorf("%+v %+v", s, s.Verified)
 		}
 	}
-	look(expires+time.Hour.Milliseconds(), 1)
+	check(expires+time.Hour.Milliseconds(), 1)
 	ahead = 100 * time.Millisecond
-	look(expires, 0)
+	check(expires, 0)
 }
 
 func TestCompareClocks(t *testing.T) {

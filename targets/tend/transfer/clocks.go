@@ -31,9 +31,9 @@ type clocks struct {
 }
 
 // sourceAhead returns how far the clock of a source server's expiry times is
-// ahead of the reference clock. That clock is usually the server's
-// own. An old server returns only the remaining time to live,
-// which the copy adds to this machine's time.
+// ahead of the reference clock. That clock is usually the server's own. An old
+// server returns only the remaining time to live, which the copy adds to this
+// machine's time.
 func (k *clocks) sourceAhead(addr string, old bool) int64 {
 	if old {
 		return k.here

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -23,11 +24,15 @@ func write(t *testing.T, dir string, rewrites bool, args ...string) *peer.Conn {
 	t.Helper()
 	conn := peer.Dial(t, peer.Start(t, append([]string{"--dir", dir, "--appendonly", "yes", "--appendfsync", "no"}, args...)...))
 	load := peer.NewLoad(3, 40, "")
-	for n := range 1500 {
-		for _, command := range load.Next() {
-			conn.Do(command...)
+	for half := range 2 {
+		var commands [][]string
+		for range 750 {
+			for _, command := range load.Next() {
+				commands = append(commands, slices.Clone(command))
+			}
 		}
-		if rewrites && n == 700 {
+		pipeline(conn, commands)
+		if rewrites && half == 0 {
 			conn.Text("BGREWRITEAOF")
 		}
 	}

@@ -312,8 +312,8 @@ func (f *fetcher) readValues(names [][]byte) error {
 }
 
 // expiryBuffered reports whether the buffer already contains the reply about
-// the expiry time. If it does not, reading that reply would overwrite the value in
-// the buffer.
+// the expiry time. If it does not, reading that reply would overwrite the value
+// in the buffer.
 func (f *fetcher) expiryBuffered() bool {
 	const answerBytes = 64 // more than the size of the reply to PEXPIRETIME or PTTL
 	return f.l.Buffered() >= answerBytes

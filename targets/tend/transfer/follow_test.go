@@ -65,9 +65,9 @@ func TestChangedKeys(t *testing.T) {
 	}
 }
 
-// TestHeavyChanges checks that a large value that changes all the time is
-// copied only from time to time.
-func TestHeavyChanges(t *testing.T) {
+// TestLargeValuesAreCopiedRarely checks that a large value that changes all the
+// time is copied only from time to time.
+func TestLargeValuesAreCopiedRarely(t *testing.T) {
 	c := newChanges()
 	c.recordCopy([]byte("large"), heavyBytes)
 	c.recordCopy([]byte("small"), heavyBytes-1)
@@ -230,6 +230,7 @@ func TestSwitch(t *testing.T) {
 // TestFollowFlushedSlot empties a slot of the source. The replication stream
 // then contains only one command.
 func TestFollowFlushedSlot(t *testing.T) {
+	t.Parallel()
 	addr := peer.StartValkey(t, nil, append(quickReplicas, "--cluster-enabled", "yes")...)
 	source, target := &server{peer.Dial(t, addr), addr, t}, start(t)
 	source.Text("CLUSTER", "ADDSLOTSRANGE", "0", "16383")

@@ -34,8 +34,8 @@ type Lack struct {
 	Text string `json:"text"`
 }
 
-// inventory holds everything besides the keys of database 0 that a server offers
-// to its clients, or that a whole cluster offers.
+// inventory holds everything besides the keys of database 0 that a server
+// offers to its clients, or that a whole cluster offers.
 type inventory struct {
 	keys        map[string]int64  // number of keys in each database except database 0
 	functions   map[string]string // code of the libraries, by name
@@ -49,9 +49,9 @@ type inventory struct {
 	unknown     map[string]error  // errors for the kinds that could not be read
 }
 
-// inventoryOf reads the inventory from the primaries of the source or target. For
-// the source, the result contains everything that at least one node has. For
-// the target, it contains only what all nodes have.
+// inventoryOf reads the inventory from the primaries of the source or target.
+// For the source, the result contains everything that at least one node has.
+// For the target, it contains only what all nodes have.
 func inventoryOf(ctx context.Context, n *nodes.Nodes, all []nodes.Info, isSource bool) (side *inventory) {
 	for i, info := range all {
 		if info == nil {

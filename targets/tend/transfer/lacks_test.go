@@ -65,9 +65,9 @@ func TestInventory(t *testing.T) {
 	}
 }
 
-// TestServersWithoutUsers uses a server without ACL commands, which has no
+// TestServerWithoutACL uses a server without ACL commands, which has no
 // users to compare. A server that forbids these commands may have users.
-func TestServersWithoutUsers(t *testing.T) {
+func TestServerWithoutACL(t *testing.T) {
 	for text, want := range map[string]bool{
 		"ERR unknown command 'ACL'":                                         true,
 		"ERR ACL LIST is not supported: there is only the user default":     true,

@@ -34,8 +34,8 @@ const (
 // errNoPieces is the error for a value that only RESTORE can write.
 var errNoPieces = errors.New("the value cannot be written in pieces")
 
-// needsPieces reports whether a value is written in pieces: it must be large, and
-// commands must be able to write its type. Streams are written as a whole,
+// needsPieces reports whether a value is written in pieces: it must be large,
+// and commands must be able to write its type. Streams are written as a whole,
 // since no command can restore all their metadata.
 func needsPieces(i *item) bool {
 	switch kindOf(i) {

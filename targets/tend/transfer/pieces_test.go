@@ -15,6 +15,7 @@ import (
 // Some of the keys already have a value on the target. No temporary key may
 // remain there.
 func TestPieces(t *testing.T) {
+	t.Parallel()
 	source, target := start(t), start(t)
 	const elements = 120_000
 	add := map[string]string{"list": "RPUSH", "set": "SADD", "hash": "HSET", "sorted set": "ZADD"}
@@ -84,9 +85,7 @@ func TestTooLarge(t *testing.T) {
 	} {
 		t.Run(limit, func(t *testing.T) {
 			source, target := start(t), start(t, limit, "1mb")
-			for n := range 5000 {
-				source.Text("SET", fmt.Sprint("small:", n), "v")
-			}
+			source.setKeys("small:", 5000, "v")
 			source.Text("CONFIG", "SET", "rdbcompression", "no")
 			source.Text("SET", "large", strings.Repeat("some text", 1<<18))
 			s, err := Copy(t.Context(), Running(source.nodes()), target.nodes(), Options{})

@@ -18,6 +18,7 @@ import (
 // end, the source no longer changes. After one more copy, source and target
 // must be equal.
 func TestResume(t *testing.T) {
+	t.Parallel()
 	source, target := start(t), start(t)
 	source.fill(4)
 	target.Text("SET", "theirs", "v")
@@ -27,7 +28,7 @@ func TestResume(t *testing.T) {
 	for range 12 {
 		o.Progress = new(Progress)
 		ctx, cancel := context.WithCancelCause(context.Background())
-		broken := errors.New("broken off")
+		interrupted := errors.New("interrupted")
 		after := int64(random.IntN(400))
 		writer := peer.Dial(t, source.addr)
 		go func() {
@@ -37,9 +38,9 @@ func TestResume(t *testing.T) {
 				writer.Do("DEL", "new:"+strconv.Itoa(n-5))
 				writer.Do("SET", "new:"+strconv.Itoa(n), "v")
 			}
-			cancel(broken)
+			cancel(interrupted)
 		}()
-		if _, err := Copy(ctx, from, to, o); err != nil && !errors.Is(err, broken) {
+		if _, err := Copy(ctx, from, to, o); err != nil && !errors.Is(err, interrupted) {
 			t.Fatal(err)
 		}
 		<-ctx.Done()

@@ -12,10 +12,7 @@ import (
 // the other already has more than half of the copy.
 func TestRoom(t *testing.T) {
 	source := start(t)
-	value := strings.Repeat("x", 10_000)
-	for i := range 1000 {
-		source.Text("SET", "key:"+strconv.Itoa(i), value)
-	}
+	source.setKeys("key:", 1000, strings.Repeat("x", 10_000))
 	target := start(t, "--maxmemory", "8mb")
 	target.Text("SET", "theirs", "v")
 	o := Options{Log: filepath.Join(t.TempDir(), "log")}
@@ -54,8 +51,8 @@ func usedBytes(t *testing.T, s *server) int {
 	return bytes
 }
 
-// TestEvictionEndsCopy waits during a copy, while another client fills the
-// target's memory.
+// TestEvictionEndsCopy fills the target's memory from another client while a
+// copy follows its source. The copy must end.
 func TestEvictionEndsCopy(t *testing.T) {
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t, "--maxmemory", "20mb", "--maxmemory-policy", "allkeys-lru")

@@ -2,20 +2,19 @@ package transfer
 
 import (
 	"context"
-	"fmt"
 	"testing"
 
 	"slotbench/internal/peer"
 )
 
-// losing is a source that deletes all keys of the target after it was read for
-// the first time.
-type losing struct {
+// losingSource is a source that calls lose after it was read for the first
+// time. lose makes the target lose its keys.
+type losingSource struct {
 	running
 	lose func()
 }
 
-func (l *losing) read(ctx context.Context, c *copying) error {
+func (l *losingSource) read(ctx context.Context, c *copying) error {
 	err := l.running.read(ctx, c)
 	if l.lose != nil {
 		l.lose()
@@ -29,10 +28,8 @@ func (l *losing) read(ctx context.Context, c *copying) error {
 func TestTargetLosesKeys(t *testing.T) {
 	source, target := start(t), start(t, "--enable-debug-command", "yes")
 	const keys = 3000
-	for n := range keys {
-		source.Text("SET", fmt.Sprint("key:", n), "v")
-	}
-	from := &losing{running{source.nodes()}, func() {
+	source.setKeys("key:", keys, "v")
+	from := &losingSource{running{source.nodes()}, func() {
 		for { // wait until the last batch is written
 			if n, _ := target.Value("DBSIZE").Int(); n == keys {
 				break

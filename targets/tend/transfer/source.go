@@ -162,8 +162,8 @@ func (l *link) scan(each func([][]byte) error) error {
 	}
 }
 
-// namesOf returns copies of the texts in a reply. For SCAN, the first text is the
-// cursor.
+// namesOf returns copies of the texts in a reply. For SCAN, the first text is
+// the cursor.
 func namesOf(reply resp.Reply) ([][]byte, error) {
 	var names [][]byte
 	parts := resp.ElementsOf(bytes.Clone(reply.Raw))

@@ -86,8 +86,8 @@ func (t *throttle) countOthers(ctx context.Context) (calls int64) {
 // needed reports whether other clients use the source at the moment.
 func (t *throttle) needed() bool { return t != nil && t.used.Load() }
 
-// probed records the latency of a small request. beforeCopy is true until the copy
-// begins.
+// probed records the latency of a small request. beforeCopy is true until the
+// copy begins.
 func (t *throttle) probed(took time.Duration, beforeCopy bool) {
 	if t == nil {
 		return

@@ -8,6 +8,7 @@ import (
 // TestOtherClientsAreCounted checks that the commands of other clients are
 // counted, but not the copy's own.
 func TestOtherClientsAreCounted(t *testing.T) {
+	t.Parallel()
 	source := start(t)
 	source.fill(4)
 	from, err := newRoute(t.Context(), source.nodes())

@@ -361,6 +361,5 @@ func addresses(n *nodes.Nodes) []string { return lists.Map(n.List(), slot.Node.A
 // handle the requests of the other.
 const linksPerNode = 2
 
-// paceCredit is the longest time whose bytes the copy may read at once after a
-// pause.
+// paceCredit is how far the copy may fall behind its rate and still catch up.
 const paceCredit = 50 * time.Millisecond

@@ -47,26 +47,55 @@ func (s *server) nodes() *nodes.Nodes {
 	return n
 }
 
+// pipeline sends commands in one write, and returns the number of error
+// replies.
+func pipeline(c *peer.Conn, commands [][]string) (failed int) {
+	c.Send(commands...)
+	for range commands {
+		if c.Receive()[0] == '-' {
+			failed++
+		}
+	}
+	return failed
+}
+
+// setKeys sets n keys to a value. Their names are the prefix and a number.
+func (s *server) setKeys(prefix string, n int, value string) {
+	s.t.Helper()
+	words := []string{"MSET"}
+	for i := range n {
+		words = append(words, prefix+strconv.Itoa(i), value)
+	}
+	s.Text(words...)
+}
+
 // fill creates keys of every type, some of which expire in an hour.
 func (s *server) fill(seed uint64) {
 	s.t.Helper()
 	load := peer.NewLoad(seed, 60, "")
+	var commands [][]string
 	for range 1500 {
 		for _, command := range load.Next() {
 			if !slices.Contains(command, "PX") && !slices.Contains(command, "PEXPIRE") { // no key may expire while servers are compared
-				s.Do(command...)
+				commands = append(commands, slices.Clone(command))
 			}
 		}
 	}
+	pipeline(s.Conn, commands) // some of these random commands fail
+
+	commands = nil
 	soon := time.Now().Add(time.Hour).UnixMilli()
 	for i := range 60 {
 		key := "stream:" + strconv.Itoa(i)
 		for n := range 30 {
-			s.Text("XADD", key, fmt.Sprintf("%d-1", n+1), "field", strings.Repeat("x", n))
+			commands = append(commands, []string{"XADD", key, fmt.Sprintf("%d-1", n+1), "field", strings.Repeat("x", n)})
 		}
-		s.Text("XGROUP", "CREATE", key, "readers", "0")
-		s.Value("XREADGROUP", "GROUP", "readers", "one", "COUNT", "5", "STREAMS", key, ">")
-		s.Text("SET", "expires:"+strconv.Itoa(i), "v", "PXAT", strconv.FormatInt(soon+int64(i), 10))
+		commands = append(commands, []string{"XGROUP", "CREATE", key, "readers", "0"},
+			[]string{"XREADGROUP", "GROUP", "readers", "one", "COUNT", "5", "STREAMS", key, ">"},
+			[]string{"SET", "expires:" + strconv.Itoa(i), "v", "PXAT", strconv.FormatInt(soon+int64(i), 10)})
+	}
+	if failed := pipeline(s.Conn, commands); failed > 0 {
+		s.t.Fatalf("%d commands for streams and expiring keys failed", failed)
 	}
 	s.Text("SET", "\x00\xff binary {", strings.Repeat("large", 1<<20))
 	members := []string{"SADD", "few"}
@@ -142,6 +171,7 @@ func TestProducts(t *testing.T) {
 // TestClusters copies from a server to a cluster, and from the cluster to
 // another server.
 func TestClusters(t *testing.T) {
+	t.Parallel()
 	source, target := start(t), start(t)
 	source.fill(2)
 	cluster := redistest.Launch(t, 3)
@@ -157,6 +187,7 @@ func TestClusters(t *testing.T) {
 }
 
 func TestFile(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	source, target := start(t, "--dir", dir), start(t)
 	source.fill(3)

@@ -10,6 +10,7 @@ import (
 // TestVerify changes keys on both sides after the copy. The next run must
 // report them.
 func TestVerify(t *testing.T) {
+	t.Parallel()
 	source, target := start(t), start(t)
 	source.fill(5)
 	keys, _ := source.Value("DBSIZE").Int()
@@ -30,9 +31,9 @@ func TestVerify(t *testing.T) {
 	}
 }
 
-// TestChangesAreNoDifferences changes a key on the source after the copy. The
+// TestChangedKeyIsNotDifferent changes a key on the source after the copy. The
 // key must count as changed, not as different.
-func TestChangesAreNoDifferences(t *testing.T) {
+func TestChangedKeyIsNotDifferent(t *testing.T) {
 	c := &copying{owned: newOwned(), count: new(Progress)}
 	before, after := &item{key: []byte("k"), payload: []byte("payload 1")}, &item{key: []byte("k"), payload: []byte("payload 2")}
 	c.owned.claim(before, true)
