@@ -17,7 +17,10 @@
 package launch
 
 import (
+	"bytes"
 	"os"
+	"strings"
+	"sync"
 	"syscall"
 	"time"
 )
@@ -57,9 +60,8 @@ const (
 
 // Spec describes a server to launch.
 type Spec struct {
-	Guard []string // command line of a guard; nil means this program with GuardArg
-	Path  string   // path of the server, or a name to search in PATH
-	Args  []string // arguments of the server
+	Path string   // path of the server, or a name to search in PATH
+	Args []string // arguments of the server
 	// Upgrade is the path of another server, which replaces the first one
 	// at every restart. "" means Path. The other server does not get the
 	// first Own arguments.
@@ -73,13 +75,8 @@ type Spec struct {
 	// the server. Such a server cannot be restarted. The caller closes its
 	// copies after Start.
 	Input, Output *os.File
-}
 
-func (s Spec) stopTimeout() time.Duration {
-	if s.Grace > 0 {
-		return s.Grace
-	}
-	return DefaultGrace
+	guard string // replaces this program as the guard in tests
 }
 
 // order tells a guard to start the server, or to send it a signal.
@@ -100,4 +97,42 @@ type report struct {
 	PID   int    `json:"pid,omitempty"`   // process id of the started server
 	Text  string `json:"text,omitempty"`  // how the server ended
 	Error string `json:"error,omitempty"` // why the order failed
+}
+
+// The limits of a tail.
+const (
+	maxTailLines = 40
+	maxTailBytes = 400 // largest stored length of a line
+)
+
+// tail is a writer that stores the last lines of its input.
+type tail struct {
+	mu      sync.Mutex
+	lines   []string // complete lines with their newlines, the oldest first
+	partial []byte   // the last, incomplete line
+}
+
+// Write adds output. It never fails.
+func (t *tail) Write(p []byte) (int, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for rest := p; len(rest) > 0; {
+		line, after, whole := bytes.Cut(rest, []byte{'\n'})
+		room := maxTailBytes - len(t.partial)
+		t.partial = append(t.partial, line[:min(len(line), room)]...)
+		if whole {
+			t.lines = append(t.lines, strings.TrimRight(string(t.partial), "\r")+"\n")
+			t.lines, t.partial = t.lines[max(0, len(t.lines)-maxTailLines):], t.partial[:0]
+		}
+		rest = after
+	}
+	return len(p), nil
+}
+
+// String returns the stored lines. They include the last line, even if it is
+// incomplete.
+func (t *tail) String() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return strings.Join(t.lines, "") + string(t.partial)
 }

@@ -3,6 +3,10 @@ package launch
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
 	"time"
 
 	"slotbench/internal/slot"
@@ -10,15 +14,87 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// startLimit is the longest time from the launch of a server to its first
-// reply.
-const startLimit = 30 * time.Second
+// Host is the address on which servers are launched. Other machines cannot
+// reach it.
+const Host = "127.0.0.1"
+
+// The limits of a launched cluster.
+const (
+	MaxServers = 64               // primaries and replicas together
+	StartLimit = 30 * time.Second // longest time from the launch of a server to its first reply
+)
+
+// CheckSize returns an error if a cluster of this size cannot be launched.
+// replicas is the number of replicas of each primary.
+func CheckSize(primaries, replicas int) error {
+	switch {
+	case primaries < 1 || primaries > MaxServers:
+		return fmt.Errorf("launch: %d nodes: want 1 to %d", primaries, MaxServers)
+	case replicas < 0 || primaries*(1+replicas) > MaxServers:
+		return fmt.Errorf("launch: %d nodes with %d replicas each: want 0 replicas or more, and %d servers at most", primaries, replicas, MaxServers)
+	}
+	return nil
+}
 
 // Servers holds the nodes of a cluster, and the processes of the nodes that
-// this program has launched.
+// this program has launched. It has the methods that are the same for all
+// products.
 type Servers struct {
 	*nodes.Nodes
 	Processes Processes
+	Launched  bool   // false if the servers were attached
+	CPUs      []int  // CPUs to which launched servers are pinned; nil means any
+	FixedSize string // why nodes cannot be added to the launched servers; "" if they can
+}
+
+// attachedOnly is the reason why attached servers cannot be controlled.
+const attachedOnly = "the servers were attached, not launched"
+
+// Describe returns the description of the nodes, and whether their processes
+// can be controlled.
+func (s *Servers) Describe(ctx context.Context) (targets.Description, error) {
+	d, err := s.Nodes.Describe(ctx)
+	d.Launched, d.Can.Signal, d.Can.Resize = s.Launched, s.Launched, s.Launched && s.FixedSize == ""
+	if len(s.CPUs) > 0 {
+		d.Placement = "CPUs " + strings.Trim(fmt.Sprint(s.CPUs), "[]")
+	}
+	d.Can.Cannot = map[string]string{}
+	if !s.Launched {
+		d.Can.Cannot["signal"], d.Can.Cannot["resize"] = attachedOnly, attachedOnly
+	}
+	return d, err
+}
+
+// CheckResizable returns an error if nodes cannot be added or removed.
+func (s *Servers) CheckResizable() error {
+	switch {
+	case !s.Launched:
+		return fmt.Errorf("%s: %w", attachedOnly, targets.ErrUnsupported)
+	case s.FixedSize != "":
+		return fmt.Errorf("%s: %w", s.FixedSize, targets.ErrUnsupported)
+	}
+	return nil
+}
+
+// Stats returns the statistics of each node. For launched nodes these include
+// CPU time and memory of the process, even if the node was a replica at first.
+func (s *Servers) Stats(ctx context.Context) ([]targets.NodeStats, error) {
+	return s.stats(ctx, s.Nodes)
+}
+
+// stats returns the statistics of some of the cluster's servers.
+func (s *Servers) stats(ctx context.Context, some *nodes.Nodes) ([]targets.NodeStats, error) {
+	for i, node := range some.List() {
+		if p, err := s.Processes.Process(node.Addr()); err == nil {
+			some.SetPID(i, p.PID())
+		}
+	}
+	return some.Stats(ctx)
+}
+
+// Close closes the connections and ends the launched servers.
+func (s *Servers) Close(context.Context) error {
+	return errors.Join(s.Nodes.Close(), s.Processes.Close())
 }
 
 // StartServer starts a server on a free port of a host. It returns when the
@@ -26,7 +102,7 @@ type Servers struct {
 // free as well.
 func StartServer(ctx context.Context, host string, bus bool, spec func(port int) Spec) (*Process, slot.Node, error) {
 	p, port, err := OnFreePort(ctx, host, bus, spec, func(ctx context.Context, p *Process, port int) error {
-		ctx, cancel := context.WithTimeout(ctx, startLimit)
+		ctx, cancel := context.WithTimeout(ctx, StartLimit)
 		defer cancel()
 		one := nodes.New(nodes.Options{}, []slot.Node{{Host: host, Port: port}})
 		defer one.Close()
@@ -58,7 +134,7 @@ func (s *Servers) Restart(ctx context.Context, node int) error {
 	if err := p.Restart(ctx); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, startLimit)
+	ctx, cancel := context.WithTimeout(ctx, StartLimit)
 	defer cancel()
 	return s.AwaitServing(ctx, node, p.PID())
 }
@@ -68,14 +144,91 @@ func (s *Servers) Restart(ctx context.Context, node int) error {
 func (s *Servers) StatsOf(ctx context.Context, replicas []slot.Node) (all []targets.NodeStats, err error) {
 	for _, replica := range replicas {
 		one := s.Beside(replica)
-		if p, err := s.Processes.Process(replica.Addr()); err == nil {
-			one.SetPID(0, p.PID())
-		}
-		stats, failed := one.Stats(ctx)
+		stats, failed := s.stats(ctx, one)
 		if failed == nil {
 			all = append(all, stats...)
 		}
 		err = errors.Join(err, failed, one.Close())
 	}
 	return all, err
+}
+
+// Processes holds the launched servers of a target by their addresses. An
+// address always belongs to the same server, whatever role that server has in
+// the cluster. The zero value is empty. Its methods may be called from several
+// goroutines.
+type Processes struct {
+	mu      sync.Mutex
+	servers []serverEntry
+}
+
+type serverEntry struct {
+	addr    string
+	process *Process
+}
+
+// Add adds a server.
+func (all *Processes) Add(addr string, p *Process) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	all.servers = append(all.servers, serverEntry{addr, p})
+}
+
+// Process returns the server at an address.
+func (all *Processes) Process(addr string) (*Process, error) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	for _, s := range all.servers {
+		if s.addr == addr {
+			return s.process, nil
+		}
+	}
+	return nil, fmt.Errorf("node %s was not launched: %w", addr, targets.ErrUnsupported)
+}
+
+// Explain returns the state and the last output of the server that was added
+// first.
+func (all *Processes) Explain() string {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return all.servers[0].process.Explain()
+}
+
+// Signal pauses, resumes or kills a server. After targets.Kill, it also waits
+// until the server has ended.
+func (all *Processes) Signal(ctx context.Context, addr string, signal targets.Signal) error {
+	p, err := all.Process(addr)
+	if err != nil {
+		return err
+	}
+	number, known := signals[signal]
+	if !known {
+		return fmt.Errorf("unknown signal %q", signal)
+	}
+	return p.Signal(ctx, number)
+}
+
+// Remove ends a server and removes it from the set.
+func (all *Processes) Remove(addr string) error {
+	p, err := all.Process(addr)
+	if err != nil {
+		return err
+	}
+	all.mu.Lock()
+	all.servers = slices.DeleteFunc(all.servers, func(s serverEntry) bool { return s.addr == addr })
+	all.mu.Unlock()
+	return p.Close()
+}
+
+// Close ends all servers, in parallel.
+func (all *Processes) Close() error {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	errs := make([]error, len(all.servers))
+	var closing sync.WaitGroup
+	for i, s := range all.servers {
+		closing.Go(func() { errs[i] = s.process.Close() })
+	}
+	closing.Wait()
+	return errors.Join(errs...)
 }

@@ -5,13 +5,31 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
+	"sync"
+	"time"
 
+	"github.com/redis/go-redis/v9"
+
+	"slotbench/internal/endpoint"
 	"slotbench/internal/resp"
+	"slotbench/internal/slot"
 	"slotbench/targets"
 )
 
-// Connect connects to the node that announces an address, and logs in.
-func Connect(ctx context.Context, access targets.Access, announced string) (*resp.Conn, error) {
+// Conn is a connection to one server, for pipelines and for messages. Only one
+// goroutine may read from it.
+type Conn struct {
+	resp.Conn
+	WriteLimit time.Duration // time limit of Send
+
+	// Unbind reverses Bind. It returns false if the context has already
+	// ended.
+	Unbind func() bool
+}
+
+// Connect connects to the node that announces an address, and logs in. The
+// caller must call Bind next.
+func Connect(ctx context.Context, access targets.Access, announced string) (*Conn, error) {
 	addr := access.Dial(announced)
 	ctx, cancel := context.WithTimeout(ctx, targets.DefaultConnectTimeout)
 	defer cancel()
@@ -25,18 +43,18 @@ func Connect(ctx context.Context, access targets.Access, announced string) (*res
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", addr, err)
 	}
-	c := &resp.Conn{Conn: conn, Patience: targets.DefaultConnectTimeout}
-	unhook := context.AfterFunc(ctx, func() { _ = conn.Close() })
-	defer unhook()
-	if err := login(c, access); err != nil {
-		_ = c.Close() // the caller needs the error of the login instead
+	c := &Conn{Conn: resp.Conn{Conn: conn, Patience: targets.DefaultConnectTimeout}, WriteLimit: targets.DefaultConnectTimeout}
+	c.Bind(ctx)
+	defer c.Unbind()
+	if err := c.login(access); err != nil {
+		c.Close()
 		return nil, fmt.Errorf("log in at %s: %w", addr, err)
 	}
 	c.Patience = 0
 	return c, nil
 }
 
-func login(c *resp.Conn, access targets.Access) error {
+func (c *Conn) login(access targets.Access) error {
 	words := []string{"AUTH", access.Username, access.Password}
 	switch {
 	case access.Username == "" && access.Password == "":
@@ -44,12 +62,126 @@ func login(c *resp.Conn, access targets.Access) error {
 	case access.Username == "":
 		words = []string{"AUTH", access.Password}
 	}
-	if _, err := c.Write(resp.AppendCommand(nil, words...)); err != nil {
-		return err
-	}
-	reply, err := c.Next()
+	reply, err := c.Ask(words...)
 	if err == nil && reply.IsError() {
 		err = fmt.Errorf("%s", reply.Text)
 	}
 	return err
+}
+
+// Bind makes the connection close when ctx ends, so that a waiting read
+// returns.
+func (c *Conn) Bind(ctx context.Context) {
+	c.Unbind = context.AfterFunc(ctx, func() { _ = c.Conn.Close() })
+}
+
+// Send writes complete commands.
+func (c *Conn) Send(commands []byte) error {
+	if err := c.SetWriteDeadline(time.Now().Add(c.WriteLimit)); err != nil {
+		return err
+	}
+	_, err := c.Write(commands)
+	return err
+}
+
+// Ask sends one command and returns its reply, which may be an error reply. The
+// reply is valid until the next one is read.
+func (c *Conn) Ask(args ...string) (resp.Reply, error) {
+	if err := c.Send(resp.AppendCommand(nil, args...)); err != nil {
+		return resp.Reply{}, err
+	}
+	return c.Next()
+}
+
+// Close closes the connection. It returns no error, because no caller could act
+// on one.
+func (c *Conn) Close() {
+	c.Unbind()
+	_ = c.Conn.Close()
+}
+
+// dialAlways makes a client open a connection whenever a command needs one. By
+// default, after several failures, the client's pool tries to connect only once
+// a second. A restarted server would then seem to be away for longer.
+//
+// The pool counts only errors of the dialer. dialAlways therefore makes the
+// dialer return a failed connection instead of an error.
+func dialAlways(options *redis.Options) *redis.Options {
+	dial := redis.NewDialer(options)
+	options.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := dial(ctx, network, addr)
+		if err != nil {
+			return failedConn{err}, nil
+		}
+		return conn, nil
+	}
+	return options
+}
+
+// failedConn stands for a connection that could not be established. All
+// operations on it return the reason.
+type failedConn struct{ err error }
+
+func (c failedConn) Read([]byte) (int, error)         { return 0, c.err }
+func (c failedConn) Write([]byte) (int, error)        { return 0, c.err }
+func (c failedConn) Close() error                     { return nil }
+func (c failedConn) LocalAddr() net.Addr              { return &net.TCPAddr{} }
+func (c failedConn) RemoteAddr() net.Addr             { return &net.TCPAddr{} }
+func (c failedConn) SetDeadline(time.Time) error      { return nil }
+func (c failedConn) SetReadDeadline(time.Time) error  { return nil }
+func (c failedConn) SetWriteDeadline(time.Time) error { return nil }
+
+// hostNames maps the addresses in CLUSTER NODES to other hosts at which the
+// nodes can be reached. All Nodes with the same options share it.
+type hostNames struct {
+	hosts endpoint.Hosts
+	asked string              // host of the node that was asked first
+	next  func(string) string // original Options.Reach
+
+	mu sync.Mutex
+	at map[string]string // indexed by announced address
+}
+
+// learn stores the hosts of the given nodes.
+func (h *hostNames) learn(nodes ...slot.Node) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, n := range nodes {
+		h.at[n.Addr()] = h.hosts.Of(n, h.asked)
+	}
+}
+
+// reach returns the address to which this program must connect, given an
+// address that a node announces. It is the value of Options.Reach.
+func (h *hostNames) reach(addr string) string {
+	if h.next != nil {
+		if at := h.next(addr); at != addr { // the user has given a rule for this address
+			return at
+		}
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if at, known := h.at[addr]; known {
+		addr = at
+	}
+	if h.next != nil {
+		return h.next(addr)
+	}
+	return addr
+}
+
+// ReachedBy returns options with which all nodes in a view can be reached. They
+// use the hosts that the cluster prefers, or other hosts that answer. asked
+// holds the node that returned the view, and host is that node's host.
+func (o Options) ReachedBy(ctx context.Context, asked *Nodes, view View, host string) Options {
+	all := view.Servers()
+	slots, _ := asked.Do(ctx, 0, "CLUSTER", "SLOTS") // if the command is refused, use the addresses
+	hosts := endpoint.Choose(ctx, endpoint.Preferred(slots), all, host, o.Reach)
+	if hosts == endpoint.Addresses {
+		return o
+	}
+	o.names = &hostNames{hosts: hosts, asked: host, next: o.Reach, at: map[string]string{}}
+	o.names.learn(all...)
+	o.Reach = o.names.reach
+	return o
 }

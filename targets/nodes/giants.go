@@ -22,14 +22,14 @@ import (
 // failed, and replicas replace them. Such keys, the giants, are therefore not
 // moved.
 const (
-	GiantBytes     = 8 << 20              // smallest size of a giant; smaller keys are not examined
-	giantListed    = 100_000              // largest number of keys in a slot that are examined
-	giantPart      = 3                    // a key may take up to cluster-node-timeout divided by this number, since nodes ping each other twice in that time
-	usualTimeout   = 15 * time.Second     // assumed cluster-node-timeout if a server does not report it
-	giantElements  = 10_000               // number of elements that are read to measure the server's speed
-	giantReads     = 3                    // number of measurements, of which the median counts
-	giantFactor    = 2                    // time to move an element, divided by the time to read it
-	giantByteNanos = 10 * time.Nanosecond // time for each byte, on a network with 1 Gbit/s
+	GiantBytes          = 8 << 20              // smallest size of a giant; smaller keys are not examined
+	maxExaminedKeys     = 100_000              // largest number of keys in a slot that are examined
+	giantTimeoutDivisor = 3                    // a key may take up to cluster-node-timeout divided by this number, since nodes ping each other twice in that time
+	usualTimeout        = 15 * time.Second     // assumed cluster-node-timeout if a server does not report it
+	giantElements       = 10_000               // number of elements that are read to measure the server's speed
+	giantReads          = 3                    // number of measurements, of which the median counts
+	giantFactor         = 2                    // time to move an element, divided by the time to read it
+	giantByteNanos      = 10 * time.Nanosecond // time for each byte, on a network with 1 Gbit/s
 )
 
 // Giant is a key that cannot be moved, because its nodes would not serve other
@@ -70,11 +70,7 @@ func (n *Nodes) Giants(ctx context.Context, slots []slot.Slot) ([]Giant, error) 
 	}
 	var found []Giant
 	for owner, slots := range byOwner {
-		node, err := n.node(owner)
-		if err != nil {
-			return nil, err
-		}
-		giants, err := node.giants(ctx, slots)
+		giants, err := n.node(owner).giants(ctx, slots)
 		if err != nil {
 			return nil, err
 		}
@@ -107,14 +103,14 @@ func (n *Nodes) refuseGiants(ctx context.Context, moves []targets.Move, bytes ma
 func (n node) giants(ctx context.Context, slots []slot.Slot) (found []Giant, err error) {
 	timeout := time.Duration(0)
 	for part := range slices.Chunk(slots, sizedAtOnce) {
-		answers, err := n.listKeys(ctx, part, giantListed)
+		answers, err := n.listKeys(ctx, part, maxExaminedKeys)
 		if err != nil {
 			return nil, err
 		}
 		for i, answer := range answers {
-			keys, err := answer.StringSlice()
+			keys, err := n.listedKeys(answer, part[i])
 			if err != nil {
-				return nil, fmt.Errorf("node %s: list the keys of slot %d: %w", n.Addr(), part[i], err)
+				return nil, err
 			}
 			large, err := n.largeKeys(ctx, keys)
 			if err != nil {
@@ -122,7 +118,7 @@ func (n node) giants(ctx context.Context, slots []slot.Slot) (found []Giant, err
 			}
 			for _, g := range large {
 				if timeout == 0 {
-					if n.servesMeanwhile(ctx) {
+					if n.servesDuringMigrate(ctx) {
 						return nil, nil
 					}
 					timeout = n.nodeTimeout(ctx)
@@ -131,7 +127,7 @@ func (n node) giants(ctx context.Context, slots []slot.Slot) (found []Giant, err
 				if g.Takes, err = n.timeToMove(ctx, &g); err != nil {
 					return nil, err
 				}
-				if g.Takes > timeout/giantPart {
+				if g.Takes > timeout/giantTimeoutDivisor {
 					found = append(found, g)
 				}
 			}
@@ -174,13 +170,10 @@ func (n node) nodeTimeout(ctx context.Context) time.Duration {
 // of elements, the other reads some of them. Lists and streams are not in this
 // map. Servers send them in packed form, like strings, so that only their size
 // matters.
-var giantCommands = map[string]struct {
-	length string
-	read   func(key string) []any
-}{
-	"hash": {"HLEN", func(key string) []any { return []any{"HSCAN", key, 0, "COUNT", giantElements} }},
-	"set":  {"SCARD", func(key string) []any { return []any{"SSCAN", key, 0, "COUNT", giantElements} }},
-	"zset": {"ZCARD", func(key string) []any { return []any{"ZSCAN", key, 0, "COUNT", giantElements} }},
+var giantCommands = map[string]struct{ length, scan string }{
+	"hash": {"HLEN", "HSCAN"},
+	"set":  {"SCARD", "SSCAN"},
+	"zset": {"ZCARD", "ZSCAN"},
 }
 
 // timeToMove estimates how long it takes to move a key. For that it measures
@@ -203,7 +196,7 @@ func (n node) timeToMove(ctx context.Context, g *Giant) (time.Duration, error) {
 	reads := make([]time.Duration, giantReads)
 	for i := range reads {
 		began := time.Now()
-		if _, err := n.pipeline(ctx, CallTimeout, [][]any{how.read(g.Key)}); err != nil {
+		if _, err := n.pipeline(ctx, CallTimeout, [][]any{{how.scan, g.Key, 0, "COUNT", giantElements}}); err != nil {
 			return 0, err
 		}
 		reads[i] = time.Since(began)

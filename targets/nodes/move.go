@@ -33,19 +33,21 @@ func (m *mover) open(ctx context.Context, moving []*movingSlot) (failed int, err
 		return 0, err
 	}
 	for i, p := range moving {
-		if p.batch, err = answers[i].StringSlice(); err != nil {
-			return i, fmt.Errorf("node %s: list the keys of slot %d: %w", from.Addr(), p.Slot, err)
+		if p.batch, err = from.listedKeys(answers[i], p.Slot); err != nil {
+			return i, err
 		}
 	}
 	return 0, nil
 }
 
-// listCommand returns the command that lists the next keys of a slot. carried
+// listCommand returns the command that lists the next keys of a slot. sending
 // is the number of keys that are moved by the MIGRATE sent with this command.
-func (m *mover) listCommand(ctx context.Context, p *movingSlot, carried int) []any {
+func (m *mover) listCommand(ctx context.Context, p *movingSlot, sending int) []any {
 	most := m.batchingOf(ctx, p.From).keys
-	if carried > 0 {
-		most = m.listCount(p.From, carried)
+	if sending > 0 && m.how.BatchBytes > 0 {
+		// The size of every listed key is measured. If a few large keys
+		// fill a MIGRATE, a short list is enough.
+		most = min(m.how.Batch, 2*sending+1)
 	}
 	return []any{"CLUSTER", "GETKEYSINSLOT", int(p.Slot), most}
 }
@@ -191,10 +193,11 @@ func isBroken(answer string) bool { return strings.HasPrefix(answer, "IOERR") }
 // tries to connect.
 const noConnection = "connecting to the client"
 
-// migratePort returns the port to which MIGRATE connects for a move.
+// migratePort returns the port to which MIGRATE connects for a move. It asks
+// the nodes only once for each pair.
 func (m *mover) migratePort(ctx context.Context, move targets.Move) (int, error) {
 	pair := [2]int{move.From, move.To}
-	if _, known := m.ports[pair]; !known { // a replica has replaced a node since the ports were found
+	if _, known := m.ports[pair]; !known {
 		port, err := m.all.migratePort(ctx, m.nodes[move.From], m.nodes[move.To])
 		if err != nil {
 			return 0, err
@@ -218,12 +221,12 @@ const noReplicas = "NOREPLICAS"
 // then at the source, then at all other nodes.
 func (m *mover) handOver(ctx context.Context, moves []targets.Move) (failed int, err error) {
 	from, to := moves[0].From, moves[0].To
-	back, err := m.releaseLastSlot(ctx, moves[0])
+	undo, err := m.releaseLastSlot(ctx, moves[0])
 	if err != nil {
 		return 0, err
 	}
 	if failed, err := m.nodes[to].setSlots(ctx, moves, "NODE", m.nodes[to].ID); err != nil {
-		back()
+		undo()
 		return failed, err
 	}
 	m.owned[from] -= len(moves)
@@ -251,4 +254,47 @@ func (m *mover) handOverOne(ctx context.Context, move targets.Move) error {
 func (n node) isReplica(ctx context.Context) bool {
 	view, err := n.view(ctx)
 	return err == nil && view.IsReplica()
+}
+
+// releaseLastSlot makes a node give up its last slot before the destination
+// takes it. It does so only if the node must stay a primary. When a primary
+// loses its last slot to another node, it becomes a replica of that node
+// (cluster-allow-replica-migration), and so do its own replicas. After it has
+// given up the slot by itself, it has no slot to lose.
+//
+// The node has no keys left in the slot at that time. For a moment, no node
+// serves the slot, until the destination becomes its owner.
+//
+// If the destination does not take the slot, the caller must call undo, which
+// gives the slot to the node again.
+func (m *mover) releaseLastSlot(ctx context.Context, move targets.Move) (undo func(), err error) {
+	nothing := func() {}
+	from := m.nodes[move.From]
+	if !m.how.KeepPrimary || m.owned[move.From] > 1 {
+		return nothing, nil
+	}
+	view, err := from.view(ctx)
+	if err != nil {
+		return nothing, err
+	}
+	if !isLast(view, move.Slot) {
+		return nothing, nil
+	}
+	for _, replica := range view.Replicas {
+		if replica.Of == from.ID {
+			_, _ = m.all.Ask(ctx, replica.Node, "CLUSTER", "DELSLOTS", int(move.Slot)) // if the replica does not answer, it gets the change later by gossip
+		}
+	}
+	if _, err := from.do(ctx, "CLUSTER", "DELSLOTS", int(move.Slot)); err != nil {
+		return nothing, err
+	}
+	return func() {
+		_, _ = from.do(context.WithoutCancel(ctx), "CLUSTER", "ADDSLOTS", int(move.Slot)) // if this fails, tryClose finds the slot without an owner
+	}, nil
+}
+
+// isLast reports whether s is the only slot of the node that returned view.
+func isLast(view View, s slot.Slot) bool {
+	own, _ := view.Primary(view.Myself)
+	return len(own.Owned) == 1 && own.Owned[0] == slot.Range{First: s, Last: s}
 }

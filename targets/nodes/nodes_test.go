@@ -2,6 +2,7 @@ package nodes
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -37,6 +38,10 @@ func TestParseView(t *testing.T) {
 	}, Replicas: []Replica{{slot.Node{ID: idA, Host: "127.0.0.1", Port: 30004, Hostname: "hostname4"}, idB}},
 		Failed: []Primary{{slot.Node{ID: "d", Host: "10.0.0.1", Port: 30003}, []slot.Range{{First: 10000, Last: 16383}}}},
 		Open:   map[slot.Slot]string{93: idC, 77: idC}}
+	if got := fmt.Sprint(view.Statuses[idA], view.Statuses["d"], len(view.Statuses)); got != "{[slave] 4 31004} {[master fail] 0 31003} 6" {
+		t.Errorf("statuses: %s", got)
+	}
+	view.Statuses = nil
 	if !reflect.DeepEqual(view, want) {
 		t.Errorf("got  %+v\nwant %+v", view, want)
 	}
@@ -106,7 +111,7 @@ func FuzzParseView(f *testing.F) {
 	})
 }
 
-func TestPlaceKeepsTheOrder(t *testing.T) {
+func TestNodesKeepTheirIndexes(t *testing.T) {
 	n := New(Options{Cluster: true}, []slot.Node{{Host: "127.0.0.1", Port: 2}, {ID: idB, Host: "127.0.0.1", Port: 1}})
 	defer n.Close()
 	view := View{Primaries: []Primary{
@@ -115,7 +120,7 @@ func TestPlaceKeepsTheOrder(t *testing.T) {
 		{slot.Node{ID: idA, Host: "127.0.0.1", Port: 2}, []slot.Range{{First: 0, Last: 9}}},
 	}}
 	for range 2 {
-		topology := n.place(view)
+		topology := n.topologyFrom(view)
 		if len(topology.Nodes) != 3 || topology.Owner(5) != 0 || topology.Owner(15) != 1 || topology.Owner(25) != 2 ||
 			topology.Owner(30) != slot.NoOwner || topology.Nodes[0].ID != idA {
 			t.Errorf("%v: 5 is %d's, 15 %d's, 25 %d's", topology.Nodes, topology.Owner(5), topology.Owner(15), topology.Owner(25))

@@ -47,7 +47,7 @@ func (m *mover) checkUnmoved(ctx context.Context, moves []targets.Move, towards 
 const (
 	abandonedAfter = 5 * time.Second        // a slot that stays open for longer counts as abandoned
 	othersLimit    = time.Minute            // longest wait for all slots together
-	calmTime       = 500 * time.Millisecond // other moves are over if no slot was open for this time; other tools open one slot after the other
+	quietTime      = 500 * time.Millisecond // other moves are over if no slot was open for this time; other tools open one slot after the other
 )
 
 // openSlot is a slot that is open at a node, towards another node.
@@ -91,21 +91,21 @@ func (m *mover) awaitOthers(ctx context.Context, moves []targets.Move) {
 				}
 			}
 		}
-		if m.all.calm(openNow) {
+		if m.all.othersAreQuiet(openNow) {
 			return
 		}
 	}
 }
 
-// calm reports whether no other tool has had a slot open for calmTime. openNow
-// reports that a slot is open at this moment.
-func (n *Nodes) calm(openNow bool) bool {
+// othersAreQuiet reports whether no other tool has had a slot open for
+// quietTime. openNow reports that a slot is open at this moment.
+func (n *Nodes) othersAreQuiet(openNow bool) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if openNow {
 		n.othersSeen = time.Now()
 	}
-	return time.Since(n.othersSeen) > calmTime
+	return time.Since(n.othersSeen) > quietTime
 }
 
 // isAbandoned reports whether a slot is known to be open although nobody moves
@@ -132,7 +132,7 @@ func newOwner(own View, s slot.Slot, from, to node) string {
 		return "" // the node that replaced the source has the slot
 	}
 	third := func(id string) bool { return id != "" && id != from.ID && id != to.ID }
-	if peer, lives := own.Primary(own.Open[s]); lives && third(peer.ID) {
+	if peer, isPrimary := own.Primary(own.Open[s]); isPrimary && third(peer.ID) {
 		return peer.ID
 	}
 	if id := own.Owner(s); third(id) {
@@ -149,7 +149,7 @@ func (m *mover) leaveSlot(ctx context.Context, move targets.Move, id string) err
 	}
 	m.nodes = m.all.all()
 	from, to := m.nodes[move.From], m.nodes[move.To]
-	third := slices.IndexFunc(m.nodes, func(n node) bool { return n.ID == id })
+	third := indexByID(m.nodes, id)
 	if third < 0 {
 		return fmt.Errorf("%w to a node that is not known: %s", errTaken, id)
 	}
@@ -169,4 +169,54 @@ func (m *mover) leaveSlot(ctx context.Context, move targets.Move, id string) err
 		return fmt.Errorf("%w to %s, and keys that had arrived at %s cannot follow: %w", errTaken, m.nodes[third].Addr(), to.Addr(), err)
 	}
 	return to.setSlot(ctx, move.Slot, "STABLE")
+}
+
+// epochLimit is the longest wait until a node has received another node's
+// epoch. Nodes exchange messages at least once in half a node timeout.
+const epochLimit = 20 * time.Second
+
+// awaitEpochs waits until the destinations of moves have received the current
+// epochs of their sources. In Redis Cluster, the claim with the highest epoch
+// decides who owns a slot.
+//
+// A node that takes a slot sets its own epoch above all epochs that it has
+// received. The source may have a newer epoch, because it has just taken slots.
+// Its claim to the moved slot would then win, and the slot would return to it.
+func awaitEpochs(ctx context.Context, nodes []node, moves []targets.Move) error {
+	known := map[[2]int]bool{}
+	for _, move := range moves {
+		pair := [2]int{move.From, move.To}
+		if known[pair] {
+			continue
+		}
+		known[pair] = true
+		from, to := nodes[move.From], nodes[move.To]
+		if gossips, err := to.gossips(ctx); err != nil || !gossips {
+			return err
+		}
+		if err := settle(ctx, epochLimit, func(ctx context.Context) error {
+			own, err := from.view(ctx)
+			if err != nil {
+				return err
+			}
+			seen, err := to.view(ctx)
+			if err != nil {
+				return err
+			}
+			if epoch := own.Statuses[from.ID].Epoch; seen.Statuses[from.ID].Epoch < epoch {
+				return fmt.Errorf("migrate: %s has not heard yet that %s is at epoch %d", to.Addr(), from.Addr(), epoch)
+			}
+			return nil
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// gossips reports whether a node exchanges gossip messages with others. Without
+// gossip, a slot cannot return to a node by itself.
+func (n node) gossips(ctx context.Context) (bool, error) {
+	info, err := n.fields(ctx, "CLUSTER", "INFO")
+	return info.Int("cluster_stats_messages_received") > 0, err
 }

@@ -29,7 +29,8 @@ func (c *core) openMore(n *node, now int64) {
 	want := (n.queue.len + c.pipeline - 1) / c.pipeline
 	for id := 0; id < len(c.clients) && n.dialing < want && n.live < len(c.clients); id++ {
 		if k := c.connOf(n, int32(id)); k.state == connClosed {
-			if c.tryDial(k, now); k.state == connClosed {
+			c.tryDial(k, now)
+			if k.state == connClosed {
 				return
 			}
 		}
@@ -39,7 +40,8 @@ func (c *core) openMore(n *node, now int64) {
 // connected handles the event that a connection was established.
 func (c *core) connected(k *conn, now int64) {
 	k.heard = false
-	if k.greetingLeft = c.greeting.answers; k.greetingLeft > 0 {
+	k.greetingLeft = c.greeting.answers
+	if k.greetingLeft > 0 {
 		k.state = connGreeting
 		c.markDirty(k)
 		return
@@ -158,7 +160,7 @@ func (c *core) close(k *conn) {
 	k.generation++
 	k.head, k.partial = k.sent, 0
 	k.reader, k.firstAt, k.firstError = resp.ReplyReader{}, 0, k.firstError[:0]
-	c.doomed = append(c.doomed, k.socket)
+	c.closing = append(c.closing, k.socket)
 	k.socket = socket{}
 	c.markRoom(k)
 }
@@ -228,4 +230,61 @@ func (c *core) checkGone(now int64) {
 			c.gone += " (" + worst.detail + ")"
 		}
 	}
+}
+
+// maxConnecting is the largest number of connections that connectAll opens to a
+// node at the same time. A server has only a short queue for new connections.
+const maxConnecting = 64
+
+// connectAll begins to connect every client to every node that gets requests
+// (open loop). At a low rate, a few connections would be enough, but a server
+// behaves differently with 500 connected clients. If a connection ends later,
+// it is opened again only when a request needs it.
+func (c *core) connectAll() {
+	c.connecting = c.connecting[:0]
+	if c.closed {
+		return
+	}
+	wanted := make([]bool, len(c.nodes))
+	for _, owner := range c.owners {
+		if owner >= 0 {
+			wanted[owner] = true
+		}
+	}
+	for owner := range c.readers {
+		for _, reader := range c.readers[owner].nodes {
+			wanted[reader] = wanted[reader] || wanted[owner]
+		}
+	}
+	if c.owners == nil {
+		wanted[c.alone] = true
+	}
+	for i, n := range c.nodes {
+		if wanted[i] {
+			n.tried = 0
+			c.connecting = append(c.connecting, n)
+		}
+	}
+}
+
+// connectMore opens the next connections for connectAll. If one fails, the next
+// attempt is made only when a request needs it.
+func (c *core) connectMore(now int64) {
+	if c.stage != stageRunning {
+		c.connecting = c.connecting[:0]
+		return
+	}
+	left := c.connecting[:0]
+	for _, n := range c.connecting {
+		for n.tried < len(c.clients) && n.dialing < maxConnecting && n.failures == 0 {
+			if k := c.connOf(n, int32(n.tried)); k.state == connClosed {
+				c.tryDial(k, now)
+			}
+			n.tried++
+		}
+		if n.tried < len(c.clients) && !n.lost {
+			left = append(left, n)
+		}
+	}
+	c.connecting = left
 }

@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -25,35 +26,23 @@ func (c *copying) checkSides(ctx context.Context, from Source) (err error) {
 	} else if !isRunning {
 		return c.checkFileRoom(from)
 	}
-	t, err := source.nodes.Topology(ctx)
+	has, to, err := c.readSides(ctx, source)
 	if err != nil {
 		return err
 	}
-	has, err := infos(ctx, source.nodes, t)
-	if err != nil {
-		return fmt.Errorf("source: %w", err)
-	}
-	to, err := infos(ctx, c.to.all, c.to.now.Load())
-	if err != nil {
-		return fmt.Errorf("target: %w", err)
-	}
-	if err := refuseSame(has, to, t, c.to.now.Load()); err != nil {
+	if err := refuseSame(has, to); err != nil {
 		return err
 	}
 	if c.Switch != nil {
-		if err := checkServed(ctx, source.nodes, t, nil); err != nil {
+		if err := checkServed(ctx, source.nodes, has.topology, nil); err != nil {
 			return fmt.Errorf("source: %w", err)
 		}
 		if err := c.refuseSwitch(ctx, source); err != nil {
 			return err
 		}
 	}
-	c.warnAboutEviction(ctx, source, has)
-	if err = c.checkRoom(ctx, source, has); err != nil && c.DryRun {
-		c.warn(err.Error())
-		return nil
-	}
-	return err
+	c.warnAboutEviction(ctx, source, has.infos)
+	return c.warnIfDry(c.checkRoom(ctx, source, has.infos))
 }
 
 // checkSourceAtEnd records the slots of the source that no node serves. It is
@@ -68,9 +57,9 @@ func (c *copying) checkSourceAtEnd(ctx context.Context, source running) error {
 	return c.noteUnread(ctx, source.nodes, t, nil)
 }
 
-// explainSilence returns a network error with an explanation. It names the
+// explainNetworkError returns a network error with an explanation. It names the
 // nodes that do not answer, and their slots, which the copy could not finish.
-func (c *copying) explainSilence(ctx context.Context, from Source, err error) error {
+func (c *copying) explainNetworkError(ctx context.Context, from Source, err error) error {
 	sides := map[string]*nodes.Nodes{"target": c.to.all}
 	if source, isRunning := from.(running); isRunning {
 		sides["source"] = source.nodes
@@ -122,3 +111,46 @@ func (c *copying) warnAboutEviction(ctx context.Context, source running, from []
 		}
 	}
 }
+
+// side holds the owners of the slots of the source or target, and the INFO of
+// each primary by index. The entries of other nodes are nil.
+type side struct {
+	topology *slot.Topology
+	infos    []nodes.Info
+}
+
+// readSides reads the INFO of all primaries of source and target.
+func (c *copying) readSides(ctx context.Context, source running) (from, to side, err error) {
+	if from.topology, err = source.nodes.Topology(ctx); err != nil {
+		return from, to, err
+	}
+	from.infos, err = nodes.AskServing(from.topology, func(i int) (nodes.Info, error) { return source.nodes.Info(ctx, i) })
+	if err != nil {
+		return from, to, fmt.Errorf("source: %w", err)
+	}
+	to.topology = c.to.now.Load()
+	to.infos, err = nodes.AskServing(to.topology, func(i int) (nodes.Info, error) { return c.to.all.Info(ctx, i) })
+	if err != nil {
+		return from, to, fmt.Errorf("target: %w", err)
+	}
+	return from, to, nil
+}
+
+// refuseSame returns an error if source and target have a server in common. It
+// compares the servers' own ids, since the addresses may differ.
+func refuseSame(from, to side) error {
+	runs := map[string]int{}
+	for i, info := range from.infos {
+		runs[runOf(info)] = i
+	}
+	for i, info := range to.infos {
+		if at, known := runs[runOf(info)]; known && runOf(info) != "" {
+			return fmt.Errorf("source and target are the same: node %s of the source is node %s of the target", from.topology.Nodes[at].Addr(), to.topology.Nodes[i].Addr())
+		}
+	}
+	return nil
+}
+
+// runOf returns an id that a server chooses anew at each start. Dragonfly has
+// no run_id.
+func runOf(info nodes.Info) string { return cmp.Or(info["run_id"], info["master_replid"]) }

@@ -1,12 +1,12 @@
 package transfer
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -16,7 +16,7 @@ import (
 )
 
 // scanCount is the number of keys that a server examines for one SCAN, which
-// takes about a millisecond. If other clients use the server, sparedKeys
+// takes about a millisecond. If other clients use the server, throttledKeys
 // replaces it.
 const scanCount = 1000
 
@@ -121,8 +121,8 @@ func (r running) readNode(ctx context.Context, c *copying, from *route, addr str
 		if err != nil {
 			return err
 		}
-		defer l.close()
-		l.sparing = c.sparing
+		defer l.Close()
+		l.throttle = c.throttle
 		return list(l, func(names [][]byte) error {
 			select {
 			case named <- names:
@@ -139,8 +139,8 @@ func (r running) readNode(ctx context.Context, c *copying, from *route, addr str
 func (l *link) scan(each func([][]byte) error) error {
 	for cursor := "0"; ; {
 		count := scanCount
-		if l.sparing.needed() {
-			count = sparedKeys
+		if l.throttle.needed() {
+			count = throttledKeys
 		}
 		reply, err := l.ask("SCAN", cursor, "COUNT", strconv.Itoa(count))
 		if err != nil {
@@ -162,12 +162,11 @@ func (l *link) scan(each func([][]byte) error) error {
 	}
 }
 
-// namesOf returns copies of the texts in a reply, except for the cursor in a
-// reply to SCAN.
+// namesOf returns copies of the texts in a reply. For SCAN, the first text is
+// the cursor.
 func namesOf(reply resp.Reply) ([][]byte, error) {
-	copied := resp.Reply{Raw: append([]byte(nil), reply.Raw...)}
 	var names [][]byte
-	parts := resp.ElementsOf(copied.Raw)
+	parts := resp.ElementsOf(bytes.Clone(reply.Raw))
 	for part, ok := parts.Next(); ok; part, ok = parts.Next() {
 		if part.Kind == resp.Bulk {
 			names = append(names, part.Text)
@@ -188,9 +187,8 @@ type slotState struct {
 
 // readSlotState reads the owners of the slots, and which slots are moving.
 func (r running) readSlotState(ctx context.Context, from *route) (p slotState, err error) {
-	p.open = map[slot.Slot]bool{}
+	p = slotState{owners: from.now.Load(), open: map[slot.Slot]bool{}}
 	if !from.access.Cluster {
-		p.owners = from.now.Load()
 		return p, nil
 	}
 	if err := from.refresh(ctx); err != nil {
@@ -288,7 +286,7 @@ func (l *link) listSlots(slots []slot.Slot, each func([][]byte) error) error {
 	for _, s := range slots {
 		number := strconv.Itoa(int(s))
 		count, err := l.ask("CLUSTER", "COUNTKEYSINSLOT", number)
-		if err != nil && (strings.Contains(err.Error(), "wrong number of arguments") || strings.Contains(err.Error(), "nknown")) {
+		if err != nil && containsAny(err.Error(), "wrong number of arguments", "unknown", "Unknown") {
 			return l.scanSlots(slots, each) // Dragonfly cannot list the keys of a slot
 		}
 		if err != nil {
@@ -312,4 +310,80 @@ func (l *link) listSlots(slots []slot.Slot, each func([][]byte) error) error {
 		}
 	}
 	return nil
+}
+
+// Unread describes slots of the source that no primary served.
+type Unread struct {
+	nodes.Unserved
+	// FromReplica reports whether a replica was read instead of the
+	// primary. It may lack the last writes.
+	FromReplica bool `json:"from_replica,omitempty"`
+}
+
+// unread holds the slots of the source that no node served while the source was
+// read.
+type unread struct {
+	slots *slot.Topology
+	all   []Unread
+}
+
+// noteUnread records the slots that no node served while the source was read.
+// replicas holds the addresses of replicas that were read instead of their
+// primaries.
+func (c *copying) noteUnread(ctx context.Context, of *nodes.Nodes, t *slot.Topology, replicas map[string]bool) error {
+	missing, err := of.Unserved(ctx, t, c.wanted)
+	if err != nil {
+		return err
+	}
+	u := &unread{slots: t}
+	for _, one := range missing {
+		u.all = append(u.all, Unread{one, replicas[one.Replica]})
+	}
+	c.unread.Store(u)
+	return nil
+}
+
+// unreadable reports whether no node served a key's slot. Such a key may still
+// exist, although it was not read.
+func (c *copying) unreadable(key []byte) bool {
+	u := c.unread.Load()
+	return u != nil && len(u.all) > 0 && u.slots.Owner(slot.Of(key)) == slot.NoOwner
+}
+
+// unreadSlots returns the slots that no node served.
+func (c *copying) unreadSlots() []Unread {
+	if u := c.unread.Load(); u != nil {
+		return u.all
+	}
+	return nil
+}
+
+// readReplicas reads the replicas of dead primaries, if the replicas answer.
+func (r running) readReplicas(ctx context.Context, c *copying, from *route) error {
+	missing, err := r.nodes.Unserved(ctx, from.now.Load(), c.Slots)
+	if err != nil {
+		return err
+	}
+	for _, u := range missing {
+		if u.Replica == "" || !from.servesStale(ctx, u.Replica) {
+			continue
+		}
+		from.replicas[u.Replica] = true
+		if err := r.readNode(ctx, c, from, u.Replica, (*link).scan); err != nil {
+			return fmt.Errorf("replica of %s, which is down: %w", u.Node, err)
+		}
+	}
+	return nil
+}
+
+// servesStale reports whether a replica answers requests although its primary
+// does not. The setting replica-serve-stale-data may forbid that.
+func (r *route) servesStale(ctx context.Context, addr string) bool {
+	l, err := dial(ctx, r.access, addr)
+	if err != nil {
+		return false
+	}
+	defer l.Close()
+	_, err = l.ask("SCAN", "0", "COUNT", "1")
+	return err == nil
 }

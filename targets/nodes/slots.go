@@ -2,7 +2,6 @@ package nodes
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -25,11 +24,10 @@ func (n *Nodes) clusterOnly(what string) error {
 
 // CountKeys returns the number of keys that a node holds in each of the slots.
 func (n *Nodes) CountKeys(ctx context.Context, i int, slots []slot.Slot) ([]int64, error) {
-	node, err := n.node(i)
-	if err = errors.Join(err, n.clusterOnly("count the keys of slots")); err != nil {
+	if err := n.clusterOnly("count the keys of slots"); err != nil {
 		return nil, err
 	}
-	return node.countKeys(ctx, slots)
+	return n.node(i).countKeys(ctx, slots)
 }
 
 func (n node) countKeys(ctx context.Context, slots []slot.Slot) ([]int64, error) {
@@ -53,19 +51,20 @@ func (n node) countKeys(ctx context.Context, slots []slot.Slot) ([]int64, error)
 // KeysInSlot returns names of keys that a node holds in a slot. limit is the
 // largest number of names.
 func (n *Nodes) KeysInSlot(ctx context.Context, i int, s slot.Slot, limit int) ([]string, error) {
-	node, err := n.node(i)
-	if err = errors.Join(err, n.clusterOnly("list the keys of a slot")); err != nil {
+	if err := n.clusterOnly("list the keys of a slot"); err != nil {
 		return nil, err
 	}
-	return node.keysInSlot(ctx, s, limit)
-}
-
-func (n node) keysInSlot(ctx context.Context, s slot.Slot, limit int) ([]string, error) {
-	answers, err := n.listKeys(ctx, []slot.Slot{s}, limit)
+	node := n.node(i)
+	answers, err := node.listKeys(ctx, []slot.Slot{s}, limit)
 	if err != nil {
 		return nil, err
 	}
-	keys, err := answers[0].StringSlice()
+	return node.listedKeys(answers[0], s)
+}
+
+// listedKeys returns the keys in the node's reply to CLUSTER GETKEYSINSLOT.
+func (n node) listedKeys(answer *redis.Cmd, s slot.Slot) ([]string, error) {
+	keys, err := answer.StringSlice()
 	if err != nil {
 		return nil, fmt.Errorf("node %s: list the keys of slot %d: %w", n.Addr(), s, err)
 	}
@@ -80,11 +79,7 @@ func (n node) listKeys(ctx context.Context, slots []slot.Slot, limit int) ([]*re
 
 // hasSlotStats reports whether the nodes keep statistics by slot.
 func (n *Nodes) hasSlotStats(ctx context.Context) (bool, error) {
-	node, err := n.node(0)
-	if err != nil {
-		return false, err
-	}
-	answers, err := node.pipeline(ctx, CallTimeout, [][]any{{"CLUSTER", "SLOT-STATS", "SLOTSRANGE", 0, 0}})
+	answers, err := n.node(0).pipeline(ctx, CallTimeout, [][]any{{"CLUSTER", "SLOT-STATS", "SLOTSRANGE", 0, 0}})
 	if err != nil {
 		return false, err
 	}
@@ -155,4 +150,112 @@ func IntValue(pairs any, name string) int64 {
 		return value
 	}
 	return -1
+}
+
+// The limits of measuring the size of slots.
+const (
+	maxSized      = 10_000    // largest number of keys in a slot whose sizes are measured
+	maxSizedInAll = 2_000_000 // the same limit for all slots of a migration together
+	sizedAtOnce   = 16        // number of slots whose keys are listed in one round trip
+)
+
+// slotSizes returns the size of each slot in bytes. It uses how.Sizes if the
+// caller of the migration has set it, and otherwise measure.
+func slotSizes(ctx context.Context, moves []targets.Move, how targets.Migration,
+	measure func(context.Context, []targets.Move) map[slot.Slot]int64) map[slot.Slot]int64 {
+	if how.Sizes == nil {
+		return measure(ctx, moves)
+	}
+	sizes := make(map[slot.Slot]int64, len(moves))
+	for _, move := range moves {
+		sizes[move.Slot] = how.Sizes(move.Slot)
+	}
+	return sizes
+}
+
+// Bytes returns the size of each slot in bytes before the slot moves. It uses
+// memory-bytes of CLUSTER SLOT-STATS. If the servers lack it, it adds up the
+// lengths of the keys and of their string values.
+//
+// The size is -1 in three cases: if a slot contains other types than strings,
+// if it has more than maxSized keys, or if all slots have more than
+// maxSizedInAll keys.
+func (n *Nodes) Bytes(ctx context.Context, moves []targets.Move) map[slot.Slot]int64 {
+	hasStats, err := n.hasSlotStats(ctx)
+	bytes := make(map[slot.Slot]int64, len(moves))
+	bySource := map[int][]slot.Slot{}
+	for _, move := range moves {
+		bytes[move.Slot] = -1
+		bySource[move.From] = append(bySource[move.From], move.Slot)
+	}
+	if err != nil {
+		return bytes
+	}
+	left := maxSizedInAll
+	for source, slots := range bySource {
+		from := n.node(source)
+		if hasStats && from.reportedBytes(ctx, slices.Min(slots), slices.Max(slots), bytes) {
+			continue
+		}
+		for part := range slices.Chunk(slots, sizedAtOnce) {
+			if left > 0 && ctx.Err() == nil {
+				left -= from.addLengths(ctx, part, bytes)
+			}
+		}
+	}
+	return bytes
+}
+
+// reportedBytes sets the sizes of some slots from the source's statistics. The
+// slots are those from first to last. It returns false if the statistics have
+// no sizes.
+func (n node) reportedBytes(ctx context.Context, first, last slot.Slot, bytes map[slot.Slot]int64) (known bool) {
+	stats, err := n.slotStats(ctx, first, last)
+	if err != nil {
+		return false
+	}
+	for _, one := range stats {
+		if _, wanted := bytes[one.Slot]; wanted && one.Bytes >= 0 {
+			bytes[one.Slot], known = one.Bytes, true
+		}
+	}
+	return known
+}
+
+// addLengths adds up the lengths of the keys and strings in the given slots. It
+// returns the number of keys that it measured.
+func (n node) addLengths(ctx context.Context, slots []slot.Slot, bytes map[slot.Slot]int64) (measured int) {
+	answers, err := n.listKeys(ctx, slots, maxSized+1)
+	if err != nil {
+		return 0
+	}
+	for i, answer := range answers {
+		keys, err := answer.StringSlice()
+		measured += len(keys)
+		if err != nil || len(keys) > maxSized {
+			continue
+		}
+		bytes[slots[i]] = n.lengths(ctx, keys)
+	}
+	return measured
+}
+
+// lengths returns the total length of the given keys and their strings. It
+// returns -1 if a key has another type.
+func (n node) lengths(ctx context.Context, keys []string) int64 {
+	total := int64(0)
+	for part := range slices.Chunk(keys, maxPipeline) {
+		answers, err := forEach(ctx, n, part, func(key string) []any { return []any{"STRLEN", key} })
+		if err != nil {
+			return -1
+		}
+		for i, answer := range answers {
+			length, err := answer.Int64()
+			if err != nil { // the key is not a string
+				return -1
+			}
+			total += int64(len(part[i])) + length
+		}
+	}
+	return total
 }

@@ -1,0 +1,123 @@
+package targets
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"slotbench/internal/lists"
+	"slotbench/internal/slot"
+)
+
+// Strategy is a method of moving slots to another node.
+type Strategy string
+
+// The strategies. Abilities.Strategies lists those that a target supports.
+const (
+	// KeyByKey marks the slot as migrating with CLUSTER SETSLOT and sends its
+	// keys with MIGRATE.
+	KeyByKey Strategy = "key-by-key"
+	// Atomic lets the servers themselves move ranges of slots: Valkey 9 with
+	// CLUSTER MIGRATESLOTS, Redis 8.4 with CLUSTER MIGRATION IMPORT.
+	Atomic Strategy = "atomic"
+	// Pushed is Dragonfly's own migration, which DFLYCLUSTER CONFIG starts.
+	Pushed Strategy = "pushed"
+)
+
+// Choose returns the requested strategy if the target supports it. Without a
+// request (""), it returns the target's first strategy. Otherwise it returns
+// ErrUnsupported with a list of the supported strategies.
+func (a Abilities) Choose(asked Strategy) (Strategy, error) {
+	switch {
+	case len(a.Strategies) == 0:
+		return "", fmt.Errorf("migrate slots: %w", ErrUnsupported)
+	case asked == "":
+		return a.Strategies[0], nil
+	case slices.Contains(a.Strategies, asked):
+		return asked, nil
+	}
+	can := lists.Map(a.Strategies, func(strategy Strategy) string { return string(strategy) })
+	return "", fmt.Errorf("strategy %q: %w, which can do %s", asked, ErrUnsupported, strings.Join(can, ", "))
+}
+
+// Phase is one part of a slot's move: its start on this machine's clock, and
+// its duration. Began is zero if there was no such part or its time is unknown.
+type Phase struct {
+	Began time.Time
+	Took  time.Duration
+}
+
+// Phases holds the parts of a slot's move to its new owner:
+//
+//	snapshot  the source copies the keys while clients use them
+//	tail      the source sends the writes since the snapshot
+//	pause     writes to the slot wait
+//	takeover  all nodes accept the new owner; after a pause, writes wait until the end of the takeover
+//
+// All slots that move together have the same Phases.
+type Phases struct {
+	Snapshot, Tail, Pause, Takeover Phase
+	// Resolution is the possible error of the times. It is above 0 if they
+	// come from regular requests for the servers' state, and 0 if the
+	// servers report the times.
+	Resolution time.Duration
+}
+
+// PlanMoves returns n moves, each of one slot, from the node with the most
+// slots to the node with the fewest. If several nodes have the most slots, it
+// takes the first of them. If several have the fewest, it takes the last. It
+// moves the highest slots. All moves have the same direction, as when a node is
+// added, so that no slot moves twice.
+func PlanMoves(t *slot.Topology, n int) ([]Move, error) {
+	var present []int
+	for node := range t.Nodes {
+		if !t.Nodes[node].Away {
+			present = append(present, node)
+		}
+	}
+	if len(present) < 2 {
+		return nil, fmt.Errorf("cannot migrate: the target has one node")
+	}
+	bySlots := func(a, b int) int { return cmp.Compare(t.Slots(a), t.Slots(b)) }
+	from := slices.MaxFunc(present, bySlots)
+	others := slices.DeleteFunc(present, func(node int) bool { return node == from })
+	slices.Reverse(others)
+	to := slices.MinFunc(others, bySlots)
+	if owned := t.Slots(from); owned < n {
+		return nil, fmt.Errorf("cannot migrate %d slots: no node owns more than %d", n, owned)
+	}
+	return PlanBetween(t, []int{from}, []int{to}, n), nil
+}
+
+// PlanBetween returns n moves, each of one slot. The first list of nodes gives
+// slots, and the second list receives them. Neither list may be empty. Each
+// move takes the highest slot of the giving node with the most slots left. The
+// slot goes to the receiving node that has the fewest slots at that point. If
+// the giving nodes have fewer than n slots, all of these move.
+func PlanBetween(t *slot.Topology, from, to []int, n int) []Move {
+	slots := make([][]slot.Slot, len(t.Nodes)) // slots of each source, in ascending order
+	for s := range int(t.Count()) {
+		if owner := t.Owner(slot.Slot(s)); slices.Contains(from, owner) {
+			slots[owner] = append(slots[owner], slot.Slot(s))
+		}
+	}
+	counts := make([]int, len(t.Nodes)) // number of slots of each destination
+	for _, node := range to {
+		counts[node] = t.Slots(node)
+	}
+	moves := make([]Move, 0, n)
+	for len(moves) < n {
+		source := slices.MaxFunc(from, func(a, b int) int { return cmp.Compare(len(slots[a]), len(slots[b])) })
+		destination := slices.MinFunc(to, func(a, b int) int { return cmp.Compare(counts[a], counts[b]) })
+		last := len(slots[source]) - 1
+		if last < 0 {
+			break
+		}
+		moves = append(moves, Move{Slot: slots[source][last], From: source, To: destination})
+		slots[source] = slots[source][:last]
+		counts[destination]++
+	}
+	return moves
+}
