@@ -1,14 +1,16 @@
 package server
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"slotbench/server/command"
 )
 
-// acceptsARound is the largest number of connections that an event loop accepts
+// acceptsPerRound is the largest number of connections that an event loop accepts
 // before it serves its other clients again.
-const acceptsARound = 64
+const acceptsPerRound = 64
 
 // These errors are sent to a client whose connection is refused.
 const (
@@ -22,8 +24,8 @@ const (
 func (l *loop) arrive(k socket) {
 	s := l.server
 	s.connections.Add(1)
-	if s.exhausted.Load() {
-		s.exhausted.Store(false)
+	if s.acceptFailed.Load() {
+		s.acceptFailed.Store(false)
 	}
 	remote, local, number := k.names()
 	switch {
@@ -46,7 +48,7 @@ func (l *loop) arrive(k socket) {
 // server keeps trying, later failures are not logged until a connection is
 // accepted again.
 func (s *Server) cannotAccept(err error) {
-	if !s.exhausted.Swap(true) {
+	if !s.acceptFailed.Swap(true) {
 		s.log.Warn("cannot accept a connection", "error", err)
 	}
 }
@@ -62,16 +64,10 @@ func (s *Server) refuse(k socket, why string) {
 func (s *Server) placeConnection(c *conn) {
 	s.clients.Add(1)
 	c.client.Push = func(frame []byte) { s.push(c, frame) }
-	to := s.leastLoaded()
+	to := slices.MinFunc(s.loops[:s.active.Load()], func(a, b *loop) int { return cmp.Compare(a.count.Load(), b.count.Load()) })
 	c.home.Store(to)
-	c.client.Wake = func() {
-		home := c.home.Load()
-		home.post(func() { home.woken(c) })
-	}
-	c.client.Resume = func() {
-		home := c.home.Load()
-		home.post(func() { home.resume(c) })
-	}
+	c.client.Wake = func() { c.post((*loop).woken) }
+	c.client.Resume = func() { c.post((*loop).resume) }
 	c.client.Deliver = func(reply []byte) {
 		home := c.home.Load()
 		home.post(func() { home.unblock(c, reply) })
@@ -88,14 +84,4 @@ func (s *Server) give(c *conn, to *loop) {
 		c.socket.close()
 		s.clients.Add(-1)
 	}
-}
-
-func (s *Server) leastLoaded() *loop {
-	best := s.loops[0]
-	for _, l := range s.loops[1:s.active.Load()] {
-		if l.count.Load() < best.count.Load() {
-			best = l
-		}
-	}
-	return best
 }

@@ -52,14 +52,14 @@ func transactionsAreAtomic(t *testing.T, start starter) {
 	for i := range accounts {
 		setup.ask(fmt.Sprintf("SET account:%d 1000", i), 1)
 	}
-	var talks []*testClient
+	var conns []*testClient
 	for range writers + readers {
-		talks = append(talks, s.connect(t))
-		talks[len(talks)-1].ask("PING", 1)
+		conns = append(conns, s.connect(t))
+		conns[len(conns)-1].ask("PING", 1)
 	}
 	s.spread(3)
 	var working sync.WaitGroup
-	for w, c := range talks[:writers] {
+	for w, c := range conns[:writers] {
 		random := rand.New(rand.NewPCG(uint64(w), 1))
 		working.Go(func() {
 			for range rounds {
@@ -69,7 +69,7 @@ func transactionsAreAtomic(t *testing.T, start starter) {
 			}
 		})
 	}
-	for r, c := range talks[writers:] {
+	for r, c := range conns[writers:] {
 		working.Go(func() {
 			for range rounds {
 				c.send("MULTI\r\n")
@@ -110,15 +110,15 @@ func transactionsAreAtomic(t *testing.T, start starter) {
 func watchedIncrementsAreNotLost(t *testing.T, start starter) {
 	s := start(t, 3, command.Config{})
 	const clients, rounds = 6, 60
-	var talks []*testClient
+	var conns []*testClient
 	for range clients {
-		talks = append(talks, s.connect(t))
-		talks[len(talks)-1].ask("PING", 1)
+		conns = append(conns, s.connect(t))
+		conns[len(conns)-1].ask("PING", 1)
 	}
-	talks[0].ask("SET counter 0", 1)
+	conns[0].ask("SET counter 0", 1)
 	s.spread(3)
 	var working sync.WaitGroup
-	for _, c := range talks {
+	for _, c := range conns {
 		working.Go(func() {
 			for range rounds {
 				for done := false; !done; {
@@ -132,7 +132,7 @@ func watchedIncrementsAreNotLost(t *testing.T, start starter) {
 		})
 	}
 	working.Wait()
-	if got := talks[0].ask("GET counter", 2)[1]; got != strconv.Itoa(clients*rounds) {
+	if got := conns[0].ask("GET counter", 2)[1]; got != strconv.Itoa(clients*rounds) {
 		t.Errorf("the counter is %s, want %d", got, clients*rounds)
 	}
 }
@@ -142,16 +142,16 @@ func watchedIncrementsAreNotLost(t *testing.T, start starter) {
 func queuesBetweenLoops(t *testing.T, start starter) {
 	s := start(t, 3, command.Config{})
 	const consumers, producers, each = 5, 3, 100
-	var talks []*testClient
+	var conns []*testClient
 	for range consumers + producers {
-		talks = append(talks, s.connect(t))
-		talks[len(talks)-1].ask("PING", 1)
+		conns = append(conns, s.connect(t))
+		conns[len(conns)-1].ask("PING", 1)
 	}
 	s.spread(3)
 	var mu sync.Mutex
 	seen := map[string]int{}
 	var producing, consuming sync.WaitGroup
-	for _, c := range talks[:consumers] {
+	for _, c := range conns[:consumers] {
 		consuming.Go(func() {
 			for {
 				got := c.ask("BLPOP queue other 0", 5)
@@ -164,7 +164,7 @@ func queuesBetweenLoops(t *testing.T, start starter) {
 			}
 		})
 	}
-	for p, c := range talks[consumers:] {
+	for p, c := range conns[consumers:] {
 		producing.Go(func() {
 			for i := range each {
 				c.ask(fmt.Sprintf("RPUSH %s %d-%d", []string{"queue", "other"}[i%2], p, i), 1)
@@ -173,7 +173,7 @@ func queuesBetweenLoops(t *testing.T, start starter) {
 	}
 	producing.Wait()
 	for range consumers {
-		talks[consumers].ask("RPUSH other end", 1) // the last element for each consumer
+		conns[consumers].ask("RPUSH other end", 1) // the last element for each consumer
 	}
 	consuming.Wait()
 	if len(seen) != producers*each {
@@ -235,16 +235,16 @@ func subscriberThatNeverReads(t *testing.T, start starter) {
 	s := start(t, 2, command.Config{})
 	control := s.connect(t)
 	control.ask(`CONFIG SET client-output-buffer-limit "pubsub 1mb 0 0"`, 1)
-	deaf, listener, publisher := s.connect(t), s.connect(t), s.connect(t)
-	deaf.ask("SUBSCRIBE c", 6)
+	stalled, listener, publisher := s.connect(t), s.connect(t), s.connect(t)
+	stalled.ask("SUBSCRIBE c", 6)
 	listener.ask("SUBSCRIBE c", 6)
-	if tcp, ok := deaf.conn.(*net.TCPConn); ok {
+	if tcp, ok := stalled.conn.(*net.TCPConn); ok {
 		_ = tcp.SetReadBuffer(4096)
 	}
 	s.spread(2)
 	payload := strings.Repeat("x", 8000)
 	heard := 0
-	for n := 0; s.outputCut.Load() == 0; n++ {
+	for n := 0; s.outputLimitHits.Load() == 0; n++ {
 		if n == 20_000 {
 			t.Fatal("a subscriber that never reads is not closed")
 		}
@@ -258,7 +258,7 @@ func subscriberThatNeverReads(t *testing.T, start starter) {
 	if got := publisher.ask("PUBLISH c last", 1)[0]; got != ":1" && got != ":2" {
 		t.Errorf("PUBLISH: %s", got)
 	}
-	if n := s.outputCut.Load(); n != 1 || heard == 0 {
+	if n := s.outputLimitHits.Load(); n != 1 || heard == 0 {
 		t.Errorf("%d clients were closed after %d messages, want one", n, heard)
 	}
 }
@@ -280,7 +280,7 @@ func queuedCommandsAreBounded(t *testing.T, start starter) {
 	for s.clients.Load() != 0 {
 		runtime.Gosched()
 	}
-	if n := s.queryCut.Load(); n != 1 {
+	if n := s.queryLimitHits.Load(); n != 1 {
 		t.Errorf("%d clients were cut, want 1", n)
 	}
 }

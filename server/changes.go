@@ -70,7 +70,7 @@ func (l *loop) feed(c *conn) {
 		case len(c.piece) == 0:
 			l.wantWrite(c, false)
 			return
-		case written >= writesATurn:
+		case written >= writeBytesPerTurn:
 			l.touch(c)
 			return
 		}

@@ -11,9 +11,9 @@ import (
 	"slotbench/server/journal"
 )
 
-// changeRow returns a command that adds a change to the journal and replies
+// changeCommand returns a command that adds a change to the journal and replies
 // with the journal's end.
-func changeRow(log *journal.Log, name string, flags command.Flags) command.Command {
+func changeCommand(log *journal.Log, name string, flags command.Flags) command.Command {
 	return command.Command{Name: name, Arity: 1, Flags: command.Write | flags,
 		Run: func(c *command.Context) { c.Int(log.Append([]byte("change"))) }}
 }
@@ -31,7 +31,7 @@ func changesPassBeforeReplies(t *testing.T, start starter) {
 			}
 			return nil
 		},
-		Commands: []command.Command{changeRow(log, "tchange", 0), changeRow(log, "tslow", command.OffLoop)},
+		Commands: []command.Command{changeCommand(log, "tchange", 0), changeCommand(log, "tslow", command.OffLoop)},
 	})
 	s.activate(2)
 	var working sync.WaitGroup

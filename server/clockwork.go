@@ -89,9 +89,9 @@ func (w *clockwork) busy() int64 {
 // sweep deletes expired keys and does the other periodic work.
 func (w *clockwork) sweep(now time.Time) {
 	unsettled := w.dispatcher.Tick(now.UnixMilli())
-	began, more := w.clock(), !w.expireIdle.Load()
+	began, more := w.clock(), !w.activeExpireOff.Load()
 	for round := 0; more && round < expireRounds; round++ {
-		_, more = w.config.Store.Expire(now.UnixMilli(), expireKeysARound)
+		_, more = w.config.Store.Expire(now.UnixMilli(), expireKeysPerRound)
 	}
 	if more {
 		w.cutSweeps.Add(1)

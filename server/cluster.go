@@ -2,7 +2,6 @@ package server
 
 import (
 	"errors"
-	"fmt"
 	"math"
 	"net"
 	"strings"
@@ -49,11 +48,6 @@ type ClusterConfig struct {
 	SourceIP string
 }
 
-func defaultCluster() ClusterConfig {
-	return ClusterConfig{Control: ControlAuto, TimeoutMillis: 15000, ValidityFactor: 10, MigrationBarrier: 1, ReplicaMigration: true,
-		FullCoverage: true, ChannelsWhenDown: true, Endpoint: "ip"}
-}
-
 // endpoints holds the topology's constant for each value of
 // cluster-preferred-endpoint-type.
 var endpoints = map[string]topology.Endpoint{
@@ -65,50 +59,41 @@ func (c ClusterConfig) Manners() topology.Manners {
 	return topology.Manners{Endpoint: endpoints[c.Endpoint], ReadsWhenDown: c.ReadsWhenDown, ChannelsWhenDown: c.ChannelsWhenDown}
 }
 
-// clusterParameters returns the parameters of ClusterConfig.
-func clusterParameters() []parameter {
-	return []parameter{
-		text("bind-source-addr", false, func(c *Config) *string { return &c.Cluster.SourceIP }, "address that connections to other nodes come from; empty: the system chooses"),
-		flag("cluster-allow-pubsubshard-when-down", true, func(c *Config) *bool { return &c.Cluster.ChannelsWhenDown }, "serve shard channels while the cluster is down"),
-		flag("cluster-allow-reads-when-down", true, func(c *Config) *bool { return &c.Cluster.ReadsWhenDown }, "answer reads while the cluster is down"),
-		flag("cluster-allow-replica-migration", true, func(c *Config) *bool { return &c.Cluster.ReplicaMigration }, "replicas go to primaries that have none, and a primary without slots becomes a replica"),
-		number("cluster-announce-bus-port", true, func(c *Config) *int { return &c.Cluster.AnnounceBusPort }, "bus port to announce to other nodes; 0: the node's own"),
-		{"cluster-announce-hostname", true, func(c *Config) string { return c.Cluster.Hostname }, setHostname, "hostname to announce to clients; empty: none"},
-		{"cluster-announce-human-nodename", true, func(c *Config) string { return c.Cluster.Nodename }, setNodename, "name of the node for people, in the others' logs"},
-		number("cluster-announce-port", true, func(c *Config) *int { return &c.Cluster.AnnouncePort }, "port to announce to clients; 0: the node's own"),
-		number("cluster-announce-tls-port", true, func(c *Config) *int { return &c.Cluster.AnnounceTLSPort }, "TLS port to announce to clients, such as that of a proxy; 0: none"),
-		text("cluster-config-file", false, func(c *Config) *string { return &c.Cluster.File }, "file within dir for the node's view of the cluster; empty: nodes-PORT.conf"),
-		size("cluster-link-sendbuf-limit", true, func(c *Config) *int64 { return &c.Cluster.LinkLimitBytes }, "bytes that may wait for another node before its link is closed; 0: a few messages"),
-		number("cluster-migration-barrier", true, func(c *Config) *int { return &c.Cluster.MigrationBarrier }, "replicas that a primary keeps when one of them moves to a primary without replicas"),
-		{"cluster-node-timeout", true, func(c *Config) string { return fmt.Sprint(c.Cluster.TimeoutMillis) }, setNodeTimeout, "milliseconds after which a node that does not answer is suspected"},
-		number("cluster-port", false, func(c *Config) *int { return &c.Cluster.Port }, "port of the bus; 0: port + 10000 or, if that is not free, any other one"),
-		word("cluster-preferred-endpoint-type", true, func(c *Config) *string { return &c.Cluster.Endpoint }, []string{"ip", "hostname", "unknown-endpoint"},
-			"how answers to clients name nodes: ip, hostname or unknown-endpoint (clients use the address that they know)"),
-		flag("cluster-replica-no-failover", true, func(c *Config) *bool { return &c.Cluster.NoFailover }, "as a replica, never take over unless ordered to"),
-		number("cluster-replica-validity-factor", true, func(c *Config) *int { return &c.Cluster.ValidityFactor }, "greatest age of a replica's data when it takes over, in node timeouts; 0: any age"),
-		flag("cluster-require-full-coverage", true, func(c *Config) *bool { return &c.Cluster.FullCoverage }, "refuse all commands while one slot has no working owner"),
-		{"control", false, func(c *Config) string { return c.Cluster.Control }, setControl,
-			"how nodes learn of each other: gossip, as in Redis Cluster; raft, by consensus; pushed, by DFLYCLUSTER CONFIG; auto: gossip until a configuration is pushed"},
-		text("join", false, func(c *Config) *string { return &c.Cluster.Join }, "with control raft, HOST:PORT of any node whose cluster a new node joins; empty: it is a cluster of its own"),
-		text("rest-hosts", true, func(c *Config) *string { return &c.Cluster.RESTHosts }, "with control raft, names by which clients of the HTTP interface may call this node, besides addresses, localhost and announced names"),
-		flag("reassign-lost-slots", true, func(c *Config) *bool { return &c.Cluster.ReassignLost }, "with control raft, give the slots of a dead node without replica to the others, without their keys"),
-	}
+// clusterParameters holds the parameters of ClusterConfig.
+var clusterParameters = []parameter{
+	text("bind-source-addr", false, func(c *Config) *string { return &c.Cluster.SourceIP }, "address that connections to other nodes come from; empty: the system chooses"),
+	flag("cluster-allow-pubsubshard-when-down", true, func(c *Config) *bool { return &c.Cluster.ChannelsWhenDown }, "serve shard channels while the cluster is down"),
+	flag("cluster-allow-reads-when-down", true, func(c *Config) *bool { return &c.Cluster.ReadsWhenDown }, "answer reads while the cluster is down"),
+	flag("cluster-allow-replica-migration", true, func(c *Config) *bool { return &c.Cluster.ReplicaMigration }, "replicas go to primaries that have none, and a primary without slots becomes a replica"),
+	number("cluster-announce-bus-port", true, func(c *Config) *int { return &c.Cluster.AnnounceBusPort }, "bus port to announce to other nodes; 0: the node's own").between(0, 65535),
+	checkedText("cluster-announce-hostname", true, func(c *Config) *string { return &c.Cluster.Hostname }, checkHostname, "hostname to announce to clients; empty: none"),
+	checkedText("cluster-announce-human-nodename", true, func(c *Config) *string { return &c.Cluster.Nodename }, checkNodename, "name of the node for people, in the others' logs"),
+	number("cluster-announce-port", true, func(c *Config) *int { return &c.Cluster.AnnouncePort }, "port to announce to clients; 0: the node's own").between(0, 65535),
+	number("cluster-announce-tls-port", true, func(c *Config) *int { return &c.Cluster.AnnounceTLSPort }, "TLS port to announce to clients, such as that of a proxy; 0: none").between(0, 65535),
+	text("cluster-config-file", false, func(c *Config) *string { return &c.Cluster.File }, "file within dir for the node's view of the cluster; empty: nodes-PORT.conf"),
+	size("cluster-link-sendbuf-limit", true, func(c *Config) *int64 { return &c.Cluster.LinkLimitBytes }, "bytes that may wait for another node before its link is closed; 0: a few messages"),
+	number("cluster-migration-barrier", true, func(c *Config) *int { return &c.Cluster.MigrationBarrier }, "replicas that a primary keeps when one of them moves to a primary without replicas").between(0, math.MaxInt32),
+	number("cluster-node-timeout", true, func(c *Config) *int64 { return &c.Cluster.TimeoutMillis }, "milliseconds after which a node that does not answer is suspected").between(0, math.MaxInt64),
+	number("cluster-port", false, func(c *Config) *int { return &c.Cluster.Port }, "port of the bus; 0: port + 10000 or, if that is not free, any other one").between(0, 65535),
+	word("cluster-preferred-endpoint-type", true, func(c *Config) *string { return &c.Cluster.Endpoint }, []string{"ip", "hostname", "unknown-endpoint"},
+		"how answers to clients name nodes: ip, hostname or unknown-endpoint (clients use the address that they know)"),
+	flag("cluster-replica-no-failover", true, func(c *Config) *bool { return &c.Cluster.NoFailover }, "as a replica, never take over unless ordered to"),
+	number("cluster-replica-validity-factor", true, func(c *Config) *int { return &c.Cluster.ValidityFactor }, "greatest age of a replica's data when it takes over, in node timeouts; 0: any age").between(0, math.MaxInt32),
+	flag("cluster-require-full-coverage", true, func(c *Config) *bool { return &c.Cluster.FullCoverage }, "refuse all commands while one slot has no working owner"),
+	custom("control", false, func(c *Config) string { return c.Cluster.Control }, setControl,
+		"how nodes learn of each other: gossip, as in Redis Cluster; raft, by consensus; pushed, by DFLYCLUSTER CONFIG; auto: gossip until a configuration is pushed"),
+	text("join", false, func(c *Config) *string { return &c.Cluster.Join }, "with control raft, HOST:PORT of any node whose cluster a new node joins; empty: it is a cluster of its own"),
+	text("rest-hosts", true, func(c *Config) *string { return &c.Cluster.RESTHosts }, "with control raft, names by which clients of the HTTP interface may call this node, besides addresses, localhost and announced names"),
+	flag("reassign-lost-slots", true, func(c *Config) *bool { return &c.Cluster.ReassignLost }, "with control raft, give the slots of a dead node without replica to the others, without their keys"),
 }
 
 func setControl(c *Config, v string) error {
-	err := setWord(&c.Cluster.Control, v, controls)
-	c.ClusterEnabled = c.ClusterEnabled || c.Cluster.Control == ControlRaft // consensus makes sense only in a cluster
-	return err
-}
-
-var controls = []string{ControlAuto, ControlGossip, ControlPushed, ControlRaft}
-
-func setNodeTimeout(c *Config, v string) error {
-	var millis int64
-	if _, err := fmt.Sscanf(v+"\n", "%d\n", &millis); err != nil {
-		return errors.New("argument couldn't be parsed into an integer")
+	control, err := findWord(v, []string{ControlAuto, ControlGossip, ControlPushed, ControlRaft})
+	if err != nil {
+		return err
 	}
-	c.Cluster.TimeoutMillis = millis
+	c.Cluster.Control = control
+	c.ClusterEnabled = c.ClusterEnabled || control == ControlRaft // consensus makes sense only in a cluster
 	return nil
 }
 
@@ -121,58 +106,25 @@ var errLongHostname = errors.New("Hostnames must be less than 256 characters")
 //lint:ignore ST1005 Redis's words
 var errHostname = errors.New("Hostnames may only contain alphanumeric characters, hyphens or dots")
 
-func setHostname(c *Config, v string) error {
+func checkHostname(v string) error {
 	if len(v) > maxHostnameBytes {
 		return errLongHostname
 	}
 	if strings.ContainsFunc(v, func(r rune) bool { return !isLetterOrDigit(r) && r != '-' && r != '.' }) {
 		return errHostname
 	}
-	c.Cluster.Hostname = v
 	return nil
 }
 
-func setNodename(c *Config, v string) error {
+func checkNodename(v string) error {
 	if len(v) > maxHostnameBytes || strings.ContainsFunc(v, func(r rune) bool { return !isLetterOrDigit(r) && !strings.ContainsRune("-._", r) }) {
 		return errors.New("names of nodes have at most 255 letters, digits, hyphens, dots and underscores")
 	}
-	c.Cluster.Nodename = v
 	return nil
 }
 
 func isLetterOrDigit(r rune) bool {
 	return r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
-}
-
-// faults returns a Fault for each invalid parameter.
-func (c ClusterConfig) faults() (faults []Fault) {
-	for _, p := range []struct {
-		name    string
-		n, high int64
-	}{
-		{"cluster-port", int64(c.Port), 65535},
-		{"cluster-announce-port", int64(c.AnnouncePort), 65535},
-		{"cluster-announce-bus-port", int64(c.AnnounceBusPort), 65535},
-		{"cluster-announce-tls-port", int64(c.AnnounceTLSPort), 65535},
-		{"cluster-node-timeout", c.TimeoutMillis, math.MaxInt64},
-		{"cluster-replica-validity-factor", int64(c.ValidityFactor), math.MaxInt32},
-		{"cluster-migration-barrier", int64(c.MigrationBarrier), math.MaxInt32},
-	} {
-		if p.n < 0 || p.n > p.high {
-			faults = append(faults, Fault{p.name, fmt.Sprintf("argument must be between %d and %d inclusive", 0, p.high)})
-		}
-	}
-	if c.Join != "" {
-		if _, port, err := net.SplitHostPort(c.Join); err != nil || port == "" {
-			faults = append(faults, Fault{"join", "want HOST:PORT of a node of the cluster"})
-		} else if c.Control != ControlRaft {
-			faults = append(faults, Fault{"join", "it needs control raft; other nodes join by CLUSTER MEET"})
-		}
-	}
-	if c.SourceIP != "" && net.ParseIP(c.SourceIP) == nil {
-		faults = append(faults, Fault{"bind-source-addr", "not an IP address"})
-	}
-	return faults
 }
 
 // Source returns the local address of connections to other nodes, or nil if the

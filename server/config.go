@@ -2,13 +2,13 @@ package server
 
 import (
 	"errors"
-	"fmt"
 	"maps"
-	"math"
+	"net"
 	"slices"
 	"strings"
 
 	"slotbench/server/command"
+	"slotbench/server/store"
 )
 
 // The defaults equal Redis's, except where a comment says otherwise. Some of
@@ -89,22 +89,25 @@ func DefaultConfig(processors int) Config {
 		Output:           OutputLimit{HardBytes: DefaultOutputHardBytes},
 		PubsubOutput:     OutputLimit{HardBytes: 32 << 20, SoftBytes: 8 << 20, SoftSeconds: 60},
 		ReplicaOutput:    OutputLimit{HardBytes: 256 << 20, SoftBytes: 64 << 20, SoftSeconds: 60},
-		Primary:          defaultPrimary(),
-		Replica:          defaultReplica(),
-		Cluster:          defaultCluster(),
-		Loops:            max(1, processors-1),
-		SlowMicros:       command.DefaultSlowMicros,
-		SlowEntries:      command.DefaultSlowEntries,
-		Hz:               DefaultHz,
-		ShutdownSeconds:  10,
-		BusyMillis:       DefaultBusyMillis,
-		Eviction:         defaultEviction(),
-		LogLevel:         "notice",
-		Dir:              ".",
-		Saving:           defaultSaving(),
-		AppendOnly:       defaultAppendOnly(),
-		LatencyTracking:  true,
-		Debug:            "local",
+		Primary: PrimaryConfig{BacklogBytes: 1 << 20, BacklogTTLSeconds: 3600, Diskless: true, DelaySeconds: 5,
+			PingSeconds: 10, TimeoutSeconds: 60, MinReplicasLag: 10},
+		Replica: ReplicaConfig{ReadOnly: true, ServeStale: true, Priority: 100, DisklessLoad: loadFromFile},
+		Cluster: ClusterConfig{Control: ControlAuto, TimeoutMillis: 15000, ValidityFactor: 10, MigrationBarrier: 1, ReplicaMigration: true,
+			FullCoverage: true, ChannelsWhenDown: true, Endpoint: "ip"},
+		Loops:           max(1, processors-1),
+		SlowMicros:      command.DefaultSlowMicros,
+		SlowEntries:     command.DefaultSlowEntries,
+		Hz:              DefaultHz,
+		ShutdownSeconds: 10,
+		BusyMillis:      DefaultBusyMillis,
+		Eviction:        command.Eviction{Policy: command.NoEviction, Samples: 5, Tenacity: 10, Frequency: store.Frequency{LogFactor: 10, DecayMinutes: 1}},
+		LogLevel:        "notice",
+		Dir:             ".",
+		Saving:          SavingConfig{Filename: "dump.rdb", Compression: true, Checksum: true, Incremental: true, StopWrites: true},
+		AppendOnly: AppendOnlyConfig{Folder: "appendonlydir", Filename: "appendonly.aof", Fsync: "everysec", LoadTruncated: true,
+			RDBPreamble: true, RewritePercent: 100, RewriteBytes: 64 << 20},
+		LatencyTracking: true,
+		Debug:           "local",
 		Limits: command.Limits{
 			HashEntries: 512, HashValueBytes: 64,
 			ListSize:         -2,
@@ -139,47 +142,13 @@ func (c Config) Validate() error {
 	return errors.Join(faults...)
 }
 
+// faults returns a Fault for each invalid parameter.
 func (c Config) faults() (faults []Fault) {
-	between := func(name string, n, low, high int64) {
-		if n < low || n > high {
-			faults = append(faults, Fault{name, fmt.Sprintf("argument must be between %d and %d inclusive", low, high)})
+	for _, p := range parameters {
+		if why := p.outOfRange(&c); why != "" {
+			faults = append(faults, Fault{p.name, why})
 		}
 	}
-	between("port", int64(c.Port), 0, 65535)
-	between("maxclients", int64(c.MaxClients), 1, maxConfiguredClients)
-	between("timeout", int64(c.TimeoutSeconds), 0, math.MaxInt32)
-	between("tcp-keepalive", int64(c.KeepAliveSeconds), 0, math.MaxInt32)
-	between("tcp-backlog", int64(c.Backlog), 0, math.MaxInt32)
-	between("proto-max-bulk-len", c.MaxBulkBytes, minMaxBulkBytes, DefaultMaxBulkBytes)
-	between("client-query-buffer-limit", c.QueryLimitBytes, minQueryLimitBytes, maxQueryLimitBytes)
-	between("io-threads", int64(c.Loops), 1, maxLoops)
-	between("slowlog-log-slower-than", int64(c.SlowMicros), -1, math.MaxInt64)
-	between("slowlog-max-len", int64(c.SlowEntries), 0, math.MaxInt32)
-	between("hz", int64(c.Hz), 1, maxHz)
-	between("latency-monitor-threshold", int64(c.LatencyMillis), 0, math.MaxInt64)
-	between("list-compress-depth", int64(c.CompressDepth), 0, math.MaxInt32)
-	between("list-max-listpack-size", int64(c.Limits.ListSize), minListSize, math.MaxInt32)
-	between("repl-ping-replica-period", int64(c.Primary.PingSeconds), 1, math.MaxInt32)
-	between("repl-timeout", int64(c.Primary.TimeoutSeconds), 1, math.MaxInt32)
-	between("repl-backlog-size", c.Primary.BacklogBytes, 1, math.MaxInt64)
-	between("auto-aof-rewrite-percentage", int64(c.AppendOnly.RewritePercent), 0, math.MaxInt32)
-	between("replica-announce-port", int64(c.Replica.AnnouncePort), 0, 65535)
-	between("repl-backlog-ttl", int64(c.Primary.BacklogTTLSeconds), 0, math.MaxInt32)
-	between("repl-diskless-sync-delay", int64(c.Primary.DelaySeconds), 0, math.MaxInt32)
-	between("repl-diskless-sync-max-replicas", int64(c.Primary.DelayReplicas), 0, math.MaxInt32)
-	between("min-replicas-to-write", int64(c.Primary.MinReplicas), 0, math.MaxInt32)
-	between("min-replicas-max-lag", int64(c.Primary.MinReplicasLag), 0, math.MaxInt32)
-	between("replica-priority", int64(c.Replica.Priority), 0, math.MaxInt32)
-	between("hash-max-listpack-entries", int64(c.Limits.HashEntries), 0, math.MaxInt64)
-	between("hash-max-listpack-value", int64(c.Limits.HashValueBytes), 0, math.MaxInt64)
-	between("set-max-intset-entries", int64(c.Limits.SetIntsetEntries), 0, math.MaxInt64)
-	between("set-max-listpack-entries", int64(c.Limits.SetEntries), 0, math.MaxInt64)
-	between("set-max-listpack-value", int64(c.Limits.SetValueBytes), 0, math.MaxInt64)
-	between("zset-max-listpack-entries", int64(c.Limits.SortedSetEntries), 0, math.MaxInt64)
-	between("zset-max-listpack-value", int64(c.Limits.SortedSetValueBytes), 0, math.MaxInt64)
-	between("stream-node-max-entries", int64(c.Limits.StreamNodeEntries), 0, math.MaxInt64)
-	between("stream-node-max-bytes", int64(c.Limits.StreamNodeBytes), 0, math.MaxInt64)
-	between("hll-sparse-max-bytes", int64(c.Limits.SparseSketchBytes), 0, math.MaxInt64)
 	if len(c.Bind) == 0 {
 		faults = append(faults, Fault{"bind", "no address"})
 	}
@@ -189,12 +158,20 @@ func (c Config) faults() (faults []Fault) {
 	if !slices.Contains(logLevels, c.LogLevel) {
 		faults = append(faults, Fault{"loglevel", "argument must be one of " + strings.Join(logLevels, ", ")})
 	}
-	between("maxmemory-samples", int64(c.Eviction.Samples), 1, math.MaxInt32)
-	between("maxmemory-eviction-tenacity", int64(c.Eviction.Tenacity), 0, 100)
-	between("lfu-log-factor", int64(c.Eviction.Frequency.LogFactor), 0, math.MaxInt32)
-	between("lfu-decay-time", int64(c.Eviction.Frequency.DecayMinutes), 0, math.MaxInt32)
-	faults = append(faults, c.Cluster.faults()...)
-	return append(faults, c.Replica.faults()...)
+	if c.Cluster.Join != "" {
+		if _, port, err := net.SplitHostPort(c.Cluster.Join); err != nil || port == "" {
+			faults = append(faults, Fault{"join", "want HOST:PORT of a node of the cluster"})
+		} else if c.Cluster.Control != ControlRaft {
+			faults = append(faults, Fault{"join", "it needs control raft; other nodes join by CLUSTER MEET"})
+		}
+	}
+	if c.Cluster.SourceIP != "" && c.Cluster.Source() == nil {
+		faults = append(faults, Fault{"bind-source-addr", "not an IP address"})
+	}
+	if strings.ContainsAny(c.Replica.AnnounceIP, " \r\n") {
+		faults = append(faults, Fault{"replica-announce-ip", "not an address"})
+	}
+	return faults
 }
 
 // clone returns a deep copy.

@@ -57,7 +57,7 @@ func TestBareSaveLine(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if got := savePoints(&c); got != "3600 1" {
+	if got := getSavePoints(&c); got != "3600 1" {
 		t.Errorf("the points are %q", got)
 	}
 }

@@ -10,14 +10,14 @@ import (
 
 // The sizes of a connection's buffers, and the limits of one turn.
 const (
-	readBytes      = 16 << 10 // size of an ordinary read
-	lineEndBytes   = 3        // largest result of CommandReader.Need while the length of the next argument is unknown
-	keepBytes      = 64 << 10 // largest buffer that an active connection keeps
-	growAtOnce     = 1 << 20  // largest growth of the buffer for a long argument that has not arrived yet
-	commandsATurn  = 64       // commands of one connection before others have their turn
-	writesATurn    = 1 << 20  // bytes written to one connection before others have their turn
-	repliesATurn   = 1 << 20  // bytes of replies to one connection before others have their turn
-	compactAtBytes = 64 << 10 // amount of written replies at which the buffer is compacted
+	readBytes         = 16 << 10 // size of an ordinary read
+	lineEndBytes      = 3        // largest result of CommandReader.Need while the length of the next argument is unknown
+	keepBytes         = 64 << 10 // largest buffer that an active connection keeps
+	growAtOnce        = 1 << 20  // largest growth of the buffer for a long argument that has not arrived yet
+	commandsPerTurn   = 64       // commands of one connection before others have their turn
+	writeBytesPerTurn = 1 << 20  // bytes written to one connection before others have their turn
+	replyBytesPerTurn = 1 << 20  // bytes of replies to one connection before others have their turn
+	compactAtBytes    = 64 << 10 // amount of written replies at which the buffer is compacted
 )
 
 // conn is a client's connection. It belongs to its loop; other goroutines use
@@ -62,6 +62,12 @@ type conn struct {
 	softSince   int64 // Unix milliseconds since which out has exceeded the soft limit; 0: it does not
 }
 
+// post makes the connection's loop run a task soon. Any goroutine may call it.
+func (c *conn) post(task func(*loop, *conn)) {
+	home := c.home.Load()
+	home.post(func() { task(home, c) })
+}
+
 // interest returns the signals that the connection waits for.
 func (c *conn) interest() signals {
 	wanted := signals(0)
@@ -79,7 +85,7 @@ func (c *conn) interest() signals {
 
 // idle reports whether the connection will run no more commands in this round.
 func (c *conn) idle() bool {
-	return c.closed || c.parked || c.closing || c.ignored || c.repliedBytes > repliesATurn || c.client.Intake != nil
+	return c.closed || c.parked || c.closing || c.ignored || c.repliedBytes > replyBytesPerTurn || c.client.Intake != nil
 }
 
 // room makes room in c.in for the next read. The buffer doubles. For a long

@@ -11,10 +11,10 @@ import (
 	"slotbench/server/store"
 )
 
-// heavyRow returns the command TLARGE key, which claims to be so long that the
+// longCommand returns the command TLARGE key, which claims to be so long that the
 // server must run it outside the event loops. The command sends its key on
 // begun, and ends after it has received from end.
-func heavyRow(begun chan<- string, end <-chan bool) command.Command {
+func longCommand(begun chan<- string, end <-chan bool) command.Command {
 	return command.Command{Name: "tlarge", Arity: 2, Flags: command.Write, First: 1, Last: 1, Step: 1,
 		Work: func(c *command.Context) int { return 1 << 30 },
 		Run: func(c *command.Context) {
@@ -28,7 +28,7 @@ func heavyRow(begun chan<- string, end <-chan bool) command.Command {
 func startHeavy(t *testing.T, start starter, loops int) (s *Server, begun chan string, end chan bool) {
 	begun, end = make(chan string, 8), make(chan bool)
 	st := store.NewArena(slot.DefaultCount, loops)
-	return start(t, loops, command.Config{Store: st, Commands: []command.Command{heavyRow(begun, end)}}), begun, end
+	return start(t, loops, command.Config{Store: st, Commands: []command.Command{longCommand(begun, end)}}), begun, end
 }
 
 // largeWorkLeavesOthersAlone sends a long command in the middle of a pipeline.
@@ -108,7 +108,7 @@ func largeWorkWakes(t *testing.T, start starter) {
 // command must still end, and its slot must be free afterwards.
 func clientLeavesDuringLargeWork(t *testing.T, start starter) {
 	s, begun, end := startHeavy(t, start, 1)
-	for _, goes := range []func(large, other *testClient, id string){
+	for _, disconnect := range []func(large, other *testClient, id string){
 		func(large, _ *testClient, _ string) { large.conn.Close() },
 		func(_, other *testClient, id string) { // by id: connections of earlier clients may still exist
 			other.send("CLIENT KILL ID " + id + "\r\n")
@@ -119,7 +119,7 @@ func clientLeavesDuringLargeWork(t *testing.T, start starter) {
 		id := strings.TrimPrefix(large.ask("CLIENT ID", 1)[0], ":")
 		large.send("DEL {a}y\r\nTLARGE {a}y\r\nSET {a}y not\r\n")
 		<-begun
-		goes(large, other, id)
+		disconnect(large, other, id)
 		other.send("PING\r\nGET {a}y\r\nDEL {a}y\r\n")
 		other.expect("+PONG")
 		end <- true

@@ -1,9 +1,10 @@
 package server
 
 import (
-	"errors"
 	"fmt"
 	"strings"
+
+	"slotbench/server/command"
 )
 
 // ConfigFile is the configuration file that a server was started with.
@@ -24,8 +25,8 @@ func (c *Config) SetDirective(name string, words []string) error {
 	p, ok := findParameter(name)
 	switch {
 	case !ok:
-		if usual, known := absent[strings.ToLower(name)]; known {
-			return fmt.Errorf("%s: the server does not have this, and takes only Redis's default, %q", name, usual)
+		if redisDefault, known := unsupported[strings.ToLower(name)]; known {
+			return fmt.Errorf("%s: the server does not have this, and takes only Redis's default, %q", name, redisDefault)
 		}
 		return fmt.Errorf("unknown directive %q", name)
 	case len(words) == 0 && p.name == "save": // a line "save" without values changes nothing
@@ -51,5 +52,73 @@ func (p parameter) setWords(c *Config, value string) error {
 	return p.set(c, value)
 }
 
-//lint:ignore ST1005 Redis's words
-var errNoConfigFile = errors.New("The server is running without a config file")
+// unsupported holds Redis's default values of the parameters that this server
+// lacks. A line of a configuration file with one of these values can be ignored.
+var unsupported = map[string]string{
+	// parameters about memory and background work
+	"active-expire-effort": "1", "activerehashing": "yes", "dynamic-hz": "yes", "jemalloc-bg-thread": "yes", "disable-thp": "yes",
+	"activedefrag": "no", "active-defrag-cycle-max": "25", "active-defrag-cycle-min": "1", "active-defrag-ignore-bytes": "100mb",
+	"active-defrag-max-scan-fields": "1000", "active-defrag-threshold-lower": "10", "active-defrag-threshold-upper": "100",
+	"lazyfree-lazy-eviction": "no", "lazyfree-lazy-expire": "no", "lazyfree-lazy-server-del": "no", "lazyfree-lazy-user-del": "no",
+	"lazyfree-lazy-user-flush": "no", "replica-lazy-flush": "no", "slave-lazy-flush": "no",
+	"replica-ignore-maxmemory": "yes", "slave-ignore-maxmemory": "yes",
+	// parameters about missing data types and about caching by clients
+	"tracking-table-max-keys": "1000000",
+	"locale-collate":          "",
+	// parameters about the process
+	"always-show-logo": "no", "aof_rewrite_cpulist": "", "bgsave_cpulist": "", "bio_cpulist": "", "server_cpulist": "",
+	"crash-log-enabled": "yes", "crash-memcheck-enabled": "yes", "ignore-warnings": "", "io-threads-do-reads": "no",
+	"oom-score-adj": "no", "oom-score-adj-values": "0 200 800", "pidfile": "",
+	"proc-title-template": "{title} {listen-addr} {server-mode}", "set-proc-title": "yes",
+	"shutdown-on-sigint": "default", "shutdown-on-sigterm": "default", "supervised": "no",
+	"syslog-enabled": "no", "syslog-facility": "local0", "syslog-ident": "redis",
+	// parameters about connections
+	"repl-disable-tcp-nodelay": "no", "socket-mark-id": "0", "unixsocket": "", "unixsocketperm": "0",
+	"tls-auth-clients": "yes", "tls-ca-cert-dir": "", "tls-ca-cert-file": "", "tls-cert-file": "", "tls-ciphers": "", "tls-ciphersuites": "",
+	"tls-client-cert-file": "", "tls-client-key-file": "", "tls-client-key-file-pass": "", "tls-cluster": "no", "tls-dh-params-file": "",
+	"tls-key-file": "", "tls-key-file-pass": "", "tls-port": "0", "tls-prefer-server-ciphers": "no", "tls-protocols": "",
+	"tls-replication": "no", "tls-session-cache-size": "20480", "tls-session-cache-timeout": "300", "tls-session-caching": "yes",
+	// parameters about permissions
+	"acl-pubsub-default": "resetchannels", "aclfile": "", "acllog-max-len": "128", "enable-module-command": "no",
+	"enable-protected-configs": "no", "sanitize-dump-payload": "no",
+	"user": "default on nopass ~* &* +@all",
+	// parameters about files, replicas and statistics
+	"aof-disable-auto-gc": "no", "latency-tracking-info-percentiles": "50 99 99.9",
+	"propagation-error-behavior": "ignore", "rdb-del-sync-files": "no", "replica-announced": "yes", "replica-ignore-disk-write-errors": "no",
+}
+
+// remarks holds directives that the server ignores although users may notice
+// the difference. A key consists of a parameter's name and value; the value *
+// stands for any. The remark is written to the log.
+var remarks = map[[2]string]string{
+	{"daemonize", "yes"}:   "the process stays in the foreground: have a supervisor or the shell start it",
+	{"pidfile", "*"}:       "no pid file is written: the line \"ready\" on standard output has the process's id",
+	{"databases", "16"}:    "there is only database 0: SELECT of another one fails",
+	{"supervised", "auto"}: "the server does not tell the supervisor when it is ready: a systemd unit needs Type=simple",
+}
+
+// PassOver reports whether the server can ignore a directive whose parameter it
+// lacks. remark is a message for the log if users may notice the difference,
+// and otherwise "".
+func PassOver(name, value string) (remark string, ok bool) {
+	name = strings.ToLower(name)
+	redisDefault, known := unsupported[name]
+	if known && sameValue(value, redisDefault) {
+		return "", true
+	}
+	if remark, ok = remarks[[2]string{name, strings.ToLower(value)}]; !ok {
+		remark, ok = remarks[[2]string{name, "*"}]
+	}
+	return remark, ok
+}
+
+// sameValue reports whether two values are equal, even if they are written
+// differently, such as 100mb and 104857600.
+func sameValue(a, b string) bool {
+	if strings.EqualFold(a, b) {
+		return true
+	}
+	bytesA, errA := command.ParseBytes(a)
+	bytesB, errB := command.ParseBytes(b)
+	return errA == nil && errB == nil && bytesA == bytesB
+}

@@ -13,14 +13,15 @@ const (
 	broken                       // neither direction works any more; always reported
 )
 
-// waitLimit says how long an engine may wait for events.
+// waitLimit is the longest time for which an engine waits for events, in
+// milliseconds.
 type waitLimit int
 
 const (
-	atOnce waitLimit = iota
-	briefly
-	long       // until the next housekeeping
-	untilWoken // until an event, since there is no housekeeping to do
+	atOnce     waitLimit = 0
+	briefly    waitLimit = 10
+	long       waitLimit = housekeepMillis
+	untilWoken waitLimit = 60_000 // for a loop without housekeeping to do
 )
 
 // gone is the result of socket.receive and socket.send when the connection has
@@ -38,7 +39,7 @@ const gone = -1
 type engine interface {
 	// wait waits for events. It returns their number, and whether wake was
 	// called. An error ends the loop.
-	wait(h waitLimit) (n int, woken bool, err error)
+	wait(limit waitLimit) (n int, woken bool, err error)
 	// report passes the events to the loop.
 	report()
 	// wake ends the present wait or, if there is none, the next one.

@@ -7,13 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The limits of the epoll engine.
-const (
-	eventsARound = 128
-	spinMillis   = 10     // longest wait that keeps the processor: see spin
-	blockMillis  = 1000   // longest wait that frees the processor: see block
-	restMillis   = 60_000 // longest wait if the loop has no periodic work
-)
+// eventsPerRound is the largest number of events that one wait returns.
+const eventsPerRound = 128
 
 // An epoll event carries the connection's index in loop.conns, or one of these
 // values.
@@ -43,7 +38,7 @@ func newEpoll(ports *rawPorts, l *loop) (engine, error) {
 		unix.Close(epfd)
 		return nil, fmt.Errorf("eventfd: %w", err)
 	}
-	e := &epoll{loop: l, ports: ports, epfd: epfd, wakefd: wakefd, events: make([]unix.EpollEvent, eventsARound)}
+	e := &epoll{loop: l, ports: ports, epfd: epfd, wakefd: wakefd, events: make([]unix.EpollEvent, eventsPerRound)}
 	if err := e.control(unix.EPOLL_CTL_ADD, wakefd, unix.EPOLLIN, wakeEvent); err != nil {
 		e.close()
 		return nil, err
@@ -94,16 +89,11 @@ func (e *epoll) wake() {
 	_, _ = unix.Write(e.wakefd, one[:]) // a write fails only if the counter is full; the loop is then awake already
 }
 
-func (e *epoll) wait(h waitLimit) (n int, woken bool, err error) {
-	switch h {
-	case atOnce:
-		n = e.spin(0)
-	case briefly:
-		n = e.spin(spinMillis)
-	case long:
-		n, err = e.block(blockMillis)
-	default:
-		n, err = e.block(restMillis)
+func (e *epoll) wait(limit waitLimit) (n int, woken bool, err error) {
+	if limit <= briefly {
+		n = e.spin(int(limit))
+	} else {
+		n, err = e.block(int(limit))
 	}
 	e.happened = n
 	for i := range e.events[:n] {
@@ -157,16 +147,14 @@ func (e *epoll) report() {
 
 // accept accepts the connections that wait at a listening socket.
 func (e *epoll) accept(listener, event int) {
-	for range acceptsARound {
+	for range acceptsPerRound {
 		k, err := acceptRaw(listener)
-		if err == unix.EINVAL || err == unix.EBADF { // the ports are being changed, and this socket no longer listens
+		if err != nil { // stop listening; otherwise, epoll would report the socket again at once
 			_ = unix.EpollCtl(e.epfd, unix.EPOLL_CTL_DEL, listener, nil)
-			return
-		}
-		if err != nil { // stop listening until tidy; otherwise, epoll would report the socket again at once
-			e.loop.server.cannotAccept(err)
-			_ = unix.EpollCtl(e.epfd, unix.EPOLL_CTL_DEL, listener, nil)
-			e.resting = append(e.resting, event)
+			if err != unix.EINVAL && err != unix.EBADF { // these errors mean that the ports are being changed
+				e.loop.server.cannotAccept(err)
+				e.resting = append(e.resting, event)
+			}
 			return
 		}
 		if k == nil {
@@ -221,4 +209,21 @@ func epollSignals(events uint32) signals {
 		s |= broken
 	}
 	return s
+}
+
+// systems holds the engines for this operating system. EngineAuto selects the
+// first one that works.
+var systems = []system{
+	{"epoll", probeEpoll, openRaw},
+	{"portable", probePortable, openPortable},
+}
+
+// probeEpoll creates an epoll engine, and returns an error if the system
+// refuses it.
+func probeEpoll() error {
+	probe, err := newEpoll(nil, nil)
+	if err == nil {
+		probe.close()
+	}
+	return err
 }

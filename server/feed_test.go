@@ -16,25 +16,25 @@ import (
 type feeder struct{ log *journal.Log }
 
 func (f feeder) Sync(command.Replica, string, int64) command.Feed {
-	return &fed{log: f.log, changes: f.log.ReadOn()}
+	return &journalFeed{log: f.log, changes: f.log.ReadOn()}
 }
 func (feeder) Acknowledged(int64) int          { return 0 }
 func (feeder) AskReplicas()                    {}
 func (feeder) ResetStats()                     {}
 func (feeder) State() command.ReplicationState { return command.ReplicationState{} }
 
-type fed struct {
+type journalFeed struct {
 	log     *journal.Log
 	changes *journal.Reader
 }
 
-func (f *fed) Next() ([]byte, bool) { return f.changes.Next(), false }
-func (f *fed) Behind() int64        { return f.log.End() - f.changes.Offset() }
-func (f *fed) Acknowledge(int64)    {}
-func (f *fed) Leave()               {}
+func (f *journalFeed) Next() ([]byte, bool) { return f.changes.Next(), false }
+func (f *journalFeed) Behind() int64        { return f.log.End() - f.changes.Offset() }
+func (f *journalFeed) Acknowledge(int64)    {}
+func (f *journalFeed) Leave()               {}
 
-// writeRow returns a command that appends its argument to the journal.
-func writeRow(log *journal.Log) command.Command {
+// writeCommand returns a command that appends its argument to the journal.
+func writeCommand(log *journal.Log) command.Command {
 	return command.Command{Name: "twrite", Arity: 2, Flags: command.Write,
 		Run: func(c *command.Context) { c.Int(log.Append(c.Args[1])) }}
 }
@@ -55,7 +55,7 @@ func (s *Server) follow(t *testing.T) *testClient {
 // replicas of every loop must get all changes in the same order.
 func replicasGetEveryChange(t *testing.T, start starter) {
 	log := journal.New(0, 1<<30)
-	s := start(t, 3, command.Config{Journal: log, Replication: feeder{log}, Commands: []command.Command{writeRow(log)}})
+	s := start(t, 3, command.Config{Journal: log, Replication: feeder{log}, Commands: []command.Command{writeCommand(log)}})
 	s.activate(2)
 	s.activate(3)
 	const writers, each = 6, 300
@@ -110,22 +110,22 @@ func replicasGetEveryChange(t *testing.T, start starter) {
 // does not read, and one that sends a command with a reply.
 func uselessReplicasAreClosed(t *testing.T, start starter) {
 	log := journal.New(0, 0)
-	s := start(t, 1, command.Config{Journal: log, Replication: feeder{log}, Commands: []command.Command{writeRow(log)}})
+	s := start(t, 1, command.Config{Journal: log, Replication: feeder{log}, Commands: []command.Command{writeCommand(log)}})
 	writer := s.connect(t)
 	writer.send("CONFIG SET client-output-buffer-limit \"replica 1mb 0 0\"\r\n")
 	writer.expect("+OK")
 	s.follow(t)
 	change := "TWRITE " + string(bytes.Repeat([]byte("x"), 30_000)) + "\r\n"
-	for s.outputCut.Load() == 0 {
+	for s.outputLimitHits.Load() == 0 {
 		writer.send(change)
 		if _, err := writer.in.ReadString('\n'); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, asked := range []string{"GET k", "NOSUCH", "REPLCONF what 1"} {
-		curious := s.follow(t)
-		curious.send("REPLCONF ACK 1\r\n" + asked + "\r\n")
-		if rest, err := io.ReadAll(curious.in); err != nil || len(rest) > 0 {
+		replica := s.follow(t)
+		replica.send("REPLCONF ACK 1\r\n" + asked + "\r\n")
+		if rest, err := io.ReadAll(replica.in); err != nil || len(rest) > 0 {
 			t.Errorf("a replica that sends %s gets %q (%v), want a closed connection", asked, rest, err)
 		}
 	}

@@ -1,8 +1,7 @@
 package server
 
 import (
-	"sync/atomic"
-
+	"slotbench/internal/lists"
 	"slotbench/server/command"
 )
 
@@ -17,7 +16,7 @@ func (s *Server) Info() command.NodeInfo {
 		Engine: s.engine, Loops: len(s.loops), ActiveLoops: int(s.active.Load()),
 		Clients: int(s.clients.Load()), MaxClients: config.MaxClients, WaitingClients: int(s.waiting.Load()),
 		TotalConnections: s.connections.Load(), RejectedConnections: s.rejected.Load(),
-		OutputLimitDisconnections: s.outputCut.Load(), QueryLimitDisconnections: s.queryCut.Load(),
+		OutputLimitDisconnections: s.outputLimitHits.Load(), QueryLimitDisconnections: s.queryLimitHits.Load(),
 	}
 	info.NetInputBytes, info.NetOutputBytes = s.Traffic()
 	info.ReplicaOutputBytes = s.ReplicaTraffic()
@@ -26,49 +25,36 @@ func (s *Server) Info() command.NodeInfo {
 	for _, l := range s.loops {
 		info.Reads += l.reads.Load()
 		info.Writes += l.writes.Load()
-		info.ClientBytes += l.buffers[clientBytes].Load()
-		info.ReplicaBytes += l.buffers[replicaBytes].Load()
-		info.LongestInput = max(info.LongestInput, l.buffers[longestInput].Load())
-		info.LongestOutput = max(info.LongestOutput, l.buffers[longestOutput].Load())
+		b := l.buffers.Load()
+		info.ClientBytes += b.clientBytes
+		info.ReplicaBytes += b.replicaBytes
+		info.LongestInput = max(info.LongestInput, b.longestInput)
+		info.LongestOutput = max(info.LongestOutput, b.longestOutput)
 	}
 	info.CutSweeps = s.cutSweeps.Load()
 	return info
 }
 
-// buffers holds memory figures of a loop's connections, as of the last
-// housekeeping.
-type buffers [bufferFigures]atomic.Int64
-
-// The indexes of the figures. All are in bytes.
-const (
-	clientBytes = iota // buffers of ordinary clients
-	replicaBytes
-	longestInput
-	longestOutput
-	bufferFigures
-)
-
-func (b *buffers) set(seen [bufferFigures]int64) {
-	for i, n := range seen {
-		b[i].Store(n)
-	}
+// bufferSizes describes the memory of a loop's connections, in bytes.
+type bufferSizes struct {
+	clientBytes, replicaBytes   int64
+	longestInput, longestOutput int64
 }
 
-// note adds a connection's buffers to the figures.
-func note(seen *[bufferFigures]int64, c *conn) {
-	of := clientBytes
+// add adds a connection's buffers.
+func (b *bufferSizes) add(c *conn) {
+	total := &b.clientBytes
 	if c.fed {
-		of = replicaBytes
+		total = &b.replicaBytes
 	}
-	seen[of] += int64(cap(c.in)+cap(c.out)) + c.client.QueuedBytes
-	seen[longestInput] = max(seen[longestInput], int64(cap(c.in)))
-	seen[longestOutput] = max(seen[longestOutput], int64(cap(c.out)))
+	*total += int64(cap(c.in)+cap(c.out)) + c.client.QueuedBytes
+	b.longestInput = max(b.longestInput, int64(cap(c.in)))
+	b.longestOutput = max(b.longestOutput, int64(cap(c.out)))
 }
 
 // Traffic returns the number of bytes that clients have sent and received since
 // ResetStats.
 func (s *Server) Traffic() (inBytes, outBytes int64) {
-	inBytes, outBytes = -s.bytesInAtReset.Load(), -s.bytesOutAtReset.Load()
 	for _, l := range s.loops {
 		inBytes += l.bytesIn.Load()
 		outBytes += l.bytesOut.Load()
@@ -78,10 +64,7 @@ func (s *Server) Traffic() (inBytes, outBytes int64) {
 
 // ReplicaTraffic returns the number of bytes that replicas have got as changes.
 func (s *Server) ReplicaTraffic() (outBytes int64) {
-	for _, l := range s.loops {
-		outBytes += l.replicaBytesOut.Load()
-	}
-	return outBytes
+	return lists.SumOf(s.loops, func(l *loop) int64 { return l.replicaBytesOut.Load() })
 }
 
 // EachClient calls visit for every connection, on the goroutine of its loop. If
@@ -103,23 +86,20 @@ func (s *Server) EachClient(visit func(*command.Client) (kill bool)) {
 func (s *Server) ResetStats() {
 	s.connections.Store(0)
 	s.rejected.Store(0)
-	s.outputCut.Store(0)
-	s.queryCut.Store(0)
+	s.outputLimitHits.Store(0)
+	s.queryLimitHits.Store(0)
 	s.cutSweeps.Store(0)
-	in, out := int64(0), int64(0)
 	for _, l := range s.loops {
 		l.reads.Store(0)
 		l.writes.Store(0)
 		l.replicaBytesOut.Store(0)
-		in += l.bytesIn.Load()
-		out += l.bytesOut.Load()
+		l.bytesIn.Store(0)
+		l.bytesOut.Store(0)
 	}
-	s.bytesInAtReset.Store(in)
-	s.bytesOutAtReset.Store(out)
 }
 
 // SetActiveExpire switches the background deletion of expired keys on or off.
-func (s *Server) SetActiveExpire(on bool) { s.expireIdle.Store(!on) }
+func (s *Server) SetActiveExpire(on bool) { s.activeExpireOff.Store(!on) }
 
 // Password returns the password for AUTH, or "" if there is none.
 func (s *Server) Password() string { return s.config.Load().Password }

@@ -3,7 +3,13 @@ package server
 import (
 	"bytes"
 	"errors"
+	"io"
+	"net"
+	"slices"
+	"sync"
 	"time"
+
+	"slotbench/server/command"
 )
 
 // A web page can make a visitor's browser send an HTTP request to a Redis
@@ -39,8 +45,120 @@ func (l *loop) refuseHTTP(c *conn) {
 			"addr", c.client.Addr)
 	}
 	c.ignored = true
-	c.timer = time.AfterFunc(httpLinger, func() {
-		home := c.home.Load()
-		home.post(func() { home.close(c) })
-	})
+	c.timer = time.AfterFunc(httpLinger, func() { c.post((*loop).close) })
+}
+
+// If OnHTTP was called, HTTP clients can use the port of the Redis clients. The
+// first line shows which protocol a client speaks: an HTTP request begins with
+// a method, a path and a version. "GET /path" alone is a Redis command.
+
+// OnHTTP sets a function that serves the connections of HTTP clients. Without
+// such a function, the server closes these connections. Call OnHTTP before Run.
+func (s *Server) OnHTTP(serve func(net.Conn)) { s.serveHTTP = serve }
+
+// httpMethods holds the words with which an HTTP request can begin.
+var httpMethods = []string{"GET", "POST", "DELETE", "PUT", "PATCH", "HEAD", "OPTIONS"}
+
+// isRequestLine reports whether the words of a line are the first line of an
+// HTTP request.
+func isRequestLine(words [][]byte) bool {
+	return len(words) == 3 && bytes.HasPrefix(words[2], []byte("HTTP/1.")) && bytes.HasPrefix(words[1], []byte("/")) &&
+		slices.Contains(httpMethods, string(words[0]))
+}
+
+// passHTTP passes a connection to the HTTP server. The request begins at this
+// position in the connection's input.
+func (l *loop) passHTTP(c *conn, from int) {
+	near, far := net.Pipe()
+	w := &webClient{client: &c.client, pipe: near}
+	w.more.L = &w.mu
+	c.client.Intake, c.rest = w, c.turn[from:]
+	l.again(c) // the whole request may have arrived already
+	l.server.detached.Go(w.passInput)
+	l.server.detached.Go(w.passOutput)
+	l.server.serveHTTP(far)
+}
+
+// webClient passes data between an event loop and the HTTP server, which needs
+// a net.Conn. It is the Intake of the connection. While the HTTP server has not
+// read the data that were received, the loop reads no more.
+type webClient struct {
+	client *command.Client
+	pipe   net.Conn // the HTTP server has the other end
+
+	room [readBytes]byte // only the event loop uses it
+
+	mu    sync.Mutex
+	more  sync.Cond
+	input []byte // received data that the HTTP server has not read yet
+	gone  bool   // the client or the HTTP server has closed the connection
+}
+
+// Room returns memory for the next input of the connection.
+func (w *webClient) Room() []byte { return w.room[:] }
+
+// Take accepts the n bytes of input that are in the memory of Room. The loop
+// pauses until the HTTP server has read them.
+func (w *webClient) Take(n int) (more bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.input = append(w.input, w.room[:n]...)
+	w.more.Signal()
+	return false
+}
+
+// Over reports whether the connection must be closed, since the HTTP server has
+// closed its end.
+func (w *webClient) Over() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.gone
+}
+
+// Leave is called when the client's connection is closed.
+func (w *webClient) Leave() { w.end() }
+
+func (w *webClient) end() {
+	w.mu.Lock()
+	w.gone = true
+	w.more.Signal()
+	w.mu.Unlock()
+	_ = w.pipe.Close() // Close never fails here
+}
+
+// passInput passes the client's input to the HTTP server until the connection
+// ends.
+func (w *webClient) passInput() {
+	for {
+		w.mu.Lock()
+		for len(w.input) == 0 && !w.gone {
+			w.more.Wait()
+		}
+		input, gone := w.input, w.gone
+		w.input = nil
+		w.mu.Unlock()
+		if gone {
+			return
+		}
+		if _, err := w.pipe.Write(input); err != nil {
+			return // passOutput ends the connection
+		}
+		w.client.Resume()
+	}
+}
+
+// passOutput sends the HTTP server's responses to the client, until the HTTP
+// server closes its end.
+func (w *webClient) passOutput() {
+	_, _ = io.Copy(pushWriter{w.client}, w.pipe)
+	w.end()
+	w.client.Resume() // makes the loop close the connection
+}
+
+// pushWriter is an io.Writer that sends all data to a client.
+type pushWriter struct{ client *command.Client }
+
+func (p pushWriter) Write(data []byte) (int, error) {
+	p.client.Push(bytes.Clone(data)) // copy the data, since Push keeps its argument
+	return len(data), nil
 }

@@ -29,7 +29,6 @@ const (
 // goroutines pass tasks to it by post.
 type loop struct {
 	server  *Server
-	number  int
 	engine  engine
 	stats   *command.Stats
 	context *command.Context
@@ -53,22 +52,23 @@ type loop struct {
 	stopped  bool
 	failure  error // error of BeforeReplies; after it, no reply may be sent
 
-	calm              bool         // no periodic work is due
+	noHousekeeping    bool         // no periodic work is due
 	wakeUps           atomic.Int64 // number of long waits that ended because of an event
 	busyNanos         atomic.Int64 // total time outside of engine.wait
 	bytesIn, bytesOut atomic.Int64
 
-	reads, writes   atomic.Int64 // successful system calls
-	replicaBytesOut atomic.Int64 // the part of bytesOut that replicas received
-	buffers         buffers
+	reads, writes   atomic.Int64                // successful system calls
+	replicaBytesOut atomic.Int64                // the part of bytesOut that replicas received
+	buffers         atomic.Pointer[bufferSizes] // as of the last housekeeping
 
 	mu     sync.Mutex
 	posted []func() // tasks that the loop must run
 	ended  bool     // post accepts no more tasks
 }
 
-func newLoop(s *Server, number int) (*loop, error) {
-	l := &loop{server: s, number: number, input: make([]byte, inputBytes)}
+func newLoop(s *Server) (*loop, error) {
+	l := &loop{server: s, input: make([]byte, inputBytes)}
+	l.buffers.Store(new(bufferSizes))
 	var err error
 	l.engine, err = s.ports.engine(l)
 	return l, err
@@ -98,7 +98,7 @@ func (l *loop) serve() error {
 		switch {
 		case len(l.ready)+len(l.dirty) > 0: // a connection needs another turn
 			wait = atOnce
-		case idle && l.calm:
+		case idle && l.noHousekeeping:
 			wait = untilWoken
 		case idle:
 			wait = long
@@ -110,7 +110,7 @@ func (l *loop) serve() error {
 			return err
 		}
 		if n > 0 {
-			l.calm = false
+			l.noHousekeeping = false
 		}
 		rested := n > 0 && wait >= long
 		if rested {

@@ -17,23 +17,17 @@ type OutputLimit struct {
 	SoftSeconds          int64
 }
 
-// outputClasses holds the classes of clients, each of which has a limit of its
-// own.
-var outputClasses = []struct {
-	name  string
-	also  string // an alternative name
-	limit func(*Config) *OutputLimit
-}{
-	{"normal", "", func(c *Config) *OutputLimit { return &c.Output }},
-	{"slave", "replica", func(c *Config) *OutputLimit { return &c.ReplicaOutput }}, // CONFIG GET shows the old name, as in Redis
-	{"pubsub", "", func(c *Config) *OutputLimit { return &c.PubsubOutput }},
+// outputLimits returns the limits in c by the names of their classes of
+// clients. Replicas have two names.
+func (c *Config) outputLimits() map[string]*OutputLimit {
+	return map[string]*OutputLimit{"normal": &c.Output, "replica": &c.ReplicaOutput, "slave": &c.ReplicaOutput, "pubsub": &c.PubsubOutput}
 }
 
 func getOutput(c *Config) string {
 	var words []string
-	for _, class := range outputClasses {
-		limit := class.limit(c)
-		words = append(words, fmt.Sprintf("%s %d %d %d", class.name, limit.HardBytes, limit.SoftBytes, limit.SoftSeconds))
+	for _, class := range []string{"normal", "slave", "pubsub"} { // CONFIG GET shows the old name for replicas, as in Redis
+		limit := c.outputLimits()[class]
+		words = append(words, fmt.Sprintf("%s %d %d %d", class, limit.HardBytes, limit.SoftBytes, limit.SoftSeconds))
 	}
 	return strings.Join(words, " ")
 }
@@ -49,15 +43,11 @@ func setOutput(c *Config, v string) error {
 		if err != nil {
 			return err
 		}
-		known := false
-		for _, class := range outputClasses {
-			if strings.EqualFold(words[0], class.name) || strings.EqualFold(words[0], class.also) {
-				*class.limit(c), known = limit, true
-			}
-		}
-		if !known {
+		field := c.outputLimits()[strings.ToLower(words[0])]
+		if field == nil {
 			return errors.New("invalid client class specified in buffer limit configuration: there are normal, replica and pubsub")
 		}
+		*field = limit
 	}
 	return nil
 }

@@ -141,17 +141,17 @@ func (l *loop) resume(c *conn) {
 func (l *loop) housekeep(nowMillis int64) {
 	l.engine.tidy()
 	timeout := int64(l.config.TimeoutSeconds) * 1000
-	l.calm = true
-	var seen [bufferFigures]int64
-	defer func() { l.buffers.set(seen) }()
+	l.noHousekeeping = true
+	sizes := new(bufferSizes)
+	defer l.buffers.Store(sizes)
 	for _, c := range l.conns {
 		if c == nil {
 			continue
 		}
-		note(&seen, c)
+		sizes.add(c)
 		idle := nowMillis - c.client.ActiveMillis
 		if timeout > 0 || idle <= idleKeepMillis || c.pending() > 0 || c.fed {
-			l.calm = false
+			l.noHousekeeping = false
 		}
 		switch {
 		case (c.pending() > 0 || c.fed) && c.tooSlow(l.outputLimit(c), nowMillis):
@@ -220,10 +220,4 @@ func (l *loop) leave() {
 			l.close(c)
 		}
 	}
-}
-
-// clock returns a function that reads the monotonic clock in nanoseconds.
-func clock() func() int64 {
-	start := time.Now()
-	return func() int64 { return int64(time.Since(start)) }
 }

@@ -22,7 +22,7 @@ const (
 // hold the data:
 //
 //	peer -> read's buffer -> in -> receive          (the loop)
-//	peer <- hand <- out <- send                     (the loop)
+//	peer <- sending <- out <- send                  (the loop)
 type pipe struct {
 	net     net.Conn
 	running *sync.WaitGroup
@@ -39,7 +39,7 @@ type pipe struct {
 	taken   int     // number of bytes of in that the loop has received
 	state   signals // lasting signals: ended and broken
 	out     []byte
-	hand    []byte // data that write is sending; the memory is reused
+	sending []byte // data that write is sending; the memory is reused
 	writing bool   // the goroutine of write is running
 	closed  bool
 }
@@ -106,9 +106,9 @@ func (p *pipe) read() {
 		for len(p.in)-p.taken+len(buffer) > pipeBytes && !p.closed {
 			p.room.Wait()
 		}
-		over := p.closed || err != nil
+		done := p.closed || err != nil
 		p.mu.Unlock()
-		if over {
+		if done {
 			return
 		}
 	}
@@ -172,16 +172,16 @@ func (p *pipe) write() {
 	defer p.running.Done()
 	p.mu.Lock()
 	for len(p.out) > 0 && p.state&broken == 0 {
-		p.out, p.hand = p.hand[:0], p.out
+		p.out, p.sending = p.sending[:0], p.out
 		p.signal()
 		p.mu.Unlock()
-		_, err := p.net.Write(p.hand)
+		_, err := p.net.Write(p.sending)
 		p.mu.Lock()
 		if err != nil {
 			p.state |= ended | broken
 		}
 	}
-	p.hand, p.out = kept(p.hand), kept(p.out)
+	p.sending, p.out = kept(p.sending), kept(p.out)
 	p.writing = false
 	p.signal()
 	closed := p.closed
@@ -211,7 +211,7 @@ func (p *pipe) rest() {
 		p.in, p.taken = nil, 0
 	}
 	if !p.writing {
-		p.out, p.hand = nil, nil
+		p.out, p.sending = nil, nil
 	}
 	p.mu.Unlock()
 }

@@ -3,19 +3,13 @@ package server
 import (
 	"errors"
 	"net"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 )
 
-// The delays of the portable engine.
-const (
-	portableBriefMillis = 10
-	portableLongMillis  = 1000
-	portableRestMillis  = 60_000
-	acceptRestMillis    = 1000 // pause after a listening socket has failed
-)
+// acceptPause is the pause after a listening socket has failed.
+const acceptPause = time.Second
 
 // portable is the engine that uses only the standard library, and so works on
 // every system. One goroutine reads from each connection, and another one
@@ -34,7 +28,7 @@ type portable struct {
 	listed []*pipe // pipes with signals for the loop
 	fresh  []*pipe // new connections
 	woken  bool
-	over   bool // the loop has ended and takes no more connections
+	closed bool // the loop has ended and takes no more connections
 }
 
 func (e *portable) listen() error {
@@ -78,7 +72,7 @@ func (e *portable) close() {
 	e.timer.Stop()
 	e.mu.Lock()
 	fresh := e.fresh
-	e.fresh, e.over = nil, true
+	e.fresh, e.closed = nil, true
 	e.mu.Unlock()
 	for _, p := range fresh {
 		p.close()
@@ -111,7 +105,7 @@ func (e *portable) list(p *pipe) {
 	}
 }
 
-func (e *portable) wait(h waitLimit) (n int, woken bool, err error) {
+func (e *portable) wait(limit waitLimit) (n int, woken bool, err error) {
 	for _, p := range e.reported {
 		p.mu.Lock()
 		if p.engine == e {
@@ -121,8 +115,8 @@ func (e *portable) wait(h waitLimit) (n int, woken bool, err error) {
 	}
 	clear(e.reported)
 	e.reported = e.reported[:0]
-	if h != atOnce {
-		e.await(h)
+	if limit != atOnce {
+		e.await(limit)
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -135,21 +129,14 @@ func (e *portable) wait(h waitLimit) (n int, woken bool, err error) {
 	return n, woken, nil
 }
 
-// await waits until ring is called, but no longer than h allows.
-func (e *portable) await(h waitLimit) {
+// await waits until ring is called, but no longer than limit.
+func (e *portable) await(limit waitLimit) {
 	select {
 	case <-e.bell:
 		return
 	default:
 	}
-	millis := time.Duration(portableBriefMillis)
-	switch h {
-	case long:
-		millis = portableLongMillis
-	case untilWoken:
-		millis = portableRestMillis
-	}
-	e.timer.Reset(millis * time.Millisecond)
+	e.timer.Reset(time.Duration(limit) * time.Millisecond)
 	select {
 	case <-e.bell:
 	case <-e.timer.C:
@@ -202,19 +189,19 @@ func (e *portable) accept(listener net.Listener) {
 			e.loop.server.cannotAccept(err)
 			e.ports.permits <- struct{}{}
 			select {
-			case <-time.After(acceptRestMillis * time.Millisecond):
+			case <-time.After(acceptPause):
 			case <-e.ports.closed:
 			}
 			continue
 		}
 		p := newPipe(accepted, &e.ports.running)
 		e.mu.Lock()
-		over := e.over
-		if !over {
+		closed := e.closed
+		if !closed {
 			e.fresh = append(e.fresh, p)
 		}
 		e.mu.Unlock()
-		if over {
+		if closed {
 			p.close()
 			return
 		}
@@ -237,8 +224,8 @@ type portablePorts struct {
 func probePortable() error { return nil }
 
 func openPortable(c Config) (ports, error) {
-	s := &portablePorts{closed: make(chan struct{}), permits: make(chan struct{}, acceptsARound)}
-	for range acceptsARound {
+	s := &portablePorts{closed: make(chan struct{}), permits: make(chan struct{}, acceptsPerRound)}
+	for range acceptsPerRound {
 		s.permits <- struct{}{}
 	}
 	if err := s.listen(c); err != nil {
@@ -251,19 +238,12 @@ func openPortable(c Config) (ports, error) {
 // fails, it closes the others and returns the error.
 func (s *portablePorts) listen(c Config) error {
 	var listeners []net.Listener
-	bound, err := bindAll(c, func(host string, port int) (int, error) {
+	bound, err := bindAll(c, func(ip net.IP, port int) (int, error) {
 		network := "tcp4"
-		switch {
-		case host == "*":
-			host = "0.0.0.0"
-		case host == "::*":
-			network, host = "tcp6", "::"
-		case host == "localhost":
-			host = "127.0.0.1"
-		case net.ParseIP(host).To4() == nil:
+		if ip.To4() == nil {
 			network = "tcp6"
 		}
-		l, err := net.Listen(network, net.JoinHostPort(host, strconv.Itoa(port)))
+		l, err := net.ListenTCP(network, &net.TCPAddr{IP: ip, Port: port})
 		if err != nil {
 			return 0, err
 		}
@@ -271,9 +251,7 @@ func (s *portablePorts) listen(c Config) error {
 		return l.Addr().(*net.TCPAddr).Port, nil
 	})
 	if err != nil {
-		for _, l := range listeners {
-			_ = l.Close()
-		}
+		closeAll(listeners)
 		return err
 	}
 	s.listeners = listeners
@@ -282,9 +260,7 @@ func (s *portablePorts) listen(c Config) error {
 }
 
 func (s *portablePorts) move(from, to Config, first *loop) error {
-	for _, l := range s.listeners {
-		_ = l.Close()
-	}
+	closeAll(s.listeners)
 	s.listeners = nil
 	err := s.listen(to)
 	if err != nil {
@@ -297,8 +273,7 @@ func (s *portablePorts) move(from, to Config, first *loop) error {
 func (s *portablePorts) port() int { return int(s.bound.Load()) }
 
 func (s *portablePorts) engine(l *loop) (engine, error) {
-	timer := time.NewTimer(portableLongMillis * time.Millisecond)
-	return &portable{loop: l, ports: s, bell: make(chan struct{}, 1), timer: timer}, nil
+	return &portable{loop: l, ports: s, bell: make(chan struct{}, 1), timer: time.NewTimer(0)}, nil
 }
 
 func (s *portablePorts) close() {
@@ -308,8 +283,12 @@ func (s *portablePorts) close() {
 	default:
 	}
 	close(s.closed)
-	for _, l := range s.listeners {
+	closeAll(s.listeners)
+	s.running.Wait()
+}
+
+func closeAll(listeners []net.Listener) {
+	for _, l := range listeners {
 		_ = l.Close()
 	}
-	s.running.Wait()
 }

@@ -1,9 +1,12 @@
 package server
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
+	"net"
 	"runtime"
+	"slices"
 	"strings"
 )
 
@@ -74,12 +77,15 @@ func openPorts(c Config, log *slog.Logger) (p ports, name string, err error) {
 
 // bindAll calls bind for every address of a configuration. It returns the port,
 // which is the same for all addresses.
-func bindAll(c Config, bind func(host string, port int) (bound int, err error)) (port int, err error) {
+func bindAll(c Config, bind func(ip net.IP, port int) (bound int, err error)) (port int, err error) {
 	port = c.Port
 	count := 0
 	for _, address := range c.Bind {
 		host, optional := strings.CutPrefix(address, "-")
-		bound, err := bind(host, port)
+		bound, err := 0, fmt.Errorf("%q is not an IP address", host)
+		if ip := bindIP(host); ip != nil {
+			bound, err = bind(ip, port)
+		}
 		if err != nil && optional {
 			continue
 		}
@@ -93,4 +99,33 @@ func bindAll(c Config, bind func(host string, port int) (bound int, err error)) 
 		return 0, fmt.Errorf("listen: none of %q could be bound", c.Bind)
 	}
 	return port, nil
+}
+
+// bindIP returns the IP address for a host in the parameter bind, or nil if the
+// host is not valid there.
+func bindIP(host string) net.IP {
+	special := map[string]string{"*": "0.0.0.0", "::*": "::", "localhost": "127.0.0.1"}
+	return net.ParseIP(cmp.Or(special[host], host))
+}
+
+// listenElsewhere makes the server listen on the port and addresses of a new
+// configuration. It returns a Fault if it fails; the server then still listens
+// on the old ones.
+func (s *Server) listenElsewhere(next *Config) error {
+	old := s.config.Load()
+	if next.Port == old.Port && slices.Equal(next.Bind, old.Bind) {
+		return nil
+	}
+	if next.ClusterEnabled && next.Port != old.Port {
+		return Fault{"port", "the other nodes of the cluster know this one by its port"}
+	}
+	if err := s.ports.move(*old, *next, s.loops[0]); err != nil {
+		s.log.Warn("cannot listen elsewhere", "error", err)
+		if next.Port != old.Port {
+			return Fault{"port", "Unable to listen on this port. Check server logs."}
+		}
+		return Fault{"bind", "Failed to bind to specified addresses."}
+	}
+	next.Port = s.ports.port()
+	return nil
 }

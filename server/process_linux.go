@@ -1,9 +1,8 @@
 package server
 
 import (
-	"bytes"
+	"fmt"
 	"os"
-	"strconv"
 
 	"golang.org/x/sys/unix"
 )
@@ -15,14 +14,9 @@ func memoryBytes() (resident, machine int64) {
 	if unix.Sysinfo(&info) == nil {
 		machine = int64(info.Totalram) * int64(info.Unit)
 	}
-	text, err := os.ReadFile("/proc/self/statm")
-	if err != nil {
-		return 0, machine
+	var pages int64
+	if text, err := os.ReadFile("/proc/self/statm"); err == nil {
+		_, _ = fmt.Sscan(string(text), new(int64), &pages) // the second number is the resident size
 	}
-	fields := bytes.Fields(text)
-	if len(fields) < 2 {
-		return 0, machine
-	}
-	pages, _ := strconv.ParseInt(string(fields[1]), 10, 64)
 	return pages * int64(os.Getpagesize()), machine
 }

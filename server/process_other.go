@@ -3,6 +3,7 @@
 package server
 
 import (
+	"math"
 	"os"
 
 	"github.com/shirou/gopsutil/v3/process"
@@ -22,5 +23,5 @@ func processorSeconds() (user, system float64) {
 	return times.User, times.System
 }
 
-// descriptorLimit returns known as false, since the limit cannot be read here.
-func descriptorLimit() (limit int, known bool) { return 0, false }
+// descriptorLimit returns a large number, since the limit cannot be read here.
+func descriptorLimit() int { return math.MaxInt32 }

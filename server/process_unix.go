@@ -19,10 +19,10 @@ func processorSeconds() (user, system float64) {
 
 // descriptorLimit returns the largest number of file descriptors that the
 // process may open.
-func descriptorLimit() (limit int, known bool) {
+func descriptorLimit() int {
 	var l unix.Rlimit
 	if unix.Getrlimit(unix.RLIMIT_NOFILE, &l) != nil {
-		return 0, false
+		return math.MaxInt32
 	}
-	return int(min(uint64(l.Cur), math.MaxInt32)), true
+	return int(min(uint64(l.Cur), math.MaxInt32))
 }

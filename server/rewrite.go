@@ -1,12 +1,15 @@
 package server
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/process"
 	"slotbench/server/configfile"
 )
@@ -16,29 +19,29 @@ import (
 func (s settings) Rewrite() error {
 	s.changing.Lock()
 	defer s.changing.Unlock()
-	now := s.config.Load().clone()
-	if now.File.Path == "" {
+	config := s.config.Load().clone()
+	if config.File.Path == "" {
 		return errNoConfigFile
 	}
-	text, err := os.ReadFile(now.File.Path)
+	text, err := os.ReadFile(config.File.Path)
 	if err != nil {
 		return rewriteError(err)
 	}
-	directives, err := configfile.Load(now.File.Path, now.File.Dir)
+	directives, err := configfile.Load(config.File.Path, config.File.Dir)
 	if err != nil {
 		return rewriteError(err)
 	}
 	for _, g := range s.granted {
-		g.restore(&now)
+		g.restore(&config)
 	}
-	edits := now.edits(directives)
+	edits := config.edits(directives)
 	if len(edits) == 0 {
 		return nil
 	}
-	if err := configfile.Replace(now.File.Path, configfile.Rewrite(string(text), edits)); err != nil {
+	if err := configfile.Replace(config.File.Path, configfile.Rewrite(string(text), edits)); err != nil {
 		return rewriteError(err)
 	}
-	s.log.Info("CONFIG REWRITE has changed the configuration file", "file", now.File.Path)
+	s.log.Info("CONFIG REWRITE has changed the configuration file", "file", config.File.Path)
 	return nil
 }
 
@@ -57,26 +60,24 @@ func (c *Config) edits(directives []configfile.Directive) (edits []configfile.Ed
 	written := DefaultConfig(process.CPUs())
 	written.Dir = c.File.Dir
 	lines := map[string][]configfile.Directive{} // by the parameter's present name
-	wrong := map[string]bool{}
+	invalid := map[string]bool{}
 	for _, d := range directives {
 		if _, passed := PassOver(d.Name, d.Value()); passed {
 			continue
 		}
-		if now, old := oldNames[d.Name]; old {
-			d.Name = now
-		}
+		d.Name = cmp.Or(oldNames[d.Name], d.Name)
 		if d.Name == "dir" && len(d.Words) == 1 && !filepath.IsAbs(d.Words[0]) {
 			d.Words = []string{filepath.Join(c.File.Dir, d.Words[0])}
 		}
 		lines[d.Name] = append(lines[d.Name], d)
 		if written.SetDirective(d.Name, d.Words) != nil {
-			wrong[d.Name] = true
+			invalid[d.Name] = true
 		}
 	}
 	add := func(name string, values []string) {
 		edit := configfile.Edit{Names: []string{name}, Values: values}
-		for old, now := range oldNames {
-			if now == name {
+		for old, present := range oldNames {
+			if present == name {
 				edit.Names = append(edit.Names, old)
 			}
 		}
@@ -86,7 +87,7 @@ func (c *Config) edits(directives []configfile.Directive) (edits []configfile.Ed
 		edits = append(edits, edit)
 	}
 	for _, p := range parameters {
-		if _, old := oldNames[p.name]; !old && (wrong[p.name] || p.get(&written) != p.get(c)) {
+		if _, old := oldNames[p.name]; !old && (invalid[p.name] || p.get(&written) != p.get(c)) {
 			included := slices.ContainsFunc(lines[p.name], func(d configfile.Directive) bool { return d.File != c.File.Path })
 			add(p.name, p.lines(c, included))
 		}
@@ -124,11 +125,7 @@ func (p parameter) lines(c *Config, included bool) (lines []string) {
 		}
 	}
 	for line := range slices.Chunk(words, size) {
-		quoted := make([]string, len(line))
-		for i, word := range line {
-			quoted[i] = configfile.Quote(word)
-		}
-		lines = append(lines, strings.Join(quoted, " "))
+		lines = append(lines, strings.Join(lists.Map(line, configfile.Quote), " "))
 	}
 	return lines
 }
@@ -145,3 +142,6 @@ func (g grant) restore(c *Config) {
 		}
 	}
 }
+
+//lint:ignore ST1005 Redis's words
+var errNoConfigFile = errors.New("The server is running without a config file")

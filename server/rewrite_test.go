@@ -98,7 +98,7 @@ func TestPassOver(t *testing.T) {
 			t.Errorf("%s %s: %q, %v", test.name, test.value, remark, ok)
 		}
 	}
-	for name := range absent {
+	for name := range unsupported {
 		if IsParameter(name) {
 			t.Errorf("%s is a parameter of the server, and in the list of those that it lacks", name)
 		}

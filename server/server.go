@@ -14,14 +14,15 @@ import (
 
 	"slotbench/internal/slot"
 	"slotbench/server/command"
+	"slotbench/server/script"
 )
 
 // These constants limit a search for expired keys. A tick examines
-// expireKeysARound keys. While there are more expired keys, it repeats this, up
+// expireKeysPerRound keys. While there are more expired keys, it repeats this, up
 // to expireRounds times.
 const (
-	expireKeysARound = 1000
-	expireRounds     = 20
+	expireKeysPerRound = 1000
+	expireRounds       = 20
 )
 
 // Server serves the clients of a node.
@@ -36,26 +37,24 @@ type Server struct {
 	engine       string // name of the engine
 	runID        string
 	started      time.Time
-	clock        func() int64
 
-	dispatcher  *command.Dispatcher
-	loops       []*loop
-	active      atomic.Int32
-	detached    sync.WaitGroup // commands that run on other goroutines
-	end         context.CancelFunc
-	exhausted   atomic.Bool // the last attempt to accept a connection has failed
-	expireIdle  atomic.Bool // there are no searches for expired keys, so only reads delete them
-	clockPaused atomic.Bool // the server is not in use, so the clockwork ticks rarely
-	clockWoken  chan struct{}
+	dispatcher      *command.Dispatcher
+	loops           []*loop
+	active          atomic.Int32
+	detached        sync.WaitGroup // commands that run on other goroutines
+	end             context.CancelFunc
+	acceptFailed    atomic.Bool // the last attempt to accept a connection has failed
+	activeExpireOff atomic.Bool // there are no searches for expired keys, so only reads delete them
+	clockPaused     atomic.Bool // the server is not in use, so the clockwork ticks rarely
+	clockWoken      chan struct{}
 
 	nextID, clients, waiting        atomic.Int64 // waiting: number of clients that wait for a key that is being migrated
 	replicas                        atomic.Int32
 	connections, rejected           atomic.Int64
-	outputCut, queryCut             atomic.Int64
+	outputLimitHits, queryLimitHits atomic.Int64
 	cutSweeps                       atomic.Int64   // number of searches for expired keys that ended before they found all
 	serveHTTP                       func(net.Conn) // serves HTTP clients; nil: they are refused
 	httpLogged                      atomic.Int64   // Unix milliseconds of refuseHTTP's last log line
-	bytesInAtReset, bytesOutAtReset atomic.Int64
 }
 
 // Listen opens a node's ports. Call Run to serve the clients.
@@ -63,7 +62,7 @@ func Listen(config Config, log *slog.Logger) (*Server, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err
 	}
-	s := &Server{log: log, started: time.Now(), clock: clock(), clockWoken: make(chan struct{}, 1), runID: slot.NewID()}
+	s := &Server{log: log, started: time.Now(), clockWoken: make(chan struct{}, 1), runID: slot.NewID()}
 	var err error
 	if s.ports, s.engine, err = openPorts(config, log); err != nil {
 		return nil, err
@@ -84,6 +83,9 @@ func (s *Server) Port() int { return s.ports.port() }
 // RunID returns the server's random id, which has 40 hexadecimal digits. Each
 // start gives a new one.
 func (s *Server) RunID() string { return s.runID }
+
+// clock returns the time since the server's start, in nanoseconds.
+func (s *Server) clock() int64 { return int64(time.Since(s.started)) }
 
 // loopsRunning is the number of event loops of all servers in this process.
 // Each of them may occupy a processor while it waits.
@@ -118,8 +120,8 @@ func (s *Server) Run(ctx context.Context, config command.Config) error {
 	if config.Attach != nil {
 		config.Attach(s.dispatcher)
 	}
-	for i := range s.config.Load().Loops {
-		l, err := newLoop(s, i)
+	for range s.config.Load().Loops {
+		l, err := newLoop(s)
 		if err != nil {
 			return err
 		}
@@ -146,8 +148,8 @@ const ownDescriptors = 32
 // descriptors.
 func (s *Server) fitDescriptors() {
 	config := s.config.Load().clone()
-	limit, known := descriptorLimit()
-	if !known || limit >= config.MaxClients+ownDescriptors {
+	limit := descriptorLimit()
+	if limit >= config.MaxClients+ownDescriptors {
 		return
 	}
 	s.log.Warn("maxclients is more than the process may open", "maxclients", config.MaxClients, "limit", limit)
@@ -159,14 +161,14 @@ func (s *Server) fitDescriptors() {
 
 // serve runs the loops and the periodic work until ctx ends.
 func (s *Server) serve(ctx context.Context, config command.Config) error {
-	failed := make(chan error, len(s.loops))
+	errs := make([]error, len(s.loops))
 	var running sync.WaitGroup
-	for _, l := range s.loops {
+	for i, l := range s.loops {
 		running.Go(func() {
 			err := l.serve()
 			l.leave()
 			if err != nil {
-				failed <- fmt.Errorf("event loop %d: %w", l.number, err)
+				errs[i] = fmt.Errorf("event loop %d: %w", i, err)
 				s.end()
 			}
 		})
@@ -181,11 +183,6 @@ func (s *Server) serve(ctx context.Context, config command.Config) error {
 	s.detached.Wait()
 	for _, l := range s.loops {
 		l.engine.close()
-	}
-	close(failed)
-	var errs []error
-	for err := range failed {
-		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
 }
@@ -214,3 +211,28 @@ func (s *Server) activate(active int) {
 
 // Shutdown makes Run end soon.
 func (s *Server) Shutdown() { s.end() }
+
+// ControlPlane decides which node owns which slot. Commands read the owners
+// from it, and operators' commands change them through it. Package pushed
+// implements it for a topology that is configured from outside. Packages
+// gossip/plane and raft/plane exchange messages with other nodes.
+//
+// The topology can be read without a lock at any time. When a ControlPlane
+// confirms a change of a slot's owner, no command that found the old owner is
+// still running. To ensure this, it makes the change under the slot's lock, or
+// takes that lock once after the change.
+type ControlPlane interface {
+	command.Cluster
+	// Close ends the background work and waits for it. The topology can still
+	// be read afterwards.
+	Close() error
+}
+
+// LogScript writes a line from a script's redis.log to the server's log.
+func (s *Server) LogScript(level script.LogLevel, line string) {
+	levels := map[script.LogLevel]slog.Level{
+		script.LogDebug: slog.LevelDebug, script.LogVerbose: slog.LevelDebug,
+		script.LogNotice: slog.LevelInfo, script.LogWarning: slog.LevelWarn,
+	}
+	s.log.Log(context.Background(), levels[level], line, "by", "script")
+}

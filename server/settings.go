@@ -3,7 +3,10 @@ package server
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+
+	"slotbench/internal/lists"
 )
 
 // settings gives CONFIG access to the configuration.
@@ -11,11 +14,7 @@ type settings struct{ *Server }
 
 // Names returns every parameter's name, sorted.
 func (s settings) Names() []string {
-	names := make([]string, len(parameters))
-	for i, p := range parameters {
-		names[i] = p.name
-	}
-	return names
+	return lists.Map(parameters, func(p parameter) string { return p.name })
 }
 
 // Get returns a parameter's value.
@@ -26,11 +25,6 @@ func (s settings) Get(name string) (string, bool) {
 	}
 	return p.get(s.config.Load()), true
 }
-
-// lasting holds parameters that cannot change while this server runs, although
-// they can in Redis. CONFIG SET accepts their present value, because some
-// programs read all parameters and set them to the same values again.
-var lasting = map[string]bool{engineParameter: true}
 
 // Set changes all of the parameters. If one of them cannot be changed, Set
 // changes none and returns an error.
@@ -43,13 +37,13 @@ func (s settings) Set(names, values []string) error {
 		if !ok {
 			return refusal(fmt.Sprintf("Unknown option or number of arguments for CONFIG SET - '%s'", name))
 		}
-		for _, earlier := range names[:i] {
-			if strings.EqualFold(earlier, name) {
-				return failedAt(name, "duplicate parameter")
-			}
+		if slices.ContainsFunc(names[:i], func(earlier string) bool { return strings.EqualFold(earlier, name) }) {
+			return failedAt(name, "duplicate parameter")
 		}
-		if lasting[p.name] {
-			if values[i] != p.get(&next) {
+		// The engine cannot change. Its present value is accepted, because some
+		// programs read all parameters and set them to the same values again.
+		if p.name == engineParameter {
+			if values[i] != next.Engine {
 				return failedAt(name, "it cannot change while the server runs: set it on the command line")
 			}
 			continue
@@ -64,23 +58,11 @@ func (s settings) Set(names, values []string) error {
 			return failedAt(name, faults[0].Why)
 		}
 	}
-	if s.reconfigure != nil {
-		if err := s.reconfigure(&next); err != nil {
-			var fault Fault
-			if errors.As(err, &fault) {
-				return failedAt(fault.Parameter, fault.Why)
-			}
-			return failedAt(names[0], err.Error())
+	if err := s.prepareChange(&next); err != nil {
+		if fault, ok := errors.AsType[Fault](err); ok {
+			return failedAt(fault.Parameter, fault.Why)
 		}
-	}
-	if err := s.listenElsewhere(&next); err != nil {
-		if s.reconfigure != nil {
-			before := s.config.Load().clone()
-			_ = s.reconfigure(&before) // these values were valid before, so they are not refused
-		}
-		var fault Fault
-		errors.As(err, &fault)
-		return failedAt(fault.Parameter, fault.Why)
+		return failedAt(names[0], err.Error())
 	}
 	s.config.Store(&next)
 	s.apply(&next)
@@ -89,6 +71,23 @@ func (s settings) Set(names, values []string) error {
 		s.reconfigured()
 	}
 	return nil
+}
+
+// prepareChange passes a new configuration to the function of OnReconfigure,
+// and moves the listening sockets. After an error, neither has an effect.
+func (s *Server) prepareChange(next *Config) error {
+	if s.reconfigure == nil {
+		return s.listenElsewhere(next)
+	}
+	if err := s.reconfigure(next); err != nil {
+		return err
+	}
+	err := s.listenElsewhere(next)
+	if err != nil {
+		before := s.Config()
+		_ = s.reconfigure(&before) // these values were valid before, so they are not refused
+	}
+	return err
 }
 
 // OnReconfigure sets a function that is called before CONFIG SET changes the
@@ -119,3 +118,6 @@ func (s *Server) apply(c *Config) {
 	s.dispatcher.SetEviction(c.Eviction)
 	s.dispatcher.SetMaxMemory(c.MaxMemoryBytes)
 }
+
+// Config returns the present configuration.
+func (s *Server) Config() Config { return s.config.Load().clone() }

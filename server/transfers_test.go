@@ -176,7 +176,7 @@ func TestTornTransfersAreSeen(t *testing.T) {
 			return
 		}
 	}
-	t.Error("transfers in two steps are taken for whole")
+	t.Error("no reader has seen a wrong sum, although the transfers had two steps")
 }
 
 // TestWatchedIncrementsLoseNothing increments a counter with WATCH, GET, and

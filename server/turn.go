@@ -76,7 +76,7 @@ func (l *loop) runBriefly(part []item, hints []store.Hint) (done int) {
 	out, before := c.out, len(c.out)
 	for i := range part {
 		it := &part[i]
-		if it.c != c || it.general >= 0 || c.repliedBytes+len(out)-before > repliesATurn {
+		if it.c != c || it.general >= 0 || c.repliedBytes+len(out)-before > replyBytesPerTurn {
 			break
 		}
 		ok, text := false, c.turn[it.from:it.end]
@@ -152,7 +152,7 @@ func (l *loop) parse(c *conn) {
 		l.fillIntakeRest(c) // this input followed the command that began the Intake
 		return
 	}
-	limit := commandsATurn
+	limit := commandsPerTurn
 	if !c.client.Authenticated { // after AUTH, the reader's limits are higher
 		limit = 1
 	}
@@ -233,13 +233,13 @@ func (l *loop) endTurn(c *conn) {
 		c.rest = nil
 	}
 	c.keep(c.rest)
-	if c.repliedBytes > repliesATurn && len(c.in) > 0 && !c.closing {
+	if c.repliedBytes > replyBytesPerTurn && len(c.in) > 0 && !c.closing {
 		l.again(c) // other clients get a turn before the next large reply
 	}
 	c.repliedBytes = 0
 	if bytes := int64(len(c.in)) + c.client.HeldBytes(); bytes > l.config.QueryLimitBytes {
 		l.server.log.Warn("closing a client beyond client-query-buffer-limit", "addr", c.client.Addr, "bytes", bytes)
-		l.server.queryCut.Add(1)
+		l.server.queryLimitHits.Add(1)
 		l.close(c)
 	}
 }

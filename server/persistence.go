@@ -2,6 +2,7 @@ package server
 
 import (
 	"errors"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,15 +25,11 @@ type SavingConfig struct {
 // made, and more than Seconds seconds have passed since the last save.
 type SavePoint struct{ Seconds, Changes int64 }
 
-func defaultSaving() SavingConfig {
-	return SavingConfig{Filename: "dump.rdb", Compression: true, Checksum: true, Incremental: true, StopWrites: true}
-}
-
 // Saving returns the present parameters of the snapshot file.
 func (s *Server) Saving() SavingConfig { return s.config.Load().Saving }
 
-// savePoints returns the value of the parameter save.
-func savePoints(c *Config) string {
+// getSavePoints returns the value of the parameter save.
+func getSavePoints(c *Config) string {
 	words := make([]string, 0, 2*len(c.Saving.Points))
 	for _, p := range c.Saving.Points {
 		words = append(words, strconv.FormatInt(p.Seconds, 10), strconv.FormatInt(p.Changes, 10))
@@ -59,8 +56,8 @@ func addSavePoints(c *Config, v string) error {
 			return errSavePoints
 		}
 		seconds, err := strconv.ParseInt(pair[0], 10, 64)
-		changes, wrong := strconv.ParseInt(pair[1], 10, 64)
-		if err != nil || wrong != nil || seconds < 1 || changes < 0 {
+		changes, errChanges := strconv.ParseInt(pair[1], 10, 64)
+		if err != nil || errChanges != nil || seconds < 1 || changes < 0 {
 			return errSavePoints
 		}
 		points = append(points, SavePoint{seconds, changes})
@@ -72,10 +69,40 @@ func addSavePoints(c *Config, v string) error {
 //lint:ignore ST1005 Redis's words
 var errSavePoints = errors.New("Invalid save parameters")
 
-func setDBFilename(c *Config, v string) error {
+func checkDBFilename(v string) error {
 	if v == "" || strings.ContainsAny(v, `/\`) {
 		return errors.New("dbfilename can't be a path, just a filename")
 	}
-	c.Saving.Filename = v
 	return nil
+}
+
+// AppendOnlyConfig holds the parameters of the append-only file.
+type AppendOnlyConfig struct {
+	On             bool
+	Folder         string // the folder's name within Config.Dir
+	Filename       string
+	Fsync          string // sync policy: one of fsyncPolicies
+	NoFsyncOnSave  bool   // no sync while a snapshot or a rewrite is being written
+	LoadTruncated  bool   // a file that ends within a command is loaded up to there; otherwise, the server does not start
+	RDBPreamble    bool   // a rewrite stores an RDB file, not commands
+	Timestamps     bool
+	RewritePercent int // the file is rewritten when it has grown by this percentage; 0: never
+	RewriteBytes   int64
+}
+
+// fsyncPolicies holds the values of appendfsync.
+var fsyncPolicies = []string{"everysec", "always", "no"}
+
+// AppendOnly returns the present parameters of the append-only file.
+func (s *Server) AppendOnly() AppendOnlyConfig { return s.config.Load().AppendOnly }
+
+// checkFileName returns a check for a parameter that is a file name without a
+// folder.
+func checkFileName(parameter string) func(string) error {
+	return func(v string) error {
+		if v == "" || v == "." || v == ".." || filepath.Base(v) != v || strings.ContainsAny(v, `/\`) {
+			return errors.New(parameter + " can't be a path, just a name")
+		}
+		return nil
+	}
 }

@@ -2,10 +2,11 @@ package server
 
 import (
 	"errors"
-	"fmt"
 	"net"
+	"net/netip"
 	"slices"
 	"sync/atomic"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -35,8 +36,8 @@ func openRaw(c Config) (ports, error) {
 // fails, it closes the others and returns the error.
 func (p *rawPorts) listen(c Config) error {
 	var fds []int
-	bound, err := bindAll(c, func(host string, port int) (int, error) {
-		fd, bound, err := listenOne(host, port, c.Backlog)
+	bound, err := bindAll(c, func(ip net.IP, port int) (int, error) {
+		fd, bound, err := listenOne(ip, port, c.Backlog)
 		if err == nil {
 			fds = append(fds, fd)
 		}
@@ -97,10 +98,11 @@ func (p *rawPorts) close() {
 	p.fds, p.open = nil, nil
 }
 
-func listenOne(host string, port, backlog int) (fd, bound int, err error) {
-	address, family, err := bindAddress(host, port)
-	if err != nil {
-		return -1, 0, err
+// listenOne opens a listening socket. It returns the socket and its port.
+func listenOne(ip net.IP, port, backlog int) (fd, bound int, err error) {
+	family, address := unix.AF_INET6, unix.Sockaddr(&unix.SockaddrInet6{Port: port, Addr: [16]byte(ip)})
+	if v4 := ip.To4(); v4 != nil {
+		family, address = unix.AF_INET, &unix.SockaddrInet4{Port: port, Addr: [4]byte(v4)}
 	}
 	fd, err = unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
@@ -132,21 +134,87 @@ func listenOne(host string, port, backlog int) (fd, bound int, err error) {
 	return fd, int(addrPort(local).Port()), nil
 }
 
-func bindAddress(host string, port int) (unix.Sockaddr, int, error) {
-	switch host {
-	case "*":
-		return &unix.SockaddrInet4{Port: port}, unix.AF_INET, nil
-	case "::*":
-		return &unix.SockaddrInet6{Port: port}, unix.AF_INET6, nil
-	case "localhost":
-		host = "127.0.0.1"
+// rawSocket is a connection as a file descriptor. It can use raw system calls,
+// which the Go scheduler does not notice, because its calls never block.
+type rawSocket struct {
+	fd     int
+	remote netip.AddrPort
+}
+
+var _ socket = (*rawSocket)(nil)
+
+// acceptRaw accepts a connection that waits at a listening socket. It returns
+// nil if none waits.
+func acceptRaw(listener int) (*rawSocket, error) {
+	fd, peer, err := unix.Accept4(listener, unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
+	switch err {
+	case nil:
+		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1)
+		return &rawSocket{fd, addrPort(peer)}, nil
+	case unix.EAGAIN, unix.ECONNABORTED, unix.EINTR:
+		return nil, nil
 	}
-	ip := net.ParseIP(host)
-	if ip == nil {
-		return nil, 0, fmt.Errorf("%q is not an IP address", host)
+	return nil, err // for instance, too many files are open
+}
+
+func (k *rawSocket) receive(into []byte) int {
+	for {
+		n, _, errno := unix.RawSyscall6(unix.SYS_RECVFROM, uintptr(k.fd),
+			uintptr(unsafe.Pointer(unsafe.SliceData(into))), uintptr(len(into)), 0, 0, 0)
+		switch {
+		case errno == 0 && n > 0:
+			return int(n)
+		case errno == unix.EAGAIN:
+			return 0
+		case errno != unix.EINTR:
+			return gone
+		}
 	}
-	if v4 := ip.To4(); v4 != nil {
-		return &unix.SockaddrInet4{Port: port, Addr: [4]byte(v4)}, unix.AF_INET, nil
+}
+
+func (k *rawSocket) send(from []byte) int {
+	for {
+		n, _, errno := unix.RawSyscall6(unix.SYS_SENDTO, uintptr(k.fd),
+			uintptr(unsafe.Pointer(unsafe.SliceData(from))), uintptr(len(from)), unix.MSG_NOSIGNAL, 0, 0)
+		switch errno {
+		case 0:
+			return int(n)
+		case unix.EAGAIN:
+			return 0
+		case unix.EINTR:
+		default:
+			return gone
+		}
 	}
-	return &unix.SockaddrInet6{Port: port, Addr: [16]byte(ip)}, unix.AF_INET6, nil
+}
+
+func (k *rawSocket) close() { unix.Close(k.fd) }
+
+func (k *rawSocket) rest() {}
+
+func (k *rawSocket) names() (remote, local netip.AddrPort, number int) {
+	if a, err := unix.Getsockname(k.fd); err == nil {
+		local = addrPort(a)
+	}
+	return k.remote, local, k.fd
+}
+
+func (k *rawSocket) keepAlive(seconds int) {
+	if seconds == 0 {
+		return
+	}
+	_ = unix.SetsockoptInt(k.fd, unix.SOL_SOCKET, unix.SO_KEEPALIVE, 1)
+	_ = unix.SetsockoptInt(k.fd, unix.IPPROTO_TCP, unix.TCP_KEEPIDLE, seconds)
+	_ = unix.SetsockoptInt(k.fd, unix.IPPROTO_TCP, unix.TCP_KEEPINTVL, max(1, seconds/keepAliveProbes))
+	_ = unix.SetsockoptInt(k.fd, unix.IPPROTO_TCP, unix.TCP_KEEPCNT, keepAliveProbes)
+}
+
+func addrPort(a unix.Sockaddr) netip.AddrPort {
+	switch a := a.(type) {
+	case *unix.SockaddrInet4:
+		return netip.AddrPortFrom(netip.AddrFrom4(a.Addr), uint16(a.Port))
+	case *unix.SockaddrInet6:
+		return netip.AddrPortFrom(netip.AddrFrom16(a.Addr), uint16(a.Port))
+	}
+	return netip.AddrPort{}
 }
