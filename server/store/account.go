@@ -5,33 +5,33 @@ import (
 	"unsafe"
 )
 
-// figure is a number that one goroutine at a time writes, under a slot's lock,
+// gauge is a number that one goroutine at a time writes, under a slot's lock,
 // and that others read without a lock. An ordinary addition is enough, since
 // 64-bit processors read and write a word as a whole. An atomic addition would
 // cost more than the rest of a command's work on its slot's account.
-type figure struct{ n int64 }
+type gauge struct{ n int64 }
 
-// tornFigures reports whether figures need atomic additions. This is so with
+// atomicGauges reports whether gauges need atomic additions. This is so with
 // the race detector, and on 32-bit processors.
-const tornFigures = raceEnabled || unsafe.Sizeof(uintptr(0)) < 8
+const atomicGauges = raceEnabled || unsafe.Sizeof(uintptr(0)) < 8
 
-func (f *figure) add(n int64) {
-	if tornFigures {
-		atomic.AddInt64(&f.n, n)
+func (g *gauge) add(n int64) {
+	if atomicGauges {
+		atomic.AddInt64(&g.n, n)
 	} else {
-		f.n += n
+		g.n += n
 	}
 }
 
-func (f *figure) set(n int64) { atomic.StoreInt64(&f.n, n) }
-func (f *figure) load() int64 { return atomic.LoadInt64(&f.n) }
+func (g *gauge) set(n int64) { atomic.StoreInt64(&g.n, n) }
+func (g *gauge) load() int64 { return atomic.LoadInt64(&g.n) }
 
 // use holds the numbers that every command adds to its slot's account.
-type use struct{ reads, writes, bytesIn, bytesOut figure }
+type use struct{ reads, writes, bytesIn, bytesOut gauge }
 
 // account holds the number of keys in a slot, the size of their memory, and the
 // number of keys with an expiry.
-type account struct{ keys, bytes, expiring figure }
+type account struct{ keys, bytes, expiring gauge }
 
 // read returns the slot's Account. It needs no lock.
 func (t *table) read() Account {
@@ -45,8 +45,8 @@ func (t *table) read() Account {
 }
 
 func (t *table) resetUse() {
-	for _, f := range []*figure{&t.use.reads, &t.use.writes, &t.cpuNanos, &t.use.bytesIn, &t.use.bytesOut} {
-		f.set(0)
+	for _, g := range []*gauge{&t.use.reads, &t.use.writes, &t.cpuNanos, &t.use.bytesIn, &t.use.bytesOut} {
+		g.set(0)
 	}
 }
 

@@ -96,7 +96,7 @@ func (a *Arena) TryLock(s slot.Slot, nowMillis int64) (Table, bool) {
 // Unlock unlocks a slot.
 func (a *Arena) Unlock(s slot.Slot) {
 	t := &a.tables[s]
-	if t.noted {
+	if t.hasShed {
 		a.onShed(t.TakeShed())
 	}
 	t.mu.Unlock()

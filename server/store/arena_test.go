@@ -200,7 +200,8 @@ func FuzzScanCursor(f *testing.F) {
 	f.Add(uint64(1)<<40, -5)
 	f.Fuzz(func(t *testing.T, cursor uint64, want int) {
 		for range 10_000 { // a scan must end for any cursor
-			if cursor = Scan(st, cursor, 0, min(want, 1000), func([]byte, Entry) {}); cursor == 0 {
+			cursor = Scan(st, cursor, 0, min(want, 1000), func([]byte, Entry) {})
+			if cursor == 0 {
 				return
 			}
 		}

@@ -39,7 +39,7 @@ func loadedArena(keys, keyBytes, valueBytes int) (*Arena, float64) {
 			a.Tidy(0, 1000)
 		}
 	}
-	a.settle()
+	a.tidyAll()
 	return a, float64(a.heldPages())*pageBytes/float64(keys) - float64(keyBytes+valueBytes)
 }
 

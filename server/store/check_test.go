@@ -40,11 +40,11 @@ func (a *Arena) check(t *testing.T) {
 	for i := range a.shards {
 		c := checker{t, &a.shards[i], owned[i], fmt.Sprintf("shard %d", i)}
 		inUse := int64(c.used) * unitBytes
-		for class, of := range c.classes {
-			inUse += int64(of.live) * int64(classBytes[class])
+		for class, pool := range c.classes {
+			inUse += int64(pool.live) * int64(classBytes[class])
 		}
-		for _, d := range c.dead {
-			c.cleared(d)
+		for _, d := range c.cleared {
+			c.clearedTable(d)
 			inUse -= d.rest()
 		}
 		if got := c.inUse.load(); got != inUse {
@@ -151,8 +151,8 @@ func (c checker) table(t *table) {
 	}
 }
 
-// cleared records the objects of a cleared table that were not freed yet.
-func (c checker) cleared(d clearedTable) {
+// clearedTable records the objects of a cleared table that were not freed yet.
+func (c checker) clearedTable(d clearedTable) {
 	c.buckets(d.buckets)
 	for i := range d.left {
 		head := c.bucketRef(d.buckets, i)
@@ -205,16 +205,17 @@ func (c checker) slabs() {
 		}
 	}
 	for i := range classes {
-		of := &c.classes[i]
-		if of.pages != classes[i].pages || of.live != classes[i].live {
-			c.errorf("class %d counts %d pages, %d objects; there are %d, %d", i, of.pages, of.live, classes[i].pages, classes[i].live)
+		pool := &c.classes[i]
+		if pool.pages != classes[i].pages || pool.live != classes[i].live {
+			c.errorf("class %d counts %d pages, %d objects; there are %d, %d", i, pool.pages, pool.live, classes[i].pages, classes[i].live)
 		}
-		for at := of.partial; at != 0; {
+		for at := pool.partial; at != 0; {
 			inRings--
 			if c.pages[c.pages[at].next].prev != at || int(c.pages[at].class) != i {
 				c.errorf("the ring of class %d is broken at page %d", i, at)
 			}
-			if at = c.pages[at].next; at == of.partial {
+			at = c.pages[at].next
+			if at == pool.partial {
 				break
 			}
 		}
@@ -296,7 +297,8 @@ func (c checker) extents() {
 			if binOf(c.runs[at].units) != uint32(b) {
 				c.errorf("a run of %d units is in bin %d", c.runs[at].units, b)
 			}
-			if at = c.runs[at].next; at == head {
+			at = c.runs[at].next
+			if at == head {
 				break
 			}
 		}

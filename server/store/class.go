@@ -60,15 +60,15 @@ var classBytes, pageObjects = func() (size, objects [numClasses]uint32) {
 
 // coarseClass holds the classes for sizes above midBytes. Its index is the
 // number of granules by which a size exceeds midBytes.
-var coarseClass = func() (of [(maxSlabBytes - midBytes) / granuleBytes]class) {
+var coarseClass = func() (classes [(maxSlabBytes - midBytes) / granuleBytes]class) {
 	c := class(fineClasses + 4*midSteps)
-	for i := range of {
+	for i := range classes {
 		if midBytes+(i+1)*granuleBytes > int(classBytes[c]) {
 			c++
 		}
-		of[i] = c
+		classes[i] = c
 	}
-	return of
+	return classes
 }()
 
 // classOf returns the smallest class whose objects have room for this size,

@@ -33,19 +33,19 @@ const (
 // best ones of earlier comparisons, which are its candidates. Unlike Redis, it
 // does not delete a candidate that has been used since then.
 type Evictor struct {
-	arena  *Arena
-	random func() uint64
-	may    func(s slot.Slot, key []byte) bool
-	keys   atomic.Int64 // number of keys that were deleted
+	arena     *Arena
+	random    func() uint64
+	mayDelete func(s slot.Slot, key []byte) bool
+	keys      atomic.Int64 // number of keys that were deleted
 
-	mu    sync.Mutex // guards the fields below
-	of    Eviction   // the policy for which the candidates were found
-	pool  [poolSize]candidate
-	n     int     // number of candidates in pool; the last one is deleted first
-	due   int     // number of keys to examine before the next deletion
-	sums  []int64 // for each group of slots, the number of keys in it and in all groups before it
-	picks int     // number of calls of pick before sums is computed again
-	begun search
+	mu        sync.Mutex // guards the fields below
+	policy    Eviction   // the policy for which the candidates were found
+	pool      [poolSize]candidate
+	n         int     // number of candidates in pool; the last one is deleted first
+	toExamine int     // number of keys to examine before the next deletion
+	sums      []int64 // for each group of slots, the number of keys in it and in all groups before it
+	picks     int     // number of calls of pick before sums is computed again
+	resume    search
 }
 
 // candidate is a key that may be deleted soon.
@@ -55,13 +55,13 @@ type candidate struct {
 	key  []byte // the memory is reused for other candidates
 }
 
-// search is a position in a slot. If look has examined many buckets without
-// finding a candidate, the next look continues there. This happens in large
+// search is a position in a slot. If sample has examined many buckets without
+// finding a candidate, the next sample continues there. This happens in large
 // slots where few keys have an expiry.
 type search struct {
-	slot slot.Slot
-	at   uint32 // the next bucket
-	on   bool   // the next look continues here; otherwise, it begins in a random slot
+	slot  slot.Slot
+	at    uint32 // the next bucket
+	valid bool   // the next sample continues here; otherwise, it begins in a random slot
 }
 
 const (
@@ -70,27 +70,27 @@ const (
 	// picksPerCount is the number of calls of pick between two counts of all
 	// keys. A count takes as long as several picks.
 	picksPerCount = 64
-	// lookBuckets is the largest number of buckets that look examines before it
+	// sampleBuckets is the largest number of buckets that sample examines before it
 	// unlocks the slot.
-	lookBuckets = 512
+	sampleBuckets = 512
 	// maxFailures is the largest number of failed attempts to delete one key.
 	// An attempt fails if the slot is locked, or if the key must stay.
 	maxFailures = 256
 )
 
-// NewEvictor returns an Evictor. The first function must return 64 random bits.
-// The second function reports whether a key may be deleted. If its key is nil,
-// it reports whether the slot has any such keys. It is called while the slot is
-// locked, and must not use the store.
-func NewEvictor(a *Arena, random func() uint64, may func(s slot.Slot, key []byte) bool) *Evictor {
-	return &Evictor{arena: a, random: random, may: may, sums: make([]int64, len(a.groups))}
+// NewEvictor returns an Evictor. random must return 64 random bits. mayDelete
+// reports whether a key may be deleted or, if key is nil, whether the slot
+// has any such keys. It is called while the slot is locked, and must not use the
+// store.
+func NewEvictor(a *Arena, random func() uint64, mayDelete func(s slot.Slot, key []byte) bool) *Evictor {
+	return &Evictor{arena: a, random: random, mayDelete: mayDelete, sums: make([]int64, len(a.groups))}
 }
 
 // Evicted returns the number of keys that this Evictor has deleted.
 func (v *Evictor) Evicted() int64 { return v.keys.Load() }
 
-// Evict deletes keys until the given function returns false. It returns false
-// if it finds no further key that may be deleted. The caller must not have
+// Evict deletes keys while the function more returns true. It returns false if
+// it finds no further key that may be deleted. The caller must not have
 // locked a slot. If another goroutine is in Evict, the call returns at once,
 // and that goroutine continues.
 func (v *Evictor) Evict(e Eviction, nowMillis int64, more func() bool) (found bool) {
@@ -98,8 +98,8 @@ func (v *Evictor) Evict(e Eviction, nowMillis int64, more func() bool) (found bo
 		return true
 	}
 	defer v.mu.Unlock()
-	if e != v.of {
-		v.of, v.n, v.due, v.picks, v.begun = e, 0, 0, 0, search{}
+	if e != v.policy {
+		v.policy, v.n, v.toExamine, v.picks, v.resume = e, 0, 0, 0, search{}
 	}
 	for more() {
 		if !v.evictOne(nowMillis) {
@@ -112,19 +112,19 @@ func (v *Evictor) Evict(e Eviction, nowMillis int64, more func() bool) (found bo
 // evictOne looks for candidates, and deletes the best one. It returns false if
 // it cannot delete any key.
 func (v *Evictor) evictOne(nowMillis int64) bool {
-	v.due += v.of.Samples
+	v.toExamine += v.policy.Samples
 	for failures := 0; failures < maxFailures; failures++ {
-		if v.due > 0 || v.n == 0 {
-			seen, some := v.look(nowMillis)
-			if !some && v.n == 0 {
+		if v.toExamine > 0 || v.n == 0 {
+			seen, anyKeys := v.sample(nowMillis)
+			if !anyKeys && v.n == 0 {
 				return false
 			}
-			v.due -= seen
-			if !some {
-				v.due = 0
+			v.toExamine -= seen
+			if !anyKeys {
+				v.toExamine = 0
 			}
 			if seen > 0 {
-				failures-- // this look has found candidates, so it is not a failure
+				failures-- // this sample has found candidates, so it is not a failure
 			}
 			continue
 		}
@@ -137,14 +137,14 @@ func (v *Evictor) evictOne(nowMillis int64) bool {
 	return false
 }
 
-// look examines the keys of a random bucket, and offers them as candidates.
-// seen is their number. The second result is false if the store has no keys to
+// sample examines the keys of a random bucket, and offers them as candidates.
+// seen is their number. anyKeys is false if the store has no keys to
 // choose from.
-func (v *Evictor) look(nowMillis int64) (seen int, some bool) {
-	from := v.begun
-	v.begun.on = false
-	if !from.on {
-		if from.slot, some = v.pick(); !some {
+func (v *Evictor) sample(nowMillis int64) (seen int, anyKeys bool) {
+	from := v.resume
+	v.resume.valid = false
+	if !from.valid {
+		if from.slot, anyKeys = v.pick(); !anyKeys {
 			return 0, v.sums[len(v.sums)-1] > 0
 		}
 		from.at = uint32(v.random())
@@ -155,15 +155,15 @@ func (v *Evictor) look(nowMillis int64) (seen int, some bool) {
 	defer v.arena.Unlock(from.slot)
 	t := &v.arena.tables[from.slot]
 	t.Expire(expiredPerKey)
-	if v.keysOf(t) == 0 || !v.may(from.slot, nil) {
+	if v.keysOf(t) == 0 || !v.mayDelete(from.slot, nil) {
 		return 0, true
 	}
-	for range lookBuckets {
+	for range sampleBuckets {
 		from.at %= t.buckets.n()
 		chain := t.shard.bucketRef(t.buckets, from.at)
-		if !v.of.Volatile || t.shard.mayExpire(chain) {
+		if !v.policy.Volatile || t.shard.mayExpire(chain) {
 			t.eachOf(chain, func(e entry, l layout) {
-				if !v.of.Volatile || e.expiry(l) != 0 {
+				if !v.policy.Volatile || e.expiry(l) != 0 {
 					seen++
 					v.offer(v.rank(t, e, l), from.slot, e.key(l))
 				}
@@ -174,8 +174,8 @@ func (v *Evictor) look(nowMillis int64) (seen int, some bool) {
 		}
 		from.at++
 	}
-	from.on = true
-	v.begun = from
+	from.valid = true
+	v.resume = from
 	return 0, true
 }
 
@@ -191,7 +191,7 @@ func (s *shard) mayExpire(chain reference) bool {
 
 // keysOf returns the number of keys in a slot that the policy may delete.
 func (v *Evictor) keysOf(t *table) int64 {
-	if v.of.Volatile {
+	if v.policy.Volatile {
 		return t.account.expiring.load()
 	}
 	return t.account.keys.load()
@@ -209,17 +209,17 @@ func (v *Evictor) pick() (s slot.Slot, ok bool) {
 		v.picks = 0
 		return 0, false
 	}
-	before := int64(v.random() % uint64(total))
-	group := sort.Search(len(v.sums), func(i int) bool { return v.sums[i] > before })
+	preceding := int64(v.random() % uint64(total))
+	group := sort.Search(len(v.sums), func(i int) bool { return v.sums[i] > preceding })
 	if group > 0 {
-		before -= v.sums[group-1]
+		preceding -= v.sums[group-1]
 	}
 	for s := group * GroupSlots; s < (group+1)*GroupSlots; s++ {
 		keys := v.keysOf(&v.arena.tables[s])
-		if before < keys {
+		if preceding < keys {
 			return slot.Slot(s), true
 		}
-		before -= keys
+		preceding -= keys
 	}
 	v.picks = 0
 	return 0, false
@@ -229,7 +229,7 @@ func (v *Evictor) pick() (s slot.Slot, ok bool) {
 func (v *Evictor) count() {
 	sum := int64(0)
 	for i := range v.arena.groups {
-		if g := &v.arena.groups[i]; v.of.Volatile {
+		if g := &v.arena.groups[i]; v.policy.Volatile {
 			sum += g.expiring.Load()
 		} else {
 			sum += g.keys.Load()
@@ -242,11 +242,11 @@ func (v *Evictor) count() {
 // rank returns the rank of an entry as a candidate.
 func (v *Evictor) rank(t *table, e entry, l layout) int64 {
 	switch f := t.shard.frequency.Load(); {
-	case v.of.By == ByUse:
+	case v.policy.By == ByUse:
 		return e.usedAtMillis(t.nowMillis)
-	case v.of.By == ByExpiry:
+	case v.policy.By == ByExpiry:
 		return e.expiry(l)
-	case v.of.By == ByFrequency && f != nil:
+	case v.policy.By == ByFrequency && f != nil:
 		return int64(f.now(e, t.nowMillis))
 	}
 	return int64(v.random() >> 1)
@@ -290,12 +290,12 @@ func (v *Evictor) remove(c *candidate, nowMillis int64) bool {
 	defer v.arena.Unlock(c.slot)
 	t := &v.arena.tables[c.slot]
 	ref, _ := t.find(c.key)
-	if ref == 0 || v.arena.Retains() || !v.may(c.slot, c.key) {
+	if ref == 0 || v.arena.Retains() || !v.mayDelete(c.slot, c.key) {
 		return false
 	}
 	e := t.shard.entry(ref)
 	l := e.layout()
-	if v.of.Volatile && e.expiry(l) == 0 || v.of.By != AtRandom && v.rank(t, e, l) > c.rank {
+	if v.policy.Volatile && e.expiry(l) == 0 || v.policy.By != AtRandom && v.rank(t, e, l) > c.rank {
 		return false
 	}
 	t.noteExpired(e) // like the deletion of an expired key, this does not count as a change

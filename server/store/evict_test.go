@@ -62,7 +62,7 @@ func TestEvictedKeysAreTheWorst(t *testing.T) {
 	const keys = 8000
 	for _, tagged := range []bool{false, true} {
 		for _, test := range []struct {
-			of      Eviction
+			policy  Eviction
 			prepare func(c *cache, i int) // gives key i a higher rank than all keys before it
 		}{
 			{Eviction{By: ByUse, Samples: 5}, func(c *cache, i int) { c.now += 1000; c.set(name(i, tagged), 0) }},
@@ -74,7 +74,7 @@ func TestEvictedKeysAreTheWorst(t *testing.T) {
 			}},
 		} {
 			c := newCache(t)
-			if test.of.By == ByFrequency {
+			if test.policy.By == ByFrequency {
 				c.Arena.SetFrequency(&Frequency{LogFactor: 10, DecayMinutes: 1})
 			}
 			for _, i := range c.random.Perm(keys) {
@@ -83,8 +83,8 @@ func TestEvictedKeysAreTheWorst(t *testing.T) {
 			for i := range keys {
 				test.prepare(c, i)
 			}
-			if !c.evict(test.of, keys/4) || c.Evicted() != keys/4 {
-				t.Fatalf("%+v: %d keys were evicted, want %d", test.of, c.Evicted(), keys/4)
+			if !c.evict(test.policy, keys/4) || c.Evicted() != keys/4 {
+				t.Fatalf("%+v: %d keys were evicted, want %d", test.policy, c.Evicted(), keys/4)
 			}
 			good, worst := 0, 0
 			for i := range keys {
@@ -98,7 +98,7 @@ func TestEvictedKeysAreTheWorst(t *testing.T) {
 				}
 			}
 			if good > keys/4/20 || worst < keys/4*2/3 {
-				t.Errorf("%+v, tagged %v: of %d evicted keys, %d were of the worst quarter, %d of the better half", test.of, tagged, keys/4, worst, good)
+				t.Errorf("%+v, tagged %v: of %d evicted keys, %d were of the worst quarter, %d of the better half", test.policy, tagged, keys/4, worst, good)
 			}
 			c.check(t)
 		}
@@ -172,7 +172,7 @@ func TestUsedCandidateStays(t *testing.T) {
 }
 
 // TestKeysThatMustStay checks that three kinds of keys are not evicted: those
-// that may forbids, those in a locked slot, and all keys while the store
+// that mayDelete refuses, those in a locked slot, and all keys while the store
 // retains expired ones.
 func TestKeysThatMustStay(t *testing.T) {
 	c := newCache(t)

@@ -48,10 +48,10 @@ func (a *Arena) expireGroup(nowMillis int64, limit *int) (deleted int, whole boo
 			if _, ok := a.TryLock(s, nowMillis); !ok {
 				break // the slot may be locked for long; a later call returns to it
 			}
-			looked, gone := t.sweep(min(*limit, sweepAtOnce))
+			looked, n := t.sweep(min(*limit, sweepAtOnce))
 			a.Unlock(s)
 			*limit -= looked
-			deleted += gone
+			deleted += n
 		}
 	}
 	a.sweepAt--
@@ -132,12 +132,12 @@ func (t *table) sweep(limit int) (looked, deleted int) {
 	}
 	for looked < limit && t.buckets != 0 {
 		at := t.buckets.index(t.sweepAt)
-		next := after(t.sweepAt, t.buckets.mask(at))
+		next := nextPosition(t.sweepAt, t.buckets.mask(at))
 		chain := t.shard.bucketRef(t.buckets, at)
-		entries, gone := t.sweepChain(chain)
+		entries, n := t.sweepChain(chain)
 		looked += 1 + entries
-		if gone > 0 {
-			deleted += gone
+		if n > 0 {
+			deleted += n
 			t.contract(chain)
 		}
 		t.sweepAt = next

@@ -100,7 +100,7 @@ func (s *shard) allocExtent(units uint32) reference {
 	case s.bottomBytes() >= s.topBytes()+uintptr(units)*unitBytes:
 		s.bottom -= units
 		at = s.bottom
-		s.settleRoom()
+		s.updateRoom()
 	default:
 		return 0
 	}
@@ -113,15 +113,8 @@ func (s *shard) allocExtent(units uint32) reference {
 // findRun returns a free run that has at least this number of units, but not
 // many more. It returns 0 if there is none.
 func (s *shard) findRun(units uint32) uint32 {
-	b := fitBin(units)
-	for word := b / 64; word < uint32(len(s.binned)); word++ {
-		left := s.binned[word]
-		if word == b/64 {
-			left &= ^uint64(0) << (b % 64)
-		}
-		if left != 0 {
-			return s.bins[word*64+uint32(bits.TrailingZeros64(left))]
-		}
+	if b, ok := bitset(s.binned[:]).lowest(fitBin(units)); ok {
+		return s.bins[b]
 	}
 	return 0
 }

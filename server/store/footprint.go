@@ -22,12 +22,12 @@ func (a *Arena) Footprint() (f Footprint) {
 	for i := range a.shards {
 		s := &a.shards[i]
 		s.mu.Lock()
-		for class, of := range s.classes {
-			f.Used += int64(of.live) * int64(classBytes[class])
-			f.Taken += int64(of.pages) * pageBytes
+		for class, pool := range s.classes {
+			f.Used += int64(pool.live) * int64(classBytes[class])
+			f.Taken += int64(pool.pages) * pageBytes
 		}
 		f.Freed += s.freed
-		for _, d := range s.dead {
+		for _, d := range s.cleared {
 			f.Dead += d.keys
 		}
 		f.Used += int64(s.extents.used) * unitBytes

@@ -17,7 +17,7 @@ func TestFull(t *testing.T) {
 	s.reach = 24 << 20
 	s.bottom = uint32(s.reach / unitBytes)
 	s.runs = s.runs[:s.bottom]
-	s.settleRoom()
+	s.updateRoom()
 	value := make([]byte, 10_000)
 	here, there := slot.Slot(0), slot.Slot(1)
 	keys := 0
@@ -41,7 +41,7 @@ func TestFull(t *testing.T) {
 	}
 	table.Clear()
 	a.Unlock(here)
-	a.settle()
+	a.tidyAll()
 	a.check(t)
 	if a.Full(here, int64(len(value))) {
 		t.Error("the shard is full without keys")
@@ -70,6 +70,6 @@ func TestShardWithoutRoom(t *testing.T) {
 		t.Fatalf("the last key holds %d bytes (%v), %d of %d got an expiry", len(e.Value), ok, kept, n)
 	}
 	a.Unlock(0)
-	a.settle()
+	a.tidyAll()
 	a.check(t)
 }

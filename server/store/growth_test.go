@@ -39,7 +39,7 @@ func TestOneSlotGrowsAndShrinks(t *testing.T) {
 	for i := keys - 1; i >= 0; i-- {
 		with(a, key(i), 0, func(table Table) { table.Delete([]byte(key(i))) })
 		if i%(keys/8) == 0 {
-			a.settle()
+			a.tidyAll()
 			check(i)
 		}
 	}
@@ -60,7 +60,8 @@ func TestClearOfALargeSlotIsLeftToTidy(t *testing.T) {
 	}
 	steps := 0
 	for a.Tidy(0, 100) {
-		if steps++; steps%10 == 0 {
+		steps++
+		if steps%10 == 0 {
 			a.check(t)
 		}
 	}
@@ -129,6 +130,6 @@ func TestConcurrentUse(t *testing.T) {
 	work.Wait()
 	done.Store(true)
 	chores.Wait()
-	a.settle()
+	a.tidyAll()
 	a.check(t)
 }

@@ -214,17 +214,17 @@ func (s *shard) pack(chain reference) {
 func (t *table) shrink() {
 	s, was := t.shard, t.buckets
 	last := was.n() - 1
-	gone := s.bucketRef(was, last)
+	removed := s.bucketRef(was, last)
 	if last > 0 {
 		into := s.bucketRef(was, parent(last))
-		for ref := gone; ref != 0; ref = s.bucket(ref).next() {
+		for ref := removed; ref != 0; ref = s.bucket(ref).next() {
 			b := s.bucket(ref)
 			for set := b.filled(); set != 0; set &= set - 1 {
 				s.put(into, b.tags[cellOf(set)], b.refs[cellOf(set)], b.expires())
 			}
 		}
 	}
-	for ref := s.bucket(gone).next(); ref != 0; {
+	for ref := s.bucket(removed).next(); ref != 0; {
 		next := s.bucket(ref).next()
 		s.free(ref)
 		ref = next

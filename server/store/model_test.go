@@ -10,14 +10,14 @@ import (
 	"slotbench/internal/slot"
 )
 
-// held is the value that a key should have.
-type held struct {
+// expected is the value that a key should have.
+type expected struct {
 	Entry
 	objectBytes int64 // size of the Object when Changed was last called
 }
 
 // model is the content that a Store should have.
-type model map[string]held
+type model map[string]expected
 
 func (m model) expire(nowMillis int64) {
 	for key, e := range m {
@@ -117,7 +117,7 @@ func (m *machine) step() {
 
 // change makes a random change to a key. It reports whether the key's value or
 // expiry has changed.
-func (m *machine) change(t Table, key string, had held, present bool) bool {
+func (m *machine) change(t Table, key string, had expected, present bool) bool {
 	k := []byte(key)
 	switch op := m.next(20); op {
 	case 0, 1, 2, 3, 4:
@@ -126,13 +126,13 @@ func (m *machine) change(t Table, key string, had held, present bool) bool {
 			now, _ := t.Peek(k)
 			e.Value = now.Value[1+m.next(len(had.Value)-1):]
 		}
-		m.model[key] = held{Entry: e}
+		m.model[key] = expected{Entry: e}
 		m.model[key] = m.cloned(key)
 		t.Set(k, e)
 	case 5:
 		e := Entry{Type: Hash, Object: &testObject{int64(m.next(1000))}, ExpireAtMillis: m.expiry()}
 		t.Set(k, e)
-		m.model[key] = held{e, e.Object.Bytes()}
+		m.model[key] = expected{e, e.Object.Bytes()}
 	case 6, 7, 8:
 		if had.Object != nil {
 			return false
@@ -190,20 +190,20 @@ func (m *machine) change(t Table, key string, had held, present bool) bool {
 		t.Watch(k, m.watchers[key])
 		return false
 	default:
-		m.look(t, key, had, present)
+		m.checkKey(t, key, had, present)
 		return false
 	}
 	return true
 }
 
-func (m *machine) cloned(key string) held {
+func (m *machine) cloned(key string) expected {
 	h := m.model[key]
 	h.Value = bytes.Clone(h.Value)
 	return h
 }
 
-// look checks that a key has the expected value.
-func (m *machine) look(t Table, key string, want held, present bool) {
+// checkKey checks that a key has the expected value.
+func (m *machine) checkKey(t Table, key string, want expected, present bool) {
 	m.Helper()
 	got, ok := t.Peek([]byte(key))
 	if ok != present || got.Type != want.Type || got.Form != want.Form || got.Object != want.Object ||
@@ -231,7 +231,7 @@ func (m *machine) compare(t *testing.T) {
 	usage, expiring := int64(0), int64(0)
 	for key, want := range m.model {
 		with(m, key, m.now, func(table Table) {
-			m.look(table, key, want, true)
+			m.checkKey(table, key, want, true)
 			n, _ := table.Usage([]byte(key))
 			usage += n
 			if least := int64(len(key)+len(want.Value)) + want.objectBytes; n < least || n > least+least/2+64 {
@@ -283,7 +283,7 @@ func TestAgainstModel(t *testing.T) {
 		}
 	}
 	m.empty()
-	m.settle()
+	m.tidyAll()
 	m.compare(t)
 	for i := range m.shards {
 		if s := &m.shards[i]; len(s.chunks) > 2 || s.bottom != uint32(len(s.runs)) && s.dirty > keptUnits {
@@ -292,8 +292,8 @@ func TestAgainstModel(t *testing.T) {
 	}
 }
 
-// settle calls Tidy until nothing is left to do.
-func (a *Arena) settle() {
+// tidyAll calls Tidy until nothing is left to do.
+func (a *Arena) tidyAll() {
 	for a.Tidy(0, 1000) {
 	}
 }

@@ -34,14 +34,15 @@ func (o *objects) remove(number uint32) int64 {
 	bytes := o.list[number].bytes
 	o.list[number] = object{next: o.free}
 	o.free = int32(number) + 1
-	if o.held--; o.held == 0 {
+	o.held--
+	if o.held == 0 {
 		*o = objects{}
 	}
 	return bytes
 }
 
-// settle updates the slot's account after an Object has changed its size.
-func (t *table) settle(number uint32) {
+// accountObject updates the slot's account after an Object has changed its size.
+func (t *table) accountObject(number uint32) {
 	o := &t.objects.list[number]
 	now := o.Bytes()
 	if now == o.bytes {
@@ -82,27 +83,27 @@ func (t *table) dropObjects() {
 // Changed must be called after a key's Object was changed. It updates the
 // slot's account, and notifies the key's watchers.
 func (t *table) Changed(key []byte) {
-	if t.settleKey(key) {
+	if t.accountKey(key) {
 		t.touch(key)
 	}
 }
 
 // ChangedUnwatched works like Changed, but does not notify the watchers.
 func (t *table) ChangedUnwatched(key []byte) {
-	if t.settleKey(key) {
+	if t.accountKey(key) {
 		t.changes.add(1)
 	}
 }
 
-// settleKey updates the slot's account after a key's Object was changed. It
+// accountKey updates the slot's account after a key's Object was changed. It
 // returns false if the key is absent.
-func (t *table) settleKey(key []byte) bool {
+func (t *table) accountKey(key []byte) bool {
 	ref, _ := t.find(key)
 	if ref == 0 {
 		return false
 	}
 	if e := t.shard.entry(ref); e.hasObject() {
-		t.settle(e.object(e.layout()))
+		t.accountObject(e.object(e.layout()))
 	}
 	return true
 }

@@ -15,8 +15,8 @@ const (
 	mostAhead = 8
 )
 
-// runsShort puts a token into the channel of Short, so that Provide is called.
-func (a *Arena) runsShort() {
+// requestMemory puts a token into the channel of Short, so that Provide is called.
+func (a *Arena) requestMemory() {
 	select {
 	case a.short <- struct{}{}:
 	default:

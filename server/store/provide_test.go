@@ -36,7 +36,7 @@ func TestProvideAllocatesAhead(t *testing.T) {
 	}
 	a.check(t)
 	with(a, "{slot}", 0, func(table Table) { table.Clear() })
-	a.settle()
+	a.tidyAll()
 	a.check(t)
 	if s.ahead != 0 {
 		t.Errorf("an empty store has memory for %d chunks in advance", s.ahead)

@@ -13,7 +13,7 @@ type reclaim struct {
 	drain   bitset // the pages that plan has chosen
 	slot    int    // index of the next table
 	segment uint32 // index of the next segment in this table
-	at      uint64 // position of the next bucket in this table; see after
+	at      uint64 // position of the next bucket in this table; see nextPosition
 }
 
 // A round begins if it can free at least one in wasteParts of the used pages,
@@ -38,14 +38,14 @@ const (
 // surplus returns the number of pages of each class that would become free if
 // all objects were moved together. sum is the total of these numbers. used is
 // the number of all pages in use.
-func (s *shard) surplus() (of [numClasses]uint32, sum, used uint32) {
+func (s *shard) surplus() (byClass [numClasses]uint32, sum, used uint32) {
 	for c := range s.classes {
 		pages, live := s.classes[c].pages, s.classes[c].live
 		used += pages
-		of[c] = pages - (live+pageObjects[c]-1)/pageObjects[c]
-		sum += of[c]
+		byClass[c] = pages - (live+pageObjects[c]-1)/pageObjects[c]
+		sum += byClass[c]
 	}
-	return of, sum, used
+	return byClass, sum, used
 }
 
 // held returns the number of pages in chunks that may have memory. free is the
@@ -164,7 +164,8 @@ func (t *table) relocate(r *reclaim, budget *int) (done, ok bool) {
 		if !t.relocateChain(r, t.shard.bucketRef(t.buckets, at), budget) {
 			return false, false
 		}
-		if r.at = after(r.at, t.buckets.mask(at)); r.at == 0 {
+		r.at = nextPosition(r.at, t.buckets.mask(at))
+		if r.at == 0 {
 			return true, true
 		}
 		if *budget <= 0 {
@@ -185,7 +186,8 @@ func (t *table) relocateBuckets(r *reclaim, budget *int) (done, ok bool) {
 		t.buckets = makeBuckets(ref, b.n())
 	}
 	for b := t.buckets; !b.flat() && r.segment < b.segments(); r.segment++ {
-		if *budget--; *budget <= 0 {
+		*budget--
+		if *budget <= 0 {
 			return false, true
 		}
 		if at := s.segment(b, r.segment); r.drains(*at) {

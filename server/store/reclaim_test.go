@@ -53,7 +53,7 @@ func TestReclaim(t *testing.T) {
 			fill(a, c.keys, func(i int) int { return sizes[i] })
 			compare := func(when string) {
 				t.Helper()
-				a.settle()
+				a.tidyAll()
 				a.check(t)
 				fresh := NewArena(slot.DefaultCount, 1)
 				fill(fresh, c.keys, func(i int) int { return sizes[i] })
@@ -63,7 +63,7 @@ func TestReclaim(t *testing.T) {
 						with(fresh, key, 0, func(table Table) { table.Delete([]byte(key)) })
 					}
 				}
-				fresh.settle()
+				fresh.tidyAll()
 				got, want := a.heldPages(), fresh.heldPages()
 				t.Logf("%s: %d pages, a new Arena has %d: %.3f", when, got, want, float64(got)/float64(want))
 				if float64(got) > 1.15*float64(want) {

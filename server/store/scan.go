@@ -6,14 +6,14 @@ import (
 	"slotbench/internal/hash"
 )
 
-// after returns the position that follows a bucket in a scan. mask selects the
-// bits that the hashes in this bucket have in common.
+// nextPosition returns the position that follows a bucket in a scan. mask selects
+// the bits that the hashes in this bucket have in common.
 //
 // The position of a bucket consists of these common bits. It is incremented
 // from its highest bit downwards, as if its bits were reversed. So a position
 // stands for the same hashes in tables of any size. If buckets are split or
 // merged during a scan, all keys that were visited remain before the position.
-func after(position uint64, mask uint32) uint64 {
+func nextPosition(position uint64, mask uint32) uint64 {
 	return uint64(bits.Reverse32(bits.Reverse32(uint32(position)|^mask) + 1))
 }
 
@@ -33,7 +33,8 @@ func (t *table) Scan(position uint64, want int, visit func(key []byte, e Entry))
 			seen++
 			visit(e.key(l), t.view(e, l))
 		})
-		if position = after(position, t.buckets.mask(at)); position == 0 || seen >= want {
+		position = nextPosition(position, t.buckets.mask(at))
+		if position == 0 || seen >= want {
 			break
 		}
 	}
@@ -50,7 +51,7 @@ func (t *table) eachOf(chain reference, visit func(e entry, l layout)) {
 		}
 		for set := b.filled(); set != 0; set &= set - 1 {
 			e := t.shard.entry(b.refs[cellOf(set)])
-			if l := e.layout(); !t.gone(e, l) {
+			if l := e.layout(); !t.hidden(e, l) {
 				visit(e, l)
 			}
 		}
@@ -60,15 +61,15 @@ func (t *table) eachOf(chain reference, visit func(e entry, l layout)) {
 
 // The limits for Random.
 const (
-	randomWalk  = 8   // in tables with no more buckets than this, Random counts keys; see walkTo
-	randomTries = 64  // in larger tables, it first tries this number of random cells; see tryCells
-	randomCells = 48  // number of cells of a chain from which it chooses; no chain has more
-	randomGone  = 256 // largest number of expired keys that it deletes in one call
+	randomWalk    = 8   // in tables with no more buckets than this, Random counts keys; see walkTo
+	randomTries   = 64  // in larger tables, it first tries this number of random cells; see tryCells
+	randomCells   = 48  // number of cells of a chain from which it chooses; no chain has more
+	randomExpired = 256 // largest number of expired keys that it deletes in one call
 )
 
 // Random returns a random key. See Table.
 func (t *table) Random(pick uint64) ([]byte, bool) {
-	for range randomGone {
+	for range randomExpired {
 		if t.buckets == 0 {
 			return nil, false
 		}
@@ -77,7 +78,7 @@ func (t *table) Random(pick uint64) ([]byte, bool) {
 		}
 		e := t.shard.entry(t.found.ref)
 		l := e.layout()
-		if !t.gone(e, l) {
+		if !t.hidden(e, l) {
 			return e.key(l), true
 		}
 		if !t.shard.arena.retains.Load() {
@@ -115,19 +116,19 @@ func (t *table) tryCells(pick uint64) bool {
 	return false
 }
 
-// walkTo stores the place of a key in t.found. The argument is the number of
-// keys that precede this key in the table.
-func (t *table) walkTo(before uint64) {
+// walkTo stores the place of a key in t.found. preceding is the number of
+// keys before this key in the table.
+func (t *table) walkTo(preceding uint64) {
 	for i := range t.buckets.n() {
 		for at := t.shard.bucketRef(t.buckets, i); at != 0; {
 			b := t.shard.bucket(at)
 			set := b.filled()
-			if keys := uint64(bits.OnesCount64(set)); before >= keys {
-				before -= keys
+			if keys := uint64(bits.OnesCount64(set)); preceding >= keys {
+				preceding -= keys
 				at = b.next()
 				continue
 			}
-			for ; before > 0; before-- {
+			for ; preceding > 0; preceding-- {
 				set &= set - 1
 			}
 			cell := cellOf(set)

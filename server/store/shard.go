@@ -36,9 +36,9 @@ type shard struct {
 	mu sync.Mutex
 	slabs
 	extents
-	dead  []clearedTable // tables that were removed by Clear, but are not freed yet
-	freed int64          // number of keys in such tables that were freed
-	inUse figure         // size of all objects, except those in dead
+	cleared []clearedTable // tables that were removed by Clear, but are not freed yet
+	freed   int64          // number of keys in such tables that were freed
+	inUse   gauge          // size of all objects, except those in cleared
 
 	room atomic.Int64 // size of the free range between top and bottom
 
@@ -131,5 +131,5 @@ func (s *shard) freeLocked(ref reference) {
 	}
 }
 
-// settleRoom updates room after a change of top or bottom.
-func (s *shard) settleRoom() { s.room.Store(int64(s.bottomBytes()) - int64(s.topBytes())) }
+// updateRoom updates room after a change of top or bottom.
+func (s *shard) updateRoom() { s.room.Store(int64(s.bottomBytes()) - int64(s.topBytes())) }

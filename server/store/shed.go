@@ -9,24 +9,24 @@ import "slices"
 // append-only file.
 
 // OnShed sets the function that receives the keys that the store sheds.
-func (a *Arena) OnShed(tell func(keys [][]byte)) { a.onShed = tell }
+func (a *Arena) OnShed(report func(keys [][]byte)) { a.onShed = report }
 
 // noteShed must be called before an entry is shed. It records the key for
 // OnShed's function.
 func (t *table) noteShed(e entry) {
 	if t.shard.arena.onShed != nil {
-		t.shed, t.noted = append(t.shed, slices.Clone(e.key(e.layout()))), true
+		t.shed, t.hasShed = append(t.shed, slices.Clone(e.key(e.layout()))), true
 	}
 }
 
 // TakeShed returns the recorded keys that OnShed's function has not received
 // yet. The function will not receive them afterwards.
 func (t *table) TakeShed() (keys [][]byte) {
-	if !t.noted {
+	if !t.hasShed {
 		return nil
 	}
 	keys = t.shed
-	t.shed, t.noted = nil, false
+	t.shed, t.hasShed = nil, false
 	return keys
 }
 

@@ -14,10 +14,10 @@ import (
 // It must receive no other key.
 func TestOnShedReceivesKeys(t *testing.T) {
 	a := NewArena(slot.DefaultCount, 1)
-	var told []string
+	var received []string
 	a.OnShed(func(keys [][]byte) {
 		for _, key := range keys {
-			told = append(told, string(key))
+			received = append(received, string(key))
 		}
 	})
 	const s = slot.Slot(1)
@@ -26,13 +26,13 @@ func TestOnShedReceivesKeys(t *testing.T) {
 		do(table)
 		a.Unlock(s)
 	}
-	hear := func(step, want string) {
+	expect := func(step, want string) {
 		t.Helper()
-		slices.Sort(told)
-		if got := strings.Join(told, " "); got != want {
+		slices.Sort(received)
+		if got := strings.Join(received, " "); got != want {
 			t.Errorf("%s: OnShed's function received %q, want %q", step, got, want)
 		}
-		told = nil
+		received = nil
 	}
 	put := func(key string, expireAtMillis int64) {
 		in(0, func(t Table) {
@@ -43,16 +43,16 @@ func TestOnShedReceivesKeys(t *testing.T) {
 		put(key, 10)
 	}
 	in(10, func(t Table) { t.Peek([]byte("met")) })
-	hear("a key that a look finds to have expired", "met")
+	expect("an expired key that a lookup finds", "met")
 	in(10, func(table Table) {
 		table.Peek([]byte("left"))
 		if got := table.TakeShed(); len(got) != 1 || string(got[0]) != "left" {
 			t.Errorf("TakeShed returns %q", got)
 		}
 	})
-	hear("a key that the command took", "")
+	expect("a key that the command took", "")
 	a.Expire(10, 1000)
-	hear("a sweep", "swept")
+	expect("a sweep", "swept")
 
 	var all []string
 	for i := range 100 { // enough keys for several buckets
@@ -62,15 +62,15 @@ func TestOnShedReceivesKeys(t *testing.T) {
 	}
 	changes := a.Changes()
 	in(0, func(t Table) { t.Delete([]byte(all[0])); t.Shed([]byte(all[1])); t.Shed([]byte("none")) })
-	hear("a key that was shed", all[1])
+	expect("a key that was shed", all[1])
 	if got := a.Changes() - changes; got != 2 {
 		t.Errorf("%d changes are counted, want 2", got)
 	}
 	in(0, func(t Table) { t.ShedAll() })
-	hear("all keys", strings.Join(all[2:], " "))
+	expect("all keys", strings.Join(all[2:], " "))
 	put("x", 0)
 	in(0, func(t Table) { t.Clear() })
-	hear("a command's Clear", "")
+	expect("a command's Clear", "")
 }
 
 // TestRetainedKeysAreHidden checks that expired keys are invisible while the

@@ -83,13 +83,13 @@ func (s *shard) initSlabs() {
 // allocObject allocates an object of a class, and returns its reference. It
 // returns 0 if there is no room.
 func (s *shard) allocObject(c class) reference {
-	of := &s.classes[c]
-	at := of.partial
+	pool := &s.classes[c]
+	at := pool.partial
 	if at == 0 {
 		if at = s.takePage(); at == 0 {
 			return 0
 		}
-		of.pages++
+		pool.pages++
 		s.pages[at] = page{free: noObject, class: c, state: pageInUse}
 		s.linkPage(at)
 	}
@@ -103,7 +103,7 @@ func (s *shard) allocObject(c class) reference {
 		p.bump++
 	}
 	p.used++
-	of.live++
+	pool.live++
 	s.inUse.add(int64(classBytes[c]))
 	if uint32(p.used) == pageObjects[c] {
 		s.unlinkPage(at)
@@ -122,14 +122,14 @@ func (s *shard) freeObject(ref reference) {
 	*(*uint16)(s.at(ref)) = p.free
 	p.free = uint16(ref & (1<<pageRefShift - 1))
 	p.used--
-	of := &s.classes[p.class]
-	of.live--
+	pool := &s.classes[p.class]
+	pool.live--
 	s.inUse.add(-int64(classBytes[p.class]))
 	if p.used == 0 {
 		if p.next != 0 {
 			s.unlinkPage(at)
 		}
-		of.pages--
+		pool.pages--
 		s.givePage(at)
 		return
 	}
@@ -142,26 +142,26 @@ func (s *shard) freeObject(ref reference) {
 // will be allocated in this page.
 func (s *shard) linkPage(at uint32) {
 	p := &s.pages[at]
-	of := &s.classes[p.class]
+	pool := &s.classes[p.class]
 	p.next, p.prev = at, at
-	if of.partial != 0 {
-		before := &s.pages[of.partial]
-		p.next, p.prev = of.partial, before.prev
+	if pool.partial != 0 {
+		before := &s.pages[pool.partial]
+		p.next, p.prev = pool.partial, before.prev
 		s.pages[before.prev].next = at
 		before.prev = at
 	}
-	of.partial = at
+	pool.partial = at
 }
 
 // unlinkPage removes a page from the ring of its class.
 func (s *shard) unlinkPage(at uint32) {
 	p := &s.pages[at]
-	of := &s.classes[p.class]
-	if of.partial == at {
-		of.partial = p.next
+	pool := &s.classes[p.class]
+	if pool.partial == at {
+		pool.partial = p.next
 	}
-	if of.partial == at {
-		of.partial = 0
+	if pool.partial == at {
+		pool.partial = 0
 	}
 	s.pages[p.prev].next, s.pages[p.next].prev = p.next, p.prev
 	p.next, p.prev = 0, 0
@@ -178,13 +178,14 @@ func (s *shard) takePage() uint32 {
 		}
 	}
 	s.freePages.remove(at)
-	if s.freeCount--; s.freeCount == lowPages {
-		s.arena.runsShort()
+	s.freeCount--
+	if s.freeCount == lowPages {
+		s.arena.requestMemory()
 	}
 	s.lowFree = at + 1
-	of := &s.chunks[at/chunkPages]
-	of.used++
-	of.held = true
+	chunk := &s.chunks[at/chunkPages]
+	chunk.used++
+	chunk.held = true
 	return at
 }
 
@@ -213,7 +214,7 @@ func (s *shard) growChunk() bool {
 		s.top++
 	}
 	s.freeCount += chunkPages
-	s.settleRoom()
+	s.updateRoom()
 	return true
 }
 

@@ -135,7 +135,7 @@ type Store interface {
 	// receives them. The function runs before Unlock returns, while the slot is
 	// still locked, and must not use the store. Call OnShed only while every
 	// slot is locked.
-	OnShed(tell func(keys [][]byte))
+	OnShed(report func(keys [][]byte))
 	// Changes returns the number of changes to keys in all slots since the
 	// start. Deletions of expired keys do not count. It needs no lock.
 	Changes() int64

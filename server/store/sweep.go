@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"slotbench/internal/slot"
@@ -18,19 +19,19 @@ type Sweeper struct {
 	// stale reports for each slot whether its keys must be deleted, because
 	// they are older than the slot's move to another node. An element is
 	// guarded by the slot's lock.
-	stale  []bool
-	woken  chan struct{} // holds no more than one token, since each sweep checks every slot
-	ending context.Context
-	end    context.CancelFunc
-	ended  chan struct{}
+	stale   []bool
+	woken   chan struct{} // holds no more than one token, since each sweep checks every slot
+	ending  context.Context
+	end     context.CancelFunc
+	running sync.WaitGroup
 }
 
 // heldPause is the time between two calls of held while deletions must wait.
 const heldPause = 100 * time.Millisecond
 
 // StartSweeper starts a Sweeper. Call Close at the end. nowMillis returns the
-// time in Unix milliseconds. The last argument reports whether deletions in the
-// background must wait. It is called while a slot is locked, and may be nil.
+// time in Unix milliseconds. held reports whether deletions in the background
+// must wait. It is called while a slot is locked, and may be nil.
 func StartSweeper(st Store, nowMillis func() int64, held func() bool) *Sweeper {
 	w := &Sweeper{
 		store:     st,
@@ -38,10 +39,9 @@ func StartSweeper(st Store, nowMillis func() int64, held func() bool) *Sweeper {
 		held:      held,
 		stale:     make([]bool, st.Count()),
 		woken:     make(chan struct{}, 1),
-		ended:     make(chan struct{}),
 	}
 	w.ending, w.end = context.WithCancel(context.Background())
-	go w.run()
+	w.running.Go(w.run)
 	return w
 }
 
@@ -105,11 +105,10 @@ func (w *Sweeper) Marked(s slot.Slot) bool {
 // called.
 func (w *Sweeper) Close() {
 	w.end()
-	<-w.ended
+	w.running.Wait()
 }
 
 func (w *Sweeper) run() {
-	defer close(w.ended)
 	for {
 		select {
 		case <-w.ending.Done():

@@ -38,7 +38,8 @@ func TestSweepWaitsForHandover(t *testing.T) {
 	st := NewArena(slot.DefaultCount, 1)
 	asked, swept := 0, make(chan struct{})
 	w := StartSweeper(st, func() int64 { return 0 }, func() bool {
-		if asked++; asked > 2 {
+		asked++
+		if asked > 2 {
 			close(swept)
 		} else if st.Account(0).Keys != 1 {
 			t.Error("a key was deleted while writes were held back")

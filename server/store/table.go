@@ -14,10 +14,10 @@ type table struct {
 	mu           sync.Mutex
 	buckets      buckets
 	use          use
-	changes      figure // number of changes to keys since the start, without deletions of expired keys
-	showsExpired bool   // expired keys are visible; see KeepDue
-	noted        bool   // shed is not empty
-	watching     bool   // watched is not empty
+	changes      gauge // number of changes to keys since the start, without deletions of expired keys
+	showsExpired bool  // expired keys are visible; see KeepDue
+	hasShed      bool  // shed is not empty
+	watching     bool  // watched is not empty
 	_            [5]byte
 
 	// The second cache line has the other fields that most lookups need, and
@@ -29,7 +29,7 @@ type table struct {
 	account   account
 
 	// Only a few commands need the other cache lines.
-	cpuNanos figure
+	cpuNanos gauge
 	watched  map[string][]Watcher // watchers by key
 	shed     [][]byte             // keys that OnShed's function has not received yet
 	objects  objects
@@ -65,7 +65,7 @@ func (t *table) find(key []byte) (ref reference, hash uint64) {
 		}
 		ref = t.found.ref
 	}
-	if e := s.entry(ref); e.expires() && t.gone(e, e.layout()) {
+	if e := s.entry(ref); e.expires() && t.hidden(e, e.layout()) {
 		if !s.arena.retains.Load() {
 			t.removeExpired()
 		}
@@ -106,8 +106,8 @@ func (t *table) lookUp(key []byte, hash uint64) bool {
 	return false
 }
 
-// gone reports whether an entry has expired and is invisible.
-func (t *table) gone(e entry, l layout) bool {
+// hidden reports whether an entry has expired and is invisible.
+func (t *table) hidden(e entry, l layout) bool {
 	at := e.expiry(l)
 	return at != 0 && at <= t.nowMillis && !t.showsExpired
 }

@@ -22,19 +22,19 @@ func (s *shard) discardTable(b buckets, keys int, bytes int64, now bool) {
 	d := clearedTable{b, b.n(), int64(keys), bytes}
 	if now {
 		limit := math.MaxInt
-		s.dissolve(&d, &limit)
+		s.freeTable(&d, &limit)
 		return
 	}
 	s.mu.Lock()
-	s.dead = append(s.dead, d)
+	s.cleared = append(s.cleared, d)
 	s.inUse.add(-bytes)
 	s.mu.Unlock()
 }
 
-// dissolve frees keys of a cleared table, beginning with the last bucket. limit
-// is the approximate number of keys to free; dissolve subtracts the freed ones
+// freeTable frees keys of a cleared table, beginning with the last bucket. limit
+// is the approximate number of keys to free; freeTable subtracts the freed ones
 // from it. It returns true when the whole table is free.
-func (s *shard) dissolve(d *clearedTable, limit *int) bool {
+func (s *shard) freeTable(d *clearedTable, limit *int) bool {
 	for ; d.left > 0; d.left-- {
 		if *limit <= 0 {
 			return false
@@ -68,26 +68,26 @@ func (s *shard) dissolve(d *clearedTable, limit *int) bool {
 	return true
 }
 
-// freeDead continues to free cleared tables. limit has the same meaning as in
-// dissolve. freeDead returns true if some tables are left.
-func (s *shard) freeDead(limit *int) (more bool) {
+// freeCleared continues to free cleared tables. limit has the same meaning as in
+// freeTable. freeCleared returns true if some tables are left.
+func (s *shard) freeCleared(limit *int) (more bool) {
 	for {
 		s.mu.Lock()
-		if len(s.dead) == 0 {
+		if len(s.cleared) == 0 {
 			s.mu.Unlock()
 			return false
 		}
-		d := s.dead[0]
+		d := s.cleared[0]
 		s.mu.Unlock()
 		before := d.rest()
-		done := s.dissolve(&d, limit)
+		done := s.freeTable(&d, limit)
 		s.mu.Lock()
-		s.inUse.add(before - d.rest()) // discardTable has subtracted these entries before, and dissolve did it again
+		s.inUse.add(before - d.rest()) // discardTable has subtracted these entries before, and freeTable did it again
 		if done {
-			s.dead = s.dead[1:]
+			s.cleared = s.cleared[1:]
 			s.freed += d.keys
 		} else {
-			s.dead[0] = d
+			s.cleared[0] = d
 		}
 		s.mu.Unlock()
 		if !done {
@@ -113,7 +113,7 @@ func (a *Arena) Tidy(_ int64, limit int) (more bool) {
 // there is more to do.
 func (a *Arena) tidyShard(first int, limit *int) (more bool) {
 	s := &a.shards[first]
-	if s.freeDead(limit) {
+	if s.freeCleared(limit) {
 		return true
 	}
 	if !s.reclaim.running {
@@ -135,7 +135,7 @@ func (s *shard) giveBack(limit *int) (more bool) {
 	defer s.mu.Unlock()
 	_, free := s.held()
 	for at := len(s.chunks) - 1; at > 0 && free >= chunkPages+sparePages; at-- {
-		if of := &s.chunks[at]; of.used > 0 || !of.held {
+		if c := &s.chunks[at]; c.used > 0 || !c.held {
 			continue
 		}
 		if *limit <= 0 {
@@ -189,7 +189,7 @@ func (s *shard) lowerTop() {
 		s.freeCount -= chunkPages
 	}
 	s.lowFree = min(s.lowFree, s.top)
-	s.settleRoom()
+	s.updateRoom()
 }
 
 // Free extents keep some of their memory for later ones: up to keptUnits, and
@@ -209,7 +209,8 @@ func (s *shard) purge() {
 				s.purgeRun(at)
 				return
 			}
-			if at = s.runs[at].next; at == head {
+			at = s.runs[at].next
+			if at == head {
 				break
 			}
 		}
@@ -238,5 +239,5 @@ func (s *shard) raiseBottom() {
 		s.unbin(at)
 		s.bottom += s.runs[at].units
 	}
-	s.settleRoom()
+	s.updateRoom()
 }

@@ -74,21 +74,21 @@ func Random(st Store, nowMillis int64, random func() uint64, visit func(key []by
 	}
 }
 
-// pickSlot returns the slot that contains a certain key of the store. The
-// second argument is the number of keys that precede this key. ok is false if
-// too many keys were deleted meanwhile.
-func pickSlot(st Store, before int64) (slot.Slot, bool) {
+// pickSlot returns the slot that contains a certain key of the store.
+// preceding is the number of keys before this key. pickSlot returns false if too
+// many keys were deleted meanwhile.
+func pickSlot(st Store, preceding int64) (slot.Slot, bool) {
 	for i := range int(st.Count()) / GroupSlots {
-		if keys := st.GroupKeys(i); before >= keys {
-			before -= keys
+		if keys := st.GroupKeys(i); preceding >= keys {
+			preceding -= keys
 			continue
 		}
 		for s := i * GroupSlots; s < (i+1)*GroupSlots; s++ {
 			keys := st.Account(slot.Slot(s)).Keys
-			if before < keys {
+			if preceding < keys {
 				return slot.Slot(s), true
 			}
-			before -= keys
+			preceding -= keys
 		}
 		return 0, false
 	}

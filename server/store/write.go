@@ -42,7 +42,7 @@ func (t *table) Set(key []byte, e Entry) {
 	if e.Object != nil {
 		number := t.objects.add(e.Object)
 		held.setObject(l, number)
-		t.settle(number)
+		t.accountObject(number)
 	}
 	t.setExpiry(held, l, expiry, e.ExpireAtMillis)
 	t.noteUse(held)
@@ -191,8 +191,10 @@ func (t *table) SetExpiry(key []byte, atMillis int64) bool {
 // setExpiry changes the expiry of the entry at t.found from before to now.
 func (t *table) setExpiry(e entry, l layout, before, now int64) {
 	e.putExpiry(l, now)
-	if (before != 0) != (now != 0) {
-		t.addExpiring(change(now != 0))
+	if before == 0 && now != 0 {
+		t.addExpiring(1)
+	} else if before != 0 && now == 0 {
+		t.addExpiring(-1)
 	}
 	if now == 0 {
 		return
@@ -202,14 +204,6 @@ func (t *table) setExpiry(e entry, l layout, before, now int64) {
 	if now < t.nextExpiry.Load() {
 		t.nextExpiry.Store(now)
 	}
-}
-
-// change returns 1 if something was added, and -1 if it was removed.
-func change(added bool) int64 {
-	if added {
-		return 1
-	}
-	return -1
 }
 
 // remove removes the key at t.found.
