@@ -28,8 +28,8 @@ func (s *source) copy() {
 			return
 		}
 	}
-	s.sendSubcommand("SNAPSHOT-EOF")
-	s.hear(Copied, "")
+	s.out.add(syncCommand("SNAPSHOT-EOF"))
+	s.handle(Copied, "")
 }
 
 // copySlot sends the keys of a slot to the target. It returns false if the
@@ -41,7 +41,7 @@ func (s *source) copySlot(f *frame, at slot.Slot) bool {
 	t := st.Lock(at, time.Now().UnixMilli())
 	if account.Bytes <= frameBytes {
 		f.begin(s.out.buffer)
-		for position, going := uint64(0), true; going; going = position != 0 {
+		for position, more := uint64(0), true; more; more = position != 0 {
 			position = t.Scan(position, t.Len(), f.add)
 		}
 		s.post(f)
@@ -53,7 +53,7 @@ func (s *source) copySlot(f *frame, at slot.Slot) bool {
 	*receiver = changeReceiver{s, command.KeysOnly}
 	st.Unlock(at)
 	want := max(1, int(frameBytes*account.Keys/account.Bytes))
-	for position, going := uint64(0), true; going; going = position != 0 {
+	for position, more := uint64(0), true; more; more = position != 0 {
 		if !s.out.awaitRoom() {
 			return false
 		}

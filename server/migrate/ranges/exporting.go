@@ -2,7 +2,7 @@ package ranges
 
 // exporting is the source's side of a migration, as a step machine:
 //
-//	connecting -> authenticating -> establishing -> waiting to copy -> copying
+//	connecting -> authenticating -> establishing --------------------> copying
 //	                                                                      |
 //	  granted <- paused <- (hold) <- waiting to pause <- following <------+
 //	     |
@@ -14,46 +14,43 @@ package ranges
 // writes until the control plane shows the owner. Otherwise an acknowledged
 // write could be lost.
 type exporting struct {
-	state       State
-	message     string
+	progress
 	sinceMillis int64 // Unix milliseconds of the pause or, in the state Granted, of the grant
-	heardMillis int64 // Unix milliseconds of the target's last message
 	lost        bool  // the connection was lost after the grant
 }
 
-// step changes the state after an event. It returns the actions that the source
+// step changes the state after an event. It returns the action that the source
 // must carry out.
-func (x *exporting) step(e Event, text string, nowMillis int64) []Action {
+func (x *exporting) step(e Event, text string, nowMillis int64) Action {
 	if x.state.Over() {
-		return nil
+		return Nothing
 	}
 	if x.state == Granted {
 		return x.stepGranted(e, nowMillis)
 	}
-	to := func(s State, do ...Action) []Action { x.state = s; return do }
 	switch e {
 	case Connected:
-		return to(Authenticating)
+		x.state = Authenticating
 	case Authenticated:
-		return to(Establishing, Introduce)
+		return x.change(Establishing, Introduce)
 	case Established:
-		return to(Copying, Copy)
+		return x.change(Copying, Copy)
 	case Copied:
-		return to(Following)
+		x.state = Following
 	case Drained:
 		if x.state == WaitingToPause {
 			x.sinceMillis = nowMillis
-			return []Action{Hold}
+			return Hold
 		}
 	case Held:
 		if x.state == WaitingToPause {
-			return to(Paused, TellPaused)
+			return x.change(Paused, TellPaused)
 		}
 	case PauseAsked:
 		if x.state != Following && x.state != Copying {
 			return x.fail("Unexpected state machine transition")
 		}
-		return to(WaitingToPause, Drain)
+		return x.change(WaitingToPause, Drain)
 	case TakeoverAsked:
 		switch {
 		case x.state != Paused:
@@ -62,7 +59,7 @@ func (x *exporting) step(e Event, text string, nowMillis int64) []Action {
 			return x.fail("Unpaused before failover completed")
 		}
 		x.sinceMillis = nowMillis
-		return to(Granted, Grant)
+		return x.change(Granted, Grant)
 	case Ticked:
 		switch {
 		case x.sinceMillis != 0 && nowMillis-x.sinceMillis > pauseMillis:
@@ -79,19 +76,17 @@ func (x *exporting) step(e Event, text string, nowMillis int64) []Action {
 	case Emptied:
 		return x.fail("Data was flushed")
 	case CancelOrdered:
-		x.state = Cancelled
-		return []Action{Release}
+		return x.change(Cancelled, Release)
 	}
-	return nil
+	return Nothing
 }
 
 // stepGranted does the same as step in the state Granted. In this state, the
 // source waits until the slots' owner is certain.
-func (x *exporting) stepGranted(e Event, nowMillis int64) []Action {
+func (x *exporting) stepGranted(e Event, nowMillis int64) Action {
 	switch e {
 	case Taken:
-		x.state = Succeeded
-		return []Action{Release}
+		return x.change(Succeeded, Release)
 	case Disowned:
 		return x.fail("Slots are no longer owned by myself")
 	case Lost:
@@ -99,18 +94,18 @@ func (x *exporting) stepGranted(e Event, nowMillis int64) []Action {
 	case Ticked:
 		if !x.lost && nowMillis-x.sinceMillis > grantMillis {
 			x.lost = true
-			return []Action{Close}
+			return Close
 		}
-	case Unwilling, Dead:
+	case NotTaken, Dead:
 		if x.lost && nowMillis-x.sinceMillis > grantMillis {
 			x.fail("The target was granted the slots and did not take them")
-			return []Action{Reclaim}
+			return Reclaim
 		}
 	}
-	return nil
+	return Nothing
 }
 
-func (x *exporting) fail(message string) []Action {
+func (x *exporting) fail(message string) Action {
 	x.state, x.message = Failed, message
-	return []Action{Release}
+	return Release
 }

@@ -60,7 +60,7 @@ func (f *frame) begin(fresh func() []byte) {
 func (f *frame) add(key []byte, e store.Entry) {
 	f.keys++
 	if !f.bulk {
-		f.addCommand(key, e)
+		f.bytes, f.dump = appendKey(f.bytes, f.dump, key, e)
 		return
 	}
 	at := len(f.bytes)
@@ -80,10 +80,6 @@ func (f *frame) add(key []byte, e store.Entry) {
 	binary.LittleEndian.PutUint64(h[2:], uint64(e.ExpireAtMillis))
 	binary.LittleEndian.PutUint32(h[10:], uint32(len(key)))
 	binary.LittleEndian.PutUint32(h[14:], uint32(len(f.bytes)-from))
-}
-
-func (f *frame) addCommand(key []byte, e store.Entry) {
-	f.bytes, f.dump = appendKey(f.bytes, f.dump, key, e)
 }
 
 // appendKey appends a command that creates a key with its value. dump is a

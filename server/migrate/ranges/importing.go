@@ -6,18 +6,16 @@ package ranges
 //	       |               |                |                |            |
 //	       +---------------+----------------+----------------+------------+-> cleaning up -> failed
 type importing struct {
-	state           State
-	message         string
+	progress
 	cancelled       bool  // an operator cancelled it
 	requestedMillis int64 // Unix milliseconds of the request to take over
-	heardMillis     int64 // Unix milliseconds of the source's last message
 }
 
-// step changes the state after an event. It returns the actions that the target
+// step changes the state after an event. It returns the action that the target
 // must carry out.
-func (m *importing) step(e Event, text string, nowMillis int64) []Action {
+func (m *importing) step(e Event, text string, nowMillis int64) Action {
 	if m.state.Over() {
-		return nil
+		return Nothing
 	}
 	if m.state == CleaningUp {
 		if e == CleanedUp {
@@ -26,16 +24,15 @@ func (m *importing) step(e Event, text string, nowMillis int64) []Action {
 				m.state = Cancelled
 			}
 		}
-		return nil
+		return Nothing
 	}
 	// next changes the state from one to another. In any other state, the event
 	// is an error, and the migration fails.
-	next := func(from, to State, do Action) []Action {
+	next := func(from, to State, do Action) Action {
 		if m.state != from {
 			return m.fail("Unexpected state machine transition")
 		}
-		m.state = to
-		return []Action{do}
+		return m.change(to, do)
 	}
 	switch e {
 	case Acknowledged:
@@ -53,8 +50,7 @@ func (m *importing) step(e Event, text string, nowMillis int64) []Action {
 		}
 		return next(Requested, TakingOver, TakeOver)
 	case TookOver:
-		m.state = Succeeded
-		return []Action{Release}
+		return m.change(Succeeded, Release)
 	case Ticked:
 		if nowMillis-m.heardMillis > silenceMillis && m.state != TakingOver {
 			return m.fail("Timed out after too long with no interaction")
@@ -77,10 +73,10 @@ func (m *importing) step(e Event, text string, nowMillis int64) []Action {
 			return m.fail("")
 		}
 	}
-	return nil
+	return Nothing
 }
 
-func (m *importing) fail(message string) []Action {
+func (m *importing) fail(message string) Action {
 	m.state, m.message = CleaningUp, message
-	return []Action{CleanUp}
+	return CleanUp
 }

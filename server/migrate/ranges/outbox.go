@@ -2,6 +2,7 @@ package ranges
 
 import (
 	"net"
+	"slices"
 	"sync"
 )
 
@@ -25,7 +26,6 @@ type outbox struct {
 	changed   sync.Cond // signals that data were added or sent, or that the outbox was closed
 	pieces    [][]byte
 	waiting   int64 // number of bytes that are not sent yet
-	sent      int64
 	limit     int64 // with more waiting bytes, the target counts as too slow
 	full      bool
 	closed    bool
@@ -108,12 +108,12 @@ func (b *outbox) whenDrained(do func()) {
 	b.mu.Unlock()
 }
 
-// size returns the numbers of waiting and sent bytes. full reports whether the
-// waiting bytes have ever exceeded the limit.
-func (b *outbox) size() (waiting, sent int64, full bool) {
+// size returns the number of waiting bytes. full reports whether this number
+// has ever exceeded the limit.
+func (b *outbox) size() (waiting int64, full bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.waiting, b.sent, b.full
+	return b.waiting, b.full
 }
 
 // close makes run and awaitRoom return.
@@ -131,14 +131,11 @@ func (b *outbox) run(to net.Conn) error {
 		for len(b.pieces) == 0 && !b.closed && b.onDrained == nil {
 			b.changed.Wait()
 		}
-		pieces, notify := b.pieces, b.onDrained
-		if b.waiting > drainedBytes {
-			notify = nil
+		var notify func()
+		if b.waiting <= drainedBytes {
+			notify, b.onDrained = b.onDrained, nil
 		}
-		if notify != nil {
-			b.onDrained = nil
-		}
-		closed := b.closed
+		pieces, closed := b.pieces, b.closed
 		b.pieces = nil
 		b.mu.Unlock()
 		if closed && len(pieces) == 0 {
@@ -147,11 +144,10 @@ func (b *outbox) run(to net.Conn) error {
 		if notify != nil {
 			notify()
 		}
-		sending := net.Buffers(append([][]byte(nil), pieces...)) // WriteTo changes the slice, so give it a copy
+		sending := net.Buffers(slices.Clone(pieces)) // WriteTo changes the slice, so give it a copy
 		n, err := sending.WriteTo(to)
 		b.mu.Lock()
 		b.waiting -= n
-		b.sent += n
 		for _, p := range pieces {
 			if cap(p) >= pieceBytes-frameRoom && cap(p) <= 2*pieceBytes && len(b.spare) < maxSpare {
 				b.spare = append(b.spare, p[:0])

@@ -19,14 +19,19 @@
 package ranges
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"slotbench/internal/lists"
+	"slotbench/internal/resp"
 	"slotbench/internal/slot"
 	"slotbench/server/command"
 	"slotbench/server/store"
@@ -80,7 +85,7 @@ type Config struct {
 	WaitingLimit func() int64
 	Dial         func(ctx context.Context, addr string) (net.Conn, error)
 	// Ended is called when a migration from this node has failed or was
-	// cancelled. It may be nil.
+	// cancelled.
 	Ended func(m command.SlotMigration, cancelled bool)
 	Log   *slog.Logger
 }
@@ -117,9 +122,9 @@ type changeReceiver struct {
 // job is a migration from this node (source) or to this node (target).
 type job interface {
 	describe() command.SlotMigration
-	over() bool
+	state() State
 	concerns(s slot.Slot) bool
-	hear(e Event, text string)
+	handle(e Event, text string)
 	checkOwner(m *topology.Map, members []topology.Member)
 }
 
@@ -196,7 +201,7 @@ func (m *Moves) watch() {
 		for _, j := range jobs {
 			j.checkOwner(known, members)
 			if ticked {
-				j.hear(Ticked, "")
+				j.handle(Ticked, "")
 			}
 		}
 	}
@@ -210,7 +215,7 @@ func (m *Moves) unfinished() (jobs []job) {
 		return nil
 	}
 	for _, j := range m.jobs {
-		if !j.over() {
+		if !j.state().Over() {
 			jobs = append(jobs, j)
 		}
 	}
@@ -226,7 +231,7 @@ func (m *Moves) add(j job) {
 	m.begun++
 	m.TopologyChanged() // wakes watch
 	if len(m.jobs) > maxLog {
-		m.jobs = slices.DeleteFunc(m.jobs, func(j job) bool { return j.over() && len(m.jobs) > maxLog })
+		m.jobs = slices.DeleteFunc(m.jobs, func(j job) bool { return j.state().Over() && len(m.jobs) > maxLog })
 	}
 }
 
@@ -266,10 +271,8 @@ func (m *Moves) ended() {
 		return
 	}
 	m.running.Go(func() {
-		timer := time.NewTimer(recordsLinger)
-		defer timer.Stop()
 		select {
-		case <-timer.C:
+		case <-time.After(recordsLinger):
 			m.mu.Lock()
 			later := m.begun > begun
 			m.mu.Unlock()
@@ -285,9 +288,7 @@ func (m *Moves) ended() {
 // Begin starts migrations of slots from this node.
 func (m *Moves) Begin(orders []command.SlotOrder) error {
 	for _, o := range orders {
-		if o.Name == "" {
-			o.Name = slot.NewID()
-		}
+		o.Name = cmp.Or(o.Name, slot.NewID())
 		s := newSource(m, o)
 		m.add(s)
 		m.running.Go(s.run)
@@ -302,7 +303,7 @@ func (m *Moves) Cancel() error {
 	for _, j := range m.unfinished() {
 		if s, exports := j.(*source); exports {
 			found = true
-			s.hear(CancelOrdered, "")
+			s.handle(CancelOrdered, "")
 		}
 	}
 	if !found {
@@ -347,7 +348,7 @@ func (m *Moves) Importing(s slot.Slot) bool {
 // Wants returns the kind of changes of a slot that a migration needs. The
 // caller holds the slot's lock.
 func (m *Moves) Wants(s slot.Slot) command.ChangeDetail {
-	if n := &m.receivers[s]; n.to != nil && !n.to.silent.Load() {
+	if n := &m.receivers[s]; n.to != nil && !n.to.stoppedSending.Load() {
 		return n.wants
 	}
 	return command.NoChanges
@@ -362,7 +363,7 @@ func (m *Moves) Changed(s slot.Slot, change []byte) { m.receivers[s].to.changed(
 // Emptied ends all migrations, because FLUSHALL has deleted the keys.
 func (m *Moves) Emptied() {
 	for _, j := range m.unfinished() {
-		j.hear(Emptied, "")
+		j.handle(Emptied, "")
 	}
 }
 
@@ -374,4 +375,68 @@ func ownerOf(m *topology.Map, slots []slot.Slot) string {
 		return ""
 	}
 	return m.Nodes()[owner].ID
+}
+
+// askMillis is the time within which the owner of requested slots has to begin
+// the migration.
+const askMillis = 10_000
+
+// Import asks the owner of slots to move them to this node. When the migration
+// has begun, Import returns its name.
+func (m *Moves) Import(o command.SlotOrder) (name string, err error) {
+	known := m.config.Cluster.Map()
+	at, found := known.Lookup(o.Source)
+	if !found {
+		return "", errors.New("the owner of the slots is not known")
+	}
+	ctx, cancel := context.WithTimeout(m.ctx, askMillis*time.Millisecond)
+	defer cancel()
+	conn, err := m.config.Dial(ctx, known.Nodes()[at].Node.Addr())
+	if err != nil {
+		return "", fmt.Errorf("the owner of the slots cannot be reached: %w", err)
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	peer := newPeer(conn)
+	if fault := m.authenticate(peer); fault != "" {
+		return "", errors.New(fault)
+	}
+	name = slot.NewID()
+	begun := make(chan struct{})
+	m.mu.Lock()
+	m.expected[name] = begun
+	m.mu.Unlock()
+	defer func() {
+		m.mu.Lock()
+		delete(m.expected, name)
+		m.mu.Unlock()
+	}()
+	words := appendBounds([]string{"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"}, m.config.Store.Count().Protocol(o.Ranges))
+	if _, err := conn.Write(resp.AppendCommand(nil, append(words, "NODE", o.Target, "NAME", name)...)); err != nil {
+		return "", fmt.Errorf("the owner of the slots does not listen: %w", err)
+	}
+	switch answer, err := peer.Next(); {
+	case err != nil:
+		return "", fmt.Errorf("the owner of the slots does not answer: %w", err)
+	case answer.IsError():
+		return "", fmt.Errorf("the owner of the slots refuses: %s", strings.TrimPrefix("-"+string(answer.Text), "-ERR "))
+	}
+	select {
+	case <-begun:
+		return name, nil
+	case <-ctx.Done():
+		return "", errors.New("the owner of the slots does not send them: its CLUSTER GETSLOTMIGRATIONS says why")
+	}
+}
+
+// CancelImports ends the migration to this node with the given name, or all of
+// them if name is "". It returns their number.
+func (m *Moves) CancelImports(name string) (cancelled int) {
+	for _, j := range m.unfinished() {
+		if t, imports := j.(*target); imports && (name == "" || t.order.Name == name) {
+			t.handle(CancelOrdered, "")
+			cancelled++
+		}
+	}
+	return cancelled
 }

@@ -1,13 +1,9 @@
 package ranges
 
 import (
-	"bytes"
-	"fmt"
-	"io"
+	"context"
 	"net"
-	"slices"
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -19,30 +15,26 @@ import (
 
 // source is a migration of slots from this node to another one.
 type source struct {
-	moves  *Moves
-	order  command.SlotOrder
-	slots  []slot.Slot
-	out    *outbox
-	silent atomic.Bool // changes are no longer sent to the target
-	bulk   bool        // the target is a slotbench server, which understands frames with many keys
-	dirty  map[string]struct{}
-	done   chan struct{} // closed when the migration ends
+	migration
+	out            *outbox
+	stoppedSending atomic.Bool         // changes are no longer sent to the target
+	bulk           bool                // the target is a slotbench server, which understands frames with many keys
+	dirty          map[string]struct{} // changed keys that must be copied again; guarded by their slot's lock
 
-	// mu guards the fields below. A goroutine that holds mu must not lock a
-	// slot.
-	mu      sync.Mutex
-	machine exporting
-	conn    net.Conn
-	held    bool  // writes to the slots are held back
-	closing int64 // Unix milliseconds at which the connection was lost after the grant; 0: it was not
-	times
-	figures
+	running context.Context // ends when the migration or the node ends
+	end     context.CancelFunc
+
+	// mu guards the fields below.
+	machine    exporting
+	conn       net.Conn
+	held       bool  // writes to the slots are held back
+	lostMillis int64 // Unix milliseconds at which the connection was lost after the grant; 0: it was not
 }
 
 func newSource(m *Moves, o command.SlotOrder) *source {
-	s := &source{moves: m, order: o, slots: slices.Collect(slot.In(o.Ranges)), out: newOutbox(m.config.WaitingLimit()), done: make(chan struct{})}
-	s.begin()
-	s.machine.heardMillis = time.Now().UnixMilli()
+	s := &source{out: newOutbox(m.config.WaitingLimit())}
+	s.running, s.end = context.WithCancel(m.ctx)
+	s.begin(m, o, &s.machine.progress)
 	return s
 }
 
@@ -51,23 +43,15 @@ func newSource(m *Moves, o command.SlotOrder) *source {
 func (s *source) run() {
 	s.moves.record()
 	s.serveTarget()
-	select {
-	case <-s.done:
-	case <-s.moves.ctx.Done():
-		s.hear(Refused, "The node shuts down")
-	}
+	<-s.running.Done()
+	s.handle(Refused, "The node shuts down") // has no effect if the migration is over
 	s.out.close()
-	s.mu.Lock()
-	if s.conn != nil {
-		_ = s.conn.Close()
-	}
-	state := s.machine.state
-	s.mu.Unlock()
 	s.moves.ended()
-	if state != Succeeded && s.moves.config.Ended != nil {
+	if state := s.state(); state == Succeeded {
+		s.awaitDeletion()
+	} else {
 		s.moves.config.Ended(s.describe(), state == Cancelled)
 	}
-	s.awaitDeletion()
 }
 
 // serveTarget connects to the target, and handles its messages until the
@@ -76,33 +60,23 @@ func (s *source) serveTarget() {
 	known := s.moves.config.Cluster.Map()
 	at, found := known.Lookup(s.order.Target)
 	if !found {
-		s.hear(Refused, "Unable to connect to target node: target node not found")
+		s.handle(Refused, "Unable to connect to target node: target node not found")
 		return
 	}
-	to := known.Nodes()[at].Node
-	conn, err := s.moves.config.Dial(s.moves.ctx, net.JoinHostPort(to.Host, strconv.Itoa(to.Port)))
+	conn, err := s.moves.config.Dial(s.moves.ctx, known.Nodes()[at].Node.Addr())
 	if err != nil {
-		s.hear(Refused, "Unable to connect to target node: "+err.Error())
+		s.handle(Refused, "Unable to connect to target node: "+err.Error())
 		return
 	}
 	defer conn.Close()
 	s.mu.Lock()
 	s.conn = conn
 	s.mu.Unlock()
-	stop := make(chan struct{})
-	defer close(stop)
-	go func() { // close the connection when the migration ends, so that reading ends, too
-		select {
-		case <-s.done:
-		case <-s.moves.ctx.Done():
-		case <-stop:
-		}
-		_ = conn.Close()
-	}()
-	s.hear(Connected, "")
-	l := peerReader{conn: conn}
-	if fault := s.moves.authenticate(&l); fault != "" {
-		s.hear(Refused, fault)
+	defer context.AfterFunc(s.running, func() { _ = conn.Close() })() // makes reading end with the migration
+	s.handle(Connected, "")
+	peer := newPeer(conn)
+	if fault := s.moves.authenticate(peer); fault != "" {
+		s.handle(Refused, fault)
 		return
 	}
 	s.moves.running.Go(func() {
@@ -110,67 +84,44 @@ func (s *source) serveTarget() {
 			_ = conn.Close() // reading from the connection then returns an error
 		}
 	})
-	s.hear(Authenticated, "")
-	answer, err := l.line()
+	s.handle(Authenticated, "")
+	answer, err := peer.Next()
 	switch {
 	case err != nil:
-		s.hear(Lost, "")
+		s.handle(Lost, "")
 		return
-	case answer[0] == '-':
-		s.hear(Refused, "Received error during handshake to target: "+answer)
+	case answer.IsError():
+		s.handle(Refused, "Received error during handshake to target: -"+string(answer.Text))
 		return
 	}
-	s.bulk = answer == "+OK"+command.BulkSlots
-	s.hear(Established, "")
-	s.listen(&l)
-}
-
-// authenticate sends AUTH if there is a password. It returns the error text, or
-// "" if there was no error.
-func (m *Moves) authenticate(l *peerReader) (fault string) {
-	user, password := m.config.Credentials()
-	if password == "" {
-		return ""
-	}
-	words := []string{"AUTH", password}
-	if user != "" {
-		words = []string{"AUTH", user, password}
-	}
-	if _, err := l.conn.Write(resp.AppendCommand(nil, words...)); err != nil {
-		return "Failed to send AUTH command to target node: " + err.Error()
-	}
-	answer, err := l.line()
-	if err != nil {
-		return "Target node did not respond to AUTH command"
-	}
-	if answer[0] == '-' {
-		return "Failed to AUTH to target node: " + answer
-	}
-	return ""
+	s.bulk = string(answer.Text) == "OK"+command.BulkSlots
+	s.handle(Established, "")
+	s.listen(peer)
 }
 
 // listen handles the target's messages until the connection ends.
-func (s *source) listen(l *peerReader) {
+func (s *source) listen(peer *resp.Conn) {
 	for {
-		args, err := l.command()
+		message, err := peer.Next() // a command has the form of a reply: an array of strings
 		if err != nil {
-			s.hear(Lost, "")
+			s.handle(Lost, "")
 			return
 		}
-		s.mu.Lock()
-		s.acked = time.Now().Unix()
-		s.machine.heardMillis = time.Now().UnixMilli()
-		s.mu.Unlock()
-		switch word := syncWord(args); word {
+		s.heard()
+		var args [][]byte
+		for arg := range resp.List(message.Raw) {
+			args = append(args, arg.Text)
+		}
+		switch syncWord(args) {
 		case "request-pause":
-			s.hear(PauseAsked, "")
+			s.handle(PauseAsked, "")
 		case "request-failover":
-			s.hear(TakeoverAsked, "")
+			s.handle(TakeoverAsked, "")
 		case "ack":
 		case "capa":
-			s.learn(args[3:])
+			s.handleCapa(args[3:])
 		default:
-			s.hear(Refused, "Unknown SYNCSLOTS subcommand used")
+			s.handle(Refused, "Unknown SYNCSLOTS subcommand used")
 		}
 	}
 }
@@ -183,10 +134,10 @@ const (
 	takenWord = "taken" // the target has taken the slots under this epoch
 )
 
-// learn handles the arguments of CAPA from a slotbench target. The target's
+// handleCapa handles the arguments of CAPA from a slotbench target. The target's
 // epoch arrives before the pause. It is stored on disk at once, so that clients
 // need not wait for the disk during the pause.
-func (s *source) learn(words [][]byte) {
+func (s *source) handleCapa(words [][]byte) {
 	if len(words) != 2 {
 		return
 	}
@@ -198,53 +149,43 @@ func (s *source) learn(words [][]byte) {
 	case epochWord:
 		s.moves.config.Cluster.ObserveEpoch(epoch)
 	case takenWord:
-		s.mu.Lock()
-		granted := s.machine.state == Granted
-		s.mu.Unlock()
-		if granted {
+		if s.state() == Granted {
 			s.moves.config.Cluster.Concede(s.order.Target, epoch, s.slots)
 			s.checkOwner(s.moves.config.Cluster.Map(), nil)
 		}
 	}
 }
 
-// hear passes an event to the step machine, and carries out the machine's
-// actions.
-func (s *source) hear(e Event, text string) {
+// handle passes an event to the step machine, and carries out the machine's
+// action.
+func (s *source) handle(e Event, text string) {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.machine.state.Over() {
 		return
 	}
-	if _, _, full := s.out.size(); e == Ticked && full {
+	if _, full := s.out.size(); e == Ticked && full {
 		e, text = Refused, "The target is too slow: too many changes wait for it"
 	}
 	before := s.machine.state
-	actions := s.machine.step(e, text, now.UnixMilli())
+	action := s.machine.step(e, text, now.UnixMilli())
 	if s.machine.state != before {
-		s.enter(s.machine.state, now)
+		s.entered(now)
 		s.moves.config.Log.Info("migration of slots", "name", s.order.Name, "slots", rangesText(s.order.Ranges), "to", s.order.Target,
 			"state", s.machine.state.String(), "message", s.machine.message)
 	} else if e == Ticked && now.Unix() > s.lastTick && s.machine.state >= Copying && !s.machine.lost {
 		s.lastTick = now.Unix()
-		s.sendSubcommand("ACK")
+		s.out.add(syncCommand("ACK"))
 	}
-	if s.machine.lost && s.closing == 0 {
-		s.closing = now.UnixMilli()
+	if s.machine.lost && s.lostMillis == 0 {
+		s.lostMillis = now.UnixMilli()
 	}
-	for _, a := range actions {
-		s.act(a)
-	}
+	s.act(action)
 	if s.machine.state.Over() {
-		s.silent.Store(true)
-		close(s.done)
+		s.stoppedSending.Store(true)
+		s.end()
 	}
-}
-
-// sendSubcommand sends a subcommand of CLUSTER SYNCSLOTS to the target.
-func (s *source) sendSubcommand(word string) {
-	s.out.add(resp.AppendCommand(nil, "CLUSTER", "SYNCSLOTS", word))
 }
 
 // act carries out an action of the step machine. It must not wait, since the
@@ -252,19 +193,19 @@ func (s *source) sendSubcommand(word string) {
 func (s *source) act(a Action) {
 	switch a {
 	case Introduce:
-		s.out.add(resp.AppendCommand(nil,
-			bounds(s.order.Ranges, "CLUSTER", "SYNCSLOTS", "ESTABLISH", "SOURCE", s.order.Source, "NAME", s.order.Name, "SLOTSRANGE")...))
+		words := []string{"ESTABLISH", "SOURCE", s.order.Source, "NAME", s.order.Name, "SLOTSRANGE"}
+		s.out.add(syncCommand(appendBounds(words, s.order.Ranges)...))
 	case Copy:
-		s.sendSubcommand("ACK")
+		s.out.add(syncCommand("ACK"))
 		s.moves.running.Go(s.copy)
 	case Drain:
-		s.out.whenDrained(func() { s.hear(Drained, "") })
+		s.out.whenDrained(func() { s.handle(Drained, "") })
 	case Hold:
 		s.moves.running.Go(s.hold)
 	case TellPaused:
-		s.sendSubcommand("PAUSED")
+		s.out.add(syncCommand("PAUSED"))
 	case Grant:
-		s.sendSubcommand("FAILOVER-GRANTED")
+		s.out.add(syncCommand("FAILOVER-GRANTED"))
 	case Close:
 		_ = s.conn.Close()
 	case Reclaim:
@@ -277,7 +218,6 @@ func (s *source) act(a Action) {
 			s.held = false
 			s.release()
 		}
-	default:
 	}
 }
 
@@ -301,8 +241,8 @@ func (s *source) hold() {
 		st.Lock(at, now)
 		st.Unlock(at)
 	}
-	s.silent.Store(true) // from now on, the target deletes expired keys itself
-	s.hear(Held, "")
+	s.stoppedSending.Store(true) // from now on, the target deletes expired keys itself
+	s.handle(Held, "")
 }
 
 // checkOwner informs the step machine if the slots have a new owner. If the
@@ -312,44 +252,34 @@ func (s *source) checkOwner(known *topology.Map, members []topology.Member) {
 	switch ownerOf(known, s.slots) {
 	case s.order.Source:
 	case s.order.Target:
-		s.hear(Taken, "")
+		s.handle(Taken, "")
 		return
 	default:
-		s.hear(Disowned, "")
+		s.handle(Disowned, "")
 		return
 	}
 	s.mu.Lock()
-	closing := s.closing
+	lostMillis := s.lostMillis
 	s.mu.Unlock()
-	if closing == 0 {
+	if lostMillis == 0 {
 		return
 	}
 	for _, m := range members {
 		switch {
 		case m.ID != s.order.Target:
 		case m.Failed:
-			s.hear(Dead, "")
-		case m.PongMillis > closing+leaseMillis:
-			s.hear(Unwilling, "")
+			s.handle(Dead, "")
+		case m.PongMillis > lostMillis+leaseMillis:
+			s.handle(NotTaken, "")
 		}
 	}
-}
-
-func (s *source) over() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.machine.state.Over()
 }
 
 func (s *source) concerns(at slot.Slot) bool { return slot.Holds(s.order.Ranges, at) }
 
 func (s *source) describe() command.SlotMigration {
-	waiting, _, _ := s.out.size()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	m := command.SlotMigration{SlotOrder: s.order, State: s.machine.state.String(), Message: s.machine.message, WaitingBytes: waiting}
-	s.report(&m)
-	m.Phases = append(m.Phases, s.phases()...)
+	m := s.report()
+	m.WaitingBytes, _ = s.out.size()
 	return m
 }
 
@@ -360,12 +290,6 @@ const deletionMillis = 5
 // awaitDeletion waits until the keys of the moved slots are deleted from this
 // node, and records the time.
 func (s *source) awaitDeletion() {
-	s.mu.Lock()
-	moved := s.machine.state == Succeeded
-	s.mu.Unlock()
-	if !moved {
-		return
-	}
 	ticks := time.NewTicker(deletionMillis * time.Millisecond)
 	defer ticks.Stop()
 	for _, at := range s.slots {
@@ -383,76 +307,4 @@ func (s *source) awaitDeletion() {
 	s.mu.Lock()
 	s.keysDeleted = time.Now().UnixMicro()
 	s.mu.Unlock()
-}
-
-// peerReader reads lines and commands from the other node.
-type peerReader struct {
-	conn   net.Conn
-	buf    []byte
-	args   [][]byte
-	reader resp.CommandReader
-}
-
-// maxMessageBytes is the largest size of an answer or command from the other
-// node.
-const maxMessageBytes = 64 << 10
-
-func (l *peerReader) more() error {
-	if len(l.buf) > maxMessageBytes {
-		return fmt.Errorf("the other node sent a message of more than %d KiB", maxMessageBytes>>10)
-	}
-	chunk := make([]byte, 4<<10)
-	n, err := l.conn.Read(chunk)
-	l.buf = append(l.buf, chunk[:n]...)
-	if n > 0 {
-		return nil
-	}
-	if err == nil {
-		err = io.ErrNoProgress
-	}
-	return err
-}
-
-// line returns the next line, without its line ending.
-func (l *peerReader) line() (string, error) {
-	for {
-		if at := bytes.Index(l.buf, []byte("\r\n")); at > 0 {
-			line := string(l.buf[:at])
-			l.buf = l.buf[at+2:]
-			return line, nil
-		}
-		if err := l.more(); err != nil {
-			return "", err
-		}
-	}
-}
-
-// command returns the next command. It is valid until the next call.
-func (l *peerReader) command() ([][]byte, error) {
-	for {
-		args, size, err := l.reader.Next(l.buf, l.args[:0])
-		if err != nil {
-			return nil, err
-		}
-		l.args = args
-		if size > 0 {
-			l.buf = l.buf[size:]
-			if len(args) > 0 {
-				return args, nil
-			}
-			continue
-		}
-		if err := l.more(); err != nil {
-			return nil, err
-		}
-	}
-}
-
-// syncWord returns the subcommand of a CLUSTER SYNCSLOTS command, in lower
-// case. For any other command, it returns "".
-func syncWord(args [][]byte) string {
-	if len(args) < 3 || !bytes.EqualFold(args[0], []byte("cluster")) || !bytes.EqualFold(args[1], []byte("syncslots")) {
-		return ""
-	}
-	return string(bytes.ToLower(args[2]))
 }

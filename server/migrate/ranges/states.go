@@ -10,7 +10,6 @@ const (
 	Connecting State = iota
 	Authenticating
 	Establishing
-	WaitingToCopy
 	Copying
 	Following
 	WaitingToPause
@@ -32,7 +31,7 @@ const (
 // String returns the state as Valkey names it.
 func (s State) String() string {
 	return [...]string{
-		"connecting", "reading-auth-response", "reading-establish-response", "waiting-to-snapshot", "snapshotting", "replicating",
+		"connecting", "reading-auth-response", "reading-establish-response", "snapshotting", "replicating",
 		"waiting-to-pause", "failover-paused", "failover-granted",
 		"waiting-for-ack", "receiving-snapshot", "waiting-for-paused", "failover-requested", "failover-granted", "cleaning-up",
 		"success", "cancelled", "failed",
@@ -41,6 +40,19 @@ func (s State) String() string {
 
 // Over reports whether the migration has ended.
 func (s State) Over() bool { return s >= Succeeded }
+
+// progress is the part of their state that both step machines have.
+type progress struct {
+	state       State
+	message     string // why the migration has failed
+	heardMillis int64  // Unix milliseconds of the other node's last message
+}
+
+// change enters a state, and returns the given action.
+func (p *progress) change(to State, do Action) Action {
+	p.state = to
+	return do
+}
 
 // Event is an event that a step machine handles.
 type Event uint8
@@ -57,7 +69,7 @@ const (
 	Held                // writes to the slots are held back, and none is running
 	TakeoverAsked       // the target has received all changes, and asks for the slots
 	Taken               // the target owns the slots
-	Unwilling           // the target is alive long after the grant, but has not taken the slots
+	NotTaken            // the target is alive long after the grant, but has not taken the slots
 	Dead                // the cluster has marked the target as failed
 
 	Acknowledged
@@ -75,27 +87,25 @@ const (
 	CancelOrdered // an operator cancels the migration
 )
 
-// Action is something that a step machine orders. The actions of one step are
-// carried out in order.
+// Action is something that a step machine orders.
 type Action uint8
 
 // The actions.
 const (
-	Nothing      Action = iota
-	Introduce           // send ESTABLISH
-	Copy                // send the keys of all slots, and then their later changes
-	Drain               // wait until at most drainedBytes bytes are in the outbox, and then report Drained
-	Hold                // hold back writes to the slots
-	TellPaused          // send PAUSED after the last change
-	Grant               // allow the target to take the slots
-	Close               // close the connection, and wait until the control plane shows the owner
-	Reclaim             // make sure that the target cannot take the slots any more, and then let writes continue
-	Release             // let writes continue at the present owner of the slots
-	AskPause            // send REQUEST-PAUSE
-	AskTakeover         // send REQUEST-FAILOVER
-	TakeOver            // make this node the owner of the slots
-	CleanUp             // delete the received keys
-	EndOfActions        // number of actions
+	Nothing     Action = iota
+	Introduce          // send ESTABLISH
+	Copy               // send the keys of all slots, and then their later changes
+	Drain              // wait until at most drainedBytes bytes are in the outbox, and then report Drained
+	Hold               // hold back writes to the slots
+	TellPaused         // send PAUSED after the last change
+	Grant              // allow the target to take the slots
+	Close              // close the connection, and wait until the control plane shows the owner
+	Reclaim            // make sure that the target cannot take the slots any more, and then let writes continue
+	Release            // let writes continue at the present owner of the slots
+	AskPause           // send REQUEST-PAUSE
+	AskTakeover        // send REQUEST-FAILOVER
+	TakeOver           // make this node the owner of the slots
+	CleanUp            // delete the received keys
 )
 
 // The time limits of a migration.

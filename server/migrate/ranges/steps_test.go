@@ -25,7 +25,7 @@ type world struct {
 	here, there           map[int]int // the data of the source and of the target
 	streams               bool        // the source sends new writes to the target
 	held                  bool        // the source holds writes back
-	closing               int64       // time at which the source lost the connection after the grant; 0: it did not
+	lostMillis            int64       // time at which the source lost the connection after the grant; 0: it did not
 	ownsHere, ownsThere   bool
 	epochHere, epochThere int
 	acknowledged          map[int]int
@@ -40,37 +40,35 @@ func (w *world) note(format string, args ...any) {
 
 func (w *world) source(e Event) {
 	before := w.exports.state
-	actions := w.exports.step(e, "refused", w.now)
+	action := w.exports.step(e, "refused", w.now)
 	if w.exports.state != before {
 		w.note("source: %s -> %s (%s)", before, w.exports.state, w.exports.message)
 	}
-	if w.exports.lost && w.closing == 0 {
-		w.closing = w.now
+	if w.exports.lost && w.lostMillis == 0 {
+		w.lostMillis = w.now
 	}
-	for _, a := range actions {
-		switch a {
-		case Copy:
-			for key, value := range w.here {
-				w.toTarget = append(w.toTarget, write{key, value})
-			}
-			w.streams = true
-			w.toTarget = append(w.toTarget, CopyReceived)
-			w.source(Copied)
-		case Hold:
-			w.held = true
-			w.source(Held)
-		case TellPaused:
-			w.toTarget = append(w.toTarget, PauseReceived)
-		case Grant:
-			w.toTarget = append(w.toTarget, GrantReceived)
-		case Close:
-			w.cut = true
-		case Reclaim:
-			w.epochHere = max(w.epochHere, w.epochThere) + 1
-			w.held = false
-		case Release:
-			w.held = false
+	switch action {
+	case Copy:
+		for key, value := range w.here {
+			w.toTarget = append(w.toTarget, write{key, value})
 		}
+		w.streams = true
+		w.toTarget = append(w.toTarget, CopyReceived)
+		w.source(Copied)
+	case Hold:
+		w.held = true
+		w.source(Held)
+	case TellPaused:
+		w.toTarget = append(w.toTarget, PauseReceived)
+	case Grant:
+		w.toTarget = append(w.toTarget, GrantReceived)
+	case Close:
+		w.cut = true
+	case Reclaim:
+		w.epochHere = max(w.epochHere, w.epochThere) + 1
+		w.held = false
+	case Release:
+		w.held = false
 	}
 	if w.exports.state.Over() {
 		w.streams, w.cut = false, true
@@ -79,24 +77,22 @@ func (w *world) source(e Event) {
 
 func (w *world) target(e Event) {
 	before := w.imports.state
-	actions := w.imports.step(e, "refused", w.now)
+	action := w.imports.step(e, "refused", w.now)
 	if w.imports.state != before {
 		w.note("target: %s -> %s (%s)", before, w.imports.state, w.imports.message)
 	}
-	for _, a := range actions {
-		switch a {
-		case AskPause:
-			w.toSource = append(w.toSource, PauseAsked)
-		case AskTakeover:
-			w.toSource = append(w.toSource, TakeoverAsked)
-		case TakeOver:
-			w.ownsThere, w.epochThere = true, w.epochHere+1
-			w.target(TookOver)
-		case CleanUp:
-			clear(w.there)
-			w.cut = true
-			w.target(CleanedUp)
-		}
+	switch action {
+	case AskPause:
+		w.toSource = append(w.toSource, PauseAsked)
+	case AskTakeover:
+		w.toSource = append(w.toSource, TakeoverAsked)
+	case TakeOver:
+		w.ownsThere, w.epochThere = true, w.epochHere+1
+		w.target(TookOver)
+	case CleanUp:
+		clear(w.there)
+		w.cut = true
+		w.target(CleanedUp)
 	}
 }
 
@@ -112,8 +108,8 @@ func (w *world) gossip() {
 	case w.ownsThere && w.ownsHere:
 		w.ownsThere = false
 		clear(w.there)
-	case w.closing != 0 && w.now > w.closing+leaseMillis && w.ownsHere:
-		w.source(Unwilling)
+	case w.lostMillis != 0 && w.now > w.lostMillis+leaseMillis && w.ownsHere:
+		w.source(NotTaken)
 	}
 }
 
@@ -159,7 +155,7 @@ func (w *world) deliver() {
 	}
 }
 
-func (w *world) chance() {
+func (w *world) randomStep() {
 	switch n := w.random.IntN(400); {
 	case n < 120:
 		w.write()
@@ -207,7 +203,7 @@ func TestNoAcknowledgedWriteIsLost(t *testing.T) {
 		w.source(Established)
 		w.target(Acknowledged)
 		for range 300 {
-			w.chance()
+			w.randomStep()
 		}
 		w.asleep = false
 		for range 400 { // time for the migration to end, without new faults

@@ -2,10 +2,9 @@ package ranges
 
 import (
 	"bytes"
+	"context"
 	"errors"
-	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"slotbench/internal/resp"
@@ -17,27 +16,21 @@ import (
 
 // target is a migration of slots from another node to this one.
 type target struct {
-	moves *Moves
-	order command.SlotOrder
-	slots []slot.Slot
-	mine  []bool // by slot: it belongs to this migration
-	push  func(frame []byte)
-	input *inbox
+	migration
+	includes []bool             // reports for each slot whether it belongs to this migration
+	push     func(frame []byte) // sends a command to the source
+	input    *inbox
 
-	mu      sync.Mutex // guards the fields below
-	machine importing
-	times
-	figures
+	machine importing // guarded by mu
 }
 
 func newTarget(m *Moves, o command.SlotOrder, client *command.Client) *target {
-	t := &target{moves: m, order: o, slots: slices.Collect(slot.In(o.Ranges)), mine: make([]bool, m.config.Store.Count()),
-		push: client.Push, input: newInbox(client.Resume)}
+	t := &target{includes: make([]bool, m.config.Store.Count()), push: client.Push, input: newInbox(client.Resume)}
+	t.machine.state = WaitingForAck
+	t.begin(m, o, &t.machine.progress)
 	for _, s := range t.slots {
-		t.mine[s] = true
+		t.includes[s] = true
 	}
-	t.begin()
-	t.machine.state, t.machine.heardMillis = WaitingForAck, time.Now().UnixMilli()
 	return t
 }
 
@@ -49,7 +42,7 @@ func (t *target) Room() []byte { return t.input.room() }
 func (t *target) Take(n int) (more bool) { return t.input.filled(n) }
 
 // Over reports whether the event loop should close the connection.
-func (t *target) Over() bool { return !t.takes() }
+func (t *target) Over() bool { return !t.needsData() }
 
 // Leave records that the connection is closed.
 func (t *target) Leave() { t.input.end() }
@@ -63,9 +56,9 @@ func (t *target) run() {
 	t.moves.config.Cluster.AwaitSlots(t.slots)
 	t.receive()
 	t.input.abandon() // makes the event loop close the connection
-	if !t.over() {
+	if !t.state().Over() {
 		t.moves.config.Cluster.EmptySlots(t.slots)
-		t.hear(CleanedUp, "")
+		t.handle(CleanedUp, "")
 	}
 }
 
@@ -74,34 +67,24 @@ func (t *target) run() {
 // still being copied. So clients need not wait for the disk during the pause.
 func (t *target) claimEpoch() {
 	epoch, _ := t.moves.config.Cluster.BumpEpoch()
-	t.sendSubcommand("CAPA", epochWord, strconv.FormatUint(epoch, 10))
+	t.push(syncCommand("CAPA", epochWord, strconv.FormatUint(epoch, 10)))
 }
 
 // receive stores the received data until the connection or the migration ends.
 func (t *target) receive() {
-	stop := make(chan struct{})
-	defer close(stop)
-	go func() {
-		select {
-		case <-t.moves.ctx.Done():
-			t.input.end()
-		case <-stop:
-		}
-	}()
+	defer context.AfterFunc(t.moves.ctx, t.input.end)()
 	importer := t.moves.dispatcher.NewImporter()
 	var reader resp.CommandReader
 	var args [][]byte
 	var p []byte
-	for t.takes() {
+	for t.needsData() {
 		var ok bool
 		if p, ok = t.input.next(p, reader.Need()); !ok {
-			t.hear(Lost, "")
+			t.handle(Lost, "")
 			return
 		}
-		t.mu.Lock()
-		t.acked, t.machine.heardMillis = time.Now().Unix(), time.Now().UnixMilli()
-		t.mu.Unlock()
-		for t.takes() {
+		t.heard()
+		for t.needsData() {
 			var size int
 			var err error
 			args, size, err = reader.Next(p, args[:0])
@@ -128,7 +111,7 @@ func (t *target) refuse(err error) {
 		text = err.Error()
 	}
 	t.moves.config.Log.Warn("an import of slots fails", "name", t.order.Name, "from", t.order.Source, "error", err)
-	t.hear(Refused, text)
+	t.handle(Refused, text)
 }
 
 // take handles one command from the source: keys, a change by a client, or a
@@ -136,23 +119,23 @@ func (t *target) refuse(err error) {
 func (t *target) take(importer *command.Importer, args [][]byte, text []byte) error {
 	if !bytes.EqualFold(args[0], []byte("cluster")) {
 		t.commands.Add(1)
-		return importer.Apply(args, text, func(s slot.Slot) bool { return t.mine[s] })
+		return importer.Apply(args, text, func(s slot.Slot) bool { return t.includes[s] })
 	}
-	switch word := syncWord(args); word {
+	switch syncWord(args) {
 	case "keys":
 		if len(args) != 4 {
 			return errFrame
 		}
 		return t.store(importer, args[3])
 	case "ack":
-		t.hear(Acknowledged, "")
+		t.handle(Acknowledged, "")
 	case "snapshot-eof":
 		t.claimEpoch() // choose again, since other nodes may have raised their epochs
-		t.hear(CopyReceived, "")
+		t.handle(CopyReceived, "")
 	case "paused":
-		t.hear(PauseReceived, "")
+		t.handle(PauseReceived, "")
 	case "failover-granted":
-		t.hear(GrantReceived, "")
+		t.handle(GrantReceived, "")
 	case "capa":
 	default:
 		return errors.New("the other node sent CLUSTER " + string(bytes.Join(args[1:min(3, len(args))], []byte(" "))))
@@ -162,9 +145,6 @@ func (t *target) take(importer *command.Importer, args [][]byte, text []byte) er
 
 // store stores the keys of a frame. All of them must belong to the same slot.
 func (t *target) store(importer *command.Importer, entries []byte) (err error) {
-	if len(entries) < entryHead {
-		return errFrame
-	}
 	limits := t.moves.config.Limits()
 	key, e, rest, err := nextEntry(entries, limits)
 	if err != nil {
@@ -172,7 +152,7 @@ func (t *target) store(importer *command.Importer, entries []byte) (err error) {
 	}
 	st := t.moves.config.Store
 	s := st.Count().Of(key)
-	if !t.mine[s] {
+	if !t.includes[s] {
 		return errFrame
 	}
 	t.bytes.Add(int64(len(entries)))
@@ -199,79 +179,55 @@ func (t *target) store(importer *command.Importer, entries []byte) (err error) {
 	return errors.Join(err, full)
 }
 
-// hear passes an event to the step machine, and carries out the machine's
-// actions.
-func (t *target) hear(e Event, text string) {
-	for again := true; again; {
-		now := time.Now()
-		t.mu.Lock()
-		before := t.machine.state
-		actions := t.machine.step(e, text, now.UnixMilli())
-		state := t.machine.state
-		if state != before {
-			t.enter(state, now)
-			t.moves.config.Log.Info("import of slots", "name", t.order.Name, "slots", rangesText(t.order.Ranges), "from", t.order.Source,
-				"state", state.String(), "message", t.machine.message)
-		} else if e == Ticked && now.Unix() > t.lastTick && state > WaitingForAck && state < TakingOver {
-			t.lastTick = now.Unix()
-			t.sendSubcommand("ACK")
-		}
-		t.mu.Unlock()
-		again = false
-		for _, a := range actions {
-			switch a {
-			case AskPause:
-				t.sendSubcommand("REQUEST-PAUSE")
-			case AskTakeover:
-				t.sendSubcommand("REQUEST-FAILOVER")
-			case TakeOver:
-				again, e = true, TookOver // the event for the next iteration
-				epoch, err := t.moves.config.Cluster.TakeSlots(t.order.Name, t.slots)
-				if err != nil {
-					e, text = Refused, err.Error()
-					break
-				}
-				t.sendSubcommand("CAPA", takenWord, strconv.FormatUint(epoch, 10))
-			case CleanUp: // run deletes the keys; that is not possible here, since the caller may have slots locked
-				t.input.end()
-			default:
-			}
-		}
+// handle passes an event to the step machine, and carries out the machine's
+// action.
+func (t *target) handle(e Event, text string) {
+	now := time.Now()
+	t.mu.Lock()
+	before := t.machine.state
+	action := t.machine.step(e, text, now.UnixMilli())
+	if state := t.machine.state; state != before {
+		t.entered(now)
+		t.moves.config.Log.Info("import of slots", "name", t.order.Name, "slots", rangesText(t.order.Ranges), "from", t.order.Source,
+			"state", state.String(), "message", t.machine.message)
+	} else if e == Ticked && now.Unix() > t.lastTick && state > WaitingForAck && state < TakingOver {
+		t.lastTick = now.Unix()
+		t.push(syncCommand("ACK"))
 	}
-}
+	t.mu.Unlock()
 
-// sendSubcommand sends a subcommand of CLUSTER SYNCSLOTS to the source.
-func (t *target) sendSubcommand(words ...string) {
-	t.push(resp.AppendCommand(nil, append([]string{"CLUSTER", "SYNCSLOTS"}, words...)...))
+	switch action {
+	case AskPause:
+		t.push(syncCommand("REQUEST-PAUSE"))
+	case AskTakeover:
+		t.push(syncCommand("REQUEST-FAILOVER"))
+	case TakeOver:
+		epoch, err := t.moves.config.Cluster.TakeSlots(t.order.Name, t.slots)
+		if err != nil {
+			t.handle(Refused, err.Error())
+			return
+		}
+		t.push(syncCommand("CAPA", takenWord, strconv.FormatUint(epoch, 10)))
+		t.handle(TookOver, "")
+	case CleanUp: // run deletes the keys; that is not possible here, since the caller may have slots locked
+		t.input.end()
+	}
 }
 
 // checkOwner ends the migration if the slots belong to a third node.
 func (t *target) checkOwner(known *topology.Map, _ []topology.Member) {
 	if owner := ownerOf(known, t.slots); owner != t.order.Source && owner != t.order.Target {
-		t.hear(Disowned, "")
+		t.handle(Disowned, "")
 	}
 }
 
-// takes reports whether the migration still needs data from the source.
-func (t *target) takes() bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.machine.state < CleaningUp
-}
+// needsData reports whether the migration still needs data from the source.
+func (t *target) needsData() bool { return t.state() < CleaningUp }
 
-func (t *target) over() bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.machine.state.Over()
-}
-
-func (t *target) concerns(s slot.Slot) bool { return t.mine[s] }
+func (t *target) concerns(s slot.Slot) bool { return t.includes[s] }
 
 func (t *target) describe() command.SlotMigration {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	m := command.SlotMigration{SlotOrder: t.order, Import: true, State: t.machine.state.String(), Message: t.machine.message}
-	t.report(&m)
-	m.Phases = phases(&t.times, &t.figures)
+	m := t.report()
+	m.Import = true
 	return m
 }
