@@ -13,7 +13,7 @@ type Ask func(args ...string) resp.Value
 
 // Differences compares all keys of two servers. It returns the keys with
 // different values, together with the values, and stops when it has found
-// `most` of them. The data must not change during the comparison.
+// the given number of them. The data must not change during the comparison.
 func Differences(a, b Ask, most int) (differences []string) {
 	all := make(map[string]bool)
 	for _, ask := range []Ask{a, b} {

@@ -6,11 +6,13 @@ package peer
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"sync"
 	"testing"
 	"time"
 
@@ -25,10 +27,16 @@ const startLimit = 30 * time.Second
 // PATH.
 func Binary(t testing.TB) string {
 	t.Helper()
-	name := cmp.Or(os.Getenv("REDIS_SERVER"), "redis-server")
-	path, err := exec.LookPath(name)
+	return find(t, "redis-server", "REDIS_SERVER")
+}
+
+// find returns the path of a server. An environment variable may name another
+// program. If the program is not installed, find skips the test.
+func find(t testing.TB, name, variable string) string {
+	t.Helper()
+	path, err := exec.LookPath(cmp.Or(os.Getenv(variable), name))
 	if err != nil {
-		t.Skipf("redis-server not found: %v; install it with scripts/peers or set REDIS_SERVER", err)
+		t.Skipf("%s not found: %v; install it with scripts/peers or set %s", name, err, variable)
 	}
 	return path
 }
@@ -59,12 +67,7 @@ func Start(t testing.TB, args ...string) (addr string) {
 // PATH.
 func Valkey(t testing.TB) string {
 	t.Helper()
-	name := cmp.Or(os.Getenv("VALKEY_SERVER"), "valkey-server")
-	path, err := exec.LookPath(name)
-	if err != nil {
-		t.Skipf("valkey-server not found: %v; install it with scripts/peers or set VALKEY_SERVER", err)
-	}
-	return path
+	return find(t, "valkey-server", "VALKEY_SERVER")
 }
 
 // StartValkey does the same as Start with a valkey-server. It skips the test if
@@ -220,4 +223,29 @@ func (c *Conn) Text(args ...string) string {
 		c.t.Fatalf("%q: %v", args, err)
 	}
 	return v.Text
+}
+
+// endLimit is the longest time that a server in the test process may take to
+// stop.
+const endLimit = time.Minute
+
+// Run runs a server in the test process until the caller calls end or the test
+// ends. run must return nil soon after its context has ended.
+func Run(t testing.TB, run func(context.Context) error) (end func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan error, 1)
+	go func() { ended <- run(ctx) }()
+	end = sync.OnceFunc(func() {
+		cancel()
+		select {
+		case err := <-ended:
+			if err != nil {
+				t.Errorf("the server ended with %v", err)
+			}
+		case <-time.After(endLimit):
+			t.Error("the server does not end")
+		}
+	})
+	t.Cleanup(end)
+	return end
 }

@@ -3,6 +3,7 @@ package migrate
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"io"
 	"net"
 	"strconv"
@@ -71,14 +72,14 @@ type source struct {
 	dialled int
 }
 
-func newSource(t *testing.T, dial func(string, time.Duration, <-chan struct{}) (net.Conn, error)) *source {
+func newSource(t *testing.T, dial func(context.Context, string, string) (net.Conn, error)) *source {
 	s := &source{t: t, flights: &flights{waiting: make(map[string][]func())}}
 	s.Mover = New(Config{
 		Store: store.NewArena(slot.DefaultCount, 1), Flights: s.flights, NowMillis: func() int64 { return nowMillis },
 		AppendDump: func(dst []byte, e store.Entry) []byte { return rdb.AppendDump(dst, rdb.TypeString, e.Value) },
-		Dial: func(addr string, timeout time.Duration, closing <-chan struct{}) (net.Conn, error) {
+		Dial: func(ctx context.Context, network, addr string) (net.Conn, error) {
 			s.dialled++
-			return dial(addr, timeout, closing)
+			return dial(ctx, network, addr)
 		},
 	})
 	t.Cleanup(func() {
@@ -129,8 +130,8 @@ func (s *source) migrate(r command.Migration, keys ...string) (bool, error) {
 // script returns a dial function for a fake target. The function answer returns
 // the target's reply to a command. If the reply is "", the target closes the
 // connection.
-func script(t *testing.T, answer func(words []string) string) func(string, time.Duration, <-chan struct{}) (net.Conn, error) {
-	return func(string, time.Duration, <-chan struct{}) (net.Conn, error) {
+func script(t *testing.T, answer func(words []string) string) func(context.Context, string, string) (net.Conn, error) {
+	return func(context.Context, string, string) (net.Conn, error) {
 		ours, theirs := net.Pipe()
 		go func() {
 			defer theirs.Close()

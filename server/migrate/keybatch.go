@@ -29,15 +29,8 @@ var plantedFault string
 // buffer is not reused.
 const maxSpareBytes = 2 * batchBytes
 
-// newBatch returns an empty batch. Return it with takeBack after use.
-func (m *Mover) newBatch() *keyBatch {
-	if p, ok := m.spare.Get().(*keyBatch); ok {
-		return p
-	}
-	return new(keyBatch)
-}
-
-func (m *Mover) takeBack(p *keyBatch) {
+// recycle empties a batch, and keeps it for reuse.
+func (m *Mover) recycle(p *keyBatch) {
 	clear(p.keys)
 	p.keys, p.answered, p.frames = p.keys[:0], 0, p.frames[:0]
 	if max(cap(p.frames), cap(p.payload), cap(p.held)) <= maxSpareBytes {
@@ -46,7 +39,7 @@ func (m *Mover) takeBack(p *keyBatch) {
 }
 
 // pack adds keys to a batch until the batch is full or no key is left. It
-// returns full if the next key would exceed maxFlyingBytes. It returns blocked
+// returns full if the next key would exceed maxInFlightBytes. It returns blocked
 // if the next key is in flight for another transfer.
 func (t *transfer) pack(p *keyBatch) (full, blocked bool) {
 	for t.next < len(t.request.Keys) && len(p.frames) < batchBytes && !full && !blocked {
@@ -92,7 +85,7 @@ func (t *transfer) takeSlice(p *keyBatch, nowMillis int64) (full, blocked bool) 
 		if e.Object != nil && len(p.taken) > 0 { // the commands must keep the order of the keys, so the taken ones must be encoded first
 			return false, false
 		}
-		if under := t.bytes + len(p.frames) + len(p.held); under > 0 && int64(under)+roomBytes(e) > maxFlyingBytes {
+		if inFlight := t.bytes + len(p.frames) + len(p.held); inFlight > 0 && int64(inFlight)+payloadBytes(e) > maxInFlightBytes {
 			return true, false
 		}
 		if plantedFault != "lost-writes" && !t.mover.Flights.Begin(keys[t.next:t.next+1]) {
@@ -111,8 +104,8 @@ func (t *transfer) takeSlice(p *keyBatch, nowMillis int64) (full, blocked bool) 
 	return false, false
 }
 
-// roomBytes returns the approximate size of an entry's payload.
-func roomBytes(e store.Entry) int64 {
+// payloadBytes returns the approximate size of an entry's payload.
+func payloadBytes(e store.Entry) int64 {
 	if e.Object != nil {
 		return e.Object.Bytes()
 	}

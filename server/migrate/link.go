@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"time"
 
 	"slotbench/internal/resp"
@@ -38,13 +39,21 @@ type identity struct {
 type link struct {
 	id      identity
 	conn    net.Conn
-	answers resp.Conn // reads from conn through the type waking
+	answers resp.Conn // reads from conn through a batchedReader
 	cached  bool      // the link was idle, and the target has not answered since: it may have closed the link
 	expiry  *time.Timer
+	release func() bool // cancels the closing of conn by Mover.Close
 
 	expected int // smallest number of bytes for which a read waits; see expect
 }
 
+// close closes the connection.
+func (l *link) close() {
+	l.release()
+	_ = l.conn.Close()
+}
+
+// errSend marks the errors of link.send.
 var errSend = errors.New("send")
 
 // send writes commands.
@@ -77,16 +86,16 @@ func (l *link) receive(timeout time.Duration) (resp.Reply, error) {
 	return l.answers.Next()
 }
 
-// waking is the connection of a link. Its reads wait for several answers: see
-// link.expect.
-type waking struct {
+// batchedReader is the connection of a link. Its reads wait for several
+// answers: see link.expect.
+type batchedReader struct {
 	net.Conn
 	link *link
 }
 
 // Read reads answers. If fewer answers than expected have arrived at the time
 // limit, it returns these.
-func (w waking) Read(p []byte) (int, error) {
+func (w batchedReader) Read(p []byte) (int, error) {
 	n, err := w.Conn.Read(p)
 	if w.link.expected > 1 && isTimeout(err) {
 		w.link.expected = 1
@@ -107,76 +116,52 @@ func (l *link) holdsMore() bool { return l.answers.Buffered() > 0 }
 
 func isTimeout(err error) bool { return errors.Is(err, os.ErrDeadlineExceeded) }
 
-// refusal is the target's error in reply to AUTH or SELECT.
-type refusal string
-
-// Error returns the target's error.
-func (r refusal) Error() string { return string(r) }
-
-// prepare authenticates a new link and selects its database.
+// prepare authenticates a new link and selects its database. An error has the
+// text of MIGRATE's reply.
 func (l *link) prepare(timeout time.Duration) error {
-	var frames []byte
-	commands := 0
-	if l.id.auth {
-		words := []string{"AUTH", l.id.password}
-		if l.id.user != "" {
-			words = []string{"AUTH", l.id.user, l.id.password}
-		}
-		frames = resp.AppendCommand(frames, words...)
-		commands++
+	var commands [][]byte
+	if l.id.auth && l.id.user != "" {
+		commands = append(commands, resp.AppendCommand(nil, "AUTH", l.id.user, l.id.password))
+	} else if l.id.auth {
+		commands = append(commands, resp.AppendCommand(nil, "AUTH", l.id.password))
 	}
 	if l.id.db != 0 {
-		frames = resp.AppendCommand(frames, "SELECT", fmt.Sprint(l.id.db))
-		commands++
+		commands = append(commands, resp.AppendCommand(nil, "SELECT", fmt.Sprint(l.id.db)))
 	}
-	if commands == 0 {
-		return nil
-	}
-	if err := l.send(frames, timeout); err != nil {
-		return err
+	if len(commands) > 0 && l.send(slices.Concat(commands...), timeout) != nil {
+		return errWriting
 	}
 	for range commands {
 		reply, err := l.receive(timeout)
 		if err != nil {
-			return err
+			return errWriting
 		}
 		if reply.Kind != resp.Simple {
-			return refusal(reply.Text)
+			return errRefused(reply.Text)
 		}
 	}
 	return nil
 }
 
-// take returns an idle link to the request's target, or a new one.
+// take returns an idle link to the request's target, or a new one. An error has
+// the text of MIGRATE's reply.
 func (m *Mover) take(r command.Migration) (*link, error) {
 	id := identity{addr: r.Addr, db: r.DB, auth: r.AUTH, user: r.User, password: r.Password}
-	m.mu.Lock()
-	if idle := m.idle[id]; len(idle) > 0 {
-		l := idle[len(idle)-1]
-		m.forget(l)
+	if l := m.removeIdle(func(l *link) bool { return l.id == id }); l != nil {
 		l.expiry.Stop()
 		l.cached = true
-		m.active[l] = struct{}{}
-		m.mu.Unlock()
 		return l, nil
 	}
-	m.mu.Unlock()
-	conn, err := m.Dial(r.Addr, r.Timeout, m.closing)
+	ctx, cancel := context.WithTimeout(m.open, r.Timeout)
+	defer cancel()
+	conn, err := m.Dial(ctx, "tcp", r.Addr)
 	if err != nil {
-		return nil, err
+		return nil, errWriting
 	}
-	l := &link{id: id, conn: conn}
-	l.answers = resp.Conn{Conn: waking{conn, l}, ReadBytes: readBytes, MaxBytes: maxReplyBytes}
-	m.mu.Lock()
-	if m.closed {
-		m.mu.Unlock()
-		_ = conn.Close()
-		return nil, net.ErrClosed
-	}
-	m.active[l] = struct{}{}
-	m.mu.Unlock()
+	l := &link{id: id, conn: conn, release: context.AfterFunc(m.open, func() { _ = conn.Close() })}
+	l.answers = resp.Conn{Conn: batchedReader{conn, l}, ReadBytes: readBytes, MaxBytes: maxReplyBytes}
 	if err := l.prepare(r.Timeout); err != nil {
-		m.discard(l)
+		l.close()
 		return nil, err
 	}
 	return l, nil
@@ -186,61 +171,28 @@ func (m *Mover) take(r command.Migration) (*link, error) {
 func (m *Mover) put(l *link) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	delete(m.active, l)
-	if m.closed || m.idling == maxIdleLinks || l.holdsMore() {
-		_ = l.conn.Close()
+	if m.open.Err() != nil || len(m.idle) == maxIdleLinks || l.holdsMore() {
+		l.close()
 		return
 	}
-	m.idle[l.id] = append(m.idle[l.id], l)
-	m.idling++
+	m.idle = slices.Insert(m.idle, 0, l)
 	l.expiry = time.AfterFunc(idleLimit, func() {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		if m.forget(l) {
-			_ = l.conn.Close()
+		if m.removeIdle(func(idle *link) bool { return idle == l }) != nil {
+			l.close()
 		}
 	})
 }
 
-// forget removes a link from the idle links. It reports whether the link was
-// one of them. The caller holds m.mu.
-func (m *Mover) forget(l *link) bool {
-	links := m.idle[l.id]
-	for i := range links {
-		if links[i] != l {
-			continue
-		}
-		links[i] = links[len(links)-1]
-		links[len(links)-1] = nil
-		m.idle[l.id] = links[:len(links)-1]
-		if len(links) == 1 {
-			delete(m.idle, l.id)
-		}
-		m.idling--
-		return true
-	}
-	return false
-}
-
-// discard closes a link that cannot be used again.
-func (m *Mover) discard(l *link) {
+// removeIdle removes the first idle link that matches, and returns it. It
+// returns nil if there is none.
+func (m *Mover) removeIdle(matches func(*link) bool) *link {
 	m.mu.Lock()
-	delete(m.active, l)
-	m.mu.Unlock()
-	_ = l.conn.Close()
-}
-
-// DialTCP connects over TCP. Use it as Config.Dial.
-func DialTCP(addr string, timeout time.Duration, closing <-chan struct{}) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
-	defer cancel()
-	go func() {
-		select {
-		case <-closing:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
-	var dialer net.Dialer
-	return dialer.DialContext(ctx, "tcp", addr)
+	defer m.mu.Unlock()
+	at := slices.IndexFunc(m.idle, matches)
+	if at < 0 {
+		return nil
+	}
+	l := m.idle[at]
+	m.idle = slices.Delete(m.idle, at, at+1)
+	return l
 }

@@ -11,11 +11,11 @@
 package migrate
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
 	"sync"
-	"time"
 
 	"slotbench/server/command"
 	"slotbench/server/store"
@@ -23,9 +23,9 @@ import (
 
 // These constants limit the work that a migration does at a time.
 const (
-	// maxFlyingBytes is the largest amount of data that one request sends
+	// maxInFlightBytes is the largest amount of data that one request sends
 	// before it reads answers. A single value may exceed it.
-	maxFlyingBytes = 256 << 10
+	maxInFlightBytes = 256 << 10
 	// batchBytes is the approximate size of the commands that are sent in one
 	// write.
 	batchBytes = 64 << 10
@@ -58,22 +58,19 @@ type Config struct {
 	NowMillis func() int64 // Unix time
 	// AppendDump appends an entry in the format that RESTORE reads.
 	AppendDump func(dst []byte, e store.Entry) []byte
-	// Dial connects to a target. It returns an error after the timeout, or when
-	// the channel is closed.
-	Dial func(addr string, timeout time.Duration, closing <-chan struct{}) (net.Conn, error)
+	// Dial connects to a target, as net.Dialer.DialContext does.
+	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 }
 
 // Mover carries out MIGRATE for all clients of a node. Migrate may be called by
 // several goroutines at once.
 type Mover struct {
 	Config
-	closing chan struct{}
+	open context.Context // ends at Close, which also closes every link
+	end  context.CancelFunc
 
-	mu     sync.Mutex
-	closed bool
-	idle   map[identity][]*link
-	idling int // number of all links in idle
-	active map[*link]struct{}
+	mu     sync.Mutex // guards idle, and is held while open ends
+	idle   []*link    // the most recently used one is first
 	moving sync.WaitGroup
 
 	spare sync.Pool // of *keyBatch
@@ -81,12 +78,9 @@ type Mover struct {
 
 // New returns a Mover. Call Close at the end.
 func New(config Config) *Mover {
-	return &Mover{
-		Config:  config,
-		closing: make(chan struct{}),
-		idle:    make(map[identity][]*link),
-		active:  make(map[*link]struct{}),
-	}
+	m := &Mover{Config: config, spare: sync.Pool{New: func() any { return new(keyBatch) }}}
+	m.open, m.end = context.WithCancel(context.Background())
+	return m
 }
 
 // Idle returns the number of idle connections, which are kept for the next
@@ -94,7 +88,7 @@ func New(config Config) *Mover {
 func (m *Mover) Idle() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.idling
+	return len(m.idle)
 }
 
 // MIGRATE returns these errors when the connection to the target fails. Keys
@@ -114,7 +108,7 @@ func errRefused(text []byte) error {
 // is an error, the keys for which the target has answered +OK have moved.
 func (m *Mover) Migrate(r command.Migration) (found bool, err error) {
 	m.mu.Lock()
-	if m.closed {
+	if m.open.Err() != nil {
 		m.mu.Unlock()
 		return true, errWriting
 	}
@@ -132,20 +126,11 @@ func (m *Mover) Migrate(r command.Migration) (found bool, err error) {
 // for them, and closes all connections.
 func (m *Mover) Close() error {
 	m.mu.Lock()
-	if !m.closed {
-		m.closed = true
-		close(m.closing)
+	m.end()
+	for _, l := range m.idle {
+		l.expiry.Stop()
 	}
-	for l := range m.active {
-		_ = l.conn.Close() // the link's transfer then returns an error
-	}
-	for _, links := range m.idle {
-		for _, l := range links {
-			l.expiry.Stop()
-			_ = l.conn.Close()
-		}
-	}
-	m.idle, m.idling = nil, 0
+	m.idle = nil
 	m.mu.Unlock()
 	m.moving.Wait()
 	return nil

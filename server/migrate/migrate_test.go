@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -18,7 +19,7 @@ import (
 )
 
 func TestNoKeyDoesNotConnect(t *testing.T) {
-	s := newSource(t, func(string, time.Duration, <-chan struct{}) (net.Conn, error) { return nil, errors.New("connected") })
+	s := newSource(t, func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("connected") })
 	s.set("old", "v", nowMillis) // this key has expired
 	if found, err := s.migrate(command.Migration{}, "nope", "old"); found || err != nil {
 		t.Errorf("found %v, %v", found, err)
@@ -74,11 +75,11 @@ func TestBatchesAreBounded(t *testing.T) {
 		names = append(names, strconv.Itoa(i))
 		s.set(names[i], strings.Repeat("v", 1000), 0)
 	}
-	s.set("large", strings.Repeat("v", 2*maxFlyingBytes), 0)
+	s.set("large", strings.Repeat("v", 2*maxInFlightBytes), 0)
 	if _, err := s.migrate(command.Migration{}, append(names, "large")...); err != nil {
 		t.Fatal(err)
 	}
-	if most > (maxFlyingBytes+batchBytes)/1000 || atOnce != 0 {
+	if most > (maxInFlightBytes+batchBytes)/1000 || atOnce != 0 {
 		t.Errorf("%d keys in flight at once, %d in the end", most, atOnce)
 	}
 	if here := s.has(append(names, "large")...); here != nil {
@@ -189,7 +190,7 @@ func TestAnswersBeforeSilence(t *testing.T) {
 			}
 		}
 	}()
-	s := newSource(t, DialTCP)
+	s := newSource(t, new(net.Dialer).DialContext)
 	names := []string{"a", "b", "c", "d", "e"}
 	for _, key := range names {
 		s.set(key, "v", 0)
@@ -243,10 +244,10 @@ func TestTwoMigrationsOfTheSameKeys(t *testing.T) {
 		s.set(names[i], strings.Repeat("v", 5000), 0)
 	}
 	dial := s.Dial
-	s.Dial = func(addr string, timeout time.Duration, closing <-chan struct{}) (net.Conn, error) {
+	s.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
 		mu.Lock()
 		defer mu.Unlock()
-		return dial(addr, timeout, closing)
+		return dial(ctx, network, addr)
 	}
 	var group sync.WaitGroup
 	for _, order := range [][]string{names, reversed} {
@@ -298,7 +299,7 @@ func TestRealServer(t *testing.T) {
 	addr := peer.Start(t, "--requirepass", "secret")
 	target := peer.Dial(t, addr)
 	target.Text("AUTH", "secret")
-	s := newSource(t, DialTCP)
+	s := newSource(t, new(net.Dialer).DialContext)
 	s.NowMillis = func() int64 { return time.Now().UnixMilli() }
 	binary := "\x00\xff\r\n" + strings.Repeat("z", 300_000)
 	values := map[string]string{"int": "12345", "text": "hello", "empty": "", "binary": binary, "{x}": strings.Repeat("abc", 99)}
@@ -348,7 +349,7 @@ func TestNobodyListens(t *testing.T) {
 	}
 	addr := l.Addr().String()
 	_ = l.Close()
-	s := newSource(t, DialTCP)
+	s := newSource(t, new(net.Dialer).DialContext)
 	s.set("a", "v", 0)
 	if _, err := s.migrate(command.Migration{Addr: addr}, "a"); fmt.Sprint(err) != "IOERR error or timeout writing to target instance" {
 		t.Error(err)

@@ -52,9 +52,10 @@ func (t *transfer) anyKey() bool {
 	})
 }
 
-func (t *transfer) run() error {
+// run moves the keys. It returns the error for MIGRATE's reply.
+func (t *transfer) run() (err error) {
 	defer t.release()
-	if err := t.connect(); err != nil {
+	if t.link, err = t.mover.take(t.request); err != nil {
 		return err
 	}
 	for t.next < len(t.request.Keys) || len(t.batches) > 0 {
@@ -62,7 +63,7 @@ func (t *transfer) run() error {
 		switch {
 		case err != nil:
 		case len(t.batches) > 0:
-			err = t.settle()
+			err = t.readAnswers()
 		case blocked:
 			err = t.wait(t.request.Keys[t.next])
 		}
@@ -76,14 +77,11 @@ func (t *transfer) run() error {
 // fill sends batches until the limit of unanswered data is reached. It returns
 // blocked if it has stopped at a key that is in flight for another transfer.
 func (t *transfer) fill() (blocked bool, err error) {
-	for t.next < len(t.request.Keys) && t.bytes < maxFlyingBytes {
-		p := t.mover.newBatch()
-		full, blocked := t.pack(p)
+	for full := false; !full && !blocked && t.next < len(t.request.Keys) && t.bytes < maxInFlightBytes; {
+		p := t.mover.spare.Get().(*keyBatch)
+		full, blocked = t.pack(p)
 		if len(p.keys) == 0 {
-			t.mover.takeBack(p)
-			if full || blocked {
-				return blocked, nil
-			}
+			t.mover.recycle(p)
 			continue
 		}
 		t.batches, t.bytes = append(t.batches, p), t.bytes+len(p.frames)
@@ -92,25 +90,8 @@ func (t *transfer) fill() (blocked bool, err error) {
 				return false, err
 			}
 		}
-		if full || blocked {
-			return blocked, nil
-		}
 	}
-	return false, nil
-}
-
-// connect gets a link to the target.
-func (t *transfer) connect() error {
-	l, err := t.mover.take(t.request)
-	if err != nil {
-		var refused refusal
-		if errors.As(err, &refused) {
-			return errRefused([]byte(refused))
-		}
-		return errWriting
-	}
-	t.link = l
-	return nil
+	return blocked, nil
 }
 
 // release keeps the link for later requests if it can be used again.
@@ -121,9 +102,9 @@ func (t *transfer) release() {
 	}
 }
 
-// settle reads the answers to the oldest batch, and deletes the keys that the
+// readAnswers reads the answers to the oldest batch, and deletes the keys that the
 // target has stored.
-func (t *transfer) settle() error {
+func (t *transfer) readAnswers() error {
 	p := t.batches[0]
 	var gone, stay [][]byte
 	for p.answered < len(p.keys) {
@@ -154,7 +135,7 @@ func (t *transfer) settle() error {
 	}
 	t.finishKeys(gone, stay)
 	t.batches, t.bytes = t.batches[1:], t.bytes-len(p.frames)
-	t.mover.takeBack(p)
+	t.mover.recycle(p)
 	return nil
 }
 
@@ -167,13 +148,11 @@ func (t *transfer) settle() error {
 // second one with the error BUSYKEY, and the key stays here.
 func (t *transfer) recover(err error) error {
 	for err != nil && t.link.cached && !isTimeout(err) {
-		t.mover.discard(t.link)
-		t.link = nil
-		if err := t.connect(); err != nil {
+		t.link.close()
+		if t.link, err = t.mover.take(t.request); err != nil {
 			t.endFlights()
 			return err
 		}
-		err = nil
 		for _, p := range t.batches {
 			if err = t.link.send(p.frames, t.request.Timeout); err != nil {
 				break
@@ -184,7 +163,7 @@ func (t *transfer) recover(err error) error {
 		return nil
 	}
 	t.endFlights()
-	t.mover.discard(t.link)
+	t.link.close()
 	t.link = nil
 	if errors.Is(err, errSend) {
 		return errWriting
@@ -197,7 +176,7 @@ func (t *transfer) recover(err error) error {
 func (t *transfer) endFlights() {
 	for _, p := range t.batches {
 		t.finishKeys(nil, p.keys[p.answered:])
-		t.mover.takeBack(p)
+		t.mover.recycle(p)
 	}
 	t.batches, t.bytes = nil, 0
 }
@@ -237,13 +216,11 @@ func (t *transfer) wait(key []byte) error {
 	if !t.mover.Flights.Await(key, func() { close(landed) }) {
 		return nil
 	}
-	limit := time.NewTimer(t.request.Timeout)
-	defer limit.Stop()
 	select {
 	case <-landed:
 		return nil
-	case <-limit.C:
-	case <-t.mover.closing:
+	case <-time.After(t.request.Timeout):
+	case <-t.mover.open.Done():
 	}
 	return errWriting
 }

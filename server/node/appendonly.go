@@ -22,9 +22,11 @@ type appendOnly struct {
 	node    *Node
 	file    *persist.AOF
 	wanted  atomic.Bool                     // the parameter appendonly is yes
-	running atomic.Pointer[context.Context] // the argument of run; nil until the node's keys are loaded
+	running atomic.Pointer[context.Context] // ends after the last command; nil until the node's keys are loaded
 	late    sync.WaitGroup                  // goroutines that stop the recording of changes
 }
+
+var errStillLoading = errors.New("the keys are still being loaded")
 
 // newAppendOnly returns the node's append-only file. It is off until begin or
 // reconfigure turns it on.
@@ -38,7 +40,7 @@ func (n *Node) newAppendOnly(changes *journal.Log) *appendOnly {
 		Options:  func() persist.AOFOptions { return aofOptions(n.server.AppendOnly()) },
 		Snapshot: a.snapshot,
 		Busy:     func() bool { return n.saver.Saving() || n.snapshots.Busy() },
-		Trouble:  a.setFault,
+		OnFault:  a.setFault,
 		Clock:    time.Now,
 		Log:      n.config.Log,
 	})
@@ -46,24 +48,14 @@ func (n *Node) newAppendOnly(changes *journal.Log) *appendOnly {
 }
 
 func aofOptions(c server.AppendOnlyConfig) persist.AOFOptions {
-	fsync, err := persist.ParseFsync(c.Fsync)
-	if err != nil {
-		panic(err) // the configuration allows no other value
-	}
-	return persist.AOFOptions{Fsync: fsync, NoFsyncOnRewrite: c.NoFsyncOnSave, CommandBase: !c.RDBPreamble, Timestamps: c.Timestamps,
+	return persist.AOFOptions{Fsync: persist.Fsync(c.Fsync), NoFsyncOnRewrite: c.NoFsyncOnSave, CommandBase: !c.RDBPreamble, Timestamps: c.Timestamps,
 		LoadTruncated: c.LoadTruncated, RewriteMinBytes: c.RewriteBytes, RewritePercent: c.RewritePercent}
-}
-
-// run writes changes to the file until the context storing ends.
-func (a *appendOnly) run(storing context.Context) error {
-	defer a.late.Wait()
-	return a.file.Run(storing)
 }
 
 // begin loads the keys from the file, and then begins to write changes to it.
 // found reports whether the file existed.
 func (a *appendOnly) begin(ctx context.Context) (found bool, err error) {
-	loaded, err := a.file.Load(ctx, loadedKeys{a.node})
+	loaded, err := a.file.Load(ctx, aofKeys{a.node})
 	if err == nil {
 		err = a.record(ctx)
 	}
@@ -76,7 +68,7 @@ func (a *appendOnly) begin(ctx context.Context) (found bool, err error) {
 // record starts the recording of changes in the journal if the file is wanted,
 // and otherwise stops it.
 func (a *appendOnly) record(ctx context.Context) error {
-	return a.node.control.dispatcher.Moment(ctx, func() { a.node.control.record(forAppendOnly, a.wanted.Load()) })
+	return a.node.control.moment(ctx, func() { a.node.control.record(forAppendOnly, a.wanted.Load()) })
 }
 
 // snapshot writes all keys to w, as the beginning of a new file. Later changes
@@ -96,7 +88,7 @@ func (a *appendOnly) reconfigure(next *server.Config) error {
 	}
 	storing := a.running.Load()
 	if storing == nil {
-		return server.Fault{Parameter: "appendonly", Why: "the keys are still being loaded"}
+		return server.Fault{Parameter: "appendonly", Why: errStillLoading.Error()}
 	}
 	a.wanted.Store(next.AppendOnly.On)
 	if !next.AppendOnly.On {
@@ -124,13 +116,13 @@ func (a *appendOnly) renew() {
 	}
 }
 
-// setFault makes the node refuse writes while it cannot write to the file. A
-// nil error ends this.
+// setFault makes the node refuse writes while it cannot write to the file.
+// With a nil error, the node accepts writes again.
 func (a *appendOnly) setFault(err error) {
 	why := ""
 	if err != nil {
 		reason := err.Error()
-		if errno := syscall.Errno(0); errors.As(err, &errno) {
+		if errno, ok := errors.AsType[syscall.Errno](err); ok {
 			reason = strings.ToUpper(errno.Error()[:1]) + errno.Error()[1:] // with a capital letter, as in Redis's message
 		}
 		why = "MISCONF Errors writing to the AOF file: " + reason
@@ -143,13 +135,9 @@ func (a *appendOnly) setFault(err error) {
 func (a *appendOnly) Rewrite() (later bool, err error) {
 	storing := a.running.Load()
 	if storing == nil {
-		return false, errors.New("the keys are still being loaded")
+		return false, errStillLoading
 	}
-	later, err = a.file.ScheduleRewrite(*storing)
-	if errors.Is(err, persist.ErrRewriting) {
-		return false, command.ErrRewriting
-	}
-	return later, err
+	return a.file.ScheduleRewrite(*storing)
 }
 
 // Reload deletes all keys and loads the file, for the command DEBUG LOADAOF. If
@@ -158,7 +146,7 @@ func (a *appendOnly) Rewrite() (later bool, err error) {
 func (a *appendOnly) Reload() error {
 	w, storing := &a.node.control, a.running.Load()
 	if storing == nil {
-		return errors.New("the keys are still being loaded")
+		return errStillLoading
 	}
 	if !a.file.State().On && !a.file.Exists() {
 		return command.ErrNoAppendOnly
@@ -170,7 +158,7 @@ func (a *appendOnly) Reload() error {
 			return err
 		}
 		w.dispatcher.NewApplier().Apply(flushAll, 0)
-		_, err := a.file.Load(*storing, loadedKeys{a.node})
+		_, err := a.file.Load(*storing, aofKeys{a.node})
 		return err
 	})
 	if err != nil {
@@ -184,14 +172,12 @@ func (a *appendOnly) Reload() error {
 // State returns the state of the file for INFO.
 func (a *appendOnly) State() command.AppendOnlyState { return a.file.State() }
 
-// loadedKeys puts the content of an append-only file into the node's store.
-type loadedKeys struct{ *Node }
+// aofKeys puts the content of an append-only file into the node's store.
+type aofKeys struct{ *Node }
 
-func (k loadedKeys) Load(ctx context.Context, in io.Reader) (bytes int64, rest io.Reader, err error) {
-	loaded, err := persist.Load(ctx, in, persist.LoadOptions{Store: k.commands.Store, Limits: k.server.Limits(), NowMillis: nowMillis, KeepDue: true,
-		KeyPause: k.loadPause})
-	k.control.dispatcher.Arrive(true, arrivals(&loaded.Info, k.commands.Store.Count())...)
+func (k aofKeys) Load(ctx context.Context, in io.Reader) (bytes int64, rest io.Reader, err error) {
+	loaded, err := k.loadKeys(ctx, in, persist.LoadOptions{KeepDue: true})
 	return loaded.Bytes, loaded.Rest, err
 }
 
-func (k loadedKeys) Commands() persist.AOFApplier { return k.control.dispatcher.NewApplier() }
+func (k aofKeys) Commands() persist.AOFApplier { return k.control.dispatcher.NewApplier() }

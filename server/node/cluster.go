@@ -13,6 +13,7 @@ import (
 
 	"slotbench/internal/slot"
 	"slotbench/server"
+	"slotbench/server/command"
 	"slotbench/server/gossip"
 	"slotbench/server/gossip/plane"
 	"slotbench/server/pushed"
@@ -112,12 +113,13 @@ func (c *cluster) reconfigure(next *server.Config) error {
 		c.Reconfigure(clusterSettings(next))
 		return nil
 	}
-	return c.node.keepsAddress(next)
+	return c.node.refuseNewAddress(next)
 }
 
-// keepsAddress returns an error if next changes the node's address for clients.
-// It is for control planes that cannot inform the other nodes of a new address.
-func (n *Node) keepsAddress(next *server.Config) error {
+// refuseNewAddress returns an error if next changes the node's address for
+// clients. It is for control planes that cannot inform the other nodes of a new
+// address.
+func (n *Node) refuseNewAddress(next *server.Config) error {
 	if next.AnnounceIP != n.server.Config().AnnounceIP {
 		return server.Fault{Parameter: "cluster-announce-ip", Why: "it lasts as long as the process: set it on the command line"}
 	}
@@ -159,6 +161,14 @@ func (c *cluster) Configure(config []byte) error {
 	return err
 }
 
+// OnChange sets a function that is called after every change of the topology.
+func (c *cluster) OnChange(changed func()) {
+	c.Plane.OnChange(func() {
+		changed()
+		c.node.moves.TopologyChanged()
+	})
+}
+
 // Close ends the node's present control plane.
 func (c *cluster) Close() error {
 	c.replacing.Lock()
@@ -174,17 +184,8 @@ func (c *cluster) Close() error {
 	return nil
 }
 
-// slots holds the methods for slots that both control planes have.
-type slots interface {
-	AddSlots(slots []slot.Slot) error
-	DeleteSlots(slots []slot.Slot) error
-	Migrating(s slot.Slot, to string) error
-	Importing(s slot.Slot, from string) error
-	Stable(s slot.Slot) error
-	Assign(s slot.Slot, id string) error
-}
-
-func (c *cluster) slots() slots {
+// current returns the control plane that is in charge now.
+func (c *cluster) current() command.Cluster {
 	if p := c.pushedPlane.Load(); p != nil {
 		return p
 	}
@@ -193,20 +194,20 @@ func (c *cluster) slots() slots {
 
 // AddSlots makes this node the owner of slots that have no owner. After an
 // error, it has changed none of them.
-func (c *cluster) AddSlots(slots []slot.Slot) error { return c.slots().AddSlots(slots) }
+func (c *cluster) AddSlots(slots []slot.Slot) error { return c.current().AddSlots(slots) }
 
 // DeleteSlots removes the owners of slots. After an error, it has changed none
 // of them.
-func (c *cluster) DeleteSlots(slots []slot.Slot) error { return c.slots().DeleteSlots(slots) }
+func (c *cluster) DeleteSlots(slots []slot.Slot) error { return c.current().DeleteSlots(slots) }
 
 // Migrating marks a slot of this node as migrating to another one.
-func (c *cluster) Migrating(s slot.Slot, to string) error { return c.slots().Migrating(s, to) }
+func (c *cluster) Migrating(s slot.Slot, to string) error { return c.current().Migrating(s, to) }
 
 // Importing marks a slot of another node as importing to this one.
-func (c *cluster) Importing(s slot.Slot, from string) error { return c.slots().Importing(s, from) }
+func (c *cluster) Importing(s slot.Slot, from string) error { return c.current().Importing(s, from) }
 
 // Stable removes the mark of a migrating or importing slot.
-func (c *cluster) Stable(s slot.Slot) error { return c.slots().Stable(s) }
+func (c *cluster) Stable(s slot.Slot) error { return c.current().Stable(s) }
 
 // Assign makes a node the owner of a slot.
-func (c *cluster) Assign(s slot.Slot, id string) error { return c.slots().Assign(s, id) }
+func (c *cluster) Assign(s slot.Slot, id string) error { return c.current().Assign(s, id) }

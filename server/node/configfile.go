@@ -13,16 +13,12 @@ import (
 	"slotbench/server/configfile"
 )
 
-// ignoredDirectives holds directives of a configuration file that this server
-// does not support.
-type ignoredDirectives struct {
-	names   []string // directives that have Redis's default value, so that ignoring them changes nothing
-	remarks []remark
+// ignoredDirective is a directive of a configuration file that this server does
+// not support.
+type ignoredDirective struct {
+	configfile.Directive
+	instead string // what the server does instead; "": the value is Redis's default, so nothing changes
 }
-
-// remark describes an ignored directive whose value is not Redis's default.
-// instead says what the server does.
-type remark struct{ place, directive, instead string }
 
 // readFile reads the parameters in a configuration file. The name "-" means the
 // standard input. The error lists all faulty lines.
@@ -32,9 +28,9 @@ func (o *options) readFile(name string, stdin io.Reader) error {
 		return err
 	}
 	var directives []configfile.Directive
-	var unread error
+	var readErr error
 	if name == "-" {
-		directives, unread = configfile.Read(stdin, "stdin", dir)
+		directives, readErr = configfile.Read(stdin, "stdin", dir)
 	} else {
 		path := name
 		if !filepath.IsAbs(path) {
@@ -44,13 +40,13 @@ func (o *options) readFile(name string, stdin io.Reader) error {
 			return fmt.Errorf("configuration file: %w (options begin with --)", err)
 		}
 		o.config.File = server.ConfigFile{Path: path, Dir: dir}
-		directives, unread = configfile.Load(path, dir)
+		directives, readErr = configfile.Load(path, dir)
 	}
-	faults := []error{unread}
+	faults := []error{readErr}
 	o.places = map[string]string{}
 	for _, d := range directives {
 		if instead, ok := server.PassOver(d.Name, d.Value()); ok {
-			o.ignored.add(d, instead)
+			o.ignored = append(o.ignored, ignoredDirective{d, instead})
 			continue
 		}
 		var err error
@@ -67,22 +63,19 @@ func (o *options) readFile(name string, stdin io.Reader) error {
 	return errors.Join(faults...)
 }
 
-func (p *ignoredDirectives) add(d configfile.Directive, instead string) {
-	if instead == "" {
-		p.names = append(p.names, d.Name)
-		return
+// logIgnored logs the ignored directives.
+func (o *options) logIgnored(log *slog.Logger) {
+	var names []string
+	for _, d := range o.ignored {
+		if d.instead == "" {
+			names = append(names, d.Name)
+		} else {
+			log.Warn("the server ignores a directive of the configuration file", "at", d.Place(), "directive", d.Name+" "+d.Value(), "instead", d.instead)
+		}
 	}
-	p.remarks = append(p.remarks, remark{d.Place(), d.Name + " " + d.Value(), instead})
-}
-
-// logTo logs the ignored directives.
-func (p *ignoredDirectives) logTo(log *slog.Logger) {
-	for _, r := range p.remarks {
-		log.Warn("the server ignores a directive of the configuration file", "at", r.place, "directive", r.directive, "instead", r.instead)
-	}
-	if len(p.names) > 0 {
+	if len(names) > 0 {
 		log.Info("directives of the configuration file were passed over: the server does not have them, and their values are Redis's defaults",
-			"directives", strings.Join(p.names, " "))
+			"directives", strings.Join(names, " "))
 	}
 }
 
@@ -96,8 +89,7 @@ func (o *options) validate() error {
 	}
 	var faults []error
 	for _, err := range joined.Unwrap() {
-		var fault server.Fault
-		if errors.As(err, &fault) && o.places[fault.Parameter] != "" {
+		if fault, ok := errors.AsType[server.Fault](err); ok && o.places[fault.Parameter] != "" {
 			err = fmt.Errorf("%s: %w", o.places[fault.Parameter], err)
 		}
 		faults = append(faults, err)

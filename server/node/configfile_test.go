@@ -112,7 +112,7 @@ func TestConfigFromStandardInput(t *testing.T) {
 		t.Errorf("the options became %+v", o)
 	}
 	var log bytes.Buffer
-	o.ignored.logTo(slog.New(slog.NewTextHandler(&log, nil)))
+	o.logIgnored(slog.New(slog.NewTextHandler(&log, nil)))
 	for _, want := range []string{"stdin:4", "stays in the foreground", "always-show-logo"} {
 		if !strings.Contains(log.String(), want) {
 			t.Errorf("the log has no %q: %s", want, &log)

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,12 +55,12 @@ func (n *Node) findCluster(ctx context.Context, addr string) (slot.Count, error)
 	ctx, cancel := context.WithTimeout(ctx, joinPatience)
 	defer cancel()
 	asker := plane.Asker{Source: n.config.Server.Cluster.Source(), Password: func() string { return n.config.Server.Replica.Password }}
-	for told := false; ; told = true {
+	for attempt := 1; ; attempt++ {
 		contact, err := asker.Find(ctx, addr)
-		if refusal := topology.Refusal(""); err == nil || errors.As(err, &refusal) {
+		if _, refused := errors.AsType[topology.Refusal](err); err == nil || refused {
 			return contact.Slots, err
 		}
-		if !told {
+		if attempt == 1 {
 			n.config.Log.Warn("waiting for the cluster to join", "addr", addr, "error", err)
 		}
 		select {
@@ -76,14 +77,7 @@ const findPause = 200 * time.Millisecond
 // open opens the port of the bus, and creates the control plane.
 func (c *consensus) open() error {
 	n, config := c.node, c.node.config.Server
-	port := n.server.Port()
-	if config.Cluster.AnnouncePort != 0 {
-		port = config.Cluster.AnnouncePort
-	}
-	host := config.AnnounceIP
-	if host == "" {
-		host = onlyHost(config.Bind)
-	}
+	host, port := cmp.Or(config.AnnounceIP, onlyHost(config.Bind)), cmp.Or(config.Cluster.AnnouncePort, n.server.Port())
 	p, err := plane.Open(plane.Config{
 		Store: n.commands.Store, File: c.file, Bind: config.Bind, Source: config.Cluster.Source(), Join: config.Cluster.Join,
 		Port: n.server.Port(), BusPort: config.Cluster.Port,
@@ -105,7 +99,7 @@ func consensusSettings(c *server.Config) plane.Settings {
 // reconfigure applies changed parameters of the cluster.
 func (c *consensus) reconfigure(next *server.Config) error {
 	c.Reconfigure(consensusSettings(next))
-	return c.node.keepsAddress(next)
+	return c.node.refuseNewAddress(next)
 }
 
 // OnChange sets a function that is called after every change of the topology.
@@ -162,10 +156,7 @@ type orderedMoves struct {
 // Begin asks the cluster to start migrations of slots from this node.
 func (o orderedMoves) Begin(orders []command.SlotOrder) error {
 	for _, order := range orders {
-		if order.Name == "" {
-			order.Name = slot.NewID()
-		}
-		if err := o.raft.MoveSlots(order.Name, order.Ranges, order.Target); err != nil {
+		if err := o.raft.MoveSlots(cmp.Or(order.Name, slot.NewID()), order.Ranges, order.Target); err != nil {
 			return err
 		}
 	}

@@ -4,15 +4,53 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"slotbench/internal/lists"
+	"slotbench/internal/rdb"
+	"slotbench/internal/slot"
+	"slotbench/server"
 	"slotbench/server/command"
 	"slotbench/server/persist"
+	"slotbench/server/store"
 )
+
+// newSnapshotter returns the part of the node that writes snapshots of its
+// data.
+func (n *Node) newSnapshotter() *persist.Snapshotter {
+	return persist.NewSnapshotter(persist.Config{
+		Store:        n.commands.Store,
+		Moment:       n.control.moment,
+		SetPreserver: func(p persist.Preserver) { n.control.dispatcher.SetPreserver(p) },
+		Hold:         func(s slot.Slot, do func(t store.Table)) { n.control.dispatcher.Hold(s, do) },
+		Format: func() rdb.Format {
+			c := n.server.Saving()
+			return rdb.Format{Compression: c.Compression, Checksum: c.Checksum}
+		},
+		SpoolDir:  n.config.Server.Dir,
+		NowMillis: nowMillis,
+		KeyPause:  func() time.Duration { return time.Duration(n.server.Saving().SavePauseMicros) * time.Microsecond },
+		EvictedBy: func() store.Criterion { return n.control.dispatcher.EvictedBy() },
+		Version:   command.Version,
+	})
+}
+
+// loadKeys loads an RDB file into the node's store. It sets the fields of o that
+// are the same for every file.
+func (n *Node) loadKeys(ctx context.Context, in io.Reader, o persist.LoadOptions) (persist.Loaded, error) {
+	o.Store, o.Limits, o.NowMillis = n.commands.Store, n.server.Limits(), nowMillis
+	o.KeyPause = func() time.Duration { return time.Duration(n.server.Saving().LoadPauseMicros) * time.Microsecond }
+	loaded, err := persist.Load(ctx, in, o)
+	if err == nil {
+		n.control.dispatcher.Arrive(true, arrivals(&loaded.Info, o.Store.Count())...)
+	}
+	return loaded, err
+}
 
 // newSaver returns the Saver, which writes the node's snapshot file.
 func (n *Node) newSaver() *persist.Saver {
@@ -21,15 +59,12 @@ func (n *Node) newSaver() *persist.Saver {
 		Snapshots: n.snapshots,
 		Options: func() persist.SaverOptions {
 			c := n.server.Saving()
-			o := persist.SaverOptions{Filename: c.Filename, Incremental: c.Incremental}
-			for _, p := range c.Points {
-				o.Points = append(o.Points, persist.SavePoint(p))
-			}
-			return o
+			points := lists.Map(c.Points, func(p server.SavePoint) persist.SavePoint { return persist.SavePoint(p) })
+			return persist.SaverOptions{Filename: c.Filename, Points: points, Incremental: c.Incremental}
 		},
 		Changes:     n.commands.Store.Changes,
 		Replication: func() (string, int64) { return n.primary.History() }, // a function, because n.primary does not exist yet
-		Trouble:     n.unsaved,
+		OnFault:     n.setSaveFault,
 		Clock:       time.Now,
 		Log:         n.config.Log,
 	})
@@ -39,9 +74,10 @@ const misconf = "MISCONF Redis is configured to save RDB snapshots, but it's cur
 	"Commands that may modify the data set are disabled, because this instance is configured to report errors during writes " +
 	"if RDB snapshotting fails (stop-writes-on-bgsave-error option). Please check the Redis logs for details about the RDB error."
 
-// unsaved makes the node refuse writes after a save has failed, if
-// stop-writes-on-bgsave-error is yes. A nil error ends this.
-func (n *Node) unsaved(err error) {
+// setSaveFault makes the node refuse writes after a save has failed, if
+// stop-writes-on-bgsave-error is yes. With a nil error, the node accepts writes
+// again.
+func (n *Node) setSaveFault(err error) {
 	why := ""
 	if c := n.server.Saving(); err != nil && c.StopWrites && len(c.Points) > 0 {
 		why = misconf
@@ -53,7 +89,7 @@ func (n *Node) unsaved(err error) {
 // once.
 func (n *Node) savingReconfigured() {
 	if s := n.saver.State(); s.LastFailed {
-		n.unsaved(errors.New(s.LastError))
+		n.setSaveFault(errors.New(s.LastError))
 	}
 }
 
@@ -149,20 +185,17 @@ func (d *disk) loadFile(ctx context.Context, path string) error {
 		return err
 	}
 	d.loading(info.Size())
-	note := func(l persist.Loaded) error {
+	note := func(l persist.Loaded) {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		d.done = l
-		return nil
 	}
-	options := persist.LoadOptions{Store: d.node.commands.Store, Limits: d.node.server.Limits(),
-		NowMillis: nowMillis, Unsummed: !d.node.server.Saving().Checksum, Pulse: note, KeyPause: d.node.loadPause}
+	options := persist.LoadOptions{SkipChecksum: !d.node.server.Saving().Checksum, OnProgress: note}
 	d.node.resumeHistory(ctx, &options)
-	loaded, err := persist.Load(ctx, file, options)
-	_ = note(loaded) // never fails
+	loaded, err := d.node.loadKeys(ctx, file, options)
+	note(loaded)
 	took := d.loadingEnds()
 	if err == nil {
-		d.node.control.dispatcher.Arrive(true, arrivals(&loaded.Info, d.node.commands.Store.Count())...)
 		d.node.config.Log.Info("loaded", "file", path, "keys", loaded.Keys, "expired", loaded.Due, "seconds", took.Seconds())
 	}
 	return err
@@ -181,17 +214,17 @@ func (d *disk) end(ctx context.Context) error {
 }
 
 // Save saves the data, for the command SAVE.
-func (d *disk) Save() error { return replyTo(d.save()) }
+func (d *disk) Save() error { return d.save() }
 
 // BeginSave saves the data in the background, for the command BGSAVE.
-func (d *disk) BeginSave(later bool) error { return replyTo(d.begin(later)) }
+func (d *disk) BeginSave(later bool) error { return d.begin(later) }
 
 // Emptied saves the data after FLUSHALL. With wait, it returns when they are
 // saved.
 func (d *disk) Emptied(wait bool) {
 	switch {
 	case !d.ready.Load() || len(d.node.server.Saving().Points) == 0:
-	case wait && !d.node.changes.file.State().On:
+	case wait && !d.node.aof.file.State().On:
 		_ = d.saveNext() // State and the log contain the error
 	default:
 		d.beginNext()
@@ -208,28 +241,10 @@ func (d *disk) Finish(always, never bool) error {
 	return d.saveNext()
 }
 
-// replyTo converts an error of package persist to the error that the command
-// returns.
-func replyTo(err error) error {
-	switch {
-	case errors.Is(err, persist.ErrSaving):
-		return command.ErrSaving
-	case errors.Is(err, persist.ErrOthers):
-		return command.ErrSnapshot
-	}
-	return err
-}
-
 // State returns the numbers for INFO persistence.
 func (d *disk) State() command.PersistenceState {
-	s := d.node.saver.State()
-	state := command.PersistenceState{
-		Saving: s.Saving || d.node.synchronising.Load(), Changes: s.Changes, LastSaveSeconds: s.LastSave.Unix(), LastFailed: s.LastFailed, LastError: s.LastError,
-		LastSeconds: -1, CurrentSeconds: s.CurrentSeconds, Saves: s.Saves, SavedKeys: s.Keys, AllKeys: s.AllKeys,
-	}
-	if s.LastDuration >= 0 {
-		state.LastSeconds = int64(s.LastDuration.Seconds())
-	}
+	state := d.node.saver.State()
+	state.Saving = state.Saving || d.node.synchronising.Load()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	state.LoadedKeys, state.DueKeys = d.done.Keys, d.done.Due

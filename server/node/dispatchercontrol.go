@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"context"
 	"sync"
 	"time"
 
@@ -22,8 +23,8 @@ const (
 // change the same settings of the dispatcher, so it combines their requests.
 // For example, changes are recorded while at least one part needs this.
 type dispatcherControl struct {
-	dispatcher *command.Dispatcher   // nil until the server runs
-	moment     func(do func()) error // calls do while no command is running; returns an error when the node ends
+	dispatcher  *command.Dispatcher // nil until the server runs
+	exclusively func(do func())     // calls do while no command is running, unless the node ends first
 
 	mu        sync.Mutex
 	standing  command.Standing
@@ -31,41 +32,47 @@ type dispatcherControl struct {
 	misconf   [refusals]string
 }
 
+// moment calls do while no command is running. It returns an error if ctx ends
+// first.
+func (c *dispatcherControl) moment(ctx context.Context, do func()) error {
+	return c.dispatcher.Moment(ctx, do)
+}
+
 // restrict changes the restrictions for all clients, such as the errors LOADING
 // and READONLY.
-func (w *dispatcherControl) restrict(change func(*command.Standing)) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	change(&w.standing)
-	w.dispatcher.SetStanding(w.standing)
+func (c *dispatcherControl) restrict(change func(*command.Standing)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	change(&c.standing)
+	c.dispatcher.SetStanding(c.standing)
 }
 
 // beginLoading makes clients wait while the keys are being replaced. If this
 // takes longer than loadPatience, clients get the error LOADING. Call the
 // returned function at the end.
-func (w *dispatcherControl) beginLoading() (loaded func()) {
+func (c *dispatcherControl) beginLoading() (loaded func()) {
 	var mu sync.Mutex
-	over, told := false, false // told: clients get LOADING and no longer wait
-	w.dispatcher.HoldClients(true)
+	over, refusing := false, false // refusing: clients get LOADING and no longer wait
+	c.dispatcher.HoldClients(true)
 	long := time.AfterFunc(loadPatience, func() {
 		mu.Lock()
 		defer mu.Unlock()
 		if over {
 			return
 		}
-		told = true
-		w.restrict(func(s *command.Standing) { s.Loading = true })
-		w.dispatcher.HoldClients(false)
+		refusing = true
+		c.restrict(func(s *command.Standing) { s.Loading = true })
+		c.dispatcher.HoldClients(false)
 	})
 	return func() {
 		mu.Lock()
 		defer mu.Unlock()
 		over = true
 		long.Stop()
-		if told { // do not use the result of Stop instead: the timer's function may still be waiting for mu
-			w.restrict(func(s *command.Standing) { s.Loading = false })
+		if refusing { // do not use the result of Stop instead: the timer's function may still be waiting for mu
+			c.restrict(func(s *command.Standing) { s.Loading = false })
 		} else {
-			w.dispatcher.HoldClients(false)
+			c.dispatcher.HoldClients(false)
 		}
 	}
 }
@@ -84,41 +91,41 @@ const (
 // refuseWrites makes the node refuse writes, because the given part cannot
 // store the data. Clients get the reason. An empty reason ends the refusal of
 // this part.
-func (w *dispatcherControl) refuseWrites(part refusal, reason string) {
-	w.restrict(func(s *command.Standing) {
-		w.misconf[part] = reason
-		s.Misconf = cmp.Or(w.misconf[:]...)
+func (c *dispatcherControl) refuseWrites(part refusal, reason string) {
+	c.restrict(func(s *command.Standing) {
+		c.misconf[part] = reason
+		s.Misconf = cmp.Or(c.misconf[:]...)
 	})
 }
 
-// record records whether a part of the node needs the recording of changes.
+// record sets whether a part of the node needs changes in the journal.
 // Call it within the dispatcher's Moment, when no command is running.
-func (w *dispatcherControl) record(part recorder, on bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (c *dispatcherControl) record(part recorder, on bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if on {
-		w.recorders |= part
+		c.recorders |= part
 	} else {
-		w.recorders &^= part
+		c.recorders &^= part
 	}
-	w.updateRecording()
+	c.updateRecording()
 }
 
 // setRole makes the dispatcher treat the node as a replica or as a primary.
 // Call it within the dispatcher's Moment, when no command is running.
-func (w *dispatcherControl) setRole(replica bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.standing.Replica = replica
-	w.dispatcher.SetStanding(w.standing)
-	w.updateRecording()
+func (c *dispatcherControl) setRole(replica bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.standing.Replica = replica
+	c.dispatcher.SetStanding(c.standing)
+	c.updateRecording()
 }
 
 // updateRecording starts or stops the recording of changes in the journal. A
 // primary records them if any part of the node needs them. A replica does not,
 // since it adds its primary's changes to the journal as they arrive. The caller
 // holds mu, and no command is running.
-func (w *dispatcherControl) updateRecording() {
-	w.dispatcher.RecordChanges(w.recorders != 0 && !w.standing.Replica)
-	w.dispatcher.ReadJournal(w.recorders&^forMigrations != 0)
+func (c *dispatcherControl) updateRecording() {
+	c.dispatcher.RecordChanges(c.recorders != 0 && !c.standing.Replica)
+	c.dispatcher.ReadJournal(c.recorders&^forMigrations != 0)
 }

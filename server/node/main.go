@@ -42,7 +42,7 @@ type options struct {
 	all      bool // the help text must describe every parameter
 	version  bool
 	places   map[string]string // for each parameter from a configuration file, its place: FILE:LINE
-	ignored  ignoredDirectives
+	ignored  []ignoredDirective
 }
 
 // Main runs a node with the command line of redis-server. The first argument
@@ -111,7 +111,7 @@ func run(ctx context.Context, o options, stdout, stderr io.Writer) error {
 	level := new(slog.LevelVar)
 	level.Set(levels[o.config.LogLevel])
 	log := slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level}))
-	o.ignored.logTo(log)
+	o.logIgnored(log)
 	n, err := Open(ctx, Config{Server: o.config, Slots: o.slots, Log: log, Level: level})
 	if err != nil {
 		return err
@@ -138,11 +138,9 @@ var levels = map[string]slog.Level{
 // file.
 func parse(args []string, stdin io.Reader) (options, error) {
 	o := options{config: server.DefaultConfig(process.CPUs()), slots: slot.DefaultCount, parentFD: -1}
-	var faults []error
+	var faults []error // errors.Join ignores nil
 	if len(args) > 0 && (args[0] == "-" || !strings.HasPrefix(args[0], "-")) {
-		if err := o.readFile(args[0], stdin); err != nil {
-			faults = append(faults, err)
-		}
+		faults = append(faults, o.readFile(args[0], stdin))
 		args = args[1:]
 	}
 	for at := 0; at < len(args); {
@@ -162,9 +160,7 @@ func parse(args []string, stdin io.Reader) (options, error) {
 			values = append(values, args[at])
 			at++
 		}
-		if err := o.set(name, values); err != nil {
-			faults = append(faults, err)
-		}
+		faults = append(faults, o.set(name, values))
 		delete(o.places, strings.ToLower(name))
 	}
 	if err := errors.Join(faults...); err != nil {

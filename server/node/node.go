@@ -52,16 +52,17 @@ type Node struct {
 	replica   *replication.Replica
 	snapshots *persist.Snapshotter
 	saver     *persist.Saver
-	changes   *appendOnly
+	aof       *appendOnly
 	cluster   controlPlane                       // the control plane if nodes exchange messages; nil without cluster, or if only clients send the topology
 	raft      *consensus                         // the same control plane if it uses Raft; otherwise nil
 	role      *role                              // through it, the control plane changes the node's role
+	mover     *migrate.Mover                     // migrations of single keys
 	moves     *ranges.Moves                      // migrations of whole slots; nil if cluster is nil
 	closers   []io.Closer                        // the parts to be closed at the end, in this order
 	fault     atomic.Pointer[error]              // the error that makes the node end itself; nil: none
 	serving   atomic.Pointer[command.Dispatcher] // the dispatcher; nil until Run has started it
-	unserved  context.Context                    // ends if Shutdown is called before Run has started the dispatcher
-	leave     context.CancelFunc                 // ends unserved
+	alive     context.Context                    // ends after a fault, or at a Shutdown before Run has started the dispatcher
+	stop      context.CancelFunc                 // ends alive
 
 	synchronising atomic.Bool // a full sync sends all data to replicas; INFO reports this as a save
 }
@@ -84,7 +85,7 @@ func Open(ctx context.Context, config Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{config: config, server: s}
-	n.unserved, n.leave = context.WithCancel(context.Background())
+	n.alive, n.stop = context.WithCancel(context.Background())
 	n.role = &role{node: n}
 	if config.Server.Cluster.Control == server.ControlRaft {
 		if err := n.openConsensus(ctx); err != nil {
@@ -108,23 +109,23 @@ func nowMillis() int64 { return time.Now().UnixMilli() }
 func (n *Node) assemble() error {
 	st := store.NewArena(n.config.Slots, n.config.Server.Loops)
 	flights := new(command.Flights)
-	mover := migrate.New(migrate.Config{Store: st, Flights: flights, NowMillis: nowMillis,
-		AppendDump: value.AppendDump, Dial: migrate.DialTCP})
-	n.closers = append(n.closers, mover)
+	n.mover = migrate.New(migrate.Config{Store: st, Flights: flights, NowMillis: nowMillis,
+		AppendDump: value.AppendDump, Dial: new(net.Dialer).DialContext})
+	n.closers = append(n.closers, n.mover)
 	n.commands = command.Config{
 		Store:        st,
 		Flights:      flights,
-		Migrate:      mover.Migrate,
-		MigrateLinks: mover.Idle,
+		Migrate:      n.mover.Migrate,
+		MigrateLinks: n.mover.Idle,
 	}
 	n.snapshots = n.newSnapshotter()
 	n.saver = n.newSaver()
 	changes := journal.New(0, 0)
 	n.primary = n.newPrimary(changes)
-	n.replica = n.newReplica(changes)
-	n.commands.Journal, n.commands.Replication, n.commands.Following = changes, n.primary, following{n}
-	n.changes = n.newAppendOnly(changes)
-	n.commands.AppendOnly, n.commands.BeforeReplies = n.changes, n.changes.file.Flush
+	n.replica = n.newReplica()
+	n.commands.Journal, n.commands.Replication, n.commands.Following = changes, n.primary, following{n.replica, n.server}
+	n.aof = n.newAppendOnly(changes)
+	n.commands.AppendOnly, n.commands.BeforeReplies = n.aof, n.aof.file.Flush
 	n.server.OnReconfigure(n.reconfigure)
 	n.server.OnReconfigured(func() {
 		n.primary.Reconfigured()
@@ -175,20 +176,20 @@ func (n *Node) join(c controlPlane) {
 // newPushedPlane returns a control plane for a topology that clients send.
 func (n *Node) newPushedPlane(holder *topology.Holder) *pushed.Plane {
 	plane := pushed.Over(holder, n.commands.Store, nowMillis)
-	plane.OnRole(func(primary slot.Node) { following{n}.Follow(primary.Host, primary.Port) })
+	plane.OnRole(func(primary slot.Node) { n.commands.Following.Follow(primary.Host, primary.Port) })
 	return plane
 }
 
 // reconfigure makes the changes of a CONFIG SET effective.
 func (n *Node) reconfigure(next *server.Config) error {
-	if err := n.changes.reconfigure(next); err != nil {
+	if err := n.aof.reconfigure(next); err != nil {
 		return err
 	}
+	reconfigureCluster := n.refuseNewAddress
 	if n.cluster != nil {
-		if err := n.cluster.reconfigure(next); err != nil {
-			return err
-		}
-	} else if err := n.keepsAddress(next); err != nil {
+		reconfigureCluster = n.cluster.reconfigure
+	}
+	if err := reconfigureCluster(next); err != nil {
 		return err
 	}
 	if n.config.Level != nil {
@@ -203,13 +204,7 @@ func (n *Node) reconfigure(next *server.Config) error {
 // one or, without it, the first one on which the node listens. If the node
 // listens on all addresses, it is 127.0.0.1.
 func (n *Node) host() string {
-	if announced := n.config.Server.AnnounceIP; announced != "" {
-		return announced
-	}
-	if first := strings.TrimPrefix(n.config.Server.Bind[0], "-"); net.ParseIP(first) != nil && !net.ParseIP(first).IsUnspecified() {
-		return first
-	}
-	return "127.0.0.1"
+	return cmp.Or(n.config.Server.AnnounceIP, onlyHost(n.config.Server.Bind[:1]), "127.0.0.1")
 }
 
 // Addr returns the address at which clients reach the node, as host:port.
@@ -223,7 +218,7 @@ func (n *Node) Shutdown() error {
 	if d := n.serving.Load(); d != nil {
 		return d.Shutdown(false, false, false, false)
 	}
-	n.leave()
+	n.stop()
 	return nil
 }
 
@@ -232,16 +227,15 @@ func (n *Node) Shutdown() error {
 func (n *Node) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(n.unserved, cancel)()
+	defer context.AfterFunc(n.alive, cancel)()
 	// Interrupt migrations when ctx ends. Otherwise the server would wait until
 	// they have ended.
-	stop := context.AfterFunc(ctx, func() {
-		_ = n.closers[0].Close()
+	defer context.AfterFunc(ctx, func() {
+		_ = n.mover.Close()
 		if n.moves != nil {
 			_ = n.moves.Close()
 		}
-	})
-	defer stop()
+	})()
 	// The append-only file needs a context that ends later than ctx, since the
 	// last commands still write to it.
 	storing, stored := context.WithCancel(context.WithoutCancel(ctx))
@@ -249,23 +243,23 @@ func (n *Node) Run(ctx context.Context) error {
 	var parts, stores sync.WaitGroup
 	data := n.newDisk(ctx)
 	n.commands.Persistence = data
-	var unloaded, unstored error
+	var diskErr, aofErr error
 	n.commands.Attach = func(d *command.Dispatcher) {
 		n.attach(ctx, d, data)
 		parts.Go(func() { n.primary.Run(ctx) })
 		upstream := n.config.Server.Replica
 		loaded := make(chan struct{})
 		parts.Go(func() {
-			unloaded = n.load(ctx, data)
-			if unloaded == nil {
-				n.changes.running.Store(&storing) // from now on, a full sync may replace the data
+			diskErr = n.load(ctx, data)
+			if diskErr == nil {
+				n.aof.running.Store(&storing) // from now on, a full sync may replace the data
 			}
 			close(loaded)
-			if unloaded != nil {
+			if diskErr != nil {
 				cancel()
 				return
 			}
-			stores.Go(func() { unstored = n.changes.run(storing) })
+			stores.Go(func() { aofErr = n.aof.file.Run(storing) })
 			if upstream.Host != "" {
 				n.replica.Follow(upstream.Host, upstream.Port)
 			}
@@ -288,23 +282,24 @@ func (n *Node) Run(ctx context.Context) error {
 		_ = n.cluster.Close() // close the control plane first, since it may still use the replica
 	}
 	_ = n.replica.Close()
-	if unloaded == nil {
-		unloaded = data.end(context.WithoutCancel(ctx))
+	if diskErr == nil {
+		diskErr = data.end(context.WithoutCancel(ctx))
 	}
 	stored()
 	stores.Wait()
+	n.aof.late.Wait()
 	if fault := n.fault.Load(); fault != nil {
 		err = errors.Join(*fault, err)
 	}
-	return errors.Join(err, unloaded, unstored, n.closeParts())
+	return errors.Join(err, diskErr, aofErr, n.closeParts())
 }
 
 // attach connects the node's parts to the dispatcher, before any command runs.
 func (n *Node) attach(ctx context.Context, d *command.Dispatcher, data *disk) {
 	n.control.dispatcher = d
 	n.serving.Store(d)
-	n.control.moment = func(do func()) error { return d.Moment(ctx, do) }
-	n.control.restrict(func(s *command.Standing) { s.Loading = n.changes.wanted.Load() || data.exists() })
+	n.control.exclusively = func(do func()) { _ = d.Moment(ctx, do) }
+	n.control.restrict(func(s *command.Standing) { s.Loading = n.aof.wanted.Load() || data.exists() })
 	n.control.setRole(n.config.Server.Replica.Host != "")
 	if n.cluster != nil {
 		n.cluster.Start()
@@ -315,11 +310,11 @@ func (n *Node) attach(ctx context.Context, d *command.Dispatcher, data *disk) {
 // load loads the node's data from the append-only file or, if that is off, from
 // the snapshot file.
 func (n *Node) load(ctx context.Context, data *disk) error {
-	if !n.changes.wanted.Load() {
+	if !n.aof.wanted.Load() {
 		return data.load(ctx)
 	}
 	data.loading(0)
-	found, err := n.changes.begin(ctx)
+	found, err := n.aof.begin(ctx)
 	data.loadingEnds()
 	switch {
 	case ctx.Err() != nil:

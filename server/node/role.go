@@ -99,7 +99,7 @@ func (r *role) loaded() {
 // HoldWrites holds back clients' writes until a Unix time. 0 ends the pause.
 // When HoldWrites returns without an error, no write is running.
 func (r *role) HoldWrites(untilMillis int64) error {
-	ctx, cancel := context.WithTimeout(r.node.unserved, holdPatience)
+	ctx, cancel := context.WithTimeout(r.node.alive, holdPatience)
 	defer cancel()
 	return r.node.control.dispatcher.HoldWrites(ctx, untilMillis)
 }
@@ -118,5 +118,5 @@ func (r *role) Deliver(channel, message []byte, shard bool) {
 func (r *role) Fail(err error) {
 	r.node.config.Log.Error("the node ends, since it cannot go on in its cluster", "error", err)
 	r.node.fault.CompareAndSwap(nil, &err)
-	r.node.leave()
+	r.node.stop()
 }

@@ -1,17 +1,19 @@
 package node
 
 import (
+	"slotbench/internal/rdb"
+	"slotbench/internal/slot"
+	"slotbench/server/command"
 	"slotbench/server/migrate/ranges"
-	"slotbench/server/value"
 )
 
 // newSlotMoves returns the part of the node that migrates whole slots.
 func (n *Node) newSlotMoves() *ranges.Moves {
 	return ranges.New(ranges.Config{
 		Store: n.commands.Store, Flights: n.commands.Flights, Cluster: n.cluster,
-		Limits: func() *value.Limits { return n.server.Limits() },
+		Limits: n.server.Limits,
 		Record: func(on bool) {
-			_ = n.control.moment(func() { n.control.record(forMigrations, on) }) // fails only when the node ends
+			n.control.exclusively(func() { n.control.record(forMigrations, on) })
 		},
 		Credentials: func() (user, password string) {
 			c := n.server.Config().Replica
@@ -24,10 +26,29 @@ func (n *Node) newSlotMoves() *ranges.Moves {
 	})
 }
 
-// OnChange sets a function that is called after every change of the topology.
-func (c *cluster) OnChange(changed func()) {
-	c.Plane.OnChange(func() {
-		changed()
-		c.node.moves.TopologyChanged()
-	})
+// arrivals returns the migrations of slots to a server that were not finished
+// when the server wrote an RDB file.
+func arrivals(info *rdb.Info, count slot.Count) (all []command.Arrival) {
+	for _, i := range info.SlotImports {
+		all = append(all, command.ValkeyArrival(i.Name, i.Ranges))
+	}
+	if info.SlotTask != "" {
+		all = append(all, command.RedisArrival(info.SlotTask, count))
+	}
+	return all
+}
+
+// endArrivals deletes the keys of unfinished migrations when the node has
+// become a primary. A former replica has such keys if its primary was importing
+// slots. A restarted node has them if it was importing slots when its files
+// were written.
+func (n *Node) endArrivals() {
+	d := n.control.dispatcher
+	if n.cluster == nil || !n.cluster.Gossips() {
+		d.EndArrivals(func([]slot.Slot) {}) // keep the keys, since no other node has the slots
+		return
+	}
+	// Run this in the background: the step of the control plane that has made
+	// this node a primary must end first.
+	n.role.late.Go(func() { d.EndArrivals(n.cluster.EmptySlots) })
 }

@@ -23,46 +23,46 @@ func (n *Node) serveWeb(handler http.Handler) {
 		Handler: handler, MaxHeaderBytes: webHeaderBytes, ReadTimeout: webRequestPatience, WriteTimeout: webAnswerPatience,
 		IdleTimeout: webIdlePatience, ErrorLog: slog.NewLogLogger(n.config.Log.Handler(), slog.LevelDebug),
 	}
-	conns := &handed{conns: make(chan net.Conn), closed: make(chan struct{})}
-	n.server.OnHTTP(conns.hand)
+	conns := &webListener{conns: make(chan net.Conn), closed: make(chan struct{})}
+	n.server.OnHTTP(conns.add)
 	n.closers = append(n.closers, s)
 	go func() { _ = s.Serve(conns) }() // returns when s is closed
 }
 
-// handed is a net.Listener. Its connections were accepted on the node's port
-// for clients, and then recognised as HTTP.
-type handed struct {
+// webListener is a net.Listener. Its connections were accepted on the node's
+// port for clients, and then recognised as HTTP.
+type webListener struct {
 	conns  chan net.Conn
 	closed chan struct{}
 	once   sync.Once
 }
 
-// hand passes a connection to Accept, and returns at once.
-func (h *handed) hand(c net.Conn) {
+// add passes a connection to Accept, and returns at once.
+func (l *webListener) add(c net.Conn) {
 	go func() {
 		select {
-		case h.conns <- c:
-		case <-h.closed:
+		case l.conns <- c:
+		case <-l.closed:
 			_ = c.Close() // an error does no harm, since nobody uses the connection
 		}
 	}()
 }
 
 // Accept returns the next connection.
-func (h *handed) Accept() (net.Conn, error) {
+func (l *webListener) Accept() (net.Conn, error) {
 	select {
-	case c := <-h.conns:
+	case c := <-l.conns:
 		return c, nil
-	case <-h.closed:
+	case <-l.closed:
 		return nil, net.ErrClosed
 	}
 }
 
 // Close makes Accept return an error.
-func (h *handed) Close() error {
-	h.once.Do(func() { close(h.closed) })
+func (l *webListener) Close() error {
+	l.once.Do(func() { close(l.closed) })
 	return nil
 }
 
 // Addr returns an empty address, since the listener has no port of its own.
-func (h *handed) Addr() net.Addr { return &net.TCPAddr{} }
+func (l *webListener) Addr() net.Addr { return &net.TCPAddr{} }

@@ -3,27 +3,28 @@ package persist
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"sync"
 	"time"
 
 	"slotbench/internal/aof"
+	"slotbench/internal/lists"
 	"slotbench/server/command"
 	"slotbench/server/journal"
 )
 
 // Fsync is the value of the parameter appendfsync. It says when changes must be
 // on disk.
-type Fsync uint8
+type Fsync string
 
 // The values of Fsync.
 const (
-	FsyncEverySecond Fsync = iota
-	FsyncAlways            // before the clients that made the changes get their replies
-	FsyncNo                // the operating system decides
+	FsyncEverySecond Fsync = "everysec"
+	FsyncAlways      Fsync = "always" // before the clients that made the changes get their replies
+	FsyncNo          Fsync = "no"     // the operating system decides
 )
 
 // AOFOptions holds the parameters of the append-only file that may change while
@@ -53,9 +54,9 @@ type AOFConfig struct {
 	// be fast.
 	Snapshot func(ctx context.Context, w io.Writer, atMoment func()) error
 	Busy     func() bool // reports whether another snapshot is being written
-	// Trouble is called with an error when changes cannot be stored, and with
+	// OnFault is called with an error when changes cannot be stored, and with
 	// nil when they can be stored again. It must not call the AOF.
-	Trouble func(error)
+	OnFault func(error)
 	Clock   func() time.Time
 	Log     *slog.Logger
 }
@@ -72,7 +73,7 @@ type AOF struct {
 	writer *aofWriter
 
 	rewrites sync.WaitGroup
-	needed   chan struct{} // makes Run check for work before its next tick
+	ticker   ticker
 
 	mu       sync.Mutex
 	mode     aofMode
@@ -91,7 +92,8 @@ const (
 
 // NewAOF returns an append-only file that is off.
 func NewAOF(c AOFConfig) *AOF {
-	return &AOF{config: c, folder: newAOFFolder(&c), writer: newAOFWriter(&c), needed: make(chan struct{}, 1), rewrite: rewriting{lastSeconds: -1}}
+	folder := aofFolder{dir: c.Dir, path: filepath.Join(c.Dir, c.Folder), name: c.Filename, log: c.Log}
+	return &AOF{config: c, folder: folder, writer: newAOFWriter(&c), ticker: make(ticker, 1), rewrite: rewriting{lastSeconds: -1}}
 }
 
 // Exists reports whether there is an append-only file to load.
@@ -118,8 +120,11 @@ func (a *AOF) Load(ctx context.Context, keys AOFKeys) (AOFLoaded, error) {
 		return AOFLoaded{}, err
 	}
 	l := aofLoader{folder: a.folder, keys: keys, cutTruncated: a.config.Options().LoadTruncated}
-	if err := l.load(ctx, m); err != nil {
-		return l.loaded, err
+	files := m.Live()
+	for i, f := range files {
+		if err := l.loadFile(ctx, a.folder.file(f.Name), i == len(files)-1); err != nil {
+			return l.loaded, err
+		}
 	}
 	a.config.Log.Info("keys loaded from the append-only file", "folder", a.folder.path, "files", l.loaded.Files,
 		"bytes", l.loaded.Bytes, "commands", l.loaded.Commands, "seconds", a.config.Clock().Sub(began).Seconds())
@@ -150,16 +155,8 @@ func (a *AOF) Start(ctx context.Context) error {
 	if fresh {
 		m, _ = m.WithIncrement(a.config.Filename)
 	}
-	before := int64(0)
 	live := m.Live()
-	for _, f := range live[:len(live)-1] {
-		before += a.folder.bytes(f)
-	}
-	more := 0
-	if fresh {
-		more = os.O_TRUNC
-	}
-	last, err := openIncrement(a.folder.file(live[len(live)-1].Name), more)
+	last, err := a.folder.openIncrement(live[len(live)-1].Name, fresh)
 	if err != nil {
 		return err
 	}
@@ -169,12 +166,12 @@ func (a *AOF) Start(ctx context.Context) error {
 			return err
 		}
 	}
-	a.writer.begin(last, before)
+	a.writer.begin(last, lists.SumOf(live[:len(live)-1], a.folder.bytes))
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.rewrite.baseBytes = a.folder.bytes(m.Base)
 	a.manifest, a.mode = m, aofOn
-	a.wakeRun()
+	a.ticker.wake()
 	return nil
 }
 
@@ -199,8 +196,8 @@ func (a *AOF) TurnOn(ctx context.Context) error {
 	}
 	a.mu.Unlock()
 	a.rewrites.Wait()
-	defer a.wakeRun() // the first rewrite begins here, not in Run
-	if err := a.BeginRewrite(ctx); err != nil && !errors.Is(err, ErrRewriting) {
+	defer a.ticker.wake() // the first rewrite begins here, not in Run
+	if err := a.BeginRewrite(ctx); err != nil && !errors.Is(err, command.ErrRewriting) {
 		return errors.Join(err, a.TurnOff())
 	}
 	return nil
@@ -231,35 +228,26 @@ func (a *AOF) Renew(ctx context.Context) error {
 	return errors.Join(a.TurnOff(), a.TurnOn(ctx))
 }
 
-// wakeRun makes Run check for work at once.
-func (a *AOF) wakeRun() {
-	select {
-	case a.needed <- struct{}{}:
-	default: // Run is going to check already
-	}
-}
-
 // Run syncs and rewrites the append-only file according to its options. When
 // ctx ends, Run stores the remaining changes and returns.
 func (a *AOF) Run(ctx context.Context) error {
-	tickUntilDone(ctx, a.needed, a.tick)
+	a.ticker.run(ctx, a.tick)
 	return a.TurnOff()
 }
 
-// tick does the work that is due. It reports whether Run can rest until wakeRun
-// is called.
-func (a *AOF) tick(ctx context.Context) (rests bool) {
+// tick does the work that is due. It reports whether the next tick can be late.
+func (a *AOF) tick(ctx context.Context) (idle bool) {
 	a.writer.tick()
 	a.mu.Lock()
 	due := a.rewriteDue()
-	rests = a.mode == aofOff && !a.rewrite.scheduled && a.rewrite.stop == nil
+	idle = a.mode == aofOff && !a.rewrite.scheduled && a.rewrite.stop == nil
 	a.mu.Unlock()
 	if due {
-		if err := a.BeginRewrite(ctx); err != nil && !errors.Is(err, ErrRewriting) {
+		if err := a.BeginRewrite(ctx); err != nil && !errors.Is(err, command.ErrRewriting) {
 			a.config.Log.Error("cannot begin to rewrite the append-only file", "error", err)
 		}
 	}
-	return rests
+	return idle
 }
 
 // State returns the figures for INFO.
@@ -274,16 +262,4 @@ func (a *AOF) State() command.AppendOnlyState {
 	}
 	a.writer.describe(&s)
 	return s
-}
-
-func (f Fsync) String() string { return [...]string{"everysec", "always", "no"}[f] }
-
-// ParseFsync returns the Fsync with the given name, such as everysec.
-func ParseFsync(name string) (Fsync, error) {
-	for f := range FsyncNo + 1 {
-		if f.String() == name {
-			return f, nil
-		}
-	}
-	return 0, fmt.Errorf("%q: want everysec, always or no", name)
 }

@@ -29,7 +29,7 @@ func TestFilesAfterCrashes(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 7))
 		dir := t.TempDir()
 		m := newModel(t, dir)
-		m.options.Fsync = Fsync(seed % 3)
+		m.options.Fsync = []Fsync{FsyncEverySecond, FsyncAlways, FsyncNo}[seed]
 		m.options.Timestamps, m.options.CommandBase = seed%2 == 0, seed == 1
 		m.must(m.aof.Start(t.Context()))
 		waiting := false // the first base is not stored yet, so a crash leaves the old files

@@ -2,9 +2,11 @@ package persist
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"io"
+	"math"
 	"strconv"
 
 	"slotbench/internal/rdb"
@@ -12,9 +14,9 @@ import (
 	"slotbench/server/value"
 )
 
-// itemsACommand is the largest number of elements that one command of a base
+// itemsPerCommand is the largest number of elements that one command of a base
 // adds, as in Redis.
-const itemsACommand = 64
+const itemsPerCommand = 64
 
 // commandSnapshot writes a base that consists of commands (aof-use-rdb-preamble
 // no). It converts the RDB file that snapshot writes.
@@ -28,10 +30,7 @@ func commandSnapshot(ctx context.Context, w io.Writer, snapshot func(context.Con
 	}()
 	err := writeCommands(w, from)
 	_ = from.CloseWithError(err) // CloseWithError never fails; it makes the snapshot end
-	if failed := <-done; failed != nil {
-		return failed
-	}
-	return err
+	return cmp.Or(<-done, err)
 }
 
 // writeBytes is the size of the buffer through which a base is written.
@@ -75,9 +74,6 @@ func writeCommands(w io.Writer, file io.Reader) error {
 		}
 		c.end(expire)
 	}
-	if c.err != nil {
-		return c.err
-	}
 	return c.out.Flush()
 }
 
@@ -92,8 +88,6 @@ type keyCommands struct {
 	count  int    // number of args
 	member []byte // member of a sorted set; its score comes next
 }
-
-var _ rdb.Visitor = (*keyCommands)(nil)
 
 // adders maps each type to the command that adds its elements.
 var adders = map[rdb.Kind]string{rdb.String: "SET", rdb.List: "RPUSH", rdb.Set: "SADD", rdb.SortedSet: "ZADD", rdb.Hash: "HMSET", rdb.Stream: "XADD"}
@@ -127,7 +121,7 @@ func (c *keyCommands) add(arg []byte) {
 			return
 		}
 	}
-	if items == itemsACommand {
+	if items == itemsPerCommand {
 		c.flush()
 	}
 }
@@ -148,12 +142,45 @@ func (c *keyCommands) flush() {
 func (c *keyCommands) end(expireAtMillis int64) {
 	c.flush()
 	if expireAtMillis != 0 {
-		c.write(resp.AppendCommand(nil, "PEXPIREAT", string(c.key), strconv.FormatInt(expireAtMillis, 10)))
+		c.command("PEXPIREAT", string(c.key), strconv.FormatInt(expireAtMillis, 10))
 	}
 }
 
-func (c *keyCommands) write(p []byte) {
-	if c.err == nil {
-		_, c.err = c.out.Write(p)
+// write writes to the buffer, which refuses all writes after its first error.
+func (c *keyCommands) write(p []byte) { _, c.err = c.out.Write(p) }
+
+// stream writes the commands that create a stream, as Redis does. They cannot
+// restore pending entries that have been deleted from the stream.
+func (c *keyCommands) stream(s *value.Stream) {
+	if s.Length == 0 { // an empty stream needs a command that creates it, since it may have no group
+		c.command("XADD", string(c.key), "MAXLEN", "0", "0-1", "x", "y")
+	}
+	for i := s.Between(rdb.StreamID{}, rdb.MaxStreamID, false); i.Next(); {
+		c.args, c.count = resp.AppendBulk(c.args[:0], i.ID.Append(nil)), 1
+		for i.Fields > 0 {
+			name, text := i.Field()
+			c.args = resp.AppendBulk(resp.AppendBulk(c.args, name.Append(nil)), text.Append(nil))
+			c.count += 2
+		}
+		c.flush()
+	}
+	c.command("XSETID", string(c.key), idText(s.Last), "ENTRIESADDED", strconv.FormatUint(min(s.Added, math.MaxInt64), 10), "MAXDELETEDID", idText(s.MaxDeleted))
+	for _, g := range s.Groups() {
+		c.command("XGROUP", "CREATE", string(c.key), g.Name, idText(g.Last), "ENTRIESREAD", strconv.FormatInt(max(g.Read, value.UnknownRead), 10))
+		for _, consumer := range g.Consumers() {
+			if consumer.Pending() == 0 {
+				c.command("XGROUP", "CREATECONSUMER", string(c.key), g.Name, consumer.Name)
+				continue
+			}
+			g.EachPending(rdb.StreamID{}, consumer, func(d *value.Delivery) bool {
+				c.command("XCLAIM", string(c.key), g.Name, consumer.Name, "0", idText(d.ID), "TIME", strconv.FormatInt(d.AtMillis, 10),
+					"RETRYCOUNT", strconv.FormatInt(int64(d.Count), 10), "JUSTID", "FORCE")
+				return c.err == nil
+			})
+		}
 	}
 }
+
+func idText(id rdb.StreamID) string { return string(id.Append(nil)) }
+
+func (c *keyCommands) command(words ...string) { c.write(resp.AppendCommand(nil, words...)) }

@@ -15,7 +15,8 @@ import (
 const (
 	temporaryBase      = "temp-rewriteaof-bg-%d.aof" // with the process's id
 	temporaryBases     = "temp-rewriteaof-*.aof"
-	temporaryIncrement = "temp-%s.incr" // with appendfilename
+	temporaryIncrement = "temp-%s.incr"                 // with appendfilename
+	temporaryManifest  = "temp-%s" + aof.ManifestSuffix // with appendfilename
 )
 
 // aofFolder is the folder of an append-only file.
@@ -24,10 +25,6 @@ type aofFolder struct {
 	path string // dir/appenddirname
 	name string // appendfilename
 	log  *slog.Logger
-}
-
-func newAOFFolder(c *AOFConfig) aofFolder {
-	return aofFolder{dir: c.Dir, path: filepath.Join(c.Dir, c.Folder), name: c.Filename, log: c.Log}
 }
 
 func (f aofFolder) file(name string) string { return filepath.Join(f.path, name) }
@@ -83,30 +80,32 @@ func (f aofFolder) store(m aof.Manifest) error {
 	if err := os.MkdirAll(f.path, 0o755); err != nil {
 		return err
 	}
-	return storeFile(f.manifestFile(), m.Append(nil))
+	return replaceFile(f.manifestFile(), f.file(fmt.Sprintf(temporaryManifest, f.name)), func(file *os.File) error {
+		_, err := file.Write(m.Append(nil))
+		return err
+	})
 }
 
 // tidy deletes the files that the manifest lists as history, and returns the
 // manifest without them. It only logs errors, since remaining files do no harm.
 func (f aofFolder) tidy(m aof.Manifest) aof.Manifest {
+	if len(m.History) == 0 {
+		return m
+	}
 	for _, old := range m.History {
 		f.remove(f.file(old.Name))
 	}
-	if len(m.History) > 0 {
-		next := m.WithoutHistory()
-		if err := f.store(next); err != nil {
-			f.log.Warn("the append-only file's manifest still lists deleted files", "error", err)
-			return m
-		}
-		m = next
+	if err := f.store(m.WithoutHistory()); err != nil {
+		f.log.Warn("the append-only file's manifest still lists deleted files", "error", err)
+		return m
 	}
-	return m
+	return m.WithoutHistory()
 }
 
 // removeTemporary deletes the files of interrupted rewrites.
 func (f aofFolder) removeTemporary() {
 	names, _ := fs.Glob(os.DirFS(f.path), temporaryBases) // the error can be ignored, since the pattern is valid
-	for _, name := range append(names, fmt.Sprintf(temporaryIncrement, f.name), "temp-"+f.name+aof.ManifestSuffix) {
+	for _, name := range append(names, fmt.Sprintf(temporaryIncrement, f.name), fmt.Sprintf(temporaryManifest, f.name)) {
 		f.remove(f.file(name))
 	}
 }
@@ -124,4 +123,23 @@ func (f aofFolder) bytes(file aof.File) int64 {
 		return 0
 	}
 	return info.Size()
+}
+
+// openIncrement opens a file for appending, and creates it if necessary. With
+// empty set, an existing file loses its content.
+func (f aofFolder) openIncrement(name string, empty bool) (*increment, error) {
+	flags := os.O_WRONLY | os.O_APPEND | os.O_CREATE
+	if empty {
+		flags |= os.O_TRUNC
+	}
+	file, err := os.OpenFile(f.file(name), flags, 0o644)
+	if err != nil {
+		return nil, err
+	}
+	info, err := file.Stat()
+	if err != nil {
+		_ = file.Close() // keep the first error, which says more
+		return nil, err
+	}
+	return &increment{file: diskFile{file}, bytes: info.Size()}, nil
 }

@@ -2,6 +2,7 @@ package persist
 
 import (
 	"fmt"
+	"os"
 
 	"slotbench/internal/aof"
 	"slotbench/server/journal"
@@ -30,7 +31,7 @@ type cut struct {
 // journal's present end. If every slot is locked during the call, the present
 // keys include exactly the changes before that position.
 func (w *aofWriter) continueIn(next *increment) {
-	reader := w.journal.ReadOn()
+	reader := w.config.Journal.ReadOn()
 	w.nextCut.Store(&cut{at: reader.Offset(), reader: reader, next: next})
 }
 
@@ -62,11 +63,11 @@ func (w *aofWriter) skipToCut(baseBytes int64) {
 	w.earlierBytes = baseBytes
 }
 
-// begin makes the writer use an increment from now on. The second argument is
-// the total size of the older files.
-func (w *aofWriter) begin(into *increment, before int64) {
+// begin makes the writer use an increment from now on. earlierBytes is the
+// total size of the older files.
+func (w *aofWriter) begin(into *increment, earlierBytes int64) {
 	w.continueIn(into)
-	w.skipToCut(before)
+	w.skipToCut(earlierBytes)
 }
 
 // writeUntil writes the journal's changes up to an offset, at which a command
@@ -105,8 +106,8 @@ func (w *aofWriter) writeUntil(end int64) error {
 // appendHeading appends what a write must contain before its commands: the
 // time, if timestamps are enabled, and selectZero in a new increment.
 func (w *aofWriter) appendHeading(pieces [][]byte) [][]byte {
-	if w.options().Timestamps {
-		if now := w.clock().Unix(); now != w.annotatedSecond {
+	if w.config.Options().Timestamps {
+		if now := w.config.Clock().Unix(); now != w.annotatedSecond {
 			w.annotatedSecond = now
 			pieces = append(pieces, annotation(now))
 		}
@@ -131,8 +132,24 @@ func (w *aofWriter) undo(bytes int64, piece, part int) {
 	if err == nil {
 		return
 	}
-	w.log.Error("the append-only file ends within a command until it can be written again", "file", w.current.file.Name(), "error", err)
+	w.config.Log.Error("the append-only file ends within a command until it can be written again", "file", w.current.file.Name(), "error", err)
 	w.current.bytes += bytes
 	w.batch[piece] = w.batch[piece][part:]
 	w.batch = w.batch[piece:]
 }
+
+// aofFile is the file of an increment. Tests replace it by one in memory.
+type aofFile interface {
+	Name() string
+	Write(p []byte) (n int, err error)
+	Truncate(bytes int64) error
+	Sync() error // stores the written bytes on disk
+	Close() error
+}
+
+// diskFile is an aofFile on a disk.
+type diskFile struct{ *os.File }
+
+// Sync stores the file's bytes on disk. Where the system allows it, Sync omits
+// the file's times, which takes less time.
+func (f diskFile) Sync() error { return syncData(f.File) }

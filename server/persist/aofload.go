@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"slotbench/internal/aof"
 	"slotbench/internal/rdb"
@@ -48,19 +49,8 @@ type aofLoader struct {
 	loaded       AOFLoaded
 }
 
-// load loads all files in order. Only the last one may end within a command or
-// transaction, as after a crash. load removes this incomplete end.
-func (l *aofLoader) load(ctx context.Context, m aof.Manifest) error {
-	files := m.Live()
-	for i, f := range files {
-		if err := l.loadFile(ctx, l.folder.file(f.Name), i == len(files)-1); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// loadFile loads one file. last is true for the last file.
+// loadFile loads one file. Only the last file may end within a command or
+// transaction, as after a crash. loadFile removes this incomplete end.
 func (l *aofLoader) loadFile(ctx context.Context, name string, last bool) error {
 	file, err := os.Open(name)
 	if err != nil {
@@ -125,8 +115,13 @@ func (l *aofLoader) apply(ctx context.Context, f *aof.Reader) (whole int64, err 
 		case err != nil:
 			return whole, err
 		}
-		multi = (multi || isName(args[0], "multi")) && !isName(args[0], "exec") && !isName(args[0], "discard")
-		name := bytes.Clone(args[0])
+		name := string(args[0])
+		switch {
+		case strings.EqualFold(name, "multi"):
+			multi = true
+		case strings.EqualFold(name, "exec"), strings.EqualFold(name, "discard"):
+			multi = false
+		}
 		if refused := refusal(keys.Apply(args, size)); refused != "" {
 			f.Offset = began
 			return whole, fmt.Errorf("%.32q is answered with %q", name, refused)
@@ -156,10 +151,6 @@ func refusal(reply []byte) string {
 		}
 	}
 	return ""
-}
-
-func isName(word []byte, lower string) bool {
-	return len(word) == len(lower) && string(bytes.ToLower(word)) == lower
 }
 
 // rdbHeadBytes is the length of the beginning that distinguishes an RDB file.

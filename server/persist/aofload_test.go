@@ -68,7 +68,7 @@ func TestTruncatedAtEveryByte(t *testing.T) {
 			m.must(m.aof.Start(t.Context()))
 			m.do("set", "c", "4")
 			m.must(m.aof.TurnOff())
-			same(t, dir, map[string]string{"a": "1", "c": "4"}, "written on")
+			same(t, dir, map[string]string{"a": "1", "c": "4"}, "after a further write")
 		}
 	}
 }

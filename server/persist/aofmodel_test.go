@@ -26,7 +26,7 @@ type model struct {
 	journal *journal.Log
 	now     atomic.Int64 // Unix nanoseconds
 	busy    atomic.Bool
-	trouble atomic.Value // string
+	fault   atomic.Value // string
 	aof     *AOF
 
 	mu       sync.Mutex
@@ -38,15 +38,15 @@ type model struct {
 func newModel(t testing.TB, dir string) *model {
 	m := &model{t: t, journal: journal.New(0, 0), keys: map[string]string{}, options: AOFOptions{LoadTruncated: true}}
 	m.now.Store(1_700_000_000e9)
-	m.trouble.Store("")
+	m.fault.Store("")
 	m.aof = NewAOF(AOFConfig{Dir: dir, Folder: "appendonlydir", Filename: "appendonly.aof", Journal: m.journal,
 		Options:  func() AOFOptions { m.mu.Lock(); defer m.mu.Unlock(); return m.options },
 		Snapshot: m.write, Busy: m.busy.Load, Clock: func() time.Time { return time.Unix(0, m.now.Load()) },
-		Trouble: func(err error) {
+		OnFault: func(err error) {
 			if err == nil {
-				m.trouble.Store("")
+				m.fault.Store("")
 			} else {
-				m.trouble.Store(err.Error())
+				m.fault.Store(err.Error())
 			}
 		},
 		Log: slog.New(slog.DiscardHandler)})

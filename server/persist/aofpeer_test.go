@@ -56,9 +56,9 @@ func TestRealServerLoadsOurFiles(t *testing.T) {
 		if at == dir {
 			m.must(m.aof.TurnOff())
 		}
-		said, err := exec.Command(check, filepath.Join(at, "appendonlydir", "appendonly.aof.manifest")).CombinedOutput()
-		if err != nil || !strings.Contains(string(said), "All AOF files and manifest are valid") {
-			t.Errorf("%s: redis-check-aof: %v\n%s", name, err, said)
+		output, err := exec.Command(check, filepath.Join(at, "appendonlydir", "appendonly.aof.manifest")).CombinedOutput()
+		if err != nil || !strings.Contains(string(output), "All AOF files and manifest are valid") {
+			t.Errorf("%s: redis-check-aof: %v\n%s", name, err, output)
 		}
 		c := startOn(t, at)
 		if n := c.Text("dbsize"); n != "1001" {

@@ -1,8 +1,8 @@
 package persist
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -11,10 +11,8 @@ import (
 	"time"
 
 	"slotbench/internal/aof"
+	"slotbench/server/command"
 )
-
-// ErrRewriting means that a rewrite is already running.
-var ErrRewriting = errors.New("the append-only file is being rewritten")
 
 // After a failure, the next automatic rewrite begins a second later. After more
 // than quickRetries failures in a row, it begins a minute later, and the delay
@@ -38,13 +36,14 @@ type rewriting struct {
 
 // BeginRewrite starts a rewrite in the background. It replaces the append-only
 // file by a shorter one with the same keys. If the AOF is off, BeginRewrite
-// stores a new file too, as BGREWRITEAOF does in Redis.
+// stores a new file too, as BGREWRITEAOF does in Redis. If a rewrite is running
+// already, BeginRewrite returns command.ErrRewriting.
 func (a *AOF) BeginRewrite(ctx context.Context) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	r := &a.rewrite
 	if r.stop != nil {
-		return ErrRewriting
+		return command.ErrRewriting
 	}
 	ctx, r.stop = context.WithCancel(ctx)
 	r.began, r.scheduled = a.config.Clock(), false
@@ -69,7 +68,7 @@ func (a *AOF) ScheduleRewrite(ctx context.Context) (later bool, err error) {
 	a.rewrite.scheduled = a.rewrite.scheduled || later
 	a.mu.Unlock()
 	if later {
-		a.wakeRun()
+		a.ticker.wake()
 		return true, nil
 	}
 	return false, a.BeginRewrite(ctx)
@@ -164,7 +163,7 @@ func (a *AOF) rewriteNow(ctx context.Context) error {
 // replaceBase does the steps of rewriteNow if the AOF is on.
 func (a *AOF) replaceBase(ctx context.Context, m aof.Manifest, base string) error {
 	m, f := m.WithIncrement(a.config.Filename)
-	next, err := a.openNext(f.Name)
+	next, err := a.folder.openIncrement(f.Name, true)
 	if err != nil {
 		return err
 	}
@@ -193,7 +192,7 @@ func (a *AOF) firstBase(ctx context.Context, m aof.Manifest, base string, follow
 	atMoment := func() {}
 	increment := a.folder.file(fmt.Sprintf(temporaryIncrement, a.config.Filename))
 	if follow {
-		next, err := a.openNext(filepath.Base(increment))
+		next, err := a.folder.openIncrement(filepath.Base(increment), true)
 		if err != nil {
 			return err
 		}
@@ -215,11 +214,6 @@ func (a *AOF) firstBase(ctx context.Context, m aof.Manifest, base string, follow
 		_ = os.Remove(increment) // keep the first error, which says more
 	}
 	return err
-}
-
-// openNext creates an empty increment.
-func (a *AOF) openNext(name string) (*increment, error) {
-	return openIncrement(a.folder.file(name), os.O_TRUNC)
 }
 
 // adopt stores a manifest and makes it the AOF's present one.
@@ -273,7 +267,7 @@ func (a *AOF) writeBase(ctx context.Context, name string, atMoment func()) (byte
 	if err != nil {
 		return 0, err
 	}
-	w := &steadyWriter{file: file}
+	w := &syncingWriter{file: file}
 	snapshot := func(ctx context.Context, w io.Writer) error { return a.config.Snapshot(ctx, w, atMoment) }
 	if a.baseFormat() == aof.Commands {
 		if a.config.Options().Timestamps {
@@ -288,32 +282,5 @@ func (a *AOF) writeBase(ctx context.Context, name string, atMoment func()) (byte
 	if err == nil {
 		err = syncData(file)
 	}
-	if closed := file.Close(); err == nil {
-		err = closed
-	}
-	return w.bytes, err
-}
-
-// steadyBytes is the number of bytes that a steadyWriter writes between two
-// syncs.
-const steadyBytes = 4 << 20
-
-// steadyWriter writes a large file, and syncs it after each part. A single sync
-// at the end would block the disk for long.
-type steadyWriter struct {
-	file          *os.File
-	atOnce        bool // no syncs between the parts; the caller syncs the file at the end
-	bytes, synced int64
-}
-
-var _ io.Writer = (*steadyWriter)(nil)
-
-func (w *steadyWriter) Write(p []byte) (n int, err error) {
-	n, err = w.file.Write(p)
-	w.bytes += int64(n)
-	if err == nil && !w.atOnce && w.bytes-w.synced >= steadyBytes {
-		w.synced = w.bytes
-		err = syncData(w.file)
-	}
-	return n, err
+	return w.bytes, cmp.Or(err, file.Close())
 }

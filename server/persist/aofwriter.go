@@ -3,7 +3,6 @@ package persist
 import (
 	"cmp"
 	"fmt"
-	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -29,12 +28,7 @@ const (
 // to the write's beginning, so that it does not end within a command. The next
 // write tries the same batch again.
 type aofWriter struct {
-	journal *journal.Log
-	options func() AOFOptions
-	clock   func() time.Time
-	log     *slog.Logger
-	busy    func() bool // reports whether a snapshot is being written
-	trouble func(error) // called with the error when writing begins to fail, and with nil when it works again
+	config *AOFConfig
 
 	nextCut atomic.Pointer[cut]
 	syncs   sync.WaitGroup // syncs that tick has started in the background
@@ -60,22 +54,26 @@ type aofWriter struct {
 }
 
 func newAOFWriter(c *AOFConfig) *aofWriter {
-	w := &aofWriter{journal: c.Journal, options: c.Options, clock: c.Clock, log: c.Log, busy: c.Busy, trouble: c.Trouble}
+	w := &aofWriter{config: c}
 	w.synced.L = &w.mu
 	return w
 }
+
+// off reports whether the writer has no increment, and waits for none. The
+// caller holds the lock.
+func (w *aofWriter) off() bool { return w.current == nil && w.nextCut.Load() == nil }
 
 // flush writes the journal's new changes. With appendfsync always, it returns
 // when they are on disk. After an error, no client may get a reply that
 // confirms a change.
 func (w *aofWriter) flush() error {
-	target := w.journal.End()
+	target := w.config.Journal.End()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.current == nil && w.nextCut.Load() == nil {
+	if w.off() {
 		return nil
 	}
-	if w.options().Fsync == FsyncAlways {
+	if w.config.Options().Fsync == FsyncAlways {
 		return w.commit(target)
 	}
 	w.writeUnlessSyncing()
@@ -97,8 +95,7 @@ func (w *aofWriter) commit(target int64) error {
 	for w.syncing && w.fatal == nil {
 		w.synced.Wait()
 	}
-	off := w.current == nil && w.nextCut.Load() == nil // the AOF was turned off during the wait
-	if w.fatal != nil || off || w.durable >= target {
+	if w.fatal != nil || w.off() || w.durable >= target { // the AOF may have been turned off during the wait
 		return w.fatal
 	}
 	w.fatal = w.write()
@@ -109,14 +106,16 @@ func (w *aofWriter) commit(target int64) error {
 }
 
 // syncSuspended reports whether no-appendfsync-on-rewrite prevents a sync now.
-func (w *aofWriter) syncSuspended() bool { return w.options().NoFsyncOnRewrite && w.busy() }
+func (w *aofWriter) syncSuspended() bool {
+	return w.config.Options().NoFsyncOnRewrite && w.config.Busy()
+}
 
 // writeUnlessSyncing writes new changes. If a sync is running, the write could
 // block. So writeUnlessSyncing leaves the changes for a later call, but for no
 // longer than postponeAtMost.
 func (w *aofWriter) writeUnlessSyncing() {
 	if w.syncing {
-		now := w.clock()
+		now := w.config.Clock()
 		if w.waiting.IsZero() {
 			w.waiting = now
 		}
@@ -124,7 +123,7 @@ func (w *aofWriter) writeUnlessSyncing() {
 			return
 		}
 		w.delayed++
-		w.log.Warn("the append-only file's sync takes too long: writing without waiting for it, which may slow down clients", "file", w.current.file.Name())
+		w.config.Log.Warn("the append-only file's sync takes too long: writing without waiting for it, which may slow down clients", "file", w.current.file.Name())
 	}
 	w.waiting = time.Time{}
 	w.note(&w.unwritten, w.write())
@@ -135,14 +134,14 @@ func (w *aofWriter) writeUnlessSyncing() {
 func (w *aofWriter) tick() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.current == nil && w.nextCut.Load() == nil || w.fatal != nil {
+	if w.off() || w.fatal != nil {
 		return
 	}
-	if w.journal.End() != w.written || len(w.batch) > 0 || w.nextCut.Load() != nil {
+	if w.config.Journal.End() != w.written || len(w.batch) > 0 || w.nextCut.Load() != nil {
 		w.writeUnlessSyncing()
 	}
-	policy := w.options().Fsync
-	due := policy != FsyncNo && w.durable < w.written && w.clock().Sub(w.syncedAt) >= syncEvery && !w.syncSuspended()
+	policy := w.config.Options().Fsync
+	due := policy != FsyncNo && w.durable < w.written && w.config.Clock().Sub(w.syncedAt) >= syncEvery && !w.syncSuspended()
 	if w.syncing || !due && len(w.retired) == 0 || w.current == nil {
 		return
 	}
@@ -166,17 +165,13 @@ func (w *aofWriter) sync() error {
 	w.mu.Unlock()
 	var err error
 	for _, old := range retired {
-		if failed := old.Sync(); failed != nil {
-			err = failed
-		}
+		err = cmp.Or(old.Sync(), err)
 		_ = old.Close() // the file was synced, so an error does no harm
 	}
-	if failed := file.Sync(); failed != nil {
-		err = failed
-	}
+	err = cmp.Or(file.Sync(), err)
 	w.mu.Lock()
 	w.syncing = false
-	w.syncedAt = w.clock()
+	w.syncedAt = w.config.Clock()
 	if err == nil {
 		w.durable = max(w.durable, end)
 	}
@@ -186,7 +181,7 @@ func (w *aofWriter) sync() error {
 
 // write writes all new changes of the journal.
 func (w *aofWriter) write() error {
-	end := w.journal.End()
+	end := w.config.Journal.End()
 	// continueIn stores a cut before later changes enter the journal. So if end
 	// is after a cut, nextCut already has this cut.
 	if c := w.nextCut.Load(); c != nil {
@@ -198,21 +193,21 @@ func (w *aofWriter) write() error {
 	return w.writeUntil(end)
 }
 
-// note stores the result of a write or a sync in *of. If writing has begun to
-// fail or works again, note logs that and calls trouble. A successful sync does
+// note stores the result of a write or a sync in *field. If writing has begun to
+// fail or works again, note logs that and calls OnFault. A successful sync does
 // not clear the error of a write.
-func (w *aofWriter) note(of *error, err error) {
+func (w *aofWriter) note(field *error, err error) {
 	before := w.fault()
-	*of = err
-	switch now := w.clock(); {
+	*field = err
+	switch now := w.config.Clock(); {
 	case err != nil && (before == nil || now.Sub(w.faultAt) >= repeatFailureLog):
 		w.faultAt = now
-		w.log.Error("cannot write the append-only file: clients cannot change keys until it works again", "error", err)
+		w.config.Log.Error("cannot write the append-only file: clients cannot change keys until it works again", "error", err)
 	case before != nil && w.fault() == nil:
-		w.log.Warn("the append-only file can be written again")
+		w.config.Log.Warn("the append-only file can be written again")
 	}
 	if after := w.fault(); (before == nil) != (after == nil) {
-		w.trouble(after)
+		w.config.OnFault(after)
 	}
 }
 
@@ -225,7 +220,7 @@ func (w *aofWriter) close() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.awaitSync()
-	if w.current == nil && w.nextCut.Load() == nil {
+	if w.off() {
 		return nil
 	}
 	err := w.write()
@@ -286,7 +281,7 @@ func (w *aofWriter) describe(s *command.AppendOnlyState) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.current != nil {
-		s.BufferBytes = w.journal.End() - w.written
+		s.BufferBytes = w.config.Journal.End() - w.written
 	}
 	s.Syncing, s.DelayedWrites = w.syncing, w.delayed
 	if fault := w.fault(); fault != nil {

@@ -66,8 +66,8 @@ func (f *memoryFile) Sync() error {
 
 func (f *memoryFile) Close() error { return nil }
 
-// writing is an aofWriter with a file in memory. The test controls its clock.
-type writing struct {
+// testWriter is an aofWriter with a file in memory. The test controls its clock.
+type testWriter struct {
 	*aofWriter
 	file    *memoryFile
 	now     time.Time
@@ -75,18 +75,18 @@ type writing struct {
 	misconf string
 }
 
-func newWriting(policy Fsync) *writing {
-	w := &writing{file: &memoryFile{room: 1 << 30}, now: time.Unix(1_700_000_000, 0), options: AOFOptions{Fsync: policy}}
+func newTestWriter(policy Fsync) *testWriter {
+	w := &testWriter{file: &memoryFile{room: 1 << 30}, now: time.Unix(1_700_000_000, 0), options: AOFOptions{Fsync: policy}}
 	w.aofWriter = newAOFWriter(&AOFConfig{Journal: journal.New(0, 0), Options: func() AOFOptions { return w.options },
 		Clock: func() time.Time { return w.now }, Log: slog.New(slog.DiscardHandler), Busy: func() bool { return false },
-		Trouble: func(err error) { w.misconf = fmt.Sprint(err) }})
+		OnFault: func(err error) { w.misconf = fmt.Sprint(err) }})
 	w.begin(&increment{file: w.file}, 0)
 	return w
 }
 
-func (w *writing) append(args ...string) string {
+func (w *testWriter) append(args ...string) string {
 	text := string(resp.AppendCommand(nil, args...))
-	w.journal.Append([]byte(text))
+	w.config.Journal.Append([]byte(text))
 	return text
 }
 
@@ -94,7 +94,7 @@ func (w *writing) append(args ...string) string {
 // full. The remaining commands must be written when there is room again.
 func TestFullDisk(t *testing.T) {
 	for _, stuck := range []bool{false, true} {
-		w := newWriting(FsyncEverySecond)
+		w := newTestWriter(FsyncEverySecond)
 		want := selectZero + w.append("set", "a", "1")
 		if err := w.flush(); err != nil || string(w.file.data) != want {
 			t.Fatalf("%q, %v", w.file.data, err)
@@ -129,7 +129,7 @@ func TestFullDisk(t *testing.T) {
 // reply that confirms a change which cannot be stored. This must hold even when
 // the disk has room again.
 func TestFullDiskWithAlways(t *testing.T) {
-	w := newWriting(FsyncAlways)
+	w := newTestWriter(FsyncAlways)
 	w.append("set", "a", "1")
 	if err := w.flush(); err != nil || w.file.durable != len(w.file.data) {
 		t.Fatal(err, w.file.durable)
@@ -150,7 +150,7 @@ func TestFullDiskWithAlways(t *testing.T) {
 // TestGroupCommit checks that event loops that wait during a sync share the
 // next sync.
 func TestGroupCommit(t *testing.T) {
-	w := newWriting(FsyncAlways)
+	w := newTestWriter(FsyncAlways)
 	const loops = 8
 	begun, release := make(chan struct{}), make(chan struct{})
 	var once sync.Once
@@ -158,7 +158,7 @@ func TestGroupCommit(t *testing.T) {
 	var appended, answered sync.WaitGroup
 	run := func(i int) {
 		w.append("set", "key", fmt.Sprint(i))
-		end := w.journal.End()
+		end := w.config.Journal.End()
 		appended.Done()
 		err := w.flush()
 		w.mu.Lock()
@@ -184,7 +184,7 @@ func TestGroupCommit(t *testing.T) {
 // TestWritesWaitForASync checks that a write waits for a running sync, but for
 // no more than two seconds.
 func TestWritesWaitForASync(t *testing.T) {
-	w := newWriting(FsyncEverySecond)
+	w := newTestWriter(FsyncEverySecond)
 	release := make(chan struct{})
 	begun := make(chan struct{}, 1)
 	w.file.during = func() { begun <- struct{}{}; <-release }
@@ -231,9 +231,9 @@ func TestWritesWaitForASync(t *testing.T) {
 // syncs during a snapshot.
 func TestNoSyncDuringASnapshot(t *testing.T) {
 	for _, policy := range []Fsync{FsyncEverySecond, FsyncAlways} {
-		w := newWriting(policy)
+		w := newTestWriter(policy)
 		busy := true
-		w.busy = func() bool { return busy }
+		w.config.Busy = func() bool { return busy }
 		w.options.NoFsyncOnRewrite = true
 		w.append("set", "a", "1")
 		for _, busy = range []bool{true, false} {

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"time"
 
 	"slotbench/internal/rdb"
 	"slotbench/internal/slot"
@@ -46,6 +47,13 @@ func (n *node) moment(_ context.Context, do func()) error {
 
 func (n *node) snapshotter() *Snapshotter {
 	return NewSnapshotter(Config{Store: n, Moment: n.moment, SetPreserver: func(p Preserver) { n.preserver = p },
+		Hold: func(s slot.Slot, do func(store.Table)) {
+			do(n.Lock(s, nowMillis))
+			n.Unlock(s)
+		},
+		Format:    func() rdb.Format { return rdb.Format{Compression: true, Checksum: true} },
+		KeyPause:  func() time.Duration { return 0 },
+		EvictedBy: func() store.Criterion { return store.AtRandom },
 		NowMillis: clock, Version: "7.0.15"})
 }
 
@@ -70,13 +78,13 @@ func (n *node) change(keys []string, do func(t store.Table, key []byte)) {
 	}
 }
 
-// holds returns the value of every key as text, which does not depend on its
+// contents returns the value of every key as text, which does not depend on its
 // encoding.
-func (n *node) holds() map[string]string {
+func (n *node) contents() map[string]string {
 	all := map[string]string{}
 	for s := range int(n.Count()) {
 		t := n.Lock(slot.Slot(s), nowMillis)
-		for position, going := uint64(0), true; going; going = position != 0 {
+		for position, more := uint64(0), true; more; more = position != 0 {
 			position = t.Scan(position, 1000, func(key []byte, e store.Entry) {
 				all[string(key)] = fmt.Sprint(e.ExpireAtMillis, " ", textOf(e))
 			})

@@ -25,64 +25,65 @@ type LoadOptions struct {
 	// Begin is called with the file's header before the first key is stored. If
 	// it returns an error, loading ends. Begin may be nil.
 	Begin func(rdb.Info) error
-	// Left is called for each expired key that is not loaded. The key is valid
-	// only during the call. Left may be nil.
-	Left func(key []byte)
-	// Unsummed ignores the file's checksum (rdbchecksum no).
-	Unsummed bool
+	// OnExpired is called for each expired key that is not loaded. The key is valid
+	// only during the call. OnExpired may be nil.
+	OnExpired func(key []byte)
+	// SkipChecksum ignores the file's checksum (rdbchecksum no).
+	SkipChecksum bool
 	// KeyPause returns the length of a pause after each key. Tests use it to
 	// slow down loading. Nil means no pause.
 	KeyPause func() time.Duration
-	// Pulse is called after every pulseKeys keys, with the numbers so far. If
-	// it returns an error, loading ends. Pulse may be nil.
-	Pulse func(Loaded) error
+	// OnProgress is called after every progressKeys keys, with the numbers so far.
+	// It may be nil.
+	OnProgress func(Loaded)
 }
 
 // Loaded describes what was loaded.
 type Loaded struct {
 	Keys  int64
 	Due   int64 // number of expired keys that were not loaded
-	Empty int64 // number of collections without elements, which were not loaded
 	Bytes int64 // size of the snapshot
 	Info  rdb.Info
 	// Rest reads the part of the stream that follows the snapshot.
 	Rest io.Reader
 }
 
-// pulseKeys is the number of keys between two calls of Pulse.
-const pulseKeys = 4096
+// progressKeys is the number of keys between two calls of OnProgress.
+const progressKeys = 4096
 
 // Load reads a snapshot of Redis, Valkey or this server into a store. It
 // refuses a damaged file, a file that contains a key twice, and values that the
 // store cannot hold. The error names the key and its offset. Keys that were
 // read before the error stay in the store.
 func Load(ctx context.Context, in io.Reader, o LoadOptions) (Loaded, error) {
-	l := loader{o: o, in: rdb.NewReader(in, !o.Unsummed), builder: value.NewBuilder(o.Limits)}
+	l := loader{o: o, in: rdb.NewReader(in, !o.SkipChecksum), builder: value.NewBuilder(o.Limits)}
 	err := l.run(ctx)
-	l.loaded.Bytes, l.loaded.Info = l.in.Offset(), l.in.Info()
-	if err != nil {
-		return l.loaded, err
+	loaded := l.progress()
+	if err == nil {
+		loaded.Rest = restOf(l.in.Rest())
 	}
-	held, rest := l.in.Rest()
-	l.loaded.Rest = restOf(held, rest)
-	return l.loaded, nil
+	return loaded, err
 }
 
 // loader holds the state of a call of Load.
 type loader struct {
-	o       LoadOptions
-	in      *rdb.Reader
-	builder *value.Builder
-	now     int64
-	wait    pause
-	loaded  Loaded
+	o         LoadOptions
+	in        *rdb.Reader
+	builder   *value.Builder
+	now       int64
+	wait      pause
+	keys, due int64 // numbers of loaded keys, and of expired keys that were left out
 }
 
 func (l *loader) run(ctx context.Context) error {
 	for n := 0; ; n++ {
-		if n%pulseKeys == 0 {
-			if err := l.reportProgress(ctx); err != nil {
-				return err
+		if n%progressKeys == 0 {
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
+			}
+			l.now = l.o.NowMillis()
+			if l.o.OnProgress != nil {
+				l.o.OnProgress(l.progress())
 			}
 		}
 		key, err := l.in.Next()
@@ -108,16 +109,9 @@ func (l *loader) run(ctx context.Context) error {
 	}
 }
 
-func (l *loader) reportProgress(ctx context.Context) error {
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	l.now = l.o.NowMillis()
-	if l.o.Pulse == nil {
-		return nil
-	}
-	l.loaded.Bytes, l.loaded.Info = l.in.Offset(), l.in.Info()
-	return l.o.Pulse(l.loaded)
+// progress describes what has been loaded so far.
+func (l *loader) progress() Loaded {
+	return Loaded{Keys: l.keys, Due: l.due, Bytes: l.in.Offset(), Info: l.in.Info()}
 }
 
 // take reads the value of a key, and stores both unless the key has expired.
@@ -126,26 +120,22 @@ func (l *loader) take(key *rdb.Entry) error {
 		return err
 	}
 	e, ok, err := l.builder.Read(l.in)
-	switch {
-	case err != nil:
+	if err != nil || !ok { // a collection without elements is not loaded
 		return err
-	case !ok:
-		l.loaded.Empty++
-		return nil
 	}
 	e.ExpireAtMillis = key.ExpireMillis
 	due := e.ExpireAtMillis != 0 && e.ExpireAtMillis <= l.now
 	if due && !l.o.KeepDue {
-		l.loaded.Due++
-		if l.o.Left != nil {
-			l.o.Left(key.Key)
+		l.due++
+		if l.o.OnExpired != nil {
+			l.o.OnExpired(key.Key)
 		}
 		return nil
 	}
 	if !l.put(key, e, due) {
 		return l.in.Fail(errors.New("the key is there twice"))
 	}
-	l.loaded.Keys++
+	l.keys++
 	return nil
 }
 
@@ -190,3 +180,45 @@ func restOf(held []byte, in io.Reader) io.Reader {
 	}
 	return io.MultiReader(bytes.NewReader(held), in)
 }
+
+// Check reads a snapshot without storing its keys. It returns an error if Load
+// would refuse the snapshot. Call it before you replace existing data by those
+// of a file.
+func Check(in io.Reader) error {
+	r := rdb.NewReader(in, true)
+	var stream *value.StreamBuilder
+	v := rdb.Value{Large: func(kind rdb.Kind) rdb.Visitor {
+		if kind != rdb.Stream {
+			return discardVisitor{}
+		}
+		stream = value.NewStreamBuilder()
+		return stream
+	}}
+	for {
+		key, err := r.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err == nil {
+			err = checkDatabase(r, key)
+		}
+		if err == nil {
+			err = r.Read(&v)
+		}
+		if err == nil && stream != nil {
+			if _, err = stream.Stream(); err != nil {
+				err = r.Fail(err)
+			}
+			stream = nil
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// discardVisitor ignores the elements of a large collection.
+type discardVisitor struct{}
+
+func (discardVisitor) Text([]byte)   {}
+func (discardVisitor) Score(float64) {}

@@ -14,7 +14,6 @@
 //
 //	snapshot.go  writes the data of one moment while commands continue
 //	queue.go     holds slots that were encoded before they changed, until they are written
-//	spool.go     holds the encoded slots that do not fit in memory
 //	load.go      loads a file's keys into a store
 //
 //	aof.go           the append-only file: on, off, and its state for INFO

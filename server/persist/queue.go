@@ -1,6 +1,11 @@
 package persist
 
 import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"os"
 	"sync"
 
 	"slotbench/internal/rdb"
@@ -36,9 +41,8 @@ const (
 	longBytes     = 4                 // size of an element of rdb.Chunk.Long
 )
 
-func newQueue(limit int64, dir string) *queue {
-	return &queue{limit: limit, spool: spool{dir: dir}}
-}
+// sizeOf returns the size of a chunk's data and marks, in bytes.
+func sizeOf(c rdb.Chunk) int64 { return int64(len(c.Data) + longBytes*len(c.Long)) }
 
 // add encodes a slot, which the caller has locked, and returns the number of
 // its keys. If the server evicts keys by their last use or by the frequency of
@@ -54,7 +58,7 @@ func (q *queue) add(t store.Table, by store.Criterion, nowMillis int64) (keys in
 		pieces = append(pieces, q.keep(e.Chunk))
 		e.Chunk, _ = q.fresh()
 	}
-	for position, going := uint64(0), true; going; going = position != 0 {
+	for position, more := uint64(0), true; more; more = position != 0 {
 		position = t.Scan(position, scanStep, func(key []byte, held store.Entry) {
 			switch by {
 			case store.ByUse:
@@ -89,7 +93,7 @@ func (q *queue) fresh() (c rdb.Chunk, ok bool) {
 
 // keep stores a chunk in memory or, if there is no room, in the spool.
 func (q *queue) keep(c rdb.Chunk) piece {
-	size := int64(len(c.Data) + longBytes*len(c.Long))
+	size := sizeOf(c)
 	q.mu.Lock()
 	if q.held+size <= q.limit || q.err != nil || q.closed {
 		q.held += size
@@ -108,9 +112,7 @@ func (q *queue) keep(c rdb.Chunk) piece {
 func (q *queue) fail(err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.err == nil {
-		q.err = err
-	}
+	q.err = cmp.Or(q.err, err)
 }
 
 // release keeps the memory of a written chunk for another one.
@@ -140,6 +142,7 @@ func (q *queue) drain(out *rdb.Writer) error {
 	}
 }
 
+// write writes a piece to the snapshot, and releases its memory.
 func (q *queue) write(out *rdb.Writer, p piece) error {
 	c := p.chunk
 	if p.spooled.size > 0 {
@@ -149,11 +152,9 @@ func (q *queue) write(out *rdb.Writer, p piece) error {
 		}
 	}
 	err := out.Chunk(c)
-	if p.spooled.size == 0 {
-		q.mu.Lock()
-		q.held -= int64(len(c.Data) + longBytes*len(c.Long))
-		q.mu.Unlock()
-	}
+	q.mu.Lock()
+	q.held -= sizeOf(p.chunk) // 0 for a piece in the spool
+	q.mu.Unlock()
 	q.release(c)
 	return err
 }
@@ -165,4 +166,90 @@ func (q *queue) close() {
 	q.closed, q.pieces, q.free = true, nil, nil
 	q.mu.Unlock()
 	q.spool.close()
+}
+
+// spool is a temporary file for chunks that do not fit in memory. The file's
+// name is deleted at once, so the system frees the file even if the process
+// crashes.
+type spool struct {
+	dir string
+
+	mu     sync.Mutex
+	file   *os.File // nil: the file does not exist yet
+	end    int64
+	closed bool
+}
+
+// extent is the position of a chunk in the spool. The file has the chunk's
+// marks, rdb.Chunk.Long, with four bytes each, and then the chunk's data. The
+// zero value means that there is no chunk.
+type extent struct {
+	at, size int64
+	marks    int
+}
+
+// write adds a chunk to the file and returns its position.
+func (s *spool) write(c rdb.Chunk) (extent, error) {
+	e := extent{size: sizeOf(c), marks: len(c.Long)}
+	file, err := s.reserve(&e)
+	if err != nil {
+		return extent{}, fmt.Errorf("no temporary file for the snapshot: %w", err)
+	}
+	marks := make([]byte, 0, longBytes*len(c.Long))
+	for _, at := range c.Long {
+		marks = binary.LittleEndian.AppendUint32(marks, at)
+	}
+	_, err = file.WriteAt(marks, e.at)
+	if err == nil {
+		_, err = file.WriteAt(c.Data, e.at+int64(len(marks)))
+	}
+	if err != nil {
+		return extent{}, fmt.Errorf("the snapshot's temporary file in %s: %w", file.Name(), err)
+	}
+	return e, nil
+}
+
+// reserve sets an extent's position to the end of the file, and returns the
+// file. The first call creates the file.
+func (s *spool) reserve(e *extent) (*os.File, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed {
+		return nil, errors.New("the snapshot has ended")
+	}
+	if s.file == nil {
+		file, err := os.CreateTemp(s.dir, "temp-spool-*.rdb")
+		if err != nil {
+			return nil, err
+		}
+		s.file = file
+		if err := os.Remove(file.Name()); err != nil {
+			return nil, err
+		}
+	}
+	e.at = s.end
+	s.end += e.size
+	return s.file, nil
+}
+
+// read returns the chunk at an extent.
+func (s *spool) read(e extent) (rdb.Chunk, error) {
+	p := make([]byte, e.size)
+	if _, err := s.file.ReadAt(p, e.at); err != nil {
+		return rdb.Chunk{}, fmt.Errorf("the snapshot's temporary file: %w", err)
+	}
+	c := rdb.Chunk{Data: p[longBytes*e.marks:], Long: make([]uint32, e.marks)}
+	for i := range c.Long {
+		c.Long[i] = binary.LittleEndian.Uint32(p[longBytes*i:])
+	}
+	return c, nil
+}
+
+func (s *spool) close() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.closed = true
+	if s.file != nil {
+		_ = s.file.Close() // the system then frees the file
+	}
 }

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"sync"
 	"time"
+
+	"slotbench/server/command"
 )
 
 // SavePoint is a condition for an automatic save: at least Changes changes were
@@ -37,9 +39,9 @@ type SaverConfig struct {
 	// present offset in that history. If there is none, id is "". It is called
 	// while no data can change.
 	Replication func() (id string, offset int64)
-	// Trouble is called with the reason after each failed save, and with nil
+	// OnFault is called with the reason after each failed save, and with nil
 	// after the next successful one.
-	Trouble func(error)
+	OnFault func(error)
 	Clock   func() time.Time
 	Log     *slog.Logger
 }
@@ -54,36 +56,20 @@ type SaverConfig struct {
 type Saver struct {
 	config SaverConfig
 	saves  sync.WaitGroup
-	later  chan struct{} // makes Run check for a scheduled save
+	ticker ticker
 
 	mu        sync.Mutex
 	saving    bool
 	ended     chan struct{} // closed when the running save ends
 	scheduled bool
-	saved     int64     // result of Changes when the data were last saved or loaded
-	tried     time.Time // time at which the last save began, even if it failed
-	state     SaverState
+	saved     int64                    // result of Changes when the data were last saved or loaded
+	tried     time.Time                // time at which the last save began, even if it failed
+	savedAt   time.Time                // time at which the last successful save ended
+	state     command.PersistenceState // results of earlier saves; State adds the other fields
 }
 
-// SaverState describes a Saver for INFO.
-type SaverState struct {
-	Saving         bool
-	Changes        int64 // changes since the last save
-	LastSave       time.Time
-	LastFailed     bool
-	LastError      string        // error of the last save; "" if it succeeded
-	LastDuration   time.Duration // duration of the last save; -1: there was none
-	CurrentSeconds int64         // time since the running save began; -1: none is running
-	Saves          int64         // number of successful saves
-	Keys, AllKeys  int64         // for the running save: number of keys written so far, and of all keys
-}
-
-// The errors of Begin and Save.
-var (
-	ErrSaving    = errors.New("a save is in progress")
-	ErrOthers    = errors.New("another snapshot is being written")
-	errCancelled = errors.New("the server shuts down")
-)
+// errCancelled is the error of a save whose context has ended.
+var errCancelled = errors.New("the server shuts down")
 
 // retryDelay is the time between a failed save and the next one at a save
 // point.
@@ -91,7 +77,7 @@ const retryDelay = 5 * time.Second
 
 // NewSaver returns a Saver. It treats the present data as saved.
 func NewSaver(c SaverConfig) *Saver {
-	return &Saver{config: c, later: make(chan struct{}, 1), state: SaverState{LastSave: c.Clock(), LastDuration: -1}}
+	return &Saver{config: c, ticker: make(ticker, 1), savedAt: c.Clock(), state: command.PersistenceState{LastSeconds: -1}}
 }
 
 // Loaded records that the data are equal to those in the file.
@@ -104,13 +90,13 @@ func (s *Saver) Loaded() {
 // Run saves the data at the save points until ctx ends. The end of ctx also
 // cancels a running save.
 func (s *Saver) Run(ctx context.Context) {
-	tickUntilDone(ctx, s.later, s.tick)
+	s.ticker.run(ctx, s.tick)
 	s.saves.Wait()
 }
 
 // tick begins a save if one is due. It reports whether there is nothing to
 // save.
-func (s *Saver) tick(ctx context.Context) (rests bool) {
+func (s *Saver) tick(ctx context.Context) (idle bool) {
 	points := s.config.Options().Points
 	s.mu.Lock()
 	wanted := s.scheduled
@@ -122,11 +108,10 @@ func (s *Saver) tick(ctx context.Context) (rests bool) {
 		s.config.Log.Info("saving: enough has changed", "changes", changes, "seconds", point.Seconds)
 		wanted = true
 	}
-	failed := s.state.LastFailed
-	why := s.state.LastError
+	failed, why := s.state.LastFailed, s.state.LastError
 	s.mu.Unlock()
 	if failed {
-		s.config.Trouble(errors.New(why))
+		s.config.OnFault(errors.New(why))
 	}
 	if wanted {
 		_ = s.Begin(ctx, true) // after an error, the next tick tries again
@@ -142,7 +127,7 @@ func (s *Saver) due(points []SavePoint, changes int64) (SavePoint, bool) {
 		return SavePoint{}, false
 	}
 	for _, p := range points {
-		if changes >= p.Changes && now.Sub(s.state.LastSave) > time.Duration(p.Seconds)*time.Second {
+		if changes >= p.Changes && now.Sub(s.savedAt) > time.Duration(p.Seconds)*time.Second {
 			return p, true
 		}
 	}
@@ -150,24 +135,21 @@ func (s *Saver) due(points []SavePoint, changes int64) (SavePoint, bool) {
 }
 
 // Begin starts a save in the background; the end of ctx cancels it. If a save
-// is already running, Begin returns ErrSaving. If another snapshot is being
-// written, Begin returns ErrOthers. With later set, the save then begins after
-// that snapshot.
+// is already running, Begin returns command.ErrSaving. If another snapshot is
+// being written, Begin returns command.ErrSnapshot. With later set, the save
+// then begins after that snapshot.
 func (s *Saver) Begin(ctx context.Context, later bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
 	case s.saving:
-		return ErrSaving
+		return command.ErrSaving
 	case s.config.Snapshots.Busy():
 		if later && !s.scheduled {
 			s.scheduled = true
-			select {
-			case s.later <- struct{}{}:
-			default: // Run is going to check already
-			}
+			s.ticker.wake()
 		}
-		return ErrOthers
+		return command.ErrSnapshot
 	}
 	s.begin()
 	s.saves.Go(func() { _ = s.save(ctx, true) }) // the result is in State
@@ -180,18 +162,18 @@ func (s *Saver) begin() {
 }
 
 // Save saves the data, and returns when they are on disk. If a save is already
-// running, it returns ErrSaving.
+// running, it returns command.ErrSaving.
 func (s *Saver) Save(ctx context.Context) error { return s.saveUnlessSaving(ctx, true) }
 
-func (s *Saver) saveUnlessSaving(ctx context.Context, noted bool) error {
+func (s *Saver) saveUnlessSaving(ctx context.Context, reported bool) error {
 	s.mu.Lock()
 	if s.saving {
 		s.mu.Unlock()
-		return ErrSaving
+		return command.ErrSaving
 	}
 	s.begin()
 	s.mu.Unlock()
-	return s.save(ctx, noted)
+	return s.save(ctx, reported)
 }
 
 // SaveNext waits for the end of a running save, and then saves the data. As in
@@ -200,7 +182,7 @@ func (s *Saver) saveUnlessSaving(ctx context.Context, noted bool) error {
 func (s *Saver) SaveNext(ctx context.Context) error {
 	for {
 		err := s.saveUnlessSaving(ctx, false)
-		if !errors.Is(err, ErrSaving) {
+		if !errors.Is(err, command.ErrSaving) {
 			return err
 		}
 		s.mu.Lock()
@@ -217,9 +199,9 @@ func (s *Saver) SaveNext(ctx context.Context) error {
 // BeginNext runs SaveNext in the background.
 func (s *Saver) BeginNext(ctx context.Context) { s.saves.Go(func() { _ = s.SaveNext(ctx) }) }
 
-// save writes the file. If noted is false, a failure neither changes State nor
-// is reported to Trouble.
-func (s *Saver) save(ctx context.Context, noted bool) error {
+// save writes the file. If reported is false, neither State nor OnFault learns
+// of a failure.
+func (s *Saver) save(ctx context.Context, reported bool) error {
 	began := s.config.Clock()
 	changes := int64(0)
 	bytes, err := s.write(ctx, func() { changes = s.config.Changes() })
@@ -228,17 +210,17 @@ func (s *Saver) save(ctx context.Context, noted bool) error {
 	}
 	took := s.config.Clock().Sub(began)
 	cancelled := err != nil && ctx.Err() != nil
-	noted = !cancelled && (noted || err == nil)
+	reported = !cancelled && (reported || err == nil)
 	s.mu.Lock()
 	s.saving = false
 	close(s.ended)
-	if noted {
-		s.state.LastDuration, s.state.LastFailed, s.state.LastError = took, err != nil, ""
+	if reported {
+		s.state.LastSeconds, s.state.LastFailed, s.state.LastError = int64(took.Seconds()), err != nil, ""
 	}
 	if err == nil {
-		s.saved, s.state.LastSave = changes, s.config.Clock()
+		s.saved, s.savedAt = changes, s.config.Clock()
 		s.state.Saves++
-	} else if noted {
+	} else if reported {
 		s.state.LastError = err.Error()
 	}
 	s.mu.Unlock()
@@ -251,8 +233,8 @@ func (s *Saver) save(ctx context.Context, noted bool) error {
 	default:
 		s.config.Log.Info("saved", "file", s.config.Options().Filename, "bytes", bytes, "seconds", took.Seconds())
 	}
-	if noted {
-		s.config.Trouble(err)
+	if reported {
+		s.config.OnFault(err)
 	}
 	return err
 }
@@ -262,26 +244,12 @@ func (s *Saver) save(ctx context.Context, noted bool) error {
 func (s *Saver) write(ctx context.Context, atMoment func()) (bytes int64, err error) {
 	o := s.config.Options()
 	temporary := filepath.Join(s.config.Dir, fmt.Sprintf("temp-%d.rdb", os.Getpid()))
-	file, err := os.Create(temporary)
-	if err != nil {
-		return 0, err
-	}
-	w := &steadyWriter{file: file, atOnce: !o.Incremental}
-	err = s.config.Snapshots.Write(ctx, w, SnapshotOptions{At: atMoment, Replication: s.config.Replication})
-	if err == nil {
-		err = file.Sync()
-	}
-	if closed := file.Close(); err == nil {
-		err = closed
-	}
-	if err == nil {
-		err = os.Rename(temporary, filepath.Join(s.config.Dir, o.Filename))
-	}
-	if err != nil {
-		_ = os.Remove(temporary) // keep the first error, which says more
-		return 0, err
-	}
-	return w.bytes, syncFolder(s.config.Dir)
+	w := syncingWriter{syncAtEnd: !o.Incremental}
+	err = replaceFile(filepath.Join(s.config.Dir, o.Filename), temporary, func(file *os.File) error {
+		w.file = file
+		return s.config.Snapshots.Write(ctx, &w, SnapshotOptions{At: atMoment, Replication: s.config.Replication})
+	})
+	return w.bytes, err
 }
 
 // Saving reports whether a save is running.
@@ -291,16 +259,16 @@ func (s *Saver) Saving() bool {
 	return s.saving
 }
 
-// State returns the Saver's figures for INFO.
-func (s *Saver) State() SaverState {
+// State returns the numbers for INFO, except those about loading.
+func (s *Saver) State() command.PersistenceState {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	state := s.state
-	state.Saving, state.CurrentSeconds = s.saving, -1
+	state.Saving, state.CurrentSeconds, state.LastSaveSeconds = s.saving, -1, s.savedAt.Unix()
 	state.Changes = s.config.Changes() - s.saved
 	if s.saving {
 		state.CurrentSeconds = int64(s.config.Clock().Sub(s.tried).Seconds())
-		state.Keys, state.AllKeys = s.config.Snapshots.Progress()
+		state.SavedKeys, state.AllKeys = s.config.Snapshots.Progress()
 	}
 	return state
 }

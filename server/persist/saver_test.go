@@ -11,25 +11,25 @@ import (
 	"slotbench/server/store"
 )
 
-// watched is a Saver for which the test controls the clock and the number of
+// testSaver is a Saver for which the test controls the clock and the number of
 // changes.
-type watched struct {
+type testSaver struct {
 	*Saver
 	*node
 	now     time.Time
 	changes atomic.Int64
 	points  []SavePoint
-	trouble error
+	fault   error
 }
 
-func newWatched(t *testing.T) *watched {
-	w := &watched{node: newNode(), now: time.Unix(1_700_000_000, 0)}
+func newTestSaver(t *testing.T) *testSaver {
+	w := &testSaver{node: newNode(), now: time.Unix(1_700_000_000, 0)}
 	w.Saver = NewSaver(SaverConfig{
 		Dir: t.TempDir(), Snapshots: w.snapshotter(),
 		Options:     func() SaverOptions { return SaverOptions{Filename: "dump.rdb", Points: w.points} },
 		Changes:     w.changes.Load,
 		Replication: func() (string, int64) { return "", 0 },
-		Trouble:     func(err error) { w.trouble = err },
+		OnFault:     func(err error) { w.fault = err },
 		Clock:       func() time.Time { return w.now },
 		Log:         slog.New(slog.DiscardHandler),
 	})
@@ -38,7 +38,7 @@ func newWatched(t *testing.T) *watched {
 
 // after advances the clock by some seconds, calls tick, and returns the number
 // of successful saves so far.
-func (w *watched) after(t *testing.T, seconds int) int64 {
+func (w *testSaver) after(t *testing.T, seconds int) int64 {
 	w.now = w.now.Add(time.Duration(seconds) * time.Second)
 	w.tick(t.Context())
 	w.saves.Wait()
@@ -46,7 +46,7 @@ func (w *watched) after(t *testing.T, seconds int) int64 {
 }
 
 func TestSavePoints(t *testing.T) {
-	w := newWatched(t)
+	w := newTestSaver(t)
 	w.points = []SavePoint{{Seconds: 100, Changes: 1}, {Seconds: 10, Changes: 50}}
 	for _, step := range []struct {
 		changes int64
@@ -71,9 +71,9 @@ func TestSavePoints(t *testing.T) {
 }
 
 // TestFailedSaveIsTriedAgain checks that a failed save is repeated after some
-// seconds. Until a save succeeds, Trouble must be called with the error.
+// seconds. Until a save succeeds, OnFault must be called with the error.
 func TestFailedSaveIsTriedAgain(t *testing.T) {
-	w := newWatched(t)
+	w := newTestSaver(t)
 	w.points = []SavePoint{{Seconds: 1, Changes: 1}}
 	dir := w.Saver.config.Dir
 	if err := os.Chmod(dir, 0o500); err != nil {
@@ -83,30 +83,30 @@ func TestFailedSaveIsTriedAgain(t *testing.T) {
 		w.Saver.config.Dir = filepath.Join(dir, "missing")
 	}
 	w.changes.Add(1)
-	if saves := w.after(t, 2); saves != 0 || w.trouble == nil || !w.State().LastFailed {
-		t.Fatalf("%d saves, trouble %v", saves, w.trouble)
+	if saves := w.after(t, 2); saves != 0 || w.fault == nil || !w.State().LastFailed {
+		t.Fatalf("%d saves, fault %v", saves, w.fault)
 	}
 	if err := os.Chmod(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
 	w.Saver.config.Dir = dir
-	if saves := w.after(t, 5); saves != 0 || w.trouble == nil {
-		t.Errorf("tried again at once: %d saves, trouble %v", saves, w.trouble)
+	if saves := w.after(t, 5); saves != 0 || w.fault == nil {
+		t.Errorf("tried again at once: %d saves, fault %v", saves, w.fault)
 	}
-	if saves := w.after(t, 1); saves != 1 || w.trouble != nil {
-		t.Errorf("then %d saves, trouble %v", saves, w.trouble)
+	if saves := w.after(t, 1); saves != 1 || w.fault != nil {
+		t.Errorf("then %d saves, fault %v", saves, w.fault)
 	}
 }
 
 // TestSaveBeginsAnewAfterFlushAll deletes all data during a save. The file must
 // then be empty.
 func TestSaveBeginsAnewAfterFlushAll(t *testing.T) {
-	w := newWatched(t)
+	w := newTestSaver(t)
 	set := func(table store.Table, key []byte) { table.Set(key, store.Entry{Type: store.String, Value: key}) }
 	w.change([]string{"a", "b", "c", "d"}, set)
 	emptied := false
 	w.Saver.config.Snapshots.config.NowMillis = func() int64 {
-		if !emptied { // FLUSHALL does the same during a snapshot
+		if !emptied && w.preserver != nil { // FLUSHALL does the same during a snapshot
 			emptied = true
 			w.preserver.(interface{ Abandon() }).Abandon()
 			for _, key := range []string{"a", "b", "c", "d"} {

@@ -1,10 +1,12 @@
 package persist
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -22,7 +24,7 @@ type Preserver interface {
 	Preserve(s slot.Slot, t store.Table)
 }
 
-// Config holds what a Snapshotter needs from the node.
+// Config holds what a Snapshotter needs from the node. All fields are required.
 type Config struct {
 	Store store.Store
 	// Moment locks every slot, and then calls the given function. It returns an
@@ -33,22 +35,20 @@ type Config struct {
 	SetPreserver func(p Preserver)
 	// Hold locks a slot with more than value.LoopBytes bytes, and then calls
 	// the given function. A command that needs the slot meanwhile does not
-	// block its event loop. If Hold is nil, the command does.
+	// block its event loop.
 	Hold func(s slot.Slot, do func(t store.Table))
 	// NowMillis returns the time in Unix milliseconds.
 	NowMillis func() int64
-	// Format returns the format of snapshots. Nil means compressed, with a
-	// checksum.
+	// Format returns the format of snapshots.
 	Format func() rdb.Format
-	// SpoolDir returns the folder for temporary files. Nil means the system's
-	// folder.
-	SpoolDir func() string
+	// SpoolDir is the folder for temporary files.
+	SpoolDir string
 	// KeyPause returns the length of a pause after each key. Tests use it to
-	// slow down snapshots. Nil means no pause.
+	// slow down snapshots.
 	KeyPause func() time.Duration
 	// EvictedBy returns the criterion by which the server evicts keys. If the
 	// criterion is the last use or the frequency of use, the snapshot stores it
-	// with each key. Nil means that the snapshot stores neither.
+	// with each key.
 	EvictedBy func() store.Criterion
 	// Version is the server's version for the file's header.
 	Version string
@@ -132,18 +132,12 @@ func (s *Snapshotter) Write(ctx context.Context, w io.Writer, o SnapshotOptions)
 		return context.Cause(ctx)
 	}
 	defer func() { s.turn <- struct{}{} }()
-	if o.QueueBytes == 0 {
-		o.QueueBytes = DefaultQueueBytes
-	}
-	dir := ""
-	if s.config.SpoolDir != nil {
-		dir = s.config.SpoolDir()
-	}
 	s.keys.Store(0)
 	s.all.Store(store.Keys(s.config.Store))
-	n := &snapshot{done: make([]bool, s.config.Store.Count()), queue: newQueue(o.QueueBytes, dir), keys: &s.keys, by: store.AtRandom}
-	if s.config.EvictedBy != nil {
-		n.by, n.nowMillis = s.config.EvictedBy(), s.config.NowMillis()
+	n := &snapshot{
+		done:  make([]bool, s.config.Store.Count()),
+		queue: &queue{limit: cmp.Or(o.QueueBytes, DefaultQueueBytes), spool: spool{dir: s.config.SpoolDir}},
+		keys:  &s.keys, by: s.config.EvictedBy(), nowMillis: s.config.NowMillis(),
 	}
 	defer n.queue.close()
 	var preserver Preserver = n
@@ -165,11 +159,7 @@ func (s *Snapshotter) Write(ctx context.Context, w io.Writer, o SnapshotOptions)
 		return fmt.Errorf("cannot begin a snapshot: %w", err)
 	}
 	defer s.end()
-	format := rdb.Format{Compression: true, Checksum: true}
-	if s.config.Format != nil {
-		format = s.config.Format()
-	}
-	out := rdb.NewWriter(w, format)
+	out := rdb.NewWriter(w, s.config.Format())
 	if err := s.header(out, o.Preamble, history, offset); err != nil {
 		return err
 	}
@@ -195,7 +185,7 @@ func (s *Snapshotter) header(out *rdb.Writer, preamble bool, history string, off
 	}
 	_ = out.Begin() // the Writer keeps the first error; Database returns it
 	_ = out.Aux("redis-ver", s.config.Version)
-	_ = out.AuxInt("redis-bits", 32<<(^uint(0)>>63))
+	_ = out.AuxInt("redis-bits", strconv.IntSize)
 	_ = out.AuxInt("ctime", s.config.NowMillis()/1000)
 	_ = out.AuxInt("used-mem", total.Bytes)
 	if history != "" {
@@ -212,18 +202,15 @@ func (s *Snapshotter) header(out *rdb.Writer, preamble bool, history string, off
 func (s *Snapshotter) walk(ctx context.Context, n *snapshot, out *rdb.Writer) error {
 	st := s.config.Store
 	var wait pause
-	var each time.Duration
-	if s.config.KeyPause != nil {
-		each = s.config.KeyPause()
-	}
+	each := s.config.KeyPause()
 	for i, paused := 0, int64(0); i < len(n.done); i++ {
-		if err := ctx.Err(); err != nil {
+		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 		// An empty slot needs no lock: if it had keys at the snapshot's moment,
 		// it was encoded before they were deleted.
 		if at := slot.Slot(i); st.Account(at).Keys > 0 {
-			if s.config.Hold != nil && st.Account(at).Bytes > value.LoopBytes {
+			if st.Account(at).Bytes > value.LoopBytes {
 				s.config.Hold(at, func(t store.Table) { n.Preserve(at, t) })
 			} else {
 				n.Preserve(at, st.Lock(at, s.config.NowMillis()))

@@ -67,18 +67,18 @@ func TestSnapshotIsOfOneMoment(t *testing.T) {
 			w.step()
 		}
 		for _, queueBytes := range []int64{0, 1} { // first in memory, then in the temporary file
-			want := w.holds()
+			want := w.contents()
 			w.steps = 0
 			s := w.snapshotter()
-			s.config.NowMillis = w.clock
 			var file bytes.Buffer
-			if err := s.Write(t.Context(), &file, SnapshotOptions{QueueBytes: queueBytes}); err != nil {
+			begin := func() { s.config.NowMillis = w.clock }
+			if err := s.Write(t.Context(), &file, SnapshotOptions{At: begin, QueueBytes: queueBytes}); err != nil {
 				t.Fatal(err)
 			}
-			if got := load(t, &file).holds(); !maps.Equal(got, want) {
+			if got := load(t, &file).contents(); !maps.Equal(got, want) {
 				t.Fatalf("seed %d: the file has %d keys, there were %d, and they differ", seed, len(got), len(want))
 			}
-			if w.steps < 500 || maps.Equal(w.holds(), want) {
+			if w.steps < 500 || maps.Equal(w.contents(), want) {
 				t.Fatalf("seed %d: the data changed %d times", seed, w.steps)
 			}
 		}
@@ -171,7 +171,7 @@ func TestSnapshotThatCannotBeWritten(t *testing.T) {
 		t.Error("commands still preserve old values for a snapshot that has failed")
 	}
 	var file bytes.Buffer
-	if err := s.Write(t.Context(), &file, SnapshotOptions{}); err != nil || len(load(t, &file).holds()) != 10_000 {
+	if err := s.Write(t.Context(), &file, SnapshotOptions{}); err != nil || len(load(t, &file).contents()) != 10_000 {
 		t.Errorf("the next one: %v", err)
 	}
 }

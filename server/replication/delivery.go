@@ -1,6 +1,9 @@
 package replication
 
 import (
+	"fmt"
+	"net"
+	"strconv"
 	"sync"
 	"sync/atomic"
 
@@ -148,4 +151,23 @@ func (d *delivery) begin(answer string, t *transfer) {
 	d.begun, d.held = t.marked, t.marked
 	d.transfer, d.data = t, reader
 	d.changes = d.primary.config.Journal.ReadOn()
+}
+
+// name returns the replica's address for the log.
+func (d *delivery) name() string {
+	return net.JoinHostPort(d.replica.Host, strconv.Itoa(d.replica.Port))
+}
+
+// answer returns the reply to PSYNC before a full sync. The snapshot contains
+// the data at offset. mark is the text that will follow the snapshot, or "" if
+// its length precedes it.
+func (d *delivery) answer(id string, offset int64, mark string) string {
+	text := ""
+	if !d.replica.Old {
+		text = fmt.Sprintf("+FULLRESYNC %s %d\r\n", id, offset)
+	}
+	if mark != "" {
+		text += "$EOF:" + mark + "\r\n"
+	}
+	return text
 }

@@ -16,7 +16,7 @@ import (
 func TestNothingIsAddedWhileHeld(t *testing.T) {
 	log, held, now := journal.New(0, 1<<20), false, int64(0)
 	p := NewPrimary(PrimaryConfig{
-		Journal: log, Record: func(bool) {}, Passed: func() {}, Few: func(bool) {}, Held: func() bool { return held },
+		Journal: log, Record: func(bool) {}, OnAppend: func() {}, OnTooFew: func(bool) {}, Held: func() bool { return held },
 		Settings: func() PrimarySettings {
 			return PrimarySettings{BacklogBytes: 1 << 20, PingSeconds: 10, TimeoutSeconds: 1000}
 		},

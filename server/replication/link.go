@@ -23,8 +23,8 @@ type link struct {
 	conn     net.Conn
 	reader   *bufio.Reader // used until the handshake and the full sync are over
 
-	anew    bool // the node's data differ from the primary's history, so the next link needs a full sync
-	refused bool // the primary has sent data that this server cannot use
+	needsFullSync bool // the node's data differ from the primary's history, so the next link needs a full sync
+	refused       bool // the primary has sent data that this server cannot use
 }
 
 // serve connects to the primary and applies its changes until the connection
@@ -51,10 +51,10 @@ func (l *link) serve(ctx context.Context, addr string) error {
 		if err := l.sync(ctx, g); err != nil {
 			return fmt.Errorf("full sync: %w", err)
 		}
-		l.anew = false
+		l.needsFullSync = false
 	} else {
-		if g.ID != "" {
-			l.resume(g.ID)
+		if known, _ := l.config.History.Position(); g.ID != "" && g.ID != known { // the primary has given the history a new id
+			l.config.History.Rename(g.ID)
 		}
 		l.log.Info("The primary sends the missed changes")
 	}
@@ -64,14 +64,6 @@ func (l *link) serve(ctx context.Context, addr string) error {
 	defer l.setLinked(nil)
 	defer func() { l.currentNanos.Store(time.Now().UnixNano()) }()
 	return l.stream(ctx)
-}
-
-// resume continues the replication history after a partial sync. The primary
-// may have given it a new id.
-func (l *link) resume(id string) {
-	if known, _ := l.config.History.Position(); id != known {
-		l.config.History.Rename(id)
-	}
 }
 
 // enter records the link's new phase, which the command ROLE reports.
@@ -121,22 +113,22 @@ func (l *link) send(frame []byte) error {
 // full or a partial sync.
 func (l *link) handshake() (resp.SyncGrant, error) {
 	h := resp.SyncHandshake{SyncIntroduction: l.settings.SyncIntroduction}
-	if !l.anew {
+	if !l.needsFullSync {
 		h.ID, h.Offset = l.config.History.Position()
 	}
-	for say := h.Start(); ; {
-		if err := l.send(resp.AppendCommand(nil, say...)); err != nil {
+	for words := h.Start(); ; {
+		if err := l.send(resp.AppendCommand(nil, words...)); err != nil {
 			return resp.SyncGrant{}, err
 		}
 		line, err := resp.ReadSyncLine(l.reader)
 		if err != nil {
-			return resp.SyncGrant{}, fmt.Errorf("no answer to %s: %w", say[0], err)
+			return resp.SyncGrant{}, fmt.Errorf("no answer to %s: %w", words[0], err)
 		}
 		next, g, err := h.Answered(line)
 		if err != nil || next == nil {
 			return g, err
 		}
-		say = next
+		words = next
 	}
 }
 
@@ -151,55 +143,36 @@ func (l *link) sync(ctx context.Context, g resp.SyncGrant) error {
 	l.syncRead.Store(0)
 	l.change(func(s *status) { s.syncBytes = size })
 	l.log.Info("Full sync from the primary", "bytes", size)
-	data = counted{data, l}
+	data = countingReader{data, l}
 	if l.settings.LoadWhenEmpty && l.config.Data.Empty() {
 		return l.load(ctx, data, g)
 	}
-	file, err := l.receive(data)
+	file, err := createUnnamed(l.settings.Dir)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = file.Close() }()
+	defer file.Close()
+	received, err := io.Copy(file, data)
+	if err != nil {
+		return err
+	}
 	if !l.config.Data.Empty() {
-		in := l.alive(ctx, file)
+		in := l.keepAlive(ctx, io.NewSectionReader(file, 0, received))
 		if err := l.config.Data.Check(in); err != nil {
 			l.refused = !in.broken
 			return err
 		}
-		if _, err := file.Seek(0, io.SeekStart); err != nil {
-			return err
-		}
 	}
-	return l.load(ctx, file, g)
+	return l.load(ctx, io.NewSectionReader(file, 0, received), g)
 }
 
-// receive writes the data of a full sync to a temporary file without a name,
-// and returns the file.
-func (l *link) receive(data io.Reader) (*os.File, error) {
-	file, err := os.CreateTemp(l.settings.Dir, "temp-sync-*.rdb")
-	if err != nil {
-		return nil, err
-	}
-	err = os.Remove(file.Name()) // the content stays until the file is closed
-	if err == nil {
-		_, err = io.Copy(file, data)
-	}
-	if err == nil {
-		_, err = file.Seek(0, io.SeekStart)
-	}
-	if err != nil {
-		return nil, errors.Join(err, file.Close())
-	}
-	return file, nil
-}
-
-// counted is a reader that counts the received bytes of a full sync.
-type counted struct {
+// countingReader counts the received bytes of a full sync.
+type countingReader struct {
 	from io.Reader
 	*link
 }
 
-func (c counted) Read(p []byte) (int, error) {
+func (c countingReader) Read(p []byte) (int, error) {
 	n, err := c.from.Read(p)
 	c.syncRead.Add(int64(n))
 	return n, err
@@ -208,7 +181,7 @@ func (c counted) Read(p []byte) (int, error) {
 // load deletes the node's data, and loads the data in an RDB file. From then
 // on, the node's history is the primary's.
 func (l *link) load(ctx context.Context, rdb io.Reader, g resp.SyncGrant) error {
-	in := l.alive(ctx, rdb)
+	in := l.keepAlive(ctx, rdb)
 	if err := l.config.Data.Replace(in, func() { l.config.History.Adopt("", 0) }); err != nil {
 		l.refused = !in.broken
 		return err
@@ -218,15 +191,15 @@ func (l *link) load(ctx context.Context, rdb io.Reader, g resp.SyncGrant) error 
 	return nil
 }
 
-// alive returns a reader for the RDB file rdb. During the reading, it regularly
+// keepAlive returns a reader for the RDB file rdb. During the reading, it regularly
 // sends a newline to the primary. Otherwise the primary would close the
 // connection. The reader returns an error when ctx ends.
-func (l *link) alive(ctx context.Context, rdb io.Reader) *loading {
-	return &loading{ctx: ctx, from: rdb, link: l, signalledAt: time.Now()}
+func (l *link) keepAlive(ctx context.Context, rdb io.Reader) *keepAliveReader {
+	return &keepAliveReader{ctx: ctx, from: rdb, link: l, signalledAt: time.Now()}
 }
 
-// loading is the reader that alive returns.
-type loading struct {
+// keepAliveReader is the reader that keepAlive returns.
+type keepAliveReader struct {
 	ctx         context.Context
 	from        io.Reader
 	link        *link
@@ -234,7 +207,7 @@ type loading struct {
 	broken      bool // reading has failed, so the file itself may be without fault
 }
 
-func (r *loading) Read(p []byte) (n int, err error) {
+func (r *keepAliveReader) Read(p []byte) (n int, err error) {
 	if err = r.ctx.Err(); err == nil {
 		if now := time.Now(); now.Sub(r.signalledAt) >= r.link.config.Pace.Acknowledge {
 			r.signalledAt = now
@@ -290,9 +263,8 @@ func (l *link) stream(ctx context.Context) error {
 			return err
 		}
 		if err := s.take(n); err != nil {
-			var diverged errDiverged
-			l.refused = errors.As(err, &diverged)
-			l.anew = true
+			_, l.refused = errors.AsType[errDiverged](err)
+			l.needsFullSync = true
 			return err
 		}
 		now := time.Now()
@@ -315,10 +287,10 @@ func (l *link) stream(ctx context.Context) error {
 		var err error
 		n, err = l.conn.Read(s.room())
 		l.received.Add(int64(n))
+		if err == io.EOF {
+			return errors.New("the primary has closed the connection")
+		}
 		if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
-			if err == io.EOF {
-				err = errors.New("the primary has closed the connection")
-			}
 			return err
 		}
 	}

@@ -42,10 +42,10 @@ func startPrimary(t *testing.T) (addr string) {
 			_, err := io.WriteString(w, "REDIS0010\xff\x00\x00\x00\x00\x00\x00\x00\x00")
 			return err
 		},
-		Moment: func(_ context.Context, do func()) error { do(); return nil },
-		Record: func(bool) {},
-		Passed: s.PassChanges,
-		Few:    func(bool) {},
+		Moment:   func(_ context.Context, do func()) error { do(); return nil },
+		Record:   func(bool) {},
+		OnAppend: s.PassChanges,
+		OnTooFew: func(bool) {},
 		Settings: func() replication.PrimarySettings {
 			return replication.PrimarySettings{Diskless: true, BacklogBytes: 1 << 20, PingSeconds: 10, TimeoutSeconds: 60}
 		},

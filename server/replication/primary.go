@@ -1,13 +1,10 @@
 package replication
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"log/slog"
-	"net"
-	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -30,9 +27,9 @@ type PrimaryConfig struct {
 	// Record starts or stops recording the node's changes in the journal. It is
 	// called within Moment.
 	Record func(on bool)
-	// Passed is called when the journal contains new bytes that no command has
+	// OnAppend is called when the journal contains new bytes that no command has
 	// added, such as a PING.
-	Passed func()
+	OnAppend func()
 	// Follows reports whether the node is a replica itself. Nil means that it
 	// never is.
 	Follows func() bool
@@ -41,9 +38,9 @@ type PrimaryConfig struct {
 	// exactly the final offset that it has received. Nil means that this never
 	// happens.
 	Held func() bool
-	// Few is called when the number of up-to-date replicas becomes too small
+	// OnTooFew is called when the number of up-to-date replicas becomes too small
 	// for writes (true), or large enough again (false).
-	Few       func(few bool)
+	OnTooFew  func(tooFew bool)
 	Settings  func() PrimarySettings
 	NowMillis func() int64 // Unix time
 	Log       *slog.Logger
@@ -59,9 +56,9 @@ type Primary struct {
 	deliveries map[int64]*delivery // by the id of the replica's connection
 	lineage    lineage
 	kept       bool // the journal has recorded all changes since lineage was set
-	repeats    bool // the node is a replica, and the changes come from its primary
+	isReplica  bool // the node is a replica, and the changes come from its primary
 	transfer   *transfer
-	few        bool
+	tooFew     bool
 	askedAt    int64 // end of the journal after the last request for acknowledgements
 	full       int64 // number of full syncs
 	partial    int64
@@ -87,8 +84,8 @@ func (p *Primary) Run(ctx context.Context) {
 	tick := time.NewTimer(0)
 	defer tick.Stop()
 	for {
-		if sync := p.step(ctx); len(sync.sync) > 0 {
-			snapshots.Go(func() { p.synchronise(ctx, sync) })
+		if due := p.step(ctx); len(due.sync) > 0 {
+			snapshots.Go(func() { p.synchronise(ctx, due) })
 		}
 		tick.Reset(journal.UntilBeat(time.Now(), tickMillis*time.Millisecond))
 		select {
@@ -127,23 +124,22 @@ func (p *Primary) step(ctx context.Context) tasks {
 		}
 	}
 	due := p.roster.step(settings, now)
-	for _, id := range due.nudge {
+	for _, id := range due.keepAlive {
 		p.deliveries[id].sendKeepAlive()
 	}
 	for _, id := range due.drop {
 		p.config.Log.Warn("A replica has been silent for longer than repl-timeout", "replica", p.deliveries[id].name())
 		p.deliveries[id].end()
 	}
-	own := p.ownChanges()
 	ping := due.ping && p.mayAdd()
 	if ping {
 		p.config.Journal.Append(pingCommand)
 	}
-	p.setFew(due.few)
-	release := due.release && p.kept && own
+	p.setTooFew(due.tooFew)
+	release := due.release && p.kept && p.ownChanges()
 	p.mu.Unlock()
 	if ping {
-		p.config.Passed()
+		p.config.OnAppend()
 	}
 	if release {
 		p.release(ctx)
@@ -151,12 +147,12 @@ func (p *Primary) step(ctx context.Context) tasks {
 	return due
 }
 
-// setFew makes the node refuse writes if few is true, and accept them
+// setTooFew makes the node refuse writes if tooFew is true, and accept them
 // otherwise. The caller holds the lock.
-func (p *Primary) setFew(few bool) {
-	if few != p.few {
-		p.few = few
-		p.config.Few(few)
+func (p *Primary) setTooFew(tooFew bool) {
+	if tooFew != p.tooFew {
+		p.tooFew = tooFew
+		p.config.OnTooFew(tooFew)
 	}
 }
 
@@ -165,13 +161,13 @@ func (p *Primary) setFew(few bool) {
 func (p *Primary) Reconfigured() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.setFew(p.roster.tooFewReplicas(p.config.Settings(), p.config.NowMillis()))
+	p.setTooFew(p.roster.tooFewReplicas(p.config.Settings(), p.config.NowMillis()))
 }
 
 // ownChanges reports whether the changes in the history come from this node,
 // and not from its primary. The caller holds the lock.
 func (p *Primary) ownChanges() bool {
-	return !p.repeats && (p.config.Follows == nil || !p.config.Follows())
+	return !p.isReplica && (p.config.Follows == nil || !p.config.Follows())
 }
 
 // mayAdd reports whether the node may now add commands to the history that
@@ -204,9 +200,11 @@ func (p *Primary) Sync(r command.Replica, history string, offset int64) command.
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.deliveries[r.ID] = d
-	if changes := p.resume(history, offset); changes != nil {
+	if p.kept && p.lineage.includes(history, offset) {
+		d.changes, d.begun = p.config.Journal.ReadFrom(offset)
+	}
+	if d.begun { // the journal still has the changes that the replica has missed
 		p.partial++
-		d.changes, d.begun = changes, true
 		d.lines = []byte("+CONTINUE\r\n")
 		if r.Renames {
 			d.lines = []byte("+CONTINUE " + p.lineage.id + "\r\n")
@@ -225,22 +223,6 @@ func (p *Primary) Sync(r command.Replica, history string, offset int64) command.
 	return d
 }
 
-// resume returns a reader of the changes after offset, for a replica with data
-// from the given history. It returns nil if the replica needs a full sync. The
-// caller holds the lock.
-func (p *Primary) resume(history string, offset int64) *journal.Reader {
-	if !p.kept || !p.lineage.includes(history, offset) {
-		return nil
-	}
-	changes, _ := p.config.Journal.ReadFrom(offset)
-	return changes
-}
-
-// name returns the replica's address for the log.
-func (d *delivery) name() string {
-	return net.JoinHostPort(d.replica.Host, strconv.Itoa(d.replica.Port))
-}
-
 // arrived records that a replica has received the whole snapshot.
 func (p *Primary) arrived(d *delivery) {
 	p.mu.Lock()
@@ -257,7 +239,7 @@ func (p *Primary) acknowledge(d *delivery, offset int64) {
 	defer p.mu.Unlock()
 	if m := p.roster.find(d.replica.ID); m != nil {
 		m.acked, m.heardMillis = max(m.acked, offset), p.config.NowMillis()
-		if p.few {
+		if p.tooFew {
 			p.wakeRun()
 		}
 	}
@@ -353,7 +335,7 @@ func (p *Primary) Inherit(id string, offset int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.kept, p.lineage = true, lineage{id: id}.renamed(slot.NewID(), offset)
-	p.roster.deserted, p.roster.desertedSince = true, p.config.NowMillis()
+	p.roster.unused, p.roster.unusedSince = true, p.config.NowMillis()
 	p.config.Journal.Reset(offset)
 	p.config.Journal.Keep(p.config.Settings().BacklogBytes)
 	p.config.Record(true)
@@ -366,11 +348,8 @@ func (p *Primary) Inherit(id string, offset int64) {
 func (p *Primary) Adopt(id string, offset int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.repeats, p.kept = true, id != ""
-	if id == "" {
-		id = slot.NewID()
-	}
-	p.lineage = lineage{id: id}
+	p.isReplica, p.kept = true, id != ""
+	p.lineage = lineage{id: cmp.Or(id, slot.NewID())}
 	p.config.Journal.Reset(offset)
 	if p.kept {
 		p.config.Journal.Keep(p.config.Settings().BacklogBytes)
@@ -384,11 +363,8 @@ func (p *Primary) Adopt(id string, offset int64) {
 func (p *Primary) Rename(id string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.repeats = id != ""
-	if id == "" {
-		id = slot.NewID()
-	}
-	p.lineage = p.lineage.renamed(id, p.config.Journal.End())
+	p.isReplica = id != ""
+	p.lineage = p.lineage.renamed(cmp.Or(id, slot.NewID()), p.config.Journal.End())
 	p.disconnect()
 }
 
@@ -400,27 +376,24 @@ func (p *Primary) disconnect() {
 	}
 }
 
-// deliveriesOf returns the deliveries of the replicas with the given ids. It
-// leaves out replicas that are no longer connected. The caller holds the lock.
-func (p *Primary) deliveriesOf(ids []int64) (there []*delivery) {
-	for _, id := range ids {
-		if d := p.deliveries[id]; d != nil {
-			there = append(there, d)
-		}
-	}
-	return slices.Clip(there)
+// lineage identifies the history of the changes in the journal. If two nodes
+// have the same id, their histories have the same bytes at the same offsets.
+type lineage struct {
+	id string
+	// before is the previous id of the history, or "" if there is none. It is
+	// valid for the changes up to the offset renamedAt. After a failover, the
+	// other replicas of the old primary still use this id.
+	before    string
+	renamedAt int64
 }
 
-// answer returns the reply to PSYNC before a full sync. The snapshot contains
-// the data at offset. mark is the text that will follow the snapshot, or "" if
-// its length precedes it.
-func (d *delivery) answer(id string, offset int64, mark string) string {
-	text := ""
-	if !d.replica.Old {
-		text = fmt.Sprintf("+FULLRESYNC %s %d\r\n", id, offset)
-	}
-	if mark != "" {
-		text += "$EOF:" + mark + "\r\n"
-	}
-	return text
+// renamed returns the lineage with a new id from offset on.
+func (l lineage) renamed(id string, offset int64) lineage {
+	return lineage{id: id, before: l.id, renamedAt: offset}
+}
+
+// includes reports whether this history contains all changes up to offset of
+// the history with the given id.
+func (l lineage) includes(id string, offset int64) bool {
+	return id == l.id || l.before != "" && id == l.before && offset <= l.renamedAt
 }

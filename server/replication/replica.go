@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"log/slog"
@@ -51,10 +52,10 @@ type Data interface {
 type ReplicaConfig struct {
 	History History
 	Data    Data
-	// Turn makes the node a replica or a primary. A new primary continues its
+	// SetRole makes the node a replica or a primary. A new primary continues its
 	// history under a new id. So the other replicas of its old primary can
 	// become its replicas without a full sync.
-	Turn func(replica bool)
+	SetRole func(replica bool)
 	// Linked is called with true when the replica is connected to its primary,
 	// and with false when it is not.
 	Linked   func(up bool)
@@ -128,9 +129,7 @@ var _ command.Following = (*Replica)(nil)
 
 // NewReplica returns a Replica for a node that is a primary at first.
 func NewReplica(config ReplicaConfig) *Replica {
-	if config.Pace == (Pace{}) {
-		config.Pace = DefaultPace
-	}
+	config.Pace = cmp.Or(config.Pace, DefaultPace)
 	return &Replica{config: config}
 }
 
@@ -148,13 +147,13 @@ func (r *Replica) Follow(host string, port int) (changed bool) {
 	r.end()
 	if host == "" {
 		r.currentNanos.Store(0)
-		r.config.Turn(false)
+		r.config.SetRole(false)
 		return true
 	}
 	r.change(func(s *status) { *s = status{host: host, port: port, phase: phaseWaiting, downSince: time.Now()} })
 	r.config.Linked(false)
 	if before.host == "" {
-		r.config.Turn(true)
+		r.config.SetRole(true)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
@@ -267,9 +266,9 @@ func (r *Replica) Upstream() (command.Upstream, bool) {
 // ctx ends.
 func (r *Replica) follow(ctx context.Context, addr string) {
 	log := r.config.Log.With("primary", addr)
-	anew, refusals := false, 0
+	needsFullSync, refusals := false, 0
 	for {
-		l := link{Replica: r, log: log, anew: anew}
+		l := link{Replica: r, log: log, needsFullSync: needsFullSync}
 		err := l.serve(ctx, addr)
 		if ctx.Err() != nil {
 			return
@@ -284,7 +283,7 @@ func (r *Replica) follow(ctx context.Context, addr string) {
 			}
 			s.phase, s.fault = phaseWaiting, err.Error()
 		})
-		anew = l.anew
+		needsFullSync = l.needsFullSync
 		if l.refused {
 			refusals++
 		} else {
@@ -302,9 +301,6 @@ func (r *Replica) follow(ctx context.Context, addr string) {
 // the successive attempts that failed because this server could not use the
 // primary's data.
 func (p Pace) pause(refusals int) time.Duration {
-	wait := p.Retry
-	for ; refusals > 0 && wait < p.LongestRetry; refusals-- {
-		wait *= 2
-	}
-	return min(wait, max(p.Retry, p.LongestRetry))
+	const mostDoublings = 16 // prevents an overflow
+	return min(p.Retry<<min(refusals, mostDoublings), p.LongestRetry)
 }

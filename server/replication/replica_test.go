@@ -28,12 +28,12 @@ const (
 // fakeNode is a node for tests. Its data are the texts of the commands that it
 // has run.
 type fakeNode struct {
-	notebook
+	recorder
 	mu      sync.Mutex
 	id      string
 	offset  int64
 	renames int
-	turns   []bool
+	roles   []bool
 	changed *sync.Cond // signals that id, offset or renames has changed
 }
 
@@ -64,7 +64,7 @@ func (n *fakeNode) Rename(id string) {
 	n.changed.Broadcast()
 }
 
-func (n *fakeNode) turn(replica bool) { n.turns = append(n.turns, replica) }
+func (n *fakeNode) setRole(replica bool) { n.roles = append(n.roles, replica) }
 
 func (n *fakeNode) Empty() bool { return len(n.ran) == 0 }
 
@@ -96,7 +96,7 @@ func (n *fakeNode) NewApplier() Applier { return n }
 func (n *fakeNode) Apply(args [][]byte, size int) []byte {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.notebook.Apply(args, size)
+	return n.recorder.Apply(args, size)
 }
 
 func (n *fakeNode) Record(changes []byte) {
@@ -185,26 +185,26 @@ func startReplica(t *testing.T, n *fakeNode, timeout time.Duration) (*Replica, <
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = listener.Close() })
-	r := NewReplica(ReplicaConfig{History: n, Data: n, Turn: n.turn, Linked: func(bool) {}, Log: slog.New(slog.DiscardHandler),
+	r := NewReplica(ReplicaConfig{History: n, Data: n, SetRole: n.setRole, Linked: func(bool) {}, Log: slog.New(slog.DiscardHandler),
 		Pace: Pace{Retry: time.Millisecond, LongestRetry: 4 * time.Millisecond, Acknowledge: time.Millisecond},
 		Settings: func() ReplicaSettings {
 			return ReplicaSettings{SyncIntroduction: resp.SyncIntroduction{Port: 7001}, Timeout: timeout, Dir: dir}
 		},
 		Dial: func(ctx context.Context, _ string) (net.Conn, error) {
-			here, err := net.Dial("tcp", listener.Addr().String())
+			ours, err := net.Dial("tcp", listener.Addr().String())
 			if err != nil {
 				return nil, err
 			}
-			there, err := listener.Accept()
+			theirs, err := listener.Accept()
 			if err != nil {
 				return nil, err
 			}
 			select {
-			case arriving <- fakePrimary{t, there, bufio.NewReader(there)}:
-				return here, nil
+			case arriving <- fakePrimary{t, theirs, bufio.NewReader(theirs)}:
+				return ours, nil
 			case <-ctx.Done():
-				_ = there.Close()
-				return here, nil
+				_ = theirs.Close()
+				return ours, nil
 			}
 		},
 	})
@@ -245,7 +245,7 @@ func TestReplicaGoesOnAfterEachCut(t *testing.T) {
 	if n.renames != 1 {
 		t.Errorf("the history got %d new names, want 1", n.renames)
 	}
-	if !r.Follow("", 0) || r.Follow("", 0) || r.read().host != "" || !slices.Equal(n.turns, []bool{true, false}) {
+	if !r.Follow("", 0) || r.Follow("", 0) || r.read().host != "" || !slices.Equal(n.roles, []bool{true, false}) {
 		t.Error("Follow without a host does not make the node its own primary")
 	}
 	_ = p.Close()
@@ -284,16 +284,16 @@ func TestReplicaRefusesUnsupportedData(t *testing.T) {
 // connection.
 func TestReplicaGivesUpASilentPrimary(t *testing.T) {
 	const greeted = "+PONG\r\n+OK\r\n+OK\r\n+OK\r\n"
-	for awaited, said := range map[string]string{
-		"PONG":          "",
-		"leave to sync": greeted,
-		"data":          greeted + "+FULLRESYNC " + idA + " 1\r\n$5\r\nDA",
-		"commands":      greeted + "+FULLRESYNC " + idA + " 1\r\n$0\r\n",
+	for awaited, sent := range map[string]string{
+		"PONG":               "",
+		"the reply to PSYNC": greeted,
+		"data":               greeted + "+FULLRESYNC " + idA + " 1\r\n$5\r\nDA",
+		"commands":           greeted + "+FULLRESYNC " + idA + " 1\r\n$0\r\n",
 	} {
 		r, arriving := startReplica(t, newFakeNode(), 20*time.Millisecond)
 		r.Follow("a", 1)
 		p := <-arriving
-		p.say(said)
+		p.say(sent)
 		<-arriving
 		if s := r.read(); !strings.Contains(s.fault, "the primary has sent nothing for 20ms") {
 			t.Errorf("waiting for %s: %+v", awaited, s)

@@ -1,6 +1,10 @@
 package replication
 
-import "slotbench/server/command"
+import (
+	"slices"
+
+	"slotbench/server/command"
+)
 
 // phase is the state of a replica at its primary:
 //
@@ -41,27 +45,27 @@ type roster struct {
 	members []*member // in the order of joining
 	syncing bool      // a snapshot is being sent; the sender resets this at the end
 
-	nudgedMillis  int64 // time at which waiting replicas last got a newline
-	pingedMillis  int64
-	deserted      bool  // no replica is left
-	desertedSince int64 // Unix milliseconds at which the last replica left
+	keptAliveMillis int64 // time at which waiting replicas last got a newline
+	pingedMillis    int64
+	unused          bool  // the last replica has left
+	unusedSince     int64 // Unix milliseconds at which the last replica left
 }
 
 // tasks lists the work that has to be done now. Replicas are named by the ids
 // of their connections.
 type tasks struct {
-	sync    []int64 // send a snapshot to these replicas
-	mark    bool    // send the snapshot while it is being made: its length is not known then, so a mark follows it
-	empty   bool    // the snapshot must have no keys, since the replicas need only changes
-	nudge   []int64 // send a newline to these replicas, which would otherwise close the connection
-	ping    bool    // send a PING to all replicas that are online
-	drop    []int64 // disconnect these replicas, which have sent nothing for too long
-	release bool    // remove the backlog, since no replica was connected for repl-backlog-ttl seconds
-	few     bool    // refuse writes, since too few replicas are up to date
+	sync      []int64 // send a snapshot to these replicas
+	mark      bool    // send the snapshot while it is being made: its length is not known then, so a mark follows it
+	empty     bool    // the snapshot must have no keys, since the replicas need only changes
+	keepAlive []int64 // send a newline to these replicas, which would otherwise close the connection
+	ping      bool    // send a PING to all replicas that are online
+	drop      []int64 // disconnect these replicas, which have sent nothing for too long
+	release   bool    // remove the backlog, since no replica was connected for repl-backlog-ttl seconds
+	tooFew    bool    // refuse writes, since too few replicas are up to date
 }
 
-// nudgeMillis is the time between two newlines to a waiting replica.
-const nudgeMillis = 1000
+// keepAliveMillis is the time between two newlines to a waiting replica.
+const keepAliveMillis = 1000
 
 func (r *roster) find(id int64) *member {
 	for _, m := range r.members {
@@ -75,18 +79,13 @@ func (r *roster) find(id int64) *member {
 // join adds a replica that has connected.
 func (r *roster) join(replica command.Replica, p phase, nowMillis int64) {
 	r.members = append(r.members, &member{Replica: replica, phase: p, sinceMillis: nowMillis, heardMillis: nowMillis})
-	r.deserted = false
+	r.unused = false
 }
 
 // leave removes a replica that has disconnected.
 func (r *roster) leave(id int64, nowMillis int64) {
-	for i, m := range r.members {
-		if m.ID == id {
-			r.members = append(r.members[:i], r.members[i+1:]...)
-			r.deserted, r.desertedSince = len(r.members) == 0, nowMillis
-			return
-		}
-	}
+	r.members = slices.DeleteFunc(r.members, func(m *member) bool { return m.ID == id })
+	r.unused, r.unusedSince = len(r.members) == 0, nowMillis
 }
 
 // step returns the work that has to be done now. Call it at least once a
@@ -96,11 +95,11 @@ func (r *roster) step(s PrimarySettings, nowMillis int64) (t tasks) {
 		r.chooseSync(&t, s, nowMillis)
 		r.syncing = len(t.sync) > 0
 	}
-	if nowMillis-r.nudgedMillis >= nudgeMillis {
-		r.nudgedMillis = nowMillis
+	if nowMillis-r.keptAliveMillis >= keepAliveMillis {
+		r.keptAliveMillis = nowMillis
 		for _, m := range r.members {
 			if m.phase <= preparing {
-				t.nudge = append(t.nudge, m.ID)
+				t.keepAlive = append(t.keepAlive, m.ID)
 			}
 		}
 	}
@@ -113,8 +112,8 @@ func (r *roster) step(s PrimarySettings, nowMillis int64) (t tasks) {
 			t.drop = append(t.drop, m.ID)
 		}
 	}
-	t.release = r.deserted && s.BacklogTTLSeconds > 0 && nowMillis-r.desertedSince > int64(s.BacklogTTLSeconds)*1000
-	t.few = r.tooFewReplicas(s, nowMillis)
+	t.release = r.unused && s.BacklogTTLSeconds > 0 && nowMillis-r.unusedSince > int64(s.BacklogTTLSeconds)*1000
+	t.tooFew = r.tooFewReplicas(s, nowMillis)
 	return t
 }
 
@@ -173,3 +172,20 @@ func (r *roster) acknowledged(offset int64) (n int) {
 	}
 	return n
 }
+
+// PrimarySettings holds the parameters in redis.conf that concern a primary.
+type PrimarySettings struct {
+	BacklogBytes      int64 // repl-backlog-size
+	BacklogTTLSeconds int   // repl-backlog-ttl; 0: keep the backlog for ever
+	Diskless          bool  // repl-diskless-sync
+	DelaySeconds      int   // repl-diskless-sync-delay
+	DelayReplicas     int   // repl-diskless-sync-max-replicas; 0: always wait for the whole delay
+	PingSeconds       int   // repl-ping-replica-period
+	TimeoutSeconds    int   // repl-timeout
+	MinReplicas       int   // min-replicas-to-write; 0: accept writes without replicas
+	MinReplicasLag    int   // min-replicas-max-lag, in seconds; 0: accept writes without replicas
+}
+
+// needsReplicas reports whether writes need a minimum number of up-to-date
+// replicas.
+func (s PrimarySettings) needsReplicas() bool { return s.MinReplicas > 0 && s.MinReplicasLag > 0 }

@@ -13,33 +13,33 @@ import (
 func TestRoster(t *testing.T) {
 	usual := PrimarySettings{Diskless: true, DelaySeconds: 5, PingSeconds: 10, TimeoutSeconds: 60, BacklogTTLSeconds: 100}
 	for _, c := range []struct {
-		name     string
-		settings func(*PrimarySettings)
-		talk     string
+		name       string
+		settings   func(*PrimarySettings)
+		transcript string
 	}{
 		{"replicas that come within the delay share a snapshot", nil, `
-			0 join 1 eof      -> nudge 1, ping
-			1                 -> nudge 1
-			4 join 2 eof      -> nudge 1 2
-			5                 -> sync 1 2 to a mark, nudge 1 2
-			6 join 3 eof      -> nudge 1 2 3
-			7 receiving 1 2   -> nudge 3
-			9 online 1 2      -> nudge 3
-			10                -> nudge 3, ping
-			11 synced         -> sync 3 to a mark, nudge 3`},
+			0 join 1 eof      -> newline 1, ping
+			1                 -> newline 1
+			4 join 2 eof      -> newline 1 2
+			5                 -> sync 1 2 to a mark, newline 1 2
+			6 join 3 eof      -> newline 1 2 3
+			7 receiving 1 2   -> newline 3
+			9 online 1 2      -> newline 3
+			10                -> newline 3, ping
+			11 synced         -> sync 3 to a mark, newline 3`},
 		{"enough replicas end the delay", func(s *PrimarySettings) { s.DelayReplicas = 2 }, `
-			0 join 1 eof      -> nudge 1, ping
-			1 join 2 eof      -> sync 1 2 to a mark, nudge 1 2`},
+			0 join 1 eof      -> newline 1, ping
+			1 join 2 eof      -> sync 1 2 to a mark, newline 1 2`},
 		{"a file has no delay, and is for all waiting replicas", nil, `
-			0 join 1 eof      -> nudge 1, ping
-			1 join 2          -> sync 1 2, nudge 1 2
-			2 preparing 1 2   -> nudge 1 2
+			0 join 1 eof      -> newline 1, ping
+			1 join 2          -> sync 1 2, newline 1 2
+			2 preparing 1 2   -> newline 1 2
 			3 receiving 1 2   -> nothing`},
 		{"files on request", func(s *PrimarySettings) { s.Diskless = false }, `
-			0 join 1 eof      -> sync 1, nudge 1, ping`},
+			0 join 1 eof      -> sync 1, newline 1, ping`},
 		{"replicas that need no keys get a snapshot without keys", func(s *PrimarySettings) { s.DelaySeconds = 0 }, `
-			0 join 1 eof empty, join 2 eof, join 3 eof empty -> sync 1 3 to a mark without keys, nudge 1 2 3, ping
-			1 online 1 3, synced -> sync 2 to a mark, nudge 2`},
+			0 join 1 eof empty, join 2 eof, join 3 eof empty -> sync 1 3 to a mark without keys, newline 1 2 3, ping
+			1 online 1 3, synced -> sync 2 to a mark, newline 2`},
 		{"silent replicas are dropped, except old ones, which send no acknowledgements", func(s *PrimarySettings) { s.PingSeconds = 1000 }, `
 			0 online 1 2 3 old -> ping
 			30 hear 2          -> nothing
@@ -62,7 +62,7 @@ func TestRoster(t *testing.T) {
 			100000000           -> nothing`},
 		{"writes need replicas that keep up", func(s *PrimarySettings) { s.MinReplicas, s.MinReplicasLag, s.PingSeconds = 2, 10, 1000 }, `
 			0                  -> few
-			1 join 1           -> sync 1, nudge 1, ping, few
+			1 join 1           -> sync 1, newline 1, ping, few
 			2 online 1 2       -> nothing
 			12                 -> nothing
 			13                 -> few
@@ -75,26 +75,26 @@ func TestRoster(t *testing.T) {
 				c.settings(&settings)
 			}
 			r := new(roster)
-			for _, line := range strings.Split(strings.TrimSpace(c.talk), "\n") {
-				said, want, _ := strings.Cut(line, "->")
+			for _, line := range strings.Split(strings.TrimSpace(c.transcript), "\n") {
+				input, want, _ := strings.Cut(line, "->")
 				var second int64
-				if _, err := fmt.Sscan(said, &second); err != nil {
+				if _, err := fmt.Sscan(input, &second); err != nil {
 					t.Fatal(err)
 				}
-				_, events, _ := strings.Cut(strings.TrimSpace(said), " ")
+				_, events, _ := strings.Cut(strings.TrimSpace(input), " ")
 				for _, event := range strings.Split(events, ",") {
-					play(t, r, strings.Fields(event), longAgo+second*1000)
+					play(t, r, strings.Fields(event), startMillis+second*1000)
 				}
-				if got := r.step(settings, longAgo+second*1000).String(); got != strings.TrimSpace(want) {
-					t.Errorf("%s-> %s, want%s", said, got, want)
+				if got := r.step(settings, startMillis+second*1000).String(); got != strings.TrimSpace(want) {
+					t.Errorf("%s-> %s, want%s", input, got, want)
 				}
 			}
 		})
 	}
 }
 
-// longAgo is the Unix time in milliseconds at which each transcript begins.
-const longAgo = 1_000_000_000_000
+// startMillis is the Unix time in milliseconds at which each transcript begins.
+const startMillis = 1_000_000_000_000
 
 // play passes an event of a transcript to the roster.
 func play(t *testing.T, r *roster, words []string, nowMillis int64) {
@@ -102,16 +102,16 @@ func play(t *testing.T, r *roster, words []string, nowMillis int64) {
 		return
 	}
 	phases := map[string]phase{"join": waiting, "preparing": preparing, "receiving": receiving, "online": online}
-	var who []*member
+	var named []*member
 	var last command.Replica
 	for _, word := range words[1:] {
 		switch word {
 		case "eof":
-			who[len(who)-1].Marked = true
+			named[len(named)-1].Marked = true
 		case "empty":
-			who[len(who)-1].Empty = true
+			named[len(named)-1].Empty = true
 		case "old":
-			who[len(who)-1].Old = true
+			named[len(named)-1].Old = true
 		default:
 			if _, err := fmt.Sscan(word, &last.ID); err != nil {
 				t.Fatal(err)
@@ -119,7 +119,7 @@ func play(t *testing.T, r *roster, words []string, nowMillis int64) {
 			if _, enters := phases[words[0]]; enters && r.find(last.ID) == nil {
 				r.join(last, waiting, nowMillis)
 			}
-			who = append(who, r.find(last.ID))
+			named = append(named, r.find(last.ID))
 		}
 	}
 	switch words[0] {
@@ -128,7 +128,7 @@ func play(t *testing.T, r *roster, words []string, nowMillis int64) {
 	case "leave":
 		r.leave(last.ID, nowMillis)
 	case "hear":
-		for _, m := range who {
+		for _, m := range named {
 			m.heardMillis = nowMillis
 		}
 	default:
@@ -136,7 +136,7 @@ func play(t *testing.T, r *roster, words []string, nowMillis int64) {
 		if !known {
 			t.Fatalf("no event %q", words[0])
 		}
-		for _, m := range who {
+		for _, m := range named {
 			m.phase = p
 			m.heardMillis = nowMillis
 		}
@@ -158,7 +158,7 @@ func (t tasks) String() string {
 	if len(t.sync) > 0 && t.empty {
 		due[0] += " without keys"
 	}
-	add("nudge", t.nudge)
+	add("newline", t.keepAlive)
 	if t.ping {
 		due = append(due, "ping")
 	}
@@ -166,7 +166,7 @@ func (t tasks) String() string {
 	if t.release {
 		due = append(due, "release")
 	}
-	if t.few {
+	if t.tooFew {
 		due = append(due, "few")
 	}
 	if len(due) == 0 {

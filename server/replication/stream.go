@@ -83,7 +83,8 @@ func (s *stream) take(n int) (err error) {
 	s.buf = s.buf[:len(s.buf)+n]
 	s.applier.Together(func() {
 		var whole int
-		if whole, err = s.runAll(); whole > 0 {
+		whole, err = s.runAll()
+		if whole > 0 {
 			s.record(s.buf[:whole])
 			s.drop(whole)
 		}
@@ -161,7 +162,7 @@ func (s *stream) run(args [][]byte, size int) error {
 		return nil
 	case isWord(name, "SELECT"):
 		if len(args) == 2 && string(args[1]) != "0" {
-			return errDiverged{"SELECT " + clip(args[1]), "it has only database 0"}
+			return errDiverged{fmt.Sprintf("SELECT %.64q", args[1]), "it has only database 0"}
 		}
 		return nil
 	case isWord(name, "MULTI"):
@@ -170,7 +171,7 @@ func (s *stream) run(args [][]byte, size int) error {
 		s.inTransaction = false
 	}
 	if reply := s.applier.Apply(args, size); len(reply) > 0 && reply[0] == '-' {
-		return errDiverged{clip(args[0]), strings.TrimSpace(string(reply[1:]))}
+		return errDiverged{fmt.Sprintf("%.64q", args[0]), strings.TrimSpace(string(reply[1:]))}
 	}
 	return nil
 }
@@ -178,10 +179,4 @@ func (s *stream) run(args [][]byte, size int) error {
 // isWord reports whether an argument equals word, ignoring case.
 func isWord(arg []byte, word string) bool {
 	return len(arg) == len(word) && strings.EqualFold(string(arg), word)
-}
-
-// clip quotes an argument for an error message, and shortens a long one.
-func clip(arg []byte) string {
-	const most = 64
-	return fmt.Sprintf("%.*q", most, arg)
 }

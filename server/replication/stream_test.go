@@ -12,12 +12,12 @@ import (
 	"slotbench/internal/resp"
 )
 
-// notebook is an Applier that only records the commands.
-type notebook struct{ ran []string }
+// recorder is an Applier that only records the commands.
+type recorder struct{ ran []string }
 
-func (n *notebook) Paused(func()) bool { return false }
+func (n *recorder) Paused(func()) bool { return false }
 
-func (n *notebook) Apply(args [][]byte, size int) []byte {
+func (n *recorder) Apply(args [][]byte, size int) []byte {
 	n.ran = append(n.ran, string(bytes.Join(args, []byte(" "))))
 	if string(args[0]) == "XADD" {
 		return []byte("-ERR unknown command 'XADD'\r\n")
@@ -25,9 +25,9 @@ func (n *notebook) Apply(args [][]byte, size int) []byte {
 	return []byte("+OK\r\n")
 }
 
-func (n *notebook) Expect([][][]byte) {}
+func (n *recorder) Expect([][][]byte) {}
 
-func (n *notebook) Together(do func()) { do() }
+func (n *recorder) Together(do func()) { do() }
 
 // feed passes bytes to a stream, in pieces of random sizes up to most.
 func feed(s *stream, sent []byte, most int, random *rand.Rand) error {
@@ -54,7 +54,7 @@ func TestStreamRunsAndRecordsEverything(t *testing.T) {
 	sent := commands(lines...)
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		var notes notebook
+		var notes recorder
 		var journal []byte
 		s := stream{applier: &notes, record: func(p []byte) {
 			if open := strings.LastIndex(string(p), "MULTI"); open > strings.LastIndex(string(p), "EXEC") {
@@ -86,7 +86,7 @@ func TestStreamEndsAtAnUnsupportedCommand(t *testing.T) {
 		"XADD s * a": `this server cannot run the primary's "XADD": ERR unknown command 'XADD'`,
 	} {
 		var journal []byte
-		s := stream{applier: new(notebook), record: func(p []byte) { journal = append(journal, p...) }}
+		s := stream{applier: new(recorder), record: func(p []byte) { journal = append(journal, p...) }}
 		before := commands("SET a 1")
 		err := feed(&s, append(bytes.Clone(before), commands(sent, "SET b 1")...), 1000, rand.New(rand.NewPCG(1, 1)))
 		var diverged errDiverged
@@ -106,7 +106,7 @@ func FuzzStream(f *testing.F) {
 	f.Add([]byte("SET a 1\r\n*1\r\n$4\r\nEXEC\r\n"), uint64(2))
 	f.Fuzz(func(t *testing.T, sent []byte, seed uint64) {
 		run := func(most int) (string, string) {
-			var notes notebook
+			var notes recorder
 			var journal []byte
 			s := stream{applier: &notes, record: func(p []byte) { journal = append(journal, p...) }}
 			err := feed(&s, bytes.Clone(sent), most, rand.New(rand.NewPCG(seed, 0)))

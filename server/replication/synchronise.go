@@ -30,16 +30,17 @@ func (p *Primary) synchronise(ctx context.Context, due tasks) {
 	t := newTransfer(due.mark, replicas)
 	p.transfer = t
 	p.mu.Unlock()
-	ctx, cancel := context.WithCancel(ctx)
 	stop := context.AfterFunc(ctx, t.abandon)
 	err := p.send(ctx, t, replicas, due.empty)
+	if err == nil {
+		t.end()
+	}
 	stop()
-	cancel()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.transfer, p.roster.syncing = nil, false
 	if err != nil {
-		if !errors.Is(err, errDeserted) {
+		if !errors.Is(err, errNoReplicas) {
 			p.config.Log.Warn("A snapshot for replicas failed", "error", err)
 		}
 		for _, d := range replicas {
@@ -63,28 +64,19 @@ func (p *Primary) send(ctx context.Context, t *transfer, replicas []*delivery, e
 	if err := snapshot(ctx, w, func() { p.begin(t, replicas, mark) }); err != nil {
 		return err
 	}
-	if _, err := w.WriteString(mark); err != nil {
-		return err
-	}
-	if err := w.Flush(); err != nil {
-		return err
-	}
-	t.end()
-	return nil
+	_, _ = w.WriteString(mark) // Flush returns the error
+	return w.Flush()
 }
 
 // sendFile writes the snapshot to a temporary file, and then sends it with its
 // length. The length must be sent first, so the whole snapshot must exist
 // before that.
 func (p *Primary) sendFile(ctx context.Context, t *transfer, replicas []*delivery, snapshot Snapshot) error {
-	file, err := os.CreateTemp(".", "temp-sync-*.rdb")
+	file, err := createUnnamed(".")
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	if err := os.Remove(file.Name()); err != nil { // the content stays until the file is closed
-		return err
-	}
 	w := bufio.NewWriterSize(file, pieceBytes)
 	err = snapshot(ctx, w, func() { p.begin(t, replicas, "") })
 	if err = errors.Join(err, w.Flush()); err != nil {
@@ -94,18 +86,27 @@ func (p *Primary) sendFile(ctx context.Context, t *transfer, replicas []*deliver
 	if err != nil {
 		return err
 	}
-	if _, err := file.Seek(0, io.SeekStart); err != nil {
-		return err
-	}
+	p.mu.Lock()
 	p.enter(replicas, receiving)
+	p.mu.Unlock()
 	if _, err := fmt.Fprintf(t, "$%d\r\n", length); err != nil {
 		return err
 	}
-	if _, err := io.CopyBuffer(struct{ io.Writer }{t}, struct{ io.Reader }{file}, make([]byte, pieceBytes)); err != nil {
-		return err
+	_, err = io.CopyBuffer(t, io.NewSectionReader(file, 0, length), make([]byte, pieceBytes))
+	return err
+}
+
+// createUnnamed creates a temporary file in a folder, and removes the file's
+// name. The content stays until the file is closed.
+func createUnnamed(dir string) (*os.File, error) {
+	file, err := os.CreateTemp(dir, "temp-sync-*.rdb")
+	if err != nil {
+		return nil, err
 	}
-	t.end()
-	return nil
+	if err := os.Remove(file.Name()); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
 }
 
 // emptySnapshot writes a snapshot without keys. It is for replicas that need
@@ -140,20 +141,26 @@ func (p *Primary) begin(t *transfer, replicas []*delivery, mark string) {
 	if !t.marked {
 		next = preparing
 	}
-	p.enterLocked(replicas, next)
+	p.enter(replicas, next)
 }
 
-// enter records that replicas have entered another phase.
+// enter records that replicas have entered another phase. The caller holds the
+// lock.
 func (p *Primary) enter(replicas []*delivery, next phase) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.enterLocked(replicas, next)
-}
-
-func (p *Primary) enterLocked(replicas []*delivery, next phase) {
 	for _, d := range replicas {
 		if m := p.roster.find(d.replica.ID); m != nil {
 			m.phase, m.heardMillis = next, p.config.NowMillis()
 		}
 	}
+}
+
+// deliveriesOf returns the deliveries of the replicas with the given ids. It
+// leaves out replicas that are no longer connected. The caller holds the lock.
+func (p *Primary) deliveriesOf(ids []int64) (connected []*delivery) {
+	for _, id := range ids {
+		if d := p.deliveries[id]; d != nil {
+			connected = append(connected, d)
+		}
+	}
+	return connected
 }

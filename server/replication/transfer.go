@@ -11,8 +11,8 @@ import (
 // replica. When this part is larger, writing the snapshot has to wait.
 const aheadBytes = 4 << 20
 
-// errDeserted is returned if no replica of a snapshot is left.
-var errDeserted = errors.New("all replicas have left")
+// errNoReplicas is returned if no replica of a snapshot is left.
+var errNoReplicas = errors.New("all replicas have left")
 
 // transfer sends one snapshot to several replicas. Each replica reads it at its
 // own speed.
@@ -20,10 +20,10 @@ type transfer struct {
 	marked bool // a mark follows the data; false: the length of the data precedes them
 	log    *journal.Log
 
-	mu     sync.Mutex
-	moved  sync.Cond                // signals that a replica has taken data or was disconnected
-	takers map[*delivery]*recipient // the replicas that are still connected
-	ended  bool
+	mu         sync.Mutex
+	moved      sync.Cond                // signals that a replica has taken data or was disconnected
+	recipients map[*delivery]*recipient // the replicas that are still connected
+	ended      bool
 }
 
 // recipient is a replica that receives the snapshot.
@@ -33,10 +33,10 @@ type recipient struct {
 }
 
 func newTransfer(marked bool, deliveries []*delivery) *transfer {
-	t := &transfer{marked: marked, log: journal.New(0, 0), takers: make(map[*delivery]*recipient)}
+	t := &transfer{marked: marked, log: journal.New(0, 0), recipients: make(map[*delivery]*recipient)}
 	t.moved.L = &t.mu
 	for _, d := range deliveries {
-		t.takers[d] = &recipient{reader: t.log.ReadOn()}
+		t.recipients[d] = &recipient{reader: t.log.ReadOn()}
 	}
 	return t
 }
@@ -52,8 +52,8 @@ func (t *transfer) Write(p []byte) (int, error) {
 	for t.largestLag() > aheadBytes {
 		t.moved.Wait()
 	}
-	if len(t.takers) == 0 {
-		return 0, errDeserted
+	if len(t.recipients) == 0 {
+		return 0, errNoReplicas
 	}
 	return len(p), nil
 }
@@ -61,7 +61,7 @@ func (t *transfer) Write(p []byte) (int, error) {
 // wakeAll makes the event loops of all replicas take more data. The caller
 // holds the lock.
 func (t *transfer) wakeAll() {
-	for d := range t.takers {
+	for d := range t.recipients {
 		d.wake()
 	}
 }
@@ -69,8 +69,8 @@ func (t *transfer) wakeAll() {
 // largestLag returns the number of bytes that the slowest replica still has to
 // read. The caller holds the lock.
 func (t *transfer) largestLag() (most int64) {
-	for _, at := range t.takers {
-		most = max(most, t.log.End()-at.taken)
+	for _, r := range t.recipients {
+		most = max(most, t.log.End()-r.taken)
 	}
 	return most
 }
@@ -87,7 +87,7 @@ func (t *transfer) end() {
 func (t *transfer) abandon() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	clear(t.takers)
+	clear(t.recipients)
 	t.moved.Signal()
 }
 
@@ -103,8 +103,8 @@ func (t *transfer) complete(offset int64) bool {
 func (t *transfer) readerOf(d *delivery) *journal.Reader {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if at := t.takers[d]; at != nil {
-		return at.reader
+	if r := t.recipients[d]; r != nil {
+		return r.reader
 	}
 	return nil
 }
@@ -113,8 +113,8 @@ func (t *transfer) readerOf(d *delivery) *journal.Reader {
 func (t *transfer) took(d *delivery, offset int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if at := t.takers[d]; at != nil {
-		at.taken = offset
+	if r := t.recipients[d]; r != nil {
+		r.taken = offset
 		t.moved.Signal()
 	}
 }
@@ -123,6 +123,6 @@ func (t *transfer) took(d *delivery, offset int64) {
 func (t *transfer) leave(d *delivery) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	delete(t.takers, d)
+	delete(t.recipients, d)
 	t.moved.Signal()
 }

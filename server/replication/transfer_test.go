@@ -76,7 +76,7 @@ func TestTransferEndsWithoutReplicas(t *testing.T) {
 			}
 		}()
 		end(tr, d)
-		if err := <-failed; !errors.Is(err, errDeserted) {
+		if err := <-failed; !errors.Is(err, errNoReplicas) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"time"
 
+	"slotbench/internal/rdb"
 	"slotbench/internal/resp"
 	"slotbench/server"
 	"slotbench/server/command"
@@ -15,23 +16,51 @@ import (
 	"slotbench/server/store"
 )
 
+// newPrimary returns the part of the node that sends the data to replicas.
+func (n *Node) newPrimary(log *journal.Log) *replication.Primary {
+	return replication.NewPrimary(replication.PrimaryConfig{
+		Journal:  log,
+		Snapshot: n.snapshotForReplicas,
+		Moment:   n.control.moment,
+		Record:   func(on bool) { n.control.record(forReplicas, on) },
+		OnAppend: n.server.PassChanges,
+		Follows:  func() bool { return n.replica.Follows() }, // a function, because n.replica does not exist yet
+		Held:     func() bool { return n.control.dispatcher.Held() },
+		OnTooFew: func(few bool) {
+			n.control.restrict(func(s *command.Standing) { s.FewReplicas = few })
+		},
+		Settings: func() replication.PrimarySettings {
+			return replication.PrimarySettings(n.server.Config().Primary)
+		},
+		NowMillis: nowMillis,
+		Log:       n.config.Log,
+	})
+}
+
+// snapshotForReplicas writes a snapshot for a full sync. It contains the id and
+// the offset of the replication history.
+func (n *Node) snapshotForReplicas(ctx context.Context, w io.Writer, atMoment func()) error {
+	n.synchronising.Store(true)
+	defer n.synchronising.Store(false)
+	return n.snapshots.Write(ctx, w, persist.SnapshotOptions{At: atMoment, Replication: n.primary.History})
+}
+
 // newReplica returns the part of the node that receives a primary's data.
-func (n *Node) newReplica(changes *journal.Log) *replication.Replica {
+func (n *Node) newReplica() *replication.Replica {
 	return replication.NewReplica(replication.ReplicaConfig{
 		History: history{n.primary, n},
-		Data:    replicaData{n, changes},
-		Turn:    n.changeRole,
+		Data:    replicaData{n},
+		SetRole: n.changeRole,
 		Linked:  n.linkChanged,
 		Settings: func() replication.ReplicaSettings {
 			c := n.server.Config()
-			port := cmp.Or(c.Replica.AnnouncePort, c.Port)
 			id := ""
 			if n.cluster != nil && n.cluster.Gossips() {
 				id = n.cluster.Map().Self().ID
 			}
 			return replication.ReplicaSettings{
 				SyncIntroduction: resp.SyncIntroduction{User: c.Replica.User, Password: c.Replica.Password,
-					Port: port, AnnounceIP: c.Replica.AnnounceIP, NodeID: id},
+					Port: cmp.Or(c.Replica.AnnouncePort, c.Port), AnnounceIP: c.Replica.AnnounceIP, NodeID: id},
 				Timeout:       time.Duration(c.Primary.TimeoutSeconds) * time.Second,
 				Dir:           n.config.Server.Dir,
 				LoadWhenEmpty: c.Replica.LoadsWhenEmpty(),
@@ -55,40 +84,30 @@ type history struct {
 func (h history) Adopt(id string, offset int64) {
 	h.Primary.Adopt(id, offset)
 	if id != "" {
-		h.node.changes.renew()
+		h.node.aof.renew()
 	}
 }
 
 // following implements the commands that concern the node's primary, such as
 // REPLICAOF.
-type following struct{ *Node }
+type following struct {
+	*replication.Replica
+	server *server.Server
+}
 
 // Follow makes the node a replica of the server at host and port, or a primary
 // if host is "". It also updates the parameter replicaof.
 func (f following) Follow(host string, port int) (changed bool) {
-	changed = f.replica.Follow(host, port)
+	changed = f.Replica.Follow(host, port)
 	f.server.SetPrimary(host, port)
 	return changed
-}
-
-// Upstream returns the node's primary, and whether there is one.
-func (f following) Upstream() (command.Upstream, bool) { return f.replica.Upstream() }
-
-// Received returns the number of bytes that the node has received from
-// primaries.
-func (f following) Received() int64 { return f.replica.Received() }
-
-// Unlink closes the connection to the primary if match returns true for its
-// addresses. It reports whether the connection was closed.
-func (f following) Unlink(match func(addr, localAddr string) bool) bool {
-	return f.replica.Unlink(match)
 }
 
 // changeRole makes the node a replica or a primary while no command is running.
 // So every change belongs either to the old replication history or to the new
 // one.
 func (n *Node) changeRole(replica bool) {
-	_ = n.control.moment(func() { // fails only when the node ends
+	n.control.exclusively(func() {
 		n.control.setRole(replica)
 		if !replica { // from now on, the node's own changes follow the old primary's in the backlog
 			n.primary.Rename("")
@@ -109,10 +128,7 @@ func (n *Node) restrictReplica(c server.ReplicaConfig, up bool) {
 }
 
 // replicaData gives the replication.Replica access to the node's data.
-type replicaData struct {
-	node    *Node
-	changes *journal.Log
-}
+type replicaData struct{ node *Node }
 
 // flushAll deletes all keys. FLUSHALL would also save the empty data set, so
 // this is FLUSHDB.
@@ -135,15 +151,11 @@ func (m replicaData) Replace(rdb io.Reader, emptied func()) error {
 		applier := w.dispatcher.NewApplier()
 		applier.Apply(flushAll, 0)
 		emptied()
-		loaded, err := persist.Load(context.Background(), rdb, persist.LoadOptions{ // no context is needed, since reading fails when the node ends
-			Store: m.node.commands.Store, Limits: m.node.server.Limits(), NowMillis: nowMillis, KeepDue: true,
-			KeyPause: m.node.loadPause})
+		_, err := m.node.loadKeys(context.Background(), rdb, persist.LoadOptions{KeepDue: true}) // no context is needed, since reading fails when the node ends
 		if err != nil {
 			applier.Apply(flushAll, 0)
-			return err
 		}
-		w.dispatcher.Arrive(true, arrivals(&loaded.Info, m.node.commands.Store.Count())...)
-		return nil
+		return err
 	})
 }
 
@@ -154,6 +166,47 @@ func (m replicaData) NewApplier() replication.Applier { return m.node.control.di
 // Record adds the primary's changes to the journal. The node's own replicas and
 // its append-only file read them there.
 func (m replicaData) Record(changes []byte) {
-	m.changes.Append(changes)
+	m.node.commands.Journal.Append(changes)
 	m.node.server.PassChanges()
+}
+
+// startsAsReplica reports whether the node begins as a replica. In a cluster,
+// this depends on the control plane's file, and otherwise on the parameter
+// replicaof.
+func (n *Node) startsAsReplica() bool {
+	if n.cluster != nil {
+		_, copies := n.cluster.Map().Primary()
+		return copies
+	}
+	return n.config.Server.Replica.Host != ""
+}
+
+// resumeHistory makes the node continue the replication history that is named
+// in its snapshot file. After a restart, a replica then requests only the
+// changes that it has missed. The replicas of a restarted primary do the same.
+// Otherwise, all data would be sent again.
+func (n *Node) resumeHistory(ctx context.Context, o *persist.LoadOptions) {
+	if n.startsAsReplica() {
+		o.KeepDue = true // keep expired keys until the primary deletes them
+		o.Begin = func(file rdb.Info) error {
+			if file.ReplicationID != "" {
+				n.primary.Adopt(file.ReplicationID, file.ReplicationOffset)
+			}
+			return nil
+		}
+		return
+	}
+	resumed := false
+	o.Begin = func(file rdb.Info) error {
+		resumed = file.ReplicationID != ""
+		if !resumed {
+			return nil
+		}
+		return n.control.moment(ctx, func() { n.primary.Inherit(file.ReplicationID, file.ReplicationOffset) })
+	}
+	o.OnExpired = func(key []byte) { // expired keys are not loaded, but replicas still have them and must delete them
+		if resumed {
+			n.commands.Journal.Append(resp.AppendCommand(nil, "DEL", string(key)))
+		}
+	}
 }
