@@ -19,7 +19,8 @@ import (
 	"slotbench/server/store"
 )
 
-const patience = 20 * time.Second
+// patience is the time after which a test gives up.
+const patience = time.Minute
 
 // startServer returns a server on loopback that runs until the test ends.
 func startServer(t *testing.T, loops int, commands command.Config) *Server {

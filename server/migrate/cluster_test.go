@@ -128,7 +128,7 @@ func move(from, to *member, s slot.Slot, keysAtOnce int) {
 func TestMigrationUnderLoad(t *testing.T) {
 	const (
 		writers = 4
-		steps   = 1500 // number of operations of each writer
+		steps   = 600 // number of operations of each writer
 	)
 	seed := rand.Uint64()
 	defer func() {

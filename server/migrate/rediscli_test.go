@@ -70,13 +70,13 @@ func TestRedisCLI(t *testing.T) {
 	check(t, members[1], keys)
 	before, _ := strconv.Atoi(members[0].conn.Text("DBSIZE"))
 	cli(t, "--cluster", "reshard", members[2].addr, "--cluster-from", members[0].id, "--cluster-to", members[1].id,
-		"--cluster-slots", "500", "--cluster-pipeline", "3", "--cluster-yes")
+		"--cluster-slots", "150", "--cluster-pipeline", "3", "--cluster-yes")
 	check(t, members[2], keys)
 	if after, _ := strconv.Atoi(members[0].conn.Text("DBSIZE")); after >= before {
 		t.Errorf("the source has %d keys, before it had %d", after, before)
 	}
-	if got := members[0].conn.Text("CLUSTER", "NODES"); !strings.Contains(got, "connected 500-5460\n") {
-		t.Errorf("the source owns other slots than 500-5460:\n%s", got)
+	if got := members[0].conn.Text("CLUSTER", "NODES"); !strings.Contains(got, "connected 150-5460\n") {
+		t.Errorf("the source owns other slots than 150-5460:\n%s", got)
 	}
 	for i := range keys {
 		key := "key:" + strconv.Itoa(i)

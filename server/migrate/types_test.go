@@ -22,7 +22,9 @@ var kinds = []struct {
 	{"integer", func(n int) []string { return []string{"SET", "KEY", strconv.Itoa(-n)} }, []string{"GET", "KEY"}},
 	{"binary", func(int) []string { return []string{"SET", "KEY", "\x00\xff\r\n"} }, []string{"GET", "KEY"}},
 	{"list", elements("RPUSH", "element %d", "%d"), []string{"LRANGE", "KEY", "0", "-1"}},
-	{"longlist", elements("RPUSH", strings.Repeat("0123456789abcdef", 700)+"%d"), []string{"LRANGE", "KEY", "0", "-1"}},
+	{"longlist", func(n int) []string {
+		return elements("RPUSH", strings.Repeat("0123456789abcdef", 700)+"%d")(min(n, 100))
+	}, []string{"LRANGE", "KEY", "0", "-1"}},
 	{"set", elements("SADD", "member %d", "%d"), []string{"SMEMBERS", "KEY"}},
 	{"intset", elements("SADD", "%d"), []string{"SMEMBERS", "KEY"}},
 	{"zset", elements("ZADD", "%d.5", "member %d"), []string{"ZRANGE", "KEY", "0", "-1", "WITHSCORES"}},

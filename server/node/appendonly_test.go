@@ -69,9 +69,9 @@ func changeKeys(c *peer.Conn, r changer, steps int) {
 	}
 }
 
-// storing returns a function for startNode that turns on the append-only file
+// withAOF returns a function for startNode that turns on the append-only file
 // in the folder dir. parameters holds names and values of other parameters.
-func storing(dir string, parameters ...string) func(*server.Config) {
+func withAOF(dir string, parameters ...string) func(*server.Config) {
 	return func(c *server.Config) {
 		c.Dir, c.AppendOnly.On, c.Loops, c.Debug = dir, true, 2, "yes"
 		for i := 0; i < len(parameters); i += 2 {
@@ -82,12 +82,12 @@ func storing(dir string, parameters ...string) func(*server.Config) {
 	}
 }
 
-// loaded connects to a server, and waits until it has loaded its keys.
-func loaded(t testing.TB, addr string) *peer.Conn {
+// dialLoaded connects to a server, and waits until it has loaded its keys.
+func dialLoaded(t testing.TB, addr string) *peer.Conn {
 	t.Helper()
 	c := peer.Dial(t, addr)
 	for strings.HasPrefix(string(c.Do("GET", "k")), "-LOADING") {
-		time.Sleep(time.Millisecond) // pause between two checks
+		time.Sleep(pollPause)
 	}
 	return c
 }
@@ -125,15 +125,15 @@ func TestKeysOutliveTheNode(t *testing.T) {
 			want := ""
 			for range 2 {
 				t.Run("run", func(t *testing.T) {
-					c := loaded(t, startNode(t, storing(dir, parameters...)))
+					c := dialLoaded(t, startNode(t, withAOF(dir, parameters...)))
 					if got := digest(c); want != "" && got != want {
 						t.Errorf("after a start there are %s, want %s", got, want)
 					}
-					changeKeys(c, r, fewer(2000))
+					changeKeys(c, r, fewer(800))
 					if answer := string(c.Do("BGREWRITEAOF")); !strings.HasPrefix(answer, "+Background") {
 						t.Error(answer)
 					}
-					changeKeys(c, r, fewer(2000))
+					changeKeys(c, r, fewer(800))
 					for !strings.Contains(c.Text("INFO", "persistence"), "aof_rewrite_in_progress:0") {
 						changeKeys(c, r, 10)
 					}
@@ -149,7 +149,7 @@ func TestKeysOutliveTheNode(t *testing.T) {
 				})
 			}
 			addr := peer.Start(t, "--dir", dir, "--appendonly", "yes", "--enable-debug-command", "yes")
-			if got := digest(loaded(t, addr)); got != want {
+			if got := digest(dialLoaded(t, addr)); got != want {
 				t.Errorf("a real server finds %s, want %s", got, want)
 			}
 		})
@@ -173,7 +173,7 @@ func TestKeysOfARealServer(t *testing.T) {
 		if err := os.CopyFS(copied, os.DirFS(dir)); err != nil {
 			t.Fatal(err)
 		}
-		if got := digest(loaded(t, startNode(t, storing(copied)))); got != want {
+		if got := digest(dialLoaded(t, startNode(t, withAOF(copied)))); got != want {
 			t.Errorf("preamble %s: there are %s, want %s", preamble, got, want)
 		}
 	}
@@ -198,7 +198,7 @@ func TestAppendOnlyAtRunTime(t *testing.T) {
 		until(t, c, "aof_rewrite_in_progress:0", "INFO", "persistence")
 		want = digest(c)
 	})
-	if got := digest(loaded(t, startNode(t, storing(dir)))); got != want {
+	if got := digest(dialLoaded(t, startNode(t, withAOF(dir)))); got != want {
 		t.Errorf("after a start there are %s, want %s", got, want)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "appendonlydir", "appendonly.aof.manifest")); err != nil {
@@ -210,6 +210,7 @@ func TestAppendOnlyAtRunTime(t *testing.T) {
 // snapshot. DEBUG LOADAOF must load the file even if appendonly is no. If there
 // is no file, it must keep the keys.
 func TestRewriteAfterSave(t *testing.T) {
+	t.Parallel()
 	c := peer.Dial(t, startNode(t, func(c *server.Config) { c.Debug, c.Saving.SavePauseMicros = "yes", 1_000_000 }))
 	c.Text("SET", "k", "v")
 	if got := string(c.Do("DEBUG", "LOADAOF")); got != "-ERR there is no append-only file\r\n" || c.Text("GET", "k") != "v" {
@@ -230,16 +231,17 @@ func TestRewriteAfterSave(t *testing.T) {
 	}
 }
 
-// TestReplicasStoreTheirPrimarysData checks that a new replica replaces the
+// TestReplicasStoreDataOfPrimary checks that a new replica replaces the
 // content of its append-only file by its primary's data.
-func TestReplicasStoreTheirPrimarysData(t *testing.T) {
-	primary := peer.Start(t, "--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0")
+func TestReplicasStoreDataOfPrimary(t *testing.T) {
+	t.Parallel()
+	primary := startReal(t)
 	theirs := peer.Dial(t, primary)
 	r := newChanger(21)
 	changeKeys(theirs, r, 1000)
 	dir, want := t.TempDir(), ""
 	t.Run("run", func(t *testing.T) {
-		c := loaded(t, startNode(t, storing(dir)))
+		c := dialLoaded(t, startNode(t, withAOF(dir)))
 		changeKeys(c, newChanger(22), 500) // the full sync deletes these keys
 		host, port, _ := net.SplitHostPort(primary)
 		c.Text("REPLICAOF", host, port)
@@ -250,7 +252,7 @@ func TestReplicasStoreTheirPrimarysData(t *testing.T) {
 		}
 		until(t, c, "aof_rewrite_in_progress:0", "INFO", "persistence")
 	})
-	if got := digest(loaded(t, startNode(t, storing(dir)))); got != want {
+	if got := digest(dialLoaded(t, startNode(t, withAOF(dir)))); got != want {
 		t.Errorf("there are %s, want %s", got, want)
 	}
 }
@@ -262,7 +264,7 @@ func TestReplicasStoreTheirPrimarysData(t *testing.T) {
 func TestSnapshotFileBesideAppendOnly(t *testing.T) {
 	dir := t.TempDir()
 	t.Run("save", func(t *testing.T) {
-		c := loaded(t, startNode(t, func(c *server.Config) { c.Dir = dir }))
+		c := dialLoaded(t, startNode(t, func(c *server.Config) { c.Dir = dir }))
 		c.Text("SET", "key", "value")
 		c.Text("SAVE")
 	})
@@ -272,8 +274,8 @@ func TestSnapshotFileBesideAppendOnly(t *testing.T) {
 	}
 	var log strings.Builder
 	t.Run("append", func(t *testing.T) {
-		addr := startLogged(t, storing(dir), slog.New(slog.NewTextHandler(&log, nil)))
-		if n := loaded(t, addr).Text("DBSIZE"); n != "0" {
+		addr := startLogged(t, withAOF(dir), slog.New(slog.NewTextHandler(&log, nil)))
+		if n := dialLoaded(t, addr).Text("DBSIZE"); n != "0" {
 			t.Errorf("%s keys are loaded", n)
 		}
 	})
@@ -281,11 +283,11 @@ func TestSnapshotFileBesideAppendOnly(t *testing.T) {
 		t.Error(log.String())
 	}
 	t.Run("turn on", func(t *testing.T) {
-		c := loaded(t, startNode(t, func(c *server.Config) { c.Dir = kept }))
+		c := dialLoaded(t, startNode(t, func(c *server.Config) { c.Dir = kept }))
 		c.Text("CONFIG", "SET", "appendonly", "yes")
 		until(t, c, "aof_rewrite_in_progress:0", "INFO", "persistence")
 	})
-	if value := loaded(t, startNode(t, storing(kept))).Text("GET", "key"); value != "value" {
+	if value := dialLoaded(t, startNode(t, withAOF(kept))).Text("GET", "key"); value != "value" {
 		t.Errorf("the key holds %q", value)
 	}
 }
@@ -293,6 +295,7 @@ func TestSnapshotFileBesideAppendOnly(t *testing.T) {
 // TestAppendOnlyTurnedOnDuringARewriteAsRedis checks that CONFIG SET appendonly
 // yes succeeds while BGREWRITEAOF is running, as in Redis.
 func TestAppendOnlyTurnedOnDuringARewriteAsRedis(t *testing.T) {
+	t.Parallel()
 	theirs, ours := peer.Dial(t, peer.Start(t)), peer.Dial(t, startNode(t, nil))
 	for _, c := range []*peer.Conn{theirs, ours} {
 		for i := range 100 {

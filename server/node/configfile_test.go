@@ -42,7 +42,7 @@ func TestConfigRewrite(t *testing.T) {
 	dir := t.TempDir()
 	path := configFile(t, fmt.Sprintf("# mine\nbind 127.0.0.1\nport 1\ndir %s\n\nsave 900 1\nsave 300 10\n# pace\nhz 20\nmaxmemory 1gb\ndatabases 16\n", dir))
 	cmd, addr, parent := startChild(t, path, "--hz", "30")
-	c := dial(t, "tcp", addr)
+	c := dial(t, addr)
 	if info := c.do("INFO server"); !strings.Contains(info, "\r\nconfig_file:"+path+"\r\n") {
 		t.Errorf("INFO does not name the configuration file: %s", info)
 	}
@@ -57,10 +57,10 @@ func TestConfigRewrite(t *testing.T) {
 		t.Errorf("the file became\n%s\nwant\n%s", got, want)
 	}
 	parent.Close()
-	ends(t, cmd)
+	awaitExit(t, cmd)
 
 	_, addr, _ = startChild(t, path)
-	c = dial(t, "tcp", addr)
+	c = dial(t, addr)
 	c.expect("CONFIG GET timeout", "*2\r\n$7\r\ntimeout\r\n$1\r\n7\r\n")
 	c.expect("CONFIG REWRITE", "+OK\r\n")
 	if got := content(t, path); got != want {
@@ -69,10 +69,10 @@ func TestConfigRewrite(t *testing.T) {
 }
 
 func TestConfigRewriteWithoutFile(t *testing.T) {
-	c := dial(t, "tcp", startNode(t, nil))
+	c := dial(t, startNode(t, nil))
 	c.expect("CONFIG REWRITE", "-ERR The server is running without a config file\r\n")
 	gone := filepath.Join(t.TempDir(), "gone")
-	c = dial(t, "tcp", startNode(t, func(config *server.Config) { config.File.Path = gone }))
+	c = dial(t, startNode(t, func(config *server.Config) { config.File.Path = gone }))
 	if got := c.do("CONFIG REWRITE"); !strings.HasPrefix(got, "-ERR Rewriting config file: ") {
 		t.Errorf("without its file, CONFIG REWRITE answers %q", got)
 	}
@@ -142,7 +142,7 @@ func TestStartsWithRedisDefaults(t *testing.T) {
 // TestRedisCLISetsTimeouts changes the node timeout of all nodes with redis-cli
 // --cluster set-timeout. The nodes must write it to their configuration files.
 func TestRedisCLISetsTimeouts(t *testing.T) {
-	t.Parallel() // this test mostly waits
+	t.Parallel()
 	var paths []string
 	addrs := startGossiping(t, 3, func(config *server.Config) {
 		config.File.Path = configFile(t, "cluster-enabled yes\ncluster-node-timeout 5000\n")
@@ -150,7 +150,7 @@ func TestRedisCLISetsTimeouts(t *testing.T) {
 		paths = append(paths, config.File.Path)
 	})
 	createCluster(t, addrs, 0)
-	manager{t, peer.CLI(t), addrs[0]}.does("set-timeout "+addrs[0]+" 20000", "3 OK, 0 ERR")
+	clusterCLI{t, peer.CLI(t), addrs[0]}.run("set-timeout "+addrs[0]+" 20000", "3 OK, 0 ERR")
 	for _, path := range paths {
 		if text := content(t, path); !strings.HasPrefix(text, "cluster-enabled yes\ncluster-node-timeout 20000\n") {
 			t.Errorf("%s has\n%s", path, text)

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"slotbench/internal/peer"
-	"slotbench/internal/resp"
 	"slotbench/server"
 )
 
@@ -164,12 +163,7 @@ func TestRedisSnapshotsAreLoaded(t *testing.T) {
 // awaitLoaded waits until a node has loaded its keys.
 func awaitLoaded(t *testing.T, c *peer.Conn) {
 	t.Helper()
-	for {
-		reply, err := resp.Decode(c.Do("DBSIZE"))
-		if err == nil && !strings.HasPrefix(reply.Text, "LOADING") {
-			return
-		}
-	}
+	eventually(t, "the node serves clients", func() bool { return !strings.HasPrefix(string(c.Do("DBSIZE")), "-LOADING") })
 }
 
 // TestNodeKeepsItsDataOnDisk checks that a node with a save point saves its
@@ -245,10 +239,10 @@ func TestFailedSaveIsReported(t *testing.T) {
 	c.Text("SET", "k", "x")
 }
 
-// TestDamagedFileEndsTheStart checks the error of a node that starts with a
+// TestDamagedFilePreventsStart checks the error of a node that starts with a
 // damaged snapshot file. It must name the file, the offset and the key. The
 // file must not change.
-func TestDamagedFileEndsTheStart(t *testing.T) {
+func TestDamagedFilePreventsStart(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "dump.rdb")
 	t.Run("write", func(t *testing.T) {

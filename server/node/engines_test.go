@@ -30,7 +30,7 @@ var conformance = []struct {
 	{"ClientListAndKill", clientListAndKill},
 	{"HalfOpenAndVanishedClients", halfOpenAndVanishedClients},
 	{"IdleClientIsClosed", idleClientIsClosed},
-	{"KeysExpireUnasked", keysExpireUnasked},
+	{"KeysExpireUnread", keysExpireUnread},
 	{"Floods", testFloods},
 	{"ServingAllocatesNothing", servingAllocatesNothing},
 	{"ProtocolErrorsAsRedis", protocolErrorsAsRedis},
@@ -50,7 +50,12 @@ func TestEngines(t *testing.T) {
 		}
 		t.Run(engine, func(t *testing.T) {
 			for _, row := range conformance {
-				t.Run(row.name, func(t *testing.T) { row.test(t, start) })
+				t.Run(row.name, func(t *testing.T) {
+					if row.name != "ServingAllocatesNothing" { // it counts the allocations of the whole process
+						t.Parallel()
+					}
+					row.test(t, start)
+				})
 			}
 		})
 	}

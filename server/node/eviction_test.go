@@ -20,16 +20,24 @@ func TestEvictionsReachReplicasAndFiles(t *testing.T) {
 	// and of the test would count as the primary's.
 	cmd, addr, _ := startChild(t, "--dir", dir, "--appendonly", "yes", "--maxmemory-policy", "allkeys-lru", "--io-threads", "2",
 		"--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0")
-	primary := loaded(t, addr)
+	primary := dialLoaded(t, addr)
 	replica := peer.Dial(t, startReplica(t, addr, func(c *server.Config) { c.Eviction.Policy, c.MaxMemoryBytes = "allkeys-lru", 1 }))
 	until(t, replica, linked, "INFO", "replication")
 
 	const keys, valueBytes, room = 10_000, 1000, 3 << 20
-	figures := dial(t, "tcp", addr)
+	figures := dial(t, addr)
 	primary.Do("CONFIG", "SET", "maxmemory", strconv.Itoa(infoField(t, figures, "used_memory")-infoField(t, figures, "mem_not_counted_for_evict")+room))
 	value := strings.Repeat("v", valueBytes)
-	for i := range keys {
-		primary.Do("SET", fmt.Sprint("key", i), value)
+	const together = 20
+	for first := 0; first < keys; first += together {
+		var commands [][]string
+		for i := range together {
+			commands = append(commands, []string{"SET", fmt.Sprint("key", first+i), value})
+		}
+		primary.Send(commands...)
+		for range commands {
+			primary.Receive()
+		}
 	}
 	primary.Do("CONFIG", "SET", "maxmemory", "0")
 	have := func(c *peer.Conn) string { return c.Text("DBSIZE") + " keys, digest " + c.Text("DEBUG", "DIGEST") }
@@ -43,9 +51,9 @@ func TestEvictionsReachReplicasAndFiles(t *testing.T) {
 		t.Errorf("the replica has %s, its primary %s", got, want)
 	}
 	primary.Send([]string{"SHUTDOWN"})
-	ends(t, cmd)
+	awaitExit(t, cmd)
 	stored := startNode(t, func(c *server.Config) { c.AppendOnly.On, c.Dir = true, dir })
-	if got := have(loaded(t, stored)); got != want {
+	if got := have(dialLoaded(t, stored)); got != want {
 		t.Errorf("the append-only file has %s, want %s", got, want)
 	}
 }
@@ -63,12 +71,12 @@ func TestSavedIdleTimesAndCountersAsRedis(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		ours := func() *peer.Conn {
-			return loaded(t, startNode(t, func(c *server.Config) {
+			return dialLoaded(t, startNode(t, func(c *server.Config) {
 				c.Dir, c.Eviction.Policy, c.Eviction.Frequency.DecayMinutes = dir, test.policy, 0
 			}))
 		}
 		theirs := func() *peer.Conn {
-			return loaded(t, peer.Start(t, "--dir", dir, "--maxmemory-policy", test.policy, "--lfu-decay-time", "0"))
+			return dialLoaded(t, peer.Start(t, "--dir", dir, "--maxmemory-policy", test.policy, "--lfu-decay-time", "0"))
 		}
 		fill := func(c *peer.Conn) {
 			c.Do("SET", "text", "v")
@@ -98,11 +106,11 @@ func TestSavedIdleTimesAndCountersAsRedis(t *testing.T) {
 // LFU policy. The keys must then have the counter of a new key.
 func TestLoadedKeysHaveNewCounters(t *testing.T) {
 	dir := t.TempDir()
-	before := loaded(t, startNode(t, func(c *server.Config) { c.Dir = dir }))
+	before := dialLoaded(t, startNode(t, func(c *server.Config) { c.Dir = dir }))
 	before.Do("SET", "k", "v")
 	before.Do("SAVE")
-	after := loaded(t, startNode(t, func(c *server.Config) { c.Dir, c.Eviction.Policy = dir, "allkeys-lfu" }))
-	if got := after.Text("OBJECT", "FREQ", "k"); got != "6" { // 5 for a new key, and 1 for the GET in the function loaded
+	after := dialLoaded(t, startNode(t, func(c *server.Config) { c.Dir, c.Eviction.Policy = dir, "allkeys-lfu" }))
+	if got := after.Text("OBJECT", "FREQ", "k"); got != "6" { // 5 for a new key, and 1 for the GET in dialLoaded
 		t.Errorf("the counter is %s, want 6", got)
 	}
 }

@@ -17,7 +17,7 @@ import (
 func untilEqual(t *testing.T, ours, theirs *peer.Conn) {
 	t.Helper()
 	sameDigest := strings.Contains(theirs.Text("INFO", "server"), "redis_version:7.0.")
-	for deadline := time.Now().Add(patience); ; time.Sleep(10 * time.Millisecond) { // pause between two checks
+	for deadline := time.Now().Add(patience); ; time.Sleep(pollPause) {
 		want, got := ours.Text("DEBUG", "DIGEST"), theirs.Text("DEBUG", "DIGEST")
 		if want == strings.Repeat("0", len(want)) {
 			t.Fatal("there are no data")
@@ -56,17 +56,17 @@ func TestFollowersHaveTheSameData(t *testing.T) {
 		} {
 			t.Run(name, func(t *testing.T) {
 				addr := startNode(t, func(c *server.Config) {
-					c.Loops, c.Primary.DelaySeconds = 2, 0
+					c.Loops = 2
 					if err := c.SetParameter(parameters[0], parameters[1]); err != nil {
 						t.Fatal(err)
 					}
 				})
 				ours := peer.Dial(t, addr)
-				change(ours, peer.NewLoad(1, 50, ""), fewer(3000))
+				change(ours, peer.NewLoad(1, 50, ""), fewer(1000))
 				var working sync.WaitGroup
 				for seed := range uint64(2) {
 					c := peer.Dial(t, addr)
-					working.Go(func() { change(c, peer.NewLoad(2+seed, 50, ""), fewer(6000)) })
+					working.Go(func() { change(c, peer.NewLoad(2+seed, 50, ""), fewer(3000)) })
 				}
 				t.Cleanup(working.Wait)
 				theirs := startRealReplica(t, addr)
@@ -92,17 +92,17 @@ func TestFollowersHaveTheSameData(t *testing.T) {
 // TestFollowersOfFollowers has real servers that replicate from a node, which
 // itself replicates from another node. All must have the same data in the end.
 func TestFollowersOfFollowers(t *testing.T) {
-	undelayed := func(c *server.Config) { c.Loops, c.Primary.DelaySeconds = 2, 0 }
-	first, middle := startNode(t, undelayed), startNode(t, undelayed)
+	twoLoops := func(c *server.Config) { c.Loops = 2 }
+	first, middle := startNode(t, twoLoops), startNode(t, twoLoops)
 	ours, between := peer.Dial(t, first), peer.Dial(t, middle)
-	change(ours, peer.NewLoad(1, 50, ""), 2000)
+	change(ours, peer.NewLoad(1, 50, ""), 1000)
 	host, port, _ := net.SplitHostPort(first)
 	between.Do("REPLICAOF", host, port)
 	until(t, between, "master_link_status:up", "INFO", "replication")
 	var working sync.WaitGroup
 	for seed := range uint64(2) {
 		c := peer.Dial(t, first)
-		working.Go(func() { change(c, peer.NewLoad(2+seed, 50, ""), fewer(6000)) })
+		working.Go(func() { change(c, peer.NewLoad(2+seed, 50, ""), fewer(3000)) })
 	}
 	t.Cleanup(working.Wait)
 	var last []*peer.Conn

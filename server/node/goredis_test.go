@@ -42,7 +42,7 @@ func startCluster(t *testing.T, nodes int) []string {
 	addrs, conns, shards := make([]string, nodes), make([]*client, nodes), make([]shard, nodes)
 	for i := range nodes {
 		addrs[i] = startNode(t, func(c *server.Config) { c.ClusterEnabled = true })
-		conns[i] = dial(t, "tcp", addrs[i])
+		conns[i] = dial(t, addrs[i])
 		host, port, err := net.SplitHostPort(addrs[i])
 		number, errPort := strconv.Atoi(port)
 		if err := errors.Join(err, errPort); err != nil {

@@ -42,7 +42,7 @@ func (l *library) strings() {
 	at, err := l.BitPos(l.ctx, key, 1).Result()
 	l.same("100", at, err)
 	fields, err := l.BitField(l.ctx, key, "SET", "u8", "#0", 250, "OVERFLOW", "FAIL", "INCRBY", "u8", "#0", 10, "GET", "u8", 0).Result()
-	if !errors.Is(err, redis.Nil) { // the library's result is a list of integers, in which nil has no place
+	if !errors.Is(err, redis.Nil) { // the library's result is a list of integers, which cannot hold nil
 		l.same("[0 0 250]", fields, err)
 	}
 	size, err := l.BitOpNot(l.ctx, "{u}d", key).Result()

@@ -10,18 +10,18 @@ import (
 	"slotbench/internal/peer"
 )
 
-// manager runs redis-cli --cluster, the tool for managing a cluster.
-type manager struct {
+// clusterCLI runs redis-cli --cluster, the tool for managing a cluster.
+type clusterCLI struct {
 	t    *testing.T
 	cli  string
 	addr string // address of any node in the cluster
 }
 
-// does runs a subcommand of redis-cli --cluster, and checks that its output
+// run runs a subcommand of redis-cli --cluster, and checks that its output
 // contains the wanted texts.
-func (m manager) does(line string, wants ...string) {
+func (m clusterCLI) run(line string, wants ...string) {
 	m.t.Helper()
-	out := tool(m.t, "yes\n", m.cli, append([]string{"--cluster"}, strings.Fields(line)...)...)
+	out := runTool(m.t, "yes\n", m.cli, append([]string{"--cluster"}, strings.Fields(line)...)...)
 	for _, want := range wants {
 		if !strings.Contains(out, want) {
 			m.t.Fatalf("redis-cli --cluster %s: no %q in\n%s", line, want, out)
@@ -29,13 +29,13 @@ func (m manager) does(line string, wants ...string) {
 	}
 }
 
-// settled waits until each node lists the given number of nodes, and all agree
+// awaitAgreement waits until each node lists the given number of nodes, and all agree
 // on the slots.
-func (m manager) settled(addrs []string, nodes int) {
+func (m clusterCLI) awaitAgreement(addrs []string, nodes int) {
 	m.t.Helper()
 	clients := make([]*client, len(addrs))
 	for i, addr := range addrs {
-		clients[i] = dial(m.t, "tcp", addr)
+		clients[i] = dial(m.t, addr)
 		awaitReply(m.t, clients[i], "CLUSTER INFO", fmt.Sprintf("cluster_known_nodes:%d\r\n", nodes))
 	}
 	ownersAt := func(c *client) string {
@@ -51,64 +51,64 @@ func (m manager) settled(addrs []string, nodes int) {
 		first := ownersAt(clients[0])
 		return !slices.ContainsFunc(clients[1:], func(c *client) bool { return ownersAt(c) != first })
 	})
-	m.does("check "+m.addr, "All nodes agree about slots configuration", "All 16384 slots covered")
+	m.run("check "+m.addr, "All nodes agree about slots configuration", "All 16384 slots covered")
 }
 
 // move moves the given number of slots from one node to another.
-func (m manager) move(slots int, from, to string) {
+func (m clusterCLI) move(slots int, from, to string) {
 	m.t.Helper()
-	m.does(fmt.Sprintf("reshard %s --cluster-from %s --cluster-to %s --cluster-slots %d --cluster-yes", m.addr, idOf(m.t, from), idOf(m.t, to), slots), fmt.Sprintf("Moving slot %d ", slots-1))
+	m.run(fmt.Sprintf("reshard %s --cluster-from %s --cluster-to %s --cluster-slots %d --cluster-yes", m.addr, idOf(m.t, from), idOf(m.t, to), slots), fmt.Sprintf("Moving slot %d ", slots-1))
 }
 
 func idOf(t *testing.T, addr string) string {
 	t.Helper()
-	return dial(t, "tcp", addr).do("CLUSTER MYID")[len("$40\r\n"):][:40]
+	return dial(t, addr).do("CLUSTER MYID")[len("$40\r\n"):][:40]
 }
 
 // TestRedisCLIManagesACluster moves slots, adds nodes and removes them, all
 // with redis-cli. No key may be lost.
 func TestRedisCLIManagesACluster(t *testing.T) {
-	t.Parallel() // this test mostly waits
+	t.Parallel()
 	all := startGossiping(t, 5, nil)
 	addrs := all[:3]
 	createCluster(t, addrs, 0)
-	m := manager{t, peer.CLI(t), addrs[0]}
+	m := clusterCLI{t, peer.CLI(t), addrs[0]}
 	var commands strings.Builder
 	for i := range 300 {
 		fmt.Fprintf(&commands, "SET key%d %d\n", i, i)
 	}
-	tool(t, commands.String(), m.cli, "-c", "-p", portOf(t, m.addr))
+	runTool(t, commands.String(), m.cli, "-c", "-p", portOf(t, m.addr))
 	const keys = "300 keys in "
-	dial(t, "tcp", m.addr).expect("CONFIG GET cluster-databases", "*2\r\n"+bulk("cluster-databases")+bulk("1")) // valkey-cli sends this before it moves keys
-	m.does("info "+m.addr, keys+"3 masters")
+	dial(t, m.addr).expect("CONFIG GET cluster-databases", "*2\r\n"+bulk("cluster-databases")+bulk("1")) // valkey-cli sends this before it moves keys
+	m.run("info "+m.addr, keys+"3 masters")
 
 	m.move(40, addrs[0], addrs[1])
-	m.settled(addrs, 3)
-	m.does("rebalance "+m.addr+" --cluster-threshold 0.3", "Moving ")
-	m.settled(addrs, 3)
+	m.awaitAgreement(addrs, 3)
+	m.run("rebalance "+m.addr+" --cluster-threshold 0.3", "Moving ")
+	m.awaitAgreement(addrs, 3)
 
-	m.does("add-node "+all[3]+" "+m.addr, "New node added correctly")
-	m.settled(all[:4], 4)
-	m.does("rebalance "+m.addr+" --cluster-use-empty-masters --cluster-simulate", "Rebalancing across 4 nodes", "to "+all[3])
+	m.run("add-node "+all[3]+" "+m.addr, "New node added correctly")
+	m.awaitAgreement(all[:4], 4)
+	m.run("rebalance "+m.addr+" --cluster-use-empty-masters --cluster-simulate", "Rebalancing across 4 nodes", "to "+all[3])
 	m.move(20, addrs[0], all[3])
-	m.settled(all[:4], 4)
-	m.does("info "+m.addr, keys+"4 masters", " 20 slots")
+	m.awaitAgreement(all[:4], 4)
+	m.run("info "+m.addr, keys+"4 masters", " 20 slots")
 
-	m.does(fmt.Sprintf("add-node %s %s --cluster-slave --cluster-master-id %s", all[4], m.addr, idOf(t, all[3])), "New node added correctly")
-	awaitReply(t, dial(t, "tcp", all[4]), "INFO replication", "master_link_status:up")
-	m.settled(all, 5)
-	m.does("call "+m.addr+" PING", all[4]+": PONG")
+	m.run(fmt.Sprintf("add-node %s %s --cluster-slave --cluster-master-id %s", all[4], m.addr, idOf(t, all[3])), "New node added correctly")
+	awaitReply(t, dial(t, all[4]), "INFO replication", "master_link_status:up")
+	m.awaitAgreement(all, 5)
+	m.run("call "+m.addr+" PING", all[4]+": PONG")
 
-	m.does(fmt.Sprintf("rebalance %s --cluster-weight %s=0", m.addr, idOf(t, all[3])), "Moving ")
+	m.run(fmt.Sprintf("rebalance %s --cluster-weight %s=0", m.addr, idOf(t, all[3])), "Moving ")
 	for _, i := range []int{4, 3} {
 		id := idOf(t, all[i])
-		m.does("del-node "+m.addr+" "+id, "Sending CLUSTER RESET SOFT to the deleted node")
-		m.settled(all[:i], i)
+		m.run("del-node "+m.addr+" "+id, "Sending CLUSTER RESET SOFT to the deleted node")
+		m.awaitAgreement(all[:i], i)
 	}
-	m.does("info "+m.addr, keys+"3 masters")
+	m.run("info "+m.addr, keys+"3 masters")
 
 	backup := t.TempDir()
-	m.does("backup "+m.addr+" "+backup, "Backup created into")
+	m.run("backup "+m.addr+" "+backup, "Backup created into")
 	if saved, err := os.ReadDir(backup); err != nil || len(saved) != 4 { // one file for each primary, and nodes.json
 		t.Errorf("%d files, %v", len(saved), err)
 	}
@@ -117,23 +117,23 @@ func TestRedisCLIManagesACluster(t *testing.T) {
 // TestRedisCLIRepairsACluster has a cluster with interrupted migrations and
 // slots without an owner. redis-cli must be able to repair it.
 func TestRedisCLIRepairsACluster(t *testing.T) {
-	t.Parallel() // this test mostly waits
+	t.Parallel()
 	addrs := startGossiping(t, 3, nil)
 	createCluster(t, addrs, 0)
-	m := manager{t, peer.CLI(t), addrs[0]}
-	a, b := dial(t, "tcp", addrs[0]), dial(t, "tcp", addrs[1])
+	m := clusterCLI{t, peer.CLI(t), addrs[0]}
+	a, b := dial(t, addrs[0]), dial(t, addrs[1])
 	a.expect("SET key3 value", "+OK\r\n") // slot 935
 	a.expect("CLUSTER SETSLOT 935 MIGRATING "+idOf(t, addrs[1]), "+OK\r\n")
 	b.expect("CLUSTER SETSLOT 935 IMPORTING "+idOf(t, addrs[0]), "+OK\r\n")
 	b.expect("CLUSTER SETSLOT 7 IMPORTING "+idOf(t, addrs[0]), "+OK\r\n")
-	m.does("fix "+m.addr, "Fixing open slot 7", "Fixing open slot 935")
-	m.settled(addrs, 3)
+	m.run("fix "+m.addr, "Fixing open slot 7", "Fixing open slot 935")
+	m.awaitAgreement(addrs, 3)
 	for _, addr := range addrs {
-		dial(t, "tcp", addr).expect("CLUSTER DELSLOTSRANGE 100 120", "+OK\r\n")
+		dial(t, addr).expect("CLUSTER DELSLOTSRANGE 100 120", "+OK\r\n")
 	}
-	m.does("fix "+m.addr, "Fixing slots coverage")
-	m.settled(addrs, 3)
-	if got := tool(t, "", m.cli, "-c", "-p", portOf(t, m.addr), "GET", "key3"); got != "value\n" {
+	m.run("fix "+m.addr, "Fixing slots coverage")
+	m.awaitAgreement(addrs, 3)
+	if got := runTool(t, "", m.cli, "-c", "-p", portOf(t, m.addr), "GET", "key3"); got != "value\n" {
 		t.Errorf("after the repair the key is %q", got)
 	}
 }
@@ -141,15 +141,15 @@ func TestRedisCLIRepairsACluster(t *testing.T) {
 // TestRedisCLIImportsAServer copies the keys of a single server into a cluster
 // with redis-cli.
 func TestRedisCLIImportsAServer(t *testing.T) {
-	t.Parallel() // this test mostly waits
+	t.Parallel()
 	alone := startNode(t, nil)
-	c := dial(t, "tcp", alone)
+	c := dial(t, alone)
 	for i := range 50 {
 		c.expect(fmt.Sprintf("SET key%d value", i), "+OK\r\n")
 	}
 	addrs := startGossiping(t, 3, nil)
 	createCluster(t, addrs, 0)
-	m := manager{t, peer.CLI(t), addrs[0]}
-	m.does("import "+m.addr+" --cluster-from "+alone+" --cluster-copy", "Importing data from")
-	m.does("info "+m.addr, "50 keys in 3 masters")
+	m := clusterCLI{t, peer.CLI(t), addrs[0]}
+	m.run("import "+m.addr+" --cluster-from "+alone+" --cluster-copy", "Importing data from")
+	m.run("info "+m.addr, "50 keys in 3 masters")
 }

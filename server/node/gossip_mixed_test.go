@@ -13,22 +13,22 @@ import (
 // replica replaces the slotbench primary. Each election needs votes from both
 // kinds of server. No key may be lost.
 func TestFailoverAmongRealServers(t *testing.T) {
-	t.Parallel() // this test mostly waits
+	t.Parallel()
 	const timeoutMillis = 3000
 	real := func() string {
-		return peer.Start(t, "--cluster-enabled", "yes", "--cluster-node-timeout", fmt.Sprint(timeoutMillis))
+		return startReal(t, "--cluster-enabled", "yes", "--cluster-node-timeout", fmt.Sprint(timeoutMillis))
 	}
 	ours := startGossiping(t, 2, func(c *server.Config) { c.Cluster.TimeoutMillis = timeoutMillis })
 	witness := real()
 	primaries := []string{real(), ours[0], witness}
 	createCluster(t, primaries, 0)
-	m := manager{t, peer.CLI(t), witness}
+	m := clusterCLI{t, peer.CLI(t), witness}
 
 	for i, replica := range []string{ours[1], real()} {
-		primary := dial(t, "tcp", primaries[i])
+		primary := dial(t, primaries[i])
 		id := idOf(t, primaries[i])
-		m.does(fmt.Sprintf("add-node %s %s --cluster-slave --cluster-master-id %s", replica, witness, id), "New node added correctly")
-		c := dial(t, "tcp", replica)
+		m.run(fmt.Sprintf("add-node %s %s --cluster-slave --cluster-master-id %s", replica, witness, id), "New node added correctly")
+		c := dial(t, replica)
 		awaitReply(t, c, "INFO replication", "master_link_status:up")
 		name := ""
 		for n := 0; name == ""; n++ {
@@ -43,6 +43,6 @@ func TestFailoverAmongRealServers(t *testing.T) {
 		awaitReply(t, c, "ROLE", "master")
 		awaitReply(t, c, "CLUSTER INFO", "cluster_state:ok")
 		c.expect("GET "+name, bulk("value"))
-		awaitReply(t, dial(t, "tcp", witness), "CLUSTER INFO", "cluster_state:ok")
+		awaitReply(t, dial(t, witness), "CLUSTER INFO", "cluster_state:ok")
 	}
 }

@@ -31,12 +31,12 @@ func startGossiping(t *testing.T, nodes int, change func(*server.Config)) []stri
 func createCluster(t *testing.T, addrs []string, replicas int) {
 	t.Helper()
 	args := append([]string{"--cluster", "create"}, addrs...)
-	out := tool(t, "", peer.CLI(t), append(args, "--cluster-replicas", fmt.Sprint(replicas), "--cluster-yes")...)
+	out := runTool(t, "", peer.CLI(t), append(args, "--cluster-replicas", fmt.Sprint(replicas), "--cluster-yes")...)
 	if !strings.Contains(out, "All 16384 slots covered") {
 		t.Fatal(out)
 	}
 	for _, addr := range addrs {
-		awaitReply(t, dial(t, "tcp", addr), "CLUSTER INFO", "cluster_state:ok")
+		awaitReply(t, dial(t, addr), "CLUSTER INFO", "cluster_state:ok")
 	}
 }
 
@@ -51,23 +51,23 @@ func awaitReply(t testing.TB, c *client, line, want string) {
 		if time.Now().After(end) {
 			t.Fatalf("%s: no %q in %q", line, want, got)
 		}
-		time.Sleep(10 * time.Millisecond) // pause between two checks
+		time.Sleep(pollPause)
 	}
 }
 
 // TestRedisCLICreatesACluster creates a cluster with replicas with redis-cli.
 // The key that it writes must be readable at one replica.
 func TestRedisCLICreatesACluster(t *testing.T) {
-	t.Parallel() // this test mostly waits
+	t.Parallel()
 	addrs := startGossiping(t, 6, nil)
 	createCluster(t, addrs, 1)
 	cli := peer.CLI(t)
-	if got := tool(t, "", cli, "-c", "-p", portOf(t, addrs[0]), "SET", "key", "value"); !strings.Contains(got, "OK") {
+	if got := runTool(t, "", cli, "-c", "-p", portOf(t, addrs[0]), "SET", "key", "value"); !strings.Contains(got, "OK") {
 		t.Fatal(got)
 	}
 	replicas, copies := 0, 0
 	for _, addr := range addrs {
-		c := dial(t, "tcp", addr)
+		c := dial(t, addr)
 		if strings.Contains(c.do("CLUSTER NODES"), "myself,master") {
 			continue
 		}
@@ -103,7 +103,7 @@ func files(t *testing.T, dir string) (names []string) {
 func TestPushedConfigurationEndsGossip(t *testing.T) {
 	dir := t.TempDir()
 	addr := startGossiping(t, 1, func(c *server.Config) { c.Dir = dir })[0]
-	c := dial(t, "tcp", addr)
+	c := dial(t, addr)
 	id := c.do("CLUSTER MYID")[5:45]
 	c.expect("CLUSTER ADDSLOTS 1", "+OK\r\n")
 	if got := files(t, dir); len(got) != 1 {
@@ -123,7 +123,7 @@ func TestPushedConfigurationEndsGossip(t *testing.T) {
 	}
 
 	pair := startGossiping(t, 2, nil)
-	member := dial(t, "tcp", pair[0])
+	member := dial(t, pair[0])
 	member.expect("CLUSTER MEET 127.0.0.1 "+portOf(t, pair[1]), "+OK\r\n")
 	member.send(raw("DFLYCLUSTER", "CONFIG", config))
 	if got := member.reply(); !strings.HasPrefix(got, "-ERR This node's topology is not pushed from outside") {
@@ -135,6 +135,7 @@ func TestPushedConfigurationEndsGossip(t *testing.T) {
 // after a restart, even on another port. A second node must not be able to use
 // the same file.
 func TestGossipingNodeRestarts(t *testing.T) {
+	t.Parallel()
 	config := server.DefaultConfig(1)
 	config.Bind, config.Port, config.Dir, config.ClusterEnabled, config.Cluster.File = []string{"127.0.0.1"}, 0, t.TempDir(), true, "nodes.conf"
 	var before string
@@ -150,7 +151,7 @@ func TestGossipingNodeRestarts(t *testing.T) {
 			_ = second.Close()
 		}
 		end := peer.Run(t, n.Run)
-		c := dial(t, "tcp", n.Addr())
+		c := dial(t, n.Addr())
 		if before == "" {
 			c.expect("CLUSTER SET-CONFIG-EPOCH 7", "+OK\r\n")
 			c.expect("CLUSTER ADDSLOTSRANGE 0 16383", "+OK\r\n")
@@ -170,16 +171,16 @@ func TestGossipingNodeRestarts(t *testing.T) {
 // TestConfigSetDuringFailovers sends CONFIG SET all the time while a replica
 // and its primary change their roles.
 func TestConfigSetDuringFailovers(t *testing.T) {
-	t.Parallel() // this test mostly waits
+	t.Parallel()
 	addrs := startGossiping(t, 4, nil)
 	createCluster(t, addrs[:3], 0)
-	replica, primary := dial(t, "tcp", addrs[3]), dial(t, "tcp", addrs[0])
+	replica, primary := dial(t, addrs[3]), dial(t, addrs[0])
 	id := primary.do("CLUSTER MYID")[5:45]
 	replica.expect("CLUSTER MEET 127.0.0.1 "+portOf(t, addrs[0])+" "+busPort(t, primary), "+OK\r\n")
 	awaitReply(t, replica, "CLUSTER NODES", id)
 	awaitReply(t, replica, "CLUSTER REPLICATE "+id, "OK")
 	awaitReply(t, replica, "INFO replication", "master_link_status:up")
-	settings, ended := dial(t, "tcp", addrs[3]), make(chan struct{})
+	settings, ended := dial(t, addrs[3]), make(chan struct{})
 	stop := make(chan struct{})
 	go func() {
 		defer close(ended)

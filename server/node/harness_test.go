@@ -18,6 +18,10 @@ import (
 // wait for so long.
 const patience = time.Minute
 
+// pollPause is the pause between two checks of a condition that a test waits
+// for.
+const pollPause = 5 * time.Millisecond
+
 // fewer returns a fifth of n under go test -short, and n otherwise. Tests with
 // the race detector use -short, since they are slow. To find a data race, it is
 // enough that it occurs once.
@@ -28,9 +32,18 @@ func fewer(n int) int {
 	return n
 }
 
+// testConfig returns the configuration of a node on a free port of loopback.
+// The node has its own folder, since clients can make it write files. It sends
+// its data to a new replica at once.
+func testConfig(t testing.TB) server.Config {
+	config := server.DefaultConfig(1)
+	config.Bind, config.Port, config.Dir = []string{"127.0.0.1"}, 0, t.TempDir()
+	config.Primary.DelaySeconds = 0
+	return config
+}
+
 // startNode runs a node in this process until the test ends, and returns its
-// address. change edits the configuration. The node has its own folder, since
-// clients can make it write files.
+// address. change edits the configuration.
 func startNode(t testing.TB, change func(*server.Config)) string {
 	t.Helper()
 	return startLogged(t, change, nil)
@@ -39,8 +52,7 @@ func startNode(t testing.TB, change func(*server.Config)) string {
 // startLogged does the same as startNode, and gives the node a log.
 func startLogged(t testing.TB, change func(*server.Config), log *slog.Logger) string {
 	t.Helper()
-	config := server.DefaultConfig(1)
-	config.Bind, config.Port, config.Dir = []string{"127.0.0.1"}, 0, t.TempDir()
+	config := testConfig(t)
 	if change != nil {
 		change(&config)
 	}
@@ -65,9 +77,9 @@ type client struct {
 	conn resp.Conn
 }
 
-func dial(t testing.TB, network, addr string) *client {
+func dial(t testing.TB, addr string) *client {
 	t.Helper()
-	conn, err := net.Dial(network, addr)
+	conn, err := net.Dial("tcp", addr)
 	if err != nil {
 		t.Fatal(err)
 	}

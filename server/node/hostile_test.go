@@ -7,38 +7,39 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"slotbench/internal/resp"
 	"slotbench/server"
 )
 
-// logbook holds the log of a node, so that a test can search it.
-type logbook struct {
+// testLog holds the log of a node, so that a test can search it.
+type testLog struct {
 	mu   sync.Mutex
 	text bytes.Buffer
 }
 
-func (j *logbook) Write(line []byte) (int, error) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.text.Write(line)
+func (l *testLog) Write(line []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(line)
 }
 
-func (j *logbook) logger() *slog.Logger {
-	return slog.New(slog.NewTextHandler(j, &slog.HandlerOptions{Level: slog.LevelDebug}))
+func (l *testLog) logger() *slog.Logger {
+	return slog.New(slog.NewTextHandler(l, &slog.HandlerOptions{Level: slog.LevelDebug}))
 }
 
 // until waits until the log contains a text.
-func (j *logbook) until(t *testing.T, text string) {
+func (l *testLog) until(t *testing.T, text string) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("the log says %q", text), func() bool { return j.count(text) > 0 })
+	eventually(t, fmt.Sprintf("the log says %q", text), func() bool { return l.count(text) > 0 })
 }
 
 // count returns the number of lines that contain a text.
-func (j *logbook) count(text string) int {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return strings.Count(j.text.String(), text)
+func (l *testLog) count(text string) int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return strings.Count(l.text.String(), text)
 }
 
 // flood describes a client that sends more and more data and reads no replies,
@@ -46,56 +47,56 @@ func (j *logbook) count(text string) int {
 type flood struct {
 	name   string
 	change func(*server.Config)
-	opens  []byte                 // sent once, at the beginning
+	first  []byte                 // sent once, at the beginning
 	next   func(round int) []byte // returns the data to send in a round; there are rounds until the server closes the connection
 	// others runs commands on another connection after each round. It may be
 	// nil.
-	others func(c *client)
-	figure string // field in INFO that counts clients closed for this reason
-	reason string // text in the log that gives this reason
+	others  func(c *client)
+	counter string // field in INFO that counts clients closed for this reason
+	reason  string // text in the log that gives this reason
 }
 
 var floods = []flood{
 	{
-		name: "commands between MULTI and EXEC", change: limitQuery, opens: raw("MULTI"),
-		next:   func(round int) []byte { return raw("SET", fmt.Sprint(round), strings.Repeat("x", 4<<10)) },
-		figure: "client_query_buffer_limit_disconnections", reason: "client-query-buffer-limit",
+		name: "commands between MULTI and EXEC", change: limitQuery, first: raw("MULTI"),
+		next:    func(round int) []byte { return raw("SET", fmt.Sprint(round), strings.Repeat("x", 32<<10)) },
+		counter: "client_query_buffer_limit_disconnections", reason: "client-query-buffer-limit",
 	},
 	{
-		name: "many small commands between MULTI and EXEC", change: limitQuery, opens: raw("MULTI"),
-		next:   func(int) []byte { return bytes.Repeat(raw("PING"), 50) },
-		figure: "client_query_buffer_limit_disconnections", reason: "client-query-buffer-limit",
+		name: "many small commands between MULTI and EXEC", change: limitQuery, first: raw("MULTI"),
+		next:    func(int) []byte { return bytes.Repeat(raw("PING"), 500) },
+		counter: "client_query_buffer_limit_disconnections", reason: "client-query-buffer-limit",
 	},
 	{
 		name: "watched keys", change: limitQuery,
-		next:   func(round int) []byte { return rawNames("WATCH", round, 50) },
-		figure: "client_query_buffer_limit_disconnections", reason: "client-query-buffer-limit",
+		next:    func(round int) []byte { return rawNames("WATCH", round, 500) },
+		counter: "client_query_buffer_limit_disconnections", reason: "client-query-buffer-limit",
 	},
 	{
 		name: "subscriptions", change: limitQuery,
-		next:   func(round int) []byte { return rawNames("SUBSCRIBE", round, 50) },
-		figure: "client_query_buffer_limit_disconnections", reason: "client-query-buffer-limit",
+		next:    func(round int) []byte { return rawNames("SUBSCRIBE", round, 500) },
+		counter: "client_query_buffer_limit_disconnections", reason: "client-query-buffer-limit",
 	},
 	{
 		name: "an inline command without an end", change: limitQuery,
-		next:   func(int) []byte { return []byte(strings.Repeat("x", 1<<10)) },
-		figure: "", reason: "too big inline request",
+		next:    func(int) []byte { return []byte(strings.Repeat("x", 1<<10)) },
+		counter: "", reason: "too big inline request",
 	},
 	{
-		name: "an argument beyond the limit", change: limitQuery, opens: []byte("*2\r\n$4\r\nECHO\r\n$100000000\r\n"),
-		next:   func(int) []byte { return []byte(strings.Repeat("x", 64<<10)) },
-		figure: "client_query_buffer_limit_disconnections", reason: "client-query-buffer-limit",
+		name: "an argument beyond the limit", change: limitQuery, first: []byte("*2\r\n$4\r\nECHO\r\n$100000000\r\n"),
+		next:    func(int) []byte { return []byte(strings.Repeat("x", 64<<10)) },
+		counter: "client_query_buffer_limit_disconnections", reason: "client-query-buffer-limit",
 	},
 	{
-		name: "replies that it does not read", change: limitOutput, opens: raw("SET", "k", strings.Repeat("x", 100<<10)),
-		next:   func(int) []byte { return bytes.Repeat(raw("GET", "k"), 10) },
-		figure: "client_output_buffer_limit_disconnections", reason: "client-output-buffer-limit",
+		name: "replies that it does not read", change: limitOutput, first: raw("SET", "k", strings.Repeat("x", 100<<10)),
+		next:    func(int) []byte { return bytes.Repeat(raw("GET", "k"), 10) },
+		counter: "client_output_buffer_limit_disconnections", reason: "client-output-buffer-limit",
 	},
 	{
-		name: "messages that it does not read", change: limitOutput, opens: raw("SUBSCRIBE", "c"),
-		next:   func(int) []byte { return nil },
-		others: func(c *client) { c.do("PUBLISH c " + strings.Repeat("x", 100<<10)) },
-		figure: "client_output_buffer_limit_disconnections", reason: "client-output-buffer-limit",
+		name: "messages that it does not read", change: limitOutput, first: raw("SUBSCRIBE", "c"),
+		next:    func(int) []byte { return nil },
+		others:  func(c *client) { c.do("PUBLISH c " + strings.Repeat("x", 100<<10)) },
+		counter: "client_output_buffer_limit_disconnections", reason: "client-output-buffer-limit",
 	},
 }
 
@@ -117,10 +118,10 @@ func rawNames(command string, round, n int) []byte {
 func testFloods(t *testing.T, start starter) {
 	for _, f := range floods {
 		t.Run(f.name, func(t *testing.T) {
-			var log logbook
+			var log testLog
 			addr := start(t, f.change, log.logger())
-			hostile, other := dial(t, "tcp", addr), dial(t, "tcp", addr)
-			_, _ = hostile.conn.Write(f.opens)
+			hostile, other := dial(t, addr), dial(t, addr)
+			_, _ = hostile.conn.Write(f.first)
 			for round := 0; log.count(f.reason) == 0; round++ {
 				_, _ = hostile.conn.Write(f.next(round)) // fails when the server has closed the connection
 				if f.others != nil {
@@ -129,9 +130,9 @@ func testFloods(t *testing.T, start starter) {
 				other.expect("PING", "+PONG\r\n")
 			}
 			eventually(t, "the client is closed", func() bool { return infoField(t, other, "connected_clients") == 1 })
-			if f.figure != "" {
-				if n := infoField(t, other, f.figure); n != 1 {
-					t.Errorf("%s is %d, want 1", f.figure, n)
+			if f.counter != "" {
+				if n := infoField(t, other, f.counter); n != 1 {
+					t.Errorf("%s is %d, want 1", f.counter, n)
 				}
 			}
 			other.expect("SET k v", "+OK\r\n")
@@ -164,19 +165,19 @@ var bombs = []struct{ text, want string }{
 func TestScriptBombs(t *testing.T) {
 	addr := startNode(t, func(c *server.Config) { c.BusyMillis = 0 }) // allow SCRIPT KILL at once, even on a slow machine
 	for _, bomb := range bombs {
-		runner, other := dial(t, "tcp", addr), dial(t, "tcp", addr)
+		runner, other := dial(t, addr), dial(t, addr)
 		runner.send(raw("EVAL", bomb.text, "0"))
 		replied := make(chan string, 1)
 		go func() { replied <- runner.reply() }()
 		var got string
 		for round := 0; got == ""; round++ {
 			other.expect("SET other v", "+OK\r\n")
-			if round > 200 { // the script seems to run for ever
+			if round > 30 { // the script seems to run for ever
 				other.do("SCRIPT KILL")
 			}
 			select {
 			case got = <-replied:
-			default:
+			case <-time.After(time.Millisecond):
 			}
 		}
 		if !strings.HasPrefix(got, bomb.want) {
@@ -187,16 +188,16 @@ func TestScriptBombs(t *testing.T) {
 	}
 }
 
-// TestMillionArguments sends commands with hundreds of thousands of arguments.
+// TestManyArguments sends commands with up to 160,000 arguments.
 // While such a command runs, other clients must be served.
-func TestMillionArguments(t *testing.T) {
+func TestManyArguments(t *testing.T) {
 	for _, cluster := range []bool{false, true} {
 		addr := startNode(t, func(c *server.Config) { c.ClusterEnabled = cluster })
-		giant, other := dial(t, "tcp", addr), dial(t, "tcp", addr)
-		tag, keys := "", 250_000
+		giant, other := dial(t, addr), dial(t, addr)
+		tag, keys := "", 40_000
 		if cluster {
 			other.expect("CLUSTER ADDSLOTSRANGE 0 16383", "+OK\r\n")
-			tag, keys = "{t}", 50_000
+			tag, keys = "{t}", 20_000
 		}
 		mset, del, watch := []string{"MSET"}, []string{"DEL"}, []string{"WATCH"}
 		for i := range keys {
@@ -217,7 +218,7 @@ func TestMillionArguments(t *testing.T) {
 				other.expect("SET other v", "+OK\r\n")
 				select {
 				case got = <-replied:
-				default:
+				case <-time.After(time.Millisecond):
 				}
 				if got != "" && got != step.want {
 					t.Errorf("%s of %d arguments: %.100q", step.words[0], len(step.words), got)

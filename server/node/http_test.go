@@ -6,9 +6,9 @@ import "testing"
 // malicious web page. The server must close the connection before it runs the
 // commands in the request's body.
 func httpIsNoCommand(t *testing.T, start starter) {
-	var log logbook
+	var log testLog
 	addr := start(t, nil, log.logger())
-	other := dial(t, "tcp", addr)
+	other := dial(t, addr)
 	for _, head := range []string{
 		"POST / HTTP/1.1\r\n",
 		"post\r\n",
@@ -17,7 +17,7 @@ func httpIsNoCommand(t *testing.T, start starter) {
 		"*1\r\n$5\r\nHost:\r\n",
 		"MULTI\r\nPOST / HTTP/1.1\r\n",
 	} {
-		c := dial(t, "tcp", addr)
+		c := dial(t, addr)
 		c.send([]byte(head + "\r\nSET a by-a-page\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$9\r\nby-a-page\r\n"))
 		for c.reply() != "" { // read until the server closes the connection
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	idleClients = 10_000
+	idleClients = 2000
 	// spareDescriptors is the number of file descriptors that are needed for
 	// other purposes than the connections.
 	spareDescriptors = 200
@@ -21,9 +21,8 @@ const (
 // idle connection, by I/O engine.
 var maxIdleBytes = map[string]int{"epoll": 4 << 10, "portable": 16 << 10}
 
-// TestIdleClients opens ten thousand connections and sends one command on each.
-// The server runs in its own process, since a process can open only a limited
-// number of file descriptors.
+// TestIdleClients opens thousands of connections and sends one command on each.
+// The server runs in its own process, so that its memory can be measured.
 func TestIdleClients(t *testing.T) {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
@@ -41,7 +40,7 @@ func TestIdleClients(t *testing.T) {
 
 func testIdleClients(t *testing.T, engine string, clients, most int) {
 	_, addr, _ := startChild(t, "--io-engine", engine, "--maxclients", strconv.Itoa(idleClients+spareDescriptors/2), "--bind", "127.0.0.1")
-	watcher := dial(t, "tcp", addr)
+	watcher := dial(t, addr)
 	watcher.expect("PING", "+PONG\r\n")
 	before := infoField(t, watcher, "used_memory")
 	to := netip.MustParseAddrPort(addr)

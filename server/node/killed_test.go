@@ -19,19 +19,19 @@ import (
 	"slotbench/internal/resp"
 )
 
-// journalist is a client that appends 1, 2, 3 and so on to a list, each number
+// sequenceWriter is a client that appends 1, 2, 3 and so on to a list, each number
 // in its own transaction. The transaction also stores the number in a second
 // key.
-type journalist struct {
+type sequenceWriter struct {
 	name      string
 	sent      int
-	heard     []time.Time // for each number, the time at which it was acknowledged
+	acked     []time.Time // for each number, the time at which it was acknowledged
 	pipelined int
 }
 
 // write sends transactions until the server has ended. It calls answered after
 // each acknowledged number.
-func (j *journalist) write(addr string, answered func()) {
+func (w *sequenceWriter) write(addr string, answered func()) {
 	conn, err := net.Dial("tcp", addr)
 	if err != nil {
 		return
@@ -40,25 +40,25 @@ func (j *journalist) write(addr string, answered func()) {
 	in := bufio.NewReader(conn)
 	for {
 		var frames []byte
-		for range j.pipelined {
-			j.sent++
-			n := strconv.Itoa(j.sent)
-			for _, args := range [][]string{{"MULTI"}, {"RPUSH", j.name, n}, {"SET", "last:" + j.name, n}, {"EXEC"}} {
+		for range w.pipelined {
+			w.sent++
+			n := strconv.Itoa(w.sent)
+			for _, args := range [][]string{{"MULTI"}, {"RPUSH", w.name, n}, {"SET", "last:" + w.name, n}, {"EXEC"}} {
 				frames = resp.AppendCommand(frames, args...)
 			}
 		}
 		if _, err := conn.Write(frames); err != nil {
 			return
 		}
-		for range j.pipelined {
-			for _, want := range []string{"+OK", "+QUEUED", "+QUEUED", "*2", ":" + strconv.Itoa(len(j.heard)+1), "+OK"} {
+		for range w.pipelined {
+			for _, want := range []string{"+OK", "+QUEUED", "+QUEUED", "*2", ":" + strconv.Itoa(len(w.acked)+1), "+OK"} {
 				if line, err := in.ReadString('\n'); err != nil {
 					return
 				} else if line != want+"\r\n" {
-					panic(fmt.Sprintf("%s: the answer is %q, want %q", j.name, line, want))
+					panic(fmt.Sprintf("%s: the answer is %q, want %q", w.name, line, want))
 				}
 			}
-			j.heard = append(j.heard, time.Now())
+			w.acked = append(w.acked, time.Now())
 			answered()
 		}
 	}
@@ -66,24 +66,24 @@ func (j *journalist) write(addr string, answered func()) {
 
 // check compares the stored numbers with the acknowledged ones after a kill. If
 // an acknowledged number is missing, the time between its acknowledgement and
-// the kill must be at most moments. The next write continues after the last
+// the kill must be at most lossWindow. The next write continues after the last
 // stored number.
-func (j *journalist) check(t *testing.T, c *peer.Conn, killed time.Time, moments time.Duration) {
+func (w *sequenceWriter) check(t *testing.T, c *peer.Conn, killed time.Time, lossWindow time.Duration) {
 	t.Helper()
-	stored, _ := strconv.Atoi(c.Text("LLEN", j.name))
-	if last := c.Text("GET", "last:"+j.name); stored > 0 && last != strconv.Itoa(stored) {
-		t.Errorf("%s: half a transaction is stored: %d and %s", j.name, stored, last)
+	stored, _ := strconv.Atoi(c.Text("LLEN", w.name))
+	if last := c.Text("GET", "last:"+w.name); stored > 0 && last != strconv.Itoa(stored) {
+		t.Errorf("%s: half a transaction is stored: %d and %s", w.name, stored, last)
 	}
-	if stored > j.sent {
-		t.Errorf("%s: %d numbers are stored, %d were sent", j.name, stored, j.sent)
+	if stored > w.sent {
+		t.Errorf("%s: %d numbers are stored, %d were sent", w.name, stored, w.sent)
 	}
-	if stored < len(j.heard) && killed.Sub(j.heard[stored]) > moments {
-		t.Errorf("%s: number %d is lost, which was acknowledged %v before the kill; %d were", j.name, stored+1, killed.Sub(j.heard[stored]), len(j.heard))
+	if stored < len(w.acked) && killed.Sub(w.acked[stored]) > lossWindow {
+		t.Errorf("%s: number %d is lost, which was acknowledged %v before the kill; %d were", w.name, stored+1, killed.Sub(w.acked[stored]), len(w.acked))
 	}
-	for len(j.heard) < stored {
-		j.heard = append(j.heard, killed)
+	for len(w.acked) < stored {
+		w.acked = append(w.acked, killed)
 	}
-	j.sent, j.heard = stored, j.heard[:stored]
+	w.sent, w.acked = stored, w.acked[:stored]
 }
 
 // killsPerPolicy is the number of kills for each value of appendfsync.
@@ -99,16 +99,16 @@ func TestKilledNodes(t *testing.T) {
 		kills = killsPerPolicy
 	}
 	for _, policy := range []struct {
-		name    string
-		moments time.Duration // changes may be lost if they were acknowledged within this time before the kill
+		name       string
+		lossWindow time.Duration // changes may be lost if they were acknowledged within this time before the kill
 	}{{"always", 0}, {"everysec", 2 * time.Second}} {
 		t.Run(policy.name, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(uint64(kills), 99))
 			dir := t.TempDir()
 			args := []string{"--dir", dir, "--appendonly", "yes", "--appendfsync", policy.name, "--io-threads", "2", "--bind", "127.0.0.1"}
-			var writers []*journalist
+			var writers []*sequenceWriter
 			for i := range 6 {
-				writers = append(writers, &journalist{name: fmt.Sprint("list", i), pipelined: 1 + 7*(i%2)})
+				writers = append(writers, &sequenceWriter{name: fmt.Sprint("list", i), pipelined: 1 + 7*(i%2)})
 			}
 			killed := time.Now()
 			for round := range kills + 1 {
@@ -118,34 +118,34 @@ func TestKilledNodes(t *testing.T) {
 					killed = time.Now()
 					continue
 				}
-				c := loaded(t, addr)
+				c := dialLoaded(t, addr)
 				for _, w := range writers {
-					w.check(t, c, killed, policy.moments)
+					w.check(t, c, killed, policy.lossWindow)
 				}
 				if t.Failed() || round == kills {
 					for _, w := range writers {
-						w.complete(t, c)
+						w.checkOrder(t, c)
 					}
 					kill(cmd)
 					return
 				}
-				killed = underLoad(cmd, addr, writers, int64(random.IntN(3000)), random.IntN(2) == 0)
+				killed = killUnderLoad(cmd, addr, writers, int64(random.IntN(3000)), random.IntN(2) == 0)
 			}
 		})
 	}
 }
 
-// underLoad kills a node after the given number of acknowledgements, and
+// killUnderLoad kills a node after the given number of acknowledgements, and
 // returns the time of the kill. With rewrite, a rewrite of the append-only file
 // begins before that.
-func underLoad(cmd *exec.Cmd, addr string, writers []*journalist, answers int64, rewrite bool) (killed time.Time) {
-	var heard atomic.Int64
+func killUnderLoad(cmd *exec.Cmd, addr string, writers []*sequenceWriter, answers int64, rewrite bool) (killed time.Time) {
+	var acked atomic.Int64
 	var working sync.WaitGroup
 	end := sync.OnceFunc(func() { killed = time.Now(); kill(cmd) })
 	for _, w := range writers {
 		working.Go(func() {
 			w.write(addr, func() {
-				switch n := heard.Add(1); {
+				switch n := acked.Add(1); {
 				case n == answers/2 && rewrite:
 					working.Go(func() { askOnce(addr, "BGREWRITEAOF") })
 				case n >= answers:
@@ -172,12 +172,12 @@ func kill(cmd *exec.Cmd) {
 	_ = cmd.Wait()
 }
 
-// complete checks that the list holds all numbers in the right order.
-func (j *journalist) complete(t *testing.T, c *peer.Conn) {
+// checkOrder checks that the list holds all numbers in the right order.
+func (w *sequenceWriter) checkOrder(t *testing.T, c *peer.Conn) {
 	t.Helper()
-	for i, e := range c.Value("LRANGE", j.name, "0", "-1").Elems {
+	for i, e := range c.Value("LRANGE", w.name, "0", "-1").Elems {
 		if e.Text != strconv.Itoa(i+1) {
-			t.Errorf("%s: number %s stands at place %d", j.name, e.Text, i+1)
+			t.Errorf("%s: number %s stands at place %d", w.name, e.Text, i+1)
 			return
 		}
 	}
@@ -207,18 +207,18 @@ func TestFullDisk(t *testing.T) {
 	t.Run("always", func(t *testing.T) {
 		dir := t.TempDir()
 		cmd, addr := start(t, dir, "always")
-		loaded(t, addr)
-		w := &journalist{name: "list", pipelined: 20}
+		dialLoaded(t, addr)
+		w := &sequenceWriter{name: "list", pipelined: 20}
 		w.write(addr, func() {})
-		if err := cmd.Wait(); err == nil || len(w.heard) == 0 {
-			t.Errorf("the node ended with %v after %d answers", err, len(w.heard))
+		if err := cmd.Wait(); err == nil || len(w.acked) == 0 {
+			t.Errorf("the node ended with %v after %d answers", err, len(w.acked))
 		}
-		w.check(t, loaded(t, startNode(t, storing(dir))), time.Now(), 0)
+		w.check(t, dialLoaded(t, startNode(t, withAOF(dir))), time.Now(), 0)
 	})
 	t.Run("everysec", func(t *testing.T) {
 		dir := t.TempDir()
 		cmd, addr := start(t, dir, "everysec")
-		c := loaded(t, addr)
+		c := dialLoaded(t, addr)
 		text := strings.Repeat("x", 1000)
 		refused := ""
 		for n := 0; refused == ""; n++ {
@@ -242,7 +242,7 @@ func TestFullDisk(t *testing.T) {
 			t.Errorf("there are %s, want %s", got, want)
 		}
 		kill(cmd)
-		if got := digest(loaded(t, startNode(t, storing(dir)))); got != want {
+		if got := digest(dialLoaded(t, startNode(t, withAOF(dir)))); got != want {
 			t.Errorf("after a start there are %s, want %s", got, want)
 		}
 	})

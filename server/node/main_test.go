@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"flag"
 	"io"
 	"os"
 	"os/exec"
@@ -22,6 +23,11 @@ func TestMain(m *testing.M) {
 	if os.Getenv("NODE_TEST_CHILD") != "" {
 		ctx := context.Background()
 		os.Exit(Main(ctx, os.Args[1:], os.Stdout, os.Stderr))
+	}
+	// The parallel tests mostly wait for timers of servers, so more of them can
+	// run at once than there are processors. The command line overrides this.
+	if err := flag.Set("test.parallel", "8"); err != nil {
+		panic(err)
 	}
 	os.Exit(m.Run())
 }
@@ -43,16 +49,16 @@ func startChild(t *testing.T, args ...string) (cmd *exec.Cmd, addr string, paren
 	cmd = exec.Command(os.Args[0], append(own, args...)...)
 	cmd.Env = append(os.Environ(), "NODE_TEST_CHILD=1")
 	cmd.ExtraFiles = []*os.File{child}
-	said, err := os.Create(filepath.Join(t.TempDir(), "stderr"))
+	output, err := os.Create(filepath.Join(t.TempDir(), "stderr"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd.Stderr = said
+	cmd.Stderr = output
 	t.Cleanup(func() {
-		if text, _ := os.ReadFile(said.Name()); t.Failed() {
+		if text, _ := os.ReadFile(output.Name()); t.Failed() {
 			t.Logf("the node of %v says\n%s", args, text)
 		}
-		_ = said.Close()
+		_ = output.Close()
 	})
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -74,8 +80,8 @@ func startChild(t *testing.T, args ...string) (cmd *exec.Cmd, addr string, paren
 	return cmd, match[1], parent
 }
 
-// ends waits until a process has ended, and checks that its exit code is 0.
-func ends(t *testing.T, cmd *exec.Cmd) {
+// awaitExit waits until a process has ended, and checks that its exit code is 0.
+func awaitExit(t *testing.T, cmd *exec.Cmd) {
 	t.Helper()
 	done := make(chan error, 1)
 	go func() { done <- cmd.Wait() }()
@@ -91,20 +97,20 @@ func ends(t *testing.T, cmd *exec.Cmd) {
 
 func TestChildEndsWithItsParentsPipe(t *testing.T) {
 	cmd, addr, parent := startChild(t)
-	c := dial(t, "tcp", addr)
+	c := dial(t, addr)
 	c.expect("SET k v", "+OK\r\n")
 	parent.Close()
-	ends(t, cmd)
+	awaitExit(t, cmd)
 }
 
 func TestShutdownCommand(t *testing.T) {
 	cmd, addr, _ := startChild(t, "--save", "", "--appendonly", "no", "--requirepass", "p", "--cluster-enabled", "yes")
-	c := dial(t, "tcp", addr)
+	c := dial(t, addr)
 	c.expect("AUTH p", "+OK\r\n")
 	if got := c.do("SHUTDOWN NOSAVE"); got != "" {
 		t.Errorf("SHUTDOWN answers %q", got)
 	}
-	ends(t, cmd)
+	awaitExit(t, cmd)
 }
 
 func TestCommandLine(t *testing.T) {
@@ -175,7 +181,7 @@ func TestMainEndsWithItsContext(t *testing.T) {
 	if match == nil {
 		t.Fatalf("printed %q (%v)", line, err)
 	}
-	dial(t, "tcp", match[1]).expect("PING", "+PONG\r\n")
+	dial(t, match[1]).expect("PING", "+PONG\r\n")
 	cancel()
 	select {
 	case c := <-code:
@@ -189,7 +195,7 @@ func TestMainEndsWithItsContext(t *testing.T) {
 
 func TestKilledNodeLeavesItsPortFree(t *testing.T) {
 	cmd, addr, _ := startChild(t)
-	dial(t, "tcp", addr).expect("PING", "+PONG\r\n")
+	dial(t, addr).expect("PING", "+PONG\r\n")
 	if err := cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ func TestMixedCluster(t *testing.T) {
 		ours := startGossiping(t, 3, nil)
 		var real []string
 		for range 2 {
-			real = append(real, peer.Start(t, "--cluster-enabled", "yes", "--cluster-node-timeout", "5000", "--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0"))
+			real = append(real, startReal(t, "--cluster-enabled", "yes", "--cluster-node-timeout", "5000"))
 		}
 		// The first three are primaries. An election needs the votes of two of
 		// them.
@@ -58,11 +58,11 @@ func TestMixedCluster(t *testing.T) {
 			}
 		}
 		for _, pair := range [][2]*peer.Conn{{nodes[3], nodes[0]}, {nodes[4], nodes[1]}} {
-			heir, old := pair[0], pair[1]
-			until(t, heir, "+OK", "CLUSTER", "FAILOVER")
-			until(t, heir, "role:master", "INFO", "replication")
+			promoted, old := pair[0], pair[1]
+			until(t, promoted, "+OK", "CLUSTER", "FAILOVER")
+			until(t, promoted, "role:master", "INFO", "replication")
 			until(t, old, "master_link_status:up", "INFO", "replication")
-			untilEqual(t, heir, old)
+			untilEqual(t, promoted, old)
 		}
 		for _, n := range nodes {
 			until(t, n, "cluster_size:3\r\n", "CLUSTER", "INFO")

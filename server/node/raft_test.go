@@ -30,7 +30,7 @@ func startRaft(t *testing.T, nodes int, change func(*server.Config)) []string {
 		}))
 	}
 	for _, addr := range addrs {
-		c := dial(t, "tcp", addr)
+		c := dial(t, addr)
 		awaitReply(t, c, "CLUSTER INFO", fmt.Sprintf("cluster_known_nodes:%d\r\n", nodes))
 		awaitReply(t, c, "CLUSTER INFO", "cluster_state:ok")
 	}
@@ -41,9 +41,9 @@ func startRaft(t *testing.T, nodes int, change func(*server.Config)) []string {
 // MIGRATESLOTS, and then key by key with redis-cli. redis-cli must find no
 // error in the cluster.
 func TestRaftCluster(t *testing.T) {
-	t.Parallel() // this test mostly waits
+	t.Parallel()
 	addrs := startRaft(t, 3, nil)
-	a, b := dial(t, "tcp", addrs[0]), dial(t, "tcp", addrs[1])
+	a, b := dial(t, addrs[0]), dial(t, addrs[1])
 	a.expect("SET foo 1", "+OK\r\n") // slot 12182
 	a.expect("SET bar 2", "+OK\r\n") // slot 5061
 	b.expect("GET foo", "-MOVED 12182 "+addrs[0]+"\r\n")
@@ -52,15 +52,15 @@ func TestRaftCluster(t *testing.T) {
 	awaitReply(t, a, "GET foo", "-MOVED 12182 "+addrs[1])
 	if t.Run("redis-cli", func(t *testing.T) {
 		cli := peer.CLI(t)
-		from, to := a.do("CLUSTER MYID")[5:45], dial(t, "tcp", addrs[2]).do("CLUSTER MYID")[5:45]
-		tool(t, "", cli, "--cluster", "reshard", addrs[1], "--cluster-from", from, "--cluster-to", to, "--cluster-slots", "10", "--cluster-yes")
-		if out := tool(t, "", cli, "--cluster", "check", addrs[2]); !strings.Contains(out, "All 16384 slots covered") || !strings.Contains(out, "10 slots") {
+		from, to := a.do("CLUSTER MYID")[5:45], dial(t, addrs[2]).do("CLUSTER MYID")[5:45]
+		runTool(t, "", cli, "--cluster", "reshard", addrs[1], "--cluster-from", from, "--cluster-to", to, "--cluster-slots", "10", "--cluster-yes")
+		if out := runTool(t, "", cli, "--cluster", "check", addrs[2]); !strings.Contains(out, "All 16384 slots covered") || !strings.Contains(out, "10 slots") {
 			t.Error(out)
 		}
 	}) {
-		dial(t, "tcp", addrs[2]).expect("CLUSTER COUNTKEYSINSLOT 0", ":0\r\n")
+		dial(t, addrs[2]).expect("CLUSTER COUNTKEYSINSLOT 0", ":0\r\n")
 	}
-	if got := dial(t, "tcp", addrs[2]).do("CLUSTER SETSLOT 5061 NODE " + b.do("CLUSTER MYID")[5:45]); !strings.HasPrefix(got, "-ERR slot 5061 is served by node") {
+	if got := dial(t, addrs[2]).do("CLUSTER SETSLOT 5061 NODE " + b.do("CLUSTER MYID")[5:45]); !strings.HasPrefix(got, "-ERR slot 5061 is served by node") {
 		t.Errorf("a third node gives a slot away: %q", got)
 	}
 }
@@ -79,7 +79,7 @@ func TestRaftNodeRestarts(t *testing.T) {
 			t.Fatal(err)
 		}
 		end := peer.Run(t, n.Run)
-		c := dial(t, "tcp", n.Addr())
+		c := dial(t, n.Addr())
 		awaitReply(t, c, "CLUSTER INFO", "cluster_state:ok")
 		if id == "" {
 			id = c.do("CLUSTER MYID")
@@ -95,11 +95,9 @@ func TestRaftNodeRestarts(t *testing.T) {
 // TestRaftKeepsReplicatedKeys restarts a primary that has stored no data. Its
 // replica still has the keys, and must become the primary.
 func TestRaftKeepsReplicatedKeys(t *testing.T) {
-	t.Parallel() // this test mostly waits
-	config := server.DefaultConfig(1)
-	config.Bind, config.Port, config.Dir = []string{"127.0.0.1"}, 0, t.TempDir()
+	t.Parallel()
+	config := testConfig(t)
 	config.ClusterEnabled, config.Cluster.Control, config.Cluster.File, config.Cluster.TimeoutMillis = true, server.ControlRaft, "raft.db", 3000
-	config.Primary.DelaySeconds = 0
 	run := func() (addr string, end func()) {
 		n, err := New(Config{Server: config})
 		if err != nil {
@@ -110,13 +108,13 @@ func TestRaftKeepsReplicatedKeys(t *testing.T) {
 	first, end := run()
 	var others []*client
 	for range 2 {
-		c := dial(t, "tcp", startNode(t, func(c *server.Config) {
+		c := dial(t, startNode(t, func(c *server.Config) {
 			c.ClusterEnabled, c.Cluster.Control, c.Cluster.TimeoutMillis, c.Cluster.Join = true, server.ControlRaft, 3000, first
 		}))
 		awaitReply(t, c, "CLUSTER INFO", "cluster_state:ok")
 		others = append(others, c)
 	}
-	a := dial(t, "tcp", first)
+	a := dial(t, first)
 	awaitReply(t, a, "CLUSTER INFO", "cluster_known_nodes:3")
 	replica := others[0]
 	replica.expect("CLUSTER REPLICATE "+a.do("CLUSTER MYID")[5:45], "+OK\r\n")
@@ -130,7 +128,7 @@ func TestRaftKeepsReplicatedKeys(t *testing.T) {
 	defer func() { end() }()
 	awaitReply(t, replica, "ROLE", "master")
 	awaitReply(t, replica, "GET key", "value")
-	b := dial(t, "tcp", again)
+	b := dial(t, again)
 	awaitReply(t, b, "ROLE", "slave")
 	awaitReply(t, b, "INFO replication", "master_link_status:up")
 	b.expect("READONLY", "+OK\r\n")
@@ -166,7 +164,7 @@ func TestRaftOverHTTP(t *testing.T) {
 	}
 	ask("POST", "/v1/cluster/create", fmt.Sprintf(`{"cluster_id": "two", "nodes": [%q, %q]}`, addrs[0], addrs[1]))
 	ask("POST", "/v1/cluster/slots/allocate", fmt.Sprintf(`{"allocations": [{"node": %q, "slot_start": 5000, "slot_end": 6000}]}`, addrs[1]))
-	b := dial(t, "tcp", addrs[1])
+	b := dial(t, addrs[1])
 	awaitReply(t, b, "SET bar 2", "+OK") // slot 5061
 	if slot := ask("GET", "/v1/cluster/slots/5061", ""); !strings.Contains(slot, addrs[1]) {
 		t.Error(slot)
@@ -181,15 +179,14 @@ func TestOtherSlotCounts(t *testing.T) {
 	for _, count := range []slot.Count{1024, 32768} {
 		var addrs []string
 		for range 2 {
-			config := server.DefaultConfig(1)
-			config.Bind, config.Port, config.Dir = []string{"127.0.0.1"}, 0, t.TempDir()
+			config := testConfig(t)
 			config.ClusterEnabled, config.Cluster.Control, config.Cluster.File = true, server.ControlRaft, "raft.db"
 			if len(addrs) > 0 {
 				config.Cluster.Join = addrs[0]
 			}
 			addrs = append(addrs, startConfigured(t, Config{Server: config, Slots: count}))
 		}
-		a, b := dial(t, "tcp", addrs[0]), dial(t, "tcp", addrs[1])
+		a, b := dial(t, addrs[0]), dial(t, addrs[1])
 		awaitReply(t, a, "CLUSTER INFO", "cluster_known_nodes:2\r\n")
 		awaitReply(t, b, "CLUSTER INFO", "cluster_state:ok")
 		a.expect("SET foo 1", "+OK\r\n") // slot 12182

@@ -18,8 +18,8 @@ func TestRepliesAsRedis(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	real := dial(t, "tcp", peer.Start(t, "--enable-debug-command", "yes"))
-	ours := dial(t, "tcp", startNode(t, nil))
+	real := dial(t, peer.Start(t, "--enable-debug-command", "yes"))
+	ours := dial(t, startNode(t, nil))
 	for number, line := range strings.Split(string(text), "\n") {
 		line = strings.TrimSpace(line)
 		switch {
@@ -55,7 +55,7 @@ func protocolErrorsAsRedis(t *testing.T, start starter) {
 		"\r\n\r\n*0\r\nPING\r\n*3\r\nx\r\n", strings.Repeat("a", 70_000), "*1\r\n$4\r\nPING\r\n$",
 		"*" + strings.Repeat("1", 70_000), "*1\r\n$" + strings.Repeat("1", 70_000),
 	} {
-		real, ours := dial(t, "tcp", realAddr), dial(t, "tcp", addr)
+		real, ours := dial(t, realAddr), dial(t, addr)
 		for _, c := range []*client{real, ours} {
 			c.send([]byte(raw))
 			c.closeWrite()
@@ -75,8 +75,8 @@ func protocolErrorsAsRedis(t *testing.T, start starter) {
 // TestCommandTableAsRedis sends COMMAND INFO for every command to a node and to
 // a real server. The replies must be the same.
 func TestCommandTableAsRedis(t *testing.T) {
-	real := dial(t, "tcp", peer.Start(t))
-	ours := dial(t, "tcp", startNode(t, nil))
+	real := dial(t, peer.Start(t))
+	ours := dial(t, startNode(t, nil))
 	list, err := resp.Decode([]byte(ours.do("COMMAND LIST")))
 	if err != nil {
 		t.Fatal(err)

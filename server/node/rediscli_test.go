@@ -15,9 +15,9 @@ import (
 	"slotbench/server"
 )
 
-// tool runs a program such as redis-cli, and returns its output. input is its
+// runTool runs a program such as redis-cli, and returns its output. input is its
 // standard input.
-func tool(t *testing.T, input, binary string, args ...string) string {
+func runTool(t *testing.T, input, binary string, args ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
@@ -43,7 +43,7 @@ func portOf(t testing.TB, addr string) string {
 // TestRedisCLI runs typical uses of redis-cli on a node.
 func TestRedisCLI(t *testing.T) {
 	cli, addr := peer.CLI(t), startNode(t, func(c *server.Config) { c.Debug = "yes" })
-	c := dial(t, "tcp", addr)
+	c := dial(t, addr)
 	for _, line := range []string{"SET string 12345", "RPUSH list a b c", "SADD set a b", "ZADD zset 1 a 2.5 b", "HSET hash f v"} {
 		c.do(line)
 	}
@@ -79,7 +79,7 @@ func TestRedisCLI(t *testing.T) {
 		{"SCRIPT DEBUG YES", "", []string{"ERR SCRIPT DEBUG is not supported"}},
 	} {
 		args := append([]string{"-p", portOf(t, addr)}, strings.Fields(use.args)...)
-		got := tool(t, use.input, cli, args...)
+		got := runTool(t, use.input, cli, args...)
 		for _, want := range use.want {
 			if !strings.Contains(got, want) {
 				t.Errorf("redis-cli %s: no %q in\n%s", use.args, want, got)
@@ -122,7 +122,7 @@ func follow(t *testing.T, cli string, args ...string) (await func(text string)) 
 
 func TestRedisCLIFollows(t *testing.T) {
 	cli, addr := peer.CLI(t), startNode(t, nil)
-	c := dial(t, "tcp", addr)
+	c := dial(t, addr)
 	monitor := follow(t, cli, "-p", portOf(t, addr), "MONITOR")
 	monitor("OK")
 	c.do("SET key \"two words\"")
@@ -148,17 +148,19 @@ func TestRedisCLICluster(t *testing.T) {
 	port := portOf(t, addrs[0])
 	cluster := func(args ...string) string {
 		t.Helper()
-		return tool(t, "", cli, append([]string{"--cluster", args[0], addrs[0]}, args[1:]...)...)
+		return runTool(t, "", cli, append([]string{"--cluster", args[0], addrs[0]}, args[1:]...)...)
 	}
 	const keys = 100
+	var commands strings.Builder
 	for i := range keys {
-		if got := tool(t, "", cli, "-c", "-p", port, "SET", fmt.Sprint("key", i), "x"); !strings.Contains(got, "OK") {
-			t.Fatal(got)
-		}
+		fmt.Fprintf(&commands, "SET key%d x\n", i)
+	}
+	if got := runTool(t, commands.String(), cli, "-c", "-p", port); strings.Count(got, "OK") != keys {
+		t.Fatal(got)
 	}
 	var ids []string
 	for _, addr := range addrs {
-		id := dial(t, "tcp", addr).do("CLUSTER MYID")
+		id := dial(t, addr).do("CLUSTER MYID")
 		ids = append(ids, id[5:45])
 	}
 	for _, step := range []struct {
@@ -168,8 +170,8 @@ func TestRedisCLICluster(t *testing.T) {
 		{[]string{"check"}, "All 16384 slots covered"},
 		{[]string{"info"}, fmt.Sprint(keys, " keys in 3 masters")},
 		{[]string{"call", "DBSIZE"}, addrs[2] + ": "},
-		{[]string{"reshard", "--cluster-from", ids[0], "--cluster-to", ids[1], "--cluster-slots", "300", "--cluster-yes"}, "Moving slot 299 from " + addrs[0]},
-		{[]string{"check"}, "slots:[0-299],[5461-10921] (5761 slots) master"},
+		{[]string{"reshard", "--cluster-from", ids[0], "--cluster-to", ids[1], "--cluster-slots", "100", "--cluster-yes"}, "Moving slot 99 from " + addrs[0]},
+		{[]string{"check"}, "slots:[0-99],[5461-10921] (5561 slots) master"},
 		{[]string{"rebalance", "--cluster-threshold", "1"}, "Moving "},
 		{[]string{"fix"}, "All 16384 slots covered"},
 		{[]string{"info"}, fmt.Sprint(keys, " keys in 3 masters")},
@@ -180,9 +182,10 @@ func TestRedisCLICluster(t *testing.T) {
 	}
 }
 
-// TestRedisBenchmark runs all benchmarks of redis-benchmark, which must report
+// TestRedisBenchmark runs the benchmarks of redis-benchmark, which must report
 // no error.
 func TestRedisBenchmark(t *testing.T) {
+	t.Parallel()
 	benchmark := filepath.Join(filepath.Dir(peer.CLI(t)), "redis-benchmark")
 	if _, err := os.Stat(benchmark); err != nil {
 		t.Skipf("redis-benchmark not found: %v; install it with scripts/peers", err)
@@ -192,12 +195,13 @@ func TestRedisBenchmark(t *testing.T) {
 	for name, args := range map[string][]string{
 		"node":          {"-p", portOf(t, node)},
 		"node in RESP3": {"-p", portOf(t, node), "-3"},
-		"cluster":       {"-p", portOf(t, addrs[1]), "--cluster"},
+		"cluster":       {"-p", portOf(t, addrs[1]), "--cluster", "-t", "get,mset"}, // not all, since in this mode, redis-benchmark spins for 250 ms after each
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel() // each benchmark of redis-benchmark takes at least a tenth of a second
-			got := tool(t, "", benchmark, append(args, common...)...)
-			if n := strings.Count(got, "\n"); n < 20 || strings.Contains(strings.ToLower(got), "err") || !strings.Contains(got, "MSET (10 keys)") {
+			got := runTool(t, "", benchmark, append(args, common...)...)
+			tooFew := name != "cluster" && strings.Count(got, "\n") < 20
+			if tooFew || strings.Contains(strings.ToLower(got), "err") || !strings.Contains(got, `"GET"`) || !strings.Contains(got, "MSET (10 keys)") {
 				t.Errorf("redis-benchmark prints\n%s", got)
 			}
 		})

@@ -28,19 +28,19 @@ func sameAnswers(t *testing.T, theirs, ours *peer.Conn, lines ...string) {
 	}
 }
 
-// TestScriptsOnAClustersReplicasAsRedis has a real and a slotbench replica of
+// TestScriptsOnClusterReplicasAsRedis has a real and a slotbench replica of
 // the same primary in a cluster. Both must give the same replies to scripts and
 // transactions.
-func TestScriptsOnAClustersReplicasAsRedis(t *testing.T) {
-	t.Parallel() // this test mostly waits
-	addr := peer.Start(t, "--cluster-enabled", "yes")
+func TestScriptsOnClusterReplicasAsRedis(t *testing.T) {
+	t.Parallel()
+	addr := startReal(t, "--cluster-enabled", "yes")
 	first := peer.Dial(t, addr)
 	first.Text("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
 	until(t, first, "cluster_state:ok", "CLUSTER", "INFO")
 	first.Text("SET", "k", "v")
 	host, port, _ := net.SplitHostPort(addr)
 	var both []*peer.Conn
-	for _, replica := range []string{peer.Start(t, "--cluster-enabled", "yes"), startGossiping(t, 1, nil)[0]} {
+	for _, replica := range []string{startReal(t, "--cluster-enabled", "yes"), startGossiping(t, 1, nil)[0]} {
 		c := peer.Dial(t, replica)
 		c.Text("CLUSTER", "MEET", host, port)
 		until(t, c, "+OK", "CLUSTER", "REPLICATE", first.Text("CLUSTER", "MYID"))
@@ -63,7 +63,8 @@ func TestScriptsOnAClustersReplicasAsRedis(t *testing.T) {
 // have lost their primary and must not serve old data. Both must refuse the
 // same commands and scripts.
 func TestScriptsOnAStaleReplicaAsRedis(t *testing.T) {
-	addr := startPrimary(t)
+	t.Parallel()
+	addr := startReal(t)
 	theirs, ours := startRealReplica(t, addr), peer.Dial(t, startReplica(t, addr, nil))
 	first := peer.Dial(t, addr)
 	first.Text("SET", "k", "v")
@@ -86,18 +87,18 @@ func TestScriptsOnAStaleReplicaAsRedis(t *testing.T) {
 		`EVAL "#!lua flags=no-writes\nreturn 1" 0`)
 }
 
-// TestClusterReplicaGoesOnAfterRestart checks that a replica in a cluster
+// TestClusterReplicaContinuesAfterRestart checks that a replica in a cluster
 // requests only the missed changes after a restart, and not all data.
-func TestClusterReplicaGoesOnAfterRestart(t *testing.T) {
-	t.Parallel() // this test mostly waits
-	addr, dir, at := peer.Start(t, "--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"), t.TempDir(), 0
+func TestClusterReplicaContinuesAfterRestart(t *testing.T) {
+	t.Parallel()
+	addr, dir, at := startReal(t, "--cluster-enabled", "yes"), t.TempDir(), 0
 	theirs := peer.Dial(t, addr)
 	theirs.Text("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
 	until(t, theirs, "cluster_state:ok", "CLUSTER", "INFO")
 	theirs.Text("SET", "a", "1")
 	host, port, _ := net.SplitHostPort(addr)
 	configure := func(c *server.Config) {
-		keeping(dir, c)
+		saveAtEnd(dir, c)
 		c.ClusterEnabled, c.Port = true, at
 		c.Cluster.File = "nodes.conf"
 	}
@@ -127,7 +128,7 @@ func TestSmallSyncsGoUnnoticed(t *testing.T) {
 	before := loadPatience
 	t.Cleanup(func() { loadPatience = before })
 	loadPatience = time.Hour // this machine may be busy
-	addr := startPrimary(t)
+	addr := startReal(t)
 	theirs, replica := peer.Dial(t, addr), startReplica(t, addr, nil)
 	ours, reader := peer.Dial(t, replica), peer.Dial(t, replica)
 	theirs.Text("SET", "k", "v")

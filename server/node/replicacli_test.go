@@ -9,24 +9,24 @@ import (
 	"testing"
 
 	"slotbench/internal/peer"
-	"slotbench/server"
 )
 
 // TestRedisCLIAsReplica copies a node's data with redis-cli --rdb, and reads
 // its changes with redis-cli --replica. It runs with and without
 // repl-diskless-sync, which changes the format of the transfer.
 func TestRedisCLIAsReplica(t *testing.T) {
+	t.Parallel()
 	for _, diskless := range []string{"yes", "no"} {
-		cli, addr := peer.CLI(t), startNode(t, func(c *server.Config) { c.Primary.DelaySeconds = 0 })
+		cli, addr := peer.CLI(t), startNode(t, nil)
 		ours := peer.Dial(t, addr)
 		ours.Do("CONFIG", "SET", "repl-diskless-sync", diskless)
 		ours.Do("SET", "before", "1")
 		file := filepath.Join(t.TempDir(), "copy.rdb")
-		said := tool(t, "", cli, "-p", portOf(t, addr), "--rdb", file)
+		output := runTool(t, "", cli, "-p", portOf(t, addr), "--rdb", file)
 		data, err := os.ReadFile(file)
-		if err != nil || !strings.Contains(said, "Transfer finished with success") ||
+		if err != nil || !strings.Contains(output, "Transfer finished with success") ||
 			!strings.HasPrefix(string(data), "REDIS0010") || !strings.Contains(string(data), "before") {
-			t.Errorf("redis-cli --rdb says %q and has %q (%v)", said, data, err)
+			t.Errorf("redis-cli --rdb says %q and has %q (%v)", output, data, err)
 		}
 
 		watching := exec.CommandContext(t.Context(), cli, "-p", portOf(t, addr), "--replica")

@@ -21,15 +21,16 @@ func startReplica(t *testing.T, addr string, change func(*server.Config)) (repli
 		if err := c.SetParameter("replicaof", host+" "+port); err != nil {
 			t.Fatal(err)
 		}
-		c.Dir, c.Loops, c.Primary.DelaySeconds = t.TempDir(), 2, 0
+		c.Loops = 2
 		if change != nil {
 			change(c)
 		}
 	}, slog.New(slog.NewTextHandler(t.Output(), nil)))
 }
 
-// startPrimary starts a real server as a primary, and returns its address.
-func startPrimary(t *testing.T, args ...string) (addr string) {
+// startReal starts a real server that allows DEBUG, and sends its data to a new
+// replica at once. It returns the server's address.
+func startReal(t *testing.T, args ...string) (addr string) {
 	t.Helper()
 	return peer.Start(t, append([]string{"--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0"}, args...)...)
 }
@@ -43,7 +44,7 @@ func TestNodeFollowsRedis(t *testing.T) {
 	eachRealServer(t, func(t *testing.T) {
 		for _, diskless := range []string{"yes", "no"} {
 			t.Run("diskless "+diskless, func(t *testing.T) {
-				addr := startPrimary(t, "--repl-diskless-sync", diskless)
+				addr := startReal(t, "--repl-diskless-sync", diskless)
 				theirs := peer.Dial(t, addr)
 				change(theirs, peer.NewLoad(1, 50, ""), 2000)
 				var working sync.WaitGroup
@@ -79,11 +80,12 @@ func TestNodeFollowsRedis(t *testing.T) {
 	})
 }
 
-// TestNodesChangePlaces makes a replica the new primary of its old primary and
+// TestNodesSwapRoles makes a replica the new primary of its old primary and
 // of the other replicas. None of them may need a full sync.
-func TestNodesChangePlaces(t *testing.T) {
+func TestNodesSwapRoles(t *testing.T) {
+	t.Parallel()
 	small := func(c *server.Config) {
-		c.Primary.DelaySeconds, c.Primary.PingSeconds, c.Dir = 0, 1000, t.TempDir()
+		c.Primary.PingSeconds, c.Dir = 1000, t.TempDir()
 	}
 	old := startNode(t, small)
 	next := startReplica(t, old, small)
@@ -125,7 +127,8 @@ func TestNodesChangePlaces(t *testing.T) {
 // TestReplicaLeavesExpiryToItsPrimary checks that a replica hides an expired
 // key from clients, but keeps it until the primary deletes it.
 func TestReplicaLeavesExpiryToItsPrimary(t *testing.T) {
-	addr := startPrimary(t)
+	t.Parallel()
+	addr := startReal(t)
 	theirs, ours := peer.Dial(t, addr), peer.Dial(t, startReplica(t, addr, nil))
 	until(t, ours, linked, "INFO", "replication")
 	theirs.Do("DEBUG", "SET-ACTIVE-EXPIRE", "0")
@@ -141,13 +144,14 @@ func TestReplicaLeavesExpiryToItsPrimary(t *testing.T) {
 // which slotbench does not support. A replica must name the library in its log,
 // and must keep its old data.
 func TestReplicaRefusesFunctionLibraries(t *testing.T) {
-	addr := startPrimary(t)
+	t.Parallel()
+	addr := startReal(t)
 	theirs := peer.Dial(t, addr)
 	load := func(name string) {
 		theirs.Text("FUNCTION", "LOAD", "#!lua name="+name+"\nredis.register_function('f', function() return 1 end)")
 	}
 	load("events")
-	log := new(logbook)
+	log := new(testLog)
 	host, port, _ := net.SplitHostPort(addr)
 	ours := peer.Dial(t, startLogged(t, func(c *server.Config) { c.Dir = t.TempDir() }, slog.New(slog.NewTextHandler(log, nil))))
 	ours.Do("SET", "k", "old")
@@ -164,7 +168,8 @@ func TestReplicaRefusesFunctionLibraries(t *testing.T) {
 // TestParametersOfReplicas checks the parameters masterauth,
 // replica-serve-stale-data and replica-read-only.
 func TestParametersOfReplicas(t *testing.T) {
-	addr := startPrimary(t, "--requirepass", "secret")
+	t.Parallel()
+	addr := startReal(t, "--requirepass", "secret")
 	theirs := peer.Dial(t, addr)
 	theirs.Do("AUTH", "secret")
 	theirs.Do("SET", "k", "v")
@@ -183,7 +188,8 @@ func TestParametersOfReplicas(t *testing.T) {
 // TestKilledLink checks that CLIENT KILL can close a replica's connection to
 // its primary, as in Redis. The replica must then continue without a full sync.
 func TestKilledLink(t *testing.T) {
-	addr := startPrimary(t)
+	t.Parallel()
+	addr := startReal(t)
 	theirs, ours := peer.Dial(t, addr), peer.Dial(t, startReplica(t, addr, nil))
 	until(t, ours, linked, "INFO", "replication")
 	if got := ours.Text("CLIENT", "KILL", "TYPE", "normal"); got != "0" {

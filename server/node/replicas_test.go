@@ -16,10 +16,15 @@ import (
 )
 
 // eachRealServer runs a test with redis-server. If VALKEY_SERVER names a
-// valkey-server, it also runs the test with that.
+// valkey-server, it also runs the test with that. Otherwise, the test runs in
+// parallel with others, which is impossible with a changed environment.
 func eachRealServer(t *testing.T, test func(t *testing.T)) {
+	valkey := os.Getenv("VALKEY_SERVER")
+	if valkey == "" {
+		t.Parallel()
+	}
 	t.Run("redis", test)
-	if valkey := os.Getenv("VALKEY_SERVER"); valkey != "" {
+	if valkey != "" {
 		t.Run("valkey", func(t *testing.T) {
 			t.Setenv("REDIS_SERVER", valkey)
 			test(t)
@@ -38,7 +43,7 @@ func startRealReplica(t *testing.T, addr string, args ...string) *peer.Conn {
 // reply.
 func until(t *testing.T, c *peer.Conn, text string, args ...string) string {
 	t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(time.Millisecond) { // pause between two checks
+	for deadline := time.Now().Add(patience); ; time.Sleep(pollPause) {
 		answer := string(c.Do(args...))
 		if strings.Contains(answer, text) {
 			return answer
@@ -49,17 +54,17 @@ func until(t *testing.T, c *peer.Conn, text string, args ...string) string {
 	}
 }
 
-// handReplica is a connection on which a test plays the part of a replica. So
+// fakeReplica is a connection on which a test plays the part of a replica. So
 // the test decides what is acknowledged.
-type handReplica struct {
+type fakeReplica struct {
 	t    *testing.T
 	conn net.Conn
 	in   *bufio.Reader
 }
 
-// dialReplica connects to a node and introduces itself as a replica. abilities
-// holds the capabilities that it announces.
-func dialReplica(t *testing.T, addr string, abilities ...string) *handReplica {
+// dialReplica connects to a node and introduces itself as a replica with the
+// given capabilities.
+func dialReplica(t *testing.T, addr string, capabilities ...string) *fakeReplica {
 	t.Helper()
 	conn, err := net.Dial("tcp", addr)
 	if err != nil {
@@ -67,19 +72,19 @@ func dialReplica(t *testing.T, addr string, abilities ...string) *handReplica {
 	}
 	t.Cleanup(func() { conn.Close() })
 	_ = conn.SetDeadline(time.Now().Add(patience))
-	r := &handReplica{t, conn, bufio.NewReader(conn)}
-	said := []string{"REPLCONF", "listening-port", "1234"}
-	for _, ability := range abilities {
-		said = append(said, "capa", ability)
+	r := &fakeReplica{t, conn, bufio.NewReader(conn)}
+	words := []string{"REPLCONF", "listening-port", "1234"}
+	for _, capability := range capabilities {
+		words = append(words, "capa", capability)
 	}
-	r.send(said...)
+	r.send(words...)
 	r.line("+OK")
 	return r
 }
 
-// followByHand does the same as dialReplica, and then requests and reads all
+// syncFakeReplica does the same as dialReplica, and then requests and reads all
 // data.
-func followByHand(t *testing.T, addr string) *handReplica {
+func syncFakeReplica(t *testing.T, addr string) *fakeReplica {
 	t.Helper()
 	r := dialReplica(t, addr, "eof", "psync2")
 	r.send("PSYNC", "?", "-1")
@@ -90,7 +95,7 @@ func followByHand(t *testing.T, addr string) *handReplica {
 
 // takeAll reads all data up to the mark at their end. It returns the line with
 // the reply to PSYNC.
-func (r *handReplica) takeAll() (resync string) {
+func (r *fakeReplica) takeAll() (resync string) {
 	r.t.Helper()
 	resync = r.line("+FULLRESYNC ")
 	mark := strings.TrimPrefix(r.line("$EOF:"), "$EOF:")
@@ -104,7 +109,7 @@ func (r *handReplica) takeAll() (resync string) {
 	return resync
 }
 
-func (r *handReplica) send(args ...string) {
+func (r *fakeReplica) send(args ...string) {
 	r.t.Helper()
 	if _, err := r.conn.Write(resp.AppendCommand(nil, args...)); err != nil {
 		r.t.Fatal(err)
@@ -113,7 +118,7 @@ func (r *handReplica) send(args ...string) {
 
 // line returns the next line that is not empty. The test fails if the line does
 // not begin with begin.
-func (r *handReplica) line(begin string) string {
+func (r *fakeReplica) line(begin string) string {
 	r.t.Helper()
 	for {
 		line, err := r.in.ReadString('\n')
@@ -127,7 +132,7 @@ func (r *handReplica) line(begin string) string {
 	}
 }
 
-func (r *handReplica) acknowledge(offset int) { r.send("REPLCONF", "ACK", strconv.Itoa(offset)) }
+func (r *fakeReplica) acknowledge(offset int) { r.send("REPLCONF", "ACK", strconv.Itoa(offset)) }
 
 // offsetOf returns the replication offset of a node.
 func offsetOf(t *testing.T, c *peer.Conn) int {
@@ -143,7 +148,7 @@ func offsetOf(t *testing.T, c *peer.Conn) int {
 // TestWaitCountsReplicas checks that WAIT returns the number of replicas that
 // have acknowledged the last change of the same client.
 func TestWaitCountsReplicas(t *testing.T) {
-	addr := startNode(t, func(c *server.Config) { c.Loops, c.Primary.DelaySeconds = 2, 0 })
+	addr := startNode(t, func(c *server.Config) { c.Loops = 2 })
 	writer, other := peer.Dial(t, addr), peer.Dial(t, addr)
 	expect := func(c *peer.Conn, want string, args ...string) {
 		t.Helper()
@@ -153,7 +158,7 @@ func TestWaitCountsReplicas(t *testing.T) {
 	}
 	expect(writer, ":0\r\n", "WAIT", "0", "0")
 	expect(writer, ":0\r\n", "WAIT", "1", "1")
-	first, second := followByHand(t, addr), followByHand(t, addr)
+	first, second := syncFakeReplica(t, addr), syncFakeReplica(t, addr)
 	until(t, writer, "slave1:ip=127.0.0.1,port=1234,state=online", "INFO", "replication")
 
 	expect(writer, "+OK\r\n", "SET", "k", "v")
@@ -200,7 +205,7 @@ func TestWaitCountsReplicas(t *testing.T) {
 // a change at once when it is asked.
 func TestRedisAnswersWait(t *testing.T) {
 	eachRealServer(t, func(t *testing.T) {
-		addr := startNode(t, func(c *server.Config) { c.Primary.DelaySeconds = 0 })
+		addr := startNode(t, nil)
 		ours, theirs := peer.Dial(t, addr), startRealReplica(t, addr)
 		until(t, theirs, "master_link_status:up", "INFO", "replication")
 		for i := range 100 {
@@ -218,8 +223,9 @@ func TestRedisAnswersWait(t *testing.T) {
 // TestWritesNeedReplicas checks the parameter min-replicas-to-write: a node
 // must refuse writes if too few replicas are connected.
 func TestWritesNeedReplicas(t *testing.T) {
+	t.Parallel()
 	addr := startNode(t, func(c *server.Config) {
-		c.Primary.DelaySeconds, c.Primary.MinReplicas, c.Primary.MinReplicasLag = 0, 1, 1
+		c.Primary.MinReplicas, c.Primary.MinReplicasLag = 1, 1
 	})
 	ours := peer.Dial(t, addr)
 	until(t, ours, "-NOREPLICAS Not enough good replicas to write.", "SET", "k", "v")
@@ -236,11 +242,11 @@ func TestWritesNeedReplicas(t *testing.T) {
 // TestChangesBeginWithSelect checks that the first change after the data
 // follows a SELECT. Programs that read only the changes need it.
 func TestChangesBeginWithSelect(t *testing.T) {
-	addr := startNode(t, func(c *server.Config) { c.Primary.DelaySeconds = 0 })
+	addr := startNode(t, nil)
 	writer := peer.Dial(t, addr)
 	writer.Do("SET", "k", "v")
 	for range 2 {
-		r := followByHand(t, addr)
+		r := syncFakeReplica(t, addr)
 		writer.Do("SET", "k", "w")
 		for _, line := range []string{"*2", "$6", "SELECT", "$1", "0", "*3", "$3", "SET", "$1", "k", "$1", "w"} {
 			r.line(line)
@@ -252,7 +258,7 @@ func TestChangesBeginWithSelect(t *testing.T) {
 // must wait for the third one, and then send the same snapshot to all of them.
 func TestReplicasShareASnapshot(t *testing.T) {
 	addr := startNode(t, func(c *server.Config) { c.Primary.DelaySeconds, c.Primary.DelayReplicas = 10000, 3 })
-	var replicas [3]*handReplica
+	var replicas [3]*fakeReplica
 	for i := range replicas {
 		replicas[i] = dialReplica(t, addr, "eof")
 		replicas[i].send("PSYNC", "?", "-1")
@@ -269,7 +275,7 @@ func TestReplicasShareASnapshot(t *testing.T) {
 // TestPartialSynchronisation requests the changes from different offsets. If
 // the backlog does not contain them, the node must send all data instead.
 func TestPartialSynchronisation(t *testing.T) {
-	addr := startNode(t, func(c *server.Config) { c.Primary.DelaySeconds, c.Primary.BacklogBytes = 0, 16<<10 })
+	addr := startNode(t, func(c *server.Config) { c.Primary.BacklogBytes = 16 << 10 })
 	ours := peer.Dial(t, addr)
 	before := dialReplica(t, addr, "eof", "psync2")
 	before.send("PSYNC", strings.Repeat("0", 40), "1")
@@ -280,7 +286,7 @@ func TestPartialSynchronisation(t *testing.T) {
 	ours.Do("SET", "last", "1")
 	end := offsetOf(t, ours)
 	for _, c := range []struct {
-		asks, abilities, want string
+		asks, capabilities, want string
 	}{
 		{fmt.Sprintf("%s %d", id, end-10), "eof psync2", "+CONTINUE " + id + "\r\n"},
 		{fmt.Sprintf("%s %d", id, end+1), "eof", "+CONTINUE\r\n"},
@@ -291,7 +297,7 @@ func TestPartialSynchronisation(t *testing.T) {
 		{"? x", "eof", "-ERR value is not an integer or out of range"},
 		{"? -1 FAILOVER", "eof", "-ERR PSYNC FAILOVER can't be sent to a master."},
 	} {
-		r := dialReplica(t, addr, strings.Fields(c.abilities)...)
+		r := dialReplica(t, addr, strings.Fields(c.capabilities)...)
 		r.send(append([]string{"PSYNC"}, strings.Fields(c.asks)...)...)
 		if answer := r.line(c.want[:1]) + "\r\n"; !strings.HasPrefix(answer, c.want) {
 			t.Errorf("PSYNC %s: %q, want %q", c.asks, answer, c.want)
@@ -304,7 +310,8 @@ func TestPartialSynchronisation(t *testing.T) {
 // TestSynchronisationInInfo checks that INFO reports a full sync as a running
 // save, as in Redis. CONFIG RESETSTAT must reset the number of full syncs.
 func TestSynchronisationInInfo(t *testing.T) {
-	addr := startNode(t, func(c *server.Config) { c.Primary.DelaySeconds, c.Saving.SavePauseMicros = 0, 300_000 })
+	t.Parallel()
+	addr := startNode(t, func(c *server.Config) { c.Saving.SavePauseMicros = 300_000 })
 	c := peer.Dial(t, addr)
 	c.Text("SET", "k", "v")
 	replica := dialReplica(t, addr, "eof", "psync2")

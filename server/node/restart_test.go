@@ -10,20 +10,21 @@ import (
 	"slotbench/server"
 )
 
-// keeping configures a node that saves its data in dir when it ends. The node
+// saveAtEnd configures a node that saves its data in dir when it ends. The node
 // sends no pings to its replicas, so that only changes advance the replication
 // offset.
-func keeping(dir string, c *server.Config) {
+func saveAtEnd(dir string, c *server.Config) {
 	c.Dir, c.Saving.Points, c.Debug = dir, []server.SavePoint{{Seconds: 3600, Changes: 1}}, "yes"
-	c.Primary.PingSeconds, c.Primary.DelaySeconds = 3600, 0
+	c.Primary.PingSeconds = 3600
 }
 
-// TestReplicaGoesOnAfterRestart checks that a replica requests only the missed
+// TestReplicaContinuesAfterRestart checks that a replica requests only the missed
 // changes after a restart, and not all data.
-func TestReplicaGoesOnAfterRestart(t *testing.T) {
-	addr, dir := startPrimary(t), t.TempDir()
+func TestReplicaContinuesAfterRestart(t *testing.T) {
+	t.Parallel()
+	addr, dir := startReal(t), t.TempDir()
 	theirs := peer.Dial(t, addr)
-	configure := func(c *server.Config) { keeping(dir, c) }
+	configure := func(c *server.Config) { saveAtEnd(dir, c) }
 	theirs.Do("SET", "a", "1")
 	t.Run("run", func(t *testing.T) {
 		ours := peer.Dial(t, startReplica(t, addr, configure))
@@ -40,13 +41,13 @@ func TestReplicaGoesOnAfterRestart(t *testing.T) {
 	}
 }
 
-// TestReplicasGoOnAfterTheirPrimarysRestart restarts a primary. Its replicas
+// TestReplicasContinueAfterPrimaryRestart restarts a primary. Its replicas
 // must continue without a full sync, and must delete the keys that have expired
 // meanwhile.
-func TestReplicasGoOnAfterTheirPrimarysRestart(t *testing.T) {
+func TestReplicasContinueAfterPrimaryRestart(t *testing.T) {
 	dir, addr := t.TempDir(), ""
 	configure := func(c *server.Config) {
-		keeping(dir, c)
+		saveAtEnd(dir, c)
 		if _, port, err := net.SplitHostPort(addr); err == nil {
 			c.Port, _ = strconv.Atoi(port)
 		}
@@ -85,7 +86,7 @@ func TestShutdownWaitsForReplicas(t *testing.T) {
 	addr, code := runMain(t, t.Context(), "--dir", dir, "--shutdown-timeout", "1000000", "--repl-diskless-sync-delay", "0")
 	ours := peer.Dial(t, addr)
 	ours.Text("SET", "k", "v")
-	replica := followByHand(t, addr)
+	replica := syncFakeReplica(t, addr)
 	ours.Text("SET", "k", "w")
 	leaving := peer.Dial(t, addr)
 	leaving.Send([]string{"SHUTDOWN"})

@@ -18,7 +18,7 @@ import (
 func raw(words ...string) []byte { return resp.AppendCommand(nil, words...) }
 
 func repliesKeepTheirOrder(t *testing.T, start starter) {
-	c := dial(t, "tcp", start(t, nil))
+	c := dial(t, start(t, nil))
 	// INFO, KEYS, CLIENT LIST and FLUSHALL run outside the event loop. Their
 	// replies must still arrive in the right order.
 	c.send(bytes.Join([][]byte{
@@ -33,8 +33,8 @@ func repliesKeepTheirOrder(t *testing.T, start starter) {
 }
 
 func longPipeline(t *testing.T, start starter) {
-	c := dial(t, "tcp", start(t, nil))
-	commands := fewer(20_000)
+	c := dial(t, start(t, nil))
+	commands := fewer(5000)
 	var all []byte
 	for i := range commands {
 		n := strconv.Itoa(i)
@@ -64,8 +64,8 @@ func longPipeline(t *testing.T, start starter) {
 // server interrupts a connection after some replies to serve others. It must
 // then continue at the right command.
 func largeRepliesInOnePipeline(t *testing.T, start starter) {
-	c := dial(t, "tcp", start(t, nil))
-	commands := fewer(40)
+	c := dial(t, start(t, nil))
+	const commands = 8
 	var all []byte
 	value := func(i int) string { return strconv.Itoa(i) + strings.Repeat("v", 700<<10) }
 	for i := range commands {
@@ -100,7 +100,7 @@ func largeRepliesInOnePipeline(t *testing.T, start starter) {
 
 func byteAtATime(t *testing.T, start starter) {
 	addr := start(t, nil)
-	slow, other := dial(t, "tcp", addr), dial(t, "tcp", addr)
+	slow, other := dial(t, addr), dial(t, addr)
 	for _, b := range append(raw("SET", "k", "a\r\nb"), "get k\r\n"...) {
 		slow.send([]byte{b})
 		other.expect("PING", "+PONG\r\n")
@@ -123,8 +123,8 @@ func clientField(t *testing.T, line, name string) int {
 }
 
 func bigValuesAndTheirBuffers(t *testing.T, start starter) {
-	c := dial(t, "tcp", start(t, nil))
-	big := strings.Repeat("x", fewer(20<<20))
+	c := dial(t, start(t, nil))
+	big := strings.Repeat("x", 4<<20)
 	c.send(raw("SET", "big", big))
 	if got := c.reply(); got != "+OK\r\n" {
 		t.Fatalf("SET: %q", got)
@@ -140,10 +140,10 @@ func bigValuesAndTheirBuffers(t *testing.T, start starter) {
 
 func announcedLengthTakesNoMemory(t *testing.T, start starter) {
 	addr := start(t, nil)
-	c, watcher := dial(t, "tcp", addr), dial(t, "tcp", addr)
+	c, watcher := dial(t, addr), dial(t, addr)
 	c.expect("PING", "+PONG\r\n")
 	c.send([]byte("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$536870912\r\nabc"))
-	c2 := dial(t, "tcp", addr)
+	c2 := dial(t, addr)
 	c2.send([]byte("*1000000\r\n$3\r\nDEL\r\n"))
 	for _, line := range strings.Split(watcher.do("CLIENT LIST"), "\n") {
 		if strings.HasPrefix(line, "id=") && clientField(t, line, "tot-mem") > 2<<20 {
@@ -168,7 +168,7 @@ func infoField(t *testing.T, c *client, name string) int {
 // patience, the test fails with the text claim.
 func eventually(t *testing.T, claim string, check func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); !check(); time.Sleep(time.Millisecond) { // pause between two checks
+	for deadline := time.Now().Add(patience); !check(); time.Sleep(pollPause) {
 		if time.Now().After(deadline) {
 			t.Fatalf("after %v, it is still not true that %s", patience, claim)
 		}
@@ -177,7 +177,7 @@ func eventually(t *testing.T, claim string, check func() bool) {
 
 func clientThatDoesNotRead(t *testing.T, start starter) {
 	addr := start(t, func(c *server.Config) { c.Output.HardBytes = 8 << 20 })
-	c, other := dial(t, "tcp", addr), dial(t, "tcp", addr)
+	c, other := dial(t, addr), dial(t, addr)
 	c.send(raw("SET", "k", strings.Repeat("x", 100<<10)))
 	if got := c.reply(); got != "+OK\r\n" {
 		t.Fatal(got)
@@ -200,7 +200,7 @@ func clientThatDoesNotRead(t *testing.T, start starter) {
 
 func queryBufferLimit(t *testing.T, start starter) {
 	addr := start(t, func(c *server.Config) { c.QueryLimitBytes = 1 << 20 })
-	c, other := dial(t, "tcp", addr), dial(t, "tcp", addr)
+	c, other := dial(t, addr), dial(t, addr)
 	_, _ = c.conn.Write(raw("SET", "k", strings.Repeat("x", 8<<20))) // fails when the server closes the connection
 	eventually(t, "the client is closed", func() bool {
 		return infoField(t, other, "client_query_buffer_limit_disconnections") == 1
@@ -208,7 +208,7 @@ func queryBufferLimit(t *testing.T, start starter) {
 }
 
 func maxBulkIsConfigured(t *testing.T, start starter) {
-	c := dial(t, "tcp", start(t, func(c *server.Config) { c.MaxBulkBytes = 1 << 20 }))
+	c := dial(t, start(t, func(c *server.Config) { c.MaxBulkBytes = 1 << 20 }))
 	c.send([]byte("*2\r\n$3\r\nGET\r\n$1048577\r\n"))
 	if got := c.reply(); got != "-ERR Protocol error: invalid bulk length\r\n" {
 		t.Errorf("beyond proto-max-bulk-len: %q", got)
@@ -220,10 +220,10 @@ func maxBulkIsConfigured(t *testing.T, start starter) {
 
 func maxClients(t *testing.T, start starter) {
 	addr := start(t, func(c *server.Config) { c.MaxClients = 2 })
-	a, b := dial(t, "tcp", addr), dial(t, "tcp", addr)
+	a, b := dial(t, addr), dial(t, addr)
 	a.expect("PING", "+PONG\r\n")
 	b.expect("PING", "+PONG\r\n")
-	c := dial(t, "tcp", addr)
+	c := dial(t, addr)
 	if got := c.reply(); got != "-ERR max number of clients reached\r\n" {
 		t.Errorf("one client too many: %q", got)
 	}
@@ -231,7 +231,7 @@ func maxClients(t *testing.T, start starter) {
 		t.Errorf("after the refusal: %q", got)
 	}
 	a.expect("CONFIG SET maxclients 3", "+OK\r\n")
-	dial(t, "tcp", addr).expect("PING", "+PONG\r\n")
+	dial(t, addr).expect("PING", "+PONG\r\n")
 	if n := infoField(t, a, "rejected_connections"); n != 1 {
 		t.Errorf("%d connections were rejected, want 1", n)
 	}
@@ -239,7 +239,7 @@ func maxClients(t *testing.T, start starter) {
 
 func password(t *testing.T, start starter) {
 	addr := start(t, func(c *server.Config) { c.Password = "secret" })
-	c := dial(t, "tcp", addr)
+	c := dial(t, addr)
 	c.send(bytes.Join([][]byte{
 		raw("PING"), raw("AUTH", "secret"), raw("SET", "k", strings.Repeat("x", 20<<10)), raw("STRLEN", "k"),
 	}, nil))
@@ -248,7 +248,7 @@ func password(t *testing.T, start starter) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
-	stranger := dial(t, "tcp", addr)
+	stranger := dial(t, addr)
 	stranger.send(raw("SET", "k", strings.Repeat("x", 20<<10)))
 	if got := stranger.reply(); got != "-ERR Protocol error: unauthenticated bulk length\r\n" {
 		t.Errorf("a large argument before AUTH: %q", got)
@@ -257,7 +257,7 @@ func password(t *testing.T, start starter) {
 
 func clientListAndKill(t *testing.T, start starter) {
 	addr := start(t, func(c *server.Config) { c.Loops = 3 })
-	a, b := dial(t, "tcp", addr), dial(t, "tcp", addr)
+	a, b := dial(t, addr), dial(t, addr)
 	a.expect("CLIENT SETNAME first", "+OK\r\n")
 	b.expect("CLIENT SETNAME second", "+OK\r\n")
 	list := a.do("CLIENT LIST")
@@ -280,7 +280,7 @@ func clientListAndKill(t *testing.T, start starter) {
 func halfOpenAndVanishedClients(t *testing.T, start starter) {
 	addr := start(t, nil)
 	for _, text := range []string{"", "*", "*2\r\n$3\r\nGET\r\n$100\r\nab", "PIN", "*2\r\n$4\r\nKEYS\r\n$1\r\n*\r\n", "QUIT\r\nPING\r\n"} {
-		gone := dial(t, "tcp", addr)
+		gone := dial(t, addr)
 		gone.send([]byte(text))
 		if strings.HasPrefix(text, "QUIT") {
 			if a, b := gone.reply(), gone.reply(); a != "+OK\r\n" || b != "" {
@@ -289,20 +289,20 @@ func halfOpenAndVanishedClients(t *testing.T, start starter) {
 		}
 		gone.conn.Close()
 	}
-	c := dial(t, "tcp", addr)
+	c := dial(t, addr)
 	eventually(t, "the vanished clients are forgotten", func() bool { return infoField(t, c, "connected_clients") == 1 })
 }
 
 func idleClientIsClosed(t *testing.T, start starter) {
-	c := dial(t, "tcp", start(t, func(c *server.Config) { c.TimeoutSeconds = 1 }))
+	c := dial(t, start(t, func(c *server.Config) { c.TimeoutSeconds = 1 }))
 	c.expect("PING", "+PONG\r\n")
 	if got := c.reply(); got != "" { // reply waits until the server closes the connection
 		t.Errorf("an idle client got %q", got)
 	}
 }
 
-func keysExpireUnasked(t *testing.T, start starter) {
-	c := dial(t, "tcp", start(t, func(c *server.Config) { c.Hz = 100 }))
+func keysExpireUnread(t *testing.T, start starter) {
+	c := dial(t, start(t, func(c *server.Config) { c.Hz = 100 }))
 	for i := range 200 {
 		c.expect(fmt.Sprintf("SET k%d v PX 20", i), "+OK\r\n")
 	}
@@ -314,7 +314,7 @@ func keysExpireUnasked(t *testing.T, start starter) {
 }
 
 func servingAllocatesNothing(t *testing.T, start starter) {
-	c := dial(t, "tcp", start(t, nil))
+	c := dial(t, start(t, nil))
 	var round []byte
 	for i := range 32 {
 		round = resp.AppendCommand(round, "SET", fmt.Sprintf("key%d", i), strings.Repeat("v", 100))

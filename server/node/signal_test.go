@@ -21,8 +21,8 @@ func runMain(t *testing.T, ctx context.Context, args ...string) (addr string, co
 	}
 	ended := make(chan int, 1)
 	go func() {
-		var said bytes.Buffer
-		ended <- Main(ctx, append([]string{"--port", "0", "--bind", "127.0.0.1"}, args...), out, &said)
+		var output bytes.Buffer
+		ended <- Main(ctx, append([]string{"--port", "0", "--bind", "127.0.0.1"}, args...), out, &output)
 		_ = out.Close()
 	}()
 	ready := make([]byte, 100)

@@ -12,21 +12,21 @@ import (
 	"slotbench/server/command"
 )
 
-// filled starts a cluster of two nodes, and adds keys to the first one. About
+// startFilledPair starts a cluster of two nodes, and adds keys to the first one. About
 // half of the keys are in the slots 0 to 8191. target is the second node's id.
-func filled(t *testing.T, keys int) (from, to *client, target string) {
+func startFilledPair(t *testing.T, keys int) (from, to *client, target string) {
 	t.Helper()
 	addrs := startPair(t, func(c *server.Config) { c.Debug = "yes" })
-	from, to = dial(t, "tcp", addrs[0]), dial(t, "tcp", addrs[1])
+	from, to = dial(t, addrs[0]), dial(t, addrs[1])
 	from.expect(fmt.Sprintf("DEBUG POPULATE %d key 5000", keys), "+OK\r\n")
 	return from, to, to.do("CLUSTER MYID")[len("$40\r\n"):][:40]
 }
 
-// settled waits until a node's newest migration has ended, and returns the
+// awaitMoveEnd waits until a node's newest migration has ended, and returns the
 // fields that describe it.
-func settled(t *testing.T, c *client) map[string]string {
+func awaitMoveEnd(t *testing.T, c *client) map[string]string {
 	t.Helper()
-	for end := time.Now().Add(patience); ; time.Sleep(time.Millisecond) { // pause between two checks
+	for end := time.Now().Add(patience); ; time.Sleep(pollPause) {
 		move := lastMove(t, c)
 		switch move["state"] {
 		case "success", "failed", "cancelled":
@@ -47,9 +47,9 @@ func awaitKeys(t *testing.T, c *client, keys int) {
 // TestCancelledMovesLeaveAllKeys cancels migrations after different times. Then
 // each key must be at the owner of its slot, and only there.
 func TestCancelledMovesLeaveAllKeys(t *testing.T) {
-	t.Parallel() // this test mostly waits
+	t.Parallel()
 	const keys = 2000
-	from, to, target := filled(t, keys)
+	from, to, target := startFilledPair(t, keys)
 	cancelled := 0
 	for round := 0; round < 6 || cancelled == 0; round++ {
 		from.expect("CLUSTER MIGRATESLOTS SLOTSRANGE 0 8191 NODE "+target, "+OK\r\n")
@@ -57,8 +57,8 @@ func TestCancelledMovesLeaveAllKeys(t *testing.T) {
 			lastMove(t, from)
 		}
 		from.do("CLUSTER CANCELSLOTMIGRATIONS")
-		if settled(t, from)["state"] == "success" {
-			settled(t, to)
+		if awaitMoveEnd(t, from)["state"] == "success" {
+			awaitMoveEnd(t, to)
 			moveSlots(t, to, from, "0 8191")
 		} else {
 			cancelled++
@@ -72,9 +72,9 @@ func TestCancelledMovesLeaveAllKeys(t *testing.T) {
 // TestTargetsAskForSlots moves slots with CLUSTER MIGRATION IMPORT, the command
 // of Redis 8.4, which is sent to the target.
 func TestTargetsAskForSlots(t *testing.T) {
-	t.Parallel() // this test mostly waits
+	t.Parallel()
 	const keys = 200
-	from, to, _ := filled(t, keys)
+	from, to, _ := startFilledPair(t, keys)
 	for order, answer := range map[string]string{ // for each command, the error of Redis 8.8
 		"IMPORT 0 10":         "this node is already the owner of the slot range",
 		"IMPORT 5":            "wrong number of arguments for 'cluster|migration' command",
@@ -109,10 +109,10 @@ func TestTargetsAskForSlots(t *testing.T) {
 // TestMovesEndWithTheirNodes interrupts migrations: the target or the source
 // ends, the target runs out of memory, or FLUSHALL deletes the keys.
 func TestMovesEndWithTheirNodes(t *testing.T) {
-	t.Parallel() // this test mostly waits
+	t.Parallel()
 	const keys = 2000
 	begin := func(t *testing.T) (from, to *client) {
-		from, to, target := filled(t, keys)
+		from, to, target := startFilledPair(t, keys)
 		from.expect("CLUSTER MIGRATESLOTS SLOTSRANGE 0 8191 NODE "+target, "+OK\r\n")
 		return from, to
 	}
@@ -120,7 +120,7 @@ func TestMovesEndWithTheirNodes(t *testing.T) {
 		t.Parallel()
 		from, to := begin(t)
 		to.send(raw("SHUTDOWN", "NOSAVE"))
-		if move := settled(t, from); move["state"] != "failed" {
+		if move := awaitMoveEnd(t, from); move["state"] != "failed" {
 			t.Errorf("%v", move)
 		}
 		awaitKeys(t, from, keys)
@@ -133,17 +133,17 @@ func TestMovesEndWithTheirNodes(t *testing.T) {
 			time.Sleep(time.Millisecond)
 		}
 		from.send(raw("SHUTDOWN", "NOSAVE"))
-		if move := settled(t, to); move["state"] == "failed" {
+		if move := awaitMoveEnd(t, to); move["state"] == "failed" {
 			awaitKeys(t, to, 0)
 		}
 	})
 	t.Run("full", func(t *testing.T) {
 		t.Parallel()
-		from, to, target := filled(t, keys)
+		from, to, target := startFilledPair(t, keys)
 		to.expect("CONFIG SET maxmemory 1", "+OK\r\n")
 		from.expect("CLUSTER MIGRATESLOTS SLOTSRANGE 0 8191 NODE "+target, "+OK\r\n")
-		settled(t, from)
-		if move := settled(t, to); !strings.Contains(move["message"], "OOM") {
+		awaitMoveEnd(t, from)
+		if move := awaitMoveEnd(t, to); !strings.Contains(move["message"], "OOM") {
 			t.Errorf("%v", move)
 		}
 		awaitKeys(t, to, 0)
@@ -153,7 +153,7 @@ func TestMovesEndWithTheirNodes(t *testing.T) {
 		t.Parallel()
 		from, to := begin(t)
 		from.expect("FLUSHALL", "+OK\r\n")
-		move := settled(t, from)
+		move := awaitMoveEnd(t, from)
 		if sent, _ := strconv.Atoi(move["keys"]); move["state"] == "failed" && !strings.Contains(move["message"], "flushed") {
 			t.Errorf("%v, %d keys were sent", move, sent)
 		}
@@ -167,7 +167,7 @@ func TestMovesEndWithTheirNodes(t *testing.T) {
 // does not own their slots yet. After a restart, the node must have neither the
 // keys nor the slots.
 func TestKilledTargetDeletesReceivedKeys(t *testing.T) {
-	t.Parallel() // this test mostly waits
+	t.Parallel()
 	dir := t.TempDir()
 	start := func(port string) (*exec.Cmd, string) {
 		cmd, addr, _ := startChild(t, "--port", port, "--dir", dir, "--bind", "127.0.0.1", "--appendonly", "yes",
@@ -176,20 +176,20 @@ func TestKilledTargetDeletesReceivedKeys(t *testing.T) {
 	}
 	owner := startPair(t, nil)[0]
 	cmd, addr := start("0")
-	from, to := dial(t, "tcp", owner), dial(t, "tcp", addr)
+	from, to := dial(t, owner), dial(t, addr)
 	for _, c := range []*client{from, to} { // a long timeout, since the nodes may need much time to connect on a busy machine
 		c.expect("CONFIG SET cluster-node-timeout 15000", "+OK\r\n")
 	}
 	meetNode(t, from, addr)
 	awaitReply(t, to, "CLUSTER SLOTS", idOf(t, owner))
-	source := dial(t, "tcp", addr) // on this connection, the test plays the part of the source
+	source := dial(t, addr) // on this connection, the test plays the part of the source
 	source.expect(fmt.Sprintf("CLUSTER SYNCSLOTS ESTABLISH SOURCE %s NAME %040d SLOTSRANGE 0 16382", idOf(t, owner), 1), "+OK"+command.BulkSlots+"\r\n")
 	source.send(append(raw("CLUSTER", "SYNCSLOTS", "ACK"), raw("SET", "key", "value")...))
 	awaitKeys(t, to, 1)
 	kill(cmd)
 
 	_, again := start(portOf(t, addr))
-	to = dial(t, "tcp", again)
+	to = dial(t, again)
 	awaitReply(t, to, "INFO persistence", "loading:0")
 	awaitReply(t, to, "CLUSTER INFO", "cluster_state:ok")
 	awaitKeys(t, to, 0)

@@ -31,7 +31,7 @@ func startPair(t *testing.T, change func(*server.Config)) []string {
 // describes.
 func pair(t testing.TB, addrs []string) {
 	t.Helper()
-	first, second := dial(t, "tcp", addrs[0]), dial(t, "tcp", addrs[1])
+	first, second := dial(t, addrs[0]), dial(t, addrs[1])
 	first.expect("CLUSTER ADDSLOTSRANGE 0 16382", "+OK\r\n")
 	second.expect("CLUSTER ADDSLOTSRANGE 16383 16383", "+OK\r\n")
 	first.expect("CLUSTER SET-CONFIG-EPOCH 1", "+OK\r\n")
@@ -45,7 +45,7 @@ func pair(t testing.TB, addrs []string) {
 // meetNode sends CLUSTER MEET for the node at addr, with its bus port.
 func meetNode(t testing.TB, c *client, addr string) {
 	t.Helper()
-	line, _, _ := strings.Cut(dial(t, "tcp", addr).do("CLUSTER NODES"), " myself")
+	line, _, _ := strings.Cut(dial(t, addr).do("CLUSTER NODES"), " myself")
 	_, bus, _ := strings.Cut(line, "@")
 	c.expect(fmt.Sprintf("CLUSTER MEET 127.0.0.1 %s %s", portOf(t, addr), bus), "+OK\r\n")
 }
@@ -70,7 +70,7 @@ func moveSlots(t testing.TB, from, to *client, ranges string) {
 	target := to.do("CLUSTER MYID")[len("$40\r\n"):][:40]
 	from.expect("CLUSTER MIGRATESLOTS SLOTSRANGE "+ranges+" NODE "+target, "+OK\r\n")
 	for _, c := range []*client{from, to} {
-		for end := time.Now().Add(patience); ; time.Sleep(time.Millisecond) { // pause between two checks
+		for end := time.Now().Add(patience); ; time.Sleep(pollPause) {
 			move := lastMove(t, c)
 			if move["state"] == "success" {
 				break
@@ -82,16 +82,16 @@ func moveSlots(t testing.TB, from, to *client, ranges string) {
 	}
 }
 
-// chance holds words of commands whose replies may differ between two servers.
+// unpredictable holds words of commands whose replies may differ between two servers.
 // They depend on chance or on the time, or contain a score, which Valkey
 // formats differently.
-var chance = []string{"ZINCRBY", "SPOP", "EVAL", "PEXPIRE", "EXPIRE", "PX", "EX", "BLPOP", "BRPOP", "BZPOPMIN"}
+var unpredictable = []string{"ZINCRBY", "SPOP", "EVAL", "PEXPIRE", "EXPIRE", "PX", "EX", "BLPOP", "BRPOP", "BZPOPMIN"}
 
 // TestClientsDoNotNoticeThatSlotsMove changes keys of all types while their
 // slot moves back and forth. A single server gets the same commands. All
 // replies and the final data must be the same.
 func TestClientsDoNotNoticeThatSlotsMove(t *testing.T) {
-	t.Parallel() // this test mostly waits
+	t.Parallel()
 	changeWhileSlotsMove(t, startPair(t, func(c *server.Config) { c.Loops = 2 }))
 }
 
@@ -99,11 +99,11 @@ func TestClientsDoNotNoticeThatSlotsMove(t *testing.T) {
 // TestClientsDoNotNoticeThatSlotsMove, but the second node is a real
 // valkey-server. It also compares the errors of the two nodes.
 func TestSlotsMoveToValkeyAndBack(t *testing.T) {
-	t.Parallel() // this test mostly waits
+	t.Parallel()
 	real := peer.StartValkey(t, []string{"cluster|migrateslots"}, "--cluster-enabled", "yes")
 	addrs := append(startGossiping(t, 1, nil), real)
 	pair(t, addrs)
-	ours, theirs := dial(t, "tcp", addrs[0]), dial(t, "tcp", addrs[1])
+	ours, theirs := dial(t, addrs[0]), dial(t, addrs[1])
 	unknown := strings.Repeat("a", 40)
 	for _, line := range []string{
 		"MIGRATESLOTS FROM 0 1 NODE x", "MIGRATESLOTS SLOTSRANGE NODE x", "MIGRATESLOTS SLOTSRANGE 5",
@@ -155,7 +155,7 @@ func changeWhileSlotsMove(t *testing.T, addrs []string) {
 	stop, stopped := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(stopped)
-		from, to := dial(t, "tcp", addrs[0]), dial(t, "tcp", addrs[1])
+		from, to := dial(t, addrs[0]), dial(t, addrs[1])
 		s := slot.Of([]byte(tag))
 		ranges := fmt.Sprint(s-1, s+1)
 		for round := 0; ; round++ {
@@ -177,7 +177,7 @@ func changeWhileSlotsMove(t *testing.T, addrs []string) {
 		}
 		unit := load.Next()
 		if !slices.ContainsFunc(unit, func(words []string) bool {
-			return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(chance, word) })
+			return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(unpredictable, word) })
 		}) {
 			both(unit)
 		}
@@ -192,41 +192,41 @@ func changeWhileSlotsMove(t *testing.T, addrs []string) {
 
 // cancelledMove begins a migration, and cancels it after the given number of
 // checks. moved reports whether this was too late.
-func cancelledMove(t *testing.T, from, to *client, ranges string, looks int) (moved bool) {
+func cancelledMove(t *testing.T, from, to *client, ranges string, checks int) (moved bool) {
 	t.Helper()
 	target := to.do("CLUSTER MYID")[len("$40\r\n"):][:40]
 	from.expect("CLUSTER MIGRATESLOTS SLOTSRANGE "+ranges+" NODE "+target, "+OK\r\n")
 	awaitReply(t, to, "CLUSTER GETSLOTMIGRATIONS", lastMove(t, from)["name"])
-	for range looks {
+	for range checks {
 		lastMove(t, from)
 	}
 	from.do("CLUSTER CANCELSLOTMIGRATIONS")
-	settled(t, to)
-	return settled(t, from)["state"] == "success"
+	awaitMoveEnd(t, to)
+	return awaitMoveEnd(t, from)["state"] == "success"
 }
 
 // TestReplicasFollowSlotsThatMove moves slots between two nodes with replicas,
 // while keys of all types change. In the end, the target's replica must have
 // the same data as the target.
 func TestReplicasFollowSlotsThatMove(t *testing.T) {
-	t.Parallel() // this test mostly waits
-	addrs := startPair(t, func(c *server.Config) { c.Debug, c.Primary.DelaySeconds = "yes", 0 })
+	t.Parallel()
+	addrs := startPair(t, func(c *server.Config) { c.Debug = "yes" })
 	replicas := startGossiping(t, 2, func(c *server.Config) { c.Debug = "yes" })
 	const tag = "moving"
 	for i, addr := range addrs {
-		r := dial(t, "tcp", replicas[i])
-		meetNode(t, dial(t, "tcp", addr), replicas[i])
+		r := dial(t, replicas[i])
+		meetNode(t, dial(t, addr), replicas[i])
 		id := idOf(t, addr)
 		awaitReply(t, r, "CLUSTER NODES", id)
 		r.expect("CLUSTER REPLICATE "+id, "+OK\r\n")
 		awaitReply(t, r, "INFO replication", "master_link_status:up")
 	}
-	from, to, load := peer.Dial(t, addrs[0]), dial(t, "tcp", addrs[1]), peer.NewLoad(2, 20, tag)
+	from, to, load := peer.Dial(t, addrs[0]), dial(t, addrs[1]), peer.NewLoad(2, 20, tag)
 	change(from, load, fewer(2000))
-	moving := dial(t, "tcp", addrs[0])
+	moving := dial(t, addrs[0])
 	moving.expect("CLUSTER MIGRATESLOTS SLOTSRANGE 0 16382 NODE "+idOf(t, addrs[1]), "+OK\r\n")
 	change(from, load, fewer(2000))
-	if move := settled(t, moving); move["state"] != "success" {
+	if move := awaitMoveEnd(t, moving); move["state"] != "success" {
 		t.Fatal(move)
 	}
 	change(peer.Dial(t, addrs[1]), load, 500)
@@ -243,7 +243,7 @@ func BenchmarkSlotsMove(b *testing.B) {
 		addrs[i] = startNode(b, func(c *server.Config) { c.ClusterEnabled, c.Debug = true, "yes" })
 	}
 	pair(b, addrs)
-	from, to := dial(b, "tcp", addrs[0]), dial(b, "tcp", addrs[1])
+	from, to := dial(b, addrs[0]), dial(b, addrs[1])
 	from.expect(fmt.Sprintf("DEBUG POPULATE %d key %d", keys*2, valueBytes), "+OK\r\n")
 	b.SetBytes(keys * valueBytes)
 	for b.Loop() {

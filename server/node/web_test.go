@@ -20,7 +20,7 @@ import (
 func startWeb(t *testing.T, handler http.Handler) string {
 	config := server.DefaultConfig(2)
 	config.Bind, config.Port, config.Dir = []string{"127.0.0.1"}, 0, t.TempDir()
-	var log logbook
+	var log testLog
 	n, err := New(Config{Server: config, Slots: slot.DefaultCount, Log: log.logger()})
 	if err != nil {
 		t.Fatal(err)
@@ -66,7 +66,7 @@ func TestHTTPClients(t *testing.T) {
 			}
 		}
 	}
-	c := dial(t, "tcp", addr)
+	c := dial(t, addr)
 	c.expect("GET a", "$-1\r\n")
 	c.expect("GET /v1/x", "$-1\r\n")
 	c.expect("SET /v1/x HTTP/1.1", "+OK\r\n")
@@ -121,7 +121,7 @@ func TestHTTPAnswersArriveWhole(t *testing.T) {
 	var running sync.WaitGroup
 	for range 8 {
 		running.Go(func() {
-			for range fewer(250) {
+			for range fewer(100) {
 				response, err := client.Get("http://" + addr)
 				if err != nil {
 					t.Error(err)

@@ -12,7 +12,7 @@ import (
 // slotbench node. Clients may write to the replicas.
 func startReplicas(t *testing.T) (primary *peer.Conn, replicas [2]*peer.Conn) {
 	t.Helper()
-	addr := peer.Start(t, "--databases", "1")
+	addr := startReal(t, "--databases", "1")
 	primary = peer.Dial(t, addr)
 	replicas[0] = startRealReplica(t, addr, "--replica-read-only", "no", "--databases", "1")
 	host, port, _ := strings.Cut(addr, ":")

@@ -3,6 +3,7 @@ package store
 import (
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -124,6 +125,7 @@ func TestConcurrentUse(t *testing.T) {
 		chores.Go(func() {
 			for !done.Load() {
 				chore()
+				runtime.Gosched() // leave the processors to the writers
 			}
 		})
 	}

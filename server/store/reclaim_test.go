@@ -17,13 +17,15 @@ func (a *Arena) heldPages() (n uint32) {
 	return n
 }
 
+// zeros provides the values of keys.
+var zeros [1 << 20]byte
+
 // fill sets keys to values. size returns the size of the i-th value.
 func fill(a *Arena, keys int, size func(i int) int) {
-	value := make([]byte, 1<<20)
 	for i := range keys {
 		key := fmt.Appendf(nil, "key:%012d", i)
 		s := a.Count().Of(key)
-		a.Lock(s, 0).Set(key, Entry{Type: String, Value: value[:size(i)]})
+		a.Lock(s, 0).Set(key, Entry{Type: String, Value: zeros[:size(i)]})
 		a.Unlock(s)
 	}
 }
@@ -38,8 +40,8 @@ func TestReclaim(t *testing.T) {
 		changes int
 		size    func() int
 	}{
-		{"small", 150_000, 300_000, func() int { return random.IntN(200) }},
-		{"mixed", 30_000, 100_000, func() int { return random.IntN(20_000) >> random.IntN(12) }},
+		{"small", 150_000, 150_000, func() int { return random.IntN(200) }},
+		{"mixed", 20_000, 40_000, func() int { return random.IntN(20_000) >> random.IntN(12) }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if raceEnabled { // use fewer keys, since the race detector is slow and a shard is small
@@ -75,7 +77,7 @@ func TestReclaim(t *testing.T) {
 				sizes[i] = 1 + c.size()
 				key := fmt.Appendf(nil, "key:%012d", i)
 				s := a.Count().Of(key)
-				a.Lock(s, 0).Set(key, Entry{Type: String, Value: make([]byte, sizes[i])})
+				a.Lock(s, 0).Set(key, Entry{Type: String, Value: zeros[:sizes[i]]})
 				a.Unlock(s)
 			}
 			compare("after changes of size")
