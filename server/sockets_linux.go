@@ -108,30 +108,24 @@ func listenOne(ip net.IP, port, backlog int) (fd, bound int, err error) {
 	if err != nil {
 		return -1, 0, err
 	}
-	defer func() {
-		if err != nil {
-			unix.Close(fd)
-		}
-	}()
-	if err = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1); err != nil {
-		return -1, 0, err
+	err = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1)
+	if err == nil && family == unix.AF_INET6 {
+		err = unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_V6ONLY, 1)
 	}
-	if family == unix.AF_INET6 {
-		if err = unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_V6ONLY, 1); err != nil {
-			return -1, 0, err
-		}
+	if err == nil {
+		err = unix.Bind(fd, address)
 	}
-	if err = unix.Bind(fd, address); err != nil {
-		return -1, 0, err
+	if err == nil {
+		err = unix.Listen(fd, backlog)
 	}
-	if err = unix.Listen(fd, backlog); err != nil {
-		return -1, 0, err
+	if err == nil {
+		address, err = unix.Getsockname(fd)
 	}
-	local, err := unix.Getsockname(fd)
 	if err != nil {
+		unix.Close(fd)
 		return -1, 0, err
 	}
-	return fd, int(addrPort(local).Port()), nil
+	return fd, int(addrPort(address).Port()), nil
 }
 
 // rawSocket is a connection as a file descriptor. It can use raw system calls,
