@@ -128,8 +128,8 @@ type job interface {
 	checkOwner(m *topology.Map, members []topology.Member)
 }
 
-// maxLog is the largest number of migrations in the list. Above it, ended ones
-// are removed.
+// maxLog is the largest number of migrations in the list. Above it, the oldest
+// ones that have ended are removed.
 const maxLog = 1000
 
 // New returns the Moves of a node. Call Start before the first migration, and
@@ -230,8 +230,10 @@ func (m *Moves) add(j job) {
 	m.active++
 	m.begun++
 	m.TopologyChanged() // wakes watch
-	if len(m.jobs) > maxLog {
-		m.jobs = slices.DeleteFunc(m.jobs, func(j job) bool { return j.state().Over() && len(m.jobs) > maxLog })
+	for i := len(m.jobs) - 1; i >= 0 && len(m.jobs) > maxLog; i-- {
+		if m.jobs[i].state().Over() {
+			m.jobs = slices.Delete(m.jobs, i, i+1)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package ranges
 
 import (
+	"strconv"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -48,4 +49,26 @@ func TestRecordingLingers(t *testing.T) {
 			t.Errorf("after Close (%v) changes are recorded: %t", err, records.Load())
 		}
 	})
+}
+
+// TestListKeepsTheNewestMigrations adds one migration more than the list holds.
+// Only the oldest one that has ended may be removed, since clients may still
+// ask for the results of the others.
+func TestListKeepsTheNewestMigrations(t *testing.T) {
+	m := New(Config{Store: store.NewArena(slot.MinCount, 1), WaitingLimit: func() int64 { return 0 }})
+	defer m.Close()
+	for i := range maxLog + 1 {
+		s := newSource(m, command.SlotOrder{Name: strconv.Itoa(i)})
+		if i > 0 { // the first one is still running
+			s.machine.state = Succeeded
+		}
+		m.add(s)
+	}
+	all := m.All()
+	if len(all) != maxLog {
+		t.Fatalf("the list has %d migrations, want %d", len(all), maxLog)
+	}
+	if oldest, next := all[maxLog-1].Name, all[maxLog-2].Name; oldest != "0" || next != "2" {
+		t.Errorf("the oldest migrations are %s and %s, want 0 and 2", oldest, next)
+	}
 }
