@@ -323,3 +323,18 @@ func TestSynchronisationInInfo(t *testing.T) {
 	c.Text("CONFIG", "RESETSTAT")
 	until(t, c, "sync_full:0", "INFO", "stats")
 }
+
+// TestSnapshotForReplicasIsWrittenToDir runs a node in a program whose working
+// directory does not exist any more. With repl-diskless-sync no, the node must
+// still be able to write the snapshot for a replica.
+func TestSnapshotForReplicasIsWrittenToDir(t *testing.T) {
+	removed := t.TempDir()
+	t.Chdir(removed)
+	if err := os.Remove(removed); err != nil {
+		t.Fatal(err)
+	}
+	replica := dialReplica(t, startNode(t, func(c *server.Config) { c.Primary.Diskless = false }))
+	replica.send("PSYNC", "?", "-1")
+	replica.line("+FULLRESYNC ")
+	replica.line("$")
+}

@@ -21,6 +21,7 @@ func (n *Node) newPrimary(log *journal.Log) *replication.Primary {
 	return replication.NewPrimary(replication.PrimaryConfig{
 		Journal:  log,
 		Snapshot: n.snapshotForReplicas,
+		Dir:      n.config.Server.Dir,
 		Moment:   n.control.moment,
 		Record:   func(on bool) { n.control.record(forReplicas, on) },
 		OnAppend: n.server.PassChanges,

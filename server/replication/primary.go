@@ -22,6 +22,7 @@ type Snapshot func(ctx context.Context, w io.Writer, atMoment func()) error
 type PrimaryConfig struct {
 	Journal  *journal.Log
 	Snapshot Snapshot
+	Dir      string // folder for temporary files with snapshots
 	// Moment calls do while no data can change.
 	Moment func(ctx context.Context, do func()) error
 	// Record starts or stops recording the node's changes in the journal. It is

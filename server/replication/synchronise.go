@@ -72,7 +72,7 @@ func (p *Primary) send(ctx context.Context, t *transfer, replicas []*delivery, e
 // length. The length must be sent first, so the whole snapshot must exist
 // before that.
 func (p *Primary) sendFile(ctx context.Context, t *transfer, replicas []*delivery, snapshot Snapshot) error {
-	file, err := createUnnamed(".")
+	file, err := createUnnamed(p.config.Dir)
 	if err != nil {
 		return err
 	}
