@@ -8,8 +8,8 @@ import (
 	"slotbench/server/command"
 )
 
-// acceptsPerRound is the largest number of connections that an event loop accepts
-// before it serves its other clients again.
+// acceptsPerRound is the largest number of connections that an event loop
+// accepts before it serves its other clients again.
 const acceptsPerRound = 64
 
 // These errors are sent to a client whose connection is refused.

@@ -11,8 +11,8 @@ import (
 	"slotbench/server/store"
 )
 
-// longCommand returns the command TLARGE key, which claims to be so long that the
-// server must run it outside the event loops. The command sends its key on
+// longCommand returns the command TLARGE key, which claims to be so long that
+// the server must run it outside the event loops. The command sends its key on
 // begun, and ends after it has received from end.
 func longCommand(begun chan<- string, end <-chan bool) command.Command {
 	return command.Command{Name: "tlarge", Arity: 2, Flags: command.Write, First: 1, Last: 1, Step: 1,

@@ -82,9 +82,11 @@ func bindAll(c Config, bind func(ip net.IP, port int) (bound int, err error)) (p
 	count := 0
 	for _, address := range c.Bind {
 		host, optional := strings.CutPrefix(address, "-")
-		bound, err := 0, fmt.Errorf("%q is not an IP address", host)
+		var bound int
 		if ip := bindIP(host); ip != nil {
 			bound, err = bind(ip, port)
+		} else {
+			err = fmt.Errorf("%q is not an IP address", host)
 		}
 		if err != nil && optional {
 			continue

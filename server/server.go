@@ -18,8 +18,8 @@ import (
 )
 
 // These constants limit a search for expired keys. A tick examines
-// expireKeysPerRound keys. While there are more expired keys, it repeats this, up
-// to expireRounds times.
+// expireKeysPerRound keys. While there are more expired keys, it repeats this,
+// up to expireRounds times.
 const (
 	expireKeysPerRound = 1000
 	expireRounds       = 20

@@ -66,10 +66,10 @@ type Config struct {
 // several goroutines at once.
 type Mover struct {
 	Config
-	open context.Context // ends at Close, which also closes every link
+	open context.Context // Close ends it; its end closes every link
 	end  context.CancelFunc
 
-	mu     sync.Mutex // guards idle, and is held while open ends
+	mu     sync.Mutex // guards idle; Close calls end under it
 	idle   []*link    // the most recently used one is first
 	moving sync.WaitGroup
 

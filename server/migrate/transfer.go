@@ -102,8 +102,8 @@ func (t *transfer) release() {
 	}
 }
 
-// readAnswers reads the answers to the oldest batch, and deletes the keys that the
-// target has stored.
+// readAnswers reads the answers to the oldest batch, and deletes the keys that
+// the target has stored.
 func (t *transfer) readAnswers() error {
 	p := t.batches[0]
 	var gone, stay [][]byte

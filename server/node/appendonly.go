@@ -86,17 +86,17 @@ func (a *appendOnly) reconfigure(next *server.Config) error {
 	if next.AppendOnly.On == a.wanted.Load() {
 		return nil
 	}
-	storing := a.running.Load()
-	if storing == nil {
+	ctx := a.running.Load()
+	if ctx == nil {
 		return server.Fault{Parameter: "appendonly", Why: errStillLoading.Error()}
 	}
 	a.wanted.Store(next.AppendOnly.On)
 	if !next.AppendOnly.On {
 		err := a.file.TurnOff()
-		a.late.Go(func() { _ = a.record(*storing) }) // in the background, because an event loop must not wait; an error only means that the node is ending
+		a.late.Go(func() { _ = a.record(*ctx) }) // in the background, because an event loop must not wait; an error only means that the node is ending
 		return err
 	}
-	if err := a.file.TurnOn(*storing); err != nil {
+	if err := a.file.TurnOn(*ctx); err != nil {
 		a.wanted.Store(false)
 		a.node.config.Log.Error("cannot begin an append-only file", "error", err)
 		return server.Fault{Parameter: "appendonly", Why: "Unable to turn on AOF. Check server logs."}
@@ -107,11 +107,11 @@ func (a *appendOnly) reconfigure(next *server.Config) error {
 // renew writes a new file after a full sync, because the node now has its
 // primary's data.
 func (a *appendOnly) renew() {
-	storing := a.running.Load()
-	if storing == nil {
+	ctx := a.running.Load()
+	if ctx == nil {
 		return // the node is ending
 	}
-	if err := a.file.Renew(*storing); err != nil {
+	if err := a.file.Renew(*ctx); err != nil {
 		a.node.config.Log.Error("cannot begin an append-only file with the primary's data", "error", err)
 	}
 }
@@ -133,32 +133,32 @@ func (a *appendOnly) setFault(err error) {
 // Rewrite rewrites the file for the command BGREWRITEAOF. later reports whether
 // it waits for a running save.
 func (a *appendOnly) Rewrite() (later bool, err error) {
-	storing := a.running.Load()
-	if storing == nil {
+	ctx := a.running.Load()
+	if ctx == nil {
 		return false, errStillLoading
 	}
-	return a.file.ScheduleRewrite(*storing)
+	return a.file.ScheduleRewrite(*ctx)
 }
 
 // Reload deletes all keys and loads the file, for the command DEBUG LOADAOF. If
 // loading fails, the data are incomplete. Then the node ends without saving
 // them, as in Redis.
 func (a *appendOnly) Reload() error {
-	w, storing := &a.node.control, a.running.Load()
-	if storing == nil {
+	control, ctx := &a.node.control, a.running.Load()
+	if ctx == nil {
 		return errStillLoading
 	}
 	if !a.file.State().On && !a.file.Exists() {
 		return command.ErrNoAppendOnly
 	}
-	w.restrict(func(s *command.Standing) { s.Loading = true })
-	defer w.restrict(func(s *command.Standing) { s.Loading = false })
+	control.restrict(func(s *command.Standing) { s.Loading = true })
+	defer control.restrict(func(s *command.Standing) { s.Loading = false })
 	err := a.node.snapshots.Alone(func() error {
-		if err := w.dispatcher.Moment(*storing, func() {}); err != nil { // wait for running commands
+		if err := control.dispatcher.Moment(*ctx, func() {}); err != nil { // wait for running commands
 			return err
 		}
-		w.dispatcher.NewApplier().Apply(flushAll, 0)
-		_, err := a.file.Load(*storing, aofKeys{a.node})
+		control.dispatcher.NewApplier().Apply(flushAll, 0)
+		_, err := a.file.Load(*ctx, aofKeys{a.node})
 		return err
 	})
 	if err != nil {

@@ -29,8 +29,8 @@ func (m clusterCLI) run(line string, wants ...string) {
 	}
 }
 
-// awaitAgreement waits until each node lists the given number of nodes, and all agree
-// on the slots.
+// awaitAgreement waits until each node lists the given number of nodes, and all
+// agree on the slots.
 func (m clusterCLI) awaitAgreement(addrs []string, nodes int) {
 	m.t.Helper()
 	clients := make([]*client, len(addrs))

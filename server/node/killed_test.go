@@ -19,9 +19,9 @@ import (
 	"slotbench/internal/resp"
 )
 
-// sequenceWriter is a client that appends 1, 2, 3 and so on to a list, each number
-// in its own transaction. The transaction also stores the number in a second
-// key.
+// sequenceWriter is a client that appends 1, 2, 3 and so on to a list, each
+// number in its own transaction. The transaction also stores the number in a
+// second key.
 type sequenceWriter struct {
 	name      string
 	sent      int

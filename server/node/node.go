@@ -238,9 +238,9 @@ func (n *Node) Run(ctx context.Context) error {
 	})()
 	// The append-only file needs a context that ends later than ctx, since the
 	// last commands still write to it.
-	storing, stored := context.WithCancel(context.WithoutCancel(ctx))
-	defer stored()
-	var parts, stores sync.WaitGroup
+	aofCtx, stopAOF := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopAOF()
+	var parts, aofRunning sync.WaitGroup
 	data := n.newDisk(ctx)
 	n.commands.Persistence = data
 	var diskErr, aofErr error
@@ -252,14 +252,14 @@ func (n *Node) Run(ctx context.Context) error {
 		parts.Go(func() {
 			diskErr = n.load(ctx, data)
 			if diskErr == nil {
-				n.aof.running.Store(&storing) // from now on, a full sync may replace the data
+				n.aof.running.Store(&aofCtx) // from now on, a full sync may replace the data
 			}
 			close(loaded)
 			if diskErr != nil {
 				cancel()
 				return
 			}
-			stores.Go(func() { aofErr = n.aof.file.Run(storing) })
+			aofRunning.Go(func() { aofErr = n.aof.file.Run(aofCtx) })
 			if upstream.Host != "" {
 				n.replica.Follow(upstream.Host, upstream.Port)
 			}
@@ -285,8 +285,8 @@ func (n *Node) Run(ctx context.Context) error {
 	if diskErr == nil {
 		diskErr = data.end(context.WithoutCancel(ctx))
 	}
-	stored()
-	stores.Wait()
+	stopAOF()
+	aofRunning.Wait()
 	n.aof.late.Wait()
 	if fault := n.fault.Load(); fault != nil {
 		err = errors.Join(*fault, err)

@@ -18,8 +18,8 @@ func saveAtEnd(dir string, c *server.Config) {
 	c.Primary.PingSeconds = 3600
 }
 
-// TestReplicaContinuesAfterRestart checks that a replica requests only the missed
-// changes after a restart, and not all data.
+// TestReplicaContinuesAfterRestart checks that a replica requests only the
+// missed changes after a restart, and not all data.
 func TestReplicaContinuesAfterRestart(t *testing.T) {
 	t.Parallel()
 	addr, dir := startReal(t), t.TempDir()

@@ -12,8 +12,9 @@ import (
 	"slotbench/server/command"
 )
 
-// startFilledPair starts a cluster of two nodes, and adds keys to the first one. About
-// half of the keys are in the slots 0 to 8191. target is the second node's id.
+// startFilledPair starts a cluster of two nodes, and adds keys to the first
+// one. About half of the keys are in the slots 0 to 8191. target is the second
+// node's id.
 func startFilledPair(t *testing.T, keys int) (from, to *client, target string) {
 	t.Helper()
 	addrs := startPair(t, func(c *server.Config) { c.Debug = "yes" })

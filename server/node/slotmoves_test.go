@@ -82,9 +82,9 @@ func moveSlots(t testing.TB, from, to *client, ranges string) {
 	}
 }
 
-// unpredictable holds words of commands whose replies may differ between two servers.
-// They depend on chance or on the time, or contain a score, which Valkey
-// formats differently.
+// unpredictable holds words of commands whose replies may differ between two
+// servers. They depend on chance or on the time, or contain a score, which
+// Valkey formats differently.
 var unpredictable = []string{"ZINCRBY", "SPOP", "EVAL", "PEXPIRE", "EXPIRE", "PX", "EX", "BLPOP", "BRPOP", "BZPOPMIN"}
 
 // TestClientsDoNotNoticeThatSlotsMove changes keys of all types while their

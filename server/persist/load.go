@@ -25,16 +25,16 @@ type LoadOptions struct {
 	// Begin is called with the file's header before the first key is stored. If
 	// it returns an error, loading ends. Begin may be nil.
 	Begin func(rdb.Info) error
-	// OnExpired is called for each expired key that is not loaded. The key is valid
-	// only during the call. OnExpired may be nil.
+	// OnExpired is called for each expired key that is not loaded. The key is
+	// valid only during the call. OnExpired may be nil.
 	OnExpired func(key []byte)
 	// SkipChecksum ignores the file's checksum (rdbchecksum no).
 	SkipChecksum bool
 	// KeyPause returns the length of a pause after each key. Tests use it to
 	// slow down loading. Nil means no pause.
 	KeyPause func() time.Duration
-	// OnProgress is called after every progressKeys keys, with the numbers so far.
-	// It may be nil.
+	// OnProgress is called after every progressKeys keys, with the numbers so
+	// far. It may be nil.
 	OnProgress func(Loaded)
 }
 

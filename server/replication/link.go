@@ -191,9 +191,9 @@ func (l *link) load(ctx context.Context, rdb io.Reader, g resp.SyncGrant) error 
 	return nil
 }
 
-// keepAlive returns a reader for the RDB file rdb. During the reading, it regularly
-// sends a newline to the primary. Otherwise the primary would close the
-// connection. The reader returns an error when ctx ends.
+// keepAlive returns a reader for the RDB file rdb. During the reading, it
+// regularly sends a newline to the primary. Otherwise the primary would close
+// the connection. The reader returns an error when ctx ends.
 func (l *link) keepAlive(ctx context.Context, rdb io.Reader) *keepAliveReader {
 	return &keepAliveReader{ctx: ctx, from: rdb, link: l, signalledAt: time.Now()}
 }

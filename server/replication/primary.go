@@ -39,8 +39,8 @@ type PrimaryConfig struct {
 	// exactly the final offset that it has received. Nil means that this never
 	// happens.
 	Held func() bool
-	// OnTooFew is called when the number of up-to-date replicas becomes too small
-	// for writes (true), or large enough again (false).
+	// OnTooFew is called when the number of up-to-date replicas becomes too
+	// small for writes (true), or large enough again (false).
 	OnTooFew  func(tooFew bool)
 	Settings  func() PrimarySettings
 	NowMillis func() int64 // Unix time

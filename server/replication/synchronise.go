@@ -79,7 +79,7 @@ func (p *Primary) sendFile(ctx context.Context, t *transfer, replicas []*deliver
 	defer file.Close()
 	w := bufio.NewWriterSize(file, pieceBytes)
 	err = snapshot(ctx, w, func() { p.begin(t, replicas, "") })
-	if err = errors.Join(err, w.Flush()); err != nil {
+	if err := errors.Join(err, w.Flush()); err != nil {
 		return err
 	}
 	length, err := file.Seek(0, io.SeekCurrent)

@@ -70,8 +70,8 @@ const (
 	// picksPerCount is the number of calls of pick between two counts of all
 	// keys. A count takes as long as several picks.
 	picksPerCount = 64
-	// sampleBuckets is the largest number of buckets that sample examines before it
-	// unlocks the slot.
+	// sampleBuckets is the largest number of buckets that sample examines
+	// before it unlocks the slot.
 	sampleBuckets = 512
 	// maxFailures is the largest number of failed attempts to delete one key.
 	// An attempt fails if the slot is locked, or if the key must stay.

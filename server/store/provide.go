@@ -15,7 +15,8 @@ const (
 	mostAhead = 8
 )
 
-// requestMemory puts a token into the channel of Short, so that Provide is called.
+// requestMemory puts a token into the channel of Short, so that Provide is
+// called.
 func (a *Arena) requestMemory() {
 	select {
 	case a.short <- struct{}{}:

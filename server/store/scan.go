@@ -6,8 +6,8 @@ import (
 	"slotbench/internal/hash"
 )
 
-// nextPosition returns the position that follows a bucket in a scan. mask selects
-// the bits that the hashes in this bucket have in common.
+// nextPosition returns the position that follows a bucket in a scan. mask
+// selects the bits that the hashes in this bucket have in common.
 //
 // The position of a bucket consists of these common bits. It is incremented
 // from its highest bit downwards, as if its bits were reversed. So a position
