@@ -180,6 +180,12 @@ func TestConfigSetDuringFailovers(t *testing.T) {
 	awaitReply(t, replica, "CLUSTER NODES", id)
 	awaitReply(t, replica, "CLUSTER REPLICATE "+id, "OK")
 	awaitReply(t, replica, "INFO replication", "master_link_status:up")
+	replicaID := idOf(t, addrs[3])
+	for _, addr := range addrs { // a primary votes only for a node that it records as a replica
+		c := dial(t, addr)
+		awaitReply(t, c, "CLUSTER INFO", "cluster_known_nodes:4\r\n")
+		awaitReply(t, c, "CLUSTER REPLICAS "+id, replicaID)
+	}
 	settings, ended := dial(t, addrs[3]), make(chan struct{})
 	stop := make(chan struct{})
 	go func() {
@@ -197,8 +203,14 @@ func TestConfigSetDuringFailovers(t *testing.T) {
 			}
 		}
 	}()
-	awaitReply(t, replica, "CLUSTER FAILOVER", "OK")
-	awaitReply(t, replica, "ROLE", "master")
+	var ordered time.Time
+	eventually(t, "the replica has become a primary", func() bool {
+		if time.Since(ordered) > 6*time.Second { // an order expires after five seconds, which a busy machine may need
+			replica.do("CLUSTER FAILOVER")
+			ordered = time.Now()
+		}
+		return strings.Contains(replica.do("ROLE"), "master")
+	})
 	awaitReply(t, primary, "ROLE", "slave")
 	close(stop)
 	<-ended
