@@ -22,9 +22,11 @@ type appendOnly struct {
 	node    *Node
 	file    *persist.AOF
 	wanted  atomic.Bool                     // the parameter appendonly is yes
-	running atomic.Pointer[context.Context] // the argument of run; nil until the node's keys are loaded
+	running atomic.Pointer[context.Context] // ends after the last command; nil until the node's keys are loaded
 	late    sync.WaitGroup                  // goroutines that stop the recording of changes
 }
+
+var errStillLoading = errors.New("the keys are still being loaded")
 
 // newAppendOnly returns the node's append-only file. It is off until begin or
 // reconfigure turns it on.
@@ -38,7 +40,7 @@ func (n *Node) newAppendOnly(changes *journal.Log) *appendOnly {
 		Options:  func() persist.AOFOptions { return aofOptions(n.server.AppendOnly()) },
 		Snapshot: a.snapshot,
 		Busy:     func() bool { return n.saver.Saving() || n.snapshots.Busy() },
-		Trouble:  a.setFault,
+		OnFault:  a.setFault,
 		Clock:    time.Now,
 		Log:      n.config.Log,
 	})
@@ -46,24 +48,14 @@ func (n *Node) newAppendOnly(changes *journal.Log) *appendOnly {
 }
 
 func aofOptions(c server.AppendOnlyConfig) persist.AOFOptions {
-	fsync, err := persist.ParseFsync(c.Fsync)
-	if err != nil {
-		panic(err) // the configuration allows no other value
-	}
-	return persist.AOFOptions{Fsync: fsync, NoFsyncOnRewrite: c.NoFsyncOnSave, CommandBase: !c.RDBPreamble, Timestamps: c.Timestamps,
+	return persist.AOFOptions{Fsync: persist.Fsync(c.Fsync), NoFsyncOnRewrite: c.NoFsyncOnSave, CommandBase: !c.RDBPreamble, Timestamps: c.Timestamps,
 		LoadTruncated: c.LoadTruncated, RewriteMinBytes: c.RewriteBytes, RewritePercent: c.RewritePercent}
-}
-
-// run writes changes to the file until the context storing ends.
-func (a *appendOnly) run(storing context.Context) error {
-	defer a.late.Wait()
-	return a.file.Run(storing)
 }
 
 // begin loads the keys from the file, and then begins to write changes to it.
 // found reports whether the file existed.
 func (a *appendOnly) begin(ctx context.Context) (found bool, err error) {
-	loaded, err := a.file.Load(ctx, loadedKeys{a.node})
+	loaded, err := a.file.Load(ctx, aofKeys{a.node})
 	if err == nil {
 		err = a.record(ctx)
 	}
@@ -76,7 +68,7 @@ func (a *appendOnly) begin(ctx context.Context) (found bool, err error) {
 // record starts the recording of changes in the journal if the file is wanted,
 // and otherwise stops it.
 func (a *appendOnly) record(ctx context.Context) error {
-	return a.node.control.dispatcher.Moment(ctx, func() { a.node.control.record(forAppendOnly, a.wanted.Load()) })
+	return a.node.control.moment(ctx, func() { a.node.control.record(forAppendOnly, a.wanted.Load()) })
 }
 
 // snapshot writes all keys to w, as the beginning of a new file. Later changes
@@ -94,17 +86,17 @@ func (a *appendOnly) reconfigure(next *server.Config) error {
 	if next.AppendOnly.On == a.wanted.Load() {
 		return nil
 	}
-	storing := a.running.Load()
-	if storing == nil {
-		return server.Fault{Parameter: "appendonly", Why: "the keys are still being loaded"}
+	ctx := a.running.Load()
+	if ctx == nil {
+		return server.Fault{Parameter: "appendonly", Why: errStillLoading.Error()}
 	}
 	a.wanted.Store(next.AppendOnly.On)
 	if !next.AppendOnly.On {
 		err := a.file.TurnOff()
-		a.late.Go(func() { _ = a.record(*storing) }) // in the background, because an event loop must not wait; an error only means that the node is ending
+		a.late.Go(func() { _ = a.record(*ctx) }) // in the background, because an event loop must not wait; an error only means that the node is ending
 		return err
 	}
-	if err := a.file.TurnOn(*storing); err != nil {
+	if err := a.file.TurnOn(*ctx); err != nil {
 		a.wanted.Store(false)
 		a.node.config.Log.Error("cannot begin an append-only file", "error", err)
 		return server.Fault{Parameter: "appendonly", Why: "Unable to turn on AOF. Check server logs."}
@@ -115,22 +107,22 @@ func (a *appendOnly) reconfigure(next *server.Config) error {
 // renew writes a new file after a full sync, because the node now has its
 // primary's data.
 func (a *appendOnly) renew() {
-	storing := a.running.Load()
-	if storing == nil {
+	ctx := a.running.Load()
+	if ctx == nil {
 		return // the node is ending
 	}
-	if err := a.file.Renew(*storing); err != nil {
+	if err := a.file.Renew(*ctx); err != nil {
 		a.node.config.Log.Error("cannot begin an append-only file with the primary's data", "error", err)
 	}
 }
 
-// setFault makes the node refuse writes while it cannot write to the file. A
-// nil error ends this.
+// setFault makes the node refuse writes while it cannot write to the file.
+// With a nil error, the node accepts writes again.
 func (a *appendOnly) setFault(err error) {
 	why := ""
 	if err != nil {
 		reason := err.Error()
-		if errno := syscall.Errno(0); errors.As(err, &errno) {
+		if errno, ok := errors.AsType[syscall.Errno](err); ok {
 			reason = strings.ToUpper(errno.Error()[:1]) + errno.Error()[1:] // with a capital letter, as in Redis's message
 		}
 		why = "MISCONF Errors writing to the AOF file: " + reason
@@ -141,36 +133,32 @@ func (a *appendOnly) setFault(err error) {
 // Rewrite rewrites the file for the command BGREWRITEAOF. later reports whether
 // it waits for a running save.
 func (a *appendOnly) Rewrite() (later bool, err error) {
-	storing := a.running.Load()
-	if storing == nil {
-		return false, errors.New("the keys are still being loaded")
+	ctx := a.running.Load()
+	if ctx == nil {
+		return false, errStillLoading
 	}
-	later, err = a.file.ScheduleRewrite(*storing)
-	if errors.Is(err, persist.ErrRewriting) {
-		return false, command.ErrRewriting
-	}
-	return later, err
+	return a.file.ScheduleRewrite(*ctx)
 }
 
 // Reload deletes all keys and loads the file, for the command DEBUG LOADAOF. If
 // loading fails, the data are incomplete. Then the node ends without saving
 // them, as in Redis.
 func (a *appendOnly) Reload() error {
-	w, storing := &a.node.control, a.running.Load()
-	if storing == nil {
-		return errors.New("the keys are still being loaded")
+	control, ctx := &a.node.control, a.running.Load()
+	if ctx == nil {
+		return errStillLoading
 	}
 	if !a.file.State().On && !a.file.Exists() {
 		return command.ErrNoAppendOnly
 	}
-	w.restrict(func(s *command.Standing) { s.Loading = true })
-	defer w.restrict(func(s *command.Standing) { s.Loading = false })
+	control.restrict(func(s *command.Standing) { s.Loading = true })
+	defer control.restrict(func(s *command.Standing) { s.Loading = false })
 	err := a.node.snapshots.Alone(func() error {
-		if err := w.dispatcher.Moment(*storing, func() {}); err != nil { // wait for running commands
+		if err := control.dispatcher.Moment(*ctx, func() {}); err != nil { // wait for running commands
 			return err
 		}
-		w.dispatcher.NewApplier().Apply(flushAll, 0)
-		_, err := a.file.Load(*storing, loadedKeys{a.node})
+		control.dispatcher.NewApplier().Apply(flushAll, 0)
+		_, err := a.file.Load(*ctx, aofKeys{a.node})
 		return err
 	})
 	if err != nil {
@@ -184,14 +172,12 @@ func (a *appendOnly) Reload() error {
 // State returns the state of the file for INFO.
 func (a *appendOnly) State() command.AppendOnlyState { return a.file.State() }
 
-// loadedKeys puts the content of an append-only file into the node's store.
-type loadedKeys struct{ *Node }
+// aofKeys puts the content of an append-only file into the node's store.
+type aofKeys struct{ *Node }
 
-func (k loadedKeys) Load(ctx context.Context, in io.Reader) (bytes int64, rest io.Reader, err error) {
-	loaded, err := persist.Load(ctx, in, persist.LoadOptions{Store: k.commands.Store, Limits: k.server.Limits(), NowMillis: nowMillis, KeepDue: true,
-		KeyPause: k.loadPause})
-	k.control.dispatcher.Arrive(true, arrivals(&loaded.Info, k.commands.Store.Count())...)
+func (k aofKeys) Load(ctx context.Context, in io.Reader) (bytes int64, rest io.Reader, err error) {
+	loaded, err := k.loadKeys(ctx, in, persist.LoadOptions{KeepDue: true})
 	return loaded.Bytes, loaded.Rest, err
 }
 
-func (k loadedKeys) Commands() persist.AOFApplier { return k.control.dispatcher.NewApplier() }
+func (k aofKeys) Commands() persist.AOFApplier { return k.control.dispatcher.NewApplier() }

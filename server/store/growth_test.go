@@ -3,6 +3,7 @@ package store
 import (
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -39,7 +40,7 @@ func TestOneSlotGrowsAndShrinks(t *testing.T) {
 	for i := keys - 1; i >= 0; i-- {
 		with(a, key(i), 0, func(table Table) { table.Delete([]byte(key(i))) })
 		if i%(keys/8) == 0 {
-			a.settle()
+			a.tidyAll()
 			check(i)
 		}
 	}
@@ -60,7 +61,8 @@ func TestClearOfALargeSlotIsLeftToTidy(t *testing.T) {
 	}
 	steps := 0
 	for a.Tidy(0, 100) {
-		if steps++; steps%10 == 0 {
+		steps++
+		if steps%10 == 0 {
 			a.check(t)
 		}
 	}
@@ -123,12 +125,13 @@ func TestConcurrentUse(t *testing.T) {
 		chores.Go(func() {
 			for !done.Load() {
 				chore()
+				runtime.Gosched() // leave the processors to the writers
 			}
 		})
 	}
 	work.Wait()
 	done.Store(true)
 	chores.Wait()
-	a.settle()
+	a.tidyAll()
 	a.check(t)
 }
