@@ -188,13 +188,13 @@ func TestScriptBombs(t *testing.T) {
 	}
 }
 
-// TestManyArguments sends commands with up to 160,000 arguments.
+// TestMillionArguments sends commands with up to a million arguments.
 // While such a command runs, other clients must be served.
-func TestManyArguments(t *testing.T) {
+func TestMillionArguments(t *testing.T) {
 	for _, cluster := range []bool{false, true} {
 		addr := startNode(t, func(c *server.Config) { c.ClusterEnabled = cluster })
 		giant, other := dial(t, addr), dial(t, addr)
-		tag, keys := "", 40_000
+		tag, keys := "", 250_000
 		if cluster {
 			other.expect("CLUSTER ADDSLOTSRANGE 0 16383", "+OK\r\n")
 			tag, keys = "{t}", 20_000
