@@ -58,11 +58,12 @@ func (c *Conn) fill() error {
 	}
 	usual := cmp.Or(c.ReadBytes, 64<<10)
 	need := max(c.reader.Need(), len(rest)+usual/2, usual)
-	if need > cap(c.buf) || cap(c.buf) > keptBytes && need <= keptBytes {
-		grown := make([]byte, len(rest), max(need, min(2*cap(c.buf), keptBytes)))
-		copy(grown, rest)
-		c.buf = grown
-	} else {
+	switch {
+	case need > cap(c.buf): // doubling keeps the copying linear for an array, whose size is unknown until its end
+		c.buf = append(make([]byte, 0, max(need, 2*len(rest), min(2*cap(c.buf), keptBytes))), rest...)
+	case cap(c.buf) > keptBytes && need <= keptBytes:
+		c.buf = append(make([]byte, 0, keptBytes), rest...)
+	default:
 		c.buf = c.buf[:copy(c.buf, rest)]
 	}
 	c.at = 0

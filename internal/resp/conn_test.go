@@ -2,6 +2,7 @@ package resp
 
 import (
 	"bytes"
+	"fmt"
 	"net"
 	"testing"
 )
@@ -31,5 +32,32 @@ func TestConnReturnsWholeReplies(t *testing.T) {
 		if _, err := c.Next(); err == nil || c.Buffered() != 0 {
 			t.Errorf("after the end: %v, %d bytes buffered", err, c.Buffered())
 		}
+	}
+}
+
+// countedReads is a connection that delivers prepared bytes and counts the reads.
+type countedReads struct {
+	net.Conn
+	from  *bytes.Reader
+	reads int
+}
+
+func (c *countedReads) Read(p []byte) (int, error) {
+	c.reads++
+	return c.from.Read(p)
+}
+
+// TestConnGrowsByFactors reads an array that is much longer than the buffer that
+// a Conn keeps. Each read fills the buffer, so the reads count how often it was
+// copied.
+func TestConnGrowsByFactors(t *testing.T) {
+	const elementBytes = 1000
+	const elements = 3 * keptBytes / elementBytes
+	stream := fmt.Appendf(nil, "*%d\r\n", elements)
+	stream = append(stream, bytes.Repeat(AppendBulk(nil, make([]byte, elementBytes)), elements)...)
+	server := &countedReads{from: bytes.NewReader(stream)}
+	c := Conn{Conn: server}
+	if _, err := c.Next(); err != nil || server.reads > 20 {
+		t.Errorf("%d reads, want at most 20; %v", server.reads, err)
 	}
 }
