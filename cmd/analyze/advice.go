@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/human"
 	"slotbench/internal/keyset"
+	"slotbench/internal/lists"
 	"slotbench/internal/rdb"
 	"slotbench/internal/rebalance"
 	"slotbench/internal/slot"
@@ -79,12 +80,8 @@ func (r *report) suggest(name string, share float64, format string, args ...any)
 
 // adviseTags looks for a hash tag that alone makes some node the fullest.
 func (r *report) adviseTags() {
-	for i, n := range r.Skew.known() {
-		if i == len(r.Attribution) { // there is only one node
-			return
-		}
-		a := &r.Attribution[i]
-		if main := a.largestPart(); a.MaxOverMean > n.BandHigh && main.Cause == hashTags && main.Mean > tagShare && len(a.Tags) > 0 {
+	for _, a := range r.Attribution {
+		if main := a.largestPart(); a.beyondChance && main.Cause == hashTags && main.Mean > tagShare && len(a.Tags) > 0 {
 			r.suggest(a.Tags[0].Name, main.Mean/float64(len(r.Nodes)), "The hash tag %s keeps %s of the %s on one slot: without such tags, the fullest node would have %s× the mean and not %s×.",
 				a.Tags[0].Name, human.Count(a.Tags[0].Load), a.By, human.Ratio(main.Without), human.Ratio(a.MaxOverMean))
 			return
@@ -138,10 +135,7 @@ func (r *report) adviseKeys(s *keyset.Summary, by keyset.Measure, least float64)
 		return
 	}
 	first := &keys[0]
-	name := printable(first.Text)
-	if first.Unnamed {
-		name = nameless(first.ID)
-	}
+	name := keyName(first)
 	heavy, sum := 0, uint64(0)
 	for i := range keys {
 		if shareOf(keys[i].Load(by), all) < least {
@@ -184,7 +178,7 @@ func (a *attributionReport) because(keys uint64) string {
 		return text
 	}
 	switch main := a.largestPart(); {
-	case !a.over:
+	case !a.isNotable():
 		return "chance"
 	case main.Cause == bigKeys || main.Cause == hotKeys:
 		return "the key " + first(a.Keys)
@@ -204,38 +198,35 @@ const fewKeys = 1000
 
 // nextSteps returns up to two commands that show more than the report.
 func (r *report) nextSteps() human.Section {
-	s := human.Section{Title: "Next"}
 	input := "INPUT"
 	if len(r.Inputs) > 0 && len(r.Inputs) <= 2 && !slices.Contains(r.Inputs, "-") {
-		words := make([]string, len(r.Inputs))
-		for i, name := range r.Inputs {
-			words[i] = shellWord(name)
-		}
-		input = strings.Join(words, " ")
+		input = strings.Join(lists.Map(r.Inputs, shellWord), " ")
 	}
-	say := func(command, what string) {
-		if len(s.Notes) < 2 {
-			s.Notes = append(s.Notes, human.Item(fmt.Sprintf("analyze %s   %s", command, what)))
-		}
+	s := human.Section{Title: "Next"}
+	if first := r.firstStep(input); first != "" {
+		s.Notes = append(s.Notes, human.Item(first))
 	}
+	s.Notes = append(s.Notes, human.Item("analyze keys "+input+" --details   slots, nodes, hash tags, types"))
+	return s
+}
+
+// firstStep returns the most useful command to run next, with its purpose. It
+// returns "" if there is none.
+func (r *report) firstStep(input string) string {
 	for _, a := range r.Attribution {
-		if a.over && a.By == keyset.Bytes.String() && a.largestPart().Cause != bigKeys && len(r.Nodes) > 1 {
-			say("plan "+input+" --by bytes", "which slots to move for balance")
+		if a.isNotable() && a.By == keyset.Bytes.String() && a.largestPart().Cause != bigKeys {
+			return "analyze plan " + input + " --by bytes   which slots to move for balance"
 		}
 	}
 	for i := 0; r.Prefixes != nil && i < len(r.Prefixes.Tree); i++ {
-		n := r.Prefixes.Tree[i]
-		if len(n.Kinds) > 0 && n.Share > 0.1 && n.Name != r.Prefixes.Prefix {
-			say(fmt.Sprintf("keys %s --prefix %s", input, shellWord(n.Name)), "what is below it")
-			break
+		if n := r.Prefixes.Tree[i]; len(n.Kinds) > 0 && n.Share > 0.1 && n.Name != r.Prefixes.Prefix {
+			return "analyze keys " + input + " --prefix " + shellWord(n.Name) + "   what is below it"
 		}
 	}
-	if r.HasBytes && len(s.Notes) == 0 {
-		say("top "+input, "the largest keys")
+	if r.HasBytes {
+		return "analyze top " + input + "   the largest keys"
 	}
-	s.Notes = s.Notes[:min(len(s.Notes), 1)]
-	say("keys "+input+" --details", "slots, nodes, hash tags, types")
-	return s
+	return ""
 }
 
 // slotCause returns the name and share of the key that has more than half of a

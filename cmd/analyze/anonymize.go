@@ -7,11 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"slotbench/internal/human"
 	"slotbench/internal/keyset"
@@ -59,25 +59,19 @@ type anonymizeOptions struct {
 	reading            readingOptions
 	secret, secretFile string
 	output             string
+	secretFlag         *pflag.Flag
 }
 
 func newAnonymize(p *program) *cobra.Command {
 	o := &anonymizeOptions{}
-	cmd := &cobra.Command{
+	cmd := o.reading.readingCommand(&cobra.Command{
 		Use: "anonymize INPUT...", Short: "Replace the text of keys; slots, lengths and structure stay",
 		Long: anonymizeLong, Example: anonymizeExamples, Args: someInput,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := o.validate(args, cmd.Flags().Changed("secret")); err != nil {
-				return usageError{err}
-			}
-			return p.anonymize(cmd.Context(), o, args)
-		},
-	}
+	}, o.validate, func(ctx context.Context, inputs []string) error { return p.anonymize(ctx, o, inputs) })
 	flags := cmd.Flags()
-	o.reading.add(flags)
-	o.reading.addTopology(flags)
 	_ = flags.MarkHidden("threads") // the output keeps the order of the keys, which needs a single thread
 	flags.StringVar(&o.secret, "secret", "", "secret that determines the new text (default: a random one)")
+	o.secretFlag = flags.Lookup("secret")
 	flags.StringVar(&o.secret, "seed", "", "the same as --secret")
 	flags.StringVar(&o.secretFile, "secret-file", "", "file with the secret")
 	flags.StringVar(&o.output, "output", "auto", "format of the output: lines, csv, or auto (lines if the input has only keys)")
@@ -87,9 +81,7 @@ func newAnonymize(p *program) *cobra.Command {
 // maxSecretBytes is the largest number of bytes to read from a secret's file.
 const maxSecretBytes = 1 << 16
 
-func (o *anonymizeOptions) validate(inputs []string, secretGiven bool) error {
-	f := &faults{}
-	o.reading.validate(f, inputs)
+func (o *anonymizeOptions) validate(f *faults) {
 	o.reading.threads = 1
 	if o.output != "auto" && o.output != "lines" && o.output != "csv" {
 		f.addf("--output %q: want lines, csv or auto", o.output)
@@ -98,23 +90,18 @@ func (o *anonymizeOptions) validate(inputs []string, secretGiven bool) error {
 	case o.secretFile != "" && o.secret != "":
 		f.addf("--secret and --secret-file exclude each other")
 	case o.secretFile != "":
-		file, err := os.Open(o.secretFile)
+		text, err := readFileStart(o.secretFile, maxSecretBytes)
+		o.secret = strings.TrimSpace(string(text))
 		if err != nil {
 			f.addf("--secret-file: %w", err)
-			break
-		}
-		defer file.Close()
-		text, err := io.ReadAll(io.LimitReader(file, maxSecretBytes))
-		o.secret = strings.TrimSpace(string(text))
-		if err != nil || o.secret == "" {
+		} else if o.secret == "" {
 			f.addf("--secret-file %s: want a file with a secret in it", o.secretFile)
 		}
-	case o.secret == "" && secretGiven:
+	case o.secret == "" && o.secretFlag.Changed:
 		f.addf("--secret: want some text")
 	case o.secret == "":
 		o.secret = rand.Text()
 	}
-	return errors.Join(f.list...)
 }
 
 func (p *program) anonymize(ctx context.Context, o *anonymizeOptions, inputs []string) error {

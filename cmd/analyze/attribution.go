@@ -29,8 +29,14 @@ type attributionReport struct {
 	// Floors reports whether there were too many keys or tags to count each
 	// one exactly. The report then treats the load of the lighter ones as
 	// random variation.
-	Floors bool `json:"floors,omitempty"`
-	over   bool // the excess is above the band of random hashing, or above notableExcess
+	Floors       bool `json:"floors,omitempty"`
+	beyondChance bool // the excess is above the band of random hashing
+}
+
+// isNotable reports whether the fullest node has an excess that the report
+// explains.
+func (a *attributionReport) isNotable() bool {
+	return a.beyondChance || a.MaxOverMean-1 > notableExcess
 }
 
 // weighty is a key, hash tag or template with load on the fullest node.
@@ -39,6 +45,7 @@ type weighty struct {
 	Load     uint64  `json:"load"`    // on the node
 	Mean     float64 `json:"of_mean"` // the excess over the fair share, as a part of the mean node's load
 	SlotBits int     `json:"slot_bits,omitempty"`
+	node     int     // for keys and hash tags: the node that holds them
 }
 
 const (
@@ -71,12 +78,11 @@ func (r *report) attribute(s *keyset.Summary, o *keysOptions, mined []*template.
 	if len(o.slotOwners.Nodes) < 2 || s.Keys == 0 {
 		return
 	}
-	for _, n := range r.Skew.known() {
-		r.Attribution = append(r.Attribution, attributionOf(s, n.measure, o.slotOwners, mined))
-	}
-	for i, n := range r.Skew.known() {
-		a := &r.Attribution[i]
-		a.over = a.MaxOverMean > n.BandHigh || a.MaxOverMean-1 > notableExcess
+	for _, skew := range r.Skew.known() {
+		loads := lists.Map(r.Nodes, func(n nodeReport) uint64 { return skew.measure.Of(n.Keys, n.Bytes, n.Ops) })
+		a := attributionOf(s, skew.measure, &nodeLoads{o.slotOwners, loads, slices.Clone(loads)}, r.slotsByNode(), mined)
+		a.beyondChance = a.MaxOverMean > skew.BandHigh
+		r.Attribution = append(r.Attribution, a)
 	}
 }
 
@@ -101,23 +107,15 @@ func (n *nodeLoads) take(crc uint16, load uint64, cause []uint64) (node int, tak
 	return node, taken
 }
 
-func attributionOf(s *keyset.Summary, m keyset.Measure, t *slot.Topology, mined []*template.Template) attributionReport {
-	n := &nodeLoads{topology: t, loads: make([]uint64, len(t.Nodes))}
-	owned := make([]int, len(t.Nodes))
-	total := uint64(0)
-	for at, load := range s.Bins.BySlot(m, slot.DefaultCount) {
-		if i := t.Owner(slot.Slot(at)); i != slot.NoOwner {
-			n.loads[i] += load
-			owned[i]++
-			total += load
-		}
-	}
-	n.left = slices.Clone(n.loads)
+// attributionOf explains the load of the fullest node by one measure. owned
+// holds the number of slots of each node.
+func attributionOf(s *keyset.Summary, m keyset.Measure, n *nodeLoads, owned []int, mined []*template.Template) attributionReport {
+	total := lists.Sum(n.loads)
 	r := attributionReport{By: m.String(), Floors: s.Tags.Error() > 0 || m == keyset.Ops && s.Heavy.OpsError > 0}
 	// excess returns by how much a load on a node exceeds the node's fair
 	// share of that load, divided by the mean node's load.
 	excess := func(node int, load, onNode float64) float64 {
-		return (onNode - load*float64(owned[node])/float64(slot.DefaultCount-slot.Count(t.Slots(slot.NoOwner)))) / (float64(total) / float64(len(t.Nodes)))
+		return (onNode - load*float64(owned[node])/float64(lists.Sum(owned))) / (float64(total) / float64(len(owned)))
 	}
 	found := n.heavyLoads(s, m, total)
 	left := float64(lists.Sum(n.left))
@@ -134,11 +132,11 @@ func attributionOf(s *keyset.Summary, m keyset.Measure, t *slot.Topology, mined 
 		}
 	}
 	r.Attribution = rebalance.Attribute(n.loads, owned, found.causes, draws)
-	onNode := func(all []placed) (here []weighty) {
+	onNode := func(all []weighty) (here []weighty) {
 		for _, w := range all {
 			if w.node == r.Node {
 				w.Mean = excess(r.Node, float64(w.Load), float64(w.Load))
-				here = append(here, w.weighty)
+				here = append(here, w)
 			}
 		}
 		return heaviestFirst(here)
@@ -149,23 +147,17 @@ func attributionOf(s *keyset.Summary, m keyset.Measure, t *slot.Topology, mined 
 		if places == nil || t.Keys < 2 {
 			continue
 		}
-		r.Templates = append(r.Templates, weighty{printable(t.Text), places[r.Node], excess(r.Node, float64(lists.Sum(places)), float64(places[r.Node])), t.Span.SlotBits()})
+		r.Templates = append(r.Templates, weighty{printable(t.Text), places[r.Node], excess(r.Node, float64(lists.Sum(places)), float64(places[r.Node])), t.Span.SlotBits(), r.Node})
 	}
 	r.Templates = heaviestFirst(r.Templates)
 	return r
-}
-
-// placed is a key or tag with its node.
-type placed struct {
-	weighty
-	node int
 }
 
 // heavyLoads holds the heavy keys and the hash tags by name, and the load that
 // they cause on each node.
 type heavyLoads struct {
 	causes     []rebalance.Cause
-	keys, tags []placed
+	keys, tags []weighty
 	// heavySum and heavySquares are the sums of the heavy keys' loads and of
 	// their squares.
 	heavySum, heavySquares float64
@@ -183,11 +175,7 @@ func (n *nodeLoads) heavyLoads(s *keyset.Summary, m keyset.Measure, total uint64
 				break
 			}
 			node, taken := n.take(k.ID.CRC(), load, c.Loads)
-			name := printable(k.Text)
-			if k.Unnamed {
-				name = nameless(k.ID)
-			}
-			found.keys = append(found.keys, placed{weighty{Name: name, Load: taken}, node})
+			found.keys = append(found.keys, weighty{Name: keyName(&k), Load: taken, node: node})
 			found.heavySum += float64(taken)
 			found.heavySquares += float64(taken) * float64(taken)
 			if k.Tag != 0 {
@@ -208,10 +196,18 @@ func (n *nodeLoads) heavyLoads(s *keyset.Summary, m keyset.Measure, total uint64
 		if tag.Text == "" {
 			name = nameless(tag.ID)
 		}
-		found.tags = append(found.tags, placed{weighty{Name: name, Load: taken}, node})
+		found.tags = append(found.tags, weighty{Name: name, Load: taken, node: node})
 	}
 	found.causes = append(found.causes, c)
 	return found
+}
+
+// keyName returns the name of a heavy key for a report.
+func keyName(k *keyset.HeavyKey) string {
+	if k.Unnamed {
+		return nameless(k.ID)
+	}
+	return printable(k.Text)
 }
 
 // nameless returns a text that replaces the name of a key or hash tag, if the
@@ -231,11 +227,9 @@ func heaviestFirst(all []weighty) []weighty {
 
 // attributionSections returns a section for each measure by which the fullest
 // node has a notable excess.
-func (r *report) attributionSections() []human.Section {
-	var all []human.Section
-	for i := range r.Attribution {
-		a := &r.Attribution[i]
-		if a.over && len(a.Parts) > 0 {
+func (r *report) attributionSections() (all []human.Section) {
+	for _, a := range r.Attribution {
+		if a.isNotable() && len(a.Parts) > 0 {
 			all = append(all, a.section(r.Nodes[a.Node].name()))
 		}
 	}

@@ -2,8 +2,8 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -128,9 +128,7 @@ func newBalance(p *program) *cobra.Command {
 	f.StringVar(&o.pin, "pin", "", "slots that must not move, as 0-99,200")
 	f.StringVar(&o.contiguity, "contiguity", "0", "how much more may move than necessary, to keep ranges whole")
 	o.reading.live.add(f)
-	if err := f.MarkHidden("db"); err != nil { // a slot moves with the keys of all databases
-		panic(err)
-	}
+	_ = f.MarkHidden("db") // a slot moves with the keys of all databases
 	addFormat(f, &o.format)
 	return cmd
 }
@@ -148,18 +146,12 @@ func (o *balanceOptions) checkFlags() error {
 	if o.strategy, known = balanceStrategies[o.strategyName]; !known {
 		f.addf("--strategy %q: want auto, atomic or key-by-key", o.strategyName)
 	}
-	var err error
-	if o.limits, err = o.brakes(); err != nil {
-		f.list = append(f.list, err)
-	}
+	o.limits = o.brakeFlags.parse(f)
 	o.times.check(f)
 	if !o.apply && o.log != "" {
 		f.addf("--log: only --apply writes a log")
 	}
-	if err := errors.Join(f.list...); err != nil {
-		return usageError{err}
-	}
-	return nil
+	return f.err()
 }
 
 // readOwners reads the owners of the slots. It then parses the flags that
@@ -170,17 +162,15 @@ func (o *balanceOptions) readOwners(ctx context.Context) error {
 		return err
 	}
 	if err := o.validate([]string{o.url}, time.Now()); err != nil {
-		return usageError{err}
+		return err
 	}
 	if len(o.current.Nodes) < 2 {
 		return fmt.Errorf("%s is not a cluster of several nodes: there is nowhere to move a slot", keyset.Redacted(o.url))
 	}
 	lock := tend.LockSlot()
 	o.pinned = append(o.pinned, slot.Range{First: lock, Last: lock})
-	for i, weight := range o.weights {
-		if weight == 0 {
-			return misusef("--weights: node %d has weight 0; to empty a node, use analyze plan --remove", i)
-		}
+	if i := slices.Index(o.weights, 0); i >= 0 {
+		return misusef("--weights: node %d has weight 0; to empty a node, use analyze plan --remove", i)
 	}
 	return nil
 }

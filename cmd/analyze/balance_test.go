@@ -106,12 +106,13 @@ func TestBalanceNamesFaults(t *testing.T) {
 
 func TestBrakeFlags(t *testing.T) {
 	b := brakeFlags{maxRate: "50mb", maxLatency: "150%", maxLag: "64MiB", headroom: "10%"}
-	l, err := b.brakes()
+	f := &faults{}
+	l, err := b.parse(f), f.err()
 	if err != nil || l.BytesPerSecond != 50e6 || l.LatencyFactor != 1.5 || l.LagBytes != 64<<20 || l.Free != 0.1 {
 		t.Errorf("%+v, %v", l, err)
 	}
 	b = brakeFlags{maxRate: "500kb/s", maxLatency: "5ms", maxLag: "off", headroom: "0"}
-	l, err = b.brakes()
+	l, err = b.parse(f), f.err()
 	if err != nil || l.BytesPerSecond != 5e5 || l.Latency != 5*time.Millisecond || l.LagBytes != 0 {
 		t.Errorf("%+v, %v", l, err)
 	}

@@ -49,11 +49,9 @@ type planExecutor struct {
 	report   *balanceReport
 	balancer *tend.Balancer
 
-	index  []int // for each node of the plan, its index in nodes
-	bytes  []float64
-	left   []rebalance.SlotMove
-	result *applied
-	until  time.Time // no slot moves after this time; the zero time means no limit
+	index []int // for each node of the plan, its index in nodes
+	left  []rebalance.SlotMove
+	until time.Time // no slot moves after this time; the zero time means no limit
 }
 
 // closingTime returns how long before the end of a time window the balancer
@@ -73,7 +71,7 @@ func (p *program) apply(ctx context.Context, o *balanceOptions, until time.Time)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, log.close()) }()
+	defer func() { err = errors.Join(err, log.file.Close()) }()
 	var report *balanceReport
 	if open, dragonfly, err := p.openSlots(ctx, &o.planOptions); err != nil {
 		return err
@@ -90,10 +88,7 @@ func (p *program) apply(ctx context.Context, o *balanceOptions, until time.Time)
 	// If slots are open, accept a cluster that reports itself as down. A
 	// node reports that if it was importing a slot from a node that died,
 	// until the slot is closed.
-	access, err := o.reading.live.access()
-	if err != nil {
-		return usageError{err}
-	}
+	access := o.reading.live.access
 	options := redis.AttachOptions{AnyState: report == nil, TLS: access.TLS, Reach: access.Reach}
 	n, err := redis.Connect(ctx, o.url, options)
 	if err != nil {
@@ -178,9 +173,7 @@ func (w *planExecutor) run(ctx context.Context) error {
 	if w.index, err = w.places(ctx); err != nil {
 		return err
 	}
-	w.bytes = report.bytesBySlot
-	w.result = &applied{}
-	report.Applied = w.result
+	report.Applied = &applied{}
 	if !w.until.IsZero() {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadlineCause(ctx, w.until.Add(-closingTime(time.Until(w.until))), errWindow)
@@ -190,10 +183,10 @@ func (w *planExecutor) run(ctx context.Context) error {
 	if err = w.steps(ctx); err != nil && ctx.Err() != nil && !errors.Is(err, tend.ErrSlotsOpen) {
 		err = context.Cause(ctx) // the balancer has closed the open slot
 	}
-	w.result.Seconds = time.Since(begun).Seconds()
-	w.result.Left = len(w.left)
-	w.result.After = report.imbalanceWithout(w.left)
-	w.o.metrics.setImbalance(report, w.result.After)
+	report.Applied.Seconds = time.Since(begun).Seconds()
+	report.Applied.Left = len(w.left)
+	report.Applied.After = report.imbalanceWithout(w.left)
+	w.o.metrics.setImbalance(report, report.Applied.After)
 	return err
 }
 
@@ -229,8 +222,8 @@ func (w *planExecutor) steps(ctx context.Context) error {
 		}
 		next := rebalance.NextStep(w.left, w.size, rebalance.Limits{Bytes: w.stepBytes(), Slots: stepSlots, Light: lightBytes, Room: room})
 		if len(next) == 0 {
-			w.result.Why = "no node that is to take slots has room for them below its maxmemory"
-			return fmt.Errorf("%s are left: %s (%s of it stay free); raise maxmemory, or lower --headroom", human.Counted(len(w.left), "slot"), w.result.Why, w.o.headroom)
+			w.report.Applied.Why = "no node that is to take slots has room for them below its maxmemory"
+			return fmt.Errorf("%s are left: %s (%s of it stay free); raise maxmemory, or lower --headroom", human.Counted(len(w.left), "slot"), w.report.Applied.Why, w.o.headroom)
 		}
 		if err := w.step(ctx, next); err != nil {
 			return err
@@ -249,19 +242,18 @@ func (w *planExecutor) stepBytes() float64 {
 	return mostBytes
 }
 
-func (w *planExecutor) size(s slot.Slot) float64 { return w.bytes[s] }
+func (w *planExecutor) size(s slot.Slot) float64 { return w.report.bytesBySlot[s] }
 
 // step moves some slots, and records those that arrived.
 func (w *planExecutor) step(ctx context.Context, next []rebalance.SlotMove) error {
-	s := &tend.Step{From: w.index[next[0].From], To: w.index[next[0].To],
-		Bytes: func(s slot.Slot) int64 { return int64(w.bytes[s]) }}
-	for _, m := range next {
-		s.Slots = append(s.Slots, m.Slot)
-	}
-	moved, err := w.balancer.Move(ctx, s)
+	moved, err := w.balancer.Move(ctx, &tend.Step{
+		From: w.index[next[0].From], To: w.index[next[0].To],
+		Slots: lists.Map(next, func(m rebalance.SlotMove) slot.Slot { return m.Slot }),
+		Bytes: func(s slot.Slot) int64 { return int64(w.size(s)) },
+	})
 	for _, m := range moved {
-		w.result.Slots++
-		w.result.Bytes += w.bytes[m.Slot]
+		w.report.Applied.Slots++
+		w.report.Applied.Bytes += w.size(m.Slot)
 		w.left = slices.DeleteFunc(w.left, func(l rebalance.SlotMove) bool { return l.Slot == m.Slot })
 	}
 	if len(moved) > 0 {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -27,9 +26,9 @@ func (b *brakeFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&b.headroom, "headroom", "10%", "how much of a node's maxmemory stays free when it takes slots")
 }
 
-// brakes parses the flags. The error names every fault.
-func (b *brakeFlags) brakes() (l tend.BalanceLimits, err error) {
-	f := &faults{}
+// parse returns the limits that the flags set.
+func (b *brakeFlags) parse(f *faults) (l tend.BalanceLimits) {
+	var err error
 	if l.BytesPerSecond, err = parseBytes(strings.TrimSuffix(b.maxRate, "/s")); err != nil {
 		f.addf("--max-rate %q: %w", b.maxRate, err)
 	}
@@ -42,7 +41,7 @@ func (b *brakeFlags) brakes() (l tend.BalanceLimits, err error) {
 		f.addf("--headroom %q: %w", b.headroom, err)
 	}
 	if b.maxLatency == unlimited {
-		return l, errors.Join(f.list...)
+		return l
 	}
 	if strings.HasSuffix(b.maxLatency, "%") {
 		l.LatencyFactor, err = parseShare(b.maxLatency, maxLatencyFactor)
@@ -52,7 +51,7 @@ func (b *brakeFlags) brakes() (l tend.BalanceLimits, err error) {
 	if err != nil || l.LatencyFactor == 0 && l.Latency <= 0 || l.LatencyFactor > 0 && l.LatencyFactor < 1 {
 		f.addf("--max-latency %q: want a time such as 5ms, a share from 100%% such as 150%%, or off", b.maxLatency)
 	}
-	return l, errors.Join(f.list...)
+	return l
 }
 
 // If --max-latency is a percentage, it may be at most maxLatencyFactor times

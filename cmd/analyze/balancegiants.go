@@ -24,13 +24,6 @@ type stayingSlot struct {
 	Why  string    `json:"why"`
 }
 
-func (o *balanceOptions) staying() (stay []stayingSlot) {
-	for _, g := range o.giants {
-		stay = append(stay, stayingSlot{g.Slot, printable(g.Key), g.String() + ". The slot stays."})
-	}
-	return stay
-}
-
 // planWithoutGiants makes a plan that does not move slots with very large keys,
 // since the transfer of such a key would block its node for too long.
 func (p *program) planWithoutGiants(ctx context.Context, o *balanceOptions, summary *keyset.Summary) (*planReport, error) {
@@ -52,9 +45,8 @@ func (p *program) planWithoutGiants(ctx context.Context, o *balanceOptions, summ
 		giants, err := o.giantsIn(ctx, heavy)
 		if err != nil {
 			fmt.Fprintf(p.stderr, "analyze: warning: cannot find out whether the heavy slots of the plan have keys that are too large to move: %s\n", err)
-			return plan, nil
 		}
-		if len(giants) == 0 {
+		if err != nil || len(giants) == 0 {
 			return plan, nil
 		}
 		for _, g := range giants {
@@ -70,10 +62,7 @@ func (p *program) planWithoutGiants(ctx context.Context, o *balanceOptions, summ
 // returns none if slots move atomically, since the servers then send a large key
 // in pieces.
 func (o *balanceOptions) giantsIn(ctx context.Context, slots []slot.Slot) ([]nodes.Giant, error) {
-	access, err := o.reading.live.access()
-	if err != nil {
-		return nil, err
-	}
+	access := o.reading.live.access
 	n, err := redis.Connect(ctx, o.url, redis.AttachOptions{TLS: access.TLS, Reach: access.Reach})
 	if err != nil {
 		return nil, err

@@ -47,16 +47,12 @@ func openBalanceLog(path string) (l *balanceLog, err error) {
 // keep writes a line to the log. If the line announces a move, keep flushes it
 // to the disk, so that the log has it before the move begins.
 func (l *balanceLog) keep(line *tend.MoveLine) error {
-	if _, err := l.file.Write(line.Append(nil)); err != nil {
-		return fmt.Errorf("write the log: %w", err)
+	_, err := l.file.Write(line.Append(nil))
+	if err == nil && (line.Event == tend.EventMove || line.Event == tend.EventEnd) {
+		err = l.file.Sync()
 	}
-	if line.Event != tend.EventMove && line.Event != tend.EventEnd {
-		return nil
-	}
-	if err := l.file.Sync(); err != nil {
+	if err != nil {
 		return fmt.Errorf("write the log: %w", err)
 	}
 	return nil
 }
-
-func (l *balanceLog) close() error { return l.file.Close() }

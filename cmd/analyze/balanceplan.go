@@ -75,8 +75,11 @@ func (p *program) balancePlanOnce(ctx context.Context, o *balanceOptions, accoun
 	if failure != nil {
 		return nil, errors.Join(err, failure)
 	}
-	report := &balanceReport{planReport: plan, MeasuredBy: measuredBySample, OpsAreMicros: summary.OpsAreMicros, Stay: o.staying(),
+	report := &balanceReport{planReport: plan, MeasuredBy: measuredBySample, OpsAreMicros: summary.OpsAreMicros,
 		bytesBySlot: loadsOf(summary, slot.Count(o.slots))[byBytes], doubt: doubt(summary.Inputs[0].Nodes)}
+	for _, g := range o.giants {
+		report.Stay = append(report.Stay, stayingSlot{g.Slot, printable(g.Key), g.String() + ". The slot stays."})
+	}
 	switch {
 	case o.reading.live.replication:
 		report.MeasuredBy = measuredByReplication

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"slotbench/internal/human"
@@ -14,6 +15,14 @@ const (
 	measuredByReplication = "replication"
 	measuredBySample      = "sample"
 )
+
+// sizeSources holds a sentence on each way to measure. The plan itself describes
+// the accuracy of a sample.
+var sizeSources = map[string]string{
+	measuredByAccounts:    "The sizes are the servers' own accounts of their slots (CLUSTER SLOT-STATS, DFLYCLUSTER GETSLOTINFO).",
+	measuredByReplication: "The sizes are exact: they were read as a replica reads them.",
+	measuredBySample:      "The servers do not report how large their slots are; --replication reads exact sizes.",
+}
 
 // balanceReport is the report of analyze balance: a plan for a running cluster,
 // and the part of it that was executed.
@@ -36,35 +45,28 @@ type balanceReport struct {
 
 // document returns the plan, with the source of the sizes.
 func (r *balanceReport) document() *human.Document {
-	d := r.planReport.document()
-	d.Title = "Balance"
-	for _, s := range r.Stay {
-		d.Sections[0].Lead = append(d.Sections[0].Lead, human.Say(s.Why)...)
+	var before, after []string
+	if r.Applied != nil {
+		before = append(before, r.Applied.describe(r))
 	}
 	if r.WhyNot != "" {
-		d.Sections[0].Lead = append(human.Say(r.WhyNot), d.Sections[0].Lead...)
+		before = append(before, r.WhyNot)
 	}
-	if r.Applied != nil {
-		d.Sections[0].Lead = append(r.Applied.describe(r), d.Sections[0].Lead...)
+	for _, s := range r.Stay {
+		after = append(after, s.Why)
 	}
-	var from string
-	switch r.MeasuredBy {
-	case measuredByAccounts:
-		from = "The sizes are the servers' own accounts of their slots (CLUSTER SLOT-STATS, DFLYCLUSTER GETSLOTINFO)."
-	case measuredByReplication:
-		from = "The sizes are exact: they were read as a replica reads them."
-	default: // the plan itself describes the accuracy of a sample
-		from = "The servers do not report how large their slots are; --replication reads exact sizes."
-	}
-	d.Sections[0].Lead = append(d.Sections[0].Lead, human.Say(from)...)
+	after = append(after, sizeSources[r.MeasuredBy])
 	if r.OpsAreMicros {
-		d.Sections[0].Lead = append(d.Sections[0].Lead, human.Say("Operations are microseconds of processor time, as the servers have counted them.")...)
+		after = append(after, "Operations are microseconds of processor time, as the servers have counted them.")
 	}
+	d := r.planReport.document()
+	d.Title = "Balance"
+	d.Sections[0].Lead = slices.Concat(human.Say(before...), d.Sections[0].Lead, human.Say(after...))
 	return d
 }
 
 // describe returns a sentence on the moved slots and their effect.
-func (a *applied) describe(r *balanceReport) []human.Line {
+func (a *applied) describe(r *balanceReport) string {
 	by := strings.Join(r.BalancedBy, " and ")
 	worst := 0.0
 	for _, name := range r.BalancedBy {
@@ -75,7 +77,7 @@ func (a *applied) describe(r *balanceReport) []human.Line {
 	if a.Left > 0 {
 		text += fmt.Sprintf(" %s of the plan did not move.", human.Counted(a.Left, "slot"))
 	}
-	return human.Say(text)
+	return text
 }
 
 // imbalanceWithout returns the load of the fullest node divided by its target,

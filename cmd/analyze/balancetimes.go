@@ -43,14 +43,7 @@ func (b *balanceTimes) check(f *faults) {
 	if b.every < 0 || b.every > 0 && b.every < leastEvery {
 		f.addf("--every %s: want %s or more, such as 10m", b.every, leastEvery)
 	}
-	b.agenda = rebalance.Agenda{Every: b.every}
-	for _, text := range b.windows {
-		w, err := rebalance.ParseWindow(text, time.Local)
-		if err != nil {
-			f.addf("--window: %w", err)
-		}
-		b.agenda.Windows = append(b.agenda.Windows, w)
-	}
+	b.agenda = rebalance.Agenda{Every: b.every, Windows: parseWindows(f, b.windows)}
 	if b.when == "" && b.every > 0 {
 		b.when = defaultWhen
 	}
@@ -86,8 +79,8 @@ func (p *program) balance(ctx context.Context, flags *balanceOptions) (err error
 			return err
 		}
 		if flags.apply && !flags.times.dryRun || flags.times.every > 0 {
-			if err := p.await(ctx, span); err != nil {
-				return stoppedBetween(err)
+			if !p.await(ctx, span) {
+				return nil // a signal is the normal way to stop a balancer that is waiting
 			}
 		}
 		round := *flags
@@ -97,11 +90,8 @@ func (p *program) balance(ctx context.Context, flags *balanceOptions) (err error
 			flags.metrics.failures.Inc()
 		}
 		flags.order = round.order // nodes keep their numbers in later rounds
-		var misuse usageError
 		switch {
-		case errors.As(err, &misuse) || flags.times.dryRun:
-			return err
-		case ctx.Err() != nil:
+		case isMisuse(err), flags.times.dryRun, ctx.Err() != nil:
 			return err
 		case errors.Is(err, errWindow):
 			fmt.Fprintln(p.stderr, "analyze: the window ends: what is left moves in the next one")
@@ -113,38 +103,22 @@ func (p *program) balance(ctx context.Context, flags *balanceOptions) (err error
 	}
 }
 
-// stoppedBetween returns the error of a balancer that was waiting for its next
-// turn. It returns nil if a signal ended the wait, since that is the normal way
-// to stop such a balancer.
-func stoppedBetween(err error) error {
-	if errors.Is(err, errInterrupted) {
-		return nil
-	}
-	return err
-}
-
 // longestSleep is the longest time for which await sleeps before it reads the
 // clock again. Somebody may have changed the clock meanwhile.
 const longestSleep = time.Minute
 
-// await waits until a time span begins.
-func (p *program) await(ctx context.Context, span rebalance.Span) error {
+// await waits until a time span begins. It returns false if ctx has ended.
+func (p *program) await(ctx context.Context, span rebalance.Span) bool {
 	if wait := time.Until(span.Begin); wait > leastEvery {
 		fmt.Fprintf(p.stderr, "analyze: the next look at the cluster is in %s, on %s\n", human.Seconds(wait.Seconds()), moment(span.Begin))
 	}
-	for {
-		wait := time.Until(span.Begin)
-		if wait <= 0 {
-			return context.Cause(ctx)
-		}
-		timer := time.NewTimer(min(wait, longestSleep))
+	for ctx.Err() == nil && time.Until(span.Begin) > 0 {
 		select {
 		case <-ctx.Done():
-			timer.Stop()
-			return context.Cause(ctx)
-		case <-timer.C:
+		case <-time.After(min(time.Until(span.Begin), longestSleep)):
 		}
 	}
+	return ctx.Err() == nil
 }
 
 // balanceOnce reads the cluster once, and reports a plan. With --apply it also

@@ -39,17 +39,14 @@ type claimFinding struct {
 // the computation.
 type claimRow struct {
 	claim, how string
-	compute    func(context.Context) answer
+	compute    computation
 }
 
-// answer is the result of a computation.
-type answer struct {
-	verdict claimVerdict
-	truth   string
-	figures map[string]float64
-}
+// computation checks a claim. It returns the verdict and a text that explains
+// it, and records the numbers of that text in f.
+type computation func(ctx context.Context, f figures) (claimVerdict, string)
 
-// figures collects numbers by name while the text of an answer is written.
+// figures collects numbers by name while a computation writes its text.
 type figures map[string]float64
 
 func (f figures) set(name string, x float64) float64 {
@@ -66,14 +63,12 @@ func claimRows(run *operated) []claimRow {
 // be nil.
 func recomputeClaims(ctx context.Context, run *operated, found func(claimFinding)) error {
 	for _, r := range claimRows(run) {
+		f := figures{}
+		verdict, truth := r.compute(ctx, f)
 		if err := context.Cause(ctx); err != nil {
 			return err
 		}
-		a := r.compute(ctx)
-		if err := context.Cause(ctx); err != nil {
-			return err
-		}
-		found(claimFinding{r.claim, a.verdict, a.truth, r.how, a.figures})
+		found(claimFinding{r.claim, verdict, truth, r.how, f})
 	}
 	return nil
 }

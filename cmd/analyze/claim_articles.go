@@ -14,37 +14,33 @@ var articleRows = []claimRow{
 	{"The article's 50 clients load the server", "50 connections used one request at a time, round-robin, for 10,000 requests of 1 ms: the most that are under way at once, and Little's law", fiftyClients},
 }
 
-func oneGigabyte(context.Context) answer {
+func oneGigabyte(_ context.Context, f figures) (claimVerdict, string) {
 	const bytes, nic = 1e9, 10e9 / 8
-	f := figures{}
 	rate := f.set("gbit_per_second", bytes*8/0.018/1e9)
 	times := f.set("times_the_network", bytes/0.018/nic)
 	floor := f.set("network_floor_seconds", bytes/nic)
 	own, dragonfly := f.set("at_12_gb_seconds", bytes/12e9), f.set("at_4.2_gb_seconds", bytes/4.2e9)
-	return answer{judge(times <= 1), fmt.Sprintf("%.0f Gbit/s, %.0f× the 10 Gbit/s network that the article names (floor %.1f s); its own 12 GB/s would take %.0f ms. Dragonfly's 47 ms contradicts its 4.2 GB/s (%.0f ms).",
-		rate, times, floor, 1000*own, 1000*dragonfly), f}
+	return judge(times <= 1), fmt.Sprintf("%.0f Gbit/s, %.0f× the 10 Gbit/s network that the article names (floor %.1f s); its own 12 GB/s would take %.0f ms. Dragonfly's 47 ms contradicts its 4.2 GB/s (%.0f ms).",
+		rate, times, floor, 1000*own, 1000*dragonfly)
 }
 
-func hundredSlots(context.Context) answer {
-	f := figures{}
+func hundredSlots(_ context.Context, f figures) (claimVerdict, string) {
 	bytes := f.set("bytes", 12e9*100/16384)
 	slow, fast := f.set("bytes_per_second_45_minutes", bytes/(45*60)), f.set("bytes_per_second_8_minutes", bytes/(8*60))
-	return answer{False, fmt.Sprintf("12 GB × 100/16384 = %.0f MB: %.0f kB/s (in 8 minutes: %.0f kB/s). No migration is that slow.", bytes/1e6, slow/1e3, fast/1e3), f}
+	return False, fmt.Sprintf("12 GB × 100/16384 = %.0f MB: %.0f kB/s (in 8 minutes: %.0f kB/s). No migration is that slow.", bytes/1e6, slow/1e3, fast/1e3)
 }
 
-func restoreTTL(context.Context) answer {
-	f := figures{}
+func restoreTTL(_ context.Context, f figures) (claimVerdict, string) {
 	const ttlSeconds = 3600
 	lives := f.set("lives_seconds", ttlSeconds/1000.0)
-	return answer{False, fmt.Sprintf("A key with an hour to live gets %.1f s; one without a TTL is refused (−1 < 0) and lost, since DEL follows unchecked. Writes between DUMP and DEL are lost too.", lives), f}
+	return False, fmt.Sprintf("A key with an hour to live gets %.1f s; one without a TTL is refused (−1 < 0) and lost, since DEL follows unchecked. Writes between DUMP and DEL are lost too.", lives)
 }
 
 // fiftyClients simulates the loop of the article's benchmark. The loop has 50
 // connections, and uses them in turn. It sends a request only after the answer
 // to the request before.
-func fiftyClients(context.Context) answer {
+func fiftyClients(_ context.Context, f figures) (claimVerdict, string) {
 	const clients, requests, serviceMillis = 50, 10_000, 1.0
-	f := figures{}
 	ends := make([]float64, clients) // time of each connection's last answer
 	now, busy, most := 0.0, 0.0, 0
 	for i := range requests {
@@ -62,7 +58,7 @@ func fiftyClients(context.Context) answer {
 	}
 	f.set("most_at_once", float64(most))
 	mean := f.set("concurrency", busy/now)
-	return answer{judge(most > 1), fmt.Sprintf("The loop waits for each answer, so the concurrency is %.0f (at most %d at once), however many connections there are.", mean, most), f}
+	return judge(most > 1), fmt.Sprintf("The loop waits for each answer, so the concurrency is %.0f (at most %d at once), however many connections there are.", mean, most)
 }
 
 // productRows holds claims about products and texts. Most cannot be computed,
@@ -73,20 +69,14 @@ var productRows = []claimRow{
 	{"`redis-cli --cluster check … --cluster-search-slots`", "a fact about a program", notComputed("Compare redis-cli --cluster help: the option there is --cluster-search-multiple-owners.")},
 }
 
-func notComputed(why string) func(context.Context) answer {
-	return func(context.Context) answer { return answer{NotComputed, why, nil} }
+func notComputed(why string) computation {
+	return func(context.Context, figures) (claimVerdict, string) { return NotComputed, why }
 }
 
-func dragonflySlots(context.Context) answer {
-	f := figures{}
+func dragonflySlots(_ context.Context, f figures) (claimVerdict, string) {
 	var floors []float64
-	for _, n := range []float64{1024, 4096, 16384, 32768} {
-		perNode := n / 12
-		whole := float64(int(perNode))
-		if whole < perNode {
-			whole++
-		}
-		floors = append(floors, f.set(fmt.Sprintf("floor_%.0f", n), whole/perNode))
+	for _, n := range []int{1024, 4096, 16384, 32768} {
+		floors = append(floors, f.set(fmt.Sprintf("floor_%d", n), countFloor(n, 12)))
 	}
-	return answer{NotComputed, fmt.Sprintf("Not computed, but real Dragonfly is documented to fix 16384. What a count would change over 12 nodes: max/mean by slots of at least %s with 1024 / 4096 / 16384 / 32768.", list("%.4f", floors)), f}
+	return NotComputed, fmt.Sprintf("Not computed, but real Dragonfly is documented to fix 16384. What a count would change over 12 nodes: max/mean by slots of at least %s with 1024 / 4096 / 16384 / 32768.", list("%.4f", floors))
 }

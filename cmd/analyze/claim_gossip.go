@@ -31,8 +31,7 @@ func pingBytes(nodes int) int { return busHeader + busSection*max(3, nodes/10) }
 
 func packets(bytes int) int { return (bytes + packet - 1) / packet }
 
-func twoPackets(context.Context) answer {
-	f := figures{}
+func twoPackets(_ context.Context, f figures) (claimVerdict, string) {
 	upTo := 0
 	for n := 1; packets(pingBytes(n)) <= 2; n++ {
 		upTo = n
@@ -42,37 +41,33 @@ func twoPackets(context.Context) answer {
 	f.set("bytes_1000", float64(large))
 	f.set("packets_1000", float64(packets(large)))
 	share := f.set("bitmap_share_1000", busBitmap/float64(large))
-	return answer{Partly, fmt.Sprintf("Only up to N = %d. At 1000 nodes a ping has %d B in %d packets, of which the bitmap is %.0f %%.", upTo, large, packets(large), 100*share), f}
+	return Partly, fmt.Sprintf("Only up to N = %d. At 1000 nodes a ping has %d B in %d packets, of which the bitmap is %.0f %%.", upTo, large, packets(large), 100*share)
 }
 
-func fourTimes(context.Context) answer {
-	f := figures{}
+func fourTimes(_ context.Context, f figures) (claimVerdict, string) {
 	over := func(nodes int) float64 {
 		return float64(pingBytes(nodes)+3*busBitmap) / float64(pingBytes(nodes))
 	}
-	return answer{False, fmt.Sprintf("%.1f× at 10 nodes, %.2f× at 1000.", f.set("at_10", over(10)), f.set("at_1000", over(1000))), f}
+	return False, fmt.Sprintf("%.1f× at 10 nodes, %.2f× at 1000.", f.set("at_10", over(10)), f.set("at_1000", over(1000)))
 }
 
-func bitmaps(context.Context) answer {
-	f := figures{}
+func bitmaps(_ context.Context, f figures) (claimVerdict, string) {
 	few, many := f.set("bytes_16384", 1000*16384/8), f.set("bytes_65536", 1000*65536/8)
-	return answer{judge(few/1e6 > 1.9 && few/1e6 < 2.2 && many == 4*few), fmt.Sprintf("%.2f MB against %.2f MB.", few/1e6, many/1e6), f}
+	return judge(few/1e6 > 1.9 && few/1e6 < 2.2 && many == 4*few), fmt.Sprintf("%.2f MB against %.2f MB.", few/1e6, many/1e6)
 }
 
-func fullMesh(context.Context) answer {
-	f := figures{}
+func fullMesh(_ context.Context, f figures) (claimVerdict, string) {
 	counts := lists.Map([]int{10, 100, 1000}, func(n int) float64 { return f.set(fmt.Sprintf("at_%d", n), float64(n*(n-1))) })
-	return answer{judge(counts[0] == 90 && counts[1] == 9900 && counts[2] == 999000), list("%.0f", counts) + ", directed.", f}
+	return judge(counts[0] == 90 && counts[1] == 9900 && counts[2] == 999000), list("%.0f", counts) + ", directed."
 }
 
-func gossipMessages(ctx context.Context) answer {
-	f := figures{}
+func gossipMessages(ctx context.Context, f figures) (claimVerdict, string) {
 	var rates []float64
 	for _, run := range []struct{ nodes, warm, measure int }{{10, 15, 60}, {100, 15, 30}, {200, 15, 30}, {1000, 15, 15}} {
 		s := newGossip(run.nodes)
 		rates = append(rates, f.set(fmt.Sprintf("messages_%d", run.nodes), s.rate(ctx, run.warm, run.measure)))
 	}
-	return answer{False, fmt.Sprintf("At 10 / 100 / 200 / 1000 nodes: %s a second.", list("%.0f", rates)), f}
+	return False, fmt.Sprintf("At 10 / 100 / 200 / 1000 nodes: %s a second.", list("%.0f", rates))
 }
 
 // The parameters of the cluster cron. Times are in milliseconds.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/rebalance"
 	"slotbench/internal/slot"
 )
@@ -55,28 +56,20 @@ func sixDigits(dst []byte, i int) []byte {
 func fullestShare(counts []uint64, part float64) float64 {
 	sorted := slices.Clone(counts)
 	slices.Sort(sorted)
-	slices.Reverse(sorted)
-	var all, top uint64
-	for i, n := range sorted {
-		all += n
-		if float64(i) < part*float64(len(sorted)) {
-			top += n
-		}
-	}
-	return float64(top) / float64(all)
+	fullest := int(math.Ceil(part * float64(len(sorted))))
+	return shareOf(lists.Sum(sorted[len(sorted)-fullest:]), lists.Sum(sorted))
 }
 
-func prefixSkew(context.Context) answer {
-	f := figures{}
+func prefixSkew(_ context.Context, f figures) (claimVerdict, string) {
 	plain := histogram(million, sixDigits)
 	prefixed := histogram(million, func(dst []byte, i int) []byte { return sixDigits(append(dst, "user:"...), i) })
 	share := f.set("fullest_20_percent_share", fullestShare(prefixed, 0.2))
 	slices.Sort(plain)
 	slices.Sort(prefixed)
 	if !slices.Equal(plain, prefixed) {
-		return answer{True, "The prefix changes the histogram.", f}
+		return True, "The prefix changes the histogram."
 	}
-	return answer{False, fmt.Sprintf("Impossible: the prefix only permutes the slots; both histograms are identical up to order. The fullest 20 %% of the slots hold %.1f %% of the keys.", 100*share), f}
+	return False, fmt.Sprintf("Impossible: the prefix only permutes the slots; both histograms are identical up to order. The fullest 20 %% of the slots hold %.1f %% of the keys.", 100*share)
 }
 
 // tagSlots puts hash tags into random slots and returns the number of tags in
@@ -109,13 +102,12 @@ func tagsForFortyPercent() int {
 	return (few + many) / 2
 }
 
-func twelvePercent(context.Context) answer {
-	f := figures{}
+func twelvePercent(_ context.Context, f figures) (claimVerdict, string) {
 	random := newRandom(2)
 	counts := histogram(million, func(dst []byte, _ int) []byte { return strconv.AppendUint(dst, random.Uint64(), 16) })
 	share := f.set("fullest_12_percent_share", fullestShare(counts, 0.12))
 	tags := f.set("tags_for_40_percent", float64(tagsForFortyPercent()))
-	return answer{False, fmt.Sprintf("With random keys the fullest 12 %% of the slots hold %.1f %%. 40 %% takes only about %.0f distinct hash tags of equal size, or skewed ones: it comes from hash tags, not from CRC16.", 100*share, math.Round(tags/100)*100), f}
+	return False, fmt.Sprintf("With random keys the fullest 12 %% of the slots hold %.1f %%. 40 %% takes only about %.0f distinct hash tags of equal size, or skewed ones: it comes from hash tags, not from CRC16.", 100*share, math.Round(tags/100)*100)
 }
 
 // nodeMaxOverMean puts weighted hash tags into random slots of 12 nodes and
@@ -136,8 +128,7 @@ func nodeMaxOverMean(weights []float64, stream uint64) float64 {
 	return mean
 }
 
-func threeTimes(context.Context) answer {
-	f := figures{}
+func threeTimes(_ context.Context, f figures) (claimVerdict, string) {
 	tags := tagsForFortyPercent()
 	equal := slices.Repeat([]float64{1}, tags)
 	zipf := func(n int) []float64 {
@@ -150,11 +141,10 @@ func threeTimes(context.Context) answer {
 	a := f.set("equal_tags", nodeMaxOverMean(equal, 3))
 	b := f.set("zipf_tags", nodeMaxOverMean(zipf(tags), 4))
 	c := f.set("ten_times_zipf_tags", nodeMaxOverMean(zipf(10*tags), 4))
-	return answer{False, fmt.Sprintf("Not by key counts: the fullest of 12 nodes has %.2f× the mean with equal tags; with Zipf-0.8 tags, which are skewed already, %.2f×, and %.2f× with ten times as many of them.", a, b, c), f}
+	return False, fmt.Sprintf("Not by key counts: the fullest of 12 nodes has %.2f× the mean with equal tags; with Zipf-0.8 tags, which are skewed already, %.2f×, and %.2f× with ten times as many of them.", a, b, c)
 }
 
-func chiSquare(context.Context) answer {
-	f := figures{}
+func chiSquare(_ context.Context, f figures) (claimVerdict, string) {
 	topology := slot.Even(slot.DefaultCount, make([]slot.Node, 12))
 	random := newRandom(6)
 	var texts []string
@@ -175,11 +165,10 @@ func chiSquare(context.Context) answer {
 		over := f.set("max/mean of "+kind.name, slices.Max(loads)*12/million)
 		texts = append(texts, fmt.Sprintf("%s: z %+.0f, max/mean %.4f", kind.name, z, over))
 	}
-	return answer{False, fmt.Sprintf("p-values over-alarm. %s; %s; %s. Lead with the nodes' max/mean.", texts[0], texts[1], texts[2]), f}
+	return False, fmt.Sprintf("p-values over-alarm. %s; %s; %s. Lead with the nodes' max/mean.", texts[0], texts[1], texts[2])
 }
 
-func slot1234(context.Context) answer {
-	f := figures{}
+func slot1234(_ context.Context, f figures) (claimVerdict, string) {
 	seen, inside := map[slot.Slot]bool{}, 0
 	for i := range 1001 {
 		s := slot.Of(fmt.Appendf(nil, "migrate:slot:1234:%d", i))
@@ -192,5 +181,5 @@ func slot1234(context.Context) answer {
 	}
 	f.set("distinct_slots", float64(len(seen)))
 	f.set("in_slot_1234", float64(inside))
-	return answer{judge(inside > 0), fmt.Sprintf("The keys fall into %d different slots; %d of them into slot 1234: the slot that is moved is empty.", len(seen), inside), f}
+	return judge(inside > 0), fmt.Sprintf("The keys fall into %d different slots; %d of them into slot 1234: the slot that is moved is empty.", len(seen), inside)
 }

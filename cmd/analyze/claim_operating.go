@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -30,14 +31,12 @@ func readOperated(folder string) (*operated, error) {
 // operatingRows holds claims that only a measurement can settle.
 func operatingRows(run *operated) []claimRow {
 	settle := "To settle it on your machines: "
-	settledBy := func(command string, judge func(*operated) (answer, bool)) func(context.Context) answer {
-		return func(context.Context) answer {
-			if run != nil {
-				if a, measured := judge(run); measured {
-					return a
-				}
+	settledBy := func(command string, judge func(*operated, figures) (claimVerdict, string)) computation {
+		return func(_ context.Context, f figures) (claimVerdict, string) {
+			if verdict, truth := judge(cmp.Or(run, &operated{}), f); verdict != NotComputed {
+				return verdict, truth
 			}
-			return answer{NotComputed, settle + command + ", and then analyze claims --run with its folder.", nil}
+			return NotComputed, settle + command + ", and then analyze claims --run with its folder."
 		}
 	}
 	return []claimRow{
@@ -58,10 +57,11 @@ func operatingRows(run *operated) []claimRow {
 const claimedOverhead = 71
 
 // overhead compares the costs of gossip and raft in the tasks that the run did
-// with both. measured reports whether there are such tasks.
-func (run *operated) overhead() (a answer, measured bool) {
+// with both. It returns NotComputed if there are no such tasks.
+func (run *operated) overhead(f figures) (claimVerdict, string) {
 	type cost struct{ commands, seconds float64 }
-	sums, done := map[string]cost{}, map[string]cost{}
+	var g, r cost // the sums for gossip and for raft
+	done := map[string]cost{}
 	for _, t := range run.Tasks {
 		if t.Error == "" && t.Control == "gossip" {
 			done[t.Task] = cost{float64(len(t.Commands)), t.Seconds}
@@ -69,50 +69,46 @@ func (run *operated) overhead() (a answer, measured bool) {
 	}
 	for _, t := range run.Tasks {
 		if gossip, both := done[t.Task]; both && t.Error == "" && t.Control == "raft" {
-			g, r := sums["gossip"], sums["raft"]
-			sums["gossip"] = cost{g.commands + gossip.commands, g.seconds + gossip.seconds}
-			sums["raft"] = cost{r.commands + float64(len(t.Commands)), r.seconds + t.Seconds}
+			g = cost{g.commands + gossip.commands, g.seconds + gossip.seconds}
+			r = cost{r.commands + float64(len(t.Commands)), r.seconds + t.Seconds}
 			delete(done, t.Task)
 		}
 	}
-	g, r := sums["gossip"], sums["raft"]
 	if g.commands == 0 || g.seconds == 0 {
-		return a, false
+		return NotComputed, ""
 	}
-	f := figures{}
 	fewer, shorter := f.set("fewer_commands_percent", 100*(1-r.commands/g.commands)), f.set("less_time_percent", 100*(1-r.seconds/g.seconds))
 	verdict := judge(min(fewer, shorter) >= claimedOverhead)
 	if verdict == False && max(fewer, shorter) >= claimedOverhead {
 		verdict = Partly
 	}
-	return answer{verdict, fmt.Sprintf("In this run, consensus took %.0f instead of %.0f commands (%.0f %% fewer), and %.1f s instead of %.1f s.", r.commands, g.commands, fewer, r.seconds, g.seconds), f}, true
+	return verdict, fmt.Sprintf("In this run, consensus took %.0f instead of %.0f commands (%.0f %% fewer), and %.1f s instead of %.1f s.", r.commands, g.commands, fewer, r.seconds, g.seconds)
 }
 
-// fewerSlots compares the costs with 4096 and with 16384 slots. measured
-// reports whether the run contains both.
-func (run *operated) fewerSlots() (a answer, measured bool) {
+// fewerSlots compares the costs with 4096 and with 16384 slots. It returns
+// NotComputed unless the run contains both.
+func (run *operated) fewerSlots(f figures) (claimVerdict, string) {
 	for _, few := range run.SlotCounts {
 		for _, many := range run.SlotCounts {
 			if few.Slots != 4096 || many.Slots != 16384 || few.Control != many.Control || few.Error+many.Error != "" || many.OpsPerSec == 0 || few.MemoryBytes == nil || many.MemoryBytes == nil {
 				continue
 			}
-			f := figures{}
 			more := f.set("more_throughput_percent", 100*(few.OpsPerSec/many.OpsPerSec-1))
 			less := f.set("less_memory_percent", 100*(1 - *few.MemoryBytes / *many.MemoryBytes))
-			return answer{judge(more >= 12 && less >= 75), fmt.Sprintf("In this run (%s), throughput changed by %+.1f %% and a node's memory by %+.1f %%. Each throughput was measured once for a short time, so noise can explain a difference.", few.Control, more, -less), f}, true
+			return judge(more >= 12 && less >= 75), fmt.Sprintf("In this run (%s), throughput changed by %+.1f %% and a node's memory by %+.1f %%. Each throughput was measured once for a short time, so noise can explain a difference.", few.Control, more, -less)
 		}
 	}
-	return a, false
+	return NotComputed, ""
 }
 
-// failure describes what happened when a node was lost. measured reports
-// whether the run contains such a loss.
-func (run *operated) failure() (a answer, measured bool) {
+// failure describes what happened when a node was lost. It returns NotComputed
+// if the run contains no such loss.
+func (run *operated) failure(figures) (claimVerdict, string) {
 	for _, t := range run.Tasks {
 		if t.Task != loadgen.LoseNode || t.Unavailable == nil || t.Error != "" || t.Control != "raft" {
 			continue
 		}
-		return answer{Partly, fmt.Sprintf("In this run, a replica took all slots of the dead node after %.1f s, and %d acknowledged writes were lost. Only slots without a replica are redistributed, without their keys, and only with --reassign-lost-slots yes.", *t.Unavailable, t.Lost), nil}, true
+		return Partly, fmt.Sprintf("In this run, a replica took all slots of the dead node after %.1f s, and %d acknowledged writes were lost. Only slots without a replica are redistributed, without their keys, and only with --reassign-lost-slots yes.", *t.Unavailable, t.Lost)
 	}
-	return a, false
+	return NotComputed, ""
 }

@@ -40,9 +40,9 @@ func TestOperatingClaims(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		a := operatingRows(run)[test.row].compute(t.Context())
-		if a.verdict != test.want || !strings.Contains(a.truth, test.text) {
-			t.Errorf("%s: %s, %q", test.name, a.verdict, a.truth)
+		verdict, truth := operatingRows(run)[test.row].compute(t.Context(), figures{})
+		if verdict != test.want || !strings.Contains(truth, test.text) {
+			t.Errorf("%s: %s, %q", test.name, verdict, truth)
 		}
 	}
 	if _, err := readOperated(t.TempDir()); err == nil || !strings.Contains(err.Error(), "want the folder of a run of loadgen operate") {

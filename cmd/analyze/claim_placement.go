@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 
 	"slotbench/internal/rebalance"
@@ -20,29 +21,27 @@ var placementRows = []claimRow{
 	{"ElastiCache and valkey-cli balance by slot count", "valkey-cli's rule on 3 nodes + 1 whose first half of the slots is 10 times as heavy: counts and bytes afterwards (that the rule here is the tool's is tested against redis-cli)", countRule},
 }
 
-func mapSize(context.Context) answer {
-	f := figures{}
+func mapSize(_ context.Context, f figures) (claimVerdict, string) {
 	large, small := f.set("bytes_16384", 16384*8), f.set("bytes_4096", 4096*8)
-	return answer{Partly, fmt.Sprintf("Off by 1024: 16384 × 8 B = %.0f KiB → %.0f KiB. The %.0f %% is right.", large/1024, small/1024, 100*(1-small/large)), f}
+	return Partly, fmt.Sprintf("Off by 1024: 16384 × 8 B = %.0f KiB → %.0f KiB. The %.0f %% is right.", large/1024, small/1024, 100*(1-small/large))
 }
 
-func moduloMoves(context.Context) answer {
-	f := figures{}
-	three, four, six := Modulo().New(3), Modulo().New(4), Modulo().New(6)
+func moduloMoves(_ context.Context, f figures) (claimVerdict, string) {
+	three, four, six := modulo(3), modulo(4), modulo(6)
 	toFour, toSix := 0, 0
 	var key []byte
 	for i := range million {
 		key = strconv.AppendInt(append(key[:0], "user:"...), int64(i), 10)
-		at := three.Place(key)
-		if four.Place(key) != at {
+		at := three.place(key)
+		if four.place(key) != at {
 			toFour++
 		}
-		if six.Place(key) != at {
+		if six.place(key) != at {
 			toSix++
 		}
 	}
 	a, b := f.set("moved_3_to_4", float64(toFour)/million), f.set("moved_3_to_6", float64(toSix)/million)
-	return answer{judge(math.Abs(a-0.75) < 0.01), fmt.Sprintf("%.2f %% move (formula: %.2f %%); 3→6 moves %.2f %% (%.2f %%).", 100*a, 100*moduloFormula(3, 4), 100*b, 100*moduloFormula(3, 6)), f}
+	return judge(math.Abs(a-0.75) < 0.01), fmt.Sprintf("%.2f %% move (formula: %.2f %%); 3→6 moves %.2f %% (%.2f %%).", 100*a, 100*moduloFormula(3, 4), 100*b, 100*moduloFormula(3, 6))
 }
 
 func moduloFormula(n, m int) float64 {
@@ -53,18 +52,17 @@ func moduloFormula(n, m int) float64 {
 	return 1 - float64(min(n, m))/float64(n*m/a)
 }
 
-// ringMaxOverMean returns the mean of HashRing.MaxOverMean over rings with
+// ringMaxOverMean returns the mean of hashRing.maxOverMean over rings with
 // different seeds.
 func ringMaxOverMean(nodes, points, rings int) float64 {
 	mean := 0.0
 	for r := range rings {
-		mean += NewHashRing(nodes, points, uint64(claimSeed+1000*r)).MaxOverMean() / float64(rings)
+		mean += newHashRing(nodes, points, uint64(claimSeed+1000*r)).maxOverMean() / float64(rings)
 	}
 	return mean
 }
 
-func ringPoints(ctx context.Context) answer {
-	f := figures{}
+func ringPoints(ctx context.Context, f figures) (claimVerdict, string) {
 	var by [2][]float64
 	for i, points := range []int{100, 200} {
 		for _, nodes := range []int{3, 10, 50} {
@@ -81,44 +79,38 @@ func ringPoints(ctx context.Context) answer {
 		}
 	}
 	needed := f.set("V for 2 % at N=10", float64(few+many)/2)
-	return answer{Partly, fmt.Sprintf("Max/mean at N = 3 / 10 / 50: %s with V = 100, %s with V = 200. CV is about 1/√V; 2 %% at N = 10 takes about %.0f.",
-		list("%.2f", by[0]), list("%.2f", by[1]), math.Round(needed/500)*500), f}
+	return Partly, fmt.Sprintf("Max/mean at N = 3 / 10 / 50: %s with V = 100, %s with V = 200. CV is about 1/√V; 2 %% at N = 10 takes about %.0f.",
+		list("%.2f", by[0]), list("%.2f", by[1]), math.Round(needed/500)*500)
 }
 
 // countFloor returns the smallest possible ratio of the largest number of slots
 // on a node to the mean.
-func countFloor(nodes int) float64 {
-	return math.Ceil(16384/float64(nodes)) / (16384 / float64(nodes))
+func countFloor(slots, nodes int) float64 {
+	mean := float64(slots) / float64(nodes)
+	return math.Ceil(mean) / mean
 }
 
-func sixteenSlots(context.Context) answer {
-	f := figures{}
-	floor := f.set("floor_1000", countFloor(1000))
+func sixteenSlots(_ context.Context, f figures) (claimVerdict, string) {
+	floor := f.set("floor_1000", countFloor(16384, 1000))
 	upTo := 0
-	for n := 1; n <= 16384 && countFloor(n) <= 1.02; n++ {
+	for n := 1; n <= 16384 && countFloor(16384, n) <= 1.02; n++ {
 		upTo = n
 	}
 	f.set("two_percent_up_to", float64(upTo))
-	return answer{Partly, fmt.Sprintf("The floor by counts there is %.3f max/mean; ≤ 2 %% is guaranteed only up to N ≤ %d.", floor, upTo), f}
+	return Partly, fmt.Sprintf("The floor by counts there is %.3f max/mean; ≤ 2 %% is guaranteed only up to N ≤ %d.", floor, upTo)
 }
 
-func countRule(context.Context) answer {
-	f := figures{}
+func countRule(_ context.Context, f figures) (claimVerdict, string) {
 	before := slot.Even(slot.DefaultCount, make([]slot.Node, 3))
 	before.Nodes = make([]slot.Node, 4)
-	p := &rebalance.Problem{Before: before, Loads: [][]float64{make([]float64, slot.DefaultCount), make([]float64, slot.DefaultCount)}, Cost: make([]float64, slot.DefaultCount)}
-	for s := range p.Cost {
-		p.Cost[s] = 1
-		if s < len(p.Cost)/2 {
-			p.Cost[s] = 10
-		}
-		p.Loads[0][s], p.Loads[1][s] = 1, p.Cost[s]
-	}
+	half := int(slot.DefaultCount) / 2
+	sizes := slices.Concat(slices.Repeat([]float64{10}, half), slices.Repeat([]float64{1}, half))
+	p := &rebalance.Problem{Before: before, Loads: [][]float64{slices.Repeat([]float64{1}, 2*half), sizes}, Cost: sizes}
 	after, err := rebalance.ByCount(before, nil, rebalance.CountThreshold)
 	if err != nil {
-		return answer{NotComputed, err.Error(), nil}
+		return NotComputed, err.Error()
 	}
 	o := p.Assess(after)
 	counts, bytes := f.set("slots_max_over_mean", o.Imbalance[0]), f.set("bytes_max_over_mean", o.Imbalance[1])
-	return answer{judge(counts < 1.001 && bytes > 1.1), fmt.Sprintf("valkey-cli's rule ends at %.4f max/mean by slots and %.4f by bytes: it does not look at bytes. (ElastiCache itself cannot be computed.)", counts, bytes), f}
+	return judge(counts < 1.001 && bytes > 1.1), fmt.Sprintf("valkey-cli's rule ends at %.4f max/mean by slots and %.4f by bytes: it does not look at bytes. (ElastiCache itself cannot be computed.)", counts, bytes)
 }

@@ -63,8 +63,13 @@ func TestClaimFigures(t *testing.T) {
 func TestClaimsAreReproducible(t *testing.T) {
 	ctx := context.Background()
 	for _, r := range []claimRow{placementRows[3], gossipRows[0], articleRows[0], hashRows[4]} {
-		if a, b := r.compute(ctx), r.compute(ctx); !reflect.DeepEqual(a, b) {
-			t.Errorf("%s: %v and then %v", r.claim, a, b)
+		var all [2]claimFinding
+		for i := range all {
+			all[i].Figures = figures{}
+			all[i].Verdict, all[i].Truth = r.compute(ctx, all[i].Figures)
+		}
+		if !reflect.DeepEqual(all[0], all[1]) {
+			t.Errorf("%s: %v and then %v", r.claim, all[0], all[1])
 		}
 	}
 }

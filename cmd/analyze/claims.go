@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,8 +35,9 @@ func newClaims(p *program) *cobra.Command {
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			f := &faults{}
-			if checkFormat(f, format); len(f.list) > 0 {
-				return usageError{f.list[0]}
+			checkFormat(f, format)
+			if err := f.err(); err != nil {
+				return err
 			}
 			var run *operated
 			if folder != "" {
@@ -82,9 +84,7 @@ func (p *program) printClaim(found findings) error {
 		fmt.Fprintln(p.stdout)
 	}
 	style := human.StyleOf(p.stdout)
-	if style.Width == 0 {
-		style.Width = pageWidth
-	}
+	style.Width = cmp.Or(style.Width, pageWidth)
 	if err := doc.Terminal(p.stdout, style); err != nil {
 		return fmt.Errorf("write the report: %w", err)
 	}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"time"
 
@@ -75,7 +74,7 @@ func (c *collection) part(s *keyset.Summary) (*partfile.File, error) {
 	for _, r := range c.rankers {
 		all := r.joined(&keyset.Logged{}) // no logged keys, since the sums already contain them
 		top.Estimated = all.estimated
-		for _, k := range all.keys.sorted() {
+		for _, k := range all.sorted() {
 			top.By[r.by.name] = append(top.By[r.by.name], newTopRow(&k))
 		}
 	}
@@ -106,15 +105,7 @@ type topRow struct {
 
 func newTopRow(k *rankedKey) topRow {
 	row := topRow{Key: partfile.Text(k.text), Cut: k.cut, Slot: k.slot, Elements: k.Elements}
-	if k.HasDB {
-		row.DB = &k.DB
-	}
-	if k.HasBytes {
-		row.Bytes = &k.Bytes
-	}
-	if k.HasOps {
-		row.Ops = &k.Ops
-	}
+	row.DB, row.Bytes, row.Ops = optional(&k.DB, k.HasDB), optional(&k.Bytes, k.HasBytes), optional(&k.Ops, k.HasOps)
 	if k.HasKind {
 		row.Type, row.Encoding = k.Kind.String(), k.Encoding.String()
 	}
@@ -168,22 +159,23 @@ func (r *rankers) visitPart(f *partfile.File) error {
 		return nothingNamed(f)
 	}
 	var section topSection
-	if err := partfile.Decode(json.RawMessage(f.Top), &section); err != nil {
+	if err := partfile.Decode(f.Top, &section); err != nil {
 		return err
 	}
 	rows := section.By[r.by.name]
 	if len(rows) >= partTop && r.top > partTop {
 		return errTopTooLarge
 	}
-	own := &ranker{by: r.by, keys: newRanking(r.top), estimated: section.Estimated}
+	own := newRanking(r.top)
+	own.estimated = section.Estimated
 	for i := range rows {
 		k := rows[i].ranked()
 		if int(k.slot) >= int(slot.DefaultCount) || !r.by.has(&k.Key) {
 			return partfile.Damaged(errors.New("a ranked key lacks the measure of its ranking"))
 		}
 		k.weight = r.by.weight(&k.Key)
-		own.keys.enter(k)
+		own.enter(k)
 	}
-	r.parts = append(r.parts, own)
+	r.list = append(r.list, own)
 	return nil
 }

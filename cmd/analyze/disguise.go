@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/csv"
 	"fmt"
@@ -29,7 +30,7 @@ type disguise struct {
 	cancel         context.CancelCauseFunc
 	columns        []column // nil if the output is lines
 	current        *bundle  // the bundle to which take adds keys
-	err            error    // the first error of take or of the output
+	err            error    // the first error of take
 
 	work, order chan *bundle
 	workers     sync.WaitGroup
@@ -119,10 +120,7 @@ func (d *disguise) end() error {
 	close(d.work)
 	close(d.order)
 	d.workers.Wait()
-	if err := <-d.written; d.err == nil {
-		d.err = err
-	}
-	return d.err
+	return cmp.Or(d.err, <-d.written)
 }
 
 // replace replaces the keys of bundles.

@@ -42,12 +42,8 @@ type generated struct {
 // sentence for each property.
 func divergences(f *profile.Fitted, w *workloads.Workload, s *keyset.Summary, shape profile.Shape) []string {
 	m := generateKeys(f, w)
-	total, weights, lengths := 0.0, 0.0, 0.0
-	for _, group := range f.Groups {
-		for _, t := range group {
-			total += float64(t.Keys)
-		}
-	}
+	weights, lengths := 0.0, 0.0
+	total := lists.SumOf(slices.Concat(f.Groups...), func(t *template.Template) float64 { return float64(t.Keys) })
 	for i, group := range f.Groups {
 		keys, keyBytes := 0.0, 0.0
 		for _, t := range group {
@@ -180,11 +176,7 @@ func (m *generated) describeSizes(f *profile.Fitted, shape profile.Shape) string
 // slots.
 func describeSlots(inKeyset, inWorkload []uint64) string {
 	apart, _, _ := shareDifference(inKeyset, inWorkload)
-	sorted := func(load []uint64) []uint64 {
-		ordered := slices.Clone(load)
-		slices.Sort(ordered)
-		return ordered
-	}
+	sorted := func(load []uint64) []uint64 { return slices.Sorted(slices.Values(load)) }
 	shapes, keysetMost, workloadMost := shareDifference(sorted(inKeyset), sorted(inWorkload))
 	if slices.Equal(inKeyset, inWorkload) {
 		return fmt.Sprintf("every slot has as many keys as in the keyset; the fullest has %s times the mean", human.Ratio(workloadMost*float64(len(inWorkload))))
@@ -212,10 +204,8 @@ const comparedTags = 100
 // ones.
 func (m *generated) describeTags(f *profile.Fitted, s *keyset.Summary) string {
 	var inKeyset template.Distinct
-	for _, group := range f.Groups {
-		for _, t := range group {
-			inKeyset.Join(&t.Parts)
-		}
+	for _, t := range slices.Concat(f.Groups...) {
+		inKeyset.Join(&t.Parts)
 	}
 	keys := lists.Sum(m.keys)
 	count := func(countError uint64, tags int, estimate float64) string {

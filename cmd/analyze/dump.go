@@ -4,9 +4,9 @@ import (
 	"bufio"
 	"context"
 	"encoding/csv"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"strconv"
 	"time"
 	"unicode/utf8"
@@ -60,7 +60,7 @@ func newDump(p *program) *cobra.Command {
 	o := &dumpOptions{}
 	cmd := o.reading.readingCommand(&cobra.Command{
 		Use: "dump INPUT...", Short: "Write one row per key, for spreadsheets and scripts",
-		Long: dumpLong, Example: dumpExamples,
+		Long: dumpLong, Example: dumpExamples, Args: someInput,
 	}, o.validate, func(ctx context.Context, inputs []string) error { return p.dump(ctx, o, inputs) })
 	flags := cmd.Flags()
 	o.reading.live.sample, flags.Lookup("sample").DefValue = 1, "1" // every key has its own row
@@ -69,13 +69,10 @@ func newDump(p *program) *cobra.Command {
 	return cmd
 }
 
-func (o *dumpOptions) validate(inputs []string) error {
-	f := &faults{}
-	o.reading.validate(f, inputs)
-	if rowWriters[o.format] == nil {
+func (o *dumpOptions) validate(f *faults) {
+	if o.format != "csv" && o.format != "jsonl" {
 		f.addf("--format %q: want csv or jsonl", o.format)
 	}
-	return errors.Join(f.list...)
 }
 
 // row is the output for a key. Unknown fields are nil or empty.
@@ -103,27 +100,16 @@ func newRow(k *keyset.Key, t *slot.Topology) row {
 	if !utf8.Valid(k.Text) {
 		r.KeyBytes = k.Text
 	}
-	if k.HasDB {
-		r.DB = &k.DB
-	}
-	if k.HasOps {
-		r.Ops = &k.Ops
-	}
+	r.DB, r.Ops = optional(&k.DB, k.HasDB), optional(&k.Ops, k.HasOps)
 	if k.Estimated {
 		return r
 	}
-	if k.HasBytes {
-		r.Bytes = &k.Bytes
-	}
+	r.Bytes = optional(&k.Bytes, k.HasBytes)
 	if k.HasKind {
-		r.Type, r.Encoding = k.Kind.String(), k.Encoding.String()
-		if k.Elements > 0 {
-			r.Elements = &k.Elements
-		}
+		r.Type, r.Encoding, r.Elements = k.Kind.String(), k.Encoding.String(), optional(&k.Elements, k.Elements > 0)
 	}
 	if k.HasTTL {
-		ttl := ttlOf(k)
-		r.TTL = &ttl
+		r.TTL = new(ttlOf(k))
 		if k.ExpireMillis != 0 {
 			r.Expiry = time.UnixMilli(k.ExpireMillis).UTC().Format(expiryLayout)
 		}
@@ -131,46 +117,43 @@ func newRow(k *keyset.Key, t *slot.Topology) row {
 	return r
 }
 
-// cells appends the row's cells, in the order of keyset.RowColumns.
-func (r *row) cells(cells []string) []string {
-	number := func(n *uint64) string {
-		if n == nil {
-			return ""
-		}
-		return whole(*n)
+// optional returns value if it is known, and otherwise nil.
+func optional[T any](value *T, known bool) *T {
+	if !known {
+		return nil
 	}
-	db, ttl := "", ""
-	if r.DB != nil {
-		db = strconv.Itoa(*r.DB)
-	}
-	if r.TTL != nil {
-		ttl = strconv.FormatFloat(*r.TTL, 'f', -1, 64)
-	}
-	return append(cells, db, r.Type, human.SheetText(r.Key), number(r.Bytes), r.Encoding, number(r.Elements), "",
-		r.Expiry, ttl, strconv.Itoa(r.Slot), r.Node, number(r.Ops))
+	return value
 }
 
-// rowWriters maps each format to a function that returns two others: write
-// writes a row, and end finishes the output.
-var rowWriters = map[string]func(*bufio.Writer) (write func(*row) error, end func() error){
-	"csv": func(out *bufio.Writer) (func(*row) error, func() error) {
-		records := csv.NewWriter(out)
-		head := records.Write(keyset.RowColumns)
-		var cells []string
-		write := func(r *row) error {
-			cells = r.cells(cells[:0])
-			return errors.Join(head, records.Write(cells))
-		}
-		return write, func() error {
-			records.Flush()
-			return records.Error()
-		}
-	},
-	"jsonl": func(out *bufio.Writer) (func(*row) error, func() error) {
-		objects := json.NewEncoder(out)
-		objects.SetEscapeHTML(false)
-		return func(r *row) error { return objects.Encode(r) }, out.Flush
-	},
+// formatOptional formats a value, and returns "" for nil.
+func formatOptional[T any](value *T, format func(T) string) string {
+	if value == nil {
+		return ""
+	}
+	return format(*value)
+}
+
+// cells appends the row's cells, in the order of keyset.RowColumns.
+func (r *row) cells(cells []string) []string {
+	ttl := formatOptional(r.TTL, func(seconds float64) string { return strconv.FormatFloat(seconds, 'f', -1, 64) })
+	return append(cells, formatOptional(r.DB, strconv.Itoa), r.Type, human.SheetText(r.Key), formatOptional(r.Bytes, whole), r.Encoding,
+		formatOptional(r.Elements, whole), "", r.Expiry, ttl, strconv.Itoa(r.Slot), r.Node, formatOptional(r.Ops, whole))
+}
+
+// rowWriter returns a function that writes a row in a format, and one that must
+// be called after the last row. For CSV, it first writes the header.
+func rowWriter(out io.Writer, format string) (write func(*row) error, end func()) {
+	if format == "jsonl" {
+		objects := newJSONEncoder(out)
+		return func(r *row) error { return objects.Encode(r) }, func() {}
+	}
+	records := csv.NewWriter(out)
+	_ = records.Write(keyset.RowColumns) // only fills the buffer
+	var cells []string
+	return func(r *row) error {
+		cells = r.cells(cells[:0])
+		return records.Write(cells)
+	}, records.Flush
 }
 
 var errLogRows = errors.New("the input is a log of operations, which holds no keys to write a row for: want a dump, key lines, CSV, JSON or a running server; analyze top --by ops names the keys of a log")
@@ -182,7 +165,7 @@ func (p *program) dump(ctx context.Context, o *dumpOptions, inputs []string) err
 	}
 	o.reading.threads = 1
 	out := bufio.NewWriterSize(p.stdout, 1<<16)
-	write, end := rowWriters[o.format](out)
+	write, end := rowWriter(out, o.format)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var failure error
@@ -205,7 +188,8 @@ func (p *program) dump(ctx context.Context, o *dumpOptions, inputs []string) err
 	if failure != nil {
 		return failure
 	}
-	if failure := errors.Join(end(), out.Flush()); failure != nil {
+	end()
+	if failure := out.Flush(); failure != nil {
 		return errors.Join(err, fmt.Errorf("write the rows: %w", failure))
 	}
 	return err

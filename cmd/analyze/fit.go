@@ -63,7 +63,7 @@ func newFit(p *program) *cobra.Command {
 	o := &fitOptions{}
 	cmd := o.reading.readingCommand(&cobra.Command{
 		Use: "fit INPUT...", Short: "Write a loadgen workload with the shape of a keyset",
-		Long: fitLong, Example: fitExamples,
+		Long: fitLong, Example: fitExamples, Args: someInput,
 	}, o.validate, func(ctx context.Context, inputs []string) error { return p.fit(ctx, o, inputs) })
 	flags := cmd.Flags()
 	flags.StringVar(&o.name, "name", "fitted", "the workload's name")
@@ -73,16 +73,13 @@ func newFit(p *program) *cobra.Command {
 	return cmd
 }
 
-func (o *fitOptions) validate(inputs []string) error {
-	f := &faults{}
-	o.reading.validate(f, inputs)
+func (o *fitOptions) validate(f *faults) {
 	if o.keys < 0 || o.keys > workloads.MaxKeys {
 		f.addf("--keys %d: want 0 to %d", o.keys, int64(workloads.MaxKeys))
 	}
 	if strings.TrimSpace(o.name) == "" {
 		f.addf("--name: want a name")
 	}
-	return errors.Join(f.list...)
 }
 
 // fit reads the inputs, writes the workload, and reports how much it differs
@@ -96,10 +93,7 @@ func (p *program) fit(ctx context.Context, o *fitOptions, inputs []string) error
 	if s.Keys == 0 {
 		return errors.Join(err, errors.New("there are no keys: nothing to fit"))
 	}
-	shape := profile.Shape{Name: o.name, Templates: m.templates(), Keys: o.keys, BySlot: o.bySlot, MemoryBytes: s.Measured > 0, Logged: s.LoggedOps > 0}
-	for _, n := range s.Inputs {
-		shape.MemoryBytes = shape.MemoryBytes || n.TellsMemory()
-	}
+	shape := profile.Shape{Name: o.name, Templates: m.templates(), Keys: o.keys, BySlot: o.bySlot, MemoryBytes: s.Measured > 0 || s.HasModelledMemory(), Logged: s.LoggedOps > 0}
 	if shape.Logged && len(s.Heavy.ByOps) > 0 {
 		shape.HottestShare = shareOf(s.Heavy.ByOps[0].Ops, s.Ops)
 	}

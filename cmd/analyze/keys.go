@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -175,7 +176,7 @@ func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.nodesSet, o.bySet = cmd.Flags().Changed("nodes"), cmd.Flags().Changed("by")
 		if err := o.validate(args); err != nil {
-			return usageError{err}
+			return err
 		}
 		return p.keys(cmd.Context(), o, args)
 	}
@@ -206,24 +207,18 @@ func addSince(f *pflag.FlagSet, since *[]string) {
 func (o *keysOptions) validate(inputs []string) error {
 	f := &faults{}
 	o.reading.validate(f, inputs, o.topology)
-	if o.nodes < 1 || o.nodes > int(slot.DefaultCount) {
-		f.addf("--nodes %d: want 1 to %d", o.nodes, slot.DefaultCount)
-	}
-	seen := map[int]bool{}
+	f.checkRange("--nodes", o.nodes, 1, int(slot.DefaultCount))
 	for _, n := range o.slots {
 		if err := slot.Count(n).Validate(); err != nil {
 			f.addf("--slots: %w", err)
-		} else if !seen[n] {
+		} else if !slices.Contains(o.counts, slot.Count(n)) {
 			o.counts = append(o.counts, slot.Count(n))
 		}
-		seen[n] = true
 	}
 	if len(o.slots) == 0 {
 		f.addf("--slots: want at least one slot count")
 	}
-	if o.top < 0 || o.top > maxTop {
-		f.addf("--top %d: want 0 to %d", o.top, maxTop)
-	}
+	f.checkRange("--top", o.top, 0, maxTop)
 	var err error
 	if o.measure, err = keyset.ParseMeasure(o.by); err != nil {
 		f.addf("--by: %w", err)
@@ -236,8 +231,13 @@ func (o *keysOptions) validate(inputs []string) error {
 	if o.format != formatHTML {
 		checkFormat(f, o.format)
 	}
-	o.validatePartial(f)
-	return errors.Join(f.list...)
+	if o.noNames && !o.partial {
+		f.addf("--no-names: it goes with --partial; a report of parts without names has none")
+	}
+	if o.partial && o.templates {
+		f.addf("--partial and --templates: leave out --templates; analyze templates reads parts")
+	}
+	return f.err()
 }
 
 // kindsBy returns the measure by which the kinds of keys are ranked: by default
@@ -256,7 +256,7 @@ func (o *keysOptions) kindsBy(s *keyset.Summary) keyset.Measure {
 
 // keys reads the inputs and prints the report.
 func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) error {
-	if o.partial && p.onTerminal() {
+	if o.partial && isTerminal(p.stdout) {
 		return misusef("--partial writes a file that is no text: append > node.part")
 	}
 	if o.topology == "" && !o.nodesSet && len(inputs) == 1 && keyset.IsLive(inputs[0]) {
@@ -273,8 +273,8 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 	}
 	found := &kinds{prefix: o.prefix}
 	read.Survey, read.VisitPart = found.survey, found.visitPart
-	mined := o.miners()
-	if mined != nil {
+	mined := &miners{configure: o.countByNode}
+	if o.templates {
 		read.Visit, read.VisitPart = mined.visit, refuseNodes
 	}
 	if o.monitor > 0 {
@@ -307,11 +307,10 @@ func (p *program) monitor(ctx context.Context, o *keysOptions, url string) (stop
 		return nil, err
 	}
 	fmt.Fprintf(p.stderr, "analyze: MONITOR for %s: until then, the server sends each command here too, and may serve only half as many.\n", o.monitor)
-	access, _ := o.reading.live.access() // validate has already reported errors
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		if err := keyset.WriteMonitor(ctx, url, access, o.monitor, to); err != nil {
+		if err := keyset.WriteMonitor(ctx, url, o.reading.live.access, o.monitor, to); err != nil {
 			fmt.Fprintf(p.stderr, "analyze: %s: %v\n", keyset.Redacted(url), err)
 		}
 		_ = to.Close() // the reader sees the end

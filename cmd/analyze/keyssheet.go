@@ -30,7 +30,7 @@ func (r *report) sheet() [][]string {
 		})
 	}
 	if r.Prefixes != nil {
-		r.Prefixes.addTo(s)
+		s.addKinds(r.Prefixes.Tree)
 	}
 	for _, b := range r.BySlots {
 		for at, keys := range b.Histogram {

@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"sync"
 
 	"slotbench/internal/human"
 	"slotbench/internal/keyset"
@@ -20,15 +19,12 @@ import (
 // goroutine.
 type kinds struct {
 	prefix string // the value of --prefix
-	mu     sync.Mutex
 	list   []*template.Families
 	parts  miners
 }
 
 func (k *kinds) survey() func(*keyset.Key) {
 	own := template.NewFamilies(k.prefix)
-	k.mu.Lock()
-	defer k.mu.Unlock()
 	k.list = append(k.list, own)
 	return own.Add
 }
@@ -48,9 +44,7 @@ func (k *kinds) joined() *template.Families {
 	for _, one := range k.list {
 		all.Join(one)
 	}
-	if len(k.parts.parts) > 0 {
-		all.AddTemplates(k.parts.templates())
-	}
+	all.AddTemplates(k.parts.templates())
 	return all
 }
 
@@ -88,10 +82,10 @@ type kindNode struct {
 	ForeverBytes uint64      `json:"bytes_that_never_expire,omitempty"`
 	Largest      uint64      `json:"largest_bytes,omitempty"`
 	Kinds        []*kindNode `json:"kinds,omitempty"`
+	ID           string      `json:"-"` // the anchor of the node's row in the HTML page
 
 	total  template.Family // for a group, the sums over its kinds
 	weight uint64
-	shown  int // the number of kinds below it that the table shows
 }
 
 // newKinds ranks the kinds by a measure.
@@ -150,11 +144,10 @@ func (r *kindsReport) group(kinds []*kindNode, common int) []*kindNode {
 	var nodes []*kindNode
 	for _, word := range order {
 		members := byWord[word]
-		if len(members) == 1 {
-			nodes = append(nodes, members[0])
-			continue
+		below := members
+		if len(members) > 1 {
+			below = r.group(members, common+len(word))
 		}
-		below := r.group(members, common+len(word))
 		if len(below) == 1 {
 			nodes = append(nodes, below[0])
 			continue
@@ -184,16 +177,14 @@ func (r *kindsReport) section(top int) human.Section {
 	}
 	t := human.NewTable("kind of key", "share", "keys", "each", "type", "never expire").Names(0).Texts(4)
 	add := func(name string, n *kindNode) {
-		t.Add(name, human.Percent(n.Share), human.Count(n.Keys), n.each(), n.Type, n.never())
+		t.Add(name, human.Percent(n.Share), human.Count(n.Keys), n.Each(), n.Type, n.Never())
 	}
 	var walk func(nodes []*kindNode, indent string)
 	walk = func(nodes []*kindNode, indent string) {
 		for _, n := range nodes {
-			switch {
-			case n.countShown(shown) == 0:
-			case len(n.Kinds) == 0:
-				add(indent+shorten(n.Name), n)
-			case n.shown == 1 && n.onlyShown().weight >= n.weight*9/10: // the group has nearly the same load as its only kind in the table
+			switch kinds := n.among(shown); {
+			case len(kinds) == 0:
+			case len(n.Kinds) > 0 && len(kinds) == 1 && kinds[0].weight >= n.weight*9/10: // the group has nearly the same load as its only kind in the table
 				walk(n.Kinds, indent)
 			default:
 				add(indent+shorten(n.Name), n)
@@ -213,41 +204,26 @@ func (r *kindsReport) section(top int) human.Section {
 	return s
 }
 
-// countShown counts the kinds of a node that the table shows.
-func (n *kindNode) countShown(shown map[*kindNode]bool) int {
-	n.shown = 0
-	if shown[n] {
-		n.shown = 1
+// among returns those kinds of a node that are in a set.
+func (n *kindNode) among(set map[*kindNode]bool) (kinds []*kindNode) {
+	if set[n] {
+		return []*kindNode{n}
 	}
 	for _, k := range n.Kinds {
-		n.shown += k.countShown(shown)
+		kinds = append(kinds, k.among(set)...)
 	}
-	return n.shown
+	return kinds
 }
 
-// onlyShown returns the only kind of a node that the table shows.
-func (n *kindNode) onlyShown() *kindNode {
-	for _, k := range n.Kinds {
-		if k.shown > 0 {
-			return k.onlyShown()
-		}
+// addKinds adds a row for each kind and group in a tree.
+func (s *sheetRows) addKinds(tree []*kindNode) {
+	for _, n := range tree {
+		s.add(map[string]string{
+			"kind": "prefix", "name": human.SheetText(n.Name), "keys": whole(n.Keys), "bytes": whole(n.Bytes), "ops": whole(n.Ops), "value": decimal(n.Share),
+			"never_expire": whole(n.Forever),
+		})
+		s.addKinds(n.Kinds)
 	}
-	return n
-}
-
-// addTo adds a row for each kind and group.
-func (r *kindsReport) addTo(s *sheetRows) {
-	var add func(nodes []*kindNode)
-	add = func(nodes []*kindNode) {
-		for _, n := range nodes {
-			s.add(map[string]string{
-				"kind": "prefix", "name": human.SheetText(n.Name), "keys": whole(n.Keys), "bytes": whole(n.Bytes), "ops": whole(n.Ops), "value": decimal(n.Share),
-				"never_expire": whole(n.Forever),
-			})
-			add(n.Kinds)
-		}
-	}
-	add(r.Tree)
 }
 
 // shellWord quotes a text if a shell would not read it as one word.

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/spf13/pflag"
@@ -19,47 +17,12 @@ type liveFlags struct {
 	exact       bool
 	tls         cli.TLS
 	maps        cli.AddressRules
+
+	access keyset.Access // set by parseAccess
 }
 
 // everyDB is the value of --db for all databases.
 const everyDB = -1
-
-// fault returns an error if the flags are invalid, or do not fit the inputs.
-func (l *liveFlags) fault(inputs []string) error {
-	var sample, db error
-	if l.sample < 1 {
-		sample = fmt.Errorf("--sample %d: want 1 or more", l.sample)
-	}
-	if l.db < everyDB || l.db > keyset.MaxDB {
-		db = fmt.Errorf("--db %d: want the number of a database, or %d for all", l.db, everyDB)
-	}
-	_, access := l.access()
-	if access == nil && l.tls != (cli.TLS{}) && !slices.ContainsFunc(inputs, redis.IsTLS) {
-		access = errors.New("--tls-… flags need a URL that begins with rediss://")
-	}
-	return errors.Join(sample, db, access)
-}
-
-// access returns the options for connecting to running servers.
-func (l *liveFlags) access() (access keyset.Access, err error) {
-	if access.TLS, err = l.tls.Config(); err == nil {
-		access.Reach, err = l.maps.Reach()
-	}
-	return access, err
-}
-
-// set copies the flags to the options of a reader.
-func (l *liveFlags) set(o *keyset.Options) {
-	o.Sample, o.Replication = l.sample, l.replication
-	if l.exact {
-		o.Sample = 1
-	}
-	o.Access, _ = l.access() // fault has already reported errors
-	o.OneDB = l.db != everyDB
-	if o.OneDB {
-		o.DB = l.db
-	}
-}
 
 func (l *liveFlags) add(f *pflag.FlagSet) {
 	f.IntVar(&l.sample, "sample", keyset.DefaultSample, "on running servers, measure one key in this many (MEMORY USAGE, TYPE, PTTL)")
@@ -68,4 +31,27 @@ func (l *liveFlags) add(f *pflag.FlagSet) {
 	f.BoolVar(&l.replication, "replication", false, "read the dumps that running servers send to replicas, from all primaries at once, instead of SCAN")
 	l.maps.Register(f, "a cluster")
 	l.tls.Register(f)
+}
+
+// validate checks the flags, and that they fit the inputs.
+func (l *liveFlags) validate(f *faults, inputs []string) {
+	if l.sample < 1 {
+		f.addf("--sample %d: want 1 or more", l.sample)
+	}
+	if l.db < everyDB || l.db > keyset.MaxDB {
+		f.addf("--db %d: want the number of a database, or %d for all", l.db, everyDB)
+	}
+	if err := l.parseAccess(); err != nil {
+		f.addf("%w", err)
+	} else if l.tls != (cli.TLS{}) && !slices.ContainsFunc(inputs, redis.IsTLS) {
+		f.addf("--tls-… flags need a URL that begins with rediss://")
+	}
+}
+
+// parseAccess sets the options for connecting to running servers.
+func (l *liveFlags) parseAccess() (err error) {
+	if l.access.TLS, err = l.tls.Config(); err == nil {
+		l.access.Reach, err = l.maps.Reach()
+	}
+	return err
 }

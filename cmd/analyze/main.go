@@ -47,7 +47,31 @@ type usageError struct{ error }
 
 func (u usageError) Unwrap() error { return u.error }
 
+func isMisuse(err error) bool { return errors.As(err, &usageError{}) }
+
 func misusef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
+
+// faults collects the errors in a command line.
+type faults struct{ list []error }
+
+func (f *faults) addf(format string, args ...any) {
+	f.list = append(f.list, fmt.Errorf(format, args...))
+}
+
+// checkRange adds a fault if the value of a flag is outside its limits.
+func (f *faults) checkRange(flag string, value, least, most int) {
+	if value < least || value > most {
+		f.addf("%s %d: want %d to %d", flag, value, least, most)
+	}
+}
+
+// err returns a usageError that names every fault, or nil if there is none.
+func (f *faults) err() error {
+	if len(f.list) == 0 {
+		return nil
+	}
+	return usageError{errors.Join(f.list...)}
+}
 
 // execute runs the command line, and returns the exit code.
 func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
@@ -69,8 +93,7 @@ func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	for line := range strings.SplitSeq(endpoint.RemoveSecrets(err.Error(), args), "\n") {
 		fmt.Fprintln(stderr, "analyze:", line)
 	}
-	var misuse usageError
-	if errors.As(err, &misuse) {
+	if isMisuse(err) {
 		return exitUsage
 	}
 	return exitFailed

@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"slotbench/internal/keyset"
 	"slotbench/internal/partfile"
@@ -50,17 +48,6 @@ func newMerge(p *program) *cobra.Command {
 	})
 }
 
-// validatePartial checks the flags for writing a part, a file with the results
-// of reading some inputs.
-func (o *keysOptions) validatePartial(f *faults) {
-	if o.noNames && !o.partial {
-		f.addf("--no-names: it goes with --partial; a report of parts without names has none")
-	}
-	if o.partial && o.templates {
-		f.addf("--partial and --templates: leave out --templates; analyze templates reads parts")
-	}
-}
-
 // refuseNodes returns an error. With --templates, a part cannot be an input,
 // since it does not contain the load of each template by node.
 func refuseNodes(*partfile.File) error {
@@ -87,10 +74,4 @@ func (p *program) writePart(ctx context.Context, o *keysOptions, inputs []string
 		failure = fmt.Errorf("write the part: %w", failure)
 	}
 	return errors.Join(err, failure)
-}
-
-// onTerminal reports whether the output is a terminal.
-func (p *program) onTerminal() bool {
-	file, ok := p.stdout.(*os.File)
-	return ok && term.IsTerminal(int(file.Fd()))
 }

@@ -138,7 +138,7 @@ func newPlan(p *program) *cobra.Command {
 				return err
 			}
 			if err := o.validate(args, time.Now()); err != nil {
-				return usageError{err}
+				return err
 			}
 			if err := p.refuseOpen(cmd.Context(), o); err != nil {
 				return err
@@ -241,10 +241,7 @@ func (o *planOptions) missing(s *keyset.Summary) error {
 		return errors.New("there are no keys: nothing to plan with")
 	}
 	if len(o.measures) == 0 && !o.byCount {
-		o.measures = []measure{byKeys}
-		if s.HasBytes {
-			o.measures = []measure{byBytes}
-		}
+		o.measures = []measure{costMeasure(s)}
 	}
 	if slices.Contains(o.measures, byOps) && !s.HasOps {
 		return errors.New("--by ops: the inputs have no operations; want CSV with a column ops")

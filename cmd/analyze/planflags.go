@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math"
 	"net"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,19 +42,11 @@ const (
 	maxTolerance  = 10.0
 )
 
-// faults collects the errors in a command line.
-type faults struct{ list []error }
-
-func (f *faults) addf(format string, args ...any) {
-	f.list = append(f.list, fmt.Errorf(format, args...))
-}
-
 // validate parses the flags. The error names every fault.
 func (o *planOptions) validate(inputs []string, now time.Time) error {
 	f := &faults{}
 	if err := slot.Count(o.slots).Validate(); err != nil {
-		f.addf("--slots: %w", err)
-		return f.list[0]
+		return misusef("--slots: %w", err)
 	}
 	o.validateNodes(f)
 	o.validateMeasures(f)
@@ -81,7 +72,7 @@ func (o *planOptions) validate(inputs []string, now time.Time) error {
 	if o.emit != "" && o.whatIf != "" {
 		f.addf("--emit and --what-if: there is one plan to emit, not several")
 	}
-	return errors.Join(f.list...)
+	return f.err()
 }
 
 // readTopology reads the present owners of the slots from --topology, a file or
@@ -116,9 +107,7 @@ func (o *planOptions) readTopology(ctx context.Context, nodesGiven bool) error {
 
 func (o *planOptions) validateNodes(f *faults) {
 	all := o.nodes + o.add
-	if o.nodes < 1 || o.nodes > maxPlanNodes {
-		f.addf("--nodes %d: want 1 to %d", o.nodes, maxPlanNodes)
-	}
+	f.checkRange("--nodes", o.nodes, 1, maxPlanNodes)
 	if o.add < 0 || all > maxPlanNodes {
 		f.addf("--add %d: want 0 or more, and at most %d nodes in all", o.add, maxPlanNodes)
 	}
@@ -196,13 +185,7 @@ func (o *planOptions) validateTimes(f *faults, now time.Time) {
 			f.addf("--run: %w", err)
 		}
 	}
-	for _, text := range o.windows {
-		w, err := rebalance.ParseWindow(text, time.Local)
-		if err != nil {
-			f.addf("--window: %w", err)
-		}
-		o.opening = append(o.opening, w)
-	}
+	o.opening = parseWindows(f, o.windows)
 	if len(o.windows) > 0 && o.rate == "" && o.runFile == "" {
 		f.addf("--window: a schedule needs a --rate, or a --run to take it from")
 	}
@@ -212,6 +195,18 @@ func (o *planOptions) validateTimes(f *faults, now time.Time) {
 			f.addf("--start %q: want a time such as 2026-01-31T02:00:00Z", o.start)
 		}
 	}
+}
+
+// parseWindows parses the values of --window.
+func parseWindows(f *faults, texts []string) (windows []rebalance.Window) {
+	for _, text := range texts {
+		w, err := rebalance.ParseWindow(text, time.Local)
+		if err != nil {
+			f.addf("--window: %w", err)
+		}
+		windows = append(windows, w)
+	}
+	return windows
 }
 
 // parseShare parses a share such as "1%" or "0.01".
@@ -264,16 +259,12 @@ func parseSpeed(text string) (speed, error) {
 
 // speedOfRun returns the speed of the migrations in a run record of loadgen.
 func speedOfRun(path string) (speed, error) {
-	info, err := os.Stat(path)
+	data, err := readFileStart(path, maxRunBytes+1)
 	if err != nil {
 		return speed{}, err
 	}
-	if info.Size() > maxRunBytes {
+	if len(data) > maxRunBytes {
 		return speed{}, fmt.Errorf("%s: larger than %d bytes", path, maxRunBytes)
-	}
-	data, err := os.ReadFile(path)
-	if err != nil {
-		return speed{}, err
 	}
 	var record struct {
 		Migrations []struct {

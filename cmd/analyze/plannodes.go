@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -86,10 +87,7 @@ func (o *planOptions) numbering(all int) string {
 
 // validateNames finds the nodes that --remove and --weights name.
 func (o *planOptions) validateNames(f *faults) {
-	all := o.nodes + o.add
-	if o.nodes < 1 || o.add < 0 || all > maxPlanNodes {
-		all = max(0, min(all, maxPlanNodes)) // validateNodes reports this fault
-	}
+	all := max(0, min(o.nodes+o.add, maxPlanNodes)) // validateNodes reports numbers beyond these limits
 	for _, name := range o.leaving {
 		i, err := o.findNode(name, min(all, max(o.nodes, 0)))
 		if err != nil {
@@ -127,10 +125,7 @@ func (o *planOptions) parseWeightList(f *faults, all int) {
 // parseNamedWeights parses a list of NODE=WEIGHT. The other nodes have the
 // weight 1.
 func (o *planOptions) parseNamedWeights(f *faults, all int) {
-	o.weights = make([]float64, all)
-	for i := range o.weights {
-		o.weights[i] = 1
-	}
+	o.weights = slices.Repeat([]float64{1}, all)
 	given := map[int]bool{}
 	for _, text := range o.shares {
 		at := strings.LastIndexByte(text, '=')

@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/clustermap"
 	"slotbench/internal/endpoint"
 	"slotbench/internal/keyset"
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 )
 
@@ -24,11 +25,8 @@ func (p *program) refuseOpen(ctx context.Context, o *planOptions) error {
 		return nil
 	}
 	open, dragonfly, err := p.openSlots(ctx, o)
-	if err != nil {
+	if err != nil || len(open) == 0 {
 		return err
-	}
-	if len(open) == 0 {
-		return nil
 	}
 	err = openFault(open, dragonfly, o)
 	if o.whatIf != "" { // --what-if only compares, and moves nothing
@@ -42,11 +40,7 @@ func (p *program) refuseOpen(ctx context.Context, o *planOptions) error {
 // --topology.
 func (p *program) openSlots(ctx context.Context, o *planOptions) (open []clustermap.Open, dragonfly bool, err error) {
 	if keyset.IsLive(o.topology) {
-		access, err := o.reading.live.access()
-		if err != nil {
-			return nil, false, usageError{err}
-		}
-		open, dragonfly, err = keyset.OpenSlots(ctx, o.topology, access, o.current)
+		open, dragonfly, err = keyset.OpenSlots(ctx, o.topology, o.reading.live.access, o.current)
 		if err != nil {
 			for line := range strings.SplitSeq(err.Error(), "\n") {
 				fmt.Fprintf(p.stderr, "analyze: warning: cannot find out which slots are open: %s\n", line)
@@ -54,9 +48,9 @@ func (p *program) openSlots(ctx context.Context, o *planOptions) (open []cluster
 		}
 		return open, dragonfly, context.Cause(ctx)
 	}
-	text, err := readTopologyFile(o.topology)
+	text, err := readFileStart(o.topology, maxTopologyBytes)
 	if err != nil {
-		return nil, false, err
+		return nil, false, fmt.Errorf("--topology: %w", err)
 	}
 	open, reporter, err := clustermap.OpenSlots(text)
 	if err != nil {
@@ -87,20 +81,12 @@ func nodeName(t *slot.Topology, id string) string {
 // openFault returns an error that names the open slots, and the command to close
 // them.
 func openFault(open []clustermap.Open, dragonfly bool, o *planOptions) error {
-	var slots []slot.Slot
-	for _, one := range open {
-		slots = append(slots, one.Slot)
-	}
-	ranges, more := slot.Ranges(slots), ""
+	ranges, more := slot.Ranges(lists.Map(open, func(one clustermap.Open) slot.Slot { return one.Slot })), ""
 	if len(ranges) > maxOpenShown {
 		ranges, more = ranges[:maxOpenShown], " …"
 	}
-	text := make([]string, len(ranges))
-	for i, r := range ranges {
-		text[i] = r.String()
-	}
 	from, to := nodeName(o.current, open[0].From), nodeName(o.current, open[0].To)
-	what := fmt.Sprintf("slots are open: %s%s (the first from %s to %s), so their keys may lie on two nodes, and a plan could make some unreachable", strings.Join(text, " "), more, from, to)
+	what := fmt.Sprintf("slots are open: %s%s (the first from %s to %s), so their keys may lie on two nodes, and a plan could make some unreachable", rangesText(ranges), more, from, to)
 	if dragonfly {
 		return fmt.Errorf("%s\nwhen DFLYCLUSTER SLOT-MIGRATION-STATUS says FINISHED, push a configuration (DFLYCLUSTER CONFIG) in which the destination owns them, without migrations, to every node; then plan again", what)
 	}
@@ -125,10 +111,10 @@ func cliOptions(topology string) string {
 	if at.TLS {
 		options += " --tls"
 	}
+	if at.Username != "" {
+		options += " --user '" + strings.ReplaceAll(at.Username, "'", `'\''`) + "'"
+	}
 	if at.Username != "" || at.Password != "" {
-		if at.Username != "" {
-			options += " --user '" + strings.ReplaceAll(at.Username, "'", `'\''`) + "'"
-		}
 		options += " -a PASSWORD"
 	}
 	return options

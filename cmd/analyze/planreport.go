@@ -48,7 +48,7 @@ type planReport struct {
 	Overrun   int         `json:"slots_longer_than_a_window,omitempty"`
 	Seconds   float64     `json:"seconds,omitempty"` // the time of the moves, without the time between windows
 	byCount   bool        // the plan follows the rule of valkey-cli
-	contained []measure   // the measures that the inputs contain
+	contained []measure   // the measures that the inputs contain, and the number of slots
 	begin     time.Time   // the begin of the schedule, from the flags
 	windows   []string    // the windows, from the flags
 	before    *slot.Topology
@@ -152,21 +152,20 @@ type planSpan struct {
 
 // loadsOf returns the load of each slot by every measure: keys, bytes,
 // operations, and 1 for the slot itself.
-func loadsOf(s *keyset.Summary, n slot.Count) [][]float64 {
-	loads := make([][]float64, len(measureNames))
-	for m := range loads {
-		loads[m] = make([]float64, n)
-		if measure(m) == bySlots {
-			for i := range loads[m] {
-				loads[m][i] = 1
-			}
-			continue
-		}
-		for i, load := range s.Bins.BySlot(keyset.Measure(m), n) {
-			loads[m][i] = float64(load)
-		}
+func loadsOf(s *keyset.Summary, n slot.Count) (loads [][]float64) {
+	for _, m := range []keyset.Measure{keyset.Keys, keyset.Bytes, keyset.Ops} {
+		loads = append(loads, lists.Map(s.Bins.BySlot(m, n), func(load uint64) float64 { return float64(load) }))
 	}
-	return loads
+	return append(loads, slices.Repeat([]float64{1}, int(n)))
+}
+
+// costMeasure returns the measure of the cost of a plan: bytes if the inputs
+// contain them, and otherwise keys.
+func costMeasure(s *keyset.Summary) measure {
+	if s.HasBytes {
+		return byBytes
+	}
+	return byKeys
 }
 
 // problem returns the input of the search. The argument add is the number of
@@ -187,23 +186,15 @@ func (o *planOptions) problem(s *keyset.Summary, add int, remove []int) *rebalan
 		}
 	}
 	loads := loadsOf(s, slot.Count(o.slots))
-	p := &rebalance.Problem{Before: before, Stop: o.stop, Tolerance: o.tolerated, GiantTolerance: o.giantTolerated, Contiguity: o.contiguous, Cost: loads[byKeys]}
-	if s.HasBytes {
-		p.Cost = loads[byBytes]
-	}
+	p := &rebalance.Problem{Before: before, Stop: o.stop, Tolerance: o.tolerated, GiantTolerance: o.giantTolerated, Contiguity: o.contiguous, Cost: loads[costMeasure(s)]}
 	for _, m := range o.balanced() {
 		p.Loads = append(p.Loads, loads[m])
 	}
 	if len(o.weights) > 0 || len(remove) > 0 {
-		p.Weights = make([]float64, len(before.Nodes))
-		for i := range p.Weights {
-			p.Weights[i] = 1
-			if len(o.weights) > 0 {
-				p.Weights[i] = o.weights[i]
-			}
-			if slices.Contains(remove, i) {
-				p.Weights[i] = 0
-			}
+		p.Weights = slices.Repeat([]float64{1}, len(before.Nodes))
+		copy(p.Weights, o.weights)
+		for _, i := range remove {
+			p.Weights[i] = 0
 		}
 	}
 	if len(o.pinned) > 0 {
@@ -257,20 +248,17 @@ func newPlanReport(o *planOptions, s *keyset.Summary) (*planReport, error) {
 	}
 	r := &planReport{
 		totals: totalsOf(s), Measured: s.Measured, Sampled: s.Sampled, BytesError: bytesError(s),
-		Slots: o.slots, CostUnit: "keys", Tolerance: found.Problem.Tolerance, Tightened: found.Tightened && !o.byCount, Within: found.Within() || o.byCount, Stopped: found.Stopped,
+		Slots: o.slots, CostUnit: costMeasure(s).String(), Tolerance: found.Problem.Tolerance, Tightened: found.Tightened && !o.byCount, Within: found.Within() || o.byCount, Stopped: found.Stopped,
 		Bound: found.Bound, Gap: found.Gap(), byCount: o.byCount, contained: []measure{byKeys}, begin: o.begin, windows: o.windows,
 		before: p.Before, file: rebalance.NewPlan(p.Before, found.Plan.After), result: found,
 	}
 	if s.HasBytes {
-		r.CostUnit = "bytes"
 		r.contained = append(r.contained, byBytes)
 	}
 	if s.HasOps {
 		r.contained = append(r.contained, byOps)
 	}
-	for _, m := range o.balanced() {
-		r.BalancedBy = append(r.BalancedBy, m.String())
-	}
+	r.contained, r.BalancedBy = append(r.contained, bySlots), lists.Map(o.balanced(), measure.String)
 	loads := loadsOf(s, slot.Count(o.slots))
 	all := *p
 	all.Loads = loads
@@ -298,14 +286,10 @@ func newPlanReport(o *planOptions, s *keyset.Summary) (*planReport, error) {
 func (r *planReport) outcome(all *rebalance.Problem, o *rebalance.Outcome) planOutcome {
 	full := all.Assess(o.After)
 	out := planOutcome{Moved: o.Moved, SlotsMoved: o.Slots, Ranges: o.Fragments, Imbalance: map[string]float64{}, balanced: r.BalancedBy}
-	total := float64(r.Keys)
-	if r.HasBytes {
-		total = float64(r.Bytes)
-	}
-	if total > 0 {
+	if total := lists.Sum(all.Cost); total > 0 {
 		out.MovedShare = o.Moved / total
 	}
-	for _, m := range append(slices.Clone(r.contained), bySlots) {
+	for _, m := range r.contained {
 		out.Imbalance[m.String()] = finite(full.Imbalance[m])
 	}
 	return out
@@ -328,7 +312,7 @@ func (r *planReport) addNodes(all *rebalance.Problem, found *rebalance.Result) {
 			Node: i, ID: node.ID, Weight: 1, SlotsBefore: int(before.Loads[bySlots][i]), SlotsAfter: int(after.Loads[bySlots][i]),
 			KeysBefore: before.Loads[byKeys][i], KeysAfter: after.Loads[byKeys][i],
 			BytesBefore: before.Loads[byBytes][i], BytesAfter: after.Loads[byBytes][i],
-			OpsBefore: before.Loads[byOps][i], OpsAfter: after.Loads[byOps][i],
+			OpsBefore: before.Loads[byOps][i], OpsAfter: after.Loads[byOps][i], RangeAfter: rangesText(found.Plan.After.Owned(i)),
 		}
 		if node.Host != "" {
 			n.Addr = node.Addr()
@@ -342,12 +326,6 @@ func (r *planReport) addNodes(all *rebalance.Problem, found *rebalance.Result) {
 				n.OverBefore = max(n.OverBefore, before.Loads[m][i]/target)
 				n.OverAfter = max(n.OverAfter, after.Loads[m][i]/target)
 			}
-		}
-		for j, owned := range found.Plan.After.Owned(i) {
-			if j > 0 {
-				n.RangeAfter += " "
-			}
-			n.RangeAfter += owned.String()
 		}
 		r.Nodes = append(r.Nodes, n)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"slotbench/internal/human"
+	"slotbench/internal/slot"
 )
 
 // document returns the plan in a readable form, with the answer first.
@@ -166,9 +167,8 @@ func moment(t time.Time) string { return t.Format("Mon 2006-01-02 15:04:05 MST")
 
 // comparison compares the plan with the rule of valkey-cli.
 func (r *planReport) comparison() human.Section {
-	names := append(append([]measure{}, r.contained...), bySlots)
 	heads := []string{"", "moves", "share", "slots", "ranges"}
-	for _, m := range names {
+	for _, m := range r.contained {
 		heads = append(heads, "by "+m.String())
 	}
 	t := human.NewTable(heads...)
@@ -177,7 +177,7 @@ func (r *planReport) comparison() human.Section {
 		o    *planOutcome
 	}{{"now", &r.Before}, {"this plan", &r.Plan}, {"valkey-cli's", &r.Counted}} {
 		cells := []string{row.name, r.amount(row.o.Moved), human.Percent(row.o.MovedShare), human.Count(row.o.SlotsMoved), human.Count(row.o.Ranges)}
-		for _, m := range names {
+		for _, m := range r.contained {
 			cells = append(cells, over(row.o.Imbalance[m.String()]))
 		}
 		t.Add(cells...)
@@ -229,10 +229,7 @@ const maxMoveRows = 60
 func (r *planReport) movesSection() human.Section {
 	t := human.NewTable("slots", "from", "to", "how many", "keys", "bytes").Numbers(0)
 	for _, m := range r.Moves[:min(len(r.Moves), maxMoveRows)] {
-		name, bytes := strconv.Itoa(m.Start), ""
-		if m.End > m.Start {
-			name += "-" + strconv.Itoa(m.End)
-		}
+		name, bytes := slot.Range{First: slot.Slot(m.Start), Last: slot.Slot(m.End)}.String(), ""
 		if r.HasBytes {
 			bytes = human.Bytes(m.Bytes)
 		}

@@ -55,7 +55,7 @@ func (p *program) print(format string, r printed) error {
 	case formatMarkdown:
 		err = r.document().Markdown(p.stdout)
 	case formatJSON:
-		err = writeJSON(p.stdout, r)
+		err = newJSONEncoder(p.stdout).Encode(r)
 	case formatHTML:
 		err = r.(pager).html(p.stdout)
 	default:
@@ -69,11 +69,11 @@ func (p *program) print(format string, r printed) error {
 	return nil
 }
 
-// writeJSON writes a value as one line of JSON.
-func writeJSON(w io.Writer, value any) error {
+// newJSONEncoder returns an encoder that leaves <, > and & in keys unescaped.
+func newJSONEncoder(w io.Writer) *json.Encoder {
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
-	return encoder.Encode(value)
+	return encoder
 }
 
 // whole and decimal format numbers for CSV, without units.

@@ -26,60 +26,56 @@ type watcher struct {
 	group sync.WaitGroup
 }
 
+// watchProgress shows a progress bar for reading the inputs.
 func watchProgress(stderr io.Writer, inputs []string) *watcher {
-	return newWatcher(stderr, func(w *watcher) { w.show(stderr, totalBytes(inputs)) })
+	return newWatcher(stderr, func(w *watcher) {
+		total := totalBytes(inputs)
+		bar := progressbar.NewOptions64(total,
+			progressbar.OptionSetWriter(stderr), progressbar.OptionShowBytes(true), progressbar.OptionSetPredictTime(total > 0),
+			progressbar.OptionSetDescription("reading"), progressbar.OptionClearOnFinish(), progressbar.OptionFullWidth())
+		for running := true; running; running = w.sleep(progressEvery) {
+			_ = bar.Set64(w.read.Load()) // an error does not matter, since this is only progress
+		}
+		_ = bar.Clear()
+	})
 }
 
 // watchSearch shows how long the search for a plan has taken.
 func watchSearch(stderr io.Writer) *watcher {
+	begin := time.Now()
 	return newWatcher(stderr, func(w *watcher) {
-		begin := time.Now().Add(-progressAfter)
-		tick := time.NewTicker(progressEvery)
-		defer tick.Stop()
-		for {
+		for running := true; running; running = w.sleep(progressEvery) {
 			fmt.Fprintf(stderr, "\rsearching a plan, %.0f s; Ctrl-C takes the best so far ", time.Since(begin).Seconds())
-			select {
-			case <-tick.C:
-			case <-w.ended:
-				fmt.Fprint(stderr, "\r\x1b[K")
-				return
-			}
 		}
+		fmt.Fprint(stderr, "\r\x1b[K")
 	})
 }
 
 // newWatcher calls show after progressAfter, unless stop is called before.
 func newWatcher(stderr io.Writer, show func(*watcher)) *watcher {
 	w := &watcher{ended: make(chan struct{})}
-	file, ok := stderr.(*os.File)
-	if !ok || !term.IsTerminal(int(file.Fd())) {
-		return w
-	}
 	w.group.Go(func() {
-		select {
-		case <-time.After(progressAfter):
+		if isTerminal(stderr) && w.sleep(progressAfter) {
 			show(w)
-		case <-w.ended:
 		}
 	})
 	return w
 }
 
-func (w *watcher) show(stderr io.Writer, total int64) {
-	bar := progressbar.NewOptions64(total,
-		progressbar.OptionSetWriter(stderr), progressbar.OptionShowBytes(true), progressbar.OptionSetPredictTime(total > 0),
-		progressbar.OptionSetDescription("reading"), progressbar.OptionClearOnFinish(), progressbar.OptionFullWidth())
-	tick := time.NewTicker(progressEvery)
-	defer tick.Stop()
-	for {
-		_ = bar.Set64(w.read.Load()) // an error does not matter, since this is only progress
-		select {
-		case <-tick.C:
-		case <-w.ended:
-			_ = bar.Clear()
-			return
-		}
+// sleep waits for some time and returns true. It returns false as soon as stop
+// is called.
+func (w *watcher) sleep(d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-w.ended:
+		return false
 	}
+}
+
+func isTerminal(w io.Writer) bool {
+	file, ok := w.(*os.File)
+	return ok && term.IsTerminal(int(file.Fd()))
 }
 
 // stop ends the display, and waits until its line is cleared.

@@ -22,6 +22,8 @@ type ranking struct {
 	most int
 	list []rankedKey // a heap; its first element is the last key of the ranking
 	held map[rankedName]bool
+
+	estimated uint64 // the number of keys that were left out because they were not measured
 }
 
 // rankedName identifies a key.
@@ -96,6 +98,7 @@ func (r *ranking) enter(k rankedKey) {
 
 // join adds the keys of another ranking.
 func (r *ranking) join(o *ranking) {
+	r.estimated += o.estimated
 	for _, k := range o.list {
 		r.enter(k)
 	}

@@ -48,25 +48,21 @@ func (o *readingOptions) add(flags *pflag.FlagSet) {
 	}
 }
 
-// addTopology adds the flag --topology to a command that uses the topology only
-// to find the node of a key.
-func (o *readingOptions) addTopology(flags *pflag.FlagSet) {
-	flags.StringVar(&o.topology, "topology", "", "owners of the slots: a file as for analyze keys, or a redis:// URL")
-}
-
 // readingCommand completes a command that reads keysets, and only uses the
-// topology to find the nodes of keys. validate checks the command line, and run
-// executes it.
-func (o *readingOptions) readingCommand(cmd *cobra.Command, validate func(inputs []string) error, run func(ctx context.Context, inputs []string) error) *cobra.Command {
-	cmd.Args = someInput
+// topology to find the nodes of keys. validate checks the command's own flags,
+// and run executes the command.
+func (o *readingOptions) readingCommand(cmd *cobra.Command, validate func(*faults), run func(ctx context.Context, inputs []string) error) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := validate(args); err != nil {
-			return usageError{err}
+		f := &faults{}
+		o.validate(f, args)
+		validate(f)
+		if err := f.err(); err != nil {
+			return err
 		}
 		return run(cmd.Context(), args)
 	}
 	o.add(cmd.Flags())
-	o.addTopology(cmd.Flags())
+	cmd.Flags().StringVar(&o.topology, "topology", "", "owners of the slots: a file as for analyze keys, or a redis:// URL")
 	return cmd
 }
 
@@ -108,12 +104,8 @@ func (o *readingOptions) validate(f *faults, inputs []string, topology ...string
 	if o.checksums, known = checksums[o.checksum]; !known {
 		f.addf("--checksum %q: want auto, always or never", o.checksum)
 	}
-	if err := o.live.fault(slices.Concat(inputs, topology, []string{o.topology})); err != nil {
-		f.addf("%w", err)
-	}
-	if o.threads < 0 || o.threads > maxThreads {
-		f.addf("--threads %d: want 0 to %d", o.threads, maxThreads)
-	}
+	o.live.validate(f, slices.Concat(inputs, topology, []string{o.topology}))
+	f.checkRange("--threads", o.threads, 0, maxThreads)
 	if given := o.picking.given(); o.wholeSlots && len(given) > 0 {
 		f.addf("%s: slots move with all their keys, so a plan for some keys would not hold; analyze keys takes it", strings.Join(given, ", "))
 	}
@@ -145,9 +137,13 @@ func (p *program) read(ctx context.Context, o *readingOptions, inputs []string, 
 	watch := watchProgress(p.stderr, inputs)
 	own.Format, own.Threads, own.Checksums, own.Ranked, own.ByLength = o.layout, o.threads, o.checksums, o.ranked, o.byLength
 	own.Stdin, own.Progress = interruptibleReader(ctx, p.stdin), &watch.read
-	o.live.set(&own)
+	own.Sample, own.Replication, own.Access = o.live.sample, o.live.replication, o.live.access
+	if o.live.exact {
+		own.Sample = 1
+	}
 	own.Flags = o.picking.text()
-	if own.OneDB {
+	if o.live.db != everyDB {
+		own.OneDB, own.DB = true, o.live.db
 		own.Flags = strings.TrimSpace(fmt.Sprintf("%s --db %d", own.Flags, own.DB))
 	}
 	summary, err := keyset.Read(ctx, inputs, own)

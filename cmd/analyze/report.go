@@ -165,26 +165,17 @@ func newReport(s *keyset.Summary, o *keysOptions, mined []*template.Template, fo
 		TagTotal: tagTotalReport{s.TaggedKeys, s.LongTags, s.Tags.Len(), s.Tags.Error()},
 		details:  o.details, kindRows: max(o.top, 1),
 	}
-	for _, n := range s.Inputs {
-		r.FromRDB = r.FromRDB || n.TellsMemory()
-	}
-	topology := o.slotOwners
+	r.FromRDB = s.HasModelledMemory()
 	bySlot := [...][]uint64{
 		s.Bins.BySlot(keyset.Keys, slot.DefaultCount),
 		s.Bins.BySlot(keyset.Bytes, slot.DefaultCount),
 		s.Bins.BySlot(keyset.Ops, slot.DefaultCount),
 	}
 	r.clientSlotKeys = bySlot[keyset.Keys]
-	r.Skew.Keys = r.addNodes(topology, bySlot, s)
-	for _, n := range o.counts {
-		r.BySlots = append(r.BySlots, overSlots(s, n))
-	}
+	r.addNodes(o.slotOwners, bySlot, s)
+	r.BySlots = lists.Map(o.counts, func(n slot.Count) slotsReport { return overSlots(s, n) })
 	r.attribute(s, o, mined)
-	r.Hottest = hottest(bySlot, o.measure, topology, o.top)
-	for i := range r.Hottest {
-		h := &r.Hottest[i]
-		h.Cause = slotCause(s, o.measure, h.Slot, bySlot[o.measure][h.Slot])
-	}
+	r.Hottest = hottest(s, bySlot, o)
 	r.Prefixes = newKinds(found, o.kindsBy(s), s)
 	if r.Prefixes.Count == 0 && r.Prefixes.Prefix == "" {
 		r.Prefixes = nil // slot statistics, and parts without names
@@ -192,7 +183,6 @@ func newReport(s *keyset.Summary, o *keysOptions, mined []*template.Template, fo
 		r.advise(s)
 	}
 	r.Tags = []tagReport{}
-	total := share(s.Bins.Of(o.measure)[:])
 	for _, tag := range s.Tags.Top(o.top) {
 		weight := o.measure.Of(tag.Keys, tag.Bytes, tag.Ops)
 		if weight == 0 {
@@ -200,7 +190,7 @@ func newReport(s *keyset.Summary, o *keysOptions, mined []*template.Template, fo
 		}
 		row := tagReport{
 			Tag: printable(tag.Text), Keys: tag.Keys, Bytes: tag.Bytes, Ops: tag.Ops,
-			Share: total(weight), Slot: int(slot.DefaultCount.FromCRC(tag.ID.CRC())), Error: r.TagTotal.Error,
+			Share: shareOf(weight, o.measure.Of(s.Keys, s.Bytes, s.Ops)), Slot: int(slot.DefaultCount.FromCRC(tag.ID.CRC())), Error: r.TagTotal.Error,
 		}
 		if tag.Text == "" {
 			row.Tag, row.Unnamed = nameless(tag.ID), true
@@ -210,16 +200,10 @@ func newReport(s *keyset.Summary, o *keysOptions, mined []*template.Template, fo
 	return r
 }
 
-// addNodes sums up the load of the slots by node. It returns the skew by keys,
-// and also stores the skew by bytes and operations in the report.
-func (r *report) addNodes(topology *slot.Topology, bySlot [3][]uint64, s *keyset.Summary) rebalance.NodeSkew {
-	n := len(topology.Nodes)
-	var loads [3][]float64
-	for m := range loads {
-		loads[m] = make([]float64, n)
-	}
-	owned := make([]int, n)
-	r.Nodes = make([]nodeReport, n)
+// addNodes sums up the load of the slots by node, and calculates the skew of the
+// nodes.
+func (r *report) addNodes(topology *slot.Topology, bySlot [3][]uint64, s *keyset.Summary) {
+	r.Nodes = make([]nodeReport, len(topology.Nodes))
 	for at, keys := range bySlot[keyset.Keys] {
 		i := topology.Owner(slot.Slot(at))
 		if i == slot.NoOwner {
@@ -227,40 +211,41 @@ func (r *report) addNodes(topology *slot.Topology, bySlot [3][]uint64, s *keyset
 			r.OrphanKeys += keys
 			continue
 		}
-		owned[i]++
 		node := &r.Nodes[i]
+		node.Slots++
 		node.Keys += keys
-		node.Bytes += bySlot[keyset.Bytes][at]
-		node.Ops += bySlot[keyset.Ops][at]
-		for m := range loads {
-			loads[m][i] += float64(bySlot[m][at])
-		}
+		node.Bytes = lists.AddUp(node.Bytes, bySlot[keyset.Bytes][at])
+		node.Ops = lists.AddUp(node.Ops, bySlot[keyset.Ops][at])
 	}
-	of := share(bySlot[keyset.Keys])
 	for i := range r.Nodes {
 		node := &r.Nodes[i]
-		node.Node, node.Slots, node.KeysShare = i, owned[i], of(node.Keys)
+		node.Node, node.Range, node.KeysShare = i, rangesText(topology.Owned(i)), shareOf(node.Keys, s.Keys)
+		node.OverMean = shareOf(node.Keys, s.Keys-r.OrphanKeys) * float64(len(r.Nodes)) // the mean excludes slots without an owner, as in SkewOfNodes
 		if at := topology.Nodes[i]; at.Port > 0 {
 			node.Addr = at.Addr()
 		}
-		var ranges []string
-		for _, owns := range topology.Owned(i) {
-			ranges = append(ranges, owns.String())
-		}
-		node.Range = strings.Join(ranges, " ")
-		if here := s.Keys - r.OrphanKeys; here > 0 { // the mean excludes slots without an owner, as in SkewOfNodes
-			node.OverMean = float64(node.Keys) / float64(here) * float64(n)
-		}
 	}
+	skew := func(m keyset.Measure, draws int64) rebalance.NodeSkew {
+		loads := lists.Map(r.Nodes, func(n nodeReport) float64 { return float64(m.Of(n.Keys, n.Bytes, n.Ops)) })
+		return rebalance.SkewOfNodes(loads, r.slotsByNode(), draws)
+	}
+	r.Skew.Keys = skew(keyset.Keys, int64(s.Keys))
 	if s.HasBytes {
-		bytes := rebalance.SkewOfNodes(loads[keyset.Bytes], owned, rebalance.EffectiveDraws(float64(s.Bytes), s.ByteSquares))
-		r.Skew.Bytes = &bytes
+		r.Skew.Bytes = new(skew(keyset.Bytes, rebalance.EffectiveDraws(float64(s.Bytes), s.ByteSquares)))
 	}
 	if s.HasOps {
-		ops := rebalance.SkewOfNodes(loads[keyset.Ops], owned, rebalance.EffectiveDraws(float64(s.Ops), s.OpSquares))
-		r.Skew.Ops = &ops
+		r.Skew.Ops = new(skew(keyset.Ops, rebalance.EffectiveDraws(float64(s.Ops), s.OpSquares)))
 	}
-	return rebalance.SkewOfNodes(loads[keyset.Keys], owned, int64(s.Keys))
+}
+
+// slotsByNode returns the number of slots that each node owns.
+func (r *report) slotsByNode() []int {
+	return lists.Map(r.Nodes, func(n nodeReport) int { return n.Slots })
+}
+
+// rangesText returns ranges of slots with blanks between them.
+func rangesText(ranges []slot.Range) string {
+	return strings.Join(lists.Map(ranges, slot.Range.String), " ")
 }
 
 // overSlots returns the distribution of the keyset over n slots.
@@ -269,21 +254,19 @@ func overSlots(s *keyset.Summary, n slot.Count) slotsReport {
 	r.Skew = rebalance.SkewOfSlots(r.Histogram)
 	if s.HasBytes {
 		r.BytesHistogram = s.Bins.BySlot(keyset.Bytes, n)
-		bytes := rebalance.SkewOfLoads(r.BytesHistogram, rebalance.EffectiveDraws(float64(s.Bytes), s.ByteSquares))
-		r.BytesSkew = &bytes
+		r.BytesSkew = new(rebalance.SkewOfLoads(r.BytesHistogram, rebalance.EffectiveDraws(float64(s.Bytes), s.ByteSquares)))
 	}
 	if s.HasOps {
 		r.OpsHistogram = s.Bins.BySlot(keyset.Ops, n)
-		ops := rebalance.SkewOfLoads(r.OpsHistogram, rebalance.EffectiveDraws(float64(s.Ops), s.OpSquares))
-		r.OpsSkew = &ops
+		r.OpsSkew = new(rebalance.SkewOfLoads(r.OpsHistogram, rebalance.EffectiveDraws(float64(s.Ops), s.OpSquares)))
 	}
 	return r
 }
 
 // hottest returns the slots with the largest load by a measure. Slots of equal
 // load are ordered by number. Slots without load are left out.
-func hottest(bySlot [3][]uint64, by keyset.Measure, topology *slot.Topology, top int) []hotSlot {
-	load := bySlot[by]
+func hottest(summary *keyset.Summary, bySlot [3][]uint64, o *keysOptions) []hotSlot {
+	load := bySlot[o.measure]
 	slots := make([]int, len(load))
 	for i := range slots {
 		slots[i] = i
@@ -291,38 +274,27 @@ func hottest(bySlot [3][]uint64, by keyset.Measure, topology *slot.Topology, top
 	slices.SortFunc(slots, func(a, b int) int {
 		return cmp.Or(cmp.Compare(load[b], load[a]), cmp.Compare(a, b))
 	})
-	of := share(load)
-	hot := []hotSlot{}
-	for _, s := range slots[:min(top, len(slots))] {
+	hot, total := []hotSlot{}, lists.Sum(load)
+	for _, s := range slots[:min(o.top, len(slots))] {
 		if load[s] == 0 {
 			break
 		}
 		hot = append(hot, hotSlot{
-			Slot: s, Node: topology.Owner(slot.Slot(s)),
+			Slot: s, Node: o.slotOwners.Owner(slot.Slot(s)), Cause: slotCause(summary, o.measure, s, load[s]),
 			Keys: bySlot[keyset.Keys][s], Bytes: bySlot[keyset.Bytes][s], Ops: bySlot[keyset.Ops][s],
-			Share: of(load[s]), OverMean: of(load[s]) * float64(len(load)),
+			Share: shareOf(load[s], total), OverMean: shareOf(load[s], total) * float64(len(load)),
 		})
 	}
 	return hot
-}
-
-// share returns a function that divides a load by the sum of all. If the sum is
-// 0, the share is 0.
-func share(load []uint64) func(uint64) float64 {
-	sum := lists.Sum(load)
-	return func(one uint64) float64 { return shareOf(one, sum) }
 }
 
 // printable returns a text unchanged if all its characters are printable, and
 // otherwise in quotes with escapes, as redis-cli prints it. Text that begins
 // with a quote is always quoted, so that the two forms cannot be confused.
 func printable(text string) string {
-	plain := utf8.ValidString(text) && !strings.HasPrefix(text, `"`)
-	for _, c := range text {
-		plain = plain && unicode.IsPrint(c)
+	unprintable := strings.ContainsFunc(text, func(c rune) bool { return !unicode.IsPrint(c) })
+	if unprintable || !utf8.ValidString(text) || strings.HasPrefix(text, `"`) {
+		return string(resp.AppendQuoted(nil, []byte(text)))
 	}
-	if plain {
-		return text
-	}
-	return string(resp.AppendQuoted(nil, []byte(text)))
+	return text
 }

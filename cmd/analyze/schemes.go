@@ -57,18 +57,12 @@ const (
 
 func newSchemes(p *program) *cobra.Command {
 	o := &schemesOptions{}
-	cmd := &cobra.Command{
+	cmd := o.reading.readingCommand(&cobra.Command{
 		Use:     "schemes [INPUT...]",
 		Short:   "Compare hash slots with other ways of spreading keys",
 		Long:    schemesLong,
 		Example: schemesExamples,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := o.validate(args); err != nil {
-				return usageError{err}
-			}
-			return p.schemes(cmd.Context(), o, args)
-		},
-	}
+	}, o.validate, func(ctx context.Context, inputs []string) error { return p.schemes(ctx, o, inputs) })
 	f := cmd.Flags()
 	f.IntVar(&o.nodes, "nodes", 12, "number of nodes")
 	f.IntVar(&o.to, "to", 0, "number of nodes after scaling (default: one more)")
@@ -77,23 +71,15 @@ func newSchemes(p *program) *cobra.Command {
 	f.IntSliceVar(&o.virtual, "virtual", []int{1, 100, 200, 1000}, "numbers of virtual nodes per node, for rings")
 	f.DurationVar(&o.timing, "timing", 150*time.Millisecond, "how long to time the look-ups of each scheme")
 	addFormat(f, &o.format)
-	o.reading.add(f)
-	o.reading.addTopology(f)
 	return cmd
 }
 
-func (o *schemesOptions) validate(inputs []string) error {
-	f := &faults{}
-	o.reading.validate(f, inputs)
-	if o.to == 0 {
-		o.to = o.nodes + 1
-	}
+func (o *schemesOptions) validate(f *faults) {
+	o.to = cmp.Or(o.to, o.nodes+1)
 	if o.nodes < 1 || o.nodes > maxSchemeNodes || o.to < 1 || o.to > maxSchemeNodes {
 		f.addf("--nodes %d, --to %d: want 1 to %d", o.nodes, o.to, maxSchemeNodes)
 	}
-	if o.keys < 1 || o.keys > maxSchemeKeys {
-		f.addf("--keys %d: want 1 to %d", o.keys, maxSchemeKeys)
-	}
+	f.checkRange("--keys", o.keys, 1, maxSchemeKeys)
 	if strings.Count(o.pattern, "%d") != 1 || strings.Count(o.pattern, "%") != 1 {
 		f.addf("--pattern %q: want one %%d and no other %%", o.pattern)
 	}
@@ -106,7 +92,6 @@ func (o *schemesOptions) validate(inputs []string) error {
 		f.addf("--timing %v: want more than 0, to %v", o.timing, maxTiming)
 	}
 	checkFormat(f, o.format)
-	return errors.Join(f.list...)
 }
 
 // schemeRow holds the results of one scheme.
@@ -136,11 +121,11 @@ func (p *program) schemes(ctx context.Context, o *schemesOptions, inputs []strin
 		return cmp.Or(err, errors.New("there are no keys"))
 	}
 	r := &schemesReport{Keys: len(keys), Nodes: o.nodes, To: o.to, Least: leastMoved(o.nodes, o.to)}
-	kinds := []SchemeKind{Slots(o.nodes), Jump(), Rendezvous()}
+	kinds := []newScheme{hashSlots(o.nodes), jump, rendezvous}
 	for _, v := range o.virtual {
-		kinds = append(kinds, Ring(v))
+		kinds = append(kinds, ring(v))
 	}
-	for _, kind := range append(kinds, Modulo()) {
+	for _, kind := range append(kinds, modulo) {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
@@ -157,36 +142,33 @@ func leastMoved(from, to int) float64 {
 	return 1 - float64(min(from, to))/float64(max(from, to))
 }
 
-func measureScheme(kind SchemeKind, keys [][]byte, o *schemesOptions) (schemeRow, rebalance.NodeSkew) {
-	before, after := kind.New(o.nodes), kind.New(o.to)
-	loads, even := make([]float64, o.nodes), make([]int, o.nodes)
-	for i := range even {
-		even[i] = 1
-	}
+func measureScheme(kind newScheme, keys [][]byte, o *schemesOptions) (schemeRow, rebalance.NodeSkew) {
+	before, after := kind(o.nodes), kind(o.to)
+	loads, even := make([]float64, o.nodes), slices.Repeat([]int{1}, o.nodes)
 	moved := 0
 	for _, key := range keys {
-		at := before.Place(key)
+		at := before.place(key)
 		loads[at]++
-		if after.Place(key) != at {
+		if after.place(key) != at {
 			moved++
 		}
 	}
 	spread := rebalance.SkewOfNodes(loads, even, int64(len(keys)))
-	row := schemeRow{Name: kind.Name, MaxOverMean: spread.MaxOverMean, CV: spread.CV, Moved: float64(moved) / float64(len(keys)), Bytes: before.Bytes()}
+	row := schemeRow{Name: before.name, MaxOverMean: spread.MaxOverMean, CV: spread.CV, Moved: float64(moved) / float64(len(keys)), Bytes: before.bytes}
 	row.LookupNanos = timeLookups(before, keys, o.timing)
 	return row, spread
 }
 
 // timeLookups returns the time of a look-up in nanoseconds. It takes the fastest
 // of several rounds, since disturbances can only make a round slower.
-func timeLookups(s Scheme, keys [][]byte, during time.Duration) float64 {
+func timeLookups(s scheme, keys [][]byte, during time.Duration) float64 {
 	const round = 10_000
 	some := keys[:min(round, len(keys))]
 	fastest, used, sum := time.Duration(0), time.Duration(0), 0
 	for used < during {
 		begin := time.Now()
 		for _, key := range some {
-			sum += s.Place(key)
+			sum += s.place(key)
 		}
 		took := time.Since(begin)
 		if fastest == 0 || took < fastest {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -65,7 +64,7 @@ func newTemplates(p *program) *cobra.Command {
 	o := &templatesOptions{}
 	cmd := o.reading.readingCommand(&cobra.Command{
 		Use: "templates INPUT...", Short: "Report how keys are named, and what each kind of name takes",
-		Long: templatesLong, Example: templatesExamples,
+		Long: templatesLong, Example: templatesExamples, Args: someInput,
 	}, o.validate, func(ctx context.Context, inputs []string) error { return p.templates(ctx, o, inputs) })
 	flags := cmd.Flags()
 	flags.StringVar(&o.by, "by", "keys", "rank templates by keys, bytes or ops")
@@ -74,27 +73,20 @@ func newTemplates(p *program) *cobra.Command {
 	return cmd
 }
 
-func (o *templatesOptions) validate(inputs []string) error {
-	f := &faults{}
-	o.reading.validate(f, inputs)
+func (o *templatesOptions) validate(f *faults) {
 	var err error
 	if o.measure, err = keyset.ParseMeasure(o.by); err != nil {
 		f.addf("--by: %w", err)
 	}
-	if o.top < 0 || o.top > maxTop {
-		f.addf("--top %d: want 0 to %d", o.top, maxTop)
-	}
+	f.checkRange("--top", o.top, 0, maxTop)
 	checkFormat(f, o.format)
-	return errors.Join(f.list...)
 }
 
-// miners finds templates in parallel, with a miner for each reading goroutine.
+// miners finds templates in parallel, with a miner for each reading goroutine
+// and for each part.
 type miners struct {
-	mu        sync.Mutex
 	list      []*template.Miner
 	configure func(*template.Miner) // configures each new miner; may be nil
-
-	parts []*template.Miner // the miners of parts
 }
 
 // visitPart adds the templates of a part.
@@ -104,23 +96,17 @@ func (m *miners) visitPart(f *partfile.File) error {
 	}
 	miner, err := template.FromSection(f.Templates)
 	if err == nil {
-		m.parts = append(m.parts, miner)
+		m.list = append(m.list, miner)
 	}
 	return err
 }
 
-// miners returns the miners for analyze keys --templates, or nil without that
-// flag.
-func (o *keysOptions) miners() *miners {
-	if !o.templates {
-		return nil
+// countByNode makes a miner count the load of each template by node.
+func (o *keysOptions) countByNode(m *template.Miner) {
+	m.Places = len(o.slotOwners.Nodes)
+	if m.Places <= maxTemplateNodes {
+		m.Place = func(crc uint16) int { return o.slotOwners.Owner(slot.DefaultCount.FromCRC(crc)) }
 	}
-	return &miners{configure: func(m *template.Miner) {
-		m.Places = len(o.slotOwners.Nodes)
-		if m.Places <= maxTemplateNodes {
-			m.Place = func(crc uint16) int { return o.slotOwners.Owner(slot.DefaultCount.FromCRC(crc)) }
-		}
-	}}
 }
 
 // maxTemplateNodes is the largest number of nodes for which the load of each
@@ -132,15 +118,14 @@ func (m *miners) visit() func(*keyset.Key) {
 	if m.configure != nil {
 		m.configure(miner)
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
 	m.list = append(m.list, miner)
 	return miner.Add
 }
 
-// templates returns the templates that all miners have found.
+// templates returns the templates that all miners have found, or nil if there
+// are no miners.
 func (m *miners) templates() []*template.Template {
-	if m == nil {
+	if len(m.list) == 0 {
 		return nil
 	}
 	return m.joined().Templates()
@@ -148,12 +133,11 @@ func (m *miners) templates() []*template.Template {
 
 // joined merges all miners into one, which is the only one left afterwards.
 func (m *miners) joined() *template.Miner {
-	all := append(m.list, m.parts...)
-	for _, other := range all[1:] {
-		all[0].Join(other)
+	for _, other := range m.list[1:] {
+		m.list[0].Join(other)
 	}
-	m.list, m.parts = all[:1], nil
-	return all[0]
+	m.list = m.list[:1]
+	return m.list[0]
 }
 
 // templatesReport is the report of analyze templates.
@@ -235,25 +219,17 @@ func (r *templatesReport) fill(all []*template.Template, o *templatesOptions) {
 				row.TTLShare = 1 - shareOf(t.TTLs[keyset.NoTTL], t.Keys)
 			}
 		}
-		row.Type = mainType(&t.Stats)
-		row.Lifetimes = newLifetimes(&t.Stats)
-		if half, known := t.BytesError(); known {
-			row.BytesError = half
-		} else {
-			row.BytesError = -1
-		}
+		row.Type, row.Lifetimes, row.BytesError = mainType(&t.Stats), newLifetimes(&t.Stats), t.BytesError()
 		r.Templates = append(r.Templates, row)
 	}
 }
 
 func (r *templatesReport) document() *human.Document {
 	doc := &human.Document{Title: "Key templates"}
-	first := human.Section{Lead: partially(r.Partial)}
 	if len(r.Templates) == 0 {
-		first.Lead = append(first.Lead, human.Say(noKeys)...)
-		doc.Sections = []human.Section{first}
-		return doc
+		return emptyDocument(doc.Title, r.Partial)
 	}
+	first := human.Section{Lead: partially(r.Partial)}
 	first.Lead = append(first.Lead, human.Say(fmt.Sprintf("%s in %s.", human.Counted(r.Keys, "key"), human.Counted(r.Count, "template")))...)
 	if r.Sampled {
 		first.Lead = append(first.Lead, human.Say("analyze measured some keys of the running servers and estimates the bytes of the others from them; ± is half of a 95 % interval. --exact measures every key.")...)
@@ -353,11 +329,5 @@ func mainType(s *template.Stats) string {
 	if !s.HasKinds {
 		return ""
 	}
-	most := rdb.None
-	for k := range s.Kinds {
-		if s.Kinds[k] > s.Kinds[most] {
-			most = rdb.Kind(k)
-		}
-	}
-	return most.String()
+	return rdb.Kind(slices.Index(s.Kinds[:], slices.Max(s.Kinds[:]))).String()
 }

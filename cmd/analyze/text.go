@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/human"
 	"slotbench/internal/keyset"
+	"slotbench/internal/lists"
 	"slotbench/internal/rebalance"
 )
 
@@ -16,8 +17,7 @@ import (
 func (r *report) document() *human.Document {
 	doc := &human.Document{Title: "Keyset over slots and nodes"}
 	if r.Keys == 0 && r.Ops == 0 {
-		doc.Sections = []human.Section{{Lead: append(partially(r.Partial), human.Say(noKeys)...)}}
-		return doc
+		return emptyDocument(doc.Title, r.Partial)
 	}
 	doc.Sections = []human.Section{{Lead: r.lead()}}
 	if r.Prefixes != nil {
@@ -39,6 +39,11 @@ func (r *report) document() *human.Document {
 		doc.Sections = append(doc.Sections, r.tagsSection())
 	}
 	return doc
+}
+
+// emptyDocument returns a report on an empty keyset.
+func emptyDocument(title string, partial bool) *human.Document {
+	return &human.Document{Title: title, Sections: []human.Section{{Lead: append(partially(partial), human.Say(noKeys)...)}}}
 }
 
 // noKeys is the text of a report on an empty keyset.
@@ -87,11 +92,7 @@ func (r *report) takes(what string, t keyset.Total) string {
 }
 
 func (r *report) adviceSection() human.Section {
-	s := human.Section{Title: "Worth a change"}
-	for _, a := range r.Advice {
-		s.Lead = append(s.Lead, human.Item(a.Text))
-	}
-	return s
+	return human.Section{Title: "Worth a change", Lead: lists.Map(r.Advice, func(a advice) human.Line { return human.Item(a.Text) })}
 }
 
 // balanceSection returns a table with a row for each measure. It compares the

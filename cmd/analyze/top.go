@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -74,7 +73,7 @@ func newTop(p *program) *cobra.Command {
 	o := &topOptions{}
 	cmd := o.reading.readingCommand(&cobra.Command{
 		Use: "top INPUT...", Short: "List the largest, longest and hottest keys",
-		Long: topLong, Example: topExamples,
+		Long: topLong, Example: topExamples, Args: someInput,
 	}, o.validate, func(ctx context.Context, inputs []string) error { return p.top(ctx, o, inputs) })
 	flags := cmd.Flags()
 	flags.StringVar(&o.by, "by", "bytes", "rank keys by bytes, ops, elements or ttl")
@@ -83,72 +82,53 @@ func newTop(p *program) *cobra.Command {
 	return cmd
 }
 
-func (o *topOptions) validate(inputs []string) error {
-	f := &faults{}
-	o.reading.validate(f, inputs)
+func (o *topOptions) validate(f *faults) {
 	at := slices.IndexFunc(topMeasures, func(m topMeasure) bool { return m.name == o.by })
 	if at < 0 {
 		f.addf("--by %q: want bytes, ops, elements or ttl", o.by)
 	} else {
 		o.measure = &topMeasures[at]
 	}
-	if o.top < 1 || o.top > maxTop {
-		f.addf("--top %d: want 1 to %d", o.top, maxTop)
-	}
+	f.checkRange("--top", o.top, 1, maxTop)
 	checkFormat(f, o.format)
-	return errors.Join(f.list...)
 }
 
-// ranker ranks the keys that one goroutine reads.
-type ranker struct {
-	by        *topMeasure
-	keys      *ranking
-	estimated uint64 // the number of keys that were not measured
-}
-
-func (r *ranker) add(k *keyset.Key) {
-	switch {
-	case k.Estimated:
-		r.estimated++
-	case k.Logged: // the operations of logs are already in the summary
-	case r.by.has(k):
-		r.keys.add(k, r.by.weight(k))
-	}
-}
-
-// rankers ranks keys in parallel, with a ranker for each reading goroutine.
+// rankers ranks keys in parallel, with a ranking for each reading goroutine and
+// for each part.
 type rankers struct {
-	mu   sync.Mutex
-	list []*ranker
+	list []*ranking
 	by   *topMeasure
 	top  int
-
-	parts []*ranker // the rankers of parts
 }
 
 func (r *rankers) visit() func(*keyset.Key) {
-	own := &ranker{by: r.by, keys: newRanking(r.top)}
-	r.mu.Lock()
-	defer r.mu.Unlock()
+	own := newRanking(r.top)
 	r.list = append(r.list, own)
-	return own.add
+	return func(k *keyset.Key) {
+		switch {
+		case k.Estimated:
+			own.estimated++
+		case k.Logged: // the operations of logs are already in the summary
+		case r.by.has(k):
+			own.add(k, r.by.weight(k))
+		}
+	}
 }
 
-// joined merges all rankers into one, and adds the keys of logs.
-func (r *rankers) joined(logged *keyset.Logged) *ranker {
-	all := &ranker{by: r.by, keys: newRanking(r.top)}
-	for _, one := range append(r.list, r.parts...) {
-		all.keys.join(one.keys)
-		all.estimated += one.estimated
+// joined merges all rankings into one, and adds the keys of logs.
+func (r *rankers) joined(logged *keyset.Logged) *ranking {
+	all := newRanking(r.top)
+	for _, one := range r.list {
+		all.join(one)
 	}
 	if r.by.name == "ops" {
 		for i, k := range logged.Top(r.top) {
 			if k.Unnamed {
 				name := rankedName{-1 - i, nameless(k.ID)} // the number makes the names unique
-				all.keys.enter(rankedKey{name, k.Ops, slot.DefaultCount.FromCRC(k.ID.CRC()), false, keyset.Key{Ops: k.Ops, HasOps: true}})
+				all.enter(rankedKey{name, k.Ops, slot.DefaultCount.FromCRC(k.ID.CRC()), false, keyset.Key{Ops: k.Ops, HasOps: true}})
 				continue
 			}
-			all.keys.add(&keyset.Key{Text: []byte(k.Text), Logged: true, Ops: k.Ops, HasOps: true}, k.Ops)
+			all.add(&keyset.Key{Text: []byte(k.Text), Logged: true, Ops: k.Ops, HasOps: true}, k.Ops)
 		}
 	}
 	return all
@@ -166,23 +146,18 @@ func (p *program) top(ctx context.Context, o *topOptions, inputs []string) error
 		return err
 	}
 	all := r.joined(&s.Logged)
-	if len(all.keys.list) == 0 && s.Keys+s.LoggedOps > 0 {
+	if len(all.list) == 0 && s.Keys+s.LoggedOps > 0 {
 		return errors.Join(err, fmt.Errorf("--by %s: the inputs do not have it; want %s", o.by, o.measure.want))
 	}
 	report := newTopReport(o, s, all, topology)
 	if all.estimated > 0 && slices.ContainsFunc(inputs, keyset.IsLive) {
-		report.LengthsAsked = o.kindsRead()
+		report.LengthsAsked = o.reading.picking.kinds
+		if len(report.LengthsAsked) == 0 {
+			report.LengthsAsked = []string{"hash", "list", "set", "zset", "stream", "string"}
+		}
 	}
 	if o.by == "ops" {
 		report.OpsError, report.LongKeys = s.Logged.Error(), s.Logged.LongOps
 	}
 	return errors.Join(err, p.print(o.format, report))
-}
-
-// kindsRead returns the types of keys to read from a running server.
-func (o *topOptions) kindsRead() []string {
-	if len(o.reading.picking.kinds) > 0 {
-		return o.reading.picking.kinds
-	}
-	return []string{"hash", "list", "set", "zset", "stream", "string"}
 }

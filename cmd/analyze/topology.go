@@ -23,19 +23,18 @@ func topologyFrom(ctx context.Context, from string, nodes int, live *liveFlags) 
 		return slot.Even(slot.DefaultCount, make([]slot.Node, nodes)), nil
 	}
 	if keyset.IsLive(from) {
-		access, err := live.access()
-		if err != nil {
+		if err := live.parseAccess(); err != nil {
 			return nil, usageError{err}
 		}
-		t, err := keyset.Topology(ctx, from, access)
+		t, err := keyset.Topology(ctx, from, live.access)
 		if err != nil {
 			return nil, fmt.Errorf("%s: CLUSTER NODES: %w", keyset.Redacted(from), err)
 		}
 		return t, nil
 	}
-	text, err := readTopologyFile(from)
+	text, err := readFileStart(from, maxTopologyBytes)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("--topology: %w", err)
 	}
 	t, _, err := clustermap.Parse(text)
 	if err != nil {
@@ -76,15 +75,13 @@ func numbered(t *slot.Topology, earlier []slot.Node) *slot.Topology {
 	return again
 }
 
-func readTopologyFile(path string) ([]byte, error) {
+// readFileStart returns the content of a file, or only its first limit bytes if
+// the file is longer.
+func readFileStart(path string, limit int64) ([]byte, error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return nil, fmt.Errorf("--topology: %w", err)
+		return nil, err
 	}
 	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, maxTopologyBytes))
-	if err != nil {
-		return nil, fmt.Errorf("--topology: %w", err)
-	}
-	return text, nil
+	return io.ReadAll(io.LimitReader(file, limit))
 }

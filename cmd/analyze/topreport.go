@@ -40,7 +40,7 @@ type topKey struct {
 	Cut bool `json:"key_cut,omitempty"`
 }
 
-func newTopReport(o *topOptions, s *keyset.Summary, all *ranker, t *slot.Topology) *topReport {
+func newTopReport(o *topOptions, s *keyset.Summary, all *ranking, t *slot.Topology) *topReport {
 	r := &topReport{
 		Inputs: s.Names, Partial: s.Partial, RankedBy: o.by, Keys: s.Keys, Measured: s.Measured,
 		Exact: all.estimated == 0 && !s.Partial && !s.Untracked && s.UnsureKeys == 0, UnsureKeys: s.UnsureKeys, Top: []topKey{},
@@ -51,7 +51,7 @@ func newTopReport(o *topOptions, s *keyset.Summary, all *ranker, t *slot.Topolog
 	for _, n := range s.Inputs {
 		r.Modelled = r.Modelled || o.by == "bytes" && n.Dump.Version > 0
 	}
-	for _, k := range all.keys.sorted() {
+	for _, k := range all.sorted() {
 		r.Top = append(r.Top, newTopKey(&k, t))
 	}
 	return r
@@ -133,11 +133,11 @@ func allKeys(n uint64) string {
 func (r *topReport) document() *human.Document {
 	doc := &human.Document{Title: "Keys by " + r.RankedBy}
 	if len(r.Top) == 0 {
-		doc.Sections = []human.Section{{Lead: append(partially(r.Partial), human.Say(noKeys)...)}}
-		return doc
+		return emptyDocument(doc.Title, r.Partial)
 	}
 	// The key is the last column, so that it can be copied as a whole.
 	t := human.NewTable("bytes", "ops", "elements", "type", "ttl", "db", "slot", "key").Numbers(0).Texts(3).Names(7)
+	count := func(n *uint64) string { return formatOptional(n, human.Count[uint64]) }
 	for _, k := range r.Top {
 		db, key := "", k.Key
 		if k.DB != nil && *k.DB != 0 {
@@ -146,30 +146,21 @@ func (r *topReport) document() *human.Document {
 		if k.Cut {
 			key += "…"
 		}
-		t.Add(countOf(k.Bytes), countOf(k.Ops), countOf(k.Elements), k.Type, lifeText(k.TTL), db, strconv.Itoa(k.Slot), key)
+		t.Add(count(k.Bytes), count(k.Ops), count(k.Elements), k.Type, formatOptional(k.TTL, lifeText), db, strconv.Itoa(k.Slot), key)
 	}
 	doc.Sections = []human.Section{{Lead: r.accuracy()}, {Title: "Keys by " + r.RankedBy, Table: t.WithoutEmpty()}}
 	return doc
 }
 
-func countOf(n *uint64) string {
-	if n == nil {
-		return ""
-	}
-	return human.Count(*n)
-}
-
 // lifeText formats a time to live.
-func lifeText(seconds *float64) string {
+func lifeText(seconds float64) string {
 	switch {
-	case seconds == nil:
-		return ""
-	case *seconds < 0:
+	case seconds < 0:
 		return "never"
-	case *seconds == 0:
+	case seconds == 0:
 		return "expired"
 	}
-	return human.Seconds(*seconds)
+	return human.Seconds(seconds)
 }
 
 func (r *topReport) sheet() [][]string {

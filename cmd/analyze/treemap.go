@@ -39,28 +39,22 @@ type box struct {
 	Boxes                []box
 }
 
-// pageNode is a row of the tree below the treemap.
-type pageNode struct {
-	*kindNode
-	ID    string
-	Kinds []*pageNode
-}
+// ShareText returns the share in percent.
+func (n *kindNode) ShareText() string { return human.Percent(n.Share) }
 
-func (n *pageNode) ShareText() string { return human.Percent(n.Share) }
-func (n *pageNode) KeysText() string  { return human.Count(n.Keys) }
-func (n *pageNode) Each() string      { return n.each() }
-func (n *pageNode) Never() string     { return n.never() }
+// KeysText returns the number of keys.
+func (n *kindNode) KeysText() string { return human.Count(n.Keys) }
 
-// each returns the mean size of the keys, or "".
-func (n *kindNode) each() string {
+// Each returns the mean size of the keys, or "".
+func (n *kindNode) Each() string {
 	if n.Bytes == 0 {
 		return ""
 	}
 	return human.Bytes(n.Bytes / max(n.Keys, 1))
 }
 
-// never returns the share of the keys that never expire, or "".
-func (n *kindNode) never() string {
+// Never returns the share of the keys that never expire, or "".
+func (n *kindNode) Never() string {
 	if n.total.Dated == 0 {
 		return ""
 	}
@@ -70,10 +64,10 @@ func (n *kindNode) never() string {
 // describe returns a line with the figures of a kind.
 func (n *kindNode) describe() string {
 	text := fmt.Sprintf("%s: %s, %s", n.Name, human.Percent(n.Share), human.Counted(n.Keys, "key"))
-	if each := n.each(); each != "" {
+	if each := n.Each(); each != "" {
 		text += ", " + each + " each"
 	}
-	if never := n.never(); never != "" {
+	if never := n.Never(); never != "" {
 		text += ", " + never + " never expire"
 	}
 	return text
@@ -87,24 +81,25 @@ func (r *report) html(w io.Writer) error {
 		Lead   []human.Line
 		Boxes  []box
 		Advice []advice
-		Tree   []*pageNode
+		Tree   []*kindNode
 	}{Title: noKeys, Lead: r.lead(), Advice: r.Advice}
 	if r.Prefixes != nil {
 		view.Title = r.Prefixes.section(1).Title
-		view.Tree = pageNodes(r.Prefixes.Tree, new(int))
+		view.Tree = r.Prefixes.Tree
+		setIDs(view.Tree, 0)
 		view.Boxes = boxes(view.Tree, "", mapWidth, mapHeight, -1)
 	}
 	return page.Execute(w, view)
 }
 
-func pageNodes(nodes []*kindNode, last *int) (all []*pageNode) {
-	for _, n := range nodes {
-		*last++
-		own := &pageNode{kindNode: n, ID: fmt.Sprintf("k%d", *last)}
-		own.Kinds = pageNodes(n.Kinds, last)
-		all = append(all, own)
+// setIDs numbers the nodes of a tree. last is the number of the node before the
+// tree, and the result is the number of the tree's last node.
+func setIDs(tree []*kindNode, last int) int {
+	for _, n := range tree {
+		n.ID = fmt.Sprintf("k%d", last+1)
+		last = setIDs(n.Kinds, last+1)
 	}
-	return all
+	return last
 }
 
 // boxes lays nodes out in an area, the heaviest first. It fills rows along the
@@ -112,8 +107,8 @@ func pageNodes(nodes []*kindNode, last *int) (all []*pageNode) {
 // square (Bruls, Huizing, van Wijk, "Squarified Treemaps", 2000). group is the
 // name of the group around the boxes, and hue its colour. At the top there is
 // no group, and hue is -1.
-func boxes(nodes []*pageNode, group string, width, height float64, hue int) (all []box) {
-	weight := lists.SumOf(nodes, func(n *pageNode) uint64 { return n.weight })
+func boxes(nodes []*kindNode, group string, width, height float64, hue int) (all []box) {
+	weight := lists.SumOf(nodes, func(n *kindNode) uint64 { return n.weight })
 	if weight == 0 || width < 1 || height < 1 {
 		return nil
 	}
@@ -159,7 +154,7 @@ func boxes(nodes []*pageNode, group string, width, height float64, hue int) (all
 
 // fill sets all fields of a box except its place. The boxes inside inherit its
 // colour, unless the box has no siblings.
-func (b *box) fill(n *pageNode, group string, hue, number int, alone bool) {
+func (b *box) fill(n *kindNode, group string, hue, number int, alone bool) {
 	b.ID, b.Title, b.Hue = n.ID, n.describe(), hue
 	if hue < 0 {
 		b.Hue = hues[number%len(hues)]

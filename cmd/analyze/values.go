@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strings"
 
 	"slotbench/internal/human"
 	"slotbench/internal/keyset"
+	"slotbench/internal/lists"
 )
 
 // valuesReport holds the keys by type and by time to live.
@@ -73,13 +75,7 @@ func (r *inputReport) describe() string {
 	case r.Version > 0:
 		parts = append(parts, fmt.Sprintf("%s, format %d", r.Format, r.Version))
 	case len(r.Columns) > 0:
-		columns := make([]string, len(r.Columns))
-		for i, name := range r.Columns {
-			columns[i] = name
-			if name == "" {
-				columns[i] = "-"
-			}
-		}
+		columns := lists.Map(r.Columns, func(name string) string { return cmp.Or(name, "-") })
 		parts = append(parts, fmt.Sprintf("%s with the columns %s", r.Format, strings.Join(columns, ", ")))
 	case r.Format != keyset.Lines.String() && r.Format != keyset.Raw.String() || r.Packed != "":
 		parts = append(parts, r.Format)

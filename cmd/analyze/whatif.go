@@ -3,10 +3,12 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"slotbench/internal/human"
 	"slotbench/internal/keyset"
+	"slotbench/internal/lists"
 )
 
 // trialRow holds the outcome for one number of nodes.
@@ -37,14 +39,8 @@ type trialReport struct {
 // nodes. For a larger cluster it adds nodes, and for a smaller one it removes
 // the last ones. It calls the function searched before it prints anything.
 func (p *program) tryNodes(ctx context.Context, o *planOptions, s *keyset.Summary, searched func()) error {
-	r := &trialReport{From: o.nodes, CostUnit: "keys"}
-	total := float64(s.Keys)
-	if s.HasBytes {
-		r.CostUnit, total = "bytes", float64(s.Bytes)
-	}
-	for _, m := range o.balanced() {
-		r.BalancedBy = append(r.BalancedBy, m.String())
-	}
+	r := &trialReport{From: o.nodes, BalancedBy: lists.Map(o.balanced(), measure.String), CostUnit: costMeasure(s).String()}
+	total := float64(keyset.Measure(costMeasure(s)).Of(s.Keys, s.Bytes, s.Ops))
 	for n := o.trial[0]; n <= o.trial[1] && ctx.Err() == nil; n++ {
 		var leaving []int
 		for i := n; i < o.nodes; i++ {
@@ -58,13 +54,10 @@ func (p *program) tryNodes(ctx context.Context, o *planOptions, s *keyset.Summar
 		row := trialRow{
 			Nodes: n, Over: finite(found.Plan.Worst()), CountOver: finite(found.Counted.Worst()), Floor: 1, Moved: found.Plan.Moved,
 			MovedShare: found.Plan.Moved / max(1, total), CountMoved: found.Counted.Moved, Bound: found.Bound, Gap: found.Gap(),
-			Slots: found.Plan.Slots, Within: found.Within(),
+			Slots: found.Plan.Slots, Fullest: slices.Max(found.Plan.Loads[0]), Within: found.Within(),
 		}
 		for _, floor := range found.Floors {
 			row.Floor = max(row.Floor, floor.Imbalance)
-		}
-		for _, load := range found.Plan.Loads[0] {
-			row.Fullest = max(row.Fullest, load)
 		}
 		r.Rows = append(r.Rows, row)
 	}

@@ -26,12 +26,9 @@ type Access struct {
 // node's hostname, if Topology has set one.
 func (w Access) addressOf(n *slot.Node) string {
 	names := n.Names()
-	if w.Reach == nil {
-		return names[len(names)-1]
-	}
 	for _, name := range names {
-		if at := w.Reach(name); at != name {
-			return at
+		if w.Reach != nil && w.Reach(name) != name {
+			return w.Reach(name)
 		}
 	}
 	return names[len(names)-1]
@@ -67,8 +64,7 @@ func clientOptions(text string, access Access) (*redis.Options, error) {
 		return nil, err
 	}
 	options, err := redis.ParseURL(endpoint.Anonymous(text))
-	var fault *url.Error
-	if errors.As(err, &fault) {
+	if fault, ok := errors.AsType[*url.Error](err); ok {
 		err = fmt.Errorf("URL: %w", fault.Err)
 	}
 	if err != nil {
@@ -84,12 +80,9 @@ func clientOptions(text string, access Access) (*redis.Options, error) {
 	return options, nil
 }
 
-// sayTLS returns a clearer error if the cause is that the server expects TLS.
-// It returns other errors unchanged.
-func sayTLS(ctx context.Context, options *redis.Options, err error) error {
-	var answer redis.Error
-	if errors.As(err, &answer) || options.TLSConfig != nil {
-		return err
-	}
-	return endpoint.ExplainTLS(ctx, options.Addr, err)
+// isErrorReply reports whether an error is a reply of the server, and not a
+// failure of the connection.
+func isErrorReply(err error) bool {
+	_, ok := errors.AsType[redis.Error](err)
+	return ok
 }

@@ -2,7 +2,6 @@ package keyset
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -20,12 +19,11 @@ func (w *worker) readAccounts(ctx context.Context, options *redis.Options) (slot
 	client := newClient(options)
 	defer client.Close()
 	answer, err := client.Do(ctx, "CLUSTER", "SLOT-STATS", "SLOTSRANGE", 0, int(slot.DefaultCount)-1).Result()
-	var refused redis.Error
-	if errors.As(err, &refused) {
+	if isErrorReply(err) {
 		answer, err = client.Do(ctx, slotInfo()...).Result()
 	}
 	switch {
-	case errors.As(err, &refused): // the server has no such statistics, or this user may not read them
+	case isErrorReply(err): // the server has no such statistics, or this user may not read them
 		return 0, false, nil
 	case err != nil:
 		return 0, false, err
@@ -43,11 +41,11 @@ func (w *worker) readAccounts(ctx context.Context, options *redis.Options) (slot
 	}
 	complete = bytes > 0 || keys == 0 // a server may have the field for bytes, but be configured not to count them
 	for i := range stats {
-		if !complete {
+		if complete {
+			w.addSlotStat(&stats[i])
+		} else {
 			w.addSlotOps(&stats[i])
-			continue
 		}
-		w.addSlotStat(&stats[i])
 	}
 	return int64(len(stats)), complete, nil
 }
@@ -59,19 +57,6 @@ func slotInfo() []any {
 		args = append(args, s)
 	}
 	return args
-}
-
-// accountsOr returns a function that reads the server's own statistics of its
-// slots. If these lack the bytes, the function also reads the keys, by calling
-// read.
-func accountsOr(read func(*worker, context.Context, *redis.Options, *Options) (Note, error)) func(*worker, context.Context, *redis.Options, *Options) (Note, error) {
-	return func(w *worker, ctx context.Context, options *redis.Options, o *Options) (Note, error) {
-		slots, complete, err := w.readAccounts(ctx, options)
-		if err != nil || complete {
-			return Note{Lines: slots}, err
-		}
-		return read(w, ctx, options, o)
-	}
 }
 
 // addSlotOps adds the operations of a slot. The keys of the slot are read

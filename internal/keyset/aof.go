@@ -6,15 +6,18 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"slotbench/internal/aof"
 	"slotbench/internal/keyspec"
 	"slotbench/internal/rdb"
 )
 
-// TellsMemory reports whether the sizes in the input are estimates of the
+// HasModelledMemory reports whether the sizes in some input are estimates of the
 // memory that a server needs for its keys.
-func (n *Note) TellsMemory() bool { return n.Format == AOF || n.Dump.Version > 0 }
+func (s *Summary) HasModelledMemory() bool {
+	return slices.ContainsFunc(s.Inputs, func(n Note) bool { return n.Format == AOF || n.Dump.Version > 0 })
+}
 
 // readAOF reads an append-only file. The file may begin with a dump; the rest
 // is commands. A log may consist of several such files. Which keys remain is
@@ -125,14 +128,14 @@ func (w *worker) countKeys(keys *aof.Keyspace) {
 			return
 		}
 		w.text = append(w.text[:0], f.Name...)
-		e := entry{key: w.text, bytes: f.Bytes, elements: f.Elements, kind: f.Kind, hasBytes: true, hasKind: f.Kind != rdb.None, db: f.DB, hasDB: true}
-		if w.o.Filter != nil && !w.wants(&e) {
+		w.current = Key{Text: w.text, Bytes: f.Bytes, Elements: f.Elements, Kind: f.Kind, HasBytes: true, HasKind: f.Kind != rdb.None, DB: f.DB, HasDB: true}
+		if w.o.Filter != nil && !w.wants(&w.current) {
 			return
 		}
 		w.sums.Distinct++
 		if f.Unsure {
 			w.sums.UnsureKeys++
 		}
-		w.addEntry(&e)
+		w.addEntry(&w.current)
 	})
 }

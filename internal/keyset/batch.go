@@ -38,10 +38,6 @@ type item struct {
 	expireMillis int64 // Unix time in milliseconds; 0: never
 }
 
-func (b *batch) full() bool {
-	return len(b.items) == batchItems || len(b.text) >= batchTextBytes || len(b.long) > 0
-}
-
 // conveyor passes full batches from a reader to the workers, and empty ones
 // back.
 type conveyor struct {
@@ -72,10 +68,9 @@ func convey(workers []*worker, count func(*worker, *batch)) *conveyor {
 	return c
 }
 
-// pass sends the current batch to the workers if it is full. If all is set, it
-// sends the batch in any case.
-func (c *conveyor) pass(ctx context.Context, all bool) error {
-	if !all && !c.at.full() {
+// pass sends the current batch to the workers if it is full.
+func (c *conveyor) pass(ctx context.Context) error {
+	if b := c.at; len(b.items) < batchItems && len(b.text) < batchTextBytes && len(b.long) == 0 {
 		return nil
 	}
 	c.full <- c.at
@@ -94,13 +89,14 @@ func (c *conveyor) end() {
 // addBatch adds a batch of keys with values.
 func (w *worker) addBatch(b *batch) {
 	from := 0
-	e := entry{hasBytes: true, hasKind: true, hasTTL: true, hasDB: true}
+	e := &w.current
+	*e = Key{HasBytes: true, HasKind: true, HasTTL: true, HasDB: true}
 	for i := range b.items {
 		it := &b.items[i]
-		e.key = b.text[from:it.end]
-		e.bytes, e.elements, e.kind, e.encoding, e.db, e.idle = it.bytes, it.elements, it.kind, it.encoding, int(it.db), it.idle
+		e.Text = b.text[from:it.end]
+		e.Bytes, e.Elements, e.Kind, e.Encoding, e.DB, e.idle = it.bytes, it.elements, it.kind, it.encoding, int(it.db), it.idle
 		e.setExpiry(it.expireMillis, b.nowMillis)
 		from = it.end
-		w.addEntry(&e)
+		w.addEntry(e)
 	}
 }

@@ -2,6 +2,7 @@ package keyset
 
 import (
 	"fmt"
+	"slices"
 
 	"slotbench/internal/lists"
 	"slotbench/internal/slot"
@@ -19,12 +20,11 @@ const (
 
 // ParseMeasure parses "keys", "bytes" or "ops".
 func ParseMeasure(text string) (Measure, error) {
-	for m, name := range measureNames {
-		if text == name {
-			return Measure(m), nil
-		}
+	m := slices.Index(measureNames[:], text)
+	if m < 0 {
+		return 0, fmt.Errorf("measure %q: want keys, bytes or ops", text)
 	}
-	return 0, fmt.Errorf("measure %q: want keys, bytes or ops", text)
+	return Measure(m), nil
 }
 
 var measureNames = [...]string{"keys", "bytes", "ops"}
@@ -67,4 +67,12 @@ func (b *Bins) BySlot(m Measure, n slot.Count) []uint64 {
 		bySlot[s] = lists.AddUp(bySlot[s], sum)
 	}
 	return bySlot
+}
+
+// total returns the sum of one measure over all bins.
+func (b *Bins) total(m Measure) (sum uint64) {
+	for _, n := range b.Of(m) {
+		sum = lists.AddUp(sum, n)
+	}
+	return sum
 }

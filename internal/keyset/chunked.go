@@ -65,9 +65,12 @@ func (c *chunked) next(ctx context.Context, buffer *[]byte) (block, error) {
 			}
 			length = bytes.IndexByte(data[whole-1:], c.separator)
 		}
-		if length >= 0 {
+		switch {
+		case length >= 0:
 			to = whole + length
-		} else if to = near - base; near < c.size {
+		case near == c.size: // the last line of the file has no end
+			to = near - base
+		default:
 			to = from + bytes.LastIndexByte(data[from:whole], c.separator) + 1
 			if b.long, err = c.longLine(ctx, base+to); err != nil {
 				return block{}, err

@@ -19,7 +19,7 @@ const (
 type class struct {
 	keys  uint64 // the number of keys
 	sizes ratio
-	last  entry  // the last measured key
+	last  Key    // the last measured key
 	draws uint64 // the state of the random generator; a choice at regular distances could follow a pattern in the keys
 
 	guessedUnits, guessedBytes float64
@@ -60,10 +60,10 @@ func (c *class) next(sample int, units, sum float64) bool {
 }
 
 // learn adds the measurement of a key to the class.
-func (c *class) learn(e *entry, units float64) {
-	if e.hasBytes {
-		c.sizes.add(units, float64(e.bytes))
-	} else if c.last.hasBytes { // the key was deleted meanwhile, or the server does not report its size
+func (c *class) learn(e *Key, units float64) {
+	if e.HasBytes {
+		c.sizes.add(units, float64(e.Bytes))
+	} else if c.last.HasBytes { // the key was deleted meanwhile, or the server does not report its size
 		return
 	}
 	c.last = *e
@@ -72,17 +72,17 @@ func (c *class) learn(e *entry, units float64) {
 // guess returns an estimate for a key that was not measured, in proportion to
 // the measured sizes. If earlier estimates were too low or too high, the
 // estimates for later keys compensate for that.
-func (c *class) guess(units float64) entry {
+func (c *class) guess(units float64) Key {
 	e := c.last
-	e.estimated = true
-	if !e.hasBytes {
+	e.Estimated = true
+	if !e.HasBytes {
 		return e
 	}
 	mean := c.sizes.mean()
 	c.guessedUnits += units
 	size := min(max(mean*c.guessedUnits-c.guessedBytes, mean*units/2), 2*mean*units)
-	e.bytes = uint64(size + 0.5)
-	c.guessedBytes += float64(e.bytes)
+	e.Bytes = uint64(size + 0.5)
+	c.guessedBytes += float64(e.Bytes)
 	return e
 }
 

@@ -1,7 +1,6 @@
 package keyset
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -81,8 +80,7 @@ func databases(ctx context.Context, options *redis.Options, o *Options) ([]int, 
 	client := newClient(options)
 	defer client.Close()
 	text, err := client.Info(ctx, "keyspace").Result()
-	var answer redis.Error
-	if errors.As(err, &answer) {
+	if isErrorReply(err) {
 		return nil, fmt.Errorf("INFO keyspace, which lists the databases (with --db 0, analyze does not need it): %w", err)
 	}
 	return keyspaces(text), err
@@ -91,8 +89,8 @@ func databases(ctx context.Context, options *redis.Options, o *Options) ([]int, 
 // keyspaces returns the numbers of the databases in a reply to INFO, which has
 // lines such as "db3:keys=5,…".
 func keyspaces(text string) (dbs []int) {
-	for lines := bufio.NewScanner(strings.NewReader(text)); lines.Scan(); {
-		name, _, found := strings.Cut(lines.Text(), ":keys=")
+	for line := range strings.Lines(text) {
+		name, _, found := strings.Cut(line, ":keys=")
 		number, isDB := strings.CutPrefix(name, "db")
 		if db, err := strconv.Atoi(number); found && isDB && err == nil && db >= 0 {
 			dbs = append(dbs, db)

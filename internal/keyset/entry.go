@@ -11,39 +11,16 @@ import (
 	"slotbench/internal/rdb"
 )
 
-// entry is a key with everything that an input contains about it.
-type entry struct {
-	key        []byte
-	bytes, ops uint64
-	writes     uint64 // the number of operations that write
-	elements   uint64
-	kind       rdb.Kind
-	encoding   rdb.Encoding
-	ttl        TTLClass
-	hasBytes   bool
-	hasOps     bool
-	hasKind    bool
-	hasTTL     bool
-
-	db           int
-	hasDB        bool
-	leftMillis   int64 // the remaining time to live, if ttl is not NoTTL
-	expireMillis int64 // the Unix time in milliseconds at which the key expires; 0: never, or unknown
-	estimated    bool  // the key was not measured; the values are estimates
-
-	idle uint32 // 1 + the seconds since the last use; 0: unknown
-}
-
 // IdleFrom is the time after which a key without any use counts as idle.
 const IdleFrom = 30 * 24 * time.Hour
 
-// idleOf returns the value of entry.idle for the time since the last use.
+// idleOf returns the value of Key.idle for the time since the last use.
 func idleOf(t time.Duration) uint32 {
 	return uint32(1 + min(max(t/time.Second, 0), math.MaxUint32-1))
 }
 
 // parseIdle parses the seconds since the last use.
-func (e *entry) parseIdle(text []byte) error {
+func (e *Key) parseIdle(text []byte) error {
 	if isMissing(text) {
 		return nil
 	}
@@ -104,9 +81,9 @@ func isNever(text []byte) bool {
 
 // parseTTL parses a time to live in seconds. If it is negative or missing, the
 // key never expires.
-func (e *entry) parseTTL(text []byte) error {
+func (e *Key) parseTTL(text []byte) error {
 	text = bytes.TrimSpace(text)
-	e.hasTTL = true
+	e.HasTTL = true
 	if isNever(text) {
 		return nil
 	}
@@ -121,16 +98,16 @@ func (e *entry) parseTTL(text []byte) error {
 }
 
 // setTTL sets the remaining time to live of a key that expires.
-func (e *entry) setTTL(leftMillis int64) {
-	e.leftMillis = min(max(leftMillis, 0), maxTTLMillis)
-	e.ttl = ClassOf(time.Duration(e.leftMillis) * time.Millisecond)
+func (e *Key) setTTL(leftMillis int64) {
+	e.LeftMillis = min(max(leftMillis, 0), maxTTLMillis)
+	e.TTL = ClassOf(time.Duration(e.LeftMillis) * time.Millisecond)
 }
 
 // setExpiry sets the time at which a key expires, as a Unix time in
 // milliseconds. 0 means that the key never expires. nowMillis is the time from
 // which the remaining time to live is calculated.
-func (e *entry) setExpiry(expireMillis, nowMillis int64) {
-	e.ttl, e.leftMillis, e.expireMillis = NoTTL, 0, expireMillis
+func (e *Key) setExpiry(expireMillis, nowMillis int64) {
+	e.TTL, e.LeftMillis, e.ExpireMillis = NoTTL, 0, expireMillis
 	if expireMillis != 0 {
 		e.setTTL(expireMillis - nowMillis)
 	}
@@ -150,9 +127,9 @@ const millisFrom = 1e11
 // parseExpiry parses the time of expiry, in one of the layouts or as a Unix time
 // in seconds or milliseconds. An empty text and 0 mean that the key never
 // expires.
-func (e *entry) parseExpiry(text []byte, now time.Time) error {
+func (e *Key) parseExpiry(text []byte, now time.Time) error {
 	text = bytes.TrimSpace(text)
-	e.hasTTL = true
+	e.HasTTL = true
 	if isNever(text) {
 		return nil
 	}
@@ -201,14 +178,6 @@ type Values struct {
 	Idle, Timed Total
 }
 
-// Kind returns the sums over the keys of one type.
-func (v *Values) Kind(k rdb.Kind) (sum Total) {
-	for _, t := range v.Kinds[k] {
-		sum.join(t)
-	}
-	return sum
-}
-
 // TypeTotal holds the sums over the keys of one type and encoding.
 type TypeTotal struct {
 	Type     string `json:"type"`
@@ -243,44 +212,37 @@ func (v *Values) join(other *Values) {
 	v.Timed.join(other.Timed)
 }
 
-// addEntry adds a key with all its properties. It ignores the key if the filter
-// excludes it.
-func (w *worker) addEntry(e *entry) {
-	if w.sumUp(e) {
-		w.place(e.key, e.bytes, e.ops)
-	}
-}
-
-// sumUp adds a key to all sums except those by CRC16 and by hash tag. It
-// reports whether the filter accepts the key. If not, it adds nothing.
-func (w *worker) sumUp(e *entry) bool {
+// addEntry adds a key with all its properties, unless the filter excludes it.
+// The key escapes to the visitors, so callers that add many keys fill w.current
+// and pass that.
+func (w *worker) addEntry(e *Key) {
 	if w.o.Filter != nil && !w.wants(e) {
-		return false
+		return
 	}
-	if e.hasBytes {
+	if e.HasBytes {
 		w.sums.HasBytes = true
-		w.sums.byteSquares.square(e.bytes)
+		w.sums.byteSquares.square(e.Bytes)
 	}
-	if e.hasOps {
+	if e.HasOps {
 		w.sums.HasOps = true
-		w.sums.opSquares.square(e.ops)
-		w.sums.Writes += e.writes
+		w.sums.opSquares.square(e.Ops)
 	}
-	if e.hasKind {
+	if e.HasKind {
 		w.sums.Values.HasKinds = true
-		w.sums.Values.Kinds[e.kind][e.encoding].add(e.bytes, e.elements)
+		w.sums.Values.Kinds[e.Kind][e.Encoding].add(e.Bytes, e.Elements)
 	}
-	if e.hasTTL {
+	if e.HasTTL {
 		w.sums.Values.HasTTLs = true
-		w.sums.Values.TTLs[e.ttl].add(e.bytes, 0)
+		w.sums.Values.TTLs[e.TTL].add(e.Bytes, 0)
 	}
 	if e.idle > 0 {
-		w.sums.Values.Timed.add(e.bytes, 0)
+		w.sums.Values.Timed.add(e.Bytes, 0)
 		if e.idle > uint32(IdleFrom/time.Second) {
-			w.sums.Values.Idle.add(e.bytes, 0)
+			w.sums.Values.Idle.add(e.Bytes, 0)
 		}
 	}
 	w.weights.add(e)
-	w.visitEntry(e)
-	return true
+	e.Count = 1
+	w.show(e)
+	w.place(e.Text, e.Bytes, e.Ops)
 }

@@ -28,26 +28,26 @@ type Lifetimes struct {
 }
 
 // holds reports whether the time to live of a key is selected.
-func (l *Lifetimes) holds(e *entry) bool {
-	if l.Never || e.ttl == NoTTL {
-		return l.Never && e.ttl == NoTTL
+func (l *Lifetimes) holds(e *Key) bool {
+	if l.Never || e.TTL == NoTTL {
+		return l.Never && e.TTL == NoTTL
 	}
-	left := time.Duration(e.leftMillis) * time.Millisecond
+	left := time.Duration(e.LeftMillis) * time.Millisecond
 	return left > l.Over && left < l.Under
 }
 
 // picks reports whether the filter accepts a key. known is false if this cannot
 // be decided, because the input lacks a property that the filter needs.
-func (f *Filter) picks(e *entry) (picked, known bool) {
+func (f *Filter) picks(e *Key) (picked, known bool) {
 	switch {
-	case f.Match != "" && !resp.MatchPattern([]byte(f.Match), e.key),
-		f.Slots != nil && !f.Slots[slot.Of(e.key)],
-		f.Kinds != nil && e.hasKind && !slices.Contains(f.Kinds, e.kind),
-		f.TTL != nil && e.hasTTL && !f.TTL.holds(e),
-		e.hasBytes && e.bytes < f.MinBytes:
+	case f.Match != "" && !resp.MatchPattern([]byte(f.Match), e.Text),
+		f.Slots != nil && !f.Slots[slot.Of(e.Text)],
+		f.Kinds != nil && e.HasKind && !slices.Contains(f.Kinds, e.Kind),
+		f.TTL != nil && e.HasTTL && !f.TTL.holds(e),
+		e.HasBytes && e.Bytes < f.MinBytes:
 		return false, true
 	}
-	known = (f.Kinds == nil || e.hasKind) && (f.TTL == nil || e.hasTTL) && (f.MinBytes == 0 || e.hasBytes)
+	known = (f.Kinds == nil || e.HasKind) && (f.TTL == nil || e.HasTTL) && (f.MinBytes == 0 || e.HasBytes)
 	return known, known
 }
 
@@ -63,7 +63,7 @@ func (f *Filter) bySlotAlone() bool {
 
 // wants reports whether the filter accepts a key. If not, it counts the key as
 // excluded.
-func (w *worker) wants(e *entry) bool {
+func (w *worker) wants(e *Key) bool {
 	picked, known := w.o.Filter.picks(e)
 	if !picked {
 		w.sums.LeftOut++
@@ -81,7 +81,7 @@ func (w *worker) wantsOperation(op *operation) bool {
 	if w.o.Filter == nil {
 		return true
 	}
-	picked, known := w.o.Filter.picks(&entry{key: op.key, kind: op.kind, hasKind: op.kind != rdb.None})
+	picked, known := w.o.Filter.picks(&Key{Text: op.key, Kind: op.kind, HasKind: op.kind != rdb.None})
 	if !known && w.log.keys == nil {
 		w.sums.Unjudged++
 	}

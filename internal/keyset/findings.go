@@ -35,7 +35,7 @@ const maxFindings = 100_000
 // values in the output.
 type findings struct {
 	at      map[string]int
-	entries []entry
+	entries []Key
 	sampled string // the number of keys that redis-cli has examined, as printed
 	hot     bool
 }
@@ -74,45 +74,38 @@ func (f *findings) line(line []byte) bool {
 		f.sampled = string(m[1])
 		return true
 	}
-	var e entry
+	var e Key
+	var name, number []byte
 	if m := bigKey.FindSubmatch(line); m != nil {
-		n, err := amount(m[3])
-		if err != nil {
-			return true // no key can be that large
-		}
-		e = entry{key: foundName(m[2]), hasKind: true, kind: parseKind(m[1])}
-		e.bytes = uint64(len(e.key))
-		if string(m[4]) == "bytes" {
-			e.bytes, e.hasBytes = n, true
-		} else {
-			e.elements = n
-		}
-	} else {
-		name, counter := 2, 1
-		m = hotKey.FindSubmatch(line)
-		if m == nil {
-			name, counter = 1, 2
-			m = hotKeySoFar.FindSubmatch(line)
-		}
-		if m == nil {
-			return true
-		}
-		n, err := amount(m[counter])
-		if err != nil {
-			return true
-		}
-		f.hot = true
-		e = entry{key: foundName(m[name]), ops: n, hasOps: true}
-		e.bytes = uint64(len(e.key))
+		name, number = m[2], m[3]
+		e = Key{HasKind: true, Kind: parseKind(m[1]), HasBytes: string(m[4]) == "bytes"}
+	} else if m := hotKey.FindSubmatch(line); m != nil {
+		name, number, e.HasOps = m[2], m[1], true
+	} else if m := hotKeySoFar.FindSubmatch(line); m != nil {
+		name, number, e.HasOps = m[1], m[2], true
 	}
-	at, known := f.at[string(e.key)]
+	n, err := amount(number)
+	if name == nil || err != nil { // the line names no key, or its number is impossibly large
+		return true
+	}
+	e.Text = foundName(name)
+	e.Bytes = uint64(len(e.Text))
+	switch {
+	case e.HasOps:
+		e.Ops, f.hot = n, true
+	case e.HasBytes:
+		e.Bytes = n
+	default:
+		e.Elements = n
+	}
+	at, known := f.at[string(e.Text)]
 	switch {
 	case known:
 		f.entries[at].merge(&e)
 	case len(f.entries) == maxFindings:
 		return false
 	default:
-		f.at[string(e.key)] = len(f.entries)
+		f.at[string(e.Text)] = len(f.entries)
 		f.entries = append(f.entries, e)
 	}
 	return true
@@ -120,17 +113,17 @@ func (f *findings) line(line []byte) bool {
 
 // merge adds the values that another line contains for the same key. For
 // example, --bigkeys prints the length of a key, and --memkeys its memory.
-func (e *entry) merge(other *entry) {
-	if other.hasBytes {
-		e.bytes, e.hasBytes = max(other.bytes, e.bytes), true
+func (e *Key) merge(other *Key) {
+	if other.HasBytes {
+		e.Bytes, e.HasBytes = max(other.Bytes, e.Bytes), true
 	}
-	if other.hasOps {
-		e.ops, e.hasOps = other.ops, true
+	if other.HasOps {
+		e.Ops, e.HasOps = other.Ops, true
 	}
-	if other.hasKind {
-		e.kind, e.hasKind = other.kind, true
+	if other.HasKind {
+		e.Kind, e.HasKind = other.Kind, true
 	}
-	e.elements = max(e.elements, other.elements)
+	e.Elements = max(e.Elements, other.Elements)
 }
 
 // foundName returns the name of a key without quotes. Depending on its version,

@@ -57,7 +57,8 @@ var slotColumns = map[string]string{
 // slotTable returns the separator and the columns of a header, if the table has
 // a row for each slot. The columns have the names of fields in slot statistics.
 // Unknown columns are "". For any other table, it returns no columns.
-func slotTable(header []byte) (separator byte, fields []string) {
+func slotTable(text []byte) (separator byte, fields []string) {
+	header, _, _ := firstLine(text)
 	header = bytes.TrimSpace(header)
 	if len(header) == 0 {
 		return 0, nil
@@ -92,8 +93,8 @@ func slotTable(header []byte) (separator byte, fields []string) {
 
 // slotRows reads the rows of a table with a row for each slot.
 func slotRows(data []byte) (stats []slotStat, err error) {
-	header, length, _ := firstLine(data)
-	separator, fields := slotTable(header)
+	_, length, _ := firstLine(data)
+	separator, fields := slotTable(data)
 	c := noColumns(separator)
 	c.padded = true
 	line := 1

@@ -117,16 +117,12 @@ type weights struct {
 	longOps    uint64           // operations on keys that are too long to be counted one by one
 }
 
-func newWeights() weights {
-	return weights{bytes: heaviest{by: Bytes}, ops: heaviest{by: Ops}}
-}
-
-func (w *weights) add(e *entry) {
-	if e.hasBytes {
-		w.bytes.add(e.key, e.bytes, e.ops)
+func (w *weights) add(e *Key) {
+	if e.HasBytes {
+		w.bytes.add(e.Text, e.Bytes, e.Ops)
 	}
-	if e.hasOps {
-		w.ops.add(e.key, e.bytes, e.ops)
+	if e.HasOps {
+		w.ops.add(e.Text, e.Bytes, e.Ops)
 	}
 }
 

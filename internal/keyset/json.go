@@ -39,7 +39,7 @@ func (w *worker) addJSONLine(line []byte) error {
 		if err := json.Unmarshal(line, &key); err != nil {
 			return fmt.Errorf("JSON: %w", err)
 		}
-		w.addKey([]byte(key), uint64(len(key)), 0)
+		w.addKey([]byte(key))
 		return nil
 	}
 	var k jsonKey
@@ -163,7 +163,7 @@ func (in *input) readJSONList(ctx context.Context, _ *Options, workers []*worker
 	head, _ := in.reader.Peek(sniffBytes)
 	scanned := scannedList.Match(head)
 	if looksJSONObjects(head) {
-		return in.jsonObjects(ctx, decoder, workers[0])
+		return in.jsonValues(ctx, decoder, workers[0], false)
 	}
 	for {
 		began := decoder.InputOffset()
@@ -179,30 +179,10 @@ func (in *input) readJSONList(ctx context.Context, _ *Options, workers []*worker
 		case token != json.Delim('['):
 			return fmt.Errorf("JSON at offset %d: no list, but %.60q", began, fmt.Sprint(token))
 		}
-		if err := in.jsonList(ctx, decoder, workers[0]); err != nil {
+		if err := in.jsonValues(ctx, decoder, workers[0], true); err != nil {
 			return err
 		}
 	}
-}
-
-// jsonObjects reads objects that follow each other without a list.
-func (in *input) jsonObjects(ctx context.Context, decoder *json.Decoder, w *worker) error {
-	for ctx.Err() == nil {
-		var one json.RawMessage
-		began := decoder.InputOffset()
-		err := decoder.Decode(&one)
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return fmt.Errorf("JSON at offset %d: %w", began, within(err))
-		}
-		in.note.Lines++
-		if err := w.addJSONLine(one); err != nil {
-			return fmt.Errorf("offset %d: %w", began, err)
-		}
-	}
-	return ctx.Err()
 }
 
 // scannedList matches the beginning of an answer to SCAN: a cursor, followed by
@@ -222,27 +202,33 @@ func (in *input) scanAnswer(decoder *json.Decoder, w *worker) error {
 			return err
 		}
 		in.note.Lines++
-		w.addKey([]byte(key), uint64(len(key)), 0)
+		w.addKey([]byte(key))
 	}
 	_, err := decoder.Token()
 	return err
 }
 
-// jsonList reads the rest of a list.
-func (in *input) jsonList(ctx context.Context, decoder *json.Decoder, w *worker) error {
-	for decoder.More() && ctx.Err() == nil {
+// jsonValues reads keys, or objects with a key. If inList is set, it reads up to
+// and including the bracket that closes the list, and otherwise to the end of
+// the input.
+func (in *input) jsonValues(ctx context.Context, decoder *json.Decoder, w *worker, inList bool) error {
+	for !inList || decoder.More() {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
 		var one json.RawMessage
 		began := decoder.InputOffset()
-		if err := decoder.Decode(&one); err != nil {
+		err := decoder.Decode(&one)
+		if !inList && errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
 			return fmt.Errorf("JSON at offset %d: %w", began, within(err))
 		}
 		in.note.Lines++
 		if err := w.addJSONLine(one); err != nil {
 			return fmt.Errorf("offset %d: %w", began, err)
 		}
-	}
-	if ctx.Err() != nil {
-		return ctx.Err()
 	}
 	if _, err := decoder.Token(); err != nil {
 		return fmt.Errorf("JSON at offset %d: %w", decoder.InputOffset(), within(err))

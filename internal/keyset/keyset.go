@@ -9,6 +9,7 @@
 package keyset
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,11 +18,11 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/lists"
+	"golang.org/x/sync/errgroup"
+
 	"slotbench/internal/partfile"
 	"slotbench/internal/unpack"
 )
@@ -73,10 +74,11 @@ type Options struct {
 	// Stdin is read for the input "-". Read waits for Stdin even after ctx
 	// has ended. A read from Stdin should therefore return when ctx ends.
 	Stdin io.Reader
-	// Visit, if not nil, is called once in every reading goroutine, and
-	// returns a function. The goroutine calls that function with each of
-	// its keys. Several goroutines do so at the same time. Slot statistics
-	// contain no keys, and are not visited.
+	// Visit, if not nil, is called once for every reading goroutine, and
+	// returns a visitor. The goroutine calls its visitor with each of its
+	// keys. Visitors run in parallel, but calls of Visit, Survey and
+	// VisitPart never overlap. Slot statistics contain no keys, and are not
+	// visited.
 	Visit func() func(*Key)
 	// Survey is like Visit, but does not slow down the reading of long
 	// lists. For such lists, the function gets only a regular sample of the
@@ -99,32 +101,16 @@ type Options struct {
 }
 
 func (o *Options) setDefaults() {
-	if o.Threads <= 0 {
-		o.Threads = runtime.GOMAXPROCS(0)
-	}
-	if o.TagCounters == 0 {
-		o.TagCounters = DefaultTagCounters
-	}
-	if o.BadLines == 0 {
-		o.BadLines = DefaultBadLines
-	}
-	if o.Sample <= 0 {
-		o.Sample = DefaultSample
-	}
+	o.Threads = cmp.Or(max(o.Threads, 0), runtime.GOMAXPROCS(0))
+	o.TagCounters = cmp.Or(o.TagCounters, DefaultTagCounters)
+	o.BadLines = cmp.Or(o.BadLines, DefaultBadLines)
+	o.Sample = cmp.Or(max(o.Sample, 0), DefaultSample)
+	o.Progress = cmp.Or(o.Progress, new(atomic.Int64))
+	o.chunkBytes = cmp.Or(o.chunkBytes, chunkBytes)
+	o.lineBytes = cmp.Or(o.lineBytes, MaxLineBytes)
+	o.keyBytes = cmp.Or(o.keyBytes, MaxKeyBytes)
 	if o.Now.IsZero() {
 		o.Now = time.Now()
-	}
-	if o.Progress == nil {
-		o.Progress = new(atomic.Int64)
-	}
-	if o.chunkBytes == 0 {
-		o.chunkBytes = chunkBytes
-	}
-	if o.lineBytes == 0 {
-		o.lineBytes = MaxLineBytes
-	}
-	if o.keyBytes == 0 {
-		o.keyBytes = MaxKeyBytes
 	}
 }
 
@@ -211,7 +197,7 @@ func (s *Summary) Remarks(most int) (remarks []string) {
 // It stops when ctx ends. Bad lines are not an error; the summary counts them.
 func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 	o.setDefaults()
-	s := &Summary{Tags: newTags(&o), Since: slices.Clone(o.Since)}
+	s := &Summary{Tags: newTags(&o), Since: slices.Clone(o.Since), parts: parts{names: map[string]string{}}}
 	o.longList = sizeOf(inputs) > longListBytes
 	workers := make([]*worker, o.Threads)
 	for i := range workers {
@@ -223,39 +209,19 @@ func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 		return s, fmt.Errorf("the earlier slot statistics: %w", err)
 	}
 	for _, name := range inputs {
-		before := s.parts.count
-		if ctx.Err() != nil {
-			s.Names = append(s.Names, Redacted(name))
-			continue
+		var err error
+		partsBefore := s.parts.count
+		switch {
+		case ctx.Err() != nil:
+			name = Redacted(name)
+		case IsLive(name):
+			var own []*worker
+			own, err = s.readLive(ctx, name, &o)
+			name, workers = Redacted(name), append(workers, own...)
+		default:
+			err = s.readFiles(ctx, name, &o, workers)
 		}
-		if IsLive(name) {
-			s.Names = append(s.Names, Redacted(name))
-			if err := s.parts.checkRecipe(Redacted(name), o.recipe(true), &o); err != nil {
-				failures = append(failures, fmt.Errorf("%s: %w", Redacted(name), err))
-				continue
-			}
-			own, note, err := readLive(ctx, name, &o)
-			workers = append(workers, own...)
-			s.Inputs = append(s.Inputs, note)
-			s.Lines += note.Lines
-			if err != nil && ctx.Err() == nil {
-				failures = append(failures, fmt.Errorf("%s: %w", Redacted(name), err))
-			}
-			continue
-		}
-		members, err := membersOf(name)
-		for _, p := range members {
-			if err == nil && ctx.Err() == nil {
-				err = s.readMember(ctx, p, &o, workers)
-				if err != nil && p.name != name {
-					err = fmt.Errorf("%s: %w", filepath.Base(p.name), err)
-				}
-			}
-		}
-		if len(members) > 0 && members[0].log != nil {
-			members[0].log.count(workers[0])
-		}
-		if s.parts.count == before {
+		if s.parts.count == partsBefore { // a part adds the names of its own inputs
 			s.Names = append(s.Names, name)
 		}
 		if err != nil && ctx.Err() == nil {
@@ -275,6 +241,21 @@ func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 	}
 	s.Partial = s.Partial || len(failures) > 0
 	return s, errors.Join(failures...)
+}
+
+// readFiles reads a file, or the files of an append-only folder.
+func (s *Summary) readFiles(ctx context.Context, name string, o *Options, workers []*worker) error {
+	members, err := membersOf(name)
+	if len(members) > 0 && members[0].log != nil {
+		defer members[0].log.count(workers[0])
+	}
+	for i := 0; i < len(members) && err == nil && ctx.Err() == nil; i++ {
+		err = s.readMember(ctx, members[i], o, workers)
+		if err != nil && members[i].name != name {
+			err = fmt.Errorf("%s: %w", filepath.Base(members[i].name), err)
+		}
+	}
+	return err
 }
 
 // readMember reads a file, or all files of an archive. It adds a note on each
@@ -301,11 +282,7 @@ func (s *Summary) join(workers []*worker) {
 	}
 	s.Heavy.finish(&s.Logged)
 	s.ByteSquares, s.OpSquares = s.byteSquares.float(), s.opSquares.float()
-	for crc := range s.Bins.Keys {
-		s.Keys += s.Bins.Keys[crc]
-		s.Bytes = lists.AddUp(s.Bytes, s.Bins.Bytes[crc])
-		s.Ops = lists.AddUp(s.Ops, s.Bins.Ops[crc])
-	}
+	s.Keys, s.Bytes, s.Ops = s.Bins.total(Keys), s.Bins.total(Bytes), s.Bins.total(Ops)
 }
 
 // inputName returns the name of an input for messages.
@@ -357,17 +334,10 @@ func (s *Summary) readInput(ctx context.Context, p member, file *unpack.File, o 
 }
 
 // share lets all workers read blocks of the input.
-func (in *input) share(ctx context.Context, o *Options, workers []*worker, counter *lineCounter) (err error) {
-	var group sync.WaitGroup
-	var failed sync.Once
+func (in *input) share(ctx context.Context, o *Options, workers []*worker, counter *lineCounter) error {
+	var group errgroup.Group
 	for _, w := range workers {
-		group.Go(func() {
-			if failure := w.readBlocks(ctx, in, counter, o.Progress); failure != nil {
-				failed.Do(func() { err = failure })
-				in.stop.Store(true)
-			}
-		})
+		group.Go(func() error { return w.readBlocks(ctx, in, counter, o.Progress) })
 	}
-	group.Wait()
-	return err
+	return group.Wait()
 }

@@ -24,15 +24,7 @@ type lineCounter struct {
 // tally holds the line count and the bad lines of one block.
 type tally struct {
 	lines int64
-	bad   []badAt // the first bad lines
-}
-
-// badAt is a bad line with its position.
-type badAt struct {
-	line   int64 // counted from 0 at the beginning of the block
-	offset int64 // the offset in the input
-	reason string
-	text   string
+	bad   []BadLine // the first bad lines; their numbers count from the beginning of the block
 }
 
 // enter adds the results of a block.
@@ -49,7 +41,8 @@ func (l *lineCounter) enter(block int64, t tally) {
 	for known := true; known; t, known = l.early[l.next] {
 		for _, bad := range t.bad {
 			if len(l.bad) < l.limit {
-				l.bad = append(l.bad, BadLine{l.input, l.line + bad.line + 1, bad.offset, bad.reason, bad.text})
+				bad.Input, bad.Line = l.input, l.line+bad.Line
+				l.bad = append(l.bad, bad)
 			}
 		}
 		l.line += t.lines

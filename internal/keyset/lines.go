@@ -149,5 +149,5 @@ func (w *worker) addLine(line []byte, at int, literal bool) {
 		key = w.text
 		w.sums.QuotedLines++
 	}
-	w.addKey(key, uint64(len(key)), 0)
+	w.addKey(key)
 }

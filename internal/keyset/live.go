@@ -3,11 +3,11 @@ package keyset
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -55,10 +55,8 @@ func Topology(ctx context.Context, url string, access Access) (t *slot.Topology,
 		if err != nil || time.Now().After(end) || !failsOver(ctx, url, access, t) {
 			return t, err
 		}
-		select {
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
-		case <-time.After(failoverPoll):
+		if err := wait(ctx, failoverPoll); err != nil {
+			return nil, err
 		}
 	}
 }
@@ -108,19 +106,20 @@ func topologyNow(ctx context.Context, url string, access Access) (*slot.Topology
 			return nil, err
 		}
 	}
+	host, port, err := net.SplitHostPort(options.Addr)
+	if err != nil {
+		return nil, err
+	}
 	client := newClient(options)
 	defer client.Close()
 	text, err := client.ClusterNodes(ctx).Result()
-	err = sayTLS(ctx, options, err)
-	var answer redis.Error
+	if !isErrorReply(err) && options.TLSConfig == nil {
+		err = endpoint.ExplainTLS(ctx, options.Addr, err)
+	}
 	switch {
-	case errors.As(err, &answer) && !refusesUs(err):
-		host, port, err := net.SplitHostPort(options.Addr)
-		if err != nil {
-			return nil, err
-		}
+	case isErrorReply(err) && !isAccessDenied(err): // the server is not in a cluster
 		n := slot.Node{Host: host}
-		if _, err := fmt.Sscan(port, &n.Port); err != nil {
+		if n.Port, err = strconv.Atoi(port); err != nil {
 			return nil, fmt.Errorf("port %s: %w", port, err)
 		}
 		return slot.Even(slot.DefaultCount, []slot.Node{n}), nil
@@ -131,21 +130,20 @@ func topologyNow(ctx context.Context, url string, access Access) (*slot.Topology
 	if err != nil {
 		return nil, err
 	}
-	host, _, err := net.SplitHostPort(options.Addr)
 	for i := range t.Nodes {
 		if t.Nodes[i].Host == "" { // the node has not found out its own address yet
 			t.Nodes[i].Host = host
 		}
 	}
 	nameHosts(ctx, client, t, host, access)
-	return t, err
+	return t, nil
 }
 
-// refusesUs reports whether an error reply means that the user lacks a right.
+// isAccessDenied reports whether an error reply means that the user lacks a right.
 // If not, the server does not support the command.
-func refusesUs(answer error) bool {
+func isAccessDenied(answer error) bool {
 	text := answer.Error()
-	return strings.HasPrefix(text, "NOAUTH") || strings.HasPrefix(text, "NOPERM") || strings.HasPrefix(text, "WRONGPASS") || strings.Contains(text, "AUTH")
+	return strings.HasPrefix(text, "NOPERM") || strings.HasPrefix(text, "WRONGPASS") || strings.Contains(text, "AUTH")
 }
 
 // silence stops the client library from printing errors. The library also
@@ -167,14 +165,14 @@ func newClient(options *redis.Options) *redis.Client {
 
 // readLive reads all primaries of the cluster at a URL in parallel. It returns a
 // worker for each.
-func readLive(ctx context.Context, url string, o *Options) (workers []*worker, note Note, err error) {
-	note = Note{Name: Redacted(url), Format: Live}
-	options, err := clientOptions(url, o.Access)
-	if err != nil {
-		return nil, note, err
+func (s *Summary) readLive(ctx context.Context, url string, o *Options) (workers []*worker, err error) {
+	note := Note{Name: Redacted(url), Format: Live}
+	if err := s.parts.checkRecipe(note.Name, o.recipe(true), o); err != nil {
+		return nil, err
 	}
+	defer func() { s.Inputs, s.Lines = append(s.Inputs, note), s.Lines+note.Lines }()
 	if o, err = o.pickedDB(url); err != nil {
-		return nil, note, err
+		return nil, err
 	}
 	if o.Filter.byValue() { // the filter needs the values of each key, so that every key must be measured
 		own := *o
@@ -183,26 +181,22 @@ func readLive(ctx context.Context, url string, o *Options) (workers []*worker, n
 	}
 	t, err := Topology(ctx, url, o.Access)
 	if err != nil {
-		return nil, note, err
+		return nil, err
 	}
 	var mu sync.Mutex
-	err = eachNode(t, options, o.Access, func(i int, options *redis.Options) error {
+	err = eachNode(t, url, o.Access, func(i int, options *redis.Options) error {
 		if isEmpty(t, i) {
 			return nil
 		}
-		w := newWorker(o)
-		read := (*worker).scan
-		if o.Replication {
-			read = (*worker).replicate
-		}
-		if o.Accounts {
-			read = accountsOr(read)
-		}
+		mu.Lock()
+		w := newWorker(o) // calls o.Visit and o.Survey
+		mu.Unlock()
 		w.copies = copiesOn(ctx, options, t, i)
-		seen, err := read(w, ctx, options, o)
+		seen, err := w.readNode(ctx, options)
 		node := NodeBytes{Addr: options.Addr}
 		if err == nil && o.Filter == nil && !o.OneDB {
-			node.Summed, node.Reported = w.total(), reportedBytes(ctx, options)
+			w.flush()
+			node.Summed, node.Reported = w.ownBins().total(Bytes), reportedBytes(ctx, options)
 		}
 		mu.Lock()
 		defer mu.Unlock()
@@ -217,7 +211,21 @@ func readLive(ctx context.Context, url string, o *Options) (workers []*worker, n
 		}
 		return err
 	})
-	return workers, note, err
+	return workers, err
+}
+
+// readNode reads one server in the way that the options select.
+func (w *worker) readNode(ctx context.Context, options *redis.Options) (Note, error) {
+	if w.o.Accounts {
+		slots, complete, err := w.readAccounts(ctx, options)
+		if err != nil || complete {
+			return Note{Lines: slots}, err
+		}
+	}
+	if w.o.Replication {
+		return w.replicate(ctx, options, w.o)
+	}
+	return w.scan(ctx, options, w.o)
 }
 
 // isEmpty reports whether a node has no slots. It returns false for a server
@@ -226,7 +234,11 @@ func isEmpty(t *slot.Topology, node int) bool { return t.Slots(node) == 0 && len
 
 // eachNode calls a function for all nodes at the same time, with the options for
 // connecting to them. It returns the errors of all.
-func eachNode(t *slot.Topology, options *redis.Options, access Access, call func(node int, options *redis.Options) error) error {
+func eachNode(t *slot.Topology, url string, access Access, call func(node int, options *redis.Options) error) error {
+	options, err := clientOptions(url, access)
+	if err != nil {
+		return err
+	}
 	var group sync.WaitGroup
 	failures := make([]error, len(t.Nodes))
 	for i := range t.Nodes {
@@ -269,7 +281,10 @@ func (w *worker) scanDB(ctx context.Context, options *redis.Options, o *Options)
 	own.OnConnect = func(ctx context.Context, conn *redis.Conn) error {
 		// From Redis 7.2 on, this setting makes the server ignore our
 		// commands when it records the last use of a key.
-		return lost(conn.Process(ctx, redis.NewStatusCmd(ctx, "client", "no-touch", "on")))
+		if err := conn.Process(ctx, redis.NewStatusCmd(ctx, "client", "no-touch", "on")); !isErrorReply(err) {
+			return err
+		}
+		return nil
 	}
 	client := newClient(&own)
 	defer client.Close()
@@ -280,7 +295,7 @@ func (w *worker) scanDB(ctx context.Context, options *redis.Options, o *Options)
 			kinds = o.Filter.Kinds
 		}
 	}
-	pace := newPace(client)
+	pace := &pace{client: client}
 	memory, _ := client.Info(ctx, "memory").Result() // if the server refuses this, the uses of keys stay unknown
 	lfu := strings.Contains(memory, "maxmemory_policy:") && strings.Contains(memory, "-lfu")
 	for _, kind := range kinds {
@@ -308,18 +323,16 @@ func (w *worker) scanDB(ctx context.Context, options *redis.Options, o *Options)
 // group of keys. If match is not empty, the keys must match that pattern. If
 // kind is not None, they must have that type.
 func scanKeys(ctx context.Context, client *redis.Client, match string, kind rdb.Kind, pace *pace, each func([]string) error) error {
+	typeName := ""
+	if kind != rdb.None {
+		typeName = kind.String()
+	}
 	for cursor := uint64(0); ; {
 		if err := pace.look(ctx); err != nil {
 			return err
 		}
 		began := time.Now()
-		var scan *redis.ScanCmd
-		if kind == rdb.None {
-			scan = client.Scan(ctx, cursor, match, pace.keys())
-		} else {
-			scan = client.ScanType(ctx, cursor, match, pace.keys(), kind.String())
-		}
-		keys, next, err := scan.Result()
+		keys, next, err := client.ScanType(ctx, cursor, match, pace.keys(), typeName).Result()
 		if err == nil && len(keys) > 0 {
 			err = each(keys)
 		}
@@ -334,13 +347,4 @@ func scanKeys(ctx context.Context, client *redis.Client, match string, kind rdb.
 			return err
 		}
 	}
-}
-
-// dial opens a connection to a server, with TLS if the options demand it.
-func dial(ctx context.Context, options *redis.Options) (net.Conn, error) {
-	dialer := net.Dialer{Timeout: liveTimeout}
-	if options.TLSConfig != nil {
-		return (&tls.Dialer{NetDialer: &dialer, Config: options.TLSConfig}).DialContext(ctx, "tcp", options.Addr)
-	}
-	return dialer.DialContext(ctx, "tcp", options.Addr)
 }

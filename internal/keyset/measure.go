@@ -36,6 +36,8 @@ type keyLength struct {
 	gone   bool // the key was deleted after SCAN had returned it
 
 	stratum *stratum
+	class   *class
+	chosen  bool // the key is measured, and not estimated
 	guessed bool // kind was not read from the server; it is the type of keys with similar names
 	uses    uint64
 	refused string // the server's error reply if it does not report the size
@@ -73,7 +75,7 @@ func (s *scanning) lengthsOf(ctx context.Context, keys []string) ([]keyLength, e
 				asked[n] = pipe.Do(ctx, lengthCommands[all[i].kind], all[i].key)
 			}
 		}
-		if _, err := pipe.Exec(ctx); lost(err) != nil {
+		if _, err := pipe.Exec(ctx); err != nil && !isErrorReply(err) {
 			return nil, err
 		}
 		left := open[:0]
@@ -118,7 +120,7 @@ type sizeReplies struct {
 // is the largest number of elements that the server may visit for a key. The
 // sizes of longer keys are estimates, and spread is the variance of the sum of
 // these estimates.
-func measure(ctx context.Context, client *redis.Client, keys []keyLength, whole uint64, now time.Time) (measured []entry, spread float64, err error) {
+func measure(ctx context.Context, client *redis.Client, keys []keyLength, whole uint64, now time.Time) (measured []Key, spread float64, err error) {
 	answers := make([]sizeReplies, len(keys))
 	for first := 0; first < len(keys); {
 		pipe, next, elements := client.Pipeline(), first, uint64(0)
@@ -141,17 +143,17 @@ func measure(ctx context.Context, client *redis.Client, keys []keyLength, whole 
 			}
 			a.life = pipe.PTTL(ctx, k.key)
 		}
-		if _, err := pipe.Exec(ctx); lost(err) != nil {
+		if _, err := pipe.Exec(ctx); err != nil && !isErrorReply(err) {
 			return nil, 0, err
 		}
 		first = next
 	}
-	measured = make([]entry, len(keys))
+	measured = make([]Key, len(keys))
 	for i := range keys {
 		a, e := &answers[i], &measured[i]
-		e.hasBytes = a.bytes.Err() == nil
-		if e.hasBytes {
-			e.bytes = uint64(a.bytes.Val())
+		e.HasBytes = a.bytes.Err() == nil
+		if e.HasBytes {
+			e.Bytes = uint64(a.bytes.Val())
 		} else if !errors.Is(a.bytes.Err(), redis.Nil) {
 			keys[i].refused = a.bytes.Err().Error()
 		}
@@ -162,26 +164,16 @@ func measure(ctx context.Context, client *redis.Client, keys []keyLength, whole 
 			off := float64(a.bytes.Val() - a.some.Val())
 			spread += off * off / (errorPart - 1)
 		}
-		e.kind, e.hasKind, e.elements = keys[i].kind, keys[i].kind != rdb.None, keys[i].elements()
+		e.Kind, e.HasKind, e.Elements = keys[i].kind, keys[i].kind != rdb.None, keys[i].elements()
 		e.setPTTL(a.life, now)
 	}
 	return measured, spread, nil
 }
 
 // setPTTL sets the time to live from a server's reply to PTTL.
-func (e *entry) setPTTL(answer *redis.DurationCmd, now time.Time) {
-	e.hasTTL = answer.Err() == nil
-	if e.hasTTL && answer.Val() >= 0 {
+func (e *Key) setPTTL(answer *redis.DurationCmd, now time.Time) {
+	e.HasTTL = answer.Err() == nil
+	if e.HasTTL && answer.Val() >= 0 {
 		e.setExpiry(now.Add(answer.Val()).UnixMilli(), now.UnixMilli())
 	}
-}
-
-// lost returns an error if the connection has failed. It returns nil if the
-// error is only an error reply of the server.
-func lost(err error) error {
-	var answer redis.Error
-	if errors.As(err, &answer) {
-		return nil
-	}
-	return err
 }

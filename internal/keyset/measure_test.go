@@ -85,8 +85,8 @@ func TestLongCollectionsAreEstimated(t *testing.T) {
 		t.Fatal(err)
 	}
 	part, spread, err := measure(ctx, client, []keyLength{{key: "h", kind: rdb.Hash, length: 20000}}, 4096, time.Now())
-	if off := float64(part[0].bytes) - float64(whole[0].bytes); err != nil || spread == 0 && off != 0 || math.Abs(off) > 0.1*float64(whole[0].bytes) {
-		t.Errorf("%d bytes, truly %d, variance %v, %v", part[0].bytes, whole[0].bytes, spread, err)
+	if off := float64(part[0].Bytes) - float64(whole[0].Bytes); err != nil || spread == 0 && off != 0 || math.Abs(off) > 0.1*float64(whole[0].Bytes) {
+		t.Errorf("%d bytes, truly %d, variance %v, %v", part[0].Bytes, whole[0].Bytes, spread, err)
 	}
 }
 

@@ -21,16 +21,12 @@ const maxMonitorBytes = 256 << 20
 // some time. It writes them as lines of MONITOR. It ends early when ctx ends,
 // or after maxMonitorBytes.
 func WriteMonitor(ctx context.Context, url string, access Access, duration time.Duration, w io.Writer) error {
-	options, err := clientOptions(url, access)
-	if err != nil {
-		return err
-	}
 	t, err := Topology(ctx, url, access)
 	if err != nil {
 		return err
 	}
 	var mu sync.Mutex
-	return eachNode(t, options, access, func(i int, options *redis.Options) error {
+	return eachNode(t, url, access, func(i int, options *redis.Options) error {
 		if isEmpty(t, i) {
 			return nil
 		}
@@ -51,7 +47,7 @@ func monitorNode(ctx context.Context, options *redis.Options, duration time.Dura
 		return err
 	}
 	defer conn.Close()
-	r := &replica{conn: conn, in: bufio.NewReaderSize(io.LimitReader(conn, maxMonitorBytes), sniffBytes)}
+	r := &rawConn{conn: conn, in: bufio.NewReaderSize(io.LimitReader(conn, maxMonitorBytes), sniffBytes)}
 	if err := conn.SetDeadline(time.Now().Add(liveTimeout)); err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/rdb"
 	"slotbench/internal/slot"
 )
 
@@ -372,4 +373,12 @@ func readChunked(t *testing.T, data string, f Format, o Options) *Summary {
 	s := &Summary{Lines: counter.line, Bad: counter.bad, Tags: newTags(&o)}
 	s.join(workers)
 	return s
+}
+
+// Kind returns the sums over the keys of one type.
+func (v *Values) Kind(k rdb.Kind) (sum Total) {
+	for _, t := range v.Kinds[k] {
+		sum.join(t)
+	}
+	return sum
 }

@@ -6,8 +6,6 @@ import (
 	"strings"
 
 	"github.com/redis/go-redis/v9"
-
-	"slotbench/internal/lists"
 )
 
 // NodeBytes holds two figures for a running server: the sum of the sizes of its
@@ -55,23 +53,4 @@ func bytesOfKeys(info string) uint64 {
 		other += fields[name]
 	}
 	return fields["used_memory"] - min(fields["used_memory"], other)
-}
-
-// total returns the sum of bytes of a worker.
-func (w *worker) total() (sum uint64) {
-	w.settle()
-	for _, packed := range w.packed {
-		sum += uint64(packed >> packedBits)
-	}
-	if w.wide != nil {
-		for _, wide := range w.wide {
-			sum += wide >> wideBits
-		}
-	}
-	if w.bins != nil {
-		for _, bytes := range w.bins.Bytes {
-			sum = lists.AddUp(sum, bytes)
-		}
-	}
-	return sum
 }

@@ -35,15 +35,8 @@ type input struct {
 	endless    bool // other data may follow the dump in the same stream
 
 	log         *oplog // for logs of operations: the keys that the log has named
-	file        *unpack.File
 	headerLines int64
-	closers     []func()
-}
-
-func (in *input) close() {
-	for i := len(in.closers) - 1; i >= 0; i-- {
-		in.closers[i]()
-	}
+	close       func() // unmaps the file, if it is mapped
 }
 
 // sequentials maps formats to their readers, if the input must be read in
@@ -98,13 +91,8 @@ func eachFile(ctx context.Context, p member, o *Options, read func(member, *unpa
 }
 
 // open detects the format of a file by its beginning, and prepares its reading.
-func open(p member, file *unpack.File, o *Options) (_ *input, err error) {
-	in := &input{separator: '\n', note: Note{Name: p.name, Packed: file.Packed}, log: p.log, file: file}
-	defer func() {
-		if err != nil {
-			in.close()
-		}
-	}()
+func open(p member, file *unpack.File, o *Options) (*input, error) {
+	in := &input{separator: '\n', note: Note{Name: p.name, Packed: file.Packed}, log: p.log, close: func() {}}
 	format, text, onDisk, skip := o.Format, file.Reader, file.OnDisk, 0
 	if format != Raw && format != NUL {
 		text, skip = unpack.TextReader(file.Reader, sniffBytes)
@@ -114,8 +102,7 @@ func open(p member, file *unpack.File, o *Options) (_ *input, err error) {
 	}
 	fenceLines := int64(0)
 	if format == Auto {
-		plain, length := unfenced(text)
-		if length > 0 {
+		if plain, length := unfenced(text); length > 0 {
 			text, onDisk, skip, fenceLines = plain, nil, skip+length, 1
 		}
 	}
@@ -178,7 +165,7 @@ func (in *input) setUp(file *os.File, skip int, o *Options) {
 		if err != nil {
 			return
 		}
-		in.data, in.closers = data, append(in.closers, unmap)
+		in.data, in.close = data, unmap
 	} else {
 		in.source = &chunked{
 			file: file, size: int(info.Size()), skip: skip, separator: in.separator, literal: in.literal,

@@ -1,6 +1,7 @@
 package keyset
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -26,12 +27,8 @@ func OpenSlots(ctx context.Context, url string, access Access, t *slot.Topology)
 	if len(t.Nodes) < 2 {
 		return nil, false, nil // a single node cannot move slots
 	}
-	options, err := clientOptions(url, access)
-	if err != nil {
-		return nil, false, err
-	}
 	var mu sync.Mutex
-	err = eachNode(t, options, access, func(_ int, options *redis.Options) error {
+	err = eachNode(t, url, access, func(_ int, options *redis.Options) error {
 		slots, pushed, err := openOn(ctx, options)
 		mu.Lock()
 		defer mu.Unlock()
@@ -39,7 +36,7 @@ func OpenSlots(ctx context.Context, url string, access Access, t *slot.Topology)
 		return err
 	})
 	slices.SortFunc(open, func(a, b clustermap.Open) int {
-		return strings.Compare(fmt.Sprintf("%05d %s %s", a.Slot, a.From, a.To), fmt.Sprintf("%05d %s %s", b.Slot, b.From, b.To))
+		return cmp.Or(cmp.Compare(a.Slot, b.Slot), cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To))
 	})
 	return slices.Compact(open), dragonfly, err
 }

@@ -172,23 +172,15 @@ func (l *oplog) count(w *worker) {
 // addOperation adds an access to a key, unless the filter excludes the key.
 func (w *worker) addOperation(op *operation) {
 	if w.wantsOperation(op) {
-		w.addAccess(op, w.log.note(op, slot.CRC16(hashed(op.key))))
+		w.addAccess(op, w.log.note(op, slot.CRC16(slot.Hashed(op.key))))
 	}
-}
-
-// hashed returns the part of a key whose CRC16 decides the slot.
-func hashed(key []byte) []byte {
-	if tag, tagged := slot.Tag(key); tagged {
-		return tag
-	}
-	return key
 }
 
 // addAccess adds the operations on a key. If first is set, it also adds the key
 // itself.
 func (w *worker) addAccess(op *operation, first bool) {
 	tag, tagged := slot.Tag(op.key)
-	crc := slot.CRC16(hashed(op.key))
+	crc := slot.CRC16(slot.Hashed(op.key))
 	if first || op.times > 0 {
 		w.visitOperation(op, first)
 	}

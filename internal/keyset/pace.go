@@ -28,8 +28,6 @@ type pace struct {
 	busy   bool
 }
 
-func newPace(client *redis.Client) *pace { return &pace{client: client} }
-
 // keys returns the number of keys to request at once.
 func (p *pace) keys() int64 {
 	if p.busy {
@@ -76,10 +74,8 @@ func (p *pace) rest(ctx context.Context, worked time.Duration) error {
 
 // wait returns after the given time, or with an error when ctx ends.
 func wait(ctx context.Context, duration time.Duration) error {
-	timer := time.NewTimer(duration)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(duration):
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)

@@ -40,7 +40,7 @@ func TestPace(t *testing.T) {
 			client := newClient(&redis.Options{Addr: "127.0.0.1:1"})
 			defer client.Close()
 			client.AddHook(&infoHook{test.others, time.Now()})
-			p := newPace(client)
+			p := &pace{client: client}
 			if err := p.look(t.Context()); err != nil {
 				t.Fatal(err)
 			}

@@ -120,9 +120,6 @@ func (s *Summary) addPart(in *input, o *Options) error {
 	}
 	s.parts.count++
 	if p.Lines > 0 { // empty parts are all equal, but may occur several times
-		if s.parts.names == nil {
-			s.parts.names = map[string]string{}
-		}
 		for _, digest := range append(f.MergedFrom, f.Digest) {
 			s.parts.names[digest] = name
 		}
@@ -164,18 +161,13 @@ func (s *Summary) addSums(p *partSums, partIDs *sketch.PartIDs) error {
 	if err != nil {
 		return err
 	}
-	err = p.Tags.AddTo(s.Tags.named, partIDs, func(sums [sketch.Measures]uint64) [sketch.Measures]uint64 {
-		return reorder(reorder(sums, rank), s.Tags.rank)
-	})
-	if err != nil {
+	p.Tags.Sums = reorder(reorder(p.Tags.Sums, rank), s.Tags.rank)
+	if err := p.Tags.AddTo(s.Tags.named, partIDs); err != nil {
 		return err
-	}
-	if rank != s.Tags.rank && (p.Tags.Error > 0 || p.LoggedOps > 0) {
-		s.Tags.Reranked = true
 	}
 	if p.Logged != nil {
 		s.Logged.LongOps = lists.AddUp(s.Logged.LongOps, p.Logged.LongOps)
-		if err := p.Logged.AddTo(s.Logged.counters(), partIDs, func(sums [sketch.Measures]uint64) [sketch.Measures]uint64 { return sums }); err != nil {
+		if err := p.Logged.AddTo(s.Logged.counters(), partIDs); err != nil {
 			return err
 		}
 		for i := range p.Logged.Unnamed {

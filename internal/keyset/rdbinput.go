@@ -53,9 +53,8 @@ type dump struct {
 	now      int64 // the time from which times to live are calculated, in Unix milliseconds
 	reported int64 // the offset at which the progress was last reported
 	released int
-	each     func(*rdb.Entry) // if not nil, also called with every key
-	db       int              // the database of the current keys
-	inDB     int64            // the number of keys in that database so far
+	db       int   // the database of the current keys
+	inDB     int64 // the number of keys in that database so far
 }
 
 // readDump reads an RDB file, from a mapped file or a reader.
@@ -95,18 +94,15 @@ func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 	}
 	for {
 		e, err := d.skimmer.Next()
+		if errors.Is(err, io.EOF) {
+			d.pulse(d.skimmer.Offset())
+			return nil
+		}
 		if err != nil {
-			if errors.Is(err, io.EOF) {
-				d.pulse(d.skimmer.Offset())
-				return nil
-			}
 			return err
 		}
 		if !d.o.wantsDB(e.DB) {
 			continue
-		}
-		if d.each != nil {
-			d.each(e)
 		}
 		if e.DB != d.db {
 			d.endDB(e.DB)
@@ -126,7 +122,7 @@ func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 			idle = idleOf(e.Idle)
 		}
 		b.items = append(b.items, item{len(b.text), e.MemoryBytes, e.Elements, e.Kind, e.Encoding, int32(e.DB), idle, e.ExpireMillis})
-		if err := d.conveyor.pass(ctx, false); err != nil {
+		if err := d.conveyor.pass(ctx); err != nil {
 			return err
 		}
 	}
@@ -162,12 +158,12 @@ func (d *dump) trailer() error {
 	switch {
 	case stored == 0:
 		d.in.note.Checksum = "none"
-	case d.sums:
-		d.in.note.Checksum = verdict(right)
-	default:
+	case !d.sums:
 		d.in.note.Checksum = "not verified"
-	}
-	if d.in.note.Checksum == checksumWrong {
+	case right:
+		d.in.note.Checksum = "right"
+	default:
+		d.in.note.Checksum = "wrong"
 		return fmt.Errorf("RDB at offset %d: the checksum is wrong: the file is damaged, and so may be what was read", end-8)
 	}
 	if d.in.endless {
@@ -176,27 +172,13 @@ func (d *dump) trailer() error {
 	held, rest := d.skimmer.Rest()
 	more := int64(len(held))
 	if d.in.data == nil && rest != nil {
-		more += countUpTo(rest, rdb.BlockBytes)
+		n, _ := io.CopyN(io.Discard, rest, rdb.BlockBytes)
+		more += n
 	}
 	if more > 0 && !rdb.Padded(end, more) {
 		return fmt.Errorf("RDB at offset %d: there is more data after the end of the file", end)
 	}
 	return nil
-}
-
-const checksumWrong = "wrong"
-
-func verdict(right bool) string {
-	if right {
-		return "right"
-	}
-	return checksumWrong
-}
-
-// countUpTo counts the bytes that remain in a reader. It stops at limit.
-func countUpTo(r io.Reader, limit int64) int64 {
-	n, _ := io.CopyN(io.Discard, r, limit)
-	return n
 }
 
 // shrunk returns an error if a mapped file has become shorter while it was

@@ -68,29 +68,30 @@ func (w *worker) addRecord(c *columns, record []byte, plain bool) error {
 // addRow adds the key of a record or a JSON object. unit is the unit of its
 // bytes.
 func (w *worker) addRow(p *picked, unit uint64) (err error) {
-	e := entry{key: p[keyColumn]}
-	if e.bytes, err = quantityIn(p[bytesColumn], unit); err != nil {
+	e := &w.current
+	*e = Key{Text: p[keyColumn]}
+	if e.Bytes, err = quantityIn(p[bytesColumn], unit); err != nil {
 		return fmt.Errorf("bytes %s: %w", snippet(p[bytesColumn]), err)
 	}
-	e.hasBytes, e.hasOps = p[bytesColumn] != nil, p[opsColumn] != nil
-	if e.hasOps {
-		if e.ops, err = quantity(p[opsColumn]); err != nil {
+	e.HasBytes, e.HasOps = p[bytesColumn] != nil, p[opsColumn] != nil
+	if e.HasOps {
+		if e.Ops, err = quantity(p[opsColumn]); err != nil {
 			return fmt.Errorf("ops %s: %w", snippet(p[opsColumn]), err)
 		}
 	}
-	if !e.hasBytes {
-		e.bytes = uint64(len(e.key))
+	if !e.HasBytes {
+		e.Bytes = uint64(len(e.Text))
 	}
-	if e.hasBytes && e.bytes == 0 && isMissing(p[bytesColumn]) {
+	if e.HasBytes && e.Bytes == 0 && isMissing(p[bytesColumn]) {
 		w.sums.Unsized++
 	}
-	if err := w.describe(&e, p); err != nil {
+	if err := w.describe(e, p); err != nil {
 		return err
 	}
-	if isTotal(e.key) {
-		w.sums.totals = append(w.sums.totals, e.bytes, e.ops)
+	if isTotal(e.Text) {
+		w.sums.totals = append(w.sums.totals, e.Bytes, e.Ops)
 	}
-	w.addEntry(&e)
+	w.addEntry(e)
 	return nil
 }
 
@@ -132,13 +133,13 @@ func (s *Summary) checkTotals() error {
 }
 
 // describe sets the properties of the value from a record.
-func (w *worker) describe(e *entry, p *picked) (err error) {
+func (w *worker) describe(e *Key, p *picked) (err error) {
 	if p[kindColumn] != nil {
-		e.hasKind, e.kind = true, parseKind(p[kindColumn])
+		e.HasKind, e.Kind = true, parseKind(p[kindColumn])
 		if p[encodingColumn] != nil {
-			e.encoding = rdb.ParseEncoding(string(bytes.ToLower(bytes.TrimSpace(p[encodingColumn]))))
+			e.Encoding = rdb.ParseEncoding(string(bytes.ToLower(bytes.TrimSpace(p[encodingColumn]))))
 		}
-		if e.elements, err = quantity(p[elementsColumn]); err != nil {
+		if e.Elements, err = quantity(p[elementsColumn]); err != nil {
 			return fmt.Errorf("elements %s: %w", snippet(p[elementsColumn]), err)
 		}
 	}
@@ -154,7 +155,7 @@ func (w *worker) describe(e *entry, p *picked) (err error) {
 		err = e.parseExpiry(p[expiryColumn], w.o.Now)
 	}
 	if err != nil { // this fault is only counted, since the key and its size are right
-		e.hasTTL = false
+		e.HasTTL = false
 		w.sums.Undated++
 		if w.sums.UndatedText == "" {
 			w.sums.UndatedText = err.Error()

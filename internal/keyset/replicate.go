@@ -3,9 +3,8 @@ package keyset
 import (
 	"bufio"
 	"context"
-	"errors"
+	"crypto/tls"
 	"fmt"
-	"io"
 	"net"
 	"strings"
 	"sync/atomic"
@@ -30,8 +29,8 @@ func (w *worker) replicate(ctx context.Context, options *redis.Options, o *Optio
 	defer conn.Close()
 	release := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	defer release()
-	r := &replica{conn: conn, in: bufio.NewReaderSize(countingReader{patient{conn}, o.Progress}, sniffBytes)}
-	if err := r.introduce(options); err != nil {
+	r := &rawConn{conn: conn, in: bufio.NewReaderSize(dumpReader{conn, o.Progress}, sniffBytes)}
+	if err := r.logIn(options); err != nil {
 		return Note{}, err
 	}
 	if err := r.sync(); err != nil {
@@ -45,83 +44,59 @@ func (w *worker) replicate(ctx context.Context, options *redis.Options, o *Optio
 	return in.note, err
 }
 
-// countingReader counts the bytes that were read.
-type countingReader struct {
-	io.Reader
+// dumpReader reads the dump that a server sends, and counts its bytes. A read
+// fails after forkTimeout without data.
+type dumpReader struct {
+	conn     net.Conn
 	progress *atomic.Int64
 }
 
 // Read implements io.Reader.
-func (r countingReader) Read(p []byte) (int, error) {
-	n, err := r.Reader.Read(p)
+func (r dumpReader) Read(p []byte) (int, error) {
+	if err := r.conn.SetReadDeadline(time.Now().Add(forkTimeout)); err != nil {
+		return 0, err
+	}
+	n, err := r.conn.Read(p)
 	r.progress.Add(int64(n))
 	return n, err
 }
 
-// patient is a connection whose reads fail after forkTimeout without data.
-type patient struct{ net.Conn }
-
-// Read implements io.Reader.
-func (p patient) Read(b []byte) (int, error) {
-	if err := p.SetReadDeadline(time.Now().Add(forkTimeout)); err != nil {
-		return 0, err
-	}
-	return p.Conn.Read(b)
-}
-
-// replica is a connection that uses the protocol of replicas.
-type replica struct {
+// rawConn is a connection without the client library, for PSYNC and MONITOR,
+// whose replies are streams.
+type rawConn struct {
 	conn net.Conn
 	in   *bufio.Reader
 }
 
 // ask sends a command and returns the line of the reply.
-func (r *replica) ask(args ...string) (string, error) {
+func (r *rawConn) ask(args ...string) (string, error) {
 	if _, err := r.conn.Write(resp.AppendCommand(nil, args...)); err != nil {
 		return "", err
 	}
-	return r.line()
-}
-
-func (r *replica) line() (string, error) {
-	for {
-		line, err := r.in.ReadSlice('\n')
-		if errors.Is(err, bufio.ErrBufferFull) {
-			return "", errors.New("an answer without a line end")
-		}
-		if err != nil {
-			return "", err
-		}
-		if text := strings.TrimRight(string(line), "\r\n"); text != "" {
-			return text, nil // an empty line means that the server is still working
-		}
-	}
+	return resp.ReadSyncLine(r.in)
 }
 
 // logIn sends the user's name and password, if there are any.
-func (r *replica) logIn(options *redis.Options) error {
-	if options.Username != "" || options.Password != "" {
-		args := []string{"AUTH", options.Password}
-		if options.Username != "" {
-			args = []string{"AUTH", options.Username, options.Password}
-		}
-		answer, err := r.ask(args...)
-		if err == nil && strings.HasPrefix(answer, "-") {
-			err = errors.New(answer[1:])
-		}
-		if err != nil {
-			return fmt.Errorf("AUTH: %w", err)
-		}
+func (r *rawConn) logIn(options *redis.Options) error {
+	args := []string{"AUTH", options.Username, options.Password}
+	switch {
+	case options.Username == "" && options.Password == "":
+		return nil
+	case options.Username == "":
+		args = []string{"AUTH", options.Password}
+	}
+	answer, err := r.ask(args...)
+	if err != nil {
+		return fmt.Errorf("AUTH: %w", err)
+	}
+	if strings.HasPrefix(answer, "-") {
+		return fmt.Errorf("AUTH: %s", answer[1:])
 	}
 	return nil
 }
 
-// introduce logs in, and sends the names of the features that this replica
-// supports.
-func (r *replica) introduce(options *redis.Options) error {
-	if err := r.logIn(options); err != nil {
-		return err
-	}
+// sync requests a full dump. It returns when the dump begins.
+func (r *rawConn) sync() error {
 	// Request only a dump (from Redis 7.0 on), and accept one whose length
 	// is not known in advance. Servers without these options also send a
 	// dump.
@@ -130,11 +105,6 @@ func (r *replica) introduce(options *redis.Options) error {
 			return fmt.Errorf("REPLCONF: %w", err)
 		}
 	}
-	return nil
-}
-
-// sync requests a full dump. It returns when the dump begins.
-func (r *replica) sync() error {
 	answer, err := r.ask("PSYNC", "?", "-1")
 	for err == nil && !strings.HasPrefix(answer, "$") {
 		if strings.Contains(answer, "unknown command") {
@@ -143,10 +113,19 @@ func (r *replica) sync() error {
 		if strings.HasPrefix(answer, "-") {
 			return fmt.Errorf("PSYNC: %s", answer[1:])
 		}
-		answer, err = r.line() // the first line was +FULLRESYNC, and this one contains the length of the dump
+		answer, err = resp.ReadSyncLine(r.in) // the first line was +FULLRESYNC, and this one contains the length of the dump
 	}
 	if err != nil {
 		return fmt.Errorf("PSYNC: %w", err)
 	}
 	return nil
+}
+
+// dial opens a connection to a server, with TLS if the options demand it.
+func dial(ctx context.Context, options *redis.Options) (net.Conn, error) {
+	dialer := net.Dialer{Timeout: liveTimeout}
+	if options.TLSConfig != nil {
+		return (&tls.Dialer{NetDialer: &dialer, Config: options.TLSConfig}).DialContext(ctx, "tcp", options.Addr)
+	}
+	return dialer.DialContext(ctx, "tcp", options.Addr)
 }

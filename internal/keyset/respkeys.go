@@ -21,7 +21,7 @@ func (in *input) readRESP(ctx context.Context, _ *Options, workers []*worker) er
 		from := 0
 		for i := range b.items {
 			key := b.text[from:b.items[i].end]
-			w.addKey(key, uint64(len(key)), 0)
+			w.addKey(key)
 			from = b.items[i].end
 		}
 		for _, l := range b.long {
@@ -51,7 +51,7 @@ func (in *input) readRESP(ctx context.Context, _ *Options, workers []*worker) er
 		if r.held {
 			continue // the element stays in the text until it is certain to be a key
 		}
-		if err := r.conveyor.pass(ctx, false); err != nil {
+		if err := r.conveyor.pass(ctx); err != nil {
 			return err
 		}
 	}

@@ -1,8 +1,8 @@
 package keyset
 
 import (
-	"container/heap"
 	"context"
+	"slices"
 
 	"github.com/redis/go-redis/v9"
 
@@ -23,15 +23,10 @@ type scanning struct {
 	sum    float64 // the bytes of these keys
 	spread float64 // the variance of the sizes of keys whose elements were not all visited
 
-	largest, longest leaders // the weights of the largest and the longest keys so far; such keys are always measured
-	lfu              bool    // the server counts how often keys are used (an LFU policy)
+	largest, longest topWeights // the weights of the largest and the longest keys so far; such keys are always measured
+	lfu              bool       // the server counts how often keys are used (an LFU policy)
 
-	// The following fields are for the current group of keys: the class of
-	// each key (nil if the key was deleted), the keys to measure, and their
-	// indexes.
-	classes  []*class
-	measured []keyLength
-	indexes  []int
+	chosen []keyLength // the keys of the current group that are measured; the memory is reused
 }
 
 func newScanning(w *worker, client *redis.Client, db int, kind rdb.Kind) *scanning {
@@ -40,39 +35,31 @@ func newScanning(w *worker, client *redis.Client, db int, kind rdb.Kind) *scanni
 		whole = PatientElements
 	}
 	ranked := max(w.o.Ranked, heavyKeys)
-	return &scanning{w: w, client: client, db: db, kind: kind, whole: whole, strata: newStrata(), largest: leaders{most: ranked}, longest: leaders{most: ranked}}
+	return &scanning{w: w, client: client, db: db, kind: kind, whole: whole, strata: newStrata(), largest: topWeights{most: ranked}, longest: topWeights{most: ranked}}
 }
 
-// leaders holds the largest weights so far. The least of them is the first.
-type leaders struct {
-	weights floatHeap
+// topWeights holds the largest weights so far, in ascending order.
+type topWeights struct {
+	weights []float64
 	most    int
 }
 
-type floatHeap []float64
+// To replace the smallest of the top weights, a weight must be larger by the
+// fraction replaceMargin. Estimates for equal keys differ by less, and must not
+// replace each other.
+const replaceMargin = 0.02
 
-func (h floatHeap) Len() int           { return len(h) }
-func (h floatHeap) Less(i, j int) bool { return h[i] < h[j] }
-func (h floatHeap) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
-func (h *floatHeap) Push(x any)        { *h = append(*h, x.(float64)) }
-func (h *floatHeap) Pop() any          { panic("keyset: the least is replaced, never taken") }
-
-// To replace the least of the leaders, a weight must be larger by this part.
-// Estimates for equal keys differ by less, and must not replace each other.
-const notable = 0.02
-
-// enters reports whether a weight is one of the largest so far. If it is,
-// enters stores it.
-func (l *leaders) enters(weight float64) bool {
-	switch {
-	case len(l.weights) < l.most:
-		heap.Push(&l.weights, weight)
-	case weight > l.weights[0]*(1+notable):
-		l.weights[0] = weight
-		heap.Fix(&l.weights, 0)
-	default:
-		return false
+// add stores a weight if it is one of the largest so far, and reports whether
+// it is.
+func (t *topWeights) add(weight float64) bool {
+	if len(t.weights) == t.most {
+		if weight <= t.weights[0]*(1+replaceMargin) {
+			return false
+		}
+		t.weights = t.weights[1:]
 	}
+	at, _ := slices.BinarySearch(t.weights, weight)
+	t.weights = slices.Insert(t.weights, at, weight)
 	return true
 }
 
@@ -111,23 +98,21 @@ func (s *scanning) addPart(ctx context.Context, keys []string) error {
 	if err != nil {
 		return err
 	}
-	s.classes, s.indexes, s.measured = s.classes[:0], s.indexes[:0], s.measured[:0]
+	all = slices.DeleteFunc(all, func(k keyLength) bool { return k.gone })
+	s.chosen = s.chosen[:0]
 	for i := range all {
 		k := &all[i]
-		if k.gone {
-			s.classes = append(s.classes, nil)
-			continue
+		k.class = k.stratum.class(k.kind, k.length)
+		units := unitsOf(k.kind, k.length)
+		sampled := k.class.next(s.w.o.Sample, units, s.sum)
+		large := s.largest.add(k.class.sizes.mean() * units)
+		long := k.kind != rdb.String && s.longest.add(units)
+		k.chosen = sampled || large || long
+		if k.chosen {
+			s.chosen = append(s.chosen, *k)
 		}
-		c, units := k.stratum.class(k.kind, k.length), unitsOf(k.kind, k.length)
-		chosen := c.next(s.w.o.Sample, units, s.sum)
-		large := s.largest.enters(c.sizes.mean() * units)
-		long := k.kind != rdb.String && s.longest.enters(units)
-		if chosen || large || long {
-			s.indexes, s.measured = append(s.indexes, i), append(s.measured, *k)
-		}
-		s.classes = append(s.classes, c)
 	}
-	measured, spread, err := measure(ctx, s.client, s.measured, s.whole, s.w.o.Now)
+	measured, spread, err := measure(ctx, s.client, s.chosen, s.whole, s.w.o.Now)
 	if err != nil {
 		return err
 	}
@@ -135,29 +120,25 @@ func (s *scanning) addPart(ctx context.Context, keys []string) error {
 	s.spread += spread
 	s.w.sums.Sampled = s.w.sums.Sampled || spread > 0
 	for i := range all {
-		k, c := &all[i], s.classes[i]
-		if c == nil {
-			continue
-		}
-		var e entry
-		if len(s.indexes) > 0 && s.indexes[0] == i {
-			e, s.indexes, measured = measured[0], s.indexes[1:], measured[1:]
-			c.learn(&e, unitsOf(k.kind, k.length))
+		k, e := &all[i], &s.w.current
+		if k.chosen {
+			*e, measured = measured[0], measured[1:]
+			k.class.learn(e, unitsOf(k.kind, k.length))
 			s.w.sums.Measured++
 		} else {
-			e = c.guess(unitsOf(k.kind, k.length))
-			e.elements = k.elements()
-			s.w.sums.Sampled = s.w.sums.Sampled || e.hasBytes
+			*e = k.class.guess(unitsOf(k.kind, k.length))
+			e.Elements = k.elements()
+			s.w.sums.Sampled = s.w.sums.Sampled || e.HasBytes
 		}
-		e.key, e.db, e.hasDB = []byte(k.key), s.db, true
+		e.Text, e.DB, e.HasDB = []byte(k.key), s.db, true
 		if s.lfu {
-			e.ops, e.hasOps = k.uses, true
+			e.Ops, e.HasOps = k.uses, true
 		}
-		if !e.hasBytes {
-			e.bytes = uint64(len(k.key))
+		if !e.HasBytes {
+			e.Bytes = uint64(len(k.key))
 		}
-		s.sum += float64(e.bytes)
-		s.w.addEntry(&e)
+		s.sum += float64(e.Bytes)
+		s.w.addEntry(e)
 	}
 	return nil
 }
@@ -168,19 +149,19 @@ const lengthOnlyBytes = 64
 
 // byLength estimates the sizes of keys from their lengths. It is used if the
 // server refuses to report sizes.
-func (s *scanning) byLength(measured []entry) {
+func (s *scanning) byLength(measured []Key) {
 	if !s.w.o.ByLength {
 		return
 	}
 	for i := range measured {
-		e, k := &measured[i], &s.measured[i]
-		if e.hasBytes || k.refused == "" {
+		e, k := &measured[i], &s.chosen[i]
+		if e.HasBytes || k.refused == "" {
 			continue
 		}
 		s.w.sums.NoSizes = k.refused
-		e.hasBytes, e.bytes = true, uint64(len(k.key))+uint64(unitsOf(k.kind, k.length))
+		e.HasBytes, e.Bytes = true, uint64(len(k.key))+uint64(unitsOf(k.kind, k.length))
 		if k.kind != rdb.String {
-			e.bytes = uint64(len(k.key)) + lengthOnlyBytes*uint64(unitsOf(k.kind, k.length))
+			e.Bytes = uint64(len(k.key)) + lengthOnlyBytes*uint64(unitsOf(k.kind, k.length))
 		}
 	}
 }
@@ -194,7 +175,7 @@ func (s *scanning) usesOf(ctx context.Context, keys []keyLength) error {
 	for i := range keys {
 		asked[i] = pipe.ObjectFreq(ctx, keys[i].key)
 	}
-	if _, err := pipe.Exec(ctx); lost(err) != nil {
+	if _, err := pipe.Exec(ctx); err != nil && !isErrorReply(err) {
 		return err
 	}
 	for i := range keys {

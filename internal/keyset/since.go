@@ -16,7 +16,6 @@ var cumulative = map[string]bool{
 }
 
 // snapshot holds the counters in earlier statistics, as sums over all servers.
-// It may be nil.
 type snapshot map[counter]uint64
 
 type counter struct {
@@ -26,23 +25,14 @@ type counter struct {
 
 // readSnapshot reads earlier slot statistics.
 func readSnapshot(ctx context.Context, names []string, o *Options) (snapshot, error) {
-	if len(names) == 0 {
-		return nil, nil
-	}
 	before := snapshot{}
 	for _, name := range names {
-		if err := before.read(ctx, name, o); err != nil {
+		err := eachFile(ctx, member{name: name}, o, func(p member, file *unpack.File) error { return before.readFile(p, file, o) })
+		if err != nil {
 			return nil, fmt.Errorf("%s: %w", inputName(name), err)
 		}
 	}
 	return before, nil
-}
-
-func (b snapshot) read(ctx context.Context, name string, o *Options) error {
-	own := &Options{Format: o.Format, Stdin: o.Stdin, Progress: o.Progress, Threads: 1, chunkBytes: chunkBytes, lineBytes: MaxLineBytes}
-	return eachFile(ctx, member{name: name}, own, func(p member, file *unpack.File) error {
-		return b.readFile(p, file, own)
-	})
 }
 
 func (b snapshot) readFile(p member, file *unpack.File, o *Options) error {

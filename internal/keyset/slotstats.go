@@ -61,7 +61,7 @@ func (in *input) slotStats() ([]slotStat, error) {
 	if len(data) > maxSlotStatsBytes {
 		return nil, fmt.Errorf("slot statistics longer than %d bytes", maxSlotStatsBytes)
 	}
-	if separator, _ := slotTable(firstLineOf(data)); separator != 0 {
+	if separator, _ := slotTable(data); separator != 0 {
 		return slotRows(data)
 	}
 	words, err := resp.Flatten(data)
@@ -129,15 +129,10 @@ func (w *worker) addSlotStat(s *slotStat) {
 	w.sums.opSquares.alike(ops, keys)
 }
 
-func firstLineOf(text []byte) []byte {
-	line, _, _ := firstLine(text)
-	return line
-}
-
 // looksSlotStats reports whether the text begins like slot statistics, with the
 // number of a slot and the number of its keys.
 func looksSlotStats(head []byte) bool {
-	if separator, _ := slotTable(firstLineOf(head)); separator != 0 {
+	if separator, _ := slotTable(head); separator != 0 {
 		return true
 	}
 	const within = 200

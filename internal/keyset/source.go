@@ -95,9 +95,10 @@ func (s *stream) fill(ctx context.Context, data []byte, length int) []byte {
 		if s.err == nil {
 			s.err = ctx.Err()
 		}
+		empty++
 		if n > 0 {
 			empty = 0
-		} else if empty++; empty == maxEmptyReads && s.err == nil {
+		} else if empty == maxEmptyReads && s.err == nil {
 			s.err = io.ErrNoProgress
 		}
 	}

@@ -1,6 +1,10 @@
 package keyset
 
-import "slotbench/internal/rdb"
+import (
+	"strings"
+
+	"slotbench/internal/rdb"
+)
 
 // The limits for the strata of a database. A stratum is a group of keys with
 // similar names.
@@ -100,7 +104,7 @@ func appendShape(dst []byte, key string, words bool) []byte {
 		case letters < 0:
 			dst = append(dst, 'a')
 		default:
-			if (words || first) && allDigits(key[letters:end]) {
+			if (words || first) && !strings.ContainsFunc(key[letters:end], isNoDigit) {
 				dst = append(dst, key[at:letters]...)
 			}
 			dst = append(dst, '0')
@@ -112,15 +116,8 @@ func appendShape(dst []byte, key string, words bool) []byte {
 
 func isDigit(b byte) bool { return '0' <= b && b <= '9' }
 
+func isNoDigit(r rune) bool { return r < '0' || r > '9' }
+
 func isWordByte(b byte) bool {
 	return isDigit(b) || 'a' <= b|0x20 && b|0x20 <= 'z' || b >= 0x80
-}
-
-func allDigits(text string) bool {
-	for i := range len(text) {
-		if !isDigit(text[i]) {
-			return false
-		}
-	}
-	return true
 }

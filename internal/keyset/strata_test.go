@@ -38,10 +38,10 @@ func TestStrataKeepSizesApart(t *testing.T) {
 		truth[kind] += float64(bytes)
 		c := s.find(key).class(rdb.Hash, 0) // the lengths are unknown
 		if c.next(10, 1, math.Inf(1)) {
-			c.learn(&entry{bytes: bytes, hasBytes: true}, 1)
+			c.learn(&Key{Bytes: bytes, HasBytes: true}, 1)
 		} else {
 			e := c.guess(1)
-			bytes = e.bytes
+			bytes = e.Bytes
 		}
 		estimated[kind] += float64(bytes)
 	}

@@ -33,8 +33,8 @@ func (w *worker) surveyLines(data []byte, ends []uint32) {
 			from = ends[i-1] + 1
 		}
 		if length := int(ends[i]) - int(from); length > 0 && length <= w.shortBytes { // other lines are passed to the survey elsewhere
-			w.seen = Key{Text: data[from:ends[i]], Count: uint64(step), Bytes: uint64(length)}
-			w.survey(&w.seen)
+			w.current = Key{Text: data[from:ends[i]], Count: uint64(step), Bytes: uint64(length)}
+			w.survey(&w.current)
 		}
 	}
 	s.skip = i - len(ends)

@@ -165,10 +165,6 @@ type Tags struct {
 	rank    Measure
 	skipped [1 << 16]uint64 // the total weight of the skipped tags with each CRC16
 	most    uint64          // the largest of these weights
-	// Reranked is set if a part ranks its tags by another measure, and
-	// lists only the heaviest by that measure. The error of the sums is
-	// then unknown.
-	Reranked bool
 }
 
 // Tag is a hash tag with the sums over its keys. The true sums may be higher.
@@ -235,7 +231,7 @@ func (t *Tags) Top(k int) []Tag {
 
 // reorder exchanges the first sum and the sum by the measure rank. A second
 // call restores the order.
-func reorder(sums [sketch.Measures]uint64, rank Measure) [sketch.Measures]uint64 {
+func reorder[T any](sums [sketch.Measures]T, rank Measure) [sketch.Measures]T {
 	sums[0], sums[rank] = sums[rank], sums[0]
 	return sums
 }

@@ -53,7 +53,7 @@ func (w *worker) addNumberedLine(line []byte) error {
 		return errors.New("the key's quotes are not closed")
 	}
 	w.sums.QuotedLines++
-	w.addKey(w.text, uint64(len(w.text)), 0)
+	w.addKey(w.text)
 	return nil
 }
 

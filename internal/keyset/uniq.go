@@ -49,6 +49,7 @@ func (w *worker) addCountedLine(line []byte) error {
 	if err != nil {
 		return fmt.Errorf("count %s: %w", m[2], err)
 	}
-	w.addEntry(&entry{key: m[3], bytes: uint64(len(m[3])), ops: n, hasOps: true})
+	w.current = Key{Text: m[3], Bytes: uint64(len(m[3])), Ops: n, HasOps: true}
+	w.addEntry(&w.current)
 	return nil
 }

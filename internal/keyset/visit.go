@@ -2,8 +2,8 @@ package keyset
 
 import "slotbench/internal/rdb"
 
-// Key is a key that is passed to a visitor. If the input is a log, it is an
-// operation on a key.
+// Key is a key with everything that an input contains about it. If the input is
+// a log, a Key is an operation on a key. Visitors must not change it.
 type Key struct {
 	Text   []byte // valid only until the visitor returns
 	Logged bool   // set for an operation in a log
@@ -26,45 +26,18 @@ type Key struct {
 	// bytes, type and time to live are then estimated from keys with
 	// similar names.
 	Estimated bool
+
+	idle uint32 // 1 + the seconds since the last use; 0: unknown
 }
 
-// describe sets the fields of the key from an entry. Setting them one by one is
-// faster than copying a whole Key.
-func (k *Key) describe(e *entry) {
-	k.Text, k.Logged, k.Count = e.key, false, 1
-	k.Bytes, k.Ops, k.Writes, k.Elements = e.bytes, e.ops, e.writes, e.elements
-	k.Kind, k.Encoding, k.TTL = e.kind, e.encoding, e.ttl
-	k.HasBytes, k.HasOps, k.HasKind, k.HasTTL = e.hasBytes, e.hasOps, e.hasKind, e.hasTTL
-	k.LeftMillis, k.ExpireMillis = e.leftMillis, e.expireMillis
-	k.DB, k.HasDB, k.Estimated = e.db, e.hasDB, e.estimated
-}
-
-// visitEntry calls the visitor with a key and its properties.
-func (w *worker) visitEntry(e *entry) {
-	if w.visit == nil && w.survey == nil {
-		return
-	}
-	w.seen.describe(e)
-	w.show()
-}
-
-// show passes the key in w.seen to the visitor and to the survey.
-func (w *worker) show() {
+// show passes a key to the visitor and to the survey.
+func (w *worker) show(k *Key) {
 	if w.visit != nil {
-		w.visit(&w.seen)
+		w.visit(k)
 	}
 	if w.survey != nil {
-		w.survey(&w.seen)
+		w.survey(k)
 	}
-}
-
-// visitPlain calls the visitor with a key that has no other properties.
-func (w *worker) visitPlain(key []byte) {
-	if w.visit == nil && w.survey == nil {
-		return
-	}
-	w.seen = Key{Text: key, Count: 1, Bytes: uint64(len(key))}
-	w.show()
 }
 
 // visitOperation calls the visitor with an operation of a log.
@@ -72,12 +45,12 @@ func (w *worker) visitOperation(op *operation, first bool) {
 	if w.visit == nil && w.survey == nil {
 		return
 	}
-	w.seen = Key{Text: op.key, Logged: true, Ops: op.times, HasOps: true, Kind: op.kind, HasKind: op.kind != rdb.None, DB: op.db, HasDB: true}
+	w.current = Key{Text: op.key, Logged: true, Ops: op.times, HasOps: true, Kind: op.kind, HasKind: op.kind != rdb.None, DB: op.db, HasDB: true}
 	if first {
-		w.seen.Count, w.seen.Bytes, w.seen.HasBytes = 1, op.bytes, op.bytes > 0
+		w.current.Count, w.current.Bytes, w.current.HasBytes = 1, op.bytes, op.bytes > 0
 	}
 	if op.write {
-		w.seen.Writes = op.times
+		w.current.Writes = op.times
 	}
-	w.show()
+	w.show(&w.current)
 }

@@ -59,10 +59,10 @@ type worker struct {
 
 	weights weights
 
-	visit  func(*Key) // nil if there is no visitor
-	survey func(*Key) // nil if there is no survey
-	seen   Key
-	sample sampler
+	visit   func(*Key) // nil if there is no visitor
+	survey  func(*Key) // nil if there is no survey
+	current Key        // the key that is being added; it is reused, so that no key needs an allocation
+	sample  sampler
 }
 
 // placedKey is a key that is not yet added to the sums by CRC16.
@@ -89,7 +89,7 @@ func newWorker(o *Options) *worker {
 		tags:   newTagSums(o),
 		packed: new([1 << 16]uint32),
 
-		weights: newWeights(),
+		weights: weights{bytes: heaviest{by: Bytes}, ops: heaviest{by: Ops}},
 
 		shortBytes: min(maxPackedBytes, o.lineBytes),
 	}
@@ -128,6 +128,7 @@ func (w *worker) readBlocks(ctx context.Context, in *input, counter *lineCounter
 			return nil
 		}
 		if err != nil {
+			in.stop.Store(true)
 			return err
 		}
 	}
@@ -161,12 +162,15 @@ func (w *worker) noKey() string {
 }
 
 // addKey adds a plain key, unless the filter excludes it.
-func (w *worker) addKey(key []byte, bytes, ops uint64) {
-	if w.o.Filter != nil && !w.wants(&entry{key: key}) {
+func (w *worker) addKey(key []byte) {
+	if w.o.Filter != nil && !w.wants(&Key{Text: key}) {
 		return
 	}
-	w.visitPlain(key)
-	w.place(key, bytes, ops)
+	if w.visit != nil || w.survey != nil {
+		w.current = Key{Text: key, Count: 1, Bytes: uint64(len(key))}
+		w.show(&w.current)
+	}
+	w.place(key, uint64(len(key)), 0)
 }
 
 // place adds a key to the sums by CRC16, and to the sums of its hash tag.
@@ -220,7 +224,10 @@ func (w *worker) settle() {
 			bins := w.ownBins()
 			bins.Keys[k.crc]++
 			bins.Bytes[k.crc] = lists.AddUp(bins.Bytes[k.crc], k.bytes)
-		} else if w.wide[k.crc] += 1 + k.bytes<<wideBits; w.wide[k.crc]&maxWideKeys == maxWideKeys {
+			continue
+		}
+		w.wide[k.crc] += 1 + k.bytes<<wideBits
+		if w.wide[k.crc]&maxWideKeys == maxWideKeys {
 			w.unpackWide(k.crc)
 		}
 	}
@@ -271,7 +278,17 @@ func (w *worker) addEachLine(read func(*worker, []byte) error, data []byte) {
 func (w *worker) addBad(number int64, at int, line []byte, reason string) {
 	w.sums.BadLines++
 	if len(w.tally.bad) < w.o.BadLines {
-		w.tally.bad = append(w.tally.bad, badAt{number, w.offset + int64(at), reason, snippet(line)})
+		w.tally.bad = append(w.tally.bad, BadLine{Line: number + 1, Offset: w.offset + int64(at), Reason: reason, Text: snippet(line)})
+	}
+}
+
+// flush moves the sums in placed and wide to the bins.
+func (w *worker) flush() {
+	w.settle()
+	if w.wide != nil {
+		for crc := range w.wide {
+			w.unpackWide(uint16(crc))
+		}
 	}
 }
 
@@ -283,12 +300,7 @@ func (w *worker) addTo(s *Summary) {
 			s.Bins.Bytes[crc] = lists.AddUp(s.Bins.Bytes[crc], uint64(sum>>packedBits))
 		}
 	}
-	w.settle()
-	if w.wide != nil {
-		for crc := range w.wide {
-			w.unpackWide(uint16(crc))
-		}
-	}
+	w.flush()
 	if w.bins != nil {
 		s.Bins.add(w.bins)
 	}

@@ -25,8 +25,8 @@ const Measures = 3
 // Misra-Gries with weights. When all counters are in use, it subtracts the
 // median count from every one of them and removes the items with nothing left.
 // Error is the sum of these subtractions, and no item's count is too low by more
-// than that. Sketches of parts of a stream can be merged; the error of the
-// result is the sum of theirs (Agarwal et al., "Mergeable Summaries", PODS
+// than that. Named.Merge adds up sketches of parts of a stream; the error of
+// the result is the sum of theirs (Agarwal et al., "Mergeable Summaries", PODS
 // 2012).
 //
 // As long as there are no more distinct items than counters, Error is 0 and
@@ -119,34 +119,14 @@ func (f *Frequent) Filled() bool {
 // Len returns the number of items that have a counter.
 func (f *Frequent) Len() int { return len(f.items) }
 
-// Merge adds the counts of another sketch, which it does not change.
-func (f *Frequent) Merge(other *Frequent) {
-	for i := range other.items {
-		f.Add(other.textOf(&other.items[i]), other.items[i].sums)
-	}
-	f.error += other.error
-}
-
 // Top returns the k items with the largest counts in descending order. Items
 // with equal counts are in the order of their bytes.
 func (f *Frequent) Top(k int) []Item {
-	places := make([]int, len(f.items))
-	for i := range places {
-		places[i] = i
-	}
-	slices.SortFunc(places, func(i, j int) int {
-		a, b := &f.items[i], &f.items[j]
-		if a.sums[0] != b.sums[0] {
-			return cmp.Compare(b.sums[0], a.sums[0])
-		}
-		return bytes.Compare(f.textOf(a), f.textOf(b))
+	all := lists.Map(f.items, func(it item) Item { return Item{string(f.textOf(&it)), it.sums} })
+	slices.SortFunc(all, func(a, b Item) int {
+		return cmp.Or(cmp.Compare(b.Sums[0], a.Sums[0]), cmp.Compare(a.Text, b.Text))
 	})
-	top := make([]Item, min(k, len(places)))
-	for i := range top {
-		it := &f.items[places[i]]
-		top[i] = Item{string(f.textOf(it)), it.sums}
-	}
-	return top
+	return all[:min(k, len(all))]
 }
 
 // find returns the position of an item in the index, or the free position where

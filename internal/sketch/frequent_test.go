@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"slotbench/internal/lists"
 )
 
 // exact stores the exact sums of all items, without a limit on memory.
@@ -20,21 +22,21 @@ func (e exact) add(text string, sums [Measures]uint64) {
 
 // check compares a sketch with the exact sums. No count may be too high, or too
 // low by more than the error. The error must be within its guaranteed limit.
-func check(t *testing.T, f *Frequent, truth exact, counters int) {
+func check(t *testing.T, items []Item, countError uint64, truth exact, counters int) {
 	t.Helper()
 	weight := uint64(0)
 	for _, sums := range truth {
 		weight += sums[0]
 	}
-	if f.Error() > 2*weight/uint64(counters) {
-		t.Fatalf("error %d of weight %d with %d counters", f.Error(), weight, counters)
+	if countError > 2*weight/uint64(counters) {
+		t.Fatalf("error %d of weight %d with %d counters", countError, weight, counters)
 	}
-	if f.Len() > counters {
-		t.Fatalf("%d items with %d counters", f.Len(), counters)
+	if len(items) > counters {
+		t.Fatalf("%d items with %d counters", len(items), counters)
 	}
 	counted := map[string]uint64{}
 	last := uint64(math.MaxUint64)
-	for _, it := range f.Top(counters) {
+	for _, it := range items {
 		sums := truth[it.Text]
 		if sums == nil {
 			t.Fatalf("%q never came", it.Text)
@@ -51,8 +53,8 @@ func check(t *testing.T, f *Frequent, truth exact, counters int) {
 		counted[it.Text] = it.Sums[0]
 	}
 	for text, sums := range truth {
-		if counted[text]+f.Error() < sums[0] {
-			t.Fatalf("%q: counted %d with error %d, truly %d", text, counted[text], f.Error(), sums[0])
+		if counted[text]+countError < sums[0] {
+			t.Fatalf("%q: counted %d with error %d, truly %d", text, counted[text], countError, sums[0])
 		}
 	}
 }
@@ -90,7 +92,7 @@ func TestFrequentKeepsItsPromise(t *testing.T) {
 			// weight is 0.
 			truth.add(text, sums)
 		}
-		check(t, f, truth, counters)
+		check(t, f.Top(f.Len()), f.Error(), truth, counters)
 	}
 }
 
@@ -108,15 +110,16 @@ func TestMerge(t *testing.T) {
 			parts[random.IntN(len(parts))].Add([]byte(text), sums)
 			truth.add(text, sums)
 		}
-		whole := NewFrequent(counters)
+		whole := NewNamed(counters)
 		for _, part := range parts {
 			before := part.Len()
-			whole.Merge(part)
+			whole.Merge(part, id)
 			if part.Len() != before {
 				t.Fatal("Merge changed the sketch that it read")
 			}
 		}
-		check(t, whole, truth, counters)
+		items := lists.Map(whole.Top(whole.Len()), func(it NamedItem) Item { return Item{it.Text, it.Sums} })
+		check(t, items, whole.Error(), truth, counters)
 	}
 }
 

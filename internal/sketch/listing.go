@@ -62,9 +62,8 @@ func (n *Named) List(items, names int, pseudonyms *Pseudonyms) Listing {
 	return l
 }
 
-// AddTo adds the items to a sketch. order rearranges the measures of an item for
-// the sketch.
-func (l *Listing) AddTo(n *Named, partIDs *PartIDs, order func([Measures]uint64) [Measures]uint64) error {
+// AddTo adds the items to a sketch.
+func (l *Listing) AddTo(n *Named, partIDs *PartIDs) error {
 	ids, err := l.IDs.Ascending()
 	if err != nil {
 		return err
@@ -82,7 +81,7 @@ func (l *Listing) AddTo(n *Named, partIDs *PartIDs, order func([Measures]uint64)
 		return errors.New("names of items that are not listed")
 	}
 	for i, id := range ids {
-		n.Add(partIDs.Of(ID(id)), order([Measures]uint64{sums[0][i], sums[1][i], sums[2][i]}))
+		n.Add(partIDs.Of(ID(id)), [Measures]uint64{sums[0][i], sums[1][i], sums[2][i]})
 	}
 	for i, row := range l.Named {
 		n.Name(partIDs.Of(ID(ids[row])), string(l.Names[i]))

@@ -10,8 +10,6 @@ import (
 
 func id(text []byte) ID { return NewID(uint16(len(text)), text) }
 
-func same(sums [Measures]uint64) [Measures]uint64 { return sums }
-
 // TestListingsAddUp divides a stream, writes the listings of its parts as JSON,
 // and adds them up again. The sums must equal those of the whole stream, or be
 // too low by at most the error.
@@ -37,7 +35,7 @@ func TestListingsAddUp(t *testing.T) {
 			if err := json.Unmarshal(encoded, &list); err != nil {
 				t.Fatal(err)
 			}
-			if err := list.AddTo(merged, nil, same); err != nil {
+			if err := list.AddTo(merged, nil); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -68,7 +66,7 @@ func TestHiddenIDs(t *testing.T) {
 	}
 	all := NewNamed(10)
 	for _, digest := range []string{"one", "two"} {
-		if err := list.AddTo(all, &PartIDs{digest}, same); err != nil {
+		if err := list.AddTo(all, &PartIDs{digest}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -241,14 +241,9 @@ func (f *Families) AddTemplates(templates []*Template) {
 		if t.HasTTLs {
 			family.Dated = t.Keys
 		}
-		if f.prefix != "" {
-			length := prefixLength([]byte(family.Name), f.prefix)
-			if length < 0 {
-				continue
-			}
-			family.Name = family.Name[length:]
+		if length := prefixLength([]byte(family.Name), f.prefix); length >= 0 {
+			f.find(f.fold([]byte(family.Name[length:]))).Join(&family)
 		}
-		f.find(f.fold([]byte(family.Name))).Join(&family)
 	}
 }
 

@@ -13,11 +13,9 @@ func (m *Miner) promote(n *node) {
 	n.promoted = true
 	bytes := n.bytes()
 	for _, text := range sortedWords(n.words) {
-		child := n.words[text]
-		if n.keeps(child, bytes) {
-			continue
+		if child := n.words[text]; !n.keeps(child, bytes) {
+			m.moveToWildcard(n, child)
 		}
-		m.moveToWildcard(n, child)
 	}
 }
 
@@ -84,11 +82,7 @@ func (m *Miner) startTrial(n *node) bool {
 			}
 		}
 	}
-	if n.trials == maxTrials {
-		return false
-	}
-	n.trials++
-	return true
+	return n.trials < maxTrials
 }
 
 // settle ends the trials of a node's words. It also checks all other words of
@@ -115,7 +109,8 @@ func sortedWords[V any](words map[string]V) []string { return slices.Sorted(maps
 // place has a single word. The beginning of a key is its most informative part,
 // so the limit there is lowered last.
 func (m *Miner) shrink() {
-	if m.count(); m.nodes > MaxNodes-MaxNodes/4 {
+	m.count()
+	if m.nodes > MaxNodes-MaxNodes/4 {
 		m.narrow(MaxNodes / 2)
 	}
 }
@@ -219,13 +214,7 @@ func (m *Miner) joinWord(a, child *node, limit int) {
 		m.join(own, child, m.words[1])
 		return
 	}
-	if a.words == nil {
-		a.words = map[string]*node{}
-	}
-	a.words[child.text] = child
-	if child.trial {
-		a.trials++
-	}
+	a.addWord(child)
 	if len(a.words) > limit && !a.promoted {
 		m.promote(a)
 	}

@@ -4,10 +4,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"slotbench/internal/keyset"
+	"slotbench/internal/lists"
 	"slotbench/internal/partfile"
 	"slotbench/internal/rdb"
 	"slotbench/internal/sketch"
@@ -46,19 +48,18 @@ type partTree struct {
 	leaves []partLeaf // used while the part is written
 }
 
-// classNames holds the names of the classes in parts.
+// classNames holds the names of the classes in wildcards and in parts.
 var classNames = [...]string{"word", "int", "hex", "uuid", "date", "base64", "bytes", "rest", "email"}
 
 // Section returns the Miner's content in the form for a part. The Miner must
 // not be used afterwards.
 func (m *Miner) Section() (json.RawMessage, error) {
-	if m.count(); m.nodes > partNodes {
-		m.narrow(partNodes)
-	}
+	m.count()
+	m.narrow(partNodes)
 	tree := &partTree{Words: m.words}
 	for _, shape := range sortedWords(m.shapes) {
+		at := len(tree.Nodes)
 		tree.add(m.shapes[shape], 0)
-		at := len(tree.Nodes) - m.shapes[shape].size()
 		tree.Nodes[at].Shape = new(partfile.Text(shape))
 	}
 	if m.other.seen {
@@ -178,13 +179,7 @@ func (n *node) addChild(child *node) error {
 	if n.words[child.text] != nil {
 		return errors.New("a word that occurs twice")
 	}
-	if n.words == nil {
-		n.words = map[string]*node{}
-	}
-	n.words[child.text] = child
-	if child.trial {
-		n.trials++
-	}
+	n.addWord(child)
 	return nil
 }
 
@@ -245,12 +240,9 @@ func newPartStats(s *Stats) *partStats {
 		p.TTLs, p.TTLBytes = s.TTLs[:], s.TTLBytes[:]
 	}
 	var classes []uint64
-	for class := range s.Sizes {
+	for _, class := range slices.Sorted(maps.Keys(s.Sizes)) {
 		classes = append(classes, uint64(class))
-	}
-	slices.Sort(classes)
-	for _, class := range classes {
-		p.SizeKeys = append(p.SizeKeys, s.Sizes[uint16(class)])
+		p.SizeKeys = append(p.SizeKeys, s.Sizes[class])
 	}
 	p.Sizes = partfile.Deltas(classes)
 	if s.Span.any {
@@ -265,14 +257,11 @@ func newPartStats(s *Stats) *partStats {
 }
 
 func newPartSpread(s *Spread) *partSpread {
-	p := &partSpread{}
-	for _, at := range s.early {
-		p.Early = append(p.Early, uint64(at))
-	}
+	p := &partSpread{Early: lists.Map(s.early, func(at uint16) uint64 { return uint64(at) })}
 	slices.Sort(p.Early)
 	for kind, keys := range s.bySlot {
-		for _, n := range keys {
-			p.BySlot[kind] = append(p.BySlot[kind], uint64(n))
+		if keys != nil {
+			p.BySlot[kind] = lists.Map(keys, func(n uint32) uint64 { return uint64(n) })
 		}
 	}
 	return p
@@ -346,5 +335,5 @@ func (p *partSpread) spread() (*Spread, error) {
 		return s, nil
 	}
 	s.Tags = sketch.NewNamed(tagCounters)
-	return s, p.Tags.AddTo(s.Tags, nil, func(sums [sketch.Measures]uint64) [sketch.Measures]uint64 { return sums })
+	return s, p.Tags.AddTo(s.Tags, nil)
 }

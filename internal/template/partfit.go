@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sort"
 
 	"slotbench/internal/lists"
-	"slotbench/internal/sketch"
 	"slotbench/internal/slot"
 )
 
@@ -72,13 +72,7 @@ func (t *partTree) fit() {
 // have more than twice as many keys as the largest possible error.
 func (s *Spread) sureTags() int {
 	top := s.Tags.Top(s.Tags.Len())
-	at, _ := slices.BinarySearchFunc(top, 2*s.Tags.Error(), func(it sketch.NamedItem, least uint64) int {
-		if it.Sums[0] > least {
-			return -1
-		}
-		return 1
-	})
-	return at
+	return sort.Search(len(top), func(i int) bool { return top[i].Sums[0] <= 2*s.Tags.Error() })
 }
 
 // packedBytes returns the approximate compressed size of the key counts by slot.

@@ -1,6 +1,9 @@
 package template
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // A slug is a text of several words, such as red-shoes in
 // category:red-shoes-17. gatherSlugs joins templates that differ only in the
@@ -42,12 +45,7 @@ func gatherSlugs(all []*Template) []*Template {
 			joined = append(joined, one)
 		}
 	}
-	for _, t := range all {
-		if !gone[t] {
-			joined = append(joined, t)
-		}
-	}
-	return joined
+	return append(joined, slices.DeleteFunc(all, func(t *Template) bool { return gone[t] })...)
 }
 
 // slugged returns the pieces of a template with a wildcard in place of each

@@ -1,6 +1,7 @@
 package template
 
 import (
+	"slotbench/internal/keyset"
 	"slotbench/internal/sketch"
 	"slotbench/internal/slot"
 )
@@ -56,23 +57,21 @@ func (s *Spread) add(crc uint16, tag []byte, tagged bool, room *int) {
 		return
 	}
 	at := crc & uint16(slot.DefaultCount-1)
-	if tagged && len(tag) <= maxTagBytes {
+	if tagged && len(tag) <= keyset.MaxTagBytes {
 		if s.Tags == nil {
 			s.Tags = sketch.NewNamed(tagCounters)
 		}
 		s.Tags.Add(sketch.NewID(crc, tag), [sketch.Measures]uint64{1})
 	}
-	if s.bySlot[0] != nil {
-		s.bySlot[tagIndex(tagged)][at]++
-		return
-	}
-	if len(s.early) == earlyKeys {
+	if s.bySlot[0] == nil && len(s.early) == earlyKeys {
 		if *room == 0 {
 			*s = Spread{lost: true}
 			return
 		}
 		*room--
 		s.widen()
+	}
+	if s.bySlot[0] != nil {
 		s.bySlot[tagIndex(tagged)][at]++
 		return
 	}

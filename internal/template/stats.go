@@ -1,6 +1,7 @@
 package template
 
 import (
+	"cmp"
 	"math"
 	"math/bits"
 	"slices"
@@ -46,18 +47,18 @@ type Stats struct {
 }
 
 // BytesError returns half the width of the 95 % confidence interval of Bytes.
-// It is estimated from the measured keys, and 0 if all keys were measured.
-// known is false if too few keys were measured for an estimate.
-func (s *Stats) BytesError() (half float64, known bool) {
+// It is estimated from the measured keys. It is 0 if all keys were measured, and
+// -1 if too few were measured for an estimate.
+func (s *Stats) BytesError() float64 {
 	n, all := s.measured, s.measured+float64(s.Estimated)
 	if s.Estimated == 0 {
-		return 0, true
+		return 0
 	}
 	if n < 2 {
-		return 0, false
+		return -1
 	}
 	spread := max(0, s.measuredSquares-s.measuredBytes*s.measuredBytes/n) / (n - 1)
-	return 1.96 * math.Sqrt(all*float64(s.Estimated)/n*spread), true
+	return 1.96 * math.Sqrt(all*float64(s.Estimated)/n*spread)
 }
 
 // SizeClass returns the class of a size. Each size below 16 has its own class.
@@ -79,8 +80,6 @@ func SizesOf(class uint16) (least, most uint64) {
 	least = (8 + eighth) << (octave - 3)
 	return least, least + 1<<(octave-3) - 1
 }
-
-const maxTagBytes = keyset.MaxTagBytes
 
 // maxExampleBytes is the largest length of an example. Longer keys are cut.
 const maxExampleBytes = 120
@@ -282,19 +281,7 @@ type Distinct struct {
 	cut   int      // number of hashes that are kept; 0 means distinctKept
 }
 
-func (d *Distinct) kept() int {
-	if d.cut > 0 {
-		return d.cut
-	}
-	return distinctKept
-}
-
-// trim lowers the number of hashes that are kept.
-func (d *Distinct) trim(kept int) {
-	if kept < d.kept() {
-		d.cut, d.least = kept, d.least[:min(kept, len(d.least))]
-	}
-}
+func (d *Distinct) kept() int { return cmp.Or(d.cut, distinctKept) }
 
 const distinctKept = 256
 
@@ -318,7 +305,9 @@ func (d *Distinct) note(hash uint64) {
 
 // Join adds the texts of another Distinct.
 func (d *Distinct) Join(o *Distinct) {
-	d.trim(o.kept())
+	if kept := o.kept(); kept < d.kept() {
+		d.cut, d.least = kept, d.least[:min(kept, len(d.least))]
+	}
 	for _, hash := range o.least {
 		d.note(hash)
 	}

@@ -21,16 +21,7 @@ func gatherStrays(all []*Template) []*Template {
 			into = append(into, g)
 		}
 	}
-	if len(into) == 0 {
-		return all
-	}
-	kept := all[:0]
-	for _, t := range all {
-		if !gathered(into, t) {
-			kept = append(kept, t)
-		}
-	}
-	return kept
+	return slices.DeleteFunc(all, func(t *Template) bool { return gathered(into, t) })
 }
 
 // gathered looks for a gatherer that covers a template. If there is one,

@@ -207,16 +207,24 @@ func (m *Miner) grow(at *node, t *token, depth int) *node {
 		next.trial = m.startTrial(at)
 	}
 	if t.class == Word && (!at.promoted || next.trial) {
-		if at.words == nil {
-			at.words = map[string]*node{}
-		}
 		next.text = string(t.text)
-		at.words[next.text] = next
+		at.addWord(next)
 		return next
 	}
 	next.wild, next.width = true, commonWidth(t.class, len(t.text))
 	at.wilds = append(at.wilds, next)
 	return next
+}
+
+// addWord adds the child for a word.
+func (n *node) addWord(child *node) {
+	if n.words == nil {
+		n.words = map[string]*node{}
+	}
+	n.words[child.text] = child
+	if child.trial {
+		n.trials++
+	}
 }
 
 // note records the properties of a token.

@@ -202,33 +202,14 @@ func newTemplate(shape string, path []Piece, stats *Stats) *Template {
 
 // name returns the text of a wildcard.
 func (n *node) name() string {
-	most := n.keys - n.keys/surelyPart
-	switch n.class {
-	case Int:
-		switch {
-		case n.epochs >= most && n.keys > 0:
-			return "<epoch>"
-		case n.days >= most && n.keys > 0:
-			return "<date>"
-		}
-		return "<int>"
-	case Hex:
-		if n.least == n.most {
-			return "<hex" + strconv.Itoa(n.least) + ">"
-		}
-		return "<hex>"
-	case UUID:
-		return "<uuid>"
-	case Date:
+	most := max(1, n.keys-n.keys/surelyPart)
+	switch {
+	case n.class == Int && n.epochs >= most:
+		return "<epoch>"
+	case n.class == Int && n.days >= most:
 		return "<date>"
-	case Base64:
-		return "<base64>"
-	case Bytes:
-		return "<bytes>"
-	case Rest:
-		return "<rest>"
-	case Email:
-		return "<email>"
+	case n.class == Hex && n.least == n.most:
+		return "<hex" + strconv.Itoa(n.least) + ">"
 	}
-	return "<word>"
+	return "<" + classNames[n.class] + ">"
 }

@@ -118,7 +118,8 @@ func (t *tokens) segment(text []byte) {
 		return
 	case len(text) > UUIDBytes+1 && isMinor[text[len(text)-UUIDBytes-1]] && IsUUID(text[len(text)-UUIDBytes:]):
 		before := len(text) - UUIDBytes - 1
-		if t.segment(text[:before]); len(t.list) < maxTokens {
+		t.segment(text[:before])
+		if len(t.list) < maxTokens {
 			t.shape = append(t.shape, text[before])
 			t.add(text[before+1:], UUID)
 		}

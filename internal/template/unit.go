@@ -129,15 +129,15 @@ func run(key, pattern []byte, from, to int, into []unit) []unit {
 		number := to - digits // such as user17
 		setWord(pattern[from:number], key[from:number])
 		return append(into, unit{from, number, Names}, unit{number, to, setNumber(pattern[number:to], key[number:to])})
-	case LooksRandom(text) && len(text) >= 12 && lower > 0 && upper > 0:
+	case len(text) < minBase64Bytes || !LooksRandom(text):
+		setWord(pattern[from:to], text)
+		return append(into, unit{from, to, Names})
+	case lower > 0 && upper > 0:
 		return whole('m')
-	case LooksRandom(text) && len(text) >= 12 && lower > 0:
+	case lower > 0:
 		return whole('n')
-	case LooksRandom(text) && len(text) >= 12:
-		return whole('N')
 	}
-	setWord(pattern[from:to], text)
-	return append(into, unit{from, to, Names})
+	return whole('N')
 }
 
 // setWord sets the pattern of a word so that capitals and digits keep their

@@ -12,30 +12,30 @@ import (
 func TestScaling(t *testing.T) {
 	const keys, nodes = 60_000, 10
 	for _, test := range []struct {
-		kind        SchemeKind
+		kind        newScheme
 		most        float64 // largest accepted ratio of the maximum to the mean
 		moved, band float64
 		onlyToNew   bool
 	}{
-		{Modulo(), 1.05, 10.0 / 11, 0.01, false},
-		{Ring(400), 1.2, 1.0 / 11, 0.03, true},
-		{Rendezvous(), 1.05, 1.0 / 11, 0.01, true},
-		{Jump(), 1.05, 1.0 / 11, 0.01, true},
-		{Slots(nodes), 1.05, 1.0 / 11, 0.01, true},
+		{modulo, 1.05, 10.0 / 11, 0.01, false},
+		{ring(400), 1.2, 1.0 / 11, 0.03, true},
+		{rendezvous, 1.05, 1.0 / 11, 0.01, true},
+		{jump, 1.05, 1.0 / 11, 0.01, true},
+		{hashSlots(nodes), 1.05, 1.0 / 11, 0.01, true},
 	} {
-		before, after := test.kind.New(nodes), test.kind.New(nodes+1)
+		before, after := test.kind(nodes), test.kind(nodes+1)
 		load := make([]int, nodes)
 		moved := 0
 		for i := range keys {
 			key := fmt.Appendf(nil, "user:%d", i)
-			from, to := before.Place(key), after.Place(key)
+			from, to := before.place(key), after.place(key)
 			load[from]++
 			if from == to {
 				continue
 			}
 			moved++
 			if test.onlyToNew && to != nodes {
-				t.Fatalf("%s: %s goes from %d to %d", test.kind.Name, key, from, to)
+				t.Fatalf("%s: %s goes from %d to %d", before.name, key, from, to)
 			}
 		}
 		most := 0
@@ -43,10 +43,10 @@ func TestScaling(t *testing.T) {
 			most = max(most, n)
 		}
 		if over := float64(most) * nodes / keys; over > test.most {
-			t.Errorf("%s: max/mean %.3f", test.kind.Name, over)
+			t.Errorf("%s: max/mean %.3f", before.name, over)
 		}
 		if share := float64(moved) / keys; math.Abs(share-test.moved) > test.band {
-			t.Errorf("%s: %.4f move, want %.4f", test.kind.Name, share, test.moved)
+			t.Errorf("%s: %.4f move, want %.4f", before.name, share, test.moved)
 		}
 	}
 }
@@ -59,7 +59,7 @@ func TestJumpIsMonotone(t *testing.T) {
 		key := fmt.Appendf(nil, "%d", i)
 		last := 0
 		for n := 1; n < 60; n++ {
-			node := jump(n).Place(key)
+			node := jump(n).place(key)
 			if node != last && node != n-1 {
 				t.Fatalf("key %d: from %d to %d with %d nodes", i, last, node, n)
 			}
@@ -68,22 +68,22 @@ func TestJumpIsMonotone(t *testing.T) {
 	}
 }
 
-// MaxOverMean must agree with the distribution of many keys.
+// maxOverMean must agree with the distribution of many keys.
 func TestRingShares(t *testing.T) {
-	if over := NewHashRing(1, 7, 3).MaxOverMean(); math.Abs(over-1) > 1e-9 {
+	if over := newHashRing(1, 7, 3).maxOverMean(); math.Abs(over-1) > 1e-9 {
 		t.Errorf("one node has %v of the ring", over)
 	}
-	ring := NewHashRing(5, 50, 1)
+	ring := newHashRing(5, 50, 1)
 	counts := make([]float64, 5)
 	const keys = 200_000
 	for i := range keys {
-		counts[ring.Place(fmt.Appendf(nil, "k%d", i))]++
+		counts[ring.place(fmt.Appendf(nil, "k%d", i))]++
 	}
 	most := 0.0
 	for _, n := range counts {
 		most = max(most, n*5/keys)
 	}
-	if over := ring.MaxOverMean(); math.Abs(over-most) > 0.02 {
+	if over := ring.maxOverMean(); math.Abs(over-most) > 0.02 {
 		t.Errorf("max/mean %v by arcs, %v by keys", over, most)
 	}
 }
