@@ -4,10 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
+	"slices"
 
 	"slotbench/internal/human"
 	"slotbench/internal/keyset"
 	"slotbench/internal/slot"
+	"slotbench/targets"
+	"slotbench/targets/nodes"
+	"slotbench/targets/redis"
 )
 
 // balancePlan reads the cluster, and makes a plan for its present state.
@@ -87,4 +92,106 @@ func (p *program) balancePlanOnce(ctx context.Context, o *balanceOptions, accoun
 		report.MeasuredBy = measuredByAccounts
 	}
 	return report, err
+}
+
+// The limits below which doubt reports nothing.
+const (
+	doubtedPart  = 0.2     // the smallest difference to report, as a part of the mean node's bytes
+	doubtedBytes = 8 << 20 // the smallest mean size of a node; on smaller nodes, memory that holds no keys would distort the shares
+)
+
+// doubt calculates each node's share of all bytes in two ways: from the sizes
+// of its keys, and from the node's own memory statistics. It returns a
+// description of the largest difference between the two, or "" if all
+// differences are small. It compares shares and not bytes, since servers count
+// the memory of a key and their whole memory in different ways.
+func doubt(nodes []keyset.NodeBytes) string {
+	var summed, reported float64
+	for _, n := range nodes {
+		if n.Reported == 0 {
+			return "" // this node does not report its memory
+		}
+		summed, reported = summed+float64(n.Summed), reported+float64(n.Reported)
+	}
+	many := float64(len(nodes))
+	if reported < many*doubtedBytes {
+		return ""
+	}
+	text, furthest := "", doubtedPart
+	for _, n := range nodes {
+		byNode, keys := float64(n.Reported)/reported, float64(n.Summed)/max(summed, 1)
+		if off := math.Abs(byNode-keys) * many; off > furthest {
+			furthest = off
+			text = fmt.Sprintf("by INFO, the keys of %s take %s, %s of all nodes' bytes; by their own sizes they take %s, %s of all",
+				n.Addr, human.Bytes(n.Reported), human.Percent(byNode), human.Bytes(n.Summed), human.Percent(keys))
+		}
+	}
+	return text
+}
+
+// maxGiantRounds limits the number of plans. A plan that moves slots with keys
+// that are too large to move is replaced by a new one without these slots.
+const maxGiantRounds = 8
+
+// stayingSlot is a slot that does not move because one of its keys is too large.
+type stayingSlot struct {
+	Slot slot.Slot `json:"slot"`
+	Key  string    `json:"key"`
+	Why  string    `json:"why"`
+}
+
+// planWithoutGiants makes a plan that does not move slots with very large keys,
+// since the transfer of such a key would block its node for too long.
+func (p *program) planWithoutGiants(ctx context.Context, o *balanceOptions, summary *keyset.Summary) (*planReport, error) {
+	for range maxGiantRounds {
+		plan, err := newPlanReport(&o.planOptions, summary)
+		if err != nil {
+			return nil, err
+		}
+		var heavy []slot.Slot
+		bytes := loadsOf(summary, slot.Count(o.slots))[byBytes]
+		for m := range plan.file.Slots() {
+			if bytes[m.Slot] >= nodes.GiantBytes {
+				heavy = append(heavy, m.Slot)
+			}
+		}
+		if len(heavy) == 0 {
+			return plan, nil
+		}
+		giants, err := o.giantsIn(ctx, heavy)
+		if err != nil {
+			fmt.Fprintf(p.stderr, "analyze: warning: cannot find out whether the heavy slots of the plan have keys that are too large to move: %s\n", err)
+		}
+		if err != nil || len(giants) == 0 {
+			return plan, nil
+		}
+		for _, g := range giants {
+			if !slices.ContainsFunc(o.giants, func(known nodes.Giant) bool { return known.Slot == g.Slot }) {
+				o.giants, o.pinned = append(o.giants, g), append(o.pinned, slot.Range{First: g.Slot, Last: g.Slot})
+			}
+		}
+	}
+	return nil, errors.New("too many slots have keys that are too large to move: name those that are to stay with --pin")
+}
+
+// giantsIn returns the keys in these slots that are too large to move. It
+// returns none if slots move atomically, since the servers then send a large key
+// in pieces.
+func (o *balanceOptions) giantsIn(ctx context.Context, slots []slot.Slot) ([]nodes.Giant, error) {
+	access := o.reading.live.access
+	n, err := redis.Connect(ctx, o.url, redis.AttachOptions{TLS: access.TLS, Reach: access.Reach})
+	if err != nil {
+		return nil, err
+	}
+	defer n.Close()
+	if o.strategy != targets.KeyByKey {
+		d, err := n.Describe(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if slices.Contains(d.Can.Strategies, targets.Atomic) {
+			return nil, nil // servers send a key in pieces
+		}
+	}
+	return n.Giants(ctx, slots)
 }
