@@ -21,18 +21,18 @@ type advice struct {
 	Text  string  `json:"text"`
 }
 
-// The report gives at most mostAdvice pieces of advice. The other constants are
+// The report gives at most maxAdvice pieces of advice. The other constants are
 // the smallest shares of all bytes or operations for which it gives advice.
 const (
-	mostAdvice    = 3
-	lastingShare  = 0.005 // keys that never expire, although most other keys of their kind expire
-	shortShare    = 0.005 // keys that never expire, although their names sound temporary
-	bigKeyShare   = 0.01
-	hotKeyShare   = 0.05
-	idleShare     = 0.1
-	smallShare    = 0.05 // many small strings
-	longNameShare = 0.05
-	tagShare      = 0.05 // of the mean node's load
+	maxAdvice          = 3
+	neverExpiringShare = 0.005 // keys that never expire, although most other keys of their kind expire
+	temporaryNameShare = 0.005 // keys that never expire, although their names sound temporary
+	bigKeyShare        = 0.01
+	hotKeyShare        = 0.05
+	idleShare          = 0.1
+	smallShare         = 0.05 // many small strings
+	longNameShare      = 0.05
+	tagShare           = 0.05 // of the mean node's load
 )
 
 // A group of strings gets advice if it has at least smallKeys strings, and if
@@ -47,8 +47,8 @@ const (
 // shorter names.
 const longNameBytes = 48
 
-// temporary holds words which suggest that a key with such a name should expire.
-var temporary = []string{"sess", "cache", "tmp", "temp", "lock", "token", "otp", "rate", "limit", "nonce", "verif", "attempt", "fail", "heartbeat"}
+// temporaryWords holds words which suggest that a key with such a name should expire.
+var temporaryWords = []string{"sess", "cache", "tmp", "temp", "lock", "token", "otp", "rate", "limit", "nonce", "verif", "attempt", "fail", "heartbeat"}
 
 // advise sets r.Advice to the recommendations that affect the largest shares of
 // the bytes or operations.
@@ -58,7 +58,7 @@ func (r *report) advise(s *keyset.Summary) {
 		for _, k := range r.Prefixes.kinds {
 			r.adviseKind(k, float64(max(s.Bytes, 1)))
 		}
-		r.adviseSmall(r.Prefixes.Tree)
+		r.adviseSmallStrings(r.Prefixes.Tree)
 		r.adviseKeys(s, keyset.Bytes, bigKeyShare)
 		if idle := s.Values.Idle; shareOf(idle.Bytes, s.Bytes) > idleShare {
 			r.suggest("idle", shareOf(idle.Bytes, s.Bytes), "%s were not used for 30 days: they take %s (%s).", human.Counted(idle.Keys, "key"), human.Bytes(idle.Bytes), human.Percent(shareOf(idle.Bytes, s.Bytes)))
@@ -69,7 +69,7 @@ func (r *report) advise(s *keyset.Summary) {
 	}
 	r.adviseTags()
 	slices.SortStableFunc(r.Advice, func(a, b advice) int { return cmp.Compare(b.Share, a.Share) })
-	r.Advice = r.Advice[:min(len(r.Advice), mostAdvice)]
+	r.Advice = r.Advice[:min(len(r.Advice), maxAdvice)]
 }
 
 // suggest adds advice. share is the part of all bytes or operations that the
@@ -97,24 +97,24 @@ func (r *report) adviseKind(k *kindNode, allBytes float64) {
 	}
 	forever, nameBytes, nameShare := float64(k.ForeverBytes)/allBytes, k.total.KeyBytes/k.Keys, float64(k.total.KeyBytes)/allBytes
 	switch {
-	case k.Forever > 0 && 2*k.Forever < k.total.Dated && forever > lastingShare:
+	case k.Forever > 0 && 2*k.Forever < k.total.Dated && forever > neverExpiringShare:
 		r.suggest(k.Name, forever, "%s of the %s %s never expire, though the others do: %s.", human.Count(k.Forever), human.Counted(k.Keys, "key"), k.Name, human.Bytes(k.ForeverBytes))
-	case k.Forever > 0 && forever > shortShare && soundsTemporary(k.Name):
+	case k.Forever > 0 && forever > temporaryNameShare && soundsTemporary(k.Name):
 		r.suggest(k.Name, forever, "%s %s never expire: %s (%s).", human.Counted(k.Forever, "key"), k.Name, human.Bytes(k.ForeverBytes), human.Percent(forever))
 	case nameBytes >= longNameBytes && nameShare > longNameShare:
 		r.suggest(k.Name, nameShare, "The names %s, %s each, take %s (%s).", k.Name, human.Bytes(nameBytes), human.Bytes(k.total.KeyBytes), human.Percent(nameShare))
 	}
 }
 
-// soundsTemporary reports whether a name has one of the temporary words.
+// soundsTemporary reports whether a name contains one of temporaryWords.
 func soundsTemporary(name string) bool {
 	name = strings.ToLower(name)
-	return slices.ContainsFunc(temporary, func(word string) bool { return strings.Contains(name, word) })
+	return slices.ContainsFunc(temporaryWords, func(word string) bool { return strings.Contains(name, word) })
 }
 
-// adviseSmall gives advice on groups of many small strings, beginning with the
+// adviseSmallStrings gives advice on groups of many small strings, beginning with the
 // largest groups.
-func (r *report) adviseSmall(nodes []*kindNode) {
+func (r *report) adviseSmallStrings(nodes []*kindNode) {
 	for _, n := range nodes {
 		if n.Share < smallShare || n.Bytes == 0 {
 			continue
@@ -122,16 +122,16 @@ func (r *report) adviseSmall(nodes []*kindNode) {
 		if each := n.Bytes / max(n.Keys, 1); n.Type == rdb.String.String() && n.Keys >= smallKeys && each <= smallBytes {
 			r.suggest(n.Name, n.Share/2, "%s %s take %s each, most of it names and overhead. As fields of small hashes they take less than half.", human.Counted(n.Keys, "string"), n.Name, human.Bytes(each))
 		} else {
-			r.adviseSmall(n.Kinds)
+			r.adviseSmallStrings(n.Kinds)
 		}
 	}
 }
 
-// adviseKeys gives advice on heavy keys. The last argument is the smallest
-// share of all bytes or operations that makes a key heavy.
+// adviseKeys gives advice on heavy keys. least is the smallest share of all
+// bytes or operations that makes a key heavy.
 func (r *report) adviseKeys(s *keyset.Summary, by keyset.Measure, least float64) {
 	keys, all := s.Heavy.By(by), by.Of(s.Keys, s.Bytes, s.Ops)
-	if len(keys) == 0 || shareOf(keys[0].Load(by), all) < max(least, heavyKeys/float64(max(r.Keys, 1))) {
+	if len(keys) == 0 || shareOf(keys[0].Load(by), all) < max(least, heavyKeyFactor/float64(max(r.Keys, 1))) {
 		return
 	}
 	first := &keys[0]
@@ -165,9 +165,9 @@ func (a *attributionReport) largestPart() (most rebalance.LoadPart) {
 	return most
 }
 
-// because returns the cause of the fullest node's load in a few words.
-func (a *attributionReport) because(keys uint64) string {
-	first := func(list []weighty) string {
+// mainCause returns the cause of the fullest node's load in a few words.
+func (a *attributionReport) mainCause(keys uint64) string {
+	first := func(list []contributor) string {
 		if len(list) == 0 {
 			return ""
 		}

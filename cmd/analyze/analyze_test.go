@@ -29,9 +29,9 @@ func analyze(t *testing.T, stdin string, args ...string) (code int, stdout, stde
 		t.Fatal(err)
 	}
 	defer file.Close()
-	var out, talk bytes.Buffer
-	code = execute(args, file, &out, &talk)
-	return code, out.String(), talk.String()
+	var out, messages bytes.Buffer
+	code = execute(args, file, &out, &messages)
+	return code, out.String(), messages.String()
 }
 
 func TestGolden(t *testing.T) {
@@ -190,9 +190,9 @@ func TestFailures(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	var talk bytes.Buffer
-	if code := execute([]string{"keys", "testdata/keys.txt"}, file, file, &talk); code != exitFailed || !strings.Contains(talk.String(), "write the report") {
-		t.Errorf("exit %d, %q", code, talk.String())
+	var messages bytes.Buffer
+	if code := execute([]string{"keys", "testdata/keys.txt"}, file, file, &messages); code != exitFailed || !strings.Contains(messages.String(), "write the report") {
+		t.Errorf("exit %d, %q", code, messages.String())
 	}
 }
 
@@ -219,9 +219,9 @@ func TestInterrupt(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var out, talk bytes.Buffer
+		var out, messages bytes.Buffer
 		done := make(chan int)
-		go func() { done <- execute([]string{"keys", "-", "--format", format}, read, &out, &talk) }()
+		go func() { done <- execute([]string{"keys", "-", "--format", format}, read, &out, &messages) }()
 		// This is more than a pipe can hold. Once it is written, analyze has
 		// begun to read, and handles signals.
 		if _, err := write.WriteString(strings.Repeat("key:1\n", 100_000)); err != nil {
@@ -230,8 +230,8 @@ func TestInterrupt(t *testing.T) {
 		if err := syscall.Kill(os.Getpid(), syscall.SIGINT); err != nil {
 			t.Fatal(err)
 		}
-		if code := <-done; code != exitFailed || !strings.Contains(talk.String(), "interrupted") {
-			t.Fatalf("exit %d, %q", code, talk.String())
+		if code := <-done; code != exitFailed || !strings.Contains(messages.String(), "interrupted") {
+			t.Fatalf("exit %d, %q", code, messages.String())
 		}
 		write.Close()
 		read.Close()

@@ -71,7 +71,7 @@ func newAnonymize(p *program) *cobra.Command {
 	o := &anonymizeOptions{}
 	cmd := o.reading.readingCommand(&cobra.Command{
 		Use: "anonymize INPUT...", Short: "Replace the text of keys; slots, lengths and structure stay",
-		Long: anonymizeLong, Example: anonymizeExamples, Args: someInput,
+		Long: anonymizeLong, Example: anonymizeExamples, Args: requireInput,
 	}, o.validate, func(ctx context.Context, inputs []string) error { return p.anonymize(ctx, o, inputs) })
 	flags := cmd.Flags()
 	_ = flags.MarkHidden("threads") // the output keeps the order of the keys, which needs a single thread
@@ -112,13 +112,13 @@ func (o *anonymizeOptions) validate(f *faults) {
 func (p *program) anonymize(ctx context.Context, o *anonymizeOptions, inputs []string) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	d := newDisguise(p.stdout, o, cancel)
-	s, err := p.readWith(ctx, &o.reading, inputs, inTurn(d.take), nil)
-	if failure := d.end(); failure != nil {
+	d := newAnonymizingWriter(p.stdout, o, cancel)
+	s, err := p.readWith(ctx, &o.reading, inputs, serialized(d.add), nil)
+	if failure := d.close(); failure != nil {
 		return failure
 	}
 	if s != nil {
-		d.tell(p.stderr)
+		d.printLeaks(p.stderr)
 	}
 	return err
 }
@@ -146,11 +146,11 @@ func (c *column) text(k *keyset.Key, key []byte) string {
 // which the first key has a value.
 var columns = []column{
 	{"key", func(*keyset.Key) bool { return true }, nil},
-	{"bytes", func(k *keyset.Key) bool { return k.HasBytes }, func(k *keyset.Key) string { return whole(k.Bytes) }},
-	{"ops", func(k *keyset.Key) bool { return k.HasOps }, func(k *keyset.Key) string { return whole(k.Ops) }},
+	{"bytes", func(k *keyset.Key) bool { return k.HasBytes }, func(k *keyset.Key) string { return formatUint(k.Bytes) }},
+	{"ops", func(k *keyset.Key) bool { return k.HasOps }, func(k *keyset.Key) string { return formatUint(k.Ops) }},
 	{"type", hasKind, func(k *keyset.Key) string { return k.Kind.String() }},
 	{"encoding", hasKind, func(k *keyset.Key) string { return k.Encoding.String() }},
-	{"num_elements", hasKind, func(k *keyset.Key) string { return whole(k.Elements) }},
+	{"num_elements", hasKind, func(k *keyset.Key) string { return formatUint(k.Elements) }},
 	{"ttl", func(k *keyset.Key) bool { return k.HasTTL }, func(k *keyset.Key) string { return strconv.Itoa(ttlSeconds[k.TTL]) }},
 }
 
@@ -166,8 +166,8 @@ func mustQuote(key []byte) bool {
 	return len(key) == 0 || key[0] == '"' || key[len(key)-1] == '\r' || bytes.IndexByte(key, '\n') >= 0
 }
 
-// tell prints which properties of the original keys the output still reveals.
-func (d *disguise) tell(w io.Writer) {
+// printLeaks prints which properties of the original keys the output still reveals.
+func (d *anonymizingWriter) printLeaks(w io.Writer) {
 	l := &d.leaks
 	say := func(format string, args ...any) { fmt.Fprintf(w, "analyze: "+format+"\n", args...) }
 	say("replaced the text of %s. Slots, lengths, delimiters, the kinds of pieces and which of them are equal stay the same.", human.Counted(l.Keys, "key"))
@@ -187,32 +187,32 @@ func (d *disguise) tell(w io.Writer) {
 	say("Each piece of the hashed part keeps its CRC16, from which likely names can be guessed (see analyze anonymize --help).")
 }
 
-// Several goroutines replace keys, one bundle of keys at a time. These are the
-// size of a bundle, and the number of bundles that may wait for each goroutine.
+// Several goroutines replace keys, one batch of keys at a time. These are the
+// size of a batch, and the number of batches that may wait for each goroutine.
 const (
-	bundleKeys  = 1024
-	bundleBytes = 64 << 10
-	bundlesEach = 4
+	batchKeys        = 1024
+	batchBytes       = 64 << 10
+	batchesPerWorker = 4
 )
 
-// disguise replaces the text of keys in parallel, and writes them in their
+// anonymizingWriter replaces the text of keys in parallel, and writes them in their
 // order.
-type disguise struct {
+type anonymizingWriter struct {
 	secret, output string
 	cancel         context.CancelCauseFunc
-	columns        []column // nil if the output is lines
-	current        *bundle  // the bundle to which take adds keys
-	err            error    // the first error of take
+	columns        []column  // nil if the output is lines
+	current        *keyBatch // the batch to which add adds keys
+	err            error     // the first error of add
 
-	work, order chan *bundle
+	work, order chan *keyBatch
 	workers     sync.WaitGroup
 	written     chan error
 	mu          sync.Mutex
 	leaks       template.Leaks
 }
 
-// bundle holds a group of keys. The field out holds the keys that replace them.
-type bundle struct {
+// keyBatch holds a group of keys. The field out holds the keys that replace them.
+type keyBatch struct {
 	text []byte
 	ends []int
 	keys []keyset.Key // without their texts
@@ -220,11 +220,11 @@ type bundle struct {
 	done chan struct{}
 }
 
-func newDisguise(w io.Writer, o *anonymizeOptions, cancel context.CancelCauseFunc) *disguise {
+func newAnonymizingWriter(w io.Writer, o *anonymizeOptions, cancel context.CancelCauseFunc) *anonymizingWriter {
 	threads := runtime.GOMAXPROCS(0)
-	d := &disguise{
+	d := &anonymizingWriter{
 		secret: o.secret, output: o.output, cancel: cancel,
-		work: make(chan *bundle, bundlesEach*threads), order: make(chan *bundle, bundlesEach*threads), written: make(chan error, 1),
+		work: make(chan *keyBatch, batchesPerWorker*threads), order: make(chan *keyBatch, batchesPerWorker*threads), written: make(chan error, 1),
 	}
 	for range threads {
 		d.workers.Go(d.replace)
@@ -233,8 +233,8 @@ func newDisguise(w io.Writer, o *anonymizeOptions, cancel context.CancelCauseFun
 	return d
 }
 
-// take adds one key. It must not be called by several goroutines at once.
-func (d *disguise) take(k *keyset.Key) {
+// add adds one key. It must not be called by several goroutines at once.
+func (d *anonymizingWriter) add(k *keyset.Key) {
 	switch {
 	case d.err != nil:
 		return
@@ -251,24 +251,24 @@ func (d *disguise) take(k *keyset.Key) {
 	own := *k
 	own.Text = nil
 	b.keys = append(b.keys, own)
-	if len(b.keys) == bundleKeys || len(b.text) >= bundleBytes {
-		d.pass()
+	if len(b.keys) == batchKeys || len(b.text) >= batchBytes {
+		d.sendBatch()
 	}
 }
 
-func newBundle() *bundle { return &bundle{done: make(chan struct{})} }
+func newKeyBatch() *keyBatch { return &keyBatch{done: make(chan struct{})} }
 
-// pass sends the current bundle to the workers, and begins the next one.
-func (d *disguise) pass() {
+// sendBatch sends the current batch to the workers, and begins the next one.
+func (d *anonymizingWriter) sendBatch() {
 	d.order <- d.current
 	d.work <- d.current
-	d.current = newBundle()
+	d.current = newKeyBatch()
 }
 
 // begin chooses the columns for which the first key has a value, and writes the
 // header.
-func (d *disguise) begin(k *keyset.Key) {
-	d.current = newBundle()
+func (d *anonymizingWriter) begin(k *keyset.Key) {
+	d.current = newKeyBatch()
 	if d.output != "csv" && (d.output != "auto" || !k.HasBytes && !k.HasOps && !k.HasKind && !k.HasTTL) {
 		return
 	}
@@ -284,10 +284,10 @@ func (d *disguise) begin(k *keyset.Key) {
 	records.Flush()
 }
 
-// end waits until all keys are written.
-func (d *disguise) end() error {
+// close waits until all keys are written.
+func (d *anonymizingWriter) close() error {
 	if d.current != nil {
-		d.pass()
+		d.sendBatch()
 	}
 	close(d.work)
 	close(d.order)
@@ -295,8 +295,8 @@ func (d *disguise) end() error {
 	return cmp.Or(d.err, <-d.written)
 }
 
-// replace replaces the keys of bundles.
-func (d *disguise) replace() {
+// replace replaces the keys of batches.
+func (d *anonymizingWriter) replace() {
 	anonymizer := template.NewAnonymizer(d.secret)
 	var key []byte
 	var record []string
@@ -326,9 +326,9 @@ func (d *disguise) replace() {
 	d.leaks.Join(&anonymizer.Leaks)
 }
 
-// write writes the bundles in their order. After an error, it discards the
-// remaining bundles, so that take and replace never wait for it.
-func (d *disguise) write(w io.Writer) (err error) {
+// write writes the batches in their order. After an error, it discards the
+// remaining batches, so that add and replace never wait for it.
+func (d *anonymizingWriter) write(w io.Writer) (err error) {
 	for b := range d.order {
 		<-b.done
 		if err != nil {

@@ -23,9 +23,9 @@ type attributionReport struct {
 	// Keys, Tags and Templates name the keys, hash tags and templates that
 	// put the most load on the node, beyond the node's fair share of their
 	// load.
-	Keys      []weighty `json:"keys,omitempty"`
-	Tags      []weighty `json:"tags,omitempty"`
-	Templates []weighty `json:"templates,omitempty"`
+	Keys      []contributor `json:"keys,omitempty"`
+	Tags      []contributor `json:"tags,omitempty"`
+	Templates []contributor `json:"templates,omitempty"`
 	// Floors reports whether there were too many keys or tags to count each
 	// one exactly. The report then treats the load of the lighter ones as
 	// random variation.
@@ -39,8 +39,8 @@ func (a *attributionReport) isNotable() bool {
 	return a.beyondChance || a.MaxOverMean-1 > notableExcess
 }
 
-// weighty is a key, hash tag or template with load on the fullest node.
-type weighty struct {
+// contributor is a key, hash tag or template with load on the fullest node.
+type contributor struct {
 	Name     string  `json:"name"`
 	Load     uint64  `json:"load"`    // on the node
 	Mean     float64 `json:"of_mean"` // the excess over the fair share, as a part of the mean node's load
@@ -54,19 +54,19 @@ const (
 	hashTags = "hash tags"
 )
 
-// A key is heavy in two cases. Either its load is at least 1/heavyPart of the
-// mean node's load, and at least heavyKeys times the mean key's load. Or its
-// load is at least 1/obviousPart of the mean node's load; this matters if there
+// A key is heavy in two cases. Either its load is at least 1/heavyDivisor of the
+// mean node's load, and at least heavyKeyFactor times the mean key's load. Or its
+// load is at least 1/obviousDivisor of the mean node's load; this matters if there
 // are so few keys that none is far above the mean key.
 const (
-	heavyPart   = 1000
-	heavyKeys   = 10
-	obviousPart = 20
+	heavyDivisor   = 1000
+	heavyKeyFactor = 10
+	obviousDivisor = 20
 )
 
-// namedEach is the largest number of keys, of hash tags and of templates that
+// maxContributors is the largest number of keys, of hash tags and of templates that
 // the report names.
-const namedEach = 5
+const maxContributors = 5
 
 // If the fullest node is above the mean by at least notableExcess, the report
 // gives reasons, even if random hashing can cause such an excess. Another
@@ -93,10 +93,10 @@ type nodeLoads struct {
 	left     []uint64 // the part of each node's load that is not yet attributed to a cause
 }
 
-// take attributes the load of a key or hash tag to a cause. It returns the node
+// assign attributes the load of a key or hash tag to a cause. It returns the node
 // that holds the key or tag, and the attributed load. That is less than load if
 // other causes already explain the rest of the node's load.
-func (n *nodeLoads) take(crc uint16, load uint64, cause []uint64) (node int, taken uint64) {
+func (n *nodeLoads) assign(crc uint16, load uint64, cause []uint64) (node int, taken uint64) {
 	node = n.topology.Owner(slot.DefaultCount.FromCRC(crc))
 	if node == slot.NoOwner {
 		return node, 0
@@ -132,7 +132,7 @@ func attributionOf(s *keyset.Summary, m keyset.Measure, n *nodeLoads, owned []in
 		}
 	}
 	r.Attribution = rebalance.Attribute(n.loads, owned, found.causes, draws)
-	onNode := func(all []weighty) (here []weighty) {
+	onNode := func(all []contributor) (here []contributor) {
 		for _, w := range all {
 			if w.node == r.Node {
 				w.Mean = excess(r.Node, float64(w.Load), float64(w.Load))
@@ -143,11 +143,11 @@ func attributionOf(s *keyset.Summary, m keyset.Measure, n *nodeLoads, owned []in
 	}
 	r.Keys, r.Tags = onNode(found.keys), onNode(found.tags)
 	for _, t := range mined {
-		places := t.Places[m]
-		if places == nil || t.Keys < 2 {
+		byNode := t.ByOwner[m]
+		if byNode == nil || t.Keys < 2 {
 			continue
 		}
-		r.Templates = append(r.Templates, weighty{printable(t.Text), places[r.Node], excess(r.Node, float64(lists.Sum(places)), float64(places[r.Node])), t.Span.SlotBits(), r.Node})
+		r.Templates = append(r.Templates, contributor{printable(t.Text), byNode[r.Node], excess(r.Node, float64(lists.Sum(byNode)), float64(byNode[r.Node])), t.Span.SlotBits(), r.Node})
 	}
 	r.Templates = heaviestFirst(r.Templates)
 	return r
@@ -157,7 +157,7 @@ func attributionOf(s *keyset.Summary, m keyset.Measure, n *nodeLoads, owned []in
 // they cause on each node.
 type heavyLoads struct {
 	causes     []rebalance.Cause
-	keys, tags []weighty
+	keys, tags []contributor
 	// heavySum and heavySquares are the sums of the heavy keys' loads and of
 	// their squares.
 	heavySum, heavySquares float64
@@ -166,7 +166,7 @@ type heavyLoads struct {
 func (n *nodeLoads) heavyLoads(s *keyset.Summary, m keyset.Measure, total uint64) (found heavyLoads) {
 	inTag := map[sketch.ID]uint64{}
 	mean := float64(total) / float64(len(n.loads))
-	least := min(max(mean/heavyPart, heavyKeys*float64(total)/float64(max(s.Keys, 1))), mean/obviousPart)
+	least := min(max(mean/heavyDivisor, heavyKeyFactor*float64(total)/float64(max(s.Keys, 1))), mean/obviousDivisor)
 	if m != keyset.Keys {
 		c := rebalance.Cause{Name: []string{"", bigKeys, hotKeys}[m], Loads: make([]uint64, len(n.loads))}
 		for _, k := range s.Heavy.By(m) {
@@ -174,8 +174,8 @@ func (n *nodeLoads) heavyLoads(s *keyset.Summary, m keyset.Measure, total uint64
 			if float64(load) < least {
 				break
 			}
-			node, taken := n.take(k.ID.CRC(), load, c.Loads)
-			found.keys = append(found.keys, weighty{Name: keyName(&k), Load: taken, node: node})
+			node, taken := n.assign(k.ID.CRC(), load, c.Loads)
+			found.keys = append(found.keys, contributor{Name: keyName(&k), Load: taken, node: node})
 			found.heavySum += float64(taken)
 			found.heavySquares += float64(taken) * float64(taken)
 			if k.Tag != 0 {
@@ -191,12 +191,12 @@ func (n *nodeLoads) heavyLoads(s *keyset.Summary, m keyset.Measure, total uint64
 		}
 		load := m.Of(tag.Keys, tag.Bytes, tag.Ops)
 		load -= min(load, inTag[tag.ID])
-		node, taken := n.take(tag.ID.CRC(), load, c.Loads)
+		node, taken := n.assign(tag.ID.CRC(), load, c.Loads)
 		name := "{" + printable(tag.Text) + "}"
 		if tag.Text == "" {
-			name = nameless(tag.ID)
+			name = unnamedLabel(tag.ID)
 		}
-		found.tags = append(found.tags, weighty{Name: name, Load: taken, node: node})
+		found.tags = append(found.tags, contributor{Name: name, Load: taken, node: node})
 	}
 	found.causes = append(found.causes, c)
 	return found
@@ -205,24 +205,24 @@ func (n *nodeLoads) heavyLoads(s *keyset.Summary, m keyset.Measure, total uint64
 // keyName returns the name of a heavy key for a report.
 func keyName(k *keyset.HeavyKey) string {
 	if k.Unnamed {
-		return nameless(k.ID)
+		return unnamedLabel(k.ID)
 	}
 	return printable(k.Text)
 }
 
-// nameless returns a text that replaces the name of a key or hash tag, if the
+// unnamedLabel returns a text that replaces the name of a key or hash tag, if the
 // input does not contain the name.
-func nameless(id sketch.ID) string {
+func unnamedLabel(id sketch.ID) string {
 	return fmt.Sprintf("(no name, slot %d)", slot.DefaultCount.FromCRC(id.CRC()))
 }
 
-// heaviestFirst returns at most namedEach of the entries. These have the
+// heaviestFirst returns at most maxContributors of the entries. These have the
 // largest excess over their fair share, and the largest comes first.
-func heaviestFirst(all []weighty) []weighty {
-	slices.SortStableFunc(all, func(a, b weighty) int {
+func heaviestFirst(all []contributor) []contributor {
+	slices.SortStableFunc(all, func(a, b contributor) int {
 		return cmp.Or(cmp.Compare(b.Mean, a.Mean), strings.Compare(a.Name, b.Name))
 	})
-	return all[:min(len(all), namedEach)]
+	return all[:min(len(all), maxContributors)]
 }
 
 // attributionSections returns a section for each measure by which the fullest
@@ -241,7 +241,7 @@ func (a *attributionReport) section(node string) human.Section {
 	ordered := slices.Clone(a.Parts)
 	slices.SortStableFunc(ordered, func(x, y rebalance.LoadPart) int { return cmp.Compare(y.Mean, x.Mean) })
 	for _, p := range ordered {
-		if math.Abs(p.Mean) < leastPart {
+		if math.Abs(p.Mean) < minShownExcess {
 			continue
 		}
 		t.Add(p.Cause, signed(p.Load), human.Change(p.Mean), human.Ratio(p.Without))
@@ -250,7 +250,7 @@ func (a *attributionReport) section(node string) human.Section {
 	s := human.Section{Title: fmt.Sprintf("Why node %s is the fullest by %s", node, a.By), Table: t}
 	for _, named := range []struct {
 		what string
-		list []weighty
+		list []contributor
 	}{{"keys", a.Keys}, {"tags", a.Tags}, {"templates", a.Templates}} {
 		var parts []string
 		for _, w := range named.list {
@@ -276,8 +276,8 @@ func (a *attributionReport) section(node string) human.Section {
 	return s
 }
 
-// leastPart is the smallest excess to show, as a part of the mean node's load.
-const leastPart = 0.0005
+// minShownExcess is the smallest excess to show, as a part of the mean node's load.
+const minShownExcess = 0.0005
 
 // fullRank is the number of slot bits with which a template can reach all 2^14
 // slots.

@@ -65,11 +65,11 @@ const balanceTolerance = "2%"
 // this cost, the plan prefers a few heavy slots to many light ones.
 const slotPriceBytes = 64 << 10
 
-// slotPricePart is a lower limit for the fixed cost of moving a slot, as a
+// minSlotPriceShare is a lower limit for the fixed cost of moving a slot, as a
 // share of the bytes in an average slot. Even an empty slot has a lasting cost:
 // a move can split a range of slots, which makes the cluster's list of ranges
 // longer.
-const slotPricePart = 0.25
+const minSlotPriceShare = 0.25
 
 // If a single slot makes its node the fullest, that node's load may exceed the
 // slot's load by giantTolerance.
@@ -87,7 +87,7 @@ type balanceOptions struct {
 	apply            bool
 	strategyName     string
 	log, metricsAddr string
-	brakeFlags
+	limitFlags
 	times balanceTimes
 
 	strategy targets.Strategy // "" selects the best one
@@ -99,7 +99,7 @@ type balanceOptions struct {
 }
 
 func newBalance(p *program) *cobra.Command {
-	o := &balanceOptions{planOptions: planOptions{reading: readingOptions{input: "auto", checksum: "auto"}, slots: int(slot.DefaultCount), slotPrice: slotPriceBytes, giantTolerated: giantTolerance}}
+	o := &balanceOptions{planOptions: planOptions{reading: readingOptions{input: "auto", checksum: "auto"}, slots: int(slot.DefaultCount), slotPrice: slotPriceBytes, giantTolerance: giantTolerance}}
 	cmd := &cobra.Command{
 		Use:     "balance URL",
 		Short:   "Even out the memory of a running cluster",
@@ -121,12 +121,12 @@ func newBalance(p *program) *cobra.Command {
 	f.BoolVar(&o.apply, "apply", false, "move the slots")
 	o.times.add(f)
 	f.StringVar(&o.strategyName, "strategy", "auto", "how slots move: atomic, key-by-key, or auto, which is atomic where the servers can")
-	o.brakeFlags.add(f)
+	o.limitFlags.add(f)
 	f.StringVar(&o.log, "log", "", "`file` with the audit log of --apply (default: balance-HOST-PORT.jsonl, as in the URL)")
 	f.StringVar(&o.metricsAddr, "metrics", "", "serve Prometheus metrics at http://`HOST:PORT`/metrics, as 127.0.0.1:9100")
 	f.StringSliceVar(&o.by, "by", nil, "what to balance: bytes, keys, ops, slots, or several with commas (default: bytes)")
 	f.StringVar(&o.tolerance, "tolerance", balanceTolerance, "how far a node may end above its target; if given, slots move for that even where it takes many to bring little")
-	f.StringSliceVar(&o.shares, "weights", nil, "weights of all nodes in order, or NODE=WEIGHT,... (default: 1)")
+	f.StringSliceVar(&o.weightTexts, "weights", nil, "weights of all nodes in order, or NODE=WEIGHT,... (default: 1)")
 	f.StringVar(&o.pin, "pin", "", "slots that must not move, as 0-99,200")
 	f.StringVar(&o.contiguity, "contiguity", "0", "how much more may move than necessary, to keep ranges whole")
 	o.reading.live.add(f)
@@ -148,7 +148,7 @@ func (o *balanceOptions) checkFlags() error {
 	if o.strategy, known = balanceStrategies[o.strategyName]; !known {
 		f.addf("--strategy %q: want auto, atomic or key-by-key", o.strategyName)
 	}
-	o.limits = o.brakeFlags.parse(f)
+	o.limits = o.limitFlags.parse(f)
 	o.times.check(f)
 	if !o.apply && o.log != "" {
 		f.addf("--log: only --apply writes a log")
@@ -177,8 +177,8 @@ func (o *balanceOptions) readOwners(ctx context.Context) error {
 	return nil
 }
 
-// brakeFlags holds the flags that limit the effect of moving slots on a cluster.
-type brakeFlags struct{ maxRate, maxLatency, maxLag, headroom string }
+// limitFlags holds the flags that limit the effect of moving slots on a cluster.
+type limitFlags struct{ maxRate, maxLatency, maxLag, headroom string }
 
 // maxHeadroom is the largest value of --headroom.
 const maxHeadroom = 0.9
@@ -186,7 +186,7 @@ const maxHeadroom = 0.9
 // unlimited is the value that switches a limit off.
 const unlimited = "off"
 
-func (b *brakeFlags) add(f *pflag.FlagSet) {
+func (b *limitFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&b.maxRate, "max-rate", unlimited, "move at most this many `bytes` a second, as 50mb")
 	f.StringVar(&b.maxLatency, "max-latency", "150%", "slow down when 99 % of small requests take longer than this `time`, as 5ms, or than this share of what they took before; off: never")
 	f.StringVar(&b.maxLag, "max-lag", "64mb", "pause while a replica is this many `bytes` behind; off: never")
@@ -194,7 +194,7 @@ func (b *brakeFlags) add(f *pflag.FlagSet) {
 }
 
 // parse returns the limits that the flags set.
-func (b *brakeFlags) parse(f *faults) (l tend.BalanceLimits) {
+func (b *limitFlags) parse(f *faults) (l tend.BalanceLimits) {
 	var err error
 	if l.BytesPerSecond, err = parseBytes(strings.TrimSuffix(b.maxRate, "/s")); err != nil {
 		f.addf("--max-rate %q: %w", b.maxRate, err)

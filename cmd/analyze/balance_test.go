@@ -12,9 +12,9 @@ import (
 	"slotbench/targets/nodes/scripted"
 )
 
-// lopsidedKeys returns small keys in all slots, and large keys in a few slots of
+// unbalancedKeys returns small keys in all slots, and large keys in a few slots of
 // the first of three nodes.
-func lopsidedKeys() []liveKey {
+func unbalancedKeys() []liveKey {
 	keys := someKeys(600)
 	first := slot.Even(slot.DefaultCount, make([]slot.Node, 3)).Slots(0)
 	for i := 0; len(keys) < 624; i++ {
@@ -30,8 +30,8 @@ func lopsidedKeys() []liveKey {
 // measured.
 func TestBalanceReports(t *testing.T) {
 	t.Parallel()
-	for _, accounts := range []bool{true, false} {
-		url := startServers(t, 3, lopsidedKeys(), accounts)
+	for _, useSlotStats := range []bool{true, false} {
+		url := startServers(t, 3, unbalancedKeys(), useSlotStats)
 		code, stdout, stderr := analyze(t, "", "balance", url, "--format", "json", "--sample", "1")
 		var r struct {
 			planReport
@@ -40,20 +40,20 @@ func TestBalanceReports(t *testing.T) {
 		if err := json.Unmarshal([]byte(stdout), &r); err != nil || code != exitOK {
 			t.Fatalf("exit %d, %v: %s", code, err, stderr)
 		}
-		want := map[bool]string{true: "slot-stats", false: "sample"}[accounts]
+		want := map[bool]string{true: "slot-stats", false: "sample"}[useSlotStats]
 		if r.MeasuredBy != want || r.Before.Imbalance["bytes"] < 2.5 || r.Plan.Imbalance["bytes"] > 1.05 || r.Plan.SlotsMoved > 16 || r.Bytes != 2_460_000 {
 			t.Errorf("%s: %s", want, stdout)
 		}
-		if _, table, _ := analyze(t, "", "balance", url); !strings.Contains(table, "The fullest node by bytes has 2.") || accounts != strings.Contains(table, "SLOT-STATS") {
+		if _, table, _ := analyze(t, "", "balance", url); !strings.Contains(table, "The fullest node by bytes has 2.") || useSlotStats != strings.Contains(table, "SLOT-STATS") {
 			t.Errorf("%s", table)
 		}
 	}
 }
 
-// TestBalanceStopsWhereMovesDoNotPay uses a node that stays the fullest because
+// TestBalanceSkipsMovesWithLittleEffect uses a node that stays the fullest because
 // of a single very heavy slot. The node's other heavy slot must move. Its many
 // light slots must move only if --tolerance is set.
-func TestBalanceStopsWhereMovesDoNotPay(t *testing.T) {
+func TestBalanceSkipsMovesWithLittleEffect(t *testing.T) {
 	t.Parallel()
 	keys := someKeys(6000)
 	for i := range keys {
@@ -104,14 +104,14 @@ func TestBalanceNamesFaults(t *testing.T) {
 	}
 }
 
-func TestBrakeFlags(t *testing.T) {
-	b := brakeFlags{maxRate: "50mb", maxLatency: "150%", maxLag: "64MiB", headroom: "10%"}
+func TestLimitFlags(t *testing.T) {
+	b := limitFlags{maxRate: "50mb", maxLatency: "150%", maxLag: "64MiB", headroom: "10%"}
 	f := &faults{}
 	l, err := b.parse(f), f.err()
 	if err != nil || l.BytesPerSecond != 50e6 || l.LatencyFactor != 1.5 || l.LagBytes != 64<<20 || l.Free != 0.1 {
 		t.Errorf("%+v, %v", l, err)
 	}
-	b = brakeFlags{maxRate: "500kb/s", maxLatency: "5ms", maxLag: "off", headroom: "0"}
+	b = limitFlags{maxRate: "500kb/s", maxLatency: "5ms", maxLag: "off", headroom: "0"}
 	l, err = b.parse(f), f.err()
 	if err != nil || l.BytesPerSecond != 5e5 || l.Latency != 5*time.Millisecond || l.LagBytes != 0 {
 		t.Errorf("%+v, %v", l, err)
@@ -122,7 +122,7 @@ func TestBrakeFlags(t *testing.T) {
 // that --when decides whether anything would move.
 func TestBalanceDryRun(t *testing.T) {
 	t.Parallel()
-	url := startServers(t, 3, lopsidedKeys(), true)
+	url := startServers(t, 3, unbalancedKeys(), true)
 	args := []string{"balance", url, "--apply", "--dry-run", "--window", "Mon 02:00-02:10 Europe/Berlin", "--max-rate", "1kb", "--log", filepath.Join(t.TempDir(), "none")}
 	code, stdout, stderr := analyze(t, "", args...)
 	if code != exitOK || !strings.Contains(stdout, "At 1.00 kB/s (--max-rate), moving takes") || !strings.Contains(stdout, "Schedule") || !strings.Contains(stdout, "Mon 2") {

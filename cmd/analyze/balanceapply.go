@@ -26,10 +26,10 @@ import (
 // The balancer moves the slots of a plan in steps. It writes its log and its
 // lock once for each step. These are the limits of a step.
 const (
-	mostBytes   = 64 << 20
-	gentleBytes = 2 << 20 // the largest atomic step if latency is limited
-	stepSlots   = 500
-	lightBytes  = 1 << 20 // slots below this size need not move before others
+	maxStepBytes       = 64 << 20
+	maxAtomicStepBytes = 2 << 20 // the largest atomic step if latency is limited
+	maxStepSlots       = 500
+	lightSlotBytes     = 1 << 20 // slots below this size need not move before others
 )
 
 // applied reports what a balancer has moved.
@@ -60,10 +60,10 @@ type planExecutor struct {
 // length of the window.
 func closingTime(window time.Duration) time.Duration { return min(30*time.Second, window/10) }
 
-// apply balances a cluster. The last argument is the time at which it must
-// stop; the zero time means no limit. It first makes a plan. Only if the plan
-// is worthwhile, it takes the lock and moves slots. If an earlier run left
-// slots half moved, apply closes these before it plans.
+// apply balances a cluster, and stops at the time until, unless that is zero.
+// It first makes a plan. It takes the lock and moves slots only if the plan is
+// worthwhile. If an earlier run left slots half moved, apply closes these
+// before it plans.
 func (p *program) apply(ctx context.Context, o *balanceOptions, until time.Time) (err error) {
 	unread := make(chan os.Signal, 1) // if nobody reads the output any more, SIGPIPE must not end the program with an open slot
 	signal.Notify(unread, syscall.SIGPIPE)
@@ -83,7 +83,7 @@ func (p *program) apply(ctx context.Context, o *balanceOptions, until time.Time)
 			return fmt.Errorf("nothing was moved, because the cluster could not be read to its end: %w", err)
 		}
 		if report.WhyNot != "" || report.Plan.SlotsMoved == 0 {
-			return errors.Join(p.print(o.format, report), report.fault(&o.planOptions))
+			return errors.Join(p.print(o.format, report), report.toleranceError(&o.planOptions))
 		}
 	}
 	// If slots are open, accept a cluster that reports itself as down. A
@@ -101,7 +101,7 @@ func (p *program) apply(ctx context.Context, o *balanceOptions, until time.Time)
 	}
 	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
 	balancer, lockedCtx, err := tend.BeginBalance(ctx, n, cluster, tend.BalanceOptions{
-		Strategy: o.strategy, Keep: func(l *tend.MoveLine) error { o.metrics.line(l); return log.keep(l) }, Left: log.left, Limits: o.limits, Why: o.reason(report),
+		Strategy: o.strategy, Keep: func(l *tend.MoveLine) error { o.metrics.observeLine(l); return log.write(l) }, Left: log.left, Limits: o.limits, Why: o.reason(report),
 		Say: func(text string) { fmt.Fprintln(p.stderr, "analyze:", text) },
 	})
 	if err != nil {
@@ -127,7 +127,7 @@ func (o *balanceOptions) reason(r *balanceReport) string {
 	if r == nil {
 		return "an earlier start has left slots half moved"
 	}
-	return fmt.Sprintf("max/mean is %s by %s, and %s with the plan", over(r.Before.worst()), strings.Join(r.BalancedBy, " and "), over(r.Plan.worst()))
+	return fmt.Sprintf("max/mean is %s by %s, and %s with the plan", formatRatio(r.Before.worst()), strings.Join(r.BalancedBy, " and "), formatRatio(r.Plan.worst()))
 }
 
 // logPath returns the path of the audit log. The default follows from the URL,
@@ -167,11 +167,11 @@ func (w *planExecutor) run(ctx context.Context) error {
 	if len(w.left) == 0 || report.WhyNot != "" {
 		return nil
 	}
-	for _, sentence := range report.answer() {
+	for _, sentence := range report.headline() {
 		fmt.Fprintln(w.stderr, "analyze:", sentence.Text)
 	}
 	var err error
-	if w.index, err = w.places(ctx); err != nil {
+	if w.index, err = w.nodeIndexes(ctx); err != nil {
 		return err
 	}
 	report.Applied = &applied{}
@@ -191,9 +191,9 @@ func (w *planExecutor) run(ctx context.Context) error {
 	return err
 }
 
-// places returns, for each node of the plan, its index in the list of connected
+// nodeIndexes returns, for each node of the plan, its index in the list of connected
 // nodes.
-func (w *planExecutor) places(ctx context.Context) ([]int, error) {
+func (w *planExecutor) nodeIndexes(ctx context.Context) ([]int, error) {
 	t, err := w.nodes.Topology(ctx)
 	if err != nil {
 		return nil, err
@@ -221,7 +221,7 @@ func (w *planExecutor) steps(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		next := rebalance.NextStep(w.left, w.size, rebalance.Limits{Bytes: w.stepBytes(), Slots: stepSlots, Light: lightBytes, Room: room})
+		next := rebalance.NextStep(w.left, w.size, rebalance.Limits{Bytes: w.stepBytes(), Slots: maxStepSlots, Light: lightSlotBytes, Room: room})
 		if len(next) == 0 {
 			w.report.Applied.Why = "no node that is to take slots has room for them below its maxmemory"
 			return fmt.Errorf("%s are left: %s (%s of it stay free); raise maxmemory, or lower --headroom", human.Counted(len(w.left), "slot"), w.report.Applied.Why, w.o.headroom)
@@ -238,9 +238,9 @@ func (w *planExecutor) steps(ctx context.Context) error {
 // step, so the balancer can slow down only between two steps.
 func (w *planExecutor) stepBytes() float64 {
 	if w.balancer.Strategy() == targets.Atomic && (w.o.limits.Latency > 0 || w.o.limits.LatencyFactor > 0) {
-		return gentleBytes
+		return maxAtomicStepBytes
 	}
-	return mostBytes
+	return maxStepBytes
 }
 
 func (w *planExecutor) size(s slot.Slot) float64 { return w.report.bytesBySlot[s] }
@@ -326,9 +326,9 @@ func openBalanceLog(path string) (l *balanceLog, err error) {
 	return &balanceLog{file, left}, err
 }
 
-// keep writes a line to the log. If the line announces a move, keep flushes it
-// to the disk, so that the log has it before the move begins.
-func (l *balanceLog) keep(line *tend.MoveLine) error {
+// write appends a line to the log. If the line announces a move, write flushes
+// it to the disk, so that the log has it before the move begins.
+func (l *balanceLog) write(line *tend.MoveLine) error {
 	_, err := l.file.Write(line.Append(nil))
 	if err == nil && (line.Event == tend.EventMove || line.Event == tend.EventEnd) {
 		err = l.file.Sync()

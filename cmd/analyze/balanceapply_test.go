@@ -19,10 +19,10 @@ import (
 
 func TestMain(m *testing.M) { redistest.Main(m) }
 
-// lopsided launches a cluster of three real servers, where a few slots of the
+// unbalancedCluster launches a cluster of three real servers, where a few slots of the
 // first node hold large values. It returns the cluster's URL, its nodes, and the
 // number of keys.
-func lopsided(t *testing.T) (url string, n *nodes.Nodes, keys int) {
+func unbalancedCluster(t *testing.T) (url string, n *nodes.Nodes, keys int) {
 	t.Helper()
 	url = "redis://" + redistest.Launch(t, 3).Access().Addrs[0]
 	n, err := redis.Connect(t.Context(), url, redis.AttachOptions{})
@@ -56,7 +56,7 @@ func lopsided(t *testing.T) (url string, n *nodes.Nodes, keys int) {
 // holds them all. No key may be lost. A second run must have nothing to move.
 func TestBalanceApplies(t *testing.T) {
 	t.Parallel()
-	url, n, keys := lopsided(t)
+	url, n, keys := unbalancedCluster(t)
 	path := filepath.Join(t.TempDir(), "log.jsonl")
 	code, stdout, stderr := analyze(t, "", "balance", url, "--apply", "--log", path, "--max-latency", "off", "--format", "json", "--tolerance", "5%")
 	var r struct {
@@ -109,9 +109,9 @@ func TestBalanceApplies(t *testing.T) {
 	}
 }
 
-// TestReplicaOfPlan turns one of the plan's primaries into a replica. Once the
+// TestPlanFailsIfAPrimaryBecomesAReplica turns one of the plan's primaries into a replica. Once the
 // nodes agree on that change, the plan must not be executed.
-func TestReplicaOfPlan(t *testing.T) {
+func TestPlanFailsIfAPrimaryBecomesAReplica(t *testing.T) {
 	t.Parallel()
 	n, err := redis.Connect(t.Context(), "redis://"+redistest.Launch(t, 2).Access().Addrs[0], redis.AttachOptions{})
 	if err != nil {
@@ -122,7 +122,7 @@ func TestReplicaOfPlan(t *testing.T) {
 	for _, node := range n.List() {
 		w.report.file.Nodes = append(w.report.file.Nodes, rebalance.PlanNode{ID: node.ID, Addr: node.Addr()})
 	}
-	if index, err := w.places(t.Context()); err != nil || !slices.Equal(index, []int{0, 1}) {
+	if index, err := w.nodeIndexes(t.Context()); err != nil || !slices.Equal(index, []int{0, 1}) {
 		t.Fatalf("%v, %v", index, err)
 	}
 	for _, command := range [][]any{{"CLUSTER", "FLUSHSLOTS"}, {"CLUSTER", "REPLICATE", n.List()[0].ID}} {
@@ -133,7 +133,7 @@ func TestReplicaOfPlan(t *testing.T) {
 	if err := n.AwaitSettled(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if index, err := w.places(t.Context()); err == nil || !strings.Contains(err.Error(), "no primary any more") {
+	if index, err := w.nodeIndexes(t.Context()); err == nil || !strings.Contains(err.Error(), "no primary any more") {
 		t.Errorf("%v, %v", index, err)
 	}
 }

@@ -15,11 +15,11 @@ import (
 type balanceMetrics struct {
 	server *cli.MetricsServer // nil without --metrics
 
-	looks, failures, slots, bytes, closed prometheus.Counter
-	paused                                prometheus.Counter
-	moving, left, looked                  prometheus.Gauge
-	uneven                                *prometheus.GaugeVec
-	latency                               *prometheus.GaugeVec
+	readings, failures, slots, bytes, closed prometheus.Counter
+	paused                                   prometheus.Counter
+	moving, left, lastReading                prometheus.Gauge
+	imbalance                                *prometheus.GaugeVec
+	latency                                  *prometheus.GaugeVec
 }
 
 // newBalanceMetrics creates the metrics, and serves them at address if that is
@@ -43,17 +43,17 @@ func newBalanceMetrics(address string) (m *balanceMetrics, err error) {
 		return g
 	}
 	m = &balanceMetrics{
-		looks:    counter("looks_total", "Number of times that the cluster was read."),
-		failures: counter("failures_total", "Readings of the cluster that failed."),
-		slots:    counter("moved_slots_total", "Slots that have a new owner."),
-		bytes:    counter("moved_bytes_total", "Bytes in those slots."),
-		closed:   counter("closed_slots_total", "Slots that earlier starts had left half moved, and that were closed."),
-		paused:   counter("paused_seconds_total", "Time for which limits such as --max-latency stopped the moves, in pauses of a second and more."),
-		moving:   gauge("moving_slots", "Slots of the step under way; 0 while nothing moves."),
-		left:     gauge("left_slots", "Slots of the plan that have not moved."),
-		looked:   gauge("last_look_timestamp_seconds", "Time of the last reading of the cluster."),
-		uneven:   vector("max_over_target_ratio", "by", "Load of the fullest node over its target, at the last reading or after the moves that followed it."),
-		latency:  vector("probe_duration_seconds", "quantile", "How long small requests took during the last step."),
+		readings:    counter("looks_total", "Number of times that the cluster was read."),
+		failures:    counter("failures_total", "Readings of the cluster that failed."),
+		slots:       counter("moved_slots_total", "Slots that have a new owner."),
+		bytes:       counter("moved_bytes_total", "Bytes in those slots."),
+		closed:      counter("closed_slots_total", "Slots that earlier starts had left half moved, and that were closed."),
+		paused:      counter("paused_seconds_total", "Time for which limits such as --max-latency stopped the moves, in pauses of a second and more."),
+		moving:      gauge("moving_slots", "Slots of the step under way; 0 while nothing moves."),
+		left:        gauge("left_slots", "Slots of the plan that have not moved."),
+		lastReading: gauge("last_look_timestamp_seconds", "Time of the last reading of the cluster."),
+		imbalance:   vector("max_over_target_ratio", "by", "Load of the fullest node over its target, at the last reading or after the moves that followed it."),
+		latency:     vector("probe_duration_seconds", "quantile", "How long small requests took during the last step."),
 	}
 	if address == "" {
 		return m, nil
@@ -71,8 +71,8 @@ func (m *balanceMetrics) close() error {
 	return m.server.Close()
 }
 
-// line updates the metrics from a line of the audit log.
-func (m *balanceMetrics) line(l *tend.MoveLine) {
+// observeLine updates the metrics from a line of the audit log.
+func (m *balanceMetrics) observeLine(l *tend.MoveLine) {
 	slots := float64(len(slices.Collect(slot.In(l.Slots))))
 	switch l.Event {
 	case tend.EventMove:
@@ -94,8 +94,8 @@ func (m *balanceMetrics) line(l *tend.MoveLine) {
 	}
 }
 
-// plan updates the metrics from a new plan.
-func (m *balanceMetrics) plan(r *balanceReport) {
+// observePlan updates the metrics from a new plan.
+func (m *balanceMetrics) observePlan(r *balanceReport) {
 	m.left.Set(float64(r.Plan.SlotsMoved))
 	if r.WhyNot != "" {
 		m.left.Set(0)
@@ -106,6 +106,6 @@ func (m *balanceMetrics) plan(r *balanceReport) {
 // setImbalance updates the gauges of the imbalance by measure.
 func (m *balanceMetrics) setImbalance(r *balanceReport, imbalance map[string]float64) {
 	for _, by := range r.BalancedBy {
-		m.uneven.WithLabelValues(by).Set(imbalance[by])
+		m.imbalance.WithLabelValues(by).Set(imbalance[by])
 	}
 }

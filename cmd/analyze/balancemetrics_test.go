@@ -14,14 +14,14 @@ func TestBalanceMetrics(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.plan(&balanceReport{planReport: &planReport{BalancedBy: []string{"bytes"},
+	m.observePlan(&balanceReport{planReport: &planReport{BalancedBy: []string{"bytes"},
 		Before: planOutcome{Imbalance: map[string]float64{"bytes": 2.5}}, Plan: planOutcome{SlotsMoved: 3}}})
 	two := tend.SlotRanges{{First: 5, Last: 6}}
 	for _, l := range []tend.MoveLine{
 		{Event: tend.EventMove, Slots: two}, {Event: tend.EventMoved, Slots: two[:1], Bytes: 1000}, {Event: tend.EventPaused, Seconds: 1.5},
 		{Event: tend.EventDone, Latency: &tend.MoveLatency{Probes: 9, P50Millis: 1, P99Millis: 4}}, {Event: tend.EventMove, Slots: two},
 	} {
-		m.line(&l)
+		m.observeLine(&l)
 	}
 	answer, err := http.Get("http://" + m.server.Addr + "/metrics")
 	if err != nil {

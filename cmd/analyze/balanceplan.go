@@ -20,7 +20,7 @@ func (p *program) balancePlan(ctx context.Context, o *balanceOptions) (*balanceR
 	report, err := p.accuratePlan(ctx, o)
 	if report != nil {
 		report.WhyNot = o.whyNot(report.planReport)
-		o.metrics.plan(report)
+		o.metrics.observePlan(report)
 	}
 	return report, err
 }
@@ -34,19 +34,19 @@ func (p *program) accuratePlan(ctx context.Context, o *balanceOptions) (*balance
 		return report, err
 	}
 	sample, why := o.reading.live.sample, ""
-	if report.doubt != "" {
-		sample, why = 1, report.doubt
+	if report.sizeMismatch != "" {
+		sample, why = 1, report.sizeMismatch
 	} else if off := report.BytesError / float64(max(report.Bytes, 1)); report.Sampled && !o.sampleGiven {
-		sample = finerSample(sample, off, o.tolerated/2)
+		sample = finerSample(sample, off, o.toleranceShare/2)
 		why = fmt.Sprintf("the sizes are accurate to ± %s, which is too little for --tolerance %s", human.Percent(off), o.tolerance)
 	}
-	if sample < o.reading.live.sample || report.doubt != "" && report.MeasuredBy == measuredByAccounts {
+	if sample < o.reading.live.sample || report.sizeMismatch != "" && report.MeasuredBy == measuredBySlotStats {
 		fmt.Fprintf(p.stderr, "analyze: %s: reading again with --sample %d\n", why, sample)
 		o.reading.live.sample = sample
-		report, err = p.balancePlanOnce(ctx, o, report.doubt == "")
+		report, err = p.balancePlanOnce(ctx, o, report.sizeMismatch == "")
 	}
-	if report != nil && err == nil && report.doubt != "" {
-		err = fmt.Errorf("the sizes of the slots are not known: %s; --replication reads every key as a replica does, and balances by that", report.doubt)
+	if report != nil && err == nil && report.sizeMismatch != "" {
+		err = fmt.Errorf("the sizes of the slots are not known: %s; --replication reads every key as a replica does, and balances by that", report.sizeMismatch)
 	}
 	return report, err
 }
@@ -62,10 +62,10 @@ func finerSample(sample int, got, wanted float64) int {
 	return max(1, int(float64(sample)*(wanted/got)*(wanted/got)))
 }
 
-// balancePlanOnce reads the cluster and makes a plan. accounts reports whether
+// balancePlanOnce reads the cluster and makes a plan. If useSlotStats is set,
 // it may use the servers' own sizes of their slots, instead of measuring keys.
-func (p *program) balancePlanOnce(ctx context.Context, o *balanceOptions, accounts bool) (*balanceReport, error) {
-	summary, err := p.readForPlan(ctx, &o.planOptions, []string{o.topology}, keyset.Options{Accounts: accounts})
+func (p *program) balancePlanOnce(ctx context.Context, o *balanceOptions, useSlotStats bool) (*balanceReport, error) {
+	summary, err := p.readForPlan(ctx, &o.planOptions, []string{o.topology}, keyset.Options{UseSlotStats: useSlotStats})
 	if summary == nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func (p *program) balancePlanOnce(ctx context.Context, o *balanceOptions, accoun
 		return nil, errors.Join(err, failure)
 	}
 	report := &balanceReport{planReport: plan, MeasuredBy: measuredBySample, OpsAreMicros: summary.OpsAreMicros,
-		bytesBySlot: loadsOf(summary, slot.Count(o.slots))[byBytes], doubt: doubt(summary.Inputs[0].Nodes)}
+		bytesBySlot: loadsOf(summary, slot.Count(o.slots))[byBytes], sizeMismatch: sizeMismatch(summary.Inputs[0].Nodes)}
 	for _, g := range o.giants {
 		report.Stay = append(report.Stay, stayingSlot{g.Slot, printable(g.Key), g.String() + ". The slot stays."})
 	}
@@ -89,23 +89,23 @@ func (p *program) balancePlanOnce(ctx context.Context, o *balanceOptions, accoun
 	case o.reading.live.replication:
 		report.MeasuredBy = measuredByReplication
 	case summary.SlotsOnly:
-		report.MeasuredBy = measuredByAccounts
+		report.MeasuredBy = measuredBySlotStats
 	}
 	return report, err
 }
 
-// The limits below which doubt reports nothing.
+// The limits below which sizeMismatch reports nothing.
 const (
-	doubtedPart  = 0.2     // the smallest difference to report, as a part of the mean node's bytes
-	doubtedBytes = 8 << 20 // the smallest mean size of a node; on smaller nodes, memory that holds no keys would distort the shares
+	minMismatch      = 0.2     // the smallest difference to report, as a part of the mean node's bytes
+	minComparedBytes = 8 << 20 // the smallest mean size of a node; on smaller nodes, memory that holds no keys would distort the shares
 )
 
-// doubt calculates each node's share of all bytes in two ways: from the sizes
+// sizeMismatch calculates each node's share of all bytes in two ways: from the sizes
 // of its keys, and from the node's own memory statistics. It returns a
 // description of the largest difference between the two, or "" if all
 // differences are small. It compares shares and not bytes, since servers count
 // the memory of a key and their whole memory in different ways.
-func doubt(nodes []keyset.NodeBytes) string {
+func sizeMismatch(nodes []keyset.NodeBytes) string {
 	var summed, reported float64
 	for _, n := range nodes {
 		if n.Reported == 0 {
@@ -114,10 +114,10 @@ func doubt(nodes []keyset.NodeBytes) string {
 		summed, reported = summed+float64(n.Summed), reported+float64(n.Reported)
 	}
 	many := float64(len(nodes))
-	if reported < many*doubtedBytes {
+	if reported < many*minComparedBytes {
 		return ""
 	}
-	text, furthest := "", doubtedPart
+	text, furthest := "", minMismatch
 	for _, n := range nodes {
 		byNode, keys := float64(n.Reported)/reported, float64(n.Summed)/max(summed, 1)
 		if off := math.Abs(byNode-keys) * many; off > furthest {

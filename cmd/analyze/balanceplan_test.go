@@ -7,10 +7,10 @@ import (
 	"slotbench/internal/keyset"
 )
 
-// TestDoubtNamesTheNode checks a node whose keys have other sizes than its own
-// memory statistics suggest. doubt must name that node. If all nodes differ by
-// the same factor, doubt must report nothing.
-func TestDoubtNamesTheNode(t *testing.T) {
+// TestSizeMismatchNamesTheNode checks a node whose keys have other sizes than
+// its own memory statistics suggest. The result must name that node. If all
+// nodes differ by the same factor, the result must be empty.
+func TestSizeMismatchNamesTheNode(t *testing.T) {
 	const mb = 1 << 20
 	for _, test := range []struct {
 		nodes []keyset.NodeBytes
@@ -24,7 +24,7 @@ func TestDoubtNamesTheNode(t *testing.T) {
 		{[]keyset.NodeBytes{{Addr: "a", Summed: 1 * mb, Reported: 90 * mb}, {Addr: "b", Summed: 1 * mb}}, ""},
 		{nil, ""},
 	} {
-		if got := doubt(test.nodes); test.want == "" && got != "" || !strings.Contains(got, test.want) {
+		if got := sizeMismatch(test.nodes); test.want == "" && got != "" || !strings.Contains(got, test.want) {
 			t.Errorf("%+v: %q, want %q", test.nodes, got, test.want)
 		}
 	}

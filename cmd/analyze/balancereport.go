@@ -11,7 +11,7 @@ import (
 
 // The ways to measure the sizes of slots.
 const (
-	measuredByAccounts    = "slot-stats"
+	measuredBySlotStats   = "slot-stats"
 	measuredByReplication = "replication"
 	measuredBySample      = "sample"
 )
@@ -19,7 +19,7 @@ const (
 // sizeSources holds a sentence on each way to measure. The plan itself describes
 // the accuracy of a sample.
 var sizeSources = map[string]string{
-	measuredByAccounts:    "The sizes are the servers' own accounts of their slots (CLUSTER SLOT-STATS, DFLYCLUSTER GETSLOTINFO).",
+	measuredBySlotStats:   "The sizes are the servers' own accounts of their slots (CLUSTER SLOT-STATS, DFLYCLUSTER GETSLOTINFO).",
 	measuredByReplication: "The sizes are exact: they were read as a replica reads them.",
 	measuredBySample:      "The servers do not report how large their slots are; --replication reads exact sizes.",
 }
@@ -39,8 +39,8 @@ type balanceReport struct {
 	// WhyNot is the reason not to execute the plan, or "" if there is none.
 	WhyNot string `json:"why_not,omitempty"`
 
-	bytesBySlot []float64
-	doubt       string // the difference between bytesBySlot and the nodes' own statistics; "" if it is small
+	bytesBySlot  []float64
+	sizeMismatch string // the difference between bytesBySlot and the nodes' own statistics; "" if it is small
 }
 
 // document returns the plan, with the source of the sizes.
@@ -73,7 +73,7 @@ func (a *applied) describe(r *balanceReport) string {
 		worst = max(worst, a.After[name])
 	}
 	text := fmt.Sprintf("Moved %s with %s in %s. The fullest node by %s had %s times its target, and has %s times now.", human.Counted(a.Slots, "slot"),
-		human.Bytes(a.Bytes), human.Seconds(a.Seconds), by, over(r.Before.worst()), over(worst))
+		human.Bytes(a.Bytes), human.Seconds(a.Seconds), by, formatRatio(r.Before.worst()), formatRatio(worst))
 	if a.Left > 0 {
 		text += fmt.Sprintf(" %s of the plan did not move.", human.Counted(a.Left, "slot"))
 	}

@@ -28,8 +28,8 @@ type balanceTimes struct {
 // condition, slots would move whenever a few keys are written.
 const defaultWhen = "max/mean > 1.05"
 
-// leastEvery is the smallest value of --every.
-const leastEvery = time.Second
+// minEvery is the smallest value of --every.
+const minEvery = time.Second
 
 func (b *balanceTimes) add(f *pflag.FlagSet) {
 	f.BoolVar(&b.dryRun, "dry-run", false, "move nothing, and say what --apply would do in the next window")
@@ -40,8 +40,8 @@ func (b *balanceTimes) add(f *pflag.FlagSet) {
 
 // check parses the flags.
 func (b *balanceTimes) check(f *faults) {
-	if b.every < 0 || b.every > 0 && b.every < leastEvery {
-		f.addf("--every %s: want %s or more, such as 10m", b.every, leastEvery)
+	if b.every < 0 || b.every > 0 && b.every < minEvery {
+		f.addf("--every %s: want %s or more, such as 10m", b.every, minEvery)
 	}
 	b.agenda = rebalance.Agenda{Every: b.every, Windows: parseWindows(f, b.windows)}
 	if b.when == "" && b.every > 0 {
@@ -84,8 +84,8 @@ func (p *program) balance(ctx context.Context, flags *balanceOptions) (err error
 			}
 		}
 		round := *flags
-		flags.metrics.looks.Inc()
-		flags.metrics.looked.SetToCurrentTime()
+		flags.metrics.readings.Inc()
+		flags.metrics.lastReading.SetToCurrentTime()
 		if err = p.balanceOnce(ctx, &round, span); err != nil && !errors.Is(err, errWindow) {
 			flags.metrics.failures.Inc()
 		}
@@ -109,8 +109,8 @@ const longestSleep = time.Minute
 
 // await waits until a time span begins. It returns false if ctx has ended.
 func (p *program) await(ctx context.Context, span rebalance.Span) bool {
-	if wait := time.Until(span.Begin); wait > leastEvery {
-		fmt.Fprintf(p.stderr, "analyze: the next look at the cluster is in %s, on %s\n", human.Seconds(wait.Seconds()), moment(span.Begin))
+	if wait := time.Until(span.Begin); wait > minEvery {
+		fmt.Fprintf(p.stderr, "analyze: the next look at the cluster is in %s, on %s\n", human.Seconds(wait.Seconds()), formatTime(span.Begin))
 	}
 	for ctx.Err() == nil && time.Until(span.Begin) > 0 {
 		select {
@@ -140,7 +140,7 @@ func (p *program) balanceOnce(ctx context.Context, o *balanceOptions, span rebal
 	if report == nil {
 		return err
 	}
-	return errors.Join(err, p.print(o.format, report), report.fault(&o.planOptions))
+	return errors.Join(err, p.print(o.format, report), report.toleranceError(&o.planOptions))
 }
 
 // assumedRate is the speed of moves, in bytes per second, that a dry run without
@@ -153,13 +153,13 @@ func (o *balanceOptions) schedule(span rebalance.Span) {
 	if o.speed.perSecond == 0 {
 		o.speed.perSecond, o.speed.from = assumedRate, "assumed; --max-rate sets it"
 	}
-	o.windows, o.opening, o.begin = o.times.windows, o.times.agenda.Windows, span.Begin
+	o.windows, o.parsedWindows, o.begin = o.times.windows, o.times.agenda.Windows, span.Begin
 }
 
 // whyNot returns the reason not to execute a plan, or "" if there is none.
 func (o *balanceOptions) whyNot(r *planReport) string {
 	if o.times.when != "" && r.Plan.SlotsMoved > 0 && !o.times.condition.Holds(r.Before.worst()) {
-		return fmt.Sprintf("Nothing moves, because max/mean is %s and --when asks for '%s'.", over(r.Before.worst()), o.times.condition)
+		return fmt.Sprintf("Nothing moves, because max/mean is %s and --when asks for '%s'.", formatRatio(r.Before.worst()), o.times.condition)
 	}
 	return ""
 }

@@ -20,7 +20,7 @@ func oneGigabyte(_ context.Context, f figures) (claimVerdict, string) {
 	times := f.set("times_the_network", bytes/0.018/nic)
 	floor := f.set("network_floor_seconds", bytes/nic)
 	own, dragonfly := f.set("at_12_gb_seconds", bytes/12e9), f.set("at_4.2_gb_seconds", bytes/4.2e9)
-	return judge(times <= 1), fmt.Sprintf("%.0f Gbit/s, %.0f× the 10 Gbit/s network that the article names (floor %.1f s); its own 12 GB/s would take %.0f ms. Dragonfly's 47 ms contradicts its 4.2 GB/s (%.0f ms).",
+	return verdictOf(times <= 1), fmt.Sprintf("%.0f Gbit/s, %.0f× the 10 Gbit/s network that the article names (floor %.1f s); its own 12 GB/s would take %.0f ms. Dragonfly's 47 ms contradicts its 4.2 GB/s (%.0f ms).",
 		rate, times, floor, 1000*own, 1000*dragonfly)
 }
 
@@ -58,7 +58,7 @@ func fiftyClients(_ context.Context, f figures) (claimVerdict, string) {
 	}
 	f.set("most_at_once", float64(most))
 	mean := f.set("concurrency", busy/now)
-	return judge(most > 1), fmt.Sprintf("The loop waits for each answer, so the concurrency is %.0f (at most %d at once), however many connections there are.", mean, most)
+	return verdictOf(most > 1), fmt.Sprintf("The loop waits for each answer, so the concurrency is %.0f (at most %d at once), however many connections there are.", mean, most)
 }
 
 // productRows holds claims about products and texts. Most cannot be computed,
@@ -78,5 +78,5 @@ func dragonflySlots(_ context.Context, f figures) (claimVerdict, string) {
 	for _, n := range []int{1024, 4096, 16384, 32768} {
 		floors = append(floors, f.set(fmt.Sprintf("floor_%d", n), countFloor(n, 12)))
 	}
-	return NotComputed, fmt.Sprintf("Not computed, but real Dragonfly is documented to fix 16384. What a count would change over 12 nodes: max/mean by slots of at least %s with 1024 / 4096 / 16384 / 32768.", list("%.4f", floors))
+	return NotComputed, fmt.Sprintf("Not computed, but real Dragonfly is documented to fix 16384. What a count would change over 12 nodes: max/mean by slots of at least %s with 1024 / 4096 / 16384 / 32768.", joinNumbers("%.4f", floors))
 }

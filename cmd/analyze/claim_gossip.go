@@ -53,12 +53,12 @@ func fourTimes(_ context.Context, f figures) (claimVerdict, string) {
 
 func bitmaps(_ context.Context, f figures) (claimVerdict, string) {
 	few, many := f.set("bytes_16384", 1000*16384/8), f.set("bytes_65536", 1000*65536/8)
-	return judge(few/1e6 > 1.9 && few/1e6 < 2.2 && many == 4*few), fmt.Sprintf("%.2f MB against %.2f MB.", few/1e6, many/1e6)
+	return verdictOf(few/1e6 > 1.9 && few/1e6 < 2.2 && many == 4*few), fmt.Sprintf("%.2f MB against %.2f MB.", few/1e6, many/1e6)
 }
 
 func fullMesh(_ context.Context, f figures) (claimVerdict, string) {
 	counts := lists.Map([]int{10, 100, 1000}, func(n int) float64 { return f.set(fmt.Sprintf("at_%d", n), float64(n*(n-1))) })
-	return judge(counts[0] == 90 && counts[1] == 9900 && counts[2] == 999000), list("%.0f", counts) + ", directed."
+	return verdictOf(counts[0] == 90 && counts[1] == 9900 && counts[2] == 999000), joinNumbers("%.0f", counts) + ", directed."
 }
 
 func gossipMessages(ctx context.Context, f figures) (claimVerdict, string) {
@@ -67,7 +67,7 @@ func gossipMessages(ctx context.Context, f figures) (claimVerdict, string) {
 		s := newGossip(run.nodes)
 		rates = append(rates, f.set(fmt.Sprintf("messages_%d", run.nodes), s.rate(ctx, run.warm, run.measure)))
 	}
-	return False, fmt.Sprintf("At 10 / 100 / 200 / 1000 nodes: %s a second.", list("%.0f", rates))
+	return False, fmt.Sprintf("At 10 / 100 / 200 / 1000 nodes: %s a second.", joinNumbers("%.0f", rates))
 }
 
 // The parameters of the cluster cron. Times are in milliseconds.
@@ -80,18 +80,18 @@ const (
 // gossip simulates the cluster bus of a healthy cluster. For each pair of
 // nodes, it stores the time of the first node's latest news about the second.
 type gossip struct {
-	random   *rand.Rand
-	nodes    int
-	tells    int     // number of nodes that a message reports on
-	heard    []int32 // time of a node's latest news about another, at index node·nodes+other, in milliseconds
-	now      int32
-	messages int
+	random          *rand.Rand
+	nodes           int
+	nodesPerMessage int     // number of nodes that a message reports on
+	heard           []int32 // time of a node's latest news about another, at index node·nodes+other, in milliseconds
+	now             int32
+	messages        int
 }
 
 // newGossip returns a new cluster. Each node's latest news about each other
 // node has a random age of at most half the timeout.
 func newGossip(nodes int) *gossip {
-	g := &gossip{random: newRandom(7), nodes: nodes, tells: min(max(3, nodes/10), nodes-2), heard: make([]int32, nodes*nodes), now: gossipTimeout}
+	g := &gossip{random: newRandom(7), nodes: nodes, nodesPerMessage: min(max(3, nodes/10), nodes-2), heard: make([]int32, nodes*nodes), now: gossipTimeout}
 	for i := range g.heard {
 		g.heard[i] = g.now - int32(g.random.IntN(gossipTimeout/2))
 	}
@@ -150,16 +150,16 @@ func (g *gossip) pingOldest(node int) {
 // ping simulates a ping and its pong, which both carry gossip.
 func (g *gossip) ping(from, to int) {
 	g.messages += 2
-	g.tell(from, to)
-	g.tell(to, from)
+	g.send(from, to)
+	g.send(to, from)
 	g.heard[from*g.nodes+to] = g.now
 }
 
-// tell simulates a message from one node to another. The message contains the
+// send simulates a message from one node to another. The message contains the
 // times of the sender's latest news about some random nodes, in whole seconds.
-func (g *gossip) tell(from, to int) {
+func (g *gossip) send(from, to int) {
 	theirs, mine := g.heard[from*g.nodes:(from+1)*g.nodes], g.heard[to*g.nodes:(to+1)*g.nodes]
-	for range g.tells {
+	for range g.nodesPerMessage {
 		about := g.random.IntN(g.nodes)
 		if about == from || about == to {
 			continue

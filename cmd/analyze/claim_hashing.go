@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"sync"
 
 	"slotbench/internal/lists"
 	"slotbench/internal/rebalance"
@@ -83,8 +84,8 @@ func tagSlots(random *rand.Rand, tags int) []uint64 {
 }
 
 // tagsForFortyPercent returns the number of hash tags of equal size at which the
-// fullest 12 % of the slots hold 40 % of the keys.
-func tagsForFortyPercent() int {
+// fullest 12 % of the slots hold 40 % of the keys. Two claims need it.
+var tagsForFortyPercent = sync.OnceValue(func() int {
 	few, many := 1000, 200_000
 	for many-few > 50 {
 		middle := (few + many) / 2
@@ -100,7 +101,7 @@ func tagsForFortyPercent() int {
 		}
 	}
 	return (few + many) / 2
-}
+})
 
 func twelvePercent(_ context.Context, f figures) (claimVerdict, string) {
 	random := newRandom(2)
@@ -181,5 +182,5 @@ func slot1234(_ context.Context, f figures) (claimVerdict, string) {
 	}
 	f.set("distinct_slots", float64(len(seen)))
 	f.set("in_slot_1234", float64(inside))
-	return judge(inside > 0), fmt.Sprintf("The keys fall into %d different slots; %d of them into slot 1234: the slot that is moved is empty.", len(seen), inside)
+	return verdictOf(inside > 0), fmt.Sprintf("The keys fall into %d different slots; %d of them into slot 1234: the slot that is moved is empty.", len(seen), inside)
 }

@@ -36,7 +36,7 @@ func TestOperatingClaims(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "operate.json"), []byte(test.run), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		run, err := readOperated(dir)
+		run, err := readOperateRun(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -45,7 +45,7 @@ func TestOperatingClaims(t *testing.T) {
 			t.Errorf("%s: %s, %q", test.name, verdict, truth)
 		}
 	}
-	if _, err := readOperated(t.TempDir()); err == nil || !strings.Contains(err.Error(), "want the folder of a run of loadgen operate") {
+	if _, err := readOperateRun(t.TempDir()); err == nil || !strings.Contains(err.Error(), "want the folder of a run of loadgen operate") {
 		t.Errorf("an empty folder: %v", err)
 	}
 }

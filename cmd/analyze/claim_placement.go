@@ -41,7 +41,7 @@ func moduloMoves(_ context.Context, f figures) (claimVerdict, string) {
 		}
 	}
 	a, b := f.set("moved_3_to_4", float64(toFour)/million), f.set("moved_3_to_6", float64(toSix)/million)
-	return judge(math.Abs(a-0.75) < 0.01), fmt.Sprintf("%.2f %% move (formula: %.2f %%); 3→6 moves %.2f %% (%.2f %%).", 100*a, 100*moduloFormula(3, 4), 100*b, 100*moduloFormula(3, 6))
+	return verdictOf(math.Abs(a-0.75) < 0.01), fmt.Sprintf("%.2f %% move (formula: %.2f %%); 3→6 moves %.2f %% (%.2f %%).", 100*a, 100*moduloFormula(3, 4), 100*b, 100*moduloFormula(3, 6))
 }
 
 func moduloFormula(n, m int) float64 {
@@ -80,7 +80,7 @@ func ringPoints(ctx context.Context, f figures) (claimVerdict, string) {
 	}
 	needed := f.set("V for 2 % at N=10", float64(few+many)/2)
 	return Partly, fmt.Sprintf("Max/mean at N = 3 / 10 / 50: %s with V = 100, %s with V = 200. CV is about 1/√V; 2 %% at N = 10 takes about %.0f.",
-		list("%.2f", by[0]), list("%.2f", by[1]), math.Round(needed/500)*500)
+		joinNumbers("%.2f", by[0]), joinNumbers("%.2f", by[1]), math.Round(needed/500)*500)
 }
 
 // countFloor returns the smallest possible ratio of the largest number of slots
@@ -112,5 +112,5 @@ func countRule(_ context.Context, f figures) (claimVerdict, string) {
 	}
 	o := p.Assess(after)
 	counts, bytes := f.set("slots_max_over_mean", o.Imbalance[0]), f.set("bytes_max_over_mean", o.Imbalance[1])
-	return judge(counts < 1.001 && bytes > 1.1), fmt.Sprintf("valkey-cli's rule ends at %.4f max/mean by slots and %.4f by bytes: it does not look at bytes. (ElastiCache itself cannot be computed.)", counts, bytes)
+	return verdictOf(counts < 1.001 && bytes > 1.1), fmt.Sprintf("valkey-cli's rule ends at %.4f max/mean by slots and %.4f by bytes: it does not look at bytes. (ElastiCache itself cannot be computed.)", counts, bytes)
 }

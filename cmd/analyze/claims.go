@@ -59,14 +59,14 @@ func (f figures) set(name string, x float64) float64 {
 	return x
 }
 
-func claimRows(run *operated) []claimRow {
+func claimRows(run *operateRun) []claimRow {
 	return slices.Concat(hashRows, placementRows, gossipRows, articleRows, productRows, operatingRows(run))
 }
 
 // recomputeClaims checks every claim and calls found with each result. It stops
 // when ctx ends. The argument run holds the figures of a measured run; it may
 // be nil.
-func recomputeClaims(ctx context.Context, run *operated, found func(claimFinding)) error {
+func recomputeClaims(ctx context.Context, run *operateRun, found func(claimFinding)) error {
 	for _, r := range claimRows(run) {
 		f := figures{}
 		verdict, truth := r.compute(ctx, f)
@@ -78,16 +78,16 @@ func recomputeClaims(ctx context.Context, run *operated, found func(claimFinding
 	return nil
 }
 
-// judge returns True if the claim holds, and otherwise False.
-func judge(holds bool) claimVerdict {
+// verdictOf returns True if the claim holds, and otherwise False.
+func verdictOf(holds bool) claimVerdict {
 	if holds {
 		return True
 	}
 	return False
 }
 
-// list formats each number and joins the results with slashes.
-func list(format string, numbers []float64) string {
+// joinNumbers formats each number and joins the results with slashes.
+func joinNumbers(format string, numbers []float64) string {
 	return strings.Join(lists.Map(numbers, func(x float64) string { return fmt.Sprintf(format, x) }), " / ")
 }
 
@@ -118,10 +118,10 @@ func newClaims(p *program) *cobra.Command {
 			if err := f.err(); err != nil {
 				return err
 			}
-			var run *operated
+			var run *operateRun
 			if folder != "" {
 				var err error
-				if run, err = readOperated(folder); err != nil {
+				if run, err = readOperateRun(folder); err != nil {
 					return err
 				}
 			}
@@ -133,14 +133,14 @@ func newClaims(p *program) *cobra.Command {
 	return cmd
 }
 
-// findings holds the recomputed claims.
-type findings []claimFinding
+// claimFindings holds the recomputed claims.
+type claimFindings []claimFinding
 
 // claims recomputes the claims. The table format prints each claim as soon as
 // it is ready. The other formats print at the end; after an interrupt, they
 // contain the claims that were ready.
-func (p *program) claims(ctx context.Context, run *operated, format string) error {
-	found := findings{}
+func (p *program) claims(ctx context.Context, run *operateRun, format string) error {
+	found := claimFindings{}
 	var failed error
 	err := recomputeClaims(ctx, run, func(f claimFinding) {
 		found = append(found, f)
@@ -156,7 +156,7 @@ func (p *program) claims(ctx context.Context, run *operated, format string) erro
 
 // printClaim prints the last of the findings. It wraps lines at the width of the
 // terminal, or at pageWidth if the output is not a terminal.
-func (p *program) printClaim(found findings) error {
+func (p *program) printClaim(found claimFindings) error {
 	doc := found.document()
 	doc.Title, doc.Sections = "", doc.Sections[len(found)-1:]
 	if len(found) > 1 {
@@ -173,7 +173,7 @@ func (p *program) printClaim(found findings) error {
 // pageWidth is the line length outside a terminal.
 const pageWidth = 80
 
-func (all findings) document() *human.Document {
+func (all claimFindings) document() *human.Document {
 	doc := &human.Document{Title: "Claims, recomputed"}
 	for i, f := range all {
 		doc.Sections = append(doc.Sections, human.Section{
@@ -184,7 +184,7 @@ func (all findings) document() *human.Document {
 	return doc
 }
 
-func (all findings) sheet() [][]string {
+func (all claimFindings) sheet() [][]string {
 	rows := [][]string{{"claim", "verdict", "truth", "how"}}
 	for _, f := range all {
 		rows = append(rows, []string{f.Claim, string(f.Verdict), f.Truth, f.How})

@@ -10,6 +10,7 @@ import (
 
 // The wanted figures come from formulas and from an independent simulation.
 func TestClaimFigures(t *testing.T) {
+	t.Parallel()
 	got := map[string]float64{}
 	verdicts := map[claimVerdict]int{}
 	err := recomputeClaims(context.Background(), nil, func(f claimFinding) {

@@ -28,9 +28,9 @@ func startCluster(t *testing.T, nodes int, keys []liveKey) string {
 	return startServers(t, nodes, keys, false)
 }
 
-// slotAccounts returns a node's answer to CLUSTER SLOT-STATS: the number and the
+// slotStats returns a node's answer to CLUSTER SLOT-STATS: the number and the
 // bytes of the keys in each slot that has any.
-func slotAccounts(held []*liveKey) []byte {
+func slotStats(held []*liveKey) []byte {
 	keys, bytes := map[slot.Slot]int{}, map[slot.Slot]int{}
 	for _, k := range held {
 		s := slot.Of([]byte(k.text))
@@ -45,9 +45,9 @@ func slotAccounts(held []*liveKey) []byte {
 	return scripted.List(all...)
 }
 
-// startServers starts a simulated cluster, as startCluster does. accounts
-// reports whether the servers support CLUSTER SLOT-STATS.
-func startServers(t *testing.T, nodes int, keys []liveKey, accounts bool) string {
+// startServers starts a simulated cluster, as startCluster does. If
+// useSlotStats is set, the servers support CLUSTER SLOT-STATS.
+func startServers(t *testing.T, nodes int, keys []liveKey, useSlotStats bool) string {
 	t.Helper()
 	topology := slot.Even(slot.DefaultCount, make([]slot.Node, nodes))
 	held := make([][]*liveKey, nodes)
@@ -62,8 +62,8 @@ func startServers(t *testing.T, nodes int, keys []liveKey, accounts bool) string
 		k := byName[words[min(1, len(words)-1)]]
 		switch words[0] {
 		case "CLUSTER":
-			if words[1] == "SLOT-STATS" && accounts {
-				return slotAccounts(held[node])
+			if words[1] == "SLOT-STATS" && useSlotStats {
+				return slotStats(held[node])
 			} else if words[1] != "NODES" {
 				return scripted.Unknown(words)
 			}
@@ -78,7 +78,7 @@ func startServers(t *testing.T, nodes int, keys []liveKey, accounts bool) string
 			return scanned(held[node], words)
 		case "MEMORY":
 			k := byName[words[2]]
-			if k.partly > 0 && words[len(words)-1] == strconv.Itoa(keyset.PatientElements/4) {
+			if k.partly > 0 && words[len(words)-1] == strconv.Itoa(keyset.ExactElements/4) {
 				return resp.AppendInt(nil, int64(k.partly))
 			}
 			if k.bytes < 0 {
@@ -150,9 +150,9 @@ func TestManyNodesAtOnce(t *testing.T) {
 	}
 }
 
-// TestSamplesAreOfATemplate checks that a few large keys do not raise the
+// TestLargeKeysDoNotRaiseOtherEstimates checks that a few large keys do not raise the
 // estimated size of small keys with other kinds of names.
-func TestSamplesAreOfATemplate(t *testing.T) {
+func TestLargeKeysDoNotRaiseOtherEstimates(t *testing.T) {
 	keys := someKeys(3000)
 	for i := range 60 {
 		keys = append(keys, liveKey{fmt.Sprintf("page:%d", i), "string", 1_000_000, 1, -1, 0})

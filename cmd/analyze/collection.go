@@ -11,18 +11,18 @@ import (
 	"slotbench/internal/template"
 )
 
-// A part is a file with the results of reading some inputs. Other commands can
-// read and combine several parts. partTop is the number of the heaviest keys
-// that a part lists for each measure.
+// partTop is the number of the heaviest keys that a part lists for each
+// measure. A part is a file with the results of reading some inputs. Other
+// commands can read and combine several parts.
 const partTop = 256
 
 // collection gathers the content of a part that is not a sum: the templates of
 // the keys, and the heaviest keys by each measure.
 type collection struct {
-	names   bool
-	miners  *miners
-	rankers []*rankers // one for each of topMeasures
-	bare    bool       // a part was read that holds neither templates nor ranked keys
+	names      bool
+	miners     *miners
+	rankers    []*rankers // one for each of topMeasures
+	incomplete bool       // a part was read that holds neither templates nor ranked keys
 }
 
 func newCollection(names bool) *collection {
@@ -48,8 +48,8 @@ func (c *collection) visit() func(*keyset.Key) {
 
 // visitPart adds the collection of a part.
 func (c *collection) visitPart(f *partfile.File) error {
-	c.bare = c.bare || f.Templates == nil || f.Top == nil
-	if c.bare || !c.names {
+	c.incomplete = c.incomplete || f.Templates == nil || f.Top == nil
+	if c.incomplete || !c.names {
 		return nil
 	}
 	err := c.miners.visitPart(f)
@@ -64,7 +64,7 @@ func (c *collection) visitPart(f *partfile.File) error {
 // part returns the finished part.
 func (c *collection) part(s *keyset.Summary) (*partfile.File, error) {
 	f, err := s.NewPart(c.names)
-	if err != nil || !c.names || c.bare || s.SlotsOnly {
+	if err != nil || !c.names || c.incomplete || s.SlotsOnly {
 		return f, err
 	}
 	if f.Templates, err = c.miners.joined().Section(); err != nil {
@@ -142,9 +142,9 @@ func (row *topRow) ranked() rankedKey {
 	return rankedKey{rankedName{k.DB, string(row.Key)}, 0, row.Slot, row.Cut, k}
 }
 
-// nothingNamed returns an error that explains why a part contains no names of
+// noNamesError returns an error that explains why a part contains no names of
 // keys and templates.
-func nothingNamed(f *partfile.File) error {
+func noNamesError(f *partfile.File) error {
 	if f.NamesLeftOut {
 		return errors.New("the part was made with --no-names, so that it says nothing of names: make it again without")
 	}
@@ -156,7 +156,7 @@ var errTopTooLarge = errors.New("a part ranks only the first 256 keys: use --top
 // visitPart adds the ranked keys of a part.
 func (r *rankers) visitPart(f *partfile.File) error {
 	if f.Top == nil {
-		return nothingNamed(f)
+		return noNamesError(f)
 	}
 	var section topSection
 	if err := partfile.Decode(f.Top, &section); err != nil {
@@ -174,7 +174,7 @@ func (r *rankers) visitPart(f *partfile.File) error {
 			return partfile.Damaged(errors.New("a ranked key lacks the measure of its ranking"))
 		}
 		k.weight = r.by.weight(&k.Key)
-		own.enter(k)
+		own.insert(k)
 	}
 	r.list = append(r.list, own)
 	return nil

@@ -47,7 +47,7 @@ has the exact bytes.
 
 On a running server, analyze asks for bytes, type and time to live of every key.
 With --sample 10 it asks for one key in ten, and leaves the others empty.
-` + pickingHelp + `
+` + filterHelp + `
 
 Exit status: as for analyze keys.`
 
@@ -60,7 +60,7 @@ func newDump(p *program) *cobra.Command {
 	o := &dumpOptions{}
 	cmd := o.reading.readingCommand(&cobra.Command{
 		Use: "dump INPUT...", Short: "Write one row per key, for spreadsheets and scripts",
-		Long: dumpLong, Example: dumpExamples, Args: someInput,
+		Long: dumpLong, Example: dumpExamples, Args: requireInput,
 	}, o.validate, func(ctx context.Context, inputs []string) error { return p.dump(ctx, o, inputs) })
 	flags := cmd.Flags()
 	o.reading.live.sample, flags.Lookup("sample").DefValue = 1, "1" // every key has its own row
@@ -136,8 +136,8 @@ func formatOptional[T any](value *T, format func(T) string) string {
 // cells appends the row's cells, in the order of keyset.RowColumns.
 func (r *row) cells(cells []string) []string {
 	ttl := formatOptional(r.TTL, func(seconds float64) string { return strconv.FormatFloat(seconds, 'f', -1, 64) })
-	return append(cells, formatOptional(r.DB, strconv.Itoa), r.Type, human.SheetText(r.Key), formatOptional(r.Bytes, whole), r.Encoding,
-		formatOptional(r.Elements, whole), "", r.Expiry, ttl, strconv.Itoa(r.Slot), r.Node, formatOptional(r.Ops, whole))
+	return append(cells, formatOptional(r.DB, strconv.Itoa), r.Type, human.SheetText(r.Key), formatOptional(r.Bytes, formatUint), r.Encoding,
+		formatOptional(r.Elements, formatUint), "", r.Expiry, ttl, strconv.Itoa(r.Slot), r.Node, formatOptional(r.Ops, formatUint))
 }
 
 // rowWriter returns a function that writes a row in a format, and one that must
@@ -169,7 +169,7 @@ func (p *program) dump(ctx context.Context, o *dumpOptions, inputs []string) err
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var failure error
-	_, err = p.readWith(ctx, &o.reading, inputs, inTurn(func(k *keyset.Key) {
+	_, err = p.readWith(ctx, &o.reading, inputs, serialized(func(k *keyset.Key) {
 		if failure != nil || k.Logged && k.Count == 0 { // skip the operations of an append-only file, since its keys follow later
 			return
 		}

@@ -55,9 +55,9 @@ func TestDumpOfPlainKeys(t *testing.T) {
 	}
 }
 
-// TestPicking checks that every command reads exactly the keys that the filters
+// TestFilters checks that every command reads exactly the keys that the filters
 // select, from files and from servers.
-func TestPicking(t *testing.T) {
+func TestFilters(t *testing.T) {
 	const input = "key,type,bytes,ttl\nuser:1,string,10,-1\nuser:2,hash,2000,60\ncart:1,hash,3000,8640000\n"
 	url := startCluster(t, 2, []liveKey{{"user:1", "string", 10, 1, -1, 0}, {"user:2", "hash", 2000, 3, 60_000, 0}, {"cart:1", "hash", 3000, 3, 8_640_000_000, 0}})
 	path := filepath.Join(t.TempDir(), "nodes.txt")

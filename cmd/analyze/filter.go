@@ -16,24 +16,24 @@ import (
 	"slotbench/internal/slot"
 )
 
-// pickingFlags holds the flags that select keys of the inputs.
-type pickingFlags struct {
+// filterFlags holds the flags that select keys of the inputs.
+type filterFlags struct {
 	match, ttl, minBytes, slots string
 	kinds, nodes                []string
 
 	filter keyset.Filter
 }
 
-// pickingNames holds the names of the flags, in the order in which messages list
+// filterNames holds the names of the flags, in the order in which messages list
 // them.
-var pickingNames = []string{"match", "type", "ttl", "min-bytes", "slot", "node"}
+var filterNames = []string{"match", "type", "ttl", "min-bytes", "slot", "node"}
 
-const pickingHelp = `
+const filterHelp = `
 Filters: --match 'user:*' (as in KEYS), --type hash,list, --ttl none, '<1h' or
 '>30d', --min-bytes 1MB, --slot 0-99,200, and --node with the number, address or
 id of a node of --topology. A key must meet all filters that are given.`
 
-func (p *pickingFlags) add(f *pflag.FlagSet) {
+func (p *filterFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&p.match, "match", "", "only keys that match this pattern, as in KEYS")
 	f.StringSliceVar(&p.kinds, "type", nil, "only keys of these types: string, hash, list, set, zset, stream")
 	f.StringVar(&p.ttl, "ttl", "", "only keys with this time to live: none (they never expire), '<1h', '>30d'")
@@ -43,29 +43,29 @@ func (p *pickingFlags) add(f *pflag.FlagSet) {
 }
 
 // given returns the names of the flags that are set.
-func (p *pickingFlags) given() []string {
+func (p *filterFlags) given() []string {
 	var names []string
 	for i, given := range []bool{p.match != "", len(p.kinds) > 0, p.ttl != "", p.minBytes != "", p.slots != "", len(p.nodes) > 0} {
 		if given {
-			names = append(names, "--"+pickingNames[i])
+			names = append(names, "--"+filterNames[i])
 		}
 	}
 	return names
 }
 
 // text returns the set flags as on a command line, always in the same order.
-func (p *pickingFlags) text() string {
+func (p *filterFlags) text() string {
 	var words []string
 	for i, value := range []string{p.match, strings.Join(p.kinds, ","), p.ttl, p.minBytes, p.slots, strings.Join(p.nodes, ",")} {
 		if value != "" {
-			words = append(words, "--"+pickingNames[i]+" "+shellWord(value))
+			words = append(words, "--"+filterNames[i]+" "+shellWord(value))
 		}
 	}
 	return strings.Join(words, " ")
 }
 
 // validate checks the flags, and sets the filter.
-func (p *pickingFlags) validate(f *faults) {
+func (p *filterFlags) validate(f *faults) {
 	if len(p.match) > resp.MaxPatternBytes {
 		f.addf("--match: longer than %d bytes", resp.MaxPatternBytes)
 	}
@@ -100,9 +100,9 @@ func (p *pickingFlags) validate(f *faults) {
 	}
 }
 
-// on returns the filter, restricted to the selected nodes of a topology. It
+// forTopology returns the filter, restricted to the selected nodes of a topology. It
 // returns nil if no flag is set.
-func (p *pickingFlags) on(t *slot.Topology) (*keyset.Filter, error) {
+func (p *filterFlags) forTopology(t *slot.Topology) (*keyset.Filter, error) {
 	if len(p.given()) == 0 {
 		return nil, nil
 	}
@@ -113,7 +113,7 @@ func (p *pickingFlags) on(t *slot.Topology) (*keyset.Filter, error) {
 	if t == nil {
 		return nil, misusef("--node needs the owners of the slots: add --topology with a file or the URL of a server")
 	}
-	named := planOptions{current: t} // for its method findNode
+	named := planOptions{current: t} // only used to call findNode
 	picked := map[int]bool{}
 	for _, name := range p.nodes {
 		node, err := named.findNode(name, len(t.Nodes))
@@ -129,9 +129,9 @@ func (p *pickingFlags) on(t *slot.Topology) (*keyset.Filter, error) {
 	return &filter, nil
 }
 
-// lifeUnits holds the units of a time to live that time.ParseDuration does not
+// ttlUnits holds the units of a time to live that time.ParseDuration does not
 // accept.
-var lifeUnits = map[string]time.Duration{"d": 24 * time.Hour, "w": 7 * 24 * time.Hour}
+var ttlUnits = map[string]time.Duration{"d": 24 * time.Hour, "w": 7 * 24 * time.Hour}
 
 // parseLifetimes parses a value of --ttl: none, <1h or >30d.
 func parseLifetimes(text string) (*keyset.Lifetimes, error) {
@@ -145,7 +145,7 @@ func parseLifetimes(text string) (*keyset.Lifetimes, error) {
 	}
 	number := strings.TrimSpace(text[1:])
 	limit, err := time.ParseDuration(number)
-	for suffix, unit := range lifeUnits {
+	for suffix, unit := range ttlUnits {
 		if digits, found := strings.CutSuffix(number, suffix); found {
 			var n float64
 			n, err = strconv.ParseFloat(digits, 64)

@@ -63,7 +63,7 @@ func newFit(p *program) *cobra.Command {
 	o := &fitOptions{}
 	cmd := o.reading.readingCommand(&cobra.Command{
 		Use: "fit INPUT...", Short: "Write a loadgen workload with the shape of a keyset",
-		Long: fitLong, Example: fitExamples, Args: someInput,
+		Long: fitLong, Example: fitExamples, Args: requireInput,
 	}, o.validate, func(ctx context.Context, inputs []string) error { return p.fit(ctx, o, inputs) })
 	flags := cmd.Flags()
 	flags.StringVar(&o.name, "name", "fitted", "the workload's name")
@@ -125,8 +125,8 @@ func (p *program) fit(ctx context.Context, o *fitOptions, inputs []string) error
 	return err
 }
 
-// If there are at least manyKeys keys, fit prints a message before it generates
-// them, since that takes a while.
+// If there are more than manyKeys keys, fit prints a message before it
+// generates them, since that takes a while.
 const manyKeys = 5_000_000
 
 func compileFitted(text []byte) (*workloads.Workload, error) {

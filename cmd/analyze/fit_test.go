@@ -36,9 +36,9 @@ func shopKeyset() string {
 	return text.String()
 }
 
-// TestFitAndBack fits a workload, generates its keys and values, and analyzes
+// TestFitRoundTrip fits a workload, generates its keys and values, and analyzes
 // these.
-func TestFitAndBack(t *testing.T) {
+func TestFitRoundTrip(t *testing.T) {
 	keyset := shopKeyset()
 	file := filepath.Join(t.TempDir(), "fitted.yaml")
 	code, _, stderr := analyze(t, keyset, "fit", "-", "-o", file)
@@ -86,9 +86,9 @@ func TestShortFit(t *testing.T) {
 	}
 }
 
-// TestFitFewer fits a tenth of the keys, and checks that slots keep their
+// TestFitFewerKeys fits a tenth of the keys, and checks that slots keep their
 // shares.
-func TestFitFewer(t *testing.T) {
+func TestFitFewerKeys(t *testing.T) {
 	code, stdout, stderr := analyze(t, shopKeyset(), "fit", "-", "--keys", "2700")
 	if code != exitOK || !strings.Contains(stderr, "made from 27,000 keys") || !strings.Contains(stdout, "keys: 2700\n") {
 		t.Fatalf("exit %d: %s", code, stderr)

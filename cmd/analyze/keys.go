@@ -122,7 +122,7 @@ load were spread evenly.
 
 Hash tags are counted in bounded memory. If there are too many, the counts are
 lower bounds, and the report gives the error. Keys that occur twice count twice.
-` + pickingHelp + `
+` + filterHelp + `
 
 Exit status: 0 if all input was read; 1 if an input failed or had bad lines
 (which are left out and reported), or if reading was interrupted (the report is
@@ -172,7 +172,7 @@ func newKeys(p *program) *cobra.Command {
 // over its inputs. It returns that command.
 func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
 	o := &keysOptions{}
-	cmd.Args = someInput
+	cmd.Args = requireInput
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.nodesSet, o.bySet = cmd.Flags().Changed("nodes"), cmd.Flags().Changed("by")
 		if err := o.validate(args); err != nil {

@@ -193,7 +193,7 @@ func newReport(s *keyset.Summary, o *keysOptions, mined []*template.Template, fo
 			Share: shareOf(weight, o.measure.Of(s.Keys, s.Bytes, s.Ops)), Slot: int(slot.DefaultCount.FromCRC(tag.ID.CRC())), Error: r.TagTotal.Error,
 		}
 		if tag.Text == "" {
-			row.Tag, row.Unnamed = nameless(tag.ID), true
+			row.Tag, row.Unnamed = unnamedLabel(tag.ID), true
 		}
 		r.Tags = append(r.Tags, row)
 	}

@@ -45,14 +45,14 @@ func (r *report) document() *human.Document {
 
 // emptyDocument returns a report on an empty keyset.
 func emptyDocument(title string, partial bool) *human.Document {
-	return &human.Document{Title: title, Sections: []human.Section{{Lead: append(partially(partial), human.Say(noKeys)...)}}}
+	return &human.Document{Title: title, Sections: []human.Section{{Lead: append(partialWarning(partial), human.Say(noKeys)...)}}}
 }
 
 // noKeys is the text of a report on an empty keyset.
 const noKeys = "There are no keys."
 
-// partially returns a warning if the inputs were not read to their end.
-func partially(partial bool) []human.Line {
+// partialWarning returns a warning if the inputs were not read to their end.
+func partialWarning(partial bool) []human.Line {
 	if !partial {
 		return nil
 	}
@@ -70,22 +70,22 @@ func (r *report) lead() []human.Line {
 	if r.Keys == 0 && r.LoggedOps > 0 {
 		text = fmt.Sprintf("%s, after which none of their keys is left.", human.Counted(r.LoggedOps, "operation"))
 	}
-	lines := append(partially(r.Partial), human.Say(text)...)
+	lines := append(partialWarning(r.Partial), human.Say(text)...)
 	if r.Values == nil {
 		return lines
 	}
 	for _, t := range r.Values.TTLs {
 		if t.TTL == keyset.NoTTL.String() {
-			lines = append(lines, human.Say(r.takes("never expire", t.Total))...)
+			lines = append(lines, human.Say(r.describeTotal("never expire", t.Total))...)
 		}
 	}
 	if r.Values.Idle != nil {
-		lines = append(lines, human.Say(r.takes("were not used for 30 days", *r.Values.Idle))...)
+		lines = append(lines, human.Say(r.describeTotal("were not used for 30 days", *r.Values.Idle))...)
 	}
 	return lines
 }
 
-func (r *report) takes(what string, t keyset.Total) string {
+func (r *report) describeTotal(what string, t keyset.Total) string {
 	text := fmt.Sprintf("%s %s", human.Counted(t.Keys, "key"), what)
 	if r.HasBytes {
 		text += fmt.Sprintf(": %s, %s of the memory", human.Bytes(t.Bytes), human.Percent(shareOf(t.Bytes, r.Bytes)))
@@ -114,7 +114,7 @@ func (r *report) balanceSection() human.Section {
 			band = human.Ratio(n.BandLow) + "–" + human.Ratio(n.BandHigh)
 		}
 		if i < len(r.Attribution) {
-			because = r.Attribution[i].because(r.Keys)
+			because = r.Attribution[i].mainCause(r.Keys)
 		}
 		s.Table.Add(n.by, human.Count(n.measure.Of(r.Keys, r.Bytes, r.Ops)), r.Nodes[n.Fullest].name(), human.Ratio(n.MaxOverMean), band, because)
 	}
@@ -201,9 +201,9 @@ func (r *report) slotsSection() human.Section {
 		s.Table.Columns = append(s.Table.Columns, human.Column{Head: name})
 		for i, cell := range []string{
 			human.Ratio(k.MaxOverMean), "(" + human.Ratio(k.BandLow) + "–" + human.Ratio(k.BandHigh) + ")",
-			beside(float64(k.Empty), k.ExpectedEmpty, func(x float64) string { return human.Count(uint64(x + 0.5)) }),
-			beside(k.CV, k.ExpectedCV, human.Ratio), beside(k.Gini, k.ExpectedGini, human.Ratio),
-			beside(k.Top1Share, k.ExpectedTop1Share, human.Percent), beside(k.Top12Share, k.ExpectedTop12Share, human.Percent),
+			withExpected(float64(k.Empty), k.ExpectedEmpty, func(x float64) string { return human.Count(uint64(x + 0.5)) }),
+			withExpected(k.CV, k.ExpectedCV, human.Ratio), withExpected(k.Gini, k.ExpectedGini, human.Ratio),
+			withExpected(k.Top1Share, k.ExpectedTop1Share, human.Percent), withExpected(k.Top12Share, k.ExpectedTop12Share, human.Percent),
 			signed(k.ChiSquareZ),
 		} {
 			rows[i] = append(rows[i], cell)
@@ -220,9 +220,9 @@ func (r *report) slotsSection() human.Section {
 	return s
 }
 
-// beside formats a value, followed by that of random hashing in brackets if it
+// withExpected formats a value, followed by that of random hashing in brackets if it
 // is known.
-func beside(seen, expected float64, format func(float64) string) string {
+func withExpected(seen, expected float64, format func(float64) string) string {
 	if expected == 0 {
 		return format(seen)
 	}
@@ -329,19 +329,19 @@ func heatCharacter(deviations float64) byte {
 // is known.
 func (r *report) sheet() [][]string {
 	s := newSheet("kind", "slot_count", "name", "slot", "keys", "bytes", "ops", "keys_share", "value", "band_low", "band_high", "error", "never_expire")
-	s.add(map[string]string{"kind": "total", "keys": whole(r.Keys), "bytes": whole(r.Bytes), "ops": whole(r.Ops), "error": strconv.FormatInt(r.BadLines, 10)})
+	s.add(map[string]string{"kind": "total", "keys": formatUint(r.Keys), "bytes": formatUint(r.Bytes), "ops": formatUint(r.Ops), "error": strconv.FormatInt(r.BadLines, 10)})
 	r.addSkew(s)
 	for _, n := range r.Nodes {
 		s.add(map[string]string{
 			"kind": "node", "slot_count": strconv.Itoa(n.Slots), "name": strconv.Itoa(n.Node), "slot": n.Range,
-			"keys": whole(n.Keys), "bytes": whole(n.Bytes), "ops": whole(n.Ops), "keys_share": decimal(n.KeysShare),
+			"keys": formatUint(n.Keys), "bytes": formatUint(n.Bytes), "ops": formatUint(n.Ops), "keys_share": formatFloat(n.KeysShare),
 		})
 	}
 	r.Values.addTo(s)
 	for _, t := range r.Tags {
 		s.add(map[string]string{
 			"kind": "tag", "name": human.SheetText(t.Tag), "slot": strconv.Itoa(t.Slot),
-			"keys": whole(t.Keys), "bytes": whole(t.Bytes), "ops": whole(t.Ops), "value": decimal(t.Share), "error": whole(t.Error),
+			"keys": formatUint(t.Keys), "bytes": formatUint(t.Bytes), "ops": formatUint(t.Ops), "value": formatFloat(t.Share), "error": formatUint(t.Error),
 		})
 	}
 	if r.Prefixes != nil {
@@ -349,12 +349,12 @@ func (r *report) sheet() [][]string {
 	}
 	for _, b := range r.BySlots {
 		for at, keys := range b.Histogram {
-			row := map[string]string{"kind": "slot", "slot_count": strconv.Itoa(b.Slots), "slot": strconv.Itoa(at), "keys": whole(keys)}
+			row := map[string]string{"kind": "slot", "slot_count": strconv.Itoa(b.Slots), "slot": strconv.Itoa(at), "keys": formatUint(keys)}
 			if b.BytesHistogram != nil {
-				row["bytes"] = whole(b.BytesHistogram[at])
+				row["bytes"] = formatUint(b.BytesHistogram[at])
 			}
 			if b.OpsHistogram != nil {
-				row["ops"] = whole(b.OpsHistogram[at])
+				row["ops"] = formatUint(b.OpsHistogram[at])
 			}
 			s.add(row)
 		}
@@ -365,9 +365,9 @@ func (r *report) sheet() [][]string {
 // addSkew adds the skew of the nodes and of the slots.
 func (r *report) addSkew(s *sheetRows) {
 	add := func(slots int, name string, value, low, high float64) {
-		row := map[string]string{"kind": "skew", "slot_count": strconv.Itoa(slots), "name": name, "value": decimal(value)}
+		row := map[string]string{"kind": "skew", "slot_count": strconv.Itoa(slots), "name": name, "value": formatFloat(value)}
 		if high > 0 {
-			row["band_low"], row["band_high"] = decimal(low), decimal(high)
+			row["band_low"], row["band_high"] = formatFloat(low), formatFloat(high)
 		}
 		s.add(row)
 	}
@@ -394,9 +394,9 @@ func (v *valuesReport) addTo(s *sheetRows) {
 		return
 	}
 	for _, t := range v.Types {
-		s.add(map[string]string{"kind": "type", "name": t.Type + "/" + t.Encoding, "keys": whole(t.Keys), "bytes": whole(t.Bytes), "value": whole(t.Elements)})
+		s.add(map[string]string{"kind": "type", "name": t.Type + "/" + t.Encoding, "keys": formatUint(t.Keys), "bytes": formatUint(t.Bytes), "value": formatUint(t.Elements)})
 	}
 	for _, t := range v.TTLs {
-		s.add(map[string]string{"kind": "ttl", "name": t.TTL, "keys": whole(t.Keys), "bytes": whole(t.Bytes)})
+		s.add(map[string]string{"kind": "ttl", "name": t.TTL, "keys": formatUint(t.Keys), "bytes": formatUint(t.Bytes)})
 	}
 }

@@ -50,8 +50,8 @@ func (k *kinds) joined() *template.Families {
 
 // The limits of the tree of kinds.
 const (
-	mostKinds   = 1000 // in JSON, CSV and HTML
-	othersKinds = "others"
+	maxKinds       = 1000 // in JSON, CSV and HTML
+	otherKindsName = "others"
 )
 
 // kindsReport holds the kinds of keys, with the load of each.
@@ -101,9 +101,9 @@ func newKinds(k *kinds, by keyset.Measure, s *keyset.Summary) *kindsReport {
 		r.kinds = append(r.kinds, r.node(printable(k.prefix+f.Name), f))
 	}
 	slices.SortStableFunc(r.kinds, func(a, b *kindNode) int { return cmp.Compare(b.weight, a.weight) })
-	r.Tree = r.group(r.kinds[:min(len(r.kinds), mostKinds)], len(printable(k.prefix)))
-	if len(r.kinds) > mostKinds {
-		r.Tree = append(r.Tree, r.sum(othersKinds, r.kinds[mostKinds:]))
+	r.Tree = r.group(r.kinds[:min(len(r.kinds), maxKinds)], len(printable(k.prefix)))
+	if len(r.kinds) > maxKinds {
+		r.Tree = append(r.Tree, r.sum(otherKindsName, r.kinds[maxKinds:]))
 	}
 	return r
 }
@@ -219,8 +219,8 @@ func (n *kindNode) among(set map[*kindNode]bool) (kinds []*kindNode) {
 func (s *sheetRows) addKinds(tree []*kindNode) {
 	for _, n := range tree {
 		s.add(map[string]string{
-			"kind": "prefix", "name": human.SheetText(n.Name), "keys": whole(n.Keys), "bytes": whole(n.Bytes), "ops": whole(n.Ops), "value": decimal(n.Share),
-			"never_expire": whole(n.Forever),
+			"kind": "prefix", "name": human.SheetText(n.Name), "keys": formatUint(n.Keys), "bytes": formatUint(n.Bytes), "ops": formatUint(n.Ops), "value": formatFloat(n.Share),
+			"never_expire": formatUint(n.Forever),
 		})
 		s.addKinds(n.Kinds)
 	}

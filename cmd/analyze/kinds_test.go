@@ -16,9 +16,9 @@ func TestTheCauseIsTheKey(t *testing.T) {
 	}
 }
 
-// TestKindsAreATree checks the tree, the advice, --prefix, and that the HTML
+// TestTreeOfKinds checks the tree, the advice, --prefix, and that the HTML
 // page escapes the names of keys.
-func TestKindsAreATree(t *testing.T) {
+func TestTreeOfKinds(t *testing.T) {
 	var input strings.Builder
 	input.WriteString("key,bytes,type,ttl,idle\n")
 	for i := range 1000 {

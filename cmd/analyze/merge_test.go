@@ -12,9 +12,9 @@ import (
 	"testing"
 )
 
-// scattered writes several files with keys of the same shop, and makes a part
+// makeParts writes several files with keys of the same shop, and makes a part
 // of each file. Some hash tags and templates occur in all of them.
-func scattered(t *testing.T, files, keys int, flags ...string) (inputs, parts []string) {
+func makeParts(t *testing.T, files, keys int, flags ...string) (inputs, parts []string) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(50, 1))
 	folder := t.TempDir()
@@ -55,10 +55,10 @@ func makePart(t *testing.T, name string, args ...string) string {
 	return name
 }
 
-// TestMergeIsOneRun makes a part of each of 50 files. In every format, every
+// TestPartsGiveTheSameOutputAsFiles makes a part of each of 50 files. In every format, every
 // command must print the same for the parts as for the files, byte for byte.
-func TestMergeIsOneRun(t *testing.T) {
-	inputs, parts := scattered(t, 50, 25)
+func TestPartsGiveTheSameOutputAsFiles(t *testing.T) {
+	inputs, parts := makeParts(t, 50, 25)
 	rack := makePart(t, filepath.Join(t.TempDir(), "rack.part"), parts[:20]...)
 	for i, command := range []string{
 		"keys --format json", "keys --format json --by bytes --slots 1024,32768 --nodes 5", "keys --format json --by ops --top 100", "keys --format csv",
@@ -66,9 +66,9 @@ func TestMergeIsOneRun(t *testing.T) {
 	} {
 		t.Run(command, func(t *testing.T) {
 			args := strings.Fields(command)
-			code, want, said := analyze(t, "", append(args, inputs...)...)
+			code, want, wantStderr := analyze(t, "", append(args, inputs...)...)
 			if code != exitOK || want == "" {
-				t.Fatalf("exit %d: %s", code, said)
+				t.Fatalf("exit %d: %s", code, wantStderr)
 			}
 			sources := map[string][]string{"parts": parts}
 			if i == 0 {
@@ -77,7 +77,7 @@ func TestMergeIsOneRun(t *testing.T) {
 			}
 			for what, from := range sources {
 				code, got, stderr := analyze(t, "", append(args, from...)...)
-				if code != exitOK || got != want || stderr != said {
+				if code != exitOK || got != want || stderr != wantStderr {
 					at := 0
 					for at < min(len(got), len(want)) && got[at] == want[at] {
 						at++
@@ -114,7 +114,7 @@ func unpacked(t *testing.T, name string) string {
 // TestPartsWithoutNames makes parts with --no-names. They must contain no text
 // of any key, but everything else.
 func TestPartsWithoutNames(t *testing.T) {
-	inputs, parts := scattered(t, 2, 3000, "--no-names")
+	inputs, parts := makeParts(t, 2, 3000, "--no-names")
 	for _, part := range parts {
 		for _, word := range []string{"customer", "basket", "shopper", "visit", "profile"} {
 			if strings.Contains(unpacked(t, part), word) {
@@ -151,7 +151,7 @@ func section(t *testing.T, text, title string) string {
 // TestPartsThatDoNotFit checks that unsuitable parts are left out, with an error
 // that names each part and the remedy.
 func TestPartsThatDoNotFit(t *testing.T) {
-	inputs, parts := scattered(t, 3, 40)
+	inputs, parts := makeParts(t, 3, 40)
 	folder := t.TempDir()
 	write := func(name, text string) string {
 		path := filepath.Join(folder, name)

@@ -42,7 +42,7 @@ func TestPartFormatIsDescribed(t *testing.T) {
 		}
 		text += string(page)
 	}
-	_, parts := scattered(t, 1, 400)
+	_, parts := makeParts(t, 1, 400)
 	log := filepath.Join(t.TempDir(), "monitor.log")
 	if err := os.WriteFile(log, []byte("1700000000.000001 [0 127.0.0.1:5] \"GET\" \"user:{1}\"\n"), 0o600); err != nil {
 		t.Fatal(err)

@@ -82,43 +82,43 @@ makes no sense.`
 
 // planOptions holds the flags of analyze plan.
 type planOptions struct {
-	nodes, add int
-	leaving    []string // --remove: nodes by number, address or id
-	shares     []string // --weights: a number each, or NODE=WEIGHT
-	slots      int
-	by         []string
-	tolerance  string
-	contiguity string
-	pin        string
-	topology   string
-	addrs, ids []string
-	rate       string
-	runFile    string
-	windows    []string
-	start      string
-	emit       string
-	whatIf     string
-	format     string
-	reading    readingOptions
-	since      []string
+	nodes, add  int
+	removeNames []string // --remove: nodes by number, address or id
+	weightTexts []string // --weights: a number each, or NODE=WEIGHT
+	slots       int
+	by          []string
+	tolerance   string
+	contiguity  string
+	pin         string
+	topology    string
+	addrs, ids  []string
+	rate        string
+	runFile     string
+	windows     []string
+	start       string
+	emit        string
+	whatIf      string
+	format      string
+	reading     readingOptions
+	since       []string
 
-	current    *slot.Topology // the present owners of the slots
-	order      []slot.Node    // the nodes by number; a node keeps the number from the first reading
-	remove     []int
-	weights    []float64 // the weight of every node; empty if all are equal
-	stop       <-chan struct{}
-	measures   []measure
-	byCount    bool
-	tolerated  float64
-	contiguous float64
-	pinned     []slot.Range
-	speed      speed
-	opening    []rebalance.Window
-	begin      time.Time
-	trial      [2]int  // the smallest and the largest number of nodes for --what-if
-	slotPrice  float64 // the fixed cost of moving a slot; the cost of its content is added to this
+	current         *slot.Topology // the present owners of the slots
+	order           []slot.Node    // the nodes by number; each keeps its number from the first reading
+	remove          []int
+	weights         []float64 // the weight of every node; empty if all are equal
+	stop            <-chan struct{}
+	measures        []measure
+	byCount         bool
+	toleranceShare  float64
+	contiguityShare float64
+	pinned          []slot.Range
+	speed           speed
+	parsedWindows   []rebalance.Window
+	begin           time.Time
+	whatIfNodes     [2]int  // the smallest and the largest number of nodes for --what-if
+	slotPrice       float64 // the fixed cost of moving a slot; the cost of its content is added to this
 
-	giantTolerated float64 // see rebalance.Problem.GiantTolerance
+	giantTolerance float64 // see rebalance.Problem.GiantTolerance
 	toleranceGiven bool    // --tolerance is set, so that slots move even for little effect
 }
 
@@ -129,7 +129,7 @@ func newPlan(p *program) *cobra.Command {
 		Short:   "Decide which slots to move for balance, at the lowest cost",
 		Long:    planLong,
 		Example: planExamples,
-		Args:    someInput,
+		Args:    requireInput,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 && keyset.IsLive(args[0]) && o.topology == "" && !cmd.Flags().Changed("nodes") && !cmd.Flags().Changed("slots") {
 				o.topology = args[0]
@@ -150,8 +150,8 @@ func newPlan(p *program) *cobra.Command {
 	f.IntVar(&o.nodes, "nodes", 3, "number of nodes, with the slots divided evenly")
 	f.StringVar(&o.topology, "topology", "", "the present cluster: a file as for analyze keys, or a redis:// URL; primaries without slots get some")
 	f.IntVar(&o.add, "add", 0, "number of nodes to add")
-	f.StringSliceVar(&o.leaving, "remove", nil, "nodes to remove, by number (from 0), address or id")
-	f.StringSliceVar(&o.shares, "weights", nil, "weights of all nodes in order, added nodes last; or NODE=WEIGHT,... (default: 1)")
+	f.StringSliceVar(&o.removeNames, "remove", nil, "nodes to remove, by number (from 0), address or id")
+	f.StringSliceVar(&o.weightTexts, "weights", nil, "weights of all nodes in order, added nodes last; or NODE=WEIGHT,... (default: 1)")
 	f.IntVar(&o.slots, "slots", int(slot.DefaultCount), "number of slots, a power of two from 1024 to 32768")
 	f.StringSliceVar(&o.by, "by", nil, "what to balance: bytes, keys, ops, slots, or several with commas; or count, as valkey-cli does (default: bytes if the input has them, else keys)")
 	f.StringVar(&o.tolerance, "tolerance", "1%", "how far a node may end above its target")
@@ -180,7 +180,7 @@ func (p *program) plan(ctx context.Context, o *planOptions, inputs []string) err
 	o.stop = ctx.Done()
 	search := watchSearch(p.stderr)
 	if o.whatIf != "" {
-		return errors.Join(err, p.tryNodes(ctx, o, summary, search.stop))
+		return errors.Join(err, p.planWhatIf(ctx, o, summary, search.stop))
 	}
 	report, failure := newPlanReport(o, summary)
 	search.stop()
@@ -193,7 +193,7 @@ func (p *program) plan(ctx context.Context, o *planOptions, inputs []string) err
 	if report.Stopped {
 		err = errors.Join(err, context.Cause(ctx))
 	}
-	return errors.Join(err, report.fault(o))
+	return errors.Join(err, report.toleranceError(o))
 }
 
 // readForPlan reads the inputs. It returns no summary if there is nothing to
@@ -204,14 +204,14 @@ func (p *program) readForPlan(ctx context.Context, o *planOptions, inputs []stri
 	if summary == nil || err != nil && summary.Keys == 0 {
 		return nil, err
 	}
-	if missing := o.missing(summary); missing != nil {
+	if missing := o.checkMeasures(summary); missing != nil {
 		return nil, errors.Join(err, missing)
 	}
 	return summary, err
 }
 
-// fault returns an error if the plan exceeds the tolerance.
-func (r *planReport) fault(o *planOptions) error {
+// toleranceError returns an error if the plan exceeds the tolerance.
+func (r *planReport) toleranceError(o *planOptions) error {
 	if r.Within {
 		return nil
 	}
@@ -226,7 +226,7 @@ func (p *program) printPlan(o *planOptions, r *planReport) error {
 	if err := rebalance.Emitters[o.emit](&text, r.file, r.before); err != nil {
 		return err
 	}
-	for _, sentence := range r.answer() {
+	for _, sentence := range r.headline() {
 		fmt.Fprintln(p.stderr, "analyze:", sentence.Text)
 	}
 	if _, err := io.WriteString(p.stdout, text.String()); err != nil {
@@ -235,8 +235,8 @@ func (p *program) printPlan(o *planOptions, r *planReport) error {
 	return nil
 }
 
-// missing returns an error if the inputs lack a measure that is to be balanced.
-func (o *planOptions) missing(s *keyset.Summary) error {
+// checkMeasures returns an error if the inputs lack a measure that is to be balanced.
+func (o *planOptions) checkMeasures(s *keyset.Summary) error {
 	if s.Keys == 0 {
 		return errors.New("there are no keys: nothing to plan with")
 	}

@@ -55,9 +55,9 @@ func TestPlanGolden(t *testing.T) {
 	}
 }
 
-// TestPlanFileLeadsWhereTheReportSays checks that the plan file leads to the
+// TestPlanFileMatchesReport checks that the plan file leads to the
 // distribution that the report predicts.
-func TestPlanFileLeadsWhereTheReportSays(t *testing.T) {
+func TestPlanFileMatchesReport(t *testing.T) {
 	_, file, stderr := analyze(t, "", "plan", "testdata/shop.csv", "--nodes", "2", "--add", "2", "--emit", "plan")
 	if !strings.Contains(stderr, "No plan moves less than") {
 		t.Errorf("the answer is not told: %q", stderr)
@@ -206,9 +206,9 @@ func TestPlanFailures(t *testing.T) {
 	}
 }
 
-// TestPlanNamesTheGiant checks that the plan names the hash tag of a slot that
+// TestPlanNamesTheHeavyTag checks that the plan names the hash tag of a slot that
 // is too heavy for a balance.
-func TestPlanNamesTheGiant(t *testing.T) {
+func TestPlanNamesTheHeavyTag(t *testing.T) {
 	var data strings.Builder
 	data.WriteString("key,bytes\n")
 	for i := range 2000 {
@@ -274,7 +274,7 @@ func TestSchemesAndClaimsPrint(t *testing.T) {
 	if code, _, stderr := analyze(t, "", "schemes", "-"); code != exitFailed || !strings.Contains(stderr, "no keys") {
 		t.Errorf("exit %d, %q", code, stderr)
 	}
-	found := findings{{Claim: "All | is well", Verdict: False, Truth: strings.Repeat("It is not so. ", 20), How: "by looking"}}
+	found := claimFindings{{Claim: "All | is well", Verdict: False, Truth: strings.Repeat("It is not so. ", 20), How: "by looking"}}
 	for format, want := range map[string]string{
 		formatCSV: "All | is well,false,", formatJSON: `"claim":"All | is well"`, formatMarkdown: "## 1. All \\| is well\n\nFALSE. It is", formatTable: "1. All | is well\nFALSE. It is",
 	} {

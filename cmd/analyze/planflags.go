@@ -52,10 +52,10 @@ func (o *planOptions) validate(inputs []string, now time.Time) error {
 	o.validateMeasures(f)
 	o.validateTimes(f, now)
 	var err error
-	if o.tolerated, err = parseShare(o.tolerance, maxTolerance); err != nil {
+	if o.toleranceShare, err = parseShare(o.tolerance, maxTolerance); err != nil {
 		f.addf("--tolerance %q: %w", o.tolerance, err)
 	}
-	if o.contiguous, err = parseShare(o.contiguity, maxContiguity); err != nil {
+	if o.contiguityShare, err = parseShare(o.contiguity, maxContiguity); err != nil {
 		f.addf("--contiguity %q: %w", o.contiguity, err)
 	}
 	if o.pinned, err = slot.ParseRanges(o.pin, slot.Count(o.slots)); err != nil {
@@ -89,7 +89,7 @@ func (o *planOptions) readTopology(ctx context.Context, nodesGiven bool) error {
 	if o.current, err = topologyFrom(ctx, o.topology, 0, &o.reading.live); err != nil {
 		return err
 	}
-	o.current = numbered(o.current, o.order)
+	o.current = renumber(o.current, o.order)
 	o.order = o.current.Nodes
 	o.nodes = len(o.current.Nodes)
 	if len(o.addrs) == o.add {
@@ -140,7 +140,7 @@ func (o *planOptions) validateWhatIf(f *faults) {
 	if o.add > 0 || len(o.remove) > 0 || len(o.weights) > 0 {
 		f.addf("--what-if compares numbers of equal nodes: leave out --add, --remove and --weights")
 	}
-	o.trial = [2]int{from, to}
+	o.whatIfNodes = [2]int{from, to}
 }
 
 func splitAddr(addr string) (slot.Node, error) {
@@ -185,7 +185,7 @@ func (o *planOptions) validateTimes(f *faults, now time.Time) {
 			f.addf("--run: %w", err)
 		}
 	}
-	o.opening = parseWindows(f, o.windows)
+	o.parsedWindows = parseWindows(f, o.windows)
 	if len(o.windows) > 0 && o.rate == "" && o.runFile == "" {
 		f.addf("--window: a schedule needs a --rate, or a --run to take it from")
 	}

@@ -88,7 +88,7 @@ func (o *planOptions) numbering(all int) string {
 // validateNames finds the nodes that --remove and --weights name.
 func (o *planOptions) validateNames(f *faults) {
 	all := max(0, min(o.nodes+o.add, maxPlanNodes)) // validateNodes reports numbers beyond these limits
-	for _, name := range o.leaving {
+	for _, name := range o.removeNames {
 		i, err := o.findNode(name, min(all, max(o.nodes, 0)))
 		if err != nil {
 			f.addf("--remove %s: %w", name, err)
@@ -97,15 +97,15 @@ func (o *planOptions) validateNames(f *faults) {
 		o.remove = append(o.remove, i)
 	}
 	named := 0
-	for _, text := range o.shares {
+	for _, text := range o.weightTexts {
 		if strings.Contains(text, "=") {
 			named++
 		}
 	}
 	switch {
-	case named == 0 && len(o.shares) > 0:
+	case named == 0 && len(o.weightTexts) > 0:
 		o.parseWeightList(f, all)
-	case named == len(o.shares) && named > 0:
+	case named == len(o.weightTexts) && named > 0:
 		o.parseNamedWeights(f, all)
 	case named > 0:
 		f.addf("--weights: want a number for every node, or NODE=WEIGHT in all of them")
@@ -114,10 +114,10 @@ func (o *planOptions) validateNames(f *faults) {
 
 // parseWeightList parses a list with a weight for every node, in order.
 func (o *planOptions) parseWeightList(f *faults, all int) {
-	if len(o.shares) != all {
-		f.addf("--weights: %d of them for %d nodes%s", len(o.shares), all, o.numbering(all))
+	if len(o.weightTexts) != all {
+		f.addf("--weights: %d of them for %d nodes%s", len(o.weightTexts), all, o.numbering(all))
 	}
-	for _, text := range o.shares {
+	for _, text := range o.weightTexts {
 		o.weights = append(o.weights, parseWeight(f, text, text))
 	}
 }
@@ -127,7 +127,7 @@ func (o *planOptions) parseWeightList(f *faults, all int) {
 func (o *planOptions) parseNamedWeights(f *faults, all int) {
 	o.weights = slices.Repeat([]float64{1}, all)
 	given := map[int]bool{}
-	for _, text := range o.shares {
+	for _, text := range o.weightTexts {
 		at := strings.LastIndexByte(text, '=')
 		share := parseWeight(f, text, text[at+1:])
 		i, err := o.findNode(text[:at], all)

@@ -28,7 +28,7 @@ func (p *program) refuseOpen(ctx context.Context, o *planOptions) error {
 	if err != nil || len(open) == 0 {
 		return err
 	}
-	err = openFault(open, dragonfly, o)
+	err = openSlotsError(open, dragonfly, o)
 	if o.whatIf != "" { // --what-if only compares, and moves nothing
 		fmt.Fprintln(p.stderr, "analyze: warning:", err)
 		return nil
@@ -78,9 +78,9 @@ func nodeName(t *slot.Topology, id string) string {
 	return "node " + id
 }
 
-// openFault returns an error that names the open slots, and the command to close
+// openSlotsError returns an error that names the open slots, and the command to close
 // them.
-func openFault(open []clustermap.Open, dragonfly bool, o *planOptions) error {
+func openSlotsError(open []clustermap.Open, dragonfly bool, o *planOptions) error {
 	ranges, more := slot.Ranges(lists.Map(open, func(one clustermap.Open) slot.Slot { return one.Slot })), ""
 	if len(ranges) > maxOpenShown {
 		ranges, more = ranges[:maxOpenShown], " …"

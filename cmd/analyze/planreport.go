@@ -50,7 +50,7 @@ type planReport struct {
 	Seconds   float64     `json:"seconds,omitempty"` // the time of the moves, without the time between windows
 	byCount   bool        // the plan follows the rule of valkey-cli
 	contained []measure   // the measures that the inputs contain, and the number of slots
-	begin     time.Time   // the begin of the schedule, from the flags
+	begin     time.Time   // the start of the schedule, from the flags
 	windows   []string    // the windows, from the flags
 	before    *slot.Topology
 	file      *rebalance.Plan
@@ -187,7 +187,7 @@ func (o *planOptions) problem(s *keyset.Summary, add int, remove []int) *rebalan
 		}
 	}
 	loads := loadsOf(s, slot.Count(o.slots))
-	p := &rebalance.Problem{Before: before, Stop: o.stop, Tolerance: o.tolerated, GiantTolerance: o.giantTolerated, Contiguity: o.contiguous, Cost: loads[costMeasure(s)]}
+	p := &rebalance.Problem{Before: before, Stop: o.stop, Tolerance: o.toleranceShare, GiantTolerance: o.giantTolerance, Contiguity: o.contiguityShare, Cost: loads[costMeasure(s)]}
 	for _, m := range o.balanced() {
 		p.Loads = append(p.Loads, loads[m])
 	}
@@ -222,7 +222,7 @@ func (o *planOptions) search(p *rebalance.Problem) (*rebalance.Result, error) {
 	priced := *p
 	if o.slotPrice > 0 {
 		priced.Cost = slices.Clone(p.Cost)
-		priced.SlotPrice = max(o.slotPrice, slotPricePart*lists.Sum(p.Cost)/float64(len(p.Cost)))
+		priced.SlotPrice = max(o.slotPrice, minSlotPriceShare*lists.Sum(p.Cost)/float64(len(p.Cost)))
 		for s := range priced.Cost {
 			priced.Cost[s] += priced.SlotPrice
 		}
@@ -349,7 +349,7 @@ func newPlanFloor(m measure, floor rebalance.Floor, loads [][]float64, s *keyset
 		if weight > most && slot.Count(len(loads[m])).FromCRC(tag.ID.CRC()) == heaviest {
 			most, f.Tag, f.TagShare = weight, printable(tag.Text), weight/load
 			if tag.Text == "" {
-				f.Tag = nameless(tag.ID)
+				f.Tag = unnamedLabel(tag.ID)
 			}
 		}
 	}
@@ -369,7 +369,7 @@ func (r *planReport) addSchedule(o *planOptions, loads [][]float64) error {
 		slots = append(slots, int(m.Slot))
 		r.Seconds += loads[o.speed.unit][m.Slot] / o.speed.perSecond
 	}
-	schedule, err := rebalance.NewSchedule(costs, o.speed.perSecond, o.opening, o.begin)
+	schedule, err := rebalance.NewSchedule(costs, o.speed.perSecond, o.parsedWindows, o.begin)
 	if err != nil {
 		return fmt.Errorf("schedule: %w", err)
 	}

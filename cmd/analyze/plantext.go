@@ -13,22 +13,22 @@ import (
 // document returns the plan in a readable form, with the answer first.
 func (r *planReport) document() *human.Document {
 	return &human.Document{Title: "Plan", Sections: []human.Section{
-		{Lead: r.answer()}, r.comparison(), r.numbering(), r.nodesSection(), r.scheduleSection(), r.movesSection(),
+		{Lead: r.headline()}, r.comparison(), r.numbering(), r.nodesSection(), r.scheduleSection(), r.movesSection(),
 	}}
 }
 
-// answer returns the plan in a few sentences.
-func (r *planReport) answer() []human.Line {
-	lines := partially(r.Partial)
+// headline returns the plan in a few sentences.
+func (r *planReport) headline() []human.Line {
+	lines := partialWarning(r.Partial)
 	say := func(format string, args ...any) { lines = append(lines, human.Say(fmt.Sprintf(format, args...))...) }
 	warn := func(format string, args ...any) {
 		lines = append(lines, human.Line{Text: fmt.Sprintf(format, args...), Tone: human.Fair})
 	}
 	by := strings.Join(r.BalancedBy, " and ")
-	if r.Plan.SlotsMoved == 0 && r.Plan.worst() > r.Tolerance+leastFloor {
-		say("No move pays: the fullest node by %s has %s times its target, because of slots that no other node could take without being as full, or that stay.", by, over(r.Plan.worst()))
+	if r.Plan.SlotsMoved == 0 && r.Plan.worst() > r.Tolerance+minReportedFloor {
+		say("No move pays: the fullest node by %s has %s times its target, because of slots that no other node could take without being as full, or that stay.", by, formatRatio(r.Plan.worst()))
 	} else if r.Plan.SlotsMoved == 0 {
-		say("No slot has to move: the fullest node by %s has %s times its target, and %s is allowed.", by, over(r.Plan.worst()), r.allowed())
+		say("No slot has to move: the fullest node by %s has %s times its target, and %s is allowed.", by, formatRatio(r.Plan.worst()), r.allowed())
 	} else {
 		moves := fmt.Sprintf("%s in %s: %s, which is %s of all", human.Counted(r.Plan.SlotsMoved, "slot"), human.Counted(len(r.Moves), "range"), r.amount(r.Plan.Moved), human.Percent(r.Plan.MovedShare))
 		switch {
@@ -39,7 +39,7 @@ func (r *planReport) answer() []human.Line {
 		default:
 			say("The plan moves %s. No plan moves less than %s (gap %s).", moves, r.amount(r.Bound), r.gap())
 		}
-		say("The fullest node by %s has %s times its target now, and %s times afterwards.", by, over(r.Before.worst()), over(r.Plan.worst()))
+		say("The fullest node by %s has %s times its target now, and %s times afterwards.", by, formatRatio(r.Before.worst()), formatRatio(r.Plan.worst()))
 		if len(r.BalancedBy) > 1 && !r.byCount {
 			say("For several measures, the least that a plan can move may be well above the bound: it is what overfull nodes must lose, whether or not other nodes have room for it.")
 		}
@@ -60,7 +60,7 @@ func (r *planReport) answer() []human.Line {
 	}
 	if r.Whole != nil {
 		say("Moving more slots would bring little: it takes %s in %s (%s) to bring the fullest node to %s times its target. With --tolerance %s they move.",
-			human.Counted(r.Whole.Slots, "slot"), human.Counted(r.Whole.Ranges, "range"), r.amount(r.Whole.Moved), over(r.Whole.Imbalance), r.Whole.tolerance)
+			human.Counted(r.Whole.Slots, "slot"), human.Counted(r.Whole.Ranges, "range"), r.amount(r.Whole.Moved), formatRatio(r.Whole.Imbalance), r.Whole.tolerance)
 	} else if r.Spared > 0 {
 		say("To bring the fullest node within the tolerance, at least %s more would have to leave it. That would bring little, so they stay.", human.Counted(r.Spared, "slot"))
 	}
@@ -85,9 +85,9 @@ func (r *planReport) allowed() string {
 	return percentOver(r.Tolerance)
 }
 
-// over formats a ratio. Negative ratios stand for load on a node that should
+// formatRatio formats a ratio. Negative ratios stand for load on a node that should
 // have none.
-func over(x float64) string {
+func formatRatio(x float64) string {
 	if x < 0 {
 		return "∞"
 	}
@@ -119,14 +119,14 @@ func amountOf(cost float64, unit string) string {
 	return human.Counted(int64(cost), strings.TrimSuffix(unit, "s"))
 }
 
-// A floor is the lowest possible load of the fullest node, divided by its
-// target. The report mentions only floors from leastFloor; lower ones are as
-// good as the target.
-const leastFloor = 1.001
+// minReportedFloor is the lowest floor that the report mentions; lower ones are
+// as good as the target. A floor is the lowest possible load of the fullest
+// node, divided by its target.
+const minReportedFloor = 1.001
 
 // describe returns a sentence on the floor, or "" if the floor does not matter.
 func (f *planFloor) describe() string {
-	if f.Together == 0 || f.Imbalance < leastFloor {
+	if f.Together == 0 || f.Imbalance < minReportedFloor {
 		return ""
 	}
 	text := fmt.Sprintf("No distribution brings the fullest node by %s below %s times its target", f.By, human.Ratio(f.Imbalance))
@@ -150,7 +150,7 @@ func (f *planFloor) describe() string {
 func (r *planReport) duration() string {
 	text := fmt.Sprintf("At %s/s (%s), moving takes %s", amountOf(r.Rate.PerSecond, r.Rate.Unit), r.Rate.From, human.Seconds(r.Seconds))
 	if n := len(r.Schedule); n > 0 && len(r.windows) > 0 {
-		text += fmt.Sprintf(" in %s, until %s", human.Counted(n, "window"), moment(r.Schedule[n-1].End))
+		text += fmt.Sprintf(" in %s, until %s", human.Counted(n, "window"), formatTime(r.Schedule[n-1].End))
 	}
 	text += "."
 	switch {
@@ -162,8 +162,8 @@ func (r *planReport) duration() string {
 	return text
 }
 
-// moment formats a time in its own time zone.
-func moment(t time.Time) string { return t.Format("Mon 2006-01-02 15:04:05 MST") }
+// formatTime formats a time in its own time zone.
+func formatTime(t time.Time) string { return t.Format("Mon 2006-01-02 15:04:05 MST") }
 
 // comparison compares the plan with the rule of valkey-cli.
 func (r *planReport) comparison() human.Section {
@@ -178,7 +178,7 @@ func (r *planReport) comparison() human.Section {
 	}{{"now", &r.Before}, {"this plan", &r.Plan}, {"valkey-cli's", &r.Counted}} {
 		cells := []string{row.name, r.amount(row.o.Moved), human.Percent(row.o.MovedShare), human.Count(row.o.SlotsMoved), human.Count(row.o.Ranges)}
 		for _, m := range r.contained {
-			cells = append(cells, over(row.o.Imbalance[m.String()]))
+			cells = append(cells, formatRatio(row.o.Imbalance[m.String()]))
 		}
 		t.Add(cells...)
 	}
@@ -248,11 +248,11 @@ const maxSpanRows = 30
 func (r *planReport) scheduleSection() human.Section {
 	t := human.NewTable("begin", "end", "slots", "moved").Texts(1)
 	for _, w := range r.Schedule[:min(len(r.Schedule), maxSpanRows)] {
-		t.Add(moment(w.Begin), moment(w.End), human.Count(w.Slots), amountOf(w.Moved, r.Rate.Unit))
+		t.Add(formatTime(w.Begin), formatTime(w.End), human.Count(w.Slots), amountOf(w.Moved, r.Rate.Unit))
 	}
 	s := human.Section{Title: "Schedule", Table: t}
 	if more := len(r.Schedule) - maxSpanRows; more > 0 {
-		s.Notes = human.Say(fmt.Sprintf("%s more, until %s.", human.Counted(more, "window"), moment(r.Schedule[len(r.Schedule)-1].End)))
+		s.Notes = human.Say(fmt.Sprintf("%s more, until %s.", human.Counted(more, "window"), formatTime(r.Schedule[len(r.Schedule)-1].End)))
 	}
 	return s
 }
@@ -265,23 +265,23 @@ func (r *planReport) sheet() [][]string {
 		name string
 		o    *planOutcome
 	}{{"now", &r.Before}, {"plan", &r.Plan}, {"by_count", &r.Counted}} {
-		cells := map[string]string{"kind": "total", "name": total.name, "slots": strconv.Itoa(total.o.SlotsMoved), "moved": decimal(total.o.Moved), "max_over_target": decimal(total.o.worst())}
+		cells := map[string]string{"kind": "total", "name": total.name, "slots": strconv.Itoa(total.o.SlotsMoved), "moved": formatFloat(total.o.Moved), "max_over_target": formatFloat(total.o.worst())}
 		if total.name == "plan" {
-			cells["bound"] = decimal(r.Bound)
+			cells["bound"] = formatFloat(r.Bound)
 		}
 		s.add(cells)
 	}
 	for _, n := range r.Nodes {
-		s.add(map[string]string{"kind": "node", "name": strconv.Itoa(n.Node), "slots": strconv.Itoa(n.SlotsAfter), "keys": decimal(n.KeysAfter), "bytes": decimal(n.BytesAfter), "ops": decimal(n.OpsAfter), "max_over_target": decimal(n.OverAfter), "addr": n.Addr, "id": n.ID})
+		s.add(map[string]string{"kind": "node", "name": strconv.Itoa(n.Node), "slots": strconv.Itoa(n.SlotsAfter), "keys": formatFloat(n.KeysAfter), "bytes": formatFloat(n.BytesAfter), "ops": formatFloat(n.OpsAfter), "max_over_target": formatFloat(n.OverAfter), "addr": n.Addr, "id": n.ID})
 	}
 	for _, m := range r.Moves {
 		s.add(map[string]string{
 			"kind": "move", "first_slot": strconv.Itoa(m.Start), "last_slot": strconv.Itoa(m.End), "from": strconv.Itoa(m.From), "to": strconv.Itoa(m.To),
-			"slots": strconv.Itoa(m.End - m.Start + 1), "keys": decimal(m.Keys), "bytes": decimal(m.Bytes), "ops": decimal(m.Ops),
+			"slots": strconv.Itoa(m.End - m.Start + 1), "keys": formatFloat(m.Keys), "bytes": formatFloat(m.Bytes), "ops": formatFloat(m.Ops),
 		})
 	}
 	for _, w := range r.Schedule {
-		s.add(map[string]string{"kind": "span", "first_slot": strconv.Itoa(w.FirstSlot), "slots": strconv.Itoa(w.Slots), "moved": decimal(w.Moved), "begin": w.Begin.Format(time.RFC3339), "end": w.End.Format(time.RFC3339)})
+		s.add(map[string]string{"kind": "span", "first_slot": strconv.Itoa(w.FirstSlot), "slots": strconv.Itoa(w.Slots), "moved": formatFloat(w.Moved), "begin": w.Begin.Format(time.RFC3339), "end": w.End.Format(time.RFC3339)})
 	}
 	return s.rows
 }

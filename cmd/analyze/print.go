@@ -13,8 +13,8 @@ import (
 	"slotbench/internal/human"
 )
 
-// printed is a report that print can write. Its JSON output is the value itself.
-type printed interface {
+// printableReport is a report that print can write. Its JSON output is the value itself.
+type printableReport interface {
 	// document returns the report in a readable form, with the answer first.
 	document() *human.Document
 	// sheet returns the report as rows of CSV, beginning with the header.
@@ -43,11 +43,11 @@ func checkFormat(f *faults, format string) {
 	}
 }
 
-// pager is a report that can be a page for a browser.
-type pager interface{ html(io.Writer) error }
+// htmlReport is a report that can be a page for a browser.
+type htmlReport interface{ html(io.Writer) error }
 
 // print writes a report in a format that checkFormat has accepted.
-func (p *program) print(format string, r printed) error {
+func (p *program) print(format string, r printableReport) error {
 	var err error
 	switch format {
 	case formatCSV:
@@ -57,7 +57,7 @@ func (p *program) print(format string, r printed) error {
 	case formatJSON:
 		err = newJSONEncoder(p.stdout).Encode(r)
 	case formatHTML:
-		err = r.(pager).html(p.stdout)
+		err = r.(htmlReport).html(p.stdout)
 	default:
 		doc := r.document()
 		doc.Title = "" // the user has just typed the command, and needs no title
@@ -76,10 +76,10 @@ func newJSONEncoder(w io.Writer) *json.Encoder {
 	return encoder
 }
 
-// whole and decimal format numbers for CSV, without units.
-func whole(n uint64) string { return strconv.FormatUint(n, 10) }
+// formatUint and formatFloat format numbers for CSV, without units.
+func formatUint(n uint64) string { return strconv.FormatUint(n, 10) }
 
-func decimal(x float64) string { return strconv.FormatFloat(x, 'g', 9, 64) }
+func formatFloat(x float64) string { return strconv.FormatFloat(x, 'g', 9, 64) }
 
 // sheetRows builds rows from cells that are named by their column.
 type sheetRows struct {

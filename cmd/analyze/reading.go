@@ -24,7 +24,7 @@ type readingOptions struct {
 	input, checksum string
 	threads         int
 	live            liveFlags
-	picking         pickingFlags
+	filters         filterFlags
 	topology        string // a file or URL with the owners of the slots; "" for the topology of the running server that is read, if any
 	ranked          int    // the least number of large keys to measure on a running server
 	byLength        bool   // if a server refuses MEMORY USAGE, the sizes of its keys are estimated from their lengths
@@ -42,9 +42,9 @@ func (o *readingOptions) add(flags *pflag.FlagSet) {
 	flags.StringVar(&o.checksum, "checksum", "auto", "verify RDB checksums: auto (if the file is small or a second thread is free), always or never")
 	o.live.add(flags)
 	flags.IntVar(&o.threads, "threads", 0, "number of threads that read (0: one per processor)")
-	o.picking.add(flags)
+	o.filters.add(flags)
 	if o.wholeSlots {
-		for _, name := range pickingNames { // validate refuses them, and explains why
+		for _, name := range filterNames { // validate refuses them, and explains why
 			_ = flags.MarkHidden(name)
 		}
 	}
@@ -68,8 +68,8 @@ func (o *readingOptions) readingCommand(cmd *cobra.Command, validate func(*fault
 	return cmd
 }
 
-// someInput returns an error if there are no inputs.
-func someInput(cmd *cobra.Command, args []string) error {
+// requireInput returns an error if there are no inputs.
+func requireInput(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return misusef("no INPUT: name files, or - for standard input (see %s --help)", cmd.CommandPath())
 	}
@@ -108,10 +108,10 @@ func (o *readingOptions) validate(f *faults, inputs []string, topology ...string
 	}
 	o.live.validate(f, slices.Concat(inputs, topology, []string{o.topology}))
 	f.checkRange("--threads", o.threads, 0, maxThreads)
-	if given := o.picking.given(); o.wholeSlots && len(given) > 0 {
+	if given := o.filters.given(); o.wholeSlots && len(given) > 0 {
 		f.addf("%s: slots move with all their keys, so a plan for some keys would not hold; analyze keys takes it", strings.Join(given, ", "))
 	}
-	o.picking.validate(f)
+	o.filters.validate(f)
 	stdins := 0
 	for _, name := range inputs {
 		if name == "-" {
@@ -127,13 +127,13 @@ func (o *readingOptions) validate(f *faults, inputs []string, topology ...string
 // of the command. If read returns a summary and an error, not everything was
 // read. Without a summary, the command must stop.
 func (p *program) read(ctx context.Context, o *readingOptions, inputs []string, own keyset.Options) (*keyset.Summary, error) {
-	if len(o.picking.nodes) > 0 {
+	if len(o.filters.nodes) > 0 {
 		if _, err := o.owners(ctx, inputs); err != nil {
 			return nil, err
 		}
 	}
 	var err error
-	if own.Filter, err = o.picking.on(o.slotOwners); err != nil {
+	if own.Filter, err = o.filters.forTopology(o.slotOwners); err != nil {
 		return nil, err
 	}
 	watch := watchProgress(p.stderr, inputs)
@@ -143,7 +143,7 @@ func (p *program) read(ctx context.Context, o *readingOptions, inputs []string, 
 	if o.live.exact {
 		own.Sample = 1
 	}
-	own.Flags = o.picking.text()
+	own.Flags = o.filters.text()
 	if o.live.db != everyDB {
 		own.OneDB, own.DB = true, o.live.db
 		own.Flags = strings.TrimSpace(fmt.Sprintf("%s --db %d", own.Flags, own.DB))
@@ -169,10 +169,10 @@ func (p *program) read(ctx context.Context, o *readingOptions, inputs []string, 
 		fmt.Fprintf(p.stderr, "analyze: %s counted without the time to live: %s\n", human.Counted(summary.Undated, "key"), summary.UndatedText)
 	}
 	if own.Filter != nil {
-		fmt.Fprintf(p.stderr, "analyze: %s read; the others are left out by %s.\n", human.Counted(summary.Keys, "key"), strings.Join(o.picking.given(), " and "))
+		fmt.Fprintf(p.stderr, "analyze: %s read; the others are left out by %s.\n", human.Counted(summary.Keys, "key"), strings.Join(o.filters.given(), " and "))
 	}
 	if summary.Unjudged > 0 {
-		err = errors.Join(err, fmt.Errorf("%s left out, because the inputs do not have what %s needs", human.Counted(summary.Unjudged, "key"), strings.Join(o.picking.given(), " and ")))
+		err = errors.Join(err, fmt.Errorf("%s left out, because the inputs do not have what %s needs", human.Counted(summary.Unjudged, "key"), strings.Join(o.filters.given(), " and ")))
 	}
 	if summary.BadLines > 0 {
 		err = errors.Join(err, fmt.Errorf("%s: left out, the first of them above", human.Counted(summary.BadLines, "bad line")))
@@ -190,9 +190,9 @@ func (p *program) readWith(ctx context.Context, o *readingOptions, inputs []stri
 	return summary, err
 }
 
-// inTurn returns a function that gives the same visitor to all reading
-// goroutines. A lock lets only one of them call it at a time.
-func inTurn(visit func(*keyset.Key)) func() func(*keyset.Key) {
+// serialized returns a function that gives the same visitor to all reading
+// goroutines. A lock lets only one of them call the visitor at a time.
+func serialized(visit func(*keyset.Key)) func() func(*keyset.Key) {
 	var mu sync.Mutex
 	locked := func(k *keyset.Key) {
 		mu.Lock()

@@ -205,7 +205,7 @@ func (p *program) keysFor(ctx context.Context, o *schemesOptions, inputs []strin
 			enough(errEnough)
 		}
 	}
-	_, err = p.readWith(ctx, &o.reading, inputs, inTurn(visit), nil)
+	_, err = p.readWith(ctx, &o.reading, inputs, serialized(visit), nil)
 	if errors.Is(context.Cause(ctx), errEnough) {
 		err = nil
 	}
@@ -228,8 +228,8 @@ func (r *schemesReport) sheet() [][]string {
 	rows := [][]string{{"scheme", "nodes", "to_nodes", "keys", "node_max_over_mean", "cv", "moved_share", "least_moved_share", "lookup_ns", "memory_bytes"}}
 	for _, row := range r.Schemes {
 		rows = append(rows, []string{
-			row.Name, strconv.Itoa(r.Nodes), strconv.Itoa(r.To), strconv.Itoa(r.Keys), decimal(row.MaxOverMean), decimal(row.CV), decimal(row.Moved), decimal(r.Least),
-			decimal(row.LookupNanos), strconv.Itoa(row.Bytes),
+			row.Name, strconv.Itoa(r.Nodes), strconv.Itoa(r.To), strconv.Itoa(r.Keys), formatFloat(row.MaxOverMean), formatFloat(row.CV), formatFloat(row.Moved), formatFloat(r.Least),
+			formatFloat(row.LookupNanos), strconv.Itoa(row.Bytes),
 		})
 	}
 	return rows

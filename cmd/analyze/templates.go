@@ -49,7 +49,7 @@ templates needs one pass and bounded memory: it distinguishes at most 32,768
 positions in names, and counts the rest as <other>. Keys that occur twice count
 twice. Keys that a log of operations deletes are counted; those that an
 append-only file deletes are not.
-` + pickingHelp + `
+` + filterHelp + `
 
 Exit status: as for analyze keys.`
 
@@ -64,7 +64,7 @@ func newTemplates(p *program) *cobra.Command {
 	o := &templatesOptions{}
 	cmd := o.reading.readingCommand(&cobra.Command{
 		Use: "templates INPUT...", Short: "Report how keys are named, and what each kind of name takes",
-		Long: templatesLong, Example: templatesExamples, Args: someInput,
+		Long: templatesLong, Example: templatesExamples, Args: requireInput,
 	}, o.validate, func(ctx context.Context, inputs []string) error { return p.templates(ctx, o, inputs) })
 	flags := cmd.Flags()
 	flags.StringVar(&o.by, "by", "keys", "rank templates by keys, bytes or ops")
@@ -92,7 +92,7 @@ type miners struct {
 // visitPart adds the templates of a part.
 func (m *miners) visitPart(f *partfile.File) error {
 	if f.Templates == nil {
-		return nothingNamed(f)
+		return noNamesError(f)
 	}
 	miner, err := template.FromSection(f.Templates)
 	if err == nil {
@@ -103,9 +103,9 @@ func (m *miners) visitPart(f *partfile.File) error {
 
 // countByNode makes a miner count the load of each template by node.
 func (o *keysOptions) countByNode(m *template.Miner) {
-	m.Places = len(o.slotOwners.Nodes)
-	if m.Places <= maxTemplateNodes {
-		m.Place = func(crc uint16) int { return o.slotOwners.Owner(slot.DefaultCount.FromCRC(crc)) }
+	m.Owners = len(o.slotOwners.Nodes)
+	if m.Owners <= maxTemplateNodes {
+		m.Owner = func(crc uint16) int { return o.slotOwners.Owner(slot.DefaultCount.FromCRC(crc)) }
 	}
 }
 
@@ -229,7 +229,7 @@ func (r *templatesReport) document() *human.Document {
 	if len(r.Templates) == 0 {
 		return emptyDocument(doc.Title, r.Partial)
 	}
-	first := human.Section{Lead: partially(r.Partial)}
+	first := human.Section{Lead: partialWarning(r.Partial)}
 	first.Lead = append(first.Lead, human.Say(fmt.Sprintf("%s in %s.", human.Counted(r.Keys, "key"), human.Counted(r.Count, "template")))...)
 	if r.Sampled {
 		first.Lead = append(first.Lead, human.Say("analyze measured some keys of the running servers and estimates the bytes of the others from them; ± is half of a 95 % interval. --exact measures every key.")...)
@@ -244,7 +244,7 @@ func (r *templatesReport) document() *human.Document {
 	}
 	names := human.NewTable("template", "key length", "tags", "slots ≤", "an example").Names(0, 4)
 	for _, t := range r.Templates {
-		names.Add(shorten(t.Template), lengths(t.KeyBytesMin, t.KeyBytesMax), tags(&t), human.Count(t.Reachable), shorten(t.Example))
+		names.Add(shorten(t.Template), formatLengths(t.KeyBytesMin, t.KeyBytesMax), formatTagCount(&t), human.Count(t.Reachable), shorten(t.Example))
 	}
 	doc.Sections = append(doc.Sections, human.Section{Title: "Names of the keys", Table: names})
 	return doc
@@ -281,7 +281,7 @@ func (t *templateReport) bytesError() string {
 	return human.Percent(t.BytesError / float64(t.Bytes))
 }
 
-func lengths(least, most int) string {
+func formatLengths(least, most int) string {
 	if least == most {
 		return strconv.Itoa(least)
 	}
@@ -291,7 +291,7 @@ func lengths(least, most int) string {
 // exactTags is the largest number of tags that is exact and not an estimate.
 const exactTags = 255
 
-func tags(t *templateReport) string {
+func formatTagCount(t *templateReport) string {
 	switch {
 	case t.Tagged == 0:
 		return "–"
@@ -308,15 +308,15 @@ func (r *templatesReport) sheet() [][]string {
 	}
 	for _, t := range r.Templates {
 		row := []string{
-			human.SheetText(t.Template), whole(t.Keys), decimal(t.KeysShare), whole(t.Bytes), decimal(t.BytesShare), whole(t.Ops), decimal(t.OpsShare),
-			decimal(t.KeyBytesMean), strconv.Itoa(t.KeyBytesMin), strconv.Itoa(t.KeyBytesMax), whole(t.Tagged), whole(t.Tags), whole(t.Reachable),
-			t.Type, decimal(t.TTLShare), human.SheetText(t.Example), decimal(t.BytesError),
+			human.SheetText(t.Template), formatUint(t.Keys), formatFloat(t.KeysShare), formatUint(t.Bytes), formatFloat(t.BytesShare), formatUint(t.Ops), formatFloat(t.OpsShare),
+			formatFloat(t.KeyBytesMean), strconv.Itoa(t.KeyBytesMin), strconv.Itoa(t.KeyBytesMax), formatUint(t.Tagged), formatUint(t.Tags), formatUint(t.Reachable),
+			t.Type, formatFloat(t.TTLShare), human.SheetText(t.Example), formatFloat(t.BytesError),
 		}
 		for class := range lifetimeNames {
 			if t.Lifetimes == nil {
 				row = append(row, "", "")
 			} else {
-				row = append(row, whole(t.Lifetimes[class].Keys), whole(t.Lifetimes[class].Bytes))
+				row = append(row, formatUint(t.Lifetimes[class].Keys), formatUint(t.Lifetimes[class].Bytes))
 			}
 		}
 		rows = append(rows, row)

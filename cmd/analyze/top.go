@@ -46,7 +46,7 @@ On a running server, analyze asks for the length of every key, and measures the
 largest and longest, and one in --sample of the others. --exact measures all.
 
 A key that occurs in several inputs is ranked once, with its highest value.
-` + pickingHelp + `
+` + filterHelp + `
 
 Exit status: as for analyze keys.`
 
@@ -76,7 +76,7 @@ func newTop(p *program) *cobra.Command {
 	o := &topOptions{}
 	cmd := o.reading.readingCommand(&cobra.Command{
 		Use: "top INPUT...", Short: "List the largest, longest and hottest keys",
-		Long: topLong, Example: topExamples, Args: someInput,
+		Long: topLong, Example: topExamples, Args: requireInput,
 	}, o.validate, func(ctx context.Context, inputs []string) error { return p.top(ctx, o, inputs) })
 	flags := cmd.Flags()
 	flags.StringVar(&o.by, "by", "bytes", "rank keys by bytes, ops, elements or ttl")
@@ -127,8 +127,8 @@ func (r *rankers) joined(logged *keyset.Logged) *ranking {
 	if r.by.name == "ops" {
 		for i, k := range logged.Top(r.top) {
 			if k.Unnamed {
-				name := rankedName{-1 - i, nameless(k.ID)} // the number makes the names unique
-				all.enter(rankedKey{name, k.Ops, slot.DefaultCount.FromCRC(k.ID.CRC()), false, keyset.Key{Ops: k.Ops, HasOps: true}})
+				name := rankedName{-1 - i, unnamedLabel(k.ID)} // the number makes the names unique
+				all.insert(rankedKey{name, k.Ops, slot.DefaultCount.FromCRC(k.ID.CRC()), false, keyset.Key{Ops: k.Ops, HasOps: true}})
 				continue
 			}
 			all.add(&keyset.Key{Text: []byte(k.Text), Logged: true, Ops: k.Ops, HasOps: true}, k.Ops)
@@ -154,7 +154,7 @@ func (p *program) top(ctx context.Context, o *topOptions, inputs []string) error
 	}
 	report := newTopReport(o, s, all, topology)
 	if all.estimated > 0 && slices.ContainsFunc(inputs, keyset.IsLive) {
-		report.LengthsAsked = o.reading.picking.kinds
+		report.LengthsAsked = o.reading.filters.kinds
 		if len(report.LengthsAsked) == 0 {
 			report.LengthsAsked = []string{"hash", "list", "set", "zset", "stream", "string"}
 		}
@@ -199,8 +199,8 @@ type rankedKey struct {
 
 func newRanking(most int) *ranking { return &ranking{most: most, held: map[rankedName]bool{}} }
 
-// before compares two keys by their order in the ranking.
-func (k *rankedKey) before(o *rankedKey) int {
+// compareRank compares two keys by their order in the ranking.
+func (k *rankedKey) compareRank(o *rankedKey) int {
 	return cmp.Or(cmp.Compare(o.weight, k.weight), strings.Compare(k.text, o.text), cmp.Compare(k.db, o.db))
 }
 
@@ -214,7 +214,7 @@ func (k *rankedKey) compareDetails(o *rankedKey) int {
 
 // Len, Less, Swap, Push and Pop implement heap.Interface.
 func (r *ranking) Len() int           { return len(r.list) }
-func (r *ranking) Less(i, j int) bool { return r.list[i].before(&r.list[j]) > 0 }
+func (r *ranking) Less(i, j int) bool { return r.list[i].compareRank(&r.list[j]) > 0 }
 func (r *ranking) Swap(i, j int)      { r.list[i], r.list[j] = r.list[j], r.list[i] }
 func (r *ranking) Push(k any)         { r.list = append(r.list, k.(rankedKey)) }
 func (r *ranking) Pop() any           { panic("ranking: the last is replaced, never taken") }
@@ -227,10 +227,10 @@ func (r *ranking) add(k *keyset.Key, weight uint64) {
 	text := k.Text[:min(len(k.Text), maxRankedBytes)]
 	ranked := rankedKey{rankedName{k.DB, string(text)}, weight, slot.Of(k.Text), len(text) < len(k.Text), *k}
 	ranked.Text = nil
-	r.enter(ranked)
+	r.insert(ranked)
 }
 
-func (r *ranking) enter(k rankedKey) {
+func (r *ranking) insert(k rankedKey) {
 	switch {
 	case r.held[k.rankedName]:
 		at := slices.IndexFunc(r.list, func(o rankedKey) bool { return o.rankedName == k.rankedName })
@@ -241,7 +241,7 @@ func (r *ranking) enter(k rankedKey) {
 		return
 	case len(r.list) < r.most:
 		heap.Push(r, k)
-	case k.before(&r.list[0]) < 0:
+	case k.compareRank(&r.list[0]) < 0:
 		delete(r.held, r.list[0].rankedName)
 		r.list[0] = k
 		heap.Fix(r, 0)
@@ -255,11 +255,11 @@ func (r *ranking) enter(k rankedKey) {
 func (r *ranking) join(o *ranking) {
 	r.estimated += o.estimated
 	for _, k := range o.list {
-		r.enter(k)
+		r.insert(k)
 	}
 }
 
 // sorted returns the keys, the heaviest first.
 func (r *ranking) sorted() []rankedKey {
-	return slices.SortedFunc(slices.Values(r.list), func(a, b rankedKey) int { return a.before(&b) })
+	return slices.SortedFunc(slices.Values(r.list), func(a, b rankedKey) int { return a.compareRank(&b) })
 }

@@ -25,10 +25,10 @@ func rankedBy(t *testing.T, stdin string, args ...string) topReport {
 	return r
 }
 
-// TestTopIsAFullSort compares the ranking of many threads with the beginning of
+// TestTopEqualsAFullSort compares the ranking of many threads with the beginning of
 // a sorted list of all keys, for every measure. A second copy of the input must
 // not change the ranking.
-func TestTopIsAFullSort(t *testing.T) {
+func TestTopEqualsAFullSort(t *testing.T) {
 	random := rand.New(rand.NewPCG(4, 0))
 	type key struct {
 		name    string

@@ -43,11 +43,11 @@ func topologyFrom(ctx context.Context, from string, nodes int, live *liveFlags) 
 	return t, nil
 }
 
-// numbered gives the nodes of a topology the same numbers as in an earlier
+// renumber gives the nodes of a topology the same numbers as in an earlier
 // reading, since flags such as --weights refer to these. A topology numbers
 // nodes by their first slots, and these change when slots move. A new node gets
 // the number of a node that is gone.
-func numbered(t *slot.Topology, earlier []slot.Node) *slot.Topology {
+func renumber(t *slot.Topology, earlier []slot.Node) *slot.Topology {
 	if len(earlier) != len(t.Nodes) {
 		return t
 	}

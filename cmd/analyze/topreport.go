@@ -96,7 +96,7 @@ func ownerOf(t *slot.Topology, s slot.Slot) string {
 
 // accuracy describes how exact the ranking is.
 func (r *topReport) accuracy() []human.Line {
-	lines := partially(r.Partial)
+	lines := partialWarning(r.Partial)
 	say := func(format string, args ...any) { lines = append(lines, human.Say(fmt.Sprintf(format, args...))...) }
 	switch {
 	case r.Exact && r.OpsError == 0:
@@ -106,7 +106,7 @@ func (r *topReport) accuracy() []human.Line {
 	case r.UnsureKeys > 0:
 		say("%s may no longer exist, because analyze could not follow every command that may have emptied them.", human.Counted(r.UnsureKeys, "key"))
 	case r.sizeError > 0:
-		say("analyze measured every key, but collections of more than %s elements only in part. The total of bytes is accurate to ± %s.", human.Count(keyset.PatientElements), human.Percent(r.sizeError))
+		say("analyze measured every key, but collections of more than %s elements only in part. The total of bytes is accurate to ± %s.", human.Count(keyset.ExactElements), human.Percent(r.sizeError))
 	case r.Measured > 0:
 		text := fmt.Sprintf("The ranking is an estimate: analyze measured %s of %s.", human.Count(r.Measured), human.Counted(r.Keys, "key"))
 		if len(r.LengthsAsked) > 0 {
@@ -146,14 +146,14 @@ func (r *topReport) document() *human.Document {
 		if k.Cut {
 			key += "…"
 		}
-		t.Add(count(k.Bytes), count(k.Ops), count(k.Elements), k.Type, formatOptional(k.TTL, lifeText), db, strconv.Itoa(k.Slot), key)
+		t.Add(count(k.Bytes), count(k.Ops), count(k.Elements), k.Type, formatOptional(k.TTL, formatTTL), db, strconv.Itoa(k.Slot), key)
 	}
 	doc.Sections = []human.Section{{Lead: r.accuracy()}, {Title: "Keys by " + r.RankedBy, Table: t.WithoutEmpty()}}
 	return doc
 }
 
-// lifeText formats a time to live.
-func lifeText(seconds float64) string {
+// formatTTL formats a time to live.
+func formatTTL(seconds float64) string {
 	switch {
 	case seconds < 0:
 		return "never"

@@ -62,8 +62,8 @@ func newInputs(notes []keyset.Note) []inputReport {
 	return reports
 }
 
-// Reading may have to wait for decompression. The report mentions that if it
-// takes at least this share of the time.
+// unpackNotable is the share of the reading time above which the report
+// mentions the wait for decompression.
 const unpackNotable = 0.5
 
 // describe returns a sentence on the input, or "" if there is nothing notable.

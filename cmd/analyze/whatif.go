@@ -11,8 +11,8 @@ import (
 	"slotbench/internal/lists"
 )
 
-// trialRow holds the outcome for one number of nodes.
-type trialRow struct {
+// whatIfRow holds the outcome for one number of nodes.
+type whatIfRow struct {
 	Nodes      int     `json:"nodes"`
 	Over       float64 `json:"max_over_target"`
 	CountOver  float64 `json:"max_over_target_by_count"`
@@ -27,21 +27,21 @@ type trialRow struct {
 	Within     bool    `json:"within_tolerance"`
 }
 
-// trialReport is the report of analyze plan --what-if.
-type trialReport struct {
-	From       int        `json:"from_nodes"`
-	BalancedBy []string   `json:"balanced_by"`
-	CostUnit   string     `json:"cost_unit"`
-	Rows       []trialRow `json:"what_if"`
+// whatIfReport is the report of analyze plan --what-if.
+type whatIfReport struct {
+	From       int         `json:"from_nodes"`
+	BalancedBy []string    `json:"balanced_by"`
+	CostUnit   string      `json:"cost_unit"`
+	Rows       []whatIfRow `json:"what_if"`
 }
 
-// tryNodes makes a plan for each number of nodes, beginning with the present
+// planWhatIf makes a plan for each number of nodes, beginning with the present
 // nodes. For a larger cluster it adds nodes, and for a smaller one it removes
 // the last ones. It calls the function searched before it prints anything.
-func (p *program) tryNodes(ctx context.Context, o *planOptions, s *keyset.Summary, searched func()) error {
-	r := &trialReport{From: o.nodes, BalancedBy: lists.Map(o.balanced(), measure.String), CostUnit: costMeasure(s).String()}
+func (p *program) planWhatIf(ctx context.Context, o *planOptions, s *keyset.Summary, searched func()) error {
+	r := &whatIfReport{From: o.nodes, BalancedBy: lists.Map(o.balanced(), measure.String), CostUnit: costMeasure(s).String()}
 	total := float64(keyset.Measure(costMeasure(s)).Of(s.Keys, s.Bytes, s.Ops))
-	for n := o.trial[0]; n <= o.trial[1] && ctx.Err() == nil; n++ {
+	for n := o.whatIfNodes[0]; n <= o.whatIfNodes[1] && ctx.Err() == nil; n++ {
 		var leaving []int
 		for i := n; i < o.nodes; i++ {
 			leaving = append(leaving, i)
@@ -51,7 +51,7 @@ func (p *program) tryNodes(ctx context.Context, o *planOptions, s *keyset.Summar
 			searched()
 			return fmt.Errorf("%d nodes: %w", n, err)
 		}
-		row := trialRow{
+		row := whatIfRow{
 			Nodes: n, Over: finite(found.Plan.Worst()), CountOver: finite(found.Counted.Worst()), Floor: 1, Moved: found.Plan.Moved,
 			MovedShare: found.Plan.Moved / max(1, total), CountMoved: found.Counted.Moved, Bound: found.Bound, Gap: found.Gap(),
 			Slots: found.Plan.Slots, Fullest: slices.Max(found.Plan.Loads[0]), Within: found.Within(),
@@ -68,7 +68,7 @@ func (p *program) tryNodes(ctx context.Context, o *planOptions, s *keyset.Summar
 	return context.Cause(ctx)
 }
 
-func (r *trialReport) document() *human.Document {
+func (r *whatIfReport) document() *human.Document {
 	t := human.NewTable("nodes", "fullest node", "over target", "floor", "moves", "share", "bound", "gap", "slots", "over by count", "moves by count").Numbers(0)
 	within := true
 	for _, row := range r.Rows {
@@ -80,8 +80,8 @@ func (r *trialReport) document() *human.Document {
 		if row.Bound == 0 {
 			gap = human.None
 		}
-		t.Add(strconv.Itoa(row.Nodes), amountOf(row.Fullest, r.BalancedBy[0]), over(row.Over)+note, human.Ratio(row.Floor), amountOf(row.Moved, r.CostUnit), human.Percent(row.MovedShare),
-			amountOf(row.Bound, r.CostUnit), gap, human.Count(row.Slots), over(row.CountOver), amountOf(row.CountMoved, r.CostUnit))
+		t.Add(strconv.Itoa(row.Nodes), amountOf(row.Fullest, r.BalancedBy[0]), formatRatio(row.Over)+note, human.Ratio(row.Floor), amountOf(row.Moved, r.CostUnit), human.Percent(row.MovedShare),
+			amountOf(row.Bound, r.CostUnit), gap, human.Count(row.Slots), formatRatio(row.CountOver), amountOf(row.CountMoved, r.CostUnit))
 	}
 	notes := []human.Line{
 		human.Item("over target: the load of the fullest node, divided by its share"),
@@ -95,12 +95,12 @@ func (r *trialReport) document() *human.Document {
 	return &human.Document{Title: "What if", Sections: []human.Section{{Lead: lead, Table: t, Notes: notes}}}
 }
 
-func (r *trialReport) sheet() [][]string {
+func (r *whatIfReport) sheet() [][]string {
 	rows := [][]string{{"nodes", "max_over_target", "floor", "moved", "moved_share", "bound", "gap", "slots_moved", "fullest_node", "max_over_target_by_count", "moved_by_count", "within_tolerance"}}
 	for _, row := range r.Rows {
 		rows = append(rows, []string{
-			strconv.Itoa(row.Nodes), decimal(row.Over), decimal(row.Floor), decimal(row.Moved), decimal(row.MovedShare), decimal(row.Bound), decimal(row.Gap),
-			strconv.Itoa(row.Slots), decimal(row.Fullest), decimal(row.CountOver), decimal(row.CountMoved), strconv.FormatBool(row.Within),
+			strconv.Itoa(row.Nodes), formatFloat(row.Over), formatFloat(row.Floor), formatFloat(row.Moved), formatFloat(row.MovedShare), formatFloat(row.Bound), formatFloat(row.Gap),
+			strconv.Itoa(row.Slots), formatFloat(row.Fullest), formatFloat(row.CountOver), formatFloat(row.CountMoved), strconv.FormatBool(row.Within),
 		})
 	}
 	return rows

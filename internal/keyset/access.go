@@ -24,11 +24,11 @@ type Access struct {
 
 // addressOf returns the address at which a node can be reached. It uses the
 // node's hostname, if Topology has set one.
-func (w Access) addressOf(n *slot.Node) string {
+func (a Access) addressOf(n *slot.Node) string {
 	names := n.Names()
 	for _, name := range names {
-		if w.Reach != nil && w.Reach(name) != name {
-			return w.Reach(name)
+		if a.Reach != nil && a.Reach(name) != name {
+			return a.Reach(name)
 		}
 	}
 	return names[len(names)-1]
@@ -36,8 +36,8 @@ func (w Access) addressOf(n *slot.Node) string {
 
 // fault returns an error that names the node. If the connection has failed, the
 // error also names the flag that may help.
-func (w Access) fault(n *slot.Node, err error) error {
-	at := w.addressOf(n)
+func (a Access) fault(n *slot.Node, err error) error {
+	at := a.addressOf(n)
 	err = fmt.Errorf("%s: %w", at, err)
 	var failed *net.OpError
 	if n.ID == "" || !errors.As(err, &failed) || failed.Op != "dial" { // a server outside a cluster is at the address in the URL, so no flag can help

@@ -139,7 +139,7 @@ func (w *worker) countKeys(keys *aof.Keyspace) {
 		if f.Unsure {
 			w.sums.UnsureKeys++
 		}
-		w.addEntry(&w.current)
+		w.addKey(&w.current)
 	})
 }
 
@@ -150,7 +150,7 @@ const inlineTried = 50
 // commands have keys. If there is only one line, the name of its command must
 // be in upper case, since "get well" may be a key.
 func looksInline(head []byte) bool {
-	lines, keyed := 0, 0
+	lines, wantedKey := 0, 0
 	var words [][]byte
 	for lines < inlineTried && len(head) > 0 {
 		line, length, ended := firstLine(head)
@@ -171,12 +171,12 @@ func looksInline(head []byte) bool {
 			return false
 		}
 		if keys, err := c.Keys(nil, words); len(keys) > 0 && err == nil {
-			keyed++
+			wantedKey++
 		} else if c.HasKeys() {
 			return false
 		}
 	}
-	return 2*keyed > lines && (lines > 1 || bytes.Equal(words[0], bytes.ToUpper(words[0])))
+	return 2*wantedKey > lines && (lines > 1 || bytes.Equal(words[0], bytes.ToUpper(words[0])))
 }
 
 // readInline reads typed commands, as redis-cli --pipe accepts them.

@@ -11,9 +11,9 @@ import (
 // workers count the keys, and return the empty batches. These are the sizes of
 // batches.
 const (
-	batchItems     = 1024
-	batchTextBytes = 64 << 10 // a batch is full when its keys have this total length
-	batchesEach    = 4        // the number of batches per worker
+	batchItems       = 1024
+	batchTextBytes   = 64 << 10 // a batch is full when its keys have this total length
+	batchesPerWorker = 4        // the number of batches per worker
 )
 
 // batch holds keys with their properties.
@@ -38,24 +38,24 @@ type item struct {
 	expireMillis int64 // Unix time in milliseconds; 0: never
 }
 
-// conveyor passes full batches from a reader to the workers, and empty ones
+// batchQueue passes full batches from a reader to the workers, and empty ones
 // back.
-type conveyor struct {
+type batchQueue struct {
 	full, free chan *batch
 	group      sync.WaitGroup
-	at         *batch // the batch that the reader fills
+	current    *batch // the batch that the reader fills
 }
 
-// convey starts the workers. They call the function count for each batch.
-func convey(workers []*worker, count func(*worker, *batch)) *conveyor {
-	c := &conveyor{
-		full: make(chan *batch, batchesEach*len(workers)),
-		free: make(chan *batch, batchesEach*len(workers)),
+// startWorkers starts the workers. They call the function count for each batch.
+func startWorkers(workers []*worker, count func(*worker, *batch)) *batchQueue {
+	c := &batchQueue{
+		full: make(chan *batch, batchesPerWorker*len(workers)),
+		free: make(chan *batch, batchesPerWorker*len(workers)),
 	}
 	for range cap(c.free) {
 		c.free <- &batch{items: make([]item, 0, batchItems)}
 	}
-	c.at = <-c.free
+	c.current = <-c.free
 	for _, w := range workers {
 		c.group.Go(func() {
 			for b := range c.full {
@@ -68,20 +68,20 @@ func convey(workers []*worker, count func(*worker, *batch)) *conveyor {
 	return c
 }
 
-// pass sends the current batch to the workers if it is full.
-func (c *conveyor) pass(ctx context.Context) error {
-	if b := c.at; len(b.items) < batchItems && len(b.text) < batchTextBytes && len(b.long) == 0 {
+// sendIfFull sends the current batch to the workers if it is full.
+func (c *batchQueue) sendIfFull(ctx context.Context) error {
+	if b := c.current; len(b.items) < batchItems && len(b.text) < batchTextBytes && len(b.long) == 0 {
 		return nil
 	}
-	c.full <- c.at
-	c.at = <-c.free
+	c.full <- c.current
+	c.current = <-c.free
 	return ctx.Err()
 }
 
 // end sends the last batch, and waits until the workers have counted all
 // batches.
-func (c *conveyor) end() {
-	c.full <- c.at
+func (c *batchQueue) end() {
+	c.full <- c.current
 	close(c.full)
 	c.group.Wait()
 }
@@ -97,6 +97,6 @@ func (w *worker) addBatch(b *batch) {
 		e.Bytes, e.Elements, e.Kind, e.Encoding, e.DB, e.idle = it.bytes, it.elements, it.kind, it.encoding, int(it.db), it.idle
 		e.setExpiry(it.expireMillis, b.nowMillis)
 		from = it.end
-		w.addEntry(e)
+		w.addKey(e)
 	}
 }

@@ -10,10 +10,10 @@ import (
 	"slotbench/internal/slot"
 )
 
-// TestKeysOfDragonflysMigration reads two nodes that both hold the keys of a
+// TestMigratedKeysOfDragonflyCountOnce reads two nodes that both hold the keys of a
 // slot. This happens if the slot was migrated, but no new configuration has
 // ended the migration.
-func TestKeysOfDragonflysMigration(t *testing.T) {
+func TestMigratedKeysOfDragonflyCountOnce(t *testing.T) {
 	t.Parallel()
 	var listeners [2]net.Listener
 	for i := range listeners {

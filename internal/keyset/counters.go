@@ -83,8 +83,8 @@ func (s *Summary) add(o *Summary) {
 // therefore the same in every order of keys, goroutines and parts.
 type squares struct{ high, low uint64 }
 
-// square adds the square of a number.
-func (s *squares) square(n uint64) {
+// addSquare adds the square of a number.
+func (s *squares) addSquare(n uint64) {
 	high, low := bits.Mul64(n, n)
 	s.add(squares{high, low})
 }
@@ -96,13 +96,12 @@ func (s *squares) add(o squares) {
 	s.high, _ = bits.Add64(s.high, o.high, carry)
 }
 
-// alike adds the squares of several equal numbers. Only their sum is known, and
-// how many they are; these are the arguments.
-func (s *squares) alike(sum, numbers uint64) {
+// addEqual adds the squares of count equal numbers with the given sum.
+func (s *squares) addEqual(sum, count uint64) {
 	high, low := bits.Mul64(sum, sum)
-	numbers = max(numbers, 1)
-	whole, rest := high/numbers, high%numbers
-	low, _ = bits.Div64(rest, low, numbers)
+	count = max(count, 1)
+	whole, rest := high/count, high%count
+	low, _ = bits.Div64(rest, low, count)
 	s.add(squares{whole, low})
 }
 

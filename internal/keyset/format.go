@@ -139,10 +139,10 @@ func (r *recognition) skip(head []byte, length int) []byte {
 	return head[length:]
 }
 
-// chatter matches text of redis-cli that is not output of a command: warnings,
+// cliMessages matches text of redis-cli that is not output of a command: warnings,
 // which 2>&1 writes into the file, and the prompt with a typed command, which
 // people copy from a terminal.
-var chatter = regexp.MustCompile(`^(?:Warning: Using a password with [^\n]*\n|Warning: AUTH failed[^\n]*\n|[^ "\n]+:\d+(?:\[\d+\])?> [^\n]*\n)+`)
+var cliMessages = regexp.MustCompile(`^(?:Warning: Using a password with [^\n]*\n|Warning: AUTH failed[^\n]*\n|[^ "\n]+:\d+(?:\[\d+\])?> [^\n]*\n)+`)
 
 // printedCursor matches the cursor of SCAN in the output of redis-cli on a
 // terminal.
@@ -160,7 +160,7 @@ func recognise(f Format, head []byte) (found recognition, err error) {
 		found.format = f
 		return found, nil
 	}
-	head = found.skip(head, len(chatter.Find(head)))
+	head = found.skip(head, len(cliMessages.Find(head)))
 	if what := unpack.ForeignName(head); what != "" {
 		return found, notKeys(what)
 	}
@@ -233,7 +233,7 @@ func (found *recognition) lines(head []byte) (err error) {
 		return nil
 	}
 	found.format = Lines
-	found.remark, err = doubts(head)
+	found.remark, err = checkLines(head)
 	return err
 }
 

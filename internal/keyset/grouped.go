@@ -9,21 +9,21 @@ import (
 	"slotbench/internal/slot"
 )
 
-// groups holds names of columns that identify groups of keys. If a table has
+// groupColumns holds names of columns that identify groups of keys. If a table has
 // such a column, and none for the key, its rows are sums over keys.
-var groups = map[string]bool{
+var groupColumns = map[string]bool{
 	"prefix": true, "key_prefix": true, "pattern": true, "key_pattern": true, "template": true, "namespace": true, "group": true,
 	"slot": true, "hash_slot": true, "node": true, "shard": true, "host": true, "instance": true, "address": true,
 	"database": true, "db": true, "date": true, "time": true, "timestamp": true,
 }
 
-// grouped returns an error for a table whose rows are sums over keys. The table
+// checkNotSums returns an error for a table whose rows are sums over keys. The table
 // has patterns in place of keys, or a column with the number of keys.
-func (c *columns) grouped(head []byte) error {
+func (c *columns) checkNotSums(head []byte) error {
 	records, patterns, numbers := 0, 0, 0
 	var first []byte
 	for record := range c.records(head) {
-		var p picked
+		var p rowValues
 		if c.pickRecord(record, &p) != nil {
 			continue
 		}
@@ -66,9 +66,9 @@ func slotTable(text []byte) (separator byte, fields []string) {
 	for _, separator := range append([]byte{' '}, allSeparators...) {
 		slots, counts := 0, 0
 		fields = fields[:0]
-		for name := range bytes.SplitSeq(noColumns(separator).tidy(header), []byte{separator}) {
+		for name := range bytes.SplitSeq(noColumns(separator).collapseBlanks(header), []byte{separator}) {
 			name, field := columnName(string(name)), ""
-			switch known, unit, ok := meaning(name); {
+			switch known, unit, ok := columnMeaning(name); {
 			case name == "slot" || name == "hash_slot" || name == "slot_id":
 				field = "slot"
 				slots++
@@ -104,7 +104,7 @@ func slotRows(data []byte) (stats []slotStat, err error) {
 		if c.isBlank(row) {
 			continue
 		}
-		cells, err := c.splitRecord(c.tidy(row), nil, nil)
+		cells, err := c.splitRecord(c.collapseBlanks(row), nil, nil)
 		if err == nil && len(cells) != len(fields) {
 			err = fmt.Errorf("%d fields for %d columns", len(cells), len(fields))
 		}

@@ -17,10 +17,10 @@ import (
 // that the number is not a part of the key.
 func (found *recognition) guess(head, separators []byte) (*columns, error) {
 	if c, _ := guessColumns(head, separators); c != nil {
-		if err := c.unnamedColumns(head); err != nil {
+		if err := c.checkColumnCount(head); err != nil {
 			return c, err
 		}
-		_, err := c.describesKeys(head, false)
+		_, err := c.numbersAreValues(head, false)
 		return c, err
 	}
 	loose := []byte{' ', ';', '|'}
@@ -32,15 +32,15 @@ func (found *recognition) guess(head, separators []byte) (*columns, error) {
 		if c == nil {
 			continue
 		}
-		if describes, err := c.describesKeys(head, true); describes || err != nil {
+		if describes, err := c.numbersAreValues(head, true); describes || err != nil {
 			found.remark = `the number before each key is taken for its bytes. If it counts operations, use --input counted; if it is part of the key, --input lines`
 			return c, err
 		}
 	}
 	if c, records := guessColumns(head, loose); c != nil && records > 1 {
-		if describes, err := c.describesKeys(head, true); describes || err != nil {
+		if describes, err := c.numbersAreValues(head, true); describes || err != nil {
 			if err == nil {
-				err = c.unnamedColumns(head)
+				err = c.checkColumnCount(head)
 			}
 			found.remark = `the number after each key is taken for its bytes. If it is part of the key, use --input lines`
 			return c, err
@@ -60,16 +60,16 @@ func (c *columns) records(head []byte) iter.Seq[[]byte] {
 			}
 			record := trimLineEnd(rest[:length])
 			rest = rest[length:]
-			if !c.isBlank(record) && !yield(c.tidy(record)) {
+			if !c.isBlank(record) && !yield(c.collapseBlanks(record)) {
 				return
 			}
 		}
 	}
 }
 
-// tidy removes all but one of the blanks between two fields, if the separator
+// collapseBlanks removes all but one of the blanks between two fields, if the separator
 // is a blank.
-func (c *columns) tidy(record []byte) []byte {
+func (c *columns) collapseBlanks(record []byte) []byte {
 	if c.separator != ' ' || record[0] != ' ' && record[len(record)-1] != ' ' && !bytes.Contains(record, []byte("  ")) {
 		return record
 	}
@@ -81,9 +81,8 @@ func (c *columns) tidy(record []byte) []byte {
 // numbers.
 var thousands = regexp.MustCompile(`^ *[0-9]{1,3}(?:(?:[., \x60\'’]|\x{a0}|\x{202f})[0-9]{3})+(?:[.,][0-9]+)? *$`)
 
-// numbersAtEnd returns how many numbers are at the end of a record, at most
-// two. The result withMissing also counts missing numbers. The first field does
-// not count.
+// numbersAtEnd counts the numbers at the end of a record, up to two. The result
+// withMissing also counts missing numbers. The first field does not count.
 func numbersAtEnd(fields []field) (numbers, withMissing int) {
 	for i := len(fields) - 1; i > 0 && withMissing < 2; i-- {
 		switch {
@@ -150,9 +149,9 @@ func guessColumns(head []byte, separators []byte) (_ *columns, records int) {
 	return nil, 0
 }
 
-// mostlyNumbers returns an error if most lines, but not all, end in a separator
+// checkMixedLines returns an error if most lines, but not all, end in a separator
 // and a number. Such lines can be neither plain keys nor the rows of a table.
-func mostlyNumbers(head, separators []byte) error {
+func checkMixedLines(head, separators []byte) error {
 	for _, separator := range separators {
 		c := noColumns(separator)
 		records, full := 0, 0
@@ -176,10 +175,10 @@ func mostlyNumbers(head, separators []byte) error {
 	return nil
 }
 
-// unnamedColumns returns an error if every record has the same number of
+// checkColumnCount returns an error if every record has the same number of
 // fields, and more fields than there are known columns. The other fields are
 // then not a part of the key, but their meaning is unknown.
-func (c *columns) unnamedColumns(head []byte) error {
+func (c *columns) checkColumnCount(head []byte) error {
 	fields, records := 0, 0
 	var first []byte
 	for record := range c.records(head) {
@@ -230,17 +229,17 @@ const (
 	smallestSize       = 16
 )
 
-// describesKeys reports whether the numbers in a table are values of the keys,
+// numbersAreValues reports whether the numbers in a table are values of the keys,
 // and not a part of them. If they are values, the rest of the line is different
-// in each line. describesKeys returns an error if the numbers are values but
+// in each line. numbersAreValues returns an error if the numbers are values but
 // not sizes. loose is set if the keys may contain the separator.
-func (c *columns) describesKeys(head []byte, loose bool) (bool, error) {
+func (c *columns) numbersAreValues(head []byte, loose bool) (bool, error) {
 	keys := map[string]bool{}
 	var first []byte
 	var last uint64
 	records, times, small, next, numbers, counted, signs := 0, 0, 0, 0, 0, 0, 0
 	for record := range c.records(head) {
-		var p picked
+		var p rowValues
 		if c.pickRecord(record, &p) != nil {
 			continue
 		}
@@ -308,7 +307,7 @@ var typedTables = []string{
 func guessTyped(head, separators []byte) *columns {
 	for _, separator := range separators {
 		for _, header := range typedTables {
-			c := named(bytes.ReplaceAll([]byte(header), []byte{','}, []byte{separator}), separator, nil)
+			c := parseHeader(bytes.ReplaceAll([]byte(header), []byte{','}, []byte{separator}), separator, nil)
 			c.literal = header == rdbToolsHeader
 			if c.allTyped(head) {
 				return c

@@ -10,7 +10,7 @@ import (
 )
 
 // columnNames maps names of columns to their meanings. The names do not contain
-// the words in fillers. They are from the CSV of this package, of
+// the words in fillerWords. They are from the CSV of this package, of
 // redis-rdb-tools, and of other programs.
 var columnNames = map[string]column{
 	"key": keyColumn, "keys": keyColumn, "key_name": keyColumn, "keyname": keyColumn,
@@ -27,9 +27,9 @@ var columnNames = map[string]column{
 	"idle": idleColumn, "idletime": idleColumn, "idle_time": idleColumn, "idle_seconds": idleColumn, "idletime_seconds": idleColumn, "lru_idle": idleColumn,
 }
 
-// fillers holds words that do not change the meaning of a column's name, as in
+// fillerWords holds words that do not change the meaning of a column's name, as in
 // "redis_key", "Total size in bytes" or "cache key".
-var fillers = map[string]bool{"redis": true, "valkey": true, "cache": true, "the": true, "in": true, "of": true, "total": true, "estimated": true, "used": true, "full": true}
+var fillerWords = map[string]bool{"redis": true, "valkey": true, "cache": true, "the": true, "in": true, "of": true, "total": true, "estimated": true, "used": true, "full": true}
 
 // byteUnits maps units to their numbers of bytes. A column of bytes may have
 // such a unit at the end of its name.
@@ -70,18 +70,18 @@ func (found *recognition) table(f Format, head []byte) (err error) {
 	case c != nil && (f != Auto || c.count > 1) && (f != TSV || c.separator == '\t'):
 		head = found.skip(head, length)
 		if f == Auto {
-			err = c.grouped(head)
+			err = c.checkNotSums(head)
 		}
 	case f == Auto:
 		c = guessTyped(head, append(bytes.Clone(separators), ' '))
 		if c == nil {
 			if c, err = found.guess(head, headless); err == nil && c != nil {
-				err = c.grouped(head)
+				err = c.checkNotSums(head)
 			}
 		}
 		if c == nil {
 			found.format = Lines
-			return unnamed(head, headless)
+			return checkNotTable(head, headless)
 		}
 	default:
 		separator := byte(',')
@@ -111,7 +111,7 @@ func (found *recognition) table(f Format, head []byte) (err error) {
 // is the length of the line.
 func spacedHeader(head []byte) (*columns, int) {
 	line, length, ended := firstLine(head)
-	c := named(bytes.Join(bytes.Fields(line), []byte{' '}), ' ', nil)
+	c := parseHeader(bytes.Join(bytes.Fields(line), []byte{' '}), ' ', nil)
 	if !ended || c == nil || c.count < 2 || c.known() < c.count {
 		return nil, 0
 	}
@@ -138,10 +138,10 @@ func header(head, separators []byte) (*columns, int) {
 			separators = []byte{'\t'}
 		}
 		for _, separator := range separators {
-			c := named(line, separator, rest)
+			c := parseHeader(line, separator, rest)
 			switch {
 			case c == nil:
-			case c.known() > 1 && (c.fits(rest) || c.titles(head[:length])):
+			case c.known() > 1 && (c.fits(rest) || c.onlyTitles(head[:length])):
 				c.literal, c.rows = string(line) == rdbToolsHeader && !c.quotesKeys(rest), areRows(line, separator)
 				return c, length + lineBytes
 			case number == 0 && c.known() == 1 && (separator == ',' || len(separators) == 1):
@@ -167,9 +167,9 @@ func (c *columns) quotesKeys(rest []byte) bool {
 	return records > 0
 }
 
-// titles reports whether all lines above a header are titles, and none is a
+// onlyTitles reports whether all lines above a header are titles, and none is a
 // record.
-func (c *columns) titles(above []byte) bool {
+func (c *columns) onlyTitles(above []byte) bool {
 	for line := range bytes.Lines(above) {
 		fields := bytes.Split(trimLineEnd(line), []byte{c.separator})
 		filled := 0
@@ -185,13 +185,13 @@ func (c *columns) titles(above []byte) bool {
 	return true
 }
 
-// named returns the columns that a header names, or nil if none of them can be
+// parseHeader returns the columns that a header names, or nil if none of them can be
 // the key. The key is the column with a name that is usual for keys. If there
 // is none, and only one column is unknown, that column is the key.
-func named(line []byte, separator byte, rest []byte) *columns {
+func parseHeader(line []byte, separator byte, rest []byte) *columns {
 	c, plain, other, others := noColumns(separator), true, absent, 0
 	for text := range strings.SplitSeq(string(line), string(separator)) {
-		known, unit, ok := meaning(text)
+		known, unit, ok := columnMeaning(text)
 		switch {
 		case ok && c.at[known] == absent:
 			c.at[known] = c.count
@@ -204,7 +204,7 @@ func named(line []byte, separator byte, rest []byte) *columns {
 			c.summed = true
 		case !ok && strings.Trim(text, ` "`) != "":
 			others++
-			if isName(text) && !groups[columnName(text)] {
+			if isName(text) && !groupColumns[columnName(text)] {
 				other = c.count
 			}
 		}
@@ -245,16 +245,16 @@ func (c *columns) fits(rest []byte) bool {
 	return false
 }
 
-// meaning returns the column that a name in a header stands for. unit is the
+// columnMeaning returns the column that a name in a header stands for. unit is the
 // unit of the column's numbers, and known reports whether the name is known.
-func meaning(text string) (_ column, unit uint64, known bool) {
+func columnMeaning(text string) (_ column, unit uint64, known bool) {
 	name := columnName(text)
 	if c, known := columnNames[name]; known {
 		return c, 1, true
 	}
 	var words []string
 	for word := range strings.SplitSeq(name, "_") {
-		if !fillers[word] {
+		if !fillerWords[word] {
 			words = append(words, word)
 		}
 	}
@@ -307,9 +307,9 @@ func (c *columns) known() (n int) {
 // if at least fewestRecords records follow that have the same form.
 const fewestRecords = 3
 
-// keyless reports whether a first line names columns, none of which can be the
+// isKeylessHeader reports whether a first line names columns, none of which can be the
 // key.
-func keyless(head, separators []byte) bool {
+func isKeylessHeader(head, separators []byte) bool {
 	line, length, ended := firstLine(head)
 	for _, separator := range separators {
 		c := noColumns(separator)
@@ -318,7 +318,7 @@ func keyless(head, separators []byte) bool {
 				c.count = 0
 				break
 			}
-			if known, _, ok := meaning(text); ok && c.at[known] == absent {
+			if known, _, ok := columnMeaning(text); ok && c.at[known] == absent {
 				c.at[known] = c.count
 			}
 			c.count++
@@ -330,16 +330,16 @@ func keyless(head, separators []byte) bool {
 	return false
 }
 
-// unnamed returns an error for a table without a column that can be the key,
+// checkNotTable returns an error for a table without a column that can be the key,
 // since its lines are not keys.
-func unnamed(head, separators []byte) error {
+func checkNotTable(head, separators []byte) error {
 	line, length, _ := firstLine(head)
-	if keyless(head, allSeparators) {
+	if isKeylessHeader(head, allSeparators) {
 		return notKeys(fmt.Sprintf("CSV whose header, %s, names no column that is the key: call it key", snippet(line)))
 	}
 	for _, separator := range allSeparators {
-		if columns := titled(line, head[length:], separator); columns > 0 {
-			return untitled(line, columns, separator)
+		if columns := countHeaderColumns(line, head[length:], separator); columns > 0 {
+			return unknownHeaderError(line, columns, separator)
 		}
 	}
 	length = 0
@@ -350,22 +350,22 @@ func unnamed(head, separators []byte) error {
 			break
 		}
 		if c, records := guessColumns(head[length:], separators); records >= fewestRecords && len(bytes.TrimSpace(line)) > 0 {
-			return untitled(line, c.count, c.separator)
+			return unknownHeaderError(line, c.count, c.separator)
 		}
 	}
-	return mostlyNumbers(head, separators)
+	return checkMixedLines(head, separators)
 }
 
-// untitled returns the error for a table with a header whose names are unknown.
-func untitled(header []byte, columns int, separator byte) error {
+// unknownHeaderError returns the error for a table with a header whose names are unknown.
+func unknownHeaderError(header []byte, columns int, separator byte) error {
 	return notKeys(fmt.Sprintf("CSV below the line %s, which does not say where the key is: name the columns there, such as %s",
 		snippet(header), strings.Join(knownNames[:min(columns, len(knownNames))], string(separator))))
 }
 
-// titled returns the number of columns in a header, whose names may be in any
+// countHeaderColumns returns the number of columns in a header, whose names may be in any
 // language. The records below must have the same number of fields, and end in a
-// number. If they do not, titled returns 0.
-func titled(line, rest []byte, separator byte) int {
+// number. If they do not, it returns 0.
+func countHeaderColumns(line, rest []byte, separator byte) int {
 	names := bytes.Split(line, []byte{separator})
 	for _, name := range names {
 		if !isName(strings.ToValidUTF8(string(name), "x")) {
@@ -408,7 +408,7 @@ func areRows(header []byte, separator byte) bool {
 
 // fromRow converts a record of RowColumns to the form that other programs
 // write.
-func (p *picked) fromRow() {
+func (p *rowValues) fromRow() {
 	for i := range p {
 		if len(p[i]) == 0 && column(i) != keyColumn {
 			p[i] = nil

@@ -39,7 +39,7 @@ func (w *worker) addJSONLine(line []byte) error {
 		if err := json.Unmarshal(line, &key); err != nil {
 			return fmt.Errorf("JSON: %w", err)
 		}
-		w.addKey([]byte(key))
+		w.addPlainKey([]byte(key))
 		return nil
 	}
 	var k jsonKey
@@ -63,14 +63,14 @@ func (w *worker) addJSONLine(line []byte) error {
 // jsonFields reads an object whose fields are named like the columns of a
 // table. For example, the fields "name" and "memory" are a key and its bytes.
 // ok reports whether the object contains a key.
-func jsonFields(line []byte) (p picked, unit uint64, ok bool) {
+func jsonFields(line []byte) (p rowValues, unit uint64, ok bool) {
 	var all map[string]json.RawMessage
 	if json.Unmarshal(line, &all) != nil {
 		return p, 0, false
 	}
 	known, plain := 0, false
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		column, columnUnit, found := meaning(name)
+		column, columnUnit, found := columnMeaning(name)
 		text := []byte(all[name])
 		if !found || p[column] != nil && (column != bytesColumn || !isMissing(p[column])) || len(text) == 0 || string(text) == "null" && column != bytesColumn || text[0] == '{' || text[0] == '[' {
 			continue
@@ -94,7 +94,7 @@ func jsonFields(line []byte) (p picked, unit uint64, ok bool) {
 
 // addJSONEntry adds the key of an object.
 func (w *worker) addJSONEntry(k *jsonKey) error {
-	p := picked{keyColumn: []byte(*k.Key)}
+	p := rowValues{keyColumn: []byte(*k.Key)}
 	if k.KeyBytes != nil {
 		p[keyColumn] = k.KeyBytes
 	}
@@ -202,7 +202,7 @@ func (in *input) scanAnswer(decoder *json.Decoder, w *worker) error {
 			return err
 		}
 		in.note.Lines++
-		w.addKey([]byte(key))
+		w.addPlainKey([]byte(key))
 	}
 	_, err := decoder.Token()
 	return err
@@ -223,7 +223,7 @@ func (in *input) jsonValues(ctx context.Context, decoder *json.Decoder, w *worke
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("JSON at offset %d: %w", began, within(err))
+			return fmt.Errorf("JSON at offset %d: %w", began, truncatedIfEOF(err))
 		}
 		in.note.Lines++
 		if err := w.addJSONLine(one); err != nil {
@@ -231,7 +231,7 @@ func (in *input) jsonValues(ctx context.Context, decoder *json.Decoder, w *worke
 		}
 	}
 	if _, err := decoder.Token(); err != nil {
-		return fmt.Errorf("JSON at offset %d: %w", decoder.InputOffset(), within(err))
+		return fmt.Errorf("JSON at offset %d: %w", decoder.InputOffset(), truncatedIfEOF(err))
 	}
 	return nil
 }

@@ -59,15 +59,15 @@ type Options struct {
 	ClusterMode bool   // dumps come from servers in cluster mode, which need more memory for each key
 	Replication bool   // reads running servers by replication, as a replica does
 	Access      Access // the options for connecting to running servers
-	// Accounts makes Read use the statistics that running servers keep of
+	// UseSlotStats makes Read use the statistics that running servers keep of
 	// their slots (CLUSTER SLOT-STATS). If these include the bytes, the
 	// keys are not read.
-	Accounts bool
-	OneDB    bool // reads only the database DB; the inputs must contain databases
-	DB       int
-	Filter   *Filter   // nil: all keys
-	Flags    string    // the flags that set Filter and OneDB, as text; all parts must be made with the same ones
-	Now      time.Time // the time from which times to live are calculated, if the input contains no time; zero: now
+	UseSlotStats bool
+	OneDB        bool // reads only the database DB; the inputs must contain databases
+	DB           int
+	Filter       *Filter   // nil: all keys
+	Flags        string    // the flags that set Filter and OneDB, as text; all parts must be made with the same ones
+	Now          time.Time // the time from which times to live are calculated, if the input contains no time; zero: now
 	// Since names slot statistics that are older than those in the inputs.
 	// Only the operations since then are counted.
 	Since []string
@@ -231,7 +231,7 @@ func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 	if ctx.Err() != nil {
 		failures = append(failures, context.Cause(ctx))
 	}
-	s.ResetSlots += o.before.left()
+	s.ResetSlots += o.before.resetSlots()
 	s.join(workers)
 	if err := s.checkTotals(); err != nil {
 		failures = append(failures, err)
@@ -318,7 +318,7 @@ func (s *Summary) readInput(ctx context.Context, p member, file *unpack.File, o 
 	if in.sequential != nil {
 		err = in.sequential(in, ctx, o, workers)
 	} else {
-		err = in.share(ctx, o, workers, counter)
+		err = in.readInParallel(ctx, o, workers, counter)
 	}
 	in.note.UnpackBusy = file.Waited()
 	if err == nil && in.note.Lines+counter.line == in.headerLines {
@@ -333,8 +333,8 @@ func (s *Summary) readInput(ctx context.Context, p member, file *unpack.File, o 
 	return &in.note, err
 }
 
-// share lets all workers read blocks of the input.
-func (in *input) share(ctx context.Context, o *Options, workers []*worker, counter *lineCounter) error {
+// readInParallel lets all workers read blocks of the input.
+func (in *input) readInParallel(ctx context.Context, o *Options, workers []*worker, counter *lineCounter) error {
 	var group errgroup.Group
 	for _, w := range workers {
 		group.Go(func() error { return w.readBlocks(ctx, in, counter, o.Progress) })

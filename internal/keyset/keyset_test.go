@@ -17,8 +17,8 @@ import (
 	"slotbench/internal/unpack"
 )
 
-// hostileLines returns text with every special case of lines.
-func hostileLines(random *rand.Rand, lines int) string {
+// trickyLines returns text with every special case of lines.
+func trickyLines(random *rand.Rand, lines int) string {
 	pieces := []string{"user:", "{", "}", "\"", "\\", "\\x", "0a", "\r", "\x00", ",", "7", "é", "\xff", strings.Repeat("k", 30), " "}
 	var text strings.Builder
 	for range lines {
@@ -37,7 +37,7 @@ func hostileLines(random *rand.Rand, lines int) string {
 	return strings.TrimSuffix(text.String(), []string{"\n", ""}[random.IntN(2)])
 }
 
-func hostileRecords(random *rand.Rand, records int) string {
+func trickyRecords(random *rand.Rand, records int) string {
 	var text strings.Builder
 	text.WriteString("first,1,2\n")
 	for range records {
@@ -59,7 +59,7 @@ func TestReadEqualsNaive(t *testing.T) {
 	}
 	for seed := range seeds {
 		random := rand.New(rand.NewPCG(seed, 0))
-		data := hostileLines(random, random.IntN(300))
+		data := trickyLines(random, random.IntN(300))
 		o := Options{
 			Threads: 1 + random.IntN(3), BadLines: 1 + random.IntN(400),
 			chunkBytes: 1 + random.IntN(200), lineBytes: 10 + random.IntN(80),
@@ -75,7 +75,7 @@ func TestReadEqualsNaive(t *testing.T) {
 			})
 		}
 		t.Run(fmt.Sprintf("seed=%d/csv", seed), func(t *testing.T) {
-			data := hostileRecords(random, random.IntN(200))
+			data := trickyRecords(random, random.IntN(200))
 			o.Format = CSV
 			o.lineBytes = 1 << 16 // with this limit, an open quote always ends at the same place
 			want := newNaive()
@@ -88,7 +88,7 @@ func TestReadEqualsNaive(t *testing.T) {
 // TestReadFiles reads whole files, plain and compressed, by the function Read.
 func TestReadFiles(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	data := hostileLines(random, 5000)
+	data := trickyLines(random, 5000)
 	data += "\n" + strings.Repeat("tail:{x}:1\n", 200_000) // longer than a chunk
 	want := newNaive()
 	want.readLines(data, Lines, MaxLineBytes, MaxKeyBytes)
@@ -287,9 +287,9 @@ func TestPlainLinesAllocateNothing(t *testing.T) {
 	}
 }
 
-// TestUnpackInTime checks sums that hold two numbers in one word. They must be
+// TestPackedSumsDoNotOverflow checks sums that hold two numbers in one word. They must be
 // emptied before one of the numbers overflows.
-func TestUnpackInTime(t *testing.T) {
+func TestPackedSumsDoNotOverflow(t *testing.T) {
 	o := Options{}
 	o.setDefaults()
 	w := newWorker(&o)

@@ -8,9 +8,9 @@ import (
 	"slotbench/internal/slot"
 )
 
-// stretchBytes is the number of bytes that are processed together. The first
-// pass looks for unusual lines and line ends. The bytes then stay in the
-// first-level cache for the next pass.
+// stretchBytes is the usual size of a stretch: a group of lines that are
+// processed together. The first pass looks for unusual lines and line ends. The
+// bytes then stay in the first-level cache for the next pass.
 const stretchBytes = 16 << 10
 
 // addLines adds lines. The separator ends each line, but may be missing after
@@ -91,7 +91,7 @@ func (w *worker) addAnyLines(data []byte, at int, separator byte, literal bool) 
 		} else {
 			data = nil
 		}
-		if w.isOdd(line, literal) {
+		if w.isSpecial(line, literal) {
 			w.addLine(line, at, literal)
 		} else {
 			w.tally.lines++
@@ -115,9 +115,9 @@ func (w *worker) addAnyLines(data []byte, at int, separator byte, literal bool) 
 	}
 }
 
-// isOdd reports whether a line needs a closer look: it is empty or very long,
+// isSpecial reports whether a line needs a closer look: it is empty or very long,
 // or has quotes or a carriage return.
-func (w *worker) isOdd(line []byte, literal bool) bool {
+func (w *worker) isSpecial(line []byte, literal bool) bool {
 	return len(line) == 0 || len(line) > w.shortBytes ||
 		!literal && (line[0] == '"' || line[len(line)-1] == '\r')
 }
@@ -150,20 +150,19 @@ func (w *worker) addLine(line []byte, at int, literal bool) {
 		key = w.text
 		w.sums.QuotedLines++
 	}
-	w.addKey(key)
+	w.addPlainKey(key)
 }
 
-// A stretch is a group of lines that are processed together. Normally it has at
-// most stretchBytes bytes, but its last line may be longer. braceRoom is the
-// largest number of braces in a stretch. A last line with more bytes than that
-// is handled separately.
-const braceRoom = stretchBytes + maxPackedBytes + 1
+// maxBraces is the largest number of braces in a stretch. Normally a stretch
+// has at most stretchBytes bytes, but its last line may be longer. A last line
+// with more than maxPackedBytes bytes is handled separately.
+const maxBraces = stretchBytes + maxPackedBytes + 1
 
 // braces holds the positions of the braces in a stretch of lines, and the
 // hashed part of each line. That is the hash tag, or the whole line if it has
 // none.
 type braces struct {
-	opening, closing [braceRoom + 1]uint32
+	opening, closing [maxBraces + 1]uint32
 	starts, ends     [stretchBytes + 1]uint32
 	marks            [stretchBytes + 1]uint16 // a short hash of each line's tag, as in a gate of tagSums
 	kept             [stretchBytes + 1]uint16 // the numbers of the lines whose tags must be counted
@@ -177,8 +176,8 @@ func (w *worker) tagsOf(data []byte, lines []uint32) *braces {
 		w.braces = new(braces)
 	}
 	b := w.braces
-	opening := slot.LineEnds(data, '{', b.opening[:braceRoom])
-	closing := slot.LineEnds(data, '}', b.closing[:braceRoom])
+	opening := slot.LineEnds(data, '{', b.opening[:maxBraces])
+	closing := slot.LineEnds(data, '}', b.closing[:maxBraces])
 	b.opening[len(opening)], b.closing[len(closing)] = math.MaxUint32, math.MaxUint32
 	starts, ends := b.starts[:len(lines)], b.ends[:len(lines)]
 	from, o, c := uint32(0), 0, 0
@@ -215,9 +214,9 @@ func (w *worker) tagLines(data []byte, lines []uint32, crcs []uint16, b *braces)
 	kept := b.kept[:tagged]
 	byKeys, held := w.o.RankTags == Keys, uint64(0)
 	if byKeys {
-		kept = w.tags.sift(crcs, b.marks[:], kept)
+		kept = w.tags.dropLight(crcs, b.marks[:], kept)
 		w.sums.TaggedKeys += uint64(tagged - len(kept))
-		w.tags.fetch(crcs, kept)
+		w.tags.prefetch(crcs, kept)
 	}
 	for _, i := range kept {
 		from := uint32(0)
@@ -225,7 +224,7 @@ func (w *worker) tagLines(data []byte, lines []uint32, crcs []uint16, b *braces)
 			from = lines[i-1] + 1
 		}
 		tag, keyBytes := data[b.starts[i]:b.ends[i]], uint64(lines[i]-from)
-		if byKeys && w.tags.held(crcs[i], tag, keyBytes) {
+		if byKeys && w.tags.addIfHeld(crcs[i], tag, keyBytes) {
 			held++
 		} else {
 			w.addTag(crcs[i], tag, 1, keyBytes, 0)

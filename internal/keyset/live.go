@@ -52,7 +52,7 @@ func Redacted(name string) string {
 func Topology(ctx context.Context, url string, access Access) (t *slot.Topology, err error) {
 	for end := time.Now().Add(failoverLimit); ; {
 		t, err = topologyNow(ctx, url, access)
-		if err != nil || time.Now().After(end) || !failsOver(ctx, url, access, t) {
+		if err != nil || time.Now().After(end) || !isFailingOver(ctx, url, access, t) {
 			return t, err
 		}
 		if err := wait(ctx, failoverPoll); err != nil {
@@ -61,10 +61,10 @@ func Topology(ctx context.Context, url string, access Access) (t *slot.Topology,
 	}
 }
 
-// failsOver reports whether a failover is in progress. It asks each node that
+// isFailingOver reports whether a failover is in progress. It asks each node that
 // looks like a primary without slots. If such a node reports another role, or
 // slots, there is a failover.
-func failsOver(ctx context.Context, url string, access Access, t *slot.Topology) bool {
+func isFailingOver(ctx context.Context, url string, access Access, t *slot.Topology) bool {
 	options, err := clientOptions(url, access)
 	for i := range t.Nodes {
 		if err != nil || t.Slots(i) > 0 {
@@ -191,7 +191,7 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options) (workers
 		mu.Lock()
 		w := newWorker(o) // calls o.Visit and o.Survey
 		mu.Unlock()
-		w.copies = copiesOn(ctx, options, t, i)
+		w.copies = copiedSlots(ctx, options, t, i)
 		seen, err := w.readNode(ctx, options)
 		node := NodeBytes{Addr: options.Addr}
 		if err == nil && o.Filter == nil && !o.OneDB {
@@ -216,8 +216,8 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options) (workers
 
 // readNode reads one server in the way that the options select.
 func (w *worker) readNode(ctx context.Context, options *redis.Options) (Note, error) {
-	if w.o.Accounts {
-		slots, complete, err := w.readAccounts(ctx, options)
+	if w.o.UseSlotStats {
+		slots, complete, err := w.readServerSlotStats(ctx, options)
 		if err != nil || complete {
 			return Note{Lines: slots}, err
 		}
@@ -299,7 +299,7 @@ func (w *worker) scanDB(ctx context.Context, options *redis.Options, o *Options)
 	memory, _ := client.Info(ctx, "memory").Result() // if the server refuses this, the uses of keys stay unknown
 	lfu := strings.Contains(memory, "maxmemory_policy:") && strings.Contains(memory, "-lfu")
 	for _, kind := range kinds {
-		s := newScanning(w, client, options.DB, kind)
+		s := newScanner(w, client, options.DB, kind)
 		s.lfu = lfu
 		err := scanKeys(ctx, client, match, kind, pace, func(keys []string) error {
 			if w.copies != nil {
@@ -328,7 +328,7 @@ func scanKeys(ctx context.Context, client *redis.Client, match string, kind rdb.
 		typeName = kind.String()
 	}
 	for cursor := uint64(0); ; {
-		if err := pace.look(ctx); err != nil {
+		if err := pace.checkLoad(ctx); err != nil {
 			return err
 		}
 		began := time.Now()

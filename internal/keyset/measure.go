@@ -12,14 +12,14 @@ import (
 
 // The limits for measuring collections. Redis before 8.8 and Valkey measure a
 // collection by visiting its elements, and serve no other client meanwhile. A
-// visit of wholeElements elements takes a few milliseconds.
+// visit of maxVisitedElements elements takes a few milliseconds.
 const (
-	wholeElements = 1 << 14 // a longer collection is estimated from its first elements, of which there are this many
-	errorPart     = 4       // one in errorPart of these elements is used to estimate the error
+	maxVisitedElements = 1 << 14 // a longer collection is estimated from this many of its elements
+	errorDivisor       = 4       // one in errorDivisor of these elements is used to estimate the error
 
 	// If every key is to be measured, collections with up to
-	// PatientElements elements are measured completely.
-	PatientElements = 1 << 18
+	// ExactElements elements are measured completely.
+	ExactElements = 1 << 18
 )
 
 // lengthCommands holds the commands that return the number of elements of a
@@ -55,7 +55,7 @@ func (k *keyLength) elements() uint64 {
 // have the same type. For such a key, lengthsOf reads the length at once, by
 // the command for that type. It reads the type only for the first key with such
 // a name, and if the reply shows that the type is different.
-func (s *scanning) lengthsOf(ctx context.Context, keys []string) ([]keyLength, error) {
+func (s *scanner) lengthsOf(ctx context.Context, keys []string) ([]keyLength, error) {
 	const rounds = 4 // a key of another type than expected needs three: length, type, length; one more if the key changes meanwhile
 	all, open := make([]keyLength, len(keys)), make([]int, len(keys))
 	for i, key := range keys {
@@ -128,13 +128,13 @@ func measure(ctx context.Context, client *redis.Client, keys []keyLength, whole 
 			k := &keys[next]
 			walked := min(k.elements(), whole)
 			elements += walked
-			if elements > wholeElements && next > first {
+			if elements > maxVisitedElements && next > first {
 				break
 			}
 			a := &answers[next]
 			switch {
 			case k.elements() > whole:
-				a.some = pipe.MemoryUsage(ctx, k.key, int(whole/errorPart))
+				a.some = pipe.MemoryUsage(ctx, k.key, int(whole/errorDivisor))
 				a.bytes = pipe.MemoryUsage(ctx, k.key, int(whole))
 			case k.kind == rdb.String:
 				a.bytes = pipe.MemoryUsage(ctx, k.key)
@@ -159,10 +159,10 @@ func measure(ctx context.Context, client *redis.Client, keys []keyLength, whole 
 		}
 		if a.some != nil && a.some.Err() == nil {
 			// To estimate the variance of the mean of n elements,
-			// compare it with the mean of the first n/errorPart of
+			// compare it with the mean of the first n/errorDivisor of
 			// them.
 			off := float64(a.bytes.Val() - a.some.Val())
-			spread += off * off / (errorPart - 1)
+			spread += off * off / (errorDivisor - 1)
 		}
 		e.Kind, e.HasKind, e.Elements = keys[i].kind, keys[i].kind != rdb.None, keys[i].elements()
 		e.setPTTL(a.life, now)

@@ -16,6 +16,7 @@ import (
 // keys that are much longer than others with similar names, and keys with large
 // elements.
 func TestSizesOfUnevenCollections(t *testing.T) {
+	t.Parallel()
 	client, port := realServer(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
@@ -73,6 +74,7 @@ func TestSizesOfUnevenCollections(t *testing.T) {
 // TestLongCollectionsAreEstimated checks that the estimated error is larger if
 // the elements have different sizes.
 func TestLongCollectionsAreEstimated(t *testing.T) {
+	t.Parallel()
 	client, _ := realServer(t)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

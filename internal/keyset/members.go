@@ -67,10 +67,10 @@ func membersOf(name string) ([]member, error) {
 // cannot be read alone.
 var folderFile = regexp.MustCompile(`\.\d+\.incr\.aof(?:\.[a-z0-9]+)?$|\.aof\.manifest$`)
 
-// unpackFolder returns an error if a file in an archive belongs to an
+// refuseFolderFile returns an error if a file in an archive belongs to an
 // append-only folder. Such files can be read only together, in the order of the
 // manifest. The user must therefore unpack the archive.
-func unpackFolder(name string) error {
+func refuseFolderFile(name string) error {
 	if folderFile.MatchString(name) {
 		return errors.New("part of an append-only folder: unpack the archive and name the folder")
 	}

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// doubt describes lines that look like keys, but contain something besides the
+// nonKeyPattern describes lines that look like keys, but contain something besides the
 // key.
-type doubt struct {
+type nonKeyPattern struct {
 	every *regexp.Regexp // matches every line
 	some  *regexp.Regexp // must match at least one line; nil: no such condition
 	what  string         // describes the lines, and explains how to turn them into keys
@@ -18,9 +18,9 @@ type doubt struct {
 // keyPattern matches a key with a * in place of a part.
 var keyPattern = regexp.MustCompile(`(?:^|[^\pL\pN])\*(?:$|[^\pL\pN])`)
 
-// lineDoubts holds the known kinds of such lines. They are checked in this
+// nonKeyPatterns holds the known kinds of such lines. They are checked in this
 // order.
-var lineDoubts = []doubt{
+var nonKeyPatterns = []nonKeyPattern{
 	{keyPattern, nil, "a list of patterns: analyze needs the keys themselves"},
 	{regexp.MustCompile(`^\S+ +-?\d+$`), regexp.MustCompile(` -\d+$`), "keys with a number after each, some below 0, as TTL returns them: put the line key ttl above"},
 	{regexp.MustCompile(`^"[^"]*",?$`), regexp.MustCompile(`,$`), "a JSON list without its brackets: put [ above and ] below"},
@@ -35,32 +35,32 @@ var typedCommand = regexp.MustCompile(`(?:^|[ /])(?:redis|valkey)-cli `)
 
 var numberLine = regexp.MustCompile(`^(?:\(integer\) )?\d+$`)
 
-// doubtedLines is the largest number of lines to check.
-const doubtedLines = 1000
+// maxCheckedLines is the largest number of lines to check.
+const maxCheckedLines = 1000
 
-// doubts returns an error if the lines at the beginning of an input contain
+// checkLines returns an error if the lines at the beginning of an input contain
 // something besides keys. If only the first line may not be a key, it returns a
 // remark.
-func doubts(head []byte) (remark string, err error) {
+func checkLines(head []byte) (remark string, err error) {
 	first, length, _ := firstLine(head)
 	if typedCommand.Match(first) {
 		return "", notKeys("a copy of a terminal: remove the command above the keys, and the prompt below them")
 	}
-	// For each doubt, met is the number of lines before the first one that
+	// For each pattern, met is the number of lines before the first one that
 	// does not match. some reports whether a line matched the second
 	// condition.
-	met, some := make([]int, len(lineDoubts)), make([]bool, len(lineDoubts))
+	met, some := make([]int, len(nonKeyPatterns)), make([]bool, len(nonKeyPatterns))
 	lines, numbers, evenNumbers := 0, 0, 0
 	var separators [len(rareSeparators)]int // the number of each separator in a line; 0 if the lines have different numbers
 	for line := range bytes.Lines(head) {
-		if lines == doubtedLines {
+		if lines == maxCheckedLines {
 			break
 		}
 		line = trimLineEnd(line)
 		if len(line) == 0 {
 			continue
 		}
-		for i, d := range lineDoubts {
+		for i, d := range nonKeyPatterns {
 			if met[i] == lines && d.every.Match(line) { // all lines before have matched
 				met[i]++
 				some[i] = some[i] || d.some == nil || d.some.Match(line)
@@ -85,7 +85,7 @@ func doubts(head []byte) (remark string, err error) {
 	if lines < 2 || length == len(head) {
 		return "", nil
 	}
-	for i, d := range lineDoubts {
+	for i, d := range nonKeyPatterns {
 		if met[i] == lines && some[i] {
 			return "", notKeys(d.what)
 		}
@@ -95,7 +95,7 @@ func doubts(head []byte) (remark string, err error) {
 			return "", notKeys(fmt.Sprintf("a table with %d columns, as in %s, without a header that says which column is the key: name the columns in a first line, such as key%[3]cbytes", n+1, snippet(first), rareSeparators[i]))
 		}
 	}
-	name, _, isKey := meaning(string(first))
+	name, _, isKey := columnMeaning(string(first))
 	switch {
 	case numbers > 0 && numbers == evenNumbers && numbers == lines/2:
 		return "", notKeys("keys with a number below each: if that is the key's bytes, join the two with paste -d, - -")

@@ -30,10 +30,10 @@ type input struct {
 	// The following fields are for inputs that one goroutine reads from
 	// beginning to end. If the file is mapped into memory, data is set, and
 	// otherwise reader.
-	sequential func(*input, context.Context, *Options, []*worker) error
-	reader     *bufio.Reader
-	data       []byte
-	endless    bool // other data may follow the dump in the same stream
+	sequential    func(*input, context.Context, *Options, []*worker) error
+	reader        *bufio.Reader
+	data          []byte
+	dataMayFollow bool // other data may follow the dump in the same stream
 
 	log         *oplog // for logs of operations: the keys that the log has named
 	headerLines int64
@@ -76,7 +76,7 @@ func eachFile(ctx context.Context, p member, o *Options, read func(member, *unpa
 		own := p
 		if file.Name != "" {
 			own.name += ":" + file.Name
-			err = unpackFolder(file.Name)
+			err = refuseFolderFile(file.Name)
 		}
 		if err == nil {
 			err = read(own, file)

@@ -80,11 +80,11 @@ func isDragonfly(ctx context.Context, client *redis.Client) bool {
 	return err == nil && strings.Contains(about, "dragonfly_version")
 }
 
-// copiesOn returns the slots whose keys a node may hold although another node
+// copiedSlots returns the slots whose keys a node may hold although another node
 // owns the slot. These keys must not count twice. They occur only with
 // Dragonfly: both sides of a migration keep the keys until a new configuration
-// ends it. For other servers, copiesOn returns nil.
-func copiesOn(ctx context.Context, options *redis.Options, t *slot.Topology, node int) *[slot.DefaultCount]bool {
+// ends it. For other servers, copiedSlots returns nil.
+func copiedSlots(ctx context.Context, options *redis.Options, t *slot.Topology, node int) *[slot.DefaultCount]bool {
 	client := newClient(options)
 	defer client.Close()
 	if len(t.Nodes) < 2 || !isDragonfly(ctx, client) {

@@ -38,9 +38,9 @@ const (
 )
 
 type oplogShard struct {
-	mu     sync.Mutex
-	places []tracked // a hash table with open addressing; an entry is free if its hash is 0
-	used   int       // the number of entries in use, including those of deleted keys
+	mu      sync.Mutex
+	entries []tracked // a hash table with open addressing; an entry is free if its hash is 0
+	used    int       // the number of entries in use, including those of deleted keys
 }
 
 // tracked is a key that the log has named.
@@ -77,35 +77,35 @@ func (l *oplog) hashOf(key []byte, db int) uint64 {
 	return (maphash.Bytes(l.seed, key) + uint64(db)*0x9E3779B97F4A7C15) | 1
 }
 
-// note records an operation. It reports whether this is the first operation on
+// record stores an operation. It reports whether this is the first operation on
 // its key.
-func (l *oplog) note(op *operation, crc uint16) (first bool) {
+func (l *oplog) record(op *operation, crc uint16) (first bool) {
 	hash := l.hashOf(op.key, op.db)
 	shard := &l.shards[hash>>(64-oplogShardBits)]
 	shard.mu.Lock()
 	defer shard.mu.Unlock()
-	place := shard.find(hash)
-	if place == nil || place.hash == 0 {
+	entry := shard.find(hash)
+	if entry == nil || entry.hash == 0 {
 		if op.remove || l.tracked.Load() >= MaxTracked {
 			return false
 		}
 		l.tracked.Add(1)
-		place = shard.insert(hash)
-		place.state = uint64(crc) << crcShift
+		entry = shard.insert(hash)
+		entry.state = uint64(crc) << crcShift
 		first = true
 	}
 	if op.remove {
-		place.state &^= presentBit | maxTrackedBytes
+		entry.state &^= presentBit | maxTrackedBytes
 		return false
 	}
-	bytes := place.state & maxTrackedBytes
+	bytes := entry.state & maxTrackedBytes
 	if op.replaces {
 		bytes = 0
 	}
 	bytes = min(bytes+op.bytes, maxTrackedBytes)
-	place.state = place.state&^maxTrackedBytes | presentBit | bytes
-	if op.kind != rdb.None && (op.write || place.state>>kindShift&0xF == 0) {
-		place.state = place.state&^(0xF<<kindShift) | uint64(op.kind)<<kindShift
+	entry.state = entry.state&^maxTrackedBytes | presentBit | bytes
+	if op.kind != rdb.None && (op.write || entry.state>>kindShift&0xF == 0) {
+		entry.state = entry.state&^(0xF<<kindShift) | uint64(op.kind)<<kindShift
 	}
 	return first
 }
@@ -113,12 +113,12 @@ func (l *oplog) note(op *operation, crc uint16) (first bool) {
 // find returns the entry with a hash, or the free entry where the hash belongs.
 // It returns nil if the table is still empty.
 func (s *oplogShard) find(hash uint64) *tracked {
-	if len(s.places) == 0 {
+	if len(s.entries) == 0 {
 		return nil
 	}
-	mask := uint64(len(s.places) - 1)
+	mask := uint64(len(s.entries) - 1)
 	for at := hash >> 1 & mask; ; at = (at + 1) & mask {
-		if p := &s.places[at]; p.hash == hash || p.hash == 0 {
+		if p := &s.entries[at]; p.hash == hash || p.hash == 0 {
 			return p
 		}
 	}
@@ -126,9 +126,9 @@ func (s *oplogShard) find(hash uint64) *tracked {
 
 // insert returns a new entry for a hash that is not in the table.
 func (s *oplogShard) insert(hash uint64) *tracked {
-	if 4*(s.used+1) > 3*len(s.places) {
-		old := s.places
-		s.places = make([]tracked, max(2*len(old), 64))
+	if 4*(s.used+1) > 3*len(s.entries) {
+		old := s.entries
+		s.entries = make([]tracked, max(2*len(old), 64))
 		for _, t := range old {
 			if t.hash != 0 {
 				*s.find(t.hash) = t
@@ -136,9 +136,9 @@ func (s *oplogShard) insert(hash uint64) *tracked {
 		}
 	}
 	s.used++
-	place := s.find(hash)
-	place.hash = hash
-	return place
+	entry := s.find(hash)
+	entry.hash = hash
+	return entry
 }
 
 // count adds the keys that still exist at the end of the log.
@@ -150,7 +150,7 @@ func (l *oplog) count(w *worker) {
 	hasBytes := l.sized.Load()
 	w.sums.Untracked = w.sums.Untracked || l.tracked.Load() >= MaxTracked
 	for i := range l.shards {
-		for _, t := range l.shards[i].places {
+		for _, t := range l.shards[i].entries {
 			if t.hash == 0 || t.state&presentBit == 0 {
 				continue
 			}
@@ -159,7 +159,7 @@ func (l *oplog) count(w *worker) {
 			w.sums.Distinct++
 			if hasBytes {
 				w.sums.HasBytes = true
-				w.sums.byteSquares.square(bytes)
+				w.sums.byteSquares.addSquare(bytes)
 			}
 			if kind != rdb.None {
 				w.sums.Values.HasKinds = true
@@ -172,7 +172,7 @@ func (l *oplog) count(w *worker) {
 // addOperation adds an access to a key, unless the filter excludes the key.
 func (w *worker) addOperation(op *operation) {
 	if w.wantsOperation(op) {
-		w.addAccess(op, w.log.note(op, slot.CRC16(slot.Hashed(op.key))))
+		w.addAccess(op, w.log.record(op, slot.CRC16(slot.Hashed(op.key))))
 	}
 }
 

@@ -16,16 +16,16 @@ const (
 	busyKeys   = 100
 	busyRest   = 3    // after each group of keys, a busy server rests this many times as long as the group took
 	busyOps    = 1000 // a server is busy if other clients send at least this many commands per second
-	lookEvery  = 2 * time.Second
-	lookFor    = 20 * time.Millisecond  // the time for which the commands of other clients are counted
-	mostAtRest = 200 * time.Millisecond // the longest rest
+	checkEvery = 2 * time.Second
+	countFor   = 20 * time.Millisecond  // the time for which the commands of other clients are counted
+	maxRest    = 200 * time.Millisecond // the longest rest
 )
 
 // pace adapts the speed of reading to the load from other clients.
 type pace struct {
-	client *redis.Client
-	looked time.Time
-	busy   bool
+	client  *redis.Client
+	checked time.Time
+	busy    bool
 }
 
 // keys returns the number of keys to request at once.
@@ -36,19 +36,19 @@ func (p *pace) keys() int64 {
 	return idleKeys
 }
 
-// look checks from time to time whether the server has other clients. It sends
+// checkLoad checks from time to time whether the server has other clients. It sends
 // no commands while it counts theirs.
-func (p *pace) look(ctx context.Context) error {
-	if time.Since(p.looked) < lookEvery {
+func (p *pace) checkLoad(ctx context.Context) error {
+	if time.Since(p.checked) < checkEvery {
 		return nil
 	}
 	before, began := p.commands(ctx), time.Now()
-	if err := wait(ctx, lookFor); err != nil {
+	if err := wait(ctx, countFor); err != nil {
 		return err
 	}
 	others := p.commands(ctx) - before - 1 // one of the counted commands was our own INFO
-	p.looked = time.Now()
-	p.busy = float64(others) > busyOps*p.looked.Sub(began).Seconds()
+	p.checked = time.Now()
+	p.busy = float64(others) > busyOps*p.checked.Sub(began).Seconds()
 	return nil
 }
 
@@ -69,7 +69,7 @@ func (p *pace) rest(ctx context.Context, worked time.Duration) error {
 	if !p.busy {
 		return nil
 	}
-	return wait(ctx, min(busyRest*worked, mostAtRest))
+	return wait(ctx, min(busyRest*worked, maxRest))
 }
 
 // wait returns after the given time, or with an error when ctx ends.

@@ -41,7 +41,7 @@ func TestPace(t *testing.T) {
 			defer client.Close()
 			client.AddHook(&infoHook{test.others, time.Now()})
 			p := &pace{client: client}
-			if err := p.look(t.Context()); err != nil {
+			if err := p.checkLoad(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			began := time.Now()

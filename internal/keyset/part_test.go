@@ -21,21 +21,21 @@ func TestSquaresAreExact(t *testing.T) {
 	var up, down squares
 	numbers := []uint64{1, 3, MaxAmount, 12345678901, MaxAmount - 1, 7}
 	for i := range numbers {
-		up.square(numbers[i])
-		down.square(numbers[len(numbers)-1-i])
+		up.addSquare(numbers[i])
+		down.addSquare(numbers[len(numbers)-1-i])
 	}
 	if up != down || up.high == 0 {
 		t.Errorf("%v and %v", up, down)
 	}
 	var alike squares
-	if alike.alike(10*MaxAmount, 10); alike.float() != 10*float64(MaxAmount)*float64(MaxAmount) {
+	if alike.addEqual(10*MaxAmount, 10); alike.float() != 10*float64(MaxAmount)*float64(MaxAmount) {
 		t.Errorf("%v: %g", alike, alike.float())
 	}
 }
 
-// TestPartOfAnotherKindOfServer reads a part whose bytes were calculated for a
+// TestPartMadeWithoutTopology reads a part whose bytes were calculated for a
 // server outside a cluster. It checks that there is a remark.
-func TestPartOfAnotherKindOfServer(t *testing.T) {
+func TestPartMadeWithoutTopology(t *testing.T) {
 	for server, differs := range map[string]bool{"7.0.15": true, "7.4.0": false} {
 		s := readString(t, "a\nb\n", Options{})
 		s.Inputs[0].Format, s.Inputs[0].Dump = RDB, rdb.Info{Version: 10, Server: server}

@@ -12,8 +12,8 @@ import (
 	"slotbench/internal/sketch"
 )
 
-// A part is a file with the sums over some inputs, from an earlier run. parts
-// holds what is known about the parts that were read.
+// parts holds what is known about the parts that were read. A part is a file
+// with the sums over some inputs, from an earlier run.
 type parts struct {
 	count  int
 	names  map[string]string // the names of the counted parts, by the digest of their content

@@ -40,7 +40,7 @@ func (w *worker) replicate(ctx context.Context, options *redis.Options, o *Optio
 	if err := r.sync(); err != nil {
 		return Note{}, err
 	}
-	in := &input{reader: r.in, endless: true}
+	in := &input{reader: r.in, dataMayFollow: true}
 	err = in.readDump(ctx, o, []*worker{w})
 	if ctx.Err() != nil {
 		err = ctx.Err()

@@ -47,8 +47,8 @@ type dump struct {
 	in       *input
 	o        *Options
 	skimmer  *rdb.Skimmer
-	sums     bool // the checksum is verified
-	conveyor *conveyor
+	verify   bool // the checksum is verified
+	queue    *batchQueue
 	keys     int64
 	now      int64 // the time from which times to live are calculated, in Unix milliseconds
 	reported int64 // the offset at which the progress was last reported
@@ -63,8 +63,8 @@ func (in *input) readDump(ctx context.Context, o *Options, workers []*worker) er
 	if in.data != nil {
 		d.skimmer = rdb.NewMemorySkimmer(in.data)
 	} else {
-		d.sums = o.Checksums != ChecksumNever
-		d.skimmer = rdb.NewSkimmer(in.reader, d.sums)
+		d.verify = o.Checksums != ChecksumNever
+		d.skimmer = rdb.NewSkimmer(in.reader, d.verify)
 	}
 	d.skimmer.Cluster = o.ClusterMode
 	err := d.read(ctx, workers)
@@ -84,18 +84,18 @@ func (in *input) readDump(ctx context.Context, o *Options, workers []*worker) er
 func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 	if d.in.data != nil {
 		defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
-		defer func() { err = shrunk(recover(), err) }()
+		defer func() { err = faultToError(recover(), err) }()
 	}
-	d.conveyor = convey(workers, (*worker).addBatch)
-	defer d.conveyor.end()
+	d.queue = startWorkers(workers, (*worker).addBatch)
+	defer d.queue.end()
 	d.skimmer.Pulse = func(offset int64) error {
-		d.pulse(offset)
+		d.reportProgress(offset)
 		return ctx.Err()
 	}
 	for {
 		e, err := d.skimmer.Next()
 		if errors.Is(err, io.EOF) {
-			d.pulse(d.skimmer.Offset())
+			d.reportProgress(d.skimmer.Offset())
 			return nil
 		}
 		if err != nil {
@@ -114,7 +114,7 @@ func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 				d.now = created * 1000
 			}
 		}
-		b := d.conveyor.at
+		b := d.queue.current
 		b.text = append(b.text, e.Key...)
 		b.nowMillis = d.now
 		idle := uint32(0)
@@ -122,7 +122,7 @@ func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 			idle = idleOf(e.Idle)
 		}
 		b.items = append(b.items, item{len(b.text), e.MemoryBytes, e.Elements, e.Kind, e.Encoding, int32(e.DB), idle, e.ExpireMillis})
-		if err := d.conveyor.pass(ctx); err != nil {
+		if err := d.queue.sendIfFull(ctx); err != nil {
 			return err
 		}
 	}
@@ -137,9 +137,9 @@ func (d *dump) endDB(next int) {
 	d.db, d.inDB = next, 0
 }
 
-// pulse reports the progress, and releases the memory of the part that was
+// reportProgress reports the progress, and releases the memory of the part that was
 // read.
-func (d *dump) pulse(offset int64) {
+func (d *dump) reportProgress(offset int64) {
 	if d.in.data == nil {
 		return // the stream reports the progress itself
 	}
@@ -158,7 +158,7 @@ func (d *dump) trailer() error {
 	switch {
 	case stored == 0:
 		d.in.note.Checksum = "none"
-	case !d.sums:
+	case !d.verify:
 		d.in.note.Checksum = "not verified"
 	case right:
 		d.in.note.Checksum = "right"
@@ -166,7 +166,7 @@ func (d *dump) trailer() error {
 		d.in.note.Checksum = "wrong"
 		return fmt.Errorf("RDB at offset %d: the checksum is wrong: the file is damaged, and so may be what was read", end-8)
 	}
-	if d.in.endless {
+	if d.in.dataMayFollow {
 		return nil
 	}
 	held, rest := d.skimmer.Rest()
@@ -181,9 +181,10 @@ func (d *dump) trailer() error {
 	return nil
 }
 
-// shrunk returns an error if a mapped file has become shorter while it was
-// read. Reading such a file causes a memory fault, which is the first argument.
-func shrunk(fault any, err error) error {
+// faultToError returns errShrank if fault, the result of recover, is a memory
+// fault. That happens if a mapped file becomes shorter while it is read.
+// Without a fault, it returns err.
+func faultToError(fault any, err error) error {
 	switch fault := fault.(type) {
 	case nil:
 		return err

@@ -25,14 +25,14 @@ func inUTF16(text string) string {
 // TestSavedByHand reads files as people save them. The format must be detected.
 // Each key must be in its slot, with its bytes and operations.
 func TestSavedByHand(t *testing.T) {
-	sized := []keyed{{"user:1", 100, 0}, {"user:2", 90000, 0}}
-	plain := []keyed{{"user:1", 6, 0}, {"user:2", 6, 0}}
-	logged := []keyed{{"user:1", 0, 2}, {"user:2", 0, 1}}
+	sized := []wantedKey{{"user:1", 100, 0}, {"user:2", 90000, 0}}
+	plain := []wantedKey{{"user:1", 6, 0}, {"user:2", 6, 0}}
+	logged := []wantedKey{{"user:1", 0, 2}, {"user:2", 0, 1}}
 	monitor := "17000.1 [0 a:1] \"get\" \"user:1\"\n17000.2 [0 a:1] \"get\" \"user:1\"\n17000.3 [0 a:1] \"get\" \"user:2\"\n"
 	for _, test := range []struct {
 		name, data string
 		format     Format
-		want       []keyed
+		want       []wantedKey
 	}{
 		{"a title", "Redis keys, December\n\nkey,bytes\nuser:1,100\nuser:2,90000\n", CSV, sized},
 		{"a title padded as spreadsheets do", "Redis keys,,\n,,\nkey,type,bytes\nuser:1,string,100\nuser:2,string,90000\n", CSV, sized},
@@ -46,7 +46,7 @@ func TestSavedByHand(t *testing.T) {
 		{"another", "Cache key,Hits,Total size in bytes\nuser:1,,100\nuser:2,,90000\n", CSV, sized},
 		{"the column that is left", "item,size_bytes\nuser:1,100\nuser:2,90000\n", CSV, sized},
 		{"camels", "keyName,sizeInBytes\nuser:1,100\nuser:2,90000\n", CSV, sized},
-		{"kilobytes", "key,Size (KB)\nuser:1,0.5\nuser:2,2\n", CSV, []keyed{{"user:1", 512, 0}, {"user:2", 2048, 0}}},
+		{"kilobytes", "key,Size (KB)\nuser:1,0.5\nuser:2,2\n", CSV, []wantedKey{{"user:1", 512, 0}, {"user:2", 2048, 0}}},
 		{"an empty first column", ",key,bytes\n,user:1,100\n,user:2,90000\n", CSV, sized},
 		{"UTF-16", inUTF16("key\tbytes\r\nuser:1\t100\r\nuser:2\t90000\r\n"), TSV, sized},
 		{"carriage returns alone", "key,bytes\ruser:1,100\ruser:2,90000\r", CSV, sized},
@@ -54,8 +54,8 @@ func TestSavedByHand(t *testing.T) {
 		{"a password's warning", "Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe.\nuser:1\nuser:2\n", Lines, plain},
 		{"a log after the warning", "Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe.\nOK\n" + monitor, Monitor, logged},
 		{"a log with a title", "recorded on Monday\n" + monitor, Monitor, logged},
-		{"a trace with a header", "timestamp,anonymized key,key size,value size,client id,operation,TTL\n0,user:1,6,10,4,get,0\n1,user:1,6,10,4,get,0\n2,user:2,6,10,4,get,0\n", Twitter, []keyed{{"user:1", 16, 2}, {"user:2", 16, 1}}},
-		{"commands as typed", "SET user:1 100\r\n# remark\r\n\r\nset user:2 \"a b\"\r\nPING\r\nEXPIRE user:1 60\r\n", Inline, []keyed{{"user:1", 14, 2}, {"user:2", 9, 1}}},
+		{"a trace with a header", "timestamp,anonymized key,key size,value size,client id,operation,TTL\n0,user:1,6,10,4,get,0\n1,user:1,6,10,4,get,0\n2,user:2,6,10,4,get,0\n", Twitter, []wantedKey{{"user:1", 16, 2}, {"user:2", 16, 1}}},
+		{"commands as typed", "SET user:1 100\r\n# remark\r\n\r\nset user:2 \"a b\"\r\nPING\r\nEXPIRE user:1 60\r\n", Inline, []wantedKey{{"user:1", 14, 2}, {"user:2", 9, 1}}},
 		{"redis-cli --csv", `"user:1","user:2"` + "\n", Answers, plain},
 		{"redis-cli --csv scan", `"0","user:1","user:2"` + "\n", Answers, plain},
 		{"SCAN on a terminal", "1) \"17\"\n2) 1) \"user:1\"\n   2) \"user:2\"\n", Numbered, plain},
@@ -63,10 +63,10 @@ func TestSavedByHand(t *testing.T) {
 		{"a log after its command", "$ redis-cli monitor\nOK\n" + monitor, Monitor, logged},
 		{"a set in RESP3", "1~ \"user:1\"\n2~ \"user:2\"\n", Numbered, plain},
 		{"a table from a page", "```csv\nkey,bytes\nuser:1,100\n  \nuser:2,90000\n```\n", CSV, sized},
-		{"keys with commas and quotes", `"a,b","c\",\"d"`, Answers, []keyed{{"a,b", 3, 0}, {`c","d`, 5, 0}}},
-		{"uniq -c", "      2 user:1\n     17 user:2\n", Counted, []keyed{{"user:1", 6, 2}, {"user:2", 6, 17}}},
-		{"BSD's uniq -c", "   2 user:1\n  17 user:2\n", Counted, []keyed{{"user:1", 6, 2}, {"user:2", 6, 17}}},
-		{"keys of Java", "\xac\xed\x00\x05t\x00\x01a\n\xac\xed\x00\x05t\x00\x01b\n", Lines, []keyed{{"\xac\xed\x00\x05t\x00\x01a", 8, 0}, {"\xac\xed\x00\x05t\x00\x01b", 8, 0}}},
+		{"keys with commas and quotes", `"a,b","c\",\"d"`, Answers, []wantedKey{{"a,b", 3, 0}, {`c","d`, 5, 0}}},
+		{"uniq -c", "      2 user:1\n     17 user:2\n", Counted, []wantedKey{{"user:1", 6, 2}, {"user:2", 6, 17}}},
+		{"BSD's uniq -c", "   2 user:1\n  17 user:2\n", Counted, []wantedKey{{"user:1", 6, 2}, {"user:2", 6, 17}}},
+		{"keys of Java", "\xac\xed\x00\x05t\x00\x01a\n\xac\xed\x00\x05t\x00\x01b\n", Lines, []wantedKey{{"\xac\xed\x00\x05t\x00\x01a", 8, 0}, {"\xac\xed\x00\x05t\x00\x01b", 8, 0}}},
 		{"SCAN as JSON", `["0",["user:1","user:2"]]` + "\n", JSONList, plain},
 		{"objects as jq prints them", "{\n  \"key\": \"user:1\",\n  \"bytes\": 100\n}\n{\n  \"key\": \"user:2\",\n  \"bytes\": 90000\n}\n", JSONList, sized},
 		{"objects with other names", `[{"name": "user:1", "memory": 100}, {"name": "user:2", "memory": 90000}]`, JSONList, sized},
@@ -78,8 +78,8 @@ func TestSavedByHand(t *testing.T) {
 		{"keys, types and sizes", "user:1;Hash;100\nuser:2;String;90000\n", CSV, sized},
 		{"redis-rdb-tools without its header", "0,string,user:1,100,embstr,5,5,\n0,hash,user:2,90000,hashtable,900,50,\n", CSV, sized},
 		{"sizes with units", "key,size\nuser:1,100B\nuser:2,87.890625 KB\n", CSV, sized},
-		{"a size is missing", "user:1,100\nuser:2,\nuser:3,90000\n", CSV, []keyed{{"user:1", 100, 0}, {"user:2", 0, 0}, {"user:3", 90000, 0}}},
-		{"a size and its comma are missing", "user:1 100\nuser:2\nuser:3 (nil)\nuser:4 5\n", CSV, []keyed{{"user:1", 100, 0}, {"user:2", 0, 0}, {"user:3", 0, 0}, {"user:4", 5, 0}}},
+		{"a size is missing", "user:1,100\nuser:2,\nuser:3,90000\n", CSV, []wantedKey{{"user:1", 100, 0}, {"user:2", 0, 0}, {"user:3", 90000, 0}}},
+		{"a size and its comma are missing", "user:1 100\nuser:2\nuser:3 (nil)\nuser:4 5\n", CSV, []wantedKey{{"user:1", 100, 0}, {"user:2", 0, 0}, {"user:3", 0, 0}, {"user:4", 5, 0}}},
 		{"blanks after commas", "type, key, bytes\nstring, user:1, 100\nhash, \"user:2\" , 90000\n", CSV, sized},
 		{"keys and sizes", "user:1 100\nuser:2 90000\n", CSV, sized},
 		{"keys and sizes, aligned", "KEY       SIZE\nuser:1     100\nuser:2   90000\n", CSV, sized},
@@ -91,18 +91,18 @@ func TestSavedByHand(t *testing.T) {
 		{"sizes and keys between commas", "100,user:1\n90000,user:2\n", CSV, sized},
 		{"sizes after bars", "user:1|100\nuser:2|90000\n", CSV, sized},
 		{"sizes after semicolons", "user:1;100\nuser:2;90000\n", CSV, sized},
-		{"numbers of the keys' own", "user 1\nuser 2\nuser 3\n", Lines, []keyed{{"user 1", 6, 0}, {"user 2", 6, 0}, {"user 3", 6, 0}}},
-		{"numbers of the keys' own after bars", "user|1\nuser|2\n", Lines, []keyed{{"user|1", 6, 0}, {"user|2", 6, 0}}},
-		{"backslashes in quotes", "\"A\\Model:1\"\n\"A\\base:2\"\n", CSV, []keyed{{`A\Model:1`, 9, 0}, {`A\base:2`, 8, 0}}},
-		{"redis-cli's backslashes", "\"A\\\\Model:1\"\n\"A\\\\base:2\"\n", Lines, []keyed{{`A\Model:1`, 9, 0}, {`A\base:2`, 8, 0}}},
+		{"numbers of the keys' own", "user 1\nuser 2\nuser 3\n", Lines, []wantedKey{{"user 1", 6, 0}, {"user 2", 6, 0}, {"user 3", 6, 0}}},
+		{"numbers of the keys' own after bars", "user|1\nuser|2\n", Lines, []wantedKey{{"user|1", 6, 0}, {"user|2", 6, 0}}},
+		{"backslashes in quotes", "\"A\\Model:1\"\n\"A\\base:2\"\n", CSV, []wantedKey{{`A\Model:1`, 9, 0}, {`A\base:2`, 8, 0}}},
+		{"redis-cli's backslashes", "\"A\\\\Model:1\"\n\"A\\\\base:2\"\n", Lines, []wantedKey{{`A\Model:1`, 9, 0}, {`A\base:2`, 8, 0}}},
 		{"blanks at line ends", "user:1   \nuser:2   \n", CSV, plain},
 		{"blanks at line ends after quotes", "\"user:1\"   \n\"user:2\"   \n", Lines, plain},
 		{"blanks at the ends of an answer", "1) \"user:1\"   \n2) \"user:2\"   \n", Numbered, plain},
 		{"rdb-cli", "database,type,key,size_in_bytes,encoding,num_elements,len_largest_element,expiry\n0,hash,\"user:1\",\"100 B\",ziplist,1,\"10 B\",\"\"\n0,list,\"user:2\",\"87.890625kB\",quicklist,20,\"80 B\",\"2027-04-02 16:00:00.000\"\n", CSV, sized},
-		{"an unknown size in JSON", `[{"key":"user:1","bytes":100},{"key":"user:2","bytes":"90000 B"},{"key":"user:3","bytes":"n/a"},{"key":"user:4","bytes":null}]`, JSONList, []keyed{{"user:1", 100, 0}, {"user:2", 90000, 0}, {"user:3", 0, 0}, {"user:4", 0, 0}}},
+		{"an unknown size in JSON", `[{"key":"user:1","bytes":100},{"key":"user:2","bytes":"90000 B"},{"key":"user:3","bytes":"n/a"},{"key":"user:4","bytes":null}]`, JSONList, []wantedKey{{"user:1", 100, 0}, {"user:2", 90000, 0}, {"user:3", 0, 0}, {"user:4", 0, 0}}},
 		{"JSON from a page", "```json\n[{\"key\":\"user:1\",\"bytes\":100},{\"key\":\"user:2\",\"bytes\":90000}]\n```\nDone.\n", JSONList, sized},
 		{"keys from a page", "```\nuser:1\nuser:2\n```\n", Lines, plain},
-		{"keys with tags", "{user:1}:a\n{\"b\"}\n", Lines, []keyed{{"{user:1}:a", 10, 0}, {`{"b"}`, 5, 0}}},
+		{"keys with tags", "{user:1}:a\n{\"b\"}\n", Lines, []wantedKey{{"{user:1}:a", 10, 0}, {`{"b"}`, 5, 0}}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := readString(t, test.data, Options{})
@@ -143,9 +143,9 @@ func TestTotalRow(t *testing.T) {
 	}
 }
 
-// TestDoubts checks the remarks on files whose content is not certain to be
+// TestRemarks checks the remarks on files whose content is not certain to be
 // keys.
-func TestDoubts(t *testing.T) {
+func TestRemarks(t *testing.T) {
 	for data, want := range map[string]string{
 		"user:1 100\nuser:2 90000\n":       "taken for its bytes",
 		"100 user:1\n90000 user:2\n":       "--input counted",
@@ -180,20 +180,20 @@ func TestFindings(t *testing.T) {
 	const head = "\n# Scanning the entire keyspace to find %s keys as well as\n# average sizes per key type.\n\n"
 	for name, test := range map[string]struct {
 		data string
-		want []keyed
+		want []wantedKey
 	}{
 		"big, 7.0": {strings.Replace(head, "%s", "biggest", 1) +
 			"[00.00%] Biggest string found so far '\"a\"' with 2 bytes\n[00.00%] Biggest hash   found so far '\"h\"' with 2 fields\n" +
 			"[50.00%] Biggest string found so far '\"we\\\"ird\"' with 7 bytes\n\n-------- summary -------\n\nSampled 5 keys in the keyspace!\n" +
 			"Biggest   hash found '\"h\"' has 2 fields\nBiggest string found '\"we\\\"ird\"' has 7 bytes\n\n3 strings with 14 bytes (60.00% of keys, avg size 4.67)\n",
-			[]keyed{{"a", 2, 0}, {"h", 1, 0}, {`we"ird`, 7, 0}}},
-		"big, 5.0": {strings.Replace(head, "%s", "biggest", 1) + "[00.00%] Biggest string found so far 'user 1' with 7 bytes\n", []keyed{{"user 1", 7, 0}}},
+			[]wantedKey{{"a", 2, 0}, {"h", 1, 0}, {`we"ird`, 7, 0}}},
+		"big, 5.0": {strings.Replace(head, "%s", "biggest", 1) + "[00.00%] Biggest string found so far 'user 1' with 7 bytes\n", []wantedKey{{"user 1", 7, 0}}},
 		"memory, then lengths": {strings.Replace(head, "%s", "biggest", 1) + "Biggest   hash found \"h\" has 9000 bytes\nBiggest string found \"s\" has 100 bytes\n" +
 			strings.Replace(head, "%s", "biggest", 1) + "Biggest   hash found \"h\" has 20 fields\nBiggest string found \"s\" has 7 bytes\n",
-			[]keyed{{"h", 9000, 0}, {"s", 100, 0}}},
+			[]wantedKey{{"h", 9000, 0}, {"s", 100, 0}}},
 		"hot, 8.0": {strings.Replace(head, "%s", "hot", 1) +
 			"[00.00%] Hot key \"a\" found so far with counter 5\n\nSampled 5 keys in the keyspace!\nhot key found with counter: 9\tkeyname: \"a\"\nhot key found with counter: 6\tkeyname: \"b\"\n",
-			[]keyed{{"a", 1, 9}, {"b", 1, 6}}},
+			[]wantedKey{{"a", 1, 9}, {"b", 1, 6}}},
 	} {
 		s := readString(t, test.data, Options{})
 		expect(t, s, test.want)
@@ -203,9 +203,9 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-// TestLacking reads keys whose size or expiry is missing or unreadable. The
+// TestMissingSizeOrExpiry reads keys whose size or expiry is missing or unreadable. The
 // keys must count, and the note must mention the fault.
-func TestLacking(t *testing.T) {
+func TestMissingSizeOrExpiry(t *testing.T) {
 	s := readString(t, "key,bytes,expiry\na,1,31.12.2030\nb,n/a,never\nc,,2030-12-31\n", Options{})
 	if s.Keys != 3 || s.Bytes != 1 || s.BadLines != 0 || s.Unsized != 2 || s.Undated != 1 || !strings.Contains(s.UndatedText, "31.12.2030") {
 		t.Errorf("%d keys, %d bytes, %d bad lines, %d unsized, %d undated: %s", s.Keys, s.Bytes, s.BadLines, s.Unsized, s.Undated, s.UndatedText)
@@ -305,7 +305,7 @@ func TestForeignTexts(t *testing.T) {
 // be the only line that is left out.
 func TestTailOfLog(t *testing.T) {
 	s := readString(t, "ytes\":10}\n{\"key\":\"user:1\",\"bytes\":100.0}\n{\"key\":\"user:2\",\"bytes\":90000}\n", Options{})
-	expect(t, s, []keyed{{"user:1", 100, 0}, {"user:2", 90000, 0}})
+	expect(t, s, []wantedKey{{"user:1", 100, 0}, {"user:2", 90000, 0}})
 	if s.BadLines != 1 || s.Bad[0].Line != 1 {
 		t.Errorf("bad lines %+v", s.Bad)
 	}

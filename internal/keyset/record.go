@@ -35,16 +35,16 @@ func (w *worker) addRecords(c *columns, data []byte) {
 	}
 }
 
-// picked holds the text of a record for each column. The text is nil if the
+// rowValues holds the text of a record for each column. The text is nil if the
 // record lacks the column.
-type picked [columnsKnown][]byte
+type rowValues [columnsKnown][]byte
 
 // addRecord adds a record. plain is set if the record certainly has no quoted
 // fields.
 func (w *worker) addRecord(c *columns, record []byte, plain bool) error {
-	var p picked
+	var p rowValues
 	var err error
-	record = c.tidy(record)
+	record = c.collapseBlanks(record)
 	if plain || bytes.IndexByte(record, '"') < 0 {
 		err = c.pickPlain(record, &p)
 	} else {
@@ -67,7 +67,7 @@ func (w *worker) addRecord(c *columns, record []byte, plain bool) error {
 
 // addRow adds the key of a record or a JSON object. unit is the unit of its
 // bytes.
-func (w *worker) addRow(p *picked, unit uint64) (err error) {
+func (w *worker) addRow(p *rowValues, unit uint64) (err error) {
 	e := &w.current
 	*e = Key{Text: p[keyColumn]}
 	if e.Bytes, err = quantityIn(p[bytesColumn], unit); err != nil {
@@ -85,13 +85,13 @@ func (w *worker) addRow(p *picked, unit uint64) (err error) {
 	if e.HasBytes && e.Bytes == 0 && isMissing(p[bytesColumn]) {
 		w.sums.Unsized++
 	}
-	if err := w.describe(e, p); err != nil {
+	if err := w.setValueFields(e, p); err != nil {
 		return err
 	}
 	if isTotal(e.Text) {
 		w.sums.totals = append(w.sums.totals, e.Bytes, e.Ops)
 	}
-	w.addEntry(e)
+	w.addKey(e)
 	return nil
 }
 
@@ -105,7 +105,7 @@ var totalNames = []string{
 // others. It may also be a key with that name.
 func isTotal(key []byte) bool {
 	if len(key) > 0 && key[len(key)-1] <= '9' {
-		return false // true for most keys
+		return false // a quick answer for most keys
 	}
 	for _, name := range totalNames {
 		if len(name) == len(key) && strings.EqualFold(string(key), name) {
@@ -132,8 +132,8 @@ func (s *Summary) checkTotals() error {
 	return nil
 }
 
-// describe sets the properties of the value from a record.
-func (w *worker) describe(e *Key, p *picked) (err error) {
+// setValueFields sets the properties of the value from a record.
+func (w *worker) setValueFields(e *Key, p *rowValues) (err error) {
 	if p[kindColumn] != nil {
 		e.HasKind, e.Kind = true, parseKind(p[kindColumn])
 		if p[encodingColumn] != nil {
@@ -179,7 +179,7 @@ func parseKind(text []byte) rdb.Kind {
 }
 
 // pickRecord splits a record at the beginning of an input into its fields.
-func (c *columns) pickRecord(record []byte, p *picked) error {
+func (c *columns) pickRecord(record []byte, p *rowValues) error {
 	if c.literal || bytes.IndexByte(record, '"') < 0 {
 		return c.pickPlain(record, p)
 	}
@@ -191,7 +191,7 @@ func (c *columns) pickRecord(record []byte, p *picked) error {
 }
 
 // pickPlain splits a record without quotes into its fields.
-func (c *columns) pickPlain(record []byte, p *picked) error {
+func (c *columns) pickPlain(record []byte, p *rowValues) error {
 	fields := bytes.Count(record, []byte{c.separator}) + 1
 	if c.separator == ' ' && fields == 1 { // the number is missing, and so is the blank before it
 		p[keyColumn], p[bytesColumn] = record, []byte{}
@@ -242,8 +242,8 @@ func (c *columns) byNumbers(record []byte) {
 	c.withoutHeader(numbers)
 }
 
-// cut returns the position of a separator: n others precede it. The record must
-// have enough separators.
+// cut returns the position of the separator that follows n others. The record
+// must have enough separators.
 func (c *columns) cut(record []byte, n int) int {
 	at := bytes.IndexByte(record, c.separator)
 	for ; n > 0; n-- {
@@ -253,7 +253,7 @@ func (c *columns) cut(record []byte, n int) int {
 }
 
 // pick assigns the fields of a record with quotes to the columns.
-func (c *columns) pick(fields []field, p *picked) error {
+func (c *columns) pick(fields []field, p *rowValues) error {
 	if c.count == 0 {
 		own := *c
 		own.withoutHeader(2)

@@ -1,12 +1,10 @@
 package keyset
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"fmt"
 	"net"
-	"os"
 	"os/exec"
 	"strings"
 	"testing"
@@ -14,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"slotbench/internal/peer"
 	"slotbench/internal/rdb"
 	"slotbench/internal/slot"
 )
@@ -22,39 +21,9 @@ import (
 // there is none.
 func realServer(t *testing.T) (client *redis.Client, port string) {
 	t.Helper()
-	binary := os.Getenv("REDIS_SERVER")
-	if binary == "" {
-		binary = "redis-server"
-	}
-	path, err := exec.LookPath(binary)
-	if err != nil {
-		t.Skipf("redis-server not found: %v", err)
-	}
-	port, bus := freePort(t), freePort(t)
-	server := exec.Command(path, "--port", port, "--bind", "127.0.0.1", "--cluster-enabled", "yes",
-		"--cluster-port", bus, "--dir", t.TempDir(), "--save", "", "--appendonly", "no")
-	output, err := server.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := server.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = server.Process.Kill()
-		_ = server.Wait()
-	})
-	var said strings.Builder
-	for lines := bufio.NewScanner(output); ; {
-		if !lines.Scan() {
-			t.Fatalf("redis-server ended:\n%s", said.String())
-		}
-		said.WriteString(lines.Text() + "\n")
-		if strings.Contains(lines.Text(), "Ready to accept connections") {
-			break
-		}
-	}
-	client = redis.NewClient(&redis.Options{Addr: net.JoinHostPort("127.0.0.1", port), ReadTimeout: time.Minute, MaxRetries: -1})
+	addr := peer.Start(t, "--cluster-enabled", "yes")
+	_, port, _ = net.SplitHostPort(addr)
+	client = redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: time.Minute, MaxRetries: -1})
 	t.Cleanup(func() { client.Close() })
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
@@ -73,24 +42,11 @@ func realServer(t *testing.T) (client *redis.Client, port string) {
 	}
 }
 
-func freePort(t *testing.T) string {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer listener.Close()
-	_, port, err := net.SplitHostPort(listener.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return port
-}
-
 // TestSlotsOfARealServer compares the number of keys in each slot with that of
 // a real server. The keys are read in two forms: unquoted, and quoted as by
 // redis-cli on a terminal.
 func TestSlotsOfARealServer(t *testing.T) {
+	t.Parallel()
 	client, port := realServer(t)
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
@@ -138,10 +94,11 @@ func TestSlotsOfARealServer(t *testing.T) {
 	equal("redis-cli --no-raw --scan", readString(t, string(scan), Options{}))
 }
 
-// TestEveryWayOutOfARealServer reads a real server's dump, its append-only
+// TestEveryFormatOfARealServer reads a real server's dump, its append-only
 // folder, its replication stream, and its keys by SCAN. The number of keys by
 // slot must always be that of the server.
-func TestEveryWayOutOfARealServer(t *testing.T) {
+func TestEveryFormatOfARealServer(t *testing.T) {
+	t.Parallel()
 	client, port := realServer(t)
 	ctx, cancel := context.WithTimeout(context.Background(), 60*time.Second)
 	defer cancel()

@@ -57,7 +57,7 @@ func (in *input) readFindings(ctx context.Context, _ *Options, workers []*worker
 		}
 	}
 	for i := range f.entries {
-		workers[0].addEntry(&f.entries[i])
+		workers[0].addKey(&f.entries[i])
 	}
 	in.note.Remark = fmt.Sprintf("redis-cli found these %d keys", len(f.entries))
 	if f.sampled != "" && f.sampled != strconv.Itoa(len(f.entries)) {

@@ -36,8 +36,8 @@ type protocol struct {
 	lengths []uint64 // the full lengths of the arguments, of which some are held only in part
 }
 
-// errWithin is the error if the stream ends within an element.
-var errWithin = errors.New("the input ends in the middle")
+// errTruncated is the error if the stream ends within an element.
+var errTruncated = errors.New("the input ends in the middle")
 
 // line returns the next line without its end. It returns io.EOF only if the
 // stream ends before the line.
@@ -48,7 +48,7 @@ func (p *protocol) line() ([]byte, error) {
 	case errors.Is(err, bufio.ErrBufferFull) || len(line) > maxHeadBytes:
 		return nil, fmt.Errorf("a line longer than %d bytes", maxHeadBytes)
 	case errors.Is(err, io.EOF) && len(line) > 0:
-		return nil, errWithin
+		return nil, errTruncated
 	case err != nil:
 		return nil, err
 	}
@@ -56,9 +56,9 @@ func (p *protocol) line() ([]byte, error) {
 }
 
 // bulk reads the text of a bulk string, and appends it to p.text. If the text
-// is longer than holds, it skips the rest.
-func (p *protocol) bulk(length uint64, holds int) error {
-	from, held := len(p.text), int(min(length, uint64(holds)))
+// is longer than most, it skips the rest.
+func (p *protocol) bulk(length uint64, most int) error {
+	from, held := len(p.text), int(min(length, uint64(most)))
 	p.text = slices.Grow(p.text, held)[:from+held]
 	n, err := io.ReadFull(p.in, p.text[from:])
 	p.offset += int64(n)
@@ -67,7 +67,7 @@ func (p *protocol) bulk(length uint64, holds int) error {
 		p.offset += int64(n)
 	}
 	if err != nil {
-		return within(err)
+		return truncatedIfEOF(err)
 	}
 	return p.bulkEnd()
 }
@@ -83,7 +83,7 @@ func (p *protocol) long(length uint64) (*longLine, error) {
 		p.offset += int64(n)
 		left -= uint64(n)
 		if err != nil {
-			return l, within(err)
+			return l, truncatedIfEOF(err)
 		}
 	}
 	return l, p.bulkEnd()
@@ -103,18 +103,18 @@ func (p *protocol) bulkEnd() error {
 	p.offset += int64(n)
 	switch {
 	case err != nil:
-		return within(err)
+		return truncatedIfEOF(err)
 	case string(end[:]) != "\r\n":
 		return errors.New("a text without its line end. If git has changed those within values, get the file again as binary: *.aof binary in .gitattributes")
 	}
 	return nil
 }
 
-// within returns errWithin for an error that means the end of the stream. It
+// truncatedIfEOF returns errTruncated for an error that means the end of the stream. It
 // returns other errors unchanged.
-func within(err error) error {
+func truncatedIfEOF(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return errWithin
+		return errTruncated
 	}
 	return err
 }
@@ -141,7 +141,7 @@ func (p *protocol) command() ([][]byte, error) {
 	for range n {
 		line, err := p.line()
 		if err != nil {
-			return nil, within(err)
+			return nil, truncatedIfEOF(err)
 		}
 		if len(line) == 0 || line[0] != '$' {
 			return nil, fmt.Errorf("%s where an argument should begin", snippet(line))
@@ -150,7 +150,7 @@ func (p *protocol) command() ([][]byte, error) {
 		if err != nil {
 			return nil, fmt.Errorf("length %s of an argument: %w", snippet(line[1:]), err)
 		}
-		if err := p.bulk(length, p.holds(length)); err != nil {
+		if err := p.bulk(length, p.bytesToHold(length)); err != nil {
 			return nil, err
 		}
 		p.lengths = append(p.lengths, length)
@@ -164,8 +164,8 @@ func (p *protocol) command() ([][]byte, error) {
 	return p.args, nil
 }
 
-// holds returns the number of bytes of the next argument to hold in memory.
-func (p *protocol) holds(length uint64) int {
+// bytesToHold returns the number of bytes of the next argument to hold in memory.
+func (p *protocol) bytesToHold(length uint64) int {
 	const payload = 3 // the index of the payload of RESTORE
 	most := MaxLineBytes
 	switch at := len(p.ends); {
@@ -216,18 +216,18 @@ func (in *input) readRESP(ctx context.Context, _ *Options, workers []*worker) er
 	if workers[0].visit != nil {
 		r.most = MaxLineBytes // the visitor needs the whole key
 	}
-	r.conveyor = convey(workers, func(w *worker, b *batch) {
+	r.queue = startWorkers(workers, func(w *worker, b *batch) {
 		from := 0
 		for i := range b.items {
 			key := b.text[from:b.items[i].end]
-			w.addKey(key)
+			w.addPlainKey(key)
 			from = b.items[i].end
 		}
 		for _, l := range b.long {
 			w.addLongKey(l)
 		}
 	})
-	defer r.conveyor.end()
+	defer r.queue.end()
 	defer func() {
 		r.commit()
 		in.note.Lines = r.keys
@@ -236,8 +236,8 @@ func (in *input) readRESP(ctx context.Context, _ *Options, workers []*worker) er
 		began := r.offset
 		head, err := r.protocol.line()
 		if errors.Is(err, io.EOF) {
-			if r.owed > 0 {
-				return fmt.Errorf("offset %d: %w of an array: %d elements are missing", began, errWithin, r.owed)
+			if r.missing > 0 {
+				return fmt.Errorf("offset %d: %w of an array: %d elements are missing", began, errTruncated, r.missing)
 			}
 			return nil
 		}
@@ -250,7 +250,7 @@ func (in *input) readRESP(ctx context.Context, _ *Options, workers []*worker) er
 		if r.held {
 			continue // the element stays in the text until it is certain to be a key
 		}
-		if err := r.conveyor.pass(ctx); err != nil {
+		if err := r.queue.sendIfFull(ctx); err != nil {
 			return err
 		}
 	}
@@ -259,10 +259,10 @@ func (in *input) readRESP(ctx context.Context, _ *Options, workers []*worker) er
 // respKeys collects the keys of a stream in the Redis protocol.
 type respKeys struct {
 	protocol
-	conveyor *conveyor
-	keys     int64
-	most     uint64 // the length up to which a key is held in memory
-	owed     uint64 // the number of elements that are still missing in arrays
+	queue   *batchQueue
+	keys    int64
+	most    uint64 // the length up to which a key is held in memory
+	missing uint64 // the number of elements that are still missing in arrays
 	// An answer to SCAN is an array with two elements: the cursor, which is
 	// a number, and an array of keys. In other arrays, a number as the
 	// first element is a key. The second element decides this. pair is set
@@ -277,12 +277,12 @@ func (r *respKeys) element(head []byte) error {
 		return fmt.Errorf("no element of the Redis protocol begins with %s", snippet(head))
 	}
 	if r.held && head[0] == '*' { // the waiting element was the cursor of SCAN, and is dropped
-		r.conveyor.at.text, r.held = r.conveyor.at.text[:r.committed()], false
+		r.queue.current.text, r.held = r.queue.current.text[:r.committed()], false
 	}
 	r.commit()
 	first := r.pair
-	r.pair = r.owed == 0 && string(head) == "*2"
-	r.owed = lists.AddUp(r.owed-min(r.owed, 1), promised(head))
+	r.pair = r.missing == 0 && string(head) == "*2"
+	r.missing = lists.AddUp(r.missing-min(r.missing, 1), elementCount(head))
 	if head[0] != '$' || string(head) == "$-1" {
 		return nil // the element is an array of keys, or not a key
 	}
@@ -294,18 +294,18 @@ func (r *respKeys) element(head []byte) error {
 	case length > MaxLineBytes:
 		var l *longLine
 		if l, err = r.long(length); err == nil {
-			r.conveyor.at.long = append(r.conveyor.at.long, l)
+			r.queue.current.long = append(r.queue.current.long, l)
 			r.keys++
 			return nil
 		}
 	default:
-		r.text = r.conveyor.at.text
+		r.text = r.queue.current.text
 		err = r.bulk(length, MaxLineBytes)
 	}
 	if err != nil {
 		return fmt.Errorf("a key of %s bytes: %w", head[1:], err)
 	}
-	r.conveyor.at.text = r.text
+	r.queue.current.text = r.text
 	r.held = first && isNumber(r.text[r.committed():])
 	if !r.held {
 		r.add()
@@ -316,7 +316,7 @@ func (r *respKeys) element(head []byte) error {
 // committed returns the length of the text without an element that waits for
 // the decision. All of this text belongs to keys.
 func (r *respKeys) committed() int {
-	items := r.conveyor.at.items
+	items := r.queue.current.items
 	if len(items) == 0 {
 		return 0
 	}
@@ -332,13 +332,13 @@ func (r *respKeys) commit() {
 }
 
 func (r *respKeys) add() {
-	r.conveyor.at.items = append(r.conveyor.at.items, item{end: len(r.conveyor.at.text)})
+	r.queue.current.items = append(r.queue.current.items, item{end: len(r.queue.current.text)})
 	r.keys++
 }
 
-// promised returns the number of elements that follow the first line of an
+// elementCount returns the number of elements that follow the first line of an
 // array, a set or a map. It returns 0 for other elements.
-func promised(head []byte) uint64 {
+func elementCount(head []byte) uint64 {
 	if bytes.IndexByte([]byte("*~>%"), head[0]) < 0 {
 		return 0
 	}

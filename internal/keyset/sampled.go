@@ -9,10 +9,10 @@ import (
 	"slotbench/internal/rdb"
 )
 
-// scanning adds the keys of a running server. It reads the types and lengths of
+// scanner adds the keys of a running server. It reads the types and lengths of
 // all keys, but measures the memory of only some. It estimates the memory of
 // the others from measured keys that are similar.
-type scanning struct {
+type scanner struct {
 	w      *worker
 	client *redis.Client
 	db     int
@@ -29,13 +29,13 @@ type scanning struct {
 	chosen []keyLength // the keys of the current group that are measured; the memory is reused
 }
 
-func newScanning(w *worker, client *redis.Client, db int, kind rdb.Kind) *scanning {
-	whole := uint64(wholeElements)
+func newScanner(w *worker, client *redis.Client, db int, kind rdb.Kind) *scanner {
+	whole := uint64(maxVisitedElements)
 	if w.o.Sample == 1 {
-		whole = PatientElements
+		whole = ExactElements
 	}
 	ranked := max(w.o.Ranked, heavyKeys)
-	return &scanning{w: w, client: client, db: db, kind: kind, whole: whole, strata: newStrata(), largest: topWeights{most: ranked}, longest: topWeights{most: ranked}}
+	return &scanner{w: w, client: client, db: db, kind: kind, whole: whole, strata: newStrata(), largest: topWeights{most: ranked}, longest: topWeights{most: ranked}}
 }
 
 // topWeights holds the largest weights so far, in ascending order.
@@ -64,7 +64,7 @@ func (t *topWeights) add(weight float64) bool {
 }
 
 // variance returns the variance of the estimated sum of bytes.
-func (s *scanning) variance() float64 {
+func (s *scanner) variance() float64 {
 	sum := s.spread
 	for _, st := range s.strata.all {
 		for _, c := range st.classes {
@@ -79,7 +79,7 @@ func (s *scanning) variance() float64 {
 const firstKeys = 100
 
 // add adds a group of keys, and measures some of them.
-func (s *scanning) add(ctx context.Context, keys []string) error {
+func (s *scanner) add(ctx context.Context, keys []string) error {
 	for len(keys) > 0 {
 		part := keys[:min(len(keys), max(firstKeys, s.seen))]
 		if err := s.addPart(ctx, part); err != nil {
@@ -90,7 +90,7 @@ func (s *scanning) add(ctx context.Context, keys []string) error {
 	return nil
 }
 
-func (s *scanning) addPart(ctx context.Context, keys []string) error {
+func (s *scanner) addPart(ctx context.Context, keys []string) error {
 	all, err := s.lengthsOf(ctx, keys)
 	if err == nil && s.lfu {
 		err = s.usesOf(ctx, all)
@@ -138,7 +138,7 @@ func (s *scanning) addPart(ctx context.Context, keys []string) error {
 			e.Bytes = uint64(len(k.key))
 		}
 		s.sum += float64(e.Bytes)
-		s.w.addEntry(e)
+		s.w.addKey(e)
 	}
 	return nil
 }
@@ -149,7 +149,7 @@ const lengthOnlyBytes = 64
 
 // byLength estimates the sizes of keys from their lengths. It is used if the
 // server refuses to report sizes.
-func (s *scanning) byLength(measured []Key) {
+func (s *scanner) byLength(measured []Key) {
 	if !s.w.o.ByLength {
 		return
 	}
@@ -170,7 +170,7 @@ func (s *scanning) byLength(measured []Key) {
 // counter for each key, which grows with the logarithm of the uses. With the
 // default lfu-log-factor, a use raises the counter from n to n+1 with a
 // probability of 1 in 10(n-5)+1.
-func (s *scanning) usesOf(ctx context.Context, keys []keyLength) error {
+func (s *scanner) usesOf(ctx context.Context, keys []keyLength) error {
 	pipe, asked := s.client.Pipeline(), make([]*redis.IntCmd, len(keys))
 	for i := range keys {
 		asked[i] = pipe.ObjectFreq(ctx, keys[i].key)

@@ -13,11 +13,11 @@ import (
 	"slotbench/internal/slot"
 )
 
-// readAccounts adds the server's own statistics of its slots (CLUSTER
+// readServerSlotStats adds the server's own statistics of its slots (CLUSTER
 // SLOT-STATS, or DFLYCLUSTER GETSLOTINFO of Dragonfly). complete reports
-// whether the statistics include the bytes. If they do not, readAccounts adds
+// whether the statistics include the bytes. If they do not, readServerSlotStats adds
 // only the operations, and the caller must still read the keys.
-func (w *worker) readAccounts(ctx context.Context, options *redis.Options) (slots int64, complete bool, err error) {
+func (w *worker) readServerSlotStats(ctx context.Context, options *redis.Options) (slots int64, complete bool, err error) {
 	client := newClient(options)
 	defer client.Close()
 	answer, err := client.Do(ctx, "CLUSTER", "SLOT-STATS", "SLOTSRANGE", 0, int(slot.DefaultCount)-1).Result()

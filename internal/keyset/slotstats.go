@@ -126,8 +126,8 @@ func (w *worker) addSlotStat(s *slotStat) {
 	bins.Ops[crc] = lists.AddUp(bins.Ops[crc], ops)
 	w.sums.Writes += sums["writes"]
 	w.sums.SlotsOnly = true
-	w.sums.byteSquares.alike(sums["bytes"], keys)
-	w.sums.opSquares.alike(ops, keys)
+	w.sums.byteSquares.addEqual(sums["bytes"], keys)
+	w.sums.opSquares.addEqual(ops, keys)
 }
 
 // looksSlotStats reports whether the text begins like slot statistics, with the
@@ -221,10 +221,10 @@ func (b snapshot) subtractFrom(s *slotStat) {
 	}
 }
 
-// left returns the number of slots whose present counters are lower than the
+// resetSlots returns the number of slots whose present counters are lower than the
 // earlier ones. These counters were reset in between, so the number of
 // operations is a lower bound.
-func (b snapshot) left() int {
+func (b snapshot) resetSlots() int {
 	slots := map[uint64]bool{}
 	for at := range b {
 		slots[at.slot] = true

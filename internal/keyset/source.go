@@ -68,7 +68,7 @@ func (s *stream) next(ctx context.Context, buffer *[]byte) (block, error) {
 	case errors.Is(s.err, io.EOF):
 		end = len(data)
 	case end == 0 && s.err == nil:
-		b = s.passOver(ctx, b, data)
+		b = s.readLongLine(ctx, b, data)
 		return b, s.err
 	}
 	if end == 0 {
@@ -123,9 +123,9 @@ func (s *stream) wholeLines(data []byte) int {
 	}
 }
 
-// passOver reads a line that is too long for memory in pieces. It stops at the
+// readLongLine reads a line that is too long for memory in pieces. It stops at the
 // first line end after the limit.
-func (s *stream) passOver(ctx context.Context, b block, data []byte) block {
+func (s *stream) readLongLine(ctx context.Context, b block, data []byte) block {
 	b.long = &longLine{literal: s.literal}
 	from := s.limit
 	for {

@@ -125,14 +125,13 @@ func isWordByte(b byte) bool {
 
 // The limits that decide which keys of a class are measured.
 const (
-	classMeasures = 10  // the first keys of a class are always measured, up to this number
-	heavyPart     = 200 // a key is also measured if it probably has more than 1/heavyPart of all bytes so far
+	minMeasured  = 10  // the first keys of a class are always measured, up to this number
+	heavyDivisor = 200 // a key is also measured if it probably has more than 1/heavyDivisor of all bytes so far
 )
 
-// The memory of most keys on a running server is estimated and not measured.
-// class holds measurements of keys with similar names, the same type and
-// similar lengths. The sizes of all other such keys are estimated from these
-// measurements.
+// class holds measurements of keys on a running server with similar names, the
+// same type and similar lengths. Most keys are not measured. Their sizes are
+// estimated from the measurements in their class.
 type class struct {
 	keys  uint64 // the number of keys
 	sizes ratio
@@ -173,7 +172,7 @@ func unitsOf(kind rdb.Kind, length uint64) float64 {
 func (c *class) next(sample int, units, sum float64) bool {
 	c.keys++
 	c.draws = c.draws*6364136223846793005 + 1442695040888963407
-	return c.keys <= classMeasures || c.draws>>32%uint64(sample) == 0 || c.sizes.mean()*units*heavyPart > sum
+	return c.keys <= minMeasured || c.draws>>32%uint64(sample) == 0 || c.sizes.mean()*units*heavyDivisor > sum
 }
 
 // learn adds the measurement of a key to the class.
@@ -205,10 +204,10 @@ func (c *class) guess(units float64) Key {
 
 // ratio holds sums over the measured keys. The bytes per unit and their
 // variance follow from these.
-type ratio struct{ many, units, bytes, unitSquares, byteSquares, products float64 }
+type ratio struct{ count, units, bytes, unitSquares, byteSquares, products float64 }
 
 func (r *ratio) add(units, bytes float64) {
-	r.many++
+	r.count++
 	r.units += units
 	r.bytes += bytes
 	r.unitSquares += units * units
@@ -224,10 +223,10 @@ func (r *ratio) mean() float64 { return r.bytes / max(r.units, 1) }
 // returns keys in a random order.
 func (r *ratio) variance(keys uint64) float64 {
 	all := float64(keys)
-	if r.many < 2 || r.many >= all {
+	if r.count < 2 || r.count >= all {
 		return 0
 	}
 	mean := r.mean()
 	residues := r.byteSquares - 2*mean*r.products + mean*mean*r.unitSquares
-	return all * (all - r.many) / r.many * max(0, residues) / (r.many - 1)
+	return all * (all - r.count) / r.count * max(0, residues) / (r.count - 1)
 }

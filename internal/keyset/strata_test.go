@@ -91,7 +91,7 @@ func TestVarianceOfASample(t *testing.T) {
 	if want := square/samples - mean*mean; math.Abs(reported/samples-want) > 1e-6*want {
 		t.Errorf("variance %v, want %v", reported/samples, want)
 	}
-	all := ratio{many: 2, units: 2, bytes: 30, unitSquares: 2, byteSquares: 500, products: 30}
+	all := ratio{count: 2, units: 2, bytes: 30, unitSquares: 2, byteSquares: 500, products: 30}
 	if all.variance(2) != 0 {
 		t.Errorf("all keys measured: variance %v", all.variance(2))
 	}

@@ -48,17 +48,17 @@ type tagSums struct {
 	parts  uint64 // the tags of a CRC16 are skipped while they have less than 1/parts of the weight
 	weight uint64 // the total weight of all tags
 	limit  uint64 // weight / parts, updated from time to time; 0 while there is room for all tags
-	seen   uint8  // only written; without it, the compiler would remove the reads in fetch
+	seen   uint8  // only written; without it, the compiler would remove the reads in prefetch
 }
 
 func newTagSums(o *Options) *tagSums {
 	return &tagSums{others: sketch.NewFrequent(o.TagCounters), parts: 2 * uint64(o.TagCounters)}
 }
 
-// sift skips tags that cannot be heavy. Each tag has the weight 1 here. lines
-// holds the indexes of the lines to check. sift removes the lines with skipped
+// dropLight skips tags that cannot be heavy. Each tag has the weight 1 here. lines
+// holds the indexes of the lines to check. dropLight removes the lines with skipped
 // tags from this slice, and returns the rest.
-func (t *tagSums) sift(crcs, marks, lines []uint16) []uint16 {
+func (t *tagSums) dropLight(crcs, marks, lines []uint16) []uint16 {
 	most := uint32(min(t.limit, maxGated))
 	if most == 0 {
 		return lines
@@ -77,9 +77,9 @@ func (t *tagSums) sift(crcs, marks, lines []uint16) []uint16 {
 	return lines[:kept]
 }
 
-// fetch reads a value from the cells of several lines. The processor then loads
+// prefetch reads a value from the cells of several lines. The processor then loads
 // these cells at the same time, and not one after the other.
-func (t *tagSums) fetch(crcs, lines []uint16) {
+func (t *tagSums) prefetch(crcs, lines []uint16) {
 	if t.cells == nil {
 		return
 	}
@@ -91,9 +91,9 @@ func (t *tagSums) fetch(crcs, lines []uint16) {
 	t.seen = seen
 }
 
-// held adds a key of weight 1 to a tag, if the cell for its CRC16 contains this
+// addIfHeld adds a key of weight 1 to a tag, if the cell for its CRC16 contains this
 // tag. It reports whether it has added the key.
-func (t *tagSums) held(crc uint16, tag []byte, bytes uint64) bool {
+func (t *tagSums) addIfHeld(crc uint16, tag []byte, bytes uint64) bool {
 	if t.cells == nil {
 		return false
 	}

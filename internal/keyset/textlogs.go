@@ -22,8 +22,8 @@ func (w *worker) addMonitorLine(line []byte) error {
 	if !ok {
 		return errors.New(`want MONITOR's seconds [database client] "command" "argument" …`)
 	}
-	// Copy the arguments, since splitting changes them, and the line may be in a
-	// mapped file.
+	// Copy the arguments, since splitting changes them, and a bad line is
+	// shown unchanged.
 	w.text = append(w.text[:0], m.Arguments...)
 	if w.words, ok = resp.SplitWords(w.text, w.words[:0]); !ok || len(w.words) == 0 {
 		return errors.New("the command's quotes are not closed")
@@ -54,7 +54,7 @@ func (w *worker) addNumberedLine(line []byte) error {
 		return errors.New("the key's quotes are not closed")
 	}
 	w.sums.QuotedLines++
-	w.addKey(w.text)
+	w.addPlainKey(w.text)
 	return nil
 }
 
@@ -142,6 +142,6 @@ func (w *worker) addCountedLine(line []byte) error {
 		return fmt.Errorf("count %s: %w", m[2], err)
 	}
 	w.current = Key{Text: m[3], Bytes: uint64(len(m[3])), Ops: n, HasOps: true}
-	w.addEntry(&w.current)
+	w.addKey(&w.current)
 	return nil
 }

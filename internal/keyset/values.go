@@ -212,20 +212,20 @@ func (v *Values) join(other *Values) {
 	v.Timed.join(other.Timed)
 }
 
-// addEntry adds a key with all its properties, unless the filter excludes it.
+// addKey adds a key with all its properties, unless the filter excludes it.
 // The key escapes to the visitors, so callers that add many keys fill w.current
 // and pass that.
-func (w *worker) addEntry(e *Key) {
+func (w *worker) addKey(e *Key) {
 	if w.o.Filter != nil && !w.wants(e) {
 		return
 	}
 	if e.HasBytes {
 		w.sums.HasBytes = true
-		w.sums.byteSquares.square(e.Bytes)
+		w.sums.byteSquares.addSquare(e.Bytes)
 	}
 	if e.HasOps {
 		w.sums.HasOps = true
-		w.sums.opSquares.square(e.Ops)
+		w.sums.opSquares.addSquare(e.Ops)
 	}
 	if e.HasKind {
 		w.sums.Values.HasKinds = true

@@ -59,9 +59,9 @@ func (w *worker) visitOperation(op *operation, first bool) {
 	w.show(&w.current)
 }
 
-// A survey gets only a sample of the keys in a long list. SurveyStep is the
-// number of keys that each key of the sample stands for. It is prime, so that
-// the sample does not follow a pattern in the list.
+// SurveyStep is the number of keys that each key of a sample stands for; a
+// survey of a long list gets only a sample. It is prime, so that the sample
+// does not follow a pattern in the list.
 const SurveyStep = 61
 
 // surveyedKeys is the number of keys that each reading goroutine passes to the
@@ -97,8 +97,8 @@ func (w *worker) surveyLines(data []byte, ends []uint32) {
 	s.skip = i - len(ends)
 }
 
-// longListBytes is the size of the inputs above which a survey gets only a
-// sample from the beginning.
+// If the inputs are larger than longListBytes, a survey gets only a sample,
+// starting with the first key.
 const longListBytes = 96 << 20
 
 // sizeOf returns the total size of those inputs that are files.

@@ -34,11 +34,11 @@ type worker struct {
 	// are the number of keys. It is nil until the first such key.
 	wide *[1 << 16]uint64
 
-	// placed holds the latest keys with values. settle adds all of them to
+	// pending holds the latest keys with values. addPending adds all of them to
 	// the sums at once, so that the processor can load the memory of
 	// several sums at the same time.
-	placed     [placedKeys]placedKey
-	placedKeys int
+	pending     [pendingKeys]pendingKey
+	pendingKeys int
 
 	ends   [stretchBytes + 1]uint32 // the ends of the lines that are processed together
 	crcs   [stretchBytes + 1]uint16 // the CRC16 of each of these lines
@@ -65,14 +65,14 @@ type worker struct {
 	sample  sampler
 }
 
-// placedKey is a key that is not yet added to the sums by CRC16.
-type placedKey struct {
+// pendingKey is a key that is not yet added to the sums by CRC16.
+type pendingKey struct {
 	bytes, ops uint64
 	crc        uint16
 }
 
 const (
-	placedKeys = 256
+	pendingKeys = 256
 
 	packedBits     = 12
 	maxPackedKeys  = 1<<packedBits - 1
@@ -161,8 +161,8 @@ func (w *worker) noKey() string {
 	return fmt.Sprintf("longer than %d bytes, the longest key that there can be", w.o.keyBytes)
 }
 
-// addKey adds a plain key, unless the filter excludes it.
-func (w *worker) addKey(key []byte) {
+// addPlainKey adds a plain key, unless the filter excludes it.
+func (w *worker) addPlainKey(key []byte) {
 	if w.o.Filter != nil && !w.wants(&Key{Text: key}) {
 		return
 	}
@@ -198,24 +198,24 @@ func (w *worker) addTag(crc uint16, tag []byte, keys, bytes, ops uint64) {
 	w.tags.add(crc, tag, sums)
 }
 
-// addSums adds a key to the sums of a CRC16. The sums change only when settle
+// addSums adds a key to the sums of a CRC16. The sums change only when addPending
 // is called.
 func (w *worker) addSums(crc uint16, bytes, ops uint64) {
-	w.placed[w.placedKeys] = placedKey{bytes, ops, crc}
-	w.placedKeys++
-	if w.placedKeys == placedKeys {
-		w.settle()
+	w.pending[w.pendingKeys] = pendingKey{bytes, ops, crc}
+	w.pendingKeys++
+	if w.pendingKeys == pendingKeys {
+		w.addPending()
 	}
 }
 
-// settle adds the keys in placed to the sums by CRC16. It does not touch the
+// addPending adds the keys in pending to the sums by CRC16. It does not touch the
 // sums of operations if a key has none, which is true for most inputs.
-func (w *worker) settle() {
-	if w.wide == nil && w.placedKeys > 0 {
+func (w *worker) addPending() {
+	if w.wide == nil && w.pendingKeys > 0 {
 		w.wide = new([1 << 16]uint64)
 	}
-	for i := range w.placed[:w.placedKeys] {
-		k := &w.placed[i]
+	for i := range w.pending[:w.pendingKeys] {
+		k := &w.pending[i]
 		if k.ops > 0 {
 			bins := w.ownBins()
 			bins.Ops[k.crc] = lists.AddUp(bins.Ops[k.crc], k.ops)
@@ -231,7 +231,7 @@ func (w *worker) settle() {
 			w.unpackWide(k.crc)
 		}
 	}
-	w.placedKeys = 0
+	w.pendingKeys = 0
 }
 
 // unpack moves the sums for a CRC16 from packed to the bins.
@@ -282,9 +282,9 @@ func (w *worker) addBad(number int64, at int, line []byte, reason string) {
 	}
 }
 
-// flush moves the sums in placed and wide to the bins.
+// flush moves the sums in pending and wide to the bins.
 func (w *worker) flush() {
-	w.settle()
+	w.addPending()
 	if w.wide != nil {
 		for crc := range w.wide {
 			w.unpackWide(uint16(crc))

@@ -59,7 +59,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-func TestSteps(t *testing.T) {
+func TestDeltas(t *testing.T) {
 	for _, column := range [][]uint64{{}, {0}, {7}, {0, 1, 5, 1 << 63, 1<<64 - 1}} {
 		if back, err := Deltas(column).Ascending(); err != nil || !reflect.DeepEqual(back, column) {
 			t.Errorf("%v: %v, %v", column, back, err)

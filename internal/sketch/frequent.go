@@ -153,7 +153,7 @@ func (f *Frequent) textOf(it *item) []byte { return f.text[it.textAt : it.textAt
 // evict makes room for a new item with the given weight. It subtracts the median
 // count from every counter and from the new item, removes the items with nothing
 // left, and returns the remaining weight of the new item.
-func (f *Frequent) evict(newcomer uint64) uint64 {
+func (f *Frequent) evict(weight uint64) uint64 {
 	f.counts = f.counts[:0]
 	for i := range f.items {
 		f.counts = append(f.counts, f.items[i].sums[0])
@@ -161,7 +161,7 @@ func (f *Frequent) evict(newcomer uint64) uint64 {
 	cut := median(f.counts)
 	f.subtract(cut)
 	f.error += cut
-	return newcomer - min(newcomer, cut)
+	return weight - min(weight, cut)
 }
 
 // subtract subtracts a weight from every counter, and removes the items with

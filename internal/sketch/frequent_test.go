@@ -78,7 +78,7 @@ func TestFrequentIsExactWithinItsCounters(t *testing.T) {
 	}
 }
 
-func TestFrequentKeepsItsPromise(t *testing.T) {
+func TestFrequentStaysWithinItsError(t *testing.T) {
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		counters := 2 + random.IntN(60)

@@ -20,20 +20,19 @@ type Listing struct {
 	Names partfile.List[partfile.Text] `json:"names"`
 }
 
-// List returns the heaviest items, at most `items` of them. It includes the
-// names of the heaviest ones, at most `names` of them. Error covers the weight
-// of the items that are left out. If pseudonyms is not nil, it replaces the
-// ids, and no names are listed.
-func (n *Named) List(items, names int, pseudonyms *Pseudonyms) Listing {
+// List returns at most maxItems of the heaviest items, and the names of at most
+// maxNames of them. Error covers the weight of the items that are left out. If
+// pseudonyms is not nil, it replaces the ids, and no names are listed.
+func (n *Named) List(maxItems, maxNames int, pseudonyms *Pseudonyms) Listing {
 	all := n.Top(n.Len())
 	l := Listing{Error: n.Error()}
-	if len(all) > items {
-		l.Error += all[items].Sums[0]
-		all = all[:items]
+	if len(all) > maxItems {
+		l.Error += all[maxItems].Sums[0]
+		all = all[:maxItems]
 	}
 	named := map[ID]string{}
 	for i := range all {
-		if all[i].Known && len(named) < names && pseudonyms == nil {
+		if all[i].Known && len(named) < maxNames && pseudonyms == nil {
 			named[all[i].ID] = all[i].Text
 		}
 		all[i].ID = pseudonyms.Of(all[i].ID)

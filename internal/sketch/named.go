@@ -31,7 +31,7 @@ func (id ID) CRC() uint16 { return uint16(id >> hashBits) }
 type Named struct {
 	counts *Frequent
 	names  map[ID]string
-	lacks  uint64 // part of the error that is not in counts
+	lost   uint64 // part of the error that is not in counts
 }
 
 // NamedItem is an item with its sums. Known is true if Text is set.
@@ -96,12 +96,12 @@ func (n *Named) Join(other *Named) {
 // Lose records that items with up to this weight have been left out. It adds
 // the weight to Error.
 func (n *Named) Lose(weight uint64) {
-	n.lacks = lists.AddUp(n.lacks, weight)
+	n.lost = lists.AddUp(n.lost, weight)
 }
 
 // Error returns the largest amount by which a count can be too low.
 func (n *Named) Error() uint64 {
-	return lists.AddUp(n.lacks, n.counts.Error())
+	return lists.AddUp(n.lost, n.counts.Error())
 }
 
 // Len returns the number of items that have a counter.

@@ -51,9 +51,9 @@ func TestListingsAddUp(t *testing.T) {
 	}
 }
 
-// TestHiddenIDs checks that the numbers of Pseudonyms only contain the CRC16,
+// TestPseudonyms checks that the numbers of Pseudonyms only contain the CRC16,
 // and that their ids differ between parts.
-func TestHiddenIDs(t *testing.T) {
+func TestPseudonyms(t *testing.T) {
 	n := NewNamed(10)
 	for i, text := range []string{"a", "b", "cc"} {
 		n.Add(id([]byte(text)), [Measures]uint64{uint64(3 - i)})

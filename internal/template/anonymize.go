@@ -41,15 +41,15 @@ const (
 type Anonymizer struct {
 	block   cipher.Block
 	tables  map[string]*table // by pattern, which names the permitted characters at each position of a piece
-	bound   knowledge         // for pieces in the hashed part of a key, which keep their CRC16
-	free    knowledge         // for all other pieces
+	keepCRC replacementCache  // for pieces in the hashed part of a key, which keep their CRC16
+	anyCRC  replacementCache  // for all other pieces
 	units   []unit
 	pattern []byte
 	Leaks   Leaks
 }
 
-// knowledge remembers how pieces were replaced.
-type knowledge struct {
+// replacementCache remembers how pieces were replaced.
+type replacementCache struct {
 	plans map[string]*plan  // by pattern
 	names map[string]string // the replacements, since many keys have the same names
 }
@@ -84,16 +84,15 @@ func NewAnonymizer(secret string) *Anonymizer {
 	}
 	return &Anonymizer{
 		block: block, tables: map[string]*table{},
-		bound: knowledge{map[string]*plan{}, map[string]string{}}, free: knowledge{map[string]*plan{}, map[string]string{}},
+		keepCRC: replacementCache{map[string]*plan{}, map[string]string{}}, anyCRC: replacementCache{map[string]*plan{}, map[string]string{}},
 	}
 }
 
-// Append appends the replacement of a key to the first argument, and returns
-// the result.
-func (a *Anonymizer) Append(into, key []byte) []byte {
-	start := len(into)
-	into = append(into, key...)
-	replaced := into[start:]
+// Append appends the replacement of a key to dst, and returns the result.
+func (a *Anonymizer) Append(dst, key []byte) []byte {
+	start := len(dst)
+	dst = append(dst, key...)
+	replaced := dst[start:]
 	hashedFrom, hashedTo := 0, len(key)
 	if tag, ok := slot.Tag(key); ok {
 		hashedFrom = bytes.IndexByte(key, '{') + 1
@@ -121,42 +120,42 @@ func (a *Anonymizer) Append(into, key []byte) []byte {
 	if !changed {
 		a.Leaks.Unchanged++
 	}
-	return into
+	return dst
 }
 
-// replace overwrites a piece with its replacement. If bound is true, the
+// replace overwrites a piece with its replacement. If keepCRC is true, the
 // replacement has the same CRC16.
-func (a *Anonymizer) replace(text, pattern []byte, kind Kind, bound bool) {
-	known := &a.free
-	if bound {
-		known = &a.bound
+func (a *Anonymizer) replace(text, pattern []byte, kind Kind, keepCRC bool) {
+	cache := &a.anyCRC
+	if keepCRC {
+		cache = &a.keepCRC
 	}
 	if kind != Names || len(text) > maxKnownNameBytes {
-		a.plan(known, pattern).replace(text)
+		a.plan(cache, pattern).replace(text)
 		return
 	}
-	if name, ok := known.names[string(text)]; ok {
+	if name, ok := cache.names[string(text)]; ok {
 		copy(text, name)
 		return
 	}
 	old := string(text)
-	a.plan(known, pattern).replace(text)
-	if len(known.names) < maxKnownNames {
-		known.names[old] = string(text)
+	a.plan(cache, pattern).replace(text)
+	if len(cache.names) < maxKnownNames {
+		cache.names[old] = string(text)
 	}
 }
 
 // plan returns the plan for replacing texts with a pattern. It makes the plan
 // on first use.
-func (a *Anonymizer) plan(known *knowledge, pattern []byte) *plan {
-	if p := known.plans[string(pattern)]; p != nil {
+func (a *Anonymizer) plan(cache *replacementCache, pattern []byte) *plan {
+	if p := cache.plans[string(pattern)]; p != nil {
 		return p
 	}
-	if len(known.plans) == maxPlans {
-		clear(known.plans)
+	if len(cache.plans) == maxPlans {
+		clear(cache.plans)
 	}
-	p := a.newPlan(string(pattern), known == &a.bound)
-	known.plans[p.pattern] = p
+	p := a.newPlan(string(pattern), cache == &a.keepCRC)
+	cache.plans[p.pattern] = p
 	return p
 }
 
@@ -168,7 +167,7 @@ func (a *Anonymizer) table(pattern string) *table {
 	if t == nil {
 		if len(a.tables) == maxTables {
 			clear(a.tables)
-			clear(a.bound.plans) // the plans refer to the deleted tables
+			clear(a.keepCRC.plans) // the plans refer to the deleted tables
 		}
 		if len(a.tables) < maxLargeTables || len(pattern) < endBytes {
 			t = newTable(pattern)
@@ -202,11 +201,11 @@ const (
 	Kinds       // number of kinds
 )
 
-// units finds the pieces of a key, appends them to the last argument, and
-// returns the result. The characters between pieces are delimiters. units also
-// fills pattern, which has a byte for each character of the key. This byte
-// names the alphabet that contains the replacement, or is fixed.
-func units(key, pattern []byte, into []unit) []unit {
+// units finds the pieces of a key, appends them to dst, and returns the result.
+// The characters between pieces are delimiters. units also fills pattern, which
+// has a byte for each character of the key. This byte names the alphabet that
+// contains the replacement, or is the constant fixed.
+func units(key, pattern []byte, dst []unit) []unit {
 	for at := 0; at < len(key); {
 		if !isWordByte(key[at]) {
 			at++
@@ -219,21 +218,21 @@ func units(key, pattern []byte, into []unit) []unit {
 		if length := pieceLength(key[at:], UUIDBytes, IsUUID); length > 0 {
 			end = at + length
 			setUUID(pattern[at:end], key[at:end])
-			into = append(into, unit{at, end, Identifiers})
+			dst = append(dst, unit{at, end, Identifiers})
 		} else if length := pieceLength(key[at:], DateBytes, IsDate); length > 0 {
 			end = at + length
-			into = append(into, unit{at, end, Dates})
+			dst = append(dst, unit{at, end, Dates})
 		} else {
-			into = run(key, pattern, at, end, into)
+			dst = splitWord(key, pattern, at, end, dst)
 		}
 		at = end
 	}
-	return into
+	return dst
 }
 
-// pieceLength reports whether a text begins with a piece of a certain length.
-// The function matches must accept the piece, and no letter or digit may
-// follow. If so, pieceLength returns the length, and otherwise 0.
+// pieceLength returns length if a text begins with a piece of that length, and
+// otherwise 0. The function matches must accept the piece, and no letter or
+// digit may follow the piece.
 func pieceLength(text []byte, length int, matches func([]byte) bool) int {
 	if len(text) < length || !matches(text[:length]) || len(text) > length && isWordByte(text[length]) {
 		return 0
@@ -269,9 +268,9 @@ func hexName(text []byte) byte {
 	return 'h'
 }
 
-// run appends the pieces of a text of letters and digits, which has no
+// splitWord appends the pieces of a text of letters and digits, which has no
 // delimiters.
-func run(key, pattern []byte, from, to int, into []unit) []unit {
+func splitWord(key, pattern []byte, from, to int, dst []unit) []unit {
 	text := key[from:to]
 	digits, tail, lower, upper, hex := 0, 0, 0, 0, 0
 	for _, c := range text {
@@ -292,22 +291,22 @@ func run(key, pattern []byte, from, to int, into []unit) []unit {
 	}
 	whole := func(name byte) []unit {
 		setAll(pattern[from:to], name)
-		return append(into, unit{from, to, Identifiers})
+		return append(dst, unit{from, to, Identifiers})
 	}
 	switch {
 	case text[0] >= 0x80:
 		return whole('b')
 	case digits == len(text):
-		return append(into, unit{from, to, setNumber(pattern[from:to], text)})
+		return append(dst, unit{from, to, setNumber(pattern[from:to], text)})
 	case digits > 0 && digits+hex == len(text) && len(text) >= 8 && (lower == 0 || upper == 0):
 		return whole(hexName(text))
 	case digits > 0 && tail == digits && hex < lower+upper:
 		number := to - digits // such as user17
 		setWord(pattern[from:number], key[from:number])
-		return append(into, unit{from, number, Names}, unit{number, to, setNumber(pattern[number:to], key[number:to])})
+		return append(dst, unit{from, number, Names}, unit{number, to, setNumber(pattern[number:to], key[number:to])})
 	case len(text) < minBase64Bytes || !LooksRandom(text):
 		setWord(pattern[from:to], text)
-		return append(into, unit{from, to, Names})
+		return append(dst, unit{from, to, Names})
 	case lower > 0 && upper > 0:
 		return whole('m')
 	case lower > 0:

@@ -311,8 +311,8 @@ type branch struct {
 }
 
 // foldWords replaces words by * at each position that has too many different
-// ones. The first argument is the limit at the beginning of names, and the
-// second is the limit at all other positions.
+// ones. first is the limit at the beginning of names, and later is the limit at
+// all other positions.
 func (f *Families) foldWords(first, later int) {
 	root := &branch{}
 	for i := range f.list {
@@ -376,10 +376,9 @@ func WordAt(name string, at int) string {
 	return name[at : at+end]
 }
 
-// foldPlace replaces the words at a position by * if there are too many
-// different ones. It then does the same for the positions after it. The
-// argument most is the limit at the first position, and the last argument is
-// the limit at the others. foldPlace reports whether it has replaced any words.
+// foldPlace replaces the words at a position by * if there are more than most
+// different ones. It then does the same for the following positions, with the
+// limit later. It reports whether it has replaced any words.
 func (f *Families) foldPlace(p *branch, before string, most, later int) (changed bool) {
 	if len(p.words) > most {
 		changed = true
@@ -407,9 +406,9 @@ func (f *Families) foldPlace(p *branch, before string, most, later int) (changed
 // keepWords chooses the words of a position that are not replaced by *. These
 // are the words with a notable part of the position's keys or bytes.
 func (p *branch) keepWords(first bool, most int) *keptWords {
-	w, stems, part := &keptWords{words: map[string]bool{}}, map[string]bool{}, uint64(frequentPart)
+	w, stems, part := &keptWords{words: map[string]bool{}}, map[string]bool{}, uint64(frequentDivisor)
 	if first {
-		part = frequentFirst
+		part = firstWordDivisor
 	}
 	for word, next := range p.words {
 		bare, _ := wordEnd(word, majorByte)

@@ -57,8 +57,7 @@ func BenchmarkFamilies(b *testing.B) {
 }
 
 // TestFamiliesAreBounded uses names with more different words than there may be
-// families. The sums must equal those of a simple count with regular
-// expressions.
+// families. The sums must equal those of a simple count.
 func TestFamiliesAreBounded(t *testing.T) {
 	k := NewFamilies("")
 	want := map[string]uint64{}

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// maxGatherers is the largest number of templates that similar ones are joined
-// with. Those with the most keys have priority.
+// maxGatherers is the largest number of gatherers. The templates with the most
+// keys have priority.
 const maxGatherers = 256
 
 // gatherStrays joins templates that a person would write as one, although their
@@ -30,7 +30,7 @@ func gatherStrays(all []*Template) []*Template {
 func gathered(into []*gatherer, t *Template) bool {
 	var symbols []symbol
 	for _, g := range into {
-		if g.t == t || g.keys < strayPart*t.Keys || t.MinKey < g.t.MinKey || t.MaxKey > g.t.MaxKey {
+		if g.t == t || g.keys < strayFactor*t.Keys || t.MinKey < g.t.MinKey || t.MaxKey > g.t.MaxKey {
 			continue
 		}
 		if symbols == nil {
@@ -164,11 +164,11 @@ func (s *symbol) holds(o symbol) bool {
 	return minor || standard || o.byte >= '0' && o.byte <= '9' || o.byte|0x20 >= 'a' && o.byte|0x20 <= 'z'
 }
 
-// A slug is a text of several words, such as red-shoes in
-// category:red-shoes-17. gatherSlugs joins templates that differ only in the
-// words of slugs. It does so only if there are more such templates than a place
-// may have words. A template with a notable part of their keys or bytes stays
-// separate. Words at the beginning of keys also stay.
+// gatherSlugs joins templates that differ only in the words of slugs. A slug is
+// a text of several words, such as red-shoes in category:red-shoes-17.
+// Templates are joined only if there are more than laterWords of them. A
+// template with a notable part of their keys or bytes stays separate. Words at
+// the beginning of keys also stay.
 func gatherSlugs(all []*Template) []*Template {
 	groups := map[string][]*Template{}
 	for _, t := range all {
@@ -189,7 +189,7 @@ func gatherSlugs(all []*Template) []*Template {
 		}
 		var one *Template
 		for _, t := range group {
-			if t.Keys > keys/frequentPart || t.Bytes > bytes/frequentPart {
+			if t.Keys > keys/frequentDivisor || t.Bytes > bytes/frequentDivisor {
 				continue
 			}
 			gone[t] = true

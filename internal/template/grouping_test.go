@@ -39,15 +39,15 @@ func word(r *rand.Rand) string {
 		among(r, "", "", "s", "er", "sen", "y", "o")
 }
 
-// way is a way of naming keys. A person would write a single template for all
-// of its keys. share is the relative number of these keys.
-type way struct {
+// namingScheme is a way of naming keys. A person would write a single template
+// for all of its keys. share is the relative number of these keys.
+type namingScheme struct {
 	share int
 	make  func(r *rand.Rand) string
 }
 
 // groups holds common ways of naming keys.
-var groups = []way{
+var groups = []namingScheme{
 	{12, func(r *rand.Rand) string { return fmt.Sprintf("user:%d", r.IntN(1e8)) }},
 	{6, func(r *rand.Rand) string { return fmt.Sprintf("user:%d:profile", r.IntN(1e8)) }},
 	{4, func(r *rand.Rand) string { return fmt.Sprintf("user:%d:settings", r.IntN(1e8)) }},
@@ -124,7 +124,7 @@ var groups = []way{
 // al., ICSE-SEIP 2019). A key counts as correct if its template contains all
 // keys of one group and no others. The accuracy is the share of correct keys.
 // In the miner's results, the size of a key identifies its group.
-func grouping(groups []way, r *rand.Rand, keys, miners int, sorted bool) (accuracy float64, wrong []string) {
+func grouping(groups []namingScheme, r *rand.Rand, keys, miners int, sorted bool) (accuracy float64, wrong []string) {
 	shares := 0
 	for _, g := range groups {
 		shares += g.share
@@ -133,7 +133,7 @@ func grouping(groups []way, r *rand.Rand, keys, miners int, sorted bool) (accura
 	for i := range parts {
 		parts[i] = New()
 	}
-	planted := make([]uint64, len(groups))
+	counts := make([]uint64, len(groups))
 	groupOf := map[string]int{}
 	var order []string
 	for range keys {
@@ -144,7 +144,7 @@ func grouping(groups []way, r *rand.Rand, keys, miners int, sorted bool) (accura
 		text := groups[g].make(r)
 		if _, known := groupOf[text]; !known {
 			groupOf[text] = g
-			planted[g]++
+			counts[g]++
 			order = append(order, text)
 		}
 	}
@@ -163,7 +163,7 @@ func grouping(groups []way, r *rand.Rand, keys, miners int, sorted bool) (accura
 	for _, t := range parts[0].Templates() {
 		all += t.Keys
 		for class, n := range t.Sizes {
-			if n == t.Keys && n == planted[class] {
+			if n == t.Keys && n == counts[class] {
 				right += n
 			}
 			if len(found[class]) < 500 {
@@ -172,8 +172,8 @@ func grouping(groups []way, r *rand.Rand, keys, miners int, sorted bool) (accura
 		}
 	}
 	for g, text := range found {
-		if strings.Count(text, ";") > 1 || !strings.Contains(text, fmt.Sprintf(" %d of %d in", planted[g], planted[g])) {
-			wrong = append(wrong, fmt.Sprintf("%d keys:%s", planted[g], text))
+		if strings.Count(text, ";") > 1 || !strings.Contains(text, fmt.Sprintf(" %d of %d in", counts[g], counts[g])) {
+			wrong = append(wrong, fmt.Sprintf("%d keys:%s", counts[g], text))
 		}
 	}
 	return float64(right) / float64(all), wrong
@@ -199,11 +199,11 @@ func TestGrouping(t *testing.T) {
 
 func TestGroupingOfMixes(t *testing.T) {
 	keys := *groupingKeys / 4
-	for name, ways := range mixes {
+	for name, schemes := range mixes {
 		for _, miners := range []int{1, 2} {
 			for _, sorted := range []bool{false, true} {
-				accuracy, wrong := grouping(ways, rand.New(rand.NewPCG(1, 17)), keys, miners, sorted)
-				about := fmt.Sprintf("%s, %d keys of %d groups, sorted %v, %d miners: grouping accuracy %.4f", name, keys, len(ways), sorted, miners, accuracy)
+				accuracy, wrong := grouping(schemes, rand.New(rand.NewPCG(1, 17)), keys, miners, sorted)
+				about := fmt.Sprintf("%s, %d keys of %d groups, sorted %v, %d miners: grouping accuracy %.4f", name, keys, len(schemes), sorted, miners, accuracy)
 				t.Log(about)
 				if accuracy < 0.95 {
 					t.Errorf("%s:\n%s", about, strings.Join(wrong, "\n"))

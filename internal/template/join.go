@@ -24,11 +24,11 @@ func (m *Miner) promote(n *node) {
 // of the bytes. The argument bytes is the size of all values below the parent,
 // or 0 if it is unknown.
 func (n *node) keeps(child *node, bytes uint64) bool {
-	part := uint64(frequentPart)
+	part := uint64(frequentDivisor)
 	if n.atBeginning() {
-		part = frequentFirst
+		part = firstWordDivisor
 	}
-	return child.keys >= frequentKeys && child.keys*part >= n.keys || bytes > 0 && child.bytes() > bytes/largePart
+	return child.keys >= frequentKeys && child.keys*part >= n.keys || bytes > 0 && child.bytes() > bytes/largeDivisor
 }
 
 // bytes returns the size of the values below a node, as far as it is known.
@@ -85,9 +85,9 @@ func (m *Miner) startTrial(n *node) bool {
 	return n.trials < maxTrials
 }
 
-// settle ends the trials of a node's words. It also checks all other words of
+// endTrials ends the trials of a node's words. It also checks all other words of
 // the node again, since their shares of the keys have changed.
-func (m *Miner) settle(n *node) {
+func (m *Miner) endTrials(n *node) {
 	if !n.promoted {
 		return
 	}
@@ -111,13 +111,13 @@ func sortedWords[V any](words map[string]V) []string { return slices.Sorted(maps
 func (m *Miner) shrink() {
 	m.count()
 	if m.nodes > MaxNodes-MaxNodes/4 {
-		m.narrow(MaxNodes / 2)
+		m.shrinkTo(MaxNodes / 2)
 	}
 }
 
-// narrow lowers the number of different words that each place may have, until
+// shrinkTo lowers the number of different words that each place may have, until
 // the tree has at most the given number of nodes.
-func (m *Miner) narrow(nodes int) {
+func (m *Miner) shrinkTo(nodes int) {
 	for m.nodes > nodes && m.words[0] > 1 {
 		if m.words[1] > 1 {
 			m.words[1] /= 2
@@ -125,7 +125,7 @@ func (m *Miner) narrow(nodes int) {
 			m.words[0] /= 2
 		}
 		for _, n := range m.shapes {
-			m.squeeze(n, 0)
+			m.limitWords(n, 0)
 		}
 		m.count()
 	}
@@ -139,17 +139,17 @@ func (m *Miner) count() {
 	}
 }
 
-// squeeze gives a wildcard to each place that has too many words, from a node
+// limitWords gives a wildcard to each place that has too many words, from a node
 // down.
-func (m *Miner) squeeze(n *node, depth int) {
+func (m *Miner) limitWords(n *node, depth int) {
 	if len(n.words) > m.words[min(depth, 1)] {
 		m.promote(n)
 	}
 	for _, child := range n.words {
-		m.squeeze(child, depth+1)
+		m.limitWords(child, depth+1)
 	}
 	for _, child := range n.wilds {
-		m.squeeze(child, depth+1)
+		m.limitWords(child, depth+1)
 	}
 }
 
@@ -235,7 +235,7 @@ func (m *Miner) Join(o *Miner) {
 	}
 	m.other.Merge(&o.other)
 	for _, n := range m.shapes {
-		m.squeeze(n, 0)
+		m.limitWords(n, 0)
 	}
 	m.shrink()
 }

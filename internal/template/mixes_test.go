@@ -28,7 +28,7 @@ func camel(r *rand.Rand) string {
 
 // mixes holds sets of keys by name. Each set follows a single convention for
 // names, whereas groups has names of many conventions.
-var mixes = map[string][]way{
+var mixes = map[string][]namingScheme{
 	"rails": {
 		{9, func(r *rand.Rand) string { return "rails:session:2::" + hex(r, 64) }},
 		{4, func(r *rand.Rand) string {

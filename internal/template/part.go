@@ -19,9 +19,9 @@ import (
 	"slotbench/internal/slot"
 )
 
-// A part is a file with intermediate results, which can be combined with others
-// (docs/part-format.md). partNode is the form of a node in a part. A node comes
-// after its parent.
+// partNode is the form of a node in a part, a file with intermediate results
+// that can be combined with others (docs/part-format.md). A node comes after
+// its parent.
 type partNode struct {
 	Under    int            `json:"under,omitempty"` // row of the parent, from 1; 0 if the node is a root
 	Shape    *partfile.Text `json:"shape,omitempty"` // delimiters of the keys, with a T for each token
@@ -58,7 +58,7 @@ var classNames = [...]string{"word", "int", "hex", "uuid", "date", "base64", "by
 // not be used afterwards.
 func (m *Miner) Section() (json.RawMessage, error) {
 	m.count()
-	m.narrow(partNodes)
+	m.shrinkTo(partNodes)
 	tree := &partTree{Words: m.words}
 	for _, shape := range sortedWords(m.shapes) {
 		at := len(tree.Nodes)
@@ -387,9 +387,9 @@ func (t *partTree) fit() {
 		}
 		p := newPartSpread(s)
 		if s.Tags != nil {
-			sure := s.sureTags()
-			list := s.Tags.List(min(sure, tags), 0, nil)
-			if sure <= tags { // all tags with accurate counts are listed, so the error does not grow
+			accurate := s.accurateTags()
+			list := s.Tags.List(min(accurate, tags), 0, nil)
+			if accurate <= tags { // all tags with accurate counts are listed, so the error does not grow
 				list.Error = s.Tags.Error()
 			}
 			tags -= len(list.IDs)
@@ -399,9 +399,9 @@ func (t *partTree) fit() {
 	}
 }
 
-// sureTags returns the number of tags whose counts are accurate enough. These
+// accurateTags returns the number of tags whose counts are accurate enough. These
 // have more than twice as many keys as the largest possible error.
-func (s *Spread) sureTags() int {
+func (s *Spread) accurateTags() int {
 	top := s.Tags.Top(s.Tags.Len())
 	return sort.Search(len(top), func(i int) bool { return top[i].Sums[0] <= 2*s.Tags.Error() })
 }

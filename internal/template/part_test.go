@@ -75,8 +75,8 @@ const maxPartBytes = 900_000
 // billion keys with templates of all kinds, and keys without any structure.
 func TestPartOfABillionKeysIsSmall(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 2))
-	many, mess := New(), New()
-	many.Spread, mess.Spread = true, true
+	many, unstructured := New(), New()
+	many.Spread, unstructured.Spread = true, true
 	for i := range 120_000 {
 		text := fmt.Sprintf("kind%c:{customer:%d}:%d", 'a'+i%40, random.IntN(1e9), i)
 		if i%40 < 10 {
@@ -94,9 +94,9 @@ func TestPartOfABillionKeysIsSmall(t *testing.T) {
 		for range 1 + random.IntN(5) {
 			text += name(random)[:1+random.IntN(3)] + []string{":", "/", "-", ".", "{", "}"}[random.IntN(6)]
 		}
-		mess.Add(&keyset.Key{Text: []byte(text), Count: 1, Bytes: random.Uint64N(1 << 20), HasBytes: true})
+		unstructured.Add(&keyset.Key{Text: []byte(text), Count: 1, Bytes: random.Uint64N(1 << 20), HasBytes: true})
 	}
-	for what, m := range map[string]*Miner{"40 templates": many, "no order": mess} {
+	for what, m := range map[string]*Miner{"40 templates": many, "no order": unstructured} {
 		section, err := m.Section()
 		if err != nil {
 			t.Fatal(err)

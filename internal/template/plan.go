@@ -45,10 +45,10 @@ const (
 	tailTexts  = 1 << 17 // a tail is long enough if it has at least this number of possible texts
 )
 
-func (a *Anonymizer) newPlan(pattern string, bound bool) *plan {
+func (a *Anonymizer) newPlan(pattern string, keepCRC bool) *plan {
 	p := &plan{pattern: pattern}
 	end := len(pattern)
-	if bound {
+	if keepCRC {
 		p.tailFrom = end
 		for size := uint64(1); size < tailTexts && p.tailFrom > 0 && pattern[p.tailFrom-1] != fixed; {
 			p.tailFrom--

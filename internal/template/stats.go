@@ -29,9 +29,9 @@ type Stats struct {
 	Span                        Span
 	Parts                       Distinct // estimates the number of different hash tags
 	Spread                      *Spread  // nil unless Miner.Spread is set
-	// Places holds the numbers of keys, bytes and operations in each place,
-	// such as a node of the cluster (see Miner.Place).
-	Places [3][]uint64
+	// ByOwner holds the numbers of keys, bytes and operations on each node of
+	// a cluster (see Miner.Owner).
+	ByOwner [3][]uint64
 	// Example is the beginning of the key with the most bytes. It does not
 	// depend on the order of the keys.
 	Example string
@@ -84,7 +84,7 @@ func SizesOf(class uint16) (least, most uint64) {
 // maxExampleBytes is the largest length of an example. Longer keys are cut.
 const maxExampleBytes = 120
 
-func (s *Stats) add(k *keyset.Key, crc uint16, tagged bool, place int, places int) {
+func (s *Stats) add(k *keyset.Key, crc uint16, tagged bool, owner int, owners int) {
 	if !s.seen {
 		s.seen = true
 		s.setExample(k.Text, k.Bytes, crc)
@@ -98,12 +98,12 @@ func (s *Stats) add(k *keyset.Key, crc uint16, tagged bool, place int, places in
 	s.Writes += k.Writes
 	s.OpSquares += float64(k.Ops) * float64(k.Ops)
 	s.HasOps = s.HasOps || k.HasOps
-	if place >= 0 {
+	if owner >= 0 {
 		for m, n := range [...]uint64{k.Count, k.Bytes, k.Ops} {
-			if s.Places[m] == nil {
-				s.Places[m] = make([]uint64, places)
+			if s.ByOwner[m] == nil {
+				s.ByOwner[m] = make([]uint64, owners)
 			}
-			s.Places[m][place] += n
+			s.ByOwner[m][owner] += n
 		}
 	}
 	if k.Count == 0 {
@@ -204,13 +204,13 @@ func (s *Stats) Merge(o *Stats) {
 	} else if o.Spread != nil {
 		s.Spread.merge(o.Spread)
 	}
-	for m := range s.Places {
-		if s.Places[m] == nil {
-			s.Places[m] = o.Places[m]
+	for m := range s.ByOwner {
+		if s.ByOwner[m] == nil {
+			s.ByOwner[m] = o.ByOwner[m]
 			continue
 		}
-		for i, n := range o.Places[m] {
-			s.Places[m][i] += n
+		for i, n := range o.ByOwner[m] {
+			s.ByOwner[m][i] += n
 		}
 	}
 }

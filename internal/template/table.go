@@ -77,7 +77,7 @@ type table struct {
 
 func newTable(pattern string) *table {
 	t := &table{pattern: pattern, start: make([]uint32, 1<<16+1)}
-	t.order = make([]uint32, texts(pattern))
+	t.order = make([]uint32, countTexts(pattern))
 	crcs := crcsOf(pattern, 0)
 	for _, crc := range crcs {
 		t.start[int(crc)+1]++
@@ -114,7 +114,7 @@ func newSmallTable(pattern string) *table {
 // crcsOf returns the CRC16 of each text of a pattern. Before the calculation,
 // it appends the given number of zero bytes to the text.
 func crcsOf(pattern string, zeros int) []uint16 {
-	crcs, text := make([]uint16, texts(pattern)), make([]byte, len(pattern)+zeros)
+	crcs, text := make([]uint16, countTexts(pattern)), make([]byte, len(pattern)+zeros)
 	for i := range crcs {
 		write(text[:len(pattern)], pattern, uint64(i))
 		crcs[i] = slot.CRC16(text)
@@ -151,9 +151,9 @@ func (t *table) withCRC(crc uint16) []uint32 {
 	return t.found
 }
 
-// texts returns the number of texts of a pattern. The callers use only short
+// countTexts returns the number of texts of a pattern. The callers use only short
 // patterns, so the number does not overflow.
-func texts(pattern string) uint64 {
+func countTexts(pattern string) uint64 {
 	n := uint64(1)
 	for i := range len(pattern) {
 		n *= uint64(len(alphabets[pattern[i]]))

@@ -27,45 +27,44 @@ const (
 	MaxShapes  = 1 << 10 // largest number of different sequences of delimiters
 	firstWords = 512     // largest number of words at the beginning of keys
 	laterWords = 24      // largest number of words in any other place
-	hardFactor = 2       // at this many times MaxNodes, the tree is full: keys that need a new node are only counted
+	fullFactor = 2       // at this many times MaxNodes, the tree is full: keys that need a new node are only counted
 )
 
 // If a place in the tree has too many words, it gets a wildcard for them. A
 // word remains a literal if it has at least frequentKeys keys, and at least one
-// in frequentPart of the place's keys. At the beginning of keys, one in
-// frequentFirst is enough. New words there can also become literals later. At
+// in frequentDivisor of the place's keys. At the beginning of keys, one in
+// firstWordDivisor is enough. New words there can also become literals later. At
 // most maxTrials of them are on trial for that, and there are at most maxKept
 // literals.
 const (
-	frequentPart  = 16
-	frequentFirst = 512
-	frequentKeys  = 64
-	largePart     = 4 // a word with at least one in largePart of the place's bytes also remains
-	maxTrials     = 32
-	maxKept       = 2 * firstWords
+	frequentDivisor  = 16
+	firstWordDivisor = 512
+	frequentKeys     = 64
+	largeDivisor     = 4 // a word with at least one in largeDivisor of the place's bytes also remains
+	maxTrials        = 32
+	maxKept          = 2 * firstWords
 )
 
 // Miner finds templates. It must not be used by several goroutines at once.
 // Instead, each goroutine needs its own Miner, and Join adds them up.
 type Miner struct {
-	// Place assigns each CRC16 to a place, such as the node that owns the
-	// slot. Places are numbered from 0 to Places-1, and -1 means no place.
-	// The Miner counts the keys of each template by place. The function may
-	// be nil.
-	Place  func(crc uint16) int
-	Places int
+	// Owner maps each CRC16 to a node of a cluster, numbered from 0 to
+	// Owners-1, or to -1 for none. If Owner is not nil, the Miner counts the
+	// keys of each template by owner.
+	Owner  func(crc uint16) int
+	Owners int
 	// Spread makes the Miner record the slots and hash tags of each template's
 	// keys. If more than maxSpreads templates have many keys, it does so only
 	// for maxSpreads of them.
 	Spread bool
 
-	room    int // number of Spreads that may still become large
-	shapes  map[string]*node
-	nodes   int
-	crowded int    // shrink runs again when there are more nodes than this
-	words   [2]int // largest number of different words at the beginning of keys, and in later places
-	other   Stats  // totals of keys that did not fit into the tree
-	tokens  tokens
+	room       int // number of Spreads that may still become large
+	shapes     map[string]*node
+	nodes      int
+	nextShrink int    // shrink runs again when there are more nodes than this
+	words      [2]int // largest number of different words at the beginning of keys, and in later places
+	other      Stats  // totals of keys that did not fit into the tree
+	tokens     tokens
 }
 
 // New returns an empty Miner.
@@ -111,15 +110,15 @@ func (m *Miner) Add(k *keyset.Key) {
 	if !tagged {
 		hashed = k.Text
 	}
-	crc, place := slot.CRC16(hashed), -1
-	if m.Place != nil {
-		place = m.Place(crc)
+	crc, owner := slot.CRC16(hashed), -1
+	if m.Owner != nil {
+		owner = m.Owner(crc)
 	}
 	leaf := m.leafOf()
 	if leaf == nil {
 		leaf = &m.other
 	}
-	leaf.add(k, crc, tagged, place, m.Places)
+	leaf.add(k, crc, tagged, owner, m.Owners)
 	if tagged && k.Count > 0 {
 		leaf.Parts.Add(hashed)
 	}
@@ -129,9 +128,9 @@ func (m *Miner) Add(k *keyset.Key) {
 		}
 		leaf.Spread.add(crc, hashed, tagged, &m.room)
 	}
-	if m.nodes > max(MaxNodes, m.crowded) {
+	if m.nodes > max(MaxNodes, m.nextShrink) {
 		m.shrink()
-		m.crowded = m.nodes + MaxNodes/16
+		m.nextShrink = m.nodes + MaxNodes/16
 	}
 }
 
@@ -165,7 +164,7 @@ func (m *Miner) leafOf() *Stats {
 	return at.leaf
 }
 
-func (m *Miner) full() bool { return m.nodes >= hardFactor*MaxNodes }
+func (m *Miner) full() bool { return m.nodes >= fullFactor*MaxNodes }
 
 func (m *Miner) newNode() *node {
 	m.nodes++
@@ -279,7 +278,7 @@ func (m *Miner) Templates() []*Template {
 	var all []*Template
 	for _, shape := range sortedWords(m.shapes) {
 		n := m.shapes[shape]
-		m.tidy(n)
+		m.correctClasses(n)
 		all = n.templates(shape, nil, all)
 	}
 	if m.other.seen {

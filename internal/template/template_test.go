@@ -11,8 +11,8 @@ import (
 	"slotbench/internal/slot"
 )
 
-// planted is a family of keys whose template is known.
-type planted struct {
+// knownFamily is a family of keys whose template is known.
+type knownFamily struct {
 	share int
 	want  string // text of the template
 	make  func(r *rand.Rand) string
@@ -42,7 +42,7 @@ func name(r *rand.Rand) string {
 	return b.String()
 }
 
-var families = []planted{
+var families = []knownFamily{
 	{30, "user:<int>", func(r *rand.Rand) string { return fmt.Sprintf("user:%d", r.IntN(1e7)) }},
 	{10, "user:<int>:profile", func(r *rand.Rand) string { return fmt.Sprintf("user:%d:profile", r.IntN(1e7)) }},
 	{15, "session:<uuid>", func(r *rand.Rand) string { return "session:" + uuid(r) }},
@@ -78,10 +78,10 @@ func mine(keys []string, miners int) []*Template {
 	return parts[0].Templates()
 }
 
-// TestPlanted passes the keys of all families to Miners, in different orders,
+// TestKnownTemplatesAreFound passes the keys of all families to Miners, in different orders,
 // and to one Miner or several. Each family must have its own template with at
 // least 99 % of its keys.
-func TestPlanted(t *testing.T) {
+func TestKnownTemplatesAreFound(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 1))
 	truth := map[string]uint64{}
 	var keys []string
@@ -129,7 +129,7 @@ func TestBounded(t *testing.T) {
 			b.WriteByte(":/.-_|"[r.IntN(6)])
 		}
 		m.Add(&keyset.Key{Text: []byte(b.String()), Count: 1})
-		if m.nodes > hardFactor*MaxNodes {
+		if m.nodes > fullFactor*MaxNodes {
 			t.Fatalf("%d nodes", m.nodes)
 		}
 	}

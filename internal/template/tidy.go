@@ -10,27 +10,27 @@ import (
 // can be wrong: by chance, a hexadecimal hash may contain only decimal digits,
 // or only letters. Such mistakes show when all keys are known.
 const (
-	strayPart    = 4  // rare tokens join a similar class that has at least this many times as many keys
-	fewWords     = 8  // with at least this many words …
-	keysOfUnique = 2  // … and at most this many keys for each of them, a place gets a wildcard
-	surelyPart   = 50 // a wildcard is a time or date if at most one in this many keys does not fit
-	mixedPart    = 4  // names look random if at least one in this many contains a digit
+	strayFactor    = 4  // rare tokens join a similar class that has at least this many times as many keys
+	fewWords       = 8  // a place with at least this many words gets a wildcard if the words are rare
+	maxKeysPerWord = 2  // words are rare if they have at most this many keys on average
+	outlierDivisor = 50 // a wildcard is a time or date if at most one in this many keys does not fit
+	mixedDivisor   = 4  // names look random if at least one in this many contains a digit
 )
 
-// tidy corrects the classes of tokens, from the given node down.
-func (m *Miner) tidy(n *node) {
-	m.settle(n)
-	if len(n.words) >= fewWords && n.keysOfWords() <= uint64(keysOfUnique*len(n.words)) {
+// correctClasses corrects the classes of tokens, from the given node down.
+func (m *Miner) correctClasses(n *node) {
+	m.endTrials(n)
+	if len(n.words) >= fewWords && n.keysOfWords() <= uint64(maxKeysPerWord*len(n.words)) {
 		m.promote(n)
 	}
 	m.mergeInts(n)
 	m.absorbWords(n)
 	m.mergeNumbered(n)
 	for _, child := range n.words {
-		m.tidy(child)
+		m.correctClasses(child)
 	}
 	for _, child := range n.wilds {
-		m.tidy(child)
+		m.correctClasses(child)
 	}
 }
 
@@ -51,13 +51,13 @@ func (m *Miner) mergeInts(n *node) {
 		if h.class != Hex || ints == nil {
 			continue
 		}
-		if h.least <= ints.least && h.most >= ints.most && ints.keys*strayPart <= h.keys {
+		if h.least <= ints.least && h.most >= ints.most && ints.keys*strayFactor <= h.keys {
 			m.join(h, ints, m.words[1])
 			n.drop(ints)
 			ints = nil
 		}
 	}
-	if ints != nil && words != nil && words.allHex && words.keys*strayPart >= ints.keys {
+	if ints != nil && words != nil && words.allHex && words.keys*strayFactor >= ints.keys {
 		words.class = Hex // the words are short hexadecimal numbers, such as a counter
 		m.join(words, ints, m.words[1])
 		n.drop(ints)
@@ -86,7 +86,7 @@ func (m *Miner) absorbWords(n *node) {
 	for _, w := range n.wilds {
 		hex := w.class == Hex && wild.allHex && w.least == wild.least && w.most == wild.most
 		base64 := w.class == Base64 && wild.least >= max(w.least, minBase64Bytes) && wild.most <= w.most
-		if (hex || base64) && w.keys >= strayPart*wild.keys {
+		if (hex || base64) && w.keys >= strayFactor*wild.keys {
 			m.join(w, wild, m.words[1])
 			n.drop(wild)
 			return
@@ -97,7 +97,7 @@ func (m *Miner) absorbWords(n *node) {
 func (n *node) classFor(text string, child *node) *node {
 	kinds := countKinds([]byte(text))
 	for _, w := range n.wilds {
-		if len(text) < w.least || len(text) > w.most || w.keys < strayPart*child.keys {
+		if len(text) < w.least || len(text) > w.most || w.keys < strayFactor*child.keys {
 			continue
 		}
 		switch w.class {
@@ -160,7 +160,7 @@ func (n *node) templates(shape string, path []Piece, all []*Template) []*Templat
 		all = child.templates(shape, append(slices.Clone(path), Piece{Text: text, Least: len(text), Most: len(text)}), all)
 	}
 	for _, child := range n.wilds {
-		p := Piece{Text: child.name(), Wild: true, Class: child.class, Mixed: child.class == Word && child.mixed*mixedPart >= child.keys, Least: child.least, Most: child.most, stem: child.stem}
+		p := Piece{Text: child.name(), Wild: true, Class: child.class, Mixed: child.class == Word && child.mixed*mixedDivisor >= child.keys, Least: child.least, Most: child.most, stem: child.stem}
 		all = child.templates(shape, append(slices.Clone(path), p), all)
 	}
 	return all
@@ -202,7 +202,7 @@ func newTemplate(shape string, path []Piece, stats *Stats) *Template {
 
 // name returns the text of a wildcard.
 func (n *node) name() string {
-	most := max(1, n.keys-n.keys/surelyPart)
+	most := max(1, n.keys-n.keys/outlierDivisor)
 	switch {
 	case n.class == Int && n.epochs >= most:
 		return "<epoch>"

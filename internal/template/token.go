@@ -205,16 +205,16 @@ func countKinds(text []byte) (n kinds) {
 // case 0.3.
 const changesOfRandom = 0.37
 
-// turnsOfRandom is another limit from which text of at least minURLSafe bytes
+// digitChangesOfRandom is another limit from which text of at least minURLSafe bytes
 // looks random. It is the share of neighbouring characters of which only one is
 // a digit. With 32 evenly distributed characters, the share is 0.43, and in
 // words with numbers 0.1.
-const turnsOfRandom = 0.2
+const digitChangesOfRandom = 0.2
 
 // LooksRandom reports whether a text looks random: its characters change
 // between upper case, lower case and digits more often than in words.
 func LooksRandom(text []byte) bool {
-	changes, turns, last, digits := 0, 0, byte(0), 0
+	changes, digitChanges, last, digits := 0, 0, byte(0), 0
 	for i, c := range text {
 		kind := byte(0)
 		switch {
@@ -233,7 +233,7 @@ func LooksRandom(text []byte) bool {
 		if i > 0 && kind != last {
 			changes++
 			if kind == 1 || last == 1 {
-				turns++
+				digitChanges++
 			}
 		}
 		last = kind
@@ -242,7 +242,7 @@ func LooksRandom(text []byte) bool {
 		return false
 	}
 	n := float64(len(text) - 1)
-	return float64(changes) >= changesOfRandom*n || len(text) >= minURLSafe && float64(turns) >= turnsOfRandom*n
+	return float64(changes) >= changesOfRandom*n || len(text) >= minURLSafe && float64(digitChanges) >= digitChangesOfRandom*n
 }
 
 // wordBefore returns the length of the word at the beginning of a text, if - or
