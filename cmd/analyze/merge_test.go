@@ -55,11 +55,12 @@ func makePart(t *testing.T, name string, args ...string) string {
 	return name
 }
 
-// TestPartsGiveTheSameOutputAsFiles makes a part of each of 50 files. In every format, every
-// command must print the same for the parts as for the files, byte for byte.
+// TestPartsGiveTheSameOutputAsFiles makes a part of each of ten files. In every
+// format, every command must print the same for the parts as for the files,
+// byte for byte.
 func TestPartsGiveTheSameOutputAsFiles(t *testing.T) {
-	inputs, parts := makeParts(t, 50, 25)
-	rack := makePart(t, filepath.Join(t.TempDir(), "rack.part"), parts[:20]...)
+	inputs, parts := makeParts(t, 10, 125)
+	rack := makePart(t, filepath.Join(t.TempDir(), "rack.part"), parts[:4]...)
 	for i, command := range []string{
 		"keys --format json", "keys --format json --by bytes --slots 1024,32768 --nodes 5", "keys --format json --by ops --top 100", "keys --format csv",
 		"templates --format json", "templates --by bytes", "top --format json", "top --by ttl", "top --by ops --format csv", "plan --format json --nodes 4", "fit",
@@ -72,8 +73,8 @@ func TestPartsGiveTheSameOutputAsFiles(t *testing.T) {
 			}
 			sources := map[string][]string{"parts": parts}
 			if i == 0 {
-				sources["a part of parts"] = append([]string{rack}, parts[20:]...)
-				sources["parts and files"] = append(parts[:30:30], inputs[30:]...)
+				sources["a part of parts"] = append([]string{rack}, parts[4:]...)
+				sources["parts and files"] = append(parts[:6:6], inputs[6:]...)
 			}
 			for what, from := range sources {
 				code, got, stderr := analyze(t, "", append(args, from...)...)
