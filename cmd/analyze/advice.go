@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/human"
 	"slotbench/internal/keyset"
+	"slotbench/internal/lists"
 	"slotbench/internal/rdb"
 	"slotbench/internal/rebalance"
 	"slotbench/internal/slot"
@@ -20,18 +21,18 @@ type advice struct {
 	Text  string  `json:"text"`
 }
 
-// The report gives at most mostAdvice pieces of advice. The other constants are
+// The report gives at most maxAdvice pieces of advice. The other constants are
 // the smallest shares of all bytes or operations for which it gives advice.
 const (
-	mostAdvice    = 3
-	lastingShare  = 0.005 // keys that never expire, although most other keys of their kind expire
-	shortShare    = 0.005 // keys that never expire, although their names sound temporary
-	bigKeyShare   = 0.01
-	hotKeyShare   = 0.05
-	idleShare     = 0.1
-	smallShare    = 0.05 // many small strings
-	longNameShare = 0.05
-	tagShare      = 0.05 // of the mean node's load
+	maxAdvice          = 3
+	neverExpiringShare = 0.005 // keys that never expire, although most other keys of their kind expire
+	temporaryNameShare = 0.005 // keys that never expire, although their names sound temporary
+	bigKeyShare        = 0.01
+	hotKeyShare        = 0.05
+	idleShare          = 0.1
+	smallShare         = 0.05 // many small strings
+	longNameShare      = 0.05
+	tagShare           = 0.05 // of the mean node's load
 )
 
 // A group of strings gets advice if it has at least smallKeys strings, and if
@@ -46,8 +47,8 @@ const (
 // shorter names.
 const longNameBytes = 48
 
-// temporary holds words which suggest that a key with such a name should expire.
-var temporary = []string{"sess", "cache", "tmp", "temp", "lock", "token", "otp", "rate", "limit", "nonce", "verif", "attempt", "fail", "heartbeat"}
+// temporaryWords holds words which suggest that a key with such a name should expire.
+var temporaryWords = []string{"sess", "cache", "tmp", "temp", "lock", "token", "otp", "rate", "limit", "nonce", "verif", "attempt", "fail", "heartbeat"}
 
 // advise sets r.Advice to the recommendations that affect the largest shares of
 // the bytes or operations.
@@ -57,7 +58,7 @@ func (r *report) advise(s *keyset.Summary) {
 		for _, k := range r.Prefixes.kinds {
 			r.adviseKind(k, float64(max(s.Bytes, 1)))
 		}
-		r.adviseSmall(r.Prefixes.Tree)
+		r.adviseSmallStrings(r.Prefixes.Tree)
 		r.adviseKeys(s, keyset.Bytes, bigKeyShare)
 		if idle := s.Values.Idle; shareOf(idle.Bytes, s.Bytes) > idleShare {
 			r.suggest("idle", shareOf(idle.Bytes, s.Bytes), "%s were not used for 30 days: they take %s (%s).", human.Counted(idle.Keys, "key"), human.Bytes(idle.Bytes), human.Percent(shareOf(idle.Bytes, s.Bytes)))
@@ -68,7 +69,7 @@ func (r *report) advise(s *keyset.Summary) {
 	}
 	r.adviseTags()
 	slices.SortStableFunc(r.Advice, func(a, b advice) int { return cmp.Compare(b.Share, a.Share) })
-	r.Advice = r.Advice[:min(len(r.Advice), mostAdvice)]
+	r.Advice = r.Advice[:min(len(r.Advice), maxAdvice)]
 }
 
 // suggest adds advice. share is the part of all bytes or operations that the
@@ -79,12 +80,8 @@ func (r *report) suggest(name string, share float64, format string, args ...any)
 
 // adviseTags looks for a hash tag that alone makes some node the fullest.
 func (r *report) adviseTags() {
-	for i, n := range r.Skew.known() {
-		if i == len(r.Attribution) { // there is only one node
-			return
-		}
-		a := &r.Attribution[i]
-		if main := a.largestPart(); a.MaxOverMean > n.BandHigh && main.Cause == hashTags && main.Mean > tagShare && len(a.Tags) > 0 {
+	for _, a := range r.Attribution {
+		if main := a.largestPart(); a.beyondChance && main.Cause == hashTags && main.Mean > tagShare && len(a.Tags) > 0 {
 			r.suggest(a.Tags[0].Name, main.Mean/float64(len(r.Nodes)), "The hash tag %s keeps %s of the %s on one slot: without such tags, the fullest node would have %s× the mean and not %s×.",
 				a.Tags[0].Name, human.Count(a.Tags[0].Load), a.By, human.Ratio(main.Without), human.Ratio(a.MaxOverMean))
 			return
@@ -100,24 +97,24 @@ func (r *report) adviseKind(k *kindNode, allBytes float64) {
 	}
 	forever, nameBytes, nameShare := float64(k.ForeverBytes)/allBytes, k.total.KeyBytes/k.Keys, float64(k.total.KeyBytes)/allBytes
 	switch {
-	case k.Forever > 0 && 2*k.Forever < k.total.Dated && forever > lastingShare:
+	case k.Forever > 0 && 2*k.Forever < k.total.Dated && forever > neverExpiringShare:
 		r.suggest(k.Name, forever, "%s of the %s %s never expire, though the others do: %s.", human.Count(k.Forever), human.Counted(k.Keys, "key"), k.Name, human.Bytes(k.ForeverBytes))
-	case k.Forever > 0 && forever > shortShare && soundsTemporary(k.Name):
+	case k.Forever > 0 && forever > temporaryNameShare && soundsTemporary(k.Name):
 		r.suggest(k.Name, forever, "%s %s never expire: %s (%s).", human.Counted(k.Forever, "key"), k.Name, human.Bytes(k.ForeverBytes), human.Percent(forever))
 	case nameBytes >= longNameBytes && nameShare > longNameShare:
 		r.suggest(k.Name, nameShare, "The names %s, %s each, take %s (%s).", k.Name, human.Bytes(nameBytes), human.Bytes(k.total.KeyBytes), human.Percent(nameShare))
 	}
 }
 
-// soundsTemporary reports whether a name has one of the temporary words.
+// soundsTemporary reports whether a name contains one of temporaryWords.
 func soundsTemporary(name string) bool {
 	name = strings.ToLower(name)
-	return slices.ContainsFunc(temporary, func(word string) bool { return strings.Contains(name, word) })
+	return slices.ContainsFunc(temporaryWords, func(word string) bool { return strings.Contains(name, word) })
 }
 
-// adviseSmall gives advice on groups of many small strings, beginning with the
+// adviseSmallStrings gives advice on groups of many small strings, beginning with the
 // largest groups.
-func (r *report) adviseSmall(nodes []*kindNode) {
+func (r *report) adviseSmallStrings(nodes []*kindNode) {
 	for _, n := range nodes {
 		if n.Share < smallShare || n.Bytes == 0 {
 			continue
@@ -125,23 +122,20 @@ func (r *report) adviseSmall(nodes []*kindNode) {
 		if each := n.Bytes / max(n.Keys, 1); n.Type == rdb.String.String() && n.Keys >= smallKeys && each <= smallBytes {
 			r.suggest(n.Name, n.Share/2, "%s %s take %s each, most of it names and overhead. As fields of small hashes they take less than half.", human.Counted(n.Keys, "string"), n.Name, human.Bytes(each))
 		} else {
-			r.adviseSmall(n.Kinds)
+			r.adviseSmallStrings(n.Kinds)
 		}
 	}
 }
 
-// adviseKeys gives advice on heavy keys. The last argument is the smallest
-// share of all bytes or operations that makes a key heavy.
+// adviseKeys gives advice on heavy keys. least is the smallest share of all
+// bytes or operations that makes a key heavy.
 func (r *report) adviseKeys(s *keyset.Summary, by keyset.Measure, least float64) {
 	keys, all := s.Heavy.By(by), by.Of(s.Keys, s.Bytes, s.Ops)
-	if len(keys) == 0 || shareOf(keys[0].Load(by), all) < max(least, heavyKeys/float64(max(r.Keys, 1))) {
+	if len(keys) == 0 || shareOf(keys[0].Load(by), all) < max(least, heavyKeyFactor/float64(max(r.Keys, 1))) {
 		return
 	}
 	first := &keys[0]
-	name := printable(first.Text)
-	if first.Unnamed {
-		name = nameless(first.ID)
-	}
+	name := keyName(first)
 	heavy, sum := 0, uint64(0)
 	for i := range keys {
 		if shareOf(keys[i].Load(by), all) < least {
@@ -171,9 +165,9 @@ func (a *attributionReport) largestPart() (most rebalance.LoadPart) {
 	return most
 }
 
-// because returns the cause of the fullest node's load in a few words.
-func (a *attributionReport) because(keys uint64) string {
-	first := func(list []weighty) string {
+// mainCause returns the cause of the fullest node's load in a few words.
+func (a *attributionReport) mainCause(keys uint64) string {
+	first := func(list []contributor) string {
 		if len(list) == 0 {
 			return ""
 		}
@@ -184,7 +178,7 @@ func (a *attributionReport) because(keys uint64) string {
 		return text
 	}
 	switch main := a.largestPart(); {
-	case !a.over:
+	case !a.isNotable():
 		return "chance"
 	case main.Cause == bigKeys || main.Cause == hotKeys:
 		return "the key " + first(a.Keys)
@@ -204,38 +198,35 @@ const fewKeys = 1000
 
 // nextSteps returns up to two commands that show more than the report.
 func (r *report) nextSteps() human.Section {
-	s := human.Section{Title: "Next"}
 	input := "INPUT"
 	if len(r.Inputs) > 0 && len(r.Inputs) <= 2 && !slices.Contains(r.Inputs, "-") {
-		words := make([]string, len(r.Inputs))
-		for i, name := range r.Inputs {
-			words[i] = shellWord(name)
-		}
-		input = strings.Join(words, " ")
+		input = strings.Join(lists.Map(r.Inputs, shellWord), " ")
 	}
-	say := func(command, what string) {
-		if len(s.Notes) < 2 {
-			s.Notes = append(s.Notes, human.Item(fmt.Sprintf("analyze %s   %s", command, what)))
-		}
+	s := human.Section{Title: "Next"}
+	if first := r.firstStep(input); first != "" {
+		s.Notes = append(s.Notes, human.Item(first))
 	}
+	s.Notes = append(s.Notes, human.Item("analyze keys "+input+" --details   slots, nodes, hash tags, types"))
+	return s
+}
+
+// firstStep returns the most useful command to run next, with its purpose. It
+// returns "" if there is none.
+func (r *report) firstStep(input string) string {
 	for _, a := range r.Attribution {
-		if a.over && a.By == keyset.Bytes.String() && a.largestPart().Cause != bigKeys && len(r.Nodes) > 1 {
-			say("plan "+input+" --by bytes", "which slots to move for balance")
+		if a.isNotable() && a.By == keyset.Bytes.String() && a.largestPart().Cause != bigKeys {
+			return "analyze plan " + input + " --by bytes   which slots to move for balance"
 		}
 	}
 	for i := 0; r.Prefixes != nil && i < len(r.Prefixes.Tree); i++ {
-		n := r.Prefixes.Tree[i]
-		if len(n.Kinds) > 0 && n.Share > 0.1 && n.Name != r.Prefixes.Prefix {
-			say(fmt.Sprintf("keys %s --prefix %s", input, shellWord(n.Name)), "what is below it")
-			break
+		if n := r.Prefixes.Tree[i]; len(n.Kinds) > 0 && n.Share > 0.1 && n.Name != r.Prefixes.Prefix {
+			return "analyze keys " + input + " --prefix " + shellWord(n.Name) + "   what is below it"
 		}
 	}
-	if r.HasBytes && len(s.Notes) == 0 {
-		say("top "+input, "the largest keys")
+	if r.HasBytes {
+		return "analyze top " + input + "   the largest keys"
 	}
-	s.Notes = s.Notes[:min(len(s.Notes), 1)]
-	say("keys "+input+" --details", "slots, nodes, hash tags, types")
-	return s
+	return ""
 }
 
 // slotCause returns the name and share of the key that has more than half of a

@@ -2,19 +2,24 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
+	"encoding/csv"
 	"errors"
 	"fmt"
 	"io"
-	"os"
+	"runtime"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"slotbench/internal/human"
 	"slotbench/internal/keyset"
+	"slotbench/internal/resp"
 	"slotbench/internal/template"
 )
 
@@ -59,25 +64,19 @@ type anonymizeOptions struct {
 	reading            readingOptions
 	secret, secretFile string
 	output             string
+	secretFlag         *pflag.Flag
 }
 
 func newAnonymize(p *program) *cobra.Command {
 	o := &anonymizeOptions{}
-	cmd := &cobra.Command{
+	cmd := o.reading.readingCommand(&cobra.Command{
 		Use: "anonymize INPUT...", Short: "Replace the text of keys; slots, lengths and structure stay",
-		Long: anonymizeLong, Example: anonymizeExamples, Args: someInput,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := o.validate(args, cmd.Flags().Changed("secret")); err != nil {
-				return usageError{err}
-			}
-			return p.anonymize(cmd.Context(), o, args)
-		},
-	}
+		Long: anonymizeLong, Example: anonymizeExamples, Args: requireInput,
+	}, o.validate, func(ctx context.Context, inputs []string) error { return p.anonymize(ctx, o, inputs) })
 	flags := cmd.Flags()
-	o.reading.add(flags)
-	o.reading.addTopology(flags)
 	_ = flags.MarkHidden("threads") // the output keeps the order of the keys, which needs a single thread
 	flags.StringVar(&o.secret, "secret", "", "secret that determines the new text (default: a random one)")
+	o.secretFlag = flags.Lookup("secret")
 	flags.StringVar(&o.secret, "seed", "", "the same as --secret")
 	flags.StringVar(&o.secretFile, "secret-file", "", "file with the secret")
 	flags.StringVar(&o.output, "output", "auto", "format of the output: lines, csv, or auto (lines if the input has only keys)")
@@ -87,9 +86,7 @@ func newAnonymize(p *program) *cobra.Command {
 // maxSecretBytes is the largest number of bytes to read from a secret's file.
 const maxSecretBytes = 1 << 16
 
-func (o *anonymizeOptions) validate(inputs []string, secretGiven bool) error {
-	f := &faults{}
-	o.reading.validate(f, inputs)
+func (o *anonymizeOptions) validate(f *faults) {
 	o.reading.threads = 1
 	if o.output != "auto" && o.output != "lines" && o.output != "csv" {
 		f.addf("--output %q: want lines, csv or auto", o.output)
@@ -98,35 +95,30 @@ func (o *anonymizeOptions) validate(inputs []string, secretGiven bool) error {
 	case o.secretFile != "" && o.secret != "":
 		f.addf("--secret and --secret-file exclude each other")
 	case o.secretFile != "":
-		file, err := os.Open(o.secretFile)
+		text, err := readFileStart(o.secretFile, maxSecretBytes)
+		o.secret = strings.TrimSpace(string(text))
 		if err != nil {
 			f.addf("--secret-file: %w", err)
-			break
-		}
-		defer file.Close()
-		text, err := io.ReadAll(io.LimitReader(file, maxSecretBytes))
-		o.secret = strings.TrimSpace(string(text))
-		if err != nil || o.secret == "" {
+		} else if o.secret == "" {
 			f.addf("--secret-file %s: want a file with a secret in it", o.secretFile)
 		}
-	case o.secret == "" && secretGiven:
+	case o.secret == "" && o.secretFlag.Changed:
 		f.addf("--secret: want some text")
 	case o.secret == "":
 		o.secret = rand.Text()
 	}
-	return errors.Join(f.list...)
 }
 
 func (p *program) anonymize(ctx context.Context, o *anonymizeOptions, inputs []string) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	d := newDisguise(p.stdout, o, cancel)
-	s, err := p.readWith(ctx, &o.reading, inputs, inTurn(d.take), nil)
-	if failure := d.end(); failure != nil {
+	d := newAnonymizingWriter(p.stdout, o, cancel)
+	s, err := p.readWith(ctx, &o.reading, inputs, serialized(d.add), nil)
+	if failure := d.close(); failure != nil {
 		return failure
 	}
 	if s != nil {
-		d.tell(p.stderr)
+		d.printLeaks(p.stderr)
 	}
 	return err
 }
@@ -154,11 +146,11 @@ func (c *column) text(k *keyset.Key, key []byte) string {
 // which the first key has a value.
 var columns = []column{
 	{"key", func(*keyset.Key) bool { return true }, nil},
-	{"bytes", func(k *keyset.Key) bool { return k.HasBytes }, func(k *keyset.Key) string { return whole(k.Bytes) }},
-	{"ops", func(k *keyset.Key) bool { return k.HasOps }, func(k *keyset.Key) string { return whole(k.Ops) }},
+	{"bytes", func(k *keyset.Key) bool { return k.HasBytes }, func(k *keyset.Key) string { return formatUint(k.Bytes) }},
+	{"ops", func(k *keyset.Key) bool { return k.HasOps }, func(k *keyset.Key) string { return formatUint(k.Ops) }},
 	{"type", hasKind, func(k *keyset.Key) string { return k.Kind.String() }},
 	{"encoding", hasKind, func(k *keyset.Key) string { return k.Encoding.String() }},
-	{"num_elements", hasKind, func(k *keyset.Key) string { return whole(k.Elements) }},
+	{"num_elements", hasKind, func(k *keyset.Key) string { return formatUint(k.Elements) }},
 	{"ttl", func(k *keyset.Key) bool { return k.HasTTL }, func(k *keyset.Key) string { return strconv.Itoa(ttlSeconds[k.TTL]) }},
 }
 
@@ -174,8 +166,8 @@ func mustQuote(key []byte) bool {
 	return len(key) == 0 || key[0] == '"' || key[len(key)-1] == '\r' || bytes.IndexByte(key, '\n') >= 0
 }
 
-// tell prints which properties of the original keys the output still reveals.
-func (d *disguise) tell(w io.Writer) {
+// printLeaks prints which properties of the original keys the output still reveals.
+func (d *anonymizingWriter) printLeaks(w io.Writer) {
 	l := &d.leaks
 	say := func(format string, args ...any) { fmt.Fprintf(w, "analyze: "+format+"\n", args...) }
 	say("replaced the text of %s. Slots, lengths, delimiters, the kinds of pieces and which of them are equal stay the same.", human.Counted(l.Keys, "key"))
@@ -193,4 +185,159 @@ func (d *disguise) tell(w io.Writer) {
 		say("%s did not change at all: too short, or only delimiters and dates.", human.Counted(l.Unchanged, "key"))
 	}
 	say("Each piece of the hashed part keeps its CRC16, from which likely names can be guessed (see analyze anonymize --help).")
+}
+
+// Several goroutines replace keys, one batch of keys at a time. These are the
+// size of a batch, and the number of batches that may wait for each goroutine.
+const (
+	batchKeys        = 1024
+	batchBytes       = 64 << 10
+	batchesPerWorker = 4
+)
+
+// anonymizingWriter replaces the text of keys in parallel, and writes them in their
+// order.
+type anonymizingWriter struct {
+	secret, output string
+	cancel         context.CancelCauseFunc
+	columns        []column  // nil if the output is lines
+	current        *keyBatch // the batch to which add adds keys
+	err            error     // the first error of add
+
+	work, order chan *keyBatch
+	workers     sync.WaitGroup
+	written     chan error
+	mu          sync.Mutex
+	leaks       template.Leaks
+}
+
+// keyBatch holds a group of keys. The field out holds the keys that replace them.
+type keyBatch struct {
+	text []byte
+	ends []int
+	keys []keyset.Key // without their texts
+	out  bytes.Buffer
+	done chan struct{}
+}
+
+func newAnonymizingWriter(w io.Writer, o *anonymizeOptions, cancel context.CancelCauseFunc) *anonymizingWriter {
+	threads := runtime.GOMAXPROCS(0)
+	d := &anonymizingWriter{
+		secret: o.secret, output: o.output, cancel: cancel,
+		work: make(chan *keyBatch, batchesPerWorker*threads), order: make(chan *keyBatch, batchesPerWorker*threads), written: make(chan error, 1),
+	}
+	for range threads {
+		d.workers.Go(d.replace)
+	}
+	go func() { d.written <- d.write(w) }()
+	return d
+}
+
+// add adds one key. It must not be called by several goroutines at once.
+func (d *anonymizingWriter) add(k *keyset.Key) {
+	switch {
+	case d.err != nil:
+		return
+	case k.Logged:
+		d.err = errLog
+		d.cancel(errLog)
+		return
+	case d.current == nil: // the first key
+		d.begin(k)
+	}
+	b := d.current
+	b.text = append(b.text, k.Text...)
+	b.ends = append(b.ends, len(b.text))
+	own := *k
+	own.Text = nil
+	b.keys = append(b.keys, own)
+	if len(b.keys) == batchKeys || len(b.text) >= batchBytes {
+		d.sendBatch()
+	}
+}
+
+func newKeyBatch() *keyBatch { return &keyBatch{done: make(chan struct{})} }
+
+// sendBatch sends the current batch to the workers, and begins the next one.
+func (d *anonymizingWriter) sendBatch() {
+	d.order <- d.current
+	d.work <- d.current
+	d.current = newKeyBatch()
+}
+
+// begin chooses the columns for which the first key has a value, and writes the
+// header.
+func (d *anonymizingWriter) begin(k *keyset.Key) {
+	d.current = newKeyBatch()
+	if d.output != "csv" && (d.output != "auto" || !k.HasBytes && !k.HasOps && !k.HasKind && !k.HasTTL) {
+		return
+	}
+	var head []string
+	for _, c := range columns {
+		if c.has(k) {
+			d.columns = append(d.columns, c)
+			head = append(head, c.name)
+		}
+	}
+	records := csv.NewWriter(&d.current.out)
+	_ = records.Write(head) // writing to a buffer never fails
+	records.Flush()
+}
+
+// close waits until all keys are written.
+func (d *anonymizingWriter) close() error {
+	if d.current != nil {
+		d.sendBatch()
+	}
+	close(d.work)
+	close(d.order)
+	d.workers.Wait()
+	return cmp.Or(d.err, <-d.written)
+}
+
+// replace replaces the keys of batches.
+func (d *anonymizingWriter) replace() {
+	anonymizer := template.NewAnonymizer(d.secret)
+	var key []byte
+	var record []string
+	for b := range d.work {
+		records, from := csv.NewWriter(&b.out), 0
+		for i, end := range b.ends {
+			key, from = anonymizer.Append(key[:0], b.text[from:end]), end
+			if d.columns == nil {
+				if mustQuote(key) {
+					key = resp.AppendQuoted(nil, key)
+				}
+				b.out.Write(key)
+				b.out.WriteByte('\n')
+				continue
+			}
+			record = record[:0]
+			for _, c := range d.columns {
+				record = append(record, c.text(&b.keys[i], key))
+			}
+			_ = records.Write(record)
+		}
+		records.Flush()
+		close(b.done)
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.leaks.Join(&anonymizer.Leaks)
+}
+
+// write writes the batches in their order. After an error, it discards the
+// remaining batches, so that add and replace never wait for it.
+func (d *anonymizingWriter) write(w io.Writer) (err error) {
+	for b := range d.order {
+		<-b.done
+		if err != nil {
+			continue
+		}
+		if _, err = w.Write(b.out.Bytes()); err != nil {
+			err = fmt.Errorf("write the keys: %w", err)
+			d.cancel(err)
+		}
+	}
+	return err
 }

@@ -2,11 +2,13 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"slotbench/internal/endpoint"
 	"slotbench/internal/keyset"
@@ -63,11 +65,11 @@ const balanceTolerance = "2%"
 // this cost, the plan prefers a few heavy slots to many light ones.
 const slotPriceBytes = 64 << 10
 
-// slotPricePart is a lower limit for the fixed cost of moving a slot, as a
+// minSlotPriceShare is a lower limit for the fixed cost of moving a slot, as a
 // share of the bytes in an average slot. Even an empty slot has a lasting cost:
 // a move can split a range of slots, which makes the cluster's list of ranges
 // longer.
-const slotPricePart = 0.25
+const minSlotPriceShare = 0.25
 
 // If a single slot makes its node the fullest, that node's load may exceed the
 // slot's load by giantTolerance.
@@ -85,7 +87,7 @@ type balanceOptions struct {
 	apply            bool
 	strategyName     string
 	log, metricsAddr string
-	brakeFlags
+	limitFlags
 	times balanceTimes
 
 	strategy targets.Strategy // "" selects the best one
@@ -97,7 +99,7 @@ type balanceOptions struct {
 }
 
 func newBalance(p *program) *cobra.Command {
-	o := &balanceOptions{planOptions: planOptions{reading: readingOptions{input: "auto", checksum: "auto"}, slots: int(slot.DefaultCount), slotPrice: slotPriceBytes, giantTolerated: giantTolerance}}
+	o := &balanceOptions{planOptions: planOptions{reading: readingOptions{input: "auto", checksum: "auto"}, slots: int(slot.DefaultCount), slotPrice: slotPriceBytes, giantTolerance: giantTolerance}}
 	cmd := &cobra.Command{
 		Use:     "balance URL",
 		Short:   "Even out the memory of a running cluster",
@@ -119,18 +121,16 @@ func newBalance(p *program) *cobra.Command {
 	f.BoolVar(&o.apply, "apply", false, "move the slots")
 	o.times.add(f)
 	f.StringVar(&o.strategyName, "strategy", "auto", "how slots move: atomic, key-by-key, or auto, which is atomic where the servers can")
-	o.brakeFlags.add(f)
+	o.limitFlags.add(f)
 	f.StringVar(&o.log, "log", "", "`file` with the audit log of --apply (default: balance-HOST-PORT.jsonl, as in the URL)")
 	f.StringVar(&o.metricsAddr, "metrics", "", "serve Prometheus metrics at http://`HOST:PORT`/metrics, as 127.0.0.1:9100")
 	f.StringSliceVar(&o.by, "by", nil, "what to balance: bytes, keys, ops, slots, or several with commas (default: bytes)")
 	f.StringVar(&o.tolerance, "tolerance", balanceTolerance, "how far a node may end above its target; if given, slots move for that even where it takes many to bring little")
-	f.StringSliceVar(&o.shares, "weights", nil, "weights of all nodes in order, or NODE=WEIGHT,... (default: 1)")
+	f.StringSliceVar(&o.weightTexts, "weights", nil, "weights of all nodes in order, or NODE=WEIGHT,... (default: 1)")
 	f.StringVar(&o.pin, "pin", "", "slots that must not move, as 0-99,200")
 	f.StringVar(&o.contiguity, "contiguity", "0", "how much more may move than necessary, to keep ranges whole")
 	o.reading.live.add(f)
-	if err := f.MarkHidden("db"); err != nil { // a slot moves with the keys of all databases
-		panic(err)
-	}
+	_ = f.MarkHidden("db") // a slot moves with the keys of all databases
 	addFormat(f, &o.format)
 	return cmd
 }
@@ -148,18 +148,12 @@ func (o *balanceOptions) checkFlags() error {
 	if o.strategy, known = balanceStrategies[o.strategyName]; !known {
 		f.addf("--strategy %q: want auto, atomic or key-by-key", o.strategyName)
 	}
-	var err error
-	if o.limits, err = o.brakes(); err != nil {
-		f.list = append(f.list, err)
-	}
+	o.limits = o.limitFlags.parse(f)
 	o.times.check(f)
 	if !o.apply && o.log != "" {
 		f.addf("--log: only --apply writes a log")
 	}
-	if err := errors.Join(f.list...); err != nil {
-		return usageError{err}
-	}
-	return nil
+	return f.err()
 }
 
 // readOwners reads the owners of the slots. It then parses the flags that
@@ -170,17 +164,81 @@ func (o *balanceOptions) readOwners(ctx context.Context) error {
 		return err
 	}
 	if err := o.validate([]string{o.url}, time.Now()); err != nil {
-		return usageError{err}
+		return err
 	}
 	if len(o.current.Nodes) < 2 {
 		return fmt.Errorf("%s is not a cluster of several nodes: there is nowhere to move a slot", keyset.Redacted(o.url))
 	}
 	lock := tend.LockSlot()
 	o.pinned = append(o.pinned, slot.Range{First: lock, Last: lock})
-	for i, weight := range o.weights {
-		if weight == 0 {
-			return misusef("--weights: node %d has weight 0; to empty a node, use analyze plan --remove", i)
-		}
+	if i := slices.Index(o.weights, 0); i >= 0 {
+		return misusef("--weights: node %d has weight 0; to empty a node, use analyze plan --remove", i)
 	}
 	return nil
+}
+
+// limitFlags holds the flags that limit the effect of moving slots on a cluster.
+type limitFlags struct{ maxRate, maxLatency, maxLag, headroom string }
+
+// maxHeadroom is the largest value of --headroom.
+const maxHeadroom = 0.9
+
+// unlimited is the value that switches a limit off.
+const unlimited = "off"
+
+func (b *limitFlags) add(f *pflag.FlagSet) {
+	f.StringVar(&b.maxRate, "max-rate", unlimited, "move at most this many `bytes` a second, as 50mb")
+	f.StringVar(&b.maxLatency, "max-latency", "150%", "slow down when 99 % of small requests take longer than this `time`, as 5ms, or than this share of what they took before; off: never")
+	f.StringVar(&b.maxLag, "max-lag", "64mb", "pause while a replica is this many `bytes` behind; off: never")
+	f.StringVar(&b.headroom, "headroom", "10%", "how much of a node's maxmemory stays free when it takes slots")
+}
+
+// parse returns the limits that the flags set.
+func (b *limitFlags) parse(f *faults) (l tend.BalanceLimits) {
+	var err error
+	if l.BytesPerSecond, err = parseBytes(strings.TrimSuffix(b.maxRate, "/s")); err != nil {
+		f.addf("--max-rate %q: %w", b.maxRate, err)
+	}
+	lag, err := parseBytes(b.maxLag)
+	if err != nil {
+		f.addf("--max-lag %q: %w", b.maxLag, err)
+	}
+	l.LagBytes = int64(lag)
+	if l.Free, err = parseShare(b.headroom, maxHeadroom); err != nil {
+		f.addf("--headroom %q: %w", b.headroom, err)
+	}
+	if b.maxLatency == unlimited {
+		return l
+	}
+	if strings.HasSuffix(b.maxLatency, "%") {
+		l.LatencyFactor, err = parseShare(b.maxLatency, maxLatencyFactor)
+	} else {
+		l.Latency, err = time.ParseDuration(b.maxLatency)
+	}
+	if err != nil || l.LatencyFactor == 0 && l.Latency <= 0 || l.LatencyFactor > 0 && l.LatencyFactor < 1 {
+		f.addf("--max-latency %q: want a time such as 5ms, a share from 100%% such as 150%%, or off", b.maxLatency)
+	}
+	return l
+}
+
+// If --max-latency is a percentage, it may be at most maxLatencyFactor times
+// 100 %.
+const maxLatencyFactor = 1000
+
+// parseBytes parses a number of bytes such as 50mb or 64MiB. "off" gives 0.
+func parseBytes(text string) (float64, error) {
+	if text == unlimited {
+		return 0, nil
+	}
+	for suffix, unit := range map[string]string{"kb": "kB", "mb": "MB", "gb": "GB", "b": "B"} { // the units that loadgen copy accepts
+		if number, ok := strings.CutSuffix(strings.ToLower(text), suffix); ok && strings.Trim(number, "0123456789. ") == "" {
+			text = number + unit
+			break
+		}
+	}
+	s, err := parseSpeed(text)
+	if err != nil || s.unit != byBytes {
+		return 0, fmt.Errorf("want bytes with a unit, such as 500kb, 50mb or 1gb, or %s", unlimited)
+	}
+	return s.perSecond, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"slices"
@@ -25,10 +26,10 @@ import (
 // The balancer moves the slots of a plan in steps. It writes its log and its
 // lock once for each step. These are the limits of a step.
 const (
-	mostBytes   = 64 << 20
-	gentleBytes = 2 << 20 // the largest atomic step if latency is limited
-	stepSlots   = 500
-	lightBytes  = 1 << 20 // slots below this size need not move before others
+	maxStepBytes       = 64 << 20
+	maxAtomicStepBytes = 2 << 20 // the largest atomic step if latency is limited
+	maxStepSlots       = 500
+	lightSlotBytes     = 1 << 20 // slots below this size need not move before others
 )
 
 // applied reports what a balancer has moved.
@@ -49,11 +50,9 @@ type planExecutor struct {
 	report   *balanceReport
 	balancer *tend.Balancer
 
-	index  []int // for each node of the plan, its index in nodes
-	bytes  []float64
-	left   []rebalance.SlotMove
-	result *applied
-	until  time.Time // no slot moves after this time; the zero time means no limit
+	index []int // for each node of the plan, its index in nodes
+	left  []rebalance.SlotMove
+	until time.Time // no slot moves after this time; the zero time means no limit
 }
 
 // closingTime returns how long before the end of a time window the balancer
@@ -61,10 +60,10 @@ type planExecutor struct {
 // length of the window.
 func closingTime(window time.Duration) time.Duration { return min(30*time.Second, window/10) }
 
-// apply balances a cluster. The last argument is the time at which it must
-// stop; the zero time means no limit. It first makes a plan. Only if the plan
-// is worthwhile, it takes the lock and moves slots. If an earlier run left
-// slots half moved, apply closes these before it plans.
+// apply balances a cluster, and stops at the time until, unless that is zero.
+// It first makes a plan. It takes the lock and moves slots only if the plan is
+// worthwhile. If an earlier run left slots half moved, apply closes these
+// before it plans.
 func (p *program) apply(ctx context.Context, o *balanceOptions, until time.Time) (err error) {
 	unread := make(chan os.Signal, 1) // if nobody reads the output any more, SIGPIPE must not end the program with an open slot
 	signal.Notify(unread, syscall.SIGPIPE)
@@ -73,7 +72,7 @@ func (p *program) apply(ctx context.Context, o *balanceOptions, until time.Time)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, log.close()) }()
+	defer func() { err = errors.Join(err, log.file.Close()) }()
 	var report *balanceReport
 	if open, dragonfly, err := p.openSlots(ctx, &o.planOptions); err != nil {
 		return err
@@ -84,16 +83,13 @@ func (p *program) apply(ctx context.Context, o *balanceOptions, until time.Time)
 			return fmt.Errorf("nothing was moved, because the cluster could not be read to its end: %w", err)
 		}
 		if report.WhyNot != "" || report.Plan.SlotsMoved == 0 {
-			return errors.Join(p.print(o.format, report), report.fault(&o.planOptions))
+			return errors.Join(p.print(o.format, report), report.toleranceError(&o.planOptions))
 		}
 	}
 	// If slots are open, accept a cluster that reports itself as down. A
 	// node reports that if it was importing a slot from a node that died,
 	// until the slot is closed.
-	access, err := o.reading.live.access()
-	if err != nil {
-		return usageError{err}
-	}
+	access := o.reading.live.access
 	options := redis.AttachOptions{AnyState: report == nil, TLS: access.TLS, Reach: access.Reach}
 	n, err := redis.Connect(ctx, o.url, options)
 	if err != nil {
@@ -105,7 +101,7 @@ func (p *program) apply(ctx context.Context, o *balanceOptions, until time.Time)
 	}
 	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
 	balancer, lockedCtx, err := tend.BeginBalance(ctx, n, cluster, tend.BalanceOptions{
-		Strategy: o.strategy, Keep: func(l *tend.MoveLine) error { o.metrics.line(l); return log.keep(l) }, Left: log.left, Limits: o.limits, Why: o.reason(report),
+		Strategy: o.strategy, Keep: func(l *tend.MoveLine) error { o.metrics.observeLine(l); return log.write(l) }, Left: log.left, Limits: o.limits, Why: o.reason(report),
 		Say: func(text string) { fmt.Fprintln(p.stderr, "analyze:", text) },
 	})
 	if err != nil {
@@ -131,7 +127,7 @@ func (o *balanceOptions) reason(r *balanceReport) string {
 	if r == nil {
 		return "an earlier start has left slots half moved"
 	}
-	return fmt.Sprintf("max/mean is %s by %s, and %s with the plan", over(r.Before.worst()), strings.Join(r.BalancedBy, " and "), over(r.Plan.worst()))
+	return fmt.Sprintf("max/mean is %s by %s, and %s with the plan", formatRatio(r.Before.worst()), strings.Join(r.BalancedBy, " and "), formatRatio(r.Plan.worst()))
 }
 
 // logPath returns the path of the audit log. The default follows from the URL,
@@ -171,16 +167,14 @@ func (w *planExecutor) run(ctx context.Context) error {
 	if len(w.left) == 0 || report.WhyNot != "" {
 		return nil
 	}
-	for _, sentence := range report.answer() {
+	for _, sentence := range report.headline() {
 		fmt.Fprintln(w.stderr, "analyze:", sentence.Text)
 	}
 	var err error
-	if w.index, err = w.places(ctx); err != nil {
+	if w.index, err = w.nodeIndexes(ctx); err != nil {
 		return err
 	}
-	w.bytes = report.bytesBySlot
-	w.result = &applied{}
-	report.Applied = w.result
+	report.Applied = &applied{}
 	if !w.until.IsZero() {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadlineCause(ctx, w.until.Add(-closingTime(time.Until(w.until))), errWindow)
@@ -190,16 +184,16 @@ func (w *planExecutor) run(ctx context.Context) error {
 	if err = w.steps(ctx); err != nil && ctx.Err() != nil && !errors.Is(err, tend.ErrSlotsOpen) {
 		err = context.Cause(ctx) // the balancer has closed the open slot
 	}
-	w.result.Seconds = time.Since(begun).Seconds()
-	w.result.Left = len(w.left)
-	w.result.After = report.imbalanceWithout(w.left)
-	w.o.metrics.setImbalance(report, w.result.After)
+	report.Applied.Seconds = time.Since(begun).Seconds()
+	report.Applied.Left = len(w.left)
+	report.Applied.After = report.imbalanceWithout(w.left)
+	w.o.metrics.setImbalance(report, report.Applied.After)
 	return err
 }
 
-// places returns, for each node of the plan, its index in the list of connected
+// nodeIndexes returns, for each node of the plan, its index in the list of connected
 // nodes.
-func (w *planExecutor) places(ctx context.Context) ([]int, error) {
+func (w *planExecutor) nodeIndexes(ctx context.Context) ([]int, error) {
 	t, err := w.nodes.Topology(ctx)
 	if err != nil {
 		return nil, err
@@ -227,10 +221,10 @@ func (w *planExecutor) steps(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		next := rebalance.NextStep(w.left, w.size, rebalance.Limits{Bytes: w.stepBytes(), Slots: stepSlots, Light: lightBytes, Room: room})
+		next := rebalance.NextStep(w.left, w.size, rebalance.Limits{Bytes: w.stepBytes(), Slots: maxStepSlots, Light: lightSlotBytes, Room: room})
 		if len(next) == 0 {
-			w.result.Why = "no node that is to take slots has room for them below its maxmemory"
-			return fmt.Errorf("%s are left: %s (%s of it stay free); raise maxmemory, or lower --headroom", human.Counted(len(w.left), "slot"), w.result.Why, w.o.headroom)
+			w.report.Applied.Why = "no node that is to take slots has room for them below its maxmemory"
+			return fmt.Errorf("%s are left: %s (%s of it stay free); raise maxmemory, or lower --headroom", human.Counted(len(w.left), "slot"), w.report.Applied.Why, w.o.headroom)
 		}
 		if err := w.step(ctx, next); err != nil {
 			return err
@@ -244,24 +238,23 @@ func (w *planExecutor) steps(ctx context.Context) error {
 // step, so the balancer can slow down only between two steps.
 func (w *planExecutor) stepBytes() float64 {
 	if w.balancer.Strategy() == targets.Atomic && (w.o.limits.Latency > 0 || w.o.limits.LatencyFactor > 0) {
-		return gentleBytes
+		return maxAtomicStepBytes
 	}
-	return mostBytes
+	return maxStepBytes
 }
 
-func (w *planExecutor) size(s slot.Slot) float64 { return w.bytes[s] }
+func (w *planExecutor) size(s slot.Slot) float64 { return w.report.bytesBySlot[s] }
 
 // step moves some slots, and records those that arrived.
 func (w *planExecutor) step(ctx context.Context, next []rebalance.SlotMove) error {
-	s := &tend.Step{From: w.index[next[0].From], To: w.index[next[0].To],
-		Bytes: func(s slot.Slot) int64 { return int64(w.bytes[s]) }}
-	for _, m := range next {
-		s.Slots = append(s.Slots, m.Slot)
-	}
-	moved, err := w.balancer.Move(ctx, s)
+	moved, err := w.balancer.Move(ctx, &tend.Step{
+		From: w.index[next[0].From], To: w.index[next[0].To],
+		Slots: lists.Map(next, func(m rebalance.SlotMove) slot.Slot { return m.Slot }),
+		Bytes: func(s slot.Slot) int64 { return int64(w.size(s)) },
+	})
 	for _, m := range moved {
-		w.result.Slots++
-		w.result.Bytes += w.bytes[m.Slot]
+		w.report.Applied.Slots++
+		w.report.Applied.Bytes += w.size(m.Slot)
 		w.left = slices.DeleteFunc(w.left, func(l rebalance.SlotMove) bool { return l.Slot == m.Slot })
 	}
 	if len(moved) > 0 {
@@ -295,6 +288,53 @@ func (o *balanceOptions) refresh(ctx context.Context) error {
 	}
 	if o.nodes != had {
 		return fmt.Errorf("%s has %s now and had %d a moment ago: start again", endpoint.Redacted(o.url), human.Counted(o.nodes, "primary node"), had)
+	}
+	return nil
+}
+
+// balanceLog is the audit log of a balancer. A lock on the file keeps other
+// balancers from writing to it.
+type balanceLog struct {
+	file *os.File
+	left tend.LeftOpen // what the last run left unfinished
+}
+
+// openBalanceLog opens or creates a log, and reads from it what the last run
+// left unfinished.
+func openBalanceLog(path string) (l *balanceLog, err error) {
+	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
+	if err != nil {
+		return nil, fmt.Errorf("--log: %w", err)
+	}
+	defer func() {
+		if err != nil {
+			_ = file.Close()
+			err = fmt.Errorf("--log %s: %w", path, err)
+		}
+	}()
+	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+		return nil, errors.New("another analyze balance is writing it: wait for its end, or name another log")
+	}
+	left, size, err := tend.ReadMoveLog(file)
+	if err != nil {
+		return nil, err
+	}
+	if err := file.Truncate(size); err != nil { // remove the beginning of a line that a killed balancer left
+		return nil, err
+	}
+	_, err = file.Seek(size, io.SeekStart)
+	return &balanceLog{file, left}, err
+}
+
+// write appends a line to the log. If the line announces a move, write flushes
+// it to the disk, so that the log has it before the move begins.
+func (l *balanceLog) write(line *tend.MoveLine) error {
+	_, err := l.file.Write(line.Append(nil))
+	if err == nil && (line.Event == tend.EventMove || line.Event == tend.EventEnd) {
+		err = l.file.Sync()
+	}
+	if err != nil {
+		return fmt.Errorf("write the log: %w", err)
 	}
 	return nil
 }

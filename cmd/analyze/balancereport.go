@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"slotbench/internal/human"
@@ -10,10 +11,18 @@ import (
 
 // The ways to measure the sizes of slots.
 const (
-	measuredByAccounts    = "slot-stats"
+	measuredBySlotStats   = "slot-stats"
 	measuredByReplication = "replication"
 	measuredBySample      = "sample"
 )
+
+// sizeSources holds a sentence on each way to measure. The plan itself describes
+// the accuracy of a sample.
+var sizeSources = map[string]string{
+	measuredBySlotStats:   "The sizes are the servers' own accounts of their slots (CLUSTER SLOT-STATS, DFLYCLUSTER GETSLOTINFO).",
+	measuredByReplication: "The sizes are exact: they were read as a replica reads them.",
+	measuredBySample:      "The servers do not report how large their slots are; --replication reads exact sizes.",
+}
 
 // balanceReport is the report of analyze balance: a plan for a running cluster,
 // and the part of it that was executed.
@@ -30,52 +39,45 @@ type balanceReport struct {
 	// WhyNot is the reason not to execute the plan, or "" if there is none.
 	WhyNot string `json:"why_not,omitempty"`
 
-	bytesBySlot []float64
-	doubt       string // the difference between bytesBySlot and the nodes' own statistics; "" if it is small
+	bytesBySlot  []float64
+	sizeMismatch string // the difference between bytesBySlot and the nodes' own statistics; "" if it is small
 }
 
 // document returns the plan, with the source of the sizes.
 func (r *balanceReport) document() *human.Document {
-	d := r.planReport.document()
-	d.Title = "Balance"
-	for _, s := range r.Stay {
-		d.Sections[0].Lead = append(d.Sections[0].Lead, human.Say(s.Why)...)
+	var before, after []string
+	if r.Applied != nil {
+		before = append(before, r.Applied.describe(r))
 	}
 	if r.WhyNot != "" {
-		d.Sections[0].Lead = append(human.Say(r.WhyNot), d.Sections[0].Lead...)
+		before = append(before, r.WhyNot)
 	}
-	if r.Applied != nil {
-		d.Sections[0].Lead = append(r.Applied.describe(r), d.Sections[0].Lead...)
+	for _, s := range r.Stay {
+		after = append(after, s.Why)
 	}
-	var from string
-	switch r.MeasuredBy {
-	case measuredByAccounts:
-		from = "The sizes are the servers' own accounts of their slots (CLUSTER SLOT-STATS, DFLYCLUSTER GETSLOTINFO)."
-	case measuredByReplication:
-		from = "The sizes are exact: they were read as a replica reads them."
-	default: // the plan itself describes the accuracy of a sample
-		from = "The servers do not report how large their slots are; --replication reads exact sizes."
-	}
-	d.Sections[0].Lead = append(d.Sections[0].Lead, human.Say(from)...)
+	after = append(after, sizeSources[r.MeasuredBy])
 	if r.OpsAreMicros {
-		d.Sections[0].Lead = append(d.Sections[0].Lead, human.Say("Operations are microseconds of processor time, as the servers have counted them.")...)
+		after = append(after, "Operations are microseconds of processor time, as the servers have counted them.")
 	}
+	d := r.planReport.document()
+	d.Title = "Balance"
+	d.Sections[0].Lead = slices.Concat(human.Say(before...), d.Sections[0].Lead, human.Say(after...))
 	return d
 }
 
 // describe returns a sentence on the moved slots and their effect.
-func (a *applied) describe(r *balanceReport) []human.Line {
+func (a *applied) describe(r *balanceReport) string {
 	by := strings.Join(r.BalancedBy, " and ")
 	worst := 0.0
 	for _, name := range r.BalancedBy {
 		worst = max(worst, a.After[name])
 	}
 	text := fmt.Sprintf("Moved %s with %s in %s. The fullest node by %s had %s times its target, and has %s times now.", human.Counted(a.Slots, "slot"),
-		human.Bytes(a.Bytes), human.Seconds(a.Seconds), by, over(r.Before.worst()), over(worst))
+		human.Bytes(a.Bytes), human.Seconds(a.Seconds), by, formatRatio(r.Before.worst()), formatRatio(worst))
 	if a.Left > 0 {
 		text += fmt.Sprintf(" %s of the plan did not move.", human.Counted(a.Left, "slot"))
 	}
-	return human.Say(text)
+	return text
 }
 
 // imbalanceWithout returns the load of the fullest node divided by its target,

@@ -1,15 +1,95 @@
+// The files claim*.go check common statements about slot-sharded clusters. They
+// compute every figure, always with the same seeds. Claims that cannot be
+// computed are listed as such. The computations open no files and read no
+// clock.
+
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 )
+
+// claimVerdict is the result of comparing a claim with the computed figures.
+type claimVerdict string
+
+// The verdicts.
+const (
+	True        claimVerdict = "true"
+	Partly      claimVerdict = "partly"
+	False       claimVerdict = "false"
+	NotComputed claimVerdict = "not computed" // the claim is about a product or a text, so it cannot be computed
+)
+
+// claimFinding is the result for one claim.
+type claimFinding struct {
+	Claim   string       `json:"claim"`
+	Verdict claimVerdict `json:"verdict"`
+	Truth   string       `json:"truth"`
+	How     string       `json:"how"`
+	// Figures holds the numbers in Truth by name.
+	Figures map[string]float64 `json:"figures,omitempty"`
+}
+
+// claimRow holds a claim, a description of the computation that checks it, and
+// the computation.
+type claimRow struct {
+	claim, how string
+	compute    computation
+}
+
+// computation checks a claim. It returns the verdict and a text that explains
+// it, and records the numbers of that text in f.
+type computation func(ctx context.Context, f figures) (claimVerdict, string)
+
+// figures collects numbers by name while a computation writes its text.
+type figures map[string]float64
+
+func (f figures) set(name string, x float64) float64 {
+	f[name] = x
+	return x
+}
+
+func claimRows(run *operateRun) []claimRow {
+	return slices.Concat(hashRows, placementRows, gossipRows, articleRows, productRows, operatingRows(run))
+}
+
+// recomputeClaims checks every claim and calls found with each result. It stops
+// when ctx ends. The argument run holds the figures of a measured run; it may
+// be nil.
+func recomputeClaims(ctx context.Context, run *operateRun, found func(claimFinding)) error {
+	for _, r := range claimRows(run) {
+		f := figures{}
+		verdict, truth := r.compute(ctx, f)
+		if err := context.Cause(ctx); err != nil {
+			return err
+		}
+		found(claimFinding{r.claim, verdict, truth, r.how, f})
+	}
+	return nil
+}
+
+// verdictOf returns True if the claim holds, and otherwise False.
+func verdictOf(holds bool) claimVerdict {
+	if holds {
+		return True
+	}
+	return False
+}
+
+// joinNumbers formats each number and joins the results with slashes.
+func joinNumbers(format string, numbers []float64) string {
+	return strings.Join(lists.Map(numbers, func(x float64) string { return fmt.Sprintf(format, x) }), " / ")
+}
 
 const claimsLong = `claims recomputes the statements of an often-cited article about slot-sharded
 clusters. For each it prints the statement, the result and the method. Seeds are
@@ -34,13 +114,14 @@ func newClaims(p *program) *cobra.Command {
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			f := &faults{}
-			if checkFormat(f, format); len(f.list) > 0 {
-				return usageError{f.list[0]}
+			checkFormat(f, format)
+			if err := f.err(); err != nil {
+				return err
 			}
-			var run *operated
+			var run *operateRun
 			if folder != "" {
 				var err error
-				if run, err = readOperated(folder); err != nil {
+				if run, err = readOperateRun(folder); err != nil {
 					return err
 				}
 			}
@@ -52,14 +133,14 @@ func newClaims(p *program) *cobra.Command {
 	return cmd
 }
 
-// findings holds the recomputed claims.
-type findings []claimFinding
+// claimFindings holds the recomputed claims.
+type claimFindings []claimFinding
 
 // claims recomputes the claims. The table format prints each claim as soon as
 // it is ready. The other formats print at the end; after an interrupt, they
 // contain the claims that were ready.
-func (p *program) claims(ctx context.Context, run *operated, format string) error {
-	found := findings{}
+func (p *program) claims(ctx context.Context, run *operateRun, format string) error {
+	found := claimFindings{}
 	var failed error
 	err := recomputeClaims(ctx, run, func(f claimFinding) {
 		found = append(found, f)
@@ -75,16 +156,14 @@ func (p *program) claims(ctx context.Context, run *operated, format string) erro
 
 // printClaim prints the last of the findings. It wraps lines at the width of the
 // terminal, or at pageWidth if the output is not a terminal.
-func (p *program) printClaim(found findings) error {
+func (p *program) printClaim(found claimFindings) error {
 	doc := found.document()
 	doc.Title, doc.Sections = "", doc.Sections[len(found)-1:]
 	if len(found) > 1 {
 		fmt.Fprintln(p.stdout)
 	}
 	style := human.StyleOf(p.stdout)
-	if style.Width == 0 {
-		style.Width = pageWidth
-	}
+	style.Width = cmp.Or(style.Width, pageWidth)
 	if err := doc.Terminal(p.stdout, style); err != nil {
 		return fmt.Errorf("write the report: %w", err)
 	}
@@ -94,7 +173,7 @@ func (p *program) printClaim(found findings) error {
 // pageWidth is the line length outside a terminal.
 const pageWidth = 80
 
-func (all findings) document() *human.Document {
+func (all claimFindings) document() *human.Document {
 	doc := &human.Document{Title: "Claims, recomputed"}
 	for i, f := range all {
 		doc.Sections = append(doc.Sections, human.Section{
@@ -105,7 +184,7 @@ func (all findings) document() *human.Document {
 	return doc
 }
 
-func (all findings) sheet() [][]string {
+func (all claimFindings) sheet() [][]string {
 	rows := [][]string{{"claim", "verdict", "truth", "how"}}
 	for _, f := range all {
 		rows = append(rows, []string{f.Claim, string(f.Verdict), f.Truth, f.How})

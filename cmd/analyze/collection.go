@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"time"
 
@@ -12,18 +11,18 @@ import (
 	"slotbench/internal/template"
 )
 
-// A part is a file with the results of reading some inputs. Other commands can
-// read and combine several parts. partTop is the number of the heaviest keys
-// that a part lists for each measure.
+// partTop is the number of the heaviest keys that a part lists for each
+// measure. A part is a file with the results of reading some inputs. Other
+// commands can read and combine several parts.
 const partTop = 256
 
 // collection gathers the content of a part that is not a sum: the templates of
 // the keys, and the heaviest keys by each measure.
 type collection struct {
-	names   bool
-	miners  *miners
-	rankers []*rankers // one for each of topMeasures
-	bare    bool       // a part was read that holds neither templates nor ranked keys
+	names      bool
+	miners     *miners
+	rankers    []*rankers // one for each of topMeasures
+	incomplete bool       // a part was read that holds neither templates nor ranked keys
 }
 
 func newCollection(names bool) *collection {
@@ -49,8 +48,8 @@ func (c *collection) visit() func(*keyset.Key) {
 
 // visitPart adds the collection of a part.
 func (c *collection) visitPart(f *partfile.File) error {
-	c.bare = c.bare || f.Templates == nil || f.Top == nil
-	if c.bare || !c.names {
+	c.incomplete = c.incomplete || f.Templates == nil || f.Top == nil
+	if c.incomplete || !c.names {
 		return nil
 	}
 	err := c.miners.visitPart(f)
@@ -65,7 +64,7 @@ func (c *collection) visitPart(f *partfile.File) error {
 // part returns the finished part.
 func (c *collection) part(s *keyset.Summary) (*partfile.File, error) {
 	f, err := s.NewPart(c.names)
-	if err != nil || !c.names || c.bare || s.SlotsOnly {
+	if err != nil || !c.names || c.incomplete || s.SlotsOnly {
 		return f, err
 	}
 	if f.Templates, err = c.miners.joined().Section(); err != nil {
@@ -75,7 +74,7 @@ func (c *collection) part(s *keyset.Summary) (*partfile.File, error) {
 	for _, r := range c.rankers {
 		all := r.joined(&keyset.Logged{}) // no logged keys, since the sums already contain them
 		top.Estimated = all.estimated
-		for _, k := range all.keys.sorted() {
+		for _, k := range all.sorted() {
 			top.By[r.by.name] = append(top.By[r.by.name], newTopRow(&k))
 		}
 	}
@@ -106,15 +105,7 @@ type topRow struct {
 
 func newTopRow(k *rankedKey) topRow {
 	row := topRow{Key: partfile.Text(k.text), Cut: k.cut, Slot: k.slot, Elements: k.Elements}
-	if k.HasDB {
-		row.DB = &k.DB
-	}
-	if k.HasBytes {
-		row.Bytes = &k.Bytes
-	}
-	if k.HasOps {
-		row.Ops = &k.Ops
-	}
+	row.DB, row.Bytes, row.Ops = optional(&k.DB, k.HasDB), optional(&k.Bytes, k.HasBytes), optional(&k.Ops, k.HasOps)
 	if k.HasKind {
 		row.Type, row.Encoding = k.Kind.String(), k.Encoding.String()
 	}
@@ -151,9 +142,9 @@ func (row *topRow) ranked() rankedKey {
 	return rankedKey{rankedName{k.DB, string(row.Key)}, 0, row.Slot, row.Cut, k}
 }
 
-// nothingNamed returns an error that explains why a part contains no names of
+// noNamesError returns an error that explains why a part contains no names of
 // keys and templates.
-func nothingNamed(f *partfile.File) error {
+func noNamesError(f *partfile.File) error {
 	if f.NamesLeftOut {
 		return errors.New("the part was made with --no-names, so that it says nothing of names: make it again without")
 	}
@@ -165,25 +156,26 @@ var errTopTooLarge = errors.New("a part ranks only the first 256 keys: use --top
 // visitPart adds the ranked keys of a part.
 func (r *rankers) visitPart(f *partfile.File) error {
 	if f.Top == nil {
-		return nothingNamed(f)
+		return noNamesError(f)
 	}
 	var section topSection
-	if err := partfile.Decode(json.RawMessage(f.Top), &section); err != nil {
+	if err := partfile.Decode(f.Top, &section); err != nil {
 		return err
 	}
 	rows := section.By[r.by.name]
 	if len(rows) >= partTop && r.top > partTop {
 		return errTopTooLarge
 	}
-	own := &ranker{by: r.by, keys: newRanking(r.top), estimated: section.Estimated}
+	own := newRanking(r.top)
+	own.estimated = section.Estimated
 	for i := range rows {
 		k := rows[i].ranked()
 		if int(k.slot) >= int(slot.DefaultCount) || !r.by.has(&k.Key) {
 			return partfile.Damaged(errors.New("a ranked key lacks the measure of its ranking"))
 		}
 		k.weight = r.by.weight(&k.Key)
-		own.keys.enter(k)
+		own.insert(k)
 	}
-	r.parts = append(r.parts, own)
+	r.list = append(r.list, own)
 	return nil
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -48,8 +49,8 @@ type planReport struct {
 	Overrun   int         `json:"slots_longer_than_a_window,omitempty"`
 	Seconds   float64     `json:"seconds,omitempty"` // the time of the moves, without the time between windows
 	byCount   bool        // the plan follows the rule of valkey-cli
-	contained []measure   // the measures that the inputs contain
-	begin     time.Time   // the begin of the schedule, from the flags
+	contained []measure   // the measures that the inputs contain, and the number of slots
+	begin     time.Time   // the start of the schedule, from the flags
 	windows   []string    // the windows, from the flags
 	before    *slot.Topology
 	file      *rebalance.Plan
@@ -152,21 +153,20 @@ type planSpan struct {
 
 // loadsOf returns the load of each slot by every measure: keys, bytes,
 // operations, and 1 for the slot itself.
-func loadsOf(s *keyset.Summary, n slot.Count) [][]float64 {
-	loads := make([][]float64, len(measureNames))
-	for m := range loads {
-		loads[m] = make([]float64, n)
-		if measure(m) == bySlots {
-			for i := range loads[m] {
-				loads[m][i] = 1
-			}
-			continue
-		}
-		for i, load := range s.Bins.BySlot(keyset.Measure(m), n) {
-			loads[m][i] = float64(load)
-		}
+func loadsOf(s *keyset.Summary, n slot.Count) (loads [][]float64) {
+	for _, m := range []keyset.Measure{keyset.Keys, keyset.Bytes, keyset.Ops} {
+		loads = append(loads, lists.Map(s.Bins.BySlot(m, n), func(load uint64) float64 { return float64(load) }))
 	}
-	return loads
+	return append(loads, slices.Repeat([]float64{1}, int(n)))
+}
+
+// costMeasure returns the measure of the cost of a plan: bytes if the inputs
+// contain them, and otherwise keys.
+func costMeasure(s *keyset.Summary) measure {
+	if s.HasBytes {
+		return byBytes
+	}
+	return byKeys
 }
 
 // problem returns the input of the search. The argument add is the number of
@@ -187,23 +187,15 @@ func (o *planOptions) problem(s *keyset.Summary, add int, remove []int) *rebalan
 		}
 	}
 	loads := loadsOf(s, slot.Count(o.slots))
-	p := &rebalance.Problem{Before: before, Stop: o.stop, Tolerance: o.tolerated, GiantTolerance: o.giantTolerated, Contiguity: o.contiguous, Cost: loads[byKeys]}
-	if s.HasBytes {
-		p.Cost = loads[byBytes]
-	}
+	p := &rebalance.Problem{Before: before, Stop: o.stop, Tolerance: o.toleranceShare, GiantTolerance: o.giantTolerance, Contiguity: o.contiguityShare, Cost: loads[costMeasure(s)]}
 	for _, m := range o.balanced() {
 		p.Loads = append(p.Loads, loads[m])
 	}
 	if len(o.weights) > 0 || len(remove) > 0 {
-		p.Weights = make([]float64, len(before.Nodes))
-		for i := range p.Weights {
-			p.Weights[i] = 1
-			if len(o.weights) > 0 {
-				p.Weights[i] = o.weights[i]
-			}
-			if slices.Contains(remove, i) {
-				p.Weights[i] = 0
-			}
+		p.Weights = slices.Repeat([]float64{1}, len(before.Nodes))
+		copy(p.Weights, o.weights)
+		for _, i := range remove {
+			p.Weights[i] = 0
 		}
 	}
 	if len(o.pinned) > 0 {
@@ -230,7 +222,7 @@ func (o *planOptions) search(p *rebalance.Problem) (*rebalance.Result, error) {
 	priced := *p
 	if o.slotPrice > 0 {
 		priced.Cost = slices.Clone(p.Cost)
-		priced.SlotPrice = max(o.slotPrice, slotPricePart*lists.Sum(p.Cost)/float64(len(p.Cost)))
+		priced.SlotPrice = max(o.slotPrice, minSlotPriceShare*lists.Sum(p.Cost)/float64(len(p.Cost)))
 		for s := range priced.Cost {
 			priced.Cost[s] += priced.SlotPrice
 		}
@@ -257,20 +249,17 @@ func newPlanReport(o *planOptions, s *keyset.Summary) (*planReport, error) {
 	}
 	r := &planReport{
 		totals: totalsOf(s), Measured: s.Measured, Sampled: s.Sampled, BytesError: bytesError(s),
-		Slots: o.slots, CostUnit: "keys", Tolerance: found.Problem.Tolerance, Tightened: found.Tightened && !o.byCount, Within: found.Within() || o.byCount, Stopped: found.Stopped,
+		Slots: o.slots, CostUnit: costMeasure(s).String(), Tolerance: found.Problem.Tolerance, Tightened: found.Tightened && !o.byCount, Within: found.Within() || o.byCount, Stopped: found.Stopped,
 		Bound: found.Bound, Gap: found.Gap(), byCount: o.byCount, contained: []measure{byKeys}, begin: o.begin, windows: o.windows,
 		before: p.Before, file: rebalance.NewPlan(p.Before, found.Plan.After), result: found,
 	}
 	if s.HasBytes {
-		r.CostUnit = "bytes"
 		r.contained = append(r.contained, byBytes)
 	}
 	if s.HasOps {
 		r.contained = append(r.contained, byOps)
 	}
-	for _, m := range o.balanced() {
-		r.BalancedBy = append(r.BalancedBy, m.String())
-	}
+	r.contained, r.BalancedBy = append(r.contained, bySlots), lists.Map(o.balanced(), measure.String)
 	loads := loadsOf(s, slot.Count(o.slots))
 	all := *p
 	all.Loads = loads
@@ -298,14 +287,10 @@ func newPlanReport(o *planOptions, s *keyset.Summary) (*planReport, error) {
 func (r *planReport) outcome(all *rebalance.Problem, o *rebalance.Outcome) planOutcome {
 	full := all.Assess(o.After)
 	out := planOutcome{Moved: o.Moved, SlotsMoved: o.Slots, Ranges: o.Fragments, Imbalance: map[string]float64{}, balanced: r.BalancedBy}
-	total := float64(r.Keys)
-	if r.HasBytes {
-		total = float64(r.Bytes)
-	}
-	if total > 0 {
+	if total := lists.Sum(all.Cost); total > 0 {
 		out.MovedShare = o.Moved / total
 	}
-	for _, m := range append(slices.Clone(r.contained), bySlots) {
+	for _, m := range r.contained {
 		out.Imbalance[m.String()] = finite(full.Imbalance[m])
 	}
 	return out
@@ -328,7 +313,7 @@ func (r *planReport) addNodes(all *rebalance.Problem, found *rebalance.Result) {
 			Node: i, ID: node.ID, Weight: 1, SlotsBefore: int(before.Loads[bySlots][i]), SlotsAfter: int(after.Loads[bySlots][i]),
 			KeysBefore: before.Loads[byKeys][i], KeysAfter: after.Loads[byKeys][i],
 			BytesBefore: before.Loads[byBytes][i], BytesAfter: after.Loads[byBytes][i],
-			OpsBefore: before.Loads[byOps][i], OpsAfter: after.Loads[byOps][i],
+			OpsBefore: before.Loads[byOps][i], OpsAfter: after.Loads[byOps][i], RangeAfter: rangesText(found.Plan.After.Owned(i)),
 		}
 		if node.Host != "" {
 			n.Addr = node.Addr()
@@ -343,12 +328,54 @@ func (r *planReport) addNodes(all *rebalance.Problem, found *rebalance.Result) {
 				n.OverAfter = max(n.OverAfter, after.Loads[m][i]/target)
 			}
 		}
-		for j, owned := range found.Plan.After.Owned(i) {
-			if j > 0 {
-				n.RangeAfter += " "
-			}
-			n.RangeAfter += owned.String()
-		}
 		r.Nodes = append(r.Nodes, n)
 	}
+}
+
+// newPlanFloor returns the report on a floor: a lower limit for the imbalance,
+// set by slots that cannot be divided. The report names the heaviest hash tag
+// of the slot that causes the floor.
+func newPlanFloor(m measure, floor rebalance.Floor, loads [][]float64, s *keyset.Summary) planFloor {
+	f := planFloor{By: m.String(), Imbalance: floor.Imbalance, Slots: floor.Slots, Together: floor.Together, nameless: s.SlotsOnly}
+	if len(floor.Slots) == 0 || m == bySlots {
+		return f
+	}
+	heaviest := floor.Slots[0]
+	load := loads[m][heaviest]
+	f.SlotShare = load / lists.Sum(loads[m])
+	most := 0.0
+	for _, tag := range s.Tags.Top(s.Tags.Len()) {
+		weight := float64(keyset.Measure(m).Of(tag.Keys, tag.Bytes, tag.Ops))
+		if weight > most && slot.Count(len(loads[m])).FromCRC(tag.ID.CRC()) == heaviest {
+			most, f.Tag, f.TagShare = weight, printable(tag.Text), weight/load
+			if tag.Text == "" {
+				f.Tag = unnamedLabel(tag.ID)
+			}
+		}
+	}
+	return f
+}
+
+// addSchedule adds a schedule of the moves, if their speed is known.
+func (r *planReport) addSchedule(o *planOptions, loads [][]float64) error {
+	if o.speed.perSecond == 0 {
+		return nil
+	}
+	r.Rate = &planRate{o.speed.perSecond, o.speed.unit.String(), o.speed.from}
+	var costs []float64
+	var slots []int
+	for m := range r.file.Slots() {
+		costs = append(costs, loads[o.speed.unit][m.Slot])
+		slots = append(slots, int(m.Slot))
+		r.Seconds += loads[o.speed.unit][m.Slot] / o.speed.perSecond
+	}
+	schedule, err := rebalance.NewSchedule(costs, o.speed.perSecond, o.parsedWindows, o.begin)
+	if err != nil {
+		return fmt.Errorf("schedule: %w", err)
+	}
+	r.Overrun = schedule.Overrun
+	for _, span := range schedule.Spans {
+		r.Schedule = append(r.Schedule, planSpan{span.Begin, span.End, span.Slots, span.Cost, slots[span.First]})
+	}
+	return nil
 }

@@ -11,10 +11,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/cli"
 	"slotbench/internal/human"
 	"slotbench/internal/keyset"
 	"slotbench/internal/partfile"
 	"slotbench/internal/slot"
+	"slotbench/targets/redis"
 )
 
 // readingOptions holds the flags of every command that reads keysets.
@@ -22,7 +24,7 @@ type readingOptions struct {
 	input, checksum string
 	threads         int
 	live            liveFlags
-	picking         pickingFlags
+	filters         filterFlags
 	topology        string // a file or URL with the owners of the slots; "" for the topology of the running server that is read, if any
 	ranked          int    // the least number of large keys to measure on a running server
 	byLength        bool   // if a server refuses MEMORY USAGE, the sizes of its keys are estimated from their lengths
@@ -40,38 +42,34 @@ func (o *readingOptions) add(flags *pflag.FlagSet) {
 	flags.StringVar(&o.checksum, "checksum", "auto", "verify RDB checksums: auto (if the file is small or a second thread is free), always or never")
 	o.live.add(flags)
 	flags.IntVar(&o.threads, "threads", 0, "number of threads that read (0: one per processor)")
-	o.picking.add(flags)
+	o.filters.add(flags)
 	if o.wholeSlots {
-		for _, name := range pickingNames { // validate refuses them, and explains why
+		for _, name := range filterNames { // validate refuses them, and explains why
 			_ = flags.MarkHidden(name)
 		}
 	}
 }
 
-// addTopology adds the flag --topology to a command that uses the topology only
-// to find the node of a key.
-func (o *readingOptions) addTopology(flags *pflag.FlagSet) {
-	flags.StringVar(&o.topology, "topology", "", "owners of the slots: a file as for analyze keys, or a redis:// URL")
-}
-
 // readingCommand completes a command that reads keysets, and only uses the
-// topology to find the nodes of keys. validate checks the command line, and run
-// executes it.
-func (o *readingOptions) readingCommand(cmd *cobra.Command, validate func(inputs []string) error, run func(ctx context.Context, inputs []string) error) *cobra.Command {
-	cmd.Args = someInput
+// topology to find the nodes of keys. validate checks the command's own flags,
+// and run executes the command.
+func (o *readingOptions) readingCommand(cmd *cobra.Command, validate func(*faults), run func(ctx context.Context, inputs []string) error) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := validate(args); err != nil {
-			return usageError{err}
+		f := &faults{}
+		o.validate(f, args)
+		validate(f)
+		if err := f.err(); err != nil {
+			return err
 		}
 		return run(cmd.Context(), args)
 	}
 	o.add(cmd.Flags())
-	o.addTopology(cmd.Flags())
+	cmd.Flags().StringVar(&o.topology, "topology", "", "owners of the slots: a file as for analyze keys, or a redis:// URL")
 	return cmd
 }
 
-// someInput returns an error if there are no inputs.
-func someInput(cmd *cobra.Command, args []string) error {
+// requireInput returns an error if there are no inputs.
+func requireInput(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return misusef("no INPUT: name files, or - for standard input (see %s --help)", cmd.CommandPath())
 	}
@@ -108,16 +106,12 @@ func (o *readingOptions) validate(f *faults, inputs []string, topology ...string
 	if o.checksums, known = checksums[o.checksum]; !known {
 		f.addf("--checksum %q: want auto, always or never", o.checksum)
 	}
-	if err := o.live.fault(slices.Concat(inputs, topology, []string{o.topology})); err != nil {
-		f.addf("%w", err)
-	}
-	if o.threads < 0 || o.threads > maxThreads {
-		f.addf("--threads %d: want 0 to %d", o.threads, maxThreads)
-	}
-	if given := o.picking.given(); o.wholeSlots && len(given) > 0 {
+	o.live.validate(f, slices.Concat(inputs, topology, []string{o.topology}))
+	f.checkRange("--threads", o.threads, 0, maxThreads)
+	if given := o.filters.given(); o.wholeSlots && len(given) > 0 {
 		f.addf("%s: slots move with all their keys, so a plan for some keys would not hold; analyze keys takes it", strings.Join(given, ", "))
 	}
-	o.picking.validate(f)
+	o.filters.validate(f)
 	stdins := 0
 	for _, name := range inputs {
 		if name == "-" {
@@ -133,21 +127,25 @@ func (o *readingOptions) validate(f *faults, inputs []string, topology ...string
 // of the command. If read returns a summary and an error, not everything was
 // read. Without a summary, the command must stop.
 func (p *program) read(ctx context.Context, o *readingOptions, inputs []string, own keyset.Options) (*keyset.Summary, error) {
-	if len(o.picking.nodes) > 0 {
+	if len(o.filters.nodes) > 0 {
 		if _, err := o.owners(ctx, inputs); err != nil {
 			return nil, err
 		}
 	}
 	var err error
-	if own.Filter, err = o.picking.on(o.slotOwners); err != nil {
+	if own.Filter, err = o.filters.forTopology(o.slotOwners); err != nil {
 		return nil, err
 	}
 	watch := watchProgress(p.stderr, inputs)
 	own.Format, own.Threads, own.Checksums, own.Ranked, own.ByLength = o.layout, o.threads, o.checksums, o.ranked, o.byLength
 	own.Stdin, own.Progress = interruptibleReader(ctx, p.stdin), &watch.read
-	o.live.set(&own)
-	own.Flags = o.picking.text()
-	if own.OneDB {
+	own.Sample, own.Replication, own.Access = o.live.sample, o.live.replication, o.live.access
+	if o.live.exact {
+		own.Sample = 1
+	}
+	own.Flags = o.filters.text()
+	if o.live.db != everyDB {
+		own.OneDB, own.DB = true, o.live.db
 		own.Flags = strings.TrimSpace(fmt.Sprintf("%s --db %d", own.Flags, own.DB))
 	}
 	summary, err := keyset.Read(ctx, inputs, own)
@@ -171,10 +169,10 @@ func (p *program) read(ctx context.Context, o *readingOptions, inputs []string, 
 		fmt.Fprintf(p.stderr, "analyze: %s counted without the time to live: %s\n", human.Counted(summary.Undated, "key"), summary.UndatedText)
 	}
 	if own.Filter != nil {
-		fmt.Fprintf(p.stderr, "analyze: %s read; the others are left out by %s.\n", human.Counted(summary.Keys, "key"), strings.Join(o.picking.given(), " and "))
+		fmt.Fprintf(p.stderr, "analyze: %s read; the others are left out by %s.\n", human.Counted(summary.Keys, "key"), strings.Join(o.filters.given(), " and "))
 	}
 	if summary.Unjudged > 0 {
-		err = errors.Join(err, fmt.Errorf("%s left out, because the inputs do not have what %s needs", human.Counted(summary.Unjudged, "key"), strings.Join(o.picking.given(), " and ")))
+		err = errors.Join(err, fmt.Errorf("%s left out, because the inputs do not have what %s needs", human.Counted(summary.Unjudged, "key"), strings.Join(o.filters.given(), " and ")))
 	}
 	if summary.BadLines > 0 {
 		err = errors.Join(err, fmt.Errorf("%s: left out, the first of them above", human.Counted(summary.BadLines, "bad line")))
@@ -192,9 +190,9 @@ func (p *program) readWith(ctx context.Context, o *readingOptions, inputs []stri
 	return summary, err
 }
 
-// inTurn returns a function that gives the same visitor to all reading
-// goroutines. A lock lets only one of them call it at a time.
-func inTurn(visit func(*keyset.Key)) func() func(*keyset.Key) {
+// serialized returns a function that gives the same visitor to all reading
+// goroutines. A lock lets only one of them call the visitor at a time.
+func serialized(visit func(*keyset.Key)) func() func(*keyset.Key) {
 	var mu sync.Mutex
 	locked := func(k *keyset.Key) {
 		mu.Lock()
@@ -216,4 +214,50 @@ func missingMeasure(by keyset.Measure, s *keyset.Summary) error {
 		return errors.New("--by bytes: the inputs have no bytes; want a dump, a running server, or CSV with a column bytes")
 	}
 	return nil
+}
+
+// liveFlags holds the flags for reading running servers.
+type liveFlags struct {
+	sample, db  int
+	replication bool
+	exact       bool
+	tls         cli.TLS
+	maps        cli.AddressRules
+
+	access keyset.Access // set by parseAccess
+}
+
+// everyDB is the value of --db for all databases.
+const everyDB = -1
+
+func (l *liveFlags) add(f *pflag.FlagSet) {
+	f.IntVar(&l.sample, "sample", keyset.DefaultSample, "on running servers, measure one key in this many (MEMORY USAGE, TYPE, PTTL)")
+	f.BoolVar(&l.exact, "exact", false, "on running servers, measure every key, as --sample 1 does")
+	f.IntVar(&l.db, "db", everyDB, "read only this database of running servers, RDB and append-only files (-1: all)")
+	f.BoolVar(&l.replication, "replication", false, "read the dumps that running servers send to replicas, from all primaries at once, instead of SCAN")
+	l.maps.Register(f, "a cluster")
+	l.tls.Register(f)
+}
+
+// validate checks the flags, and that they fit the inputs.
+func (l *liveFlags) validate(f *faults, inputs []string) {
+	if l.sample < 1 {
+		f.addf("--sample %d: want 1 or more", l.sample)
+	}
+	if l.db < everyDB || l.db > keyset.MaxDB {
+		f.addf("--db %d: want the number of a database, or %d for all", l.db, everyDB)
+	}
+	if err := l.parseAccess(); err != nil {
+		f.addf("%w", err)
+	} else if l.tls != (cli.TLS{}) && !slices.ContainsFunc(inputs, redis.IsTLS) {
+		f.addf("--tls-… flags need a URL that begins with rediss://")
+	}
+}
+
+// parseAccess sets the options for connecting to running servers.
+func (l *liveFlags) parseAccess() (err error) {
+	if l.access.TLS, err = l.tls.Config(); err == nil {
+		l.access.Reach, err = l.maps.Reach()
+	}
+	return err
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -50,7 +49,7 @@ templates needs one pass and bounded memory: it distinguishes at most 32,768
 positions in names, and counts the rest as <other>. Keys that occur twice count
 twice. Keys that a log of operations deletes are counted; those that an
 append-only file deletes are not.
-` + pickingHelp + `
+` + filterHelp + `
 
 Exit status: as for analyze keys.`
 
@@ -65,7 +64,7 @@ func newTemplates(p *program) *cobra.Command {
 	o := &templatesOptions{}
 	cmd := o.reading.readingCommand(&cobra.Command{
 		Use: "templates INPUT...", Short: "Report how keys are named, and what each kind of name takes",
-		Long: templatesLong, Example: templatesExamples,
+		Long: templatesLong, Example: templatesExamples, Args: requireInput,
 	}, o.validate, func(ctx context.Context, inputs []string) error { return p.templates(ctx, o, inputs) })
 	flags := cmd.Flags()
 	flags.StringVar(&o.by, "by", "keys", "rank templates by keys, bytes or ops")
@@ -74,53 +73,40 @@ func newTemplates(p *program) *cobra.Command {
 	return cmd
 }
 
-func (o *templatesOptions) validate(inputs []string) error {
-	f := &faults{}
-	o.reading.validate(f, inputs)
+func (o *templatesOptions) validate(f *faults) {
 	var err error
 	if o.measure, err = keyset.ParseMeasure(o.by); err != nil {
 		f.addf("--by: %w", err)
 	}
-	if o.top < 0 || o.top > maxTop {
-		f.addf("--top %d: want 0 to %d", o.top, maxTop)
-	}
+	f.checkRange("--top", o.top, 0, maxTop)
 	checkFormat(f, o.format)
-	return errors.Join(f.list...)
 }
 
-// miners finds templates in parallel, with a miner for each reading goroutine.
+// miners finds templates in parallel, with a miner for each reading goroutine
+// and for each part.
 type miners struct {
-	mu        sync.Mutex
 	list      []*template.Miner
 	configure func(*template.Miner) // configures each new miner; may be nil
-
-	parts []*template.Miner // the miners of parts
 }
 
 // visitPart adds the templates of a part.
 func (m *miners) visitPart(f *partfile.File) error {
 	if f.Templates == nil {
-		return nothingNamed(f)
+		return noNamesError(f)
 	}
 	miner, err := template.FromSection(f.Templates)
 	if err == nil {
-		m.parts = append(m.parts, miner)
+		m.list = append(m.list, miner)
 	}
 	return err
 }
 
-// miners returns the miners for analyze keys --templates, or nil without that
-// flag.
-func (o *keysOptions) miners() *miners {
-	if !o.templates {
-		return nil
+// countByNode makes a miner count the load of each template by node.
+func (o *keysOptions) countByNode(m *template.Miner) {
+	m.Owners = len(o.slotOwners.Nodes)
+	if m.Owners <= maxTemplateNodes {
+		m.Owner = func(crc uint16) int { return o.slotOwners.Owner(slot.DefaultCount.FromCRC(crc)) }
 	}
-	return &miners{configure: func(m *template.Miner) {
-		m.Places = len(o.slotOwners.Nodes)
-		if m.Places <= maxTemplateNodes {
-			m.Place = func(crc uint16) int { return o.slotOwners.Owner(slot.DefaultCount.FromCRC(crc)) }
-		}
-	}}
 }
 
 // maxTemplateNodes is the largest number of nodes for which the load of each
@@ -132,15 +118,14 @@ func (m *miners) visit() func(*keyset.Key) {
 	if m.configure != nil {
 		m.configure(miner)
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
 	m.list = append(m.list, miner)
 	return miner.Add
 }
 
-// templates returns the templates that all miners have found.
+// templates returns the templates that all miners have found, or nil if there
+// are no miners.
 func (m *miners) templates() []*template.Template {
-	if m == nil {
+	if len(m.list) == 0 {
 		return nil
 	}
 	return m.joined().Templates()
@@ -148,12 +133,11 @@ func (m *miners) templates() []*template.Template {
 
 // joined merges all miners into one, which is the only one left afterwards.
 func (m *miners) joined() *template.Miner {
-	all := append(m.list, m.parts...)
-	for _, other := range all[1:] {
-		all[0].Join(other)
+	for _, other := range m.list[1:] {
+		m.list[0].Join(other)
 	}
-	m.list, m.parts = all[:1], nil
-	return all[0]
+	m.list = m.list[:1]
+	return m.list[0]
 }
 
 // templatesReport is the report of analyze templates.
@@ -235,25 +219,17 @@ func (r *templatesReport) fill(all []*template.Template, o *templatesOptions) {
 				row.TTLShare = 1 - shareOf(t.TTLs[keyset.NoTTL], t.Keys)
 			}
 		}
-		row.Type = mainType(&t.Stats)
-		row.Lifetimes = newLifetimes(&t.Stats)
-		if half, known := t.BytesError(); known {
-			row.BytesError = half
-		} else {
-			row.BytesError = -1
-		}
+		row.Type, row.Lifetimes, row.BytesError = mainType(&t.Stats), newLifetimes(&t.Stats), t.BytesError()
 		r.Templates = append(r.Templates, row)
 	}
 }
 
 func (r *templatesReport) document() *human.Document {
 	doc := &human.Document{Title: "Key templates"}
-	first := human.Section{Lead: partially(r.Partial)}
 	if len(r.Templates) == 0 {
-		first.Lead = append(first.Lead, human.Say(noKeys)...)
-		doc.Sections = []human.Section{first}
-		return doc
+		return emptyDocument(doc.Title, r.Partial)
 	}
+	first := human.Section{Lead: partialWarning(r.Partial)}
 	first.Lead = append(first.Lead, human.Say(fmt.Sprintf("%s in %s.", human.Counted(r.Keys, "key"), human.Counted(r.Count, "template")))...)
 	if r.Sampled {
 		first.Lead = append(first.Lead, human.Say("analyze measured some keys of the running servers and estimates the bytes of the others from them; ± is half of a 95 % interval. --exact measures every key.")...)
@@ -268,7 +244,7 @@ func (r *templatesReport) document() *human.Document {
 	}
 	names := human.NewTable("template", "key length", "tags", "slots ≤", "an example").Names(0, 4)
 	for _, t := range r.Templates {
-		names.Add(shorten(t.Template), lengths(t.KeyBytesMin, t.KeyBytesMax), tags(&t), human.Count(t.Reachable), shorten(t.Example))
+		names.Add(shorten(t.Template), formatLengths(t.KeyBytesMin, t.KeyBytesMax), formatTagCount(&t), human.Count(t.Reachable), shorten(t.Example))
 	}
 	doc.Sections = append(doc.Sections, human.Section{Title: "Names of the keys", Table: names})
 	return doc
@@ -305,7 +281,7 @@ func (t *templateReport) bytesError() string {
 	return human.Percent(t.BytesError / float64(t.Bytes))
 }
 
-func lengths(least, most int) string {
+func formatLengths(least, most int) string {
 	if least == most {
 		return strconv.Itoa(least)
 	}
@@ -315,7 +291,7 @@ func lengths(least, most int) string {
 // exactTags is the largest number of tags that is exact and not an estimate.
 const exactTags = 255
 
-func tags(t *templateReport) string {
+func formatTagCount(t *templateReport) string {
 	switch {
 	case t.Tagged == 0:
 		return "–"
@@ -332,15 +308,15 @@ func (r *templatesReport) sheet() [][]string {
 	}
 	for _, t := range r.Templates {
 		row := []string{
-			human.SheetText(t.Template), whole(t.Keys), decimal(t.KeysShare), whole(t.Bytes), decimal(t.BytesShare), whole(t.Ops), decimal(t.OpsShare),
-			decimal(t.KeyBytesMean), strconv.Itoa(t.KeyBytesMin), strconv.Itoa(t.KeyBytesMax), whole(t.Tagged), whole(t.Tags), whole(t.Reachable),
-			t.Type, decimal(t.TTLShare), human.SheetText(t.Example), decimal(t.BytesError),
+			human.SheetText(t.Template), formatUint(t.Keys), formatFloat(t.KeysShare), formatUint(t.Bytes), formatFloat(t.BytesShare), formatUint(t.Ops), formatFloat(t.OpsShare),
+			formatFloat(t.KeyBytesMean), strconv.Itoa(t.KeyBytesMin), strconv.Itoa(t.KeyBytesMax), formatUint(t.Tagged), formatUint(t.Tags), formatUint(t.Reachable),
+			t.Type, formatFloat(t.TTLShare), human.SheetText(t.Example), formatFloat(t.BytesError),
 		}
 		for class := range lifetimeNames {
 			if t.Lifetimes == nil {
 				row = append(row, "", "")
 			} else {
-				row = append(row, whole(t.Lifetimes[class].Keys), whole(t.Lifetimes[class].Bytes))
+				row = append(row, formatUint(t.Lifetimes[class].Keys), formatUint(t.Lifetimes[class].Bytes))
 			}
 		}
 		rows = append(rows, row)
@@ -353,11 +329,78 @@ func mainType(s *template.Stats) string {
 	if !s.HasKinds {
 		return ""
 	}
-	most := rdb.None
-	for k := range s.Kinds {
-		if s.Kinds[k] > s.Kinds[most] {
-			most = rdb.Kind(k)
-		}
+	return rdb.Kind(slices.Index(s.Kinds[:], slices.Max(s.Kinds[:]))).String()
+}
+
+// lifetimeReport counts the keys of a template that expire within a certain
+// time.
+type lifetimeReport struct {
+	Expires string `json:"expires"`
+	Keys    uint64 `json:"keys"`
+	Bytes   uint64 `json:"bytes"`
+}
+
+// lifetimeNames holds the names of the classes of times to live, in a form for
+// scripts.
+var lifetimeNames = [keyset.TTLClasses]string{
+	"never", "expired", "within_minute", "within_hour", "within_day", "within_7_days", "within_30_days", "later",
+}
+
+// newLifetimes returns the counts of all classes in their order, or nil if no
+// input has times to live.
+func newLifetimes(s *template.Stats) []lifetimeReport {
+	if !s.HasTTLs {
+		return nil
 	}
-	return most.String()
+	list := make([]lifetimeReport, keyset.TTLClasses)
+	for class, name := range lifetimeNames {
+		list[class] = lifetimeReport{name, s.TTLs[class], s.TTLBytes[class]}
+	}
+	return list
+}
+
+// lifetimeColumns holds the columns of the table. Each column adds up the keys
+// of some classes.
+var lifetimeColumns = []struct {
+	head    string
+	classes []keyset.TTLClass
+}{
+	{"≤ 1 h", []keyset.TTLClass{keyset.Expired, keyset.TTLMinute, keyset.TTLHour}},
+	{"≤ 1 d", []keyset.TTLClass{keyset.TTLDay}},
+	{"≤ 7 d", []keyset.TTLClass{keyset.TTLWeek}},
+	{"≤ 30 d", []keyset.TTLClass{keyset.TTLMonth}},
+	{"later", []keyset.TTLClass{keyset.TTLLonger}},
+}
+
+// lifetimesSection returns a table with a row for each template. It shows how
+// many of the keys and bytes never expire, and how many expire within certain
+// times.
+func (r *templatesReport) lifetimesSection() human.Section {
+	heads := []string{"template", "keys that never expire"}
+	if r.HasBytes {
+		heads = append(heads, "their bytes")
+	}
+	for _, c := range lifetimeColumns {
+		heads = append(heads, c.head)
+	}
+	table := human.NewTable(heads...).Names(0)
+	for _, t := range r.Templates {
+		if t.Lifetimes == nil {
+			continue
+		}
+		never := t.Lifetimes[keyset.NoTTL]
+		row := []string{shorten(t.Template), human.Count(never.Keys)}
+		if r.HasBytes {
+			row = append(row, human.Count(never.Bytes))
+		}
+		for _, c := range lifetimeColumns {
+			keys := uint64(0)
+			for _, class := range c.classes {
+				keys += t.Lifetimes[class].Keys
+			}
+			row = append(row, human.Percent(shareOf(keys, t.Keys)))
+		}
+		table.Add(row...)
+	}
+	return human.Section{Title: "Expiry, and the share of the keys that expires within a time", Table: table}
 }

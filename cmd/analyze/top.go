@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
+	"container/heap"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -44,7 +46,7 @@ On a running server, analyze asks for the length of every key, and measures the
 largest and longest, and one in --sample of the others. --exact measures all.
 
 A key that occurs in several inputs is ranked once, with its highest value.
-` + pickingHelp + `
+` + filterHelp + `
 
 Exit status: as for analyze keys.`
 
@@ -74,7 +76,7 @@ func newTop(p *program) *cobra.Command {
 	o := &topOptions{}
 	cmd := o.reading.readingCommand(&cobra.Command{
 		Use: "top INPUT...", Short: "List the largest, longest and hottest keys",
-		Long: topLong, Example: topExamples,
+		Long: topLong, Example: topExamples, Args: requireInput,
 	}, o.validate, func(ctx context.Context, inputs []string) error { return p.top(ctx, o, inputs) })
 	flags := cmd.Flags()
 	flags.StringVar(&o.by, "by", "bytes", "rank keys by bytes, ops, elements or ttl")
@@ -83,72 +85,53 @@ func newTop(p *program) *cobra.Command {
 	return cmd
 }
 
-func (o *topOptions) validate(inputs []string) error {
-	f := &faults{}
-	o.reading.validate(f, inputs)
+func (o *topOptions) validate(f *faults) {
 	at := slices.IndexFunc(topMeasures, func(m topMeasure) bool { return m.name == o.by })
 	if at < 0 {
 		f.addf("--by %q: want bytes, ops, elements or ttl", o.by)
 	} else {
 		o.measure = &topMeasures[at]
 	}
-	if o.top < 1 || o.top > maxTop {
-		f.addf("--top %d: want 1 to %d", o.top, maxTop)
-	}
+	f.checkRange("--top", o.top, 1, maxTop)
 	checkFormat(f, o.format)
-	return errors.Join(f.list...)
 }
 
-// ranker ranks the keys that one goroutine reads.
-type ranker struct {
-	by        *topMeasure
-	keys      *ranking
-	estimated uint64 // the number of keys that were not measured
-}
-
-func (r *ranker) add(k *keyset.Key) {
-	switch {
-	case k.Estimated:
-		r.estimated++
-	case k.Logged: // the operations of logs are already in the summary
-	case r.by.has(k):
-		r.keys.add(k, r.by.weight(k))
-	}
-}
-
-// rankers ranks keys in parallel, with a ranker for each reading goroutine.
+// rankers ranks keys in parallel, with a ranking for each reading goroutine and
+// for each part.
 type rankers struct {
-	mu   sync.Mutex
-	list []*ranker
+	list []*ranking
 	by   *topMeasure
 	top  int
-
-	parts []*ranker // the rankers of parts
 }
 
 func (r *rankers) visit() func(*keyset.Key) {
-	own := &ranker{by: r.by, keys: newRanking(r.top)}
-	r.mu.Lock()
-	defer r.mu.Unlock()
+	own := newRanking(r.top)
 	r.list = append(r.list, own)
-	return own.add
+	return func(k *keyset.Key) {
+		switch {
+		case k.Estimated:
+			own.estimated++
+		case k.Logged: // the operations of logs are already in the summary
+		case r.by.has(k):
+			own.add(k, r.by.weight(k))
+		}
+	}
 }
 
-// joined merges all rankers into one, and adds the keys of logs.
-func (r *rankers) joined(logged *keyset.Logged) *ranker {
-	all := &ranker{by: r.by, keys: newRanking(r.top)}
-	for _, one := range append(r.list, r.parts...) {
-		all.keys.join(one.keys)
-		all.estimated += one.estimated
+// joined merges all rankings into one, and adds the keys of logs.
+func (r *rankers) joined(logged *keyset.Logged) *ranking {
+	all := newRanking(r.top)
+	for _, one := range r.list {
+		all.join(one)
 	}
 	if r.by.name == "ops" {
 		for i, k := range logged.Top(r.top) {
 			if k.Unnamed {
-				name := rankedName{-1 - i, nameless(k.ID)} // the number makes the names unique
-				all.keys.enter(rankedKey{name, k.Ops, slot.DefaultCount.FromCRC(k.ID.CRC()), false, keyset.Key{Ops: k.Ops, HasOps: true}})
+				name := rankedName{-1 - i, unnamedLabel(k.ID)} // the number makes the names unique
+				all.insert(rankedKey{name, k.Ops, slot.DefaultCount.FromCRC(k.ID.CRC()), false, keyset.Key{Ops: k.Ops, HasOps: true}})
 				continue
 			}
-			all.keys.add(&keyset.Key{Text: []byte(k.Text), Logged: true, Ops: k.Ops, HasOps: true}, k.Ops)
+			all.add(&keyset.Key{Text: []byte(k.Text), Logged: true, Ops: k.Ops, HasOps: true}, k.Ops)
 		}
 	}
 	return all
@@ -166,12 +149,15 @@ func (p *program) top(ctx context.Context, o *topOptions, inputs []string) error
 		return err
 	}
 	all := r.joined(&s.Logged)
-	if len(all.keys.list) == 0 && s.Keys+s.LoggedOps > 0 {
+	if len(all.list) == 0 && s.Keys+s.LoggedOps > 0 {
 		return errors.Join(err, fmt.Errorf("--by %s: the inputs do not have it; want %s", o.by, o.measure.want))
 	}
 	report := newTopReport(o, s, all, topology)
 	if all.estimated > 0 && slices.ContainsFunc(inputs, keyset.IsLive) {
-		report.LengthsAsked = o.kindsRead()
+		report.LengthsAsked = o.reading.filters.kinds
+		if len(report.LengthsAsked) == 0 {
+			report.LengthsAsked = []string{"hash", "list", "set", "zset", "stream", "string"}
+		}
 	}
 	if o.by == "ops" {
 		report.OpsError, report.LongKeys = s.Logged.Error(), s.Logged.LongOps
@@ -179,10 +165,101 @@ func (p *program) top(ctx context.Context, o *topOptions, inputs []string) error
 	return errors.Join(err, p.print(o.format, report))
 }
 
-// kindsRead returns the types of keys to read from a running server.
-func (o *topOptions) kindsRead() []string {
-	if len(o.reading.picking.kinds) > 0 {
-		return o.reading.picking.kinds
+// maxRankedBytes is the largest number of bytes of a key's name that a ranking
+// keeps.
+const maxRankedBytes = 4 << 10
+
+// ranking keeps the keys with the largest weights. Its memory does not depend on
+// the number of other keys. Keys of equal weight are ordered by their names. A
+// key that occurs twice, for example in the dumps of a primary and its replica,
+// is ranked once.
+type ranking struct {
+	most int
+	list []rankedKey // a heap; its first element is the last key of the ranking
+	held map[rankedName]bool
+
+	estimated uint64 // the number of keys that were left out because they were not measured
+}
+
+// rankedName identifies a key.
+type rankedName struct {
+	db   int
+	text string
+}
+
+// rankedKey is a key with all that the inputs contain about it. The field text
+// holds its name, and Text is nil.
+type rankedKey struct {
+	rankedName
+	weight uint64
+	slot   slot.Slot
+	cut    bool // text holds only the beginning of a long name
+	keyset.Key
+}
+
+func newRanking(most int) *ranking { return &ranking{most: most, held: map[rankedName]bool{}} }
+
+// compareRank compares two keys by their order in the ranking.
+func (k *rankedKey) compareRank(o *rankedKey) int {
+	return cmp.Or(cmp.Compare(o.weight, k.weight), strings.Compare(k.text, o.text), cmp.Compare(k.db, o.db))
+}
+
+// compareDetails compares two keys of the same name, to decide which of them the
+// ranking keeps. The result must not depend on which one was read first, since
+// inputs are read in parallel.
+func (k *rankedKey) compareDetails(o *rankedKey) int {
+	return cmp.Or(cmp.Compare(k.weight, o.weight), cmp.Compare(k.Elements, o.Elements), cmp.Compare(k.Bytes, o.Bytes),
+		cmp.Compare(k.Ops, o.Ops), cmp.Compare(k.LeftMillis, o.LeftMillis), cmp.Compare(k.Kind, o.Kind))
+}
+
+// Len, Less, Swap, Push and Pop implement heap.Interface.
+func (r *ranking) Len() int           { return len(r.list) }
+func (r *ranking) Less(i, j int) bool { return r.list[i].compareRank(&r.list[j]) > 0 }
+func (r *ranking) Swap(i, j int)      { r.list[i], r.list[j] = r.list[j], r.list[i] }
+func (r *ranking) Push(k any)         { r.list = append(r.list, k.(rankedKey)) }
+func (r *ranking) Pop() any           { panic("ranking: the last is replaced, never taken") }
+
+// add adds a key, if its weight is large enough.
+func (r *ranking) add(k *keyset.Key, weight uint64) {
+	if len(r.list) == r.most && (weight < r.list[0].weight || weight == r.list[0].weight && string(k.Text) > r.list[0].text) {
+		return
 	}
-	return []string{"hash", "list", "set", "zset", "stream", "string"}
+	text := k.Text[:min(len(k.Text), maxRankedBytes)]
+	ranked := rankedKey{rankedName{k.DB, string(text)}, weight, slot.Of(k.Text), len(text) < len(k.Text), *k}
+	ranked.Text = nil
+	r.insert(ranked)
+}
+
+func (r *ranking) insert(k rankedKey) {
+	switch {
+	case r.held[k.rankedName]:
+		at := slices.IndexFunc(r.list, func(o rankedKey) bool { return o.rankedName == k.rankedName })
+		if k.compareDetails(&r.list[at]) >= 0 {
+			r.list[at] = k
+			heap.Fix(r, at)
+		}
+		return
+	case len(r.list) < r.most:
+		heap.Push(r, k)
+	case k.compareRank(&r.list[0]) < 0:
+		delete(r.held, r.list[0].rankedName)
+		r.list[0] = k
+		heap.Fix(r, 0)
+	default:
+		return
+	}
+	r.held[k.rankedName] = true
+}
+
+// join adds the keys of another ranking.
+func (r *ranking) join(o *ranking) {
+	r.estimated += o.estimated
+	for _, k := range o.list {
+		r.insert(k)
+	}
+}
+
+// sorted returns the keys, the heaviest first.
+func (r *ranking) sorted() []rankedKey {
+	return slices.SortedFunc(slices.Values(r.list), func(a, b rankedKey) int { return a.compareRank(&b) })
 }

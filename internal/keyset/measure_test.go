@@ -16,6 +16,7 @@ import (
 // keys that are much longer than others with similar names, and keys with large
 // elements.
 func TestSizesOfUnevenCollections(t *testing.T) {
+	t.Parallel()
 	client, port := realServer(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
@@ -73,6 +74,7 @@ func TestSizesOfUnevenCollections(t *testing.T) {
 // TestLongCollectionsAreEstimated checks that the estimated error is larger if
 // the elements have different sizes.
 func TestLongCollectionsAreEstimated(t *testing.T) {
+	t.Parallel()
 	client, _ := realServer(t)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -85,8 +87,8 @@ func TestLongCollectionsAreEstimated(t *testing.T) {
 		t.Fatal(err)
 	}
 	part, spread, err := measure(ctx, client, []keyLength{{key: "h", kind: rdb.Hash, length: 20000}}, 4096, time.Now())
-	if off := float64(part[0].bytes) - float64(whole[0].bytes); err != nil || spread == 0 && off != 0 || math.Abs(off) > 0.1*float64(whole[0].bytes) {
-		t.Errorf("%d bytes, truly %d, variance %v, %v", part[0].bytes, whole[0].bytes, spread, err)
+	if off := float64(part[0].Bytes) - float64(whole[0].Bytes); err != nil || spread == 0 && off != 0 || math.Abs(off) > 0.1*float64(whole[0].Bytes) {
+		t.Errorf("%d bytes, truly %d, variance %v, %v", part[0].Bytes, whole[0].Bytes, spread, err)
 	}
 }
 

@@ -2,6 +2,7 @@ package keyset
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -29,21 +30,14 @@ type input struct {
 	// The following fields are for inputs that one goroutine reads from
 	// beginning to end. If the file is mapped into memory, data is set, and
 	// otherwise reader.
-	sequential func(*input, context.Context, *Options, []*worker) error
-	reader     *bufio.Reader
-	data       []byte
-	endless    bool // other data may follow the dump in the same stream
+	sequential    func(*input, context.Context, *Options, []*worker) error
+	reader        *bufio.Reader
+	data          []byte
+	dataMayFollow bool // other data may follow the dump in the same stream
 
 	log         *oplog // for logs of operations: the keys that the log has named
-	file        *unpack.File
 	headerLines int64
-	closers     []func()
-}
-
-func (in *input) close() {
-	for i := len(in.closers) - 1; i >= 0; i-- {
-		in.closers[i]()
-	}
+	close       func() // unmaps the file, if it is mapped
 }
 
 // sequentials maps formats to their readers, if the input must be read in
@@ -82,7 +76,7 @@ func eachFile(ctx context.Context, p member, o *Options, read func(member, *unpa
 		own := p
 		if file.Name != "" {
 			own.name += ":" + file.Name
-			err = unpackFolder(file.Name)
+			err = refuseFolderFile(file.Name)
 		}
 		if err == nil {
 			err = read(own, file)
@@ -98,13 +92,8 @@ func eachFile(ctx context.Context, p member, o *Options, read func(member, *unpa
 }
 
 // open detects the format of a file by its beginning, and prepares its reading.
-func open(p member, file *unpack.File, o *Options) (_ *input, err error) {
-	in := &input{separator: '\n', note: Note{Name: p.name, Packed: file.Packed}, log: p.log, file: file}
-	defer func() {
-		if err != nil {
-			in.close()
-		}
-	}()
+func open(p member, file *unpack.File, o *Options) (*input, error) {
+	in := &input{separator: '\n', note: Note{Name: p.name, Packed: file.Packed}, log: p.log, close: func() {}}
 	format, text, onDisk, skip := o.Format, file.Reader, file.OnDisk, 0
 	if format != Raw && format != NUL {
 		text, skip = unpack.TextReader(file.Reader, sniffBytes)
@@ -114,8 +103,7 @@ func open(p member, file *unpack.File, o *Options) (_ *input, err error) {
 	}
 	fenceLines := int64(0)
 	if format == Auto {
-		plain, length := unfenced(text)
-		if length > 0 {
+		if plain, length := unfenced(text); length > 0 {
 			text, onDisk, skip, fenceLines = plain, nil, skip+length, 1
 		}
 	}
@@ -178,7 +166,7 @@ func (in *input) setUp(file *os.File, skip int, o *Options) {
 		if err != nil {
 			return
 		}
-		in.data, in.closers = data, append(in.closers, unmap)
+		in.data, in.close = data, unmap
 	} else {
 		in.source = &chunked{
 			file: file, size: int(info.Size()), skip: skip, separator: in.separator, literal: in.literal,
@@ -186,4 +174,53 @@ func (in *input) setUp(file *os.File, skip int, o *Options) {
 		}
 	}
 	o.Progress.Add(-min(info.Size(), sniffBytes)) // the bytes for detecting the format have counted already, and are read again
+}
+
+// fence begins the line before and the line after a block of text in Markdown
+// or in a chat.
+const fence = "```"
+
+// unfenced removes the fence around a text. It returns a reader of the text
+// within, and the length of the line that opens the fence. If there is no
+// fence, it returns the text unchanged and 0.
+func unfenced(text *bufio.Reader) (_ *bufio.Reader, length int) {
+	head, _ := text.Peek(len(fence))
+	if string(head) != fence {
+		return text, 0
+	}
+	head, _ = text.Peek(sniffBytes)
+	_, length, ended := firstLine(head)
+	if !ended {
+		return text, 0
+	}
+	_, _ = text.Discard(length) // cannot fail, since Peek has read these bytes
+	return bufio.NewReaderSize(&fenced{in: text, lineStart: true}, text.Size()), length
+}
+
+// fenced is a reader that stops before the line that closes a fence.
+type fenced struct {
+	in        *bufio.Reader
+	rest      []byte
+	lineStart bool
+	err       error
+}
+
+// Read implements io.Reader.
+func (f *fenced) Read(p []byte) (int, error) {
+	for len(f.rest) == 0 {
+		if f.err != nil {
+			return 0, f.err
+		}
+		f.rest, f.err = f.in.ReadSlice('\n')
+		if f.lineStart && string(bytes.TrimSpace(f.rest)) == fence {
+			f.rest, f.err = nil, io.EOF
+		}
+		f.lineStart = f.err == nil
+		if errors.Is(f.err, bufio.ErrBufferFull) {
+			f.err = nil
+		}
+	}
+	n := copy(p, f.rest)
+	f.rest = f.rest[n:]
+	return n, nil
 }

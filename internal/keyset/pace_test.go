@@ -40,8 +40,8 @@ func TestPace(t *testing.T) {
 			client := newClient(&redis.Options{Addr: "127.0.0.1:1"})
 			defer client.Close()
 			client.AddHook(&infoHook{test.others, time.Now()})
-			p := newPace(client)
-			if err := p.look(t.Context()); err != nil {
+			p := &pace{client: client}
+			if err := p.checkLoad(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			began := time.Now()

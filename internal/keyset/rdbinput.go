@@ -47,15 +47,14 @@ type dump struct {
 	in       *input
 	o        *Options
 	skimmer  *rdb.Skimmer
-	sums     bool // the checksum is verified
-	conveyor *conveyor
+	verify   bool // the checksum is verified
+	queue    *batchQueue
 	keys     int64
 	now      int64 // the time from which times to live are calculated, in Unix milliseconds
 	reported int64 // the offset at which the progress was last reported
 	released int
-	each     func(*rdb.Entry) // if not nil, also called with every key
-	db       int              // the database of the current keys
-	inDB     int64            // the number of keys in that database so far
+	db       int   // the database of the current keys
+	inDB     int64 // the number of keys in that database so far
 }
 
 // readDump reads an RDB file, from a mapped file or a reader.
@@ -64,8 +63,8 @@ func (in *input) readDump(ctx context.Context, o *Options, workers []*worker) er
 	if in.data != nil {
 		d.skimmer = rdb.NewMemorySkimmer(in.data)
 	} else {
-		d.sums = o.Checksums != ChecksumNever
-		d.skimmer = rdb.NewSkimmer(in.reader, d.sums)
+		d.verify = o.Checksums != ChecksumNever
+		d.skimmer = rdb.NewSkimmer(in.reader, d.verify)
 	}
 	d.skimmer.Cluster = o.ClusterMode
 	err := d.read(ctx, workers)
@@ -85,28 +84,25 @@ func (in *input) readDump(ctx context.Context, o *Options, workers []*worker) er
 func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 	if d.in.data != nil {
 		defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
-		defer func() { err = shrunk(recover(), err) }()
+		defer func() { err = faultToError(recover(), err) }()
 	}
-	d.conveyor = convey(workers, (*worker).addBatch)
-	defer d.conveyor.end()
+	d.queue = startWorkers(workers, (*worker).addBatch)
+	defer d.queue.end()
 	d.skimmer.Pulse = func(offset int64) error {
-		d.pulse(offset)
+		d.reportProgress(offset)
 		return ctx.Err()
 	}
 	for {
 		e, err := d.skimmer.Next()
+		if errors.Is(err, io.EOF) {
+			d.reportProgress(d.skimmer.Offset())
+			return nil
+		}
 		if err != nil {
-			if errors.Is(err, io.EOF) {
-				d.pulse(d.skimmer.Offset())
-				return nil
-			}
 			return err
 		}
 		if !d.o.wantsDB(e.DB) {
 			continue
-		}
-		if d.each != nil {
-			d.each(e)
 		}
 		if e.DB != d.db {
 			d.endDB(e.DB)
@@ -118,7 +114,7 @@ func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 				d.now = created * 1000
 			}
 		}
-		b := d.conveyor.at
+		b := d.queue.current
 		b.text = append(b.text, e.Key...)
 		b.nowMillis = d.now
 		idle := uint32(0)
@@ -126,7 +122,7 @@ func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 			idle = idleOf(e.Idle)
 		}
 		b.items = append(b.items, item{len(b.text), e.MemoryBytes, e.Elements, e.Kind, e.Encoding, int32(e.DB), idle, e.ExpireMillis})
-		if err := d.conveyor.pass(ctx, false); err != nil {
+		if err := d.queue.sendIfFull(ctx); err != nil {
 			return err
 		}
 	}
@@ -141,9 +137,9 @@ func (d *dump) endDB(next int) {
 	d.db, d.inDB = next, 0
 }
 
-// pulse reports the progress, and releases the memory of the part that was
+// reportProgress reports the progress, and releases the memory of the part that was
 // read.
-func (d *dump) pulse(offset int64) {
+func (d *dump) reportProgress(offset int64) {
 	if d.in.data == nil {
 		return // the stream reports the progress itself
 	}
@@ -162,21 +158,22 @@ func (d *dump) trailer() error {
 	switch {
 	case stored == 0:
 		d.in.note.Checksum = "none"
-	case d.sums:
-		d.in.note.Checksum = verdict(right)
-	default:
+	case !d.verify:
 		d.in.note.Checksum = "not verified"
-	}
-	if d.in.note.Checksum == checksumWrong {
+	case right:
+		d.in.note.Checksum = "right"
+	default:
+		d.in.note.Checksum = "wrong"
 		return fmt.Errorf("RDB at offset %d: the checksum is wrong: the file is damaged, and so may be what was read", end-8)
 	}
-	if d.in.endless {
+	if d.in.dataMayFollow {
 		return nil
 	}
 	held, rest := d.skimmer.Rest()
 	more := int64(len(held))
 	if d.in.data == nil && rest != nil {
-		more += countUpTo(rest, rdb.BlockBytes)
+		n, _ := io.CopyN(io.Discard, rest, rdb.BlockBytes)
+		more += n
 	}
 	if more > 0 && !rdb.Padded(end, more) {
 		return fmt.Errorf("RDB at offset %d: there is more data after the end of the file", end)
@@ -184,24 +181,10 @@ func (d *dump) trailer() error {
 	return nil
 }
 
-const checksumWrong = "wrong"
-
-func verdict(right bool) string {
-	if right {
-		return "right"
-	}
-	return checksumWrong
-}
-
-// countUpTo counts the bytes that remain in a reader. It stops at limit.
-func countUpTo(r io.Reader, limit int64) int64 {
-	n, _ := io.CopyN(io.Discard, r, limit)
-	return n
-}
-
-// shrunk returns an error if a mapped file has become shorter while it was
-// read. Reading such a file causes a memory fault, which is the first argument.
-func shrunk(fault any, err error) error {
+// faultToError returns errShrank if fault, the result of recover, is a memory
+// fault. That happens if a mapped file becomes shorter while it is read.
+// Without a fault, it returns err.
+func faultToError(fault any, err error) error {
 	switch fault := fault.(type) {
 	case nil:
 		return err

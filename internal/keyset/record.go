@@ -35,16 +35,16 @@ func (w *worker) addRecords(c *columns, data []byte) {
 	}
 }
 
-// picked holds the text of a record for each column. The text is nil if the
+// rowValues holds the text of a record for each column. The text is nil if the
 // record lacks the column.
-type picked [columnsKnown][]byte
+type rowValues [columnsKnown][]byte
 
 // addRecord adds a record. plain is set if the record certainly has no quoted
 // fields.
 func (w *worker) addRecord(c *columns, record []byte, plain bool) error {
-	var p picked
+	var p rowValues
 	var err error
-	record = c.tidy(record)
+	record = c.collapseBlanks(record)
 	if plain || bytes.IndexByte(record, '"') < 0 {
 		err = c.pickPlain(record, &p)
 	} else {
@@ -67,30 +67,31 @@ func (w *worker) addRecord(c *columns, record []byte, plain bool) error {
 
 // addRow adds the key of a record or a JSON object. unit is the unit of its
 // bytes.
-func (w *worker) addRow(p *picked, unit uint64) (err error) {
-	e := entry{key: p[keyColumn]}
-	if e.bytes, err = quantityIn(p[bytesColumn], unit); err != nil {
+func (w *worker) addRow(p *rowValues, unit uint64) (err error) {
+	e := &w.current
+	*e = Key{Text: p[keyColumn]}
+	if e.Bytes, err = quantityIn(p[bytesColumn], unit); err != nil {
 		return fmt.Errorf("bytes %s: %w", snippet(p[bytesColumn]), err)
 	}
-	e.hasBytes, e.hasOps = p[bytesColumn] != nil, p[opsColumn] != nil
-	if e.hasOps {
-		if e.ops, err = quantity(p[opsColumn]); err != nil {
+	e.HasBytes, e.HasOps = p[bytesColumn] != nil, p[opsColumn] != nil
+	if e.HasOps {
+		if e.Ops, err = quantity(p[opsColumn]); err != nil {
 			return fmt.Errorf("ops %s: %w", snippet(p[opsColumn]), err)
 		}
 	}
-	if !e.hasBytes {
-		e.bytes = uint64(len(e.key))
+	if !e.HasBytes {
+		e.Bytes = uint64(len(e.Text))
 	}
-	if e.hasBytes && e.bytes == 0 && isMissing(p[bytesColumn]) {
+	if e.HasBytes && e.Bytes == 0 && isMissing(p[bytesColumn]) {
 		w.sums.Unsized++
 	}
-	if err := w.describe(&e, p); err != nil {
+	if err := w.setValueFields(e, p); err != nil {
 		return err
 	}
-	if isTotal(e.key) {
-		w.sums.totals = append(w.sums.totals, e.bytes, e.ops)
+	if isTotal(e.Text) {
+		w.sums.totals = append(w.sums.totals, e.Bytes, e.Ops)
 	}
-	w.addEntry(&e)
+	w.addKey(e)
 	return nil
 }
 
@@ -104,7 +105,7 @@ var totalNames = []string{
 // others. It may also be a key with that name.
 func isTotal(key []byte) bool {
 	if len(key) > 0 && key[len(key)-1] <= '9' {
-		return false // true for most keys
+		return false // a quick answer for most keys
 	}
 	for _, name := range totalNames {
 		if len(name) == len(key) && strings.EqualFold(string(key), name) {
@@ -131,14 +132,14 @@ func (s *Summary) checkTotals() error {
 	return nil
 }
 
-// describe sets the properties of the value from a record.
-func (w *worker) describe(e *entry, p *picked) (err error) {
+// setValueFields sets the properties of the value from a record.
+func (w *worker) setValueFields(e *Key, p *rowValues) (err error) {
 	if p[kindColumn] != nil {
-		e.hasKind, e.kind = true, parseKind(p[kindColumn])
+		e.HasKind, e.Kind = true, parseKind(p[kindColumn])
 		if p[encodingColumn] != nil {
-			e.encoding = rdb.ParseEncoding(string(bytes.ToLower(bytes.TrimSpace(p[encodingColumn]))))
+			e.Encoding = rdb.ParseEncoding(string(bytes.ToLower(bytes.TrimSpace(p[encodingColumn]))))
 		}
-		if e.elements, err = quantity(p[elementsColumn]); err != nil {
+		if e.Elements, err = quantity(p[elementsColumn]); err != nil {
 			return fmt.Errorf("elements %s: %w", snippet(p[elementsColumn]), err)
 		}
 	}
@@ -154,7 +155,7 @@ func (w *worker) describe(e *entry, p *picked) (err error) {
 		err = e.parseExpiry(p[expiryColumn], w.o.Now)
 	}
 	if err != nil { // this fault is only counted, since the key and its size are right
-		e.hasTTL = false
+		e.HasTTL = false
 		w.sums.Undated++
 		if w.sums.UndatedText == "" {
 			w.sums.UndatedText = err.Error()
@@ -178,7 +179,7 @@ func parseKind(text []byte) rdb.Kind {
 }
 
 // pickRecord splits a record at the beginning of an input into its fields.
-func (c *columns) pickRecord(record []byte, p *picked) error {
+func (c *columns) pickRecord(record []byte, p *rowValues) error {
 	if c.literal || bytes.IndexByte(record, '"') < 0 {
 		return c.pickPlain(record, p)
 	}
@@ -190,7 +191,7 @@ func (c *columns) pickRecord(record []byte, p *picked) error {
 }
 
 // pickPlain splits a record without quotes into its fields.
-func (c *columns) pickPlain(record []byte, p *picked) error {
+func (c *columns) pickPlain(record []byte, p *rowValues) error {
 	fields := bytes.Count(record, []byte{c.separator}) + 1
 	if c.separator == ' ' && fields == 1 { // the number is missing, and so is the blank before it
 		p[keyColumn], p[bytesColumn] = record, []byte{}
@@ -241,8 +242,8 @@ func (c *columns) byNumbers(record []byte) {
 	c.withoutHeader(numbers)
 }
 
-// cut returns the position of a separator: n others precede it. The record must
-// have enough separators.
+// cut returns the position of the separator that follows n others. The record
+// must have enough separators.
 func (c *columns) cut(record []byte, n int) int {
 	at := bytes.IndexByte(record, c.separator)
 	for ; n > 0; n-- {
@@ -252,7 +253,7 @@ func (c *columns) cut(record []byte, n int) int {
 }
 
 // pick assigns the fields of a record with quotes to the columns.
-func (c *columns) pick(fields []field, p *picked) error {
+func (c *columns) pick(fields []field, p *rowValues) error {
 	if c.count == 0 {
 		own := *c
 		own.withoutHeader(2)

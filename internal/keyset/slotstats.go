@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/lists"
 	"slotbench/internal/resp"
 	"slotbench/internal/slot"
+	"slotbench/internal/unpack"
 )
 
 // maxSlotStatsBytes is the largest number of bytes of slot statistics to read.
@@ -61,7 +62,7 @@ func (in *input) slotStats() ([]slotStat, error) {
 	if len(data) > maxSlotStatsBytes {
 		return nil, fmt.Errorf("slot statistics longer than %d bytes", maxSlotStatsBytes)
 	}
-	if separator, _ := slotTable(firstLineOf(data)); separator != 0 {
+	if separator, _ := slotTable(data); separator != 0 {
 		return slotRows(data)
 	}
 	words, err := resp.Flatten(data)
@@ -125,19 +126,14 @@ func (w *worker) addSlotStat(s *slotStat) {
 	bins.Ops[crc] = lists.AddUp(bins.Ops[crc], ops)
 	w.sums.Writes += sums["writes"]
 	w.sums.SlotsOnly = true
-	w.sums.byteSquares.alike(sums["bytes"], keys)
-	w.sums.opSquares.alike(ops, keys)
-}
-
-func firstLineOf(text []byte) []byte {
-	line, _, _ := firstLine(text)
-	return line
+	w.sums.byteSquares.addEqual(sums["bytes"], keys)
+	w.sums.opSquares.addEqual(ops, keys)
 }
 
 // looksSlotStats reports whether the text begins like slot statistics, with the
 // number of a slot and the number of its keys.
 func looksSlotStats(head []byte) bool {
-	if separator, _ := slotTable(firstLineOf(head)); separator != 0 {
+	if separator, _ := slotTable(head); separator != 0 {
 		return true
 	}
 	const within = 200
@@ -158,4 +154,80 @@ func looksSlotStats(head []byte) bool {
 		digits = digits || digit
 	}
 	return digits
+}
+
+// cumulative holds the fields of slot statistics that only grow. For these, the
+// difference between two statistics gives the operations in between. All other
+// fields describe the present state.
+var cumulative = map[string]bool{
+	"cpu-usec": true, "network-bytes-in": true, "network-bytes-out": true, "total_reads": true, "total_writes": true,
+}
+
+// snapshot holds the counters in earlier statistics, as sums over all servers.
+type snapshot map[counter]uint64
+
+type counter struct {
+	slot uint64
+	name string
+}
+
+// readSnapshot reads earlier slot statistics.
+func readSnapshot(ctx context.Context, names []string, o *Options) (snapshot, error) {
+	before := snapshot{}
+	for _, name := range names {
+		err := eachFile(ctx, member{name: name}, o, func(p member, file *unpack.File) error { return before.readFile(p, file, o) })
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", inputName(name), err)
+		}
+	}
+	return before, nil
+}
+
+func (b snapshot) readFile(p member, file *unpack.File, o *Options) error {
+	in, err := open(p, file, o)
+	if err != nil {
+		return err
+	}
+	defer in.close()
+	if in.note.Format != SlotStats {
+		return fmt.Errorf("%s: an earlier snapshot can only be of slot statistics", in.note.Format)
+	}
+	stats, err := in.slotStats()
+	for _, s := range stats {
+		for name, n := range s.fields {
+			if cumulative[name] && n > 0 {
+				b[counter{s.slot, name}] = lists.AddUp(b[counter{s.slot, name}], min(n, MaxAmount))
+			}
+		}
+	}
+	return err
+}
+
+// subtractFrom subtracts the earlier counters of a slot from the present ones.
+// Several servers may have counters for the same slot. The earlier sum is then
+// subtracted from the first of these, and what is left of it from the next.
+func (b snapshot) subtractFrom(s *slotStat) {
+	for name, n := range s.fields {
+		at := counter{s.slot, name}
+		taken := min(n, b[at])
+		if taken == 0 {
+			continue
+		}
+		s.fields[name] = n - taken
+		b[at] -= taken
+		if b[at] == 0 {
+			delete(b, at)
+		}
+	}
+}
+
+// resetSlots returns the number of slots whose present counters are lower than the
+// earlier ones. These counters were reset in between, so the number of
+// operations is a lower bound.
+func (b snapshot) resetSlots() int {
+	slots := map[uint64]bool{}
+	for at := range b {
+		slots[at.slot] = true
+	}
+	return len(slots)
 }

@@ -3,6 +3,7 @@ package keyset
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"regexp"
 
 	"slotbench/internal/rdb"
@@ -21,8 +22,8 @@ func (w *worker) addMonitorLine(line []byte) error {
 	if !ok {
 		return errors.New(`want MONITOR's seconds [database client] "command" "argument" …`)
 	}
-	// Copy the arguments, since splitting changes them, and the line may be in a
-	// mapped file.
+	// Copy the arguments, since splitting changes them, and a bad line is
+	// shown unchanged.
 	w.text = append(w.text[:0], m.Arguments...)
 	if w.words, ok = resp.SplitWords(w.text, w.words[:0]); !ok || len(w.words) == 0 {
 		return errors.New("the command's quotes are not closed")
@@ -53,7 +54,7 @@ func (w *worker) addNumberedLine(line []byte) error {
 		return errors.New("the key's quotes are not closed")
 	}
 	w.sums.QuotedLines++
-	w.addKey(w.text, uint64(len(w.text)), 0)
+	w.addPlainKey(w.text)
 	return nil
 }
 
@@ -95,4 +96,52 @@ func looksMonitor(head []byte) bool {
 	}
 	_, ok := unpack.ParseMonitor(line)
 	return ok
+}
+
+// countedLine matches a line of uniq -c: a right-aligned number, a space and the
+// text.
+var countedLine = regexp.MustCompile(`^( *)(\d+) (.+)$`)
+
+// The widths of the column with the numbers: in GNU and BusyBox, and in BSD.
+const (
+	countWidth    = 7
+	countWidthBSD = 4
+)
+
+// looksCounted reports whether every line looks like a line of uniq -c.
+func looksCounted(head []byte) bool {
+	lines, padded := 0, false
+	for len(head) > 0 {
+		line, length, ended := firstLine(head)
+		if !ended && lines > 0 {
+			break // the line may be cut off at the end of head
+		}
+		head = head[length:]
+		m := countedLine.FindSubmatch(line)
+		if m == nil {
+			return false
+		}
+		width := len(m[1]) + len(m[2])
+		if width < countWidthBSD || len(m[1]) > 0 && width != countWidth && width != countWidthBSD {
+			return false
+		}
+		padded = padded || len(m[1]) > 0
+		lines++
+	}
+	return padded
+}
+
+// addCountedLine reads a line of uniq -c: the number of occurrences, and the key.
+func (w *worker) addCountedLine(line []byte) error {
+	m := countedLine.FindSubmatch(line)
+	if m == nil {
+		return errors.New("want a number and a key, as uniq -c prints them")
+	}
+	n, err := amount(m[2])
+	if err != nil {
+		return fmt.Errorf("count %s: %w", m[2], err)
+	}
+	w.current = Key{Text: m[3], Bytes: uint64(len(m[3])), Ops: n, HasOps: true}
+	w.addKey(&w.current)
+	return nil
 }

@@ -1,9 +1,13 @@
 package keyset
 
-import "slotbench/internal/rdb"
+import (
+	"os"
 
-// Key is a key that is passed to a visitor. If the input is a log, it is an
-// operation on a key.
+	"slotbench/internal/rdb"
+)
+
+// Key is a key with everything that an input contains about it. If the input is
+// a log, a Key is an operation on a key. Visitors must not change it.
 type Key struct {
 	Text   []byte // valid only until the visitor returns
 	Logged bool   // set for an operation in a log
@@ -26,45 +30,18 @@ type Key struct {
 	// bytes, type and time to live are then estimated from keys with
 	// similar names.
 	Estimated bool
+
+	idle uint32 // 1 + the seconds since the last use; 0: unknown
 }
 
-// describe sets the fields of the key from an entry. Setting them one by one is
-// faster than copying a whole Key.
-func (k *Key) describe(e *entry) {
-	k.Text, k.Logged, k.Count = e.key, false, 1
-	k.Bytes, k.Ops, k.Writes, k.Elements = e.bytes, e.ops, e.writes, e.elements
-	k.Kind, k.Encoding, k.TTL = e.kind, e.encoding, e.ttl
-	k.HasBytes, k.HasOps, k.HasKind, k.HasTTL = e.hasBytes, e.hasOps, e.hasKind, e.hasTTL
-	k.LeftMillis, k.ExpireMillis = e.leftMillis, e.expireMillis
-	k.DB, k.HasDB, k.Estimated = e.db, e.hasDB, e.estimated
-}
-
-// visitEntry calls the visitor with a key and its properties.
-func (w *worker) visitEntry(e *entry) {
-	if w.visit == nil && w.survey == nil {
-		return
-	}
-	w.seen.describe(e)
-	w.show()
-}
-
-// show passes the key in w.seen to the visitor and to the survey.
-func (w *worker) show() {
+// show passes a key to the visitor and to the survey.
+func (w *worker) show(k *Key) {
 	if w.visit != nil {
-		w.visit(&w.seen)
+		w.visit(k)
 	}
 	if w.survey != nil {
-		w.survey(&w.seen)
+		w.survey(k)
 	}
-}
-
-// visitPlain calls the visitor with a key that has no other properties.
-func (w *worker) visitPlain(key []byte) {
-	if w.visit == nil && w.survey == nil {
-		return
-	}
-	w.seen = Key{Text: key, Count: 1, Bytes: uint64(len(key))}
-	w.show()
 }
 
 // visitOperation calls the visitor with an operation of a log.
@@ -72,12 +49,64 @@ func (w *worker) visitOperation(op *operation, first bool) {
 	if w.visit == nil && w.survey == nil {
 		return
 	}
-	w.seen = Key{Text: op.key, Logged: true, Ops: op.times, HasOps: true, Kind: op.kind, HasKind: op.kind != rdb.None, DB: op.db, HasDB: true}
+	w.current = Key{Text: op.key, Logged: true, Ops: op.times, HasOps: true, Kind: op.kind, HasKind: op.kind != rdb.None, DB: op.db, HasDB: true}
 	if first {
-		w.seen.Count, w.seen.Bytes, w.seen.HasBytes = 1, op.bytes, op.bytes > 0
+		w.current.Count, w.current.Bytes, w.current.HasBytes = 1, op.bytes, op.bytes > 0
 	}
 	if op.write {
-		w.seen.Writes = op.times
+		w.current.Writes = op.times
 	}
-	w.show()
+	w.show(&w.current)
+}
+
+// SurveyStep is the number of keys that each key of a sample stands for; a
+// survey of a long list gets only a sample. It is prime, so that the sample
+// does not follow a pattern in the list.
+const SurveyStep = 61
+
+// surveyedKeys is the number of keys that each reading goroutine passes to the
+// survey before it begins to take a sample.
+const surveyedKeys = 1 << 21
+
+// sampler chooses the keys that are passed to a survey.
+type sampler struct {
+	seen int // the number of keys so far, while all of them are passed on
+	skip int // the number of keys to skip before the next one
+}
+
+// surveyLines passes lines to the survey, or only a sample if the list is long.
+// ends holds the positions where the lines end.
+func (w *worker) surveyLines(data []byte, ends []uint32) {
+	s, step := &w.sample, 1
+	if w.o.longList || s.seen >= surveyedKeys {
+		step = SurveyStep
+	} else {
+		s.seen += len(ends)
+	}
+	i := s.skip
+	for ; i < len(ends); i += step {
+		from := uint32(0)
+		if i > 0 {
+			from = ends[i-1] + 1
+		}
+		if length := int(ends[i]) - int(from); length > 0 && length <= w.shortBytes { // other lines are passed to the survey elsewhere
+			w.current = Key{Text: data[from:ends[i]], Count: uint64(step), Bytes: uint64(length)}
+			w.survey(&w.current)
+		}
+	}
+	s.skip = i - len(ends)
+}
+
+// If the inputs are larger than longListBytes, a survey gets only a sample,
+// starting with the first key.
+const longListBytes = 96 << 20
+
+// sizeOf returns the total size of those inputs that are files.
+func sizeOf(inputs []string) (bytes int64) {
+	for _, name := range inputs {
+		if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() {
+			bytes += info.Size()
+		}
+	}
+	return bytes
 }

@@ -34,11 +34,11 @@ type worker struct {
 	// are the number of keys. It is nil until the first such key.
 	wide *[1 << 16]uint64
 
-	// placed holds the latest keys with values. settle adds all of them to
+	// pending holds the latest keys with values. addPending adds all of them to
 	// the sums at once, so that the processor can load the memory of
 	// several sums at the same time.
-	placed     [placedKeys]placedKey
-	placedKeys int
+	pending     [pendingKeys]pendingKey
+	pendingKeys int
 
 	ends   [stretchBytes + 1]uint32 // the ends of the lines that are processed together
 	crcs   [stretchBytes + 1]uint16 // the CRC16 of each of these lines
@@ -59,20 +59,20 @@ type worker struct {
 
 	weights weights
 
-	visit  func(*Key) // nil if there is no visitor
-	survey func(*Key) // nil if there is no survey
-	seen   Key
-	sample sampler
+	visit   func(*Key) // nil if there is no visitor
+	survey  func(*Key) // nil if there is no survey
+	current Key        // the key that is being added; it is reused, so that no key needs an allocation
+	sample  sampler
 }
 
-// placedKey is a key that is not yet added to the sums by CRC16.
-type placedKey struct {
+// pendingKey is a key that is not yet added to the sums by CRC16.
+type pendingKey struct {
 	bytes, ops uint64
 	crc        uint16
 }
 
 const (
-	placedKeys = 256
+	pendingKeys = 256
 
 	packedBits     = 12
 	maxPackedKeys  = 1<<packedBits - 1
@@ -89,7 +89,7 @@ func newWorker(o *Options) *worker {
 		tags:   newTagSums(o),
 		packed: new([1 << 16]uint32),
 
-		weights: newWeights(),
+		weights: weights{bytes: heaviest{by: Bytes}, ops: heaviest{by: Ops}},
 
 		shortBytes: min(maxPackedBytes, o.lineBytes),
 	}
@@ -128,6 +128,7 @@ func (w *worker) readBlocks(ctx context.Context, in *input, counter *lineCounter
 			return nil
 		}
 		if err != nil {
+			in.stop.Store(true)
 			return err
 		}
 	}
@@ -160,13 +161,16 @@ func (w *worker) noKey() string {
 	return fmt.Sprintf("longer than %d bytes, the longest key that there can be", w.o.keyBytes)
 }
 
-// addKey adds a plain key, unless the filter excludes it.
-func (w *worker) addKey(key []byte, bytes, ops uint64) {
-	if w.o.Filter != nil && !w.wants(&entry{key: key}) {
+// addPlainKey adds a plain key, unless the filter excludes it.
+func (w *worker) addPlainKey(key []byte) {
+	if w.o.Filter != nil && !w.wants(&Key{Text: key}) {
 		return
 	}
-	w.visitPlain(key)
-	w.place(key, bytes, ops)
+	if w.visit != nil || w.survey != nil {
+		w.current = Key{Text: key, Count: 1, Bytes: uint64(len(key))}
+		w.show(&w.current)
+	}
+	w.place(key, uint64(len(key)), 0)
 }
 
 // place adds a key to the sums by CRC16, and to the sums of its hash tag.
@@ -194,24 +198,24 @@ func (w *worker) addTag(crc uint16, tag []byte, keys, bytes, ops uint64) {
 	w.tags.add(crc, tag, sums)
 }
 
-// addSums adds a key to the sums of a CRC16. The sums change only when settle
+// addSums adds a key to the sums of a CRC16. The sums change only when addPending
 // is called.
 func (w *worker) addSums(crc uint16, bytes, ops uint64) {
-	w.placed[w.placedKeys] = placedKey{bytes, ops, crc}
-	w.placedKeys++
-	if w.placedKeys == placedKeys {
-		w.settle()
+	w.pending[w.pendingKeys] = pendingKey{bytes, ops, crc}
+	w.pendingKeys++
+	if w.pendingKeys == pendingKeys {
+		w.addPending()
 	}
 }
 
-// settle adds the keys in placed to the sums by CRC16. It does not touch the
+// addPending adds the keys in pending to the sums by CRC16. It does not touch the
 // sums of operations if a key has none, which is true for most inputs.
-func (w *worker) settle() {
-	if w.wide == nil && w.placedKeys > 0 {
+func (w *worker) addPending() {
+	if w.wide == nil && w.pendingKeys > 0 {
 		w.wide = new([1 << 16]uint64)
 	}
-	for i := range w.placed[:w.placedKeys] {
-		k := &w.placed[i]
+	for i := range w.pending[:w.pendingKeys] {
+		k := &w.pending[i]
 		if k.ops > 0 {
 			bins := w.ownBins()
 			bins.Ops[k.crc] = lists.AddUp(bins.Ops[k.crc], k.ops)
@@ -220,11 +224,14 @@ func (w *worker) settle() {
 			bins := w.ownBins()
 			bins.Keys[k.crc]++
 			bins.Bytes[k.crc] = lists.AddUp(bins.Bytes[k.crc], k.bytes)
-		} else if w.wide[k.crc] += 1 + k.bytes<<wideBits; w.wide[k.crc]&maxWideKeys == maxWideKeys {
+			continue
+		}
+		w.wide[k.crc] += 1 + k.bytes<<wideBits
+		if w.wide[k.crc]&maxWideKeys == maxWideKeys {
 			w.unpackWide(k.crc)
 		}
 	}
-	w.placedKeys = 0
+	w.pendingKeys = 0
 }
 
 // unpack moves the sums for a CRC16 from packed to the bins.
@@ -271,7 +278,17 @@ func (w *worker) addEachLine(read func(*worker, []byte) error, data []byte) {
 func (w *worker) addBad(number int64, at int, line []byte, reason string) {
 	w.sums.BadLines++
 	if len(w.tally.bad) < w.o.BadLines {
-		w.tally.bad = append(w.tally.bad, badAt{number, w.offset + int64(at), reason, snippet(line)})
+		w.tally.bad = append(w.tally.bad, BadLine{Line: number + 1, Offset: w.offset + int64(at), Reason: reason, Text: snippet(line)})
+	}
+}
+
+// flush moves the sums in pending and wide to the bins.
+func (w *worker) flush() {
+	w.addPending()
+	if w.wide != nil {
+		for crc := range w.wide {
+			w.unpackWide(uint16(crc))
+		}
 	}
 }
 
@@ -283,12 +300,7 @@ func (w *worker) addTo(s *Summary) {
 			s.Bins.Bytes[crc] = lists.AddUp(s.Bins.Bytes[crc], uint64(sum>>packedBits))
 		}
 	}
-	w.settle()
-	if w.wide != nil {
-		for crc := range w.wide {
-			w.unpackWide(uint16(crc))
-		}
-	}
+	w.flush()
 	if w.bins != nil {
 		s.Bins.add(w.bins)
 	}

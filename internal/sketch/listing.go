@@ -20,20 +20,19 @@ type Listing struct {
 	Names partfile.List[partfile.Text] `json:"names"`
 }
 
-// List returns the heaviest items, at most `items` of them. It includes the
-// names of the heaviest ones, at most `names` of them. Error covers the weight
-// of the items that are left out. If pseudonyms is not nil, it replaces the
-// ids, and no names are listed.
-func (n *Named) List(items, names int, pseudonyms *Pseudonyms) Listing {
+// List returns at most maxItems of the heaviest items, and the names of at most
+// maxNames of them. Error covers the weight of the items that are left out. If
+// pseudonyms is not nil, it replaces the ids, and no names are listed.
+func (n *Named) List(maxItems, maxNames int, pseudonyms *Pseudonyms) Listing {
 	all := n.Top(n.Len())
 	l := Listing{Error: n.Error()}
-	if len(all) > items {
-		l.Error += all[items].Sums[0]
-		all = all[:items]
+	if len(all) > maxItems {
+		l.Error += all[maxItems].Sums[0]
+		all = all[:maxItems]
 	}
 	named := map[ID]string{}
 	for i := range all {
-		if all[i].Known && len(named) < names && pseudonyms == nil {
+		if all[i].Known && len(named) < maxNames && pseudonyms == nil {
 			named[all[i].ID] = all[i].Text
 		}
 		all[i].ID = pseudonyms.Of(all[i].ID)
@@ -62,9 +61,8 @@ func (n *Named) List(items, names int, pseudonyms *Pseudonyms) Listing {
 	return l
 }
 
-// AddTo adds the items to a sketch. order rearranges the measures of an item for
-// the sketch.
-func (l *Listing) AddTo(n *Named, partIDs *PartIDs, order func([Measures]uint64) [Measures]uint64) error {
+// AddTo adds the items to a sketch.
+func (l *Listing) AddTo(n *Named, partIDs *PartIDs) error {
 	ids, err := l.IDs.Ascending()
 	if err != nil {
 		return err
@@ -82,7 +80,7 @@ func (l *Listing) AddTo(n *Named, partIDs *PartIDs, order func([Measures]uint64)
 		return errors.New("names of items that are not listed")
 	}
 	for i, id := range ids {
-		n.Add(partIDs.Of(ID(id)), order([Measures]uint64{sums[0][i], sums[1][i], sums[2][i]}))
+		n.Add(partIDs.Of(ID(id)), [Measures]uint64{sums[0][i], sums[1][i], sums[2][i]})
 	}
 	for i, row := range l.Named {
 		n.Name(partIDs.Of(ID(ids[row])), string(l.Names[i]))

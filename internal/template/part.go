@@ -1,22 +1,27 @@
 package template
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"math"
 	"slices"
+	"sort"
 	"strings"
 
 	"slotbench/internal/keyset"
+	"slotbench/internal/lists"
 	"slotbench/internal/partfile"
 	"slotbench/internal/rdb"
 	"slotbench/internal/sketch"
 	"slotbench/internal/slot"
 )
 
-// A part is a file with intermediate results, which can be combined with others
-// (docs/part-format.md). partNode is the form of a node in a part. A node comes
-// after its parent.
+// partNode is the form of a node in a part, a file with intermediate results
+// that can be combined with others (docs/part-format.md). A node comes after
+// its parent.
 type partNode struct {
 	Under    int            `json:"under,omitempty"` // row of the parent, from 1; 0 if the node is a root
 	Shape    *partfile.Text `json:"shape,omitempty"` // delimiters of the keys, with a T for each token
@@ -46,19 +51,18 @@ type partTree struct {
 	leaves []partLeaf // used while the part is written
 }
 
-// classNames holds the names of the classes in parts.
+// classNames holds the names of the classes in wildcards and in parts.
 var classNames = [...]string{"word", "int", "hex", "uuid", "date", "base64", "bytes", "rest", "email"}
 
 // Section returns the Miner's content in the form for a part. The Miner must
 // not be used afterwards.
 func (m *Miner) Section() (json.RawMessage, error) {
-	if m.count(); m.nodes > partNodes {
-		m.narrow(partNodes)
-	}
+	m.count()
+	m.shrinkTo(partNodes)
 	tree := &partTree{Words: m.words}
 	for _, shape := range sortedWords(m.shapes) {
+		at := len(tree.Nodes)
 		tree.add(m.shapes[shape], 0)
-		at := len(tree.Nodes) - m.shapes[shape].size()
 		tree.Nodes[at].Shape = new(partfile.Text(shape))
 	}
 	if m.other.seen {
@@ -178,13 +182,7 @@ func (n *node) addChild(child *node) error {
 	if n.words[child.text] != nil {
 		return errors.New("a word that occurs twice")
 	}
-	if n.words == nil {
-		n.words = map[string]*node{}
-	}
-	n.words[child.text] = child
-	if child.trial {
-		n.trials++
-	}
+	n.addWord(child)
 	return nil
 }
 
@@ -245,12 +243,9 @@ func newPartStats(s *Stats) *partStats {
 		p.TTLs, p.TTLBytes = s.TTLs[:], s.TTLBytes[:]
 	}
 	var classes []uint64
-	for class := range s.Sizes {
+	for _, class := range slices.Sorted(maps.Keys(s.Sizes)) {
 		classes = append(classes, uint64(class))
-	}
-	slices.Sort(classes)
-	for _, class := range classes {
-		p.SizeKeys = append(p.SizeKeys, s.Sizes[uint16(class)])
+		p.SizeKeys = append(p.SizeKeys, s.Sizes[class])
 	}
 	p.Sizes = partfile.Deltas(classes)
 	if s.Span.any {
@@ -265,14 +260,11 @@ func newPartStats(s *Stats) *partStats {
 }
 
 func newPartSpread(s *Spread) *partSpread {
-	p := &partSpread{}
-	for _, at := range s.early {
-		p.Early = append(p.Early, uint64(at))
-	}
+	p := &partSpread{Early: lists.Map(s.early, func(at uint16) uint64 { return uint64(at) })}
 	slices.Sort(p.Early)
 	for kind, keys := range s.bySlot {
-		for _, n := range keys {
-			p.BySlot[kind] = append(p.BySlot[kind], uint64(n))
+		if keys != nil {
+			p.BySlot[kind] = lists.Map(keys, func(n uint32) uint64 { return uint64(n) })
 		}
 	}
 	return p
@@ -346,5 +338,82 @@ func (p *partSpread) spread() (*Spread, error) {
 		return s, nil
 	}
 	s.Tags = sketch.NewNamed(tagCounters)
-	return s, p.Tags.AddTo(s.Tags, nil, func(sums [sketch.Measures]uint64) [sketch.Measures]uint64 { return sums })
+	return s, p.Tags.AddTo(s.Tags, nil)
+}
+
+// The limits of a part, a file with intermediate results. They keep it small
+// whatever the keys are. Templates with the most keys have priority.
+const (
+	partNodes      = 1 << 12
+	partExamples   = 1 << 10   // number of templates with an example
+	partHashes     = 1 << 6    // number of templates that keep all hashes of their tags, which are used to estimate the number of different tags
+	fewHashes      = 1 << 4    // number of hashes that each other template keeps
+	partSlotBytes  = 400 << 10 // approximate size of all key counts by slot
+	partSpreadTags = 24 << 10  // number of hash tags that all templates together list by name
+)
+
+// partLeaf holds the totals of a template while they are written to a part.
+type partLeaf struct {
+	from *Stats
+	to   *partStats
+}
+
+func (t *partTree) leaf(s *Stats) *partStats {
+	leaf := partLeaf{s, newPartStats(s)}
+	t.leaves = append(t.leaves, leaf)
+	return leaf.to
+}
+
+// fit writes the distribution of the keys over slots and tags, and removes
+// details that exceed the limits.
+func (t *partTree) fit() {
+	slices.SortStableFunc(t.leaves, func(a, b partLeaf) int { return cmp.Compare(b.from.Keys, a.from.Keys) })
+	slotBytes, tags := float64(partSlotBytes), partSpreadTags
+	for i, leaf := range t.leaves {
+		if i >= partExamples {
+			leaf.to.Example = ""
+		}
+		if i >= partHashes && len(leaf.from.Parts.least) > fewHashes {
+			leaf.to.Tags, leaf.to.Cut = leaf.to.Tags[:fewHashes], fewHashes
+		}
+		s := leaf.from.Spread
+		if s == nil {
+			continue
+		}
+		slotBytes -= s.packedBytes()
+		if s.lost || slotBytes < 0 {
+			leaf.to.Spread = &partSpread{Lost: true}
+			continue
+		}
+		p := newPartSpread(s)
+		if s.Tags != nil {
+			accurate := s.accurateTags()
+			list := s.Tags.List(min(accurate, tags), 0, nil)
+			if accurate <= tags { // all tags with accurate counts are listed, so the error does not grow
+				list.Error = s.Tags.Error()
+			}
+			tags -= len(list.IDs)
+			p.Tags = &list
+		}
+		leaf.to.Spread = p
+	}
+}
+
+// accurateTags returns the number of tags whose counts are accurate enough. These
+// have more than twice as many keys as the largest possible error.
+func (s *Spread) accurateTags() int {
+	top := s.Tags.Top(s.Tags.Len())
+	return sort.Search(len(top), func(i int) bool { return top[i].Sums[0] <= 2*s.Tags.Error() })
+}
+
+// packedBytes returns the approximate compressed size of the key counts by slot.
+// The count in a slot varies by about the square root of the mean.
+func (s *Spread) packedBytes() (sum float64) {
+	for _, keys := range s.bySlot {
+		total := lists.SumOf(keys, func(n uint32) float64 { return float64(n) })
+		if total > 0 {
+			sum += float64(slot.DefaultCount) / 8 * (1 + math.Log2(1+4*math.Sqrt(total/float64(slot.DefaultCount))))
+		}
+	}
+	return sum
 }

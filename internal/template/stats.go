@@ -1,6 +1,7 @@
 package template
 
 import (
+	"cmp"
 	"math"
 	"math/bits"
 	"slices"
@@ -28,9 +29,9 @@ type Stats struct {
 	Span                        Span
 	Parts                       Distinct // estimates the number of different hash tags
 	Spread                      *Spread  // nil unless Miner.Spread is set
-	// Places holds the numbers of keys, bytes and operations in each place,
-	// such as a node of the cluster (see Miner.Place).
-	Places [3][]uint64
+	// ByOwner holds the numbers of keys, bytes and operations on each node of
+	// a cluster (see Miner.Owner).
+	ByOwner [3][]uint64
 	// Example is the beginning of the key with the most bytes. It does not
 	// depend on the order of the keys.
 	Example string
@@ -46,18 +47,18 @@ type Stats struct {
 }
 
 // BytesError returns half the width of the 95 % confidence interval of Bytes.
-// It is estimated from the measured keys, and 0 if all keys were measured.
-// known is false if too few keys were measured for an estimate.
-func (s *Stats) BytesError() (half float64, known bool) {
+// It is estimated from the measured keys. It is 0 if all keys were measured, and
+// -1 if too few were measured for an estimate.
+func (s *Stats) BytesError() float64 {
 	n, all := s.measured, s.measured+float64(s.Estimated)
 	if s.Estimated == 0 {
-		return 0, true
+		return 0
 	}
 	if n < 2 {
-		return 0, false
+		return -1
 	}
 	spread := max(0, s.measuredSquares-s.measuredBytes*s.measuredBytes/n) / (n - 1)
-	return 1.96 * math.Sqrt(all*float64(s.Estimated)/n*spread), true
+	return 1.96 * math.Sqrt(all*float64(s.Estimated)/n*spread)
 }
 
 // SizeClass returns the class of a size. Each size below 16 has its own class.
@@ -80,12 +81,10 @@ func SizesOf(class uint16) (least, most uint64) {
 	return least, least + 1<<(octave-3) - 1
 }
 
-const maxTagBytes = keyset.MaxTagBytes
-
 // maxExampleBytes is the largest length of an example. Longer keys are cut.
 const maxExampleBytes = 120
 
-func (s *Stats) add(k *keyset.Key, crc uint16, tagged bool, place int, places int) {
+func (s *Stats) add(k *keyset.Key, crc uint16, tagged bool, owner int, owners int) {
 	if !s.seen {
 		s.seen = true
 		s.setExample(k.Text, k.Bytes, crc)
@@ -99,12 +98,12 @@ func (s *Stats) add(k *keyset.Key, crc uint16, tagged bool, place int, places in
 	s.Writes += k.Writes
 	s.OpSquares += float64(k.Ops) * float64(k.Ops)
 	s.HasOps = s.HasOps || k.HasOps
-	if place >= 0 {
+	if owner >= 0 {
 		for m, n := range [...]uint64{k.Count, k.Bytes, k.Ops} {
-			if s.Places[m] == nil {
-				s.Places[m] = make([]uint64, places)
+			if s.ByOwner[m] == nil {
+				s.ByOwner[m] = make([]uint64, owners)
 			}
-			s.Places[m][place] += n
+			s.ByOwner[m][owner] += n
 		}
 	}
 	if k.Count == 0 {
@@ -205,13 +204,13 @@ func (s *Stats) Merge(o *Stats) {
 	} else if o.Spread != nil {
 		s.Spread.merge(o.Spread)
 	}
-	for m := range s.Places {
-		if s.Places[m] == nil {
-			s.Places[m] = o.Places[m]
+	for m := range s.ByOwner {
+		if s.ByOwner[m] == nil {
+			s.ByOwner[m] = o.ByOwner[m]
 			continue
 		}
-		for i, n := range o.Places[m] {
-			s.Places[m][i] += n
+		for i, n := range o.ByOwner[m] {
+			s.ByOwner[m][i] += n
 		}
 	}
 }
@@ -282,19 +281,7 @@ type Distinct struct {
 	cut   int      // number of hashes that are kept; 0 means distinctKept
 }
 
-func (d *Distinct) kept() int {
-	if d.cut > 0 {
-		return d.cut
-	}
-	return distinctKept
-}
-
-// trim lowers the number of hashes that are kept.
-func (d *Distinct) trim(kept int) {
-	if kept < d.kept() {
-		d.cut, d.least = kept, d.least[:min(kept, len(d.least))]
-	}
-}
+func (d *Distinct) kept() int { return cmp.Or(d.cut, distinctKept) }
 
 const distinctKept = 256
 
@@ -318,7 +305,9 @@ func (d *Distinct) note(hash uint64) {
 
 // Join adds the texts of another Distinct.
 func (d *Distinct) Join(o *Distinct) {
-	d.trim(o.kept())
+	if kept := o.kept(); kept < d.kept() {
+		d.cut, d.least = kept, d.least[:min(kept, len(d.least))]
+	}
 	for _, hash := range o.least {
 		d.note(hash)
 	}

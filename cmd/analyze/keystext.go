@@ -3,11 +3,14 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"slotbench/internal/human"
 	"slotbench/internal/keyset"
+	"slotbench/internal/lists"
 	"slotbench/internal/rebalance"
 )
 
@@ -16,8 +19,7 @@ import (
 func (r *report) document() *human.Document {
 	doc := &human.Document{Title: "Keyset over slots and nodes"}
 	if r.Keys == 0 && r.Ops == 0 {
-		doc.Sections = []human.Section{{Lead: append(partially(r.Partial), human.Say(noKeys)...)}}
-		return doc
+		return emptyDocument(doc.Title, r.Partial)
 	}
 	doc.Sections = []human.Section{{Lead: r.lead()}}
 	if r.Prefixes != nil {
@@ -41,11 +43,16 @@ func (r *report) document() *human.Document {
 	return doc
 }
 
+// emptyDocument returns a report on an empty keyset.
+func emptyDocument(title string, partial bool) *human.Document {
+	return &human.Document{Title: title, Sections: []human.Section{{Lead: append(partialWarning(partial), human.Say(noKeys)...)}}}
+}
+
 // noKeys is the text of a report on an empty keyset.
 const noKeys = "There are no keys."
 
-// partially returns a warning if the inputs were not read to their end.
-func partially(partial bool) []human.Line {
+// partialWarning returns a warning if the inputs were not read to their end.
+func partialWarning(partial bool) []human.Line {
 	if !partial {
 		return nil
 	}
@@ -63,22 +70,22 @@ func (r *report) lead() []human.Line {
 	if r.Keys == 0 && r.LoggedOps > 0 {
 		text = fmt.Sprintf("%s, after which none of their keys is left.", human.Counted(r.LoggedOps, "operation"))
 	}
-	lines := append(partially(r.Partial), human.Say(text)...)
+	lines := append(partialWarning(r.Partial), human.Say(text)...)
 	if r.Values == nil {
 		return lines
 	}
 	for _, t := range r.Values.TTLs {
 		if t.TTL == keyset.NoTTL.String() {
-			lines = append(lines, human.Say(r.takes("never expire", t.Total))...)
+			lines = append(lines, human.Say(r.describeTotal("never expire", t.Total))...)
 		}
 	}
 	if r.Values.Idle != nil {
-		lines = append(lines, human.Say(r.takes("were not used for 30 days", *r.Values.Idle))...)
+		lines = append(lines, human.Say(r.describeTotal("were not used for 30 days", *r.Values.Idle))...)
 	}
 	return lines
 }
 
-func (r *report) takes(what string, t keyset.Total) string {
+func (r *report) describeTotal(what string, t keyset.Total) string {
 	text := fmt.Sprintf("%s %s", human.Counted(t.Keys, "key"), what)
 	if r.HasBytes {
 		text += fmt.Sprintf(": %s, %s of the memory", human.Bytes(t.Bytes), human.Percent(shareOf(t.Bytes, r.Bytes)))
@@ -87,11 +94,7 @@ func (r *report) takes(what string, t keyset.Total) string {
 }
 
 func (r *report) adviceSection() human.Section {
-	s := human.Section{Title: "Worth a change"}
-	for _, a := range r.Advice {
-		s.Lead = append(s.Lead, human.Item(a.Text))
-	}
-	return s
+	return human.Section{Title: "Worth a change", Lead: lists.Map(r.Advice, func(a advice) human.Line { return human.Item(a.Text) })}
 }
 
 // balanceSection returns a table with a row for each measure. It compares the
@@ -111,7 +114,7 @@ func (r *report) balanceSection() human.Section {
 			band = human.Ratio(n.BandLow) + "–" + human.Ratio(n.BandHigh)
 		}
 		if i < len(r.Attribution) {
-			because = r.Attribution[i].because(r.Keys)
+			because = r.Attribution[i].mainCause(r.Keys)
 		}
 		s.Table.Add(n.by, human.Count(n.measure.Of(r.Keys, r.Bytes, r.Ops)), r.Nodes[n.Fullest].name(), human.Ratio(n.MaxOverMean), band, because)
 	}
@@ -198,9 +201,9 @@ func (r *report) slotsSection() human.Section {
 		s.Table.Columns = append(s.Table.Columns, human.Column{Head: name})
 		for i, cell := range []string{
 			human.Ratio(k.MaxOverMean), "(" + human.Ratio(k.BandLow) + "–" + human.Ratio(k.BandHigh) + ")",
-			beside(float64(k.Empty), k.ExpectedEmpty, func(x float64) string { return human.Count(uint64(x + 0.5)) }),
-			beside(k.CV, k.ExpectedCV, human.Ratio), beside(k.Gini, k.ExpectedGini, human.Ratio),
-			beside(k.Top1Share, k.ExpectedTop1Share, human.Percent), beside(k.Top12Share, k.ExpectedTop12Share, human.Percent),
+			withExpected(float64(k.Empty), k.ExpectedEmpty, func(x float64) string { return human.Count(uint64(x + 0.5)) }),
+			withExpected(k.CV, k.ExpectedCV, human.Ratio), withExpected(k.Gini, k.ExpectedGini, human.Ratio),
+			withExpected(k.Top1Share, k.ExpectedTop1Share, human.Percent), withExpected(k.Top12Share, k.ExpectedTop12Share, human.Percent),
 			signed(k.ChiSquareZ),
 		} {
 			rows[i] = append(rows[i], cell)
@@ -217,9 +220,9 @@ func (r *report) slotsSection() human.Section {
 	return s
 }
 
-// beside formats a value, followed by that of random hashing in brackets if it
+// withExpected formats a value, followed by that of random hashing in brackets if it
 // is known.
-func beside(seen, expected float64, format func(float64) string) string {
+func withExpected(seen, expected float64, format func(float64) string) string {
 	if expected == 0 {
 		return format(seen)
 	}
@@ -272,4 +275,128 @@ func shorten(name string) string {
 		return name
 	}
 	return string(runes[:maxNameRunes]) + "…"
+}
+
+// The map shows the 16384 slots as heatRows lines of heatColumns cells.
+const (
+	heatRows    = 8
+	heatColumns = 64
+	heatCells   = heatRows * heatColumns
+)
+
+// heat draws a map of the slots, and marks ranges with more or fewer keys than
+// random hashing would give them.
+func (r *report) heat() human.Section {
+	perCell, mean := len(r.clientSlotKeys)/heatCells, float64(r.Keys)/heatCells
+	var cells []byte
+	for keys := range slices.Chunk(r.clientSlotKeys, perCell) {
+		cells = append(cells, heatCharacter((float64(lists.Sum(keys))-mean)/math.Sqrt(mean)))
+	}
+	s := human.Section{Title: "Map of the slots by keys"}
+	if string(cells) == strings.Repeat(".", heatCells) {
+		s.Lead = human.Say(fmt.Sprintf("Each of the %d ranges of %d slots is within ±4σ of random hashing.", heatCells, perCell))
+		return s
+	}
+	for first := 0; first < heatCells; first += heatColumns {
+		s.Drawing = append(s.Drawing, fmt.Sprintf("%6d %s", first*perCell, cells[first:first+heatColumns]))
+	}
+	s.Lead = human.Say(fmt.Sprintf("Each character stands for %d slots: . within ±4σ of random hashing, - below, + above, # from 16σ, @ from 64σ.", perCell))
+	return s
+}
+
+// heatCharacter returns the character for a cell that deviates from random
+// hashing by some standard deviations. With random hashing, fewer than one map
+// in a hundred has a cell beyond four standard deviations.
+func heatCharacter(deviations float64) byte {
+	switch {
+	case deviations >= 64:
+		return '@'
+	case deviations >= 16:
+		return '#'
+	case deviations >= 4:
+		return '+'
+	case deviations >= -4:
+		return '.'
+	}
+	return '-'
+}
+
+// sheet returns the whole report, with every slot. The column "kind" names what
+// a row describes: total, skew, node, type, ttl, tag, prefix (a kind of keys,
+// or a group of kinds) or slot (one slot, for the slot count in the row). The
+// column "value" holds the skew, the elements of a type, or the share of a
+// prefix or tag. Rows of kind skew also have the band of random hashing, if it
+// is known.
+func (r *report) sheet() [][]string {
+	s := newSheet("kind", "slot_count", "name", "slot", "keys", "bytes", "ops", "keys_share", "value", "band_low", "band_high", "error", "never_expire")
+	s.add(map[string]string{"kind": "total", "keys": formatUint(r.Keys), "bytes": formatUint(r.Bytes), "ops": formatUint(r.Ops), "error": strconv.FormatInt(r.BadLines, 10)})
+	r.addSkew(s)
+	for _, n := range r.Nodes {
+		s.add(map[string]string{
+			"kind": "node", "slot_count": strconv.Itoa(n.Slots), "name": strconv.Itoa(n.Node), "slot": n.Range,
+			"keys": formatUint(n.Keys), "bytes": formatUint(n.Bytes), "ops": formatUint(n.Ops), "keys_share": formatFloat(n.KeysShare),
+		})
+	}
+	r.Values.addTo(s)
+	for _, t := range r.Tags {
+		s.add(map[string]string{
+			"kind": "tag", "name": human.SheetText(t.Tag), "slot": strconv.Itoa(t.Slot),
+			"keys": formatUint(t.Keys), "bytes": formatUint(t.Bytes), "ops": formatUint(t.Ops), "value": formatFloat(t.Share), "error": formatUint(t.Error),
+		})
+	}
+	if r.Prefixes != nil {
+		s.addKinds(r.Prefixes.Tree)
+	}
+	for _, b := range r.BySlots {
+		for at, keys := range b.Histogram {
+			row := map[string]string{"kind": "slot", "slot_count": strconv.Itoa(b.Slots), "slot": strconv.Itoa(at), "keys": formatUint(keys)}
+			if b.BytesHistogram != nil {
+				row["bytes"] = formatUint(b.BytesHistogram[at])
+			}
+			if b.OpsHistogram != nil {
+				row["ops"] = formatUint(b.OpsHistogram[at])
+			}
+			s.add(row)
+		}
+	}
+	return s.rows
+}
+
+// addSkew adds the skew of the nodes and of the slots.
+func (r *report) addSkew(s *sheetRows) {
+	add := func(slots int, name string, value, low, high float64) {
+		row := map[string]string{"kind": "skew", "slot_count": strconv.Itoa(slots), "name": name, "value": formatFloat(value)}
+		if high > 0 {
+			row["band_low"], row["band_high"] = formatFloat(low), formatFloat(high)
+		}
+		s.add(row)
+	}
+	for _, n := range r.Skew.known() {
+		add(len(r.clientSlotKeys), n.by+".node_max_over_mean", n.MaxOverMean, n.BandLow, n.BandHigh)
+	}
+	for _, b := range r.BySlots {
+		k := &b.Skew
+		add(b.Slots, "keys.slot_max_over_mean", k.MaxOverMean, k.BandLow, k.BandHigh)
+		add(b.Slots, "keys.cv", k.CV, 0, 0)
+		add(b.Slots, "keys.gini", k.Gini, 0, 0)
+		add(b.Slots, "keys.top_1_percent_share", k.Top1Share, 0, 0)
+		add(b.Slots, "keys.top_12_percent_share", k.Top12Share, 0, 0)
+		add(b.Slots, "keys.entropy_bits", k.EntropyBits, 0, 0)
+		add(b.Slots, "keys.chi_square", k.ChiSquare, 0, 0)
+		add(b.Slots, "keys.chi_square_z", k.ChiSquareZ, 0, 0)
+		add(b.Slots, "keys.empty_slots", float64(k.Empty), 0, 0)
+	}
+}
+
+// addTo adds the types and times to live.
+func (v *valuesReport) addTo(s *sheetRows) {
+	if v == nil {
+		return
+	}
+	for _, t := range v.Types {
+		s.add(map[string]string{"kind": "type", "name": t.Type + "/" + t.Encoding, "keys": formatUint(t.Keys), "bytes": formatUint(t.Bytes), "value": formatUint(t.Elements)})
+	}
+	for _, t := range v.TTLs {
+		s.add(map[string]string{"kind": "ttl", "name": t.TTL, "keys": formatUint(t.Keys), "bytes": formatUint(t.Bytes)})
+	}
 }
