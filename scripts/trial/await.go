@@ -8,15 +8,15 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// lookAgain is the pause between two calls of Await's function.
-const lookAgain = 20 * time.Millisecond
+// pollInterval is the pause between two checks of Await.
+const pollInterval = 20 * time.Millisecond
 
-// Await calls wrong repeatedly until it returns nil. After the limit, or when
-// ctx ends, Await returns the last error of wrong.
-func Await(ctx context.Context, limit time.Duration, wrong func() error) error {
+// Await calls check repeatedly until it returns nil. After the limit, or when
+// ctx ends, Await returns the last error of check.
+func Await(ctx context.Context, limit time.Duration, check func() error) error {
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	err := nodes.Until(limited, lookAgain, func(context.Context) error { return wrong() })
+	err := nodes.Until(limited, pollInterval, func(context.Context) error { return check() })
 	switch {
 	case err == nil:
 		return nil

@@ -42,7 +42,7 @@ func Start(ctx context.Context, path string, args ...string) (*Command, error) {
 	return c, nil
 }
 
-// PID returns the program's process.
+// PID returns the id of the program's process.
 func (c *Command) PID() int { return c.cmd.Process.Pid }
 
 // Signal sends a signal to the program, unless it has ended.
@@ -61,11 +61,23 @@ func (c *Command) Code() int {
 	return c.cmd.ProcessState.ExitCode()
 }
 
+// EndsWithin waits for at most limit, or until ctx ends, and reports whether the
+// program has ended.
+func (c *Command) EndsWithin(ctx context.Context, limit time.Duration) bool {
+	select {
+	case <-c.Ended:
+		return true
+	case <-ctx.Done():
+	case <-time.After(limit):
+	}
+	return false
+}
+
 // errEnded is returned by Command.Await if the program ends early.
 var errEnded = errors.New("the program has ended")
 
 // Await works like the function Await, but also returns when the program ends.
-func (c *Command) Await(ctx context.Context, limit time.Duration, wrong func() error) error {
+func (c *Command) Await(ctx context.Context, limit time.Duration, check func() error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
@@ -75,7 +87,28 @@ func (c *Command) Await(ctx context.Context, limit time.Duration, wrong func() e
 		case <-ctx.Done():
 		}
 	}()
-	return Await(ctx, limit, wrong)
+	return Await(ctx, limit, check)
+}
+
+// AwaitLogged waits like Await until a file contains text after the first skip
+// bytes.
+func (c *Command) AwaitLogged(ctx context.Context, limit time.Duration, path string, skip int, text string) error {
+	return c.Await(ctx, limit, func() error {
+		logged, err := os.ReadFile(path)
+		if err == nil && !bytes.Contains(logged[min(skip, len(logged)):], []byte(text)) {
+			err = fmt.Errorf("%s has no new %s", path, text)
+		}
+		return err
+	})
+}
+
+// FileSize returns the size of a file, or 0 if the file does not exist.
+func FileSize(path string) int {
+	info, err := os.Stat(path)
+	if err != nil {
+		return 0
+	}
+	return int(info.Size())
 }
 
 // Output returns all that the program has written so far to standard output and

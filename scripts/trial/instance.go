@@ -3,13 +3,13 @@ package trial
 import (
 	"context"
 	"errors"
-	"net"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/shirou/gopsutil/v3/process"
 
+	"slotbench/internal/resp"
 	"slotbench/internal/slot"
 	"slotbench/targets/launch"
 	"slotbench/targets/nodes"
@@ -19,12 +19,15 @@ import (
 // this program ends, even if this program is killed.
 type Instance struct {
 	*launch.Process
+	Node   slot.Node
 	Addr   string
+	Client *resp.Client  // a connection to the server; a restart breaks it
 	Loaded time.Duration // from the server's start until it had loaded its data and answered
 }
 
 const (
-	host      = "127.0.0.1"
+	// Host is the address of all launched servers.
+	Host      = "127.0.0.1"
 	loadLimit = 5 * time.Minute // longest time for a server to load its data and answer
 )
 
@@ -34,14 +37,14 @@ const (
 func Serve(ctx context.Context, command []string, cpus []int, args ...string) (*Instance, error) {
 	s := &Instance{}
 	spec := func(port int) launch.Spec {
-		own := []string{"--port", strconv.Itoa(port), "--bind", host, "--save", "", "--appendonly", "no"}
+		own := []string{"--port", strconv.Itoa(port), "--bind", Host, "--save", "", "--appendonly", "no"}
 		return launch.Spec{Path: command[0], Args: slices.Concat(command[1:], own, args), CPUs: cpus}
 	}
-	p, port, err := launch.OnFreePort(ctx, host, true, spec, func(ctx context.Context, p *launch.Process, port int) error {
+	p, port, err := launch.OnFreePort(ctx, Host, true, spec, func(ctx context.Context, p *launch.Process, port int) error {
 		began := time.Now()
 		ctx, cancel := context.WithTimeout(ctx, loadLimit)
 		defer cancel()
-		one := nodes.New(nodes.Options{}, []slot.Node{{Host: host, Port: port}})
+		one := nodes.New(nodes.Options{}, []slot.Node{{Host: Host, Port: port}})
 		defer one.Close()
 		err := one.AwaitServing(ctx, 0, p.PID())
 		s.Loaded = time.Since(began)
@@ -50,8 +53,27 @@ func Serve(ctx context.Context, command []string, cpus []int, args ...string) (*
 	if err != nil {
 		return nil, err
 	}
-	s.Process, s.Addr = p, net.JoinHostPort(host, strconv.Itoa(port))
+	s.Process, s.Node = p, slot.Node{Host: Host, Port: port}
+	s.Addr = s.Node.Addr()
+	if s.Client, err = resp.Dial(s.Addr); err != nil {
+		return nil, errors.Join(err, p.Close())
+	}
 	return s, nil
+}
+
+// Close closes the connection and stops the server.
+func (s *Instance) Close() {
+	_ = s.Client.Close()
+	_ = s.Process.Close() // an error at the end does not matter to a trial
+}
+
+// Write sends encoded commands. Read their replies with Client.Next.
+func (s *Instance) Write(frames []byte) error {
+	if err := s.Client.SetDeadline(time.Now().Add(answerLimit)); err != nil {
+		return err
+	}
+	_, err := s.Client.Write(frames)
+	return err
 }
 
 // Usage returns the CPU time of the server's process in seconds, and its

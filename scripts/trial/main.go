@@ -1,7 +1,6 @@
-// Package trial is the common base of the trial programs in scripts. It builds
-// the programs of this repository, finds and launches servers of several
-// products, sends commands to them, and checks that a cluster is whole. Each
-// trial program defines its own test.
+// Package trial is the harness of the trial programs in scripts. It builds the
+// programs of this repository and runs them, finds and launches servers of
+// several products, runs clients, and checks that a cluster is whole.
 package trial
 
 import (
@@ -12,8 +11,6 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
-
-	"slotbench/targets/launch"
 )
 
 // ErrUsage is returned by a trial whose flags are invalid. Main then prints the
@@ -22,8 +19,7 @@ var ErrUsage = errors.New("see the usage")
 
 // Main parses the flags, runs a trial until it returns or a signal arrives, and
 // ends the program. Every trial calls Main directly after it has defined its
-// flags. When a trial launches servers, it also starts this program a second
-// time. Main then only stops the servers after the trial has ended.
+// flags.
 func Main(name, usage string, run func(context.Context) error) {
 	MainWithArgs(name, usage, func(ctx context.Context, args []string) error {
 		if len(args) > 0 {
@@ -35,9 +31,6 @@ func Main(name, usage string, run func(context.Context) error) {
 
 // MainWithArgs works like Main, for trials that take arguments after the flags.
 func MainWithArgs(name, usage string, run func(ctx context.Context, args []string) error) {
-	if len(os.Args) > 1 && os.Args[1] == launch.GuardArg {
-		os.Exit(launch.Guard())
-	}
 	flag.Usage = func() { fmt.Fprint(flag.CommandLine.Output(), usage); flag.PrintDefaults() }
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)

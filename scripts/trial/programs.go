@@ -3,7 +3,7 @@ package trial
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,11 +15,8 @@ import (
 // name of its package's folder. args are arguments of go build, such as
 // "slotbench/cmd/loadgen".
 func Build(ctx context.Context, dir string, args ...string) error {
-	build := exec.CommandContext(ctx, "go", append([]string{"build", "-o", dir + string(filepath.Separator)}, args...)...)
-	if text, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w\n%s", strings.Join(build.Args, " "), err, text)
-	}
-	return nil
+	_, err := Run(ctx, append([]string{"go", "build", "-o", dir + string(filepath.Separator)}, args...)...)
+	return err
 }
 
 // Programs builds Go programs into a new folder for the files of a trial.
@@ -55,33 +52,45 @@ valkey-server).
 func Server(dir, name string) []string {
 	switch name {
 	case "redis7":
-		name = cmp.Or(os.Getenv("REDIS_SERVER"), "redis-server")
+		return Find("redis-server")
 	case "redis8":
-		name = os.Getenv("REDIS8_SERVER")
+		return Find("redis8-server")
 	case "valkey":
-		name = cmp.Or(os.Getenv("VALKEY_SERVER"), "valkey-server")
+		return Find("valkey-server")
 	case Reference:
 		return []string{filepath.Join(dir, "server")}
 	}
-	command := strings.Fields(name)
+	return Installed(name)
+}
+
+// Find returns the command line of a program such as redis-cli: the value of an
+// environment variable such as REDIS_CLI or, if that is empty, the name itself.
+// It returns nil if the program is not installed.
+func Find(name string) []string {
+	variable := strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
+	return Installed(cmp.Or(os.Getenv(variable), name))
+}
+
+// Installed returns the words of a command line, or nil if its program is not
+// installed.
+func Installed(line string) []string {
+	command := strings.Fields(line)
 	if len(command) == 0 {
 		return nil
 	}
 	if _, err := exec.LookPath(command[0]); err != nil {
 		return nil
 	}
-	return command
+	return slices.Clip(command)
 }
 
-// CLI returns the command line of redis-cli: the value of REDIS_CLI or, if that
-// is empty, redis-cli or valkey-cli on PATH.
-func CLI() ([]string, error) {
-	for _, name := range []string{os.Getenv("REDIS_CLI"), "redis-cli", "valkey-cli"} {
-		if command := strings.Fields(name); len(command) > 0 {
-			if _, err := exec.LookPath(command[0]); err == nil {
-				return slices.Clip(command), nil
-			}
+// CLI returns the command line of redis-cli, or else of valkey-cli, followed by
+// args.
+func CLI(args ...string) ([]string, error) {
+	for _, command := range [][]string{Find("redis-cli"), Installed("redis-cli"), Find("valkey-cli")} {
+		if command != nil {
+			return append(command, args...), nil
 		}
 	}
-	return nil, fmt.Errorf("neither redis-cli nor valkey-cli is in PATH: install one with scripts/peers, or name it in REDIS_CLI")
+	return nil, errors.New("neither redis-cli nor valkey-cli is in PATH: install one with scripts/peers, or name it in REDIS_CLI")
 }

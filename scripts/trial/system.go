@@ -1,15 +1,16 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"sync"
 	"time"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/resp"
 	"slotbench/internal/slot"
-
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
@@ -27,7 +28,7 @@ type System struct {
 
 	mu    sync.Mutex // guards the fields below
 	keyed *resp.Cluster
-	err   error // the first error of Ask
+	err   error // the first error of Ask and AskAll
 }
 
 // Launch starts servers of a product with the command line that Server
@@ -71,27 +72,31 @@ func (s *System) URL() string { return "redis://" + s.Addrs[0] }
 // servers. An error reply is returned as a reply. If there is no reply, Ask
 // returns an empty one, and Err returns the error.
 func (s *System) Ask(args ...string) (reply resp.Value) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	if args[0] == "KEYS" {
-		for _, addr := range s.Addrs {
-			keys, err := Ask(addr, args...)
-			s.note(err)
+		for _, keys := range s.AskAll(args...) {
 			reply.Elems = append(reply.Elems, keys.Elems...)
 		}
 		return reply
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), answerLimit)
 	defer cancel()
 	reply, err := s.keyed.Ask(ctx, args[1], args...)
-	s.note(err)
+	s.err = cmp.Or(s.err, err)
 	return reply
 }
 
-func (s *System) note(err error) {
-	if s.err == nil {
-		s.err = err
-	}
+// AskAll sends a command to all servers, and returns their replies. Err returns
+// the first error, which may be an error reply.
+func (s *System) AskAll(args ...string) []resp.Value {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return lists.Map(s.Addrs, func(addr string) resp.Value {
+		reply, err := Ask(addr, args...)
+		s.err = cmp.Or(s.err, err)
+		return reply
+	})
 }
 
 // Owner returns the address of the server that owns a key.
@@ -107,7 +112,7 @@ func (s *System) Owner(ctx context.Context, key string) (string, error) {
 	return now.Nodes[owner].Addr(), nil
 }
 
-// Err returns the first error of Ask.
+// Err returns the first error of Ask and AskAll.
 func (s *System) Err() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -134,16 +139,11 @@ func View(addr string) (nodes.View, error) {
 	if err != nil {
 		return nodes.View{}, err
 	}
-	return nodes.ParseView(reply.Text, "127.0.0.1")
+	return nodes.ParseView(reply.Text, Host)
 }
 
-// Info returns a field of a server's INFO.
-func Info(addr, field string) (string, error) {
-	c, err := resp.Dial(addr)
-	if err != nil {
-		return "", err
-	}
-	defer c.Close()
-	value := c.Info(field)
-	return value, c.Err
+// Info returns the fields of a server's INFO.
+func Info(addr string) (nodes.Info, error) {
+	reply, err := Ask(addr, "INFO", "everything")
+	return nodes.ParseInfo(reply.Text), err
 }

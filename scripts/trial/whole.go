@@ -39,9 +39,6 @@ func Whole(addrs []string) error {
 	return nil
 }
 
-// Owners returns the id of each slot's owner according to the first server.
-func (s *System) Owners() ([]string, error) { return Owners(s.Addrs[0]) }
-
 // Owners returns the id of each slot's owner according to one server. It
 // returns an error if a slot is open or has no owner.
 func Owners(addr string) ([]string, error) {
@@ -67,12 +64,13 @@ func Owners(addr string) ([]string, error) {
 // Key is a key that a primary holds.
 type Key struct {
 	Name   string
-	Astray bool // another server owns its slot
+	Holder string // address of the primary
+	Stray  bool   // another server owns its slot
 }
 
-// Held returns the keys of all primaries.
-func (s *System) Held() (all []Key, err error) {
-	view, err := View(s.Addrs[0])
+// Keys returns the keys of all primaries in the cluster of a server.
+func Keys(addr string) (all []Key, err error) {
+	view, err := View(addr)
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +80,7 @@ func (s *System) Held() (all []Key, err error) {
 			return nil, err
 		}
 		for _, key := range keys.Elems {
-			all = append(all, Key{key.Text, view.Owner(slot.Of([]byte(key.Text))) != p.ID})
+			all = append(all, Key{key.Text, p.Addr(), view.Owner(slot.Of([]byte(key.Text))) != p.ID})
 		}
 	}
 	return all, nil

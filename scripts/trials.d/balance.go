@@ -2,12 +2,16 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
-	"os"
+	"path/filepath"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"slotbench/scripts/trial"
+	launcher "slotbench/targets/redis"
 )
 
 const balanceUsage = `Starts a cluster of three nodes on free ports of this machine. Each node has the
@@ -40,7 +44,7 @@ type balanceOptions struct {
 	before    time.Duration
 	kill      int
 	seed      int64
-	balance   string
+	flags     string
 	keep      bool
 }
 
@@ -54,7 +58,7 @@ func balanceMain() {
 	flag.DurationVar(&o.before, "before", 10*time.Second, "time for measuring the load before each of the three rounds")
 	flag.IntVar(&o.kill, "kill", 0, "number of times to kill the balancer")
 	flag.Int64Var(&o.seed, "seed", time.Now().UnixNano(), "seed for the moments at which the balancer is killed")
-	flag.StringVar(&o.balance, "flags", "", "more flags for analyze balance, separated by spaces")
+	flag.StringVar(&o.flags, "flags", "", "more flags for analyze balance, separated by spaces")
 	flag.BoolVar(&o.keep, "keep", false, "keep the folder with the audit log, and print its path")
 	trial.Main("balance", balanceUsage, func(ctx context.Context) error { return balanceTry(ctx, o) })
 }
@@ -64,20 +68,28 @@ func balanceTry(ctx context.Context, o balanceOptions) error {
 	if o.megabytes < 1 || o.rate < 1 || o.kill < 0 {
 		return trial.ErrUsage
 	}
-	dir, err := os.MkdirTemp("", "slotbench-balance-")
+	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/analyze", "slotbench/cmd/server")
 	if err != nil {
 		return err
 	}
 	if o.keep {
 		fmt.Println("folder:", dir)
 	} else {
-		defer os.RemoveAll(dir)
+		defer remove()
 	}
-	c, err := balanceStart(ctx, dir, o.server)
+	s, err := trial.Launch(ctx, trial.Server(dir, o.server), launcher.LaunchOptions{Nodes: 3})
 	if err != nil {
 		return err
 	}
-	defer c.end()
+	defer s.End()
+	about, err := s.Describe(ctx)
+	if err != nil {
+		return err
+	}
+	fmt.Printf("%s %s, %d nodes\n", about.Product, about.Version, len(s.Addrs))
+	c := &balanceCluster{System: s, balanceOptions: o, analyze: filepath.Join(dir, "analyze"), log: filepath.Join(dir, "balance.jsonl")}
+	c.client = redis.NewClusterClient(&redis.ClusterOptions{Addrs: s.Addrs, MaxRedirects: 20, DisableIdentity: true})
+	defer c.client.Close()
 	values, err := c.fill(ctx, o.megabytes)
 	if err != nil {
 		return err
@@ -85,17 +97,14 @@ func balanceTry(ctx context.Context, o balanceOptions) error {
 	if err := c.rebalanceByCount(ctx); err != nil {
 		return err
 	}
-	l := balanceNewLoad(c, o.rate, values)
-	l.begin(ctx)
-	var outcome error
+	l := beginBalanceLoad(ctx, c.client, o.rate)
 	if o.kill > 0 {
-		outcome = c.balanceWithKills(ctx, o)
+		err = c.balanceWithKills(ctx)
 	} else {
-		outcome = c.balanceInRounds(ctx, o, l)
+		err = c.balanceInRounds(ctx, l)
 	}
-	l.end()
-	if outcome != nil {
-		return outcome
+	if err := errors.Join(err, l.Stop()); err != nil {
+		return err
 	}
-	return l.check(ctx)
+	return l.check(ctx, values)
 }

@@ -4,46 +4,20 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"os/exec"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
 
 	"slotbench/internal/slot"
 	"slotbench/scripts/trial"
-	launcher "slotbench/targets/redis"
 )
 
-// balanceCluster is a cluster of three nodes, with the folder of the programs
-// under test.
+// balanceCluster is a cluster of three nodes, with the flags of the trial.
 type balanceCluster struct {
 	*trial.System
-	dir    string
-	client *redis.ClusterClient
-}
-
-// balanceStart builds the programs and launches the nodes.
-func balanceStart(ctx context.Context, dir, server string) (*balanceCluster, error) {
-	if err := trial.Build(ctx, dir, "slotbench/cmd/analyze", "slotbench/cmd/server"); err != nil {
-		return nil, err
-	}
-	s, err := trial.Launch(ctx, trial.Server(dir, server), launcher.LaunchOptions{Nodes: 3})
-	if err != nil {
-		return nil, err
-	}
-	c := &balanceCluster{System: s, dir: dir, client: redis.NewClusterClient(&redis.ClusterOptions{Addrs: s.Addrs, MaxRedirects: 20, DisableIdentity: true})}
-	about, err := s.Describe(ctx)
-	if err != nil {
-		c.end()
-		return nil, err
-	}
-	fmt.Printf("%s %s, %d nodes\n", about.Product, about.Version, len(s.Addrs))
-	return c, nil
-}
-
-func (c *balanceCluster) end() {
-	_ = c.client.Close()
-	c.End()
+	balanceOptions
+	analyze, log string // paths of the program and of its audit log
+	client       *redis.ClusterClient
 }
 
 // fill writes the large values. Most of the bytes go to a few slots of the
@@ -87,19 +61,18 @@ func (c *balanceCluster) fill(ctx context.Context, megabytes int) (map[string]st
 // rebalanceByCount shows that redis-cli's own rebalancing, which counts slots,
 // does not change this cluster.
 func (c *balanceCluster) rebalanceByCount(ctx context.Context) error {
-	cli, err := trial.CLI()
+	line, err := trial.CLI("--cluster", "rebalance", c.Addrs[0])
 	if err != nil {
 		return err
 	}
-	name := cli[0]
-	text, err := exec.CommandContext(ctx, name, append(cli[1:], "--cluster", "rebalance", c.Addrs[0])...).CombinedOutput()
+	r, err := trial.Run(ctx, line...)
 	if err != nil {
-		return fmt.Errorf("%s --cluster rebalance: %w\n%s", name, err, text)
+		return err
 	}
 	const nothing = "No rebalancing needed"
-	if !strings.Contains(string(text), nothing) {
-		return fmt.Errorf("%s --cluster rebalance should not change anything:\n%s", name, text)
+	if !strings.Contains(string(r.Stdout), nothing) {
+		return fmt.Errorf("%s --cluster rebalance should not change anything:\n%s", line[0], r.Stdout)
 	}
-	fmt.Printf("%s --cluster rebalance: %s\n", name, nothing)
+	fmt.Printf("%s --cluster rebalance: %s\n", line[0], nothing)
 	return nil
 }

@@ -2,17 +2,16 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
-	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"slotbench/scripts/trial"
+	"slotbench/targets/nodes"
 	"slotbench/targets/tend"
 )
 
@@ -23,21 +22,10 @@ const (
 	agreeLimit   = 30 * time.Second // until all nodes have the new owners of moved slots
 )
 
-// arguments returns the arguments of analyze balance --apply, followed by more
-// flags.
-func (c *balanceCluster) arguments(o balanceOptions, more ...string) []string {
-	args := append([]string{"balance", c.URL(), "--apply", "--log", c.log()}, more...)
-	return append(args, strings.Fields(o.balance)...)
+// apply returns the command line of analyze balance --apply with more flags.
+func (c *balanceCluster) apply(more ...string) []string {
+	return slices.Concat([]string{c.analyze, "balance", c.URL(), "--apply", "--log", c.log}, more, strings.Fields(c.flags))
 }
-
-// command returns the command analyze balance --apply with more flags.
-func (c *balanceCluster) command(o balanceOptions, more ...string) *exec.Cmd {
-	cmd := exec.Command(filepath.Join(c.dir, "analyze"), c.arguments(o, more...)...)
-	cmd.Stderr = os.Stderr
-	return cmd
-}
-
-func (c *balanceCluster) log() string { return filepath.Join(c.dir, "balance.jsonl") }
 
 // balanceReport holds the fields that we read of the balancer's report.
 type balanceReport struct {
@@ -62,34 +50,28 @@ var balanceRounds = []string{"1,1,1", "4,1,1", "1,1,1"}
 
 // balanceInRounds runs the balancer once for each of balanceRounds. It compares
 // the load's latency during these runs with its latency in the pauses.
-func (c *balanceCluster) balanceInRounds(ctx context.Context, o balanceOptions, l *balanceLoad) error {
-	var first balanceReport
+func (c *balanceCluster) balanceInRounds(ctx context.Context, l *balanceLoad) error {
+	var first, last balanceReport
 	for i, weights := range balanceRounds {
 		l.phase.Store(0)
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(o.before):
+		if err := nodes.Pause(ctx, c.before); err != nil {
+			return err
 		}
 		l.phase.Store(1)
-		text, err := c.command(o, "--format", "json", "--weights", weights).Output()
-		if err != nil {
-			return fmt.Errorf("analyze balance: %w", err)
-		}
 		var r balanceReport
-		if err := json.Unmarshal(text, &r); err != nil {
-			return fmt.Errorf("analyze balance: %w", err)
+		if _, err := trial.RunJSON(ctx, &r, c.apply("--format", "json", "--weights", weights)...); err != nil {
+			return err
 		}
 		fmt.Printf("weights %s: %d slots with %.0f MB in %.1f s\n", weights, r.Applied.Slots, r.Applied.Bytes/1e6, r.Applied.Seconds)
 		if i == 0 {
 			first = r
 		}
 	}
-	l.end()
-	after, err := c.imbalance()
-	if err != nil {
+	_ = l.Stop() // its workers return no errors
+	if _, err := trial.RunJSON(ctx, &last, c.analyze, "balance", c.URL(), "--sample", "1", "--format", "json"); err != nil {
 		return err
 	}
+	after := last.Before.Imbalance["bytes"]
 	floor := 1.0
 	for _, f := range first.Floors {
 		floor = max(floor, f.Imbalance)
@@ -108,77 +90,37 @@ func (c *balanceCluster) balanceInRounds(ctx context.Context, o balanceOptions, 
 	return errors.Join(append(faults, c.checkWhole(ctx))...)
 }
 
-// imbalance returns the bytes of the largest node, divided by the mean. It
-// measures every key of the cluster.
-func (c *balanceCluster) imbalance() (float64, error) {
-	cmd := exec.Command(filepath.Join(c.dir, "analyze"), "balance", c.URL(), "--sample", "1", "--format", "json")
-	text, err := cmd.Output()
-	if err != nil {
-		return 0, fmt.Errorf("analyze balance: %w", err)
-	}
-	var r balanceReport
-	err = json.Unmarshal(text, &r)
-	return r.Before.Imbalance["bytes"], err
-}
-
 // balanceWithKills kills the balancer again and again, and lets the last run
 // finish. Every second time, it waits with the kill until the balancer has
 // begun to move slots. Otherwise, most kills would come while the balancer
 // still reads the sizes of the slots.
-func (c *balanceCluster) balanceWithKills(ctx context.Context, o balanceOptions) error {
+func (c *balanceCluster) balanceWithKills(ctx context.Context) error {
 	const longest, longestMoving = 5 * time.Second, 2 * time.Second
-	fmt.Println("seed:", o.seed)
-	random := rand.New(rand.NewPCG(uint64(o.seed), 0))
+	fmt.Println("seed:", c.seed)
+	random := rand.New(rand.NewPCG(uint64(c.seed), 0))
 	weights := []string{"5,1,1", "1,5,1", "1,1,5"}
-	for i := range o.kill {
-		size := c.logSize()
-		balancer, err := trial.Start(ctx, filepath.Join(c.dir, "analyze"), c.arguments(o, "--max-latency", "off", "--max-rate", "20mb", "--weights", weights[i%len(weights)])...)
+	for i := range c.kill {
+		size := trial.FileSize(c.log)
+		line := c.apply("--max-latency", "off", "--max-rate", "20mb", "--weights", weights[i%len(weights)])
+		balancer, err := trial.Start(ctx, line[0], line[1:]...)
 		if err != nil {
 			return err
 		}
-		wait := time.Duration(random.Int64N(int64(longest)))
+		wait := randomDuration(random, longest)
 		if i%2 == 1 {
-			wait = time.Duration(random.Int64N(int64(longestMoving)))
-			c.untilLogged(ctx, size, balancer.Ended)
+			wait = randomDuration(random, longestMoving)
+			_ = balancer.AwaitLogged(ctx, commandLimit, c.log, size, `"event"`) // it may end without a move
 		}
-		select {
-		case <-ctx.Done():
-		case <-balancer.Ended:
-		case <-time.After(wait):
-		}
+		balancer.EndsWithin(ctx, wait)
 		balancer.Kill()
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 	}
-	if err := c.command(o, "--max-latency", "off").Run(); err != nil {
-		return fmt.Errorf("analyze balance after the last kill: %w", err)
+	if _, err := trial.Run(ctx, c.apply("--max-latency", "off")...); err != nil {
+		return fmt.Errorf("after the last kill: %w", err)
 	}
 	return c.checkWhole(ctx)
-}
-
-// logSize returns the size of the audit log.
-func (c *balanceCluster) logSize() int64 {
-	info, err := os.Stat(c.log())
-	if err != nil {
-		return 0 // the balancer creates the log with its first step
-	}
-	return info.Size()
-}
-
-// untilLogged waits until the audit log has grown, or the balancer has ended.
-func (c *balanceCluster) untilLogged(ctx context.Context, size int64, ended <-chan struct{}) {
-	look := time.NewTicker(5 * time.Millisecond)
-	defer look.Stop()
-	for c.logSize() == size {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ended:
-			return
-		case <-look.C:
-		}
-	}
 }
 
 // checkWhole checks that the cluster is whole, and that the audit log records
@@ -187,7 +129,7 @@ func (c *balanceCluster) checkWhole(ctx context.Context) error {
 	if err := trial.Await(ctx, agreeLimit, c.Whole); err != nil {
 		return err
 	}
-	text, err := os.ReadFile(c.log())
+	text, err := os.ReadFile(c.log)
 	if err != nil {
 		return err
 	}

@@ -8,14 +8,17 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/olekukonko/tablewriter"
 	"golang.org/x/term"
 
+	"slotbench/internal/lists"
+	"slotbench/results"
 	"slotbench/scripts/trial"
 )
 
@@ -42,8 +45,23 @@ and memtier_benchmark from PATH, or from REDIS_BENCHMARK and so on.
 
 `
 
-// benchParts holds the names of the measurements.
+// benchParts holds the names of the measurements, in the order in which they run.
 var benchParts = []string{"plain", "types", "memory", "tail", "client", "migrate", "stall"}
+
+// benchmarks maps the name of each measurement to its function.
+var benchmarks = map[string]func(context.Context, benchOptions) error{
+	"plain": func(ctx context.Context, o benchOptions) error {
+		return benchServers(ctx, o, "GET and SET", matching(o, plainLoads(o.quick)))
+	},
+	"types": func(ctx context.Context, o benchOptions) error {
+		return benchServers(ctx, o, "Types", matching(o, typeLoads()))
+	},
+	"memory":  benchMemory,
+	"tail":    benchTail,
+	"client":  benchClients,
+	"migrate": benchMoves,
+	"stall":   benchStall,
+}
 
 // benchOptions holds the flags.
 type benchOptions struct {
@@ -56,6 +74,9 @@ type benchOptions struct {
 	engine    string
 	fsync     string // policy of the append-only file; "": the server writes none
 	seconds   float64
+
+	dir, loadgen string    // folder of the built programs, and loadgen in it
+	servers      []product // the reference server, followed by the real ones
 }
 
 // matching returns the loads whose names match the flag.
@@ -98,7 +119,7 @@ func benchMain() {
 // measurements.
 func benchRun(ctx context.Context, o benchOptions) error {
 	wanted := func(part string) bool { return slices.Contains(o.only, part) }
-	if _, err := exec.LookPath("taskset"); err != nil {
+	if trial.Installed("taskset") == nil {
 		return errors.New("taskset is not on PATH: scripts/peers installs it")
 	}
 	programs := []string{"slotbench/cmd/server"}
@@ -111,31 +132,21 @@ func benchRun(ctx context.Context, o benchOptions) error {
 		return err
 	}
 	defer remove()
-	peers := findPeers()
-	if len(peers) == 0 {
-		return fmt.Errorf("no redis-server on PATH: scripts/peers installs it")
+	o.dir, o.loadgen = dir, filepath.Join(dir, "loadgen")
+	o.servers = []product{{"slotbench", []string{filepath.Join(dir, "server"), "--io-engine", o.engine}}}
+	for _, name := range []string{"redis-server", "redis8-server", "valkey-server"} {
+		if command := trial.Find(name); command != nil {
+			o.servers = append(o.servers, product{name + versionOf(ctx, command), command})
+		}
 	}
-	loadgen := filepath.Join(dir, "loadgen")
-	ours := product{"slotbench", []string{filepath.Join(dir, "server"), "--io-engine", o.engine}}
-	servers := append([]product{ours}, peers...)
-	for _, part := range []struct {
-		name string
-		run  func() error
-	}{
-		{"plain", func() error {
-			return benchServers(ctx, o, "GET and SET", servers, matching(o, plainLoads(o.quick)), dir)
-		}},
-		{"types", func() error { return benchServers(ctx, o, "Types", servers, matching(o, typeLoads()), dir) }},
-		{"memory", func() error { return benchMemory(ctx, o, servers, dir) }},
-		{"tail", func() error { return benchTail(ctx, o, servers, dir) }},
-		{"client", func() error { return benchClients(ctx, o, peers[0], loadgen, dir) }},
-		{"migrate", func() error { return benchMoves(ctx, o, peers, loadgen, dir) }},
-		{"stall", func() error { return benchStall(ctx, o, peers[0], loadgen, dir) }},
-	} {
-		if !wanted(part.name) {
+	if len(o.servers) == 1 {
+		return errors.New("no redis-server on PATH: scripts/peers installs it")
+	}
+	for _, part := range benchParts {
+		if !wanted(part) {
 			continue
 		}
-		if err := part.run(); err != nil {
+		if err := benchmarks[part](ctx, o); err != nil {
 			return err
 		}
 	}
@@ -148,45 +159,48 @@ type product struct {
 	command []string
 }
 
-// findPeers returns the real servers that are on PATH, or that environment
-// variables name.
-func findPeers() []product {
-	var peers []product
-	for _, name := range []string{"redis-server", "redis8-server", "valkey-server"} {
-		if command := commandOf(name, strings.ToUpper(strings.ReplaceAll(name, "-", "_"))); command != nil {
-			peers = append(peers, product{versionOf(name, command), command})
+// versionOf returns a space and the version of a server, or "" if the server
+// reports none.
+func versionOf(ctx context.Context, command []string) string {
+	r, _ := trial.Run(ctx, append(command, "--version")...)
+	for word := range strings.FieldsSeq(string(r.Stdout)) {
+		if version, ok := strings.CutPrefix(word, "v="); ok {
+			return " " + version
 		}
 	}
-	return peers
+	return ""
 }
 
-// commandOf returns the command line in an environment variable. If the
-// variable is empty, commandOf returns the program with the given name on PATH.
-// If there is no such program, it returns nil.
-func commandOf(name, variable string) []string {
-	if command := strings.Fields(os.Getenv(variable)); len(command) > 0 {
-		return command
-	}
-	if path, err := exec.LookPath(name); err == nil {
-		return []string{path}
-	}
-	return nil
+// serverNames returns the names of the servers.
+func (o benchOptions) serverNames() []string {
+	return lists.Map(o.servers, func(p product) string { return p.name })
 }
 
-// versionOf returns a server's name and version, as in "redis-server 7.0.15",
-// or only the name if the server does not report a version.
-func versionOf(name string, command []string) string {
-	version := exec.Command(command[0], append(append([]string{}, command[1:]...), "--version")...)
-	output, err := version.Output()
-	if err != nil {
-		return name
-	}
-	for _, word := range strings.Fields(string(output)) {
-		if v, ok := strings.CutPrefix(word, "v="); ok {
-			return name + " " + v
-		}
-	}
-	return name
+// onClientCPU returns a command line that runs another one on the client's core.
+func (o benchOptions) onClientCPU(line ...string) []string {
+	return append([]string{"taskset", "-c", strconv.Itoa(o.clientCPU)}, line...)
+}
+
+// runLoadgen runs loadgen against a server from the client's core, and returns
+// its record.
+func (o benchOptions) runLoadgen(ctx context.Context, addr string, flags ...string) (rec results.Record, err error) {
+	out := filepath.Join(o.dir, "run")
+	defer os.RemoveAll(out) // otherwise the next run would report this record again
+	line := o.onClientCPU(o.loadgen, "run", "--target", "redis://"+addr, "--warmup", "0s", "--format", "json", "--quiet", "--files=false", "--out", out)
+	_, err = trial.RunJSON(ctx, &rec, append(line, flags...)...)
+	return rec, err
+}
+
+// printGrid prints a table with lines between its cells.
+func printGrid(header []string, rows [][]string) error {
+	table := tablewriter.NewTable(os.Stdout, tablewriter.WithHeaderAutoFormat(-1))
+	table.Header(header)
+	return errors.Join(table.Bulk(rows), table.Render())
+}
+
+// cells formats the cells of a row. Tabs separate them in format.
+func cells(format string, args ...any) []string {
+	return strings.Split(fmt.Sprintf(format, args...), "\t")
 }
 
 // progress replaces the progress line on a terminal.

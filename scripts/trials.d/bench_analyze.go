@@ -11,6 +11,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"slotbench/internal/lists"
 	"slotbench/scripts/trial"
 )
 
@@ -67,10 +68,7 @@ func analyzeRun(ctx context.Context, o *analyzeOptions, files []string) error {
 	}
 	defer remove()
 	analyze := filepath.Join(folder, "analyze")
-	inputs := make([]input, 0, len(files))
-	for _, file := range files {
-		inputs = append(inputs, input{name: filepath.Base(file), path: file})
-	}
+	inputs := lists.Map(files, func(file string) input { return input{filepath.Base(file), file} })
 	if len(files) == 0 {
 		if inputs, err = o.makeInputs(ctx, folder); err != nil {
 			return err

@@ -7,13 +7,11 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
+	"time"
 
 	"slotbench/scripts/trial"
-
-	"github.com/redis/go-redis/v9"
 )
 
 // input is a file for analyze to read.
@@ -60,9 +58,9 @@ func (o *analyzeOptions) makeInputs(ctx context.Context, folder string) (inputs 
 			inputs = append(inputs, in)
 		}
 	}
-	command, err := exec.LookPath(o.server)
-	if err != nil {
-		fmt.Fprintf(os.Stderr, "scripts/bench-analyze: there are no RDB files to read: %v\n", err)
+	command := trial.Installed(o.server)
+	if command == nil {
+		fmt.Fprintf(os.Stderr, "scripts/bench-analyze: there are no RDB files to read: %s is not installed\n", o.server)
 		return inputs, nil
 	}
 	for i, dump := range rdbFiles {
@@ -94,19 +92,19 @@ func (o *analyzeOptions) makeKeys(ctx context.Context, path string, size int, ke
 	return errors.Join(w.Flush(), ctx.Err())
 }
 
+// dumpLimit is the longest time in which a server must create or save the keys.
+const dumpLimit = 10 * time.Minute
+
 // makeDump starts a server, fills it with its own DEBUG command, and saves an
 // RDB file.
-func makeDump(ctx context.Context, command, path string, keys, valueBytes int) error {
-	server, err := trial.Serve(ctx, []string{command}, nil, "--enable-debug-command", "yes",
+func makeDump(ctx context.Context, command []string, path string, keys, valueBytes int) error {
+	server, err := trial.Serve(ctx, command, nil, "--enable-debug-command", "yes",
 		"--rdbcompression", "no", "--dir", filepath.Dir(path), "--dbfilename", filepath.Base(path))
 	if err != nil {
 		return err
 	}
 	defer server.Close()
-	client := redis.NewClient(&redis.Options{Addr: server.Addr, ReadTimeout: -1, MaxRetries: -1, DisableIdentity: true})
-	defer client.Close()
-	if err := client.Do(ctx, "DEBUG", "POPULATE", keys, "key", valueBytes).Err(); err != nil {
-		return err
-	}
-	return client.Save(ctx).Err()
+	server.Client.Patience = dumpLimit
+	replies := server.Client.Send([]string{"DEBUG", "POPULATE", strconv.Itoa(keys), "key", strconv.Itoa(valueBytes)}, []string{"SAVE"})
+	return errors.Join(server.Client.Err, replies[0].Err(), replies[1].Err())
 }

@@ -1,18 +1,17 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"runtime"
 	"strconv"
 	"syscall"
 	"time"
 
 	"slotbench/internal/lists"
+	"slotbench/scripts/trial"
 )
 
 // cost holds the time and memory that one run of a program took.
@@ -37,67 +36,45 @@ func (o *analyzeOptions) measure(ctx context.Context, analyze string, in input, 
 	}
 	megabytes := float64(info.Size()) / 1e6
 	counts := threadCounts(o.threads)
-	byThreads := make([][]cost, len(counts))
-	var ofWC []cost
-	for round := -1; round < o.rounds; round++ { // round -1 only reads the file into the page cache
-		wc, err := runMeasured(exec.CommandContext(ctx, "wc", "-l", in.path))
-		if err != nil {
-			return err
-		}
-		if round >= 0 {
-			ofWC = append(ofWC, wc)
-		}
-		for i, threads := range counts {
-			command := exec.CommandContext(ctx, analyze, "keys", in.path)
-			command.Env = append(os.Environ(), "GOMAXPROCS="+strconv.Itoa(threads))
-			took, err := runMeasured(command)
+	lines := [][]string{{"wc", "-l", in.path}}
+	for _, threads := range counts {
+		lines = append(lines, []string{"env", "GOMAXPROCS=" + strconv.Itoa(threads), analyze, "keys", in.path})
+	}
+	runs := make([][]trial.Result, len(lines))
+	for range 1 + o.rounds {
+		for i, line := range lines {
+			r, err := trial.Run(ctx, line...)
 			if err != nil {
 				return err
 			}
-			if round >= 0 {
-				byThreads[i] = append(byThreads[i], took)
-			}
+			runs[i] = append(runs[i], r)
 		}
 	}
-	wc := medianCost(ofWC)
+	costs := lists.Map(runs, func(all []trial.Result) cost { return medianCost(all[1:]) }) // the first round only fills the page cache
+	wc, one := costs[0], costs[1]
 	fmt.Fprintf(table, "%s\t%.0f\twc -l\t1\t%.0f\t\t\t%.2f\t%.0f\t\n", in.name, megabytes, megabytes/wc.wall.Seconds(), wc.cpu.Seconds(), float64(wc.peak)/1e6)
-	one := medianCost(byThreads[0])
 	for i, threads := range counts {
-		took := medianCost(byThreads[i])
+		took := costs[1+i]
 		fmt.Fprintf(table, "\t\tanalyze\t%d\t%.0f\t%.2f\t%.2f\t%.2f\t%.0f\t\n", threads, megabytes/took.wall.Seconds(),
 			wc.wall.Seconds()/took.wall.Seconds(), one.wall.Seconds()/took.wall.Seconds(), took.cpu.Seconds(), float64(took.peak)/1e6)
 	}
 	return nil
 }
 
-// runMeasured runs a program to its end, and returns the time and memory that
-// it took.
-func runMeasured(command *exec.Cmd) (cost, error) {
-	var talk bytes.Buffer
-	command.Stderr = &talk
-	began := time.Now()
-	err := command.Run()
-	took := cost{wall: time.Since(began)}
-	if err != nil {
-		return took, fmt.Errorf("%s: %w: %s", command.Args[0], err, talk.Bytes())
+// peakBytes returns the largest resident memory of a program.
+func peakBytes(r trial.Result) int64 {
+	peak := int64(r.State.SysUsage().(*syscall.Rusage).Maxrss)
+	if runtime.GOOS == "darwin" {
+		return peak
 	}
-	took.cpu = command.ProcessState.UserTime() + command.ProcessState.SystemTime()
-	if usage, ok := command.ProcessState.SysUsage().(*syscall.Rusage); ok {
-		took.peak = int64(usage.Maxrss)
-		if runtime.GOOS != "darwin" {
-			took.peak *= kilobyte // macOS reports bytes, all others kilobytes
-		}
-	}
-	return took, nil
+	return peak << 10 // macOS reports bytes, all others kilobytes
 }
 
-const kilobyte = 1024
-
 // medianCost returns the median of each field over all runs.
-func medianCost(runs []cost) cost {
+func medianCost(runs []trial.Result) cost {
 	return cost{
-		lists.Median(lists.Map(runs, func(c cost) time.Duration { return c.wall })),
-		lists.Median(lists.Map(runs, func(c cost) time.Duration { return c.cpu })),
-		lists.Median(lists.Map(runs, func(c cost) int64 { return c.peak })),
+		lists.Median(lists.Map(runs, func(r trial.Result) time.Duration { return r.Wall })),
+		lists.Median(lists.Map(runs, func(r trial.Result) time.Duration { return r.CPU })),
+		lists.Median(lists.Map(runs, peakBytes)),
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"runtime"
 	"time"
 
@@ -29,14 +30,12 @@ func bareMBPerSecond(move benchMove) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
-	defer out.Close()
 	in, err := l.Accept()
 	if err != nil {
 		return 0, err
 	}
-	defer in.Close()
-	writer, errOut := descriptor(out)
-	reader, errIn := descriptor(in)
+	writer, errOut := detach(out.(*net.TCPConn), false)
+	reader, errIn := detach(in.(*net.TCPConn), false)
 	if err := errors.Join(errOut, errIn); err != nil {
 		return 0, err
 	}
@@ -74,10 +73,17 @@ func pass(total int64, call func([]byte) (int, error)) error {
 	return nil
 }
 
-// descriptor returns a copy of a connection's file descriptor, in blocking
-// mode.
-func descriptor(conn net.Conn) (int, error) {
-	file, err := conn.(*net.TCPConn).File()
+// goSocket is a TCP connection or listener.
+type goSocket interface {
+	File() (*os.File, error)
+	Close() error
+}
+
+// detach closes a socket, and returns a copy of its file descriptor that Go's
+// network poller does not watch.
+func detach(socket goSocket, nonblocking bool) (int, error) {
+	defer socket.Close()
+	file, err := socket.File()
 	if err != nil {
 		return 0, err
 	}
@@ -86,5 +92,5 @@ func descriptor(conn net.Conn) (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("dup: %w", err)
 	}
-	return fd, unix.SetNonblock(fd, false)
+	return fd, unix.SetNonblock(fd, nonblocking)
 }

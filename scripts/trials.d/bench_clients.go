@@ -3,20 +3,18 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
 	"slotbench/internal/lists"
-
-	"github.com/olekukonko/tablewriter"
+	"slotbench/scripts/trial"
 )
 
 // writeWorkload writes a workload file with the same keys and values that
@@ -36,12 +34,11 @@ operations: [{command: %s}]
 	return path, os.WriteFile(path, []byte(text), 0o600)
 }
 
-// rival is another load generator.
-type rival struct {
-	name    string
-	command []string
-	// args returns the arguments that send n requests in all to a port.
-	args func(port string, a clientLoad, n int) []string
+// generator is a load generator. run sends a load from the client's core, and
+// returns the requests per CPU second of the generator.
+type generator struct {
+	name string
+	run  func(l clientLoad) (float64, error)
 }
 
 // benchmarkArgs returns the arguments of redis-benchmark, which
@@ -65,34 +62,67 @@ func memtierArgs(port string, a clientLoad, n int) []string {
 		"--key-pattern", "R:R", "--distinct-client-seed"}
 }
 
-// findRivals returns the load generators that are on PATH, or that
-// REDIS_BENCHMARK, VALKEY_BENCHMARK and MEMTIER_BENCHMARK name.
-func findRivals() []rival {
-	var found []rival
-	for _, r := range []rival{
-		{"redis-benchmark", nil, benchmarkArgs},
-		{"valkey-benchmark", nil, benchmarkArgs},
-		{"memtier_benchmark", nil, memtierArgs},
-	} {
-		if r.command = commandOf(r.name, strings.ToUpper(strings.ReplaceAll(r.name, "-", "_"))); r.command != nil {
-			found = append(found, r)
+// bareArgs returns the arguments of the bare client.
+func bareArgs(port string, a clientLoad, n int) []string {
+	return []string{bareClient, port, strconv.Itoa(a.connections), strconv.Itoa(a.pipeline), strconv.Itoa(n), a.command}
+}
+
+// findClients returns the load generators for a server: the others that are
+// installed, then loadgen, and then the bare client.
+func findClients(ctx context.Context, o benchOptions, s *benchServer) (found []generator, err error) {
+	add := func(name string, command []string, args func(port string, a clientLoad, n int) []string) {
+		if command == nil {
+			return
+		}
+		found = append(found, generator{name, func(l clientLoad) (float64, error) {
+			n := l.requests(o)
+			r, err := trial.Run(ctx, o.onClientCPU(slices.Concat(command, args(strconv.Itoa(s.Node.Port), l, n))...)...)
+			return float64(n) / r.CPU.Seconds(), err
+		}})
+	}
+	add("redis-benchmark", trial.Find("redis-benchmark"), benchmarkArgs)
+	add("valkey-benchmark", trial.Find("valkey-benchmark"), benchmarkArgs)
+	add("memtier_benchmark", trial.Find("memtier_benchmark"), memtierArgs)
+	if len(found) == 0 {
+		return nil, errors.New("no redis-benchmark, valkey-benchmark or memtier_benchmark on PATH: scripts/peers installs the first")
+	}
+	found = append(found, generator{"loadgen", func(l clientLoad) (float64, error) { return loadgenRate(ctx, o, s.Addr, l) }})
+	itself, err := os.Executable()
+	add("bare loop", []string{itself}, bareArgs)
+	return found, err
+}
+
+// measureClients sends each load with each generator in every round. It returns
+// the rates by load, generator and round.
+func measureClients(o benchOptions, loads []clientLoad, generators []generator) ([][][]float64, error) {
+	defer progressEnd()
+	rates := lists.Map(loads, func(clientLoad) [][]float64 { return make([][]float64, len(generators)) })
+	for round := range o.rounds {
+		for l, load := range loads {
+			for i, g := range generators {
+				progress("round %d of %d, %s, %s", round+1, o.rounds, load, g.name)
+				rate, err := g.run(load)
+				if err != nil {
+					return nil, err
+				}
+				rates[l][i] = append(rates[l][i], rate)
+			}
 		}
 	}
-	return found
+	return rates, nil
 }
 
 // clientLoads returns the loads that are used to compare clients. If quick is
 // set, it returns only the most informative ones.
 func clientLoads(quick bool) []clientLoad {
-	expect := map[int]float64{1: 80e3, 16: 600e3, 64: 900e3}
 	if quick {
-		return []clientLoad{{"get", 50, 1, expect[1]}, {"get", 50, 16, expect[16]}, {"get", 50, 64, expect[64]}, {"get", 200, 1, expect[1]}}
+		return []clientLoad{{"get", 50, 1}, {"get", 50, 16}, {"get", 50, 64}, {"get", 200, 1}}
 	}
 	var loads []clientLoad
 	for _, command := range []string{"get", "set"} {
 		for _, connections := range []int{50, 200} {
 			for _, pipeline := range []int{1, 16, 64} {
-				loads = append(loads, clientLoad{command, connections, pipeline, expect[pipeline]})
+				loads = append(loads, clientLoad{command, connections, pipeline})
 			}
 		}
 	}
@@ -103,82 +133,46 @@ func clientLoads(quick bool) []clientLoad {
 // preloaded keys. For each, it prints the requests per second of the client's
 // CPU time. It also prints how much more CPU time loadgen needs for a realistic
 // workload than for simple GETs.
-func benchClients(ctx context.Context, o benchOptions, server product, loadgen, dir string) error {
-	rivals := findRivals()
-	if len(rivals) == 0 {
-		return errors.New("no redis-benchmark, valkey-benchmark or memtier_benchmark on PATH: scripts/peers installs the first")
-	}
-	limit, err := bareRival()
-	if err != nil {
-		return err
-	}
-	s, err := startBenchServer(ctx, server, o.serverCPU, dir)
+func benchClients(ctx context.Context, o benchOptions) error {
+	s, err := o.start(ctx, o.servers[1])
 	if err != nil {
 		return err
 	}
 	defer s.stop()
-	if err := s.fill(ctx, benchLoad{valueBytes: valueBytes}, []string{"SET key:%012d VALUE"}, benchKeys); err != nil {
+	generators, err := findClients(ctx, o, s)
+	if err != nil {
+		return err
+	}
+	if err := s.fill(ctx, valueBytes, benchKeys, "SET key:%012d VALUE"); err != nil {
 		return err
 	}
 	loads := matching(o, clientLoads(o.quick))
-	ours, theirs, bare := make([][]float64, len(loads)), make([][][]float64, len(loads)), make([][]float64, len(loads))
-	for round := range o.rounds {
-		for l, load := range loads {
-			theirs[l] = append(theirs[l], nil)
-			for _, r := range rivals {
-				rate, err := r.run(ctx, o, s.Addr, load)
-				if err != nil {
-					return err
-				}
-				theirs[l][round] = append(theirs[l][round], rate)
-			}
-			run, err := runLoadgen(ctx, o, loadgen, s.Addr, load, dir)
-			if err != nil {
-				return err
-			}
-			ours[l] = append(ours[l], run.Client.RequestsPerCPUSecond)
-			rate, err := limit.run(ctx, o, s.Addr, load)
-			if err != nil {
-				return err
-			}
-			bare[l] = append(bare[l], rate)
-			progress("clients: round %d of %d, %s", round+1, o.rounds, load)
-		}
-	}
-	progressEnd()
-	fmt.Printf("Clients: thousand requests per client CPU second, closed loop, %s on core %d, client on core %d, median of %d\n", server.name, o.serverCPU, o.clientCPU, o.rounds)
-	if err := printClients(loads, rivals, ours, theirs, bare); err != nil {
+	rates, err := measureClients(o, loads, generators)
+	if err != nil {
 		return err
 	}
-	return benchMixed(ctx, o, s, loadgen, dir)
+	fmt.Printf("Clients: thousand requests per client CPU second, closed loop, %s on core %d, client on core %d, median of %d\n", s.name, o.serverCPU, o.clientCPU, o.rounds)
+	if err := printClients(loads, generators, rates); err != nil {
+		return err
+	}
+	return benchMixed(ctx, o, s)
 }
 
-func printClients(loads []clientLoad, rivals []rival, ours [][]float64, theirs [][][]float64, bare [][]float64) error {
-	table := tablewriter.NewTable(os.Stdout, tablewriter.WithHeaderAutoFormat(-1))
-	header := []any{"load", "loadgen"}
-	for _, r := range rivals {
-		header = append(header, r.name)
-	}
-	table.Header(append(header, "loadgen / best other", "bare loop", "loadgen / bare loop")...)
+// printClients prints the rates of the generators that findClients has returned.
+func printClients(loads []clientLoad, generators []generator, rates [][][]float64) error {
+	others := len(generators) - 2
+	thousands := func(rounds []float64) string { return fmt.Sprintf("%.0f", lists.Median(rounds)/1000) }
+	var rows [][]string
 	for l, load := range loads {
-		row, best := []any{load.String(), fmt.Sprintf("%.0f", lists.Median(ours[l])/1000)}, []float64{0}
-		for i := range rivals {
-			rates := lists.Map(theirs[l], func(round []float64) float64 { return round[i] })
-			if lists.Median(rates) > lists.Median(best) {
-				best = rates
-			}
-			row = append(row, fmt.Sprintf("%.0f", lists.Median(rates)/1000))
-		}
-		if err := table.Append(append(row, fmt.Sprintf("%.2f", medianRatio(ours[l], best)),
-			fmt.Sprintf("%.0f", lists.Median(bare[l])/1000), fmt.Sprintf("%.0f %%", 100*medianRatio(ours[l], bare[l])))...); err != nil {
-			return err
-		}
+		theirs, ours, bare := rates[l][:others], rates[l][others], rates[l][others+1]
+		best := slices.MaxFunc(theirs, func(a, b []float64) int { return cmp.Compare(lists.Median(a), lists.Median(b)) })
+		ratios := cells("%.2f\t%s\t%.0f %%", medianRatio(ours, best), thousands(bare), 100*medianRatio(ours, bare))
+		rows = append(rows, slices.Concat([]string{load.String(), thousands(ours)}, lists.Map(theirs, thousands), ratios))
 	}
-	if err := table.Render(); err != nil {
-		return err
-	}
+	names := lists.Map(generators[:others], func(g generator) string { return g.name })
+	err := printGrid(slices.Concat([]string{"load", "loadgen"}, names, []string{"loadgen / best other", "bare loop", "loadgen / bare loop"}), rows)
 	fmt.Println("The bare loop only writes prepared requests and counts the bytes of the answers, so it shows the cost of epoll, recv and send.")
-	return nil
+	return err
 }
 
 // medianRatio computes a/b for each round, and returns the median. A virtual
@@ -198,41 +192,30 @@ func medianRatio(a, b []float64) float64 {
 // two kinds of GET. One reads values of valueBytes, as the other load
 // generators do. The other reads values of the preset's mean length, so that
 // the kernel has to copy as many bytes as for the preset.
-func benchMixed(ctx context.Context, o benchOptions, s *benchServer, loadgen, dir string) error {
-	loads := matching(o, []clientLoad{{"get", 50, 1, 80e3}, {"get", 50, 16, 600e3}, {"get", 50, 64, 900e3}})
+func benchMixed(ctx context.Context, o benchOptions, s *benchServer) error {
+	loads := matching(o, []clientLoad{{"get", 50, 1}, {"get", 50, 16}, {"get", 50, 64}})
 	if len(loads) == 0 {
 		return nil
 	}
-	if err := s.fill(ctx, benchLoad{valueBytes: mixedBytes}, []string{"SET " + likeMixed + ":%012d VALUE"}, benchKeys); err != nil {
+	if err := s.fill(ctx, mixedBytes, benchKeys, "SET "+likeMixed+":%012d VALUE"); err != nil {
 		return err
 	}
-	commands := []string{"get", likeMixed, mixedPreset}
-	rates := make([][3][]float64, len(loads))
-	for round := range o.rounds {
-		for l, load := range loads {
-			for i, command := range commands {
-				load.command = command
-				run, err := runLoadgen(ctx, o, loadgen, s.Addr, load, dir)
-				if err != nil {
-					return err
-				}
-				rates[l][i] = append(rates[l][i], run.Client.RequestsPerCPUSecond)
-			}
-			progress("mixed: round %d of %d, %s", round+1, o.rounds, load)
-		}
+	rates, err := measureClients(o, loads, lists.Map([]string{"get", likeMixed, mixedPreset}, func(command string) generator {
+		return generator{command, func(l clientLoad) (float64, error) {
+			l.command = command
+			return loadgenRate(ctx, o, s.Addr, l)
+		}}
+	}))
+	if err != nil {
+		return err
 	}
-	progressEnd()
 	fmt.Println("\nA full workload (Zipf keys, sizes, mix, recording) against GETs of uniform keys: client CPU a request")
-	table := tablewriter.NewTable(os.Stdout, tablewriter.WithHeaderAutoFormat(-1))
-	table.Header("load", fmt.Sprintf("GET of %d B, ns", valueBytes), fmt.Sprintf("GET of %d B, ns", mixedBytes), "mixed, ns", "mixed / first GET", "mixed / second GET")
+	var rows [][]string
 	for l, load := range loads {
 		a, b, mixed := 1e9/lists.Median(rates[l][0]), 1e9/lists.Median(rates[l][1]), 1e9/lists.Median(rates[l][2])
-		if err := table.Append(fmt.Sprintf("%d conn, pipeline %d", load.connections, load.pipeline),
-			fmt.Sprintf("%.0f", a), fmt.Sprintf("%.0f", b), fmt.Sprintf("%.0f", mixed), fmt.Sprintf("%.2f", mixed/a), fmt.Sprintf("%.2f", mixed/b)); err != nil {
-			return err
-		}
+		rows = append(rows, cells("%d conn, pipeline %d\t%.0f\t%.0f\t%.0f\t%.2f\t%.2f", load.connections, load.pipeline, a, b, mixed, mixed/a, mixed/b))
 	}
-	return table.Render()
+	return printGrid(cells("load\tGET of %d B, ns\tGET of %d B, ns\tmixed, ns\tmixed / first GET\tmixed / second GET", valueBytes, mixedBytes), rows)
 }
 
 // mixedPreset is the value of clientLoad.command that stands for the preset
@@ -255,66 +238,33 @@ type clientLoad struct {
 	command     string
 	connections int
 	pipeline    int
-	rate        float64 // expected requests per second; determines how long to measure
 }
 
 func (a clientLoad) String() string {
 	return fmt.Sprintf("%s, %d conn, pipeline %d", strings.ToUpper(a.command), a.connections, a.pipeline)
 }
 
-// run sends one load from the client's core, and returns the requests per CPU
-// second of the client.
-func (r rival) run(ctx context.Context, o benchOptions, addr string, a clientLoad) (float64, error) {
-	_, port, _ := net.SplitHostPort(addr) // the address of a running server is valid
-	n := int(a.rate * o.seconds)
-	words := append(append([]string{"-c", strconv.Itoa(o.clientCPU)}, r.command...), r.args(port, a, n)...)
-	cmd := exec.CommandContext(ctx, "taskset", words...)
-	if err := cmd.Run(); err != nil {
-		return 0, fmt.Errorf("%s: %w", r.name, err)
-	}
-	state := cmd.ProcessState
-	return float64(n) / (state.UserTime() + state.SystemTime()).Seconds(), nil
-}
+// expectedRates holds the expected requests per second, by length of the pipeline.
+var expectedRates = map[int]float64{1: 80e3, 16: 600e3, 64: 900e3}
 
-// loadgenRecord holds the fields that we read of loadgen's record.
-type loadgenRecord struct {
-	Totals struct {
-		Requests, Errors, Misses int64
-	}
-	Client struct {
-		// RequestsPerCPUSecond uses the CPU time of the whole process during
-		// the measurement.
-		RequestsPerCPUSecond float64 `json:"requests_per_cpu_second"`
-	}
-}
+// requests returns the number of requests in one measurement of the load.
+func (a clientLoad) requests(o benchOptions) int { return int(expectedRates[a.pipeline] * o.seconds) }
 
-// runLoadgen runs loadgen with one closed loop on the client's core.
-func runLoadgen(ctx context.Context, o benchOptions, loadgen, addr string, l clientLoad, dir string) (record loadgenRecord, err error) {
-	out := filepath.Join(dir, "run")
-	defer os.RemoveAll(out) // otherwise the next run would report this record again
-	words := []string{"-c", strconv.Itoa(o.clientCPU), loadgen, "run", "--target", "redis://" + addr, "--allow-data"}
-	if l.command == mixedPreset { // the preset has its own keys, and deletes them afterwards
-		words = append(words, "--workload", l.command)
-	} else {
-		workload, err := writeWorkload(dir, l.command)
+// loadgenRate sends a load with loadgen in a closed loop, and returns the requests
+// per CPU second of its process during the measurement.
+func loadgenRate(ctx context.Context, o benchOptions, addr string, l clientLoad) (float64, error) {
+	flags := []string{"--workload", l.command} // the preset has its own keys, and deletes them afterwards
+	if l.command != mixedPreset {
+		workload, err := writeWorkload(o.dir, l.command)
 		if err != nil {
-			return record, err
+			return 0, err
 		}
-		words = append(words, "--workload", workload, "--keep", "--key-prefix", "")
+		flags = []string{"--workload", workload, "--keep", "--key-prefix", ""}
 	}
-	words = append(words, "--rate", "0", "--warmup", "0s", "--connections", strconv.Itoa(l.connections), "--pipeline", strconv.Itoa(l.pipeline),
-		"--requests", strconv.Itoa(int(l.rate*o.seconds)), "--format", "json", "--quiet", "--files=false", "--out", out)
-	cmd := exec.CommandContext(ctx, "taskset", words...)
-	cmd.Stderr = os.Stderr
-	output, err := cmd.Output()
-	if err != nil {
-		return record, fmt.Errorf("loadgen: %w", err)
+	rec, err := o.runLoadgen(ctx, addr, append(flags, "--allow-data", "--rate", "0", "--connections", strconv.Itoa(l.connections),
+		"--pipeline", strconv.Itoa(l.pipeline), "--requests", strconv.Itoa(l.requests(o)))...)
+	if rec.Totals.Errors > 0 || rec.Totals.Misses > 0 {
+		err = fmt.Errorf("loadgen saw %d errors and %d misses", rec.Totals.Errors, rec.Totals.Misses)
 	}
-	if err := json.Unmarshal(output, &record); err != nil {
-		return record, fmt.Errorf("loadgen's record: %w", err)
-	}
-	if record.Totals.Errors > 0 || record.Totals.Misses > 0 {
-		return record, fmt.Errorf("loadgen saw %d errors and %d misses", record.Totals.Errors, record.Totals.Misses)
-	}
-	return record, nil
+	return rec.Client.RequestsPerCPUSecond, err
 }

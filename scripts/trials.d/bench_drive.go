@@ -10,6 +10,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"slotbench/internal/request"
+	"slotbench/scripts/trial"
 	"slotbench/targets"
 	"slotbench/targets/wire"
 )
@@ -48,7 +49,7 @@ type figure struct {
 // drive sends a load to a server for a number of seconds, from one thread on
 // the client's core. It sends at the given rate, or as fast as possible if rate
 // is 0.
-func drive(ctx context.Context, o benchOptions, s *benchServer, l benchLoad, rate, seconds float64) (figure, error) {
+func drive(ctx context.Context, o benchOptions, s *trial.Instance, l benchLoad, rate, seconds float64) (figure, error) {
 	d, err := wire.New(targets.Access{Addrs: []string{s.Addr}}, nil, wire.Options{CPUs: []int{o.clientCPU}, Spin: rate > 0})
 	if err != nil {
 		return figure{}, err

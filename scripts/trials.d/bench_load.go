@@ -28,13 +28,9 @@ type benchLoad struct {
 	keyCount    int
 	connections int
 	pipeline    int
-	expect      float64 // expected requests per second; determines how long to measure at first
 }
 
 func (l benchLoad) String() string {
-	if l.connections == 0 {
-		return l.name
-	}
 	return fmt.Sprintf("%s, %d conn, pipeline %d", l.name, l.connections, l.pipeline)
 }
 
@@ -45,13 +41,13 @@ func (l benchLoad) isPlain() bool {
 }
 
 // plain returns a load of GET or SET.
-func plain(command string, valueBytes, connections, pipeline int, expect float64) benchLoad {
+func plain(command string, valueBytes, connections, pipeline int) benchLoad {
 	commands := fmt.Sprintf("GET v%d:%%012d", valueBytes)
 	if command == "SET" {
 		commands = fmt.Sprintf("SET v%d:%%012d VALUE", valueBytes)
 	}
 	return benchLoad{name: fmt.Sprintf("%s %d B", command, valueBytes), commands: commands, valueBytes: valueBytes, keyCount: benchKeys,
-		connections: connections, pipeline: pipeline, expect: expect}
+		connections: connections, pipeline: pipeline}
 }
 
 // frame appends a command to dst, and replaces these words of its text:
@@ -62,9 +58,9 @@ func plain(command string, valueBytes, connections, pipeline int, expect float64
 //	RANDOM a random number below 1000
 //	FIELDS field:0 VALUE field:1 VALUE …   MEMBERS RANDOM member:0 …
 //	KEYS   key:{N}:0 key:{N}:1 …   PAIRS the same with values
-func frame(dst []byte, text string, n int, l benchLoad, rnd *rand.Rand) []byte {
+func frame(dst []byte, text string, n, valueBytes int, rnd *rand.Rand) []byte {
 	var args []string
-	value := func() string { return randomText(rnd, l.valueBytes) }
+	value := func() string { return randomText(rnd, valueBytes) }
 	for _, word := range strings.Fields(text) {
 		switch word {
 		case "VALUE":
@@ -121,7 +117,7 @@ func benchStreams(l benchLoad, rate float64) []request.Stream {
 	texts := strings.Split(l.commands, "; ")
 	frames := make([][]byte, framePool*len(texts))
 	for i := range frames {
-		frames[i] = frame(nil, texts[i%len(texts)], rnd.IntN(l.keyCount), l, rnd)
+		frames[i] = frame(nil, texts[i%len(texts)], rnd.IntN(l.keyCount), l.valueBytes, rnd)
 	}
 	list := make([]request.Stream, l.connections)
 	for i := range list {

@@ -33,7 +33,7 @@ const (
 )
 
 // bareMain runs a bare loop. os.Args holds the loop's name and its arguments.
-// They are valid, because startBare or bareRival has written them.
+// They are valid, because driveBare or findClients has written them.
 func bareMain() {
 	args := os.Args
 	numbers := make([]int, len(args))
@@ -105,13 +105,11 @@ func serveBare(port string, frameBytes, valueBytes int) error {
 	if err != nil {
 		return err
 	}
-	file, err := listener.(*net.TCPListener).File()
+	listening, err := detach(listener.(*net.TCPListener), false)
 	if err != nil {
 		return err
 	}
-	defer file.Close()
-	listening := int(file.Fd())
-	if err := unix.EpollCtl(epoll, unix.EPOLL_CTL_ADD, listening, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(listening)}); err != nil {
+	if err := watchBare(epoll, listening); err != nil {
 		return err
 	}
 	in, answer := make([]byte, 64<<10), answerOf(valueBytes)
@@ -124,7 +122,7 @@ func serveBare(port string, frameBytes, valueBytes int) error {
 				return err
 			}
 			_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1)
-			return unix.EpollCtl(epoll, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(fd)})
+			return watchBare(epoll, fd)
 		}
 		n, err := rawCall(unix.SYS_RECVFROM, fd, in)
 		if n == 0 {
@@ -143,22 +141,8 @@ func serveBare(port string, frameBytes, valueBytes int) error {
 	})
 }
 
-// watchBare moves a connection's socket from Go's network poller to our own
-// epoll instance.
-func watchBare(epoll int, conn net.Conn) error {
-	file, err := conn.(*net.TCPConn).File()
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	defer file.Close()
-	fd, err := unix.Dup(int(file.Fd()))
-	if err != nil {
-		return err
-	}
-	if err := unix.SetNonblock(fd, true); err != nil {
-		return err
-	}
+// watchBare adds a socket to an epoll instance.
+func watchBare(epoll, fd int) error {
 	return unix.EpollCtl(epoll, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(fd)})
 }
 
@@ -178,7 +162,7 @@ func askBare(port string, connections, pipeline, n int, command string) error {
 	batches := make([][]byte, 32)
 	for i := range batches {
 		for range pipeline {
-			batches[i] = frame(batches[i], text, rnd.IntN(benchKeys), benchLoad{valueBytes: valueBytes}, rnd)
+			batches[i] = frame(batches[i], text, rnd.IntN(benchKeys), valueBytes, rnd)
 		}
 	}
 	want, turn, left := pipeline*len(answerOf(valueLength)), 0, n
@@ -200,18 +184,15 @@ func askBare(port string, connections, pipeline, n int, command string) error {
 		if err != nil {
 			return err
 		}
-		if err := watchBare(epoll, conn); err != nil {
+		fd, err := detach(conn.(*net.TCPConn), true)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(watchBare(epoll, fd), send(fd)); err != nil {
 			return err
 		}
 	}
 	in := make([]byte, 64<<10)
-	for fd := range 3 + 2*connections + 64 { // MOD fails for all descriptors except the sockets that epoll watches
-		if unix.EpollCtl(epoll, unix.EPOLL_CTL_MOD, fd, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(fd)}) == nil {
-			if err := send(fd); err != nil {
-				return err
-			}
-		}
-	}
 	err = waitBare(epoll, func(fd int) error {
 		got, err := rawCall(unix.SYS_RECVFROM, fd, in)
 		missing[fd] -= got
@@ -232,17 +213,17 @@ func askBare(port string, connections, pipeline, n int, command string) error {
 
 var errEnough = errors.New("all requests were answered")
 
-// startBare starts a bare server for a load whose frames all have the same
+// driveBare measures a bare server under a load whose frames all have the same
 // length.
-func startBare(ctx context.Context, o benchOptions, l benchLoad) (*benchServer, error) {
+func driveBare(ctx context.Context, o benchOptions, l benchLoad) (figure, error) {
 	answer := l.valueBytes
 	if l.commands[:3] == "SET" {
 		answer = 0
 	}
-	size := len(frame(nil, l.commands, 1, l, rand.New(rand.NewPCG(1, 2))))
+	size := len(frame(nil, l.commands, 1, l.valueBytes, rand.New(rand.NewPCG(1, 2))))
 	program, err := os.Executable()
 	if err != nil {
-		return nil, err
+		return figure{}, err
 	}
 	p, port, err := launch.OnFreePort(ctx, "127.0.0.1", false, func(port int) launch.Spec {
 		return launch.Spec{Path: program, Args: []string{bareServer, strconv.Itoa(port), strconv.Itoa(size), strconv.Itoa(answer)}, CPUs: []int{o.serverCPU}}
@@ -256,18 +237,11 @@ func startBare(ctx context.Context, o benchOptions, l benchLoad) (*benchServer, 
 		})
 	})
 	if err != nil {
-		return nil, fmt.Errorf("the bare server: %w", err)
+		return figure{}, fmt.Errorf("the bare server: %w", err)
 	}
-	return &benchServer{Instance: &trial.Instance{Process: p, Addr: net.JoinHostPort("127.0.0.1", strconv.Itoa(port))}}, nil
+	defer p.Close()
+	return drive(ctx, o, &trial.Instance{Process: p, Addr: net.JoinHostPort("127.0.0.1", strconv.Itoa(port))}, l, 0, o.seconds)
 }
 
 // bareStartLimit is the longest time until a bare server accepts connections.
 const bareStartLimit = 10 * time.Second
-
-// bareRival returns the bare client as a load generator to compare with.
-func bareRival() (rival, error) {
-	program, err := os.Executable()
-	return rival{"bare loop", []string{program, bareClient}, func(port string, a clientLoad, n int) []string {
-		return []string{port, strconv.Itoa(a.connections), strconv.Itoa(a.pipeline), strconv.Itoa(n), a.command}
-	}}, err
-}

@@ -7,9 +7,9 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"os"
+	"slices"
 
-	"github.com/olekukonko/tablewriter"
+	"slotbench/internal/resp"
 )
 
 // baseBytes is the memory of a server without keys. The same value is used for
@@ -28,16 +28,12 @@ type dataSet struct {
 // dataSets returns the data sets to measure.
 func dataSets() []dataSet {
 	member := len("member:0") + 3
-	entries := make([]string, streamEntries)
-	for i := range entries {
-		entries[i] = "XADD stream:%011d * field VALUE"
-	}
 	return []dataSet{
 		{"1M strings, 16 B + 100 B", []string{"SET v100:%011d VALUE"}, 100, 1_000_000, 116},
 		{"1M strings, 8 B + 32 B", []string{"SET %08d VALUE"}, 32, 1_000_000, 40},
 		{"100k hashes of 10", []string{"HSET hash:%011d FIELDS"}, 10, 100_000, 16 + elementCount*(len("field:0")+10)},
 		{"100k sorted sets of 10", []string{"ZADD zset:%011d MEMBERS"}, 0, 100_000, 16 + elementCount*member},
-		{"10k streams of 250", entries, 32, 10_000, 18 + streamEntries*(len("field")+32)},
+		{"10k streams of 250", slices.Repeat([]string{"XADD stream:%011d * field VALUE"}, streamEntries), 32, 10_000, 18 + streamEntries*(len("field")+32)},
 	}
 }
 
@@ -46,105 +42,60 @@ const streamEntries = 250
 
 // benchMemory prints the resident bytes per key, without baseBytes and without
 // the key's payload.
-func benchMemory(ctx context.Context, o benchOptions, servers []product, dir string) error {
-	table := tablewriter.NewTable(os.Stdout, tablewriter.WithHeaderAutoFormat(-1))
-	header := []any{"resident bytes per key, without its payload"}
-	for _, p := range servers {
-		header = append(header, p.name)
-	}
-	table.Header(header...)
-	for _, h := range dataSets() {
-		row := []any{h.name}
-		for _, p := range servers {
-			progress("%s: %s", p.name, h.name)
-			rss, err := measureMemory(ctx, o, p, h, dir, nil)
+func benchMemory(ctx context.Context, o benchOptions) error {
+	var rows [][]string
+	for _, d := range dataSets() {
+		row := []string{d.name}
+		for _, p := range o.servers {
+			progress("%s: %s", p.name, d.name)
+			rss, err := measureMemory(ctx, o, p, d, 0, nil)
 			if err != nil {
-				return fmt.Errorf("%s: %w", p.name, err)
+				return err
 			}
-			row = append(row, fmt.Sprintf("%.1f", float64(rss-baseBytes)/float64(h.count)-float64(h.payloadBytes)))
+			row = append(row, fmt.Sprintf("%.1f", float64(rss-baseBytes)/float64(d.count)-float64(d.payloadBytes)))
 		}
-		_ = table.Append(row...)
+		rows = append(rows, row)
 	}
 	progressEnd()
 	fmt.Printf("Resident memory above a base of %d MB, by key, without keys and values themselves\n", baseBytes>>20)
-	if err := table.Render(); err != nil {
+	if err := printGrid(append([]string{"resident bytes per key, without its payload"}, o.serverNames()...), rows); err != nil {
 		return err
 	}
-	return benchChurn(ctx, o, servers[0], dir)
+	return benchChurn(ctx, o)
 }
 
 // benchChurn compares two servers with the same data: one after many changes,
 // and one that has just loaded the data. It prints the ratio of their resident
 // memory.
-func benchChurn(ctx context.Context, o benchOptions, ours product, dir string) error {
-	const count = 1_000_000
-	updates := dataSet{"updates", []string{"SET v100:%011d VALUE"}, 100, count, 116}
+func benchChurn(ctx context.Context, o benchOptions) error {
+	const count, set = 1_000_000, "SET v100:%011d VALUE"
+	ours, full := o.servers[0], dataSet{texts: []string{set}, valueBytes: 100, count: count}
 	fmt.Println("Memory of slotbench after many changes, divided by that after a fresh load of the same data:")
-	// sizes holds the last size of each key's value, for the fresh load.
-	sizes := make([]int, count)
+	sizes := slices.Repeat([]int{full.valueBytes}, count) // the last size of each key's value
 	rnd := rand.New(rand.NewPCG(5, 6))
-	var churned int64
-	_, err := measureMemory(ctx, o, ours, updates, dir, func(s *benchServer) (err error) {
-		for range 10 * count / fillBatch {
-			progress("10M updates that change sizes")
-			if err := s.pipeline(ctx, fillBatch, func(dst []byte) []byte {
-				key := rnd.IntN(count)
-				sizes[key] = 20 + rnd.IntN(280)
-				return frame(dst, "SET v100:%011d VALUE", key, benchLoad{valueBytes: sizes[key]}, rnd)
-			}); err != nil {
-				return err
-			}
-		}
-		churned, err = s.settledRSS(ctx)
-		return err
+	progress("10M updates that change sizes")
+	churned, errChurned := measureMemory(ctx, o, ours, full, 10*count, func(dst []byte, _ int) []byte {
+		key := rnd.IntN(count)
+		sizes[key] = 20 + rnd.IntN(280)
+		return frame(dst, set, key, sizes[key], rnd)
 	})
-	if err != nil {
-		return err
-	}
-	var fresh int64
-	empty := updates
-	empty.count = 0
-	_, err = measureMemory(ctx, o, ours, empty, dir, func(s *benchServer) (err error) {
-		for first := 0; first < count; first += fillBatch {
-			key := first
-			if err := s.pipeline(ctx, fillBatch, func(dst []byte) []byte {
-				size := cmp.Or(sizes[key], 100)
-				key++
-				return frame(dst, "SET v100:%011d VALUE", key-1, benchLoad{valueBytes: size}, rnd)
-			}); err != nil {
-				return err
-			}
-		}
-		fresh, err = s.settledRSS(ctx)
-		return err
+	fresh, errFresh := measureMemory(ctx, o, ours, dataSet{}, count, func(dst []byte, key int) []byte {
+		return frame(dst, set, key, sizes[key], rnd)
 	})
-	if err != nil {
+	if err := cmp.Or(errChurned, errFresh); err != nil {
 		return err
 	}
 	printChurn("10M random updates of 20 to 299 B", churned, fresh)
-	half := updates
-	halved, err := measureMemory(ctx, o, ours, half, dir, func(s *benchServer) error {
-		at := 0
-		for range count / fillBatch {
-			if err := s.pipeline(ctx, fillBatch, func(dst []byte) []byte {
-				at++
-				text := "PING"
-				if rnd.IntN(2) == 0 {
-					text = "DEL v100:%011d"
-				}
-				return frame(dst, text, at-1, benchLoad{}, rnd)
-			}); err != nil {
-				return err
-			}
+	halved, errHalved := measureMemory(ctx, o, ours, full, count, func(dst []byte, key int) []byte {
+		if rnd.IntN(2) == 0 {
+			return frame(dst, "DEL v100:%011d", key, 0, rnd)
 		}
-		return nil
+		return resp.AppendCommand(dst, "PING")
 	})
-	if err != nil {
-		return err
-	}
+	half := full
 	half.count /= 2
-	fresh, err = measureMemory(ctx, o, ours, half, dir, nil)
-	if err != nil {
+	fresh, errFresh = measureMemory(ctx, o, ours, half, 0, nil)
+	if err := cmp.Or(errHalved, errFresh); err != nil {
 		return err
 	}
 	printChurn("a random half of 1M keys deleted", halved, fresh)
@@ -156,21 +107,19 @@ func printChurn(churn string, after, fresh int64) {
 	fmt.Printf("  %-36s %4d MB, fresh %4d MB: %.3f\n", churn, after>>20, fresh>>20, float64(after)/float64(fresh))
 }
 
-// measureMemory starts a server, fills it, calls more with it, and returns its
-// resident bytes once they no longer change.
-func measureMemory(ctx context.Context, o benchOptions, p product, h dataSet, dir string, more func(*benchServer) error) (int64, error) {
-	s, err := startBenchServer(ctx, p, o.serverCPU, dir)
+// measureMemory starts a server, fills it with a data set, and sends it a number
+// of changes. It returns the resident bytes once they are stable.
+func measureMemory(ctx context.Context, o benchOptions, p product, d dataSet, changes int, change func(dst []byte, n int) []byte) (int64, error) {
+	s, err := o.start(ctx, p)
 	if err != nil {
 		return 0, err
 	}
 	defer s.stop()
-	if err := s.fill(ctx, benchLoad{valueBytes: h.valueBytes}, h.texts, h.count); err != nil {
+	if err := s.fill(ctx, d.valueBytes, d.count, d.texts...); err != nil {
 		return 0, err
 	}
-	if more != nil {
-		if err := more(s); err != nil {
-			return 0, err
-		}
+	if err := s.send(ctx, changes, change); err != nil {
+		return 0, err
 	}
 	return s.settledRSS(ctx)
 }

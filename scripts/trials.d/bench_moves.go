@@ -8,15 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
 
-	"github.com/olekukonko/tablewriter"
-
 	"slotbench/internal/lists"
 	"slotbench/results/report"
+	"slotbench/scripts/trial"
 )
 
 // benchMove describes slots that move under load, and their data.
@@ -30,9 +28,9 @@ func (m benchMove) String() string {
 	return fmt.Sprintf("%.3g MB in %d slot(s), values of %d B", float64(m.bytes)/1e6, m.slots, m.valueBytes)
 }
 
-// moves returns the moves to measure. If quick is set, it returns only the most
+// benchedMoves returns the moves to measure. If quick is set, it returns only the most
 // informative ones.
-func moves(quick bool) []benchMove {
+func benchedMoves(quick bool) []benchMove {
 	if quick {
 		return []benchMove{{1, 10_000_000, 1024}, {64, 32 << 20, 1024}}
 	}
@@ -42,19 +40,19 @@ func moves(quick bool) []benchMove {
 
 // mover is a server with one of its migration strategies.
 type mover struct {
-	name, target, strategy, binary string
-	ours                           bool
+	name, target, strategy string
+	binary                 string // "": the reference server
 }
 
 // findMovers returns the reference server and the real servers, each with every
 // strategy that it supports.
-func findMovers(ctx context.Context, peers []product, loadgen, dir string) ([]mover, error) {
+func findMovers(ctx context.Context, o benchOptions) ([]mover, error) {
 	movers := []mover{
-		{name: "slotbench, key by key", target: "reference", strategy: "key-by-key", ours: true},
-		{name: "slotbench, atomic", target: "reference", strategy: "atomic", ours: true},
+		{name: "slotbench, key by key", target: "reference", strategy: "key-by-key"},
+		{name: "slotbench, atomic", target: "reference", strategy: "atomic"},
 	}
-	for i, p := range peers {
-		binary, err := writeWrapper(p, filepath.Join(dir, "peer-"+strconv.Itoa(i)))
+	for i, p := range o.servers[1:] {
+		binary, err := writeWrapper(p, filepath.Join(o.dir, "peer-"+strconv.Itoa(i)))
 		if err != nil {
 			return nil, err
 		}
@@ -63,21 +61,22 @@ func findMovers(ctx context.Context, peers []product, loadgen, dir string) ([]mo
 			target = "local:valkey"
 		}
 		movers = append(movers, mover{name: p.name + ", key by key", target: target, strategy: "key-by-key", binary: binary})
-		if knows(ctx, p, dir, "CLUSTER", "GETSLOTMIGRATIONS") || knows(ctx, p, dir, "CLUSTER", "MIGRATION", "STATUS", "ALL") {
+		if supports(ctx, o, p, "CLUSTER", "GETSLOTMIGRATIONS") || supports(ctx, o, p, "CLUSTER", "MIGRATION", "STATUS", "ALL") {
 			movers = append(movers, mover{name: p.name + ", atomic", target: target, strategy: "atomic", binary: binary})
 		}
 	}
 	return movers, nil
 }
 
-// knows reports whether a server supports a command in cluster mode.
-func knows(ctx context.Context, p product, dir string, command ...any) bool {
-	s, err := startBenchServer(ctx, p, 0, dir, "--cluster-enabled", "yes")
+// supports reports whether a server supports a command in cluster mode.
+func supports(ctx context.Context, o benchOptions, p product, command ...string) bool {
+	s, err := o.start(ctx, p, "--cluster-enabled", "yes")
 	if err != nil {
 		return false
 	}
 	defer s.stop()
-	return s.client.Do(ctx, command...).Err() == nil
+	_, err = trial.Ask(s.Addr, command...)
+	return err == nil
 }
 
 // writeWrapper writes a script that runs the command line of a real server,
@@ -102,21 +101,21 @@ func writeWrapper(p product, path string) (string, error) {
 }
 
 // run moves slots once, under the load of loadgen migrate.
-func (m mover) run(ctx context.Context, loadgen, out string, move benchMove) (row report.MigrationRow, err error) {
-	args := []string{"migrate", "--target", m.target, "--strategy", m.strategy, "--sizes", "", "--bytes", strconv.FormatInt(move.bytes, 10) + "b",
+func (m mover) run(ctx context.Context, o benchOptions, move benchMove) (row report.MigrationRow, err error) {
+	out := filepath.Join(o.dir, "moves")
+	defer os.RemoveAll(out)
+	line := []string{o.loadgen, "migrate", "--target", m.target, "--strategy", m.strategy, "--sizes", "", "--bytes", strconv.FormatInt(move.bytes, 10) + "b",
 		"--value-size", strconv.Itoa(move.valueBytes), "--slots", strconv.Itoa(move.slots), "--format", "json", "--quiet", "--out", out}
 	if m.binary != "" {
-		args = append(args, "--binary", m.binary)
+		line = append(line, "--binary", m.binary)
 	}
-	cmd := exec.CommandContext(ctx, loadgen, args...)
-	var problems strings.Builder
-	cmd.Stderr = &problems
-	output, err := cmd.Output()
+	r, err := trial.Run(ctx, line...) // if there is a row, it says more than the exit code
 	var rows []report.MigrationRow
-	if json.Unmarshal(output, &rows) != nil || len(rows) != 1 {
-		return row, fmt.Errorf("%s: loadgen: %w\n%s", m.name, errors.Join(err, errors.New("no row")), problems.String())
+	if json.Unmarshal(r.Stdout, &rows) != nil || len(rows) != 1 {
+		return row, errors.Join(fmt.Errorf("%s: loadgen has printed no row", m.name), err)
 	}
-	if row = rows[0]; row.Error != "" || row.Lost > 0 || row.Doubled > 0 {
+	row = rows[0]
+	if row.Error != "" || row.Lost > 0 || row.Doubled > 0 {
 		return row, fmt.Errorf("%s: %d keys lost, %d doubled: %s", m.name, row.Lost, row.Doubled, row.Error)
 	}
 	return row, nil
@@ -124,15 +123,12 @@ func (m mover) run(ctx context.Context, loadgen, out string, move benchMove) (ro
 
 // benchMoves prints the speed at which slots move under 5,000 requests a
 // second, and the effect on the latency of these requests.
-func benchMoves(ctx context.Context, o benchOptions, peers []product, loadgen, dir string) error {
-	movers, err := findMovers(ctx, peers, loadgen, dir)
+func benchMoves(ctx context.Context, o benchOptions) error {
+	movers, err := findMovers(ctx, o)
 	if err != nil {
 		return err
 	}
-	for _, move := range moves(o.quick) {
-		if !o.match.MatchString(move.String()) {
-			continue
-		}
+	for _, move := range matching(o, benchedMoves(o.quick)) {
 		rows, bare := make([][]report.MigrationRow, len(movers)), []float64(nil)
 		for round := range o.rounds {
 			limit, err := bareMBPerSecond(move)
@@ -143,9 +139,7 @@ func benchMoves(ctx context.Context, o benchOptions, peers []product, loadgen, d
 			for i := range movers {
 				which := (i + round) % len(movers)
 				progress("%s: round %d of %d, %s", move, round+1, o.rounds, movers[which].name)
-				out := filepath.Join(dir, "moves")
-				row, err := movers[which].run(ctx, loadgen, out, move)
-				_ = os.RemoveAll(out)
+				row, err := movers[which].run(ctx, o, move)
 				if err != nil {
 					return err
 				}
@@ -160,12 +154,10 @@ func benchMoves(ctx context.Context, o benchOptions, peers []product, loadgen, d
 
 func printMoves(o benchOptions, move benchMove, movers []mover, rows [][]report.MigrationRow, bare float64) {
 	fmt.Printf("Slots that move: %s, beside 5,000 requests/s; medians of %d interleaved rounds\n", move, o.rounds)
-	table := tablewriter.NewTable(os.Stdout, tablewriter.WithHeaderAutoFormat(-1))
-	table.Header("server", "MB/s", "keys/s", "speed / best real server", "speed / bare sockets", "MB per CPU second", "p99 before, ms", "during, ms", "ratio", "longest pause, ms")
 	speeds, best := make([]float64, len(movers)), map[string]float64{}
 	for i := range movers {
-		speeds[i] = medianRow(rows[i], func(r report.MigrationRow) float64 { return r.MBPerSec })
-		if !movers[i].ours {
+		speeds[i] = medianOf(rows[i], func(r report.MigrationRow) float64 { return r.MBPerSec })
+		if movers[i].binary != "" {
 			best[movers[i].strategy] = max(best[movers[i].strategy], speeds[i])
 		}
 	}
@@ -175,17 +167,18 @@ func printMoves(o benchOptions, move benchMove, movers []mover, rows [][]report.
 		}
 		return *p * scale
 	}
+	var lines [][]string
 	for i, m := range movers {
-		of := func(figure func(report.MigrationRow) float64) float64 { return medianRow(rows[i], figure) }
+		of := func(figure func(report.MigrationRow) float64) float64 { return medianOf(rows[i], figure) }
 		before := of(func(r report.MigrationRow) float64 { return orNone(r.P99BeforeUS, 1e-3) })
 		during := of(func(r report.MigrationRow) float64 { return orNone(r.P99DuringUS, 1e-3) })
 		perCPU := of(func(r report.MigrationRow) float64 { return float64(r.Bytes) / 1e6 / orNone(r.CPUSeconds, 1) })
-		_ = table.Append(m.name, fmt.Sprintf("%.1f", speeds[i]), fmt.Sprintf("%.0f", of(func(r report.MigrationRow) float64 { return float64(r.Keys) / r.Seconds })),
-			overBestMove(speeds[i], best[m.strategy]), fmt.Sprintf("%.3f", speeds[i]/bare), fmt.Sprintf("%.1f", perCPU),
-			fmt.Sprintf("%.2f", before), fmt.Sprintf("%.2f", during), fmt.Sprintf("%.1f", during/before),
-			fmt.Sprintf("%.1f", of(func(r report.MigrationRow) float64 { return orNone(r.PauseMillis, 1) })))
+		keys := of(func(r report.MigrationRow) float64 { return float64(r.Keys) / r.Seconds })
+		pause := of(func(r report.MigrationRow) float64 { return orNone(r.PauseMillis, 1) })
+		lines = append(lines, cells("%s\t%.1f\t%.0f\t%s\t%.3f\t%.1f\t%.2f\t%.2f\t%.1f\t%.1f",
+			m.name, speeds[i], keys, overBestMove(speeds[i], best[m.strategy]), speeds[i]/bare, perCPU, before, during, during/before, pause))
 	}
-	_ = table.Render()
+	_ = printGrid([]string{"server", "MB/s", "keys/s", "speed / best real server", "speed / bare sockets", "MB per CPU second", "p99 before, ms", "during, ms", "ratio", "longest pause, ms"}, lines)
 	fmt.Printf("The same bytes over a loopback socket, by bare system calls: %.0f MB/s. The CPU time is that of the servers, including other requests.\n\n", bare)
 }
 
@@ -196,8 +189,4 @@ func overBestMove(speed, best float64) string {
 		return "none"
 	}
 	return fmt.Sprintf("%.2f", speed/best)
-}
-
-func medianRow(rows []report.MigrationRow, figure func(report.MigrationRow) float64) float64 {
-	return lists.Median(lists.Map(rows, figure))
 }

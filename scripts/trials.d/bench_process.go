@@ -3,36 +3,28 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
 	"slotbench/scripts/trial"
-
-	"github.com/redis/go-redis/v9"
 )
 
-// benchServer is a running server, with the connections that prepare it.
+// benchServer is a running server with a folder for its data.
 type benchServer struct {
 	*trial.Instance
-	folder string        // the server's data, which stop deletes
-	client *redis.Client // nil for a bare server
-
-	conn net.Conn // for filling the server; nil until first used
-	in   *bufio.Reader
-	out  []byte
+	name   string
+	folder string
 }
 
-// startBenchServer starts a server on the given core.
-func startBenchServer(ctx context.Context, p product, core int, dir string, extra ...string) (*benchServer, error) {
-	root := ""
+// start starts a server on the core for servers.
+func (o benchOptions) start(ctx context.Context, p product, extra ...string) (*benchServer, error) {
+	root, dir := "", o.dir
 	if p.command[0] == "chroot" {
 		root, dir = p.command[1], filepath.Join(p.command[1], "tmp")
 	}
@@ -40,22 +32,16 @@ func startBenchServer(ctx context.Context, p product, core int, dir string, extr
 	if err != nil {
 		return nil, err
 	}
-	s, err := trial.Serve(ctx, p.command, []int{core}, append([]string{"--dir", strings.TrimPrefix(folder, root)}, extra...)...)
+	s, err := trial.Serve(ctx, p.command, []int{o.serverCPU}, append([]string{"--dir", strings.TrimPrefix(folder, root)}, extra...)...)
 	if err != nil {
 		_ = os.RemoveAll(folder) // the first error is more useful
 		return nil, fmt.Errorf("%s: %w", p.name, err)
 	}
-	return &benchServer{Instance: s, folder: folder, client: redis.NewClient(&redis.Options{Addr: s.Addr, MaxRetries: -1})}, nil
+	return &benchServer{s, p.name, folder}, nil
 }
 
 func (s *benchServer) stop() {
-	if s.client != nil {
-		s.client.Close()
-	}
-	if s.conn != nil {
-		s.conn.Close()
-	}
-	_ = s.Close() // an error at the end does not matter to a measurement
+	s.Close()
 	_ = os.RemoveAll(s.folder)
 }
 
@@ -63,55 +49,32 @@ func (s *benchServer) stop() {
 const fillBatch = 1000
 
 // fill runs each command text once for each number below count.
-func (s *benchServer) fill(ctx context.Context, l benchLoad, texts []string, count int) error {
+func (s *benchServer) fill(ctx context.Context, valueBytes, count int, texts ...string) error {
 	rnd := rand.New(rand.NewPCG(7, 8))
-	for _, text := range texts {
-		for first := 0; first < count; first += fillBatch {
-			n := first
-			err := s.pipeline(ctx, min(fillBatch, count-first), func(dst []byte) []byte {
-				n++
-				return frame(dst, text, n-1, l, rnd)
-			})
-			if err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	return s.send(ctx, len(texts)*count, func(dst []byte, n int) []byte { return frame(dst, texts[n/count], n%count, valueBytes, rnd) })
 }
 
-// pipeline sends n commands at once and reads their replies.
-func (s *benchServer) pipeline(ctx context.Context, n int, next func(dst []byte) []byte) error {
-	if s.conn == nil {
-		conn, err := net.Dial("tcp", s.Addr)
-		if err != nil {
+// send sends count commands in pipelines, and reads their replies. command
+// appends the command with the number n.
+func (s *benchServer) send(ctx context.Context, count int, command func(dst []byte, n int) []byte) error {
+	var frames []byte
+	for first := 0; first < count; first += fillBatch {
+		size := min(fillBatch, count-first)
+		frames = frames[:0]
+		for i := range size {
+			frames = command(frames, first+i)
+		}
+		if err := errors.Join(ctx.Err(), s.Write(frames)); err != nil {
 			return err
 		}
-		s.conn, s.in = conn, bufio.NewReaderSize(conn, 64<<10)
-	}
-	s.out = s.out[:0]
-	for range n {
-		s.out = next(s.out)
-	}
-	if deadline, ok := ctx.Deadline(); ok {
-		_ = s.conn.SetDeadline(deadline)
-	}
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	if _, err := s.conn.Write(s.out); err != nil {
-		return err
-	}
-	for range n {
-		line, err := s.in.ReadSlice('\n')
-		if err == nil && line[0] == '$' { // the reply to XADD: a length, and the ID on the next line
-			line, err = s.in.ReadSlice('\n')
-		}
-		if err != nil {
-			return fmt.Errorf("fill the server: %w", err)
-		}
-		if line[0] == '-' {
-			return fmt.Errorf("fill the server: it answers %q", line)
+		for range size {
+			reply, err := s.Client.Next()
+			if err != nil {
+				return fmt.Errorf("fill %s: %w", s.name, err)
+			}
+			if reply.IsError() {
+				return fmt.Errorf("fill %s: it answers %q", s.name, reply.Text)
+			}
 		}
 	}
 	return nil

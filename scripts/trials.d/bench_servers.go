@@ -8,12 +8,11 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math"
-	"os"
+	"slices"
 	"strings"
 
 	"slotbench/internal/lists"
-
-	"github.com/olekukonko/tablewriter"
+	"slotbench/scripts/trial"
 )
 
 // benchKeys is the number of keys for GET and SET. All exist before the load
@@ -27,7 +26,6 @@ func plainLoads(quick bool) []benchLoad {
 	if quick {
 		sizes, connections = sizes[:1], connections[:2]
 	}
-	expect := map[int]float64{1: 80e3, 16: 500e3, 64: 900e3}
 	var loads []benchLoad
 	for _, size := range sizes {
 		for _, c := range connections {
@@ -36,7 +34,7 @@ func plainLoads(quick bool) []benchLoad {
 					continue
 				}
 				for _, command := range []string{"GET", "SET"} {
-					loads = append(loads, plain(command, size, c, pipeline, expect[pipeline]))
+					loads = append(loads, plain(command, size, c, pipeline))
 				}
 			}
 		}
@@ -60,7 +58,7 @@ return 0`
 func typeLoads() []benchLoad {
 	sum := sha1.Sum([]byte(limiter))
 	row := func(name, commands string, valueBytes int) benchLoad {
-		return benchLoad{name: name, commands: commands, valueBytes: valueBytes, keyCount: groups, connections: 50, pipeline: 16, expect: 300e3}
+		return benchLoad{name: name, commands: commands, valueBytes: valueBytes, keyCount: groups, connections: 50, pipeline: 16}
 	}
 	return []benchLoad{
 		row("HSET of 10", "HSET hash:%012d FIELDS", 10),
@@ -86,147 +84,134 @@ func typeLoads() []benchLoad {
 
 const evalName = "EVALSHA limiter"
 
-// setupCommands returns the commands that create the keys of a load, and the
-// number of times to run them.
-func setupCommands(l benchLoad) (texts []string, count int) {
-	if l.isPlain() {
-		return []string{fmt.Sprintf("SET v%d:%%012d VALUE", l.valueBytes)}, benchKeys
-	}
-	kind, _, _ := strings.Cut(strings.Fields(l.commands)[1], ":") // the first word of the key's name
-	switch kind {
-	case "places":
-		return []string{"GEOADD places:%012d" + strings.Repeat(" 13.36 38.11 NAME", elementCount)}, groups
-	case "hash":
-		return []string{"HSET hash:%012d FIELDS"}, groups
-	case "list":
-		texts = make([]string, 2*elementCount)
-		for i := range texts {
-			texts[i] = "RPUSH list:%012d VALUE"
-		}
-		return texts, groups
-	case "set":
-		return []string{"SADD set:%012d RANDOM NAME NAME NAME NAME NAME NAME NAME NAME NAME"}, groups
-	case "zset":
-		return []string{"ZADD zset:%012d MEMBERS"}, groups
-	case "stream":
-		texts = []string{"XGROUP CREATE stream:%012d group $ MKSTREAM"}
-		for range elementCount {
-			texts = append(texts, "XADD stream:%012d * field VALUE")
-		}
-		return texts, groups
-	case "sketch":
-		return []string{"PFADD sketch:%012d" + strings.Repeat(" NAME", elementCount)}, groups
-	case "KEYS", "PAIRS":
-		return []string{"MSET PAIRS"}, groups
-	}
-	return nil, 0
+// setups holds the commands that create a key, by the first word of its name.
+var setups = map[string][]string{
+	"places": {"GEOADD places:%012d" + strings.Repeat(" 13.36 38.11 NAME", elementCount)},
+	"hash":   {"HSET hash:%012d FIELDS"},
+	"list":   slices.Repeat([]string{"RPUSH list:%012d VALUE"}, 2*elementCount),
+	"set":    {"SADD set:%012d RANDOM" + strings.Repeat(" NAME", elementCount-1)},
+	"zset":   {"ZADD zset:%012d MEMBERS"},
+	"stream": append([]string{"XGROUP CREATE stream:%012d group $ MKSTREAM"}, slices.Repeat([]string{"XADD stream:%012d * field VALUE"}, elementCount)...),
+	"sketch": {"PFADD sketch:%012d" + strings.Repeat(" NAME", elementCount)},
+	"KEYS":   {"MSET PAIRS"},
+	"PAIRS":  {"MSET PAIRS"},
 }
 
-// startAll starts every server on the core for servers.
-func startAll(ctx context.Context, o benchOptions, servers []product, dir string) (running []*benchServer, stop func(), err error) {
-	stop = func() {
-		for _, s := range running {
-			s.stop()
-		}
+// prepare creates the keys or the script that a load needs.
+func (s *benchServer) prepare(ctx context.Context, l benchLoad) error {
+	switch {
+	case l.isPlain():
+		return s.fill(ctx, l.valueBytes, l.keyCount, fmt.Sprintf("SET v%d:%%012d VALUE", l.valueBytes))
+	case l.name == evalName:
+		_, err := trial.Ask(s.Addr, "SCRIPT", "LOAD", limiter)
+		return err
 	}
+	kind, _, _ := strings.Cut(strings.Fields(l.commands)[1], ":")
+	return s.fill(ctx, l.valueBytes, l.keyCount, setups[kind]...)
+}
+
+// benchGroup holds running servers in the order of benchOptions.servers.
+type benchGroup []*benchServer
+
+// startAll starts all servers. Call stop even after an error.
+func (o benchOptions) startAll(ctx context.Context) (g benchGroup, err error) {
 	var extra []string
 	if o.fsync != "" {
 		extra = []string{"--appendonly", "yes", "--appendfsync", o.fsync}
 	}
-	for _, p := range servers {
-		s, err := startBenchServer(ctx, p, o.serverCPU, dir, extra...)
+	for _, p := range o.servers {
+		s, err := o.start(ctx, p, extra...)
 		if err != nil {
-			stop()
-			return nil, nil, err
+			return g, err
 		}
-		running = append(running, s)
+		g = append(g, s)
 	}
-	return running, stop, nil
+	return g, nil
 }
+
+func (g benchGroup) stop() {
+	for _, s := range g {
+		s.stop()
+	}
+}
+
+// drive sends a load to one server after the other, and returns the figures by
+// server. Each round begins with another server.
+func (g benchGroup) drive(ctx context.Context, o benchOptions, round int, l benchLoad, rate, seconds float64) (_ []figure, err error) {
+	all := make([]figure, len(g))
+	for i := range g {
+		which := (i + round) % len(g)
+		if all[which], err = drive(ctx, o, g[which].Instance, l, rate, seconds); err != nil {
+			return nil, fmt.Errorf("%s: %w", g[which].name, err)
+		}
+	}
+	return all, nil
+}
+
+// halfOfSlowest returns half the rate of the slowest server.
+func halfOfSlowest(all []figure) float64 {
+	return slices.Min(lists.Map(all, func(f figure) float64 { return f.perSecond })) / 2
+}
+
+// loadFigures holds the results of one load, by round and server. bare has one
+// server, or no rounds if the bare loop cannot serve the load.
+type loadFigures struct{ closed, open, bare [][]figure }
 
 // benchServers compares servers under the same loads. For each server, it
 // prints the operations per second of its CPU time. It also prints the latency
 // at a rate that is the same for all servers.
-func benchServers(ctx context.Context, o benchOptions, title string, servers []product, loads []benchLoad, dir string) error {
-	running, stop, err := startAll(ctx, o, servers, dir)
+func benchServers(ctx context.Context, o benchOptions, title string, loads []benchLoad) error {
+	running, err := o.startAll(ctx)
+	defer running.stop()
 	if err != nil {
 		return err
 	}
-	defer stop()
-	for i, s := range running {
+	for _, s := range running {
 		for _, l := range loads {
-			if l.name == evalName {
-				if err := s.client.ScriptLoad(ctx, limiter).Err(); err != nil {
-					return fmt.Errorf("%s: %w", servers[i].name, err)
-				}
-			}
-			texts, count := setupCommands(l)
-			if err := s.fill(ctx, l, texts, count); err != nil {
-				return fmt.Errorf("%s: %w", servers[i].name, err)
+			if err := s.prepare(ctx, l); err != nil {
+				return err
 			}
 		}
 	}
-	closed, open, bare := newFigures(loads, servers), newFigures(loads, servers), make([][]figure, len(loads))
+	all := make([]loadFigures, len(loads))
 	for round := range o.rounds {
 		for l, load := range loads {
-			slowest := math.Inf(1)
-			for i := range servers {
-				which := (i + round) % len(servers)
-				f, err := drive(ctx, o, running[which], load, 0, o.seconds)
-				if err != nil {
-					return fmt.Errorf("%s: %w", servers[which].name, err)
-				}
-				closed[l][which] = append(closed[l][which], f)
-				slowest = min(slowest, f.perSecond)
+			closed, err := running.drive(ctx, o, round, load, 0, o.seconds)
+			if err != nil {
+				return err
 			}
-			for i := range servers {
-				which := (i + round) % len(servers)
-				f, err := drive(ctx, o, running[which], load, slowest/2, o.seconds)
-				if err != nil {
-					return fmt.Errorf("%s: %w", servers[which].name, err)
-				}
-				open[l][which] = append(open[l][which], f)
+			open, err := running.drive(ctx, o, round, load, halfOfSlowest(closed), o.seconds)
+			if err != nil {
+				return err
 			}
+			f := &all[l]
+			f.closed, f.open = append(f.closed, closed), append(f.open, open)
 			if load.isPlain() {
-				f, err := driveBare(ctx, o, load)
+				bare, err := driveBare(ctx, o, load)
 				if err != nil {
 					return err
 				}
-				bare[l] = append(bare[l], f)
+				f.bare = append(f.bare, []figure{bare})
 			}
 			progress("round %d of %d, %s", round+1, o.rounds, load)
 		}
 	}
 	progressEnd()
-	printServers(o, title, servers, loads, closed, open, bare)
-	return nil
+	return printServers(o, title, loads, all)
 }
 
-// driveBare measures the bare loop under a load whose frames all have the same
-// length.
-func driveBare(ctx context.Context, o benchOptions, l benchLoad) (figure, error) {
-	s, err := startBare(ctx, o, l)
-	if err != nil {
-		return figure{}, err
+// medians returns, for each server, the median of one figure over the rounds.
+func medians(rounds [][]figure, value func(figure) float64) []float64 {
+	all := make([]float64, len(rounds[0]))
+	for i := range all {
+		all[i] = medianOf(rounds, func(round []figure) float64 { return value(round[i]) })
 	}
-	defer s.stop()
-	return drive(ctx, o, s, l, 0, o.seconds)
+	return all
 }
 
-// figures holds the results by load, server and round.
-type figures [][][]figure
-
-func newFigures(loads []benchLoad, servers []product) figures {
-	f := make(figures, len(loads))
-	for l := range f {
-		f[l] = make([][]figure, len(servers))
-	}
-	return f
-}
-
-// medianFigure returns the median of one figure over the rounds.
-func medianFigure(rounds []figure, value func(figure) float64) float64 {
-	return lists.Median(lists.Map(rounds, value))
+// medianOf returns the median of the values of all elements.
+func medianOf[T any](list []T, value func(T) float64) float64 {
+	return lists.Median(lists.Map(list, value))
 }
 
 func perCPU(f figure) float64 { return f.perCPUSecond }
@@ -234,51 +219,31 @@ func p50(f figure) float64    { return f.p50 }
 func p99(f figure) float64    { return f.p99 }
 func p999(f figure) float64   { return f.p999 }
 
-func printServers(o benchOptions, title string, servers []product, loads []benchLoad, closed, open figures, bare [][]figure) {
+func printServers(o benchOptions, title string, loads []benchLoad, all []loadFigures) error {
 	fmt.Printf("%s: thousand operations per server CPU second, closed loop; and p50 / p99 µs at the same rate for all, which is half the maximum of the slowest server\n", title)
 	fmt.Printf("client on core %d, server on core %d, medians of %d interleaved rounds of %g s\n", o.clientCPU, o.serverCPU, o.rounds, o.seconds)
-	header := []any{"load"}
-	for _, p := range servers {
-		header = append(header, p.name)
-	}
-	header = append(header, "CPU", "p50", "p99", "bare loop", "slotbench / bare loop")
-	table := tablewriter.NewTable(os.Stdout, tablewriter.WithHeaderAutoFormat(-1))
-	table.Header(header...)
-	product, factors := 0.0, 0
+	var rows [][]string
+	var ratios []float64 // of the loads without scripts
 	for l, load := range loads {
-		row := []any{load.String()}
-		var rates, p50s, p99s []float64
-		for i := range servers {
-			rates = append(rates, medianFigure(closed[l][i], perCPU))
-			p50s = append(p50s, medianFigure(open[l][i], p50))
-			p99s = append(p99s, medianFigure(open[l][i], p99))
+		row := []string{load.String()}
+		rates, p50s, p99s := medians(all[l].closed, perCPU), medians(all[l].open, p50), medians(all[l].open, p99)
+		for i := range rates {
 			row = append(row, fmt.Sprintf("%.0f (%.0f / %.0f)", rates[i]/1000, p50s[i], p99s[i]))
 		}
-		ratio := overBest(rates, math.Max)
-		row = append(row, fmt.Sprintf("%.2f", ratio), fmt.Sprintf("%.2f", overBest(p50s, math.Min)), fmt.Sprintf("%.2f", overBest(p99s, math.Min)))
-		if len(bare[l]) > 0 {
-			limit := medianFigure(bare[l], perCPU)
-			row = append(row, fmt.Sprintf("%.0f", limit/1000), fmt.Sprintf("%.0f %%", 100*rates[0]/limit))
-		} else {
-			row = append(row, "", "")
+		ratio := rates[0] / slices.Max(rates[1:])
+		bare := []string{"", ""}
+		if len(all[l].bare) > 0 {
+			limit := medians(all[l].bare, perCPU)[0]
+			bare = cells("%.0f\t%.0f %%", limit/1000, 100*rates[0]/limit)
 		}
-		_ = table.Append(row...)
+		rows = append(rows, slices.Concat(row, cells("%.2f\t%.2f\t%.2f", ratio, p50s[0]/slices.Min(p50s[1:]), p99s[0]/slices.Min(p99s[1:])), bare))
 		if load.name != evalName {
-			product, factors = product+math.Log(ratio), factors+1
+			ratios = append(ratios, ratio)
 		}
 	}
-	_ = table.Render()
+	err := printGrid(slices.Concat([]string{"load"}, o.serverNames(), []string{"CPU", "p50", "p99", "bare loop", "slotbench / bare loop"}), rows)
 	fmt.Println("The bare loop only reads the same bytes and writes fixed answers, so it shows the cost of epoll, recv and send. The column beside it divides slotbench's rate by that of the bare loop.")
 	fmt.Printf("CPU, p50 and p99 are the figures of slotbench divided by those of the best peer: CPU above 1 is better, latency below 1. CPU, geometric mean without scripts: %.2f\n\n",
-		math.Exp(product/float64(max(factors, 1))))
-}
-
-// overBest returns the ratio of the first value to the best of the others. The
-// first value belongs to the reference server.
-func overBest(values []float64, better func(a, b float64) float64) float64 {
-	best := values[1]
-	for _, v := range values[2:] {
-		best = better(best, v)
-	}
-	return values[0] / best
+		math.Exp(lists.SumOf(ratios, math.Log)/float64(max(len(ratios), 1))))
+	return err
 }

@@ -8,13 +8,12 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/rdb"
-	"slotbench/internal/resp"
 	"slotbench/scripts/trial"
 )
 
@@ -101,11 +100,7 @@ func measureSnapshot(ctx context.Context, binary, dir string, keys, writes int) 
 	}
 	defer s.Close()
 	m.load = s.Loaded
-	c, err := resp.Dial(s.Addr)
-	if err != nil {
-		return m, err
-	}
-	defer c.Close()
+	c := s.Client
 	random := rand.New(rand.NewPCG(1, 1))
 	ask := func(writes int) time.Duration {
 		command := []string{"GET", keyName(random.IntN(keys))}
@@ -125,12 +120,12 @@ func measureSnapshot(ctx context.Context, binary, dir string, keys, writes int) 
 		return m, err
 	}
 	began := time.Now()
-	for looked := began; c.Err == nil && ctx.Err() == nil; {
+	for polled := began; c.Err == nil && ctx.Err() == nil; {
 		m.during = append(m.during, ask(writes))
-		if time.Since(looked) < snapshotLookEvery {
+		if time.Since(polled) < snapshotPollInterval {
 			continue
 		}
-		looked = time.Now()
+		polled = time.Now()
 		m.increase = max(m.increase, memoryWithChildren(s.PID())-m.memory)
 		if c.Info("rdb_bgsave_in_progress") == "0" {
 			m.save = time.Since(began)
@@ -140,24 +135,20 @@ func measureSnapshot(ctx context.Context, binary, dir string, keys, writes int) 
 	return m, errors.Join(c.Err, ctx.Err())
 }
 
-// snapshotLookEvery is the interval at which memory and progress are read.
-const snapshotLookEvery = 50 * time.Millisecond
+// snapshotPollInterval is the interval at which memory and progress are read.
+const snapshotPollInterval = 50 * time.Millisecond
 
 func percentiles(all []time.Duration) string {
-	slices.Sort(all)
-	at := func(share float64) time.Duration { return all[int(share*float64(len(all)-1))].Round(time.Microsecond) }
-	return fmt.Sprintf("%v/%v/%v", at(0.5), at(0.99), at(0.999))
+	at := func(percent float64) time.Duration { return percentile(all, percent).Round(time.Microsecond) }
+	return fmt.Sprintf("%v/%v/%v", at(50), at(99), at(99.9))
 }
 
 // memoryWithChildren returns the resident memory of a process and its child
 // processes. Pages that they share count once.
-func memoryWithChildren(pid int) (bytes int64) {
+func memoryWithChildren(pid int) int64 {
 	own := strconv.Itoa(pid)
 	children, _ := os.ReadFile(filepath.Join("/proc", own, "task", own, "children")) // there may be none
-	for _, one := range append([]string{own}, strings.Fields(string(children))...) {
-		bytes += proportionalMemory(one)
-	}
-	return bytes
+	return lists.SumOf(append(strings.Fields(string(children)), own), proportionalMemory)
 }
 
 // proportionalMemory returns the Pss of a process: its resident memory, with

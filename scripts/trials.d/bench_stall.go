@@ -4,15 +4,12 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"math"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"strconv"
 	"syscall"
 	"time"
+
+	"slotbench/results"
 )
 
 // The stall to measure: a server stops for a second in the middle of an open
@@ -29,21 +26,27 @@ const (
 // of the stall in seconds. The run has N requests at the rate λ, and the server
 // then works off its backlog at the rate C. The 99th percentile of the response
 // time is S - 0.01·N·(1/λ - 1/C).
-func benchStall(ctx context.Context, o benchOptions, server product, loadgen, dir string) error {
-	s, err := startBenchServer(ctx, server, o.serverCPU, dir)
+func benchStall(ctx context.Context, o benchOptions) error {
+	s, err := o.start(ctx, o.servers[1])
 	if err != nil {
 		return err
 	}
 	defer s.stop()
-	capacity, err := stallRun(ctx, o, s, loadgen, dir, "0", nil)
+	runAt := func(rate float64) (results.Record, error) {
+		return o.runLoadgen(ctx, s.Addr, "--workload", "uniform", "--keys", "10000", "--rate", fmt.Sprint(rate),
+			"--duration", fmt.Sprintf("%.0fs", stallSeconds), "--connections", "50", "--pipeline", "1")
+	}
+	capacity, err := runAt(0)
 	if err != nil {
 		return err
 	}
 	fmt.Printf("A stall: %s stopped for %v in %.0f s of %.0f requests/s, 50 connections, pipeline 1; it serves %.0f/s at most\n",
-		server.name, stallFor, stallSeconds, stallRate, capacity.Totals.OpsPerSec)
+		s.name, stallFor, stallSeconds, stallRate, capacity.Totals.OpsPerSec)
 	for range o.rounds {
-		var stopped time.Duration
-		run, err := stallRun(ctx, o, s, loadgen, dir, fmt.Sprint(stallRate), func() { stopped = s.stall() })
+		stalls := make(chan time.Duration, 1)
+		time.AfterFunc(stallAfter, func() { stalls <- s.stall() })
+		run, err := runAt(stallRate)
+		stopped := <-stalls
 		if err != nil {
 			return err
 		}
@@ -67,42 +70,4 @@ func (s *benchServer) stall() time.Duration {
 	time.Sleep(stallFor)
 	_ = syscall.Kill(s.PID(), syscall.SIGCONT)
 	return time.Since(began)
-}
-
-// stallRecord holds the fields that we read of loadgen's record.
-type stallRecord struct {
-	Totals struct {
-		Requests  int64
-		Errors    int64
-		OpsPerSec float64               `json:"ops_per_sec"`
-		Response  struct{ P99 float64 } `json:"response_us"`
-		Service   struct{ P99 float64 } `json:"service_us"`
-	}
-}
-
-// stallRun runs loadgen at a rate. If during is not nil, it is called
-// stallAfter into the run.
-func stallRun(ctx context.Context, o benchOptions, s *benchServer, loadgen, dir, rate string, during func()) (stallRecord, error) {
-	var record stallRecord
-	cmd := exec.CommandContext(ctx, "taskset", "-c", strconv.Itoa(o.clientCPU), loadgen, "run", "--target", "redis://"+s.Addr,
-		"--workload", "uniform", "--keys", "10000", "--rate", rate, "--warmup", "0s",
-		"--duration", fmt.Sprintf("%.0fs", stallSeconds), "--connections", "50", "--pipeline", "1",
-		"--format", "json", "--quiet", "--out", filepath.Join(dir, "stall-"+fmt.Sprint(time.Now().UnixNano())))
-	cmd.Stderr = os.Stderr
-	done := make(chan struct{})
-	if during != nil {
-		go func() {
-			defer close(done)
-			time.Sleep(stallAfter)
-			during()
-		}()
-	} else {
-		close(done)
-	}
-	output, err := cmd.Output()
-	<-done
-	if err != nil {
-		return record, fmt.Errorf("loadgen: %w", err)
-	}
-	return record, json.Unmarshal(output, &record)
 }

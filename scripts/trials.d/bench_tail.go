@@ -3,14 +3,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"os"
 	"strconv"
 	"strings"
-
-	"github.com/olekukonko/tablewriter"
 )
 
 // tailKeys is the number of keys on the server while the tail of the latency is
@@ -19,78 +16,58 @@ const tailKeys = 2_000_000
 
 // benchTail prints the tail of the latency with many keys. All servers get the
 // same rate: half of the slowest server's highest rate.
-func benchTail(ctx context.Context, o benchOptions, servers []product, dir string) error {
-	running, stop, err := startAll(ctx, o, servers, dir)
+func benchTail(ctx context.Context, o benchOptions) error {
+	running, err := o.startAll(ctx)
+	defer running.stop()
 	if err != nil {
 		return err
 	}
-	defer stop()
-	mix := benchLoad{name: "GET:SET 10:1", commands: "GET v100:%012d; GET v100:%012d; GET v100:%012d; GET v100:%012d; GET v100:%012d; " +
-		"GET v100:%012d; GET v100:%012d; GET v100:%012d; GET v100:%012d; GET v100:%012d; SET v100:%012d VALUE",
+	const set = "SET v100:%012d VALUE"
+	mix := benchLoad{name: "GET:SET 10:1", commands: strings.Repeat("GET v100:%012d; ", 10) + set,
 		valueBytes: 100, keyCount: tailKeys, connections: 50, pipeline: 1}
-	slowest := 0.0
-	for i, s := range running {
-		progress("%s: %d keys", servers[i].name, tailKeys)
-		if err := s.fill(ctx, mix, []string{"SET v100:%012d VALUE"}, tailKeys); err != nil {
+	for _, s := range running {
+		progress("%s: %d keys", s.name, tailKeys)
+		if err := s.fill(ctx, mix.valueBytes, tailKeys, set); err != nil {
 			return err
-		}
-		f, err := drive(ctx, o, s, mix, 0, o.seconds)
-		if err != nil {
-			return err
-		}
-		if slowest == 0 || f.perSecond < slowest {
-			slowest = f.perSecond
 		}
 	}
-	cpuBefore, gcBefore, err := running[0].cpuAndGC(ctx)
+	closed, err := running.drive(ctx, o, 0, mix, 0, o.seconds)
 	if err != nil {
 		return err
 	}
-	rounds := make([][]figure, len(servers))
-	for round := range o.rounds {
-		for i := range servers {
-			which := (i + round) % len(servers)
-			f, err := drive(ctx, o, running[which], mix, slowest/2, 2*o.seconds)
-			if err != nil {
-				return err
-			}
-			rounds[which] = append(rounds[which], f)
-			progress("tail: round %d of %d", round+1, o.rounds)
+	rate := halfOfSlowest(closed)
+	cpuBefore, gcBefore, err := running[0].cpuAndGC()
+	if err != nil {
+		return err
+	}
+	rounds := make([][]figure, o.rounds)
+	for round := range rounds {
+		progress("tail: round %d of %d", round+1, o.rounds)
+		if rounds[round], err = running.drive(ctx, o, round, mix, rate, 2*o.seconds); err != nil {
+			return err
 		}
 	}
 	progressEnd()
-	fmt.Printf("Tail: %s, %d keys of 100 B, 50 connections, %.0f/s for all, medians of %d rounds, µs\n", mix.name, tailKeys, slowest/2, o.rounds)
-	table := tablewriter.NewTable(os.Stdout, tablewriter.WithHeaderAutoFormat(-1))
-	table.Header("server", "p50", "p99", "p99.9")
-	for i, p := range servers {
-		_ = table.Append(p.name, fmt.Sprintf("%.0f", medianFigure(rounds[i], p50)), fmt.Sprintf("%.0f", medianFigure(rounds[i], p99)), fmt.Sprintf("%.0f", medianFigure(rounds[i], p999)))
+	fmt.Printf("Tail: %s, %d keys of 100 B, 50 connections, %.0f/s for all, medians of %d rounds, µs\n", mix.name, tailKeys, rate, o.rounds)
+	var rows [][]string
+	for i, s := range running {
+		rows = append(rows, cells("%s\t%.0f\t%.0f\t%.0f", s.name, medians(rounds, p50)[i], medians(rounds, p99)[i], medians(rounds, p999)[i]))
 	}
-	if err := table.Render(); err != nil {
+	if err := printGrid([]string{"server", "p50", "p99", "p99.9"}, rows); err != nil {
 		return err
 	}
-	cpu, gc, err := running[0].cpuAndGC(ctx)
+	cpu, gc, err := running[0].cpuAndGC()
 	if err != nil {
 		return err
 	}
-	fmt.Printf("Garbage collection of %s meanwhile: %.2f%% of its CPU time\n\n", servers[0].name, 100*(gc-gcBefore)/(cpu-cpuBefore))
+	fmt.Printf("Garbage collection of %s meanwhile: %.2f%% of its CPU time\n\n", running[0].name, 100*(gc-gcBefore)/(cpu-cpuBefore))
 	return nil
 }
 
 // cpuAndGC returns the CPU seconds that a reference server has used. gc is the
 // part that its garbage collector has used.
-func (s *benchServer) cpuAndGC(ctx context.Context) (cpu, gc float64, err error) {
-	if cpu, _, err = s.Usage(); err != nil {
-		return 0, 0, err
-	}
-	text, err := s.client.Info(ctx, "cpu").Result()
-	if err != nil {
-		return 0, 0, err
-	}
-	for line := range strings.Lines(text) {
-		if value, found := strings.CutPrefix(strings.TrimSpace(line), "gc_cpu_seconds:"); found {
-			gc, err = strconv.ParseFloat(value, 64)
-			return cpu, gc, err
-		}
-	}
-	return 0, 0, errors.New("INFO cpu has no field gc_cpu_seconds")
+func (s *benchServer) cpuAndGC() (cpu, gc float64, err error) {
+	cpu, _, errUsage := s.Usage()
+	gc, errField := strconv.ParseFloat(s.Client.Info("gc_cpu_seconds"), 64)
+	return cpu, gc, cmp.Or(errUsage, s.Client.Err, errField)
 }

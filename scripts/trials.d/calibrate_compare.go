@@ -1,11 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
+	"runtime"
+	"slices"
 
-	"slotbench/results"
+	"slotbench/results/compare"
 	"slotbench/scripts/trial"
 )
 
@@ -30,14 +33,11 @@ func calibrateCompareMain() {
 	seed := flag.Uint64("seed", 1, "seed for all random choices")
 	methods := flag.Bool("methods", false, "compare the methods for calculating intervals")
 	trial.MainWithArgs("calibrate-compare", calibrateCompareUsage, func(ctx context.Context, folders []string) error {
-		done := make(chan error, 1)
-		go func() { done <- calibrateCompareRun(*cases, *seed, *methods, folders) }()
-		select {
-		case err := <-done:
-			return err
-		case <-ctx.Done():
-			return context.Cause(ctx) // the calculation still runs, but ends with the program
+		err, ended := interruptible(ctx, func() error { return calibrateCompareRun(*cases, *seed, *methods, folders) })
+		if !ended {
+			return context.Cause(ctx)
 		}
+		return err
 	})
 }
 
@@ -50,7 +50,7 @@ func calibrateCompareRun(cases int, seed uint64, methods bool, folders []string)
 		compareMethods(cases, seed)
 		return nil
 	case len(folders) == 0:
-		return simulate(cases, seed)
+		return simulateWorlds(cases, seed)
 	}
 	for _, folder := range folders {
 		if err := redraw(folder, cases, seed); err != nil {
@@ -60,11 +60,61 @@ func calibrateCompareRun(cases int, seed uint64, methods bool, folders []string)
 	return nil
 }
 
-// synthetic returns a record that holds only a throughput.
-func synthetic(opsPerSec float64) *results.Record {
-	return &results.Record{
-		Schema:  results.Schema,
-		Verdict: results.Verdict{Status: results.Valid},
-		Totals:  results.Totals{Requests: 1, Succeeded: 1, OpsPerSec: opsPerSec, AtSaturation: true},
+// columnsHelp explains the columns of the results.
+const columnsHelp = `
+same        how often the comparison shows a difference between equal systems
+detectable  median of the smallest difference that it expects to find
+planted     how often it shows a difference of that size
+5 %         how often it shows a difference of 5 %
+expected    how often it expects to show a difference of 5 %
+
+`
+
+// tally sums up many comparisons. Shares are in percent.
+type tally struct {
+	primary    string  // name of the primary metric
+	shown      float64 // share of the comparisons with a difference in the primary metric
+	any        float64 // share of the comparisons with a difference in at least one metric
+	expected   float64 // mean of the reported probability to detect a difference of 5 %
+	detectable float64 // median of the smallest detectable difference
+}
+
+// tallyOf compares the sides of each case as loadgen compare does, on all CPUs.
+func tallyOf(cases [][]compare.Side) (t tally, err error) {
+	all := make([]*compare.Comparison, len(cases))
+	err = trial.Go(context.Background(), runtime.NumCPU(), func(_ context.Context, first int) (err error) {
+		for i := first; i < len(cases) && err == nil; i += runtime.NumCPU() {
+			all[i], err = compare.Compare(cases[i], compare.Options{})
+		}
+		return err
+	}).Wait()
+	if err != nil {
+		return t, err
 	}
+	differs := func(c compare.Change) bool { return c.Outcome == compare.Better || c.Outcome == compare.Worse }
+	each := 100 / float64(len(all))
+	var detectable []float64
+	for _, c := range all {
+		primary := c.Against[0].Primary()
+		if differs(*primary) {
+			t.shown += each
+		}
+		if slices.ContainsFunc(c.Against[0].Changes, differs) {
+			t.any += each
+		}
+		t.expected += *primary.Power5 * each
+		detectable = append(detectable, *primary.Detectable)
+	}
+	slices.Sort(detectable)
+	t.primary, t.detectable = all[0].Primary, 100*detectable[len(all)/2]
+	return t, nil
+}
+
+// calibrate compares equal sides, sides with the smallest detectable difference,
+// and sides that differ by 5 %. draw returns cases whose sides differ by factor.
+func calibrate(seed uint64, draw func(seed uint64, factor float64) [][]compare.Side) (same, planted, five tally, err error) {
+	same, errSame := tallyOf(draw(seed, 1))
+	planted, errPlanted := tallyOf(draw(seed+1, 1+same.detectable/100))
+	five, errFive := tallyOf(draw(seed+2, 1.05))
+	return same, planted, five, cmp.Or(errSame, errPlanted, errFive)
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 
 	"gonum.org/v1/gonum/stat"
@@ -92,18 +93,8 @@ func bootstrap(e estimator, a, b []float64, r *rand.Rand, n int) []float64 {
 // smallerShare returns the share of the replicates below 0 or above 0,
 // whichever is smaller.
 func smallerShare(z []float64) float64 {
-	var low, high float64
-	for _, x := range z {
-		switch {
-		case x < 0:
-			low++
-		case x > 0:
-			high++
-		default:
-			low, high = low+0.5, high+0.5
-		}
-	}
-	return (min(low, high) + 0.5) / float64(len(z)+1)
+	low := countBelow(z, 0)
+	return (min(low, float64(len(z))-low) + 0.5) / float64(len(z)+1)
 }
 
 // expandedP returns the p-value of the expanded percentile interval, which
@@ -120,11 +111,11 @@ func bcaP(e estimator, a, b []float64, r *rand.Rand, n int) float64 {
 	scratch := make([]float64, len(a)*len(b))
 	est := e.of(a, b, scratch)
 	z := bootstrap(e, a, b, r, n)
-	z0 := distuv.UnitNormal.Quantile(withinUnit(shareBelow(z, est), n))
+	z0 := normalScore(z, est)
 	acc := acceleration(e, a, b, scratch)
 	// w is the position of 0 among the replicates, corrected for their bias. It
 	// determines the level at which one end of the BCa interval is 0.
-	w := distuv.UnitNormal.Quantile(withinUnit(shareBelow(z, 0), n)) - z0
+	w := normalScore(z, 0) - z0
 	level := distuv.UnitNormal.CDF(w/(1+acc*w) - z0)
 	return 2 * min(level, 1-level)
 }
@@ -134,8 +125,7 @@ func bcaP(e estimator, a, b []float64, r *rand.Rand, n int) float64 {
 // runs.
 func acceleration(e estimator, a, b, scratch []float64) float64 {
 	num, den := 0.0, 0.0
-	for side := range 2 {
-		s := [][]float64{a, b}[side]
+	for side, s := range [][]float64{a, b} {
 		var jack []float64
 		for i := range s {
 			left := append(slices.Clone(s[:i]), s[i+1:]...)
@@ -175,24 +165,24 @@ func permutationP(e estimator, a, b []float64, r *rand.Rand, n int) float64 {
 	return more / float64(n+1)
 }
 
-// shareBelow returns the share of the values below x. Values equal to x count
-// half.
-func shareBelow(z []float64, x float64) (share float64) {
+// countBelow returns the number of values below x. Values equal to x count half.
+func countBelow(z []float64, x float64) (count float64) {
 	for _, v := range z {
 		switch {
 		case v < x:
-			share++
+			count++
 		case v == x:
-			share += 0.5
+			count += 0.5
 		}
 	}
-	return share / float64(len(z))
+	return count
 }
 
-// withinUnit limits a share of n values, so that the result is above 0 and
-// below 1.
-func withinUnit(share float64, n int) float64 {
-	return min(max(share, 0.5/float64(n)), 1-0.5/float64(n))
+// normalScore returns the quantile of the normal distribution that corresponds to
+// the rank of x among the values. It is always finite.
+func normalScore(z []float64, x float64) float64 {
+	n := float64(len(z))
+	return distuv.UnitNormal.Quantile(min(max(countBelow(z, x), 0.5), n-0.5) / n)
 }
 
 // methodReplicates is the number of bootstrap replicates. It is small, because
@@ -212,17 +202,13 @@ func compareMethods(cases int, seed uint64) {
 	for _, n := range runCounts {
 		for _, w := range worlds {
 			for _, e := range estimators {
-				cells := make([]string, len(methods))
+				row := make([]string, len(methods))
 				var all sync.WaitGroup
 				for i, m := range methods {
-					all.Go(func() { cells[i] = methodCell(m, e, w, n, cases, seed) })
+					all.Go(func() { row[i] = fmt.Sprintf("%15s", methodCell(m, e, w, n, cases, seed)) })
 				}
 				all.Wait()
-				fmt.Printf("%-10s %4d %-15s", w.name, n, e.name)
-				for _, cell := range cells {
-					fmt.Printf(" %15s", cell)
-				}
-				fmt.Println()
+				fmt.Printf("%-10s %4d %-15s %s\n", w.name, n, e.name, strings.Join(row, " "))
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"slotbench/internal/lists"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -47,62 +48,27 @@ func redraw(folder string, cases int, seed uint64) error {
 		if 2*n > len(runs) {
 			break
 		}
-		same, err := draws(runs, n, cases, seed, 1)
+		same, planted, five, err := calibrate(seed, func(seed uint64, factor float64) [][]compare.Side { return draws(runs, n, cases, seed, factor) })
 		if err != nil {
 			return err
 		}
-		slices.Sort(same.detectable)
-		middle := same.detectable[cases/2]
-		planted, err := draws(runs, n, cases, seed+1, 1+middle)
-		if err != nil {
-			return err
-		}
-		five, err := draws(runs, n, cases, seed+2, 1.05)
-		if err != nil {
-			return err
-		}
-		fmt.Printf("%4d %-12s %7.1f%% %7.1f%% %11.1f%% %8.1f%% %7.1f%% %7.1f%%\n", n, same.primary, 100*same.shown, 100*same.any,
-			100*middle, 100*planted.shown, 100*five.shown, 100*five.expected)
+		fmt.Printf("%4d %-12s %7.1f%% %7.1f%% %11.1f%% %8.1f%% %7.1f%% %7.1f%%\n", n, same.primary, same.shown, same.any,
+			same.detectable, planted.shown, five.shown, five.expected)
 	}
 	return nil
 }
 
-// drawn sums up the comparisons of many draws.
-type drawn struct {
-	comparisonCount
-	any     float64 // share of the draws with a difference in at least one metric
-	primary string
-}
-
-// draws compares two sides of n runs each. In each case, it draws both sides at
-// random. The second side is slower by factor.
-func draws(runs []compare.Run, n, cases int, seed uint64, factor float64) (drawn, error) {
-	d := drawn{}
+// draws returns cases with two sides of n runs each, which it draws at random.
+// The second side is slower by factor.
+func draws(runs []compare.Run, n, cases int, seed uint64, factor float64) (all [][]compare.Side) {
 	random := rand.New(rand.NewPCG(seed, uint64(n)))
 	shuffled := slices.Clone(runs)
+	slow := func(run compare.Run) compare.Run {
+		return compare.Run{Path: run.Path, Record: slowdown(run.Record, factor)}
+	}
 	for range cases {
 		random.Shuffle(len(shuffled), func(i, j int) { shuffled[i], shuffled[j] = shuffled[j], shuffled[i] })
-		sides := []compare.Side{{Name: "A", Runs: slices.Clone(shuffled[:n])}, {Name: "B"}}
-		for _, run := range shuffled[n : 2*n] {
-			sides[1].Runs = append(sides[1].Runs, compare.Run{Path: run.Path, Record: slowdown(run.Record, factor)})
-		}
-		c, err := compare.Compare(sides, compare.Options{})
-		if err != nil {
-			return d, err
-		}
-		d.primary = c.Primary
-		differs := func(change compare.Change) bool {
-			return change.Outcome == compare.Better || change.Outcome == compare.Worse
-		}
-		primary := c.Against[0].Primary()
-		if differs(*primary) {
-			d.shown += 1 / float64(cases)
-		}
-		if slices.ContainsFunc(c.Against[0].Changes, differs) {
-			d.any += 1 / float64(cases)
-		}
-		d.expected += *primary.Power5 / float64(cases)
-		d.detectable = append(d.detectable, *primary.Detectable)
+		all = append(all, []compare.Side{{Name: "A", Runs: slices.Clone(shuffled[:n])}, {Name: "B", Runs: lists.Map(shuffled[n:2*n], slow)}})
 	}
-	return d, nil
+	return all
 }

@@ -4,10 +4,8 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"runtime"
-	"slices"
-	"sync"
 
+	"slotbench/results"
 	"slotbench/results/compare"
 )
 
@@ -77,91 +75,41 @@ func drift(r *rand.Rand, n int) (a, b []float64) {
 // runCounts holds the numbers of runs per side to test.
 var runCounts = []int{5, 7, 10, 20}
 
-// columnsHelp explains the columns of the results.
-const columnsHelp = `
-same        how often the comparison shows a difference between equal systems
-detectable  median of the smallest difference that it expects to find
-planted     how often it shows a difference of that size
-5 %         how often it shows a difference of 5 %
-expected    how often it expects to show a difference of 5 %
-
-`
-
-// simulate prints how often the comparison shows a difference in each world.
-func simulate(cases int, seed uint64) error {
+// simulateWorlds prints how often the comparison shows a difference in each world.
+func simulateWorlds(cases int, seed uint64) error {
 	fmt.Printf("%d cases each\n%s", cases, columnsHelp)
 	fmt.Printf("%-10s %4s %8s %11s %9s %8s %9s\n", "world", "runs", "same", "detectable", "planted", "5 %", "expected")
 	for _, w := range worlds {
 		for _, n := range runCounts {
-			same, err := tally(w, n, cases, seed, 0)
+			same, planted, five, err := calibrate(seed, func(seed uint64, factor float64) [][]compare.Side { return w.cases(n, cases, seed, factor) })
 			if err != nil {
 				return err
 			}
-			slices.Sort(same.detectable)
-			middle := same.detectable[cases/2]
-			planted, err := tally(w, n, cases, seed+1, math.Log1p(middle))
-			if err != nil {
-				return err
-			}
-			five, err := tally(w, n, cases, seed+2, math.Log(1.05))
-			if err != nil {
-				return err
-			}
-			fmt.Printf("%-10s %4d %7.1f%% %10.1f%% %8.1f%% %7.1f%% %8.1f%%\n", w.name, n, 100*same.shown, 100*middle, 100*planted.shown, 100*five.shown, 100*five.expected)
+			fmt.Printf("%-10s %4d %7.1f%% %10.1f%% %8.1f%% %7.1f%% %8.1f%%\n", w.name, n, same.shown, same.detectable, planted.shown, five.shown, five.expected)
 		}
 	}
 	return nil
 }
 
-// comparisonCount sums up many comparisons.
-type comparisonCount struct {
-	shown      float64 // share of the comparisons that show a difference
-	expected   float64 // mean of the reported probability to detect a difference of 5 %
-	detectable []float64
+// cases returns pairs of simulated sides with n runs each. The results of the
+// second side are higher by factor.
+func (w world) cases(n, cases int, seed uint64, factor float64) (all [][]compare.Side) {
+	for i := range cases {
+		a, b := w.draw(rand.New(rand.NewPCG(seed, uint64(i))), n)
+		all = append(all, []compare.Side{syntheticSide("A", a, 1), syntheticSide("B", b, factor)})
+	}
+	return all
 }
 
-// tally compares two simulated systems many times, and uses all CPUs. The
-// logarithms of their results differ by shift.
-func tally(w world, n, cases int, seed uint64, shift float64) (comparisonCount, error) {
-	all := make([]*compare.Change, cases)
-	faults := make([]error, cases)
-	var running sync.WaitGroup
-	goroutines := runtime.NumCPU()
-	for first := range goroutines {
-		running.Go(func() {
-			for i := first; i < cases; i += goroutines {
-				r := rand.New(rand.NewPCG(seed, uint64(i)))
-				a, b := w.draw(r, n)
-				all[i], faults[i] = comparePrimary(a, b, shift)
-			}
-		})
+// syntheticSide returns a side whose records hold only a throughput.
+func syntheticSide(name string, logarithms []float64, factor float64) compare.Side {
+	side := compare.Side{Name: name}
+	for i, x := range logarithms {
+		side.Runs = append(side.Runs, compare.Run{Path: fmt.Sprint(name, i), Record: &results.Record{
+			Schema:  results.Schema,
+			Verdict: results.Verdict{Status: results.Valid},
+			Totals:  results.Totals{Requests: 1, Succeeded: 1, OpsPerSec: 1000 * factor * math.Exp(x), AtSaturation: true},
+		}})
 	}
-	running.Wait()
-	c := comparisonCount{}
-	for i, change := range all {
-		if faults[i] != nil {
-			return c, faults[i]
-		}
-		if change.Outcome == compare.Better || change.Outcome == compare.Worse {
-			c.shown += 1 / float64(cases)
-		}
-		c.expected += *change.Power5 / float64(cases)
-		c.detectable = append(c.detectable, *change.Detectable)
-	}
-	return c, nil
-}
-
-// comparePrimary compares two sides in the same way as loadgen compare, and
-// returns the change of the primary metric.
-func comparePrimary(a, b []float64, shift float64) (*compare.Change, error) {
-	sides := []compare.Side{{Name: "A"}, {Name: "B"}}
-	for i := range a {
-		sides[0].Runs = append(sides[0].Runs, compare.Run{Path: fmt.Sprint("a", i), Record: synthetic(1000 * math.Exp(a[i]))})
-		sides[1].Runs = append(sides[1].Runs, compare.Run{Path: fmt.Sprint("b", i), Record: synthetic(1000 * math.Exp(b[i]+shift))})
-	}
-	c, err := compare.Compare(sides, compare.Options{})
-	if err != nil {
-		return nil, err
-	}
-	return c.Against[0].Primary(), nil
+	return side
 }

@@ -8,16 +8,16 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"os"
 	"path/filepath"
-	"sort"
+	"slices"
 	"strings"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"slotbench/internal/rdb"
+	"slotbench/internal/resp"
 	"slotbench/internal/slot"
 	"slotbench/scripts/trial"
 )
@@ -59,20 +59,27 @@ func checkRDBRun(ctx context.Context, command, root string, cluster bool, keys i
 	}
 	defer os.RemoveAll(folder)
 	_ = os.Chmod(folder, 0o777)
-	client, stop, err := checkRDBServer(ctx, command, strings.TrimPrefix(folder, root), cluster)
+	args := []string{"--dir", strings.TrimPrefix(folder, root)}
+	if cluster {
+		args = append(args, "--cluster-enabled", "yes")
+	}
+	s, err := trial.Serve(ctx, strings.Fields(command), nil, args...)
 	if err != nil {
 		return err
 	}
-	defer stop()
-	refused, err := checkRDBFill(ctx, client, keys)
+	defer s.Close()
+	if cluster {
+		_, err := trial.Ask(s.Addr, "CLUSTER", "ADDSLOTSRANGE", "0", fmt.Sprint(slot.DefaultCount-1))
+		if err := cmp.Or(err, trial.Await(ctx, 20*time.Second, func() error { return trial.Whole([]string{s.Addr}) })); err != nil {
+			return err
+		}
+	}
+	refused, err := checkRDBFill(ctx, s.Client, keys)
 	if err != nil {
 		return err
 	}
-	onServer, err := reportedKeys(ctx, client)
-	if err != nil {
-		return err
-	}
-	if err := client.Save(ctx).Err(); err != nil {
+	onServer := reportedKeys(s.Client)
+	if err := errors.Join(s.Client.Ask("SAVE").Err(), s.Client.Err); err != nil {
 		return err
 	}
 	file, err := os.Open(filepath.Join(folder, "dump.rdb"))
@@ -83,41 +90,16 @@ func checkRDBRun(ctx context.Context, command, root string, cluster bool, keys i
 	return checkRDBCompare(file, cluster, onServer, refused, verbose)
 }
 
-// checkRDBServer starts a server that saves to a folder.
-func checkRDBServer(ctx context.Context, command, folder string, cluster bool) (*redis.Client, func(), error) {
-	args := []string{"--dir", folder}
-	if cluster {
-		args = append(args, "--cluster-enabled", "yes")
-	}
-	s, err := trial.Serve(ctx, strings.Fields(command), nil, args...)
-	if err != nil {
-		return nil, nil, err
-	}
-	client := redis.NewClient(&redis.Options{Addr: s.Addr, ReadTimeout: time.Minute})
-	stop := func() { _ = client.Close(); _ = s.Close() }
-	if cluster {
-		err = client.ClusterAddSlotsRange(ctx, 0, int(slot.DefaultCount)-1).Err()
-		err = cmp.Or(err, trial.Await(ctx, 20*time.Second, func() error { return trial.Whole([]string{s.Addr}) }))
-	}
-	if err != nil {
-		stop()
-	}
-	return client, stop, err
-}
-
 // reportedKeys returns the server's report on every key.
-func reportedKeys(ctx context.Context, client *redis.Client) (map[string]reportedKey, error) {
+func reportedKeys(c *resp.Client) map[string]reportedKey {
 	onServer := map[string]reportedKey{}
-	for keys := client.Scan(ctx, 0, "", 1000).Iterator(); keys.Next(ctx); {
-		key := keys.Val()
-		pipe := client.Pipeline()
-		kind, encoding, bytes := pipe.Type(ctx, key), pipe.ObjectEncoding(ctx, key), pipe.MemoryUsage(ctx, key, 0)
-		if _, err := pipe.Exec(ctx); err != nil {
-			return nil, fmt.Errorf("%s: %w", key, err)
-		}
-		onServer[key] = reportedKey{kind.Val(), encoding.Val(), uint64(bytes.Val())}
+	for _, key := range texts(c.Ask("KEYS", "*")) {
+		replies := c.Send([]string{"TYPE", key}, []string{"OBJECT", "ENCODING", key}, []string{"MEMORY", "USAGE", key, "SAMPLES", "0"})
+		bytes, _ := replies[2].Int()
+		onServer[key] = reportedKey{replies[0].Text, replies[1].Text, uint64(bytes)}
+		c.Err = cmp.Or(c.Err, replies[0].Err(), replies[1].Err(), replies[2].Err())
 	}
-	return onServer, nil
+	return onServer
 }
 
 // rdbTally holds the sums over all keys of a shape.
@@ -170,28 +152,23 @@ func checkRDBCompare(file io.Reader, cluster bool, onServer map[string]reportedK
 	}
 	info := skimmer.Info()
 	fmt.Printf("%s %s, format %d, cluster %v, refused %v\n", info.Product, info.Server, info.Version, info.Cluster, refused)
-	printShapes(shapes, sum, verbose)
+	for _, name := range slices.Sorted(maps.Keys(shapes)) {
+		shapes[name].print(name, verbose)
+	}
+	sum.print("all", false)
 	if math.Abs(errorPercent(sum)) > maxErrorPercent {
 		faults = append(faults, fmt.Errorf("the error of the estimated memory of all keys is %.1f %%", errorPercent(sum)))
 	}
 	return errors.Join(faults...)
 }
 
-func printShapes(shapes map[string]*rdbTally, sum rdbTally, verbose bool) {
-	var names []string
-	for name := range shapes {
-		names = append(names, name)
+// print prints the line of a shape.
+func (t rdbTally) print(name string, verbose bool) {
+	fmt.Printf("  %-18s %6d keys %12d bytes, estimated %12d: %+6.1f %%", name, t.keys, t.reported, t.estimated, errorPercent(t))
+	if verbose {
+		fmt.Printf("   %s", t.first)
 	}
-	sort.Strings(names)
-	for _, name := range names {
-		t := shapes[name]
-		fmt.Printf("  %-18s %6d keys %12d bytes, estimated %12d: %+6.1f %%", name, t.keys, t.reported, t.estimated, errorPercent(*t))
-		if verbose {
-			fmt.Printf("   %s", t.first)
-		}
-		fmt.Println()
-	}
-	fmt.Printf("  %-18s %6d keys %12d bytes, estimated %12d: %+6.1f %%\n", "all", sum.keys, sum.reported, sum.estimated, errorPercent(sum))
+	fmt.Println()
 }
 
 // errorPercent returns the error of an estimate in percent of the server's

@@ -59,19 +59,17 @@ func copyRun(ctx context.Context, o copyOptions) (err error) {
 		return err
 	}
 	defer remove()
-	o.dir = dir
-	o.loadgen = filepath.Join(o.dir, "loadgen")
+	o.dir, o.loadgen = dir, filepath.Join(dir, "loadgen")
 	pairs, err := o.choose()
 	if err != nil {
 		return err
 	}
+	run := o.kill
+	if o.speed {
+		run = o.measure
+	}
 	for _, p := range pairs {
-		if o.speed {
-			err = o.measure(ctx, p)
-		} else {
-			err = o.kill(ctx, p)
-		}
-		if err != nil {
+		if err := run(ctx, p); err != nil {
 			return fmt.Errorf("%s to %s: %w", p[0], p[1], err)
 		}
 	}
@@ -95,14 +93,10 @@ func (o *copyOptions) choose() (pairs [][2]string, err error) {
 	}
 	for _, pair := range asked {
 		from, to, _ := strings.Cut(pair, ":")
-		installed := true
-		for _, name := range []string{from, to} {
-			if !slices.Contains(trial.Products, name) {
-				return nil, fmt.Errorf("-pairs %s: want two of %s", pair, strings.Join(trial.Products, ", "))
-			}
-			installed = installed && trial.Server(o.dir, name) != nil
+		if !slices.Contains(trial.Products, from) || !slices.Contains(trial.Products, to) {
+			return nil, fmt.Errorf("-pairs %s: want two of %s", pair, strings.Join(trial.Products, ", "))
 		}
-		if installed {
+		if trial.Server(o.dir, from) != nil && trial.Server(o.dir, to) != nil {
 			pairs = append(pairs, [2]string{from, to})
 		} else {
 			fmt.Printf("%s to %s: left out, because a server is not installed\n", from, to)

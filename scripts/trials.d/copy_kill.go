@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -42,15 +42,15 @@ func (o *copyOptions) kill(ctx context.Context, p [2]string) error {
 		return err
 	}
 	streams := p[0] != "reference" && p[1] != "reference"
-	writing := beginCopyLoad(ctx, source, o.seed, streams)
-	defer writing.cancel()
+	var writes atomic.Int64
+	writers := trial.Go(ctx, copyWriters, func(ctx context.Context, i int) error {
+		return copyWrite(ctx, source, o.seed+uint64(i), streams, &writes)
+	})
+	defer writers.Stop()
 	c := &restartedCopy{o: o, log: filepath.Join(o.dir, p[0]+"-"+p[1]+".jsonl"), source: source, target: target}
 	random := rand.New(rand.NewPCG(o.seed, 2))
 	began := time.Now()
-	first, err := c.start(ctx)
-	if err == nil {
-		err = c.awaitFollowed(ctx, first)
-	}
+	first, err := c.startAndAwait(ctx)
 	if err != nil {
 		return err
 	}
@@ -61,23 +61,18 @@ func (o *copyOptions) kill(ctx context.Context, p [2]string) error {
 		if err != nil {
 			return err
 		}
-		select {
-		case <-time.After(time.Duration(random.Int64N(int64(2 * whole)))):
-		case <-run.Ended:
+		if run.EndsWithin(ctx, randomDuration(random, 2*whole)) {
 			return fmt.Errorf("copy %d ended by itself: %s", n+1, run.Output())
 		}
 		run.Kill()
 	}
-	last, err := c.start(ctx)
+	last, err := c.startAndAwait(ctx)
 	if err != nil {
 		return err
 	}
 	defer last.Kill()
-	if err := c.awaitFollowed(ctx, last); err != nil {
-		return err
-	}
-	if err := writing.end(); err != nil {
-		return err
+	if err := writers.Stop(); err != nil {
+		return fmt.Errorf("a writer: %w", err)
 	}
 	time.Sleep(longestPX)
 	if err := c.checkEqual(ctx, last); err != nil {
@@ -88,7 +83,7 @@ func (o *copyOptions) kill(ctx context.Context, p [2]string) error {
 		return fmt.Errorf("the log: %w", err)
 	}
 	fmt.Printf("%s to %s: %d kills, %d writes meanwhile; %d keys and their expiry times are equal, and the log is complete; the first copy took %v\n",
-		p[0], p[1], o.kills, writing.writes.Load(), keys, whole.Round(time.Millisecond))
+		p[0], p[1], o.kills, writes.Load(), keys, whole.Round(time.Millisecond))
 	return nil
 }
 
@@ -97,30 +92,25 @@ type restartedCopy struct {
 	o              *copyOptions
 	log            string
 	source, target *trial.System
-	size           int64 // size of the log at the last start
 }
 
 func (c *restartedCopy) start(ctx context.Context) (*trial.Command, error) {
-	if info, err := os.Stat(c.log); err == nil {
-		c.size = info.Size()
-	}
 	return trial.Start(ctx, c.o.loadgen, "copy", c.source.URL(), c.target.URL(), "--follow", "--log", c.log)
 }
 
-// awaitFollowed waits until the log of a copy records that it has copied all
-// existing keys, and now follows the changes.
-func (c *restartedCopy) awaitFollowed(ctx context.Context, p *trial.Command) error {
-	err := p.Await(ctx, followLimit, func() error {
-		text, err := os.ReadFile(c.log)
-		if err != nil || !bytes.Contains(text[min(c.size, int64(len(text))):], []byte(`"event":"followed"`)) {
-			return errors.New("not everything was copied")
-		}
-		return nil
-	})
+// startAndAwait starts the copy. It returns when the log records that all existing
+// keys are copied, and that the copy follows the changes.
+func (c *restartedCopy) startAndAwait(ctx context.Context) (*trial.Command, error) {
+	size := trial.FileSize(c.log)
+	p, err := c.start(ctx)
 	if err != nil {
-		return fmt.Errorf("%w: %s", err, p)
+		return nil, err
 	}
-	return nil
+	if err := p.AwaitLogged(ctx, followLimit, c.log, size, `"event":"followed"`); err != nil {
+		p.Kill()
+		return nil, fmt.Errorf("%w: %s", err, p)
+	}
+	return p, nil
 }
 
 // checkEqual waits until the last changes have reached the target, ends the
@@ -181,8 +171,8 @@ func (c *restartedCopy) checkLog() (keys int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if info, err := file.Stat(); err != nil || info.Size() != size || last != transfer.EventEnd {
-		return 0, fmt.Errorf("%d of %d bytes are complete lines, and the last event is %q", size, info.Size(), last)
+	if total := trial.FileSize(c.log); total != int(size) || last != transfer.EventEnd {
+		return 0, fmt.Errorf("%d of %d bytes are complete lines, and the last event is %q", size, total, last)
 	}
 	all := c.target.Ask("KEYS", "*").Elems
 	for _, key := range all {

@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -25,14 +24,6 @@ const (
 	copyPause      = 5 * time.Millisecond
 )
 
-// copyLoad runs the writers.
-type copyLoad struct {
-	cancel context.CancelFunc
-	ended  sync.WaitGroup
-	writes atomic.Int64
-	err    atomic.Pointer[error]
-}
-
 // copyFill writes the keys that the load does not change.
 func copyFill(s *trial.System) error {
 	text := strings.Repeat("plain ", 500)
@@ -47,33 +38,9 @@ func copyFill(s *trial.System) error {
 	return s.Err()
 }
 
-// beginCopyLoad starts the writers. They write to streams too if streams is
-// set; both servers must support it.
-func beginCopyLoad(ctx context.Context, s *trial.System, seed uint64, streams bool) *copyLoad {
-	ctx, cancel := context.WithCancel(ctx)
-	l := &copyLoad{cancel: cancel}
-	for i := range copyWriters {
-		l.ended.Go(func() {
-			if err := l.write(ctx, s, seed+uint64(i), streams); err != nil {
-				l.err.Store(&err)
-			}
-		})
-	}
-	return l
-}
-
-// end stops the writers, and returns the error of a writer that failed.
-func (l *copyLoad) end() error {
-	l.cancel()
-	l.ended.Wait()
-	if err := l.err.Load(); err != nil {
-		return fmt.Errorf("a writer: %w", *err)
-	}
-	return nil
-}
-
-// write sends random commands about the keys of one writer until ctx ends.
-func (l *copyLoad) write(ctx context.Context, s *trial.System, seed uint64, streams bool) error {
+// copyWrite sends random commands about the keys of one writer until ctx ends,
+// and counts them in writes. If streams is set, it writes to streams too.
+func copyWrite(ctx context.Context, s *trial.System, seed uint64, streams bool, writes *atomic.Int64) error {
 	tag := "w" + strconv.FormatUint(seed, 10)
 	owner, err := s.Owner(ctx, "{"+tag+"}")
 	if err != nil {
@@ -94,7 +61,7 @@ func (l *copyLoad) write(ctx context.Context, s *trial.System, seed uint64, stre
 			pipeline = append(pipeline, streamCommands(random, tag)...)
 		}
 		c.Send(pipeline...)
-		l.writes.Add(int64(len(pipeline)))
+		writes.Add(int64(len(pipeline)))
 		time.Sleep(copyPause)
 	}
 	return c.Err

@@ -1,21 +1,19 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
 
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 	"slotbench/internal/resp"
 	"slotbench/scripts/trial"
 	"slotbench/targets/tend/transfer"
@@ -63,11 +61,7 @@ func (o *copyOptions) measure(ctx context.Context, p [2]string) error {
 		name string
 		run  func(context.Context, *trial.System, *trial.System) error
 	}{{"redis-cli --cluster import", importAll}, {"DUMP and RESTORE key by key", keyByKey}} {
-		for _, addr := range target.Addrs {
-			if _, err := trial.Ask(addr, "FLUSHALL"); err != nil {
-				return err
-			}
-		}
+		target.AskAll("FLUSHALL")
 		limited, cancel := context.WithTimeout(ctx, partLimit)
 		began := time.Now()
 		err := method.run(limited, source, target)
@@ -79,28 +73,23 @@ func (o *copyOptions) measure(ctx context.Context, p [2]string) error {
 		if err != nil && whole {
 			return fmt.Errorf("%s: %w", method.name, err)
 		}
-		copied := 0.0
-		for _, addr := range target.Addrs {
-			size, err := trial.Ask(addr, "DBSIZE")
-			if err != nil {
-				return err
-			}
+		copied := lists.SumOf(target.AskAll("DBSIZE"), func(size resp.Value) float64 {
 			n, _ := size.Int()
-			copied += float64(n)
-		}
+			return float64(n)
+		})
 		if copied == 0 {
 			return fmt.Errorf("%s has copied nothing: %w", method.name, err)
 		}
 		rate := copied / took.Seconds()
 		row(method.name, rate, fmt.Sprintf("%.0f %% of the keys in %v; copy is %.1f times as fast", 100*copied/float64(keys), took.Round(time.Second), ours/rate))
 	}
-	for _, side := range []struct {
-		name string
-		l    *transfer.Latency
-	}{{"source", s.Latency.Source}, {"target", s.Latency.Target}} {
-		fmt.Printf("p99 of the %s: %v before, %v during, %v after\n", side.name, side.l.Before.P99.Round(time.Microsecond), side.l.During.P99.Round(time.Microsecond), side.l.After.P99.Round(time.Microsecond))
-	}
+	printP99("source", s.Latency.Source)
+	printP99("target", s.Latency.Target)
 	return errors.Join(source.Err(), target.Err())
+}
+
+func printP99(side string, l *transfer.Latency) {
+	fmt.Printf("p99 of the %s: %v before, %v during, %v after\n", side, l.Before.P99.Round(time.Microsecond), l.During.P99.Round(time.Microsecond), l.After.P99.Round(time.Microsecond))
 }
 
 func parseBytes(text string) (int64, error) {
@@ -124,34 +113,23 @@ func fillMixed(s *trial.System, size int64, seed uint64) (keys int, err error) {
 	}
 	defer c.Close()
 	random := rand.New(rand.NewPCG(seed, 3))
-	text := func(n int) string { return randomText(random, n) }
+	field := func(_ *rand.Rand, i int) string { return "field" + strconv.Itoa(i) }
+	index := func(_ *rand.Rand, i int) string { return strconv.Itoa(i) }
 	var pipeline [][]string
 	for left := size; left > 0; keys++ {
 		name := strconv.Itoa(keys)
 		var command []string
 		switch keys % 5 {
 		case 0:
-			command = []string{"SET", "string:" + name, text(50 + random.IntN(2000))}
+			command = []string{"SET", "string:" + name, randomText(random, 50+random.IntN(2000))}
 		case 1:
-			command = []string{"HSET", "hash:" + name}
-			for i := range 1 + random.IntN(40) {
-				command = append(command, "field"+strconv.Itoa(i), text(20))
-			}
+			command = append([]string{"HSET", "hash:" + name}, elements(random, 1+random.IntN(40), 20, field)...)
 		case 2:
-			command = []string{"RPUSH", "list:" + name}
-			for range 1 + random.IntN(50) {
-				command = append(command, text(20))
-			}
+			command = append([]string{"RPUSH", "list:" + name}, elements(random, 1+random.IntN(50), 20, nil)...)
 		case 3:
-			command = []string{"SADD", "set:" + name}
-			for range 1 + random.IntN(50) {
-				command = append(command, text(15))
-			}
+			command = append([]string{"SADD", "set:" + name}, elements(random, 1+random.IntN(50), 15, nil)...)
 		default:
-			command = []string{"ZADD", "sorted:" + name}
-			for i := range 1 + random.IntN(40) {
-				command = append(command, strconv.Itoa(i), text(15))
-			}
+			command = append([]string{"ZADD", "sorted:" + name}, elements(random, 1+random.IntN(40), 15, index)...)
 		}
 		for _, word := range command {
 			left -= int64(len(word))
@@ -173,46 +151,30 @@ func fillMixed(s *trial.System, size int64, seed uint64) (keys int, err error) {
 func (o *copyOptions) copyOnce(ctx context.Context, source, target *trial.System) (*transfer.Summary, error) {
 	log := filepath.Join(o.dir, "speed.jsonl")
 	defer os.Remove(log) // the next pair starts a new log
-	command := exec.CommandContext(ctx, o.loadgen, "copy", source.URL(), target.URL(), "--quiet", "--verify", "--format", "json", "--log", log)
-	command.Stderr = os.Stderr
-	out, err := command.Output()
-	if err != nil {
-		return nil, err
-	}
-	used := command.ProcessState.UserTime() + command.ProcessState.SystemTime()
-	fmt.Printf("loadgen copy --verify took %.2f s of CPU time\n", used.Seconds())
 	s := new(transfer.Summary)
-	return s, json.Unmarshal(out, s)
+	r, err := trial.RunJSON(ctx, s, o.loadgen, "copy", source.URL(), target.URL(), "--quiet", "--verify", "--format", "json", "--log", log)
+	if err == nil {
+		fmt.Printf("loadgen copy --verify took %.2f s of CPU time\n", r.CPU.Seconds())
+	}
+	return s, err
 }
 
 // importAll copies a server to a cluster with redis-cli --cluster import.
 func importAll(ctx context.Context, source, target *trial.System) error {
-	cli, err := trial.CLI()
-	if err != nil {
-		return err
+	line, err := trial.CLI("--cluster", "import", target.Addrs[0], "--cluster-from", source.Addrs[0], "--cluster-copy")
+	if err == nil {
+		_, err = trial.Run(ctx, line...)
 	}
-	args := append(cli[1:], "--cluster", "import", target.Addrs[0], "--cluster-from", source.Addrs[0], "--cluster-copy")
-	command := exec.CommandContext(ctx, cli[0], args...)
-	var said bytes.Buffer
-	command.Stderr = &said
-	if err := command.Run(); err != nil {
-		return fmt.Errorf("%w: %s", err, said.String())
-	}
-	return nil
+	return err
 }
 
 // keyByKey copies as a simple script would: it reads and writes one key after
 // the other, over connections that stay open.
 func keyByKey(ctx context.Context, source, target *trial.System) error {
-	c, err := resp.Dial(source.Addrs[0])
-	if err != nil {
-		return err
-	}
-	defer c.Close()
 	for cursor := ""; cursor != "0"; {
-		page := c.Ask("SCAN", cmp.Or(cursor, "0"), "COUNT", "1000")
+		page := source.AskAll("SCAN", cmp.Or(cursor, "0"), "COUNT", "1000")[0]
 		if len(page.Elems) != 2 {
-			return errors.Join(c.Err, page.Err())
+			return source.Err()
 		}
 		cursor = page.Elems[0].Text
 		for _, key := range page.Elems[1].Elems {

@@ -87,12 +87,16 @@ func failoverTry(ctx context.Context, o failoverOptions) error {
 	if o.kills > 0 {
 		return failoverMedians(ctx, o, dir)
 	}
-	s, err := setUp(ctx, o, dir)
-	if err != nil {
+	s := &failoverServers{log: filepath.Join(dir, "servers.log")}
+	defer s.close()
+	start := s.launchCluster
+	if o.sentinel {
+		start = s.launchSentinels
+	}
+	if err := start(ctx, o); err != nil {
 		return err
 	}
-	defer s.close()
-	rec, killed, err := s.load(ctx, o, dir)
+	rec, killed, err := s.load(ctx, o, filepath.Join(dir, "run"))
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"slotbench/internal/lists"
 	"slotbench/results"
 )
 
@@ -14,16 +15,11 @@ import (
 // times that loadgen reports, and the times in the servers' logs. It returns an
 // error if they differ by more than tolerance.
 func failoverCompare(w io.Writer, rec *results.Record, victim string, killed time.Time, logged map[string]time.Time, tolerance time.Duration) error {
-	event, err := outageOf(rec, victim)
-	if err != nil {
-		return err
+	event := lists.Find(rec.Events, func(e *results.Event) bool { return e.Target == victim && e.Outage != nil })
+	if event == nil {
+		return fmt.Errorf("loadgen reports no outage of %s: %+v", victim, rec.Events)
 	}
-	since := func(seconds *float64) (float64, bool) {
-		if seconds == nil {
-			return 0, false
-		}
-		return rec.Measured.Add(time.Duration(*seconds * 1e9)).Sub(killed).Seconds(), true
-	}
+	sinceKill := func(seconds *float64) float64 { return rec.Measured.Sub(killed).Seconds() + *seconds }
 	logged["killed"] = killed
 	// A promoted server accepts requests only once its cluster is up again.
 	served := logged["promoted"]
@@ -38,19 +34,18 @@ func failoverCompare(w io.Writer, rec *results.Record, victim string, killed tim
 	fmt.Fprintln(table, "seconds after the kill\tloadgen\tservers' log\tdifference")
 	var faults []error
 	row := func(step string, reported *float64, log string, judged bool) {
-		figure, ok := since(reported)
 		at, known := logged[log]
 		switch {
-		case !ok:
+		case reported == nil:
 			fmt.Fprintf(table, "%s\t–\t\t\n", step)
 			if judged && known {
 				faults = append(faults, fmt.Errorf("%s: loadgen reports no time", step))
 			}
 		case !known:
-			fmt.Fprintf(table, "%s\t%.3f\t–\t\n", step, figure)
+			fmt.Fprintf(table, "%s\t%.3f\t–\t\n", step, sinceKill(reported))
 		default:
-			apart := figure - at.Sub(killed).Seconds()
-			fmt.Fprintf(table, "%s\t%.3f\t%.3f\t%+.0f ms\n", step, figure, at.Sub(killed).Seconds(), 1e3*apart)
+			apart := sinceKill(reported) - at.Sub(killed).Seconds()
+			fmt.Fprintf(table, "%s\t%.3f\t%.3f\t%+.0f ms\n", step, sinceKill(reported), at.Sub(killed).Seconds(), 1e3*apart)
 			if judged && max(apart, -apart) > tolerance.Seconds() {
 				faults = append(faults, fmt.Errorf("%s: %+.0f ms apart, more than %s", step, 1e3*apart, tolerance))
 			}
@@ -72,14 +67,4 @@ func failoverCompare(w io.Writer, rec *results.Record, victim string, killed tim
 			*event.Unavailable, served.Sub(killed).Seconds(), event.Successor, out.ReturnedAs)
 	}
 	return errors.Join(faults...)
-}
-
-// outageOf returns the event that records the outage of a node.
-func outageOf(rec *results.Record, addr string) (*results.Event, error) {
-	for i := range rec.Events {
-		if e := &rec.Events[i]; e.Target == addr && e.Outage != nil {
-			return e, nil
-		}
-	}
-	return nil, fmt.Errorf("loadgen reports no outage of %s: %+v", addr, rec.Events)
 }

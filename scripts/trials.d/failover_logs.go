@@ -14,10 +14,10 @@ import (
 //	pid:role 18 Dec 2026 15:13:30.123 * text
 var logLine = regexp.MustCompile(`^\d+:\w (\d{2} \w{3} \d{4} \d{2}:\d{2}:\d{2}\.\d{3}) \S (.*)$`)
 
-// stages holds, for each stage of a failover, a pattern that matches the
+// logPatterns holds, for each stage of a failover, a pattern that matches the
 // servers' log messages. failoverCompare uses the same names for the stages.
 // The first matching line after the kill gives the time of a stage.
-var stages = map[string]*regexp.Regexp{
+var logPatterns = map[string]*regexp.Regexp{
 	"agreed":   regexp.MustCompile(`Marking node .* as failing|FAIL message received|^\+odown`),
 	"suspect":  regexp.MustCompile(`^\+sdown master|possibly failing`),
 	"election": regexp.MustCompile(`Starting a failover election|^\+try-failover`),
@@ -43,8 +43,8 @@ func readLogs(dir string, after time.Time) (map[string]time.Time, error) {
 		if err != nil || at.Before(after.Truncate(time.Millisecond)) {
 			continue
 		}
-		for name, says := range stages {
-			if first, known := found[name]; says.MatchString(m[2]) && (!known || at.Before(first)) {
+		for name, pattern := range logPatterns {
+			if first, known := found[name]; pattern.MatchString(m[2]) && (!known || at.Before(first)) {
 				found[name] = at
 			}
 		}

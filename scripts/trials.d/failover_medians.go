@@ -1,11 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -14,6 +14,7 @@ import (
 
 	"slotbench/internal/lists"
 	"slotbench/results"
+	"slotbench/scripts/trial"
 )
 
 // stage is a point in a failover. cause explains the time since the previous
@@ -23,7 +24,7 @@ type stage struct {
 	of          func(*results.Outage) *float64
 }
 
-var failoverCourse = []stage{
+var failoverStages = [...]stage{
 	{"suspected (PFAIL)", "the node timeout, from the last message of the dead node", func(o *results.Outage) *float64 { return o.Suspected }},
 	{"agreed (FAIL)", "gossip: a majority of the primaries must suspect it", func(o *results.Outage) *float64 { return o.Agreed }},
 	{"election", "the replica waits for 500 to 1000 ms", func(o *results.Outage) *float64 { return o.Election }},
@@ -36,7 +37,7 @@ var failoverCourse = []stage{
 type failoverSide struct {
 	name    string
 	args    []string
-	seconds [][]float64 // by stage
+	seconds [len(failoverStages)][]float64 // by stage
 }
 
 // Each run launches a new cluster, whose first node is killed at killedAt.
@@ -54,7 +55,6 @@ func failoverMedians(ctx context.Context, o failoverOptions, dir string) error {
 	}
 	for i := range o.kills {
 		for _, s := range sides {
-			s.seconds = slices.Grow(s.seconds, len(failoverCourse))[:len(failoverCourse)]
 			out := filepath.Join(dir, s.name[:3]+strconv.Itoa(i))
 			if err := s.kill(ctx, o, out); err != nil {
 				return fmt.Errorf("%s, kill %d: %w", s.name, i+1, err)
@@ -70,33 +70,29 @@ func failoverMedians(ctx context.Context, o failoverOptions, dir string) error {
 // kill runs loadgen with an event that kills a primary, and adds the time of
 // each stage to the side's results.
 func (s *failoverSide) kill(ctx context.Context, o failoverOptions, out string) error {
-	run := exec.CommandContext(ctx, o.loadgen, append(slices.Clone(s.args), "--nodes", "3", "--replicas", "1",
+	line := []string{o.loadgen, "run", "--nodes", "3", "--replicas", "1",
 		"--workload", "seed-write", "--keys", "10000", "--rate", strconv.Itoa(o.rate), "--warmup", "500ms",
-		"--duration", (killedAt+o.nodeTimeout+afterwards).String(), "--event", fmt.Sprintf("at=%s kill node=0", killedAt),
+		"--duration", (killedAt + o.nodeTimeout + afterwards).String(), "--event", fmt.Sprintf("at=%s kill node=0", killedAt),
 		"--server-arg", fmt.Sprint("cluster-node-timeout ", o.nodeTimeout.Milliseconds()),
-		"--driver", o.driver, "--out", out, "--files", "--quiet", "--spin", "off")...)
-	run.Args = slices.Insert(run.Args, 1, "run")
-	run.Cancel = func() error { return run.Process.Signal(os.Interrupt) }
-	said, failed := run.CombinedOutput() // loadgen exits with 1 if its verdict is ERRORS
+		"--driver", o.driver, "--out", out, "--files", "--quiet", "--spin", "off"}
+	_, failed := trial.Run(ctx, append(line, s.args...)...) // loadgen exits with 1 if its verdict is ERRORS
 	rec, err := results.ReadRun(out)
 	if err != nil {
-		return fmt.Errorf("%v: %s", failed, said)
+		return cmp.Or(failed, err)
 	}
-	for _, e := range rec.Events {
-		if e.Kind != "kill" || e.Outage == nil {
-			continue
-		}
-		for i, stage := range failoverCourse {
-			if at := stage.of(e.Outage); at != nil {
-				s.seconds[i] = append(s.seconds[i], *at-e.AtSeconds)
-			}
-		}
-		if e.Outage.Served == nil {
-			return fmt.Errorf("no write succeeded within %s of the kill", o.nodeTimeout+afterwards)
-		}
-		return nil
+	e := lists.Find(rec.Events, func(e *results.Event) bool { return e.Kind == "kill" && e.Outage != nil })
+	switch {
+	case e == nil:
+		return fmt.Errorf("loadgen reports no outage: %+v", rec.Events)
+	case e.Outage.Served == nil:
+		return fmt.Errorf("no write succeeded within %s of the kill", o.nodeTimeout+afterwards)
 	}
-	return fmt.Errorf("loadgen reports no outage: %+v", rec.Events)
+	for i, stage := range failoverStages {
+		if at := stage.of(e.Outage); at != nil {
+			s.seconds[i] = append(s.seconds[i], *at-e.AtSeconds)
+		}
+	}
+	return nil
 }
 
 // compareMedians prints the medians of both sides in one table.
@@ -107,7 +103,7 @@ func compareMedians(w io.Writer, sides []*failoverSide) error {
 		fmt.Fprintf(table, "\t%s\tfrom – to", s.name)
 	}
 	fmt.Fprint(table, "\tcause of the time\n")
-	for i, stage := range failoverCourse {
+	for i, stage := range failoverStages {
 		fmt.Fprint(table, stage.name)
 		for _, s := range sides {
 			if len(s.seconds[i]) == 0 {

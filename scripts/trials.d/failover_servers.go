@@ -6,125 +6,91 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/results"
 	"slotbench/scripts/trial"
 	"slotbench/targets"
-	"slotbench/targets/launch"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
 )
 
 const (
-	failoverHost = "127.0.0.1"
-	masterName   = "failing"
-	setUpLimit   = 60 * time.Second
-	replicas     = 2 // replicas of the primary that the Sentinels monitor
-	sentinels    = 3
+	masterName       = "failing"
+	setUpLimit       = 60 * time.Second
+	sentinelReplicas = 2 // replicas of the primary that the Sentinels monitor
+	sentinels        = 3
 )
 
 // failoverServers holds the launched servers.
 type failoverServers struct {
+	log     string // the file to which all servers log; each line begins with the process id
 	url     string // the target URL for loadgen
 	victim  string // address of the primary to kill
 	kill    func(context.Context) error
 	restart func(context.Context) error
-	closers []func() error
+	closers []func()
 }
 
 func (s *failoverServers) close() {
-	for i := len(s.closers) - 1; i >= 0; i-- {
-		if err := s.closers[i](); err != nil {
-			fmt.Fprintln(os.Stderr, "scripts/failover: end the servers:", err)
-		}
+	for _, stop := range slices.Backward(s.closers) {
+		stop()
 	}
 }
 
-func setUp(ctx context.Context, o failoverOptions, dir string) (*failoverServers, error) {
-	ctx, cancel := context.WithTimeout(ctx, setUpLimit)
-	defer cancel()
-	if o.sentinel {
-		return launchSentinels(ctx, o, dir)
-	}
-	return launchCluster(ctx, o, dir)
-}
-
-// launchCluster launches a cluster of three primaries with a replica each. All
-// write to one log file, where each line begins with the process id of its
-// writer.
-func launchCluster(ctx context.Context, o failoverOptions, dir string) (*failoverServers, error) {
-	timeout := strconv.FormatInt(o.nodeTimeout.Milliseconds(), 10)
-	c, err := redis.Launch(ctx, redis.LaunchOptions{
-		Product: "redis", Binary: o.server, Nodes: 3, Replicas: 1,
-		Args: []string{"--cluster-node-timeout", timeout, "--logfile", filepath.Join(dir, "servers.log")},
-	})
+// launchCluster launches a cluster of three primaries with a replica each.
+func (s *failoverServers) launchCluster(ctx context.Context, o failoverOptions) error {
+	c, err := trial.Launch(ctx, trial.Installed(o.server), redis.LaunchOptions{Nodes: 3, Replicas: 1,
+		Args: []string{"--cluster-node-timeout", fmt.Sprint(o.nodeTimeout.Milliseconds()), "--logfile", s.log}})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	addrs := c.Access().Addrs
-	return &failoverServers{
-		url: "redis://" + addrs[1], victim: addrs[0],
-		kill:    func(ctx context.Context) error { return c.Signal(ctx, 0, targets.Kill) },
-		restart: func(ctx context.Context) error { return c.Start(ctx, 0) },
-		closers: []func() error{func() error { return c.Close(context.Background()) }},
-	}, nil
+	s.url, s.victim, s.closers = "redis://"+c.Addrs[1], c.Addrs[0], []func(){c.End}
+	s.kill = func(ctx context.Context) error { return c.Signal(ctx, 0, targets.Kill) }
+	s.restart = func(ctx context.Context) error { return c.Start(ctx, 0) }
+	return nil
 }
 
 // launchSentinels launches a primary, its replicas, and Sentinels that monitor
 // them.
-func launchSentinels(ctx context.Context, o failoverOptions, dir string) (s *failoverServers, err error) {
-	s = &failoverServers{}
-	defer func() {
-		if err != nil {
-			s.close()
-		}
-	}()
-	log := filepath.Join(dir, "servers.log")
-	start := func(args func(port int) []string) (*launch.Process, slot.Node, error) {
-		p, at, err := launch.StartServer(ctx, failoverHost, false, func(port int) launch.Spec {
-			return launch.Spec{Path: o.server, Args: args(port)}
-		})
+func (s *failoverServers) launchSentinels(ctx context.Context, o failoverOptions) error {
+	start := func(args ...string) (*trial.Instance, error) {
+		server, err := trial.Serve(ctx, append([]string{o.server}, args...), nil, "--repl-diskless-sync-delay", "0", "--logfile", s.log)
 		if err == nil {
-			s.closers = append(s.closers, p.Close)
+			s.closers = append(s.closers, server.Close)
 		}
-		return p, at, err
+		return server, err
 	}
-	server := func(more ...string) func(int) []string {
-		return func(port int) []string {
-			return append([]string{"--port", strconv.Itoa(port), "--bind", failoverHost, "--save", "", "--appendonly", "no",
-				"--repl-diskless-sync-delay", "0", "--logfile", log}, more...)
-		}
-	}
-	primary, at, err := start(server())
+	primary, err := start()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	for range replicas {
-		if _, _, err := start(server("--replicaof", failoverHost+" "+strconv.Itoa(at.Port))); err != nil {
-			return nil, err
+	at := fmt.Sprint(trial.Host, " ", primary.Node.Port)
+	for range sentinelReplicas {
+		if _, err := start("--replicaof", at); err != nil {
+			return err
 		}
 	}
-	url := ""
+	text := fmt.Appendf(nil, "sentinel monitor %[1]s %[2]s 2\nsentinel down-after-milliseconds %[1]s %[3]d\nsentinel failover-timeout %[1]s 10000\n",
+		masterName, at, o.nodeTimeout.Milliseconds())
+	var addrs []string
 	for i := range sentinels {
-		_, sentinel, err := start(func(port int) []string {
-			conf := filepath.Join(dir, fmt.Sprintf("sentinel-%d.conf", i))
-			text := fmt.Sprintf("port %d\nbind %s\nlogfile %q\nsentinel monitor %s %s %d 2\nsentinel down-after-milliseconds %s %d\nsentinel failover-timeout %s 10000\n",
-				port, failoverHost, log, masterName, failoverHost, at.Port, masterName, o.nodeTimeout.Milliseconds(), masterName)
-			_ = os.WriteFile(conf, []byte(text), 0o600) // if this fails, the server reports the missing file
-			return []string{conf, "--sentinel"}
-		})
+		conf := filepath.Join(filepath.Dir(s.log), fmt.Sprintf("sentinel-%d.conf", i))
+		_ = os.WriteFile(conf, text, 0o600) // if this fails, the server reports the missing file
+		sentinel, err := start(conf, "--sentinel")
 		if err != nil {
-			return nil, err
+			return err
 		}
-		url += "," + sentinel.Addr()
+		addrs = append(addrs, sentinel.Addr)
 	}
-	s.url, s.victim = "redis+sentinel://"+url[1:]+"/"+masterName, at.Addr()
+	s.url, s.victim = "redis+sentinel://"+strings.Join(addrs, ",")+"/"+masterName, primary.Addr
 	s.kill = func(ctx context.Context) error { return primary.Signal(ctx, syscall.SIGKILL) }
 	s.restart = primary.Restart
-	return s, awaitWatched(ctx, s.url)
+	return awaitWatched(ctx, s.url)
 }
 
 // awaitWatched waits until the Sentinels have discovered the replicas and each
@@ -152,3 +118,42 @@ func awaitWatched(ctx context.Context, url string) error {
 // and the replicas. They announce themselves every two seconds, and query the
 // primary every ten.
 const sentinelsMeet = 12 * time.Second
+
+// The times before the measurement of loadgen.
+const (
+	setUpAllowance = time.Second // about the time to check and to fill the target
+	warmUp         = time.Second
+)
+
+// load runs loadgen with the folder out, and kills the primary during the
+// measurement. It returns the record and the time of the kill.
+func (s *failoverServers) load(ctx context.Context, o failoverOptions, out string) (rec *results.Record, killed time.Time, err error) {
+	run, err := trial.Start(ctx, o.loadgen, "run", "--target", s.url, "--workload", "mixed", "--keys", "20000",
+		"--rate", strconv.Itoa(o.rate), "--duration", o.duration.String(), "--warmup", warmUp.String(),
+		"--out", out, "--driver", o.driver, "--files", "--quiet", "--spin", "off")
+	if err != nil {
+		return nil, killed, err
+	}
+	defer run.Kill()
+	if run.EndsWithin(ctx, setUpAllowance+warmUp+o.killAt) {
+		return nil, killed, fmt.Errorf("loadgen ended before the kill: %v", run)
+	}
+	killed = time.Now()
+	if err := s.kill(ctx); err != nil {
+		return nil, killed, err
+	}
+	if o.restart > 0 {
+		if run.EndsWithin(ctx, o.restart) {
+			return nil, killed, fmt.Errorf("loadgen ended before the restart: %v", run)
+		}
+		if err := s.restart(ctx); err != nil {
+			return nil, killed, fmt.Errorf("restart: %w", err)
+		}
+	}
+	code := run.Code() // 1 if the verdict is ERRORS
+	fmt.Print(run.Output())
+	if rec, err = results.ReadRun(out); err != nil {
+		err = fmt.Errorf("loadgen's exit code is %d: %w", code, err)
+	}
+	return rec, killed, err
+}

@@ -64,17 +64,16 @@ func harmMain() {
 	flag.BoolVar(&o.verbose, "v", false, "print the output of the programs for rounds without a fault too")
 	flag.StringVar(&o.dir, "programs", "", "folder with loadgen, analyze and server (default: built from this repository)")
 	trial.Main("harm", harmUsage, func(ctx context.Context) (err error) {
-		if o.dir != "" {
-			o.dir, err = filepath.Abs(o.dir)
-			return errors.Join(err, o.run(ctx))
+		if o.dir == "" {
+			dir, remove, err := trial.Programs(ctx, "slotbench/cmd/loadgen", "slotbench/cmd/analyze", "slotbench/cmd/server")
+			if err != nil {
+				return err
+			}
+			defer remove()
+			o.dir = dir
 		}
-		dir, remove, err := trial.Programs(ctx, "slotbench/cmd/loadgen", "slotbench/cmd/analyze", "slotbench/cmd/server")
-		if err != nil {
-			return err
-		}
-		defer remove()
-		o.dir = dir
-		return o.run(ctx)
+		o.dir, err = filepath.Abs(o.dir)
+		return errors.Join(err, o.run(ctx))
 	})
 }
 

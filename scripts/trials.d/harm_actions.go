@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"slotbench/internal/lists"
 	"slotbench/scripts/trial"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -49,12 +51,7 @@ func allActions() []action {
 	return all
 }
 
-func actionNames() (all []string) {
-	for _, t := range allActions() {
-		all = append(all, t.name)
-	}
-	return all
-}
+func actionNames() []string { return lists.Map(allActions(), func(a action) string { return a.name }) }
 
 // chooseActions returns the actions with the given names, or all if only is "".
 func chooseActions(only string) ([]action, error) {
@@ -77,12 +74,7 @@ func (r *harmRound) node(ctx context.Context) (number int, addr string, err erro
 	if err != nil {
 		return 0, "", err
 	}
-	var owners []int
-	for i := range now.Nodes {
-		if len(now.Owned(i)) > 0 {
-			owners = append(owners, i)
-		}
-	}
+	owners := primariesOf(now)
 	if len(owners) == 0 {
 		return 0, "", errors.New("no node has slots")
 	}
@@ -101,7 +93,7 @@ func (r *harmRound) failover(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.cli(ctx, replica, "CLUSTER", "FAILOVER")
+	return r.cli(ctx, "-u", "redis://"+replica, "CLUSTER", "FAILOVER")
 }
 
 func replicaOf(primary string) (string, error) {
@@ -138,7 +130,7 @@ func (r *harmRound) kill(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	away := time.Duration(r.random.Int64N(int64(3 * harmNodeTimeout)))
+	away := randomDuration(r.random, 3*harmNodeTimeout)
 	r.note("%s is killed, and away for %v", addr, away)
 	return errors.Join(nodes.Pause(ctx, away), r.cluster.Start(ctx, number))
 }
@@ -152,22 +144,14 @@ func awaitReplica(ctx context.Context, primary string) error {
 		if err != nil {
 			return err
 		}
-		has, err := trial.Info(primary, "master_repl_offset")
-		if err != nil {
+		source, errSource := trial.Info(primary)
+		target, errTarget := trial.Info(replica)
+		if err := cmp.Or(errSource, errTarget); err != nil {
 			return err
 		}
-		link, err := trial.Info(replica, "master_link_status")
-		if err != nil {
-			return err
-		}
-		got, err := trial.Info(replica, "slave_repl_offset")
-		if err != nil {
-			return err
-		}
-		want, _ := strconv.ParseInt(has, 10, 64)
-		offset, _ := strconv.ParseInt(got, 10, 64)
-		if link != "up" || offset < want {
-			return fmt.Errorf("the replica %s (%s) is at %s of %s", replica, link, got, has)
+		link, got, want := target["master_link_status"], target.Int("slave_repl_offset"), source.Int("master_repl_offset")
+		if link != "up" || got < want {
+			return fmt.Errorf("the replica %s (%s) is at %d of %d", replica, link, got, want)
 		}
 		return nil
 	})
@@ -185,7 +169,7 @@ func (r *harmRound) stop(ctx context.Context) error {
 	if r.replicas > 0 {
 		longest = harmNodeTimeout / 3
 	}
-	length := time.Duration(r.random.Int64N(int64(longest)))
+	length := randomDuration(r.random, longest)
 	r.note("%s is stopped for %v", addr, length)
 	return errors.Join(r.cluster.Signal(ctx, number, targets.Pause), nodes.Pause(ctx, length), r.cluster.Signal(context.WithoutCancel(ctx), number, targets.Resume))
 }
@@ -198,11 +182,7 @@ func (r *harmRound) full(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	text, err := trial.Info(addr, "used_memory")
-	if err != nil {
-		return err
-	}
-	used, err := strconv.ParseInt(text, 10, 64)
+	info, err := trial.Info(addr)
 	if err != nil {
 		return err
 	}
@@ -212,7 +192,7 @@ func (r *harmRound) full(ctx context.Context) error {
 		return err
 	}
 	r.heal = func() error { return set(0) }
-	return set(used + room)
+	return set(info.Int("used_memory") + room)
 }
 
 // reshard starts redis-cli --cluster reshard, which moves slots from one node
@@ -223,7 +203,7 @@ func (r *harmRound) reshard(ctx context.Context) error {
 		return err
 	}
 	ends := r.random.Perm(len(view.Primaries))
-	return r.cli(ctx, "", "--cluster", "reshard", r.cluster.Addrs[0], "--cluster-from", view.Primaries[ends[0]].ID,
+	return r.cli(ctx, "--cluster", "reshard", r.cluster.Addrs[0], "--cluster-from", view.Primaries[ends[0]].ID,
 		"--cluster-to", view.Primaries[ends[1]].ID, "--cluster-slots", strconv.Itoa(100+r.random.IntN(900)), "--cluster-yes")
 }
 
@@ -235,5 +215,5 @@ func (r *harmRound) rebalance(ctx context.Context) error {
 		return err
 	}
 	favoured := view.Primaries[r.random.IntN(len(view.Primaries))].ID
-	return r.cli(ctx, "", "--cluster", "rebalance", r.cluster.Addrs[0], "--cluster-weight", favoured+"=1.3", "--cluster-threshold", "1")
+	return r.cli(ctx, "--cluster", "rebalance", r.cluster.Addrs[0], "--cluster-weight", favoured+"=1.3", "--cluster-threshold", "1")
 }

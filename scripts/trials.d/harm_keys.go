@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +14,6 @@ import (
 
 	"slotbench/internal/resp"
 	"slotbench/internal/slot"
-
 	"slotbench/scripts/trial"
 	"slotbench/targets/nodes"
 	"slotbench/targets/tend"
@@ -28,11 +28,10 @@ const (
 	elementBytes   = 50
 	counters       = 300
 	expiryMillis   = 4_000_000_000_000 // in the year 2096
-	shown          = 5                 // the largest number of keys in a message
 	harmReadLimit  = 5 * time.Minute   // to read all keys
 )
 
-// fixed is a key that does not change after fill has written it.
+// fixed is a key that does not change after harmFill has written it.
 type fixed struct {
 	name        string
 	write, read []string
@@ -55,7 +54,7 @@ func newFixed(i int) fixed {
 		}
 		return string(b)
 	}
-	elements := func(command ...string) {
+	addElements := func(command ...string) {
 		f.write = append(command, f.name)
 		for j := range size / elementBytes {
 			element := text(j, elementBytes)
@@ -67,16 +66,16 @@ func newFixed(i int) fixed {
 	}
 	switch i % 10 {
 	case 0:
-		elements("HSET")
+		addElements("HSET")
 		f.read, f.sorted = []string{"HGETALL", f.name}, true
 	case 1:
-		elements("RPUSH")
+		addElements("RPUSH")
 		f.read = []string{"LRANGE", f.name, "0", "-1"}
 	case 2:
-		elements("SADD")
+		addElements("SADD")
 		f.read, f.sorted = []string{"SMEMBERS", f.name}, true
 	case 3:
-		elements("ZADD")
+		addElements("ZADD")
 		f.read, f.sorted = []string{"ZRANGE", f.name, "0", "-1", "WITHSCORES"}, true
 	default:
 		f.want = []string{text(0, size)}
@@ -92,10 +91,7 @@ func newFixed(i int) fixed {
 func (f *fixed) holds(reply resp.Value) bool {
 	found := []string{reply.Text}
 	if f.want[0] != reply.Text {
-		found = nil
-		for _, e := range reply.Elems {
-			found = append(found, e.Text)
-		}
+		found = texts(reply)
 	}
 	if f.sorted {
 		slices.Sort(found)
@@ -103,16 +99,10 @@ func (f *fixed) holds(reply resp.Value) bool {
 	return slices.Equal(found, f.want)
 }
 
-// counter is a key with a growing number. It has only one writer.
-type counter struct {
-	name                string
-	tried, acknowledged int
-}
-
 // harmKeys holds the keys of a cluster with their expected values.
 type harmKeys struct {
 	fixed    []fixed
-	counters []counter
+	counters []versionedKey
 	writing  sync.Mutex // locked while the writer waits for an answer
 }
 
@@ -120,7 +110,7 @@ type harmKeys struct {
 func harmFill(ctx context.Context, s *trial.System) (*harmKeys, error) {
 	client := resp.NewCluster(s.Addrs)
 	defer client.Close()
-	k := &harmKeys{}
+	k := &harmKeys{counters: versionedKeys("counter:", counters)}
 	for i := range fixedKeys {
 		f := newFixed(i)
 		reply, err := client.Ask(ctx, f.name, f.write...)
@@ -128,9 +118,6 @@ func harmFill(ctx context.Context, s *trial.System) (*harmKeys, error) {
 			return nil, err
 		}
 		k.fixed = append(k.fixed, f)
-	}
-	for i := range counters {
-		k.counters = append(k.counters, counter{name: "counter:" + strconv.Itoa(i)})
 	}
 	return k, nil
 }
@@ -143,10 +130,10 @@ func (k *harmKeys) count(ctx context.Context, addrs []string) {
 	for i := 0; nodes.Pause(ctx, pause) == nil; i++ {
 		c := &k.counters[i%len(k.counters)]
 		k.writing.Lock()
-		c.tried++
-		if reply, err := client.Ask(ctx, c.name, "SET", c.name, strconv.Itoa(c.tried)); err == nil && reply.Kind != resp.Error {
-			c.acknowledged = c.tried
-		}
+		_ = c.write(func(version string) error { // a write may fail while a node is down
+			reply, err := client.Ask(ctx, c.name, "SET", c.name, version)
+			return cmp.Or(err, reply.Err())
+		})
 		k.writing.Unlock()
 	}
 }
@@ -178,38 +165,38 @@ func (k *harmKeys) check(ctx context.Context, s *trial.System, counted bool) err
 		if err != nil {
 			return fmt.Errorf("read %s: %w", c.name, err)
 		}
-		if found, _ := strconv.Atoi(reply.Text); found < c.acknowledged || found > c.tried {
-			wrong = append(wrong, fmt.Sprintf("%s: %q, want %d to %d", c.name, reply.Text, c.acknowledged, c.tried))
+		if err := c.check(reply.Text); err != nil {
+			wrong = append(wrong, err.Error())
 		}
 	}
 	if len(wrong) > 0 {
-		return fmt.Errorf("%d of %d keys are lost or changed: %s", len(wrong), len(k.fixed)+len(k.counters), strings.Join(wrong[:min(len(wrong), shown)], "; "))
+		return fmt.Errorf("%d of %d keys are lost or changed: %s", len(wrong), len(k.fixed)+len(k.counters), strings.Join(wrong[:min(len(wrong), shownKeys)], "; "))
 	}
 	return nil
 }
 
-// checkNoOtherKeys returns an error if there are keys that fill and count did
+// checkNoOtherKeys returns an error if there are keys that harmFill and count did
 // not write, or keys on a server that does not own their slots. The error names
 // these keys. If benchmarks is set, keys of loadgen's runs are permitted.
 func (k *harmKeys) checkNoOtherKeys(s *trial.System, benchmarks bool) error {
-	held, err := s.Held()
+	held, err := trial.Keys(s.Addrs[0])
 	if err != nil {
 		return err
 	}
-	var found, astray []string
+	var found, stray []string
 	for _, key := range held {
 		switch {
 		case tend.IsLock([]byte(key.Name)): // a lock of analyze or loadgen, which may remain until it expires
 		case benchmarks && strings.HasPrefix(key.Name, tend.RunsPrefix):
 		case !strings.HasPrefix(key.Name, "fixed:") && !strings.HasPrefix(key.Name, "counter:"):
 			found = append(found, key.Name)
-		case key.Astray:
-			astray = append(astray, key.Name)
+		case key.Stray:
+			stray = append(stray, key.Name)
 		}
 	}
-	for fault, names := range map[string][]string{"are left that nobody needs": found, "are on a server that does not own their slots": astray} {
+	for fault, names := range map[string][]string{"are left that nobody needs": found, "are on a server that does not own their slots": stray} {
 		if len(names) > 0 {
-			err = errors.Join(err, fmt.Errorf("%d keys %s: %q", len(names), fault, names[:min(len(names), shown)]))
+			err = errors.Join(err, fmt.Errorf("%d keys %s: %q", len(names), fault, names[:min(len(names), shownKeys)]))
 		}
 	}
 	return err

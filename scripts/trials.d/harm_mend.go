@@ -24,7 +24,7 @@ func (r *harmRound) mend(ctx context.Context) error {
 		if c.Code() != 0 {
 			continue
 		}
-		if c.undone() {
+		if c.unfinished() {
 			return fmt.Errorf("exit code 0, but the program has left work to be done: %v", c.Command)
 		}
 		if c.check != nil {
@@ -35,7 +35,7 @@ func (r *harmRound) mend(ctx context.Context) error {
 	}
 	programs, tried := slices.Clone(r.commands), map[string]bool{}
 	for {
-		programs = slices.DeleteFunc(programs, func(c *command) bool { return !c.undone() })
+		programs = slices.DeleteFunc(programs, func(c *command) bool { return !c.unfinished() })
 		broken := trial.Await(ctx, harmWholeLimit, r.cluster.Whole)
 		if broken == nil && len(programs) == 0 {
 			return nil
@@ -68,21 +68,21 @@ var errWhole = errors.New("the cluster is whole, but a program has not finished 
 // choice is the command that the program's manual recommends. The last choice
 // is redis-cli --cluster fix, but only if redis-cli moved slots or a signal
 // killed a program.
-func (r *harmRound) remedy(broken bool, undone []*command, tried map[string]bool) []string {
+func (r *harmRound) remedy(broken bool, unfinished []*command, tried map[string]bool) []string {
 	var lines [][]string
 	for _, c := range slices.Backward(r.commands) {
-		if broken || slices.Contains(undone, c) {
+		if broken || slices.Contains(unfinished, c) {
 			lines = append(lines, recommendedCommand(c.Output()))
 		}
 	}
-	for _, c := range undone {
+	for _, c := range unfinished {
 		lines = append(lines, c.again)
 	}
 	needsFix := func(c *command) bool { // killed by a signal, or one of redis-cli's reshard and rebalance
 		return c.Code() == -1 || strings.Contains(c.String(), "redis-cli --cluster re")
 	}
-	if cli, err := trial.CLI(); err == nil && broken && slices.ContainsFunc(r.commands, needsFix) {
-		lines = append(lines, shell(strings.Join(append(cli, "--cluster", "fix", r.cluster.Addrs[0]), " ")))
+	if fix, err := trial.CLI("--cluster", "fix", r.cluster.Addrs[0]); err == nil && broken && slices.ContainsFunc(r.commands, needsFix) {
+		lines = append(lines, shell(strings.Join(fix, " ")))
 	}
 	for _, line := range lines {
 		if line != nil && !tried[strings.Join(line, " ")] {

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -27,19 +26,19 @@ type command struct {
 	// not finished its work. It is nil if the program's own output recommends a
 	// command.
 	again []string
-	// notes is the file in which the program records its changes; each change
+	// log is the file in which the program records its changes; each change
 	// contains word. It is "" if the program has no such file.
-	notes, word string
-	// owes is set if the program deletes notes once nothing is left to do.
-	owes bool
+	log, word string
+	// deletesLog is set if the program deletes log once nothing is left to do.
+	deletesLog bool
 	// check verifies the program's work after exit code 0. It may be nil.
 	check func(context.Context) error
 }
 
-// undone reports whether a program has ended without finishing its work.
-func (c *command) undone() bool {
-	if c.owes {
-		_, err := os.Stat(c.notes)
+// unfinished reports whether a program has ended without finishing its work.
+func (c *command) unfinished() bool {
+	if c.deletesLog {
+		_, err := os.Stat(c.log)
 		return err == nil
 	}
 	return c.Code() != 0 && c.again != nil
@@ -56,16 +55,9 @@ func (r *harmRound) start(ctx context.Context, c command, line ...string) (err e
 // awaitChange waits until the program has begun to change something, or has
 // ended.
 func (c *command) awaitChange(ctx context.Context) {
-	if c.notes == "" {
-		return
+	if c.log != "" {
+		_ = c.AwaitLogged(ctx, commandLimit, c.log, 0, c.word)
 	}
-	_ = c.Await(ctx, commandLimit, func() error {
-		text, err := os.ReadFile(c.notes)
-		if err == nil && !strings.Contains(string(text), c.word) {
-			err = errors.New("nothing was changed")
-		}
-		return err
-	})
 }
 
 func (r *harmRound) program(name string) string { return filepath.Join(r.dir, name) }
@@ -73,23 +65,12 @@ func (r *harmRound) program(name string) string { return filepath.Join(r.dir, na
 // await waits until a program ends. After commandLimit it stops the program,
 // and returns an error.
 func (c *command) await(ctx context.Context) error {
-	over := func(limit time.Duration) bool {
-		timer := time.NewTimer(limit)
-		defer timer.Stop()
-		select {
-		case <-c.Ended:
-			return true
-		case <-ctx.Done():
-		case <-timer.C:
-		}
-		return false
-	}
-	if over(commandLimit) || ctx.Err() != nil {
+	if c.EndsWithin(ctx, commandLimit) || ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	c.Signal(syscall.SIGINT)
-	if over(endLimit) {
-		return fmt.Errorf("it did not end within %v, but %v", commandLimit, c.Command)
+	if c.EndsWithin(ctx, endLimit) {
+		return fmt.Errorf("it did not end within %v, but only after Ctrl-C: %v", commandLimit, c.Command)
 	}
 	c.Signal(syscall.SIGKILL)
 	return fmt.Errorf("it ended neither within %v nor within %v after Ctrl-C: %v", commandLimit, endLimit, c.Command)
@@ -99,10 +80,10 @@ func (c *command) await(ctx context.Context) error {
 func (r *harmRound) copy(ctx context.Context) error {
 	log := r.path("copy.jsonl")
 	line := []string{r.program("loadgen"), "copy", r.cluster.URL(), r.target.URL(), "--quiet", "--max-rate", maxRate, "--log", log}
-	return r.start(ctx, command{again: line, notes: log, word: `"event":"write"`, check: func(ctx context.Context) error {
+	return r.start(ctx, command{again: line, log: log, word: `"event":"write"`, check: func(ctx context.Context) error {
 		// The keys of a killed run look like ordinary keys until loadgen repair
 		// removes them.
-		killed := slices.ContainsFunc(r.commands, func(c *command) bool { return c.owes && c.again != nil })
+		killed := slices.ContainsFunc(r.commands, func(c *command) bool { return c.deletesLog && c.again != nil })
 		return errors.Join(r.keys.check(ctx, r.target, false), r.keys.checkNoOtherKeys(r.target, killed))
 	}}, line...)
 }
@@ -111,14 +92,14 @@ func (r *harmRound) copy(ctx context.Context) error {
 func (r *harmRound) balance(ctx context.Context) error {
 	log := r.path("balance.jsonl")
 	line := []string{r.program("analyze"), "balance", r.cluster.URL(), "--apply", "--max-rate", maxRate, "--log", log}
-	return r.start(ctx, command{again: line, notes: log, word: `"event":"move"`}, line...)
+	return r.start(ctx, command{again: line, log: log, word: `"event":"move"`}, line...)
 }
 
 // migrate starts a measurement that moves slots to other nodes, and back at the
 // end.
 func (r *harmRound) migrate(ctx context.Context) error {
 	out := r.path("run-" + strconv.Itoa(len(r.commands)))
-	return r.start(ctx, command{notes: filepath.Join(out, "owed.json"), word: `"slots"`, owes: true},
+	return r.start(ctx, command{log: filepath.Join(out, "owed.json"), word: `"slots"`, deletesLog: true},
 		r.program("loadgen"), "run", "--target", r.cluster.URL(), "--allow-data", "--rate", "200", "--connections", "4", "--keys", "500",
 		"--warmup", "0s", "--duration", "4s", "--migrate", strconv.Itoa(100+r.random.IntN(900)), "--migrate-at", "0.2", "--out", out, "--files=false", "--quiet")
 }
@@ -131,31 +112,28 @@ func (r *harmRound) repair(ctx context.Context) error {
 	}
 	run := r.commands[len(r.commands)-1]
 	run.awaitChange(ctx)
-	if err := nodes.Pause(ctx, time.Duration(r.random.Int64N(int64(time.Second)))); err != nil {
+	if err := nodes.Pause(ctx, randomDuration(r.random, time.Second)); err != nil {
 		return err
 	}
 	r.signal(run, syscall.SIGKILL)
 	<-run.Ended
-	return r.start(ctx, command{notes: run.notes, owes: true, again: run.again}, run.again...)
+	return r.start(ctx, command{log: run.log, deletesLog: true, again: run.again}, run.again...)
 }
 
 // signal sends a signal to a program. A killed program cannot print how to
 // finish its work, so signal sets the command for that.
 func (r *harmRound) signal(c *command, s syscall.Signal) {
-	if s == syscall.SIGKILL && c.owes {
-		c.again = []string{r.program("loadgen"), "repair", filepath.Dir(c.notes)}
+	if s == syscall.SIGKILL && c.deletesLog {
+		c.again = []string{r.program("loadgen"), "repair", filepath.Dir(c.log)}
 	}
 	c.Signal(s)
 }
 
-// cli runs redis-cli. If node is not empty, redis-cli connects to it.
-func (r *harmRound) cli(ctx context.Context, node string, args ...string) error {
-	line, err := trial.CLI()
+// cli starts redis-cli.
+func (r *harmRound) cli(ctx context.Context, args ...string) error {
+	line, err := trial.CLI(args...)
 	if err != nil {
 		return err
 	}
-	if host, port, found := strings.Cut(node, ":"); found {
-		line = append(line, "-h", host, "-p", port)
-	}
-	return r.start(ctx, command{}, append(line, args...)...)
+	return r.start(ctx, command{}, line...)
 }

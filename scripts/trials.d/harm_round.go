@@ -19,11 +19,11 @@ import (
 
 // Time limits, long enough for a busy machine.
 const (
-	longestLead    = 4 * time.Second  // from the first action to the second
-	longestBusy    = 2 * time.Second  // from the first change that the program makes to the second action
-	commandLimit   = 3 * time.Minute  // for a program to end
-	endLimit       = time.Minute      // for a program to end after Ctrl-C
-	harmWholeLimit = 60 * time.Second // for all nodes to agree on the slots
+	longestDelay            = 4 * time.Second  // from the first action to the second
+	longestDelayAfterChange = 2 * time.Second  // from the first change that the program makes to the second action
+	commandLimit            = 3 * time.Minute  // for a program to end
+	endLimit                = time.Minute      // for a program to end after Ctrl-C
+	harmWholeLimit          = 60 * time.Second // for all nodes to agree on the slots
 )
 
 const harmNodeTimeout = 5 * time.Second
@@ -121,22 +121,19 @@ func (r *harmRound) run(ctx context.Context) (err error) {
 	if r.keys, err = harmFill(ctx, r.cluster); err != nil {
 		return err
 	}
-	before, err := r.cluster.Owners()
+	before, err := trial.Owners(r.cluster.Addrs[0])
 	if err != nil {
 		return err
 	}
-	counting, stop := context.WithCancel(ctx)
-	counted := make(chan struct{})
-	go func() {
-		defer close(counted)
-		r.keys.count(counting, r.cluster.Addrs)
-	}()
+	writer := trial.Go(ctx, 1, func(ctx context.Context, _ int) error {
+		r.keys.count(ctx, r.cluster.Addrs)
+		return nil
+	})
 	err = r.harm(ctx)
 	if err == nil {
 		err = r.mend(ctx)
 	}
-	stop()
-	<-counted
+	_ = writer.Stop()
 	if err == nil && !r.actions[0].moves && !r.actions[1].moves && r.replicas == 0 {
 		err = r.checkOwners(before)
 	}
@@ -145,7 +142,7 @@ func (r *harmRound) run(ctx context.Context) (err error) {
 
 // checkOwners returns an error if the owner of a slot has changed.
 func (r *harmRound) checkOwners(before []string) error {
-	now, err := r.cluster.Owners()
+	now, err := trial.Owners(r.cluster.Addrs[0])
 	if err != nil {
 		return err
 	}
@@ -164,14 +161,14 @@ func (r *harmRound) checkOwners(before []string) error {
 // harm performs both actions, waits until the programs end, and then calls heal
 // if one of the actions has set it.
 func (r *harmRound) harm(ctx context.Context) error {
-	lead := longestLead
+	delay := longestDelay
 	err := r.actions[0].do(r, ctx)
 	if err == nil && r.random.IntN(3) > 0 { // usually wait for the first change, which would otherwise mostly come after the second action
 		r.commands[len(r.commands)-1].awaitChange(ctx)
-		lead = longestBusy
+		delay = longestDelayAfterChange
 	}
 	if err == nil {
-		err = nodes.Pause(ctx, time.Duration(r.random.Int64N(int64(lead))))
+		err = nodes.Pause(ctx, randomDuration(r.random, delay))
 	}
 	if err == nil {
 		r.note("then %s", r.actions[1].name)

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"strconv"
 	"strings"
@@ -19,6 +20,9 @@ const retryPause = 4 * time.Millisecond
 // gives up, because no node serves the key. It then goes on with other keys.
 const maxAttempts = 20
 
+// answerLimit is the time after which an answer counts as lost.
+const answerLimit = 10 * time.Second
+
 // confirmMillis is the longest time that a replica may take to confirm a write.
 const confirmMillis = "1000"
 
@@ -30,7 +34,7 @@ type client struct {
 	random *rand.Rand
 	began  time.Time // start of the run
 	nodes  []string
-	conns  map[string]*conn
+	conns  map[string]*resp.Client
 	owners map[string]string // the node that owns each key, according to MOVED replies
 	wait   bool              // wait for a replica to confirm each write
 }
@@ -38,7 +42,7 @@ type client struct {
 func newClient(id int, seed uint64, began time.Time, nodes []string) *client {
 	return &client{
 		id: id, random: rand.New(rand.NewPCG(seed, uint64(id))), began: began, nodes: nodes,
-		conns: map[string]*conn{}, owners: map[string]string{},
+		conns: map[string]*resp.Client{}, owners: map[string]string{},
 	}
 }
 
@@ -58,13 +62,14 @@ func (c *client) do(ctx context.Context, key string, o operation) (_ operation, 
 		if ctx.Err() != nil {
 			break
 		}
-		if o.node = cmp.Or(asked, c.owners[key]); o.node == "" {
+		o.node = cmp.Or(asked, c.owners[key])
+		if o.node == "" {
 			o.node = c.nodes[c.random.IntN(len(c.nodes))]
 		}
-		reply, sent, err := c.attempt(ctx, key, &o, asked != "")
+		reply, sent, err := c.attempt(key, &o, asked != "")
 		asked = ""
 		if err != nil {
-			c.lookElsewhere(key)
+			c.forgetOwner(key)
 			if !sent {
 				continue
 			}
@@ -84,7 +89,7 @@ func (c *client) do(ctx context.Context, key string, o operation) (_ operation, 
 		case word == "MOVED":
 			c.owners[key] = node
 		case resp.Refuses(word):
-			c.lookElsewhere(key)
+			c.forgetOwner(key)
 		default:
 			return o, true, reply.Err()
 		}
@@ -92,20 +97,21 @@ func (c *client) do(ctx context.Context, key string, o operation) (_ operation, 
 	return o, false, nil
 }
 
-// lookElsewhere forgets the owner of a key, and pauses for a short random time.
-func (c *client) lookElsewhere(key string) {
+// forgetOwner forgets the owner of a key, and pauses for a short random time.
+func (c *client) forgetOwner(key string) {
 	delete(c.owners, key)
-	time.Sleep(time.Duration(c.random.Int64N(int64(retryPause))))
+	time.Sleep(randomDuration(c.random, retryPause))
 }
 
 // attempt sends an operation to its node, and records the times of call and
 // return. It returns sent = true if the node may have received the operation.
-func (c *client) attempt(ctx context.Context, key string, o *operation, asking bool) (reply resp.Value, sent bool, err error) {
+func (c *client) attempt(key string, o *operation, asking bool) (reply resp.Value, sent bool, err error) {
 	conn := c.conns[o.node]
 	if conn == nil {
-		if conn, err = dial(ctx, o.node); err != nil {
+		if conn, err = resp.Dial(o.node); err != nil {
 			return reply, false, err
 		}
+		conn.Patience = answerLimit
 		c.conns[o.node] = conn
 	}
 	var commands [][]string
@@ -113,23 +119,14 @@ func (c *client) attempt(ctx context.Context, key string, o *operation, asking b
 		commands = append(commands, []string{"ASKING"})
 	}
 	commands = append(commands, o.command(key))
-	answer, waits := len(commands)-1, c.wait && o.kind != get
-	if waits {
-		commands = append(commands, []string{"WAIT", "1", confirmMillis})
-	}
 	o.call = time.Since(c.began)
-	err = conn.send(commands...)
-	for i := 0; i <= answer && err == nil; i++ {
-		reply, err = conn.receive()
+	reply = conn.Send(commands...)[len(commands)-1]
+	o.ret, err = time.Since(c.began), conn.Err
+	o.confirmed = err == nil
+	if c.wait && o.kind != get {
+		o.confirmed = conn.Ask("WAIT", "1", confirmMillis).Text == "1"
 	}
-	o.ret, o.confirmed = time.Since(c.began), err == nil && !waits
-	broken := err
-	if waits && err == nil {
-		var copies resp.Value
-		copies, broken = conn.receive()
-		o.confirmed = copies.Text == "1"
-	}
-	if broken != nil {
+	if conn.Err != nil {
 		_ = conn.Close()
 		delete(c.conns, o.node)
 	}
@@ -145,4 +142,16 @@ func (o operation) command(key string) []string {
 		return []string{"INCR", key}
 	}
 	return []string{"GET", key}
+}
+
+// number returns the number in a reply, or 0 if the key does not exist.
+func number(v resp.Value) (int64, error) {
+	if v.Kind == resp.Null {
+		return 0, nil
+	}
+	n, ok := v.Int()
+	if !ok {
+		return 0, fmt.Errorf("the answer is %q, want a number", v.Text)
+	}
+	return n, nil
 }

@@ -67,8 +67,7 @@ func (e *events) migrate(ctx context.Context, strategy targets.Strategy) error {
 	}
 	var moves []targets.Move
 	for _, i := range e.random.Perm(e.keys)[:min(movesAtOnce, e.keys)] {
-		key, _ := keyOf(i)
-		move := targets.Move{Slot: slot.Of([]byte(key))}
+		move := targets.Move{Slot: slotOfKey(i)}
 		move.From = topology.Owner(move.Slot)
 		for move.To = move.From; move.To == move.From; {
 			move.To = primaries[e.random.IntN(len(primaries))]
@@ -83,12 +82,10 @@ func (e *events) migrate(ctx context.Context, strategy targets.Strategy) error {
 }
 
 func (e *events) failover(ctx context.Context) error {
-	topology, primaries, err := e.primaries(ctx)
+	node, topology, err := e.nextPrimary(ctx)
 	if err != nil {
 		return err
 	}
-	e.queue(primaries)
-	node := e.turn[0]
 	start := time.Since(e.began)
 	if err := e.cluster.Failover(ctx, node); err != nil {
 		return err
@@ -99,17 +96,21 @@ func (e *events) failover(ctx context.Context) error {
 	return nil
 }
 
-// queue updates turn, the order in which primaries are replaced. It removes
-// nodes that are no longer primaries, and appends new primaries. A primary that
-// has just been replaced must not be the next one again, because nodes do not
-// vote twice within a short time for replicas of the same primary.
-func (e *events) queue(primaries []int) {
+// nextPrimary returns the primary to replace next, and the topology. New
+// primaries come last in turn, because nodes do not vote twice within a short time
+// for replicas of the same primary.
+func (e *events) nextPrimary(ctx context.Context) (int, *slot.Topology, error) {
+	topology, primaries, err := e.primaries(ctx)
+	if err != nil {
+		return 0, nil, err
+	}
 	e.turn = slices.DeleteFunc(e.turn, func(node int) bool { return !slices.Contains(primaries, node) })
 	for _, node := range primaries {
 		if !slices.Contains(e.turn, node) {
 			e.turn = append(e.turn, node)
 		}
 	}
+	return e.turn[0], topology, nil
 }
 
 // primaries returns the topology, and the indexes of the nodes that own slots.
@@ -118,14 +119,19 @@ func (e *events) primaries(ctx context.Context) (*slot.Topology, []int, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	var found []int
-	for i := range topology.Nodes {
-		if topology.Slots(i) > 0 {
-			found = append(found, i)
-		}
-	}
+	found := primariesOf(topology)
 	if len(found) < 2 {
 		return nil, nil, fmt.Errorf("%d nodes own slots, want 2 or more", len(found))
 	}
 	return topology, found, e.checkPlanned(found)
+}
+
+// primariesOf returns the indexes of the nodes that own slots.
+func primariesOf(t *slot.Topology) (found []int) {
+	for i := range t.Nodes {
+		if t.Slots(i) > 0 {
+			found = append(found, i)
+		}
+	}
+	return found
 }

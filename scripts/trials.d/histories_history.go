@@ -40,15 +40,7 @@ type operation struct {
 }
 
 func (o operation) String() string {
-	text := ""
-	switch o.kind {
-	case get:
-		text = "GET"
-	case set:
-		text = fmt.Sprintf("SET %d", o.value)
-	case incr:
-		text = "INCR"
-	}
+	text := [...]string{get: "GET", set: fmt.Sprint("SET ", o.value), incr: "INCR"}[o.kind]
 	switch {
 	case o.ret == never:
 		text += ", answer not seen"

@@ -45,12 +45,10 @@ const reactionLimit = 5 * time.Minute
 // replica of the new primary. If partitions is set, it cuts off every second
 // primary instead.
 func (e *events) kill(ctx context.Context) error {
-	topology, primaries, err := e.primaries(ctx)
+	node, topology, err := e.nextPrimary(ctx)
 	if err != nil {
 		return err
 	}
-	e.queue(primaries)
-	node := e.turn[0]
 	err = trial.Await(ctx, reactionLimit, func() error {
 		replicas, err := e.cluster.Command(ctx, node, "WAIT", "1", "100")
 		if err == nil && replicas == "0" {
@@ -61,14 +59,14 @@ func (e *events) kill(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	heal, err := e.fallBehind(ctx, node)
+	heal, err := e.delayReplicas(ctx, node)
 	defer func() { heal() }()
 	if err != nil {
 		return err
 	}
 	k := kill{node: topology.Nodes[node].Addr(), at: time.Since(e.began), cut: e.partitions && len(e.kills)%2 == 1}
 	for i := range e.keys {
-		if key, _ := keyOf(i); topology.Owner(slot.Of([]byte(key))) == node {
+		if topology.Owner(slotOfKey(i)) == node {
 			k.keys = append(k.keys, i)
 		}
 	}
@@ -109,7 +107,7 @@ func (e *events) kill(ctx context.Context) error {
 // awaitTakeover waits until a replica owns the slots of a node.
 func (e *events) awaitTakeover(ctx context.Context, node int) error {
 	return trial.Await(ctx, reactionLimit, func() error {
-		topology, err := e.viewBeside(ctx, node)
+		topology, err := e.topologyOfOthers(ctx, node)
 		if err != nil {
 			return err
 		}
@@ -125,9 +123,9 @@ func (e *events) awaitTakeover(ctx context.Context, node int) error {
 	})
 }
 
-// viewBeside returns the topology according to a node other than the given one,
+// topologyOfOthers returns the topology according to a node other than the given one,
 // which may be cut off.
-func (e *events) viewBeside(ctx context.Context, node int) (*slot.Topology, error) {
+func (e *events) topologyOfOthers(ctx context.Context, node int) (*slot.Topology, error) {
 	t, err := e.cluster.Topology(ctx)
 	viewer, can := e.cluster.(interface {
 		TopologyOf(ctx context.Context, i int) (*slot.Topology, error)
@@ -155,10 +153,10 @@ func (e *events) partition(ctx context.Context, node int) (heal func(), err erro
 	return sync.OnceFunc(heal), nil
 }
 
-// fallBehind cuts a primary off and waits for the time lag, so that the replicas
+// delayReplicas cuts a primary off and waits for the time lag, so that the replicas
 // miss the writes of that time. The partition lasts until the caller calls heal,
 // which is never nil.
-func (e *events) fallBehind(ctx context.Context, node int) (heal func(), err error) {
+func (e *events) delayReplicas(ctx context.Context, node int) (heal func(), err error) {
 	if e.lag == 0 {
 		return func() {}, nil
 	}

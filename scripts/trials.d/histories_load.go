@@ -4,18 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"time"
-)
 
-// historiesLoad runs clients that read and write the same keys.
-type historiesLoad struct {
-	seed    uint64
-	clients int
-	keys    int // every second one is a counter
-	wait    bool
-}
+	"slotbench/internal/slot"
+	"slotbench/scripts/trial"
+)
 
 // maxOperations limits the memory of the histories to about a gigabyte.
 const maxOperations = 8_000_000
@@ -28,42 +22,36 @@ func keyOf(i int) (name string, counter bool) {
 	return fmt.Sprint("register", i/2), false
 }
 
-// run lets the clients work until ctx ends, a client gets an answer that is
+// slotOfKey returns the slot of a key.
+func slotOfKey(i int) slot.Slot {
+	name, _ := keyOf(i)
+	return slot.Of([]byte(name))
+}
+
+// runClients lets the clients work until ctx ends, a client gets an answer that is
 // never correct, or maxOperations is reached. It returns the history of each
 // key.
-func (l historiesLoad) run(ctx context.Context, began time.Time, nodes []string) ([][]operation, error) {
-	ctx, end := context.WithCancel(ctx)
-	defer end()
-	histories := make([][]operation, l.keys)
-	var working sync.WaitGroup
-	var lock sync.Mutex
+func (opts historiesOptions) runClients(ctx context.Context, began time.Time, nodes []string) ([][]operation, error) {
 	var started atomic.Int64 // the number of started operations, which is also the value that a set writes
-	var wrong error
-	for id := range l.clients {
-		working.Go(func() {
-			c := newClient(id, l.seed, began, nodes)
-			defer c.close()
-			c.wait = l.wait
-			own := make([][]operation, l.keys)
-			err := l.work(ctx, c, &started, own)
-			lock.Lock()
-			defer lock.Unlock()
-			for i, h := range own {
-				histories[i] = append(histories[i], h...)
-			}
-			if err != nil {
-				wrong = cmp.Or(wrong, err)
-				end()
-			}
-		})
+	byClient := make([][][]operation, opts.clients)
+	err := trial.Go(ctx, opts.clients, func(ctx context.Context, id int) error {
+		c := newClient(id, opts.seed, began, nodes)
+		defer c.close()
+		c.wait, byClient[id] = opts.wait, make([][]operation, opts.keys)
+		return opts.work(ctx, c, &started, byClient[id])
+	}).Wait()
+	histories := make([][]operation, opts.keys)
+	for _, own := range byClient {
+		for i, h := range own {
+			histories[i] = append(histories[i], h...)
+		}
 	}
-	working.Wait()
-	return histories, wrong
+	return histories, err
 }
 
 // readAll reads each key once more, so that the last writes are checked too.
-func (l historiesLoad) readAll(ctx context.Context, began time.Time, nodes []string, histories [][]operation) error {
-	c := newClient(l.clients, l.seed, began, nodes)
+func (opts historiesOptions) readAll(ctx context.Context, began time.Time, nodes []string, histories [][]operation) error {
+	c := newClient(opts.clients, opts.seed, began, nodes)
 	defer c.close()
 	for i := range histories {
 		key, _ := keyOf(i)
@@ -81,13 +69,13 @@ func (l historiesLoad) readAll(ctx context.Context, began time.Time, nodes []str
 }
 
 // work sends the operations of one client, half of which are reads.
-func (l historiesLoad) work(ctx context.Context, c *client, started *atomic.Int64, own [][]operation) error {
+func (opts historiesOptions) work(ctx context.Context, c *client, started *atomic.Int64, own [][]operation) error {
 	for ctx.Err() == nil {
 		number := started.Add(1)
 		if number > maxOperations {
 			return nil
 		}
-		i := c.random.IntN(l.keys)
+		i := c.random.IntN(opts.keys)
 		key, counter := keyOf(i)
 		o := operation{client: c.id}
 		switch {

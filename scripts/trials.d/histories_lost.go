@@ -37,9 +37,9 @@ func parts(history []operation, kills []kill) [][]operation {
 	return cut
 }
 
-// found returns the state in which a list of operations began, according to the
+// initialState returns the state in which a list of operations began, according to the
 // first answer. The state is unknown if the first operation has no answer.
-func found(order []operation) state {
+func initialState(order []operation) state {
 	switch {
 	case len(order) == 0 || !order[0].answered:
 		return state{}

@@ -60,7 +60,7 @@ func reportKey(out io.Writer, key int, history []operation, kills []kill, losses
 			return false
 		}
 		if i > 0 {
-			rest := found(v.order)
+			rest := initialState(v.order)
 			if !lost[i-1].add(start, done, rest) {
 				fmt.Fprintf(out, "NOT linearizable\n    the value after the kill at %s is %d, which the key did not have since the previous kill\n%s",
 					millis(cuts[i-1].at), rest.value, transcript(v.order[:1]))

@@ -21,7 +21,7 @@ type historiesOptions struct {
 	rounds  int           // rounds of events; 0: as many as fit into length
 	seed    uint64
 	clients int
-	keys    int
+	keys    int // every second key is a counter
 	kill    bool
 	wait    bool
 	lag     time.Duration
@@ -33,8 +33,6 @@ type historiesOptions struct {
 	// busy machine.
 	nodeTimeout time.Duration
 }
-
-const primaries = 3
 
 // strategies returns the strategies to use in turn, or nil if the name is
 // unknown.
@@ -53,7 +51,7 @@ func (o historiesOptions) strategies() []targets.Strategy {
 func historiesRun(ctx context.Context, o historiesOptions, out io.Writer) error {
 	consensus := o.control == "raft"
 	cluster, err := reference.Launch(ctx, reference.Options{
-		Command: []string{o.server}, Nodes: primaries, Replicas: 1, Gossip: !consensus, Consensus: consensus, Partitions: o.lag > 0 || consensus,
+		Command: []string{o.server}, Nodes: 3, Replicas: 1, Gossip: !consensus, Consensus: consensus, Partitions: o.lag > 0 || consensus,
 		Args: []string{"--cluster-node-timeout", strconv.FormatInt(o.nodeTimeout.Milliseconds(), 10)},
 	})
 	if err != nil {
@@ -85,13 +83,12 @@ func historiesRun(ctx context.Context, o historiesOptions, out io.Writer) error 
 		}
 		eventsEnded <- err
 	}()
-	l := historiesLoad{seed: o.seed, clients: o.clients, keys: o.keys, wait: o.wait}
-	histories, err := l.run(working, began, cluster.Access().Addrs)
+	histories, err := o.runClients(working, began, cluster.Access().Addrs)
 	end()
 	if err := errors.Join(err, <-eventsEnded, ctx.Err()); err != nil {
 		return err
 	}
-	if err := l.readAll(ctx, began, cluster.Access().Addrs, histories); err != nil {
+	if err := o.readAll(ctx, began, cluster.Access().Addrs, histories); err != nil {
 		return err
 	}
 	fmt.Fprintf(out, "%d slots moved, %d failovers by command, %d kills\n", e.moved, e.failovers, len(e.kills))

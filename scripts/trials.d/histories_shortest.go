@@ -28,13 +28,13 @@ func shortest(start state, whole []operation) (state, []operation) {
 	slices.Sort(returns)
 	end := sort.Search(len(returns)-1, func(i int) bool { return broken(start, until(whole, returns[i])) })
 	history := until(whole, returns[end])
-	if pair := backwards(history); pair != nil {
+	if pair := counterFault(history); pair != nil {
 		return state{}, pair
 	}
 	// Find the latest moment without an operation in progress after which the
 	// history is still wrong. Drop the operations before that moment.
 	for i := len(history) - 1; i >= 0; i-- {
-		if rest := history[i:]; quiet(history, i) && broken(state{}, rest) {
+		if rest := history[i:]; noneInProgress(history, i) && broken(state{}, rest) {
 			start, history = state{}, rest
 			break
 		}
@@ -60,9 +60,9 @@ func shortest(start state, whole []operation) (state, []operation) {
 	})
 }
 
-// backwards returns two operations that show that a counter did not grow as it
+// counterFault returns two operations that show that a counter did not grow as it
 // must, whatever the other operations did. It returns nil if there are none.
-func backwards(history []operation) []operation {
+func counterFault(history []operation) []operation {
 	for i, b := range history {
 		for _, a := range history[:i] {
 			first := a.ret < b.call
@@ -76,15 +76,15 @@ func backwards(history []operation) []operation {
 	return nil
 }
 
-// quiet reports whether all earlier operations had returned when operation i was
+// noneInProgress reports whether all earlier operations had returned when operation i was
 // called.
-func quiet(history []operation, i int) bool {
+func noneInProgress(history []operation, i int) bool {
 	return !slices.ContainsFunc(history[:i], func(o operation) bool { return o.ret >= history[i].call })
 }
 
 // until returns the history up to the given moment. Operations that had not
 // returned by then have no answer.
-func until(history []operation, moment time.Duration) (stood []operation) {
+func until(history []operation, moment time.Duration) (before []operation) {
 	for _, o := range history {
 		if o.call > moment {
 			continue
@@ -93,10 +93,10 @@ func until(history []operation, moment time.Duration) (stood []operation) {
 			o.ret, o.answered = never, false
 		}
 		if o.answered || o.kind != get {
-			stood = append(stood, o)
+			before = append(before, o)
 		}
 	}
-	return stood
+	return before
 }
 
 // dispensable reports whether operation i can be removed without making a

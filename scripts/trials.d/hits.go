@@ -1,17 +1,16 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
 	"math"
-	"os"
-	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"slotbench/internal/request"
 	"slotbench/internal/resp"
@@ -57,7 +56,7 @@ func hitsMain() {
 		}
 		o.workloads = strings.Split(*names, ",")
 		if *names == "" {
-			o.workloads = twitterWorkloads()
+			o.workloads = slices.DeleteFunc(slices.Clone(workloads.Names()), func(name string) bool { return !strings.HasPrefix(name, "twitter-") })
 		}
 		return hitsRun(ctx, o)
 	})
@@ -72,32 +71,15 @@ type hitsOptions struct {
 	redis     string
 }
 
-// twitterWorkloads returns the names of Twitter's workloads.
-func twitterWorkloads() (names []string) {
-	for _, name := range workloads.Names() {
-		if strings.HasPrefix(name, "twitter-") {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
 // hitsRun prints the hit ratios of both servers for each workload and share of
 // the memory.
 func hitsRun(ctx context.Context, o hitsOptions) error {
-	dir, err := os.MkdirTemp("", "slotbench-hits-")
+	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/server")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
-	if err := trial.Build(ctx, dir, "slotbench/cmd/server"); err != nil {
-		return err
-	}
-	redis, err := exec.LookPath(o.redis)
-	if err != nil {
-		return err
-	}
-	caches, stop, err := startCaches(ctx, []string{filepath.Join(dir, "server"), redis}, o.policy)
+	defer remove()
+	caches, stop, err := startCaches(ctx, []string{filepath.Join(dir, "server"), o.redis}, o.policy)
 	if err != nil {
 		return err
 	}
@@ -133,13 +115,9 @@ func hitsRun(ctx context.Context, o hitsOptions) error {
 
 // startCaches starts servers and connects to them.
 func startCaches(ctx context.Context, paths []string, policy string) (caches []*cache, stop func(), err error) {
-	var servers []*trial.Instance
 	stop = func() {
 		for _, c := range caches {
-			_ = c.Close()
-		}
-		for _, s := range servers {
-			_ = s.Close()
+			c.server.Close()
 		}
 	}
 	for _, path := range paths {
@@ -148,13 +126,7 @@ func startCaches(ctx context.Context, paths []string, policy string) (caches []*
 			stop()
 			return nil, nil, err
 		}
-		servers = append(servers, s)
-		c, err := resp.Dial(s.Addr)
-		if err != nil {
-			stop()
-			return nil, nil, err
-		}
-		caches = append(caches, &cache{Client: c})
+		caches = append(caches, &cache{Client: s.Client, server: s})
 	}
 	return caches, stop, nil
 }
@@ -171,7 +143,7 @@ func hitsWorkload(name string, seed uint64) (*workloads.Workload, error) {
 // cache is a server that may evict keys.
 type cache struct {
 	*resp.Client
-	limit       int64
+	server      *trial.Instance
 	reads, hits int64
 	keys        int64 // at the end
 	refill      func(worker int, missed, next *request.Request) bool
@@ -204,8 +176,8 @@ func compareHits(ctx context.Context, caches []*cache, w *workloads.Workload, sh
 		if err := c.preload(w); err != nil {
 			return err
 		}
-		c.limit = empty + int64(share*float64(c.countedMemory()-empty))
-		c.Ask("CONFIG", "SET", "maxmemory", strconv.FormatInt(c.limit, 10))
+		limit := empty + int64(share*float64(c.countedMemory()-empty))
+		c.Ask("CONFIG", "SET", "maxmemory", strconv.FormatInt(limit, 10))
 		c.refill = w.Refill(1, false)
 	}
 	stream := w.Stream(0)
@@ -243,36 +215,34 @@ func compareHits(ctx context.Context, caches []*cache, w *workloads.Workload, sh
 func (c *cache) preload(w *workloads.Workload) error {
 	source := w.Preload(0, 1)
 	batch := make([]request.Request, hitsAtOnce)
-	for going := true; going; {
+	for {
 		n := 0
-		for ; n < len(batch) && going; n++ {
-			if going = source.Next(&batch[n]); !going {
-				break
-			}
+		for n < len(batch) && source.Next(&batch[n]) {
+			n++
 		}
-		if err := c.write(batch[:n]); err != nil {
-			return err
-		}
-		if err := c.answers(batch[:n]); err != nil {
-			return err
+		if err := c.exchange(batch[:n]); err != nil || n < len(batch) {
+			return cmp.Or(err, c.Err)
 		}
 	}
-	return c.Err
 }
 
-// writeLimit is the longest time until a server has read a batch.
-const writeLimit = time.Minute
+// exchange sends a batch and reads the answers.
+func (c *cache) exchange(batch []request.Request) error {
+	if len(batch) == 0 {
+		return nil
+	}
+	if err := c.write(batch); err != nil {
+		return err
+	}
+	return c.answers(batch)
+}
 
 func (c *cache) write(batch []request.Request) error {
 	var frames []byte
 	for i := range batch {
 		frames = append(frames, batch[i].Frame...)
 	}
-	if err := c.SetDeadline(time.Now().Add(writeLimit)); err != nil {
-		return err
-	}
-	_, err := c.Client.Write(frames)
-	return err
+	return c.server.Write(frames)
 }
 
 // answers reads the answers to a batch, counts hits, and writes the keys that
@@ -296,15 +266,10 @@ func (c *cache) answers(batch []request.Request) error {
 			c.hits++
 			continue
 		}
-		if next := (request.Request{}); c.refill != nil && c.refill(0, r, &next) {
+		var next request.Request
+		if c.refill != nil && c.refill(0, r, &next) {
 			fills = append(fills, next)
 		}
 	}
-	if len(fills) == 0 {
-		return nil
-	}
-	if err := c.write(fills); err != nil {
-		return err
-	}
-	return c.answers(fills)
+	return c.exchange(fills)
 }

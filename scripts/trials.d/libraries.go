@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -118,8 +119,8 @@ func (l *librariesTrial) run(ctx context.Context, only bool) error {
 	return nil
 }
 
-// libraryPatience is the time that a run may take in addition to its load.
-const libraryPatience = 4 * time.Minute
+// libraryExtraTime is the time that a run may take in addition to its load.
+const libraryExtraTime = 4 * time.Minute
 
 // measure makes one run. It ignores the exit code of loadgen, which reports that
 // requests failed: some always do when a node is killed.
@@ -127,21 +128,17 @@ func (l *librariesTrial) measure(ctx context.Context, folder, cluster, driver st
 	if err := os.RemoveAll(folder); err != nil { // the folder may hold a run that failed or was stopped
 		return nil, err
 	}
-	limited, cancel := context.WithTimeout(ctx, l.time+libraryPatience)
+	limited, cancel := context.WithTimeout(ctx, l.time+libraryExtraTime)
 	defer cancel()
-	c, err := trial.Start(limited, filepath.Join(l.programs, "loadgen"), "run", "--target", cluster, "--driver", driver, "--replicas", "1",
+	_, failed := trial.Run(limited, filepath.Join(l.programs, "loadgen"), "run", "--target", cluster, "--driver", driver, "--replicas", "1",
 		"--server-arg", "cluster-node-timeout 2000", "--rate", strconv.Itoa(l.rate), "--keys", "20000", "--duration", l.time.String(), "--files=false", "--out", folder,
 		"--event", fmt.Sprintf("at=%s kill node=1", l.time/4), "--event", fmt.Sprintf("at=%s migrate slots=%d from=0 to=2", l.time/2, l.slots))
-	if err != nil {
-		return nil, err
-	}
-	c.Code()
 	if limited.Err() != nil {
-		return nil, fmt.Errorf("loadgen did not end within %s", l.time+libraryPatience)
+		return nil, fmt.Errorf("loadgen did not end within %s", l.time+libraryExtraTime)
 	}
 	rec, err := results.ReadRun(filepath.Join(folder, results.RunFile))
 	if err != nil {
-		return nil, errors.New(strings.TrimSpace(c.Output()))
+		return nil, cmp.Or(failed, err)
 	}
 	return rec, nil
 }
@@ -195,5 +192,5 @@ func libraryRow(rec *results.Record) string {
 		}
 	}
 	row = append(row, micros(calm.P50US)+", "+micros(calm.P99US), micros(cpu))
-	return "| " + strings.Join(append(append(append(row, killed...), moved...), repeated), " | ") + " |"
+	return "| " + strings.Join(slices.Concat(row, killed, moved, []string{repeated}), " | ") + " |"
 }

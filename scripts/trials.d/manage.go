@@ -1,17 +1,19 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"os/signal"
-	"strconv"
+	"strings"
 	"sync"
-	"syscall"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"slotbench/scripts/trial"
 )
 
 const (
@@ -20,22 +22,12 @@ const (
 	managePause     = 2 * time.Millisecond // between two writes; leaves CPU time for the cluster
 	redirects       = 16                   // for each request, since a slot may move again before the request arrives
 	manageReadLimit = 30 * time.Second     // to read a key at the end
-	usageError      = 2
 )
-
-// manageKey holds the versions of a key that its writer has written. Versions
-// only increase. A correct cluster returns a version between acknowledged and
-// tried, inclusive.
-type manageKey struct {
-	name         string
-	acknowledged int
-	tried        int
-}
 
 // manageTally counts the results of all writers.
 type manageTally struct {
-	sync.Mutex
-	acknowledged, refused int
+	acknowledged, refused atomic.Int64
+	mu                    sync.Mutex // guards wrong
 	wrong                 []string
 }
 
@@ -43,50 +35,37 @@ type manageTally struct {
 // records the acknowledged writes. After an interrupt it reads every key again,
 // and checks that no such write was lost.
 func manageMain() {
-	if len(os.Args) < 2 {
-		fmt.Fprintln(os.Stderr, "usage: manage ADDRESS …")
-		os.Exit(usageError)
-	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	client := redis.NewClusterClient(&redis.ClusterOptions{Addrs: os.Args[1:], MaxRedirects: redirects, Password: os.Getenv("REDISCLI_AUTH")})
-	var all manageTally
-	var running sync.WaitGroup
-	for n := range manageWriters {
-		running.Go(func() { all.write(ctx, client, n) })
-	}
-	running.Wait()
-	_ = client.Close() // no request is in progress
-	fmt.Printf("%d writes acknowledged, %d refused or unanswered, %d keys or replies wrong\n", all.acknowledged, all.refused, len(all.wrong))
-	for _, fault := range all.wrong[:min(20, len(all.wrong))] {
-		fmt.Println(fault)
-	}
-	if len(all.wrong) > 0 || all.acknowledged == 0 {
-		os.Exit(1)
-	}
+	trial.MainWithArgs("manage", "usage: manage ADDRESS …\n", func(ctx context.Context, addrs []string) error {
+		if len(addrs) == 0 {
+			return trial.ErrUsage
+		}
+		client := redis.NewClusterClient(&redis.ClusterOptions{Addrs: addrs, MaxRedirects: redirects, Password: os.Getenv("REDISCLI_AUTH")})
+		defer client.Close()
+		var all manageTally
+		var running sync.WaitGroup
+		for n := range manageWriters {
+			running.Go(func() { all.write(ctx, client, n) })
+		}
+		running.Wait()
+		fmt.Printf("%d writes acknowledged, %d refused or unanswered, %d keys or replies wrong\n", all.acknowledged.Load(), all.refused.Load(), len(all.wrong))
+		if len(all.wrong) > 0 || all.acknowledged.Load() == 0 {
+			return fmt.Errorf("the load has failed:\n%s", strings.Join(all.wrong[:min(20, len(all.wrong))], "\n"))
+		}
+		return nil
+	})
 }
 
 // write works on the keys of one writer until ctx ends. It writes the next
 // version to one key after the other, and reads each key immediately after the
 // write. At the end, it reads all keys once more.
 func (t *manageTally) write(ctx context.Context, client *redis.ClusterClient, number int) {
-	keys := make([]manageKey, manageKeysEach)
-	for i := range keys {
-		keys[i].name = fmt.Sprintf("load:%d:%d", number, i)
-	}
+	keys := versionedKeys(fmt.Sprintf("load:%d:", number), manageKeysEach)
 	for i := 0; ctx.Err() == nil; i++ {
 		k := &keys[i%manageKeysEach]
-		k.tried++
-		err := client.Set(context.WithoutCancel(ctx), k.name, k.tried, 0).Err()
-		t.Lock()
-		if err == nil {
-			k.acknowledged = k.tried
-			t.acknowledged++
+		if k.write(func(version string) error { return client.Set(context.WithoutCancel(ctx), k.name, version, 0).Err() }) != nil {
+			t.refused.Add(1)
 		} else {
-			t.refused++
-		}
-		t.Unlock()
-		if err == nil {
+			t.acknowledged.Add(1)
 			t.check(client, k, "at once", 0)
 		}
 		time.Sleep(managePause)
@@ -96,24 +75,24 @@ func (t *manageTally) write(ctx context.Context, client *redis.ClusterClient, nu
 	}
 }
 
-// check reads a key, and records a wrong version. If the read fails, check
-// tries again until the time patience has passed, and then records the error.
-// If patience is 0, it ignores errors.
-func (t *manageTally) check(client *redis.ClusterClient, k *manageKey, when string, patience time.Duration) {
-	ctx := context.Background()
-	text, err := client.Get(ctx, k.name).Result()
-	for end := time.Now().Add(patience); err != nil && !errors.Is(err, redis.Nil) && time.Now().Before(end); {
-		time.Sleep(managePause)
-		text, err = client.Get(ctx, k.name).Result()
-	}
-	if patience == 0 && err != nil && !errors.Is(err, redis.Nil) {
-		return // the cluster is down, which is not a wrong answer
-	}
-	found, _ := strconv.Atoi(text) // text is "" for an absent key, which gives version 0
-	if (err == nil || errors.Is(err, redis.Nil)) && found >= k.acknowledged && found <= k.tried {
+// check reads a key, and records a wrong version. If the read fails, check tries
+// again for the time limit, and then records the error. With a limit of 0, it
+// ignores errors: a cluster that is down gives no wrong answer.
+func (t *manageTally) check(client *redis.ClusterClient, k *versionedKey, when string, limit time.Duration) {
+	var value string
+	err := trial.Await(context.Background(), limit, func() (err error) {
+		value, err = client.Get(context.Background(), k.name).Result()
+		if errors.Is(err, redis.Nil) {
+			return nil
+		}
+		return err
+	})
+	if err != nil && limit == 0 {
 		return
 	}
-	t.Lock()
-	defer t.Unlock()
-	t.wrong = append(t.wrong, fmt.Sprintf("%s %s: version %q (%v), acknowledged %d, tried %d", k.name, when, text, err, k.acknowledged, k.tried))
+	if err := cmp.Or(err, k.check(value)); err != nil {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.wrong = append(t.wrong, fmt.Sprintf("%s %s: %v", k.name, when, err))
+	}
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -101,7 +100,7 @@ func movesMain() {
 			return fmt.Errorf("%w: %w", err, trial.ErrUsage)
 		}
 		err = movesTry(ctx, o, rows, pairs)
-		printTable(rows)
+		printMoveRows(rows)
 		printPairs(pairs)
 		return err
 	})
@@ -142,12 +141,12 @@ const (
 
 // movesTry runs every row. It returns an error if it finds a fault.
 func movesTry(ctx context.Context, o movesOptions, rows []*movesRow, pairs []*pairRow) error {
-	commands := map[string][]string{valkey: strings.Fields(o.valkey), redis8: strings.Fields(o.redis8)}
+	commands := map[string][]string{valkey: trial.Installed(o.valkey), redis8: trial.Installed(o.redis8)}
 	for name, command := range commands {
 		needed := slices.ContainsFunc(rows, func(r *movesRow) bool { return r.from == name || r.to == name }) ||
 			slices.ContainsFunc(pairs, func(r *pairRow) bool { return r.primary == name || r.replica == name })
-		if _, err := exec.LookPath(append(command, "")[0]); needed && err != nil {
-			return fmt.Errorf("there is no server for %s: %w. Install one with scripts/peers, or name it with -%s", name, err, name)
+		if needed && command == nil {
+			return fmt.Errorf("there is no server for %s: install one with scripts/peers, or name it with -%s", name, name)
 		}
 	}
 	if o.server == "" {
@@ -165,7 +164,7 @@ func movesTry(ctx context.Context, o movesOptions, rows []*movesRow, pairs []*pa
 	wrong := false
 	for i, r := range rows {
 		fmt.Fprintf(os.Stderr, "%s to %s, %s\n", r.from, r.to, r.event)
-		r.commands, r.fsync, r.random = commands, o.fsync, rand.New(rand.NewPCG(o.seed, uint64(i)))
+		r.cluster, r.random = &movesCluster{commands: commands, fsync: o.fsync}, rand.New(rand.NewPCG(o.seed, uint64(i)))
 		if err := r.run(ctx, o.rounds); err != nil {
 			return fmt.Errorf("%s to %s, %s: %w", r.from, r.to, r.event, err)
 		}
@@ -177,7 +176,7 @@ func movesTry(ctx context.Context, o movesOptions, rows []*movesRow, pairs []*pa
 	return nil
 }
 
-func printTable(rows []*movesRow) {
+func printMoveRows(rows []*movesRow) {
 	if len(rows) == 0 || rows[0].rounds == 0 {
 		return
 	}

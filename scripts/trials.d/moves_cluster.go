@@ -4,22 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 	"slotbench/scripts/trial"
-	"slotbench/targets/launch"
 )
 
 const (
 	slots            = int(slot.DefaultCount)
-	movesHost        = "127.0.0.1"
 	movesNodeTimeout = 3 * time.Second
 	movesWholeLimit  = 60 * time.Second // for a cluster to recover from a fault
 	deletedLimit     = 20 * time.Second // for a node to delete the keys of slots that have left
@@ -27,50 +24,46 @@ const (
 
 // node is a server of the cluster.
 type node struct {
-	name     string // name of the product
-	addr, id string
-	process  *launch.Process
+	*trial.Instance
+	name string // name of the product
+	id   string
 }
 
 // movesCluster has three nodes: the first one owns the slots that move, and the
 // second one receives them. The third node is needed for a majority, which must
 // agree that a node has failed.
-type movesCluster struct{ nodes []*node }
+type movesCluster struct {
+	commands map[string][]string // the servers' command lines, by name of the product
+	fsync    string
+	nodes    []*node
+}
 
-// newCluster starts a cluster with a node for each name of a product. commands
-// maps these names to the servers' command lines.
-func newCluster(ctx context.Context, fsync string, commands map[string][]string, names ...string) (c *movesCluster, err error) {
-	c = &movesCluster{}
-	defer func() {
-		if err != nil {
-			c.close()
-			c = nil
-		}
-	}()
+// form starts a node for each name of a product, and makes them a cluster. Call
+// close even after an error.
+func (c *movesCluster) form(ctx context.Context, names ...string) error {
 	for i, name := range names {
-		n, err := c.start(ctx, fsync, name, commands[name])
+		n, err := c.start(ctx, name)
 		if err != nil {
-			return c, err
+			return err
 		}
 		_, epochErr := n.ask("CLUSTER", "SET-CONFIG-EPOCH", strconv.Itoa(i+1))
 		_, slotsErr := n.ask("CLUSTER", "ADDSLOTSRANGE", strconv.Itoa(i*slots/len(names)), strconv.Itoa((i+1)*slots/len(names)-1))
 		if err := errors.Join(epochErr, slotsErr, c.meet(n)); err != nil {
-			return c, err
+			return err
 		}
 	}
-	return c, trial.Await(ctx, movesWholeLimit, c.whole)
+	return trial.Await(ctx, movesWholeLimit, c.whole)
 }
 
 // start starts a node that is not connected to the others yet.
-func (c *movesCluster) start(ctx context.Context, fsync, name string, command []string) (*node, error) {
-	n := &node{name: name}
-	s, err := trial.Serve(ctx, command, nil, "--appendonly", "yes", "--appendfsync", fsync,
+func (c *movesCluster) start(ctx context.Context, name string) (*node, error) {
+	s, err := trial.Serve(ctx, c.commands[name], nil, "--appendonly", "yes", "--appendfsync", c.fsync,
 		"--cluster-enabled", "yes", "--cluster-node-timeout", strconv.FormatInt(movesNodeTimeout.Milliseconds(), 10),
 		"--cluster-require-full-coverage", "no", "--repl-diskless-sync-delay", "0")
 	if err != nil {
 		return nil, err
 	}
-	n.process, n.addr = s.Process, s.Addr
+	n := &node{Instance: s, name: name}
 	c.nodes = append(c.nodes, n)
 	n.id, err = n.ask("CLUSTER", "MYID")
 	return n, err
@@ -79,17 +72,16 @@ func (c *movesCluster) start(ctx context.Context, fsync, name string, command []
 // meet connects the last node to the others.
 func (c *movesCluster) meet(n *node) (err error) {
 	for _, other := range c.nodes[:len(c.nodes)-1] {
-		_, port, _ := net.SplitHostPort(other.addr)
-		_, fault := n.ask("CLUSTER", "MEET", movesHost, port)
+		_, fault := n.ask("CLUSTER", "MEET", trial.Host, strconv.Itoa(other.Node.Port))
 		err = errors.Join(err, fault)
 	}
 	return err
 }
 
-// follow adds a replica of the first node, and returns once the replica has all
+// addReplica adds a replica of the first node, and returns once the replica has all
 // data.
-func (c *movesCluster) follow(ctx context.Context, fsync, name string, command []string) (*node, error) {
-	n, err := c.start(ctx, fsync, name, command)
+func (c *movesCluster) addReplica(ctx context.Context, name string) (*node, error) {
+	n, err := c.start(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -113,23 +105,20 @@ func (n *node) checkLinked() error {
 	return err
 }
 
-func (n *node) kill(ctx context.Context) error { return n.process.Signal(ctx, syscall.SIGKILL) }
+func (n *node) kill(ctx context.Context) error { return n.Signal(ctx, syscall.SIGKILL) }
 
 // ask sends one command to a node.
 func (n *node) ask(args ...string) (string, error) {
-	reply, err := trial.Ask(n.addr, args...)
+	reply, err := trial.Ask(n.Addr, args...)
 	return reply.Text, err
 }
 
-func (c *movesCluster) addrs() (addrs []string) {
-	for _, n := range c.nodes {
-		addrs = append(addrs, n.addr)
-	}
-	return addrs
+func (c *movesCluster) addrs() []string {
+	return lists.Map(c.nodes, func(n *node) string { return n.Addr })
 }
 
-// sync sets appendfsync on all nodes, until they restart.
-func (c *movesCluster) sync(policy string) (err error) {
+// setFsync sets appendfsync on all nodes, until they restart.
+func (c *movesCluster) setFsync(policy string) (err error) {
 	for _, n := range c.nodes {
 		_, fault := n.ask("CONFIG", "SET", "appendfsync", policy)
 		err = errors.Join(err, fault)
@@ -139,8 +128,9 @@ func (c *movesCluster) sync(policy string) (err error) {
 
 func (c *movesCluster) close() {
 	for _, n := range c.nodes {
-		_ = n.process.Close() // an error at the end does not matter to the trial
+		n.Close()
 	}
+	c.nodes = nil
 }
 
 // whole returns an error unless all nodes serve requests and agree on the owner
@@ -148,7 +138,7 @@ func (c *movesCluster) close() {
 func (c *movesCluster) whole() error {
 	for _, n := range c.nodes {
 		select {
-		case <-n.process.Ended():
+		case <-n.Ended():
 			return fmt.Errorf("%s has ended", n.name)
 		default:
 		}
@@ -172,28 +162,21 @@ func (m move) over() bool {
 	return m.state == "success" || m.state == "failed" || m.state == "cancelled"
 }
 
-// movesCourse holds the states of a migration at its source, in their order,
+// migrationStates holds the states of a migration at its source, in their order,
 // beginning with the copy of the keys.
-var movesCourse = []string{"snapshotting", "replicating", "waiting-to-pause", "failover-paused", "failover-granted"}
+var migrationStates = []string{"snapshotting", "replicating", "waiting-to-pause", "failover-paused", "failover-granted"}
 
-// reached reports whether a migration has reached a state of movesCourse, or is
+// reached reports whether a migration has reached a state of migrationStates, or is
 // over.
 func (m move) reached(state string) bool {
-	return m.over() || slices.Index(movesCourse, m.state) >= slices.Index(movesCourse, state)
+	return m.over() || slices.Index(migrationStates, m.state) >= slices.Index(migrationStates, state)
 }
 
 // moves returns the migrations that a node remembers, the newest first.
 func (n *node) moves() (all []move, err error) {
-	c, err := resp.Dial(n.addr)
-	if err != nil {
-		return nil, err
-	}
-	reply := c.Ask("CLUSTER", "GETSLOTMIGRATIONS")
+	reply, err := trial.Ask(n.Addr, "CLUSTER", "GETSLOTMIGRATIONS")
 	if strings.Contains(reply.Text, "unknown subcommand") { // Redis has no such command, and no migration to report
-		return nil, c.Close()
-	}
-	if err := errors.Join(c.Err, reply.Err(), c.Close()); err != nil {
-		return nil, fmt.Errorf("%s: %w", n.name, err)
+		return nil, nil
 	}
 	for _, e := range reply.Elems {
 		var m move
@@ -203,7 +186,7 @@ func (n *node) moves() (all []move, err error) {
 		}
 		all = append(all, m)
 	}
-	return all, nil
+	return all, err
 }
 
 // move returns a migration by name. Its state is "forgotten" if the node does
@@ -218,38 +201,17 @@ func (n *node) move(name string) (move, error) {
 	return move{state: "forgotten"}, err
 }
 
-// checkStrayKeys returns an error if a node holds keys of a slot that it does
-// not own.
-func (c *movesCluster) checkStrayKeys() error {
-	owners, err := trial.Owners(c.nodes[0].addr)
-	if err != nil {
+// awaitNoStrayKeys waits until no node holds keys of a slot that it does not own.
+// If the nodes do not delete them, it returns their number with the error.
+func (c *movesCluster) awaitNoStrayKeys(ctx context.Context) (count int, err error) {
+	err = trial.Await(ctx, deletedLimit, func() error {
+		keys, err := trial.Keys(c.nodes[0].Addr)
+		keys = slices.DeleteFunc(keys, func(k trial.Key) bool { return !k.Stray })
+		count = len(keys)
+		if count > 0 {
+			return fmt.Errorf("%d keys are on nodes that do not own their slots, such as %s on %s", count, keys[0].Name, keys[0].Holder)
+		}
 		return err
-	}
-	for _, n := range c.nodes {
-		keys, err := trial.Ask(n.addr, "KEYS", "*")
-		if err != nil {
-			return err
-		}
-		stray := strayKeys{at: n.name}
-		for _, k := range keys.Elems {
-			if owners[slot.Of([]byte(k.Text))] != n.id {
-				stray.keys = append(stray.keys, k.Text)
-			}
-		}
-		if len(stray.keys) > 0 {
-			return stray
-		}
-	}
-	return nil
-}
-
-// strayKeys is an error that names the keys on a node which does not own their
-// slots.
-type strayKeys struct {
-	at   string
-	keys []string
-}
-
-func (s strayKeys) Error() string {
-	return fmt.Sprintf("%s has %d keys of slots that another node owns, such as %s", s.at, len(s.keys), s.keys[0])
+	})
+	return count, err
 }

@@ -1,14 +1,16 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"slotbench/internal/resp"
 	"slotbench/internal/slot"
+	"slotbench/scripts/trial"
 )
 
 // The keys of heldLoad.
@@ -29,74 +31,54 @@ type heldKey struct {
 	heldAt                    time.Time // the time at which the held version was sent
 }
 
-// heldLoad writes to its keys, and records which writes a replica has
-// confirmed.
-type heldLoad struct {
-	keys  [heldWriters][]*heldKey
-	group sync.WaitGroup
-
-	mu  sync.Mutex
-	err error // an error reply, which no server should send
-}
+// heldLoad holds the keys of each writer.
+type heldLoad [heldWriters][]*heldKey
 
 // newHeldLoad returns a load with heldKeys keys in each slot. All keys of a
 // slot have the same writer.
 func newHeldLoad() *heldLoad {
 	l := &heldLoad{}
-	for i, wanted := 0, (travelSlots+homeSlots)*heldKeys; wanted > 0; i++ {
-		tag := fmt.Sprintf("{%d}", i)
-		s := slot.Of([]byte(tag))
-		if int(s) >= travelSlots+homeSlots {
-			continue
-		}
-		w := int(s) % heldWriters
-		known := 0
-		for _, k := range l.keys[w] {
-			if k.slot == s {
-				known++
-			}
-		}
-		if known < heldKeys {
-			l.keys[w] = append(l.keys[w], &heldKey{name: "held" + tag, slot: s})
+	var inSlot [travelSlots + homeSlots]int
+	for i, wanted := 0, len(inSlot)*heldKeys; wanted > 0; i++ {
+		name := fmt.Sprintf("held{%d}", i)
+		if s := slot.Of([]byte(name)); int(s) < len(inSlot) && inSlot[s] < heldKeys {
+			l[s%heldWriters] = append(l[s%heldWriters], &heldKey{name: name, slot: s})
+			inSlot[s]++
 			wanted--
 		}
 	}
 	return l
 }
 
-// begin starts the writers, which work until ctx ends. Wait for them with
-// group.
-func (l *heldLoad) begin(ctx context.Context, addrs []string) {
-	for w := range heldWriters {
-		l.group.Go(func() {
-			c := resp.NewCluster(addrs)
-			defer c.Close()
-			for i := 0; ctx.Err() == nil; i++ {
-				l.write(ctx, c, l.keys[w][i%len(l.keys[w])])
-			}
-		})
-	}
+// begin starts the writers.
+func (l *heldLoad) begin(ctx context.Context, addrs []string) *trial.Workers {
+	return trial.Go(ctx, heldWriters, func(ctx context.Context, w int) (err error) {
+		c := resp.NewCluster(addrs)
+		defer c.Close()
+		for i := 0; ctx.Err() == nil && err == nil; i++ {
+			err = l[w][i%len(l[w])].write(ctx, c)
+		}
+		return err
+	})
 }
 
 // write writes the next version of a key, and waits until a replica confirms
-// it.
-func (l *heldLoad) write(ctx context.Context, c *resp.Cluster, k *heldKey) {
+// it. It returns an error only for an error reply, which no server should send.
+func (k *heldKey) write(ctx context.Context, c *resp.Cluster) error {
 	k.tried++
 	sent := time.Now()
 	replies, err := c.AskTogether(ctx, k.name, []string{"SET", k.name, strconv.Itoa(k.tried)}, []string{"WAIT", "1", ackMillis})
 	switch {
 	case err != nil: // the write may have been executed
-		return
+		return nil
 	case replies[0].Kind == resp.Error:
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		l.err = fmt.Errorf("SET %s: %w", k.name, replies[0].Err())
-		return
+		return fmt.Errorf("SET %s: %w", k.name, replies[0].Err())
 	}
 	k.acknowledged = k.tried
 	if replies[1].Kind == resp.Int && replies[1].Text != "0" {
 		k.held, k.heldAt = k.tried, sent
 	}
+	return nil
 }
 
 // heldSums holds numbers of keys: all keys, keys with a held version, keys that
@@ -104,37 +86,32 @@ func (l *heldLoad) write(ctx context.Context, c *resp.Cluster, k *heldKey) {
 type heldSums struct{ keys, held, lostHeld, lostOthers int }
 
 // check reads every key from the remaining nodes, and counts lost writes.
-// arriving holds the slots that were moving back to the killed primary, with
-// the start of each move. The primary's replica may lack the older writes of
-// these slots: it deleted them when the slot left, and had not confirmed that
-// it received them again.
-func (l *heldLoad) check(ctx context.Context, addrs []string, arriving map[slot.Slot]time.Time) (sums heldSums, err error) {
+// returning is the time at which slots began to move back to the killed primary,
+// or zero. The primary's replica may lack the older writes of these slots: it
+// deleted them when the slots left, and had not confirmed that it received them
+// again.
+func (l *heldLoad) check(ctx context.Context, addrs []string, returning time.Time) (sums heldSums, err error) {
 	c := resp.NewCluster(addrs)
 	defer c.Close()
-	for w := range heldWriters {
-		for _, k := range l.keys[w] {
-			reply, err := c.Ask(ctx, k.name, "GET", k.name)
-			if err == nil {
-				err = reply.Err()
-			}
-			if err != nil {
-				return sums, fmt.Errorf("read %s: %w", k.name, err)
-			}
-			version, _ := strconv.Atoi(reply.Text) // version 0 means that the key does not exist
-			sums.keys++
-			if k.held > 0 {
-				sums.held++
-			}
-			switch began, isArriving := arriving[k.slot]; k.lostWrite(version, began, isArriving) {
-			case lostHeld:
-				sums.lostHeld++
-				say("  slot %d: %s has version %d; a replica had confirmed %d, acknowledged was %d, tried %d", k.slot, k.name, version, k.held, k.acknowledged, k.tried)
-			case lostOther:
-				sums.lostOthers++
-			}
+	for _, k := range slices.Concat(l[:]...) {
+		reply, err := c.Ask(ctx, k.name, "GET", k.name)
+		if err := cmp.Or(err, reply.Err()); err != nil {
+			return sums, fmt.Errorf("read %s: %w", k.name, err)
+		}
+		version, _ := strconv.Atoi(reply.Text) // version 0 means that the key does not exist
+		sums.keys++
+		if k.held > 0 {
+			sums.held++
+		}
+		switch k.lostWrite(version, returning, !returning.IsZero() && k.slot < travelSlots) {
+		case lostHeld:
+			sums.lostHeld++
+			say("  slot %d: %s has version %d; a replica had confirmed %d, acknowledged was %d, tried %d", k.slot, k.name, version, k.held, k.acknowledged, k.tried)
+		case lostOther:
+			sums.lostOthers++
 		}
 	}
-	return sums, l.err
+	return sums, nil
 }
 
 // The results of heldKey.lostWrite.

@@ -39,13 +39,6 @@ var kinds = []struct {
 		func(key string) []string { return []string{"ZRANGE", key, "0", "-1"} }, texts},
 }
 
-func texts(v resp.Value) (entries []string) {
-	for _, e := range v.Elems {
-		entries = append(entries, e.Text)
-	}
-	return entries
-}
-
 // byNumber returns the texts of a reply in the order in which they were
 // written. Sets and hashes do not keep that order.
 func byNumber(v resp.Value) []string {
@@ -112,7 +105,7 @@ func (k *movesKey) judge(found []string) (lost, doubled int, fault string) {
 	if lost+doubled == 0 {
 		lost = 1 // all entries are there, but in the wrong order
 	}
-	fault = fmt.Sprintf("%s has the entries %s, want %s (%d of the changes unanswered)", k.name, movesNumbers(found), movesNumbers(least), len(unsure))
+	fault = fmt.Sprintf("%s has the entries %s, want %s (%d of the changes unanswered)", k.name, entryNumbers(found), entryNumbers(least), len(unsure))
 	k.known, k.since = found, nil
 	return lost, doubled, fault
 }
@@ -135,8 +128,8 @@ func (k *movesKey) after(unsure []int, made int) []string {
 	return entries
 }
 
-// movesNumbers returns the numbers of the entries in a short form: [1-5 7].
-func movesNumbers(entries []string) string {
+// entryNumbers returns the numbers of the entries in a short form: [1-5 7].
+func entryNumbers(entries []string) string {
 	var words []string
 	for i := 0; i < len(entries); {
 		from, to := numberOf(entries[i]), numberOf(entries[i])

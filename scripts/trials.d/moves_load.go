@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"slotbench/internal/resp"
 	"slotbench/internal/slot"
+	"slotbench/scripts/trial"
 )
 
 // The size of the load.
@@ -28,18 +30,16 @@ const (
 
 // movesLoad changes keys of every type. Each key has only one writer.
 type movesLoad struct {
-	addrs  []string
-	random [movesWriters]*rand.Rand
-	keys   [movesWriters][]*movesKey
-	group  sync.WaitGroup
-	stop   context.CancelFunc
+	addrs   []string
+	random  [movesWriters]*rand.Rand
+	keys    [movesWriters][]*movesKey
+	writers *trial.Workers
 
-	mu           sync.Mutex // guards the fields below
-	acknowledged int
+	acknowledged atomic.Int64
 	err          error // error replies, which no server should send
 }
 
-func movesNewLoad(addrs []string, seed uint64) *movesLoad {
+func newMovesLoad(addrs []string, seed uint64) *movesLoad {
 	l := &movesLoad{addrs: addrs}
 	for i := range l.random {
 		l.random[i] = rand.New(rand.NewPCG(seed, uint64(i)))
@@ -73,95 +73,87 @@ func movesNewLoad(addrs []string, seed uint64) *movesLoad {
 
 // fill writes the first entries of each key.
 func (l *movesLoad) fill(ctx context.Context) error {
-	var filling sync.WaitGroup
-	for w := range movesWriters {
-		filling.Go(func() {
-			c := resp.NewCluster(l.addrs)
-			defer c.Close()
-			for _, k := range l.keys[w] {
-				if k.large {
-					l.add(ctx, c, w, k, movesLargeBytes)
-					continue
-				}
-				for range firstEntries {
-					l.add(ctx, c, w, k, entryBytes)
-				}
+	return errors.Join(trial.Go(ctx, movesWriters, l.fillKeys).Wait(), ctx.Err())
+}
+
+// fillKeys writes the first entries of one writer's keys.
+func (l *movesLoad) fillKeys(ctx context.Context, w int) error {
+	c := resp.NewCluster(l.addrs)
+	defer c.Close()
+	for _, k := range l.keys[w] {
+		entries, bytes := firstEntries, entryBytes
+		if k.large {
+			entries, bytes = 1, movesLargeBytes
+		}
+		for range entries {
+			if err := l.add(ctx, c, w, k, bytes); err != nil {
+				return err
 			}
-		})
+		}
 	}
-	filling.Wait()
-	return errors.Join(l.err, ctx.Err())
+	return nil
 }
 
 // begin starts the writers, which work until end is called.
-func (l *movesLoad) begin(ctx context.Context) {
-	ctx, l.stop = context.WithCancel(ctx)
-	for w := range movesWriters {
-		l.group.Go(func() {
-			c := resp.NewCluster(l.addrs)
-			defer c.Close()
-			for ctx.Err() == nil {
-				k := l.keys[w][l.random[w].IntN(len(l.keys[w]))]
-				if !k.large && l.random[w].IntN(deleteEvery) == 0 {
-					l.change(ctx, c, k, movesChange{}, "DEL", k.name)
-				} else {
-					l.add(ctx, c, w, k, entryBytes)
-				}
-				time.Sleep(writePause)
-			}
-		})
-	}
-}
+func (l *movesLoad) begin(ctx context.Context) { l.writers = trial.Go(ctx, movesWriters, l.write) }
 
-func (l *movesLoad) end() {
-	l.stop()
-	l.group.Wait()
+func (l *movesLoad) end() { l.err = errors.Join(l.err, l.writers.Stop()) }
+
+// write changes random keys of one writer until ctx ends.
+func (l *movesLoad) write(ctx context.Context, w int) (err error) {
+	c := resp.NewCluster(l.addrs)
+	defer c.Close()
+	for ctx.Err() == nil && err == nil {
+		k := l.keys[w][l.random[w].IntN(len(l.keys[w]))]
+		if !k.large && l.random[w].IntN(deleteEvery) == 0 {
+			err = l.change(ctx, c, k, movesChange{}, "DEL", k.name)
+		} else {
+			err = l.add(ctx, c, w, k, entryBytes)
+		}
+		time.Sleep(writePause)
+	}
+	return err
 }
 
 // add appends an entry to a key.
-func (l *movesLoad) add(ctx context.Context, c *resp.Cluster, w int, k *movesKey, bytes int) {
+func (l *movesLoad) add(ctx context.Context, c *resp.Cluster, w int, k *movesKey, bytes int) error {
 	k.written++
 	entry := fmt.Sprintf("%d:%s", k.written, strings.Repeat("x", bytes/2+l.random[w].IntN(bytes)))
-	l.change(ctx, c, k, movesChange{entry: entry}, kinds[k.kind].add(k.name, entry, k.written)...)
+	return l.change(ctx, c, k, movesChange{entry: entry}, kinds[k.kind].add(k.name, entry, k.written)...)
 }
 
 // change sends a command, and records the change and whether it was
-// acknowledged.
-func (l *movesLoad) change(ctx context.Context, c *resp.Cluster, k *movesKey, made movesChange, args ...string) {
+// acknowledged. It returns an error only for an error reply.
+func (l *movesLoad) change(ctx context.Context, c *resp.Cluster, k *movesKey, made movesChange, args ...string) error {
 	reply, err := c.Ask(ctx, k.name, args...)
 	switch {
 	case errors.Is(err, resp.ErrUnanswered):
 		made.unsure = true
 	case err != nil:
-		return // certainly, no node has executed the command
+		return nil // no node has executed the command
+	case reply.Kind == resp.Error:
+		return fmt.Errorf("%s: %w", args[:2], reply.Err())
+	default:
+		l.acknowledged.Add(1)
 	}
 	k.since = append(k.since, made)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if reply.Kind == resp.Error {
-		l.err = errors.Join(l.err, fmt.Errorf("%s: %w", args[:2], reply.Err()))
-	}
-	if !made.unsure {
-		l.acknowledged++
-	}
+	return nil
 }
 
 // check reads every key, and counts lost and doubled entries.
 func (l *movesLoad) check(ctx context.Context) (lost, doubled int, err error) {
 	c := resp.NewCluster(l.addrs)
 	defer c.Close()
-	for w := range movesWriters {
-		for _, k := range l.keys[w] {
-			reply, err := c.Ask(ctx, k.name, kinds[k.kind].read(k.name)...)
-			if err := errors.Join(err, reply.Err()); err != nil {
-				return lost, doubled, fmt.Errorf("read %s: %w", k.name, err)
-			}
-			missing, surplus, fault := k.judge(kinds[k.kind].entries(reply))
-			if fault != "" && lost+doubled < 20 {
-				say("  slot %d: %s", slot.Of([]byte(k.name)), fault)
-			}
-			lost, doubled = lost+missing, doubled+surplus
+	for _, k := range slices.Concat(l.keys[:]...) {
+		reply, err := c.Ask(ctx, k.name, kinds[k.kind].read(k.name)...)
+		if err := errors.Join(err, reply.Err()); err != nil {
+			return lost, doubled, fmt.Errorf("read %s: %w", k.name, err)
 		}
+		missing, surplus, fault := k.judge(kinds[k.kind].entries(reply))
+		if fault != "" && lost+doubled < 20 {
+			say("  slot %d: %s", slot.Of([]byte(k.name)), fault)
+		}
+		lost, doubled = lost+missing, doubled+surplus
 	}
 	return lost, doubled, l.err
 }

@@ -11,7 +11,6 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"slotbench/internal/slot"
 	"slotbench/scripts/trial"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -69,7 +68,7 @@ func tryPairs(ctx context.Context, o movesOptions, rows []*pairRow, commands map
 		random := rand.New(rand.NewPCG(o.seed, uint64(i)))
 		for range o.rounds {
 			r.rounds++
-			if err := r.round(ctx, o.fsync, commands, time.Duration(random.Int64N(int64(longestRun)))); err != nil {
+			if err := r.round(ctx, &movesCluster{commands: commands, fsync: o.fsync}, randomDuration(random, longestRun)); err != nil {
 				if ctx.Err() != nil {
 					return ctx.Err()
 				}
@@ -87,30 +86,29 @@ func tryPairs(ctx context.Context, o movesOptions, rows []*pairRow, commands map
 
 // round kills the primary after the given time. It waits until the replica has
 // taken over, and checks which writes are still there.
-func (r *pairRow) round(ctx context.Context, fsync string, commands map[string][]string, after time.Duration) (err error) {
-	c, err := newCluster(ctx, fsync, commands, r.primary, r.primary, r.primary)
-	if err != nil {
+func (r *pairRow) round(ctx context.Context, c *movesCluster, after time.Duration) (err error) {
+	defer c.close()
+	if err := c.form(ctx, r.primary, r.primary, r.primary); err != nil {
 		return err
 	}
-	defer c.close()
-	heir, err := c.follow(ctx, fsync, r.replica, commands[r.replica])
+	successor, err := c.addReplica(ctx, r.replica)
 	if err != nil {
 		return fmt.Errorf("the replica: %w", err)
 	}
 	victim := c.nodes[0]
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("%w\n%s\n%s", err, victim.process.Explain(), heir.process.Explain())
+			err = fmt.Errorf("%w\n%s\n%s", err, victim.Explain(), successor.Explain())
 		}
 	}()
-	writing, stop := context.WithCancel(ctx)
+	running, stop := context.WithCancel(ctx)
 	defer stop()
 	load := newHeldLoad()
-	load.begin(writing, c.addrs())
-	t := &slotShuttle{all: nodesOf(c.nodes[:3]), strategy: r.strategy, addr: victim.addr, arriving: map[slot.Slot]time.Time{}}
+	writers := load.begin(running, c.addrs())
+	t := &slotShuttle{all: nodesOf(c.nodes[:3]), strategy: r.strategy, addr: victim.Addr}
 	defer t.all.Close()
-	travelled := make(chan struct{})
-	go func() { t.run(writing); close(travelled) }()
+	t.returning.Store(&time.Time{})
+	mover := trial.Go(running, 1, t.run)
 
 	if err := nodes.Pause(ctx, after); err != nil {
 		return err
@@ -119,27 +117,28 @@ func (r *pairRow) round(ctx context.Context, fsync string, commands map[string][
 	if err != nil {
 		return err
 	}
-	arriving, moves := t.seen()
+	returning, moves := *t.returning.Load(), int(t.moves.Load())
 	killed := time.Now()
 	if err := victim.kill(ctx); err != nil {
 		return err
 	}
-	stop()
-	load.group.Wait()
 	c.nodes = c.nodes[1:]
-	defer victim.process.Close()
-	if err := trial.Await(ctx, movesWholeLimit, func() error { return c.checkInherited(heir) }); err != nil {
+	defer victim.Close()
+	stop()
+	if err := writers.Wait(); err != nil {
+		return err
+	}
+	if err := trial.Await(ctx, movesWholeLimit, func() error { return c.checkTakenOver(successor) }); err != nil {
 		return err
 	}
 	took := time.Since(killed)
-	<-travelled
-	if t.err != nil && t.at.Before(killed) {
-		return fmt.Errorf("a move failed before anything was killed: %w", t.err)
+	if err := mover.Wait(); err != nil && t.endedAt.Before(killed) {
+		return fmt.Errorf("a move failed before anything was killed: %w", err)
 	}
-	if err := trial.Await(ctx, movesWholeLimit, func() error { return errors.Join(c.closeSlots(ctx, victim, heir), c.whole()) }); err != nil {
+	if err := trial.Await(ctx, movesWholeLimit, func() error { return errors.Join(c.closeSlots(ctx, victim, successor), c.whole()) }); err != nil {
 		return err
 	}
-	sums, err := load.check(ctx, c.addrs(), arriving)
+	sums, err := load.check(ctx, c.addrs(), returning)
 	if err != nil {
 		return err
 	}
@@ -154,38 +153,34 @@ func (r *pairRow) round(ctx context.Context, fsync string, commands map[string][
 // resyncs returns the number of full synchronisations of a node's replica after
 // the first one.
 func (n *node) resyncs() (int, error) {
-	text, err := n.ask("INFO", "stats")
-	return max(0, int(nodes.ParseInfo(text).Int("sync_full"))-1), err
+	info, err := trial.Info(n.Addr)
+	return max(0, int(info.Int("sync_full"))-1), err
 }
 
-// checkInherited returns an error until the replica heir owns the slots of its
+// checkTakenOver returns an error until successor owns the slots of its former
 // primary.
-func (c *movesCluster) checkInherited(heir *node) error {
-	text, err := c.nodes[0].ask("CLUSTER", "NODES")
+func (c *movesCluster) checkTakenOver(successor *node) error {
+	view, err := trial.View(c.nodes[0].Addr)
 	if err != nil {
 		return err
 	}
-	view, err := nodes.ParseView(text, movesHost)
-	if err != nil {
-		return err
-	}
-	if view.Owner(travelSlots) != heir.id {
-		return fmt.Errorf("the replica (%s) has not taken over", heir.name)
+	if view.Owner(travelSlots) != successor.id {
+		return fmt.Errorf("the replica (%s) has not taken over", successor.name)
 	}
 	return nil
 }
 
 // closeSlots closes the slots that are still open after the death of a primary.
-// heir, the replica that has replaced the primary, is now their source or
+// successor, the replica that has replaced the primary, is now their source or
 // target.
-func (c *movesCluster) closeSlots(ctx context.Context, dead, heir *node) error {
+func (c *movesCluster) closeSlots(ctx context.Context, dead, successor *node) error {
 	all := nodesOf(c.nodes)
 	defer all.Close()
 	open, err := all.Transits(ctx)
 	for _, o := range open {
 		for _, id := range []*string{&o.From, &o.To} {
 			if *id == dead.id {
-				*id = heir.id
+				*id = successor.id
 			}
 		}
 		if o.Task == "" && o.From != o.To {

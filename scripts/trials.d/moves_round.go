@@ -27,21 +27,19 @@ type movesRow struct {
 
 	rounds, moved, stayed, lost, doubled, broken int
 
-	commands map[string][]string // by name of the product
-	fsync    string
-	random   *rand.Rand
-	cluster  *movesCluster
-	load     *movesLoad
-	span     time.Duration // the length of an undisturbed move
+	random  *rand.Rand
+	cluster *movesCluster
+	load    *movesLoad
+	span    time.Duration // the length of an undisturbed move
 }
 
 func say(format string, args ...any) { fmt.Fprintf(os.Stderr, format+"\n", args...) }
 
 // run runs the rounds. It replaces a cluster that does not recover.
 func (r *movesRow) run(ctx context.Context, rounds int) error {
-	defer r.drop()
+	defer r.cluster.close()
 	for r.rounds < rounds {
-		if r.cluster == nil {
+		if r.cluster.nodes == nil {
 			if err := r.begin(ctx); err != nil {
 				return err
 			}
@@ -54,9 +52,9 @@ func (r *movesRow) run(ctx context.Context, rounds int) error {
 			r.broken++
 			say("  %2d: BROKEN: %v", r.rounds, err)
 			for _, n := range r.cluster.nodes[:2] {
-				say("%s", n.process.Explain())
+				say("%s", n.Explain())
 			}
-			r.drop()
+			r.cluster.close()
 		}
 	}
 	return nil
@@ -65,11 +63,11 @@ func (r *movesRow) run(ctx context.Context, rounds int) error {
 // begin starts a cluster with keys, and moves the slots there and back once, to
 // measure how long a move takes.
 func (r *movesRow) begin(ctx context.Context) (err error) {
-	if r.cluster, err = newCluster(ctx, r.fsync, r.commands, r.from, r.to, r.from); err != nil {
+	if err := r.cluster.form(ctx, r.from, r.to, r.from); err != nil {
 		return err
 	}
-	r.load = movesNewLoad(r.cluster.addrs(), r.random.Uint64())
-	err = errors.Join(r.cluster.sync("no"), r.load.fill(ctx), r.cluster.sync(r.fsync)) // filling is faster without fsync
+	r.load = newMovesLoad(r.cluster.addrs(), r.random.Uint64())
+	err = errors.Join(r.cluster.setFsync("no"), r.load.fill(ctx), r.cluster.setFsync(r.cluster.fsync)) // filling is faster without fsync
 	if err != nil {
 		return err
 	}
@@ -82,13 +80,6 @@ func (r *movesRow) begin(ctx context.Context) (err error) {
 		return fmt.Errorf("the first move back: %w", err)
 	}
 	return nil
-}
-
-func (r *movesRow) drop() {
-	if r.cluster != nil {
-		r.cluster.close()
-		r.cluster = nil
-	}
 }
 
 // startMigration starts the migration of the slots, and returns its name.
@@ -137,12 +128,12 @@ func (r *movesRow) round(ctx context.Context) error {
 	if err == nil {
 		err = trial.Await(ctx, movesWholeLimit, r.cluster.whole)
 	}
-	said := r.states(name)
+	states := r.states(name)
 	r.load.end()
 	if err != nil {
-		return errors.Join(err, errors.New(said))
+		return errors.Join(err, errors.New(states))
 	}
-	owners, err := trial.Owners(r.cluster.nodes[0].addr)
+	owners, err := trial.Owners(r.cluster.nodes[0].Addr)
 	if err != nil {
 		return err
 	}
@@ -165,21 +156,17 @@ func (r *movesRow) round(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	strays := trial.Await(ctx, deletedLimit, r.cluster.checkStrayKeys)
-	if stray := (strayKeys{}); errors.As(strays, &stray) {
-		doubled += len(stray.keys)
-	}
+	strays, err := r.cluster.awaitNoStrayKeys(ctx)
+	doubled += strays
 	r.lost, r.doubled = r.lost+lost, r.doubled+doubled
-	say("  %2d: %s; %s; %d lost, %d doubled of %d writes; %s", r.rounds, when, where, lost, doubled, r.load.acknowledged, said)
-	if strays != nil {
-		return strays
+	say("  %2d: %s; %s; %d lost, %d doubled of %d writes; %s", r.rounds, when, where, lost, doubled, r.load.acknowledged.Load(), states)
+	if err != nil || !moved {
+		return err
 	}
-	if moved {
-		r.load.begin(ctx)
-		defer r.load.end()
-		if _, err := r.move(ctx, 1, 0); err != nil {
-			return fmt.Errorf("the move back: %w", err)
-		}
+	r.load.begin(ctx)
+	defer r.load.end()
+	if _, err := r.move(ctx, 1, 0); err != nil {
+		return fmt.Errorf("the move back: %w", err)
 	}
 	return nil
 }
@@ -211,11 +198,11 @@ func (r *movesRow) fault(ctx context.Context) (name, when string, err error) {
 	if err := victim.kill(ctx); err != nil {
 		return name, when, err
 	}
-	away := time.Duration(r.random.Int64N(int64(longestAway)))
+	away := randomDuration(r.random, longestDowntime)
 	if err := nodes.Pause(ctx, away); err != nil {
 		return name, when, err
 	}
-	return name, when, victim.process.Restart(ctx)
+	return name, when, victim.Restart(ctx)
 }
 
 // awaitMoment waits for a random moment during a move. The number of the round
@@ -232,7 +219,7 @@ func (r *movesRow) awaitMoment(ctx context.Context, name string) (m move, err er
 	}
 	for began := time.Now(); err == nil && !m.reached(state) && time.Since(began) < limit; {
 		if m, err = r.cluster.nodes[0].move(name); err == nil {
-			err = nodes.Pause(ctx, takeoverLook)
+			err = nodes.Pause(ctx, statePollInterval)
 		}
 	}
 	if err == nil {
@@ -248,22 +235,22 @@ func (r *movesRow) awaitMoment(ctx context.Context, name string) (m move, err er
 const (
 	longestReplicating = 100 * time.Millisecond
 	longestTakeover    = 5 * time.Millisecond
-	takeoverLook       = 200 * time.Microsecond // interval at which awaitMoment reads the state
+	statePollInterval  = 200 * time.Microsecond // interval at which awaitMoment reads the state
 )
 
-// longestAway is the longest time until a killed node is restarted. In many
+// longestDowntime is the longest time until a killed node is restarted. In many
 // cases, the other nodes have marked the node as failed before the restart.
-const longestAway = 3 * movesNodeTimeout
+const longestDowntime = 3 * movesNodeTimeout
 
 // states returns the state of a migration at its source and its target.
 func (r *movesRow) states(name string) string {
-	var said []string
+	var states []string
 	for i, side := range []string{"source", "target"} {
 		m, err := r.cluster.nodes[i].move(name)
 		if err != nil {
 			m.message = err.Error()
 		}
-		said = append(said, strings.TrimSpace(fmt.Sprintf("%s: %s %s", side, m.state, m.message)))
+		states = append(states, strings.TrimSpace(fmt.Sprintf("%s: %s %s", side, m.state, m.message)))
 	}
-	return strings.Join(said, ", ")
+	return strings.Join(states, ", ")
 }

@@ -1,81 +1,58 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"maps"
-	"net"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/resp"
 	"slotbench/internal/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
 
-// slotShuttle moves slots from the first node of a cluster to the second and
-// back, until a move fails or its context ends.
+// slotShuttle moves slots from the first node of a cluster to the second and back.
 type slotShuttle struct {
 	all      *nodes.Nodes
 	strategy targets.Strategy
 	addr     string // address of the first node
 
-	mu       sync.Mutex // guards the fields below
-	arriving map[slot.Slot]time.Time
-	moves    int
-	at       time.Time // the time of err
-	err      error     // the error of a failed move
+	moves     atomic.Int64              // number of moves that have ended
+	returning atomic.Pointer[time.Time] // start of the running move to the first node, or zero; never nil
+	endedAt   time.Time                 // when run returned
 }
 
 // nodesOf returns the client that loadgen also uses to manage the nodes of a
 // cluster.
 func nodesOf(c []*node) *nodes.Nodes {
-	var list []slot.Node
-	for _, n := range c {
-		_, port, _ := net.SplitHostPort(n.addr)
-		number, _ := strconv.Atoi(port)
-		list = append(list, slot.Node{ID: n.id, Host: movesHost, Port: number})
-	}
+	list := lists.Map(c, func(n *node) slot.Node { return slot.Node{ID: n.id, Host: n.Node.Host, Port: n.Node.Port} })
 	return nodes.New(nodes.Options{Cluster: true}, list)
 }
 
 // run moves the slots until a move fails or ctx ends.
-func (t *slotShuttle) run(ctx context.Context) {
-	for from := 0; ctx.Err() == nil; from = 1 - from {
+func (t *slotShuttle) run(ctx context.Context, _ int) (err error) {
+	for from := 0; ctx.Err() == nil && err == nil; from = 1 - from {
 		var moves []targets.Move
 		for s := range slot.Slot(travelSlots) {
 			moves = append(moves, targets.Move{Slot: s, From: from, To: 1 - from})
 		}
-		t.note(from == 1)
-		_, err := t.all.Migrate(ctx, moves, targets.Migration{Strategy: t.strategy})
+		t.returning.Store(&time.Time{})
+		if from == 1 {
+			t.returning.Store(new(time.Now()))
+		}
+		_, err = t.all.Migrate(ctx, moves, targets.Migration{Strategy: t.strategy})
 		if err == nil && from == 1 {
 			err = t.confirm()
 		}
-		t.mu.Lock()
-		t.moves++
-		if err != nil {
-			t.at, t.err = time.Now(), err
-		} else {
-			clear(t.arriving)
-		}
-		t.mu.Unlock()
-		if err != nil {
-			return
-		}
+		t.moves.Add(1)
 	}
-}
-
-// note records the time at which slots begin to move to the first node.
-func (t *slotShuttle) note(arriving bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if arriving {
-		for s := range slot.Slot(travelSlots) {
-			t.arriving[s] = time.Now()
-		}
-	}
+	t.endedAt = time.Now()
+	return err
 }
 
 // confirm waits until the replica has all data that the first node has now.
@@ -87,10 +64,7 @@ func (t *slotShuttle) confirm() error {
 	defer c.Close()
 	mark := fmt.Sprintf("{%s}mark", homeTag())
 	replies := c.Send([]string{"SET", mark, "1"}, []string{"WAIT", "1", strconv.FormatInt(movesWholeLimit.Milliseconds(), 10)})
-	if c.Err != nil {
-		return c.Err
-	}
-	if err := replies[0].Err(); err != nil {
+	if err := cmp.Or(c.Err, replies[0].Err()); err != nil {
 		return err
 	}
 	if replies[1].Text == "0" {
@@ -107,11 +81,3 @@ var homeTag = sync.OnceValue(func() string {
 		}
 	}
 })
-
-// seen returns the slots that are moving to the first node, with the time at
-// which each move began. moves is the number of moves that have ended.
-func (t *slotShuttle) seen() (arriving map[slot.Slot]time.Time, moves int) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return maps.Clone(t.arriving), t.moves
-}

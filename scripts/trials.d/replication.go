@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -11,9 +12,9 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/peer"
 	"slotbench/internal/resp"
 	"slotbench/scripts/trial"
@@ -55,16 +56,13 @@ func replicationMain() {
 		if *cuts < 1 || *replica != "" && *primary != "" {
 			return trial.ErrUsage
 		}
-		if *primary == "" && *replica == "" {
-			*replica = "redis-server"
-		}
-		return replicate(ctx, *length, *cuts, *seed, strings.Fields(*primary), strings.Fields(*replica))
+		return replicate(ctx, *length, *cuts, *seed, strings.Fields(*primary), strings.Fields(cmp.Or(*replica, "redis-server")))
 	})
 }
 
-// replicate starts a primary and its replica, and runs the rounds. One of the
-// command lines primary and replica is empty. That server is the reference
-// server.
+// replicate starts a primary and its replica, and runs the rounds. If the command
+// line primary is empty, the reference server is the primary; otherwise it is the
+// replica.
 func replicate(ctx context.Context, length time.Duration, cuts int, seed uint64, primary, replica []string) error {
 	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/server")
 	if err != nil {
@@ -96,22 +94,12 @@ func replicate(ctx context.Context, length time.Duration, cuts int, seed uint64,
 		return err
 	}
 	defer second.Close()
-	return replicationRounds(ctx, length, cuts, seed, k, first.Addr, second.Addr)
+	return replicationRounds(ctx, length, cuts, seed, k, first.Client, second.Client)
 }
 
 // replicationRounds changes data, cuts the link at a random moment of each
 // round, and compares the data at the round's end.
-func replicationRounds(ctx context.Context, length time.Duration, cuts int, seed uint64, k *link, first, second string) error {
-	primary, err := resp.Dial(first)
-	if err != nil {
-		return err
-	}
-	defer primary.Close()
-	replica, err := resp.Dial(second)
-	if err != nil {
-		return err
-	}
-	defer replica.Close()
+func replicationRounds(ctx context.Context, length time.Duration, cuts int, seed uint64, k *link, primary, replica *resp.Client) error {
 	var loads []*peer.Load
 	for i := range uint64(replicationWriters) {
 		loads = append(loads, peer.NewLoad(seed*replicationWriters+i, replicationKeys, ""))
@@ -119,8 +107,8 @@ func replicationRounds(ctx context.Context, length time.Duration, cuts int, seed
 	random := rand.New(rand.NewPCG(seed, 1))
 	round := length / time.Duration(cuts)
 	for cut := range cuts {
-		cutting := time.AfterFunc(time.Duration(random.Int64N(int64(round))), k.cut)
-		commands, err := replicationChange(ctx, first, loads, round)
+		cutting := time.AfterFunc(randomDuration(random, round), k.cut)
+		commands, err := replicationChange(ctx, k.to, loads, round)
 		cutting.Stop()
 		if err := errors.Join(ctx.Err(), err); err != nil {
 			return err
@@ -145,29 +133,21 @@ func replicationRounds(ctx context.Context, length time.Duration, cuts int, seed
 // replicationChange runs the writers for the given time, and returns the number
 // of commands that they sent.
 func replicationChange(ctx context.Context, addr string, loads []*peer.Load, length time.Duration) (commands int, err error) {
-	ended, cancel := context.WithTimeout(ctx, length)
+	ctx, cancel := context.WithTimeout(ctx, length)
 	defer cancel()
-	var mu sync.Mutex
-	var working sync.WaitGroup
-	for _, load := range loads {
-		working.Go(func() {
-			sent := 0
-			c, fault := resp.Dial(addr)
-			for fault == nil && ended.Err() == nil {
-				step := load.Next()
-				c.Send(step...)
-				sent, fault = sent+len(step), c.Err
-			}
-			if fault == nil || c.Err != nil {
-				_ = c.Close()
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			commands, err = commands+sent, errors.Join(err, fault)
-		})
-	}
-	working.Wait()
-	return commands, err
+	sent := make([]int, len(loads))
+	err = trial.Go(ctx, len(loads), func(ctx context.Context, i int) error {
+		c, err := resp.Dial(addr)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		for c.Err == nil && ctx.Err() == nil {
+			sent[i] += len(c.Send(loads[i].Next()...))
+		}
+		return c.Err
+	}).Wait()
+	return lists.Sum(sent), err
 }
 
 // awaitOffset waits until the replica has received all changes that the primary

@@ -13,7 +13,7 @@ type link struct {
 	to string
 
 	mu   sync.Mutex
-	open map[net.Conn]bool
+	open []net.Conn // the connections since the last cut
 }
 
 func newLink(to string) (*link, error) {
@@ -21,7 +21,7 @@ func newLink(to string) (*link, error) {
 	if err != nil {
 		return nil, err
 	}
-	k := &link{Listener: l, to: to, open: make(map[net.Conn]bool)}
+	k := &link{Listener: l, to: to}
 	go k.serve()
 	return k, nil
 }
@@ -39,30 +39,27 @@ func (k *link) serve() {
 			continue
 		}
 		k.mu.Lock()
-		k.open[from], k.open[to] = true, true
+		k.open = append(k.open, from, to)
 		k.mu.Unlock()
-		go k.pass(from, to)
-		go k.pass(to, from)
+		go forward(from, to)
+		go forward(to, from)
 	}
 }
 
-// pass copies bytes from one connection to the other. When one of them ends, it
+// forward copies bytes from one connection to the other. When one of them ends, it
 // closes both.
-func (k *link) pass(from, to net.Conn) {
+func forward(from, to net.Conn) {
 	_, _ = io.Copy(to, from)
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	for _, c := range []net.Conn{from, to} {
-		_ = c.Close()
-		delete(k.open, c)
-	}
+	_ = from.Close()
+	_ = to.Close()
 }
 
 // cut closes all connections.
 func (k *link) cut() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for c := range k.open {
+	for _, c := range k.open {
 		_ = c.Close()
 	}
+	k.open = nil
 }

@@ -3,18 +3,16 @@ package main
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
 	"text/tabwriter"
 
 	"slotbench/scripts/trial"
+	"slotbench/targets/redis"
 )
 
 const roundtripUsage = `Generates keysets of known shapes, fits a workload to each, loads a cluster with it,
@@ -35,6 +33,9 @@ one percentage point.
 // predicted one.
 const tolerance = 0.01
 
+// roundtripProducts maps the values of -target to products.
+var roundtripProducts = map[string]string{"reference": trial.Reference, "local:redis": "redis7", "local:valkey": "valkey"}
+
 // roundtripMain tests analyze fit. It fits workloads to keysets of known
 // shapes, loads a cluster with them, and reads the keys back. Then it measures
 // how much these keys differ from the keysets. The difference must not be
@@ -46,7 +47,7 @@ func roundtripMain() {
 		seed   = flag.Uint64("seed", 1, "seed for the keysets")
 	)
 	trial.Main("roundtrip", roundtripUsage, func(ctx context.Context) error {
-		if *keys < 1000 || !strings.HasPrefix(*target, "local:") && *target != "reference" {
+		if *keys < 1000 || roundtripProducts[*target] == "" {
 			return trial.ErrUsage
 		}
 		return roundtripRounds(ctx, *target, *keys, *seed)
@@ -93,40 +94,29 @@ func roundtripRound(ctx context.Context, dir, target string, keys []roundtripKey
 	for _, k := range keys {
 		fmt.Fprintf(&csv, "%s,%d\n", k.text, k.bytes)
 	}
-	file := filepath.Join(dir, "fitted.yaml")
-	fit := exec.CommandContext(ctx, filepath.Join(dir, "analyze"), "fit", "-", "-o", file)
-	fit.Stdin = &csv
-	says, err := fit.CombinedOutput()
-	if err != nil {
-		return nil, fmt.Errorf("analyze fit: %w\n%s", err, says)
+	input, file, out := filepath.Join(dir, "keys.csv"), filepath.Join(dir, "fitted.yaml"), filepath.Join(dir, "run")
+	if err := os.WriteFile(input, csv.Bytes(), 0o600); err != nil {
+		return nil, err
 	}
-	up := exec.CommandContext(ctx, filepath.Join(dir, "loadgen"), "up", "--target", target, "--format", "json")
-	up.Cancel = func() error { return up.Process.Signal(os.Interrupt) }
-	up.Stderr = os.Stderr
-	out, err := up.StdoutPipe()
+	fit, err := trial.Run(ctx, filepath.Join(dir, "analyze"), "fit", input, "-o", file)
 	if err != nil {
 		return nil, err
 	}
-	if err := up.Start(); err != nil {
+	cluster, err := trial.Launch(ctx, trial.Server(dir, roundtripProducts[target]), redis.LaunchOptions{Nodes: 3})
+	if err != nil {
 		return nil, err
 	}
-	defer func() {
-		_ = up.Process.Signal(os.Interrupt) // if it has already ended, Wait returns the reason
-		_ = up.Wait()
-	}()
-	var cluster struct{ Addrs []string }
-	if err := json.NewDecoder(out).Decode(&cluster); err != nil {
-		return nil, fmt.Errorf("loadgen up: %w", err)
-	}
-	load := exec.CommandContext(ctx, filepath.Join(dir, "loadgen"), "run", "-w", file, "--target", "redis://"+cluster.Addrs[0],
-		"--keep", "--key-prefix=", "--rate", "0", "--requests", "1000", "--warmup", "0s", "--files=false", "--quiet", "--out", filepath.Join(dir, "run"))
-	if text, err := load.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("loadgen run: %w\n%s", err, text)
-	}
-	os.RemoveAll(filepath.Join(dir, "run"))
-	found, err := readBack(ctx, cluster.Addrs)
+	defer cluster.End()
+	defer os.RemoveAll(out)
+	_, err = trial.Run(ctx, filepath.Join(dir, "loadgen"), "run", "-w", file, "--target", cluster.URL(),
+		"--keep", "--key-prefix=", "--rate", "0", "--requests", "1000", "--warmup", "0s", "--files=false", "--quiet", "--out", out)
 	if err != nil {
-		return nil, fmt.Errorf("read back: %w", err)
+		return nil, err
 	}
-	return roundtripCompare(keys, found, string(says)), nil
+	var found []roundtripKey
+	for _, key := range texts(cluster.Ask("KEYS", "*")) {
+		length, _ := cluster.Ask("STRLEN", key).Int()
+		found = append(found, roundtripKey{key, int(length)})
+	}
+	return roundtripCompare(keys, found, string(fit.Stdout)+string(fit.Stderr)), cluster.Err()
 }

@@ -1,60 +1,19 @@
 package main
 
 import (
-	"context"
 	"fmt"
+	"maps"
 	"math"
 	"math/bits"
 	"regexp"
 	"slices"
 	"strconv"
-	"sync"
-
-	"github.com/redis/go-redis/v9"
 
 	"slotbench/internal/keyset"
 	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 	"slotbench/internal/template"
 )
-
-// scanKeys is the COUNT of each SCAN.
-const scanKeys = 1000
-
-// readBack returns all keys of a cluster, with the lengths of their values.
-func readBack(ctx context.Context, addrs []string) ([]roundtripKey, error) {
-	client := redis.NewClusterClient(&redis.ClusterOptions{Addrs: addrs})
-	defer client.Close()
-	var mu sync.Mutex
-	var all []roundtripKey
-	err := client.ForEachMaster(ctx, func(ctx context.Context, node *redis.Client) error {
-		for cursor := uint64(0); ; {
-			names, next, err := node.Scan(ctx, cursor, "", scanKeys).Result()
-			if err != nil {
-				return err
-			}
-			lengths := make([]*redis.IntCmd, len(names))
-			_, err = node.Pipelined(ctx, func(p redis.Pipeliner) error {
-				for i, name := range names {
-					lengths[i] = p.StrLen(ctx, name)
-				}
-				return nil
-			})
-			if err != nil {
-				return err
-			}
-			mu.Lock()
-			for i, name := range names {
-				all = append(all, roundtripKey{name, int(lengths[i].Val())})
-			}
-			mu.Unlock()
-			if cursor = next; cursor == 0 {
-				return nil
-			}
-		}
-	})
-	return all, err
-}
 
 // divergence holds the difference between two distributions: half the sum of
 // the differences of their shares. measured is the difference that we found.
@@ -78,25 +37,25 @@ type roundtripResult struct {
 const comparedTags = 100
 
 // roundtripCompare compares two sets of keys: the keyset from which analyze fit
-// has made a workload (fitted), and the keys in the cluster (found). says is
+// has made a workload (fitted), and the keys in the cluster (found). report is
 // the output of analyze fit.
-func roundtripCompare(fitted, found []roundtripKey, says string) *roundtripResult {
+func roundtripCompare(fitted, found []roundtripKey, report string) *roundtripResult {
 	a, b := countAll(fitted), countAll(found)
 	r := &roundtripResult{keys: len(fitted), missing: len(fitted) - len(found), meanSize: b.bytes/a.bytes - 1}
-	r.slots = divergence{shareDistance(a.slots[:], b.slots[:]), statedShare(says, `slots differ by (?:< )?([0-9.]+) %`)}
+	r.slots = divergence{shareDistance(a.slots[:], b.slots[:]), statedShare(report, `slots differ by (?:< )?([0-9.]+) %`)}
 	r.fullestFitted, r.fullestFound = slices.Max(a.slots[:])*float64(len(a.slots)), slices.Max(b.slots[:])*float64(len(b.slots))
-	heavyA, heavyB := a.heaviest(comparedTags), b.heaviest(comparedTags)
+	heavyA, heavyB := heaviest(slices.Collect(maps.Values(a.tags)), comparedTags), heaviest(slices.Collect(maps.Values(b.tags)), comparedTags)
 	sum := lists.Sum(heavyA)
-	r.tags = divergence{2 * shareDistance(heavyA, heavyB) / max(sum, 1e-12), statedShare(says, `differ in size by (?:< )?([0-9.]+) %`)}
-	r.templates = divergence{shareDistance(templatesOf(fitted), templatesOf(found)), statedShare(says, `template weights differ by (?:< )?([0-9.]+) %`)}
-	r.sizes = divergence{shareDistance(a.octaves[:], b.octaves[:]), statedShare(says, `sizes by octave differ by (?:< )?([0-9.]+) %`)}
+	r.tags = divergence{2 * shareDistance(heavyA, heavyB) / max(sum, 1e-12), statedShare(report, `differ in size by (?:< )?([0-9.]+) %`)}
+	r.templates = divergence{shareDistance(templatesOf(fitted), templatesOf(found)), statedShare(report, `template weights differ by (?:< )?([0-9.]+) %`)}
+	r.sizes = divergence{shareDistance(a.octaves[:], b.octaves[:]), statedShare(report, `sizes by octave differ by (?:< )?([0-9.]+) %`)}
 	return r
 }
 
-// statedShare returns the share in the part of says that matches the pattern.
+// statedShare returns the share in the part of report that matches the pattern.
 // It returns 0 if no part matches.
-func statedShare(says, pattern string) float64 {
-	found := regexp.MustCompile(pattern).FindStringSubmatch(says)
+func statedShare(report, pattern string) float64 {
+	found := regexp.MustCompile(pattern).FindStringSubmatch(report)
 	if found == nil {
 		return 0
 	}
@@ -129,14 +88,6 @@ func countAll(keys []roundtripKey) *keysetShares {
 		}
 	}
 	return c
-}
-
-func (c *keysetShares) heaviest(n int) []float64 {
-	var all []float64
-	for _, share := range c.tags {
-		all = append(all, share)
-	}
-	return heaviest(all, n)
 }
 
 // heaviest returns the n largest values, followed by zeros if there are fewer.

@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 
 	"slotbench/scripts/trial"
+	"slotbench/server/sim"
 )
 
 const simulateUsage = `scripts/simulate: clusters of the reference server's control plane in virtual time,
@@ -31,28 +32,23 @@ const gcPercent = 1000
 // broke an invariant.
 func simulateMain() {
 	var o simulateOptions
-	flag.Uint64Var(&o.seeds, "seeds", 10_000, "how many")
+	flag.Uint64Var(&o.seeds, "seeds", 10_000, "number of seeds")
 	flag.Uint64Var(&o.first, "first", 1, "the first seed")
 	flag.IntVar(&o.nodes, "nodes", 0, "nodes of each cluster; 0: the seed decides, from 4 to 9")
 	flag.IntVar(&o.workers, "workers", runtime.GOMAXPROCS(0), "clusters at once")
-	control := flag.String("control", "gossip", "control plane: gossip or raft")
+	flag.StringVar(&o.control, "control", "gossip", "control plane: gossip or raft")
 	seed := flag.Uint64("seed", 0, "run only this one, and show what happened")
 	trial.Main("simulate", simulateUsage, func(ctx context.Context) error {
 		one := false
 		flag.Visit(func(f *flag.Flag) { one = one || f.Name == "seed" })
-		run, show := o.run, o.show
-		if *control == "raft" {
-			run, show = o.runRaft, o.showRaft
-		} else if *control != "gossip" {
-			return trial.ErrUsage
-		}
-		if o.workers < 1 || o.nodes != 0 && o.nodes < leastNodes {
+		o.run = map[string]func(sim.Options) sim.Result{"gossip": sim.Run, "raft": sim.RunRaft}[o.control]
+		if o.run == nil || o.workers < 1 || o.nodes != 0 && o.nodes < leastNodes {
 			return trial.ErrUsage
 		}
 		if one {
-			return show(ctx, *seed)
+			return o.show(ctx, *seed)
 		}
 		debug.SetGCPercent(gcPercent)
-		return run(ctx)
+		return o.runAll(ctx)
 	})
 }

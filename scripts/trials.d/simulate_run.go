@@ -1,14 +1,16 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"slotbench/scripts/trial"
 	"slotbench/server/sim"
 )
 
@@ -18,26 +20,25 @@ const leastNodes = 3
 type simulateOptions struct {
 	seeds, first   uint64
 	nodes, workers int
+	control        string
+	run            func(sim.Options) sim.Result // simulates the control plane
 }
 
 // totals holds the sums over all runs.
 type totals struct {
-	runs, promotions, votes int
-	virtual                 time.Duration
-	messages, written, lost int64
-	takeovers, settled      []time.Duration
-	broken                  uint64 // the lowest seed that broke an invariant
-	violation               *sim.Violation
-	began, printedAt        time.Time
+	sim.Result       // with the violation of the seed broken
+	runs             int
+	broken           uint64 // the lowest seed that broke an invariant
+	began, printedAt time.Time
 }
 
 // errInvariant means that a cluster broke an invariant.
 var errInvariant = errors.New("an invariant is broken")
 
-// promptly returns the result of run. If ctx ends first, it returns false at
+// interruptible returns the result of run. If ctx ends first, it returns false at
 // once, without waiting for run. A run with many nodes takes minutes, and
 // nothing is lost if the program ends during the run.
-func promptly[T any](ctx context.Context, run func() T) (result T, ended bool) {
+func interruptible[T any](ctx context.Context, run func() T) (result T, ended bool) {
 	results := make(chan T, 1)
 	go func() { results <- run() }()
 	select {
@@ -51,7 +52,7 @@ func promptly[T any](ctx context.Context, run func() T) (result T, ended bool) {
 // show runs one seed, and prints its transcript. It returns errInvariant if the
 // run broke an invariant.
 func (o *simulateOptions) show(ctx context.Context, seed uint64) error {
-	result, ended := promptly(ctx, func() sim.Result { return sim.Run(sim.Options{Seed: seed, Nodes: o.nodes, Record: true}) })
+	result, ended := interruptible(ctx, func() sim.Result { return o.run(sim.Options{Seed: seed, Nodes: o.nodes, Record: true}) })
 	if !ended {
 		return ctx.Err()
 	}
@@ -63,46 +64,36 @@ func (o *simulateOptions) show(ctx context.Context, seed uint64) error {
 	return nil
 }
 
-// run runs all seeds, but stops when one breaks an invariant. It then returns
+// runAll runs all seeds, but stops when one breaks an invariant. It then returns
 // errInvariant.
-func (o *simulateOptions) run(ctx context.Context) error {
+func (o *simulateOptions) runAll(ctx context.Context) error {
 	t := totals{began: time.Now(), printedAt: time.Now()}
-	var (
-		mu      sync.Mutex
-		next    = o.first
-		running sync.WaitGroup
-	)
-	take := func() (uint64, bool) {
-		mu.Lock()
-		defer mu.Unlock()
-		if ctx.Err() != nil || t.violation != nil || next-o.first >= o.seeds {
-			return 0, false
-		}
-		next++
-		return next - 1, true
-	}
-	for range o.workers {
-		running.Go(func() {
-			for seed, more := take(); more; seed, more = take() {
-				result, ended := promptly(ctx, func() sim.Result { return sim.Run(sim.Options{Seed: seed, Nodes: o.nodes}) })
-				if !ended {
-					return
-				}
-				mu.Lock()
-				t.add(seed, result)
-				t.progress(o.seeds)
-				mu.Unlock()
+	var mu sync.Mutex // guards t
+	var begun atomic.Uint64
+	_ = trial.Go(ctx, o.workers, func(running context.Context, _ int) error {
+		for n := begun.Add(1); n <= o.seeds && running.Err() == nil; n = begun.Add(1) {
+			seed := o.first + n - 1
+			result, ended := interruptible(ctx, func() sim.Result { return o.run(sim.Options{Seed: seed, Nodes: o.nodes}) })
+			if !ended {
+				break
 			}
-		})
-	}
-	running.Wait()
-	t.print()
-	if t.violation == nil {
+			mu.Lock()
+			t.add(seed, result)
+			t.progress(o.seeds)
+			mu.Unlock()
+			if result.Violation != nil {
+				return errInvariant // stops the other workers
+			}
+		}
+		return nil
+	}).Wait()
+	t.print(o.control)
+	if t.Violation == nil {
 		return context.Cause(ctx)
 	}
 	fmt.Println()
 	err := o.show(ctx, t.broken)
-	again := fmt.Sprintf("scripts/simulate -seed %d", t.broken)
+	again := fmt.Sprintf("scripts/simulate -control %s -seed %d", o.control, t.broken)
 	if o.nodes != 0 {
 		again += fmt.Sprintf(" -nodes %d", o.nodes)
 	}
@@ -112,16 +103,19 @@ func (o *simulateOptions) run(ctx context.Context) error {
 
 func (t *totals) add(seed uint64, r sim.Result) {
 	t.runs++
-	t.promotions += r.Promotions
-	t.votes += r.Votes
-	t.virtual += r.Length
-	t.messages += r.Messages
-	t.written += r.Written
-	t.lost += r.Lost
-	t.takeovers = append(t.takeovers, r.Takeovers...)
-	t.settled = append(t.settled, r.Settled...)
-	if r.Violation != nil && (t.violation == nil || seed < t.broken) {
-		t.broken, t.violation = seed, r.Violation
+	t.Promotions += r.Promotions
+	t.Votes += r.Votes
+	t.Length += r.Length
+	t.Messages += r.Messages
+	t.Decisions += r.Decisions
+	t.Elections += r.Elections
+	t.Written += r.Written
+	t.Lost += r.Lost
+	t.Takeovers = append(t.Takeovers, r.Takeovers...)
+	t.Successions = append(t.Successions, r.Successions...)
+	t.Settled = append(t.Settled, r.Settled...)
+	if r.Violation != nil && (t.Violation == nil || seed < t.broken) {
+		t.broken, t.Violation = seed, r.Violation
 	}
 }
 
@@ -136,26 +130,30 @@ func (t *totals) progress(seeds uint64) {
 	fmt.Fprintf(os.Stderr, "%d of %d seeds in %v\n", t.runs, seeds, time.Since(t.began).Round(time.Second))
 }
 
-func (t *totals) print() {
-	fmt.Printf("%d seeds in %v: %v of virtual time, %d messages\n", t.runs, time.Since(t.began).Round(100*time.Millisecond), t.virtual.Round(time.Second), t.messages)
-	fmt.Printf("%d replicas became primaries, by %d votes\n", t.promotions, t.votes)
-	if t.written > 0 {
-		fmt.Printf("%d of %d acknowledged writes were lost (%.3f %%)\n", t.lost, t.written, 100*float64(t.lost)/float64(t.written))
+func (t *totals) print(control string) {
+	fmt.Printf("%d seeds in %v: %v of virtual time, %d messages", t.runs, time.Since(t.began).Round(100*time.Millisecond), t.Length.Round(time.Second), t.Messages)
+	if control == "raft" {
+		fmt.Printf(", %d elections\n%d replicas became primaries, %d decisions were reported as made\n", t.Elections, t.Promotions, t.Decisions)
+	} else {
+		fmt.Printf("\n%d replicas became primaries, by %d votes\n", t.Promotions, t.Votes)
 	}
-	spread("from a fault until all slots were served again", t.takeovers)
-	spread("from the last fault until all nodes agreed", t.settled)
-	if t.violation == nil {
+	if t.Written > 0 {
+		fmt.Printf("%d of %d acknowledged writes were lost (%.3f %%)\n", t.Lost, t.Written, 100*float64(t.Lost)/float64(t.Written))
+	}
+	printSpread("from a fault until all slots were served again", t.Takeovers)
+	printSpread("from the loss of a leader until the others followed a new one and served", t.Successions)
+	printSpread("from the last fault until all nodes agreed", t.Settled)
+	if t.Violation == nil {
 		fmt.Println("all invariants hold")
 	} else {
-		fmt.Printf("BROKEN by seed %d: %s\n", t.broken, t.violation.Invariant)
+		fmt.Printf("BROKEN by seed %d: %s\n", t.broken, cmp.Or(string(t.Violation.Invariant), t.Violation.Text))
 	}
 }
 
-func spread(what string, d []time.Duration) {
+func printSpread(what string, d []time.Duration) {
 	if len(d) == 0 {
 		return
 	}
-	slices.Sort(d)
-	at := func(percent int) time.Duration { return d[(len(d)-1)*percent/100].Round(10 * time.Millisecond) }
+	at := func(percent float64) time.Duration { return percentile(d, percent).Round(10 * time.Millisecond) }
 	fmt.Printf("%s: median %v, 99 %% within %v, at most %v\n", what, at(50), at(99), at(100))
 }

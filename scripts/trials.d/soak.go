@@ -8,13 +8,16 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 	"slotbench/scripts/trial"
 	"slotbench/targets"
+	"slotbench/targets/nodes"
 	"slotbench/targets/reference"
 )
 
@@ -58,20 +61,20 @@ func soakMain() {
 }
 
 // soak runs the cluster, its clients and the migrations.
-func soak(ctx context.Context, length time.Duration, seed uint64, workers, nodes int) error {
+func soak(ctx context.Context, length time.Duration, seed uint64, workers, size int) error {
 	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/server")
 	if err != nil {
 		return err
 	}
 	defer remove()
-	cluster, err := reference.Launch(ctx, reference.Options{Command: []string{filepath.Join(dir, "server")}, Nodes: nodes})
+	cluster, err := reference.Launch(ctx, reference.Options{Command: []string{filepath.Join(dir, "server")}, Nodes: size})
 	if err != nil {
 		return err
 	}
 	defer func() { _ = cluster.Close(context.WithoutCancel(ctx)) }()
 	client := redis.NewClusterClient(&redis.ClusterOptions{Addrs: cluster.Access().Addrs, MaxRedirects: 16, ReadTimeout: 30 * time.Second})
 	defer client.Close()
-	fmt.Printf("soak: %v, seed %d, %d workers, %d nodes, %d slots moving at once\n", length, seed, workers, nodes, slotsAtOnce)
+	fmt.Printf("soak: %v, seed %d, %d workers, %d nodes, %d slots moving at once\n", length, seed, workers, size, slotsAtOnce)
 
 	ended, cancel := context.WithTimeout(ctx, length)
 	defer cancel()
@@ -80,7 +83,7 @@ func soak(ctx context.Context, length time.Duration, seed uint64, workers, nodes
 	for i := range workers {
 		running.Go(func() { newWorker(client, i, seed, w).run(ended, ctx) })
 	}
-	running.Go(func() { w.migrate(ended, ctx) })
+	running.Go(func() { w.failed = w.migrate(ended, ctx) })
 	w.memory(ended, length)
 	running.Wait()
 	return w.verdict(ctx, length)
@@ -91,107 +94,80 @@ func soak(ctx context.Context, length time.Duration, seed uint64, workers, nodes
 type soakResults struct {
 	cluster targets.Cluster
 
-	mu         sync.Mutex
-	commands   int64
-	wrong      int64
-	migrations int64
-	failed     error // the error of a failed migration
-	early      int64 // resident bytes after growingTenths
-	late       int64
+	commands, wrong, migrations atomic.Int64
+
+	failed      error // the error of a failed migration
+	early, late int64 // resident bytes after growingTenths and at the end; only memory sets them
 }
 
 // reportWrong counts a wrong reply, and prints the first maxReported of them.
 func (w *soakResults) reportWrong(format string, args ...any) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.wrong++
-	if w.wrong <= maxReported {
+	if w.wrong.Add(1) <= maxReported {
 		fmt.Printf("WRONG: "+format+"\n", args...)
 	}
 }
 
 // migrate moves random slots between the nodes until the context ended is done.
 // A migration that has begun is completed.
-func (w *soakResults) migrate(ended, ctx context.Context) {
+func (w *soakResults) migrate(ended, ctx context.Context) error {
 	rnd := rand.New(rand.NewPCG(11, 12))
 	for ended.Err() == nil {
 		t, err := w.cluster.Topology(ctx)
-		if err == nil {
-			n := len(t.Nodes)
-			var moves []targets.Move
-			for range slotsAtOnce {
-				s := slot.Slot(rnd.IntN(int(t.Count())))
-				if from := t.Owner(s); from >= 0 {
-					moves = append(moves, targets.Move{Slot: s, From: from, To: (from + 1 + rnd.IntN(n-1)) % n})
-				}
-			}
-			var moved []targets.Moved
-			moved, err = w.cluster.Migrate(ctx, distinct(moves), targets.Migration{})
-			w.mu.Lock()
-			w.migrations += int64(len(moved))
-			w.mu.Unlock()
-		}
 		if err != nil {
-			w.mu.Lock()
-			w.failed = errors.Join(w.failed, err)
-			w.mu.Unlock()
-			return
+			return err
 		}
-		select {
-		case <-ended.Done():
-		case <-time.After(restBetween):
+		n := len(t.Nodes)
+		var moves []targets.Move
+		for range slotsAtOnce {
+			s := slot.Slot(rnd.IntN(int(t.Count())))
+			if from := t.Owner(s); from >= 0 {
+				moves = append(moves, targets.Move{Slot: s, From: from, To: (from + 1 + rnd.IntN(n-1)) % n})
+			}
 		}
+		moved, err := w.cluster.Migrate(ctx, distinct(moves), targets.Migration{})
+		w.migrations.Add(int64(len(moved)))
+		if err != nil {
+			return err
+		}
+		_ = nodes.Pause(ended, restBetween)
 	}
+	return nil
 }
 
 // memory prints the progress ten times in all, and records the resident memory
 // of the nodes.
 func (w *soakResults) memory(ended context.Context, length time.Duration) {
-	tick := time.NewTicker(length / 10)
-	defer tick.Stop()
 	began := time.Now()
-	for tenth := 1; ; tenth++ {
-		select {
-		case <-ended.Done():
-			return
-		case <-tick.C:
-		}
+	for tenth := 1; nodes.Pause(ended, length*time.Duration(tenth)/10-time.Since(began)) == nil; tenth++ {
 		stats, err := w.cluster.Stats(context.WithoutCancel(ended))
 		if err != nil {
 			w.reportWrong("no statistics: %v", err)
 			continue
 		}
-		rss, keys := int64(0), int64(0)
-		for _, s := range stats {
-			rss += s.RSSBytes
-			keys += s.Keys
-		}
-		w.mu.Lock()
+		rss := lists.SumOf(stats, func(s targets.NodeStats) int64 { return s.RSSBytes })
+		keys := lists.SumOf(stats, func(s targets.NodeStats) int64 { return s.Keys })
 		if tenth <= growingTenths {
 			w.early = rss
 		}
 		w.late = rss
 		fmt.Printf("%8v  %10d commands  %6d slots moved  %8d keys  %5d MB resident  %d wrong\n",
-			time.Since(began).Round(time.Second), w.commands, w.migrations, keys, rss>>20, w.wrong)
-		w.mu.Unlock()
+			time.Since(began).Round(time.Second), w.commands.Load(), w.migrations.Load(), keys, rss>>20, w.wrong.Load())
 	}
 }
 
 // verdict returns an error if replies were wrong, a migration failed or the
 // memory has grown.
 func (w *soakResults) verdict(ctx context.Context, length time.Duration) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
 	err := w.failed
-	if w.wrong > 0 {
-		err = errors.Join(err, fmt.Errorf("%d of %d replies were wrong", w.wrong, w.commands))
+	if w.wrong.Load() > 0 {
+		err = errors.Join(err, fmt.Errorf("%d of %d replies were wrong", w.wrong.Load(), w.commands.Load()))
 	}
 	if length >= flatFrom && w.early > 0 && float64(w.late) > flatShare*float64(w.early) {
 		err = errors.Join(err, fmt.Errorf("memory is not flat: %d MB after four tenths of the time, %d MB at the end", w.early>>20, w.late>>20))
 	}
 	if err == nil && ctx.Err() == nil {
 		fmt.Printf("all %d replies are right, %d slots moved, and memory is %.2f times that after four tenths of the time\n",
-			w.commands, w.migrations, float64(w.late)/float64(max(w.early, 1)))
+			w.commands.Load(), w.migrations.Load(), float64(w.late)/float64(max(w.early, 1)))
 	}
 	return errors.Join(err, ctx.Err())
 }

@@ -21,7 +21,6 @@ import (
 const (
 	soakKeysEach = 40  // keys of each type, for each worker
 	maxMembers   = 700 // of a collection; more than a listpack can hold
-	reportEach   = 1000
 )
 
 // collection returns the model of a key, and creates it if there is none yet.
@@ -45,10 +44,10 @@ func distinct(moves []targets.Move) []targets.Move {
 // soakWorker writes to keys that no other worker uses, so that it can predict
 // every reply.
 type soakWorker struct {
-	client redis.UniversalClient
-	number int
-	rnd    *rand.Rand
-	watch  *soakResults
+	client  redis.UniversalClient
+	number  int
+	rnd     *rand.Rand
+	results *soakResults
 
 	strings  map[string]string
 	counters map[string]int64
@@ -59,7 +58,7 @@ type soakWorker struct {
 }
 
 func newWorker(client redis.UniversalClient, number int, seed uint64, w *soakResults) *soakWorker {
-	return &soakWorker{client: client, number: number, rnd: rand.New(rand.NewPCG(seed, uint64(number))), watch: w,
+	return &soakWorker{client: client, number: number, rnd: rand.New(rand.NewPCG(seed, uint64(number))), results: w,
 		strings: make(map[string]string), counters: make(map[string]int64), hashes: make(map[string]map[string]string),
 		lists: make(map[string][]string), sets: make(map[string]map[string]bool), sorted: make(map[string]map[string]float64)}
 }
@@ -68,13 +67,9 @@ func newWorker(client redis.UniversalClient, number int, seed uint64, w *soakRes
 // in progress is cancelled, too.
 func (w *soakWorker) run(ended, ctx context.Context) {
 	steps := []func(context.Context){w.str, w.str, w.counter, w.hash, w.list, w.set, w.zset, w.transaction, w.expiring}
-	for n := 0; ended.Err() == nil; n++ {
+	for ended.Err() == nil {
 		steps[w.rnd.IntN(len(steps))](ctx)
-		if n%reportEach == reportEach-1 {
-			w.watch.mu.Lock()
-			w.watch.commands += reportEach
-			w.watch.mu.Unlock()
-		}
+		w.results.commands.Add(1)
 	}
 }
 
@@ -92,9 +87,9 @@ func expect[T comparable](w *soakWorker, operation string, got T, err error, wan
 		err = nil
 	}
 	if err != nil && !errors.Is(err, context.Canceled) {
-		w.watch.reportWrong("%s: %v", operation, err)
+		w.results.reportWrong("%s: %v", operation, err)
 	} else if err == nil && got != want {
-		w.watch.reportWrong("%s: %v, want %v", operation, got, want)
+		w.results.reportWrong("%s: %v, want %v", operation, got, want)
 	}
 }
 
@@ -180,7 +175,7 @@ func (w *soakWorker) list(ctx context.Context) {
 		expect(w, "LINDEX "+key, got, err, l[at])
 	default:
 		got, err := w.client.LRange(ctx, key, 0, -1).Result()
-		expect(w, "LRANGE "+key, slices.Equal(got, l) || len(got) == 0 && len(l) == 0, err, true)
+		expect(w, "LRANGE "+key, slices.Equal(got, l), err, true)
 	}
 }
 

@@ -41,14 +41,9 @@ func (w *world) add(s shape) {
 	}
 }
 
-// even returns the slots of each primary: equal shares.
-func (s shape) even() [][]slot.Range {
-	t := slot.Even(slot.DefaultCount, make([]slot.Node, s.primaries))
-	slots := make([][]slot.Range, s.primaries)
-	for i := range slots {
-		slots[i] = t.Owned(i)
-	}
-	return slots
+// even returns a topology in which the primaries have equal shares of the slots.
+func (s shape) even() *slot.Topology {
+	return slot.Even(slot.DefaultCount, make([]slot.Node, s.primaries))
 }
 
 // restore starts nodes that have formed a cluster before. Processes beyond the
@@ -61,13 +56,13 @@ func (w *world) restore(s shape) {
 		m := &members[i]
 		m.ID, m.Host, m.Port, m.BusPort = p.identity.ID, p.host, p.identity.Port, p.identity.BusPort
 		if i < s.primaries {
-			m.Flags, m.ConfigEpoch, m.Slots = gossip.Primary, uint64(i+1), slots[i]
+			m.Flags, m.ConfigEpoch, m.Slots = gossip.Primary, uint64(i+1), slots.Owned(i)
 		} else {
 			m.Flags, m.Of = gossip.Replica, w.processes[s.copies[i-s.primaries]].identity.ID
 		}
 	}
 	for i, p := range nodes {
-		p.disk = &gossip.File{CurrentEpoch: uint64(s.primaries), Members: append([]gossip.Member(nil), members...)}
+		p.disk = &gossip.File{CurrentEpoch: uint64(s.primaries), Members: slices.Clone(members)}
 		p.disk.Members[i].Flags |= gossip.Myself
 		p.start()
 	}
@@ -82,18 +77,15 @@ func (w *world) create(s shape) bool {
 	slots := s.even()
 	for i, p := range w.processes {
 		if i < s.primaries {
-			all := slices.Collect(slot.In(slots[i]))
+			all := slices.Collect(slot.In(slots.Owned(i)))
 			w.order(p, "takes its slots", func(l gossip.Local) error {
 				return p.machine.ChangeSlots(l, func(m *topology.Map) (*topology.Map, error) { return m.Add(all) })
 			})
 		}
 		w.order(p, "gets its epoch", func(l gossip.Local) error { return p.machine.SetConfigEpoch(l, uint64(i+1)) })
 	}
-	first := w.processes[0]
 	for _, p := range w.processes[1:] {
-		w.order(p, "meets n0", func(l gossip.Local) error {
-			return p.machine.Meet(l, first.host, first.identity.Port, first.identity.BusPort)
-		})
+		w.meetFirst(p)
 	}
 	if !w.pass(SettleBound(w.timeout()), 500*time.Millisecond, w.acquainted) {
 		w.fail(ViewsConverge, nil, "nodes that met the same one do not know each other")
@@ -106,17 +98,20 @@ func (w *world) create(s shape) bool {
 	return true
 }
 
+// meetFirst introduces a process to the first one.
+func (w *world) meetFirst(p *process) {
+	first := w.processes[0]
+	w.order(p, "meets n0", func(l gossip.Local) error {
+		return p.machine.Meet(l, first.host, first.identity.Port, first.identity.BusPort)
+	})
+}
+
 // acquainted reports whether every node has the ids of all others.
 func (w *world) acquainted() bool {
 	for _, p := range w.processes {
 		members := p.machine.Members()
-		if len(members) != len(w.processes) {
+		if len(members) != len(w.processes) || slices.ContainsFunc(members, func(m gossip.Member) bool { return m.Flags&gossip.Handshake != 0 }) {
 			return false
-		}
-		for i := range members {
-			if members[i].Flags&gossip.Handshake != 0 {
-				return false
-			}
 		}
 	}
 	return true

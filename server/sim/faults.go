@@ -85,7 +85,7 @@ func (w *world) storm(length time.Duration) {
 	w.slow, w.repeats, w.slowDisks = w.random.IntN(50), w.random.IntN(20), w.random.IntN(100)
 	for end := w.now + length; w.now < end && w.violation == nil; {
 		w.disturb()
-		w.pass(20*time.Millisecond+time.Duration(w.random.Int64N(int64(w.timeout()/2))), time.Hour, nil)
+		w.pass(20*time.Millisecond+w.upTo(w.timeout()/2), time.Hour, nil)
 	}
 }
 
@@ -107,9 +107,9 @@ func (w *world) disturb() {
 		w.say(p, "loses its power")
 		p.kill(true)
 	case 2:
-		p.doom = spared + 1 + killPoint(w.random.IntN(int(dooms-1)))
+		p.killAt = notKilled + 1 + killPoint(w.random.IntN(int(killPoints-1)))
 	case 3:
-		length := time.Duration(w.random.Int64N(int64(2 * w.timeout())))
+		length := w.upTo(2 * w.timeout())
 		w.say(p, "stops for %v", length)
 		p.sleep(length)
 	case 4:
@@ -132,12 +132,7 @@ func (w *world) disturb() {
 		}
 	case 9:
 		w.say(nil, "all partitions end")
-		for _, a := range w.processes {
-			for _, b := range w.processes {
-				w.block(a, b, false)
-			}
-		}
-		w.resend()
+		w.unblock()
 	default:
 		w.say(p, "loses its connections")
 		for _, link := range slices.Sorted(maps.Keys(p.ports)) {
@@ -173,7 +168,7 @@ func (w *world) operate() {
 		if w.random.IntN(3) == 0 {
 			w.disturb()
 		}
-		w.pass(time.Duration(w.random.Int64N(int64(w.timeout()))), time.Hour, nil)
+		w.pass(w.upTo(w.timeout()), time.Hour, nil)
 	}
 }
 

@@ -1,9 +1,10 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"math/rand/v2"
+	"slices"
 	"time"
 
 	"slotbench/server/gossip"
@@ -48,14 +49,10 @@ func Measure(q Quiet) (Heartbeat, error) {
 	if q.Nodes < 3 {
 		return Heartbeat{}, fmt.Errorf("%d nodes: a cluster needs 3", q.Nodes)
 	}
-	s := gossip.DefaultSettings()
+	w := emptyWorld(Options{Seed: q.Seed}, 0xbea7)
+	w.ordered, w.noRestarts = true, true
 	if q.Timeout > 0 {
-		s.TimeoutMillis = q.Timeout.Milliseconds()
-	}
-	w := &world{
-		options: Options{Seed: q.Seed, New: newGossip}, settings: s, random: rand.New(rand.NewPCG(q.Seed, 0xbea7)),
-		ids: map[string]*process{}, claims: map[uint64][]claim{}, forks: map[primaryTerm]int64{},
-		ordered: true, lasting: true,
+		w.settings.TimeoutMillis = q.Timeout.Milliseconds()
 	}
 	w.latency = 200 * time.Microsecond
 	members := shape{primaries: (q.Nodes + 1) / 2}
@@ -67,10 +64,7 @@ func Measure(q Quiet) (Heartbeat, error) {
 	w.add(late)
 	newcomer := w.processes[q.Nodes]
 	w.restore(members)
-	length := q.For
-	if length == 0 {
-		length = w.timeout()
-	}
+	length := cmp.Or(q.For, w.timeout())
 	acquainted := w.timeout()/2 + time.Second
 	begun := w.now
 	pass := func(d time.Duration) {
@@ -84,7 +78,7 @@ func Measure(q Quiet) (Heartbeat, error) {
 	pass(acquainted) // all links are open, and every node has received a ping
 
 	var h Heartbeat
-	messages, bytes := w.messages, w.bytes
+	messages, bytes := w.result.Messages, w.bytes
 	var used time.Duration
 	if q.CPU != nil {
 		used = q.CPU()
@@ -93,7 +87,7 @@ func Measure(q Quiet) (Heartbeat, error) {
 	if q.CPU != nil {
 		h.CPU = (q.CPU() - used).Seconds() / length.Seconds()
 	}
-	h.Messages = float64(w.messages-messages) / length.Seconds()
+	h.Messages = float64(w.result.Messages-messages) / length.Seconds()
 	h.Bytes = float64(w.bytes-bytes) / length.Seconds()
 
 	if q.NoNews {
@@ -101,9 +95,7 @@ func Measure(q Quiet) (Heartbeat, error) {
 	}
 	newcomer.start()
 	first := w.processes[0]
-	w.order(newcomer, "meets n0", func(l gossip.Local) error {
-		return newcomer.machine.Meet(l, first.host, first.identity.Port, first.identity.BusPort)
-	})
+	w.meetFirst(newcomer)
 	var err error
 	if h.Joined, err = w.news(func(p *process) bool { return p.knows(newcomer, 0) }); err != nil {
 		return h, fmt.Errorf("a new node: %w", err)
@@ -136,12 +128,7 @@ func (w *world) news(heard func(p *process) bool) (time.Duration, error) {
 // knows reports whether the process has the id and the given flags of another
 // process.
 func (p *process) knows(other *process, flags gossip.Flags) bool {
-	for _, m := range p.machine.Members() {
-		if m.ID == other.identity.ID {
-			return m.Flags&flags == flags
-		}
-	}
-	return false
+	return slices.ContainsFunc(p.machine.Members(), func(m gossip.Member) bool { return m.ID == other.identity.ID && m.Flags&flags == flags })
 }
 
 // The lengths of messages on the bus, in bytes.

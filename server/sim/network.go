@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"slotbench/server/gossip"
@@ -47,11 +48,10 @@ const (
 
 // network carries messages between the processes.
 type network struct {
-	latency   time.Duration // shortest delay of a message; most take up to twice as long
-	slow      int           // of a thousand packets, the number that TCP has to send twice
-	blocked   [][]bool      // blocked[from][to]: packets in this direction are lost
-	cuts      int           // number of true values in blocked
-	kept      []port        // ends for which messages are held back
+	slow      int      // of a thousand packets, the number that TCP has to send twice
+	blocked   [][]bool // blocked[from][to]: packets in this direction are lost
+	cuts      int      // number of true values in blocked
+	kept      []port   // ends for which messages are held back
 	addresses map[address]*process
 
 	// After a link has broken, the sender does not know which messages have
@@ -71,9 +71,9 @@ type repeat struct {
 
 // delay returns the time that a message takes to arrive.
 func (w *world) delay() time.Duration {
-	d := w.latency + time.Duration(w.random.Int64N(int64(w.latency)))
+	d := w.latency + w.upTo(w.latency)
 	if w.slow > 0 && w.random.IntN(1000) < w.slow {
-		d += 200*time.Millisecond + time.Duration(w.random.Int64N(int64(time.Second)))
+		d += 200*time.Millisecond + w.upTo(time.Second)
 	}
 	return d
 }
@@ -97,11 +97,16 @@ func (w *world) block(a, b *process, blocked bool) {
 	}
 }
 
-// resend makes TCP repeat the held messages, after a random time.
-func (w *world) resend() {
+// unblock ends all partitions, and makes TCP repeat the held messages after a
+// random time.
+func (w *world) unblock() {
+	for _, row := range w.blocked {
+		clear(row)
+	}
+	w.cuts = 0
 	for _, at := range w.kept {
 		to := &at.conn.ends[at.side]
-		w.queue.add(event{at: w.now + 1 + time.Duration(w.random.Int64N(int64(resendMost))), kind: retries, side: at.side, process: to.process, conn: at.conn})
+		w.queue.add(event{at: w.now + 1 + w.upTo(resendMost), kind: retries, side: at.side, process: to.process, conn: at.conn})
 	}
 }
 
@@ -112,7 +117,7 @@ func (w *world) dial(p *process, d gossip.Dial) {
 	p.ports[d.Link] = port{c, 0}
 	c.ends[1].process = w.addresses[address{d.Host, d.Port}]
 	if c.ends[1].process == nil {
-		w.hearOfBreak(c, 0)
+		w.reportBreak(c, 0)
 		return
 	}
 	w.queue.add(event{at: w.now + w.delay(), kind: knocks, side: 1, process: c.ends[1].process, conn: c})
@@ -125,17 +130,17 @@ func (w *world) knock(e event) {
 	switch {
 	case !from.known || from.life != p.life:
 		return // the process that has dialled has given up
-	case q.dark || w.cut(p, q):
+	case q.hostDown || w.cut(p, q):
 		c.tries++
 		if c.tries == dialTries {
-			w.hearOfBreak(c, 0)
+			w.reportBreak(c, 0)
 			return
 		}
 		e.at = w.now + dialRetry
 		w.queue.add(e)
 		return
 	case q.machine == nil:
-		w.hearOfBreak(c, 0)
+		w.reportBreak(c, 0)
 		return
 	}
 	to.life = q.life
@@ -175,9 +180,9 @@ func (w *world) arrive(e event) {
 	case w.cuts > 0 && w.blocked[c.ends[1-e.side].process.index][p.index]:
 		to.held = append(to.held, e.message)
 		w.kept = append(w.kept, port{c, e.side})
-	case p.dark:
+	case p.hostDown:
 	case to.life != p.life || p.machine == nil:
-		w.hearOfBreak(c, 1-e.side) // the receiving host has closed the connection
+		w.reportBreak(c, 1-e.side) // the receiving host has closed the connection
 	default:
 		p.happen(e)
 	}
@@ -190,12 +195,7 @@ func (w *world) retry(e event) {
 	if len(to.held) == 0 || w.blocked[e.conn.ends[1-e.side].process.index][to.process.index] {
 		return
 	}
-	for i, at := range w.kept {
-		if at.conn == e.conn && at.side == e.side {
-			w.kept = append(w.kept[:i], w.kept[i+1:]...)
-			break
-		}
-	}
+	w.kept = slices.DeleteFunc(w.kept, func(at port) bool { return at == port{e.conn, e.side} })
 	held := to.held
 	to.held = nil
 	for _, m := range held {
@@ -208,17 +208,17 @@ func (w *world) tear(c *conn) {
 	c.broken = true
 	for side := range uint8(2) {
 		if c.ends[side].process != nil {
-			w.hearOfBreak(c, side)
+			w.reportBreak(c, side)
 		}
 	}
 }
 
-// hearOfBreak informs one end that its connection is broken. Sometimes it does
+// reportBreak informs one end that its connection is broken. Sometimes it does
 // so much later.
-func (w *world) hearOfBreak(c *conn, side uint8) {
+func (w *world) reportBreak(c *conn, side uint8) {
 	at := w.now + w.delay()
 	if w.random.IntN(8) == 0 {
-		at += time.Duration(w.random.Int64N(int64(2 * time.Second)))
+		at += w.upTo(2 * time.Second)
 	}
 	w.queue.add(event{at: at, kind: breaks, side: side, process: c.ends[side].process, conn: c})
 }

@@ -18,7 +18,7 @@ type process struct {
 	host     string
 	machine  Machine // nil: the process is not running
 	life     int     // number of times that the process has ended
-	dark     bool    // the host has no power or no network, so nothing at its address answers
+	hostDown bool    // the host has no power or no network, so nothing at its address answers
 	ports    map[gossip.Link]port
 	clock    clock
 	tickAt   time.Duration // when the machine's next tick is due
@@ -29,7 +29,7 @@ type process struct {
 	backup  *gossip.File // an earlier version of disk
 	writing *gossip.File // the file that is being saved; nil: none is
 	effects gossip.Effects
-	doom    killPoint
+	killAt  killPoint
 
 	asleep bool          // the process is suspended, or waits for its disk
 	until  time.Duration // when the process goes on
@@ -45,11 +45,11 @@ type process struct {
 type killPoint uint8
 
 const (
-	spared killPoint = iota
+	notKilled killPoint = iota
 	beforeSave
 	afterSave
 	halfSent
-	dooms
+	killPoints
 )
 
 // clock is a node's own clock. Its speed may be wrong, and an operator may set
@@ -82,7 +82,7 @@ func (p *process) local() gossip.Local {
 // start starts the process from the file on its disk.
 func (p *process) start() {
 	w := p.world
-	p.dark = false
+	p.hostDown = false
 	p.ports = map[gossip.Link]port{}
 	p.machine = w.options.New(p.identity, w.settings, w.random.Uint64())
 	if err := p.restore(); err != nil {
@@ -90,9 +90,9 @@ func (p *process) start() {
 		return
 	}
 	p.writes.begin(p)
-	p.look()
+	p.observe()
 	p.tickAt = never
-	p.tickIn(time.Duration(w.random.Int64N(int64(clockTick))))
+	p.tickIn(w.upTo(clockTick))
 }
 
 // tickIn schedules the machine's next tick after the time rest, unless an
@@ -110,7 +110,7 @@ func (p *process) restore() error {
 	if file == nil {
 		return nil
 	}
-	if !p.world.lasting {
+	if !p.world.noRestarts {
 		var err error
 		if file, err = gossip.ParseFile(file.Append(nil)); err != nil {
 			return err
@@ -119,22 +119,22 @@ func (p *process) restore() error {
 	return p.machine.Restore(file)
 }
 
-// kill ends the process. If dark is true, the host stops as well, so that it
+// kill ends the process. If hostDown is true, the host stops as well, so that it
 // does not close the connections.
-func (p *process) kill(dark bool) {
+func (p *process) kill(hostDown bool) {
 	w := p.world
 	w.catchUp()
 	if p.writing != nil && w.random.IntN(2) == 0 {
 		p.disk = p.writing
 	}
 	for _, link := range slices.Sorted(maps.Keys(p.ports)) {
-		if at := p.ports[link]; !dark {
+		if at := p.ports[link]; !hostDown {
 			w.send(at.conn, at.side, nil)
 		}
 	}
-	p.machine, p.ports, p.dark = nil, nil, dark
+	p.machine, p.ports, p.hostDown = nil, nil, hostDown
 	p.life++
-	p.asleep, p.inbox, p.writing, p.effects, p.doom = false, nil, nil, gossip.Effects{}, spared
+	p.asleep, p.inbox, p.writing, p.effects, p.killAt = false, nil, nil, gossip.Effects{}, notKilled
 	p.writes.accepting, p.claim = false, claim{}
 }
 
@@ -203,9 +203,9 @@ func (p *process) happen(e event) {
 		delete(p.ports, here.link)
 		p.machine.Unlinked(p.local(), here.link)
 	default:
-		p.world.messages++
+		p.world.result.Messages++
 		p.world.bytes += busBytes(e.message)
-		p.world.hear(p, there.process, e.message)
+		p.world.recordMessage(p, there.process, e.message)
 		p.machine.Receive(p.local(), here.link, e.message)
 	}
 	p.finish()
@@ -217,24 +217,24 @@ func (p *process) finish() {
 	effects := p.machine.Take()
 	rest := time.Duration(p.machine.NextTickMillis()) * time.Millisecond
 	p.tickIn(rest - rest/1000*time.Duration(p.clock.speed)/1000)
-	if !effects.Save || p.world.lasting {
+	if !effects.Save || p.world.noRestarts {
 		p.carryOut(effects)
 		return
 	}
 	w := p.world
 	file := p.machine.File()
-	if p.doom == beforeSave {
+	if p.killAt == beforeSave {
 		w.say(p, "is killed before it has saved")
 		p.kill(false)
 		return
 	}
 	if w.slowDisks > 0 && w.random.IntN(1000) < w.slowDisks {
 		p.writing, p.effects = file, effects
-		p.sleep(time.Duration(w.random.Int64N(int64(w.timeout()))))
+		p.sleep(w.upTo(w.timeout()))
 		return
 	}
 	p.disk = file
-	switch p.doom {
+	switch p.killAt {
 	case afterSave:
 		w.say(p, "is killed when it has saved")
 		p.kill(false)
@@ -263,7 +263,7 @@ func (p *process) carryOut(e gossip.Effects) {
 		p.writes.pausedUntil = w.now + time.Duration(e.PauseMillis)*time.Millisecond
 	}
 	if e.Changed {
-		p.look()
+		p.observe()
 	}
 	for _, link := range e.Close {
 		if at, known := p.ports[link]; known {
@@ -284,4 +284,4 @@ func (p *process) carryOut(e gossip.Effects) {
 }
 
 // String returns the process's name in transcripts.
-func (p *process) String() string { return p.world.names[p.index] }
+func (p *process) String() string { return processName(p.index) }

@@ -10,15 +10,17 @@ import (
 type kind uint8
 
 const (
-	ticks     kind = iota // the machine's next tick is due
-	wakes                 // a suspended process goes on
-	knocks                // a connection request arrives
-	connects              // the process that has dialled is informed that its link is open
-	arrives               // a message arrives; if there is none, the other end has closed the link
-	breaks                // one end is informed that its link is broken
-	retries               // TCP repeats the messages that a partition has held back
-	clockTick = 100 * time.Millisecond
+	ticks    kind = iota // the machine's next tick is due
+	wakes                // a suspended process goes on
+	knocks               // a connection request arrives
+	connects             // the process that has dialled is informed that its link is open
+	arrives              // a message arrives; if there is none, the other end has closed the link
+	breaks               // one end is informed that its link is broken
+	retries              // TCP repeats the messages that a partition has held back
 )
+
+// clockTick is the shortest interval between two ticks of a machine.
+const clockTick = 100 * time.Millisecond
 
 // event is something that happens at a certain time. Runs of package gossip use
 // the fields from kind to message. Runs of package raft use only do.
@@ -32,34 +34,6 @@ type event struct {
 	conn    *conn
 	message *gossip.Message
 	do      func()
-}
-
-// timeline holds the virtual time of a run, and the future events.
-type timeline struct {
-	now   time.Duration
-	queue queue
-	over  bool // an invariant is broken, so the run ends
-}
-
-// pass advances the time by up to `most`, and calls happen for each event. It
-// calls enough at intervals of `every`, and returns true as soon as enough
-// does. enough may be nil.
-func (t *timeline) pass(most, every time.Duration, happen func(e event), enough func() bool) bool {
-	for end := t.now + most; t.now < end && !t.over; {
-		stop := min(end, t.now+every)
-		for e, more := t.queue.next(stop); more; e, more = t.queue.next(stop) {
-			t.now = e.at
-			happen(e)
-			if t.over {
-				return false
-			}
-		}
-		t.now = stop
-		if enough != nil && enough() {
-			return true
-		}
-	}
-	return false
 }
 
 func (e *event) before(other *event) bool {

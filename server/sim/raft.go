@@ -1,5 +1,5 @@
 // The files raft*.go test package raft; the other files test package gossip.
-// Both use the same timeline, but different networks. The nodes of package
+// Both use the same virtual time, but different networks. The nodes of package
 // gossip need the order that TCP keeps. The machine of package raft accepts
 // messages in any order.
 //
@@ -28,39 +28,11 @@ import (
 	"slotbench/server/raft"
 )
 
-// RaftOptions holds the options of a run.
-type RaftOptions struct {
-	Seed   uint64
-	Nodes  int                   // 0: a random number
-	Record bool                  // record the events for Result.Transcript
-	Break  func(m *raft.Message) // changes each message on its way, to break a rule on purpose; may be nil
-	faults func(w *raftWorld)    // causes the faults after the cluster has formed; nil: random faults
-}
-
-// RaftResult is the result of a run.
-type RaftResult struct {
-	Violation string // the broken invariant; "": none
-	Length    time.Duration
-	Messages  int
-	Decisions int             // number of commands that a proposer got an answer to
-	Takeovers int             // number of replicas that replaced their primary
-	Elections int             // number of terms that had a leader
-	Settled   []time.Duration // times from the end of the faults until all nodes agreed and served clients
-	// Successions holds the times from the loss of a leader until all remaining
-	// nodes followed a new leader and served clients.
-	Successions []time.Duration
-	Transcript  string // "": not recorded
-}
-
-// raftWorld is the state of a run.
+// raftWorld is the state of a run of package raft.
 type raftWorld struct {
-	RaftResult
-	options RaftOptions
-	random  *mathrand.Rand
-	timeline
+	run
 	processes  []*raftProcess
 	settings   raft.Settings
-	latency    time.Duration
 	lossy      int                    // of a thousand messages, the number that are lost
 	fullDisks  int                    // of a thousand decisions, the number for which a node's disk is full when the node first tries to store them
 	twice      int                    // of a thousand messages, the number that arrive twice
@@ -72,7 +44,6 @@ type raftWorld struct {
 	latest     *raft.State
 	leaderless *leaderless     // set when the leader was lost; nil: all remaining nodes follow a leader
 	terms      map[uint64]bool // terms that had a leader
-	lines      []string
 }
 
 // source replaces the random source of go.etcd.io/raft, so that a seed
@@ -90,11 +61,10 @@ func (s source) Read(into []byte) (int, error) {
 var running sync.Mutex
 
 // RunRaft simulates a cluster with the given options, and returns the result.
-func RunRaft(o RaftOptions) (result RaftResult) {
+func RunRaft(o Options) (result Result) {
 	running.Lock()
 	defer running.Unlock()
-	w := &raftWorld{options: o, random: mathrand.New(mathrand.NewPCG(o.Seed, 0xa11)), reported: map[uint64]bool{}, states: map[uint64]*raft.State{},
-		terms: map[uint64]bool{}}
+	w := &raftWorld{run: newRun(o, 0xa11), reported: map[uint64]bool{}, states: map[uint64]*raft.State{}, terms: map[uint64]bool{}}
 	before := rand.Reader
 	rand.Reader = source{mathrand.New(mathrand.NewPCG(o.Seed, 1))}
 	defer func() {
@@ -102,11 +72,8 @@ func RunRaft(o RaftOptions) (result RaftResult) {
 		if reason := recover(); reason != nil {
 			w.fail("a step panics: %v\n%s", reason, debug.Stack())
 		}
-		w.Length, w.Elections = w.now, len(w.terms)
-		if o.Record {
-			w.Transcript = strings.Join(w.lines, "\n") + "\n"
-		}
-		result = w.RaftResult
+		w.result.Elections = len(w.terms)
+		result = w.end(w.transcript)
 	}()
 	w.play()
 	return
@@ -114,31 +81,20 @@ func RunRaft(o RaftOptions) (result RaftResult) {
 
 // fail records a broken invariant, and ends the run.
 func (w *raftWorld) fail(format string, args ...any) {
-	if w.Violation == "" {
-		w.over = true
-		w.Violation = w.shorten(fmt.Sprintf(format, args...))
-		w.say(nil, "BROKEN: %s", w.Violation)
+	if w.violation == nil {
+		w.violation = &Violation{At: w.now, Text: w.shorten(fmt.Sprintf(format, args...))}
+		w.say(nil, "BROKEN: %s", w.violation.Text)
 	}
 }
 
-// say adds an event to the transcript. p is the process that the event
-// concerns, or nil.
-func (w *raftWorld) say(p *raftProcess, format string, args ...any) {
-	if w.options.Record {
-		who := "–"
-		if p != nil {
-			who = p.String()
-		}
-		w.lines = append(w.lines, fmt.Sprintf("%9.3f  %-4s %s", w.now.Seconds(), who, w.shorten(fmt.Sprintf(format, args...))))
+// transcript returns all recorded events.
+func (w *raftWorld) transcript() string {
+	var b strings.Builder
+	b.WriteString(w.heading(w.timeout()))
+	for _, e := range w.events {
+		fmt.Fprintf(&b, "%9.3f  %-4s %s\n", e.at.Seconds(), e.who, e.text)
 	}
-}
-
-// shorten replaces the nodes' ids in a text with their short names.
-func (w *raftWorld) shorten(text string) string {
-	for _, p := range w.processes {
-		text = strings.ReplaceAll(text, p.id(), p.String())
-	}
-	return text
+	return b.String()
 }
 
 // after calls do when d has passed.
@@ -146,9 +102,9 @@ func (w *raftWorld) after(d time.Duration, do func()) {
 	w.queue.add(event{at: w.now + max(d, 0), do: do})
 }
 
-// pass advances the time; see timeline.pass.
+// pass advances the time; see run.advance.
 func (w *raftWorld) pass(most time.Duration, enough func() bool) bool {
-	return w.timeline.pass(most, 100*time.Millisecond, func(e event) { e.do() }, func() bool {
+	return w.advance(most, 100*time.Millisecond, func(e event) { e.do() }, func() bool {
 		w.noteSuccession()
 		return enough != nil && enough()
 	})

@@ -14,35 +14,37 @@ import (
 func TestRaftBrokenRules(t *testing.T) {
 	for _, test := range []struct {
 		rule, notice string
-		options      RaftOptions
+		options      Options
 	}{
-		{"a lease has an end", "both accept writes", RaftOptions{Break: func(m *raft.Message) {
+		{"a lease has an end", "both accept writes", Options{Break: func(m *raft.Message) {
 			if m.Grant != nil && m.Grant.Lease > 0 {
 				m.Grant.Lease += int64(5 * time.Second)
 			}
 		}}},
-		{"a lease begins with the state of its time", "both accept writes", RaftOptions{Break: func(m *raft.Message) {
+		{"a lease begins with the state of its time", "both accept writes", Options{Break: func(m *raft.Message) {
 			if m.Grant != nil {
 				m.Grant.Index = 0
 			}
 		}}},
-		{"a new leader asks when the old one had a majority", "both accept writes", RaftOptions{Break: func(m *raft.Message) {
+		{"a new leader asks when the old one had a majority", "both accept writes", Options{Break: func(m *raft.Message) {
 			if m.Beat != nil {
 				m.Beat.Before = math.MaxInt64 / 2
 			}
 		}}},
-		{"nodes report to the leader", "does not serve", RaftOptions{Break: func(m *raft.Message) { m.Beat = nil }}},
+		{"nodes report to the leader", "does not serve", Options{Break: func(m *raft.Message) { m.Beat = nil }}},
 	} {
 		t.Run(test.rule, func(t *testing.T) {
 			const seeds = 400
 			for seed := range uint64(seeds) {
 				o := test.options
 				o.Seed = seed
-				if r := RunRaft(o); strings.Contains(r.Violation, test.notice) {
-					t.Logf("seed %d: %s", seed, r.Violation)
+				v := RunRaft(o).Violation
+				if v == nil {
+					continue
+				}
+				t.Logf("seed %d: %s", seed, v.Text)
+				if strings.Contains(v.Text, test.notice) {
 					return
-				} else if r.Violation != "" {
-					t.Logf("seed %d: %s", seed, r.Violation)
 				}
 			}
 			t.Errorf("%d seeds do not notice it", seeds)
@@ -53,7 +55,7 @@ func TestRaftBrokenRules(t *testing.T) {
 // TestRaftReplay checks that the same seed gives the same run.
 func TestRaftReplay(t *testing.T) {
 	for seed := range uint64(5) {
-		first, second := RunRaft(RaftOptions{Seed: seed, Record: true}), RunRaft(RaftOptions{Seed: seed, Record: true})
+		first, second := RunRaft(Options{Seed: seed, Record: true}), RunRaft(Options{Seed: seed, Record: true})
 		if first.Transcript != second.Transcript || first.Messages != second.Messages {
 			t.Errorf("seed %d gives\n%s\nand then\n%s", seed, first.Transcript, second.Transcript)
 		}

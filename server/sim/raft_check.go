@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bytes"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -38,9 +39,9 @@ func (p *raftProcess) written() (all []slot.Slot) {
 	return all
 }
 
-// look reacts to a change of the machine's state, as package plane does. Then
+// observe reacts to a change of the machine's state, as package plane does. Then
 // it checks the invariants, such as that no slot has two writers.
-func (p *raftProcess) look() {
+func (p *raftProcess) observe() {
 	w, s := p.world, p.machine.State()
 	if s == nil {
 		return
@@ -52,8 +53,7 @@ func (p *raftProcess) look() {
 	if me.HandingTo != "" && member && p.heldFor != me.HandingAt {
 		p.catchUp()
 		p.heldFor = me.HandingAt
-		life := p.life
-		w.after(w.delay(), func() { p.step(life, func() { p.machine.Beat(p.local()) }) })
+		p.later(w.delay(), func() { p.machine.Beat(p.local()) })
 	} else if me.HandingTo == "" {
 		p.heldFor = 0
 	}
@@ -66,20 +66,16 @@ func (p *raftProcess) look() {
 			p.move(*m)
 		}
 	}
-	for at, name := range p.held {
-		if !present[name] {
-			delete(p.held, at)
-		}
-	}
-	w.sameState(p, s)
-	w.oneWriter(p)
-	w.keepsCopies(p)
+	maps.DeleteFunc(p.held, func(_ slot.Slot, name string) bool { return !present[name] })
+	w.checkSameState(p, s)
+	w.checkOneWriter(p)
+	w.checkCopiesKept(p)
 }
 
-// keepsCopies checks a primary that has lost its data. It must not serve
+// checkCopiesKept checks a primary that has lost its data. It must not serve
 // clients while a replica still has the data, because the replica would then
 // delete them. Replicas that the leader cannot reach are not checked.
-func (w *raftWorld) keepsCopies(p *raftProcess) {
+func (w *raftWorld) checkCopiesKept(p *raftProcess) {
 	if !p.data.blank || p.data.offset > 0 || p.disturbed() || !p.serves() {
 		return
 	}
@@ -100,9 +96,9 @@ func (p *raftProcess) disturbed() bool {
 	return p.asleep || p.writing != nil || p.world.lossy > 0 || p.world.parted
 }
 
-// sameState checks that all processes have the same state after the same
+// checkSameState checks that all processes have the same state after the same
 // decisions.
-func (w *raftWorld) sameState(p *raftProcess, s *raft.State) {
+func (w *raftWorld) checkSameState(p *raftProcess, s *raft.State) {
 	if p.checked == s {
 		return
 	}
@@ -112,7 +108,7 @@ func (w *raftWorld) sameState(p *raftProcess, s *raft.State) {
 	known := w.states[s.Decisions]
 	if known == nil {
 		w.states[s.Decisions] = &short
-		w.count(s)
+		w.countPromotions(s)
 		return
 	}
 	rest, knownRest := short, *known
@@ -125,12 +121,12 @@ func (w *raftWorld) sameState(p *raftProcess, s *raft.State) {
 	}
 }
 
-// count counts the replicas that have replaced their primary in a new state.
-func (w *raftWorld) count(s *raft.State) {
+// countPromotions counts the replicas that have replaced their primary in a new state.
+func (w *raftWorld) countPromotions(s *raft.State) {
 	if w.latest != nil && s.Decisions > w.latest.Decisions {
 		for _, n := range w.latest.Nodes {
 			if now, member := s.Node(n.ID); member && n.Of != "" && now.Of == "" && len(s.SlotsOf(n.ID)) > 0 {
-				w.Takeovers++
+				w.result.Promotions++
 			}
 		}
 	}
@@ -139,9 +135,9 @@ func (w *raftWorld) count(s *raft.State) {
 	}
 }
 
-// oneWriter checks that no other process accepts writes to the same slots as
+// checkOneWriter checks that no other process accepts writes to the same slots as
 // this process.
-func (w *raftWorld) oneWriter(p *raftProcess) {
+func (w *raftWorld) checkOneWriter(p *raftProcess) {
 	if !p.serves() || p.heldFor != 0 {
 		return
 	}
@@ -174,7 +170,7 @@ func (p *raftProcess) move(m raft.Move) {
 			}
 		})
 	}
-	w.after(time.Duration(w.random.Int64N(int64(w.timeout()/4))), func() {
+	w.after(w.upTo(w.timeout()/4), func() {
 		if w.random.IntN(8) == 0 {
 			giveUp("the target is full")
 			return
@@ -184,10 +180,8 @@ func (p *raftProcess) move(m raft.Move) {
 				return
 			}
 			p.catchUp()
-			for _, r := range m.Ranges {
-				for at := int(r.First); at <= int(r.Last); at++ {
-					p.held[slot.Slot(at)] = name
-				}
+			for at := range slot.In(m.Ranges) {
+				p.held[at] = name
 			}
 			target := w.byID(m.Target)
 			if target != nil && !w.blocked[p.index][target.index] {
@@ -290,13 +284,13 @@ func (w *raftWorld) noteSuccession() {
 		}
 		common = known
 	}
-	w.Successions = append(w.Successions, w.now-w.leaderless.since)
+	w.result.Successions = append(w.result.Successions, w.now-w.leaderless.since)
 	w.leaderless = nil
 }
 
-// advise restarts new nodes that try to join through a node which has left the
+// redirectJoiners restarts new nodes that try to join through a node which has left the
 // cluster. They then use another member.
-func (w *raftWorld) advise() {
+func (w *raftWorld) redirectJoiners() {
 	all := w.members()
 	for _, p := range all {
 		if p.machine != nil && p.machine.State() == nil && !slices.Contains(all, p.contact) {
@@ -311,7 +305,7 @@ func (w *raftWorld) advise() {
 // settle ends all faults, and waits until all nodes agree and serve clients. It
 // returns false if they do not, which breaks an invariant.
 func (w *raftWorld) settle() bool {
-	if w.Violation != "" {
+	if w.violation != nil {
 		return false
 	}
 	w.say(nil, "all faults end")
@@ -319,7 +313,7 @@ func (w *raftWorld) settle() bool {
 	w.lossy, w.twice, w.fullDisks = 0, 0, 0
 	w.split(func(*raftProcess) bool { return false }, false)
 	for _, p := range w.members() {
-		p.doom = 0
+		p.killAfter = 0
 		if p.machine == nil {
 			p.start()
 		} else if p.asleep {
@@ -329,7 +323,7 @@ func (w *raftWorld) settle() bool {
 	}
 	began, agreed := w.now, 0
 	if !w.pass(settleBound(w.timeout()), func() bool {
-		w.advise()
+		w.redirectJoiners()
 		if w.disagreement() == "" {
 			agreed++
 		} else {
@@ -342,26 +336,22 @@ func (w *raftWorld) settle() bool {
 		}
 		return false
 	}
-	w.Settled = append(w.Settled, w.now-began)
+	w.result.Settled = append(w.result.Settled, w.now-began)
 	w.say(nil, "all nodes agree")
 	w.parted = false
 	w.voters, _ = w.members()[0].machine.Members()
-	w.kept()
-	return w.Violation == ""
+	w.checkDecisionsKept()
+	return w.violation == nil
 }
 
-// kept checks that every command which was answered is still part of the state.
-func (w *raftWorld) kept() {
+// checkDecisionsKept checks that every command which was answered is still part of the state.
+func (w *raftWorld) checkDecisionsKept() {
 	s := w.members()[0].machine.State()
 	if len(s.Answers) == 1024 {
 		return // the state has dropped the oldest answers
 	}
-	known := map[uint64]bool{}
-	for _, a := range s.Answers {
-		known[a.Command] = true
-	}
 	for id := range w.reported {
-		if !known[id] {
+		if !slices.ContainsFunc(s.Answers, func(a raft.Answer) bool { return a.Command == id }) {
 			w.fail("a decision is lost that was reported as made")
 		}
 	}
@@ -385,12 +375,11 @@ func minorityBound(timeout time.Duration) time.Duration { return timeout }
 // majority reports whether the given processes have most of the votes. It
 // counts the nodes that could vote when the cluster last settled.
 func (w *raftWorld) majority(group func(p *raftProcess) bool) bool {
-	votes, all := 0, 0
+	votes := 0
 	for _, id := range w.voters {
-		all++
 		if p := w.byID(id); p != nil && group(p) {
 			votes++
 		}
 	}
-	return 2*votes > all
+	return 2*votes > len(w.voters)
 }

@@ -48,16 +48,16 @@ func (w *raftWorld) lose() {
 		if !left(leader) {
 			w.leaderless = &leaderless{began, left}
 		}
-		w.served(left, wanted)
+		w.checkServed(left, wanted)
 	}
 	w.pass(began+minorityBound(w.timeout())-w.now, nil)
 	if !w.majority(left) {
-		w.stopped(left)
+		w.checkStopped(left)
 	}
 	if apart && !w.majority(func(p *raftProcess) bool { return gone[p] }) {
-		w.stopped(func(p *raftProcess) bool { return gone[p] })
+		w.checkStopped(func(p *raftProcess) bool { return gone[p] })
 	}
-	w.pass(time.Duration(w.random.Int64N(int64(2*w.timeout()))), nil)
+	w.pass(w.upTo(2*w.timeout()), nil)
 }
 
 // replaceable returns the slots that the remaining processes can serve: their
@@ -81,9 +81,9 @@ func (w *raftWorld) replaceable(left func(p *raftProcess) bool) (wanted []slot.S
 	return wanted
 }
 
-// served checks that the remaining processes serve the wanted slots within
+// checkServed checks that the remaining processes serve the wanted slots within
 // takeoverBound.
-func (w *raftWorld) served(left func(p *raftProcess) bool, wanted []slot.Slot) {
+func (w *raftWorld) checkServed(left func(p *raftProcess) bool, wanted []slot.Slot) {
 	missing := func() (count int) {
 		var served [slots]bool
 		for _, p := range w.members() {
@@ -106,8 +106,8 @@ func (w *raftWorld) served(left func(p *raftProcess) bool, wanted []slot.Slot) {
 	}
 }
 
-// stopped checks that no process of a minority serves clients.
-func (w *raftWorld) stopped(minority func(p *raftProcess) bool) {
+// checkStopped checks that no process of a minority serves clients.
+func (w *raftWorld) checkStopped(minority func(p *raftProcess) bool) {
 	for _, p := range w.members() {
 		if minority(p) && p.serves() {
 			w.fail("%s reaches only a minority of the voters since %v, and serves clients", p, minorityBound(w.timeout()))
@@ -123,7 +123,7 @@ func (w *raftWorld) storm() {
 		if w.random.IntN(3) == 0 {
 			w.order()
 		}
-		w.pass(time.Duration(w.random.Int64N(int64(w.timeout()))), nil)
+		w.pass(w.upTo(w.timeout()), nil)
 	}
 }
 
@@ -140,9 +140,9 @@ func (w *raftWorld) disturb() {
 		w.say(p, "is killed")
 		p.kill()
 	case 1:
-		p.doom = 1 + w.random.IntN(3)
+		p.killAfter = 1 + w.random.IntN(3)
 	case 2, 3:
-		length := time.Duration(w.random.Int64N(int64(2 * w.timeout())))
+		length := w.upTo(2 * w.timeout())
 		w.say(p, "stops for %v", length)
 		p.sleep(length)
 	case 4:
@@ -168,7 +168,7 @@ func (w *raftWorld) operate() {
 		if w.random.IntN(4) == 0 {
 			w.disturb()
 		}
-		w.pass(time.Duration(w.random.Int64N(int64(w.timeout()/2))), nil)
+		w.pass(w.upTo(w.timeout()/2), nil)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 func TestRaftLeaderLeavesWhileVoterIsDead(t *testing.T) {
 	const nodes = 5
 	for dead := 1; dead < nodes; dead++ { // one of these nodes is the first choice as the successor
-		r := RunRaft(RaftOptions{Seed: 1, Nodes: nodes, Record: true, faults: func(w *raftWorld) {
+		r := RunRaft(Options{Seed: 1, Nodes: nodes, Record: true, faults: func(w *raftWorld) {
 			leader, owner := w.processes[0], w.processes[1+dead%(nodes-1)]
 			w.giveAllSlots(owner)
 			w.processes[dead].kill()
@@ -21,7 +21,7 @@ func TestRaftLeaderLeavesWhileVoterIsDead(t *testing.T) {
 				w.fail("the leader has not left after %v", takeoverBound(w.timeout()))
 			}
 		}})
-		if r.Violation != "" {
+		if r.Violation != nil {
 			t.Errorf("n%d is dead:\n%s", dead, r.Transcript)
 		}
 	}
@@ -31,7 +31,7 @@ func TestRaftLeaderLeavesWhileVoterIsDead(t *testing.T) {
 // just after its primary has died. The replica has the only copy of the keys,
 // so it must replace the primary instead of leaving.
 func TestRaftReplicaLeavesWhilePrimaryIsDead(t *testing.T) {
-	r := RunRaft(RaftOptions{Seed: 1, Nodes: 4, Record: true, faults: func(w *raftWorld) {
+	r := RunRaft(Options{Seed: 1, Nodes: 4, Record: true, faults: func(w *raftWorld) {
 		other, primary, replica := w.processes[0], w.processes[1], w.processes[2]
 		w.giveAllSlots(primary)
 		replica.propose(&raft.Command{Replicate: &raft.Replicate{Node: replica.id(), Of: primary.id()}})
@@ -45,7 +45,7 @@ func TestRaftReplicaLeavesWhilePrimaryIsDead(t *testing.T) {
 			w.fail("the replica has not taken over after %v", takeoverBound(w.timeout()))
 		}
 	}})
-	if r.Violation != "" {
+	if r.Violation != nil {
 		t.Error(r.Transcript)
 	}
 }

@@ -28,12 +28,8 @@ func (w *raftWorld) send(from *raftProcess, l raft.Letter) {
 		w.options.Break(&l.Message)
 	}
 	snapshot := l.Raft != nil && l.Raft.GetType() == pb.MsgSnap
-	lost := func() {
-		life := from.life
-		w.after(w.delay(), func() { from.step(life, func() { from.machine.Lost(from.local(), l.To, snapshot) }) })
-	}
 	if w.blocked[from.index][to.index] || w.random.IntN(1000) < w.lossy {
-		lost()
+		from.later(w.delay(), func() { from.machine.Lost(from.local(), l.To, snapshot) })
 		return
 	}
 	for range 1 + min(1, w.random.IntN(1000)/max(1, 1000-w.twice)) {
@@ -42,20 +38,19 @@ func (w *raftWorld) send(from *raftProcess, l raft.Letter) {
 			if to.life != life || to.machine == nil || w.blocked[from.index][to.index] {
 				return
 			}
-			w.Messages++
+			w.result.Messages++
 			to.step(life, func() { to.machine.Receive(to.local(), l.Message) })
 		})
 	}
 	if snapshot {
-		life := from.life
-		w.after(w.delay(), func() { from.step(life, func() { from.machine.SnapshotSent(from.local(), l.To) }) })
+		from.later(w.delay(), func() { from.machine.SnapshotSent(from.local(), l.To) })
 	}
 }
 
 func (w *raftWorld) delay() time.Duration {
-	d := w.latency + time.Duration(w.random.Int64N(int64(w.latency)))
+	d := w.latency + w.upTo(w.latency)
 	if w.lossy > 0 && w.random.IntN(50) == 0 {
-		d += time.Duration(w.random.Int64N(int64(w.timeout() / 2)))
+		d += w.upTo(w.timeout() / 2)
 	}
 	return d
 }

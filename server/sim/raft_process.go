@@ -20,15 +20,15 @@ type raftProcess struct {
 	number  uint64       // see raft.Number
 	contact *raftProcess // the node through which this one joins a cluster; nil: it begins a cluster
 
-	machine *raft.Machine // nil: the process is not running
-	life    int           // number of times that the process has ended
-	asleep  bool
-	sleeps  int        // number of times that the process was suspended
-	writing *raft.Disk // data that cannot be stored because the disk is full; nil: there are none
-	inbox   []func()   // steps that wait while the process is suspended or its disk is full
-	tickAt  time.Duration
-	doom    int         // number of decisions to store until the process is killed; 0: it is not killed
-	checked *raft.State // the last state that sameState has checked
+	machine   *raft.Machine // nil: the process is not running
+	life      int           // number of times that the process has ended
+	asleep    bool
+	sleeps    int        // number of times that the process was suspended
+	writing   *raft.Disk // data that cannot be stored because the disk is full; nil: there are none
+	inbox     []func()   // steps that wait while the process is suspended or its disk is full
+	tickAt    time.Duration
+	killAfter int         // number of decisions to store until the process is killed; 0: it is not killed
+	checked   *raft.State // the last state that checkSameState has checked
 
 	speed    int64 // error of the clock's speed, in millionths
 	disk     raft.Disk
@@ -55,7 +55,7 @@ func (w *raftWorld) add() *raftProcess {
 	p := &raftProcess{world: w, index: i, speed: w.random.Int64N(9000) - 4500}
 	p.self = raft.Node{ID: w.newID(), Host: fmt.Sprintf("10.0.0.%d", i+1), Port: 6379, BusPort: 16379}
 	p.number = raft.Number(p.self.ID)
-	w.processes = append(w.processes, p)
+	w.processes, w.nodeIDs = append(w.processes, p), append(w.nodeIDs, p.id())
 	for j := range w.blocked {
 		w.blocked[j] = append(w.blocked[j], false)
 	}
@@ -68,7 +68,7 @@ func (w *raftWorld) newID() string {
 }
 
 // String returns the process's name in transcripts.
-func (p *raftProcess) String() string { return fmt.Sprintf("n%d", p.index) }
+func (p *raftProcess) String() string { return processName(p.index) }
 
 func (p *raftProcess) id() string { return p.self.ID }
 
@@ -106,7 +106,7 @@ func (p *raftProcess) start() {
 // kill ends the process.
 func (p *raftProcess) kill() {
 	p.catchUp()
-	p.machine, p.asleep, p.writing, p.inbox, p.doom = nil, false, nil, nil, 0
+	p.machine, p.asleep, p.writing, p.inbox, p.killAfter = nil, false, nil, nil, 0
 	p.life++
 }
 
@@ -138,7 +138,7 @@ func (p *raftProcess) takeSteps() {
 // Until then, the machine waits, but the node still serves clients while it has
 // a lease.
 func (p *raftProcess) fillDisk(d raft.Disk) {
-	length := time.Duration(p.world.random.Int64N(int64(2 * p.world.timeout())))
+	length := p.world.upTo(2 * p.world.timeout())
 	p.world.say(p, "has a full disk for %v", length)
 	p.writing = &d
 	life := p.life
@@ -179,7 +179,7 @@ func (p *raftProcess) local() raft.Local {
 // suspended. It does nothing if the process has ended since the given life.
 func (p *raftProcess) step(life int, do func()) {
 	switch {
-	case p.life != life || p.machine == nil || p.world.Violation != "":
+	case p.life != life || p.machine == nil || p.world.violation != nil:
 	case p.asleep, p.writing != nil:
 		p.inbox = append(p.inbox, do)
 	default:
@@ -188,6 +188,13 @@ func (p *raftProcess) step(life int, do func()) {
 			p.finish()
 		}
 	}
+}
+
+// later runs a step of the machine after the time d, unless the process has ended
+// by then.
+func (p *raftProcess) later(d time.Duration, do func()) {
+	life := p.life
+	p.world.after(d, func() { p.step(life, do) })
 }
 
 // finish stores the data of the last step, carries out its effects, and
@@ -202,9 +209,9 @@ func (p *raftProcess) finish() {
 		for _, l := range early {
 			w.send(p, l)
 		}
-		if p.doom > 0 && len(disk.Entries) > 0 {
-			p.doom--
-			if p.doom == 0 {
+		if p.killAfter > 0 && len(disk.Entries) > 0 {
+			p.killAfter--
+			if p.killAfter == 0 {
 				if w.random.IntN(2) == 0 {
 					p.store(disk)
 				}
@@ -219,18 +226,18 @@ func (p *raftProcess) finish() {
 		}
 		p.store(disk)
 		p.carryOut()
-		if w.Violation != "" {
+		if w.violation != nil {
 			return
 		}
 	}
 	if s := p.machine.Compact(); s != nil {
-		p.compact(s)
+		p.disk.Snapshot = s
+		p.dropEntries(func(e *pb.Entry) bool { return e.GetIndex() <= s.GetMetadata().GetIndex() })
 	}
 	if p.tickAt <= w.now {
 		next := time.Duration(p.machine.NextTick()-p.nanos()) + time.Microsecond
 		p.tickAt = w.now + max(next, time.Microsecond)
-		life := p.life
-		w.after(p.tickAt-w.now, func() { p.step(life, func() { p.machine.Tick(p.local()) }) })
+		p.later(p.tickAt-w.now, func() { p.machine.Tick(p.local()) })
 	}
 }
 
@@ -248,9 +255,9 @@ func (p *raftProcess) carryOut() {
 	for _, l := range e.Send {
 		w.send(p, l)
 	}
-	p.hear(e.Answers)
+	p.recordAnswers(e.Answers)
 	if e.Changed {
-		p.look()
+		p.observe()
 		if leader, term := p.machine.Leader(); leader == p.id() {
 			w.terms[term] = true
 		}
@@ -265,26 +272,16 @@ func (p *raftProcess) store(d raft.Disk) {
 	if d.Snapshot != nil {
 		p.disk.Snapshot, p.disk.Entries = d.Snapshot, nil
 	}
-	if len(d.Entries) == 0 {
-		return
+	if len(d.Entries) > 0 {
+		p.dropEntries(func(e *pb.Entry) bool { return e.GetIndex() >= d.Entries[0].GetIndex() })
+		p.disk.Entries = append(p.disk.Entries, d.Entries...)
 	}
-	var kept []*pb.Entry
-	for _, e := range p.disk.Entries {
-		if e.GetIndex() < d.Entries[0].GetIndex() {
-			kept = append(kept, e)
-		}
-	}
-	p.disk.Entries = append(kept, d.Entries...)
 }
 
-func (p *raftProcess) compact(s *pb.Snapshot) {
-	var kept []*pb.Entry
-	for _, e := range p.disk.Entries {
-		if e.GetIndex() > s.GetMetadata().GetIndex() {
-			kept = append(kept, e)
-		}
-	}
-	p.disk.Snapshot, p.disk.Entries = s, kept
+// dropEntries removes entries from the disk. It changes a copy of the list,
+// because the machine may still use it.
+func (p *raftProcess) dropEntries(drop func(e *pb.Entry) bool) {
+	p.disk.Entries = slices.DeleteFunc(slices.Clone(p.disk.Entries), drop)
 }
 
 // propose proposes a command, and records it until the answer arrives.
@@ -296,16 +293,16 @@ func (p *raftProcess) propose(c *raft.Command) {
 	})
 }
 
-// hear records the answers to this process's commands. The state must contain
+// recordAnswers records the answers to this process's commands. The state must contain
 // these decisions from then on.
-func (p *raftProcess) hear(answers []raft.Answer) {
+func (p *raftProcess) recordAnswers(answers []raft.Answer) {
 	for _, a := range answers {
 		text, own := p.proposed[a.Command]
 		if !own {
 			continue
 		}
 		delete(p.proposed, a.Command)
-		p.world.Decisions++
+		p.world.result.Decisions++
 		p.world.reported[a.Command] = true
 		if a.Refusal != nil {
 			text += ": " + a.Refusal.Text
@@ -353,10 +350,8 @@ func (p *raftProcess) catchUp() {
 }
 
 func (w *raftWorld) byID(id string) *raftProcess {
-	for _, p := range w.processes {
-		if p.id() == id {
-			return p
-		}
+	if i := slices.Index(w.nodeIDs, id); i >= 0 {
+		return w.processes[i]
 	}
 	return nil
 }

@@ -15,10 +15,10 @@ func TestRaftSnapshot(t *testing.T) {
 		decisions = 2500
 		mostKept  = 1000 // limit for the entries after the last snapshot
 	)
-	r := RunRaft(RaftOptions{Seed: 1, Nodes: 3, Record: true, faults: func(w *raftWorld) {
+	r := RunRaft(Options{Seed: 1, Nodes: 3, Record: true, faults: func(w *raftWorld) {
 		first, away := w.processes[0], w.processes[2]
 		away.kill()
-		w.lines = nil // ignore the snapshot that the node got when it joined
+		w.events = nil // ignore the snapshot that the node got when it joined
 		for i := range decisions {
 			first.propose(&raft.Command{Rename: &raft.Rename{Name: strings.Repeat("x", i%10)}})
 			w.pass(w.latency*4, nil)
@@ -30,8 +30,8 @@ func TestRaftSnapshot(t *testing.T) {
 		}
 		w.settle()
 	}})
-	if r.Violation != "" {
-		t.Fatal(r.Violation)
+	if r.Violation != nil {
+		t.Fatal(r.Violation.Text)
 	}
 	if r.Decisions < decisions || !strings.Contains(r.Transcript, "n2   has the state of the cluster up to decision") {
 		t.Errorf("%d decisions, and n2 got no snapshot", r.Decisions)

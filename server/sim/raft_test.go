@@ -21,11 +21,11 @@ func TestRaftInvariants(t *testing.T) {
 		if i >= seeds {
 			seed = raftSeedsBroken[i-seeds]
 		}
-		r := RunRaft(RaftOptions{Seed: seed})
-		if r.Violation != "" {
-			t.Fatalf("scripts/simulate -control raft -seed %d\n%s", seed, RunRaft(RaftOptions{Seed: seed, Record: true}).Transcript)
+		r := RunRaft(Options{Seed: seed})
+		if r.Violation != nil {
+			t.Fatalf("scripts/simulate -control raft -seed %d\n%s", seed, RunRaft(Options{Seed: seed, Record: true}).Transcript)
 		}
-		takeovers, decisions, elections = takeovers+r.Takeovers, decisions+r.Decisions, elections+r.Elections
+		takeovers, decisions, elections = takeovers+r.Promotions, decisions+r.Decisions, elections+r.Elections
 	}
 	if n := int(seeds); takeovers < n/2 || decisions < 5*n || elections < 2*n {
 		t.Errorf("%d takeovers, %d decisions and %d elections in %d runs are too few to test anything", takeovers, decisions, elections, n)

@@ -27,7 +27,7 @@ func (w *world) play() {
 		case 0, 1, 2:
 			w.lose()
 		case 3, 4:
-			w.storm(time.Second + time.Duration(w.random.Int64N(int64(6*w.timeout()))))
+			w.storm(time.Second + w.upTo(6*w.timeout()))
 		default:
 			w.operate()
 		}
@@ -74,12 +74,7 @@ func (w *world) settle() bool {
 		}
 	}
 	return w.pass(3*copyMost, clockTick, func() bool {
-		for _, p := range w.processes {
-			if p.writes.of != nil && !p.writes.linked() {
-				return false
-			}
-		}
-		return true
+		return !slices.ContainsFunc(w.processes, func(p *process) bool { return p.writes.of != nil && !p.writes.linked() })
 	}) || w.violation == nil
 }
 
@@ -88,14 +83,9 @@ func (w *world) heal() {
 	w.say(nil, "all faults end")
 	w.catchUp()
 	w.slow, w.repeats, w.slowDisks, w.copies = 0, 0, 0, nil
-	for _, a := range w.processes {
-		for _, b := range w.processes {
-			w.block(a, b, false)
-		}
-	}
-	w.resend()
+	w.unblock()
 	for _, p := range w.processes {
-		p.doom = spared
+		p.killAt = notKilled
 		switch {
 		case p.machine == nil:
 			p.start()
@@ -160,15 +150,15 @@ func (w *world) lose() {
 	}
 	w.pass(began+MinorityBound(w.timeout())-w.now, w.timeout(), nil)
 	if 2*left <= size {
-		w.stopped(rest)
+		w.checkStopped(rest)
 	}
 	if apart && 2*(size-left) <= size {
-		w.stopped(others)
+		w.checkStopped(others)
 	}
 }
 
-// stopped checks that the nodes of a minority accept no writes.
-func (w *world) stopped(minority []*process) {
+// checkStopped checks that the nodes of a minority accept no writes.
+func (w *world) checkStopped(minority []*process) {
 	for _, p := range minority {
 		if p.machine != nil && !p.asleep && p.writes.accepting {
 			w.fail(MinorityStops, []*process{p}, "%s reaches only a minority of the primaries since %v, and accepts writes", p, MinorityBound(w.timeout()))

@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"time"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 	"slotbench/server/gossip"
 )
@@ -46,7 +47,7 @@ const (
 
 // Violation is a broken invariant.
 type Violation struct {
-	Invariant Invariant
+	Invariant Invariant     // "" in runs of package raft
 	At        time.Duration // since the run began
 	Text      string        // what the processes have done
 	Nodes     []string      // names of the processes
@@ -73,19 +74,14 @@ func (c *claim) overlaps(other *claim) (slot.Slot, bool) {
 
 // fail records a broken invariant, and ends the run.
 func (w *world) fail(i Invariant, who []*process, format string, args ...any) {
-	if w.violation != nil {
-		return
-	}
-	w.over = true
-	w.violation = &Violation{Invariant: i, At: w.now, Text: fmt.Sprintf(format, args...)}
-	for _, p := range who {
-		w.violation.Nodes = append(w.violation.Nodes, p.String())
+	if w.violation == nil {
+		w.violation = &Violation{Invariant: i, At: w.now, Text: fmt.Sprintf(format, args...), Nodes: lists.Map(who, (*process).String)}
 	}
 }
 
-// look records the slots that the process serves, after its machine has
+// observe records the slots that the process serves, after its machine has
 // changed.
-func (p *process) look() {
+func (p *process) observe() {
 	w, s := p.world, p.machine.Standing()
 	p.catchUp()
 	before := p.claim

@@ -16,11 +16,11 @@ package sim
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"runtime/debug"
 	"time"
 
 	"slotbench/server/gossip"
+	"slotbench/server/raft"
 	"slotbench/server/topology"
 )
 
@@ -51,8 +51,13 @@ type Options struct {
 	Seed   uint64
 	Nodes  int  // 0: a random number
 	Record bool // record the events for Result.Transcript
-	// New creates the machines. If it is nil, gossip.New creates them.
+
+	// New creates the machines of Run. If it is nil, gossip.New creates them.
 	New func(id gossip.Identity, s gossip.Settings, seed uint64) Machine
+
+	// Break changes each message of RunRaft, to break a rule on purpose. It may be nil.
+	Break  func(m *raft.Message)
+	faults func(w *raftWorld) // causes the faults of RunRaft; nil: random faults
 }
 
 // Result is the result of a run.
@@ -61,72 +66,66 @@ type Result struct {
 	Length     time.Duration
 	Messages   int64
 	Promotions int             // number of replicas that became primaries
-	Votes      int             // number of votes in elections
-	Written    int64           // number of acknowledged writes; each primary accepts one a millisecond
-	Lost       int64           // number of acknowledged writes that a promoted replica did not have
-	Takeovers  []time.Duration // times from a fault until all slots were served again
 	Settled    []time.Duration // times from the end of the faults until all nodes agreed
 	Transcript string          // "": not recorded
+
+	// Only Run sets these.
+	Votes     int             // number of votes in elections
+	Written   int64           // number of acknowledged writes; each primary accepts one a millisecond
+	Lost      int64           // number of acknowledged writes that a promoted replica did not have
+	Takeovers []time.Duration // times from a fault until all slots were served again
+
+	// Only RunRaft sets these.
+	Decisions   int             // number of commands that a proposer got an answer to
+	Elections   int             // number of terms that had a leader
+	Successions []time.Duration // times from the loss of a leader until the remaining nodes followed a new one and served clients
 }
 
-// world is the state of a run.
+// world is the state of a run of package gossip.
 type world struct {
+	run
 	network
-	timeline
-	options   Options
-	settings  gossip.Settings
-	random    *rand.Rand
-	processes []*process
-	names     []string
-	ids       map[string]*process
-	slowDisks int  // of a thousand saves, the number that take long
-	lasting   bool // no node starts again, so nodes need not save their state
+	settings   gossip.Settings
+	processes  []*process
+	ids        map[string]*process
+	slowDisks  int  // of a thousand saves, the number that take long
+	noRestarts bool // no node starts again, so nodes need not save their state
 
-	claims    map[uint64][]claim    // all claims so far, by config epoch
-	ordered   bool                  // an operator's order has created epochs without an election
-	forks     map[primaryTerm]int64 // for each ended primaryTerm, the number of its writes that the next primary had
-	violation *Violation
-	messages  int64
-	bytes     int64 // size of all messages on the bus
-	result    Result
-	record    *record // nil: nothing is recorded
+	claims   map[uint64][]claim    // all claims so far, by config epoch
+	ordered  bool                  // an operator's order has created epochs without an election
+	forks    map[primaryTerm]int64 // for each ended primaryTerm, the number of its writes that the next primary had
+	bytes    int64                 // size of all messages on the bus
+	received []entry               // the messages for the transcript
 }
 
 // Run simulates a cluster with the given options, and returns the result.
 func Run(o Options) (result Result) {
-	if o.New == nil {
-		o.New = newGossip
-	}
 	w := newWorld(o)
 	defer func() {
 		if reason := recover(); reason != nil {
 			w.fail(NoPanic, nil, "%v\n%s", reason, debug.Stack())
 		}
-		w.result.Violation, w.result.Length, w.result.Messages = w.violation, w.now, w.messages
-		w.result.Transcript = w.record.print(w)
-		result = w.result
+		result = w.end(w.transcript)
 	}()
 	w.play()
 	return
 }
 
-// newGossip returns a correct machine.
-func newGossip(id gossip.Identity, s gossip.Settings, seed uint64) Machine {
-	return gossip.New(id, s, seed)
+// emptyWorld returns a world without processes. stream selects one of the seed's
+// random sequences.
+func emptyWorld(o Options, stream uint64) *world {
+	if o.New == nil {
+		o.New = func(id gossip.Identity, s gossip.Settings, seed uint64) Machine { return gossip.New(id, s, seed) }
+	}
+	return &world{
+		run: newRun(o, stream), settings: gossip.DefaultSettings(),
+		ids: map[string]*process{}, claims: map[uint64][]claim{}, forks: map[primaryTerm]int64{},
+	}
 }
 
+// newWorld returns a world without processes, with random settings.
 func newWorld(o Options) *world {
-	w := &world{
-		options: o,
-		random:  rand.New(rand.NewPCG(o.Seed, 0x5e115)),
-		ids:     map[string]*process{},
-		claims:  map[uint64][]claim{},
-		forks:   map[primaryTerm]int64{},
-	}
-	if o.Record {
-		w.record = &record{}
-	}
-	w.settings = gossip.DefaultSettings()
+	w := emptyWorld(o, 0x5e115)
 	w.settings.TimeoutMillis = int64(1000 * (1 + w.random.IntN(5)))
 	w.settings.FullCoverage = w.random.IntN(4) > 0
 	w.settings.ReplicaMigration = w.random.IntN(4) > 0
@@ -152,7 +151,7 @@ func (w *world) addProcess() *process {
 	p.identity = gossip.Identity{ID: string(id), Port: 6379, BusPort: 16379}
 	p.clock = clock{aheadMillis: w.random.Int64N(2000) - 1000, speed: w.random.Int64N(400) - 200}
 	w.processes = append(w.processes, p)
-	w.names = append(w.names, fmt.Sprintf("n%d", i))
+	w.nodeIDs = append(w.nodeIDs, p.identity.ID)
 	w.ids[p.identity.ID] = p
 	return p
 }
@@ -161,9 +160,9 @@ func (w *world) timeout() time.Duration {
 	return time.Duration(w.settings.TimeoutMillis) * time.Millisecond
 }
 
-// pass advances the time; see timeline.pass.
+// pass advances the time; see run.advance.
 func (w *world) pass(most, every time.Duration, enough func() bool) bool {
-	return w.timeline.pass(most, every, w.happen, enough)
+	return w.advance(most, every, w.happen, enough)
 }
 
 func (w *world) happen(e event) {

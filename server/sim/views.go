@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
 	"math/bits"
 	"slices"
@@ -83,10 +85,8 @@ func (w *world) disagreement() (Invariant, []*process, string) {
 
 // agree reports whether all nodes are running and agree.
 func (w *world) agree() bool {
-	for _, p := range w.processes {
-		if p.machine == nil || p.asleep {
-			return false
-		}
+	if slices.ContainsFunc(w.processes, func(p *process) bool { return p.machine == nil || p.asleep }) {
+		return false
 	}
 	_, _, text := w.disagreement()
 	return text == ""
@@ -94,14 +94,7 @@ func (w *world) agree() bool {
 
 // byID returns the members in the order of their ids.
 func byID(members []gossip.Member) []gossip.Member {
-	members = slices.Clone(members)
-	slices.SortFunc(members, func(a, b gossip.Member) int {
-		if a.ID < b.ID {
-			return -1
-		}
-		return 1
-	})
-	return members
+	return slices.SortedFunc(slices.Values(members), func(a, b gossip.Member) int { return cmp.Compare(a.ID, b.ID) })
 }
 
 // differs returns the name of a property in which two views of a member differ,
@@ -154,9 +147,4 @@ func missing(wanted, served *gossip.Slots) int {
 }
 
 // everySlot holds all slots.
-var everySlot = func() (all gossip.Slots) {
-	for i := range all {
-		all[i] = 0xff
-	}
-	return all
-}()
+var everySlot = gossip.Slots(bytes.Repeat([]byte{0xff}, len(gossip.Slots{})))

@@ -57,14 +57,14 @@ func (p *process) catchUp() {
 	}
 	q := s.of
 	switch {
-	case q.machine == nil && !q.dark, w.now-s.heard > replyMost && s.heard != never:
+	case q.machine == nil && !q.hostDown, w.now-s.heard > replyMost && s.heard != never:
 		s.copying = false
 		return
 	case q.machine == nil, q.asleep, w.cut(p, q):
 		return
 	case !s.copying:
 		s.copying = true
-		s.ready = w.now + time.Duration(w.random.Int64N(int64(copyMost)))
+		s.ready = w.now + w.upTo(copyMost)
 	}
 	if w.now < s.ready {
 		return

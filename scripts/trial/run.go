@@ -1,0 +1,53 @@
+package trial
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"time"
+)
+
+// Result holds the output of a program that has ended, and the time that it took.
+type Result struct {
+	Stdout, Stderr []byte
+	Wall, CPU      time.Duration
+	State          *os.ProcessState
+}
+
+// interruptLimit is the time after which Run kills a program that it has
+// interrupted.
+const interruptLimit = time.Minute
+
+// Run runs a command line to its end. The end of ctx interrupts the program as
+// Ctrl-C does. If the exit code is not 0, the error contains the output.
+func Run(ctx context.Context, line ...string) (Result, error) {
+	var stdout, stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+	cmd.WaitDelay = interruptLimit
+	began := time.Now()
+	err := cmd.Run()
+	r := Result{Stdout: stdout.Bytes(), Stderr: stderr.Bytes(), Wall: time.Since(began), State: cmd.ProcessState}
+	if err != nil {
+		return r, fmt.Errorf("%s: %w\n%s%s", cmd, err, r.Stdout, r.Stderr)
+	}
+	r.CPU = r.State.UserTime() + r.State.SystemTime()
+	return r, nil
+}
+
+// RunJSON works like Run, and decodes the standard output of the program.
+func RunJSON(ctx context.Context, into any, line ...string) (Result, error) {
+	r, err := Run(ctx, line...)
+	if err != nil {
+		return r, err
+	}
+	if err := json.Unmarshal(r.Stdout, into); err != nil {
+		return r, fmt.Errorf("the output of %s: %w", strings.Join(line, " "), err)
+	}
+	return r, nil
+}

@@ -1,0 +1,21 @@
+package main
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// randomDuration returns a random time that is shorter than limit.
+func randomDuration(random *rand.Rand, limit time.Duration) time.Duration {
+	return time.Duration(random.Int64N(int64(limit)))
+}
+
+// percentile sorts the times and returns a percentile, or 0 if there are no times.
+func percentile(times []time.Duration, percent float64) time.Duration {
+	if len(times) == 0 {
+		return 0
+	}
+	slices.Sort(times)
+	return times[int(float64(len(times)-1)*percent/100)]
+}
