@@ -28,8 +28,8 @@ func (m benchMove) String() string {
 	return fmt.Sprintf("%.3g MB in %d slot(s), values of %d B", float64(m.bytes)/1e6, m.slots, m.valueBytes)
 }
 
-// benchedMoves returns the moves to measure. If quick is set, it returns only the most
-// informative ones.
+// benchedMoves returns the moves to measure. If quick is set, it returns only
+// the most informative ones.
 func benchedMoves(quick bool) []benchMove {
 	if quick {
 		return []benchMove{{1, 10_000_000, 1024}, {64, 32 << 20, 1024}}

@@ -29,7 +29,7 @@ type command struct {
 	// log is the file in which the program records its changes; each change
 	// contains word. It is "" if the program has no such file.
 	log, word string
-	// deletesLog is set if the program deletes log once nothing is left to do.
+	// deletesLog is set if the program deletes its log once nothing is left to do.
 	deletesLog bool
 	// check verifies the program's work after exit code 0. It may be nil.
 	check func(context.Context) error

@@ -10,19 +10,20 @@ import (
 	"slotbench/scripts/trial"
 )
 
-// harmPatience limits the time of the whole test.
-const harmPatience = 7 * time.Minute
+// harmTestLimit limits the time of the whole test.
+const harmTestLimit = 7 * time.Minute
 
 // TestNothingIsLost runs one round of the trial that scripts/harm repeats for
 // half an hour.
 func TestNothingIsLost(t *testing.T) {
+	t.Parallel()
 	peer.CLI(t)
 	var out strings.Builder
 	o := harmOptions{servers: "redis7", rounds: 1, first: 1, seed: 1, only: "run,balance", dir: t.TempDir(), out: &out}
 	if err := trial.Build(t.Context(), o.dir, "slotbench/cmd/loadgen", "slotbench/cmd/analyze"); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), harmPatience)
+	ctx, cancel := context.WithTimeout(t.Context(), harmTestLimit)
 	defer cancel()
 	if err := o.run(ctx); err != nil {
 		t.Errorf("%v\n%s", err, out.String())

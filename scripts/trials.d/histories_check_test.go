@@ -9,11 +9,11 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// serial returns the history of clients of a correct server, and the final
+// correctHistory returns the history of clients of a correct server, and the final
 // value of the key. Each operation takes effect at a moment between its call
-// and its return. On average, one answer in `lost` answers is missing; if lost
-// is 0, none is.
-func serial(random *rand.Rand, operations int, counter bool, lost int) (history []operation, value int64) {
+// and its return. On average, one answer in lostEvery is missing; if
+// lostEvery is 0, none is.
+func correctHistory(random *rand.Rand, operations int, counter bool, lostEvery int) (history []operation, value int64) {
 	const clients = 4
 	apart := func() time.Duration { // short enough that the operations of a client never overlap
 		return time.Duration(random.Int64N(int64(2 * time.Millisecond)))
@@ -31,7 +31,7 @@ func serial(random *rand.Rand, operations int, counter bool, lost int) (history 
 			o.kind, o.value, o.answer = set, int64(i+1), value
 			value = o.value
 		}
-		if lost > 0 && random.IntN(lost) == 0 {
+		if lostEvery > 0 && random.IntN(lostEvery) == 0 {
 			o.answered, o.ret = false, never
 		}
 		history = append(history, o)
@@ -41,7 +41,7 @@ func serial(random *rand.Rand, operations int, counter bool, lost int) (history 
 
 func TestFaultlessHistories(t *testing.T) {
 	for seed := range uint64(200) {
-		h, _ := serial(rand.New(rand.NewPCG(seed, 1)), 100, seed%2 == 0, 40)
+		h, _ := correctHistory(rand.New(rand.NewPCG(seed, 1)), 100, seed%2 == 0, 40)
 		if v := judge(state{known: true}, h); v.result != porcupine.Ok {
 			t.Fatalf("seed %d: %s\n%s", seed, v.result, transcript(v.broken))
 		}
@@ -55,7 +55,7 @@ func TestJudgeAgreesWithPorcupine(t *testing.T) {
 	found := map[porcupine.CheckResult]int{}
 	for seed := range uint64(2000) {
 		random := rand.New(rand.NewPCG(seed, 2))
-		h, _ := serial(random, 12, seed%2 == 0, 20)
+		h, _ := correctHistory(random, 12, seed%2 == 0, 20)
 		h[random.IntN(len(h))].answer = int64(random.IntN(len(h)))
 		want, _ := historiesCheck(state{known: true}, slices.DeleteFunc(slices.Clone(h), func(o operation) bool { return o.kind == get && !o.answered }))
 		v := judge(state{known: true}, h)
@@ -72,9 +72,9 @@ func TestJudgeAgreesWithPorcupine(t *testing.T) {
 	}
 }
 
-// at returns o with an answer, and with times that lie after all operations of
-// the history. call and ret are in milliseconds.
-func at(history []operation, call, ret int, o operation) operation {
+// afterAll returns o with an answer, and with times that lie after all
+// operations of the history. call and ret are in milliseconds.
+func afterAll(history []operation, call, ret int, o operation) operation {
 	end := history[len(history)-1].ret + time.Second
 	o.answered, o.call, o.ret = true, end+time.Duration(call)*time.Millisecond, end+time.Duration(ret)*time.Millisecond
 	return o
@@ -84,13 +84,13 @@ func at(history []operation, call, ret int, o operation) operation {
 // was replaced before the read began. judge must return only this read and the
 // write that replaced the value.
 func TestStaleReadIsShown(t *testing.T) {
-	h, value := serial(rand.New(rand.NewPCG(3, 3)), 5000, false, 0)
+	h, value := correctHistory(rand.New(rand.NewPCG(3, 3)), 5000, false, 0)
 	const fresh = 9001
 	h = append(h,
-		at(h, 1, 3, operation{client: 1, kind: set, value: fresh, answer: value, node: "new"}),
-		at(h, 2, 6, operation{client: 2, answer: value, node: "old"}), // correct, because the read overlaps the write
-		at(h, 4, 6, operation{client: 3, answer: value, node: "old"}),
-		at(h, 5, 7, operation{client: 4, answer: fresh, node: "new"}),
+		afterAll(h, 1, 3, operation{client: 1, kind: set, value: fresh, answer: value, node: "new"}),
+		afterAll(h, 2, 6, operation{client: 2, answer: value, node: "old"}), // correct, because the read overlaps the write
+		afterAll(h, 4, 6, operation{client: 3, answer: value, node: "old"}),
+		afterAll(h, 5, 7, operation{client: 4, answer: fresh, node: "new"}),
 	)
 	v := judge(state{known: true}, h)
 	if v.result != porcupine.Illegal || len(v.broken) != 2 || v.broken[0].value != fresh || v.broken[1].client != 3 {
@@ -101,12 +101,12 @@ func TestStaleReadIsShown(t *testing.T) {
 // TestLostIncrementIsShown checks a history in which two increments return the
 // same number, so that one of them was lost.
 func TestLostIncrementIsShown(t *testing.T) {
-	h, value := serial(rand.New(rand.NewPCG(4, 4)), 5000, true, 0)
+	h, value := correctHistory(rand.New(rand.NewPCG(4, 4)), 5000, true, 0)
 	h = append(h,
-		at(h, 1, 4, operation{client: 1, kind: incr, answer: value + 1}),
-		at(h, 2, 4, operation{client: 2, answer: value}),
-		at(h, 3, 6, operation{client: 3, kind: incr, answer: value + 1}),
-		at(h, 7, 8, operation{client: 4, answer: value + 1}),
+		afterAll(h, 1, 4, operation{client: 1, kind: incr, answer: value + 1}),
+		afterAll(h, 2, 4, operation{client: 2, answer: value}),
+		afterAll(h, 3, 6, operation{client: 3, kind: incr, answer: value + 1}),
+		afterAll(h, 7, 8, operation{client: 4, answer: value + 1}),
 	)
 	v := judge(state{known: true}, h)
 	if v.result != porcupine.Illegal || len(v.broken) != 2 || v.broken[0].client != 1 || v.broken[1].client != 3 {

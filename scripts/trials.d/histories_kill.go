@@ -123,8 +123,8 @@ func (e *events) awaitTakeover(ctx context.Context, node int) error {
 	})
 }
 
-// topologyOfOthers returns the topology according to a node other than the given one,
-// which may be cut off.
+// topologyOfOthers returns the topology according to a node other than the given
+// one, which may be cut off.
 func (e *events) topologyOfOthers(ctx context.Context, node int) (*slot.Topology, error) {
 	t, err := e.cluster.Topology(ctx)
 	viewer, can := e.cluster.(interface {

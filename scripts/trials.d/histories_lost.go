@@ -37,8 +37,9 @@ func parts(history []operation, kills []kill) [][]operation {
 	return cut
 }
 
-// initialState returns the state in which a list of operations began, according to the
-// first answer. The state is unknown if the first operation has no answer.
+// initialState returns the state in which a list of operations began, according
+// to the first answer. The state is unknown if the first operation has no
+// answer.
 func initialState(order []operation) state {
 	switch {
 	case len(order) == 0 || !order[0].answered:

@@ -41,14 +41,15 @@ func buildAndTest(m *testing.M) int {
 	return m.Run()
 }
 
-// historiesPatience limits the time of a test.
-const historiesPatience = time.Minute
+// historiesTestLimit limits the time of a test.
+const historiesTestLimit = time.Minute
 
 // TestClusterIsLinearizable checks the registers and counters of a real cluster
 // while slots move and a replica takes over: each must behave as if there were
 // only one copy of it.
 func TestClusterIsLinearizable(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), historiesPatience)
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), historiesTestLimit)
 	defer cancel()
 	var out strings.Builder
 	err := historiesRun(ctx, historiesOptions{server: serverBinary, rounds: 1, seed: 5, clients: 6, keys: 10, nodeTimeout: 5 * time.Second}, &out)

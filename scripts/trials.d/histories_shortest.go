@@ -76,8 +76,8 @@ func counterFault(history []operation) []operation {
 	return nil
 }
 
-// noneInProgress reports whether all earlier operations had returned when operation i was
-// called.
+// noneInProgress reports whether all earlier operations had returned when
+// operation i was called.
 func noneInProgress(history []operation, i int) bool {
 	return !slices.ContainsFunc(history[:i], func(o operation) bool { return o.ret >= history[i].call })
 }

@@ -58,9 +58,9 @@ func (m *Machine) audit() error {
 // a Map that is built from scratch.
 func (m *Machine) auditMap() error {
 	stepwise, mapped := m.Map(), m.mapped
-	m.drawn = nil
+	m.lastMap = nil
 	whole := m.Map()
-	m.drawn = stepwise
+	m.lastMap = stepwise
 	switch {
 	case !slices.Equal(mapped, m.mapped) || !slices.Equal(stepwise.Nodes(), whole.Nodes()) || stepwise.SelfIndex() != whole.SelfIndex():
 		return fmt.Errorf("the map has the nodes %v, not %v", stepwise.Nodes(), whole.Nodes())
@@ -77,9 +77,9 @@ func (m *Machine) auditMap() error {
 	return nil
 }
 
-// TestNonsense sends random messages to the nodes of a cluster. The records of
-// each node must stay consistent.
-func TestNonsense(t *testing.T) {
+// TestRandomMessages sends random messages to the nodes of a cluster. The
+// records of each node must stay consistent.
+func TestRandomMessages(t *testing.T) {
 	w := cluster(t, 3, 1)
 	random := rand.New(rand.NewPCG(w.seed, 1))
 	ids := []string{"", "short", "ffffffffffffffffffffffffffffffffffffffff"}

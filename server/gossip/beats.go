@@ -3,7 +3,7 @@ package gossip
 // An idle node costs least if it wakes up seldom and does much work at a time.
 // So it sends its pings together, at regular times called beats.
 //
-// In a cluster of up to inStepMost nodes, all nodes have the same beats, at
+// In a cluster of up to maxNodesInStep nodes, all nodes have the same beats, at
 // whole seconds of the clock. Most messages then arrive while a node is awake
 // anyway. In a larger cluster, so many messages at one moment would overload
 // the network. There, each node shifts its beats by a random time.
@@ -12,8 +12,8 @@ const (
 	tickMillis   = 100
 	secondMillis = 1000
 	// beatShare is the number of beats that should fit into a node timeout.
-	beatShare  = 15
-	inStepMost = 100
+	beatShare      = 15
+	maxNodesInStep = 100
 )
 
 // NextTickMillis returns the time until Tick must be called again, from 100 ms
@@ -42,7 +42,7 @@ func (m *Machine) needsTicks() bool {
 	return m.self.is(Replica) && (primary == nil || primary.is(Suspected|Failed) || primary.of != nil || !m.following)
 }
 
-// watches reports whether the method watch has to check the node n.
+// watches reports whether checkDueNodes has to check the node n.
 func (m *Machine) watches(n *node) bool { return n != nil && n != m.self && !n.is(NoAddress) }
 
 // secondPassed reports whether the work that is done once a second is due.
@@ -52,7 +52,7 @@ func (m *Machine) secondPassed() bool {
 		return false
 	}
 	phase := int64(0)
-	if len(m.nodes) > inStepMost {
+	if len(m.nodes) > maxNodesInStep {
 		phase = m.phase
 	}
 	m.nextSecond = now + secondMillis - (now-phase)%secondMillis
@@ -83,9 +83,9 @@ func (m *Machine) pingDue(n *node) int64 {
 	return due - ((due-m.nextSecond)%beat+beat)%beat
 }
 
-// dialDue returns the time at which watch tries again to open a link to a node:
-// at the next beat, or earlier. A node that has restarted need not wait for
-// this. It connects to this node, which then connects back at once.
+// dialDue returns the time at which checkDueNodes tries again to open a link to
+// a node: at the next beat, or earlier. A node that has restarted need not wait
+// for this. It connects to this node, which then connects back at once.
 func (m *Machine) dialDue(n *node) int64 {
 	beat := m.beatMillis()
 	due := m.now() + beat
@@ -96,8 +96,8 @@ func (m *Machine) dialDue(n *node) int64 {
 	return due
 }
 
-// silentDue returns the time at which watch checks a node that has not answered
-// a ping yet.
+// silentDue returns the time at which checkDueNodes checks a node that has not
+// answered a ping yet.
 func (m *Machine) silentDue(n *node) int64 {
 	due := min(max(n.pingSent, n.heard)+m.settings.TimeoutMillis/2, n.pingSent+m.settings.TimeoutMillis)
 	if due <= m.now() {

@@ -2,9 +2,9 @@ package gossip
 
 import "testing"
 
-// rests advances the time, and calls each machine's Tick only when
+// runWithFewTicks advances the time, and calls each machine's Tick only when
 // NextTickMillis demands it. It returns the number of these calls.
-func (w *world) rests(millis int64, each func()) (ticks int) {
+func (w *world) runWithFewTicks(millis int64, each func()) (ticks int) {
 	due := make([]int64, len(w.nodes))
 	for end := w.now + millis; w.now < end; w.now += 10 {
 		for i, s := range w.nodes {
@@ -24,11 +24,11 @@ func (w *world) rests(millis int64, each func()) (ticks int) {
 	return ticks
 }
 
-// TestRest runs a cluster twice: with ten ticks a second, and with only the
+// TestFewTicks runs a cluster twice: with ten ticks a second, and with only the
 // necessary ticks. With few ticks, the nodes must send about as many pings.
 // They must not delay a ping much beyond half a node timeout, and must detect a
 // dead node in time.
-func TestRest(t *testing.T) {
+func TestFewTicks(t *testing.T) {
 	const nodes, timeout, minutes = 10, 15_000, 3
 	w := newWorld(t, nodes)
 	for i, s := range w.nodes {
@@ -57,7 +57,7 @@ func TestRest(t *testing.T) {
 	w.run(minutes * 60_000)
 	often := sent() - before
 	before = sent()
-	ticks := w.rests(minutes*60_000, func() {
+	ticks := w.runWithFewTicks(minutes*60_000, func() {
 		for _, s := range w.nodes {
 			for _, n := range s.nodes {
 				if n != s.self && w.now-n.ponged > timeout/2+1000 {
@@ -68,7 +68,7 @@ func TestRest(t *testing.T) {
 	})
 	seldom := sent() - before
 	if ratio := float64(seldom) / float64(often); ratio < 0.9 || ratio > 1.1 {
-		t.Errorf("%d pings with rests, %d without", seldom, often)
+		t.Errorf("%d pings with few ticks, %d with all", seldom, often)
 	}
 	if most := nodes * minutes * 60 * 11 / 10; ticks > most {
 		t.Errorf("%d ticks, want one a second and node: %d at most", ticks, most)
@@ -78,7 +78,7 @@ func TestRest(t *testing.T) {
 	victim.kill()
 	died := w.now
 	found := int64(0)
-	w.rests(3*timeout, func() {
+	w.runWithFewTicks(3*timeout, func() {
 		if n := w.nodes[0].byID[victim.id()]; found == 0 && n.is(Failed) {
 			found = w.now - died
 		}
@@ -100,7 +100,7 @@ func TestDeadNode(t *testing.T) {
 	}
 	dead, others := w.nodes[2], w.nodes[:2]
 	dead.kill()
-	w.rests(40_000, func() {})
+	w.runWithFewTicks(40_000, func() {})
 	for _, s := range others {
 		if n := s.byID[dead.id()]; !n.is(Failed) || s.Map().Serves() {
 			t.Fatal("the cluster serves without a primary")
@@ -108,7 +108,7 @@ func TestDeadNode(t *testing.T) {
 		s.dials = 0
 	}
 	const seconds = 20
-	ticks := w.rests(seconds*1000, func() {})
+	ticks := w.runWithFewTicks(seconds*1000, func() {})
 	if most := 3 * seconds * 12 / 10; ticks > most {
 		t.Errorf("%d ticks of three nodes in %d seconds, want %d at most", ticks, seconds, most)
 	}
@@ -119,7 +119,7 @@ func TestDeadNode(t *testing.T) {
 	}
 	dead.restart()
 	back, linked := w.now, int64(0)
-	w.rests(2000, func() {
+	w.runWithFewTicks(2000, func() {
 		if linked == 0 && others[0].byID[dead.id()].reachable() && others[1].byID[dead.id()].reachable() {
 			linked = w.now - back
 		}

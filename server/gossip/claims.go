@@ -7,31 +7,31 @@ import (
 	"slotbench/internal/slot"
 )
 
-// claim applies the slots that a message's sender claims. If another node has a
-// newer claim to one of them, claim informs the sender.
-func (m *Machine) claim(sender *node, msg *Message) {
-	leader, claimed := sender.leader(), cmp.Or(msg.Slots, &noSlots)
+// applyClaim applies the slots that a message's sender claims. If another node
+// has a newer claim to one of them, it informs the sender.
+func (m *Machine) applyClaim(sender *node, msg *Message) {
+	primary, claimed := sender.shardPrimary(), cmp.Or(msg.Slots, &noSlots)
 	switch {
-	case leader == nil:
+	case primary == nil:
 		return
-	case sender == leader && leader.partial: // its last claim lacked some of its slots; this one may contain them again
-	case leader.slots == claimed || *leader.slots == *claimed:
+	case sender == primary && primary.partial: // its last claim lacked some of its slots; this one may contain them again
+	case primary.slots == claimed || *primary.slots == *claimed:
 		return
 	}
-	if sender == leader {
-		m.accept(sender, msg.ConfigEpoch, claimed)
+	if sender == primary {
+		m.acceptClaim(sender, msg.ConfigEpoch, claimed)
 	}
-	m.correct(sender, msg.ConfigEpoch, claimed)
+	m.correctClaim(sender, msg.ConfigEpoch, claimed)
 }
 
-// accept makes a primary the owner of the slots that it claims. If a slot's
+// acceptClaim makes a primary the owner of the slots that it claims. If a slot's
 // owner has the same or a higher epoch, the slot stays with its owner.
-func (m *Machine) accept(claimer *node, epoch uint64, claimed *Slots) {
+func (m *Machine) acceptClaim(claimer *node, epoch uint64, claimed *Slots) {
 	if claimer == m.self {
 		return
 	}
-	ours := m.self.leader() // this node or, if it is a replica, its primary
-	var lost []slot.Slot    // lost slots of which this node still has keys
+	ours := m.self.shardPrimary() // this node or, if it is a replica, its primary
+	var lost []slot.Slot          // lost slots of which this node still has keys
 	total, taken := 0, 0
 	changed := false
 	claimer.partial = false
@@ -81,20 +81,20 @@ func (m *Machine) accept(claimer *node, epoch uint64, claimed *Slots) {
 	m.effects.Lost = append(m.effects.Lost, lost...)
 }
 
-// shorten ends a chain of replicas: if this node's primary is a replica itself,
-// this node follows the primary's own primary instead. After a takeover, two
-// nodes may be replicas of each other. Then shorten does nothing, and an
-// operator has to decide.
-func (m *Machine) shorten() {
+// shortenChain ends a chain of replicas: if this node's primary is a replica
+// itself, this node follows the primary's own primary instead. After a takeover,
+// two nodes may be replicas of each other. Then shortenChain does nothing, and
+// an operator has to decide.
+func (m *Machine) shortenChain() {
 	if primary := m.self.of; primary != nil && primary.of != nil && primary.of != m.self {
 		m.note("This node's primary is a replica: this node follows that one's primary, %s.", primary.of.id)
 		m.follow(primary.of)
 	}
 }
 
-// correct informs a node that claims a slot whose owner has a newer claim. The
+// correctClaim informs a node that claims a slot whose owner has a newer claim. The
 // owner may be unable to do so itself, for example after a partition.
-func (m *Machine) correct(sender *node, epoch uint64, claimed *Slots) {
+func (m *Machine) correctClaim(sender *node, epoch uint64, claimed *Slots) {
 	for s := range each(claimed.without(sender.slots)) {
 		owner := m.owner(s)
 		if owner == nil || m.unclaimed.Has(s) || owner.epoch <= epoch {
@@ -116,8 +116,8 @@ func (m *Machine) claimedBy(owner *node) *Slots {
 	return owner.slots.without(&m.unclaimed)
 }
 
-// update applies a third node's claim that a message reports.
-func (m *Machine) update(c *Claim) {
+// applyUpdate applies a third node's claim that a message reports.
+func (m *Machine) applyUpdate(c *Claim) {
 	if c == nil {
 		return
 	}
@@ -128,9 +128,9 @@ func (m *Machine) update(c *Claim) {
 	m.promote(n)
 	n.epoch = c.Epoch
 	m.save()
-	m.redraw()
+	m.mapChanged()
 	slots := cmp.Or(c.Slots, &noSlots)
-	m.accept(n, c.Epoch, slots)
+	m.acceptClaim(n, c.Epoch, slots)
 }
 
 // follow makes this node a replica of a primary. Call it only when this node
@@ -138,7 +138,7 @@ func (m *Machine) update(c *Claim) {
 func (m *Machine) follow(primary *node) {
 	if m.self.is(Primary) {
 		m.self.flags = m.self.flags&^(Primary|MigratesTo) | Replica
-		m.closeTowards(nil)
+		m.closeSlotsWith(nil)
 	}
 	m.join(m.self, primary)
 	if primary.shardID != "" {

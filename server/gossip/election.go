@@ -34,36 +34,36 @@ type election struct {
 	asked      bool
 	epoch      uint64
 	votes      int
-	turn       int64 // the delay that Machine.turn returned; at includes it
+	turn       int64 // the delay that electionDelay returned; at includes it
 	progressed bool  // a vote has arrived since the last check
 }
 
-// stand plans, begins or completes this replica's election. An election is
+// runElection plans, begins or completes this replica's election. An election is
 // needed if the replica's primary has failed, or if an operator has ordered a
 // failover. With a majority of the votes, the replica takes over.
-func (m *Machine) stand() {
+func (m *Machine) runElection() {
 	self, e, now := m.self, &m.election, m.now()
 	ordered := m.handover.until != 0 && m.handover.ready
 	if !self.is(Replica) || self.of == nil || self.of.owned == 0 || !ordered && (!self.of.is(Failed) || m.settings.NoFailover) {
 		return
 	}
-	if !ordered && m.outdated() {
+	if !ordered && m.dataTooOld() {
 		return
 	}
 	timeout := max(electionTimeouts*m.settings.TimeoutMillis, minElectionMillis)
 	if over := now - e.at; over > 2*timeout || ordered && over > timeout {
-		m.plan()
+		m.planElection()
 		return
 	}
 	if !e.asked && m.handover.until == 0 {
-		turn := m.turn()
+		turn := m.electionDelay()
 		e.at += turn - e.turn
 		e.turn = turn
 	}
 	switch {
 	case now < e.at, now-e.at > timeout:
 	case !e.asked:
-		m.ask()
+		m.requestVotes()
 	case e.votes >= m.quorum():
 		m.note("This replica is elected for epoch %d.", e.epoch)
 		self.epoch = max(self.epoch, e.epoch)
@@ -71,8 +71,8 @@ func (m *Machine) stand() {
 	}
 }
 
-// outdated reports whether this replica's data are too old for an election.
-func (m *Machine) outdated() bool {
+// dataTooOld reports whether this replica's data are too old for an election.
+func (m *Machine) dataTooOld() bool {
 	timeout := m.settings.TimeoutMillis
 	age := m.local.AgeMillis
 	if age > timeout {
@@ -82,10 +82,10 @@ func (m *Machine) outdated() bool {
 	return factor > 0 && age > m.settings.PrimaryPingMillis+factor*timeout
 }
 
-// plan sets the time of the next election.
-func (m *Machine) plan() {
+// planElection sets the time of the next election.
+func (m *Machine) planElection() {
 	e := &m.election
-	*e = election{turn: m.turn()}
+	*e = election{turn: m.electionDelay()}
 	e.at = m.now() + electionDelayMillis + m.random.Int64N(electionSpreadMillis) + e.turn
 	if m.handover.until != 0 {
 		*e = election{at: m.now(), progressed: true}
@@ -95,15 +95,18 @@ func (m *Machine) plan() {
 	m.announceTo(func(n *node) bool { return n.is(Replica) && n.of == m.self.of })
 }
 
-// turn returns the delay that lets other replicas begin their elections first.
-func (m *Machine) turn() int64 { return int64(m.rank())*rankMillis + int64(m.queue())*queueMillis }
+// electionDelay returns the delay that lets other replicas begin their elections
+// first.
+func (m *Machine) electionDelay() int64 {
+	return int64(m.rank())*rankMillis + int64(m.failedPrimariesAhead())*queueMillis
+}
 
-// queue returns the number of other failed primaries that are to be replaced
-// before this replica's primary. If the elections for all failed primaries
-// began together, the votes might be split, and the elections would be repeated
-// much later. The primaries are replaced in the order of their shard ids, as in
-// Valkey 9. Redis has no such order.
-func (m *Machine) queue() int {
+// failedPrimariesAhead returns the number of other failed primaries that are to
+// be replaced before this replica's primary. If the elections for all failed
+// primaries began together, the votes might be split, and the elections would be
+// repeated much later. The primaries are replaced in the order of their shard
+// ids, as in Valkey 9. Redis has no such order.
+func (m *Machine) failedPrimariesAhead() int {
 	before := 0
 	for _, n := range m.nodes {
 		if n != m.self.of && n.is(Failed) && n.is(Primary) && n.owned > 0 && n.working(Suspected|Failed|NoFailover) > 0 &&
@@ -129,21 +132,21 @@ func (m *Machine) rank() int {
 	return rank
 }
 
-// ask requests votes from all nodes. Only primaries with slots can vote.
-func (m *Machine) ask() {
+// requestVotes requests votes from all nodes. Only primaries with slots can vote.
+func (m *Machine) requestVotes() {
 	m.currentEpoch++
 	m.election.epoch, m.election.asked = m.currentEpoch, true
 	m.save()
-	m.redraw()
+	m.mapChanged()
 	m.note("The election for epoch %d begins.", m.currentEpoch)
 	msg := m.header(AuthRequest)
 	msg.Forced = m.handover.until != 0
 	m.broadcast(msg)
 }
 
-// count adds a node's vote for this replica, if it belongs to the present
+// countVote adds a node's vote for this replica, if it belongs to the present
 // election.
-func (m *Machine) count(voter *node, msg *Message) {
+func (m *Machine) countVote(voter *node, msg *Message) {
 	if m.election.asked && voter.is(Primary) && voter.owned > 0 && msg.CurrentEpoch >= m.election.epoch {
 		m.election.votes++
 		m.election.progressed = true

@@ -13,7 +13,7 @@ func (m *Machine) observeEpoch(epoch uint64) {
 	if epoch > m.currentEpoch {
 		m.currentEpoch = epoch
 		m.save()
-		m.redraw()
+		m.mapChanged()
 	}
 }
 
@@ -23,7 +23,7 @@ func (m *Machine) takeNewEpoch() {
 	m.currentEpoch++
 	m.self.epoch = m.currentEpoch
 	m.save()
-	m.redraw()
+	m.mapChanged()
 }
 
 // takeHighestEpoch gives this node a new epoch, unless its epoch is already the

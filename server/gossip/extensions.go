@@ -50,8 +50,8 @@ func (m *Machine) applyExtensions(sender *node, msg *Message) {
 		}
 	}
 	shard := msg.ShardID
-	if leader := sender.leader(); shard == "" && leader != nil {
-		shard = leader.shardID
+	if primary := sender.shardPrimary(); shard == "" && primary != nil {
+		shard = primary.shardID
 	}
 	shard = cmp.Or(shard, sender.shardID)
 	if sender.hostname == msg.Hostname && sender.nodename == msg.Nodename && sender.shardID == shard {
@@ -62,5 +62,5 @@ func (m *Machine) applyExtensions(sender *node, msg *Message) {
 		m.self.shardID = shard
 	}
 	m.save()
-	m.redraw()
+	m.mapChanged()
 }

@@ -11,22 +11,22 @@ import (
 // rejoin later.
 func TestMinority(t *testing.T) {
 	w := cluster(t, 3, 1)
-	lonely, heir := w.nodes[0], w.nodes[3]
-	lonely.apart, heir.apart = 1, 1
-	took := w.until("the minority refuses", func() bool { return !lonely.Map().Serves() })
+	isolated, successor := w.nodes[0], w.nodes[3]
+	isolated.apart, successor.apart = 1, 1
+	took := w.until("the minority refuses", func() bool { return !isolated.Map().Serves() })
 	if took < 2000 || took > 4000 {
 		t.Errorf("the primary stopped serving after %d ms, with a node timeout of 2000", took)
 	}
 	w.run(30_000)
-	if !heir.self.is(Replica) || heir.Map().Serves() {
+	if !successor.self.is(Replica) || successor.Map().Serves() {
 		t.Error("a replica was elected by a minority")
 	}
 	if w.nodes[1].Map().Serves() {
 		t.Error("the majority serves although a third of the slots is out of reach")
 	}
-	lonely.apart, heir.apart = 0, 0
+	isolated.apart, successor.apart = 0, 0
 	w.until("all serve again", w.agree)
-	if !lonely.Map().Owns(0) {
+	if !isolated.Map().Owns(0) {
 		t.Error("the primary lost its slots although nobody could replace it")
 	}
 }
@@ -150,11 +150,11 @@ func TestReplicaMigration(t *testing.T) {
 // an election. Another replica must be elected, although it has less data.
 func TestNoFailover(t *testing.T) {
 	w := cluster(t, 3, 2)
-	shy := w.nodes[3]
-	settings := shy.settings
+	passive := w.nodes[3]
+	settings := passive.settings
 	settings.NoFailover = true
-	shy.Configure(shy.local(), settings)
-	shy.offset = 1000
+	passive.Configure(passive.local(), settings)
+	passive.offset = 1000
 	w.run(3000)
 	w.nodes[0].kill()
 	w.until("the other replica is elected", func() bool { return w.agree() && w.nodes[6].Map().Owns(0) })
@@ -174,25 +174,25 @@ func TestChain(t *testing.T) {
 	w.until("both follow the same primary", func() bool { return last.self.of.id == w.nodes[1].id() && last.copies == "7001" })
 }
 
-// TestSecondHandSuccessor has a node that cannot reach a new primary. The old
-// primary must inform this node of the new one. At no time may the slots be
-// without an owner in the node's records.
-func TestSecondHandSuccessor(t *testing.T) {
+// TestSuccessorLearnedFromOldPrimary has a node that cannot reach a new primary.
+// The old primary must inform this node of the new one. At no time may the slots
+// be without an owner in the node's records.
+func TestSuccessorLearnedFromOldPrimary(t *testing.T) {
 	w := cluster(t, 5, 1)
-	old, heir, far := w.nodes[0], w.nodes[5], w.nodes[1]
-	w.cut = [2]*server{heir, far}
-	heir.must(heir.Failover(heir.local(), Gently))
+	old, successor, far := w.nodes[0], w.nodes[5], w.nodes[1]
+	w.cut = [2]*server{successor, far}
+	successor.must(successor.Failover(successor.local(), Gently))
 	w.until("the far node knows", func() bool {
 		if far.unowned > 0 {
 			t.Fatal("slots have no owner")
 		}
-		return far.owner(0).id == heir.id() && far.byID[old.id()].is(Replica)
+		return far.owner(0).id == successor.id() && far.byID[old.id()].is(Replica)
 	})
 }
 
-// TestSpentVotes has a replica that has won an election, and later becomes a
+// TestVotesCountOnce has a replica that has won an election, and later becomes a
 // replica again. It must not use its old votes for another takeover.
-func TestSpentVotes(t *testing.T) {
+func TestVotesCountOnce(t *testing.T) {
 	w := cluster(t, 3, 1)
 	a, b := w.nodes[0], w.nodes[3]
 	b.must(b.Failover(b.local(), Force))
@@ -212,10 +212,10 @@ func TestSpentVotes(t *testing.T) {
 // as the slot's owner, and must keep the slot open.
 func TestInterruptedImport(t *testing.T) {
 	w := cluster(t, 3, 1)
-	source, importer, heir := w.nodes[0], w.nodes[1], w.nodes[3]
+	source, importer, successor := w.nodes[0], w.nodes[1], w.nodes[3]
 	importer.must(importer.ChangeSlots(importer.local(), func(m *topology.Map) (*topology.Map, error) { return m.Import(7, source.id()) }))
 	source.kill()
-	w.until("all serve again", func() bool { return heir.Map().Owns(7) && w.agree() })
+	w.until("all serve again", func() bool { return successor.Map().Owns(7) && w.agree() })
 	if r := importer.Map().Route(7); r.Kind != topology.Importing {
 		t.Errorf("the slot's route is %v: only an operator closes it", r)
 	}
@@ -237,27 +237,27 @@ func TestRank(t *testing.T) {
 	w.until("the first is elected", func() bool { return w.nodes[6].Map().Owns(0) })
 }
 
-// TestQueue has several primaries that fail together. The elections for them
-// must be held one after the other, since each voter has only one vote in an
-// epoch.
-func TestQueue(t *testing.T) {
+// TestElectionsOfSeveralPrimaries has several primaries that fail together. The
+// elections for them must be held one after the other, since each voter has only
+// one vote in an epoch.
+func TestElectionsOfSeveralPrimaries(t *testing.T) {
 	w := cluster(t, 5, 1)
 	first, second := w.nodes[5], w.nodes[6]
 	if first.self.of.shardID > second.self.of.shardID {
 		first, second = second, first
 	}
 	for _, s := range []*server{first, second} {
-		if got := s.queue(); got != 0 {
+		if got := s.failedPrimariesAhead(); got != 0 {
 			t.Errorf("%d primaries are to be replaced before node %s's, of which none has failed", got, s.id())
 		}
 		for _, failed := range w.nodes[:2] {
 			s.byID[failed.id()].set(Failed, true)
 		}
 	}
-	if first.queue() != 0 || second.queue() != 1 {
-		t.Errorf("%d and %d primaries are to be replaced first, want 0 and 1", first.queue(), second.queue())
+	if first.failedPrimariesAhead() != 0 || second.failedPrimariesAhead() != 1 {
+		t.Errorf("%d and %d primaries are to be replaced first, want 0 and 1", first.failedPrimariesAhead(), second.failedPrimariesAhead())
 	}
-	if ahead := second.turn() - first.turn(); ahead != queueMillis {
+	if ahead := second.electionDelay() - first.electionDelay(); ahead != queueMillis {
 		t.Errorf("the second one waits %d ms longer, want %d", ahead, queueMillis)
 	}
 	w.nodes[0].kill()
@@ -280,7 +280,7 @@ func TestIdlePrimary(t *testing.T) {
 		{1_000, 12_001, true},
 	} {
 		m.settings.PrimaryPingMillis, m.local.AgeMillis = c.pingMillis, c.ageMillis
-		if m.outdated() != c.outdated {
+		if m.dataTooOld() != c.outdated {
 			t.Errorf("pings each %d ms: data of %d ms ago are outdated: %v", c.pingMillis, c.ageMillis, !c.outdated)
 		}
 	}

@@ -6,10 +6,10 @@ const (
 	// reportValidity is the number of node timeouts for which a report of an
 	// unreachable node is valid.
 	reportValidity = 2
-	// pardonAfter is the number of node timeouts for which a primary stays
+	// failedTimeouts is the number of node timeouts for which a primary stays
 	// marked as failed although it answers again. After that time, it is
 	// unlikely that another node still takes over its slots.
-	pardonAfter = 2
+	failedTimeouts = 2
 )
 
 // report is a primary's report that it cannot reach a node.
@@ -91,10 +91,10 @@ func (m *Machine) answered(n *node) {
 }
 
 // markAlive removes the flag Failed from a node that answers again. A node with
-// slots keeps the flag for pardonAfter, since another node may be taking over
+// slots keeps the flag for failedTimeouts, since another node may be taking over
 // its slots.
 func (m *Machine) markAlive(n *node) {
-	if n.owned > 0 && m.now()-n.failed <= pardonAfter*m.settings.TimeoutMillis {
+	if n.owned > 0 && m.now()-n.failed <= failedTimeouts*m.settings.TimeoutMillis {
 		return
 	}
 	m.note("Node %s is no longer failed: it answers.", n.id)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 )
 
@@ -22,23 +23,16 @@ func (m *Machine) listOpened() (all []Opened) {
 // Restore continues from the state in a node's file, and takes the node's id
 // from it. Call it on a new Machine before the first step.
 func (m *Machine) Restore(f *File) error {
-	var myself *Member
-	for i := range f.Members {
-		if f.Members[i].Flags&Myself != 0 {
-			myself = &f.Members[i]
-		}
-	}
+	myself := lists.Find(f.Members, func(k *Member) bool { return k.Flags&Myself != 0 })
 	if myself == nil {
 		return errors.New(`no node in the file is "myself"`)
 	}
 	m.rename(m.self, myself.ID)
 	m.self.host = cmp.Or(m.self.host, myself.Host)
-	if myself.ShardID != "" {
-		m.self.shardID = myself.ShardID
-	}
+	m.self.shardID = cmp.Or(myself.ShardID, m.self.shardID)
 	for i := range f.Members {
 		if k := &f.Members[i]; k != myself {
-			m.remember(k)
+			m.addFromFile(k)
 		}
 	}
 	for i := range f.Members {
@@ -68,12 +62,12 @@ func (m *Machine) Restore(f *File) error {
 	}
 	m.currentEpoch, m.lastVoteEpoch = max(m.currentEpoch, f.CurrentEpoch), f.LastVoteEpoch
 	m.remains.loading = true
-	m.redraw()
+	m.mapChanged()
 	return nil
 }
 
-// remember adds a member from the file to the records.
-func (m *Machine) remember(k *Member) {
+// addFromFile adds a member from the file to the records.
+func (m *Machine) addFromFile(k *Member) {
 	n := newNode(k.ID, k.Flags, 0)
 	n.address = address{k.Host, k.Port, k.TLSPort, k.BusPort}
 	n.hostname, n.nodename, n.shardID = k.Hostname, k.Nodename, k.ShardID

@@ -70,9 +70,9 @@ func (m *Machine) applyGossip(sender *node, rumours []Rumour) {
 		switch {
 		case n == m.self:
 		case n != nil:
-			m.compare(sender, n, r)
+			m.applyRumour(sender, n, r)
 		case sender != nil && !r.is(NoAddress) && r.Host != "" && IsID(r.ID) && !m.isBanned(r.ID):
-			m.learn(r)
+			m.addFromRumour(r)
 		}
 	}
 }
@@ -90,10 +90,10 @@ func (m *Machine) compareClocks(sender *node, rumours []Rumour) {
 
 func (r *Rumour) is(f Flags) bool { return r.Flags&f != 0 }
 
-// learn adds a node that a member's gossip names. It needs no handshake, since
-// the node's id is known. If another node answers at the address, its id
+// addFromRumour adds a node that a member's gossip names. It needs no handshake,
+// since the node's id is known. If another node answers at the address, its id
 // differs.
-func (m *Machine) learn(r *Rumour) {
+func (m *Machine) addFromRumour(r *Rumour) {
 	role := cmp.Or(r.Flags&Replica, Primary|r.Flags&MigratesTo)
 	n := newNode(r.ID, role|r.Flags&(Suspected|Failed|NoFailover), m.now())
 	n.address = address{r.Host, r.Port, r.TLSPort, r.BusPort}
@@ -101,9 +101,9 @@ func (m *Machine) learn(r *Rumour) {
 	m.topologyChanged()
 }
 
-// compare applies the sender's news of n, a node that is already in the
+// applyRumour applies the sender's news of n, a node that is already in the
 // records.
-func (m *Machine) compare(sender, n *node, r *Rumour) {
+func (m *Machine) applyRumour(sender, n *node, r *Rumour) {
 	broken := r.is(Suspected | Failed)
 	if sender != nil && sender.is(Primary) {
 		if broken {

@@ -38,11 +38,8 @@ type server struct {
 	paused bool
 	lost   []slot.Slot
 	heard  []Delivery
-	saves  int
 	dials  int
 }
-
-var debugNotes func(*server, string)
 
 type end struct {
 	to   *server
@@ -110,14 +107,6 @@ func (w *world) until(goal string, holds func() bool) int64 {
 // act carries out the machine's effects.
 func (s *server) act() {
 	fx := s.Take()
-	for _, n := range fx.Notes {
-		if debugNotes != nil {
-			debugNotes(s, n)
-		}
-	}
-	if fx.Save {
-		s.saves++
-	}
 	s.lost = append(s.lost, fx.Lost...)
 	for _, lost := range fx.Lost {
 		delete(s.keys, lost)
@@ -159,9 +148,9 @@ func (s *server) act() {
 
 // cut closes a link, and informs the machine at the other end.
 func (s *server) cut(l Link) {
-	e, stood := s.links[l]
+	e, open := s.links[l]
 	delete(s.links, l)
-	if stood && !e.to.dead {
+	if open && !e.to.dead {
 		delete(e.to.links, e.link)
 		e.to.Unlinked(e.to.local(), e.link)
 	}

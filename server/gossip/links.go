@@ -115,9 +115,9 @@ func (m *Machine) identify(l *link, msg *Message) *node {
 	return sender
 }
 
-// moved updates the address of a node if a message on the node's own link shows
-// a new one.
-func (m *Machine) moved(n *node, l *link, msg *Message) {
+// updateAddress updates the address of a node if a message on the node's own
+// link shows a new one.
+func (m *Machine) updateAddress(n *node, l *link, msg *Message) {
 	now := address{cmp.Or(msg.Host, l.remoteHost), msg.Port, msg.TLSPort, msg.BusPort}
 	if l == n.out || n == m.self || now.host == "" || n.address == now {
 		return
@@ -145,9 +145,9 @@ func (m *Machine) copyFrom(primary *node) {
 	m.following = true
 }
 
-// followUnstarted orders the server to replicate from its primary, if the
+// startFollowing orders the server to replicate from its primary, if the
 // primary's address was not known before.
-func (m *Machine) followUnstarted() {
+func (m *Machine) startFollowing() {
 	if m.self.of != nil && !m.following {
 		m.copyFrom(m.self.of)
 	}

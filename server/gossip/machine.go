@@ -27,7 +27,7 @@ type Machine struct {
 	nodes    []*node // in the order of joining, so that a run can be repeated exactly
 	suspects []*node // nodes that were Suspected at the last tick
 	seats    []*node // the nodes, by seat: a small number that other fields use in place of a pointer; nil: the seat is free
-	due      []int64 // by seat: the time at which watch checks the node
+	due      []int64 // by seat: the time at which checkDueNodes checks the node
 	joined   int     // number of replicas whose primary is known
 	byID     map[string]*node
 	links    map[Link]*link
@@ -51,10 +51,10 @@ type Machine struct {
 
 	following bool // the server has been ordered to replicate from this node's primary
 
-	drawn   *topology.Map // the last result of Map; nil: none yet
-	current bool          // drawn is up to date
-	redrawn Slots         // slots that have changed since drawn was built
-	mapped  []*node       // the nodes, by their index in drawn.Nodes
+	lastMap      *topology.Map // the last result of Map; nil: none yet
+	current      bool          // lastMap is up to date
+	changedSlots Slots         // slots that have changed since lastMap was built
+	mapped       []*node       // the nodes, by their index in lastMap.Nodes
 }
 
 // New returns the machine of a node that is alone in its cluster. The seed
@@ -84,21 +84,21 @@ func (m *Machine) Tick(l Local) {
 	m.begin(l)
 	second := m.secondPassed()
 	if second {
-		m.pingSomebody()
+		m.pingRandomNode()
 	}
-	m.watch()
+	m.checkDueNodes()
 	if second {
 		m.forgetRemains()
 	}
 	m.expireHandover()
 	m.advanceHandover()
-	m.urgeHandover()
+	m.repeatFinalOffset()
 	if m.self.is(Replica) {
-		m.shorten()
-		m.followUnstarted()
-		m.stand()
+		m.shortenChain()
+		m.startFollowing()
+		m.runElection()
 		if second {
-			m.migrate()
+			m.migrateReplica()
 		}
 	}
 	m.recheckState()
@@ -120,11 +120,11 @@ func (m *Machine) end() {
 	if m.handover.progressed {
 		m.handover.progressed = false
 		m.advanceHandover()
-		m.stand()
+		m.runElection()
 	}
 	if m.election.progressed {
 		m.election.progressed = false
-		m.stand()
+		m.runElection()
 	}
 	if m.state.stale {
 		m.updateState()
@@ -136,14 +136,14 @@ func (m *Machine) now() int64 { return m.local.NowMillis }
 // save makes the caller write the node's file before it sends anything.
 func (m *Machine) save() { m.effects.Save = true }
 
-// redraw makes the next call of Map return a new map.
-func (m *Machine) redraw() { m.current, m.effects.Changed = false, true }
+// mapChanged makes the next call of Map return a new map.
+func (m *Machine) mapChanged() { m.current, m.effects.Changed = false, true }
 
 // topologyChanged records that a node's role or the owner of a slot has
 // changed.
 func (m *Machine) topologyChanged() {
 	m.save()
-	m.redraw()
+	m.mapChanged()
 	m.state.stale = true
 }
 

@@ -31,18 +31,18 @@ func TestThreeNodesMeet(t *testing.T) {
 // one.
 func TestElection(t *testing.T) {
 	w := cluster(t, 3, 1)
-	old, heir := w.nodes[0], w.nodes[3]
+	old, successor := w.nodes[0], w.nodes[3]
 	old.kill()
-	w.until("the primary has failed", func() bool { return heir.self.of != nil && heir.self.of.is(Failed) })
-	took := w.until("its replica has its slots", func() bool { return w.agree() && heir.Map().Owns(0) })
+	w.until("the primary has failed", func() bool { return successor.self.of != nil && successor.self.of.is(Failed) })
+	took := w.until("its replica has its slots", func() bool { return w.agree() && successor.Map().Owns(0) })
 	if took < 500 || took > 2500 {
 		t.Errorf("the election took %d ms", took)
 	}
-	if heir.copies != "" {
-		t.Errorf("the new primary still replicates from %q", heir.copies)
+	if successor.copies != "" {
+		t.Errorf("the new primary still replicates from %q", successor.copies)
 	}
 	old.revive()
-	w.until("the old primary follows the new one", func() bool { return old.self.of != nil && old.self.of.id == heir.id() && w.agree() })
+	w.until("the old primary follows the new one", func() bool { return old.self.of != nil && old.self.of.id == successor.id() && w.agree() })
 	if old.copies != "7003" {
 		t.Errorf("the old primary replicates from %q, want its successor", old.copies)
 	}

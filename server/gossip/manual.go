@@ -114,7 +114,7 @@ func (m *Machine) Advance(l Local) {
 	defer m.end()
 	m.advanceHandover()
 	if m.handover.ready {
-		m.stand()
+		m.runElection()
 	}
 }
 
@@ -134,9 +134,9 @@ func (m *Machine) advanceHandover() {
 	}
 }
 
-// urgeHandover sends the final offset to the replica again, since the last
+// repeatFinalOffset sends the final offset to the replica again, since the last
 // message may have been lost.
-func (m *Machine) urgeHandover() {
+func (m *Machine) repeatFinalOffset() {
 	if h := &m.handover; h.paused {
 		m.ping(h.replica.out, Ping)
 	}

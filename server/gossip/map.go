@@ -13,8 +13,8 @@ import (
 // handshake. After a change, it returns a new map. If no node has joined or
 // left, it computes only the changed slots again.
 func (m *Machine) Map() *topology.Map {
-	if m.drawn != nil && m.current {
-		return m.drawn
+	if m.lastMap != nil && m.current {
+		return m.lastMap
 	}
 	mapped := make([]*node, 0, len(m.nodes))
 	nodes := make([]topology.Node, 0, len(m.nodes))
@@ -33,9 +33,9 @@ func (m *Machine) Map() *topology.Map {
 		return index[seat]
 	}
 	v := topology.View{Nodes: nodes, Self: int(index[m.self.seat]), CurrentEpoch: m.currentEpoch, Down: m.state.down}
-	if m.drawn != nil && slices.Equal(mapped, m.mapped) {
-		m.drawn = m.drawn.Revise(v, func(yield func(topology.Held) bool) {
-			for s := range each(&m.redrawn) {
+	if m.lastMap != nil && slices.Equal(mapped, m.mapped) {
+		m.lastMap = m.lastMap.Revise(v, func(yield func(topology.Held) bool) {
+			for s := range each(&m.changedSlots) {
 				h := topology.Held{Slot: s, Owner: place(m.owners[s]), Peer: slot.NoOwner}
 				if m.peers != nil {
 					h.Peer = place(m.peers[s])
@@ -56,10 +56,10 @@ func (m *Machine) Map() *topology.Map {
 				v.Peers[s] = place(seat)
 			}
 		}
-		m.drawn = topology.FromView(v)
+		m.lastMap = topology.FromView(v)
 	}
-	m.mapped, m.current, m.redrawn = mapped, true, Slots{}
-	return m.drawn
+	m.mapped, m.current, m.changedSlots = mapped, true, Slots{}
+	return m.lastMap
 }
 
 // entry returns the node in the form that a Map uses.
@@ -72,6 +72,13 @@ func (n *node) entry() topology.Node {
 		e.Of, e.ConfigEpoch = n.of.id, n.of.epoch
 	}
 	return e
+}
+
+// Member is a node in this node's records. Flags holds its role and state; the
+// corresponding fields of topology.Member are not used.
+type Member struct {
+	topology.Member
+	Flags Flags
 }
 
 // Members returns all nodes in this node's records, beginning with itself.

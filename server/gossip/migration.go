@@ -7,10 +7,10 @@ import "cmp"
 // time to return.
 const migrationMillis = 5000
 
-// migrate moves this replica to a primary that has lost its replicas. Only one
-// replica of the cluster moves: it belongs to a primary with the most replicas,
-// and has the smallest id of all such replicas.
-func (m *Machine) migrate() {
+// migrateReplica moves this replica to a primary that has lost its replicas.
+// Only one replica of the cluster moves: it belongs to a primary with the most
+// replicas, and has the smallest id of all such replicas.
+func (m *Machine) migrateReplica() {
 	if !m.settings.ReplicaMigration || m.self.of == nil {
 		return
 	}

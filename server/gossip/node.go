@@ -65,9 +65,9 @@ func (n *node) set(f Flags, on bool) {
 	}
 }
 
-// leader returns the primary whose slots the node serves: itself or, for a
+// shardPrimary returns the primary whose slots the node serves: itself or, for a
 // replica, its primary. It returns nil for a replica whose primary is unknown.
-func (n *node) leader() *node {
+func (n *node) shardPrimary() *node {
 	if n.is(Replica) {
 		return n.of
 	}
@@ -105,7 +105,7 @@ func (m *Machine) add(n *node) {
 // remove removes a node, with its slots, reports and links.
 func (m *Machine) remove(n *node) {
 	m.removeSlots(n)
-	m.closeTowards(n)
+	m.closeSlotsWith(n)
 	for _, other := range m.nodes {
 		other.withdraw(n)
 	}

@@ -1,6 +1,8 @@
 package gossip
 
 import (
+	"cmp"
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -50,10 +52,7 @@ func (f *File) Append(b []byte) []byte {
 			b = appendMember(b, m, f.Opened)
 		}
 	}
-	b = append(b, "vars currentEpoch "...)
-	b = strconv.AppendUint(b, f.CurrentEpoch, 10)
-	b = append(b, " lastVoteEpoch "...)
-	b = strconv.AppendUint(b, f.LastVoteEpoch, 10)
+	b = fmt.Appendf(b, "vars currentEpoch %d lastVoteEpoch %d", f.CurrentEpoch, f.LastVoteEpoch)
 	for i, r := range f.Remains {
 		if i == 0 {
 			b = append(b, " remains "...)
@@ -79,35 +78,16 @@ func appendRange(b []byte, r slot.Range) []byte {
 // NODES, with more fields after the address. opened holds this node's open
 // slots.
 func appendMember(b []byte, m *Member, opened []Opened) []byte {
-	b = append(b, m.ID...)
-	b = append(b, ' ')
-	if IsHost(m.Host) {
-		b = append(b, m.Host...)
+	host, link := m.Host, "disconnected"
+	if !IsHost(host) {
+		host = ""
 	}
-	b = append(b, ':')
-	b = strconv.AppendInt(b, int64(m.Port), 10)
-	b = append(b, '@')
-	b = strconv.AppendInt(b, int64(m.BusPort), 10)
-	b = appendNames(b, m)
-	b = append(b, ' ')
-	b = appendFlags(b, m.Flags)
-	b = append(b, ' ')
-	if m.Of == "" {
-		b = append(b, '-')
-	} else {
-		b = append(b, m.Of...)
-	}
-	b = append(b, ' ')
-	b = strconv.AppendInt(b, m.PingSentMillis, 10)
-	b = append(b, ' ')
-	b = strconv.AppendInt(b, m.PongMillis, 10)
-	b = append(b, ' ')
-	b = strconv.AppendUint(b, m.ConfigEpoch, 10)
 	if m.Linked || m.Flags&Myself != 0 {
-		b = append(b, " connected"...)
-	} else {
-		b = append(b, " disconnected"...)
+		link = "connected"
 	}
+	b = appendNames(fmt.Appendf(b, "%s %s:%d@%d", m.ID, host, m.Port, m.BusPort), m)
+	b = appendFlags(append(b, ' '), m.Flags)
+	b = fmt.Appendf(b, " %s %d %d %d %s", cmp.Or(m.Of, "-"), m.PingSentMillis, m.PongMillis, m.ConfigEpoch, link)
 	for _, r := range m.Slots {
 		b = appendRange(append(b, ' '), r)
 	}
@@ -121,32 +101,23 @@ func appendMember(b []byte, m *Member, opened []Opened) []byte {
 // Redis 7.0 writes only the host name. When it reads the other fields, it adds
 // them to the host name. This lasts until the node itself sends its host name.
 func appendNames(b []byte, m *Member) []byte {
-	named := m.Hostname != "" && IsName(m.Hostname)
-	if named {
-		b = append(b, ',')
-		b = append(b, m.Hostname...)
-	}
-	first := !named // an empty host name needs its comma too
-	field := func(name, value string) {
-		if first {
-			b = append(b, ',')
-			first = false
-		}
-		b = append(b, ',')
-		b = append(b, name...)
-		b = append(b, '=')
-		b = append(b, value...)
+	hostname, fields := m.Hostname, ""
+	if !IsName(hostname) {
+		hostname = ""
 	}
 	if m.TLSPort != 0 {
-		field("tls-port", strconv.Itoa(m.TLSPort))
+		fields += ",tls-port=" + strconv.Itoa(m.TLSPort)
 	}
 	if m.Nodename != "" && IsName(m.Nodename) {
-		field("nodename", m.Nodename)
+		fields += ",nodename=" + m.Nodename
 	}
 	if m.ShardID != "" {
-		field("shard-id", m.ShardID)
+		fields += ",shard-id=" + m.ShardID
 	}
-	return b
+	if hostname == "" && fields == "" {
+		return b
+	}
+	return fmt.Appendf(b, ",%s%s", hostname, fields)
 }
 
 func appendFlags(b []byte, flags Flags) []byte {
@@ -192,25 +163,25 @@ const (
 	inName
 )
 
-// places holds, for each byte, the fields in which it is allowed.
-var places = func() (places [256]uint8) {
+// allowedIn holds, for each byte, the fields in which it is allowed.
+var allowedIn = func() (allowedIn [256]uint8) {
 	for c := '!'; c <= '~'; c++ {
 		if !strings.ContainsRune(",='\"@", c) {
-			places[c] |= inHost
+			allowedIn[c] |= inHost
 		}
 		if !strings.ContainsRune(",='\"!#$%&()*+:;<>?@[]^{|}~", c) {
-			places[c] |= inName
+			allowedIn[c] |= inName
 		}
 		if strings.ContainsRune("0123456789abcdef", c) {
-			places[c] |= inID
+			allowedIn[c] |= inID
 		}
 	}
-	return places
+	return allowedIn
 }()
 
-func fits(text string, place uint8) bool {
+func fits(text string, field uint8) bool {
 	for i := range len(text) {
-		if places[text[i]]&place == 0 {
+		if allowedIn[text[i]]&field == 0 {
 			return false
 		}
 	}

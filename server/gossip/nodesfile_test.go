@@ -161,9 +161,9 @@ func TestOlderFiles(t *testing.T) {
 	}
 }
 
-// TestUnfitNames checks that a name from another node cannot damage the file,
+// TestInvalidNames checks that a name from another node cannot damage the file,
 // whatever characters it has.
-func TestUnfitNames(t *testing.T) {
+func TestInvalidNames(t *testing.T) {
 	f := &File{Members: []Member{{Flags: Myself, Member: topology.Member{Nodename: "x,y",
 		Node: topology.Node{Node: slot.Node{ID: strings.Repeat("a", IDLen), Host: "h\n", Hostname: "a b"}}}}}}
 	if _, err := ParseFile(f.Append(nil)); err != nil {

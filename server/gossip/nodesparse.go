@@ -29,16 +29,14 @@ func ParseFile(text []byte) (*File, error) {
 	}
 	p := fileParser{file: &File{}, seen: make(map[string]bool)}
 	number := 0
-	for rest := string(text); rest != ""; {
-		line, after, ended := strings.Cut(rest, "\n")
+	for line := range strings.Lines(string(text)) {
 		number++
-		if !ended {
+		if !strings.HasSuffix(line, "\n") {
 			return nil, fmt.Errorf("line %d is not complete: the file was cut off", number)
 		}
 		if err := p.line(strings.Fields(line)); err != nil {
 			return nil, fmt.Errorf("line %d: %w", number, err)
 		}
-		rest = after
 	}
 	if err := p.check(); err != nil {
 		return nil, err
@@ -51,7 +49,7 @@ type fileParser struct {
 	seen    map[string]bool // ids of the nodes in the lines so far
 	owned   [slot.DefaultCount]bool
 	open    [slot.DefaultCount]bool
-	counted bool // the file has the line with the epochs
+	hasVars bool // the file has the line with the epochs
 	myself  bool
 }
 
@@ -60,7 +58,7 @@ func (p *fileParser) line(fields []string) error {
 	case len(fields) == 0: // when the file becomes shorter, Redis fills it up with empty lines
 		return nil
 	case strings.EqualFold(fields[0], "vars"):
-		p.counted = true
+		p.hasVars = true
 		return p.parseVars(fields[1:])
 	}
 	return p.node(fields)
@@ -171,14 +169,12 @@ func parseAddress(m *Member, text string) error {
 			return err
 		}
 	}
-	hostname, fields, more := strings.Cut(names, ",")
-	if !IsName(hostname) {
-		return fmt.Errorf("host name %q has a character that host names cannot have", hostname)
+	fields := strings.Split(names, ",")
+	m.Hostname = fields[0]
+	if !IsName(m.Hostname) {
+		return fmt.Errorf("host name %q has a character that host names cannot have", m.Hostname)
 	}
-	m.Hostname = hostname
-	for more {
-		var field string
-		field, fields, more = strings.Cut(fields, ",")
+	for _, field := range fields[1:] {
 		if err := parseAuxiliary(m, field); err != nil {
 			return err
 		}
@@ -288,7 +284,7 @@ func (p *fileParser) check() error {
 	if !p.myself {
 		return errors.New(`no node is "myself"`)
 	}
-	if !p.counted {
+	if !p.hasVars {
 		return errors.New(`the line "vars currentEpoch … lastVoteEpoch …" is missing: the file was cut off`)
 	}
 	for _, m := range f.Members {

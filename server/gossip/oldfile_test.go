@@ -23,19 +23,19 @@ func (s *server) startWith(text []byte) {
 // none of its slots back.
 func TestOldFile(t *testing.T) {
 	w := cluster(t, 3, 1)
-	old, heir := w.nodes[0], w.nodes[3]
+	old, successor := w.nodes[0], w.nodes[3]
 	before := old.File().Append(nil)
 	old.kill()
-	w.until("the replica has the slots", func() bool { return heir.Map().Owns(0) && w.agree() })
+	w.until("the replica has the slots", func() bool { return successor.Map().Owns(0) && w.agree() })
 	old.startWith(before)
 	w.until("it follows its successor", func() bool {
-		if !heir.Map().Owns(0) || w.nodes[1].owner(0).id != heir.id() {
+		if !successor.Map().Owns(0) || w.nodes[1].owner(0).id != successor.id() {
 			t.Fatal("an old file took slots from their owner")
 		}
 		if old.Map().Serves() && old.Map().Owns(0) {
 			t.Fatal("the old primary serves before it has heard the others")
 		}
-		return old.self.is(Replica) && old.self.of.id == heir.id() && w.agree()
+		return old.self.is(Replica) && old.self.of.id == successor.id() && w.agree()
 	})
 }
 
@@ -45,30 +45,30 @@ func TestOldFile(t *testing.T) {
 // its old epoch.
 func TestOldFileAndMovedSlots(t *testing.T) {
 	w := cluster(t, 3, 1)
-	old, to, far, heir := w.nodes[0], w.nodes[1], w.nodes[2], w.nodes[3]
+	old, to, far, successor := w.nodes[0], w.nodes[1], w.nodes[2], w.nodes[3]
 	before := old.File().Append(nil)
-	heir.must(heir.Failover(heir.local(), Gently))
-	w.until("the replica has the slots", func() bool { return heir.Map().Owns(0) && w.agree() })
+	successor.must(successor.Failover(successor.local(), Gently))
+	w.until("the replica has the slots", func() bool { return successor.Map().Owns(0) && w.agree() })
 	w.run(5000)
 	give := func(s *server, moved slot.Slot) {
-		s.must(s.ChangeSlots(s.local(), func(m *topology.Map) (*topology.Map, error) { return m.Assign(moved, to.id(), 0) }))
+		s.must(s.ChangeSlots(s.local(), func(m *topology.Map) (*topology.Map, error) { return m.Assign(moved, to.id(), false) }))
 	}
-	give(heir, 7)
+	give(successor, 7)
 	w.run(5000) // the new owner does not claim the slot yet
-	if !heir.unclaimed.Has(7) {
+	if !successor.unclaimed.Has(7) {
 		t.Fatal("the new owner claims the slot before it gets the order")
 	}
-	to.must(to.ChangeSlots(to.local(), func(m *topology.Map) (*topology.Map, error) { return m.Import(7, heir.id()) }))
+	to.must(to.ChangeSlots(to.local(), func(m *topology.Map) (*topology.Map, error) { return m.Import(7, successor.id()) }))
 	give(to, 7)
 	w.until("all know the slot's owner", w.agree)
-	for _, s := range []*server{to, far, heir} {
+	for _, s := range []*server{to, far, successor} {
 		s.must(s.ChangeSlots(s.local(), func(m *topology.Map) (*topology.Map, error) { return m.Delete([]slot.Slot{9}) }))
 	}
 	old.kill()
 	to.apart = 1
 	old.startWith(before)
 	w.until("the old primary has the slot that nobody owned", func() bool {
-		if heir.owner(7).id != to.id() || far.owner(7).id != to.id() {
+		if successor.owner(7).id != to.id() || far.owner(7).id != to.id() {
 			t.Fatal("an old file took a slot from its owner")
 		}
 		owner := far.owner(9)

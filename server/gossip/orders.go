@@ -100,7 +100,7 @@ func (m *Machine) Reset(l Local, hard bool, newID string) error {
 		m.effects.Follow, m.following = &Follow{}, false
 	}
 	m.abandonHandover()
-	m.closeTowards(nil)
+	m.closeSlotsWith(nil)
 	for len(m.nodes) > 1 {
 		m.remove(m.nodes[len(m.nodes)-1])
 	}
@@ -152,9 +152,9 @@ func (m *Machine) Publish(l Local, channel, payload []byte, shard bool) {
 		return
 	}
 	msg.Type = PublishShard
-	if leader := m.self.leader(); leader != nil {
-		m.send(leader.out, msg)
-		for _, n := range leader.replicas {
+	if primary := m.self.shardPrimary(); primary != nil {
+		m.send(primary.out, msg)
+		for _, n := range primary.replicas {
 			m.send(n.out, msg)
 		}
 	}

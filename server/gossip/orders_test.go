@@ -18,8 +18,8 @@ func TestMigrationOfASlot(t *testing.T) {
 		s.act()
 		return err
 	}
-	assign := func(keys int64) func(*topology.Map) (*topology.Map, error) {
-		return func(m *topology.Map) (*topology.Map, error) { return m.Assign(7, to.id(), keys) }
+	assign := func(hasKeys bool) func(*topology.Map) (*topology.Map, error) {
+		return func(m *topology.Map) (*topology.Map, error) { return m.Assign(7, to.id(), hasKeys) }
 	}
 	to.must(order(to, func(m *topology.Map) (*topology.Map, error) { return m.Import(7, from.id()) }))
 	from.must(order(from, func(m *topology.Map) (*topology.Map, error) { return m.Migrate(7, to.id()) }))
@@ -30,22 +30,22 @@ func TestMigrationOfASlot(t *testing.T) {
 	if r := to.Map().Route(7); r.Kind != topology.Importing {
 		t.Errorf("at the destination, the slot's route is %v", r)
 	}
-	if err := order(from, assign(1)); err == nil {
+	if err := order(from, assign(true)); err == nil {
 		t.Error("a slot with keys was given away")
 	}
 	delete(from.keys, 7)
 	epoch := to.self.epoch
-	to.must(order(to, assign(0)))
+	to.must(order(to, assign(false)))
 	if to.self.epoch <= epoch || to.self.epoch != to.currentEpoch {
 		t.Errorf("the destination's epoch was %d, is %d, the highest is %d", epoch, to.self.epoch, to.currentEpoch)
 	}
-	from.must(order(from, assign(0)))
+	from.must(order(from, assign(false)))
 	w.until("all nodes know", func() bool { return w.agree() && w.nodes[5].Map().Owner(7) == w.nodes[5].Map().Owner(6000) })
 	if len(from.Map().Opened())+len(to.Map().Opened()) != 0 {
 		t.Error("the slot is still open")
 	}
 	replica := w.nodes[3]
-	if err := order(replica, assign(0)); err == nil || err.Error() != "Please use SETSLOT only with masters." {
+	if err := order(replica, assign(false)); err == nil || err.Error() != "Please use SETSLOT only with masters." {
 		t.Errorf("SETSLOT at a replica: %v", err)
 	}
 	if err := order(from, func(m *topology.Map) (*topology.Map, error) { return m.Migrate(0, replica.id()) }); err == nil || err.Error() != "Target node is not a master" {
@@ -58,7 +58,7 @@ func TestMigrationOfASlot(t *testing.T) {
 // its last slot, it must keep the keys and become a replica of the other node.
 func TestLostSlot(t *testing.T) {
 	w := cluster(t, 3, 1)
-	loser, winner, heir := w.nodes[0], w.nodes[1], w.nodes[3]
+	loser, winner, successor := w.nodes[0], w.nodes[1], w.nodes[3]
 	loser.keys[7] = true
 	claim := func(slots ...slot.Slot) {
 		for _, s := range slots {
@@ -79,10 +79,10 @@ func TestLostSlot(t *testing.T) {
 	}
 	claim(rest...)
 	w.until("the loser and its replica follow the winner", func() bool {
-		return w.agree() && loser.self.of != nil && loser.self.of.id == winner.id() && heir.self.of.id == winner.id()
+		return w.agree() && loser.self.of != nil && loser.self.of.id == winner.id() && successor.self.of.id == winner.id()
 	})
-	if len(loser.lost) != 1 || heir.copies != "7001" {
-		t.Errorf("the keys of the slots %v were deleted, want only 7; the replica copies %q", loser.lost, heir.copies)
+	if len(loser.lost) != 1 || successor.copies != "7001" {
+		t.Errorf("the keys of the slots %v were deleted, want only 7; the replica copies %q", loser.lost, successor.copies)
 	}
 }
 

@@ -20,19 +20,19 @@ const (
 // describe this node's state.
 func (m *Machine) header(t Type) *Message {
 	self := m.self
-	leader := cmp.Or(self.leader(), self)
+	primary := cmp.Or(self.shardPrimary(), self)
 	msg := &Message{
 		Type: t, Sender: self.id, Flags: self.flags,
 		Host: m.settings.AnnounceHost, Port: self.port, TLSPort: self.tlsPort, BusPort: self.busPort,
-		CurrentEpoch: m.currentEpoch, ConfigEpoch: leader.epoch, Offset: m.local.Offset,
+		CurrentEpoch: m.currentEpoch, ConfigEpoch: primary.epoch, Offset: m.local.Offset,
 		Down: m.state.down, Extends: true,
 		Paused: m.handover.paused,
 	}
 	if self.of != nil {
 		msg.Of = self.of.id
 	}
-	if leader.owned > 0 {
-		msg.Slots = leader.share()
+	if primary.owned > 0 {
+		msg.Slots = primary.share()
 	}
 	return msg
 }
@@ -99,9 +99,9 @@ func (m *Machine) announceTo(wanted func(*node) bool) {
 	}
 }
 
-// pingSomebody draws a few nodes at random, and pings the one with the oldest
+// pingRandomNode draws a few nodes at random, and pings the one with the oldest
 // pong.
-func (m *Machine) pingSomebody() {
+func (m *Machine) pingRandomNode() {
 	var oldest *node
 	for range pingCandidates {
 		n := m.nodes[m.random.IntN(len(m.nodes))]
@@ -117,9 +117,9 @@ func (m *Machine) pingSomebody() {
 	}
 }
 
-// watch checks the nodes whose check is due. Of 1000 nodes, about ten are due
-// at a tick.
-func (m *Machine) watch() {
+// checkDueNodes checks the nodes whose check is due. Of 1000 nodes, about ten
+// are due at a tick.
+func (m *Machine) checkDueNodes() {
 	now := m.now()
 	m.suspects = m.suspects[:0]
 	for seat, due := range m.due {
@@ -131,7 +131,7 @@ func (m *Machine) watch() {
 			continue
 		}
 		if n.is(Handshake) {
-			m.shake(n)
+			m.continueHandshake(n)
 			continue
 		}
 		m.check(n)
@@ -150,8 +150,8 @@ func (m *Machine) watch() {
 	}
 }
 
-// shake continues a handshake, or ends it at its time limit.
-func (m *Machine) shake(n *node) {
+// continueHandshake continues a handshake, or ends it at its time limit.
+func (m *Machine) continueHandshake(n *node) {
 	if m.now()-n.created > max(m.settings.TimeoutMillis, minHandshakeMillis) {
 		m.remove(n)
 	} else if n.out == nil {

@@ -13,7 +13,7 @@ func (m *Machine) Receive(l Local, number Link, msg *Message) {
 	m.stats.Received[msg.Type]++
 	sender := m.identify(on, msg)
 	if sender != nil {
-		m.hear(sender, msg)
+		m.applyHeader(sender, msg)
 	}
 	switch msg.Type {
 	case Ping, Pong, Meet:
@@ -34,17 +34,17 @@ func (m *Machine) Receive(l Local, number Link, msg *Message) {
 	case AuthRequest:
 		m.vote(sender, msg)
 	case AuthAck:
-		m.count(sender, msg)
+		m.countVote(sender, msg)
 	case Update:
-		m.update(msg.Claim)
+		m.applyUpdate(msg.Claim)
 	case PauseStart:
 		m.pause(sender)
 	}
 }
 
-// hear updates the records of a message's sender with the state that the
+// applyHeader updates the records of a message's sender with the state that the
 // message describes.
-func (m *Machine) hear(sender *node, msg *Message) {
+func (m *Machine) applyHeader(sender *node, msg *Message) {
 	sender.heard = m.now()
 	sender.extends = sender.extends || msg.Extends
 	if sender.is(Handshake) || sender == m.self {
@@ -59,12 +59,12 @@ func (m *Machine) hear(sender *node, msg *Message) {
 		// Its message also describes that node's claim. Apply the claim now:
 		// the new owner's own message may arrive later, and until then the
 		// slots would have no owner.
-		m.update(&Claim{msg.Of, msg.ConfigEpoch, msg.Slots})
+		m.applyUpdate(&Claim{msg.Of, msg.ConfigEpoch, msg.Slots})
 	}
 	if msg.ConfigEpoch > sender.epoch {
 		sender.epoch = msg.ConfigEpoch
 		m.save()
-		m.redraw()
+		m.mapChanged()
 	}
 	sender.offset = msg.Offset
 	if msg.Paused && sender == m.self.of {
@@ -77,16 +77,16 @@ func (m *Machine) answerPing(on *link, sender *node, msg *Message) {
 	if msg.Type != Pong {
 		m.learnOwnHost(on, msg.Type)
 		if sender == nil && msg.Type == Meet {
-			m.welcome(on, msg)
+			m.acceptMeet(on, msg)
 		}
 		m.ping(on, Pong)
 	}
-	if !on.inbound && !m.recognise(on, sender, msg) {
+	if !on.inbound && !m.checkIdentity(on, sender, msg) {
 		return
 	}
 	if !on.inbound && sender == nil { // this message has completed the handshake
 		sender = on.node
-		m.hear(sender, msg)
+		m.applyHeader(sender, msg)
 	}
 	if !on.inbound && msg.Type == Pong {
 		m.answered(on.node)
@@ -96,10 +96,10 @@ func (m *Machine) answerPing(on *link, sender *node, msg *Message) {
 	}
 	sender.set(NoFailover, msg.Flags&NoFailover != 0)
 	if msg.Type == Ping && !sender.is(Handshake) {
-		m.moved(sender, on, msg)
+		m.updateAddress(sender, on, msg)
 	}
 	m.learnRole(sender, msg)
-	m.claim(sender, msg)
+	m.applyClaim(sender, msg)
 	m.separateEpochs(sender, msg.ConfigEpoch)
 	m.applyGossip(sender, msg.Gossip)
 	m.applyExtensions(sender, msg)
@@ -117,23 +117,23 @@ func (m *Machine) learnOwnHost(on *link, t Type) {
 	}
 }
 
-// welcome begins a handshake with a node that asks to join this node's cluster.
+// acceptMeet begins a handshake with a node that asks to join this node's cluster.
 // Its gossip can be trusted, since an operator has ordered the message.
-func (m *Machine) welcome(on *link, msg *Message) {
+func (m *Machine) acceptMeet(on *link, msg *Message) {
 	n := newNode(m.newID(), Handshake, m.now())
 	n.address = address{cmp.Or(msg.Host, on.remoteHost), msg.Port, msg.TLSPort, msg.BusPort}
 	m.add(n)
 	m.applyGossip(nil, msg.Gossip)
 }
 
-// recognise checks the identity of the node that answers on a link that this
+// checkIdentity checks the identity of the node that answers on a link that this
 // node has opened. It reports whether the message can be used and the link is
 // still open.
-func (m *Machine) recognise(on *link, sender *node, msg *Message) bool {
+func (m *Machine) checkIdentity(on *link, sender *node, msg *Message) bool {
 	n := on.node
 	switch {
 	case n.is(Handshake) && sender != nil:
-		m.moved(sender, on, msg)
+		m.updateAddress(sender, on, msg)
 		m.remove(n) // the node is already known by its real id
 		return false
 	case n.is(Handshake) && !IsID(msg.Sender):
@@ -172,6 +172,6 @@ func (m *Machine) learnRole(n *node, msg *Message) {
 	if primary := m.byID[of]; primary != nil && primary != n && primary != n.of {
 		m.join(n, primary)
 		m.save()
-		m.redraw()
+		m.mapChanged()
 	}
 }

@@ -53,7 +53,7 @@ func (m *Machine) own(s slot.Slot, n *node) {
 		return
 	}
 	m.unclaimed.Remove(s)
-	m.redrawn.Add(s)
+	m.changedSlots.Add(s)
 	if old != nil {
 		old.writable().Remove(s)
 		old.owned--
@@ -131,7 +131,7 @@ func (m *Machine) open(s slot.Slot, peer *node) {
 			m.peers[s] = slot.NoOwner
 		}
 	}
-	m.redrawn.Add(s)
+	m.changedSlots.Add(s)
 	m.opened.Remove(s)
 	m.peers[s] = slot.NoOwner
 	if peer != nil {
@@ -141,9 +141,9 @@ func (m *Machine) open(s slot.Slot, peer *node) {
 	}
 }
 
-// closeTowards removes the marks of all slots that are open towards n. If n is
+// closeSlotsWith removes the marks of all slots that are open towards n. If n is
 // nil, it removes all marks.
-func (m *Machine) closeTowards(n *node) {
+func (m *Machine) closeSlotsWith(n *node) {
 	for s := range each(&m.opened) {
 		if n == nil || m.peer(s) == n {
 			m.open(s, nil)

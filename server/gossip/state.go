@@ -70,7 +70,7 @@ func (m *Machine) updateState() {
 		return
 	}
 	st.down = down
-	m.redraw()
+	m.mapChanged()
 	if down {
 		m.note("The cluster is down.")
 	} else {

@@ -35,7 +35,7 @@ func (m *Machine) Concede(l Local, id string, epoch uint64, slots []slot.Slot) {
 		claimed.Add(s)
 	}
 	n.epoch = max(n.epoch, epoch)
-	m.accept(n, epoch, &claimed)
+	m.acceptClaim(n, epoch, &claimed)
 }
 
 // ObserveEpoch raises the current epoch to the given one, if that is higher.

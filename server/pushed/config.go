@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 
 	"slotbench/internal/slot"
@@ -71,7 +72,6 @@ func parse(config []byte, count slot.Count) (nodes []topology.Node, spans []topo
 		return nil, nil, ErrConfig
 	}
 	owned := make([]bool, count)
-	left := int(count)
 	ids := make(map[string]bool)
 	var replicas []topology.Node
 	for i, sh := range shards {
@@ -95,12 +95,11 @@ func parse(config []byte, count slot.Count) (nodes []topology.Node, spans []topo
 					return nil, nil, ErrConfig
 				}
 				owned[s] = true
-				left--
 			}
 			spans = append(spans, topology.Span{Range: slot.Range{First: slot.Slot(*r.Start), Last: slot.Slot(*r.End)}, Owner: i})
 		}
 	}
-	if left > 0 {
+	if slices.Contains(owned, false) {
 		return nil, nil, ErrConfig
 	}
 	return append(nodes, replicas...), spans, nil
@@ -128,7 +127,7 @@ func (sh shard) members() ([]topology.Node, error) {
 		switch {
 		case m.ID == nil, m.IP == nil, m.Port == nil:
 			return nil, ErrConfig
-		case !word(*m.ID, MaxNodeIDBytes), !word(*m.IP, MaxHostBytes), *m.Port < 1 || *m.Port > 65535:
+		case !isWord(*m.ID, MaxNodeIDBytes), !isWord(*m.IP, MaxHostBytes), *m.Port < 1 || *m.Port > 65535:
 			return nil, ErrConfig
 		}
 		node := topology.Node{Node: slot.Node{ID: *m.ID, Host: *m.IP, Port: *m.Port}}
@@ -140,10 +139,10 @@ func (sh shard) members() ([]topology.Node, error) {
 	return nodes, nil
 }
 
-// word reports whether text can be a word in a line of CLUSTER NODES. It must
+// isWord reports whether text can be a word in a line of CLUSTER NODES. It must
 // consist of printable ASCII characters without spaces, and have at most
 // maxBytes bytes.
-func word(text string, maxBytes int) bool {
+func isWord(text string, maxBytes int) bool {
 	return text != "" && len(text) <= maxBytes &&
 		!strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r >= 0x7f })
 }

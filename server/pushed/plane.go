@@ -76,7 +76,7 @@ func (p *Plane) AddSlots(slots []slot.Slot) error {
 		p.sweeper.Sweep(s)
 	}
 	err := p.Change(func(m *topology.Map) (*topology.Map, error) { return m.Add(slots) })
-	p.settle(slots)
+	p.awaitCommands(slots)
 	return err
 }
 
@@ -86,7 +86,7 @@ func (p *Plane) DeleteSlots(slots []slot.Slot) error {
 	p.changing.Lock()
 	defer p.changing.Unlock()
 	err := p.Change(func(m *topology.Map) (*topology.Map, error) { return m.Delete(slots) })
-	p.settle(slots)
+	p.awaitCommands(slots)
 	return err
 }
 
@@ -108,7 +108,7 @@ func (p *Plane) Stable(s slot.Slot) error {
 // Assign makes a node the owner of a slot. It fails if this node owns the slot
 // and still has keys of it.
 func (p *Plane) Assign(s slot.Slot, id string) error {
-	return p.changeSlot(s, func(m *topology.Map, t store.Table) (*topology.Map, error) { return m.Assign(s, id, living(t)) })
+	return p.changeSlot(s, func(m *topology.Map, t store.Table) (*topology.Map, error) { return m.Assign(s, id, store.Living(t)) })
 }
 
 // changeSlot changes one slot while it holds the slot's lock. So no command can
@@ -122,25 +122,17 @@ func (p *Plane) changeSlot(s slot.Slot, change func(*topology.Map, store.Table) 
 	return p.Change(func(m *topology.Map) (*topology.Map, error) { return change(m, t) })
 }
 
-// living returns 1 if a slot has a key that has not expired, and 0 otherwise.
-func living(t store.Table) int64 {
-	if store.Living(t) {
-		return 1
-	}
-	return 0
-}
-
-// settle waits until all commands have ended that still used the slots' old
+// awaitCommands waits until all commands have ended that still used the slots' old
 // owners. A command holds its slot's lock from the choice of the owner to its
-// end. So settle only has to lock each slot once.
-func (p *Plane) settle(slots []slot.Slot) {
+// end. So awaitCommands only has to lock each slot once.
+func (p *Plane) awaitCommands(slots []slot.Slot) {
 	for _, s := range slots {
 		p.store.Lock(s, p.nowMillis())
 		p.store.Unlock(s)
 	}
 }
 
-//lint:ignore ST1005 an answer behind "-ERR ", like ErrConfig
+//lint:ignore ST1005 an answer after "-ERR ", like ErrConfig
 var errReplica = errors.New("Invalid cluster configuration. This node cannot be a replica.")
 
 // Configure replaces the topology by one in the JSON format of Dragonfly. It

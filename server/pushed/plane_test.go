@@ -45,18 +45,13 @@ func configure(t *testing.T, p *Plane, config ...string) {
 	}
 }
 
-// swept waits until the keys of all slots that the node has lost are deleted.
-func swept(p *Plane) {
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		for s := range int(p.store.Count()) {
-			for p.sweeper.Marked(slot.Slot(s)) {
-				runtime.Gosched()
-			}
+// awaitSwept waits until the keys of all slots that the node has lost are deleted.
+func awaitSwept(p *Plane) {
+	for s := range slot.Slot(p.store.Count()) {
+		for p.sweeper.Marked(s) {
+			runtime.Gosched()
 		}
-	}()
-	<-done
+	}
 }
 
 func TestConfigureReplacesAndDeletes(t *testing.T) {
@@ -71,7 +66,7 @@ func TestConfigureReplacesAndDeletes(t *testing.T) {
 	if host := p.Map().Self().Host; host != "127.0.0.1" {
 		t.Errorf("the node did not learn its address, but %q", host)
 	}
-	swept(p)
+	awaitSwept(p)
 	if n := store.Total(st).Keys; n != 10 {
 		t.Errorf("%d keys, all 10 slots are still owned", n)
 	}
@@ -79,7 +74,7 @@ func TestConfigureReplacesAndDeletes(t *testing.T) {
 		t.Fatal(err)
 	}
 	configure(t, p, shardJSON("a", 1, `{"start":4,"end":8191}`), shardJSON("b", 2, high+`,{"start":0,"end":3}`))
-	swept(p)
+	awaitSwept(p)
 	if n := store.Total(st).Keys; n != 6 {
 		t.Errorf("%d keys, want those of 4-9", n)
 	}

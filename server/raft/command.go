@@ -178,10 +178,11 @@ func (s *State) Encode() []byte { return encode(s) }
 // Decode returns the state with that encoding.
 func Decode(data []byte) (*State, error) {
 	s := new(State)
-	if err := decode(data, s); err != nil {
-		return nil, fmt.Errorf("state of the cluster: %w", err)
+	err := decode(data, s)
+	if err == nil {
+		err = s.check()
 	}
-	if err := s.check(); err != nil {
+	if err != nil {
 		return nil, fmt.Errorf("state of the cluster: %w", err)
 	}
 	return s, nil

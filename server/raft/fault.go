@@ -27,11 +27,11 @@ func (m *Machine) Fault() string {
 	return ""
 }
 
-// giveUpOld ends the moves of this node's slots that began before the node
+// giveUpOldMoves ends the moves of this node's slots that began before the node
 // started. A move's target may take the slots at any time, and the restarted
-// node no longer has the list of writes to hold back. giveUpOld is called with
+// node no longer has the list of writes to hold back. giveUpOldMoves is called with
 // the first lease, because the state is up to date then.
-func (m *Machine) giveUpOld() {
+func (m *Machine) giveUpOldMoves() {
 	if m.oldMoves != nil {
 		return
 	}
@@ -44,7 +44,7 @@ func (m *Machine) giveUpOld() {
 	}
 }
 
-// hasOldMoves reports whether the state still contains a move that giveUpOld
+// hasOldMoves reports whether the state still contains a move that giveUpOldMoves
 // has ended.
 func (m *Machine) hasOldMoves() bool {
 	return len(m.oldMoves) > 0 && slices.ContainsFunc(m.state.Moves, func(move Move) bool { return m.oldMoves[move.Name()] })

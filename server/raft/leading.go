@@ -215,7 +215,7 @@ func (m *Machine) handOver(n Node) *Command {
 	switch {
 	case r.HeldFor == n.HandingAt && to.Complete && to.Offset >= r.Offset:
 		return &Command{Promote: &Promote{Node: n.HandingTo, For: n.ID}}
-	case m.now-r.handed > handoverMillis*nanosAMilli:
+	case m.now-r.handed > handoverMillis*nanosPerMilli:
 		m.note("replica %s does not get the last changes of %s, which goes on as the primary", n.HandingTo, n.ID)
 		return &Command{HandOver: &HandOver{To: n.HandingTo, Cancel: true}}
 	}

@@ -52,13 +52,13 @@ type lease struct {
 // leaseNanos returns the length of a lease. All nodes agree on it, because a
 // new leader must know how long the leases of the previous leader may last.
 func (m *Machine) leaseNanos() int64 {
-	return m.state.Pace.TimeoutMillis * nanosAMilli / 100 * leasePercent
+	return m.state.Pace.TimeoutMillis * nanosPerMilli / 100 * leasePercent
 }
 
 // formerNanos returns the length of the longest lease that may still exist,
 // after a change of the node timeout.
 func (m *Machine) formerNanos() int64 {
-	return m.state.Pace.FormerMillis * nanosAMilli / 100 * leasePercent
+	return m.state.Pace.FormerMillis * nanosPerMilli / 100 * leasePercent
 }
 
 // safeNanos returns the time after which a lease of the given length has ended,
@@ -218,7 +218,7 @@ func (m *Machine) useGrant() {
 	}
 	if g.Lease > 0 && until > m.lease.until {
 		m.lease.until, m.effects.Changed = until, true
-		m.giveUpOld()
+		m.giveUpOldMoves()
 	}
 }
 

@@ -94,7 +94,7 @@ type Machine struct {
 	lease     lease
 	followed  followed
 	changedAt int64           // when the members last changed, or when the node started
-	oldMoves  map[string]bool // see giveUpOld; nil: the first lease has not begun
+	oldMoves  map[string]bool // see giveUpOldMoves; nil: the first lease has not begun
 	serial    uint64          // number of the last command that the machine itself has proposed
 	proposals []proposal
 	reads     []read
@@ -113,13 +113,13 @@ type Effects struct {
 	Fatal   error    // the node must stop
 }
 
-// The intervals of go.etcd.io/raft. A tick is 1/ticksATimeout of the node
+// The intervals of go.etcd.io/raft. A tick is 1/ticksPerTimeout of the node
 // timeout.
 const (
-	ticksATimeout  = 40
-	electionTicks  = 10 // without a leader, an election begins after 10 to 20 ticks
-	heartbeatTicks = 5
-	beatTicks      = 4 // interval of beats, in ticks
+	ticksPerTimeout = 40
+	electionTicks   = 10 // without a leader, an election begins after 10 to 20 ticks
+	heartbeatTicks  = 5
+	beatTicks       = 4 // interval of beats, in ticks
 )
 
 // The limits of the log.
@@ -129,17 +129,17 @@ const (
 	snapshotEntries = 1000
 	// keptEntries is the number of entries that stay in memory after a snapshot
 	// has replaced them on disk. Nodes that are slightly behind need them.
-	keptEntries    = 500
-	messageBytes   = 1 << 20  // limit for the entries in one message
-	waitingBytes   = 64 << 20 // limit for proposals that no majority has stored yet
-	messagesAhead  = 64       // limit for unanswered messages to one node
-	firstIndex     = 1        // index of the snapshot with which a cluster begins
-	firstTerm      = 1
-	minTimeout     = 100 // milliseconds
-	nanosAMilli    = 1_000_000
-	numberDigits   = 16 // Number uses the first 16 digits of an id
-	maxNotesAStep  = 100
-	defaultTimeout = 15_000
+	keptEntries     = 500
+	messageBytes    = 1 << 20  // limit for the entries in one message
+	waitingBytes    = 64 << 20 // limit for proposals that no majority has stored yet
+	messagesAhead   = 64       // limit for unanswered messages to one node
+	firstIndex      = 1        // index of the snapshot with which a cluster begins
+	firstTerm       = 1
+	minTimeout      = 100 // milliseconds
+	nanosPerMilli   = 1_000_000
+	numberDigits    = 16 // Number uses the first 16 digits of an id
+	maxNotesPerStep = 100
+	defaultTimeout  = 15_000
 )
 
 // Number converts a node's id to the number that go.etcd.io/raft uses for the
@@ -188,7 +188,7 @@ func New(self Node, s Settings, d Disk) (*Machine, error) {
 		Storage: m.storage, Applied: m.applied,
 		MaxSizePerMsg: messageBytes, MaxUncommittedEntriesSize: waitingBytes, MaxInflightMsgs: messagesAhead,
 		CheckQuorum: true, PreVote: true, StepDownOnRemoval: true,
-		Logger: quiet{},
+		Logger: silentLogger{},
 	})
 	return m, err
 }
@@ -236,9 +236,9 @@ func (s Settings) timeoutMillis() int64 {
 	return max(s.TimeoutMillis, minTimeout)
 }
 
-func (m *Machine) timeoutNanos() int64 { return m.settings.timeoutMillis() * nanosAMilli }
+func (m *Machine) timeoutNanos() int64 { return m.settings.timeoutMillis() * nanosPerMilli }
 
-func (m *Machine) tickNanos() int64 { return m.timeoutNanos() / ticksATimeout }
+func (m *Machine) tickNanos() int64 { return m.timeoutNanos() / ticksPerTimeout }
 
 // NextTick returns the time, by Local.Nanos, at which Tick must be called.
 func (m *Machine) NextTick() int64 { return m.tickAt }
@@ -276,7 +276,7 @@ func (m *Machine) checkLeader() {
 }
 
 func (m *Machine) note(format string, args ...any) {
-	if len(m.effects.Notes) < maxNotesAStep {
+	if len(m.effects.Notes) < maxNotesPerStep {
 		m.effects.Notes = append(m.effects.Notes, fmt.Sprintf(format, args...))
 	}
 }

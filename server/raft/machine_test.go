@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// founder returns the only node of a new cluster, and what its disk holds.
-func founder(t *testing.T) (*Machine, Disk) {
+// firstNode returns the only node of a new cluster, and what its disk holds.
+func firstNode(t *testing.T) (*Machine, Disk) {
 	t.Helper()
 	self := member(1)
 	self.ID = strings.Repeat("1", len(self.ID))
@@ -21,7 +21,7 @@ func founder(t *testing.T) (*Machine, Disk) {
 // TestCompactAfterSnapshot elects a node that has just received the leader's
 // snapshot. The members changed before that, but the snapshot lists them.
 func TestCompactAfterSnapshot(t *testing.T) {
-	m, disk := founder(t)
+	m, disk := firstNode(t)
 	m.membersChanged()
 	received := disk.Snapshot
 	received.Metadata.Index = new(uint64(9))
@@ -38,7 +38,7 @@ func TestCompactAfterSnapshot(t *testing.T) {
 // the entry before it is committed. Without that, a node that starts again could
 // campaign among former members.
 func TestCommitIndexIsStoredWithEntries(t *testing.T) {
-	m, _ := founder(t)
+	m, _ := firstNode(t)
 	m.Start(Local{})
 	for id := range uint64(5) {
 		m.Propose(Local{}, &Command{ID: id + 1, Rename: &Rename{}})

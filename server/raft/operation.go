@@ -74,12 +74,7 @@ func (m *Move) Name() string {
 }
 
 // Slots returns the number of slots that move.
-func (m *Move) Slots() (n int) {
-	for _, r := range m.Ranges {
-		n += r.Len()
-	}
-	return n
-}
+func (m *Move) Slots() int { return lists.SumOf(m.Ranges, slot.Range.Len) }
 
 // begin adds an operation with its moves, and returns its id. Without moves,
 // the operation is done at once.
@@ -169,10 +164,7 @@ func (s *State) leaving(id string) bool { return s.removal(id) != nil }
 // moving returns, for each slot, the index in Moves of the move that contains
 // it, or -1.
 func (s *State) moving() []int {
-	moving := make([]int, len(s.Owners))
-	for i := range moving {
-		moving[i] = -1
-	}
+	moving := slices.Repeat([]int{-1}, len(s.Owners))
 	for i := range s.Moves {
 		for at := range slot.In(s.Moves[i].Ranges) {
 			moving[at] = i

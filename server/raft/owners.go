@@ -13,10 +13,9 @@ type Owners []int16
 // of returns the slots of one owner.
 func (o Owners) of(owner int16) (ranges []slot.Range) {
 	for s, at := range o {
-		if at != owner {
-			continue
+		if at == owner {
+			ranges = extend(ranges, slot.Slot(s))
 		}
-		ranges = extend(ranges, slot.Slot(s))
 	}
 	return ranges
 }

@@ -16,10 +16,7 @@ func (s *State) valid(r slot.Range) *Refusal {
 
 // targets returns the node that each slot is to move to, or slot.NoOwner.
 func (s *State) targets(wanted []Allocation) (to Owners, refusal *Refusal) {
-	to = make(Owners, len(s.Owners))
-	for i := range to {
-		to[i] = slot.NoOwner
-	}
+	to = slices.Repeat(Owners{slot.NoOwner}, len(s.Owners))
 	if len(wanted) == 0 {
 		return nil, refuse(Invalid, "no slots are named")
 	}

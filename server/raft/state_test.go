@@ -195,8 +195,8 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// draw returns a random command that is often valid.
-func draw(r *rand.Rand, s *State) Command {
+// randomCommand returns a random command that is often valid.
+func randomCommand(r *rand.Rand, s *State) Command {
 	node := func() string { return id(1 + r.IntN(8)) }
 	spans := func() slot.Range {
 		first := slot.Slot(r.IntN(int(slot.MinCount) + 1))
@@ -258,10 +258,10 @@ func TestRandomCommands(t *testing.T) {
 	for seed := range uint64(40) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		s := NewState(id(0), slot.MinCount, 15000, member(1))
+		before := s.Encode()
 		for step := range 150 {
-			c := draw(r, s)
+			c := randomCommand(r, s)
 			c.ID, c.Since, c.AtMillis = r.Uint64(), s.Decisions, int64(step)
-			before := s.Encode()
 			copied, err := Decode(before)
 			if err != nil {
 				t.Fatalf("seed %d, step %d: %v", seed, step, err)
@@ -272,12 +272,13 @@ func TestRandomCommands(t *testing.T) {
 			}
 			next, a := s.Apply(&c)
 			other, same := copied.Apply(read)
+			after := next.Encode()
 			switch err := next.check(); {
 			case err != nil:
 				t.Fatalf("seed %d, step %d: after %s: %v", seed, step, c.Encode()[1:], err)
 			case !bytes.Equal(before, s.Encode()):
 				t.Fatalf("seed %d, step %d: %s changed the state before it", seed, step, c.Encode()[1:])
-			case !bytes.Equal(next.Encode(), other.Encode()) || !reflect.DeepEqual(a, same):
+			case !bytes.Equal(after, other.Encode()) || !reflect.DeepEqual(a, same):
 				t.Fatalf("seed %d, step %d: two nodes differ after %s", seed, step, c.Encode()[1:])
 			}
 			if again, answer := next.Apply(read); again != next || !reflect.DeepEqual(answer, a) {
@@ -286,7 +287,7 @@ func TestRandomCommands(t *testing.T) {
 			if a.Refusal == nil {
 				accepted[orderOf(&c)]++
 			}
-			s = next
+			s, before = next, after
 		}
 	}
 	for _, order := range []string{"Join", "Mark", "Replicate", "HandOver", "Promote", "Remove", "Drop", "Reassign", "Allocate", "Take", "GiveUp", "Own", "Shift"} {

@@ -209,7 +209,7 @@ func (w *world) moveSlots(from, to *process) {
 			continue
 		}
 		left--
-		assign := func(m *topology.Map) (*topology.Map, error) { return m.Assign(s, to.identity.ID, 0) }
+		assign := func(m *topology.Map) (*topology.Map, error) { return m.Assign(s, to.identity.ID, false) }
 		if !change(to, fmt.Sprintf("imports slot %d of %s", s, from), func(m *topology.Map) (*topology.Map, error) { return m.Import(s, from.identity.ID) }) ||
 			!change(from, fmt.Sprintf("lets slot %d migrate to %s", s, to), func(m *topology.Map) (*topology.Map, error) { return m.Migrate(s, to.identity.ID) }) ||
 			!change(to, fmt.Sprintf("takes slot %d", s), assign) || w.random.IntN(4) == 0 {

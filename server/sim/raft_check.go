@@ -121,7 +121,8 @@ func (w *raftWorld) checkSameState(p *raftProcess, s *raft.State) {
 	}
 }
 
-// countPromotions counts the replicas that have replaced their primary in a new state.
+// countPromotions counts the replicas that have replaced their primary in a new
+// state.
 func (w *raftWorld) countPromotions(s *raft.State) {
 	if w.latest != nil && s.Decisions > w.latest.Decisions {
 		for _, n := range w.latest.Nodes {
@@ -288,8 +289,8 @@ func (w *raftWorld) noteSuccession() {
 	w.leaderless = nil
 }
 
-// redirectJoiners restarts new nodes that try to join through a node which has left the
-// cluster. They then use another member.
+// redirectJoiners restarts new nodes that try to join through a node which has
+// left the cluster. They then use another member.
 func (w *raftWorld) redirectJoiners() {
 	all := w.members()
 	for _, p := range all {
@@ -344,7 +345,8 @@ func (w *raftWorld) settle() bool {
 	return w.violation == nil
 }
 
-// checkDecisionsKept checks that every command which was answered is still part of the state.
+// checkDecisionsKept checks that every command which was answered is still part
+// of the state.
 func (w *raftWorld) checkDecisionsKept() {
 	s := w.members()[0].machine.State()
 	if len(s.Answers) == 1024 {

@@ -293,8 +293,8 @@ func (p *raftProcess) propose(c *raft.Command) {
 	})
 }
 
-// recordAnswers records the answers to this process's commands. The state must contain
-// these decisions from then on.
+// recordAnswers records the answers to this process's commands. The state must
+// contain these decisions from then on.
 func (p *raftProcess) recordAnswers(answers []raft.Answer) {
 	for _, a := range answers {
 		text, own := p.proposed[a.Command]

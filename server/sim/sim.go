@@ -55,7 +55,8 @@ type Options struct {
 	// New creates the machines of Run. If it is nil, gossip.New creates them.
 	New func(id gossip.Identity, s gossip.Settings, seed uint64) Machine
 
-	// Break changes each message of RunRaft, to break a rule on purpose. It may be nil.
+	// Break changes each message of RunRaft, to break a rule on purpose. It may
+	// be nil.
 	Break  func(m *raft.Message)
 	faults func(w *raftWorld) // causes the faults of RunRaft; nil: random faults
 }

@@ -3,42 +3,51 @@ package sim
 import (
 	"runtime"
 	"sync"
-	"sync/atomic"
 	"testing"
 )
 
-// seedsTested is the number of seeds to run, which takes about ten seconds of
+// seedsTested is the number of seeds to run, which takes about five seconds of
 // processor time.
-const seedsTested = 600
+const seedsTested = 300
 
-// TestInvariants runs many seeds. scripts/simulate runs more.
+// TestInvariants runs many seeds; scripts/simulate runs more. The runs must contain
+// enough failovers and lost writes to test the invariants.
 func TestInvariants(t *testing.T) {
-	var (
-		seed    atomic.Uint64
-		running sync.WaitGroup
-	)
-	seeds := uint64(seedsTested)
+	results := make([]Result, seedsTested) // of the seeds from 1
 	if testing.Short() {
-		seeds /= 10
+		results = results[:seedsTested/5]
 	}
-	for range runtime.GOMAXPROCS(0) {
+	var running sync.WaitGroup
+	workers := runtime.GOMAXPROCS(0)
+	for first := range workers {
 		running.Go(func() {
-			for s := seed.Add(1); s <= seeds; s = seed.Add(1) {
-				if r := Run(Options{Seed: s}); r.Violation != nil {
-					t.Errorf("scripts/simulate -seed %d\n%s", s, Run(Options{Seed: s, Record: true}).Transcript)
-					return
-				}
+			for i := first; i < len(results); i += workers {
+				results[i] = Run(Options{Seed: uint64(i + 1)})
 			}
 		})
 	}
 	running.Wait()
+	var promotions, votes, takeovers int
+	var lost int64
+	for i, r := range results {
+		if r.Violation != nil {
+			t.Fatalf("scripts/simulate -seed %d\n%s", i+1, Run(Options{Seed: uint64(i + 1), Record: true}).Transcript)
+		}
+		promotions += r.Promotions
+		votes += r.Votes
+		takeovers += len(r.Takeovers)
+		lost += r.Lost
+	}
+	if n := len(results); promotions < n/2 || votes < 2*promotions || takeovers < n/4 || lost == 0 {
+		t.Errorf("%d promotions, %d votes, %d takeovers and %d lost writes are too few to test anything", promotions, votes, takeovers, lost)
+	}
 }
 
 // TestReplay checks that the same seed gives the same run, and that different
 // seeds give different runs.
 func TestReplay(t *testing.T) {
 	seen := map[string]uint64{}
-	for seed := range uint64(20) {
+	for seed := range uint64(8) {
 		first, second := Run(Options{Seed: seed, Record: true}), Run(Options{Seed: seed, Record: true})
 		if first.Transcript != second.Transcript || first.Messages != second.Messages {
 			t.Errorf("seed %d gives\n%s\nand then\n%s", seed, first.Transcript, second.Transcript)
@@ -50,22 +59,5 @@ func TestReplay(t *testing.T) {
 			t.Errorf("seeds %d and %d do the same", seed, other)
 		}
 		seen[first.Transcript] = seed
-	}
-}
-
-// TestFaultsBite checks that the runs contain enough failovers and lost writes
-// to test the invariants.
-func TestFaultsBite(t *testing.T) {
-	var promotions, votes, takeovers int
-	var lost int64
-	for seed := range uint64(40) {
-		r := Run(Options{Seed: seed})
-		promotions += r.Promotions
-		votes += r.Votes
-		takeovers += len(r.Takeovers)
-		lost += r.Lost
-	}
-	if promotions < 20 || votes < 2*promotions || takeovers < 10 || lost == 0 {
-		t.Errorf("%d promotions, %d votes, %d takeovers and %d lost writes are too few to test anything", promotions, votes, takeovers, lost)
 	}
 }

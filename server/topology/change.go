@@ -86,17 +86,17 @@ func (m *Map) Stable(s slot.Slot) *Map {
 	return next
 }
 
-// Assign makes a node the owner of a slot. keys is the number of this node's
-// keys in the slot. If this node would lose the slot, keys must be 0.
+// Assign makes a node the owner of a slot. hasKeys says whether this node has
+// keys in the slot. If so, it cannot give the slot away.
 //
 // If this node was importing the slot and becomes its owner, the slot is no
 // longer importing. This node then gets an epoch above all others.
-func (m *Map) Assign(s slot.Slot, id string, keys int64) (*Map, error) {
+func (m *Map) Assign(s slot.Slot, id string, hasKeys bool) (*Map, error) {
 	owner, ok := m.Lookup(id)
 	if !ok {
 		return nil, refuse("Unknown node %s", id)
 	}
-	if m.Owns(s) && owner != m.self && keys > 0 {
+	if m.Owns(s) && owner != m.self && hasKeys {
 		return nil, refuse("Can't assign hashslot %d to a different node while I still hold keys for this hash slot.", s)
 	}
 	next := m.change()
@@ -105,7 +105,7 @@ func (m *Map) Assign(s slot.Slot, id string, keys int64) (*Map, error) {
 	switch {
 	case owner == m.self && !mine && opened:
 		next.bump()
-	case owner == m.self && mine && keys > 0, owner != m.self && !mine:
+	case owner == m.self && mine && hasKeys, owner != m.self && !mine:
 		c.peer = m.cells.at(s).peer // keep the mark: the migration is not finished at this node
 	}
 	next.set(s, c)
@@ -134,12 +134,7 @@ func (m *Map) bump() {
 // an owner, Add returns an error. If this node was importing a slot, the slot
 // is no longer importing.
 func (m *Map) Add(slots []slot.Slot) (*Map, error) {
-	if err := m.checkSlots(slots, func(s slot.Slot) error {
-		if m.cells.at(s).owner != none {
-			return refuse("Slot %d is already busy", s)
-		}
-		return nil
-	}); err != nil {
+	if err := m.checkSlots(slots, false); err != nil {
 		return nil, err
 	}
 	next := m.change()
@@ -153,12 +148,7 @@ func (m *Map) Add(slots []slot.Slot) (*Map, error) {
 // returns an error. If a slot was migrating from this node, it is no longer
 // migrating.
 func (m *Map) Delete(slots []slot.Slot) (*Map, error) {
-	if err := m.checkSlots(slots, func(s slot.Slot) error {
-		if m.cells.at(s).owner == none {
-			return refuse("Slot %d is already unassigned", s)
-		}
-		return nil
-	}); err != nil {
+	if err := m.checkSlots(slots, true); err != nil {
 		return nil, err
 	}
 	next := m.change()
@@ -172,15 +162,17 @@ func (m *Map) Delete(slots []slot.Slot) (*Map, error) {
 	return next, nil
 }
 
-// checkSlots calls check for every slot, and returns the first error. It also
-// returns an error if a slot occurs twice.
-func (m *Map) checkSlots(slots []slot.Slot, check func(slot.Slot) error) error {
+// checkSlots returns an error if a slot occurs twice. If wantOwner is set, each
+// slot must have an owner; otherwise none may have one.
+func (m *Map) checkSlots(slots []slot.Slot, wantOwner bool) error {
 	seen := make([]bool, m.cells.count)
 	for _, s := range slots {
-		if err := check(s); err != nil {
-			return err
-		}
-		if seen[s] {
+		switch owned := m.Owner(s) != none; {
+		case owned && !wantOwner:
+			return refuse("Slot %d is already busy", s)
+		case !owned && wantOwner:
+			return refuse("Slot %d is already unassigned", s)
+		case seen[s]:
 			return refuse("Slot %d specified multiple times", s)
 		}
 		seen[s] = true
@@ -208,9 +200,6 @@ func (m *Map) Replace(nodes []Node, spans []Span) *Map {
 		known = append(known, self)
 	}
 	next.setNodes(known)
-	if of := known[next.self].Of; of != "" {
-		next.copied, _ = next.Lookup(of)
-	}
 	next.currentEpoch = m.currentEpoch + uint64(len(nodes))
 	for _, span := range spans {
 		for s := int(span.First); s <= int(span.Last); s++ {
@@ -224,11 +213,5 @@ func (m *Map) Replace(nodes []Node, spans []Span) *Map {
 // this node owns in m.
 func (m *Map) Alone(self Node) (*Map, error) {
 	self.ConfigEpoch = m.Self().ConfigEpoch
-	var mine []slot.Slot
-	for s, c := range m.cells.all() {
-		if int(c.owner) == m.self {
-			mine = append(mine, s)
-		}
-	}
-	return New(m.Count(), self).Add(mine)
+	return New(m.Count(), self).Add(m.Owned())
 }

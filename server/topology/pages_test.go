@@ -29,9 +29,9 @@ func TestMapsNeverChange(t *testing.T) {
 		next, err := m, error(nil)
 		switch random.IntN(4) {
 		case 0:
-			next, err = m.Assign(s, "b", 0)
+			next, err = m.Assign(s, "b", false)
 		case 1:
-			next, err = m.Assign(s, "a", 0)
+			next, err = m.Assign(s, "a", false)
 		case 2:
 			next, err = m.Migrate(s, "b")
 		case 3:

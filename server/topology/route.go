@@ -65,7 +65,7 @@ func (m *Map) routeOwned(c cell) Route {
 		return Route{Migrating, m.addrs[c.peer]}
 	case c.peer != none:
 		return Route{Importing, m.addrs[c.owner]}
-	case int(c.owner) == m.copied:
+	case int(c.owner) == m.primary:
 		return Route{Copied, m.addrs[c.owner]}
 	}
 	return Route{Moved, m.addrs[c.owner]}

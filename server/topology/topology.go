@@ -48,14 +48,14 @@ type cell struct {
 // changes, so reading it needs no lock.
 type Map struct {
 	self         int      // index of this node in nodes
-	copied       int      // index of this node's primary, or none if it is a primary itself
+	primary      int      // index of this node's primary, or none if it is a primary itself
 	nodes        []Node   // all ids are different
 	addrs        []string // the address of each node for redirections
 	cells        pages    // state of each slot
 	unbound      int      // number of slots without an owner
 	open         int      // number of open slots
 	currentEpoch uint64   // at least as high as every node's ConfigEpoch
-	judged       bool     // true: the field down is used; false: the cluster serves clients if every slot has an owner
+	downIsSet    bool     // true: the field down is used; false: the cluster serves clients if every slot has an owner
 	down         bool     // the control plane has decided that the cluster does not serve clients
 	why          string   // reason why the cluster does not serve clients; "": none is given
 	manners      Manners
@@ -64,16 +64,21 @@ type Map struct {
 // New returns a topology with the single node self, in which no slot has an
 // owner.
 func New(count slot.Count, self Node) *Map {
-	m := &Map{copied: none, cells: newPages(int(count)), unbound: int(count), currentEpoch: self.ConfigEpoch}
+	m := &Map{cells: newPages(int(count)), unbound: int(count), currentEpoch: self.ConfigEpoch}
 	m.setNodes([]Node{self})
 	return m
 }
 
-// setNodes replaces the nodes. The index of this node must stay the same.
+// setNodes replaces the nodes, and finds this node's primary among them. Set self
+// first.
 func (m *Map) setNodes(nodes []Node) {
 	m.nodes, m.addrs = nodes, make([]string, len(nodes))
 	for i, n := range nodes {
 		m.addrs[i] = n.Addr()
+	}
+	m.primary = none
+	if primary, known := m.Lookup(m.Self().Of); known && m.Self().Of != "" {
+		m.primary = primary
 	}
 }
 
@@ -104,6 +109,16 @@ func (m *Map) Owner(s slot.Slot) int { return int(m.cells.at(s).owner) }
 // Owns reports whether this node owns the slot.
 func (m *Map) Owns(s slot.Slot) bool { return int(m.cells.at(s).owner) == m.self }
 
+// Owned returns the slots that this node owns, in ascending order.
+func (m *Map) Owned() (owned []slot.Slot) {
+	for s, c := range m.cells.all() {
+		if int(c.owner) == m.self {
+			owned = append(owned, s)
+		}
+	}
+	return owned
+}
+
 // Assigned returns the number of slots with an owner.
 func (m *Map) Assigned() int { return m.cells.count - m.unbound }
 
@@ -112,7 +127,7 @@ func (m *Map) Complete() bool { return m.unbound == 0 }
 
 // Serves reports whether the cluster serves clients, in this node's view.
 func (m *Map) Serves() bool {
-	if m.judged {
+	if m.downIsSet {
 		return !m.down
 	}
 	return m.unbound == 0
@@ -181,7 +196,7 @@ func (m *Map) Opened() []Open {
 // result is always false, since its primary decides which keys it has.
 func (m *Map) Foreign(s slot.Slot) bool {
 	c := m.cells.at(s)
-	return m.copied == none && c.owner != none && int(c.owner) != m.self && c.peer == none
+	return m.primary == none && c.owner != none && int(c.owner) != m.self && c.peer == none
 }
 
 // Stray reports whether this node should have no keys of a slot, because it
@@ -189,16 +204,16 @@ func (m *Map) Foreign(s slot.Slot) bool {
 // the slot has no owner.
 func (m *Map) Stray(s slot.Slot) bool {
 	c := m.cells.at(s)
-	return m.copied == none && int(c.owner) != m.self && c.peer == none
+	return m.primary == none && int(c.owner) != m.self && c.peer == none
 }
 
 // Primary returns this node's primary. It returns false if this node is a
 // primary itself.
 func (m *Map) Primary() (Node, bool) {
-	if m.copied == none {
+	if m.primary == none {
 		return Node{}, false
 	}
-	return m.nodes[m.copied], true
+	return m.nodes[m.primary], true
 }
 
 // Replicas returns the indices in Nodes of a primary's replicas.
@@ -227,12 +242,12 @@ func (m *Map) Same(nodes []Node, spans []Span) bool {
 	}
 	same := 0
 	for _, span := range spans {
-		for s := int(span.First); s <= int(span.Last); s++ {
-			if int(m.cells.at(slot.Slot(s)).owner) != span.Owner {
+		for s := range slot.In([]slot.Range{span.Range}) {
+			if m.Owner(s) != span.Owner {
 				return false
 			}
-			same++
 		}
+		same += span.Len()
 	}
 	return same == m.cells.count
 }

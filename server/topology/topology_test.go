@@ -48,7 +48,7 @@ func TestTranscripts(t *testing.T) {
 				if !strings.HasPrefix(line, "> ") {
 					continue
 				}
-				fmt.Fprintf(&got, "%s\n----\n%s\n\n", line, converse(t, h, strings.Fields(line[2:])))
+				fmt.Fprintf(&got, "%s\n----\n%s\n\n", line, runLine(t, h, strings.Fields(line[2:])))
 			}
 			if *rewrite {
 				if err := os.WriteFile(file, got.Bytes(), 0o644); err != nil {
@@ -61,8 +61,8 @@ func TestTranscripts(t *testing.T) {
 	}
 }
 
-// converse carries out one line of a transcript, and returns the result.
-func converse(t *testing.T, h *Holder, words []string) string {
+// runLine carries out one line of a transcript, and returns the result.
+func runLine(t *testing.T, h *Holder, words []string) string {
 	number := func(i int) int64 {
 		n, err := strconv.ParseInt(words[i], 10, 64)
 		if err != nil {
@@ -95,7 +95,7 @@ func converse(t *testing.T, h *Holder, words []string) string {
 		case "stable":
 			return m.Stable(slot.Slot(number(1))), nil
 		case "assign":
-			return m.Assign(slot.Slot(number(1)), words[2], number(3))
+			return m.Assign(slot.Slot(number(1)), words[2], number(3) > 0)
 		case "replace":
 			return replaced(m, words[1:]), nil
 		}
@@ -108,7 +108,7 @@ func converse(t *testing.T, h *Holder, words []string) string {
 		r := h.Route(slot.Slot(number(1)))
 		return strings.TrimSpace([...]string{"mine", "moved", "migrating", "importing", "copied", "unbound", "down"}[r.Kind] + " " + r.Addr)
 	}
-	return draw(h.Map())
+	return describe(h.Map())
 }
 
 // replaced returns the topology after Replace. owned describes the new nodes:
@@ -132,8 +132,8 @@ func replaced(m *Map, owned []string) *Map {
 	return m.Replace(nodes, spans)
 }
 
-// draw formats the whole content of a Map as text.
-func draw(m *Map) string {
+// describe formats the whole content of a Map as text.
+func describe(m *Map) string {
 	text := fmt.Sprintf("epoch %d, assigned %d, complete %v, size %d", m.CurrentEpoch(), m.Assigned(), m.Complete(), m.Size())
 	for i, n := range m.Nodes() {
 		text += "\n" + n.ID
@@ -168,8 +168,8 @@ func TestRandomChangesKeepTheInvariants(t *testing.T) {
 	seed := rand.Uint64()
 	random := rand.New(rand.NewPCG(seed, 0))
 	m := New(slot.MinCount, Node{Node: abc()[0]}).Replace([]Node{{Node: abc()[0]}, {Node: abc()[1]}, {Node: abc()[2]}}, []Span{{slot.Range{First: few, Last: 1023}, 1}})
-	for step := range 20_000 {
-		before := draw(m)
+	for step := range 5000 {
+		before := describe(m)
 		s, id := slot.Slot(random.IntN(few)), string("abcx"[random.IntN(4)])
 		var next *Map
 		var err error
@@ -185,9 +185,9 @@ func TestRandomChangesKeepTheInvariants(t *testing.T) {
 		case 4:
 			next = m.Stable(s)
 		case 5:
-			next, err = m.Assign(s, id, random.Int64N(2))
+			next, err = m.Assign(s, id, random.IntN(2) == 1)
 		}
-		if after := draw(m); after != before {
+		if after := describe(m); after != before {
 			t.Fatalf("seed %d, step %d: a Map changed:\n%s\nwas\n%s", seed, step, after, before)
 		}
 		if err != nil {

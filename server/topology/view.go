@@ -23,9 +23,8 @@ type View struct {
 // v.Owners and v.Peers.
 func FromView(v View) *Map {
 	m := New(slot.Count(len(v.Owners)), v.Nodes[v.Self])
+	m.self, m.currentEpoch, m.downIsSet, m.down, m.why = v.Self, v.CurrentEpoch, true, v.Down, v.Why
 	m.setNodes(v.Nodes)
-	m.self, m.currentEpoch, m.judged, m.down, m.why = v.Self, v.CurrentEpoch, true, v.Down, v.Why
-	m.follow()
 	for s, owner := range v.Owners {
 		c := cell{owner, none}
 		if v.Peers != nil {
@@ -48,37 +47,25 @@ type Held struct {
 // must contain every slot that differs from m. Revise does not read v.Owners
 // and v.Peers.
 func (m *Map) Revise(v View, changed iter.Seq[Held]) *Map {
-	next := *m
-	next.cells = m.cells.copy()
+	next := m.change()
 	next.currentEpoch, next.down, next.why = v.CurrentEpoch, v.Down, v.Why
 	if !slices.Equal(m.nodes, v.Nodes) {
 		next.setNodes(v.Nodes)
-		next.follow()
 	}
 	for h := range changed {
 		next.set(h.Slot, cell{h.Owner, h.Peer})
 	}
-	return &next
+	return next
 }
 
 // Stopped returns the same topology, except that the cluster does not serve
 // clients.
 func (m *Map) Stopped(why string) *Map {
 	next := *m
-	next.judged, next.down, next.why = true, true, why
+	next.downIsSet, next.down, next.why = true, true, why
 	return &next
 }
 
 // Why returns the reason why the cluster does not serve clients, for their
 // error message. It returns "" if there is none.
 func (m *Map) Why() string { return m.why }
-
-// follow updates the index of this node's primary.
-func (m *Map) follow() {
-	m.copied = none
-	if of := m.nodes[m.self].Of; of != "" {
-		if primary, known := m.Lookup(of); known {
-			m.copied = primary
-		}
-	}
-}

@@ -45,7 +45,7 @@ func TestImportsWithAReplica(t *testing.T) {
 	}
 	m, err := FromView(v).Import(7, "b")
 	if err == nil {
-		m, err = m.Assign(7, "a", 0)
+		m, err = m.Assign(7, "a", false)
 	}
 	if err != nil {
 		t.Fatal(err)

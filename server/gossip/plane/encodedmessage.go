@@ -47,8 +47,8 @@ type messageEncoder struct {
 }
 
 func (k *messageEncoder) encode(m *gossip.Message) *encodedMessage {
-	for i, packed := range k.messages {
-		if packed == m {
+	for i, known := range k.messages {
+		if known == m {
 			return k.encoded[i]
 		}
 	}

@@ -45,20 +45,17 @@ func (k *link) dial(host string, port int) {
 	if err == nil {
 		conn, err = (&net.Dialer{LocalAddr: k.all.source}).DialContext(k.dialling, "tcp", addr)
 	}
+	k.abandon()
 	if err != nil {
-		k.abandon()
 		k.all.broken(k)
-		k.all.running.Done()
 		return
 	}
 	k.mu.Lock()
 	k.setConn(conn)
 	closed := k.closed
 	k.mu.Unlock()
-	k.abandon()
 	if closed {
 		_ = conn.Close()
-		k.all.running.Done()
 		return
 	}
 	k.all.handler.Linked(k.number, HostOf(conn.LocalAddr()))
@@ -71,7 +68,6 @@ func (k *link) setConn(conn net.Conn) { k.conn, k.raw = conn, newRawConn(conn) }
 
 // serve reads until the link breaks.
 func (k *link) serve() {
-	defer k.all.running.Done()
 	err := k.read()
 	_ = k.conn.Close()
 	if !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) {
@@ -173,14 +169,12 @@ func (k *link) send(p *encodedMessage, atOnce bool) {
 	k.queued += int64(len(p.bytes))
 	if !k.writing {
 		k.writing = true
-		k.all.running.Add(1)
-		go k.write()
+		k.all.running.Go(k.write)
 	}
 }
 
 // write writes the queued messages, and returns when the queue is empty.
 func (k *link) write() {
-	defer k.all.running.Done()
 	var batch []*encodedMessage
 	var buffers net.Buffers
 	for {

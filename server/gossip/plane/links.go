@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"slotbench/server/gossip"
 )
@@ -23,9 +22,6 @@ const (
 	// maxAtOnce is the largest number of messages that a step writes itself.
 	// Writing more would delay the next step.
 	maxAtOnce = 64
-	// acceptPause is the time to wait after a failed accept, for example when
-	// the process has too many open files.
-	acceptPause = 100 * time.Millisecond
 )
 
 // Handler receives the events on the links. Each method passes its event to the
@@ -49,13 +45,13 @@ type Links struct {
 	traffic   traffic
 	ending    context.Context
 	end       context.CancelFunc
-	running   sync.WaitGroup // Add is called under mu, and only while not closed
+	running   sync.WaitGroup // Go is called under mu, and only while not closed
 
 	mu       sync.Mutex
 	closed   bool
 	links    map[gossip.Link]*link
 	arriving int                      // number of accepted connections that have no link number yet
-	missed   map[gossip.Link]struct{} // numbers of links that the machine has closed, but that accept may not have added yet
+	missed   map[gossip.Link]struct{} // numbers of links that the machine has closed, but that arrive may not have added yet
 }
 
 // OpenLinks accepts links from other nodes until Close is called. Links.Do
@@ -68,8 +64,7 @@ func OpenLinks(listeners []net.Listener, handler Handler, log *slog.Logger) *Lin
 	l.ending, l.end = context.WithCancel(context.Background())
 	l.LimitQueues(0)
 	for _, listener := range listeners {
-		l.running.Add(1)
-		go l.accept(listener)
+		l.running.Go(func() { Accept(l.ending, listener, log, l.arrive) })
 	}
 	return l
 }
@@ -110,17 +105,16 @@ func (l *Links) Do(e *gossip.Effects) {
 	for _, d := range e.Dial {
 		k := l.newLink(d.Link)
 		k.dialling, k.abandon = context.WithCancel(l.ending)
-		l.running.Add(1)
-		go k.dial(d.Host, d.Port)
+		l.running.Go(func() { k.dial(d.Host, d.Port) })
 	}
-	var packed messageEncoder
+	var encoder messageEncoder
 	for i := range e.Send {
 		if k := l.links[e.Send[i].Link]; k != nil {
 			m := e.Send[i].Message
-			k.send(packed.encode(m), len(e.Send) <= maxAtOnce && isHeartbeat(m))
+			k.send(encoder.encode(m), len(e.Send) <= maxAtOnce && isHeartbeat(m))
 		}
 	}
-	packed.done()
+	encoder.done()
 }
 
 // isHeartbeat reports whether a message is a Ping, Pong or Meet. These are few,
@@ -135,27 +129,7 @@ func (l *Links) newLink(number gossip.Link) *link {
 	return k
 }
 
-// accept accepts links until the listener is closed.
-func (l *Links) accept(listener net.Listener) {
-	defer l.running.Done()
-	for {
-		conn, err := listener.Accept()
-		switch {
-		case err == nil:
-			l.arrive(conn)
-		case l.ending.Err() != nil || errors.Is(err, net.ErrClosed):
-			return
-		default:
-			l.log.Warn("cannot accept a node's link", "error", err)
-			select {
-			case <-l.ending.Done():
-				return
-			case <-time.After(acceptPause):
-			}
-		}
-	}
-}
-
+// arrive adds a link that another node has opened.
 func (l *Links) arrive(conn net.Conn) {
 	l.mu.Lock()
 	if l.closed || len(l.links) >= maxLinks {
@@ -179,8 +153,7 @@ func (l *Links) arrive(conn net.Conn) {
 	}
 	k := l.newLink(number)
 	k.setConn(conn)
-	l.running.Add(1)
-	go k.serve()
+	l.running.Go(k.serve)
 }
 
 // broken removes a broken link. It informs the handler, unless the machine

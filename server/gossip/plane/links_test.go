@@ -20,9 +20,9 @@ const waitLimit = 30 * time.Second
 
 // recorder is a Handler that records the events.
 type recorder struct {
-	t     testing.TB
-	heard chan string
-	stall chan struct{} // if set, Receive waits until this channel is closed
+	t      testing.TB
+	events chan string
+	stall  chan struct{} // if set, Receive waits until this channel is closed
 
 	mu   sync.Mutex
 	last gossip.Link
@@ -37,25 +37,25 @@ func (r *recorder) number() gossip.Link {
 
 func (r *recorder) Accepted(remote, local string) gossip.Link {
 	n := r.number()
-	r.heard <- fmt.Sprintf("%d accepted from %s at %s", n, remote, local)
+	r.events <- fmt.Sprintf("%d accepted from %s at %s", n, remote, local)
 	return n
 }
 func (r *recorder) Linked(n gossip.Link, local string) {
-	r.heard <- fmt.Sprintf("%d linked at %s", n, local)
+	r.events <- fmt.Sprintf("%d linked at %s", n, local)
 }
-func (r *recorder) Unlinked(n gossip.Link) { r.heard <- fmt.Sprintf("%d unlinked", n) }
+func (r *recorder) Unlinked(n gossip.Link) { r.events <- fmt.Sprintf("%d unlinked", n) }
 func (r *recorder) Receive(n gossip.Link, m *gossip.Message) {
 	if r.stall != nil {
 		<-r.stall
 	}
-	r.heard <- fmt.Sprintf("%d received %s", n, m.Payload)
+	r.events <- fmt.Sprintf("%d received %s", n, m.Payload)
 }
 
-// wants waits for the next event, and checks that it is the wanted one.
-func (r *recorder) wants(want string) {
+// expect waits for the next event, and checks that it is the wanted one.
+func (r *recorder) expect(want string) {
 	r.t.Helper()
 	select {
-	case got := <-r.heard:
+	case got := <-r.events:
 		if got != want {
 			r.t.Fatalf("%s, want %s", got, want)
 		}
@@ -72,7 +72,7 @@ func open(t testing.TB, r *recorder) (*Links, int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.t, r.heard = t, make(chan string, 1000)
+	r.t, r.events = t, make(chan string, 1000)
 	links := OpenLinks([]net.Listener{l}, r, slog.New(slog.NewTextHandler(io.Discard, nil)))
 	t.Cleanup(links.Close)
 	return links, l.Addr().(*net.TCPAddr).Port
@@ -96,20 +96,20 @@ func TestLinks(t *testing.T) {
 	atB, port := open(t, &b)
 	one, two := a.number(), a.number()
 	atA.Do(&gossip.Effects{Dial: []gossip.Dial{{Link: one, Host: "127.0.0.1", Port: port}}})
-	a.wants("1 linked at 127.0.0.1")
-	b.wants("1 accepted from 127.0.0.1 at 127.0.0.1")
+	a.expect("1 linked at 127.0.0.1")
+	b.expect("1 accepted from 127.0.0.1 at 127.0.0.1")
 	atA.Do(&gossip.Effects{Dial: []gossip.Dial{{Link: two, Host: "127.0.0.1", Port: port}}})
-	a.wants("2 linked at 127.0.0.1")
-	b.wants("2 accepted from 127.0.0.1 at 127.0.0.1")
+	a.expect("2 linked at 127.0.0.1")
+	b.expect("2 accepted from 127.0.0.1 at 127.0.0.1")
 
 	large := strings.Repeat("x", 1<<20)
 	for _, text := range []string{"first", large, "last"} {
 		send(atA, publication(text), one)
-		b.wants("1 received " + text)
+		b.expect("1 received " + text)
 	}
 	send(atB, publication("back"), 1, 2)
 	for range 2 { // the two messages may arrive in any order
-		if got := <-a.heard; got != "1 received back" && got != "2 received back" {
+		if got := <-a.events; got != "1 received back" && got != "2 received back" {
 			t.Errorf("%s", got)
 		}
 	}
@@ -120,18 +120,18 @@ func TestLinks(t *testing.T) {
 	// A node that closes a link gets no more events for it. The other node gets
 	// one event.
 	atA.Do(&gossip.Effects{Close: []gossip.Link{one}, Send: []gossip.Send{{Link: one, Message: publication("late")}}})
-	b.wants("1 unlinked")
+	b.expect("1 unlinked")
 	atB.Close()
-	a.wants("2 unlinked")
+	a.expect("2 unlinked")
 	atA.Do(&gossip.Effects{Dial: []gossip.Dial{{Link: 3, Host: "127.0.0.1", Port: port}, {Link: 4, Host: "", Port: port}}})
 	for range 2 {
-		if got := <-a.heard; got != "3 unlinked" && got != "4 unlinked" {
+		if got := <-a.events; got != "3 unlinked" && got != "4 unlinked" {
 			t.Errorf("%s", got)
 		}
 	}
 	atA.Close()
-	if len(a.heard)+len(b.heard) > 0 {
-		t.Errorf("%d and %d further events came, want none", len(a.heard), len(b.heard))
+	if len(a.events)+len(b.events) > 0 {
+		t.Errorf("%d and %d further events came, want none", len(a.events), len(b.events))
 	}
 }
 
@@ -145,7 +145,7 @@ func TestBrokenLink(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = conn.Close() }()
-	a.wants("1 accepted from 127.0.0.1 at 127.0.0.1")
+	a.expect("1 accepted from 127.0.0.1 at 127.0.0.1")
 	broken := AppendMessage(nil, publication("broken"))
 	broken[atVersion] = 9
 	for _, frame := range [][]byte{broken, AppendMessage(nil, publication("good")), []byte("PING\r\nPING\r\n")} {
@@ -153,8 +153,8 @@ func TestBrokenLink(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	a.wants("1 received good")
-	a.wants("1 unlinked")
+	a.expect("1 received good")
+	a.expect("1 unlinked")
 	if got := links.Traffic().Refused; got != 2 {
 		t.Errorf("%d messages refused", got)
 	}
@@ -170,13 +170,13 @@ func TestSlowNode(t *testing.T) {
 	defer close(slow.stall)
 	atA.LimitQueues(1 << 20)
 	atA.Do(&gossip.Effects{Dial: []gossip.Dial{{Link: 1, Host: "127.0.0.1", Port: port}}})
-	a.wants("1 linked at 127.0.0.1")
+	a.expect("1 linked at 127.0.0.1")
 	m := publication(strings.Repeat("x", 200<<10))
 	for atA.Traffic().Overflowed == 0 {
 		send(atA, m, 1)
 		runtime.Gosched()
 	}
-	a.wants("1 unlinked")
+	a.expect("1 unlinked")
 }
 
 // TestClosedWhileAccepted has a machine that closes a link while the handler's

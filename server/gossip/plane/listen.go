@@ -1,12 +1,15 @@
 package plane
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 )
 
 const (
@@ -17,6 +20,9 @@ const (
 	// freeTries is the largest number of free ports that are tried. A port that
 	// is free on the first address may be in use on another one.
 	freeTries = 20
+	// acceptPause is the time to wait after a failed accept, for example when
+	// the process has too many open files.
+	acceptPause = 100 * time.Millisecond
 )
 
 // Listen opens the port of a node's bus on the addresses of its server. The
@@ -35,13 +41,13 @@ func Listen(bind []string, port, clusterPort int) (listeners []net.Listener, bus
 	}
 	if port != 0 && port+busOffset <= maxPort {
 		listeners, busPort, err = listenAll(bind, port+busOffset)
-		if err == nil || !errors.Is(err, syscall.EADDRINUSE) {
+		if !errors.Is(err, syscall.EADDRINUSE) {
 			return listeners, busPort, err
 		}
 	}
 	for range freeTries {
 		listeners, busPort, err = listenAll(bind, 0)
-		if err == nil || !errors.Is(err, syscall.EADDRINUSE) {
+		if !errors.Is(err, syscall.EADDRINUSE) {
 			break
 		}
 	}
@@ -88,4 +94,31 @@ func listenOne(host string, port int) (net.Listener, error) {
 		network = "tcp6"
 	}
 	return net.Listen(network, net.JoinHostPort(host, strconv.Itoa(port)))
+}
+
+// Accept passes each new connection to serve, until ctx ends or the listener is
+// closed.
+func Accept(ctx context.Context, listener net.Listener, log *slog.Logger, serve func(net.Conn)) {
+	for {
+		conn, err := listener.Accept()
+		switch {
+		case err == nil:
+			serve(conn)
+		case ctx.Err() != nil || errors.Is(err, net.ErrClosed):
+			return
+		default:
+			log.Warn("cannot accept a node's link", "error", err)
+			Sleep(ctx, acceptPause)
+		}
+	}
+}
+
+// Sleep waits for the time d. It returns false at once if ctx ends before.
+func Sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }

@@ -159,18 +159,18 @@ func (r real) line(id string) string {
 }
 
 // await waits until a node's line for another node contains the given texts.
-func await(t testing.TB, view string, line func(id string) string, id string, says ...string) {
+func await(t testing.TB, view string, line func(id string) string, id string, want ...string) {
 	t.Helper()
 	for limit := time.Now().Add(waitLimit); ; <-time.After(10 * time.Millisecond) {
 		text, all := line(id), true
-		for _, s := range says {
+		for _, s := range want {
 			all = all && strings.Contains(text, s)
 		}
 		if all && text != "" {
 			return
 		}
 		if time.Now().After(limit) {
-			t.Fatalf("%s: %q, want %q", view, text, says)
+			t.Fatalf("%s: %q, want %q", view, text, want)
 		}
 	}
 }

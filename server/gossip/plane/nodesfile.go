@@ -27,7 +27,7 @@ func OpenNodesFile(path string) (k *NodesFile, text []byte, err error) {
 	if err := k.openLocked(os.O_RDWR); errors.Is(err, os.ErrNotExist) {
 		return k, nil, nil
 	} else if err != nil {
-		return nil, nil, fmt.Errorf("cluster configuration %s: %w", path, err)
+		return nil, nil, k.wrap(err)
 	}
 	if k.text, err = os.ReadFile(path); err != nil {
 		k.Close()
@@ -53,15 +53,15 @@ func (k *NodesFile) openLocked(flags int) error {
 		}
 		// While this process waited for the lock, another node may have
 		// replaced the file and ended. Then the lock is on the old file.
-		if current, err := k.isCurrent(file); err != nil || !current {
-			_ = file.Close()
-			if err != nil {
-				return err
-			}
-			continue
+		current, err := k.isCurrent(file)
+		if current {
+			k.file = file
+			return nil
 		}
-		k.file = file
-		return nil
+		_ = file.Close()
+		if err != nil {
+			return err
+		}
 	}
 }
 

@@ -24,15 +24,7 @@ func (p *Plane) DeleteSlots(slots []slot.Slot) error {
 
 // FlushSlots leaves all slots of this node without an owner.
 func (p *Plane) FlushSlots() error {
-	return p.changeSlots(nil, func(m *topology.Map) (*topology.Map, error) {
-		var mine []slot.Slot
-		for s := range slot.Slot(m.Count()) {
-			if m.Owns(s) {
-				mine = append(mine, s)
-			}
-		}
-		return m.Delete(mine)
-	})
+	return p.changeSlots(nil, func(m *topology.Map) (*topology.Map, error) { return m.Delete(m.Owned()) })
 }
 
 // changeSlots changes the owners of slots. When it returns, all commands that
@@ -78,11 +70,8 @@ func (p *Plane) Stable(s slot.Slot) error {
 // and still has keys of it.
 func (p *Plane) Assign(s slot.Slot, id string) error {
 	return p.changeSlot(s, func(t store.Table) change {
-		keys := int64(0)
-		if store.Living(t) {
-			keys = 1
-		}
-		return func(m *topology.Map) (*topology.Map, error) { return m.Assign(s, id, keys) }
+		hasKeys := store.Living(t)
+		return func(m *topology.Map) (*topology.Map, error) { return m.Assign(s, id, hasKeys) }
 	})
 }
 
@@ -97,10 +86,10 @@ func (p *Plane) changeSlot(s slot.Slot, prepare func(store.Table) change) error 
 	p.sweeper.Sweep(s)
 	t := p.config.Store.Lock(s, p.config.Node.NowMillis())
 	c := prepare(t)
-	after, err := p.runMachine(func(l gossip.Local) error { return p.machine.ChangeSlots(l, c) })
-	p.publish(&after)
+	result, err := p.runMachine(func(l gossip.Local) error { return p.machine.ChangeSlots(l, c) })
+	p.publish(&result)
 	p.config.Store.Unlock(s)
-	p.carryOut(after)
+	p.carryOut(result)
 	return err
 }
 

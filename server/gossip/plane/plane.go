@@ -76,15 +76,15 @@ type Plane struct {
 	links     atomic.Pointer[Links] // nil until Start
 	sweeper   *store.Sweeper
 	queue     queue
-	clockwork clockwork
+	ticker    ticker
 	heldUntil atomic.Int64 // Unix milliseconds until which writes are held back; 0: they are not
 
 	// acting is held during a step and its effects. A goroutine that needs both
 	// acting and a slot's lock must lock acting first.
-	acting   sync.Mutex
-	manners  topology.Manners
-	promised *promise // the epochs in the file on disk; nil: nothing was written yet
-	over     bool     // the plane has ended and makes no more steps
+	acting       sync.Mutex
+	manners      topology.Manners
+	epochsOnDisk *usedEpochs // the epochs in the file on disk; nil: nothing was written yet
+	over         bool        // the plane has ended and makes no more steps
 
 	// mu guards the machine. While a goroutine holds mu, it takes no other
 	// lock. So even a command that has slots locked may lock mu.
@@ -95,24 +95,24 @@ type Plane struct {
 // Open reads the node's file and opens the port of its bus. The caller must
 // call Start or Close afterwards.
 func Open(c Config) (*Plane, error) {
-	kept, text, err := OpenNodesFile(c.File)
+	nodesFile, text, err := OpenNodesFile(c.File)
 	if err != nil {
 		return nil, err
 	}
 	var file *gossip.File
 	if len(text) > 0 {
 		if file, err = gossip.ParseFile(text); err != nil {
-			kept.Close()
+			nodesFile.Close()
 			return nil, fmt.Errorf("cluster configuration %s: %w", c.File, err)
 		}
 	}
 	listeners, busPort, err := Listen(c.Bind, c.Self.Port, c.BusPort)
 	if err != nil {
-		kept.Close()
+		nodesFile.Close()
 		return nil, err
 	}
-	p := &Plane{config: c, nodesFile: kept, listeners: listeners, manners: c.Settings.Manners,
-		queue: newQueue()}
+	p := &Plane{config: c, nodesFile: nodesFile, listeners: listeners, manners: c.Settings.Manners}
+	p.queue.woken = make(chan struct{}, 1)
 	p.sweeper = store.StartSweeper(c.Store, c.Node.NowMillis, func() bool { return c.Node.NowMillis() < p.heldUntil.Load() })
 	id := gossip.Identity{ID: c.Self.ID, Host: c.Self.Host, Port: c.Self.Port, BusPort: busPort}
 	p.machine = gossip.New(id, c.Settings.Settings, c.Seed)
@@ -133,18 +133,18 @@ func (p *Plane) Start() {
 	links.LimitQueues(p.config.Settings.LinkLimitBytes)
 	links.DialFrom(p.config.Source)
 	p.links.Store(links)
-	p.clockwork.start(p)
+	p.ticker.start(p)
 }
 
 // Loaded informs the machine that the node's data are loaded.
-func (p *Plane) Loaded() { p.step(func(l gossip.Local) { p.machine.Loaded(l) }) }
+func (p *Plane) Loaded() { p.step(p.machine.Loaded) }
 
 // Close ends the plane, closes its port and unlocks its file.
 func (p *Plane) Close() error {
 	p.acting.Lock()
 	p.over = true
 	p.acting.Unlock()
-	p.clockwork.stop()
+	p.ticker.stop()
 	if links := p.links.Load(); links != nil {
 		links.Close()
 	}
@@ -173,17 +173,15 @@ func (p *Plane) Reconfigure(s Settings) {
 // install fails, Retire returns an error, and this control plane continues.
 func (p *Plane) Retire(install func() error) error {
 	p.acting.Lock()
+	defer p.acting.Unlock()
 	if len(p.machine.Members()) > 1 {
-		p.acting.Unlock()
 		return errMet
 	}
-	err := install()
-	if err == nil {
-		p.over = true
-		err = p.nodesFile.Remove()
+	if err := install(); err != nil {
+		return err
 	}
-	p.acting.Unlock()
-	return err
+	p.over = true
+	return p.nodesFile.Remove()
 }
 
 const errMet = topology.Refusal("This node's topology is not pushed from outside, but agreed on with the nodes that it has met. CLUSTER RESET makes it forget them.")

@@ -15,15 +15,15 @@ import (
 	"slotbench/server/topology"
 )
 
-// still is a Node that does nothing.
-type still struct{ t testing.TB }
+// idleNode is a Node that does nothing.
+type idleNode struct{ t testing.TB }
 
-func (still) NowMillis() int64                   { return 1_700_000_000_000 }
-func (still) Replication() (int64, bool, int64)  { return 0, false, 0 }
-func (still) Follow(slot.Node)                   {}
-func (still) HoldWrites(int64)                   {}
-func (still) Deliver(channel, m []byte, sh bool) {}
-func (s still) Fail(err error)                   { s.t.Error(err) }
+func (idleNode) NowMillis() int64                   { return 1_700_000_000_000 }
+func (idleNode) Replication() (int64, bool, int64)  { return 0, false, 0 }
+func (idleNode) Follow(slot.Node)                   {}
+func (idleNode) HoldWrites(int64)                   {}
+func (idleNode) Deliver(channel, m []byte, sh bool) {}
+func (s idleNode) Fail(err error)                   { s.t.Error(err) }
 
 var myself, other = strings.Repeat("a", 40), strings.Repeat("b", 40)
 
@@ -38,7 +38,7 @@ func openPair(t testing.TB) *Plane {
 	}
 	p, err := Open(Config{
 		Store: store.NewArena(slot.DefaultCount, 1), Self: slot.Node{ID: other, Host: "127.0.0.1"}, Bind: []string{"127.0.0.1"},
-		File: file, Node: still{t}, Log: slog.New(slog.DiscardHandler),
+		File: file, Node: idleNode{t}, Log: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -13,7 +13,7 @@ import (
 // since they never block.
 type rawConn struct {
 	conn         syscall.RawConn
-	closed       error // error from newRawConn, which makes conn unusable; nil: none
+	err          error // from newRawConn; makes conn unusable; nil: none
 	reads, sends rawCall
 }
 
@@ -28,7 +28,7 @@ type rawCall struct {
 
 func newRawConn(conn net.Conn) *rawConn {
 	p := new(rawConn)
-	p.conn, p.closed = conn.(syscall.Conn).SyscallConn()
+	p.conn, p.err = conn.(syscall.Conn).SyscallConn()
 	p.reads.try = func(fd uintptr) bool {
 		p.reads.call(syscall.SYS_READ, fd)
 		return p.reads.errno != syscall.EAGAIN // false makes the runtime wait until there are data, and call this function again
@@ -52,8 +52,8 @@ func (r *rawCall) call(number, fd uintptr) {
 
 // read waits until data arrive, and reads them.
 func (p *rawConn) read(into []byte) (n int, err error) {
-	if p.closed != nil {
-		return 0, p.closed
+	if p.err != nil {
+		return 0, p.err
 	}
 	p.reads.bytes = into
 	err = p.conn.Read(p.reads.try)
@@ -72,7 +72,7 @@ func (p *rawConn) read(into []byte) (n int, err error) {
 // send writes as many bytes as the connection accepts without waiting, and
 // returns their number. If the connection is broken, send returns 0.
 func (p *rawConn) send(from []byte) (n int) {
-	if p.closed != nil {
+	if p.err != nil {
 		return 0
 	}
 	p.sends.bytes, p.sends.n = from, 0

@@ -35,101 +35,101 @@ func (p *Plane) act(do func(gossip.Local) error) error {
 	if p.over {
 		return errOver
 	}
-	after, err := p.runMachine(do)
-	p.carryOut(after)
-	for after.PauseMillis > 0 { // the pause has begun: inform the replica at once, and not only at the next Tick
-		after, _ = p.runMachine(func(l gossip.Local) error { p.machine.Advance(l); return nil })
-		p.carryOut(after)
+	result, err := p.runMachine(do)
+	p.carryOut(result)
+	for result.PauseMillis > 0 { // the pause has begun: inform the replica at once, and not only at the next Tick
+		result, _ = p.runMachine(func(l gossip.Local) error { p.machine.Advance(l); return nil })
+		p.carryOut(result)
 	}
 	return err
 }
 
-// after holds the effects of a step, and the state that the step has changed.
-type after struct {
+// stepResult holds the effects of a step, and the state that the step has changed.
+type stepResult struct {
 	gossip.Effects
 	file *gossip.File  // new content of nodes.conf; nil: unchanged
 	next *topology.Map // new owners of the slots; nil: unchanged
 }
 
 // runMachine runs one step of the machine and returns its effects.
-func (p *Plane) runMachine(do func(gossip.Local) error) (after, error) {
+func (p *Plane) runMachine(do func(gossip.Local) error) (stepResult, error) {
 	l := p.local()
 	p.mu.Lock()
 	err := do(l)
-	a := after{Effects: p.machine.Take()}
-	if a.Save {
-		a.file = p.machine.File()
+	r := stepResult{Effects: p.machine.Take()}
+	if r.Save {
+		r.file = p.machine.File()
 	}
-	if a.Changed {
-		a.next = p.machine.Map()
+	if r.Changed {
+		r.next = p.machine.Map()
 	}
-	p.clockwork.setAlarm(l.NowMillis, p.machine.NextTickMillis())
+	p.ticker.setAlarm(l.NowMillis, p.machine.NextTickMillis())
 	p.mu.Unlock()
-	return a, err
+	return r, err
 }
 
 // carryOut carries out the effects of a step, in the order of gossip.Effects.
-func (p *Plane) carryOut(a after) {
-	for _, note := range a.Notes {
+func (p *Plane) carryOut(r stepResult) {
+	for _, note := range r.Notes {
 		p.config.Log.Info(note)
 	}
-	if a.file != nil {
-		if err := p.save(a.file); err != nil {
+	if r.file != nil {
+		if err := p.save(r.file); err != nil {
 			p.over = true // the node must not send messages about a state that is not on disk
 			p.config.Node.Fail(err)
 			return
 		}
 	}
-	becomesPrimary := a.Follow != nil && a.Follow.Host == ""
+	becomesPrimary := r.Follow != nil && r.Follow.Host == ""
 	if becomesPrimary { // take the new role before clients may write to this node
 		p.config.Node.Follow(slot.Node{})
 	}
-	p.publish(&a)
-	for _, s := range a.Lost {
+	p.publish(&r)
+	for _, s := range r.Lost {
 		p.sweeper.Mark(s, p.Map().Stray)
 	}
-	if len(a.Lost) > 0 {
+	if len(r.Lost) > 0 {
 		p.sweeper.Wake()
 	}
-	if a.Follow != nil && !becomesPrimary {
-		p.config.Node.Follow(slot.Node{Host: a.Follow.Host, Port: a.Follow.Port})
+	if r.Follow != nil && !becomesPrimary {
+		p.config.Node.Follow(slot.Node{Host: r.Follow.Host, Port: r.Follow.Port})
 	}
 	switch {
-	case a.PauseMillis > 0:
-		until := p.config.Node.NowMillis() + a.PauseMillis
+	case r.PauseMillis > 0:
+		until := p.config.Node.NowMillis() + r.PauseMillis
 		p.heldUntil.Store(until) // store this first: otherwise an expired key might still be deleted after HoldWrites has returned
 		p.config.Node.HoldWrites(until)
-	case a.PauseMillis < 0:
+	case r.PauseMillis < 0:
 		p.heldUntil.Store(0)
 		p.config.Node.HoldWrites(0)
 	}
 	if links := p.links.Load(); links != nil {
-		links.Do(&a.Effects)
+		links.Do(&r.Effects)
 	}
-	for _, d := range a.Delivered {
+	for _, d := range r.Delivered {
 		p.config.Node.Deliver(d.Channel, d.Payload, d.Shard)
 	}
 }
 
-// promise holds the epochs that the node has used. After a crash, the node must
+// usedEpochs holds the epochs that the node has used. After a crash, the node must
 // neither vote nor claim other slots under these epochs again.
-type promise struct{ current, vote, own uint64 }
+type usedEpochs struct{ current, vote, own uint64 }
 
 // save writes nodes.conf. If the node's epochs have changed, the file is on
 // disk when save returns. Other changes are on disk after about a second. This
 // delay makes a reshard faster, since a reshard changes the owners of slots
 // thousands of times.
 func (p *Plane) save(f *gossip.File) error {
-	now := promise{current: f.CurrentEpoch, vote: f.LastVoteEpoch}
+	now := usedEpochs{current: f.CurrentEpoch, vote: f.LastVoteEpoch}
 	for i := range f.Members {
 		if f.Members[i].Flags&gossip.Myself != 0 {
 			now.own = f.Members[i].ConfigEpoch
 		}
 	}
-	if p.promised != nil && *p.promised == now {
+	if p.epochsOnDisk != nil && *p.epochsOnDisk == now {
 		return p.nodesFile.WriteQuickly(f.Append(nil))
 	}
-	p.promised = &now
+	p.epochsOnDisk = &now
 	return p.nodesFile.Write(f.Append(nil))
 }
 
@@ -147,12 +147,12 @@ func (p *Plane) sync() {
 }
 
 // publish makes commands use the new topology, if the step has changed it.
-func (p *Plane) publish(a *after) {
-	if a.next == nil {
+func (p *Plane) publish(r *stepResult) {
+	if r.next == nil {
 		return
 	}
-	next := a.next.With(p.manners)
-	a.next = nil
+	next := r.next.With(p.manners)
+	r.next = nil
 	_ = p.Change(func(*topology.Map) (*topology.Map, error) { return next, nil })
 }
 

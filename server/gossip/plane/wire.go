@@ -1,6 +1,7 @@
 package plane
 
 import (
+	"cmp"
 	"encoding/binary"
 	"math"
 
@@ -41,7 +42,6 @@ const (
 	rumourLen    = 104
 	extensionLen = 8 // size of an extension's header; the text after it is padded to a multiple of this size
 	updateLen    = 8 + gossip.IDLen + slotsLen
-	moduleLen    = 13 // size of a module's message without its content
 
 	// knownFlags is a mask of the node flags that this package understands.
 	// Newer servers have more, such as the flag for shorter headers.
@@ -78,10 +78,7 @@ func AppendMessage(b []byte, m *gossip.Message) []byte {
 	case gossip.Fail:
 		b = appendText(b, m.Failed, gossip.IDLen)
 	case gossip.Update:
-		claim := m.Claim
-		if claim == nil {
-			claim = &gossip.Claim{}
-		}
+		claim := cmp.Or(m.Claim, &gossip.Claim{})
 		b = binary.BigEndian.AppendUint64(b, claim.Epoch)
 		b = appendText(b, claim.ID, gossip.IDLen)
 		b = appendSlots(b, claim.Slots)

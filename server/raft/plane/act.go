@@ -2,9 +2,12 @@ package plane
 
 import (
 	"math"
+	"slices"
 	"time"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
+	"slotbench/server/gossip/plane"
 	"slotbench/server/raft"
 	"slotbench/server/topology"
 )
@@ -85,7 +88,7 @@ func (p *Plane) show(s *status) {
 		p.publish(s.state, why)
 	}
 	if why == "" {
-		p.sweepOld()
+		p.sweepStrayKeys()
 		p.beginMoves(s.state)
 		p.readdress(s.state)
 	}
@@ -167,20 +170,18 @@ func (p *Plane) publish(s *raft.State, why string) {
 // no clients, or "".
 func (p *Plane) mapOf(s *raft.State, why string) *topology.Map {
 	v := topology.View{Owners: s.Owners, Self: s.Index(p.self.Load().ID), CurrentEpoch: s.Decisions, Down: why != "", Why: why}
-	for _, n := range s.Nodes {
-		v.Nodes = append(v.Nodes, topologyNode(n))
-	}
+	v.Nodes = lists.Map(s.Nodes, topologyNode)
 	if v.Self < 0 {
 		v.Self = len(v.Nodes)
 		v.Nodes = append(v.Nodes, topologyNode(*p.self.Load()))
 	}
-	v.Peers = p.peers(s, v.Self)
+	v.Peers = p.peers(s)
 	return topology.FromView(v).With(p.settings.Load().Manners)
 }
 
 // peers returns, for each slot that clients move key by key from or to this
 // node, the index of the other node. It returns nil if there are no such slots.
-func (p *Plane) peers(s *raft.State, self int) (peers []int16) {
+func (p *Plane) peers(s *raft.State) (peers []int16) {
 	for _, o := range s.Open {
 		peer := -1
 		switch id := p.self.Load().ID; {
@@ -193,19 +194,16 @@ func (p *Plane) peers(s *raft.State, self int) (peers []int16) {
 			continue
 		}
 		if peers == nil {
-			peers = make([]int16, len(s.Owners))
-			for i := range peers {
-				peers[i] = slot.NoOwner
-			}
+			peers = slices.Repeat([]int16{slot.NoOwner}, len(s.Owners))
 		}
 		peers[o.Slot] = int16(peer)
 	}
 	return peers
 }
 
-// sweepOld deletes the keys of other nodes' slots. A restarted node may have
+// sweepStrayKeys deletes the keys of other nodes' slots. A restarted node may have
 // read them from its files, and a node without a lease could not delete them.
-func (p *Plane) sweepOld() {
+func (p *Plane) sweepStrayKeys() {
 	if p.swept.Load() || !p.loaded.Load() {
 		return
 	}
@@ -294,10 +292,8 @@ func (p *Plane) beginMove(m raft.Move) {
 		return
 	}
 	p.running.Go(func() {
-		select {
-		case <-time.After(time.Duration(m.Failed) * movePause):
+		if plane.Sleep(p.ctx, time.Duration(m.Failed)*movePause) {
 			begin()
-		case <-p.ctx.Done():
 		}
 	})
 }

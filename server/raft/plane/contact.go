@@ -31,8 +31,8 @@ type Asker struct {
 	Password func() string
 }
 
-// contactPatience is the longest wait for one reply of another node.
-const contactPatience = 5 * time.Second
+// contactTimeout is the longest wait for one reply of another node.
+const contactTimeout = 5 * time.Second
 
 // The fields of CLUSTER INFO that only this control plane adds.
 const (
@@ -58,7 +58,7 @@ func (p *Plane) Details() []topology.Detail {
 // replies and the local address of the connection. It stops at the first error
 // reply.
 func (a Asker) send(ctx context.Context, addr string, commands ...[]string) (replies []string, localHost string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, contactPatience)
+	ctx, cancel := context.WithTimeout(ctx, contactTimeout)
 	defer cancel()
 	conn, err := (&net.Dialer{LocalAddr: a.Source}).DialContext(ctx, "tcp", addr)
 	if err != nil {

@@ -32,11 +32,11 @@ func (p *Plane) Refresh(ctx context.Context) error {
 	return err
 }
 
-// refusal turns an error into a raft.Refusal with the given reason if another
+// refusal turns an error into a raft.Refusal if another
 // node has refused an order. It returns other errors unchanged.
-func refusal(err error, why raft.Reason) error {
-	if refused := topology.Refusal(""); errors.As(err, &refused) {
-		return &raft.Refusal{Reason: why, Text: err.Error()}
+func refusal(err error) error {
+	if _, refused := errors.AsType[topology.Refusal](err); refused {
+		return &raft.Refusal{Reason: raft.Conflict, Text: err.Error()}
 	}
 	return err
 }
@@ -45,9 +45,9 @@ func refusal(err error, why raft.Reason) error {
 func (p *Plane) AddNode(ctx context.Context, addr string) error {
 	contact, err := p.asker().Find(ctx, addr)
 	if err != nil {
-		return refusal(err, raft.Conflict)
+		return refusal(err)
 	}
-	if p.has(func(s *raft.State) bool { return s.Index(contact.ID) >= 0 }) {
+	if p.knows(contact.ID) {
 		return nil
 	}
 	if !contact.Alone || contact.Keys > 0 {
@@ -55,9 +55,9 @@ func (p *Plane) AddNode(ctx context.Context, addr string) error {
 	}
 	_, _, err = p.asker().send(ctx, addr, []string{"CLUSTER", "MEET", contact.localHost, strconv.Itoa(p.self.Load().Port)})
 	if err != nil {
-		return refusal(err, raft.Conflict)
+		return refusal(err)
 	}
-	if !p.await(ctx, func() bool { return p.has(func(s *raft.State) bool { return s.Index(contact.ID) >= 0 }) }) {
+	if !p.awaitMember(ctx, contact.ID) {
 		return errUndecided
 	}
 	return nil
@@ -94,7 +94,7 @@ func (p *Plane) Create(ctx context.Context, c raft.Creation) error {
 		contact, err := p.asker().Find(ctx, addr)
 		switch {
 		case err != nil:
-			return refusal(err, raft.Conflict)
+			return refusal(err)
 		case contact.ID == p.id():
 			continue
 		case !contact.Alone:

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -34,13 +35,13 @@ var (
 	snapshotKey = []byte("snapshot")
 )
 
-// lockPatience is the longest time for which OpenFile waits until another node
+// lockTimeout is the longest time for which OpenFile waits until another node
 // has unlocked the file. That node may be about to end.
-const lockPatience = time.Second
+const lockTimeout = time.Second
 
 // OpenFile opens a file, or creates it.
 func OpenFile(path string) (*File, error) {
-	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: lockPatience, NoStatistics: true})
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: lockTimeout, NoStatistics: true})
 	if errors.Is(err, faults.ErrTimeout) {
 		err = errors.New("another node uses this file: give each node its own with --cluster-config-file or --dir")
 	}
@@ -128,7 +129,7 @@ func (f *File) Slots() (slot.Count, error) {
 // Begin replaces the content of the file with a new id and new data.
 func (f *File) Begin(id string, d raft.Disk) error {
 	return f.change(func(node, log *bbolt.Bucket) error {
-		if err := errors.Join(node.Put(idKey, []byte(id)), node.Delete(hardKey), node.Delete(snapshotKey), deleteEntries(log, 0, ^uint64(0))); err != nil {
+		if err := errors.Join(node.Put(idKey, []byte(id)), node.Delete(hardKey), node.Delete(snapshotKey), deleteEntries(log, 0, math.MaxUint64)); err != nil {
 			return err
 		}
 		return put(node, log, d)
@@ -143,7 +144,7 @@ func (f *File) Store(d raft.Disk) error {
 	}
 	return f.change(func(node, log *bbolt.Bucket) error {
 		if d.Snapshot != nil { // the snapshot replaces the whole log
-			if err := deleteEntries(log, 0, ^uint64(0)); err != nil {
+			if err := deleteEntries(log, 0, math.MaxUint64); err != nil {
 				return err
 			}
 		}
@@ -178,7 +179,7 @@ func put(node, log *bbolt.Bucket, d raft.Disk) error {
 		}
 	}
 	if n := len(d.Entries); n > 0 { // drop old entries with higher indices: their leader was replaced
-		return deleteEntries(log, d.Entries[n-1].GetIndex()+1, ^uint64(0))
+		return deleteEntries(log, d.Entries[n-1].GetIndex()+1, math.MaxUint64)
 	}
 	return nil
 }

@@ -4,11 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"strconv"
 	"time"
 
 	"slotbench/internal/slot"
+	"slotbench/server/gossip/plane"
 	"slotbench/server/raft"
 	"slotbench/server/store"
 	"slotbench/server/topology"
@@ -20,7 +19,8 @@ const joinPause = 500 * time.Millisecond
 
 // asker returns an Asker with this node's address and password.
 func (p *Plane) asker() Asker {
-	return Asker{p.config.Source, func() string { _, others := p.config.Node.Passwords(); return others }}
+	_, password := p.config.Node.Passwords()
+	return Asker{p.config.Source, func() string { return password }}
 }
 
 // join makes a new node join the cluster in Config.Join.
@@ -29,22 +29,23 @@ func (p *Plane) join() {
 		p.config.Node.Fail(fmt.Errorf("the node has %d keys of its own, and only an empty one can join a cluster: start it with another --dir", keys))
 		return
 	}
-	told := ""
-	for !p.has(nil) {
+	logged := ""
+	for p.memberState() == nil {
 		contact, err := p.asker().Find(p.ctx, p.config.Join)
 		switch {
 		case err == nil && contact.Slots != p.config.Store.Count():
 			p.config.Node.Fail(wrongCount(p.config.Join, contact, p.config.Store.Count()))
 			return
 		case err == nil:
-			p.inbox.add(func(l raft.Local) { p.machine.Join(contact.Bus); p.machine.Beat(l) })
-		case err.Error() != told:
-			told = err.Error()
+			p.inbox.add(func(l raft.Local) {
+				p.machine.Join(contact.Bus)
+				p.machine.Beat(l)
+			})
+		case err.Error() != logged:
+			logged = err.Error()
 			p.config.Log.Warn("cannot reach the cluster to join, and tries again", "addr", p.config.Join, "error", err)
 		}
-		select {
-		case <-time.After(joinPause):
-		case <-p.ctx.Done():
+		if !plane.Sleep(p.ctx, joinPause) {
 			return
 		}
 	}
@@ -56,22 +57,33 @@ func wrongCount(addr string, c Contact, own slot.Count) error {
 	return topology.Refusal(fmt.Sprintf("the cluster of %s has %d slots, and this node %d: start it with --cluster-slots %d", addr, c.Slots, own, c.Slots))
 }
 
-// has reports whether this node is in the cluster's state. If the argument is
-// not nil, it must return true for that state, too.
-func (p *Plane) has(also func(s *raft.State) bool) bool {
-	v := p.view.Load()
-	return v != nil && v.state != nil && v.state.Index(p.id()) >= 0 && (also == nil || also(v.state))
+// memberState returns the cluster's state, or nil if this node is not in it yet.
+func (p *Plane) memberState() *raft.State {
+	if v := p.view.Load(); v != nil && v.state != nil && v.state.Index(p.id()) >= 0 {
+		return v.state
+	}
+	return nil
+}
+
+// knows reports whether this node and the node with the given id are in one
+// cluster.
+func (p *Plane) knows(id string) bool {
+	s := p.memberState()
+	return s != nil && s.Index(id) >= 0
 }
 
 // alone reports whether this node is the only one of its cluster.
-func (p *Plane) alone() bool { return p.has(func(s *raft.State) bool { return len(s.Nodes) == 1 }) }
+func (p *Plane) alone() bool {
+	s := p.memberState()
+	return s != nil && len(s.Nodes) == 1
+}
 
 // Meet joins the clusters of this node and of another node. One of the two
 // nodes must be alone and empty; it joins the cluster of the other.
 func (p *Plane) Meet(host string, port, _ int) error {
-	ctx, cancel := context.WithTimeout(p.ctx, orderPatience)
+	ctx, cancel := context.WithTimeout(p.ctx, orderTimeout)
 	defer cancel()
-	addr := net.JoinHostPort(host, strconv.Itoa(port))
+	addr := addrOf(host, port)
 	if !p.alone() || store.Keys(p.config.Store) > 0 {
 		return p.AddNode(ctx, addr)
 	}
@@ -87,23 +99,21 @@ func (p *Plane) Meet(host string, port, _ int) error {
 	if err := p.begin(*p.self.Load(), raft.Disk{}, contact.Bus); err != nil {
 		return err
 	}
-	if !p.await(ctx, func() bool { return p.has(func(s *raft.State) bool { return s.Index(contact.ID) >= 0 }) }) {
+	if !p.awaitMember(ctx, contact.ID) {
 		return topology.Refusal("the cluster of " + addr + " has not admitted this node yet, which goes on asking")
 	}
 	return nil
 }
 
-// awaitPause is the interval at which await checks its condition.
+// awaitPause is the interval at which awaitMember checks the state.
 const awaitPause = 5 * time.Millisecond
 
-// await waits until a condition holds or ctx ends, and reports whether the
-// condition holds.
-func (p *Plane) await(ctx context.Context, holds func() bool) bool {
-	for !holds() {
-		select {
-		case <-ctx.Done():
+// awaitMember waits until this node and the node with the given id are in one
+// cluster. It returns false if ctx ends before.
+func (p *Plane) awaitMember(ctx context.Context, id string) bool {
+	for !p.knows(id) {
+		if !plane.Sleep(ctx, awaitPause) {
 			return false
-		case <-time.After(awaitPause):
 		}
 	}
 	return true
@@ -150,26 +160,16 @@ func (p *Plane) Reset(hard bool) error {
 	if me.Of == "" && store.Keys(p.config.Store) > 0 {
 		return topology.Refusal("CLUSTER RESET can't be called with master nodes containing keys")
 	}
-	if p.has(nil) && !p.alone() {
-		if p.Map().Size() > 0 && len(ownRanges(p.Map())) > 0 {
+	if p.memberState() != nil && !p.alone() {
+		if len(p.Map().Owned()) > 0 {
 			return topology.Refusal("this node has slots: CLUSTER FORGET at another node moves them away first")
 		}
 		err := p.order(&raft.Command{Remove: &raft.Remove{Node: p.id()}})
-		if refusal := (*raft.Refusal)(nil); err != nil && (!hard || errors.As(err, &refusal)) {
+		if _, refused := errors.AsType[*raft.Refusal](err); refused || err != nil && !hard {
 			return err
 		}
 	}
 	self := *p.self.Load()
 	self.ID = slot.NewID()
 	return p.begin(self, raft.Begin(slot.NewID(), p.config.Store.Count(), p.settings.Load().Settings, self), "")
-}
-
-// ownRanges returns the slots of this node.
-func ownRanges(m *topology.Map) (own []topology.Span) {
-	for _, s := range m.Spans() {
-		if s.Owner == m.SelfIndex() {
-			own = append(own, s)
-		}
-	}
-	return own
 }

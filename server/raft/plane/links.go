@@ -5,10 +5,11 @@ import (
 	"context"
 	"crypto/hmac"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -24,35 +25,16 @@ const (
 	// node. Further frames are dropped, and the consensus repeats them.
 	queueFrames = 4096
 	queueBytes  = 64 << 20
-	// greetPatience is the longest time for the greetings on a new connection.
-	greetPatience = 5 * time.Second
-	// acceptPause is the delay before accepting again after an error, such as
-	// too many open files.
-	acceptPause = 100 * time.Millisecond
+	// greetingTimeout is the longest time for the greetings on a new connection.
+	greetingTimeout = 5 * time.Second
 )
-
-// handler handles the events on links. Any goroutine may call its methods.
-type handler interface {
-	// receive handles a message. remoteHost is the sender's address. localHost
-	// is the address at which the sender has reached this node.
-	receive(m raft.Message, remoteHost, localHost string)
-	// lost records that a message to a node was not sent.
-	lost(to uint64, snapshot bool)
-	// sent records that a snapshot was sent to a node.
-	sent(to uint64)
-	// published handles a message for subscribers.
-	published(channel, message []byte, shard bool)
-}
 
 // links holds a node's connections to other nodes. Two nodes share one
 // connection, or have two if both dialled at the same time.
 type links struct {
-	number   atomic.Uint64 // of this node
-	source   net.Addr
-	password func() (own, others string) // for clients of this node, and for connections to other nodes
-	handler  handler
-	log      *slog.Logger
-	timeout  func() time.Duration
+	number atomic.Uint64 // of this node
+	owner  *Plane        // handles the events on the links
+	log    *slog.Logger
 
 	ctx     context.Context
 	end     context.CancelFunc
@@ -84,9 +66,9 @@ type frame struct {
 	snapshot bool
 }
 
-func newLinks(number uint64, source net.Addr, h handler, log *slog.Logger) *links {
-	l := &links{source: source, handler: h, log: log, byNumber: map[uint64]*link{}, byAddress: map[string]*link{}}
-	l.number.Store(number)
+func newLinks(p *Plane) *links {
+	l := &links{owner: p, log: p.config.Log, byNumber: map[uint64]*link{}, byAddress: map[string]*link{}}
+	l.number.Store(raft.Number(p.id()))
 	l.ctx, l.end = context.WithCancel(context.Background())
 	return l
 }
@@ -94,21 +76,7 @@ func newLinks(number uint64, source net.Addr, h handler, log *slog.Logger) *link
 // listen accepts connections until the links are closed.
 func (l *links) listen(from net.Listener) {
 	l.running.Go(func() {
-		for {
-			conn, err := from.Accept()
-			if err != nil {
-				if l.ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
-					return
-				}
-				l.log.Warn("a node's connection cannot be accepted", "error", err)
-				select {
-				case <-time.After(acceptPause):
-				case <-l.ctx.Done():
-				}
-				continue
-			}
-			l.running.Go(func() { l.accept(conn) })
-		}
+		plane.Accept(l.ctx, from, l.log, func(conn net.Conn) { l.running.Go(func() { l.accept(conn) }) })
 	})
 }
 
@@ -118,7 +86,7 @@ func (l *links) accept(conn net.Conn) {
 	defer conn.Close()
 	k := newLink(l, 0, "")
 	k.conn = conn
-	_ = conn.SetDeadline(time.Now().Add(greetPatience))
+	_ = conn.SetDeadline(time.Now().Add(greetingTimeout))
 	greeting, nonce := newGreeting()
 	if _, err := conn.Write(greeting); err != nil {
 		return
@@ -129,7 +97,7 @@ func (l *links) accept(conn net.Conn) {
 	if err == nil && frameKind == helloFrame {
 		err = json.Unmarshal(content, &h)
 	}
-	own, _ := l.password()
+	own, _ := l.owner.config.Node.Passwords()
 	switch {
 	case err != nil || frameKind != helloFrame || h.From == 0:
 		l.log.Debug("a connection to the bus does not come from a node", "from", conn.RemoteAddr(), "error", err)
@@ -172,9 +140,7 @@ func (l *links) send(to uint64, addr string, text []byte, snapshot bool) {
 	}
 	l.mu.Unlock()
 	if k == nil || !k.add(frame{text, snapshot}) {
-		if to != 0 {
-			l.handler.lost(to, snapshot)
-		}
+		l.owner.lost(to, snapshot)
 		return
 	}
 	l.traffic[text[4]].sent.Add(1)
@@ -185,11 +151,11 @@ func (l *links) send(to uint64, addr string, text []byte, snapshot bool) {
 func (k *link) add(f frame) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if !k.closed && (len(k.queue) >= queueFrames || k.bytes+len(f.text) > queueBytes && k.bytes > 0) {
-		k.all.cut.Add(1)
+	if k.closed {
 		return false
 	}
-	if k.closed {
+	if len(k.queue) >= queueFrames || k.bytes+len(f.text) > queueBytes && k.bytes > 0 {
+		k.all.cut.Add(1)
 		return false
 	}
 	k.queue = append(k.queue, f)
@@ -201,19 +167,19 @@ func (k *link) add(f frame) bool {
 // dial connects to another node, and serves the link until it breaks.
 func (k *link) dial() {
 	l := k.all
-	ctx, cancel := context.WithTimeout(l.ctx, max(greetPatience, l.timeout()))
+	ctx, cancel := context.WithTimeout(l.ctx, max(greetingTimeout, l.owner.timeout()))
 	defer cancel()
-	conn, err := (&net.Dialer{LocalAddr: l.source}).DialContext(ctx, "tcp", k.addr)
+	conn, err := (&net.Dialer{LocalAddr: l.owner.config.Source}).DialContext(ctx, "tcp", k.addr)
 	if err != nil {
 		k.close()
 		return
 	}
 	defer context.AfterFunc(l.ctx, func() { _ = conn.Close() })()
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(greetPatience))
+	_ = conn.SetDeadline(time.Now().Add(greetingTimeout))
 	nonce, err := readGreeting(conn)
 	if err == nil {
-		_, others := l.password()
+		_, others := l.owner.config.Node.Passwords()
 		text, _ := json.Marshal(hello{From: l.number.Load(), To: k.to.Load(), Proof: prove(others, nonce)})
 		_, err = conn.Write(newFrame(helloFrame, text))
 	}
@@ -231,7 +197,7 @@ func (k *link) dial() {
 // serve receives and sends messages until the connection breaks.
 func (k *link) serve(from *bufio.Reader) {
 	_ = k.conn.SetDeadline(time.Time{})
-	limitSilence(k.conn, k.all.timeout())
+	limitSilence(k.conn, k.all.owner.timeout())
 	k.all.running.Go(k.write)
 	err := k.read(from)
 	k.all.log.Debug("a link between nodes ends", "node", k.conn.RemoteAddr(), "error", err)
@@ -251,7 +217,7 @@ func (k *link) read(from *bufio.Reader) error {
 			if err != nil {
 				return err
 			}
-			k.all.handler.published(channel, message, frameKind == shardFrame)
+			k.all.owner.config.Node.Deliver(channel, message, frameKind == shardFrame)
 			continue
 		}
 		m, err := decodeMessage(k.to.Load(), frameKind, content)
@@ -261,7 +227,7 @@ func (k *link) read(from *bufio.Reader) error {
 		if k.to.Load() == 0 && m.Raft != nil { // until now, only the address of the other node was known
 			k.identify(m.Raft.GetFrom())
 		}
-		k.all.handler.receive(m, remote, local)
+		k.all.owner.receive(m, remote, local)
 	}
 }
 
@@ -297,9 +263,9 @@ func (k *link) write() {
 		for _, f := range queue {
 			switch {
 			case f.snapshot && err == nil:
-				k.all.handler.sent(k.to.Load())
-			case err != nil && k.to.Load() != 0:
-				k.all.handler.lost(k.to.Load(), f.snapshot)
+				k.all.owner.sent(k.to.Load())
+			case err != nil:
+				k.all.owner.lost(k.to.Load(), f.snapshot)
 			}
 		}
 		if err != nil {
@@ -329,9 +295,7 @@ func (k *link) close() {
 	k.more.Broadcast()
 	k.mu.Unlock()
 	for _, f := range queue {
-		if k.to.Load() != 0 {
-			l.handler.lost(k.to.Load(), f.snapshot)
-		}
+		l.owner.lost(k.to.Load(), f.snapshot)
 	}
 }
 
@@ -339,13 +303,7 @@ func (k *link) close() {
 func (l *links) close() {
 	l.end()
 	l.mu.Lock()
-	var all []*link
-	for _, k := range l.byNumber {
-		all = append(all, k)
-	}
-	for _, k := range l.byAddress {
-		all = append(all, k)
-	}
+	all := slices.AppendSeq(slices.Collect(maps.Values(l.byNumber)), maps.Values(l.byAddress))
 	l.mu.Unlock()
 	for _, k := range all {
 		k.close()

@@ -1,8 +1,10 @@
 package plane
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"slotbench/internal/slot"
@@ -11,9 +13,9 @@ import (
 	"slotbench/server/topology"
 )
 
-// orderPatience is the longest time that a client's order waits for the
+// orderTimeout is the longest time that a client's order waits for the
 // cluster's decision.
-const orderPatience = 10 * time.Second
+const orderTimeout = 10 * time.Second
 
 // The errors of orders.
 const (
@@ -62,10 +64,10 @@ func (p *Plane) wait(ctx context.Context, step func(l raft.Local, id uint64)) (r
 	return raft.Answer{}, err
 }
 
-// order proposes a client's command, and waits up to orderPatience for the
+// order proposes a client's command, and waits up to orderTimeout for the
 // decision.
 func (p *Plane) order(c *raft.Command) error {
-	ctx, cancel := context.WithTimeout(p.ctx, orderPatience)
+	ctx, cancel := context.WithTimeout(p.ctx, orderTimeout)
 	defer cancel()
 	_, err := p.decide(ctx, c)
 	return err
@@ -76,7 +78,7 @@ func (p *Plane) id() string { return p.self.Load().ID }
 // AddSlots makes this node the owner of slots that have no owner. After an
 // error, none of them has changed.
 func (p *Plane) AddSlots(slots []slot.Slot) error {
-	if err := once(slots); err != nil {
+	if err := checkDistinct(slots); err != nil {
 		return err
 	}
 	for _, s := range slots {
@@ -88,18 +90,18 @@ func (p *Plane) AddSlots(slots []slot.Slot) error {
 // DeleteSlots removes the owners of slots. After an error, none of them has
 // changed.
 func (p *Plane) DeleteSlots(slots []slot.Slot) error {
-	if err := once(slots); err != nil {
+	if err := checkDistinct(slots); err != nil {
 		return err
 	}
 	return p.order(&raft.Command{Own: &raft.Own{Ranges: slot.Ranges(slots), By: p.id()}})
 }
 
-// once returns an error if a slot is named twice.
-func once(slots []slot.Slot) error {
+// checkDistinct returns an error if a slot is named twice.
+func checkDistinct(slots []slot.Slot) error {
 	seen := map[slot.Slot]bool{}
 	for _, s := range slots {
 		if seen[s] {
-			return &raft.Refusal{Reason: raft.Invalid, Text: "Slot " + slot.Range{First: s, Last: s}.String() + " specified multiple times"}
+			return &raft.Refusal{Reason: raft.Invalid, Text: fmt.Sprintf("Slot %d specified multiple times", s)}
 		}
 		seen[s] = true
 	}
@@ -108,12 +110,7 @@ func once(slots []slot.Slot) error {
 
 // FlushSlots removes the owner of all slots that this node owns.
 func (p *Plane) FlushSlots() error {
-	var mine []slot.Slot
-	for s := range slot.Slot(p.Map().Count()) {
-		if p.Map().Owns(s) {
-			mine = append(mine, s)
-		}
-	}
+	mine := p.Map().Owned()
 	if len(mine) == 0 {
 		return nil
 	}
@@ -139,13 +136,13 @@ func (p *Plane) Stable(s slot.Slot) error {
 // Assign makes a node the owner of a slot. It fails if this node would lose the
 // slot while it still has the slot's keys.
 func (p *Plane) Assign(s slot.Slot, id string) error {
-	m := p.Map()
-	if at, known := m.Lookup(id); known && m.Owner(s) == at && !p.has(func(now *raft.State) bool { return now.Opened(s) }) {
+	m, state := p.Map(), p.memberState()
+	if at, known := m.Lookup(id); known && m.Owner(s) == at && (state == nil || !state.Opened(s)) {
 		return nil // the other node got the same order, and has proposed the change
 	}
 	if m.Owns(s) && id != p.id() {
-		if p.living(s) {
-			return topology.Refusal("Can't assign hashslot " + slot.Range{First: s, Last: s}.String() + " to a different node while I still hold keys for this hash slot.")
+		if p.hasKeys(s) {
+			return topology.Refusal(fmt.Sprintf("Can't assign hashslot %d to a different node while I still hold keys for this hash slot.", s))
 		}
 		if m.Peer(s) == slot.NoOwner { // first mark the slot as migrating, so that clients create no more keys in it
 			if err := p.Migrating(s, id); err != nil {
@@ -156,8 +153,8 @@ func (p *Plane) Assign(s slot.Slot, id string) error {
 	return p.order(&raft.Command{Own: &raft.Own{Ranges: []slot.Range{{First: s, Last: s}}, Node: id, By: p.id()}})
 }
 
-// living reports whether this node has keys of a slot that have not expired.
-func (p *Plane) living(s slot.Slot) bool {
+// hasKeys reports whether this node has keys of a slot that have not expired.
+func (p *Plane) hasKeys(s slot.Slot) bool {
 	t := p.config.Store.Lock(s, p.config.Node.NowMillis())
 	defer p.config.Store.Unlock(s)
 	return store.Living(t)
@@ -209,12 +206,7 @@ func (p *Plane) Publish(channel, message []byte, shard bool) {
 		kind = shardFrame
 	}
 	m := p.Map()
-	primary := func(n topology.Node) string {
-		if n.Of != "" {
-			return n.Of
-		}
-		return n.ID
-	}
+	primary := func(n topology.Node) string { return cmp.Or(n.Of, n.ID) }
 	var frame []byte
 	for i, n := range m.Nodes() {
 		if i == m.SelfIndex() || n.Host == "" || shard && primary(n) != primary(m.Self()) {
@@ -242,7 +234,7 @@ func (p *Plane) Members() []topology.Member {
 		return i
 	}
 	for i, n := range m.Nodes() {
-		member := topology.Member{Node: n, Myself: i == self, Primary: n.Of == "", Replica: n.Of != "", Linked: true}
+		member := topology.Member{Node: n, Myself: i == self, Primary: n.Of == "", Replica: n.Of != ""}
 		if status != nil && status.state != nil {
 			if known, found := status.state.Node(n.ID); found {
 				member.Failed, member.TLSPort, member.Nodename = known.Failed, known.TLSPort, known.Nodename

@@ -8,6 +8,7 @@
 package plane
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/binary"
@@ -131,14 +132,11 @@ func Open(c Config) (*Plane, error) {
 	p.settings.Store(&c.Settings)
 	p.sweeper = store.StartSweeper(c.Store, c.Node.NowMillis, func() bool { return p.heldFor.Load() != 0 })
 	self := c.Self
-	if self.BusPort == 0 {
-		self.BusPort = busPort
-	}
+	self.BusPort = cmp.Or(self.BusPort, busPort)
 	if err := p.open(self); err != nil {
 		return nil, errors.Join(err, p.Close())
 	}
-	p.links = newLinks(raft.Number(p.self.Load().ID), c.Source, p, c.Log)
-	p.links.password, p.links.timeout = c.Node.Passwords, p.timeout
+	p.links = newLinks(p)
 	first := topology.New(c.Store.Count(), topologyNode(*p.self.Load())).Stopped(starting)
 	if s := p.machine.State(); s != nil {
 		first = p.mapOf(s, starting)
@@ -206,7 +204,7 @@ func (p *Plane) Close() error {
 func (p *Plane) Reconfigure(s Settings) {
 	p.settings.Store(&s)
 	p.inbox.add(func(raft.Local) { p.machine.Configure(s.Settings) })
-	p.news.wake()
+	wake(p.news.woken)
 }
 
 func (p *Plane) timeout() time.Duration {

@@ -29,13 +29,13 @@ import (
 // The limits of a request.
 const (
 	maxBodyBytes = 1 << 20
-	// decisionPatience is the longest time that a request waits for the
+	// decisionTimeout is the longest time that a request waits for the
 	// cluster's decision.
-	decisionPatience = 10 * time.Second
-	// refreshPatience is the longest time that a request waits for the latest
+	decisionTimeout = 10 * time.Second
+	// refreshTimeout is the longest time that a request waits for the latest
 	// state. If there is no majority, the answer contains the state that this
 	// node has.
-	refreshPatience = time.Second
+	refreshTimeout = time.Second
 )
 
 // RESTConfig holds the settings of the HTTP interface.
@@ -75,7 +75,7 @@ func NewREST(config RESTConfig) http.Handler {
 	mux := http.NewServeMux()
 	for pattern, answer := range a.routes() {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-			ctx, cancel := context.WithTimeout(r.Context(), decisionPatience)
+			ctx, cancel := context.WithTimeout(r.Context(), decisionTimeout)
 			defer cancel()
 			r = r.WithContext(ctx)
 			r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 	"slotbench/server/raft"
 )
@@ -37,7 +38,7 @@ type node struct {
 // view returns the cluster as this node knows it. current reports whether the
 // view includes all decisions that were made before the request.
 func (a *api) view(r *http.Request) (v raft.View, current bool, err error) {
-	ctx, cancel := context.WithTimeout(r.Context(), refreshPatience)
+	ctx, cancel := context.WithTimeout(r.Context(), refreshTimeout)
 	defer cancel()
 	current = a.Control.Refresh(ctx) == nil
 	v = a.Control.View()
@@ -49,12 +50,7 @@ func (a *api) view(r *http.Request) (v raft.View, current bool, err error) {
 
 // hostFor returns the host of a node. A node has none until another node has
 // connected to it. Then hostFor returns the host that the client has used.
-func hostFor(n raft.Node, r *http.Request) string {
-	if n.Host != "" {
-		return n.Host
-	}
-	return hostOfURL(r.Host)
-}
+func hostFor(n raft.Node, r *http.Request) string { return cmp.Or(n.Host, hostOfURL(r.Host)) }
 
 func describe(v raft.View, n raft.Node, r *http.Request) node {
 	d := node{ID: n.ID, Host: hostFor(n, r), Port: n.Port, Hostname: n.Hostname, Role: "primary", Of: n.Of, State: "online",
@@ -77,10 +73,7 @@ func (a *api) nodes(r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	list := []node{}
-	for _, n := range v.Nodes {
-		list = append(list, describe(v, n, r))
-	}
+	list := lists.Map(v.Nodes, func(n raft.Node) node { return describe(v, n, r) })
 	return http.StatusOK, struct {
 		Cluster string `json:"cluster_id"`
 		Slots   int    `json:"slot_count"`
@@ -186,11 +179,7 @@ func (a *api) operations(r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	list := []operation{}
-	for _, o := range v.Operations {
-		list = append(list, describeOperation(o))
-	}
-	return http.StatusOK, map[string]any{"operations": list}, nil
+	return http.StatusOK, map[string]any{"operations": lists.Map(v.Operations, describeOperation)}, nil
 }
 
 func (a *api) operation(r *http.Request) (int, any, error) {

@@ -125,9 +125,9 @@ func noPassword() string { return "" }
 
 func noHosts() []string { return nil }
 
-// TestJourney creates a cluster, distributes its slots, finds one, and removes a
-// node.
-func TestJourney(t *testing.T) {
+// TestCreateAllocateRemove creates a cluster, distributes its slots, finds one,
+// and removes a node.
+func TestCreateAllocateRemove(t *testing.T) {
 	c := newControl()
 	api := NewREST(RESTConfig{Control: c, Password: noPassword, Hosts: noHosts})
 	expect := func(method, path, body string, status int, want string) map[string]any {

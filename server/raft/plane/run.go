@@ -10,6 +10,7 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"slotbench/server/gossip/plane"
 	"slotbench/server/raft"
 	"slotbench/server/store"
 )
@@ -33,10 +34,7 @@ func (b *inbox) addUnlessFull(step func(raft.Local), most int) {
 		b.steps = append(b.steps, step)
 	}
 	b.mu.Unlock()
-	select {
-	case b.woken <- struct{}{}:
-	default:
-	}
+	wake(b.woken)
 }
 
 func (b *inbox) take() []func(raft.Local) {
@@ -80,7 +78,7 @@ func (p *Plane) run() {
 			}
 		}
 		if p.view.Load() != nil && !p.leased(time.Now()) && p.Map().Serves() {
-			p.news.wake()
+			wake(p.news.woken)
 		}
 	}
 }
@@ -148,12 +146,10 @@ func (p *Plane) store(change func() error) bool {
 			return false
 		case !p.full.Swap(true):
 			p.config.Log.Error(diskFull, "error", err)
-			p.news.wake()
+			wake(p.news.woken)
 		}
-		select {
-		case <-p.ctx.Done():
+		if !plane.Sleep(p.ctx, fullPause) {
 			return false
-		case <-time.After(fullPause):
 		}
 	}
 }
@@ -182,7 +178,8 @@ func (p *Plane) post(l raft.Letter) {
 	p.links.send(l.To, addr, encodeMessage(l.Message), l.Raft != nil && l.Raft.GetType() == pb.MsgSnap)
 }
 
-// receive handles a message from another node.
+// receive handles a message from another node. remoteHost is the sender's address.
+// localHost is the address at which the sender has reached this node.
 func (p *Plane) receive(m raft.Message, remoteHost, localHost string) {
 	if m.Join != nil && m.Join.Host == "" {
 		m.Join.Host = remoteHost
@@ -195,16 +192,17 @@ func (p *Plane) receive(m raft.Message, remoteHost, localHost string) {
 	}, maxSteps)
 }
 
+// lost records that a message to a node was not sent. to is 0 if only the node's
+// address is known.
 func (p *Plane) lost(to uint64, snapshot bool) {
-	p.inbox.add(func(l raft.Local) { p.machine.Lost(l, to, snapshot) })
+	if to != 0 {
+		p.inbox.add(func(l raft.Local) { p.machine.Lost(l, to, snapshot) })
+	}
 }
 
+// sent records that a snapshot was sent to a node.
 func (p *Plane) sent(to uint64) {
 	p.inbox.add(func(l raft.Local) { p.machine.SnapshotSent(l, to) })
-}
-
-func (p *Plane) published(channel, message []byte, shard bool) {
-	p.config.Node.Deliver(channel, message, shard)
 }
 
 // status is a copy of the machine's state after a step. It never changes.
@@ -228,9 +226,10 @@ type news struct {
 	woken   chan struct{} // wakes act; holds at most one token
 }
 
-func (n *news) wake() {
+// wake puts a token into a channel, unless it holds one already.
+func wake(woken chan<- struct{}) {
 	select {
-	case n.woken <- struct{}{}:
+	case woken <- struct{}{}:
 	default:
 	}
 }
@@ -245,7 +244,7 @@ func (p *Plane) tell(answers []raft.Answer) {
 	p.news.latest = s
 	p.news.answers = append(p.news.answers, answers...)
 	p.news.mu.Unlock()
-	p.news.wake()
+	wake(p.news.woken)
 }
 
 func (n *news) take() (latest *status, answers []raft.Answer) {

@@ -14,19 +14,19 @@ const (
 	// sync is not urgent. It is a little shorter than a second: syncs follow
 	// the alarm, which goes off once a second, but may be a little early.
 	syncPause = 900 * time.Millisecond
-	// hurryPause is the time between two steps during an ordered failover. It
+	// handoverPause is the time between two steps during an ordered failover. It
 	// is short, since clients wait for the failover.
-	hurryPause = 5 * time.Millisecond
+	handoverPause = 5 * time.Millisecond
 	// maxQueuedBytes is the largest amount of published messages that may wait
 	// to be sent.
 	maxQueuedBytes = 64 << 20
 )
 
-// clockwork runs the goroutine that calls the machine's Tick and Advance at the
+// ticker runs the goroutine that calls the machine's Tick and Advance at the
 // right times. The goroutine also sends the queued messages.
-type clockwork struct {
+type ticker struct {
 	ending chan struct{}
-	ended  chan struct{}
+	ended  sync.WaitGroup
 
 	// The alarm goes off when the next Tick is due. In a quiet cluster, the
 	// node therefore wakes up only once a second. Plane.mu guards both fields.
@@ -36,22 +36,19 @@ type clockwork struct {
 
 const noAlarm = math.MaxInt64
 
-func (c *clockwork) start(p *Plane) {
-	c.ending, c.ended = make(chan struct{}), make(chan struct{})
+func (c *ticker) start(p *Plane) {
+	c.ending = make(chan struct{})
 	p.mu.Lock()
 	c.alarm, c.atUnix = time.NewTimer(0), 0
 	p.mu.Unlock()
-	go func() {
-		defer close(c.ended)
-		p.run(c.ending)
-	}()
+	c.ended.Go(func() { p.run(c.ending) })
 }
 
 // stop ends the goroutine if it was started.
-func (c *clockwork) stop() {
+func (c *ticker) stop() {
 	if c.ending != nil {
 		close(c.ending)
-		<-c.ended
+		c.ended.Wait()
 		c.ending = nil
 	}
 }
@@ -59,7 +56,7 @@ func (c *clockwork) stop() {
 // setAlarm makes the alarm go off after restMillis, unless it is set to an
 // earlier time. The alarm goes off at a whole millisecond, together with other
 // timers of the process: see journal.UntilBeat.
-func (c *clockwork) setAlarm(nowMillis, restMillis int64) {
+func (c *ticker) setAlarm(nowMillis, restMillis int64) {
 	if c.alarm != nil && nowMillis+restMillis < c.atUnix {
 		c.atUnix = nowMillis + restMillis
 		part := time.Duration(time.Now().Nanosecond()) % time.Millisecond
@@ -68,25 +65,25 @@ func (c *clockwork) setAlarm(nowMillis, restMillis int64) {
 }
 
 func (p *Plane) run(ending <-chan struct{}) {
-	defer p.clockwork.alarm.Stop()
-	hurry := time.NewTimer(hurryPause)
-	defer hurry.Stop()
+	defer p.ticker.alarm.Stop()
+	handover := time.NewTimer(handoverPause)
+	defer handover.Stop()
 	synced := time.Now()
 	for {
 		select {
 		case <-ending:
 			return
-		case <-p.clockwork.alarm.C:
+		case <-p.ticker.alarm.C:
 			p.mu.Lock()
-			p.clockwork.atUnix = noAlarm
+			p.ticker.atUnix = noAlarm
 			p.mu.Unlock()
 			p.step(func(l gossip.Local) { p.machine.Tick(l) })
 			if now := time.Now(); now.Sub(synced) >= syncPause {
 				synced = now
 				p.sync()
 			}
-		case <-hurry.C:
-			p.step(func(l gossip.Local) { p.machine.Advance(l) })
+		case <-handover.C:
+			p.step(p.machine.Advance)
 		case <-p.queue.woken:
 			published := p.queue.take()
 			p.step(func(l gossip.Local) {
@@ -96,7 +93,7 @@ func (p *Plane) run(ending <-chan struct{}) {
 			})
 		}
 		if p.handingOver() {
-			hurry.Reset(hurryPause)
+			handover.Reset(handoverPause)
 		}
 	}
 }
@@ -111,13 +108,11 @@ func (p *Plane) handingOver() bool {
 // the queue, a publisher would have to wait for a step. It must not, since it
 // may have slots locked.
 type queue struct {
-	mu     *sync.Mutex
+	mu     sync.Mutex
 	queued []gossip.Delivery
 	bytes  int
 	woken  chan struct{} // has an element if messages are queued
 }
-
-func newQueue() queue { return queue{mu: new(sync.Mutex), woken: make(chan struct{}, 1)} }
 
 // Publish sends a message to the subscribers of all other nodes. With shard, it
 // sends the message only to the nodes of this node's shard. If too many
