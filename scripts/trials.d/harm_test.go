@@ -14,12 +14,13 @@ import (
 const harmTestLimit = 7 * time.Minute
 
 // TestNothingIsLost runs one round of the trial that scripts/harm repeats for
-// half an hour.
+// half an hour. With this seed, analyze balance starts while loadgen run moves
+// slots, and there are only about a hundred of them.
 func TestNothingIsLost(t *testing.T) {
 	t.Parallel()
 	peer.CLI(t)
 	var out strings.Builder
-	o := harmOptions{servers: "redis7", rounds: 1, first: 1, seed: 1, only: "run,balance", dir: t.TempDir(), out: &out}
+	o := harmOptions{servers: "redis7", rounds: 1, first: 1, seed: 4882, only: "run,balance", dir: t.TempDir(), out: &out}
 	if err := trial.Build(t.Context(), o.dir, "slotbench/cmd/loadgen", "slotbench/cmd/analyze"); err != nil {
 		t.Fatal(err)
 	}

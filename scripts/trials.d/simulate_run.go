@@ -132,10 +132,13 @@ func (t *totals) progress(seeds uint64) {
 
 func (t *totals) print(control string) {
 	fmt.Printf("%d seeds in %v: %v of virtual time, %d messages", t.runs, time.Since(t.began).Round(100*time.Millisecond), t.Length.Round(time.Second), t.Messages)
-	if control == "raft" {
-		fmt.Printf(", %d elections\n%d replicas became primaries, %d decisions were reported as made\n", t.Elections, t.Promotions, t.Decisions)
-	} else {
+	switch {
+	case control != "raft":
 		fmt.Printf("\n%d replicas became primaries, by %d votes\n", t.Promotions, t.Votes)
+	case t.Violation == nil:
+		fmt.Printf(", %d elections\n%d replicas became primaries, %d decisions were reported as made, and none was lost\n", t.Elections, t.Promotions, t.Decisions)
+	default:
+		fmt.Println()
 	}
 	if t.Written > 0 {
 		fmt.Printf("%d of %d acknowledged writes were lost (%.3f %%)\n", t.Lost, t.Written, 100*float64(t.Lost)/float64(t.Written))
