@@ -6,7 +6,7 @@ import "testing"
 // processor time.
 const raftSeedsTested = 60
 
-// raftSeedsBroken holds seeds that once found a fault. The faults are mended.
+// raftSeedsBroken holds seeds that once found a fault. The faults are fixed.
 var raftSeedsBroken = []uint64{208, 333, 1469, 2340, 2359}
 
 // TestRaftInvariants runs many seeds. scripts/simulate -control raft runs more.
@@ -21,11 +21,11 @@ func TestRaftInvariants(t *testing.T) {
 		if i >= seeds {
 			seed = raftSeedsBroken[i-seeds]
 		}
-		r := RunRaft(RaftOptions{Seed: seed})
-		if r.Violation != "" {
-			t.Fatalf("scripts/simulate -control raft -seed %d\n%s", seed, RunRaft(RaftOptions{Seed: seed, Record: true}).Transcript)
+		r := RunRaft(Options{Seed: seed})
+		if r.Violation != nil {
+			t.Fatalf("scripts/simulate -control raft -seed %d\n%s", seed, RunRaft(Options{Seed: seed, Record: true}).Transcript)
 		}
-		takeovers, decisions, elections = takeovers+r.Takeovers, decisions+r.Decisions, elections+r.Elections
+		takeovers, decisions, elections = takeovers+r.Promotions, decisions+r.Decisions, elections+r.Elections
 	}
 	if n := int(seeds); takeovers < n/2 || decisions < 5*n || elections < 2*n {
 		t.Errorf("%d takeovers, %d decisions and %d elections in %d runs are too few to test anything", takeovers, decisions, elections, n)
