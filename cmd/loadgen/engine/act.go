@@ -51,10 +51,8 @@ func (s *eventRunner) act(ctx context.Context, step *step) (lasts bool, err erro
 	defer cancel()
 	switch step.Kind {
 	case timeline.Failover:
-		if s.e.attached() {
-			if err := s.e.oweFailover(step); err != nil {
-				return false, err
-			}
+		if err := s.e.oweFailover(step); err != nil {
+			return false, err
 		}
 		s.e.disturbed.Store(true)
 		return false, s.e.Cluster.Failover(ctx, step.node)
@@ -149,13 +147,7 @@ func (s *eventRunner) awaitServing(ctx context.Context, started int) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, serveLimit)
 	defer cancel()
-	for {
-		err := s.serving(ctx, started)
-		if err == nil || ctx.Err() != nil {
-			return err
-		}
-		_ = nodes.Pause(ctx, servePoll)
-	}
+	return nodes.Until(ctx, servePoll, func(ctx context.Context) error { return s.serving(ctx, started) })
 }
 
 // serving returns nil if every running node reports that the cluster works. If
@@ -199,14 +191,9 @@ func (e *engine) setDown(node int, down bool) {
 	e.downMu.Lock()
 	defer e.downMu.Unlock()
 	if e.down == nil {
-		e.down, e.wasDown = map[int]bool{}, map[int]bool{}
+		e.down = map[int]bool{}
 	}
-	e.wasDown[node] = true
-	if down {
-		e.down[node] = true
-	} else {
-		delete(e.down, node)
-	}
+	e.down[node] = down
 }
 
 func (e *engine) isDown(node int) bool {
@@ -218,7 +205,8 @@ func (e *engine) isDown(node int) bool {
 func (e *engine) hasBeenDown(node int) bool {
 	e.downMu.Lock()
 	defer e.downMu.Unlock()
-	return e.wasDown[node]
+	_, known := e.down[node]
+	return known
 }
 
 func (e *engine) anyDown() bool { return e.anyDownBut(slot.NoOwner) }
@@ -226,10 +214,49 @@ func (e *engine) anyDown() bool { return e.anyDownBut(slot.NoOwner) }
 func (e *engine) anyDownBut(node int) bool {
 	e.downMu.Lock()
 	defer e.downMu.Unlock()
-	for down := range e.down {
-		if down != node {
+	for other, down := range e.down {
+		if down && other != node {
 			return true
 		}
 	}
 	return false
+}
+
+// The timeline assumes that a node that an event adds gets the next free
+// number. But a replica that is promoted during the run also gets a number, and
+// the plan can't foresee that. So the numbers in later events may be wrong. The
+// functions below correct them.
+
+// renumber records the actual number of a node that a step has added.
+func (e *engine) renumber(s *step, node int) {
+	e.downMu.Lock()
+	defer e.downMu.Unlock()
+	if node == s.node {
+		return
+	}
+	if e.renumbered == nil {
+		e.renumbered = map[int]int{}
+	}
+	e.renumbered[s.node], s.node = node, node
+}
+
+// findNodes replaces the planned node numbers in a step with the actual ones.
+func (e *engine) findNodes(s *step) {
+	e.downMu.Lock()
+	defer e.downMu.Unlock()
+	find := func(node *int) {
+		if now, other := e.renumbered[*node]; other {
+			*node = now
+		}
+	}
+	find(&s.node)
+	for i := range s.moves {
+		find(&s.moves[i].From)
+		find(&s.moves[i].To)
+	}
+	for _, nodes := range [][]int{s.named, s.cutOff} {
+		for i := range nodes {
+			find(&nodes[i])
+		}
+	}
 }

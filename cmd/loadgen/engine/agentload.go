@@ -4,13 +4,14 @@ import (
 	"bytes"
 	"context"
 	"encoding/gob"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"slotbench/cmd/loadgen/engine/faults"
+	"slotbench/internal/lists"
 	"slotbench/internal/request"
 	"slotbench/internal/slot"
 	"slotbench/results"
@@ -53,8 +54,9 @@ type order struct {
 	Endable                      bool  // the load may end early, on a message from this process
 	Shift                        int64 // start of the phase on the recorder's clock; agents add it to all times
 
-	Counts   bool // count requests and errors
-	Recorder *recorderOrder
+	Counts   bool                     // count requests and errors
+	Recorder *results.RecorderOptions // the options of the recorder in this process; nil: there is none
+	Edges    []int64                  // times at which the recorder's windows have opened and closed so far
 	Census   bool
 	Witness  bool
 	Digest   bool
@@ -72,21 +74,6 @@ type order struct {
 	// Preloaders is the number of streams in the preload. If it is not 0,
 	// agents report how far they have sent each stream.
 	Preloaders int
-}
-
-// recorderOrder holds the options of the agents' recorders. They equal those of
-// the recorder in this process.
-type recorderOrder struct {
-	Ops           []string
-	Nodes         int
-	Slots         slot.Count
-	Interval      time.Duration
-	Windows       int
-	Closed        bool
-	HideRedirects bool
-	Fills         bool
-	RatePerSec    float64
-	Edges         []int64
 }
 
 // report holds everything that an agent recorded in a phase.
@@ -107,12 +94,11 @@ type report struct {
 
 // agentProgress holds what an agent has done so far in a phase.
 type agentProgress struct {
-	Ended, Errors     int64
-	Recorder          []byte
-	Since             []int64 // for each part of faults.Witness, when its requests began to fail; 0: they succeed
-	Failures          []failure
-	Preloads, Streams []uint64 // number of requests sent from each stream
-	Removal           removalNews
+	Ended, Errors int64
+	Recorder      []byte
+	Since         []int64 // for each part of faults.Witness, when its requests began to fail; 0: they succeed
+	Failures      []failure
+	Removal       removalNews
 }
 
 // phaseNews is a message to the agents during a phase.
@@ -151,27 +137,26 @@ type task struct {
 }
 
 // sendFromAgents makes the agents send a load.
-func (e *engine) sendFromAgents(ctx context.Context, fleet Fleet, load request.Load) (request.Tally, error) {
+func (e *engine) sendFromAgents(ctx context.Context, load request.Load) (request.Tally, error) {
 	t := &task{e: e, order: order{
 		Recipe: *load.Recipe.(*recipe), Connections: load.Connections, Pipeline: load.Pipeline, Slots: load.Slots,
 		Requests: load.Requests, Nanos: load.Nanos, DrainNanos: load.DrainNanos,
 		FillMisses: load.Refill != nil, Preloaded: e.cleansUp(),
 	}}
 	t.order.Endable, t.trace = e.over != nil, t.order.Recipe.trace
-	t.order.LedgerSlack = slackOf(fleet.Agents())
+	t.order.LedgerSlack = slackOf(e.fleet.Agents())
 	t.add(load.Sink, 0)
 	if t.unknown != "" {
 		return request.Tally{}, fmt.Errorf("agents have no counterpart of the sink %s", t.unknown)
 	}
-	if t.deliveries == nil {
-		return fleet.Share(ctx, t)
-	}
 	stop := func() error { return nil }
-	t.follow = func(origin time.Time) {
-		t.deliveries.Begin(origin)
-		stop = followNotes(ctx, fleet, t.deliveries)
+	if t.deliveries != nil {
+		t.follow = func(origin time.Time) {
+			t.deliveries.Begin(origin)
+			stop = followNotes(ctx, e.fleet, t.deliveries)
+		}
 	}
-	tally, err := fleet.Share(ctx, t)
+	tally, err := e.fleet.Share(ctx, t)
 	return tally, errors.Join(err, stop())
 }
 
@@ -208,11 +193,9 @@ func (t *task) add(sink request.Sink, shift int64) {
 	case *results.Recorder:
 		o := s.Options()
 		t.recorder, t.order.Shift = s, shift
-		t.order.Recorder = &recorderOrder{
-			Ops: o.Ops, Nodes: o.Nodes, Slots: o.Slots, Interval: o.Interval, Windows: o.Windows, Closed: o.Closed,
-			HideRedirects: o.HideRedirects, Fills: o.Fills, RatePerSec: t.e.rate, Edges: s.Edges(),
-		}
-		t.edgesSent = len(t.order.Recorder.Edges)
+		o.Sampled, o.Moments = nil, nil // only this process can use them
+		t.order.Recorder, t.order.Edges = &o, s.Edges()
+		t.edgesSent = len(t.order.Edges)
 		t.census, t.order.Census = s.Sampled().(*workloads.Census)
 	case *faults.Witness:
 		t.witness, t.order.Witness = s, true
@@ -235,13 +218,7 @@ func (t *task) add(sink request.Sink, shift int64) {
 }
 
 // Order returns the order as JSON.
-func (t *task) Order() []byte {
-	text, err := json.Marshal(t.order)
-	if err != nil {
-		panic("engine: an order cannot be written as JSON: " + err.Error())
-	}
-	return text
-}
+func (t *task) Order() []byte { return mustJSON(t.order) }
 
 // Began sets the time at which the phase began.
 func (t *task) Began(origin time.Time) {
@@ -278,7 +255,7 @@ func (t *task) Hear(agent int, text []byte) error {
 		return err
 	}
 	if t.counter != nil {
-		t.counter.hear(agent, n.Ended, n.Errors)
+		t.counter.set(agent, n.Ended, n.Errors, nil)
 	}
 	if t.recorder != nil {
 		if err := t.recorder.Hear(agent, n.Recorder); err != nil {
@@ -290,9 +267,6 @@ func (t *task) Hear(agent int, text []byte) error {
 		for _, f := range n.Failures {
 			t.witness.AddFailure(f.Due, f.Done)
 		}
-	}
-	if t.written != nil {
-		t.written.take(agent, n.Preloads, n.Streams)
 	}
 	if t.removal != nil {
 		t.removal.hear(&t.removals[agent], n.Removal)
@@ -308,7 +282,7 @@ func (t *task) Take(agent int, text []byte) error {
 	}
 	e := t.e
 	if t.counter != nil {
-		t.counter.take(agent, r.Ended, r.Errors, r.Kinds)
+		t.counter.set(agent, r.Ended, r.Errors, r.Kinds)
 	}
 	if t.recorder != nil && r.Recorder != nil {
 		t.recorder.Forget(agent)
@@ -342,13 +316,9 @@ func (t *task) Take(agent int, text []byte) error {
 		t.removal.hear(&t.removals[agent], r.Removal.removalNews)
 		t.removal.take(r.Removal)
 	}
-	for kind, quote := range r.Quotes {
-		if _, known := e.quotes[kind]; !known {
-			if e.quotes == nil {
-				e.quotes = map[string]string{}
-			}
-			e.quotes[kind] = quote
-		}
+	if r.Quotes != nil {
+		maps.Copy(r.Quotes, e.quotes) // the earlier texts remain
+		e.quotes = r.Quotes
 	}
 	if r.Summary != nil && t.recorder != nil {
 		e.loads = append(e.loads, agentLoad{agent, *r.Summary})
@@ -367,9 +337,7 @@ type agentLoad struct {
 // found through redirects may have different numbers.
 func (e *engine) numbersOf(nodes []string) []int {
 	if e.knownNodes == nil {
-		for _, node := range e.topology.Nodes {
-			e.knownNodes = append(e.knownNodes, node.Addr())
-		}
+		e.knownNodes = lists.Map(e.topology.Nodes, slot.Node.Addr)
 	}
 	numbers := make([]int, len(nodes))
 	for i, addr := range nodes {
@@ -389,7 +357,7 @@ func (e *engine) numbersOf(nodes []string) []int {
 // driverNodes returns the addresses of the nodes, in the order in which the
 // driver numbers them.
 func (e *engine) driverNodes() []string {
-	if _, shared := e.driver.(Fleet); shared {
+	if e.fleet != nil {
 		return e.knownNodes
 	}
 	if named, ok := e.driver.(interface{ Nodes() []string }); ok {
@@ -403,11 +371,10 @@ const questionLedger = "ledger"
 
 // gatherLedger merges the agents' records of writes into those of this process.
 func (e *engine) gatherLedger(ctx context.Context) error {
-	fleet, ok := e.driver.(Fleet)
-	if !ok {
+	if e.fleet == nil {
 		return nil
 	}
-	answers, err := fleet.Ask(ctx, questionLedger)
+	answers, err := e.fleet.Ask(ctx, questionLedger)
 	if err != nil {
 		return err
 	}
@@ -416,7 +383,7 @@ func (e *engine) gatherLedger(ctx context.Context) error {
 			continue
 		}
 		if err := e.ledger.Add(agent, text); err != nil {
-			return fmt.Errorf("the account of keys: %w", err)
+			return fmt.Errorf("the agent's record of writes: %w", err)
 		}
 	}
 	return nil
@@ -434,13 +401,10 @@ func (e *engine) driverFault() error {
 // lostAgents returns an error if agents were lost, because the results then
 // lack their part. It also returns an error if a driver can send no more loads.
 func (e *engine) lostAgents() error {
-	if err := e.driverFault(); err != nil {
-		return err
+	if e.fleet != nil {
+		return e.fleet.Lost()
 	}
-	if fleet, ok := e.driver.(Fleet); ok {
-		return fleet.Lost()
-	}
-	return nil
+	return e.driverFault()
 }
 
 // encode encodes a value for another process that runs the same version.

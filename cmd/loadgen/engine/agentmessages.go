@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -42,11 +43,7 @@ type noteShard struct {
 func newNotes(w *workloads.Workload, workers int) *notes {
 	n := &notes{shards: make([]noteShard, workers)}
 	for _, op := range w.Ops() {
-		sends := false
-		for _, in := range w.Receptions() {
-			sends = sends || op.Command == request.SentBy(in.Command)
-		}
-		n.sends = append(n.sends, sends)
+		n.sends = append(n.sends, slices.ContainsFunc(w.Receptions(), func(in request.Reception) bool { return op.Command == request.SentBy(in.Command) }))
 	}
 	return n
 }
@@ -134,26 +131,14 @@ func fetchNotes(ctx context.Context, fleet Fleet, deliveries *results.Deliveries
 // followNotes fetches notes regularly until stop is called. stop fetches the
 // last ones.
 func followNotes(ctx context.Context, fleet Fleet, deliveries *results.Deliveries) (stop func() error) {
-	going, end := context.WithCancel(ctx)
-	followed := make(chan error, 1)
-	go func() {
-		ticker := time.NewTicker(notesEvery)
-		defer ticker.Stop()
-		var err error
-		for err == nil {
-			select {
-			case <-going.Done():
-				followed <- nil
-				return
-			case <-ticker.C:
-				err = fetchNotes(context.WithoutCancel(ctx), fleet, deliveries)
-			}
-		}
-		followed <- err
-	}()
+	var err error
+	stopFetching := repeat(notesEvery, func() bool {
+		err = fetchNotes(context.WithoutCancel(ctx), fleet, deliveries)
+		return err == nil
+	})
 	return func() error {
-		end()
-		if err := <-followed; err != nil {
+		stopFetching()
+		if err != nil {
 			return err
 		}
 		last, cancel := cleanupWithin(ctx, statsTimeout)
@@ -165,12 +150,11 @@ func followNotes(ctx context.Context, fleet Fleet, deliveries *results.Deliverie
 // noteClocks adds a remark about the accuracy of delivery times to the record.
 // If agents send the messages, each delivery time depends on two clocks.
 func (e *engine) noteClocks() {
-	fleet, shared := e.driver.(Fleet)
-	if !shared {
+	if e.fleet == nil {
 		return
 	}
 	clockError := 0.0
-	for _, agent := range fleet.Agents() {
+	for _, agent := range e.fleet.Agents() {
 		clockError = max(clockError, agent.ClockErrorMicros)
 	}
 	e.note("agents sent the messages, and this machine received them: the times of deliveries may be off by %.0f µs, as their clocks are", clockError)

@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -94,9 +95,7 @@ func (s *AgentRun) Begin(text []byte) (*Stint, error) {
 		return nil, err
 	}
 	if o.Endable {
-		for i := range streams {
-			streams[i].Source = endable{streams[i].Source, &st.over}
-		}
+		makeEndable(streams, &st.over)
 	}
 	st.load = request.Load{
 		Streams: streams, Connections: share(o.Connections, s.index, s.of), Pipeline: o.Pipeline,
@@ -170,18 +169,16 @@ func (st *Stint) sinks() request.Sink {
 		st.witness = faults.NewWitness(s.topology, workers, st.requestsFail)
 		measured = append(measured, st.witness)
 	}
-	if r := o.Recorder; r != nil {
-		options := results.RecorderOptions{
-			Workers: workers, Ops: r.Ops, Nodes: r.Nodes, Slots: r.Slots, Interval: r.Interval, Windows: r.Windows,
-			Closed: r.Closed, HideRedirects: r.HideRedirects, Fills: r.Fills,
-		}
+	if o.Recorder != nil {
+		options := *o.Recorder
+		options.Workers = workers
 		if o.Census {
 			st.census = s.workload.NewCensus(workers, results.DefaultTagsOneIn)
 			options.Sampled = st.census
 		}
 		st.recorder = results.NewRecorder(options)
 		st.recorder.Align(0)
-		st.recorder.FollowEdges(r.Edges)
+		st.recorder.FollowEdges(o.Edges)
 		measured = append(measured, st.recorder)
 	}
 	if o.Shift != 0 {
@@ -268,26 +265,20 @@ func (st *Stint) News() []byte {
 // the phase has ended.
 func (st *Stint) Report() ([]byte, error) {
 	s, r := st.agent, report{}
-	var err error
+	var recorderErr, censusErr, witnessErr error
 	if st.count != nil {
 		r.Ended, r.Errors = st.count.sums()
 		r.Kinds = st.count.errorKinds()
 	}
 	if st.recorder != nil && !st.idle {
-		if r.Recorder, err = st.recorder.State(); err != nil {
-			return nil, err
-		}
+		r.Recorder, recorderErr = st.recorder.State()
 		r.Summary = st.summary()
 	}
 	if st.census != nil && !st.idle {
-		if r.Census, err = st.census.State(); err != nil {
-			return nil, err
-		}
+		r.Census, censusErr = st.census.State()
 	}
 	if st.witness != nil {
-		if r.Witness, err = st.witness.State(); err != nil {
-			return nil, err
-		}
+		r.Witness, witnessErr = st.witness.State()
 	}
 	if st.digest != nil {
 		r.Digest = st.digest.sum()
@@ -300,8 +291,7 @@ func (st *Stint) Report() ([]byte, error) {
 	}
 	if st.order.Recipe.Trace != nil {
 		s.stopTrace()
-		reading := s.trace.Reading()
-		r.Trace = &reading
+		r.Trace = new(s.trace.Reading())
 	}
 	if st.removal != nil {
 		r.Removal = st.removal.report()
@@ -312,7 +302,7 @@ func (st *Stint) Report() ([]byte, error) {
 	if listener, ok := s.driver.(interface{ Quotes() map[string]string }); ok {
 		r.Quotes = listener.Quotes()
 	}
-	return encode(&r), nil
+	return encode(&r), errors.Join(recorderErr, censusErr, witnessErr)
 }
 
 // summary describes the load that this agent sent.

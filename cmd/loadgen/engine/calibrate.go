@@ -1,10 +1,10 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"math"
 	"strings"
@@ -32,7 +32,7 @@ var floorShares = []float64{0.02, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8}
 func Calibrate(ctx context.Context, s *Session, length time.Duration) (*results.CalibrationFile, error) {
 	out := s.e.calibrationConfig()
 	out.Measured = time.Now()
-	closed, err := s.Closed(ctx, length)
+	closed, err := s.trial(ctx, closedLoop, 0, length)
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func Calibrate(ctx context.Context, s *Session, length time.Duration) (*results.
 	for round := range floorRounds {
 		for i, share := range floorShares {
 			rate := max(1, math.Floor(share*out.CeilingPerSec))
-			t, err := s.Rate(ctx, rate, calibrationWarmup, length)
+			t, err := s.trial(ctx, rate, calibrationWarmup, length)
 			if err != nil {
 				return nil, err
 			}
@@ -71,33 +71,22 @@ func Calibrate(ctx context.Context, s *Session, length time.Duration) (*results.
 // configuration, but has no results. It holds only the values that affect
 // results.
 func (e *engine) calibrationConfig() *results.CalibrationFile {
-	c := CalibrationOf(&e.Plan, len(e.topology.Nodes))
-	env := e.rec.Environment
-	c.Machine = fmt.Sprintf("%s, %d CPUs, %s %s", env.CPUModel, env.CPUs, env.OS, env.Kernel)
-	if fleet, ok := e.driver.(Fleet); ok {
-		c.Machine += fmt.Sprintf(", %d agents", fleet.Workers())
-	}
-	return c
-}
-
-// CalibrationOf returns a calibration that describes a plan and its number of
-// nodes. Its results and its machine are still empty.
-func CalibrationOf(p *Plan, nodes int) *results.CalibrationFile {
-	spec := p.Workload.Spec()
-	fields := specMap(spec)
+	fields := specMap(e.Workload.Spec())
 	delete(fields, "prefix") // it changes with every run on an attached target
 	delete(fields, "phases") // of the phases only the rate matters, and calibrated compares rates
-	text, err := json.Marshal(fields)
-	if err != nil {
-		panic("engine: a workload's spec cannot be written as JSON: " + err.Error())
-	}
-	sum := sha256.Sum256(text)
-	return &results.CalibrationFile{
-		Schema: results.Schema, Tool: process.Version(), Driver: p.Driver,
-		Workload: p.Name, WorkloadSum: hex.EncodeToString(sum[:8]),
-		Nodes: nodes, Connections: p.Connections, Pipeline: p.Pipeline, Threads: p.Threads, CPUs: p.ClientCPUs,
+	sum := sha256.Sum256(mustJSON(fields))
+	env := e.rec.Environment
+	c := &results.CalibrationFile{
+		Schema: results.Schema, Tool: process.Version(), Driver: e.Driver,
+		Machine:  fmt.Sprintf("%s, %d CPUs, %s %s", env.CPUModel, env.CPUs, env.OS, env.Kernel),
+		Workload: e.Name, WorkloadSum: hex.EncodeToString(sum[:8]),
+		Nodes: len(e.topology.Nodes), Connections: e.Connections, Pipeline: e.Pipeline, Threads: e.Threads, CPUs: e.ClientCPUs,
 		Floors: []results.CalibrationFloor{},
 	}
+	if e.fleet != nil {
+		c.Machine += fmt.Sprintf(", %d agents", e.fleet.Workers())
+	}
+	return c
 }
 
 // CalibrationName returns the file name of a calibration. The name contains a
@@ -115,11 +104,9 @@ func (e *engine) applyCalibration() {
 		return
 	}
 	own := e.calibrationConfig()
-	c, path := e.Calibration(own)
-	if c == nil {
-		return
+	if c, path := e.Calibration(own); c != nil {
+		e.rec.Calibration = calibrated(c, own, path, e.rec)
 	}
-	e.rec.Calibration = calibrated(c, own, path, e.rec)
 }
 
 // calibrated compares a run's record with the calibration c, which was read
@@ -130,10 +117,7 @@ func calibrated(c, own *results.CalibrationFile, path string, rec *results.Recor
 	if rec.Totals.OpsPerSec > 0 {
 		out.Headroom = c.CeilingPerSec / rec.Totals.OpsPerSec
 	}
-	rate := rec.Config.RatePerSec
-	if rate == 0 {
-		rate = rec.Totals.OpsPerSec
-	}
+	rate := cmp.Or(rec.Config.RatePerSec, rec.Totals.OpsPerSec)
 	nearest := math.Inf(1) // smallest distance so far between the run's rate and a rate of the calibration
 	for _, floor := range c.Floors {
 		if d := math.Abs(math.Log(floor.RatePerSec / rate)); rate > 0 && d < nearest {
@@ -142,8 +126,7 @@ func calibrated(c, own *results.CalibrationFile, path string, rec *results.Recor
 		}
 	}
 	if p99 := rec.Totals.Response.P99; !rec.Totals.AtSaturation && p99 > 0 && out.FloorRate > 0 {
-		share := min(1, out.FloorP99US/p99)
-		out.HarnessShare = &share
+		out.HarnessShare = new(min(1, out.FloorP99US/p99))
 	}
 	return out
 }

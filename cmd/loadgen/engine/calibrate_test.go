@@ -71,7 +71,7 @@ func TestCalibrate(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c, err := Calibrate(t.Context(), s, 500*time.Millisecond)
+		c, err := Calibrate(t.Context(), s, 200*time.Millisecond)
 		if err != nil {
 			t.Fatal(err)
 		}

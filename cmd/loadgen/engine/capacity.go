@@ -1,10 +1,13 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
+	"slotbench/cmd/loadgen/engine/verdict"
 	"slotbench/internal/lists"
 	"slotbench/results"
 	"slotbench/targets"
@@ -72,15 +75,10 @@ func Capacity(ctx context.Context, s *Session, p CapacityPlan) (*results.Capacit
 	out := &results.Capacity{
 		Schema: results.Schema, Name: s.e.Name, Started: time.Now(), Command: s.e.Command,
 		Resolution: p.Resolution, TrialSeconds: p.Trial.Seconds(),
-		Config: s.Config(), Environment: s.Environment(), Target: s.About(), Trials: []results.CapacityTrial{},
+		Objective: strings.Join(lists.Map(p.Objectives, Objective.String), ","),
+		Config:    s.e.rec.Config, Environment: s.e.rec.Environment, Target: s.e.rec.Target, Trials: []results.CapacityTrial{},
 	}
-	for i, o := range p.Objectives {
-		if i > 0 {
-			out.Objective += ","
-		}
-		out.Objective += o.String()
-	}
-	probe, err := s.Closed(ctx, min(p.Trial, DefaultProbe))
+	probe, err := s.trial(ctx, closedLoop, 0, min(p.Trial, DefaultProbe))
 	if err == nil {
 		out.ProbePerSec = probe.Totals.OpsPerSec
 		err = p.searchAll(ctx, out, ProbeShare*out.ProbePerSec, func(ctx context.Context, rate float64, during bool) (results.CapacityTrial, error) {
@@ -99,9 +97,9 @@ func (p *CapacityPlan) trial(ctx context.Context, s *Session, rate float64, duri
 	var t Trial
 	var err error
 	if during {
-		t, err = s.Migrating(ctx, rate, p.Warmup, p.Trial, p.Migrate, p.Strategy)
+		t, err = s.trialWithMigration(ctx, rate, p.Warmup, p.Trial, p.Migrate, p.Strategy)
 	} else {
-		t, err = s.Rate(ctx, rate, p.Warmup, p.Trial)
+		t, err = s.trial(ctx, rate, p.Warmup, p.Trial)
 	}
 	why := judgeTrial(p.Objectives, t.Totals, t.Pacing)
 	return results.CapacityTrial{
@@ -125,10 +123,7 @@ func (p *CapacityPlan) searchAll(ctx context.Context, out *results.Capacity, gue
 			if n == 0 {
 				factor = firstFactor
 			}
-			from := guesses[during]
-			if from == 0 {
-				from = guesses[false] // begin at the capacity without migrations
-			}
+			from := cmp.Or(guesses[during], guesses[false]) // the first search with migrations begins at the capacity without them
 			var rate float64
 			rate, err = p.search(ctx, out, n, during, newSearch(from, max(factor, 1+p.Resolution), p.Resolution), try)
 			if err == nil {
@@ -139,8 +134,7 @@ func (p *CapacityPlan) searchAll(ctx context.Context, out *results.Capacity, gue
 	}
 	out.Idle = sumUp(found[0])
 	if p.Migrate > 0 {
-		during := sumUp(found[1])
-		out.During = &during
+		out.During = new(sumUp(found[1]))
 		out.Tax = tax(found[0], found[1], out)
 	}
 	return err
@@ -214,4 +208,73 @@ func TaxSentence(c *results.Capacity) string {
 	}
 	return fmt.Sprintf("Resharding costs %.1f %% of the capacity (interval %.1f … %.1f %% with %.0f %% confidence): at %s the target takes %.0f/s idle and %.0f/s while slots migrate (%.0f slots, %.0f keys a second).",
 		100*c.Tax.Share, 100*c.Tax.Low, 100*c.Tax.High, 100*c.Tax.Confidence, c.Objective, c.Idle.PerSec, c.During.PerSec, c.Tax.SlotsPerSec, c.Tax.KeysPerSec)
+}
+
+// Objective is an upper limit for one metric of the response time.
+type Objective struct {
+	Metric string // a key of metrics
+	Limit  time.Duration
+}
+
+// metrics maps each metric's name to a function that returns its value.
+var metrics = map[string]func(results.Latency) float64{
+	"mean":   func(l results.Latency) float64 { return l.Mean },
+	"p50":    func(l results.Latency) float64 { return l.P50 },
+	"p90":    func(l results.Latency) float64 { return l.P90 },
+	"p95":    func(l results.Latency) float64 { return l.P95 },
+	"p99":    func(l results.Latency) float64 { return l.P99 },
+	"p99.9":  func(l results.Latency) float64 { return l.P999 },
+	"p99.99": func(l results.Latency) float64 { return l.P9999 },
+	"max":    func(l results.Latency) float64 { return l.Max },
+}
+
+// metricNames lists the names of the metrics for error messages.
+const metricNames = "mean, p50, p90, p95, p99, p99.9, p99.99 or max"
+
+// maxObjective is the largest limit that an objective may set.
+const maxObjective = time.Minute
+
+// ParseObjectives parses objectives such as "p99<2ms", separated by commas.
+func ParseObjectives(text string) ([]Objective, error) {
+	var all []Objective
+	for part := range strings.SplitSeq(text, ",") {
+		metric, limit, found := strings.Cut(strings.ReplaceAll(part, " ", ""), "<")
+		if !found {
+			return nil, fmt.Errorf("%q: want METRIC<TIME, as p99<2ms", part)
+		}
+		if metrics[metric] == nil {
+			return nil, fmt.Errorf("%q: unknown metric %q; want %s", part, metric, metricNames)
+		}
+		d, err := time.ParseDuration(strings.TrimPrefix(limit, "="))
+		if err != nil || d <= 0 || d > maxObjective {
+			return nil, fmt.Errorf("%q: %q is no time above 0 and at most %s; write it as 2ms or 500us", part, limit, maxObjective)
+		}
+		all = append(all, Objective{metric, d})
+	}
+	return all, nil
+}
+
+// String returns the objective in the form that ParseObjectives accepts.
+func (o Objective) String() string { return fmt.Sprintf("%s<%s", o.Metric, o.Limit) }
+
+// judgeTrial returns the reason why a trial fails, or "" if it meets the
+// objectives. A trial also fails because of errors, and because of requests
+// that were not sent or not answered in time.
+func judgeTrial(objectives []Objective, t results.Totals, p *results.Pacing) string {
+	switch {
+	case t.Requests == 0:
+		return "no request ended"
+	case t.Errors > 0:
+		return fmt.Sprintf("%d of %d requests failed (%s)", t.Errors, t.Requests, verdict.ErrorKinds(t.ErrorKinds))
+	case p != nil && p.Sent < p.Offered:
+		return fmt.Sprintf("%d of %d due requests were sent", p.Sent, p.Offered)
+	case p != nil && t.OpsPerSec < verdict.KeptUpShare*float64(p.Offered)/max(t.Seconds, 1e-9):
+		return "the target did not keep up"
+	}
+	for _, o := range objectives {
+		if micros := metrics[o.Metric](t.Response); micros >= float64(o.Limit)/1e3 {
+			return fmt.Sprintf("%s was %s", o.Metric, time.Duration(micros*1e3).Round(time.Microsecond))
+		}
+	}
+	return ""
 }

@@ -3,6 +3,7 @@ package engine
 import (
 	"strconv"
 
+	"slotbench/internal/lists"
 	"slotbench/results"
 	"slotbench/workloads"
 )
@@ -39,21 +40,18 @@ func (e *engine) certify(m *measurement) {
 // certifyMix compares each operation's share of the requests with the planned
 // share.
 func (e *engine) certifyMix(out *results.Certificate, counted []results.Operation, ttls []workloads.OperationSent) {
-	var counts []int64
-	var asked []float64
-	total := int64(0)
-	for i, op := range e.Workload.Ops() {
-		if i < len(counted) {
-			requests := counted[i].Requests
-			if counted[i].Name == results.FillName && e.FillMisses {
-				requests = 0 // these writes are not part of the planned mix
-			}
-			counts, asked = append(counts, requests), append(asked, op.Weight)
-			total += requests
+	ops := e.Workload.Ops()
+	ops = ops[:min(len(ops), len(counted))]
+	asked := lists.Map(ops, func(op workloads.Operation) float64 { return op.Weight })
+	counts := make([]int64, len(ops))
+	for i := range ops {
+		if counted[i].Name != results.FillName || !e.FillMisses { // fills are not part of the planned mix
+			counts[i] = counted[i].Requests
 		}
 	}
-	for i, op := range e.Workload.Ops() {
-		if i >= len(counted) || op.Weight == 0 || total == 0 {
+	total := lists.Sum(counts)
+	for i, op := range ops {
+		if op.Weight == 0 || total == 0 {
 			continue
 		}
 		one := results.CertifiedOperation{
@@ -105,10 +103,7 @@ func certifiedSpread(s *workloads.SpreadSent) *results.CertifiedSpread {
 	if s == nil {
 		return nil
 	}
-	out := &results.CertifiedSpread{UpTo: s.Tops, Samples: s.Samples, Asked: []float64{}}
-	for _, share := range s.Asked {
-		out.Asked = append(out.Asked, rounded(share))
-	}
+	out := &results.CertifiedSpread{UpTo: s.Tops, Samples: s.Samples, Asked: lists.Map(s.Asked, rounded)}
 	for _, share := range s.Sent {
 		out.Sent = append(out.Sent, rounded(share))
 	}
@@ -117,9 +112,6 @@ func certifiedSpread(s *workloads.SpreadSent) *results.CertifiedSpread {
 
 // rounded rounds x to shareDigits significant digits.
 func rounded(x float64) float64 {
-	value, err := strconv.ParseFloat(strconv.FormatFloat(x, 'g', shareDigits, 64), 64)
-	if err != nil {
-		return x
-	}
+	value, _ := strconv.ParseFloat(strconv.FormatFloat(x, 'g', shareDigits, 64), 64) // can't fail for a share
 	return value
 }

@@ -106,7 +106,7 @@ func (e *engine) newEventRunner(recorder *results.Recorder, clock *clock) (*even
 			return nil, fmt.Errorf("driver %s of the pause probe: %w", e.Plan.Driver, err)
 		}
 		step.probe = &probing{driver: driver, pace: pace, slots: probeTargets(watched, pace.slots, e.Prefix)}
-		if probed == 1 && e.attached() && e.Tell != nil {
+		if probed == 1 && e.attached() {
 			n := len(step.probe.slots)
 			e.Tell(fmt.Sprintf("pause probes send %.3g requests a second to %d slot(s) of each event, and see pauses from %s on; --pause-probes off disables them",
 				float64(n)/pace.interval.Seconds(), n, pace.resolution().Round(time.Millisecond/10)))
@@ -170,11 +170,13 @@ func (s *eventRunner) runStep(ctx context.Context, start time.Time, step *step) 
 	if !s.await(ctx, start, max(0, at-baselineLead), timed, 0) {
 		return
 	}
-	stop := s.probePauses(ctx, step.probe, &step.probe.before)
+	step.probe.before = newPauseProbe(step.probe.slots)
+	stop := s.probePauses(ctx, step.probe, step.probe.before)
 	due := s.await(ctx, start, at, timed, requests)
 	stop()
 	if due {
-		stop = s.probePauses(ctx, step.probe, &step.probe.during)
+		step.probe.during = newPauseProbe(step.probe.slots)
+		stop = s.probePauses(ctx, step.probe, step.probe.during)
 		s.carryOut(ctx, step)
 		_ = nodes.Pause(ctx, probeTail)
 		s.awaitServed(ctx, step)
@@ -188,15 +190,18 @@ func (s *eventRunner) runStep(ctx context.Context, start time.Time, step *step) 
 // not 0, it is due when that many requests have ended. If both are given, the
 // earlier one counts. If neither is given, await returns at once.
 func (s *eventRunner) await(ctx context.Context, start time.Time, at time.Duration, timed bool, requests int64) bool {
-	ticker := time.NewTicker(eventPrecision)
+	return s.poll(ctx, eventPrecision, func() bool {
+		return timed && time.Since(start) >= at || !timed && requests == 0 ||
+			requests > 0 && s.recorder.Live().Requests >= requests
+	})
+}
+
+// poll calls done at regular intervals until it returns true. poll returns
+// false if the load or ctx ends first.
+func (s *eventRunner) poll(ctx context.Context, interval time.Duration, done func() bool) bool {
+	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
-	for {
-		switch {
-		case timed && time.Since(start) >= at, !timed && requests == 0:
-			return true
-		case requests > 0 && s.recorder.Live().Requests >= requests:
-			return true
-		}
+	for !done() {
 		select {
 		case <-ctx.Done():
 			return false
@@ -205,6 +210,7 @@ func (s *eventRunner) await(ctx context.Context, start time.Time, at time.Durati
 		case <-ticker.C:
 		}
 	}
+	return true
 }
 
 // carryOut carries out a step, and opens a window for it in the recorder.
@@ -239,18 +245,8 @@ func (s *eventRunner) awaitServed(ctx context.Context, step *step) {
 	if !step.expectsErrors() || step.err != nil {
 		return
 	}
-	ticker := time.NewTicker(servePoll)
-	defer ticker.Stop()
-	for !step.probe.during.served(int64(probeTail)) {
-		select {
-		case <-ctx.Done():
-			return
-		case <-s.loadOver:
-			return
-		case <-ticker.C:
-		}
-	}
-	if step.lasts {
+	served := s.poll(ctx, servePoll, func() bool { return step.probe.during.served(int64(probeTail)) })
+	if served && step.lasts {
 		s.conclude(ctx, step)
 	}
 }
@@ -277,31 +273,21 @@ func (s *eventRunner) conclude(ctx context.Context, step *step) {
 
 // wait waits for the duration d, but no longer than the load or ctx lasts.
 func (s *eventRunner) wait(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
 	case <-ctx.Done():
 	case <-s.loadOver:
-	case <-timer.C:
+	case <-time.After(d):
 	}
 }
 
 // probePauses sends requests that measure how long slots go unserved, until
-// stop is called. It stores the results in *into.
-func (s *eventRunner) probePauses(ctx context.Context, p *probing, into **pauseProbe) (stop func()) {
-	probing, cancel := context.WithCancel(ctx)
-	probe := newPauseProbe(p.slots)
-	*into = probe
-	var running sync.WaitGroup
-	running.Go(func() {
-		if _, err := p.driver.Run(probing, s.probeRequests(probe, probeLoad(p.slots, p.interval, s.e.Seed))); err != nil {
+// stop is called. It passes them to probe.
+func (s *eventRunner) probePauses(ctx context.Context, p *probing, probe *pauseProbe) (stop func()) {
+	return inBackground(ctx, func(ctx context.Context) {
+		if _, err := p.driver.Run(ctx, s.probeRequests(probe, probeLoad(p.slots, p.interval, s.e.Seed))); err != nil {
 			p.problems = append(p.problems, err.Error())
 		}
 	})
-	return func() {
-		cancel()
-		running.Wait()
-	}
 }
 
 // probeRequests returns a load for the pause probe, with one connection to each
@@ -323,16 +309,8 @@ func (s *eventRunner) removeProbes(ctx context.Context, step *step) {
 	p := step.probe
 	removing, cancel := cleanupWithin(ctx, statsTimeout)
 	defer cancel()
-	at := 0
-	source := &keysSource{command: "DEL", next: func() ([]byte, bool) {
-		if at == len(p.slots) {
-			return nil, false
-		}
-		at++
-		return []byte(p.slots[at-1].key), true
-	}}
 	count := newCounter(p.driver.Workers())
-	_, err := p.driver.Run(removing, s.probeRequests(count, []request.Stream{{Source: source}}))
+	_, err := p.driver.Run(removing, s.probeRequests(count, []request.Stream{{Source: &probeRemover{probed: p.slots}}}))
 	if s.e.anyDown() {
 		return
 	}
@@ -359,4 +337,34 @@ func (s *step) probeKeysMoved() int {
 		}
 	}
 	return n
+}
+
+// If a run is to end with its events, the load continues for this time after
+// the last event. The time is long enough to measure the load after the event.
+const eventsTail = 2 * time.Second
+
+// endable is a source of requests that another goroutine can end.
+type endable struct {
+	request.Source
+	over *atomic.Bool
+}
+
+// Next prepares the next request. It returns false once the source has been
+// ended.
+func (s endable) Next(r *request.Request) bool { return !s.over.Load() && s.Source.Next(r) }
+
+// makeEndable makes streams end when over is set.
+func makeEndable(streams []request.Stream, over *atomic.Bool) {
+	for i := range streams {
+		streams[i].Source = endable{streams[i].Source, over}
+	}
+}
+
+// endWithEvents sets over eventsTail after the last event. Call it after start.
+func (s *eventRunner) endWithEvents(ctx context.Context, over *atomic.Bool) {
+	s.followed.Go(func() {
+		s.done.Wait()
+		s.wait(context.WithoutCancel(ctx), eventsTail)
+		over.Store(true)
+	})
 }

@@ -2,10 +2,10 @@ package engine
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"slotbench/internal/slot"
@@ -41,7 +41,18 @@ func (s *step) changesTopology() bool {
 
 // expectsErrors reports whether requests are expected to fail during the step.
 func (s *step) expectsErrors() bool {
-	return s.Kind == timeline.Stop || s.Kind == timeline.Kill || s.Kind == timeline.Failover || s.Kind == timeline.Start || s.Kind == timeline.Partition
+	return s.mayLoseWrites() || s.Kind == timeline.Stop || s.Kind == timeline.Start
+}
+
+// mayLoseWrites reports whether acknowledged writes to the step's node may be
+// lost.
+func (s *step) mayLoseWrites() bool {
+	return s.Kind == timeline.Kill || s.Kind == timeline.Failover || s.Kind == timeline.Partition
+}
+
+// takesAway reports whether the step takes slots out of service.
+func (s *step) takesAway() bool {
+	return s.mayLoseWrites() || s.Kind == timeline.Stop || s.Kind == timeline.Outage
 }
 
 // timeline returns all events of the run in the order in which they are due.
@@ -68,22 +79,23 @@ func (c *Config) timeline() []*step {
 // planEvents plans all steps of the run, and returns an error for a step that
 // this target does not support. It plans each step for the topology that the
 // earlier steps leave behind.
-func (e *engine) planEvents() error {
+func (e *engine) planEvents(context.Context) error {
+	e.extend()
 	e.steps = e.timeline()
 	m := newMoveModel(e.topology, e.about)
 	var faults []error
 	for _, s := range e.steps {
-		if err := e.planStep(m, s); err != nil {
+		switch err := e.planStep(m, s); {
+		case err != nil && s.byFlag:
+			faults = append(faults, err)
+		case err != nil:
 			faults = append(faults, fmt.Errorf("event %q: %w", s.Text, err))
-			if s.byFlag {
-				faults[len(faults)-1] = err
-			}
 		}
 	}
 	if len(faults) > 0 {
 		return Refused{errors.Join(faults...)}
 	}
-	e.watchedSlots()
+	e.watched = e.watchedSlots()
 	return nil
 }
 
@@ -98,14 +110,15 @@ func (e *engine) planStep(m *moveModel, s *step) error {
 		return err
 	}
 	if s.Node != "" {
+		find := m.liveNode
+		if s.Kind == timeline.Start {
+			find = m.Node
+		}
 		var err error
-		if s.node, err = m.Node(s.Node); err != nil {
+		if s.node, err = find(s.Node); err != nil {
 			return err
 		}
-		if isGone := m.Gone[s.node]; isGone != (s.Kind == timeline.Start) {
-			if isGone {
-				return fmt.Errorf("node %s is gone by then", s.Node)
-			}
+		if s.Kind == timeline.Start && !m.Gone[s.node] {
 			return fmt.Errorf("node %s was not killed before", s.Node)
 		}
 	}
@@ -180,10 +193,7 @@ func (e *engine) checkEmptied(m *moveModel) error {
 func (e *engine) checkSupport(m *moveModel, s *step) error {
 	can := e.about.Can
 	refuse := func(ability, what, advice string) error {
-		why := can.Cannot[ability]
-		if why == "" {
-			why = fmt.Sprintf("the target is %s %s with %d node(s)", e.about.Product, e.about.Mode, len(e.topology.Nodes))
-		}
+		why := cmp.Or(can.Cannot[ability], fmt.Sprintf("the target is %s %s with %d node(s)", e.about.Product, e.about.Mode, len(e.topology.Nodes)))
 		return fmt.Errorf("cannot %s: %s%s", what, why, advice)
 	}
 	switch s.Kind {
@@ -224,18 +234,18 @@ func (e *engine) checkSupport(m *moveModel, s *step) error {
 	return nil
 }
 
-// watchedSlots collects the slots in which the run records the last write to
+// watchedSlots returns the slots in which the run records the last write to
 // each key, for the integrity check. These are the slots that move, and the
 // slots of nodes that are killed, failed over or cut off.
-func (e *engine) watchedSlots() {
+func (e *engine) watchedSlots() []slot.Slot {
 	watched := e.movedSlots()
 	for _, s := range e.steps {
-		if s.Kind == timeline.Kill || s.Kind == timeline.Failover || s.Kind == timeline.Partition {
+		if s.mayLoseWrites() {
 			watched = append(watched, s.risked...)
 		}
 	}
 	slices.Sort(watched)
-	e.watched = slices.Compact(watched)
+	return slices.Compact(watched)
 }
 
 // ownedSlots returns a node's slots in ascending order.
@@ -263,13 +273,4 @@ func aim(moves []targets.Move, t *slot.Topology, aimed slot.Slot) []targets.Move
 		}
 	}
 	return aimedMoves
-}
-
-// eventTexts returns the events as text, for the configuration in the record.
-func eventTexts(steps []*step) []string {
-	texts := make([]string, len(steps))
-	for i, s := range steps {
-		texts[i] = strings.TrimSpace(s.Text)
-	}
-	return texts
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"slotbench/internal/slot"
 	"slotbench/internal/timeline"
 	"slotbench/results"
+	"slotbench/targets"
 )
 
 // events parses the texts of events.
@@ -153,7 +155,7 @@ func TestAttachedTargetsRefuseIrreversibleEvents(t *testing.T) {
 		"at=1s rewrite node=1":                        "add keep=yes",
 		"at=1s command node=0 run='PING' undo=none":   "",
 		"at=1s migrate slots=all from=1 to=all":       "leaves 127.0.0.1:7001 without slots",
-		"at=1s migrate slots=5000 from=1 to=0":        "",
+		"at=1s migrate slots=100 from=1 to=0":         "",
 		"at=1s command node=0 run='A b' undo='A old'": "",
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -304,5 +306,55 @@ func interruptedDriver(plan *Plan, begun func()) func(*slot.Topology, Role) (req
 			}
 		}
 		return d, err
+	}
+}
+
+// TestRunEndsWithItsEvents checks that a run that is to end with its events
+// continues for eventsTail after them, and no longer.
+func TestRunEndsWithItsEvents(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		plan := eventPlan(t, newFakeCluster(3, true), "at=500ms migrate slots=100")
+		plan.UntilEvents, plan.Duration = true, time.Hour
+		rec := mustRun(t, t.Context(), plan)
+		if rec.Partial != "" || rec.Totals.Seconds < 2.5 || rec.Totals.Seconds > 4 || rec.Events[0].After.Samples < results.MinWindowSamples {
+			t.Errorf("partial %q after %g s, events %+v", rec.Partial, rec.Totals.Seconds, rec.Events)
+		}
+		if len(rec.Verdict.Reasons) > 0 {
+			t.Errorf("verdict %+v", rec.Verdict)
+		}
+	})
+}
+
+// TestEventsByShareOfRequests runs events that are due after a share of the
+// requests, not after a time.
+func TestEventsByShareOfRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		plan := eventPlan(t, newFakeCluster(3, true), "at=25% command node=0 run=PING", "at=75% command node=1 run=PING")
+		plan.Duration, plan.Requests = 0, 4000
+		rec := mustRun(t, t.Context(), plan)
+		if len(rec.Events) != 2 || rec.Events[0].AtSeconds < 0.4 || rec.Events[0].AtSeconds > 0.6 || rec.Events[1].AtSeconds < 1.4 || rec.Events[1].AtSeconds > 1.6 {
+			t.Errorf("%+v", rec.Events)
+		}
+	})
+}
+
+func TestTooManyEvents(t *testing.T) {
+	plan := Config{Events: make([]timeline.Event, timeline.MaxEvents+1)}
+	if err := plan.Validate(); err == nil || !strings.Contains(err.Error(), "33 events") {
+		t.Errorf("%v", err)
+	}
+}
+
+// TestNodesThatJoinAfterAPromotion adds two nodes after a replica was promoted
+// and got the number 3.
+func TestNodesThatJoinAfterAPromotion(t *testing.T) {
+	e := &engine{}
+	e.renumber(&step{node: 3}, 4)
+	e.renumber(&step{node: 4}, 5)
+	s := &step{node: 4, moves: []targets.Move{{Slot: 1, From: 2, To: 3}, {Slot: 2, From: 4, To: 0}}, named: []int{3}, cutOff: []int{0, 4}}
+	e.findNodes(s)
+	want := &step{node: 5, moves: []targets.Move{{Slot: 1, From: 2, To: 4}, {Slot: 2, From: 5, To: 0}}, named: []int{4}, cutOff: []int{0, 5}}
+	if !reflect.DeepEqual(s, want) {
+		t.Errorf("%+v, want %+v", s, want)
 	}
 }

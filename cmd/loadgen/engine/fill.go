@@ -1,15 +1,21 @@
 package engine
 
 import (
+	"fmt"
+	"maps"
+	"math"
 	"slices"
-	"time"
+	"strings"
 
 	"slotbench/cmd/loadgen/engine/machine"
+	"slotbench/cmd/loadgen/engine/verdict"
 	"slotbench/internal/lists"
 	"slotbench/internal/rebalance"
+	"slotbench/internal/request"
 	"slotbench/internal/slot"
 	"slotbench/results"
 	"slotbench/targets"
+	"slotbench/workloads"
 )
 
 // fill writes the results of a measurement into the record.
@@ -17,11 +23,7 @@ func (e *engine) fill(m *measurement) {
 	rec, result := e.rec, &m.result
 	rec.Totals, rec.Pacing, rec.Intervals = result.Totals, result.Pacing, result.Intervals
 	rec.Checks = append(rec.Checks, result.Checks...)
-	for _, op := range result.Operations {
-		if op.Requests > 0 {
-			rec.Operations = append(rec.Operations, op)
-		}
-	}
+	rec.Operations = withRequests(result.Operations)
 	rec.Client.BusyShare = m.tally.BusyShare
 	for _, nanos := range m.tally.CPUNanos {
 		rec.Client.WorkerCPUSeconds = append(rec.Client.WorkerCPUSeconds, float64(nanos)/1e9)
@@ -95,16 +97,13 @@ func (e *engine) fillNodes(m *measurement) {
 func fillNode(n *results.Node, before, after targets.NodeStats) {
 	n.Keys = after.Keys
 	if before.CPU >= 0 && after.CPU >= before.CPU {
-		seconds := (after.CPU - before.CPU).Seconds()
-		n.CPUSeconds = &seconds
+		n.CPUSeconds = new((after.CPU - before.CPU).Seconds())
 	}
 	if after.RSSBytes >= 0 {
-		rss := after.RSSBytes
-		n.RSSBytes = &rss
+		n.RSSBytes = new(after.RSSBytes)
 	}
 	if before.Commands >= 0 && after.Commands >= before.Commands {
-		commands := after.Commands - before.Commands
-		n.ServerOps = &commands
+		n.ServerOps = new(after.Commands - before.Commands)
 	}
 }
 
@@ -126,20 +125,6 @@ func addMoved(out *results.Migration, moved []targets.Moved) {
 	if out.Bytes > 0 && out.Seconds > 0 {
 		out.MBPerSec = float64(out.Bytes) / 1e6 / out.Seconds
 	}
-}
-
-// pauseMillis returns the longest pause that a probe measured, or nil if there
-// was no probe.
-func pauseMillis(p *pauseProbe) *float64 {
-	if p == nil {
-		return nil
-	}
-	nanos, ok := p.longestNanos()
-	if !ok {
-		return nil
-	}
-	longest := millis(time.Duration(nanos))
-	return &longest
 }
 
 // fillSkew records how evenly keys and operations were spread over nodes and
@@ -215,10 +200,7 @@ func nodeSkew(s rebalance.NodeSkew, total int64) results.NodeSkew {
 // slotStatistics describes how evenly the operations were spread over the
 // slots. It returns nil if there were no operations.
 func slotStatistics(opsBySlot []int64, draws int64) *results.SlotSkew {
-	loads := make([]uint64, len(opsBySlot))
-	for i, ops := range opsBySlot {
-		loads[i] = uint64(ops)
-	}
+	loads := lists.Map(opsBySlot, func(ops int64) uint64 { return uint64(ops) })
 	s := rebalance.SkewOfLoads(loads, draws)
 	if s.Total == 0 {
 		return nil
@@ -233,20 +215,9 @@ func slotStatistics(opsBySlot []int64, draws int64) *results.SlotSkew {
 // percent says how many slots these are, in percent of all slots. At least one
 // slot counts.
 func topShare(loads []uint64, percent int) float64 {
-	sorted := slices.Clone(loads)
-	slices.Sort(sorted)
-	var top, total float64
+	sorted := slices.Sorted(slices.Values(loads))
 	first := len(sorted) - max(1, (len(sorted)*percent+50)/100)
-	for i, load := range sorted {
-		total += float64(load)
-		if i >= first {
-			top += float64(load)
-		}
-	}
-	if total == 0 {
-		return 0
-	}
-	return top / total
+	return float64(lists.Sum(sorted[first:])) / float64(max(1, lists.Sum(sorted)))
 }
 
 // checkServers warns if the servers or the machine did other work during the
@@ -271,5 +242,106 @@ func (e *engine) fillOwners(t *slot.Topology) {
 				hot.Node = t.Nodes[owner].Addr()
 			}
 		}
+	}
+}
+
+// fillAgents records the digest of all requests, and describes the agents that
+// sent them.
+func (e *engine) fillAgents(m *measurement) {
+	rec := e.rec
+	rec.Sent = &results.SentDigest{Requests: int64(m.sent.Requests), Digest: m.sent.String()}
+	if e.fleet == nil {
+		return
+	}
+	rec.Agents = e.fleet.Agents()
+	rec.Client.CPUSeconds = 0
+	for i := range rec.Agents {
+		rec.Agents[i].Load.BusyShare = []float64{}
+	}
+	for _, load := range e.loads {
+		rec.Agents[load.agent].Load.Add(load.AgentLoad)
+		rec.Client.CPUSeconds += load.CPUSeconds
+	}
+	if rec.Client.CPUSeconds > 0 {
+		rec.Client.RequestsPerCPUSecond = float64(rec.Totals.Requests) / rec.Client.CPUSeconds
+	}
+}
+
+// fillConnections records the number of connections that the load used, and
+// warns if it is smaller than the number of clients in the plan.
+func (e *engine) fillConnections(tally request.Tally) {
+	if tally.Connections == 0 {
+		return
+	}
+	e.rec.Client.Connections, e.rec.Client.Dropped = &tally.Connections, &tally.Dropped
+	if tally.Dropped > 0 {
+		e.note("%d connections of the load ended in the measurement", tally.Dropped)
+	}
+	if clients := e.Connections; tally.Connections < clients && !e.Closed() && e.rec.Totals.Requests > 0 {
+		e.warn("only %d of %d clients were connected at once: the target took no more (maxclients, its backlog), or the measurement was too short%s",
+			tally.Connections, clients, e.errorTexts(e.rec.Totals.ErrorKinds))
+	}
+}
+
+// errorTexts returns a text to append to a message about errors of the given
+// kinds. A kind is only one word, such as ERR. So the text contains, after a
+// colon, the first error that a server sent for each kind. errorTexts returns
+// "" if no such error is known.
+func (e *engine) errorTexts(kinds map[string]int64) string {
+	quotes := e.quotes
+	if listener, ok := e.driver.(interface{ Quotes() map[string]string }); ok {
+		quotes = listener.Quotes()
+	}
+	var texts []string
+	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
+		if text, known := quotes[kind]; known && len(texts) < verdict.MaxKindsNamed {
+			texts = append(texts, fmt.Sprintf("%q", text))
+		}
+	}
+	if len(texts) == 0 {
+		return ""
+	}
+	return ": " + strings.Join(texts, ", ")
+}
+
+// fillOffered records for each interval how many requests were due, so that a
+// reader can compare that with the requests that ended. It does nothing for a
+// closed loop or a trace, since neither has a planned rate.
+func (e *engine) fillOffered() {
+	rec := e.rec
+	if e.Trace != nil || rec.Config.RatePerSec <= 0 {
+		return
+	}
+	if len(e.Phases) == 0 {
+		end := rec.Totals.Seconds // this time includes the wait for the last answers
+		if rec.Config.Requests == 0 && rec.Config.DurationSeconds > 0 {
+			end = min(end, rec.Config.DurationSeconds)
+		}
+		offer(rec.Intervals, func(t float64) float64 { return rec.Config.RatePerSec * min(max(0, t), end) })
+		return
+	}
+	profiles, err := e.profiles(e.measuredPhases())
+	if err != nil { // can't happen, because the load was computed from the same profiles
+		return
+	}
+	offer(rec.Intervals, func(t float64) float64 { return dueBefore(rec.Phases, profiles, t) })
+}
+
+// dueBefore returns how many requests are due in the first t seconds of the
+// measurement. If a phase ended early, no requests are due after its end.
+func dueBefore(phases []results.MeasuredPhase, profiles []workloads.Profile, t float64) float64 {
+	sum := 0.0
+	for i, p := range phases[:min(len(phases), len(profiles))] {
+		sum += profiles[i].Before(min(t, p.EndSeconds) - p.StartSeconds)
+	}
+	return sum
+}
+
+// offer sets how many requests were due in each interval. due returns how many
+// are due in the first t seconds.
+func offer(all []results.Interval, due func(t float64) float64) {
+	for i := range all {
+		interval := &all[i]
+		interval.Offered = new(math.Round(10*(due(interval.AtSeconds+interval.Seconds)-due(interval.AtSeconds))) / 10)
 	}
 }

@@ -1,7 +1,11 @@
 package engine
 
 import (
+	"math"
 	"testing"
+
+	"slotbench/results"
+	"slotbench/workloads"
 )
 
 func TestTopShare(t *testing.T) {
@@ -17,5 +21,45 @@ func TestTopShare(t *testing.T) {
 	}
 	if got := topShare(make([]uint64, 10), 1); got != 0 {
 		t.Errorf("%g of nothing", got)
+	}
+}
+
+func TestErrorTexts(t *testing.T) {
+	e := &engine{sending: sending{driver: &fakeDriver{}}}
+	for want, kinds := range map[string]map[string]int64{
+		`: "ERR value is not an integer"`: {"ERR": 3, "unsent": 1},
+		"":                                {"unsent": 1},
+	} {
+		if got := e.errorTexts(kinds); got != want {
+			t.Errorf("%v: %q, want %q", kinds, got, want)
+		}
+	}
+}
+
+// There are three phases: a ramp from 0 to 100 requests a second in 10 s, a
+// pause of 1 s, and a steady phase of 10 s that ended after 2 s.
+func TestOfferedByInterval(t *testing.T) {
+	var profiles []workloads.Profile
+	for _, text := range []string{"ramp,for=10s,from=0,to=100", "steady,for=10s,rate=50"} {
+		phase, err := workloads.ParsePhase(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		profile, err := phase.Profile(0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		profiles = append(profiles, profile)
+	}
+	phases := []results.MeasuredPhase{{StartSeconds: 0, EndSeconds: 10.2}, {StartSeconds: 11, EndSeconds: 13}}
+	all := make([]results.Interval, 8)
+	for i := range all {
+		all[i].AtSeconds, all[i].Seconds = float64(2*i), 2
+	}
+	offer(all, func(s float64) float64 { return dueBefore(phases, profiles, s) })
+	for i, want := range []float64{20, 60, 100, 140, 180, 50, 50, 0} {
+		if got := *all[i].Offered; math.Abs(got-want) > 0.1 {
+			t.Errorf("interval %d: %g offered, want %g", i, got, want)
+		}
 	}
 }

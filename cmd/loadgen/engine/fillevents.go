@@ -3,8 +3,10 @@ package engine
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/timeline"
 	"slotbench/results"
 	"slotbench/targets"
@@ -90,7 +92,7 @@ func (e *engine) newEvent(m *measurement, s *step) results.Event {
 		event.Detail = stepDetail(s, event.Seconds)
 	}
 	if p := s.probe; p != nil {
-		event.PauseMillis, event.PauseBefore = pauseMillis(p.during), pauseMillis(p.before)
+		event.PauseMillis, event.PauseBefore = p.during.longestMillis(), p.before.longestMillis()
 		event.PauseResolution, event.ProbedSlots = float64(p.resolution())/1e6, len(p.slots)
 	}
 	if s.window >= 0 && s.window < len(m.result.Windows) {
@@ -118,12 +120,16 @@ func (e *engine) stepTarget(s *step) string {
 	return from + " → " + to
 }
 
-// addrsOf returns the addresses of nodes in one text.
+// addrsOf returns the addresses of nodes in one text, each address once.
 func (e *engine) addrsOf(nodes []int) string {
 	var addrs []string
 	for _, node := range nodes {
+		addr := fmt.Sprintf("node %d", node)
 		if node < len(e.rec.Nodes) {
-			addrs = append(addrs, e.rec.Nodes[node].Addr)
+			addr = e.rec.Nodes[node].Addr
+		}
+		if !slices.Contains(addrs, addr) {
+			addrs = append(addrs, addr)
 		}
 	}
 	return strings.Join(addrs, ", ")
@@ -132,22 +138,9 @@ func (e *engine) addrsOf(nodes []int) string {
 // sideTexts returns the addresses of the nodes that slots leave, and of those
 // that receive them.
 func (e *engine) sideTexts(moves []targets.Move) (from, to string) {
-	side := func(of func(targets.Move) int) string {
-		var names []string
-		seen := map[int]bool{}
-		for _, move := range moves {
-			if n := of(move); !seen[n] {
-				seen[n] = true
-				name := fmt.Sprintf("node %d", n)
-				if n < len(e.rec.Nodes) {
-					name = e.rec.Nodes[n].Addr
-				}
-				names = append(names, name)
-			}
-		}
-		return strings.Join(names, ", ")
-	}
-	return side(func(m targets.Move) int { return m.From }), side(func(m targets.Move) int { return m.To })
+	from = e.addrsOf(lists.Map(moves, func(m targets.Move) int { return m.From }))
+	to = e.addrsOf(lists.Map(moves, func(m targets.Move) int { return m.To }))
+	return from, to
 }
 
 // stepDetail describes in a few words what a step did.

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"math"
 	"time"
 
 	"slotbench/cmd/loadgen/engine/faults"
@@ -12,15 +13,6 @@ import (
 // noticeLimit is the longest time that passes between the first failed request
 // of an outage and its detection.
 const noticeLimit = unservedLeast + clientsEvery + time.Second
-
-// takesAway reports whether a step takes slots out of service.
-func (s *step) takesAway() bool {
-	switch s.Kind {
-	case timeline.Stop, timeline.Kill, timeline.Failover, timeline.Partition, timeline.Outage:
-		return true
-	}
-	return false
-}
 
 // addEvent adds an event to the record, and stores the event's position in the
 // step.
@@ -75,15 +67,13 @@ func clientsLate(event *results.Event) *float64 {
 	if event.LastFailed != nil {
 		last = max(last, *event.LastFailed)
 	}
-	late := max(0, last-*served)
-	return &late
+	return new(max(0, last-*served))
 }
 
 // seconds converts a time of the run's clock to seconds since the measurement
 // began.
 func (m *measurement) seconds(at int64) *float64 {
-	seconds := float64(at-m.tally.Origin) / 1e9
-	return &seconds
+	return new(float64(at-m.tally.Origin) / 1e9)
 }
 
 // span returns the start and end of the time in which a step may have made
@@ -109,7 +99,7 @@ func (e *engine) fillClients(m *measurement, s *step, event *results.Event) {
 		own = m.runner.witness.Node(s.risked[0])
 	}
 	from, to := m.span(s)
-	var first, last, longest int64
+	first, last, longest := int64(math.MaxInt64), int64(math.MinInt64), int64(0)
 	var all []faults.Spell // one spell for each node that received requests
 	everywhere := true     // false if at least one node answered all of its requests
 	for i, part := range m.clients {
@@ -119,15 +109,9 @@ func (e *engine) fillClients(m *measurement, s *step, event *results.Event) {
 			continue
 		}
 		all = append(all, seen)
-		one := results.OutageRange{Node: e.topology.Nodes[i].Addr(), Unavailable: float64(seen.Nanos()) / 1e9, Failed: seen.Failed}
-		for _, r := range e.topology.Owned(i) {
-			one.Slots = append(one.Slots, results.SlotRange{int(r.First), int(r.Last)})
-		}
+		one := results.OutageRange{Node: e.topology.Nodes[i].Addr(), Unavailable: float64(seen.Nanos()) / 1e9, Failed: seen.Failed, Slots: rangesOf(e.topology, i)}
 		if seen.Failed > 0 {
 			one.FirstFailed, one.LastFailed = m.seconds(seen.First), m.seconds(seen.Last)
-			if out.Requests == 0 {
-				first, last = seen.First, seen.Last
-			}
 			first, last = min(first, seen.First), max(last, seen.Last)
 		}
 		longest = max(longest, seen.Nanos())
@@ -148,19 +132,18 @@ func (e *engine) fillClients(m *measurement, s *step, event *results.Event) {
 	if everywhere {
 		out.ClusterUnavailable = float64(faults.Common(all)) / 1e9
 	}
-	unavailable := float64(longest) / 1e9
-	event.Unavailable = &unavailable
+	event.Unavailable = new(float64(longest) / 1e9)
 	if out.Requests > 0 {
 		event.FirstFailed, event.LastFailed = m.seconds(first), m.seconds(last)
 	}
 	if s.Kind == timeline.Outage {
-		e.setOutageTimes(m, event)
+		setOutageTimes(event)
 	}
 }
 
 // setOutageTimes corrects the start and end of an unplanned outage. The run
 // notices an outage a little late, so the times that clients saw are better.
-func (e *engine) setOutageTimes(m *measurement, event *results.Event) {
+func setOutageTimes(event *results.Event) {
 	end := event.AtSeconds + event.Seconds
 	if served := event.Outage.Served; served != nil {
 		end = *served

@@ -74,12 +74,9 @@ func (g *nodeGuard) release(i int) {
 func (g *nodeGuard) ended() map[int]targets.NodeStats {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	var ended map[int]targets.NodeStats
+	ended := map[int]targets.NodeStats{}
 	for i, node := range g.nodes {
 		if g.isEnded(node.PID) {
-			if ended == nil {
-				ended = map[int]targets.NodeStats{}
-			}
 			ended[i] = node
 			delete(g.nodes, i)
 		}
@@ -113,25 +110,11 @@ func (g *nodeGuard) check(now time.Time) error {
 // watch checks the nodes regularly until stop is called. If the run must end,
 // it calls gone once with the reason.
 func (g *nodeGuard) watch(gone func(error)) (stop func()) {
-	done, over := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(over)
-		ticker := time.NewTicker(guardEvery)
-		defer ticker.Stop()
-		for {
-			select {
-			case <-done:
-				return
-			case <-ticker.C:
-			}
-			if err := g.check(time.Now()); err != nil {
-				gone(err)
-				return
-			}
+	return repeat(guardEvery, func() bool {
+		err := g.check(time.Now())
+		if err != nil {
+			gone(err)
 		}
-	}()
-	return func() {
-		close(done)
-		<-over
-	}
+		return err == nil
+	})
 }

@@ -63,11 +63,9 @@ func (u *libraryUse) fill(rec *results.Record, options map[string]any) {
 	if len(u.after.CPU) == 0 {
 		return
 	}
-	seconds := sum.Seconds()
-	out.CPUSeconds = &seconds
+	out.CPUSeconds = new(sum.Seconds())
 	if n := rec.Totals.Requests; n > 0 {
-		each := seconds * 1e6 / float64(n)
-		out.CPUPerRequest = &each
+		out.CPUPerRequest = new(sum.Seconds() * 1e6 / float64(n))
 	}
 }
 
@@ -91,14 +89,14 @@ func (e *engine) measureOwnCost(ctx context.Context) {
 // target must be servers that do no work. If rate is 0, the load is a closed
 // loop.
 func LibraryCost(ctx context.Context, s *Session, rate float64) (*results.LibraryCost, error) {
-	closed, err := s.Closed(ctx, DefaultCalibration)
+	closed, err := s.trial(ctx, closedLoop, 0, DefaultCalibration)
 	if err != nil {
 		return nil, err
 	}
 	cost := &results.LibraryCost{CeilingPerSec: closed.Totals.OpsPerSec, RatePerSec: closed.Totals.OpsPerSec}
 	response := closed.Totals.Response
 	if rate > 0 && rate < cost.CeilingPerSec {
-		open, err := s.Rate(ctx, rate, calibrationWarmup, DefaultCalibration)
+		open, err := s.trial(ctx, rate, calibrationWarmup, DefaultCalibration)
 		if err != nil {
 			return nil, err
 		}

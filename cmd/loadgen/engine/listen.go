@@ -3,13 +3,18 @@ package engine
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"slotbench/internal/lists"
+	"slotbench/internal/request"
 	"slotbench/internal/slot"
 	"slotbench/results"
+	"slotbench/targets/nodes"
 	"slotbench/targets/receive"
+	"slotbench/workloads"
 )
 
 // The limits for waiting for messages, and for asking for the lag of a consumer
@@ -32,10 +37,7 @@ func (e *engine) listen(ctx context.Context) error {
 		return nil
 	}
 	all := e.Workload.Receptions()
-	var commands []string
-	for _, op := range e.Workload.Ops() {
-		commands = append(commands, op.Command)
-	}
+	commands := lists.Map(e.Workload.Ops(), func(op workloads.Operation) string { return op.Command })
 	e.watch.enter(phaseListen, 0, 0, nil)
 	deliveries := results.NewDeliveries(all, commands, time.Now())
 	receivers, err := e.Listen(ctx, e.topology, all, deliveries)
@@ -49,21 +51,19 @@ func (e *engine) listen(ctx context.Context) error {
 // checkReceivers returns an error if the target does not support the workload's
 // receivers.
 func (e *engine) checkReceivers(ctx context.Context) error {
-	if !e.listens() {
+	if !e.listens() || e.about.Product != referenceProduct || len(e.topology.Nodes) == 1 {
 		return nil
 	}
-	for _, in := range e.Workload.Receptions() {
-		if !in.AnyNode || e.about.Product != referenceProduct || len(e.topology.Nodes) == 1 {
-			continue
-		}
-		linked, err := e.nodesTalk(ctx)
-		if err != nil {
-			return err
-		}
-		if !linked {
-			return refusef("%s: nodes: any, but these nodes of %s pass no messages on to each other: leave it out, have them gossip (--control gossip), or take another target", in.Name, e.about.Product)
-		}
+	in := lists.Find(e.Workload.Receptions(), func(in *request.Reception) bool { return in.AnyNode })
+	if in == nil {
 		return nil
+	}
+	info, err := e.Cluster.Command(ctx, 0, "CLUSTER", "INFO")
+	if err != nil {
+		return err
+	}
+	if nodes.ParseInfo(info).Int("cluster_stats_messages_sent") <= 0 { // there is no cluster bus
+		return refusef("%s: nodes: any, but these nodes of %s pass no messages on to each other: leave it out, have them gossip (--control gossip), or take another target", in.Name, e.about.Product)
 	}
 	return nil
 }
@@ -71,17 +71,6 @@ func (e *engine) checkReceivers(ctx context.Context) error {
 // referenceProduct is the product name of the reference server. Its nodes
 // forward a PUBLISH to each other only if they have a cluster bus.
 const referenceProduct = "slotbench"
-
-// nodesTalk reports whether the nodes have a cluster bus. They do if they have
-// ever sent a message on it.
-func (e *engine) nodesTalk(ctx context.Context) (bool, error) {
-	info, err := e.Cluster.Command(ctx, 0, "CLUSTER", "INFO")
-	if err != nil {
-		return false, err
-	}
-	_, sent, counted := strings.Cut(info, "cluster_stats_messages_sent:")
-	return counted && !strings.HasPrefix(sent, "0"), nil
-}
 
 // stopListening stops the receivers.
 func (e *engine) stopListening() {
@@ -97,16 +86,10 @@ func (e *engine) awaitDeliveries(ctx context.Context) {
 	if e.deliveries == nil {
 		return
 	}
-	poll := time.NewTicker(deliveryPoll)
-	defer poll.Stop()
-	end := time.NewTimer(e.Drain)
-	defer end.Stop()
+	ctx, cancel := context.WithTimeout(ctx, e.Drain)
+	defer cancel()
 	for e.deliveries.Outstanding() > 0 || e.receivers.Unacknowledged() > 0 {
-		select {
-		case <-poll.C:
-		case <-end.C:
-			return
-		case <-ctx.Done():
+		if nodes.Pause(ctx, deliveryPoll) != nil {
 			return
 		}
 	}
@@ -171,46 +154,33 @@ func (e *engine) checkDelivery(d *results.Delivery) {
 // consumer read them, and count as lost.
 func (e *engine) fillGroup(ctx context.Context, d *results.Delivery, c receive.Counts, receivers [][]string) {
 	d.Group.Acknowledged = c.Acked
-	lag, ok := e.groupLag(ctx, d.Group.Group, receivers)
-	if !ok {
-		return
+	if lag, ok := e.groupLag(ctx, d.Group.Group, receivers); ok {
+		d.Group.LagEnd, d.Lost = &lag, new(max(0, d.Expected-d.Delivered-lag))
 	}
-	d.Group.LagEnd = &lag
-	lost := max(0, d.Expected-d.Delivered-lag)
-	d.Lost = &lost
 }
 
 // groupLag returns how many entries a group has not yet received, over all of
 // its streams. ok is false if a server does not report the number.
 func (e *engine) groupLag(ctx context.Context, group string, receivers [][]string) (lag int64, ok bool) {
+	streams := slices.Compact(slices.Sorted(slices.Values(slices.Concat(receivers...))))
 	topology, err := e.Cluster.Topology(ctx)
-	if err != nil {
+	if err != nil || len(streams) > maxLagStreams {
 		return 0, false
 	}
-	asked := map[string]bool{}
-	for _, streams := range receivers {
-		for _, stream := range streams {
-			if asked[stream] {
-				continue
-			}
-			asked[stream] = true
-			if len(asked) > maxLagStreams {
-				return 0, false
-			}
-			node := 0
-			if e.about.Mode == modeCluster {
-				node = topology.Owner(slot.Of([]byte(stream)))
-			}
-			if node < 0 {
-				return 0, false
-			}
-			reply, err := e.Cluster.Command(ctx, node, "XINFO", "GROUPS", stream)
-			one, known := lagOf(reply, group)
-			if err != nil || !known {
-				return 0, false
-			}
-			lag += one
+	for _, stream := range streams {
+		node := 0
+		if e.about.Mode == modeCluster {
+			node = topology.Owner(slot.Of([]byte(stream)))
 		}
+		if node < 0 {
+			return 0, false
+		}
+		reply, err := e.Cluster.Command(ctx, node, "XINFO", "GROUPS", stream)
+		one, known := lagOf(reply, group)
+		if err != nil || !known {
+			return 0, false
+		}
+		lag += one
 	}
 	return lag, true
 }

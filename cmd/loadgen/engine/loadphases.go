@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"slotbench/internal/request"
@@ -56,13 +57,7 @@ func (e *engine) preloadRate() float64 {
 
 // measuredPhases returns the phases that the run measures.
 func (c *Config) measuredPhases() []workloads.Phase {
-	var measured []workloads.Phase
-	for _, p := range c.Phases {
-		if p.Measured() {
-			measured = append(measured, p)
-		}
-	}
-	return measured
+	return slices.DeleteFunc(slices.Clone(c.Phases), func(p workloads.Phase) bool { return !p.Measured() })
 }
 
 // profiles returns the rates of the phases over time. If a rate is given as a
@@ -105,26 +100,17 @@ func (e *engine) settleRate() error {
 // warmUpPhases sends the load of the warm-up phases. If there are none, it
 // sends a normal warm-up at the mean rate of the first measured phase.
 func (e *engine) warmUpPhases(ctx context.Context) error {
-	var warmups []workloads.Phase
-	for _, p := range e.Phases {
-		if p.Kind == workloads.PhaseWarmup {
-			warmups = append(warmups, p)
-		}
-	}
-	profiles, err := e.profiles(warmups)
-	if err != nil {
-		return err
-	}
+	warmups := slices.DeleteFunc(slices.Clone(e.Phases), func(p workloads.Phase) bool { return p.Kind != workloads.PhaseWarmup })
 	if len(warmups) == 0 && e.Warmup > 0 {
 		first, err := e.profiles(e.measuredPhases()[:1])
 		if err != nil {
 			return err
 		}
-		steady := workloads.Phase{Kind: workloads.PhaseWarmup, For: e.Warmup.String(), Rate: fmt.Sprint(first[0].MeanPerSec())}
-		warmups = append(warmups, steady)
-		if profiles, err = e.profiles(warmups); err != nil {
-			return err
-		}
+		warmups = append(warmups, workloads.Phase{Kind: workloads.PhaseWarmup, For: e.Warmup.String(), Rate: fmt.Sprint(first[0].MeanPerSec())})
+	}
+	profiles, err := e.profiles(warmups)
+	if err != nil {
+		return err
 	}
 	set := e.newSet()
 	for i, p := range profiles {

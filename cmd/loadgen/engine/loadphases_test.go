@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"slotbench/internal/request"
@@ -32,7 +33,9 @@ func phasedPlan(t *testing.T, texts ...string) (*Plan, *fakeDriver) {
 	return plan, d
 }
 
-func TestPhasedRun(t *testing.T) {
+func TestPhasedRun(t *testing.T) { synctest.Test(t, testPhasedRun) }
+
+func testPhasedRun(t *testing.T) {
 	plan, d := phasedPlan(t, "load,rate=20k", "warmup,for=100ms,rate=500", "steady,for=400ms,rate=400", "ramp,for=300ms,from=0,to=5%", "burst,for=300ms,rate=0,peak=600,every=100ms,length=50ms")
 	var nanos []int64
 	d.begins = func(load request.Load) { nanos = append(nanos, load.Nanos) }
@@ -70,7 +73,9 @@ func TestPhasedRun(t *testing.T) {
 
 // TestPhaseBacklogStaysBehind checks that unfinished requests of one phase do
 // not delay the requests of the next phase.
-func TestPhaseBacklogStaysBehind(t *testing.T) {
+func TestPhaseBacklogStaysBehind(t *testing.T) { synctest.Test(t, testPhaseBacklogStaysBehind) }
+
+func testPhaseBacklogStaysBehind(t *testing.T) {
 	plan, d := phasedPlan(t, "warmup,for=50ms,rate=20k", "steady,for=300ms,rate=100")
 	plan.Interval = 20 * time.Millisecond
 	d.service = time.Millisecond // the warm-up sends twenty times as many requests as the cluster can serve

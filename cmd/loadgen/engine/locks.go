@@ -40,13 +40,9 @@ func (e *engine) lockPrefix(ctx context.Context) (err error) {
 }
 
 func (e *engine) lock(ctx context.Context, o tend.Options) (*tend.Lock, error) {
-	o.Own = tend.NewHolder("loadgen run")
-	o.Say = e.Tell
-	if o.Say == nil {
-		o.Say = func(string) {}
-	}
+	o.Own, o.Say = tend.NewHolder("loadgen run"), e.Tell
 	l, err := e.Lock(ctx, o)
-	if busy := (tend.Busy{}); errors.As(err, &busy) {
+	if errors.As(err, new(tend.Busy)) {
 		return nil, Refused{err}
 	}
 	return l, err

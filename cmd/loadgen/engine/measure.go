@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"runtime"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"slotbench/cmd/loadgen/engine/faults"
@@ -23,27 +26,15 @@ type snapshot struct {
 	host  machine.Usage
 }
 
-// snapshot reads the statistics of the nodes and of this machine. If hostFirst
-// is set, it reads this machine first, otherwise last. The caller chooses the
-// order so that the requests to the nodes fall outside the measured time.
-func (e *engine) snapshot(ctx context.Context, hostFirst bool) (snapshot, error) {
-	var s snapshot
-	var err error
-	if hostFirst {
-		s.host = machine.ReadUsage()
+// readNodes reads the statistics of the nodes into s.
+func (e *engine) readNodes(ctx context.Context, s *snapshot) (err error) {
+	if s.nodes, err = e.Cluster.Stats(ctx); err != nil || !e.about.Can.SlotStats {
+		return err
 	}
-	if s.nodes, err = e.Cluster.Stats(ctx); err != nil {
-		return s, err
+	if s.slots, err = e.Cluster.SlotStats(ctx); errors.Is(err, targets.ErrUnsupported) {
+		return nil
 	}
-	if e.about.Can.SlotStats {
-		if s.slots, err = e.Cluster.SlotStats(ctx); err != nil && !errors.Is(err, targets.ErrUnsupported) {
-			return s, err
-		}
-	}
-	if !hostFirst {
-		s.host = machine.ReadUsage()
-	}
-	return s, nil
+	return err
 }
 
 // measurement holds the results of the measured part of a run.
@@ -93,21 +84,24 @@ func (e *engine) measure(ctx context.Context) error {
 		m.runner.witness = faults.NewWitness(e.topology, e.driver.Workers(), m.runner.requestsFail)
 	}
 	runtime.GC() // collect the garbage of the preparations now, not during the load
-	if m.before, err = e.snapshot(ctx, false); err != nil {
+	if err := e.readNodes(ctx, &m.before); err != nil {
 		return fmt.Errorf("before the measurement: %w", err)
 	}
+	m.before.host = machine.ReadUsage() // after the requests to the nodes, so that they do not count
 	e.watch.enter(phaseMeasure, e.Duration, e.Requests, liveOf(m.recorder, e.rate))
-	follow := func(*eventRunner) {}
 	if e.UntilEvents {
-		follow = e.endWithEvents(&load)
+		e.over = new(atomic.Bool)
+		makeEndable(load.Streams, e.over)
 	}
 	e.begins = func(origin time.Time) {
 		m.runner.start(ctx, origin)
 		e.setRunner(m.runner)
-		follow(m.runner)
+		if e.UntilEvents {
+			m.runner.endWithEvents(ctx, e.over)
+		}
 		e.rec.Measured, e.begins = origin, nil
 	}
-	if _, shared := e.driver.(Fleet); !shared { // with agents, the load begins when they have agreed on a start
+	if e.fleet == nil { // with agents, the load begins when they have agreed on a start
 		e.begins(time.Now())
 	}
 	replication := e.watchReplication(ctx, m.before.nodes)
@@ -166,9 +160,7 @@ func (e *engine) closeMeasurement(ctx context.Context, m *measurement) {
 		e.addNodes(topology)
 		m.topology = topology
 	}
-	host := m.after.host
-	m.after, m.afterErr = e.snapshot(asking, false)
-	m.after.host = host
+	m.afterErr = e.readNodes(asking, &m.after)
 	if m.afterErr != nil && !e.anyDown() { // a node that is down can't answer
 		e.warn("after the measurement: %v", m.afterErr)
 	}
@@ -190,7 +182,7 @@ func (e *engine) closeMeasurement(ctx context.Context, m *measurement) {
 // nil.
 func (e *engine) newRecorder(sampled request.Sink, noisy results.Moments) *results.Recorder {
 	names, workers := e.opNames(), e.driver.Workers()
-	if _, shared := e.driver.(Fleet); shared {
+	if e.fleet != nil {
 		workers = 1 // a single worker adds up the reports of all agents
 	}
 	return results.NewRecorder(results.RecorderOptions{
@@ -206,4 +198,55 @@ func (e *engine) newRecorder(sampled request.Sink, noisy results.Moments) *resul
 		Moments:       noisy,
 		Fills:         e.FillMisses,
 	})
+}
+
+// dueOf looks for the n-th request. It only counts requests that are due long
+// before the expected time of the n-th one, and sorts the others.
+// sureDeviations is the time between these two groups and the expected time, in
+// standard deviations.
+const sureDeviations = 10
+
+// dueOf merges the schedules of all streams, and returns the time at which the
+// n-th request is due. ratePerSec is the total rate of the schedules. dueOf
+// reads requests from the schedules, so they can't be used again.
+//
+// The load ends at that time. Giving each stream an equal number of requests
+// instead would not work: the schedules are random, so some streams would end
+// early, and the rate would drop.
+func dueOf(schedules []request.Schedule, n int64, ratePerSec float64) int64 {
+	due := make([]int64, len(schedules))
+	counted := int64(0)
+	countedUntil := int64(max(0, float64(n)-sureDeviations*math.Sqrt(float64(n))-float64(len(schedules))) / ratePerSec * 1e9)
+	for i, s := range schedules {
+		for due[i] = s.Next(); due[i] < countedUntil; due[i] = s.Next() {
+			counted++
+		}
+	}
+	for {
+		first := slices.Index(due, slices.Min(due))
+		counted++
+		if counted >= n {
+			return due[first]
+		}
+		due[first] = schedules[first].Next()
+	}
+}
+
+// limit sets the end of a measured load: after the run's duration, or after its
+// number of requests. An open loop ends at the time when the last of these
+// requests is due.
+func (e *engine) limit(load *request.Load) {
+	load.Requests, load.Nanos = e.Requests, int64(e.Duration)
+	if e.Requests == 0 || e.Closed() || load.Streams[0].Schedule == nil {
+		return
+	}
+	schedules := make([]request.Schedule, len(load.Streams))
+	for i := range schedules {
+		schedules[i] = e.Workload.Schedule(e.Arrival, i, len(schedules), e.rate)
+	}
+	last := dueOf(schedules, e.Requests, e.rate) + 1
+	if load.Nanos == 0 || last < load.Nanos {
+		load.Nanos = last
+	}
+	load.Requests = 0
 }

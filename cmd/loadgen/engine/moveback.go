@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"slotbench/internal/slot"
@@ -73,6 +74,9 @@ func (e *engine) oweCommand(s *step) error {
 // oweFailover records, before a failover on an attached target, that a replica
 // will replace the node.
 func (e *engine) oweFailover(s *step) error {
+	if !e.attached() {
+		return nil
+	}
 	node := e.topology.Nodes[s.node]
 	if e.about.Mode != modeCluster { // the Sentinels choose the primary
 		e.failedOver = append(e.failedOver, owedFailover{s.node, e.Debts.owe(fmt.Sprintf(
@@ -131,14 +135,11 @@ func (e *engine) returnSlots(ctx context.Context) tend.Outcome {
 // noteEmptied adds a note for each node that had no slots before the run,
 // received some, and has none again.
 func (e *engine) noteEmptied(owed *tend.RunChanges) {
-	noted := map[string]bool{}
-	for _, s := range owed.Slots {
-		for i, node := range e.topology.Nodes {
-			if node.ID == s.At && e.topology.Slots(i) == 0 && !s.Stay && !noted[s.At] {
-				noted[s.At] = true
-				e.note("%s has no slots, as before the run: it gave up the last one itself, because the server turns a primary that loses its last slot into a replica (%s); it is still a primary",
-					node.Addr(), replicaSetting)
-			}
+	for i, node := range e.topology.Nodes {
+		received := slices.ContainsFunc(owed.Slots, func(s tend.ChangedSlots) bool { return s.At == node.ID && !s.Stay })
+		if received && e.topology.Slots(i) == 0 {
+			e.note("%s has no slots, as before the run: it gave up the last one itself, because the server turns a primary that loses its last slot into a replica (%s); it is still a primary",
+				node.Addr(), replicaSetting)
 		}
 	}
 }
@@ -166,10 +167,8 @@ func (e *engine) removeLeftProbes(ctx context.Context) {
 		}
 		topology, err := e.Cluster.Topology(ctx)
 		for _, probed := range step.probe.slots {
-			if err == nil {
-				if owner := topology.Owner(probed.slot); owner >= 0 {
-					_, err = e.Cluster.Command(ctx, owner, "DEL", probed.key)
-				}
+			if err == nil && topology.Owner(probed.slot) >= 0 {
+				_, err = e.Cluster.Command(ctx, topology.Owner(probed.slot), "DEL", probed.key)
 			}
 		}
 		if err != nil {

@@ -4,10 +4,15 @@
 package engine
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"io"
+	"os"
 	"slices"
 
 	"slotbench/internal/lists"
+	"slotbench/internal/rebalance"
 	"slotbench/internal/slot"
 	"slotbench/internal/timeline"
 	"slotbench/targets"
@@ -30,17 +35,6 @@ func newMoveModel(t *slot.Topology, about targets.Description) *moveModel {
 	return m
 }
 
-// live returns the numbers of all nodes that are not gone.
-func (m *moveModel) live() []int {
-	var list []int
-	for i := range m.Topology.Nodes {
-		if !m.Gone[i] {
-			list = append(list, i)
-		}
-	}
-	return list
-}
-
 // Node returns the number of the node with the given number, address or id.
 func (m *moveModel) Node(name string) (int, error) {
 	for i, n := range m.Topology.Nodes {
@@ -51,18 +45,35 @@ func (m *moveModel) Node(name string) (int, error) {
 	return 0, fmt.Errorf("there is no node %s: nodes are 0 to %d, host:port or id", name, len(m.Topology.Nodes)-1)
 }
 
-// Add adds a new node to the model and returns its number.
-func (m *moveModel) Add() int {
-	nodes := append(slices.Clone(m.Topology.Nodes), slot.Node{})
-	grown := slot.NewTopology(m.Topology.Count(), nodes)
-	for s := range int(m.Topology.Count()) {
-		if owner := m.Topology.Owner(slot.Slot(s)); owner >= 0 {
-			grown.SetOwner(slot.Slot(s), owner)
+// liveNode is like Node, but returns an error for a node that is gone.
+func (m *moveModel) liveNode(name string) (int, error) {
+	n, err := m.Node(name)
+	if err == nil && m.Gone[n] {
+		err = fmt.Errorf("node %s is gone by then", name)
+	}
+	return n, err
+}
+
+// liveExcept returns the numbers of all nodes that are neither gone nor excluded.
+func (m *moveModel) liveExcept(excluded ...int) (live []int) {
+	for n := range m.Topology.Nodes {
+		if !m.Gone[n] && !slices.Contains(excluded, n) {
+			live = append(live, n)
 		}
 	}
-	m.Topology = grown
+	return live
+}
+
+// compareSlots orders two nodes by their numbers of slots.
+func (m *moveModel) compareSlots(a, b int) int {
+	return cmp.Compare(m.Topology.Slots(a), m.Topology.Slots(b))
+}
+
+// Add adds a new node to the model and returns its number.
+func (m *moveModel) Add() int {
+	m.Topology.Nodes = append(m.Topology.Nodes, slot.Node{})
 	m.Added++
-	return len(nodes) - 1
+	return len(m.Topology.Nodes) - 1
 }
 
 // Apply changes the owners of slots in the model.
@@ -78,38 +89,23 @@ func (m *moveModel) Apply(moves []targets.Move) {
 // slots may leave all other nodes. If it names only the source, the other node
 // with the fewest slots receives them.
 func (m *moveModel) sides(event *timeline.Event) (from, to []int, err error) {
-	live := m.live()
-	without := func(list, excluded []int) []int {
-		return slices.DeleteFunc(slices.Clone(list), func(n int) bool { return slices.Contains(excluded, n) })
+	if from, err = m.named(event.From); err != nil {
+		return nil, nil, err
 	}
-	named := func(name string) ([]int, error) {
-		n, err := m.Node(name)
-		if err == nil && m.Gone[n] {
-			err = fmt.Errorf("node %s is gone by then", name)
-		}
-		return []int{n}, err
-	}
-	if event.From != "" && event.From != timeline.All {
-		if from, err = named(event.From); err != nil {
-			return nil, nil, err
-		}
-	}
-	if event.To != "" && event.To != timeline.All {
-		if to, err = named(event.To); err != nil {
-			return nil, nil, err
-		}
+	if to, err = m.named(event.To); err != nil {
+		return nil, nil, err
 	}
 	if from == nil {
-		from = without(live, to)
-		if event.From == "" && to == nil {
-			from = []int{m.extreme(live, func(a, b int) bool { return a > b })}
+		from = m.liveExcept(to...)
+		if event.From == "" && to == nil && len(from) > 0 {
+			from = []int{slices.MaxFunc(from, m.compareSlots)}
 		}
 	}
 	if to == nil {
-		to = without(live, from)
+		to = m.liveExcept(from...)
 		if event.To == "" && len(to) > 0 {
 			slices.Reverse(to) // if several nodes have the fewest slots, choose the last of them
-			to = []int{m.extreme(to, func(a, b int) bool { return a < b })}
+			to = []int{slices.MinFunc(to, m.compareSlots)}
 		}
 	}
 	if len(to) == 0 || len(from) == 0 || slices.Equal(from, to) {
@@ -118,17 +114,14 @@ func (m *moveModel) sides(event *timeline.Event) (from, to []int, err error) {
 	return from, to, nil
 }
 
-// extreme returns the node with the most or the fewest slots. beats reports
-// whether the number a is better than b. If several nodes have the same number,
-// extreme returns the first of them.
-func (m *moveModel) extreme(nodes []int, beats func(a, b int) bool) int {
-	best := nodes[0]
-	for _, n := range nodes[1:] {
-		if beats(m.Topology.Slots(n), m.Topology.Slots(best)) {
-			best = n
-		}
+// named returns a list with the node that an event's from= or to= names, or nil
+// if it names no single node.
+func (m *moveModel) named(name string) ([]int, error) {
+	if name == "" || name == timeline.All {
+		return nil, nil
 	}
-	return best
+	n, err := m.liveNode(name)
+	return []int{n}, err
 }
 
 // Moves plans a migration. If the event names slots, Moves plans to move these,
@@ -145,10 +138,7 @@ func (m *moveModel) Moves(event *timeline.Event) ([]targets.Move, error) {
 	if err != nil {
 		return nil, err
 	}
-	available := 0
-	for _, n := range from {
-		available += m.Topology.Slots(n)
-	}
+	available := lists.SumOf(from, m.Topology.Slots)
 	want := event.Slots
 	if event.AllSlots {
 		want = available
@@ -195,14 +185,14 @@ func (m *moveModel) movesOf(event *timeline.Event) ([]targets.Move, error) {
 		return nil, err
 	}
 	if event.To == timeline.All {
-		to = m.live()
+		to = m.liveExcept()
 	}
 	seen := map[slot.Slot]bool{}
 	var moves []targets.Move
 	for s := range slot.In(event.Ranges) {
 		from, destination := m.Topology.Owner(s), to[len(moves)%len(to)]
 		if event.To == "" && from == destination {
-			destination = m.otherThan(from)
+			destination = slices.MinFunc(m.liveExcept(from), m.compareSlots)
 		}
 		switch {
 		case seen[s] || from == destination:
@@ -219,8 +209,62 @@ func (m *moveModel) movesOf(event *timeline.Event) ([]targets.Move, error) {
 	return moves, nil
 }
 
-// otherThan returns the node with the fewest slots, apart from the given node.
-func (m *moveModel) otherThan(node int) int {
-	others := slices.DeleteFunc(m.live(), func(n int) bool { return n == node })
-	return m.extreme(others, func(a, b int) bool { return a < b })
+// readPlan reads a plan file, and returns the slot moves that it describes for
+// the current target.
+func readPlan(path string, m *moveModel) ([]targets.Move, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, fmt.Errorf("plan: %w", err)
+	}
+	defer f.Close()
+	moves, err := planFile(f, m)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return moves, nil
+}
+
+// planFile returns the moves that a plan describes. It finds each node of the
+// plan by its id or address. If the plan gives neither, it takes the nodes in
+// order.
+func planFile(r io.Reader, m *moveModel) ([]targets.Move, error) {
+	plan, err := rebalance.ReadPlan(r)
+	if err != nil {
+		return nil, err
+	}
+	if plan.Count != int(m.Topology.Count()) {
+		return nil, fmt.Errorf("it is for %d slots, the target has %d", plan.Count, m.Topology.Count())
+	}
+	nodes := make([]int, len(plan.Nodes))
+	for i, n := range plan.Nodes {
+		if nodes[i], err = m.planNode(i, n.ID, n.Addr); err != nil {
+			return nil, err
+		}
+	}
+	var moves []targets.Move
+	for move := range plan.Slots() {
+		owner := m.Topology.Owner(move.Slot)
+		if owner != nodes[move.From] {
+			return nil, fmt.Errorf("slot %d is not on node %d then: the plan was made for another layout", move.Slot, move.From)
+		}
+		moves = append(moves, targets.Move{Slot: move.Slot, From: owner, To: nodes[move.To]})
+	}
+	if len(moves) == 0 {
+		return nil, errors.New("it moves no slot")
+	}
+	return moves, nil
+}
+
+// planNode returns the model's number of a plan's node. i is the node's
+// position in the plan.
+func (m *moveModel) planNode(i int, id, addr string) (int, error) {
+	for n, node := range m.Topology.Nodes {
+		if id != "" && node.ID == id || addr != "" && node.Addr() == addr {
+			return n, nil
+		}
+	}
+	if addr == "" && i < len(m.Topology.Nodes) {
+		return i, nil
+	}
+	return 0, fmt.Errorf("nodes[%d]: the target has no node %s %s", i, id, addr)
 }

@@ -13,7 +13,7 @@ import (
 // send the load. If several systems take turns, it also returns nil, since a
 // common Watch then serves all of them.
 func (e *engine) watchNoise(standby []targets.NodeStats) *machine.Watch {
-	if _, shared := e.driver.(Fleet); shared || e.Seat != nil {
+	if e.fleet != nil || e.Seat != nil {
 		return nil
 	}
 	return e.startWatch(serverProcesses(e.before, standby))

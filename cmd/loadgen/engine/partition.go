@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/request"
 	"slotbench/internal/slot"
 	"slotbench/results"
@@ -21,14 +22,12 @@ import (
 // place, so their writes may be lost. If neither side has a majority,
 // planPartition chooses the nodes that the event names.
 func (e *engine) planPartition(m *moveModel, s *step) error {
-	var named, rest []int
+	var named []int
 	for _, name := range s.Nodes {
-		node, err := m.Node(name)
+		node, err := m.liveNode(name)
 		switch {
 		case err != nil:
 			return err
-		case m.Gone[node]:
-			return fmt.Errorf("node %s is gone by then", name)
 		case slices.Contains(named, node):
 			return fmt.Errorf("node %d is named twice", node)
 		}
@@ -37,11 +36,7 @@ func (e *engine) planPartition(m *moveModel, s *step) error {
 	primaries := func(side []int) int {
 		return len(slices.DeleteFunc(slices.Clone(side), func(n int) bool { return m.Topology.Slots(n) == 0 }))
 	}
-	for node := range m.Topology.Nodes {
-		if !m.Gone[node] && !slices.Contains(named, node) {
-			rest = append(rest, node)
-		}
-	}
+	rest := m.liveExcept(named...)
 	if len(rest) == 0 {
 		return errors.New("it names every node: leave some for the other side")
 	}
@@ -135,11 +130,7 @@ type splitShard struct {
 }
 
 func newSplit(from int64, nodes []int, workers int) *split {
-	s := &split{from: from, shards: make([]splitShard, workers)}
-	for _, node := range nodes {
-		s.cutOff = append(s.cutOff, int16(node))
-	}
-	return s
+	return &split{from, lists.Map(nodes, func(node int) int16 { return int16(node) }), make([]splitShard, workers)}
 }
 
 // splits is a sink. During a partition, it counts the writes that nodes

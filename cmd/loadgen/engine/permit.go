@@ -1,7 +1,9 @@
 package engine
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"net"
@@ -10,7 +12,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/endpoint"
+	"slotbench/internal/keyspec"
+	"slotbench/internal/lists"
 	"slotbench/internal/request"
 	"slotbench/internal/resp"
 	"slotbench/internal/slot"
@@ -40,12 +43,9 @@ func CheckPermissions(ctx context.Context, access targets.Access, t *slot.Topolo
 	lacks := missing{prefix: prefix}
 	var lacking []string // addresses of nodes where a permission is missing
 	for _, node := range t.Nodes {
-		client := redis.NewClient(&redis.Options{
-			Addr: access.Dial(node.Addr()), Username: access.Username, Password: access.Password, TLSConfig: access.TLS,
-			OnConnect: endpoint.Login(access.Username, access.Password, 2),
-			Protocol:  2, PoolSize: 1, DisableIdentity: true,
-			MaxRetries: -1, // a retry would use a new connection without MULTI, and so run the command
-		})
+		options := clientOptions(access, node)
+		options.MaxRetries = -1 // a retry would use a new connection without MULTI, and so run the command
+		client := redis.NewClient(options)
 		conn := client.Conn()
 		err := lacks.ask(ctx, conn, commands, removes)
 		_ = errors.Join(conn.Close(), client.Close()) // a failure to close does not matter
@@ -123,14 +123,10 @@ func queue(ctx context.Context, client *redis.Conn, commands [][]any) (answers [
 		pipe.Do(ctx, "DISCARD") // if DISCARD is not allowed, closing the connection discards them
 		return nil
 	})
-	var answered redis.Error
-	if err != nil && !errors.As(err, &answered) {
+	if err != nil && !isReply(err) {
 		return nil, false, err
 	}
-	for _, one := range all {
-		answers = append(answers, one.Err())
-	}
-	return answers, true, nil
+	return lists.Map(all, (*redis.Cmd).Err), true, nil
 }
 
 // lack is the kind of permission that an error reports as missing.
@@ -205,10 +201,7 @@ func (m *missing) refusal(access targets.Access, nodes []string) error {
 	if len(rules) == 0 {
 		return nil
 	}
-	user := access.Username
-	if user == "" {
-		user = "default"
-	}
+	user := cmp.Or(access.Username, "default")
 	host, port, _ := net.SplitHostPort(nodes[0])
 	where, others := nodes[0], ""
 	if len(nodes) > 1 {
@@ -263,12 +256,79 @@ func sample(source request.Source, add func(words ...any)) {
 			if err != nil || size == 0 || len(words) == 0 {
 				break
 			}
-			command := make([]any, len(words))
-			for i, word := range words {
-				command[i] = string(word)
-			}
-			add(command...)
+			add(lists.Map(words, func(word []byte) any { return string(word) })...)
 			rest = rest[size:]
 		}
 	}
+}
+
+// tryOut finds out which commands a user may send, by sending them. Each
+// command gets new keys, which tryOut removes at once. If the user may not
+// remove keys, tryOut sends nothing. removers is the index of the first command
+// that removes a key; all later ones do too.
+func tryOut(ctx context.Context, client *redis.Conn, commands [][]any, removers int) (answers []error, err error) {
+	mark := ":permission:" + rand.Text()
+	tried := make([][]any, len(commands))
+	var keys []any
+	for i, command := range commands {
+		tried[i] = marked(command, mark, func(key string) { keys = append(keys, key) })
+	}
+	answers = make([]error, len(commands))
+	remover := ""
+	for i := removers; i < len(commands); i++ {
+		if answers[i], err = do(ctx, client, tried[i]); err != nil {
+			return nil, err
+		}
+		if lackOf(answers[i]) == lacksNothing {
+			remover = fmt.Sprint(tried[i][0])
+		}
+	}
+	if remover == "" {
+		return answers, nil
+	}
+	defer func() {
+		for _, key := range keys { // one at a time, because the keys are in different slots
+			_, gone := do(context.WithoutCancel(ctx), client, []any{remover, key})
+			err = errors.Join(err, gone)
+		}
+	}()
+	for i, command := range tried[:removers] {
+		if strings.HasSuffix(fmt.Sprint(command[0]), "SUBSCRIBE") {
+			continue // after this command, the connection would accept no others
+		}
+		if answers[i], err = do(ctx, client, command); err != nil {
+			return answers, err
+		}
+	}
+	return answers, nil
+}
+
+// do sends a command. answered is the error with which the server answered, and
+// err any other error.
+func do(ctx context.Context, client *redis.Conn, command []any) (answered, err error) {
+	err = client.Do(ctx, command...).Err()
+	if isReply(err) {
+		return err, nil
+	}
+	return nil, err
+}
+
+// marked returns a command in which mark is appended to each key and channel.
+// It calls key with each new name.
+func marked(command []any, mark string, key func(string)) []any {
+	words := lists.Map(command, func(word any) []byte { return fmt.Append(nil, word) })
+	changed := slices.Clone(command)
+	if known := keyspec.Find(words); known != nil {
+		keys, _ := known.Keys(nil, words)
+		for _, k := range keys {
+			name := string(words[k.Arg]) + mark
+			changed[k.Arg] = name
+			key(name)
+		}
+	}
+	switch strings.ToUpper(string(words[0])) {
+	case "PUBLISH", "SPUBLISH":
+		changed[1] = string(words[1]) + mark
+	}
+	return changed
 }

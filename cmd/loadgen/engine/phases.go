@@ -102,9 +102,7 @@ func (e *engine) probe(ctx context.Context) error {
 		return e.checkGrowth(ctx)
 	}
 	e.rec.Config.RatePerSec, e.rec.Config.RateFrom = e.rate, from
-	if e.Tell != nil {
-		e.Tell(fmt.Sprintf("offers %.0f requests a second: %s (--rate sets another)", e.rate, from))
-	}
+	e.Tell(fmt.Sprintf("offers %.0f requests a second: %s (--rate sets another)", e.rate, from))
 	return e.checkGrowth(ctx)
 }
 
@@ -199,8 +197,8 @@ func (e *engine) send(ctx context.Context, load request.Load, sink request.Sink)
 	if e.about.Mode == modeCluster {
 		load.Slots = int(e.topology.Count())
 	}
-	if fleet, ok := e.driver.(Fleet); ok && load.Recipe != nil {
-		return e.sendFromAgents(ctx, fleet, load)
+	if e.fleet != nil && load.Recipe != nil {
+		return e.sendFromAgents(ctx, load)
 	}
 	return e.driver.Run(ctx, load)
 }

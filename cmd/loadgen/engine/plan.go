@@ -143,10 +143,13 @@ func (c *Config) Streams() int {
 // configuration, or nil.
 func (c *Config) Validate() error {
 	var faults []error
-	within := func(what string, value, low, high float64) {
-		if !(value >= low && value <= high) {
-			faults = append(faults, fmt.Errorf("%s %g: want %g to %g", what, value, low, high))
+	require := func(holds bool, format string, args ...any) {
+		if !holds {
+			faults = append(faults, fmt.Errorf(format, args...))
 		}
+	}
+	within := func(what string, value, low, high float64) {
+		require(value >= low && value <= high, "%s %g: want %g to %g", what, value, low, high)
 	}
 	within("connections", float64(c.Connections), 1, MaxConnections)
 	within("threads", float64(c.Threads), 1, MaxThreads)
@@ -154,45 +157,21 @@ func (c *Config) Validate() error {
 	if c.Rate != RateProbe {
 		within("rate", c.Rate, 0, MaxRate)
 	}
-	if c.Closed() != (c.Arrival == workloads.Closed) {
-		faults = append(faults, fmt.Errorf("rate %g with arrival %s: a closed loop has no rate, an open loop needs one", c.Rate, c.Arrival))
-	}
-	if c.Requests < 0 {
-		faults = append(faults, fmt.Errorf("requests %d: want 0 (no limit) or more", c.Requests))
-	}
-	for _, d := range []struct {
-		what  string
-		value time.Duration
-	}{{"duration", c.Duration}, {"warmup", c.Warmup}, {"probe", c.Probe}, {"drain", c.Drain}} {
-		if d.value < 0 {
-			faults = append(faults, fmt.Errorf("%s %s: want 0 or more", d.what, d.value))
-		}
-	}
-	if c.Duration == 0 && c.Requests == 0 && !c.Replays {
-		faults = append(faults, errors.New("duration and requests are both 0: the run would never end"))
-	}
-	if c.Rate == RateProbe && c.Probe == 0 {
-		faults = append(faults, errors.New("a probe of 0 s finds no capacity: give a rate"))
-	}
-	for _, err := range []error{c.validatePhases(), c.validateReplay()} {
-		if err != nil {
-			faults = append(faults, err)
-		}
-	}
-	if c.Interval < minInterval {
-		faults = append(faults, fmt.Errorf("interval %s: want at least %s", c.Interval, minInterval))
-	}
-	if c.Migrate < 0 || c.Migrate > int(slot.MaxCount) {
-		faults = append(faults, fmt.Errorf("migrate %d slots: want 0 to %d", c.Migrate, slot.MaxCount))
-	}
-	if !(c.MigrateAt > 0 && c.MigrateAt < 1) {
-		faults = append(faults, fmt.Errorf("migrate at %g of the run: want above 0 and below 1", c.MigrateAt))
-	}
-	if len(c.Events) > timeline.MaxEvents {
-		faults = append(faults, fmt.Errorf("%d events: at most %d", len(c.Events), timeline.MaxEvents))
-	}
-	if len(faults) > 0 {
-		return Refused{errors.Join(faults...)}
+	require(c.Closed() == (c.Arrival == workloads.Closed), "rate %g with arrival %s: a closed loop has no rate, an open loop needs one", c.Rate, c.Arrival)
+	require(c.Requests >= 0, "requests %d: want 0 (no limit) or more", c.Requests)
+	require(c.Duration >= 0, "duration %s: want 0 or more", c.Duration)
+	require(c.Warmup >= 0, "warmup %s: want 0 or more", c.Warmup)
+	require(c.Probe >= 0, "probe %s: want 0 or more", c.Probe)
+	require(c.Drain >= 0, "drain %s: want 0 or more", c.Drain)
+	require(c.Duration != 0 || c.Requests != 0 || c.Replays, "duration and requests are both 0: the run would never end")
+	require(c.Rate != RateProbe || c.Probe != 0, "a probe of 0 s finds no capacity: give a rate")
+	faults = append(faults, c.validatePhases(), c.validateReplay())
+	require(c.Interval >= minInterval, "interval %s: want at least %s", c.Interval, minInterval)
+	require(c.Migrate >= 0 && c.Migrate <= int(slot.MaxCount), "migrate %d slots: want 0 to %d", c.Migrate, slot.MaxCount)
+	require(c.MigrateAt > 0 && c.MigrateAt < 1, "migrate at %g of the run: want above 0 and below 1", c.MigrateAt)
+	require(len(c.Events) <= timeline.MaxEvents, "%d events: at most %d", len(c.Events), timeline.MaxEvents)
+	if err := errors.Join(faults...); err != nil {
+		return Refused{err}
 	}
 	return nil
 }

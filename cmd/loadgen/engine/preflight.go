@@ -1,18 +1,21 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/shirou/gopsutil/v3/mem"
 
 	"slotbench/cmd/loadgen/engine/machine"
 	"slotbench/internal/clustermap"
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
+	"slotbench/internal/timeline"
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/targets/receive"
@@ -48,7 +51,7 @@ func (e *engine) preflight(ctx context.Context) error {
 	if err := e.checkMemory(stats, false); err != nil {
 		return err
 	}
-	if local(stats) {
+	if len(serverProcesses(stats)) > 0 {
 		e.rec.Environment.SharedHost = true
 		e.note("%s", machine.SharedNote(e.rec.Environment.CPUs))
 		if memory, err := mem.VirtualMemory(); err == nil && !e.attached() && float64(e.Workload.DataBytes()) > memoryShareLimit*float64(memory.Available) {
@@ -109,11 +112,6 @@ func (e *engine) checkFiles() error {
 	return nil
 }
 
-// local reports whether at least one node runs on this machine.
-func local(stats []targets.NodeStats) bool {
-	return slices.ContainsFunc(stats, func(node targets.NodeStats) bool { return node.PID > 0 })
-}
-
 // totalKeys adds up the keys of all nodes. It skips nodes that do not report
 // the number, and replicas, which hold the same keys as their primaries.
 func totalKeys(stats []targets.NodeStats) int64 {
@@ -137,6 +135,14 @@ func (e *engine) newRecord() *results.Record {
 		rateFrom = "closed loop"
 	case e.Rate == RateProbe:
 		rateFrom = fromProbe
+	}
+	var readFrom targets.ReadFrom // "" means the primaries
+	if e.Reads != nil {
+		readFrom = e.Reads.From
+	}
+	var waitLimit time.Duration
+	if e.WaitReplicas > 0 {
+		waitLimit = e.WaitLimit
 	}
 	nodes := []results.Node{}
 	for i, node := range e.topology.Nodes {
@@ -168,16 +174,16 @@ func (e *engine) newRecord() *results.Record {
 			DrainSeconds:    e.Drain.Seconds(),
 			MigrateSlots:    e.Migrate,
 			MigrateAtShare:  e.MigrateAt,
-			Events:          eventTexts(e.steps),
+			Events:          lists.Map(e.steps, func(s *step) string { return strings.TrimSpace(s.Text) }),
 			ServerCPUs:      e.ServerCPUs,
 			ServerArgs:      e.ServerArgs,
 			ClientCPUs:      e.ClientCPUs,
-			ReadFrom:        e.readFrom(),
+			ReadFrom:        string(readFrom),
 			WaitReplicas:    e.WaitReplicas,
 			FillMisses:      e.FillMisses,
-			WaitSeconds:     e.waitSeconds(),
+			WaitSeconds:     waitLimit.Seconds(),
 		},
-		Environment: machine.Describe(allowedCPUs()),
+		Environment: machine.Describe(strings.Join(lists.Map(machine.Affinity(), strconv.Itoa), ",")),
 		Target: results.Target{
 			Product:   e.about.Product,
 			Version:   e.about.Version,
@@ -196,26 +202,61 @@ func (e *engine) newRecord() *results.Record {
 	}
 }
 
-// allowedCPUs returns the CPUs that this process may use as text, such as
-// "0,1".
-func allowedCPUs() string {
-	affinity := machine.Affinity()
-	words := make([]string, len(affinity))
-	for i, cpu := range affinity {
-		words[i] = strconv.Itoa(cpu)
-	}
-	return strings.Join(words, ",")
-}
-
 // specMap converts a workload's spec to the form that the record uses.
-func specMap(spec any) map[string]any {
-	text, err := json.Marshal(spec)
-	if err != nil {
-		panic("engine: a workload's spec cannot be written as JSON: " + err.Error())
-	}
-	var fields map[string]any
-	if err := json.Unmarshal(text, &fields); err != nil {
+func specMap(spec any) (fields map[string]any) {
+	if err := json.Unmarshal(mustJSON(spec), &fields); err != nil {
 		panic("engine: a workload's spec is no JSON object: " + err.Error())
 	}
 	return fields
+}
+
+// mustJSON encodes a value whose type always allows that.
+func mustJSON(value any) []byte {
+	text, err := json.Marshal(value)
+	if err != nil {
+		panic(fmt.Sprintf("engine: %T cannot be written as JSON: %v", value, err))
+	}
+	return text
+}
+
+// refuseOpen returns an error if a plan file moves an open slot, one whose
+// earlier migration is unfinished. Its keys may be on two nodes, but the plan
+// names only one. Each node reports only its own open slots, so refuseOpen asks
+// all of them.
+func (e *engine) refuseOpen(ctx context.Context) error {
+	open := map[slot.Slot]string{} // maps each open slot to the address of the node that reports it
+	for _, s := range e.steps {
+		if s.Kind != timeline.Plan {
+			continue
+		}
+		if len(open) == 0 {
+			if err := e.readOpenSlots(ctx, open); err != nil {
+				return err
+			}
+		}
+		for _, move := range s.moves {
+			if addr, isOpen := open[move.Slot]; isOpen {
+				return refusef("event %q: slot %d is open (half moved), so its keys may lie on two nodes; if nobody is moving it, close it: redis-cli --cluster fix %s", s.Text, move.Slot, addr)
+			}
+		}
+	}
+	return nil
+}
+
+// readOpenSlots asks all nodes for their open slots, and adds these to open.
+func (e *engine) readOpenSlots(ctx context.Context, open map[slot.Slot]string) error {
+	for i, node := range e.topology.Nodes {
+		if node.Away {
+			continue
+		}
+		text, err := e.Cluster.Command(ctx, i, "CLUSTER", "NODES")
+		slots, _, unread := clustermap.OpenSlots([]byte(text))
+		if err := cmp.Or(err, unread); err != nil {
+			return fmt.Errorf("open slots of %s: %w", node.Addr(), err)
+		}
+		for _, one := range slots {
+			open[one.Slot] = node.Addr()
+		}
+	}
+	return nil
 }

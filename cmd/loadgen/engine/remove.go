@@ -111,10 +111,7 @@ func (r *removal) Record(_ int, one *request.Request) {
 	if owner >= 0 {
 		r.fails[owner].Add(1)
 	}
-	kind := one.Status.String()
-	if one.Status == request.Failed && one.Err != "" {
-		kind = one.Err
-	}
+	kind := errorKind(one)
 	if slices.Contains(lastingErrors, kind) {
 		r.denied.Store(true)
 	}
@@ -191,19 +188,19 @@ func (m *remover) Next(r *request.Request) bool {
 		}
 		m.due = max(m.due, now-removalBurst) + m.each
 		m.sent++
-		m.fill(r, key)
+		setRemoval(r, m.removal.command, key, m.sent)
 		return true
 	}
 	return true
 }
 
-// fill turns r into a request that removes a key.
-func (m *remover) fill(r *request.Request, key string) {
-	r.Frame = resp.AppendArray(r.Frame, 2)
-	r.Frame = resp.AppendBulk(r.Frame, m.removal.command)
+// setRemoval turns r into a request that removes a key with the given command.
+func setRemoval(r *request.Request, command, key string, seq uint64) {
+	r.Frame = resp.AppendArray(r.Frame[:0], 2)
+	r.Frame = resp.AppendBulk(r.Frame, command)
 	r.Frame = resp.AppendBulk(r.Frame, key)
 	r.KeyAt, r.KeyLen = len(r.Frame)-len(key)-2, len(key)
-	r.Op, r.Write, r.Stream, r.Seq, r.Form = 0, true, 0, m.sent, nil
+	r.Op, r.Write, r.Stream, r.Seq, r.Form = 0, true, 0, seq, nil
 	r.Slot = slot.Of(r.Key())
 }
 
@@ -263,13 +260,12 @@ func (e *engine) removeKeys(ctx context.Context) error {
 
 // removeWritten removes the keys that the workload's streams have written.
 func (e *engine) removeWritten(ctx context.Context, wrote *written) error {
-	_, shared := e.driver.(Fleet)
 	last := time.Now()
 	for {
 		all := wrote.rewriters(e.Workload)
 		r := newRemoval(append(receivedKeys(e.Workload), e.probedKeys()...), all, float64(removalPerSec*len(e.topology.Nodes)))
-		r.shared = shared
-		if shared {
+		r.shared = e.fleet != nil
+		if r.shared {
 			for _, one := range r.removers {
 				one.rest = nil
 			}
@@ -337,4 +333,87 @@ func (e *engine) remove(ctx context.Context, r *removal, last *time.Time) error 
 		}
 	}
 	return nil
+}
+
+// removalOrder tells the agents to remove the keys that they have written.
+type removalOrder struct {
+	Command string
+	PerSec  float64 // limit of removed keys per second, for all agents together
+}
+
+// removalNews is an agent's progress in removing its keys. Removed is the
+// number of removed keys. Made is the number of requests that the agent
+// generated again to find the keys.
+type removalNews struct{ Removed, Made int64 }
+
+// removalReport holds the keys that an agent failed to remove.
+type removalReport struct {
+	removalNews
+	Failed   []string
+	Overflow bool // there were more such keys than Failed can hold
+	Denied   bool // the agent stopped early, because the server refuses deletions
+	Kinds    map[string]int64
+}
+
+// load returns the load for the next pass of the removal. In the first pass,
+// agents remove the keys that they have written. Afterwards this process
+// removes all remaining keys.
+func (r *removal) load() request.Load {
+	load := request.Load{Connections: len(r.removers), Pipeline: removalPipeline}
+	if r.shared {
+		r.shared = false
+		load.Recipe = &recipe{Streams: len(r.removers), Removal: &removalOrder{r.command, r.perSec}}
+		return load
+	}
+	for _, one := range r.removers {
+		load.Streams = append(load.Streams, request.Stream{Source: one})
+	}
+	return load
+}
+
+// hear adds an agent's progress since its previous message. before holds the
+// totals of the previous message. hear replaces them with the new totals.
+func (r *removal) hear(before *removalNews, now removalNews) {
+	r.removed.Add(now.Removed - before.Removed)
+	r.made.Add(now.Made - before.Made)
+	*before = now
+}
+
+// take keeps the keys that an agent failed to remove, so that the next pass
+// removes them.
+func (r *removal) take(part *removalReport) {
+	room := min(len(part.Failed), maxKeptFailures-len(r.failed))
+	r.failed = append(r.failed, part.Failed[:room]...)
+	r.overflow = r.overflow || part.Overflow || room < len(part.Failed)
+	for kind, n := range part.Kinds {
+		r.kinds[kind] += n
+	}
+	if part.Denied {
+		r.denied.Store(true)
+		r.shared = true
+	}
+}
+
+// news returns what this agent has done so far.
+func (r *removal) news() removalNews { return removalNews{r.removed.Load(), r.made.Load()} }
+
+// report returns the keys that this agent failed to remove. Call it only after
+// the removal has ended.
+func (r *removal) report() *removalReport {
+	return &removalReport{r.news(), r.failed, r.overflow, r.denied.Load(), r.kinds}
+}
+
+// removers returns streams of requests that remove the keys that this agent has
+// written.
+func (s *AgentRun) removers(o *removalOrder) (*removal, []request.Stream) {
+	var wrote []rewriter
+	if s.written != nil {
+		wrote = s.written.rewriters(s.workload)
+	}
+	r := newRemoval(nil, wrote, o.PerSec/float64(s.of))
+	r.command = o.Command
+	if !r.pass(s.topology) {
+		return r, nil
+	}
+	return r, r.load().Streams
 }

@@ -3,6 +3,7 @@ package engine
 import (
 	"bytes"
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -85,5 +86,20 @@ func TestRemovalLine(t *testing.T) {
 		if line := removalLine(access, []string{"a:1", "b:2"}, "p*:"); !strings.Contains(line, want) || strings.Contains(line, "secret") {
 			t.Errorf("%s\nwants %s", line, want)
 		}
+	}
+}
+
+// TestDebts checks that removing a line twice does no harm.
+func TestDebts(t *testing.T) {
+	var d Debts
+	first, second := d.owe("a"), d.owe("b")
+	first()
+	if got := d.Lines(); !slices.Equal(got, []string{"b"}) {
+		t.Errorf("%q", got)
+	}
+	second()
+	first()
+	if got := d.Lines(); len(got) != 0 {
+		t.Errorf("%q", got)
 	}
 }

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -61,16 +62,17 @@ type system struct {
 	keysPaid   func()
 	failedOver []owedFailover
 
-	disturbed     atomic.Bool // set if an event or outage may have changed the owners of slots in an unplanned way
-	downMu        sync.Mutex
-	down, wasDown map[int]bool // nodes that are down now; nodes that were down at any time
-	renumbered    map[int]int  // maps the planned number of an added node to the actual one
-	outages       []*step      // outages that no event of the run caused
+	disturbed  atomic.Bool // set if an event or outage may have changed the owners of slots in an unplanned way
+	downMu     sync.Mutex
+	down       map[int]bool // has an entry for each node that has been down; true while it still is
+	renumbered map[int]int  // maps the planned number of an added node to the actual one
+	outages    []*step      // outages that no event of the run caused
 }
 
 // sending holds the driver that sends the load, and the records of the load.
 type sending struct {
 	driver  request.Driver
+	fleet   Fleet // the driver, if agents send the load; otherwise nil
 	ledger  *faults.Ledger
 	written *written // records which keys the run has written; nil if the run does not remove its keys, or finds them in another way
 	// The receivers of messages that the load sends; nil if the workload
@@ -104,10 +106,7 @@ func Run(ctx context.Context, plan Plan) (*results.Record, error) {
 		defer e.Trace.Stop()
 	}
 	err = e.guarded(ctx)
-	e.tellEvictions(ctx)
-	e.stopListening()
-	e.restore(ctx)
-	e.unlock(ctx)
+	e.leaveTarget(ctx)
 	e.noteOutages(time.Now())
 	e.finish(ctx, started, err)
 	return e.rec, nil
@@ -126,8 +125,9 @@ func begin(ctx context.Context, plan Plan, reshaping bool) (e *engine, stopWatch
 		rate: max(0, plan.Rate), reshaping: reshaping,
 		maker: &maker{workload: plan.Workload, waitReplicas: plan.WaitReplicas, waitLimit: plan.WaitLimit},
 	}}
-	if e.Debts == nil {
-		e.Debts = &Debts{}
+	e.Debts = cmp.Or(e.Debts, &Debts{})
+	if e.Tell == nil {
+		e.Tell = func(string) {}
 	}
 	stopWatching = e.watch.start(plan.Watch)
 	e.watch.enter(phaseCheck, 0, 0, nil)
@@ -152,38 +152,21 @@ func (e *engine) prepare(ctx context.Context) error {
 	if e.topology, err = e.Cluster.Topology(ctx); err != nil {
 		return fmt.Errorf("target %s: %w", e.Target, err)
 	}
-	if err := e.refuseUnserved(ctx); err != nil {
-		return err
+	for _, check := range []func(context.Context) error{
+		e.refuseUnserved, e.planEvents, e.checkReceivers, e.findReplicas, e.refuseOpen,
+	} {
+		if err := check(ctx); err != nil {
+			return err
+		}
 	}
-	e.extend()
-	if err := e.planEvents(); err != nil {
-		return err
-	}
-	if err := e.checkReceivers(ctx); err != nil {
-		return err
-	}
-	if err := e.findReplicas(ctx); err != nil {
-		return err
-	}
-	if err := e.refuseOpen(ctx); err != nil {
-		return err
-	}
-	e.rec = e.newRecord()
+	e.rec = e.newRecord() // the following steps may add notes and warnings to it
 	e.checkTakeovers()
-	if err := e.measureProxy(ctx); err != nil {
-		return err
-	}
-	if err := e.lockPrefix(ctx); err != nil {
-		return err
-	}
-	if err := e.preflight(ctx); err != nil {
-		return err
-	}
-	if err := e.noteServers(ctx); err != nil {
-		return err
-	}
-	if err := e.checkMoves(ctx); err != nil {
-		return err
+	for _, step := range []func(context.Context) error{
+		e.measureProxy, e.lockPrefix, e.preflight, e.noteServers, e.checkMoves,
+	} {
+		if err := step(ctx); err != nil {
+			return err
+		}
 	}
 	if e.Ready != nil {
 		if err := e.Ready(ctx, e.topology); err != nil {
@@ -194,6 +177,7 @@ func (e *engine) prepare(ctx context.Context) error {
 		return fmt.Errorf("driver %s: %w", e.Plan.Driver, err)
 	}
 	if fleet, ok := e.driver.(Fleet); ok {
+		e.fleet = fleet
 		e.watch.fleet.Store(&fleet)
 	}
 	workers := e.driver.Workers()
@@ -223,8 +207,8 @@ func (e *engine) guarded(ctx context.Context) error {
 	case e.attached(), e.about.Can.Failover:
 		e.guard = newNodeGuard(e.before, e.absenceHooks(ctx))
 	}
-	defer e.guard.watch(func(gone error) { end(gone) })()
-	defer e.watchMemory(ctx, func(full error) { end(full) })()
+	defer e.guard.watch(end)()
+	defer e.watchMemory(ctx, end)()
 	return e.phases(ctx)
 }
 
@@ -275,4 +259,33 @@ func (e *engine) harmed(format string, args ...any) {
 
 func (e *engine) check(level, format string, args ...any) {
 	e.rec.Checks = append(e.rec.Checks, results.Check{Level: level, Text: fmt.Sprintf(format, args...)})
+}
+
+// inBackground calls work in a new goroutine. stop ends the context of work,
+// and waits until work has returned.
+func inBackground(ctx context.Context, work func(context.Context)) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { work(ctx) })
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+// repeat calls work in a new goroutine after each interval, until work returns
+// false or stop is called. stop waits until work has returned.
+func repeat(interval time.Duration, work func() (again bool)) (stop func()) {
+	return inBackground(context.Background(), func(ctx context.Context) {
+		ticker := time.NewTicker(interval)
+		defer ticker.Stop()
+		for again := true; again; {
+			select {
+			case <-ctx.Done():
+				return
+			case <-ticker.C:
+				again = work()
+			}
+		}
+	})
 }

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
 	"slotbench/cmd/loadgen/engine/verdict"
+	"slotbench/internal/lists"
 	"slotbench/internal/timeline"
 	"slotbench/results"
 	"slotbench/targets"
@@ -60,10 +60,7 @@ func Open(ctx context.Context, plan Plan, fill bool) (*Session, error) {
 // lists them.
 func (s *Session) Close(ctx context.Context) error {
 	s.done()
-	s.e.tellEvictions(ctx)
-	s.e.stopListening()
-	s.e.restore(ctx)
-	s.e.unlock(ctx)
+	s.e.leaveTarget(ctx)
 	s.stop()
 	var left error
 	for _, harm := range s.e.rec.Harm {
@@ -77,15 +74,6 @@ func (s *Session) Close(ctx context.Context) error {
 	return errors.Join(left, s.e.driver.Close())
 }
 
-// About returns the description of the target.
-func (s *Session) About() results.Target { return s.e.rec.Target }
-
-// Environment returns the description of the machine that sends the load.
-func (s *Session) Environment() results.Environment { return s.e.rec.Environment }
-
-// Config returns the configuration with which the session runs.
-func (s *Session) Config() results.Config { return s.e.rec.Config }
-
 // Trial is the result of one load.
 type Trial struct {
 	results.Result
@@ -96,18 +84,11 @@ type Trial struct {
 	ClientBehind bool // the load generator itself was late, so the latencies are not the target's alone
 }
 
-// Closed sends a closed loop for the given time: each connection sends as fast
-// as it can.
-func (s *Session) Closed(ctx context.Context, length time.Duration) (Trial, error) {
-	return s.trial(ctx, 0, 0, length)
-}
+// closedLoop is the rate of a trial in which each connection sends as fast as it
+// can.
+const closedLoop = 0
 
-// Rate sends an open loop at the given rate and for the given time, after a
-// warm-up.
-func (s *Session) Rate(ctx context.Context, rate float64, warmup, length time.Duration) (Trial, error) {
-	return s.trial(ctx, rate, warmup, length)
-}
-
+// trial sends a load at the given rate and for the given time, after a warm-up.
 func (s *Session) trial(ctx context.Context, rate float64, warmup, length time.Duration) (t Trial, err error) {
 	e := s.e
 	ctx, end := e.untilMemoryLow(ctx)
@@ -134,9 +115,7 @@ func (s *Session) trial(ctx context.Context, rate float64, warmup, length time.D
 	}
 	t.Result = recorder.Result(tally, rate)
 	t.BusyShare = tally.BusyShare
-	for _, nanos := range tally.CPUNanos {
-		t.CPUSeconds += float64(nanos) / 1e9
-	}
+	t.CPUSeconds = float64(lists.Sum(tally.CPUNanos)) / 1e9
 	judged := results.Record{Totals: t.Totals, Pacing: t.Pacing, Client: results.Client{BusyShare: t.BusyShare}}
 	t.ClientBehind = verdict.ClientBehind(&judged)
 	return t, s.ended(ctx, tally.TargetGone, tally.Aborted)
@@ -158,9 +137,9 @@ func (s *Session) ended(ctx context.Context, gone bool, why string) error {
 	return nil
 }
 
-// Migrating sends an open loop as Rate does. Meanwhile, slots migrate back and
+// trialWithMigration sends a load as trial does. Meanwhile, slots migrate back and
 // forth without a pause.
-func (s *Session) Migrating(ctx context.Context, rate float64, warmup, length time.Duration, slots int, strategy targets.Strategy) (Trial, error) {
+func (s *Session) trialWithMigration(ctx context.Context, rate float64, warmup, length time.Duration, slots int, strategy targets.Strategy) (Trial, error) {
 	e := s.e
 	moves, err := s.toAndFro(slots, strategy)
 	if err != nil {
@@ -168,10 +147,9 @@ func (s *Session) Migrating(ctx context.Context, rate float64, warmup, length ti
 	}
 	moving, end := e.underLock(ctx)
 	defer end()
-	var movers sync.WaitGroup
 	var moved []targets.Moved
 	var failed error
-	movers.Go(func() {
+	stop := inBackground(moving, func(moving context.Context) {
 		next := moves
 		for moving.Err() == nil {
 			done, err := e.Cluster.Migrate(moving, next, targets.Migration{Strategy: strategy, KeepPrimary: e.attached()})
@@ -187,15 +165,11 @@ func (s *Session) Migrating(ctx context.Context, rate float64, warmup, length ti
 		}
 	})
 	t, err := s.trial(ctx, rate, warmup, length)
-	end()
-	movers.Wait()
+	stop()
 	if lock := e.locks.cluster; failed == nil && lock != nil {
 		failed = lock.Lost()
 	}
-	t.MovedSlots = len(moved)
-	for _, m := range moved {
-		t.MovedKeys += m.Keys
-	}
+	t.MovedSlots, t.MovedKeys = len(moved), lists.SumOf(moved, func(m targets.Moved) int64 { return m.Keys })
 	o := e.returnSlots(ctx)
 	e.Debts.Undo.Left(o.Left)
 	if len(o.Stuck) > 0 && err == nil {
@@ -214,22 +188,10 @@ func (s *Session) toAndFro(slots int, strategy targets.Strategy) ([]targets.Move
 	if err := e.planStep(newMoveModel(e.topology, e.about), pass); err != nil {
 		return nil, Refused{err}
 	}
-	if e.watched == nil {
-		e.steps = []*step{pass}
-		e.watchedSlots()
-		e.steps = nil
-	}
-	if err := e.oweSlots(e.topology, pass.moves, false); err != nil {
-		return nil, err
-	}
-	return pass.moves, nil
+	return pass.moves, e.oweSlots(e.topology, pass.moves, false)
 }
 
 // reversed returns the same moves in the opposite direction.
 func reversed(moves []targets.Move) []targets.Move {
-	back := make([]targets.Move, len(moves))
-	for i, move := range moves {
-		back[i] = targets.Move{Slot: move.Slot, From: move.To, To: move.From}
-	}
-	return back
+	return lists.Map(moves, func(m targets.Move) targets.Move { return targets.Move{Slot: m.Slot, From: m.To, To: m.From} })
 }

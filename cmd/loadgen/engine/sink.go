@@ -28,10 +28,7 @@ func (s sinks) RecordBatch(worker int, b *request.Batch) {
 
 // counter counts the requests of a phase that is not measured. Its sums may be
 // read while workers record.
-type counter struct {
-	shards []counterShard
-	heard  []counterShard // progress of each agent, until its final report replaces it
-}
+type counter struct{ shards []counterShard }
 
 type counterShard struct {
 	ended, errors atomic.Int64
@@ -39,9 +36,7 @@ type counterShard struct {
 	_             [104]byte        // keeps the workers' counters on separate cache lines
 }
 
-func newCounter(workers int) *counter {
-	return &counter{make([]counterShard, workers), make([]counterShard, workers)}
-}
+func newCounter(workers int) *counter { return &counter{make([]counterShard, workers)} }
 
 // Record counts a request.
 func (c *counter) Record(worker int, r *request.Request) {
@@ -61,12 +56,18 @@ func (c *counter) RecordBatch(worker int, b *request.Batch) {
 	c.shards[worker].ended.Add(int64(len(b.Items)))
 }
 
-// note counts an error by its kind. It uses the same kinds as the recorder.
-func (s *counterShard) note(r *request.Request) {
-	kind := r.Status.String()
+// errorKind returns the kind of a failed request's error. The recorder uses the
+// same kinds.
+func errorKind(r *request.Request) string {
 	if r.Status == request.Failed && r.Err != "" {
-		kind = r.Err
+		return r.Err
 	}
+	return r.Status.String()
+}
+
+// note counts an error by its kind.
+func (s *counterShard) note(r *request.Request) {
+	kind := errorKind(r)
 	if s.kinds == nil {
 		s.kinds = map[string]int64{}
 	}
@@ -92,30 +93,17 @@ func (c *counter) sums() (ended, errors int64) {
 	for i := range c.shards {
 		ended += c.shards[i].ended.Load()
 		errors += c.shards[i].errors.Load()
-		ended += c.heard[i].ended.Load()
-		errors += c.heard[i].errors.Load()
 	}
 	return ended, errors
 }
 
-// hear sets the progress that an agent has reported.
-func (c *counter) hear(agent int, ended, errors int64) {
-	c.heard[agent].ended.Store(ended)
-	c.heard[agent].errors.Store(errors)
-}
-
-// take adds an agent's final counts. They replace its progress.
-func (c *counter) take(agent int, ended, errors int64, kinds map[string]int64) {
-	c.hear(agent, 0, 0)
+// set stores the counts that an agent has reported. The agent counts as a
+// worker.
+func (c *counter) set(agent int, ended, errors int64, kinds map[string]int64) {
 	shard := &c.shards[agent]
-	shard.ended.Add(ended)
-	shard.errors.Add(errors)
-	if shard.kinds == nil {
-		shard.kinds = map[string]int64{}
-	}
-	for kind, n := range kinds {
-		shard.kinds[kind] += n
-	}
+	shard.ended.Store(ended)
+	shard.errors.Store(errors)
+	shard.kinds = kinds
 }
 
 // clock converts times to the clock of the driver while a phase runs. For that,

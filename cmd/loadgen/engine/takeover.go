@@ -39,7 +39,7 @@ func (e *engine) extend() {
 	for _, s := range e.timeline() {
 		e.Duration = max(e.Duration, s.neededDuration(e.nodeTimeout(), e.Duration))
 	}
-	if e.Duration > planned && e.Tell != nil {
+	if e.Duration > planned {
 		e.Tell(fmt.Sprintf("the load takes %s instead of %s, since its events need that", e.Duration, planned))
 	}
 }

@@ -1,13 +1,17 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/request"
 	"slotbench/results"
+	"slotbench/workloads"
 	"slotbench/workloads/replay"
 )
 
@@ -18,10 +22,7 @@ func (e *engine) opNames() []string {
 	if e.Trace != nil {
 		return make([]string, replay.MaxOps)
 	}
-	var names []string
-	for _, op := range e.Workload.Ops() {
-		names = append(names, op.Name)
-	}
+	names := lists.Map(e.Workload.Ops(), func(op workloads.Operation) string { return op.Name })
 	if e.FillMisses {
 		names[len(names)-1] = results.FillName // the last operation is the preload; the measurement sends fills instead
 	}
@@ -115,13 +116,7 @@ func (e *engine) checkCold() {
 
 // withRequests returns only those operations that have sent requests.
 func withRequests(operations []results.Operation) []results.Operation {
-	done := []results.Operation{}
-	for _, op := range operations {
-		if op.Requests > 0 {
-			done = append(done, op)
-		}
-	}
-	return done
+	return slices.DeleteFunc(append([]results.Operation{}, operations...), func(op results.Operation) bool { return op.Requests == 0 })
 }
 
 // fillReplay records how much of the trace was read. It returns an error if the
@@ -163,15 +158,11 @@ func (e *engine) removeTraceKeys(ctx context.Context) error {
 	}
 	load.Connections, load.Pipeline = preloadConnections, preloadPipeline
 	phase, err := e.unmeasured(ctx, phaseRestore, 0, load)
-	if _, readErr := t.Counts(); err == nil && readErr != nil {
-		err = readErr
-	}
-	switch {
-	case err != nil:
+	_, readErr := t.Counts()
+	if err := cmp.Or(err, readErr, context.Cause(ctx)); err != nil {
 		return err
-	case ctx.Err() != nil:
-		return context.Cause(ctx)
-	case phase.Errors > 0:
+	}
+	if phase.Errors > 0 {
 		return fmt.Errorf("%d of %d deletions failed", phase.Errors, phase.Requests)
 	}
 	return nil
@@ -192,4 +183,50 @@ func (e *engine) keyspace(m *measurement) int64 {
 		return e.Workload.Keys()
 	}
 	return max(totalKeys(m.after.nodes), 1)
+}
+
+// traceOrder describes the trace that agents replay. Each agent reads the
+// trace's files on its own machine.
+type traceOrder struct {
+	Options replay.Options
+	Removal bool // delete the keys that the trace wrote, instead of replaying the trace
+	Cluster bool
+}
+
+// openTrace returns a load that replays a trace in the given number of streams.
+// If there are agents, they read the trace themselves. The caller must stop the
+// trace.
+func (e *engine) openTrace(ctx context.Context, t *replay.Trace, streams int, removal bool) (request.Load, error) {
+	cluster := e.about.Mode == modeCluster
+	if e.fleet == nil {
+		err := t.Start(ctx, streams, cluster)
+		return request.Load{Streams: traceStreams(t)}, err
+	}
+	order := traceOrder{t.Options(), removal, cluster}
+	files, err := order.Options.Locate()
+	if err != nil {
+		return request.Load{}, err
+	}
+	order.Options.Files, order.Options.Stdin = lists.Map(files, func(f replay.File) string { return f.Path }), nil
+	return request.Load{Recipe: &recipe{Streams: streams, Trace: &order, trace: t}}, nil
+}
+
+// readTrace opens a trace and returns this agent's streams of it.
+func (s *AgentRun) readTrace(o *traceOrder, streams int) ([]request.Stream, error) {
+	s.trace = replay.New(o.Options)
+	if o.Removal {
+		s.trace = s.trace.Removal()
+	}
+	s.trace.Share(s.index, s.of)
+	if err := s.trace.Start(context.Background(), streams, o.Cluster); err != nil {
+		return nil, fmt.Errorf("replay: %w", err)
+	}
+	return traceStreams(s.trace), nil
+}
+
+// stopTrace stops reading the trace.
+func (s *AgentRun) stopTrace() {
+	if s.trace != nil {
+		s.trace.Stop()
+	}
 }

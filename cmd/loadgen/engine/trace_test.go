@@ -53,6 +53,7 @@ func traceText() string {
 }
 
 func TestReplayRun(t *testing.T) {
+	t.Parallel()
 	for _, speed := range []float64{10, 0} {
 		plan, c := tracePlan(t, traceText(), func(o *replay.Options) { o.Speed = speed })
 		rec, err := Run(context.Background(), *plan)
@@ -85,6 +86,7 @@ func TestReplayRun(t *testing.T) {
 }
 
 func TestReplayOfABadTrace(t *testing.T) {
+	t.Parallel()
 	plan, c := tracePlan(t, traceText()+strings.Repeat("bad\n", 9), func(o *replay.Options) { o.MaxBad = 5 })
 	rec, err := Run(context.Background(), *plan)
 	if err != nil {
@@ -118,6 +120,7 @@ func TestReplayRefusesOtherTimes(t *testing.T) {
 // reads from an empty cache. If the replay fills the cache, there must be no
 // note.
 func TestReplayNotesAnEmptyCache(t *testing.T) {
+	t.Parallel()
 	text := strings.ReplaceAll(strings.ReplaceAll(traceText(), "set", "get"), "delete", "get")
 	for _, fill := range []bool{false, true} {
 		plan, _ := tracePlan(t, text, func(o *replay.Options) { o.Speed, o.Fill = 0, fill })

@@ -9,7 +9,6 @@ import (
 
 	"slotbench/cmd/loadgen/engine/faults"
 	"slotbench/internal/slot"
-	"slotbench/internal/timeline"
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -117,11 +116,7 @@ func (e *engine) followed() []slot.Slot {
 	if !e.about.Can.Failover {
 		return e.watched
 	}
-	all := make([]slot.Slot, e.topology.Count())
-	for i := range all {
-		all[i] = slot.Slot(i)
-	}
-	return all
+	return slices.Collect(slot.In([]slot.Range{{Last: slot.Slot(e.topology.Count() - 1)}}))
 }
 
 // toReadBack returns the slots whose keys may have been lost or doubled.
@@ -138,16 +133,9 @@ func (e *engine) toReadBack() map[slot.Slot]bool {
 // that event or outage.
 func (e *engine) risked() map[slot.Slot]bool {
 	risked := map[slot.Slot]bool{}
-	for _, outage := range e.allOutages() {
-		if e.about.Can.Failover { // otherwise the run has not recorded the writes to these slots
-			for _, lost := range outage.risked {
-				risked[lost] = true
-			}
-		}
-	}
-	for _, s := range e.steps {
-		replaced := s.Kind == timeline.Stop && e.about.Can.Failover // if a node was stopped for long, a replica may have replaced it
-		if (replaced || s.Kind == timeline.Kill || s.Kind == timeline.Failover || s.Kind == timeline.Partition) && !s.begun.IsZero() {
+	for _, s := range append(e.allOutages(), e.steps...) {
+		replaceable := s.takesAway() && e.about.Can.Failover // a replica may have replaced a node that was stopped or down for long
+		if (s.mayLoseWrites() || replaceable) && !s.begun.IsZero() {
 			for _, lost := range s.risked {
 				risked[lost] = true
 			}
@@ -220,11 +208,7 @@ func (e *engine) get(ctx context.Context, values Values, owner int, keys []strin
 	if !e.isDown(owner) {
 		return values.Get(ctx, owner, keys)
 	}
-	held := make([]Value, len(keys))
-	for i := range held {
-		held[i].Err = errAway
-	}
-	return held, nil
+	return slices.Repeat([]Value{{Err: errAway}}, len(keys)), nil
 }
 
 // findDoubled counts keys of migrated slots that exist on more than one node.
@@ -327,21 +311,13 @@ func (e *engine) listSlots(ctx context.Context, node int, slots []slot.Slot, lis
 // doubled returns the keys that are in more than one of the lists, in sorted
 // order.
 func doubled(lists [][]string) []string {
-	if len(lists) < 2 {
-		return nil
-	}
-	seen := make(map[string]int)
-	for _, list := range lists {
-		for _, key := range list {
-			seen[key]++
-		}
-	}
+	all := slices.Concat(lists...)
+	slices.Sort(all)
 	var doubled []string
-	for key, times := range seen {
-		if times > 1 {
-			doubled = append(doubled, key)
+	for i := 1; i < len(all); i++ {
+		if all[i] == all[i-1] {
+			doubled = append(doubled, all[i])
 		}
 	}
-	slices.Sort(doubled)
-	return doubled
+	return slices.Compact(doubled)
 }

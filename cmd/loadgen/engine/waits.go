@@ -65,10 +65,3 @@ func (p *Plan) validateWait() error {
 	}
 	return nil
 }
-
-func (e *engine) waitSeconds() float64 {
-	if e.WaitReplicas == 0 {
-		return 0
-	}
-	return e.WaitLimit.Seconds()
-}

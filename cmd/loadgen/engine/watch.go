@@ -1,10 +1,10 @@
 package engine
 
 import (
-	"sync"
 	"sync/atomic"
 	"time"
 
+	"slotbench/cmd/loadgen/engine/verdict"
 	"slotbench/results"
 )
 
@@ -76,44 +76,31 @@ func (w *watch) start(show func(State)) (stop func()) {
 	if show == nil {
 		return func() {}
 	}
-	done := make(chan struct{})
-	var running sync.WaitGroup
-	running.Go(func() {
-		ticker := time.NewTicker(watchEvery)
-		defer ticker.Stop()
-		var last lastReport
-		for {
-			select {
-			case <-done:
-				last.show(w.stage.Load(), w.withAgents(show))
-				return
-			case <-ticker.C:
-				last.show(w.stage.Load(), w.withAgents(show))
-			}
+	var last lastReport
+	report := func() bool {
+		for _, state := range last.states(w.stage.Load()) {
+			show(w.withAgents(state))
 		}
-	})
+		return true
+	}
+	stopReports := repeat(watchEvery, report)
 	return func() {
-		close(done)
-		running.Wait()
+		stopReports()
+		report()
 	}
 }
 
-// withAgents returns a function that adds the agents' names and number to a
-// state, and then calls show.
-func (w *watch) withAgents(show func(State)) func(State) {
-	fleet := w.fleet.Load()
-	if fleet == nil {
-		return show
-	}
-	return func(s State) {
+// withAgents adds the agents' names and the number of lost agents to a state.
+func (w *watch) withAgents(s State) State {
+	if fleet := w.fleet.Load(); fleet != nil {
 		for _, agent := range (*fleet).Agents() {
 			s.Agents = append(s.Agents, agent.Name)
 			if agent.Lost != "" {
 				s.Lost++
 			}
 		}
-		show(s)
 	}
+	return s
 }
 
 // lastReport holds the phase and its counts as they were at the last report.
@@ -123,16 +110,17 @@ type lastReport struct {
 	requests int64
 }
 
-// show reports the state of a phase. If the phase is new, show first reports
-// the final state of the previous phase.
-func (l *lastReport) show(s *stage, show func(State)) {
+// states returns the state of the current phase s. If that phase is new, the
+// final state of the previous phase comes first.
+func (l *lastReport) states(s *stage) (states []State) {
 	now := time.Now()
 	if l.stage != nil && l.stage != s {
-		show(l.state(l.stage, now))
+		states = append(states, l.state(l.stage, now))
 	}
 	if s != nil {
-		show(l.state(s, now))
+		states = append(states, l.state(s, now))
 	}
+	return states
 }
 
 // state returns the current state of a phase.
@@ -159,4 +147,26 @@ func (l *lastReport) state(s *stage, now time.Time) State {
 	}
 	l.since, l.requests = now, state.Requests
 	return state
+}
+
+// interimVerdictAfter is the time after which the rate of a running measurement
+// is judged. Earlier, the first requests would have too much weight.
+const interimVerdictAfter = time.Second
+
+// InterimVerdict returns the verdict that the measurement would get if it
+// continued in the same way. It applies those rules of verdict.Judge that work during a
+// measurement. It returns "" if there is nothing to judge yet.
+func (s State) InterimVerdict() string {
+	if s.Response == nil || s.Requests == 0 {
+		return ""
+	}
+	switch {
+	case s.Errors > 0:
+		return results.Errors
+	case verdict.Late(s.LagP99US, s.P99US):
+		return results.ClientBound
+	case s.OfferedPerSec > 0 && s.Elapsed >= interimVerdictAfter && verdict.Short(s.Requests, s.OfferedPerSec*s.Elapsed.Seconds()):
+		return results.ShortOffered
+	}
+	return results.Valid
 }

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"maps"
 	"slices"
 
 	"slotbench/internal/keyspec"
@@ -161,17 +160,12 @@ func (f *keyFinder) appendWritten(dst []string, r *request.Request) []string {
 
 // receivedKeys returns the keys of the streams for which the run created
 // consumer groups. Creating a group also creates the stream if it is missing.
-func receivedKeys(of *workloads.Workload) []string {
-	keys := map[string]bool{}
-	for _, reception := range of.Receptions() {
-		if reception.Command != request.ReadGroup {
-			continue
-		}
-		for _, receiver := range reception.Receivers {
-			for _, key := range receiver {
-				keys[key] = true
-			}
+func receivedKeys(w *workloads.Workload) (keys []string) {
+	for _, reception := range w.Receptions() {
+		if reception.Command == request.ReadGroup {
+			keys = append(keys, slices.Concat(reception.Receivers...)...)
 		}
 	}
-	return slices.Collect(maps.Keys(keys))
+	slices.Sort(keys)
+	return slices.Compact(keys)
 }

@@ -10,16 +10,16 @@ import (
 func TestFindings(t *testing.T) {
 	f, out := Findings{}, &results.Integrity{}
 	of := func(change func(*Account)) *Account {
-		a := &Account{acked: true, candidates: []candidate{{version{1, 1}, 5}}}
+		a := &Account{Acked: true, Candidates: []candidate{{1, 1, 5}}}
 		change(a)
 		return a
 	}
 	good := []byte(stamped("k", 1, 1))
 	f.Add("k", of(func(*Account) {}), good, true, nil, out)
 	f.Add("k", of(func(*Account) {}), nil, false, nil, out)
-	f.Add("k", of(func(a *Account) { a.unstamped = true }), good, true, nil, out)
-	f.Add("k", of(func(a *Account) { a.unknown = true }), good, true, nil, out)
-	f.Add("k", of(func(a *Account) { a.exempt = true }), nil, false, nil, out)
+	f.Add("k", of(func(a *Account) { a.Unstamped = true }), good, true, nil, out)
+	f.Add("k", of(func(a *Account) { a.Unknown = true }), good, true, nil, out)
+	f.Add("k", of(func(a *Account) { a.Exempt = true }), nil, false, nil, out)
 	f.Add("k", of(func(*Account) {}), nil, false, errors.New("planned"), out)
 	f.Unowned("k", out)
 	if out.Keys != 6 || out.Stamped != 1 || out.Lost != 2 || out.Unknown != 2 || len(out.Examples) != 2 {

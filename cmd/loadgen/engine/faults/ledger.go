@@ -9,6 +9,8 @@
 package faults
 
 import (
+	"bytes"
+	"encoding/gob"
 	"fmt"
 	"slices"
 
@@ -25,17 +27,12 @@ const (
 	maxVersions   = 64
 )
 
-// version identifies a write by its stream and its sequence number in that
-// stream. The written value contains both numbers.
-type version struct {
-	stream int32
-	seq    uint64
-}
-
-// candidate is a version that may be the final value of a key.
+// candidate is a write whose value may be the final one of a key. Its stream
+// and its sequence number identify it; the written value contains both.
 type candidate struct {
-	version
-	done int64 // time of the answer; never or givenUp if the write's outcome is unknown
+	Stream int32
+	Seq    uint64
+	Done   int64 // time of the answer; never or givenUp if the write's outcome is unknown
 }
 
 // These values replace the time of the answer if a write's outcome is unknown:
@@ -53,14 +50,16 @@ const (
 // the final value comes from one of these writes: an acknowledged write that
 // was answered after the newest acknowledged write was sent, or a write whose
 // outcome is unknown.
+//
+// The fields are exported only so that State can encode them.
 type Account struct {
-	newest     int64 // time when the latest acknowledged write was sent
-	candidates []candidate
-	acked      bool // a write was acknowledged, so the key must exist
-	unstamped  bool // a written value contains no version, so only the key's presence is checked
-	unknown    bool // the outcome of a write is unknown
-	exempt     bool // a write may have removed the key, or may let it expire
-	crowded    bool // more than maxVersions writes overlapped
+	Newest     int64 // time when the latest acknowledged write was sent
+	Candidates []candidate
+	Acked      bool // a write was acknowledged, so the key must exist
+	Unstamped  bool // a written value contains no version, so only the key's presence is checked
+	Unknown    bool // the outcome of a write is unknown
+	Exempt     bool // a write may have removed the key, or may let it expire
+	Crowded    bool // more than maxVersions writes overlapped
 }
 
 // Ledger holds an Account for every key in the watched slots that the load
@@ -165,23 +164,23 @@ func (s *ledgerShard) note(w written, sent, done int64) {
 		a = &Account{}
 		s.keys[string(w.key)] = a
 	}
-	a.unknown = a.unknown || unknown
+	a.Unknown = a.Unknown || unknown
 	switch w.effect {
 	case effectExempt:
-		a.exempt = true
+		a.Exempt = true
 		return
 	case effectPresent:
-		a.unstamped = true
+		a.Unstamped = true
 	case effectValue:
 		stream, seq, ok := request.ReadStamp(w.value, w.key)
 		if !ok {
-			a.unstamped = true
+			a.Unstamped = true
 			break
 		}
-		a.add(candidate{version{stream, seq}, done})
+		a.add(candidate{stream, seq, done})
 	}
 	if !unknown {
-		a.acked = true
+		a.Acked = true
 		a.supersede(sent)
 	}
 }
@@ -189,35 +188,35 @@ func (s *ledgerShard) note(w written, sent, done int64) {
 // add adds a version that may be the key's final value, unless an acknowledged
 // write has already replaced it.
 func (a *Account) add(c candidate) {
-	if c.done < a.newest {
+	if c.Done < a.Newest {
 		return
 	}
-	if len(a.candidates) >= maxVersions {
-		a.crowded = true
+	if len(a.Candidates) >= maxVersions {
+		a.Crowded = true
 		return
 	}
-	a.candidates = append(a.candidates, c)
+	a.Candidates = append(a.Candidates, c)
 }
 
 // supersede removes the versions that an acknowledged write has replaced,
 // because they were answered before it was sent.
 func (a *Account) supersede(sent int64) {
-	if sent <= a.newest {
+	if sent <= a.Newest {
 		return
 	}
-	a.newest = sent
-	a.candidates = slices.DeleteFunc(a.candidates, func(c candidate) bool { return c.done < sent })
+	a.Newest = sent
+	a.Candidates = slices.DeleteFunc(a.Candidates, func(c candidate) bool { return c.Done < sent })
 }
 
 // merge adds the writes that another worker recorded for the same key.
 func (a *Account) merge(b *Account) {
-	a.acked = a.acked || b.acked
-	a.unstamped = a.unstamped || b.unstamped
-	a.unknown = a.unknown || b.unknown
-	a.exempt = a.exempt || b.exempt
-	a.crowded = a.crowded || b.crowded
-	a.supersede(b.newest)
-	for _, c := range b.candidates {
+	a.Acked = a.Acked || b.Acked
+	a.Unstamped = a.Unstamped || b.Unstamped
+	a.Unknown = a.Unknown || b.Unknown
+	a.Exempt = a.Exempt || b.Exempt
+	a.Crowded = a.Crowded || b.Crowded
+	a.supersede(b.Newest)
+	for _, c := range b.Candidates {
 		a.add(c)
 	}
 }
@@ -226,11 +225,6 @@ func (a *Account) merge(b *Account) {
 // writes that were not recorded. Call it only when no worker records any more.
 func (l *Ledger) Accounts() (keys map[string]*Account, dropped int64) {
 	keys = make(map[string]*Account)
-	defer func() {
-		for key, a := range keys {
-			a.exempt = a.exempt || dropped > 0 && l.missed(key)
-		}
-	}()
 	for i := range l.shards {
 		dropped += l.shards[i].dropped
 		for key, b := range l.shards[i].keys {
@@ -241,6 +235,9 @@ func (l *Ledger) Accounts() (keys map[string]*Account, dropped int64) {
 			}
 			a.merge(b)
 		}
+	}
+	for key, a := range keys {
+		a.Exempt = a.Exempt || dropped > 0 && l.missed(key)
 	}
 	return keys, dropped
 }
@@ -261,23 +258,21 @@ const (
 // writes. For a lost key it also returns a description.
 func (a *Account) Judge(key string, value []byte, present bool) (Finding, string) {
 	switch {
-	case a.exempt:
+	case a.Exempt:
 		return FoundExempt, ""
-	case !a.acked && a.unknown:
+	case !a.Acked && a.Unknown:
 		return FoundUnknown, ""
-	case !a.acked:
+	case !a.Acked:
 		return FoundUnjudged, ""
 	case !present:
 		return FoundLost, fmt.Sprintf("%s: absent", Printable(key))
 	}
 	stream, seq, ok := request.ReadStamp(value, []byte(key))
-	possible := ok && slices.ContainsFunc(a.candidates, func(c candidate) bool {
-		return c.version == version{stream, seq}
-	})
+	possible := ok && slices.ContainsFunc(a.Candidates, func(c candidate) bool { return c.Stream == stream && c.Seq == seq })
 	switch {
-	case a.unknown && (possible || a.unstamped || a.crowded):
+	case a.Unknown && (possible || a.Unstamped || a.Crowded):
 		return FoundUnknown, ""
-	case a.unstamped || a.crowded:
+	case a.Unstamped || a.Crowded:
 		return FoundPresent, ""
 	case possible:
 		return FoundVersion, ""
@@ -292,7 +287,7 @@ func (a *Account) Judge(key string, value []byte, present bool) (Finding, string
 // the client.
 func (a *Account) Misreported(key string, value []byte) bool {
 	stream, seq, ok := request.ReadStamp(value, []byte(key))
-	return ok && slices.Contains(a.candidates, candidate{version{stream, seq}, never})
+	return ok && slices.Contains(a.Candidates, candidate{stream, seq, never})
 }
 
 // Printable returns a key in a form that can be printed in a report.
@@ -328,4 +323,88 @@ func (l *Ledger) missed(key string) bool {
 		}
 	}
 	return false
+}
+
+// state is the encoded form of a Ledger. An agent sends it to the process that
+// started the run.
+type state struct {
+	Keys    map[string]*Account
+	Dropped int64
+	Missed  []uint64
+}
+
+// Base returns the start of the current phase in the ledger's time.
+func (l *Ledger) Base() int64 { return l.base }
+
+// Begin sets the start of the current phase in the ledger's time. An agent
+// calls it instead of NextPhase, with the Base of the ledger in the process
+// that started the run.
+func (l *Ledger) Begin(base int64) { l.base = base }
+
+// Last returns the time when the latest write ended. Call it only while no
+// worker records.
+func (l *Ledger) Last() int64 {
+	last := int64(0)
+	for i := range l.shards {
+		last = max(last, l.shards[i].last)
+	}
+	return last
+}
+
+// ExtendTo makes the next phase begin after the time last. That is the time
+// when the latest write of another ledger ended.
+func (l *Ledger) ExtendTo(worker int, last int64) {
+	l.shards[worker].last = max(l.shards[worker].last, last)
+}
+
+// State encodes all accounts; Add reads them in another process. Call State
+// only when no worker records any more.
+func (l *Ledger) State() ([]byte, error) {
+	accounts, dropped := l.Accounts()
+	s := state{Keys: accounts, Dropped: dropped}
+	for i := range l.shards {
+		s.Missed = addBits(s.Missed, l.shards[i].missed)
+	}
+	return encode(&s)
+}
+
+// addBits adds the bit set more to set, and returns the result. nil is the empty
+// set.
+func addBits(set, more []uint64) []uint64 {
+	if len(more) != missedBits/64 {
+		return set
+	}
+	if set == nil {
+		return slices.Clone(more)
+	}
+	for i, word := range more {
+		set[i] |= word
+	}
+	return set
+}
+
+func encode(state any) ([]byte, error) {
+	var text bytes.Buffer
+	err := gob.NewEncoder(&text).Encode(state)
+	return text.Bytes(), err
+}
+
+// Add adds the state of another ledger for the same slots. It stores the
+// accounts as those of the given worker.
+func (l *Ledger) Add(worker int, text []byte) error {
+	var s state
+	if err := gob.NewDecoder(bytes.NewReader(text)).Decode(&s); err != nil {
+		return err
+	}
+	shard := &l.shards[worker]
+	shard.dropped += s.Dropped
+	shard.missed = addBits(shard.missed, s.Missed)
+	for key, b := range s.Keys {
+		if a := shard.keys[key]; a != nil {
+			a.merge(b)
+		} else {
+			shard.keys[key] = b
+		}
+	}
+	return nil
 }

@@ -44,7 +44,7 @@ func TestAddedLedgers(t *testing.T) {
 	}
 	want, _ := one.Accounts()
 	got, _ := all.Accounts()
-	if len(want) != 2 || len(want["a"].candidates) != 2 || !reflect.DeepEqual(want, got) {
+	if len(want) != 2 || len(want["a"].Candidates) != 2 || !reflect.DeepEqual(want, got) {
 		t.Errorf("%+v\nwant %+v", got["a"], want["a"])
 	}
 	all.NextPhase()
@@ -63,7 +63,7 @@ func TestSlack(t *testing.T) {
 		l.Record(0, set(key, 1, 100, 200))
 		l.Record(0, set(key, 2, 250, 300))
 		accounts, _ := l.Accounts()
-		if got := len(accounts[key].candidates); got != want {
+		if got := len(accounts[key].Candidates); got != want {
 			t.Errorf("with a slack of %d, %d versions are possible, want %d", slack, got, want)
 		}
 	}

@@ -48,22 +48,23 @@ func (s *Spell) ended() int64 {
 // request between them.
 type stretch struct{ first, last int64 }
 
-// spell is a Spell that a worker is still recording.
+// spell is a Spell that a worker is still recording. State encodes its exported
+// fields.
 type spell struct {
 	Spell
-	open  bool  // no request has succeeded since the last failure
-	from  int64 // start of the current time without a success
-	slots map[slot.Slot]stretch
+	Open      bool  // no request has succeeded since the last failure
+	OpenSince int64 // start of the current time without a success
+	slots     map[slot.Slot]stretch
 }
 
 // fail adds a failed request. good is the time when the latest successful
 // request ended.
 func (s *spell) fail(r *request.Request, kind string, good int64) {
 	s.First, s.Last = min(s.First, r.Due), max(s.Last, r.Due)
-	if !s.open {
-		s.open, s.from = true, r.Due
+	if !s.Open {
+		s.Open, s.OpenSince = true, r.Due
 	}
-	s.from = max(min(s.from, r.Due), good)
+	s.OpenSince = max(min(s.OpenSince, r.Due), good)
 	s.Failed++
 	if r.Status != request.Failed || r.Unreached() {
 		s.Unanswered++
@@ -89,10 +90,10 @@ func (s *spell) succeed(r *request.Request) {
 
 // close ends the current time without a successful request.
 func (s *spell) close(at int64) {
-	if s.open && at-s.from > s.Until-s.From {
-		s.From, s.Until = s.from, at
+	if s.Open && at-s.OpenSince > s.Until-s.From {
+		s.From, s.Until = s.OpenSince, at
 	}
-	s.open = false
+	s.Open = false
 }
 
 // Part holds what clients saw of the slots that one node owned when the load
@@ -117,11 +118,8 @@ func (w *Witness) Parts(end int64) []Part {
 				t.now.close(max(end, t.now.Last))
 				t.end()
 			}
-			for _, s := range t.lasting {
-				s.close(max(end, s.Last))
-				all = append(all, s.Spell)
-			}
 			for _, s := range t.spells {
+				s.close(max(end, s.Last)) // an agent's last spell may still be open
 				all = append(all, s.Spell)
 			}
 		}
@@ -169,10 +167,8 @@ func (s Spell) with(other Spell) Spell {
 	}
 	both.Failed += other.Failed
 	both.Unanswered += other.Unanswered
-	both.Kinds = maps.Clone(s.Kinds)
-	if both.Kinds == nil {
-		both.Kinds = map[string]int64{}
-	}
+	both.Kinds = map[string]int64{}
+	maps.Copy(both.Kinds, s.Kinds)
 	for kind, n := range other.Kinds {
 		both.Kinds[kind] += n
 	}

@@ -11,7 +11,9 @@
 package faults
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/gob"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -61,9 +63,8 @@ type shard struct {
 type track struct {
 	good     int64 // time when the latest successful request ended
 	requests int64
-	now      *spell // the spell that is not over yet; nil if requests succeed
-	spells   []spell
-	lasting  []spell      // spells that agents reported, and during which no request had succeeded again
+	now      *spell       // the spell that is not over yet; nil if requests succeed
+	spells   []spell      // the spells that are over, and all that agents reported
 	since    atomic.Int64 // start of the current failure; 0: none
 }
 
@@ -123,16 +124,17 @@ func (w *Witness) RecordBatch(worker int, b *request.Batch) {
 // than an unserved slot.
 func (w *Witness) failed(t *track, r *request.Request) {
 	kind := unserved(r)
-	if kind == "" || r.Status == request.Unsent && (t.now == nil || !t.now.open) {
+	if kind == "" || r.Status == request.Unsent && (t.now == nil || !t.now.Open) {
 		return // requests that still waited in a queue at the end do not show an outage
 	}
-	if latest := w.latest.Load(); r.Done-latest > int64(Quiet) && r.Status != request.CutOff &&
-		w.latest.CompareAndSwap(latest, r.Done) && w.begins != nil {
+	latest := w.latest.Load()
+	afterQuiet := r.Done-latest > int64(Quiet) && r.Status != request.CutOff
+	if afterQuiet && w.latest.CompareAndSwap(latest, r.Done) && w.begins != nil { // only one worker wins the swap
 		w.begins(r.Due, r.Done)
 	} else if r.Done > latest {
 		w.latest.Store(r.Done)
 	}
-	if t.now != nil && !t.now.open && r.Due-t.now.Last > int64(Quiet) {
+	if t.now != nil && !t.now.Open && r.Due-t.now.Last > int64(Quiet) {
 		t.end()
 	}
 	if t.now == nil {
@@ -140,7 +142,7 @@ func (w *Witness) failed(t *track, r *request.Request) {
 	}
 	t.now.fail(r, kind, t.good)
 	if t.since.Load() == 0 {
-		t.since.Store(max(1, t.now.from))
+		t.since.Store(max(1, t.now.OpenSince))
 	}
 }
 
@@ -202,12 +204,8 @@ func unserved(r *request.Request) string {
 // start of the failure.
 func (w *Witness) Failing(now int64, least time.Duration) map[int]int64 {
 	var failing map[int]int64
-	for part := unownedPart + 1; part < w.parts; part++ {
-		since := int64(0)
-		for i := range w.shards {
-			since = max(since, w.shards[i].tracks[part].since.Load())
-		}
-		if since != 0 && now-since >= int64(least) {
+	for part, since := range w.Since() {
+		if part != unownedPart && since != 0 && now-since >= int64(least) {
 			if failing == nil {
 				failing = map[int]int64{}
 			}
@@ -220,3 +218,72 @@ func (w *Witness) Failing(now int64, least time.Duration) map[int]int64 {
 // Node returns the index of the node that owned a slot when the Witness was
 // created.
 func (w *Witness) Node(s slot.Slot) int { return int(w.part[s]) - 1 }
+
+// trackState is the encoded form of what all workers saw of a part, the slots
+// of one node. An agent sends it to the process that started the run.
+type trackState struct {
+	Requests int64
+	Spells   []spell
+}
+
+// Since returns for each part when its requests began to fail, or 0 if they
+// succeed. If workers disagree, it returns the latest time. It may be called
+// while workers record.
+func (w *Witness) Since() []int64 {
+	since := make([]int64, w.parts)
+	for i := range w.shards {
+		for part := range since {
+			since[part] = max(since[part], w.shards[i].tracks[part].since.Load())
+		}
+	}
+	return since
+}
+
+// SetSince stores the result of another process's Since as that of a worker.
+func (w *Witness) SetSince(worker int, since []int64) {
+	for part := range min(len(since), w.parts) {
+		w.shards[worker].tracks[part].since.Store(since[part])
+	}
+}
+
+// AddFailure adds a failure that another process saw after a time without
+// failures.
+func (w *Witness) AddFailure(due, done int64) {
+	latest := w.latest.Load()
+	if done-latest > int64(Quiet) && w.latest.CompareAndSwap(latest, done) && w.begins != nil {
+		w.begins(due, done)
+	}
+}
+
+// State encodes all records; Add reads them in another process. Call State only
+// when no worker records any more.
+func (w *Witness) State() ([]byte, error) {
+	tracks := make([]trackState, w.parts)
+	for i := range w.shards {
+		for part := range tracks {
+			t, into := &w.shards[i].tracks[part], &tracks[part]
+			into.Requests += t.requests
+			into.Spells = append(into.Spells, t.spells...)
+			if t.now != nil {
+				into.Spells = append(into.Spells, *t.now)
+			}
+		}
+	}
+	return encode(tracks)
+}
+
+// Add adds the state of another Witness with the same topology. It stores the
+// records as those of the given worker.
+func (w *Witness) Add(worker int, text []byte) error {
+	var tracks []trackState
+	if err := gob.NewDecoder(bytes.NewReader(text)).Decode(&tracks); err != nil {
+		return err
+	}
+	for part := range min(len(tracks), w.parts) {
+		t, from := &w.shards[worker].tracks[part], &tracks[part]
+		t.since.Store(0)
+		t.requests += from.Requests
+		t.spells = append(t.spells, from.Spells...)
+	}
+	return nil
+}

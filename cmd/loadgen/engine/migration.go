@@ -2,11 +2,76 @@ package engine
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"slotbench/internal/lists"
 	"slotbench/results"
 	"slotbench/targets"
 )
+
+// moveFor moves a step's slots to their destination. If the step has a
+// duration, moveFor then moves them back and forth until that time is over. The
+// slots always end at the destination.
+func (s *eventRunner) moveFor(ctx context.Context, step *step, moves []targets.Move) error {
+	before, known := s.e.serverCPU(ctx)
+	defer func() {
+		if after, knownAfter := s.e.serverCPU(context.WithoutCancel(ctx)); known && knownAfter && after >= before {
+			step.cpuSeconds = new((after - before).Seconds())
+		}
+	}()
+	began := time.Now()
+	options := targets.Migration{Strategy: step.strategy, Batch: step.Batch, KeepPrimary: s.e.attached() && !step.Keep}
+	for {
+		moved, err := s.e.Cluster.Migrate(ctx, moves, options)
+		step.moved = moved
+		step.passes = append(step.passes, moved)
+		atDestination := len(step.passes)%2 == 1
+		if err != nil || atDestination && (time.Since(began) >= step.For || len(step.passes) >= maxPasses) {
+			return err
+		}
+		moves = reversed(moves)
+	}
+}
+
+// maxPasses limits how often moveFor moves the slots. Each direction counts.
+// The number is odd, so that the slots end at the destination.
+const maxPasses = 9_999
+
+// passSeconds returns the median time that one move of all the step's slots
+// took, in either direction.
+func passSeconds(s *step) float64 {
+	return lists.Median(lists.Map(s.passes, func(pass []targets.Moved) float64 {
+		return movedFor(pass, s.ended.Sub(s.begun)).Seconds()
+	}))
+}
+
+// movedAfter returns the time from the start of a step until its first slot
+// began to move.
+func movedAfter(s *step) time.Duration {
+	if len(s.moved) == 0 {
+		return 0
+	}
+	return max(0, firstStart(s.moved).Sub(s.begun))
+}
+
+// firstStart returns the time at which the first slot began to move. moved must
+// not be empty.
+func firstStart(moved []targets.Moved) time.Time {
+	return slices.MinFunc(moved, func(a, b targets.Moved) int { return a.Started.Compare(b.Started) }).Started
+}
+
+// movedFor returns the time in which slots moved. It begins when the first slot
+// opens for its migration, and ends when the new owner serves the last slot. It
+// excludes other work, such as counting the keys. If no slot moved, movedFor
+// returns fallback.
+func movedFor(moved []targets.Moved, fallback time.Duration) time.Duration {
+	if len(moved) == 0 {
+		return fallback
+	}
+	ends := lists.Map(moved, func(m targets.Moved) time.Time { return m.Started.Add(m.Took) })
+	return slices.MaxFunc(ends, time.Time.Compare).Sub(firstStart(moved))
+}
 
 // fillMovePhases records how long each phase of the slots' migration took, such
 // as the snapshot and the takeover.
@@ -14,12 +79,7 @@ func fillMovePhases(out *results.Migration, moved []targets.Moved) {
 	if len(moved) == 0 {
 		return
 	}
-	opened := moved[0].Started
-	for _, m := range moved {
-		if m.Started.Before(opened) {
-			opened = m.Started
-		}
-	}
+	opened := firstStart(moved)
 	for _, part := range []struct {
 		name string
 		get  func(*targets.Phases) targets.Phase

@@ -57,8 +57,8 @@ func TestPauseOfWrites(t *testing.T) {
 		}
 	}
 	// The write due at 18 ms succeeded at 18.1 ms, the next one at 60.1 ms.
-	if got, ok := p.longestNanos(); !ok || got != 42*ms {
-		t.Errorf("pause of %d ns, %v; want %d", got, ok, 42*ms)
+	if got := *p.longestMillis(); got != 42 {
+		t.Errorf("pause of %g ms, want 42", got)
 	}
 	if p.requests != 200 || p.failures != 0 {
 		t.Errorf("%d requests, %d failures", p.requests, p.failures)
@@ -101,16 +101,8 @@ func TestProbeSource(t *testing.T) {
 	}
 }
 
-func TestKeysSource(t *testing.T) {
-	keys := []string{"a", "bb"}
-	source := &keysSource{command: "DEL", next: func() ([]byte, bool) {
-		if len(keys) == 0 {
-			return nil, false
-		}
-		key := keys[0]
-		keys = keys[1:]
-		return []byte(key), true
-	}}
+func TestProbeRemover(t *testing.T) {
+	source := &probeRemover{probed: []probeTarget{{key: "a"}, {key: "bb"}}}
 	var r request.Request
 	for _, want := range []string{"a", "bb"} {
 		if !source.Next(&r) || string(r.Key()) != want || r.Slot != slot.Of([]byte(want)) {

@@ -10,10 +10,23 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"slotbench/internal/endpoint"
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 	"slotbench/targets"
 	"slotbench/workloads"
 )
+
+// clientOptions returns the options of a client with one connection to a node.
+func clientOptions(access targets.Access, node slot.Node) *redis.Options {
+	return &redis.Options{
+		Addr: access.Dial(node.Addr()), Username: access.Username, Password: access.Password, TLSConfig: access.TLS,
+		OnConnect: endpoint.Login(access.Username, access.Password, 2),
+		Protocol:  2, PoolSize: 1, DisableIdentity: true,
+	}
+}
+
+// isReply reports whether err is a server's reply, and not a failure to get one.
+func isReply(err error) bool { return errors.As(err, new(redis.Error)) }
 
 // readyTimeout is the time limit for checking the nodes' commands and loading
 // scripts.
@@ -30,11 +43,7 @@ func MakeReady(ctx context.Context, access targets.Access, t *slot.Topology, w *
 		if i > 0 && len(scripts) == 0 {
 			return nil // the commands were checked on one node; only scripts must be loaded on all of them
 		}
-		client := redis.NewClient(&redis.Options{
-			Addr: access.Dial(node.Addr()), Username: access.Username, Password: access.Password, TLSConfig: access.TLS,
-			OnConnect: endpoint.Login(access.Username, access.Password, 2),
-			Protocol:  2, PoolSize: 1, DisableIdentity: true,
-		})
+		client := redis.NewClient(clientOptions(access, node))
 		err := readyNode(ctx, client, i == 0, w.Commands(), scripts)
 		_ = client.Close() // a failure to close does not matter
 		if err != nil {
@@ -53,11 +62,10 @@ func readyNode(ctx context.Context, client *redis.Client, ask bool, commands, sc
 		}
 	}
 	for _, script := range scripts {
-		if err := client.ScriptLoad(ctx, script).Err(); err != nil {
-			var answered redis.Error
-			if errors.As(err, &answered) {
-				return refusef("does not load a script of the workload: %w", err)
-			}
+		switch err := client.ScriptLoad(ctx, script).Err(); {
+		case isReply(err):
+			return refusef("does not load a script of the workload: %w", err)
+		case err != nil:
 			return fmt.Errorf("load a script: %w", err)
 		}
 	}
@@ -73,11 +81,7 @@ func knowsCommands(ctx context.Context, client *redis.Client, commands []string)
 		question = append(question, name)
 	}
 	reply, err := client.Do(ctx, question...).Result()
-	if err != nil {
-		var answered redis.Error
-		if errors.As(err, &answered) {
-			return nil
-		}
+	if err != nil && !isReply(err) {
 		return fmt.Errorf("ask for its commands: %w", err)
 	}
 	answer, _ := reply.([]any) // the null responder of a calibration answers OK instead of a list
@@ -91,4 +95,46 @@ func knowsCommands(ctx context.Context, client *redis.Client, commands []string)
 		return refusef("the target has no %s, which the workload sends: take a target that has the type, or another workload", strings.Join(missing, ", no "))
 	}
 	return nil
+}
+
+// nodeValues reads values from single nodes. It does not follow redirects,
+// because it must return what the chosen node holds.
+type nodeValues struct{ clients []*redis.Client }
+
+// NewNodeValues returns a reader for the values on each node of a topology.
+func NewNodeValues(access targets.Access, t *slot.Topology) Values {
+	return &nodeValues{lists.Map(t.Nodes, func(node slot.Node) *redis.Client { return redis.NewClient(clientOptions(access, node)) })}
+}
+
+// Get reads keys from one node.
+func (v *nodeValues) Get(ctx context.Context, node int, keys []string) ([]Value, error) {
+	pipeline := v.clients[node].Pipeline()
+	answers := make([]*redis.StringCmd, len(keys))
+	for i, key := range keys {
+		answers[i] = pipeline.Get(ctx, key)
+	}
+	// Exec returns the first error in any answer. Only an error of another
+	// kind means that the node could not be asked.
+	if _, err := pipeline.Exec(ctx); err != nil && !isReply(err) {
+		return nil, fmt.Errorf("node %s: %w", v.clients[node].Options().Addr, err)
+	}
+	values := make([]Value, len(keys))
+	for i, answer := range answers {
+		bytes, err := answer.Bytes()
+		switch {
+		case errors.Is(err, redis.Nil):
+		case err != nil && strings.HasPrefix(err.Error(), "WRONGTYPE"):
+			values[i] = Value{Present: true} // the key exists, but holds another type than a string
+		case err != nil:
+			values[i].Err = err
+		default:
+			values[i] = Value{Bytes: bytes, Present: true}
+		}
+	}
+	return values, nil
+}
+
+// Close closes the connections.
+func (v *nodeValues) Close() error {
+	return errors.Join(lists.Map(v.clients, (*redis.Client).Close)...)
 }
