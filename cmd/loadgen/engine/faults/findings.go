@@ -1,8 +1,10 @@
 package faults
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 
 	"slotbench/internal/slot"
 	"slotbench/results"
@@ -46,9 +48,7 @@ func (f *Findings) Add(key string, a *Account, value []byte, present bool, unrea
 		out.Unknown++
 		f.Count(key, Toll{Unknown: 1})
 		f.unreadable++
-		if f.firstError == nil {
-			f.firstError = unread
-		}
+		f.firstError = cmp.Or(f.firstError, unread)
 		return
 	}
 	if a.Misreported(key, value) {
@@ -107,22 +107,18 @@ func (f *Findings) lost(key, text string, out *results.Integrity) {
 // Note describes the keys that were not checked, or not fully. dropped is the
 // number of writes that the Ledger did not record.
 func (f *Findings) Note(dropped int64) string {
-	var parts []byte
-	add := func(n int64, format string) {
-		if n == 0 {
-			return
+	var parts []string
+	add := func(n int64, format string, args ...any) {
+		if n > 0 {
+			parts = append(parts, fmt.Sprintf(format, append([]any{n}, args...)...))
 		}
-		if len(parts) > 0 {
-			parts = append(parts, "; "...)
-		}
-		parts = fmt.Appendf(parts, format, n)
 	}
 	add(f.present, "of %d keys only the presence was checked: some write left no version in them")
 	add(f.exempt, "%d keys were left out: the load deletes them or lets them expire")
 	add(f.evicted, "%d keys were left out: they are gone, and nodes have evicted keys")
-	add(f.unreadable, "%d keys could not be read: "+fmt.Sprint(f.firstError))
+	add(f.unreadable, "%d keys could not be read: %v", f.firstError)
 	add(dropped, "%d writes to keys beyond the ledger's limit were not followed")
-	return string(parts)
+	return strings.Join(parts, "; ")
 }
 
 // Example adds a text about a lost or doubled key to the record, unless the

@@ -20,13 +20,13 @@ func TestFindings(t *testing.T) {
 	f.Add("k", of(func(a *Account) { a.Unstamped = true }), good, true, nil, out)
 	f.Add("k", of(func(a *Account) { a.Unknown = true }), good, true, nil, out)
 	f.Add("k", of(func(a *Account) { a.Exempt = true }), nil, false, nil, out)
-	f.Add("k", of(func(*Account) {}), nil, false, errors.New("planned"), out)
+	f.Add("k", of(func(*Account) {}), nil, false, errors.New("100% planned"), out)
 	f.Unowned("k", out)
 	if out.Keys != 6 || out.Stamped != 1 || out.Lost != 2 || out.Unknown != 2 || len(out.Examples) != 2 {
 		t.Errorf("%+v", out)
 	}
 	const want = "of 1 keys only the presence was checked: some write left no version in them; " +
-		"1 keys were left out: the load deletes them or lets them expire; 1 keys could not be read: planned; " +
+		"1 keys were left out: the load deletes them or lets them expire; 1 keys could not be read: 100% planned; " +
 		"3 writes to keys beyond the ledger's limit were not followed"
 	if got := f.Note(3); got != want {
 		t.Errorf("note %q", got)
