@@ -247,7 +247,7 @@ func (a *Agent) onPing(m *nats.Msg) {
 // answer is lost, the coordinator repeats the order. The agent then only sends
 // the same answer again.
 func (a *Agent) onQuestion(m *nats.Msg) {
-	question, err := unpack(m.Data)
+	question, err := unpack[*message](m.Data)
 	if err != nil {
 		return // the coordinator has another version, which onCall has reported
 	}

@@ -21,7 +21,7 @@ func BenchmarkHear(b *testing.B) {
 	text := pack(&message{Index: 3, Phase: 7, At: 12345, Body: make([]byte, 4096)})
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := unpack(text); err != nil {
+		if _, err := unpack[*message](text); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -3,6 +3,7 @@ package fleet
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 )
@@ -38,13 +39,8 @@ func newReading(at time.Time, sent, answered, received int64) reading {
 func (c *clock) add(r reading) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	kept := c.kept[:0]
-	for _, old := range c.kept {
-		if r.at.Sub(old.at) < maxReadingAge {
-			kept = append(kept, old)
-		}
-	}
-	c.kept = append(kept, r)
+	c.kept = slices.DeleteFunc(c.kept, func(old reading) bool { return r.at.Sub(old.at) >= maxReadingAge })
+	c.kept = append(c.kept, r)
 }
 
 // best returns the reading with the shortest round trip.
@@ -71,7 +67,7 @@ func (m *member) measureClock(ctx context.Context, rounds int) error {
 		if err != nil {
 			return fmt.Errorf("agent %s does not report its clock: %w", m.card.Name, err)
 		}
-		answer, err := unpack(reply.Data)
+		answer, err := unpack[*message](reply.Data)
 		if err != nil {
 			return fmt.Errorf("agent %s: %w", m.card.Name, err)
 		}

@@ -1,9 +1,9 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"slotbench/targets/nodes"
-
 	"github.com/nats-io/nats.go"
+
+	"slotbench/targets/nodes"
 )
 
 // Crew is the group of agents that work for a coordinator.
@@ -39,7 +39,7 @@ type member struct {
 	call    uint64
 
 	mu    sync.Mutex
-	last  time.Time // time of the agent's last message; zero: there was none yet
+	last  time.Time // time of the agent's last message
 	news  *message  // the latest message with progress; nil after takeNews has returned it
 	state *message  // the agent's latest state; takeNews does not remove it
 	lost  error
@@ -56,11 +56,7 @@ const (
 // an error for it. While it waits, it calls wait with the number of agents
 // found so far.
 func Gather(ctx context.Context, link *Link, n int, version string, acceptable func(Card) error, wait func(found int)) (*Crew, error) {
-	var id [8]byte
-	if _, err := rand.Read(id[:]); err != nil {
-		return nil, err
-	}
-	c := &Crew{link: link, version: version, session: hex.EncodeToString(id[:]), base: time.Now()}
+	c := &Crew{link: link, version: version, session: rand.Text(), base: time.Now()}
 	ctx, c.end = context.WithCancel(ctx)
 	answers, err := link.conn.SubscribeSync(link.conn.NewInbox())
 	if err != nil {
@@ -124,7 +120,7 @@ func (c *Crew) call(ctx context.Context, answers *nats.Subscription) ([]Card, er
 		case err != nil:
 			return nil, err
 		}
-		if answer, err := unpack(m.Data); err == nil && answer.Card.ID != "" {
+		if answer, err := unpack[*message](m.Data); err == nil && answer.Card.ID != "" {
 			cards = append(cards, answer.Card)
 		}
 	}
@@ -192,7 +188,7 @@ func (c *Crew) followClocks(ctx context.Context) {
 
 // onNews stores a message with an agent's state and progress.
 func (c *Crew) onNews(m *nats.Msg) {
-	news, err := unpack(m.Data)
+	news, err := unpack[*message](m.Data)
 	if err != nil || news.Index < 0 || news.Index >= len(c.members) {
 		return
 	}
@@ -236,7 +232,7 @@ func (c *Crew) Close() error {
 func (m *member) gone() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.lost == nil && !m.last.IsZero() && time.Since(m.last) > m.crew.link.pace.Lost {
+	if m.lost == nil && time.Since(m.last) > m.crew.link.pace.Lost {
 		m.lost = fmt.Errorf("agent %s is lost: nothing was heard from it for %s", m.card.Name, m.crew.link.pace.Lost)
 	}
 	return m.lost
@@ -246,9 +242,7 @@ func (m *member) gone() error {
 func (m *member) giveUp(why error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.lost == nil {
-		m.lost = why
-	}
+	m.lost = cmp.Or(m.lost, why)
 }
 
 // ask sends a question or an order to an agent, and returns the answer. It
@@ -299,12 +293,12 @@ func (m *member) askOnce(ctx context.Context, question *message) (*message, erro
 // send repeats a message until it is answered.
 func (m *member) send(ctx context.Context, question *message) (*message, error) {
 	text := pack(question)
-	for began := time.Now(); ; {
+	for {
 		waiting, cancel := context.WithTimeout(ctx, answerWithin)
 		reply, err := m.crew.link.conn.RequestWithContext(waiting, subjectAgent+m.card.ID, text)
 		cancel()
 		if err == nil {
-			answer, err := unpack(reply.Data)
+			answer, err := unpack[*message](reply.Data)
 			if err != nil {
 				return nil, fmt.Errorf("agent %s: %w", m.card.Name, err)
 			}
@@ -319,17 +313,9 @@ func (m *member) send(ctx context.Context, question *message) (*message, error) 
 		if lost := m.gone(); lost != nil {
 			return nil, lost
 		}
-		if errors.Is(err, nats.ErrConnectionClosed) || errors.Is(err, nats.ErrMaxPayload) || !m.wasHeard() && time.Since(began) > m.crew.link.pace.Lost {
+		if errors.Is(err, nats.ErrConnectionClosed) || errors.Is(err, nats.ErrMaxPayload) {
 			return nil, fmt.Errorf("agent %s: %w", m.card.Name, err)
 		}
 		_ = nodes.Pause(ctx, reconnectWait) // the connection is interrupted, perhaps for good
 	}
-}
-
-// wasHeard reports whether an agent has ever sent a message. Only after that
-// does silence mean that the agent is lost.
-func (m *member) wasHeard() bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return !m.last.IsZero()
 }

@@ -1,17 +1,16 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"slotbench/cmd/loadgen/engine"
-	"slotbench/internal/lists"
 	"slotbench/internal/request"
 	"slotbench/results"
 )
@@ -87,7 +86,16 @@ func (d *Driver) Close() error {
 
 // Lost returns an error that names the lost agents, or nil if there are none.
 func (d *Driver) Lost() error {
-	return oneLine(lists.Map(d.crew.members, (*member).gone)...)
+	var lost []string
+	for _, m := range d.crew.members {
+		if err := m.gone(); err != nil {
+			lost = append(lost, err.Error())
+		}
+	}
+	if lost == nil {
+		return nil
+	}
+	return errors.New(strings.Join(lost, "; "))
 }
 
 // Ask sends a question to all agents and returns their answers.
@@ -109,10 +117,10 @@ func (d *Driver) Share(ctx context.Context, t engine.Task) (request.Tally, error
 	if err := d.start(ctx, t); err != nil {
 		return request.Tally{}, err
 	}
-	trouble := d.follow(ctx, t)
+	reasons := d.follow(ctx, t)
 	tally, err := d.collect(ctx, t)
-	if trouble != nil && !tally.TargetGone {
-		tally.Aborted = trouble.Error() // the agents only report that they were stopped; this is the reason
+	if len(reasons) > 0 && !tally.TargetGone {
+		tally.Aborted = strings.Join(reasons, "; ") // the agents only report that they were stopped, not why
 	}
 	return tally, err
 }
@@ -139,8 +147,13 @@ func (d *Driver) start(ctx context.Context, t engine.Task) error {
 
 // follow passes messages between the engine and the agents until all agents
 // have finished the phase. If an agent is lost or reports an error, follow
-// stops the others, and returns the reason.
-func (d *Driver) follow(ctx context.Context, t engine.Task) (trouble error) {
+// stops the others, and returns the reasons.
+func (d *Driver) follow(ctx context.Context, t engine.Task) (reasons []string) {
+	addReason := func(reason string) {
+		if !slices.Contains(reasons, reason) {
+			reasons = append(reasons, reason)
+		}
+	}
 	ticker := time.NewTicker(followEvery)
 	defer ticker.Stop()
 	stopped := false
@@ -149,7 +162,7 @@ func (d *Driver) follow(ctx context.Context, t engine.Task) (trouble error) {
 		select {
 		case <-ended:
 			ended = nil
-			trouble = context.Cause(ctx)
+			addReason(context.Cause(ctx).Error())
 		case <-ticker.C:
 		}
 		going := 0
@@ -157,13 +170,13 @@ func (d *Driver) follow(ctx context.Context, t engine.Task) (trouble error) {
 			state, news := m.takeNews()
 			switch lost := m.gone(); {
 			case lost != nil:
-				trouble = oneLine(trouble, onlyNew(trouble, lost))
+				addReason(lost.Error())
 				continue
 			case state == nil || state.Phase != d.phase:
 				going++
 				continue
 			case state.Fault != "":
-				trouble = oneLine(trouble, onlyNew(trouble, fmt.Errorf("agent %s: %s", m.card.Name, state.Fault)))
+				addReason(fmt.Sprintf("agent %s: %s", m.card.Name, state.Fault))
 			case !state.Ended:
 				going++
 			}
@@ -174,41 +187,15 @@ func (d *Driver) follow(ctx context.Context, t engine.Task) (trouble error) {
 			}
 		}
 		if going == 0 {
-			return trouble
+			return reasons
 		}
 		if tell := t.News(); tell != nil {
 			_ = d.command(message{Kind: kindTell, Phase: d.phase}, tell) // if an agent does not answer, the loop notices it
 		}
-		if trouble != nil && !stopped {
+		if len(reasons) > 0 && !stopped {
 			stopped = d.command(message{Kind: kindStop, Phase: d.phase}, nil) == nil // if this fails, the loop tries again
 		}
 	}
-}
-
-// several holds errors whose texts form a single line.
-type several []error
-
-// oneLine joins errors as errors.Join does, but their texts form a single line.
-func oneLine(all ...error) error {
-	all = slices.DeleteFunc(all, func(err error) bool { return err == nil })
-	if len(all) < 2 {
-		return errors.Join(all...)
-	}
-	return several(all)
-}
-
-func (s several) Error() string {
-	return strings.Join(lists.Map(s, error.Error), "; ")
-}
-
-func (s several) Unwrap() []error { return s }
-
-// onlyNew returns err, or nil if known already contains err.
-func onlyNew(known, err error) error {
-	if known != nil && errors.Is(known, err) {
-		return nil
-	}
-	return err
 }
 
 // command sends a message to all agents. It also works when the run has been
@@ -261,8 +248,8 @@ func (d *Driver) collect(ctx context.Context, t engine.Task) (request.Tally, err
 			continue
 		}
 		state, _ := m.takeNews()
-		tally, err := decodeTally(state.Tally)
-		if err != nil {
+		tally, err := unpack[request.Tally](state.Tally)
+		if err != nil && len(state.Tally) > 0 { // an agent that has not yet reported its end has sent no tally
 			return all, err
 		}
 		if state.Fault != "" {
@@ -283,7 +270,7 @@ func (d *Driver) checkClock(ctx context.Context, m *member) {
 	defer d.mu.Unlock()
 	account := &d.clocks[m.index]
 	now, _ := m.clock.best()
-	drift := int64(math.Abs(float64(now.offset - account.used.offset)))
+	drift := int64(time.Duration(now.offset - account.used.offset).Abs())
 	account.errorNanos = max(account.errorNanos, account.used.round/2, drift+now.round/2)
 	account.offsetNanos = now.wall
 }
@@ -314,4 +301,19 @@ func (d *Driver) tell(ctx context.Context, m message, body []byte) error {
 		_, err := to.ask(ctx, m, body)
 		return err
 	})
+}
+
+// join adds an agent's tally t to all, the sum of the other agents' tallies.
+// The times of both must have the same origin.
+func join(all, t request.Tally) request.Tally {
+	all.End, all.DrainEnd = max(all.End, t.End), max(all.DrainEnd, t.DrainEnd)
+	all.Sent += t.Sent
+	all.BusyShare = append(all.BusyShare, t.BusyShare...)
+	all.CPUNanos = append(all.CPUNanos, t.CPUNanos...)
+	all.Spinning = all.Spinning || t.Spinning
+	all.TargetGone = all.TargetGone || t.TargetGone
+	all.Connections += t.Connections
+	all.Dropped += t.Dropped
+	all.Aborted = cmp.Or(all.Aborted, t.Aborted)
+	return all
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -449,13 +450,12 @@ func TestAskWithoutAnAgentEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer link.Close()
-	m := &member{crew: &Crew{link: link}, card: Card{ID: "left", Name: "a"}}
-	if _, err := m.ask(context.Background(), message{Kind: kindClaim}, nil); !errors.Is(err, nats.ErrNoResponders) {
+	m := &member{crew: &Crew{link: link}, card: Card{ID: "left", Name: "a"}, last: time.Now()}
+	if _, err := m.ask(context.Background(), message{Kind: kindClaim}, nil); err == nil || !strings.Contains(err.Error(), "agent a is lost") {
 		t.Errorf("an agent that left: %v", err)
 	}
 	link.conn.Close()
-	m.state = &message{}
-	m.last = time.Now().Add(time.Hour)
+	m.lost, m.last = nil, time.Now().Add(time.Hour)
 	if _, err := m.ask(context.Background(), message{Kind: kindClaim}, nil); !errors.Is(err, nats.ErrConnectionClosed) {
 		t.Errorf("a closed link: %v", err)
 	}
@@ -480,10 +480,38 @@ func TestClock(t *testing.T) {
 	}
 }
 
-func TestErrorsInOneLine(t *testing.T) {
-	a, b := errors.New("a is lost"), errors.New("b is lost")
-	all := oneLine(oneLine(nil, a), nil, b)
-	if all.Error() != "a is lost; b is lost" || !errors.Is(all, a) || !errors.Is(all, b) || oneLine(nil, nil) != nil {
-		t.Errorf("%v", all)
+// roundsTask is a Task that calls round in each round of Driver.follow.
+type roundsTask struct {
+	*fakeTask
+	round func()
+}
+
+func (task roundsTask) News() []byte {
+	task.round()
+	return nil
+}
+
+// TestFaultIsNamedOnce lets one agent fail while another one needs several
+// rounds of follow to end. The reasons must name the fault only once.
+func TestFaultIsNamedOnce(t *testing.T) {
+	t.Parallel()
+	link, err := Open(LinkOptions{Listen: "127.0.0.1:0", Pace: calm})
+	if err != nil {
+		t.Fatal(err)
+	}
+	link.Close() // every message to an agent fails at once
+	crew := &Crew{link: link}
+	failed := &member{crew: crew, card: Card{Name: "a"}, last: time.Now(), state: &message{Ended: true, Fault: "it broke"}}
+	slow := &member{crew: crew, card: Card{Name: "b"}, last: time.Now(), index: 1}
+	crew.members = []*member{failed, slow}
+	rounds := 0
+	reasons := (&Driver{crew: crew}).follow(t.Context(), roundsTask{newFakeTask(""), func() {
+		rounds++
+		if rounds == 3 {
+			slow.giveUp(errors.New("agent b is lost"))
+		}
+	}})
+	if want := []string{"agent a: it broke", "agent b is lost"}; !slices.Equal(reasons, want) {
+		t.Errorf("%q, want %q", reasons, want)
 	}
 }

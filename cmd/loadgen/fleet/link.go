@@ -95,8 +95,7 @@ func (o *LinkOptions) address() (host string, port int, err error) {
 	if port, err = strconv.Atoi(text); err != nil || port < 0 || port > 65535 {
 		return "", 0, fmt.Errorf("%q: %q is no port", o.Listen, text)
 	}
-	host = cmp.Or(host, "0.0.0.0")
-	return host, port, nil
+	return cmp.Or(host, "0.0.0.0"), port, nil
 }
 
 // url returns the URL of the server to connect to, with scheme and port.
@@ -118,8 +117,7 @@ func (o *LinkOptions) url() (*url.URL, error) {
 // IsLoopback reports whether a host is a loopback address, which only this
 // machine can reach. It sends no DNS queries.
 func IsLoopback(host string) bool {
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
+	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }
 
 // Link is a connection to a NATS server. The server may run in this process.

@@ -94,8 +94,7 @@ func pack(m any) []byte {
 	return text.Bytes()
 }
 
-func unpack(text []byte) (*message, error) {
-	var m message
-	err := gob.NewDecoder(bytes.NewReader(text)).Decode(&m)
-	return &m, err
+func unpack[T any](text []byte) (value T, err error) {
+	err = gob.NewDecoder(bytes.NewReader(text)).Decode(&value)
+	return value, err
 }
