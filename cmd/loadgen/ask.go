@@ -7,12 +7,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 
 	"slotbench/cmd/loadgen/engine"
 	"slotbench/internal/human"
-	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
 
@@ -28,8 +26,14 @@ type inUse struct {
 	perSec int64 // requests of other clients per second
 }
 
-// askUse asks each node of a target for its number of keys and its current load.
-func askUse(ctx context.Context, cluster targets.Cluster) (found inUse, err error) {
+// askUse opens the target, and asks each node for its number of keys and its
+// current load.
+func (o *targetOptions) askUse(ctx context.Context) (found inUse, err error) {
+	cluster, err := o.open(ctx)
+	if err != nil {
+		return found, err
+	}
+	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
 	stats, err := cluster.Stats(ctx)
 	if err != nil {
 		return found, err
@@ -79,12 +83,8 @@ func (o *runCommand) askFirst(ctx context.Context, probes bool) error {
 		return nil
 	}
 	o.mentionOwed()
-	cluster, err := o.open(ctx)
+	found, err := o.askUse(ctx)
 	if err != nil {
-		return err
-	}
-	found, err := askUse(ctx, cluster)
-	if err = errors.Join(err, cluster.Close(ctx)); err != nil {
 		return err
 	}
 	if o.allowData {
@@ -118,11 +118,10 @@ func confirmed(in io.Reader, out io.Writer, remark string) bool {
 		if !lines.Scan() {
 			return false
 		}
-		answer := strings.ToLower(strings.TrimSpace(lines.Text()))
-		switch {
-		case slices.Contains([]string{"y", "yes"}, answer):
+		switch strings.ToLower(strings.TrimSpace(lines.Text())) {
+		case "y", "yes":
 			return true
-		case slices.Contains([]string{"n", "no"}, answer):
+		case "n", "no":
 			return false
 		}
 	}

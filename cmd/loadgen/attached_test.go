@@ -219,6 +219,9 @@ func (c *foreignCluster) keepSlot(state map[string]string, s int) {
 func TestAttachedClusterStaysAsItWas(t *testing.T) {
 	realServer(t)
 	all := os.Getenv("ATTACHED") != ""
+	if !all {
+		t.Parallel()
+	}
 	for _, e := range endings {
 		if !e.quick && !all {
 			continue

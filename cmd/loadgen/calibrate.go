@@ -16,6 +16,7 @@ import (
 	"slotbench/results"
 	"slotbench/results/report"
 	"slotbench/targets/null"
+	"slotbench/workloads"
 )
 
 // nullArg is a hidden argument. It makes this program run as a null responder,
@@ -138,9 +139,7 @@ func (o *calibrateOptions) run(cmd *cobra.Command) (err error) {
 	if err := setup.compile(); err != nil {
 		return err
 	}
-	progress := newProgressPrinter(o.stderr, o.quiet)
-	defer progress.end()
-	c, err := setup.calibrate(cmd.Context(), o.trial, progress)
+	c, err := setup.calibrate(cmd.Context(), o.trial)
 	if err != nil {
 		return err
 	}
@@ -150,7 +149,7 @@ func (o *calibrateOptions) run(cmd *cobra.Command) (err error) {
 			return err
 		}
 	}
-	progress.end()
+	o.progress.end()
 	if err := writeJSON(path, c); err != nil {
 		return err
 	}
@@ -160,33 +159,58 @@ func (o *calibrateOptions) run(cmd *cobra.Command) (err error) {
 	return report.CalibrationFile(o.stdout, c, reportOptions(o.stdout, path))
 }
 
-// calibrate starts the null responders, measures them, and stops them.
-func (s *setup) calibrate(ctx context.Context, trial time.Duration, progress *progressPrinter) (c *results.CalibrationFile, err error) {
-	self, err := os.Executable()
-	if err != nil {
-		return nil, fmt.Errorf("find this program, to run responders with it: %w", err)
-	}
+// calibrate measures the load generator with null responders.
+func (s *setup) calibrate(ctx context.Context, trial time.Duration) (c *results.CalibrationFile, err error) {
 	cpus, err := parseCPUs("--server-cpus", s.serverCPUs)
 	if err != nil {
 		return nil, err
 	}
+	if err := s.gather(ctx, "of responders"); err != nil {
+		return nil, err
+	}
+	raiseProcs(s.plan.Threads)
+	s.plan.Watch = s.progress.show
+	err = s.withResponders(ctx, cpus, func(session *engine.Session) (err error) {
+		c, err = engine.Calibrate(ctx, session, trial)
+		return err
+	})
+	return c, err
+}
+
+// libraryCost measures the cost of the run's client library itself. It uses one
+// null responder, and takes about three seconds.
+func (s *setup) libraryCost(ctx context.Context, rate float64) (cost *results.LibraryCost, err error) {
+	own := *s
+	own.targetOptions, own.readFrom = targetOptions{target: targetReference, nodes: 1}, ""
+	p := &own.plan
+	p.Rate, p.Arrival, p.Probe = engine.RateProbe, workloads.Poisson, engine.DefaultProbe // only valid values are needed here, since the session sets the rates
+	p.Duration, p.Phases, p.Requests, p.Events, p.Migrate, p.Reads, p.Seat = engine.DefaultDuration, nil, 0, nil, 0, nil, nil
+	p.Watch, p.Warn, p.Tell, p.Calibration, p.LibraryCost, p.Debts = nil, nil, nil, nil, nil, &engine.Debts{}
+	err = own.withResponders(ctx, nil, func(session *engine.Session) (err error) {
+		cost, err = engine.LibraryCost(ctx, session, rate)
+		return err
+	})
+	return cost, err
+}
+
+// withResponders starts a null responder for each node, calls use with a
+// session on them, and stops them.
+func (s *setup) withResponders(ctx context.Context, cpus []int, use func(*engine.Session) error) (err error) {
+	command, err := ownCommand(nullArg)
+	if err != nil {
+		return err
+	}
 	w := s.plan.Workload
 	valueBytes := min(null.MaxValueBytes, int(w.DataBytes()/max(1, w.Keys())))
-	if err := s.gather(ctx, s.program, "of responders", false, progress); err != nil {
-		return nil, err
-	}
-	cluster, err := null.Launch(ctx, null.Options{Command: []string{self, nullArg}, Nodes: s.nodes, ValueBytes: valueBytes, CPUs: cpus})
+	cluster, err := null.Launch(ctx, null.Options{Command: command, Nodes: s.nodes, ValueBytes: valueBytes, CPUs: cpus})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	defer func() { err = errors.Join(err, cluster.Close(ctx)) }()
-	raiseProcs(s.plan.Threads)
+	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
 	s.connect(cluster)
-	s.plan.Watch = progress.show
 	session, err := engine.Open(ctx, s.plan, false)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	defer func() { err = errors.Join(err, session.Close(ctx)) }()
-	return engine.Calibrate(ctx, session, trial)
+	return errors.Join(use(session), session.Close(ctx))
 }

@@ -126,31 +126,32 @@ func (o *capacityOptions) run(cmd *cobra.Command) error {
 		return err
 	}
 	defer release()
-	if err := setup.keepOwed(o.program, out); err != nil {
+	if err := setup.keepOwed(out); err != nil {
 		return err
 	}
-	progress := newProgressPrinter(o.stderr, o.quiet)
-	defer progress.end()
-	found, err := o.search(cmd.Context(), setup, plan, progress)
-	progress.end()
+	found, err := setup.searchCapacity(cmd.Context(), plan)
+	o.progress.end()
 	if found == nil {
 		return err
 	}
 	path := filepath.Join(out, results.CapacityFile)
 	err = errors.Join(err, o.moveAside(out, results.CapacityFile), writeJSON(path, found), o.print(found, path))
 	left := o.leftBehind()
-	if err == nil && found.Partial == "" && left {
-		return failed{}
-	}
-	if err == nil && found.Partial != "" {
+	switch {
+	case err != nil:
+		return err
+	case found.Partial != "":
 		fmt.Fprintln(o.stderr, "loadgen: the search is partial:", found.Partial)
-		return failed{}
+		return errReported
+	case left:
+		return errReported
 	}
-	return err
+	return nil
 }
 
-// search opens the target, searches for its capacity, and closes it.
-func (o *capacityOptions) search(ctx context.Context, setup *setup, plan engine.CapacityPlan, progress *progressPrinter) (found *results.Capacity, err error) {
+// searchCapacity opens and fills the target, searches for its capacity, and
+// undoes all changes.
+func (s *setup) searchCapacity(ctx context.Context, plan engine.CapacityPlan) (found *results.Capacity, err error) {
 	plan.Tell = func(t results.CapacityTrial) {
 		verdict, load := "meets it", "idle"
 		if !t.Passed {
@@ -159,32 +160,23 @@ func (o *capacityOptions) search(ctx context.Context, setup *setup, plan engine.
 		if t.During {
 			load = "migrating"
 		}
-		progress.say("%-9s  %8.0f/s  p99 %s  %s", load, t.RatePerSec, time.Duration(t.Response.P99*1e3).Round(time.Microsecond), verdict)
+		s.progress.say("%-9s  %8.0f/s  p99 %s  %s", load, t.RatePerSec, time.Duration(t.Response.P99*1e3).Round(time.Microsecond), verdict)
 	}
-	err = setup.withSession(ctx, progress, func(s *engine.Session) (err error) {
-		found, err = engine.Capacity(ctx, s, plan)
-		return err
-	})
-	return found, err
-}
-
-// withSession opens the target, fills it, calls use, and undoes all changes.
-func (s *setup) withSession(ctx context.Context, progress *progressPrinter, use func(*engine.Session) error) (err error) {
-	cluster, err := s.openTarget(ctx, progress)
+	cluster, err := s.openTarget(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
-	s.plan.Watch = progress.show
+	s.plan.Watch = s.progress.show
 	session, err := engine.Open(ctx, s.plan, true)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	err = use(session)
+	found, err = engine.Capacity(ctx, session, plan)
 	if left := session.Close(ctx); left != nil {
-		progress.say("warning: %v", left)
+		s.progress.say("warning: %v", left)
 	}
-	return err
+	return found, err
 }
 
 func (o *capacityOptions) print(c *results.Capacity, path string) error {
@@ -192,13 +184,4 @@ func (o *capacityOptions) print(c *results.Capacity, path string) error {
 		return json.NewEncoder(o.stdout).Encode(c)
 	}
 	return report.Capacity(o.stdout, c, engine.TaxSentence(c), reportOptions(o.stdout, path))
-}
-
-// writeJSON writes a value to a file as JSON.
-func writeJSON(path string, value any) error {
-	text, err := json.MarshalIndent(value, "", "  ")
-	if err != nil {
-		return err
-	}
-	return results.WriteFile(path, append(text, '\n'))
 }

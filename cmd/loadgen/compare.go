@@ -4,11 +4,12 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
+	"slotbench/results"
 	"slotbench/results/compare"
 	"slotbench/results/report"
 )
@@ -23,10 +24,8 @@ const (
 // compareOptions holds the flags of the compare command.
 type compareOptions struct {
 	*program
-	gateOptions
-	format  string
-	primary string
-	names   []string
+	comparisonOptions
+	format string
 }
 
 func newCompare(p *program) *cobra.Command {
@@ -73,7 +72,7 @@ these runs could have shown. "loadgen help comparing-runs" explains the method.
 	f := cmd.Flags()
 	f.SortFlags = false
 	f.StringVar(&o.format, "format", formatTable, "format of the comparison on stdout: "+listed(report.ComparisonFormats))
-	registerNames(f, &o.names)
+	o.registerNames(f)
 	f.StringVar(&o.primary, "primary", "", "`metric` that decides the conclusion; choose it before you see the results")
 	o.gateOptions.register(f)
 	return cmd
@@ -83,15 +82,7 @@ func (o *compareOptions) run(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return misusef("compare wants runs: A B, A1 A2 -- B1 B2, or a folder that run --vs wrote (see loadgen compare --help)")
 	}
-	if err := checkComparisonFormat(o.format); err != nil {
-		return err
-	}
-	gates, err := o.parseGates(cmd.Flags().Changed, true)
-	if err != nil {
-		return err
-	}
-	primary, err := primaryMetric(o.primary)
-	if err != nil {
+	if err := o.parseComparison(o.format, cmd.Flags().Changed, true); err != nil {
 		return err
 	}
 	sides, err := readSides(args, cmd.ArgsLenAtDash())
@@ -101,32 +92,40 @@ func (o *compareOptions) run(cmd *cobra.Command, args []string) error {
 	if err := renameSides(sides, o.names); err != nil {
 		return err
 	}
-	c, err := compare.Compare(sides, compare.Options{Primary: primary})
+	c, err := compare.Compare(sides, compare.Options{Primary: o.metric})
 	if err != nil {
 		return usageError{err}
 	}
-	c.Gates = c.Judge(gates)
+	c.Gates = c.Judge(o.gates)
 	if err := writeComparison(o.program, o.format, c, sides, ""); err != nil {
 		return err
 	}
 	return o.enforceCompared(o.program, o.format, c.Gates)
 }
 
-// primaryMetric returns the metric with the given name, or nil for "".
-func primaryMetric(name string) (*compare.Metric, error) {
-	if name == "" {
-		return nil, nil
-	}
-	m, err := compare.MetricNamed(name)
-	if err != nil {
-		return nil, misusef("--primary: %w", err)
-	}
-	return m, nil
+// comparisonOptions holds the flags of all commands that compare sides.
+type comparisonOptions struct {
+	gateOptions
+	names   []string
+	primary string
+	metric  *compare.Metric // the metric that primary names; nil: the default
 }
 
-func checkComparisonFormat(format string) error {
+func (o *comparisonOptions) registerNames(f *pflag.FlagSet) {
+	f.StringArrayVar(&o.names, "name", nil, "`name` of a side in all output, as 'Redis 8'; repeat the flag in the order of the sides")
+}
+
+// parseComparison checks the format of a comparison, and parses its gates and
+// its primary metric. relative reports whether there are sides to compare.
+func (o *comparisonOptions) parseComparison(format string, given func(string) bool, relative bool) (err error) {
 	if err := report.CheckComparisonFormat(format); err != nil {
 		return misusef("--%w", err)
+	}
+	if err := o.parseGates(given, relative); err != nil || o.primary == "" {
+		return err
+	}
+	if o.metric, err = compare.MetricNamed(o.primary); err != nil {
+		return misusef("--primary: %w", err)
 	}
 	return nil
 }
@@ -150,13 +149,7 @@ func keepComparison(folder string, c *compare.Comparison, sides []compare.Side) 
 	if err != nil {
 		return fmt.Errorf("comparison: %w", err)
 	}
-	for _, f := range []struct {
-		name    string
-		content []byte
-	}{{comparisonFile, text.Bytes()}, {comparisonPage, page.Bytes()}} {
-		if err := os.WriteFile(filepath.Join(folder, f.name), f.content, 0o644); err != nil {
-			return fmt.Errorf("comparison: %w", err)
-		}
-	}
-	return nil
+	return errors.Join(
+		results.WriteFile(filepath.Join(folder, comparisonFile), text.Bytes()),
+		results.WriteFile(filepath.Join(folder, comparisonPage), page.Bytes()))
 }

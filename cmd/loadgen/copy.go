@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
+	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"slotbench/cmd/loadgen/engine/machine"
 	"slotbench/internal/cli"
 	"slotbench/internal/endpoint"
 	"slotbench/internal/rdb"
@@ -26,30 +29,22 @@ import (
 // copyOptions holds the flags of the copy command.
 type copyOptions struct {
 	*program
-	match, slots string
+	slots        string
 	kinds        []string
 	maxRate      string
 	maxLatency   string
 	onConflict   string
-	dryRun       bool
-	verify       bool
-	snapshot     string
 	binary       string
 	undo         string
-	log          string
 	follow       bool
 	switches     bool
-	maxLag       time.Duration
-	maxPause     time.Duration
-	without      []string
+	switchLimits transfer.Switch
 	format       string
-	quiet        bool
 	tls          cli.TLS
 	maps         cli.AddressRules
 
 	source, target string
-	options        transfer.Options
-	progress       *progressPrinter
+	options        transfer.Options  // flags that need no parsing are stored here directly
 	watched        []targets.Cluster // targets whose primary is found through Sentinels
 	aof            *transfer.FileLog // the append-only file to copy from; nil if the source is a server or an RDB file
 }
@@ -106,25 +101,25 @@ could not be read.`,
 
 func (o *copyOptions) register(f *pflag.FlagSet) {
 	f.SortFlags = false
-	f.StringVar(&o.match, "match", "", "copy only keys that match this `pattern`, as in KEYS")
+	f.StringVar(&o.options.Match, "match", "", "copy only keys that match this `pattern`, as in KEYS")
 	f.StringSliceVar(&o.kinds, "type", nil, "copy only keys of these `types`: string, hash, list, set, zset, stream")
 	f.StringVar(&o.slots, "slot", "", "copy only keys in these `slots`, as 0-99,200")
 	f.StringVar(&o.maxRate, "max-rate", "", "largest number of `bytes` to read and write a second, as 50mb")
 	f.StringVar(&o.maxLatency, "max-latency", "150%", "while others use the source, slow down if its p99 latency exceeds this `time`, as 5ms, or this share of its latency before the copy; off: never")
 	f.StringVar(&o.onConflict, "on-conflict", string(transfer.Fail), "what to do if the target has a `key` already: fail, skip or replace")
-	f.BoolVar(&o.dryRun, "dry-run", false, "read everything, and say what would be copied, but write nothing")
-	f.BoolVar(&o.verify, "verify", false, "read the source again after the copy, and compare every copied value and expiry")
+	f.BoolVar(&o.options.DryRun, "dry-run", false, "read everything, and say what would be copied, but write nothing")
+	f.BoolVar(&o.options.Verify, "verify", false, "read the source again after the copy, and compare every copied value and expiry")
 	f.BoolVar(&o.follow, "follow", false, "keep copying the changes on the source until Ctrl-C")
 	f.BoolVar(&o.switches, "switch", false, "follow until clients may switch to the target, and hold the source's writes for that")
-	f.DurationVar(&o.maxLag, "max-lag", time.Second, "with --switch: how far the target may be `behind` when the source's writes are held")
-	f.DurationVar(&o.maxPause, "max-pause", 10*time.Second, "with --switch: `time` for which the source holds writes while the rest is copied, and again while clients switch")
-	f.StringSliceVar(&o.without, "without", nil, "with --switch: `features` that the target lacks and that clients do not need: "+strings.Join(transfer.Needs(), ", "))
-	f.StringVar(&o.snapshot, "snapshot", "", "with --on-conflict replace: `folder` in which to keep the replaced values")
+	f.DurationVar(&o.switchLimits.MaxLag, "max-lag", time.Second, "with --switch: how far the target may be `behind` when the source's writes are held")
+	f.DurationVar(&o.switchLimits.Pause, "max-pause", 10*time.Second, "with --switch: `time` for which the source holds writes while the rest is copied, and again while clients switch")
+	f.StringSliceVar(&o.options.Without, "without", nil, "with --switch: `features` that the target lacks and that clients do not need: "+strings.Join(transfer.Needs(), ", "))
+	f.StringVar(&o.options.Snapshot, "snapshot", "", "with --on-conflict replace: `folder` in which to keep the replaced values")
 	f.StringVar(&o.binary, "binary", "", "server that loads an append-only file (default: redis-server or valkey-server)")
 	f.StringVar(&o.undo, "undo", "", "put back the replaced values from this `folder` of a copy with --snapshot")
-	f.StringVar(&o.log, "log", "", "`file` in which copy notes what it writes (default: copy-SOURCE-TARGET.jsonl, with their first addresses)")
+	f.StringVar(&o.options.Log, "log", "", "`file` in which copy notes what it writes (default: copy-SOURCE-TARGET.jsonl, with their first addresses)")
 	f.StringVar(&o.format, "format", formatTable, "format of the summary on stdout: table or json")
-	f.BoolVar(&o.quiet, "quiet", false, "print no progress on stderr")
+	o.progress.register(f)
 	o.maps.Register(f, "a cluster")
 	o.tls.Register(f)
 }
@@ -165,13 +160,13 @@ func (o *copyOptions) checkCombination(fromFile bool, given func(string) bool) e
 	switch {
 	case (o.follow || o.switches) && fromFile:
 		return misusef("--follow and --switch want a running source, not a file")
-	case (o.follow || o.switches) && o.dryRun:
+	case (o.follow || o.switches) && o.options.DryRun:
 		return misusef("--dry-run reads once: leave out --follow and --switch")
 	case !o.switches && (given("max-lag") || given("max-pause") || given("without")):
 		return misusef("--max-lag, --max-pause and --without belong to --switch")
-	case o.switches && (o.maxLag <= 0 || o.maxPause < time.Second):
+	case o.switches && (o.switchLimits.MaxLag <= 0 || o.switchLimits.Pause < time.Second):
 		return misusef("want a --max-lag above 0 and a --max-pause of 1s or more")
-	case o.snapshot != "" && o.onConflict != string(transfer.Replace):
+	case o.options.Snapshot != "" && o.onConflict != string(transfer.Replace):
 		return misusef("--snapshot keeps what is replaced, which takes --on-conflict replace")
 	case o.source == o.target:
 		return misusef("source and target are the same: %s", endpoint.Redacted(o.target))
@@ -194,14 +189,10 @@ func (o *copyOptions) check(given func(string) bool) error {
 	if _, err := o.maps.Reach(); err != nil {
 		return usageError{err}
 	}
-	o.progress = newProgressPrinter(o.stderr, o.quiet)
-	o.options = transfer.Options{
-		Match: o.match, OnConflict: transfer.Conflict(o.onConflict), DryRun: o.dryRun, Verify: o.verify, Probe: true,
-		Snapshot: o.snapshot, Follow: o.follow || o.switches, Without: o.without,
-		Progress: new(transfer.Progress), Tell: o.say,
-	}
+	o.options.OnConflict, o.options.Follow = transfer.Conflict(o.onConflict), o.follow || o.switches
+	o.options.Probe, o.options.Progress, o.options.Tell = true, new(transfer.Progress), o.say
 	if o.switches {
-		o.options.Switch = &transfer.Switch{MaxLag: o.maxLag, Pause: o.maxPause}
+		o.options.Switch = &o.switchLimits
 	}
 	if err := o.readFilters(); err != nil {
 		return err
@@ -210,14 +201,12 @@ func (o *copyOptions) check(given func(string) bool) error {
 		return err
 	}
 	if o.maxRate != "" {
-		rate, err := parseScaled(strings.TrimSuffix(o.maxRate, "/s"), map[string]int64{"b": 1, "kb": 1e3, "mb": 1e6, "gb": 1e9})
-		if err != nil {
+		if o.options.MaxRate, err = parseScaled(strings.TrimSuffix(o.maxRate, "/s"), byteUnits); err != nil {
 			return misusef("--max-rate %q: want bytes a second, as 500kb, 50mb or 1gb", o.maxRate)
 		}
-		o.options.MaxRate = rate
 	}
 	if err := o.options.Validate(); err != nil {
-		return usageError{fmt.Errorf("--%w", err)}
+		return misusef("--%w", err)
 	}
 	return nil
 }
@@ -295,8 +284,7 @@ func (o *copyOptions) run(ctx context.Context, given func(string) bool) (err err
 		defer from.Close()
 		source = transfer.Running(from)
 	}
-	o.options.Log = o.log
-	if o.log == "" {
+	if o.options.Log == "" {
 		if o.options.Log, err = o.findLog(ctx, source, target); err != nil {
 			return err
 		}
@@ -344,7 +332,7 @@ func (o *copyOptions) transfer(ctx context.Context, source transfer.Source, targ
 
 // putBack restores the values on the target that earlier copies replaced.
 func (o *copyOptions) putBack(ctx context.Context, args []string, given func(string) bool) error {
-	if o.snapshot != "" || given("on-conflict") || given("log") {
+	if o.options.Snapshot != "" || given("on-conflict") || given("log") {
 		return misusef("--undo replaces what a copy has written: --snapshot, --on-conflict and --log do not apply")
 	}
 	source, addrs, err := transfer.Snapshot(o.undo)
@@ -387,6 +375,55 @@ func (o *copyOptions) print(s *transfer.Summary) error {
 	if o.format == formatJSON {
 		return json.NewEncoder(o.stdout).Encode(s)
 	}
-	_, err := fmt.Fprint(o.stdout, copySummary(s, o.dryRun))
+	_, err := fmt.Fprint(o.stdout, copySummary(s, o.options.DryRun))
 	return err
+}
+
+// loadLog starts a server on this machine, loads an append-only file into it,
+// and returns the server as the source of the copy.
+//
+// The file's commands can't be sent to the target itself, because the result
+// would be wrong. The target has keys of its own, a command may need slots of
+// several nodes, and after an interruption some commands would run twice. The
+// local server makes the result exact. It needs as much memory as the server
+// that wrote the file.
+func (o *copyOptions) loadLog(ctx context.Context, log *transfer.FileLog) (source transfer.Source, end func() error, err error) {
+	command, err := o.loader()
+	if err != nil {
+		return nil, nil, err
+	}
+	launched, err := redis.Launch(ctx, redis.LaunchOptions{Nodes: 1, Command: command,
+		Args: []string{"--repl-diskless-load", "on-empty-db"}})
+	if err != nil {
+		return nil, nil, fmt.Errorf("start a server to load %s: %w", log.Name, err)
+	}
+	stop := func() error { return launched.Close(context.WithoutCancel(ctx)) }
+	server, err := redis.Connect(ctx, "redis://"+launched.Access().Addrs[0], redis.AttachOptions{})
+	if err != nil {
+		return nil, nil, errors.Join(err, stop())
+	}
+	end = func() error { return errors.Join(server.Close(), stop()) }
+	free := machine.FreeBytes(os.Getpid())
+	if err := log.Into(ctx, server, transfer.FeedOptions{MemoryBytes: max(0, free/10*8)}); err != nil {
+		if o.binary == "" && command[0] != "redis-server" && command[0] != "valkey-server" {
+			err = fmt.Errorf("%w (the reference server loaded it, because redis-server and valkey-server are not installed)", err)
+		}
+		return nil, nil, errors.Join(err, end())
+	}
+	return transfer.Loaded(server, log.Name), end, nil
+}
+
+// loader returns the command line of the server that loads a file. It prefers
+// an installed Redis or Valkey, since the reference server has neither modules
+// nor functions.
+func (o *copyOptions) loader() ([]string, error) {
+	if o.binary != "" {
+		return []string{o.binary}, nil
+	}
+	for _, name := range []string{"redis-server", "valkey-server"} {
+		if _, err := exec.LookPath(name); err == nil {
+			return []string{name}, nil
+		}
+	}
+	return ownCommand(nodeArg)
 }

@@ -9,6 +9,7 @@ import (
 
 	"slotbench/internal/human"
 	"slotbench/internal/lists"
+	"slotbench/targets/nodes"
 	"slotbench/targets/tend"
 	"slotbench/targets/tend/transfer"
 )
@@ -26,29 +27,22 @@ func (o *copyOptions) watch(ctx context.Context) (end func()) {
 	if o.progress.terminal {
 		every = copyDrawInterval
 	}
-	ended := make(chan struct{})
+	ctx, stop := context.WithCancel(context.WithoutCancel(ctx)) // an interrupted copy still finishes its last writes
 	var printing sync.WaitGroup
 	begun := time.Now()
 	printing.Go(func() {
-		tick := time.NewTicker(every)
-		defer tick.Stop()
-		for {
-			select {
-			case <-tick.C:
-				line := copyProgress(o.options.Progress, time.Since(begun))
-				if o.progress.terminal {
-					o.progress.showStep(line, 0)
-				} else {
-					o.say(line)
-				}
-			case <-ended:
-				o.progress.end()
-				return
+		for nodes.Pause(ctx, every) == nil {
+			line := copyProgress(o.options.Progress, time.Since(begun))
+			if o.progress.terminal {
+				o.progress.showStep(line, 0)
+			} else {
+				o.say(line)
 			}
 		}
+		o.progress.end()
 	})
 	return func() {
-		close(ended)
+		stop()
 		printing.Wait()
 	}
 }

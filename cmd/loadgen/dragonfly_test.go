@@ -52,7 +52,7 @@ func TestRepairOfADragonfly(t *testing.T) {
 		file.Changes.Servers = append(file.Changes.Servers, tend.ServerBefore{ID: node.ID, Addr: node.Addr()})
 	}
 	path := filepath.Join(t.TempDir(), owedFile)
-	if err := file.write(path); err != nil {
+	if err := writeJSON(path, &file); err != nil {
 		t.Fatal(err)
 	}
 	var stdout, stderr bytes.Buffer

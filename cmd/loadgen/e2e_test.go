@@ -6,8 +6,11 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/json"
+	"errors"
+	"flag"
 	"fmt"
 	"io"
+	"log"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -15,7 +18,6 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -24,28 +26,33 @@ import (
 	"slotbench/targets/launch"
 )
 
-// buildBinary builds loadgen once and returns its path.
-var buildBinary = sync.OnceValues(func() (string, error) {
-	dir, err := os.MkdirTemp("", "loadgen-test-*") // on the same file system as t.TempDir, so that tests can make hard links to the binary
-	if err != nil {
-		return "", err
-	}
-	path := filepath.Join(dir, "loadgen")
-	if text, err := exec.Command("go", "build", "-o", path, ".").CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build: %w\n%s", err, text)
-	}
-	return path, nil
-})
+// binary is the path of a copy of the test binary. Under the name loadgen, it
+// runs main instead of the tests, which saves building the program.
+var binary string
+
+// parallelTests is the smallest number of tests that run at the same time by
+// default. Most tests here only wait for runs that send a light load.
+const parallelTests = 4
 
 func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && os.Args[1] == launch.GuardArg {
-		os.Exit(launch.Guard())
+	if filepath.Base(os.Args[0]) == "loadgen" || len(os.Args) > 1 && os.Args[1] == launch.GuardArg {
+		main()
 	}
-	code := m.Run()
-	if path, err := buildBinary(); err == nil {
-		_ = os.RemoveAll(filepath.Dir(path))
+	dir, err := os.MkdirTemp(os.Getenv("GOTMPDIR"), "loadgen-test-*") // on the same file system as t.TempDir, so that tests can make hard links to the binary
+	if err != nil {
+		log.Fatal(err)
 	}
-	os.Exit(code)
+	defer os.RemoveAll(dir)
+	binary = filepath.Join(dir, "loadgen")
+	self, err := os.ReadFile("/proc/self/exe")
+	if err != nil {
+		log.Fatal(err)
+	}
+	err = errors.Join(os.WriteFile(binary, self, 0o700), flag.Set("test.parallel", strconv.Itoa(max(parallelTests, runtime.GOMAXPROCS(0)))))
+	if err != nil {
+		log.Fatal(err)
+	}
+	m.Run()
 }
 
 // patience is the longest time that a test waits for a process.
@@ -68,15 +75,11 @@ type loadgenProcess struct {
 // that still run, and fails the test if there were any.
 func start(t *testing.T, args ...string) *loadgenProcess {
 	t.Helper()
-	built, err := buildBinary()
-	if err != nil {
-		t.Fatal(err)
-	}
 	dir := t.TempDir()
 	p := &loadgenProcess{t: t, dir: dir, path: filepath.Join(dir, "loadgen"), phases: make(chan string, 1000), ended: make(chan error, 1)}
 	// Link the binary instead of copying it. A copy could not be executed
 	// if another test forked while the copy was open for writing.
-	if err := os.Link(built, p.path); err != nil {
+	if err := os.Link(binary, p.path); err != nil {
 		t.Fatal(err)
 	}
 	p.cmd = exec.Command(p.path, args...)
@@ -182,7 +185,7 @@ func (p *loadgenProcess) record() *results.Record {
 }
 
 // brief holds flags that make a run short.
-var brief = []string{"--rate", "2000", "--warmup", "100ms", "--duration", "1s", "--keys", "5000", "--format", "json", "--out", "run"}
+var brief = []string{"--rate", "2000", "--warmup", "100ms", "--duration", "1s", "--keys", "5000", "--files=false", "--format", "json", "--out", "run"}
 
 func briefly(args ...string) []string { return append(append([]string{"run"}, brief...), args...) }
 
@@ -256,7 +259,8 @@ func TestSignals(t *testing.T) {
 			continue
 		}
 		t.Run(fmt.Sprintf("%s when %s", test.signal, test.at), func(t *testing.T) {
-			p := start(t, briefly("--duration", "30s")...)
+			t.Parallel()
+			p := start(t, briefly("--duration", "30s", "--nodes", "2")...)
 			p.reach(test.at)
 			if err := p.cmd.Process.Signal(test.signal); err != nil {
 				t.Fatal(err)
@@ -292,12 +296,8 @@ func TestSignals(t *testing.T) {
 func TestReaderGoesAway(t *testing.T) {
 	t.Parallel()
 	_, up := bringUp(t, "--nodes", "1")
-	built, err := buildBinary()
-	if err != nil {
-		t.Fatal(err)
-	}
 	out := filepath.Join(t.TempDir(), "run")
-	cmd := exec.Command(built, briefly("--target", "redis://"+up.Addrs[0], "--migrate", "0", "--out", out)...)
+	cmd := exec.Command(binary, briefly("--target", "redis://"+up.Addrs[0], "--migrate", "0", "--out", out)...)
 	read, write, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -351,12 +351,8 @@ type upAddrs struct {
 // test ends.
 func bringUp(t *testing.T, args ...string) (*loadgenProcess, upAddrs) {
 	t.Helper()
-	built, err := buildBinary()
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := &loadgenProcess{t: t, path: built, phases: make(chan string), ended: make(chan error, 1)}
-	p.cmd = exec.Command(built, append([]string{"up", "--format", "json"}, args...)...)
+	p := &loadgenProcess{t: t, path: binary, phases: make(chan string), ended: make(chan error, 1)}
+	p.cmd = exec.Command(binary, append([]string{"up", "--format", "json"}, args...)...)
 	p.cmd.Stderr = &p.stderr
 	stdout, err := p.cmd.StdoutPipe()
 	if err == nil {

@@ -11,9 +11,10 @@ import (
 // Meanwhile, slots move. The run must not count evicted keys as errors or
 // losses.
 func TestCacheAtItsLimit(t *testing.T) {
+	t.Parallel()
 	p := start(t, "run", "--workload", "twitter-52", "--keys", "20000", "--value-size", "2000", "--fill-misses", "--nodes", "2", "--migrate", "200",
 		"--server-arg", "maxmemory 18mb", "--server-arg", "maxmemory-policy allkeys-lru",
-		"--rate", "1000", "--warmup", "100ms", "--duration", "2s", "--interval", "250ms", "--format", "json", "--out", "run")
+		"--rate", "1000", "--warmup", "100ms", "--duration", "2s", "--interval", "250ms", "--files=false", "--format", "json", "--out", "run")
 	if exit := p.wait(); exit != exitOK {
 		t.Fatalf("exit code %d\n%s", exit, p.stderr.String())
 	}

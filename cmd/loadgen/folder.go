@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -96,4 +97,14 @@ func (p *program) moveAside(dir, file string) error {
 // folder, named after the time and the given name.
 func folderOf(out string, started time.Time, name string) string {
 	return cmp.Or(out, filepath.Join(runsFolder, started.Format("20060102-150405")+"-"+fileName(name)))
+}
+
+// writeJSON writes a value to a file as JSON. It replaces an older file
+// atomically.
+func writeJSON(path string, value any) error {
+	text, err := json.MarshalIndent(value, "", "  ")
+	if err != nil {
+		return err
+	}
+	return results.WriteFile(path, append(text, '\n'))
 }

@@ -2,11 +2,11 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"slices"
 
 	"github.com/spf13/pflag"
 
-	"slotbench/results"
 	"slotbench/results/compare"
 	"slotbench/results/report"
 )
@@ -14,8 +14,9 @@ import (
 // gateOptions holds the flags for gates: limits that the results of a run or a
 // comparison must keep.
 type gateOptions struct {
-	gates   []string
-	unclear int
+	gateTexts []string
+	gates     []compare.Gate // the parsed gateTexts
+	unclear   int
 }
 
 const gateHelp = `A gate is METRIC < LIMIT or METRIC > LIMIT. A limit with a sign and per cent
@@ -42,28 +43,28 @@ limit, the run cannot tell.
 In CI use --cannot-tell-exit 4: then 3 is a regression, and 4 is noise.`
 
 func (o *gateOptions) register(f *pflag.FlagSet) {
-	f.StringArrayVar(&o.gates, "gate", nil, "`limit` that must hold, as 'p99 < 2ms'; may be repeated; exit code 3 if one fails")
+	f.StringArrayVar(&o.gateTexts, "gate", nil, "`limit` that must hold, as 'p99 < 2ms'; may be repeated; exit code 3 if one fails")
 	f.IntVar(&o.unclear, "cannot-tell-exit", exitGate, "exit `code` if no gate failed, but the runs do not suffice to decide one (4 in CI, to tell noise from a regression; 0 to let it pass)")
 }
 
 // parseGates parses the gates. If relative is false, it returns an error for
 // relative gates, since they need a second side to compare with.
-func (o *gateOptions) parseGates(given func(string) bool, relative bool) ([]compare.Gate, error) {
-	gates, err := compare.ParseGates(o.gates)
+func (o *gateOptions) parseGates(given func(string) bool, relative bool) (err error) {
+	o.gates, err = compare.ParseGates(o.gateTexts)
 	switch {
 	case err != nil:
-		return nil, misusef("--%w", err)
-	case given("cannot-tell-exit") && len(gates) == 0:
-		return nil, misusef("--cannot-tell-exit %d requires a --gate", o.unclear)
+		return misusef("--%w", err)
+	case given("cannot-tell-exit") && len(o.gates) == 0:
+		return misusef("--cannot-tell-exit %d requires a --gate", o.unclear)
 	case !slices.Contains([]int{exitOK, exitFailed, exitGate, exitNoise}, o.unclear):
-		return nil, misusef("--cannot-tell-exit %d: want %d, %d, %d or %d", o.unclear, exitOK, exitFailed, exitGate, exitNoise)
+		return misusef("--cannot-tell-exit %d: want %d, %d, %d or %d", o.unclear, exitOK, exitFailed, exitGate, exitNoise)
 	}
-	for _, g := range gates {
+	for _, g := range o.gates {
 		if g.Relative && !relative {
-			return nil, misusef("--gate %q: a change needs something to compare with: add --vs TARGET, use loadgen compare, or give an absolute limit", g.Text)
+			return misusef("--gate %q: a change needs something to compare with: add --vs TARGET, use loadgen compare, or give an absolute limit", g.Text)
 		}
 	}
-	return gates, nil
+	return nil
 }
 
 // gateFailed is the error of a gate that did not pass. The result of the gate
@@ -72,13 +73,19 @@ type gateFailed struct{ code int }
 
 func (g gateFailed) Error() string { return fmt.Sprintf("a gate did not pass (exit %d)", g.code) }
 
-// enforce prints the results of all gates. It returns an error if a gate did
-// not pass.
-func (o *gateOptions) enforce(p *program, outcomes []compare.GateResult) error {
+// enforce prints the results of all gates to w. It returns the error for the
+// gate with the worst result, or nil if all gates passed.
+func (o *gateOptions) enforce(w io.Writer, outcomes []compare.GateResult) error {
 	for _, outcome := range outcomes {
-		fmt.Fprintln(p.stderr, "loadgen:", report.GateText(outcome))
+		fmt.Fprintln(w, "loadgen:", report.GateText(outcome))
 	}
-	return o.judged(outcomes)
+	switch worst := compare.Worst(outcomes); {
+	case worst == compare.Broken:
+		return gateFailed{exitGate}
+	case worst == compare.CannotTell && o.unclear != exitOK:
+		return gateFailed{o.unclear}
+	}
+	return nil
 }
 
 // enforceCompared prints and enforces the gates of a comparison. It does not
@@ -86,30 +93,7 @@ func (o *gateOptions) enforce(p *program, outcomes []compare.GateResult) error {
 // table already shows the results.
 func (o *gateOptions) enforceCompared(p *program, format string, outcomes []compare.GateResult) error {
 	if format == formatTable && isTerminal(p.stdout) {
-		return o.judged(outcomes)
+		return o.enforce(io.Discard, outcomes)
 	}
-	return o.enforce(p, outcomes)
-}
-
-// judged returns the error for the gate with the worst result, or nil if all
-// gates passed.
-func (o *gateOptions) judged(outcomes []compare.GateResult) error {
-	switch compare.Worst(outcomes) {
-	case compare.Broken:
-		return gateFailed{exitGate}
-	case compare.CannotTell:
-		if o.unclear != exitOK {
-			return gateFailed{o.unclear}
-		}
-	}
-	return nil
-}
-
-// enforceRun checks the gates for a single run.
-func (o *gateOptions) enforceRun(p *program, record *results.Record) error {
-	gates, err := compare.ParseGates(o.gates)
-	if err != nil {
-		return misusef("--%w", err)
-	}
-	return o.enforce(p, compare.JudgeRun(gates, record))
+	return o.enforce(p.stderr, outcomes)
 }

@@ -67,9 +67,9 @@ func TestAFailedGateHidesNothing(t *testing.T) {
 		want string
 	}{
 		{errors.Join(left, gate), left.Error()},
-		{errors.Join(errors.Join(left, failed{}), syscall.EPIPE), left.Error()},
+		{errors.Join(errors.Join(left, errReported), syscall.EPIPE), left.Error()},
 		{fmt.Errorf("run 1 of 5: %w", left), "run 1 of 5: " + left.Error()},
-		{errors.Join(gate, failed{}), ""},
+		{errors.Join(gate, errReported), ""},
 		{gate, ""},
 	} {
 		got := ""

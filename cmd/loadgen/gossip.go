@@ -1,12 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,7 +15,7 @@ import (
 	"slotbench/results/report"
 )
 
-// The cluster sizes that the gossip command measures by default.
+// The limits of the flags of the gossip command.
 const (
 	maxSimulated   = 1000
 	maxProcesses   = 64
@@ -33,7 +33,6 @@ type gossipOptions struct {
 	binary    string
 	timeout   time.Duration
 	format    string
-	quiet     bool
 }
 
 func newGossip(p *program) *cobra.Command {
@@ -70,7 +69,7 @@ timeouts.`,
 	f.StringVar(&o.binary, "binary", "", "`path` of the server to start with local:… (default: from PATH)")
 	f.DurationVar(&o.timeout, "node-timeout", 15*time.Second, "cluster-node-timeout of all nodes, which decides how often they ping each other")
 	f.StringVar(&o.format, "format", formatTable, "format of the figures on stdout: table, markdown, csv or json")
-	f.BoolVar(&o.quiet, "quiet", false, "print no progress on stderr")
+	p.progress.register(f)
 	return cmd
 }
 
@@ -110,8 +109,6 @@ func (o *gossipOptions) run(ctx context.Context) error {
 	if err := o.check(); err != nil {
 		return err
 	}
-	progress := newProgressPrinter(o.stderr, o.quiet)
-	defer progress.end()
 	var rows []report.GossipRow
 	var failure error
 	add := func(row report.GossipRow, err error) {
@@ -123,12 +120,12 @@ func (o *gossipOptions) run(ctx context.Context) error {
 	}
 	for _, nodes := range o.simulated {
 		if ctx.Err() == nil {
-			add(simulatedHeartbeat(ctx, nodes, o.timeout, progress.showStep))
+			add(simulatedHeartbeat(ctx, nodes, o.timeout, o.progress.showStep))
 		}
 	}
 	for _, nodes := range o.processes {
 		if ctx.Err() == nil {
-			add(o.measure(ctx, nodes, progress))
+			add(o.measure(ctx, nodes))
 		}
 	}
 	for _, row := range rows[:len(rows):len(rows)] {
@@ -138,30 +135,27 @@ func (o *gossipOptions) run(ctx context.Context) error {
 			}
 		}
 	}
-	progress.end()
-	if ctx.Err() != nil {
-		failure = context.Cause(ctx)
-	}
-	return errors.Join(failure, o.print(rows))
+	o.progress.end()
+	return errors.Join(cmp.Or(context.Cause(ctx), failure), o.print(rows))
 }
 
 // measure starts a cluster of real processes, and measures its gossip.
-func (o *gossipOptions) measure(ctx context.Context, nodes int, progress *progressPrinter) (row report.GossipRow, err error) {
+func (o *gossipOptions) measure(ctx context.Context, nodes int) (row report.GossipRow, err error) {
 	row.Nodes, row.How, row.Slots = nodes, o.target, int(slot.DefaultCount)
 	simulated, err := simulatedHeartbeat(ctx, nodes, o.timeout, func(string, float64) {})
 	if err != nil {
 		return row, err
 	}
-	progress.showStep(fmt.Sprintf("starting %d processes of %s", nodes, o.target), 0)
+	o.progress.showStep(fmt.Sprintf("starting %d processes of %s", nodes, o.target), 0)
 	t := targetOptions{target: o.target, nodes: nodes, binary: o.binary}
 	t.control = controlGossip
-	t.serverArgs = []string{"cluster-node-timeout " + strconv.FormatInt(o.timeout.Milliseconds(), 10)}
+	t.serverArgs = []string{fmt.Sprint("cluster-node-timeout ", o.timeout.Milliseconds())}
 	cluster, err := t.open(ctx)
 	if err != nil {
 		return row, err
 	}
 	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
-	measured, err := heartbeatOfProcesses(ctx, cluster, o.timeout, simulated.MessageBytes, progress.showStep)
+	measured, err := heartbeatOfProcesses(ctx, cluster, o.timeout, simulated.MessageBytes, o.progress.showStep)
 	if measured.How == "" {
 		return row, err
 	}

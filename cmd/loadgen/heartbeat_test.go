@@ -53,6 +53,7 @@ func TestHeartbeatWithSlots(t *testing.T) {
 }
 
 func TestHeartbeatOfProcesses(t *testing.T) {
+	t.Parallel()
 	const timeout = time.Second
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 4, Args: []string{"--cluster-node-timeout", "1000"}})
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)

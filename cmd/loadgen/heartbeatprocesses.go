@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,9 +41,12 @@ func heartbeatOfProcesses(ctx context.Context, cluster targets.Cluster, timeout 
 	if err := p.wait(ctx, "waiting until all nodes are linked", timeout/2); err != nil {
 		return row, err
 	}
-	if err := p.count(ctx, &row, timeout); err != nil {
+	cost, err := p.idleCost(ctx, timeout)
+	if err = cmp.Or(err, cost.uncounted); err != nil {
 		return row, err
 	}
+	row.CPUShare, row.MemoryBytes = cost.cpuShare, cost.memoryBytes
+	row.MessagesPerSec, row.BytesPerSec = cost.messagesPerSec, cost.messagesPerSec*size
 	show(fmt.Sprintf("%d processes: a slot moves, and a node dies", nodes), 0)
 	moved, err := p.move(ctx, timeout)
 	if err != nil {
@@ -66,68 +70,55 @@ type processes struct {
 
 // wait waits for the given time, and meanwhile shows how much of it has passed.
 func (p *processes) wait(ctx context.Context, what string, length time.Duration) error {
-	ticker := time.NewTicker(showEvery)
-	defer ticker.Stop()
-	for begun := time.Now(); ; {
+	for begun := time.Now(); time.Since(begun) < length; {
 		passed := time.Since(begun)
-		if passed >= length {
-			return nil
-		}
 		p.show(fmt.Sprintf("%d processes: %s", len(p.topology.Nodes), what), passed.Seconds()/length.Seconds())
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-time.After(length - passed):
-		case <-ticker.C:
+		if err := nodes.Pause(ctx, min(showEvery, length-passed)); err != nil {
+			return err
 		}
 	}
-}
-
-// count measures the messages and the CPU time of all nodes for the given time.
-func (p *processes) count(ctx context.Context, row *report.GossipRow, length time.Duration) error {
-	begun := time.Now()
-	before, err := p.sent(ctx)
-	if err != nil {
-		return err
-	}
-	if row.CPUShare, row.MemoryBytes, err = p.usage(ctx, length); err != nil {
-		return err
-	}
-	after, err := p.sent(ctx)
-	if err != nil {
-		return err
-	}
-	row.MessagesPerSec = float64(after-before) / time.Since(begun).Seconds()
-	row.BytesPerSec = row.MessagesPerSec * row.MessageBytes
 	return nil
 }
 
-// usage measures the nodes for the given time. It returns how many CPU cores
-// all nodes use together, and the mean memory of a node. A result is nil if the
-// system does not report it.
-func (p *processes) usage(ctx context.Context, length time.Duration) (share, memory *float64, err error) {
+// idleCost is what a cluster uses without clients.
+type idleCost struct {
+	cpuShare       *float64 // CPU cores that all nodes use together; nil: unknown
+	memoryBytes    *float64 // mean memory of a node; nil: unknown
+	messagesPerSec float64
+	uncounted      error // if not nil, the reason why messagesPerSec is unknown
+}
+
+// idleCost measures the nodes for the given time.
+func (p *processes) idleCost(ctx context.Context, length time.Duration) (cost idleCost, err error) {
 	begun := time.Now()
+	sentBefore, uncounted := p.sent(ctx)
 	before, err := p.Stats(ctx)
 	if err != nil {
-		return nil, nil, err
+		return cost, err
 	}
 	if err := p.wait(ctx, "counting", length); err != nil {
-		return nil, nil, err
+		return cost, err
+	}
+	sent, err := p.sent(ctx)
+	if err != nil && uncounted == nil {
+		return cost, err
 	}
 	after, err := p.Stats(ctx)
 	if err != nil {
-		return nil, nil, err
+		return cost, err
 	}
+	seconds := time.Since(begun).Seconds()
+	cost.messagesPerSec, cost.uncounted = float64(sent-sentBefore)/seconds, uncounted
 	cpu, bytes := time.Duration(0), 0.0
 	for i := range after {
 		if after[i].CPU < 0 || after[i].RSSBytes < 0 {
-			return nil, nil, nil
+			return cost, nil
 		}
 		cpu += after[i].CPU - before[i].CPU
 		bytes += float64(after[i].RSSBytes) / float64(len(after))
 	}
-	used := cpu.Seconds() / time.Since(begun).Seconds()
-	return &used, &bytes, nil
+	cost.cpuShare, cost.memoryBytes = new(cpu.Seconds()/seconds), &bytes
+	return cost, nil
 }
 
 // sent returns how many messages all nodes together have sent.
@@ -147,10 +138,10 @@ func (p *processes) sent(ctx context.Context) (int64, error) {
 	return sum, nil
 }
 
-// spread returns how long a change takes to reach all nodes. sees reports
-// whether a node's CLUSTER NODES shows the change. without is the index of a
-// node that is not asked.
-func (p *processes) spread(ctx context.Context, limit time.Duration, without int, sees func(text string) bool) (float64, error) {
+// spread returns how long a change of the node with the given id takes to reach
+// all nodes. shows reports whether this node's line of CLUSTER NODES shows the
+// change. without is the index of a node that is not asked.
+func (p *processes) spread(ctx context.Context, limit time.Duration, without int, id string, shows func(fields []string) bool) (float64, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	begun := time.Now()
@@ -160,7 +151,7 @@ func (p *processes) spread(ctx context.Context, limit time.Duration, without int
 		}
 		for {
 			text, err := p.Command(ctx, i, "CLUSTER", "NODES")
-			if err == nil && sees(text) {
+			if err == nil && shows(nodeLine(text, id)) {
 				break
 			}
 			if nodes.Pause(ctx, askEvery) != nil {
@@ -169,6 +160,17 @@ func (p *processes) spread(ctx context.Context, limit time.Duration, without int
 		}
 	}
 	return time.Since(begun).Seconds(), nil
+}
+
+// nodeLine returns the fields of a node's line in a reply to CLUSTER NODES, or
+// nil if there is no such line.
+func nodeLine(text, id string) []string {
+	for line := range strings.Lines(text) {
+		if strings.HasPrefix(line, id+" ") {
+			return strings.Fields(line)
+		}
+	}
+	return nil
 }
 
 // move gives a slot of the first node to the last one, as at the end of a
@@ -182,13 +184,8 @@ func (p *processes) move(ctx context.Context, timeout time.Duration) (float64, e
 			return 0, err
 		}
 	}
-	return p.spread(ctx, 4*timeout, -1, func(text string) bool {
-		for line := range strings.Lines(text) {
-			if fields := strings.Fields(line); len(fields) > 8 && fields[0] == to {
-				return strings.HasPrefix(fields[8]+"-", moved+"-") || strings.Contains(line, " "+moved+" ")
-			}
-		}
-		return false
+	return p.spread(ctx, 4*timeout, -1, to, func(fields []string) bool {
+		return len(fields) > 8 && (strings.HasPrefix(fields[8], moved+"-") || slices.Contains(fields[8:], moved))
 	})
 }
 
@@ -199,13 +196,7 @@ func (p *processes) kill(ctx context.Context, timeout time.Duration) (float64, e
 	if err := p.Signal(ctx, victim, targets.Kill); err != nil {
 		return 0, err
 	}
-	id := p.topology.Nodes[victim].ID
-	return p.spread(ctx, 8*timeout, victim, func(text string) bool {
-		for line := range strings.Lines(text) {
-			if fields := strings.Fields(line); len(fields) > 2 && fields[0] == id {
-				return slices.Contains(strings.Split(fields[2], ","), "fail")
-			}
-		}
-		return false
+	return p.spread(ctx, 8*timeout, victim, p.topology.Nodes[victim].ID, func(fields []string) bool {
+		return len(fields) > 2 && slices.Contains(strings.Split(fields[2], ","), "fail")
 	})
 }

@@ -49,14 +49,12 @@ func simulatedHeartbeat(ctx context.Context, nodes int, timeout time.Duration, s
 	}
 	runtime.GC() // liveBytes returns the result of the last garbage collection
 	before := liveBytes()
-	type outcome struct {
-		sim.Heartbeat
-		err error
-	}
-	measured := make(chan outcome, 1)
+	var h sim.Heartbeat
+	measured := make(chan error, 1)
 	go func() { // if ctx ends first, this goroutine continues until the program ends
-		h, err := sim.Measure(quiet)
-		measured <- outcome{h, err}
+		var err error
+		h, err = sim.Measure(quiet)
+		measured <- err
 	}()
 	most, ticker := before, time.NewTicker(showEvery)
 	defer ticker.Stop()
@@ -67,9 +65,9 @@ func simulatedHeartbeat(ctx context.Context, nodes int, timeout time.Duration, s
 		case <-ticker.C:
 			most = max(most, liveBytes())
 			show(what, math.Float64frombits(done.Load()))
-		case h := <-measured:
-			if h.err != nil {
-				return row, h.err
+		case err := <-measured:
+			if err != nil {
+				return row, err
 			}
 			row.MessagesPerSec, row.BytesPerSec = h.Messages, h.Bytes
 			if h.Messages > 0 {
@@ -82,8 +80,7 @@ func simulatedHeartbeat(ctx context.Context, nodes int, timeout time.Duration, s
 				row.MemoryBytes = &grown
 			}
 			if !quiet.NoNews {
-				joined, failed := h.Joined.Seconds(), h.Failed.Seconds()
-				row.JoinedSeconds, row.FailedSeconds = &joined, &failed
+				row.JoinedSeconds, row.FailedSeconds = new(h.Joined.Seconds()), new(h.Failed.Seconds())
 			}
 			return row, nil
 		}

@@ -7,7 +7,7 @@ import (
 )
 
 func TestHelpFitsATerminal(t *testing.T) {
-	for _, line := range cli.WideHelp(newRoot(&program{})) {
+	for _, line := range cli.WideHelp(newRoot(newProgram(nil, nil))) {
 		t.Error(line)
 	}
 }

@@ -36,7 +36,7 @@ func TestLibrariesSendTheSame(t *testing.T) {
 	t.Parallel()
 	findClients()
 	run := func(driver string, more ...string) (*results.Record, error) {
-		p := start(t, append([]string{"run", "--driver", driver, "-w", "session", "--rate", "400", "--requests", "400", "--warmup", "0s", "--keys", "2000", "--migrate", "0", "--format", "json"}, more...)...)
+		p := start(t, append([]string{"run", "--driver", driver, "-w", "session", "--rate", "400", "--requests", "400", "--warmup", "0s", "--keys", "2000", "--migrate", "0", "--files=false", "--format", "json"}, more...)...)
 		if code := p.wait(); code != exitOK {
 			return nil, errors.New(p.stderr.String())
 		}

@@ -13,11 +13,14 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"runtime"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"slotbench/cmd/loadgen/engine"
+	"slotbench/internal/cli"
 	"slotbench/internal/endpoint"
 	"slotbench/internal/lists"
 	"slotbench/server/node"
@@ -54,7 +57,7 @@ func main() {
 
 // execute runs a command line, and returns the exit code.
 func execute(args []string, stdout, stderr io.Writer) int {
-	p := &program{stdout: stdout, stderr: stderr, debts: &engine.Debts{}}
+	p := newProgram(stdout, stderr)
 	ctx, stop := p.interruptible(context.Background())
 	defer stop()
 	defer p.dismiss()
@@ -63,19 +66,17 @@ func execute(args []string, stdout, stderr io.Writer) int {
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	err := root.ExecuteContext(ctx)
+	p.progress.end()
 	if err == nil {
 		return exitOK
 	}
 	if rest := unreported(err); rest != nil {
 		fmt.Fprintln(stderr, "loadgen:", endpoint.RemoveSecrets(rest.Error(), args))
 	}
-	var gate gateFailed
-	if errors.As(err, &gate) {
+	if gate, ok := errors.AsType[gateFailed](err); ok {
 		return gate.code
 	}
-	var misuse usageError
-	var refused engine.Refused
-	if errors.As(err, &misuse) || errors.As(err, &refused) {
+	if errors.As(err, new(usageError)) || errors.As(err, new(engine.Refused)) {
 		return exitUsage
 	}
 	return exitFailed
@@ -88,8 +89,7 @@ func unreported(err error) error {
 	if all, ok := err.(interface{ Unwrap() []error }); ok && err.Error() == errors.Join(all.Unwrap()...).Error() {
 		return errors.Join(lists.Map(all.Unwrap(), unreported)...)
 	}
-	var gate gateFailed
-	if errors.As(err, &gate) || errors.Is(err, failed{}) || errors.Is(err, syscall.EPIPE) {
+	if errors.As(err, new(gateFailed)) || errors.Is(err, errReported) || errors.Is(err, syscall.EPIPE) {
 		return nil
 	}
 	return err
@@ -97,9 +97,10 @@ func unreported(err error) error {
 
 // program holds the output streams and the state that all commands share.
 type program struct {
-	stdout io.Writer // for data
-	stderr io.Writer // for messages
-	debts  *engine.Debts
+	stdout   io.Writer // for data
+	stderr   io.Writer // for messages
+	progress *progressPrinter
+	debts    *engine.Debts
 	// owedPath is the file in which a run on an attached target records its
 	// changes. owedPassword reports whether the target needs a password.
 	owedPath     string
@@ -112,13 +113,29 @@ type program struct {
 	crew *crew // the agents that send the loads; nil if this process sends them
 }
 
+// newProgram returns a program that prints its progress on stderr.
+func newProgram(stdout, stderr io.Writer) *program {
+	return &program{stdout: stdout, stderr: stderr, progress: &progressPrinter{w: stderr, terminal: isTerminal(stderr)}, debts: &engine.Debts{}}
+}
+
 // part returns a new program for one of several systems that are loaded at the
-// same time.
+// same time. It prints no progress.
 func (p *program) part() *program {
-	part := &program{stdout: p.stdout, stderr: p.stderr, debts: &engine.Debts{}}
+	part := newProgram(p.stdout, p.stderr)
+	part.progress.quiet = true
 	p.parts = append(p.parts, part)
 	p.records.Store(true)
 	return part
+}
+
+// ownCommand returns a command line that runs this program with a hidden
+// argument.
+func ownCommand(arg string) ([]string, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return nil, fmt.Errorf("find this program, to start servers with it: %w", err)
+	}
+	return []string{self, arg}, nil
 }
 
 // usageError is an error in the command line, as opposed to a failure of the
@@ -129,10 +146,8 @@ func (u usageError) Unwrap() error { return u.error }
 
 func misusef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
 
-// failed is the error of a run whose record already explains the failure.
-type failed struct{}
-
-func (failed) Error() string { return "the run failed" }
+// errReported is the error of a run whose record already explains the failure.
+var errReported = errors.New("the run failed")
 
 // The load's workers block their threads. spareProcs is the number of further
 // threads that other goroutines need. The pause probe needs one of them.
@@ -143,5 +158,46 @@ const spareProcs = 2
 func raiseProcs(workers int) {
 	if want := workers + spareProcs; runtime.GOMAXPROCS(0) < want {
 		runtime.GOMAXPROCS(want)
+	}
+}
+
+// errInterrupted is the reason why a context ends if a signal cancels it.
+var errInterrupted = errors.New("interrupted")
+
+// giveUpLimit is the time that a run has to write its record after a second
+// signal.
+const giveUpLimit = 10 * time.Second
+
+// interruptible returns a context that ends with the first signal. The run then
+// stops its load, undoes its changes, and writes its record.
+//
+// After the second signal, the run stops undoing changes and only writes its
+// record. A third signal ends the program at once. If there is no record to
+// write, the second signal already does that. The launched servers then end
+// too, and the program prints the command that repairs an attached target.
+//
+// If the output pipe is closed, for example by head, the program continues.
+// Otherwise the run would leave its keys and open slots on the target.
+func (p *program) interruptible(ctx context.Context) (_ context.Context, stop func()) {
+	ignored := make(chan os.Signal, 1) // nobody reads this channel; with it, writes return EPIPE instead of ending the program
+	signal.Notify(ignored, syscall.SIGPIPE)
+	until, giveUp := context.WithCancelCause(context.Background())
+	leave := func() {
+		p.leftBehind()
+		os.Exit(exitFailed)
+	}
+	ctx, end := cli.Interruptible(ctx, func(s os.Signal) error {
+		return fmt.Errorf("%w by a signal (%s)", errInterrupted, s)
+	}, func(s os.Signal) {
+		if !p.records.Load() || until.Err() != nil {
+			leave()
+		}
+		fmt.Fprintln(p.stderr, "\nloadgen: interrupted again: writing the record; changes that are not yet undone stay")
+		giveUp(fmt.Errorf("%w a second time (%s)", errInterrupted, s))
+		time.AfterFunc(giveUpLimit, leave)
+	})
+	return engine.WithCleanupContext(ctx, until), func() {
+		signal.Stop(ignored)
+		end()
 	}
 }

@@ -54,7 +54,7 @@ func TestMessagesArrive(t *testing.T) {
 			t.Run(fmt.Sprint(target, " ", by), func(t *testing.T) {
 				text := messages + referenceReceivers
 				args := []string{"--target", target, "--driver", by, "--nodes", "2", "--migrate", "20",
-					"--rate", "600", "--duration", "1500ms", "--warmup", "100ms", "-c", "8", "--format", "json", "--out", "run"}
+					"--rate", "600", "--duration", "1500ms", "--warmup", "100ms", "-c", "8", "--files=false", "--format", "json", "--out", "run"}
 				groups := 2
 				switch target {
 				case gossiping:

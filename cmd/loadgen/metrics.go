@@ -13,7 +13,8 @@ import (
 
 // watch shows the progress of the run on the terminal until stop is called.
 // With --metrics, it also serves the progress to Prometheus.
-func (s *setup) watch(progress *progressPrinter) (stop func() error, err error) {
+func (s *setup) watch() (stop func() error, err error) {
+	progress := s.progress
 	s.plan.Watch = progress.show
 	s.plan.Tell = func(text string) { progress.say("%s", text) }
 	s.plan.Warn = func(text string) { progress.say("warning: %s", text) }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,10 +15,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"slotbench/internal/endpoint"
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 	"slotbench/results"
 	"slotbench/results/report"
 	"slotbench/targets"
+	"slotbench/targets/redis"
 )
 
 // The load of the migrate command, and the limits of its migrations.
@@ -33,8 +36,6 @@ const (
 	repeatAt         = 4 * time.Second
 	defaultMoveRate  = 5000.0
 	migrateEventAt   = 2 * time.Second
-	migrateWarmup    = 500 * time.Millisecond
-	longestMigration = 10 * time.Minute
 	maxMigratedBytes = 4 << 30
 	maxMigratedKeys  = 10_000_000
 )
@@ -54,7 +55,6 @@ type migrateOptions struct {
 	adminOffset int
 	out         string
 	format      string
-	quiet       bool
 	allowData   bool
 }
 
@@ -90,16 +90,9 @@ Each row is a run, whose folder contains the workload file and the record.`,
 	registerAdminOffset(f, &o.adminOffset)
 	f.StringVar(&o.out, "out", "", "`folder` of the records (default: runs/TIME-migrate)")
 	f.StringVar(&o.format, "format", formatTable, "format of the table on stdout: table, csv or json")
-	f.BoolVar(&o.quiet, "quiet", false, "print no progress on stderr")
+	p.progress.register(f)
 	f.BoolVar(&o.allowData, "allow-data", false, "run although the target holds keys; the run does not touch them")
 	return cmd
-}
-
-// rowOptions describes a row of the table that is still to be measured.
-type rowOptions struct {
-	target   string
-	strategy string // how slots are moved; "": the target's default
-	keys     int64
 }
 
 // run measures every row. If a row fails, run reports the error and continues
@@ -115,8 +108,6 @@ func (o *migrateOptions) run(ctx context.Context) error {
 		return err
 	}
 	defer release()
-	progress := newProgressPrinter(o.stderr, o.quiet)
-	defer progress.end()
 	var rows []report.MigrationRow
 	var failure error
 	for _, target := range o.targets {
@@ -129,19 +120,17 @@ func (o *migrateOptions) run(ctx context.Context) error {
 				if ctx.Err() != nil {
 					break
 				}
-				row, err := o.measure(ctx, rowOptions{target, strategy, keys}, out, progress)
-				if err != nil {
-					failure = errors.Join(failure, err)
+				row := report.MigrationRow{Target: endpoint.Redacted(target), Strategy: strategy, Keys: keys, ValueBytes: o.valueBytes, Slots: o.slots}
+				if err := o.measure(ctx, target, &row, out); err != nil {
+					row.Error = err.Error()
+					failure = errors.Join(failure, fmt.Errorf("%s, %s, %d keys: %w", row.Target, strategy, keys, err))
 				}
 				rows = append(rows, row)
 			}
 		}
 	}
-	progress.end()
-	if ctx.Err() != nil {
-		failure = context.Cause(ctx)
-	}
-	return errors.Join(failure, o.print(rows, out))
+	o.progress.end()
+	return errors.Join(cmp.Or(context.Cause(ctx), failure), o.print(rows, out))
 }
 
 // check parses and checks the flags. sizes holds the numbers of keys to
@@ -160,7 +149,7 @@ func (o *migrateOptions) check() (sizes []int64, err error) {
 	case o.slots < 1 || o.slots > int(slot.DefaultCount)/o.nodes:
 		return nil, misusef("--slots %d: want 1 to %d, the slots of one of %d nodes", o.slots, int(slot.DefaultCount)/o.nodes, o.nodes)
 	}
-	if o.adminOffset != 0 && !slices.ContainsFunc(o.targets, o.attachedTo) {
+	if o.adminOffset != 0 && !slices.ContainsFunc(o.targets, redis.IsURL) {
 		return nil, misusef("--admin-port-offset is for an attached Dragonfly cluster (--target redis://host:port)")
 	}
 	for _, strategy := range o.strategies {
@@ -186,7 +175,7 @@ func (o *migrateOptions) check() (sizes []int64, err error) {
 		sizes = append(sizes, n)
 	}
 	for _, text := range o.bytes {
-		n, err := parseScaled(text, map[string]int64{"kb": 1e3, "mb": 1e6, "gb": 1e9, "b": 1})
+		n, err := parseScaled(text, byteUnits)
 		if err != nil || n > maxMigratedBytes {
 			return nil, misusef("--bytes %q: want bytes from 1 to %d, as 10mb or 1gb", text, int64(maxMigratedBytes))
 		}
@@ -203,20 +192,20 @@ func (o *migrateOptions) check() (sizes []int64, err error) {
 	return sizes, nil
 }
 
+// byteUnits holds the units of a number of bytes, for parseScaled.
+var byteUnits = map[string]int64{"b": 1, "kb": 1e3, "mb": 1e6, "gb": 1e9}
+
 // parseScaled parses a whole number above 0 that may end in a unit. units maps
 // each unit to its factor.
 func parseScaled(text string, units map[string]int64) (int64, error) {
 	text = strings.ToLower(strings.TrimSpace(text))
 	digits := strings.TrimRight(text, "abcdefghijklmnopqrstuvwxyz")
 	unit := text[len(digits):]
-	scale := int64(1)
-	if unit != "" {
-		var known bool
-		scale, known = units[unit]
-		if !known {
-			return 0, fmt.Errorf("unknown unit %q", unit)
-		}
+	scale, known := units[unit]
+	if !known && unit != "" {
+		return 0, fmt.Errorf("unknown unit %q", unit)
 	}
+	scale = max(1, scale)
 	const most = 1 << 40
 	n, err := strconv.ParseInt(digits, 10, 64)
 	if err != nil || n < 1 || n > most/scale {
@@ -247,9 +236,7 @@ func (o *migrateOptions) strategiesOf(ctx context.Context, target string) (list 
 	if err != nil {
 		return nil, err
 	}
-	for _, strategy := range about.Can.Strategies {
-		list = append(list, string(strategy))
-	}
+	list = lists.Map(about.Can.Strategies, func(s targets.Strategy) string { return string(s) })
 	if !about.Can.Migrate || len(list) == 0 {
 		return nil, fmt.Errorf("cannot migrate slots: %s %s: %w", about.Product, about.Mode, targets.ErrUnsupported)
 	}
@@ -302,46 +289,37 @@ func (o *migrateOptions) repeatEvent(keys int64, slots string) string {
 	return fmt.Sprintf("  - at=%s migrate slots=%s for=%s\n", repeatAt, slots, max(length, time.Millisecond))
 }
 
-// measure makes the run for a row, and returns the row.
-func (o *migrateOptions) measure(ctx context.Context, c rowOptions, out string, progress *progressPrinter) (report.MigrationRow, error) {
-	row := report.MigrationRow{Target: (&targetOptions{target: c.target}).shown(), Strategy: c.strategy, Keys: c.keys, ValueBytes: o.valueBytes, Slots: o.slots}
-	fail := func(err error) (report.MigrationRow, error) {
-		row.Error = err.Error()
-		return row, fmt.Errorf("%s, %s, %d keys: %w", row.Target, row.Strategy, c.keys, err)
-	}
-	dir := filepath.Join(out, fmt.Sprintf("%s-%s-%d", fileName(row.Target), c.strategy, c.keys))
+// measure makes the run for a row, and fills the row with its results.
+func (o *migrateOptions) measure(ctx context.Context, target string, row *report.MigrationRow, out string) error {
+	dir := filepath.Join(out, fmt.Sprintf("%s-%s-%d", fileName(row.Target), row.Strategy, row.Keys))
 	workload := filepath.Join(dir, "workload.yaml")
-	if err := results.WriteFile(workload, []byte(o.workloadText(c.keys))); err != nil {
-		return fail(err)
+	if err := results.WriteFile(workload, []byte(o.workloadText(row.Keys))); err != nil {
+		return err
 	}
-	run := runOptions{workload: workload, rate: &o.rate, duration: longestMigration, strategy: c.strategy}
-	run.target, run.probes = c.target, "1ms"
-	warmup := migrateWarmup
-	run.warmup = &warmup
+	run := runOptions{workload: workload, rate: &o.rate, strategy: row.Strategy}
+	run.target, run.probes = target, "1ms"
 	if run.attached() {
 		run.adminOffset, run.allowData = o.adminOffset, o.allowData
 	} else {
 		run.nodes = o.nodes
 	}
-	if strings.HasPrefix(c.target, "local:") {
+	if strings.HasPrefix(target, "local:") {
 		run.binary = o.binary
 	}
-	name := fmt.Sprintf("%s: %s, %d keys in %d slot(s)", row.Target, c.strategy, c.keys, o.slots)
-	record, err := o.runUntilEvents(ctx, run, name, dir, progress)
+	record, err := o.runUntilEvents(ctx, run, fmt.Sprintf("%s: %s, %d keys in %d slot(s)", row.Target, row.Strategy, row.Keys, o.slots), dir)
 	if err != nil {
-		return fail(err)
+		return err
 	}
 	row.Fill(record)
-	if row.Error != "" {
-		return row, fmt.Errorf("%s, %s, %d keys: %s", row.Target, row.Strategy, c.keys, row.Error)
-	}
-	return row, nil
+	return errorOf(row.Error)
 }
 
-// attachedTo reports whether a target is not launched by loadgen, but already
-// running.
-func (o *migrateOptions) attachedTo(target string) bool {
-	return (&targetOptions{target: target}).attached()
+// errorOf returns an error with the given text, or nil if the text is empty.
+func errorOf(text string) error {
+	if text == "" {
+		return nil
+	}
+	return errors.New(text)
 }
 
 // print prints the table.

@@ -1,22 +1,23 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/lists"
+	"slotbench/internal/slot"
 	"slotbench/results/report"
-	"slotbench/targets"
+	"slotbench/workloads"
 )
 
 // The defaults and limits of the operate command.
@@ -24,7 +25,6 @@ const (
 	operateKeys        = 50_000
 	operateRate        = 2000.0
 	operateNodeTimeout = 5 * time.Second
-	longestTask        = 10 * time.Minute
 	idleFor            = 3 * time.Second
 	taskAt             = 2 * time.Second // time of the load before a task begins, for comparison
 )
@@ -41,7 +41,6 @@ type operateOptions struct {
 	timeout  time.Duration
 	out      string
 	format   string
-	quiet    bool
 	// slotCounts holds the numbers of slots whose costs are compared.
 	slotCounts []int
 	upgrade    string // path of the server with which nodes are restarted
@@ -81,7 +80,7 @@ reference server is measured under each of its control planes.`,
 	f.DurationVar(&o.timeout, "node-timeout", operateNodeTimeout, "cluster-node-timeout, after which a silent node counts as dead")
 	f.StringVar(&o.out, "out", "", "`folder` of the records (default: runs/TIME-operate)")
 	f.StringVar(&o.format, "format", formatTable, "format of the figures on stdout: table, markdown, csv (the tasks) or json")
-	f.BoolVar(&o.quiet, "quiet", false, "print no progress on stderr")
+	p.progress.register(f)
 	return cmd
 }
 
@@ -109,7 +108,7 @@ func (o *operateOptions) cluster(s system) targetOptions {
 	if s.target == targetReference {
 		t.control = s.control
 	}
-	t.serverArgs = []string{"cluster-node-timeout " + strconv.FormatInt(o.timeout.Milliseconds(), 10)}
+	t.serverArgs = []string{fmt.Sprint("cluster-node-timeout ", o.timeout.Milliseconds())}
 	return t
 }
 
@@ -163,12 +162,10 @@ func (o *operateOptions) run(ctx context.Context) error {
 		return err
 	}
 	defer release()
-	progress := newProgressPrinter(o.stderr, o.quiet)
-	defer progress.end()
 	var costs report.OperatingCosts
 	var failure error
 	for _, s := range o.systems() {
-		idle, created, err := o.create(ctx, s, progress)
+		idle, created, err := o.create(ctx, s)
 		if ctx.Err() != nil {
 			break
 		}
@@ -186,9 +183,10 @@ func (o *operateOptions) run(ctx context.Context) error {
 			if ctx.Err() != nil || !slices.Contains(o.tasks, t.name) {
 				break
 			}
-			row, err := o.runTask(ctx, t, s, out, progress)
-			if err != nil && ctx.Err() == nil {
-				failure = errors.Join(failure, err)
+			row := report.OperatorTask{Target: s.target, Control: s.control, Task: t.title, Commands: o.typed(t, s)}
+			if err := o.runTask(ctx, t, s, &row, out); err != nil {
+				row.Error = err.Error()
+				failure = errors.Join(failure, fmt.Errorf("%s, %s, %s: %w", t.title, s.target, s.control, err))
 			}
 			costs.Tasks = append(costs.Tasks, row)
 		}
@@ -198,24 +196,22 @@ func (o *operateOptions) run(ctx context.Context) error {
 			if ctx.Err() != nil || !s.countsSlots() {
 				break
 			}
-			row, err := o.measureSlotCount(ctx, s, n, out, progress)
-			if err != nil && ctx.Err() == nil {
-				failure = errors.Join(failure, err)
+			row := report.SlotCountCost{Target: s.target, Control: s.control, Slots: n}
+			if err := o.measureSlotCount(ctx, s, &row, out); err != nil {
+				row.Error = err.Error()
+				failure = errors.Join(failure, fmt.Errorf("%d slots, %s, %s: %w", n, s.target, s.control, err))
 			}
 			costs.SlotCounts = append(costs.SlotCounts, row)
 		}
 	}
-	progress.end()
-	if ctx.Err() != nil {
-		failure = context.Cause(ctx)
-	}
-	return errors.Join(failure, o.print(&costs, out))
+	o.progress.end()
+	return errors.Join(cmp.Or(context.Cause(ctx), failure), writeJSON(filepath.Join(out, "operate.json"), &costs), o.print(&costs, out))
 }
 
 // create launches a cluster. It returns how long that took, and what the
 // cluster costs without clients.
-func (o *operateOptions) create(ctx context.Context, s system, progress *progressPrinter) (idle report.IdleCluster, row report.OperatorTask, err error) {
-	progress.say("%s, %s: create a cluster", s.target, s.control)
+func (o *operateOptions) create(ctx context.Context, s system) (idle report.IdleCluster, row report.OperatorTask, err error) {
+	o.progress.say("%s, %s: create a cluster", s.target, s.control)
 	row = report.OperatorTask{Target: s.target, Control: s.control, Task: "create a cluster", Commands: o.typed(typedCreate, s)}
 	begun := time.Now()
 	t := o.cluster(s)
@@ -231,37 +227,23 @@ func (o *operateOptions) create(ctx context.Context, s system, progress *progres
 	}
 	row.Product = about.Product + " " + about.Version
 	idle = report.IdleCluster{Target: s.target, Control: s.control, Product: row.Product, Servers: o.nodes * (1 + o.replicas)}
-	return idle, row, o.measureIdle(ctx, cluster, &idle, progress)
-}
-
-// measureIdle measures the CPU time, memory and messages of a cluster without
-// clients.
-func (o *operateOptions) measureIdle(ctx context.Context, cluster targets.Cluster, idle *report.IdleCluster, progress *progressPrinter) error {
 	topology, err := cluster.Topology(ctx)
 	if err != nil {
-		return err
+		return idle, row, err
 	}
-	p := processes{cluster, topology, progress.showStep}
-	begun := time.Now()
-	before, uncounted := p.sent(ctx)
-	if idle.CPUShare, idle.MemoryBytes, err = p.usage(ctx, idleFor); err != nil || uncounted != nil {
-		return err
+	p := processes{cluster, topology, o.progress.showStep}
+	cost, err := p.idleCost(ctx, idleFor)
+	idle.CPUShare, idle.MemoryBytes = cost.cpuShare, cost.memoryBytes
+	if err == nil && cost.uncounted == nil {
+		idle.MessagesPerSec = &cost.messagesPerSec
 	}
-	after, err := p.sent(ctx)
-	perSecond := float64(after-before) / time.Since(begun).Seconds()
-	idle.MessagesPerSec = &perSecond
-	return err
+	return idle, row, err
 }
 
-// runTask launches a new cluster, and carries out a task during a run on it.
-func (o *operateOptions) runTask(ctx context.Context, t task, s system, out string, progress *progressPrinter) (report.OperatorTask, error) {
-	row := report.OperatorTask{Target: s.target, Control: s.control, Task: t.title, Commands: o.typed(t, s)}
-	fail := func(err error) (report.OperatorTask, error) {
-		row.Error = err.Error()
-		return row, fmt.Errorf("%s, %s, %s: %w", t.title, s.target, s.control, err)
-	}
-	warmup := migrateWarmup
-	run := runOptions{targetOptions: o.cluster(s), rate: &o.rate, keys: operateKeys, duration: longestTask, warmup: &warmup}
+// runTask launches a new cluster, carries out a task during a run on it, and
+// fills the row with the results.
+func (o *operateOptions) runTask(ctx context.Context, t task, s system, row *report.OperatorTask, out string) error {
+	run := runOptions{targetOptions: o.cluster(s), rate: &o.rate, keys: operateKeys}
 	if t.restarts {
 		run.upgrade = o.upgrade
 		if s.control == controlPushed { // no replica takes over here, so a restarted node must read its keys from disk
@@ -269,38 +251,29 @@ func (o *operateOptions) runTask(ctx context.Context, t task, s system, out stri
 		}
 	}
 	for i, event := range t.events(o, s) {
-		if s.control == controlRaft && strings.HasPrefix(event, "migrate") {
-			event += " strategy=atomic" // the commands that an operator types also move slots atomically
-		}
-		run.texts = append(run.texts, fmt.Sprintf("at=%s %s", taskAt+time.Duration(i)*t.apart, event))
+		run.texts = append(run.texts, s.event(taskAt+time.Duration(i)*t.apart, event))
 	}
-	dir := filepath.Join(out, fileName(s.target)+"-"+s.control, t.name)
-	record, err := o.runUntilEvents(ctx, run, fmt.Sprintf("%s, %s: %s", s.target, s.control, t.title), dir, progress)
+	record, err := o.runUntilEvents(ctx, run, fmt.Sprintf("%s, %s: %s", s.target, s.control, t.title), s.folder(out, t.name))
 	if record != nil {
 		row.Fill(record)
 	}
-	if err != nil {
-		return fail(err)
-	}
-	if row.Error != "" {
-		return fail(errors.New(row.Error))
-	}
-	return row, nil
+	return cmp.Or(err, errorOf(row.Error))
 }
 
-// print writes the results to the run's folder, and prints them.
+// event returns the text of an event that is due at the given time.
+func (s system) event(at time.Duration, action string) string {
+	if s.control == controlRaft && strings.HasPrefix(action, "migrate") {
+		action += " strategy=atomic" // the commands that an operator types also move slots atomically
+	}
+	return fmt.Sprintf("at=%s %s", at, action)
+}
+
+// folder returns the folder for one of the system's runs.
+func (s system) folder(out, run string) string {
+	return filepath.Join(out, fileName(s.target)+"-"+s.control, run)
+}
+
 func (o *operateOptions) print(costs *report.OperatingCosts, out string) error {
-	text, err := json.Marshal(costs)
-	if err == nil {
-		err = os.MkdirAll(out, 0o755)
-	}
-	if err == nil {
-		err = os.WriteFile(filepath.Join(out, "operate.json"), text, 0o644)
-	}
-	return errors.Join(err, o.show(costs, out))
-}
-
-func (o *operateOptions) show(costs *report.OperatingCosts, out string) error {
 	switch o.format {
 	case formatJSON:
 		return json.NewEncoder(o.stdout).Encode(costs)
@@ -308,4 +281,57 @@ func (o *operateOptions) show(costs *report.OperatingCosts, out string) error {
 		return report.OperatorTasksCSV(o.stdout, costs.Tasks)
 	}
 	return costs.Write(o.stdout, o.format == report.FormatMarkdown, reportOptions(o.stdout, out))
+}
+
+// slotCountFor is the duration of the measurement for each number of slots.
+const slotCountFor = 3 * time.Second
+
+// checkSlotCounts checks the values of --cluster-slots.
+func (o *operateOptions) checkSlotCounts() error {
+	for _, n := range o.slotCounts {
+		if err := slot.Count(n).Validate(); err != nil {
+			return misusef("--cluster-slots: %w", err)
+		}
+	}
+	if len(o.slotCounts) > 0 && !slices.ContainsFunc(o.systems(), system.countsSlots) {
+		return misusef("--cluster-slots is for the reference server with --control raft or pushed: other clusters have %d slots", slot.DefaultCount)
+	}
+	return nil
+}
+
+// countsSlots reports whether the system supports other numbers of slots than
+// the 16384 of Redis Cluster.
+func (s system) countsSlots() bool { return s.target == targetReference && s.control != controlGossip }
+
+// measureSlotCount launches a cluster with the row's number of slots, measures
+// it with a closed loop, and fills the row. At the end of the run, one slot
+// moves.
+func (o *operateOptions) measureSlotCount(ctx context.Context, s system, row *report.SlotCountCost, out string) error {
+	run := runOptions{targetOptions: o.cluster(s), rate: new(0.0), keys: operateKeys}
+	run.serverArgs = append(run.serverArgs, fmt.Sprint("cluster-slots ", row.Slots))
+	run.texts = []string{s.event(slotCountFor, "migrate slots=1")}
+	setup, err := run.prepare(o.program, time.Now()) // the balance needs the compiled workload
+	if err != nil {
+		return err
+	}
+	if shares, _ := setup.plan.Workload.SlotShares(); shares != nil {
+		row.Balance = bestBalance(workloads.FoldShares(shares, row.Slots), o.nodes)
+	}
+	record, err := o.runUntilEvents(ctx, run, fmt.Sprintf("%s, %s: %d slots", s.target, s.control, row.Slots), s.folder(out, fmt.Sprint("slots-", row.Slots)))
+	if record != nil {
+		row.Fill(record)
+	}
+	return cmp.Or(err, errorOf(row.Error))
+}
+
+// bestBalance returns how evenly nodes could share the load if slots were
+// placed well. The result is the load of the busiest node divided by the mean.
+// bestBalance takes the slots in order, the busiest first, and gives each to
+// the node with the least load.
+func bestBalance(shares []float64, nodes int) float64 {
+	loads := make([]float64, nodes)
+	for _, share := range slices.Backward(slices.Sorted(slices.Values(shares))) {
+		loads[slices.Index(loads, slices.Min(loads))] += share
+	}
+	return slices.Max(loads) / lists.Sum(loads) * float64(nodes)
 }

@@ -41,22 +41,25 @@ func TestTypedCommands(t *testing.T) {
 func TestOperate(t *testing.T) {
 	t.Parallel()
 	for control, tasks := range map[string]string{controlGossip: "configure", controlPushed: "move"} {
-		p := start(t, "operate", "--control", control, "--replicas", "0", "--tasks", tasks, "--rate", "500", "--format", "json", "--out", t.TempDir())
-		code, stdout := p.wait(), p.stdout.String()
-		var costs report.OperatingCosts
-		if err := json.Unmarshal([]byte(stdout), &costs); err != nil || code != exitOK || len(costs.Idle) != 1 || len(costs.Tasks) != 2 {
-			t.Fatalf("exit %d, %v: %s%s", code, err, stdout, p.stderr.String())
-		}
-		created, done := costs.Tasks[0], costs.Tasks[1]
-		if created.Seconds <= 0 || created.Error != "" || len(created.Commands) == 0 {
-			t.Errorf("%+v", created)
-		}
-		if done.Error != "" || len(done.Commands) == 0 || done.Seconds <= 0 {
-			t.Errorf("%+v", done)
-		}
-		if messages := costs.Idle[0].MessagesPerSec; (messages != nil && *messages > 0) != (control == controlGossip) {
-			t.Errorf("%+v", costs.Idle[0])
-		}
+		t.Run(control, func(t *testing.T) {
+			t.Parallel()
+			p := start(t, "operate", "--control", control, "--replicas", "0", "--tasks", tasks, "--rate", "500", "--format", "json", "--out", t.TempDir())
+			code, stdout := p.wait(), p.stdout.String()
+			var costs report.OperatingCosts
+			if err := json.Unmarshal([]byte(stdout), &costs); err != nil || code != exitOK || len(costs.Idle) != 1 || len(costs.Tasks) != 2 {
+				t.Fatalf("exit %d, %v: %s%s", code, err, stdout, p.stderr.String())
+			}
+			created, done := costs.Tasks[0], costs.Tasks[1]
+			if created.Seconds <= 0 || created.Error != "" || len(created.Commands) == 0 {
+				t.Errorf("%+v", created)
+			}
+			if done.Error != "" || len(done.Commands) == 0 || done.Seconds <= 0 {
+				t.Errorf("%+v", done)
+			}
+			if messages := costs.Idle[0].MessagesPerSec; (messages != nil && *messages > 0) != (control == controlGossip) {
+				t.Errorf("%+v", costs.Idle[0])
+			}
+		})
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/lists"
 	"slotbench/internal/slot"
 	"slotbench/results/report"
 )
@@ -96,7 +97,7 @@ var tasks = []task{
 				if o.replicas > 0 && s.control != controlPushed {
 					events = append(events, fmt.Sprintf("failover node=%d", i))
 				}
-				events = append(events, fmt.Sprintf("kill node=%d for=%s", i, restartSeconds))
+				events = append(events, fmt.Sprintf("kill node=%d for=%s", i, restartDowntime))
 			}
 			return events
 		},
@@ -116,27 +117,18 @@ var tasks = []task{
 	},
 }
 
-// restartSeconds is the time for which a server is down when it is restarted.
-const restartSeconds = "500ms"
+// restartDowntime is the time for which a server is down when it is restarted.
+const restartDowntime = "500ms"
 
 // restartByReplica holds commands that restart each primary, after a replica
 // has taken over from it.
 var restartByReplica = []string{"{primary}redis-cli -p {its replica} CLUSTER FAILOVER", "{primary}redis-cli -p {port} SHUTDOWN", "{primary}{server} {the options of port} {port}"}
 
-func taskNames() []string {
-	names := make([]string, len(tasks))
-	for i, t := range tasks {
-		names[i] = t.name
-	}
-	return names
-}
+func taskNames() []string { return lists.Map(tasks, func(t task) string { return t.name }) }
 
 // typed returns the commands that an operator would type for a task.
 func (o *operateOptions) typed(t task, s system) (lines []string) {
-	program := map[string]string{targetRedis: "redis-server", targetValkey: "valkey-server"}[s.target]
-	if program == "" {
-		program = "server"
-	}
+	program := map[string]string{targetReference: "server", targetRedis: "redis-server", targetValkey: "valkey-server"}[s.target]
 	const first = 7000
 	servers := o.nodes * (1 + o.replicas)
 	var addrs []string

@@ -188,8 +188,7 @@ func (s *setup) setWorkload() error {
 	if *s.slot < 0 || *s.slot >= int(slot.DefaultCount) {
 		return misusef("--slot %d: want 0 to %d", *s.slot, slot.DefaultCount-1)
 	}
-	aimed := slot.Slot(*s.slot)
-	s.options.Slot = &aimed
+	s.options.Slot = new(slot.Slot(*s.slot))
 	return nil
 }
 

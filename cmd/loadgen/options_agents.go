@@ -68,8 +68,7 @@ func (o *linkOptions) hideToken(words []string) []string {
 
 // link converts the flags to the options that the package fleet uses.
 func (o *linkOptions) link() (fleet.LinkOptions, error) {
-	link := fleet.LinkOptions{Join: o.join, Listen: o.listen, Token: o.token, Patience: joinPatience}
-	link.Token = cmp.Or(link.Token, os.Getenv(tokenVariable))
+	link := fleet.LinkOptions{Join: o.join, Listen: o.listen, Token: cmp.Or(o.token, os.Getenv(tokenVariable)), Patience: joinPatience}
 	var pool *x509.CertPool
 	if o.ca != "" {
 		text, err := os.ReadFile(o.ca)
@@ -172,24 +171,24 @@ type crew struct {
 }
 
 // gather waits until all agents of a run have joined. If agents have already
-// joined for an earlier run, it does nothing.
-func (o *agentsOptions) gather(ctx context.Context, p *program, target string, attached bool, progress *progressPrinter) error {
-	if !o.shared() || p.crew != nil {
+// joined for an earlier run, it does nothing. target names the target in errors.
+func (s *setup) gather(ctx context.Context, target string) error {
+	if !s.shared() || s.crew != nil {
 		return nil
 	}
-	link, err := o.open(progress, "agents join with: loadgen agent --join")
+	link, err := s.linkOptions.open(s.progress, "agents join with: loadgen agent --join")
 	if err != nil {
 		return err
 	}
 	own := network()
-	members, err := fleet.Gather(ctx, link, o.agents, process.Version(), func(card fleet.Card) error {
-		return reachable(attached, target, own, card.Network)
-	}, func(found int) { progress.say("waiting for agents: %d of %d", found, o.agents) })
+	members, err := fleet.Gather(ctx, link, s.agents, process.Version(), func(card fleet.Card) error {
+		return reachable(s.attached(), target, own, card.Network)
+	}, func(found int) { s.progress.say("waiting for agents: %d of %d", found, s.agents) })
 	if err != nil {
 		link.Close()
 		return err
 	}
-	p.crew = &crew{link, members}
+	s.crew = &crew{link, members}
 	return nil
 }
 

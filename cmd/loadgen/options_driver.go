@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -101,15 +99,6 @@ func (o *driverOptions) libraryOptions() (map[string]any, error) {
 	return all, nil
 }
 
-// checkTransactions returns an error if the workload has transactions, since
-// client libraries do not support them here.
-func (s *setup) checkTransactions() error {
-	if s.external() && slices.Contains(s.plan.Workload.Commands(), "EXEC") {
-		return misusef("workload %s has transactions, which only --driver wire and go-redis send", s.plan.Name)
-	}
-	return nil
-}
-
 // openLibrary returns a driver that sends the load through a client library.
 func (s *setup) openLibrary(access targets.Access, t *slot.Topology) (request.Driver, error) {
 	if access.Primary != nil {
@@ -120,7 +109,7 @@ func (s *setup) openLibrary(access targets.Access, t *slot.Topology) (request.Dr
 		GoneAfter: s.goneAfter(),
 		Settings: library.Settings{
 			Addrs: access.Addrs, Cluster: access.Cluster, Username: access.Username, Password: access.Password,
-			RESP: s.resp, TimeoutMS: int64(s.timeout / time.Millisecond),
+			RESP: s.resp, TimeoutMS: s.timeout.Milliseconds(), Map: map[string]string{},
 		},
 	}
 	set := &options.Settings
@@ -138,25 +127,15 @@ func (s *setup) openLibrary(access targets.Access, t *slot.Topology) (request.Dr
 		set.ReadFrom = string(access.Reads.From)
 	}
 	for _, rule := range mapRules(access, t, access.Reads) {
-		if set.Map == nil {
-			set.Map = map[string]string{}
-		}
 		from, to, _ := strings.Cut(rule, "=")
 		set.Map[from] = to
 	}
 	if access.TLS != nil {
-		set.TLS = &library.TLS{ServerName: access.TLS.ServerName, SkipVerify: access.TLS.InsecureSkipVerify}
-		for _, file := range []struct {
-			from string
-			into *string
-		}{{s.tls.CA, &set.TLS.CA}, {s.tls.Cert, &set.TLS.Cert}, {s.tls.Key, &set.TLS.Key}} {
-			if file.from == "" {
-				continue
-			}
-			if *file.into, err = filepath.Abs(file.from); err != nil {
-				return nil, err
-			}
+		files, err := absoluteFiles(s.tls)
+		if err != nil {
+			return nil, err
 		}
+		set.TLS = &library.TLS{CA: files.CA, Cert: files.Cert, Key: files.Key, ServerName: access.TLS.ServerName, SkipVerify: access.TLS.InsecureSkipVerify}
 	}
 	if options.Filler, err = wire.New(access, t, s.wireOptions(len(t.Nodes), engine.RolePause)); err != nil {
 		return nil, err

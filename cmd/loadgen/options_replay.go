@@ -175,12 +175,3 @@ func (o *runOptions) trace() replay.Options {
 		MaxBad: cmp.Or(o.maxBad, replay.DefaultMaxBad), Fill: o.fill, Even: o.arrival == string(workloads.Constant), Seed: or(o.seed, defaultSeed),
 	}
 }
-
-// openTrace opens the trace and adds it to the plan, if the user gave one.
-func (s *setup) openTrace() {
-	if len(s.traces) > 0 {
-		options := s.trace()
-		options.Prefix = s.plan.Prefix
-		s.plan.Trace = replay.New(options)
-	}
-}

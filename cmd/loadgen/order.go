@@ -5,10 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 
-	"slotbench/results"
+	"slotbench/internal/lists"
 	"slotbench/results/compare"
 )
 
@@ -74,40 +73,17 @@ func parseOrder(text []byte) (*order, error) {
 func (o *order) read(folder string) ([]compare.Side, error) {
 	sides := make([]compare.Side, len(o.Sides))
 	for i, side := range o.Sides {
-		sides[i].Name, sides[i].Capacity = side.Name, side.Capacity
-		for _, run := range side.Runs {
-			path := filepath.Join(folder, run)
-			record, err := results.ReadRun(path)
-			if err != nil {
-				return nil, usageError{err}
-			}
-			sides[i].Runs = append(sides[i].Runs, compare.Run{Path: path, Record: record})
+		runs, err := readRuns(lists.Map(side.Runs, func(run string) string { return filepath.Join(folder, run) }))
+		if err != nil {
+			return nil, err
 		}
+		sides[i] = compare.Side{Name: side.Name, Capacity: side.Capacity, Runs: runs}
 	}
 	return numberSameNames(sides), nil
 }
 
 // write writes order.json, and replaces the older file if there is one.
-func (o *order) write(folder string) error {
-	text, err := json.MarshalIndent(o, "", "  ")
-	if err != nil {
-		return fmt.Errorf("%s: %w", orderFile, err)
-	}
-	return replaceFile(filepath.Join(folder, orderFile), append(text, '\n'))
-}
-
-// replaceFile replaces the content of a file atomically. It writes a new file
-// and renames it. So a reader finds either the old or the new text, and never a
-// part of one.
-func replaceFile(path string, text []byte) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return err
-	}
-	if err := os.WriteFile(path+".tmp", text, 0o644); err != nil {
-		return errors.Join(err, os.Remove(path+".tmp"))
-	}
-	return os.Rename(path+".tmp", path)
-}
+func (o *order) write(folder string) error { return writeJSON(filepath.Join(folder, orderFile), o) }
 
 // blocks returns the order of the runs. In each block, every side runs once, in
 // a new random order. So a slow change of the machine affects all sides alike.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,11 +9,11 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"slotbench/internal/cli"
 	"slotbench/internal/endpoint"
-	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/targets/tend"
 )
@@ -45,11 +46,12 @@ type owed struct {
 // keepOwed makes a run record its changes to an attached target in a file in
 // the given folder. The run records each change before it makes the change. So
 // "loadgen repair" can undo all changes, however the run ends.
-func (o *targetOptions) keepOwed(p *program, folder string) error {
+func (s *setup) keepOwed(folder string) error {
+	p := s.program
 	p.debts.Undo.Reset()
 	p.records.Store(true)
 	p.owedPath = ""
-	if !o.attached() {
+	if !s.attached() {
 		return nil
 	}
 	path, err := filepath.Abs(filepath.Join(folder, owedFile))
@@ -57,18 +59,18 @@ func (o *targetOptions) keepOwed(p *program, folder string) error {
 		return err
 	}
 	if _, err := os.Stat(path); err == nil {
-		return misusef("%s lists what another run left on %s: restore that first: %s", folder, o.shown(), repairCommand(path))
+		return misusef("%s lists what another run left on %s: restore that first: %s", folder, s.shown(), repairCommand(path))
 	}
-	file := owed{Target: o.shown(), TLSServerName: o.tls.ServerName, TLSSkipVerify: o.tls.SkipVerify, AdminOffset: o.adminOffset, Maps: o.maps}
-	if u, err := endpoint.Parse(o.target); err == nil {
+	tls, err := absoluteFiles(s.tls)
+	if err != nil {
+		return err
+	}
+	file := owed{
+		Target: s.shown(), AdminOffset: s.adminOffset, Maps: s.maps,
+		TLSCA: tls.CA, TLSCert: tls.Cert, TLSKey: tls.Key, TLSServerName: tls.ServerName, TLSSkipVerify: tls.SkipVerify,
+	}
+	if u, err := endpoint.Parse(s.target); err == nil {
 		file.Username, file.Password = u.Username, u.Password != ""
-	}
-	for _, f := range []struct{ given, kept *string }{{&o.tls.CA, &file.TLSCA}, {&o.tls.Cert, &file.TLSCert}, {&o.tls.Key, &file.TLSKey}} {
-		if *f.given != "" {
-			if *f.kept, err = filepath.Abs(*f.given); err != nil {
-				return err
-			}
-		}
 	}
 	p.owedPath, p.owedPassword = path, file.Password
 	p.debts.Undo.Keep = func(c *tend.RunChanges) error {
@@ -77,7 +79,7 @@ func (o *targetOptions) keepOwed(p *program, folder string) error {
 			return removeFile(path)
 		}
 		file.Changes = c
-		err := file.write(path)
+		err := writeJSON(path, &file)
 		p.tellOwed(&file)
 		return err
 	}
@@ -92,17 +94,9 @@ func (p *program) tellOwed(file *owed) {
 	}
 	var text []byte
 	if file != nil {
-		text, _ = json.Marshal(file) // can't fail, since write has already encoded the same value
+		text, _ = json.Marshal(file) // can't fail, since writeJSON has already encoded the same value
 	}
 	p.crew.Owe(text)
-}
-
-func (f *owed) write(path string) error {
-	text, err := json.MarshalIndent(f, "", " ")
-	if err != nil {
-		return err
-	}
-	return results.WriteFile(path, append(text, '\n'))
 }
 
 func removeFile(path string) error {
@@ -186,9 +180,7 @@ func (f *owed) attach(ctx context.Context, password string, secrets cli.TLS) (ta
 		if err == nil {
 			return cluster, nil
 		}
-		if first == nil {
-			first = err
-		}
+		first = cmp.Or(first, err)
 	}
 	return nil, first
 }
@@ -230,11 +222,11 @@ func repairCommand(path string) string {
 
 // shellWord quotes a text so that a shell reads it as one word.
 func shellWord(word string) string {
-	plain := strings.IndexFunc(word, func(r rune) bool {
-		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("/._-+:@%=,", r))
-	}) < 0
-	if plain && word != "" {
+	if plainWord.MatchString(word) {
 		return word
 	}
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
+
+// plainWord matches a word that needs no quotes in a shell.
+var plainWord = regexp.MustCompile(`^[\w/.+:@%=,-]+$`)

@@ -22,9 +22,10 @@ func TestPartition(t *testing.T) {
 		"reference":       {"--target", targetReference},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			p := start(t, append([]string{"run", "--replicas", "1",
 				"--server-arg", "cluster-node-timeout 1000", "--event", "at=1s partition nodes=0 for=6s", "--ratio", "1:1",
-				"--keys", "500", "--rate", "500", "--duration", "12s", "--warmup", "0s", "--format", "json", "--out", "run"}, flags...)...)
+				"--keys", "500", "--rate", "500", "--duration", "12s", "--warmup", "0s", "--files=false", "--format", "json", "--out", "run"}, flags...)...)
 			p.wait() // any verdict is allowed, since the machine may be busy
 			r := p.record()
 			if len(r.Events) != 1 || r.Events[0].Outcome != results.EventDone || r.Events[0].Outage == nil {

@@ -27,7 +27,7 @@ func TestPermissionsAreNamed(t *testing.T) {
 			t.Fatal(err)
 		}
 		p := start(t, "run", "-w", c.workload, "--target", "redis://u:pw@"+addr, "--keys", "100",
-			"--rate", "100", "--duration", "200ms", "--warmup", "0s", "--migrate", "0", "--format", "json", "--out", "run")
+			"--rate", "100", "--duration", "200ms", "--warmup", "0s", "--migrate", "0", "--files=false", "--format", "json", "--out", "run")
 		code := p.wait()
 		refused := code == exitUsage || c.want == "+info +dbsize" && code == exitFailed
 		if c.want != "" && !refused || c.want == "" && code != exitOK || !strings.Contains(p.stderr.String(), c.want) {

@@ -35,7 +35,7 @@ func TestPrint(t *testing.T) {
 	} {
 		var stdout bytes.Buffer
 		o := parsed(t, strings.Fields(c.args)...)
-		o.program = &program{stdout: &stdout}
+		o.program = newProgram(&stdout, nil)
 		if err := o.print(record, filepath.Join(out, results.RunFile)); err != nil {
 			t.Fatal(err)
 		}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"github.com/spf13/pflag"
 	"golang.org/x/term"
 
 	"slotbench/cmd/loadgen/engine"
@@ -25,8 +26,9 @@ type progressPrinter struct {
 	drawn    bool   // the terminal currently shows a progress line
 }
 
-func newProgressPrinter(w io.Writer, quiet bool) *progressPrinter {
-	return &progressPrinter{w: w, quiet: quiet, terminal: isTerminal(w)}
+// register adds the flag --quiet.
+func (t *progressPrinter) register(f *pflag.FlagSet) {
+	f.BoolVar(&t.quiet, "quiet", false, "print no progress on stderr")
 }
 
 // isTerminal reports whether w is a terminal.
@@ -66,44 +68,41 @@ func (t *progressPrinter) beginRun(format string, args ...any) {
 func (t *progressPrinter) show(s engine.State) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.quiet {
-		return
-	}
-	if t.terminal {
-		width, heading := human.WidthOf(t.w), ""
-		if t.heading != "" {
-			heading = t.heading + ": "
+	width, heading := human.WidthOf(t.w), ""
+	if t.heading != "" {
+		if !t.terminal {
+			return
 		}
-		if width > 0 {
-			width = max(1, width-utf8.RuneCountInString(heading))
-		}
-		fmt.Fprint(t.w, eraseLine+cut(heading+progressLine(s, width), human.WidthOf(t.w)))
-		t.drawn = true
-		return
+		heading = t.heading + ": "
 	}
-	if s.Phase != t.phase && t.heading == "" {
-		t.phase = s.Phase
-		fmt.Fprintln(t.w, s.Phase)
+	if width > 0 {
+		width = max(1, width-utf8.RuneCountInString(heading))
 	}
+	t.print(s.Phase, heading+progressLine(s, width))
 }
 
-// showStep prints the current step, and the share of it that is done. On a
-// terminal, it updates the progress line. Otherwise it prints one line for each
-// step.
-func (t *progressPrinter) showStep(what string, share float64) {
+// showStep prints the current step, and the share of it that is done.
+func (t *progressPrinter) showStep(step string, share float64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	line := step
+	if share > 0 {
+		line = fmt.Sprintf("%s, %.0f %%", step, 100*share)
+	}
+	t.print(step, line)
+}
+
+// print replaces the progress line of a terminal with line. Without a terminal,
+// it prints the name of each phase once. The caller must hold t.mu.
+func (t *progressPrinter) print(phase, line string) {
 	switch {
 	case t.quiet:
 	case t.terminal:
-		if share > 0 {
-			what = fmt.Sprintf("%s, %.0f %%", what, 100*share)
-		}
-		fmt.Fprint(t.w, eraseLine+cut(what, human.WidthOf(t.w)))
+		fmt.Fprint(t.w, eraseLine+cut(line, human.WidthOf(t.w)))
 		t.drawn = true
-	case what != t.phase:
-		t.phase = what
-		fmt.Fprintln(t.w, what)
+	case phase != t.phase:
+		t.phase = phase
+		fmt.Fprintln(t.w, phase)
 	}
 }
 

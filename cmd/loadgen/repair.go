@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,7 +46,7 @@ does. The exit code is 0 if everything is as it was before the run, else 1.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return listOwed(p.stdout, runsFolder)
+				return listOwed(p.stdout)
 			}
 			return p.repair(cmd.Context(), args[0])
 		},
@@ -58,12 +60,7 @@ func (p *program) repair(ctx context.Context, name string) (err error) {
 	if err != nil {
 		return err
 	}
-	for _, line := range file.Changes.Lines() {
-		fmt.Fprintln(p.stderr, "loadgen: to be put back:", line)
-	}
-	if prefix := file.Changes.Prefix; prefix != "" {
-		fmt.Fprintf(p.stderr, "loadgen: to be removed: keys under the prefix %q\n", prefix)
-	}
+	file.printChanges(p.stderr, "loadgen: ")
 	cluster, err := file.open(ctx)
 	if err != nil {
 		return err
@@ -80,12 +77,11 @@ func (p *program) repair(ctx context.Context, name string) (err error) {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
 	defer func() { err = errors.Join(err, unlock()) }()
-	stuck := file.putBack(ctx, cluster, p.stderr)
-	if len(stuck) > 0 {
-		if err := file.write(path); err != nil {
-			stuck = append(stuck, err.Error())
+	if stuck := file.putBack(ctx, cluster, p.stderr); stuck != nil {
+		if err := writeJSON(path, file); err != nil {
+			stuck = fmt.Errorf("%w; %w", stuck, err)
 		}
-		return fmt.Errorf("not everything could be restored: %s; fix this, then run: %s", strings.Join(stuck, "; "), repairCommand(path))
+		return fmt.Errorf("not everything could be restored: %w; fix this, then run: %s", stuck, repairCommand(path))
 	}
 	if err := removeFile(path); err != nil {
 		return err
@@ -115,16 +111,23 @@ func lockFor(ctx context.Context, command string, cluster targets.Cluster, progr
 	return unlock, nil
 }
 
-// putBack undoes as many changes as it can, and removes them from f. It returns
-// the reasons why the others could not be undone.
-func (f *owed) putBack(ctx context.Context, cluster targets.Cluster, progress io.Writer) (stuck []string) {
+// printChanges prints a line for each change. Each line begins with prefix.
+func (f *owed) printChanges(w io.Writer, prefix string) {
+	for _, line := range f.Changes.Lines() {
+		fmt.Fprintf(w, "%sto be put back: %s\n", prefix, line)
+	}
+	if f.Changes.Prefix != "" {
+		fmt.Fprintf(w, "%sto be removed: keys under the prefix %q\n", prefix, f.Changes.Prefix)
+	}
+}
+
+// putBack undoes as many changes as it can, and removes them from f. The error
+// says why the others could not be undone.
+func (f *owed) putBack(ctx context.Context, cluster targets.Cluster, progress io.Writer) error {
+	var stuck []string
 	servers := f.Changes.Servers
-	for _, step := range []func() tend.Outcome{
-		func() tend.Outcome { return tend.UndoCommands(ctx, cluster, f.Changes) },
-		func() tend.Outcome { return tend.PutBack(ctx, cluster, f.Changes) },
-		func() tend.Outcome { return tend.RemoveKeys(ctx, cluster, f.Changes) },
-	} {
-		o := step()
+	for _, undo := range []func(context.Context, targets.Cluster, *tend.RunChanges) tend.Outcome{tend.UndoCommands, tend.PutBack, tend.RemoveKeys} {
+		o := undo(ctx, cluster, f.Changes)
 		for _, kept := range o.Kept {
 			fmt.Fprintln(progress, "loadgen:", kept)
 		}
@@ -132,5 +135,60 @@ func (f *owed) putBack(ctx context.Context, cluster targets.Cluster, progress io
 		f.Changes = o.Left
 		f.Changes.Schema, f.Changes.Servers = tend.ChangesSchema, servers
 	}
-	return stuck
+	return errorOf(strings.Join(stuck, "; "))
+}
+
+// runsFolder is the folder that holds the folders of all runs by default.
+const runsFolder = "runs"
+
+// owedRun is a run whose changes to an attached target have not all been
+// undone.
+type owedRun struct {
+	path string // path of its owedFile
+	file *owed
+}
+
+// owedRuns looks in runsFolder for runs whose changes have not all been undone,
+// and returns them, the oldest first. These include runs that are still in
+// progress. It skips files that can't be read; the repair command reports what
+// is wrong with them.
+func owedRuns() (found []owedRun) {
+	for _, depth := range []string{"*", "*/*"} { // the folder of a comparison contains a folder for each run
+		paths, _ := filepath.Glob(filepath.Join(runsFolder, depth, owedFile)) // can't fail, since the pattern is valid
+		for _, path := range paths {
+			if file, _, err := readOwed(path); err == nil {
+				found = append(found, owedRun{path, file})
+			}
+		}
+	}
+	slices.SortFunc(found, func(a, b owedRun) int { return strings.Compare(a.path, b.path) })
+	return found
+}
+
+// listOwed prints which changes runs have left on their targets, and the
+// commands that undo them.
+func listOwed(out io.Writer) error {
+	left := owedRuns()
+	if len(left) == 0 {
+		_, err := fmt.Fprintf(out, "No run in %s has left anything behind.\n", runsFolder)
+		return err
+	}
+	for _, run := range left {
+		if _, err := fmt.Fprintf(out, "%s, unless that run is under way:\n", run.file.Target); err != nil {
+			return err
+		}
+		run.file.printChanges(out, "  ")
+		fmt.Fprintln(out, "  loadgen repair", shellWord(run.path))
+	}
+	return nil
+}
+
+// mentionOwed prints a message on stderr if earlier runs have changed the same
+// target and have not undone all changes.
+func (o *runCommand) mentionOwed() {
+	for _, run := range owedRuns() {
+		if run.file.Target == o.shown() {
+			fmt.Fprintf(o.stderr, "loadgen: another run has changed %s. Unless it is still under way, put that back: loadgen repair %s\n", o.shown(), shellWord(run.path))
+		}
+	}
 }

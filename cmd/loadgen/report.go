@@ -1,14 +1,19 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"slotbench/internal/human"
+	"slotbench/internal/lists"
 	"slotbench/results"
+	"slotbench/results/compare"
 	"slotbench/results/report"
 )
 
@@ -17,6 +22,9 @@ const (
 	formatTable = report.FormatTable
 	formatJSON  = report.FormatJSON
 )
+
+// formatUsage is the help text of --format.
+var formatUsage = "format of the report on stdout: " + listed(report.Formats())
 
 func newReport(p *program) *cobra.Command {
 	var format string
@@ -46,39 +54,49 @@ func newReport(p *program) *cobra.Command {
 			if err := checkFormat(format); err != nil {
 				return err
 			}
-			if files {
-				return reportFiles(p, args)
+			if !files && len(args) > 1 && slices.Contains(singleRunFormats, format) {
+				return misusef("--format %s holds one run: name one of the %d", format, len(args))
 			}
-			return reportRuns(p, format, args)
+			runs, err := readRuns(args) // read all records first, to print nothing if one of them is invalid
+			if err != nil {
+				return err
+			}
+			if files {
+				return reportFiles(p, runs)
+			}
+			return reportRuns(p, format, runs)
 		},
 	}
-	cmd.Flags().StringVar(&format, "format", formatTable, formatFlag())
+	cmd.Flags().StringVar(&format, "format", formatTable, formatUsage)
 	cmd.Flags().BoolVar(&files, "files", false, "write all formats as files into the runs' folders, and print only the paths of the pages")
 	return cmd
 }
 
-// readRuns reads the records of all runs.
-func readRuns(paths []string) ([]*results.Record, error) {
-	records := make([]*results.Record, len(paths))
+// singleRunFormats lists the formats that can't show several runs.
+var singleRunFormats = []string{report.FormatMemtier, report.FormatRedis, report.FormatHGRM, report.FormatHDRLog}
+
+// readRuns reads the records of runs.
+func readRuns(paths []string) ([]compare.Run, error) {
+	runs := make([]compare.Run, len(paths))
 	for i, path := range paths {
-		var err error
-		if records[i], err = results.ReadRun(path); err != nil {
+		record, err := results.ReadRun(path)
+		if err != nil {
 			return nil, usageError{err}
 		}
+		runs[i] = compare.Run{Path: path, Record: record}
 	}
-	return records, nil
+	return runs, nil
 }
 
 // reportFiles writes the report files of runs. It puts them next to the record
 // of each run.
-func reportFiles(p *program, paths []string) error {
-	records, err := readRuns(paths)
-	if err != nil {
-		return err
-	}
-	for i, record := range records {
-		dir := runFolder(paths[i])
-		if err := writeFiles(dir, record); err != nil {
+func reportFiles(p *program, runs []compare.Run) error {
+	for _, run := range runs {
+		dir := run.Path
+		if isFile(dir) {
+			dir = filepath.Dir(dir)
+		}
+		if err := writeFiles(dir, run.Record); err != nil {
 			return err
 		}
 		fmt.Fprintln(p.stdout, filepath.Join(dir, report.FileHTML))
@@ -86,16 +104,10 @@ func reportFiles(p *program, paths []string) error {
 	return nil
 }
 
-// reportRuns prints the reports of runs. It first reads all records, so that it
-// prints nothing if one of them is invalid.
-func reportRuns(p *program, format string, paths []string) error {
-	if err := checkRunCount(format, len(paths)); err != nil {
-		return err
-	}
-	records, err := readRuns(paths)
-	if err != nil {
-		return err
-	}
+// reportRuns prints the reports of runs.
+func reportRuns(p *program, format string, runs []compare.Run) error {
+	records := lists.Map(runs, func(r compare.Run) *results.Record { return r.Record })
+	paths := lists.Map(runs, func(r compare.Run) string { return r.Path })
 	switch format {
 	case report.FormatCSV:
 		return report.CSV(p.stdout, records...)
@@ -141,4 +153,30 @@ func writeReport(w io.Writer, format string, record *results.Record, path string
 func reportOptions(w io.Writer, path string) report.Options {
 	style := human.StyleOf(w)
 	return report.Options{Path: path, Width: style.Width, Color: style.Color}
+}
+
+// writeFiles writes the report files of a record into a run's folder. The user
+// can create these files again from the record at any time.
+func writeFiles(dir string, record *results.Record) error {
+	files, failed := report.Files(record, filepath.Join(dir, results.RunFile))
+	errs := []error{failed}
+	for _, f := range files {
+		if err := results.WriteFile(filepath.Join(dir, f.Name), f.Content); err != nil {
+			errs = append(errs, fmt.Errorf("report file: %w", err)) // try the other files too, since a smaller one may still fit on the disk
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// listed joins names into a phrase such as "a, b or c".
+func listed(names []string) string {
+	return strings.Join(names[:len(names)-1], ", ") + " or " + names[len(names)-1]
+}
+
+// checkTableFormat returns an error if --format is none of the known formats.
+func checkTableFormat(format string, known ...string) error {
+	if slices.Contains(known, format) {
+		return nil
+	}
+	return misusef("--format %q: want %s", format, listed(known))
 }

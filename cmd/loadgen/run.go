@@ -3,11 +3,11 @@ package main
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,9 +19,11 @@ import (
 	"slotbench/internal/endpoint"
 	"slotbench/internal/timeline"
 	"slotbench/results"
+	"slotbench/results/compare"
 	"slotbench/results/report"
 	"slotbench/targets"
 	"slotbench/targets/tend"
+	"slotbench/workloads/replay"
 )
 
 const runExamples = `  # start a reference cluster, send a load, migrate slots, print a report
@@ -68,7 +70,6 @@ type runCommand struct {
 	out     string
 	format  string // format of the report; "": print only a summary
 	details bool
-	quiet   bool
 	files   bool
 	versusOptions
 }
@@ -93,9 +94,9 @@ func (o *runCommand) registerReport(f *pflag.FlagSet) {
 func (o *runCommand) registerOutput(f *pflag.FlagSet) {
 	choice(f, &o.seed, (*pflag.FlagSet).Uint64Var, "seed", defaultSeed, "random seed; the same seed gives the same keys, sizes and arrivals")
 	f.StringVar(&o.out, "out", "", "`folder` for the record (default: runs/TIME-NAME); an older record there moves to its subfolder older-1, older-2, …")
-	f.StringVar(&o.format, "format", "", formatFlag()+" (default: a summary of the run)")
+	f.StringVar(&o.format, "format", "", formatUsage+" (default: a summary of the run)")
 	f.BoolVar(&o.details, "details", false, "print all figures of the run, as --format table does")
-	f.BoolVar(&o.quiet, "quiet", false, "print no progress on stderr")
+	o.progress.register(f)
 }
 
 func newRun(p *program) *cobra.Command {
@@ -156,13 +157,11 @@ func (o *runCommand) run(cmd *cobra.Command) error {
 	if o.several(given) {
 		return o.runVersus(cmd)
 	}
-	if _, err := o.parseGates(given, false); err != nil {
+	if err := o.parseGates(given, false); err != nil {
 		return err
 	}
-	if o.format != "" {
-		if err := checkFormat(o.format); err != nil {
-			return err
-		}
+	if err := checkFormat(cmp.Or(o.format, formatTable)); err != nil {
+		return err
 	}
 	started := time.Now()
 	setup, err := o.prepare(o.program, started)
@@ -184,21 +183,12 @@ func (o *runCommand) run(cmd *cobra.Command) error {
 		return err
 	}
 	defer release()
-	if err := setup.keepOwed(o.program, out); err != nil {
-		return err
-	}
-	progress := newProgressPrinter(o.stderr, o.quiet)
-	defer progress.end()
-	record, err := setup.measure(ctx, progress)
+	record, err := setup.measure(ctx, out)
 	if record == nil {
 		return err
 	}
-	progress.end()
-	delivered := o.deliver(record, out)
-	if err == nil {
-		return delivered
-	}
-	return errors.Join(err, delivered)
+	o.progress.end()
+	return errors.Join(err, o.deliver(record, out))
 }
 
 // prepare decides all options of a run, and compiles its workload.
@@ -209,9 +199,7 @@ func (o runOptions) prepare(p *program, started time.Time) (*setup, error) {
 	}
 	s.plan.Prefix = or(s.keyPrefix, "")
 	if s.attached() && s.keyPrefix == nil {
-		if s.plan.Prefix, err = ownPrefix(s.plan.Seed, s.allowData, started); err != nil {
-			return nil, err
-		}
+		s.plan.Prefix = ownPrefix(s.plan.Seed, s.allowData, started)
 	}
 	return s, s.compile()
 }
@@ -220,12 +208,11 @@ func (o runOptions) prepare(p *program, started time.Time) (*setup, error) {
 // target is empty, the prefix depends only on the seed, so that the same seed
 // sends the same bytes. If the target holds other data, the prefix is unique,
 // because the data may come from another run.
-func ownPrefix(seed uint64, besideOthers bool, started time.Time) (string, error) {
+func ownPrefix(seed uint64, besideOthers bool, started time.Time) string {
 	if !besideOthers {
-		return fmt.Sprintf("%s%d:", tend.RunsPrefix, seed), nil
+		return fmt.Sprintf("%s%d:", tend.RunsPrefix, seed)
 	}
-	runID, err := newRunID(started)
-	return tend.RunsPrefix + runID + ":", err
+	return fmt.Sprintf("%s%s-%04x:", tend.RunsPrefix, started.Format("20060102-150405"), rand.N(1<<16))
 }
 
 // deliver writes the record and prints its report. It returns an error if the
@@ -249,9 +236,9 @@ func (o *runCommand) deliver(record *results.Record, out string) error {
 	if record.Partial != "" {
 		fmt.Fprintln(o.stderr, "loadgen: the run is partial:", record.Partial)
 	}
-	gates := o.enforceRun(o.program, record)
+	gates := o.enforce(o.stderr, compare.JudgeRun(o.gates, record))
 	if record.Partial != "" || record.Verdict.Status == results.Errors || unwritten != nil && gates == nil {
-		return failed{}
+		return errReported
 	}
 	return gates
 }
@@ -271,15 +258,19 @@ func (o *runCommand) print(record *results.Record, path string) error {
 	return report.Summary(o.stdout, record, options)
 }
 
-// measure opens the target, carries out the plan, and closes the target. Once
-// the run has begun, measure returns a record even if there is an error.
-func (s *setup) measure(ctx context.Context, progress *progressPrinter) (record *results.Record, err error) {
-	stop, err := s.watch(progress)
+// measure opens the target, carries out the plan, and closes the target. It
+// lists the changes to an attached target in a file in undoFolder. Once the run
+// has begun, measure returns a record even if there is an error.
+func (s *setup) measure(ctx context.Context, undoFolder string) (record *results.Record, err error) {
+	if err := s.keepOwed(undoFolder); err != nil {
+		return nil, err
+	}
+	stop, err := s.watch()
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, stop()) }()
-	cluster, err := s.openTarget(ctx, progress)
+	cluster, err := s.openTarget(ctx)
 	if err != nil {
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
@@ -290,20 +281,24 @@ func (s *setup) measure(ctx context.Context, progress *progressPrinter) (record 
 	return engine.Run(ctx, s.plan)
 }
 
+// The times of a run that ends with its events.
+const (
+	eventsWarmup  = 500 * time.Millisecond
+	longestEvents = 10 * time.Minute
+)
+
 // runUntilEvents makes a run that ends shortly after its last event, and writes
 // its record to a folder. name describes the run in progress messages. Once the
 // run has begun, runUntilEvents returns a record even if there is an error.
-func (p *program) runUntilEvents(ctx context.Context, run runOptions, name, folder string, progress *progressPrinter) (*results.Record, error) {
+func (p *program) runUntilEvents(ctx context.Context, run runOptions, name, folder string) (*results.Record, error) {
+	run.duration, run.warmup = longestEvents, new(eventsWarmup)
 	setup, err := run.prepare(p, time.Now())
 	if err != nil {
 		return nil, err
 	}
 	setup.plan.UntilEvents = true
-	progress.say("%s", name)
-	if err := setup.keepOwed(p, folder); err != nil {
-		return nil, err
-	}
-	record, err := setup.measure(ctx, progress)
+	p.progress.say("%s", name)
+	record, err := setup.measure(ctx, folder)
 	if record == nil {
 		return nil, err
 	}
@@ -311,12 +306,12 @@ func (p *program) runUntilEvents(ctx context.Context, run runOptions, name, fold
 }
 
 // openTarget waits for the agents, opens the target, and adds it to the plan.
-func (s *setup) openTarget(ctx context.Context, progress *progressPrinter) (targets.Cluster, error) {
-	if err := s.gather(ctx, s.program, s.shown(), s.attached(), progress); err != nil {
+func (s *setup) openTarget(ctx context.Context) (targets.Cluster, error) {
+	if err := s.gather(ctx, s.shown()); err != nil {
 		return nil, err
 	}
-	if progress.heading == "" {
-		progress.say("target: %s", s.shown())
+	if s.progress.heading == "" {
+		s.progress.say("target: %s", s.shown())
 	}
 	s.yield = s.serverCPUs == "" && !s.spins(true, s.nodes, len(s.clientCPUs))
 	cluster, err := s.open(ctx)
@@ -326,16 +321,6 @@ func (s *setup) openTarget(ctx context.Context, progress *progressPrinter) (targ
 	raiseProcs(s.plan.Threads + len(s.plan.Events) + machine.Threads())
 	s.connect(cluster)
 	return cluster, nil
-}
-
-// newRunID returns an ID for a run. It consists of the start time and four
-// random digits.
-func newRunID(started time.Time) (string, error) {
-	var random [2]byte
-	if _, err := rand.Read(random[:]); err != nil {
-		return "", fmt.Errorf("random number: %w", err)
-	}
-	return started.Format("20060102-150405") + "-" + hex.EncodeToString(random[:]), nil
 }
 
 // fileName converts a name to a form that can be part of a file's name.
@@ -362,7 +347,8 @@ func hide(words []string, target, shown string) []string {
 	return hidden
 }
 
-// compile compiles the workload for the number of streams in the plan.
+// compile compiles the workload for the number of streams in the plan, and
+// opens the trace if the user gave one.
 func (s *setup) compile() error {
 	options := s.options
 	options.Prefix, options.Streams = s.plan.Prefix, s.plan.Streams()
@@ -370,6 +356,13 @@ func (s *setup) compile() error {
 	if s.plan.Workload, err = s.spec.Compile(options); err != nil {
 		return usageError{err}
 	}
-	s.openTrace()
-	return s.checkTransactions()
+	if len(s.traces) > 0 {
+		trace := s.trace()
+		trace.Prefix = s.plan.Prefix
+		s.plan.Trace = replay.New(trace)
+	}
+	if s.external() && slices.Contains(s.plan.Workload.Commands(), "EXEC") {
+		return misusef("workload %s has transactions, which only --driver wire and go-redis send", s.plan.Name)
+	}
+	return nil
 }

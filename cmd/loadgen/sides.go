@@ -7,6 +7,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"slotbench/results"
 	"slotbench/results/compare"
@@ -124,15 +127,7 @@ func readSide(word string) ([]compare.Run, error) {
 	if len(paths) > maxRunFolders {
 		return nil, misusef("%s: %d runs, at most %d are read", word, len(paths), maxRunFolders)
 	}
-	runs := make([]compare.Run, len(paths))
-	for i, path := range paths {
-		record, err := results.ReadRun(path)
-		if err != nil {
-			return nil, usageError{err}
-		}
-		runs[i] = compare.Run{Path: path, Record: record}
-	}
-	return runs, nil
+	return readRuns(paths)
 }
 
 func runPaths(word string) ([]string, error) {
@@ -155,7 +150,7 @@ func runPaths(word string) ([]string, error) {
 	if !info.IsDir() || isFile(filepath.Join(word, results.RunFile)) {
 		return []string{word}, nil
 	}
-	inside, err := filepath.Glob(filepath.Join(globLiteral(word), "*", results.RunFile))
+	inside, err := filepath.Glob(filepath.Join(globEscaper.Replace(word), "*", results.RunFile))
 	if err != nil || len(inside) == 0 {
 		return nil, fmt.Errorf("%s: neither a run (no %s) nor a folder of runs", word, results.RunFile)
 	}
@@ -166,18 +161,9 @@ func runPaths(word string) ([]string, error) {
 	return inside, nil
 }
 
-// globLiteral escapes the characters of a path that have a special meaning in a
+// globEscaper escapes the characters of a path that have a special meaning in a
 // pattern.
-func globLiteral(path string) string {
-	var out []rune
-	for _, r := range path {
-		if r == '*' || r == '?' || r == '[' || r == '\\' {
-			out = append(out, '\\')
-		}
-		out = append(out, r)
-	}
-	return string(out)
-}
+var globEscaper = strings.NewReplacer("*", `\*`, "?", `\?`, "[", `\[`, `\`, `\\`)
 
 // grouped groups runs by configuration and target, and returns a side for each
 // group.
@@ -245,4 +231,35 @@ func numberSameNames(sides []compare.Side) []compare.Side {
 		}
 	}
 	return sides
+}
+
+// maxSideName is the largest number of characters in the name of a side. Tables
+// show the name as the heading of a column.
+const maxSideName = 40
+
+// renameSides replaces the names of the first sides with the wanted ones.
+func renameSides(sides []compare.Side, wanted []string) error {
+	if len(wanted) > len(sides) {
+		return misusef("--name %q is name %d, but there are only %d sides", wanted[len(sides)], len(sides)+1, len(sides))
+	}
+	for i, name := range wanted {
+		name = strings.TrimSpace(name)
+		switch {
+		case name == "":
+			return misusef("--name %q: a name cannot be empty", wanted[i])
+		case utf8.RuneCountInString(name) > maxSideName:
+			return misusef("--name %q: longer than %d characters", name, maxSideName)
+		case !utf8.ValidString(name) || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) }):
+			return misusef("--name %q: it has characters that cannot be printed", name)
+		}
+		sides[i].Name = name
+	}
+	seen := map[string]bool{}
+	for _, side := range sides {
+		if seen[side.Name] && len(wanted) > 0 {
+			return misusef("--name: two sides would be called %q", side.Name)
+		}
+		seen[side.Name] = true
+	}
+	return nil
 }

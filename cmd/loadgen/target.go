@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -166,6 +166,18 @@ func (o *targetOptions) shown() string { return endpoint.Redacted(o.target) }
 
 // open launches the target, or connects to it if it is already running.
 func (o *targetOptions) open(ctx context.Context) (targets.Cluster, error) {
+	if o.attached() {
+		return o.attach(ctx)
+	}
+	cluster, err := o.launch(ctx)
+	if errors.Is(err, exec.ErrNotFound) && o.target != targetReference {
+		err = fmt.Errorf("%w: install it, or name it with --binary PATH", err)
+	}
+	return cluster, err
+}
+
+// launch starts the target's servers on this machine.
+func (o *targetOptions) launch(ctx context.Context) (targets.Cluster, error) {
 	cpus, err := parseCPUs("--server-cpus", o.serverCPUs)
 	if err != nil {
 		return nil, err
@@ -176,27 +188,25 @@ func (o *targetOptions) open(ctx context.Context) (targets.Cluster, error) {
 	}
 	switch o.target {
 	case targetReference:
-		self, err := os.Executable()
+		command, err := ownCommand(nodeArg)
 		if err != nil {
-			return nil, fmt.Errorf("find this program, to run nodes with it: %w", err)
+			return nil, err
 		}
-		gossips, agrees := o.gossips(o.nodes, o.replicas), o.control == controlRaft && o.nodes > 1
+		gossip, raft := o.gossips(o.nodes, o.replicas), o.control == controlRaft && o.nodes > 1
 		return reference.Launch(ctx, reference.Options{
-			Command: []string{self, nodeArg}, Nodes: o.nodes, Replicas: o.replicas, CPUs: cpus, Yield: o.yield, Args: args,
-			Upgrade: o.upgrade, Gossip: gossips, Consensus: agrees, Partitions: (gossips || agrees) && o.partitions,
+			Command: command, Nodes: o.nodes, Replicas: o.replicas, CPUs: cpus, Yield: o.yield, Args: args,
+			Upgrade: o.upgrade, Gossip: gossip, Consensus: raft, Partitions: (gossip || raft) && o.partitions,
 		})
 	case targetDragonfly:
-		return o.launchDragonfly(ctx, cpus, args)
-	case targetRedis, targetValkey:
-		cluster, err := redis.Launch(ctx, redis.LaunchOptions{
-			Product: strings.TrimPrefix(o.target, "local:"), Nodes: o.nodes, Replicas: o.replicas, Binary: o.binary, Upgrade: o.upgrade, CPUs: cpus, Yield: o.yield, Args: args, Partitions: o.partitions,
-		})
-		if errors.Is(err, exec.ErrNotFound) {
-			err = fmt.Errorf("%w: install it, or name it with --binary PATH", err)
+		options := dragonfly.Options{Nodes: o.nodes, Emulated: o.emulated, Binary: o.binary, CPUs: cpus, Yield: o.yield, Args: args}
+		if o.emulated {
+			options.Nodes = 1
 		}
-		return cluster, err
+		return dragonfly.Launch(ctx, options)
 	}
-	return o.attach(ctx)
+	return redis.Launch(ctx, redis.LaunchOptions{
+		Product: strings.TrimPrefix(o.target, "local:"), Nodes: o.nodes, Replicas: o.replicas, Binary: o.binary, Upgrade: o.upgrade, CPUs: cpus, Yield: o.yield, Args: args, Partitions: o.partitions,
+	})
 }
 
 // attach connects to running servers, and finds out which product they are.
@@ -256,4 +266,15 @@ func parseCPUs(flag, text string) ([]int, error) {
 		}
 	}
 	return cpus, nil
+}
+
+// absoluteFiles returns the TLS options with absolute paths, for a process that
+// runs in another folder.
+func absoluteFiles(o cli.TLS) (_ cli.TLS, err error) {
+	for _, path := range []*string{&o.CA, &o.Cert, &o.Key} {
+		if *path != "" && err == nil {
+			*path, err = filepath.Abs(*path)
+		}
+	}
+	return o, err
 }

@@ -35,9 +35,7 @@ func newUp(p *program) *cobra.Command {
   # the same with redis-server processes from PATH
   loadgen up --target local:redis`,
 		Args: noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return o.up(cmd.Context())
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return o.up(cmd.Context()) },
 	}
 	cmd.Flags().SortFlags = false
 	o.register(cmd.Flags())

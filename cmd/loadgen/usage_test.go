@@ -175,7 +175,7 @@ func TestPasswordsAreNotShown(t *testing.T) {
 // parsed parses a command line as the run command does.
 func parsed(t *testing.T, args ...string) *runCommand {
 	t.Helper()
-	o := &runCommand{program: &program{debts: &engine.Debts{}}}
+	o := &runCommand{program: newProgram(nil, nil)}
 	f := pflag.NewFlagSet("run", pflag.ContinueOnError)
 	o.register(f)
 	if err := f.Parse(args); err != nil {

@@ -5,17 +5,21 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
 
 	"slotbench/cmd/loadgen/engine"
+	"slotbench/cmd/loadgen/engine/machine"
 	"slotbench/internal/cli"
 	"slotbench/internal/endpoint"
 	"slotbench/internal/human"
 	"slotbench/internal/lists"
+	"slotbench/internal/process"
 	"slotbench/internal/resp"
+	"slotbench/results/compare"
 	"slotbench/targets/redis"
 	"slotbench/workloads"
 )
@@ -23,12 +27,10 @@ import (
 // versusOptions holds the flags that turn one run into several, for example to
 // compare systems.
 type versusOptions struct {
-	gateOptions
+	comparisonOptions
 	versus      []string
 	versusFlags []string
-	names       []string
 	runs        int
-	primary     string
 	turns       time.Duration // length of a turn, if the systems are loaded in turns; 0: each run is made as a whole
 	adapts      bool          // turns become longer if responses take too long for them
 	most        time.Duration // no run begins after this time; 0: there is no limit
@@ -52,7 +54,7 @@ func (o *versusOptions) register(f *pflag.FlagSet) {
 // registerComparison adds the flags of a comparison, except for those that name
 // its sides.
 func (o *versusOptions) registerComparison(f *pflag.FlagSet) {
-	registerNames(f, &o.names)
+	o.registerNames(f)
 	f.DurationVar(&o.turns, "turns", 0, "with --vs, load the systems in turns of this length, as 50ms, so that the machine's noise meets all alike (default: whole runs take turns)")
 	f.StringVar(&o.primary, "primary", "", "with --vs, the `metric` that decides the conclusion (default: p99 of an open loop, throughput of a closed one)")
 	o.gateOptions.register(f)
@@ -89,39 +91,40 @@ type contender struct {
 // contenders returns all sides. The first one is the run that the command line
 // describes. Each --vs and --vs-flag changes that description for another side.
 func (o *runCommand) contenders() ([]*contender, error) {
-	all := []*contender{{program: o.program, runOptions: o.runOptions}}
+	first := &contender{program: o.program, runOptions: o.runOptions, name: endpoint.Redacted(cmp.Or(o.target, targetReference))}
+	if first.external() {
+		first.name += " --driver " + first.driver
+	}
+	all := []*contender{first}
 	common := o.runOptions
 	if o.common != nil {
 		common = *o.common
-	}
-	add := func(side runOptions, flag, text string, words []string) error {
-		if err := side.change(words); err != nil {
-			return misusef("%s %s: %w", flag, endpoint.RemoveSecrets(text, sideWords(text)), err)
-		}
-		all = append(all, &contender{program: o.program, runOptions: side})
-		return nil
 	}
 	for _, text := range o.versus {
 		words := sideWords(text)
 		if len(words) == 0 || strings.HasPrefix(words[0], "-") {
 			return nil, misusef("--vs %q: want a target first; to compare settings of the same target use --vs-flag", text)
 		}
-		if err := add(common.withTarget(words[0]), "--vs", text, words[1:]); err != nil {
-			return nil, err
+		side := common.withTarget(words[0])
+		if err := side.change(words[1:]); err != nil {
+			return nil, misusef("--vs %s: %w", endpoint.RemoveSecrets(text, words), err)
 		}
+		words[0] = endpoint.Redacted(cmp.Or(side.target, targetReference))
+		all = append(all, &contender{o.program, side, strings.Join(words, " ")})
 	}
 	for _, text := range o.versusFlags {
 		words := sideWords(text)
 		if len(words) == 0 || !strings.HasPrefix(words[0], "-") {
 			return nil, misusef("--vs-flag %q: want flags, as '--pipeline 16'", text)
 		}
-		side := o.runOptions
+		side, flags := o.runOptions, words
 		if words[0] == "--target" && len(words) > 1 {
-			side, words = side.withTarget(words[1]), words[2:]
+			side, flags = side.withTarget(words[1]), words[2:]
 		}
-		if err := add(side, "--vs-flag", text, words); err != nil {
-			return nil, err
+		if err := side.change(flags); err != nil {
+			return nil, misusef("--vs-flag %s: %w", endpoint.RemoveSecrets(text, words), err)
 		}
+		all = append(all, &contender{o.program, side, endpoint.RemoveSecrets(strings.Join(words, " "), words)})
 	}
 	for _, c := range all {
 		if o.common != nil && c.nodes == 0 && !c.attached() {
@@ -132,13 +135,12 @@ func (o *runCommand) contenders() ([]*contender, error) {
 	if o.turns != 0 {
 		separateCPUs(all)
 	}
-	nameContenders(all, o.versus, o.versusFlags)
-	names := lists.Map(all, func(c *contender) string { return c.name })
-	if err := rename(names, o.names); err != nil {
+	sides := numberSameNames(lists.Map(all, func(c *contender) compare.Side { return compare.Side{Name: c.name} }))
+	if err := renameSides(sides, o.names); err != nil {
 		return nil, err
 	}
 	for i, c := range all {
-		c.name = names[i]
+		c.name = sides[i].Name
 	}
 	return all, nil
 }
@@ -170,8 +172,7 @@ func (o *runOptions) change(words []string) error {
 		}
 	})
 	if err := f.Parse(words); err != nil {
-		var unknown *pflag.NotExistError
-		if errors.As(err, &unknown) && newRun(nil).Flags().Lookup(unknown.GetSpecifiedName()) != nil {
+		if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && newRun(newProgram(nil, nil)).Flags().Lookup(unknown.GetSpecifiedName()) != nil {
 			return fmt.Errorf("--%s applies to the whole comparison, not to a side", unknown.GetSpecifiedName())
 		}
 		return human.SuggestFlag(f, err)
@@ -229,42 +230,6 @@ func evenMigrations(all []*contender, none bool) {
 	}
 }
 
-// nameContenders names each side after its target or its flags.
-func nameContenders(all []*contender, versus, flags []string) {
-	seen := map[string]int{}
-	for i, c := range all {
-		c.name = endpoint.Redacted(cmp.Or(c.target, targetReference))
-		if i == 0 && c.external() {
-			c.name += " --driver " + c.driver
-		}
-		switch {
-		case i > len(versus):
-			words := sideWords(flags[i-1-len(versus)])
-			c.name = endpoint.RemoveSecrets(strings.Join(words, " "), words)
-		case i > 0:
-			if words := sideWords(versus[i-1]); len(words) > 1 {
-				c.name += " " + strings.Join(words[1:], " ")
-			}
-		}
-		seen[c.name]++
-		if n := seen[c.name]; n > 1 {
-			c.name = fmt.Sprintf("%s (%d)", c.name, n)
-		}
-	}
-}
-
-// needsRate reports whether a side would choose its own rate, after measuring
-// its capacity. The sides would then have different rates.
-func (c *contender) needsRate(p *program) (bool, error) {
-	s, err := c.settle(p)
-	if err != nil {
-		return false, err
-	}
-	// Phases have their own rates. If these are shares of the capacity, the
-	// user wants to measure each side at a share of its own capacity.
-	return s.plan.Rate == engine.RateProbe && len(s.plan.Phases) == 0, nil
-}
-
 // closedLoop returns options for the same load, but as a closed loop without a
 // rate.
 func (o runOptions) closedLoop(length, warmup time.Duration) runOptions {
@@ -279,3 +244,44 @@ const (
 	pilotDuration = 2 * time.Second
 	pilotWarmup   = 500 * time.Millisecond
 )
+
+// separateCPUs assigns separate CPUs to the client and to the launched servers,
+// if several systems are loaded in turns. Otherwise the scheduler may put a
+// server's thread on the client's CPU in some turns but not in others. The
+// throughput would then differ by a third between turns. If the user has chosen
+// CPUs for a system, separateCPUs changes nothing.
+func separateCPUs(all []*contender) {
+	allowed := machine.Affinity()
+	if process.CPUs() < len(allowed) || slices.ContainsFunc(all, (*contender).needsAllCPUs) {
+		return
+	}
+	threads := slices.Max(lists.Map(all, func(c *contender) int { return c.workers() }))
+	servers, client := splitCPUs(allowed, threads)
+	for _, c := range all {
+		c.serverCPUs, c.clientCPUs = servers, client
+	}
+}
+
+// needsAllCPUs reports whether a system must not be limited to some CPUs. That
+// is so in three cases: loadgen can't choose the CPUs of the system's
+// processes, the user has already chosen CPUs, or the server has several
+// threads. On few CPUs, these threads would have to wait for each other.
+func (c *contender) needsAllCPUs() bool {
+	wire := c.driver == "" || c.driver == engine.DriverWire
+	threaded := strings.Contains(strings.Join(c.serverArgs, " "), "threads")
+	return c.attached() || !wire || threaded || c.serverCPUs != "" || c.clientCPUs != ""
+}
+
+// splitCPUs divides the allowed CPUs between launched servers and the client's
+// threads. The client gets at most half. If there is only one CPU, both results
+// are "".
+func splitCPUs(allowed []int, threads int) (servers, client string) {
+	if len(allowed) < 2 {
+		return "", ""
+	}
+	first := len(allowed) - min(threads, len(allowed)/2)
+	return cpuList(allowed[:first]), cpuList(allowed[first:])
+}
+
+// cpuList returns a list of CPUs in the form that --server-cpus accepts.
+func cpuList(cpus []int) string { return strings.Join(lists.Map(cpus, strconv.Itoa), ",") }

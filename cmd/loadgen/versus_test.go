@@ -17,7 +17,7 @@ import (
 )
 
 // quick holds flags that make the runs of a comparison short.
-var quick = []string{"run", "--warmup", "50ms", "--duration", "300ms", "--keys", "500", "--nodes", "1", "--out", "vs", "--format", "json"}
+var quick = []string{"run", "--warmup", "50ms", "--duration", "300ms", "--keys", "500", "--nodes", "1", "--files=false", "--out", "vs", "--format", "json"}
 
 func quickly(args ...string) []string { return append(append([]string{}, quick...), args...) }
 

@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -26,14 +26,12 @@ const pilotShare = 0.5
 // series holds the state of a comparison while its runs are made.
 type series struct {
 	*runCommand
-	progress *progressPrinter
-	folder   string
-	all      []*contender
-	order    order
-	sides    []compare.Side
-	partial  int
-	begun    time.Time
-	longer   string // describes how small a difference a longer comparison could show, or ""
+	folder  string
+	all     []*contender
+	order   order
+	sides   []compare.Side
+	partial int
+	longer  string // describes how small a difference a longer comparison could show, or ""
 }
 
 // runVersus makes the runs of all sides in a mixed order, and compares them. If
@@ -41,12 +39,18 @@ type series struct {
 // those.
 func (o *runCommand) runVersus(cmd *cobra.Command) error {
 	ctx := cmd.Context()
-	gates, primary, all, err := o.prepareVersus(cmd)
+	if err := o.parseComparison(cmp.Or(o.format, formatTable), cmd.Flags().Changed, o.comparing()); err != nil {
+		return err
+	}
+	all, setups, err := o.prepareSides()
 	if err != nil {
 		return err
 	}
-	now := time.Now()
-	s := &series{runCommand: o, all: all, begun: now, folder: folderOf(o.out, now, seriesName(o.comparing()))}
+	name := "runs"
+	if o.comparing() {
+		name = "vs"
+	}
+	s := &series{runCommand: o, all: all, folder: folderOf(o.out, time.Now(), name)}
 	if isFile(filepath.Join(s.folder, orderFile)) {
 		return misusef("--out %s: it holds a comparison already", s.folder)
 	}
@@ -60,23 +64,21 @@ func (o *runCommand) runVersus(cmd *cobra.Command) error {
 		s.order.Sides = append(s.order.Sides, orderSide{Name: c.name, Runs: []string{}})
 		s.sides = append(s.sides, compare.Side{Name: c.name})
 	}
-	s.progress = newProgressPrinter(o.stderr, o.quiet)
-	defer s.progress.end()
-	stopped := s.checkSides(ctx)
+	stopped := s.checkSides(ctx, setups)
 	if stopped == nil {
-		stopped = s.pilots(ctx)
+		stopped = s.pilots(ctx, setups)
 	}
 	switch {
 	case stopped != nil:
 	case o.turns != 0:
-		stopped = s.takeTurns(ctx, primary)
+		stopped = s.takeTurns(ctx, o.metric)
 	default:
 		stopped = s.blocks(ctx)
 	}
 	s.progress.end()
-	compared := s.conclude(gates, primary)
-	if s.longer != "" && !o.quiet {
-		fmt.Fprintln(o.stderr, "loadgen:", s.longer)
+	compared := s.conclude()
+	if s.longer != "" {
+		s.progress.say("loadgen: %s", s.longer)
 	}
 	o.leftBehind()
 	if stopped != nil {
@@ -84,62 +86,35 @@ func (o *runCommand) runVersus(cmd *cobra.Command) error {
 	}
 	if s.partial > 0 {
 		fmt.Fprintf(o.stderr, "loadgen: %d runs are partial or have errors; their records say why\n", s.partial)
-		return failed{}
+		return errReported
 	}
 	return compared
 }
 
-// seriesName returns the last part of the name of the folder for the runs.
-func seriesName(comparing bool) string {
-	if comparing {
-		return "vs"
-	}
-	return "runs"
-}
-
-// prepareVersus checks all options before anything begins. It returns the
-// gates, the primary metric and the sides.
-func (o *runCommand) prepareVersus(cmd *cobra.Command) ([]compare.Gate, *compare.Metric, []*contender, error) {
-	gates, err := o.parseGates(cmd.Flags().Changed, o.comparing())
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	primary, err := primaryMetric(o.versusOptions.primary)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	if err := checkComparisonFormat(cmp.Or(o.format, formatTable)); err != nil {
-		return nil, nil, nil, err
-	}
+// prepareSides checks the options of all sides before anything begins. It
+// returns the sides, and the setup of a run for each.
+func (o *runCommand) prepareSides() ([]*contender, []*setup, error) {
 	all, err := o.contenders()
 	if err != nil {
-		return nil, nil, nil, err
+		return nil, nil, err
 	}
 	setups := make([]*setup, len(all))
 	for i, c := range all {
 		if setups[i], err = c.prepare(o.program, time.Now()); err != nil {
-			return nil, nil, nil, fmt.Errorf("side %s: %w", c.name, err)
+			return nil, nil, fmt.Errorf("side %s: %w", c.name, err)
 		}
 	}
-	return gates, primary, all, o.checkTurns(setups)
+	return all, setups, o.checkTurns(setups)
 }
 
 // checkSides opens every side once, before any side is measured. So a wrong
 // address, a missing program or an invalid option of a server is reported at
 // once.
-func (s *series) checkSides(ctx context.Context) error {
-	for _, c := range s.all {
+func (s *series) checkSides(ctx context.Context, setups []*setup) error {
+	for i, c := range s.all {
 		s.progress.beginRun("checking whether %s can be measured", c.name)
-		setup, err := c.prepare(s.program, s.begun) // this adds the defaults
+		found, err := setups[i].askUse(ctx)
 		if err != nil {
-			return fmt.Errorf("side %s: %w", c.name, err)
-		}
-		cluster, err := setup.open(ctx)
-		if err != nil {
-			return fmt.Errorf("side %s: %w", c.name, err)
-		}
-		found, err := askUse(ctx, cluster)
-		if err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))); err != nil {
 			return fmt.Errorf("side %s: %w", c.name, err)
 		}
 		if found.keys > 0 && c.attached() && !c.allowData { // a launched server may have loaded keys itself, which does not matter
@@ -152,19 +127,11 @@ func (s *series) checkSides(ctx context.Context) error {
 // pilots chooses one rate for all sides, if otherwise some sides would choose
 // their own. Latencies can only be compared at the same rate. pilots measures
 // the capacity of each side in a short run.
-func (s *series) pilots(ctx context.Context) error {
-	wanted := false
-	for _, c := range s.all {
-		needs, err := c.needsRate(s.program)
-		if err != nil {
-			return err
-		}
-		wanted = wanted || needs
-	}
-	if !wanted {
+func (s *series) pilots(ctx context.Context, setups []*setup) error {
+	if !slices.ContainsFunc(setups, (*setup).probesRate) {
 		return nil
 	}
-	least := 0.0
+	least := math.Inf(1)
 	for i, c := range s.all {
 		s.progress.beginRun("pilot of %s: finding its capacity", c.name)
 		record, err := s.once(ctx, s.program, c.closedLoop(pilotDuration, pilotWarmup), filepath.Join("pilots", sideLetter(i)), nil)
@@ -177,23 +144,22 @@ func (s *series) pilots(ctx context.Context) error {
 			return fmt.Errorf("pilot of %s: it found no capacity: %v", c.name, record.Verdict.Reasons)
 		}
 		s.sides[i].Capacity, s.order.Sides[i].Capacity = record.Totals.OpsPerSec, record.Totals.OpsPerSec
-		if least == 0 || record.Totals.OpsPerSec < least {
-			least = record.Totals.OpsPerSec
-		}
+		least = min(least, record.Totals.OpsPerSec)
 	}
 	rate := math.Floor(pilotShare * least)
 	s.progress.say("rate of all runs: %.0f/s, half of the slowest side's capacity", rate)
-	for _, c := range s.all {
-		needs, err := c.needsRate(s.program)
-		if err != nil {
-			return err
-		}
-		if needs {
+	for i, c := range s.all {
+		if setups[i].probesRate() {
 			c.rate = &rate
 		}
 	}
 	return nil
 }
+
+// probesRate reports whether a run would choose its own rate, after measuring
+// the capacity. Phases do not count: if their rates are shares of the capacity,
+// the user wants to measure each side at a share of its own capacity.
+func (s *setup) probesRate() bool { return s.plan.Rate == engine.RateProbe && len(s.plan.Phases) == 0 }
 
 // blocks makes the runs in blocks. In each block, every side runs once, with
 // the same seed.
@@ -243,15 +209,12 @@ func (s *series) once(ctx context.Context, p *program, run runOptions, name stri
 	for _, other := range s.all {
 		setup.plan.Command = hide(setup.plan.Command, other.target, other.shown())
 	}
-	progress, owed := s.progress, s.folder
+	undoFolder := s.folder
 	setup.plan.Seat = seat
 	if seat != nil {
-		progress, owed = newProgressPrinter(io.Discard, true), filepath.Join(s.folder, name)
+		undoFolder = filepath.Join(s.folder, name)
 	}
-	if err := setup.keepOwed(p, owed); err != nil {
-		return nil, err
-	}
-	record, err := setup.measure(ctx, progress)
+	record, err := setup.measure(ctx, undoFolder)
 	if record == nil {
 		return nil, err
 	}
@@ -259,16 +222,16 @@ func (s *series) once(ctx context.Context, p *program, run runOptions, name stri
 }
 
 // conclude compares the finished runs, and prints and stores the result.
-func (s *series) conclude(gates []compare.Gate, primary *compare.Metric) error {
+func (s *series) conclude() error {
 	made := lists.SumOf(s.sides, func(side compare.Side) int { return len(side.Runs) })
 	if made == 0 {
 		return nil
 	}
-	c, err := compare.Compare(s.sides, compare.Options{Primary: primary})
+	c, err := compare.Compare(s.sides, compare.Options{Primary: s.metric})
 	if err != nil {
 		return fmt.Errorf("the runs are in %s, but do not compare: %w", s.folder, err)
 	}
-	c.Gates = c.Judge(gates)
+	c.Gates = c.Judge(s.gates)
 	format := cmp.Or(s.format, formatTable)
 	return errors.Join(
 		keepComparison(s.folder, c, s.sides),

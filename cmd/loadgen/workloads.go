@@ -9,10 +9,7 @@ import (
 )
 
 func newWorkloads(p *program) *cobra.Command {
-	list := func(cmd *cobra.Command, args []string) error {
-		if err := noArgs(cmd, args); err != nil {
-			return err
-		}
+	list := func(*cobra.Command, []string) error {
 		text, err := workloads.DescribeAll()
 		if err != nil {
 			return err
@@ -33,10 +30,11 @@ run it.`,
   loadgen workloads show session > mine.yaml
   loadgen workloads check mine.yaml
   loadgen run -w mine.yaml`,
+		Args: noArgs,
 		RunE: list,
 	}
 	cmd.AddCommand(
-		&cobra.Command{Use: "list", Short: "List the presets", RunE: list},
+		&cobra.Command{Use: "list", Short: "List the presets", Args: noArgs, RunE: list},
 		&cobra.Command{
 			Use:   "show NAME|FILE",
 			Short: "Print a workload file",
