@@ -72,9 +72,9 @@ func (o *agentOptions) run(ctx context.Context, progress *progressPrinter) error
 	if o.name == "" {
 		o.name, _ = os.Hostname()
 	}
-	card := fleet.Card{ID: rand.Text(), Name: o.name, Version: process.Version(), CPUs: process.CPUs(), Network: network()}
+	info := fleet.AgentInfo{ID: rand.Text(), Name: o.name, Version: process.Version(), CPUs: process.CPUs(), Network: network()}
 	progress.say("agent %s waits for runs", o.name)
-	return fleet.Serve(ctx, link, &agentWorker{progress: progress}, card, progress.say)
+	return fleet.Serve(ctx, link, &agentWorker{progress: progress}, info, progress.say)
 }
 
 // agentSetup describes a run. The process that starts the run sends this
@@ -194,7 +194,7 @@ func (s *setup) newFleetDriver(access targets.Access, t *slot.Topology) (_ reque
 	if err != nil {
 		return nil, err
 	}
-	return fleet.NewDriver(context.Background(), s.crew.Crew, text, local)
+	return fleet.NewDriver(context.Background(), s.joined.Group, text, local)
 }
 
 // access returns the options with which the agent connects to the target.
@@ -226,7 +226,7 @@ func (s *agentSetup) access() (targets.Access, error) {
 type agentWorker struct{ progress *progressPrinter }
 
 // Prepare compiles the workload and opens a driver.
-func (w *agentWorker) Prepare(ctx context.Context, text []byte, index, of int) (fleet.Part, error) {
+func (w *agentWorker) Prepare(ctx context.Context, text []byte, index, agents int) (fleet.Part, error) {
 	var s agentSetup
 	if err := json.Unmarshal(text, &s); err != nil {
 		return nil, err
@@ -255,7 +255,7 @@ func (w *agentWorker) Prepare(ctx context.Context, text []byte, index, of int) (
 	if err != nil {
 		return nil, errors.Join(err, part.stopWatching())
 	}
-	part.AgentRun = engine.NewAgentRun(workload, t, driver, index, of, s.WaitReplicas, s.WaitLimit)
+	part.AgentRun = engine.NewAgentRun(workload, t, driver, index, agents, s.WaitReplicas, s.WaitLimit)
 	return part, nil
 }
 
@@ -296,14 +296,14 @@ func (p *agentPart) stopWatching() error {
 }
 
 // Begin prepares a phase.
-func (p *agentPart) Begin(order []byte) (fleet.Stint, error) { return p.AgentRun.Begin(order) }
+func (p *agentPart) Begin(order []byte) (fleet.PhaseRun, error) { return p.AgentRun.Begin(order) }
 
 // Abandon undoes the run's changes, as "loadgen repair" does. Every agent
 // removes keys, because an agent may still write after another one has removed
 // them. If alone is set, the process that started the run is gone. The first
 // agent then also restores slots, primaries and settings.
-func (p *agentPart) Abandon(ctx context.Context, owed []byte, alone bool) {
-	if err := p.repair(ctx, owed, alone && p.index == 0); err != nil {
+func (p *agentPart) Abandon(ctx context.Context, changes []byte, alone bool) {
+	if err := p.repair(ctx, changes, alone && p.index == 0); err != nil {
 		p.progress.say("not everything could be restored: %v; on the machine that started the run, use loadgen repair", err)
 		return
 	}
@@ -312,8 +312,8 @@ func (p *agentPart) Abandon(ctx context.Context, owed []byte, alone bool) {
 
 // repair removes the run's keys. If slotsToo is set, it also restores slots,
 // primaries and settings.
-func (p *agentPart) repair(ctx context.Context, owed []byte, slotsToo bool) (err error) {
-	file, err := parseOwed(owed)
+func (p *agentPart) repair(ctx context.Context, changes []byte, slotsToo bool) (err error) {
+	file, err := parseUndoFile(changes)
 	if err != nil {
 		return err
 	}

@@ -159,9 +159,9 @@ func TestReachable(t *testing.T) {
 
 func TestTokensAreNotShown(t *testing.T) {
 	o := linkOptions{token: "s3cret", join: "nats://me:pass@127.0.0.1"}
-	shown := strings.Join(o.hideToken([]string{"run", "--token=s3cret", "--token", "s3cret", "--join", o.join}), " ")
-	if want := "run --token=TOKEN --token TOKEN --join nats://TOKEN@127.0.0.1"; shown != want {
-		t.Errorf("%s, want %s", shown, want)
+	redacted := strings.Join(o.hideToken([]string{"run", "--token=s3cret", "--token", "s3cret", "--join", o.join}), " ")
+	if want := "run --token=TOKEN --token TOKEN --join nats://TOKEN@127.0.0.1"; redacted != want {
+		t.Errorf("%s, want %s", redacted, want)
 	}
 }
 

@@ -52,9 +52,9 @@ func (o *targetOptions) askUse(ctx context.Context) (found inUse, err error) {
 	return found, nil
 }
 
-// remark returns a warning for a target that others use, or "" if nobody does.
+// warning returns a warning for a target that others use, or "" if nobody does.
 // probes reports whether the run will measure the target's capacity.
-func (u inUse) remark(target string, probes bool) string {
+func (u inUse) warning(target string, probes bool) string {
 	var parts []string
 	if u.keys > 0 {
 		parts = append(parts, fmt.Sprintf("%s holds %s, which the run will not touch.", target, human.Counted(u.keys, "key")))
@@ -82,7 +82,7 @@ func (o *runCommand) askFirst(ctx context.Context, probes bool) error {
 	if !o.attached() {
 		return nil
 	}
-	o.mentionOwed()
+	o.warnUnrepaired()
 	found, err := o.askUse(ctx)
 	if err != nil {
 		return err
@@ -90,18 +90,18 @@ func (o *runCommand) askFirst(ctx context.Context, probes bool) error {
 	if o.allowData {
 		found.keys = 0 // --allow-data permits a target that holds keys
 	}
-	remark := found.remark(o.shown(), probes)
+	warning := found.warning(o.redacted(), probes)
 	switch {
-	case remark == "":
+	case warning == "":
 		return nil
 	case !isTerminal(os.Stdin) || !isTerminal(o.stderr):
 		if found.perSec >= busyServer {
 			found.keys = 0
-			fmt.Fprintln(o.stderr, "loadgen:", found.remark(o.shown(), probes))
+			fmt.Fprintln(o.stderr, "loadgen:", found.warning(o.redacted(), probes))
 		}
 		return nil
 	}
-	if !confirmed(os.Stdin, o.stderr, remark) {
+	if !confirmed(os.Stdin, o.stderr, warning) {
 		return errDeclined
 	}
 	o.allowData = true
@@ -110,10 +110,10 @@ func (o *runCommand) askFirst(ctx context.Context, probes bool) error {
 
 // confirmed prints a question, and reads lines until one says yes or no. If the
 // input ends first, the answer is no.
-func confirmed(in io.Reader, out io.Writer, remark string) bool {
+func confirmed(in io.Reader, out io.Writer, warning string) bool {
 	lines := bufio.NewScanner(in)
 	for {
-		question := human.Wrap(remark+" Go on? (yes/no)", 78)
+		question := human.Wrap(warning+" Go on? (yes/no)", 78)
 		fmt.Fprint(out, strings.Join(question, "\n")+" ")
 		if !lines.Scan() {
 			return false

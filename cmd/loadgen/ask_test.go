@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestRemarkOnOthers(t *testing.T) {
+func TestWarningAboutOtherUsers(t *testing.T) {
 	for _, test := range []struct {
 		found  inUse
 		probes bool
@@ -19,7 +19,7 @@ func TestRemarkOnOthers(t *testing.T) {
 		{inUse{keys: 1, perSec: 1200}, true, "x holds 1 key, which the run will not touch. Others send x about 1,200 requests a second, and will notice the load: " +
 			"for 3 seconds the probe takes all of the capacity, unless you give a --rate."},
 	} {
-		if got := test.found.remark("x", test.probes); got != test.want {
+		if got := test.found.warning("x", test.probes); got != test.want {
 			t.Errorf("%+v: %q, want %q", test.found, got, test.want)
 		}
 	}

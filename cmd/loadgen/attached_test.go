@@ -290,8 +290,8 @@ func (e *ending) run(t *testing.T) {
 	if len(apart) > 0 {
 		t.Errorf("exit %d, and the cluster is not as it was:\n%s\n%s", code, strings.Join(apart, "\n"), said)
 	}
-	if _, err := os.Stat(filepath.Join(p.dir, "run", owedFile)); err == nil {
-		t.Errorf("%s is still there", owedFile)
+	if _, err := os.Stat(filepath.Join(p.dir, "run", undoFileName)); err == nil {
+		t.Errorf("%s is still there", undoFileName)
 	}
 }
 

@@ -132,7 +132,7 @@ func (o *calibrateOptions) run(cmd *cobra.Command) (err error) {
 	if err := checkTableFormat(cmp.Or(o.format, formatTable), formatTable, formatJSON); err != nil {
 		return err
 	}
-	setup, err := o.settle(o.program)
+	setup, err := o.resolve(o.program)
 	if err != nil {
 		return err
 	}
@@ -165,7 +165,7 @@ func (s *setup) calibrate(ctx context.Context, trial time.Duration) (c *results.
 	if err != nil {
 		return nil, err
 	}
-	if err := s.gather(ctx, "of responders"); err != nil {
+	if err := s.awaitAgents(ctx, "of responders"); err != nil {
 		return nil, err
 	}
 	raiseProcs(s.plan.Threads)
@@ -185,7 +185,7 @@ func (s *setup) libraryCost(ctx context.Context, rate float64) (cost *results.Li
 	p := &own.plan
 	p.Rate, p.Arrival, p.Probe = engine.RateProbe, workloads.Poisson, engine.DefaultProbe // only valid values are needed here, since the session sets the rates
 	p.Duration, p.Phases, p.Requests, p.Events, p.Migrate, p.Reads, p.Seat = engine.DefaultDuration, nil, 0, nil, 0, nil, nil
-	p.Watch, p.Warn, p.Tell, p.Calibration, p.LibraryCost, p.Debts = nil, nil, nil, nil, nil, &engine.Debts{}
+	p.Watch, p.Warn, p.Tell, p.Calibration, p.LibraryCost, p.Pending = nil, nil, nil, nil, nil, &engine.PendingChanges{}
 	err = own.withResponders(ctx, nil, func(session *engine.Session) (err error) {
 		cost, err = engine.LibraryCost(ctx, session, rate)
 		return err

@@ -87,7 +87,7 @@ func (o *capacityOptions) plan() (*setup, engine.CapacityPlan, error) {
 	if err != nil {
 		return nil, plan, misusef("--slo %w", err)
 	}
-	slots := or(o.migrate, engine.DefaultMigrate)
+	slots := valueOr(o.migrate, engine.DefaultMigrate)
 	if o.during == "" && o.migrate != nil {
 		return nil, plan, misusef("--migrate %d: nothing migrates; add --during migrate", slots)
 	}
@@ -107,7 +107,7 @@ func (o *capacityOptions) plan() (*setup, engine.CapacityPlan, error) {
 	}
 	plan = engine.CapacityPlan{
 		Objectives: objectives, Resolution: o.resolution, Searches: o.searches, Trial: o.trial,
-		Warmup: or(o.warmup, engine.DefaultTrialWarmup), Strategy: setup.plan.Strategy,
+		Warmup: valueOr(o.warmup, engine.DefaultTrialWarmup), Strategy: setup.plan.Strategy,
 	}
 	if o.during != "" {
 		plan.Migrate = slots
@@ -126,7 +126,7 @@ func (o *capacityOptions) run(cmd *cobra.Command) error {
 		return err
 	}
 	defer release()
-	if err := setup.keepOwed(out); err != nil {
+	if err := setup.startUndoFile(out); err != nil {
 		return err
 	}
 	found, err := setup.searchCapacity(cmd.Context(), plan)
@@ -136,7 +136,7 @@ func (o *capacityOptions) run(cmd *cobra.Command) error {
 	}
 	path := filepath.Join(out, results.CapacityFile)
 	err = errors.Join(err, o.moveAside(out, results.CapacityFile), writeJSON(path, found), o.print(found, path))
-	left := o.leftBehind()
+	left := o.printLeftBehind()
 	switch {
 	case err != nil:
 		return err

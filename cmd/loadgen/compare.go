@@ -71,7 +71,7 @@ these runs could have shown. "loadgen help comparing-runs" explains the method.
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
-	f.StringVar(&o.format, "format", formatTable, "format of the comparison on stdout: "+listed(report.ComparisonFormats))
+	f.StringVar(&o.format, "format", formatTable, "format of the comparison on stdout: "+joinOr(report.ComparisonFormats))
 	o.registerNames(f)
 	f.StringVar(&o.primary, "primary", "", "`metric` that decides the conclusion; choose it before you see the results")
 	o.gateOptions.register(f)

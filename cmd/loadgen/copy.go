@@ -292,16 +292,16 @@ func (o *copyOptions) run(ctx context.Context, given func(string) bool) (err err
 	return o.transfer(ctx, source, target)
 }
 
-// firstName returns the part of a log's name that stands for a source or
+// firstNodeName returns the part of a log's name that stands for a source or
 // target. It is the first node in alphabetical order, so it does not depend on
 // which nodes own the slots now.
-func firstName(names []string) string { return fileName(slices.Min(names)) }
+func firstNodeName(names []string) string { return fileName(slices.Min(names)) }
 
 // findLog returns the path of this copy's log in the current folder. After a
 // failover the default name may differ from the name of an earlier copy's log.
 // findLog then returns the earlier log.
 func (o *copyOptions) findLog(ctx context.Context, source transfer.Source, target *nodes.Nodes) (string, error) {
-	name := fmt.Sprintf("copy-%s-%s.jsonl", firstName(source.Names()), firstName(transfer.Running(target).Names()))
+	name := fmt.Sprintf("copy-%s-%s.jsonl", firstNodeName(source.Names()), firstNodeName(transfer.Running(target).Names()))
 	if isFile(name) {
 		return name, nil
 	}

@@ -44,14 +44,14 @@ func TestAttachedDragonfly(t *testing.T) {
 func TestRepairOfADragonfly(t *testing.T) {
 	d := scripted.StartDragonfly(t, 2, 0)
 	beginMigration(t, d)
-	file := owed{Target: "redis://" + d.Nodes[0].Addr(), Changes: &tend.RunChanges{
+	file := undoFile{Target: "redis://" + d.Nodes[0].Addr(), Changes: &tend.RunChanges{
 		Schema: tend.ChangesSchema,
 		Slots:  []tend.ChangedSlots{{Ranges: tend.SlotRanges{{First: 0, Last: 9}}, Home: d.Nodes[0].ID, At: d.Nodes[1].ID}},
 	}}
 	for _, node := range d.Nodes {
 		file.Changes.Servers = append(file.Changes.Servers, tend.ServerBefore{ID: node.ID, Addr: node.Addr()})
 	}
-	path := filepath.Join(t.TempDir(), owedFile)
+	path := filepath.Join(t.TempDir(), undoFileName)
 	if err := writeJSON(path, &file); err != nil {
 		t.Fatal(err)
 	}

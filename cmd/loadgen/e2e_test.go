@@ -290,10 +290,10 @@ func TestSignals(t *testing.T) {
 	}
 }
 
-// TestReaderGoesAway closes the pipe that reads a run's output, as "2>&1 | head
-// -1" does. The run must continue to its end, and must leave nothing on the
-// attached server.
-func TestReaderGoesAway(t *testing.T) {
+// TestClosedOutputPipe closes the pipe that reads a run's output, as "2>&1 |
+// head -1" does. The run must continue to its end, and must leave nothing on
+// the attached server.
+func TestClosedOutputPipe(t *testing.T) {
 	t.Parallel()
 	_, up := bringUp(t, "--nodes", "1")
 	out := filepath.Join(t.TempDir(), "run")

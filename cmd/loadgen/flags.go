@@ -10,11 +10,11 @@ import (
 	"slotbench/workloads"
 )
 
-// optional registers flags for a struct in which a zero value means the
-// default. --help shows the defaults. The struct's fields keep their values
-// until the user gives the flag. If the default is not zero, the flag refuses
-// zero, because zero would silently mean the default.
-func optional[T any](f *pflag.FlagSet, options *T, register func(*pflag.FlagSet)) {
+// withZeroDefaults registers flags for a struct in which a zero value means the
+// default. --help shows the defaults, but a field keeps its value until the user
+// gives the flag. A flag whose default is not zero refuses zero, which would
+// silently mean the default.
+func withZeroDefaults[T any](f *pflag.FlagSet, options *T, register func(*pflag.FlagSet)) {
 	own := pflag.NewFlagSet("", pflag.ContinueOnError)
 	own.SortFlags = false
 	before := *options
@@ -51,34 +51,33 @@ func (v nonzero) Set(text string) error {
 	return nil
 }
 
-// choice registers a flag that accepts zero. Its field is nil until the user
-// gives the flag.
-func choice[T any](f *pflag.FlagSet, field **T, register func(*pflag.FlagSet, *T, string, T, string), name string, value T, usage string) {
+// pointerFlag registers a flag that accepts zero. Its field is nil until the
+// user gives the flag.
+func pointerFlag[T any](f *pflag.FlagSet, field **T, register func(*pflag.FlagSet, *T, string, T, string), name string, value T, usage string) {
 	parsed := new(T)
 	register(f, parsed, name, value, usage)
 	flag := f.Lookup(name)
-	flag.Value = chosen[T]{flag.Value, parsed, field}
+	flag.Value = pointerValue[T]{flag.Value, parsed, field}
 }
 
-type chosen[T any] struct {
+type pointerValue[T any] struct {
 	pflag.Value
 	parsed *T
 	field  **T
 }
 
-func (v chosen[T]) Set(text string) error {
+func (v pointerValue[T]) Set(text string) error {
 	err := v.Value.Set(text)
 	*v.field = new(*v.parsed)
 	return err
 }
 
-func (chosen[T]) takesZero() {}
+func (pointerValue[T]) takesZero() {}
 
-// or returns the value that choice points to, or the given default if choice is
-// nil.
-func or[T any](choice *T, value T) T {
-	if choice != nil {
-		return *choice
+// valueOr returns *given, or the default value if given is nil.
+func valueOr[T any](given *T, value T) T {
+	if given != nil {
+		return *given
 	}
 	return value
 }

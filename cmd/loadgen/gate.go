@@ -14,9 +14,9 @@ import (
 // gateOptions holds the flags for gates: limits that the results of a run or a
 // comparison must keep.
 type gateOptions struct {
-	gateTexts []string
-	gates     []compare.Gate // the parsed gateTexts
-	unclear   int
+	gateTexts      []string
+	gates          []compare.Gate // the parsed gateTexts
+	cannotTellExit int
 }
 
 const gateHelp = `A gate is METRIC < LIMIT or METRIC > LIMIT. A limit with a sign and per cent
@@ -44,7 +44,7 @@ In CI use --cannot-tell-exit 4: then 3 is a regression, and 4 is noise.`
 
 func (o *gateOptions) register(f *pflag.FlagSet) {
 	f.StringArrayVar(&o.gateTexts, "gate", nil, "`limit` that must hold, as 'p99 < 2ms'; may be repeated; exit code 3 if one fails")
-	f.IntVar(&o.unclear, "cannot-tell-exit", exitGate, "exit `code` if no gate failed, but the runs do not suffice to decide one (4 in CI, to tell noise from a regression; 0 to let it pass)")
+	f.IntVar(&o.cannotTellExit, "cannot-tell-exit", exitGate, "exit `code` if no gate failed, but the runs do not suffice to decide one (4 in CI, to tell noise from a regression; 0 to let it pass)")
 }
 
 // parseGates parses the gates. If relative is false, it returns an error for
@@ -55,9 +55,9 @@ func (o *gateOptions) parseGates(given func(string) bool, relative bool) (err er
 	case err != nil:
 		return misusef("--%w", err)
 	case given("cannot-tell-exit") && len(o.gates) == 0:
-		return misusef("--cannot-tell-exit %d requires a --gate", o.unclear)
-	case !slices.Contains([]int{exitOK, exitFailed, exitGate, exitNoise}, o.unclear):
-		return misusef("--cannot-tell-exit %d: want %d, %d, %d or %d", o.unclear, exitOK, exitFailed, exitGate, exitNoise)
+		return misusef("--cannot-tell-exit %d requires a --gate", o.cannotTellExit)
+	case !slices.Contains([]int{exitOK, exitFailed, exitGate, exitNoise}, o.cannotTellExit):
+		return misusef("--cannot-tell-exit %d: want %d, %d, %d or %d", o.cannotTellExit, exitOK, exitFailed, exitGate, exitNoise)
 	}
 	for _, g := range o.gates {
 		if g.Relative && !relative {
@@ -82,8 +82,8 @@ func (o *gateOptions) enforce(w io.Writer, outcomes []compare.GateResult) error 
 	switch worst := compare.Worst(outcomes); {
 	case worst == compare.Broken:
 		return gateFailed{exitGate}
-	case worst == compare.CannotTell && o.unclear != exitOK:
-		return gateFailed{o.unclear}
+	case worst == compare.CannotTell && o.cannotTellExit != exitOK:
+		return gateFailed{o.cannotTellExit}
 	}
 	return nil
 }

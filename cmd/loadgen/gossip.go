@@ -20,7 +20,7 @@ const (
 	maxSimulated   = 1000
 	maxProcesses   = 64
 	maxGossipSlots = 1 << 20
-	leastTimeout   = time.Second
+	minNodeTimeout = time.Second
 )
 
 // gossipOptions holds the flags of the gossip command.
@@ -98,8 +98,8 @@ func (o *gossipOptions) check() error {
 	case len(o.simulated)+len(o.processes) == 0:
 		return misusef("--simulate 0 with --processes 0: nothing is left to measure")
 	case !t.replicates():
-		return misusef("--target %q: want reference, local:redis or local:valkey", t.shown())
-	case o.timeout < leastTimeout || o.timeout > time.Minute:
+		return misusef("--target %q: want reference, local:redis or local:valkey", t.redacted())
+	case o.timeout < minNodeTimeout || o.timeout > time.Minute:
 		return misusef("--node-timeout %s: want 1s to 1m", o.timeout)
 	}
 	return t.check()
@@ -120,7 +120,7 @@ func (o *gossipOptions) run(ctx context.Context) error {
 	}
 	for _, nodes := range o.simulated {
 		if ctx.Err() == nil {
-			add(simulatedHeartbeat(ctx, nodes, o.timeout, o.progress.showStep))
+			add(simulateGossip(ctx, nodes, o.timeout, o.progress.showStep))
 		}
 	}
 	for _, nodes := range o.processes {
@@ -131,7 +131,7 @@ func (o *gossipOptions) run(ctx context.Context) error {
 	for _, row := range rows[:len(rows):len(rows)] {
 		for _, slots := range o.slots {
 			if row.How == "simulated" && row.MessagesPerSec > 0 && slots != int(slot.DefaultCount) {
-				rows = append(rows, heartbeatWithSlots(row, slots))
+				rows = append(rows, gossipWithSlots(row, slots))
 			}
 		}
 	}
@@ -142,7 +142,7 @@ func (o *gossipOptions) run(ctx context.Context) error {
 // measure starts a cluster of real processes, and measures its gossip.
 func (o *gossipOptions) measure(ctx context.Context, nodes int) (row report.GossipRow, err error) {
 	row.Nodes, row.How, row.Slots = nodes, o.target, int(slot.DefaultCount)
-	simulated, err := simulatedHeartbeat(ctx, nodes, o.timeout, func(string, float64) {})
+	simulated, err := simulateGossip(ctx, nodes, o.timeout, func(string, float64) {})
 	if err != nil {
 		return row, err
 	}
@@ -155,7 +155,7 @@ func (o *gossipOptions) measure(ctx context.Context, nodes int) (row report.Goss
 		return row, err
 	}
 	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
-	measured, err := heartbeatOfProcesses(ctx, cluster, o.timeout, simulated.MessageBytes, o.progress.showStep)
+	measured, err := measureGossip(ctx, cluster, o.timeout, simulated.MessageBytes, o.progress.showStep)
 	if measured.How == "" {
 		return row, err
 	}

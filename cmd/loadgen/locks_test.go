@@ -12,10 +12,10 @@ import (
 	"slotbench/targets/tend"
 )
 
-// TestRunsBesideOthers checks two refusals. A run must not move slots while
+// TestRunsRespectLocks checks two refusals. A run must not move slots while
 // another program does. It must not write keys that another run could mistake
 // for its own. In both cases, the error must name the other run.
-func TestRunsBesideOthers(t *testing.T) {
+func TestRunsRespectLocks(t *testing.T) {
 	t.Parallel()
 	c := startForeignCluster(t, clusterShape{})
 	addr := fmt.Sprintf("127.0.0.1:%d", c.servers[0].port)

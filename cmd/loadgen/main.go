@@ -60,7 +60,7 @@ func execute(args []string, stdout, stderr io.Writer) int {
 	p := newProgram(stdout, stderr)
 	ctx, stop := p.interruptible(context.Background())
 	defer stop()
-	defer p.dismiss()
+	defer p.releaseAgents()
 	root := newRoot(p)
 	root.SetArgs(args)
 	root.SetOut(stdout)
@@ -100,22 +100,23 @@ type program struct {
 	stdout   io.Writer // for data
 	stderr   io.Writer // for messages
 	progress *progressPrinter
-	debts    *engine.Debts
-	// owedPath is the file in which a run on an attached target records its
-	// changes. owedPassword reports whether the target needs a password.
-	owedPath     string
-	owedPassword bool
+	pending  *engine.PendingChanges
+	// undoPath is the file in which a run on an attached target records its
+	// changes. undoNeedsPassword reports whether the target needs a
+	// password.
+	undoPath          string
+	undoNeedsPassword bool
 
-	records atomic.Bool // set while a run measures, or writes its record
+	recording atomic.Bool // set while a run measures, or writes its record
 
 	parts []*program // if several systems are loaded in turns, one program for each, with its own list of changes to undo
 
-	crew *crew // the agents that send the loads; nil if this process sends them
+	joined *joinedAgents // the agents that send the loads; nil if this process sends them
 }
 
 // newProgram returns a program that prints its progress on stderr.
 func newProgram(stdout, stderr io.Writer) *program {
-	return &program{stdout: stdout, stderr: stderr, progress: &progressPrinter{w: stderr, terminal: isTerminal(stderr)}, debts: &engine.Debts{}}
+	return &program{stdout: stdout, stderr: stderr, progress: &progressPrinter{w: stderr, terminal: isTerminal(stderr)}, pending: &engine.PendingChanges{}}
 }
 
 // part returns a new program for one of several systems that are loaded at the
@@ -124,7 +125,7 @@ func (p *program) part() *program {
 	part := newProgram(p.stdout, p.stderr)
 	part.progress.quiet = true
 	p.parts = append(p.parts, part)
-	p.records.Store(true)
+	p.recording.Store(true)
 	return part
 }
 
@@ -183,13 +184,13 @@ func (p *program) interruptible(ctx context.Context) (_ context.Context, stop fu
 	signal.Notify(ignored, syscall.SIGPIPE)
 	until, giveUp := context.WithCancelCause(context.Background())
 	leave := func() {
-		p.leftBehind()
+		p.printLeftBehind()
 		os.Exit(exitFailed)
 	}
 	ctx, end := cli.Interruptible(ctx, func(s os.Signal) error {
 		return fmt.Errorf("%w by a signal (%s)", errInterrupted, s)
 	}, func(s os.Signal) {
-		if !p.records.Load() || until.Err() != nil {
+		if !p.recording.Load() || until.Err() != nil {
 			leave()
 		}
 		fmt.Fprintln(p.stderr, "\nloadgen: interrupted again: writing the record; changes that are not yet undone stay")

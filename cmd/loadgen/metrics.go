@@ -21,7 +21,7 @@ func (s *setup) watch() (stop func() error, err error) {
 	if s.metrics == "" {
 		return func() error { return nil }, nil
 	}
-	live, err := serveMetrics(s.metrics, prometheus.Labels{"workload": s.spec.Name, "target": s.shown(), "driver": s.driver})
+	live, err := serveMetrics(s.metrics, prometheus.Labels{"workload": s.spec.Name, "target": s.redacted(), "driver": s.driver})
 	if err != nil {
 		return nil, err
 	}

@@ -154,7 +154,7 @@ func (o *migrateOptions) check() (sizes []int64, err error) {
 	}
 	for _, strategy := range o.strategies {
 		if !slices.Contains(strategies, strategy) {
-			return nil, misusef("--strategy %q: want %s", strategy, listed(strategies))
+			return nil, misusef("--strategy %q: want %s", strategy, joinOr(strategies))
 		}
 	}
 	for i, target := range o.targets {
@@ -324,7 +324,7 @@ func errorOf(text string) error {
 
 // print prints the table.
 func (o *migrateOptions) print(rows []report.MigrationRow, out string) error {
-	o.leftBehind()
+	o.printLeftBehind()
 	if len(rows) == 0 {
 		return nil
 	}

@@ -122,17 +122,17 @@ func (o *operateOptions) check() error {
 		return misusef("--nodes %d: want 3 or more, so that the others can replace a dead one", o.nodes)
 	case !(o.rate > 0):
 		return misusef("--rate %g: want more than 0", o.rate)
-	case o.timeout < leastTimeout || o.timeout > time.Minute:
+	case o.timeout < minNodeTimeout || o.timeout > time.Minute:
 		return misusef("--node-timeout %s: want 1s to 1m", o.timeout)
 	}
 	for _, control := range o.controls {
 		if !slices.Contains(controlPlanes, control) {
-			return misusef("--control %q: want %s", control, listed(controlPlanes))
+			return misusef("--control %q: want %s", control, joinOr(controlPlanes))
 		}
 	}
 	for _, name := range o.tasks {
 		if !slices.Contains(taskNames(), name) {
-			return misusef("--tasks %q: want %s", name, listed(taskNames()))
+			return misusef("--tasks %q: want %s", name, joinOr(taskNames()))
 		}
 	}
 	for _, s := range o.systems() {
@@ -141,7 +141,7 @@ func (o *operateOptions) check() error {
 			return err
 		}
 		if !t.replicates() {
-			return misusef("--target %q: want reference, local:redis or local:valkey", t.shown())
+			return misusef("--target %q: want reference, local:redis or local:valkey", t.redacted())
 		}
 	}
 	if o.upgrade != "" {
@@ -183,7 +183,7 @@ func (o *operateOptions) run(ctx context.Context) error {
 			if ctx.Err() != nil || !slices.Contains(o.tasks, t.name) {
 				break
 			}
-			row := report.OperatorTask{Target: s.target, Control: s.control, Task: t.title, Commands: o.typed(t, s)}
+			row := report.OperatorTask{Target: s.target, Control: s.control, Task: t.title, Commands: o.operatorCommands(t, s)}
 			if err := o.runTask(ctx, t, s, &row, out); err != nil {
 				row.Error = err.Error()
 				failure = errors.Join(failure, fmt.Errorf("%s, %s, %s: %w", t.title, s.target, s.control, err))
@@ -212,7 +212,7 @@ func (o *operateOptions) run(ctx context.Context) error {
 // cluster costs without clients.
 func (o *operateOptions) create(ctx context.Context, s system) (idle report.IdleCluster, row report.OperatorTask, err error) {
 	o.progress.say("%s, %s: create a cluster", s.target, s.control)
-	row = report.OperatorTask{Target: s.target, Control: s.control, Task: "create a cluster", Commands: o.typed(typedCreate, s)}
+	row = report.OperatorTask{Target: s.target, Control: s.control, Task: "create a cluster", Commands: o.operatorCommands(createTask, s)}
 	begun := time.Now()
 	t := o.cluster(s)
 	cluster, err := t.open(ctx)
@@ -231,7 +231,7 @@ func (o *operateOptions) create(ctx context.Context, s system) (idle report.Idle
 	if err != nil {
 		return idle, row, err
 	}
-	p := processes{cluster, topology, o.progress.showStep}
+	p := idleCluster{cluster, topology, o.progress.showStep}
 	cost, err := p.idleCost(ctx, idleFor)
 	idle.CPUShare, idle.MemoryBytes = cost.cpuShare, cost.memoryBytes
 	if err == nil && cost.uncounted == nil {
@@ -251,7 +251,7 @@ func (o *operateOptions) runTask(ctx context.Context, t task, s system, row *rep
 		}
 	}
 	for i, event := range t.events(o, s) {
-		run.texts = append(run.texts, s.event(taskAt+time.Duration(i)*t.apart, event))
+		run.eventTexts = append(run.eventTexts, s.event(taskAt+time.Duration(i)*t.spacing, event))
 	}
 	record, err := o.runUntilEvents(ctx, run, fmt.Sprintf("%s, %s: %s", s.target, s.control, t.title), s.folder(out, t.name))
 	if record != nil {
@@ -309,7 +309,7 @@ func (s system) countsSlots() bool { return s.target == targetReference && s.con
 func (o *operateOptions) measureSlotCount(ctx context.Context, s system, row *report.SlotCountCost, out string) error {
 	run := runOptions{targetOptions: o.cluster(s), rate: new(0.0), keys: operateKeys}
 	run.serverArgs = append(run.serverArgs, fmt.Sprint("cluster-slots ", row.Slots))
-	run.texts = []string{s.event(slotCountFor, "migrate slots=1")}
+	run.eventTexts = []string{s.event(slotCountFor, "migrate slots=1")}
 	setup, err := run.prepare(o.program, time.Now()) // the balance needs the compiled workload
 	if err != nil {
 		return err

@@ -10,28 +10,28 @@ import (
 	"slotbench/results/report"
 )
 
-// TestTypedCommands checks that every task has commands for each system that
+// TestOperatorCommands checks that every task has commands for each system that
 // supports it. All placeholders in the commands must be replaced.
-func TestTypedCommands(t *testing.T) {
+func TestOperatorCommands(t *testing.T) {
 	o := &operateOptions{nodes: 3, replicas: 1}
 	for _, s := range []system{{targetRedis, controlGossip}, {targetReference, controlGossip}, {targetReference, controlRaft}, {targetReference, controlPushed}} {
-		for _, task := range append([]task{typedCreate}, tasks...) {
-			typed := o.typed(task, s)
-			if len(typed) == 0 {
+		for _, task := range append([]task{createTask}, tasks...) {
+			lines := o.operatorCommands(task, s)
+			if len(lines) == 0 {
 				t.Errorf("%s, %s: no commands for %q", s.target, s.control, task.title)
 			}
-			for _, line := range typed {
+			for _, line := range lines {
 				if strings.HasPrefix(line, "{") || strings.Contains(line, "{port}") {
 					t.Errorf("%s: %s", task.title, line)
 				}
 			}
 		}
 	}
-	created := o.typed(typedCreate, system{targetValkey, controlGossip})
+	created := o.operatorCommands(createTask, system{targetValkey, controlGossip})
 	if len(created) != 7 || created[5] != "valkey-server --port 7005 --cluster-enabled yes --dir 7005" {
 		t.Errorf("%q", created)
 	}
-	joining := o.typed(typedCreate, system{targetReference, controlRaft})
+	joining := o.operatorCommands(createTask, system{targetReference, controlRaft})
 	if joined := slices.IndexFunc(joining, func(line string) bool { return strings.HasSuffix(line, "--join 127.0.0.1:7000") }); joined != 1 {
 		t.Errorf("%q", joining)
 	}

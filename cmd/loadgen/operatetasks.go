@@ -25,16 +25,16 @@ type task struct {
 	name, title string
 	events      func(o *operateOptions, s system) []string
 	restarts    bool          // the task restarts all primaries, perhaps with another version
-	apart       time.Duration // time between the starts of two events; 0: each event begins when the previous one has ended
+	spacing     time.Duration // time between the starts of two events; 0: each event begins when the previous one has ended
 	gossip      []string      // commands that use the tools of Redis
 	raft        []string      // commands that use the cluster's HTTP interface
 	pushed      []string      // commands that use a file with the nodes and their slots
 }
 
-// typedCreate holds the commands that create a cluster. A line that begins with
+// createTask holds the commands that create a cluster. A line that begins with
 // {each} is repeated for each server. One that begins with {joining} is
 // repeated for each server except the first.
-var typedCreate = task{
+var createTask = task{
 	gossip: []string{"{each}{server} --port {port} --cluster-enabled yes --dir {port}", "redis-cli --cluster create {addrs} --cluster-replicas {replicas}"},
 	raft: []string{"{server} --control raft --port 7000 --dir 7000", "{joining}{server} --control raft --port {port} --dir {port} --join 127.0.0.1:7000",
 		"curl 127.0.0.1:7000/v1/cluster/slots/allocate --json '{equal shares}'", "{replica}redis-cli -p {port} CLUSTER REPLICATE {id of its primary}"},
@@ -91,7 +91,7 @@ var tasks = []task{
 		pushed: []string{"{each}redis-cli -p {port} CONFIG SET slowlog-max-len 256"},
 	},
 	{
-		name: "restart", title: "restart the primaries one by one", restarts: true, apart: 3 * time.Second,
+		name: "restart", title: "restart the primaries one by one", restarts: true, spacing: 3 * time.Second,
 		events: func(o *operateOptions, s system) (events []string) {
 			for i := range o.nodes {
 				if o.replicas > 0 && s.control != controlPushed {
@@ -126,8 +126,8 @@ var restartByReplica = []string{"{primary}redis-cli -p {its replica} CLUSTER FAI
 
 func taskNames() []string { return lists.Map(tasks, func(t task) string { return t.name }) }
 
-// typed returns the commands that an operator would type for a task.
-func (o *operateOptions) typed(t task, s system) (lines []string) {
+// operatorCommands returns the commands that an operator would type for a task.
+func (o *operateOptions) operatorCommands(t task, s system) (lines []string) {
 	program := map[string]string{targetReference: "server", targetRedis: "redis-server", targetValkey: "valkey-server"}[s.target]
 	const first = 7000
 	servers := o.nodes * (1 + o.replicas)

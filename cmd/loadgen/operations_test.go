@@ -121,9 +121,9 @@ func TestForeignValuesAreFound(t *testing.T) {
 	}
 }
 
-// TestLackingTargetIsRefused runs a workload with a command that the reference
+// TestUnknownCommandIsRefused runs a workload with a command that the reference
 // server does not support.
-func TestLackingTargetIsRefused(t *testing.T) {
+func TestUnknownCommandIsRefused(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "lacking.yaml")
 	text := "name: lacking\nkeys: 50\nfamilies: [{name: s, key: \"s:%d\"}]\noperations: [{command: \"DELEX {key}\"}]\n"

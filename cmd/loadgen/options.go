@@ -73,8 +73,8 @@ func (o *runOptions) registerRun(f *pflag.FlagSet) {
 	o.registerNodes(f)
 	o.registerWorkload(f)
 	o.registerClients(f)
-	optional(f, o, func(f *pflag.FlagSet) {
-		choice(f, &o.rate, rateVar, "rate", 0, "requests per second of the whole open loop, as 20000 or 20k; 0: closed loop (default: half of the capacity that a probe finds, or a twentieth if servers share few CPUs with loadgen)")
+	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
+		pointerFlag(f, &o.rate, rateVar, "rate", 0, "requests per second of the whole open loop, as 20000 or 20k; 0: closed loop (default: half of the capacity that a probe finds, or a twentieth if servers share few CPUs with loadgen)")
 		f.VarP(nonzero{(*countValue)(&o.requests)}, "requests", "n", "number of requests to measure, as 1000000 or 1M, instead of a duration (with --duration: whichever ends first)")
 		f.StringArrayVar(&o.phases, "phase", nil, "`phase` of the load, as ramp,for=30s,from=10%,to=90%; may be repeated, in order. Kinds: load, warmup, steady, ramp, step, burst, sine. Rates: 20k per second, or a share of the probed capacity")
 	})
@@ -85,18 +85,18 @@ func (o *runOptions) registerRun(f *pflag.FlagSet) {
 
 // registerWorkload adds the flags that choose and change the workload.
 func (o *runOptions) registerWorkload(f *pflag.FlagSet) {
-	optional(f, o, func(f *pflag.FlagSet) {
+	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		f.StringVarP(&o.workload, "workload", "w", workloads.Default, "workload: a preset's `name` (see loadgen workloads) or a YAML file")
 		f.Var(nonzero{(*countValue)(&o.keys)}, "keys", "number of keys, as 100000 or 100k (default: the workload's)")
 		f.StringVar(&o.valueSize, "value-size", "", "`bytes` of a value: 100, 64-256, or a distribution (see loadgen help workload-format; default: the workload's)")
 		f.StringVar(&o.ratio, "ratio", "", "ratio `SET:GET`, as 1:9 (default: the workload's)")
-		choice(f, &o.slot, (*pflag.FlagSet).IntVar, "slot", 0, "slot for workloads that send everything to one slot (default: the workload's)")
+		pointerFlag(f, &o.slot, (*pflag.FlagSet).IntVar, "slot", 0, "slot for workloads that send everything to one slot (default: the workload's)")
 	})
 }
 
 // registerClients adds the flags for the clients that send the load.
 func (o *runOptions) registerClients(f *pflag.FlagSet) {
-	optional(f, o, func(f *pflag.FlagSet) {
+	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		f.StringVar(&o.arrival, "arrival", string(workloads.Poisson), "how requests arrive: closed, constant or poisson")
 		f.IntVarP(&o.connections, "connections", "c", engine.DefaultConnections, "number of clients, each with at most one connection per node")
 		f.IntVar(&o.threads, "threads", defaultThreads(), "number of threads that run the clients")
@@ -115,33 +115,33 @@ func (o *runOptions) registerClients(f *pflag.FlagSet) {
 }
 
 func (o *runOptions) registerWarmup(f *pflag.FlagSet) {
-	optional(f, o, func(f *pflag.FlagSet) {
-		choice(f, &o.warmup, (*pflag.FlagSet).DurationVar, "warmup", engine.DefaultWarmup, "how long to send the load before measuring")
+	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
+		pointerFlag(f, &o.warmup, (*pflag.FlagSet).DurationVar, "warmup", engine.DefaultWarmup, "how long to send the load before measuring")
 	})
 }
 
 // registerMeasurement adds the flags for the length of a measurement.
 func (o *runOptions) registerMeasurement(f *pflag.FlagSet) {
-	optional(f, o, func(f *pflag.FlagSet) {
+	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		f.DurationVar(&o.duration, "duration", engine.DefaultDuration, "how long to measure")
 		f.Float64Var(&o.migrateAt, "migrate-at", engine.DefaultMigrateAt, "when to migrate, as a share of the measurement")
 		f.DurationVar(&o.interval, "interval", engine.DefaultInterval, "length of an interval in the record's time series")
 		f.StringVar(&o.calibration, "calibration", "", "`file` written by loadgen calibrate (default: the one kept for this machine and these flags, if any)")
 		f.StringVar(&o.metrics, "metrics", "", "during the run, serve Prometheus metrics at http://`HOST:PORT`/metrics, as :9100 or 127.0.0.1:9100")
-		f.StringArrayVar(&o.texts, "event", nil, "`event` on the timeline, as 'at=5s migrate slots=100' or 'at=3s kill node=1 for=2s'; may be repeated; loadgen run --help lists the kinds")
+		f.StringArrayVar(&o.eventTexts, "event", nil, "`event` on the timeline, as 'at=5s migrate slots=100' or 'at=3s kill node=1 for=2s'; may be repeated; loadgen run --help lists the kinds")
 	})
 }
 
 // registerChanges adds the flags for the changes that a run makes to its
 // target.
 func (o *runOptions) registerChanges(f *pflag.FlagSet) {
-	optional(f, o, func(f *pflag.FlagSet) {
-		choice(f, &o.migrate, (*pflag.FlagSet).IntVar, "migrate", engine.DefaultMigrate, "number of slots to migrate under load (0 by default on attached targets and in runs with events)")
+	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
+		pointerFlag(f, &o.migrate, (*pflag.FlagSet).IntVar, "migrate", engine.DefaultMigrate, "number of slots to migrate under load (0 by default on attached targets and in runs with events)")
 		f.StringVar(&o.strategy, "strategy", "", "how slots move: key-by-key (SETSLOT and MIGRATE), atomic (by the servers: Valkey 9, Redis 8.4), pushed (Dragonfly's own) (default: the target's first)")
 		f.StringVar(&o.readFrom, "read-from", string(targets.ReadPrimary), "which nodes of a cluster answer reads: primary, replica (the replicas of the slot's owner in turn), or any (both)")
 		f.BoolVar(&o.allowData, "allow-data", false, "run although the target holds keys; the run does not touch them, and needs memory beside them")
 		f.BoolVar(&o.keep, "keep", false, "leave the run's keys on an attached target")
-		choice(f, &o.keyPrefix, (*pflag.FlagSet).StringVar, "key-prefix", "", "with --keep, `text` before every key on an attached target; may be empty (default: slotbench:SEED:, or a unique text with --allow-data)")
+		pointerFlag(f, &o.keyPrefix, (*pflag.FlagSet).StringVar, "key-prefix", "", "with --keep, `text` before every key on an attached target; may be empty (default: slotbench:SEED:, or a unique text with --allow-data)")
 	})
 }
 
@@ -149,21 +149,21 @@ func (o *runOptions) registerChanges(f *pflag.FlagSet) {
 // are left for servers on the same machine.
 func defaultThreads() int { return max(1, min(8, process.CPUs()/4)) }
 
-// settle combines the options with the workload's suggestions and the defaults.
-// Options take precedence over suggestions, and these over defaults. settle
-// returns an error if options contradict each other.
-func (o runOptions) settle(p *program) (*setup, error) {
+// resolve combines the options with the workload's suggestions and the
+// defaults. Options take precedence over suggestions, and these over defaults.
+// It returns an error if options contradict each other.
+func (o runOptions) resolve(p *program) (*setup, error) {
 	s := &setup{program: p, runOptions: o}
 	for _, step := range []func() error{
-		s.targetOptions.check, s.loadSpec, s.setWorkload, s.setClientCPUs, s.setRate, s.setLength, s.settleEvents, s.settlePhases,
-		s.settleReplay, s.setMigration, s.checkDriver, s.checkAgents, s.attachCalibration,
+		s.targetOptions.check, s.loadSpec, s.setWorkload, s.setClientCPUs, s.setRate, s.setLength, s.setEvents, s.setPhases,
+		s.setReplay, s.setMigration, s.checkDriver, s.checkAgents, s.attachCalibration,
 	} {
 		if err := step(); err != nil {
 			return nil, err
 		}
 	}
 	c := &s.plan.Config
-	c.Warmup, c.Interval, c.Seed = or(s.warmup, engine.DefaultWarmup), cmp.Or(s.interval, engine.DefaultInterval), or(s.seed, defaultSeed)
+	c.Warmup, c.Interval, c.Seed = valueOr(s.warmup, engine.DefaultWarmup), cmp.Or(s.interval, engine.DefaultInterval), valueOr(s.seed, defaultSeed)
 	if c.Replays {
 		c.Warmup = 0
 	}
@@ -171,14 +171,14 @@ func (o runOptions) settle(p *program) (*setup, error) {
 	c.WaitReplicas, c.WaitLimit = s.waitFor, cmp.Or(s.waitLimit, engine.DefaultWaitLimit)
 	c.FillMisses = s.fillMisses
 	c.AllowData, c.Keep, c.ServerCPUs, c.ClientCPUs = s.allowData, s.keep, s.serverCPUs, s.runOptions.clientCPUs
-	s.plan.Name, s.plan.Command = s.spec.Name, s.hideToken(hide(os.Args, s.target, s.shown()))
-	s.plan.Target, s.plan.Driver, s.plan.Debts = s.shown(), s.driver, p.debts
+	s.plan.Name, s.plan.Command = s.spec.Name, s.hideToken(hidePasswords(os.Args, s.target, s.redacted()))
+	s.plan.Target, s.plan.Driver, s.plan.Pending = s.redacted(), s.driver, p.pending
 	return s, c.Validate()
 }
 
 // setWorkload applies the options that change the workload.
 func (s *setup) setWorkload() error {
-	s.options = workloads.Options{Seed: or(s.seed, defaultSeed), Keys: s.keys, ValueSize: s.valueSize, Ratio: s.ratio}
+	s.options = workloads.Options{Seed: valueOr(s.seed, defaultSeed), Keys: s.keys, ValueSize: s.valueSize, Ratio: s.ratio}
 	if s.keys < 0 {
 		return misusef("--keys %d: want 1 or more", s.keys)
 	}
@@ -269,9 +269,9 @@ func (s *setup) setLength() error {
 // setMigration sets how many slots the run migrates, and how.
 func (s *setup) setMigration() error {
 	c := &s.plan.Config
-	s.need(s.events)
+	s.setNeeds(s.events)
 	noDefault := s.attached() || s.nodes == 1 || s.emulated || len(s.events) > 0 || c.Replays
-	c.Migrate, c.MigrateAt, c.Events = or(s.migrate, engine.DefaultMigrate), cmp.Or(s.migrateAt, engine.DefaultMigrateAt), s.events
+	c.Migrate, c.MigrateAt, c.Events = valueOr(s.migrate, engine.DefaultMigrate), cmp.Or(s.migrateAt, engine.DefaultMigrateAt), s.events
 	if s.migrate == nil && noDefault {
 		c.Migrate = 0
 	}
@@ -289,9 +289,9 @@ func (s *setup) setMigration() error {
 	case s.keyPrefix != nil && (!s.attached() || !s.keep):
 		return misusef("--key-prefix requires an attached target and --keep: to remove its keys, the run must be able to distinguish them from others")
 	case s.keep && !s.attached():
-		return misusef("--keep: the servers of %s end with the run, and their keys with them", s.shown())
+		return misusef("--keep: the servers of %s end with the run, and their keys with them", s.redacted())
 	case s.allowData && !s.attached():
-		return misusef("--allow-data: the servers of %s are new and empty", s.shown())
+		return misusef("--allow-data: the servers of %s are new and empty", s.redacted())
 	case s.strategy != "" && c.Migrate == 0 && !s.migrates():
 		return misusef("--strategy %s: nothing migrates; add --migrate SLOTS", s.strategy)
 	case s.strategy != "" && !slices.Contains(strategies, s.strategy):
@@ -310,9 +310,9 @@ func (s *setup) checkDriver() error {
 	case !slices.Contains([]targets.ReadFrom{targets.ReadPrimary, targets.ReadReplica, targets.ReadAny}, from):
 		return misusef("--read-from %q: want primary, replica or any", from)
 	case from != targets.ReadPrimary && !s.attached() && s.replicas == 0:
-		return misusef("--read-from %s: %s has no replicas; launch it with --replicas 1, or attach to a cluster that has some", from, s.shown())
+		return misusef("--read-from %s: %s has no replicas; launch it with --replicas 1, or attach to a cluster that has some", from, s.redacted())
 	case s.waitFor > 0 && !s.attached() && s.waitFor > s.replicas:
-		return misusef("--wait-replicas %d: a node of %s has %d replicas; launch it with --replicas %d", s.waitFor, s.shown(), s.replicas, s.waitFor)
+		return misusef("--wait-replicas %d: a node of %s has %d replicas; launch it with --replicas %d", s.waitFor, s.redacted(), s.replicas, s.waitFor)
 	case s.waitFor > 0 && s.driver == engine.DriverGoRedis:
 		return misusef("--wait-replicas with --driver go-redis: it sends WAIT to any node, not to the one that has the write")
 	case s.fillMisses && len(s.traces) > 0:

@@ -163,17 +163,18 @@ func (s *setup) checkAgents() error {
 	return err
 }
 
-// crew holds the agents that work for this process. They stay connected between
-// runs.
-type crew struct {
+// joinedAgents holds the agents that work for this process. They stay connected
+// between runs.
+type joinedAgents struct {
 	link *fleet.Link
-	*fleet.Crew
+	*fleet.Group
 }
 
-// gather waits until all agents of a run have joined. If agents have already
-// joined for an earlier run, it does nothing. target names the target in errors.
-func (s *setup) gather(ctx context.Context, target string) error {
-	if !s.shared() || s.crew != nil {
+// awaitAgents waits until all agents of a run have joined. If agents have
+// already joined for an earlier run, it does nothing. target names the target
+// in errors.
+func (s *setup) awaitAgents(ctx context.Context, target string) error {
+	if !s.shared() || s.joined != nil {
 		return nil
 	}
 	link, err := s.linkOptions.open(s.progress, "agents join with: loadgen agent --join")
@@ -181,23 +182,23 @@ func (s *setup) gather(ctx context.Context, target string) error {
 		return err
 	}
 	own := network()
-	members, err := fleet.Gather(ctx, link, s.agents, process.Version(), func(card fleet.Card) error {
-		return reachable(s.attached(), target, own, card.Network)
+	members, err := fleet.Gather(ctx, link, s.agents, process.Version(), func(info fleet.AgentInfo) error {
+		return reachable(s.attached(), target, own, info.Network)
 	}, func(found int) { s.progress.say("waiting for agents: %d of %d", found, s.agents) })
 	if err != nil {
 		link.Close()
 		return err
 	}
-	s.crew = &crew{link, members}
+	s.joined = &joinedAgents{link, members}
 	return nil
 }
 
-// dismiss releases the agents, and ends the connection to them.
-func (p *program) dismiss() {
-	if p.crew != nil {
-		_ = p.crew.Crew.Close() // agents that do not receive the message leave by themselves
-		p.crew.link.Close()
-		p.crew = nil
+// releaseAgents releases the agents, and ends the connection to them.
+func (p *program) releaseAgents() {
+	if p.joined != nil {
+		_ = p.joined.Group.Close() // agents that do not receive the message leave by themselves
+		p.joined.link.Close()
+		p.joined = nil
 	}
 }
 

@@ -94,8 +94,8 @@ func (o *controlOptions) check(target string) error {
 	return nil
 }
 
-// need records what the events need from the cluster.
-func (o *controlOptions) need(events []timeline.Event) {
+// setNeeds records what the events need from the cluster.
+func (o *controlOptions) setNeeds(events []timeline.Event) {
 	for _, e := range events {
 		switch e.Kind {
 		case timeline.Partition:

@@ -27,8 +27,8 @@ type replayOptions struct {
 }
 
 func (o *replayOptions) registerReplay(f *pflag.FlagSet) {
-	optional(f, o, func(f *pflag.FlagSet) {
-		choice(f, &o.speed, (*pflag.FlagSet).Float64Var, "speed", 1, "`factor` of the recorded speed; 0: as fast as possible, in a closed loop")
+	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
+		pointerFlag(f, &o.speed, (*pflag.FlagSet).Float64Var, "speed", 1, "`factor` of the recorded speed; 0: as fast as possible, in a closed loop")
 		f.IntVar(&o.amplify, "amplify", 1, "send every operation this many times, each time with other keys: copy 2 of user:{7} is user:{2~7}, copy 2 of page is 2~page")
 		f.Var((*countValue)(&o.limit), "limit", "replay only this many operations, from the beginning (default: all)")
 		f.BoolVar(&o.fill, "fill", false, "write each key when it is first read, in the recorded size, as a cache does after a miss")
@@ -134,8 +134,8 @@ func isYAML(name string) bool {
 	return strings.HasSuffix(name, ".yaml") || strings.HasSuffix(name, ".yml")
 }
 
-// settleReplay makes the plan replay a trace, if the user gave one.
-func (s *setup) settleReplay() error {
+// setReplay makes the plan replay a trace, if the user gave one.
+func (s *setup) setReplay() error {
 	if len(s.traces) == 0 {
 		return nil
 	}
@@ -151,7 +151,7 @@ func (s *setup) settleReplay() error {
 		return misusef("--arrival closed: for a trace that is --speed 0")
 	case s.attached() && !s.keep && slices.ContainsFunc(s.traces, func(name string) bool { return !replay.Rereadable(name) }):
 		return misusef("a trace on standard input or a pipe can't be read again to remove its keys: use a file, or --keep")
-	case or(s.migrate, 0) > 0 && c.Duration == 0:
+	case valueOr(s.migrate, 0) > 0 && c.Duration == 0:
 		return misusef("--migrate %d: the length of the trace is unknown before its end; add --duration, and slots migrate at half of it", *s.migrate)
 	}
 	if err := options.Validate(); err != nil {
@@ -171,7 +171,7 @@ func (s *setup) settleReplay() error {
 // trace returns the options for replaying the trace.
 func (o *runOptions) trace() replay.Options {
 	return replay.Options{
-		Files: o.traces, Stdin: os.Stdin, Format: cmp.Or(o.traceFormat, replay.Auto), Speed: or(o.speed, 1), Amplify: cmp.Or(o.amplify, 1), Limit: o.limit,
-		MaxBad: cmp.Or(o.maxBad, replay.DefaultMaxBad), Fill: o.fill, Even: o.arrival == string(workloads.Constant), Seed: or(o.seed, defaultSeed),
+		Files: o.traces, Stdin: os.Stdin, Format: cmp.Or(o.traceFormat, replay.Auto), Speed: valueOr(o.speed, 1), Amplify: cmp.Or(o.amplify, 1), Limit: o.limit,
+		MaxBad: cmp.Or(o.maxBad, replay.DefaultMaxBad), Fill: o.fill, Even: o.arrival == string(workloads.Constant), Seed: valueOr(o.seed, defaultSeed),
 	}
 }

@@ -12,9 +12,9 @@ import (
 
 // eventOptions holds the events of a run, and the flags for them.
 type eventOptions struct {
-	texts  []string
-	events []timeline.Event // first the workload's events, then those of --event
-	probes string           // value of --pause-probes
+	eventTexts []string
+	events     []timeline.Event // first the workload's events, then those of --event
+	probes     string           // value of --pause-probes
 }
 
 // pauseProbe returns the time between two probes of a slot near an event.
@@ -35,12 +35,12 @@ func (o *eventOptions) pauseProbe() (time.Duration, error) {
 // minPauseProbe is the shortest time between two probes of a slot.
 const minPauseProbe = 100 * time.Microsecond
 
-// settleEvents combines the events of the workload with those of the flags.
-func (s *setup) settleEvents() (err error) {
+// setEvents combines the events of the workload with those of the flags.
+func (s *setup) setEvents() (err error) {
 	if s.events, err = s.spec.Timeline(); err != nil {
 		return usageError{err}
 	}
-	for _, text := range s.texts {
+	for _, text := range s.eventTexts {
 		event, err := timeline.Parse(text)
 		if err != nil {
 			return misusef("--event %w", err)
@@ -82,9 +82,9 @@ func (o *eventOptions) goneAfter() time.Duration {
 	return longest + targets.DefaultGoneAfter
 }
 
-// settlePhases adds the phases to the plan. They come from the command line, or
+// setPhases adds the phases to the plan. They come from the command line, or
 // else from the workload. The record shows them as part of the workload.
-func (s *setup) settlePhases() error {
+func (s *setup) setPhases() error {
 	c, spec := &s.plan.Config, s.spec
 	closed := s.arrival == string(workloads.Closed)
 	timed := s.rate != nil || s.duration != 0 || s.requests != 0
@@ -101,7 +101,7 @@ func (s *setup) settlePhases() error {
 			return misusef("--phase: %w", err)
 		}
 	} else if timed || closed {
-		spec.Phases = nil // phases on the command line replace those in the file
+		spec.Phases = nil // a rate or length on the command line replaces the workload's phases
 	}
 	if len(spec.Phases) == 0 {
 		return nil
@@ -113,7 +113,7 @@ func (s *setup) settlePhases() error {
 		return misusef("--arrival closed with --phase: phases have rates of their own, a closed loop has none")
 	}
 	spec.Phases = workloads.NamePhases(spec.Phases)
-	c.Phases, c.Duration, c.Requests = spec.Phases, engine.PhaseSeconds(spec.Phases), 0
+	c.Phases, c.Duration, c.Requests = spec.Phases, engine.MeasuredDuration(spec.Phases), 0
 	switch {
 	case workloads.NeedsCapacity(c.Phases):
 		c.Rate = engine.RateProbe

@@ -25,7 +25,7 @@ func newRepair(p *program) *cobra.Command {
 		Short: "Put back what a run left behind on an attached cluster",
 		Long: `repair restores what a run changed on an attached cluster and could not
 restore itself, because it was killed or a node was away. RUN is the run's
-folder, or the file ` + owedFile + ` in it, which exists only while something is
+folder, or the file ` + undoFileName + ` in it, which exists only while something is
 left to restore. Without RUN, repair lists the runs in the folder runs that left
 something behind, and changes nothing.
 
@@ -46,17 +46,17 @@ does. The exit code is 0 if everything is as it was before the run, else 1.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return listOwed(p.stdout)
+				return listUnrepaired(p.stdout)
 			}
 			return p.repair(cmd.Context(), args[0])
 		},
 	}
 }
 
-// repair undoes the changes that an owedFile lists. If it can't undo some of
+// repair undoes the changes that an undo file lists. If it can't undo some of
 // them, these remain in the file.
 func (p *program) repair(ctx context.Context, name string) (err error) {
-	file, path, err := readOwed(name)
+	file, path, err := readUndoFile(name)
 	if err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func lockFor(ctx context.Context, command string, cluster targets.Cluster, progr
 }
 
 // printChanges prints a line for each change. Each line begins with prefix.
-func (f *owed) printChanges(w io.Writer, prefix string) {
+func (f *undoFile) printChanges(w io.Writer, prefix string) {
 	for _, line := range f.Changes.Lines() {
 		fmt.Fprintf(w, "%sto be put back: %s\n", prefix, line)
 	}
@@ -123,7 +123,7 @@ func (f *owed) printChanges(w io.Writer, prefix string) {
 
 // putBack undoes as many changes as it can, and removes them from f. The error
 // says why the others could not be undone.
-func (f *owed) putBack(ctx context.Context, cluster targets.Cluster, progress io.Writer) error {
+func (f *undoFile) putBack(ctx context.Context, cluster targets.Cluster, progress io.Writer) error {
 	var stuck []string
 	servers := f.Changes.Servers
 	for _, undo := range []func(context.Context, targets.Cluster, *tend.RunChanges) tend.Outcome{tend.UndoCommands, tend.PutBack, tend.RemoveKeys} {
@@ -141,34 +141,34 @@ func (f *owed) putBack(ctx context.Context, cluster targets.Cluster, progress io
 // runsFolder is the folder that holds the folders of all runs by default.
 const runsFolder = "runs"
 
-// owedRun is a run whose changes to an attached target have not all been
+// unrepairedRun is a run whose changes to an attached target have not all been
 // undone.
-type owedRun struct {
-	path string // path of its owedFile
-	file *owed
+type unrepairedRun struct {
+	path string // path of its undo file
+	file *undoFile
 }
 
-// owedRuns looks in runsFolder for runs whose changes have not all been undone,
-// and returns them, the oldest first. These include runs that are still in
-// progress. It skips files that can't be read; the repair command reports what
-// is wrong with them.
-func owedRuns() (found []owedRun) {
+// unrepairedRuns looks in runsFolder for runs whose changes have not all been
+// undone, and returns them, the oldest first. These include runs that are still
+// in progress. It skips files that can't be read; the repair command reports
+// what is wrong with them.
+func unrepairedRuns() (found []unrepairedRun) {
 	for _, depth := range []string{"*", "*/*"} { // the folder of a comparison contains a folder for each run
-		paths, _ := filepath.Glob(filepath.Join(runsFolder, depth, owedFile)) // can't fail, since the pattern is valid
+		paths, _ := filepath.Glob(filepath.Join(runsFolder, depth, undoFileName)) // can't fail, since the pattern is valid
 		for _, path := range paths {
-			if file, _, err := readOwed(path); err == nil {
-				found = append(found, owedRun{path, file})
+			if file, _, err := readUndoFile(path); err == nil {
+				found = append(found, unrepairedRun{path, file})
 			}
 		}
 	}
-	slices.SortFunc(found, func(a, b owedRun) int { return strings.Compare(a.path, b.path) })
+	slices.SortFunc(found, func(a, b unrepairedRun) int { return strings.Compare(a.path, b.path) })
 	return found
 }
 
-// listOwed prints which changes runs have left on their targets, and the
+// listUnrepaired prints which changes runs have left on their targets, and the
 // commands that undo them.
-func listOwed(out io.Writer) error {
-	left := owedRuns()
+func listUnrepaired(out io.Writer) error {
+	left := unrepairedRuns()
 	if len(left) == 0 {
 		_, err := fmt.Fprintf(out, "No run in %s has left anything behind.\n", runsFolder)
 		return err
@@ -183,12 +183,12 @@ func listOwed(out io.Writer) error {
 	return nil
 }
 
-// mentionOwed prints a message on stderr if earlier runs have changed the same
-// target and have not undone all changes.
-func (o *runCommand) mentionOwed() {
-	for _, run := range owedRuns() {
-		if run.file.Target == o.shown() {
-			fmt.Fprintf(o.stderr, "loadgen: another run has changed %s. Unless it is still under way, put that back: loadgen repair %s\n", o.shown(), shellWord(run.path))
+// warnUnrepaired prints a message on stderr if earlier runs have changed the
+// same target and have not undone all changes.
+func (o *runCommand) warnUnrepaired() {
+	for _, run := range unrepairedRuns() {
+		if run.file.Target == o.redacted() {
+			fmt.Fprintf(o.stderr, "loadgen: another run has changed %s. Unless it is still under way, put that back: loadgen repair %s\n", o.redacted(), shellWord(run.path))
 		}
 	}
 }

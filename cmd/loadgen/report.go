@@ -24,7 +24,7 @@ const (
 )
 
 // formatUsage is the help text of --format.
-var formatUsage = "format of the report on stdout: " + listed(report.Formats())
+var formatUsage = "format of the report on stdout: " + joinOr(report.Formats())
 
 func newReport(p *program) *cobra.Command {
 	var format string
@@ -168,8 +168,8 @@ func writeFiles(dir string, record *results.Record) error {
 	return errors.Join(errs...)
 }
 
-// listed joins names into a phrase such as "a, b or c".
-func listed(names []string) string {
+// joinOr joins names into a phrase such as "a, b or c".
+func joinOr(names []string) string {
 	return strings.Join(names[:len(names)-1], ", ") + " or " + names[len(names)-1]
 }
 
@@ -178,5 +178,5 @@ func checkTableFormat(format string, known ...string) error {
 	if slices.Contains(known, format) {
 		return nil
 	}
-	return misusef("--format %q: want %s", format, listed(known))
+	return misusef("--format %q: want %s", format, joinOr(known))
 }

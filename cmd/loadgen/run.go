@@ -92,7 +92,7 @@ func (o *runCommand) registerReport(f *pflag.FlagSet) {
 // registerOutput adds the flags for the output and the seed. All commands that
 // measure have them.
 func (o *runCommand) registerOutput(f *pflag.FlagSet) {
-	choice(f, &o.seed, (*pflag.FlagSet).Uint64Var, "seed", defaultSeed, "random seed; the same seed gives the same keys, sizes and arrivals")
+	pointerFlag(f, &o.seed, (*pflag.FlagSet).Uint64Var, "seed", defaultSeed, "random seed; the same seed gives the same keys, sizes and arrivals")
 	f.StringVar(&o.out, "out", "", "`folder` for the record (default: runs/TIME-NAME); an older record there moves to its subfolder older-1, older-2, …")
 	f.StringVar(&o.format, "format", "", formatUsage+" (default: a summary of the run)")
 	f.BoolVar(&o.details, "details", false, "print all figures of the run, as --format table does")
@@ -188,16 +188,16 @@ func (o *runCommand) run(cmd *cobra.Command) error {
 		return err
 	}
 	o.progress.end()
-	return errors.Join(err, o.deliver(record, out))
+	return errors.Join(err, o.writeAndPrint(record, out))
 }
 
 // prepare decides all options of a run, and compiles its workload.
 func (o runOptions) prepare(p *program, started time.Time) (*setup, error) {
-	s, err := o.settle(p)
+	s, err := o.resolve(p)
 	if err != nil {
 		return nil, err
 	}
-	s.plan.Prefix = or(s.keyPrefix, "")
+	s.plan.Prefix = valueOr(s.keyPrefix, "")
 	if s.attached() && s.keyPrefix == nil {
 		s.plan.Prefix = ownPrefix(s.plan.Seed, s.allowData, started)
 	}
@@ -215,9 +215,9 @@ func ownPrefix(seed uint64, besideOthers bool, started time.Time) string {
 	return fmt.Sprintf("%s%s-%04x:", tend.RunsPrefix, started.Format("20060102-150405"), rand.N(1<<16))
 }
 
-// deliver writes the record and prints its report. It returns an error if the
-// run failed.
-func (o *runCommand) deliver(record *results.Record, out string) error {
+// writeAndPrint writes the record and prints its report. It returns an error if
+// the run failed.
+func (o *runCommand) writeAndPrint(record *results.Record, out string) error {
 	path := filepath.Join(out, results.RunFile)
 	if err := errors.Join(o.moveAside(out, results.RunFile), results.WriteRun(out, record)); err != nil {
 		return errors.Join(err, writeReport(o.stdout, cmp.Or(o.format, formatTable), record, ""))
@@ -232,7 +232,7 @@ func (o *runCommand) deliver(record *results.Record, out string) error {
 	if unwritten != nil {
 		fmt.Fprintf(o.stderr, "loadgen: %v\nloadgen: the record is whole; to write the files again: loadgen report --files %s\n", unwritten, out)
 	}
-	o.leftBehind()
+	o.printLeftBehind()
 	if record.Partial != "" {
 		fmt.Fprintln(o.stderr, "loadgen: the run is partial:", record.Partial)
 	}
@@ -262,7 +262,7 @@ func (o *runCommand) print(record *results.Record, path string) error {
 // lists the changes to an attached target in a file in undoFolder. Once the run
 // has begun, measure returns a record even if there is an error.
 func (s *setup) measure(ctx context.Context, undoFolder string) (record *results.Record, err error) {
-	if err := s.keepOwed(undoFolder); err != nil {
+	if err := s.startUndoFile(undoFolder); err != nil {
 		return nil, err
 	}
 	stop, err := s.watch()
@@ -307,11 +307,11 @@ func (p *program) runUntilEvents(ctx context.Context, run runOptions, name, fold
 
 // openTarget waits for the agents, opens the target, and adds it to the plan.
 func (s *setup) openTarget(ctx context.Context) (targets.Cluster, error) {
-	if err := s.gather(ctx, s.shown()); err != nil {
+	if err := s.awaitAgents(ctx, s.redacted()); err != nil {
 		return nil, err
 	}
 	if s.progress.heading == "" {
-		s.progress.say("target: %s", s.shown())
+		s.progress.say("target: %s", s.redacted())
 	}
 	s.yield = s.serverCPUs == "" && !s.spins(true, s.nodes, len(s.clientCPUs))
 	cluster, err := s.open(ctx)
@@ -334,13 +334,13 @@ func fileName(name string) string {
 	}, name)
 }
 
-// hide returns a command line without passwords. It replaces the URL target by
-// shown, and removes passwords from the targets in --vs.
-func hide(words []string, target, shown string) []string {
+// hidePasswords returns a command line without passwords. It replaces the URL
+// target by redacted, and removes passwords from the targets in --vs.
+func hidePasswords(words []string, target, redacted string) []string {
 	hidden := make([]string, len(words))
 	for i, word := range words {
 		if target != "" {
-			word = strings.ReplaceAll(word, target, shown)
+			word = strings.ReplaceAll(word, target, redacted)
 		}
 		hidden[i] = endpoint.RemoveSecrets(word, []string{words[i]})
 	}

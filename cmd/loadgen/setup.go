@@ -64,7 +64,7 @@ func (s *setup) connect(cluster targets.Cluster) {
 	}
 	s.plan.WatchNoise = machine.StartWatch
 	s.plan.NewDriver = func(t *slot.Topology, role engine.Role) (request.Driver, error) {
-		if role == engine.RoleLoad && s.crew != nil {
+		if role == engine.RoleLoad && s.joined != nil {
 			return s.newFleetDriver(access, t)
 		}
 		access := access

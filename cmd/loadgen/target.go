@@ -62,7 +62,7 @@ func (o *targetOptions) register(f *pflag.FlagSet) {
 }
 
 func (o *targetOptions) registerTarget(f *pflag.FlagSet) {
-	optional(f, o, func(f *pflag.FlagSet) {
+	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		o.target = targetReference
 		f.Var((*systemValue)(&o.target), "target", "`system` under test: reference (launched), local:redis, local:valkey or local:dragonfly (launched), or redis://[user:password@]host:port, rediss:// for TLS (attached; alone or a cluster), redis+sentinel://host:port,…/NAME")
 	})
@@ -70,7 +70,7 @@ func (o *targetOptions) registerTarget(f *pflag.FlagSet) {
 
 // registerServers adds the flags that describe a target's servers.
 func (o *targetOptions) registerServers(f *pflag.FlagSet) {
-	optional(f, o, func(f *pflag.FlagSet) {
+	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		f.IntVar(&o.replicas, "replicas", 0, "number of replicas of each launched node, with reference, local:redis and local:valkey")
 		f.StringVar(&o.binary, "binary", "", "`path` of the server to launch with local:… (default: from PATH)")
 		o.dragonflyOptions.register(f)
@@ -81,7 +81,7 @@ func (o *targetOptions) registerServers(f *pflag.FlagSet) {
 
 // registerNodes adds the flags that apply to both launched and attached nodes.
 func (o *targetOptions) registerNodes(f *pflag.FlagSet) {
-	optional(f, o, func(f *pflag.FlagSet) {
+	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		f.IntVar(&o.nodes, "nodes", engine.DefaultNodes, "number of nodes to launch; attached targets have their own")
 		o.controlOptions.register(f)
 		f.StringVar(&o.serverCPUs, "server-cpus", "", "`CPUs` for launched servers, as 0,2-3 (default: not pinned)")
@@ -118,25 +118,25 @@ func (o *targetOptions) check() error {
 	}
 	switch {
 	case !slices.Contains([]string{targetReference, targetRedis, targetValkey, targetDragonfly}, o.target) && !o.attached():
-		return misusef("--target %q: want reference, local:redis, local:valkey, local:dragonfly, redis://host:port, rediss://host:port or redis+sentinel://host:port/NAME", o.shown())
+		return misusef("--target %q: want reference, local:redis, local:valkey, local:dragonfly, redis://host:port, rediss://host:port or redis+sentinel://host:port/NAME", o.redacted())
 	case o.attached() && o.nodes != 0:
-		return misusef("--nodes says how many nodes to launch: the attached target %s has its own", o.shown())
+		return misusef("--nodes says how many nodes to launch: the attached target %s has its own", o.redacted())
 	case o.attached() && o.serverCPUs != "":
-		return misusef("--server-cpus pins launched servers, but the target %s is attached", o.shown())
+		return misusef("--server-cpus pins launched servers, but the target %s is attached", o.redacted())
 	case o.attached() && len(o.serverArgs) > 0:
-		return misusef("--server-arg configures launched servers, but the target %s is attached", o.shown())
+		return misusef("--server-arg configures launched servers, but the target %s is attached", o.redacted())
 	case o.binary != "" && !strings.HasPrefix(o.target, "local:"):
-		return misusef("--binary is the server of local:redis, local:valkey and local:dragonfly, not of %s", o.shown())
+		return misusef("--binary is the server of local:redis, local:valkey and local:dragonfly, not of %s", o.redacted())
 	case o.emulated && (o.target != targetDragonfly || o.nodes > 1):
 		return misusef("--emulated is a mode of local:dragonfly, with one node")
 	case o.adminOffset != 0 && !o.attached():
-		return misusef("--admin-port-offset is for an attached Dragonfly cluster, not for %s", o.shown())
+		return misusef("--admin-port-offset is for an attached Dragonfly cluster, not for %s", o.redacted())
 	case o.tls != (cli.TLS{}) && !redis.IsTLS(o.target):
-		return misusef("--tls-… flags need a target of rediss:// or rediss+sentinel://, not %s", o.shown())
+		return misusef("--tls-… flags need a target of rediss:// or rediss+sentinel://, not %s", o.redacted())
 	case len(o.maps) > 0 && !o.attached():
-		return misusef("--map is for an attached cluster, not for %s", o.shown())
+		return misusef("--map is for an attached cluster, not for %s", o.redacted())
 	case o.replicas != 0 && !o.replicates():
-		return misusef("--replicas is for launched servers of reference, local:redis and local:valkey, not for %s", o.shown())
+		return misusef("--replicas is for launched servers of reference, local:redis and local:valkey, not for %s", o.redacted())
 	case o.replicas < 0 || o.replicas > 0 && o.nodes == 1:
 		return misusef("--replicas %d with --nodes %d: replicas belong to a cluster; want --nodes 2 or more", o.replicas, o.nodes)
 	case o.nodes < 0:
@@ -161,8 +161,8 @@ func (o *targetOptions) replicates() bool {
 	return o.target == targetReference || o.target == targetRedis || o.target == targetValkey
 }
 
-// shown returns the target as text, without its password.
-func (o *targetOptions) shown() string { return endpoint.Redacted(o.target) }
+// redacted returns the target as text, without its password.
+func (o *targetOptions) redacted() string { return endpoint.Redacted(o.target) }
 
 // open launches the target, or connects to it if it is already running.
 func (o *targetOptions) open(ctx context.Context) (targets.Cluster, error) {
@@ -229,7 +229,7 @@ func (o *targetOptions) attach(ctx context.Context) (targets.Cluster, error) {
 	case product == "dragonfly" && n.Access().Cluster:
 		return dragonfly.Over(ctx, n, o.adminOffset)
 	case o.adminOffset != 0:
-		return nil, errors.Join(misusef("--admin-port-offset: %s is %s, not a Dragonfly cluster", o.shown(), product), n.Close())
+		return nil, errors.Join(misusef("--admin-port-offset: %s is %s, not a Dragonfly cluster", o.redacted(), product), n.Close())
 	}
 	return redis.Over(n, o.target, options)
 }

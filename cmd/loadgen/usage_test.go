@@ -149,11 +149,11 @@ func TestUsageErrors(t *testing.T) {
 
 func TestPasswordsAreNotShown(t *testing.T) {
 	o := &targetOptions{target: "redis://user:secret@example.test:1234"}
-	if got := o.shown(); strings.Contains(got, "secret") || !strings.Contains(got, "example.test:1234") {
+	if got := o.redacted(); strings.Contains(got, "secret") || !strings.Contains(got, "example.test:1234") {
 		t.Errorf("target shown as %q", got)
 	}
 	o.target = "redis://user:se%cret@example.test"
-	if got := o.shown(); strings.Contains(got, "cret") {
+	if got := o.redacted(); strings.Contains(got, "cret") {
 		t.Errorf("target that can't be read shown as %q", got)
 	}
 	for _, args := range [][]string{
@@ -166,7 +166,7 @@ func TestPasswordsAreNotShown(t *testing.T) {
 			t.Errorf("%q: exit %d, %s", args, code, stderr.String())
 		}
 	}
-	line := strings.Join(hide([]string{"run", "--target", "redis://:secret@h", "--target=redis://:secret@h"}, "redis://:secret@h", "redis://h"), " ")
+	line := strings.Join(hidePasswords([]string{"run", "--target", "redis://:secret@h", "--target=redis://:secret@h"}, "redis://:secret@h", "redis://h"), " ")
 	if line != "run --target redis://h --target=redis://h" {
 		t.Errorf("command line %q", line)
 	}
@@ -184,18 +184,18 @@ func parsed(t *testing.T, args ...string) *runCommand {
 	return o
 }
 
-// settled returns the setup that follows from a command line of run.
-func settled(t *testing.T, args ...string) *setup {
+// resolved returns the setup that follows from a command line of run.
+func resolved(t *testing.T, args ...string) *setup {
 	t.Helper()
 	o := parsed(t, args...)
-	s, err := o.settle(o.program)
+	s, err := o.resolve(o.program)
 	if err != nil {
 		t.Fatalf("%q: %v", args, err)
 	}
 	return s
 }
 
-func TestSettledRuns(t *testing.T) {
+func TestResolvedRuns(t *testing.T) {
 	for _, test := range []struct {
 		args  []string
 		check func(c *engine.Config) bool
@@ -229,7 +229,7 @@ func TestSettledRuns(t *testing.T) {
 		{[]string{"-w", "seed-write", "--rate", "100"}, func(c *engine.Config) bool { return c.Rate == 100 && c.Arrival == workloads.Poisson }},
 		{[]string{"-w", "seed-write", "-n", "10", "-c", "2"}, func(c *engine.Config) bool { return c.Requests == 10 && c.Connections == 2 }},
 	} {
-		if s := settled(t, test.args...); !test.check(&s.plan.Config) {
+		if s := resolved(t, test.args...); !test.check(&s.plan.Config) {
 			t.Errorf("%q: %+v", test.args, s.plan.Config)
 		}
 	}
@@ -237,7 +237,7 @@ func TestSettledRuns(t *testing.T) {
 
 func TestEveryPresetCompiles(t *testing.T) {
 	for _, name := range workloads.Names() {
-		if s := settled(t, "-w", name); s.compile() != nil {
+		if s := resolved(t, "-w", name); s.compile() != nil {
 			t.Errorf("%s: %v", name, s.compile())
 		}
 	}
@@ -253,7 +253,7 @@ func TestServerArgs(t *testing.T) {
 			t.Errorf("%s: %q, %v, want %s", target, got, err, want)
 		}
 	}
-	if s := settled(t, "--server-arg", given[0]); !slices.Equal(s.plan.ServerArgs, given[:1]) {
+	if s := resolved(t, "--server-arg", given[0]); !slices.Equal(s.plan.ServerArgs, given[:1]) {
 		t.Errorf("%q", s.plan.ServerArgs)
 	}
 }

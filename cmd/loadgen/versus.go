@@ -80,22 +80,22 @@ func (o *versusOptions) checkVersus(given func(string) bool) error {
 	return nil
 }
 
-// contender is one side of a comparison with run --vs: the options of its runs,
-// and its name.
-type contender struct {
+// sideOptions is one side of a comparison with run --vs: the options of its
+// runs, and its name.
+type sideOptions struct {
 	*program
 	runOptions
 	name string
 }
 
-// contenders returns all sides. The first one is the run that the command line
+// parseSides returns all sides. The first one is the run that the command line
 // describes. Each --vs and --vs-flag changes that description for another side.
-func (o *runCommand) contenders() ([]*contender, error) {
-	first := &contender{program: o.program, runOptions: o.runOptions, name: endpoint.Redacted(cmp.Or(o.target, targetReference))}
+func (o *runCommand) parseSides() ([]*sideOptions, error) {
+	first := &sideOptions{program: o.program, runOptions: o.runOptions, name: endpoint.Redacted(cmp.Or(o.target, targetReference))}
 	if first.external() {
 		first.name += " --driver " + first.driver
 	}
-	all := []*contender{first}
+	all := []*sideOptions{first}
 	common := o.runOptions
 	if o.common != nil {
 		common = *o.common
@@ -110,7 +110,7 @@ func (o *runCommand) contenders() ([]*contender, error) {
 			return nil, misusef("--vs %s: %w", endpoint.RemoveSecrets(text, words), err)
 		}
 		words[0] = endpoint.Redacted(cmp.Or(side.target, targetReference))
-		all = append(all, &contender{o.program, side, strings.Join(words, " ")})
+		all = append(all, &sideOptions{o.program, side, strings.Join(words, " ")})
 	}
 	for _, text := range o.versusFlags {
 		words := sideWords(text)
@@ -124,18 +124,18 @@ func (o *runCommand) contenders() ([]*contender, error) {
 		if err := side.change(flags); err != nil {
 			return nil, misusef("--vs-flag %s: %w", endpoint.RemoveSecrets(text, words), err)
 		}
-		all = append(all, &contender{o.program, side, endpoint.RemoveSecrets(strings.Join(words, " "), words)})
+		all = append(all, &sideOptions{o.program, side, endpoint.RemoveSecrets(strings.Join(words, " "), words)})
 	}
 	for _, c := range all {
 		if o.common != nil && c.nodes == 0 && !c.attached() {
 			c.nodes = 1
 		}
 	}
-	evenMigrations(all, o.turns != 0)
+	dropDefaultMigration(all, o.turns != 0)
 	if o.turns != 0 {
 		separateCPUs(all)
 	}
-	sides := numberSameNames(lists.Map(all, func(c *contender) compare.Side { return compare.Side{Name: c.name} }))
+	sides := numberSameNames(lists.Map(all, func(c *sideOptions) compare.Side { return compare.Side{Name: c.name} }))
 	if err := renameSides(sides, o.names); err != nil {
 		return nil, err
 	}
@@ -215,13 +215,13 @@ func (o runOptions) withTarget(target string) runOptions {
 	return o
 }
 
-// evenMigrations turns the default migration off for all sides, if none is set
-// or if one side can't migrate. A side can't migrate if it is attached or has
-// only one node. If the user has set a migration, evenMigrations changes
-// nothing.
-func evenMigrations(all []*contender, none bool) {
-	given := slices.ContainsFunc(all, func(c *contender) bool { return c.migrate != nil })
-	none = none || slices.ContainsFunc(all, func(c *contender) bool { return c.attached() || c.nodes == 1 })
+// dropDefaultMigration turns the default migration off for all sides, if none
+// is set or if one side can't migrate. A side can't migrate if it is attached
+// or has only one node. If the user has set a migration, dropDefaultMigration
+// changes nothing.
+func dropDefaultMigration(all []*sideOptions, none bool) {
+	given := slices.ContainsFunc(all, func(c *sideOptions) bool { return c.migrate != nil })
+	none = none || slices.ContainsFunc(all, func(c *sideOptions) bool { return c.attached() || c.nodes == 1 })
 	if given || !none {
 		return
 	}
@@ -235,7 +235,7 @@ func evenMigrations(all []*contender, none bool) {
 func (o runOptions) closedLoop(length, warmup time.Duration) runOptions {
 	o.rate, o.arrival, o.requests, o.phases = nil, string(workloads.Closed), 0, nil
 	o.duration, o.warmup = length, &warmup
-	o.migrate, o.migrateAt, o.strategy, o.texts = new(int), 0, "", nil
+	o.migrate, o.migrateAt, o.strategy, o.eventTexts = new(int), 0, "", nil
 	return o
 }
 
@@ -250,12 +250,12 @@ const (
 // server's thread on the client's CPU in some turns but not in others. The
 // throughput would then differ by a third between turns. If the user has chosen
 // CPUs for a system, separateCPUs changes nothing.
-func separateCPUs(all []*contender) {
+func separateCPUs(all []*sideOptions) {
 	allowed := machine.Affinity()
-	if process.CPUs() < len(allowed) || slices.ContainsFunc(all, (*contender).needsAllCPUs) {
+	if process.CPUs() < len(allowed) || slices.ContainsFunc(all, (*sideOptions).needsAllCPUs) {
 		return
 	}
-	threads := slices.Max(lists.Map(all, func(c *contender) int { return c.workers() }))
+	threads := slices.Max(lists.Map(all, func(c *sideOptions) int { return c.workers() }))
 	servers, client := splitCPUs(allowed, threads)
 	for _, c := range all {
 		c.serverCPUs, c.clientCPUs = servers, client
@@ -266,7 +266,7 @@ func separateCPUs(all []*contender) {
 // is so in three cases: loadgen can't choose the CPUs of the system's
 // processes, the user has already chosen CPUs, or the server has several
 // threads. On few CPUs, these threads would have to wait for each other.
-func (c *contender) needsAllCPUs() bool {
+func (c *sideOptions) needsAllCPUs() bool {
 	wire := c.driver == "" || c.driver == engine.DriverWire
 	threaded := strings.Contains(strings.Join(c.serverArgs, " "), "threads")
 	return c.attached() || !wire || threaded || c.serverCPUs != "" || c.clientCPUs != ""

@@ -190,9 +190,9 @@ func TestSideWords(t *testing.T) {
 	}
 }
 
-// TestAllSidesAreTriedFirst compares with a side that can't be reached. Nothing
-// may be measured, and no folder may remain.
-func TestAllSidesAreTriedFirst(t *testing.T) {
+// TestAllSidesAreCheckedFirst compares with a side that can't be reached.
+// Nothing may be measured, and no folder may remain.
+func TestAllSidesAreCheckedFirst(t *testing.T) {
 	t.Parallel()
 	p := start(t, quickly("--vs", "redis://127.0.0.1:1", "--runs", "5")...)
 	if code := p.wait(); code != exitFailed || !strings.Contains(p.stderr.String(), "side redis://127.0.0.1:1: ") {

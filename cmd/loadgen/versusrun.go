@@ -27,7 +27,7 @@ const pilotShare = 0.5
 type series struct {
 	*runCommand
 	folder  string
-	all     []*contender
+	all     []*sideOptions
 	order   order
 	sides   []compare.Side
 	partial int
@@ -59,7 +59,7 @@ func (o *runCommand) runVersus(cmd *cobra.Command) error {
 		return err
 	}
 	defer release()
-	s.order = order{Schema: orderSchema, Seed: or(o.seed, defaultSeed)}
+	s.order = order{Schema: orderSchema, Seed: valueOr(o.seed, defaultSeed)}
 	for _, c := range all {
 		s.order.Sides = append(s.order.Sides, orderSide{Name: c.name, Runs: []string{}})
 		s.sides = append(s.sides, compare.Side{Name: c.name})
@@ -80,7 +80,7 @@ func (o *runCommand) runVersus(cmd *cobra.Command) error {
 	if s.longer != "" {
 		s.progress.say("loadgen: %s", s.longer)
 	}
-	o.leftBehind()
+	o.printLeftBehind()
 	if stopped != nil {
 		return stopped
 	}
@@ -93,8 +93,8 @@ func (o *runCommand) runVersus(cmd *cobra.Command) error {
 
 // prepareSides checks the options of all sides before anything begins. It
 // returns the sides, and the setup of a run for each.
-func (o *runCommand) prepareSides() ([]*contender, []*setup, error) {
-	all, err := o.contenders()
+func (o *runCommand) prepareSides() ([]*sideOptions, []*setup, error) {
+	all, err := o.parseSides()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -118,7 +118,7 @@ func (s *series) checkSides(ctx context.Context, setups []*setup) error {
 			return fmt.Errorf("side %s: %w", c.name, err)
 		}
 		if found.keys > 0 && c.attached() && !c.allowData { // a launched server may have loaded keys itself, which does not matter
-			return misusef("side %s: %s holds %s: use an empty one, or add --allow-data to run beside them", c.name, c.shown(), human.Counted(found.keys, "key"))
+			return misusef("side %s: %s holds %s: use an empty one, or add --allow-data to run beside them", c.name, c.redacted(), human.Counted(found.keys, "key"))
 		}
 	}
 	return nil
@@ -207,7 +207,7 @@ func (s *series) once(ctx context.Context, p *program, run runOptions, name stri
 		return nil, err
 	}
 	for _, other := range s.all {
-		setup.plan.Command = hide(setup.plan.Command, other.target, other.shown())
+		setup.plan.Command = hidePasswords(setup.plan.Command, other.target, other.redacted())
 	}
 	undoFolder := s.folder
 	setup.plan.Seat = seat

@@ -114,7 +114,7 @@ func (e *engine) compareAccounts(m *measurement) *results.Agreement {
 				server[s] = m.result.Slots[s]
 			}
 		}
-		e.accounts().OpsApart, _ = apart(server, m.result.Slots)
+		e.accounts().OpsApart, _ = differingSlots(server, m.result.Slots)
 	}
 	if a != nil && !a.Explained {
 		e.warn("in %d slots the servers counted other operations than the load generator sent (%d against %d): somebody else uses the target, or one of the two is wrong",
@@ -194,7 +194,7 @@ func (e *engine) checkPlaced(ctx context.Context) {
 	if e.about.Can.SlotStats {
 		accounts, _ = e.Cluster.SlotStats(asking) // if a server has no statistics by slot, keysBySlot counts the keys
 	}
-	server, keeping := e.keysBySlot(asking, accounts)
+	server, keySource := e.keysBySlot(asking, accounts)
 	if server == nil || e.topology.Count() > slot.DefaultCount {
 		return
 	}
@@ -207,8 +207,8 @@ func (e *engine) checkPlaced(ctx context.Context) {
 	for _, key := range e.lockedKeys() {
 		client[e.topology.Count().Of([]byte(key))]++
 	}
-	k := &results.KeyAgreement{Server: lists.Sum(server), Client: lists.Sum(client), Bytes: accountedBytes(accounts), Keeping: keeping}
-	k.Apart, k.SlotsApart = apart(server, client)
+	k := &results.KeyAgreement{Server: lists.Sum(server), Client: lists.Sum(client), Bytes: accountedBytes(accounts), Keeping: keySource}
+	k.Apart, k.SlotsApart = differingSlots(server, client)
 	e.accounts().Keys = k
 	if k.SlotsApart > 0 && !e.FillMisses { // with --fill-misses the target is a cache, which may have evicted keys
 		e.warn("after the preload %d slots hold other keys than were written to them (%d against %d; slot %d: %d against %d): somebody else uses the target, keys are evicted, or one of the two accounts is wrong",
@@ -225,10 +225,10 @@ func (e *engine) accounts() *results.Accounts {
 	return e.rec.Accounts
 }
 
-// apart returns the slots in which two counts differ, those with the largest
-// differences first. The list has at most results.MaxApart slots; all is the
-// number of all such slots.
-func apart(server, client []int64) (list []results.SlotDifference, all int) {
+// differingSlots returns the slots in which two counts differ, those with the
+// largest differences first. The list has at most results.MaxApart slots; all
+// is the number of all such slots.
+func differingSlots(server, client []int64) (list []results.SlotDifference, all int) {
 	list = []results.SlotDifference{}
 	for s := range server {
 		if server[s] != client[s] {
@@ -260,8 +260,8 @@ func accountedBytes(accounts [][]targets.SlotStats) int64 {
 
 // The sources from which the number of keys in each slot can come.
 const (
-	keepingAccounts = "the nodes' accounts by slot"
-	keepingCounts   = "counted by the nodes, slot by slot"
+	keysFromSlotStats = "the nodes' accounts by slot"
+	keysFromCounts    = "counted by the nodes, slot by slot"
 )
 
 // rangesOf returns the slots that a node owns, as ranges.
@@ -276,7 +276,7 @@ func rangesOf(t *slot.Topology, node int) []results.SlotRange {
 // keysBySlot returns the number of keys in each slot, and the source of these
 // numbers. It uses the nodes' statistics by slot if there are any, and CLUSTER
 // COUNTKEYSINSLOT otherwise. It returns nil if neither is available.
-func (e *engine) keysBySlot(ctx context.Context, accounts [][]targets.SlotStats) (keys []int64, keeping string) {
+func (e *engine) keysBySlot(ctx context.Context, accounts [][]targets.SlotStats) (keys []int64, keySource string) {
 	if e.about.Mode != modeCluster {
 		return nil, ""
 	}
@@ -289,7 +289,7 @@ func (e *engine) keysBySlot(ctx context.Context, accounts [][]targets.SlotStats)
 				}
 			}
 		}
-		return keys, keepingAccounts
+		return keys, keysFromSlotStats
 	}
 	t, err := e.Cluster.Topology(ctx)
 	if err != nil {
@@ -305,5 +305,5 @@ func (e *engine) keysBySlot(ctx context.Context, accounts [][]targets.SlotStats)
 			keys[s] = counts[i]
 		}
 	}
-	return keys, keepingCounts
+	return keys, keysFromCounts
 }

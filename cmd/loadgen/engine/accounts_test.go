@@ -69,15 +69,15 @@ func TestPlacedKeysAgree(t *testing.T) {
 			t.Fatal("the keys were not compared")
 		}
 		k := rec.Accounts.Keys
-		if k.Server != 2000 || k.Client != 2000 || k.SlotsApart != 0 || len(k.Apart) != 0 || k.Keeping != keepingCounts || k.Bytes != -1 {
+		if k.Server != 2000 || k.Client != 2000 || k.SlotsApart != 0 || len(k.Apart) != 0 || k.Keeping != keysFromCounts || k.Bytes != -1 {
 			t.Errorf("%+v", k)
 		}
 	})
 }
 
-// TestPlacedKeysApart adds a key that the run did not write, and checks that
+// TestPlacedKeysDiffer adds a key that the run did not write, and checks that
 // the record names its slot.
-func TestPlacedKeysApart(t *testing.T) {
+func TestPlacedKeysDiffer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster(3, true)
 		plan, d := fakePlan(t, c)
@@ -109,8 +109,8 @@ func warned(rec *results.Record, text string) bool {
 	return false
 }
 
-func TestApart(t *testing.T) {
-	list, all := apart([]int64{1, 5, 3, 9}, []int64{1, 4, 7, 9})
+func TestDifferingSlots(t *testing.T) {
+	list, all := differingSlots([]int64{1, 5, 3, 9}, []int64{1, 4, 7, 9})
 	if all != 2 || len(list) != 2 || list[0] != (results.SlotDifference{Slot: 2, Server: 3, Client: 7}) || list[1].Slot != 1 {
 		t.Errorf("%+v, %d", list, all)
 	}
@@ -118,7 +118,7 @@ func TestApart(t *testing.T) {
 	for i := range many {
 		many[i] = int64(i + 1)
 	}
-	if list, all := apart(many, make([]int64, 100)); all != 100 || len(list) != results.MaxApart || list[0].Slot != 99 {
+	if list, all := differingSlots(many, make([]int64, 100)); all != 100 || len(list) != results.MaxApart || list[0].Slot != 99 {
 		t.Errorf("%d of %d", len(list), all)
 	}
 }

@@ -51,7 +51,7 @@ func (s *eventRunner) act(ctx context.Context, step *step) (lasts bool, err erro
 	defer cancel()
 	switch step.Kind {
 	case timeline.Failover:
-		if err := s.e.oweFailover(step); err != nil {
+		if err := s.e.logFailover(step); err != nil {
 			return false, err
 		}
 		s.e.disturbed.Store(true)
@@ -81,9 +81,9 @@ func (s *eventRunner) migrate(ctx context.Context, step *step) (err error) {
 			return err
 		}
 	}
-	before := s.e.Debts.Undo.Changes().SlotChanges()
+	before := s.e.Pending.Undo.Changes().SlotChanges()
 	if s.e.attached() {
-		if err := s.e.oweSlots(topology, moves, step.Keep); err != nil {
+		if err := s.e.logMoves(topology, moves, step.Keep); err != nil {
 			return err
 		}
 	}
@@ -172,7 +172,7 @@ func (s *eventRunner) serving(ctx context.Context, started int) error {
 // command sends the step's command to a node and records the reply.
 func (s *eventRunner) command(ctx context.Context, step *step) error {
 	if s.e.attached() && step.Undo != nil {
-		if err := s.e.oweCommand(step); err != nil {
+		if err := s.e.logCommand(step); err != nil {
 			return err
 		}
 	}

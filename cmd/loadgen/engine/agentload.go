@@ -39,11 +39,11 @@ type Fleet interface {
 // Task is a phase of the run that the agents carry out together. Only one
 // goroutine at a time calls its methods.
 type Task interface {
-	Order() []byte                       // returns the description of the phase for the agents
-	Began(origin time.Time)              // sets the time at which the phase began; the agents' times count from it
-	News() []byte                        // returns a message for the agents during the phase; nil: none
-	Hear(agent int, news []byte) error   // adds an agent's progress
-	Take(agent int, report []byte) error // adds an agent's final report
+	Order() []byte                                // returns the description of the phase for the agents
+	Began(origin time.Time)                       // sets the time at which the phase began; the agents' times count from it
+	Update() []byte                               // returns a message for the agents during the phase; nil: none
+	AddProgress(agent int, progress []byte) error // adds an agent's progress
+	AddReport(agent int, report []byte) error     // adds an agent's final report
 }
 
 // order tells the agents what to do in a phase.
@@ -98,11 +98,11 @@ type agentProgress struct {
 	Recorder      []byte
 	Since         []int64 // for each part of faults.Witness, when its requests began to fail; 0: they succeed
 	Failures      []failure
-	Removal       removalNews
+	Removal       removalProgress
 }
 
-// phaseNews is a message to the agents during a phase.
-type phaseNews struct {
+// phaseUpdate is a message to the agents during a phase.
+type phaseUpdate struct {
 	Edges []int64 // times at which windows open and close; the recorder also keeps separate results for each window, for example during an event
 	Over  bool    // the agents must end the load
 }
@@ -126,7 +126,7 @@ type task struct {
 	digest   *digest
 	trace    *replay.Trace
 	removal  *removal
-	removals []removalNews // what each agent has removed so far
+	removals []removalProgress // what each agent has removed so far
 
 	deliveries *results.Deliveries
 	follow     func(origin time.Time) // called when the load begins
@@ -205,9 +205,9 @@ func (t *task) add(sink request.Sink, shift int64) {
 	case *digest:
 		t.digest, t.order.Digest = s, true
 	case *faults.Ledger:
-		t.ledger, t.order.Ledger, t.order.LedgerBase = s, slot.Ranges(t.e.followed()), s.Base()
+		t.ledger, t.order.Ledger, t.order.LedgerBase = s, slot.Ranges(t.e.ledgerSlots()), s.Base()
 	case *removal:
-		t.removal, t.removals = s, make([]removalNews, t.e.driver.Workers())
+		t.removal, t.removals = s, make([]removalProgress, t.e.driver.Workers())
 	case *results.Deliveries:
 		t.deliveries, t.order.Notes = s, true
 	case *written:
@@ -233,14 +233,14 @@ func (t *task) Began(origin time.Time) {
 	}
 }
 
-// News returns a message with the edges of the recorder's windows. The message
-// also says whether the agents must end the load. News returns nil if nothing
-// has changed.
-func (t *task) News() []byte {
+// Update returns a message with the edges of the recorder's windows. The
+// message also says whether the agents must end the load. Update returns nil if
+// nothing has changed.
+func (t *task) Update() []byte {
 	if t.recorder == nil {
 		return nil
 	}
-	o := phaseNews{Edges: t.recorder.Edges(), Over: t.order.Endable && t.e.over.Load()}
+	o := phaseUpdate{Edges: t.recorder.Edges(), Over: t.order.Endable && t.e.over.Load()}
 	if len(o.Edges) == t.edgesSent && o.Over == t.ended {
 		return nil
 	}
@@ -248,8 +248,8 @@ func (t *task) News() []byte {
 	return encode(o)
 }
 
-// Hear adds an agent's progress to the records of the phase.
-func (t *task) Hear(agent int, text []byte) error {
+// AddProgress adds an agent's progress to the records of the phase.
+func (t *task) AddProgress(agent int, text []byte) error {
 	var n agentProgress
 	if err := decode(text, &n); err != nil {
 		return err
@@ -269,13 +269,13 @@ func (t *task) Hear(agent int, text []byte) error {
 		}
 	}
 	if t.removal != nil {
-		t.removal.hear(&t.removals[agent], n.Removal)
+		t.removal.addProgress(&t.removals[agent], n.Removal)
 	}
 	return nil
 }
 
-// Take adds an agent's final report to the records of the phase.
-func (t *task) Take(agent int, text []byte) error {
+// AddReport adds an agent's final report to the records of the phase.
+func (t *task) AddReport(agent int, text []byte) error {
 	var r report
 	if err := decode(text, &r); err != nil {
 		return err
@@ -307,14 +307,14 @@ func (t *task) Take(agent int, text []byte) error {
 		t.ledger.ExtendTo(agent, r.LedgerLast)
 	}
 	if t.written != nil {
-		t.written.take(agent, r.Preloads, r.Streams)
+		t.written.addReport(agent, r.Preloads, r.Streams)
 	}
 	if t.trace != nil && r.Trace != nil {
 		t.trace.Take(*r.Trace)
 	}
 	if t.removal != nil && r.Removal != nil {
-		t.removal.hear(&t.removals[agent], r.Removal.removalNews)
-		t.removal.take(r.Removal)
+		t.removal.addProgress(&t.removals[agent], r.Removal.removalProgress)
+		t.removal.addReport(r.Removal)
 	}
 	if r.Quotes != nil {
 		maps.Copy(r.Quotes, e.quotes) // the earlier texts remain

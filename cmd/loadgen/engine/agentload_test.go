@@ -11,15 +11,15 @@ import (
 // that each stream sends as many requests as in a single process.
 func TestSharesAddUp(t *testing.T) {
 	for _, streams := range []int{1, 7, 64} {
-		for _, of := range []int{1, 2, 3, 8, 64} {
+		for _, agents := range []int{1, 2, 3, 8, 64} {
 			for _, limit := range []int64{1, 5, 64, 1000, 1001} {
 				total, connections := int64(0), 0
-				for index := range of {
-					own := requestsOf(limit, streams, index, of)
-					total, connections = total+own, connections+share(50, index, of)
-					n := int64(share(streams, index, of))
+				for index := range agents {
+					own := requestsOf(limit, streams, index, agents)
+					total, connections = total+own, connections+share(50, index, agents)
+					n := int64(share(streams, index, agents))
 					for j := range n { // a driver divides the limit in the same way
-						got, i := own/n, int64(index)+j*int64(of)
+						got, i := own/n, int64(index)+j*int64(agents)
 						if j < own%n {
 							got++
 						}
@@ -28,12 +28,12 @@ func TestSharesAddUp(t *testing.T) {
 							want++
 						}
 						if got != want {
-							t.Fatalf("%d requests of %d streams on %d agents: stream %d has %d, want %d", limit, streams, of, i, got, want)
+							t.Fatalf("%d requests of %d streams on %d agents: stream %d has %d, want %d", limit, streams, agents, i, got, want)
 						}
 					}
 				}
 				if total != limit || connections != 50 {
-					t.Errorf("%d requests of %d streams on %d agents: %d, with %d connections", limit, streams, of, total, connections)
+					t.Errorf("%d requests of %d streams on %d agents: %d, with %d connections", limit, streams, agents, total, connections)
 				}
 			}
 		}

@@ -22,23 +22,23 @@ import (
 // AgentRun is one agent's part of a run. It holds the agent's share of the
 // streams, its driver, and the records that span several phases.
 type AgentRun struct {
-	index, of int
-	workload  *workloads.Workload
-	topology  *slot.Topology
-	driver    request.Driver
-	maker     maker
-	ledger    *faults.Ledger
-	written   *written
-	trace     *replay.Trace // the trace that was replayed last
-	notes     *notes        // notes of messages to receivers
+	index, agents int
+	workload      *workloads.Workload
+	topology      *slot.Topology
+	driver        request.Driver
+	streamMaker   streamMaker
+	ledger        *faults.Ledger
+	written       *written
+	trace         *replay.Trace // the trace that was replayed last
+	notes         *notes        // notes of messages to receivers
 }
 
 // NewAgentRun returns one agent's part of a run. index is the agent's number,
-// and of is the number of agents. Close also closes the driver.
-func NewAgentRun(w *workloads.Workload, t *slot.Topology, driver request.Driver, index, of, waitReplicas int, waitLimit time.Duration) *AgentRun {
+// and agents is the number of agents. Close also closes the driver.
+func NewAgentRun(w *workloads.Workload, t *slot.Topology, driver request.Driver, index, agents, waitReplicas int, waitLimit time.Duration) *AgentRun {
 	return &AgentRun{
-		index: index, of: of, workload: w, topology: t, driver: driver,
-		maker: maker{workload: w, waitReplicas: waitReplicas, waitLimit: waitLimit},
+		index: index, agents: agents, workload: w, topology: t, driver: driver,
+		streamMaker: streamMaker{workload: w, waitReplicas: waitReplicas, waitLimit: waitLimit},
 	}
 }
 
@@ -62,8 +62,8 @@ func (s *AgentRun) Answer(question string) ([]byte, error) {
 	return nil, fmt.Errorf("unknown question %q", question)
 }
 
-// Stint is one agent's part of one phase.
-type Stint struct {
+// PhaseRun is one agent's part of one phase.
+type PhaseRun struct {
 	agent *AgentRun
 	order order
 	load  request.Load
@@ -84,8 +84,8 @@ type Stint struct {
 }
 
 // Begin prepares a phase from its order, which is encoded as JSON.
-func (s *AgentRun) Begin(text []byte) (*Stint, error) {
-	st := &Stint{agent: s}
+func (s *AgentRun) Begin(text []byte) (*PhaseRun, error) {
+	st := &PhaseRun{agent: s}
 	if err := json.Unmarshal(text, &st.order); err != nil {
 		return nil, err
 	}
@@ -98,14 +98,14 @@ func (s *AgentRun) Begin(text []byte) (*Stint, error) {
 		makeEndable(streams, &st.over)
 	}
 	st.load = request.Load{
-		Streams: streams, Connections: share(o.Connections, s.index, s.of), Pipeline: o.Pipeline,
+		Streams: streams, Connections: share(o.Connections, s.index, s.agents), Pipeline: o.Pipeline,
 		Nanos: o.Nanos, DrainNanos: o.DrainNanos, Slots: o.Slots,
 	}
 	if len(streams) > 0 && streams[0].Schedule == nil {
 		st.load.Connections = len(streams)
 	}
 	if o.Requests > 0 {
-		st.load.Requests = requestsOf(o.Requests, o.Recipe.Streams, s.index, s.of)
+		st.load.Requests = requestsOf(o.Requests, o.Recipe.Streams, s.index, s.agents)
 		st.idle = st.load.Requests == 0
 	}
 	st.idle = st.idle || len(streams) == 0 || st.load.Connections == 0
@@ -117,7 +117,7 @@ func (s *AgentRun) Begin(text []byte) (*Stint, error) {
 }
 
 // streams returns this agent's share of the streams that a recipe describes.
-func (st *Stint) streams(r *recipe) (streams []request.Stream, err error) {
+func (st *PhaseRun) streams(r *recipe) (streams []request.Stream, err error) {
 	s := st.agent
 	s.stopTrace()
 	switch {
@@ -127,13 +127,14 @@ func (st *Stint) streams(r *recipe) (streams []request.Stream, err error) {
 		st.removal, streams = s.removers(r.Removal)
 		return streams, nil
 	}
-	return s.maker.streams(r, s.index, s.of)
+	return s.streamMaker.streams(r, s.index, s.agents)
 }
 
-// share returns the agent's share when of agents divide n among themselves.
-func share(n, index, of int) int {
-	own := n / of
-	if index < n%of {
+// share returns the share of the agent with the given index, if the agents
+// divide n among themselves.
+func share(n, index, agents int) int {
+	own := n / agents
+	if index < n%agents {
 		own++
 	}
 	return own
@@ -142,15 +143,15 @@ func share(n, index, of int) int {
 // requestsOf returns how many requests an agent's streams send in total. limit
 // is the number for all agents. It is divided evenly among all streams, and the
 // first streams get the remainder.
-func requestsOf(limit int64, streams, index, of int) int64 {
-	own := int64(share(streams, index, of))
+func requestsOf(limit int64, streams, index, agents int) int64 {
+	own := int64(share(streams, index, agents))
 	more := int(limit % int64(streams))
-	return own*(limit/int64(streams)) + int64(share(more, index, of))
+	return own*(limit/int64(streams)) + int64(share(more, index, agents))
 }
 
 // sinks returns the sinks that record this agent's part. The process that
 // started the run has the same kinds of sinks, and adds up the records.
-func (st *Stint) sinks() request.Sink {
+func (st *PhaseRun) sinks() request.Sink {
 	o, s, workers := &st.order, st.agent, st.agent.driver.Workers()
 	var all sinks
 	if o.Digest {
@@ -211,14 +212,14 @@ func (st *Stint) sinks() request.Sink {
 
 // requestsFail records a failed request that follows a time without failures. A
 // worker calls it.
-func (st *Stint) requestsFail(due, done int64) {
+func (st *PhaseRun) requestsFail(due, done int64) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	st.failures = append(st.failures, failure{due, done})
 }
 
 // Run sends the agent's part of the load. All recorded times count from start.
-func (st *Stint) Run(ctx context.Context, start time.Time) (request.Tally, error) {
+func (st *PhaseRun) Run(ctx context.Context, start time.Time) (request.Tally, error) {
 	if st.idle {
 		return request.Tally{}, nil
 	}
@@ -229,9 +230,9 @@ func (st *Stint) Run(ctx context.Context, start time.Time) (request.Tally, error
 	return st.tally, err
 }
 
-// Tell handles a message from the process that started the run.
-func (st *Stint) Tell(text []byte) error {
-	var o phaseNews
+// Update handles a message from the process that started the run.
+func (st *PhaseRun) Update(text []byte) error {
+	var o phaseUpdate
 	if err := decode(text, &o); err != nil || st.recorder == nil {
 		return err
 	}
@@ -240,8 +241,9 @@ func (st *Stint) Tell(text []byte) error {
 	return nil
 }
 
-// News returns the agent's progress. It may be called while Run sends requests.
-func (st *Stint) News() []byte {
+// Progress returns the agent's progress. It may be called while Run sends
+// requests.
+func (st *PhaseRun) Progress() []byte {
 	n := agentProgress{}
 	if st.count != nil {
 		n.Ended, n.Errors = st.count.sums()
@@ -256,14 +258,14 @@ func (st *Stint) News() []byte {
 		st.mu.Unlock()
 	}
 	if st.removal != nil {
-		n.Removal = st.removal.news()
+		n.Removal = st.removal.progress()
 	}
 	return encode(&n)
 }
 
 // Report returns everything that the agent recorded in the phase. Call it after
 // the phase has ended.
-func (st *Stint) Report() ([]byte, error) {
+func (st *PhaseRun) Report() ([]byte, error) {
 	s, r := st.agent, report{}
 	var recorderErr, censusErr, witnessErr error
 	if st.count != nil {
@@ -306,7 +308,7 @@ func (st *Stint) Report() ([]byte, error) {
 }
 
 // summary describes the load that this agent sent.
-func (st *Stint) summary() *results.AgentLoad {
+func (st *PhaseRun) summary() *results.AgentLoad {
 	t := st.tally
 	t.Origin, t.End = t.Origin+st.order.Shift, t.End+st.order.Shift // the times are now those of the recorder's clock
 	load := st.recorder.AgentLoad(t)

@@ -68,7 +68,7 @@ func Capacity(ctx context.Context, s *Session, p CapacityPlan) (*results.Capacit
 		return nil, err
 	}
 	if p.Migrate > 0 {
-		if _, err := s.toAndFro(p.Migrate, p.Strategy); err != nil {
+		if _, err := s.planTrialMoves(p.Migrate, p.Strategy); err != nil {
 			return nil, err
 		}
 	}

@@ -195,8 +195,8 @@ func TestCapacityOfASession(t *testing.T) {
 		if err := s.Close(t.Context()); err != nil {
 			t.Error(err)
 		}
-		if left := plan.Debts.Lines(); len(left) != 0 || c.keys() != 0 {
-			t.Errorf("owed %q, %d keys", left, c.keys())
+		if left := plan.Pending.Lines(); len(left) != 0 || c.keys() != 0 {
+			t.Errorf("pending %q, %d keys", left, c.keys())
 		}
 		for n := range slot.DefaultCount {
 			if before.Owner(slot.Slot(n)) != c.topology.Owner(slot.Slot(n)) {

@@ -31,8 +31,8 @@ func (e *engine) certify(m *measurement) {
 	if shares == nil {
 		out.SlotsNote = why
 	} else {
-		apart, byChance := workloads.Distance(m.result.Slots, workloads.FoldShares(shares, len(m.result.Slots)), e.Workload.StepsAtOnce())
-		out.Slots = &results.Distance{Distance: apart, ByChance: byChance}
+		distance, byChance := workloads.Distance(m.result.Slots, workloads.FoldShares(shares, len(m.result.Slots)), e.Workload.StepsAtOnce())
+		out.Slots = &results.Distance{Distance: distance, ByChance: byChance}
 	}
 	e.rec.Certificate = out
 }

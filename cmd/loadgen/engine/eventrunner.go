@@ -70,13 +70,13 @@ type probing struct {
 // eventRunner carries out the events of a run while the load is sent, and
 // watches for outages.
 type eventRunner struct {
-	e        *engine
-	recorder *results.Recorder
-	clock    *clock
-	loadOver chan struct{}
-	done     sync.WaitGroup // waits for all events to end
-	watching sync.WaitGroup // waits for watchClients, which may still find an outage
-	followed sync.WaitGroup // waits for the goroutines that observe nodes that are down
+	e         *engine
+	recorder  *results.Recorder
+	clock     *clock
+	loadOver  chan struct{}
+	done      sync.WaitGroup // waits for all events to end
+	watching  sync.WaitGroup // waits for watchClients, which may still find an outage
+	observers sync.WaitGroup // waits for the goroutines that observe nodes that are down
 
 	witness  *faults.Witness // records which requests succeed and fail; nil: outages are not detected by requests
 	split    splits
@@ -119,7 +119,7 @@ func (e *engine) newEventRunner(recorder *results.Recorder, clock *clock) (*even
 // ends, start interrupts a running event. Events that change slots, nodes or
 // roles run one after the other, so a late event delays the next one.
 func (s *eventRunner) start(ctx context.Context, begun time.Time) {
-	s.observe = func(out *step) { s.followed.Go(func() { s.follow(ctx, out) }) }
+	s.observe = func(out *step) { s.observers.Go(func() { s.follow(ctx, out) }) }
 	if s.witness != nil {
 		s.watching.Go(func() { s.watchClients(ctx) })
 	}
@@ -143,7 +143,7 @@ func (s *eventRunner) finish() {
 	close(s.loadOver)
 	s.done.Wait()
 	s.watching.Wait()
-	s.followed.Wait()
+	s.observers.Wait()
 }
 
 // close closes the probes' connections.
@@ -223,7 +223,7 @@ func (s *eventRunner) carryOut(ctx context.Context, step *step) {
 		if step.expectsErrors() {
 			lead = errorLead
 			s.expected.Add(1)
-			if step.takesAway() {
+			if step.interruptsService() {
 				s.observe(step)
 			}
 		}
@@ -303,8 +303,8 @@ func (s *eventRunner) probeRequests(sink request.Sink, streams []request.Stream)
 	}
 }
 
-// removeProbes removes the pause probe's keys, even after an interruption. A
-// node that is down has lost them anyway.
+// removeProbes removes the pause probe's keys, even after an interruption. It
+// ignores failures while a node is down, since that node has lost its keys.
 func (s *eventRunner) removeProbes(ctx context.Context, step *step) {
 	p := step.probe
 	removing, cancel := cleanupWithin(ctx, statsTimeout)
@@ -362,7 +362,7 @@ func makeEndable(streams []request.Stream, over *atomic.Bool) {
 
 // endWithEvents sets over eventsTail after the last event. Call it after start.
 func (s *eventRunner) endWithEvents(ctx context.Context, over *atomic.Bool) {
-	s.followed.Go(func() {
+	s.observers.Go(func() {
 		s.done.Wait()
 		s.wait(context.WithoutCancel(ctx), eventsTail)
 		over.Store(true)

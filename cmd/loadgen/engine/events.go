@@ -50,8 +50,8 @@ func (s *step) mayLoseWrites() bool {
 	return s.Kind == timeline.Kill || s.Kind == timeline.Failover || s.Kind == timeline.Partition
 }
 
-// takesAway reports whether the step takes slots out of service.
-func (s *step) takesAway() bool {
+// interruptsService reports whether the step takes slots out of service.
+func (s *step) interruptsService() bool {
 	return s.mayLoseWrites() || s.Kind == timeline.Stop || s.Kind == timeline.Outage
 }
 

@@ -192,8 +192,8 @@ func TestAttachedTargetIsLeftAsItWasAfterEvents(t *testing.T) {
 			if undone := slices.Index(c.log, "node 0: CONFIG SET a old"); (undone > changed) != (changed >= 0) {
 				t.Errorf("interrupted at %s: changed at %d, undone at %d", interruptAt, changed, undone)
 			}
-			if left := plan.Debts.Lines(); len(left) != 0 || c.keys() != 0 {
-				t.Errorf("interrupted at %s: owed %q, %d keys", interruptAt, left, c.keys())
+			if left := plan.Pending.Lines(); len(left) != 0 || c.keys() != 0 {
+				t.Errorf("interrupted at %s: pending %q, %d keys", interruptAt, left, c.keys())
 			}
 			if (rec.Partial == "") != (interruptAt == 0) {
 				t.Errorf("partial %q", rec.Partial)
@@ -222,8 +222,8 @@ func TestKeptSlotsStay(t *testing.T) {
 				t.Fatalf("slot %d is on node %d, want %d", s, got, want.Owner(slot.Slot(s)))
 			}
 		}
-		if left := plan.Debts.Lines(); len(left) != 0 || c.keys() != 0 {
-			t.Errorf("owed %q, %d keys", left, c.keys())
+		if left := plan.Pending.Lines(); len(left) != 0 || c.keys() != 0 {
+			t.Errorf("pending %q, %d keys", left, c.keys())
 		}
 	})
 }

@@ -371,7 +371,7 @@ func fakePlan(t *testing.T, c *fakeCluster) (*Plan, *fakeDriver) {
 			return d, nil
 		},
 		NewValues: func(*slot.Topology) (Values, error) { return fakeValues{c}, nil },
-		Debts:     &Debts{},
+		Pending:   &PendingChanges{},
 	}, d
 }
 

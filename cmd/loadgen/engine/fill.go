@@ -40,7 +40,7 @@ func (e *engine) fill(m *measurement) {
 	e.fillSkew(m)
 	e.certify(m)
 	rec.BySlot = result.BySlot
-	rec.BySlot.Keys, rec.BySlot.Keeping = m.keys, m.keeping
+	rec.BySlot.Keys, rec.BySlot.Keeping = m.keys, m.keySource
 	e.checkServers(m)
 	e.checkCold()
 	if texts := e.errorTexts(rec.Totals.ErrorKinds); texts != "" {

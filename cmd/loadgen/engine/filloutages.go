@@ -24,7 +24,7 @@ func (e *engine) addEvent(s *step, event results.Event) {
 // fillOutage records a node's outage as clients saw it, and as the other
 // servers saw it.
 func (e *engine) fillOutage(m *measurement, s *step, event *results.Event) {
-	if !s.takesAway() || !s.haveClock {
+	if !s.interruptsService() || !s.haveClock {
 		return
 	}
 	v := &s.survey
@@ -100,8 +100,8 @@ func (e *engine) fillClients(m *measurement, s *step, event *results.Event) {
 	}
 	from, to := m.span(s)
 	first, last, longest := int64(math.MaxInt64), int64(math.MinInt64), int64(0)
-	var all []faults.Spell // one spell for each node that received requests
-	everywhere := true     // false if at least one node answered all of its requests
+	var all []faults.Disruption // one disruption for each node that received requests
+	everywhere := true          // false if at least one node answered all of its requests
 	for i, part := range m.clients {
 		seen, found := part.Within(from, to)
 		if !found || seen.Failed == 0 && i != own {
@@ -159,7 +159,7 @@ func setOutageTimes(event *results.Event) {
 // slots.
 func (e *engine) fillLost(steps []*step, topology *slot.Topology, found *faults.Findings) {
 	for _, s := range steps {
-		if s.event == 0 || !s.takesAway() || e.rec.Events[s.event-1].Outage == nil {
+		if s.event == 0 || !s.interruptsService() || e.rec.Events[s.event-1].Outage == nil {
 			continue
 		}
 		n, read := int64(0), true

@@ -12,10 +12,10 @@ import (
 // each activity, it holds a function that returns how often it occurred, and
 // the text of a warning.
 var interference = []struct {
-	count  func(targets.NodeStats) int64 // number of times since the server started; negative: unknown
-	text   string                        // format of the warning, with the node and the number
-	causes []timeline.Kind               // each event of these kinds causes the activity once
-	cached bool                          // the activity is normal with --fill-misses
+	count          func(targets.NodeStats) int64 // number of times since the server started; negative: unknown
+	text           string                        // format of the warning, with the node and the number
+	causes         []timeline.Kind               // each event of these kinds causes the activity once
+	normalForCache bool                          // the activity is normal with --fill-misses
 }{
 	{func(n targets.NodeStats) int64 { return n.ForkedSaves },
 		"node %s forked %d times in the measurement (RDB, AOF rewrite, full sync or atomic migration): latencies show it",
@@ -38,7 +38,7 @@ func (e *engine) checkInterference(before, after []targets.NodeStats) {
 			first, last := kind.count(node), kind.count(after[i])
 			if more := last - first - e.eventsOn(i, kind.causes); first >= 0 && more > 0 {
 				tell := e.warn
-				if kind.cached && e.FillMisses {
+				if kind.normalForCache && e.FillMisses {
 					tell = e.note
 				}
 				tell("%s", strings.Replace(fmt.Sprintf(kind.text, after[i].Addr, more), " 1 times", " once", 1))

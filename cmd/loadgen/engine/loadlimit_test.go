@@ -8,8 +8,9 @@ import (
 	"slotbench/workloads"
 )
 
-// TestDueOfTheLastRequest compares dueOf with a sorted list of all requests.
-func TestDueOfTheLastRequest(t *testing.T) {
+// TestDueTimeOfTheLastRequest compares dueTime with a sorted list of all
+// requests.
+func TestDueTimeOfTheLastRequest(t *testing.T) {
 	spec, err := workloads.Load("mixed")
 	if err != nil {
 		t.Fatal(err)
@@ -35,7 +36,7 @@ func TestDueOfTheLastRequest(t *testing.T) {
 		}
 		slices.Sort(due)
 		for _, n := range []int64{1, 2, 63, 64, 65, 100, 1000, 10_000, 30_000} {
-			if got := dueOf(schedules(), n, rate); got != due[n-1] {
+			if got := dueTime(schedules(), n, rate); got != due[n-1] {
 				t.Errorf("%s: request %d is due at %d, want %d", arrival, n, got, due[n-1])
 			}
 		}

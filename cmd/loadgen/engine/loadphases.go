@@ -16,8 +16,8 @@ import (
 // whether this phase is steady, since the trace determines its load.
 const phaseTrace = "trace"
 
-// PhaseSeconds returns the total duration of the measured phases.
-func PhaseSeconds(phases []workloads.Phase) time.Duration {
+// MeasuredDuration returns the total duration of the measured phases.
+func MeasuredDuration(phases []workloads.Phase) time.Duration {
 	var sum time.Duration
 	for i := range phases {
 		if phases[i].Measured() {
@@ -39,8 +39,8 @@ func (c *Config) validatePhases() error {
 		return errors.New("the rate of a phase is a share of the capacity, which only a probe finds: leave out --rate")
 	case c.Requests > 0:
 		return errors.New("phases end by time: leave out --requests")
-	case c.Duration != PhaseSeconds(c.Phases):
-		return fmt.Errorf("the phases take %s, the run %s: leave out --duration", PhaseSeconds(c.Phases), c.Duration)
+	case c.Duration != MeasuredDuration(c.Phases):
+		return fmt.Errorf("the phases take %s, the run %s: leave out --duration", MeasuredDuration(c.Phases), c.Duration)
 	}
 	return workloads.ValidatePhases(c.Phases)
 }
@@ -80,9 +80,9 @@ func (e *engine) profiles(phases []workloads.Phase) ([]workloads.Profile, error)
 // fromPhases says in the record where the rate of a run with phases comes from.
 const fromPhases = "mean of the phases"
 
-// settleRate sets the run's rate to the mean rate of the measured phases. Call
+// setMeanRate sets the run's rate to the mean rate of the measured phases. Call
 // it when the capacity is known, since rates may depend on it.
-func (e *engine) settleRate() error {
+func (e *engine) setMeanRate() error {
 	profiles, err := e.profiles(e.measuredPhases())
 	if err != nil {
 		return err

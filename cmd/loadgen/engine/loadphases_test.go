@@ -26,7 +26,7 @@ func phasedPlan(t *testing.T, texts ...string) (*Plan, *fakeDriver) {
 		plan.Phases = append(plan.Phases, phase)
 	}
 	plan.Phases = workloads.NamePhases(plan.Phases)
-	plan.Duration, plan.Migrate, plan.Rate = PhaseSeconds(plan.Phases), 0, 1
+	plan.Duration, plan.Migrate, plan.Rate = MeasuredDuration(plan.Phases), 0, 1
 	if workloads.NeedsCapacity(plan.Phases) {
 		plan.Rate = RateProbe
 	}
@@ -103,7 +103,7 @@ func sentBy(t *testing.T, seed uint64, texts ...string) map[int32][32]byte {
 	if plan.Workload, err = spec.Compile(workloads.Options{Seed: seed, Keys: 2000}); err != nil {
 		t.Fatal(err)
 	}
-	e := &engine{Plan: *plan, rec: &results.Record{}, planned: planned{maker: &maker{workload: plan.Workload}}}
+	e := &engine{Plan: *plan, rec: &results.Record{}, planned: planned{streamMaker: &streamMaker{workload: plan.Workload}}}
 	profiles, err := e.profiles(plan.measuredPhases())
 	if err != nil {
 		t.Fatal(err)

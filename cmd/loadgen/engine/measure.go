@@ -45,7 +45,7 @@ type measurement struct {
 	before, after snapshot
 	afterErr      error   // set if a node did not answer
 	keys          []int64 // number of keys in each slot at the end; nil: unknown
-	keeping       string  // source of keys
+	keySource     string  // source of keys
 	runner        *eventRunner
 	census        *workloads.Census
 	traceErr      error // set if the trace could not be read to its end
@@ -165,7 +165,7 @@ func (e *engine) closeMeasurement(ctx context.Context, m *measurement) {
 		e.warn("after the measurement: %v", m.afterErr)
 	}
 	if m.afterErr == nil {
-		m.keys, m.keeping = e.keysBySlot(asking, m.after.slots)
+		m.keys, m.keySource = e.keysBySlot(asking, m.after.slots)
 	}
 	m.result = m.recorder.Result(m.tally, e.rate)
 	if m.runner.witness != nil {
@@ -200,20 +200,19 @@ func (e *engine) newRecorder(sampled request.Sink, noisy results.Moments) *resul
 	})
 }
 
-// dueOf looks for the n-th request. It only counts requests that are due long
-// before the expected time of the n-th one, and sorts the others.
-// sureDeviations is the time between these two groups and the expected time, in
-// standard deviations.
+// sureDeviations is a safety margin, in standard deviations. dueTime assumes that
+// the n-th request is not due earlier than this before its expected time. So it
+// only counts the requests up to that time, and need not sort them.
 const sureDeviations = 10
 
-// dueOf merges the schedules of all streams, and returns the time at which the
-// n-th request is due. ratePerSec is the total rate of the schedules. dueOf
-// reads requests from the schedules, so they can't be used again.
+// dueTime merges the schedules of all streams, and returns the time at which
+// the n-th request is due. ratePerSec is the total rate of the schedules.
+// dueTime reads requests from the schedules, so they can't be used again.
 //
 // The load ends at that time. Giving each stream an equal number of requests
 // instead would not work: the schedules are random, so some streams would end
 // early, and the rate would drop.
-func dueOf(schedules []request.Schedule, n int64, ratePerSec float64) int64 {
+func dueTime(schedules []request.Schedule, n int64, ratePerSec float64) int64 {
 	due := make([]int64, len(schedules))
 	counted := int64(0)
 	countedUntil := int64(max(0, float64(n)-sureDeviations*math.Sqrt(float64(n))-float64(len(schedules))) / ratePerSec * 1e9)
@@ -244,7 +243,7 @@ func (e *engine) limit(load *request.Load) {
 	for i := range schedules {
 		schedules[i] = e.Workload.Schedule(e.Arrival, i, len(schedules), e.rate)
 	}
-	last := dueOf(schedules, e.Requests, e.rate) + 1
+	last := dueTime(schedules, e.Requests, e.rate) + 1
 	if load.Nanos == 0 || last < load.Nanos {
 		load.Nanos = last
 	}

@@ -208,9 +208,9 @@ func (e *engine) untilMemoryLow(ctx context.Context) (_ context.Context, end fun
 	}
 }
 
-// tellEvictions reports nodes that evicted keys during the run, since these
+// reportEvictions reports nodes that evicted keys during the run, since these
 // keys may belong to other users.
-func (e *engine) tellEvictions(ctx context.Context) {
+func (e *engine) reportEvictions(ctx context.Context) {
 	if !e.attached() || e.present == 0 {
 		return
 	}
@@ -218,7 +218,7 @@ func (e *engine) tellEvictions(ctx context.Context) {
 	defer cancel()
 	stats, _ := e.Cluster.Stats(asking) // holds only the nodes that answer
 	e.evictions(stats, func(node targets.NodeStats, keys int64) {
-		e.harmed("node %s evicted %d keys in the run, perhaps of others (maxmemory-policy %s): its memory is too small for both",
+		e.recordHarm("node %s evicted %d keys in the run, perhaps of others (maxmemory-policy %s): its memory is too small for both",
 			node.Addr, keys, node.Policy)
 	})
 }

@@ -31,10 +31,10 @@ func TestGrowthOf(t *testing.T) {
 	}
 }
 
-// TestRoomOfEachNode runs on a cluster that holds data of other users. One node
-// has a memory limit. If the limit is too small for the run, the run must be
-// refused.
-func TestRoomOfEachNode(t *testing.T) {
+// TestMemoryLimitOfANode runs on a cluster that holds data of other users. One
+// node has a memory limit. If the limit is too small for the run, the run must
+// be refused.
+func TestMemoryLimitOfANode(t *testing.T) {
 	for _, test := range []struct {
 		limit int64
 		want  string

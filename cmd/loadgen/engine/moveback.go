@@ -12,9 +12,9 @@ import (
 	"slotbench/targets/tend"
 )
 
-// noteServers records the servers of an attached cluster and their roles, as
+// logServers records the servers of an attached cluster and their roles, as
 // they are before the run.
-func (e *engine) noteServers(ctx context.Context) error {
+func (e *engine) logServers(ctx context.Context) error {
 	if !e.attached() || e.about.Mode != modeCluster {
 		return nil
 	}
@@ -22,26 +22,26 @@ func (e *engine) noteServers(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("target %s: %w", e.Target, err)
 	}
-	e.Debts.Undo.Servers(members)
+	e.Pending.Undo.Servers(members)
 	return nil
 }
 
-// oweSlots records which node owns each slot before the first slot moves, so
+// logMoves records which node owns each slot before the first slot moves, so
 // that the slots can be returned. It also records slots that are to stay at
 // their destination, because their move may be interrupted.
-func (e *engine) oweSlots(t *slot.Topology, moves []targets.Move, stay bool) error {
+func (e *engine) logMoves(t *slot.Topology, moves []targets.Move, stay bool) error {
 	changes := map[slot.Slot]tend.SlotChange{}
 	for _, move := range moves {
 		changes[move.Slot] = tend.SlotChange{Home: t.Nodes[move.From].ID, At: t.Nodes[move.To].ID, Stay: stay}
 	}
-	return e.Debts.Undo.Note(func(c *tend.RunChanges) { c.Moving(changes) })
+	return e.Pending.Undo.Note(func(c *tend.RunChanges) { c.Moving(changes) })
 }
 
 // keepSlots forgets slots that have arrived at a destination where they are to
 // stay, so that nothing returns them. For slots that did not arrive, it
 // restores the entries in before, which are older.
 func (e *engine) keepSlots(before map[slot.Slot]tend.SlotChange, moves []targets.Move, moved []targets.Moved) {
-	_ = e.Debts.Undo.Note(func(c *tend.RunChanges) { // if this fails, a repair only checks more slots than necessary
+	_ = e.Pending.Undo.Note(func(c *tend.RunChanges) { // if this fails, a repair only checks more slots than necessary
 		changes := c.SlotChanges()
 		for _, move := range moves {
 			if change, known := before[move.Slot]; known {
@@ -55,47 +55,47 @@ func (e *engine) keepSlots(before map[slot.Slot]tend.SlotChange, moves []targets
 	})
 }
 
-// noteKeys records that the target holds keys of this run, and their prefix, so
+// logKeys records that the target holds keys of this run, and their prefix, so
 // that a repair can remove them. The prefix "" means that there are none.
-func (e *engine) noteKeys(prefix string) {
-	if err := e.Debts.Undo.Note(func(c *tend.RunChanges) { c.Prefix = prefix }); err != nil {
+func (e *engine) logKeys(prefix string) {
+	if err := e.Pending.Undo.Note(func(c *tend.RunChanges) { c.Prefix = prefix }); err != nil {
 		e.warn("%v", err)
 	}
 }
 
-// oweCommand records how to undo a step's command, before that command runs.
-func (e *engine) oweCommand(s *step) error {
+// logCommand records how to undo a step's command, before that command runs.
+func (e *engine) logCommand(s *step) error {
 	node := e.topology.Nodes[s.node]
-	return e.Debts.Undo.Note(func(c *tend.RunChanges) {
+	return e.Pending.Undo.Note(func(c *tend.RunChanges) {
 		c.Commands = append(c.Commands, tend.UndoCommand{Server: cmp.Or(node.ID, node.Addr()), Words: s.Undo})
 	})
 }
 
-// oweFailover records, before a failover on an attached target, that a replica
+// logFailover records, before a failover on an attached target, that a replica
 // will replace the node.
-func (e *engine) oweFailover(s *step) error {
+func (e *engine) logFailover(s *step) error {
 	if !e.attached() {
 		return nil
 	}
 	node := e.topology.Nodes[s.node]
 	if e.about.Mode != modeCluster { // the Sentinels choose the primary
-		e.failedOver = append(e.failedOver, owedFailover{s.node, e.Debts.owe(fmt.Sprintf(
+		e.failedOver = append(e.failedOver, pendingFailover{s.node, e.Pending.add(fmt.Sprintf(
 			"a replica took over from %s; to make it the primary again: SENTINEL FAILOVER NAME at one of its Sentinels", node.Addr()))})
 		return nil
 	}
-	return e.Debts.Undo.Note(func(c *tend.RunChanges) { c.Replaced(node.ID) })
+	return e.Pending.Undo.Note(func(c *tend.RunChanges) { c.Replaced(node.ID) })
 }
 
-// owedFailover describes a primary that its replica replaced because the run
+// pendingFailover describes a primary that its replica replaced because the run
 // asked the Sentinels for it. The run must make it the primary again.
-type owedFailover struct {
-	node int
-	paid func()
+type pendingFailover struct {
+	node   int
+	forget func()
 }
 
 // undoCommands undoes the commands that events sent, the last one first.
 func (e *engine) undoCommands(ctx context.Context) {
-	changes := e.Debts.Undo.Changes()
+	changes := e.Pending.Undo.Changes()
 	if len(changes.Commands) == 0 {
 		return
 	}
@@ -109,10 +109,10 @@ func (e *engine) putBack(ctx context.Context) {
 	failingBack, cancel := cleanupWithin(ctx, restoreTimeout)
 	defer cancel()
 	e.failBack(failingBack)
-	owed := e.Debts.Undo.Changes()
+	pending := e.Pending.Undo.Changes()
 	o := e.returnSlots(ctx)
 	if len(o.Stuck) == 0 && e.about.Settings[replicaSetting] == "yes" {
-		e.noteEmptied(owed)
+		e.noteEmptied(pending)
 	}
 	e.recordPutBack(o)
 }
@@ -123,20 +123,20 @@ func (e *engine) putBack(ctx context.Context) {
 func (e *engine) returnSlots(ctx context.Context) tend.Outcome {
 	ctx, cancel := cleanupWithin(ctx, restoreTimeout)
 	defer cancel()
-	owed := e.Debts.Undo.Changes()
-	if err := e.lockAgain(ctx); err != nil && len(owed.Slots)+len(owed.Promoted) > 0 {
-		return tend.Outcome{Left: owed, Stuck: []string{err.Error()}}
+	pending := e.Pending.Undo.Changes()
+	if err := e.lockAgain(ctx); err != nil && len(pending.Slots)+len(pending.Promoted) > 0 {
+		return tend.Outcome{Left: pending, Stuck: []string{err.Error()}}
 	}
 	ctx, stop := e.underLock(ctx)
 	defer stop()
-	return tend.PutBack(ctx, e.Cluster, owed)
+	return tend.PutBack(ctx, e.Cluster, pending)
 }
 
 // noteEmptied adds a note for each node that had no slots before the run,
 // received some, and has none again.
-func (e *engine) noteEmptied(owed *tend.RunChanges) {
+func (e *engine) noteEmptied(pending *tend.RunChanges) {
 	for i, node := range e.topology.Nodes {
-		received := slices.ContainsFunc(owed.Slots, func(s tend.ChangedSlots) bool { return s.At == node.ID && !s.Stay })
+		received := slices.ContainsFunc(pending.Slots, func(s tend.ChangedSlots) bool { return s.At == node.ID && !s.Stay })
 		if received && e.topology.Slots(i) == 0 {
 			e.note("%s has no slots, as before the run: it gave up the last one itself, because the server turns a primary that loses its last slot into a replica (%s); it is still a primary",
 				node.Addr(), replicaSetting)
@@ -147,12 +147,12 @@ func (e *engine) noteEmptied(owed *tend.RunChanges) {
 // recordPutBack records which changes were undone. If changes remain, the
 // verdict says so.
 func (e *engine) recordPutBack(o tend.Outcome) {
-	e.Debts.Undo.Left(o.Left)
+	e.Pending.Undo.Left(o.Left)
 	for _, kept := range o.Kept {
 		e.note("%s", kept)
 	}
 	for _, stuck := range o.Stuck {
-		e.harmed("%s is not as it was before the run: %s", e.Target, stuck)
+		e.recordHarm("%s is not as it was before the run: %s", e.Target, stuck)
 	}
 }
 
@@ -172,21 +172,21 @@ func (e *engine) removeLeftProbes(ctx context.Context) {
 			}
 		}
 		if err != nil {
-			e.noteKeys(e.Prefix)
-			e.harmed("keys of a pause probe are left on %s: %v", e.Target, err)
+			e.logKeys(e.Prefix)
+			e.recordHarm("keys of a pause probe are left on %s: %v", e.Target, err)
 		}
 	}
 }
 
 // failBack restores the old primary on a target with Sentinels.
 func (e *engine) failBack(ctx context.Context) {
-	for _, owed := range e.failedOver {
-		node := e.topology.Nodes[owed.node]
+	for _, pending := range e.failedOver {
+		node := e.topology.Nodes[pending.node]
 		if err := e.reappoint(ctx, node); err != nil {
-			e.harmed("%s is not the primary again: %v", node.Addr(), err)
+			e.recordHarm("%s is not the primary again: %v", node.Addr(), err)
 			continue
 		}
-		owed.paid()
+		pending.forget()
 	}
 }
 
@@ -248,7 +248,7 @@ func (e *engine) successor(ctx context.Context, t *slot.Topology, node int) (int
 	if err != nil {
 		return 0, err
 	}
-	id := e.Debts.Undo.Serving(members, t.Nodes[node].ID)
+	id := e.Pending.Undo.Serving(members, t.Nodes[node].ID)
 	for i := range t.Nodes {
 		if t.Nodes[i].ID == id && !t.Nodes[i].Away {
 			return i, nil

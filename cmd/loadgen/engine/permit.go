@@ -87,7 +87,7 @@ func (m *missing) ask(ctx context.Context, client *redis.Conn, commands [][]any,
 	commands = append(commands, []any{commandUnlink, key}, []any{commandDelete, key})
 	answers, queued, err := queue(ctx, client, commands)
 	if err == nil && !queued {
-		answers, err = tryOut(ctx, client, commands, removers)
+		answers, err = sendWithUnusedKeys(ctx, client, commands, removers)
 	}
 	if err != nil || answers == nil {
 		return err
@@ -262,11 +262,11 @@ func sample(source request.Source, add func(words ...any)) {
 	}
 }
 
-// tryOut finds out which commands a user may send, by sending them. Each
-// command gets new keys, which tryOut removes at once. If the user may not
-// remove keys, tryOut sends nothing. removers is the index of the first command
-// that removes a key; all later ones do too.
-func tryOut(ctx context.Context, client *redis.Conn, commands [][]any, removers int) (answers []error, err error) {
+// sendWithUnusedKeys finds out which commands a user may send, by sending them.
+// Each command gets new keys, which sendWithUnusedKeys removes at once. If the
+// user may not remove keys, sendWithUnusedKeys sends nothing. removers is the
+// index of the first command that removes a key; all later ones do too.
+func sendWithUnusedKeys(ctx context.Context, client *redis.Conn, commands [][]any, removers int) (answers []error, err error) {
 	mark := ":permission:" + rand.Text()
 	tried := make([][]any, len(commands))
 	var keys []any

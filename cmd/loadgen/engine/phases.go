@@ -76,7 +76,7 @@ func (e *engine) countPreloaded(ctx context.Context) error {
 func (e *engine) probe(ctx context.Context) error {
 	if e.Rate != RateProbe {
 		if len(e.Phases) > 0 {
-			return e.settleRate()
+			return e.setMeanRate()
 		}
 		return nil
 	}
@@ -96,7 +96,7 @@ func (e *engine) probe(ctx context.Context) error {
 		return errors.New("the probe found no capacity: no request succeeded; give a --rate")
 	}
 	if len(e.Phases) > 0 {
-		if err := e.settleRate(); err != nil {
+		if err := e.setMeanRate(); err != nil {
 			return err
 		}
 		return e.checkGrowth(ctx)
@@ -176,9 +176,9 @@ func (e *engine) unmeasured(ctx context.Context, name string, total int64, load 
 
 // send runs a load, after adding the settings that are the same in all phases.
 func (e *engine) send(ctx context.Context, load request.Load, sink request.Sink) (request.Tally, error) {
-	if e.cleansUp() && e.keysPaid == nil {
-		e.oweKeys(ctx)
-		e.noteKeys(e.Prefix)
+	if e.cleansUp() && e.forgetKeys == nil {
+		e.addPendingKeys(ctx)
+		e.logKeys(e.Prefix)
 	}
 	load.Sink = e.sink(sink)
 	load.DrainNanos = int64(e.Drain)
@@ -215,7 +215,7 @@ func (e *engine) sink(own request.Sink) request.Sink {
 	} else {
 		all = append(all, own)
 	}
-	if e.ledger != nil && len(e.followed()) > 0 {
+	if e.ledger != nil && len(e.ledgerSlots()) > 0 {
 		e.ledger.NextPhase()
 		all = append(all, e.ledger)
 	}

@@ -269,7 +269,7 @@ type Plan struct {
 	// that the user gave to the library.
 	LibraryCost    func(ctx context.Context, rate float64) (*results.LibraryCost, error)
 	LibraryOptions map[string]any
-	// Debts holds the changes on the target that are not yet undone. The
+	// Pending holds the changes on the target that are not yet undone. The
 	// program must print them if it ends early.
-	Debts *Debts
+	Pending *PendingChanges
 }

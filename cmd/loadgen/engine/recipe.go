@@ -42,8 +42,8 @@ func (r *recipe) open() bool {
 	return r.Rate > 0 || r.Phase != nil || r.Trace != nil && r.Trace.Options.Speed > 0
 }
 
-// maker makes streams from recipes.
-type maker struct {
+// streamMaker makes streams from recipes.
+type streamMaker struct {
 	workload     *workloads.Workload
 	waitReplicas int
 	waitLimit    time.Duration
@@ -52,12 +52,12 @@ type maker struct {
 	sources []request.Source
 }
 
-// streams returns one machine's share of the streams that a recipe describes.
-// index is the number of the machine, and of is the number of machines.
-func (m *maker) streams(r *recipe, index, of int) ([]request.Stream, error) {
+// streams returns one agent's share of the streams that a recipe describes.
+// index is the number of the agent, and agents is the number of agents.
+func (m *streamMaker) streams(r *recipe, index, agents int) ([]request.Stream, error) {
 	if r.Set == 0 || r.Set != m.set {
 		m.set, m.sources = r.Set, nil
-		for i := index; i < r.Streams; i += of {
+		for i := index; i < r.Streams; i += agents {
 			m.sources = append(m.sources, m.source(r, i))
 		}
 	}
@@ -71,7 +71,7 @@ func (m *maker) streams(r *recipe, index, of int) ([]request.Stream, error) {
 	streams := make([]request.Stream, len(m.sources))
 	for j, source := range m.sources {
 		streams[j].Source = source
-		switch i := index + j*of; {
+		switch i := index + j*agents; {
 		case r.Phase != nil:
 			streams[j].Schedule = m.workload.PhaseSchedule(r.Arrival, profile, r.Number, i, r.Streams)
 		case r.Rate > 0:
@@ -85,7 +85,7 @@ func (m *maker) streams(r *recipe, index, of int) ([]request.Stream, error) {
 // workload gives each stream its own keys, it only has the streams of the
 // measurement. Other phases then use the same streams, and send the same
 // requests as the measurement.
-func (m *maker) source(r *recipe, i int) request.Source {
+func (m *streamMaker) source(r *recipe, i int) request.Source {
 	if r.Preload {
 		return m.workload.Preload(i, r.Streams)
 	}
@@ -110,7 +110,7 @@ func (e *engine) newSet() int {
 // yet.
 func (e *engine) loadOf(r recipe, connections, pipeline int) request.Load {
 	r.Measured = e.Streams()
-	streams, err := e.maker.streams(&r, 0, 1)
+	streams, err := e.streamMaker.streams(&r, 0, 1)
 	if err != nil {
 		panic("engine: a phase that was checked has no profile: " + err.Error())
 	}

@@ -64,8 +64,8 @@ type removal struct {
 }
 
 // newRemoval returns a removal of the given keys, and of the keys that the
-// rewriters in all find.
-func newRemoval(keys []string, all []rewriter, perSec float64) *removal {
+// regenerators in all find.
+func newRemoval(keys []string, all []regenerator, perSec float64) *removal {
 	r := &removal{command: commandUnlink, failed: keys, perSec: perSec}
 	began := time.Now()
 	for range removalConnections {
@@ -146,7 +146,7 @@ func (r *removal) away(key string) bool {
 // requests.
 type remover struct {
 	removal *removal
-	rest    []rewriter
+	rest    []regenerator
 	keys    []string // keys to remove next
 	now     func() time.Duration
 	due     time.Duration // time when the next key may be removed
@@ -262,7 +262,7 @@ func (e *engine) removeKeys(ctx context.Context) error {
 func (e *engine) removeWritten(ctx context.Context, wrote *written) error {
 	last := time.Now()
 	for {
-		all := wrote.rewriters(e.Workload)
+		all := wrote.regenerators(e.Workload)
 		r := newRemoval(append(receivedKeys(e.Workload), e.probedKeys()...), all, float64(removalPerSec*len(e.topology.Nodes)))
 		r.shared = e.fleet != nil
 		if r.shared {
@@ -341,14 +341,14 @@ type removalOrder struct {
 	PerSec  float64 // limit of removed keys per second, for all agents together
 }
 
-// removalNews is an agent's progress in removing its keys. Removed is the
+// removalProgress is an agent's progress in removing its keys. Removed is the
 // number of removed keys. Made is the number of requests that the agent
 // generated again to find the keys.
-type removalNews struct{ Removed, Made int64 }
+type removalProgress struct{ Removed, Made int64 }
 
 // removalReport holds the keys that an agent failed to remove.
 type removalReport struct {
-	removalNews
+	removalProgress
 	Failed   []string
 	Overflow bool // there were more such keys than Failed can hold
 	Denied   bool // the agent stopped early, because the server refuses deletions
@@ -371,17 +371,18 @@ func (r *removal) load() request.Load {
 	return load
 }
 
-// hear adds an agent's progress since its previous message. before holds the
-// totals of the previous message. hear replaces them with the new totals.
-func (r *removal) hear(before *removalNews, now removalNews) {
+// addProgress adds an agent's progress since its previous message. before holds
+// the totals of the previous message. addProgress replaces them with the new
+// totals.
+func (r *removal) addProgress(before *removalProgress, now removalProgress) {
 	r.removed.Add(now.Removed - before.Removed)
 	r.made.Add(now.Made - before.Made)
 	*before = now
 }
 
-// take keeps the keys that an agent failed to remove, so that the next pass
-// removes them.
-func (r *removal) take(part *removalReport) {
+// addReport keeps the keys that an agent failed to remove, so that the next
+// pass removes them.
+func (r *removal) addReport(part *removalReport) {
 	room := min(len(part.Failed), maxKeptFailures-len(r.failed))
 	r.failed = append(r.failed, part.Failed[:room]...)
 	r.overflow = r.overflow || part.Overflow || room < len(part.Failed)
@@ -394,23 +395,23 @@ func (r *removal) take(part *removalReport) {
 	}
 }
 
-// news returns what this agent has done so far.
-func (r *removal) news() removalNews { return removalNews{r.removed.Load(), r.made.Load()} }
+// progress returns what this agent has done so far.
+func (r *removal) progress() removalProgress { return removalProgress{r.removed.Load(), r.made.Load()} }
 
 // report returns the keys that this agent failed to remove. Call it only after
 // the removal has ended.
 func (r *removal) report() *removalReport {
-	return &removalReport{r.news(), r.failed, r.overflow, r.denied.Load(), r.kinds}
+	return &removalReport{r.progress(), r.failed, r.overflow, r.denied.Load(), r.kinds}
 }
 
 // removers returns streams of requests that remove the keys that this agent has
 // written.
 func (s *AgentRun) removers(o *removalOrder) (*removal, []request.Stream) {
-	var wrote []rewriter
+	var wrote []regenerator
 	if s.written != nil {
-		wrote = s.written.rewriters(s.workload)
+		wrote = s.written.regenerators(s.workload)
 	}
-	r := newRemoval(nil, wrote, o.PerSec/float64(s.of))
+	r := newRemoval(nil, wrote, o.PerSec/float64(s.agents))
 	r.command = o.Command
 	if !r.pass(s.topology) {
 		return r, nil

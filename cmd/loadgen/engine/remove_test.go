@@ -89,10 +89,10 @@ func TestRemovalLine(t *testing.T) {
 	}
 }
 
-// TestDebts checks that removing a line twice does no harm.
-func TestDebts(t *testing.T) {
-	var d Debts
-	first, second := d.owe("a"), d.owe("b")
+// TestPendingChanges checks that removing a line twice does no harm.
+func TestPendingChanges(t *testing.T) {
+	var d PendingChanges
+	first, second := d.add("a"), d.add("b")
 	first()
 	if got := d.Lines(); !slices.Equal(got, []string{"b"}) {
 		t.Errorf("%q", got)

@@ -15,7 +15,7 @@ import (
 // leaveTarget ends the run's use of the target: it stops the receivers, undoes
 // the run's changes, and releases its locks.
 func (e *engine) leaveTarget(ctx context.Context) {
-	e.tellEvictions(ctx)
+	e.reportEvictions(ctx)
 	e.stopListening()
 	e.restore(ctx)
 	e.unlock(ctx)
@@ -23,33 +23,33 @@ func (e *engine) leaveTarget(ctx context.Context) {
 
 // restore undoes the run's changes to an attached target. It removes the run's
 // keys, unless the user wants to keep them, and returns slots to their owners.
-// It works however the run ended. Changes that it can't undo remain in Debts,
+// It works however the run ended. Changes that it can't undo remain in Pending,
 // and are in the record.
 func (e *engine) restore(ctx context.Context) {
 	e.undoCommands(ctx)
-	owes := e.Debts.Undo.Changes()
-	if e.keysPaid == nil && len(owes.Slots)+len(owes.Promoted)+len(e.failedOver) == 0 {
+	pending := e.Pending.Undo.Changes()
+	if e.forgetKeys == nil && len(pending.Slots)+len(pending.Promoted)+len(e.failedOver) == 0 {
 		return
 	}
 	e.watch.enter(phaseRestore, 0, 0, nil)
-	if e.keysPaid != nil {
+	if e.forgetKeys != nil {
 		removing, end := cleanupContext(ctx) // there is no time limit: the time depends on the number of keys, and the removal ends by itself
 		err := e.removeKeys(removing)
 		end()
 		if err != nil {
-			e.harmed("keys of the run are left on %s: %v; %s", e.Target, err, e.oweKeys(ctx))
+			e.recordHarm("keys of the run are left on %s: %v; %s", e.Target, err, e.addPendingKeys(ctx))
 		} else {
-			e.keysPaid()
-			e.noteKeys("")
+			e.forgetKeys()
+			e.logKeys("")
 		}
 	}
 	e.putBack(ctx)
 	e.removeLeftProbes(ctx)
 }
 
-// Debts holds the changes to an attached target that a run has not yet undone.
-// If the program must end early, it prints them.
-type Debts struct {
+// PendingChanges holds the changes to an attached target that a run has not yet
+// undone. If the program must end early, it prints them.
+type PendingChanges struct {
 	// Undo holds the changes that tend.PutBack can undo: slots, primaries
 	// and settings. Lines describes all other changes.
 	Undo tend.UndoLog
@@ -58,9 +58,9 @@ type Debts struct {
 	lines []string
 }
 
-// owe adds a line that describes a change. Call the returned function once the
+// add appends a line that describes a change. Call the returned function once the
 // change is undone; it removes the line.
-func (d *Debts) owe(text string) (paid func()) {
+func (d *PendingChanges) add(text string) (forget func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.lines = append(d.lines, text)
@@ -72,24 +72,24 @@ func (d *Debts) owe(text string) (paid func()) {
 }
 
 // Lines returns the lines in the order in which they were added.
-func (d *Debts) Lines() []string {
+func (d *PendingChanges) Lines() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return append([]string{}, d.lines...)
 }
 
-// oweKeys adds the run's keys to Debts, the changes that are not yet undone. It
-// returns instructions for removing these keys.
-func (e *engine) oweKeys(ctx context.Context) (remedy string) {
-	if e.keysPaid != nil {
-		e.keysPaid()
+// addPendingKeys adds the run's keys to Pending, the changes that are not yet
+// undone. It returns instructions for removing these keys.
+func (e *engine) addPendingKeys(ctx context.Context) (remedy string) {
+	if e.forgetKeys != nil {
+		e.forgetKeys()
 	}
 	remedy = "to remove them: "
 	if access := e.Cluster.Access(); access.Username != "" || access.Password != "" {
 		remedy = "to remove them, with the password in the variable REDISCLI_AUTH: "
 	}
 	remedy += e.removalCommand(ctx)
-	e.keysPaid = e.Debts.owe(fmt.Sprintf("keys under the prefix %q remain on %s; %s", e.Prefix, e.Target, remedy))
+	e.forgetKeys = e.Pending.add(fmt.Sprintf("keys under the prefix %q remain on %s; %s", e.Prefix, e.Target, remedy))
 	return remedy
 }
 

@@ -37,13 +37,13 @@ type engine struct {
 
 // planned holds what the engine derives from the Plan and the target.
 type planned struct {
-	reshaping bool // the run may move slots, or change primaries
-	steps     []*step
-	watched   []slot.Slot        // slots in which the run records the last write to each key, because of planned events
-	examined  map[slot.Slot]bool // slots whose keys are read back: those in watched, and those of nodes that went down
-	rate      float64            // rate of the measured load; 0: closed loop
-	maker     *maker             // makes the streams of the load
-	sets      int                // number of sets of streams that were made; see recipe.Set
+	reshaping   bool // the run may move slots, or change primaries
+	steps       []*step
+	watched     []slot.Slot        // slots in which the run records the last write to each key, because of planned events
+	examined    map[slot.Slot]bool // slots whose keys are read back: those in watched, and those of nodes that went down
+	rate        float64            // rate of the measured load; 0: closed loop
+	streamMaker *streamMaker       // makes the streams of the load
+	sets        int                // number of sets of streams that were made; see recipe.Set
 }
 
 // system holds the state of the target before the run, and what has changed
@@ -57,10 +57,10 @@ type system struct {
 	guard    *nodeGuard
 
 	// These fields describe changes to an attached target that must be
-	// undone; both are nil if there are none. keysPaid removes the entry
-	// about the run's keys from Debts.
-	keysPaid   func()
-	failedOver []owedFailover
+	// undone; both are nil if there are none. forgetKeys removes the entry
+	// about the run's keys from Pending.
+	forgetKeys func()
+	failedOver []pendingFailover
 
 	disturbed  atomic.Bool // set if an event or outage may have changed the owners of slots in an unplanned way
 	downMu     sync.Mutex
@@ -123,9 +123,9 @@ func begin(ctx context.Context, plan Plan, reshaping bool) (e *engine, stopWatch
 	}
 	e = &engine{Plan: plan, planned: planned{
 		rate: max(0, plan.Rate), reshaping: reshaping,
-		maker: &maker{workload: plan.Workload, waitReplicas: plan.WaitReplicas, waitLimit: plan.WaitLimit},
+		streamMaker: &streamMaker{workload: plan.Workload, waitReplicas: plan.WaitReplicas, waitLimit: plan.WaitLimit},
 	}}
-	e.Debts = cmp.Or(e.Debts, &Debts{})
+	e.Pending = cmp.Or(e.Pending, &PendingChanges{})
 	if e.Tell == nil {
 		e.Tell = func(string) {}
 	}
@@ -162,7 +162,7 @@ func (e *engine) prepare(ctx context.Context) error {
 	e.rec = e.newRecord() // the following steps may add notes and warnings to it
 	e.checkTakeovers()
 	for _, step := range []func(context.Context) error{
-		e.measureProxy, e.lockPrefix, e.preflight, e.noteServers, e.checkMoves,
+		e.measureProxy, e.lockPrefix, e.preflight, e.logServers, e.checkMoves,
 	} {
 		if err := step(ctx); err != nil {
 			return err
@@ -181,7 +181,7 @@ func (e *engine) prepare(ctx context.Context) error {
 		e.watch.fleet.Store(&fleet)
 	}
 	workers := e.driver.Workers()
-	e.ledger = faults.NewLedger(e.followed(), workers)
+	e.ledger = faults.NewLedger(e.ledgerSlots(), workers)
 	if e.cleansUp() && e.Trace == nil {
 		e.written = newWritten(workers, e.preloaders())
 	}
@@ -238,7 +238,7 @@ func (e *engine) finish(ctx context.Context, started time.Time, err error) {
 	}
 	e.rec.Started = started
 	e.rec.Seconds = time.Since(started).Seconds()
-	e.rec.LeftChanged = e.Debts.Lines()
+	e.rec.LeftChanged = e.Pending.Lines()
 	e.applyCalibration()
 	e.measureOwnCost(ctx)
 	verdict.Steadiness(e.rec)
@@ -251,9 +251,9 @@ func (e *engine) note(format string, args ...any) { e.check(results.LevelNote, f
 // warn adds a warning to the record: a result may be wrong.
 func (e *engine) warn(format string, args ...any) { e.check(results.LevelWarning, format, args...) }
 
-// harmed adds an entry to the record about a change to an attached target that
-// the run could not undo.
-func (e *engine) harmed(format string, args ...any) {
+// recordHarm adds an entry to the record about a change to an attached target
+// that the run could not undo.
+func (e *engine) recordHarm(format string, args ...any) {
 	e.rec.Harm = append(e.rec.Harm, fmt.Sprintf(format, args...))
 }
 

@@ -93,7 +93,7 @@ func TestNodeJoinsDuringThePreload(t *testing.T) {
 	})
 }
 
-func TestRunJudgesPlantedLosses(t *testing.T) {
+func TestRunFindsLostAndDoubledKeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster(3, true)
 		plan, _ := fakePlan(t, c)
@@ -192,8 +192,8 @@ func TestAttachedTargetIsLeftAsItWas(t *testing.T) {
 						t.Fatalf("slot %d is on node %d, was on %d", s, c.topology.Owner(slot.Slot(s)), before.Owner(slot.Slot(s)))
 					}
 				}
-				if left := plan.Debts.Lines(); len(left) != 0 {
-					t.Errorf("still owed: %q", left)
+				if left := plan.Pending.Lines(); len(left) != 0 {
+					t.Errorf("still pending: %q", left)
 				}
 				if rec.Totals.Requests == 0 && interruptAt > time.Second {
 					t.Error("the record has no results from before the interruption")
@@ -215,7 +215,7 @@ func TestKeepLeavesTheKeys(t *testing.T) {
 	})
 }
 
-func TestKeysThatRemainAreOwed(t *testing.T) {
+func TestKeysThatRemainArePending(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster(2, false)
 		plan, d := fakePlan(t, c)
@@ -230,8 +230,8 @@ func TestKeysThatRemainAreOwed(t *testing.T) {
 		if len(rec.Harm) != 1 || rec.Verdict.Status != results.Errors || rec.Verdict.Reasons[0] != rec.Harm[0] {
 			t.Errorf("harm %q, verdict %+v", rec.Harm, rec.Verdict)
 		}
-		if left := plan.Debts.Lines(); len(left) != 1 || !strings.Contains(left[0], plan.Prefix) {
-			t.Errorf("owed: %q", left)
+		if left := plan.Pending.Lines(); len(left) != 1 || !strings.Contains(left[0], plan.Prefix) {
+			t.Errorf("pending: %q", left)
 		}
 	})
 }
@@ -260,8 +260,8 @@ func TestASecondInterruptionEndsTheRemoval(t *testing.T) {
 		if took := time.Since(began); took < second || took > second+time.Second {
 			t.Errorf("the run took %s, interrupted after %s and %s", took, first, second)
 		}
-		if len(rec.Harm) != 1 || rec.Partial == "" || len(plan.Debts.Lines()) != 1 {
-			t.Errorf("harm %q, partial %q, owed %q", rec.Harm, rec.Partial, plan.Debts.Lines())
+		if len(rec.Harm) != 1 || rec.Partial == "" || len(plan.Pending.Lines()) != 1 {
+			t.Errorf("harm %q, partial %q, pending %q", rec.Harm, rec.Partial, plan.Pending.Lines())
 		}
 	})
 }

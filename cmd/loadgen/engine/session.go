@@ -141,7 +141,7 @@ func (s *Session) ended(ctx context.Context, gone bool, why string) error {
 // forth without a pause.
 func (s *Session) trialWithMigration(ctx context.Context, rate float64, warmup, length time.Duration, slots int, strategy targets.Strategy) (Trial, error) {
 	e := s.e
-	moves, err := s.toAndFro(slots, strategy)
+	moves, err := s.planTrialMoves(slots, strategy)
 	if err != nil {
 		return Trial{}, err
 	}
@@ -171,7 +171,7 @@ func (s *Session) trialWithMigration(ctx context.Context, rate float64, warmup, 
 	}
 	t.MovedSlots, t.MovedKeys = len(moved), lists.SumOf(moved, func(m targets.Moved) int64 { return m.Keys })
 	o := e.returnSlots(ctx)
-	e.Debts.Undo.Left(o.Left)
+	e.Pending.Undo.Left(o.Left)
 	if len(o.Stuck) > 0 && err == nil {
 		err = fmt.Errorf("move the slots back: %s", strings.Join(o.Stuck, "; "))
 	}
@@ -181,14 +181,15 @@ func (s *Session) trialWithMigration(ctx context.Context, rate float64, warmup, 
 	return t, err
 }
 
-// toAndFro returns the moves in the first direction.
-func (s *Session) toAndFro(slots int, strategy targets.Strategy) ([]targets.Move, error) {
+// planTrialMoves plans the migration of a trial, and logs it so that it can be
+// undone. It returns the moves in the first direction.
+func (s *Session) planTrialMoves(slots int, strategy targets.Strategy) ([]targets.Move, error) {
 	e := s.e
 	pass := &step{Event: timeline.Event{Kind: timeline.Migrate, Slots: slots, Strategy: string(strategy)}, byFlag: true}
 	if err := e.planStep(newMoveModel(e.topology, e.about), pass); err != nil {
 		return nil, Refused{err}
 	}
-	return pass.moves, e.oweSlots(e.topology, pass.moves, false)
+	return pass.moves, e.logMoves(e.topology, pass.moves, false)
 }
 
 // reversed returns the same moves in the opposite direction.

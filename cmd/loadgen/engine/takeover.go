@@ -45,7 +45,7 @@ func (e *engine) extend() {
 }
 
 // neededDuration returns how long a measurement must last to cover the whole
-// event, in full seconds. If the event is due after a share of the duration, it
+// event, in whole seconds. If the event is due after a share of the duration, it
 // comes later in a longer measurement. So neededDuration repeats the
 // calculation.
 func (s *step) neededDuration(timeout, duration time.Duration) time.Duration {

@@ -49,9 +49,9 @@ func TestKillsThatShowNoFailover(t *testing.T) {
 	}
 }
 
-// TestRunsTakeTheTimeOfTheirEvents checks how long a run of 10 s becomes
+// TestRunsAreExtendedForEvents checks how long a run of 10 s becomes
 // because of its events, if the user did not set its duration.
-func TestRunsTakeTheTimeOfTheirEvents(t *testing.T) {
+func TestRunsAreExtendedForEvents(t *testing.T) {
 	for _, c := range []struct {
 		event   string
 		timeout time.Duration

@@ -80,7 +80,7 @@ func (e *engine) sendTrace(ctx context.Context, m *measurement, sink request.Sin
 	}
 	t.Stop()
 	if counts, _ := t.Counts(); !counts.Ended && e.Duration > 0 && tally.Aborted == "" && !t.Closed() {
-		tally.End = max(tally.End, int64(e.Duration)) // the trace ended early, and no requests were due in the remaining time
+		tally.End = max(tally.End, int64(e.Duration)) // the duration ended the replay, and no requests were due shortly before its end
 	}
 	phase := m.recorder.EndPhase(tally, 0)
 	phase.Name, phase.Kind = "trace", phaseTrace
@@ -217,7 +217,7 @@ func (s *AgentRun) readTrace(o *traceOrder, streams int) ([]request.Stream, erro
 	if o.Removal {
 		s.trace = s.trace.Removal()
 	}
-	s.trace.Share(s.index, s.of)
+	s.trace.Share(s.index, s.agents)
 	if err := s.trace.Start(context.Background(), streams, o.Cluster); err != nil {
 		return nil, fmt.Errorf("replay: %w", err)
 	}

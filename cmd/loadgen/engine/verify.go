@@ -58,21 +58,21 @@ func (e *engine) verify(ctx context.Context) error {
 	return nil
 }
 
-// fillTolls records for each migration how many keys were lost, are on two
+// fillDamage records for each migration how many keys were lost, are on two
 // nodes, or have an unknown state. Keys that another event lost count only for
 // that event.
-func (e *engine) fillTolls(found *faults.Findings) {
+func (e *engine) fillDamage(found *faults.Findings) {
 	for _, s := range e.steps {
 		if s.migration == 0 {
 			continue
 		}
 		m := &e.rec.Migrations[s.migration-1]
 		for _, move := range s.moves {
-			toll := found.BySlot[move.Slot]
+			damage := found.BySlot[move.Slot]
 			if !found.Risked[move.Slot] {
-				m.Lost += toll.Lost
+				m.Lost += damage.Lost
 			}
-			m.Doubled, m.Unknown = m.Doubled+toll.Doubled, m.Unknown+toll.Unknown
+			m.Doubled, m.Unknown = m.Doubled+damage.Doubled, m.Unknown+damage.Unknown
 		}
 	}
 }
@@ -109,10 +109,10 @@ func (e *engine) awaitOwners(ctx context.Context) (*slot.Topology, error) {
 	}
 }
 
-// followed returns the slots in which the run records the last write to each
+// ledgerSlots returns the slots in which the run records the last write to each
 // key. These are all slots if replicas may take over at any time, otherwise
 // only the slots in e.watched.
-func (e *engine) followed() []slot.Slot {
+func (e *engine) ledgerSlots() []slot.Slot {
 	if !e.about.Can.Failover {
 		return e.watched
 	}
@@ -134,7 +134,7 @@ func (e *engine) toReadBack() map[slot.Slot]bool {
 func (e *engine) risked() map[slot.Slot]bool {
 	risked := map[slot.Slot]bool{}
 	for _, s := range append(e.allOutages(), e.steps...) {
-		replaceable := s.takesAway() && e.about.Can.Failover // a replica may have replaced a node that was stopped or down for long
+		replaceable := s.interruptsService() && e.about.Can.Failover // a replica may have replaced a node that was stopped or down for long
 		if (s.mayLoseWrites() || replaceable) && !s.begun.IsZero() {
 			for _, lost := range s.risked {
 				risked[lost] = true
@@ -184,7 +184,7 @@ func (e *engine) readBack(ctx context.Context, topology *slot.Topology, values V
 	}
 	out.Note = findings.Note(dropped)
 	e.fillLost(append(e.allOutages(), e.steps...), topology, &findings)
-	e.fillTolls(&findings)
+	e.fillDamage(&findings)
 	return out, nil
 }
 
@@ -244,7 +244,7 @@ func (e *engine) findDoubled(ctx context.Context, topology *slot.Topology, findi
 		for _, s := range slots {
 			for _, key := range doubled(lists[s]) {
 				out.Doubled++
-				findings.Count(key, faults.Toll{Doubled: 1})
+				findings.Count(key, faults.Damage{Doubled: 1})
 				faults.Example(out, fmt.Sprintf("%s: on two primaries", faults.Printable(key)))
 			}
 		}

@@ -21,9 +21,9 @@ type replicated struct {
 	forms    map[*request.Form]*request.Form // maps each form of a request to the same form with a WAIT
 }
 
-func newReplicated(of request.Source, replicas int, limit time.Duration) *replicated {
+func newReplicated(source request.Source, replicas int, limit time.Duration) *replicated {
 	return &replicated{
-		Source: of, replicas: replicas, forms: map[*request.Form]*request.Form{},
+		Source: source, replicas: replicas, forms: map[*request.Form]*request.Form{},
 		wait: resp.AppendCommand(nil, "WAIT", strconv.Itoa(replicas), strconv.FormatInt(limit.Milliseconds(), 10)),
 	}
 }

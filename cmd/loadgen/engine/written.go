@@ -46,9 +46,9 @@ func (w *written) Record(worker int, r *request.Request) {
 	(*sent)[i] = max((*sent)[i], r.Seq)
 }
 
-// take adds the sequence numbers that an agent has sent. The agent counts as a
-// worker.
-func (w *written) take(agent int, preloads, streams []uint64) {
+// addReport adds the sequence numbers that an agent has sent. The agent counts
+// as a worker.
+func (w *written) addReport(agent int, preloads, streams []uint64) {
 	shard := &w.shards[agent]
 	joinHighest(&shard.preloads, preloads)
 	joinHighest(&shard.streams, streams)
@@ -73,35 +73,35 @@ func (w *written) sums() (preloads, streams []uint64) {
 	return preloads, streams
 }
 
-// rewriter generates the requests of a stream again, up to the last one that
+// regenerator generates the requests of a stream again, up to the last one that
 // was sent.
-type rewriter struct {
+type regenerator struct {
 	source request.Source
 	made   uint64 // sequence number of the request that was generated last
 	until  uint64
 	counts [request.MaxOps]bool // for each operation, whether the keys that it writes are wanted
 }
 
-// rewriters returns rewriters that together find all written keys. If the
+// regenerators returns the regenerators that find all written keys. If the
 // preload has written every key of the workload, the other streams can only add
 // keys by inserting them. Then only their insert operations are wanted.
-func (w *written) rewriters(of *workloads.Workload) []rewriter {
-	var all []rewriter
+func (w *written) regenerators(workload *workloads.Workload) []regenerator {
+	var all []regenerator
 	preloads, streams := w.sums()
-	every := rewriter{}
+	every := regenerator{}
 	for i := range every.counts {
 		every.counts[i] = true
 	}
 	for part, until := range preloads {
 		if until > 0 {
-			every.source, every.until = of.Preload(part, w.preloaders), until
+			every.source, every.until = workload.Preload(part, w.preloaders), until
 			all = append(all, every)
 		}
 	}
 	added := every
-	if of.Preloaded() == of.Keys() {
+	if workload.Preloaded() == workload.Keys() {
 		added.counts = [request.MaxOps]bool{}
-		for i, op := range of.Ops() {
+		for i, op := range workload.Ops() {
 			added.counts[i] = op.Insert
 		}
 		if !slices.Contains(added.counts[:], true) {
@@ -110,7 +110,7 @@ func (w *written) rewriters(of *workloads.Workload) []rewriter {
 	}
 	for i, until := range streams {
 		if until > 0 {
-			added.source, added.until = of.Stream(i), until
+			added.source, added.until = workload.Stream(i), until
 			all = append(all, added)
 		}
 	}
@@ -120,7 +120,7 @@ func (w *written) rewriters(of *workloads.Workload) []rewriter {
 // next generates the next request. ok is false when all requests that the run
 // sent have been generated. writes reports whether the request wrote keys that
 // are wanted.
-func (w *rewriter) next(r *request.Request) (ok, writes bool) {
+func (w *regenerator) next(r *request.Request) (ok, writes bool) {
 	if w.made >= w.until || !w.source.Next(r) || r.Seq > w.until {
 		return false, false
 	}

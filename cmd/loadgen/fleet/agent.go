@@ -17,32 +17,32 @@ import (
 // Worker prepares runs on an agent. The command "loadgen agent" implements it.
 type Worker interface {
 	// Prepare prepares an agent's part of a run. index is the agent's
-	// number, and of is the number of agents.
-	Prepare(ctx context.Context, setup []byte, index, of int) (Part, error)
+	// number, and agents is the number of agents.
+	Prepare(ctx context.Context, setup []byte, index, agents int) (Part, error)
 }
 
 // Part is an agent's part of a run.
 type Part interface {
-	Begin(order []byte) (Stint, error)
+	Begin(order []byte) (PhaseRun, error)
 	Answer(question string) ([]byte, error)
 	Close() error
 	// Abandon undoes the run's changes to the target. It is called before
 	// Close if the agent has lost the coordinator, or if the coordinator
-	// has given the agent up. owed describes the changes, as the
-	// coordinator last sent them.
+	// has given the agent up. The list of changes is the one that the
+	// coordinator sent last.
 	//
 	// If alone is true, the coordinator is gone, and the agents must undo
 	// all changes. Otherwise the coordinator undoes them, and Abandon only
 	// removes keys that this agent may have written late.
-	Abandon(ctx context.Context, owed []byte, alone bool)
+	Abandon(ctx context.Context, changes []byte, alone bool)
 }
 
-// Stint is an agent's part of one phase. News and Tell may be called while Run
-// sends the load.
-type Stint interface {
+// PhaseRun is an agent's part of one phase. Progress and Update may be called
+// while Run sends the load.
+type PhaseRun interface {
 	Run(ctx context.Context, start time.Time) (request.Tally, error)
-	Tell(news []byte) error
-	News() []byte
+	Update(update []byte) error
+	Progress() []byte
 	Report() ([]byte, error)
 }
 
@@ -50,25 +50,25 @@ type Stint interface {
 type Agent struct {
 	link   *Link
 	worker Worker
-	card   Card
+	info   AgentInfo
 	say    func(format string, args ...any)
 	base   time.Time // time at which the agent's clock began
 
 	mu            sync.Mutex // guards the fields below
 	session       string
 	index         int
-	of            int
+	agents        int
 	lastBeat      time.Time
 	subscriptions []*nats.Subscription // subscriptions to the messages of the current session
 	part          Part
-	stint         Stint
+	phaseRun      PhaseRun
 	phase         int
-	stop          context.CancelCauseFunc // ends the current stint; nil if the agent sends no load
-	sending       chan struct{}           // closed when the current stint has ended
+	stop          context.CancelCauseFunc // ends the current phase; nil if the agent sends no load
+	sending       chan struct{}           // closed when the current phase has ended
 	ended         bool
 	fault         string
 	tally         []byte
-	owed          []byte // the run's changes to the target, as the coordinator last sent them
+	changes       []byte // the run's changes to the target, as the coordinator last sent them
 	givenUp       bool   // the coordinator no longer waits for this agent
 	leaving       bool   // the agent is still cleaning up after a session
 
@@ -96,13 +96,13 @@ var errStopped = errors.New("stopped by the coordinator")
 
 // Serve works as an agent until ctx ends. It calls say with messages about its
 // progress.
-func Serve(ctx context.Context, link *Link, worker Worker, card Card, say func(format string, args ...any)) error {
-	a := &Agent{link: link, worker: worker, card: card, say: say, base: time.Now()}
+func Serve(ctx context.Context, link *Link, worker Worker, info AgentInfo, say func(format string, args ...any)) error {
+	a := &Agent{link: link, worker: worker, info: info, say: say, base: time.Now()}
 	var subscriptions []*nats.Subscription
 	for subject, handle := range map[string]nats.MsgHandler{
 		subjectCall:            a.onCall,
-		subjectPing + card.ID:  a.onPing,
-		subjectAgent + card.ID: a.onQuestion,
+		subjectPing + info.ID:  a.onPing,
+		subjectAgent + info.ID: a.onQuestion,
 	} {
 		s, err := link.conn.Subscribe(subject, handle)
 		if err != nil {
@@ -113,7 +113,7 @@ func Serve(ctx context.Context, link *Link, worker Worker, card Card, say func(f
 	if err := link.conn.FlushTimeout(connectTimeout); err != nil {
 		return fmt.Errorf("NATS: %w", err)
 	}
-	ticker := time.NewTicker(link.pace.News)
+	ticker := time.NewTicker(link.pace.Status)
 	defer ticker.Stop()
 	for connected := true; ; {
 		select {
@@ -121,7 +121,7 @@ func Serve(ctx context.Context, link *Link, worker Worker, card Card, say func(f
 			for _, s := range subscriptions {
 				_ = s.Unsubscribe()
 			}
-			a.farewell()
+			a.announceLeaving()
 			a.leave(ctx, errEnding)
 			return nil
 		case <-ticker.C:
@@ -158,13 +158,13 @@ func (a *Agent) tick(ctx context.Context) {
 		a.leave(ctx, errGivenUp)
 		return
 	}
-	subject, news := subjectNews+a.session, a.state()
-	stint := a.stint
+	subject, status := subjectStatus+a.session, a.state()
+	phaseRun := a.phaseRun
 	a.mu.Unlock()
-	if stint != nil && !news.Ended {
-		news.Body = stint.News()
+	if phaseRun != nil && !status.Ended {
+		status.Body = phaseRun.Progress()
 	}
-	_ = a.link.conn.Publish(subject, pack(news)) // if this message is lost, the next one replaces it
+	_ = a.link.conn.Publish(subject, pack(status)) // if this message is lost, the next one replaces it
 }
 
 // state returns a message with the agent's state, but without the progress of
@@ -173,16 +173,17 @@ func (a *Agent) state() *message {
 	return &message{Index: a.index, Phase: a.phase, Ended: a.ended, Fault: a.fault, Tally: a.tally, At: int64(time.Since(a.base))}
 }
 
-// farewell tells the coordinator that the agent leaves the session early.
-func (a *Agent) farewell() {
+// announceLeaving tells the coordinator that the agent leaves the session
+// early.
+func (a *Agent) announceLeaving() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.session == "" {
 		return
 	}
-	news := a.state()
-	news.Left = true
-	_ = a.link.conn.Publish(subjectNews+a.session, pack(news)) // if this message is lost, the coordinator notices that the agent is silent
+	status := a.state()
+	status.Left = true
+	_ = a.link.conn.Publish(subjectStatus+a.session, pack(status)) // if this message is lost, the coordinator notices that the agent is silent
 }
 
 // leave ends all work for the session. If the coordinator is gone or has given
@@ -192,18 +193,18 @@ func (a *Agent) farewell() {
 func (a *Agent) leave(ctx context.Context, why error) {
 	a.end(why)
 	a.mu.Lock()
-	part, session, owed := a.part, a.session, a.owed
-	a.part, a.stint, a.session, a.owed, a.givenUp, a.leaving = nil, nil, "", nil, false, true
+	part, session, changes := a.part, a.session, a.changes
+	a.part, a.phaseRun, a.session, a.changes, a.givenUp, a.leaving = nil, nil, "", nil, false, true
 	for _, s := range a.subscriptions {
 		_ = s.Unsubscribe()
 	}
 	a.subscriptions = nil
 	a.mu.Unlock()
 	if part != nil {
-		if (why == errOrphaned || why == errGivenUp) && len(owed) > 0 {
+		if (why == errOrphaned || why == errGivenUp) && len(changes) > 0 {
 			a.say("the rest of the run is removed from the target in %s", a.link.pace.Cleanup)
 			_ = nodes.Pause(ctx, a.link.pace.Cleanup) // if this process is to end, Pause returns at once
-			part.Abandon(context.WithoutCancel(ctx), owed, why == errOrphaned)
+			part.Abandon(context.WithoutCancel(ctx), changes, why == errOrphaned)
 		}
 		if err := part.Close(); err != nil {
 			a.say("%v", err)
@@ -231,10 +232,10 @@ func (a *Agent) end(why error) {
 // onCall answers a coordinator that is looking for agents.
 func (a *Agent) onCall(m *nats.Msg) {
 	a.mu.Lock()
-	card := a.card
-	card.Busy = a.session != "" || a.leaving
+	info := a.info
+	info.Busy = a.session != "" || a.leaving
 	a.mu.Unlock()
-	_ = m.Respond(pack(&message{Card: card, Version: card.Version}))
+	_ = m.Respond(pack(&message{AgentInfo: info, Version: info.Version}))
 }
 
 // onPing answers with the current time of the agent's clocks.
@@ -311,8 +312,8 @@ func (a *Agent) do(m *message) (answer *message, body []byte) {
 // claim assigns the agent to a session.
 func (a *Agent) claim(m *message, session string) error {
 	switch {
-	case m.Version != a.card.Version:
-		return fmt.Errorf("the agent has version %s, the coordinator %s", a.card.Version, m.Version)
+	case m.Version != a.info.Version:
+		return fmt.Errorf("the agent has version %s, the coordinator %s", a.info.Version, m.Version)
 	case session != "" && session != m.Session:
 		return errors.New("works for another run")
 	}
@@ -325,38 +326,38 @@ func (a *Agent) claim(m *message, session string) error {
 	if err != nil {
 		return err
 	}
-	owed, err := a.link.conn.Subscribe(subjectOwed+m.Session, func(owed *nats.Msg) {
+	changes, err := a.link.conn.Subscribe(subjectChanges+m.Session, func(changes *nats.Msg) {
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		a.owed = owed.Data
+		a.changes = changes.Data
 	})
 	if err != nil {
 		return errors.Join(err, beats.Unsubscribe())
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.session, a.index, a.of, a.lastBeat, a.subscriptions = m.Session, m.Index, m.Of, time.Now(), []*nats.Subscription{beats, owed}
-	a.phase, a.ended, a.fault, a.tally, a.owed, a.givenUp = 0, false, "", nil, nil, false
-	a.say("works for a run, as agent %d of %d", m.Index+1, m.Of)
+	a.session, a.index, a.agents, a.lastBeat, a.subscriptions = m.Session, m.Index, m.Agents, time.Now(), []*nats.Subscription{beats, changes}
+	a.phase, a.ended, a.fault, a.tally, a.changes, a.givenUp = 0, false, "", nil, nil, false
+	a.say("works for a run, as agent %d of %d", m.Index+1, m.Agents)
 	return nil
 }
 
 // work carries out an order that belongs to a run.
 func (a *Agent) work(m *message, body []byte) ([]byte, error) {
 	a.mu.Lock()
-	part, stint, phase := a.part, a.stint, a.phase
+	part, phaseRun, phase := a.part, a.phaseRun, a.phase
 	a.mu.Unlock()
 	switch m.Kind {
 	case kindPrepare:
 		ctx, cancel := context.WithTimeout(context.Background(), prepareLimit)
 		defer cancel()
-		made, err := a.worker.Prepare(ctx, body, a.index, a.of)
+		made, err := a.worker.Prepare(ctx, body, a.index, a.agents)
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		if a.session != m.Session && made != nil { // the agent left the session while it prepared the run
 			return nil, errors.Join(errOrphaned, made.Close())
 		}
-		a.part, a.stint = made, nil
+		a.part, a.phaseRun = made, nil
 		return nil, err
 	case kindRelease:
 		a.leave(context.Background(), errStopped)
@@ -364,7 +365,7 @@ func (a *Agent) work(m *message, body []byte) ([]byte, error) {
 	case kindFinish:
 		a.end(errStopped)
 		a.mu.Lock()
-		a.part, a.stint = nil, nil
+		a.part, a.phaseRun = nil, nil
 		a.mu.Unlock()
 		if part == nil {
 			return nil, nil
@@ -380,17 +381,17 @@ func (a *Agent) work(m *message, body []byte) ([]byte, error) {
 		made, err := part.Begin(body)
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		a.stint, a.phase, a.ended, a.fault, a.tally = made, m.Phase, false, "", nil
+		a.phaseRun, a.phase, a.ended, a.fault, a.tally = made, m.Phase, false, "", nil
 		return nil, err
 	case kindAsk:
 		return part.Answer(string(body))
 	}
-	if stint == nil || phase != m.Phase {
+	if phaseRun == nil || phase != m.Phase {
 		return nil, fmt.Errorf("phase %d is not the present one", m.Phase)
 	}
 	switch m.Kind {
 	case kindStart:
-		a.start(stint, a.base.Add(time.Duration(m.At)))
+		a.start(phaseRun, a.base.Add(time.Duration(m.At)))
 		return nil, nil
 	case kindStop:
 		a.mu.Lock()
@@ -399,11 +400,11 @@ func (a *Agent) work(m *message, body []byte) ([]byte, error) {
 			a.stop(errStopped)
 		}
 		return nil, nil
-	case kindTell:
-		return nil, stint.Tell(body)
+	case kindUpdate:
+		return nil, phaseRun.Update(body)
 	case kindReport:
 		a.end(errStopped)
-		return stint.Report()
+		return phaseRun.Report()
 	}
 	return nil, fmt.Errorf("unknown message %q", m.Kind)
 }
@@ -413,31 +414,31 @@ const prepareLimit = 30 * time.Second
 
 // start runs a phase in the background. from is the time at which the phase
 // begins.
-func (a *Agent) start(stint Stint, from time.Time) {
+func (a *Agent) start(phaseRun PhaseRun, from time.Time) {
 	ctx, stop := context.WithCancelCause(context.Background())
 	sending := make(chan struct{})
 	a.mu.Lock()
 	a.stop, a.sending = stop, sending
 	a.mu.Unlock()
 	go func() {
-		tally, err := run(ctx, stint, from)
+		tally, err := run(ctx, phaseRun, from)
 		a.mu.Lock()
 		a.ended, a.stop, a.tally = true, nil, pack(&tally)
 		if err != nil {
 			a.fault = err.Error()
 		}
-		subject, news := subjectNews+a.session, a.state()
+		subject, status := subjectStatus+a.session, a.state()
 		a.mu.Unlock()
 		stop(nil)
 		close(sending)
-		_ = a.link.conn.Publish(subject, pack(news)) // if this message is lost, tick sends the state again
+		_ = a.link.conn.Publish(subject, pack(status)) // if this message is lost, tick sends the state again
 	}()
 }
 
 // run waits until the phase begins, and then sends the load.
-func run(ctx context.Context, stint Stint, from time.Time) (request.Tally, error) {
+func run(ctx context.Context, phaseRun PhaseRun, from time.Time) (request.Tally, error) {
 	if err := nodes.Pause(ctx, time.Until(from)); err != nil {
 		return request.Tally{Aborted: err.Error()}, nil
 	}
-	return stint.Run(ctx, from)
+	return phaseRun.Run(ctx, from)
 }

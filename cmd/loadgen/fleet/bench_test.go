@@ -2,22 +2,22 @@ package fleet
 
 import "testing"
 
-// BenchmarkNews measures how long an agent needs to encode its regular message
-// to the coordinator. The agent sends it four times a second. The progress that
-// the engine adds is not included.
-func BenchmarkNews(b *testing.B) {
-	news := message{Index: 3, Phase: 7, At: 12345, Body: make([]byte, 4096)}
+// BenchmarkPackStatus measures how long an agent needs to encode its regular
+// message to the coordinator. The agent sends it four times a second. The
+// progress that the engine adds is not included.
+func BenchmarkPackStatus(b *testing.B) {
+	status := message{Index: 3, Phase: 7, At: 12345, Body: make([]byte, 4096)}
 	b.ReportAllocs()
 	for b.Loop() {
-		if len(pack(&news)) == 0 {
+		if len(pack(&status)) == 0 {
 			b.Fatal("nothing was written")
 		}
 	}
 }
 
-// BenchmarkHear measures how long the coordinator needs to decode such a
-// message.
-func BenchmarkHear(b *testing.B) {
+// BenchmarkUnpackStatus measures how long the coordinator needs to decode such
+// a message.
+func BenchmarkUnpackStatus(b *testing.B) {
 	text := pack(&message{Index: 3, Phase: 7, At: 12345, Body: make([]byte, 4096)})
 	b.ReportAllocs()
 	for b.Loop() {

@@ -59,19 +59,19 @@ func (c *clock) best() (best reading, ok bool) {
 // the readings.
 func (m *member) measureClock(ctx context.Context, rounds int) error {
 	for range rounds {
-		waiting, cancel := context.WithTimeout(ctx, m.crew.link.pace.Lost)
+		waiting, cancel := context.WithTimeout(ctx, m.group.link.pace.Lost)
 		sent := time.Now()
-		reply, err := m.crew.link.conn.RequestWithContext(waiting, subjectPing+m.card.ID, nil)
+		reply, err := m.group.link.conn.RequestWithContext(waiting, subjectPing+m.info.ID, nil)
 		received := time.Now()
 		cancel()
 		if err != nil {
-			return fmt.Errorf("agent %s does not report its clock: %w", m.card.Name, err)
+			return fmt.Errorf("agent %s does not report its clock: %w", m.info.Name, err)
 		}
 		answer, err := unpack[*message](reply.Data)
 		if err != nil {
-			return fmt.Errorf("agent %s: %w", m.card.Name, err)
+			return fmt.Errorf("agent %s: %w", m.info.Name, err)
 		}
-		r := newReading(received, int64(sent.Sub(m.crew.base)), answer.At, int64(received.Sub(m.crew.base)))
+		r := newReading(received, int64(sent.Sub(m.group.base)), answer.At, int64(received.Sub(m.group.base)))
 		r.wall = answer.Wall - sent.UnixNano() - r.round/2
 		m.clock.add(r)
 	}

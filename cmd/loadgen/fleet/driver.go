@@ -21,9 +21,9 @@ const (
 	startLead   = 20 * time.Millisecond // time from the last preparation to the start; several round trips are added to it
 )
 
-// Driver is a request.Driver whose loads are sent by the agents of a Crew.
+// Driver is a request.Driver whose loads are sent by the agents of a Group.
 type Driver struct {
-	crew  *Crew
+	group *Group
 	local request.Driver // sends the loads that agents can't send
 	phase int
 
@@ -42,8 +42,8 @@ var _ engine.Fleet = (*Driver)(nil)
 
 // NewDriver prepares the agents for a run. setup describes the run. local sends
 // the loads that agents can't send.
-func NewDriver(ctx context.Context, crew *Crew, setup []byte, local request.Driver) (*Driver, error) {
-	d := &Driver{crew: crew, local: local, clocks: make([]clockAccount, len(crew.members))}
+func NewDriver(ctx context.Context, group *Group, setup []byte, local request.Driver) (*Driver, error) {
+	d := &Driver{group: group, local: local, clocks: make([]clockAccount, len(group.members))}
 	err := d.tell(ctx, message{Kind: kindPrepare}, setup)
 	if err = errors.Join(err, d.Lost()); err != nil {
 		return nil, errors.Join(err, d.Close())
@@ -54,9 +54,9 @@ func NewDriver(ctx context.Context, crew *Crew, setup []byte, local request.Driv
 // each calls do for all agents at the same time, except for lost ones. If an
 // agent is lost during the call, each returns no error for it; Lost reports it.
 func (d *Driver) each(do func(*member) error) error {
-	faults := make([]error, len(d.crew.members))
+	faults := make([]error, len(d.group.members))
 	var all sync.WaitGroup
-	for i, m := range d.crew.members {
+	for i, m := range d.group.members {
 		if m.gone() == nil {
 			all.Go(func() {
 				if err := do(m); m.gone() == nil {
@@ -70,7 +70,7 @@ func (d *Driver) each(do func(*member) error) error {
 }
 
 // Workers returns the number of agents.
-func (d *Driver) Workers() int { return len(d.crew.members) }
+func (d *Driver) Workers() int { return len(d.group.members) }
 
 // Run sends a load from this process, not from the agents.
 func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, error) {
@@ -87,7 +87,7 @@ func (d *Driver) Close() error {
 // Lost returns an error that names the lost agents, or nil if there are none.
 func (d *Driver) Lost() error {
 	var lost []string
-	for _, m := range d.crew.members {
+	for _, m := range d.group.members {
 		if err := m.gone(); err != nil {
 			lost = append(lost, err.Error())
 		}
@@ -100,7 +100,7 @@ func (d *Driver) Lost() error {
 
 // Ask sends a question to all agents and returns their answers.
 func (d *Driver) Ask(ctx context.Context, question string) ([][]byte, error) {
-	answers := make([][]byte, len(d.crew.members))
+	answers := make([][]byte, len(d.group.members))
 	err := d.each(func(m *member) (err error) {
 		answers[m.index], err = m.ask(ctx, message{Kind: kindAsk}, []byte(question))
 		return err
@@ -128,10 +128,10 @@ func (d *Driver) Share(ctx context.Context, t engine.Task) (request.Tally, error
 // start sets the time at which all agents begin the phase.
 func (d *Driver) start(ctx context.Context, t engine.Task) error {
 	round := int64(0)
-	for i, m := range d.crew.members {
+	for i, m := range d.group.members {
 		best, ok := m.clock.best()
 		if !ok {
-			return fmt.Errorf("agent %s: its clock is not known", m.card.Name)
+			return fmt.Errorf("agent %s: its clock is not known", m.info.Name)
 		}
 		d.clocks[i].used = best
 		round = max(round, best.round)
@@ -139,7 +139,7 @@ func (d *Driver) start(ctx context.Context, t engine.Task) error {
 	origin := time.Now().Add(startLead + 4*time.Duration(round))
 	t.Began(origin)
 	return d.each(func(m *member) error {
-		at := int64(origin.Sub(d.crew.base)) + d.clocks[m.index].used.offset
+		at := int64(origin.Sub(d.group.base)) + d.clocks[m.index].used.offset
 		_, err := m.ask(ctx, message{Kind: kindStart, Phase: d.phase, At: at}, nil)
 		return err
 	})
@@ -166,8 +166,8 @@ func (d *Driver) follow(ctx context.Context, t engine.Task) (reasons []string) {
 		case <-ticker.C:
 		}
 		going := 0
-		for _, m := range d.crew.members {
-			state, news := m.takeNews()
+		for _, m := range d.group.members {
+			state, status := m.takeStatus()
 			switch lost := m.gone(); {
 			case lost != nil:
 				addReason(lost.Error())
@@ -176,21 +176,21 @@ func (d *Driver) follow(ctx context.Context, t engine.Task) (reasons []string) {
 				going++
 				continue
 			case state.Fault != "":
-				addReason(fmt.Sprintf("agent %s: %s", m.card.Name, state.Fault))
+				addReason(fmt.Sprintf("agent %s: %s", m.info.Name, state.Fault))
 			case !state.Ended:
 				going++
 			}
-			if news != nil && news.Phase == d.phase && news.Body != nil {
-				if err := t.Hear(m.index, news.Body); err != nil {
-					m.giveUp(fmt.Errorf("agent %s: %w", m.card.Name, err))
+			if status != nil && status.Phase == d.phase && status.Body != nil {
+				if err := t.AddProgress(m.index, status.Body); err != nil {
+					m.giveUp(fmt.Errorf("agent %s: %w", m.info.Name, err))
 				}
 			}
 		}
 		if going == 0 {
 			return reasons
 		}
-		if tell := t.News(); tell != nil {
-			_ = d.command(message{Kind: kindTell, Phase: d.phase}, tell) // if an agent does not answer, the loop notices it
+		if tell := t.Update(); tell != nil {
+			_ = d.command(message{Kind: kindUpdate, Phase: d.phase}, tell) // if an agent does not answer, the loop notices it
 		}
 		if len(reasons) > 0 && !stopped {
 			stopped = d.command(message{Kind: kindStop, Phase: d.phase}, nil) == nil // if this fails, the loop tries again
@@ -201,18 +201,19 @@ func (d *Driver) follow(ctx context.Context, t engine.Task) (reasons []string) {
 // command sends a message to all agents. It also works when the run has been
 // interrupted.
 func (d *Driver) command(m message, body []byte) error {
-	ctx, cancel := context.WithTimeout(context.Background(), d.crew.link.pace.Lost)
+	ctx, cancel := context.WithTimeout(context.Background(), d.group.link.pace.Lost)
 	defer cancel()
 	return d.tell(ctx, m, body)
 }
 
-// takeNews returns an agent's latest state. It also returns the latest message
-// with progress, unless an earlier call has already returned that message.
-func (m *member) takeNews() (state, news *message) {
+// takeStatus returns an agent's latest state. It also returns the latest
+// message with progress, unless an earlier call has already returned that
+// message.
+func (m *member) takeStatus() (state, status *message) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	state, news, m.news = m.state, m.news, nil
-	return state, news
+	state, status, m.status = m.state, m.status, nil
+	return state, status
 }
 
 // collectLimit limits how long fetching the agents' reports may take.
@@ -225,7 +226,7 @@ func (d *Driver) collect(ctx context.Context, t engine.Task) (request.Tally, err
 	defer cancel()
 	var all request.Tally
 	var faults []error
-	reports := make([][]byte, len(d.crew.members))
+	reports := make([][]byte, len(d.group.members))
 	refused := make([]error, len(reports))
 	_ = d.each(func(m *member) error { // the loop below handles the error of each agent
 		reports[m.index], refused[m.index] = m.ask(ctx, message{Kind: kindReport, Phase: d.phase}, nil)
@@ -234,26 +235,26 @@ func (d *Driver) collect(ctx context.Context, t engine.Task) (request.Tally, err
 		}
 		return nil
 	})
-	for i, m := range d.crew.members {
+	for i, m := range d.group.members {
 		if m.gone() != nil {
 			continue
 		}
 		err := refused[i]
 		if err == nil {
-			err = t.Take(i, reports[i])
+			err = t.AddReport(i, reports[i])
 		}
 		reports[i] = nil
 		if err != nil {
-			m.giveUp(fmt.Errorf("the measurements of agent %s are missing: %w", m.card.Name, err))
+			m.giveUp(fmt.Errorf("the measurements of agent %s are missing: %w", m.info.Name, err))
 			continue
 		}
-		state, _ := m.takeNews()
+		state, _ := m.takeStatus()
 		tally, err := unpack[request.Tally](state.Tally)
 		if err != nil && len(state.Tally) > 0 { // an agent that has not yet reported its end has sent no tally
 			return all, err
 		}
 		if state.Fault != "" {
-			faults = append(faults, fmt.Errorf("agent %s: %s", m.card.Name, state.Fault))
+			faults = append(faults, fmt.Errorf("agent %s: %s", m.info.Name, state.Fault))
 		}
 		all = join(all, tally)
 	}
@@ -280,9 +281,9 @@ func (d *Driver) Agents() []results.Agent {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var all []results.Agent
-	for i, m := range d.crew.members {
+	for i, m := range d.group.members {
 		agent := results.Agent{
-			Name: m.card.Name, CPUs: m.card.CPUs,
+			Name: m.info.Name, CPUs: m.info.CPUs,
 			ClockOffsetMillis: float64(d.clocks[i].offsetNanos) / 1e6,
 			ClockErrorMicros:  float64(d.clocks[i].errorNanos) / 1e3,
 			RoundTripMicros:   float64(d.clocks[i].used.round) / 1e3,

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -19,10 +18,10 @@ import (
 // pace quick, agents are given up soon.
 var (
 	calm = Pace{
-		Beat: 20 * time.Millisecond, News: 20 * time.Millisecond, Orphan: patience, Lost: 2 * patience, Cleanup: time.Millisecond,
+		Beat: 20 * time.Millisecond, Status: 20 * time.Millisecond, Orphan: patience, Lost: 2 * patience, Cleanup: time.Millisecond,
 	}
 	quick = Pace{
-		Beat: 20 * time.Millisecond, News: 20 * time.Millisecond,
+		Beat: 20 * time.Millisecond, Status: 20 * time.Millisecond,
 		Orphan: 1500 * time.Millisecond, Lost: 2 * time.Second, Cleanup: time.Millisecond,
 	}
 )
@@ -44,11 +43,11 @@ func newFakeWorker() *fakeWorker {
 	return &fakeWorker{make(chan time.Time, 9), make(chan error, 9), make(chan string, 9), make(chan bool, 9), make(chan string, 9)}
 }
 
-func (worker *fakeWorker) Prepare(_ context.Context, setup []byte, index, of int) (Part, error) {
+func (worker *fakeWorker) Prepare(_ context.Context, setup []byte, index, agents int) (Part, error) {
 	if string(setup) == "impossible" {
 		return nil, errors.New("no such workload")
 	}
-	return &fakePart{worker, fmt.Sprintf("%d/%d", index, of)}, nil
+	return &fakePart{worker, fmt.Sprintf("%d/%d", index, agents)}, nil
 }
 
 type fakePart struct {
@@ -56,21 +55,21 @@ type fakePart struct {
 	name string
 }
 
-func (p *fakePart) Begin(order []byte) (Stint, error) {
-	return &fakeStint{p, string(order)}, nil
+func (p *fakePart) Begin(order []byte) (PhaseRun, error) {
+	return &fakePhaseRun{p, string(order)}, nil
 }
 func (p *fakePart) Answer(question string) ([]byte, error) {
 	return []byte(question + " " + strings.Repeat(p.name, chunkBytes)), nil // too long for a single message
 }
-func (p *fakePart) Close() error                                   { p.closed <- true; return nil }
-func (p *fakePart) Abandon(_ context.Context, owed []byte, _ bool) { p.abandoned <- string(owed) }
+func (p *fakePart) Close() error                                      { p.closed <- true; return nil }
+func (p *fakePart) Abandon(_ context.Context, changes []byte, _ bool) { p.abandoned <- string(changes) }
 
-type fakeStint struct {
+type fakePhaseRun struct {
 	*fakePart
 	order string
 }
 
-func (s *fakeStint) Run(ctx context.Context, start time.Time) (request.Tally, error) {
+func (s *fakePhaseRun) Run(ctx context.Context, start time.Time) (request.Tally, error) {
 	s.began <- start
 	if s.order == "lasts" {
 		<-ctx.Done()
@@ -78,9 +77,9 @@ func (s *fakeStint) Run(ctx context.Context, start time.Time) (request.Tally, er
 	}
 	return request.Tally{Sent: 7, End: 5}, nil
 }
-func (s *fakeStint) Tell(news []byte) error  { s.told <- string(news); return nil }
-func (s *fakeStint) News() []byte            { return []byte("news of " + s.name) }
-func (s *fakeStint) Report() ([]byte, error) { return []byte("report of " + s.name), nil }
+func (s *fakePhaseRun) Update(status []byte) error { s.told <- string(status); return nil }
+func (s *fakePhaseRun) Progress() []byte           { return []byte("news of " + s.name) }
+func (s *fakePhaseRun) Report() ([]byte, error)    { return []byte("report of " + s.name), nil }
 
 // fakeTask implements engine.Task without a load.
 type fakeTask struct {
@@ -97,7 +96,7 @@ func newFakeTask(order string) *fakeTask {
 
 func (task *fakeTask) Order() []byte      { return []byte(task.order) }
 func (task *fakeTask) Began(at time.Time) { task.origin = at }
-func (task *fakeTask) News() []byte {
+func (task *fakeTask) Update() []byte {
 	if task.tell == "" {
 		return nil
 	}
@@ -105,14 +104,14 @@ func (task *fakeTask) News() []byte {
 	task.tell = ""
 	return []byte(tell)
 }
-func (task *fakeTask) Hear(agent int, _ []byte) error {
+func (task *fakeTask) AddProgress(agent int, _ []byte) error {
 	select {
 	case task.heard <- agent:
 	default:
 	}
 	return nil
 }
-func (task *fakeTask) Take(agent int, report []byte) error {
+func (task *fakeTask) AddReport(agent int, report []byte) error {
 	task.reports[agent] = string(report)
 	return nil
 }
@@ -127,7 +126,7 @@ func (local) Close() error                                             { return 
 // testFleet holds a coordinator and its agents. Each agent is connected through
 // its own proxy.
 type testFleet struct {
-	crew    *Crew
+	group   *Group
 	link    *Link
 	proxies []*proxy
 	workers []*fakeWorker
@@ -152,10 +151,10 @@ func gather(t *testing.T, pace Pace, delays ...time.Duration) *testFleet {
 		if err != nil {
 			t.Fatal(err)
 		}
-		card := Card{ID: fmt.Sprint("id", i), Name: string(rune('a' + i)), Version: "1"}
+		info := AgentInfo{ID: fmt.Sprint("id", i), Name: string(rune('a' + i)), Version: "1"}
 		serving.Go(func() {
 			defer agent.Close()
-			if err := Serve(ctx, agent, worker, card, t.Logf); err != nil {
+			if err := Serve(ctx, agent, worker, info, t.Logf); err != nil {
 				t.Error(err)
 			}
 		})
@@ -165,7 +164,7 @@ func gather(t *testing.T, pace Pace, delays ...time.Duration) *testFleet {
 		serving.Wait()
 		link.Close()
 	})
-	f.crew, err = Gather(ctx, link, len(delays), "1", func(Card) error { return nil }, func(int) {})
+	f.group, err = Gather(ctx, link, len(delays), "1", func(AgentInfo) error { return nil }, func(int) {})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -175,7 +174,7 @@ func gather(t *testing.T, pace Pace, delays ...time.Duration) *testFleet {
 // drive prepares the agents for a run.
 func (f *testFleet) drive(t *testing.T) *Driver {
 	t.Helper()
-	driver, err := NewDriver(context.Background(), f.crew, []byte("setup"), local{})
+	driver, err := NewDriver(context.Background(), f.group, []byte("setup"), local{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -185,7 +184,7 @@ func (f *testFleet) drive(t *testing.T) *Driver {
 // dismiss ends the run, and releases the agents.
 func (f *testFleet) dismiss(t *testing.T, driver *Driver) {
 	t.Helper()
-	if err := errors.Join(driver.Close(), f.crew.Close()); err != nil {
+	if err := errors.Join(driver.Close(), f.group.Close()); err != nil {
 		t.Error(err)
 	}
 }
@@ -247,7 +246,7 @@ func TestLateAnswer(t *testing.T) {
 	var last *nats.Msg
 	if _, err := link.conn.Subscribe(subjectCall, func(call *nats.Msg) {
 		if last != nil {
-			_ = last.Respond(pack(&message{Card: Card{ID: "far", Version: "1"}}))
+			_ = last.Respond(pack(&message{AgentInfo: AgentInfo{ID: "far", Version: "1"}}))
 		}
 		last = call
 	}); err != nil {
@@ -256,12 +255,12 @@ func TestLateAnswer(t *testing.T) {
 	ctx, stop := context.WithTimeout(context.Background(), patience)
 	defer stop()
 	found := errors.New("found")
-	if _, err := Gather(ctx, link, 1, "1", func(Card) error { return found }, func(int) {}); !errors.Is(err, found) {
+	if _, err := Gather(ctx, link, 1, "1", func(AgentInfo) error { return found }, func(int) {}); !errors.Is(err, found) {
 		t.Error(err)
 	}
 }
 
-func TestNewsGoBothWays(t *testing.T) {
+func TestProgressAndUpdatesArrive(t *testing.T) {
 	t.Parallel()
 	f := gather(t, calm, 0, 0)
 	driver := f.drive(t)
@@ -293,7 +292,7 @@ func TestCutLink(t *testing.T) {
 	t.Parallel()
 	f := gather(t, quick, 0, 0)
 	driver := f.drive(t)
-	f.crew.Owe([]byte("two slots"))
+	f.group.SendChanges([]byte("two slots"))
 	go func() {
 		await(t, "phase", f.workers[1].began)
 		f.proxies[1].cut()
@@ -306,8 +305,8 @@ func TestCutLink(t *testing.T) {
 	if why := await(t, "end", f.workers[1].ended); !errors.Is(why, errOrphaned) {
 		t.Errorf("the agent stopped because of %v", why)
 	}
-	if owed := await(t, "cleaning up", f.workers[1].abandoned); owed != "two slots" {
-		t.Errorf("owed %q", owed)
+	if changes := await(t, "cleaning up", f.workers[1].abandoned); changes != "two slots" {
+		t.Errorf("owed %q", changes)
 	}
 	if lost := driver.Lost(); lost == nil || driver.Agents()[1].Lost == "" || driver.Agents()[0].Lost != "" {
 		t.Errorf("lost: %v, %+v", lost, driver.Agents())
@@ -320,7 +319,7 @@ func TestCutLink(t *testing.T) {
 func TestSilentAgent(t *testing.T) {
 	t.Parallel()
 	pace := quick
-	pace.News = time.Hour
+	pace.Status = time.Hour
 	f := gather(t, pace, 0)
 	driver := f.drive(t)
 	tally, err := driver.Share(context.Background(), newFakeTask("lasts"))
@@ -360,23 +359,23 @@ func TestVanishedCoordinator(t *testing.T) {
 	t.Parallel()
 	f := gather(t, quick, 0)
 	driver := f.drive(t)
-	f.crew.Owe([]byte("keys"))
+	f.group.SendChanges([]byte("keys"))
 	shared := make(chan error, 1)
 	go func() {
 		_, err := driver.Share(context.Background(), newFakeTask("lasts"))
 		shared <- err
 	}()
 	await(t, "phase", f.workers[0].began)
-	f.crew.end() // the agents receive no more messages, as if the coordinator's process were killed
-	if owed := await(t, "cleaning up", f.workers[0].abandoned); owed != "keys" {
-		t.Errorf("owed %q", owed)
+	f.group.end() // the agents receive no more messages, as if the coordinator's process were killed
+	if changes := await(t, "cleaning up", f.workers[0].abandoned); changes != "keys" {
+		t.Errorf("owed %q", changes)
 	}
 	await(t, "end", f.workers[0].closed)
 	await(t, "end of the phase", shared)
 	if driver.Lost() == nil {
 		t.Error("the coordinator did not notice that its agent had left")
 	}
-	next, err := Gather(context.Background(), f.link, 1, "1", func(Card) error { return nil }, func(int) {})
+	next, err := Gather(context.Background(), f.link, 1, "1", func(AgentInfo) error { return nil }, func(int) {})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -388,17 +387,17 @@ func TestVanishedCoordinator(t *testing.T) {
 func TestAgentsAreRefused(t *testing.T) {
 	t.Parallel()
 	f := gather(t, calm, 0)
-	if _, err := NewDriver(context.Background(), f.crew, []byte("impossible"), local{}); err == nil || !strings.Contains(err.Error(), "agent a: no such workload") {
+	if _, err := NewDriver(context.Background(), f.group, []byte("impossible"), local{}); err == nil || !strings.Contains(err.Error(), "agent a: no such workload") {
 		t.Error(err)
 	}
-	if err := f.crew.Close(); err != nil {
+	if err := f.group.Close(); err != nil {
 		t.Fatal(err)
 	}
-	_, err := Gather(context.Background(), f.link, 1, "2", func(Card) error { return nil }, func(int) {})
+	_, err := Gather(context.Background(), f.link, 1, "2", func(AgentInfo) error { return nil }, func(int) {})
 	if err == nil || !strings.Contains(err.Error(), "agent a has version 1, this program 2") {
 		t.Error(err)
 	}
-	_, err = Gather(context.Background(), f.link, 1, "1", func(Card) error { return errors.New("cannot reach it") }, func(int) {})
+	_, err = Gather(context.Background(), f.link, 1, "1", func(AgentInfo) error { return errors.New("cannot reach it") }, func(int) {})
 	if err == nil || !strings.Contains(err.Error(), "agent a: cannot reach it") {
 		t.Error(err)
 	}
@@ -413,7 +412,7 @@ func TestAgentsAreRefused(t *testing.T) {
 func TestAnAgentOutlivesRefusals(t *testing.T) {
 	t.Parallel()
 	f := gather(t, quick, 0)
-	if err := f.crew.Close(); err != nil {
+	if err := f.group.Close(); err != nil {
 		t.Fatal(err)
 	}
 	other, err := Open(LinkOptions{Listen: "127.0.0.1:0", Token: "another", Pace: quick})
@@ -430,7 +429,7 @@ func TestAnAgentOutlivesRefusals(t *testing.T) {
 	p.redirect(f.link.Addr())
 	ctx, stop := context.WithTimeout(context.Background(), patience)
 	defer stop()
-	again, err := Gather(ctx, f.link, 1, "1", func(Card) error { return nil }, func(int) {})
+	again, err := Gather(ctx, f.link, 1, "1", func(AgentInfo) error { return nil }, func(int) {})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -450,7 +449,7 @@ func TestAskWithoutAnAgentEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer link.Close()
-	m := &member{crew: &Crew{link: link}, card: Card{ID: "left", Name: "a"}, last: time.Now()}
+	m := &member{group: &Group{link: link}, info: AgentInfo{ID: "left", Name: "a"}, last: time.Now()}
 	if _, err := m.ask(context.Background(), message{Kind: kindClaim}, nil); err == nil || !strings.Contains(err.Error(), "agent a is lost") {
 		t.Errorf("an agent that left: %v", err)
 	}
@@ -477,41 +476,5 @@ func TestClock(t *testing.T) {
 	c.add(newReading(now.Add(maxReadingAge), 0, 0, 500))
 	if best, _ := c.best(); best.round != 500 {
 		t.Errorf("an old round trip counts: %+v", best)
-	}
-}
-
-// roundsTask is a Task that calls round in each round of Driver.follow.
-type roundsTask struct {
-	*fakeTask
-	round func()
-}
-
-func (task roundsTask) News() []byte {
-	task.round()
-	return nil
-}
-
-// TestFaultIsNamedOnce lets one agent fail while another one needs several
-// rounds of follow to end. The reasons must name the fault only once.
-func TestFaultIsNamedOnce(t *testing.T) {
-	t.Parallel()
-	link, err := Open(LinkOptions{Listen: "127.0.0.1:0", Pace: calm})
-	if err != nil {
-		t.Fatal(err)
-	}
-	link.Close() // every message to an agent fails at once
-	crew := &Crew{link: link}
-	failed := &member{crew: crew, card: Card{Name: "a"}, last: time.Now(), state: &message{Ended: true, Fault: "it broke"}}
-	slow := &member{crew: crew, card: Card{Name: "b"}, last: time.Now(), index: 1}
-	crew.members = []*member{failed, slow}
-	rounds := 0
-	reasons := (&Driver{crew: crew}).follow(t.Context(), roundsTask{newFakeTask(""), func() {
-		rounds++
-		if rounds == 3 {
-			slow.giveUp(errors.New("agent b is lost"))
-		}
-	}})
-	if want := []string{"agent a: it broke", "agent b is lost"}; !slices.Equal(reasons, want) {
-		t.Errorf("%q, want %q", reasons, want)
 	}
 }

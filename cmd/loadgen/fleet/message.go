@@ -9,12 +9,12 @@ import (
 // The NATS subjects. The id of an agent or of a session is appended to those
 // that end in a dot.
 const (
-	subjectCall  = "slotbench.call"   // a coordinator looks for free agents
-	subjectAgent = "slotbench.agent." // + agent's id: questions and orders to an agent
-	subjectPing  = "slotbench.ping."  // + agent's id: asks for the time of an agent's clocks
-	subjectBeat  = "slotbench.beat."  // + session's id: the coordinator still runs
-	subjectNews  = "slotbench.news."  // + session's id: state and progress of the agents
-	subjectOwed  = "slotbench.owed."  // + session's id: the run's changes to the target
+	subjectCall    = "slotbench.call"   // a coordinator looks for free agents
+	subjectAgent   = "slotbench.agent." // + agent's id: questions and orders to an agent
+	subjectPing    = "slotbench.ping."  // + agent's id: asks for the time of an agent's clocks
+	subjectBeat    = "slotbench.beat."  // + session's id: the coordinator still runs
+	subjectStatus  = "slotbench.news."  // + session's id: state and progress of the agents
+	subjectChanges = "slotbench.owed."  // + session's id: the run's changes to the target
 )
 
 // The kinds of messages to an agent.
@@ -24,7 +24,7 @@ const (
 	kindBegin   = "begin"   // prepare a phase
 	kindStart   = "start"   // start the phase at a given time
 	kindStop    = "stop"    // end the phase early
-	kindTell    = "tell"    // pass a message of the engine to the phase
+	kindUpdate  = "tell"    // pass a message of the engine to the phase
 	kindReport  = "report"  // return everything that was recorded in a phase
 	kindAsk     = "ask"     // answer a question of the engine
 	kindFinish  = "finish"  // end the run
@@ -38,7 +38,7 @@ const (
 // agent up. The agent must stop first, so Orphan is shorter than Lost.
 type Pace struct {
 	Beat    time.Duration // time between two messages that show that the coordinator runs
-	News    time.Duration // time between two messages with an agent's state
+	Status  time.Duration // time between two messages with an agent's state
 	Orphan  time.Duration // an agent stops if it receives no message of the coordinator for this time
 	Lost    time.Duration // an agent is given up if no message arrives from it for this time
 	Cleanup time.Duration // time for which an agent that has stopped waits before it undoes the run's changes; a coordinator that only lost its connection has undone them by then
@@ -47,7 +47,7 @@ type Pace struct {
 // DefaultPace returns the pace that all runs use.
 func DefaultPace() Pace {
 	return Pace{
-		Beat: 500 * time.Millisecond, News: 250 * time.Millisecond,
+		Beat: 500 * time.Millisecond, Status: 250 * time.Millisecond,
 		Orphan: 3 * time.Second, Lost: 5 * time.Second, Cleanup: 10 * time.Second,
 	}
 }
@@ -57,27 +57,27 @@ const answerWithin = time.Second
 
 // message is used for all messages: questions, answers and progress.
 type message struct {
-	Kind    string
-	Version string // version of the program
-	Session string
-	Call    uint64 // number of the question; a repeated question has the same number, and is carried out only once
-	Index   int    // index of the agent in the session
-	Of      int
-	Phase   int
-	Ended   bool  // the phase has ended
-	Left    bool  // the agent has left the session
-	At      int64 // time on the agent's clock
-	Wall    int64 // the same time on its wall clock
-	Offset  int   // position of Body in the whole body
-	Total   int   // length of the whole body
-	Fault   string
-	Card    Card
-	Tally   []byte
-	Body    []byte
+	Kind      string
+	Version   string // version of the program
+	Session   string
+	Call      uint64 // number of the question; a repeated question has the same number, and is carried out only once
+	Index     int    // index of the agent in the session
+	Agents    int
+	Phase     int
+	Ended     bool  // the phase has ended
+	Left      bool  // the agent has left the session
+	At        int64 // time on the agent's clock
+	Wall      int64 // the same time on its wall clock
+	Offset    int   // position of Body in the whole body
+	Total     int   // length of the whole body
+	Fault     string
+	AgentInfo AgentInfo
+	Tally     []byte
+	Body      []byte
 }
 
-// Card describes an agent.
-type Card struct {
+// AgentInfo describes an agent.
+type AgentInfo struct {
 	ID      string
 	Name    string // name of the machine, or the name that the user gave
 	Version string

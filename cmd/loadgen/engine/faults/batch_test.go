@@ -42,18 +42,18 @@ func checkBatches(t *testing.T, nodes []slot.Node) {
 			apart.Record(0, &failed)
 		}
 	}
-	spells := 0
+	disruptions := 0
 	for i := range together.shards[0].tracks {
 		a, b := &together.shards[0].tracks[i], &apart.shards[0].tracks[i]
-		spells += len(a.spells)
+		disruptions += len(a.disruptions)
 		if a.now != nil {
-			spells++
+			disruptions++
 		}
-		if a.requests != b.requests || a.good != b.good || !reflect.DeepEqual(a.spells, b.spells) || !reflect.DeepEqual(a.now, b.now) {
+		if a.requests != b.requests || a.good != b.good || !reflect.DeepEqual(a.disruptions, b.disruptions) || !reflect.DeepEqual(a.now, b.now) {
 			t.Errorf("part %d: in batches %+v\none by one %+v", i, a, b)
 		}
 	}
-	if spells == 0 {
+	if disruptions == 0 {
 		t.Error("no part was out of service")
 	}
 }

@@ -22,21 +22,21 @@ type Findings struct {
 	Evicts                      bool // some node has evicted keys, so a missing key may not be a lost write
 	firstError                  error
 	Risked                      map[slot.Slot]bool
-	BySlot                      map[slot.Slot]Toll
+	BySlot                      map[slot.Slot]Damage
 }
 
-// Toll counts the damaged keys of a slot: those that were lost, those that
+// Damage counts the damaged keys of a slot: those that were lost, those that
 // exist on two nodes, and those whose state is unknown.
-type Toll struct{ Lost, Doubled, Unknown int64 }
+type Damage struct{ Lost, Doubled, Unknown int64 }
 
 // Count adds the counts in more to the slot of a key.
-func (f *Findings) Count(key string, more Toll) {
+func (f *Findings) Count(key string, more Damage) {
 	if f.BySlot == nil {
-		f.BySlot = map[slot.Slot]Toll{}
+		f.BySlot = map[slot.Slot]Damage{}
 	}
 	s := slot.Of([]byte(key))
 	sum := f.BySlot[s]
-	f.BySlot[s] = Toll{sum.Lost + more.Lost, sum.Doubled + more.Doubled, sum.Unknown + more.Unknown}
+	f.BySlot[s] = Damage{sum.Lost + more.Lost, sum.Doubled + more.Doubled, sum.Unknown + more.Unknown}
 }
 
 // Add judges the value that the owner of a key returned, and counts the result
@@ -46,7 +46,7 @@ func (f *Findings) Add(key string, a *Account, value []byte, present bool, unrea
 	if unread != nil {
 		out.Keys++
 		out.Unknown++
-		f.Count(key, Toll{Unknown: 1})
+		f.Count(key, Damage{Unknown: 1})
 		f.unreadable++
 		f.firstError = cmp.Or(f.firstError, unread)
 		return
@@ -71,7 +71,7 @@ func (f *Findings) Add(key string, a *Account, value []byte, present bool, unrea
 		f.present++
 	case FoundUnknown:
 		out.Unknown++
-		f.Count(key, Toll{Unknown: 1})
+		f.Count(key, Damage{Unknown: 1})
 	case FoundLost:
 		f.lost(key, text, out)
 	}
@@ -97,7 +97,7 @@ func (f *Findings) Unowned(key string, out *results.Integrity) {
 // lost counts a key whose last acknowledged write is missing.
 func (f *Findings) lost(key, text string, out *results.Integrity) {
 	out.Lost++
-	f.Count(key, Toll{Lost: 1})
+	f.Count(key, Damage{Lost: 1})
 	if f.Risked[slot.Of([]byte(key))] {
 		out.LostToEvents++
 	}

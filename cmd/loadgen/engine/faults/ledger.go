@@ -43,7 +43,7 @@ const (
 	givenUp = never - 1 // the client stopped waiting at the end of the load
 )
 
-// Account holds the writes to one key that may have left its final value.
+// Account holds those writes to one key that may have set its final value.
 //
 // When a write is sent, it replaces the values of all writes that were answered
 // before. If two writes overlap in time, either value may be the final one. So

@@ -22,20 +22,21 @@ import (
 	"slotbench/internal/slot"
 )
 
-// The limits of a Witness. A spell is a period in which requests to a part fail
-// or have to wait.
+// The limits of a Witness. A disruption is a period in which requests to a part
+// fail or have to wait.
 const (
-	// Quiet is the time without failures after which a spell is over.
+	// Quiet is the time without failures after which a disruption is over.
 	Quiet = time.Second
 	// shortestWait is the shortest time without a successful request that
-	// counts as a spell even if no request failed. The requests that were
-	// due in that time had to wait.
+	// counts as a disruption even if no request failed. The requests that
+	// were due in that time had to wait.
 	shortestWait = 50 * time.Millisecond
-	// maxSpells is the largest number of spells that a worker keeps for
-	// each part. A longer spell then replaces the shortest one.
-	maxSpells = 32
-	// maxKinds is the largest number of kinds of errors that a spell counts
-	// separately.
+	// maxDisruptions is the largest number of disruptions that a worker
+	// keeps for each part. A longer disruption then replaces the shortest
+	// one.
+	maxDisruptions = 32
+	// maxKinds is the largest number of kinds of errors that a disruption
+	// counts separately.
 	maxKinds = 16
 )
 
@@ -61,11 +62,11 @@ type shard struct {
 
 // track holds what one worker has seen of one part.
 type track struct {
-	good     int64 // time when the latest successful request ended
-	requests int64
-	now      *spell       // the spell that is not over yet; nil if requests succeed
-	spells   []spell      // the spells that are over, and all that agents reported
-	since    atomic.Int64 // start of the current failure; 0: none
+	good        int64 // time when the latest successful request ended
+	requests    int64
+	now         *disruption  // the disruption that is not over yet; nil if requests succeed
+	disruptions []disruption // the disruptions that are over, and all that agents reported
+	since       atomic.Int64 // start of the current failure; 0: none
 }
 
 // NewWitness returns a Witness for the slots of a topology. If begins is not
@@ -138,7 +139,7 @@ func (w *Witness) failed(t *track, r *request.Request) {
 		t.end()
 	}
 	if t.now == nil {
-		t.now = &spell{Spell: Spell{First: r.Due, Last: r.Due, Kinds: map[string]int64{}}, slots: map[slot.Slot]stretch{}}
+		t.now = &disruption{Disruption: Disruption{First: r.Due, Last: r.Due, Kinds: map[string]int64{}}, slots: map[slot.Slot]stretch{}}
 	}
 	t.now.fail(r, kind, t.good)
 	if t.since.Load() == 0 {
@@ -151,7 +152,7 @@ func (w *Witness) failed(t *track, r *request.Request) {
 func (t *track) succeeded(r *request.Request) {
 	if t.now == nil {
 		if from := max(t.good, r.Due); t.good != 0 && r.Done-from > int64(shortestWait) {
-			t.now = &spell{Spell: Spell{From: from, Until: r.Done}}
+			t.now = &disruption{Disruption: Disruption{From: from, Until: r.Done}}
 			t.end()
 		}
 		return
@@ -163,19 +164,19 @@ func (t *track) succeeded(r *request.Request) {
 	}
 }
 
-// end stores the current spell, because it is over.
+// end stores the current disruption, because it is over.
 func (t *track) end() {
-	if len(t.spells) < maxSpells {
-		t.spells = append(t.spells, *t.now)
+	if len(t.disruptions) < maxDisruptions {
+		t.disruptions = append(t.disruptions, *t.now)
 	} else {
 		shortest := 0
-		for i := range t.spells {
-			if t.spells[i].Nanos() < t.spells[shortest].Nanos() {
+		for i := range t.disruptions {
+			if t.disruptions[i].Nanos() < t.disruptions[shortest].Nanos() {
 				shortest = i
 			}
 		}
-		if t.now.Nanos() > t.spells[shortest].Nanos() {
-			t.spells[shortest] = *t.now
+		if t.now.Nanos() > t.disruptions[shortest].Nanos() {
+			t.disruptions[shortest] = *t.now
 		}
 	}
 	t.now = nil
@@ -222,8 +223,8 @@ func (w *Witness) Node(s slot.Slot) int { return int(w.part[s]) - 1 }
 // trackState is the encoded form of what all workers saw of a part, the slots
 // of one node. An agent sends it to the process that started the run.
 type trackState struct {
-	Requests int64
-	Spells   []spell
+	Requests    int64
+	Disruptions []disruption
 }
 
 // Since returns for each part when its requests began to fail, or 0 if they
@@ -263,9 +264,9 @@ func (w *Witness) State() ([]byte, error) {
 		for part := range tracks {
 			t, into := &w.shards[i].tracks[part], &tracks[part]
 			into.Requests += t.requests
-			into.Spells = append(into.Spells, t.spells...)
+			into.Disruptions = append(into.Disruptions, t.disruptions...)
 			if t.now != nil {
-				into.Spells = append(into.Spells, *t.now)
+				into.Disruptions = append(into.Disruptions, *t.now)
 			}
 		}
 	}
@@ -283,7 +284,7 @@ func (w *Witness) Add(worker int, text []byte) error {
 		t, from := &w.shards[worker].tracks[part], &tracks[part]
 		t.since.Store(0)
 		t.requests += from.Requests
-		t.spells = append(t.spells, from.Spells...)
+		t.disruptions = append(t.disruptions, from.Disruptions...)
 	}
 	return nil
 }

@@ -32,11 +32,11 @@ func TestAddedWitnesses(t *testing.T) {
 	}
 	want, got := one.w.Parts(3000*ms), all.w.Parts(3000*ms)
 	for part := range want {
-		for i := range want[part].Spells {
-			want[part].Spells[i].Kinds = nil // the kinds of errors are not compared
+		for i := range want[part].Disruptions {
+			want[part].Disruptions[i].Kinds = nil // the kinds of errors are not compared
 		}
-		for i := range got[part].Spells {
-			got[part].Spells[i].Kinds = nil
+		for i := range got[part].Disruptions {
+			got[part].Disruptions[i].Kinds = nil
 		}
 	}
 	if !reflect.DeepEqual(want, got) {

@@ -52,7 +52,7 @@ func TestOutageOfOneNode(t *testing.T) {
 		t.Errorf("the other node: %+v", parts[0])
 	}
 	s, found := parts[1].Within(1900*ms, 5000*ms)
-	if !found || len(parts[1].Spells) != 1 {
+	if !found || len(parts[1].Disruptions) != 1 {
 		t.Fatalf("%+v", parts[1])
 	}
 	want := map[string]int64{"unknown": 2, targets.ClassRefused: 998, "CLUSTERDOWN": 500}
@@ -89,9 +89,9 @@ func TestOutageOfOneSlot(t *testing.T) {
 	}
 }
 
-// TestWaitingAndLasting checks two outages: one that only delays requests, and
-// one that lasts until the end of the load.
-func TestWaitingAndLasting(t *testing.T) {
+// TestDelayingAndUnendingOutages checks two outages: one that only delays
+// requests, and one that lasts until the end of the load.
+func TestDelayingAndUnendingOutages(t *testing.T) {
 	l := newLoad(nil)
 	l.send(0, 0, 1000, request.OK, "")
 	waited := request.Request{Due: 1000 * ms, Outcome: request.Outcome{Written: 1000 * ms, Done: 1400 * ms}}
@@ -108,9 +108,10 @@ func TestWaitingAndLasting(t *testing.T) {
 	}
 }
 
-// TestSpellsApart checks that two separate outages count as two spells.
-// Requests that only wait in a queue must not count as a spell.
-func TestSpellsApart(t *testing.T) {
+// TestSeparateDisruptions checks that two separate outages count as two
+// disruptions. Requests that only wait in a queue must not count as a
+// disruption.
+func TestSeparateDisruptions(t *testing.T) {
 	var begun int
 	l := newLoad(func(int64, int64) { begun++ })
 	for _, from := range []int64{0, 4000} {
@@ -119,7 +120,7 @@ func TestSpellsApart(t *testing.T) {
 		l.send(0, from+1500, from+4000, request.OK, "")
 	}
 	l.send(0, 8000, 8100, request.Unsent, "")
-	if parts := l.w.Parts(8000 * ms); len(parts[0].Spells) != 2 || begun != 2 {
-		t.Errorf("%d began: %+v", begun, parts[0].Spells)
+	if parts := l.w.Parts(8000 * ms); len(parts[0].Disruptions) != 2 || begun != 2 {
+		t.Errorf("%d began: %+v", begun, parts[0].Disruptions)
 	}
 }

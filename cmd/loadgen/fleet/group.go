@@ -16,33 +16,33 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// Crew is the group of agents that work for a coordinator.
-type Crew struct {
-	link     *Link
-	version  string
-	session  string
-	base     time.Time // time at which the coordinator's clock began
-	members  []*member
-	news     *nats.Subscription
-	end      context.CancelFunc
-	followed sync.WaitGroup // waits for the goroutines of beat and followClocks
+// Group holds the agents that work for a coordinator.
+type Group struct {
+	link       *Link
+	version    string
+	session    string
+	base       time.Time // time at which the coordinator's clock began
+	members    []*member
+	status     *nats.Subscription
+	end        context.CancelFunc
+	background sync.WaitGroup // waits for the goroutines of beat and followClocks
 }
 
 // member is the coordinator's record of one agent.
 type member struct {
-	crew  *Crew
-	card  Card
+	group *Group
+	info  AgentInfo
 	index int
 	clock clock
 
 	calling sync.Mutex // held while the agent answers a question, so that there is only one at a time
 	call    uint64
 
-	mu    sync.Mutex
-	last  time.Time // time of the agent's last message
-	news  *message  // the latest message with progress; nil after takeNews has returned it
-	state *message  // the agent's latest state; takeNews does not remove it
-	lost  error
+	mu     sync.Mutex
+	last   time.Time // time of the agent's last message
+	status *message  // the latest message with progress; nil after takeStatus has returned it
+	state  *message  // the agent's latest state; takeStatus does not remove it
+	lost   error
 }
 
 // The limits for finding agents.
@@ -55,8 +55,8 @@ const (
 // It returns an error if an agent has another version, or if acceptable returns
 // an error for it. While it waits, it calls wait with the number of agents
 // found so far.
-func Gather(ctx context.Context, link *Link, n int, version string, acceptable func(Card) error, wait func(found int)) (*Crew, error) {
-	c := &Crew{link: link, version: version, session: rand.Text(), base: time.Now()}
+func Gather(ctx context.Context, link *Link, n int, version string, acceptable func(AgentInfo) error, wait func(found int)) (*Group, error) {
+	c := &Group{link: link, version: version, session: rand.Text(), base: time.Now()}
 	ctx, c.end = context.WithCancel(ctx)
 	answers, err := link.conn.SubscribeSync(link.conn.NewInbox())
 	if err != nil {
@@ -68,21 +68,21 @@ func Gather(ctx context.Context, link *Link, n int, version string, acceptable f
 		if time.Since(began) > gatherLimit {
 			return nil, errors.Join(fmt.Errorf("%d of %d agents joined within %s", len(c.members), n, gatherLimit), c.Close())
 		}
-		cards, err := c.call(ctx, answers)
+		infos, err := c.call(ctx, answers)
 		if err != nil {
 			return nil, errors.Join(err, c.Close())
 		}
-		for _, card := range cards {
-			if card.Busy || len(c.members) == n || slices.ContainsFunc(c.members, func(m *member) bool { return m.card.ID == card.ID }) {
+		for _, info := range infos {
+			if info.Busy || len(c.members) == n || slices.ContainsFunc(c.members, func(m *member) bool { return m.info.ID == info.ID }) {
 				continue
 			}
-			if card.Version != version {
-				return nil, errors.Join(fmt.Errorf("agent %s has version %s, this program %s: use the same on all machines", card.Name, card.Version, version), c.Close())
+			if info.Version != version {
+				return nil, errors.Join(fmt.Errorf("agent %s has version %s, this program %s: use the same on all machines", info.Name, info.Version, version), c.Close())
 			}
-			if err := acceptable(card); err != nil {
-				return nil, errors.Join(fmt.Errorf("agent %s: %w", card.Name, err), c.Close())
+			if err := acceptable(info); err != nil {
+				return nil, errors.Join(fmt.Errorf("agent %s: %w", info.Name, err), c.Close())
 			}
-			c.members = append(c.members, &member{crew: c, card: card, last: time.Now()})
+			c.members = append(c.members, &member{group: c, info: info, last: time.Now()})
 		}
 		if len(c.members) != reported && len(c.members) < n {
 			reported = len(c.members)
@@ -91,22 +91,22 @@ func Gather(ctx context.Context, link *Link, n int, version string, acceptable f
 	}
 	// The agents answer in any order. Sort them, so that each has the same
 	// part of the load in every run.
-	slices.SortFunc(c.members, func(a, b *member) int { return strings.Compare(a.card.Name+a.card.ID, b.card.Name+b.card.ID) })
+	slices.SortFunc(c.members, func(a, b *member) int { return strings.Compare(a.info.Name+a.info.ID, b.info.Name+b.info.ID) })
 	if err := c.claim(ctx); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
 }
 
-// call asks for agents, and returns the cards of those that answer. If an
-// answer arrives too late, the next call returns it.
-func (c *Crew) call(ctx context.Context, answers *nats.Subscription) ([]Card, error) {
+// call asks for agents, and returns the descriptions of those that answer. If
+// an answer arrives too late, the next call returns it.
+func (c *Group) call(ctx context.Context, answers *nats.Subscription) ([]AgentInfo, error) {
 	if err := c.link.conn.PublishRequest(subjectCall, answers.Subject, nil); err != nil {
 		return nil, err
 	}
 	waiting, cancel := context.WithTimeout(ctx, callEvery)
 	defer cancel()
-	var cards []Card
+	var infos []AgentInfo
 	for {
 		m, err := answers.NextMsgWithContext(waiting)
 		switch {
@@ -114,27 +114,27 @@ func (c *Crew) call(ctx context.Context, answers *nats.Subscription) ([]Card, er
 			return nil, context.Cause(ctx)
 		case errors.Is(err, nats.ErrNoResponders):
 			<-waiting.Done() // there are no agents yet, so wait before the next call
-			return cards, nil
+			return infos, nil
 		case waiting.Err() != nil:
-			return cards, nil
+			return infos, nil
 		case err != nil:
 			return nil, err
 		}
-		if answer, err := unpack[*message](m.Data); err == nil && answer.Card.ID != "" {
-			cards = append(cards, answer.Card)
+		if answer, err := unpack[*message](m.Data); err == nil && answer.AgentInfo.ID != "" {
+			infos = append(infos, answer.AgentInfo)
 		}
 	}
 }
 
 // claim reserves the agents for this session.
-func (c *Crew) claim(ctx context.Context) error {
-	news, err := c.link.conn.Subscribe(subjectNews+c.session, c.onNews)
+func (c *Group) claim(ctx context.Context) error {
+	status, err := c.link.conn.Subscribe(subjectStatus+c.session, c.onStatus)
 	if err != nil {
 		return err
 	}
-	c.news = news
-	c.followed.Go(func() { c.beat(ctx) })
-	defer c.followed.Go(func() { c.followClocks(ctx) })
+	c.status = status
+	c.background.Go(func() { c.beat(ctx) })
+	defer c.background.Go(func() { c.followClocks(ctx) })
 	for i, m := range c.members {
 		m.index = i
 		if _, err := m.ask(ctx, message{Kind: kindClaim}, nil); err != nil {
@@ -150,7 +150,7 @@ func (c *Crew) claim(ctx context.Context) error {
 // beat sends a message to the agents at regular intervals, which shows that the
 // coordinator still runs. It needs its own goroutine, so that nothing delays
 // the messages.
-func (c *Crew) beat(ctx context.Context) {
+func (c *Group) beat(ctx context.Context) {
 	ticker := time.NewTicker(c.link.pace.Beat)
 	defer ticker.Stop()
 	for {
@@ -171,7 +171,7 @@ func (c *Crew) beat(ctx context.Context) {
 
 // followClocks compares the clock of one agent after the other with the
 // coordinator's clock.
-func (c *Crew) followClocks(ctx context.Context) {
+func (c *Group) followClocks(ctx context.Context) {
 	ticker := time.NewTicker(c.link.pace.Beat)
 	defer ticker.Stop()
 	for turn := 0; ; turn++ {
@@ -186,31 +186,33 @@ func (c *Crew) followClocks(ctx context.Context) {
 	}
 }
 
-// onNews stores a message with an agent's state and progress.
-func (c *Crew) onNews(m *nats.Msg) {
-	news, err := unpack[*message](m.Data)
-	if err != nil || news.Index < 0 || news.Index >= len(c.members) {
+// onStatus stores a message with an agent's state and progress.
+func (c *Group) onStatus(m *nats.Msg) {
+	status, err := unpack[*message](m.Data)
+	if err != nil || status.Index < 0 || status.Index >= len(c.members) {
 		return
 	}
-	from := c.members[news.Index]
+	from := c.members[status.Index]
 	from.mu.Lock()
 	defer from.mu.Unlock()
-	from.last, from.state = time.Now(), news
-	if news.Left && from.lost == nil {
-		from.lost = fmt.Errorf("agent %s was ended", from.card.Name)
+	from.last, from.state = time.Now(), status
+	if status.Left && from.lost == nil {
+		from.lost = fmt.Errorf("agent %s was ended", from.info.Name)
 	}
-	if news.Body != nil || from.news == nil {
-		from.news = news
+	if status.Body != nil || from.status == nil {
+		from.status = status
 	}
 }
 
-// Owe sends the run's changes to the target to the agents. If this process ends
-// unexpectedly, the agents undo them. Owe does not wait for answers, because a
-// migration calls it at every step.
-func (c *Crew) Owe(owed []byte) { _ = c.link.conn.Publish(subjectOwed+c.session, owed) }
+// SendChanges sends the run's changes to the target to the agents. If this
+// process ends unexpectedly, the agents undo them. SendChanges does not wait
+// for answers, because a migration calls it at every step.
+func (c *Group) SendChanges(changes []byte) {
+	_ = c.link.conn.Publish(subjectChanges+c.session, changes)
+}
 
 // Close releases the agents from this session.
-func (c *Crew) Close() error {
+func (c *Group) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), c.link.pace.Lost)
 	defer cancel()
 	var leaving sync.WaitGroup
@@ -221,19 +223,19 @@ func (c *Crew) Close() error {
 	}
 	leaving.Wait()
 	c.end()
-	c.followed.Wait()
-	if c.news == nil {
+	c.background.Wait()
+	if c.status == nil {
 		return nil
 	}
-	return c.news.Unsubscribe()
+	return c.status.Unsubscribe()
 }
 
 // gone returns the reason why an agent counts as lost, or nil if it does not.
 func (m *member) gone() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.lost == nil && time.Since(m.last) > m.crew.link.pace.Lost {
-		m.lost = fmt.Errorf("agent %s is lost: nothing was heard from it for %s", m.card.Name, m.crew.link.pace.Lost)
+	if m.lost == nil && time.Since(m.last) > m.group.link.pace.Lost {
+		m.lost = fmt.Errorf("agent %s is lost: nothing was heard from it for %s", m.info.Name, m.group.link.pace.Lost)
 	}
 	return m.lost
 }
@@ -250,7 +252,7 @@ func (m *member) giveUp(why error) {
 func (m *member) ask(ctx context.Context, question message, body []byte) ([]byte, error) {
 	m.calling.Lock()
 	defer m.calling.Unlock()
-	question.Version, question.Session, question.Index, question.Of = m.crew.version, m.crew.session, m.index, len(m.crew.members)
+	question.Version, question.Session, question.Index, question.Agents = m.group.version, m.group.session, m.index, len(m.group.members)
 	total := len(body)
 	for offset := 0; len(body) > chunkBytes; offset += chunkBytes {
 		part := question
@@ -272,7 +274,7 @@ func (m *member) ask(ctx context.Context, question message, body []byte) ([]byte
 			return nil, err
 		}
 		if len(more.Body) == 0 || more.Offset != len(whole) {
-			return nil, fmt.Errorf("agent %s: an answer is incomplete", m.card.Name)
+			return nil, fmt.Errorf("agent %s: an answer is incomplete", m.info.Name)
 		}
 		whole = append(whole, more.Body...)
 	}
@@ -285,7 +287,7 @@ func (m *member) askOnce(ctx context.Context, question *message) (*message, erro
 	question.Call = m.call
 	answer, err := m.send(ctx, question)
 	if err == nil && answer.Fault != "" {
-		err = fmt.Errorf("agent %s: %s", m.card.Name, answer.Fault)
+		err = fmt.Errorf("agent %s: %s", m.info.Name, answer.Fault)
 	}
 	return answer, err
 }
@@ -295,12 +297,12 @@ func (m *member) send(ctx context.Context, question *message) (*message, error) 
 	text := pack(question)
 	for {
 		waiting, cancel := context.WithTimeout(ctx, answerWithin)
-		reply, err := m.crew.link.conn.RequestWithContext(waiting, subjectAgent+m.card.ID, text)
+		reply, err := m.group.link.conn.RequestWithContext(waiting, subjectAgent+m.info.ID, text)
 		cancel()
 		if err == nil {
 			answer, err := unpack[*message](reply.Data)
 			if err != nil {
-				return nil, fmt.Errorf("agent %s: %w", m.card.Name, err)
+				return nil, fmt.Errorf("agent %s: %w", m.info.Name, err)
 			}
 			m.mu.Lock()
 			m.last = time.Now()
@@ -314,7 +316,7 @@ func (m *member) send(ctx context.Context, question *message) (*message, error) 
 			return nil, lost
 		}
 		if errors.Is(err, nats.ErrConnectionClosed) || errors.Is(err, nats.ErrMaxPayload) {
-			return nil, fmt.Errorf("agent %s: %w", m.card.Name, err)
+			return nil, fmt.Errorf("agent %s: %w", m.info.Name, err)
 		}
 		_ = nodes.Pause(ctx, reconnectWait) // the connection is interrupted, perhaps for good
 	}

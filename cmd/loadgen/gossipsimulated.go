@@ -19,33 +19,33 @@ import (
 	"slotbench/server/sim"
 )
 
-// heartbeatProgress is a function that shows the current step, and the share of
+// stepPrinter is a function that shows the current step, and the share of
 // this step that is done.
-type heartbeatProgress func(what string, share float64)
+type stepPrinter func(what string, share float64)
 
 // The work grows with the cube of the number of nodes. If a cluster has more
 // than briefFrom nodes, the measurement is shorter, and takes about a minute.
 // It then does not measure how long a change takes to reach all nodes.
 const (
-	briefFrom        = 400
-	heartbeatBriefly = 2 * time.Second
+	briefFrom     = 400
+	briefDuration = 2 * time.Second
 )
 
 // claimedPerNode is the number of messages per second that a node sends
 // according to common descriptions of Redis Cluster.
 const claimedPerNode = 10
 
-// simulatedHeartbeat measures the gossip of a simulated cluster. The simulation
+// simulateGossip measures the gossip of a simulated cluster. The simulation
 // has its own clock. Half of the nodes are replicas.
-func simulatedHeartbeat(ctx context.Context, nodes int, timeout time.Duration, show heartbeatProgress) (report.GossipRow, error) {
-	row := newRow(nodes, "simulated")
+func simulateGossip(ctx context.Context, nodes int, timeout time.Duration, show stepPrinter) (report.GossipRow, error) {
+	row := newGossipRow(nodes, "simulated")
 	what := fmt.Sprintf("simulating %d nodes", nodes)
 	show(what, 0)
 	var done atomic.Uint64 // share of the simulation that is done, stored as the bits of a float64
 	quiet := sim.Quiet{Seed: 1, Nodes: nodes, Timeout: timeout, CPU: machine.SelfCPU,
 		Progress: func(share float64) { done.Store(math.Float64bits(share)) }}
 	if nodes > briefFrom {
-		quiet.For, quiet.NoNews = heartbeatBriefly, true
+		quiet.For, quiet.NoNews = briefDuration, true
 	}
 	runtime.GC() // liveBytes returns the result of the last garbage collection
 	before := liveBytes()
@@ -87,7 +87,7 @@ func simulatedHeartbeat(ctx context.Context, nodes int, timeout time.Duration, s
 	}
 }
 
-func newRow(nodes int, how string) report.GossipRow {
+func newGossipRow(nodes int, how string) report.GossipRow {
 	return report.GossipRow{
 		Nodes: nodes, How: how, Slots: int(slot.DefaultCount), Times: 1,
 		Claimed: float64(claimedPerNode * nodes), Links: nodes * (nodes - 1),
@@ -105,9 +105,9 @@ func liveBytes() int64 {
 	return int64(sample[0].Value.Uint64())
 }
 
-// heartbeatWithSlots converts a row to another number of slots. Each message
+// gossipWithSlots converts a row to another number of slots. Each message
 // contains one bit for every slot.
-func heartbeatWithSlots(row report.GossipRow, slots int) report.GossipRow {
+func gossipWithSlots(row report.GossipRow, slots int) report.GossipRow {
 	other := row
 	other.Slots = slots
 	other.MessageBytes += float64(slots-row.Slots) / 8

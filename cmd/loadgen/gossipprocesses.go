@@ -21,11 +21,11 @@ const (
 	showEvery = 200 * time.Millisecond // time between two reports of progress
 )
 
-// heartbeatOfProcesses measures the gossip of a launched cluster without
+// measureGossip measures the gossip of a launched cluster without
 // clients. The nodes count their messages, but not all servers report how large
 // a message is. So size must come from a simulated cluster with the same number
 // of nodes.
-func heartbeatOfProcesses(ctx context.Context, cluster targets.Cluster, timeout time.Duration, size float64, show heartbeatProgress) (row report.GossipRow, err error) {
+func measureGossip(ctx context.Context, cluster targets.Cluster, timeout time.Duration, size float64, show stepPrinter) (row report.GossipRow, err error) {
 	about, err := cluster.Describe(ctx)
 	if err != nil {
 		return row, err
@@ -35,9 +35,9 @@ func heartbeatOfProcesses(ctx context.Context, cluster targets.Cluster, timeout 
 		return row, err
 	}
 	nodes := len(topology.Nodes)
-	row = newRow(nodes, about.Product+" "+about.Version)
+	row = newGossipRow(nodes, about.Product+" "+about.Version)
 	row.MessageBytes = size
-	p := processes{cluster, topology, show}
+	p := idleCluster{cluster, topology, show}
 	if err := p.wait(ctx, "waiting until all nodes are linked", timeout/2); err != nil {
 		return row, err
 	}
@@ -61,15 +61,15 @@ func heartbeatOfProcesses(ctx context.Context, cluster targets.Cluster, timeout 
 	return row, nil
 }
 
-// processes is a launched cluster whose gossip is measured.
-type processes struct {
+// idleCluster is a launched cluster without clients.
+type idleCluster struct {
 	targets.Cluster
 	topology *slot.Topology
-	show     heartbeatProgress
+	show     stepPrinter
 }
 
 // wait waits for the given time, and meanwhile shows how much of it has passed.
-func (p *processes) wait(ctx context.Context, what string, length time.Duration) error {
+func (p *idleCluster) wait(ctx context.Context, what string, length time.Duration) error {
 	for begun := time.Now(); time.Since(begun) < length; {
 		passed := time.Since(begun)
 		p.show(fmt.Sprintf("%d processes: %s", len(p.topology.Nodes), what), passed.Seconds()/length.Seconds())
@@ -89,7 +89,7 @@ type idleCost struct {
 }
 
 // idleCost measures the nodes for the given time.
-func (p *processes) idleCost(ctx context.Context, length time.Duration) (cost idleCost, err error) {
+func (p *idleCluster) idleCost(ctx context.Context, length time.Duration) (cost idleCost, err error) {
 	begun := time.Now()
 	sentBefore, uncounted := p.sent(ctx)
 	before, err := p.Stats(ctx)
@@ -122,7 +122,7 @@ func (p *processes) idleCost(ctx context.Context, length time.Duration) (cost id
 }
 
 // sent returns how many messages all nodes together have sent.
-func (p *processes) sent(ctx context.Context) (int64, error) {
+func (p *idleCluster) sent(ctx context.Context) (int64, error) {
 	sum := int64(0)
 	for i := range p.topology.Nodes {
 		text, err := p.Command(ctx, i, "CLUSTER", "INFO")
@@ -141,7 +141,7 @@ func (p *processes) sent(ctx context.Context) (int64, error) {
 // spread returns how long a change of the node with the given id takes to reach
 // all nodes. shows reports whether this node's line of CLUSTER NODES shows the
 // change. without is the index of a node that is not asked.
-func (p *processes) spread(ctx context.Context, limit time.Duration, without int, id string, shows func(fields []string) bool) (float64, error) {
+func (p *idleCluster) spread(ctx context.Context, limit time.Duration, without int, id string, shows func(fields []string) bool) (float64, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	begun := time.Now()
@@ -175,7 +175,7 @@ func nodeLine(text, id string) []string {
 
 // move gives a slot of the first node to the last one, as at the end of a
 // migration. It returns how long this change takes to reach all nodes.
-func (p *processes) move(ctx context.Context, timeout time.Duration) (float64, error) {
+func (p *idleCluster) move(ctx context.Context, timeout time.Duration) (float64, error) {
 	last := len(p.topology.Nodes) - 1
 	from, to := p.topology.Nodes[0].ID, p.topology.Nodes[last].ID
 	moved := strconv.Itoa(int(p.topology.Owned(0)[0].First))
@@ -191,7 +191,7 @@ func (p *processes) move(ctx context.Context, timeout time.Duration) (float64, e
 
 // kill ends the node in the middle of the list. It returns how long the other
 // nodes take to notice.
-func (p *processes) kill(ctx context.Context, timeout time.Duration) (float64, error) {
+func (p *idleCluster) kill(ctx context.Context, timeout time.Duration) (float64, error) {
 	victim := len(p.topology.Nodes) / 2
 	if err := p.Signal(ctx, victim, targets.Kill); err != nil {
 		return 0, err

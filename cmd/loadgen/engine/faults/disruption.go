@@ -9,10 +9,10 @@ import (
 	"slotbench/internal/slot"
 )
 
-// Spell is a period in which requests to the slots of a Part failed or had to
-// wait. Its times are those at which requests were due, unless the field says
-// otherwise.
-type Spell struct {
+// Disruption is a period in which requests to the slots of a Part failed or had
+// to wait. Its times are those at which requests were due, unless the field
+// says otherwise.
+type Disruption struct {
 	First, Last int64 // first and last failed request; not valid if no request failed
 	// From and Until are the start and end of the longest time without a
 	// successful request. It begins at the end of the previous successful
@@ -27,17 +27,17 @@ type Spell struct {
 
 // Nanos returns how long the slots were unavailable. If only single slots
 // failed, it is the longest time of one slot.
-func (s *Spell) Nanos() int64 { return max(s.Until-s.From, s.SlotNanos) }
+func (s *Disruption) Nanos() int64 { return max(s.Until-s.From, s.SlotNanos) }
 
-// begun and ended return the start and end of the whole spell.
-func (s *Spell) begun() int64 {
+// begun and ended return the start and end of the whole disruption.
+func (s *Disruption) begun() int64 {
 	if s.Failed == 0 {
 		return s.From
 	}
 	return min(s.First, s.From)
 }
 
-func (s *Spell) ended() int64 {
+func (s *Disruption) ended() int64 {
 	if s.Failed == 0 {
 		return s.Until
 	}
@@ -48,10 +48,10 @@ func (s *Spell) ended() int64 {
 // request between them.
 type stretch struct{ first, last int64 }
 
-// spell is a Spell that a worker is still recording. State encodes its exported
-// fields.
-type spell struct {
-	Spell
+// disruption is a Disruption that a worker is still recording. State encodes
+// its exported fields.
+type disruption struct {
+	Disruption
 	Open      bool  // no request has succeeded since the last failure
 	OpenSince int64 // start of the current time without a success
 	slots     map[slot.Slot]stretch
@@ -59,7 +59,7 @@ type spell struct {
 
 // fail adds a failed request. good is the time when the latest successful
 // request ended.
-func (s *spell) fail(r *request.Request, kind string, good int64) {
+func (s *disruption) fail(r *request.Request, kind string, good int64) {
 	s.First, s.Last = min(s.First, r.Due), max(s.Last, r.Due)
 	if !s.Open {
 		s.Open, s.OpenSince = true, r.Due
@@ -83,13 +83,13 @@ func (s *spell) fail(r *request.Request, kind string, good int64) {
 }
 
 // succeed adds a successful request.
-func (s *spell) succeed(r *request.Request) {
+func (s *disruption) succeed(r *request.Request) {
 	s.close(r.Done)
 	delete(s.slots, r.Slot)
 }
 
 // close ends the current time without a successful request.
-func (s *spell) close(at int64) {
+func (s *disruption) close(at int64) {
 	if s.Open && at-s.OpenSince > s.Until-s.From {
 		s.From, s.Until = s.OpenSince, at
 	}
@@ -99,17 +99,17 @@ func (s *spell) close(at int64) {
 // Part holds what clients saw of the slots that one node owned when the load
 // began.
 type Part struct {
-	Spells  []Spell // in order of time
-	Spacing int64   // mean time between two requests; 0: there were fewer than two
+	Disruptions []Disruption // in order of time
+	Spacing     int64        // mean time between two requests; 0: there were fewer than two
 }
 
 // Parts combines the records of all workers, and returns a Part for each node.
-// If requests to a node's slots still fail, their spell lasts until end. Call
-// Parts only when no worker records any more.
+// If requests to a node's slots still fail, their disruption lasts until end.
+// Call Parts only when no worker records any more.
 func (w *Witness) Parts(end int64) []Part {
 	parts := make([]Part, w.parts-1)
 	for i := range parts {
-		var all []Spell
+		var all []Disruption
 		var requests int64
 		for worker := range w.shards {
 			t := &w.shards[worker].tracks[i+1]
@@ -118,12 +118,12 @@ func (w *Witness) Parts(end int64) []Part {
 				t.now.close(max(end, t.now.Last))
 				t.end()
 			}
-			for _, s := range t.spells {
-				s.close(max(end, s.Last)) // an agent's last spell may still be open
-				all = append(all, s.Spell)
+			for _, s := range t.disruptions {
+				s.close(max(end, s.Last)) // an agent's last disruption may still be open
+				all = append(all, s.Disruption)
 			}
 		}
-		parts[i].Spells = join(all)
+		parts[i].Disruptions = join(all)
 		if requests > 1 {
 			parts[i].Spacing = end / requests
 		}
@@ -131,11 +131,11 @@ func (w *Witness) Parts(end int64) []Part {
 	return parts
 }
 
-// join merges spells that overlap or almost touch, since they belong to the
-// same outage.
-func join(all []Spell) []Spell {
-	slices.SortFunc(all, func(a, b Spell) int { return cmp.Compare(a.begun(), b.begun()) })
-	var joined []Spell
+// join merges disruptions that overlap or almost touch, since they belong to
+// the same outage.
+func join(all []Disruption) []Disruption {
+	slices.SortFunc(all, func(a, b Disruption) int { return cmp.Compare(a.begun(), b.begun()) })
+	var joined []Disruption
 	for _, s := range all {
 		if n := len(joined); n > 0 && s.begun() <= joined[n-1].ended()+int64(Quiet) {
 			joined[n-1] = joined[n-1].with(s)
@@ -146,10 +146,10 @@ func join(all []Spell) []Spell {
 	return joined
 }
 
-// with merges two spells of the same slots. From and Until then enclose the
-// time in which neither spell had a successful request. If there is no such
-// time, they enclose the longer of the two times.
-func (s Spell) with(other Spell) Spell {
+// with merges two disruptions of the same slots. From and Until then enclose
+// the time in which neither disruption had a successful request. If there is no
+// such time, they enclose the longer of the two times.
+func (s Disruption) with(other Disruption) Disruption {
 	from, until := max(s.From, other.From), min(s.Until, other.Until)
 	if from >= until {
 		from, until = s.From, s.Until
@@ -175,12 +175,12 @@ func (s Spell) with(other Spell) Spell {
 	return both
 }
 
-// Within merges all spells that overlap the time between from and to. It
+// Within merges all disruptions that overlap the time between from and to. It
 // returns false if there are none.
-func (p *Part) Within(from, to int64) (Spell, bool) {
-	var seen Spell
+func (p *Part) Within(from, to int64) (Disruption, bool) {
+	var seen Disruption
 	found := false
-	for _, s := range p.Spells {
+	for _, s := range p.Disruptions {
 		switch {
 		case s.ended() < from || s.begun() > to:
 		case found:
@@ -193,8 +193,8 @@ func (p *Part) Within(from, to int64) (Spell, bool) {
 }
 
 // Common returns the longest time in which no node served any request. all
-// holds one spell for each node.
-func Common(all []Spell) int64 {
+// holds one disruption for each node.
+func Common(all []Disruption) int64 {
 	from, until := all[0].From, all[0].Until
 	for _, s := range all[1:] {
 		from, until = max(from, s.From), min(until, s.Until)

@@ -11,16 +11,16 @@ import (
 	"slotbench/targets/redis/redistest"
 )
 
-// quietly is a heartbeatProgress that shows nothing.
+// quietly is a stepPrinter that shows nothing.
 func quietly(string, float64) {}
 
-// TestSimulatedHeartbeat compares the simulated results with what the protocol
+// TestSimulatedGossip compares the simulated results with what the protocol
 // requires. In a cluster of ten nodes, a message has 2256 bytes and some
 // extensions. It has 104 more bytes for each other node that it describes, at
 // most three. Every pair of nodes exchanges pings at least once in half a node
 // timeout.
-func TestSimulatedHeartbeat(t *testing.T) {
-	row, err := simulatedHeartbeat(context.Background(), 10, 2*time.Second, quietly)
+func TestSimulatedGossip(t *testing.T) {
+	row, err := simulateGossip(context.Background(), 10, 2*time.Second, quietly)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,30 +35,30 @@ func TestSimulatedHeartbeat(t *testing.T) {
 	}
 	interrupted, cancel := context.WithCancel(context.Background())
 	cancel()
-	if _, err := simulatedHeartbeat(interrupted, 100, 15*time.Second, quietly); err == nil {
+	if _, err := simulateGossip(interrupted, 100, 15*time.Second, quietly); err == nil {
 		t.Error("an interruption returned no error")
 	}
 }
 
-// TestHeartbeatWithSlots uses messages in which the 16384 slots take 2 KB.
-func TestHeartbeatWithSlots(t *testing.T) {
+// TestGossipWithSlots uses messages in which the 16384 slots take 2 KB.
+func TestGossipWithSlots(t *testing.T) {
 	share := 0.5
 	row := report.GossipRow{Nodes: 10, Slots: 16384, MessagesPerSec: 100, MessageBytes: 2568, BytesPerSec: 256800, Times: 1, CPUShare: &share}
-	if got := heartbeatWithSlots(row, 65536); got.MessageBytes != 2568+6144 || got.BytesPerSec != 871200 || math.Abs(got.Times-3.39) > 0.01 || got.CPUShare != nil {
+	if got := gossipWithSlots(row, 65536); got.MessageBytes != 2568+6144 || got.BytesPerSec != 871200 || math.Abs(got.Times-3.39) > 0.01 || got.CPUShare != nil {
 		t.Errorf("%+v", got)
 	}
-	if got := heartbeatWithSlots(row, 16384); got.BytesPerSec != row.BytesPerSec || got.Times != 1 {
+	if got := gossipWithSlots(row, 16384); got.BytesPerSec != row.BytesPerSec || got.Times != 1 {
 		t.Errorf("%+v", got)
 	}
 }
 
-func TestHeartbeatOfProcesses(t *testing.T) {
+func TestGossipOfProcesses(t *testing.T) {
 	t.Parallel()
 	const timeout = time.Second
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 4, Args: []string{"--cluster-node-timeout", "1000"}})
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	row, err := heartbeatOfProcesses(ctx, c, timeout, 2500, quietly)
+	row, err := measureGossip(ctx, c, timeout, 2500, quietly)
 	if err != nil {
 		t.Fatal(err)
 	}

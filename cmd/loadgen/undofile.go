@@ -18,18 +18,18 @@ import (
 	"slotbench/targets/tend"
 )
 
-// owedFile is the name of a file in a run's folder. It lists the changes to an
-// attached target that the run has not yet undone. The run removes the file
-// when all changes are undone.
-const owedFile = "owed.json"
+// undoFileName is the name of the undo file in a run's folder. It lists the
+// changes to an attached target that the run has not yet undone. The run
+// removes the file when all changes are undone.
+const undoFileName = "owed.json"
 
 // passwordVariable is the environment variable that holds the target's
 // password. redis-cli reads the same variable.
 const passwordVariable = "REDISCLI_AUTH"
 
-// owed is the content of an owedFile. It holds the target's address without the
-// password, and the changes that must be undone.
-type owed struct {
+// undoFile is the content of an undo file. It holds the target's address
+// without the password, and the changes that must be undone.
+type undoFile struct {
 	Target        string           `json:"target"`
 	Username      string           `json:"username,omitempty"`
 	Password      bool             `json:"password,omitempty"` // the target needs a password
@@ -43,60 +43,60 @@ type owed struct {
 	Changes       *tend.RunChanges `json:"changes"`
 }
 
-// keepOwed makes a run record its changes to an attached target in a file in
-// the given folder. The run records each change before it makes the change. So
-// "loadgen repair" can undo all changes, however the run ends.
-func (s *setup) keepOwed(folder string) error {
+// startUndoFile makes a run record its changes to an attached target in a file
+// in the given folder. The run records each change before it makes the change.
+// So "loadgen repair" can undo all changes, however the run ends.
+func (s *setup) startUndoFile(folder string) error {
 	p := s.program
-	p.debts.Undo.Reset()
-	p.records.Store(true)
-	p.owedPath = ""
+	p.pending.Undo.Reset()
+	p.recording.Store(true)
+	p.undoPath = ""
 	if !s.attached() {
 		return nil
 	}
-	path, err := filepath.Abs(filepath.Join(folder, owedFile))
+	path, err := filepath.Abs(filepath.Join(folder, undoFileName))
 	if err != nil {
 		return err
 	}
 	if _, err := os.Stat(path); err == nil {
-		return misusef("%s lists what another run left on %s: restore that first: %s", folder, s.shown(), repairCommand(path))
+		return misusef("%s lists what another run left on %s: restore that first: %s", folder, s.redacted(), repairCommand(path))
 	}
 	tls, err := absoluteFiles(s.tls)
 	if err != nil {
 		return err
 	}
-	file := owed{
-		Target: s.shown(), AdminOffset: s.adminOffset, Maps: s.maps,
+	file := undoFile{
+		Target: s.redacted(), AdminOffset: s.adminOffset, Maps: s.maps,
 		TLSCA: tls.CA, TLSCert: tls.Cert, TLSKey: tls.Key, TLSServerName: tls.ServerName, TLSSkipVerify: tls.SkipVerify,
 	}
 	if u, err := endpoint.Parse(s.target); err == nil {
 		file.Username, file.Password = u.Username, u.Password != ""
 	}
-	p.owedPath, p.owedPassword = path, file.Password
-	p.debts.Undo.Keep = func(c *tend.RunChanges) error {
+	p.undoPath, p.undoNeedsPassword = path, file.Password
+	p.pending.Undo.Keep = func(c *tend.RunChanges) error {
 		if c.Empty() {
-			p.tellOwed(nil)
+			p.sendUndoFile(nil)
 			return removeFile(path)
 		}
 		file.Changes = c
 		err := writeJSON(path, &file)
-		p.tellOwed(&file)
+		p.sendUndoFile(&file)
 		return err
 	}
 	return nil
 }
 
-// tellOwed sends the list of changes to the agents. They undo the changes if
-// this process ends unexpectedly.
-func (p *program) tellOwed(file *owed) {
-	if p.crew == nil {
+// sendUndoFile sends the list of changes to the agents. They undo the changes
+// if this process ends unexpectedly.
+func (p *program) sendUndoFile(file *undoFile) {
+	if p.joined == nil {
 		return
 	}
 	var text []byte
 	if file != nil {
 		text, _ = json.Marshal(file) // can't fail, since writeJSON has already encoded the same value
 	}
-	p.crew.Owe(text)
+	p.joined.SendChanges(text)
 }
 
 func removeFile(path string) error {
@@ -106,11 +106,11 @@ func removeFile(path string) error {
 	return nil
 }
 
-// readOwed reads an owedFile, and also returns its path. The given path may
-// also be the folder that contains the file.
-func readOwed(path string) (*owed, string, error) {
+// readUndoFile reads an undo file, and also returns its path. The given path
+// may also be the folder that contains the file.
+func readUndoFile(path string) (*undoFile, string, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		path = filepath.Join(path, owedFile)
+		path = filepath.Join(path, undoFileName)
 	}
 	text, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -119,15 +119,15 @@ func readOwed(path string) (*owed, string, error) {
 	if err != nil {
 		return nil, path, err
 	}
-	file, err := parseOwed(text)
+	file, err := parseUndoFile(text)
 	if err != nil {
 		return nil, path, misusef("%s: %w", path, err)
 	}
 	return file, path, nil
 }
 
-func parseOwed(text []byte) (*owed, error) {
-	var file owed
+func parseUndoFile(text []byte) (*undoFile, error) {
+	var file undoFile
 	var raw struct {
 		Changes json.RawMessage `json:"changes"`
 	}
@@ -140,7 +140,7 @@ func parseOwed(text []byte) (*owed, error) {
 }
 
 // open connects to the target, through the first of its servers that answers.
-func (f *owed) open(ctx context.Context) (targets.Cluster, error) {
+func (f *undoFile) open(ctx context.Context) (targets.Cluster, error) {
 	password := os.Getenv(passwordVariable)
 	if f.Password && password == "" {
 		return nil, misusef("the target %s wants a password: export %s=…", f.Target, passwordVariable)
@@ -152,7 +152,7 @@ func (f *owed) open(ctx context.Context) (targets.Cluster, error) {
 
 // attach connects to the target as open does, but with a password and
 // certificates. The file does not hold these.
-func (f *owed) attach(ctx context.Context, password string, secrets cli.TLS) (targets.Cluster, error) {
+func (f *undoFile) attach(ctx context.Context, password string, secrets cli.TLS) (targets.Cluster, error) {
 	if !f.Password {
 		password = ""
 	}
@@ -185,28 +185,28 @@ func (f *owed) attach(ctx context.Context, password string, secrets cli.TLS) (ta
 	return nil, first
 }
 
-// leftBehind prints which changes a run has left on the target, and the command
-// that undoes them. It returns false if there are none.
-func (p *program) leftBehind() (left bool) {
+// printLeftBehind prints which changes a run has left on the target, and the
+// command that undoes them. It returns false if there are none.
+func (p *program) printLeftBehind() (left bool) {
 	for _, part := range p.parts {
-		left = part.leftBehind() || left
+		left = part.printLeftBehind() || left
 	}
-	lines := p.debts.Lines()
+	lines := p.pending.Lines()
 	for _, line := range lines {
 		fmt.Fprintln(p.stderr, "loadgen: left behind:", line)
 	}
-	changes := p.debts.Undo.Changes()
-	if changes.Empty() || p.owedPath == "" {
+	changes := p.pending.Undo.Changes()
+	if changes.Empty() || p.undoPath == "" {
 		return left || len(lines) > 0
 	}
 	for _, line := range changes.Lines() {
 		fmt.Fprintln(p.stderr, "loadgen: left behind:", line)
 	}
 	also := ""
-	if p.owedPassword {
+	if p.undoNeedsPassword {
 		also = ", with the password in " + passwordVariable
 	}
-	fmt.Fprintf(p.stderr, "loadgen: to restore it%s:\n%s\n", also, repairCommand(p.owedPath))
+	fmt.Fprintf(p.stderr, "loadgen: to restore it%s:\n%s\n", also, repairCommand(p.undoPath))
 	return true
 }
 
