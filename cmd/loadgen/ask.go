@@ -7,12 +7,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 
 	"slotbench/cmd/loadgen/engine"
 	"slotbench/internal/human"
-	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
 
@@ -28,8 +26,14 @@ type inUse struct {
 	perSec int64 // requests of other clients per second
 }
 
-// askUse asks each node of a target for its number of keys and its current load.
-func askUse(ctx context.Context, cluster targets.Cluster) (found inUse, err error) {
+// askUse opens the target, and asks each node for its number of keys and its
+// current load.
+func (o *targetOptions) askUse(ctx context.Context) (found inUse, err error) {
+	cluster, err := o.open(ctx)
+	if err != nil {
+		return found, err
+	}
+	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
 	stats, err := cluster.Stats(ctx)
 	if err != nil {
 		return found, err
@@ -48,9 +52,9 @@ func askUse(ctx context.Context, cluster targets.Cluster) (found inUse, err erro
 	return found, nil
 }
 
-// remark returns a warning for a target that others use, or "" if nobody does.
+// warning returns a warning for a target that others use, or "" if nobody does.
 // probes reports whether the run will measure the target's capacity.
-func (u inUse) remark(target string, probes bool) string {
+func (u inUse) warning(target string, probes bool) string {
 	var parts []string
 	if u.keys > 0 {
 		parts = append(parts, fmt.Sprintf("%s holds %s, which the run will not touch.", target, human.Counted(u.keys, "key")))
@@ -78,30 +82,26 @@ func (o *runCommand) askFirst(ctx context.Context, probes bool) error {
 	if !o.attached() {
 		return nil
 	}
-	o.mentionOwed()
-	cluster, err := o.open(ctx)
+	o.warnUnrepaired()
+	found, err := o.askUse(ctx)
 	if err != nil {
-		return err
-	}
-	found, err := askUse(ctx, cluster)
-	if err = errors.Join(err, cluster.Close(ctx)); err != nil {
 		return err
 	}
 	if o.allowData {
 		found.keys = 0 // --allow-data permits a target that holds keys
 	}
-	remark := found.remark(o.shown(), probes)
+	warning := found.warning(o.redacted(), probes)
 	switch {
-	case remark == "":
+	case warning == "":
 		return nil
 	case !isTerminal(os.Stdin) || !isTerminal(o.stderr):
 		if found.perSec >= busyServer {
 			found.keys = 0
-			fmt.Fprintln(o.stderr, "loadgen:", found.remark(o.shown(), probes))
+			fmt.Fprintln(o.stderr, "loadgen:", found.warning(o.redacted(), probes))
 		}
 		return nil
 	}
-	if !confirmed(os.Stdin, o.stderr, remark) {
+	if !confirmed(os.Stdin, o.stderr, warning) {
 		return errDeclined
 	}
 	o.allowData = true
@@ -110,19 +110,18 @@ func (o *runCommand) askFirst(ctx context.Context, probes bool) error {
 
 // confirmed prints a question, and reads lines until one says yes or no. If the
 // input ends first, the answer is no.
-func confirmed(in io.Reader, out io.Writer, remark string) bool {
+func confirmed(in io.Reader, out io.Writer, warning string) bool {
 	lines := bufio.NewScanner(in)
 	for {
-		question := human.Wrap(remark+" Go on? (yes/no)", 78)
+		question := human.Wrap(warning+" Go on? (yes/no)", 78)
 		fmt.Fprint(out, strings.Join(question, "\n")+" ")
 		if !lines.Scan() {
 			return false
 		}
-		answer := strings.ToLower(strings.TrimSpace(lines.Text()))
-		switch {
-		case slices.Contains([]string{"y", "yes"}, answer):
+		switch strings.ToLower(strings.TrimSpace(lines.Text())) {
+		case "y", "yes":
 			return true
-		case slices.Contains([]string{"n", "no"}, answer):
+		case "n", "no":
 			return false
 		}
 	}

@@ -2,15 +2,19 @@ package main
 
 import (
 	"errors"
+	"math"
+	"strconv"
 
 	"github.com/spf13/pflag"
+
+	"slotbench/workloads"
 )
 
-// optional registers flags for a struct in which a zero value means the
-// default. --help shows the defaults. The struct's fields keep their values
-// until the user gives the flag. If the default is not zero, the flag refuses
-// zero, because zero would silently mean the default.
-func optional[T any](f *pflag.FlagSet, options *T, register func(*pflag.FlagSet)) {
+// withZeroDefaults registers flags for a struct in which a zero value means the
+// default. --help shows the defaults, but a field keeps its value until the user
+// gives the flag. A flag whose default is not zero refuses zero, which would
+// silently mean the default.
+func withZeroDefaults[T any](f *pflag.FlagSet, options *T, register func(*pflag.FlagSet)) {
 	own := pflag.NewFlagSet("", pflag.ContinueOnError)
 	own.SortFlags = false
 	before := *options
@@ -47,35 +51,77 @@ func (v nonzero) Set(text string) error {
 	return nil
 }
 
-// choice registers a flag that accepts zero. Its field is nil until the user
-// gives the flag.
-func choice[T any](f *pflag.FlagSet, field **T, register func(*pflag.FlagSet, *T, string, T, string), name string, value T, usage string) {
+// pointerFlag registers a flag that accepts zero. Its field is nil until the
+// user gives the flag.
+func pointerFlag[T any](f *pflag.FlagSet, field **T, register func(*pflag.FlagSet, *T, string, T, string), name string, value T, usage string) {
 	parsed := new(T)
 	register(f, parsed, name, value, usage)
 	flag := f.Lookup(name)
-	flag.Value = chosen[T]{flag.Value, parsed, field}
+	flag.Value = pointerValue[T]{flag.Value, parsed, field}
 }
 
-type chosen[T any] struct {
+type pointerValue[T any] struct {
 	pflag.Value
 	parsed *T
 	field  **T
 }
 
-func (v chosen[T]) Set(text string) error {
+func (v pointerValue[T]) Set(text string) error {
 	err := v.Value.Set(text)
-	value := *v.parsed
-	*v.field = &value
+	*v.field = new(*v.parsed)
 	return err
 }
 
-func (chosen[T]) takesZero() {}
+func (pointerValue[T]) takesZero() {}
 
-// or returns the value that choice points to, or the given default if choice is
-// nil.
-func or[T any](choice *T, value T) T {
-	if choice != nil {
-		return *choice
+// valueOr returns *given, or the default value if given is nil.
+func valueOr[T any](given *T, value T) T {
+	if given != nil {
+		return *given
 	}
 	return value
 }
+
+// rateValue is the value of a flag for a rate in requests per second, such as
+// 20000, 20k or 1.5M.
+type rateValue float64
+
+func (v *rateValue) Set(text string) error {
+	value, err := workloads.ParseNumber(text)
+	*v = rateValue(value)
+	return err
+}
+
+func (v *rateValue) String() string { return strconv.FormatFloat(float64(*v), 'g', -1, 64) }
+
+// Type returns the name of the type that --help shows, "float64".
+func (v *rateValue) Type() string { return "float64" }
+
+// rateVar registers a flag for a rate in requests per second.
+func rateVar(f *pflag.FlagSet, rate *float64, name string, value float64, usage string) {
+	*rate = value
+	f.Var((*rateValue)(rate), name, usage)
+}
+
+// countValue is the value of a flag for a number of things, such as 1000000 or
+// 1M.
+type countValue int64
+
+func (v *countValue) Set(text string) error {
+	if whole, err := strconv.ParseInt(text, 0, 64); err == nil {
+		*v = countValue(whole)
+		return nil
+	}
+	value, err := workloads.ParseNumber(text)
+	whole := math.Round(value)
+	if err == nil && !(math.Abs(value-whole) < 1e-6 && math.Abs(whole) < 1<<53) {
+		err = errors.New("want a whole number, as 1000000, 100k or 1.5M")
+	}
+	*v = countValue(whole)
+	return err
+}
+
+func (v *countValue) String() string { return strconv.FormatInt(int64(*v), 10) }
+
+// Type returns the name of the type that --help shows, "int64".
+func (v *countValue) Type() string { return "int64" }

@@ -13,14 +13,15 @@ import (
 
 // watch shows the progress of the run on the terminal until stop is called.
 // With --metrics, it also serves the progress to Prometheus.
-func (s *setup) watch(progress *progressPrinter) (stop func() error, err error) {
+func (s *setup) watch() (stop func() error, err error) {
+	progress := s.progress
 	s.plan.Watch = progress.show
 	s.plan.Tell = func(text string) { progress.say("%s", text) }
 	s.plan.Warn = func(text string) { progress.say("warning: %s", text) }
 	if s.metrics == "" {
 		return func() error { return nil }, nil
 	}
-	live, err := serveMetrics(s.metrics, prometheus.Labels{"workload": s.spec.Name, "target": s.shown(), "driver": s.driver})
+	live, err := serveMetrics(s.metrics, prometheus.Labels{"workload": s.spec.Name, "target": s.redacted(), "driver": s.driver})
 	if err != nil {
 		return nil, err
 	}

@@ -68,8 +68,7 @@ func (o *linkOptions) hideToken(words []string) []string {
 
 // link converts the flags to the options that the package fleet uses.
 func (o *linkOptions) link() (fleet.LinkOptions, error) {
-	link := fleet.LinkOptions{Join: o.join, Listen: o.listen, Token: o.token, Patience: joinPatience}
-	link.Token = cmp.Or(link.Token, os.Getenv(tokenVariable))
+	link := fleet.LinkOptions{Join: o.join, Listen: o.listen, Token: cmp.Or(o.token, os.Getenv(tokenVariable)), Patience: joinPatience}
 	var pool *x509.CertPool
 	if o.ca != "" {
 		text, err := os.ReadFile(o.ca)
@@ -164,41 +163,42 @@ func (s *setup) checkAgents() error {
 	return err
 }
 
-// crew holds the agents that work for this process. They stay connected between
-// runs.
-type crew struct {
+// joinedAgents holds the agents that work for this process. They stay connected
+// between runs.
+type joinedAgents struct {
 	link *fleet.Link
-	*fleet.Crew
+	*fleet.Group
 }
 
-// gather waits until all agents of a run have joined. If agents have already
-// joined for an earlier run, it does nothing.
-func (o *agentsOptions) gather(ctx context.Context, p *program, target string, attached bool, progress *progressPrinter) error {
-	if !o.shared() || p.crew != nil {
+// awaitAgents waits until all agents of a run have joined. If agents have
+// already joined for an earlier run, it does nothing. target names the target
+// in errors.
+func (s *setup) awaitAgents(ctx context.Context, target string) error {
+	if !s.shared() || s.joined != nil {
 		return nil
 	}
-	link, err := o.open(progress, "agents join with: loadgen agent --join")
+	link, err := s.linkOptions.open(s.progress, "agents join with: loadgen agent --join")
 	if err != nil {
 		return err
 	}
 	own := network()
-	members, err := fleet.Gather(ctx, link, o.agents, process.Version(), func(card fleet.Card) error {
-		return reachable(attached, target, own, card.Network)
-	}, func(found int) { progress.say("waiting for agents: %d of %d", found, o.agents) })
+	members, err := fleet.Gather(ctx, link, s.agents, process.Version(), func(info fleet.AgentInfo) error {
+		return reachable(s.attached(), target, own, info.Network)
+	}, func(found int) { s.progress.say("waiting for agents: %d of %d", found, s.agents) })
 	if err != nil {
 		link.Close()
 		return err
 	}
-	p.crew = &crew{link, members}
+	s.joined = &joinedAgents{link, members}
 	return nil
 }
 
-// dismiss releases the agents, and ends the connection to them.
-func (p *program) dismiss() {
-	if p.crew != nil {
-		_ = p.crew.Crew.Close() // agents that do not receive the message leave by themselves
-		p.crew.link.Close()
-		p.crew = nil
+// releaseAgents releases the agents, and ends the connection to them.
+func (p *program) releaseAgents() {
+	if p.joined != nil {
+		_ = p.joined.Group.Close() // agents that do not receive the message leave by themselves
+		p.joined.link.Close()
+		p.joined = nil
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,7 +25,7 @@ func newRepair(p *program) *cobra.Command {
 		Short: "Put back what a run left behind on an attached cluster",
 		Long: `repair restores what a run changed on an attached cluster and could not
 restore itself, because it was killed or a node was away. RUN is the run's
-folder, or the file ` + owedFile + ` in it, which exists only while something is
+folder, or the file ` + undoFileName + ` in it, which exists only while something is
 left to restore. Without RUN, repair lists the runs in the folder runs that left
 something behind, and changes nothing.
 
@@ -44,26 +46,21 @@ does. The exit code is 0 if everything is as it was before the run, else 1.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return listOwed(p.stdout, runsFolder)
+				return listUnrepaired(p.stdout)
 			}
 			return p.repair(cmd.Context(), args[0])
 		},
 	}
 }
 
-// repair undoes the changes that an owedFile lists. If it can't undo some of
+// repair undoes the changes that an undo file lists. If it can't undo some of
 // them, these remain in the file.
 func (p *program) repair(ctx context.Context, name string) (err error) {
-	file, path, err := readOwed(name)
+	file, path, err := readUndoFile(name)
 	if err != nil {
 		return err
 	}
-	for _, line := range file.Changes.Lines() {
-		fmt.Fprintln(p.stderr, "loadgen: to be put back:", line)
-	}
-	if prefix := file.Changes.Prefix; prefix != "" {
-		fmt.Fprintf(p.stderr, "loadgen: to be removed: keys under the prefix %q\n", prefix)
-	}
+	file.printChanges(p.stderr, "loadgen: ")
 	cluster, err := file.open(ctx)
 	if err != nil {
 		return err
@@ -80,12 +77,11 @@ func (p *program) repair(ctx context.Context, name string) (err error) {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
 	defer func() { err = errors.Join(err, unlock()) }()
-	stuck := file.putBack(ctx, cluster, p.stderr)
-	if len(stuck) > 0 {
-		if err := file.write(path); err != nil {
-			stuck = append(stuck, err.Error())
+	if stuck := file.putBack(ctx, cluster, p.stderr); stuck != nil {
+		if err := writeJSON(path, file); err != nil {
+			stuck = fmt.Errorf("%w; %w", stuck, err)
 		}
-		return fmt.Errorf("not everything could be restored: %s; fix this, then run: %s", strings.Join(stuck, "; "), repairCommand(path))
+		return fmt.Errorf("not everything could be restored: %w; fix this, then run: %s", stuck, repairCommand(path))
 	}
 	if err := removeFile(path); err != nil {
 		return err
@@ -115,16 +111,23 @@ func lockFor(ctx context.Context, command string, cluster targets.Cluster, progr
 	return unlock, nil
 }
 
-// putBack undoes as many changes as it can, and removes them from f. It returns
-// the reasons why the others could not be undone.
-func (f *owed) putBack(ctx context.Context, cluster targets.Cluster, progress io.Writer) (stuck []string) {
+// printChanges prints a line for each change. Each line begins with prefix.
+func (f *undoFile) printChanges(w io.Writer, prefix string) {
+	for _, line := range f.Changes.Lines() {
+		fmt.Fprintf(w, "%sto be put back: %s\n", prefix, line)
+	}
+	if f.Changes.Prefix != "" {
+		fmt.Fprintf(w, "%sto be removed: keys under the prefix %q\n", prefix, f.Changes.Prefix)
+	}
+}
+
+// putBack undoes as many changes as it can, and removes them from f. The error
+// says why the others could not be undone.
+func (f *undoFile) putBack(ctx context.Context, cluster targets.Cluster, progress io.Writer) error {
+	var stuck []string
 	servers := f.Changes.Servers
-	for _, step := range []func() tend.Outcome{
-		func() tend.Outcome { return tend.UndoCommands(ctx, cluster, f.Changes) },
-		func() tend.Outcome { return tend.PutBack(ctx, cluster, f.Changes) },
-		func() tend.Outcome { return tend.RemoveKeys(ctx, cluster, f.Changes) },
-	} {
-		o := step()
+	for _, undo := range []func(context.Context, targets.Cluster, *tend.RunChanges) tend.Outcome{tend.UndoCommands, tend.PutBack, tend.RemoveKeys} {
+		o := undo(ctx, cluster, f.Changes)
 		for _, kept := range o.Kept {
 			fmt.Fprintln(progress, "loadgen:", kept)
 		}
@@ -132,5 +135,60 @@ func (f *owed) putBack(ctx context.Context, cluster targets.Cluster, progress io
 		f.Changes = o.Left
 		f.Changes.Schema, f.Changes.Servers = tend.ChangesSchema, servers
 	}
-	return stuck
+	return errorOf(strings.Join(stuck, "; "))
+}
+
+// runsFolder is the folder that holds the folders of all runs by default.
+const runsFolder = "runs"
+
+// unrepairedRun is a run whose changes to an attached target have not all been
+// undone.
+type unrepairedRun struct {
+	path string // path of its undo file
+	file *undoFile
+}
+
+// unrepairedRuns looks in runsFolder for runs whose changes have not all been
+// undone, and returns them, the oldest first. These include runs that are still
+// in progress. It skips files that can't be read; the repair command reports
+// what is wrong with them.
+func unrepairedRuns() (found []unrepairedRun) {
+	for _, depth := range []string{"*", "*/*"} { // the folder of a comparison contains a folder for each run
+		paths, _ := filepath.Glob(filepath.Join(runsFolder, depth, undoFileName)) // can't fail, since the pattern is valid
+		for _, path := range paths {
+			if file, _, err := readUndoFile(path); err == nil {
+				found = append(found, unrepairedRun{path, file})
+			}
+		}
+	}
+	slices.SortFunc(found, func(a, b unrepairedRun) int { return strings.Compare(a.path, b.path) })
+	return found
+}
+
+// listUnrepaired prints which changes runs have left on their targets, and the
+// commands that undo them.
+func listUnrepaired(out io.Writer) error {
+	left := unrepairedRuns()
+	if len(left) == 0 {
+		_, err := fmt.Fprintf(out, "No run in %s has left anything behind.\n", runsFolder)
+		return err
+	}
+	for _, run := range left {
+		if _, err := fmt.Fprintf(out, "%s, unless that run is under way:\n", run.file.Target); err != nil {
+			return err
+		}
+		run.file.printChanges(out, "  ")
+		fmt.Fprintln(out, "  loadgen repair", shellWord(run.path))
+	}
+	return nil
+}
+
+// warnUnrepaired prints a message on stderr if earlier runs have changed the
+// same target and have not undone all changes.
+func (o *runCommand) warnUnrepaired() {
+	for _, run := range unrepairedRuns() {
+		if run.file.Target == o.redacted() {
+			fmt.Fprintf(o.stderr, "loadgen: another run has changed %s. Unless it is still under way, put that back: loadgen repair %s\n", o.redacted(), shellWord(run.path))
+		}
+	}
 }

@@ -35,9 +35,7 @@ func newUp(p *program) *cobra.Command {
   # the same with redis-server processes from PATH
   loadgen up --target local:redis`,
 		Args: noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return o.up(cmd.Context())
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return o.up(cmd.Context()) },
 	}
 	cmd.Flags().SortFlags = false
 	o.register(cmd.Flags())
@@ -50,7 +48,7 @@ func (o *upOptions) up(ctx context.Context) (err error) {
 		return err
 	}
 	if o.attached() {
-		return misusef("up starts a cluster: --target %s runs already", o.shown())
+		return misusef("up starts a cluster: --target %s runs already", o.redacted())
 	}
 	if err := checkTableFormat(o.format, formatTable, formatJSON); err != nil {
 		return err

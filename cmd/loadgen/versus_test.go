@@ -17,7 +17,7 @@ import (
 )
 
 // quick holds flags that make the runs of a comparison short.
-var quick = []string{"run", "--warmup", "50ms", "--duration", "300ms", "--keys", "500", "--nodes", "1", "--out", "vs", "--format", "json"}
+var quick = []string{"run", "--warmup", "50ms", "--duration", "300ms", "--keys", "500", "--nodes", "1", "--files=false", "--out", "vs", "--format", "json"}
 
 func quickly(args ...string) []string { return append(append([]string{}, quick...), args...) }
 
@@ -190,9 +190,9 @@ func TestSideWords(t *testing.T) {
 	}
 }
 
-// TestAllSidesAreTriedFirst compares with a side that can't be reached. Nothing
-// may be measured, and no folder may remain.
-func TestAllSidesAreTriedFirst(t *testing.T) {
+// TestAllSidesAreCheckedFirst compares with a side that can't be reached.
+// Nothing may be measured, and no folder may remain.
+func TestAllSidesAreCheckedFirst(t *testing.T) {
 	t.Parallel()
 	p := start(t, quickly("--vs", "redis://127.0.0.1:1", "--runs", "5")...)
 	if code := p.wait(); code != exitFailed || !strings.Contains(p.stderr.String(), "side redis://127.0.0.1:1: ") {

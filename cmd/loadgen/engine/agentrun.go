@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -21,23 +22,23 @@ import (
 // AgentRun is one agent's part of a run. It holds the agent's share of the
 // streams, its driver, and the records that span several phases.
 type AgentRun struct {
-	index, of int
-	workload  *workloads.Workload
-	topology  *slot.Topology
-	driver    request.Driver
-	maker     maker
-	ledger    *faults.Ledger
-	written   *written
-	trace     *replay.Trace // the trace that was replayed last
-	notes     *notes        // notes of messages to receivers
+	index, agents int
+	workload      *workloads.Workload
+	topology      *slot.Topology
+	driver        request.Driver
+	streamMaker   streamMaker
+	ledger        *faults.Ledger
+	written       *written
+	trace         *replay.Trace // the trace that was replayed last
+	notes         *notes        // notes of messages to receivers
 }
 
 // NewAgentRun returns one agent's part of a run. index is the agent's number,
-// and of is the number of agents. Close also closes the driver.
-func NewAgentRun(w *workloads.Workload, t *slot.Topology, driver request.Driver, index, of, waitReplicas int, waitLimit time.Duration) *AgentRun {
+// and agents is the number of agents. Close also closes the driver.
+func NewAgentRun(w *workloads.Workload, t *slot.Topology, driver request.Driver, index, agents, waitReplicas int, waitLimit time.Duration) *AgentRun {
 	return &AgentRun{
-		index: index, of: of, workload: w, topology: t, driver: driver,
-		maker: maker{workload: w, waitReplicas: waitReplicas, waitLimit: waitLimit},
+		index: index, agents: agents, workload: w, topology: t, driver: driver,
+		streamMaker: streamMaker{workload: w, waitReplicas: waitReplicas, waitLimit: waitLimit},
 	}
 }
 
@@ -61,8 +62,8 @@ func (s *AgentRun) Answer(question string) ([]byte, error) {
 	return nil, fmt.Errorf("unknown question %q", question)
 }
 
-// Stint is one agent's part of one phase.
-type Stint struct {
+// PhaseRun is one agent's part of one phase.
+type PhaseRun struct {
 	agent *AgentRun
 	order order
 	load  request.Load
@@ -83,8 +84,8 @@ type Stint struct {
 }
 
 // Begin prepares a phase from its order, which is encoded as JSON.
-func (s *AgentRun) Begin(text []byte) (*Stint, error) {
-	st := &Stint{agent: s}
+func (s *AgentRun) Begin(text []byte) (*PhaseRun, error) {
+	st := &PhaseRun{agent: s}
 	if err := json.Unmarshal(text, &st.order); err != nil {
 		return nil, err
 	}
@@ -94,19 +95,17 @@ func (s *AgentRun) Begin(text []byte) (*Stint, error) {
 		return nil, err
 	}
 	if o.Endable {
-		for i := range streams {
-			streams[i].Source = endable{streams[i].Source, &st.over}
-		}
+		makeEndable(streams, &st.over)
 	}
 	st.load = request.Load{
-		Streams: streams, Connections: share(o.Connections, s.index, s.of), Pipeline: o.Pipeline,
+		Streams: streams, Connections: share(o.Connections, s.index, s.agents), Pipeline: o.Pipeline,
 		Nanos: o.Nanos, DrainNanos: o.DrainNanos, Slots: o.Slots,
 	}
 	if len(streams) > 0 && streams[0].Schedule == nil {
 		st.load.Connections = len(streams)
 	}
 	if o.Requests > 0 {
-		st.load.Requests = requestsOf(o.Requests, o.Recipe.Streams, s.index, s.of)
+		st.load.Requests = requestsOf(o.Requests, o.Recipe.Streams, s.index, s.agents)
 		st.idle = st.load.Requests == 0
 	}
 	st.idle = st.idle || len(streams) == 0 || st.load.Connections == 0
@@ -118,7 +117,7 @@ func (s *AgentRun) Begin(text []byte) (*Stint, error) {
 }
 
 // streams returns this agent's share of the streams that a recipe describes.
-func (st *Stint) streams(r *recipe) (streams []request.Stream, err error) {
+func (st *PhaseRun) streams(r *recipe) (streams []request.Stream, err error) {
 	s := st.agent
 	s.stopTrace()
 	switch {
@@ -128,13 +127,14 @@ func (st *Stint) streams(r *recipe) (streams []request.Stream, err error) {
 		st.removal, streams = s.removers(r.Removal)
 		return streams, nil
 	}
-	return s.maker.streams(r, s.index, s.of)
+	return s.streamMaker.streams(r, s.index, s.agents)
 }
 
-// share returns the agent's share when of agents divide n among themselves.
-func share(n, index, of int) int {
-	own := n / of
-	if index < n%of {
+// share returns the share of the agent with the given index, if the agents
+// divide n among themselves.
+func share(n, index, agents int) int {
+	own := n / agents
+	if index < n%agents {
 		own++
 	}
 	return own
@@ -143,15 +143,15 @@ func share(n, index, of int) int {
 // requestsOf returns how many requests an agent's streams send in total. limit
 // is the number for all agents. It is divided evenly among all streams, and the
 // first streams get the remainder.
-func requestsOf(limit int64, streams, index, of int) int64 {
-	own := int64(share(streams, index, of))
+func requestsOf(limit int64, streams, index, agents int) int64 {
+	own := int64(share(streams, index, agents))
 	more := int(limit % int64(streams))
-	return own*(limit/int64(streams)) + int64(share(more, index, of))
+	return own*(limit/int64(streams)) + int64(share(more, index, agents))
 }
 
 // sinks returns the sinks that record this agent's part. The process that
 // started the run has the same kinds of sinks, and adds up the records.
-func (st *Stint) sinks() request.Sink {
+func (st *PhaseRun) sinks() request.Sink {
 	o, s, workers := &st.order, st.agent, st.agent.driver.Workers()
 	var all sinks
 	if o.Digest {
@@ -170,18 +170,16 @@ func (st *Stint) sinks() request.Sink {
 		st.witness = faults.NewWitness(s.topology, workers, st.requestsFail)
 		measured = append(measured, st.witness)
 	}
-	if r := o.Recorder; r != nil {
-		options := results.RecorderOptions{
-			Workers: workers, Ops: r.Ops, Nodes: r.Nodes, Slots: r.Slots, Interval: r.Interval, Windows: r.Windows,
-			Closed: r.Closed, HideRedirects: r.HideRedirects, Fills: r.Fills,
-		}
+	if o.Recorder != nil {
+		options := *o.Recorder
+		options.Workers = workers
 		if o.Census {
 			st.census = s.workload.NewCensus(workers, results.DefaultTagsOneIn)
 			options.Sampled = st.census
 		}
 		st.recorder = results.NewRecorder(options)
 		st.recorder.Align(0)
-		st.recorder.FollowEdges(r.Edges)
+		st.recorder.FollowEdges(o.Edges)
 		measured = append(measured, st.recorder)
 	}
 	if o.Shift != 0 {
@@ -214,14 +212,14 @@ func (st *Stint) sinks() request.Sink {
 
 // requestsFail records a failed request that follows a time without failures. A
 // worker calls it.
-func (st *Stint) requestsFail(due, done int64) {
+func (st *PhaseRun) requestsFail(due, done int64) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	st.failures = append(st.failures, failure{due, done})
 }
 
 // Run sends the agent's part of the load. All recorded times count from start.
-func (st *Stint) Run(ctx context.Context, start time.Time) (request.Tally, error) {
+func (st *PhaseRun) Run(ctx context.Context, start time.Time) (request.Tally, error) {
 	if st.idle {
 		return request.Tally{}, nil
 	}
@@ -232,9 +230,9 @@ func (st *Stint) Run(ctx context.Context, start time.Time) (request.Tally, error
 	return st.tally, err
 }
 
-// Tell handles a message from the process that started the run.
-func (st *Stint) Tell(text []byte) error {
-	var o phaseNews
+// Update handles a message from the process that started the run.
+func (st *PhaseRun) Update(text []byte) error {
+	var o phaseUpdate
 	if err := decode(text, &o); err != nil || st.recorder == nil {
 		return err
 	}
@@ -243,8 +241,9 @@ func (st *Stint) Tell(text []byte) error {
 	return nil
 }
 
-// News returns the agent's progress. It may be called while Run sends requests.
-func (st *Stint) News() []byte {
+// Progress returns the agent's progress. It may be called while Run sends
+// requests.
+func (st *PhaseRun) Progress() []byte {
 	n := agentProgress{}
 	if st.count != nil {
 		n.Ended, n.Errors = st.count.sums()
@@ -259,35 +258,29 @@ func (st *Stint) News() []byte {
 		st.mu.Unlock()
 	}
 	if st.removal != nil {
-		n.Removal = st.removal.news()
+		n.Removal = st.removal.progress()
 	}
 	return encode(&n)
 }
 
 // Report returns everything that the agent recorded in the phase. Call it after
 // the phase has ended.
-func (st *Stint) Report() ([]byte, error) {
+func (st *PhaseRun) Report() ([]byte, error) {
 	s, r := st.agent, report{}
-	var err error
+	var recorderErr, censusErr, witnessErr error
 	if st.count != nil {
 		r.Ended, r.Errors = st.count.sums()
 		r.Kinds = st.count.errorKinds()
 	}
 	if st.recorder != nil && !st.idle {
-		if r.Recorder, err = st.recorder.State(); err != nil {
-			return nil, err
-		}
+		r.Recorder, recorderErr = st.recorder.State()
 		r.Summary = st.summary()
 	}
 	if st.census != nil && !st.idle {
-		if r.Census, err = st.census.State(); err != nil {
-			return nil, err
-		}
+		r.Census, censusErr = st.census.State()
 	}
 	if st.witness != nil {
-		if r.Witness, err = st.witness.State(); err != nil {
-			return nil, err
-		}
+		r.Witness, witnessErr = st.witness.State()
 	}
 	if st.digest != nil {
 		r.Digest = st.digest.sum()
@@ -300,8 +293,7 @@ func (st *Stint) Report() ([]byte, error) {
 	}
 	if st.order.Recipe.Trace != nil {
 		s.stopTrace()
-		reading := s.trace.Reading()
-		r.Trace = &reading
+		r.Trace = new(s.trace.Reading())
 	}
 	if st.removal != nil {
 		r.Removal = st.removal.report()
@@ -312,11 +304,11 @@ func (st *Stint) Report() ([]byte, error) {
 	if listener, ok := s.driver.(interface{ Quotes() map[string]string }); ok {
 		r.Quotes = listener.Quotes()
 	}
-	return encode(&r), nil
+	return encode(&r), errors.Join(recorderErr, censusErr, witnessErr)
 }
 
 // summary describes the load that this agent sent.
-func (st *Stint) summary() *results.AgentLoad {
+func (st *PhaseRun) summary() *results.AgentLoad {
 	t := st.tally
 	t.Origin, t.End = t.Origin+st.order.Shift, t.End+st.order.Shift // the times are now those of the recorder's clock
 	load := st.recorder.AgentLoad(t)

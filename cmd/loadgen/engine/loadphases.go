@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"slotbench/internal/request"
@@ -15,8 +16,8 @@ import (
 // whether this phase is steady, since the trace determines its load.
 const phaseTrace = "trace"
 
-// PhaseSeconds returns the total duration of the measured phases.
-func PhaseSeconds(phases []workloads.Phase) time.Duration {
+// MeasuredDuration returns the total duration of the measured phases.
+func MeasuredDuration(phases []workloads.Phase) time.Duration {
 	var sum time.Duration
 	for i := range phases {
 		if phases[i].Measured() {
@@ -38,8 +39,8 @@ func (c *Config) validatePhases() error {
 		return errors.New("the rate of a phase is a share of the capacity, which only a probe finds: leave out --rate")
 	case c.Requests > 0:
 		return errors.New("phases end by time: leave out --requests")
-	case c.Duration != PhaseSeconds(c.Phases):
-		return fmt.Errorf("the phases take %s, the run %s: leave out --duration", PhaseSeconds(c.Phases), c.Duration)
+	case c.Duration != MeasuredDuration(c.Phases):
+		return fmt.Errorf("the phases take %s, the run %s: leave out --duration", MeasuredDuration(c.Phases), c.Duration)
 	}
 	return workloads.ValidatePhases(c.Phases)
 }
@@ -56,13 +57,7 @@ func (e *engine) preloadRate() float64 {
 
 // measuredPhases returns the phases that the run measures.
 func (c *Config) measuredPhases() []workloads.Phase {
-	var measured []workloads.Phase
-	for _, p := range c.Phases {
-		if p.Measured() {
-			measured = append(measured, p)
-		}
-	}
-	return measured
+	return slices.DeleteFunc(slices.Clone(c.Phases), func(p workloads.Phase) bool { return !p.Measured() })
 }
 
 // profiles returns the rates of the phases over time. If a rate is given as a
@@ -85,9 +80,9 @@ func (e *engine) profiles(phases []workloads.Phase) ([]workloads.Profile, error)
 // fromPhases says in the record where the rate of a run with phases comes from.
 const fromPhases = "mean of the phases"
 
-// settleRate sets the run's rate to the mean rate of the measured phases. Call
+// setMeanRate sets the run's rate to the mean rate of the measured phases. Call
 // it when the capacity is known, since rates may depend on it.
-func (e *engine) settleRate() error {
+func (e *engine) setMeanRate() error {
 	profiles, err := e.profiles(e.measuredPhases())
 	if err != nil {
 		return err
@@ -105,26 +100,17 @@ func (e *engine) settleRate() error {
 // warmUpPhases sends the load of the warm-up phases. If there are none, it
 // sends a normal warm-up at the mean rate of the first measured phase.
 func (e *engine) warmUpPhases(ctx context.Context) error {
-	var warmups []workloads.Phase
-	for _, p := range e.Phases {
-		if p.Kind == workloads.PhaseWarmup {
-			warmups = append(warmups, p)
-		}
-	}
-	profiles, err := e.profiles(warmups)
-	if err != nil {
-		return err
-	}
+	warmups := slices.DeleteFunc(slices.Clone(e.Phases), func(p workloads.Phase) bool { return p.Kind != workloads.PhaseWarmup })
 	if len(warmups) == 0 && e.Warmup > 0 {
 		first, err := e.profiles(e.measuredPhases()[:1])
 		if err != nil {
 			return err
 		}
-		steady := workloads.Phase{Kind: workloads.PhaseWarmup, For: e.Warmup.String(), Rate: fmt.Sprint(first[0].MeanPerSec())}
-		warmups = append(warmups, steady)
-		if profiles, err = e.profiles(warmups); err != nil {
-			return err
-		}
+		warmups = append(warmups, workloads.Phase{Kind: workloads.PhaseWarmup, For: e.Warmup.String(), Rate: fmt.Sprint(first[0].MeanPerSec())})
+	}
+	profiles, err := e.profiles(warmups)
+	if err != nil {
+		return err
 	}
 	set := e.newSet()
 	for i, p := range profiles {

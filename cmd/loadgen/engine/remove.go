@@ -64,8 +64,8 @@ type removal struct {
 }
 
 // newRemoval returns a removal of the given keys, and of the keys that the
-// rewriters in all find.
-func newRemoval(keys []string, all []rewriter, perSec float64) *removal {
+// regenerators in all find.
+func newRemoval(keys []string, all []regenerator, perSec float64) *removal {
 	r := &removal{command: commandUnlink, failed: keys, perSec: perSec}
 	began := time.Now()
 	for range removalConnections {
@@ -111,10 +111,7 @@ func (r *removal) Record(_ int, one *request.Request) {
 	if owner >= 0 {
 		r.fails[owner].Add(1)
 	}
-	kind := one.Status.String()
-	if one.Status == request.Failed && one.Err != "" {
-		kind = one.Err
-	}
+	kind := errorKind(one)
 	if slices.Contains(lastingErrors, kind) {
 		r.denied.Store(true)
 	}
@@ -149,7 +146,7 @@ func (r *removal) away(key string) bool {
 // requests.
 type remover struct {
 	removal *removal
-	rest    []rewriter
+	rest    []regenerator
 	keys    []string // keys to remove next
 	now     func() time.Duration
 	due     time.Duration // time when the next key may be removed
@@ -191,19 +188,19 @@ func (m *remover) Next(r *request.Request) bool {
 		}
 		m.due = max(m.due, now-removalBurst) + m.each
 		m.sent++
-		m.fill(r, key)
+		setRemoval(r, m.removal.command, key, m.sent)
 		return true
 	}
 	return true
 }
 
-// fill turns r into a request that removes a key.
-func (m *remover) fill(r *request.Request, key string) {
-	r.Frame = resp.AppendArray(r.Frame, 2)
-	r.Frame = resp.AppendBulk(r.Frame, m.removal.command)
+// setRemoval turns r into a request that removes a key with the given command.
+func setRemoval(r *request.Request, command, key string, seq uint64) {
+	r.Frame = resp.AppendArray(r.Frame[:0], 2)
+	r.Frame = resp.AppendBulk(r.Frame, command)
 	r.Frame = resp.AppendBulk(r.Frame, key)
 	r.KeyAt, r.KeyLen = len(r.Frame)-len(key)-2, len(key)
-	r.Op, r.Write, r.Stream, r.Seq, r.Form = 0, true, 0, m.sent, nil
+	r.Op, r.Write, r.Stream, r.Seq, r.Form = 0, true, 0, seq, nil
 	r.Slot = slot.Of(r.Key())
 }
 
@@ -263,13 +260,12 @@ func (e *engine) removeKeys(ctx context.Context) error {
 
 // removeWritten removes the keys that the workload's streams have written.
 func (e *engine) removeWritten(ctx context.Context, wrote *written) error {
-	_, shared := e.driver.(Fleet)
 	last := time.Now()
 	for {
-		all := wrote.rewriters(e.Workload)
+		all := wrote.regenerators(e.Workload)
 		r := newRemoval(append(receivedKeys(e.Workload), e.probedKeys()...), all, float64(removalPerSec*len(e.topology.Nodes)))
-		r.shared = shared
-		if shared {
+		r.shared = e.fleet != nil
+		if r.shared {
 			for _, one := range r.removers {
 				one.rest = nil
 			}
@@ -337,4 +333,88 @@ func (e *engine) remove(ctx context.Context, r *removal, last *time.Time) error 
 		}
 	}
 	return nil
+}
+
+// removalOrder tells the agents to remove the keys that they have written.
+type removalOrder struct {
+	Command string
+	PerSec  float64 // limit of removed keys per second, for all agents together
+}
+
+// removalProgress is an agent's progress in removing its keys. Removed is the
+// number of removed keys. Made is the number of requests that the agent
+// generated again to find the keys.
+type removalProgress struct{ Removed, Made int64 }
+
+// removalReport holds the keys that an agent failed to remove.
+type removalReport struct {
+	removalProgress
+	Failed   []string
+	Overflow bool // there were more such keys than Failed can hold
+	Denied   bool // the agent stopped early, because the server refuses deletions
+	Kinds    map[string]int64
+}
+
+// load returns the load for the next pass of the removal. In the first pass,
+// agents remove the keys that they have written. Afterwards this process
+// removes all remaining keys.
+func (r *removal) load() request.Load {
+	load := request.Load{Connections: len(r.removers), Pipeline: removalPipeline}
+	if r.shared {
+		r.shared = false
+		load.Recipe = &recipe{Streams: len(r.removers), Removal: &removalOrder{r.command, r.perSec}}
+		return load
+	}
+	for _, one := range r.removers {
+		load.Streams = append(load.Streams, request.Stream{Source: one})
+	}
+	return load
+}
+
+// addProgress adds an agent's progress since its previous message. before holds
+// the totals of the previous message. addProgress replaces them with the new
+// totals.
+func (r *removal) addProgress(before *removalProgress, now removalProgress) {
+	r.removed.Add(now.Removed - before.Removed)
+	r.made.Add(now.Made - before.Made)
+	*before = now
+}
+
+// addReport keeps the keys that an agent failed to remove, so that the next
+// pass removes them.
+func (r *removal) addReport(part *removalReport) {
+	room := min(len(part.Failed), maxKeptFailures-len(r.failed))
+	r.failed = append(r.failed, part.Failed[:room]...)
+	r.overflow = r.overflow || part.Overflow || room < len(part.Failed)
+	for kind, n := range part.Kinds {
+		r.kinds[kind] += n
+	}
+	if part.Denied {
+		r.denied.Store(true)
+		r.shared = true
+	}
+}
+
+// progress returns what this agent has done so far.
+func (r *removal) progress() removalProgress { return removalProgress{r.removed.Load(), r.made.Load()} }
+
+// report returns the keys that this agent failed to remove. Call it only after
+// the removal has ended.
+func (r *removal) report() *removalReport {
+	return &removalReport{r.progress(), r.failed, r.overflow, r.denied.Load(), r.kinds}
+}
+
+// removers returns streams of requests that remove the keys that this agent has
+// written.
+func (s *AgentRun) removers(o *removalOrder) (*removal, []request.Stream) {
+	var wrote []regenerator
+	if s.written != nil {
+		wrote = s.written.regenerators(s.workload)
+	}
+	r := newRemoval(nil, wrote, o.PerSec/float64(s.agents))
+	r.command = o.Command
+	if !r.pass(s.topology) {
+		return r, nil
+	}
+	return r, r.load().Streams
 }

@@ -39,13 +39,13 @@ func (e *engine) extend() {
 	for _, s := range e.timeline() {
 		e.Duration = max(e.Duration, s.neededDuration(e.nodeTimeout(), e.Duration))
 	}
-	if e.Duration > planned && e.Tell != nil {
+	if e.Duration > planned {
 		e.Tell(fmt.Sprintf("the load takes %s instead of %s, since its events need that", e.Duration, planned))
 	}
 }
 
 // neededDuration returns how long a measurement must last to cover the whole
-// event, in full seconds. If the event is due after a share of the duration, it
+// event, in whole seconds. If the event is due after a share of the duration, it
 // comes later in a longer measurement. So neededDuration repeats the
 // calculation.
 func (s *step) neededDuration(timeout, duration time.Duration) time.Duration {

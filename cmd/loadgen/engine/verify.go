@@ -9,7 +9,6 @@ import (
 
 	"slotbench/cmd/loadgen/engine/faults"
 	"slotbench/internal/slot"
-	"slotbench/internal/timeline"
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -59,21 +58,21 @@ func (e *engine) verify(ctx context.Context) error {
 	return nil
 }
 
-// fillTolls records for each migration how many keys were lost, are on two
+// fillDamage records for each migration how many keys were lost, are on two
 // nodes, or have an unknown state. Keys that another event lost count only for
 // that event.
-func (e *engine) fillTolls(found *faults.Findings) {
+func (e *engine) fillDamage(found *faults.Findings) {
 	for _, s := range e.steps {
 		if s.migration == 0 {
 			continue
 		}
 		m := &e.rec.Migrations[s.migration-1]
 		for _, move := range s.moves {
-			toll := found.BySlot[move.Slot]
+			damage := found.BySlot[move.Slot]
 			if !found.Risked[move.Slot] {
-				m.Lost += toll.Lost
+				m.Lost += damage.Lost
 			}
-			m.Doubled, m.Unknown = m.Doubled+toll.Doubled, m.Unknown+toll.Unknown
+			m.Doubled, m.Unknown = m.Doubled+damage.Doubled, m.Unknown+damage.Unknown
 		}
 	}
 }
@@ -110,18 +109,14 @@ func (e *engine) awaitOwners(ctx context.Context) (*slot.Topology, error) {
 	}
 }
 
-// followed returns the slots in which the run records the last write to each
+// ledgerSlots returns the slots in which the run records the last write to each
 // key. These are all slots if replicas may take over at any time, otherwise
 // only the slots in e.watched.
-func (e *engine) followed() []slot.Slot {
+func (e *engine) ledgerSlots() []slot.Slot {
 	if !e.about.Can.Failover {
 		return e.watched
 	}
-	all := make([]slot.Slot, e.topology.Count())
-	for i := range all {
-		all[i] = slot.Slot(i)
-	}
-	return all
+	return slices.Collect(slot.In([]slot.Range{{Last: slot.Slot(e.topology.Count() - 1)}}))
 }
 
 // toReadBack returns the slots whose keys may have been lost or doubled.
@@ -138,16 +133,9 @@ func (e *engine) toReadBack() map[slot.Slot]bool {
 // that event or outage.
 func (e *engine) risked() map[slot.Slot]bool {
 	risked := map[slot.Slot]bool{}
-	for _, outage := range e.allOutages() {
-		if e.about.Can.Failover { // otherwise the run has not recorded the writes to these slots
-			for _, lost := range outage.risked {
-				risked[lost] = true
-			}
-		}
-	}
-	for _, s := range e.steps {
-		replaced := s.Kind == timeline.Stop && e.about.Can.Failover // if a node was stopped for long, a replica may have replaced it
-		if (replaced || s.Kind == timeline.Kill || s.Kind == timeline.Failover || s.Kind == timeline.Partition) && !s.begun.IsZero() {
+	for _, s := range append(e.allOutages(), e.steps...) {
+		replaceable := s.interruptsService() && e.about.Can.Failover // a replica may have replaced a node that was stopped or down for long
+		if (s.mayLoseWrites() || replaceable) && !s.begun.IsZero() {
 			for _, lost := range s.risked {
 				risked[lost] = true
 			}
@@ -196,7 +184,7 @@ func (e *engine) readBack(ctx context.Context, topology *slot.Topology, values V
 	}
 	out.Note = findings.Note(dropped)
 	e.fillLost(append(e.allOutages(), e.steps...), topology, &findings)
-	e.fillTolls(&findings)
+	e.fillDamage(&findings)
 	return out, nil
 }
 
@@ -220,11 +208,7 @@ func (e *engine) get(ctx context.Context, values Values, owner int, keys []strin
 	if !e.isDown(owner) {
 		return values.Get(ctx, owner, keys)
 	}
-	held := make([]Value, len(keys))
-	for i := range held {
-		held[i].Err = errAway
-	}
-	return held, nil
+	return slices.Repeat([]Value{{Err: errAway}}, len(keys)), nil
 }
 
 // findDoubled counts keys of migrated slots that exist on more than one node.
@@ -260,7 +244,7 @@ func (e *engine) findDoubled(ctx context.Context, topology *slot.Topology, findi
 		for _, s := range slots {
 			for _, key := range doubled(lists[s]) {
 				out.Doubled++
-				findings.Count(key, faults.Toll{Doubled: 1})
+				findings.Count(key, faults.Damage{Doubled: 1})
 				faults.Example(out, fmt.Sprintf("%s: on two primaries", faults.Printable(key)))
 			}
 		}
@@ -327,21 +311,13 @@ func (e *engine) listSlots(ctx context.Context, node int, slots []slot.Slot, lis
 // doubled returns the keys that are in more than one of the lists, in sorted
 // order.
 func doubled(lists [][]string) []string {
-	if len(lists) < 2 {
-		return nil
-	}
-	seen := make(map[string]int)
-	for _, list := range lists {
-		for _, key := range list {
-			seen[key]++
-		}
-	}
+	all := slices.Concat(lists...)
+	slices.Sort(all)
 	var doubled []string
-	for key, times := range seen {
-		if times > 1 {
-			doubled = append(doubled, key)
+	for i := 1; i < len(all); i++ {
+		if all[i] == all[i-1] {
+			doubled = append(doubled, all[i])
 		}
 	}
-	slices.Sort(doubled)
-	return doubled
+	return slices.Compact(doubled)
 }

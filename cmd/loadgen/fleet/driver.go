@@ -1,17 +1,16 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"slotbench/cmd/loadgen/engine"
-	"slotbench/internal/lists"
 	"slotbench/internal/request"
 	"slotbench/results"
 )
@@ -22,9 +21,9 @@ const (
 	startLead   = 20 * time.Millisecond // time from the last preparation to the start; several round trips are added to it
 )
 
-// Driver is a request.Driver whose loads are sent by the agents of a Crew.
+// Driver is a request.Driver whose loads are sent by the agents of a Group.
 type Driver struct {
-	crew  *Crew
+	group *Group
 	local request.Driver // sends the loads that agents can't send
 	phase int
 
@@ -43,8 +42,8 @@ var _ engine.Fleet = (*Driver)(nil)
 
 // NewDriver prepares the agents for a run. setup describes the run. local sends
 // the loads that agents can't send.
-func NewDriver(ctx context.Context, crew *Crew, setup []byte, local request.Driver) (*Driver, error) {
-	d := &Driver{crew: crew, local: local, clocks: make([]clockAccount, len(crew.members))}
+func NewDriver(ctx context.Context, group *Group, setup []byte, local request.Driver) (*Driver, error) {
+	d := &Driver{group: group, local: local, clocks: make([]clockAccount, len(group.members))}
 	err := d.tell(ctx, message{Kind: kindPrepare}, setup)
 	if err = errors.Join(err, d.Lost()); err != nil {
 		return nil, errors.Join(err, d.Close())
@@ -55,9 +54,9 @@ func NewDriver(ctx context.Context, crew *Crew, setup []byte, local request.Driv
 // each calls do for all agents at the same time, except for lost ones. If an
 // agent is lost during the call, each returns no error for it; Lost reports it.
 func (d *Driver) each(do func(*member) error) error {
-	faults := make([]error, len(d.crew.members))
+	faults := make([]error, len(d.group.members))
 	var all sync.WaitGroup
-	for i, m := range d.crew.members {
+	for i, m := range d.group.members {
 		if m.gone() == nil {
 			all.Go(func() {
 				if err := do(m); m.gone() == nil {
@@ -71,7 +70,7 @@ func (d *Driver) each(do func(*member) error) error {
 }
 
 // Workers returns the number of agents.
-func (d *Driver) Workers() int { return len(d.crew.members) }
+func (d *Driver) Workers() int { return len(d.group.members) }
 
 // Run sends a load from this process, not from the agents.
 func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, error) {
@@ -87,12 +86,21 @@ func (d *Driver) Close() error {
 
 // Lost returns an error that names the lost agents, or nil if there are none.
 func (d *Driver) Lost() error {
-	return oneLine(lists.Map(d.crew.members, (*member).gone)...)
+	var lost []string
+	for _, m := range d.group.members {
+		if err := m.gone(); err != nil {
+			lost = append(lost, err.Error())
+		}
+	}
+	if lost == nil {
+		return nil
+	}
+	return errors.New(strings.Join(lost, "; "))
 }
 
 // Ask sends a question to all agents and returns their answers.
 func (d *Driver) Ask(ctx context.Context, question string) ([][]byte, error) {
-	answers := make([][]byte, len(d.crew.members))
+	answers := make([][]byte, len(d.group.members))
 	err := d.each(func(m *member) (err error) {
 		answers[m.index], err = m.ask(ctx, message{Kind: kindAsk}, []byte(question))
 		return err
@@ -109,10 +117,10 @@ func (d *Driver) Share(ctx context.Context, t engine.Task) (request.Tally, error
 	if err := d.start(ctx, t); err != nil {
 		return request.Tally{}, err
 	}
-	trouble := d.follow(ctx, t)
+	reasons := d.follow(ctx, t)
 	tally, err := d.collect(ctx, t)
-	if trouble != nil && !tally.TargetGone {
-		tally.Aborted = trouble.Error() // the agents only report that they were stopped; this is the reason
+	if len(reasons) > 0 && !tally.TargetGone {
+		tally.Aborted = strings.Join(reasons, "; ") // the agents only report that they were stopped, not why
 	}
 	return tally, err
 }
@@ -120,10 +128,10 @@ func (d *Driver) Share(ctx context.Context, t engine.Task) (request.Tally, error
 // start sets the time at which all agents begin the phase.
 func (d *Driver) start(ctx context.Context, t engine.Task) error {
 	round := int64(0)
-	for i, m := range d.crew.members {
+	for i, m := range d.group.members {
 		best, ok := m.clock.best()
 		if !ok {
-			return fmt.Errorf("agent %s: its clock is not known", m.card.Name)
+			return fmt.Errorf("agent %s: its clock is not known", m.info.Name)
 		}
 		d.clocks[i].used = best
 		round = max(round, best.round)
@@ -131,7 +139,7 @@ func (d *Driver) start(ctx context.Context, t engine.Task) error {
 	origin := time.Now().Add(startLead + 4*time.Duration(round))
 	t.Began(origin)
 	return d.each(func(m *member) error {
-		at := int64(origin.Sub(d.crew.base)) + d.clocks[m.index].used.offset
+		at := int64(origin.Sub(d.group.base)) + d.clocks[m.index].used.offset
 		_, err := m.ask(ctx, message{Kind: kindStart, Phase: d.phase, At: at}, nil)
 		return err
 	})
@@ -139,8 +147,13 @@ func (d *Driver) start(ctx context.Context, t engine.Task) error {
 
 // follow passes messages between the engine and the agents until all agents
 // have finished the phase. If an agent is lost or reports an error, follow
-// stops the others, and returns the reason.
-func (d *Driver) follow(ctx context.Context, t engine.Task) (trouble error) {
+// stops the others, and returns the reasons.
+func (d *Driver) follow(ctx context.Context, t engine.Task) (reasons []string) {
+	addReason := func(reason string) {
+		if !slices.Contains(reasons, reason) {
+			reasons = append(reasons, reason)
+		}
+	}
 	ticker := time.NewTicker(followEvery)
 	defer ticker.Stop()
 	stopped := false
@@ -149,83 +162,58 @@ func (d *Driver) follow(ctx context.Context, t engine.Task) (trouble error) {
 		select {
 		case <-ended:
 			ended = nil
-			trouble = context.Cause(ctx)
+			addReason(context.Cause(ctx).Error())
 		case <-ticker.C:
 		}
 		going := 0
-		for _, m := range d.crew.members {
-			state, news := m.takeNews()
+		for _, m := range d.group.members {
+			state, status := m.takeStatus()
 			switch lost := m.gone(); {
 			case lost != nil:
-				trouble = oneLine(trouble, onlyNew(trouble, lost))
+				addReason(lost.Error())
 				continue
 			case state == nil || state.Phase != d.phase:
 				going++
 				continue
 			case state.Fault != "":
-				trouble = oneLine(trouble, onlyNew(trouble, fmt.Errorf("agent %s: %s", m.card.Name, state.Fault)))
+				addReason(fmt.Sprintf("agent %s: %s", m.info.Name, state.Fault))
 			case !state.Ended:
 				going++
 			}
-			if news != nil && news.Phase == d.phase && news.Body != nil {
-				if err := t.Hear(m.index, news.Body); err != nil {
-					m.giveUp(fmt.Errorf("agent %s: %w", m.card.Name, err))
+			if status != nil && status.Phase == d.phase && status.Body != nil {
+				if err := t.AddProgress(m.index, status.Body); err != nil {
+					m.giveUp(fmt.Errorf("agent %s: %w", m.info.Name, err))
 				}
 			}
 		}
 		if going == 0 {
-			return trouble
+			return reasons
 		}
-		if tell := t.News(); tell != nil {
-			_ = d.command(message{Kind: kindTell, Phase: d.phase}, tell) // if an agent does not answer, the loop notices it
+		if tell := t.Update(); tell != nil {
+			_ = d.command(message{Kind: kindUpdate, Phase: d.phase}, tell) // if an agent does not answer, the loop notices it
 		}
-		if trouble != nil && !stopped {
+		if len(reasons) > 0 && !stopped {
 			stopped = d.command(message{Kind: kindStop, Phase: d.phase}, nil) == nil // if this fails, the loop tries again
 		}
 	}
 }
 
-// several holds errors whose texts form a single line.
-type several []error
-
-// oneLine joins errors as errors.Join does, but their texts form a single line.
-func oneLine(all ...error) error {
-	all = slices.DeleteFunc(all, func(err error) bool { return err == nil })
-	if len(all) < 2 {
-		return errors.Join(all...)
-	}
-	return several(all)
-}
-
-func (s several) Error() string {
-	return strings.Join(lists.Map(s, error.Error), "; ")
-}
-
-func (s several) Unwrap() []error { return s }
-
-// onlyNew returns err, or nil if known already contains err.
-func onlyNew(known, err error) error {
-	if known != nil && errors.Is(known, err) {
-		return nil
-	}
-	return err
-}
-
 // command sends a message to all agents. It also works when the run has been
 // interrupted.
 func (d *Driver) command(m message, body []byte) error {
-	ctx, cancel := context.WithTimeout(context.Background(), d.crew.link.pace.Lost)
+	ctx, cancel := context.WithTimeout(context.Background(), d.group.link.pace.Lost)
 	defer cancel()
 	return d.tell(ctx, m, body)
 }
 
-// takeNews returns an agent's latest state. It also returns the latest message
-// with progress, unless an earlier call has already returned that message.
-func (m *member) takeNews() (state, news *message) {
+// takeStatus returns an agent's latest state. It also returns the latest
+// message with progress, unless an earlier call has already returned that
+// message.
+func (m *member) takeStatus() (state, status *message) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	state, news, m.news = m.state, m.news, nil
-	return state, news
+	state, status, m.status = m.state, m.status, nil
+	return state, status
 }
 
 // collectLimit limits how long fetching the agents' reports may take.
@@ -238,7 +226,7 @@ func (d *Driver) collect(ctx context.Context, t engine.Task) (request.Tally, err
 	defer cancel()
 	var all request.Tally
 	var faults []error
-	reports := make([][]byte, len(d.crew.members))
+	reports := make([][]byte, len(d.group.members))
 	refused := make([]error, len(reports))
 	_ = d.each(func(m *member) error { // the loop below handles the error of each agent
 		reports[m.index], refused[m.index] = m.ask(ctx, message{Kind: kindReport, Phase: d.phase}, nil)
@@ -247,26 +235,26 @@ func (d *Driver) collect(ctx context.Context, t engine.Task) (request.Tally, err
 		}
 		return nil
 	})
-	for i, m := range d.crew.members {
+	for i, m := range d.group.members {
 		if m.gone() != nil {
 			continue
 		}
 		err := refused[i]
 		if err == nil {
-			err = t.Take(i, reports[i])
+			err = t.AddReport(i, reports[i])
 		}
 		reports[i] = nil
 		if err != nil {
-			m.giveUp(fmt.Errorf("the measurements of agent %s are missing: %w", m.card.Name, err))
+			m.giveUp(fmt.Errorf("the measurements of agent %s are missing: %w", m.info.Name, err))
 			continue
 		}
-		state, _ := m.takeNews()
-		tally, err := decodeTally(state.Tally)
-		if err != nil {
+		state, _ := m.takeStatus()
+		tally, err := unpack[request.Tally](state.Tally)
+		if err != nil && len(state.Tally) > 0 { // an agent that has not yet reported its end has sent no tally
 			return all, err
 		}
 		if state.Fault != "" {
-			faults = append(faults, fmt.Errorf("agent %s: %s", m.card.Name, state.Fault))
+			faults = append(faults, fmt.Errorf("agent %s: %s", m.info.Name, state.Fault))
 		}
 		all = join(all, tally)
 	}
@@ -283,7 +271,7 @@ func (d *Driver) checkClock(ctx context.Context, m *member) {
 	defer d.mu.Unlock()
 	account := &d.clocks[m.index]
 	now, _ := m.clock.best()
-	drift := int64(math.Abs(float64(now.offset - account.used.offset)))
+	drift := int64(time.Duration(now.offset - account.used.offset).Abs())
 	account.errorNanos = max(account.errorNanos, account.used.round/2, drift+now.round/2)
 	account.offsetNanos = now.wall
 }
@@ -293,9 +281,9 @@ func (d *Driver) Agents() []results.Agent {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var all []results.Agent
-	for i, m := range d.crew.members {
+	for i, m := range d.group.members {
 		agent := results.Agent{
-			Name: m.card.Name, CPUs: m.card.CPUs,
+			Name: m.info.Name, CPUs: m.info.CPUs,
 			ClockOffsetMillis: float64(d.clocks[i].offsetNanos) / 1e6,
 			ClockErrorMicros:  float64(d.clocks[i].errorNanos) / 1e3,
 			RoundTripMicros:   float64(d.clocks[i].used.round) / 1e3,
@@ -314,4 +302,19 @@ func (d *Driver) tell(ctx context.Context, m message, body []byte) error {
 		_, err := to.ask(ctx, m, body)
 		return err
 	})
+}
+
+// join adds an agent's tally t to all, the sum of the other agents' tallies.
+// The times of both must have the same origin.
+func join(all, t request.Tally) request.Tally {
+	all.End, all.DrainEnd = max(all.End, t.End), max(all.DrainEnd, t.DrainEnd)
+	all.Sent += t.Sent
+	all.BusyShare = append(all.BusyShare, t.BusyShare...)
+	all.CPUNanos = append(all.CPUNanos, t.CPUNanos...)
+	all.Spinning = all.Spinning || t.Spinning
+	all.TargetGone = all.TargetGone || t.TargetGone
+	all.Connections += t.Connections
+	all.Dropped += t.Dropped
+	all.Aborted = cmp.Or(all.Aborted, t.Aborted)
+	return all
 }

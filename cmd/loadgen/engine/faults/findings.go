@@ -1,8 +1,10 @@
 package faults
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 
 	"slotbench/internal/slot"
 	"slotbench/results"
@@ -20,21 +22,21 @@ type Findings struct {
 	Evicts                      bool // some node has evicted keys, so a missing key may not be a lost write
 	firstError                  error
 	Risked                      map[slot.Slot]bool
-	BySlot                      map[slot.Slot]Toll
+	BySlot                      map[slot.Slot]Damage
 }
 
-// Toll counts the damaged keys of a slot: those that were lost, those that
+// Damage counts the damaged keys of a slot: those that were lost, those that
 // exist on two nodes, and those whose state is unknown.
-type Toll struct{ Lost, Doubled, Unknown int64 }
+type Damage struct{ Lost, Doubled, Unknown int64 }
 
 // Count adds the counts in more to the slot of a key.
-func (f *Findings) Count(key string, more Toll) {
+func (f *Findings) Count(key string, more Damage) {
 	if f.BySlot == nil {
-		f.BySlot = map[slot.Slot]Toll{}
+		f.BySlot = map[slot.Slot]Damage{}
 	}
 	s := slot.Of([]byte(key))
 	sum := f.BySlot[s]
-	f.BySlot[s] = Toll{sum.Lost + more.Lost, sum.Doubled + more.Doubled, sum.Unknown + more.Unknown}
+	f.BySlot[s] = Damage{sum.Lost + more.Lost, sum.Doubled + more.Doubled, sum.Unknown + more.Unknown}
 }
 
 // Add judges the value that the owner of a key returned, and counts the result
@@ -44,11 +46,9 @@ func (f *Findings) Add(key string, a *Account, value []byte, present bool, unrea
 	if unread != nil {
 		out.Keys++
 		out.Unknown++
-		f.Count(key, Toll{Unknown: 1})
+		f.Count(key, Damage{Unknown: 1})
 		f.unreadable++
-		if f.firstError == nil {
-			f.firstError = unread
-		}
+		f.firstError = cmp.Or(f.firstError, unread)
 		return
 	}
 	if a.Misreported(key, value) {
@@ -71,7 +71,7 @@ func (f *Findings) Add(key string, a *Account, value []byte, present bool, unrea
 		f.present++
 	case FoundUnknown:
 		out.Unknown++
-		f.Count(key, Toll{Unknown: 1})
+		f.Count(key, Damage{Unknown: 1})
 	case FoundLost:
 		f.lost(key, text, out)
 	}
@@ -97,7 +97,7 @@ func (f *Findings) Unowned(key string, out *results.Integrity) {
 // lost counts a key whose last acknowledged write is missing.
 func (f *Findings) lost(key, text string, out *results.Integrity) {
 	out.Lost++
-	f.Count(key, Toll{Lost: 1})
+	f.Count(key, Damage{Lost: 1})
 	if f.Risked[slot.Of([]byte(key))] {
 		out.LostToEvents++
 	}
@@ -107,22 +107,18 @@ func (f *Findings) lost(key, text string, out *results.Integrity) {
 // Note describes the keys that were not checked, or not fully. dropped is the
 // number of writes that the Ledger did not record.
 func (f *Findings) Note(dropped int64) string {
-	var parts []byte
-	add := func(n int64, format string) {
-		if n == 0 {
-			return
+	var parts []string
+	add := func(n int64, format string, args ...any) {
+		if n > 0 {
+			parts = append(parts, fmt.Sprintf(format, append([]any{n}, args...)...))
 		}
-		if len(parts) > 0 {
-			parts = append(parts, "; "...)
-		}
-		parts = fmt.Appendf(parts, format, n)
 	}
 	add(f.present, "of %d keys only the presence was checked: some write left no version in them")
 	add(f.exempt, "%d keys were left out: the load deletes them or lets them expire")
 	add(f.evicted, "%d keys were left out: they are gone, and nodes have evicted keys")
-	add(f.unreadable, "%d keys could not be read: "+fmt.Sprint(f.firstError))
+	add(f.unreadable, "%d keys could not be read: %v", f.firstError)
 	add(dropped, "%d writes to keys beyond the ledger's limit were not followed")
-	return string(parts)
+	return strings.Join(parts, "; ")
 }
 
 // Example adds a text about a lost or doubled key to the record, unless the
