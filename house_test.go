@@ -115,7 +115,7 @@ func TestImportArrows(t *testing.T) {
 // TestForbiddenArrows checks that forbidden finds wrong imports.
 func TestForbiddenArrows(t *testing.T) {
 	for _, a := range []arrow{
-		{"internal/slot", "server/store"},
+		{"internal/redis/slot", "server/store"},
 		{"workloads", "targets"},
 		{"targets/reference", "server/node"},
 		{"results", "workloads"},

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"slotbench/internal/human"
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
 )
 
 // terminalWidth is the longest line that Terminal writes, except for a single

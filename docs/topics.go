@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/human"
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
 )
 
 // AddTopics adds a help topic for each page of the manual; "PROGRAM help TOPIC" prints

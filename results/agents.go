@@ -1,6 +1,6 @@
 package results
 
-import "slotbench/internal/request"
+import "slotbench/internal/load/request"
 
 // Agent is one of several machines that sent the load together.
 type Agent struct {

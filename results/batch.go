@@ -3,8 +3,8 @@ package results
 import (
 	"math"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // groups divides a batch into groups of requests that differ only in their

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // seen is a request sink that keeps the keys of its requests.

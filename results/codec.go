@@ -8,7 +8,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // codec writes the content of a recorder, or reads it. Each type has one

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 // Delivery compares the messages that were sent to one group of receivers with

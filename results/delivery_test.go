@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 )
 
 // deliveryBase is the time at which the tests' clocks begin.

@@ -1,6 +1,6 @@
 package results
 
-import "slotbench/internal/request"
+import "slotbench/internal/load/request"
 
 // Library describes the client library that sent the load, and divides the time
 // of its requests into parts. Each distribution contains only the requests for

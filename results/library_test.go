@@ -3,7 +3,7 @@ package results
 import (
 	"testing"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 func TestStagesSplitTheTime(t *testing.T) {

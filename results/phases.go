@@ -1,6 +1,6 @@
 package results
 
-import "slotbench/internal/request"
+import "slotbench/internal/load/request"
 
 // MeasuredPhase is a part of the measurement with its own offered load. It
 // begins after all requests of the phase before have ended. Requests that

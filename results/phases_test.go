@@ -5,8 +5,8 @@ import (
 	"reflect"
 	"testing"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // TestPhasesAddUp records the same requests in one phase and in three. Both

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // RecorderOptions configures a Recorder. A zero field has the default that its

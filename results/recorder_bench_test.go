@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // traffic returns n requests similar to those of a run on three nodes. They are

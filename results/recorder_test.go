@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 const second = int64(time.Second)

@@ -3,7 +3,7 @@ package results
 import (
 	"slices"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 )
 
 // Replication shows how far the replicas were behind their primaries during the

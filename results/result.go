@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/request"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
 )
 
 // TopSlots and TopTags are the numbers of hottest slots and hash tags that a

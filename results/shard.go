@@ -5,8 +5,8 @@ import (
 	"math"
 	"sync/atomic"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // publishEvery is the number of requests after which a worker updates the

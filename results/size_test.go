@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // maxHourBytes is the largest accepted size of the record of a run that takes

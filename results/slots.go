@@ -4,9 +4,9 @@ import (
 	"math"
 	"math/bits"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // BySlot holds further figures by slot. The position in a list is the slot, as

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // TestSlotCells checks that every time lies between the edges of its cell, and

@@ -7,7 +7,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 // stateVersion is the version of the format in which State writes a recorder's

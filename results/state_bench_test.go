@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 // BenchmarkMergeAgents merges the records of 64 agents. Each agent ran for an

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // stateOptions returns options for a recorder that examines the tag of every

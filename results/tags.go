@@ -8,9 +8,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"slotbench/internal/hash"
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/hash"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 )
 
 // The size of a tag sketch. It holds up to tagSets × tagWays tags.

@@ -3,7 +3,7 @@ package results
 import (
 	"testing"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 // noisy reports the second half of every millisecond as disturbed. The test

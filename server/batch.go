@@ -1,8 +1,8 @@
 package server
 
 import (
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/command"
 	"slotbench/server/store"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/server/command"
 	"slotbench/server/journal"
 	"slotbench/server/store"

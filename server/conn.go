@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 	"slotbench/server/command"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/command"
 	"slotbench/server/store"
 )

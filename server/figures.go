@@ -1,7 +1,7 @@
 package server
 
 import (
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/server/command"
 )
 

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/command"
 	"slotbench/server/store"
 )

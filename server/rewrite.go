@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/process"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/process"
 	"slotbench/server/configfile"
 )
 

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/command"
 	"slotbench/server/script"
 )

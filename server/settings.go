@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 )
 
 // settings gives CONFIG access to the configuration.

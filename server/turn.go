@@ -3,7 +3,7 @@ package server
 import (
 	"slices"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 	"slotbench/server/command"
 	"slotbench/server/store"
 )

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // Member describes one server of a cluster. Each Member comes from the server

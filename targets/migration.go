@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 )
 
 // Strategy is a method of moving slots to another node.

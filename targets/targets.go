@@ -10,7 +10,7 @@ import (
 	"errors"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // ErrUnsupported is the error of a target that cannot make a requested change.

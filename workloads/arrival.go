@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 // Arrival is the process that determines when requests are due.

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 // TestBatchesEqualSingleRequests checks that requests made in batches equal the

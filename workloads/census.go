@@ -8,8 +8,8 @@ import (
 	"math/bits"
 	"strconv"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 )
 
 // Census counts a sample of the sent requests by family and operation, so that a

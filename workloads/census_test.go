@@ -6,8 +6,8 @@ import (
 	"reflect"
 	"testing"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // TestKeysAreReadBack parses every key of every preset and of the tests' own

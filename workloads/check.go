@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 )
 
 // answerCheck says which parts of a command's answer are values.

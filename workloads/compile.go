@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // Options changes a spec for one run. A zero field leaves the spec as it is.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/request"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
 )
 
 func (w *Workload) compileOperations() {

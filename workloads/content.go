@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 // The kinds of content of values.

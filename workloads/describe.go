@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/request"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
 )
 
 // DescribeAll lists the presets for people: a line for each, under the titles of

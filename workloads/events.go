@@ -3,7 +3,7 @@ package workloads
 import (
 	"fmt"
 
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/timeline"
 )
 
 // validateEvents checks every event of the timeline.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/timeline"
 )
 
 const eventful = `name: eventful

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/hash"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/hash"
+	"slotbench/internal/redis/slot"
 )
 
 // family is a compiled Family. It makes the names of the keys, and finds the

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/resp"
 )
 
 // TestFootprintsAgainstServers fills real servers, and compares the memory that

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/human"
-	"slotbench/internal/keyspec"
+	"slotbench/internal/redis/keyspec"
+	"slotbench/internal/text/human"
 )
 
 // A form is a command with placeholders for the parts that change from request

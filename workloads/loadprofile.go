@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 // Profile is an offered load that changes over time, in requests a second. It

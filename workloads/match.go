@@ -3,7 +3,7 @@ package workloads
 import (
 	"math/bits"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // match parses a key of the family and returns the numbers of the key and of

@@ -15,8 +15,8 @@ import (
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 
-	"slotbench/internal/human"
-	"slotbench/internal/unpack"
+	"slotbench/internal/keys/unpack"
+	"slotbench/internal/text/human"
 )
 
 // Parse reads a workload file. The error is a *Faults with the line and column

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // validFile is a file without faults. The test cases below change parts of it.

@@ -4,7 +4,7 @@ import (
 	"math/bits"
 	"sync"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // placeDigits is the number of octal digits that can move any key to any slot.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"math"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 )
 
 // popularity draws the key of a family for the next request. All streams share

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 )
 
 // preload makes the requests of one part of the preload. It writes each key

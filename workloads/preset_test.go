@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write testdata/presets.txt anew")

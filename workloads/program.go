@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strconv"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 )
 
 // program is a compiled operation, or one step of it: the constant bytes and the

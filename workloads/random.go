@@ -5,7 +5,7 @@ import (
 	"math/bits"
 	"math/rand/v2"
 
-	"slotbench/internal/hash"
+	"slotbench/internal/base/hash"
 )
 
 // random is the random generator of one stream: a PCG with methods for several

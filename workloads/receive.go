@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 // The limits of receivers, and their defaults.

@@ -3,7 +3,7 @@ package workloads
 import (
 	"math"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 )
 
 // Sent compares the sent requests with the workload. The figures come from the

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 )
 
 // MaxValueBytes is the size of the longest value that a workload makes.

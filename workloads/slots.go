@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 )
 
 // tagTerm describes a number of keys in one slot, divided evenly among some

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // TestDigitsReachEverySlot moves keys with different texts before and after the

@@ -1,6 +1,6 @@
 package workloads
 
-import "slotbench/internal/slot"
+import "slotbench/internal/redis/slot"
 
 // maxExpectedKeys limits the size of families whose probabilities are computed
 // for each key. This takes about a second for the largest family.

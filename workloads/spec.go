@@ -3,8 +3,8 @@ package workloads
 import (
 	"cmp"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // The limits of a spec.
@@ -64,7 +64,7 @@ type Spec struct {
 
 	Phases []Phase     `yaml:"phases,omitempty" json:"phases,omitempty"` // load over time; without phases, it is constant
 	Run    Suggestions `yaml:"run,omitempty" json:"run,omitzero"`
-	Events []string    `yaml:"events,omitempty" json:"events,omitempty"` // changes to the target during the load; see internal/timeline
+	Events []string    `yaml:"events,omitempty" json:"events,omitempty"` // changes to the target during the load; see internal/load/timeline
 }
 
 // Family describes keys that share a name template.

@@ -3,7 +3,7 @@ package workloads
 import (
 	"strings"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // stencil is the beginning of a frame up to the end of a key whose number

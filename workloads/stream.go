@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 )
 
 // stream makes the requests of one logical stream.

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // everything is a workload with every command, template form and size.

@@ -4,7 +4,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // tagging distributes a family's keys over hash tags whose sizes follow Zipf's

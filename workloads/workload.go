@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sort"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/request"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
 )
 
 // Ops returns the operations, indexed by request.Op. The last one is the

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/human"
+	"slotbench/internal/text/human"
 )
 
 //go:embed presets/*.yaml

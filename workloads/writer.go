@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // The initial values of counters are below counterBelow.

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/human"
-	"slotbench/internal/keyset"
-	"slotbench/internal/lists"
-	"slotbench/internal/rdb"
-	"slotbench/internal/rebalance"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
 )
 
 // advice recommends a change of some keys.

@@ -17,10 +17,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"slotbench/internal/human"
-	"slotbench/internal/keyset"
-	"slotbench/internal/resp"
-	"slotbench/internal/template"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/template"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/text/human"
 )
 
 const anonymizeExamples = `  # keys that you can share; without --secret nobody can repeat the names

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/human"
-	"slotbench/internal/keyset"
-	"slotbench/internal/lists"
-	"slotbench/internal/rebalance"
-	"slotbench/internal/sketch"
-	"slotbench/internal/slot"
-	"slotbench/internal/template"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/keys/sketch"
+	"slotbench/internal/keys/template"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
 )
 
 // attributionReport explains why one node has the largest load by a measure.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes/scripted"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/rebalance"
-	"slotbench/internal/slot"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
 	"slotbench/targets/redis/redistest"

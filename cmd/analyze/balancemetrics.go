@@ -5,8 +5,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"slotbench/internal/cli"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/cli"
 	"slotbench/targets/tend"
 )
 

@@ -7,9 +7,9 @@ import (
 	"math"
 	"slices"
 
-	"slotbench/internal/human"
-	"slotbench/internal/keyset"
-	"slotbench/internal/slot"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/keyset"
+	"slotbench/internal/keys/keyset"
 )
 
 // TestSizeMismatchNamesTheNode checks a node whose keys have other sizes than

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/human"
-	"slotbench/internal/rebalance"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/text/human"
 )
 
 // The ways to measure the sizes of slots.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"slotbench/internal/endpoint"
-	"slotbench/internal/human"
-	"slotbench/internal/rebalance"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/text/human"
 )
 
 // balanceTimes holds the flags that decide when slots move.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 )
 
 // Sizes on the cluster bus in bytes. A ping has a header, which contains the

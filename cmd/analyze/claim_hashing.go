@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"sync"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/rebalance"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/slot"
 )
 
 // claimSeed is the seed of every random number in a claim.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strconv"
 
-	"slotbench/internal/rebalance"
-	"slotbench/internal/slot"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/slot"
 )
 
 // placementRows holds claims about the distribution of keys and slots over

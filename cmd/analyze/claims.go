@@ -15,8 +15,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/human"
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
 )
 
 // claimVerdict is the result of comparing a claim with the computed figures.

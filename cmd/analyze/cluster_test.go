@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/keyset"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes/scripted"
 )
 

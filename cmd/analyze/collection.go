@@ -4,11 +4,11 @@ import (
 	"errors"
 	"time"
 
-	"slotbench/internal/keyset"
-	"slotbench/internal/partfile"
-	"slotbench/internal/rdb"
-	"slotbench/internal/slot"
-	"slotbench/internal/template"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/partfile"
+	"slotbench/internal/keys/template"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/slot"
 )
 
 // partTop is the number of the heaviest keys that a part lists for each

@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/human"
-	"slotbench/internal/keyset"
-	"slotbench/internal/slot"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
 )
 
 const dumpExamples = `  # one row per key, for a spreadsheet or a database

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"slotbench/internal/keyset"
-	"slotbench/internal/rdb"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 )
 
 // filterFlags holds the flags that select keys of the inputs.

@@ -10,8 +10,8 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/human"
-	"slotbench/internal/template"
+	"slotbench/internal/keys/template"
+	"slotbench/internal/text/human"
 	"slotbench/workloads"
 	"slotbench/workloads/profile"
 )

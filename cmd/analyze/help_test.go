@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"slotbench/internal/cli"
+	"slotbench/internal/text/cli"
 )
 
 func TestHelpFitsATerminal(t *testing.T) {

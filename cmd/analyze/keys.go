@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"slotbench/internal/keyset"
-	"slotbench/internal/slot"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/slot"
 )
 
 const keysExamples = `  # what fills the memory? as a table, and as a page to look at

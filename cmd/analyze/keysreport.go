@@ -7,12 +7,12 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"slotbench/internal/keyset"
-	"slotbench/internal/lists"
-	"slotbench/internal/rebalance"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
-	"slotbench/internal/template"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/keys/template"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 )
 
 // report is the report of analyze keys, and its JSON output.

@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/human"
-	"slotbench/internal/keyset"
-	"slotbench/internal/lists"
-	"slotbench/internal/rebalance"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/text/human"
 )
 
 // document returns the report in a readable form, with the answer first. The

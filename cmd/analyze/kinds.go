@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/human"
-	"slotbench/internal/keyset"
-	"slotbench/internal/lists"
-	"slotbench/internal/partfile"
-	"slotbench/internal/rdb"
-	"slotbench/internal/template"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/partfile"
+	"slotbench/internal/keys/template"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/text/human"
 )
 
 // kinds counts keys by the form of their names, with a counter for each reading

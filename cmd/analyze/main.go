@@ -2,8 +2,8 @@
 // nodes and hash tags. It also plans which slots to move for balance, and writes
 // workloads of the same shape.
 //
-// This package contains the flags, the wiring and the output. internal/keyset
-// reads the inputs; internal/rebalance and internal/template do the
+// This package contains the flags, the wiring and the output. internal/keys/keyset
+// reads the inputs; internal/keys/rebalance and internal/keys/template do the
 // calculations.
 package main
 
@@ -18,10 +18,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"slotbench/docs"
-	"slotbench/internal/cli"
-	"slotbench/internal/endpoint"
-	"slotbench/internal/human"
-	"slotbench/internal/process"
+	"slotbench/internal/base/process"
+	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/text/cli"
+	"slotbench/internal/text/human"
 )
 
 // The exit codes.

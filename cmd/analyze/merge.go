@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/keyset"
-	"slotbench/internal/partfile"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/partfile"
 )
 
 const mergeExamples = `  # on each machine, where its dump lies

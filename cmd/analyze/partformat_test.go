@@ -35,7 +35,7 @@ func TestVersion1StaysReadable(t *testing.T) {
 // field of a part.
 func TestPartFormatIsDescribed(t *testing.T) {
 	text := ""
-	for _, path := range []string{"../../docs/part-format.md", "../../internal/partfile/FIELDS.md"} {
+	for _, path := range []string{"../../docs/part-format.md", "../../internal/keys/partfile/FIELDS.md"} {
 		page, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -51,7 +51,7 @@ func TestPartFormatIsDescribed(t *testing.T) {
 	for _, part := range parts {
 		fieldsOf(decode(t, unpacked(t, part)), func(name string) {
 			if !strings.Contains(text, "`"+name+"`") {
-				t.Errorf("internal/partfile/FIELDS.md does not name %s", name)
+				t.Errorf("internal/keys/partfile/FIELDS.md does not name %s", name)
 			}
 		})
 	}

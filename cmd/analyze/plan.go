@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/human"
-	"slotbench/internal/keyset"
-	"slotbench/internal/rebalance"
-	"slotbench/internal/slot"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
 )
 
 const planExamples = `  # which slots to move so that 12 nodes hold as many bytes, and at what cost?

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/rebalance"
-	"slotbench/internal/slot"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/slot"
 )
 
 func TestPlanGolden(t *testing.T) {

@@ -13,9 +13,9 @@ import (
 	"time"
 	_ "time/tzdata" // windows can name a time zone, and some machines lack the list of zones
 
-	"slotbench/internal/keyset"
-	"slotbench/internal/rebalance"
-	"slotbench/internal/slot"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/slot"
 )
 
 // measure is a quantity that a plan can balance: a measure of keyset, or the

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"strings"
 
-	"slotbench/internal/clustermap"
-	"slotbench/internal/endpoint"
-	"slotbench/internal/keyset"
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/clustermap"
+	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/slot"
 )
 
 // maxOpenShown is the largest number of ranges of open slots in a message.

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/keyset"
-	"slotbench/internal/lists"
-	"slotbench/internal/rebalance"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/slot"
 )
 
 // planReport is the report of analyze plan, and its JSON output.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/human"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
 )
 
 // document returns the plan in a readable form, with the answer first.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"slotbench/internal/human"
+	"slotbench/internal/text/human"
 )
 
 // printableReport is a report that print can write. Its JSON output is the value itself.

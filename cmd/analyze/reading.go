@@ -11,11 +11,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"slotbench/internal/cli"
-	"slotbench/internal/human"
-	"slotbench/internal/keyset"
-	"slotbench/internal/partfile"
-	"slotbench/internal/slot"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/partfile"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/cli"
+	"slotbench/internal/text/human"
 	"slotbench/targets/redis"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strconv"
 
-	"slotbench/internal/hash"
-	"slotbench/internal/rebalance"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/hash"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/slot"
 )
 
 // scheme assigns keys to nodes, which are numbered from 0. Hash slots are one

@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/human"
-	"slotbench/internal/keyset"
-	"slotbench/internal/rebalance"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/text/human"
 )
 
 const schemesExamples = `  # a million keys user:0, user:1, … on 12 nodes, then on 13

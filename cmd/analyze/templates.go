@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/human"
-	"slotbench/internal/keyset"
-	"slotbench/internal/partfile"
-	"slotbench/internal/rdb"
-	"slotbench/internal/slot"
-	"slotbench/internal/template"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/partfile"
+	"slotbench/internal/keys/template"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
 )
 
 const templatesExamples = `  # how are keys named, and which names take the memory?

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/keyset"
-	"slotbench/internal/slot"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/slot"
 )
 
 const topExamples = `  # the 20 largest keys of a dump; its 100 longest hashes

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/keyset"
+	"slotbench/internal/keys/keyset"
 )
 
 // rankedBy runs analyze top and returns its report.

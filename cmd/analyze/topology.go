@@ -7,9 +7,9 @@ import (
 	"os"
 	"slices"
 
-	"slotbench/internal/clustermap"
-	"slotbench/internal/keyset"
-	"slotbench/internal/slot"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/clustermap"
+	"slotbench/internal/redis/slot"
 )
 
 // maxTopologyBytes is the largest number of bytes to read from a topology's

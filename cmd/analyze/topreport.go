@@ -5,10 +5,10 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/human"
-	"slotbench/internal/keyset"
-	"slotbench/internal/rdb"
-	"slotbench/internal/slot"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
 )
 
 // topReport is the report of analyze top.

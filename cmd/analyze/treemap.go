@@ -8,8 +8,8 @@ import (
 	"math"
 	"strings"
 
-	"slotbench/internal/human"
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
 )
 
 //go:embed page.html

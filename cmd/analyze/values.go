@@ -6,9 +6,9 @@ import (
 	"math"
 	"strings"
 
-	"slotbench/internal/human"
-	"slotbench/internal/keyset"
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/text/human"
 )
 
 // valuesReport holds the keys by type and by time to live.

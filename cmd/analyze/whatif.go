@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strconv"
 
-	"slotbench/internal/human"
-	"slotbench/internal/keyset"
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/text/human"
 )
 
 // whatIfRow holds the outcome for one number of nodes.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"slotbench/cmd/loadgen/engine"
-	"slotbench/internal/human"
+	"slotbench/internal/text/human"
 	"slotbench/targets/nodes"
 )
 

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // ending is a test case: one way in which a run on an attached cluster can end.

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"slotbench/internal/human"
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
 	"slotbench/targets/nodes"
 	"slotbench/targets/tend"
 	"slotbench/targets/tend/transfer"

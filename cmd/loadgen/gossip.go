@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/results/report"
 )
 

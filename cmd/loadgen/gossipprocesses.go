@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/results/report"
 	"slotbench/targets"
 	"slotbench/targets/nodes"

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine/machine"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/results/report"
 	"slotbench/server/sim"
 )

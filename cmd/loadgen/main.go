@@ -20,9 +20,9 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine"
-	"slotbench/internal/cli"
-	"slotbench/internal/endpoint"
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/text/cli"
 	"slotbench/server/node"
 	"slotbench/targets/launch"
 	"slotbench/targets/null"

@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"slotbench/cmd/loadgen/engine"
-	"slotbench/internal/cli"
+	"slotbench/internal/text/cli"
 	"slotbench/results"
 )
 

@@ -14,9 +14,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/endpoint"
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/results/report"
 	"slotbench/targets"

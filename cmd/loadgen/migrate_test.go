@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/workloads"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 	"slotbench/results/report"
 	"slotbench/workloads"
 )

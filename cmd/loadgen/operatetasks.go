@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 	"slotbench/results/report"
 )
 

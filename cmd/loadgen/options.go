@@ -11,8 +11,8 @@ import (
 
 	"slotbench/cmd/loadgen/engine"
 	"slotbench/cmd/loadgen/engine/machine"
-	"slotbench/internal/process"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/process"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/workloads"
 )

@@ -15,8 +15,8 @@ import (
 
 	"slotbench/cmd/loadgen/engine"
 	"slotbench/cmd/loadgen/fleet"
-	"slotbench/internal/endpoint"
-	"slotbench/internal/process"
+	"slotbench/internal/base/process"
+	"slotbench/internal/redis/endpoint"
 )
 
 // tokenVariable is an environment variable. It holds the token if the user does

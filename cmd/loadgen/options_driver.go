@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/cmd/loadgen/engine"
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/library"
 	"slotbench/targets/wire"

@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/resp"
-	"slotbench/internal/timeline"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/resp"
 )
 
 // serverOptions holds the values of --server-arg, the user's options for

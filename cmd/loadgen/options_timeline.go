@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine"
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/timeline"
 	"slotbench/targets"
 	"slotbench/workloads"
 )

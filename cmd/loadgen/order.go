@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/results/compare"
 )
 

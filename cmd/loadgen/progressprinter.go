@@ -11,7 +11,7 @@ import (
 	"golang.org/x/term"
 
 	"slotbench/cmd/loadgen/engine"
-	"slotbench/internal/human"
+	"slotbench/internal/text/human"
 )
 
 // progressPrinter prints the progress of a command on stderr. On a terminal, it

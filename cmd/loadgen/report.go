@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/human"
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/compare"
 	"slotbench/results/report"

@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/docs"
-	"slotbench/internal/cli"
-	"slotbench/internal/endpoint"
-	"slotbench/internal/human"
-	"slotbench/internal/process"
+	"slotbench/internal/base/process"
+	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/text/cli"
+	"slotbench/internal/text/human"
 	"slotbench/targets/redis"
 	"slotbench/workloads"
 )

@@ -16,8 +16,8 @@ import (
 
 	"slotbench/cmd/loadgen/engine"
 	"slotbench/cmd/loadgen/engine/machine"
-	"slotbench/internal/endpoint"
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/endpoint"
 	"slotbench/results"
 	"slotbench/results/compare"
 	"slotbench/results/report"

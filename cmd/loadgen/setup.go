@@ -6,8 +6,8 @@ import (
 
 	"slotbench/cmd/loadgen/engine"
 	"slotbench/cmd/loadgen/engine/machine"
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/goredis"
 	"slotbench/targets/receive"

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/cmd/loadgen/engine"
-	"slotbench/internal/cli"
-	"slotbench/internal/endpoint"
+	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/text/cli"
 	"slotbench/targets"
 	"slotbench/targets/dragonfly"
 	"slotbench/targets/redis"

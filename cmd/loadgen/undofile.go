@@ -12,8 +12,8 @@ import (
 	"regexp"
 	"strings"
 
-	"slotbench/internal/cli"
-	"slotbench/internal/endpoint"
+	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/text/cli"
 	"slotbench/targets"
 	"slotbench/targets/tend"
 )

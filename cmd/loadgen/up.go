@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 

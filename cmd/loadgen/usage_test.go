@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/cmd/loadgen/engine"
-	"slotbench/internal/process"
+	"slotbench/internal/base/process"
 	"slotbench/workloads"
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"slotbench/cmd/loadgen/engine"
-	"slotbench/internal/endpoint"
+	"slotbench/internal/redis/endpoint"
 	"slotbench/results/compare"
 	"slotbench/workloads"
 )

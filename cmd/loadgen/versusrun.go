@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"slotbench/cmd/loadgen/engine"
-	"slotbench/internal/human"
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/compare"
 )

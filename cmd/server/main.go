@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"slotbench/docs"
-	"slotbench/internal/cli"
+	"slotbench/internal/text/cli"
 	"slotbench/server"
 	"slotbench/server/node"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/results"
 )
 

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/results"
 )
 

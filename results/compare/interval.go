@@ -11,7 +11,7 @@ import (
 	"gonum.org/v1/gonum/stat/combin"
 	"gonum.org/v1/gonum/stat/distuv"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 )
 
 // The parameters of intervals.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/results"
 )
 

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/results"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"gonum.org/v1/gonum/stat/distuv"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/results"
 )
 

@@ -5,7 +5,7 @@ import (
 	"io"
 	"slices"
 
-	"slotbench/internal/human"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 

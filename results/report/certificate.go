@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/human"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/report/chart"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/human"
+	"slotbench/internal/text/human"
 	"slotbench/results/compare"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"slotbench/internal/human"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/report/chart"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"io"
 
-	"slotbench/internal/human"
+	"slotbench/internal/text/human"
 )
 
 // GossipRow holds the cost of the cluster bus, on which nodes exchange

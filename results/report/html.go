@@ -13,8 +13,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"slotbench/internal/human"
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/report/chart"
 )

@@ -19,8 +19,8 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/results/compare"
 )

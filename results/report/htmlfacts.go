@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/human"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 

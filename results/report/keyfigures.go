@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/human"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/human"
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 

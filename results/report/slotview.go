@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/human"
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/report/chart"
 )

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"slotbench/internal/human"
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 

@@ -3,7 +3,7 @@ package report
 import (
 	"fmt"
 
-	"slotbench/internal/human"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/shirou/gopsutil/v3/process"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets/launch"
 	"slotbench/targets/nodes"
 )

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // Whole returns nil if the cluster is whole: every node serves requests, all

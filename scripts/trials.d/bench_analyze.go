@@ -11,7 +11,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/scripts/trial"
 )
 

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/scripts/trial"
 )
 

@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/scripts/trial"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 	"slotbench/scripts/trial"
 	"slotbench/targets"
 	"slotbench/targets/wire"

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 )
 
 // The sizes of the data that all loads use.

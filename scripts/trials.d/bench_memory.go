@@ -9,7 +9,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // baseBytes is the memory of a server without keys. The same value is used for

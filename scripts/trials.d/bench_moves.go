@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/results/report"
 	"slotbench/scripts/trial"
 )

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/scripts/trial"
 )
 

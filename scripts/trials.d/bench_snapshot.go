@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/rdb"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/rdb"
 	"slotbench/scripts/trial"
 )
 

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/results"
 	"slotbench/results/compare"
 )

@@ -16,9 +16,9 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/rdb"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/scripts/trial"
 )
 
@@ -26,8 +26,8 @@ import (
 // keys, in percent.
 const maxErrorPercent = 10
 
-// checkRDBMain checks internal/rdb against a real server. It fills the server
-// with keys of every type and encoding, and saves an RDB file. internal/rdb
+// checkRDBMain checks internal/redis/rdb against a real server. It fills the server
+// with keys of every type and encoding, and saves an RDB file. internal/redis/rdb
 // then reads the file. The number, types, encodings and memory of the keys must
 // agree with the server's own report.
 func checkRDBMain() {

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // rdbShape describes the keys of one type and encoding. Its commands create a

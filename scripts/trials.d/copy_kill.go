@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 	"slotbench/scripts/trial"
 	"slotbench/targets/tend/transfer"
 )

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/resp"
 	"slotbench/scripts/trial"
 )
 

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/human"
-	"slotbench/internal/lists"
-	"slotbench/internal/resp"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/text/human"
 	"slotbench/scripts/trial"
 	"slotbench/targets/tend/transfer"
 )

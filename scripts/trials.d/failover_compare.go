@@ -7,7 +7,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/results"
 )
 

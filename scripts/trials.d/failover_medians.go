@@ -12,7 +12,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/results"
 	"slotbench/scripts/trial"
 )

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/scripts/trial"
 	"slotbench/targets"
 	"slotbench/targets/nodes"

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/scripts/trial"
 	"slotbench/targets/nodes"
 	"slotbench/targets/tend"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 
 	"github.com/anishathalye/porcupine"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // retryPause is the longest pause after a node refused a command without naming

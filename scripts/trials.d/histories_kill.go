@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/scripts/trial"
 	"slotbench/targets"
 	"slotbench/targets/nodes"

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/scripts/trial"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // ownerChange is a change of the node that owns a key's slot. It happened

@@ -5,7 +5,7 @@ import (
 	"sort"
 	"time"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 
 	"github.com/anishathalye/porcupine"
 )

@@ -12,8 +12,8 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 	"slotbench/scripts/trial"
 	"slotbench/workloads"
 )

@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"strconv"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/resp"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/resp"
 )
 
 const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+-"

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/human"
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/scripts/trial"
 )

@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"time"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 	"slotbench/scripts/trial"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"time"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/scripts/trial"
 )
 

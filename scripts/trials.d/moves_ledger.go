@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // kinds holds, for each type of key, the command that adds an entry, the

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/scripts/trial"
 )
 

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"slotbench/internal/human"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/scripts/trial"
 	"slotbench/targets/nodes"

@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/peer"
-	"slotbench/internal/resp"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/resp"
 	"slotbench/scripts/trial"
 )
 

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strconv"
 
-	"slotbench/internal/keyset"
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
-	"slotbench/internal/template"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/template"
+	"slotbench/internal/redis/slot"
 )
 
 // divergence holds the difference between two distributions: half the sum of

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // parseInt parses a decimal integer as Redis does.

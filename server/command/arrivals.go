@@ -6,8 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 )
 
 // arrivals belongs to a replica. It holds the running migrations of whole slots

@@ -1,7 +1,7 @@
 package command
 
 import (
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 	"slotbench/server/store"
 	"slotbench/server/topology"
 )

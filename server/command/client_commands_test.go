@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 )
 
 func TestClientCommandsAnswerAsRedis(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 )
 
 // SlotMigrations moves whole slots to other nodes, as Valkey 9 does. It copies

@@ -3,7 +3,7 @@ package command
 import (
 	"slices"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // CLUSTER MIGRATION moves whole slots in Redis 8.4, where the target copies the

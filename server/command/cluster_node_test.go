@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/node"
 )
 

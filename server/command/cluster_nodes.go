@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/topology"
 )
 

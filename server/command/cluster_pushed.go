@@ -1,8 +1,8 @@
 package command
 
 import (
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 )
 
 // dflyclusterCommands returns DFLYCLUSTER. Dragonfly has this command so that a

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"slotbench/internal/listpack"
+	"slotbench/internal/redis/listpack"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

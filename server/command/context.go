@@ -3,7 +3,7 @@ package command
 import (
 	"math/rand/v2"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 )
 

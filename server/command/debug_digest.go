@@ -5,8 +5,8 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"slotbench/internal/listpack"
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/listpack"
+	"slotbench/internal/redis/rdb"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

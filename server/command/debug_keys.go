@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

@@ -3,7 +3,7 @@ package command
 import (
 	"strings"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // protocolSamples holds an example of each type of reply. The texts are the

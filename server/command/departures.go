@@ -1,8 +1,8 @@
 package command
 
 import (
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 )
 
 // ChangeDetail says how much a Departures needs to receive about the changes of

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/resp"
 )
 
 // comparison compares the replies of Redis and of the slotbench node to a

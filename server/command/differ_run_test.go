@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"fmt"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/resp"
 )
 
 // run deletes all keys and runs the steps until the two servers differ. It

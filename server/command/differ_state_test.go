@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/resp"
 )
 
 // readers holds the command that reads a whole value, and the comparison for

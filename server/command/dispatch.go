@@ -1,7 +1,7 @@
 package command
 
 import (
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 )
 

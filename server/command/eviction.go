@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 	"slotbench/server/topology"
 )

@@ -3,7 +3,7 @@ package command_test
 import (
 	"slices"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // xForms holds the forms of the stream commands. Most IDs in them are small.

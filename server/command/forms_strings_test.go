@@ -3,8 +3,8 @@ package command_test
 import (
 	"time"
 
-	"slotbench/internal/listpack"
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/listpack"
+	"slotbench/internal/redis/rdb"
 )
 
 // stringForms holds the forms of the string commands. See the type form.

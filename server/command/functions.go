@@ -1,6 +1,6 @@
 package command
 
-import "slotbench/internal/rdb"
+import "slotbench/internal/redis/rdb"
 
 // functionCommands returns some subcommands of FUNCTION. This server does not
 // support functions, but clients and test suites list and delete functions

@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/geo"
+	"slotbench/internal/redis/geo"
 )
 
 // geoCommands returns the geo commands. They store places as members of a

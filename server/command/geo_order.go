@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"slotbench/internal/geo"
+	"slotbench/internal/redis/geo"
 )
 
 // comparison returns a negative number if a comes before b, 0 if they are

@@ -1,7 +1,7 @@
 package command
 
 import (
-	"slotbench/internal/geo"
+	"slotbench/internal/redis/geo"
 	"slotbench/server/value"
 )
 

@@ -3,7 +3,7 @@ package command
 import (
 	"slices"
 
-	"slotbench/internal/listpack"
+	"slotbench/internal/redis/listpack"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

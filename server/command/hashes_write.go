@@ -5,7 +5,7 @@ import (
 	"math/big"
 	"strconv"
 
-	"slotbench/internal/listpack"
+	"slotbench/internal/redis/listpack"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"slotbench/internal/hyperloglog"
+	"slotbench/internal/redis/hyperloglog"
 	"slotbench/server/store"
 )
 

@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/process"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/process"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 )
 
 // measured matches the durations in INFO commandstats, which differ from run to

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // introspectCommands returns COMMAND and its subcommands, which describe all

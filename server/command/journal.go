@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // Journal records changes of keys, for replicas and the append-only file. It

@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	commands "slotbench/server/command"
 	"slotbench/server/journal"
 	"slotbench/server/store"

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 )
 
 // latencyCommands returns LATENCY and its subcommands.

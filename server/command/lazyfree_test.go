@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 )
 
 // lazyFreed waits until the server has freed all deleted values. Then it

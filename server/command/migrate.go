@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // Migration holds the arguments of MIGRATE.

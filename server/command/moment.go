@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // Moment locks all slots one after the other, and clients cannot use those that

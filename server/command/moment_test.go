@@ -8,8 +8,8 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	commands "slotbench/server/command"
 	"slotbench/server/journal"
 	"slotbench/server/store"

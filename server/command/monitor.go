@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // monitors holds the clients that have sent MONITOR.

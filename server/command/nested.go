@@ -3,7 +3,7 @@ package command
 import (
 	"slices"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 	"slotbench/server/topology"
 )

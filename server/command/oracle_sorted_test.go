@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/resp"
 )
 
 // oracleSorted sends a conversation to a real redis-server and to a slotbench

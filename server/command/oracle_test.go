@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/resp"
 	"slotbench/server"
 	"slotbench/server/node"
 )

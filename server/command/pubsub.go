@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 	"slotbench/server/topology"
 )
 

@@ -4,7 +4,7 @@ import (
 	"math"
 	"strconv"
 
-	"slotbench/internal/listpack"
+	"slotbench/internal/redis/listpack"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strconv"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 	"slotbench/server/topology"
 )

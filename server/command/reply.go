@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strconv"
 
-	"slotbench/internal/rdb"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
 )
 
 // Many commands reply with these errors. The texts are Redis's.

@@ -4,9 +4,9 @@ import (
 	"strconv"
 	"sync"
 
-	"slotbench/internal/listpack"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/listpack"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

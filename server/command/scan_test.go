@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // TestListingASlotThatEmpties lists a slot again and again. After each listing,

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 )
 
 // TestBusyScriptWithoutKeys runs an endless script without declared keys, which

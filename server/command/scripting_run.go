@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/script"
 	"slotbench/server/store"
 )

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 )
 
 // awaitReplyChange repeats a command while its reply begins with the text

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strconv"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 	"slotbench/server/store"
 )
 

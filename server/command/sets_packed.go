@@ -3,8 +3,8 @@ package command
 import (
 	"strconv"
 
-	"slotbench/internal/listpack"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/listpack"
+	"slotbench/internal/redis/resp"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

@@ -3,7 +3,7 @@ package command
 import (
 	"sync"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // occupancy holds the slots that commands off the event loops have locked, or

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // slowlog holds the slow commands. The newest is the last one.

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // TestSortSeesOneMoment runs SORT by keys of many slots while another client

@@ -5,8 +5,8 @@ import (
 	"cmp"
 	"math"
 
-	"slotbench/internal/rdb"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

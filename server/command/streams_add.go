@@ -4,7 +4,7 @@ import (
 	"math"
 	"strconv"
 
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/rdb"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/rdb"
 	"slotbench/server/value"
 )
 

@@ -3,7 +3,7 @@ package command
 import (
 	"strconv"
 
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/rdb"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

@@ -3,7 +3,7 @@ package command
 import (
 	"math"
 
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/rdb"
 	"slotbench/server/value"
 )
 

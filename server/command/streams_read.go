@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/rdb"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

@@ -4,8 +4,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 	"slotbench/server/topology"
 )

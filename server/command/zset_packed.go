@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strconv"
 
-	"slotbench/internal/listpack"
+	"slotbench/internal/redis/listpack"
 	"slotbench/server/value"
 )
 

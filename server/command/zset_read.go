@@ -1,6 +1,6 @@
 package command
 
-import "slotbench/internal/listpack"
+import "slotbench/internal/redis/listpack"
 
 func zCard(c *Context) {
 	if z, ok := c.zset(c.Args[1]); ok {

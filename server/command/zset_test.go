@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/listpack"
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/listpack"
+	"slotbench/internal/redis/peer"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

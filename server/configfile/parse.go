@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"strings"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/resp"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/resp"
 )
 
 // Directive is a line that sets a parameter.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // audit returns an error if the machine's records contradict each other.

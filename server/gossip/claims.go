@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"math/bits"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // applyClaim applies the slots that a message's sender claims. If another node

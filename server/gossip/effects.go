@@ -1,6 +1,6 @@
 package gossip
 
-import "slotbench/internal/slot"
+import "slotbench/internal/redis/slot"
 
 // Link is the number of a connection to another node. The Machine assigns these
 // numbers.

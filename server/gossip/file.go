@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"errors"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 )
 
 // File returns the present content of the file nodes.conf.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/topology"
 )
 

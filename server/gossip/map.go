@@ -5,7 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/topology"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // TestRanges compares the ranges of random sets with the ranges of the same

@@ -1,6 +1,6 @@
 package gossip
 
-import "slotbench/internal/slot"
+import "slotbench/internal/redis/slot"
 
 // Type is the type of a message. The numbers are the same as on Redis's cluster
 // bus.

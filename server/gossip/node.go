@@ -3,7 +3,7 @@ package gossip
 import (
 	"slices"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // node is a member of the cluster, or a node that may become one. The fields up

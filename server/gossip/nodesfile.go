@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // File is the content of nodes.conf, in which a node stores its view of the

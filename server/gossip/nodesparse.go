@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // busOffset is the default difference between a node's bus port and its port

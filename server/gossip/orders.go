@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/topology"
 )
 

@@ -1,6 +1,6 @@
 package gossip
 
-import "slotbench/internal/slot"
+import "slotbench/internal/redis/slot"
 
 // remains holds slots of other nodes whose keys this node may still have to
 // delete. Such keys remain if a migration to this node was not finished, or

@@ -3,7 +3,7 @@ package gossip
 import (
 	"math/bits"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // The owner of each slot is recorded twice: in Machine.owners, and in the

@@ -1,6 +1,6 @@
 package gossip
 
-import "slotbench/internal/slot"
+import "slotbench/internal/redis/slot"
 
 // TakeSlots makes this node the owner of slots, and announces this to all nodes
 // at once. It returns the epoch of the claim, which is above all others. Call

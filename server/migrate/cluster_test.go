@@ -14,8 +14,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/slot"
 	"slotbench/server"
 	"slotbench/server/node"
 )

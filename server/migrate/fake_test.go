@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/rdb"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/command"
 	"slotbench/server/store"
 )

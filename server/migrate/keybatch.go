@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 	"slotbench/server/store"
 )
 

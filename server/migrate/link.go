@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 	"slotbench/server/command"
 )
 

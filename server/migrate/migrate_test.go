@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/rdb"
 	"slotbench/server/command"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 )
 
 // cliLimit is the time limit for one call of redis-cli. It is long, since the

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 	"slotbench/server/command"
 	"slotbench/server/store"
 )

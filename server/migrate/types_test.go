@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 )
 
 // kinds holds two commands for each type. The function fill returns the first

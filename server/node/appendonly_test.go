@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 	"slotbench/server"
 )
 

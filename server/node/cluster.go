@@ -11,7 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server"
 	"slotbench/server/command"
 	"slotbench/server/gossip"

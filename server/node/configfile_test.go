@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 	"slotbench/server"
 	"slotbench/server/configfile"
 )

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 )
 
 // TestConfigSetTakesEffectAtOnce checks that the write after a CONFIG SET

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server"
 	"slotbench/server/command"
 	"slotbench/server/migrate/ranges"

@@ -11,9 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/rdb"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/slot"
 	"slotbench/server"
 	"slotbench/server/command"
 	"slotbench/server/persist"

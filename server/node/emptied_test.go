@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 	"slotbench/server"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 	"slotbench/server"
 )
 

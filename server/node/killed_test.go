@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/resp"
 )
 
 // sequenceWriter is a client that appends 1, 2, 3 and so on to a list, each

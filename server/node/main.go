@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/process"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/process"
+	"slotbench/internal/redis/slot"
 	"slotbench/server"
 	"slotbench/server/command"
 )

@@ -6,7 +6,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 )
 
 // TestMixedCluster creates a cluster of slotbench nodes and real servers. A

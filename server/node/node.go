@@ -18,7 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server"
 	"slotbench/server/command"
 	"slotbench/server/journal"

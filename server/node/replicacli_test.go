@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 )
 
 // TestRedisCLIAsReplica copies a node's data with redis-cli --rdb, and reads

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 	"slotbench/server"
 )
 

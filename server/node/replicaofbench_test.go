@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/resp"
 	"slotbench/server"
 )
 

@@ -6,8 +6,8 @@ import (
 	"io"
 	"time"
 
-	"slotbench/internal/rdb"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
 	"slotbench/server"
 	"slotbench/server/command"
 	"slotbench/server/journal"

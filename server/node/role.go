@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server"
 	"slotbench/server/command"
 	"slotbench/server/migrate/ranges"

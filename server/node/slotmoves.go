@@ -1,8 +1,8 @@
 package node
 
 import (
-	"slotbench/internal/rdb"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/command"
 	"slotbench/server/migrate/ranges"
 )

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/slot"
 	"slotbench/server"
 )
 

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"slotbench/internal/aof"
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/aof"
 	"slotbench/server/command"
 	"slotbench/server/journal"
 )

@@ -9,8 +9,8 @@ import (
 	"math"
 	"strconv"
 
-	"slotbench/internal/rdb"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
 	"slotbench/server/value"
 )
 

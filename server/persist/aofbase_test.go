@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/aof"
-	"slotbench/internal/peer"
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/aof"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/rdb"
 )
 
 // TestCommandsMakeTheSameKeys runs the commands of a base on a real Redis

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // keyless holds commands that change no key. They are in the journal only for

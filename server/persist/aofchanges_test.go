@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // TestOnlyChangesAreKept checks that changesOf removes the commands that change

@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"slotbench/internal/aof"
+	"slotbench/internal/redis/aof"
 )
 
 // The names of temporary files. If a rewrite is interrupted, its files remain.

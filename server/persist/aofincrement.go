@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"os"
 
-	"slotbench/internal/aof"
+	"slotbench/internal/redis/aof"
 	"slotbench/server/journal"
 )
 

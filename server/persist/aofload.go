@@ -9,9 +9,9 @@ import (
 	"os"
 	"strings"
 
-	"slotbench/internal/aof"
-	"slotbench/internal/rdb"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/aof"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
 )
 
 // AOFKeys receives the content of an append-only file, and creates its keys.

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"slotbench/internal/aof"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/aof"
+	"slotbench/internal/redis/resp"
 )
 
 // writeAOF creates a folder with an append-only file that consists of the given

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/rdb"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
 	"slotbench/server/journal"
 )
 

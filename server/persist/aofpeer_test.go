@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 )
 
 // aofCheck returns the path of redis-check-aof. The program must be in the

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"slotbench/internal/aof"
+	"slotbench/internal/redis/aof"
 	"slotbench/server/command"
 )
 

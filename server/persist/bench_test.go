@@ -7,8 +7,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"slotbench/internal/rdb"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 )
 

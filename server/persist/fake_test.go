@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/rdb"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

@@ -8,7 +8,7 @@ import (
 	"io"
 	"time"
 
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/rdb"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/rdb"
 )
 
 // fileOf returns an RDB file with the keys that write encodes.

@@ -8,7 +8,7 @@ import (
 	"os"
 	"sync"
 
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/rdb"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

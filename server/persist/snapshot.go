@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/rdb"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/topology"
 )
 

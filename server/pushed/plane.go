@@ -21,7 +21,7 @@ import (
 	"slices"
 	"sync"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 	"slotbench/server/topology"
 )

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // Apply returns the state after a command, and the command's answer. A refused

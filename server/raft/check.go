@@ -3,7 +3,7 @@ package raft
 import (
 	"fmt"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // check returns an error if the state contradicts itself.

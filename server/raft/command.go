@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // Command is a change of a State that the cluster's nodes agree on. Exactly one

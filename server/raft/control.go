@@ -3,7 +3,7 @@ package raft
 import (
 	"context"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // Control is a node's access to the cluster's state. It works on every node,

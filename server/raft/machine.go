@@ -22,7 +22,7 @@ import (
 	consensus "go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // Settings holds the parameters that an operator may change while the node

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 )
 
 // Operation is an operator's order that takes time. It can also record a loss

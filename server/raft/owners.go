@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // Owners holds the owner of each slot: an index in State.Nodes, or slot.NoOwner.

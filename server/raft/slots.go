@@ -3,7 +3,7 @@ package raft
 import (
 	"slices"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // valid returns a refusal if a range goes beyond the last slot, or nil.

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strconv"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 )
 
 // The limits of a State. Beyond MaxNodes, new nodes are refused. Beyond the

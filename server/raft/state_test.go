@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 func id(i int) string { return fmt.Sprintf("%040x", i) }

@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"time"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // link is a replica's connection to its primary.

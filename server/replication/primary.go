@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/command"
 	"slotbench/server/journal"
 )

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // The ids of two replication histories.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // Applier applies a primary's commands to the node's data. The commands of a

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // recorder is an Applier that only records the commands.

@@ -8,8 +8,8 @@ import (
 	"io"
 	"os"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 )
 
 // emptyData is an RDB file without keys. It consists of the version 10, the end

@@ -8,7 +8,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // value converts the reply at the beginning of raw to a Lua value. It also

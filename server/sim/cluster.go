@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/gossip"
 	"slotbench/server/topology"
 )

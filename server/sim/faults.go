@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/gossip"
 	"slotbench/server/topology"
 )

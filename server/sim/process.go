@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/gossip"
 )
 

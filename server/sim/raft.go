@@ -24,7 +24,7 @@ import (
 	"sync"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/raft"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/raft"
 )
 

@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/raft"
 )
 

@@ -5,8 +5,8 @@ import (
 	"math/bits"
 	"time"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/gossip"
 )
 

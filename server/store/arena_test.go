@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // TestScanReturnsRemainingKeys adds or removes many keys during a scan. The

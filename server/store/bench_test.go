@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"slotbench/internal/hash"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/hash"
+	"slotbench/internal/redis/slot"
 )
 
 // keyOf returns the i-th key in the memory of key. n is the length of the key,

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // Eviction is a policy for deleting keys when there is too little memory.

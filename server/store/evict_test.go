@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // cache is an Arena in which a test evicts keys.

@@ -3,7 +3,7 @@ package store
 import (
 	"math"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // never is the value of nextExpiry if no key expires.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // TestFull adds keys until a shard reports that it is full. Operations that

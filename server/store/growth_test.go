@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // TestOneSlotGrowsAndShrinks adds many keys to a slot and removes them again.

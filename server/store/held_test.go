@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // TestExpireAndTidySkipHeldSlots locks a slot for a long time, as a long

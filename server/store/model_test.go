@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // expected is the value that a key should have.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 const plantVariable = "SLOTBENCH_PLANT_RACE"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // TestProvideAllocatesAhead adds keys, and calls Provide whenever Short has a

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // heldPages returns the number of pages in chunks that may have memory.

@@ -3,7 +3,7 @@ package store
 import (
 	"math/bits"
 
-	"slotbench/internal/hash"
+	"slotbench/internal/base/hash"
 )
 
 // nextPosition returns the position that follows a bucket in a scan. mask

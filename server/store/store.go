@@ -6,7 +6,7 @@
 // Store and Table are the interfaces. Arena implements them.
 package store
 
-import "slotbench/internal/slot"
+import "slotbench/internal/redis/slot"
 
 // Type is the type of a value. None is the type of an absent key.
 type Type uint8
@@ -36,7 +36,7 @@ const MaxValueBytes = 512 << 20
 type Form uint8
 
 // The values of Form. A small list, set, sorted set or hash is a listpack
-// (package internal/listpack), unless its form is Intset. The listpack
+// (package internal/redis/listpack), unless its form is Intset. The listpack
 // contains:
 //
 //   - for a list, the elements from head to tail

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // Sweeper deletes the keys of slots that now belong to another node. It works

@@ -3,7 +3,7 @@ package store
 import (
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 func sweepFill(st Store, s slot.Slot) {

@@ -1,6 +1,6 @@
 package store
 
-import "slotbench/internal/slot"
+import "slotbench/internal/redis/slot"
 
 // cursorSlotBits is the number of low bits of a Scan cursor that contain the
 // slot. They suffice for slot.MaxCount. The other bits are the position in the

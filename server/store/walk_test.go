@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // TestScanDeletesExpiredKeys scans a store in which half of the keys have

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // Refusal is an error that explains why an order is refused. The texts are

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // Holder holds the present Map of a node. Reading it needs no lock.

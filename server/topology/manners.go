@@ -4,7 +4,7 @@ import (
 	"net"
 	"strconv"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // Manners holds an operator's settings for replies to clients. With the zero

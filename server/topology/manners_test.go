@@ -3,7 +3,7 @@ package topology
 import (
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // halfDown returns the topology of a cluster that is down. Only the first three

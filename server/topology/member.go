@@ -1,6 +1,6 @@
 package topology
 
-import "slotbench/internal/slot"
+import "slotbench/internal/redis/slot"
 
 // Member holds all information that this node has about a node of its cluster.
 // Only a control plane whose nodes exchange messages provides it.

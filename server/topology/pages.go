@@ -4,7 +4,7 @@ import (
 	"iter"
 	"slices"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // pages holds the states of all slots, divided into pages of pageSlots slots.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // TestMapsNeverChange checks that a change makes a new Map and leaves the old

@@ -1,6 +1,6 @@
 package topology
 
-import "slotbench/internal/slot"
+import "slotbench/internal/redis/slot"
 
 // RouteKind states where the commands of a slot run: on this node, on another
 // one, or on none.

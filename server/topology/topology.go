@@ -7,7 +7,7 @@ package topology
 import (
 	"slices"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // Node is a member of the cluster.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 var rewrite = flag.Bool("rewrite", false, "replace the expected results in testdata by the present ones")

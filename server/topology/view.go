@@ -4,7 +4,7 @@ import (
 	"iter"
 	"slices"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // View is a topology in a simple form. Control planes with their own records

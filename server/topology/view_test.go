@@ -3,7 +3,7 @@ package topology
 import (
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // TestFromView checks that the cluster is up or down as the View says, even if

@@ -3,7 +3,7 @@ package value
 import (
 	"errors"
 
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/rdb"
 	"slotbench/server/store"
 )
 

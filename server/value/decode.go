@@ -1,8 +1,8 @@
 package value
 
 import (
-	"slotbench/internal/rdb"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
 	"slotbench/server/store"
 )
 

@@ -3,8 +3,8 @@ package value
 import (
 	"fmt"
 
-	"slotbench/internal/listpack"
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/listpack"
+	"slotbench/internal/redis/rdb"
 	"slotbench/server/store"
 )
 

@@ -5,7 +5,7 @@ import (
 	"sort"
 	"unsafe"
 
-	"slotbench/internal/listpack"
+	"slotbench/internal/redis/listpack"
 )
 
 // List is a list that is too large to be packed. It consists of nodes, each of

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/listpack"
+	"slotbench/internal/redis/listpack"
 )
 
 // checkList compares a list with a slice, and checks that the list's fields are

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"math"
 
-	"slotbench/internal/listpack"
+	"slotbench/internal/redis/listpack"
 )
 
 // Set replaces the element at index. The element must exist.

@@ -1,6 +1,6 @@
 package value
 
-import "slotbench/internal/listpack"
+import "slotbench/internal/redis/listpack"
 
 // PushHead adds texts at the head, one after the other. So the last text
 // becomes the first element.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"slotbench/internal/listpack"
+	"slotbench/internal/redis/listpack"
 )
 
 // listNode is a part of a List. It contains a listpack or, if plain is true, a

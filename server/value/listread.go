@@ -3,7 +3,7 @@ package value
 import (
 	"bytes"
 
-	"slotbench/internal/listpack"
+	"slotbench/internal/redis/listpack"
 )
 
 // At returns the element at index. It is valid until the list changes. ok is

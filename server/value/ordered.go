@@ -5,7 +5,7 @@ import (
 	"sort"
 	"unsafe"
 
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/rdb"
 )
 
 // ordered is a list of records that are sorted by ID. The records are in chunks

@@ -5,8 +5,8 @@ import (
 	"sort"
 	"unsafe"
 
-	"slotbench/internal/listpack"
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/listpack"
+	"slotbench/internal/redis/rdb"
 )
 
 // Stream is a stream: entries that are sorted by their IDs, and consumer

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/rdb"
 	"slotbench/server/store"
 )
 

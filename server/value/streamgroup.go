@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unsafe"
 
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/rdb"
 )
 
 // StreamGroup is a consumer group of a stream. It stores which entries were

@@ -1,6 +1,6 @@
 package value
 
-import "slotbench/internal/rdb"
+import "slotbench/internal/redis/rdb"
 
 // The lag of a consumer group is the number of entries that it has not read
 // yet. As in Redis, it is computed from the number of entries that were ever

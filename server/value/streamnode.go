@@ -3,8 +3,8 @@ package value
 import (
 	"unsafe"
 
-	"slotbench/internal/listpack"
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/listpack"
+	"slotbench/internal/redis/rdb"
 )
 
 // streamNode holds some neighbouring entries of a stream in a listpack. The

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/rdb"
 )
 
 // StreamBuilder builds a stream from its parts in an RDB file or a DUMP

@@ -1,8 +1,8 @@
 package value
 
 import (
-	"slotbench/internal/listpack"
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/listpack"
+	"slotbench/internal/redis/rdb"
 )
 
 // StreamIterator visits the entries between two IDs. Call Next to go to an

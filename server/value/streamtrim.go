@@ -1,6 +1,6 @@
 package value
 
-import "slotbench/internal/rdb"
+import "slotbench/internal/redis/rdb"
 
 // StreamTrim says which entries Trim removes. It removes the oldest entries
 // first.

@@ -3,7 +3,7 @@ package value
 import (
 	"slices"
 
-	"slotbench/internal/hash"
+	"slotbench/internal/base/hash"
 )
 
 // This file contains the methods by which a table's index grows, shrinks and

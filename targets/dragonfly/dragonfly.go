@@ -17,8 +17,8 @@ import (
 
 	"github.com/shirou/gopsutil/v3/mem"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/launch"
 	"slotbench/targets/nodes"

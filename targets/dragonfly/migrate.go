@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 	"slotbench/targets/pushed"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )

@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/peer"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
 	"slotbench/targets/redis/redistest"

@@ -7,7 +7,7 @@ import (
 	"net"
 	"time"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/targets"
 )
 

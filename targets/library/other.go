@@ -7,7 +7,7 @@ import (
 	"errors"
 	"time"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 var errSystem = errors.New("drivers in processes of their own need a Unix system; use --driver go-redis")

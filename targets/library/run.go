@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // Pause waits for the given time. If ctx ends before, Pause returns the reason.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes/scripted"
 )

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 	"slotbench/targets"
 	"slotbench/targets/nodes/scripted"
 )

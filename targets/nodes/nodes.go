@@ -20,9 +20,9 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
 
-	"slotbench/internal/endpoint"
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/shirou/gopsutil/v3/process"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // TestNewOwner tests a move of slot 7 from a to b. In some cases another

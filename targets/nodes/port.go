@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // trialTimeout is the longest time for which a test MIGRATE may block its

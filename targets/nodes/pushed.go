@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 )
 
 // Pushed is the complete configuration of a cluster whose nodes do not use

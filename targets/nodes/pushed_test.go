@@ -3,7 +3,7 @@ package nodes
 import (
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 func TestPushedConfig(t *testing.T) {

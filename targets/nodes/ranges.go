@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 

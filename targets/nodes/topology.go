@@ -11,7 +11,7 @@ import (
 	"strings"
 	"sync"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sync"
 
-	"slotbench/internal/clustermap"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/clustermap"
+	"slotbench/internal/redis/slot"
 )
 
 // Transit holds slots that are moving between two nodes. It is either one slot

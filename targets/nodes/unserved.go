@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 )
 
 // Unserved describes slots that no node serves. Clients can neither read nor

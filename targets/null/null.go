@@ -14,8 +14,8 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets/launch"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 func TestRepliesHaveTheRightType(t *testing.T) {

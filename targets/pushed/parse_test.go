@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 )
 

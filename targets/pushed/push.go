@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 )
 

@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"sync"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/launch"
 	"slotbench/targets/nodes"

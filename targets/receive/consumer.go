@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strconv"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 )
 
 // consumer is a member of a consumer group. It reads all of its streams in one

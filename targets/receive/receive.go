@@ -20,9 +20,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )

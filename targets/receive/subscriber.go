@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // subscriber simulates a client that subscribes to channels. It has a link to

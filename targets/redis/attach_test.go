@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/endpoint"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/resp"
 	"slotbench/targets/nodes/scripted"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 )
 

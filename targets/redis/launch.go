@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/launch"
 	"slotbench/targets/nodes"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )

@@ -17,8 +17,8 @@ import (
 
 	goredis "github.com/redis/go-redis/v9"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"

@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 	"slotbench/targets/nodes/scripted"
 )
 

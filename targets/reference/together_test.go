@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 

@@ -18,8 +18,8 @@ import (
 	"strings"
 	"sync"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 

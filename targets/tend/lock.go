@@ -30,8 +30,8 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
 
-	"slotbench/internal/endpoint"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )

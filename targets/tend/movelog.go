@@ -15,7 +15,7 @@ import (
 	"io"
 	"slices"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // MoveLogSchema is the version of the format.

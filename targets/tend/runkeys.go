@@ -8,7 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/endpoint"
+	"slotbench/internal/redis/endpoint"
 	"slotbench/targets"
 )
 

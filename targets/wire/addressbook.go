@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/targets"
 )
 

@@ -3,7 +3,7 @@ package wire
 import (
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 

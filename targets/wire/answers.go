@@ -3,8 +3,8 @@ package wire
 import (
 	"strconv"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 )
 
 // This file handles requests with a Form. These are requests with several

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"unsafe"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 )
 
 // cannedSource repeats a request for one key.

@@ -3,8 +3,8 @@ package wire
 import (
 	"math"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 )
 
 // bundle holds requests that one client of a closed loop sends to a node at

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strconv"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // connState is the state of a connection:

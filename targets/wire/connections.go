@@ -3,8 +3,8 @@ package wire
 import (
 	"fmt"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 	"slotbench/targets"
 )
 

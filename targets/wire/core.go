@@ -3,8 +3,8 @@ package wire
 import (
 	"fmt"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 	"slotbench/targets"
 )
 

@@ -3,7 +3,7 @@ package wire
 import (
 	"bytes"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 )
 
 // If a node cannot be reached, a replica may have replaced it, or it may have

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // cutOff returns a cluster whose node 0 is separated from the others and

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 

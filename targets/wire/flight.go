@@ -1,6 +1,6 @@
 package wire
 
-import "slotbench/internal/request"
+import "slotbench/internal/load/request"
 
 // flight is one request, from its creation until it is recorded. It keeps the
 // request's bytes until the reply, so that the request can be sent again after

@@ -1,8 +1,8 @@
 package wire
 
 import (
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // issueClosed makes the next batch of one free client. The caller sends the

@@ -3,7 +3,7 @@ package wire
 import (
 	"fmt"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 	"slotbench/targets"
 )
 

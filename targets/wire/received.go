@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"math"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 	"slotbench/targets"
 )
 

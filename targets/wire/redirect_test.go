@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 func TestParseRedirect(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 )
 
 // TestMissedKeysAreWritten simulates a cache in which every second read finds

@@ -3,7 +3,7 @@ package wire
 import (
 	"testing"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 	"slotbench/targets"
 )
 

@@ -7,9 +7,9 @@ import (
 	"math"
 	"testing"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 )
 
 // sim simulates the network and the servers for one core. Its clock is

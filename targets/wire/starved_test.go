@@ -3,7 +3,7 @@ package wire
 import (
 	"testing"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 // intermittent is a source that has requests only from time to time. Request i

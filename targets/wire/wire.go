@@ -37,7 +37,7 @@ import (
 	"fmt"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 

@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"slotbench/internal/sketch"
-	"slotbench/internal/template"
+	"slotbench/internal/keys/sketch"
+	"slotbench/internal/keys/template"
 	"slotbench/workloads"
 )
 

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/sketch"
-	"slotbench/internal/slot"
-	"slotbench/internal/template"
+	"slotbench/internal/keys/sketch"
+	"slotbench/internal/keys/template"
+	"slotbench/internal/redis/slot"
 	"slotbench/workloads"
 )
 

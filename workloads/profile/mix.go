@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"slotbench/internal/keyset"
-	"slotbench/internal/template"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/template"
 	"slotbench/workloads"
 )
 

@@ -12,11 +12,11 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/keyset"
-	"slotbench/internal/lists"
-	"slotbench/internal/rdb"
-	"slotbench/internal/sketch"
-	"slotbench/internal/template"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/sketch"
+	"slotbench/internal/keys/template"
+	"slotbench/internal/redis/rdb"
 	"slotbench/workloads"
 )
 

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"testing"
 
-	"slotbench/internal/keyset"
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
-	"slotbench/internal/template"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/template"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 	"slotbench/workloads"
 )
 

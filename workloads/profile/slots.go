@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/sketch"
-	"slotbench/internal/slot"
-	"slotbench/internal/template"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/sketch"
+	"slotbench/internal/keys/template"
+	"slotbench/internal/redis/slot"
 	"slotbench/workloads"
 )
 

@@ -7,7 +7,7 @@ import (
 	"io"
 	"strconv"
 
-	"slotbench/internal/unpack"
+	"slotbench/internal/keys/unpack"
 )
 
 // lines reads text line by line. It reports a line that is too long as a fault

@@ -8,7 +8,7 @@ import (
 	"math"
 	"math/rand/v2"
 
-	"slotbench/internal/hash"
+	"slotbench/internal/base/hash"
 )
 
 // dispatcher is the state of the goroutine that reads the trace. A tick is the

@@ -3,7 +3,7 @@ package replay
 import (
 	"fmt"
 
-	"slotbench/internal/unpack"
+	"slotbench/internal/keys/unpack"
 )
 
 // entry is one operation of a trace.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/keyspec"
-	"slotbench/internal/resp"
-	"slotbench/internal/unpack"
+	"slotbench/internal/keys/unpack"
+	"slotbench/internal/redis/keyspec"
+	"slotbench/internal/redis/resp"
 )
 
 // monitorTrace reads the output of MONITOR:

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"slotbench/internal/unpack"
+	"slotbench/internal/keys/unpack"
 )
 
 // sniffBytes is the number of bytes from the beginning of a trace that are used

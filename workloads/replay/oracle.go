@@ -7,7 +7,7 @@ import (
 	"io"
 	"strconv"
 
-	"slotbench/internal/unpack"
+	"slotbench/internal/keys/unpack"
 )
 
 // oracleBytes is the length of a record of oracleGeneral:

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strconv"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 )
 
 // renderer makes the commands of held operations. A command consists of a head,

@@ -22,9 +22,9 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 )
 
 // sent is a request as a driver would send it.

@@ -4,9 +4,9 @@ import (
 	"math/rand/v2"
 	"sync"
 
-	"slotbench/internal/hash"
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/hash"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // record describes a request in a batch.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/workloads"

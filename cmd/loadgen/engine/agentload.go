@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine/faults"
-	"slotbench/internal/lists"
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"

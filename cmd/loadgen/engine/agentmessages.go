@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/workloads"
 )

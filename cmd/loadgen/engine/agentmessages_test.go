@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 // kept is a sink that stores requests.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine/verdict"
-	"slotbench/internal/process"
+	"slotbench/internal/base/process"
 	"slotbench/results"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine/verdict"
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/results"
 	"slotbench/targets"
 )

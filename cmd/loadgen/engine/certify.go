@@ -3,7 +3,7 @@ package engine
 import (
 	"strconv"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/results"
 	"slotbench/workloads"
 )

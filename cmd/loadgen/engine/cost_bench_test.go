@@ -10,8 +10,8 @@ import (
 	"net"
 	"testing"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/targets/wire"

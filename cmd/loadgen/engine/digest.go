@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math/bits"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 // digest computes a checksum of the requests that were sent. It adds up one

@@ -3,7 +3,7 @@ package engine
 import (
 	"testing"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 	"slotbench/workloads"
 )
 

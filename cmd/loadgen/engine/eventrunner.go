@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine/faults"
-	"slotbench/internal/request"
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/request"
+	"slotbench/internal/load/timeline"
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/targets/nodes"

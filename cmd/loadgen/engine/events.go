@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/slot"
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 

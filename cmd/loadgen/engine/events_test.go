@@ -12,9 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/request"
+	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
 )

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/timeline"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/timeline"
 	"slotbench/results"
 	"slotbench/targets"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/timeline"
 	"slotbench/targets"
 )
 

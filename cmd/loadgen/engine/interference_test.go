@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/timeline"
 	"slotbench/results"
 	"slotbench/targets"
 )

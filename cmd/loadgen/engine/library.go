@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/targets"
 )

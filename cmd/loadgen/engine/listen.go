@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets/nodes"
 	"slotbench/targets/receive"

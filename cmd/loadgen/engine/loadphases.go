@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/workloads"
 )

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/workloads"
 )

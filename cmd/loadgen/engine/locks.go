@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/timeline"
 	"slotbench/targets/tend"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"slotbench/cmd/loadgen/engine/faults"
 	"slotbench/cmd/loadgen/engine/machine"
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/workloads"

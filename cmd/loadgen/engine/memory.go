@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"slotbench/cmd/loadgen/engine/machine"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/tend"
 	"slotbench/workloads"

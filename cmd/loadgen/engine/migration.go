@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 	"slotbench/results"
 	"slotbench/targets"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/targets"
 )

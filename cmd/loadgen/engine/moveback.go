@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/tend"
 )

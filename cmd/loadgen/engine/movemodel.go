@@ -11,10 +11,10 @@ import (
 	"os"
 	"slices"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/rebalance"
-	"slotbench/internal/slot"
-	"slotbench/internal/timeline"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/slot"
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 

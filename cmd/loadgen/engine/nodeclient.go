@@ -9,9 +9,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/endpoint"
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/workloads"
 )

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine/verdict"
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
 )

@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/targets/nodes"

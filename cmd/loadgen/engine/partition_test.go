@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 

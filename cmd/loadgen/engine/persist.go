@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/timeline"
 	"slotbench/targets/nodes"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine/verdict"
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/workloads"

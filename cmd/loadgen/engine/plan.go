@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine/machine"
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/request"
+	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/targets/receive"

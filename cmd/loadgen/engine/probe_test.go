@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
 )

@@ -3,7 +3,7 @@ package engine
 import (
 	"time"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"
 )

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine/verdict"
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 	"slotbench/targets/tend"
 )

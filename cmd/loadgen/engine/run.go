@@ -10,8 +10,8 @@ import (
 
 	"slotbench/cmd/loadgen/engine/faults"
 	"slotbench/cmd/loadgen/engine/verdict"
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/targets/receive"

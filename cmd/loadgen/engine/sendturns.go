@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/workloads"
 )

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine/verdict"
-	"slotbench/internal/lists"
-	"slotbench/internal/timeline"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/timeline"
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/targets/tend"

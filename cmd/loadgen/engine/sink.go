@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 	"slotbench/results"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 func TestClockTakesTheSmallestDifference(t *testing.T) {

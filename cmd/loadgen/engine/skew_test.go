@@ -3,7 +3,7 @@ package engine
 import (
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine/faults"
-	"slotbench/internal/slot"
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
 )

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/timeline"
 )
 
 // electionAllowance is the time that a failover takes after the node timeout.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/timeline"
 	"slotbench/targets"
 )
 

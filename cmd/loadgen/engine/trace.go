@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/request"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine/machine"
-	"slotbench/internal/lists"
-	"slotbench/internal/request"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
 )
 
 // The limits of a turn.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine/machine"
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 func TestTurnOrder(t *testing.T) {

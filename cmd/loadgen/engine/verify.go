@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine/faults"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/targets/nodes"

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"time"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 )
 
 // DefaultWaitLimit is the default time limit of a write that waits for replicas.

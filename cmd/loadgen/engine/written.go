@@ -3,9 +3,9 @@ package engine
 import (
 	"slices"
 
-	"slotbench/internal/keyspec"
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/keyspec"
+	"slotbench/internal/redis/resp"
 	"slotbench/workloads"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 func TestWrittenHoldsTheLastSequenceNumbers(t *testing.T) {

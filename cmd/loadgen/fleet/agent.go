@@ -10,7 +10,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 	"slotbench/targets/nodes"
 )
 

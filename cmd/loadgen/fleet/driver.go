@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine"
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 	"slotbench/results"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
 )
 
 // With the pace calm, no agent is given up, even on a busy machine. With the

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 )
 
 // Lines is a picture of one or more lines over a common axis.

@@ -5,7 +5,7 @@ import (
 	"math"
 	"strings"
 
-	"slotbench/internal/lists"
+	"slotbench/internal/base/lists"
 )
 
 // Stack is a picture of bars that are divided into parts, one bar below the

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/gossip"
 	"slotbench/server/store"
 	"slotbench/server/topology"

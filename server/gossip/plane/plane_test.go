@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/gossip"
 	"slotbench/server/store"
 	"slotbench/server/topology"

@@ -1,7 +1,7 @@
 package plane
 
 import (
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/gossip"
 	"slotbench/server/topology"
 )

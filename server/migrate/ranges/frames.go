@@ -5,7 +5,7 @@ import (
 	"errors"
 	"strconv"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // TestInboxLosesNothing passes commands of many sizes through an inbox, in

@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/command"
 )
 

@@ -30,9 +30,9 @@ import (
 	"sync"
 	"time"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/command"
 	"slotbench/server/store"
 	"slotbench/server/topology"

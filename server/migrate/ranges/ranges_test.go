@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/command"
 	"slotbench/server/store"
 )

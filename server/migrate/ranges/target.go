@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/command"
 	"slotbench/server/store"
 	"slotbench/server/topology"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/gossip/plane"
 	"slotbench/server/raft"
 	"slotbench/server/topology"

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/gossip/plane"
 	"slotbench/server/topology"
 )

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/gossip/plane"
 	"slotbench/server/raft"
 	"slotbench/server/store"

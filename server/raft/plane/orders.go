@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/raft"
 	"slotbench/server/store"
 	"slotbench/server/topology"

@@ -19,7 +19,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/gossip/plane"
 	"slotbench/server/raft"
 	"slotbench/server/store"

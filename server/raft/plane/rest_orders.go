@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strconv"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/raft"
 )
 

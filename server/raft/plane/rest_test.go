@@ -12,7 +12,7 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/server/raft"
 )
 

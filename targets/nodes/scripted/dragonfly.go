@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/lists"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 )
 
 // AdminOffset is the difference between a simulated node's admin port and its

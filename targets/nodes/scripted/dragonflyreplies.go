@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 )
 
 // answer returns a node's reply to a command, in the format of the recording.

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 )
 
 // Answer returns the raw reply to a command. The name and subcommand are in

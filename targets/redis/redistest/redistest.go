@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/launch"
 	"slotbench/targets/nodes"

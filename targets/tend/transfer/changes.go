@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"slotbench/internal/keyspec"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/keyspec"
+	"slotbench/internal/redis/slot"
 )
 
 // changes holds the names of keys that have changed on the source, but that are

@@ -16,9 +16,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/aof"
-	"slotbench/internal/lists"
-	"slotbench/internal/resp"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/aof"
+	"slotbench/internal/redis/resp"
 	"slotbench/targets/nodes"
 )
 

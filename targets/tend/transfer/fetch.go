@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/rdb"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
 	"slotbench/targets/tend"
 )
 

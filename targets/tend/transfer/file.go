@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/rdb"
 )
 
 // file is an RDB file as a source.

@@ -18,8 +18,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"slotbench/internal/aof"
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/aof"
+	"slotbench/internal/redis/rdb"
 )
 
 // FileLog is an append-only file. It is either a single file, or several files

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strconv"
 
-	"slotbench/internal/rdb"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
 )
 
 // The limits for reading large values. A server answers no other request during

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )

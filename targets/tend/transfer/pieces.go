@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"time"
 
-	"slotbench/internal/rdb"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 )
 
 // The limits for writing large values. A server answers no other request during

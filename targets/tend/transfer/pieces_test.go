@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/peer"
-	"slotbench/internal/rdb"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/slot"
 )
 
 // TestPieces copies values of every type that are too large for one command.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 	"slotbench/targets/nodes"
 )
 

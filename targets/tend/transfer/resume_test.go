@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 )
 
 // TestResume interrupts copies at random times while the source changes. At the

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strconv"
 
-	"slotbench/internal/rdb"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 	"slotbench/targets/tend"

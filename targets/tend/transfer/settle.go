@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/human"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
 	"slotbench/targets/nodes"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"slotbench/internal/peer"
+	"slotbench/internal/redis/peer"
 )
 
 // losingSource is a source that calls lose after it was read for the first

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/rdb"
 )
 
 // The error replies to RESTORE after which the copy can continue.

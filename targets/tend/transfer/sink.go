@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"slotbench/internal/rdb"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets/tend"
 )
 

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // snapshotFile is the name of the file in a snapshot's folder. A snapshot holds

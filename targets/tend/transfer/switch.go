@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"strconv"
 
-	"slotbench/internal/rdb"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
 )
 
 // maxExamples is the largest number of different keys that the result names.

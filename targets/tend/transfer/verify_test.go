@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/resp"
 )
 
 // TestVerify changes keys on both sides after the copy. The next run must

@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/aof"
-	"slotbench/internal/resp"
+	"slotbench/internal/redis/aof"
+	"slotbench/internal/redis/resp"
 	"slotbench/targets/nodes"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"slotbench/internal/rdb"
+	"slotbench/internal/redis/rdb"
 )
 
 // action says how the copy changes a key on the target.

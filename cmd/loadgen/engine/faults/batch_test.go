@@ -5,8 +5,8 @@ import (
 	"reflect"
 	"testing"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // TestBatchesMatchSingleRequests passes the same requests to two Witnesses, one

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // Disruption is a period in which requests to the slots of a Part failed or had

@@ -3,11 +3,11 @@ package faults
 import (
 	"bytes"
 
-	"slotbench/internal/keyspec"
-	"slotbench/internal/rdb"
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/keyspec"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 )
 
 // effect says in which state a write has left a key. The check after the load

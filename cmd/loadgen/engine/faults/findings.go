@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"slotbench/internal/slot"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 )
 

@@ -14,9 +14,9 @@ import (
 	"fmt"
 	"slices"
 
-	"slotbench/internal/hash"
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/base/hash"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // The limits of a Ledger. It counts writes to keys beyond maxLedgerKeys, but

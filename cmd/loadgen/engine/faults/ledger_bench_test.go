@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 )
 
 // BenchmarkLedger measures the cost of recording a write. The writes go to

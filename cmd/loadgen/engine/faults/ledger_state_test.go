@@ -4,9 +4,9 @@ import (
 	"reflect"
 	"testing"
 
-	"slotbench/internal/request"
-	"slotbench/internal/resp"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 )
 
 // set returns a write to a key that was sent and answered at the given times.

@@ -18,8 +18,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // The limits of a Witness. A disruption is a period in which requests to a part

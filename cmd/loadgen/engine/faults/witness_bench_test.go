@@ -3,8 +3,8 @@ package faults
 import (
 	"testing"
 
-	"slotbench/internal/request"
-	"slotbench/internal/slot"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 )
 
 // BenchmarkWitness measures the cost of recording a successful request.

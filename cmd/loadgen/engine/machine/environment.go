@@ -16,7 +16,7 @@ import (
 	"github.com/shirou/gopsutil/v3/load"
 	"github.com/shirou/gopsutil/v3/mem"
 
-	"slotbench/internal/process"
+	"slotbench/internal/base/process"
 	"slotbench/results"
 )
 

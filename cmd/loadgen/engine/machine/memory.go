@@ -7,7 +7,7 @@ import (
 
 	"github.com/shirou/gopsutil/v3/mem"
 
-	"slotbench/internal/process"
+	"slotbench/internal/base/process"
 )
 
 // FreeBytes returns how much memory a process on this machine can still

@@ -5,9 +5,9 @@ import (
 	"math"
 	"slices"
 
-	"slotbench/internal/human"
-	"slotbench/internal/lists"
-	"slotbench/internal/request"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/workloads"
 )

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/human"
-	"slotbench/internal/request"
+	"slotbench/internal/load/request"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"slotbench/internal/human"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 

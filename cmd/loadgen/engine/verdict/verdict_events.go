@@ -3,8 +3,8 @@ package verdict
 import (
 	"fmt"
 
-	"slotbench/internal/human"
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/timeline"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 

@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"slotbench/internal/human"
-	"slotbench/internal/timeline"
+	"slotbench/internal/load/timeline"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 

@@ -1,0 +1,88 @@
+package keyset
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+
+	"github.com/redis/go-redis/v9"
+
+	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/slot"
+)
+
+// Access holds the options for connecting to servers. The zero value trusts the
+// certificates of the system, and uses the addresses that a cluster announces.
+type Access struct {
+	TLS   *tls.Config              // for rediss URLs
+	Reach func(addr string) string // maps an address that a node announces to one that we can reach
+}
+
+// addressOf returns the address at which a node can be reached. It uses the
+// node's hostname, if Topology has set one.
+func (a Access) addressOf(n *slot.Node) string {
+	names := n.Names()
+	for _, name := range names {
+		if a.Reach != nil && a.Reach(name) != name {
+			return a.Reach(name)
+		}
+	}
+	return names[len(names)-1]
+}
+
+// fault returns an error that names the node. If the connection has failed, the
+// error also names the flag that may help.
+func (a Access) fault(n *slot.Node, err error) error {
+	at := a.addressOf(n)
+	err = fmt.Errorf("%s: %w", at, err)
+	var failed *net.OpError
+	if n.ID == "" || !errors.As(err, &failed) || failed.Op != "dial" { // a server outside a cluster is at the address in the URL, so no flag can help
+		return err
+	}
+	return endpoint.Unreached(err, n.Addr(), at)
+}
+
+// nameHosts reads the hostnames that the cluster prefers, and sets them in the
+// nodes.
+func nameHosts(ctx context.Context, client *redis.Client, t *slot.Topology, asked string, access Access) {
+	slots, _ := client.Do(ctx, "CLUSTER", "SLOTS").Result() // if the server refuses the command, the addresses are used
+	hosts := endpoint.Choose(ctx, endpoint.Preferred(slots), t.Nodes, asked, access.Reach)
+	for i := range t.Nodes {
+		host, _, _ := net.SplitHostPort(hosts.Of(t.Nodes[i], asked))
+		t.Nodes[i].Hostname = host
+	}
+}
+
+// clientOptions returns the options for connecting to the server of a URL.
+func clientOptions(text string, access Access) (*redis.Options, error) {
+	u, err := endpoint.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	options, err := redis.ParseURL(endpoint.Anonymous(text))
+	if fault, ok := errors.AsType[*url.Error](err); ok {
+		err = fmt.Errorf("URL: %w", fault.Err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if access.TLS != nil && options.TLSConfig != nil {
+		host := options.TLSConfig.ServerName
+		options.TLSConfig = access.TLS.Clone()
+		options.TLSConfig.ServerName = cmp.Or(access.TLS.ServerName, host)
+	}
+	options.Username, options.Password = u.Username, u.Password
+	options.OnConnect = endpoint.Login(u.Username, u.Password, options.Protocol)
+	return options, nil
+}
+
+// isErrorReply reports whether an error is a reply of the server, and not a
+// failure of the connection.
+func isErrorReply(err error) bool {
+	_, ok := errors.AsType[redis.Error](err)
+	return ok
+}

@@ -1,0 +1,128 @@
+package keyset
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"slotbench/internal/redis/resp"
+)
+
+// TestWrongScheme checks that the error for a URL with the wrong scheme names
+// the right one.
+func TestWrongScheme(t *testing.T) {
+	plain, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer plain.Close()
+	go func() { // reads lines until the end of each, as redis-server does
+		for {
+			conn, err := plain.Accept()
+			if err != nil {
+				return
+			}
+			go func() {
+				defer conn.Close()
+				for lines := bufio.NewScanner(conn); lines.Scan(); {
+					if lines.Text() == "PING" {
+						_, _ = io.WriteString(conn, "+PONG\r\n")
+					}
+				}
+			}()
+		}
+	}()
+	encrypted := httptest.NewUnstartedServer(http.NotFoundHandler())
+	encrypted.Config.ErrorLog = log.New(io.Discard, "", 0)
+	encrypted.StartTLS()
+	defer encrypted.Close()
+	_, err = Topology(context.Background(), "rediss://"+plain.Addr().String(), Access{})
+	if err == nil || !strings.Contains(err.Error(), "speaks no TLS on this port: use redis://") {
+		t.Error(err)
+	}
+	_, err = Topology(context.Background(), "redis://user:secret@"+strings.TrimPrefix(encrypted.URL, "https://"), Access{})
+	if err == nil || !strings.Contains(err.Error(), "speaks TLS on this port: use rediss://") || strings.Contains(err.Error(), "secret") {
+		t.Error(err)
+	}
+}
+
+// TestAccess reads a cluster that has its own certificates, and whose nodes
+// announce addresses that cannot be reached. Access has an option for each of
+// these problems.
+func TestAccess(t *testing.T) {
+	const announced = "10.9.9.9"
+	web := httptest.NewTLSServer(http.NotFoundHandler()) // provides a certificate
+	defer web.Close()
+	listener, err := tls.Listen("tcp", "127.0.0.1:0", web.TLS)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	go func() {
+		for {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			go answerNodes(conn, fmt.Sprintf(
+				"a %[1]s:1@2 myself,master - 0 0 1 connected 0-8000\nb %[1]s:3@4 master - 0 0 2 connected 8001-16383\n", announced))
+		}
+	}()
+	url := "rediss://" + listener.Addr().String()
+	if _, err := Topology(context.Background(), url, Access{}); err == nil || !strings.Contains(err.Error(), "certificate") {
+		t.Errorf("an unknown certificate: %v", err)
+	}
+	trusted := x509.NewCertPool()
+	trusted.AddCert(web.Certificate())
+	access := Access{TLS: &tls.Config{RootCAs: trusted}, Reach: func(addr string) string {
+		if !strings.HasPrefix(addr, announced) {
+			t.Errorf("asked where %s is", addr)
+		}
+		return listener.Addr().String()
+	}}
+	topology, err := Topology(context.Background(), url, access)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(topology.Nodes) != 2 || topology.Nodes[1].Addr() != announced+":3" {
+		t.Errorf("nodes %v, want both as announced", topology.Nodes)
+	}
+	if open, _, err := OpenSlots(context.Background(), url, access, topology); err != nil || len(open) > 0 {
+		t.Errorf("open slots %v, %v", open, err)
+	}
+}
+
+// answerNodes answers CLUSTER NODES on a connection, and refuses all other
+// commands.
+func answerNodes(conn net.Conn, nodes string) {
+	defer conn.Close()
+	var commands resp.CommandReader
+	buf := make([]byte, 4096)
+	for held := 0; ; {
+		n, err := conn.Read(buf[held:])
+		if err != nil {
+			return
+		}
+		for held += n; ; {
+			args, size, err := commands.Next(buf[:held], nil)
+			if size == 0 || err != nil {
+				break
+			}
+			answer := "-ERR unknown command\r\n"
+			if len(args) == 2 && strings.EqualFold(string(args[1]), "NODES") {
+				answer = fmt.Sprintf("$%d\r\n%s\r\n", len(nodes), nodes)
+			}
+			_, _ = io.WriteString(conn, answer)
+			held = copy(buf, buf[size:held])
+		}
+	}
+}

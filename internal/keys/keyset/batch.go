@@ -1,0 +1,102 @@
+package keyset
+
+import (
+	"context"
+	"sync"
+
+	"slotbench/internal/redis/rdb"
+)
+
+// One goroutine reads a sequential input and fills batches with keys. The
+// workers count the keys, and return the empty batches. These are the sizes of
+// batches.
+const (
+	batchItems       = 1024
+	batchTextBytes   = 64 << 10 // a batch is full when its keys have this total length
+	batchesPerWorker = 4        // the number of batches per worker
+)
+
+// batch holds keys with their properties.
+type batch struct {
+	text  []byte // the keys, one after the other
+	items []item
+	long  []*longLine // keys that are too long for text
+
+	nowMillis int64 // the time from which times to live are calculated
+}
+
+// item is one key of a batch.
+type item struct {
+	end      int // the end of the key in text
+	bytes    uint64
+	elements uint64
+	kind     rdb.Kind
+	encoding rdb.Encoding
+	db       int32
+	idle     uint32 // 1 + the seconds since the last use; 0: unknown
+
+	expireMillis int64 // Unix time in milliseconds; 0: never
+}
+
+// batchQueue passes full batches from a reader to the workers, and empty ones
+// back.
+type batchQueue struct {
+	full, free chan *batch
+	group      sync.WaitGroup
+	current    *batch // the batch that the reader fills
+}
+
+// startWorkers starts the workers. They call the function count for each batch.
+func startWorkers(workers []*worker, count func(*worker, *batch)) *batchQueue {
+	c := &batchQueue{
+		full: make(chan *batch, batchesPerWorker*len(workers)),
+		free: make(chan *batch, batchesPerWorker*len(workers)),
+	}
+	for range cap(c.free) {
+		c.free <- &batch{items: make([]item, 0, batchItems)}
+	}
+	c.current = <-c.free
+	for _, w := range workers {
+		c.group.Go(func() {
+			for b := range c.full {
+				count(w, b)
+				b.text, b.items, b.long = b.text[:0], b.items[:0], nil
+				c.free <- b
+			}
+		})
+	}
+	return c
+}
+
+// sendIfFull sends the current batch to the workers if it is full.
+func (c *batchQueue) sendIfFull(ctx context.Context) error {
+	if b := c.current; len(b.items) < batchItems && len(b.text) < batchTextBytes && len(b.long) == 0 {
+		return nil
+	}
+	c.full <- c.current
+	c.current = <-c.free
+	return ctx.Err()
+}
+
+// end sends the last batch, and waits until the workers have counted all
+// batches.
+func (c *batchQueue) end() {
+	c.full <- c.current
+	close(c.full)
+	c.group.Wait()
+}
+
+// addBatch adds a batch of keys with values.
+func (w *worker) addBatch(b *batch) {
+	from := 0
+	e := &w.current
+	*e = Key{HasBytes: true, HasKind: true, HasTTL: true, HasDB: true}
+	for i := range b.items {
+		it := &b.items[i]
+		e.Text = b.text[from:it.end]
+		e.Bytes, e.Elements, e.Kind, e.Encoding, e.DB, e.idle = it.bytes, it.elements, it.kind, it.encoding, int(it.db), it.idle
+		e.setExpiry(it.expireMillis, b.nowMillis)
+		from = it.end
+		w.addKey(e)
+	}
+}

@@ -1,0 +1,110 @@
+package keyset
+
+import (
+	"cmp"
+	"math/bits"
+
+	"slotbench/internal/keys/partfile"
+)
+
+// Counters holds the counters of a summary. A part (a file with intermediate
+// results) and the report of analyze keys use the JSON names.
+type Counters struct {
+	BlankLines  int64 `json:"blank_lines"`
+	QuotedLines int64 `json:"quoted_lines"` // lines in double quotes, unquoted as for redis-cli
+	BadLines    int64 `json:"bad_lines"`
+
+	// The following fields are for logs of operations. LoggedOps is the
+	// number of operations on keys, and Writes the number of operations
+	// that write. Distinct is the number of keys that remain. Untracked is
+	// set if there were too many keys to follow each one. Distinct is then
+	// a lower bound.
+	LoggedOps uint64 `json:"logged_ops,omitempty"`
+	Writes    uint64 `json:"writes,omitempty"`
+	Distinct  uint64 `json:"logged_keys,omitempty"`
+	Untracked bool   `json:"keys_are_floors,omitempty"`
+	// UnsureKeys counts the keys in Distinct that may not exist any more,
+	// because the effect of some command on them is unknown.
+	// UnknownCommands counts logged commands whose keys are unknown.
+	UnsureKeys      uint64 `json:"unsure_keys,omitempty"`
+	UnknownCommands int64  `json:"unknown_commands,omitempty"`
+
+	// SlotsOnly is set if an input contains slots but no keys. OpsAreMicros is
+	// set if the operations of such inputs are microseconds of CPU time.
+	SlotsOnly    bool `json:"slots_only,omitempty"`
+	OpsAreMicros bool `json:"ops_are_cpu_microseconds,omitempty"`
+	// ResetSlots is the number of slots whose counters were higher in the
+	// earlier statistics. The counters were reset in between, so the
+	// operations of these slots are lower bounds.
+	ResetSlots int `json:"reset_slots,omitempty"`
+
+	Measured uint64 `json:"measured_keys,omitempty"` // keys of running servers that were measured
+	Sampled  bool   `json:"bytes_sampled,omitempty"` // some keys were not measured: bytes, types and times to live are estimates
+}
+
+func (c *Counters) add(o *Counters) {
+	c.BlankLines += o.BlankLines
+	c.QuotedLines += o.QuotedLines
+	c.BadLines += o.BadLines
+	c.LoggedOps += o.LoggedOps
+	c.Writes += o.Writes
+	c.Distinct += o.Distinct
+	c.Untracked = c.Untracked || o.Untracked
+	c.UnsureKeys += o.UnsureKeys
+	c.UnknownCommands += o.UnknownCommands
+	c.SlotsOnly = c.SlotsOnly || o.SlotsOnly
+	c.OpsAreMicros = c.OpsAreMicros || o.OpsAreMicros
+	c.ResetSlots += o.ResetSlots
+	c.Measured += o.Measured
+	c.Sampled = c.Sampled || o.Sampled
+}
+
+// add adds the sums of a worker or a part. The sums by CRC16 and by name are
+// added elsewhere.
+func (s *Summary) add(o *Summary) {
+	s.Counters.add(&o.Counters)
+	s.byteSquares.add(o.byteSquares)
+	s.opSquares.add(o.opSquares)
+	s.HasBytes = s.HasBytes || o.HasBytes
+	s.HasOps = s.HasOps || o.HasOps
+	s.TaggedKeys += o.TaggedKeys
+	s.LongTags += o.LongTags
+	s.LeftOut += o.LeftOut
+	s.Unjudged += o.Unjudged
+	s.Unsized += o.Unsized
+	s.Undated += o.Undated
+	s.UndatedText = cmp.Or(s.UndatedText, o.UndatedText)
+	s.NoSizes = cmp.Or(s.NoSizes, o.NoSizes)
+	s.BytesVariance += o.BytesVariance
+	s.Values.join(&o.Values)
+}
+
+// squares is a sum of squares with 128 bits. It is exact. The result is
+// therefore the same in every order of keys, goroutines and parts.
+type squares struct{ high, low uint64 }
+
+// addSquare adds the square of a number.
+func (s *squares) addSquare(n uint64) {
+	high, low := bits.Mul64(n, n)
+	s.add(squares{high, low})
+}
+
+// add adds another sum.
+func (s *squares) add(o squares) {
+	var carry uint64
+	s.low, carry = bits.Add64(s.low, o.low, 0)
+	s.high, _ = bits.Add64(s.high, o.high, carry)
+}
+
+// addEqual adds the squares of count equal numbers with the given sum.
+func (s *squares) addEqual(sum, count uint64) {
+	high, low := bits.Mul64(sum, sum)
+	count = max(count, 1)
+	whole, rest := high/count, high%count
+	low, _ = bits.Div64(rest, low, count)
+	s.add(squares{whole, low})
+}
+
+func (s squares) float() float64 { return float64(s.high)*(1<<64) + float64(s.low) }
+
+func (s squares) column() partfile.Numbers { return partfile.Numbers{s.high, s.low} }

@@ -1,0 +1,100 @@
+package keyset
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+
+	"slotbench/internal/redis/endpoint"
+)
+
+// MaxDB is the largest possible number of a database.
+const MaxDB = 1<<31 - 1
+
+// maxDatabases is the largest number of databases that are listed for an input.
+const maxDatabases = 1024
+
+// Database is a database of a server. Keys is the number of its keys that were
+// read.
+type Database struct {
+	DB   int   `json:"db"`
+	Keys int64 `json:"keys"`
+}
+
+// wantsDB reports whether a database must be read.
+func (o *Options) wantsDB(db int) bool { return !o.OneDB || db == o.DB }
+
+// withDBs reports whether inputs of a format contain the database of each key.
+func (f Format) withDBs() bool { return f == RDB || f == AOF || f == Live }
+
+// errNoDBs is the error if --db is set and an input does not contain databases.
+var errNoDBs = errors.New("it does not say which database a key is in: only running servers, RDB and append-only files do")
+
+// addDB adds the number of keys of a database.
+func (n *Note) addDB(db int, keys int64) {
+	at, known := slices.BinarySearchFunc(n.DBs, db, func(d Database, db int) int { return d.DB - db })
+	switch {
+	case known:
+		n.DBs[at].Keys += keys
+	case len(n.DBs) < maxDatabases:
+		n.DBs = slices.Insert(n.DBs, at, Database{db, keys})
+	}
+}
+
+// pickedDB returns the options for a URL. If the URL names a database, they are
+// restricted to it.
+func (o *Options) pickedDB(address string) (*Options, error) {
+	u, err := endpoint.Parse(address)
+	if err != nil {
+		return nil, err
+	}
+	name := strings.Trim(u.Path, "/")
+	if name == "" {
+		name = u.Query.Get("db")
+	}
+	if name == "" {
+		return o, nil
+	}
+	db, err := strconv.Atoi(name)
+	if err != nil || db < 0 || db > MaxDB {
+		return nil, fmt.Errorf("database %q: want a number", name)
+	}
+	if o.OneDB && db != o.DB {
+		return nil, fmt.Errorf("the URL names database %d, but database %d is selected", db, o.DB)
+	}
+	own := *o
+	own.OneDB, own.DB = true, db
+	return &own, nil
+}
+
+// databases returns the databases of a server that contain keys.
+func databases(ctx context.Context, options *redis.Options, o *Options) ([]int, error) {
+	if o.OneDB {
+		return []int{o.DB}, nil
+	}
+	client := newClient(options)
+	defer client.Close()
+	text, err := client.Info(ctx, "keyspace").Result()
+	if isErrorReply(err) {
+		return nil, fmt.Errorf("INFO keyspace, which lists the databases (with --db 0, analyze does not need it): %w", err)
+	}
+	return keyspaces(text), err
+}
+
+// keyspaces returns the numbers of the databases in a reply to INFO, which has
+// lines such as "db3:keys=5,…".
+func keyspaces(text string) (dbs []int) {
+	for line := range strings.Lines(text) {
+		name, _, found := strings.Cut(line, ":keys=")
+		number, isDB := strings.CutPrefix(name, "db")
+		if db, err := strconv.Atoi(number); found && isDB && err == nil && db >= 0 {
+			dbs = append(dbs, db)
+		}
+	}
+	return dbs
+}

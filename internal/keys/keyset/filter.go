@@ -1,0 +1,89 @@
+package keyset
+
+import (
+	"slices"
+	"time"
+
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
+)
+
+// Filter selects keys by their properties. A field with the zero value accepts
+// all keys.
+type Filter struct {
+	Match    string // a pattern as in KEYS
+	Kinds    []rdb.Kind
+	TTL      *Lifetimes
+	MinBytes uint64
+	Slots    *[slot.DefaultCount]bool
+}
+
+// Lifetimes selects keys by their time to live: either keys that never expire,
+// or keys whose time to live is between two limits. The limits themselves are
+// excluded.
+type Lifetimes struct {
+	Never       bool
+	Over, Under time.Duration
+}
+
+// holds reports whether the time to live of a key is selected.
+func (l *Lifetimes) holds(e *Key) bool {
+	if l.Never || e.TTL == NoTTL {
+		return l.Never && e.TTL == NoTTL
+	}
+	left := time.Duration(e.LeftMillis) * time.Millisecond
+	return left > l.Over && left < l.Under
+}
+
+// picks reports whether the filter accepts a key. known is false if this cannot
+// be decided, because the input lacks a property that the filter needs.
+func (f *Filter) picks(e *Key) (picked, known bool) {
+	switch {
+	case f.Match != "" && !resp.MatchPattern([]byte(f.Match), e.Text),
+		f.Slots != nil && !f.Slots[slot.Of(e.Text)],
+		f.Kinds != nil && e.HasKind && !slices.Contains(f.Kinds, e.Kind),
+		f.TTL != nil && e.HasTTL && !f.TTL.holds(e),
+		e.HasBytes && e.Bytes < f.MinBytes:
+		return false, true
+	}
+	known = (f.Kinds == nil || e.HasKind) && (f.TTL == nil || e.HasTTL) && (f.MinBytes == 0 || e.HasBytes)
+	return known, known
+}
+
+// byValue reports whether the filter needs the time to live or the size of each
+// key. On a running server, these must then be read for every key, and not
+// estimated from similar keys.
+func (f *Filter) byValue() bool { return f != nil && (f.TTL != nil || f.MinBytes > 0) }
+
+// bySlotAlone reports whether the filter checks only the slots.
+func (f *Filter) bySlotAlone() bool {
+	return f.Slots != nil && f.Match == "" && f.Kinds == nil && !f.byValue()
+}
+
+// wants reports whether the filter accepts a key. If not, it counts the key as
+// excluded.
+func (w *worker) wants(e *Key) bool {
+	picked, known := w.o.Filter.picks(e)
+	if !picked {
+		w.sums.LeftOut++
+	}
+	if !known {
+		w.sums.Unjudged++
+	}
+	return picked
+}
+
+// wantsOperation reports whether the filter accepts the key of an operation. In
+// an append-only file, the value of a key is known only at the end of the log,
+// and the filter checks it there.
+func (w *worker) wantsOperation(op *operation) bool {
+	if w.o.Filter == nil {
+		return true
+	}
+	picked, known := w.o.Filter.picks(&Key{Text: op.key, Kind: op.kind, HasKind: op.kind != rdb.None})
+	if !known && w.log.keys == nil {
+		w.sums.Unjudged++
+	}
+	return picked
+}

@@ -1,0 +1,202 @@
+package keyset
+
+import (
+	"cmp"
+	"container/heap"
+	"slices"
+	"strings"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/sketch"
+	"slotbench/internal/redis/slot"
+)
+
+// heavyKeys is the number of keys in a ranking of the heaviest ones.
+const heavyKeys = 256
+
+// loggedCounters is the number of keys of logs for which each reading goroutine
+// has a counter.
+const loggedCounters = 1 << 16
+
+// HeavyKey is a key with its bytes and operations.
+type HeavyKey struct {
+	ID         sketch.ID
+	Tag        sketch.ID // the id of its hash tag; 0 if it has none
+	Text       string
+	Unnamed    bool // the key comes from a part, a file with sums, that does not contain its name
+	Bytes, Ops uint64
+}
+
+// keyID returns the id of a key.
+func keyID(key []byte) sketch.ID { return sketch.NewID(slot.CRC16(slot.Hashed(key)), key) }
+
+// newHeavyKey returns a HeavyKey for a known name.
+func newHeavyKey(text string, bytes, ops uint64) HeavyKey {
+	k := HeavyKey{ID: keyID([]byte(text)), Text: text, Bytes: bytes, Ops: ops}
+	if tag, tagged := slot.Tag([]byte(text)); tagged {
+		k.Tag = tagID(tag)
+	}
+	return k
+}
+
+// Heavy holds the heaviest keys by each measure, the heaviest first. Keys
+// longer than MaxTagBytes are left out. A key that occurs twice in the inputs
+// is listed twice.
+type Heavy struct {
+	ByBytes, ByOps []HeavyKey // ByOps includes the keys of logs
+	unlogged       []HeavyKey // the keys in ByOps that are not from logs
+	// OpsError is the largest number of operations that may be missing in a
+	// count. It is 0 except for logs with very many keys.
+	OpsError uint64
+}
+
+// By returns the heaviest keys by a measure. For the measure Keys it returns
+// none, since each key has the weight 1.
+func (h *Heavy) By(m Measure) []HeavyKey {
+	switch m {
+	case Bytes:
+		return h.ByBytes
+	case Ops:
+		return h.ByOps
+	}
+	return nil
+}
+
+// Load returns the bytes or the operations of the key.
+func (k *HeavyKey) Load(m Measure) uint64 { return m.Of(1, k.Bytes, k.Ops) }
+
+// heaviest is a heap of the heaviest keys. The lightest of these is its first
+// element.
+type heaviest struct {
+	keys  []HeavyKey
+	by    Measure
+	least uint64 // the weight of the lightest key when the heap is full; 0 before
+}
+
+func (h *heaviest) Len() int      { return len(h.keys) }
+func (h *heaviest) Swap(i, j int) { h.keys[i], h.keys[j] = h.keys[j], h.keys[i] }
+func (h *heaviest) Push(k any)    { h.keys = append(h.keys, k.(HeavyKey)) }
+func (h *heaviest) Pop() any      { panic("keyset: the lightest is replaced, never taken") }
+
+// Less orders keys of equal weight by their names, so that the result does not
+// depend on the order of the input.
+func (h *heaviest) Less(i, j int) bool {
+	a, b := h.keys[i].Load(h.by), h.keys[j].Load(h.by)
+	return a < b || a == b && h.keys[i].Text > h.keys[j].Text
+}
+
+// add adds a key, if its load is large enough.
+func (h *heaviest) add(key []byte, bytes, ops uint64) {
+	weight := ops
+	if h.by == Bytes {
+		weight = bytes
+	}
+	if weight == 0 || weight < h.least || len(key) > MaxTagBytes {
+		return
+	}
+	full := len(h.keys) == heavyKeys
+	if full && weight == h.least && string(key) >= h.keys[0].Text {
+		return
+	}
+	k := newHeavyKey(string(key), bytes, ops)
+	if full {
+		h.keys[0] = k
+		heap.Fix(h, 0)
+	} else {
+		heap.Push(h, k)
+	}
+	if len(h.keys) == heavyKeys {
+		h.least = h.keys[0].Load(h.by)
+	}
+}
+
+// weights holds the heaviest keys that one worker has read.
+type weights struct {
+	bytes, ops heaviest
+	logged     *sketch.Frequent // the keys of logs, by operations
+	longOps    uint64           // operations on keys that are too long to be counted one by one
+}
+
+func (w *weights) add(e *Key) {
+	if e.HasBytes {
+		w.bytes.add(e.Text, e.Bytes, e.Ops)
+	}
+	if e.HasOps {
+		w.ops.add(e.Text, e.Bytes, e.Ops)
+	}
+}
+
+func (w *weights) addLogged(key []byte, times uint64) {
+	if len(key) > MaxTagBytes {
+		w.longOps += times
+		return
+	}
+	if w.logged == nil {
+		w.logged = sketch.NewFrequent(loggedCounters)
+	}
+	w.logged.Add(key, [sketch.Measures]uint64{times})
+}
+
+// Logged holds the keys of logs, by their number of operations.
+type Logged struct {
+	named   *sketch.Named           // nil if there are no logs
+	tags    map[sketch.ID]sketch.ID // the hash tags of the heaviest keys whose names are unknown
+	LongOps uint64                  // operations on keys longer than MaxTagBytes, which are not counted separately
+}
+
+func (l *Logged) join(w *weights) {
+	l.LongOps = lists.AddUp(l.LongOps, w.longOps)
+	if w.logged != nil {
+		l.counters().Merge(w.logged, keyID)
+	}
+}
+
+// counters returns the counters of all reading goroutines together. It creates
+// them on first use, with room for the keys of two goroutines.
+func (l *Logged) counters() *sketch.Named {
+	if l.named == nil {
+		l.named, l.tags = sketch.NewNamed(2*loggedCounters), map[sketch.ID]sketch.ID{}
+	}
+	return l.named
+}
+
+// Error returns the largest number of operations that may be missing in a
+// count.
+func (l *Logged) Error() uint64 {
+	if l.named == nil {
+		return 0
+	}
+	return l.named.Error()
+}
+
+// Top returns the k keys with the most operations.
+func (l *Logged) Top(k int) []HeavyKey {
+	if l.named == nil {
+		return nil
+	}
+	var top []HeavyKey
+	for _, it := range l.named.Top(k) {
+		if it.Known {
+			top = append(top, newHeavyKey(it.Text, 0, it.Sums[0]))
+		} else {
+			top = append(top, HeavyKey{ID: it.ID, Tag: l.tags[it.ID], Unnamed: true, Ops: it.Sums[0]})
+		}
+	}
+	return top
+}
+
+// finish ranks the keys of all workers together with those of logs.
+func (h *Heavy) finish(l *Logged) {
+	h.ByBytes = sortHeavy(h.ByBytes, Bytes)
+	h.unlogged = sortHeavy(h.unlogged, Ops)
+	h.ByOps = sortHeavy(slices.Concat(h.unlogged, l.Top(heavyKeys)), Ops)
+	h.OpsError = l.Error()
+}
+
+// sortHeavy returns the heaviest keys, the heaviest first.
+func sortHeavy(keys []HeavyKey, by Measure) []HeavyKey {
+	slices.SortFunc(keys, func(a, b HeavyKey) int {
+		return cmp.Or(cmp.Compare(b.Load(by), a.Load(by)), strings.Compare(a.Text, b.Text), cmp.Compare(a.ID, b.ID))
+	})
+	return keys[:min(len(keys), heavyKeys)]
+}

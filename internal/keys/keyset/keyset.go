@@ -1,0 +1,343 @@
+// Package keyset reads keys from many kinds of inputs. For each CRC16, it sums
+// up the keys whose hashed part has that CRC16. The hashed part is the hash
+// tag, or the whole key if it has none. The distribution for every number of
+// slots follows from these sums. The package does not store the keys: it needs
+// the same memory for a thousand keys as for a billion.
+//
+// It prints nothing, and opens only the given inputs. Keys that occur twice
+// count twice.
+package keyset
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"slotbench/internal/keys/partfile"
+	"slotbench/internal/keys/unpack"
+)
+
+// The limits of an input. A line that exceeds a limit counts as a bad line.
+// Reading continues after it.
+const (
+	MaxLineBytes = 1 << 20 // the length of a line or a CSV record without its end; plain keys may be longer
+	MaxKeyBytes  = 1 << 29 // the length of a key, as in Redis; keys longer than MaxLineBytes are not held in memory
+	MaxTagBytes  = 256     // the length of a hash tag that is ranked; a longer one still counts for its slot
+	MaxAmount    = 1 << 53 // the bytes or operations of a key
+)
+
+// The defaults of Options.
+const (
+	DefaultTagCounters = 1 << 13
+	DefaultBadLines    = 20
+)
+
+// chunkBytes is the number of bytes that a worker reads at a time.
+const chunkBytes = 1 << 18
+
+// Options configures the reading. The zero value selects the defaults.
+type Options struct {
+	Format      Format
+	Threads     int // 0: runtime.GOMAXPROCS
+	TagCounters int // the number of hash tags that each thread can count; 0: DefaultTagCounters
+	BadLines    int // the number of bad lines to keep; 0: DefaultBadLines
+	RankTags    Measure
+	Checksums   Checksums
+	Sample      int    // one key in Sample of a running server is measured; 0: DefaultSample
+	ByLength    bool   // if a running server refuses MEMORY USAGE, estimates the sizes of keys from their lengths
+	Ranked      int    // the least number of large and long keys to measure on a running server, in addition to the sample
+	ClusterMode bool   // dumps come from servers in cluster mode, which need more memory for each key
+	Replication bool   // reads running servers by replication, as a replica does
+	Access      Access // the options for connecting to running servers
+	// UseSlotStats makes Read use the statistics that running servers keep of
+	// their slots (CLUSTER SLOT-STATS). If these include the bytes, the
+	// keys are not read.
+	UseSlotStats bool
+	OneDB        bool // reads only the database DB; the inputs must contain databases
+	DB           int
+	Filter       *Filter   // nil: all keys
+	Flags        string    // the flags that set Filter and OneDB, as text; all parts must be made with the same ones
+	Now          time.Time // the time from which times to live are calculated, if the input contains no time; zero: now
+	// Since names slot statistics that are older than those in the inputs.
+	// Only the operations since then are counted.
+	Since []string
+	// Stdin is read for the input "-". Read waits for Stdin even after ctx
+	// has ended. A read from Stdin should therefore return when ctx ends.
+	Stdin io.Reader
+	// Visit, if not nil, is called once for every reading goroutine, and
+	// returns a visitor. The goroutine calls its visitor with each of its
+	// keys. Visitors run in parallel, but calls of Visit, Survey and
+	// VisitPart never overlap. Slot statistics contain no keys, and are not
+	// visited.
+	Visit func() func(*Key)
+	// Survey is like Visit, but does not slow down the reading of long
+	// lists. For such lists, the function gets only a regular sample of the
+	// keys. Key.Count is the number of keys that a key of the sample stands
+	// for.
+	Survey func() func(*Key)
+	// VisitPart, if not nil, is called with each part: a file with sums,
+	// which has no keys to visit. If VisitPart returns an error, the part
+	// is left out. If Visit is set and VisitPart is nil, Read refuses
+	// parts.
+	VisitPart func(*partfile.File) error
+	// Progress, if not nil, counts the bytes that were read from the inputs.
+	Progress *atomic.Int64
+
+	longList              bool   // the inputs are long, so that Survey gets only a sample of plain keys
+	chunkBytes, lineBytes int    // smaller in tests
+	keyBytes              uint64 // smaller in tests
+	elementBytes          int    // the largest number of bytes to hold for the collections of an append-only file; 0: aof.MaxElementBytes
+	before                snapshot
+}
+
+func (o *Options) setDefaults() {
+	o.Threads = cmp.Or(max(o.Threads, 0), runtime.GOMAXPROCS(0))
+	o.TagCounters = cmp.Or(o.TagCounters, DefaultTagCounters)
+	o.BadLines = cmp.Or(o.BadLines, DefaultBadLines)
+	o.Sample = cmp.Or(max(o.Sample, 0), DefaultSample)
+	o.Progress = cmp.Or(o.Progress, new(atomic.Int64))
+	o.chunkBytes = cmp.Or(o.chunkBytes, chunkBytes)
+	o.lineBytes = cmp.Or(o.lineBytes, MaxLineBytes)
+	o.keyBytes = cmp.Or(o.keyBytes, MaxKeyBytes)
+	if o.Now.IsZero() {
+		o.Now = time.Now()
+	}
+}
+
+// BadLine is a line that is not a key, with its position.
+type BadLine struct {
+	Input  string `json:"input"`
+	Line   int64  `json:"line"`   // counted from 1; with --input nul, the number of the key
+	Offset int64  `json:"offset"` // the number of bytes before the line, after decompression
+	Reason string `json:"reason"`
+	Text   string `json:"text"` // the beginning of the line, quoted
+}
+
+// Summary holds the sums over all inputs.
+type Summary struct {
+	Bins  Bins
+	Keys  uint64
+	Bytes uint64 // the bytes of the values, or of the keys if the inputs do not contain sizes; does not overflow
+	Ops   uint64 // does not overflow
+
+	// ByteSquares and OpSquares are the sums of the squares of the keys'
+	// bytes and operations. They show how unequal the keys are.
+	ByteSquares, OpSquares float64
+	HasBytes, HasOps       bool // whether an input contains bytes or operations
+	byteSquares, opSquares squares
+
+	Counters
+	Lines int64     // all lines, including headers, blank and bad ones
+	Bad   []BadLine // the first bad lines
+
+	Names  []string // the names of the inputs without passwords; for a part, the names of the inputs that it was made of
+	Since  []string // the names of the earlier slot statistics
+	Inputs []Note   // notes on the inputs, in their order
+	Values Values   // the sums by type and time to live
+
+	// LeftOut is the number of keys that the filter has excluded. In logs,
+	// it is the number of operations. Unjudged is the number of keys that
+	// lack a property which the filter needs.
+	LeftOut, Unjudged uint64
+
+	// Unsized counts the keys without a size in tables that have sizes for
+	// other keys. They count as 0 bytes. Undated counts the keys whose time
+	// of expiry could not be parsed. UndatedText describes the error for
+	// one of them.
+	Unsized, Undated uint64
+	UndatedText      string
+	NoSizes          string // the reason why a running server does not report sizes; they are then estimated from lengths
+	// BytesVariance is the variance of Bytes, estimated from the measured
+	// keys. The 95 % confidence interval is Bytes ± 1.96·√BytesVariance.
+	BytesVariance float64
+
+	TaggedKeys uint64 // keys with a valid hash tag
+	LongTags   uint64 // keys with a hash tag longer than MaxTagBytes
+	Tags       *Tags
+	Heavy      Heavy  // the heaviest keys by bytes and by operations
+	Logged     Logged // the keys of logs
+	Partial    bool   // the inputs were not read to their end
+	// NamesLeftOut is set if an input is a part that was made without the
+	// names of keys and hash tags.
+	NamesLeftOut bool
+	parts        parts
+
+	totals []uint64 // the bytes and operations in rows of CSV that may be the sum of all other rows
+}
+
+// Remarks returns sentences on inputs whose detected format the user may not
+// expect. It returns at most the given number of sentences.
+func (s *Summary) Remarks(most int) (remarks []string) {
+	for _, in := range s.Inputs {
+		if in.Remark == "" {
+			continue
+		}
+		if len(remarks) == most {
+			return append(remarks, "… and so on for other inputs")
+		}
+		remarks = append(remarks, inputName(in.Name)+": "+in.Remark)
+	}
+	return remarks
+}
+
+// Read reads the inputs one after the other, each in parallel if possible. The
+// input "-" is standard input. A folder must contain the files of an
+// append-only log. If Read returns an error, the summary holds what was read so
+// far. If an input cannot be read completely, Read continues with the next one.
+// It stops when ctx ends. Bad lines are not an error; the summary counts them.
+func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
+	o.setDefaults()
+	s := &Summary{Tags: newTags(&o), Since: slices.Clone(o.Since), parts: parts{names: map[string]string{}}}
+	o.longList = sizeOf(inputs) > longListBytes
+	workers := make([]*worker, o.Threads)
+	for i := range workers {
+		workers[i] = newWorker(&o)
+	}
+	var failures []error
+	var err error
+	if o.before, err = readSnapshot(ctx, o.Since, &o); err != nil {
+		return s, fmt.Errorf("the earlier slot statistics: %w", err)
+	}
+	for _, name := range inputs {
+		var err error
+		partsBefore := s.parts.count
+		switch {
+		case ctx.Err() != nil:
+			name = Redacted(name)
+		case IsLive(name):
+			var own []*worker
+			own, err = s.readLive(ctx, name, &o)
+			name, workers = Redacted(name), append(workers, own...)
+		default:
+			err = s.readFiles(ctx, name, &o, workers)
+		}
+		if s.parts.count == partsBefore { // a part adds the names of its own inputs
+			s.Names = append(s.Names, name)
+		}
+		if err != nil && ctx.Err() == nil {
+			failures = append(failures, fmt.Errorf("%s: %w", inputName(name), err))
+		}
+	}
+	if ctx.Err() != nil {
+		failures = append(failures, context.Cause(ctx))
+	}
+	s.ResetSlots += o.before.resetSlots()
+	s.join(workers)
+	if err := s.checkTotals(); err != nil {
+		failures = append(failures, err)
+	}
+	if len(o.Since) > 0 && !s.SlotsOnly && len(failures) == 0 {
+		failures = append(failures, errors.New("there are earlier slot statistics, but the inputs are no slot statistics to compare with them"))
+	}
+	s.Partial = s.Partial || len(failures) > 0
+	return s, errors.Join(failures...)
+}
+
+// readFiles reads a file, or the files of an append-only folder.
+func (s *Summary) readFiles(ctx context.Context, name string, o *Options, workers []*worker) error {
+	members, err := membersOf(name)
+	if len(members) > 0 && members[0].log != nil {
+		defer members[0].log.count(workers[0])
+	}
+	for i := 0; i < len(members) && err == nil && ctx.Err() == nil; i++ {
+		err = s.readMember(ctx, members[i], o, workers)
+		if err != nil && members[i].name != name {
+			err = fmt.Errorf("%s: %w", filepath.Base(members[i].name), err)
+		}
+	}
+	return err
+}
+
+// readMember reads a file, or all files of an archive. It adds a note on each
+// file to the summary.
+func (s *Summary) readMember(ctx context.Context, p member, o *Options, workers []*worker) error {
+	return eachFile(ctx, p, o, func(p member, file *unpack.File) error {
+		counter := &lineCounter{input: p.name, limit: o.BadLines - len(s.Bad)}
+		note, err := s.readInput(ctx, p, file, o, workers, counter)
+		if note == nil {
+			return err
+		}
+		note.Lines += counter.line
+		s.Lines += note.Lines
+		s.Bad = append(s.Bad, counter.bad...)
+		s.Inputs = append(s.Inputs, *note)
+		return err
+	})
+}
+
+// join adds the sums of the workers.
+func (s *Summary) join(workers []*worker) {
+	for _, w := range workers {
+		w.addTo(s)
+	}
+	s.Heavy.finish(&s.Logged)
+	s.ByteSquares, s.OpSquares = s.byteSquares.float(), s.opSquares.float()
+	s.Keys, s.Bytes, s.Ops = s.Bins.total(Keys), s.Bins.total(Bytes), s.Bins.total(Ops)
+}
+
+// inputName returns the name of an input for messages.
+func inputName(name string) string {
+	if name == "-" {
+		return "standard input"
+	}
+	return name
+}
+
+// readInput reads an open file with the workers, and returns a note on it. If
+// the file is a part, it returns no note, since the part contains notes on the
+// inputs that it was made of.
+func (s *Summary) readInput(ctx context.Context, p member, file *unpack.File, o *Options, workers []*worker, counter *lineCounter) (*Note, error) {
+	in, err := open(p, file, o)
+	if err != nil {
+		return nil, err
+	}
+	defer in.close()
+	if in.note.Format == Part {
+		return nil, s.addPart(in, o)
+	}
+	if err := s.parts.checkRecipe(inputName(p.name), o.recipe(false), o); err != nil {
+		return nil, err
+	}
+	if o.OneDB && !in.note.Format.withDBs() {
+		return nil, fmt.Errorf("%s: %w", in.note.Format, errNoDBs)
+	}
+	counter.line = in.headerLines
+	for _, w := range workers {
+		w.log = in.log
+	}
+	if in.sequential != nil {
+		err = in.sequential(in, ctx, o, workers)
+	} else {
+		err = in.readInParallel(ctx, o, workers, counter)
+	}
+	in.note.UnpackBusy = file.Waited()
+	if err == nil && in.note.Lines+counter.line == in.headerLines {
+		if strings.HasSuffix(p.name, "-summary.dfs") {
+			err = errors.New("the summary of a Dragonfly snapshot, which holds no keys: let Dragonfly write an RDB file with SAVE RDB")
+		}
+		in.note.Remark = "holds no keys"
+	}
+	if in.log != nil && p.log == nil {
+		in.log.count(workers[0])
+	}
+	return &in.note, err
+}
+
+// readInParallel lets all workers read blocks of the input.
+func (in *input) readInParallel(ctx context.Context, o *Options, workers []*worker, counter *lineCounter) error {
+	var group errgroup.Group
+	for _, w := range workers {
+		group.Go(func() error { return w.readBlocks(ctx, in, counter, o.Progress) })
+	}
+	return group.Wait()
+}

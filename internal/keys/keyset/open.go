@@ -1,0 +1,226 @@
+package keyset
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"sync/atomic"
+
+	"slotbench/internal/keys/unpack"
+)
+
+// input is an open input, ready for the workers.
+type input struct {
+	note Note
+
+	// The following fields are for inputs that several workers read in
+	// parallel, in blocks.
+	source    source
+	separator byte
+	literal   bool
+	csv       *columns
+	line      func(*worker, []byte) error // reads a line if lines are not plain keys; nil for plain keys
+	stop      atomic.Bool                 // set if a worker has failed, so that the others stop too
+
+	// The following fields are for inputs that one goroutine reads from
+	// beginning to end. If the file is mapped into memory, data is set, and
+	// otherwise reader.
+	sequential    func(*input, context.Context, *Options, []*worker) error
+	reader        *bufio.Reader
+	data          []byte
+	dataMayFollow bool // other data may follow the dump in the same stream
+
+	log         *oplog // for logs of operations: the keys that the log has named
+	headerLines int64
+	close       func() // unmaps the file, if it is mapped
+}
+
+// sequentials maps formats to their readers, if the input must be read in
+// order.
+var sequentials = map[Format]func(*input, context.Context, *Options, []*worker) error{
+	RDB: (*input).readDump, AOF: (*input).readAOF, RESP: (*input).readRESP, SlotStats: (*input).readSlotStats,
+	JSONList: (*input).readJSONList, Inline: (*input).readInline, Findings: (*input).readFindings,
+}
+
+// lineReaders maps formats to the function that reads a line, if each line can
+// be read separately.
+var lineReaders = map[Format]func(*worker, []byte) error{
+	JSON: (*worker).addJSONLine, Monitor: (*worker).addMonitorLine, Twitter: (*worker).addCacheRow, Numbered: (*worker).addNumberedLine,
+	Counted: (*worker).addCountedLine,
+}
+
+// eachFile opens an input, and calls read with it. If the input is an archive,
+// it calls read with each file in it. If a file fails, it continues with the
+// next ones, and returns all errors.
+func eachFile(ctx context.Context, p member, o *Options, read func(member, *unpack.File) error) error {
+	files, err := unpack.Open(ctx, p.name, unpack.Options{Threads: o.Threads, Stdin: o.Stdin, Progress: o.Progress})
+	if err != nil {
+		return err
+	}
+	defer files.Close()
+	var failures []error
+	for ctx.Err() == nil {
+		file, err := files.Next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			failures = append(failures, err)
+			break
+		}
+		own := p
+		if file.Name != "" {
+			own.name += ":" + file.Name
+			err = refuseFolderFile(file.Name)
+		}
+		if err == nil {
+			err = read(own, file)
+		}
+		if err != nil && file.Name != "" {
+			err = fmt.Errorf("%s: %w", file.Name, err)
+		}
+		if err != nil {
+			failures = append(failures, err)
+		}
+	}
+	return errors.Join(failures...)
+}
+
+// open detects the format of a file by its beginning, and prepares its reading.
+func open(p member, file *unpack.File, o *Options) (*input, error) {
+	in := &input{separator: '\n', note: Note{Name: p.name, Packed: file.Packed}, log: p.log, close: func() {}}
+	format, text, onDisk, skip := o.Format, file.Reader, file.OnDisk, 0
+	if format != Raw && format != NUL {
+		text, skip = unpack.TextReader(file.Reader, sniffBytes)
+		if text != file.Reader {
+			onDisk = nil
+		}
+	}
+	fenceLines := int64(0)
+	if format == Auto {
+		if plain, length := unfenced(text); length > 0 {
+			text, onDisk, skip, fenceLines = plain, nil, skip+length, 1
+		}
+	}
+	head, err := text.Peek(sniffBytes)
+	if err != nil && !errors.Is(err, io.EOF) && len(head) == 0 {
+		return nil, err
+	}
+	if p.log != nil {
+		format = AOF
+	}
+	found, err := recognise(format, head)
+	if err != nil {
+		return nil, err
+	}
+	in.note.Format, in.note.Remark, in.csv, in.headerLines = found.format, found.remark, found.csv, fenceLines+found.skipLines
+	in.setUp(onDisk, skip+found.skipBytes, o)
+	if in.source != nil || in.data != nil {
+		return in, nil
+	}
+	if _, err := text.Discard(found.skipBytes); err != nil {
+		return nil, err
+	}
+	if in.note.Format == Answers {
+		text = answers(text)
+	}
+	in.reader = text
+	if in.sequential == nil {
+		in.source = &stream{
+			reader: text, separator: in.separator, literal: in.literal, csv: in.csv,
+			chunk: o.chunkBytes, limit: o.lineBytes + len("\r\n"), offset: int64(skip + found.skipBytes),
+		}
+	}
+	return in, nil
+}
+
+// setUp chooses the reader for the format. It also decides how a file on disk
+// is read.
+func (in *input) setUp(file *os.File, skip int, o *Options) {
+	f := in.note.Format
+	in.literal = f == Raw || f == NUL
+	if f == NUL {
+		in.separator = 0
+	}
+	in.sequential, in.line = sequentials[f], lineReaders[f]
+	if (f == AOF || f == Inline || f == Monitor || f == Twitter) && in.log == nil {
+		in.log = newOplog()
+	}
+	if in.csv != nil {
+		in.note.Columns = in.csv.names()
+	}
+	if file == nil || in.csv != nil || f == Answers || f == Part || in.sequential != nil && (f != RDB || skip > 0) {
+		return
+	}
+	info, err := file.Stat()
+	if err != nil || info.Size() == 0 || info.Size() > math.MaxInt || f == RDB && o.verifies(info.Size()) {
+		return // read the file as a stream; files in /proc have the size 0 but contain data
+	}
+	if f == RDB {
+		data, unmap, err := mapFile(file, int(info.Size()))
+		if err != nil {
+			return
+		}
+		in.data, in.close = data, unmap
+	} else {
+		in.source = &chunked{
+			file: file, size: int(info.Size()), skip: skip, separator: in.separator, literal: in.literal,
+			chunk: o.chunkBytes, limit: o.lineBytes + len("\r\n"),
+		}
+	}
+	o.Progress.Add(-min(info.Size(), sniffBytes)) // the bytes for detecting the format have counted already, and are read again
+}
+
+// fence begins the line before and the line after a block of text in Markdown
+// or in a chat.
+const fence = "```"
+
+// unfenced removes the fence around a text. It returns a reader of the text
+// within, and the length of the line that opens the fence. If there is no
+// fence, it returns the text unchanged and 0.
+func unfenced(text *bufio.Reader) (_ *bufio.Reader, length int) {
+	head, _ := text.Peek(len(fence))
+	if string(head) != fence {
+		return text, 0
+	}
+	head, _ = text.Peek(sniffBytes)
+	_, length, ended := firstLine(head)
+	if !ended {
+		return text, 0
+	}
+	_, _ = text.Discard(length) // cannot fail, since Peek has read these bytes
+	return bufio.NewReaderSize(&fenced{in: text, lineStart: true}, text.Size()), length
+}
+
+// fenced is a reader that stops before the line that closes a fence.
+type fenced struct {
+	in        *bufio.Reader
+	rest      []byte
+	lineStart bool
+	err       error
+}
+
+// Read implements io.Reader.
+func (f *fenced) Read(p []byte) (int, error) {
+	for len(f.rest) == 0 {
+		if f.err != nil {
+			return 0, f.err
+		}
+		f.rest, f.err = f.in.ReadSlice('\n')
+		if f.lineStart && string(bytes.TrimSpace(f.rest)) == fence {
+			f.rest, f.err = nil, io.EOF
+		}
+		f.lineStart = f.err == nil
+		if errors.Is(f.err, bufio.ErrBufferFull) {
+			f.err = nil
+		}
+	}
+	n := copy(p, f.rest)
+	f.rest = f.rest[n:]
+	return n, nil
+}

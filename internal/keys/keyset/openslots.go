@@ -1,0 +1,122 @@
+package keyset
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"slotbench/internal/redis/clustermap"
+	"slotbench/internal/redis/slot"
+)
+
+// OpenTimeout is the longest time for reading the open slots of a primary.
+const OpenTimeout = 5 * time.Second
+
+// OpenSlots returns the open slots of a cluster: those that are being migrated
+// or imported. It asks every primary, since each reports only its own open
+// slots. For Dragonfly, the slots of a migration stay open until a new
+// configuration ends it. The error names the primaries that did not answer.
+// OpenSlots still returns the slots of the others.
+func OpenSlots(ctx context.Context, url string, access Access, t *slot.Topology) (open []clustermap.Open, dragonfly bool, err error) {
+	if len(t.Nodes) < 2 {
+		return nil, false, nil // a single node cannot move slots
+	}
+	var mu sync.Mutex
+	err = eachNode(t, url, access, func(_ int, options *redis.Options) error {
+		slots, pushed, err := openOn(ctx, options)
+		mu.Lock()
+		defer mu.Unlock()
+		open, dragonfly = append(open, slots...), dragonfly || pushed
+		return err
+	})
+	slices.SortFunc(open, func(a, b clustermap.Open) int {
+		return cmp.Or(cmp.Compare(a.Slot, b.Slot), cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To))
+	})
+	return slices.Compact(open), dragonfly, err
+}
+
+// openOn returns the open slots of one node.
+func openOn(ctx context.Context, options *redis.Options) (open []clustermap.Open, dragonfly bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, OpenTimeout)
+	defer cancel()
+	client := newClient(options)
+	defer client.Close()
+	text, err := client.ClusterNodes(ctx).Result()
+	if err != nil {
+		return nil, false, err
+	}
+	open, self, err := clustermap.OpenSlots([]byte(text))
+	if err != nil {
+		return nil, false, err
+	}
+	if !isDragonfly(ctx, client) {
+		return open, false, nil
+	}
+	status, err := client.Do(ctx, "DFLYCLUSTER", "SLOT-MIGRATION-STATUS").Slice()
+	if err != nil {
+		return nil, true, fmt.Errorf("DFLYCLUSTER SLOT-MIGRATION-STATUS: %w", err)
+	}
+	for _, one := range status {
+		fields, _ := one.([]any)
+		moving, err := dragonflyMigration(fields, self)
+		if err != nil {
+			return nil, true, err
+		}
+		open = append(open, moving...)
+	}
+	return open, true, nil
+}
+
+// isDragonfly reports whether a server identifies itself as Dragonfly. If the
+// user may not run INFO, it returns false, which assumes a Redis with ACLs.
+func isDragonfly(ctx context.Context, client *redis.Client) bool {
+	about, err := client.Info(ctx, "server").Result()
+	return err == nil && strings.Contains(about, "dragonfly_version")
+}
+
+// copiedSlots returns the slots whose keys a node may hold although another node
+// owns the slot. These keys must not count twice. They occur only with
+// Dragonfly: both sides of a migration keep the keys until a new configuration
+// ends it. For other servers, copiedSlots returns nil.
+func copiedSlots(ctx context.Context, options *redis.Options, t *slot.Topology, node int) *[slot.DefaultCount]bool {
+	client := newClient(options)
+	defer client.Close()
+	if len(t.Nodes) < 2 || !isDragonfly(ctx, client) {
+		return nil
+	}
+	copies := new([slot.DefaultCount]bool)
+	for s := range copies {
+		owner := t.Owner(slot.Slot(s))
+		copies[s] = owner != node && owner != slot.NoOwner
+	}
+	return copies
+}
+
+// dragonflyMigration parses a node's report on a migration. Its fields are the
+// direction (in or out), the id of the other node, the state, the number of
+// keys, an error, and ranges of slots such as "[0, 9], [20, 20]".
+func dragonflyMigration(fields []any, self string) ([]clustermap.Open, error) {
+	if len(fields) < 6 {
+		return nil, fmt.Errorf("DFLYCLUSTER SLOT-MIGRATION-STATUS: %v: want way, peer, state, keys, error, ranges", fields)
+	}
+	from, to := self, fmt.Sprint(fields[1])
+	if fmt.Sprint(fields[0]) == "in" {
+		from, to = to, from
+	}
+	text := strings.NewReplacer("], [", " ", ", ", "-", "[", "", "]", "").Replace(fmt.Sprint(fields[5]))
+	ranges, err := slot.ParseRanges(text, slot.DefaultCount)
+	if err != nil {
+		return nil, fmt.Errorf("DFLYCLUSTER SLOT-MIGRATION-STATUS: %w", err)
+	}
+	var open []clustermap.Open
+	for s := range slot.In(ranges) {
+		open = append(open, clustermap.Open{Slot: s, From: from, To: to})
+	}
+	return open, nil
+}

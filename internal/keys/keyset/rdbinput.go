@@ -1,0 +1,217 @@
+package keyset
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"runtime/debug"
+	"strings"
+
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/text/human"
+)
+
+// Checksums decides whether the checksum of an RDB file is verified.
+type Checksums int
+
+// The possible values of Checksums.
+const (
+	// ChecksumAuto verifies the checksum in three cases: the file is read
+	// completely anyway, it has at most affordableBytes, or a second thread
+	// is available.
+	ChecksumAuto Checksums = iota
+	ChecksumAlways
+	ChecksumNever
+)
+
+// affordableBytes is the largest file whose checksum a single thread verifies
+// by default. That takes half a second.
+const affordableBytes = 1 << 30
+
+// verifies reports whether the checksum of a file with the given size is
+// verified. Such a file is read completely. Other files are mapped into memory,
+// and their values are skipped.
+func (o *Options) verifies(size int64) bool {
+	return o.Checksums == ChecksumAlways || o.Checksums == ChecksumAuto && (o.Threads > 1 || size <= affordableBytes)
+}
+
+// releaseBytes is the number of bytes before the current position that stay in
+// memory when a mapped file is read.
+const releaseBytes = 32 << 20
+
+// dump reads one RDB file, and passes its keys to the workers.
+type dump struct {
+	in       *input
+	o        *Options
+	skimmer  *rdb.Skimmer
+	verify   bool // the checksum is verified
+	queue    *batchQueue
+	keys     int64
+	now      int64 // the time from which times to live are calculated, in Unix milliseconds
+	reported int64 // the offset at which the progress was last reported
+	released int
+	db       int   // the database of the current keys
+	inDB     int64 // the number of keys in that database so far
+}
+
+// readDump reads an RDB file, from a mapped file or a reader.
+func (in *input) readDump(ctx context.Context, o *Options, workers []*worker) error {
+	d := &dump{in: in, o: o, now: o.Now.UnixMilli()}
+	if in.data != nil {
+		d.skimmer = rdb.NewMemorySkimmer(in.data)
+	} else {
+		d.verify = o.Checksums != ChecksumNever
+		d.skimmer = rdb.NewSkimmer(in.reader, d.verify)
+	}
+	d.skimmer.Cluster = o.ClusterMode
+	err := d.read(ctx, workers)
+	in.note.Dump = d.skimmer.Info()
+	in.note.Lines = d.keys
+	if n := in.note.Dump.Commands; n > 0 {
+		in.note.Remark = fmt.Sprintf("the dump also holds %s received while it was written: analyze leaves them out", human.Counted(n, "command"))
+	}
+	d.endDB(0)
+	if err == nil {
+		err = d.trailer()
+	}
+	return err
+}
+
+// read reads the file to its end.
+func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
+	if d.in.data != nil {
+		defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+		defer func() { err = faultToError(recover(), err) }()
+	}
+	d.queue = startWorkers(workers, (*worker).addBatch)
+	defer d.queue.end()
+	d.skimmer.Pulse = func(offset int64) error {
+		d.reportProgress(offset)
+		return ctx.Err()
+	}
+	for {
+		e, err := d.skimmer.Next()
+		if errors.Is(err, io.EOF) {
+			d.reportProgress(d.skimmer.Offset())
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		if !d.o.wantsDB(e.DB) {
+			continue
+		}
+		if e.DB != d.db {
+			d.endDB(e.DB)
+		}
+		d.inDB++
+		d.keys++
+		if d.keys == 1 {
+			if created := d.skimmer.Info().CreatedUnix; created > 0 {
+				d.now = created * 1000
+			}
+		}
+		b := d.queue.current
+		b.text = append(b.text, e.Key...)
+		b.nowMillis = d.now
+		idle := uint32(0)
+		if e.HasIdle {
+			idle = idleOf(e.Idle)
+		}
+		b.items = append(b.items, item{len(b.text), e.MemoryBytes, e.Elements, e.Kind, e.Encoding, int32(e.DB), idle, e.ExpireMillis})
+		if err := d.queue.sendIfFull(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// endDB records the number of keys of the current database. next is the number
+// of the database that follows.
+func (d *dump) endDB(next int) {
+	if d.inDB > 0 {
+		d.in.note.addDB(d.db, d.inDB)
+	}
+	d.db, d.inDB = next, 0
+}
+
+// reportProgress reports the progress, and releases the memory of the part that was
+// read.
+func (d *dump) reportProgress(offset int64) {
+	if d.in.data == nil {
+		return // the stream reports the progress itself
+	}
+	d.o.Progress.Add(offset - d.reported)
+	d.reported = offset
+	if int(offset)-d.released > releaseBytes {
+		release(d.in.data[d.released:offset])
+		d.released = int(offset)
+	}
+}
+
+// trailer checks the end of the file: its checksum, and whether data follows.
+func (d *dump) trailer() error {
+	stored, right := d.skimmer.Checksum()
+	end := d.skimmer.Offset()
+	switch {
+	case stored == 0:
+		d.in.note.Checksum = "none"
+	case !d.verify:
+		d.in.note.Checksum = "not verified"
+	case right:
+		d.in.note.Checksum = "right"
+	default:
+		d.in.note.Checksum = "wrong"
+		return fmt.Errorf("RDB at offset %d: the checksum is wrong: the file is damaged, and so may be what was read", end-8)
+	}
+	if d.in.dataMayFollow {
+		return nil
+	}
+	held, rest := d.skimmer.Rest()
+	more := int64(len(held))
+	if d.in.data == nil && rest != nil {
+		n, _ := io.CopyN(io.Discard, rest, rdb.BlockBytes)
+		more += n
+	}
+	if more > 0 && !rdb.Padded(end, more) {
+		return fmt.Errorf("RDB at offset %d: there is more data after the end of the file", end)
+	}
+	return nil
+}
+
+// faultToError returns errShrank if fault, the result of recover, is a memory
+// fault. That happens if a mapped file becomes shorter while it is read.
+// Without a fault, it returns err.
+func faultToError(fault any, err error) error {
+	switch fault := fault.(type) {
+	case nil:
+		return err
+	case interface{ Addr() uintptr }:
+		return errShrank
+	default:
+		panic(fault)
+	}
+}
+
+// looksRDB reports whether the text begins with the magic number of an RDB
+// file. A key could begin with the same text. To exclude that, there must be no
+// line end before the first opcode.
+func looksRDB(head []byte) bool {
+	const magicBytes = 9
+	if _, _, ok := rdb.Magic(head); !ok {
+		return false
+	}
+	return len(head) == magicBytes || bytes.IndexByte(head, 0) >= 0 || head[magicBytes] >= 0x80 || head[magicBytes] < ' ' && !strings.ContainsRune("\t\r\n", rune(head[magicBytes]))
+}
+
+// restOf returns a reader of the data that follows an RDB file in the same
+// stream.
+func restOf(s *rdb.Skimmer) *bufio.Reader {
+	held, rest := s.Rest()
+	if rest == nil {
+		rest = strings.NewReader("")
+	}
+	return bufio.NewReaderSize(io.MultiReader(strings.NewReader(string(held)), rest), sniffBytes)
+}

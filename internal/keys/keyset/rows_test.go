@@ -1,0 +1,41 @@
+package keyset
+
+import (
+	"bytes"
+	"encoding/csv"
+	"slices"
+	"strings"
+	"testing"
+
+	"slotbench/internal/text/human"
+)
+
+// FuzzRows writes a key into a row, and reads it again. The key must not
+// change, and no spreadsheet may treat the row as a formula.
+func FuzzRows(f *testing.F) {
+	for _, key := range []string{"user:1", "=1+1", "'=1", "''", "-", "a,b\"\n\r\n", "\xff\x00", "+\t", "\"", "a\r"} {
+		f.Add(key)
+	}
+	f.Fuzz(func(t *testing.T, key string) {
+		var text strings.Builder
+		out := csv.NewWriter(&text)
+		row := make([]string, len(RowColumns))
+		row[2] = human.SheetText(key)
+		if key == "" || strings.IndexByte("=+-@\t\r", row[2][0]) >= 0 {
+			if key != "" {
+				t.Fatalf("%q begins a formula", row[2])
+			}
+			return
+		}
+		if err := out.WriteAll([][]string{RowColumns, row, row}); err != nil {
+			t.Fatal(err)
+		}
+		var got [][]byte
+		s := readString(t, text.String(), Options{Threads: 1, Visit: func() func(*Key) {
+			return func(k *Key) { got = append(got, bytes.Clone(k.Text)) }
+		}})
+		if s.BadLines > 0 || s.HasBytes || !slices.EqualFunc(got, []string{key, key}, func(a []byte, b string) bool { return string(a) == b }) {
+			t.Fatalf("%q came back as %q; %+v", key, got, s.Bad)
+		}
+	})
+}

@@ -1,0 +1,147 @@
+package keyset
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"regexp"
+
+	"slotbench/internal/keys/unpack"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
+)
+
+// addMonitorLine reads a line of a MONITOR log. If a script has executed the
+// command, it records only the keys. The script has a line of its own, which
+// counts as the operation.
+func (w *worker) addMonitorLine(line []byte) error {
+	if unpack.IsMonitorReply(line) {
+		return nil
+	}
+	m, ok := unpack.ParseMonitor(line)
+	if !ok {
+		return errors.New(`want MONITOR's seconds [database client] "command" "argument" …`)
+	}
+	// Copy the arguments, since splitting changes them, and a bad line is
+	// shown unchanged.
+	w.text = append(w.text[:0], m.Arguments...)
+	if w.words, ok = resp.SplitWords(w.text, w.words[:0]); !ok || len(w.words) == 0 {
+		return errors.New("the command's quotes are not closed")
+	}
+	times := uint64(1)
+	if m.Script() {
+		times = 0
+	}
+	if !w.addCommand(w.words, m.DB, times) {
+		w.sums.UnknownCommands++
+	}
+	return nil
+}
+
+// addNumberedLine reads a line of the output of KEYS in redis-cli on a terminal.
+func (w *worker) addNumberedLine(line []byte) error {
+	line = bytes.TrimRight(line, " ") // text that was copied from a terminal has blanks at line ends
+	if terminalLine.Match(line) {
+		w.sums.BlankLines++
+		return nil
+	}
+	at := bytes.IndexByte(line, '"')
+	if at < 0 || !numberedLine.Match(line) {
+		return errors.New(`want redis-cli's number) "key"`)
+	}
+	var ok bool
+	if w.text, ok = resp.Unquote(w.text[:0], line[at:]); !ok {
+		return errors.New("the key's quotes are not closed")
+	}
+	w.sums.QuotedLines++
+	w.addPlainKey(w.text)
+	return nil
+}
+
+// terminalLine matches lines on a terminal that are not a part of the answer:
+// the prompt with the typed command, and the duration.
+var terminalLine = regexp.MustCompile(`^(?:[^ "]+(?:\[\d+\])?> .*|[^ "]+>|\(\d+\.\d+s\))$`)
+
+var numberedLine = regexp.MustCompile(`^ *(?:\d+[)~] +)+"`) // ~ is for sets in RESP3
+
+// addCacheRow reads a row of a cache trace. If the operation is a read, the row
+// contains the size of the value.
+func (w *worker) addCacheRow(line []byte) error {
+	row, err := unpack.ParseRow(line)
+	if err != nil {
+		return err
+	}
+	o := operation{key: row.Key, times: row.Times, write: !row.Op.Reads(), remove: row.Op == unpack.Delete, kind: rdb.String}
+	if !o.remove && (o.write || row.ValueBytes > 0) {
+		o.bytes, o.replaces = row.KeyBytes+row.ValueBytes, true
+		w.log.sized.Store(true)
+	}
+	w.addOperation(&o)
+	return nil
+}
+
+// looksTwitter reports whether the text begins like a cache trace of Twitter or
+// Meta.
+func looksTwitter(head []byte) bool {
+	line, _, _ := firstLine(head)
+	_, err := unpack.ParseRow(line)
+	return err == nil
+}
+
+// looksMonitor reports whether the text begins like a MONITOR log.
+func looksMonitor(head []byte) bool {
+	line, length, _ := firstLine(head)
+	if unpack.IsMonitorReply(line) {
+		line, _, _ = firstLine(head[length:])
+	}
+	_, ok := unpack.ParseMonitor(line)
+	return ok
+}
+
+// countedLine matches a line of uniq -c: a right-aligned number, a space and the
+// text.
+var countedLine = regexp.MustCompile(`^( *)(\d+) (.+)$`)
+
+// The widths of the column with the numbers: in GNU and BusyBox, and in BSD.
+const (
+	countWidth    = 7
+	countWidthBSD = 4
+)
+
+// looksCounted reports whether every line looks like a line of uniq -c.
+func looksCounted(head []byte) bool {
+	lines, padded := 0, false
+	for len(head) > 0 {
+		line, length, ended := firstLine(head)
+		if !ended && lines > 0 {
+			break // the line may be cut off at the end of head
+		}
+		head = head[length:]
+		m := countedLine.FindSubmatch(line)
+		if m == nil {
+			return false
+		}
+		width := len(m[1]) + len(m[2])
+		if width < countWidthBSD || len(m[1]) > 0 && width != countWidth && width != countWidthBSD {
+			return false
+		}
+		padded = padded || len(m[1]) > 0
+		lines++
+	}
+	return padded
+}
+
+// addCountedLine reads a line of uniq -c: the number of occurrences, and the key.
+func (w *worker) addCountedLine(line []byte) error {
+	m := countedLine.FindSubmatch(line)
+	if m == nil {
+		return errors.New("want a number and a key, as uniq -c prints them")
+	}
+	n, err := amount(m[2])
+	if err != nil {
+		return fmt.Errorf("count %s: %w", m[2], err)
+	}
+	w.current = Key{Text: m[3], Bytes: uint64(len(m[3])), Ops: n, HasOps: true}
+	w.addKey(&w.current)
+	return nil
+}

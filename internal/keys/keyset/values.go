@@ -1,0 +1,248 @@
+package keyset
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"strconv"
+	"time"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/rdb"
+)
+
+// IdleFrom is the time after which a key without any use counts as idle.
+const IdleFrom = 30 * 24 * time.Hour
+
+// idleOf returns the value of Key.idle for the time since the last use.
+func idleOf(t time.Duration) uint32 {
+	return uint32(1 + min(max(t/time.Second, 0), math.MaxUint32-1))
+}
+
+// parseIdle parses the seconds since the last use.
+func (e *Key) parseIdle(text []byte) error {
+	if isMissing(text) {
+		return nil
+	}
+	seconds, err := quantity(text)
+	if err != nil {
+		return fmt.Errorf("idle %s: %w", snippet(text), err)
+	}
+	e.idle = idleOf(time.Duration(min(seconds, math.MaxUint32)) * time.Second)
+	return nil
+}
+
+// TTLClass is a class of times to live.
+type TTLClass uint8
+
+// The classes, by the remaining time to live.
+const (
+	NoTTL TTLClass = iota
+	Expired
+	TTLMinute // up to a minute
+	TTLHour
+	TTLDay
+	TTLWeek
+	TTLMonth // 30 days
+	TTLLonger
+	TTLClasses // the number of classes
+)
+
+var ttlNames = [TTLClasses]string{"none", "expired", "≤ 1 min", "≤ 1 h", "≤ 1 day", "≤ 7 days", "≤ 30 days", "longer"}
+
+// String returns the name of the class.
+func (c TTLClass) String() string { return ttlNames[c] }
+
+// ttlLimits holds the longest time to live of each class that has a limit.
+var ttlLimits = []struct {
+	class TTLClass
+	most  time.Duration
+}{{Expired, 0}, {TTLMinute, time.Minute}, {TTLHour, time.Hour}, {TTLDay, 24 * time.Hour}, {TTLWeek, 7 * 24 * time.Hour}, {TTLMonth, 30 * 24 * time.Hour}}
+
+// ClassOf returns the class of a time to live.
+func ClassOf(left time.Duration) TTLClass {
+	for _, limit := range ttlLimits {
+		if left <= limit.most {
+			return limit.class
+		}
+	}
+	return TTLLonger
+}
+
+// maxTTLMillis is the largest time to live in milliseconds. It fits into a
+// time.Duration.
+const maxTTLMillis = 1 << 53 / 1000
+
+// isNever reports whether a text means that the key never expires. Some
+// programs write such a text in place of a time.
+func isNever(text []byte) bool {
+	return len(text) == 0 || text[0] > '9' && (isMissing(text) || bytes.EqualFold(text, []byte("never"))) || string(text) == "-"
+}
+
+// parseTTL parses a time to live in seconds. If it is negative or missing, the
+// key never expires.
+func (e *Key) parseTTL(text []byte) error {
+	text = bytes.TrimSpace(text)
+	e.HasTTL = true
+	if isNever(text) {
+		return nil
+	}
+	seconds, err := strconv.ParseFloat(string(text), 64)
+	switch {
+	case err != nil || seconds != seconds:
+		return fmt.Errorf("ttl %s: want seconds, -1 for none", snippet(text))
+	case seconds >= 0:
+		e.setTTL(int64(min(seconds*1000, maxTTLMillis)))
+	}
+	return nil
+}
+
+// setTTL sets the remaining time to live of a key that expires.
+func (e *Key) setTTL(leftMillis int64) {
+	e.LeftMillis = min(max(leftMillis, 0), maxTTLMillis)
+	e.TTL = ClassOf(time.Duration(e.LeftMillis) * time.Millisecond)
+}
+
+// setExpiry sets the time at which a key expires, as a Unix time in
+// milliseconds. 0 means that the key never expires. nowMillis is the time from
+// which the remaining time to live is calculated.
+func (e *Key) setExpiry(expireMillis, nowMillis int64) {
+	e.TTL, e.LeftMillis, e.ExpireMillis = NoTTL, 0, expireMillis
+	if expireMillis != 0 {
+		e.setTTL(expireMillis - nowMillis)
+	}
+}
+
+// expiryLayouts holds the layouts in which programs write the time at which a
+// key expires.
+var expiryLayouts = []string{
+	time.RFC3339Nano, "2006-01-02T15:04:05.999999999", "2006-01-02 15:04:05.999999999", "2006-01-02 15:04:05.999999999Z07:00",
+	"2006-01-02 15:04:05.999999999 MST", "2006-01-02 15:04:05.999999999 -0700 MST", "2006-01-02 15:04", "2006-01-02",
+}
+
+// millisFrom is the smallest number that is read as a Unix time in
+// milliseconds. Smaller numbers are read as seconds.
+const millisFrom = 1e11
+
+// parseExpiry parses the time of expiry, in one of the layouts or as a Unix time
+// in seconds or milliseconds. An empty text and 0 mean that the key never
+// expires.
+func (e *Key) parseExpiry(text []byte, now time.Time) error {
+	text = bytes.TrimSpace(text)
+	e.HasTTL = true
+	if isNever(text) {
+		return nil
+	}
+	if n, err := strconv.ParseInt(string(text), 10, 64); err == nil {
+		if n < millisFrom {
+			n *= 1000
+		}
+		e.setExpiry(max(n, 0), now.UnixMilli())
+		return nil
+	}
+	for _, layout := range expiryLayouts {
+		if at, err := time.Parse(layout, string(text)); err == nil {
+			e.setExpiry(max(at.UnixMilli(), 1), now.UnixMilli())
+			return nil
+		}
+	}
+	return fmt.Errorf("expiry %s: want a time such as 2030-12-31T23:59:59, or nothing", snippet(text))
+}
+
+// Total holds the sums over some keys.
+type Total struct {
+	Keys     uint64 `json:"keys"`
+	Bytes    uint64 `json:"bytes"`
+	Elements uint64 `json:"elements,omitempty"`
+}
+
+func (t *Total) add(bytes, elements uint64) {
+	t.Keys++
+	t.Bytes = lists.AddUp(t.Bytes, bytes)
+	t.Elements = lists.AddUp(t.Elements, elements)
+}
+
+func (t *Total) join(other Total) {
+	t.Keys += other.Keys
+	t.Bytes = lists.AddUp(t.Bytes, other.Bytes)
+	t.Elements = lists.AddUp(t.Elements, other.Elements)
+}
+
+// Values holds the sums over the keys by type and by time to live.
+type Values struct {
+	HasKinds, HasTTLs bool
+	Kinds             [rdb.Kinds][rdb.Encodings]Total
+	TTLs              [TTLClasses]Total
+	// Idle holds the sums over the keys that were not used for IdleFrom.
+	// Timed holds the sums over all keys whose last use is known.
+	Idle, Timed Total
+}
+
+// TypeTotal holds the sums over the keys of one type and encoding.
+type TypeTotal struct {
+	Type     string `json:"type"`
+	Encoding string `json:"encoding"`
+	Total
+}
+
+// Types returns the sums by type and encoding. Types without keys are left out.
+func (v *Values) Types() (types []TypeTotal) {
+	for kind := range v.Kinds {
+		for encoding, total := range v.Kinds[kind] {
+			if total.Keys > 0 {
+				types = append(types, TypeTotal{rdb.Kind(kind).String(), rdb.Encoding(encoding).String(), total})
+			}
+		}
+	}
+	return types
+}
+
+func (v *Values) join(other *Values) {
+	v.HasKinds = v.HasKinds || other.HasKinds
+	v.HasTTLs = v.HasTTLs || other.HasTTLs
+	for k := range v.Kinds {
+		for e := range v.Kinds[k] {
+			v.Kinds[k][e].join(other.Kinds[k][e])
+		}
+	}
+	for c := range v.TTLs {
+		v.TTLs[c].join(other.TTLs[c])
+	}
+	v.Idle.join(other.Idle)
+	v.Timed.join(other.Timed)
+}
+
+// addKey adds a key with all its properties, unless the filter excludes it.
+// The key escapes to the visitors, so callers that add many keys fill w.current
+// and pass that.
+func (w *worker) addKey(e *Key) {
+	if w.o.Filter != nil && !w.wants(e) {
+		return
+	}
+	if e.HasBytes {
+		w.sums.HasBytes = true
+		w.sums.byteSquares.addSquare(e.Bytes)
+	}
+	if e.HasOps {
+		w.sums.HasOps = true
+		w.sums.opSquares.addSquare(e.Ops)
+	}
+	if e.HasKind {
+		w.sums.Values.HasKinds = true
+		w.sums.Values.Kinds[e.Kind][e.Encoding].add(e.Bytes, e.Elements)
+	}
+	if e.HasTTL {
+		w.sums.Values.HasTTLs = true
+		w.sums.Values.TTLs[e.TTL].add(e.Bytes, 0)
+	}
+	if e.idle > 0 {
+		w.sums.Values.Timed.add(e.Bytes, 0)
+		if e.idle > uint32(IdleFrom/time.Second) {
+			w.sums.Values.Idle.add(e.Bytes, 0)
+		}
+	}
+	w.weights.add(e)
+	e.Count = 1
+	w.show(e)
+	w.place(e.Text, e.Bytes, e.Ops)
+}

@@ -1,0 +1,112 @@
+package keyset
+
+import (
+	"os"
+
+	"slotbench/internal/redis/rdb"
+)
+
+// Key is a key with everything that an input contains about it. If the input is
+// a log, a Key is an operation on a key. Visitors must not change it.
+type Key struct {
+	Text   []byte // valid only until the visitor returns
+	Logged bool   // set for an operation in a log
+	// Count is 1 for a key, and 0 for a further operation on the same key.
+	// Keys that the log deletes later are visited too. In a survey, it can
+	// be more than 1.
+	Count                             uint64
+	Bytes, Ops, Writes, Elements      uint64
+	Kind                              rdb.Kind
+	Encoding                          rdb.Encoding
+	TTL                               TTLClass
+	HasBytes, HasOps, HasKind, HasTTL bool
+	// LeftMillis is the remaining time to live, unless TTL is NoTTL.
+	// ExpireMillis is the Unix time in milliseconds at which the key
+	// expires, or 0 if that is unknown.
+	LeftMillis, ExpireMillis int64
+	DB                       int
+	HasDB                    bool
+	// Estimated is set if the key of a running server was not measured. Its
+	// bytes, type and time to live are then estimated from keys with
+	// similar names.
+	Estimated bool
+
+	idle uint32 // 1 + the seconds since the last use; 0: unknown
+}
+
+// show passes a key to the visitor and to the survey.
+func (w *worker) show(k *Key) {
+	if w.visit != nil {
+		w.visit(k)
+	}
+	if w.survey != nil {
+		w.survey(k)
+	}
+}
+
+// visitOperation calls the visitor with an operation of a log.
+func (w *worker) visitOperation(op *operation, first bool) {
+	if w.visit == nil && w.survey == nil {
+		return
+	}
+	w.current = Key{Text: op.key, Logged: true, Ops: op.times, HasOps: true, Kind: op.kind, HasKind: op.kind != rdb.None, DB: op.db, HasDB: true}
+	if first {
+		w.current.Count, w.current.Bytes, w.current.HasBytes = 1, op.bytes, op.bytes > 0
+	}
+	if op.write {
+		w.current.Writes = op.times
+	}
+	w.show(&w.current)
+}
+
+// SurveyStep is the number of keys that each key of a sample stands for; a
+// survey of a long list gets only a sample. It is prime, so that the sample
+// does not follow a pattern in the list.
+const SurveyStep = 61
+
+// surveyedKeys is the number of keys that each reading goroutine passes to the
+// survey before it begins to take a sample.
+const surveyedKeys = 1 << 21
+
+// sampler chooses the keys that are passed to a survey.
+type sampler struct {
+	seen int // the number of keys so far, while all of them are passed on
+	skip int // the number of keys to skip before the next one
+}
+
+// surveyLines passes lines to the survey, or only a sample if the list is long.
+// ends holds the positions where the lines end.
+func (w *worker) surveyLines(data []byte, ends []uint32) {
+	s, step := &w.sample, 1
+	if w.o.longList || s.seen >= surveyedKeys {
+		step = SurveyStep
+	} else {
+		s.seen += len(ends)
+	}
+	i := s.skip
+	for ; i < len(ends); i += step {
+		from := uint32(0)
+		if i > 0 {
+			from = ends[i-1] + 1
+		}
+		if length := int(ends[i]) - int(from); length > 0 && length <= w.shortBytes { // other lines are passed to the survey elsewhere
+			w.current = Key{Text: data[from:ends[i]], Count: uint64(step), Bytes: uint64(length)}
+			w.survey(&w.current)
+		}
+	}
+	s.skip = i - len(ends)
+}
+
+// If the inputs are larger than longListBytes, a survey gets only a sample,
+// starting with the first key.
+const longListBytes = 96 << 20
+
+// sizeOf returns the total size of those inputs that are files.
+func sizeOf(inputs []string) (bytes int64) {
+	for _, name := range inputs {
+		if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() {
+			bytes += info.Size()
+		}
+	}
+	return bytes
+}

@@ -1,0 +1,313 @@
+package keyset
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync/atomic"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/sketch"
+	"slotbench/internal/redis/keyspec"
+	"slotbench/internal/redis/slot"
+)
+
+// worker reads blocks of the input and sums up their keys, independently of
+// other workers. At the end, addTo adds its results to the summary.
+type worker struct {
+	o    *Options
+	bins *Bins // nil until it is needed, since allocating the memory takes time
+	tags *tagSums
+
+	// packed holds a sum for each CRC16, for short plain keys. Each sum
+	// consists of two numbers, so that a key needs only one addition. The
+	// lower packedBits bits are the number of keys, and the upper bits are
+	// their bytes. unpack moves a sum to the bins before one of the numbers
+	// overflows. The elements are small, so that packed stays in the
+	// processor's cache.
+	packed     *[1 << 16]uint32
+	shortBytes int // longer keys are not added to packed
+
+	// wide holds such sums for keys with values. The lower wideBits bits
+	// are the number of keys. It is nil until the first such key.
+	wide *[1 << 16]uint64
+
+	// pending holds the latest keys with values. addPending adds all of them to
+	// the sums at once, so that the processor can load the memory of
+	// several sums at the same time.
+	pending     [pendingKeys]pendingKey
+	pendingKeys int
+
+	ends   [stretchBytes + 1]uint32 // the ends of the lines that are processed together
+	crcs   [stretchBytes + 1]uint16 // the CRC16 of each of these lines
+	braces *braces                  // the positions of the braces in these lines
+
+	sums   Summary // only the counters are used
+	tally  tally   // the line count and bad lines of the current block
+	offset int64   // the offset of the current block
+	buffer []byte  // holds a block, if it must be copied
+	text   []byte  // holds a key, if it must be unquoted
+	fields []field // the fields of a CSV record with quotes
+
+	copies *[slot.DefaultCount]bool // slots whose keys are counted on another server; nil if there are none
+
+	log   *oplog // set if the input is a log of operations
+	words [][]byte
+	found []keyspec.Key
+
+	weights weights
+
+	visit   func(*Key) // nil if there is no visitor
+	survey  func(*Key) // nil if there is no survey
+	current Key        // the key that is being added; it is reused, so that no key needs an allocation
+	sample  sampler
+}
+
+// pendingKey is a key that is not yet added to the sums by CRC16.
+type pendingKey struct {
+	bytes, ops uint64
+	crc        uint16
+}
+
+const (
+	pendingKeys = 256
+
+	packedBits     = 12
+	maxPackedKeys  = 1<<packedBits - 1
+	maxPackedBytes = 1<<(32-2*packedBits) - 1 // the length of the longest key in packed: the total length of maxPackedKeys such keys fits
+
+	wideBits     = 16
+	maxWideKeys  = 1<<wideBits - 1
+	maxWideBytes = 1<<(64-2*wideBits) - 1
+)
+
+func newWorker(o *Options) *worker {
+	w := &worker{
+		o:      o,
+		tags:   newTagSums(o),
+		packed: new([1 << 16]uint32),
+
+		weights: weights{bytes: heaviest{by: Bytes}, ops: heaviest{by: Ops}},
+
+		shortBytes: min(maxPackedBytes, o.lineBytes),
+	}
+	if o.Visit != nil {
+		w.visit = o.Visit()
+	} else if o.Filter != nil {
+		w.visit = func(*Key) {}
+	}
+	if o.Survey != nil {
+		w.survey = o.Survey()
+	}
+	if w.visit != nil {
+		w.shortBytes = -1 // no key goes into packed, since the visitor needs each of them
+	}
+	return w
+}
+
+// ownBins returns the worker's bins, and creates them on first use.
+func (w *worker) ownBins() *Bins {
+	if w.bins == nil {
+		w.bins = new(Bins)
+	}
+	return w.bins
+}
+
+// readBlocks reads and adds blocks until the input or ctx ends.
+func (w *worker) readBlocks(ctx context.Context, in *input, counter *lineCounter, progress *atomic.Int64) error {
+	for !in.stop.Load() {
+		b, err := in.source.next(ctx, &w.buffer)
+		if b.data != nil || b.long != nil {
+			w.addBlock(in, b)
+			counter.enter(b.number, w.tally)
+			progress.Add(b.read)
+		}
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			in.stop.Store(true)
+			return err
+		}
+	}
+	return nil
+}
+
+// addBlock adds the lines or records of a block.
+func (w *worker) addBlock(in *input, b block) {
+	w.tally, w.offset = tally{}, b.offset
+	switch {
+	case in.csv != nil:
+		w.addRecords(in.csv, b.data)
+	case in.line != nil:
+		w.addEachLine(in.line, b.data)
+	default:
+		w.addLines(b.data, in.separator, in.literal)
+	}
+	if b.long != nil {
+		w.addLongLine(in, b.long, len(b.data), w.tally.lines)
+		w.tally.lines += b.lines
+	}
+}
+
+// tooLong returns the reason for a bad line that is too long to be held in
+// memory.
+func (w *worker) tooLong() string { return fmt.Sprintf("longer than %d bytes", w.o.lineBytes) }
+
+// noKey returns the reason for a bad line that is too long to be a key.
+func (w *worker) noKey() string {
+	return fmt.Sprintf("longer than %d bytes, the longest key that there can be", w.o.keyBytes)
+}
+
+// addPlainKey adds a plain key, unless the filter excludes it.
+func (w *worker) addPlainKey(key []byte) {
+	if w.o.Filter != nil && !w.wants(&Key{Text: key}) {
+		return
+	}
+	if w.visit != nil || w.survey != nil {
+		w.current = Key{Text: key, Count: 1, Bytes: uint64(len(key))}
+		w.show(&w.current)
+	}
+	w.place(key, uint64(len(key)), 0)
+}
+
+// place adds a key to the sums by CRC16, and to the sums of its hash tag.
+func (w *worker) place(key []byte, bytes, ops uint64) {
+	tag, tagged := slot.Tag(key)
+	if !tagged {
+		w.addSums(slot.CRC16(key), bytes, ops)
+		return
+	}
+	crc := slot.CRC16(tag)
+	w.addSums(crc, bytes, ops)
+	w.addTag(crc, tag, 1, bytes, ops)
+}
+
+// addTag adds keys, bytes and operations to a hash tag.
+func (w *worker) addTag(crc uint16, tag []byte, keys, bytes, ops uint64) {
+	w.sums.TaggedKeys += keys
+	if len(tag) > MaxTagBytes {
+		w.sums.LongTags += keys
+		return
+	}
+	sums := [sketch.Measures]uint64{Keys: keys, Bytes: bytes, Ops: ops}
+	rank := w.o.RankTags
+	sums[0], sums[rank] = sums[rank], sums[0]
+	w.tags.add(crc, tag, sums)
+}
+
+// addSums adds a key to the sums of a CRC16. The sums change only when addPending
+// is called.
+func (w *worker) addSums(crc uint16, bytes, ops uint64) {
+	w.pending[w.pendingKeys] = pendingKey{bytes, ops, crc}
+	w.pendingKeys++
+	if w.pendingKeys == pendingKeys {
+		w.addPending()
+	}
+}
+
+// addPending adds the keys in pending to the sums by CRC16. It does not touch the
+// sums of operations if a key has none, which is true for most inputs.
+func (w *worker) addPending() {
+	if w.wide == nil && w.pendingKeys > 0 {
+		w.wide = new([1 << 16]uint64)
+	}
+	for i := range w.pending[:w.pendingKeys] {
+		k := &w.pending[i]
+		if k.ops > 0 {
+			bins := w.ownBins()
+			bins.Ops[k.crc] = lists.AddUp(bins.Ops[k.crc], k.ops)
+		}
+		if k.bytes > maxWideBytes {
+			bins := w.ownBins()
+			bins.Keys[k.crc]++
+			bins.Bytes[k.crc] = lists.AddUp(bins.Bytes[k.crc], k.bytes)
+			continue
+		}
+		w.wide[k.crc] += 1 + k.bytes<<wideBits
+		if w.wide[k.crc]&maxWideKeys == maxWideKeys {
+			w.unpackWide(k.crc)
+		}
+	}
+	w.pendingKeys = 0
+}
+
+// unpack moves the sums for a CRC16 from packed to the bins.
+func (w *worker) unpack(crc uint16) {
+	sum, bins := uint64(w.packed[crc]), w.ownBins()
+	bins.Keys[crc] += sum & maxPackedKeys
+	bins.Bytes[crc] = lists.AddUp(bins.Bytes[crc], sum>>packedBits)
+	w.packed[crc] = 0
+}
+
+// unpackWide moves the sums for a CRC16 from wide to the bins.
+func (w *worker) unpackWide(crc uint16) {
+	sum, bins := w.wide[crc], w.ownBins()
+	bins.Keys[crc] += sum & maxWideKeys
+	bins.Bytes[crc] = lists.AddUp(bins.Bytes[crc], sum>>wideBits)
+	w.wide[crc] = 0
+}
+
+// addEachLine calls a function with each line. The function returns an error for
+// a bad line.
+func (w *worker) addEachLine(read func(*worker, []byte) error, data []byte) {
+	for at := 0; at < len(data); {
+		length := bytes.IndexByte(data[at:], '\n') + 1
+		if length == 0 {
+			length = len(data) - at
+		}
+		line, number := trimLineEnd(data[at:at+length]), w.tally.lines
+		w.tally.lines++
+		switch {
+		case len(line) > w.o.lineBytes:
+			w.addBad(number, at, line, w.tooLong())
+		case len(bytes.TrimSpace(line)) == 0:
+			w.sums.BlankLines++
+		default:
+			if err := read(w, line); err != nil {
+				w.addBad(number, at, line, err.Error())
+			}
+		}
+		at += length
+	}
+}
+
+// addBad records a bad line with its number and its position in the block.
+func (w *worker) addBad(number int64, at int, line []byte, reason string) {
+	w.sums.BadLines++
+	if len(w.tally.bad) < w.o.BadLines {
+		w.tally.bad = append(w.tally.bad, BadLine{Line: number + 1, Offset: w.offset + int64(at), Reason: reason, Text: snippet(line)})
+	}
+}
+
+// flush moves the sums in pending and wide to the bins.
+func (w *worker) flush() {
+	w.addPending()
+	if w.wide != nil {
+		for crc := range w.wide {
+			w.unpackWide(uint16(crc))
+		}
+	}
+}
+
+// addTo adds the sums of the worker to a summary.
+func (w *worker) addTo(s *Summary) {
+	for crc, sum := range w.packed {
+		if sum != 0 {
+			s.Bins.Keys[crc] += uint64(sum & maxPackedKeys)
+			s.Bins.Bytes[crc] = lists.AddUp(s.Bins.Bytes[crc], uint64(sum>>packedBits))
+		}
+	}
+	w.flush()
+	if w.bins != nil {
+		s.Bins.add(w.bins)
+	}
+	s.add(&w.sums)
+	s.totals = append(s.totals, w.sums.totals...)
+	s.Tags.join(w.tags)
+	s.Logged.join(&w.weights)
+	s.Heavy.ByBytes = append(s.Heavy.ByBytes, w.weights.bytes.keys...)
+	s.Heavy.unlogged = append(s.Heavy.unlogged, w.weights.ops.keys...)
+}

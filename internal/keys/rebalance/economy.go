@@ -1,0 +1,217 @@
+package rebalance
+
+import (
+	"cmp"
+	"slices"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
+)
+
+// The cost of executing a plan. Each slot takes time, and so does its load.
+// Each additional range makes the slot map longer in every client.
+const (
+	slotPrice  = 1e-4 // as a share of an average node's load: a hundred slots must bring one percent
+	rangePrice = 8    // as a multiple of slotPrice
+	loadPrice  = 0.1  // for moving the load of an average node
+	// fewSlots is the largest number of slots that certainly move in
+	// seconds. A larger group must hold enough data: the mean cost of its
+	// slots must exceed Problem.SlotPrice by at least half, or the group is
+	// not worth moving.
+	fewSlots = 500
+)
+
+// Economize makes the plan cheaper to execute. Light slots leave their node in
+// whole ranges, if the result is as even. Sometimes a single heavy slot keeps a
+// node too full. The node then also keeps light slots whose move would bring
+// little, unless all is set. The field Whole contains the moves of these slots
+// in any case.
+func (r *Result) Economize(all bool) {
+	r.Whole = r.Problem.gather(r.Plan)
+	r.Plan = r.Whole
+	if !all {
+		r.Plan = r.Problem.bestTradeOff(r.Whole)
+	}
+}
+
+// bestTradeOff returns the best of three plans, judged by both cost and balance.
+// The first plan leaves out the slots that are not worth moving. The second is
+// the cheapest other plan that is as even as the first. The third moves nothing.
+func (p *Problem) bestTradeOff(whole *Outcome) *Outcome {
+	part := p.worthwhile(whole)
+	if part.Slots == whole.Slots {
+		return whole
+	}
+	modest := *p
+	modest.GiantTolerance = (1+max(p.Tolerance, p.GiantTolerance))*(1+p.Tolerance)*part.Worst()/whole.Worst() - 1
+	best, most := p.Assess(p.Before), p.stateAfter(p.Before).worth()
+	for _, plan := range []*Outcome{part, modest.gather(p.Assess(Solve(&modest)))} {
+		if worth := p.stateAfter(plan.After).worth(); worth > most {
+			best, most = plan, worth
+		}
+	}
+	return best
+}
+
+// worth returns a value for comparing states. A high overload lowers it, and so
+// does a high cost of reaching the state.
+func (st *state) worth() float64 {
+	overload, _ := st.overloadAndCost()
+	return -overload - st.effort()
+}
+
+// effort returns the cost of reaching a state, as a multiple of an average
+// node's load.
+func (st *state) effort() float64 {
+	moved := st.moved()
+	effort := slotPrice * float64(len(moved)+rangePrice*Fragments(st.topology()))
+	for m, loads := range st.p.Loads {
+		for _, s := range moved {
+			effort += loadPrice * loads[s] / max(st.mean[m], slack)
+		}
+	}
+	return effort
+}
+
+// worthwhile returns a plan without the slots that are not worth moving. These
+// are light slots of a node that exceeds its tolerance even after the plan. They
+// are in a range that, apart from heavy slots, has little load.
+func (p *Problem) worthwhile(plan *Outcome) *Outcome {
+	after, targets, light := plan.After.Clone(), p.Targets(), p.light()
+	for _, move := range Moves(p.Before, plan.After) {
+		var slots []int
+		for s := move.Start; s <= move.End; s++ {
+			if light[s] {
+				slots = append(slots, s)
+			}
+		}
+		cost := lists.SumOf(slots, func(s int) float64 { return p.Cost[s] - p.SlotPrice })
+		worth, full := 0.0, false
+		for m, loads := range p.Loads {
+			if plan.Loads[m][move.From] <= targets[m][move.From]*(1+max(p.Tolerance, p.GiantTolerance)+slack) || targets[m][move.From] == 0 {
+				continue
+			}
+			full, worth = true, max(worth, sumAt(loads, slots)/targets[m][move.From])
+		}
+		small := len(slots) > fewSlots && cost < p.SlotPrice/2*float64(len(slots))
+		if full && (small || worth < slotPrice*float64(len(slots)+rangePrice)) {
+			for _, s := range slots {
+				after.SetOwner(slot.Slot(s), move.From)
+			}
+		}
+	}
+	return p.Assess(after)
+}
+
+// light returns a flag for each slot. It is set if the slot may move, but has
+// too little load to justify a range of its own.
+func (p *Problem) light() []bool {
+	light := make([]bool, len(p.Cost))
+	for s := range light {
+		light[s] = !p.pinned(s)
+	}
+	for _, loads := range p.Loads {
+		heavy := slotPrice * (1 + rangePrice) * lists.Sum(loads) / float64(len(p.Before.Nodes))
+		for s, load := range loads {
+			light[s] = light[s] && (load < heavy || load == 0)
+		}
+	}
+	return light
+}
+
+// gather returns a plan that is as even as the given one, but in which light
+// slots leave each node in ranges, if that is cheaper than single slots.
+func (p *Problem) gather(plan *Outcome) *Outcome {
+	st, light := p.stateAfter(plan.After), p.light()
+	for from := range st.load {
+		if st.leaves(from) {
+			continue
+		}
+		gathered := st.clone()
+		gathered.gather(from, light)
+		before, _ := st.overloadAndCost()
+		if after, _ := gathered.overloadAndCost(); after <= before+slack && gathered.effort() < st.effort() {
+			st = gathered
+		}
+	}
+	return p.Assess(st.topology())
+}
+
+// gather replaces the light slots that a node loses. In their place, the node
+// loses whole ranges with at least the same load.
+func (st *state) gather(from int, light []bool) {
+	lost := make([][]float64, len(st.load)) // the load that leaves, by receiver and measure
+	var receivers []int
+	for s, to := range st.owner {
+		if st.home[s] != from || to == from || !light[s] {
+			continue
+		}
+		if lost[to] == nil {
+			lost[to], receivers = make([]float64, len(st.mean)), append(receivers, to)
+		}
+		for m, loads := range st.p.Loads {
+			lost[to][m] += loads[s]
+		}
+		st.move(s, from)
+	}
+	slices.SortStableFunc(receivers, func(a, b int) int { return cmp.Compare(lost[b][0], lost[a][0]) })
+	for _, to := range receivers {
+		for _, s := range st.cheapestRange(from, to, lost[to], light) {
+			st.move(s, to)
+		}
+	}
+}
+
+// cheapestRange returns neighbouring light slots of a node with at least the
+// given load. Slots that stay on the node may lie between them. If there are
+// several such groups, it returns the one that is cheapest to move to the
+// receiver.
+func (st *state) cheapestRange(from, to int, load []float64, light []bool) []int {
+	var slots, cuts []int // cuts[i] counts the additional ranges that result from the gaps before slots[i]
+	edge := func(s int) int {
+		switch {
+		case s < 0 || s == len(st.owner):
+			return 0
+		case st.owner[s] == from:
+			return 1
+		case st.owner[s] == to:
+			return -1
+		}
+		return 0
+	}
+	for s, owner := range st.owner {
+		if owner != from || st.home[s] != from || !light[s] {
+			continue
+		}
+		cut := 0
+		if n := len(slots); n > 0 {
+			cut = cuts[n-1]
+			if slots[n-1] != s-1 {
+				cut += edge(slots[n-1]+1) + edge(s-1)
+			}
+		}
+		slots, cuts = append(slots, s), append(cuts, cut)
+	}
+	var best []int
+	least, have, end := 0, make([]float64, len(load)), 0
+	for first := range slots {
+		for ; end < len(slots) && !covers(have, load); end++ {
+			for m := range have {
+				have[m] += st.p.Loads[m][slots[end]]
+			}
+		}
+		if !covers(have, load) {
+			break
+		}
+		if end > first {
+			ranges := edge(slots[first]-1) + edge(slots[end-1]+1) + cuts[end-1] - cuts[first]
+			if price := end - first + rangePrice*ranges; best == nil || price < least {
+				best, least = slots[first:end], price
+			}
+		}
+		for m := range have {
+			have[m] -= st.p.Loads[m][slots[first]]
+		}
+	}
+	return best
+}

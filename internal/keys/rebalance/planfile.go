@@ -1,0 +1,214 @@
+package rebalance
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"math"
+	"strconv"
+	"strings"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/unpack"
+	"slotbench/internal/redis/slot"
+)
+
+// PlanSchema is the version of the plan file that this package reads and writes.
+const PlanSchema = 1
+
+// The limits of a plan file.
+const (
+	MaxPlanBytes = 16 << 20
+	MaxPlanNodes = int(slot.MaxCount)
+)
+
+// Plan is the content of a plan file: the slots to move, with their old and new
+// nodes. analyze plan writes it, and loadgen executes it.
+type Plan struct {
+	Schema int        `json:"schema"` // PlanSchema
+	Count  int        `json:"slots"`  // the number of slots of the cluster
+	Nodes  []PlanNode `json:"nodes"`
+	Moves  []PlanMove `json:"moves"` // in the order in which they are executed
+}
+
+// PlanNode is a primary. If Addr is empty, a node is known only by its place in
+// the list.
+type PlanNode struct {
+	ID   string `json:"id"`
+	Addr string `json:"addr"` // host:port
+}
+
+// PlanMove moves the slots from Start to End, both included, from one node to
+// another.
+type PlanMove struct {
+	Start int `json:"start"`
+	End   int `json:"end"`
+	From  int `json:"from"` // index into Nodes
+	To    int `json:"to"`   // index into Nodes
+}
+
+// NewPlan returns the plan that leads from one topology to another.
+func NewPlan(before, after *slot.Topology) *Plan {
+	p := &Plan{Schema: PlanSchema, Count: int(before.Count()), Nodes: []PlanNode{}, Moves: Moves(before, after)}
+	for _, node := range after.Nodes {
+		one := PlanNode{ID: node.ID}
+		if node.Host != "" {
+			one.Addr = node.Addr()
+		}
+		p.Nodes = append(p.Nodes, one)
+	}
+	return p
+}
+
+// SlotMove moves one slot between two nodes of the plan.
+type SlotMove struct {
+	Slot     slot.Slot
+	From, To int
+}
+
+// Slots returns an iterator over the moves of single slots, in their order.
+func (p *Plan) Slots() iter.Seq[SlotMove] {
+	return func(yield func(SlotMove) bool) {
+		for _, m := range p.Moves {
+			for s := m.Start; s <= m.End; s++ {
+				if !yield(SlotMove{slot.Slot(s), m.From, m.To}) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Len returns the number of slots that move.
+func (p *Plan) Len() int {
+	return lists.SumOf(p.Moves, func(m PlanMove) int { return m.End - m.Start + 1 })
+}
+
+// ReadPlan reads a plan file and checks it. Every move must be between two
+// different nodes of the plan, and no slot may move twice.
+func ReadPlan(r io.Reader) (*Plan, error) {
+	data, err := io.ReadAll(io.LimitReader(r, MaxPlanBytes+1))
+	if err != nil {
+		return nil, fmt.Errorf("read the plan: %w", err)
+	}
+	if len(data) > MaxPlanBytes {
+		return nil, fmt.Errorf("plan: longer than %d bytes", MaxPlanBytes)
+	}
+	p := &Plan{}
+	data = unpack.DecodeText(data)
+	err = json.Unmarshal(data, p)
+	if mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && strings.HasPrefix(mismatch.Value, "number") {
+		if whole, failed := wholeNumbers(data); failed == nil {
+			p = &Plan{}
+			err = json.Unmarshal(whole, p)
+		}
+	}
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		err = fmt.Errorf("offset %d: %w", syntax.Offset, err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("plan: no JSON as analyze plan --emit plan writes it: %w", err)
+	}
+	if err := p.validate(); err != nil {
+		return nil, fmt.Errorf("plan: %w", err)
+	}
+	return p, nil
+}
+
+// maxPlanFaults is the largest number of faults that an error names.
+const maxPlanFaults = 10
+
+func (p *Plan) validate() error {
+	if p.Schema != PlanSchema {
+		return fmt.Errorf("schema %d: want %d", p.Schema, PlanSchema)
+	}
+	if err := slot.Count(p.Count).Validate(); err != nil {
+		return fmt.Errorf("slots: %w", err)
+	}
+	if len(p.Nodes) > MaxPlanNodes {
+		return fmt.Errorf("nodes: %d of them, at most %d", len(p.Nodes), MaxPlanNodes)
+	}
+	var faults []error
+	moved := make([]bool, p.Count)
+	for i, m := range p.Moves {
+		if len(faults) == maxPlanFaults {
+			break
+		}
+		if err := p.checkMove(m, moved); err != nil {
+			faults = append(faults, fmt.Errorf("moves[%d]: %w", i, err))
+		}
+	}
+	return errors.Join(faults...)
+}
+
+func (p *Plan) checkMove(m PlanMove, moved []bool) error {
+	if m.Start < 0 || m.End < m.Start || m.End >= p.Count {
+		return fmt.Errorf("slots %d to %d: want an ascending range within 0 to %d", m.Start, m.End, p.Count-1)
+	}
+	for _, node := range []int{m.From, m.To} {
+		if node < 0 || node >= len(p.Nodes) {
+			return fmt.Errorf("node %d: the plan has nodes 0 to %d", node, len(p.Nodes)-1)
+		}
+	}
+	if m.From == m.To {
+		return fmt.Errorf("from node %d to itself", m.From)
+	}
+	for s := m.Start; s <= m.End; s++ {
+		if moved[s] {
+			return fmt.Errorf("slot %d is moved twice", s)
+		}
+		moved[s] = true
+	}
+	return nil
+}
+
+// write writes the plan file, with a line for each node and each move.
+func (p *Plan) write(w io.Writer) error {
+	_, err := fmt.Fprintf(w, `{"schema":%d,"slots":%d,"nodes":%s,"moves":%s}`+"\n", p.Schema, p.Count, jsonLines(p.Nodes), jsonLines(p.Moves))
+	return err
+}
+
+// jsonLines returns a JSON array, with a line for each element.
+func jsonLines[T PlanNode | PlanMove](list []T) string {
+	lines := lists.Map(list, func(element T) string {
+		text, _ := json.Marshal(element) // cannot fail for strings and integers
+		return "\n" + string(text)
+	})
+	return "[" + strings.Join(lines, ",") + "]"
+}
+
+// wholeNumbers returns valid JSON in which whole numbers have no fraction or
+// exponent: 5.0 and 5e0 become 5. Some programs save whole numbers in these
+// forms.
+func wholeNumbers(data []byte) ([]byte, error) {
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	decoder.UseNumber()
+	var value any
+	if err := decoder.Decode(&value); err != nil {
+		return nil, err
+	}
+	return json.Marshal(withWhole(value))
+}
+
+// withWhole rewrites the whole numbers within a value.
+func withWhole(value any) any {
+	switch v := value.(type) {
+	case map[string]any:
+		for name, field := range v {
+			v[name] = withWhole(field)
+		}
+	case []any:
+		for i, element := range v {
+			v[i] = withWhole(element)
+		}
+	case json.Number:
+		const exact = 1 << 53 // below this, a float64 holds every whole number exactly
+		if f, err := v.Float64(); err == nil && f == math.Trunc(f) && math.Abs(f) < exact {
+			return json.Number(strconv.FormatInt(int64(f), 10))
+		}
+	}
+	return value
+}

@@ -1,0 +1,33 @@
+package rebalance
+
+import (
+	"fmt"
+	"math"
+	"testing"
+
+	"slotbench/internal/redis/slot"
+)
+
+// TestNextStep checks that the heaviest slot that fits is in the first step,
+// with other slots between the same nodes.
+func TestNextStep(t *testing.T) {
+	sizes := map[slot.Slot]float64{1: 5, 2: 40, 3: 30, 4: 20, 5: 10, 6: 100}
+	left := []SlotMove{{1, 0, 1}, {2, 0, 1}, {3, 0, 2}, {4, 0, 1}, {5, 0, 1}, {6, 0, 2}}
+	all := math.Inf(1)
+	for _, test := range []struct {
+		limits Limits
+		want   string
+	}{
+		{Limits{Bytes: 60, Room: []float64{0, all, all}}, "[{6 0 2}]"},
+		{Limits{Bytes: 200, Room: []float64{0, all, all}}, "[{3 0 2} {6 0 2}]"},
+		{Limits{Bytes: 60, Room: []float64{0, all, 99}}, "[{2 0 1} {4 0 1}]"},
+		{Limits{Bytes: 60, Room: []float64{0, 50, 20}}, "[{2 0 1} {5 0 1}]"},
+		{Limits{Bytes: all, Slots: 2, Room: []float64{0, all, 0}}, "[{2 0 1} {4 0 1}]"},
+		{Limits{Bytes: 60, Room: []float64{0, 4, 20}}, "[]"},
+		{Limits{Bytes: 60, Light: 50, Room: []float64{0, all, 0}}, "[{1 0 1} {2 0 1} {5 0 1}]"},
+	} {
+		if got := fmt.Sprint(NextStep(left, func(s slot.Slot) float64 { return sizes[s] }, test.limits)); got != test.want {
+			t.Errorf("%+v: %s, want %s", test.limits, got, test.want)
+		}
+	}
+}

@@ -1,0 +1,339 @@
+package template
+
+import (
+	"cmp"
+	"math"
+	"math/bits"
+	"slices"
+
+	"slotbench/internal/base/hash"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/slot"
+)
+
+// Stats holds the totals of a template's keys.
+type Stats struct {
+	Keys, Ops, Writes, Elements uint64
+	Bytes                       uint64 // size of the values, or of the names if the size of the values is unknown
+	KeyBytes                    uint64
+	MinKey, MaxKey              int    // smallest and largest length of a key
+	Tagged                      uint64 // number of keys with a hash tag that is not empty
+	OpSquares                   float64
+	Kinds                       [rdb.Kinds]uint64
+	TTLs                        [keyset.TTLClasses]uint64 // number of keys by class
+	TTLBytes                    [keyset.TTLClasses]uint64
+	HasBytes, HasKinds, HasTTLs bool
+	HasOps                      bool
+	Sizes                       map[uint16]uint64 // number of keys by SizeClass, if their sizes are known
+	Span                        Span
+	Parts                       Distinct // estimates the number of different hash tags
+	Spread                      *Spread  // nil unless Miner.Spread is set
+	// ByOwner holds the numbers of keys, bytes and operations on each node of
+	// a cluster (see Miner.Owner).
+	ByOwner [3][]uint64
+	// Example is the beginning of the key with the most bytes. It does not
+	// depend on the order of the keys.
+	Example string
+	// Estimated is the number of keys on running servers whose size was not
+	// measured.
+	Estimated uint64
+
+	measured, measuredBytes, measuredSquares float64 // number, bytes and squared bytes of the measured keys
+
+	seen         bool // whether there was any key or operation
+	exampleBytes uint64
+	exampleCRC   uint16
+}
+
+// BytesError returns half the width of the 95 % confidence interval of Bytes.
+// It is estimated from the measured keys. It is 0 if all keys were measured, and
+// -1 if too few were measured for an estimate.
+func (s *Stats) BytesError() float64 {
+	n, all := s.measured, s.measured+float64(s.Estimated)
+	if s.Estimated == 0 {
+		return 0
+	}
+	if n < 2 {
+		return -1
+	}
+	spread := max(0, s.measuredSquares-s.measuredBytes*s.measuredBytes/n) / (n - 1)
+	return 1.96 * math.Sqrt(all*float64(s.Estimated)/n*spread)
+}
+
+// SizeClass returns the class of a size. Each size below 16 has its own class.
+// From 16 on, there are eight classes between two powers of two.
+func SizeClass(bytes uint64) uint16 {
+	if bytes < 16 {
+		return uint16(bytes)
+	}
+	octave := bits.Len64(bytes) - 1
+	return uint16(16 + (octave-4)*8 + int(bytes>>(octave-3))&7)
+}
+
+// SizesOf returns the smallest and the largest size in a class.
+func SizesOf(class uint16) (least, most uint64) {
+	if class < 16 {
+		return uint64(class), uint64(class)
+	}
+	octave, eighth := int(class-16)/8+4, uint64(class-16)%8
+	least = (8 + eighth) << (octave - 3)
+	return least, least + 1<<(octave-3) - 1
+}
+
+// maxExampleBytes is the largest length of an example. Longer keys are cut.
+const maxExampleBytes = 120
+
+func (s *Stats) add(k *keyset.Key, crc uint16, tagged bool, owner int, owners int) {
+	if !s.seen {
+		s.seen = true
+		s.setExample(k.Text, k.Bytes, crc)
+		s.MinKey, s.MaxKey = len(k.Text), len(k.Text)
+	} else if k.Bytes > s.exampleBytes || k.Bytes == s.exampleBytes && crc <= s.exampleCRC {
+		s.setExample(k.Text, k.Bytes, crc)
+	}
+	s.Keys += k.Count
+	s.Bytes += k.Bytes
+	s.Ops += k.Ops
+	s.Writes += k.Writes
+	s.OpSquares += float64(k.Ops) * float64(k.Ops)
+	s.HasOps = s.HasOps || k.HasOps
+	if owner >= 0 {
+		for m, n := range [...]uint64{k.Count, k.Bytes, k.Ops} {
+			if s.ByOwner[m] == nil {
+				s.ByOwner[m] = make([]uint64, owners)
+			}
+			s.ByOwner[m][owner] += n
+		}
+	}
+	if k.Count == 0 {
+		return
+	}
+	s.Elements += k.Elements
+	s.KeyBytes += uint64(len(k.Text))
+	s.MinKey, s.MaxKey = min(s.MinKey, len(k.Text)), max(s.MaxKey, len(k.Text))
+	if tagged {
+		s.Tagged++
+	}
+	if k.HasKind {
+		s.HasKinds = true
+		s.Kinds[k.Kind]++
+	}
+	if k.HasTTL {
+		s.HasTTLs = true
+		s.TTLs[k.TTL]++
+		s.TTLBytes[k.TTL] += k.Bytes
+	}
+	if k.HasBytes {
+		s.HasBytes = true
+		if s.Sizes == nil {
+			s.Sizes = map[uint16]uint64{}
+		}
+		s.Sizes[SizeClass(k.Bytes)]++
+		s.addSize(k)
+	}
+	s.Span.Add(crc)
+}
+
+// setExample replaces the example by a key. If both have the same size and CRC,
+// the first one in alphabetical order becomes the example.
+func (s *Stats) setExample(key []byte, bytes uint64, crc uint16) {
+	key = key[:min(len(key), maxExampleBytes)]
+	if s.Example != "" && bytes == s.exampleBytes && crc == s.exampleCRC && string(key) >= s.Example {
+		return
+	}
+	s.Example, s.exampleBytes, s.exampleCRC = string(key), bytes, crc
+}
+
+// addSize adds the size of a key to the measured sizes, or counts the key as
+// estimated.
+func (s *Stats) addSize(k *keyset.Key) {
+	if k.Estimated {
+		s.Estimated++
+		return
+	}
+	s.measured++
+	s.measuredBytes += float64(k.Bytes)
+	s.measuredSquares += float64(k.Bytes) * float64(k.Bytes)
+}
+
+// Merge adds the totals of another Stats, which must not be used afterwards.
+func (s *Stats) Merge(o *Stats) {
+	if !o.seen {
+		return
+	}
+	if !s.seen {
+		s.seen, s.MinKey = true, o.MinKey
+	}
+	if o.exampleBytes > s.exampleBytes || o.exampleBytes == s.exampleBytes && (o.exampleCRC <= s.exampleCRC || s.Example == "") {
+		s.setExample([]byte(o.Example), o.exampleBytes, o.exampleCRC)
+	}
+	s.Keys += o.Keys
+	s.Ops += o.Ops
+	s.Writes += o.Writes
+	s.Elements += o.Elements
+	s.Bytes += o.Bytes
+	s.KeyBytes += o.KeyBytes
+	s.MinKey, s.MaxKey = min(s.MinKey, o.MinKey), max(s.MaxKey, o.MaxKey)
+	s.Tagged += o.Tagged
+	s.OpSquares += o.OpSquares
+	for i, n := range o.Kinds {
+		s.Kinds[i] += n
+	}
+	for i, n := range o.TTLs {
+		s.TTLs[i] += n
+		s.TTLBytes[i] += o.TTLBytes[i]
+	}
+	s.Estimated += o.Estimated
+	s.measured += o.measured
+	s.measuredBytes += o.measuredBytes
+	s.measuredSquares += o.measuredSquares
+	s.HasBytes, s.HasKinds = s.HasBytes || o.HasBytes, s.HasKinds || o.HasKinds
+	s.HasTTLs, s.HasOps = s.HasTTLs || o.HasTTLs, s.HasOps || o.HasOps
+	if s.Sizes == nil {
+		s.Sizes = o.Sizes
+	} else {
+		for class, n := range o.Sizes {
+			s.Sizes[class] += n
+		}
+	}
+	s.Span.Join(&o.Span)
+	s.Parts.Join(&o.Parts)
+	if s.Spread == nil {
+		s.Spread = o.Spread
+	} else if o.Spread != nil {
+		s.Spread.merge(o.Spread)
+	}
+	for m := range s.ByOwner {
+		if s.ByOwner[m] == nil {
+			s.ByOwner[m] = o.ByOwner[m]
+			continue
+		}
+		for i, n := range o.ByOwner[m] {
+			s.ByOwner[m][i] += n
+		}
+	}
+}
+
+// Span is the smallest affine space over GF(2) that contains the CRC16 of every
+// key. CRC16 is linear, so the CRCs of texts with the same length that differ
+// only in a few bits differ by sums of a few vectors. If the CRCs of a template
+// span r dimensions of the bits that select the slot, its keys are in at most
+// 2^r slots, however many keys there are.
+type Span struct {
+	base  uint16
+	any   bool
+	basis [16]uint16 // basis[i] has i as its highest bit
+}
+
+// Add extends the space so that it contains a CRC.
+func (s *Span) Add(crc uint16) {
+	if !s.any {
+		s.base, s.any = crc, true
+		return
+	}
+	s.widen(crc ^ s.base)
+}
+
+func (s *Span) widen(d uint16) {
+	for d != 0 {
+		top := bits.Len16(d) - 1
+		if s.basis[top] == 0 {
+			s.basis[top] = d
+			return
+		}
+		d ^= s.basis[top]
+	}
+}
+
+// Join extends the space so that it contains another one.
+func (s *Span) Join(o *Span) {
+	if !o.any {
+		return
+	}
+	s.Add(o.base)
+	for _, d := range o.basis {
+		s.widen(d)
+	}
+}
+
+// SlotBits returns the dimension r of the space in the bits that select one of
+// the 16384 slots. It is 14 if the keys can be in every slot.
+func (s *Span) SlotBits() int {
+	var masked Span
+	for _, d := range s.basis {
+		masked.widen(d & uint16(slot.DefaultCount-1))
+	}
+	rank := 0
+	for _, d := range masked.basis {
+		if d != 0 {
+			rank++
+		}
+	}
+	return rank
+}
+
+// Distinct estimates the number of different texts. It keeps the distinctKept
+// smallest hashes. While there are fewer texts, the number is exact. Above, the
+// relative error is 1/√distinctKept, or 6 % (Bar-Yossef et al., RANDOM 2002).
+type Distinct struct {
+	least []uint64 // smallest hashes, in ascending order
+	cut   int      // number of hashes that are kept; 0 means distinctKept
+}
+
+func (d *Distinct) kept() int { return cmp.Or(d.cut, distinctKept) }
+
+const distinctKept = 256
+
+// Add adds a text.
+func (d *Distinct) Add(text []byte) { d.note(hash.Text(text)) }
+
+func (d *Distinct) note(hash uint64) {
+	kept := d.kept()
+	if len(d.least) == kept && hash >= d.least[kept-1] {
+		return
+	}
+	at, known := slices.BinarySearch(d.least, hash)
+	if known {
+		return
+	}
+	if len(d.least) == kept {
+		d.least = d.least[:kept-1]
+	}
+	d.least = slices.Insert(d.least, at, hash)
+}
+
+// Join adds the texts of another Distinct.
+func (d *Distinct) Join(o *Distinct) {
+	if kept := o.kept(); kept < d.kept() {
+		d.cut, d.least = kept, d.least[:min(kept, len(d.least))]
+	}
+	for _, hash := range o.least {
+		d.note(hash)
+	}
+}
+
+// Overlap estimates the share of the texts in either Distinct that are in both.
+func (d *Distinct) Overlap(o *Distinct) float64 {
+	both, all, kept := 0, 0, min(d.kept(), o.kept())
+	for i, j := 0, 0; all < kept && (i < len(d.least) || j < len(o.least)); all++ {
+		switch {
+		case j == len(o.least) || i < len(d.least) && d.least[i] < o.least[j]:
+			i++
+		case i == len(d.least) || o.least[j] < d.least[i]:
+			j++
+		default:
+			both, i, j = both+1, i+1, j+1
+		}
+	}
+	return float64(both) / float64(max(all, 1))
+}
+
+// Estimate returns the approximate number of different texts.
+func (d *Distinct) Estimate() float64 {
+	kept := d.kept()
+	if len(d.least) < kept {
+		return float64(len(d.least))
+	}
+	return float64(kept-1) / (float64(d.least[kept-1]) / (1 << 64))
+}

@@ -1,0 +1,292 @@
+// Package template finds the patterns in the names of keys. It splits keys at
+// their delimiters. Keys that differ only in numbers, identifiers and names get
+// the same template, such as cart:{<uuid>}:items.
+//
+// It needs a single pass and limited memory. It builds a tree, first by
+// delimiters and then by tokens, as Drain does for logs (He et al., ICWS 2017).
+// A token is the text between two delimiters. Numbers and identifiers become
+// wildcards at once. Words remain literals until a place in the tree has too
+// many different ones. Then one wildcard replaces all except the frequent
+// words, and the subtrees below them are joined. If the tree becomes full, each
+// place may have fewer words.
+//
+// The package prints nothing and opens nothing.
+package template
+
+import (
+	"cmp"
+	"slices"
+
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/slot"
+)
+
+// The limits of a Miner.
+const (
+	MaxNodes   = 1 << 14 // above this number of nodes, places may have fewer words
+	MaxShapes  = 1 << 10 // largest number of different sequences of delimiters
+	firstWords = 512     // largest number of words at the beginning of keys
+	laterWords = 24      // largest number of words in any other place
+	fullFactor = 2       // at this many times MaxNodes, the tree is full: keys that need a new node are only counted
+)
+
+// If a place in the tree has too many words, it gets a wildcard for them. A
+// word remains a literal if it has at least frequentKeys keys, and at least one
+// in frequentDivisor of the place's keys. At the beginning of keys, one in
+// firstWordDivisor is enough. New words there can also become literals later. At
+// most maxTrials of them are on trial for that, and there are at most maxKept
+// literals.
+const (
+	frequentDivisor  = 16
+	firstWordDivisor = 512
+	frequentKeys     = 64
+	largeDivisor     = 4 // a word with at least one in largeDivisor of the place's bytes also remains
+	maxTrials        = 32
+	maxKept          = 2 * firstWords
+)
+
+// Miner finds templates. It must not be used by several goroutines at once.
+// Instead, each goroutine needs its own Miner, and Join adds them up.
+type Miner struct {
+	// Owner maps each CRC16 to a node of a cluster, numbered from 0 to
+	// Owners-1, or to -1 for none. If Owner is not nil, the Miner counts the
+	// keys of each template by owner.
+	Owner  func(crc uint16) int
+	Owners int
+	// Spread makes the Miner record the slots and hash tags of each template's
+	// keys. If more than maxSpreads templates have many keys, it does so only
+	// for maxSpreads of them.
+	Spread bool
+
+	room       int // number of Spreads that may still become large
+	shapes     map[string]*node
+	nodes      int
+	nextShrink int    // shrink runs again when there are more nodes than this
+	words      [2]int // largest number of different words at the beginning of keys, and in later places
+	other      Stats  // totals of keys that did not fit into the tree
+	tokens     tokens
+}
+
+// New returns an empty Miner.
+func New() *Miner {
+	return &Miner{room: maxSpreads, shapes: map[string]*node{}, words: [2]int{firstWords, laterWords}}
+}
+
+// node is a place in the tree. It represents all keys that begin with the
+// tokens on the path to it.
+type node struct {
+	class Class
+	wild  bool // whether the node is a wildcard; if not, it is the word in text
+	width int  // for a wildcard of identifiers: their length if it is typical, otherwise 0
+	text  string
+	stem  string // for Int: the letters that precede every number
+
+	keys             uint64 // number of keys and operations
+	epochs, days     uint64 // for Int: numbers that may be times or dates
+	mixed            uint64 // for Word: words with digits
+	least, most      int    // smallest and largest length of the tokens
+	promoted, allHex bool
+	trial            bool   // whether the word is on trial, because it may turn out to be frequent
+	trials           int    // number of the node's words that are on trial
+	spent            uint64 // for a word on trial: number of new words that counted against it
+	words            map[string]*node
+	wilds            []*node
+	leaf             *Stats
+}
+
+// commonWidth returns the length of an identifier if it is typical for its
+// class, and 0 otherwise. Each typical length gets its own wildcard.
+func commonWidth(class Class, length int) int {
+	if class == Hex && length <= 128 && length%8 == 0 {
+		return length
+	}
+	return 0
+}
+
+// Add adds a key, or an operation on one.
+func (m *Miner) Add(k *keyset.Key) {
+	m.tokens.split(k.Text)
+	hashed, tagged := slot.Tag(k.Text)
+	if !tagged {
+		hashed = k.Text
+	}
+	crc, owner := slot.CRC16(hashed), -1
+	if m.Owner != nil {
+		owner = m.Owner(crc)
+	}
+	leaf := m.leafOf()
+	if leaf == nil {
+		leaf = &m.other
+	}
+	leaf.add(k, crc, tagged, owner, m.Owners)
+	if tagged && k.Count > 0 {
+		leaf.Parts.Add(hashed)
+	}
+	if m.Spread && k.Count > 0 {
+		if leaf.Spread == nil {
+			leaf.Spread = &Spread{}
+		}
+		leaf.Spread.add(crc, hashed, tagged, &m.room)
+	}
+	if m.nodes > max(MaxNodes, m.nextShrink) {
+		m.shrink()
+		m.nextShrink = m.nodes + MaxNodes/16
+	}
+}
+
+// leafOf returns the totals of the template for the current key. It returns nil
+// if the tree is full.
+func (m *Miner) leafOf() *Stats {
+	at := m.shapes[string(m.tokens.shape)]
+	if at == nil {
+		if len(m.shapes) >= MaxShapes || m.full() {
+			return nil
+		}
+		at = m.newNode()
+		m.shapes[string(m.tokens.shape)] = at
+	}
+	at.keys++
+	for i := range m.tokens.list {
+		t := &m.tokens.list[i]
+		next := at.child(t, i)
+		if next == nil {
+			if m.full() {
+				return nil
+			}
+			next = m.grow(at, t, i)
+		}
+		next.note(t)
+		at = next
+	}
+	if at.leaf == nil {
+		at.leaf = &Stats{}
+	}
+	return at.leaf
+}
+
+func (m *Miner) full() bool { return m.nodes >= fullFactor*MaxNodes }
+
+func (m *Miner) newNode() *node {
+	m.nodes++
+	return &node{}
+}
+
+// child returns the child of a node that represents a token. It returns nil if
+// there is none yet.
+func (n *node) child(t *token, depth int) *node {
+	if t.class == Word {
+		if next := n.words[string(t.text)]; next != nil || !n.promoted || depth == 0 && len(n.words) < maxKept {
+			return next
+		}
+	}
+	return n.wildOf(t.class, commonWidth(t.class, len(t.text)))
+}
+
+func (n *node) wildOf(class Class, width int) *node {
+	for _, w := range n.wilds {
+		if w.class == class && w.width == width {
+			return w
+		}
+	}
+	return nil
+}
+
+// grow creates the child of a node for a token. If the node already has too
+// many words, it gets a wildcard for words first.
+func (m *Miner) grow(at *node, t *token, depth int) *node {
+	if t.class == Word && !at.promoted && len(at.words) >= m.words[min(depth, 1)] {
+		m.promote(at)
+		if next := at.child(t, depth); next != nil {
+			return next
+		}
+	}
+	next := m.newNode()
+	next.class, next.allHex = t.class, true
+	if t.class == Word && at.promoted && depth == 0 {
+		next.trial = m.startTrial(at)
+	}
+	if t.class == Word && (!at.promoted || next.trial) {
+		next.text = string(t.text)
+		at.addWord(next)
+		return next
+	}
+	next.wild, next.width = true, commonWidth(t.class, len(t.text))
+	at.wilds = append(at.wilds, next)
+	return next
+}
+
+// addWord adds the child for a word.
+func (n *node) addWord(child *node) {
+	if n.words == nil {
+		n.words = map[string]*node{}
+	}
+	n.words[child.text] = child
+	if child.trial {
+		n.trials++
+	}
+}
+
+// note records the properties of a token.
+func (n *node) note(t *token) {
+	if n.keys == 0 {
+		n.least = len(t.text)
+	}
+	n.keys++
+	n.least, n.most = min(n.least, len(t.text)), max(n.most, len(t.text))
+	switch {
+	case t.class == Int:
+		if IsEpoch(t.text) {
+			n.epochs++
+		}
+		if IsCompactDate(t.text) {
+			n.days++
+		}
+	case t.class == Word && (n.wild || n.allHex):
+		kinds := countKinds(t.text)
+		n.allHex = n.allHex && kinds.digits+kinds.hexLetters == len(t.text)
+		if kinds.digits > 0 {
+			n.mixed++
+		}
+	}
+}
+
+// Template is a pattern in the names of keys, with the totals of its keys.
+type Template struct {
+	Text string // such as user:<int>, or Other
+	// Pieces holds the literals and wildcards in order.
+	Pieces []Piece
+	Stats
+}
+
+// Other is the text of the template for keys that did not fit into the tree.
+const Other = "<other>"
+
+// Piece is a part of a template: a literal, or a wildcard.
+type Piece struct {
+	Text        string // text of a literal, or name of a wildcard, such as <int>
+	Wild        bool
+	Class       Class
+	Mixed       bool // for Word: whether many of the names contain digits, as random ones do
+	Least, Most int  // smallest and largest length of the wildcard's texts
+
+	stem string // literal before the wildcard, only used by newTemplate
+}
+
+// Templates returns the templates in descending order of their keys. It changes
+// the tree, so no key may be added afterwards.
+func (m *Miner) Templates() []*Template {
+	var all []*Template
+	for _, shape := range sortedWords(m.shapes) {
+		n := m.shapes[shape]
+		m.correctClasses(n)
+		all = n.templates(shape, nil, all)
+	}
+	if m.other.seen {
+		all = append(all, &Template{Text: Other, Stats: m.other})
+	}
+	all = gatherSlugs(gatherStrays(all))
+	slices.SortStableFunc(all, func(a, b *Template) int {
+		return cmp.Or(cmp.Compare(b.Keys, a.Keys), cmp.Compare(b.Ops, a.Ops), cmp.Compare(a.Text, b.Text))
+	})
+	return all
+}

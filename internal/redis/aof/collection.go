@@ -1,0 +1,210 @@
+package aof
+
+import (
+	"hash/maphash"
+	"maps"
+
+	"github.com/tidwall/btree"
+
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
+)
+
+// collection describes a list, set, hash, sorted set or stream. While its
+// elements are tracked, their number is exact; afterwards, only a range is
+// known.
+type collection struct {
+	least, most uint64 // the smallest and largest possible number of elements
+	textBytes   uint64 // approximate length of all elements together
+	large       bool   // whether an element is too long for a packed encoding
+	texts       bool   // whether an element is not an integer
+	dumped      uint64 // memory that a dump reported, until the collection changes; 0 if unknown
+
+	// members maps the members of a set or sorted set to their scores, or
+	// the fields of a hash to the lengths of their values. It is nil if
+	// they are not tracked. While they are tracked, least equals most.
+	members map[string]float64
+	order   *btree.BTreeG[scored] // the members of a sorted set in order; nil until it is needed
+	// list holds hashes of a list's elements, or nil if they are not tracked.
+	list        *list
+	memoryBytes int // approximate memory of members, order and list
+}
+
+// scored is a member of a sorted set with its score.
+type scored struct {
+	score  float64
+	member string
+}
+
+func before(a, b scored) bool {
+	return a.score < b.score || a.score == b.score && a.member < b.member
+}
+
+// The approximate memory for an element in addition to its text.
+const (
+	memberBytes  = 48
+	orderedBytes = 40 // additional memory if order contains the member
+	listedBytes  = 8
+)
+
+// maxListed is the largest number of elements of a list that are tracked,
+// because searches go through all of them.
+const maxListed = 1 << 16
+
+// packedBytes is the length up to which a server stores an element in a packed
+// encoding. One longer element changes the encoding of the whole collection.
+const packedBytes = 64
+
+func newCollection(kind rdb.Kind) *collection {
+	c := &collection{}
+	switch kind {
+	case rdb.Set, rdb.Hash, rdb.SortedSet:
+		c.members = map[string]float64{}
+	case rdb.List:
+		c.list = &list{}
+	}
+	return c
+}
+
+// stopTracking frees the elements of a collection, which may be nil. Only their
+// number is kept.
+func (s *Keyspace) stopTracking(c *collection) {
+	if c != nil {
+		s.elementBytes -= c.memoryBytes
+		c.members, c.order, c.list, c.memoryBytes = nil, nil, nil, 0
+	}
+}
+
+// addMemory records that a collection takes more memory. It stops tracking the
+// collection's elements if a limit is exceeded.
+func (s *Keyspace) addMemory(c *collection, bytes int) {
+	c.memoryBytes += bytes
+	s.elementBytes += bytes
+	if s.elementBytes > s.maxElementBytes || c.list != nil && c.list.len() > maxListed {
+		s.stopTracking(c)
+	}
+}
+
+// grew records that elements were added: between least and most of them,
+// textBytes long in total.
+func (c *collection) grew(least, most uint64, textBytes uint64) {
+	c.least += least
+	c.most += most
+	c.textBytes += textBytes
+}
+
+// grewByAtMost records that up to n elements were set, of which each may be new
+// or not. So the collection is not empty.
+func (c *collection) grewByAtMost(n, textBytes uint64) {
+	c.grew(0, n, textBytes)
+	c.least = max(c.least, 1)
+}
+
+// contains reports whether a member or field is known to exist.
+func (c *collection) contains(member []byte) bool {
+	_, known := c.members[string(member)]
+	return known
+}
+
+// shrank records that elements were removed: between least and most of them.
+func (c *collection) shrank(least, most uint64) {
+	left := c.most - min(c.most, least)
+	if c.most > 0 {
+		c.textBytes = uint64(float64(c.textBytes) / float64(c.most) * float64(left))
+	}
+	c.least -= min(c.least, most)
+	c.most = left
+}
+
+// set sets the score of a member, or the length of a field's value. It reports
+// whether the member or field is new.
+func (s *Keyspace) set(c *collection, member []byte, value float64) (isNew bool) {
+	old, known := c.members[string(member)]
+	if known && old == value {
+		return false
+	}
+	name := string(member)
+	c.members[name] = value
+	if c.order != nil {
+		if known {
+			c.order.Delete(scored{old, name})
+		}
+		c.order.Set(scored{value, name})
+	}
+	if !known {
+		c.grew(1, 1, 0)
+		s.addMemory(c, memberBytes+len(member))
+	}
+	return !known
+}
+
+// unset removes a member or field, and reports whether it existed.
+func (s *Keyspace) unset(c *collection, member []byte) bool {
+	old, known := c.members[string(member)]
+	if !known {
+		return false
+	}
+	delete(c.members, string(member))
+	if c.order != nil {
+		c.order.Delete(scored{old, string(member)})
+	}
+	c.shrank(1, 1)
+	s.subtractMemory(c, memberBytes+len(member))
+	return true
+}
+
+// subtractMemory records that a collection takes less memory.
+func (s *Keyspace) subtractMemory(c *collection, bytes int) {
+	bytes = min(bytes, c.memoryBytes)
+	c.memoryBytes -= bytes
+	s.elementBytes -= bytes
+}
+
+// ordered returns the members of a sorted set in their order. The members must
+// be tracked.
+func (s *Keyspace) ordered(c *collection) *btree.BTreeG[scored] {
+	if c.order == nil {
+		c.order = btree.NewBTreeGOptions(before, btree.Options{NoLocks: true, Degree: 8})
+		for member, score := range c.members {
+			c.order.Set(scored{score, member})
+		}
+		c.memoryBytes += orderedBytes * len(c.members)
+		s.elementBytes += orderedBytes * len(c.members)
+	}
+	return c.order
+}
+
+// copyOf returns a copy of a collection.
+func (s *Keyspace) copyOf(c *collection) *collection {
+	if c == nil {
+		return nil
+	}
+	other := *c
+	other.order, other.memoryBytes = nil, 0
+	other.members = maps.Clone(c.members)
+	if c.list != nil {
+		other.list = c.list.clone()
+	}
+	s.addMemory(&other, c.memoryBytes)
+	return &other
+}
+
+// note records the text and length of an added element. The text may be only
+// the beginning of the element.
+func (c *collection) note(text []byte, length uint64) {
+	c.textBytes += length
+	c.large = c.large || length > packedBytes
+	_, isInteger := resp.ParseInt(text)
+	c.texts = c.texts || !isInteger
+}
+
+func (s *Keyspace) hash(text []byte) uint64 { return maphash.Bytes(s.seed, text) }
+
+// memory returns the approximate memory that a server needs for a key with this
+// collection.
+func (c *collection) memory(e *rdb.Estimator, kind rdb.Kind, nameBytes int) uint64 {
+	if c.dumped > 0 {
+		return c.dumped
+	}
+	return e.Collection(nameBytes, rdb.Shape{Kind: kind, Elements: c.most, TextBytes: c.textBytes, Large: c.large, Texts: c.texts})
+}

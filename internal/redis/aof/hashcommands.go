@@ -1,0 +1,72 @@
+package aof
+
+import "slotbench/internal/redis/rdb"
+
+var hashCommands = map[string]handler{
+	"HSET":         {4, func(s *Keyspace, c *Command) { s.setFields(c, 2, len(c.Args)) }},
+	"HMSET":        {4, func(s *Keyspace, c *Command) { s.setFields(c, 2, len(c.Args)) }},
+	"HSETNX":       {4, (*Keyspace).setNewField},
+	"HSETEX":       {6, (*Keyspace).setExpiringFields},
+	"HINCRBY":      {4, func(s *Keyspace, c *Command) { s.setFields(c, 2, 4) }},
+	"HINCRBYFLOAT": {4, func(s *Keyspace, c *Command) { s.setFields(c, 2, 4) }},
+	"HDEL":         {3, func(s *Keyspace, c *Command) { s.take(c.Args[1], rdb.Hash, c.Args[2:]) }},
+	"HGETDEL":      {5, func(s *Keyspace, c *Command) { s.take(c.Args[1], rdb.Hash, c.Args[4:]) }},
+	"HEXPIRE":      {1, nothing}, // when a field expires, the log has an HDEL
+	"HPEXPIRE":     {1, nothing},
+	"HEXPIREAT":    {1, nothing},
+	"HPEXPIREAT":   {1, nothing},
+	"HGETEX":       {1, nothing},
+}
+
+// setFields sets the fields in Args[from:to]. Each field is followed by its
+// value.
+func (s *Keyspace) setFields(c *Command, from, to int) {
+	h := s.change(c.Args[1], rdb.Hash)
+	if h.members == nil {
+		h.grewByAtMost(uint64((to-from)/2), 0)
+		return
+	}
+	for i := from; i+1 < to; i += 2 {
+		length := c.length(i + 1)
+		if h.members == nil { // the elements are no longer tracked
+			h.grew(0, 1, c.length(i)+length)
+			continue
+		}
+		if old, known := h.members[string(c.Args[i])]; known {
+			h.textBytes -= min(h.textBytes, uint64(old))
+		} else {
+			h.note(nil, c.length(i))
+		}
+		h.note(nil, length)
+		s.set(h, c.Args[i], float64(length))
+	}
+}
+
+func (s *Keyspace) setNewField(c *Command) {
+	if h := s.existing(c.Args[1], rdb.Hash); h == nil || !h.contains(c.Args[2]) {
+		s.setFields(c, 2, 4)
+	}
+}
+
+// setExpiringFields applies HSETEX key … FIELDS count field value …
+func (s *Keyspace) setExpiringFields(c *Command) {
+	if at := c.option(2, "FIELDS"); at > 0 {
+		s.setFields(c, at+2, len(c.Args))
+	}
+}
+
+// take removes members or fields from a key.
+func (s *Keyspace) take(name []byte, kind rdb.Kind, members [][]byte) {
+	h := s.existing(name, kind)
+	if h == nil {
+		return
+	}
+	if h.members == nil { // a logged command has removed at least one element
+		h.shrank(1, uint64(len(members)))
+	} else {
+		for _, member := range members {
+			s.unset(h, member)
+		}
+	}
+	s.removeIfEmpty(name)
+}

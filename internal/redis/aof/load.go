@@ -1,0 +1,65 @@
+package aof
+
+import "slotbench/internal/redis/rdb"
+
+// Load adds a key from the dump at the beginning of an append-only file. t,
+// version and value are the type, RDB version and bytes of the value. If value
+// is nil, because it was too long, the elements are only counted.
+func (s *Keyspace) Load(e *rdb.Entry, t rdb.Type, version uint16, value []byte) {
+	s.put(e.DB, e.Key, s.loaded(e, t, version, value))
+}
+
+// loaded returns a key with a value from a dump.
+func (s *Keyspace) loaded(e *rdb.Entry, t rdb.Type, version uint16, value []byte) key {
+	if e.Kind == rdb.String {
+		return key{kind: e.Kind, length: e.TextBytes, integer: e.Encoding == rdb.EncodingInt}
+	}
+	c, complete := newCollection(e.Kind), false
+	if value != nil && (c.members != nil || c.list != nil) {
+		r := loader{s: s, c: c, kind: e.Kind}
+		_, _, err := rdb.Walk(&r, t, version, value)
+		complete = err == nil && c.most == e.Elements && r.text == nil
+	}
+	if !complete {
+		s.stopTracking(c)
+		c.least, c.most = e.Elements, e.Elements
+		if c.textBytes == 0 {
+			c.textBytes, c.texts = e.MemoryBytes/2, true
+		}
+	}
+	c.dumped = e.MemoryBytes
+	return key{kind: e.Kind, value: c}
+}
+
+// loader adds the elements of a dumped value to a collection.
+type loader struct {
+	s    *Keyspace
+	c    *collection
+	kind rdb.Kind
+	text []byte // a member until its score follows, or a field until its value follows
+}
+
+// Text adds an element, or a part of one: a member, a field or a value.
+func (r *loader) Text(text []byte) {
+	r.c.note(text, uint64(len(text)))
+	switch {
+	case r.kind == rdb.List:
+		r.s.push(r.c, text, false)
+	case r.c.members == nil:
+	case r.kind == rdb.Set:
+		r.s.set(r.c, text, 0)
+	case r.text == nil:
+		r.text = append([]byte{}, text...)
+	default: // the value of a field
+		r.s.set(r.c, r.text, float64(len(text)))
+		r.text = nil
+	}
+}
+
+// Score sets the score of the last member.
+func (r *loader) Score(score float64) {
+	if r.c.members != nil {
+		r.s.set(r.c, r.text, score)
+	}
+	r.text = nil
+}

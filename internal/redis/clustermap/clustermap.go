@@ -1,0 +1,355 @@
+// Package clustermap reads the owners of slots from the output of a cluster:
+// CLUSTER NODES or nodes.conf, CLUSTER SLOTS, CLUSTER SHARDS, redis-cli
+// --cluster check, Dragonfly's configuration, and the JSON of cloud services. It
+// connects to no server.
+package clustermap
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"slotbench/internal/keys/unpack"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
+)
+
+// Form is the form of the text from which a map was read.
+type Form string
+
+// The forms.
+const (
+	Nodes     Form = "CLUSTER NODES"
+	Slots     Form = "CLUSTER SLOTS"
+	Shards    Form = "CLUSTER SHARDS"
+	Dragonfly Form = "Dragonfly's configuration"
+	Check     Form = "redis-cli --cluster check"
+	Cloud     Form = "a cloud service's description"
+)
+
+// Parse parses a map of slots in any of the forms. The text may be output of
+// redis-cli on a terminal, in a pipe or as JSON, or a reply in the Redis
+// protocol. The result includes primaries without slots.
+func Parse(text []byte) (*slot.Topology, Form, error) {
+	text = unpack.DecodeText(text)
+	trimmed := nodesText(text)
+	switch {
+	case len(trimmed) == 0:
+		return nil, "", errNoTopology
+	case looksLikeNodes(trimmed):
+		t, err := parseNodes(trimmed)
+		return t, Nodes, err
+	case looksLikeCheck(trimmed):
+		t, err := parseCheck(trimmed)
+		return t, Check, err
+	case trimmed[0] == '[' && bytes.Contains(trimmed, []byte(`"slot_ranges"`)):
+		t, err := parseDragonfly(trimmed)
+		return t, Dragonfly, err
+	case looksLikeCloud(trimmed):
+		t, err := parseCloud(trimmed)
+		return t, Cloud, err
+	}
+	words, err := resp.Flatten(text)
+	switch {
+	case err != nil:
+		return nil, "", fmt.Errorf("topology: %w", err)
+	case len(words) > 0 && words[0] == "slots":
+		t, err := parseShards(words)
+		return t, Shards, err
+	case len(words) > 4:
+		t, err := parseSlots(words)
+		return t, Slots, err
+	}
+	return nil, "", errNoTopology
+}
+
+var errNoTopology = errors.New("no topology: want the text of CLUSTER NODES, CLUSTER SLOTS, CLUSTER SHARDS, redis-cli --cluster check, a nodes.conf, Dragonfly's configuration, or a cloud service's description of the shards in JSON")
+
+// builder collects primaries and their slots.
+type builder struct {
+	nodes  []slot.Node
+	index  map[string]int
+	ranges []owned
+}
+
+type owned struct {
+	slot.Range
+	node int
+}
+
+// node returns the index of a primary in nodes. If a primary with this id or
+// address is missing there, node adds it.
+func (b *builder) node(n slot.Node) int {
+	name := cmp.Or(n.ID, n.Addr())
+	if b.index == nil {
+		b.index = map[string]int{}
+	}
+	at, known := b.index[name]
+	if !known {
+		at = len(b.nodes)
+		b.index[name] = at
+		b.nodes = append(b.nodes, n)
+	}
+	return at
+}
+
+// own assigns slots to a node. Each word is a slot or a range.
+func (b *builder) own(node int, words ...string) error {
+	for _, word := range words {
+		if !strings.Contains(word, "-") {
+			word += "-" + word
+		}
+		ranges, err := slot.ParseRanges(word, slot.DefaultCount)
+		if err != nil || len(ranges) != 1 {
+			return fmt.Errorf("slots %s: want FIRST-LAST within 0-%d", word, slot.DefaultCount-1)
+		}
+		b.ranges = append(b.ranges, owned{ranges[0], node})
+	}
+	return nil
+}
+
+// maxNodes is the largest number of primaries in a topology.
+const maxNodes = 1 << 14
+
+func (b *builder) topology() (*slot.Topology, error) {
+	switch {
+	case len(b.nodes) == 0:
+		return nil, errors.New("the topology has no primaries")
+	case len(b.nodes) > maxNodes:
+		return nil, fmt.Errorf("the topology has %d primaries: want at most %d", len(b.nodes), maxNodes)
+	}
+	at := b.order()
+	t := slot.NewTopology(slot.DefaultCount, b.nodes)
+	for _, r := range b.ranges {
+		node := at[r.node]
+		for s := range slot.In([]slot.Range{r.Range}) {
+			if owner := t.Owner(s); owner != slot.NoOwner && owner != node {
+				return nil, fmt.Errorf("slot %d has two owners: %s and %s", s, b.nodes[owner].Addr(), b.nodes[node].Addr())
+			}
+			t.SetOwner(s, node)
+		}
+	}
+	return t, nil
+}
+
+// order sorts the nodes by their first slot. Those without slots come last. It
+// returns the new index of each node.
+func (b *builder) order() (at []int) {
+	first := slices.Repeat([]int{int(slot.DefaultCount)}, len(b.nodes))
+	for _, r := range b.ranges {
+		first[r.node] = min(first[r.node], int(r.First))
+	}
+	sorted := make([]int, len(b.nodes)) // the old indices in their new order
+	for i := range sorted {
+		sorted[i] = i
+	}
+	slices.SortStableFunc(sorted, func(i, j int) int { return cmp.Compare(first[i], first[j]) })
+	at = make([]int, len(sorted))
+	nodes := make([]slot.Node, len(sorted))
+	for place, i := range sorted {
+		at[i], nodes[place] = place, b.nodes[i]
+	}
+	b.nodes = nodes
+	return at
+}
+
+// The positions of the fields in a line of CLUSTER NODES.
+const (
+	fieldID = iota
+	fieldAddr
+	fieldFlags
+	fieldSlots = 8
+)
+
+func looksLikeNodes(text []byte) bool {
+	for line := range bytes.Lines(text) {
+		fields := bytes.Fields(line)
+		if len(fields) >= fieldSlots && bytes.ContainsAny(fields[fieldAddr], ":") && isFlags(string(fields[fieldFlags])) {
+			return true
+		}
+		if len(fields) > 0 && string(fields[0]) != "vars" {
+			return false
+		}
+	}
+	return false
+}
+
+func isFlags(text string) bool {
+	return strings.Contains(text, "master") || strings.Contains(text, "slave") || strings.Contains(text, "primary") || strings.Contains(text, "replica")
+}
+
+// parseNodes parses CLUSTER NODES or nodes.conf.
+func parseNodes(text []byte) (*slot.Topology, error) {
+	var b builder
+	number := 0
+	for line := range bytes.Lines(text) {
+		number++
+		fields := strings.Fields(string(line))
+		if len(fields) == 0 || fields[0] == "vars" {
+			continue
+		}
+		if len(fields) < fieldSlots || !isFlags(fields[fieldFlags]) && fields[fieldFlags] != "noflags" && !strings.Contains(fields[fieldFlags], "handshake") {
+			return nil, fmt.Errorf("line %d: want ID ADDRESS FLAGS PRIMARY PING PONG EPOCH LINK SLOT…", number)
+		}
+		flags := fields[fieldFlags]
+		if !strings.Contains(flags, "master") && !strings.Contains(flags, "primary") || isGone(flags) && len(fields) == fieldSlots {
+			continue
+		}
+		n, err := parseAddr(fields[fieldAddr])
+		if err != nil {
+			return nil, fmt.Errorf("line %d: %w", number, err)
+		}
+		n.ID = fields[fieldID]
+		slots := slices.DeleteFunc(fields[fieldSlots:], func(word string) bool { return strings.HasPrefix(word, "[") }) // [ marks a slot that is moving
+		if err := b.own(b.node(n), slots...); err != nil {
+			return nil, fmt.Errorf("line %d: %w", number, err)
+		}
+	}
+	return b.topology()
+}
+
+// isGone reports whether a node has failed or has no address. Such a node is
+// ignored if it has no slots, as after a failover.
+func isGone(flags string) bool {
+	words := strings.Split(flags, ",")
+	return slices.Contains(words, "fail") || slices.Contains(words, "noaddr")
+}
+
+// parseAddr parses host:port[@bus][,name][,field=value…].
+func parseAddr(text string) (slot.Node, error) {
+	addr, more, _ := strings.Cut(text, ",")
+	addr, _, _ = strings.Cut(addr, "@")
+	name, _, _ := strings.Cut(more, ",")
+	if strings.Contains(name, "=") { // without a hostname, Redis 7.2 has shard-id=… in its place
+		name = ""
+	}
+	at := strings.LastIndexByte(addr, ':')
+	port, err := strconv.ParseUint(addr[at+1:], 10, 16)
+	if at < 0 || err != nil {
+		return slot.Node{}, fmt.Errorf("address %q: want HOST:PORT", text)
+	}
+	return slot.Node{Host: strings.Trim(addr[:at], "[]"), Port: int(port), Hostname: name}, nil
+}
+
+func isNumber(word string) bool {
+	_, err := strconv.ParseUint(word, 10, 64)
+	return err == nil
+}
+
+// beginsRange reports whether words begin with the next range of CLUSTER SLOTS.
+// Two numbers alone do not show this, because the last word about a node may
+// also be a number, such as the availability zone 1. Therefore a port must
+// follow as the fourth word.
+func beginsRange(words []string) bool {
+	return len(words) > 1 && isNumber(words[0]) && isNumber(words[1]) && (len(words) < 4 || isNumber(words[3]))
+}
+
+// parseSlots parses CLUSTER SLOTS: the first and the last slot, then for each
+// node its host, port, id and possibly more. The first node is the primary.
+func parseSlots(words []string) (*slot.Topology, error) {
+	var b builder
+	for i := 0; i < len(words); {
+		if i+3 >= len(words) || !beginsRange(words[i:]) {
+			return nil, fmt.Errorf("CLUSTER SLOTS, word %d (%q): want first slot, last slot, host, port", i+1, words[i])
+		}
+		n, err := parseAddr(net.JoinHostPort(words[i+2], words[i+3]))
+		if err != nil {
+			return nil, err
+		}
+		if i+4 < len(words) && !isNumber(words[i+4]) {
+			n.ID = words[i+4]
+		}
+		if err := b.own(b.node(n), words[i]+"-"+words[i+1]); err != nil {
+			return nil, err
+		}
+		i += 4
+		for i < len(words) && !beginsRange(words[i:]) {
+			i++
+		}
+	}
+	return b.topology()
+}
+
+// parseShards parses CLUSTER SHARDS: "slots" with pairs of numbers, and "nodes"
+// with names and values.
+func parseShards(words []string) (*slot.Topology, error) {
+	var b builder
+	for i := 0; i < len(words); {
+		if words[i] != "slots" {
+			return nil, fmt.Errorf("CLUSTER SHARDS, word %d: %q: want slots", i+1, words[i])
+		}
+		i++
+		var ranges []string
+		for i+1 < len(words) && isNumber(words[i]) {
+			ranges = append(ranges, words[i]+"-"+words[i+1])
+			i += 2
+		}
+		for i < len(words) && words[i] == "" { // redis-cli prints an empty line for an empty list
+			i++
+		}
+		if i < len(words) && words[i] == "nodes" {
+			i++
+		}
+		var n, primary slot.Node
+		for ; i+1 < len(words) && words[i] != "slots"; i += 2 {
+			value := words[i+1]
+			switch words[i] {
+			case "id":
+				n = slot.Node{ID: value}
+			case "port", "tls-port":
+				n.Port, _ = strconv.Atoi(value) // 0 if it is not a number
+			case "ip", "endpoint":
+				n.Host = cmp.Or(n.Host, value)
+			case "role":
+				if value == "master" || value == "primary" {
+					primary = n
+				}
+			}
+		}
+		if i == len(words)-1 {
+			return nil, fmt.Errorf("CLUSTER SHARDS ends with %q", words[i])
+		}
+		if primary.ID == "" {
+			if len(ranges) > 0 {
+				return nil, fmt.Errorf("CLUSTER SHARDS: slots %s have no primary", ranges[0])
+			}
+			continue
+		}
+		if err := b.own(b.node(primary), ranges...); err != nil {
+			return nil, err
+		}
+	}
+	return b.topology()
+}
+
+// parseDragonfly parses the argument of DFLYCLUSTER CONFIG, which is a list of
+// shards.
+func parseDragonfly(text []byte) (*slot.Topology, error) {
+	var shards []struct {
+		Ranges []struct{ Start, End int } `json:"slot_ranges"`
+		Master struct {
+			ID   string
+			IP   string
+			Port int
+		}
+	}
+	if err := json.Unmarshal(text, &shards); err != nil {
+		return nil, fmt.Errorf("JSON: %w", err)
+	}
+	var b builder
+	for _, shard := range shards {
+		at := b.node(slot.Node{ID: shard.Master.ID, Host: shard.Master.IP, Port: shard.Master.Port})
+		for _, r := range shard.Ranges {
+			if err := b.own(at, fmt.Sprintf("%d-%d", r.Start, r.End)); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return b.topology()
+}

@@ -1,0 +1,216 @@
+// Package endpoint parses the URLs of servers, removes their passwords from
+// messages, and finds out whether a port uses TLS.
+package endpoint
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"slotbench/internal/redis/slot"
+)
+
+// The default ports.
+const (
+	defaultPort         = 6379
+	defaultSentinelPort = 26379
+)
+
+// MaxSentinels is the largest number of Sentinels in a URL.
+const MaxSentinels = 32
+
+// URL holds the decoded parts of a server's URL.
+type URL struct {
+	Scheme string
+	Form
+	Hosts              []slot.Node // one server, or several Sentinels
+	Username, Password string
+	Path, Fragment     string
+	Query              url.Values
+}
+
+// Form describes the meaning of a scheme.
+type Form struct{ TLS, Sentinel bool }
+
+var forms = map[string]Form{
+	"redis":           {},
+	"rediss":          {TLS: true},
+	"redis+sentinel":  {Sentinel: true},
+	"rediss+sentinel": {Sentinel: true, TLS: true},
+	"redis-sentinel":  {Sentinel: true},
+	"rediss-sentinel": {Sentinel: true, TLS: true},
+}
+
+// FormOf returns the meaning of the scheme in a text. known is false if the text
+// is not the URL of a server.
+func FormOf(text string) (form Form, known bool) {
+	scheme, _, found := strings.Cut(text, "://")
+	form, known = forms[scheme]
+	return form, found && known
+}
+
+// AddScheme adds the scheme to an address such as 127.0.0.1:6379 or [::1]:6379.
+// It returns other texts unchanged.
+func AddScheme(text string) string {
+	host, port, err := net.SplitHostPort(text)
+	if err != nil || host == "" || strings.ContainsAny(host, "/@ ") {
+		return text
+	}
+	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
+		return text
+	}
+	return "redis://" + text
+}
+
+// errEncoding is returned if a character could belong to the password or to the
+// syntax of the URL.
+var errEncoding = errors.New("a user name or password in a URL must be percent-encoded: " +
+	"write / as %2F, @ as %40, : as %3A, ? as %3F, # as %23, % as %25; want redis://user:password@host:port")
+
+// Parse parses
+// scheme://[[user:]password@]host[:port][,host…][/path][?query][#fragment].
+// redis://password@host has no user name, as in redis-cli. No error contains a
+// part of the text that could belong to a password.
+func Parse(text string) (URL, error) {
+	form, known := FormOf(text)
+	if !known {
+		return URL{}, errors.New("scheme: want redis, rediss, redis+sentinel or rediss+sentinel, as redis://host:port")
+	}
+	scheme, user, hosts, rest := split(text)
+	u := URL{Scheme: scheme, Form: form}
+	// An @ after the host means that the password contains an unencoded /, ? or
+	// #. Only the values of sentinel_ parameters may contain an @.
+	path, query, _ := strings.Cut(rest, "?")
+	if strings.Contains(path, "@") || strings.Contains(query, "@") && !strings.HasPrefix(query, "sentinel_") {
+		return URL{}, errEncoding
+	}
+	if err := u.readUser(strings.TrimSuffix(user, "@")); err != nil {
+		return URL{}, err
+	}
+	if err := u.readHosts(hosts); err != nil {
+		return URL{}, err
+	}
+	tail, err := url.Parse("redis://host" + rest)
+	if err == nil {
+		u.Path, u.Fragment = tail.Path, tail.Fragment
+		u.Query, err = url.ParseQuery(tail.RawQuery)
+	}
+	if err != nil {
+		return URL{}, errors.New("the part after the address is not percent-encoded: write % as %25, ; as %3B")
+	}
+	return u, nil
+}
+
+// split divides a URL into its scheme, [user:]password@, the hosts, and the
+// rest.
+func split(text string) (scheme, user, hosts, rest string) {
+	scheme, hosts, _ = strings.Cut(text, "://")
+	if end := strings.IndexAny(hosts, "/?#"); end >= 0 {
+		hosts, rest = hosts[:end], hosts[end:]
+	}
+	at := strings.LastIndexByte(hosts, '@') + 1
+	return scheme, hosts[:at], hosts[at:], rest
+}
+
+// readUser parses [user:]password.
+func (u *URL) readUser(text string) error {
+	name, password, both := strings.Cut(text, ":")
+	if !both {
+		name, password = "", text
+	}
+	var errName, errPassword error
+	u.Username, errName = url.PathUnescape(name)
+	u.Password, errPassword = url.PathUnescape(password)
+	if errName != nil || errPassword != nil { // these errors contain the text, so they are not returned
+		return errEncoding
+	}
+	return nil
+}
+
+// readHosts parses host[:port]. For Sentinels there may be several, separated by
+// commas.
+func (u *URL) readHosts(text string) error {
+	parts, port := []string{text}, defaultPort
+	if u.Sentinel {
+		parts, port = strings.Split(text, ","), defaultSentinelPort
+	}
+	if len(parts) > MaxSentinels {
+		return fmt.Errorf("%d Sentinels: at most %d", len(parts), MaxSentinels)
+	}
+	for _, part := range parts {
+		node := slot.Node{Host: strings.Trim(part, "[]"), Port: port}
+		if host, number, err := net.SplitHostPort(part); err == nil {
+			node.Host = host
+			if number != "" {
+				n, err := strconv.ParseUint(number, 10, 16)
+				if err != nil || n == 0 { // the text may be a password, if the host is missing
+					return errors.New("the port is no number from 1 to 65535: want redis://[user:password@]host:port")
+				}
+				node.Port = int(n)
+			}
+		}
+		switch {
+		case node.Host == "":
+			return errors.New("no host: want redis://[user:password@]host:port")
+		case strings.ContainsAny(node.Host, ", []") || strings.Contains(node.Host, ":") && net.ParseIP(node.Host) == nil:
+			return errors.New("the host cannot be read: want host:port, and [ ] around an IPv6 address")
+		}
+		u.Hosts = append(u.Hosts, node)
+	}
+	return nil
+}
+
+// hidden replaces text that could contain a password.
+const hidden = "…"
+
+// Redacted returns the text that names a server, without user, password and
+// parameters. If the URL is invalid, only its scheme remains. Other texts with
+// an @ are hidden completely.
+func Redacted(text string) string {
+	_, known := FormOf(text)
+	if !known && strings.Contains(text, "@") {
+		return hidden
+	} else if !known {
+		return text
+	}
+	scheme, _, hosts, rest := split(text)
+	if _, err := Parse(text); err != nil {
+		return scheme + "://" + hidden
+	}
+	path, fragment, named := strings.Cut(rest, "#")
+	path, _, _ = strings.Cut(path, "?")
+	if named {
+		path += "#" + fragment
+	}
+	return scheme + "://" + hosts + path
+}
+
+// Anonymous returns a URL without its user and password.
+func Anonymous(text string) string {
+	scheme, _, hosts, rest := split(text)
+	return scheme + "://" + hosts + rest
+}
+
+// RemoveSecrets removes the users and passwords of all URLs in a command line
+// from a message, because the errors of libraries may contain them.
+func RemoveSecrets(message string, words []string) string {
+	for _, word := range words {
+		at := strings.LastIndexByte(word, '@')
+		start := strings.Index(word, "//")
+		if start < 0 || at < start {
+			continue
+		}
+		scheme := word[strings.LastIndexAny(word[:start], " =,'\"")+1 : start]
+		if !strings.HasPrefix(scheme, "redis") {
+			continue
+		}
+		secret := word[start+len("//") : at+1]
+		quoted := strconv.Quote(secret)
+		message = strings.ReplaceAll(message, secret, "")
+		message = strings.ReplaceAll(message, quoted[1:len(quoted)-1], "")
+	}
+	return message
+}

@@ -1,0 +1,252 @@
+// Package keyspec describes the keys of every Redis command: their positions
+// among the arguments, the command's effect on them, and their type. The table
+// contains the commands of Redis up to 8 and Valkey up to 9; a test compares it
+// with COMMAND of real servers. The package runs no command.
+package keyspec
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"slotbench/internal/redis/rdb"
+)
+
+// Effect is a set of flags for the effect of a command on a key. It is 0 if the
+// command only reads the key.
+type Effect uint8
+
+// The flags of an Effect.
+const (
+	Writes    Effect = 1 << iota // the command may change the key or its value
+	Present                      // the key exists afterwards
+	Replaces                     // the old value is replaced completely
+	MayRemove                    // the key may be removed, for example with its last element
+	Removes                      // the key is removed
+	Expires                      // the key or a part of it gets an expiry time
+)
+
+// Has reports whether all of the given flags are set.
+func (e Effect) Has(bits Effect) bool { return e&bits == bits }
+
+// The combinations of flags that occur, each with a command as an example.
+const (
+	reads    Effect = 0
+	edits           = Writes                       // changes an existing key: PERSIST
+	fills           = Writes | Present             // creates the key if necessary: INCR
+	sets            = fills | Replaces             // SET
+	drains          = Writes | MayRemove           // SREM
+	stores          = drains | Replaces            // stores a result, which may be empty: SINTERSTORE
+	removes         = Writes | MayRemove | Removes // DEL
+	expires         = Writes | MayRemove | Expires // EXPIRE, which removes the key if the time has passed
+	anything        = Writes | MayRemove           // scripts
+)
+
+// Key is one key of a command.
+type Key struct {
+	Arg    int // position among the arguments; 0 is the command's name
+	Effect Effect
+	// Kind is the type of the key's value, or None if the command accepts any
+	// type.
+	Kind rdb.Kind
+	// Value is the position of the argument that becomes the key's whole value,
+	// or 0 if there is none.
+	Value int
+}
+
+// Command describes a command, or a subcommand of a container such as XGROUP.
+type Command struct {
+	Name  string // in capitals; a subcommand follows its container: "XGROUP CREATE"
+	specs []spec
+}
+
+// Writes reports whether the command may change a key.
+func (c *Command) Writes() bool { return c.any(Writes) }
+
+// MayRemove reports whether the command may remove a key.
+func (c *Command) MayRemove() bool { return c.any(MayRemove) }
+
+// Makes reports whether the command creates a key if it does not exist.
+func (c *Command) Makes() bool { return c.any(Present) }
+
+// HasKeys reports whether the command can have keys.
+func (c *Command) HasKeys() bool { return len(c.specs) > 0 }
+
+// Script reports whether the command runs a script, whose effect on its keys is
+// unknown.
+func (c *Command) Script() bool {
+	return strings.HasPrefix(c.Name, "EVAL") || strings.HasPrefix(c.Name, "FCALL")
+}
+
+func (c *Command) any(bits Effect) bool {
+	return slices.ContainsFunc(c.specs, func(s spec) bool { return s.effect.Has(bits) })
+}
+
+// place is the way in which the arguments of a command show its keys.
+type place uint8
+
+const (
+	fixed     place = iota // the keys are the arguments from first to last
+	counted                // the argument at first is the number of keys, which follow it
+	afterWord              // the key is the argument after the last occurrence of the word
+	halfAfter              // the keys are the first half of the arguments after the word
+	restAfter              // the keys are all arguments after the word
+)
+
+// spec describes the positions of some of a command's keys. The command has the
+// same effect on all of them.
+type spec struct {
+	place       place
+	first, last int // a negative last counts from the end
+	step        int // distance between two keys
+	word        string
+	maybeEmpty  bool // an empty argument is not a key, as in MIGRATE with KEYS
+
+	effect Effect
+	kind   rdb.Kind
+	value  int // distance from the key to the argument with its whole new value, or 0 if there is none
+}
+
+// maxName is the longest name of a command or subcommand.
+const maxName = 32
+
+// commands holds all commands by name.
+var commands = makeCommands()
+
+// containers holds the commands whose keys depend on the subcommand.
+var containers = map[string]bool{}
+
+func makeCommands() map[string]*Command {
+	all := make(map[string]*Command)
+	for _, row := range table {
+		for name := range strings.FieldsSeq(row.names) {
+			c := &Command{Name: strings.ReplaceAll(name, "|", " "), specs: row.specs}
+			if container, _, found := strings.Cut(name, "|"); found {
+				containers[container] = true
+			}
+			all[name] = c
+		}
+	}
+	return all
+}
+
+// Find returns the command with the given arguments, or nil if it is unknown.
+// args begins with the command's name, in any case.
+func Find(args [][]byte) *Command {
+	var scratch [2*maxName + 1]byte
+	if len(args) == 0 || len(args[0]) > maxName {
+		return nil
+	}
+	name := appendUpper(scratch[:0], args[0])
+	if len(args) > 1 && len(args[1]) <= maxName && containers[string(name)] {
+		alone := len(name)
+		name = appendUpper(append(name, '|'), args[1])
+		if c := commands[string(name)]; c != nil {
+			return c
+		}
+		name = name[:alone]
+	}
+	return commands[string(name)]
+}
+
+// Named returns the command with a name such as "GET" or "XGROUP CREATE", in
+// capitals, or nil if it is unknown.
+func Named(name string) *Command { return commands[strings.Replace(name, " ", "|", 1)] }
+
+func appendUpper(dst, text []byte) []byte {
+	for _, b := range text {
+		if 'a' <= b && b <= 'z' {
+			b -= 'a' - 'A'
+		}
+		dst = append(dst, b)
+	}
+	return dst
+}
+
+// Keys appends the keys of a command to dst. args begins with the command's
+// name. If there are too few arguments or invalid ones, Keys returns an error
+// and the keys that it could find.
+func (c *Command) Keys(dst []Key, args [][]byte) ([]Key, error) {
+	for i := range c.specs {
+		var err error
+		if dst, err = c.specs[i].keys(dst, args); err != nil {
+			return dst, fmt.Errorf("%s with %d arguments: %w", c.Name, len(args)-1, err)
+		}
+	}
+	return dst, nil
+}
+
+func (s *spec) keys(dst []Key, args [][]byte) ([]Key, error) {
+	first, last := s.first, s.last
+	switch s.place {
+	case fixed:
+		if last < 0 {
+			last += len(args)
+		}
+	case counted:
+		if first >= len(args) {
+			return dst, errors.New("no argument says how many keys follow")
+		}
+		n, err := strconv.Atoi(string(args[first]))
+		if err != nil || n < 0 || n > (len(args)-1-first)/s.step {
+			return dst, fmt.Errorf("%.20q is not the number of the keys that follow", args[first])
+		}
+		first, last = first+1, first+n*s.step
+	default:
+		at := s.wordAt(args)
+		if at == 0 {
+			return dst, nil
+		}
+		first, last = at+1, at+1
+		switch s.place {
+		case halfAfter:
+			last = at + (len(args)-at-1)/2
+		case restAfter:
+			last = len(args) - 1
+		}
+	}
+	if last >= len(args) {
+		return dst, fmt.Errorf("a key is missing at %d", last)
+	}
+	for at := first; at <= last; at += s.step {
+		if s.maybeEmpty && len(args[at]) == 0 {
+			continue
+		}
+		k := Key{Arg: at, Effect: s.effect, Kind: s.kind}
+		if s.value > 0 && at+s.value < len(args) {
+			k.Value = at + s.value
+		}
+		dst = append(dst, k)
+	}
+	return dst, nil
+}
+
+// optionArguments holds the number of arguments of each option that may precede
+// the word that wordAt searches for. wordAt skips these arguments, because they
+// may look like the word.
+var optionArguments = map[string]int{"BY": 1, "GET": 1, "LIMIT": 2, "COUNT": 1, "BLOCK": 1, "AUTH": 1, "AUTH2": 2}
+
+// wordAt returns the position of the spec's word, or 0 if it is missing or has
+// no argument. If a command names several destinations, the server uses the last
+// one, and so does wordAt.
+func (s *spec) wordAt(args [][]byte) (at int) {
+	for i := s.first; i < len(args)-1; i++ {
+		if len(args[i]) > maxName {
+			continue
+		}
+		var scratch [maxName]byte
+		option := appendUpper(scratch[:0], args[i])
+		switch {
+		case string(option) != s.word:
+			i += optionArguments[string(option)]
+		case s.place != afterWord:
+			return i
+		default:
+			at = i
+			i++ // skip the key, which may look like the word
+		}
+	}
+	return at
+}

@@ -1,0 +1,251 @@
+// Package peer starts real servers, so that tests can compare slotbench with
+// them. If none is installed, it skips the test. It also generates commands for
+// such tests, and runs slotbench's own servers within the test process.
+package peer
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"slotbench/internal/redis/resp"
+)
+
+// startLimit is the time limit for the start of a server. It allows for a busy
+// machine.
+const startLimit = 30 * time.Second
+
+// Binary returns the path of a real redis-server: REDIS_SERVER, or the one in
+// PATH.
+func Binary(t testing.TB) string {
+	t.Helper()
+	return find(t, "redis-server", "REDIS_SERVER")
+}
+
+// find returns the path of a server. An environment variable may name another
+// program. If the program is not installed, find skips the test.
+func find(t testing.TB, name, variable string) string {
+	t.Helper()
+	path, err := exec.LookPath(cmp.Or(os.Getenv(variable), name))
+	if err != nil {
+		t.Skipf("%s not found: %v; install it with scripts/peers or set %s", name, err, variable)
+	}
+	return path
+}
+
+// CLI returns the path of a real redis-cli: the one in the folder of
+// redis-server, or in PATH.
+func CLI(t testing.TB) string {
+	t.Helper()
+	beside := filepath.Join(filepath.Dir(Binary(t)), "redis-cli")
+	if _, err := os.Stat(beside); err == nil {
+		return beside
+	}
+	path, err := exec.LookPath("redis-cli")
+	if err != nil {
+		t.Skipf("redis-cli not found: %v; install it with scripts/peers", err)
+	}
+	return path
+}
+
+// Start starts a redis-server with the given options on a free port of 127.0.0.1
+// and returns its address. The server ends with the test.
+func Start(t testing.TB, args ...string) (addr string) {
+	t.Helper()
+	return start(t, Binary(t), args)
+}
+
+// Valkey returns the path of a real valkey-server: VALKEY_SERVER, or the one in
+// PATH.
+func Valkey(t testing.TB) string {
+	t.Helper()
+	return find(t, "valkey-server", "VALKEY_SERVER")
+}
+
+// StartValkey does the same as Start with a valkey-server. It skips the test if
+// the server does not have the given command.
+func StartValkey(t testing.TB, command []string, args ...string) (addr string) {
+	t.Helper()
+	path := Valkey(t)
+	addr = start(t, path, args)
+	if known := Dial(t, addr).Value(append([]string{"COMMAND", "INFO"}, command...)...); len(known.Elems) == 0 || len(known.Elems[0].Elems) == 0 {
+		t.Skipf("%s is too old: it has no %v", path, command)
+	}
+	return addr
+}
+
+func start(t testing.TB, binary string, args []string) (addr string) {
+	t.Helper()
+	for range 5 { // another process may take the port first
+		port := freePort(t)
+		addr = net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
+		own := []string{"--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--dir", t.TempDir()}
+		cmd := exec.Command(binary, append(own, args...)...)
+		var output bytes.Buffer
+		cmd.Stdout, cmd.Stderr = &output, &output
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		ended := make(chan struct{})
+		go func() {
+			_ = cmd.Wait() // the exit code does not matter
+			close(ended)
+		}()
+		t.Cleanup(func() {
+			_ = cmd.Process.Kill()
+			<-ended
+		})
+		if awaitListening(addr, ended) {
+			return addr
+		}
+		t.Logf("%s on port %d: %s", binary, port, output.String())
+	}
+	t.Fatalf("%s does not start", binary)
+	return ""
+}
+
+// freePort returns a free port. It is 10000 below a port that the system chose,
+// because a cluster node also needs the port 10000 above its own, for the bus.
+func freePort(t testing.TB) int {
+	for {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		port := l.Addr().(*net.TCPAddr).Port
+		_ = l.Close()
+		port -= 10000
+		if port > 1024 {
+			if l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port))); err == nil {
+				_ = l.Close()
+				return port
+			}
+		}
+	}
+}
+
+// awaitListening waits until the server accepts connections. It returns false if
+// the server ends first.
+func awaitListening(addr string, ended <-chan struct{}) bool {
+	limit := time.After(startLimit)
+	for {
+		if conn, err := net.DialTimeout("tcp", addr, time.Second); err == nil {
+			_ = conn.Close()
+			return true
+		}
+		select {
+		case <-ended:
+			return false
+		case <-limit:
+			return false
+		case <-time.After(10 * time.Millisecond):
+		}
+	}
+}
+
+// Conn is a connection to a server.
+type Conn struct {
+	t    testing.TB
+	conn resp.Conn
+
+	frames []byte
+	last   []string // the last command that was sent, for messages
+}
+
+// Dial connects to a server. The connection is closed at the end of the test.
+func Dial(t testing.TB, addr string) *Conn {
+	t.Helper()
+	conn, err := net.DialTimeout("tcp", addr, startLimit)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = conn.Close() })
+	return &Conn{t: t, conn: resp.Conn{Conn: conn}}
+}
+
+// Do sends a command and returns its raw reply.
+func (c *Conn) Do(args ...string) []byte {
+	c.t.Helper()
+	c.Send(args)
+	return c.Receive()
+}
+
+// Send sends commands without waiting. Call Receive once for each of them.
+func (c *Conn) Send(commands ...[]string) {
+	c.t.Helper()
+	if err := c.conn.SetDeadline(time.Now().Add(startLimit)); err != nil {
+		c.t.Fatal(err)
+	}
+	c.frames = c.frames[:0]
+	for _, args := range commands {
+		c.frames = resp.AppendCommand(c.frames, args...)
+	}
+	c.last = commands[len(commands)-1]
+	if _, err := c.conn.Write(c.frames); err != nil {
+		c.t.Fatalf("%q: %v", c.last, err)
+	}
+}
+
+// Receive returns the next raw reply to the commands of Send.
+func (c *Conn) Receive() []byte {
+	c.t.Helper()
+	reply, err := c.conn.Next()
+	if err != nil {
+		c.t.Fatalf("up to %q: %v", c.last, err)
+	}
+	return bytes.Clone(reply.Raw)
+}
+
+// Value sends a command and returns its reply as a tree.
+func (c *Conn) Value(args ...string) resp.Value {
+	c.t.Helper()
+	v, err := resp.Decode(c.Do(args...))
+	if err != nil {
+		c.t.Fatalf("%q: %v", args, err)
+	}
+	return v
+}
+
+// Text returns the text of the reply to a command. The test fails if the reply
+// is an error.
+func (c *Conn) Text(args ...string) string {
+	c.t.Helper()
+	v := c.Value(args...)
+	if err := v.Err(); err != nil {
+		c.t.Fatalf("%q: %v", args, err)
+	}
+	return v.Text
+}
+
+// endLimit is the longest time that a server in the test process may take to
+// stop.
+const endLimit = time.Minute
+
+// Run runs a server in the test process until the caller calls end or the test
+// ends. run must return nil soon after its context has ended.
+func Run(t testing.TB, run func(context.Context) error) (end func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan error, 1)
+	go func() { ended <- run(ctx) }()
+	end = sync.OnceFunc(func() {
+		cancel()
+		select {
+		case err := <-ended:
+			if err != nil {
+				t.Errorf("the server ended with %v", err)
+			}
+		case <-time.After(endLimit):
+			t.Error("the server does not end")
+		}
+	})
+	t.Cleanup(end)
+	return end
+}

@@ -1,0 +1,444 @@
+package rdb
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"time"
+
+	"slotbench/internal/redis/slot"
+)
+
+// Product identifies the format of a file: Redis's or Valkey's. Some numbers
+// have different meanings in these formats.
+type Product uint8
+
+// The products.
+const (
+	Redis Product = iota
+	Valkey
+)
+
+// String returns the product's name.
+func (p Product) String() string {
+	if p == Valkey {
+		return "Valkey"
+	}
+	return "Redis"
+}
+
+// magicBytes is the length of the start of a file: REDIS and four digits, or
+// VALKEY and three.
+const magicBytes = 9
+
+// Magic parses the start of a file.
+func Magic(head []byte) (p Product, version int, ok bool) {
+	if len(head) < magicBytes {
+		return 0, 0, false
+	}
+	digits := head[5:magicBytes]
+	switch {
+	case string(head[:5]) == "REDIS":
+	case string(head[:6]) == "VALKEY":
+		p, digits = Valkey, head[6:magicBytes]
+	default:
+		return 0, 0, false
+	}
+	n, err := strconv.ParseUint(string(digits), 10, 16)
+	if err != nil {
+		return 0, 0, false
+	}
+	return p, int(n), n > 0
+}
+
+// The newest supported versions. A file with a newer version is read up to the
+// first unknown type or opcode.
+const (
+	NewestRedis  = 15 // Redis 8.10
+	NewestValkey = 82 // Valkey 10
+)
+
+// newest returns the newest supported version of the product's format.
+func (p Product) newest() int {
+	if p == Valkey {
+		return NewestValkey
+	}
+	return NewestRedis
+}
+
+// Info holds the information that a file contains about itself.
+type Info struct {
+	Product     Product
+	Version     int    // version of the format
+	Server      string // version of the server that wrote the file; "" if unknown
+	CreatedUnix int64  // in seconds; 0 if unknown
+	UsedMemory  uint64 // memory of the server in bytes; 0 if unknown
+	Cluster     bool   // the file contains data about slots, which only nodes of a cluster write
+	Preamble    bool   // the file is the start of an append-only file
+	Functions   int    // number of function libraries
+	ModuleAux   int    // number of entries that modules wrote outside the keys
+	Commands    int    // number of commands that arrived while the server wrote the file, and that are ignored
+	// ReplicationID identifies the replication history to which the data
+	// belongs, and ReplicationOffset is the position in it. ReplicationID is ""
+	// if the file does not contain them.
+	ReplicationID     string
+	ReplicationOffset int64
+	// SlotImports lists the slots that Valkey was importing atomically.
+	// SlotTask describes an atomic import by Redis, in the form that
+	// primaries send to their replicas. It is "" if there was none.
+	SlotImports []SlotImport
+	SlotTask    string
+}
+
+// SlotImport is an import of slots to the server that wrote the file.
+type SlotImport struct {
+	Name   string
+	Ranges []slot.Range
+}
+
+// Entry describes a key without its value.
+type Entry struct {
+	DB       int
+	Key      []byte // valid until the next call
+	Kind     Kind
+	Encoding Encoding // the encoding on a server with the version of the file
+	Elements uint64   // number of elements in a collection; 1 for a string
+	// TextBytes is the length of a string. It is 0 for other kinds.
+	TextBytes uint64
+	// ExpireMillis is the time when the key expires, in milliseconds of Unix
+	// time; 0 means never.
+	ExpireMillis int64
+	// Idle is the time since the last use, if HasIdle is set. Only servers that
+	// evict keys by that time store it.
+	Idle    time.Duration
+	HasIdle bool
+	// Frequency is the counter of the key's uses, if HasFrequency is set. Only
+	// servers that evict keys by that counter store it.
+	Frequency    uint8
+	HasFrequency bool
+	// MemoryBytes is the estimated memory of the key and its value on the
+	// server that wrote the file, as MEMORY USAGE reports it.
+	MemoryBytes uint64
+}
+
+// Skimmer reads the keys of a file and skips their values. It needs the same
+// memory for values of any size.
+type Skimmer struct {
+	// Pulse, if not nil, is called from time to time, even within large values.
+	// If it returns an error, reading ends.
+	Pulse func(offset int64) error
+	// Cluster must be set if the server was a node of a cluster. Up to Redis
+	// 7.2, keys take more memory there, and the files do not contain this
+	// information.
+	Cluster bool
+
+	w     window
+	info  Info
+	model model
+	entry Entry
+	key   []byte // buffer for the current key
+	start int64  // position of the current entry
+	ended bool
+
+	sparseLog bool // the current string is a sparse HyperLogLog
+
+	templates map[uint64]uint64 // number of fields by template
+
+	whole bool // set by a Reader: do not skip values, and refuse data that would be lost
+
+	keeps      bool
+	keepsWhole bool
+	keptType   Type
+	kept       []byte
+
+	sum   uint64 // checksum in the file
+	right bool   // the checksum is correct
+
+	sincePulse int // number of elements since the last call of Pulse
+}
+
+// NewSkimmer returns a Skimmer of a stream. If sums is set, it reads every byte
+// to verify the checksum of the file.
+func NewSkimmer(in io.Reader, sums bool) *Skimmer {
+	return &Skimmer{w: window{in: in, summing: sums}}
+}
+
+// NewMemorySkimmer returns a Skimmer of a file in memory, which may be mapped.
+// It reads only the necessary bytes, and does not verify the checksum.
+func NewMemorySkimmer(file []byte) *Skimmer { return &Skimmer{w: window{buf: file}} }
+
+// Info returns the information about the file that was read so far.
+func (s *Skimmer) Info() Info { return s.info }
+
+// Offset returns the number of bytes that were read.
+func (s *Skimmer) Offset() int64 { return s.w.offset() }
+
+// Rest returns the data after the end of the file: first the bytes in held,
+// which have already been read, and then the rest of the stream.
+func (s *Skimmer) Rest() (held []byte, in io.Reader) { return s.w.buf[s.w.at:], s.w.in }
+
+// Checksum returns the checksum in the file once Next has returned io.EOF. It
+// is 0 if the file has none. right reports whether the checksum is correct.
+// Only a Skimmer from NewSkimmer with sums verifies this; for others, right is
+// false.
+func (s *Skimmer) Checksum() (sum uint64, right bool) { return s.sum, s.right }
+
+// FormatError is an error at a position in a file.
+type FormatError struct {
+	Offset int64  // position of the entry or opcode that could not be read
+	At     int64  // position at which reading stopped
+	Key    string // key of the value with the error, or ""
+	Err    error
+}
+
+// Error returns the positions and the reason.
+func (e *FormatError) Error() string {
+	key := ""
+	if e.Key != "" {
+		key = fmt.Sprintf(", in the value of %s", strconv.Quote(e.Key))
+	}
+	return fmt.Sprintf("RDB at offset %d (read to %d)%s: %v", e.Offset, e.At, key, e.Err)
+}
+
+// Unwrap returns the reason.
+func (e *FormatError) Unwrap() error { return e.Err }
+
+// maxErrorKeyBytes is the largest length of a key in an error.
+const maxErrorKeyBytes = 100
+
+// Next returns the next key, or io.EOF at the end of the file. The Entry is
+// valid until the next call.
+func (s *Skimmer) Next() (*Entry, error) {
+	if s.ended {
+		return nil, io.EOF
+	}
+	s.entry = Entry{DB: s.entry.DB}
+	s.start, s.key = s.w.offset(), s.key[:0]
+	if s.start == 0 {
+		s.magic()
+	}
+	for s.w.err == nil {
+		s.start = s.w.offset()
+		op := s.w.byte()
+		if !isOpcode(op) {
+			s.value(Type(op))
+			s.countElement()
+			if s.w.err == nil {
+				return &s.entry, nil
+			}
+			break
+		}
+		s.opcode(op)
+		if s.ended && s.w.err == nil {
+			return nil, io.EOF
+		}
+	}
+	return nil, s.failure()
+}
+
+// failure returns the error with its position.
+func (s *Skimmer) failure() error {
+	if stopped, ok := errors.AsType[stop](s.w.err); ok {
+		return stopped.error
+	}
+	return &FormatError{s.start, s.w.offset(), string(s.key[:min(len(s.key), maxErrorKeyBytes)]), s.w.err}
+}
+
+// stop wraps an error of Pulse.
+type stop struct{ error }
+
+// pulseEvery is the number of elements between two calls of Pulse.
+const pulseEvery = 1 << 14
+
+// countElement counts an element, and calls Pulse from time to time.
+func (s *Skimmer) countElement() {
+	s.sincePulse++
+	if s.sincePulse < pulseEvery {
+		return
+	}
+	s.sincePulse = 0
+	if s.Pulse == nil || s.w.err != nil {
+		return
+	}
+	if err := s.Pulse(s.w.offset()); err != nil {
+		s.w.fail(stop{err})
+	}
+}
+
+func (s *Skimmer) magic() {
+	var ok bool
+	if s.info.Product, s.info.Version, ok = Magic(s.w.bytes(magicBytes)); !ok && s.w.err == nil {
+		s.w.fail(errors.New("no RDB file: it begins with neither REDIS nor VALKEY and a version"))
+	}
+	s.model = newModel(&s.info, s.Cluster)
+	if newest := s.info.Product.newest(); s.whole && s.info.Version > newest {
+		s.w.fail(fmt.Errorf("the file has %s's format version %d, and versions up to %d can be loaded", s.info.Product, s.info.Version, newest))
+	}
+}
+
+// The opcodes. Some numbers have different meanings in Redis and Valkey.
+const (
+	opTemplate    = 242 // Redis 8.10: field names that hashes share
+	opCommand     = 242 // Valkey 9.2: a command that arrived while the file was written
+	opKeyMeta     = 243 // Redis 8.6: data of modules about the next key
+	opSlotImport  = 243 // Valkey 9: slots that are being imported
+	opSlotInfo    = 244
+	opFunction    = 245
+	opFunctionOld = 246
+	opModuleAux   = 247
+	opIdle        = 248
+	opFrequency   = 249
+	opAux         = 250
+	opResizeDB    = 251
+	opExpireMS    = 252
+	opExpire      = 253
+	opSelectDB    = 254
+	opEOF         = 255
+
+	firstOpcode = opTemplate
+
+	// Opcodes of Redis Enterprise before a key. A number follows each of them.
+	opEnterpriseAge  = 107
+	opEnterpriseSlot = 121
+)
+
+func isOpcode(op byte) bool {
+	return op >= firstOpcode || op == opEnterpriseAge || op == opEnterpriseSlot
+}
+
+// maxIdleSeconds is the longest time without a use that fits into a
+// time.Duration. Servers count less.
+const maxIdleSeconds = 1 << 32
+
+// maxDB is the largest database number.
+const maxDB = 1<<31 - 1
+
+// opcode reads the data of an opcode. Opcodes come between the keys of a file.
+func (s *Skimmer) opcode(op byte) {
+	w := &s.w
+	if s.whole && s.refuses(op) {
+		return
+	}
+	switch op {
+	case opEnterpriseAge, opEnterpriseSlot:
+		w.count()
+		if s.info.Product != Redis {
+			w.fail(s.unknown("opcode", op))
+		}
+	case opTemplate: // opCommand has the same number
+		if s.info.Product == Valkey {
+			s.command()
+		} else {
+			s.template()
+		}
+	case opKeyMeta: // opSlotImport has the same number
+		if s.info.Product == Valkey {
+			s.slotImport()
+		} else {
+			s.keyMeta()
+		}
+	case opSlotInfo: // slot, number of keys, number of keys that expire
+		w.counts(3)
+		s.info.Cluster = true
+	case opFunction:
+		w.skipString()
+		s.info.Functions++
+	case opModuleAux:
+		w.count() // id of the module
+		s.moduleValues()
+		s.info.ModuleAux++
+	case opIdle:
+		s.entry.Idle, s.entry.HasIdle = time.Duration(min(w.count(), maxIdleSeconds))*time.Second, true
+	case opFrequency:
+		s.entry.Frequency, s.entry.HasFrequency = w.byte(), true
+	case opAux:
+		s.aux()
+	case opResizeDB:
+		w.counts(2)
+	case opExpireMS:
+		s.entry.ExpireMillis = w.fixed64()
+	case opExpire:
+		s.entry.ExpireMillis = 1000 * littleEndian(w.bytes(4))
+	case opSelectDB:
+		db := w.count()
+		if db > maxDB {
+			w.fail(fmt.Errorf("database %d", db))
+			return
+		}
+		s.entry.DB = int(db)
+	case opEOF:
+		s.end()
+	default:
+		w.fail(s.unknown("opcode", op))
+	}
+}
+
+// keyMeta skips the data of modules about the next key.
+func (s *Skimmer) keyMeta() {
+	for n := s.w.count(); n > 0 && s.w.err == nil; n-- {
+		s.w.skip(4) // class of the metadata
+		s.moduleValues()
+	}
+}
+
+// checksumVersion is the first version with a checksum at the end of the file.
+const checksumVersion = 5
+
+func (s *Skimmer) end() {
+	if s.info.Version < checksumVersion {
+		s.ended = true
+		return
+	}
+	seen := uint64(0)
+	if s.w.summing {
+		seen = s.w.checksum()
+	}
+	s.sum = uint64(s.w.fixed64())
+	s.ended = s.w.err == nil
+	s.right = s.ended && s.w.summing && (s.sum == seen || s.sum == 0)
+}
+
+// maxAuxBytes limits how much is read of a field with information about the
+// file.
+const maxAuxBytes = 64
+
+// aux reads a field with information about the file.
+func (s *Skimmer) aux() {
+	name := s.auxText()
+	if name == "cluster-asm-task" {
+		s.info.SlotTask = string(s.w.string()) // may be longer than maxAuxBytes
+		return
+	}
+	value := s.auxText()
+	switch name {
+	case "redis-ver", "valkey-ver":
+		s.info.Server = value
+		s.model = newModel(&s.info, s.Cluster)
+	case "ctime":
+		s.info.CreatedUnix, _ = strconv.ParseInt(value, 10, 64) // 0 if it is invalid
+	case "repl-id":
+		s.info.ReplicationID = value
+	case "repl-offset":
+		s.info.ReplicationOffset, _ = strconv.ParseInt(value, 10, 64)
+	case "used-mem":
+		s.info.UsedMemory, _ = strconv.ParseUint(value, 10, 64)
+	case "aof-base", "aof-preamble":
+		s.info.Preamble = value == "1"
+	}
+}
+
+// auxText returns the start of a string, up to maxAuxBytes.
+func (s *Skimmer) auxText() string {
+	n, encoding := s.w.length()
+	switch encoding {
+	case 0:
+		var scratch [maxAuxBytes]byte
+		return string(s.w.head(scratch[:], n))
+	case encodedLZF:
+		compressed, _ := s.w.lzf()
+		s.w.skip(compressed)
+		return ""
+	}
+	return strconv.FormatInt(s.w.integer(encoding), 10)
+}

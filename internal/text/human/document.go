@@ -1,0 +1,108 @@
+// Package human formats output for people: numbers with units, wrapped text,
+// suggestions for mistyped names, and reports for a terminal or as Markdown.
+// The programs write unrounded numbers to JSON and CSV without this package.
+//
+// A Document holds a report as sections with sentences, tables, drawings and
+// notes. It can write the report for a terminal or as Markdown. Text from
+// users, such as names of keys, cannot change the layout or control the
+// terminal. The package does not depend on the content of reports.
+package human
+
+import (
+	"strings"
+	"unicode"
+
+	"slotbench/internal/base/lists"
+)
+
+// Document is a report with a title and sections.
+type Document struct {
+	Title    string
+	Sections []Section
+}
+
+// Section is a heading and the parts below it, in the order of the fields. Each
+// part may be missing. A section without any part is not shown.
+type Section struct {
+	ID       string // identifies the section in code; not shown
+	Title    string
+	Lead     []Line
+	Drawing  []string // lines of a fixed-width drawing
+	Table    *Table
+	Notes    []Line
+	Pictures []Picture // only shown in Markdown
+}
+
+// Picture is an image in a file beside the document.
+type Picture struct{ Title, File string }
+
+// Line is a sentence, or an item of a list.
+type Line struct {
+	Text string
+	Item bool
+	Tone Tone
+}
+
+// Tone marks a line as good or bad news. A terminal shows it as a colour.
+type Tone int
+
+// The tones; most lines have none.
+const (
+	Plain Tone = iota
+	Good
+	Fair
+	Bad
+)
+
+// String returns the tone as a word, or "" for Plain.
+func (t Tone) String() string {
+	return [...]string{Plain: "", Good: "good", Fair: "fair", Bad: "bad"}[t]
+}
+
+// Say returns a line without a tone for each text.
+func Say(texts ...string) []Line {
+	return lists.Map(texts, func(text string) Line { return Line{Text: text} })
+}
+
+// Item returns a line that is an item of a list.
+func Item(text string) Line { return Line{Text: text, Item: true} }
+
+// As returns the line with the given tone.
+func (l Line) As(t Tone) Line {
+	l.Tone = t
+	return l
+}
+
+// Filled returns the sections that are not empty, with all text cleaned by
+// Clean.
+func (d *Document) Filled() []Section {
+	var filled []Section
+	for _, s := range d.Sections {
+		if len(s.Lead)+len(s.Drawing)+len(s.Notes)+len(s.Pictures) == 0 && s.Table.empty() {
+			continue
+		}
+		s.Title, s.Lead, s.Notes = Clean(s.Title), cleanLines(s.Lead), cleanLines(s.Notes)
+		s.Table = s.Table.cleaned()
+		filled = append(filled, s)
+	}
+	return filled
+}
+
+func cleanLines(lines []Line) []Line {
+	return lists.Map(lines, func(l Line) Line { return Line{Clean(l.Text), l.Item, l.Tone} })
+}
+
+// Clean returns text on one line, without control characters and characters that
+// change the order of text on a terminal. Names, settings and errors come from
+// files and servers, which may contain anything.
+func Clean(text string) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case unicode.IsPrint(r):
+			return r
+		case unicode.IsSpace(r):
+			return ' '
+		}
+		return unicode.ReplacementChar
+	}, text)
+}

@@ -1,0 +1,77 @@
+package human
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/olekukonko/tablewriter/pkg/twwidth"
+
+	"slotbench/internal/base/lists"
+)
+
+// columnGap is the width of the space between columns.
+const columnGap = 2
+
+// minWrapped is the smallest width of a column whose text is wrapped.
+const minWrapped = 24
+
+// folded splits a table that is wider than width into several tables, which are
+// shown below each other. Each begins with the first column. A width of 0 means
+// no limit.
+func (t *Table) folded(width int) []*Table {
+	widths := t.widths()
+	width++ // the gap after the last column is not printed
+	sum := lists.Sum(widths)
+	if width <= 1 || sum <= width || len(widths) < 3 {
+		return []*Table{t}
+	}
+	var parts []*Table
+	for next := 1; next < len(widths); {
+		room := width - widths[0]
+		chosen := []int{0}
+		for next < len(widths) && (len(chosen) == 1 || widths[next] <= room) {
+			chosen = append(chosen, next)
+			room -= widths[next]
+			next++
+		}
+		parts = append(parts, t.only(chosen))
+	}
+	return parts
+}
+
+// widths returns the width of each column on a terminal, including its gap. For
+// text in the last column, the width is at most minWrapped, because such text
+// can be wrapped.
+func (t *Table) widths() []int {
+	widths := make([]int, len(t.Columns))
+	for i, c := range t.Columns {
+		widths[i] = twwidth.Width(c.Head)
+		for _, row := range t.Rows {
+			widths[i] = max(widths[i], twwidth.Width(row[i]))
+		}
+		if i == len(t.Columns)-1 && c.Kind == TextColumn {
+			widths[i] = min(widths[i], minWrapped)
+		}
+		widths[i] += columnGap
+	}
+	return widths
+}
+
+// fitted returns the rows. It wraps text in the last column so that the table
+// fits into width.
+func (t *Table) fitted(width int) [][]string {
+	last := len(t.Columns) - 1
+	if width <= 1 || t.Columns[last].Kind != TextColumn {
+		return t.Rows
+	}
+	for _, w := range t.widths()[:last] {
+		width -= w
+	}
+	width = max(width-columnGap, minWrapped)
+	rows := make([][]string, len(t.Rows))
+	for i, row := range t.Rows {
+		rows[i] = slices.Clone(row)
+		rows[i][last] = strings.Join(Wrap(row[last], width), "\n")
+	}
+	return rows
+}

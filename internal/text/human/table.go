@@ -1,0 +1,141 @@
+package human
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"slotbench/internal/base/lists"
+)
+
+// ColumnKind is the kind of a column's content. It determines the alignment, and
+// whether cells may be wrapped.
+type ColumnKind int
+
+// The kinds of columns.
+const (
+	NumberColumn ColumnKind = iota // a figure or nothing, aligned right
+	TextColumn                     // text, which is wrapped in the last column
+	NameColumn                     // a name from users, such as a key, which is never wrapped
+)
+
+// Column is a column of a table. If no column has a head, the table is shown
+// without heads.
+type Column struct {
+	Head string
+	Kind ColumnKind
+}
+
+// Table is a table. Each row has as many cells as there are columns.
+type Table struct {
+	Columns []Column
+	Rows    [][]string
+}
+
+// NewTable returns a table with the given heads. The first column contains
+// text, the others numbers. The methods Texts, Names and Numbers change the
+// kinds of columns.
+func NewTable(heads ...string) *Table {
+	t := &Table{Columns: lists.Map(heads, func(head string) Column { return Column{Head: head} })}
+	return t.Texts(0)
+}
+
+// Facts returns a table without heads that has a name and a text in each row.
+func Facts() *Table { return NewTable("", "").Texts(1) }
+
+// Figures returns a table without heads that has a name, a figure and its
+// explanation in each row.
+func Figures() *Table { return NewTable("", "", "").Texts(2) }
+
+// Texts sets the kind of the given columns to TextColumn.
+func (t *Table) Texts(columns ...int) *Table { return t.setKind(TextColumn, columns) }
+
+// Names sets the kind of the given columns to NameColumn.
+func (t *Table) Names(columns ...int) *Table { return t.setKind(NameColumn, columns) }
+
+// Numbers sets the kind of the given columns to NumberColumn.
+func (t *Table) Numbers(columns ...int) *Table { return t.setKind(NumberColumn, columns) }
+
+func (t *Table) setKind(kind ColumnKind, columns []int) *Table {
+	for _, i := range columns {
+		t.Columns[i].Kind = kind
+	}
+	return t
+}
+
+// Add adds a row.
+func (t *Table) Add(cells ...string) {
+	if len(cells) != len(t.Columns) {
+		panic(fmt.Sprintf("human: a row of %d cells in a table of %d columns", len(cells), len(t.Columns)))
+	}
+	t.Rows = append(t.Rows, cells)
+}
+
+// Without returns the table without the given columns.
+func (t *Table) Without(columns ...int) *Table {
+	keep := make([]int, 0, len(t.Columns))
+	for i := range t.Columns {
+		if !slices.Contains(columns, i) {
+			keep = append(keep, i)
+		}
+	}
+	return t.only(keep)
+}
+
+// WithoutEmpty returns the table without columns whose cells are all empty.
+func (t *Table) WithoutEmpty() *Table {
+	var filled []int
+	for i := range t.Columns {
+		if slices.ContainsFunc(t.Rows, func(row []string) bool { return row[i] != "" }) {
+			filled = append(filled, i)
+		}
+	}
+	return t.only(filled)
+}
+
+// Heads returns the heads of the columns, or nil if all are empty.
+func (t *Table) Heads() []string {
+	if !slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Head != "" }) {
+		return nil
+	}
+	return lists.Map(t.Columns, func(c Column) string { return c.Head })
+}
+
+// only returns a table with the given columns.
+func (t *Table) only(columns []int) *Table {
+	return &Table{
+		Columns: pick(t.Columns, columns),
+		Rows:    lists.Map(t.Rows, func(row []string) []string { return pick(row, columns) }),
+	}
+}
+
+// pick returns the elements with the given indices.
+func pick[T any](list []T, indices []int) []T {
+	return lists.Map(indices, func(i int) T { return list[i] })
+}
+
+func (t *Table) empty() bool { return t == nil || len(t.Rows) == 0 }
+
+func (t *Table) cleaned() *Table {
+	if t.empty() {
+		return nil
+	}
+	return &Table{
+		Columns: lists.Map(t.Columns, func(c Column) Column { return Column{Clean(c.Head), c.Kind} }),
+		Rows:    lists.Map(t.Rows, func(row []string) []string { return lists.Map(row, Clean) }),
+	}
+}
+
+// formulaBytes holds the characters at which spreadsheets recognise a formula.
+const formulaBytes = "=+-@\t\r"
+
+// SheetText prepares text from users for a cell of a CSV file. It puts an
+// apostrophe before text that a spreadsheet would run as a formula. Text that
+// already begins with an apostrophe gets another one, so that readers can
+// always remove one.
+func SheetText(text string) string {
+	if text != "" && (text[0] == '\'' || strings.IndexByte(formulaBytes, text[0]) >= 0) {
+		return "'" + text
+	}
+	return text
+}
