@@ -18,13 +18,12 @@ import (
 // maxRunFolders is the largest number of runs that one comparison reads.
 const maxRunFolders = 1000
 
-// readSides reads the sides of a comparison, which the arguments of a command
-// name. If the arguments contain "--", it separates groups, and each group is a
-// side.
+// readSides reads the sides of a comparison from the command's arguments. If
+// there is a "--" among them, each group between separators is a side.
 //
 // Without "--", each argument is a side, with two exceptions. A single folder
-// is divided into the sides that it contains. More than two single runs are
-// grouped by configuration and target.
+// is divided into the sides that it contains. Three or more arguments that each
+// name a single run are grouped by configuration and target.
 //
 // dash is the number of arguments before the first "--". It is negative if
 // there is none.
@@ -71,7 +70,7 @@ func explicitSides(words []string, dash int) ([]compare.Side, error) {
 	for i, group := range groups {
 		sides[i].Name = sideLetter(i)
 		if len(group) == 0 {
-			return nil, misusef("side %s is empty: want runs on each side of --, as A1 A2 -- B1 B2", sides[i].Name)
+			return nil, misusef("side %s is empty: want runs on each side of --, as in A1 A2 -- B1 B2", sides[i].Name)
 		}
 		if folders {
 			sides[i].Name = filepath.Base(filepath.Clean(group[0]))
@@ -87,9 +86,9 @@ func explicitSides(words []string, dash int) ([]compare.Side, error) {
 	return numberSameNames(sides), nil
 }
 
-// folderSides returns the sides that a folder contains. If "run --vs" has
-// written the folder, these are its sides. Otherwise, all runs in the folder
-// are grouped by configuration and target.
+// folderSides returns the sides that a folder contains. If "run --vs" wrote the
+// folder, they are the sides of that comparison. Otherwise, all runs in the
+// folder are grouped by configuration and target.
 func folderSides(word string) ([]compare.Side, error) {
 	text, err := os.ReadFile(filepath.Join(word, orderFile))
 	switch {
@@ -107,7 +106,7 @@ func folderSides(word string) ([]compare.Side, error) {
 		return nil, err
 	}
 	if len(runs) == 1 {
-		return nil, misusef("%s is one run: compare wants two sides, as A B, or A1 A2 -- B1 B2", word)
+		return nil, misusef("%s is one run: compare wants two sides, as in A B, or A1 A2 -- B1 B2", word)
 	}
 	return grouped(runs)
 }
@@ -117,7 +116,7 @@ func isFile(path string) bool {
 	return err == nil && !info.IsDir()
 }
 
-// readSide reads the runs that one argument names. It may be a run's folder,
+// readSide reads the runs named by one argument, which may be a run's folder,
 // its run.json, a folder that contains runs, or a quoted pattern.
 func readSide(word string) ([]compare.Run, error) {
 	paths, err := runPaths(word)
@@ -181,15 +180,15 @@ func grouped(runs []compare.Run) ([]compare.Side, error) {
 		sides[i].Runs = append(sides[i].Runs, run)
 	}
 	if len(sides) == 1 {
-		return nil, misusef("all %d runs have the same configuration and target: say which belong together, as A1 A2 -- B1 B2", len(runs))
+		return nil, misusef("all %d runs have the same configuration and target: say which belong together, as in A1 A2 -- B1 B2", len(runs))
 	}
 	nameSides(sides)
 	return sides, nil
 }
 
 // nameSides gives each side a name. It tries the products, then the targets,
-// then the names of the runs, and uses the first of these that differ between
-// all sides. If none do, it uses letters.
+// then the names of the runs, and uses the first choice that gives every side a
+// distinct name. Failing that, it uses letters.
 func nameSides(sides []compare.Side) {
 	for _, name := range []func(*results.Record) string{
 		func(r *results.Record) string { return r.Target.Product + " " + r.Target.Version },
@@ -237,7 +236,7 @@ func numberSameNames(sides []compare.Side) []compare.Side {
 // show the name as the heading of a column.
 const maxSideName = 40
 
-// renameSides replaces the names of the first sides with the wanted ones.
+// renameSides renames the first len(wanted) sides, in order.
 func renameSides(sides []compare.Side, wanted []string) error {
 	if len(wanted) > len(sides) {
 		return misusef("--name %q is name %d, but there are only %d sides", wanted[len(sides)], len(sides)+1, len(sides))

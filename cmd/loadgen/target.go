@@ -41,7 +41,7 @@ type targetOptions struct {
 	replicas int
 	dragonflyOptions
 	binary     string
-	upgrade    string // path of the server with which nodes are restarted; "": the same as before
+	upgrade    string // server binary for restarted nodes; "" keeps the original binary
 	serverCPUs string
 	serverOptions
 	tls      cli.TLS
@@ -108,7 +108,7 @@ func (o *targetOptions) attached() bool {
 }
 
 // check sets the defaults. It returns an error if options contradict each
-// other, before anything begins.
+// other, so that the conflict is reported before anything starts.
 func (o *targetOptions) check() error {
 	o.target = cmp.Or(o.target, targetReference)
 	if o.attached() {
@@ -259,7 +259,7 @@ func parseCPUs(flag, text string) ([]int, error) {
 		a, errA := strconv.Atoi(first)
 		b, errB := strconv.Atoi(last)
 		if errA != nil || errB != nil || a < 0 || b < a || b > maxCPU {
-			return nil, misusef("%s %q: %q is no CPU: want numbers and ranges, as 0,2-3", flag, text, part)
+			return nil, misusef("%s %q: %q is not a CPU: want numbers and ranges, such as 0,2-3", flag, text, part)
 		}
 		for c := a; c <= b; c++ {
 			cpus = append(cpus, c)

@@ -17,7 +17,7 @@ import (
 )
 
 // takeTurns launches the servers of all sides and loads them in turns. It
-// repeats this with newly launched servers, until the time is over or more
+// repeats this with newly launched servers, until time runs out or more
 // repetitions would hardly change the result.
 func (s *series) takeTurns(ctx context.Context, primary *compare.Metric) error {
 	for _, c := range s.all {
@@ -57,11 +57,11 @@ func (s *series) takeTurns(ctx context.Context, primary *compare.Metric) error {
 	return nil
 }
 
-// A turn should be long enough for many responses. Then the few responses
-// around a change of turns matter little.
+// A turn should span many response times, so that the few responses near its
+// boundaries have little effect.
 const (
-	fewResponses  = 5  // a turn is too short if it has room for fewer typical responses
-	manyResponses = 10 // a longer turn has room for this many typical responses
+	fewResponses  = 5  // a turn is too short if it spans fewer median response times than this
+	manyResponses = 10 // a lengthened turn spans this many median response times
 	longestTurn   = 250 * time.Millisecond
 	turnUnit      = 10 * time.Millisecond
 )
@@ -94,8 +94,8 @@ func longerTime(c *compare.Comparison, took time.Duration) string {
 	return ""
 }
 
-// timeLeft returns a text with the estimated remaining time. made is the number
-// of finished repetitions, and most is the planned number.
+// timeLeft formats the estimated remaining time. made is the number of finished
+// repetitions, and most is the planned number.
 func (s *series) timeLeft(began time.Time, made, most int) string {
 	if s.most == 0 {
 		return fmt.Sprintf(" of %d%s", most, remaining(time.Since(began), made, most))

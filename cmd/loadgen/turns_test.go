@@ -12,7 +12,8 @@ import (
 )
 
 // TestTurns loads two systems in turns. Both must have the same number of turns
-// and the same seeds. Only an open loop has figures of the undisturbed time.
+// and the same seeds. Only an open loop reports statistics for the undisturbed
+// periods.
 func TestTurns(t *testing.T) {
 	t.Parallel()
 	for _, rate := range []string{"0", "1000"} {
@@ -37,7 +38,7 @@ func checkTurns(t *testing.T, rate string) {
 			t.Errorf("%s: turns %+v, seed %d, %d requests", name, rec.Turns, rec.Config.Seed, rec.Totals.Succeeded)
 		}
 		if u := rec.Undisturbed; (u == nil) != (rate == "0") || u != nil && u.Response.Count > rec.Totals.Requests {
-			t.Errorf("%s: undisturbed %+v, of %d requests", name, u, rec.Totals.Requests)
+			t.Errorf("%s: undisturbed statistics %+v with %d requests in total; want them only in an open loop, and within the total", name, u, rec.Totals.Requests)
 		}
 	}
 }

@@ -43,9 +43,9 @@ type undoFile struct {
 	Changes       *tend.RunChanges `json:"changes"`
 }
 
-// startUndoFile makes a run record its changes to an attached target in a file
-// in the given folder. The run records each change before it makes the change.
-// So "loadgen repair" can undo all changes, however the run ends.
+// startUndoFile sets up the undo file in folder, if the target is attached. The
+// run records each change there before making it, so "loadgen repair" can undo
+// everything no matter how the run ends.
 func (s *setup) startUndoFile(folder string) error {
 	p := s.program
 	p.pending.Undo.Reset()
@@ -150,16 +150,16 @@ func (f *undoFile) open(ctx context.Context) (targets.Cluster, error) {
 	})
 }
 
-// attach connects to the target as open does, but with a password and
-// certificates. The file does not hold these.
+// attach connects to the target as open does, but with the password and TLS
+// settings supplied by the caller.
 func (f *undoFile) attach(ctx context.Context, password string, secrets cli.TLS) (targets.Cluster, error) {
 	if !f.Password {
 		password = ""
 	}
 	scheme, host, _ := strings.Cut(f.Target, "://")
-	behind := ""
+	suffix := ""
 	if end := strings.IndexAny(host, "/#"); end >= 0 {
-		host, behind = host[:end], host[end:]
+		host, suffix = host[:end], host[end:]
 	}
 	user := ""
 	if f.Username != "" || f.Password {
@@ -173,7 +173,7 @@ func (f *undoFile) attach(ctx context.Context, password string, secrets cli.TLS)
 	}
 	var first error
 	for _, host := range hosts {
-		target := scheme + "://" + user + host + behind
+		target := scheme + "://" + user + host + suffix
 		o := &targetOptions{target: target, anyState: true, tls: secrets}
 		o.adminOffset, o.maps = f.AdminOffset, f.Maps
 		cluster, err := o.attach(ctx)
@@ -220,7 +220,7 @@ func repairCommand(path string) string {
 	return shellWord(self) + " repair " + shellWord(path)
 }
 
-// shellWord quotes a text so that a shell reads it as one word.
+// shellWord quotes word so that a shell reads it as a single argument.
 func shellWord(word string) string {
 	if plainWord.MatchString(word) {
 		return word

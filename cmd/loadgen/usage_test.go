@@ -150,11 +150,11 @@ func TestUsageErrors(t *testing.T) {
 func TestPasswordsAreNotShown(t *testing.T) {
 	o := &targetOptions{target: "redis://user:secret@example.test:1234"}
 	if got := o.redacted(); strings.Contains(got, "secret") || !strings.Contains(got, "example.test:1234") {
-		t.Errorf("target shown as %q", got)
+		t.Errorf("target shown as %q; want the address without the password", got)
 	}
 	o.target = "redis://user:se%cret@example.test"
 	if got := o.redacted(); strings.Contains(got, "cret") {
-		t.Errorf("target that can't be read shown as %q", got)
+		t.Errorf("malformed target shown as %q; want the password hidden", got)
 	}
 	for _, args := range [][]string{
 		{"run", "redis://:secret@h", "redis://:secret@g"}, {"run", "--target", "redis//:secret@h"}, {"run", "--target", ":secret@h:1"},
@@ -168,7 +168,7 @@ func TestPasswordsAreNotShown(t *testing.T) {
 	}
 	line := strings.Join(hidePasswords([]string{"run", "--target", "redis://:secret@h", "--target=redis://:secret@h"}, "redis://:secret@h", "redis://h"), " ")
 	if line != "run --target redis://h --target=redis://h" {
-		t.Errorf("command line %q", line)
+		t.Errorf("command line = %q; want it without passwords", line)
 	}
 }
 
@@ -184,7 +184,7 @@ func parsed(t *testing.T, args ...string) *runCommand {
 	return o
 }
 
-// resolved returns the setup that follows from a command line of run.
+// resolved parses args as the run command does and returns the resulting setup.
 func resolved(t *testing.T, args ...string) *setup {
 	t.Helper()
 	o := parsed(t, args...)
@@ -254,25 +254,25 @@ func TestServerArgs(t *testing.T) {
 		}
 	}
 	if s := resolved(t, "--server-arg", given[0]); !slices.Equal(s.plan.ServerArgs, given[:1]) {
-		t.Errorf("%q", s.plan.ServerArgs)
+		t.Errorf("ServerArgs = %q; want the value of --server-arg", s.plan.ServerArgs)
 	}
 }
 
 func TestSpins(t *testing.T) {
 	o := &runOptions{threads: 1, spin: "on"}
 	if !o.spins(true, 99, 0) {
-		t.Error("--spin on does not spin")
+		t.Error("spins = false with --spin on; want true")
 	}
 	o.spin = "off"
 	if o.spins(false, 0, 4) {
-		t.Error("--spin off spins")
+		t.Error("spins = true with --spin off; want false")
 	}
 	o.spin = "auto"
 	if o.spins(true, process.CPUs(), 0) {
-		t.Error("spins although servers on this machine need every CPU")
+		t.Error("spins = true although local servers need every CPU; want false")
 	}
 	if !o.spins(false, 3, 1) {
-		t.Error("does not spin although its thread has a CPU of its own")
+		t.Error("spins = false although the thread has its own CPU; want true")
 	}
 }
 
@@ -306,16 +306,16 @@ func TestHelpText(t *testing.T) {
 			t.Fatalf("exit %d: %s", code, stderr.String())
 		}
 		if n := strings.Count(stdout.String(), "\n"); n > test.lines {
-			t.Errorf("%s has %d lines, at most %d are wanted", test.args, n, test.lines)
+			t.Errorf("%s has %d lines; want at most %d", test.args, n, test.lines)
 		}
 		for _, want := range test.wants {
 			if !strings.Contains(stdout.String(), want) {
-				t.Errorf("%s without %q:\n%s", test.args, want, stdout.String())
+				t.Errorf("output of %s lacks %q:\n%s", test.args, want, stdout.String())
 			}
 		}
 		for line := range strings.Lines(stdout.String()) {
 			if n := utf8.RuneCountInString(line); n > 81 {
-				t.Errorf("%s: %d columns: %s", test.args, n, line)
+				t.Errorf("%s: line is too wide (%d columns): %s", test.args, n, line)
 			}
 		}
 	}

@@ -31,10 +31,10 @@ type versusOptions struct {
 	versus      []string
 	versusFlags []string
 	runs        int
-	turns       time.Duration // length of a turn, if the systems are loaded in turns; 0: each run is made as a whole
+	turns       time.Duration // length of a turn, if the systems are loaded in turns; 0: runs are not split into turns
 	adapts      bool          // turns become longer if responses take too long for them
-	most        time.Duration // no run begins after this time; 0: there is no limit
-	common      *runOptions   // the options that all sides share, to which --vs adds those of a side; nil: the options of the first side
+	most        time.Duration // time budget, after which no new run starts; 0: no limit
+	common      *runOptions   // base options that each --vs side extends; nil: use the first side's options
 }
 
 // defaultRuns is the number of runs for each side if the user does not give
@@ -115,7 +115,7 @@ func (o *runCommand) parseSides() ([]*sideOptions, error) {
 	for _, text := range o.versusFlags {
 		words := sideWords(text)
 		if len(words) == 0 || !strings.HasPrefix(words[0], "-") {
-			return nil, misusef("--vs-flag %q: want flags, as '--pipeline 16'", text)
+			return nil, misusef("--vs-flag %q: want flags, such as '--pipeline 16'", text)
 		}
 		side, flags := o.runOptions, words
 		if words[0] == "--target" && len(words) > 1 {
@@ -178,13 +178,13 @@ func (o *runOptions) change(words []string) error {
 		return human.SuggestFlag(f, err)
 	}
 	if rest := f.Args(); len(rest) > 0 {
-		return fmt.Errorf("%q is no flag", rest[0])
+		return fmt.Errorf("%q is not a flag", rest[0])
 	}
 	return nil
 }
 
 // withTarget returns the same options for another target. It removes options
-// that only make sense for the old one.
+// that only make sense for the old target.
 func (o runOptions) withTarget(target string) runOptions {
 	from := o.target
 	o.target = endpoint.AddScheme(target)
@@ -200,7 +200,7 @@ func (o runOptions) withTarget(target string) runOptions {
 	} else {
 		o.allowData, o.keep, o.keyPrefix, o.maps = false, false, nil, nil
 	}
-	if o.attached() || o.target == targetDragonfly || from == targetDragonfly { // the options of Dragonfly differ from those of all other servers
+	if o.attached() || o.target == targetDragonfly || from == targetDragonfly { // Dragonfly's server arguments differ from those of all other servers
 		o.serverArgs = nil
 	}
 	if !o.replicates() {
@@ -215,14 +215,14 @@ func (o runOptions) withTarget(target string) runOptions {
 	return o
 }
 
-// dropDefaultMigration turns the default migration off for all sides, if none
-// is set or if one side can't migrate. A side can't migrate if it is attached
-// or has only one node. If the user has set a migration, dropDefaultMigration
+// dropDefaultMigration turns the default migration off for all sides if drop is
+// true or if any side can't migrate. A side can't migrate if it is attached or
+// has only one node. If the user has set a migration, dropDefaultMigration
 // changes nothing.
-func dropDefaultMigration(all []*sideOptions, none bool) {
+func dropDefaultMigration(all []*sideOptions, drop bool) {
 	given := slices.ContainsFunc(all, func(c *sideOptions) bool { return c.migrate != nil })
-	none = none || slices.ContainsFunc(all, func(c *sideOptions) bool { return c.attached() || c.nodes == 1 })
-	if given || !none {
+	drop = drop || slices.ContainsFunc(all, func(c *sideOptions) bool { return c.attached() || c.nodes == 1 })
+	if given || !drop {
 		return
 	}
 	for _, c := range all {
@@ -239,7 +239,7 @@ func (o runOptions) closedLoop(length, warmup time.Duration) runOptions {
 	return o
 }
 
-// The times of a pilot, a short run that measures the capacity of a side.
+// The durations used in a pilot, a short run that measures a side's capacity.
 const (
 	pilotDuration = 2 * time.Second
 	pilotWarmup   = 500 * time.Millisecond
@@ -262,10 +262,11 @@ func separateCPUs(all []*sideOptions) {
 	}
 }
 
-// needsAllCPUs reports whether a system must not be limited to some CPUs. That
-// is so in three cases: loadgen can't choose the CPUs of the system's
-// processes, the user has already chosen CPUs, or the server has several
-// threads. On few CPUs, these threads would have to wait for each other.
+// needsAllCPUs reports whether a system must not be pinned to a subset of the
+// CPUs. There are three such cases: loadgen can't choose the CPUs of the
+// system's processes, the user has already chosen CPUs, or the server has
+// several threads. On few CPUs, these threads would have to wait for each
+// other.
 func (c *sideOptions) needsAllCPUs() bool {
 	wire := c.driver == "" || c.driver == engine.DriverWire
 	threaded := strings.Contains(strings.Join(c.serverArgs, " "), "threads")

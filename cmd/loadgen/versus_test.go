@@ -25,7 +25,7 @@ func (p *loadgenProcess) comparison() *compare.Comparison {
 	p.t.Helper()
 	c := new(compare.Comparison)
 	if err := json.Unmarshal(p.stdout.Bytes(), c); err != nil {
-		p.t.Fatalf("stdout is no comparison: %v\n%s\n%s", err, p.stdout.String(), p.stderr.String())
+		p.t.Fatalf("stdout is not a valid comparison: %v\n%s\n%s", err, p.stdout.String(), p.stderr.String())
 	}
 	return c
 }
@@ -105,10 +105,10 @@ func TestVersusInterrupted(t *testing.T) {
 		t.Errorf("exit %d, want %d:\n%s", code, exitFailed, p.stderr.String())
 	}
 	if c := p.comparison(); c.Sides[0].Runs+c.Sides[1].Runs < 3 {
-		t.Errorf("%d and %d runs are compared", c.Sides[0].Runs, c.Sides[1].Runs)
+		t.Errorf("compared %d and %d runs; want at least 3 in total", c.Sides[0].Runs, c.Sides[1].Runs)
 	}
 	if !strings.Contains(p.stderr.String(), "interrupted") {
-		t.Errorf("stderr:\n%s", p.stderr.String())
+		t.Errorf("stderr does not mention the interruption:\n%s", p.stderr.String())
 	}
 }
 
@@ -120,7 +120,7 @@ func TestGateOfOneRun(t *testing.T) {
 			t.Errorf("%s: exit %d, want %d:\n%s", gate, code, want, p.stderr.String())
 		}
 		if r := p.record(); r.Totals.Requests == 0 {
-			t.Errorf("%s: no record", gate)
+			t.Errorf("%s: the record has no requests", gate)
 		}
 	}
 }
@@ -173,7 +173,7 @@ func TestVersusHidesPasswords(t *testing.T) {
 		said += string(text)
 	}
 	if strings.Contains(said, "secret") {
-		t.Errorf("a password is shown:\n%s", said)
+		t.Errorf("output contains a password:\n%s", said)
 	}
 }
 
@@ -190,8 +190,8 @@ func TestSideWords(t *testing.T) {
 	}
 }
 
-// TestAllSidesAreCheckedFirst compares with a side that can't be reached.
-// Nothing may be measured, and no folder may remain.
+// TestAllSidesAreCheckedFirst checks that an unreachable side stops the
+// comparison before anything is measured, and that no folder remains.
 func TestAllSidesAreCheckedFirst(t *testing.T) {
 	t.Parallel()
 	p := start(t, quickly("--vs", "redis://127.0.0.1:1", "--runs", "5")...)
@@ -199,6 +199,6 @@ func TestAllSidesAreCheckedFirst(t *testing.T) {
 		t.Errorf("exit %d: %s", code, p.stderr.String())
 	}
 	if _, err := os.Stat(filepath.Join(p.dir, "vs")); err == nil {
-		t.Error("a folder was left")
+		t.Error("the output folder exists; want none after a failed check")
 	}
 }

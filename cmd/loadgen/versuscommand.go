@@ -16,7 +16,7 @@ import (
 const (
 	versusTurn  = 10 * time.Millisecond // length of a turn; disturbances on most machines last longer
 	versusTime  = time.Minute
-	versusStart = 2 * time.Second // measured time of each system after each launch
+	versusStart = 2 * time.Second // how long each system is measured per launch
 	versusKeys  = 10_000          // number of keys, which is small because each launch must write them again
 )
 
@@ -39,7 +39,7 @@ is a closed loop; --rate offers an open one.`,
     'local:redis --binary new/redis-server'`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
-				return misusef("versus wants two systems or more, as loadgen versus local:redis local:valkey")
+				return misusef("versus wants two systems or more, as in loadgen versus local:redis local:valkey")
 			}
 			return o.versusArgs(cmd, args)
 		},
@@ -59,7 +59,7 @@ is a closed loop; --rate offers an open one.`,
 func (o *runCommand) versusArgs(cmd *cobra.Command, args []string) error {
 	first := sideWords(args[0])
 	if len(first) == 0 {
-		return misusef("versus %q: want a system, as local:redis", args[0])
+		return misusef("versus %q: want a system, such as local:redis", args[0])
 	}
 	o.versus = args[1:]
 	o.most = versusTime

@@ -19,8 +19,8 @@ import (
 	"slotbench/results/compare"
 )
 
-// pilotShare determines the rate of all sides: this share of the slowest side's
-// capacity.
+// pilotShare is the fraction of the slowest side's capacity that is used as the
+// rate for all sides.
 const pilotShare = 0.5
 
 // series holds the state of a comparison while its runs are made.
@@ -34,9 +34,8 @@ type series struct {
 	longer  string // describes how small a difference a longer comparison could show, or ""
 }
 
-// runVersus makes the runs of all sides in a mixed order, and compares them. If
-// it is interrupted or a run fails, it keeps the finished runs and compares
-// those.
+// runVersus runs all sides in interleaved order and compares them. If it is
+// interrupted or a run fails, it keeps the finished runs and compares those.
 func (o *runCommand) runVersus(cmd *cobra.Command) error {
 	ctx := cmd.Context()
 	if err := o.parseComparison(cmp.Or(o.format, formatTable), cmd.Flags().Changed, o.comparing()); err != nil {
@@ -107,9 +106,9 @@ func (o *runCommand) prepareSides() ([]*sideOptions, []*setup, error) {
 	return all, setups, o.checkTurns(setups)
 }
 
-// checkSides opens every side once, before any side is measured. So a wrong
-// address, a missing program or an invalid option of a server is reported at
-// once.
+// checkSides opens every side once, before any side is measured, so that a
+// wrong address, a missing program or an invalid server option is reported
+// early.
 func (s *series) checkSides(ctx context.Context, setups []*setup) error {
 	for i, c := range s.all {
 		s.progress.beginRun("checking whether %s can be measured", c.name)
@@ -124,9 +123,9 @@ func (s *series) checkSides(ctx context.Context, setups []*setup) error {
 	return nil
 }
 
-// pilots chooses one rate for all sides, if otherwise some sides would choose
-// their own. Latencies can only be compared at the same rate. pilots measures
-// the capacity of each side in a short run.
+// pilots picks a common rate for the sides that would otherwise choose their
+// own, because latencies are comparable only at the same rate. To find the
+// rate, it measures each side's capacity in a short run.
 func (s *series) pilots(ctx context.Context, setups []*setup) error {
 	if !slices.ContainsFunc(setups, (*setup).probesRate) {
 		return nil
@@ -189,8 +188,8 @@ func (s *series) blocks(ctx context.Context) error {
 	return nil
 }
 
-// remaining returns a text with the estimated remaining time. It returns ""
-// before the first run has ended.
+// remaining formats the estimated remaining time. It returns "" before the
+// first run has ended.
 func remaining(elapsed time.Duration, made, total int) string {
 	if made == 0 {
 		return ""
@@ -229,7 +228,7 @@ func (s *series) conclude() error {
 	}
 	c, err := compare.Compare(s.sides, compare.Options{Primary: s.metric})
 	if err != nil {
-		return fmt.Errorf("the runs are in %s, but do not compare: %w", s.folder, err)
+		return fmt.Errorf("the runs are in %s, but cannot be compared: %w", s.folder, err)
 	}
 	c.Gates = c.Judge(s.gates)
 	format := cmp.Or(s.format, formatTable)

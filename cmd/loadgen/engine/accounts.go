@@ -19,9 +19,8 @@ import (
 // exist. The results count those answers as misses.
 var nullWhereMissing = []string{"GET", "GETDEL", "GETEX", "HGET", "LPOP", "RPOP", "ZSCORE"}
 
-// maxNotFound returns an upper limit for the number of an operation's requests
-// that found no key. Some servers leave such requests out of their counts by
-// slot.
+// maxNotFound returns an upper bound on how many of op's requests found no key.
+// Some servers leave such requests out of their per-slot counts.
 func maxNotFound(op workloads.Operation, sent results.Operation) int64 {
 	command := keyspec.Named(op.Command)
 	switch {
@@ -33,9 +32,8 @@ func maxNotFound(op workloads.Operation, sent results.Operation) int64 {
 	return sent.Requests
 }
 
-// whyIncomparable returns the reason why the servers' counts of operations by
-// slot must differ from the load generator's counts, or "" if they should
-// agree.
+// whyIncomparable explains why the servers' per-slot operation counts are bound
+// to differ from the load generator's, or "" if they should agree.
 func (e *engine) whyIncomparable() string {
 	if e.Trace != nil {
 		return "a trace's commands may have several keys"
@@ -52,16 +50,16 @@ func (e *engine) whyIncomparable() string {
 	for _, op := range e.Workload.Ops() {
 		switch {
 		case op.Command == "PUBLISH" || op.Command == "SPUBLISH":
-			return op.Name + " has no key that they could account it to"
+			return op.Name + " has no key by which the servers could assign it to a slot"
 		case op.Keys > 1:
 			return op.Name + " is one request of several keys"
 		case strings.HasPrefix(op.Command, "EVAL") || strings.HasPrefix(op.Command, "FCALL"):
-			return op.Name + " is a script, and they count each of its calls"
+			return op.Name + " is a script, and the servers count each of its calls"
 		}
 	}
 	for _, r := range e.Workload.Receptions() {
 		if r.Command == request.ReadGroup {
-			return "they count what the consumers read and acknowledge too"
+			return "the servers count what the consumers read and acknowledge too"
 		}
 	}
 	if e.disturbed.Load() {
@@ -74,8 +72,8 @@ func (e *engine) whyIncomparable() string {
 // the servers counted, and those that the load generator sent. It returns nil
 // if the target does not count by slot, or if the counts must differ.
 //
-// It leaves out slots that were to migrate. In these slots, two nodes each
-// counted a part of the operations, and the pause probe sent requests too.
+// It leaves out slots that were scheduled to migrate. In these slots, two nodes
+// each counted a part of the operations, and the pause probe sent requests too.
 func (e *engine) compareAccounts(m *measurement) *results.Agreement {
 	if m.before.slots == nil || m.after.slots == nil {
 		return nil
@@ -117,7 +115,7 @@ func (e *engine) compareAccounts(m *measurement) *results.Agreement {
 		e.accounts().OpsApart, _ = differingSlots(server, m.result.Slots)
 	}
 	if a != nil && !a.Explained {
-		e.warn("in %d slots the servers counted other operations than the load generator sent (%d against %d): somebody else uses the target, or one of the two is wrong",
+		e.warn("in %d slots the servers counted a different number of operations than the load generator sent (%d against %d): somebody else uses the target, or one of the two is wrong",
 			a.SlotsApart, a.ServerOps, a.ClientOps)
 	}
 	return a
@@ -216,8 +214,7 @@ func (e *engine) checkPlaced(ctx context.Context) {
 	}
 }
 
-// accounts returns the record's Accounts. It creates them when it is first
-// called.
+// accounts returns e.rec.Accounts, allocating it on first use.
 func (e *engine) accounts() *results.Accounts {
 	if e.rec.Accounts == nil {
 		e.rec.Accounts = &results.Accounts{OpsApart: []results.SlotDifference{}}
@@ -226,8 +223,8 @@ func (e *engine) accounts() *results.Accounts {
 }
 
 // differingSlots returns the slots in which two counts differ, those with the
-// largest differences first. The list has at most results.MaxApart slots; all
-// is the number of all such slots.
+// largest differences first. The list has at most results.MaxApart slots; the
+// second result is the total number of differing slots.
 func differingSlots(server, client []int64) (list []results.SlotDifference, all int) {
 	list = []results.SlotDifference{}
 	for s := range server {
@@ -258,7 +255,7 @@ func accountedBytes(accounts [][]targets.SlotStats) int64 {
 	return total
 }
 
-// The sources from which the number of keys in each slot can come.
+// The possible sources of the per-slot key counts.
 const (
 	keysFromSlotStats = "the nodes' accounts by slot"
 	keysFromCounts    = "counted by the nodes, slot by slot"

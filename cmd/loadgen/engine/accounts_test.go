@@ -23,16 +23,16 @@ func TestAgree(t *testing.T) {
 		unfound          int64
 		want             *results.Agreement
 	}{
-		"the same":           {[]int64{1, 2, 3, 4}, []int64{1, 2, 3, 4}, all, none, 0, 0, &results.Agreement{ServerOps: 10, ClientOps: 10, Explained: true}},
-		"apart":              {[]int64{1, 2, 3, 9}, []int64{1, 2, 3, 4}, all, none, 4, 0, &results.Agreement{ServerOps: 15, ClientOps: 10, SlotsApart: 1}},
-		"explained":          {[]int64{1, 2, 3, 9}, []int64{1, 2, 3, 4}, all, none, 5, 0, &results.Agreement{ServerOps: 15, ClientOps: 10, SlotsApart: 1, Explained: true}},
-		"both ways add up":   {[]int64{3, 1, 3, 4}, []int64{1, 3, 3, 4}, all, none, 3, 0, &results.Agreement{ServerOps: 11, ClientOps: 11, SlotsApart: 2}},
-		"left out":           {[]int64{1, 2, 3, 9}, []int64{1, 2, 3, 4}, all, []bool{false, false, false, true}, 0, 0, &results.Agreement{ServerOps: 6, ClientOps: 6, Explained: true}},
-		"not all counted":    {[]int64{1, 0, 0, 0}, []int64{1, 2, 3, 4}, []bool{true, false, false, false}, none, 0, 0, &results.Agreement{ServerOps: 1, ClientOps: 1, Explained: true}},
-		"misses":             {[]int64{1, 2, 3, 0}, []int64{1, 2, 3, 4}, all, none, 0, 4, &results.Agreement{ServerOps: 6, ClientOps: 10, SlotsApart: 1, Explained: true}},
-		"more than misses":   {[]int64{1, 2, 3, 0}, []int64{1, 2, 3, 4}, all, none, 0, 3, &results.Agreement{ServerOps: 6, ClientOps: 10, SlotsApart: 1}},
-		"misses add nothing": {[]int64{1, 2, 3, 5}, []int64{1, 2, 3, 4}, all, none, 0, 9, &results.Agreement{ServerOps: 11, ClientOps: 10, SlotsApart: 1}},
-		"nothing to compare": {[]int64{0, 0, 0, 0}, []int64{1, 2, 3, 4}, none, none, 0, 0, nil},
+		"the same":                           {[]int64{1, 2, 3, 4}, []int64{1, 2, 3, 4}, all, none, 0, 0, &results.Agreement{ServerOps: 10, ClientOps: 10, Explained: true}},
+		"unexplained difference":             {[]int64{1, 2, 3, 9}, []int64{1, 2, 3, 4}, all, none, 4, 0, &results.Agreement{ServerOps: 15, ClientOps: 10, SlotsApart: 1}},
+		"explained":                          {[]int64{1, 2, 3, 9}, []int64{1, 2, 3, 4}, all, none, 5, 0, &results.Agreement{ServerOps: 15, ClientOps: 10, SlotsApart: 1, Explained: true}},
+		"opposite differences do not cancel": {[]int64{3, 1, 3, 4}, []int64{1, 3, 3, 4}, all, none, 3, 0, &results.Agreement{ServerOps: 11, ClientOps: 11, SlotsApart: 2}},
+		"differing slot is left out":         {[]int64{1, 2, 3, 9}, []int64{1, 2, 3, 4}, all, []bool{false, false, false, true}, 0, 0, &results.Agreement{ServerOps: 6, ClientOps: 6, Explained: true}},
+		"not all counted":                    {[]int64{1, 0, 0, 0}, []int64{1, 2, 3, 4}, []bool{true, false, false, false}, none, 0, 0, &results.Agreement{ServerOps: 1, ClientOps: 1, Explained: true}},
+		"misses explain a shortfall":         {[]int64{1, 2, 3, 0}, []int64{1, 2, 3, 4}, all, none, 0, 4, &results.Agreement{ServerOps: 6, ClientOps: 10, SlotsApart: 1, Explained: true}},
+		"shortfall exceeds misses":           {[]int64{1, 2, 3, 0}, []int64{1, 2, 3, 4}, all, none, 0, 3, &results.Agreement{ServerOps: 6, ClientOps: 10, SlotsApart: 1}},
+		"misses do not explain a surplus":    {[]int64{1, 2, 3, 5}, []int64{1, 2, 3, 4}, all, none, 0, 9, &results.Agreement{ServerOps: 11, ClientOps: 10, SlotsApart: 1}},
+		"nothing to compare":                 {[]int64{0, 0, 0, 0}, []int64{1, 2, 3, 4}, none, none, 0, 0, nil},
 	} {
 		got := agree(test.server, test.counted, test.client, test.leftOut, test.doubtful, test.unfound)
 		if (got == nil) != (test.want == nil) || got != nil && *got != *test.want {
@@ -119,6 +119,6 @@ func TestDifferingSlots(t *testing.T) {
 		many[i] = int64(i + 1)
 	}
 	if list, all := differingSlots(many, make([]int64, 100)); all != 100 || len(list) != results.MaxApart || list[0].Slot != 99 {
-		t.Errorf("%d of %d", len(list), all)
+		t.Errorf("listed %d of %d slots; want results.MaxApart of 100, largest difference first", len(list), all)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// The time limits of events, and the size limit of recorded replies.
+// The timeouts for events, and the size limit of recorded replies.
 const (
 	actLimit      = 60 * time.Second // for starting, removing or failing over a node
 	serveLimit    = 30 * time.Second // for a restarted node to serve requests again
@@ -20,8 +20,8 @@ const (
 	maxReplyBytes = 200 // a longer reply is cut off in the record
 )
 
-// act carries out a step, which is one event of the run. lasts reports whether
-// the step still affects the cluster after act returns.
+// act carries out a step, which is one event of the run. The first result
+// reports whether the step still affects the cluster after act returns.
 func (s *eventRunner) act(ctx context.Context, step *step) (lasts bool, err error) {
 	if step.changesTopology() {
 		var stop func()
@@ -70,7 +70,7 @@ func (s *eventRunner) act(ctx context.Context, step *step) (lasts bool, err erro
 		}
 		return false, err
 	}
-	panic("engine: an event of an unknown kind: " + string(step.Kind))
+	panic("engine: unknown event kind: " + string(step.Kind))
 }
 
 // migrate moves a step's slots from their current owners.
@@ -94,7 +94,7 @@ func (s *eventRunner) migrate(ctx context.Context, step *step) (err error) {
 	return err
 }
 
-// stopNode suspends a node's process for the step's time. It resumes the
+// stopNode suspends a node's process for the duration step.For. It resumes the
 // process even if the run is interrupted.
 func (s *eventRunner) stopNode(ctx context.Context, step *step) error {
 	if err := s.e.Cluster.Signal(ctx, step.node, targets.Pause); err != nil {
@@ -106,9 +106,9 @@ func (s *eventRunner) stopNode(ctx context.Context, step *step) error {
 	return s.e.Cluster.Signal(resuming, step.node, targets.Resume)
 }
 
-// killNode kills a node's process. It restarts the node after the step's time,
-// or at the end of the load if that comes first. If the step has no time, the
-// node stays down.
+// killNode kills a node's process. It restarts the node after step.For, or at
+// the end of the load if that comes first. If step.For is 0, the node stays
+// down.
 func (s *eventRunner) killNode(ctx context.Context, step *step) (lasts bool, err error) {
 	s.e.guard.release(step.node)
 	s.e.setDown(step.node, true)
@@ -140,7 +140,7 @@ func (s *eventRunner) startNode(ctx context.Context, node int) error {
 	return err
 }
 
-// awaitServing waits until serving returns nil.
+// awaitServing polls s.serving until it returns nil.
 func (s *eventRunner) awaitServing(ctx context.Context, started int) error {
 	if s.e.about.Mode != modeCluster {
 		return nil
@@ -151,8 +151,8 @@ func (s *eventRunner) awaitServing(ctx context.Context, started int) error {
 }
 
 // serving returns nil if every running node reports that the cluster works. If
-// nodes other than started are down, the cluster may not work. Then it is
-// enough that the running nodes answer.
+// any node besides the one just started is down, the cluster may be unable to
+// work, so it is enough that the running nodes answer.
 func (s *eventRunner) serving(ctx context.Context, started int) error {
 	for i := range s.e.topology.Nodes {
 		if s.e.isDown(i) && i != started {
@@ -222,9 +222,9 @@ func (e *engine) anyDownBut(node int) bool {
 	return false
 }
 
-// The timeline assumes that a node that an event adds gets the next free
-// number. But a replica that is promoted during the run also gets a number, and
-// the plan can't foresee that. So the numbers in later events may be wrong. The
+// The timeline assumes that each added node gets the next free number. But a
+// replica that is promoted during the run also gets a number, and the plan
+// can't foresee that. So the numbers in later events may be wrong. The
 // functions below correct them.
 
 // renumber records the actual number of a node that a step has added.

@@ -26,8 +26,8 @@ type Fleet interface {
 	// Share makes all agents carry out their parts of a task at the same
 	// time. It returns when every agent has reported or counts as lost.
 	Share(ctx context.Context, t Task) (request.Tally, error)
-	// Ask sends a question to each agent and returns the answers. The
-	// answer of a lost agent is nil.
+	// Ask sends a query to each agent and returns the answers. The answer of a
+	// lost agent is nil.
 	Ask(ctx context.Context, question string) ([][]byte, error)
 	// Lost returns an error that names the lost agents, or nil if there are
 	// none.
@@ -40,7 +40,7 @@ type Fleet interface {
 // goroutine at a time calls its methods.
 type Task interface {
 	Order() []byte                                // returns the description of the phase for the agents
-	Began(origin time.Time)                       // sets the time at which the phase began; the agents' times count from it
+	Began(origin time.Time)                       // sets the phase's start, the origin of the agents' timestamps
 	Update() []byte                               // returns a message for the agents during the phase; nil: none
 	AddProgress(agent int, progress []byte) error // adds an agent's progress
 	AddReport(agent int, report []byte) error     // adds an agent's final report
@@ -52,7 +52,7 @@ type order struct {
 	Connections, Pipeline, Slots int
 	Requests, Nanos, DrainNanos  int64
 	Endable                      bool  // the load may end early, on a message from this process
-	Shift                        int64 // start of the phase on the recorder's clock; agents add it to all times
+	Shift                        int64 // start of the phase on the recorder's clock; agents add it to all timestamps
 
 	Counts   bool                     // count requests and errors
 	Recorder *results.RecorderOptions // the options of the recorder in this process; nil: there is none
@@ -96,7 +96,7 @@ type report struct {
 type agentProgress struct {
 	Ended, Errors int64
 	Recorder      []byte
-	Since         []int64 // for each part of faults.Witness, when its requests began to fail; 0: they succeed
+	Since         []int64 // for each part of faults.Witness, when its requests began to fail; 0 if they are not failing
 	Failures      []failure
 	Removal       removalProgress
 }
@@ -107,8 +107,8 @@ type phaseUpdate struct {
 	Over  bool    // the agents must end the load
 }
 
-// failure holds the times of a failed request that follows a time without
-// failures.
+// failure holds the timestamps of the first failed request after a period
+// without failures.
 type failure struct{ Due, Done int64 }
 
 // task implements Task. It holds the sinks that record the phase. The agents
@@ -133,7 +133,7 @@ type task struct {
 
 	edgesSent int    // number of edges that the agents have received
 	ended     bool   // the agents have received the order to end the load
-	unknown   string // type of a sink that agents do not have, or ""
+	unknown   string // type name of a sink that agents do not support, or ""
 }
 
 // sendFromAgents makes the agents send a load.
@@ -164,10 +164,10 @@ func (e *engine) sendFromAgents(ctx context.Context, load request.Load) (request
 // have been compared only briefly, so the measured error may be too small.
 const leastSlack = time.Millisecond
 
-// slackOf returns the largest difference, in nanoseconds, between the times
-// that two agents may record for the same moment. If two writes are closer
-// together than this, their order is unknown. With a single agent there is one
-// clock, and the difference is 0.
+// slackOf returns the largest difference, in nanoseconds, between two agents'
+// timestamps for the same instant. If two writes are closer together than this,
+// their order is unknown. With a single agent there is one clock, and the
+// difference is 0.
 func slackOf(agents []results.Agent) int64 {
 	if len(agents) < 2 {
 		return 0
@@ -179,7 +179,7 @@ func slackOf(agents []results.Agent) int64 {
 	return slack
 }
 
-// add tells the agents, in the order, to record what the sink records.
+// add extends t.order so that the agents record the same data as sink.
 func (t *task) add(sink request.Sink, shift int64) {
 	switch s := sink.(type) {
 	case sinks:
@@ -217,10 +217,10 @@ func (t *task) add(sink request.Sink, shift int64) {
 	}
 }
 
-// Order returns the order as JSON.
+// Order returns t.order, the description of the phase, as JSON.
 func (t *task) Order() []byte { return mustJSON(t.order) }
 
-// Began sets the time at which the phase began.
+// Began records when the phase began.
 func (t *task) Began(origin time.Time) {
 	if t.clock != nil {
 		t.clock.begin(origin.Add(-time.Duration(t.order.Shift)))
@@ -317,7 +317,7 @@ func (t *task) AddReport(agent int, text []byte) error {
 		t.removal.addReport(r.Removal)
 	}
 	if r.Quotes != nil {
-		maps.Copy(r.Quotes, e.quotes) // the earlier texts remain
+		maps.Copy(r.Quotes, e.quotes) // earlier quotes take precedence
 		e.quotes = r.Quotes
 	}
 	if r.Summary != nil && t.recorder != nil {
@@ -411,7 +411,7 @@ func (e *engine) lostAgents() error {
 func encode(value any) []byte {
 	var text bytes.Buffer
 	if err := gob.NewEncoder(&text).Encode(value); err != nil {
-		panic("engine: cannot be sent: " + err.Error())
+		panic("engine: cannot encode value: " + err.Error())
 	}
 	return text.Bytes()
 }

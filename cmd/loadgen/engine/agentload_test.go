@@ -33,7 +33,7 @@ func TestSharesAddUp(t *testing.T) {
 					}
 				}
 				if total != limit || connections != 50 {
-					t.Errorf("%d requests of %d streams on %d agents: %d, with %d connections", limit, streams, agents, total, connections)
+					t.Errorf("%d requests of %d streams on %d agents: shares add up to %d requests and %d connections; want all requests and 50 connections", limit, streams, agents, total, connections)
 				}
 			}
 		}
@@ -43,10 +43,10 @@ func TestSharesAddUp(t *testing.T) {
 func TestSlack(t *testing.T) {
 	one := results.Agent{ClockErrorMicros: 900}
 	if got := slackOf([]results.Agent{one}); got != 0 {
-		t.Errorf("one agent: %d ns", got)
+		t.Errorf("slack with one agent = %d ns; want 0", got)
 	}
 	if got := slackOf([]results.Agent{one, {RoundTripMicros: 4000}}); got != 4_000_000 {
-		t.Errorf("two agents: %d ns", got)
+		t.Errorf("slack with two agents = %d ns; want 4000000", got)
 	}
 }
 
@@ -74,11 +74,11 @@ func TestDigest(t *testing.T) {
 		"unsent": func(r *request.Request) { r.Written = 0 },
 	} {
 		if made(change) == same {
-			t.Errorf("another %s gives the same digest", name)
+			t.Errorf("changing %q did not change the digest", name)
 		}
 	}
 	if made(func(r *request.Request) { r.Done = 5 }) != same {
-		t.Error("the outcome changes the digest")
+		t.Error("changing Done changed the digest; want it unchanged")
 	}
 }
 

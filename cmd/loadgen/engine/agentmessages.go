@@ -20,14 +20,14 @@ import (
 const (
 	questionMessages = "messages"
 	notesEvery       = 100 * time.Millisecond
-	maxNoteBytes     = 256 << 20 // largest size of the notes that a worker keeps until they are fetched
+	maxNoteBytes     = 256 << 20 // how many bytes of notes a worker may buffer between fetches
 )
 
 // errNotes is returned if an agent's notes outgrew maxNoteBytes before they
 // were fetched.
 var errNotes = errors.New("agents sent more messages than they can report: lower the rate")
 
-// notes holds an agent's notes of the messages that it has sent since the last
+// notes holds one note for each message the agent has sent since the last
 // fetch.
 type notes struct {
 	sends  []bool // for each operation, whether it sends to receivers
@@ -128,8 +128,8 @@ func fetchNotes(ctx context.Context, fleet Fleet, deliveries *results.Deliveries
 	return err
 }
 
-// followNotes fetches notes regularly until stop is called. stop fetches the
-// last ones.
+// followNotes fetches notes regularly until the returned function is called.
+// That function fetches the remaining notes.
 func followNotes(ctx context.Context, fleet Fleet, deliveries *results.Deliveries) (stop func() error) {
 	var err error
 	stopFetching := repeat(notesEvery, func() bool {
@@ -147,8 +147,8 @@ func followNotes(ctx context.Context, fleet Fleet, deliveries *results.Deliverie
 	}
 }
 
-// noteClocks adds a remark about the accuracy of delivery times to the record.
-// If agents send the messages, each delivery time depends on two clocks.
+// noteClocks adds a remark about the accuracy of delivery latencies to the
+// record. If agents send the messages, each latency depends on two clocks.
 func (e *engine) noteClocks() {
 	if e.fleet == nil {
 		return
@@ -157,5 +157,5 @@ func (e *engine) noteClocks() {
 	for _, agent := range e.fleet.Agents() {
 		clockError = max(clockError, agent.ClockErrorMicros)
 	}
-	e.note("agents sent the messages, and this machine received them: the times of deliveries may be off by %.0f µs, as their clocks are", clockError)
+	e.note("agents sent the messages, and this machine received them: delivery latencies may be off by %.0f µs, the error of the agents' clocks", clockError)
 }

@@ -39,7 +39,7 @@ func TestNotes(t *testing.T) {
 		t.Errorf("%v: read %+v, want %+v", err, got, want)
 	}
 	if again, _ := n.take(); len(again) > 0 {
-		t.Error("the same notes came again")
+		t.Error("second take returned notes; want none")
 	}
 	if err := readNotes(text[:len(text)-1], &got); err == nil {
 		t.Error("a truncated note was accepted")

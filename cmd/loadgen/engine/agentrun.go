@@ -42,7 +42,7 @@ func NewAgentRun(w *workloads.Workload, t *slot.Topology, driver request.Driver,
 	}
 }
 
-// Close ends the connections.
+// Close closes the agent's connections.
 func (s *AgentRun) Close() error {
 	s.stopTrace()
 	return s.driver.Close()
@@ -83,7 +83,7 @@ type PhaseRun struct {
 	tally    request.Tally
 }
 
-// Begin prepares a phase from its order, which is encoded as JSON.
+// Begin prepares a phase from its JSON description (see Task.Order).
 func (s *AgentRun) Begin(text []byte) (*PhaseRun, error) {
 	st := &PhaseRun{agent: s}
 	if err := json.Unmarshal(text, &st.order); err != nil {
@@ -130,8 +130,8 @@ func (st *PhaseRun) streams(r *recipe) (streams []request.Stream, err error) {
 	return s.streamMaker.streams(r, s.index, s.agents)
 }
 
-// share returns the share of the agent with the given index, if the agents
-// divide n among themselves.
+// share divides n among the agents and returns the part for the agent with the
+// given index.
 func share(n, index, agents int) int {
 	own := n / agents
 	if index < n%agents {
@@ -210,15 +210,15 @@ func (st *PhaseRun) sinks() request.Sink {
 	return all
 }
 
-// requestsFail records a failed request that follows a time without failures. A
-// worker calls it.
+// requestsFail records the first failed request after a period without
+// failures. It is called by workers.
 func (st *PhaseRun) requestsFail(due, done int64) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	st.failures = append(st.failures, failure{due, done})
 }
 
-// Run sends the agent's part of the load. All recorded times count from start.
+// Run sends the agent's part of the load. All timestamps are relative to start.
 func (st *PhaseRun) Run(ctx context.Context, start time.Time) (request.Tally, error) {
 	if st.idle {
 		return request.Tally{}, nil
@@ -310,7 +310,7 @@ func (st *PhaseRun) Report() ([]byte, error) {
 // summary describes the load that this agent sent.
 func (st *PhaseRun) summary() *results.AgentLoad {
 	t := st.tally
-	t.Origin, t.End = t.Origin+st.order.Shift, t.End+st.order.Shift // the times are now those of the recorder's clock
+	t.Origin, t.End = t.Origin+st.order.Shift, t.End+st.order.Shift // convert to the recorder's clock
 	load := st.recorder.AgentLoad(t)
 	load.Streams = len(st.load.Streams)
 	now := machine.ReadUsage()

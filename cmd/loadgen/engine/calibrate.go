@@ -20,7 +20,7 @@ import (
 const (
 	DefaultCalibration = time.Second // duration of each load
 	calibrationWarmup  = 300 * time.Millisecond
-	floorRounds        = 3 // the floor is measured this often; the lowest result counts, because other work on the machine only raises it
+	floorRounds        = 3 // the floor is measured this many times; the lowest result counts, because other work on the machine only raises it
 )
 
 // floorShares lists the shares of the ceiling at which the floor is measured.
@@ -73,7 +73,7 @@ func Calibrate(ctx context.Context, s *Session, length time.Duration) (*results.
 func (e *engine) calibrationConfig() *results.CalibrationFile {
 	fields := specMap(e.Workload.Spec())
 	delete(fields, "prefix") // it changes with every run on an attached target
-	delete(fields, "phases") // of the phases only the rate matters, and calibrated compares rates
+	delete(fields, "phases") // only a phase's rate matters, and func calibrated compares rates separately
 	sum := sha256.Sum256(mustJSON(fields))
 	env := e.rec.Environment
 	c := &results.CalibrationFile{

@@ -28,7 +28,7 @@ func TestCalibrated(t *testing.T) {
 	}
 	own.Nodes, own.Pipeline = 6, 16
 	if got := calibrated(c, &own, "file", rec); got.Differs != "nodes, pipeline" {
-		t.Errorf("differs %q", got.Differs)
+		t.Errorf("Differs = %q; want nodes and pipeline", got.Differs)
 	}
 	closed := &results.Record{Totals: open.Totals}
 	closed.Totals.AtSaturation = true
@@ -37,7 +37,7 @@ func TestCalibrated(t *testing.T) {
 	}
 	rec.Totals.Response.P99 = 40
 	if got := calibrated(c, c, "file", rec); *got.HarnessShare != 1 {
-		t.Errorf("a share is at most 1: %g", *got.HarnessShare)
+		t.Errorf("HarnessShare = %g; want it clamped to 1", *got.HarnessShare)
 	}
 }
 
@@ -82,7 +82,7 @@ func TestCalibrate(t *testing.T) {
 			t.Errorf("%+v", c)
 		}
 		if CalibrationName(c) != CalibrationName(s.e.calibrationConfig()) {
-			t.Error("the run that was calibrated would not find it")
+			t.Error("the calibration's file name differs from the name that the same run looks up")
 		}
 	})
 }

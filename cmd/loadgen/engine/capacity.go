@@ -30,11 +30,11 @@ const (
 // CapacityPlan describes how to search for a target's capacity.
 type CapacityPlan struct {
 	Objectives []Objective
-	Resolution float64 // a search ends when the lowest failed rate is higher than the highest passed rate by at most this share
+	Resolution float64 // a search ends when the lowest failed rate is within this fraction of the highest passed rate
 	Searches   int
 	Trial      time.Duration // duration of one trial's load
 	Warmup     time.Duration // duration of the warm-up before each trial
-	Migrate    int           // number of slots that migrate during every second search; 0: no search has migrations
+	Migrate    int           // number of slots that migrate during every other search; 0: no search has migrations
 	Strategy   targets.Strategy
 	// Tell, if not nil, is called with the result of every trial.
 	Tell func(results.CapacityTrial)
@@ -44,7 +44,7 @@ type CapacityPlan struct {
 func (p *CapacityPlan) Validate() error {
 	switch {
 	case len(p.Objectives) == 0:
-		return refusef("no objective: want one as p99<2ms")
+		return refusef("no objective: want one such as p99<2ms")
 	case !(p.Resolution >= MinResolution && p.Resolution <= MaxResolution):
 		return refusef("resolution %g: want %g to %g", p.Resolution, MinResolution, MaxResolution)
 	case p.Searches < 1 || p.Searches > MaxSearches:
@@ -55,14 +55,14 @@ func (p *CapacityPlan) Validate() error {
 	return nil
 }
 
-// trialFunc sends load at one rate, and judges it by the objectives. If during
-// is set, slots migrate meanwhile.
+// trialFunc sends load at one rate, and judges it by the objectives. If the
+// "during" argument is true, slots migrate while the load runs.
 type trialFunc func(ctx context.Context, rate float64, during bool) (results.CapacityTrial, error)
 
 // Capacity finds the highest rate that meets the plan's objectives. Searches
-// without migrations alternate with searches during migrations, so that a slow
-// change of the machine affects both. After an error, Capacity returns the
-// results so far and gives the reason in Partial.
+// without migrations alternate with searches during migrations, so that drift
+// in the machine's performance affects both. After an error, Capacity returns
+// the results so far and gives the reason in Partial.
 func Capacity(ctx context.Context, s *Session, p CapacityPlan) (*results.Capacity, error) {
 	if err := p.Validate(); err != nil {
 		return nil, err
@@ -240,14 +240,14 @@ func ParseObjectives(text string) ([]Objective, error) {
 	for part := range strings.SplitSeq(text, ",") {
 		metric, limit, found := strings.Cut(strings.ReplaceAll(part, " ", ""), "<")
 		if !found {
-			return nil, fmt.Errorf("%q: want METRIC<TIME, as p99<2ms", part)
+			return nil, fmt.Errorf("%q: want METRIC<TIME, such as p99<2ms", part)
 		}
 		if metrics[metric] == nil {
 			return nil, fmt.Errorf("%q: unknown metric %q; want %s", part, metric, metricNames)
 		}
 		d, err := time.ParseDuration(strings.TrimPrefix(limit, "="))
 		if err != nil || d <= 0 || d > maxObjective {
-			return nil, fmt.Errorf("%q: %q is no time above 0 and at most %s; write it as 2ms or 500us", part, limit, maxObjective)
+			return nil, fmt.Errorf("%q: %q is not a duration above 0 and at most %s; write it as 2ms or 500us", part, limit, maxObjective)
 		}
 		all = append(all, Objective{metric, d})
 	}

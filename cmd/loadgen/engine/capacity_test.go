@@ -22,7 +22,7 @@ func TestParseObjectives(t *testing.T) {
 	}
 	for _, text := range []string{"", "p99", "p99>2ms", "p98<2ms", "p99<2", "p99<-2ms", "p99<2h", "p99<2ms,"} {
 		if got, err := ParseObjectives(text); err == nil {
-			t.Errorf("%q: %v", text, got)
+			t.Errorf("ParseObjectives(%q) = %v; want an error", text, got)
 		}
 	}
 }
@@ -62,8 +62,8 @@ func TestJudgeTrial(t *testing.T) {
 	}
 }
 
-// TestSearchFindsTheLimit checks that a search finds a sharp limit within its
-// resolution, at whatever rate it begins.
+// TestSearchFindsTheLimit checks that a search finds a sharp capacity limit to
+// within its resolution, regardless of the starting rate.
 func TestSearchFindsTheLimit(t *testing.T) {
 	for _, limit := range []float64{60, 777, 12_345, 999_999} {
 		for _, guess := range []float64{0, 50, 12_345, 1e6} {
@@ -73,7 +73,7 @@ func TestSearchFindsTheLimit(t *testing.T) {
 					s.tell(rate, rate <= limit)
 				}
 				if s.passed > limit || s.passed < limit/(1+resolution) || s.trials >= maxTrials {
-					t.Errorf("limit %g from %g: %g after %d trials", limit, guess, s.passed, s.trials)
+					t.Errorf("limit %g, initial guess %g: found %g after %d trials", limit, guess, s.passed, s.trials)
 				}
 			}
 		}

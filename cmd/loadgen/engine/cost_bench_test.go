@@ -18,7 +18,7 @@ import (
 	"slotbench/workloads"
 )
 
-// These benchmarks measure the client's cost of a request: the CPU time of the
+// These benchmarks measure what a request costs the client: the CPU time of the
 // worker that sends it. The responder and other work on the machine do not
 // count.
 

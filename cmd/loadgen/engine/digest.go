@@ -12,7 +12,7 @@ import (
 // hash per request, so the order of requests does not matter. The same seed
 // therefore gives the same digest on any number of threads and machines.
 type digest struct {
-	open   bool // include the time when each request was due, which is planned in an open loop
+	open   bool // open loop: due times are planned, so the hash includes them
 	shards []digestShard
 }
 
@@ -76,7 +76,7 @@ const (
 
 // mixKey adds a key to a hash, 16 bytes at a time. The last step always takes
 // the last 16 bytes of the key, and may use some bytes twice. So only keys
-// below 16 bytes need a loop over single bytes.
+// shorter than 8 bytes need a loop over single bytes.
 func mixKey(hash uint64, key []byte) uint64 {
 	n := len(key)
 	for rest := key; len(rest) > 16; rest = rest[16:] {
@@ -105,8 +105,8 @@ func (s *digestSum) add(other digestSum) {
 	s.Sum += other.Sum
 }
 
-// sum returns the sum over all workers. Call it only when no worker records any
-// more.
+// sum returns the sum over all workers. Call it only after all workers have
+// stopped recording.
 func (d *digest) sum() digestSum {
 	var all digestSum
 	for i := range d.shards {

@@ -24,7 +24,7 @@ func TestDigestOfBatches(t *testing.T) {
 		for stream := range 3 {
 			b := request.Batch{Due: int64(stream) * 7, Written: 9}
 			if !w.Stream(stream).(request.BatchSource).NextBatch(&b, 100) {
-				t.Fatal("no batch")
+				t.Fatal("NextBatch returned no batch")
 			}
 			request.RecordBatch(together, stream%2, &b)
 			for i := range b.Items {

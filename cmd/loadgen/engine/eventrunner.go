@@ -16,7 +16,7 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// The times and limits for running a timeline of events.
+// The durations and limits for running a timeline of events.
 const (
 	eventPrecision = 5 * time.Millisecond // largest delay of an event
 	baselineLead   = 2 * time.Second      // a pause probe begins this long before its event
@@ -27,11 +27,11 @@ const (
 	// which measures how long slots go unserved. Each probe takes a thread,
 	// and sends 4,000 requests a second around its event.
 	maxProbedEvents = 8
-	// The recorder keeps separate results for the time of each event, its
-	// window. errorLead and errorTail extend the window of an event that
-	// makes requests fail. errorLead covers requests that were in flight
-	// when the event began. errorTail covers requests that still wait for a
-	// connection when the event is over.
+	// The recorder keeps separate results for each event's window, the period
+	// during which the event runs. errorLead and errorTail extend the window of
+	// an event that makes requests fail. errorLead covers requests that were in
+	// flight when the event began. errorTail covers requests that still wait
+	// for a connection when the event is over.
 	errorLead = 100 * time.Millisecond
 	errorTail = 500 * time.Millisecond
 )
@@ -53,8 +53,8 @@ type outcome struct {
 	survey       survey
 	split        *split // counts the writes that nodes acknowledged while a partition cut them off; nil without a partition
 	processEnded bool   // the node's process has ended; set in an outage only
-	event        int    // position in the record's Events, from 1; 0: none
-	migration    int    // position in the record's Migrations, from 1; 0: none
+	event        int    // 1-based index in the record's Events; 0: none
+	migration    int    // 1-based index in the record's Migrations; 0: none
 }
 
 // probing holds the pause probes of a step, before and during it.
@@ -115,9 +115,9 @@ func (e *engine) newEventRunner(recorder *results.Recorder, clock *clock) (*even
 	return s, nil
 }
 
-// start begins the timeline. begun is the time when the load began. When ctx
-// ends, start interrupts a running event. Events that change slots, nodes or
-// roles run one after the other, so a late event delays the next one.
+// start runs the timeline in the background, relative to begun, the start of
+// the load. Canceling ctx interrupts a running event. Events that change slots,
+// nodes or roles run one after the other, so a late event delays the next one.
 func (s *eventRunner) start(ctx context.Context, begun time.Time) {
 	s.observe = func(out *step) { s.observers.Go(func() { s.follow(ctx, out) }) }
 	if s.witness != nil {
@@ -186,8 +186,8 @@ func (s *eventRunner) runStep(ctx context.Context, start time.Time, step *step) 
 }
 
 // await waits until a step is due, and returns false if the load or ctx ends
-// first. If timed is set, the step is due at the time start+at. If requests is
-// not 0, it is due when that many requests have ended. If both are given, the
+// first. If timed is set, the step is due at start.Add(at). If requests is not
+// 0, it is due when that many requests have ended. If both are given, the
 // earlier one counts. If neither is given, await returns at once.
 func (s *eventRunner) await(ctx context.Context, start time.Time, at time.Duration, timed bool, requests int64) bool {
 	return s.poll(ctx, eventPrecision, func() bool {
@@ -280,8 +280,8 @@ func (s *eventRunner) wait(ctx context.Context, d time.Duration) {
 	}
 }
 
-// probePauses sends requests that measure how long slots go unserved, until
-// stop is called. It passes them to probe.
+// probePauses sends requests that measure how long slots go unserved, and
+// records them in probe. It runs until stop is called.
 func (s *eventRunner) probePauses(ctx context.Context, p *probing, probe *pauseProbe) (stop func()) {
 	return inBackground(ctx, func(ctx context.Context) {
 		if _, err := p.driver.Run(ctx, s.probeRequests(probe, probeLoad(p.slots, p.interval, s.e.Seed))); err != nil {
@@ -339,8 +339,8 @@ func (s *step) probeKeysMoved() int {
 	return n
 }
 
-// If a run is to end with its events, the load continues for this time after
-// the last event. The time is long enough to measure the load after the event.
+// eventsTail is how long the load continues after the last event when
+// UntilEvents is set. It is long enough to measure the period after the event.
 const eventsTail = 2 * time.Second
 
 // endable is a source of requests that another goroutine can end.
@@ -353,14 +353,15 @@ type endable struct {
 // ended.
 func (s endable) Next(r *request.Request) bool { return !s.over.Load() && s.Source.Next(r) }
 
-// makeEndable makes streams end when over is set.
+// makeEndable wraps the streams so that they end once over.Load() is true.
 func makeEndable(streams []request.Stream, over *atomic.Bool) {
 	for i := range streams {
 		streams[i].Source = endable{streams[i].Source, over}
 	}
 }
 
-// endWithEvents sets over eventsTail after the last event. Call it after start.
+// endWithEvents ends the load once the last event has finished and eventsTail
+// has passed. It does so by setting the given flag. Call it after s.start.
 func (s *eventRunner) endWithEvents(ctx context.Context, over *atomic.Bool) {
 	s.observers.Go(func() {
 		s.done.Wait()

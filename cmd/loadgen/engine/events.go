@@ -234,9 +234,9 @@ func (e *engine) checkSupport(m *moveModel, s *step) error {
 	return nil
 }
 
-// watchedSlots returns the slots in which the run records the last write to
-// each key, for the integrity check. These are the slots that move, and the
-// slots of nodes that are killed, failed over or cut off.
+// watchedSlots returns the slots that the integrity check covers. For each key
+// in them, the run records the last write. They are the slots that move, and
+// the slots of nodes that are killed, failed over or cut off.
 func (e *engine) watchedSlots() []slot.Slot {
 	watched := e.movedSlots()
 	for _, s := range e.steps {
@@ -253,10 +253,10 @@ func ownedSlots(t *slot.Topology, node int) []slot.Slot {
 	return slices.Collect(slot.In(t.Owned(node)))
 }
 
-// aim changes the moves so that the first one moves the slot aimed, to which
-// the workload sends all its requests. The other moves then take slots from the
-// same node. The destination stays the same, unless the destination is that
-// node.
+// aim rewrites the moves so that the first one migrates the given slot, which
+// receives all of the workload's requests. The other moves take further slots
+// from that slot's owner. The destination stays the same; if it is the owner
+// itself, the original source becomes the destination.
 func aim(moves []targets.Move, t *slot.Topology, aimed slot.Slot) []targets.Move {
 	from := t.Owner(aimed)
 	if from < 0 {

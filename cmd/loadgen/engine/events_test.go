@@ -108,7 +108,7 @@ func TestNodeJoinsAndLeaves(t *testing.T) {
 		}
 		for _, want := range []string{"stop node 0", "continue node 0", "remove node 2", "node 0: CONFIG SET a b"} {
 			if !slices.Contains(c.log, want) {
-				t.Errorf("%q was not done: %q", want, c.log)
+				t.Errorf("%q is missing from the cluster's log: %q", want, c.log)
 			}
 		}
 	})
@@ -139,7 +139,7 @@ func TestEventsAreRefusedBeforeTheRun(t *testing.T) {
 				t.Errorf("%s: %v, want a refusal with %q", text, err, want)
 			}
 			if slices.ContainsFunc(c.log, func(line string) bool { return strings.HasPrefix(line, "load") }) {
-				t.Errorf("%s: something was sent", text)
+				t.Errorf("%s: load was sent although the run should have been refused", text)
 			}
 		})
 	}
@@ -190,7 +190,7 @@ func TestAttachedTargetIsLeftAsItWasAfterEvents(t *testing.T) {
 			}
 			changed := slices.Index(c.log, "node 0: CONFIG SET a b")
 			if undone := slices.Index(c.log, "node 0: CONFIG SET a old"); (undone > changed) != (changed >= 0) {
-				t.Errorf("interrupted at %s: changed at %d, undone at %d", interruptAt, changed, undone)
+				t.Errorf("interrupted at %s: change at log index %d, undo at %d; want an undo after the change, or neither", interruptAt, changed, undone)
 			}
 			if left := plan.Pending.Lines(); len(left) != 0 || c.keys() != 0 {
 				t.Errorf("interrupted at %s: pending %q, %d keys", interruptAt, left, c.keys())
@@ -309,8 +309,8 @@ func interruptedDriver(plan *Plan, begun func()) func(*slot.Topology, Role) (req
 	}
 }
 
-// TestRunEndsWithItsEvents checks that a run that is to end with its events
-// continues for eventsTail after them, and no longer.
+// TestRunEndsWithItsEvents checks that, with UntilEvents, a run continues for
+// eventsTail after the last event and no longer.
 func TestRunEndsWithItsEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		plan := eventPlan(t, newFakeCluster(3, true), "at=500ms migrate slots=100")
@@ -326,7 +326,7 @@ func TestRunEndsWithItsEvents(t *testing.T) {
 }
 
 // TestEventsByShareOfRequests runs events that are due after a share of the
-// requests, not after a time.
+// requests, not after a fixed delay.
 func TestEventsByShareOfRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		plan := eventPlan(t, newFakeCluster(3, true), "at=25% command node=0 run=PING", "at=75% command node=1 run=PING")

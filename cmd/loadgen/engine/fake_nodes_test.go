@@ -23,7 +23,7 @@ func (c *fakeCluster) Signal(_ context.Context, node int, signal targets.Signal)
 	return nil
 }
 
-// Start restarts a killed node. The node is empty then.
+// Start restarts a killed node, which comes back empty.
 func (c *fakeCluster) Start(_ context.Context, node int) error {
 	time.Sleep(c.startTook)
 	c.mu.Lock()

@@ -13,8 +13,8 @@ import (
 	"slotbench/targets"
 )
 
-// replaced is an attached fakeCluster in which node 1 dies without an event of
-// the run, and node 0 takes over its slots. All times count from the death of
+// replaced is an attached fakeCluster in which node 1 dies unexpectedly and
+// node 0 takes over its slots. All durations are measured from the death of
 // node 1.
 type replaced struct {
 	*fakeCluster
@@ -126,7 +126,7 @@ func TestFailoverAsClientsSawIt(t *testing.T) {
 			t.Errorf("errors before %d, during %d, after %d, of %+v", e.Before.Errors, e.During.Errors, e.After.Errors, o)
 		}
 		if last := c.asked[len(c.asked)-1]; last > c.successor+2*surveyEvery || len(c.asked) > int(c.successor/surveyEvery) {
-			t.Errorf("the others were asked %d times, the last %s after the death", len(c.asked), last)
+			t.Errorf("surviving nodes were polled %d times, most recently %s after the node died; want polling to stop at the takeover", len(c.asked), last)
 		}
 		if rec.Verdict.Status != results.Errors || len(rec.Verdict.Reasons) == 0 {
 			t.Errorf("%+v", rec.Verdict)

@@ -18,8 +18,8 @@ import (
 	"slotbench/workloads"
 )
 
-// fakeCluster is a cluster in memory. Its times come from the clock of the
-// test's synctest bubble.
+// fakeCluster is an in-memory cluster. It runs on the fake clock of the test's
+// synctest bubble.
 type fakeCluster struct {
 	open      map[int]string // open slots that a node reports in CLUSTER NODES
 	mu        sync.Mutex
@@ -181,9 +181,9 @@ func (c *fakeCluster) Get(_ context.Context, node int, keys []string) ([]Value, 
 	return values, nil
 }
 
-// fakeDriver sends a load to a fakeCluster. It has one worker. service is the
-// time that every request takes. In a closed loop, each connection sends one
-// request at a time.
+// fakeDriver sends a load to a fakeCluster. It has one worker, and every
+// request takes d.service. In a closed loop, each connection sends one request
+// at a time.
 type fakeDriver struct {
 	cluster *fakeCluster
 	service time.Duration
@@ -231,7 +231,7 @@ func (d *fakeDriver) serve(r *request.Request) {
 	case "DEL", "UNLINK":
 		delete(held, key)
 	default:
-		panic("the fake does not know " + string(words[0]))
+		panic("fakeDriver: unsupported command " + string(words[0]))
 	}
 }
 
@@ -324,13 +324,13 @@ func (f *fakePhase) openLoop() {
 	}
 }
 
-// fakeNap is the longest delay with which the driver notices the end of a
-// context.
+// fakeNap is how long the driver may take to notice a canceled context.
 const fakeNap = time.Millisecond
 
-// sleepUntil sleeps until the given time of the phase. It returns false if the
-// context ends first. It polls, because thousands of timers in a select inside
-// a synctest bubble sometimes crash the race detector of Go 1.26.
+// sleepUntil sleeps until the given offset from the start of the phase. It
+// returns false if the context ends first. It polls, because thousands of
+// timers in a select inside a synctest bubble sometimes crash the race detector
+// of Go 1.26.
 func (f *fakePhase) sleepUntil(at int64) bool {
 	for left := at - f.now(); left > 0 && f.ctx.Err() == nil; left = at - f.now() {
 		time.Sleep(min(time.Duration(left), fakeNap))

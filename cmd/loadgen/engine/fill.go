@@ -107,7 +107,7 @@ func fillNode(n *results.Node, before, after targets.NodeStats) {
 	}
 }
 
-// addMoved adds up the keys, bytes and times of the slots that moved.
+// addMoved adds up the keys, bytes and durations of the slots that moved.
 func addMoved(out *results.Migration, moved []targets.Moved) {
 	took := make([]float64, 0, len(moved))
 	for _, m := range moved {
@@ -119,7 +119,7 @@ func addMoved(out *results.Migration, moved []targets.Moved) {
 		}
 		took = append(took, millis(m.Took))
 	}
-	if len(took) > 0 && out.Batch > 0 { // without a batch, slots move together, so no slot has a time of its own
+	if len(took) > 0 && out.Batch > 0 { // without a batch, slots move together, so there is no per-slot duration
 		out.SlotMillis = &results.Spread{Min: slices.Min(took), Median: lists.Median(took), Max: slices.Max(took)}
 	}
 	if out.Bytes > 0 && out.Seconds > 0 {
@@ -160,10 +160,10 @@ func (e *engine) fillSkew(m *measurement) {
 	s.Accounts = e.compareAccounts(m)
 }
 
-// predecessor returns the node that the given node replaced when it joined
-// during the run. That is the node that owned all of these slots before, and
-// now owns none. If the given node replaced no other, predecessor returns the
-// node itself.
+// predecessor returns the node that was replaced by the given one, which joined
+// during the run. A node counts as replaced if it previously owned all of the
+// newcomer's slots and now owns none. If there is no such node, predecessor
+// returns the given node.
 func (e *engine) predecessor(end *slot.Topology, node int) int {
 	if node < len(e.topology.Nodes) {
 		return node
@@ -211,9 +211,8 @@ func slotStatistics(opsBySlot []int64, draws int64) *results.SlotSkew {
 	}
 }
 
-// topShare returns the share of the load that fell on the busiest slots.
-// percent says how many slots these are, in percent of all slots. At least one
-// slot counts.
+// topShare returns the fraction of the load that fell on the busiest slots. It
+// takes the given percentage of all slots, but at least one.
 func topShare(loads []uint64, percent int) float64 {
 	sorted := slices.Sorted(slices.Values(loads))
 	first := len(sorted) - max(1, (len(sorted)*percent+50)/100)
@@ -283,10 +282,10 @@ func (e *engine) fillConnections(tally request.Tally) {
 	}
 }
 
-// errorTexts returns a text to append to a message about errors of the given
-// kinds. A kind is only one word, such as ERR. So the text contains, after a
-// colon, the first error that a server sent for each kind. errorTexts returns
-// "" if no such error is known.
+// errorTexts returns a suffix for a message about errors of the given kinds. A
+// kind is only one word, such as ERR, so the suffix adds a colon and quotes the
+// first error reply of each kind. errorTexts returns "" if no such error is
+// known.
 func (e *engine) errorTexts(kinds map[string]int64) string {
 	quotes := e.quotes
 	if listener, ok := e.driver.(interface{ Quotes() map[string]string }); ok {
@@ -313,7 +312,7 @@ func (e *engine) fillOffered() {
 		return
 	}
 	if len(e.Phases) == 0 {
-		end := rec.Totals.Seconds // this time includes the wait for the last answers
+		end := rec.Totals.Seconds // includes the wait for the last replies
 		if rec.Config.Requests == 0 && rec.Config.DurationSeconds > 0 {
 			end = min(end, rec.Config.DurationSeconds)
 		}
@@ -337,8 +336,8 @@ func dueBefore(phases []results.MeasuredPhase, profiles []workloads.Profile, t f
 	return sum
 }
 
-// offer sets how many requests were due in each interval. due returns how many
-// are due in the first t seconds.
+// offer sets how many requests were due in each interval. The function due
+// returns how many are due in the first t seconds.
 func offer(all []results.Interval, due func(t float64) float64) {
 	for i := range all {
 		interval := &all[i]

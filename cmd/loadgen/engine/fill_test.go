@@ -14,13 +14,12 @@ func TestTopShare(t *testing.T) {
 		loads[i] = 1
 	}
 	loads[7], loads[9] = 101, 51
-	// The loads add up to 350. Of the slots, 1 % are 2 slots, and 10 % are
-	// 20.
+	// The loads add up to 350. The top 1% is 2 slots, and the top 10% is 20.
 	if one, ten := topShare(loads, 1), topShare(loads, 10); one != 152.0/350 || ten != 170.0/350 {
-		t.Errorf("%g, %g", one*350, ten*350)
+		t.Errorf("top 1%% has load %g and top 10%% has %g; want 152 and 170", one*350, ten*350)
 	}
 	if got := topShare(make([]uint64, 10), 1); got != 0 {
-		t.Errorf("%g of nothing", got)
+		t.Errorf("topShare without any load = %g; want 0", got)
 	}
 }
 
@@ -36,8 +35,9 @@ func TestErrorTexts(t *testing.T) {
 	}
 }
 
-// There are three phases: a ramp from 0 to 100 requests a second in 10 s, a
-// pause of 1 s, and a steady phase of 10 s that ended after 2 s.
+// In TestOfferedByInterval, the load ramps from 0 to 100 requests a second in
+// 10 s and pauses for 1 s. A steady phase follows, which is planned for 10 s
+// but ends after 2 s.
 func TestOfferedByInterval(t *testing.T) {
 	var profiles []workloads.Profile
 	for _, text := range []string{"ramp,for=10s,from=0,to=100", "steady,for=10s,rate=50"} {

@@ -42,7 +42,7 @@ func (e *engine) fillEvents(m *measurement) {
 		event := e.newEvent(m, s)
 		if s.begun.IsZero() {
 			if s.Kind == timeline.Migrate {
-				e.warn("nothing was migrated: the measurement ended before")
+				e.warn("nothing was migrated: the measurement ended before the migration was due")
 			} else {
 				e.warn("the event %q was not reached: the measurement ended before", s.Text)
 			}
@@ -120,7 +120,8 @@ func (e *engine) stepTarget(s *step) string {
 	return from + " → " + to
 }
 
-// addrsOf returns the addresses of nodes in one text, each address once.
+// addrsOf returns the nodes' addresses as a comma-separated list without
+// duplicates.
 func (e *engine) addrsOf(nodes []int) string {
 	var addrs []string
 	for _, node := range nodes {
@@ -243,6 +244,6 @@ func (e *engine) fillProbes(p *probing, out *results.Migration) {
 	}
 }
 
-// If the pause probes send more than this share of the load's requests, the
-// record says how many they sent.
+// notedProbeShare is the ratio of probe requests to load requests above which
+// the record notes how many requests the pause probes sent.
 const notedProbeShare = 0.1

@@ -10,8 +10,8 @@ import (
 	"slotbench/results"
 )
 
-// noticeLimit is the longest time that passes between the first failed request
-// of an outage and its detection.
+// noticeLimit is the maximum delay between an outage's first failed request and
+// its detection.
 const noticeLimit = unservedLeast + clientsEvery + time.Second
 
 // addEvent adds an event to the record, and stores the event's position in the
@@ -53,7 +53,7 @@ func (e *engine) fillOutage(m *measurement, s *step, event *results.Event) {
 }
 
 // clientsLate returns how long requests still failed or waited after the
-// servers served the slots again. It returns nil if that is unknown.
+// servers had resumed serving the slots. It returns nil if that is unknown.
 func clientsLate(event *results.Event) *float64 {
 	out := event.Outage
 	served := out.Promoted
@@ -70,13 +70,13 @@ func clientsLate(event *results.Event) *float64 {
 	return new(max(0, last-*served))
 }
 
-// seconds converts a time of the run's clock to seconds since the measurement
-// began.
+// seconds converts a timestamp on the run's clock to seconds since the
+// measurement began.
 func (m *measurement) seconds(at int64) *float64 {
 	return new(float64(at-m.tally.Origin) / 1e9)
 }
 
-// span returns the start and end of the time in which a step may have made
+// span returns the start and end of the period in which a step may have made
 // requests fail, on the run's clock.
 func (m *measurement) span(s *step) (from, to int64) {
 	from, to = s.openAt-int64(errorLead), m.tally.End
@@ -142,7 +142,8 @@ func (e *engine) fillClients(m *measurement, s *step, event *results.Event) {
 }
 
 // setOutageTimes corrects the start and end of an unplanned outage. The run
-// notices an outage a little late, so the times that clients saw are better.
+// notices an outage a little late, so the clients' timestamps are more
+// accurate.
 func setOutageTimes(event *results.Event) {
 	end := event.AtSeconds + event.Seconds
 	if served := event.Outage.Served; served != nil {

@@ -9,12 +9,11 @@ import (
 	"slotbench/targets"
 )
 
-// The limits for checking that the target's processes still run.
+// The timing of the checks that the target's processes are still running.
 const (
 	guardEvery = 100 * time.Millisecond // time between two checks
-	// awayLimit is the longest time for which a node may be down while it
-	// still owns slots. A Redis cluster needs 15 s to give the slots to a
-	// replica.
+	// awayLimit is how long a node may be down while it still owns slots. A
+	// Redis cluster needs 15 s to give the slots to a replica.
 	awayLimit = time.Minute
 )
 
@@ -34,11 +33,11 @@ type absence struct {
 }
 
 // nodeGuard checks that the processes of nodes on this machine still run. It
-// ignores processes that an event of the run ends.
+// ignores processes that the run's own events terminate.
 type nodeGuard struct {
 	mu      sync.Mutex
 	nodes   map[int]targets.NodeStats // the nodes that must keep running
-	away    map[int]absence           // the nodes that have ended; only watch's goroutine uses the map
+	away    map[int]absence           // the nodes that have ended; used only by the goroutine of g.watch
 	hooks   *absenceHooks             // nil: nobody restarts nodes, so the run ends when a node ends
 	isEnded func(pid int) bool
 }
@@ -53,7 +52,7 @@ func newNodeGuard(nodes []targets.NodeStats, hooks *absenceHooks) *nodeGuard {
 	return g
 }
 
-// expect adds a node that has started to the nodes that must keep running.
+// expect registers a started node as one that must keep running.
 func (g *nodeGuard) expect(i int, node targets.NodeStats) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -84,8 +83,8 @@ func (g *nodeGuard) ended() map[int]targets.NodeStats {
 	return ended
 }
 
-// check returns an error if the run must end, because a node has ended and does
-// not return.
+// check returns an error if the run must end, because a node's process has
+// exited and has not come back.
 func (g *nodeGuard) check(now time.Time) error {
 	for i, node := range g.ended() {
 		if g.hooks == nil {
@@ -108,7 +107,7 @@ func (g *nodeGuard) check(now time.Time) error {
 }
 
 // watch checks the nodes regularly until stop is called. If the run must end,
-// it calls gone once with the reason.
+// it calls gone(err) once, with the reason.
 func (g *nodeGuard) watch(gone func(error)) (stop func()) {
 	return repeat(guardEvery, func() bool {
 		err := g.check(time.Now())

@@ -19,6 +19,6 @@ func TestInterferenceIsNoted(t *testing.T) {
 	}
 	e = &engine{rec: &results.Record{}, planned: planned{steps: []*step{{Event: timeline.Event{Kind: timeline.Save}, outcome: outcome{begun: time.Now()}}}}}
 	if e.checkInterference([]targets.NodeStats{before}, []targets.NodeStats{{Addr: "a:1", ForkedSaves: 2}}); len(e.rec.Checks) != 0 {
-		t.Errorf("a snapshot that the run asked for is a warning: %+v", e.rec.Checks)
+		t.Errorf("got warnings %+v for a snapshot that the run requested; want none", e.rec.Checks)
 	}
 }

@@ -37,7 +37,7 @@ func (e *engine) watchLibrary() *libraryUse {
 	return &libraryUse{driver: driver, stages: results.NewStages(), before: driver.Library(), begun: time.Now()}
 }
 
-// end ends the measurement. u may be nil.
+// end stops the measurement. u may be nil.
 func (u *libraryUse) end() {
 	if u != nil {
 		u.after, u.took = u.driver.Library(), time.Since(u.begun)

@@ -17,10 +17,9 @@ import (
 	"slotbench/workloads"
 )
 
-// The limits for waiting for messages, and for asking for the lag of a consumer
-// group.
+// The settings for awaiting messages and for querying a consumer group's lag.
 const (
-	deliveryPoll  = time.Millisecond // time between two checks whether all messages have arrived
+	deliveryPoll  = time.Millisecond // how often to check whether all messages have arrived
 	maxLagStreams = 256              // with more streams, the lag is not measured
 )
 
@@ -186,8 +185,8 @@ func (e *engine) groupLag(ctx context.Context, group string, receivers [][]strin
 }
 
 // lagOf returns a group's lag from a reply to XINFO GROUPS, which has one word
-// per line. Servers before version 7.0 do not report the lag. Later ones leave
-// the field empty if they can't compute the lag.
+// per line. Servers before version 7.0 do not report the lag. Later versions
+// leave the field empty if they can't compute the lag.
 func lagOf(reply, group string) (lag int64, ok bool) {
 	inGroup := false
 	lines := strings.Split(reply, "\n")

@@ -12,8 +12,9 @@ import (
 	"slotbench/workloads"
 )
 
-// phaseTrace is the kind of the only phase in a replay. The run does not judge
-// whether this phase is steady, since the trace determines its load.
+// phaseTrace is the phase kind used for a replay, which has a single phase. The
+// run does not judge whether this phase is steady, since the trace determines
+// its load.
 const phaseTrace = "trace"
 
 // MeasuredDuration returns the total duration of the measured phases.
@@ -77,11 +78,11 @@ func (e *engine) profiles(phases []workloads.Phase) ([]workloads.Profile, error)
 	return all, nil
 }
 
-// fromPhases says in the record where the rate of a run with phases comes from.
+// fromPhases is the record's RateFrom value for a run with phases.
 const fromPhases = "mean of the phases"
 
 // setMeanRate sets the run's rate to the mean rate of the measured phases. Call
-// it when the capacity is known, since rates may depend on it.
+// it once the capacity is known, since rates may depend on it.
 func (e *engine) setMeanRate() error {
 	profiles, err := e.profiles(e.measuredPhases())
 	if err != nil {
@@ -164,7 +165,7 @@ func (e *engine) sendMeasured(ctx context.Context, m *measurement, load request.
 	begun := time.Now()
 	for i, phase := range phases {
 		// All earlier requests have been answered or abandoned, so none
-		// of them delays this phase. The phase's times count from its
+		// of them delays this phase. The phase's timestamps are relative to its
 		// own start.
 		start := int64(0)
 		if i > 0 {
@@ -201,15 +202,15 @@ func liveOf(r *results.Recorder, ratePerSec float64) live {
 	}
 }
 
-// shifted is a sink that adds the start of a phase to all times of the phase's
-// requests. The times then count from the start of the measurement. A time of 0
-// means that something did not happen, and stays 0.
+// shifted is a sink that adds a phase's start offset to the timestamps of its
+// requests, making them relative to the start of the measurement. A timestamp
+// of 0 means that the request never reached that stage, and stays 0.
 type shifted struct {
 	next  request.Sink
 	start int64
 }
 
-// Record passes the request to the next sink, with shifted times.
+// Record passes the request to the next sink, with shifted timestamps.
 func (s *shifted) Record(worker int, r *request.Request) {
 	r.Due += s.start
 	for _, at := range [...]*int64{&r.Taken, &r.Ready, &r.Written, &r.FirstByte, &r.Done} {
@@ -220,8 +221,8 @@ func (s *shifted) Record(worker int, r *request.Request) {
 	s.next.Record(worker, r)
 }
 
-// joinTallies adds the tally t of a phase to before, the sum of all earlier
-// phases. start is the time when the phase began.
+// joinTallies adds a phase's tally t to the first argument, the sum of all
+// earlier phases. The phase began at offset start.
 func joinTallies(before, t request.Tally, start int64) request.Tally {
 	took, tookBefore := float64(t.DrainEnd-t.Origin), float64(before.DrainEnd-before.Origin)
 	joined := t

@@ -47,7 +47,7 @@ func testPhasedRun(t *testing.T) {
 		t.Fatalf("loads of %v ns, want preload, probe, warm-up and phases: %v", nanos, want)
 	}
 	if len(rec.Phases) != 3 {
-		t.Fatalf("%d phases", len(rec.Phases))
+		t.Fatalf("got %d phases; want 3", len(rec.Phases))
 	}
 	end, requests := 0.0, int64(0)
 	for i, want := range []struct {
@@ -59,7 +59,7 @@ func testPhasedRun(t *testing.T) {
 			t.Errorf("phase %d: %s (%s) at %v/s, want %+v", i, p.Name, p.Kind, p.TargetPerSec, want)
 		}
 		if p.StartSeconds < end || p.EndSeconds <= p.StartSeconds {
-			t.Errorf("phase %d: %v … %v s, the one before ends at %v s", i, p.StartSeconds, p.EndSeconds, end)
+			t.Errorf("phase %d runs from %v to %v s; want a nonempty span after the previous phase's end at %v s", i, p.StartSeconds, p.EndSeconds, end)
 		}
 		if p.Totals.Requests == 0 || p.Offered != p.Totals.Requests || p.Totals.ResponseHDR == "" && p.Totals.Succeeded > 0 {
 			t.Errorf("phase %d: %d offered, %+v", i, p.Offered, p.Totals)
@@ -67,15 +67,17 @@ func testPhasedRun(t *testing.T) {
 		end, requests = p.EndSeconds, requests+p.Totals.Requests
 	}
 	if requests != rec.Totals.Requests {
-		t.Errorf("the phases have %d requests, the whole %d", requests, rec.Totals.Requests)
+		t.Errorf("the phases add up to %d requests; want the run's total of %d", requests, rec.Totals.Requests)
 	}
 }
 
-// TestPhaseBacklogStaysBehind checks that unfinished requests of one phase do
-// not delay the requests of the next phase.
-func TestPhaseBacklogStaysBehind(t *testing.T) { synctest.Test(t, testPhaseBacklogStaysBehind) }
+// TestPhaseBacklogDoesNotCarryOver checks that unfinished requests of one phase
+// do not delay the requests of the next phase.
+func TestPhaseBacklogDoesNotCarryOver(t *testing.T) {
+	synctest.Test(t, testPhaseBacklogDoesNotCarryOver)
+}
 
-func testPhaseBacklogStaysBehind(t *testing.T) {
+func testPhaseBacklogDoesNotCarryOver(t *testing.T) {
 	plan, d := phasedPlan(t, "warmup,for=50ms,rate=20k", "steady,for=300ms,rate=100")
 	plan.Interval = 20 * time.Millisecond
 	d.service = time.Millisecond // the warm-up sends twenty times as many requests as the cluster can serve
@@ -87,7 +89,7 @@ func testPhaseBacklogStaysBehind(t *testing.T) {
 		t.Errorf("the phase begins at %v s, its first interval at %v s", first.StartSeconds, rec.Intervals[0].AtSeconds)
 	}
 	if late := rec.Phases[0].Totals.Response.Min; late > 500_000 {
-		t.Errorf("the shortest response time is %.0f µs: the warm-up's backlog is in it", late)
+		t.Errorf("the shortest response time is %.0f µs; it must not include the warm-up's backlog", late)
 	}
 }
 
@@ -137,10 +139,10 @@ func TestPhasesAreSeeded(t *testing.T) {
 	one, again, other := sentBy(t, 1, texts...), sentBy(t, 1, texts...), sentBy(t, 2, texts...)
 	for stream, digest := range one {
 		if again[stream] != digest {
-			t.Errorf("stream %d sends something else under the same seed", stream)
+			t.Errorf("stream %d sent different requests with the same seed", stream)
 		}
 		if other[stream] == digest {
-			t.Errorf("stream %d sends the same under another seed", stream)
+			t.Errorf("stream %d sent the same requests with a different seed", stream)
 		}
 	}
 }

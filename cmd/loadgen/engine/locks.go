@@ -72,7 +72,7 @@ func (e *engine) lockedKeys() (keys []string) {
 
 // underLock returns a context that ends when the run loses its lock on the
 // cluster, because other programs may then move slots. If the run has no lock,
-// the context only ends with ctx.
+// the context ends only when ctx does.
 func (e *engine) underLock(ctx context.Context) (_ context.Context, stop func()) {
 	if e.locks.cluster == nil {
 		return context.WithCancel(ctx)
@@ -107,7 +107,7 @@ func (e *engine) unlock(ctx context.Context) {
 	defer cancel()
 	for _, l := range []*tend.Lock{e.locks.cluster, e.locks.prefix} {
 		if l != nil {
-			_ = l.Release(ctx, true) // a lock that remains expires by itself
+			_ = l.Release(ctx, true) // if the release fails, the lock expires by itself
 		}
 	}
 	e.locks = locks{}

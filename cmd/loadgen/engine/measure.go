@@ -45,13 +45,13 @@ type measurement struct {
 	before, after snapshot
 	afterErr      error   // set if a node did not answer
 	keys          []int64 // number of keys in each slot at the end; nil: unknown
-	keySource     string  // source of keys
+	keySource     string  // where the counts in m.keys came from
 	runner        *eventRunner
 	census        *workloads.Census
 	traceErr      error // set if the trace could not be read to its end
 	standby       []targets.NodeStats
 	topology      *slot.Topology // the owners of the slots at the end; nil: unknown
-	clients       []faults.Part  // for each node, how its slots served the clients; nil: not recorded
+	clients       []faults.Part  // for each node, the availability of its slots as clients saw it; nil: not recorded
 	sent          digestSum
 	noise         *machine.Watch // finds disturbances on this machine; nil: not watched
 	library       *libraryUse    // nil: the load was not sent through a client library
@@ -87,7 +87,7 @@ func (e *engine) measure(ctx context.Context) error {
 	if err := e.readNodes(ctx, &m.before); err != nil {
 		return fmt.Errorf("before the measurement: %w", err)
 	}
-	m.before.host = machine.ReadUsage() // after the requests to the nodes, so that they do not count
+	m.before.host = machine.ReadUsage() // read after querying the nodes, so that the queries' cost is excluded
 	e.watch.enter(phaseMeasure, e.Duration, e.Requests, liveOf(m.recorder, e.rate))
 	if e.UntilEvents {
 		e.over = new(atomic.Bool)
@@ -154,8 +154,8 @@ func (e *engine) sinksOf(m *measurement, clock *clock) sinks {
 func (e *engine) closeMeasurement(ctx context.Context, m *measurement) {
 	asking, cancel := cleanupWithin(ctx, statsTimeout)
 	defer cancel()
-	// Read the topology first. That adds nodes that were promoted meanwhile
-	// to the cluster, so the statistics then include them.
+	// Read the topology first. That makes newly promoted nodes known, so that
+	// the statistics include them.
 	if topology, err := e.Cluster.Topology(asking); err == nil {
 		e.addNodes(topology)
 		m.topology = topology
@@ -178,8 +178,8 @@ func (e *engine) closeMeasurement(ctx context.Context, m *measurement) {
 }
 
 // newRecorder returns a recorder for one phase. It passes a sample of the
-// requests to sampled. noisy reports when this machine was disturbed; it may be
-// nil.
+// requests to the given sink. The argument noisy, which may be nil, reports
+// when this machine was disturbed.
 func (e *engine) newRecorder(sampled request.Sink, noisy results.Moments) *results.Recorder {
 	names, workers := e.opNames(), e.driver.Workers()
 	if e.fleet != nil {
@@ -201,8 +201,8 @@ func (e *engine) newRecorder(sampled request.Sink, noisy results.Moments) *resul
 }
 
 // sureDeviations is a safety margin, in standard deviations. dueTime assumes that
-// the n-th request is not due earlier than this before its expected time. So it
-// only counts the requests up to that time, and need not sort them.
+// the n-th request is due no earlier than its expected time minus this margin.
+// Requests before that point need only be counted, not sorted.
 const sureDeviations = 10
 
 // dueTime merges the schedules of all streams, and returns the time at which

@@ -16,13 +16,13 @@ import (
 
 // The constants for estimating how much memory a run needs on the servers.
 const (
-	memoryMargin    = 1.25     // safety factor; each part of the estimate differs by at most a fifth from what servers need
+	memoryMargin    = 1.25     // safety factor; each part of the estimate is within 20% of what servers really need
 	connectionBytes = 56 << 10 // buffers of one client connection on a node; measured: 38 to 55 KB
-	placedSamples   = 4096     // number of keys of a family that are used to estimate how the family is spread over the nodes
+	placedSamples   = 4096     // keys sampled per family to estimate its spread over the nodes
 )
 
-// need holds how many bytes a run adds to a node's memory: with the preload, by
-// the growth during the load, and for connection buffers.
+// need is the memory, in bytes, that a run adds to a node: preloaded data,
+// growth during the load, and connection buffers.
 type need struct{ preload, growth, buffers float64 }
 
 func (n need) total() float64 { return memoryMargin * (n.preload + n.growth + n.buffers) }
@@ -50,9 +50,9 @@ func memoryNeed(w *workloads.Workload, t *slot.Topology, requests, seconds float
 	return needs
 }
 
-// growthOf returns how many bytes the operations add to a family of keys. If an
-// operation can add only a limited number of bytes, at most that number counts.
-// Growth without a limit is reduced by what other operations remove.
+// growthOf returns how many bytes the operations add to a family of keys.
+// Bounded growth is clamped to its bound. Unbounded growth is reduced by what
+// other operations remove.
 func growthOf(all []workloads.Growth, requests, seconds float64) float64 {
 	var bounded, most, endless float64
 	for _, g := range all {
@@ -69,8 +69,8 @@ func growthOf(all []workloads.Growth, requests, seconds float64) float64 {
 	return min(bounded, most) + max(0, endless)
 }
 
-// plannedLoad returns the number of requests and the seconds of the run. If the
-// rate is unknown, or if the load has none, the rate counts as 0.
+// plannedLoad returns the run's planned number of requests and its duration in
+// seconds. An unknown or absent rate is treated as 0.
 func (e *engine) plannedLoad() (requests, seconds float64) {
 	seconds = (e.Warmup + e.Duration).Seconds()
 	if e.Requests > 0 && e.Duration == 0 {
@@ -189,7 +189,7 @@ func (e *engine) checkGrowth(ctx context.Context) error {
 }
 
 // watchMemory watches the nodes that hold keys of other users, until stop is
-// called. If a node's memory runs low, it calls full.
+// called. If a node's memory runs low, watchMemory calls full(err).
 func (e *engine) watchMemory(ctx context.Context, full func(error)) (stop func()) {
 	if !e.attached() || e.present == 0 {
 		return func() {}
@@ -198,7 +198,8 @@ func (e *engine) watchMemory(ctx context.Context, full func(error)) (stop func()
 }
 
 // untilMemoryLow returns a context that ends when memory runs low on a node
-// that holds keys of other users. The caller must call end.
+// that holds keys of other users. The caller must call the returned function
+// when done.
 func (e *engine) untilMemoryLow(ctx context.Context) (_ context.Context, end func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	stop := e.watchMemory(ctx, cancel)
@@ -223,9 +224,9 @@ func (e *engine) reportEvictions(ctx context.Context) {
 	})
 }
 
-// evictions calls tell for each node that has evicted keys since the run began.
-// stats may hold more nodes than e.before, because a replica may have taken
-// over.
+// evictions calls the given function for each node that has evicted keys since
+// the run began. stats may hold more nodes than e.before, because a replica may
+// have taken over.
 func (e *engine) evictions(stats []targets.NodeStats, tell func(node targets.NodeStats, keys int64)) {
 	for i := range min(len(stats), len(e.before)) {
 		if evicted := stats[i].Evicted - e.before[i].Evicted; stats[i].Addr != "" && e.before[i].Evicted >= 0 && evicted > 0 {

@@ -17,13 +17,13 @@ func TestGrowthOf(t *testing.T) {
 		all  []workloads.Growth
 		want float64
 	}{
-		"nothing":              {nil, 0},
-		"inserts":              {[]workloads.Growth{{PerRequest: 2, Most: endless, Seconds: endless}}, 2000},
-		"inserts that expire":  {[]workloads.Growth{{PerRequest: 2, Most: endless, Seconds: 1}}, 200},
-		"up to an end":         {[]workloads.Growth{{PerRequest: 2, Most: 300, Seconds: endless}}, 300},
-		"two to the same end":  {[]workloads.Growth{{PerRequest: 2, Most: 300, Seconds: endless}, {PerRequest: 1, Most: 300, Seconds: endless}}, 300},
-		"as much out as in":    {[]workloads.Growth{{PerRequest: 2, Most: endless, Seconds: endless}, {PerRequest: -2, Most: endless, Seconds: endless}}, 0},
-		"more out than was in": {[]workloads.Growth{{PerRequest: -2, Most: endless, Seconds: endless}}, 0},
+		"nothing":                      {nil, 0},
+		"inserts":                      {[]workloads.Growth{{PerRequest: 2, Most: endless, Seconds: endless}}, 2000},
+		"inserts that expire":          {[]workloads.Growth{{PerRequest: 2, Most: endless, Seconds: 1}}, 200},
+		"bounded growth":               {[]workloads.Growth{{PerRequest: 2, Most: 300, Seconds: endless}}, 300},
+		"two operations share a bound": {[]workloads.Growth{{PerRequest: 2, Most: 300, Seconds: endless}, {PerRequest: 1, Most: 300, Seconds: endless}}, 300},
+		"removals equal inserts":       {[]workloads.Growth{{PerRequest: 2, Most: endless, Seconds: endless}, {PerRequest: -2, Most: endless, Seconds: endless}}, 0},
+		"removals exceed inserts":      {[]workloads.Growth{{PerRequest: -2, Most: endless, Seconds: endless}}, 0},
 	} {
 		if got := growthOf(test.all, 1000, 10); got != test.want {
 			t.Errorf("%s: %g, want %g", name, got, test.want)
@@ -50,7 +50,7 @@ func TestMemoryLimitOfANode(t *testing.T) {
 				t.Errorf("%d bytes: %v", test.limit, err)
 			}
 			if c.keys() != 1 {
-				t.Errorf("%d keys", c.keys())
+				t.Errorf("%d keys remain; want only the other user's key", c.keys())
 			}
 		})
 	}
@@ -64,7 +64,7 @@ func TestUnservedSlots(t *testing.T) {
 		c.topology.SetRange(slot.Range{First: 16000, Last: 16383}, slot.NoOwner)
 		plan, _ := fakePlan(t, c)
 		if _, err := Run(t.Context(), *plan); err == nil || !strings.Contains(err.Error(), "slots 16000-16383 ") || c.keys() != 0 {
-			t.Errorf("%v, and %d keys", err, c.keys())
+			t.Errorf("got error %v and %d keys; want a refusal that names the slots, and no keys", err, c.keys())
 		}
 	})
 }

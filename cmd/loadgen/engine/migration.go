@@ -11,8 +11,8 @@ import (
 )
 
 // moveFor moves a step's slots to their destination. If the step has a
-// duration, moveFor then moves them back and forth until that time is over. The
-// slots always end at the destination.
+// duration, moveFor then moves them back and forth until the duration has
+// elapsed. The slots always end at the destination.
 func (s *eventRunner) moveFor(ctx context.Context, step *step, moves []targets.Move) error {
 	before, known := s.e.serverCPU(ctx)
 	defer func() {
@@ -34,12 +34,12 @@ func (s *eventRunner) moveFor(ctx context.Context, step *step, moves []targets.M
 	}
 }
 
-// maxPasses limits how often moveFor moves the slots. Each direction counts.
-// The number is odd, so that the slots end at the destination.
+// maxPasses limits how many passes moveFor makes; a move in either direction is
+// one pass. The number is odd, so that the slots end at the destination.
 const maxPasses = 9_999
 
-// passSeconds returns the median time that one move of all the step's slots
-// took, in either direction.
+// passSeconds returns the median duration of a pass, in which all of the step's
+// slots move in one direction.
 func passSeconds(s *step) float64 {
 	return lists.Median(lists.Map(s.passes, func(pass []targets.Moved) float64 {
 		return movedFor(pass, s.ended.Sub(s.begun)).Seconds()
@@ -61,10 +61,10 @@ func firstStart(moved []targets.Moved) time.Time {
 	return slices.MinFunc(moved, func(a, b targets.Moved) int { return a.Started.Compare(b.Started) }).Started
 }
 
-// movedFor returns the time in which slots moved. It begins when the first slot
-// opens for its migration, and ends when the new owner serves the last slot. It
-// excludes other work, such as counting the keys. If no slot moved, movedFor
-// returns fallback.
+// movedFor returns how long the slots took to move, from when the first slot
+// opens for migration until the new owner serves the last one. It excludes
+// other work, such as counting the keys. If no slot moved, movedFor returns
+// fallback.
 func movedFor(moved []targets.Moved, fallback time.Duration) time.Duration {
 	if len(moved) == 0 {
 		return fallback
@@ -92,7 +92,7 @@ func fillMovePhases(out *results.Migration, moved []targets.Moved) {
 		phase, last := results.MigrationPhase{Name: part.name}, targets.Phase{}
 		for i := range moved {
 			own := part.get(&moved[i].Phases)
-			if own.Began.IsZero() || own == last { // slots that moved together share one set of times
+			if own.Began.IsZero() || own == last { // slots that moved together share the same timestamps
 				continue
 			}
 			if at := millis(own.Began.Sub(opened)); last.Began.IsZero() || at < phase.AtMillis {
@@ -112,8 +112,8 @@ func fillMovePhases(out *results.Migration, moved []targets.Moved) {
 func millis(d time.Duration) float64 { return float64(d) / 1e6 }
 
 // servedMillis returns how long it took from the start of a slot's takeover
-// until its new owner served it. It returns the longest such time of all probed
-// slots, or nil if the probe did not see a takeover.
+// until its new owner served it. It returns the maximum over all probed slots,
+// or nil if the probe did not see a takeover.
 func (p *pauseProbe) servedMillis(moved []targets.Moved) *float64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -131,8 +131,8 @@ func (p *pauseProbe) servedMillis(moved []targets.Moved) *float64 {
 	return longest
 }
 
-// serverCPU returns the total CPU time that all nodes have used. known is false
-// if a node does not report its time.
+// serverCPU returns the total CPU time that all nodes have used. The second
+// result is false if a node does not report its CPU time.
 func (e *engine) serverCPU(ctx context.Context) (total time.Duration, known bool) {
 	ctx, cancel := context.WithTimeout(ctx, statsTimeout)
 	defer cancel()

@@ -32,9 +32,9 @@ func TestMovePhases(t *testing.T) {
 	}
 }
 
-// TestServedByTheNewOwner checks which answers show that a new owner serves a
-// slot. Answers of the old owner do not, and neither do answers to ASKING
-// requests.
+// TestServedByTheNewOwner checks which replies show that a new owner serves a
+// slot. Replies from the old owner do not, and neither do replies to requests
+// sent with ASKING.
 func TestServedByTheNewOwner(t *testing.T) {
 	p := newPauseProbe([]probeTarget{{slot: 7, to: 2}})
 	began := time.Now()
@@ -47,10 +47,10 @@ func TestServedByTheNewOwner(t *testing.T) {
 	record(1, 0)
 	record(2, 1)
 	if got := p.servedMillis(moved); got != nil {
-		t.Errorf("served after %v ms, but only another node or a request after ASK was answered", *got)
+		t.Errorf("servedMillis = %v; want nil, since the only replies came from another node or followed an ASK", *got)
 	}
 	record(2, 0)
 	if got := p.servedMillis(moved); got == nil || *got < 0 {
-		t.Errorf("served after %v ms", got)
+		t.Errorf("servedMillis = %v; want a non-negative value once the new owner has replied", got)
 	}
 }

@@ -39,7 +39,7 @@ func (e *engine) logMoves(t *slot.Topology, moves []targets.Move, stay bool) err
 
 // keepSlots forgets slots that have arrived at a destination where they are to
 // stay, so that nothing returns them. For slots that did not arrive, it
-// restores the entries in before, which are older.
+// restores the earlier entries, which are passed as the first argument.
 func (e *engine) keepSlots(before map[slot.Slot]tend.SlotChange, moves []targets.Move, moved []targets.Moved) {
 	_ = e.Pending.Undo.Note(func(c *tend.RunChanges) { // if this fails, a repair only checks more slots than necessary
 		changes := c.SlotChanges()
@@ -56,7 +56,8 @@ func (e *engine) keepSlots(before map[slot.Slot]tend.SlotChange, moves []targets
 }
 
 // logKeys records that the target holds keys of this run, and their prefix, so
-// that a repair can remove them. The prefix "" means that there are none.
+// that a repair can remove them. An empty prefix means that there are no such
+// keys.
 func (e *engine) logKeys(prefix string) {
 	if err := e.Pending.Undo.Note(func(c *tend.RunChanges) { c.Prefix = prefix }); err != nil {
 		e.warn("%v", err)
@@ -86,8 +87,8 @@ func (e *engine) logFailover(s *step) error {
 	return e.Pending.Undo.Note(func(c *tend.RunChanges) { c.Replaced(node.ID) })
 }
 
-// pendingFailover describes a primary that its replica replaced because the run
-// asked the Sentinels for it. The run must make it the primary again.
+// pendingFailover describes a Sentinel failover that the run requested. The run
+// must make the demoted node the primary again.
 type pendingFailover struct {
 	node   int
 	forget func()
@@ -190,7 +191,7 @@ func (e *engine) failBack(ctx context.Context) {
 	}
 }
 
-// maxFailBacks is the largest number of failovers for which reappoint asks.
+// maxFailBacks is how many failovers reappoint requests at most.
 const maxFailBacks = 2
 
 // reappoint makes a node the primary again. That may take several failovers,
@@ -298,6 +299,6 @@ func (e *engine) checkMoves(ctx context.Context) error {
 	return nil
 }
 
-// maxOpenNamed is the largest number of slots that a note lists. The note is
-// about open slots of other users.
+// maxOpenNamed is the maximum number of slots listed in the note about slots
+// that other users have left open.
 const maxOpenNamed = 8

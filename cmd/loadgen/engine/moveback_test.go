@@ -27,7 +27,7 @@ func TestReappoint(t *testing.T) {
 		c := &promoting{newFakeCluster(3, false), test.promoted}
 		e := &engine{Plan: Plan{Cluster: c}}
 		if err := e.reappoint(t.Context(), c.topology.Nodes[2]); (err != nil) != test.fails {
-			t.Errorf("failovers to %v: %v", test.promoted, err)
+			t.Errorf("reappoint with failovers promoting nodes %v: unexpected result %v", test.promoted, err)
 		}
 	}
 }

@@ -35,7 +35,8 @@ func newMoveModel(t *slot.Topology, about targets.Description) *moveModel {
 	return m
 }
 
-// Node returns the number of the node with the given number, address or id.
+// Node returns the index of the node that name identifies by index, address or
+// ID.
 func (m *moveModel) Node(name string) (int, error) {
 	for i, n := range m.Topology.Nodes {
 		if name == fmt.Sprint(i) || name == n.Addr() && n.Port != 0 || name == n.ID && n.ID != "" {
@@ -64,7 +65,7 @@ func (m *moveModel) liveExcept(excluded ...int) (live []int) {
 	return live
 }
 
-// compareSlots orders two nodes by their numbers of slots.
+// compareSlots orders two nodes by slot count.
 func (m *moveModel) compareSlots(a, b int) int {
 	return cmp.Compare(m.Topology.Slots(a), m.Topology.Slots(b))
 }
@@ -114,8 +115,8 @@ func (m *moveModel) sides(event *timeline.Event) (from, to []int, err error) {
 	return from, to, nil
 }
 
-// named returns a list with the node that an event's from= or to= names, or nil
-// if it names no single node.
+// named resolves an event's from= or to= value to a one-element list. It
+// returns nil if the value does not name a single node.
 func (m *moveModel) named(name string) ([]int, error) {
 	if name == "" || name == timeline.All {
 		return nil, nil
@@ -255,7 +256,7 @@ func planFile(r io.Reader, m *moveModel) ([]targets.Move, error) {
 	return moves, nil
 }
 
-// planNode returns the model's number of a plan's node. i is the node's
+// planNode maps a node of a plan to its index in the model. i is the node's
 // position in the plan.
 func (m *moveModel) planNode(i int, id, addr string) (int, error) {
 	for n, node := range m.Topology.Nodes {

@@ -12,7 +12,7 @@ import (
 )
 
 // TestMovesMatchPlanMoves checks that a migration without a source and a
-// destination is planned as targets.PlanMoves does.
+// destination gets the same moves as from targets.PlanMoves.
 func TestMovesMatchPlanMoves(t *testing.T) {
 	for _, nodes := range []int{2, 3, 5} {
 		topology := slot.Even(slot.DefaultCount, make([]slot.Node, nodes))
@@ -36,15 +36,15 @@ func TestMovesToAllSpreadEvenly(t *testing.T) {
 	m.Apply(moves)
 	for n := range 3 {
 		if slots := m.Topology.Slots(n); slots < 5461 || slots > 5462 {
-			t.Errorf("node %d owns %d slots", n, slots)
+			t.Errorf("node %d owns %d slots; want 5461 or 5462", n, slots)
 		}
 	}
 	if m.Topology.Slots(3) != 0 {
-		t.Errorf("node 3 keeps %d slots", m.Topology.Slots(3))
+		t.Errorf("node 3 still owns %d slots; want 0", m.Topology.Slots(3))
 	}
 }
 
-func TestPlanFaults(t *testing.T) {
+func TestPlanFileErrors(t *testing.T) {
 	m := newMoveModel(slot.Even(slot.DefaultCount, []slot.Node{{ID: "0"}, {ID: "1"}, {ID: "2"}}), targets.Description{})
 	for text, want := range map[string]string{
 		"{":                         "unexpected end",
@@ -99,7 +99,7 @@ func TestMovesTogether(t *testing.T) {
 			}
 		}
 		if event.AllSlots && len(to) != 2 {
-			t.Errorf("%+v: all go to one node", event)
+			t.Errorf("%+v: slots were not spread over both remaining nodes", event)
 		}
 	}
 }

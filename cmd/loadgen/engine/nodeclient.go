@@ -113,8 +113,8 @@ func (v *nodeValues) Get(ctx context.Context, node int, keys []string) ([]Value,
 	for i, key := range keys {
 		answers[i] = pipeline.Get(ctx, key)
 	}
-	// Exec returns the first error in any answer. Only an error of another
-	// kind means that the node could not be asked.
+	// Exec also returns error replies to single commands. Only an error that is
+	// not a reply means that the node could not be reached.
 	if _, err := pipeline.Exec(ctx); err != nil && !isReply(err) {
 		return nil, fmt.Errorf("node %s: %w", v.clients[node].Options().Addr, err)
 	}
@@ -124,7 +124,7 @@ func (v *nodeValues) Get(ctx context.Context, node int, keys []string) ([]Value,
 		switch {
 		case errors.Is(err, redis.Nil):
 		case err != nil && strings.HasPrefix(err.Error(), "WRONGTYPE"):
-			values[i] = Value{Present: true} // the key exists, but holds another type than a string
+			values[i] = Value{Present: true} // the key exists, but is not a string
 		case err != nil:
 			values[i].Err = err
 		default:

@@ -8,7 +8,7 @@ import (
 	"slotbench/targets"
 )
 
-// watchNoise starts a Watch that finds disturbances by other users of this
+// watchNoise starts a Watch that detects interference from other users of this
 // machine's CPUs, if the plan asks for it. It returns nil if other machines
 // send the load. If several systems take turns, it also returns nil, since a
 // common Watch then serves all of them.
@@ -40,8 +40,8 @@ func serverProcesses(all ...[]targets.NodeStats) (servers []int) {
 	return servers
 }
 
-// startNoiseClock returns a function that sets the start of the load for the
-// Watch. start is the time from the start of the measurement until this load.
+// startNoiseClock returns a function that tells the Watch when the load began.
+// The argument is this load's offset from the start of the measurement.
 func (m *measurement) startNoiseClock(start int64) func(origin time.Time) {
 	if m.noise == nil {
 		return nil
@@ -64,9 +64,10 @@ func (e *engine) fillNoise(m *measurement) {
 	e.rec.Undisturbed.Share = share
 }
 
-// moments returns the recorder's source of disturbed times, or nil if there is
-// none. w is the run's own Watch, which may be nil. A closed loop in turns has
-// none: it keeps the CPUs busy itself, and its latencies are mostly queueing.
+// moments returns the source that tells the recorder when the machine was
+// disturbed, or nil if there is none. w is the run's own Watch, which may be
+// nil. A closed loop that runs in turns has no such source: it keeps the CPUs
+// busy itself, and its latencies are mostly queueing.
 func (e *engine) moments(w *machine.Watch) results.Moments {
 	switch {
 	case w != nil:

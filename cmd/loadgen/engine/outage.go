@@ -13,12 +13,12 @@ import (
 	"slotbench/targets"
 )
 
-// askAwayLimit is the time limit for asking the nodes whether a node that was
-// down answers again.
+// askAwayLimit is the timeout for checking whether a node that was down is
+// back.
 const askAwayLimit = 2 * time.Second
 
-// absenceHooks returns the callbacks for nodes of an attached target that end
-// or return. With them, the run can continue while a node is down.
+// absenceHooks returns the callbacks that handle a node of an attached target
+// exiting or coming back. With them, the run can continue while a node is down.
 func (e *engine) absenceHooks(ctx context.Context) *absenceHooks {
 	return &absenceHooks{
 		ask: func(node int) targets.NodeStats {
@@ -56,7 +56,7 @@ func (e *engine) servedByOthers(ctx context.Context, node int) bool {
 // or requests to its slots have failed for a while.
 func (e *engine) nodeAway(node int, at time.Time, processEnded bool) {
 	e.downMu.Lock()
-	if e.runner == nil && !processEnded { // requests only failed at the end of the load, which is no outage
+	if e.runner == nil && !processEnded { // requests failed only at the end of the load, which is not an outage
 		e.downMu.Unlock()
 		return
 	}
@@ -114,8 +114,8 @@ func (e *engine) allOutages() []*step {
 }
 
 // endOutage records that a node's slots are served again, by this node or
-// another. The recorder keeps separate results for the outage. They include a
-// short time after its end, since some requests still wait for a connection.
+// another. The recorder keeps separate results for the outage. These extend a
+// little past its end, since some requests still wait for a connection.
 func (e *engine) endOutage(outage *step, at time.Time) {
 	e.downMu.Lock()
 	defer e.downMu.Unlock()
@@ -134,8 +134,8 @@ func (e *engine) endOutage(outage *step, at time.Time) {
 	}
 }
 
-// setRunner sets the eventRunner of the measurement to which new outages
-// belong. It is nil while there is no measurement.
+// setRunner sets the eventRunner that new outages are attributed to. s is nil
+// outside the measurement.
 func (e *engine) setRunner(s *eventRunner) {
 	e.downMu.Lock()
 	defer e.downMu.Unlock()
@@ -198,15 +198,15 @@ func (s *step) describeEnd(end time.Time) string {
 	return back
 }
 
-// The limits for detecting outages by the run's own requests. If the cause is
-// on another machine, only failing requests may show an outage.
+// The limits for detecting outages from the run's own requests. If the cause is
+// on another machine, failing requests may be the only sign of an outage.
 const (
 	clientsEvery = 50 * time.Millisecond
-	// unservedLeast is the time without a successful request after which a
-	// node counts as down.
+	// unservedLeast is how long a node must go without a successful request to
+	// count as down.
 	unservedLeast = 300 * time.Millisecond
 	// The recorder keeps separate results for a limited number of windows,
-	// such as the time of an event. maxAlarms is the number of windows that
+	// such as the period of an event. maxAlarms is the number of windows that
 	// failing requests may open. The others are left for events.
 	maxAlarms = 8
 )
@@ -229,8 +229,9 @@ func (e *engine) watchesClients() bool {
 }
 
 // requestsFail opens a window for a possible outage. A worker calls it when a
-// request fails after a time without failures. The window must cover the whole
-// outage, so it can't wait for other checks, which notice an outage later.
+// request fails after a period without failures. The window must cover the
+// whole outage, so it can't wait for other checks, which notice an outage
+// later.
 func (s *eventRunner) requestsFail(due, done int64) {
 	if s.expected.Load() > 0 || s.alarms.Add(1) > maxAlarms {
 		return

@@ -76,7 +76,7 @@ func TestGuardOfNodesThatComeBack(t *testing.T) {
 	}
 	a.stats = []targets.NodeStats{{Addr: "a:1", PID: 1}, {Addr: "b:2", PID: 3}}
 	if err := look(awayLimit); err != nil {
-		t.Fatal("after a return in time:", err)
+		t.Fatal("check failed although the node came back in time:", err)
 	}
 	a.ended[3] = true // the new process is also watched
 	a.stats = a.stats[:1]
@@ -85,11 +85,11 @@ func TestGuardOfNodesThatComeBack(t *testing.T) {
 	}
 	a.owns = false // a replica now owns the node's slots
 	if err := look(2 * awayLimit); err != nil {
-		t.Error("although a replica serves the slots:", err)
+		t.Error("check failed although a replica serves the slots:", err)
 	}
 	a.owns = true
 	if err := look(0); err == nil || !strings.Contains(err.Error(), "b:2") {
-		t.Errorf("with slots that nobody serves: %v", err)
+		t.Errorf("check = %v; want an error naming b:2, whose slots are unserved", err)
 	}
 	if got := strings.Join(a.told, ", "); got != "ended b, back b, ended b" {
 		t.Error(got)
@@ -134,7 +134,7 @@ func TestOutageIsAnEvent(t *testing.T) {
 	e.noteOutages(base.Add(12 * time.Second))
 
 	if len(e.rec.Events) != 1 {
-		t.Fatalf("%d events, want that of the measurement: %+v", len(e.rec.Events), e.rec.Events)
+		t.Fatalf("got %d events; want only the outage during the measurement: %+v", len(e.rec.Events), e.rec.Events)
 	}
 	event := e.rec.Events[0]
 	if event.AtSeconds != 2 || event.Seconds != 3 || event.Target != e.topology.Nodes[1].Addr() || event.ToBeExpected {
@@ -154,7 +154,7 @@ func TestOutageIsAnEvent(t *testing.T) {
 		t.Errorf("%+v", v)
 	}
 	if e.isDown(1) || !e.hasBeenDown(1) || !e.isDown(2) {
-		t.Error("node 1 is back and node 2 away, but the engine says otherwise")
+		t.Error("wrong node states; want node 1 up again after an outage and node 2 down")
 	}
 }
 
@@ -163,7 +163,7 @@ type faultyDriver struct{ request.Driver }
 
 func (faultyDriver) Fault() error { return errors.New("it hangs") }
 
-// TestFaultyDriverIsNoOutage lets requests fail because of the driver, while
+// TestFaultyDriverIsNoOutage makes requests fail because of the driver, while
 // the process of another node really ends. Only the latter is an outage.
 func TestFaultyDriverIsNoOutage(t *testing.T) {
 	e, m, base := measuring(newFakeCluster(3, false))
@@ -183,7 +183,7 @@ func TestServedByOthers(t *testing.T) {
 	e, _, _ := measuring(cluster)
 	e.topology = cluster.topology.Clone()
 	if e.servedByOthers(t.Context(), 0) {
-		t.Error("node 0 serves its slots itself")
+		t.Error("servedByOthers = true although node 0 still owns its slots")
 	}
 	for s := range int(e.topology.Count()) {
 		if e.topology.Owner(slot.Slot(s)) == 0 {
@@ -191,6 +191,6 @@ func TestServedByOthers(t *testing.T) {
 		}
 	}
 	if !e.servedByOthers(t.Context(), 0) {
-		t.Error("node 1 serves the slots of node 0")
+		t.Error("servedByOthers = false although node 1 has taken over node 0's slots")
 	}
 }

@@ -54,8 +54,8 @@ func (e *engine) planPartition(m *moveModel, s *step) error {
 	return nil
 }
 
-// partition cuts nodes off from the others. It reconnects them after the step's
-// time, or at the end of the load if that comes first. Then it waits until the
+// partition cuts nodes off from the others. It reconnects them after step.For,
+// or at the end of the load if that comes first. Then it waits until the
 // cluster works again and has as many replicas in sync as before. Until then,
 // writes that wait for replicas fail.
 func (s *eventRunner) partition(ctx context.Context, step *step) error {
@@ -159,8 +159,8 @@ func (s *splits) RecordBatch(worker int, b *request.Batch) {
 	}
 }
 
-// sum returns the number of writes that split has counted, and the time of the
-// last one. Call it only when no worker records any more.
+// sum returns the number of writes counted, and the timestamp of the last one.
+// Call it only after all workers have stopped recording.
 func (s *split) sum() (writes, last int64) {
 	for i := range s.shards {
 		writes += s.shards[i].writes
