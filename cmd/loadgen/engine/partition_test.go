@@ -42,7 +42,7 @@ func TestSidesOfAPartition(t *testing.T) {
 	}
 	e := &engine{system: system{about: targets.Description{Product: "redis", Mode: "cluster"}, topology: slot.Even(slot.DefaultCount, nodes)}}
 	if err := e.planStep(newMoveModel(e.topology, e.about), &step{Event: events(t, "at=1s partition nodes=0 for=1s")[0]}); err == nil || !strings.Contains(err.Error(), "cannot cut nodes off") {
-		t.Errorf("a target whose nodes reach each other directly: %v", err)
+		t.Errorf("partitioning nodes that connect to each other directly: got %v, want a refusal", err)
 	}
 }
 
@@ -67,7 +67,7 @@ func TestSplitWrites(t *testing.T) {
 	sink.current.Store(nil)
 	write(0, 1, 30, 31, request.OK, true) // after the partition
 	if writes, last := now.sum(); writes != 2 || last != 20 {
-		t.Errorf("%d writes, the last at %d", writes, last)
+		t.Errorf("got %d writes, the last at %d; want 2, the last at 20", writes, last)
 	}
 }
 
@@ -99,7 +99,7 @@ func TestWritesWaitForReplicas(t *testing.T) {
 			t.Fatalf("request %d: %q, want %q", i, r.Frame, want.frame)
 		}
 		if want.answers == 0 && r.Form != nil || want.answers > 0 && (r.Form.Answers != want.answers || r.Form.Replicas != 2) {
-			t.Errorf("request %d: form %+v", i, r.Form)
+			t.Errorf("request %d has the wrong form: %+v", i, r.Form)
 		}
 	}
 	if transaction.Answers != 4 || s.Next(new(request.Request)) {

@@ -24,7 +24,7 @@ import (
 
 // The limits for collecting examples of a run's commands.
 const (
-	permitRequests = 2000     // number of requests of a source that are searched for new commands
+	permitRequests = 2000     // how many requests from each source are searched for new commands
 	permitBytes    = 64 << 10 // longer requests are skipped
 )
 
@@ -34,9 +34,9 @@ const (
 //
 // It queues the commands after MULTI, and then discards them. The server checks
 // the permissions when it queues a command. If the user may not use MULTI,
-// CheckPermissions runs the commands on keys that nobody uses. prefix is the
-// prefix of the run's keys. removes reports whether the run removes its keys at
-// its end.
+// CheckPermissions runs the commands on keys that nobody uses. The run's keys
+// begin with prefix. The removes argument says whether the run removes its keys
+// when it ends.
 func CheckPermissions(ctx context.Context, access targets.Access, t *slot.Topology, prefix string, commands [][]any, removes bool) error {
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
@@ -64,7 +64,7 @@ type missing struct {
 	prefix         string // prefix of the run's keys
 	commands       []string
 	keys, channels bool
-	here           bool // the node that was asked last lacks a permission
+	here           bool // a permission is missing on the node checked last
 }
 
 // ask checks the permissions on one node, and adds the missing ones.
@@ -141,8 +141,8 @@ const (
 )
 
 // lackOf returns the kind of permission that an error reports as missing. It
-// searches for whole phrases, because a user's name may contain the single
-// words.
+// searches for whole phrases, because the individual words may occur in a user
+// name.
 func lackOf(err error) lack {
 	switch text := fmt.Sprint(err); {
 	case err == nil || !strings.HasPrefix(text, "NOPERM"):
@@ -168,7 +168,7 @@ func (m *missing) add(command []any, err error) {
 		return
 	}
 	name := strings.ToLower(fmt.Sprint(command[0]))
-	if name == "script" || name == "xgroup" { // of these commands, the run needs only one subcommand
+	if name == "script" || name == "xgroup" { // the run needs only one subcommand of each
 		name += "|" + strings.ToLower(fmt.Sprint(command[1]))
 	}
 	if !slices.Contains(m.commands, name) {
@@ -243,7 +243,7 @@ func SampleCommands(w *workloads.Workload) [][]any {
 	return all
 }
 
-// sample calls add with the commands of the first requests of a source.
+// sample calls add with each command in the source's first requests.
 func sample(source request.Source, add func(words ...any)) {
 	var r request.Request
 	var reader resp.CommandReader
@@ -303,8 +303,8 @@ func sendWithUnusedKeys(ctx context.Context, client *redis.Conn, commands [][]an
 	return answers, nil
 }
 
-// do sends a command. answered is the error with which the server answered, and
-// err any other error.
+// do sends a command. It returns the server's error reply as answered, and any
+// other error as err.
 func do(ctx context.Context, client *redis.Conn, command []any) (answered, err error) {
 	err = client.Do(ctx, command...).Err()
 	if isReply(err) {

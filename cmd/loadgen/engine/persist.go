@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	persistPoll  = 50 * time.Millisecond // time between two checks whether the node has finished writing
-	persistLimit = 10 * time.Minute      // longest time for which a node may write
+	persistPoll  = 50 * time.Millisecond // interval for polling whether the node has finished writing
+	persistLimit = 10 * time.Minute      // how long a node may take to write its data
 )
 
 // persistence describes a command that makes a server write its data to disk.

@@ -79,7 +79,7 @@ func TestASnapshotThatNeverEnds(t *testing.T) {
 		plan := eventPlan(t, c, "at=500ms save node=1")
 		plan.Cluster = &writer{fakeCluster: c, takes: 1000 * time.Hour}
 		if e := mustRun(t, t.Context(), plan).Events[0]; !strings.Contains(e.Error, persistLimit.String()) {
-			t.Errorf("%+v", e)
+			t.Errorf("got %+v, want an error that mentions the time limit", e)
 		}
 	})
 }

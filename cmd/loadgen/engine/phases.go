@@ -15,9 +15,9 @@ import (
 	"slotbench/workloads"
 )
 
-// The connections of the preload and the requests in flight on each. There are
-// enough requests to keep a server busy, but few enough connections to open
-// them all at once.
+// The number of connections in the preload, and of requests in flight on each.
+// There are enough requests to keep a server busy, but few enough connections
+// to open them all at once.
 const (
 	preloadConnections = 16
 	preloadPipeline    = 32
@@ -107,10 +107,10 @@ func (e *engine) probe(ctx context.Context) error {
 }
 
 // offeredShare returns the share of the measured capacity that the run offers,
-// and a text for the record that says so. The share is small if the servers and
-// the load generator have more busy threads than CPUs. At half of the capacity,
-// the load generator would then have to wait for a CPU, and its own delays
-// would determine the p99 latency.
+// and a description of that share for the record. The share is small if the
+// servers and the load generator have more busy threads than CPUs. At half of
+// the capacity, the load generator would then have to wait for a CPU, and its
+// own delays would determine the p99 latency.
 func (e *engine) offeredShare() (share float64, from string) {
 	if env := e.rec.Environment; env.SharedHost && env.CPUs < len(e.topology.Nodes)+e.Threads {
 		return CrowdedShare, fromCrowdedProbe
@@ -118,7 +118,8 @@ func (e *engine) offeredShare() (share float64, from string) {
 	return ProbeShare, fromProbe
 }
 
-// These texts say in the record how the rate follows from the capacity probe.
+// These texts explain in the record how the rate was derived from the capacity
+// probe.
 const (
 	fromProbe        = "half of the probe"
 	fromCrowdedProbe = "a twentieth of the probe, since loadgen and the servers share few CPUs"
@@ -140,8 +141,8 @@ func (e *engine) warmUp(ctx context.Context) error {
 	return err
 }
 
-// load returns the run's load, for which no end is set yet. first is the number
-// of its first stream.
+// load returns the run's load, with no end set yet. Its streams are numbered
+// starting at first.
 func (e *engine) load(first int) request.Load {
 	if e.Closed() {
 		return e.loadOf(recipe{First: first, Streams: e.Connections}, e.Connections, e.Pipeline)
@@ -208,7 +209,7 @@ func (e *engine) send(ctx context.Context, load request.Load, sink request.Sink)
 func (e *engine) sink(own request.Sink) request.Sink {
 	var all sinks
 	if e.digest != nil {
-		all = append(all, e.digest) // the digest must come first, because a later sink changes the times
+		all = append(all, e.digest) // the digest must come first, because a later sink changes the timestamps
 	}
 	if several, ok := own.(sinks); ok {
 		all = append(all, several...)

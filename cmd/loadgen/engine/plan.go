@@ -65,8 +65,8 @@ const (
 	DriverGoRedis = results.DriverGoRedis
 )
 
-// Config holds the settings of a run. Connections, Requests and Rate count for
-// the whole run, not for each thread or node. DefaultConfig sets all defaults;
+// Config holds the settings of a run. Connections, Requests and Rate are totals
+// for the whole run, not per thread or node. DefaultConfig sets all defaults;
 // Run adds none.
 type Config struct {
 	Rate        float64           // requests a second; RateProbe: half of the measured capacity; 0: closed loop
@@ -79,7 +79,7 @@ type Config struct {
 	Extends     bool              // the run may take longer than Duration, if events need that
 	Warmup      time.Duration     // duration of the warm-up; 0: none
 	Replays     bool              // the load is the Trace of the Plan, which ends by itself
-	Phases      []workloads.Phase // phases with their own rates, whose total time is Duration; empty: one steady measurement
+	Phases      []workloads.Phase // phases with their own rates, whose durations add up to Duration; empty: one steady measurement
 	Probe       time.Duration     // duration of the capacity probe
 	Drain       time.Duration     // longest time to wait for the last answers
 	Interval    time.Duration     // length of an interval in the time series
@@ -91,20 +91,20 @@ type Config struct {
 	Seed        uint64
 	AllowData   bool // run even if the target already holds keys
 	Keep        bool // leave the run's keys on an attached target
-	// PauseProbe is the time between two probes of a slot near an event. 0
-	// chooses the shortest time at which the probes remain a small share of
-	// the load. NoPauseProbes disables the probes.
+	// PauseProbe is the interval between probes of a slot around the time
+	// of an event. 0 chooses the shortest interval at which the probes
+	// remain a small share of the load. NoPauseProbes disables the probes.
 	PauseProbe time.Duration
 	ServerCPUs string
 	ServerArgs []string // the user's options for the servers that the run launches
 	ClientCPUs string
-	// WaitReplicas makes every write wait until this number of replicas has
-	// received it, but at most for WaitLimit. 0 means that writes do not
-	// wait.
+	// WaitReplicas makes every write wait until this number of replicas
+	// have received it, but no longer than WaitLimit. 0 means that writes
+	// do not wait.
 	WaitReplicas int
 	WaitLimit    time.Duration
 	// FillMisses makes clients SET a key after a GET that did not find it,
-	// as applications do that use a cache.
+	// like an application that uses a cache.
 	FillMisses bool
 }
 
@@ -248,8 +248,8 @@ type Plan struct {
 	// Watch, if not nil, is called regularly with the run's state, for
 	// example to print the progress. There is only one call at a time.
 	Watch func(State)
-	// Warn, if not nil, is called before the load with a warning about a
-	// result that the run will not be able to measure.
+	// Warn, if not nil, is called before the load to warn that the run will
+	// be unable to measure something.
 	Warn func(text string)
 	// Tell, if not nil, is called with a message when the run does
 	// something other than sending its load.
@@ -257,9 +257,9 @@ type Plan struct {
 	// Seat, if not nil, makes this run send its load in turns with other
 	// runs.
 	Seat *Seat
-	// Calibration, if not nil, returns the calibration for the
-	// configuration own, and the path of its file. It returns nil if there
-	// is none.
+	// Calibration, if not nil, returns the calibration that matches the
+	// run's configuration (the argument own), and the path of its file. It
+	// returns nil if there is none.
 	Calibration func(own *results.CalibrationFile) (c *results.CalibrationFile, path string)
 	// WatchNoise, if not nil, starts a Watch that finds disturbances by
 	// other users of this machine's CPUs, as machine.StartWatch does.

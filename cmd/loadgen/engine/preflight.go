@@ -205,12 +205,12 @@ func (e *engine) newRecord() *results.Record {
 // specMap converts a workload's spec to the form that the record uses.
 func specMap(spec any) (fields map[string]any) {
 	if err := json.Unmarshal(mustJSON(spec), &fields); err != nil {
-		panic("engine: a workload's spec is no JSON object: " + err.Error())
+		panic("engine: a workload's spec is not a JSON object: " + err.Error())
 	}
 	return fields
 }
 
-// mustJSON encodes a value whose type always allows that.
+// mustJSON encodes a value as JSON. It panics if that fails.
 func mustJSON(value any) []byte {
 	text, err := json.Marshal(value)
 	if err != nil {

@@ -27,7 +27,7 @@ const (
 	// 1 ms and four slots, the probes use 3 % of one CPU on a server that
 	// handles 120,000 operations per second of CPU time.
 	shortestInterval = time.Millisecond
-	// longestInterval is the longest interval with which several slots are
+	// longestInterval is the longest interval used when several slots are
 	// probed. If the load's rate requires a longer one, fewer slots are
 	// probed instead.
 	longestInterval = 4 * time.Millisecond
@@ -47,9 +47,9 @@ type pace struct {
 func (p pace) resolution() time.Duration { return 2 * p.interval }
 
 // paceFor returns the pace of the probes during a load. ratePerSec is the rate
-// of the load, or 0 for a closed loop. asked is the interval that the user
-// wants. If it is 0, paceFor chooses as many slots and as short an interval as
-// probeShare allows.
+// of the load, or 0 for a closed loop. The argument asked is the user's choice
+// of interval. If it is 0, paceFor chooses as many slots and as short an
+// interval as probeShare allows.
 func paceFor(asked time.Duration, ratePerSec float64) pace {
 	switch {
 	case asked > 0:
@@ -71,8 +71,8 @@ type probeTarget struct {
 }
 
 // probeTargets chooses the slots to probe, at most limit of them, and a key
-// with the given prefix in each. It takes the first slot of the moves, and
-// others at equal distances in the list.
+// with the given prefix in each. The slots are evenly spaced in moves, starting
+// with the first.
 func probeTargets(moves []targets.Move, limit int, prefix string) []probeTarget {
 	n := min(limit, len(moves))
 	picked := make([]probeTarget, n)
@@ -148,7 +148,7 @@ func (s *probeSource) Next(r *request.Request) bool {
 	return true
 }
 
-// evenSchedule is a schedule with equal distances between requests.
+// evenSchedule is a schedule with evenly spaced requests.
 type evenSchedule struct{ next, step int64 }
 
 // Next returns the time when the next request is due.
@@ -177,9 +177,9 @@ func (s *probeRemover) Next(r *request.Request) bool {
 // gap measures the longest time without a successful request to one slot. Its
 // requests must be added in the order in which they ended.
 //
-// The time before the first success begins when the first request is due. So it
-// counts in full if the slot does not answer from the start. The time after the
-// last success ends with the last failed request.
+// The first gap begins when the first request is due, so it counts in full even
+// if the slot is unresponsive from the start. A gap after the last success ends
+// with the last failed request.
 type gap struct {
 	since     int64 // end of the latest successful request; before the first success, the time when the first request was due
 	longest   int64
@@ -249,7 +249,7 @@ func (p *pauseProbe) Record(_ int, r *request.Request) {
 	}
 	p.requests++
 	success := r.Status.Succeeded()
-	if !success && r.Status != request.Unsent { // the end of the probe left this request unsent, so it did not fail
+	if !success && r.Status != request.Unsent { // a request still unsent when the probe ends is not a failure
 		p.failures++
 	}
 	if s := &p.owners[i]; success && s.first.IsZero() && int(r.Node) == s.node && r.Ask == 0 {
@@ -263,7 +263,7 @@ func (p *pauseProbe) Record(_ int, r *request.Request) {
 }
 
 // served reports whether every probed slot has served both a read and a write
-// that were due later than the time after.
+// that were due after the given timestamp.
 func (p *pauseProbe) served(after int64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -275,8 +275,8 @@ func (p *pauseProbe) served(after int64) bool {
 	return true
 }
 
-// longestMillis returns the longest pause of all probed slots. It returns nil
-// if p is nil, or if no request of the probe has ended.
+// longestMillis returns the longest pause of any probed slot. It returns nil if
+// p is nil, or if no request of the probe has ended.
 func (p *pauseProbe) longestMillis() *float64 {
 	if p == nil || p.requests == 0 {
 		return nil

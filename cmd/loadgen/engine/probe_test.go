@@ -20,16 +20,16 @@ func TestGap(t *testing.T) {
 		notes []note
 		want  int64
 	}{
-		"nothing":                      {nil, 0},
-		"steady":                       {[]note{{0, 1, true}, {10, 11, true}, {20, 21, true}}, 10},
-		"first request stalls":         {[]note{{0, 500, true}, {10, 501, true}}, 500},
-		"whole stall, due by due":      {[]note{{0, 1, true}, {10, 1001, true}, {20, 1002, true}, {30, 1003, true}}, 1000},
-		"failures do not end it":       {[]note{{0, 1, true}, {10, 11, false}, {20, 21, false}, {30, 31, true}}, 30},
-		"failing to the end":           {[]note{{0, 1, true}, {10, 11, false}, {20, 400, false}}, 399},
-		"never a success":              {[]note{{5, 6, false}, {15, 95, false}}, 90},
-		"an earlier end is ignored":    {[]note{{0, 50, true}, {1, 40, true}, {60, 61, true}}, 50},
-		"the longest counts, not last": {[]note{{0, 1, true}, {10, 200, true}, {210, 211, true}}, 199},
-		"the gap before a late answer": {[]note{{0, 1, true}, {10, 31, true}}, 30},
+		"no requests":                    {nil, 0},
+		"steady":                         {[]note{{0, 1, true}, {10, 11, true}, {20, 21, true}}, 10},
+		"first request stalls":           {[]note{{0, 500, true}, {10, 501, true}}, 500},
+		"requests queue up in a stall":   {[]note{{0, 1, true}, {10, 1001, true}, {20, 1002, true}, {30, 1003, true}}, 1000},
+		"failures do not end a gap":      {[]note{{0, 1, true}, {10, 11, false}, {20, 21, false}, {30, 31, true}}, 30},
+		"failing to the end":             {[]note{{0, 1, true}, {10, 11, false}, {20, 400, false}}, 399},
+		"never a success":                {[]note{{5, 6, false}, {15, 95, false}}, 90},
+		"an earlier end is ignored":      {[]note{{0, 50, true}, {1, 40, true}, {60, 61, true}}, 50},
+		"longest gap wins, not the last": {[]note{{0, 1, true}, {10, 200, true}, {210, 211, true}}, 199},
+		"the gap before a late answer":   {[]note{{0, 1, true}, {10, 31, true}}, 30},
 	} {
 		var g gap
 		for _, n := range test.notes {
@@ -61,7 +61,7 @@ func TestPauseOfWrites(t *testing.T) {
 		t.Errorf("pause of %g ms, want 42", got)
 	}
 	if p.requests != 200 || p.failures != 0 {
-		t.Errorf("%d requests, %d failures", p.requests, p.failures)
+		t.Errorf("got %d requests and %d failures, want 200 and 0", p.requests, p.failures)
 	}
 }
 
@@ -78,7 +78,7 @@ func TestProbeTargets(t *testing.T) {
 		seen := map[slot.Slot]bool{}
 		for _, target := range picked {
 			if slot.Of([]byte(target.key)) != target.slot || seen[target.slot] {
-				t.Errorf("%d moves: key %q, slot %d", n, target.key, target.slot)
+				t.Errorf("%d moves: key %q is not in slot %d, or that slot was picked twice", n, target.key, target.slot)
 			}
 			seen[target.slot] = true
 		}
@@ -106,11 +106,11 @@ func TestProbeRemover(t *testing.T) {
 	var r request.Request
 	for _, want := range []string{"a", "bb"} {
 		if !source.Next(&r) || string(r.Key()) != want || r.Slot != slot.Of([]byte(want)) {
-			t.Fatalf("key %q of %q, want %q", r.Key(), r.Frame, want)
+			t.Fatalf("got key %q in frame %q, want %q", r.Key(), r.Frame, want)
 		}
 	}
 	if source.Next(&r) {
-		t.Fatal("a third request of two keys")
+		t.Fatal("got a third request for only two keys")
 	}
 }
 
@@ -128,8 +128,8 @@ func TestManyProbesAreNoted(t *testing.T) {
 	}
 }
 
-// TestPaceFollowsTheRate checks that the probes send only a small share of a
-// low rate, and measure as finely as possible at a high rate.
+// TestPaceFollowsTheRate checks that the probes remain a small share of the
+// load at low rates, and use the finest resolution at high rates.
 func TestPaceFollowsTheRate(t *testing.T) {
 	for rate, want := range map[float64]pace{
 		0:       {4, time.Millisecond},
@@ -142,10 +142,10 @@ func TestPaceFollowsTheRate(t *testing.T) {
 			t.Errorf("%g/s: %+v, want %+v", rate, got, want)
 		}
 		if sent := float64(got.slots) / got.interval.Seconds(); rate > 0 && sent > 1.001*probeShare*rate {
-			t.Errorf("%g/s: the probes send %g/s", rate, sent)
+			t.Errorf("load of %g/s: the probes send %g/s, which exceeds probeShare", rate, sent)
 		}
 	}
 	if got := paceFor(2*time.Millisecond, 300); got != (pace{4, 2 * time.Millisecond}) {
-		t.Errorf("with a given interval of 2 ms: %+v", got)
+		t.Errorf("with an explicit interval: got %+v, want 4 slots every 2 ms", got)
 	}
 }

@@ -13,20 +13,20 @@ import (
 // streams among themselves.
 type recipe struct {
 	Preload bool // use the preload's streams instead of the workload's
-	First   int  // number of the first stream
+	First   int  // index of the first stream
 	Streams int  // number of streams on all machines
 	// Measured is the number of streams in the measurement. It matters if
 	// the workload gives each stream its own keys.
 	Measured int
-	// Set is the number of a set of streams. A later recipe with the same
-	// number continues these streams. 0 means new streams.
+	// Set identifies a set of streams. A later recipe with the same number
+	// continues these streams. 0 means new streams.
 	Set int
 
 	Arrival  workloads.Arrival
 	Rate     float64          // requests a second, for all streams together; 0: as fast as possible
 	Phase    *workloads.Phase // a phase whose rate is used instead of Rate; nil: Rate is used
 	Capacity float64          // the measured capacity, for a Phase whose rate is a share of it
-	Number   int              // number of the phase
+	Number   int              // index of the phase
 
 	// Trace replaces the workload's streams with those of a trace, and
 	// Removal with streams that remove the run's keys. At most one of them
@@ -34,7 +34,7 @@ type recipe struct {
 	Trace   *traceOrder
 	Removal *removalOrder
 
-	trace *replay.Trace // adds up the agents' results of reading Trace
+	trace *replay.Trace // accumulates the results that the agents report from reading Trace
 }
 
 // open reports whether the requests have due times.
@@ -48,12 +48,12 @@ type streamMaker struct {
 	waitReplicas int
 	waitLimit    time.Duration
 
-	set     int // number of the set of streams that was made last
+	set     int // ID of the most recently made set of streams
 	sources []request.Source
 }
 
 // streams returns one agent's share of the streams that a recipe describes.
-// index is the number of the agent, and agents is the number of agents.
+// The last two arguments are the agent's index and the total number of agents.
 func (m *streamMaker) streams(r *recipe, index, agents int) ([]request.Stream, error) {
 	if r.Set == 0 || r.Set != m.set {
 		m.set, m.sources = r.Set, nil
@@ -112,7 +112,7 @@ func (e *engine) loadOf(r recipe, connections, pipeline int) request.Load {
 	r.Measured = e.Streams()
 	streams, err := e.streamMaker.streams(&r, 0, 1)
 	if err != nil {
-		panic("engine: a phase that was checked has no profile: " + err.Error())
+		panic("engine: a validated phase has no profile: " + err.Error())
 	}
 	return request.Load{Streams: streams, Connections: connections, Pipeline: pipeline, Recipe: &r}
 }

@@ -26,11 +26,11 @@ const (
 	removalPerSec        = 50_000 // keys per second for each node
 	removalConnections   = 4
 	removalPipeline      = 16
-	removalBurst         = 5 * time.Millisecond   // after a pause, a remover may catch up on at most this much time
-	maxKeptFailures      = 1 << 20                // largest number of failed keys that are kept for another try; if more keys fail, the whole removal starts again
+	removalBurst         = 5 * time.Millisecond   // largest backlog that a remover may catch up on after a pause
+	maxKeptFailures      = 1 << 20                // maximum number of failed keys kept for a retry; if more fail, the whole removal starts again
 	failuresUntilSkipped = 64                     // after this number of failures in a row, a node is skipped until the next pass
 	removalPause         = 500 * time.Millisecond // time before the next pass
-	removalPatience      = 30 * time.Second       // the removal gives up if it removes no key for this time; a replica takes over sooner
+	removalPatience      = 30 * time.Second       // the removal gives up after this long without progress; a replica takes over sooner
 	removalRecent        = 1 << 17                // number of removed keys that a remover can remember
 	maxRepeatedAtOnce    = 20_000                 // largest number of requests that are generated again in one go, which takes a few milliseconds
 )
@@ -59,12 +59,12 @@ type removal struct {
 
 	mu       sync.Mutex
 	failed   []string
-	overflow bool             // more keys failed than the list failed may hold
+	overflow bool             // more than maxKeptFailures keys failed
 	kinds    map[string]int64 // number of failures by kind
 }
 
-// newRemoval returns a removal of the given keys, and of the keys that the
-// regenerators in all find.
+// newRemoval returns a removal of the given keys, and of those found by the
+// given regenerators.
 func newRemoval(keys []string, all []regenerator, perSec float64) *removal {
 	r := &removal{command: commandUnlink, failed: keys, perSec: perSec}
 	began := time.Now()
@@ -118,10 +118,11 @@ func (r *removal) Record(_ int, one *request.Request) {
 	r.setAside(string(one.Key()), kind)
 }
 
-// lastingErrors lists the errors that would occur again at another try.
+// lastingErrors lists the errors that a retry would not cure.
 var lastingErrors = []string{"NOPERM", "NOAUTH", "WRONGPASS"}
 
-// setAside keeps a key for the next pass. why is the kind of its error.
+// setAside keeps a key for the next pass. The argument why is the kind of
+// error.
 func (r *removal) setAside(key, why string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -152,15 +153,15 @@ type remover struct {
 	due     time.Duration // time when the next key may be removed
 	each    time.Duration // time between two keys
 	sent    uint64
-	recent  []uint64 // hashes of recently removed keys; each hash has a fixed place, so a new one may overwrite an older one
+	recent  []uint64 // hashes of recently removed keys; each hash maps to a fixed index, so a new one may overwrite an older one
 	seed    maphash.Seed
 	finder  keyFinder
-	again   request.Request // the request that was generated again last
+	again   request.Request // the most recently regenerated request
 }
 
 // Next prepares the request for the next key. It leaves the frame empty if
-// there is no request yet. Either the rate would be exceeded, or the run's
-// requests that it has just generated again wrote no keys.
+// there is no request yet: either the rate limit would be exceeded, or the
+// requests just regenerated wrote no keys.
 func (m *remover) Next(r *request.Request) bool {
 	r.Frame = r.Frame[:0]
 	if m.removal.denied.Load() {
@@ -204,8 +205,8 @@ func setRemoval(r *request.Request, command, key string, seq uint64) {
 	r.Slot = slot.Of(r.Key())
 }
 
-// findKeys generates requests of the run again, until it finds one that wrote
-// keys. It skips keys that were removed recently.
+// findKeys regenerates the run's requests until it finds one that wrote keys.
+// It skips keys that were removed recently.
 func (m *remover) findKeys() {
 	made := int64(0)
 	defer func() { m.removal.made.Add(made) }()
@@ -230,8 +231,8 @@ func (m *remover) findKeys() {
 	}
 }
 
-// removedRecently reports whether a key was removed recently. It then stores
-// the key as removed.
+// removedRecently reports whether a key was removed recently. It also marks the
+// key as removed.
 func (m *remover) removedRecently(key string) bool {
 	hash := maphash.String(m.seed, key) | 1
 	place := &m.recent[(hash>>1)%removalRecent]
@@ -303,8 +304,8 @@ func (e *engine) probedKeys() (keys []string) {
 	return keys
 }
 
-// remove carries out a removal, pass by pass. last is the time when a key was
-// last removed; remove updates it.
+// remove carries out a removal, pass by pass. It keeps *last set to the time of
+// the latest successful deletion.
 func (e *engine) remove(ctx context.Context, r *removal, last *time.Time) error {
 	topology := e.topology
 	for removed := int64(0); r.pass(topology); {
@@ -371,9 +372,8 @@ func (r *removal) load() request.Load {
 	return load
 }
 
-// addProgress adds an agent's progress since its previous message. before holds
-// the totals of the previous message. addProgress replaces them with the new
-// totals.
+// addProgress adds an agent's progress since its previous message. It reads the
+// previous totals from *before, and stores the new totals there.
 func (r *removal) addProgress(before *removalProgress, now removalProgress) {
 	r.removed.Add(now.Removed - before.Removed)
 	r.made.Add(now.Made - before.Made)

@@ -49,7 +49,7 @@ func TestRemovalFollowsTheWrites(t *testing.T) {
 // while or for good.
 func TestRemovalAwaitsNodes(t *testing.T) {
 	for _, test := range []struct {
-		back time.Duration // time at which the node returns, from the start of the run
+		back time.Duration // how long after the start of the run the node returns
 		left bool
 	}{{20 * time.Second, false}, {10 * time.Minute, true}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -71,7 +71,7 @@ func TestRemovalAwaitsNodes(t *testing.T) {
 				t.Errorf("back after %s: %d keys left, harm %q", test.back, c.keys(), rec.Harm)
 			}
 			if test.left && !strings.Contains(rec.Verdict.Reasons[0], "--scan --pattern '"+plan.Prefix+"*'") {
-				t.Errorf("%q", rec.Verdict.Reasons)
+				t.Errorf("the first reason does not say how to remove the keys: %q", rec.Verdict.Reasons)
 			}
 		})
 	}
@@ -84,7 +84,7 @@ func TestRemovalLine(t *testing.T) {
 		"for n in a:1 b:2; do redis-cli -u redis://$n --scan --pattern 'p": {Password: "secret"},
 	} {
 		if line := removalLine(access, []string{"a:1", "b:2"}, "p*:"); !strings.Contains(line, want) || strings.Contains(line, "secret") {
-			t.Errorf("%s\nwants %s", line, want)
+			t.Errorf("got %s\nwant a line without the password that contains %s", line, want)
 		}
 	}
 }
@@ -95,11 +95,11 @@ func TestPendingChanges(t *testing.T) {
 	first, second := d.add("a"), d.add("b")
 	first()
 	if got := d.Lines(); !slices.Equal(got, []string{"b"}) {
-		t.Errorf("%q", got)
+		t.Errorf("after removing the first line: got %q, want only b", got)
 	}
 	second()
 	first()
 	if got := d.Lines(); len(got) != 0 {
-		t.Errorf("%q", got)
+		t.Errorf("after removing both lines: got %q, want none", got)
 	}
 }

@@ -39,8 +39,8 @@ func (e *engine) replicas() []targets.Replica {
 	return e.Reads.Replicas
 }
 
-// fillReplicas records how many requests each replica answered. numbers maps
-// addresses to the numbers that the driver gives to its nodes.
+// fillReplicas records how many requests each replica answered. The numbers
+// argument maps addresses to the driver's node numbers.
 func (e *engine) fillReplicas(m *measurement, numbers map[string]int) {
 	if m.library != nil {
 		return // client libraries do not report which server answered
@@ -82,7 +82,7 @@ func (e *engine) standby(ctx context.Context) []targets.NodeStats {
 }
 
 // joinedFrom returns a node's statistics at the start of the measurement, for a
-// node that joined later. For a promoted replica, standby has read them. A
+// node that joined later. Those of a promoted replica come from m.standby. A
 // server that was launched later begins with empty statistics.
 func (e *engine) joinedFrom(m *measurement, addr string) targets.NodeStats {
 	for _, s := range m.standby {
@@ -111,12 +111,12 @@ func (e *engine) noteSwitches(end time.Time) {
 	}
 }
 
-// replicationEvery is the time between two checks of the replicas' offsets.
+// replicationEvery is the interval for polling the replicas' offsets.
 const replicationEvery = 500 * time.Millisecond
 
-// watchReplication measures regularly how far replicas are behind their
-// primaries. The returned function stops this and returns the results, or nil
-// if there are no replicas.
+// watchReplication periodically measures how far replicas lag behind their
+// primaries. The returned function stops measuring and returns the results, or
+// nil if there are no replicas.
 func (e *engine) watchReplication(ctx context.Context, before []targets.NodeStats) (stop func() *results.Replication) {
 	replicas, ok := e.Cluster.(standbys)
 	if !ok || !slices.ContainsFunc(before, func(n targets.NodeStats) bool { return n.Copies > 0 }) {
@@ -145,8 +145,8 @@ func (e *engine) watchReplication(ctx context.Context, before []targets.NodeStat
 	}
 }
 
-// replicationPoint compares the offsets of replicas and their primaries. known
-// is false if there is no replica that can be compared.
+// replicationPoint compares the offsets of replicas and their primaries. The
+// second result is false if no replica can be compared.
 func replicationPoint(before, primaries, copies []targets.NodeStats) (point results.ReplicationPoint, known bool) {
 	for i, now := range primaries {
 		if i < len(before) && before[i].FullSyncs >= 0 && now.FullSyncs > before[i].FullSyncs {

@@ -23,8 +23,8 @@ func (e *engine) leaveTarget(ctx context.Context) {
 
 // restore undoes the run's changes to an attached target. It removes the run's
 // keys, unless the user wants to keep them, and returns slots to their owners.
-// It works however the run ended. Changes that it can't undo remain in Pending,
-// and are in the record.
+// It works no matter how the run ended. Changes that it can't undo remain in
+// Pending, and are listed in the record.
 func (e *engine) restore(ctx context.Context) {
 	e.undoCommands(ctx)
 	pending := e.Pending.Undo.Changes()
@@ -33,7 +33,7 @@ func (e *engine) restore(ctx context.Context) {
 	}
 	e.watch.enter(phaseRestore, 0, 0, nil)
 	if e.forgetKeys != nil {
-		removing, end := cleanupContext(ctx) // there is no time limit: the time depends on the number of keys, and the removal ends by itself
+		removing, end := cleanupContext(ctx) // there is no time limit: the duration depends on the number of keys, and the removal ends by itself
 		err := e.removeKeys(removing)
 		end()
 		if err != nil {
@@ -130,7 +130,7 @@ func removalLine(access targets.Access, addrs []string, prefix string) string {
 		strings.Join(addrs, " "), scheme, options, quoted(globbed(prefix)+"*"), scheme, removeOptions)
 }
 
-// quoted quotes a text so that a shell reads it as one word.
+// quoted quotes a string so that a shell reads it as one word.
 func quoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
 // globbed returns a pattern for SCAN that matches only the given text.
@@ -143,9 +143,9 @@ func globbed(text string) string {
 type cleanupKey struct{}
 
 // WithCleanupContext returns a context for Run that can end in two stages. When
-// ctx ends, the run stops, undoes its changes and returns its record. When
-// until ends, the run also stops undoing, and its record lists the changes that
-// remain.
+// ctx ends, the run stops, undoes its changes and returns its record. When the
+// second context, until, ends, the run also abandons its cleanup, and its
+// record lists the changes that remain.
 func WithCleanupContext(ctx, until context.Context) context.Context {
 	return context.WithValue(ctx, cleanupKey{}, until)
 }
@@ -166,7 +166,7 @@ func cleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	}
 }
 
-// cleanupWithin returns the context of cleanupContext with a time limit.
+// cleanupWithin is like cleanupContext, but adds a timeout.
 func cleanupWithin(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
 	cleaning, end := cleanupContext(ctx)
 	limited, cancel := context.WithTimeout(cleaning, limit)

@@ -39,8 +39,8 @@ type engine struct {
 type planned struct {
 	reshaping   bool // the run may move slots, or change primaries
 	steps       []*step
-	watched     []slot.Slot        // slots in which the run records the last write to each key, because of planned events
-	examined    map[slot.Slot]bool // slots whose keys are read back: those in watched, and those of nodes that went down
+	watched     []slot.Slot        // slots affected by planned events; the run records the last write to each of their keys
+	examined    map[slot.Slot]bool // slots whose keys are read back: the watched slots, and the slots of nodes that went down
 	rate        float64            // rate of the measured load; 0: closed loop
 	streamMaker *streamMaker       // makes the streams of the load
 	sets        int                // number of sets of streams that were made; see recipe.Set
@@ -64,9 +64,9 @@ type system struct {
 
 	disturbed  atomic.Bool // set if an event or outage may have changed the owners of slots in an unplanned way
 	downMu     sync.Mutex
-	down       map[int]bool // has an entry for each node that has been down; true while it still is
+	down       map[int]bool // an entry for each node that has been down; true until the node returns
 	renumbered map[int]int  // maps the planned number of an added node to the actual one
-	outages    []*step      // outages that no event of the run caused
+	outages    []*step      // outages not caused by the run's events
 }
 
 // sending holds the driver that sends the load, and the records of the load.
@@ -86,7 +86,7 @@ type sending struct {
 	begins     func(time.Time)   // called when the measurement's load begins; nil afterwards
 	over       *atomic.Bool      // ends the measurement's load when it is set; nil if the load ends by itself
 	knownNodes []string          // addresses of the nodes that the agents' drivers have found
-	quotes     map[string]string // for each class of error, the first text that an agent received
+	quotes     map[string]string // for each class of error, the first message that an agent received
 	loads      []agentLoad       // the load that each agent sent in the measurement
 }
 
@@ -112,8 +112,9 @@ func Run(ctx context.Context, plan Plan) (*results.Record, error) {
 	return e.rec, nil
 }
 
-// begin checks a plan and prepares its target. reshaping says whether slots may
-// move or primaries may change. The caller must call stopWatching.
+// begin checks a plan and prepares its target. The reshaping argument says
+// whether slots may move or primaries may change. The caller must call
+// stopWatching.
 func begin(ctx context.Context, plan Plan, reshaping bool) (e *engine, stopWatching func(), err error) {
 	if err := plan.Validate(); err != nil {
 		return nil, nil, err
@@ -195,8 +196,8 @@ func (e *engine) attached() bool { return !e.about.Launched }
 // cleansUp reports whether the run removes its keys at the end.
 func (e *engine) cleansUp() bool { return e.attached() && !e.Keep }
 
-// guarded runs all phases. It stops them if a node's process ends and does not
-// return.
+// guarded runs all phases. It stops them if a node's process exits and the node
+// does not come back.
 func (e *engine) guarded(ctx context.Context) error {
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
@@ -261,8 +262,8 @@ func (e *engine) check(level, format string, args ...any) {
 	e.rec.Checks = append(e.rec.Checks, results.Check{Level: level, Text: fmt.Sprintf(format, args...)})
 }
 
-// inBackground calls work in a new goroutine. stop ends the context of work,
-// and waits until work has returned.
+// inBackground calls work in a new goroutine. The returned function cancels the
+// goroutine's context and waits for it to finish.
 func inBackground(ctx context.Context, work func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
@@ -274,7 +275,7 @@ func inBackground(ctx context.Context, work func(context.Context)) (stop func())
 }
 
 // repeat calls work in a new goroutine after each interval, until work returns
-// false or stop is called. stop waits until work has returned.
+// false or stop is called. Calling stop waits for the goroutine to finish.
 func repeat(interval time.Duration, work func() (again bool)) (stop func()) {
 	return inBackground(context.Background(), func(ctx context.Context) {
 		ticker := time.NewTicker(interval)

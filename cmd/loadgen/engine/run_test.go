@@ -48,11 +48,11 @@ func TestRunOfALaunchedCluster(t *testing.T) {
 			t.Errorf("%d requests, want about %g", rec.Totals.Requests, want)
 		}
 		if len(rec.Migrations) != 1 {
-			t.Fatalf("%d migrations", len(rec.Migrations))
+			t.Fatalf("got %d migrations, want 1", len(rec.Migrations))
 		}
 		m := rec.Migrations[0]
 		if m.Slots != 60 || m.Error != "" || m.AtSeconds < 0.99 || m.AtSeconds > 1.02 || m.Seconds < 0.119 || m.Seconds > 0.13 {
-			t.Errorf("migration %+v: want 60 slots of 2 ms each from 1 s on", m)
+			t.Errorf("migration %+v: want 60 slots at 2 ms each, starting at 1 s", m)
 		}
 		if m.PauseMillis == nil || m.PauseBefore == nil || m.ProbedSlots != 1 || m.ProbeRequests < 250 || m.ProbeRequests > 500 {
 			t.Errorf("pause probe: %v, before %v, %d slots, %d requests", m.PauseMillis, m.PauseBefore, m.ProbedSlots, m.ProbeRequests)
@@ -61,14 +61,14 @@ func TestRunOfALaunchedCluster(t *testing.T) {
 			t.Errorf("integrity %+v", i)
 		}
 		if got := c.keys(); got != 2000 {
-			t.Errorf("%d keys in the end: the pause probe's are to be gone and the workload's to stay", got)
+			t.Errorf("%d keys remain, want the workload's 2000 and none from the pause probe", got)
 		}
 		var ops int64
 		for _, n := range rec.Skew.Slots {
 			ops += n
 		}
 		if ops != rec.Totals.Requests {
-			t.Errorf("%d operations by slot, %d in all", ops, rec.Totals.Requests)
+			t.Errorf("the per-slot counts add up to %d operations, want %d", ops, rec.Totals.Requests)
 		}
 	})
 }
@@ -103,8 +103,8 @@ func TestRunFindsLostAndDoubledKeys(t *testing.T) {
 		}
 		keys := keysIn(plan.Workload, moves)
 		c.lose, c.double = keys[0], keys[1]
-		// The workload only reads. So nothing writes a lost key again,
-		// or a key that is on two nodes.
+		// The workload only reads. So neither the lost key nor the
+		// duplicated key is written again.
 		plan.Workload = compile(t, plan, "0:1")
 		rec := mustRun(t, t.Context(), plan)
 		if i := rec.Integrity; i.Lost != 1 || i.Doubled != 1 || rec.Verdict.Status != results.Errors {
@@ -182,10 +182,10 @@ func TestAttachedTargetIsLeftAsItWas(t *testing.T) {
 				}
 				rec := mustRun(t, ctx, plan)
 				if interrupted := rec.Partial == errPlanned.Error(); interrupted != (interruptAt > 0) {
-					t.Errorf("partial %q", rec.Partial)
+					t.Errorf("Partial = %q; want the interruption's error if and only if the run was interrupted", rec.Partial)
 				}
 				if got := c.keys(); got != 1 || c.data[0]["theirs"] != "stays" {
-					t.Errorf("%d keys left", got)
+					t.Errorf("%d keys left, want only the pre-existing key, unchanged", got)
 				}
 				for s := range slot.DefaultCount {
 					if before.Owner(slot.Slot(s)) != c.topology.Owner(slot.Slot(s)) {
@@ -273,12 +273,12 @@ func TestRefusals(t *testing.T) {
 		want    string
 	}{
 		"data without consent":    {newFakeCluster(3, false), func(p *Plan) { p.Cluster.(*fakeCluster).data[1]["x"] = "y" }, "--allow-data"},
-		"one node, migrate":       {newFakeCluster(1, true), func(*Plan) {}, "cannot migrate"},
+		"migration with one node": {newFakeCluster(1, true), func(*Plan) {}, "cannot migrate"},
 		"too many slots":          {newFakeCluster(3, true), func(p *Plan) { p.Migrate = 9000 }, "no node owns more than"},
 		"more clients than files": {newFakeCluster(3, true), func(p *Plan) { p.Connections = MaxConnections }, "open files"},
 		"no threads":              {newFakeCluster(3, true), func(p *Plan) { p.Threads = 0 }, "threads"},
 		"endless":                 {newFakeCluster(3, true), func(p *Plan) { p.Duration = 0 }, "never end"},
-		"closed with a rate":      {newFakeCluster(3, true), func(p *Plan) { p.Arrival = workloads.Closed }, "arrival"},
+		"closed loop with a rate": {newFakeCluster(3, true), func(p *Plan) { p.Arrival = workloads.Closed }, "arrival"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -290,7 +290,7 @@ func TestRefusals(t *testing.T) {
 					t.Errorf("error %v, want a refusal with %q", err, test.want)
 				}
 				if slices.ContainsFunc(test.cluster.log, func(line string) bool { return strings.HasPrefix(line, "load") }) {
-					t.Errorf("something was sent: %q", test.cluster.log)
+					t.Errorf("a load was sent despite the refusal: %q", test.cluster.log)
 				}
 			})
 		})
@@ -366,7 +366,7 @@ func TestClosedLoopByRequests(t *testing.T) {
 			t.Errorf("%d requests, probe %v, pacing %v", rec.Totals.Requests, rec.Probe, rec.Pacing)
 		}
 		// There are 5000 requests, and each takes 200 µs. So half of
-		// them have ended after 0.5 s. The limits are wide, because
+		// them have ended after 0.5 s. The bounds are wide, because
 		// workers report their progress only from time to time.
 		if len(rec.Migrations) != 1 || rec.Migrations[0].AtSeconds < 0.4 || rec.Migrations[0].AtSeconds > 0.7 {
 			t.Errorf("migrations %+v", rec.Migrations)
@@ -456,7 +456,7 @@ func TestInsertedKeysAreRemoved(t *testing.T) {
 			d.begins = func(request.Load) { most = max(most, c.keys()) }
 			mustRun(t, t.Context(), plan)
 			if left := c.keys(); left != 0 || most < 1000 {
-				t.Errorf("closed %v: %d keys left of at least %d", closed, left, most)
+				t.Errorf("closed loop %v: %d keys left after a peak of %d; want 0 after at least 1000", closed, left, most)
 			}
 		})
 	}
@@ -475,6 +475,6 @@ func TestGuardNoticesAnEndedProcess(t *testing.T) {
 	}
 	_ = sleeper.Wait() // the process was killed, so an error is expected
 	if err := <-gone; !strings.Contains(err.Error(), "b:2") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error that names node b:2", err)
 	}
 }

@@ -58,14 +58,14 @@ func (s *search) tell(rate float64, passes bool) {
 }
 
 // medianInterval returns a confidence interval for the median of the
-// distribution from which the values come. The interval reaches from the k-th
+// distribution from which the values come. The interval extends from the k-th
 // smallest to the k-th largest value. k is the largest number that gives a
 // confidence of at least 95 %. If there is none, the interval covers all
 // values. The last result is the confidence.
 //
 // The method works for every distribution. Each value is below the median with
 // a probability of one half. So the number of values below it has the same
-// distribution as the number of heads in n throws of a coin.
+// distribution as the number of heads in n coin tosses.
 func medianInterval(values []float64) (low, high, confidence float64) {
 	const wanted = 0.95
 	n := len(values)

@@ -18,8 +18,8 @@ type idleUse struct {
 	before    time.Duration // the servers' CPU time at that measurement
 }
 
-// Once in idleEvery turns, the run measures how much CPU time the servers use
-// until their next turn.
+// Once every idleEvery turns, the run measures how much CPU time the servers
+// use while waiting for their next turn.
 const idleEvery = 8
 
 // sendTurns sends the measured load in turns with other systems. The times in
@@ -134,9 +134,9 @@ func (e *engine) noteTurns(count int, window *turnWindow, idle idleUse) {
 	e.rec.Config.DurationSeconds = float64(count) * float64(window.length-window.cold) / 1e9
 }
 
-// fillTurns corrects the results of a measurement in turns. Rates must count
-// only the measured time, but the last answers of a turn arrive after it. The
-// servers' CPU time must count only the share of requests that were measured.
+// fillTurns corrects the results of a measurement in turns. Rates are based on
+// the measured part of each turn, excluding the wait for its last answers. The
+// servers' CPU time is scaled to the share of requests that were measured.
 func (e *engine) fillTurns(m *measurement) {
 	rec := e.rec
 	if rec.Turns == nil {
@@ -159,10 +159,10 @@ func (e *engine) fillTurns(m *measurement) {
 	}
 }
 
-// turnWindow is a sink that passes requests on to another one. It leaves out
-// successful requests that were due in the cold beginning of a turn. It changes
-// all times as if the measured parts of the turns followed each other without a
-// gap.
+// turnWindow is a sink that forwards requests to another sink. It leaves out
+// successful requests that were due in the cold beginning of a turn. It shifts
+// all timestamps as if the measured parts of the turns followed each other
+// without a gap.
 type turnWindow struct {
 	sink                request.Sink
 	length, cold, shift int64
@@ -223,7 +223,7 @@ func (w *turnWindow) RecordBatch(worker int, b *request.Batch) {
 }
 
 // positions returns the response times that all workers have measured since the
-// last call, by the position in the turn.
+// last call, grouped by position within the turn.
 func (w *turnWindow) positions() *positions {
 	var sum positions
 	for i := range w.workers {

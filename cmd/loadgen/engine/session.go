@@ -24,8 +24,8 @@ type Session struct {
 	gone chan error // receives an error if a node's process has ended
 }
 
-// trialDrain is the time for which a load waits for its last answers. If they
-// take longer, the target is overloaded, and the trial has failed in any case.
+// trialDrain is how long a load waits for its last answers. If they take
+// longer, the target is overloaded, and the trial has failed in any case.
 const trialDrain = time.Second
 
 // Open prepares the target of a plan as Run does. If fill is set, it also
@@ -88,7 +88,8 @@ type Trial struct {
 // can.
 const closedLoop = 0
 
-// trial sends a load at the given rate and for the given time, after a warm-up.
+// trial sends a load at the given rate and for the given duration, after a
+// warm-up.
 func (s *Session) trial(ctx context.Context, rate float64, warmup, length time.Duration) (t Trial, err error) {
 	e := s.e
 	ctx, end := e.untilMemoryLow(ctx)

@@ -76,8 +76,8 @@ func (s *counterShard) note(r *request.Request) {
 	}
 }
 
-// errorKinds returns the number of errors of each kind. Call it only when no
-// worker records any more.
+// errorKinds returns the number of errors of each kind. Call it only after all
+// workers have stopped recording.
 func (c *counter) errorKinds() map[string]int64 {
 	all := map[string]int64{}
 	for i := range c.shards {
@@ -106,10 +106,11 @@ func (c *counter) set(agent int, ended, errors int64, kinds map[string]int64) {
 	shard.kinds = kinds
 }
 
-// clock converts times to the clock of the driver while a phase runs. For that,
-// it estimates when the driver's clock began. It compares the two clocks when a
-// request is recorded. That is shortly after the request ended, so each
-// estimate is slightly too late. The earliest estimate is the best.
+// clock converts a time.Time to a timestamp on the driver's clock while a phase
+// runs. To do so, it estimates the origin of the driver's clock. It compares
+// the two clocks when a request is recorded. That is shortly after the request
+// ended, so each estimate is slightly too late. The earliest estimate is the
+// best.
 type clock struct {
 	base   time.Time
 	offset atomic.Int64 // start of the driver's clock, in nanoseconds after base
@@ -131,14 +132,14 @@ func newClock(workers int) *clock {
 	return c
 }
 
-// Record compares the clocks, but only at one of clockEvery requests.
+// Record compares the clocks, but only once every clockEvery requests.
 func (c *clock) Record(worker int, r *request.Request) { c.compare(worker, 1, r.Done) }
 
-// RecordBatch compares the clocks, but only after clockEvery requests.
+// RecordBatch compares the clocks, but only once every clockEvery requests.
 func (c *clock) RecordBatch(worker int, b *request.Batch) { c.compare(worker, len(b.Items), b.Done) }
 
-// compare updates the estimate after n requests that all ended at the time
-// done.
+// compare updates the estimate after n requests that all ended at the given
+// timestamp.
 func (c *clock) compare(worker, n int, done int64) {
 	shard := &c.shards[worker]
 	shard.countdown -= n

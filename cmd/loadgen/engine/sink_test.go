@@ -10,11 +10,11 @@ import (
 func TestClockTakesTheSmallestDifference(t *testing.T) {
 	c := newClock(1)
 	if _, ok := c.at(time.Now()); ok {
-		t.Error("the clock knows the time before the first request")
+		t.Error("c.at succeeded before any request was recorded")
 	}
 	// The driver's clock began 5 s after base. Requests are recorded 3 ms,
-	// 1 ms and 2 ms after their ends. Only one of clockEvery requests is
-	// used.
+	// 1 ms and 2 ms after they end. Normally only one in clockEvery
+	// requests is used.
 	base := c.base
 	for _, late := range []time.Duration{3, 1, 2} {
 		c.base = time.Now().Add(-10*time.Second - late*time.Millisecond)
@@ -25,11 +25,11 @@ func TestClockTakesTheSmallestDifference(t *testing.T) {
 	got, ok := c.at(base.Add(7 * time.Second))
 	late := int64(2*time.Second) - got
 	if !ok || late < int64(time.Millisecond) || late > int64(2*time.Millisecond) {
-		t.Errorf("7 s after the base it is %d on the driver's clock, %v", got, ok)
+		t.Errorf("c.at(base + 7 s) = %d, %v; want 1 to 2 ms short of 2 s, true", got, ok)
 	}
 	before := c.offset.Load()
 	c.Record(0, &request.Request{Outcome: request.Outcome{Done: int64(time.Hour)}})
 	if c.offset.Load() != before {
-		t.Error("the clock looks at every request")
+		t.Error("the next request changed the offset; want an update only once every clockEvery requests")
 	}
 }

@@ -7,9 +7,9 @@ import (
 	"slotbench/results"
 )
 
-// TestAPromotedReplicaIsTheSameShard checks that a promoted replica counts
-// together with its old primary. Skew compares shards, and both are the same
-// shard.
+// TestAPromotedReplicaIsTheSameShard checks that a promoted replica is counted
+// together with its old primary. Skew compares shards, and the two belong to
+// the same shard.
 func TestAPromotedReplicaIsTheSameShard(t *testing.T) {
 	move := func(end *slot.Topology, from, to, slots int) {
 		for s := 0; slots > 0; s++ {
@@ -48,7 +48,7 @@ func TestAPromotedReplicaIsTheSameShard(t *testing.T) {
 			t.Errorf("%s: node 3 took the place of %d, want %d", name, got, c.want)
 		}
 		if got := e.predecessor(topology, 1); got != 1 {
-			t.Errorf("%s: node 1 took the place of %d", name, got)
+			t.Errorf("%s: the predecessor of node 1 is %d, want node 1 itself", name, got)
 		}
 	}
 }
@@ -62,6 +62,6 @@ func TestSkewAfterSentinelsReplacedTheServer(t *testing.T) {
 	m.result = m.recorder.Result(m.tally, 0)
 	e.fillSkew(m)
 	if ops := e.rec.Skew.Ops; ops.Nodes != 1 || ops.Total != 100 || ops.MaxOverMean != 1 || e.rec.Skew.Keys.Nodes != 1 {
-		t.Errorf("%+v, %+v", ops, e.rec.Skew.Keys)
+		t.Errorf("operations %+v, keys %+v; want a single shard with 100 operations", ops, e.rec.Skew.Keys)
 	}
 }

@@ -12,17 +12,17 @@ import (
 	"slotbench/targets"
 )
 
-// The times and limits for observing a node that is down. First the run asks
-// some of the other servers what they see, until one of them owns the node's
-// slots. Then it only asks the node itself whether it answers again.
+// The intervals and timeouts for observing a node that is down. First the run
+// asks some of the other servers what they see, until one of them owns the
+// node's slots. Then it only asks the node itself whether it answers again.
 const (
 	surveyEvery = 25 * time.Millisecond
-	surveyLimit = time.Minute // longest time for which the other servers are asked
+	surveyLimit = time.Minute // how long, at most, the other servers are polled
 	returnEvery = 500 * time.Millisecond
 	askLimit    = 500 * time.Millisecond // time limit for one answer
-	// settledAfter is the time after a node's return during which its role
-	// may still change. A node returns in its old role, and the other nodes
-	// correct that later.
+	// settledAfter is how long a node's role may still change after its
+	// return. A node returns in its old role, and the other nodes correct
+	// that later.
 	settledAfter = 5 * time.Second
 )
 
@@ -42,12 +42,12 @@ type survey struct {
 	successor, returnedAs string
 	epoch                 int64         // the cluster's epoch in the first answer
 	asked                 time.Time     // time of the latest answer
-	margin                time.Duration // largest possible error of the stages' times
+	margin                time.Duration // maximum error in the stages' timestamps
 }
 
 // take records the stages that an answer shows for the first time. They were
-// reached at some time between the previous answer and this one, so take
-// records the middle between the two.
+// reached at some time between the previous answer and this one, so it records
+// the midpoint.
 func (v *survey) take(seen targets.Sighting, now time.Time) {
 	at := now
 	if v.asked.IsZero() {
@@ -91,7 +91,7 @@ func (s *eventRunner) follow(ctx context.Context, away *step) {
 	}
 	others, canObserve := s.e.Cluster.(observer)
 	begun, nextNode := time.Now(), time.Time{}
-	var servedSince time.Time // time since which requests succeed again; zero: they fail
+	var servedSince time.Time // when requests began to succeed again; zero while they fail
 	for s.goesOn(ctx) {
 		v := s.e.surveyOf(away)
 		served := s.served(lost[0])
@@ -163,8 +163,8 @@ func (e *engine) surveyOf(away *step) survey {
 	return away.survey
 }
 
-// changeSurvey calls change while it holds the lock of the outages, because
-// nodeGuard changes them too.
+// changeSurvey calls change with e.downMu held, because nodeGuard also modifies
+// the outages.
 func (e *engine) changeSurvey(change func()) {
 	e.downMu.Lock()
 	defer e.downMu.Unlock()

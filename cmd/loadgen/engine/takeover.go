@@ -14,8 +14,8 @@ import (
 // specification, "Replica election and promotion").
 const electionAllowance = 2 * time.Second
 
-// nodeTimeout returns the time after which a node that does not answer counts
-// as failed. It returns 0 if that time is unknown, or if there is no replica
+// nodeTimeout returns how long a node may be unresponsive before it counts as
+// failed. It returns 0 if the timeout is unknown, or if there is no replica
 // that could take over.
 func (e *engine) nodeTimeout() time.Duration {
 	millis, err := strconv.ParseInt(e.about.Settings["cluster-node-timeout"], 10, 64)
@@ -25,8 +25,8 @@ func (e *engine) nodeTimeout() time.Duration {
 	return time.Duration(millis) * time.Millisecond
 }
 
-// afterEvent is the time for which the load continues after its last event, if
-// the user did not set a duration.
+// afterEvent is how long the load continues after its last event, if the user
+// did not set a duration.
 const afterEvent = 3 * time.Second
 
 // extend makes a run longer, if the user did not set its duration. The

@@ -41,16 +41,16 @@ func TestKillsThatShowNoFailover(t *testing.T) {
 	}
 	e := &engine{system: system{about: targets.Description{Settings: map[string]string{"cluster-node-timeout": "15000"}}}}
 	if got := e.nodeTimeout(); got != 0 {
-		t.Errorf("without replicas: a takeover after %s", got)
+		t.Errorf("without replicas: nodeTimeout() = %s, want 0", got)
 	}
 	e.about.Can.Failover = true
 	if got := e.nodeTimeout(); got != timeout {
-		t.Errorf("timeout %s", got)
+		t.Errorf("with replicas: nodeTimeout() = %s, want 15s", got)
 	}
 }
 
-// TestRunsAreExtendedForEvents checks how long a run of 10 s becomes
-// because of its events, if the user did not set its duration.
+// TestRunsAreExtendedForEvents checks how far a 10 s run is extended to cover
+// its events if the user did not set its duration.
 func TestRunsAreExtendedForEvents(t *testing.T) {
 	for _, c := range []struct {
 		event   string
@@ -77,7 +77,7 @@ func TestRunsAreExtendedForEvents(t *testing.T) {
 			t.Errorf("%s, timeout %s: %s, want %s", c.event, c.timeout, got, c.want)
 		}
 		if text := s.noTakeover(c.timeout, got); text != "" && event.For == 0 {
-			t.Errorf("%s: %s", c.event, text)
+			t.Errorf("%s: got a warning although the run was extended: %s", c.event, text)
 		}
 	}
 }

@@ -99,8 +99,8 @@ func (e *engine) sendTrace(ctx context.Context, m *measurement, sink request.Sin
 	return tally, nil
 }
 
-// If more than this share of a trace's reads finds no key, the record contains
-// a note about the empty cache.
+// If more than this share of a trace's reads miss, the record gets a note about
+// the empty cache.
 const coldShare = 0.5
 
 // checkCold adds a note if many reads of a trace found no key. The keys were
@@ -130,7 +130,7 @@ func (e *engine) fillReplay() error {
 		Whole: counts.Ended && err == nil,
 	}
 	if counts.Late > 0 {
-		e.warn("the trace's reader was late for %d requests, by up to %.0f ms or more: their response times show it, as the client's lag; lower --speed or --amplify, or give the client more CPU",
+		e.warn("the trace's reader was late for %d requests, by up to %.0f ms or more: their response times include this delay as client lag; lower --speed or --amplify, or give the client more CPU",
 			counts.Late, float64(counts.LateNanos)/1e6)
 	}
 	if counts.Bad > 0 {
@@ -211,7 +211,7 @@ func (e *engine) openTrace(ctx context.Context, t *replay.Trace, streams int, re
 	return request.Load{Recipe: &recipe{Streams: streams, Trace: &order, trace: t}}, nil
 }
 
-// readTrace opens a trace and returns this agent's streams of it.
+// readTrace opens a trace and returns this agent's share of its streams.
 func (s *AgentRun) readTrace(o *traceOrder, streams int) ([]request.Stream, error) {
 	s.trace = replay.New(o.Options)
 	if o.Removal {

@@ -77,7 +77,7 @@ func TestReplayRun(t *testing.T) {
 			t.Errorf("speed %g: pacing %+v, phases %+v", speed, rec.Pacing, rec.Phases)
 		}
 		if rec.Certificate != nil {
-			t.Errorf("speed %g: a trace has a certificate: %+v", speed, rec.Certificate)
+			t.Errorf("speed %g: got certificate %+v, want none for a trace", speed, rec.Certificate)
 		}
 		if c.keys() != 0 {
 			t.Errorf("speed %g: %d keys remain on the target", speed, c.keys())
@@ -100,7 +100,7 @@ func TestReplayOfABadTrace(t *testing.T) {
 	}
 	plan, _ = tracePlan(t, "", nil)
 	if rec, err = Run(context.Background(), *plan); err != nil || rec.Verdict.Status != results.Errors || rec.Partial == "" {
-		t.Errorf("of an empty trace: %v, %+v, %q", err, rec.Verdict, rec.Partial)
+		t.Errorf("empty trace: got error %v, verdict %+v, partial %q; want a partial record with the verdict errors", err, rec.Verdict, rec.Partial)
 	}
 }
 
@@ -111,7 +111,7 @@ func TestReplayRefusesOtherTimes(t *testing.T) {
 		plan, _ := tracePlan(t, traceText(), nil)
 		change(plan)
 		if _, err := Run(context.Background(), *plan); err == nil || !strings.Contains(err.Error(), "its own times") {
-			t.Errorf("%v", err)
+			t.Errorf("got %v, want an error that the trace has its own times", err)
 		}
 	}
 }
@@ -130,7 +130,7 @@ func TestReplayNotesAnEmptyCache(t *testing.T) {
 		}
 		told := slices.ContainsFunc(rec.Checks, func(c results.Check) bool { return strings.Contains(c.Text, "100 % of the reads found nothing") })
 		if told == fill {
-			t.Errorf("fill %t: %+v", fill, rec.Checks)
+			t.Errorf("fill %t: got checks %+v, want a note about the empty cache only without fill", fill, rec.Checks)
 		}
 	}
 }

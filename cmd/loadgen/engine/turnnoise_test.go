@@ -18,10 +18,11 @@ func TestTurnNoise(t *testing.T) {
 	const ms = time.Millisecond
 	var noise turnNoise
 	if noise.Disturbed(0) || noise.Known() != 0 {
-		t.Error("before the first turn, nothing is known and nothing is disturbed")
+		t.Error("before the first turn: want Disturbed(0) = false and Known() = 0")
 	}
-	// The side's turns are measured from 100, 125 and 150 ms on, for 9 ms each. The
-	// disturbance begins in another side's turn, and ends 3 ms into the second of these.
+	// The measured parts of the side's turns start at 100, 125 and 150 ms,
+	// and last 9 ms each. The disturbance begins in another side's turn,
+	// and ends 3 ms into this side's second turn.
 	noise = turnNoise{watch: oneDisturbance{115 * ms, 128 * ms, 154 * ms}, nanos: int64(9 * ms)}
 	for _, at := range []time.Duration{100 * ms, 125 * ms, 150 * ms} {
 		noise.begin(at)

@@ -39,16 +39,16 @@ type Turns struct {
 	missing int            // number of sides that are not ready yet
 	servers []int          // pids of the servers of all sides that are ready
 	noise   *machine.Watch // finds disturbances during the turns of all sides; nil: not watched
-	began   time.Time      // when the first turn began; the times of noise count from it
+	began   time.Time      // when the first turn began; the origin of the noise Watch's timestamps
 }
 
 // errLeft ends a run because another side left before its last turn.
 var errLeft = errors.New("the other system's run ended early")
 
-// Next returns the turns for the next runs. length is the time of one turn, and
-// measured is the time for which each side measures. Next takes over what the
-// earlier runs showed about the cold beginning of a turn. t is nil for the
-// first runs.
+// Next returns the turns for the next runs. Each turn lasts length, and each
+// side measures for the duration given by measured. Next carries over what
+// earlier runs learned about the cold beginning of a turn. For the first runs,
+// t is nil.
 func (t *Turns) Next(sides int, length, measured time.Duration, seed uint64) *Turns {
 	next := &Turns{
 		length: length, missing: sides, broken: make(chan struct{}), over: make(chan struct{}),
@@ -75,8 +75,8 @@ func turnOrder(sides, groups int, seed uint64) []int {
 	return order
 }
 
-// turnStream makes the random numbers of the order differ from other random
-// numbers with the same seed.
+// turnStream keeps the turn order independent of other random sequences that
+// use the same seed.
 const turnStream = 0x7475726e
 
 // Seat lets one side take part in the turns.
@@ -84,7 +84,7 @@ type Seat struct {
 	*Turns
 	side    int
 	left    int       // number of turns that this side still has
-	moments turnNoise // which times of this side's turns were disturbed
+	moments turnNoise // when this side's turns were disturbed
 }
 
 // Seat returns the Seat of a side. The caller must call Leave after the run.
@@ -92,9 +92,10 @@ func (t *Turns) Seat(side int) *Seat {
 	return &Seat{Turns: t, side: side, left: len(t.order) / len(t.starts)}
 }
 
-// ready reports that the side is ready for its first turn. servers are the pids
-// of its servers. The last side that is ready starts a Watch for all sides, so
-// that it can tell the servers of every side from disturbances.
+// ready reports that the side is ready for its first turn. The caller passes
+// the pids of the side's servers. The last side to become ready starts one
+// Watch for all sides, so that the Watch does not mistake any side's servers
+// for a disturbance.
 func (s *Seat) ready(servers []int, watch func(servers []int) *machine.Watch) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -201,7 +202,7 @@ func (p *positions) add(length int64, r *request.Request) {
 }
 
 // nanos returns how long the cold beginning of a turn lasts. It takes the
-// longest time of all sides, so that every side leaves out the same time.
+// maximum over all sides, so that every side leaves out the same amount.
 func (c *coldStart) nanos() int64 {
 	longest := 1
 	for i := range c.sides {

@@ -19,14 +19,14 @@ func TestTurnOrder(t *testing.T) {
 	for i := 0; i < len(order); i += sides {
 		firsts[order[i]]++
 		if group := slices.Sorted(slices.Values(order[i : i+sides])); !slices.Equal(group, []int{0, 1, 2}) {
-			t.Fatalf("group %v", group)
+			t.Fatalf("group %v does not contain each side exactly once", group)
 		}
 	}
 	if len(firsts) != sides {
-		t.Errorf("first in their groups: %v", firsts)
+		t.Errorf("some side never went first in a group; counts by side: %v", firsts)
 	}
 	if !slices.Equal(order, turnOrder(sides, groups, 7)) {
-		t.Error("the same seed gives another order")
+		t.Error("the same seed gave a different order")
 	}
 }
 
@@ -67,7 +67,7 @@ func TestSidesTakeTurns(t *testing.T) {
 	turns = turns.Next(3, time.Millisecond, 20*time.Millisecond, 6)
 	_, errs = takeTurns(turns, 3, func(side, turn int) bool { return side == 1 && turn == 4 })
 	if !errors.Is(errs[0], errLeft) || !errors.Is(errs[2], errLeft) || errs[1] != nil {
-		t.Errorf("after a side has left: %v", errs)
+		t.Errorf("after side 1 left: got errors %v, want errLeft for sides 0 and 2 only", errs)
 	}
 }
 

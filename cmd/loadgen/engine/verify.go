@@ -59,8 +59,8 @@ func (e *engine) verify(ctx context.Context) error {
 }
 
 // fillDamage records for each migration how many keys were lost, are on two
-// nodes, or have an unknown state. Keys that another event lost count only for
-// that event.
+// nodes, or have an unknown state. Keys lost because of another event are
+// attributed only to that event.
 func (e *engine) fillDamage(found *faults.Findings) {
 	for _, s := range e.steps {
 		if s.migration == 0 {
@@ -79,7 +79,7 @@ func (e *engine) fillDamage(found *faults.Findings) {
 
 // awaitOwners waits until all nodes agree that the moved slots have their new
 // owners. It returns the current owners even if the nodes do not agree in time,
-// since verify then reads the keys from these.
+// since verify then reads the keys from those owners.
 func (e *engine) awaitOwners(ctx context.Context) (*slot.Topology, error) {
 	owners := map[slot.Slot]int{}
 	for _, s := range e.steps {
@@ -109,9 +109,8 @@ func (e *engine) awaitOwners(ctx context.Context) (*slot.Topology, error) {
 	}
 }
 
-// ledgerSlots returns the slots in which the run records the last write to each
-// key. These are all slots if replicas may take over at any time, otherwise
-// only the slots in e.watched.
+// ledgerSlots returns the slots whose writes the ledger records: all slots if
+// replicas may take over at any time, and otherwise only those in e.watched.
 func (e *engine) ledgerSlots() []slot.Slot {
 	if !e.about.Can.Failover {
 		return e.watched
@@ -129,8 +128,8 @@ func (e *engine) toReadBack() map[slot.Slot]bool {
 }
 
 // risked returns the slots of nodes that an event took out of service, or that
-// failed without an event. If keys in these slots are lost, the loss counts for
-// that event or outage.
+// failed without an event. If keys in these slots are lost, the loss is
+// attributed to that event or outage.
 func (e *engine) risked() map[slot.Slot]bool {
 	risked := map[slot.Slot]bool{}
 	for _, s := range append(e.allOutages(), e.steps...) {
@@ -188,7 +187,7 @@ func (e *engine) readBack(ctx context.Context, topology *slot.Topology, values V
 	return out, nil
 }
 
-// movedSlots returns the slots that were to move, in ascending order.
+// movedSlots returns the slots that were scheduled to move, in ascending order.
 func (e *engine) movedSlots() []slot.Slot {
 	var slots []slot.Slot
 	for _, s := range e.steps {
@@ -254,8 +253,8 @@ func (e *engine) findDoubled(ctx context.Context, topology *slot.Topology, findi
 
 // sharedSlots returns the slots for which several nodes hold keys. It divides
 // them into parts, so that each part has at most maxListed keys. A part holds a
-// list of slots for each node. counts holds the number of keys for each node
-// and each position in slots.
+// list of slots for each node. The element counts[node][i] is how many keys the
+// node holds in slots[i].
 func sharedSlots(slots []slot.Slot, counts [][]int64) ([][][]slot.Slot, error) {
 	var parts [][][]slot.Slot
 	held := int64(maxListed) // number of keys in the last part; it begins full, so that the first slot starts a part

@@ -43,8 +43,9 @@ type State struct {
 	Response      *results.LiveResponse // all response times so far
 }
 
-// live is a function that returns the progress of a phase. If it leaves rates
-// at 0, state computes them from the progress since the last report.
+// live is a function that returns the progress of a phase. If it leaves
+// OpsPerSec at 0, lastReport.state computes the rate from the progress since
+// the last report.
 type live func() State
 
 // stage describes the current phase of a run.
@@ -70,8 +71,8 @@ func (w *watch) enter(name string, planned time.Duration, total int64, live live
 	w.stage.Store(&stage{name, time.Now(), planned, total, live})
 }
 
-// start calls show regularly until stop is called. stop returns after the last
-// call of show.
+// start calls show regularly until stop is called. Calling stop waits for the
+// last call to show.
 func (w *watch) start(show func(State)) (stop func()) {
 	if show == nil {
 		return func() {}
@@ -149,8 +150,8 @@ func (l *lastReport) state(s *stage, now time.Time) State {
 	return state
 }
 
-// interimVerdictAfter is the time after which the rate of a running measurement
-// is judged. Earlier, the first requests would have too much weight.
+// interimVerdictAfter is how long a measurement must have run before its rate
+// is judged. Before that, the first requests would have too much weight.
 const interimVerdictAfter = time.Second
 
 // InterimVerdict returns the verdict that the measurement would get if it

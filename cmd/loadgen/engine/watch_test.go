@@ -14,14 +14,14 @@ func TestProgressReports(t *testing.T) {
 	var l lastReport
 	requests = 100
 	if got := l.state(s, start.Add(time.Second)); got.Phase != "phase" || got.Share != 0.1 || got.OpsPerSec != 100 {
-		t.Errorf("%+v", got)
+		t.Errorf("after 1 s: got %+v, want share 0.1 and 100 ops/s", got)
 	}
 	requests = 500
 	if got := l.state(s, start.Add(2*time.Second)); got.Share != 0.5 || got.OpsPerSec != 400 {
-		t.Errorf("%+v", got)
+		t.Errorf("after 2 s: got %+v, want share 0.5 and 400 ops/s", got)
 	}
 	if got := l.state(&stage{name: "next", since: start}, start.Add(time.Second)); got.Share != -1 || got.Requests != 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("in a new phase: got %+v, want share -1 and no requests", got)
 	}
 }
 

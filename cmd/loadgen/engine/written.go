@@ -54,8 +54,7 @@ func (w *written) addReport(agent int, preloads, streams []uint64) {
 	joinHighest(&shard.streams, streams)
 }
 
-// joinHighest raises each element of all to the element of own at the same
-// index, if that is larger.
+// joinHighest sets *all to the element-wise maximum of *all and own.
 func joinHighest(all *[]uint64, own []uint64) {
 	*all = append(*all, make([]uint64, max(0, len(own)-len(*all)))...)
 	for i, seq := range own {
@@ -63,8 +62,8 @@ func joinHighest(all *[]uint64, own []uint64) {
 	}
 }
 
-// sums returns, for each stream, the highest sequence number of all workers.
-// Call it only when no worker records any more.
+// sums returns, for each stream, the highest sequence number that any worker
+// sent. Call it only after all workers have stopped recording.
 func (w *written) sums() (preloads, streams []uint64) {
 	for i := range w.shards {
 		joinHighest(&preloads, w.shards[i].preloads)
@@ -79,12 +78,13 @@ type regenerator struct {
 	source request.Source
 	made   uint64 // sequence number of the request that was generated last
 	until  uint64
-	counts [request.MaxOps]bool // for each operation, whether the keys that it writes are wanted
+	counts [request.MaxOps]bool // for each operation, whether to collect the keys that it writes
 }
 
 // regenerators returns the regenerators that find all written keys. If the
 // preload has written every key of the workload, the other streams can only add
-// keys by inserting them. Then only their insert operations are wanted.
+// keys by inserting them. In that case, only the keys of their insert
+// operations are collected.
 func (w *written) regenerators(workload *workloads.Workload) []regenerator {
 	var all []regenerator
 	preloads, streams := w.sums()
@@ -117,9 +117,9 @@ func (w *written) regenerators(workload *workloads.Workload) []regenerator {
 	return all
 }
 
-// next generates the next request. ok is false when all requests that the run
-// sent have been generated. writes reports whether the request wrote keys that
-// are wanted.
+// next generates the next request. The result ok is false once every request
+// that the run sent has been regenerated. The result writes reports whether the
+// request wrote keys that should be collected.
 func (w *regenerator) next(r *request.Request) (ok, writes bool) {
 	if w.made >= w.until || !w.source.Next(r) || r.Seq > w.until {
 		return false, false
@@ -158,7 +158,7 @@ func (f *keyFinder) appendWritten(dst []string, r *request.Request) []string {
 	return dst
 }
 
-// receivedKeys returns the keys of the streams for which the run created
+// receivedKeys returns the keys of the Redis streams for which the run created
 // consumer groups. Creating a group also creates the stream if it is missing.
 func receivedKeys(w *workloads.Workload) (keys []string) {
 	for _, reception := range w.Receptions() {

@@ -23,6 +23,6 @@ func TestWrittenHoldsTheLastSequenceNumbers(t *testing.T) {
 	w.Record(1, &request.Request{Stream: 1, Seq: 7, Outcome: sent})
 	preloads, streams := w.sums()
 	if !slices.Equal(preloads, []uint64{0, 0, 7}) || !slices.Equal(streams, []uint64{0, 7, 9}) {
-		t.Errorf("preload %d, streams %d", preloads, streams)
+		t.Errorf("got preload %d and streams %d, want [0 0 7] and [0 7 9]", preloads, streams)
 	}
 }

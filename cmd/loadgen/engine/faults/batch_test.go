@@ -54,6 +54,6 @@ func checkBatches(t *testing.T, nodes []slot.Node) {
 		}
 	}
 	if disruptions == 0 {
-		t.Error("no part was out of service")
+		t.Error("the test produced no disruptions, so it compared nothing")
 	}
 }

@@ -10,23 +10,23 @@ import (
 )
 
 // Disruption is a period in which requests to the slots of a Part failed or had
-// to wait. Its times are those at which requests were due, unless the field
+// to wait. Its timestamps are the requests' due times, unless a field's comment
 // says otherwise.
 type Disruption struct {
 	First, Last int64 // first and last failed request; not valid if no request failed
-	// From and Until are the start and end of the longest time without a
-	// successful request. It begins at the end of the previous successful
-	// request, or when the next request was due if that is later. It ends
-	// when a request succeeds again.
+	// From and Until are the start and end of the longest gap without a
+	// successful request. The gap begins at the end of the previous
+	// successful request, or when the next request was due if that is
+	// later. It ends when a request succeeds again.
 	From, Until int64
-	SlotNanos   int64 // lower limit of the longest time without a success on a single slot
+	SlotNanos   int64 // longest outage of any one slot (a lower bound)
 	Failed      int64
 	Unanswered  int64 // number of failed requests that no server answered
 	Kinds       map[string]int64
 }
 
-// Nanos returns how long the slots were unavailable. If only single slots
-// failed, it is the longest time of one slot.
+// Nanos returns how long the slots were unavailable. If only individual slots
+// failed, it returns the longest outage of any one slot.
 func (s *Disruption) Nanos() int64 { return max(s.Until-s.From, s.SlotNanos) }
 
 // begun and ended return the start and end of the whole disruption.
@@ -53,11 +53,11 @@ type stretch struct{ first, last int64 }
 type disruption struct {
 	Disruption
 	Open      bool  // no request has succeeded since the last failure
-	OpenSince int64 // start of the current time without a success
+	OpenSince int64 // start of the current gap between successes
 	slots     map[slot.Slot]stretch
 }
 
-// fail adds a failed request. good is the time when the latest successful
+// fail adds a failed request. The argument good is when the latest successful
 // request ended.
 func (s *disruption) fail(r *request.Request, kind string, good int64) {
 	s.First, s.Last = min(s.First, r.Due), max(s.Last, r.Due)
@@ -88,7 +88,7 @@ func (s *disruption) succeed(r *request.Request) {
 	delete(s.slots, r.Slot)
 }
 
-// close ends the current time without a successful request.
+// close ends the current gap between successful requests.
 func (s *disruption) close(at int64) {
 	if s.Open && at-s.OpenSince > s.Until-s.From {
 		s.From, s.Until = s.OpenSince, at
@@ -99,13 +99,13 @@ func (s *disruption) close(at int64) {
 // Part holds what clients saw of the slots that one node owned when the load
 // began.
 type Part struct {
-	Disruptions []Disruption // in order of time
+	Disruptions []Disruption // in chronological order
 	Spacing     int64        // mean time between two requests; 0: there were fewer than two
 }
 
 // Parts combines the records of all workers, and returns a Part for each node.
 // If requests to a node's slots still fail, their disruption lasts until end.
-// Call Parts only when no worker records any more.
+// Call Parts only after all workers have stopped recording.
 func (w *Witness) Parts(end int64) []Part {
 	parts := make([]Part, w.parts-1)
 	for i := range parts {
@@ -147,8 +147,8 @@ func join(all []Disruption) []Disruption {
 }
 
 // with merges two disruptions of the same slots. From and Until then enclose
-// the time in which neither disruption had a successful request. If there is no
-// such time, they enclose the longer of the two times.
+// the period in which neither disruption had a successful request. If there is
+// no such period, they enclose the longer of the two gaps.
 func (s Disruption) with(other Disruption) Disruption {
 	from, until := max(s.From, other.From), min(s.Until, other.Until)
 	if from >= until {
@@ -175,7 +175,7 @@ func (s Disruption) with(other Disruption) Disruption {
 	return both
 }
 
-// Within merges all disruptions that overlap the time between from and to. It
+// Within merges all disruptions that overlap the interval [from, to]. It
 // returns false if there are none.
 func (p *Part) Within(from, to int64) (Disruption, bool) {
 	var seen Disruption
@@ -192,8 +192,8 @@ func (p *Part) Within(from, to int64) (Disruption, bool) {
 	return seen, found
 }
 
-// Common returns the longest time in which no node served any request. all
-// holds one disruption for each node.
+// Common returns how long all nodes were unavailable at once, given one
+// disruption for each node.
 func Common(all []Disruption) int64 {
 	from, until := all[0].From, all[0].Until
 	for _, s := range all[1:] {

@@ -31,7 +31,7 @@ type written struct {
 
 // appendWritten appends the keys that the write r changed or may have changed.
 // If r is a transaction, it appends the keys of all commands. The appended keys
-// and values are parts of r.Frame, not copies. args is scratch memory.
+// and values are slices of r.Frame, not copies. It uses *args as scratch space.
 func appendWritten(dst []written, r *request.Request, args *[][]byte) []written {
 	var reader resp.CommandReader
 	for rest := r.Frame; ; {
@@ -105,8 +105,8 @@ func leavesAll(spec *keyspec.Command, keys []keyspec.Key, words [][]byte) bool {
 
 // appendExempt appends the keys of a command whose effect is unknown, and
 // exempts them from the check. It recognises keys by their slot, since all keys
-// of a request are in the same slot. One in 16384 other arguments is exempted
-// too, by chance.
+// of a request are in the same slot. Any other argument has a 1 in 16384 chance
+// of being exempted too.
 func appendExempt(dst []written, r *request.Request, words [][]byte) []written {
 	for _, word := range words[1:] {
 		if slot.Of(word) == r.Slot {

@@ -29,7 +29,7 @@ type Findings struct {
 // exist on two nodes, and those whose state is unknown.
 type Damage struct{ Lost, Doubled, Unknown int64 }
 
-// Count adds the counts in more to the slot of a key.
+// Count adds the given damage to the totals for the key's slot.
 func (f *Findings) Count(key string, more Damage) {
 	if f.BySlot == nil {
 		f.BySlot = map[slot.Slot]Damage{}
@@ -40,8 +40,8 @@ func (f *Findings) Count(key string, more Damage) {
 }
 
 // Add judges the value that the owner of a key returned, and counts the result
-// in f and out. a holds the recorded writes to the key. unread is the error if
-// the value could not be read.
+// in f and out. The account a holds the recorded writes to the key. If the
+// value could not be read, unread is the error.
 func (f *Findings) Add(key string, a *Account, value []byte, present bool, unread error, out *results.Integrity) {
 	if unread != nil {
 		out.Keys++
@@ -104,8 +104,8 @@ func (f *Findings) lost(key, text string, out *results.Integrity) {
 	Example(out, text)
 }
 
-// Note describes the keys that were not checked, or not fully. dropped is the
-// number of writes that the Ledger did not record.
+// Note describes the keys that were not checked, or not fully. The argument
+// dropped is the number of writes that the Ledger did not record.
 func (f *Findings) Note(dropped int64) string {
 	var parts []string
 	add := func(n int64, format string, args ...any) {
@@ -113,7 +113,7 @@ func (f *Findings) Note(dropped int64) string {
 			parts = append(parts, fmt.Sprintf(format, append([]any{n}, args...)...))
 		}
 	}
-	add(f.present, "of %d keys only the presence was checked: some write left no version in them")
+	add(f.present, "%d keys were only checked for presence: a write left no version in them")
 	add(f.exempt, "%d keys were left out: the load deletes them or lets them expire")
 	add(f.evicted, "%d keys were left out: they are gone, and nodes have evicted keys")
 	add(f.unreadable, "%d keys could not be read: %v", f.firstError)
@@ -121,7 +121,7 @@ func (f *Findings) Note(dropped int64) string {
 	return strings.Join(parts, "; ")
 }
 
-// Example adds a text about a lost or doubled key to the record, unless the
+// Example adds a description of a lost or doubled key to the record, unless the
 // record already has maxExamples of them.
 func Example(out *results.Integrity, text string) {
 	if len(out.Examples) < maxExamples {

@@ -23,13 +23,13 @@ func TestFindings(t *testing.T) {
 	f.Add("k", of(func(*Account) {}), nil, false, errors.New("100% planned"), out)
 	f.Unowned("k", out)
 	if out.Keys != 6 || out.Stamped != 1 || out.Lost != 2 || out.Unknown != 2 || len(out.Examples) != 2 {
-		t.Errorf("%+v", out)
+		t.Errorf("got %+v, want 6 keys: 1 stamped, 2 lost, 2 unknown, and 2 examples", out)
 	}
-	const want = "of 1 keys only the presence was checked: some write left no version in them; " +
+	const want = "1 keys were only checked for presence: a write left no version in them; " +
 		"1 keys were left out: the load deletes them or lets them expire; 1 keys could not be read: 100% planned; " +
 		"3 writes to keys beyond the ledger's limit were not followed"
 	if got := f.Note(3); got != want {
-		t.Errorf("note %q", got)
+		t.Errorf("got note %q, want %q", got, want)
 	}
 	f, out = Findings{Evicts: true}, &results.Integrity{}
 	f.Add("k", of(func(*Account) {}), nil, false, nil, out)
@@ -38,6 +38,6 @@ func TestFindings(t *testing.T) {
 		t.Errorf("%d lost, note %q", out.Lost, got)
 	}
 	if got := (&Findings{}).Note(0); got != "" {
-		t.Errorf("no findings: note %q", got)
+		t.Errorf("without findings: got note %q, want none", got)
 	}
 }

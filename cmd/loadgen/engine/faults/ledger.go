@@ -1,10 +1,10 @@
 // Package faults finds two kinds of damage that a fault or a migration may
-// cause: lost writes, and times without service. It looks only at the requests
-// and answers of the clients.
+// cause: lost writes, and outages. It looks only at the requests and answers of
+// the clients.
 //
 // A Ledger records the writes to keys in the watched slots. After the load, it
 // compares these records with the keys' final values, and so finds acknowledged
-// writes that were lost. A Witness finds the times in which servers did not
+// writes that were lost. A Witness finds the periods in which servers did not
 // serve requests.
 package faults
 
@@ -27,17 +27,17 @@ const (
 	maxVersions   = 64
 )
 
-// candidate is a write whose value may be the final one of a key. Its stream
-// and its sequence number identify it; the written value contains both.
+// candidate is a write that may have set a key's final value. Its stream and
+// its sequence number identify it; the written value contains both.
 type candidate struct {
 	Stream int32
 	Seq    uint64
-	Done   int64 // time of the answer; never or givenUp if the write's outcome is unknown
+	Done   int64 // when the answer arrived; the constant never or givenUp if the outcome is unknown
 }
 
 // These values replace the time of the answer if a write's outcome is unknown:
 // the server may have carried out the write although the client got no good
-// answer. Both are later than all times of a run.
+// answer. Both are later than any real timestamp.
 const (
 	never   = 1<<63 - 1 // the write failed at the client
 	givenUp = never - 1 // the client stopped waiting at the end of the load
@@ -65,16 +65,17 @@ type Account struct {
 // Ledger holds an Account for every key in the watched slots that the load
 // wrote. Each worker has a part of its own, so Record takes no lock.
 //
-// The times of a phase may count from the start of that phase. A phase begins
-// only after all requests of the previous phase have ended. So the ledger puts
-// the phases one after the other on a single time scale, the ledger's time.
+// A phase's timestamps may be relative to the start of that phase. A phase
+// begins only after all requests of the previous phase have ended. So the
+// ledger puts the phases one after the other on a single time scale, the
+// ledger's time.
 type Ledger struct {
 	watched []bool // for each slot, whether its writes are recorded
 	shards  []ledgerShard
 	base    int64 // start of the current phase, in the ledger's time
 	// Slack is the largest difference between the clocks of the machines
-	// that write, in nanoseconds. Two writes that are closer together count
-	// as overlapping.
+	// that write, in nanoseconds. Two writes that are closer together than
+	// this count as overlapping.
 	Slack int64
 }
 
@@ -150,8 +151,8 @@ func (l *Ledger) Record(worker int, r *request.Request) {
 	}
 }
 
-// note adds a write to one key. done is never or givenUp if the outcome of the
-// write is unknown.
+// note adds a write to one key. If the write's outcome is unknown, done holds
+// one of the constants never and givenUp.
 func (s *ledgerShard) note(w written, sent, done int64) {
 	unknown := done >= givenUp
 	a := s.keys[string(w.key)]
@@ -222,7 +223,8 @@ func (a *Account) merge(b *Account) {
 }
 
 // Accounts returns the merged accounts of all workers by key, and the number of
-// writes that were not recorded. Call it only when no worker records any more.
+// writes that were not recorded. Call it only after all workers have stopped
+// recording.
 func (l *Ledger) Accounts() (keys map[string]*Account, dropped int64) {
 	keys = make(map[string]*Account)
 	for i := range l.shards {
@@ -299,12 +301,11 @@ func Printable(key string) string {
 	return fmt.Sprintf("%q", key)
 }
 
-// missedBits is the size of the bit set with the hashes of keys beyond the
-// limit.
+// missedBits is the size of ledgerShard.missed, in bits.
 const missedBits = 1 << 22
 
-// miss records that a write to a key was not recorded. Another worker may have
-// an Account of the same key. That account then no longer shows which value is
+// miss notes that a write to a key was dropped. Another worker may have an
+// Account for the same key. That account then no longer shows which value is
 // the final one.
 func (s *ledgerShard) miss(key []byte) {
 	if s.missed == nil {
@@ -351,14 +352,14 @@ func (l *Ledger) Last() int64 {
 	return last
 }
 
-// ExtendTo makes the next phase begin after the time last. That is the time
-// when the latest write of another ledger ended.
+// ExtendTo makes the next phase begin after the given timestamp, which is when
+// the latest write in another ledger ended.
 func (l *Ledger) ExtendTo(worker int, last int64) {
 	l.shards[worker].last = max(l.shards[worker].last, last)
 }
 
 // State encodes all accounts; Add reads them in another process. Call State
-// only when no worker records any more.
+// only after all workers have stopped recording.
 func (l *Ledger) State() ([]byte, error) {
 	accounts, dropped := l.Accounts()
 	s := state{Keys: accounts, Dropped: dropped}
@@ -368,8 +369,8 @@ func (l *Ledger) State() ([]byte, error) {
 	return encode(&s)
 }
 
-// addBits adds the bit set more to set, and returns the result. nil is the empty
-// set.
+// addBits returns the union of two bit sets, reusing the first. A nil slice is
+// the empty set.
 func addBits(set, more []uint64) []uint64 {
 	if len(more) != missedBits/64 {
 		return set

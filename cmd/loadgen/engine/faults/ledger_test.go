@@ -48,7 +48,7 @@ func TestWritesThatFailedForTheClient(t *testing.T) {
 		"given up":              {set(request.CutOff), FoundUnknown, 0},
 		"failed when repeated":  {library(set(request.Failed), 2), FoundUnknown, 1},
 		"perhaps repeated":      {library(set(request.Failed), 0), FoundUnknown, 1},
-		"refused the only time": {library(set(request.Failed), 1), FoundLost, 0},
+		"sent once and refused": {library(set(request.Failed), 1), FoundLost, 0},
 		"succeeded":             {set(request.OK), FoundVersion, 0},
 	} {
 		l := NewLedger([]slot.Slot{slot.Of([]byte(ledgerKey))}, 1)
@@ -94,34 +94,34 @@ func TestLedgerJudges(t *testing.T) {
 		value  *string // nil: the key does not exist
 		want   Finding
 	}{
-		"last write":               {[]*request.Request{set(ok, 1, 2, 0, 1), set(ok, 3, 4, 0, 2)}, value(0, 2), FoundVersion},
-		"superseded write":         {[]*request.Request{set(ok, 1, 2, 0, 1), set(ok, 3, 4, 0, 2)}, value(0, 1), FoundLost},
-		"recorded out of order":    {[]*request.Request{set(ok, 3, 4, 0, 2), set(ok, 1, 2, 0, 1)}, value(0, 1), FoundLost},
-		"overlapping, first":       {[]*request.Request{set(ok, 1, 5, 0, 1), set(ok, 3, 4, 1, 1)}, value(0, 1), FoundVersion},
-		"overlapping, second":      {[]*request.Request{set(ok, 1, 5, 0, 1), set(ok, 3, 4, 1, 1)}, value(1, 1), FoundVersion},
-		"touching counts as open":  {[]*request.Request{set(ok, 1, 3, 0, 1), set(ok, 3, 4, 1, 1)}, value(0, 1), FoundVersion},
-		"absent":                   {[]*request.Request{set(ok, 1, 2, 0, 1)}, nil, FoundLost},
-		"preloaded only":           {[]*request.Request{set(ok, 1, 2, request.PreloadStream, 9)}, value(request.PreloadStream, 9), FoundVersion},
-		"rolled back to preload":   {[]*request.Request{set(ok, 1, 2, request.PreloadStream, 9), set(ok, 3, 4, 0, 1)}, value(request.PreloadStream, 9), FoundLost},
-		"something else":           {[]*request.Request{set(ok, 1, 2, 0, 1)}, &plain, FoundLost},
-		"stamp of another key":     {[]*request.Request{set(ok, 1, 2, 0, 1)}, ptr(stamped("other", 0, 1)), FoundLost},
-		"unknown, arrived":         {[]*request.Request{set(ok, 1, 2, 0, 1), set(unknown, 3, 9, 0, 2)}, value(0, 2), FoundUnknown},
-		"unreplicated, lost":       {[]*request.Request{set(ok, 1, 2, 0, 1), unreplicated(set(request.Failed, 3, 4, 0, 2))}, value(0, 1), FoundUnknown},
-		"unreplicated, kept":       {[]*request.Request{set(ok, 1, 2, 0, 1), unreplicated(set(request.Failed, 3, 4, 0, 2))}, value(0, 2), FoundUnknown},
-		"replicated":               {[]*request.Request{waited(set(ok, 1, 2, 0, 1)), waited(set(ok, 3, 4, 0, 2))}, value(0, 1), FoundLost},
-		"unknown, did not arrive":  {[]*request.Request{set(ok, 1, 2, 0, 1), set(unknown, 3, 9, 0, 2)}, value(0, 1), FoundUnknown},
-		"unknown may come late":    {[]*request.Request{set(unknown, 1, 2, 0, 1), set(ok, 3, 4, 0, 2)}, value(0, 1), FoundUnknown},
-		"unknown, neither":         {[]*request.Request{set(ok, 1, 2, 0, 1), set(unknown, 3, 9, 0, 2)}, value(5, 5), FoundLost},
-		"unknown, absent":          {[]*request.Request{set(ok, 1, 2, 0, 1), set(unknown, 3, 9, 0, 2)}, nil, FoundLost},
-		"only unknown, absent":     {[]*request.Request{set(unknown, 3, 9, 0, 2)}, nil, FoundUnknown},
-		"timed out, never written": {[]*request.Request{set(ok, 1, 2, 0, 1), set(request.TimedOut, 0, 9, 0, 2)}, value(0, 2), FoundLost},
-		"failed write":             {[]*request.Request{set(ok, 1, 2, 0, 1), set(request.Failed, 3, 4, 0, 2)}, value(0, 2), FoundLost},
-		"counter there":            {[]*request.Request{ended(ok, 1, 2, "INCR", ledgerKey)}, &plain, FoundPresent},
-		"counter gone":             {[]*request.Request{ended(ok, 1, 2, "INCR", ledgerKey)}, nil, FoundLost},
-		"small value there":        {[]*request.Request{ended(ok, 1, 2, "SET", ledgerKey, "tiny")}, &plain, FoundPresent},
-		"deleted":                  {[]*request.Request{set(ok, 1, 2, 0, 1), ended(ok, 3, 4, "DEL", ledgerKey)}, nil, FoundExempt},
-		"expiring":                 {[]*request.Request{ended(ok, 1, 2, "SETEX", ledgerKey, "9", "v")}, nil, FoundExempt},
-		"not written, NX":          {[]*request.Request{set(ok, 1, 2, 0, 1), ended(request.Miss, 3, 4, "SET", ledgerKey, stamped(ledgerKey, 0, 2), "NX")}, value(0, 1), FoundVersion},
+		"last write":                 {[]*request.Request{set(ok, 1, 2, 0, 1), set(ok, 3, 4, 0, 2)}, value(0, 2), FoundVersion},
+		"superseded write":           {[]*request.Request{set(ok, 1, 2, 0, 1), set(ok, 3, 4, 0, 2)}, value(0, 1), FoundLost},
+		"recorded out of order":      {[]*request.Request{set(ok, 3, 4, 0, 2), set(ok, 1, 2, 0, 1)}, value(0, 1), FoundLost},
+		"overlapping, first":         {[]*request.Request{set(ok, 1, 5, 0, 1), set(ok, 3, 4, 1, 1)}, value(0, 1), FoundVersion},
+		"overlapping, second":        {[]*request.Request{set(ok, 1, 5, 0, 1), set(ok, 3, 4, 1, 1)}, value(1, 1), FoundVersion},
+		"touching writes overlap":    {[]*request.Request{set(ok, 1, 3, 0, 1), set(ok, 3, 4, 1, 1)}, value(0, 1), FoundVersion},
+		"absent":                     {[]*request.Request{set(ok, 1, 2, 0, 1)}, nil, FoundLost},
+		"preloaded only":             {[]*request.Request{set(ok, 1, 2, request.PreloadStream, 9)}, value(request.PreloadStream, 9), FoundVersion},
+		"rolled back to preload":     {[]*request.Request{set(ok, 1, 2, request.PreloadStream, 9), set(ok, 3, 4, 0, 1)}, value(request.PreloadStream, 9), FoundLost},
+		"value that no write stored": {[]*request.Request{set(ok, 1, 2, 0, 1)}, &plain, FoundLost},
+		"stamp of another key":       {[]*request.Request{set(ok, 1, 2, 0, 1)}, ptr(stamped("other", 0, 1)), FoundLost},
+		"unknown, arrived":           {[]*request.Request{set(ok, 1, 2, 0, 1), set(unknown, 3, 9, 0, 2)}, value(0, 2), FoundUnknown},
+		"unreplicated, lost":         {[]*request.Request{set(ok, 1, 2, 0, 1), unreplicated(set(request.Failed, 3, 4, 0, 2))}, value(0, 1), FoundUnknown},
+		"unreplicated, kept":         {[]*request.Request{set(ok, 1, 2, 0, 1), unreplicated(set(request.Failed, 3, 4, 0, 2))}, value(0, 2), FoundUnknown},
+		"replicated":                 {[]*request.Request{waited(set(ok, 1, 2, 0, 1)), waited(set(ok, 3, 4, 0, 2))}, value(0, 1), FoundLost},
+		"unknown, did not arrive":    {[]*request.Request{set(ok, 1, 2, 0, 1), set(unknown, 3, 9, 0, 2)}, value(0, 1), FoundUnknown},
+		"unknown may come late":      {[]*request.Request{set(unknown, 1, 2, 0, 1), set(ok, 3, 4, 0, 2)}, value(0, 1), FoundUnknown},
+		"unknown, unrelated value":   {[]*request.Request{set(ok, 1, 2, 0, 1), set(unknown, 3, 9, 0, 2)}, value(5, 5), FoundLost},
+		"unknown, absent":            {[]*request.Request{set(ok, 1, 2, 0, 1), set(unknown, 3, 9, 0, 2)}, nil, FoundLost},
+		"only unknown, absent":       {[]*request.Request{set(unknown, 3, 9, 0, 2)}, nil, FoundUnknown},
+		"timed out, never written":   {[]*request.Request{set(ok, 1, 2, 0, 1), set(request.TimedOut, 0, 9, 0, 2)}, value(0, 2), FoundLost},
+		"failed write":               {[]*request.Request{set(ok, 1, 2, 0, 1), set(request.Failed, 3, 4, 0, 2)}, value(0, 2), FoundLost},
+		"counter present":            {[]*request.Request{ended(ok, 1, 2, "INCR", ledgerKey)}, &plain, FoundPresent},
+		"counter gone":               {[]*request.Request{ended(ok, 1, 2, "INCR", ledgerKey)}, nil, FoundLost},
+		"small value present":        {[]*request.Request{ended(ok, 1, 2, "SET", ledgerKey, "tiny")}, &plain, FoundPresent},
+		"deleted":                    {[]*request.Request{set(ok, 1, 2, 0, 1), ended(ok, 3, 4, "DEL", ledgerKey)}, nil, FoundExempt},
+		"expiring":                   {[]*request.Request{ended(ok, 1, 2, "SETEX", ledgerKey, "9", "v")}, nil, FoundExempt},
+		"not written, NX":            {[]*request.Request{set(ok, 1, 2, 0, 1), ended(request.Miss, 3, 4, "SET", ledgerKey, stamped(ledgerKey, 0, 2), "NX")}, value(0, 1), FoundVersion},
 	} {
 		// Test with a single worker, and with a separate worker for
 		// every write.
@@ -156,7 +156,7 @@ func TestLedgerWatchesOnlyItsSlots(t *testing.T) {
 	read.Write = false
 	l.Record(0, read)
 	if accounts, _ := l.Accounts(); len(accounts) != 1 || accounts["in"] == nil {
-		t.Fatalf("accounts of %v", accounts)
+		t.Fatalf("got accounts %v, want one for the watched key only", accounts)
 	}
 }
 
@@ -180,15 +180,16 @@ func TestLedgerLimits(t *testing.T) {
 	accounts, _ = l.Accounts()
 	a := accounts[ledgerKey]
 	if got, _ := a.Judge(ledgerKey, []byte(stamped(ledgerKey, maxVersions+5, 1)), true); got != FoundPresent {
-		t.Errorf("finding %d of a crowded key, want %d", got, FoundPresent)
+		t.Errorf("crowded key: got finding %d, want %d", got, FoundPresent)
 	}
 	if got, _ := a.Judge(ledgerKey, nil, false); got != FoundLost {
-		t.Errorf("finding %d of a crowded key that is absent, want %d", got, FoundLost)
+		t.Errorf("absent crowded key: got finding %d, want %d", got, FoundLost)
 	}
 }
 
 // TestLedgerAgainstRegister sends random overlapping writes to a linearizable
-// register. No final value that the register may hold must ever count as lost.
+// register. A final value that the register may legally hold must never count
+// as lost.
 func TestLedgerAgainstRegister(t *testing.T) {
 	for seed := range uint64(200) {
 		random := rand.New(rand.NewPCG(seed, 1))

@@ -1,4 +1,4 @@
-// A Witness finds outages as clients see them: the times in which requests
+// A Witness finds outages as clients see them: the periods in which requests
 // failed because no server served their slots. It looks at each request of the
 // load after the request has ended.
 //
@@ -25,33 +25,35 @@ import (
 // The limits of a Witness. A disruption is a period in which requests to a part
 // fail or have to wait.
 const (
-	// Quiet is the time without failures after which a disruption is over.
+	// Quiet is how long a part must go without failures for a disruption to
+	// be over.
 	Quiet = time.Second
-	// shortestWait is the shortest time without a successful request that
-	// counts as a disruption even if no request failed. The requests that
-	// were due in that time had to wait.
+	// shortestWait is the shortest gap between successful requests that
+	// counts as a disruption even if no request failed. Requests that were
+	// due during the gap had to wait.
 	shortestWait = 50 * time.Millisecond
 	// maxDisruptions is the largest number of disruptions that a worker
-	// keeps for each part. A longer disruption then replaces the shortest
-	// one.
+	// keeps for each part. Beyond that, a longer disruption replaces the
+	// shortest one.
 	maxDisruptions = 32
-	// maxKinds is the largest number of kinds of errors that a disruption
-	// counts separately.
+	// maxKinds is how many error kinds, at most, a disruption counts
+	// separately.
 	maxKinds = 16
 )
 
-// unownedPart is the number of the part with the slots that have no owner.
+// unownedPart is the index of the part that holds the unowned slots.
 const unownedPart = 0
 
 // Witness is a sink for requests that detects when slots fail and recover.
-// Record takes no lock. Failing may be called while workers record, but Parts
-// only after they have ended. All times come from the recorded requests.
+// Record takes no lock. The Failing method may be called while workers record,
+// but Parts only after they have stopped. All timestamps come from the recorded
+// requests.
 type Witness struct {
 	part   []uint16 // for each slot, the number of its part: 1 + the index of its owner
 	parts  int
 	sole   int // the part that holds all slots; 0 if there are several
 	shards []shard
-	latest atomic.Int64 // time when the latest failed request of all workers ended
+	latest atomic.Int64 // when the latest failed request ended, across all workers
 	begins func(due, done int64)
 }
 
@@ -70,8 +72,8 @@ type track struct {
 }
 
 // NewWitness returns a Witness for the slots of a topology. If begins is not
-// nil, Record calls it for each failed request that follows a time of Quiet
-// without failures.
+// nil, Record calls it for each failed request that comes more than Quiet after
+// the previous failure.
 func NewWitness(t *slot.Topology, workers int, begins func(due, done int64)) *Witness {
 	w := &Witness{part: make([]uint16, slot.MaxCount), parts: len(t.Nodes) + 1, shards: make([]shard, workers), begins: begins}
 	for s := range int(t.Count()) {
@@ -121,8 +123,8 @@ func (w *Witness) RecordBatch(worker int, b *request.Batch) {
 	}
 }
 
-// failed adds a failed request. It ignores failures that have another cause
-// than an unserved slot.
+// failed adds a failed request. It ignores failures that were not caused by an
+// unserved slot.
 func (w *Witness) failed(t *track, r *request.Request) {
 	kind := unserved(r)
 	if kind == "" || r.Status == request.Unsent && (t.now == nil || !t.now.Open) {
@@ -148,7 +150,7 @@ func (w *Witness) failed(t *track, r *request.Request) {
 }
 
 // succeeded handles a successful request after a failure or a long wait. It
-// ends the time without successful requests.
+// closes the current gap between successes.
 func (t *track) succeeded(r *request.Request) {
 	if t.now == nil {
 		if from := max(t.good, r.Due); t.good != 0 && r.Done-from > int64(shortestWait) {
@@ -201,7 +203,7 @@ func unserved(r *request.Request) string {
 }
 
 // Failing returns the nodes whose slots have served no request for at least the
-// time least, although requests were sent. It maps each node's index to the
+// given duration, although requests were sent. It maps each node's index to the
 // start of the failure.
 func (w *Witness) Failing(now int64, least time.Duration) map[int]int64 {
 	var failing map[int]int64
@@ -220,8 +222,8 @@ func (w *Witness) Failing(now int64, least time.Duration) map[int]int64 {
 // created.
 func (w *Witness) Node(s slot.Slot) int { return int(w.part[s]) - 1 }
 
-// trackState is the encoded form of what all workers saw of a part, the slots
-// of one node. An agent sends it to the process that started the run.
+// trackState is the encoded form of what all workers saw of a part (the slots
+// of one node). An agent sends it to the process that started the run.
 type trackState struct {
 	Requests    int64
 	Disruptions []disruption
@@ -240,14 +242,15 @@ func (w *Witness) Since() []int64 {
 	return since
 }
 
-// SetSince stores the result of another process's Since as that of a worker.
+// SetSince stores what Since returned in another process, under the given
+// worker.
 func (w *Witness) SetSince(worker int, since []int64) {
 	for part := range min(len(since), w.parts) {
 		w.shards[worker].tracks[part].since.Store(since[part])
 	}
 }
 
-// AddFailure adds a failure that another process saw after a time without
+// AddFailure adds a failure that another process saw after a period without
 // failures.
 func (w *Witness) AddFailure(due, done int64) {
 	latest := w.latest.Load()
@@ -257,7 +260,7 @@ func (w *Witness) AddFailure(due, done int64) {
 }
 
 // State encodes all records; Add reads them in another process. Call State only
-// when no worker records any more.
+// after all workers have stopped recording.
 func (w *Witness) State() ([]byte, error) {
 	tracks := make([]trackState, w.parts)
 	for i := range w.shards {

@@ -21,7 +21,7 @@ func TestAddedWitnesses(t *testing.T) {
 	}
 	all.w.SetSince(1, a.w.Since())
 	if failing := all.w.Failing(3000*ms, 0); len(failing) != 1 || failing[1] == 0 {
-		t.Errorf("failing in the other process: %v", failing)
+		t.Errorf("after SetSince: Failing = %v, want only node 1", failing)
 	}
 	state, err := a.w.State()
 	if err != nil {

@@ -40,7 +40,7 @@ func TestOutageOfOneNode(t *testing.T) {
 	l.send(1, 2000, 2002, request.Unknown, targets.ClassReset)
 	l.send(1, 2002, 3000, request.Failed, targets.ClassRefused)
 	if failing := l.w.Failing(3000*ms, 300*time.Millisecond); len(failing) != 1 || failing[1]/ms > 2001 {
-		t.Errorf("failing: %v", failing)
+		t.Errorf("during the outage: Failing = %v, want only node 1, since about 2000 ms", failing)
 	}
 	l.send(1, 3000, 3500, request.Failed, "CLUSTERDOWN")
 	l.send(1, 3500, 5000, request.OK, "")
@@ -49,21 +49,21 @@ func TestOutageOfOneNode(t *testing.T) {
 	}
 	parts := l.w.Parts(5000 * ms)
 	if _, found := parts[0].Within(0, 5000*ms); found {
-		t.Errorf("the other node: %+v", parts[0])
+		t.Errorf("the healthy node has a disruption: %+v", parts[0])
 	}
 	s, found := parts[1].Within(1900*ms, 5000*ms)
 	if !found || len(parts[1].Disruptions) != 1 {
-		t.Fatalf("%+v", parts[1])
+		t.Fatalf("got %+v, want exactly one disruption", parts[1])
 	}
 	want := map[string]int64{"unknown": 2, targets.ClassRefused: 998, "CLUSTERDOWN": 500}
 	if s.First != 2000*ms || s.Last != 3499*ms || s.Failed != 1500 || s.Unanswered != 1000 || !reflect.DeepEqual(s.Kinds, want) {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v, want 1500 failures (1000 unanswered) from 2000 to 3499 ms", s)
 	}
 	if away := s.Nanos(); away < 1498*ms || away > 1502*ms {
-		t.Errorf("unavailable for %d ns", away)
+		t.Errorf("unavailable for %d ns, want about 1.5 s", away)
 	}
 	if len(begun) != 1 || begun[0] != 2000 || parts[1].Spacing != ms {
-		t.Errorf("begun at %v, a request every %d ns", begun, parts[1].Spacing)
+		t.Errorf("outages began at %v ms, with a request every %d ns; want [2000] and 1 ms", begun, parts[1].Spacing)
 	}
 }
 
@@ -82,10 +82,10 @@ func TestOutageOfOneSlot(t *testing.T) {
 	l.send(1, 0, 4000, request.Failed, "OOM")
 	parts := l.w.Parts(4000 * ms)
 	if s, found := parts[0].Within(0, 4000*ms); !found || s.Nanos() != 1996*ms || s.Failed != 500 {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v, want 500 failures over 1996 ms", s)
 	}
 	if _, found := parts[1].Within(0, 4000*ms); found {
-		t.Errorf("out of memory: %+v", parts[1])
+		t.Errorf("OOM errors counted as an outage: %+v", parts[1])
 	}
 }
 
@@ -101,10 +101,10 @@ func TestDelayingAndUnendingOutages(t *testing.T) {
 	l.send(1, 2500, 3000, request.Failed, targets.ClassRefused)
 	parts := l.w.Parts(3000 * ms)
 	if s, found := parts[0].Within(900*ms, 1500*ms); !found || s.Failed != 0 || s.Nanos() != 400*ms {
-		t.Errorf("with a delay only: %+v", s)
+		t.Errorf("delayed request: got %+v, want 400 ms without failures", s)
 	}
 	if s, found := parts[1].Within(2000*ms, 3000*ms); !found || s.Until != 3000*ms || s.Nanos() < 499*ms {
-		t.Errorf("until the end: %+v", s)
+		t.Errorf("unending outage: got %+v, want it to last until 3000 ms", s)
 	}
 }
 
@@ -121,6 +121,6 @@ func TestSeparateDisruptions(t *testing.T) {
 	}
 	l.send(0, 8000, 8100, request.Unsent, "")
 	if parts := l.w.Parts(8000 * ms); len(parts[0].Disruptions) != 2 || begun != 2 {
-		t.Errorf("%d began: %+v", begun, parts[0].Disruptions)
+		t.Errorf("got %d callbacks and disruptions %+v, want 2 of each", begun, parts[0].Disruptions)
 	}
 }

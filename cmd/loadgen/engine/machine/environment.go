@@ -58,8 +58,8 @@ func Describe(affinity string) results.Environment {
 type Usage struct {
 	at           time.Time
 	ticks        cpuTicks
-	stalledMicro int64         // total time in which at least one task waited for a CPU; -1: unknown
-	throttled    time.Duration // total time for which a CPU quota stopped this process
+	stalledMicro int64         // total time that at least one task spent waiting for a CPU; -1: unknown
+	throttled    time.Duration // how long a CPU quota has throttled this process in total
 	selfCPU      time.Duration
 	gcPauses     debug.GCStats
 }
@@ -68,13 +68,12 @@ type Usage struct {
 // unknown.
 func SelfCPU() time.Duration { return selfCPU() }
 
-// SelfSince returns the CPU time that this process has used since the earlier
-// reading before.
+// SelfSince returns the CPU time that this process has used since an earlier
+// reading.
 func (u Usage) SelfSince(before Usage) time.Duration { return u.selfCPU - before.selfCPU }
 
 // StealSince returns the share of all CPU time that the host of this virtual
-// machine has taken since the earlier reading before. It returns 0 if that is
-// unknown.
+// machine has taken since an earlier reading. It returns 0 if that is unknown.
 func (u Usage) StealSince(before Usage) float64 {
 	total := u.ticks.total - before.ticks.total
 	if total <= 0 {
@@ -83,13 +82,13 @@ func (u Usage) StealSince(before Usage) float64 {
 	return max(0, float64(u.ticks.steal-before.ticks.steal)/float64(total))
 }
 
-// ThrottledSince returns for how long a CPU quota has stopped threads since the
-// earlier reading before.
+// ThrottledSince returns how long a CPU quota has throttled threads since an
+// earlier reading.
 func (u Usage) ThrottledSince(before Usage) time.Duration { return u.throttled - before.throttled }
 
 // OthersSince returns the share of all CPU time that other processes have used
-// since the earlier reading before. known is CPU time that does not count, such
-// as that of the servers under test.
+// since an earlier reading. It excludes the CPU time passed as known, such as
+// that of the servers under test.
 func (u Usage) OthersSince(before Usage, known time.Duration) float64 {
 	total := u.ticks.total - before.ticks.total
 	if total <= 0 {
@@ -123,10 +122,10 @@ func parseCPUModel(text string) string {
 // tick is the time unit of /proc/stat.
 const tick = 10 * time.Millisecond
 
-// cpuTicks holds CPU times, summed over all CPUs. total is the time in every
-// state. busy is the time for processes, including the kernel's work for them.
-// steal is the time in which this virtual machine had to wait for its host. All
-// are 0 if they are unknown.
+// cpuTicks holds CPU times, summed over all CPUs. The total field covers all
+// states; busy is the time spent running processes, including the kernel's work
+// for them; and steal is the time this virtual machine spent waiting for its
+// host. All are 0 if they are unknown.
 type cpuTicks struct{ total, busy, steal int64 }
 
 // parseCPUTicks parses the first line of /proc/stat, "cpu user nice system idle
@@ -241,7 +240,7 @@ func SharedNote(cpus int) string {
 func LocalPorts() int { return localPorts(firstLine("/proc/sys/net/ipv4/ip_local_port_range")) }
 
 // localPorts returns the number of ports in a range such as "32768 60999". It
-// returns 0 if the text has another form.
+// returns 0 if the text is malformed.
 func localPorts(text string) int {
 	fields := strings.Fields(text)
 	if len(fields) != 2 {

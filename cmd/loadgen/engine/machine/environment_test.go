@@ -39,10 +39,10 @@ func TestParseCPUTicks(t *testing.T) {
 func TestParseCPUModel(t *testing.T) {
 	const text = "processor\t: 0\nvendor_id\t: AuthenticAMD\nmodel name\t: AMD EPYC 7B13\nmodel name\t: another\n"
 	if got := parseCPUModel(text); got != "AMD EPYC 7B13" {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want the first model name", got)
 	}
 	if got := parseCPUModel("model: 1\n"); got != "" {
-		t.Errorf("%q", got)
+		t.Errorf("without a model name: got %q, want an empty string", got)
 	}
 }
 
@@ -53,13 +53,13 @@ func FuzzParsers(f *testing.F) {
 	f.Add("32768 60999")
 	f.Fuzz(func(t *testing.T, text string) {
 		if got := parsePressure(text); got < -1 {
-			t.Errorf("pressure %d", got)
+			t.Errorf("parsePressure = %d, want at least -1", got)
 		}
 		if ticks := parseCPUTicks(text); ticks.steal < 0 || ticks.busy+ticks.steal > ticks.total {
-			t.Errorf("ticks %v", ticks)
+			t.Errorf("parseCPUTicks returned inconsistent counts: %v", ticks)
 		}
 		if got := localPorts(text); got < 0 {
-			t.Errorf("ports %d", got)
+			t.Errorf("localPorts = %d, want at least 0", got)
 		}
 		parseCPUModel(text)
 	})
@@ -82,22 +82,22 @@ func TestFillUsage(t *testing.T) {
 	rec := &results.Record{Totals: results.Totals{Requests: 100_000}}
 	FillUsage(rec, before, after)
 	if others := after.OthersSince(before, time.Second); others != 0.3 { // 6 s of 10 s were busy: 2 s by this process, 1 s by the servers, 3 s by others
-		t.Errorf("others %g", others)
+		t.Errorf("OthersSince = %g, want 0.3", others)
 	}
 	if rec.Environment.StealShare != 0.05 || rec.Environment.PressureShare != 0.25 {
-		t.Errorf("steal %g, pressure %g", rec.Environment.StealShare, rec.Environment.PressureShare)
+		t.Errorf("got steal %g and pressure %g, want 0.05 and 0.25", rec.Environment.StealShare, rec.Environment.PressureShare)
 	}
 	if c := rec.Client; c.CPUSeconds != 2 || c.RequestsPerCPUSecond != 50_000 || c.GCCycles != 2 || c.GCPauseMaxUS != 120 {
-		t.Errorf("%+v", c)
+		t.Errorf("got %+v, want 2 s of CPU, 50000 requests per CPU second, 2 GC cycles, and a longest pause of 120 µs", c)
 	}
 }
 
 func TestThisMachine(t *testing.T) {
 	env := Describe("0,1")
 	if env.OS == "" || env.CPUs < 1 || env.MemoryBytes == 0 || env.Kernel == "" || env.Tool == "" {
-		t.Errorf("%+v", env)
+		t.Errorf("Describe left a basic field empty: %+v", env)
 	}
 	if usage := ReadUsage(); usage.selfCPU <= 0 {
-		t.Errorf("%+v", usage)
+		t.Errorf("ReadUsage reported no CPU time for this process: %+v", usage)
 	}
 }

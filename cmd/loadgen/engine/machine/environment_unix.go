@@ -9,8 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// selfCPU returns the CPU time of this process, in its own code and in the
-// kernel.
+// selfCPU returns the user and system CPU time of this process.
 func selfCPU() time.Duration {
 	var usage unix.Rusage
 	if unix.Getrusage(unix.RUSAGE_SELF, &usage) != nil {
@@ -29,5 +28,5 @@ func OpenFilesLimit() uint64 {
 	return uint64(limit.Cur)
 }
 
-// ProcessEnded reports whether no process with this id exists any more.
+// ProcessEnded reports whether the process with this pid no longer exists.
 func ProcessEnded(pid int) bool { return errors.Is(unix.Kill(pid, 0), unix.ESRCH) }

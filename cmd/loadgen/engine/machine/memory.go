@@ -35,7 +35,8 @@ func FreeBytes(pid int) int64 {
 }
 
 // reclaimable returns the size of the cached files that a control group can
-// drop when it needs memory. text is the content of the group's memory.stat.
+// drop when it needs memory. The argument is the content of the group's
+// memory.stat.
 func reclaimable(text string) int64 {
 	for line := range strings.Lines(text) {
 		if digits, ok := strings.CutPrefix(line, "inactive_file "); ok {

@@ -1,4 +1,4 @@
-// A Watch finds the times when something other than the servers under test
+// A Watch finds the periods when something other than the servers under test
 // takes this machine's CPUs from a run: the host of a virtual machine, a CPU
 // quota, or other processes. It contacts no server, and its results do not
 // depend on the measured latencies.
@@ -18,10 +18,10 @@ const (
 	// A Watch divides time into moments of this length. It marks each
 	// moment as disturbed or undisturbed.
 	momentNanos = 250_000
-	// keptMoments is the number of moments for which a Watch keeps the
-	// marks: the last two seconds. An older moment counts as undisturbed.
+	// keptMoments is how many moments a Watch remembers: the last two
+	// seconds. An older moment counts as undisturbed.
 	keptMoments = 1 << 13
-	// wakeNanos is the time for which a waker thread sleeps.
+	// wakeNanos is how long a waker thread sleeps.
 	wakeNanos = 1_000_000
 	// lateNanos is the smallest delay of a waker that counts as a
 	// disturbance.
@@ -33,10 +33,10 @@ const (
 	marginNanos = 500_000
 )
 
-// Watch finds the times in which a load was disturbed. It uses wakers, threads
-// that only sleep and wake up, one on each CPU. If a waker wakes up late,
-// something else used its CPU. If that was not a server under test, the time
-// counts as disturbed.
+// Watch finds the periods in which a load was disturbed. It uses wakers:
+// threads that only sleep and wake up, one on each CPU. If a waker wakes up
+// late, something else used its CPU. If that was not a server under test, the
+// period counts as disturbed.
 type Watch struct {
 	started time.Time
 	origin  atomic.Int64 // start of the load, in nanoseconds since started; 0: not yet begun
@@ -60,10 +60,10 @@ var _ results.Moments = (*Watch)(nil)
 // Threads returns the number of threads that a Watch needs for its wakers.
 func Threads() int { return len(wakerCPUs()) }
 
-// StartWatch starts a Watch. servers are the pids of the servers under test on
-// this machine. The Watch reads the machine's counters once per interval.
-// StartWatch returns nil if threads on this operating system do not wake up in
-// time. The caller must call End.
+// StartWatch starts a Watch. The caller passes the pids of the servers under
+// test on this machine. The Watch reads the machine's counters once per
+// interval. StartWatch returns nil if threads on this operating system cannot
+// be woken precisely enough. The caller must call End.
 func StartWatch(servers []int, interval time.Duration) *Watch {
 	cpus := wakerCPUs()
 	if len(cpus) == 0 {
@@ -78,8 +78,8 @@ func StartWatch(servers []int, interval time.Duration) *Watch {
 	return w
 }
 
-// Begin sets the time from which the load's times count. The load begins with
-// the first call. A later call only changes the time.
+// Begin sets the origin of the load's timestamps. The first call marks the
+// start of the load. Later calls only move the origin.
 func (w *Watch) Begin(origin time.Time) {
 	if w.origin.Swap(max(1, int64(origin.Sub(w.started)))) == 0 {
 		w.before = w.disturbed.Load()
@@ -110,16 +110,16 @@ func (w *Watch) Known() int64 {
 	return known - marginNanos - w.origin.Load()
 }
 
-// Disturbed implements results.Moments. It reports whether the moment at a time
-// of the load is marked as disturbed.
+// Disturbed implements results.Moments. It reports whether the given load
+// timestamp falls in a disturbed moment.
 func (w *Watch) Disturbed(at int64) bool {
 	moment := (at + w.origin.Load()) / momentNanos
 	return moment >= 0 && w.marks[moment%keptMoments].Load() == moment+1
 }
 
-// woke records that a waker slept from one time to another, and woke up late by
-// the given number of nanoseconds. occupied reports whether servers under test
-// used the CPU meanwhile.
+// woke records that a waker slept between two timestamps, and woke up late by
+// the given number of nanoseconds. The occupied function reports whether
+// servers under test used the CPU meanwhile.
 func (w *Watch) woke(waker int, from, to, late int64, occupied func() bool) {
 	if late >= lateNanos && !occupied() {
 		w.mark(from-marginNanos, to+marginNanos)
@@ -130,7 +130,7 @@ func (w *Watch) woke(waker int, from, to, late int64, occupied func() bool) {
 	w.woken[waker].Store(to)
 }
 
-// mark marks all moments between two times as disturbed.
+// mark marks all moments between two timestamps as disturbed.
 func (w *Watch) mark(from, to int64) {
 	first, last := max(0, from)/momentNanos, to/momentNanos
 	if oldest := last - keptMoments + 1; first < oldest { // older moments are counted, but their marks are not kept
@@ -151,7 +151,7 @@ func (w *Watch) Others() float64 {
 	return all[len(all)-1].usage.OthersSince(all[0].usage, max(0, w.used))
 }
 
-// Late returns the share of the time for which wakers had to wait for a CPU.
+// Late returns the share of their time that wakers spent waiting for a CPU.
 func (w *Watch) Late() float64 {
 	return float64(w.late.Load()) / float64(max(1, w.ended.Load())) / float64(max(1, len(w.woken)))
 }

@@ -12,11 +12,10 @@ import (
 const maxSamples = 1 << 10
 
 // minSampleEvery is the shortest time between two samples. It is much longer
-// than 10 ms, because the kernel counts the time that the host takes in steps
-// of 10 ms.
+// than 10 ms, because the kernel counts steal time in steps of 10 ms.
 const minSampleEvery = 100 * time.Millisecond
 
-// series holds samples of the machine's counters in the order of time.
+// series holds samples of the machine's counters in chronological order.
 type series struct{ samples []sample }
 
 type sample struct {
@@ -61,7 +60,8 @@ func (s *series) thin() {
 }
 
 // Fill adds the disturbances to the intervals of the load. If a sample covers
-// several intervals, Fill divides its values among them by time.
+// several intervals, Fill divides its values among them in proportion to their
+// overlap.
 func (w *Watch) Fill(intervals []results.Interval) {
 	origin := float64(w.origin.Load())
 	for i := range intervals {
@@ -71,8 +71,8 @@ func (w *Watch) Fill(intervals []results.Interval) {
 	}
 }
 
-// between returns the disturbances between two times, or nil if no sample
-// covers that time.
+// between returns the disturbances between two timestamps, or nil if no sample
+// covers that period.
 func (s *series) between(from, to float64) *results.Noise {
 	var n results.Noise
 	var covered, disturbed float64

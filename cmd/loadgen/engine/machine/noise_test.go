@@ -24,25 +24,25 @@ func TestDisturbedMoments(t *testing.T) {
 	w.woke(0, 110*milli, 114*milli, 3*milli, free)                 // something else used the CPU
 	w.woke(1, 120*milli, 124*milli, 3*milli, busy)                 // a server used the CPU
 	w.woke(1, 130*milli, 131*milli+lateNanos/2, lateNanos/2, free) // almost on time
-	for at, want := range map[int64]bool{                          // the keys are times of the load, in quarters of a millisecond
+	for at, want := range map[int64]bool{                          // the keys are load timestamps, in quarters of a millisecond
 		4 * 9: false, 4*9 + 2: true, 4 * 12: true, 4*14 + 2: true, 4*14 + 3: false, 4 * 22: false, 4 * 31: false,
 	} {
 		if got := w.Disturbed(at * milli / 4); got != want {
-			t.Errorf("after %g ms: %t", float64(at)/4, got)
+			t.Errorf("Disturbed at %g ms = %t, want %t", float64(at)/4, got, want)
 		}
 	}
 	if known := w.Known(); known != 14*milli-marginNanos { // the first waker woke up last at 114 ms, which is 14 ms after the start of the load
-		t.Errorf("known until %d", known)
+		t.Errorf("Known() = %d, want 14 ms minus the margin", known)
 	}
 	w.ended.Store(200 * milli)
 	if known := w.Known(); known != math.MaxInt64 {
-		t.Errorf("known until %d at the end", known)
+		t.Errorf("after the end: Known() = %d, want math.MaxInt64", known)
 	}
 	if share, ok := w.Share(); !ok || math.Abs(share-0.9475) > 1e-9 { // 21 of 400 moments were disturbed
-		t.Errorf("undisturbed %g, %t", share, ok)
+		t.Errorf("Share() = %g, %t; want 0.9475, true", share, ok)
 	}
 	if late := w.Late(); math.Abs(late-0.0075) > 1e-9 { // one of two wakers was 3 ms late in 200 ms
-		t.Errorf("late %g", late)
+		t.Errorf("Late() = %g, want 0.0075", late)
 	}
 }
 
@@ -53,7 +53,7 @@ func TestLongDisturbance(t *testing.T) {
 	w.woke(0, 100*milli, 10_100*milli, 9_999*milli, func() bool { return false })
 	w.ended.Store(20_100 * milli)
 	if share, _ := w.Share(); math.Abs(share-0.5) > 0.001 {
-		t.Errorf("undisturbed %g", share)
+		t.Errorf("Share() = %g, want 0.5", share)
 	}
 	if !w.Disturbed(9_999*milli) || w.Disturbed(100*milli) {
 		t.Error("want a disturbance at 9.999 s, which is remembered, and none at 0.1 s, which is too long ago")
@@ -69,8 +69,8 @@ func TestShareWithoutLoad(t *testing.T) {
 	(*Watch)(nil).End()
 }
 
-// TestSeries checks how samples are divided among intervals that begin at other
-// times. It also checks this after every other sample was dropped.
+// TestSeries checks how samples are divided among intervals that are not
+// aligned with them, both before and after the series is thinned.
 func TestSeries(t *testing.T) {
 	for _, thin := range []bool{false, true} {
 		w := withoutThreads(1)
@@ -84,13 +84,13 @@ func TestSeries(t *testing.T) {
 		w.Fill(intervals)
 		first, second := intervals[0].Noise, intervals[1].Noise
 		if first == nil || math.Abs(first.DisturbedShare-0.1) > 1e-9 || first.WakeMaxUS != 4000 {
-			t.Errorf("thin %t: %+v", thin, first)
+			t.Errorf("thin %t: first interval: got %+v, want share 0.1 and a longest delay of 4000 µs", thin, first)
 		}
 		if second == nil || second.DisturbedShare != 0 || second.WakeMaxUS != 6000 {
-			t.Errorf("thin %t: %+v", thin, second)
+			t.Errorf("thin %t: second interval: got %+v, want share 0 and a longest delay of 6000 µs", thin, second)
 		}
 		if intervals[2].Noise != nil {
-			t.Errorf("thin %t: %+v after the last sample", thin, intervals[2].Noise)
+			t.Errorf("thin %t: got %+v after the last sample, want nil", thin, intervals[2].Noise)
 		}
 	}
 }
@@ -100,7 +100,7 @@ func TestSeries(t *testing.T) {
 func TestWatch(t *testing.T) {
 	w := StartWatch(nil, time.Second)
 	if w == nil {
-		t.Skip("this system has no threads that wake up in time")
+		t.Skip("this system cannot wake threads precisely enough")
 	}
 	defer w.End()
 	w.Begin(time.Now())
@@ -109,9 +109,9 @@ func TestWatch(t *testing.T) {
 	}
 	w.End()
 	if share, ok := w.Share(); !ok || share < 0 || share > 1 {
-		t.Errorf("undisturbed %g, %t", share, ok)
+		t.Errorf("Share() = %g, %t; want 0 to 1, true", share, ok)
 	}
 	if others := w.Others(); others < 0 || others > 1 {
-		t.Errorf("others %g", others)
+		t.Errorf("Others() = %g, want 0 to 1", others)
 	}
 }

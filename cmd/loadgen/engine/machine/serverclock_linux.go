@@ -12,17 +12,17 @@ import (
 )
 
 // serverClock measures the CPU time of the servers under test on this machine. If
-// a waker is late because a server used its CPU, that is no disturbance.
+// a waker is late because a server used its CPU, that is not a disturbance.
 type serverClock struct {
 	servers []int
 	before  int64 // the servers' CPU time at the last measurement
-	skipped int   // number of calls of note since the last measurement
+	skipped int   // number of calls to the note method since the last measurement
 }
 
-// notedAtOnce is the number of servers whose CPU time note can measure at every
-// call without taking too long. With more servers, it measures only at some
-// calls. A waker calls note before each sleep, so the result of ran may then
-// include some time before the sleep.
+// notedAtOnce is how many servers serverClock.note can measure on every call
+// without taking too long. With more servers, it skips some calls. A waker
+// calls it before each sleep, so the result of serverClock.ran may then include
+// some time before the sleep.
 const notedAtOnce = 16
 
 func newServerClock(servers []int) *serverClock { return &serverClock{servers: servers} }
@@ -43,8 +43,8 @@ func (o *serverClock) sum() (nanos int64) {
 }
 
 // ran returns the CPU time in nanoseconds that the servers have used since the
-// last measurement by note. For child processes, such as those that write
-// snapshots, it includes all of their CPU time, because note does not measure
+// last measurement by o.note. For child processes, such as those that write
+// snapshots, it includes all of their CPU time, because o.note does not measure
 // them.
 func (o *serverClock) ran() int64 {
 	nanos := o.sum() - o.before

@@ -29,9 +29,9 @@ func TestServerClock(t *testing.T) {
 		time.Sleep(time.Millisecond)
 	}
 	if gone := newServerClock([]int{1 << 24}); gone.sum() != 0 || serversCPU(gone.servers) != 0 {
-		t.Error("a process that does not exist has used CPU time")
+		t.Error("got CPU time for a nonexistent process, want 0")
 	}
 	if serversCPU([]int{os.Getpid()}) <= 0 {
-		t.Error("this process has used no CPU time")
+		t.Error("got no CPU time for this process, want more than 0")
 	}
 }

@@ -30,9 +30,9 @@ type stretch struct {
 }
 
 // steadyStretches returns the parts of the measurement in which the offered
-// load is constant. There, only the system can cause a drift. They are the
-// steady phases, or the whole measurement if it has no phases. A trace has no
-// such parts.
+// load is constant. In these parts, only the system can cause a drift. They are
+// the steady phases, or the whole measurement if it has no phases. A trace has
+// no such parts.
 func steadyStretches(rec *results.Record) []stretch {
 	if len(rec.Phases) == 0 {
 		return []stretch{{start: math.Inf(-1), end: math.Inf(1)}}
@@ -255,9 +255,9 @@ func autocorrelation(x []float64) float64 {
 }
 
 // settledAfter finds the point from which a series is steady, and returns the
-// number of values before it. The remaining values have the smallest standard
-// error of their mean (MSER, White 1997). ok is false if that point is in the
-// second half of the series.
+// number of values before it. That point minimizes the standard error of the
+// mean of the remaining values (MSER, White 1997). ok is false if that point is
+// in the second half of the series.
 func settledAfter(x []float64) (first int, ok bool) {
 	n := len(x)
 	best := math.Inf(1)

@@ -36,14 +36,14 @@ func TestJudgeSlowingServer(t *testing.T) {
 		change   func(*results.Record)
 		reason   string // "" means VALID
 	}{
-		"flat":                   {flat(200), flat(900), nil, ""},
-		"noise of a third":       {noise(200, 0.3), noise(900, 0.3), nil, ""},
-		"p50 doubles":            {slowing(200, 500), flat(900), nil, "response p50 drifted from"},
-		"p50 halves":             {slowing(500, 200), flat(900), nil, "response p50 drifted from"},
-		"p99 triples":            {flat(200), slowing(900, 3000), nil, "response p99 drifted from"},
-		"p99 half as much again": {flat(200), slowing(900, 1350), nil, ""},
-		"fast anyway":            {slowing(20, 80), flat(90), nil, ""},
-		"one slow piece": {func(i int) float64 {
+		"flat":                  {flat(200), flat(900), nil, ""},
+		"noise of a third":      {noise(200, 0.3), noise(900, 0.3), nil, ""},
+		"p50 doubles":           {slowing(200, 500), flat(900), nil, "response p50 drifted from"},
+		"p50 halves":            {slowing(500, 200), flat(900), nil, "response p50 drifted from"},
+		"p99 triples":           {flat(200), slowing(900, 3000), nil, "response p99 drifted from"},
+		"p99 rises by half":     {flat(200), slowing(900, 1350), nil, ""},
+		"drift below the floor": {slowing(20, 80), flat(90), nil, ""},
+		"one short spike": {func(i int) float64 {
 			if i > 20 && i < 24 {
 				return 9000
 			}
@@ -67,7 +67,7 @@ func TestJudgeSlowingServer(t *testing.T) {
 				{Name: "high", Kind: "steady", StartSeconds: 5, EndSeconds: 10, TargetPerSec: 1},
 			}
 		}, `over the phase "high"`},
-		"another level in each phase": {func(i int) float64 { return 200 + 900*float64(i/20) }, flat(9000), func(r *results.Record) {
+		"a different level in each phase": {func(i int) float64 { return 200 + 900*float64(i/20) }, flat(9000), func(r *results.Record) {
 			setIntervals(r, 20, 40, 9000)
 			r.Phases = []results.MeasuredPhase{
 				{Name: "low", Kind: "steady", StartSeconds: 0, EndSeconds: 5, TargetPerSec: 1},
@@ -109,11 +109,11 @@ func TestJudgePhasesThatWereNotReached(t *testing.T) {
 	}
 	rec.Totals.OpsPerSec = 4000 // the total is too low, but each phase is compared with its own rate
 	if got := Judge(rec); got.Status != results.ShortOffered || len(got.Reasons) != 1 || !strings.Contains(got.Reasons[0], `phase "peak": 7000`) {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want %s because of the peak phase only", got, results.ShortOffered)
 	}
 	rec.Phases[1].Totals.OpsPerSec = 8990
 	if got := Judge(rec); got.Status != results.Valid {
-		t.Errorf("%+v", got)
+		t.Errorf("with both rates reached: got %+v, want %s", got, results.Valid)
 	}
 }
 
@@ -163,7 +163,7 @@ func TestTrendOfALine(t *testing.T) {
 		t.Errorf("%+v, want a line from 100 to 200", got)
 	}
 	if flat := trendOf([]float64{5, 5, 5, 5}); flat != (results.Trend{First: 5, Last: 5}) {
-		t.Errorf("of equal values: %+v", flat)
+		t.Errorf("equal values: got %+v, want a flat line at 5", flat)
 	}
 }
 
@@ -173,13 +173,13 @@ func TestSettledAfter(t *testing.T) {
 		warm[i] = 100 + 20*float64(i%3) + 900*math.Exp(-float64(i)/3)
 	}
 	if first, ok := settledAfter(warm); !ok || first < 6 || first > 18 {
-		t.Errorf("warm after %d, %v", first, ok)
+		t.Errorf("warm-up series: settledAfter = %d, %v; want 6 to 18, true", first, ok)
 	}
 	never := make([]float64, 40)
 	for i := range never {
 		never[i] = float64(i * i)
 	}
 	if first, ok := settledAfter(never); ok {
-		t.Errorf("settled after %d", first)
+		t.Errorf("a growing series settled after %d values, want it never to settle", first)
 	}
 }

@@ -19,19 +19,19 @@ import (
 
 // The thresholds of the verdict.
 const (
-	busyLimit         = 0.90 // a worker that is busy for a larger share of its time has no reserve
-	starvedLimit      = 0.20 // largest share of its time for which a worker may wait for a CPU
-	offeredShare      = 0.97 // smallest share of the planned requests that must be sent; the random variation of arrivals is allowed in addition
+	busyLimit         = 0.90 // a worker that is busy for a larger share of its time has no headroom
+	starvedLimit      = 0.20 // largest share of its time that a worker may spend waiting for a CPU
+	offeredShare      = 0.97 // smallest share of the planned requests that must be sent; random variation in arrivals is tolerated on top of this
 	KeptUpShare       = 0.95 // smallest ratio of the throughput to the offered rate
 	driftLimit        = 0.10 // largest relative change of the throughput from the first to the last third
 	minDriftIntervals = 9    // with fewer intervals, there is no test for a drift
 	scatterDeviations = 4.0  // a difference from a Poisson count is significant above this number of standard deviations
 	MaxKindsNamed     = 4
 	claimErrorShare   = 0.01 // if a larger share of requests fails, the throughput is not quoted
-	harnessShareLimit = 0.5  // largest share of the response p99 that the load generator itself may cause, by its calibration
+	harnessShareLimit = 0.5  // largest share of the response p99 that the load generator itself may cause, according to its calibration
 	headroomLimit     = 1.1  // smallest ratio of the load generator's calibrated ceiling to the throughput
-	notedPressure     = 0.5  // if tasks waited for a CPU for a larger share of the time, the explanation of a lag says so
-	minRateRequests   = 100  // with fewer requests or a shorter time, no rate is given
+	notedPressure     = 0.5  // if tasks waited for a CPU for a larger share of the time, the advice about lag mentions the overload
+	minRateRequests   = 100  // with fewer requests or a shorter run, no rate is reported
 	minRateSeconds    = 0.1
 )
 
@@ -74,13 +74,13 @@ func Judge(rec *results.Record) results.Verdict {
 }
 
 // ClientBehind reports whether the load generator itself was late or too busy.
-// The latencies then do not show the target alone.
+// The latencies then reflect the load generator as well as the target.
 func ClientBehind(rec *results.Record) bool {
 	return slices.ContainsFunc(slices.Concat(judgeLag(rec), judgeBusy(rec), judgeAgents(rec)), func(r reason) bool { return r.status != results.Valid })
 }
 
-// judgeHarm reports damage to data of other users. This rule comes first,
-// because such damage matters more than any result.
+// judgeHarm reports damage to other users' data. This rule comes first, because
+// such damage matters more than any result.
 func judgeHarm(rec *results.Record) []reason {
 	var reasons []reason
 	for _, harm := range rec.Harm {
@@ -136,8 +136,8 @@ func backlog(t results.Totals) int64 {
 	return unsent
 }
 
-// ErrorKinds returns a text with the most frequent kinds of errors, in
-// descending order.
+// ErrorKinds lists the most frequent kinds of errors, in descending order of
+// frequency.
 func ErrorKinds(kinds map[string]int64) string {
 	names := slices.SortedFunc(maps.Keys(kinds), func(a, b string) int {
 		return cmp.Or(cmp.Compare(kinds[b], kinds[a]), strings.Compare(a, b))
@@ -170,7 +170,7 @@ func judgeIntegrity(rec *results.Record) []reason {
 }
 
 // judgeLag reports a load generator that sent its requests late. It ignores
-// delays because a connection was full, since the target causes those.
+// delays due to a full connection, since the target causes those.
 func judgeLag(rec *results.Record) []reason {
 	if rec.Pacing == nil || len(rec.Agents) > 0 { // judgeAgents reports late agents
 		return nil
@@ -199,7 +199,7 @@ func judgeLag(rec *results.Record) []reason {
 }
 
 // Late reports whether the load generator was so late that it affected the
-// response p99. Both times are in µs.
+// response p99. Both arguments are in µs.
 func Late(lagP99, p99 float64) bool { return lagP99 > results.LagLimitMicros(p99) }
 
 // Short reports whether significantly fewer requests were answered than were

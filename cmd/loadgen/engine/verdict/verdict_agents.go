@@ -42,9 +42,9 @@ func agentAdvice(l *results.AgentLoad) string {
 }
 
 // bottleneck returns the name of the agent that limited the load, for a run
-// with the verdict CLIENT-BOUND. It is the agent that exceeded the limits for
-// its lag or its busy time by the most. bottleneck returns "" if no agent
-// exceeded them.
+// with the verdict CLIENT-BOUND. It is the agent that was furthest over the
+// limit for lag or busy time. bottleneck returns "" if no agent exceeded either
+// limit.
 func bottleneck(rec *results.Record) string {
 	limit := results.LagLimitMicros(rec.Totals.Response.P99)
 	worst, name := 0.0, ""

@@ -34,7 +34,7 @@ func TestTheSlowestAgentIsNamed(t *testing.T) {
 	} {
 		got := Judge(test.rec)
 		if got.Status != test.status || got.Agent != test.by || !strings.Contains(strings.Join(got.Reasons, "; "), test.text) {
-			t.Errorf("%+v, want %s by %q: %q", got, test.status, test.by, test.text)
+			t.Errorf("got %+v, want status %s, agent %q, and a reason containing %q", got, test.status, test.by, test.text)
 		}
 	}
 }

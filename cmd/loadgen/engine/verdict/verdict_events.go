@@ -8,8 +8,8 @@ import (
 	"slotbench/results"
 )
 
-// expectedErrors returns how many requests failed during events that make
-// requests fail.
+// expectedErrors returns how many requests failed during events that are
+// expected to cause failures.
 func expectedErrors(rec *results.Record) int64 {
 	var expected int64
 	for _, e := range rec.Events {
@@ -53,7 +53,7 @@ func judgeEvents(rec *results.Record) []reason {
 }
 
 // noClaim returns the reason why the throughput must not be quoted. It returns
-// "" if it may be.
+// "" if the throughput may be quoted.
 func noClaim(rec *results.Record) string {
 	t := rec.Totals
 	failed := t.Errors - max(backlog(t), expectedErrors(rec))

@@ -8,8 +8,8 @@ import (
 )
 
 // judgeLibrary reports a client library that limited the results. There are two
-// signs: one of its processes used a whole CPU, or it missed the rate, and
-// would miss it even with servers that do no work.
+// signs: one of its processes used a whole CPU, or the library fell short of
+// the offered rate and would do so even with servers that do no work.
 func judgeLibrary(rec *results.Record) []reason {
 	l := rec.Library
 	if l == nil || rec.Totals.AtSaturation {

@@ -17,8 +17,8 @@ func judgeNoise(rec *results.Record) []reason {
 		human.Percent(rec.Undisturbed.Share), disturbedAdvice(rec))}}
 }
 
-// disturbance names the main cause that took CPU time from the run. It returns
-// "" if there was none.
+// disturbance describes what took the most CPU time away from the run. It
+// returns "" if nothing did.
 func disturbance(rec *results.Record) string {
 	env := rec.Environment
 	switch rec.Disturber() {
@@ -32,8 +32,8 @@ func disturbance(rec *results.Record) string {
 	return ""
 }
 
-// disturbedAdvice returns the text of disturbance, and says what the user can
-// do about the cause.
+// disturbedAdvice describes the disturbance, and says what the user can do
+// about it.
 func disturbedAdvice(rec *results.Record) string {
 	switch text := disturbance(rec); rec.Disturber() {
 	case results.DisturbedByQuota:

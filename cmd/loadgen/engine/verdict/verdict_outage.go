@@ -46,9 +46,8 @@ func judgeLeftChanged(rec *results.Record) []reason {
 	return reasons
 }
 
-// judgeSwing reports a median response time that was very different in a part
-// of a steady load. If the change is temporary, the tests for a trend do not
-// find it.
+// judgeSwing reports a median response time that swung widely during a steady
+// load. The trend tests do not find such a change if it is temporary.
 func judgeSwing(rec *results.Record) []reason {
 	if len(judgeOffered(rec))+len(judgePhases(rec)) > 0 && len(rec.Events) == 0 {
 		return nil // the queue grew, which another rule reports
@@ -69,7 +68,7 @@ func judgeSwing(rec *results.Record) []reason {
 		if high.P50US <= swingLimit*low || high.P50US-low <= swingFloor {
 			continue
 		}
-		found := reason{results.Unsteady, fmt.Sprintf("the response p50 swung between %s and %s, which it had at %.3g s", human.Micros(low), human.Micros(high.P50US), high.AtSeconds)}
+		found := reason{results.Unsteady, fmt.Sprintf("the response p50 swung between %s and %s, peaking at %.3g s", human.Micros(low), human.Micros(high.P50US), high.AtSeconds)}
 		if nearEvent(high, rec.Events) {
 			found.status, found.text = results.Valid, found.text+", in an event"
 		}

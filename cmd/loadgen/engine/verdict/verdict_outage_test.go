@@ -23,18 +23,18 @@ func TestJudgeOutages(t *testing.T) {
 		"an unplanned outage without errors": {goodRecord, func(r *results.Record) {
 			r.Events = []results.Event{{Kind: "outage", Name: "node away", Target: "a:1", AtSeconds: 4, Seconds: 2, Outage: &results.Outage{}}}
 		}, results.Valid, "no event asked for"},
-		"a failover that only delayed": {goodRecord, func(r *results.Record) {
+		"a failover that only delayed requests": {goodRecord, func(r *results.Record) {
 			r.Events = []results.Event{{Kind: "failover", Name: "failover", Target: "a:1", AtSeconds: 4, ToBeExpected: true, Unavailable: &away, Outage: &results.Outage{}}}
 		}, results.Valid, "unavailable for 1.5 s"},
-		"not put back":              {goodRecord, func(r *results.Record) { r.LeftChanged = []string{"100 slots are on b:2"} }, results.Valid, "not as it was found: 100 slots"},
+		"changes not undone":        {goodRecord, func(r *results.Record) { r.LeftChanged = []string{"100 slots are on b:2"} }, results.Valid, "not as it was found: 100 slots"},
 		"p50 swings 600-fold":       {goodRecord, func(r *results.Record) { p50(r, 18, 22, 90_000) }, results.Unsteady, "swung between 150 µs and 90.0 ms"},
 		"p50 swings in an interval": {goodRecord, func(r *results.Record) { p50(r, 20, 21, 90_000) }, results.Unsteady, "swung"},
 		"p50 swings in an event": {goodRecord, func(r *results.Record) {
 			p50(r, 18, 22, 90_000)
 			r.Events = []results.Event{{AtSeconds: 4.5, Seconds: 1, Name: "migration"}}
 		}, results.Valid, "in an event"},
-		"p50 doubles":      {goodRecord, func(r *results.Record) { p50(r, 18, 22, 300) }, results.Valid, ""},
-		"p50 below notice": {goodRecord, func(r *results.Record) { p50(r, 18, 22, 900) }, results.Valid, ""},
+		"p50 doubles":         {goodRecord, func(r *results.Record) { p50(r, 18, 22, 300) }, results.Valid, ""},
+		"p50 swing too small": {goodRecord, func(r *results.Record) { p50(r, 18, 22, 900) }, results.Valid, ""},
 	} {
 		rec := test.rec()
 		test.change(rec)

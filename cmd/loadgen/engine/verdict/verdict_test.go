@@ -40,8 +40,8 @@ func setIntervals(rec *results.Record, from, to int, requests int64) {
 	}
 }
 
-// killed returns the event of a node that was killed for a second. errors is
-// the number of requests that failed.
+// killed returns the event of a node that was killed for a second. The argument
+// is the number of requests that failed.
 func killed(errors int64) results.Event {
 	return results.Event{
 		AtSeconds: 4, Seconds: 1, Name: "node killed", Target: "a:1", Outcome: results.EventDone, ToBeExpected: true,
@@ -49,9 +49,9 @@ func killed(errors int64) results.Event {
 	}
 }
 
-// undisturbed returns results for the undisturbed share of the time. p99 is the
-// p99 of the response time, and lag is the p99 of the load generator's lag.
-// Both are in µs.
+// undisturbed returns results for the undisturbed share of the time. The last
+// two arguments are the p99 of the response time and of the load generator's
+// lag, both in µs.
 func undisturbed(share, p99, lag float64) *results.Undisturbed {
 	return &results.Undisturbed{Share: share, Response: results.Latency{Count: 50_000, P99: p99}, Lag: results.Latency{P99: lag}}
 }
@@ -95,8 +95,8 @@ type judgeCase struct {
 // judgedErrors holds records with failed requests, with lost keys, and with
 // errors that an event explains.
 var judgedErrors = map[string]judgeCase{
-	"good":        {goodRecord, func(*results.Record) {}, results.Valid, ""},
-	"good closed": {closedRecord, func(*results.Record) {}, results.Valid, ""},
+	"good":             {goodRecord, func(*results.Record) {}, results.Valid, ""},
+	"good closed loop": {closedRecord, func(*results.Record) {}, results.Valid, ""},
 
 	"one error": {goodRecord, func(r *results.Record) {
 		r.Totals.Errors, r.Totals.ErrorKinds = 1, map[string]int64{"MOVED": 1}
@@ -123,19 +123,19 @@ var judgedErrors = map[string]judgeCase{
 		r.Pacing.Sent = 90_000
 		r.Events = []results.Event{killed(10_000)}
 	}, results.Valid, "10000 of 20000 requests failed because of an event: node killed"},
-	"errors beside an event": {goodRecord, func(r *results.Record) {
+	"errors outside an event": {goodRecord, func(r *results.Record) {
 		r.Totals.Errors, r.Totals.ErrorKinds = 10_001, map[string]int64{"conn-refused": 10_001}
 		r.Events = []results.Event{killed(10_000)}
 	}, results.Errors, "1 of them while no event"},
 	"an event that failed": {goodRecord, func(r *results.Record) {
 		r.Events = []results.Event{{Name: "failover", Target: "a:1", Outcome: results.EventFailed, Error: "no replica"}}
 	}, results.Errors, "failover a:1 failed: no replica"},
-	"lost to an event":       {goodRecord, func(r *results.Record) { r.Integrity = &results.Integrity{Lost: 3, LostToEvents: 3} }, results.Valid, "3 keys lost an acknowledged write to an event"},
-	"lost beside an event":   {goodRecord, func(r *results.Record) { r.Integrity = &results.Integrity{Lost: 3, LostToEvents: 2} }, results.Errors, "1 keys lost"},
-	"calibrated, with room":  {goodRecord, func(r *results.Record) { r.Calibration = calibratedRun(0.5, 1.1) }, results.Valid, ""},
-	"calibrated, harness":    {goodRecord, func(r *results.Record) { r.Calibration = calibratedRun(0.51, 5) }, results.ClientBound, "51 % of the response p99"},
-	"calibrated, no room":    {goodRecord, func(r *results.Record) { r.Calibration = calibratedRun(0.1, 1.09) }, results.ClientBound, "only 9 % more"},
-	"calibrated differently": {goodRecord, func(r *results.Record) { r.Calibration = calibratedRun(0.9, 1); r.Calibration.Differs = "threads" }, results.Valid, ""},
+	"lost to an event":                  {goodRecord, func(r *results.Record) { r.Integrity = &results.Integrity{Lost: 3, LostToEvents: 3} }, results.Valid, "3 keys lost an acknowledged write to an event"},
+	"lost outside an event":             {goodRecord, func(r *results.Record) { r.Integrity = &results.Integrity{Lost: 3, LostToEvents: 2} }, results.Errors, "1 keys lost"},
+	"calibrated, with headroom":         {goodRecord, func(r *results.Record) { r.Calibration = calibratedRun(0.5, 1.1) }, results.Valid, ""},
+	"calibrated, harness dominates p99": {goodRecord, func(r *results.Record) { r.Calibration = calibratedRun(0.51, 5) }, results.ClientBound, "51 % of the response p99"},
+	"calibrated, no headroom":           {goodRecord, func(r *results.Record) { r.Calibration = calibratedRun(0.1, 1.09) }, results.ClientBound, "only 9 % more"},
+	"calibrated differently":            {goodRecord, func(r *results.Record) { r.Calibration = calibratedRun(0.9, 1); r.Calibration.Differs = "threads" }, results.Valid, ""},
 }
 
 // judgedClients holds records of load generators that were late, or had to wait
@@ -151,7 +151,7 @@ var judgedClients = map[string]judgeCase{
 	"library that holds the rate": {goodRecord, func(r *results.Record) {
 		r.Library = &results.Library{Own: &results.LibraryCost{CeilingPerSec: 1}} // this cost was measured while the machine was busy
 	}, results.Valid, ""},
-	"library with room": {goodRecord, func(r *results.Record) {
+	"library with headroom": {goodRecord, func(r *results.Record) {
 		r.Library = &results.Library{BusyShare: []float64{0.5}, Own: &results.LibraryCost{CeilingPerSec: 1e6}}
 	}, results.Valid, ""},
 	"lag at the floor":    {goodRecord, func(r *results.Record) { r.Pacing.Error.P99 = 100 }, results.Valid, ""},
@@ -162,40 +162,40 @@ var judgedClients = map[string]judgeCase{
 	"lag under pressure": {goodRecord, func(r *results.Record) {
 		r.Pacing.Error.P99, r.Environment.PressureShare = 1100, 0.8
 	}, results.ClientBound, "this machine was overloaded"},
-	"lag at the share": {goodRecord, func(r *results.Record) { r.Totals.Response.P99 = 5000; r.Pacing.Error.P99 = 500 }, results.Valid, ""},
-	"lag by other processes": {goodRecord, func(r *results.Record) {
+	"lag at the allowed share of p99": {goodRecord, func(r *results.Record) { r.Totals.Response.P99 = 5000; r.Pacing.Error.P99 = 500 }, results.Valid, ""},
+	"lag caused by other processes": {goodRecord, func(r *results.Record) {
 		r.Pacing.Error.P99, r.Environment.OthersShare, r.Environment.LateShare = 2000, 0.6, 0.1
 	}, results.ClientBound, "other processes used 60.0 %"},
 	"lag in disturbed moments": {goodRecord, func(r *results.Record) {
 		r.Pacing.Error.P99, r.Environment.StealShare, r.Undisturbed = 2000, 0.05, undisturbed(0.91, 350, 90)
 	}, results.Valid, "late by 2.00 ms (p99), but only by 90.0 µs in the undisturbed 91.0 % of the time: the host"},
-	"lag also in other moments": {goodRecord, func(r *results.Record) {
+	"lag in undisturbed moments too": {goodRecord, func(r *results.Record) {
 		r.Pacing.Error.P99, r.Undisturbed = 2000, undisturbed(0.91, 350, 101)
 	}, results.ClientBound, "give it a free CPU"},
-	"lag in other moments, which hardly changed p99": {goodRecord, func(r *results.Record) {
+	"lag in undisturbed moments that hardly changed p99": {goodRecord, func(r *results.Record) {
 		r.Pacing.Error.P99, r.Undisturbed = 2000, undisturbed(0.91, 350, 101)
 		r.Undisturbed.PromptP99US = 281
 	}, results.Valid, "only by 101 µs"},
-	"not sent by a disturbed machine": {goodRecord, func(r *results.Record) {
+	"unsent requests on a disturbed machine": {goodRecord, func(r *results.Record) {
 		r.Environment.OthersShare, r.Environment.LateShare, r.Undisturbed = 0.8, 0.1, undisturbed(0.1, 350, 90)
 		r.Pacing.Sent--
 	}, results.ShortOffered, "a machine disturbed by other processes did not take the rate"},
-	"hardly undisturbed": {goodRecord, func(r *results.Record) {
+	"mostly disturbed": {goodRecord, func(r *results.Record) {
 		r.Environment.OthersShare, r.Environment.LateShare, r.Undisturbed = 0.8, 0.1, undisturbed(0.49, 350, 90)
 	}, results.Unsteady, "undisturbed for only 49.0 % of the time: other processes used 80.0 %"},
-	"hardly undisturbed, and nobody knows by what": {goodRecord, func(r *results.Record) {
+	"mostly disturbed, cause unknown": {goodRecord, func(r *results.Record) {
 		r.Undisturbed = undisturbed(0.49, 350, 90)
 	}, results.Valid, ""},
-	"lag by a quota": {goodRecord, func(r *results.Record) {
+	"lag caused by a quota": {goodRecord, func(r *results.Record) {
 		r.Pacing.Error.P99, r.Environment.CPUQuota, r.Environment.ThrottledSeconds = 2000, 1, 4.7
 	}, results.ClientBound, "a CPU quota of 1 held threads back for 4.70 s"},
-	"lag by the host":         {goodRecord, func(r *results.Record) { r.Pacing.Error.P99, r.Environment.StealShare = 2000, 0.05 }, results.ClientBound, "the host of this virtual machine took 5.0 %"},
-	"lag above the share":     {goodRecord, func(r *results.Record) { r.Totals.Response.P99 = 5000; r.Pacing.Error.P99 = 501 }, results.ClientBound, "501 µs late"},
-	"waiting is no lag":       {goodRecord, func(r *results.Record) { r.Pacing.Wait.P99 = 90_000 }, results.Valid, ""},
-	"busy at the limit":       {goodRecord, func(r *results.Record) { r.Client.BusyShare[1] = 0.90 }, results.Valid, ""},
-	"one worker busy":         {goodRecord, func(r *results.Record) { r.Client.BusyShare[1] = 0.91 }, results.ClientBound, "busy 91 %"},
-	"busy in a closed loop":   {closedRecord, func(r *results.Record) { r.Client.BusyShare[0] = 0.99 }, results.ClientBound, "busy 99 %"},
-	"no account of busy time": {goodRecord, func(r *results.Record) { r.Client.BusyShare = nil }, results.Valid, ""},
+	"lag caused by the host":      {goodRecord, func(r *results.Record) { r.Pacing.Error.P99, r.Environment.StealShare = 2000, 0.05 }, results.ClientBound, "the host of this virtual machine took 5.0 %"},
+	"lag above the allowed share": {goodRecord, func(r *results.Record) { r.Totals.Response.P99 = 5000; r.Pacing.Error.P99 = 501 }, results.ClientBound, "501 µs late"},
+	"waiting is not lag":          {goodRecord, func(r *results.Record) { r.Pacing.Wait.P99 = 90_000 }, results.Valid, ""},
+	"busy at the limit":           {goodRecord, func(r *results.Record) { r.Client.BusyShare[1] = 0.90 }, results.Valid, ""},
+	"one worker busy":             {goodRecord, func(r *results.Record) { r.Client.BusyShare[1] = 0.91 }, results.ClientBound, "busy 91 %"},
+	"busy in a closed loop":       {closedRecord, func(r *results.Record) { r.Client.BusyShare[0] = 0.99 }, results.ClientBound, "busy 99 %"},
+	"busy time not recorded":      {goodRecord, func(r *results.Record) { r.Client.BusyShare = nil }, results.Valid, ""},
 
 	"starved": {goodRecord, func(r *results.Record) {
 		r.Client.WorkerCPUSeconds = []float64{4.9, 3.9} // CPU time in 10 s; the workers were busy for 50 % and 60 % of that time
@@ -217,47 +217,47 @@ var judgedLoads = map[string]judgeCase{
 	"one not sent": {goodRecord, func(r *results.Record) {
 		r.Pacing.Sent, r.Totals.Errors, r.Totals.ErrorKinds = 99_999, 1, map[string]int64{"unsent": 1}
 	}, results.ShortOffered, "99999 of 100000"},
-	"not sent, and others out at the end": {goodRecord, func(r *results.Record) {
+	"some unsent, others in flight at the end": {goodRecord, func(r *results.Record) {
 		r.Pacing.Sent, r.Totals.Errors, r.Totals.ErrorKinds = 60_050, 40_000, map[string]int64{"unsent": 39_950, "cut-off": 50}
 		r.Totals.OpsPerSec = 6000
 		for i := range r.Intervals { // the queue grows
 			r.Intervals[i].P50US = float64(100_000 * (1 + i))
 		}
 	}, results.ShortOffered, "did not take the rate"},
-	"all sent, some out at the end": {goodRecord, func(r *results.Record) {
+	"all sent, some in flight at the end": {goodRecord, func(r *results.Record) {
 		r.Totals.Errors, r.Totals.ErrorKinds = 50, map[string]int64{"cut-off": 50}
 	}, results.Errors, "cut-off 50"},
 	"one not sent, one failed": {goodRecord, func(r *results.Record) {
 		r.Pacing.Sent, r.Totals.Errors, r.Totals.ErrorKinds = 99_999, 2, map[string]int64{"unsent": 1, "ERR": 1}
 	}, results.Errors, "ERR 1, unsent 1"},
-	"less due than wanted":   {goodRecord, func(r *results.Record) { r.Pacing.Offered, r.Pacing.Sent = 95_000, 95_000 }, results.ShortOffered, "95000 requests were due"},
+	"fewer due than planned": {goodRecord, func(r *results.Record) { r.Pacing.Offered, r.Pacing.Sent = 95_000, 95_000 }, results.ShortOffered, "95000 requests were due"},
 	"unsent":                 {goodRecord, func(r *results.Record) { r.Pacing.Sent-- }, results.ShortOffered, "99999 of 100000 due"},
 	"unsent at a signal":     {goodRecord, func(r *results.Record) { r.Pacing.Sent--; r.Partial = "interrupted" }, results.Valid, ""},
 	"cut off by a signal":    {goodRecord, func(r *results.Record) { r.Pacing.Offered, r.Pacing.Sent, r.Partial = 50_000, 50_000, "interrupted" }, results.Valid, ""},
-	"ended by requests":      {goodRecord, func(r *results.Record) { r.Pacing.Offered, r.Pacing.Sent, r.Config.Requests = 50_000, 50_000, 50_000 }, results.Valid, ""},
+	"ended by request count": {goodRecord, func(r *results.Record) { r.Pacing.Offered, r.Pacing.Sent, r.Config.Requests = 50_000, 50_000, 50_000 }, results.Valid, ""},
 	"did not keep up":        {goodRecord, func(r *results.Record) { r.Totals.OpsPerSec = 9000 }, results.ShortOffered, "did not keep up"},
 	"kept up within scatter": {goodRecord, func(r *results.Record) { r.Totals.OpsPerSec = 9400 }, results.Valid, ""},
 }
 
 // judgedDrifts holds records whose results changed during the run.
 var judgedDrifts = map[string]judgeCase{
-	"drift":            {goodRecord, func(r *results.Record) { setIntervals(r, 0, 20, 3000) }, results.Unsteady, "drifted from 12000 to 10000"},
-	"drift of 9 %":     {goodRecord, func(r *results.Record) { setIntervals(r, 0, 20, 2725) }, results.Valid, ""},
-	"drift of noise":   {goodRecord, func(r *results.Record) { setIntervals(r, 0, 40, 5); setIntervals(r, 0, 20, 6) }, results.Valid, ""},
-	"cold edge":        {goodRecord, func(r *results.Record) { setIntervals(r, 0, 1, 0) }, results.Valid, ""},
-	"a short run":      {goodRecord, func(r *results.Record) { setIntervals(r, 0, 5, 9000); r.Intervals = r.Intervals[:10] }, results.Valid, ""},
-	"a dip in between": {goodRecord, func(r *results.Record) { setIntervals(r, 18, 22, 0) }, results.Valid, ""},
+	"drift":               {goodRecord, func(r *results.Record) { setIntervals(r, 0, 20, 3000) }, results.Unsteady, "drifted from 12000 to 10000"},
+	"drift of 9 %":        {goodRecord, func(r *results.Record) { setIntervals(r, 0, 20, 2725) }, results.Valid, ""},
+	"drift within noise":  {goodRecord, func(r *results.Record) { setIntervals(r, 0, 40, 5); setIntervals(r, 0, 20, 6) }, results.Valid, ""},
+	"cold first interval": {goodRecord, func(r *results.Record) { setIntervals(r, 0, 1, 0) }, results.Valid, ""},
+	"a short run":         {goodRecord, func(r *results.Record) { setIntervals(r, 0, 5, 9000); r.Intervals = r.Intervals[:10] }, results.Valid, ""},
+	"a dip in between":    {goodRecord, func(r *results.Record) { setIntervals(r, 18, 22, 0) }, results.Valid, ""},
 	"an annotated event": {goodRecord, func(r *results.Record) {
 		setIntervals(r, 27, 34, 500)
 		r.Events = []results.Event{{AtSeconds: 6.8, Seconds: 1.6, Name: "migration"}}
 	}, results.Valid, ""},
-	"the same without its annotation": {goodRecord, func(r *results.Record) { setIntervals(r, 27, 34, 500) }, results.Unsteady, "drifted"},
+	"a dip without an annotated event": {goodRecord, func(r *results.Record) { setIntervals(r, 27, 34, 500) }, results.Unsteady, "drifted"},
 
 	"the worst comes first": {goodRecord, func(r *results.Record) {
 		setIntervals(r, 0, 20, 3000)
 		r.Pacing.Error.P99, r.Pacing.Sent, r.Totals.Errors = 9000, 10, 7
 	}, results.Errors, "7 of 100000"},
-	"client before short": {goodRecord, func(r *results.Record) {
+	"client-bound outranks short-offered": {goodRecord, func(r *results.Record) {
 		r.Pacing.Error.P99, r.Pacing.Sent = 9000, 10
 	}, results.ClientBound, "late"},
 }
@@ -287,7 +287,7 @@ func TestJudgeListsEveryReason(t *testing.T) {
 	got := Judge(rec).Reasons
 	for i, want := range []string{"(b 2, a 1, c 1, d 1, …)", "late", "were sent", "drifted"} {
 		if i >= len(got) || !strings.Contains(got[i], want) {
-			t.Fatalf("reasons %q, want %q as number %d", got, want, i)
+			t.Fatalf("reasons %q, want %q at index %d", got, want, i)
 		}
 	}
 }
