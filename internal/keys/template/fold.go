@@ -6,7 +6,7 @@ const (
 	hexByte   // a to f
 	letterByte
 	otherByte // control characters, and parts of UTF-8
-	starByte  // * stands for text that was replaced before
+	starByte  // * stands for text that has already been replaced
 	minorByte // - and _, which are parts of a word in keys that have other delimiters
 	majorByte
 )
@@ -38,13 +38,13 @@ var byteKinds = func() (kinds [256]uint8) {
 // It is several times faster.
 type nameFolder struct {
 	text   []byte                // the last folded name
-	folded map[string]*keptWords // the positions whose words are replaced too, by the text before them
+	folded map[string]*keptWords // positions whose words are also replaced, keyed by the preceding text
 }
 
 // keptWords holds the words of a position that are not replaced by *.
 type keptWords struct {
 	words map[string]bool
-	stem  bool // in a replaced word, the text up to the first - or _ stays
+	stem  bool // in a replaced word, keep the prefix up to the first - or _
 }
 
 // fold returns the folded name of a key. The result is valid until the next
@@ -71,7 +71,7 @@ func (f *nameFolder) fold(key []byte) []byte {
 	return out
 }
 
-// maxNameBytes is the largest length of a folded name. A * replaces the rest.
+// maxNameBytes is the maximum length of a folded name. A * replaces the rest.
 const maxNameBytes = 256
 
 // splitsOf returns the kinds of delimiters that separate the words of a key.
@@ -85,9 +85,9 @@ func splitsOf(key []byte) uint8 {
 	return majorByte | minorByte
 }
 
-// foldSegment appends the folded form of the segment that begins at a position
-// of a key. It also returns the position where the segment ends. If a segment
-// consists only of ids, a single * replaces it.
+// foldSegment appends the folded form of the segment that begins at key[at]. It
+// also returns the index where the segment ends. If a segment consists only of
+// ids, a single * replaces it.
 func foldSegment(out, key []byte, at int, splits uint8) ([]byte, int) {
 	first, from, words := at, len(out), false
 	for at < len(key) {
@@ -162,8 +162,8 @@ func foldMixed(out, word []byte, kinds uint8) ([]byte, bool) {
 var mayJoin = [256]bool{'-': true, '_': true, '@': true, '.': true, '+': true, '/': true, '=': true}
 
 // joinedID returns the end of an id that contains delimiters: a UUID, a date,
-// an email address, or random text. begin and end are the limits of the first
-// word of the possible id. joinedID returns 0 if there is no such id.
+// an email address, or random text. The candidate's first word is
+// key[begin:end]. joinedID returns 0 if there is no such id.
 func joinedID(key []byte, begin, end int) int {
 	rest := key[begin:]
 	if end < len(key) && byteKinds[key[end]] == majorByte {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// maxGatherers is the largest number of gatherers. The templates with the most
+// maxGatherers is the maximum number of gatherers. The templates with the most
 // keys have priority.
 const maxGatherers = 256
 
@@ -22,12 +22,12 @@ func gatherStrays(all []*Template) []*Template {
 			into = append(into, g)
 		}
 	}
-	return slices.DeleteFunc(all, func(t *Template) bool { return gathered(into, t) })
+	return slices.DeleteFunc(all, func(t *Template) bool { return mergeIntoGatherer(into, t) })
 }
 
-// gathered looks for a gatherer that covers a template. If there is one,
-// gathered merges the template into it and returns true.
-func gathered(into []*gatherer, t *Template) bool {
+// mergeIntoGatherer merges t into the first gatherer that covers it, and
+// reports whether there was one.
+func mergeIntoGatherer(into []*gatherer, t *Template) bool {
 	var symbols []symbol
 	for _, g := range into {
 		if g.t == t || g.keys < strayFactor*t.Keys || t.MinKey < g.t.MinKey || t.MaxKey > g.t.MaxKey {
@@ -97,8 +97,9 @@ func expand(pieces []Piece) (symbols []symbol) {
 	return symbols
 }
 
-// gatherer is a template with random text. By chance, such text can look like
-// the text of other templates, which then belong to this one.
+// gatherer is a template with random text. By chance, some of its keys can
+// match a different pattern and form stray templates, which the gatherer
+// absorbs.
 type gatherer struct {
 	t       *Template
 	keys    uint64
@@ -123,9 +124,9 @@ func isRandom(class Class, mixed bool) bool {
 }
 
 // covers reports whether the keys of another template could belong to this one,
-// because they differ only in the random texts. It reads the symbols of the
-// other template one by one. Meanwhile it tracks all positions in its own
-// symbols where the symbol just read could be.
+// because they differ only in the random texts. It reads the other template's
+// symbols one by one, and tracks every position in g.symbols that the input so
+// far can reach.
 func (g *gatherer) covers(other []symbol) bool {
 	clear(g.reached)
 	g.reached[0] = true
@@ -146,8 +147,7 @@ func (g *gatherer) covers(other []symbol) bool {
 
 func (s *symbol) random() bool { return s.wild && isRandom(s.class, s.mixed) }
 
-// holds reports whether a key may have the symbol o at the position of symbol
-// s.
+// holds reports whether symbol s matches symbol o.
 func (s *symbol) holds(o symbol) bool {
 	switch {
 	case !s.wild:
@@ -167,8 +167,8 @@ func (s *symbol) holds(o symbol) bool {
 // gatherSlugs joins templates that differ only in the words of slugs. A slug is
 // a text of several words, such as red-shoes in category:red-shoes-17.
 // Templates are joined only if there are more than laterWords of them. A
-// template with a notable part of their keys or bytes stays separate. Words at
-// the beginning of keys also stay.
+// template with a large share of the group's keys or bytes stays separate.
+// Words at the beginning of keys are never replaced.
 func gatherSlugs(all []*Template) []*Template {
 	groups := map[string][]*Template{}
 	for _, t := range all {

@@ -123,7 +123,7 @@ var groups = []namingScheme{
 // grouping returns the grouping accuracy, as defined for log parsers (Zhu et
 // al., ICSE-SEIP 2019). A key counts as correct if its template contains all
 // keys of one group and no others. The accuracy is the share of correct keys.
-// In the miner's results, the size of a key identifies its group.
+// In the miner's results, a key's group is encoded in its size class.
 func grouping(groups []namingScheme, r *rand.Rand, keys, miners int, sorted bool) (accuracy float64, wrong []string) {
 	shares := 0
 	for _, g := range groups {
@@ -194,7 +194,7 @@ func TestGrouping(t *testing.T) {
 	}
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)
-	t.Logf("%d MiB from the system, the keys and their groups included", memory.Sys>>20)
+	t.Logf("%d MiB obtained from the OS, including the test's keys and their groups", memory.Sys>>20)
 }
 
 func TestGroupingOfMixes(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"slotbench/internal/base/lists"
 )
 
-// promote gives a node a wildcard for words. Only frequent words keep their own
-// nodes.
+// promote gives a node a wildcard for words. Only frequent or large words keep
+// their own nodes.
 func (m *Miner) promote(n *node) {
 	n.promoted = true
 	bytes := n.bytes()
@@ -20,7 +20,7 @@ func (m *Miner) promote(n *node) {
 }
 
 // keeps reports whether a word keeps its own node when its parent gets a
-// wildcard. A word keeps its node if it is frequent, or if it has a large part
+// wildcard. A word keeps its node if it is frequent, or if it has a large share
 // of the bytes. The argument bytes is the size of all values below the parent,
 // or 0 if it is unknown.
 func (n *node) keeps(child *node, bytes uint64) bool {
@@ -139,8 +139,8 @@ func (m *Miner) count() {
 	}
 }
 
-// limitWords gives a wildcard to each place that has too many words, from a node
-// down.
+// limitWords adds a wildcard to each node in n's subtree that has too many
+// words.
 func (m *Miner) limitWords(n *node, depth int) {
 	if len(n.words) > m.words[min(depth, 1)] {
 		m.promote(n)
@@ -164,9 +164,9 @@ func (n *node) size() int {
 	return size
 }
 
-// join adds everything in b to a. If a then has more than limit different
-// words, it gets a wildcard. join does not update m.nodes; shrink counts the
-// nodes again when the tree is full.
+// join merges node b into node a. If the result has more distinct words than
+// the limit, it gets a wildcard. join does not update m.nodes; shrink counts
+// the nodes again when the tree is full.
 func (m *Miner) join(a, b *node, limit int) {
 	if a.keys == 0 {
 		a.least = b.least
@@ -198,8 +198,8 @@ func (m *Miner) join(a, b *node, limit int) {
 	}
 }
 
-// joinWord moves the node of a word below a. If a already has a node for the
-// word, joinWord joins both.
+// joinWord moves child, the node for a word, under node a. If there is already
+// a node for that word, the two are joined.
 func (m *Miner) joinWord(a, child *node, limit int) {
 	own := a.words[child.text]
 	if own == nil && a.promoted && (!a.atBeginning() || child.keys < frequentKeys || len(a.words) >= maxKept) {
@@ -240,7 +240,7 @@ func (m *Miner) Join(o *Miner) {
 	m.shrink()
 }
 
-// gather adds the totals of all keys below a node to the argument.
+// gather adds the totals of all keys below n to the given Stats.
 func (n *node) gather(into *Stats) {
 	if n.leaf != nil {
 		into.Merge(n.leaf)

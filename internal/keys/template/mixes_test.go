@@ -26,8 +26,8 @@ func camel(r *rand.Rand) string {
 	return word(r) + strings.ToUpper(w[:1]) + w[1:]
 }
 
-// mixes holds sets of keys by name. Each set follows a single convention for
-// names, whereas groups has names of many conventions.
+// mixes holds sets of keys by name. Each set follows a single naming
+// convention, whereas the groups variable combines many.
 var mixes = map[string][]namingScheme{
 	"rails": {
 		{9, func(r *rand.Rand) string { return "rails:session:2::" + hex(r, 64) }},

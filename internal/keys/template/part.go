@@ -23,7 +23,7 @@ import (
 // that can be combined with others (docs/part-format.md). A node comes after
 // its parent.
 type partNode struct {
-	Under    int            `json:"under,omitempty"` // row of the parent, from 1; 0 if the node is a root
+	Under    int            `json:"under,omitempty"` // row of the parent, counting from 1; 0 if the node is a root
 	Shape    *partfile.Text `json:"shape,omitempty"` // delimiters of the keys, with a T for each token
 	Class    string         `json:"class,omitempty"`
 	Wild     bool           `json:"wildcard,omitempty"`
@@ -44,17 +44,17 @@ type partNode struct {
 
 // partTree is the form of a Miner in a part.
 type partTree struct {
-	Words [2]int                  `json:"words"` // largest number of different words at the beginning of keys, and at later places
+	Words [2]int                  `json:"words"` // maximum number of distinct words at the beginning of keys, and at later places
 	Nodes partfile.List[partNode] `json:"places"`
 	Other *partStats              `json:"other,omitempty"`
 
 	leaves []partLeaf // used while the part is written
 }
 
-// classNames holds the names of the classes in wildcards and in parts.
+// classNames holds the class names used in wildcards and in part files.
 var classNames = [...]string{"word", "int", "hex", "uuid", "date", "base64", "bytes", "rest", "email"}
 
-// Section returns the Miner's content in the form for a part. The Miner must
+// Section returns the Miner's content encoded for a part file. The Miner must
 // not be used afterwards.
 func (m *Miner) Section() (json.RawMessage, error) {
 	m.count()
@@ -125,12 +125,12 @@ type place struct {
 	tokens int // number of tokens in each key with these delimiters
 }
 
-// addRow adds the node in row i of a part to the tree. places holds the nodes
-// of the rows before.
+// addRow adds the node in row i of a part to the tree. The places slice holds
+// the nodes of the preceding rows.
 func (m *Miner) addRow(row *partNode, places []place, i int) error {
 	class := slices.Index(classNames[:], row.Class)
 	if class < 0 {
-		return fmt.Errorf("tokens of the unknown class %.40q", row.Class)
+		return fmt.Errorf("unknown token class %.40q", row.Class)
 	}
 	n := &node{
 		class: Class(class), wild: row.Wild, width: row.Width, text: string(row.Text), keys: row.Keys,
@@ -142,11 +142,11 @@ func (m *Miner) addRow(row *partNode, places []place, i int) error {
 	case row.Under == 0 && row.Shape != nil:
 		shape := string(*row.Shape)
 		if m.shapes[shape] != nil || strings.Count(shape, string(shapeEnd)) > maxTokens+1 {
-			return errors.New("a shape that occurs twice or is too long")
+			return errors.New("a shape occurs twice or is too long")
 		}
 		m.shapes[shape], at.tokens = n, strings.Count(shape, string(shapeEnd))
 	case row.Under < 1 || row.Under > i:
-		return errors.New("a place whose parent is missing")
+		return errors.New("the parent of a place is missing")
 	default:
 		above := places[row.Under-1]
 		at.depth, at.tokens = above.depth+1, above.tokens
@@ -174,13 +174,13 @@ func (m *Miner) addRow(row *partNode, places []place, i int) error {
 func (n *node) addChild(child *node) error {
 	if child.wild {
 		if n.wildOf(child.class, child.width) != nil {
-			return errors.New("a wildcard that occurs twice")
+			return errors.New("a wildcard occurs twice")
 		}
 		n.wilds = append(n.wilds, child)
 		return nil
 	}
 	if n.words[child.text] != nil {
-		return errors.New("a word that occurs twice")
+		return errors.New("a word occurs twice")
 	}
 	n.addWord(child)
 	return nil
@@ -203,7 +203,7 @@ type partStats struct {
 	TTLBytes  partfile.Numbers  `json:"ttl_bytes,omitempty"`
 	HasBytes  bool              `json:"bytes_told,omitempty"`
 	HasOps    bool              `json:"ops_told,omitempty"`
-	Sizes     partfile.Numbers  `json:"sizes,omitempty"` // size classes in ascending order, each as the difference from the one before
+	Sizes     partfile.Numbers  `json:"sizes,omitempty"` // size classes in ascending order, each as the difference from the previous class
 	SizeKeys  partfile.Numbers  `json:"size_keys,omitempty"`
 	Span      partfile.Numbers  `json:"span,omitempty"` // one CRC16, followed by a basis of the differences from it
 	Tags      partfile.Numbers  `json:"tag_hashes,omitempty"`
@@ -219,7 +219,7 @@ type partStats struct {
 // its keys over slots and hash tags.
 type partSpread struct {
 	Lost   bool                `json:"lost,omitempty"`
-	Early  partfile.Numbers    `json:"early,omitempty"`  // slots of the first keys, if there are only few keys; 16384 is added for keys with a hash tag
+	Early  partfile.Numbers    `json:"early,omitempty"`  // slots of the first keys, if there are only a few keys; 16384 is added for keys with a hash tag
 	BySlot [2]partfile.Numbers `json:"by_slot,omitzero"` // number of keys in each slot, without and with a tag
 	Tags   *sketch.Listing     `json:"tags,omitempty"`
 }
@@ -297,7 +297,7 @@ func (p *partStats) stats() (*Stats, error) {
 	copy(s.TTLBytes[:], p.TTLBytes)
 	for i, class := range sizes {
 		if class > uint64(SizeClass(1<<64-1)) {
-			return nil, fmt.Errorf("the size class %d", class)
+			return nil, fmt.Errorf("invalid size class %d", class)
 		}
 		if s.Sizes == nil {
 			s.Sizes = map[uint16]uint64{}
@@ -328,7 +328,7 @@ func (p *partSpread) spread() (*Spread, error) {
 	}
 	for kind, keys := range p.BySlot {
 		if len(keys) != len(p.BySlot[0]) || len(keys) > 0 && len(keys) != int(slot.DefaultCount) {
-			return nil, errors.New("not a number of keys for each slot")
+			return nil, errors.New("the key counts do not match the number of slots")
 		}
 		for _, n := range keys {
 			s.bySlot[kind] = append(s.bySlot[kind], uint32(n))
@@ -346,10 +346,10 @@ func (p *partSpread) spread() (*Spread, error) {
 const (
 	partNodes      = 1 << 12
 	partExamples   = 1 << 10   // number of templates with an example
-	partHashes     = 1 << 6    // number of templates that keep all hashes of their tags, which are used to estimate the number of different tags
-	fewHashes      = 1 << 4    // number of hashes that each other template keeps
+	partHashes     = 1 << 6    // number of templates that keep all their tag hashes (used to estimate the number of distinct tags)
+	fewHashes      = 1 << 4    // number of hashes kept by each remaining template
 	partSlotBytes  = 400 << 10 // approximate size of all key counts by slot
-	partSpreadTags = 24 << 10  // number of hash tags that all templates together list by name
+	partSpreadTags = 24 << 10  // number of hash tags listed by name, across all templates
 )
 
 // partLeaf holds the totals of a template while they are written to a part.
@@ -399,8 +399,8 @@ func (t *partTree) fit() {
 	}
 }
 
-// accurateTags returns the number of tags whose counts are accurate enough. These
-// have more than twice as many keys as the largest possible error.
+// accurateTags returns the number of tags whose counts are accurate enough. A
+// count is accurate enough if it exceeds twice the maximum error.
 func (s *Spread) accurateTags() int {
 	top := s.Tags.Top(s.Tags.Len())
 	return sort.Search(len(top), func(i int) bool { return top[i].Sums[0] <= 2*s.Tags.Error() })

@@ -50,7 +50,7 @@ func TestJoinedPartsEqualOneMiner(t *testing.T) {
 	for i := range want {
 		a, b := want[i], got[i]
 		if !reflect.DeepEqual(a.Spread.Slots(true), b.Spread.Slots(true)) || a.Parts.Estimate() != b.Parts.Estimate() || a.Span.SlotBits() != b.Span.SlotBits() {
-			t.Errorf("%s is in other slots", a.Text)
+			t.Errorf("%s: slots or hash tags differ from the single Miner's", a.Text)
 		}
 		a.Spread, b.Spread, a.Span, b.Span = nil, nil, Span{}, Span{}
 		if fmt.Sprint(a) != fmt.Sprint(b) {
@@ -67,8 +67,8 @@ func packedBytes(section json.RawMessage) int {
 	return packed.Len()
 }
 
-// maxPartBytes is the largest size of the templates in a part. A part may have
-// 2 MB, but also contains sums.
+// maxPartBytes is the maximum size of a part's template section. A part may
+// take 2 MB, but must also hold the sums.
 const maxPartBytes = 900_000
 
 // TestPartOfABillionKeysIsSmall checks the size of a part in two cases: a
@@ -96,7 +96,7 @@ func TestPartOfABillionKeysIsSmall(t *testing.T) {
 		}
 		unstructured.Add(&keyset.Key{Text: []byte(text), Count: 1, Bytes: random.Uint64N(1 << 20), HasBytes: true})
 	}
-	for what, m := range map[string]*Miner{"40 templates": many, "no order": unstructured} {
+	for what, m := range map[string]*Miner{"40 templates": many, "unstructured keys": unstructured} {
 		section, err := m.Section()
 		if err != nil {
 			t.Fatal(err)

@@ -11,8 +11,8 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// plan describes how the texts of a pattern are replaced. A pattern names the
-// permitted characters at each position.
+// plan describes how the texts of a pattern are replaced. A pattern specifies
+// the permitted characters at each position.
 //
 // If the CRC16 may change, the text is divided into spans, and the texts of
 // each span are permuted.
@@ -42,7 +42,7 @@ type span struct {
 
 const (
 	chunkTexts = 1 << 54 // largest number of texts that are permuted together
-	tailTexts  = 1 << 17 // a tail is long enough if it has at least this number of possible texts
+	tailTexts  = 1 << 17 // a tail is long enough once it has this many possible values
 )
 
 func (a *Anonymizer) newPlan(pattern string, keepCRC bool) *plan {
@@ -72,9 +72,9 @@ func (a *Anonymizer) newPlan(pattern string, keepCRC bool) *plan {
 	return p
 }
 
-// chunk returns the longest end of a pattern that has no fixed characters, and
-// at most the given number of possible texts. from is the position where this
-// end begins, and size its number of texts.
+// chunk finds the longest suffix of a pattern that has no fixed characters and
+// no more than the given number of possible texts. It returns the suffix's
+// start index and its number of texts.
 func chunk(pattern string, most uint64) (from int, size uint64) {
 	from, size = len(pattern), 1
 	for from > 0 && pattern[from-1] != fixed {
@@ -115,8 +115,8 @@ func (p *plan) replace(text []byte) {
 			break
 		}
 	}
-	// After the spans have changed, perhaps no permuted number has a tail.
-	// The first head that has a tail is then used.
+	// Once the spans have changed, the search above may end without a fitting
+	// tail. In that case, use the first head that has one.
 	for i := uint64(0); len(tails) == 0 && i < p.heads.size; i += most {
 		number, tails = i, fitting(i)
 	}
@@ -133,7 +133,7 @@ func (p *plan) replaceSpans(text []byte) {
 
 // tweakOf returns a number that selects a separate permutation for each
 // pattern, position and mark. Its highest byte is 0, because the cipher stores
-// the number of the round there.
+// the round number there.
 func tweakOf(pattern string, at int, mark byte) uint64 {
 	h := (hash.FNV1a(pattern) ^ uint64(at)) * hash.FNVPrime
 	return (h ^ uint64(mark)) * hash.FNVPrime & (1<<56 - 1)
@@ -146,17 +146,16 @@ type domain struct {
 	block         cipher.Block
 	input, output [aes.BlockSize]byte
 	size          uint64
-	tweak         uint64 // each value selects another order
+	tweak         uint64 // each value selects a different order
 	half          int    // a number is encrypted in two halves of this many bits
-	// known holds results of the cipher for each round and half, so that
-	// they are calculated only once. An element is 1 + the result, or 0 if
-	// it was not needed yet. known is nil if the halves are too large.
+	// known caches the cipher's result for each round and half. An element is 1
+	// + the result, or 0 if it was not needed yet. known is nil if the halves
+	// are too large.
 	known []uint32
 }
 
-// maxKnownHalf is the largest size of a half in bits for which results are
-// stored. They then take up to 64 kB. More would not stay in the processor's
-// cache.
+// maxKnownHalf is the widest half, in bits, for which results are cached. They
+// then take up to 64 kB; more would not fit in the CPU cache.
 const maxKnownHalf = 11
 
 // feistelRounds is the number of rounds that NIST SP 800-38G requires for binary
@@ -189,7 +188,7 @@ func (d *domain) encrypt(round int, half uint64) uint64 {
 	return binary.LittleEndian.Uint64(d.output[:8]) & (1<<d.half - 1)
 }
 
-// place returns the place of a number in the cycle.
+// place returns the position of x in the cycle.
 func (d *domain) place(x uint64) uint64 {
 	for {
 		left, right := x>>d.half, x&(1<<d.half-1)
@@ -203,7 +202,7 @@ func (d *domain) place(x uint64) uint64 {
 	}
 }
 
-// at returns the number at a place of the cycle.
+// at returns the number at the given position in the cycle.
 func (d *domain) at(place uint64) uint64 {
 	for {
 		left, right := place>>d.half, place&(1<<d.half-1)
@@ -217,7 +216,7 @@ func (d *domain) at(place uint64) uint64 {
 	}
 }
 
-// after returns the next place of the cycle.
+// after returns the next position in the cycle.
 func (d *domain) after(place uint64) uint64 {
 	if place+1 == d.size {
 		return 0

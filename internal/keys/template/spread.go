@@ -14,7 +14,7 @@ type Spread struct {
 	// tags.
 	Tags *sketch.Named
 
-	bySlot [2][]uint32 // number of keys in each slot, without and with a tag; nil if early is used
+	bySlot [2][]uint32 // number of keys in each slot, without and with a tag; nil while s.early is in use
 	early  []uint16    // slots of the first keys; earlyTagged is added for keys with a tag
 	lost   bool        // the distribution is unknown because there was no room
 }
@@ -29,7 +29,7 @@ const (
 	tagCounters = 1 << 14
 )
 
-const earlyTagged = uint16(slot.DefaultCount) // added to a slot in early if the key has a tag
+const earlyTagged = uint16(slot.DefaultCount) // added to a slot in Spread.early if the key has a tag
 
 // Slots returns the number of keys in each slot. It counts either the keys with
 // a hash tag or the keys without one. It returns nil if the distribution is
@@ -50,8 +50,8 @@ func tagIndex(tagged bool) int {
 	return 0
 }
 
-// add counts a key. room points to the number of Spreads that may still become
-// large.
+// add counts a key. The room argument points to the number of Spreads that may
+// still become large.
 func (s *Spread) add(crc uint16, tag []byte, tagged bool, room *int) {
 	if s.lost {
 		return

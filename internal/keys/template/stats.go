@@ -32,11 +32,11 @@ type Stats struct {
 	// ByOwner holds the numbers of keys, bytes and operations on each node of
 	// a cluster (see Miner.Owner).
 	ByOwner [3][]uint64
-	// Example is the beginning of the key with the most bytes. It does not
+	// Example is a prefix of the key that takes the most bytes. It does not
 	// depend on the order of the keys.
 	Example string
-	// Estimated is the number of keys on running servers whose size was not
-	// measured.
+	// Estimated counts the keys that were read from running servers without
+	// their size being measured.
 	Estimated uint64
 
 	measured, measuredBytes, measuredSquares float64 // number, bytes and squared bytes of the measured keys
@@ -81,7 +81,8 @@ func SizesOf(class uint16) (least, most uint64) {
 	return least, least + 1<<(octave-3) - 1
 }
 
-// maxExampleBytes is the largest length of an example. Longer keys are cut.
+// maxExampleBytes is the maximum length of an example. Longer keys are
+// truncated.
 const maxExampleBytes = 120
 
 func (s *Stats) add(k *keyset.Key, crc uint16, tagged bool, owner int, owners int) {
@@ -135,8 +136,8 @@ func (s *Stats) add(k *keyset.Key, crc uint16, tagged bool, owner int, owners in
 	s.Span.Add(crc)
 }
 
-// setExample replaces the example by a key. If both have the same size and CRC,
-// the first one in alphabetical order becomes the example.
+// setExample makes key the example. If it has the same size and CRC as the
+// current example, the one that sorts first wins.
 func (s *Stats) setExample(key []byte, bytes uint64, crc uint16) {
 	key = key[:min(len(key), maxExampleBytes)]
 	if s.Example != "" && bytes == s.exampleBytes && crc == s.exampleCRC && string(key) >= s.Example {
@@ -216,10 +217,10 @@ func (s *Stats) Merge(o *Stats) {
 }
 
 // Span is the smallest affine space over GF(2) that contains the CRC16 of every
-// key. CRC16 is linear, so the CRCs of texts with the same length that differ
-// only in a few bits differ by sums of a few vectors. If the CRCs of a template
-// span r dimensions of the bits that select the slot, its keys are in at most
-// 2^r slots, however many keys there are.
+// key. CRC16 is linear: if texts of equal length vary in only a few bits, their
+// CRCs differ by sums of a few vectors. If the CRCs of a template span r
+// dimensions of the bits that select the slot, its keys are in at most 2^r
+// slots, however many keys there are.
 type Span struct {
 	base  uint16
 	any   bool
@@ -274,8 +275,9 @@ func (s *Span) SlotBits() int {
 }
 
 // Distinct estimates the number of different texts. It keeps the distinctKept
-// smallest hashes. While there are fewer texts, the number is exact. Above, the
-// relative error is 1/√distinctKept, or 6 % (Bar-Yossef et al., RANDOM 2002).
+// smallest hashes. With fewer texts than that, the count is exact. Otherwise
+// the relative error is 1/√distinctKept, or 6 % (Bar-Yossef et al., RANDOM
+// 2002).
 type Distinct struct {
 	least []uint64 // smallest hashes, in ascending order
 	cut   int      // number of hashes that are kept; 0 means distinctKept
@@ -313,7 +315,8 @@ func (d *Distinct) Join(o *Distinct) {
 	}
 }
 
-// Overlap estimates the share of the texts in either Distinct that are in both.
+// Overlap estimates the Jaccard index of the two sets: the size of their
+// intersection divided by the size of their union.
 func (d *Distinct) Overlap(o *Distinct) float64 {
 	both, all, kept := 0, 0, min(d.kept(), o.kept())
 	for i, j := 0, 0; all < kept && (i < len(d.least) || j < len(o.least)); all++ {

@@ -63,14 +63,13 @@ var reciprocals = func() (all [256]uint64) {
 // alphabetical order, and the table stores these numbers.
 type table struct {
 	pattern string
-	start   []uint32 // for each CRC, the index in order of its first text; 65,537 elements
+	start   []uint32 // for each CRC, the index of its first text in t.order; 65,537 elements
 	order   []uint32
 	most    uint64 // largest number of texts with the same CRC
 
-	// A small table has neither start nor order. For each text, it holds
-	// the CRC with zeros in place of the last two characters. From this
-	// CRC, withCRC calculates which two characters result in the wanted
-	// CRC.
+	// A small table uses neither t.start nor t.order. For each text, it holds
+	// the CRC with zeros in place of the last two characters. From this CRC,
+	// withCRC calculates which two characters result in the wanted CRC.
 	heads []uint16
 	found []uint32
 }
@@ -161,7 +160,7 @@ func countTexts(pattern string) uint64 {
 	return n
 }
 
-// write writes the text with the given number in the order of a pattern.
+// write fills text with the pattern's text that has the given number.
 func write(text []byte, pattern string, number uint64) {
 	for i := len(pattern) - 1; i >= 0; i-- {
 		characters := alphabets[pattern[i]]
@@ -171,7 +170,8 @@ func write(text []byte, pattern string, number uint64) {
 	}
 }
 
-// read returns the number of a text in the order of a pattern.
+// read returns the number of text among the pattern's texts. It is the inverse
+// of write.
 func read(text []byte, pattern string) uint64 {
 	n := uint64(0)
 	for i := range len(pattern) {

@@ -6,9 +6,9 @@
 // delimiters and then by tokens, as Drain does for logs (He et al., ICWS 2017).
 // A token is the text between two delimiters. Numbers and identifiers become
 // wildcards at once. Words remain literals until a place in the tree has too
-// many different ones. Then one wildcard replaces all except the frequent
-// words, and the subtrees below them are joined. If the tree becomes full, each
-// place may have fewer words.
+// many different ones. Then one wildcard replaces the infrequent words, and
+// their subtrees are joined. If the tree becomes full, the limit on words per
+// place is lowered.
 //
 // The package prints nothing and opens nothing.
 package template
@@ -23,10 +23,10 @@ import (
 
 // The limits of a Miner.
 const (
-	MaxNodes   = 1 << 14 // above this number of nodes, places may have fewer words
-	MaxShapes  = 1 << 10 // largest number of different sequences of delimiters
-	firstWords = 512     // largest number of words at the beginning of keys
-	laterWords = 24      // largest number of words in any other place
+	MaxNodes   = 1 << 14 // above this many nodes, the limit on words per place is lowered
+	MaxShapes  = 1 << 10 // maximum number of distinct sequences of delimiters
+	firstWords = 512     // maximum number of words at the beginning of keys
+	laterWords = 24      // maximum number of words in any other place
 	fullFactor = 2       // at this many times MaxNodes, the tree is full: keys that need a new node are only counted
 )
 
@@ -46,7 +46,7 @@ const (
 )
 
 // Miner finds templates. It must not be used by several goroutines at once.
-// Instead, each goroutine needs its own Miner, and Join adds them up.
+// Instead, each goroutine needs its own Miner, and Join combines them.
 type Miner struct {
 	// Owner maps each CRC16 to a node of a cluster, numbered from 0 to
 	// Owners-1, or to -1 for none. If Owner is not nil, the Miner counts the
@@ -62,7 +62,7 @@ type Miner struct {
 	shapes     map[string]*node
 	nodes      int
 	nextShrink int    // shrink runs again when there are more nodes than this
-	words      [2]int // largest number of different words at the beginning of keys, and in later places
+	words      [2]int // maximum number of distinct words at the beginning of keys, and in later places
 	other      Stats  // totals of keys that did not fit into the tree
 	tokens     tokens
 }
@@ -82,7 +82,7 @@ type node struct {
 	stem  string // for Int: the letters that precede every number
 
 	keys             uint64 // number of keys and operations
-	epochs, days     uint64 // for Int: numbers that may be times or dates
+	epochs, days     uint64 // for Int: how many of the numbers look like Unix timestamps, and like dates
 	mixed            uint64 // for Word: words with digits
 	least, most      int    // smallest and largest length of the tokens
 	promoted, allHex bool
@@ -272,7 +272,7 @@ type Piece struct {
 	stem string // literal before the wildcard, only used by newTemplate
 }
 
-// Templates returns the templates in descending order of their keys. It changes
+// Templates returns the templates in descending order of key count. It changes
 // the tree, so no key may be added afterwards.
 func (m *Miner) Templates() []*Template {
 	var all []*Template

@@ -130,7 +130,7 @@ func TestBounded(t *testing.T) {
 		}
 		m.Add(&keyset.Key{Text: []byte(b.String()), Count: 1})
 		if m.nodes > fullFactor*MaxNodes {
-			t.Fatalf("%d nodes", m.nodes)
+			t.Fatalf("the tree has %d nodes, want at most %d", m.nodes, fullFactor*MaxNodes)
 		}
 	}
 	sum := uint64(0)
@@ -142,7 +142,8 @@ func TestBounded(t *testing.T) {
 	}
 }
 
-// TestSpan compares SlotBits with the slots that keys really have.
+// TestSpan compares SlotBits with the number of slots that the keys actually
+// occupy.
 func TestSpan(t *testing.T) {
 	var few, all Span
 	reached := map[slot.Slot]bool{}
@@ -166,7 +167,7 @@ func TestSizeClasses(t *testing.T) {
 	for _, bytes := range []uint64{0, 1, 15, 16, 17, 31, 32, 100, 1 << 20, 1<<40 + 12345, 1<<63 + 1} {
 		least, most := SizesOf(SizeClass(bytes))
 		if bytes < least || bytes > most || most-least > bytes/8 {
-			t.Errorf("%d is in the class %d to %d", bytes, least, most)
+			t.Errorf("size %d is in class %d to %d, which excludes it or is too wide", bytes, least, most)
 		}
 	}
 }
@@ -180,7 +181,7 @@ func TestDistinct(t *testing.T) {
 		d.note(h)
 	}
 	if e := d.Estimate(); e < 40_000 || e > 60_000 {
-		t.Errorf("%g of 50,000", e)
+		t.Errorf("estimate is %g, want about 50,000", e)
 	}
 }
 
@@ -196,7 +197,7 @@ func FuzzAdd(f *testing.F) {
 				joined += p.Text
 			}
 			if found.Text != Other && joined != found.Text {
-				t.Fatalf("%q is made of %q", found.Text, joined)
+				t.Fatalf("template text %q differs from its concatenated pieces %q", found.Text, joined)
 			}
 		}
 		if sum != uint64(len(keys)) {

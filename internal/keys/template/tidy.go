@@ -8,12 +8,12 @@ import (
 
 // The limits for correcting the classes of tokens. The class of a single token
 // can be wrong: by chance, a hexadecimal hash may contain only decimal digits,
-// or only letters. Such mistakes show when all keys are known.
+// or only letters. Such mistakes become apparent once all keys are known.
 const (
 	strayFactor    = 4  // rare tokens join a similar class that has at least this many times as many keys
 	fewWords       = 8  // a place with at least this many words gets a wildcard if the words are rare
 	maxKeysPerWord = 2  // words are rare if they have at most this many keys on average
-	outlierDivisor = 50 // a wildcard is a time or date if at most one in this many keys does not fit
+	outlierDivisor = 50 // a wildcard is a timestamp or date if at most one in this many keys does not fit
 	mixedDivisor   = 4  // names look random if at least one in this many contains a digit
 )
 
@@ -41,10 +41,9 @@ func (n *node) keysOfWords() (sum uint64) {
 	return sum
 }
 
-// mergeInts corrects numbers that were taken for decimal ones, although they
-// are hexadecimal. It joins them with the hexadecimal numbers of the same
-// length in the same place. Short hexadecimal numbers are joined whatever their
-// length.
+// mergeInts corrects hexadecimal numbers that were mistaken for decimal. It
+// joins them with the hexadecimal numbers of the same length in the same place.
+// Short hexadecimal numbers are joined whatever their length.
 func (m *Miner) mergeInts(n *node) {
 	ints, words := n.wildOf(Int, 0), n.wildOf(Word, 0)
 	for _, h := range slices.Clone(n.wilds) {
@@ -115,7 +114,7 @@ func (n *node) classFor(text string, child *node) *node {
 }
 
 // mergeNumbered joins words that consist of the same letters and a number, such
-// as dc1 and dc2. Such words were not split into letters and number before,
+// as dc1 and dc2. Such words were not split into letters and a number earlier,
 // because each could be a hexadecimal number.
 func (m *Miner) mergeNumbered(n *node) {
 	if n.promoted || slices.ContainsFunc(n.wilds, func(w *node) bool { return w.class == Hex }) {

@@ -12,7 +12,7 @@ type Class uint8
 const (
 	Word   Class = iota // any other text, which remains a literal while there are few words in its place
 	Int                 // decimal digits
-	Hex                 // at least 8 hexadecimal digits, both numbers and letters
+	Hex                 // at least 8 hexadecimal digits, mixing decimal digits and letters
 	UUID                // 8-4-4-4-12 hexadecimal digits
 	Date                // 2026-01-31
 	Base64              // letters and digits that are too mixed or too long for a word
@@ -21,7 +21,7 @@ const (
 	Email               // name@host
 )
 
-// maxTokens is the largest number of separate tokens in a key. The rest of the
+// maxTokens is the maximum number of separate tokens in a key. The rest of the
 // key is one more token.
 const maxTokens = 24
 
@@ -87,7 +87,7 @@ func (t *tokens) split(key []byte) {
 		if size := emailBytes(key[at:], end-at); size > 0 {
 			end = at + size
 			t.add(key[at:end], Email)
-		} else if last := lastOfBytes(key[at:], end-at); last > 0 {
+		} else if last := lastBinaryByte(key[at:], end-at); last > 0 {
 			end = segmentEnd(key, at+last)
 			t.add(key[at:end], Bytes)
 		} else {
@@ -199,16 +199,16 @@ func countKinds(text []byte) (n kinds) {
 	return n
 }
 
-// changesOfRandom is the limit from which text looks random. It is the share of
-// neighbouring characters that are of different kinds (upper case, lower case,
-// digit). In evenly distributed base64, the share is 0.6, and in words in camel
-// case 0.3.
+// changesOfRandom is the threshold at which text looks random. It applies to
+// the share of adjacent character pairs that differ in kind (upper case, lower
+// case, digit). That share is 0.6 in uniformly random base64, and 0.3 in
+// camel-case words.
 const changesOfRandom = 0.37
 
-// digitChangesOfRandom is another limit from which text of at least minURLSafe bytes
-// looks random. It is the share of neighbouring characters of which only one is
-// a digit. With 32 evenly distributed characters, the share is 0.43, and in
-// words with numbers 0.1.
+// digitChangesOfRandom is a second threshold, for text of at least minURLSafe
+// bytes. It applies to the share of adjacent character pairs that contain
+// exactly one digit. That share is 0.43 in uniformly random text over a
+// 32-character alphabet, and 0.1 in words with numbers.
 const digitChangesOfRandom = 0.2
 
 // LooksRandom reports whether a text looks random: its characters change
@@ -314,7 +314,7 @@ func number(digits []byte) int {
 	return n
 }
 
-// The limits of Unix times in seconds and milliseconds: 2001 to 2036.
+// The range of plausible Unix timestamps, in seconds: 2001 to 2036.
 const (
 	firstEpoch = 1_000_000_000
 	lastEpoch  = 2_100_000_000
@@ -342,10 +342,10 @@ func segmentEnd(key []byte, from int) int {
 	return from
 }
 
-// lastOfBytes returns the position of the last byte that is not text, or 0 if
-// the first segment is text. All bytes before that position belong to the same
-// binary data, even if they look like delimiters.
-func lastOfBytes(text []byte, segment int) int {
+// lastBinaryByte returns the index of the final byte of the last binary segment,
+// or 0 if the first segment is text. All bytes up to that index belong to the
+// same binary data, even if they look like delimiters.
+func lastBinaryByte(text []byte, segment int) int {
 	if !holdsBytes(text[:segment]) {
 		return 0
 	}
@@ -374,7 +374,8 @@ func holdsBytes(text []byte) bool {
 }
 
 // emailBytes returns the length of the email address at the start of a text, or
-// 0 if there is none. segment is the length of the text's first segment.
+// 0 if there is none. The segment argument is the length of the text's first
+// segment.
 func emailBytes(text []byte, segment int) int {
 	at := segment
 	for at < len(text) && text[at] != '@' {
@@ -409,9 +410,10 @@ func emailBytes(text []byte, segment int) int {
 	return end
 }
 
-// paddedBytes returns the length of the base64 text at a position, or 0 if there
+// paddedBytes returns the length of the base64 text at key[at:], or 0 if there
 // is none. It recognises base64 with + and / that ends with =. The text must
-// follow a delimiter other than /, because it could otherwise be part of a path.
+// follow a delimiter other than /, because it could otherwise be part of a
+// path.
 func paddedBytes(key []byte, at int) int {
 	if at > 0 && (!isDelimiter[key[at-1]] || isBase64[key[at-1]]) {
 		return 0

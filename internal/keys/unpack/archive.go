@@ -50,7 +50,8 @@ func isTar(head []byte) bool {
 	return sum == stored
 }
 
-// isMacMetadata reports whether macOS added a file to the archive by itself.
+// isMacMetadata reports whether name is a metadata file that macOS adds to
+// archives.
 func isMacMetadata(name string) bool {
 	return strings.HasPrefix(name, "__MACOSX/") || strings.HasPrefix(path.Base(name), "._") || path.Base(name) == ".DS_Store"
 }
@@ -70,8 +71,8 @@ func (in *Input) tar(whole *File) func() (*File, error) {
 			case errors.Is(err, io.EOF) && files == 0:
 				return nil, errEmpty
 			case errors.Is(err, io.EOF):
-				// Read up to the end, because decompressors only report some
-				// errors there.
+				// Read to the end, because decompressors report some errors
+				// only at EOF.
 				if _, err := io.Copy(io.Discard, whole); err != nil {
 					return nil, err
 				}
@@ -138,7 +139,7 @@ const (
 )
 
 // openZip reads the list of files in a zip archive. If the archive comes through
-// a pipe or is compressed itself, openZip reads it into memory.
+// a pipe or is itself compressed, openZip reads it into memory.
 func (in *Input) openZip(whole *File) (*zip.Reader, error) {
 	if in.file != nil && whole.Packed == "" {
 		info, err := in.file.Stat()
@@ -152,7 +153,7 @@ func (in *Input) openZip(whole *File) (*zip.Reader, error) {
 	case err != nil:
 		return nil, err
 	case len(data) > MaxPipedZipBytes:
-		return nil, fmt.Errorf("longer than %d MiB, which is the most that is read from a pipe: save it and name the file", MaxPipedZipBytes>>20)
+		return nil, fmt.Errorf("longer than %d MiB, the limit for reading from a pipe: save it and name the file", MaxPipedZipBytes>>20)
 	}
 	return zip.NewReader(bytes.NewReader(data), int64(len(data)))
 }
@@ -184,14 +185,14 @@ func refuseOffice(archive *zip.Reader) error {
 	return nil
 }
 
-// member opens a file of an archive. The file may be compressed itself.
+// member opens a file of an archive. The file may itself be compressed.
 func (in *Input) member(name, packed string, r io.Reader, outer []*prefetcher) (*File, error) {
 	f := &File{Name: name, Packed: packed, ahead: slices.Clone(outer)}
 	limited := in.bound(r, packed[strings.LastIndexByte(packed, ' ')+1:])
 	err := in.unpack(f, bufio.NewReaderSize(limited, PeekBytes))
 	if err == nil {
 		if head, _ := f.Peek(tarHeaderBytes); isZip(head) || isTar(head) {
-			err = errors.New("an archive within the archive: unpack it once before")
+			err = errors.New("an archive within the archive: unpack the outer one first")
 		}
 	}
 	if err != nil {

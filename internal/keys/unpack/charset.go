@@ -1,7 +1,7 @@
 // TextReader and DecodeText convert text files to the form that parsers expect:
-// UTF-8 without a byte-order mark, with lines that end in a line feed, which a
-// carriage return may precede. They support the encodings in which Windows and
-// spreadsheets save Unicode, but do not guess code pages.
+// UTF-8 without a byte-order mark, with lines that end in LF or CRLF. They
+// support the encodings in which Windows and spreadsheets save Unicode, but do
+// not guess code pages.
 
 package unpack
 
@@ -48,13 +48,13 @@ func detect(head []byte) (_ encoding.Encoding, markBytes int) {
 	return unmarked(head), 0
 }
 
-// fewestUnits is the smallest number of two-byte units in a text that counts as
-// UTF-16 without a mark. A shorter text may be a list of one-letter keys, each
-// with a zero byte after it.
+// fewestUnits is how many two-byte units a text without a byte-order mark needs
+// in order to count as UTF-16. A shorter text may be a list of one-letter keys,
+// each with a zero byte after it.
 const fewestUnits = 8
 
-// unmarked recognises UTF-16 without a mark. Most of its letters are Latin, so
-// that every other byte is zero, and it contains line ends.
+// unmarked recognises UTF-16 without a byte-order mark. The text must contain
+// line endings and be mostly Latin, so that every other byte is zero.
 func unmarked(head []byte) encoding.Encoding {
 	units := len(head) / 2
 	if units < fewestUnits || bytes.IndexByte(head, 0) < 0 {
@@ -101,9 +101,9 @@ func bareReturns(head []byte, whole bool) bool {
 }
 
 // TextReader returns the text of r in UTF-8. If r is UTF-8 already and has the
-// usual line ends, it returns r itself, without the byte-order mark; markBytes
-// is the length of the mark. TextReader examines the first headBytes bytes,
-// which must fit into the buffer of r.
+// usual line endings, it returns r itself, without the byte-order mark;
+// markBytes is the length of the mark. TextReader examines the first headBytes
+// bytes, which must fit into the buffer of r.
 func TextReader(r *bufio.Reader, headBytes int) (text *bufio.Reader, markBytes int) {
 	head, _ := r.Peek(headBytes) // the next read returns the error
 	encoding, markBytes := detect(head)

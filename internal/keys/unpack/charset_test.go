@@ -39,7 +39,7 @@ func TestText(t *testing.T) {
 		"keys and NULs":            {"user:1\x00user:\n\x00user:3\x00", "user:1\x00user:\n\x00user:3\x00"},
 		"binary with a return":     {"REDIS0011\x00\x05a\rb", "REDIS0011\x00\x05a\rb"},
 		"long":                     {long, long},
-		"long, cut between":        {"x" + strings.Repeat("y", decodeHeadBytes-2) + "\r\nz\r\n", "x" + strings.Repeat("y", decodeHeadBytes-2) + "\r\nz\r\n"},
+		"long, head ends in CR":    {"x" + strings.Repeat("y", decodeHeadBytes-2) + "\r\nz\r\n", "x" + strings.Repeat("y", decodeHeadBytes-2) + "\r\nz\r\n"},
 	} {
 		if got := string(DecodeText([]byte(test.data))); got != test.want {
 			t.Errorf("%s: %.60q, want %.60q", name, got, test.want)
@@ -50,7 +50,7 @@ func TestText(t *testing.T) {
 			t.Errorf("%s, read: %.60q, %v, want %.60q", name, got, err, test.want)
 		}
 		if want := name == "marked"; (markBytes == 3) != want {
-			t.Errorf("%s: a mark of %d bytes", name, markBytes)
+			t.Errorf("%s: unexpected byte-order mark length %d", name, markBytes)
 		}
 	}
 }

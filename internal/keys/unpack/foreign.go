@@ -1,6 +1,7 @@
-// ForeignName recognises files that slotbench cannot read, such as error pages,
-// placeholders for large files, and the output of other programs, by their first
-// bytes. So an error message can name the kind of file and the remedy.
+// ForeignName uses a file's first bytes to recognise files that slotbench
+// cannot read, such as error pages, placeholders for large files, and the
+// output of other programs. An error message can then name the kind of file and
+// the remedy.
 
 package unpack
 
@@ -14,15 +15,15 @@ import (
 // headBytes is the number of bytes at the start of a file that are examined.
 const headBytes = 4 << 10
 
-// kind is a kind of file. In name, %s stands for the first group of the
-// expression.
+// kind is a kind of file. A %s in its name stands for the first capture group
+// of the regular expression.
 type kind struct {
 	expression *regexp.Regexp
 	name       string
 	advice     string
 }
 
-// begins returns a kind of file that begins with an expression.
+// begins returns a kind of file whose beginning matches the regular expression.
 func begins(expression, name, advice string) kind {
 	return kind{regexp.MustCompile(`(?s)^(?:` + expression + `)`), name, advice}
 }
@@ -109,8 +110,9 @@ func ForeignName(head []byte) string {
 	return ""
 }
 
-// The fields of a record in libCacheSim's oracleGeneral format: 32-bit time,
-// 64-bit object, 32-bit size and signed 64-bit next access, little-endian.
+// The fields of a record in libCacheSim's oracleGeneral format: 32-bit
+// timestamp, 64-bit object id, 32-bit size and signed 64-bit next access,
+// little-endian.
 const (
 	oracleBytes   = 24
 	oracleSizeAt  = 12
@@ -121,8 +123,8 @@ const (
 
 // IsOracleGeneral reports whether a file looks like a trace in libCacheSim's
 // oracleGeneral format. The format has no magic number, so the records must be
-// plausible: times ascend, sizes are realistic, and each record refers to a
-// later one or to none.
+// plausible: timestamps ascend, sizes are realistic, and each record refers to
+// a later one or to none.
 func IsOracleGeneral(head []byte) bool {
 	if len(head) < oracleBytes {
 		return false

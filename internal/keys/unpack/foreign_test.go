@@ -54,7 +54,7 @@ func TestNoForeignName(t *testing.T) {
 		string(records(50, func(int) int64 { return 0 })), strings.Repeat("session:0123456789abcdef\n", 100),
 	} {
 		if got := ForeignName([]byte(head)); got != "" {
-			t.Errorf("%.50q: %q", head, got)
+			t.Errorf("ForeignName(%.50q) = %q, want an empty string", head, got)
 		}
 	}
 }
@@ -64,7 +64,7 @@ func FuzzForeignName(f *testing.F) {
 	f.Add(records(2, func(int) int64 { return -1 }))
 	f.Fuzz(func(t *testing.T, head []byte) {
 		if name := ForeignName(head); len(name) > 400 || strings.Contains(name, "\n") {
-			t.Fatalf("%q", name)
+			t.Fatalf("ForeignName returned %q; want one line of at most 400 bytes", name)
 		}
 	})
 }

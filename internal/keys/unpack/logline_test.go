@@ -65,14 +65,14 @@ func TestHeader(t *testing.T) {
 	} {
 		l := Header([]byte(header))
 		if l == nil {
-			t.Fatalf("%s: no header", header)
+			t.Fatalf("%s: not recognised as a header", header)
 		}
 		if r, err := l.Parse([]byte(row)); err != nil || text(r) != "5000000000 a,b set 3 20 9 1" {
-			t.Errorf("%s: %s, %v", header, text(r), err)
+			t.Errorf("header %s: wrong row %s or error %v", header, text(r), err)
 		}
 	}
 	if l := Header([]byte("5,a,3,20,7,SET,9")); l != nil {
-		t.Errorf("a row is a header: %+v", l)
+		t.Errorf("a data row was accepted as a header: %+v", l)
 	}
 }
 
@@ -86,11 +86,11 @@ func FuzzLines(f *testing.F) {
 		ParseMonitor(line)
 		if l := Header(line); l != nil {
 			if r, err := l.Parse(line); err == nil && len(r.Key) == 0 {
-				t.Fatalf("%q: %+v", line, r)
+				t.Fatalf("%q parsed to a row with an empty key: %+v", line, r)
 			}
 		}
 		if r, err := ParseRow(line); err == nil && (len(r.Key) == 0 || r.Op == Unknown || r.Times == 0) {
-			t.Fatalf("%q: %+v", line, r)
+			t.Fatalf("%q parsed to an invalid row: %+v", line, r)
 		}
 	})
 }

@@ -2,11 +2,11 @@ package unpack
 
 import "bytes"
 
-// Monitor is a line of MONITOR's output. Its texts alias the line.
+// Monitor is a line of MONITOR's output. Its byte slices alias the line.
 //
 //	1700000000.123456 [0 127.0.0.1:60866] "SET" "key" "a\x00b"
 type Monitor struct {
-	Stamp     []byte // time in seconds, with microseconds as decimals
+	Stamp     []byte // timestamp in seconds, with microsecond precision
 	DB        int
 	Client    []byte // address of the client that sent the command, or "lua" for a script
 	Arguments []byte // the command with each word in quotes, as resp.SplitWords reads it

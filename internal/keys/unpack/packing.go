@@ -16,7 +16,8 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// maxZstdWindow is the largest window of a zstd stream, which limits its memory.
+// maxZstdWindow is the largest zstd window accepted. It bounds the decoder's
+// memory.
 const maxZstdWindow = 128 << 20
 
 // packing is a compression format.
@@ -53,8 +54,8 @@ var packings = []packing{
 	}},
 }
 
-// notUnpacked holds the formats that this package only recognises, with the
-// bytes at their start and a command that decompresses them.
+// notUnpacked lists the formats that this package recognises but cannot
+// decompress, each with its magic bytes and a command that can.
 var notUnpacked = []struct{ magic, name, command string }{
 	{"\xfd7zXZ\x00", "xz", "xz -dc"},
 	{"7z\xbc\xaf\x27\x1c", "7-Zip", "7z x -so"},
@@ -76,15 +77,15 @@ func packingOf(head []byte) *packing {
 	return nil
 }
 
-// isBzip2 reports whether the header is followed by the mark of the first block
-// or of the end. The letters BZh alone could also begin a key.
+// isBzip2 reports whether the header is followed by the magic number of a block
+// or of the end of the stream. The letters BZh alone could also begin a key.
 func isBzip2(head []byte) bool {
 	const marks = 4
 	return len(head) >= marks+6 && head[3] >= '1' && head[3] <= '9' &&
 		(string(head[marks:marks+6]) == "1AY&SY" || string(head[marks:marks+6]) == "\x17rE8P\x90")
 }
 
-// magicBytes is the number of bytes that are necessary to recognise a format.
+// magicBytes is the number of bytes needed to recognise a format.
 const magicBytes = 16
 
 // unpack makes f read the data of r, which it decompresses if necessary.
@@ -116,7 +117,7 @@ func (in *Input) unpack(f *File, r *bufio.Reader) error {
 	f.Packed = joined(f.Packed, p.name)
 	f.Reader = bufio.NewReaderSize(a, PeekBytes)
 	if head, _ := f.Peek(magicBytes); packingOf(head) != nil {
-		return errors.New("compressed twice: unpack it once before")
+		return errors.New("compressed twice: unpack it once first")
 	}
 	return nil
 }

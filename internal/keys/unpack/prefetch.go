@@ -7,15 +7,15 @@ import (
 )
 
 // prefetcher decompresses data in its own goroutine before the reader needs it,
-// and measures the time for which the reader waits.
+// and measures how long the reader waits.
 type prefetcher struct {
-	full   chan []byte   // blocks of decompressed data, in their order
+	full   chan []byte   // blocks of decompressed data, in order
 	free   chan []byte   // blocks that can be filled again
 	quit   chan struct{} // closed to stop the goroutine
-	block  []byte        // the block that Read returns at present
+	block  []byte        // the block that Read is currently consuming
 	at     []byte        // the part of block that Read has not returned yet
-	err    error         // reason for the end of the data, once full is closed
-	waited atomic.Int64  // nanoseconds in which Read waited for a block
+	err    error         // why the data ended; valid once u.full is closed
+	waited atomic.Int64  // nanoseconds that Read spent waiting for a block
 	began  time.Time
 }
 
@@ -77,12 +77,13 @@ func (u *prefetcher) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// waitShare returns the share of the time so far in which the reader waited.
+// waitShare returns the fraction of the elapsed time that the reader spent
+// waiting.
 func (u *prefetcher) waitShare() float64 {
 	return float64(u.waited.Load()) / float64(max(time.Since(u.began), 1))
 }
 
-// close stops the goroutine and waits for its end.
+// close stops the goroutine and waits for it to exit.
 func (u *prefetcher) close() {
 	close(u.quit)
 	for range u.full { // the data are not needed

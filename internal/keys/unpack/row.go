@@ -9,7 +9,7 @@ import (
 
 // Row is a row of a cache trace from Twitter or Meta.
 type Row struct {
-	Nanos      int64 // time on the trace's clock, or 0 if it has none
+	Nanos      int64 // timestamp on the trace's clock, or 0 if the trace has none
 	Key        []byte
 	Op         Op
 	KeyBytes   uint64 // length of the original key, which the trace may have replaced
@@ -20,8 +20,8 @@ type Row struct {
 
 // Layout holds the position of each field in the rows of a trace.
 type Layout struct {
-	least, most                                     int // number of fields; additional ones belong to the key
-	time, key, keyBytes, valueBytes, op, times, ttl int // positions of the fields; absent means that there is none
+	least, most                                     int // minimum and maximum number of fields; extra fields belong to the key
+	time, key, keyBytes, valueBytes, op, times, ttl int // column of each field, or the constant absent
 }
 
 const absent = -1
@@ -40,7 +40,7 @@ var (
 
 var layouts = []*Layout{Twitter, Meta, MetaUntimed}
 
-// Timed reports whether the rows contain times.
+// Timed reports whether the rows contain timestamps.
 func (l *Layout) Timed() bool { return l.time != absent }
 
 // maxFields is the largest number of columns in a trace.
@@ -145,7 +145,7 @@ func (l *Layout) row(f *fields) (r Row, err error) {
 		}
 		n, ok := whole(f[at])
 		if !ok && err == nil {
-			err = fmt.Errorf("%s %.40q is no whole number", what, f[at])
+			err = fmt.Errorf("%s %.40q is not a whole number", what, f[at])
 		}
 		return uint64(n)
 	}
@@ -209,14 +209,14 @@ func Header(line []byte) *Layout {
 	return l
 }
 
-// maxSeconds is the largest accepted time, because later ones would not fit into
-// 64-bit nanoseconds.
+// maxSeconds is the largest timestamp accepted, because later ones would not
+// fit into 64-bit nanoseconds.
 const maxSeconds = 9_000_000_000
 
-// Nanos parses a time in seconds with at most nine decimals and returns
+// Nanos parses a timestamp in seconds with at most nine decimals and returns
 // nanoseconds.
 func Nanos(text []byte) (nanos int64, ok bool) {
-	if seconds, ok := digits(text); ok { // true for most times
+	if seconds, ok := digits(text); ok { // most timestamps are whole seconds
 		return int64(seconds) * 1e9, seconds <= maxSeconds
 	}
 	number, decimals, point := bytes.Cut(text, []byte{'.'})
@@ -265,10 +265,10 @@ var opNames = [Ops]string{
 // String returns the operation's name in lower case, as in traces.
 func (o Op) String() string { return opNames[o] }
 
-// Reads reports whether the operation does not change its key.
+// Reads reports whether the operation is read-only.
 func (o Op) Reads() bool { return o >= Get && o <= GetLease }
 
-// parseOp returns the operation with a name, in any case.
+// parseOp returns the operation with the given name, ignoring case.
 func parseOp(name []byte) Op {
 	for o := Get; o < Ops; o++ {
 		if known := opNames[o]; len(known) == len(name) && bytes.EqualFold(name, []byte(known)) {

@@ -23,15 +23,15 @@ const (
 	// PeekBytes is the number of bytes at the start of a file that Peek can
 	// return.
 	PeekBytes = 64 << 10
-	// MaxRatio is the largest ratio of a file's size to its compressed size. It
-	// applies to files longer than RatioFreeBytes. Gzip reaches 1,032 with zeros
-	// alone.
+	// MaxRatio is the maximum compression ratio. It applies to files that
+	// decompress to more than RatioFreeBytes. Gzip reaches 1,032 on a file of
+	// zeros.
 	MaxRatio       = 250
 	RatioFreeBytes = 1 << 30
 	// MaxFiles is the largest number of files in an archive.
 	MaxFiles = 10_000
 	// MaxPipedZipBytes is the largest zip archive that is read from a pipe. Its
-	// list of files is at its end, so that the whole archive must be in memory.
+	// list of files is at its end, so the whole archive must be in memory.
 	MaxPipedZipBytes = 256 << 20
 )
 
@@ -187,7 +187,7 @@ func (f *File) close() {
 // closers holds the functions that release what was opened.
 type closers []func()
 
-// run calls the functions once, the last one first.
+// run calls the functions once, in reverse order.
 func (c *closers) run() {
 	for _, release := range slices.Backward(*c) {
 		release()
@@ -195,8 +195,8 @@ func (c *closers) run() {
 	*c = nil
 }
 
-// Waited returns the share of the time so far in which the reader waited for
-// decompression.
+// Waited returns the fraction of the elapsed time that the reader spent waiting
+// for decompression.
 func (f *File) Waited() (part float64) {
 	for _, a := range f.ahead {
 		part = max(part, a.waitShare())

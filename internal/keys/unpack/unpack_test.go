@@ -41,8 +41,8 @@ func gzipped(t testing.TB, data string) string {
 	return packed(t, data, func(w io.Writer) io.WriteCloser { return gzip.NewWriter(w) })
 }
 
-// tarred returns an archive with files, which follow a folder and a file that
-// macOS adds.
+// tarred returns a tar archive that holds a directory, a macOS metadata file,
+// and then the given files.
 func tarred(t testing.TB, files ...string) string {
 	t.Helper()
 	var out bytes.Buffer
@@ -131,15 +131,15 @@ func TestPackings(t *testing.T) {
 			z, _ := zstd.NewWriter(w)
 			return z
 		}), []string{"zstd=" + keys}},
-		"lz4":           {packed(t, keys, func(w io.Writer) io.WriteCloser { return lz4.NewWriter(w) }), []string{"lz4=" + keys}},
-		"lz4 of Valkey": {valkeyLZ4 + packed(t, keys, func(w io.Writer) io.WriteCloser { return lz4.NewWriter(w) }), []string{"lz4=" + keys}},
-		"bzip2":         {bzipped, []string{"bzip2=" + keys}},
-		"no bzip2":      {"BZh9:key\n", []string{"=BZh9:key\n"}},
-		"tar":           {tarred(t, keys, "b\n"), []string{"tar dumps/1=" + keys, "tar dumps/2=b\n"}},
-		"tar.gz":        {gzipped(t, tarred(t, keys)), []string{"gzip, tar dumps/1=" + keys}},
-		"tar of gzips":  {tarred(t, gzipped(t, keys), "b\n"), []string{"tar, gzip dumps/1=" + keys, "tar dumps/2=b\n"}},
-		"zip":           {zipped(t, map[string]string{"a": keys, "b": "b\n", "d/": "", "__MACOSX/._a": "x"}), []string{"zip a=" + keys, "zip b=b\n"}},
-		"zip of gzips":  {zipped(t, map[string]string{"a": gzipped(t, keys)}), []string{"zip, gzip a=" + keys}},
+		"lz4":          {packed(t, keys, func(w io.Writer) io.WriteCloser { return lz4.NewWriter(w) }), []string{"lz4=" + keys}},
+		"Valkey's lz4": {valkeyLZ4 + packed(t, keys, func(w io.Writer) io.WriteCloser { return lz4.NewWriter(w) }), []string{"lz4=" + keys}},
+		"bzip2":        {bzipped, []string{"bzip2=" + keys}},
+		"not bzip2":    {"BZh9:key\n", []string{"=BZh9:key\n"}},
+		"tar":          {tarred(t, keys, "b\n"), []string{"tar dumps/1=" + keys, "tar dumps/2=b\n"}},
+		"tar.gz":       {gzipped(t, tarred(t, keys)), []string{"gzip, tar dumps/1=" + keys}},
+		"tar of gzips": {tarred(t, gzipped(t, keys), "b\n"), []string{"tar, gzip dumps/1=" + keys, "tar dumps/2=b\n"}},
+		"zip":          {zipped(t, map[string]string{"a": keys, "b": "b\n", "d/": "", "__MACOSX/._a": "x"}), []string{"zip a=" + keys, "zip b=b\n"}},
+		"zip of gzips": {zipped(t, map[string]string{"a": gzipped(t, keys)}), []string{"zip, gzip a=" + keys}},
 	} {
 		path := write(t, test.data)
 		got, err := readAll(path, Options{})
@@ -157,11 +157,11 @@ func TestPackings(t *testing.T) {
 func TestRefused(t *testing.T) {
 	for name, test := range map[string]struct{ data, want string }{
 		"xz":                 {"\xfd7zXZ\x00xxxx", "xz -dc"},
-		"twice":              {gzipped(t, gzipped(t, "a")), "compressed twice"},
+		"compressed twice":   {gzipped(t, gzipped(t, "a")), "compressed twice"},
 		"archive of archive": {tarred(t, tarred(t, "a")), "dumps/1: an archive within"},
 		"zip of an archive":  {zipped(t, map[string]string{"a": gzipped(t, tarred(t, "a"))}), "a: an archive within"},
 		"workbook":           {zipped(t, map[string]string{"[Content_Types].xml": "", "xl/workbook.xml": ""}), "save the sheet as CSV"},
-		"letter":             {zipped(t, map[string]string{"word/document.xml": ""}), "an office document"},
+		"Word document":      {zipped(t, map[string]string{"word/document.xml": ""}), "an office document"},
 		"no files":           {zipped(t, nil), "holds no file"},
 		"half a zip":         {zipped(t, map[string]string{"a": "a"})[:40], "zip: "},
 		"half a gzip":        {gzipped(t, strings.Repeat("user:1\n", 100))[:30], "gzip: unexpected EOF"},
@@ -172,15 +172,15 @@ func TestRefused(t *testing.T) {
 		}
 	}
 	if _, err := readAll(t.TempDir(), Options{}); err == nil || !strings.Contains(err.Error(), "a directory") {
-		t.Errorf("a folder: %v", err)
+		t.Errorf("reading a directory: got error %v, want one that mentions a directory", err)
 	}
 	if _, err := readAll("-", Options{}); err == nil {
-		t.Error("no standard input is no failure")
+		t.Error("reading - succeeded without standard input; want an error")
 	}
 }
 
-// A decompression bomb must end early in any format, but a file that is only
-// long must not.
+// A decompression bomb must be rejected in every format, but the same data must
+// be accepted if it is below the size threshold.
 func TestBombs(t *testing.T) {
 	const free = 1 << 20
 	zeros := strings.Repeat("\x00", 16*free)
@@ -189,7 +189,7 @@ func TestBombs(t *testing.T) {
 		"skipped in tar.gz": gzipped(t, tarred(t, "a", zeros)),
 	} {
 		if _, err := readAll(write(t, data), Options{freeBytes: free}); !errors.Is(err, errBomb) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got error %v, want errBomb", name, err)
 		}
 		if _, err := readAll(write(t, data), Options{}); err != nil {
 			t.Errorf("%s, below the limit: %v", name, err)
@@ -197,7 +197,7 @@ func TestBombs(t *testing.T) {
 	}
 }
 
-// Reading must end for every input.
+// Reading must terminate for every input.
 func FuzzOpen(f *testing.F) {
 	f.Add([]byte(gzipped(f, tarred(f, "user:1\n"))))
 	f.Add([]byte(zipped(f, map[string]string{"a": "user:1\n"})))

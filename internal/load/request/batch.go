@@ -3,8 +3,8 @@ package request
 import "slotbench/internal/redis/slot"
 
 // Batch holds requests that one stream made together and that one connection
-// sent in one piece. It stores their common facts once. In a closed loop with a
-// pipeline, this saves most of the work for each request.
+// sent in one piece. It stores their common fields once. In a closed loop with
+// a pipeline, this saves most of the work for each request.
 //
 // The requests have no Form and were not redirected.
 type Batch struct {
@@ -20,7 +20,7 @@ type Batch struct {
 	one Request // returned by Request
 }
 
-// Item holds the facts of a single request in a batch.
+// Item holds the fields that are specific to one request in a batch.
 type Item struct {
 	At, End uint32 // the request's frame is Frames[At:End]
 	KeyAt   uint32 // position of the key in the frame

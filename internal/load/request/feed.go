@@ -22,7 +22,7 @@ type Share struct {
 	due    int64 // due time of the next request in an open loop
 }
 
-// Shares divides the limit of requests among the streams as evenly as possible.
+// Shares divides the request limit among the streams as evenly as possible.
 func Shares(load Load) []Share {
 	streams := make([]Share, len(load.Streams))
 	for i, s := range load.Streams {
@@ -31,7 +31,8 @@ func Shares(load Load) []Share {
 	return streams
 }
 
-// NewFeed returns a feed of the streams of a load, which all have a schedule.
+// NewFeed returns a feed for the load's streams. Every stream must have a
+// schedule.
 func NewFeed(load Load) *Feed {
 	f := &Feed{streams: Shares(load), nanos: load.Nanos}
 	for i := range f.streams {
@@ -49,7 +50,7 @@ func NewFeed(load Load) *Feed {
 // nanoseconds since the start of the phase.
 //
 // Take returns 0 if there are no more requests. It returns NotYet if a source
-// waits for its input. The caller must then try again a little later.
+// is waiting for input. The caller must then try again a little later.
 func (f *Feed) Take(rs []*Request, now int64) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -18,7 +18,7 @@ func (s *numbered) Next(r *Request) bool {
 	return s.most == 0 || s.made <= s.most
 }
 
-// every is a schedule with a fixed distance between due times.
+// every is a schedule with a fixed interval between due times.
 type every struct{ next, distance int64 }
 
 func (s *every) Next() int64 {
@@ -26,7 +26,7 @@ func (s *every) Next() int64 {
 	return s.next - s.distance
 }
 
-func TestFeedMakesRequestsInOrderOfDue(t *testing.T) {
+func TestFeedOrdersRequestsByDueTime(t *testing.T) {
 	load := Load{Nanos: 100, Requests: 25, Streams: []Stream{
 		{Source: &numbered{}, Schedule: &every{0, 10}},
 		{Source: &numbered{}, Schedule: &every{5, 10}},
@@ -62,14 +62,14 @@ func TestFeedEndsWithThePhase(t *testing.T) {
 	var r Request
 	for _, want := range []bool{true, true, false} { // the requests at 0 and 10 are overdue, the one at 20 is not
 		if got := f.Overdue(&r, 15); got != want {
-			t.Errorf("overdue %v at %d, want %v", got, r.Due, want)
+			t.Errorf("Overdue = %v (request due at %d), want %v", got, r.Due, want)
 		}
 	}
 	if n := f.Take([]*Request{&r}, 0); n != 1 || r.Due != 20 {
-		t.Errorf("%d made, due %d, want the one at 20", n, r.Due)
+		t.Errorf("got %d requests, due at %d; want one, due at 20", n, r.Due)
 	}
 	if n := f.Take([]*Request{&r}, 1000); n != 0 {
-		t.Errorf("made one that is due at %d, when the phase is over", r.Due)
+		t.Errorf("got a request due at %d, after the end of the phase", r.Due)
 	}
 }
 
@@ -87,7 +87,7 @@ func TestKeyPosition(t *testing.T) {
 			list[i] = []byte(arg)
 		}
 		if got := (&Request{KeyAt: at}).KeyPosition(list); got != want {
-			t.Errorf("the argument at %d is number %d, want %d", at, got, want)
+			t.Errorf("KeyPosition for offset %d = %d, want %d", at, got, want)
 		}
 	}
 }

@@ -18,8 +18,8 @@ type Form struct {
 	// "". If the server answers NOSCRIPT, the driver sends the source with EVAL.
 	Script string
 	// Check returns the error class of a wrong answer, or "" if the answer is
-	// right. raw is the request's own answer, complete. Check must not keep its
-	// arguments. A nil Check accepts any answer.
+	// right. raw is the complete answer to the request itself. Check must not
+	// keep its arguments. A nil Check accepts any answer.
 	Check func(r *Request, raw []byte) (class string)
 	// Replicas is the number of replicas that must have received the request's
 	// write. If it is not 0, the frame ends with a WAIT, and the server answers
@@ -41,7 +41,7 @@ const (
 func NoScript(text []byte) bool { return bytes.HasPrefix(text, []byte("NOSCRIPT")) }
 
 // Eval turns r from an EVALSHA into an EVAL of its form's script. The new frame
-// has its own memory. Eval returns false, and does not change r, if r has no
+// has its own memory. Eval returns false, and does not change r, if r is not an
 // EVALSHA.
 func (r *Request) Eval() bool {
 	const keyIndex = 3 // after EVALSHA, the script and the number of keys

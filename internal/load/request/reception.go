@@ -10,8 +10,8 @@ const (
 	ReadGroup      = "XREADGROUP"
 )
 
-// SentBy returns the command that sends messages to the command receive. It
-// returns "" if receive does not receive messages.
+// SentBy returns the sending counterpart of a receiving command, such as
+// PUBLISH for SUBSCRIBE. It returns "" for any other command.
 func SentBy(receive string) string { return senders[receive] }
 
 var senders = map[string]string{Subscribe: "PUBLISH", ShardSubscribe: "SPUBLISH", ReadGroup: "XADD"}
@@ -29,15 +29,15 @@ type Reception struct {
 	Receivers [][]string
 
 	Group string        // the consumer group of a ReadGroup
-	Batch int           // largest number of entries in one read
-	Block time.Duration // longest time that one read waits for entries
+	Batch int           // maximum number of entries per read
+	Block time.Duration // how long, at most, a read waits for entries
 }
 
 // Receipts records received messages. Its methods may be called from several
 // goroutines at once.
 type Receipts interface {
-	// Received records a message. reception is the index of the receiver's
-	// Reception, and at is the time after the message was read. The caller may
-	// reuse key and value when Received returns.
+	// Received records a message. The first argument is the index of the
+	// receiver's Reception, and the last is a timestamp taken after the message
+	// was read. The caller may reuse key and value when Received returns.
 	Received(reception int, key, value []byte, at time.Time)
 }

@@ -31,7 +31,7 @@ type Request struct {
 	Write  bool      // whether the command changes its key if it succeeds
 	Slot   slot.Slot // slot of Key among slot.DefaultCount slots
 	Stream int32     // number of the stream that made the request
-	Seq    uint64    // number of the request within its stream, from 1
+	Seq    uint64    // sequence number within the stream, starting at 1
 	Frame  []byte    // the whole command in RESP
 	KeyAt  int       // Frame[KeyAt:KeyAt+KeyLen] is the (first) key
 	KeyLen int
@@ -124,10 +124,10 @@ func (r *Request) ServiceNanos() int64 {
 // same requests, byte for byte.
 type Source interface {
 	// Next fills in the request's command and reuses the memory of r.Frame. It
-	// reports false when the stream has ended. If the source still waits for
-	// its own input, Next leaves Frame empty. The driver then asks the schedule
-	// for a new due time, which may be earlier than the last one; without a
-	// schedule, it calls Next again a little later.
+	// reports false when the stream has ended. If the source is still waiting
+	// for its own input, Next leaves Frame empty. The driver then asks the
+	// schedule for a new due time, which may be earlier than the last one;
+	// without a schedule, it calls Next again a little later.
 	Next(r *Request) bool
 }
 
@@ -139,7 +139,7 @@ type Schedule interface {
 	Next() int64
 }
 
-// Sink records ended requests. Each worker passes its own number, so an
+// Sink records finished requests. Each worker passes its own number, so an
 // implementation needs no lock if it keeps its data by worker. The worker may
 // reuse the request when Record returns.
 type Sink interface {
@@ -147,8 +147,8 @@ type Sink interface {
 }
 
 // Stream is one logical stream of a load: its requests and their due times. A
-// nil Schedule means a closed loop, which sends each request as soon as the last
-// one was answered.
+// nil Schedule means a closed loop, which sends each request as soon as the
+// previous one is answered.
 type Stream struct {
 	Source   Source
 	Schedule Schedule
@@ -158,22 +158,22 @@ type Stream struct {
 type Load struct {
 	Streams     []Stream // one for each client in a closed loop; any fixed number in an open loop
 	Connections int      // number of logical clients; each has at most one connection to each node
-	Pipeline    int      // largest number of requests in flight on one connection
+	Pipeline    int      // maximum number of requests in flight on one connection
 	Requests    int64    // number of requests after which the phase ends; 0 means no limit
-	Nanos       int64    // time after which the phase ends; 0 means no limit
+	Nanos       int64    // duration of the phase; 0 means no limit
 	DrainNanos  int64    // longest wait for outstanding answers at the end of the phase
 	Slots       int      // number of the target's slots; 0 means one node without redirects
 	Sink        Sink
-	// Refill, if not nil, is called when a read has found no key. It fills in
-	// next with a write, which the client sends at once, or returns false if
-	// there is none. These writes do not count towards Requests. Each worker
-	// passes its own number.
+	// Refill, if not nil, is called when a read has found no key. It stores a
+	// write request in *next, which the client sends at once, or returns false
+	// if there is nothing to write. These writes do not count towards Requests.
+	// Each worker passes its own number.
 	Refill func(worker int, missed, next *Request) bool
-	// Began, if not nil, is called before the first request is sent. origin is
-	// the moment from which the outcomes' times count.
+	// Began, if not nil, is called before the first request is sent. Its
+	// argument is the origin of the outcomes' timestamps.
 	Began func(origin time.Time)
-	// Start is the moment from which the phase's times count: now or shortly
-	// before. If it is zero, they count from when the driver begins.
+	// Start is the origin of the phase's timestamps: now or slightly earlier.
+	// If it is zero, the origin is the moment when the driver begins.
 	Start time.Time
 	// Fills is true if the load only fills the target, so that it does not matter
 	// which client sends it.
@@ -184,13 +184,14 @@ type Load struct {
 	Recipe any
 }
 
-// Tally holds a driver's figures of a phase that the outcomes do not contain.
+// Tally holds the driver's statistics for a phase, beyond those in the
+// outcomes.
 type Tally struct {
-	Origin     int64     // start of the phase, from which due times count
+	Origin     int64     // start of the phase; due times are relative to it
 	End        int64     // when the last request was due, or was sent in a closed loop
 	DrainEnd   int64     // when the last answer came or the drain time was over
 	Sent       int64     // number of requests written; a redirected one counts once
-	BusyShare  []float64 // for each worker, the share of the time in which it did not wait
+	BusyShare  []float64 // for each worker, the fraction of time that it was not waiting
 	CPUNanos   []int64   // for each worker, the CPU time of its thread; nil if unknown
 	Spinning   bool      // whether workers spun instead of sleeping until a request was due
 	Aborted    string    // why the phase ended early, or ""

@@ -16,7 +16,7 @@ import (
 const StampBytes = 24
 
 // PreloadStream is the stream number in the stamps of preloaded values. Their
-// sequence is the number of the key, from 1.
+// sequence is the number of the key, starting at 1.
 const PreloadStream = -1
 
 // FillStream is the stream number in the stamps of the writes that Refill makes
@@ -74,7 +74,8 @@ func stampCheck(key []byte, stream int32, seq uint64) uint64 {
 	return hash
 }
 
-// fold mixes two numbers: it joins the halves of their product.
+// fold mixes two numbers: it XORs both halves of their product with the first
+// number.
 func fold(a, b uint64) uint64 {
 	high, low := bits.Mul64(a, b)
 	return high ^ low ^ a

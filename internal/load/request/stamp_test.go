@@ -33,17 +33,17 @@ func TestReadStampRefusesForeignValues(t *testing.T) {
 		torn := bytes.Clone(stamp)
 		torn[bit/8] ^= 1 << (bit % 8)
 		if _, _, ok := ReadStamp(torn, key); ok {
-			t.Errorf("passes with bit %d flipped", bit)
+			t.Errorf("ReadStamp accepted a stamp with bit %d flipped", bit)
 		}
 	}
 	for _, other := range []string{"user:{18}", "user:{17", "user:{17}\x00", ""} {
 		if _, _, ok := ReadStamp(stamp, []byte(other)); ok {
-			t.Errorf("passes as the value of %q", other)
+			t.Errorf("ReadStamp accepted the stamp for a different key, %q", other)
 		}
 	}
 	for _, value := range [][]byte{nil, stamp[:StampBytes-1], bytes.Repeat([]byte("x"), 100), make([]byte, 100)} {
 		if _, _, ok := ReadStamp(value, key); ok {
-			t.Errorf("a foreign value passes: %q", value)
+			t.Errorf("ReadStamp accepted the foreign value %q", value)
 		}
 	}
 }
@@ -86,10 +86,10 @@ func TestStampAllocatesNothing(t *testing.T) {
 	if n := testing.AllocsPerRun(100, func() {
 		PutStamp(value, key, 1, 2)
 		if _, _, ok := ReadStamp(value, key); !ok {
-			t.Fatal("not read back")
+			t.Fatal("ReadStamp rejected the stamp that PutStamp wrote")
 		}
 	}); n != 0 {
-		t.Errorf("%v allocations", n)
+		t.Errorf("%v allocations, want 0", n)
 	}
 }
 

@@ -3,10 +3,10 @@
 //
 //	at=WHEN KIND [option=value]…
 //
-// WHEN is a time since the start of the measurement (5s, 1m30s) or a share of
-// its length (50%). Values with spaces need quotes, as in redis-cli. Kinds lists
-// the kinds and their options. The package reads no clock and does not execute
-// the events.
+// WHEN is an offset from the start of the measurement (5s, 1m30s) or a share of
+// its duration (50%). Values with spaces need quotes, as in redis-cli. Kinds
+// lists the kinds and their options. The package reads no clock and does not
+// execute the events.
 package timeline
 
 import (
@@ -26,7 +26,7 @@ import (
 // The limits of a timeline.
 const (
 	MaxEvents    = 32
-	MaxTextBytes = 4096      // largest size of an event
+	MaxTextBytes = 4096      // maximum length of an event's text
 	MaxFor       = time.Hour // largest value of for=
 	maxBatch     = 1 << 20   // largest value of batch=
 )
@@ -38,12 +38,12 @@ type Kind string
 const (
 	Migrate    Kind = "migrate"     // move slots to other nodes
 	Plan       Kind = "plan"        // make the moves of a plan file
-	Stop       Kind = "stop"        // SIGSTOP a node, and after a time SIGCONT
-	Kill       Kind = "kill"        // SIGKILL a node, and start it again after a time, if one is given
+	Stop       Kind = "stop"        // SIGSTOP a node, and SIGCONT it after a delay
+	Kill       Kind = "kill"        // SIGKILL a node, and restart it after a delay, if one is given
 	Start      Kind = "start"       // start a killed node again
 	Failover   Kind = "failover"    // CLUSTER FAILOVER to a replica of a node
 	AddNode    Kind = "add-node"    // launch one more node, without slots
-	RemoveNode Kind = "remove-node" // make the others forget a node without slots, and end it
+	RemoveNode Kind = "remove-node" // make the others forget a node without slots, and shut it down
 	Command    Kind = "command"     // run a command on a node
 	Save       Kind = "save"        // write a snapshot in the background (BGSAVE)
 	Rewrite    Kind = "rewrite"     // rewrite the append-only file (BGREWRITEAOF)
@@ -104,7 +104,7 @@ attached target they return at the end of the run, unless keep=yes`},
 	{Stop, options("node!", "for!"), "stop the process of a launched node (SIGSTOP), and continue it after for="},
 	{Kill, options("node!", "for"), "kill a launched node (SIGKILL), and start it again after for=, if given"},
 	{Start, options("node!"), "start a killed node"},
-	{Partition, options("nodes!", "for!", "replicas"), `cut launched nodes, as 0,1, off from the others for a time. Clients reach
+	{Partition, options("nodes!", "for!", "replicas"), `cut launched nodes (such as 0,1) off for a time. Clients reach
 both sides. Replicas are on the side with most primaries, where they can
 take over, or with replicas=primary on that of their primary`},
 	{Failover, options("node!"), "promote a replica of the node (CLUSTER FAILOVER, or through its Sentinels)"},
@@ -147,7 +147,7 @@ var setters = map[string]func(e *Event, value string) error{
 	"replicas": setReplicas,
 }
 
-// Parse parses an event. Errors name the fault and the expected form.
+// Parse parses an event. Errors state what is wrong and the expected form.
 func Parse(text string) (Event, error) {
 	e := Event{Text: strings.TrimSpace(text)}
 	if len(text) > MaxTextBytes {
@@ -170,7 +170,7 @@ func (e *Event) parse() error {
 	}
 	at, timed := strings.CutPrefix(string(parts[0]), "at=")
 	if !timed {
-		return fmt.Errorf("begins with %q; want at=WHEN, as at=5s or at=50%%", parts[0])
+		return fmt.Errorf("begins with %q; want at=WHEN, such as at=5s or at=50%%", parts[0])
 	}
 	if err := e.setAt(at); err != nil {
 		return err
@@ -190,7 +190,7 @@ func (e *Event) setOptions(d *Description, parts [][]byte) error {
 		name, value, found := strings.Cut(string(part), "=")
 		switch {
 		case !found:
-			return fmt.Errorf("%q is no option: want name=value", part)
+			return fmt.Errorf("%q is not an option: want name=value", part)
 		case !d.has(name):
 			return fmt.Errorf("%s has no option %q; it has %s", d.Kind, name, d.optionNames())
 		case given[name]:
@@ -248,7 +248,7 @@ func (e *Event) setAt(text string) error {
 	}
 	at, err := time.ParseDuration(text)
 	if err != nil || at < 0 {
-		return fmt.Errorf("at=%s: want a time as 5s or 1m30s, or a share as 50%%", text)
+		return fmt.Errorf("at=%s: want a time such as 5s or 1m30s, or a share such as 50%%", text)
 	}
 	e.At = at
 	return nil
@@ -257,7 +257,7 @@ func (e *Event) setAt(text string) error {
 func setFor(e *Event, value string) error {
 	d, err := time.ParseDuration(value)
 	if err != nil || d <= 0 || d > MaxFor {
-		return fmt.Errorf("want a time above 0 and at most %s, as 2s", MaxFor)
+		return fmt.Errorf("want a time above 0 and at most %s, such as 2s", MaxFor)
 	}
 	e.For = d
 	return nil
@@ -283,7 +283,7 @@ func setSlots(e *Event, value string) error {
 	}
 	ranges, err := slot.ParseRanges(value, slot.DefaultCount)
 	if err != nil || len(ranges) == 0 || !strings.ContainsAny(value, "-,") {
-		return fmt.Errorf("want a number from 1 to %d, ranges as 0-99,200-200, or all", slot.DefaultCount)
+		return fmt.Errorf("want a number from 1 to %d, ranges such as 0-99,200-200, or all", slot.DefaultCount)
 	}
 	e.Ranges = ranges
 	return nil
@@ -311,7 +311,7 @@ func setNodes(e *Event, value string) error {
 	for i, node := range e.Nodes {
 		switch {
 		case node == "":
-			return fmt.Errorf("want one node or several, as 0,1")
+			return fmt.Errorf("want one node or several, such as 0,1")
 		case slices.Contains(e.Nodes[:i], node):
 			return fmt.Errorf("%s is named twice", node)
 		}
@@ -331,7 +331,7 @@ func setReplicas(e *Event, value string) error {
 func words(text string) ([]string, error) {
 	parts, ok := resp.SplitWords([]byte(text), nil)
 	if !ok || len(parts) == 0 {
-		return nil, fmt.Errorf("want a command, as run='CONFIG SET maxmemory 0'")
+		return nil, fmt.Errorf("want a command, such as run='CONFIG SET maxmemory 0'")
 	}
 	return lists.Map(parts, func(part []byte) string { return string(part) }), nil
 }
@@ -343,9 +343,9 @@ func notEmpty(value string) error {
 	return nil
 }
 
-// Due returns the time of the event since the start of a measurement with the
-// planned length. ok is false if the event is due after a share of the length,
-// but planned is 0.
+// Due returns the event's offset from the start of a measurement, given the
+// measurement's planned duration. ok is false if the event is given as a
+// percentage and that duration is 0.
 func (e *Event) Due(planned time.Duration) (at time.Duration, ok bool) {
 	if e.Share == 0 {
 		return e.At, true

@@ -60,7 +60,7 @@ func TestParseErrors(t *testing.T) {
 		"at=1s migrate slots=1 batch=0":            "from 1",
 		"at=1s migrate slots=1 keep=1":             "want yes",
 		"at=1s migrate slots=1 node=1":             `no option "node"`,
-		"at=1s migrate 5":                          "is no option",
+		"at=1s migrate 5":                          "is not an option",
 		"at=1s stop node=1":                        "wants for",
 		"at=1s stop node=1 for=2h":                 "at most",
 		"at=1s stop node= for=2s":                  "is empty",
@@ -99,13 +99,13 @@ func TestEveryOptionIsParsed(t *testing.T) {
 func TestDue(t *testing.T) {
 	share, fixed := Event{Share: 0.25}, Event{At: 3 * time.Second}
 	if at, ok := share.Due(8 * time.Second); !ok || at != 2*time.Second {
-		t.Errorf("a quarter of 8 s: %v, %v", at, ok)
+		t.Errorf("Due at 25%% of 8s = %v, %v; want 2s, true", at, ok)
 	}
 	if _, ok := share.Due(0); ok {
-		t.Error("a share of an unknown length has a time")
+		t.Error("Due succeeded for a percentage although the planned duration is unknown")
 	}
 	if at, ok := fixed.Due(0); !ok || at != 3*time.Second {
-		t.Errorf("3 s: %v, %v", at, ok)
+		t.Errorf("Due at a fixed offset = %v, %v; want 3s, true", at, ok)
 	}
 }
 
@@ -126,10 +126,10 @@ func FuzzParse(f *testing.F) {
 		}
 		again, err := Parse(e.Text)
 		if err != nil || !reflect.DeepEqual(e, again) {
-			t.Errorf("%q reads as %+v, its text as %+v (%v)", text, e, again, err)
+			t.Errorf("%q parses as %+v, but its Text parses as %+v (%v)", text, e, again, err)
 		}
 		if describe(e.Kind) == nil || e.At < 0 || e.Share < 0 || e.Share >= 1 || e.For < 0 || e.Slots < 0 {
-			t.Errorf("%q: %+v", text, e)
+			t.Errorf("%q parsed to an invalid event: %+v", text, e)
 		}
 	})
 }

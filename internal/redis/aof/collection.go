@@ -15,19 +15,19 @@ import (
 // known.
 type collection struct {
 	least, most uint64 // the smallest and largest possible number of elements
-	textBytes   uint64 // approximate length of all elements together
-	large       bool   // whether an element is too long for a packed encoding
-	texts       bool   // whether an element is not an integer
-	dumped      uint64 // memory that a dump reported, until the collection changes; 0 if unknown
+	textBytes   uint64 // approximate total length of the elements
+	large       bool   // whether any element is too long for a packed encoding
+	texts       bool   // whether any element is not an integer
+	dumped      uint64 // memory size from the dump; 0 if unknown or changed since
 
 	// members maps the members of a set or sorted set to their scores, or
 	// the fields of a hash to the lengths of their values. It is nil if
-	// they are not tracked. While they are tracked, least equals most.
+	// they are not tracked. While they are tracked, c.least equals c.most.
 	members map[string]float64
 	order   *btree.BTreeG[scored] // the members of a sorted set in order; nil until it is needed
 	// list holds hashes of a list's elements, or nil if they are not tracked.
 	list        *list
-	memoryBytes int // approximate memory of members, order and list
+	memoryBytes int // approximate memory used by c.members, c.order and c.list
 }
 
 // scored is a member of a sorted set with its score.
@@ -43,16 +43,17 @@ func before(a, b scored) bool {
 // The approximate memory for an element in addition to its text.
 const (
 	memberBytes  = 48
-	orderedBytes = 40 // additional memory if order contains the member
+	orderedBytes = 40 // additional memory if the member is also in collection.order
 	listedBytes  = 8
 )
 
-// maxListed is the largest number of elements of a list that are tracked,
-// because searches go through all of them.
+// maxListed is the maximum length of a list whose elements are tracked. The
+// limit exists because searches are linear.
 const maxListed = 1 << 16
 
 // packedBytes is the length up to which a server stores an element in a packed
-// encoding. One longer element changes the encoding of the whole collection.
+// encoding. A single longer element changes the encoding of the whole
+// collection.
 const packedBytes = 64
 
 func newCollection(kind rdb.Kind) *collection {
@@ -85,16 +86,16 @@ func (s *Keyspace) addMemory(c *collection, bytes int) {
 	}
 }
 
-// grew records that elements were added: between least and most of them,
-// textBytes long in total.
+// grew records that elements with a total length of textBytes were added. Their
+// number is in the range [least, most].
 func (c *collection) grew(least, most uint64, textBytes uint64) {
 	c.least += least
 	c.most += most
 	c.textBytes += textBytes
 }
 
-// grewByAtMost records that up to n elements were set, of which each may be new
-// or not. So the collection is not empty.
+// grewByAtMost records that n elements were set, each of which may already have
+// existed. Either way, the collection is now non-empty.
 func (c *collection) grewByAtMost(n, textBytes uint64) {
 	c.grew(0, n, textBytes)
 	c.least = max(c.least, 1)
@@ -106,7 +107,8 @@ func (c *collection) contains(member []byte) bool {
 	return known
 }
 
-// shrank records that elements were removed: between least and most of them.
+// shrank records that elements were removed. Their number is in the range
+// [least, most].
 func (c *collection) shrank(least, most uint64) {
 	left := c.most - min(c.most, least)
 	if c.most > 0 {
@@ -160,8 +162,8 @@ func (s *Keyspace) subtractMemory(c *collection, bytes int) {
 	s.elementBytes -= bytes
 }
 
-// ordered returns the members of a sorted set in their order. The members must
-// be tracked.
+// ordered returns the members of a sorted set in order. The members must be
+// tracked.
 func (s *Keyspace) ordered(c *collection) *btree.BTreeG[scored] {
 	if c.order == nil {
 		c.order = btree.NewBTreeGOptions(before, btree.Options{NoLocks: true, Degree: 8})

@@ -17,8 +17,8 @@ const (
 
 // combine stores a combination of sets or sorted sets in the command's first
 // key. It multiplies the scores of each source by its weight; if weights is nil,
-// all weights are 1. aggregate names the function that joins the scores of a
-// member: MIN, MAX, or otherwise their sum.
+// all weights are 1. The aggregate argument selects how a member's scores are
+// combined: MIN, MAX, or otherwise SUM.
 func (s *Keyspace) combine(c *Command, kind rdb.Kind, how combination, sources [][]byte, weights []float64, aggregate string) {
 	parts := make([]*collection, len(sources))
 	exact := true
@@ -116,5 +116,5 @@ func aggregated(how string, a, b float64) float64 {
 	if sum := a + b; !math.IsNaN(sum) {
 		return sum
 	}
-	return 0 // Redis replaces the sum of both infinities by 0
+	return 0 // Redis treats +Inf plus -Inf as 0
 }

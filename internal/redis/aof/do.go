@@ -13,7 +13,7 @@ import (
 type Command struct {
 	Args [][]byte
 	// Lengths holds the original lengths of the arguments, because long ones
-	// may have been cut. It is nil if none was cut.
+	// may have been truncated. It is nil if none was.
 	Lengths []uint64
 }
 
@@ -30,7 +30,7 @@ func (c *Command) is(i int, word string) bool {
 	return i < len(c.Args) && len(c.Args[i]) == len(word) && bytes.EqualFold(c.Args[i], []byte(word))
 }
 
-// option searches the arguments for a word, beginning at position from. It
+// option searches the arguments for a word, beginning at c.Args[from]. It
 // returns the word's position, or 0 if the word is missing.
 func (c *Command) option(from int, word string) int {
 	for i := from; i < len(c.Args); i++ {
@@ -52,10 +52,10 @@ func (c *Command) number(i, fallback int) int {
 	return fallback
 }
 
-// handler applies a command to the keys. A command with fewer than args
-// arguments is ignored.
+// handler applies a command to the keys. A command with too few arguments is
+// ignored.
 type handler struct {
-	args int // smallest number of arguments, including the command's name
+	args int // minimum number of arguments, including the command's name
 	do   func(*Keyspace, *Command)
 }
 
@@ -89,8 +89,8 @@ func (s *Keyspace) Do(spec *keyspec.Command, c *Command) {
 	}
 }
 
-// assume changes a key of a command that has no handler. It uses the general
-// effect in keyspec, such as "may remove the key".
+// assume updates a key for a command that has no handler. It applies the
+// generic effect listed in keyspec, such as "may remove the key".
 func (s *Keyspace) assume(name []byte, k keyspec.Key) {
 	now, there := s.find(name)
 	switch e := k.Effect; {

@@ -121,8 +121,8 @@ func (s *Keyspace) sort(c *Command) {
 	s.store(to, rdb.List, &result)
 }
 
-// limited returns the number of elements that remain of n after LIMIT with the
-// given offset and count. A negative count means no limit.
+// limited returns how many of n elements remain after LIMIT with the given
+// offset and count. A negative count means no limit.
 func limited(n uint64, from, count int) uint64 {
 	n -= min(n, uint64(max(from, 0)))
 	if count >= 0 {

@@ -33,7 +33,7 @@ var unitMetres = map[string]float64{"m": 1, "km": 1000, "ft": 0.3048, "mi": 1609
 // geoQuery holds the arguments of a search for places.
 type geoQuery struct {
 	area      geo.Area
-	count     int  // largest number of results; 0 means all
+	count     int  // maximum number of results; 0 means all
 	any       bool // whether the results may be any places in the area, not only the nearest
 	distances bool // whether the result has distances as scores
 }
@@ -98,9 +98,9 @@ func (s *Keyspace) placeOfMember(name, member []byte) (p geo.Place, known bool) 
 	return geo.Of(score), known
 }
 
-// storePlaces stores the places of one key that are within the searched area in
-// another key. If the places or the distances are unknown, it only records how
-// many places there can be.
+// storePlaces copies the source key's places that lie within the search area to
+// the destination key. If the places or the distances are unknown, it only
+// records how many places there can be.
 func (s *Keyspace) storePlaces(source, to []byte, n *geoQuery, known bool) {
 	all := s.collection(source)
 	known = known && n.area.Unit > 0 && n.area.Centre.Valid()

@@ -15,8 +15,8 @@ const (
 	// MaxKeyBytes is the largest total size of the keys' names.
 	MaxKeyBytes = 1 << 30
 	// MaxElementBytes limits the memory for the names of elements,
-	// approximately. Above this limit, a collection that changes keeps only
-	// the number of its elements.
+	// approximately. Above this limit, a collection that grows keeps only its
+	// element count.
 	MaxElementBytes = 512 << 20
 )
 
@@ -43,10 +43,10 @@ type Keyspace struct {
 	maxKeys         int // MaxKeys, or less in tests
 	maxElementBytes int
 	missed          bool
-	emptied         []bool // slots whose keys sweep will remove; nil if there are none
+	emptied         []bool // slots whose keys s.sweep will remove; nil if there are none
 	estimator       *rdb.Estimator
 	seed            maphash.Seed
-	found           []keyspec.Key // the keys of the present command; reused
+	found           []keyspec.Key // the keys of the current command; reused
 }
 
 // database holds the keys of a database by name.
@@ -76,7 +76,8 @@ func NewKeyspace() *Keyspace {
 	}
 }
 
-// Hold replaces the limit MaxElementBytes.
+// Hold sets the memory limit for tracked elements. The default is
+// MaxElementBytes.
 func (s *Keyspace) Hold(elementBytes int) { s.maxElementBytes = elementBytes }
 
 // Server sets the server that wrote the log. The memory of keys depends on its
@@ -106,8 +107,8 @@ type FoundKey struct {
 	Unsure bool
 }
 
-// Each calls do for every key, in no particular order. The FoundKey is only
-// valid until do returns.
+// Each calls the given function for every key, in no particular order. The
+// FoundKey is valid only during that call.
 func (s *Keyspace) Each(do func(*FoundKey)) {
 	if s.emptied != nil {
 		s.sweep()
@@ -153,7 +154,7 @@ func (s *Keyspace) taken(db int, name []byte) bool {
 }
 
 // source returns a key that a logged command moves or copies. The key must have
-// existed, so source clears its mark "unsure".
+// existed, so its unsure flag is cleared.
 func (s *Keyspace) source(name []byte) (key, bool) {
 	k, there := s.find(name)
 	k.unsure = false
@@ -208,9 +209,9 @@ func (s *Keyspace) flush(db int) {
 	delete(s.dbs, db)
 }
 
-// change returns a key's collection to a command that adds elements. It creates
-// the collection if the key does not exist. It replaces a key of another type,
-// since the server must have deleted that key before.
+// change returns a key's collection for a command that adds elements. It
+// creates the collection if the key does not exist. It replaces a key of
+// another type, since the server must have deleted that key earlier.
 func (s *Keyspace) change(name []byte, kind rdb.Kind) *collection {
 	if k, there := s.find(name); there && k.kind == kind && k.value != nil {
 		if k.unsure {
@@ -225,7 +226,7 @@ func (s *Keyspace) change(name []byte, kind rdb.Kind) *collection {
 	return c
 }
 
-// existing returns a key's collection to a command that removes elements. It
+// existing returns a key's collection for a command that removes elements. It
 // returns nil if the key does not exist or has another type.
 func (s *Keyspace) existing(name []byte, kind rdb.Kind) *collection {
 	k, there := s.find(name)

@@ -34,7 +34,7 @@ func keysOf(s *Keyspace) string {
 	return strings.Join(all, " ")
 }
 
-func TestKeysThatCommandsLeave(t *testing.T) {
+func TestKeysAfterCommands(t *testing.T) {
 	for _, test := range []struct{ commands, want string }{
 		{"RPUSH job x; LPOP job; SET k 1", "0:k=string/1"},
 		{"SADD a m; SMOVE a b m", "0:b=set/1"},
@@ -70,18 +70,18 @@ func TestBoundedElements(t *testing.T) {
 		do(s, fmt.Sprintf("SADD s%d m%d", i%10, i))
 		do(s, fmt.Sprintf("ZADD z %d m%d", i%7, i))
 		if s.elementBytes > 11<<10 {
-			t.Fatalf("%d bytes are held", s.elementBytes)
+			t.Fatalf("tracked elements take %d bytes, want at most 11 KiB", s.elementBytes)
 		}
 	}
 	for i := range 20000 {
 		do(s, fmt.Sprintf("SREM s%d m%d", i%10, i))
 	}
 	if got := keysOf(s); got != "0:z=zset/20000" {
-		t.Errorf("left: %s", got)
+		t.Errorf("remaining keys: %s; want only 0:z=zset/20000", got)
 	}
 	s.maxKeys = 1
 	if do(s, "SET other 1"); !s.Missed() {
-		t.Error("a key too many is not noticed")
+		t.Error("Missed() = false although the key limit was exceeded")
 	}
 }
 
@@ -92,7 +92,7 @@ func TestIgnoredKeysTakeNoMemory(t *testing.T) {
 	for _, line := range []string{"SADD s m", "HSET h f v", "RPUSH l x", "ZADD z 1 m"} {
 		do(s, line)
 		if s.elementBytes != 0 {
-			t.Fatalf("%s: %d bytes are counted", line, s.elementBytes)
+			t.Fatalf("%s: %d element bytes counted, want 0", line, s.elementBytes)
 		}
 	}
 }
@@ -105,7 +105,7 @@ func TestCounterDoesNotGrow(t *testing.T) {
 	}
 	s.Each(func(f *FoundKey) {
 		if f.Bytes < 40 || f.Bytes > 80 {
-			t.Errorf("%d bytes for a counter", f.Bytes)
+			t.Errorf("the counter takes %d bytes, want 40 to 80", f.Bytes)
 		}
 	})
 }
@@ -124,7 +124,7 @@ func applyArbitrary(t *testing.T, lines string) {
 			if k.value != nil {
 				held += k.value.memoryBytes
 				if k.value.least > k.value.most || k.value.members != nil && k.value.most != uint64(len(k.value.members)) {
-					t.Fatalf("%s\n%+v", lines, k.value)
+					t.Fatalf("%s\ninconsistent element counts: %+v", lines, k.value)
 				}
 			}
 		}
@@ -171,15 +171,15 @@ func TestRestore(t *testing.T) {
 	s := NewKeyspace()
 	s.Do(keyspec.Find(args), &Command{Args: args})
 	if got := keysOf(s); got != "0:k=set/2" {
-		t.Errorf("got %s", got)
+		t.Errorf("got %s, want 0:k=set/2", got)
 	}
 	if do(s, "SREM k a b"); keysOf(s) != "" {
-		t.Errorf("left: %s", keysOf(s))
+		t.Errorf("remaining keys: %s; want none", keysOf(s))
 	}
 }
 
 // A damaged or incomplete payload must still create a key.
-func TestRestoreOfDamage(t *testing.T) {
+func TestRestoreOfDamagedPayload(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 3))
 	for kind := range rdb.Type(30) {
 		for range 500 {
@@ -191,7 +191,7 @@ func TestRestoreOfDamage(t *testing.T) {
 			s := NewKeyspace()
 			s.Do(keyspec.Find(args), &Command{Args: args})
 			if s.keys != 1 {
-				t.Fatalf("%q: %d keys", payload, s.keys)
+				t.Fatalf("%q: %d keys, want 1", payload, s.keys)
 			}
 		}
 	}

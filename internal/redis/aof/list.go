@@ -2,8 +2,8 @@ package aof
 
 import "slices"
 
-// list holds the hashes of a list's elements. The elements are those of front in
-// reverse order, followed by those of back, so that both ends can grow.
+// list holds the hashes of a list's elements. The sequence is l.front reversed,
+// followed by l.back, so that both ends can grow.
 type list struct{ front, back []uint64 }
 
 func (l *list) len() int { return len(l.front) + len(l.back) }
@@ -42,7 +42,8 @@ func (l *list) pop(n int, left bool) {
 	*far = (*far)[min(n-first, len(*far)):]
 }
 
-// whole moves all elements into back and returns it. The caller may change it.
+// whole moves all elements into l.back and returns that slice, which the caller
+// may modify.
 func (l *list) whole() []uint64 {
 	if len(l.front) > 0 {
 		slices.Reverse(l.front)
@@ -53,7 +54,7 @@ func (l *list) whole() []uint64 {
 
 // remove removes elements that equal hash, as LREM does: the first n from the
 // left, the first -n from the right if n is negative, or all if n is 0. It
-// returns their number.
+// returns how many it removed.
 func (l *list) remove(hash uint64, n int) (removed int) {
 	all := l.whole()
 	fromRight := n < 0

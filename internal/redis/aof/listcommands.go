@@ -20,7 +20,7 @@ var listCommands = map[string]handler{
 }
 
 // push adds an element to a list. The caller must also pass the element to
-// note.
+// l.note.
 func (s *Keyspace) push(l *collection, text []byte, left bool) { s.pushHash(l, s.hash(text), left) }
 
 func (s *Keyspace) pushHash(l *collection, hash uint64, left bool) {

@@ -2,9 +2,10 @@ package aof
 
 import "slotbench/internal/redis/rdb"
 
-// Load adds a key from the dump at the beginning of an append-only file. t,
-// version and value are the type, RDB version and bytes of the value. If value
-// is nil, because it was too long, the elements are only counted.
+// Load adds a key from the dump at the beginning of an append-only file. The
+// arguments t, version and value give the value's type, RDB version and encoded
+// bytes. If value is nil, because it was too long, the elements are only
+// counted.
 func (s *Keyspace) Load(e *rdb.Entry, t rdb.Type, version uint16, value []byte) {
 	s.put(e.DB, e.Key, s.loaded(e, t, version, value))
 }
@@ -36,7 +37,7 @@ type loader struct {
 	s    *Keyspace
 	c    *collection
 	kind rdb.Kind
-	text []byte // a member until its score follows, or a field until its value follows
+	text []byte // a member awaiting its score, or a field awaiting its value
 }
 
 // Text adds an element, or a part of one: a member, a field or a value.

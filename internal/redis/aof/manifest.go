@@ -1,7 +1,7 @@
-// Package aof describes Redis's append-only file, which is a folder of several
-// files since Redis 7.0: the manifest that lists them, their names, and the
-// commands in them. A Keyspace computes which keys these commands leave. The
-// package opens no file.
+// Package aof describes Redis's append-only file, which since Redis 7.0 is a
+// folder of several files. It covers the manifest that lists the files, their
+// names, and the commands in them. A Keyspace computes which keys exist after
+// these commands have run. The package opens no file.
 package aof
 
 import (
@@ -16,7 +16,7 @@ import (
 	"slotbench/internal/redis/resp"
 )
 
-// ManifestSuffix is the end of a manifest's name.
+// ManifestSuffix is the suffix of a manifest's file name.
 const ManifestSuffix = ".manifest"
 
 // MaxManifestBytes is the largest manifest to read. It has room for about ten
@@ -40,7 +40,7 @@ const (
 // File describes a file of the folder.
 type File struct {
 	Name string // name without a folder
-	Seq  int64  // number from 1; bases and increments count separately
+	Seq  int64  // sequence number, starting at 1; bases and increments are numbered separately
 	Kind Kind
 }
 
@@ -56,9 +56,9 @@ type Manifest struct {
 // ErrManifest is wrapped by every error of ParseManifest.
 var ErrManifest = errors.New("invalid manifest of an append-only file")
 
-// ParseManifest parses a manifest as Redis does. Each line consists of pairs of
-// a name and a value, among which file, seq and type are required. Lines that
-// begin with # are comments. An error names the line.
+// ParseManifest parses a manifest as Redis does. Each line consists of
+// name-value pairs; "file", "seq" and "type" are required. Lines that begin
+// with # are comments. An error names the line.
 func ParseManifest(text []byte) (m Manifest, err error) {
 	number := 0
 	for line := range bytes.Lines(text) {
@@ -192,8 +192,9 @@ func (m Manifest) WithIncrement(appendFilename string) (Manifest, File) {
 	return m, f
 }
 
-// next returns the file that follows number last. It skips numbers whose names
-// belong to files of the history, since these still exist.
+// next returns a file with the next sequence number after the given one. It
+// skips numbers whose file names are in the history, since those files still
+// exist.
 func (m Manifest) next(last int64, name func(seq int64) string) File {
 	for seq := last + 1; ; seq++ {
 		if !slices.ContainsFunc(m.History, func(old File) bool { return old.Name == name(seq) }) {
@@ -212,9 +213,9 @@ const (
 	Commands BaseFormat = "aof"
 )
 
-// WithBase puts a new base file into the manifest, and returns both. before is
-// the number of the first increment that follows the new base. The old base and
-// all earlier increments become history.
+// WithBase puts a new base file into the manifest, and returns both. The last
+// argument is the number of the first increment that follows the new base. The
+// old base and all earlier increments become history.
 func (m Manifest) WithBase(appendFilename string, format BaseFormat, before int64) (Manifest, File) {
 	f := m.next(m.Base.Seq, func(seq int64) string { return fmt.Sprintf("%s.%d.base.%s", appendFilename, seq, format) })
 	f.Kind = Base

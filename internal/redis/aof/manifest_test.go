@@ -47,7 +47,7 @@ func TestManifests(t *testing.T) {
 func TestRewriteChangesTheManifest(t *testing.T) {
 	m := Upgraded("a.aof")
 	if !m.IsUpgrade("a.aof") || m.IsUpgrade("b.aof") {
-		t.Error("an upgraded manifest is not known again")
+		t.Error("IsUpgrade of an upgraded manifest: want true for a.aof and false for b.aof")
 	}
 	steps := []struct {
 		change func()
@@ -87,12 +87,12 @@ func TestChangesAreCopies(t *testing.T) {
 	one, _ := m.WithIncrement("b")
 	two, _ := m.WithIncrement("c")
 	if string(m.Append(nil)) != before || one.Increments[5].Name != "b.6.incr.aof" || two.Increments[5].Name != "c.6.incr.aof" {
-		t.Errorf("%s became %s, %s and %s", before, m.Append(nil), one.Append(nil), two.Append(nil))
+		t.Errorf("copies are not independent: the original was %s and is now %s; the copies are %s and %s", before, m.Append(nil), one.Append(nil), two.Append(nil))
 	}
 }
 
-// Every manifest that can be parsed must be the same after it was written and
-// parsed again.
+// Every manifest that can be parsed must be unchanged by writing it and parsing
+// it again.
 func FuzzManifest(f *testing.F) {
 	f.Add("file a.aof.1.base.rdb seq 1 type b\nfile a.aof.1.incr.aof seq 1 type i\nfile \"a b\" seq 9 type h\n")
 	f.Add("# x\nfile '\\x41' seq 1 type b extra \"\\x00\"\n")
@@ -107,7 +107,7 @@ func FuzzManifest(f *testing.F) {
 		}
 		again, err := ParseManifest(written)
 		if err != nil && len(text) < maxLineBytes/4 || err == nil && !reflect.DeepEqual(m, again) {
-			t.Errorf("%q is written as %q: %v", text, written, err)
+			t.Errorf("%q is written as %q, which does not parse to the same manifest: %v", text, written, err)
 		}
 	})
 }

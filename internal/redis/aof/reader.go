@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// Annotation begins a line with the time at which the commands after it were
-	// written.
+	// Annotation begins a line that holds a timestamp for the commands that
+	// follow.
 	Annotation = "#TS:"
 	// maxAnnotationBytes is the longest line of this kind that Redis
 	// accepts.
@@ -40,8 +40,9 @@ type Reader struct {
 // Next returns the arguments of the next command, which are valid until the
 // next call. size is the length of the command and of the annotations before
 // it. err is io.EOF at the end of the file, and ErrTruncated if the last
-// command is incomplete. Other errors describe the fault at Offset. If reading
-// from In failed, for example because of a deadline, Next may be called again.
+// command is incomplete. Other errors describe what is wrong at Offset. If
+// reading from In failed, for example because of a deadline, Next may be called
+// again.
 func (f *Reader) Next() (args [][]byte, size int, err error) {
 	for {
 		rest := f.buf[f.at:]
@@ -79,7 +80,7 @@ func (f *Reader) Next() (args [][]byte, size int, err error) {
 }
 
 // annotations returns the length of the lines at the start of p that begin with
-// #. whole is false if the last of them is incomplete.
+// #. The result whole is false if the last of them is incomplete.
 func annotations(p []byte) (size int, whole bool, err error) {
 	for size < len(p) && p[size] == '#' {
 		line := p[size:min(len(p), size+maxAnnotationBytes)]

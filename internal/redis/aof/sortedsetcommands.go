@@ -55,8 +55,9 @@ func (s *Keyspace) addScored(c *Command) {
 	}
 }
 
-// flags parses the options of a command, such as NX, from position at on. known
-// lists the possible ones. next is the position after the last option.
+// flags parses the options of a command, such as NX, starting at c.Args[at]. It
+// accepts the space-separated names in known. It returns the options found and
+// the index after the last one.
 func (c *Command) flags(at int, known string) (set map[string]bool, next int) {
 	for ; at < len(c.Args) && len(c.Args[at]) <= len("INCR"); at++ {
 		flag := strings.ToUpper(string(c.Args[at]))
@@ -84,8 +85,8 @@ func (s *Keyspace) setScore(name, member []byte, value float64, add bool) {
 	s.addMember(z, member, value)
 }
 
-// selection is a range of a sorted set's members, given as ranks, scores or
-// texts.
+// selection is a range of a sorted set's members, by rank, by score or
+// lexicographically.
 type selection struct {
 	// find returns the positions [from, to) of the selected members.
 	find func(s *Keyspace, z *collection) (from, to int)
@@ -101,16 +102,16 @@ func ranks(start, stop int) selection {
 	return selection{func(_ *Keyspace, z *collection) (int, int) { return by(int(z.most)) }, by}
 }
 
-// scores selects the members in a range of scores. A limit that begins with "("
-// is not part of the range.
+// scores selects the members in a range of scores. A bound that begins with "("
+// is exclusive.
 func scores(low, high []byte) selection {
 	return between(
 		func(m scored) bool { return beyond(m.score, low, false) },
 		func(m scored) bool { return beyond(m.score, high, true) })
 }
 
-// beyond reports whether a score is outside one limit of a range. above is true
-// for the upper limit.
+// beyond reports whether a score lies beyond one bound of a range: the upper
+// bound if the argument above is true, otherwise the lower.
 func beyond(value float64, end []byte, above bool) bool {
 	text, open := strings.CutPrefix(string(end), "(")
 	limit := score([]byte(text))
@@ -120,8 +121,8 @@ func beyond(value float64, end []byte, above bool) bool {
 	return value < limit || open && value == limit
 }
 
-// texts selects members by their bytes, as BYLEX does. All members must have
-// the same score. A limit is "-", "+", or a text after "[" or "(".
+// texts selects members lexicographically, as BYLEX does. All members must have
+// the same score. A bound is "-", "+", or a string prefixed with "[" or "(".
 func texts(low, high []byte) selection {
 	return between(
 		func(m scored) bool { return outside(m.member, string(low), false) },
@@ -142,7 +143,7 @@ func outside(member, end string, above bool) bool {
 	return order > 0 || order == 0 && end[0] == '('
 }
 
-// between selects a range of members. below and above report whether a member
+// between selects a range of members. The two functions report whether a member
 // is before or after the range.
 func between(below, above func(scored) bool) selection {
 	return selection{find: func(s *Keyspace, z *collection) (from, to int) {

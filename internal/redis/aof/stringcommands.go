@@ -32,7 +32,7 @@ var stringCommands = map[string]handler{
 	"PFMERGE":     {2, (*Keyspace).mergeHyperLogLogs},
 }
 
-// setString sets a key to a value. name and value are positions of arguments.
+// setString sets the key c.Args[name] to c.Args[value].
 func (s *Keyspace) setString(c *Command, name, value int) {
 	_, isInteger := resp.ParseInt(c.Args[value])
 	s.put(s.selected, c.Args[name], key{kind: rdb.String, length: c.length(value), integer: isInteger})
@@ -55,8 +55,8 @@ func (s *Keyspace) setNew(c *Command) {
 	s.setPairs(c, 1, len(c.Args))
 }
 
-// lengthen replaces the length of a string by the result of to, which receives
-// the old length. A missing key has the length 0.
+// lengthen computes a string's new length by applying the given function to the
+// old one. A missing key has length 0.
 func (s *Keyspace) lengthen(c *Command, to func(uint64) uint64) {
 	k, _ := s.find(c.Args[1])
 	if k.kind != rdb.String {
@@ -75,7 +75,7 @@ func (s *Keyspace) setRange(c *Command) {
 	}
 }
 
-// count applies INCR and similar commands, which leave an integer.
+// count applies INCR and similar commands, whose result is an integer.
 func (s *Keyspace) count(c *Command) {
 	k, there := s.find(c.Args[1])
 	if !there || k.kind != rdb.String {

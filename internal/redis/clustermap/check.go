@@ -17,7 +17,7 @@ var colours = regexp.MustCompile(`\x1b\[[0-9;]*m`)
 // --cluster check: M for a primary or S for a replica, the id, and the address.
 var checkedNode = regexp.MustCompile(`(?m)^([MS]): ([0-9a-f]+) (\S+:\d+)`)
 
-// checkedSum matches the line about a primary at the start of this output.
+// checkedSum matches a primary's summary line at the start of that output.
 var checkedSum = regexp.MustCompile(`(?m)^\S+:\d+ \([0-9a-f]+\.\.\.\) -> \d+ keys \| \d+ slots \|`)
 
 // looksLikeCheck reports whether a text looks like output of redis-cli
@@ -27,7 +27,7 @@ func looksLikeCheck(text []byte) bool {
 	return checkedNode.Match(plain) || checkedSum.Match(plain)
 }
 
-// checkBegins is the line after which redis-cli shows the present state of the
+// checkBegins is the line after which redis-cli shows the current state of the
 // nodes. Some commands first print a planned state.
 const checkBegins = ">>> Performing Cluster Check"
 
@@ -68,7 +68,7 @@ func parseCheck(text []byte) (*slot.Topology, error) {
 		}
 	}
 	if len(b.nodes) == 0 {
-		return nil, errors.New("redis-cli --cluster info says how many slots a node has and not which: want --cluster check")
+		return nil, errors.New("redis-cli --cluster info says how many slots a node has, but not which ones: want --cluster check")
 	}
 	return b.topology()
 }

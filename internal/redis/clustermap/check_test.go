@@ -26,25 +26,25 @@ func TestClusterCheck(t *testing.T) {
 	} {
 		topology, form, err := Parse([]byte(text))
 		if err != nil || form != Check || len(topology.Nodes) != 3 {
-			t.Fatalf("%s: %v, %s, %v", name, topology, form, err)
+			t.Fatalf("%s: got topology %v, form %s, error %v; want 3 nodes and form Check", name, topology, form, err)
 		}
 		for s, port := range map[int]int{0: 7001, 5459: 7001, 5461: 7001, 5462: 7002, 16383: 7002} {
 			if owner := topology.Owner(slot.Slot(s)); owner == slot.NoOwner || topology.Nodes[owner].Port != port {
-				t.Errorf("%s: slot %d is node %d's, want port %d", name, s, owner, port)
+				t.Errorf("%s: slot %d belongs to node %d, want the node with port %d", name, s, owner, port)
 			}
 		}
 		if owner := topology.Owner(5460); owner != slot.NoOwner {
-			t.Errorf("%s: slot 5460 is node %d's", name, owner)
+			t.Errorf("%s: slot 5460 belongs to node %d, want no owner", name, owner)
 		}
 	}
 	_, _, err := Parse([]byte(checked[:strings.Index(checked, "\x1b[29;1m>>>")]))
 	if err == nil || !strings.Contains(err.Error(), "want --cluster check") {
-		t.Errorf("the sums alone: %v", err)
+		t.Errorf("summary lines only: got error %v, want one that suggests --cluster check", err)
 	}
 }
 
 // TestSavedTopology reads files with a byte-order mark, in UTF-16, and with
-// carriage returns as line ends.
+// carriage returns as line endings.
 func TestSavedTopology(t *testing.T) {
 	const nodes = "36fed996 127.0.0.1:7001@17001 myself,master - 0 1 1 connected 0-16383\n"
 	utf16 := "\xff\xfe"
@@ -56,7 +56,7 @@ func TestSavedTopology(t *testing.T) {
 	} {
 		topology, form, err := Parse([]byte(text))
 		if err != nil || form != Nodes || topology.Owner(16383) != 0 {
-			t.Errorf("%s: %s, %v", name, form, err)
+			t.Errorf("%s: got form %s, error %v; want CLUSTER NODES with slot 16383 on node 0", name, form, err)
 		}
 	}
 }

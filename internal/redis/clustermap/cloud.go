@@ -26,7 +26,7 @@ type cloudShard struct {
 	}
 }
 
-// defaultPort is the port of shards without a port in the output.
+// defaultPort is used for shards whose port the output omits.
 const defaultPort = 6379
 
 func looksLikeCloud(text []byte) bool {

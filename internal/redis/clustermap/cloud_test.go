@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The output of cloud services must result in the slots of each shard.
+// Parse must extract each shard's slots from the output of cloud services.
 func TestCloud(t *testing.T) {
 	const elastiCache = `{"ReplicationGroups": [{"ReplicationGroupId": "shop", "Status": "available", "ClusterEnabled": true, "NodeGroups": [
 		{"NodeGroupId": "0002", "Status": "available", "Slots": "100-16383", "NodeGroupMembers": [{"CacheClusterId": "shop-0002-001", "CacheNodeId": "0001"}]},
@@ -17,7 +17,7 @@ func TestCloud(t *testing.T) {
 	for _, text := range []string{elastiCache, memoryDB, elastiCache[strings.Index(elastiCache, "[\n"):strings.LastIndex(elastiCache, "}]}")]} {
 		topology, form, err := Parse([]byte(text))
 		if err != nil || form != Cloud {
-			t.Errorf("%.60s: %s, %v", text, form, err)
+			t.Errorf("%.60s: got form %s, error %v; want form Cloud", text, form, err)
 		} else if got := oneLine(topology); got != want {
 			t.Errorf("%.60s: %s, want %s", text, got, want)
 		}

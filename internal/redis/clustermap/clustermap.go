@@ -83,8 +83,8 @@ type owned struct {
 	node int
 }
 
-// node returns the index of a primary in nodes. If a primary with this id or
-// address is missing there, node adds it.
+// node returns the index of a primary in b.nodes. It first adds the primary if
+// none has this id or address.
 func (b *builder) node(n slot.Node) int {
 	name := cmp.Or(n.ID, n.Addr())
 	if b.index == nil {
@@ -114,7 +114,7 @@ func (b *builder) own(node int, words ...string) error {
 	return nil
 }
 
-// maxNodes is the largest number of primaries in a topology.
+// maxNodes is the maximum number of primaries in a topology.
 const maxNodes = 1 << 14
 
 func (b *builder) topology() (*slot.Topology, error) {
@@ -243,9 +243,9 @@ func isNumber(word string) bool {
 }
 
 // beginsRange reports whether words begin with the next range of CLUSTER SLOTS.
-// Two numbers alone do not show this, because the last word about a node may
-// also be a number, such as the availability zone 1. Therefore a port must
-// follow as the fourth word.
+// Two numbers are not enough to tell, because a node's last metadata value may
+// also be a number, such as availability zone 1. Therefore a port must follow
+// as the fourth word.
 func beginsRange(words []string) bool {
 	return len(words) > 1 && isNumber(words[0]) && isNumber(words[1]) && (len(words) < 4 || isNumber(words[3]))
 }

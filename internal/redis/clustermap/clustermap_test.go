@@ -48,7 +48,7 @@ func TestForms(t *testing.T) {
 	} {
 		topology, form, err := Parse([]byte(test.text))
 		if err != nil || form != test.form {
-			t.Errorf("%s: %s, %v", test.form, form, err)
+			t.Errorf("want form %s, got %s with error %v", test.form, form, err)
 			continue
 		}
 		if got := oneLine(topology); got != want {
@@ -69,12 +69,12 @@ func TestSlotsMetadata(t *testing.T) {
 		"terminal": "1) 1) (integer) 0\n   2) (integer) 99\n   3) 1) (nil)\n      2) (integer) 7001\n      3) \"" + idB + "\"\n      4) 1# \"availability-zone\" => (integer) 1\n2) 1) (integer) 100\n   2) (integer) 16383\n   3) 1) \"h\"\n      2) (integer) 7000\n      3) \"" + idA + "\"\n",
 	} {
 		if topology, _, err := Parse([]byte(text)); err != nil || oneLine(topology) != want {
-			t.Errorf("%s: %v, %v", name, topology, err)
+			t.Errorf("%s: got %v, %v; want %s", name, topology, err, want)
 		}
 	}
 }
 
-func TestFaults(t *testing.T) {
+func TestParseErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"":      "no topology",
 		"hello": "no topology",
@@ -104,7 +104,7 @@ func TestRealServer(t *testing.T) {
 			t.Fatalf("%s: %v", what, err)
 		}
 		if topology.Slots(slot.NoOwner) != 999 || len(topology.Nodes) != 1 {
-			t.Errorf("%s: %s", what, oneLine(topology))
+			t.Errorf("%s: got %s; want one node and 999 unassigned slots", what, oneLine(topology))
 		}
 		if first == "" {
 			first = topology.Nodes[0].ID
@@ -123,7 +123,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		topology, _, err := Parse(text)
 		if err == nil && (len(topology.Nodes) == 0 || topology.Count() != slot.DefaultCount) {
-			t.Fatalf("%d nodes, %d slots", len(topology.Nodes), topology.Count())
+			t.Fatalf("Parse accepted a topology with %d nodes and %d slots", len(topology.Nodes), topology.Count())
 		}
 	})
 }
@@ -144,6 +144,6 @@ func TestFailedPrimaries(t *testing.T) {
 		ids += n.ID
 	}
 	if ids != "aaccdd" {
-		t.Errorf("nodes %s", ids)
+		t.Errorf("got node ids %s, want aaccdd", ids)
 	}
 }

@@ -49,8 +49,7 @@ func OpenSlots(text []byte) (open []Open, reporter string, err error) {
 	return open, reporter, nil
 }
 
-// nodesText removes the quotes of redis-cli or the header of the Redis protocol
-// from a text.
+// nodesText strips redis-cli's quotes or the RESP header from a text.
 func nodesText(text []byte) []byte {
 	trimmed := bytes.TrimSpace(text)
 	if len(trimmed) > 0 && trimmed[0] == '"' {
@@ -67,8 +66,8 @@ func nodesText(text []byte) []byte {
 	return trimmed
 }
 
-// parseOpen parses "[5->-id]", a slot that leaves the node reporter, or
-// "[5-<-id]", a slot that this node receives.
+// parseOpen parses "[5->-id]", a slot that the reporting node is migrating
+// away, or "[5-<-id]", a slot that it is importing.
 func parseOpen(word, reporter string) (Open, error) {
 	inner := strings.Trim(word, "[]")
 	number, peer, leaves := strings.Cut(inner, "->-")

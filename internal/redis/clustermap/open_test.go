@@ -27,7 +27,7 @@ func TestOpenSlots(t *testing.T) {
 	}
 	for _, word := range []string{"[93]", "[16384->-" + idA + "]", "[x-<-" + idA + "]", "[5->-]"} {
 		if _, _, err := OpenSlots([]byte(idB + " h:1 myself,master - 0 0 1 connected " + word + "\n")); err == nil || !strings.Contains(err.Error(), "line 1: open slot") {
-			t.Errorf("%s: %v", word, err)
+			t.Errorf("%s: got error %v, want one about the open slot in line 1", word, err)
 		}
 	}
 }
@@ -40,7 +40,7 @@ func TestOpenSlotsOfARealServer(t *testing.T) {
 	a.Text("cluster", "addslots", "5", "6")
 	a.Text("cluster", "meet", host, port)
 	id, other := a.Text("cluster", "myid"), peer.Dial(t, b).Text("cluster", "myid")
-	// The time limit of the connection also limits this loop.
+	// The connection's deadline bounds this loop.
 	for !strings.Contains(a.Text("cluster", "nodes"), other) {
 		continue
 	}
@@ -59,7 +59,7 @@ func FuzzOpenSlots(f *testing.F) {
 		open, reporter, err := OpenSlots(text)
 		for _, o := range open {
 			if err != nil || reporter == "" || o.Slot >= slot.Slot(slot.DefaultCount) || o.From != reporter && o.To != reporter {
-				t.Fatalf("%+v reported by %q, %v", o, reporter, err)
+				t.Fatalf("invalid open slot %+v reported by %q, error %v", o, reporter, err)
 			}
 		}
 	})

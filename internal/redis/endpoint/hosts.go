@@ -24,9 +24,9 @@ const (
 )
 
 // Preferred returns the kind of hosts in a cluster's answer to CLUSTER SLOTS.
-// The answer contains a node's host, port, id and further information. This
-// information includes the node's IP address only if the host is something
-// else.
+// The answer contains a node's host, port, id and further information. That
+// information includes the node's IP address only if the host field is not the
+// IP address.
 func Preferred(clusterSlots any) Hosts {
 	ranges, _ := clusterSlots.([]any)
 	if len(ranges) == 0 {
@@ -49,8 +49,8 @@ func Preferred(clusterSlots any) Hosts {
 	return Addresses
 }
 
-// Of returns the host and port at which clients reach a node. asked is the host
-// to which the client first connected.
+// Of returns the host and port at which clients reach a node. The argument
+// asked is the host to which the client first connected.
 func (h Hosts) Of(n slot.Node, asked string) string {
 	host := n.Host
 	switch {
@@ -62,13 +62,13 @@ func (h Hosts) Of(n slot.Node, asked string) string {
 	return net.JoinHostPort(host, strconv.Itoa(n.Port))
 }
 
-// tryLimit is the time limit for all nodes together to accept a connection.
+// tryLimit is the shared timeout for connecting to all nodes.
 const tryLimit = 2 * time.Second
 
-// Choose returns the kind of hosts by which this machine can reach most nodes.
-// It prefers the given kind. If all kinds lead to the same addresses, it does
-// not connect to any node. reach translates addresses; nil means that they stay
-// the same.
+// Choose returns the kind of hosts by which this machine can reach the most
+// nodes. It prefers the given kind. If all kinds lead to the same addresses, it
+// does not connect to any node. The reach function, if not nil, translates each
+// address first.
 func Choose(ctx context.Context, preferred Hosts, nodes []slot.Node, asked string, reach func(string) string) Hosts {
 	var ways [][]string
 	var by []Hosts

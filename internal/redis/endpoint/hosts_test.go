@@ -30,7 +30,8 @@ func TestPreferred(t *testing.T) {
 	}
 }
 
-// TestChoose uses a node that can only be reached at one of its two hosts.
+// TestChoose checks which kind of host Choose picks when a node is reachable by
+// address, by hostname, by both or by neither.
 func TestChoose(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -44,12 +45,12 @@ func TestChoose(t *testing.T) {
 		host, hostname  string
 		preferred, want Hosts
 	}{
-		{"by the preferred names", nowhere, here, Hostnames, Hostnames},
-		{"names that lead nowhere", here, nowhere, Hostnames, Addresses},
-		{"addresses that lead nowhere", nowhere, here, Addresses, Hostnames},
-		{"both", here, here, Addresses, Addresses},
-		{"neither", nowhere, "127.0.0.8", Hostnames, Hostnames},
-		{"the host that was asked", nowhere, "", Asked, Asked},
+		{"preferred hostname is reachable", nowhere, here, Hostnames, Hostnames},
+		{"hostname is unreachable", here, nowhere, Hostnames, Addresses},
+		{"address is unreachable", nowhere, here, Addresses, Hostnames},
+		{"both are reachable", here, here, Addresses, Addresses},
+		{"neither is reachable", nowhere, "127.0.0.8", Hostnames, Hostnames},
+		{"only the initial host is reachable", nowhere, "", Asked, Asked},
 	} {
 		node := slot.Node{Host: c.host, Hostname: c.hostname, Port: port}
 		if got := Choose(context.Background(), c.preferred, []slot.Node{node}, here, nil); got != c.want {

@@ -12,19 +12,19 @@ import (
 
 // The time limits for a server's answers.
 const (
-	// Patience is the usual time limit for a TLS handshake. Afterwards,
-	// CheckTLS finds out whether the server supports TLS at all.
+	// Patience is the usual time limit for a TLS handshake. Once it has passed,
+	// CheckTLS probes whether the server supports TLS at all.
 	Patience   = time.Second
-	probeLimit = time.Second // for each attempt to find this out
+	probeLimit = time.Second // timeout of each probe
 )
 
 // CheckTLS returns an error if a server does not support TLS although the
-// client wants to use it. Such a server takes the handshake for the start of a
-// long command and waits for the rest, so both sides would wait forever.
+// client wants to use it. Such a server mistakes the handshake for the start of
+// a long command and waits for the rest, so both sides would wait forever.
 // Therefore CheckTLS sends a PING without TLS if the handshake takes longer
 // than patience. If the certificate is not trusted, the error names the flags
-// that help. CheckTLS does not report other errors, because the client will
-// meet them itself.
+// that help. CheckTLS does not report other errors, because the client will run
+// into them anyway.
 func CheckTLS(ctx context.Context, addr string, config *tls.Config, patience time.Duration) error {
 	soon, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -42,8 +42,8 @@ func CheckTLS(ctx context.Context, addr string, config *tls.Config, patience tim
 	return nil
 }
 
-// ExplainTLS returns the error of a connection without TLS. If the server
-// requires TLS, the error says so.
+// ExplainTLS takes the error from a plaintext connection. It adds a hint if the
+// server requires TLS, and otherwise returns the error unchanged.
 func ExplainTLS(ctx context.Context, addr string, err error) error {
 	if err == nil || ctx.Err() != nil || !speaksTLS(ctx, addr) {
 		return err

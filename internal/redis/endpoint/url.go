@@ -19,7 +19,7 @@ const (
 	defaultSentinelPort = 26379
 )
 
-// MaxSentinels is the largest number of Sentinels in a URL.
+// MaxSentinels is the maximum number of Sentinels in a URL.
 const MaxSentinels = 32
 
 // URL holds the decoded parts of a server's URL.
@@ -44,8 +44,8 @@ var forms = map[string]Form{
 	"rediss-sentinel": {Sentinel: true, TLS: true},
 }
 
-// FormOf returns the meaning of the scheme in a text. known is false if the text
-// is not the URL of a server.
+// FormOf returns the meaning of the scheme in a text. The second result is
+// false if the text is not the URL of a server.
 func FormOf(text string) (form Form, known bool) {
 	scheme, _, found := strings.Cut(text, "://")
 	form, known = forms[scheme]
@@ -77,7 +77,7 @@ var errEncoding = errors.New("a user name or password in a URL must be percent-e
 func Parse(text string) (URL, error) {
 	form, known := FormOf(text)
 	if !known {
-		return URL{}, errors.New("scheme: want redis, rediss, redis+sentinel or rediss+sentinel, as redis://host:port")
+		return URL{}, errors.New("scheme: want redis, rediss, redis+sentinel or rediss+sentinel, as in redis://host:port")
 	}
 	scheme, user, hosts, rest := split(text)
 	u := URL{Scheme: scheme, Form: form}
@@ -147,7 +147,7 @@ func (u *URL) readHosts(text string) error {
 			if number != "" {
 				n, err := strconv.ParseUint(number, 10, 16)
 				if err != nil || n == 0 { // the text may be a password, if the host is missing
-					return errors.New("the port is no number from 1 to 65535: want redis://[user:password@]host:port")
+					return errors.New("the port is not a number from 1 to 65535: want redis://[user:password@]host:port")
 				}
 				node.Port = int(n)
 			}
@@ -194,8 +194,9 @@ func Anonymous(text string) string {
 	return scheme + "://" + hosts + rest
 }
 
-// RemoveSecrets removes the users and passwords of all URLs in a command line
-// from a message, because the errors of libraries may contain them.
+// RemoveSecrets strips credentials from a message, because errors from
+// libraries may contain them. It removes the user and password of every Redis
+// URL found in words, a command line.
 func RemoveSecrets(message string, words []string) string {
 	for _, word := range words {
 		at := strings.LastIndexByte(word, '@')

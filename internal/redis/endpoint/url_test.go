@@ -55,10 +55,10 @@ func leaks(text, part string) string {
 	return ""
 }
 
-// TestNothingOfAPasswordIsShown checks that no part of a password appears,
+// TestPasswordNeverLeaks checks that no part of a password appears,
 // whatever characters it contains, and that the error for an invalid URL names
 // the remedy.
-func TestNothingOfAPasswordIsShown(t *testing.T) {
+func TestPasswordNeverLeaks(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	const characters = "/@:?#%&;=+ ,[]\"\\^<é0"
 	refused := 0
@@ -76,18 +76,18 @@ func TestNothingOfAPasswordIsShown(t *testing.T) {
 			"redis+sentinel://u:" + password + "@a:1,b/main", "redis//:" + password + "@h",
 		} {
 			if seen := leaks(text, "SECRET"); seen != "" {
-				t.Fatalf("%q shows %q", text, seen)
+				t.Fatalf("the password in %q leaks into %q", text, seen)
 			}
 			if _, err := Parse(text); err != nil && strings.ContainsAny(password, "/?#") && strings.Contains(text, "://") {
 				refused++
 				if !strings.Contains(err.Error(), "%2F") {
-					t.Fatalf("%q: %v", text, err)
+					t.Fatalf("%q: error %q does not suggest percent-encoding", text, err)
 				}
 			}
 		}
 	}
 	if refused == 0 {
-		t.Error("nothing was refused")
+		t.Error("Parse rejected none of the URLs, so the error text was never checked")
 	}
 	for _, text := range []string{"redis://:SECRET", "redis://user:SECRET", "redis://h?sentinel_password=%zzSECRET"} { // the host is missing
 		if _, err := Parse(text); err == nil || strings.Contains(err.Error()+Redacted(text), "SECRET") {
@@ -103,7 +103,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		u, err := Parse(text)
 		if err == nil && (len(u.Hosts) == 0 || len(u.Hosts) > MaxSentinels || u.Hosts[0].Host == "" || u.Hosts[0].Port < 1) {
-			t.Fatalf("%q: %+v", text, u)
+			t.Fatalf("%q parsed to a URL with invalid hosts: %+v", text, u)
 		}
 		RemoveSecrets(text, []string{text})
 		if shown := Redacted(text); err == nil && !u.Sentinel && strings.Contains(shown, "@") {
@@ -112,8 +112,8 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// TestExplainTLS checks that a server that wants a client certificate is
-// recognised as one with TLS.
+// TestExplainTLS checks that the error suggests rediss:// for a TLS server, and
+// is unchanged for a plaintext one.
 func TestExplainTLS(t *testing.T) {
 	s := httptest.NewUnstartedServer(http.NotFoundHandler())
 	s.Config.ErrorLog = log.New(io.Discard, "", 0)
@@ -121,11 +121,11 @@ func TestExplainTLS(t *testing.T) {
 	defer s.Close()
 	err := ExplainTLS(context.Background(), s.Listener.Addr().String(), io.EOF)
 	if err == nil || !strings.Contains(err.Error(), "rediss://") {
-		t.Error(err)
+		t.Errorf("TLS server: got error %v, want one that suggests rediss://", err)
 	}
 	plain := httptest.NewServer(http.NotFoundHandler())
 	defer plain.Close()
 	if err := ExplainTLS(context.Background(), plain.Listener.Addr().String(), io.EOF); err != io.EOF {
-		t.Error(err)
+		t.Errorf("plaintext server: got error %v, want io.EOF", err)
 	}
 }

@@ -11,14 +11,14 @@ type Area struct {
 	Box           bool
 	Radius        float64 // of a circle
 	Width, Height float64 // of a box
-	Unit          float64 // length of the unit of these numbers, in metres
+	Unit          float64 // metres per unit of Radius, Width and Height
 }
 
 // Search finds places in an area.
 type Search struct {
 	area   Area
 	origin origin
-	sine   float64 // of the centre's latitude
+	sine   float64 // sine of the centre's latitude
 	reach  float64 // half the height of a box, or the radius, in metres
 	limit  float64 // haversine of half the width of a box, or of the radius
 }
@@ -26,10 +26,10 @@ type Search struct {
 // Hit is a place within the area of a search.
 type Hit struct {
 	Score     float64
-	haversine float64 // of the distance from the centre, nearly exact
+	haversine float64 // haversine of the distance from the centre, nearly exact
 }
 
-// slack is larger than the relative error of a haversine.
+// slack is a tolerance factor that covers the relative error of a haversine.
 const slack = 1 + 1e-9
 
 // NewSearch returns a search of an area, whose centre must be valid.
@@ -55,7 +55,7 @@ func (s *Search) Within(score float64) (h Hit, inside bool) {
 		return h, false
 	}
 	u, v := quickSine(northward/2), quickSine((p.Longitude*radian-s.origin.longitude)/2)
-	cosine := s.origin.cosine*(1-2*u*u) - s.sine*2*u*math.Sqrt(1-u*u) // of the place's latitude
+	cosine := s.origin.cosine*(1-2*u*u) - s.sine*2*u*math.Sqrt(1-u*u) // cosine of the place's latitude
 	h = Hit{score, u*u + s.origin.cosine*cosine*v*v}
 	measured := h.haversine
 	if s.area.Box { // the width of a box is measured along the place's latitude
@@ -92,9 +92,9 @@ func (s *Search) Compare(a, b *Hit) int {
 // Range is a range of scores. It does not include Max.
 type Range struct{ Min, Max float64 }
 
-// The cells that Redis searches, in its order: the centre's, and the neighbours
-// to the north, south, east, west, north-east, north-west, south-east and
-// south-west.
+// The cells that Redis searches, in Redis's order: the centre cell, then the
+// neighbours to the north, south, east, west, north-east, north-west,
+// south-east and south-west.
 var neighbours = [9]struct{ east, north int }{{0, 0}, {0, 1}, {0, -1}, {1, 0}, {-1, 0}, {1, 1}, {-1, 1}, {1, -1}, {-1, -1}}
 
 func (c cell) neighbour(east, north int) cell {

@@ -35,14 +35,14 @@ func (o origin) to(p Place) float64 {
 
 // The results of package math are off by up to one unit in the last place,
 // which would show in stored distances. Redis uses C's functions, which nearly
-// always return the nearest float64. The functions below do the same, because
-// they compute with pairs of numbers.
+// always return the nearest float64. The functions below achieve the same with
+// double-double arithmetic.
 
-// exact is a number with about twice as many digits as a float64. It is the sum
-// of both fields, of which rest is much smaller.
+// exact is a number with about twice as many digits as a float64. It represents
+// the sum of its two fields, the second of which is much smaller.
 type exact struct{ value, rest float64 }
 
-// sum returns a + b. a must be 0 or have the greater magnitude.
+// sum returns a + b. The first operand must be 0 or have the greater magnitude.
 func sum(a, b float64) exact {
 	s := a + b
 	return exact{s, b - (s - a)}

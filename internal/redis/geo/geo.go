@@ -1,8 +1,8 @@
-// Package geo computes with places on earth as Redis's geo commands do: their
-// scores in a sorted set, their distances, and the ranges of scores that cover
-// an area. Its results have the same digits as Redis's. Some formulas convert a
-// product to float64 before adding it. This keeps the compiler from using a
-// fused multiply-add, which rounds differently.
+// Package geo implements the calculations behind Redis's geo commands: the
+// sorted-set scores of places on earth, their distances, and the ranges of
+// scores that cover an area. Its results have the same digits as Redis's. Some
+// formulas convert a product to float64 before adding it. This keeps the
+// compiler from using a fused multiply-add, which rounds differently.
 package geo
 
 import (
@@ -11,8 +11,8 @@ import (
 	"strconv"
 )
 
-// The largest longitude and latitude in degrees. Redis uses the limits of web
-// maps.
+// The largest longitude and latitude in degrees. Redis uses the limits of the
+// Web Mercator projection.
 const (
 	MaxLongitude = 180
 	MaxLatitude  = 85.05112878
@@ -33,7 +33,7 @@ const scoreBits = 26
 // latitude alternate, beginning with the longitude.
 func (p Place) Score() float64 { return float64(p.cell(scoreBits).bits()) }
 
-// Of returns the place for which a score stands: the centre of a cell.
+// Of returns the place that a score encodes: the centre of a cell.
 func Of(score float64) Place {
 	bits := integer(score)
 	c := cell{x: uint32(even(bits >> 1)), y: uint32(even(bits)), step: scoreBits}
@@ -62,8 +62,8 @@ func integer(score float64) uint64 {
 
 const geohashDigits = "0123456789bcdefghjkmnpqrstuvwxyz"
 
-// AppendGeohash appends the eleven digits of a place's usual geohash. The last
-// one is always 0, since a score has too few bits for it.
+// AppendGeohash appends the eleven digits of a place's standard geohash. The
+// last one is always 0, since a score has too few bits for it.
 func (p Place) AppendGeohash(dst []byte) []byte {
 	x, y := part(p.Longitude, -180, 180, scoreBits), part(p.Latitude, -90, 90, scoreBits)
 	bits := cell{x: x, y: y}.bits()
@@ -84,8 +84,8 @@ func (p Place) cell(step int) cell {
 	return cell{part(p.Longitude, -MaxLongitude, MaxLongitude, step), part(p.Latitude, -MaxLatitude, MaxLatitude, step), step}
 }
 
-// part divides the range between from and to into 2^step parts, and returns the
-// number of the part that contains v.
+// part divides the range [from, to] into 2^step parts, and returns the index of
+// the part that contains v.
 func part(v, from, to float64, step int) uint32 {
 	return uint32((v - from) / (to - from) * float64(uint64(1)<<step))
 }
@@ -98,10 +98,10 @@ func (c cell) edges(at uint32, limit float64) (low, high float64) {
 	return -limit + float64(float64(at)*part*(2*limit)), -limit + float64(float64(at+1)*part*(2*limit))
 }
 
-// bits returns the bits of x and y, which alternate.
+// bits returns the bits of x and y, interleaved.
 func (c cell) bits() uint64 { return spread(c.x)<<1 | spread(c.y) }
 
-// halves holds the masks with which spread and even move bits.
+// halves holds the bit masks used by the functions spread and even.
 var halves = [...]uint64{0x5555555555555555, 0x3333333333333333, 0x0f0f0f0f0f0f0f0f, 0x00ff00ff00ff00ff, 0x0000ffff0000ffff}
 
 // spread puts a zero bit before each bit.
@@ -134,8 +134,8 @@ const (
 func AppendDegrees(dst []byte, degrees float64) []byte {
 	fraction, exponent := math.Frexp(math.Abs(degrees))
 	high, low := bits.Mul64(uint64(fraction*(1<<53)), 1e17)
-	// The product high:low / 2^shift has the integer part n. rest holds the
-	// first 64 bits after the point, and lost the bits after these.
+	// The product high:low / 2^shift is split into its integer part (n), the
+	// first 64 fractional bits (rest), and the remaining bits (lost).
 	n, rest, lost := uint64(0), uint64(0), uint64(0)
 	switch shift := uint(53 - exponent); {
 	case shift < 64:
