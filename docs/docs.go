@@ -12,7 +12,7 @@ var files embed.FS
 
 // Page is one topic of the manual.
 type Page struct {
-	Name  string // the file's name without its ending: record-format
+	Name  string // the file name without its extension, such as record-format
 	Title string // its first heading
 	Text  string // Markdown
 }

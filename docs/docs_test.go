@@ -17,7 +17,7 @@ var (
 func TestPagesHaveTitles(t *testing.T) {
 	pages := Pages()
 	if len(pages) == 0 {
-		t.Fatal("no page")
+		t.Fatal("Pages returned no pages")
 	}
 	for _, page := range pages {
 		if !strings.HasPrefix(page.Text, "# ") || page.Title == "" || strings.ContainsAny(page.Title, "`\n") {
@@ -27,7 +27,7 @@ func TestPagesHaveTitles(t *testing.T) {
 }
 
 // TestRelativeLinksExist follows the relative links of the manual and of the
-// pages at the top of the repository, also those to headings.
+// pages at the top of the repository, including links to headings.
 func TestRelativeLinksExist(t *testing.T) {
 	files, err := filepath.Glob("*.md")
 	if err != nil {

@@ -86,8 +86,8 @@ func plain(text string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(text, "**", ""), `\|`, "|")
 }
 
-// writeParagraph wraps a paragraph or a list item. It indents the further lines
-// of an item to the beginning of its text.
+// writeParagraph wraps a paragraph or a list item. It aligns an item's
+// continuation lines with the start of its text.
 func writeParagraph(out *strings.Builder, lines []string) {
 	mark := listItem.FindString(lines[0])
 	indent := strings.Repeat(" ", len(mark))
@@ -117,7 +117,7 @@ func writeTable(out *strings.Builder, lines []string) {
 	}
 }
 
-// cells splits a row at its bars, except those after a backslash.
+// cells splits a row at each "|" that is not escaped with a backslash.
 func cells(line string) []string {
 	const bar = "\x00"
 	line = strings.ReplaceAll(strings.TrimSpace(line), `\|`, bar)

@@ -35,15 +35,15 @@ Field  Meaning
 	}
 }
 
-// TestPagesFitATerminal checks that only lines of a single long word are too
-// wide, and that each page keeps all its text.
+// TestPagesFitATerminal checks that no line other than code is wider than twice
+// terminalWidth, and that each page keeps all its text.
 func TestPagesFitATerminal(t *testing.T) {
 	for _, page := range Pages() {
 		text := page.Terminal()
 		for _, line := range strings.Split(text, "\n") {
 			code := strings.HasPrefix(line, "    ")
 			if n := utf8.RuneCountInString(line); n > 2*terminalWidth && !code {
-				t.Errorf("%s: a line of %d characters: %s", page.Name, n, line)
+				t.Errorf("%s: line is too long (%d characters): %s", page.Name, n, line)
 			}
 		}
 		for _, word := range strings.Fields(page.Text) {
@@ -51,7 +51,7 @@ func TestPagesFitATerminal(t *testing.T) {
 				continue
 			}
 			if !strings.Contains(text, word) {
-				t.Errorf("%s: %q is lost", page.Name, word)
+				t.Errorf("%s: %q is missing from the output", page.Name, word)
 			}
 		}
 	}

@@ -41,6 +41,6 @@ func TestHelpPrintsEachPage(t *testing.T) {
 func TestUnknownTopic(t *testing.T) {
 	_, err := help("record-formt")
 	if err == nil || !strings.Contains(err.Error(), `"record-formt"`) || !strings.Contains(err.Error(), "did you mean record-format") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error that names the topic and suggests record-format", err)
 	}
 }

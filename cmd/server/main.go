@@ -61,8 +61,8 @@ func isForShell(argument string) bool {
 	return slices.Contains([]string{"completion", "man", cobra.ShellCompRequestCmd, cobra.ShellCompNoDescRequestCmd}, argument)
 }
 
-// describe returns the command line in the form of cobra, which generates
-// completions and the man page from it. node.Main parses the real command line.
+// describe returns a cobra.Command that describes the command line. It is used
+// only to generate completions and the man page; node.Main parses the arguments.
 // The man page takes the options from --help, since cobra would write them as
 // --port="", which the server does not accept.
 func describe(argument string) *cobra.Command {

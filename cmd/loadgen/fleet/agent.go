@@ -28,8 +28,8 @@ type Part interface {
 	Close() error
 	// Abandon undoes the run's changes to the target. It is called before
 	// Close if the agent has lost the coordinator, or if the coordinator
-	// has given the agent up. The list of changes is the one that the
-	// coordinator sent last.
+	// has given up on the agent. changes is the latest list of changes that
+	// the coordinator sent.
 	//
 	// If alone is true, the coordinator is gone, and the agents must undo
 	// all changes. Otherwise the coordinator undoes them, and Abandon only
@@ -52,7 +52,7 @@ type Agent struct {
 	worker Worker
 	info   AgentInfo
 	say    func(format string, args ...any)
-	base   time.Time // time at which the agent's clock began
+	base   time.Time // origin of the agent's timestamps
 
 	mu            sync.Mutex // guards the fields below
 	session       string
@@ -72,7 +72,7 @@ type Agent struct {
 	givenUp       bool   // the coordinator no longer waits for this agent
 	leaving       bool   // the agent is still cleaning up after a session
 
-	// Only the goroutine that handles the coordinator's questions uses
+	// Only the goroutine that handles the coordinator's requests uses
 	// these fields.
 	body     []byte
 	lastCall uint64
@@ -80,15 +80,15 @@ type Agent struct {
 	answer   *message
 }
 
-// errOrphaned ends an agent's work if no messages arrive from the coordinator
-// any more.
+// errOrphaned ends an agent's work if the coordinator has stopped sending
+// messages.
 var errOrphaned = errors.New("the coordinator has vanished")
 
-// errGivenUp ends an agent's work if the coordinator has given the agent up.
+// errGivenUp ends an agent's work if the coordinator has given up on the agent.
 // The agent may have written keys after the coordinator removed all other keys.
 var errGivenUp = errors.New("given up by the coordinator")
 
-// errEnding ends an agent's work because the agent's process ends.
+// errEnding ends an agent's work because the agent's process is exiting.
 var errEnding = errors.New("the agent was ended")
 
 // errStopped ends a phase because the coordinator asked for it.
@@ -128,7 +128,7 @@ func Serve(ctx context.Context, link *Link, worker Worker, info AgentInfo, say f
 			if now := link.conn.IsConnected(); now != connected {
 				connected = now
 				if now {
-					say("the NATS server is there again")
+					say("reconnected to the NATS server")
 				} else {
 					say("no connection to the NATS server (%v): trying again", link.conn.LastError())
 				}
@@ -139,7 +139,7 @@ func Serve(ctx context.Context, link *Link, worker Worker, info AgentInfo, say f
 }
 
 // tick sends the agent's progress to the coordinator. If the coordinator is
-// gone, or has given this agent up, tick leaves the session instead.
+// gone, or has given up on this agent, tick leaves the session instead.
 func (a *Agent) tick(ctx context.Context) {
 	a.mu.Lock()
 	if a.session == "" {
@@ -173,7 +173,7 @@ func (a *Agent) state() *message {
 	return &message{Index: a.index, Phase: a.phase, Ended: a.ended, Fault: a.fault, Tally: a.tally, At: int64(time.Since(a.base))}
 }
 
-// announceLeaving tells the coordinator that the agent leaves the session
+// announceLeaving tells the coordinator that the agent is leaving the session
 // early.
 func (a *Agent) announceLeaving() {
 	a.mu.Lock()
@@ -187,7 +187,7 @@ func (a *Agent) announceLeaving() {
 }
 
 // leave ends all work for the session. If the coordinator is gone or has given
-// the agent up, the agent undoes the run's changes. It waits before that,
+// up on the agent, the agent undoes the run's changes. It waits first,
 // because a coordinator that has only lost its connection undoes the changes
 // itself.
 func (a *Agent) leave(ctx context.Context, why error) {
@@ -202,8 +202,8 @@ func (a *Agent) leave(ctx context.Context, why error) {
 	a.mu.Unlock()
 	if part != nil {
 		if (why == errOrphaned || why == errGivenUp) && len(changes) > 0 {
-			a.say("the rest of the run is removed from the target in %s", a.link.pace.Cleanup)
-			_ = nodes.Pause(ctx, a.link.pace.Cleanup) // if this process is to end, Pause returns at once
+			a.say("will undo the run's changes to the target in %s", a.link.pace.Cleanup)
+			_ = nodes.Pause(ctx, a.link.pace.Cleanup) // if this process is exiting, Pause returns at once
 			part.Abandon(context.WithoutCancel(ctx), changes, why == errOrphaned)
 		}
 		if err := part.Close(); err != nil {
@@ -244,13 +244,13 @@ func (a *Agent) onPing(m *nats.Msg) {
 	_ = m.Respond(pack(&message{At: int64(now.Sub(a.base)), Wall: now.UnixNano()}))
 }
 
-// onQuestion carries out an order of the coordinator, and answers it. If the
-// answer is lost, the coordinator repeats the order. The agent then only sends
-// the same answer again.
+// onQuestion handles a request from the coordinator and answers it. If the
+// answer is lost, the coordinator repeats the request. The agent then resends
+// the answer without doing the work again.
 func (a *Agent) onQuestion(m *nats.Msg) {
 	question, err := unpack[*message](m.Data)
 	if err != nil {
-		return // the coordinator has another version, which onCall has reported
+		return // the coordinator has a different version, which onCall has reported
 	}
 	if question.Kind == kindMore {
 		_ = m.Respond(pack(a.piece(question.Offset)))
@@ -271,7 +271,7 @@ func (a *Agent) piece(offset int) *message {
 	return &message{Total: len(a.lastBody), Offset: offset, Body: a.lastBody[offset:min(offset+chunkBytes, len(a.lastBody))]}
 }
 
-// do carries out one order of the coordinator, and returns the answer.
+// do handles one request from the coordinator and returns the answer.
 func (a *Agent) do(m *message) (answer *message, body []byte) {
 	var err error
 	a.mu.Lock()
@@ -281,7 +281,7 @@ func (a *Agent) do(m *message) (answer *message, body []byte) {
 	case m.Kind == kindClaim:
 		err = a.claim(m, session)
 	case m.Session != session:
-		err = errors.New("the agent works for somebody else by now")
+		err = errors.New("the agent is no longer in this coordinator's session")
 	case m.Kind == kindPart:
 		if m.Offset == 0 {
 			a.body = nil
@@ -338,11 +338,11 @@ func (a *Agent) claim(m *message, session string) error {
 	defer a.mu.Unlock()
 	a.session, a.index, a.agents, a.lastBeat, a.subscriptions = m.Session, m.Index, m.Agents, time.Now(), []*nats.Subscription{beats, changes}
 	a.phase, a.ended, a.fault, a.tally, a.changes, a.givenUp = 0, false, "", nil, nil, false
-	a.say("works for a run, as agent %d of %d", m.Index+1, m.Agents)
+	a.say("joined a run as agent %d of %d", m.Index+1, m.Agents)
 	return nil
 }
 
-// work carries out an order that belongs to a run.
+// work handles a request that belongs to a run.
 func (a *Agent) work(m *message, body []byte) ([]byte, error) {
 	a.mu.Lock()
 	part, phaseRun, phase := a.part, a.phaseRun, a.phase
@@ -387,7 +387,7 @@ func (a *Agent) work(m *message, body []byte) ([]byte, error) {
 		return part.Answer(string(body))
 	}
 	if phaseRun == nil || phase != m.Phase {
-		return nil, fmt.Errorf("phase %d is not the present one", m.Phase)
+		return nil, fmt.Errorf("phase %d is not the current phase", m.Phase)
 	}
 	switch m.Kind {
 	case kindStart:

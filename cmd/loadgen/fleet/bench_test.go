@@ -10,7 +10,7 @@ func BenchmarkPackStatus(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		if len(pack(&status)) == 0 {
-			b.Fatal("nothing was written")
+			b.Fatal("pack returned no bytes")
 		}
 	}
 }

@@ -14,8 +14,8 @@ const (
 	maxReadingAge = 30 * time.Second // older readings are dropped, because clocks drift apart
 )
 
-// reading is the result of one round trip to an agent, which compares its
-// clocks with those of the coordinator.
+// reading is the result of one round trip to an agent. It compares the agent's
+// clocks with the coordinator's.
 type reading struct {
 	at     time.Time
 	offset int64 // the agent's monotonic clock minus the coordinator's, in nanoseconds
@@ -30,8 +30,8 @@ type clock struct {
 	kept []reading
 }
 
-// newReading computes a reading from three times. sent and received are the
-// coordinator's times, answered is the agent's.
+// newReading computes a reading from three timestamps: sent and received come
+// from the coordinator's clock, and answered comes from the agent's.
 func newReading(at time.Time, sent, answered, received int64) reading {
 	return reading{at: at, offset: answered - sent - (received-sent)/2, round: received - sent}
 }

@@ -15,7 +15,7 @@ import (
 	"slotbench/results"
 )
 
-// The times within a phase.
+// The timing of a phase.
 const (
 	followEvery = 50 * time.Millisecond
 	startLead   = 20 * time.Millisecond // time from the last preparation to the start; several round trips are added to it
@@ -28,13 +28,13 @@ type Driver struct {
 	phase int
 
 	mu     sync.Mutex
-	clocks []clockAccount // how well each agent's clock is known
+	clocks []clockAccount // one entry for each agent
 }
 
-// clockAccount records how well an agent's clock is known.
+// clockAccount records the offset of an agent's clock and its accuracy.
 type clockAccount struct {
 	used        reading // the reading from which the start of the last phase was computed
-	errorNanos  int64   // largest error of the agent's times in any phase
+	errorNanos  int64   // largest error of the agent's timestamps in any phase
 	offsetNanos int64   // how far the agent's wall clock is ahead
 }
 
@@ -51,8 +51,8 @@ func NewDriver(ctx context.Context, group *Group, setup []byte, local request.Dr
 	return d, nil
 }
 
-// each calls do for all agents at the same time, except for lost ones. If an
-// agent is lost during the call, each returns no error for it; Lost reports it.
+// each calls do concurrently for every agent that is not lost. If an agent is
+// lost during the call, its error is dropped; d.Lost reports the loss.
 func (d *Driver) each(do func(*member) error) error {
 	faults := make([]error, len(d.group.members))
 	var all sync.WaitGroup
@@ -304,8 +304,8 @@ func (d *Driver) tell(ctx context.Context, m message, body []byte) error {
 	})
 }
 
-// join adds an agent's tally t to all, the sum of the other agents' tallies.
-// The times of both must have the same origin.
+// join returns the sum of one agent's tally (t) and the running total (all).
+// The timestamps in both must have the same origin.
 func join(all, t request.Tally) request.Tally {
 	all.End, all.DrainEnd = max(all.End, t.End), max(all.DrainEnd, t.DrainEnd)
 	all.Sent += t.Sent

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// roundsTask is a Task that calls round in each round of Driver.follow.
+// roundsTask is a Task that calls task.round in each iteration of Driver.follow.
 type roundsTask struct {
 	*fakeTask
 	round func()
@@ -19,7 +19,7 @@ func (task roundsTask) Update() []byte {
 }
 
 // TestFaultIsNamedOnce lets one agent fail while another one needs several
-// rounds of follow to end. The reasons must name the fault only once.
+// iterations of Driver.follow to finish. The failure must be reported only once.
 func TestFaultIsNamedOnce(t *testing.T) {
 	t.Parallel()
 	link, err := Open(LinkOptions{Listen: "127.0.0.1:0", Pace: calm})
@@ -39,6 +39,6 @@ func TestFaultIsNamedOnce(t *testing.T) {
 		}
 	}})
 	if want := []string{"agent a: it broke", "agent b is lost"}; !slices.Equal(reasons, want) {
-		t.Errorf("%q, want %q", reasons, want)
+		t.Errorf("reasons = %q, want %q", reasons, want)
 	}
 }

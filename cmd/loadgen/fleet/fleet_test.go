@@ -14,8 +14,8 @@ import (
 	"slotbench/internal/load/request"
 )
 
-// With the pace calm, no agent is given up, even on a busy machine. With the
-// pace quick, agents are given up soon.
+// The timeouts of calm are so long that no agent counts as lost, even on a busy
+// machine. The timeouts of quick expire soon.
 var (
 	calm = Pace{
 		Beat: 20 * time.Millisecond, Status: 20 * time.Millisecond, Orphan: patience, Lost: 2 * patience, Cleanup: time.Millisecond,
@@ -30,11 +30,11 @@ var (
 const patience = 30 * time.Second
 
 // fakeWorker is a Worker without a target. Its phases last until they are
-// stopped, or end at once if the order says so.
+// stopped, if the order is "lasts"; otherwise they end at once.
 type fakeWorker struct {
 	began     chan time.Time // receives the start of each phase
 	ended     chan error     // receives the reason why each phase ended
-	abandoned chan string    // receives the run's open changes when Abandon is called
+	abandoned chan string    // receives the changes to undo when Abandon is called
 	closed    chan bool
 	told      chan string
 }
@@ -132,8 +132,8 @@ type testFleet struct {
 	workers []*fakeWorker
 }
 
-// gather starts one agent for each delay. Its proxy delays all messages by that
-// time.
+// gather starts one agent for each delay. The agent's proxy adds that delay
+// to every message.
 func gather(t *testing.T, pace Pace, delays ...time.Duration) *testFleet {
 	t.Helper()
 	link, err := Open(LinkOptions{Listen: "127.0.0.1:0", Token: "secret", Pace: pace})
@@ -208,34 +208,34 @@ func TestAgentsBeginTogether(t *testing.T) {
 	task := newFakeTask("short")
 	tally, err := driver.Share(context.Background(), task)
 	if err != nil || tally.Sent != 21 || tally.End != 5 || tally.Aborted != "" {
-		t.Errorf("%+v, %v", tally, err)
+		t.Errorf("Share returned %+v, %v", tally, err)
 	}
 	for i, worker := range f.workers {
-		// All agents run in this process, so their times can be
+		// All agents run in this process, so their timestamps can be
 		// compared.
 		apart := await(t, "phase", worker.began).Sub(task.origin).Abs()
 		if most := time.Duration(driver.clocks[i].used.round); apart > most/2+1 {
 			t.Errorf("agent %d begins %s apart from the others, with round trips of %s", i, apart, most)
 		}
 		if want := fmt.Sprintf("report of %d/3", i); task.reports[i] != want {
-			t.Errorf("%q, want %q", task.reports[i], want)
+			t.Errorf("report = %q, want %q", task.reports[i], want)
 		}
 	}
 	answers, err := driver.Ask(context.Background(), "what?")
 	if err != nil || len(answers[2]) != 6+3*chunkBytes || !strings.HasPrefix(string(answers[2]), "what? 2/32/3") {
-		t.Errorf("%d bytes, %v", len(answers[2]), err)
+		t.Errorf("Ask returned a wrong answer (%d bytes) or an error: %v", len(answers[2]), err)
 	}
 	f.dismiss(t, driver)
 	if err := driver.Lost(); err != nil {
 		t.Error(err)
 	}
 	if len(f.workers[0].abandoned) > 0 || len(f.workers[0].closed) != 1 {
-		t.Error("a run that went well was not closed, or abandoned")
+		t.Error("a successful run must be closed once and must not be abandoned")
 	}
 }
 
 // TestLateAnswer checks that an agent is found even if its answers arrive only
-// after the next call.
+// after the coordinator's next call for agents.
 func TestLateAnswer(t *testing.T) {
 	t.Parallel()
 	link, err := Open(LinkOptions{Listen: "127.0.0.1:0", Pace: calm})
@@ -268,17 +268,17 @@ func TestProgressAndUpdatesArrive(t *testing.T) {
 	task := newFakeTask("lasts")
 	task.tell = "a window opens"
 	go func() {
-		await(t, "news", task.heard)
+		await(t, "progress message", task.heard)
 		for _, worker := range f.workers {
-			if got := await(t, "order", worker.told); got != "a window opens" {
-				t.Errorf("told %q", got)
+			if got := await(t, "update", worker.told); got != "a window opens" {
+				t.Errorf("the agent received the wrong update: %q", got)
 			}
 		}
 		stop(errors.New("interrupted"))
 	}()
 	tally, err := driver.Share(ctx, task)
 	if err != nil || tally.Aborted != "interrupted" || len(task.reports) != 2 {
-		t.Errorf("%+v, %v, %d reports", tally, err, len(task.reports))
+		t.Errorf("Share returned %+v, %v, with %d reports; want an interrupted phase with 2 reports", tally, err, len(task.reports))
 	}
 	f.dismiss(t, driver)
 	if err := driver.Lost(); err != nil {
@@ -300,21 +300,21 @@ func TestCutLink(t *testing.T) {
 	task := newFakeTask("lasts")
 	tally, err := driver.Share(context.Background(), task)
 	if err != nil || !strings.Contains(tally.Aborted, "agent b is lost") || len(task.reports) != 1 || tally.Sent != 7 {
-		t.Errorf("%+v, %v, reports %v", tally, err, task.reports)
+		t.Errorf("Share returned %+v, %v, with reports %v; want agent b lost and 1 report", tally, err, task.reports)
 	}
 	if why := await(t, "end", f.workers[1].ended); !errors.Is(why, errOrphaned) {
-		t.Errorf("the agent stopped because of %v", why)
+		t.Errorf("the agent stopped because of %v, want errOrphaned", why)
 	}
-	if changes := await(t, "cleaning up", f.workers[1].abandoned); changes != "two slots" {
-		t.Errorf("owed %q", changes)
+	if changes := await(t, "call of Abandon", f.workers[1].abandoned); changes != "two slots" {
+		t.Errorf("Abandon received the wrong changes: %q", changes)
 	}
 	if lost := driver.Lost(); lost == nil || driver.Agents()[1].Lost == "" || driver.Agents()[0].Lost != "" {
-		t.Errorf("lost: %v, %+v", lost, driver.Agents())
+		t.Errorf("Lost() = %v, Agents() = %+v; want only agent b lost", lost, driver.Agents())
 	}
 	f.dismiss(t, driver)
 }
 
-// TestSilentAgent checks that an agent is given up if it is reserved but never
+// TestSilentAgent checks that an agent counts as lost if it is reserved but never
 // sends its state.
 func TestSilentAgent(t *testing.T) {
 	t.Parallel()
@@ -324,7 +324,7 @@ func TestSilentAgent(t *testing.T) {
 	driver := f.drive(t)
 	tally, err := driver.Share(context.Background(), newFakeTask("lasts"))
 	if err != nil || !strings.Contains(tally.Aborted, "agent a is lost") {
-		t.Errorf("%+v, %v", tally, err)
+		t.Errorf("Share returned %+v, %v", tally, err)
 	}
 	f.dismiss(t, driver)
 }
@@ -341,14 +341,14 @@ func TestStalledLink(t *testing.T) {
 		await(t, "phase", f.workers[1].began)
 		f.proxies[1].hold(true)
 		for range 5 { // meanwhile, the other agent reports its progress five times
-			await(t, "news", task.heard)
+			await(t, "progress message", task.heard)
 		}
 		f.proxies[1].hold(false)
 		stop(errors.New("enough"))
 	}()
 	tally, err := driver.Share(ctx, task)
 	if err != nil || tally.Aborted != "enough" || len(task.reports) != 2 || driver.Lost() != nil {
-		t.Errorf("%+v, %v, reports %v, lost %v", tally, err, task.reports, driver.Lost())
+		t.Errorf("Share returned %+v, %v, with reports %v; Lost() = %v; want 2 reports and no lost agent", tally, err, task.reports, driver.Lost())
 	}
 	f.dismiss(t, driver)
 }
@@ -367,8 +367,8 @@ func TestVanishedCoordinator(t *testing.T) {
 	}()
 	await(t, "phase", f.workers[0].began)
 	f.group.end() // the agents receive no more messages, as if the coordinator's process were killed
-	if changes := await(t, "cleaning up", f.workers[0].abandoned); changes != "keys" {
-		t.Errorf("owed %q", changes)
+	if changes := await(t, "call of Abandon", f.workers[0].abandoned); changes != "keys" {
+		t.Errorf("Abandon received the wrong changes: %q", changes)
 	}
 	await(t, "end", f.workers[0].closed)
 	await(t, "end of the phase", shared)
@@ -451,12 +451,12 @@ func TestAskWithoutAnAgentEnds(t *testing.T) {
 	defer link.Close()
 	m := &member{group: &Group{link: link}, info: AgentInfo{ID: "left", Name: "a"}, last: time.Now()}
 	if _, err := m.ask(context.Background(), message{Kind: kindClaim}, nil); err == nil || !strings.Contains(err.Error(), "agent a is lost") {
-		t.Errorf("an agent that left: %v", err)
+		t.Errorf("ask after the agent left: got %v, want an error that it is lost", err)
 	}
 	link.conn.Close()
 	m.lost, m.last = nil, time.Now().Add(time.Hour)
 	if _, err := m.ask(context.Background(), message{Kind: kindClaim}, nil); !errors.Is(err, nats.ErrConnectionClosed) {
-		t.Errorf("a closed link: %v", err)
+		t.Errorf("ask on a closed link: got %v, want ErrConnectionClosed", err)
 	}
 }
 
@@ -471,10 +471,10 @@ func TestClock(t *testing.T) {
 	}
 	best, _ := c.best()
 	if best.round != 120 || best.offset-ahead < -60 || best.offset-ahead > 60 {
-		t.Errorf("%+v", best)
+		t.Errorf("best reading = %+v, want a round trip of 120 ns and an error of at most 60 ns", best)
 	}
 	c.add(newReading(now.Add(maxReadingAge), 0, 0, 500))
 	if best, _ := c.best(); best.round != 500 {
-		t.Errorf("an old round trip counts: %+v", best)
+		t.Errorf("an expired reading is still used: %+v", best)
 	}
 }

@@ -21,7 +21,7 @@ type Group struct {
 	link       *Link
 	version    string
 	session    string
-	base       time.Time // time at which the coordinator's clock began
+	base       time.Time // origin of the coordinator's timestamps
 	members    []*member
 	status     *nats.Subscription
 	end        context.CancelFunc
@@ -35,7 +35,7 @@ type member struct {
 	index int
 	clock clock
 
-	calling sync.Mutex // held while the agent answers a question, so that there is only one at a time
+	calling sync.Mutex // held during a request, so that the agent gets only one at a time
 	call    uint64
 
 	mu     sync.Mutex
@@ -47,13 +47,13 @@ type member struct {
 
 // The limits for finding agents.
 const (
-	callEvery   = 300 * time.Millisecond // time between two calls that look for agents
-	gatherLimit = 15 * time.Minute       // longest time until all agents have joined
+	callEvery   = 300 * time.Millisecond // interval between calls for agents
+	gatherLimit = 15 * time.Minute       // how long to wait for all agents to join
 )
 
 // Gather waits until n agents are free, and reserves them for the coordinator.
-// It returns an error if an agent has another version, or if acceptable returns
-// an error for it. While it waits, it calls wait with the number of agents
+// It returns an error if an agent has a different version, or if the function
+// acceptable rejects it. While it waits, it calls wait with the number of agents
 // found so far.
 func Gather(ctx context.Context, link *Link, n int, version string, acceptable func(AgentInfo) error, wait func(found int)) (*Group, error) {
 	c := &Group{link: link, version: version, session: rand.Text(), base: time.Now()}
@@ -147,14 +147,14 @@ func (c *Group) claim(ctx context.Context) error {
 	return nil
 }
 
-// beat sends a message to the agents at regular intervals, which shows that the
-// coordinator still runs. It needs its own goroutine, so that nothing delays
+// beat sends a message to the agents at regular intervals, to show that the
+// coordinator is alive. It needs its own goroutine, so that nothing delays
 // the messages.
 func (c *Group) beat(ctx context.Context) {
 	ticker := time.NewTicker(c.link.pace.Beat)
 	defer ticker.Stop()
 	for {
-		var givenUp []byte // indexes of the agents that were given up
+		var givenUp []byte // indexes of the lost agents
 		for _, m := range c.members {
 			if m.gone() != nil {
 				givenUp = append(givenUp, byte(m.index))
@@ -169,8 +169,7 @@ func (c *Group) beat(ctx context.Context) {
 	}
 }
 
-// followClocks compares the clock of one agent after the other with the
-// coordinator's clock.
+// followClocks compares each agent's clock in turn with the coordinator's.
 func (c *Group) followClocks(ctx context.Context) {
 	ticker := time.NewTicker(c.link.pace.Beat)
 	defer ticker.Stop()
@@ -204,8 +203,8 @@ func (c *Group) onStatus(m *nats.Msg) {
 	}
 }
 
-// SendChanges sends the run's changes to the target to the agents. If this
-// process ends unexpectedly, the agents undo them. SendChanges does not wait
+// SendChanges tells the agents what the run has changed on the target. If this
+// process ends unexpectedly, the agents undo the changes. SendChanges does not wait
 // for answers, because a migration calls it at every step.
 func (c *Group) SendChanges(changes []byte) {
 	_ = c.link.conn.Publish(subjectChanges+c.session, changes)
@@ -247,7 +246,7 @@ func (m *member) giveUp(why error) {
 	m.lost = cmp.Or(m.lost, why)
 }
 
-// ask sends a question or an order to an agent, and returns the answer. It
+// ask sends a request to an agent and returns the answer. It
 // repeats the message until the agent answers or counts as lost.
 func (m *member) ask(ctx context.Context, question message, body []byte) ([]byte, error) {
 	m.calling.Lock()
@@ -281,7 +280,7 @@ func (m *member) ask(ctx context.Context, question message, body []byte) ([]byte
 	return whole, nil
 }
 
-// askOnce sends one message with a new number, and returns the answer.
+// askOnce sends one message with a new call number, and returns the answer.
 func (m *member) askOnce(ctx context.Context, question *message) (*message, error) {
 	m.call++
 	question.Call = m.call

@@ -1,6 +1,6 @@
 // Package fleet makes agents on several machines send one load. One process,
 // the coordinator, claims free agents through a NATS server. It sends all
-// agents the same orders, checks that they still run, and collects their
+// agents the same requests, checks that they are alive, and collects their
 // records. It does not interpret the workload or the target. The engine does
 // that, in the coordinator and in the agents.
 //
@@ -9,8 +9,8 @@
 //	  └───release──────┴──────────────────┼──┘   ended, ────┘
 //	  └── coordinator is silent ──────────┘      stopped
 //
-// Every process has a monotonic clock. The coordinator measures with round
-// trips how far these clocks differ from its own. The times of a run do not
+// Every process has a monotonic clock. The coordinator uses round trips to
+// measure each clock's offset from its own. The timestamps of a run do not
 // depend on wall clocks.
 package fleet
 
@@ -90,10 +90,10 @@ func (o *LinkOptions) verified() bool {
 func (o *LinkOptions) address() (host string, port int, err error) {
 	host, text, err := net.SplitHostPort(o.Listen)
 	if err != nil {
-		return "", 0, fmt.Errorf("%q is no address to listen on: want HOST:PORT, as 127.0.0.1:%d", o.Listen, DefaultPort)
+		return "", 0, fmt.Errorf("%q is not an address to listen on: want HOST:PORT, such as 127.0.0.1:%d", o.Listen, DefaultPort)
 	}
 	if port, err = strconv.Atoi(text); err != nil || port < 0 || port > 65535 {
-		return "", 0, fmt.Errorf("%q: %q is no port", o.Listen, text)
+		return "", 0, fmt.Errorf("%q: %q is not a port", o.Listen, text)
 	}
 	return cmp.Or(host, "0.0.0.0"), port, nil
 }
@@ -106,7 +106,7 @@ func (o *LinkOptions) url() (*url.URL, error) {
 	}
 	u, err := url.Parse(text)
 	if err != nil || u.Hostname() == "" || u.Scheme != "nats" && u.Scheme != "tls" {
-		return nil, fmt.Errorf("%q is no NATS server: want nats://HOST:%d, or tls://", o.Join, DefaultPort)
+		return nil, fmt.Errorf("%q is not a NATS server URL: want nats://HOST:%d, or tls://", o.Join, DefaultPort)
 	}
 	if u.Port() == "" {
 		u.Host = net.JoinHostPort(u.Hostname(), strconv.Itoa(DefaultPort))
@@ -169,7 +169,7 @@ func Open(o LinkOptions) (*Link, error) {
 }
 
 // connect connects to a server. The server may still be starting, so connect
-// tries for as long as patience allows.
+// retries until the duration patience has elapsed.
 func connect(url string, options []nats.Option, patience time.Duration) (*nats.Conn, error) {
 	for began := time.Now(); ; time.Sleep(reconnectWait) {
 		conn, err := nats.Connect(url, options...)
@@ -196,7 +196,7 @@ func listen(o LinkOptions) (*server.Server, error) {
 	own.Start()
 	if !own.ReadyForConnections(connectTimeout) {
 		own.Shutdown()
-		return nil, fmt.Errorf("cannot listen on %s: is something else there?", o.Listen)
+		return nil, fmt.Errorf("cannot listen on %s: is the address already in use?", o.Listen)
 	}
 	return own, nil
 }

@@ -10,9 +10,9 @@ import (
 // that end in a dot.
 const (
 	subjectCall    = "slotbench.call"   // a coordinator looks for free agents
-	subjectAgent   = "slotbench.agent." // + agent's id: questions and orders to an agent
-	subjectPing    = "slotbench.ping."  // + agent's id: asks for the time of an agent's clocks
-	subjectBeat    = "slotbench.beat."  // + session's id: the coordinator still runs
+	subjectAgent   = "slotbench.agent." // + agent's id: requests to an agent
+	subjectPing    = "slotbench.ping."  // + agent's id: reads an agent's clocks
+	subjectBeat    = "slotbench.beat."  // + session's id: the coordinator's heartbeat
 	subjectStatus  = "slotbench.news."  // + session's id: state and progress of the agents
 	subjectChanges = "slotbench.owed."  // + session's id: the run's changes to the target
 )
@@ -24,24 +24,24 @@ const (
 	kindBegin   = "begin"   // prepare a phase
 	kindStart   = "start"   // start the phase at a given time
 	kindStop    = "stop"    // end the phase early
-	kindUpdate  = "tell"    // pass a message of the engine to the phase
+	kindUpdate  = "tell"    // pass a message from the engine to the phase
 	kindReport  = "report"  // return everything that was recorded in a phase
-	kindAsk     = "ask"     // answer a question of the engine
+	kindAsk     = "ask"     // answer a question from the engine
 	kindFinish  = "finish"  // end the run
 	kindRelease = "release" // end the session
 	kindPart    = "part"    // one part of a body that is too long for a message
 	kindMore    = "more"    // return the next part of a long answer
 )
 
-// Pace holds the times between regular messages. It also says after how much
-// silence an agent stops, and after how much silence the coordinator gives an
-// agent up. The agent must stop first, so Orphan is shorter than Lost.
+// Pace holds the intervals between periodic messages, and the timeouts after
+// which an agent and the coordinator give up on each other.
+// The agent must stop first, so Orphan is shorter than Lost.
 type Pace struct {
-	Beat    time.Duration // time between two messages that show that the coordinator runs
-	Status  time.Duration // time between two messages with an agent's state
-	Orphan  time.Duration // an agent stops if it receives no message of the coordinator for this time
-	Lost    time.Duration // an agent is given up if no message arrives from it for this time
-	Cleanup time.Duration // time for which an agent that has stopped waits before it undoes the run's changes; a coordinator that only lost its connection has undone them by then
+	Beat    time.Duration // interval between the coordinator's heartbeats
+	Status  time.Duration // interval between an agent's status messages
+	Orphan  time.Duration // an agent stops if it receives nothing from the coordinator for this long
+	Lost    time.Duration // an agent counts as lost if it is silent for this long
+	Cleanup time.Duration // how long a stopped agent waits before it undoes the run's changes; a coordinator that only lost its connection has undone them by then
 }
 
 // DefaultPace returns the pace that all runs use.
@@ -52,15 +52,15 @@ func DefaultPace() Pace {
 	}
 }
 
-// answerWithin is the time after which an unanswered question is repeated.
+// answerWithin is how long to wait for an answer before repeating a request.
 const answerWithin = time.Second
 
-// message is used for all messages: questions, answers and progress.
+// message is used for all messages: requests, answers and progress.
 type message struct {
 	Kind      string
 	Version   string // version of the program
 	Session   string
-	Call      uint64 // number of the question; a repeated question has the same number, and is carried out only once
+	Call      uint64 // sequence number of the request; a retry has the same number, so the work is done only once
 	Index     int    // index of the agent in the session
 	Agents    int
 	Phase     int
@@ -89,7 +89,7 @@ type AgentInfo struct {
 func pack(m any) []byte {
 	var text bytes.Buffer
 	if err := gob.NewEncoder(&text).Encode(m); err != nil {
-		panic("fleet: cannot be sent: " + err.Error())
+		panic("fleet: cannot encode a message: " + err.Error())
 	}
 	return text.Bytes()
 }

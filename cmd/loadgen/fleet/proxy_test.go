@@ -9,7 +9,7 @@ import (
 )
 
 // proxy passes data between an agent and the NATS server. It can delay the
-// data, hold them back, and cut all connections.
+// data, hold it back, and cut all connections.
 type proxy struct {
 	listener net.Listener
 	delay    time.Duration // delay of all data, in each direction
@@ -96,7 +96,7 @@ func (p *proxy) pass(from, to net.Conn) {
 	}
 }
 
-// hold stops the data if held is true, and lets them pass again if it is false.
+// hold pauses forwarding if held is true, and resumes it otherwise.
 func (p *proxy) hold(held bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -28,7 +28,7 @@ func Sum[N number](list []N) (sum N) {
 	return sum
 }
 
-// AddUp returns the sum of two numbers, or the largest number if the sum would
+// AddUp returns the sum of two numbers, or math.MaxUint64 if the sum would
 // overflow.
 func AddUp(a, b uint64) uint64 {
 	if a+b < a {
@@ -56,8 +56,8 @@ func Find[T any](list []T, matches func(*T) bool) *T {
 	return nil
 }
 
-// Median returns the middle one of the numbers, or the mean of the middle two.
-// Without numbers it returns 0.
+// Median returns the middle value, or the mean of the two middle values. It
+// returns 0 for an empty slice.
 func Median[N number](numbers []N) N {
 	if len(numbers) == 0 {
 		return 0

@@ -25,8 +25,8 @@ func CPUs() int {
 	return cpus
 }
 
-// CPUQuota returns the number of CPUs whose time this process may use, such as
-// 1.5, or 0 if no group limits it. Of several limits, the smallest counts.
+// CPUQuota returns this process's quota in CPUs, such as 1.5, or 0 if no control
+// group sets one. If several groups do, it returns the smallest quota.
 func CPUQuota() float64 { return quota(Dirs("self", "cpu")) }
 
 func quota(dirs []string) (smallest float64) {
@@ -47,9 +47,8 @@ func quota(dirs []string) (smallest float64) {
 	return smallest
 }
 
-// Throttled returns how long a quota has stopped the threads of this process's
-// control groups, since the groups were created. Each stopped CPU adds its own
-// time.
+// Throttled returns how long this process's control groups have been throttled
+// since they were created. The duration is summed over the CPUs.
 func Throttled() time.Duration { return throttled(Dirs("self", "cpu")) }
 
 func throttled(dirs []string) (most time.Duration) {
@@ -69,14 +68,14 @@ func throttled(dirs []string) (most time.Duration) {
 	return most
 }
 
-// Dirs returns the folders of the groups that control a resource of a process,
-// such as cpu or memory: its own group, and all groups that contain it. process
-// is a number or "self".
+// Dirs returns the directories of a process's control group and of all its
+// ancestors, for a resource such as cpu or memory. The argument process is a
+// PID or "self".
 func Dirs(process, resource string) []string {
 	return dirs(file("/proc/"+process+"/cgroup"), resource)
 }
 
-// dirs returns the folders for Dirs. text is the content of /proc/PID/cgroup.
+// dirs returns the directories for Dirs. text is the content of /proc/PID/cgroup.
 func dirs(text, resource string) (found []string) {
 	for line := range strings.Lines(text) {
 		parts := strings.SplitN(strings.TrimSpace(line), ":", 3)

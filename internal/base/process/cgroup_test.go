@@ -20,7 +20,7 @@ func TestDirs(t *testing.T) {
 	}
 }
 
-// group writes the files of a group, and returns its folder.
+// group writes the files of a control group and returns its directory.
 func group(t *testing.T, files map[string]string) string {
 	dir := t.TempDir()
 	for name, text := range files {

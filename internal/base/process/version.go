@@ -10,7 +10,7 @@ import (
 // programs that "go build" or "go install" made.
 var stamped string
 
-// revisionLength is the number of digits of a commit in a version.
+// revisionLength is how many digits of the commit hash a version contains.
 const revisionLength = 12
 
 // Version returns the version of this program: the version of its release or

@@ -34,7 +34,7 @@ func (a Access) addressOf(n *slot.Node) string {
 	return names[len(names)-1]
 }
 
-// fault returns an error that names the node. If the connection has failed, the
+// fault wraps err with the node's address. If the connection has failed, the
 // error also names the flag that may help.
 func (a Access) fault(n *slot.Node, err error) error {
 	at := a.addressOf(n)

@@ -25,7 +25,7 @@ func TestWrongScheme(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer plain.Close()
-	go func() { // reads lines until the end of each, as redis-server does
+	go func() { // waits for complete lines, as redis-server does
 		for {
 			conn, err := plain.Accept()
 			if err != nil {
@@ -79,13 +79,13 @@ func TestAccess(t *testing.T) {
 	}()
 	url := "rediss://" + listener.Addr().String()
 	if _, err := Topology(context.Background(), url, Access{}); err == nil || !strings.Contains(err.Error(), "certificate") {
-		t.Errorf("an unknown certificate: %v", err)
+		t.Errorf("with an untrusted certificate: got %v, want a certificate error", err)
 	}
 	trusted := x509.NewCertPool()
 	trusted.AddCert(web.Certificate())
 	access := Access{TLS: &tls.Config{RootCAs: trusted}, Reach: func(addr string) string {
 		if !strings.HasPrefix(addr, announced) {
-			t.Errorf("asked where %s is", addr)
+			t.Errorf("Reach was called with %s, which no node announces", addr)
 		}
 		return listener.Addr().String()
 	}}
@@ -97,7 +97,7 @@ func TestAccess(t *testing.T) {
 		t.Errorf("nodes %v, want both as announced", topology.Nodes)
 	}
 	if open, _, err := OpenSlots(context.Background(), url, access, topology); err != nil || len(open) > 0 {
-		t.Errorf("open slots %v, %v", open, err)
+		t.Errorf("OpenSlots returned %v, %v; want no slots and no error", open, err)
 	}
 }
 

@@ -23,8 +23,8 @@ func (s *Summary) HasModelledMemory() bool {
 }
 
 // readAOF reads an append-only file. The file may begin with a dump; the rest
-// is commands. A log may consist of several such files. Which keys remain is
-// known only at its end.
+// is commands. A log may consist of several such files. The remaining keys are
+// known only after the last file.
 func (in *input) readAOF(ctx context.Context, o *Options, workers []*worker) error {
 	keys := in.log.keyspace(o)
 	head, err := in.reader.Peek(sniffBytes)
@@ -79,7 +79,7 @@ func (w *worker) applyLogged(keys *aof.Keyspace, args [][]byte, lengths []uint64
 		}
 		return
 	}
-	w.found, _ = spec.Keys(w.found[:0], args) // for a command in a log, Keys has no error, since a server logs only valid commands
+	w.found, _ = spec.Keys(w.found[:0], args) // for a command in a log, Keys cannot fail, since a server logs only valid commands
 	for _, k := range w.found {
 		if lengths[k.Arg] > uint64(len(args[k.Arg])) { // only the beginning of a very long key was held in memory
 			w.sums.UnknownCommands++
@@ -146,7 +146,7 @@ func (w *worker) countKeys(keys *aof.Keyspace) {
 // inlineTried is the largest number of lines that are checked for commands.
 const inlineTried = 50
 
-// looksInline reports whether every line is a typed command, and most of the
+// looksInline reports whether every line is an inline command and most of the
 // commands have keys. If there is only one line, the name of its command must
 // be in upper case, since "get well" may be a key.
 func looksInline(head []byte) bool {
@@ -179,7 +179,7 @@ func looksInline(head []byte) bool {
 	return 2*wantedKey > lines && (lines > 1 || bytes.Equal(words[0], bytes.ToUpper(words[0])))
 }
 
-// readInline reads typed commands, as redis-cli --pipe accepts them.
+// readInline reads inline commands, as redis-cli --pipe accepts them.
 func (in *input) readInline(ctx context.Context, o *Options, workers []*worker) error {
 	keys := in.log.keyspace(o)
 	lines, number := bufio.NewScanner(in.reader), in.headerLines

@@ -37,7 +37,7 @@ func TestManifestWithSpaces(t *testing.T) {
 	}
 	s, err := Read(t.Context(), []string{folder}, Options{})
 	if err != nil || s.Keys != 1 || s.Values.Kind(rdb.String).Keys != 1 {
-		t.Errorf("%d keys, error %v", s.Keys, err)
+		t.Errorf("got %d keys, error %v; want 1 string key", s.Keys, err)
 	}
 }
 

@@ -119,7 +119,7 @@ FLUSHDB
 const loadedDBs = 3
 
 // load generates commands from a seed. It uses only a few keys, so that every
-// command also runs on keys of other types than it expects.
+// command also runs on keys of the wrong type.
 type load struct {
 	random *rand.Rand
 	keys   int
@@ -127,7 +127,7 @@ type load struct {
 
 func (l *load) command() []string {
 	form := writes[l.random.IntN(len(writes))]
-	if form == "FLUSHDB" && l.random.IntN(20) > 0 { // runs seldom, so that keys remain
+	if form == "FLUSHDB" && l.random.IntN(20) > 0 { // runs rarely, so that keys remain
 		form = "SADD K M M M"
 	}
 	var words []string
@@ -163,8 +163,8 @@ func (l *load) command() []string {
 	return words
 }
 
-// serverKeys returns the type of each key in the server's databases. It reads
-// every type by a command, because the server then deletes expired keys.
+// serverKeys returns the type of each key in the server's databases. It sends
+// TYPE for every key, which makes the server delete the expired ones.
 func (l *load) serverKeys(server *peer.Conn) map[string]string {
 	all := map[string]string{}
 	for db := range loadedDBs {
@@ -202,7 +202,7 @@ func TestAppendOnlyFileOfARealServer(t *testing.T) {
 			}
 			migrate(server, l.random)
 			if i == commands/2 {
-				server.Text("BGREWRITEAOF") // the server replaces the old log by a dump and a new log
+				server.Text("BGREWRITEAOF") // the server replaces the old log with a dump and a new log
 			}
 		}
 		for again := time.Tick(5 * time.Millisecond); !rewritten(server); {
@@ -272,7 +272,7 @@ func compareLog(t *testing.T, seed int, folder string, want map[string]string, o
 		}
 	}
 	if len(left) > 0 || more > s.UnsureKeys {
-		t.Errorf("seed %d: missing %v, %d more than the server has, %d unsure", seed, left, more, s.UnsureKeys)
+		t.Errorf("seed %d: keys missing from the result: %v; %d extra keys, of which at most %d (the unsure ones) are allowed", seed, left, more, s.UnsureKeys)
 	}
 }
 
@@ -288,10 +288,10 @@ func compareSums(t *testing.T, seed int, s *Summary, want map[string]string) {
 	}
 	for kind, n := range kinds {
 		if has := s.Values.Kind(rdb.Kind(kind)).Keys; has != n {
-			t.Errorf("seed %d: %d keys are a %s, the server has %d", seed, has, rdb.Kind(kind), n)
+			t.Errorf("seed %d: got %d keys of type %s, the server has %d", seed, has, rdb.Kind(kind), n)
 		}
 	}
 	if !slices.Equal(s.Bins.BySlot(Keys, slot.DefaultCount), slots) {
-		t.Errorf("seed %d: other slots have keys than on the server", seed)
+		t.Errorf("seed %d: the key counts by slot differ from the server's", seed)
 	}
 }

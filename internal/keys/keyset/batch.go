@@ -20,14 +20,14 @@ const (
 type batch struct {
 	text  []byte // the keys, one after the other
 	items []item
-	long  []*longLine // keys that are too long for text
+	long  []*longLine // keys that are too long for the text field
 
-	nowMillis int64 // the time from which times to live are calculated
+	nowMillis int64 // the reference timestamp for calculating TTLs
 }
 
 // item is one key of a batch.
 type item struct {
-	end      int // the end of the key in text
+	end      int // the offset of the key's end in batch.text
 	bytes    uint64
 	elements uint64
 	kind     rdb.Kind

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// keyFile writes a file of keys. The function key returns a key for its number.
+// keyFile writes a file of keys. Line i of the file is key(i).
 func keyFile(b *testing.B, keys int, key func(i int) string) (path string, size int64) {
 	b.Helper()
 	path = filepath.Join(b.TempDir(), "keys")
@@ -38,8 +38,8 @@ func keyFile(b *testing.B, keys int, key func(i int) string) (path string, size 
 }
 
 // BenchmarkRead reads a file of ten million keys. Between the rounds, it runs
-// wc -l on the same file. The metric of-wc is the throughput divided by that of
-// wc, each in its fastest round.
+// wc -l on the same file. The metric "of-wc" is Read's best throughput divided
+// by wc's best throughput.
 func BenchmarkRead(b *testing.B) {
 	const keys = 10_000_000
 	random := rand.New(rand.NewPCG(1, 0))

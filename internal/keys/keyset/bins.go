@@ -11,7 +11,7 @@ import (
 // Measure is a quantity by which keys are summed up.
 type Measure int
 
-// The measures. A hash tag has its sums in the same order.
+// The measures. The sums for a hash tag are stored in this order too.
 const (
 	Keys Measure = iota
 	Bytes
@@ -32,7 +32,7 @@ var measureNames = [...]string{"keys", "bytes", "ops"}
 // String returns the name of the measure.
 func (m Measure) String() string { return measureNames[m] }
 
-// Of returns the argument that the measure names.
+// Of returns keys, bytes or ops, depending on m.
 func (m Measure) Of(keys, bytes, ops uint64) uint64 { return [...]uint64{keys, bytes, ops}[m] }
 
 // Bins holds the sums over the keys for each CRC16. The CRC16 is that of a
@@ -47,7 +47,7 @@ func (b *Bins) Of(m Measure) *[1 << 16]uint64 {
 }
 
 // add adds the sums of other bins. It skips sums that are 0, since writing
-// would load memory for nothing.
+// would page in memory needlessly.
 func (b *Bins) add(other *Bins) {
 	for m := Keys; m <= Ops; m++ {
 		to := b.Of(m)

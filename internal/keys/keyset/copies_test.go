@@ -42,7 +42,7 @@ func TestMigratedKeysOfDragonflyCountOnce(t *testing.T) {
 	}
 	s, err := Read(t.Context(), []string{"redis://" + listeners[0].Addr().String()}, Options{})
 	if err != nil || s.Keys != 1 {
-		t.Errorf("%d keys, %v; want the one key on its owner alone", s.Keys, err)
+		t.Errorf("%d keys, %v; want 1 key, counted only on the slot's owner", s.Keys, err)
 	}
 }
 

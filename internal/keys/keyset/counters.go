@@ -7,8 +7,8 @@ import (
 	"slotbench/internal/keys/partfile"
 )
 
-// Counters holds the counters of a summary. A part (a file with intermediate
-// results) and the report of analyze keys use the JSON names.
+// Counters holds the counters of a summary. The JSON names appear in parts
+// (files with intermediate results) and in the report of "analyze keys".
 type Counters struct {
 	BlankLines  int64 `json:"blank_lines"`
 	QuotedLines int64 `json:"quoted_lines"` // lines in double quotes, unquoted as for redis-cli
@@ -17,7 +17,7 @@ type Counters struct {
 	// The following fields are for logs of operations. LoggedOps is the
 	// number of operations on keys, and Writes the number of operations
 	// that write. Distinct is the number of keys that remain. Untracked is
-	// set if there were too many keys to follow each one. Distinct is then
+	// set if there were too many keys to track each one. Distinct is then
 	// a lower bound.
 	LoggedOps uint64 `json:"logged_ops,omitempty"`
 	Writes    uint64 `json:"writes,omitempty"`
@@ -38,7 +38,7 @@ type Counters struct {
 	// operations of these slots are lower bounds.
 	ResetSlots int `json:"reset_slots,omitempty"`
 
-	Measured uint64 `json:"measured_keys,omitempty"` // keys of running servers that were measured
+	Measured uint64 `json:"measured_keys,omitempty"` // how many keys had their size measured on running servers
 	Sampled  bool   `json:"bytes_sampled,omitempty"` // some keys were not measured: bytes, types and times to live are estimates
 }
 
@@ -79,8 +79,8 @@ func (s *Summary) add(o *Summary) {
 	s.Values.join(&o.Values)
 }
 
-// squares is a sum of squares with 128 bits. It is exact. The result is
-// therefore the same in every order of keys, goroutines and parts.
+// squares is a 128-bit sum of squares. It is exact, so the result does not
+// depend on the order of keys, goroutines or parts.
 type squares struct{ high, low uint64 }
 
 // addSquare adds the square of a number.
@@ -96,7 +96,7 @@ func (s *squares) add(o squares) {
 	s.high, _ = bits.Add64(s.high, o.high, carry)
 }
 
-// addEqual adds the squares of count equal numbers with the given sum.
+// addEqual splits sum into count equal shares and adds the square of each.
 func (s *squares) addEqual(sum, count uint64) {
 	high, low := bits.Mul64(sum, sum)
 	count = max(count, 1)

@@ -16,7 +16,7 @@ import (
 //
 // Fields in double quotes are read as RFC 4180 defines. However, many programs
 // write keys without quotes, even if these contain commas. If a record has no
-// quotes and too many commas, the additional ones therefore belong to the key.
+// quotes and too many commas, the extra commas therefore belong to the key.
 // Columns before the key are counted from the left, and columns after it from
 // the right.
 //
@@ -31,7 +31,7 @@ type columns struct {
 	separator byte
 	literal   bool   // quotes are a part of the keys
 	padded    bool   // blanks beside separators are not a part of the fields
-	rows      bool   // the columns are those of RowColumns
+	rows      bool   // the table has the columns listed in RowColumns
 	counts    bool   // the key column has a name such as keys, which could also mean a number of keys
 	summed    bool   // another column counts keys
 	unit      uint64 // the bytes in one unit of the bytes column; 0: the unit is bytes
@@ -64,8 +64,8 @@ func noColumns(separator byte) *columns {
 	return c
 }
 
-// firstLine returns the first line without its end, and the length of the line
-// with its end. ended reports whether the line has an end.
+// firstLine returns the first line without its terminator, and the line's length
+// including the terminator. ended reports whether there is a terminator.
 func firstLine(head []byte) (line []byte, length int, ended bool) {
 	length = bytes.IndexByte(head, '\n') + 1
 	if length == 0 {
@@ -101,7 +101,7 @@ func firstRecord(head []byte, separator byte) (*columns, error) {
 }
 
 // withoutHeader sets the columns for a table without a header, whose records
-// end in the given number of numbers.
+// end in the given number of numeric fields.
 func (c *columns) withoutHeader(numbers int) {
 	c.count = numbers + 1
 	for i := range c.count {
@@ -177,9 +177,8 @@ type field struct {
 	quoted bool
 }
 
-// splitRecord appends the fields of a record. If a text has doubled quotes, it
-// writes the text with single ones into scratch, whose capacity must be enough
-// for the whole record.
+// splitRecord appends the fields of a record. It unescapes quoted fields into
+// scratch, and allocates a new buffer if scratch cannot hold the whole record.
 func (c *columns) splitRecord(record []byte, fields []field, scratch []byte) ([]field, error) {
 	if cap(scratch) < len(record) {
 		scratch = make([]byte, 0, len(record))
@@ -238,7 +237,7 @@ func unquoteField(dst, data []byte) (text, rest []byte) {
 	}
 }
 
-// amount parses a number of bytes or operations. An empty text gives 0.
+// amount parses a number of bytes or operations. An empty field gives 0.
 func amount(text []byte) (uint64, error) {
 	text = bytes.TrimSpace(text)
 	if len(text) == 0 {
@@ -251,8 +250,8 @@ func amount(text []byte) (uint64, error) {
 	return n, nil
 }
 
-// shortNumber parses a number that consists only of digits, and of so few that
-// it cannot exceed MaxAmount. Nearly all numbers in tables are of this form.
+// shortNumber parses a string of up to 15 digits, which is too short to
+// exceed MaxAmount. Nearly all numbers in tables are of this form.
 func shortNumber(text []byte) (n uint64, ok bool) {
 	if len(text) == 0 || len(text) > 15 {
 		return 0, false
@@ -266,7 +265,7 @@ func shortNumber(text []byte) (n uint64, ok bool) {
 	return n, true
 }
 
-// isNumber reports whether a text is a whole number.
+// isNumber reports whether text is a whole number.
 func isNumber(text []byte) bool {
 	_, err := amount(text)
 	return err == nil && len(bytes.TrimSpace(text)) > 0
@@ -309,7 +308,7 @@ func quantity(text []byte) (uint64, error) {
 var sizedCell = regexp.MustCompile(`^\s*([0-9][0-9.,]*)\s*(?i:(b|bytes?)|([kmgt])i?b?)\s*$`)
 
 // quantityIn parses a number in the given unit, and returns the number of
-// bytes. If the text contains a unit of its own, that one counts.
+// bytes. If the text contains a unit of its own, that unit takes precedence.
 func quantityIn(text []byte, unit uint64) (uint64, error) {
 	if end := len(text) - 1; end > 0 && text[end] > '9' {
 		if m := sizedCell.FindSubmatch(text); m != nil {
@@ -353,7 +352,7 @@ func rounded(whole, fraction, exponent string, unit uint64) (uint64, error) {
 	return uint64(math.Round(f)), nil
 }
 
-// isQuantity reports whether a text is a number, perhaps with its unit.
+// isQuantity reports whether text is a number, perhaps with its unit.
 func isQuantity(text []byte) bool {
 	_, err := quantityIn(text, 1)
 	return err == nil && !isMissing(text)

@@ -44,9 +44,9 @@ func TestCSV(t *testing.T) {
 		{"three columns", "a,10,5\nb,20,6\n", []wantedKey{{"a", 10, 5}, {"b", 20, 6}}, nil},
 		{"two columns, keys with commas", "a,10\nb,7,20\n", []wantedKey{{"a", 10, 0}, {"b,7", 20, 0}}, nil},
 		{"three columns, keys with commas", "a,1,2\nb,c,d,3,4\n,,5,6", []wantedKey{{"a", 1, 2}, {"b,c,d", 3, 4}, {",", 5, 6}}, nil},
-		{"fewer fields are the first ones", "a,10,5\nbb,10\nccc\n", []wantedKey{{"a", 10, 5}, {"bb", 10, 0}, {"ccc", 3, 0}}, nil},
-		{"a key alone comes first", "aaa\nb,10\nc,x,11,12\n", []wantedKey{{"aaa", 3, 0}, {"b", 10, 0}, {"c,x", 11, 12}}, nil},
-		{"a key alone comes first, quotes later", "aaa\n\"b,c\",10\n", []wantedKey{{"aaa", 3, 0}, {"b,c", 10, 0}}, nil},
+		{"short records lack the last columns", "a,10,5\nbb,10\nccc\n", []wantedKey{{"a", 10, 5}, {"bb", 10, 0}, {"ccc", 3, 0}}, nil},
+		{"first record is only a key", "aaa\nb,10\nc,x,11,12\n", []wantedKey{{"aaa", 3, 0}, {"b", 10, 0}, {"c,x", 11, 12}}, nil},
+		{"first record is only a key, a later one is quoted", "aaa\n\"b,c\",10\n", []wantedKey{{"aaa", 3, 0}, {"b,c", 10, 0}}, nil},
 		{"quotes", "a,1,2\n\"b,\"\"c\"\"\n\",3,4\n\"d\",\"5\",\"6\"\n", []wantedKey{{"a", 1, 2}, {"b,\"c\"\n", 3, 4}, {"d", 5, 6}}, nil},
 		{"carriage returns and blanks", "a,1,2\r\n\r\n\nb, 3 ,4\r\n", []wantedKey{{"a", 1, 2}, {"b", 3, 4}}, nil},
 		{"empty numbers are 0", "a,1,2\nb,,4\n", []wantedKey{{"a", 1, 2}, {"b", 0, 4}}, nil},
@@ -55,15 +55,15 @@ func TestCSV(t *testing.T) {
 		{"quoted header", "\"key\",\"ops\"\na,3\n", []wantedKey{{"a", 1, 3}}, nil},
 		{"semicolons, as spreadsheets write", "\ufeff\"Key\";\"Size (bytes)\";\"Operations\"\r\n\"a;b\";12;3\r\nc;d;5;\r\n",
 			[]wantedKey{{"a;b", 12, 3}, {"c;d", 5, 0}}, nil},
-		{"bars", "hits|key|memory\n3|a|7\n", []wantedKey{{"a", 7, 3}}, nil},
-		{"tabs, a name", "Name\tMemory\tTTL\nuser 1\t100\t60\n", []wantedKey{{"user 1", 100, 0}}, nil},
+		{"pipes as separators", "hits|key|memory\n3|a|7\n", []wantedKey{{"a", 7, 3}}, nil},
+		{"tabs, with a key column called Name", "Name\tMemory\tTTL\nuser 1\t100\t60\n", []wantedKey{{"user 1", 100, 0}}, nil},
 		{"header alone", "key,bytes", nil, nil},
 		{"redis-rdb-tools", "database,type,key,size_in_bytes,encoding,num_elements,len_largest_element,expiry\n" +
 			"0,string,a,b\"c,120,string,8,8,\n0,hash,h,200,ziplist,2,5,\n", []wantedKey{{"a,b\"c", 120, 0}, {"h", 200, 0}}, nil}, // redis-rdb-tools quotes nothing
 		{"bad records", "a,1,2\nb,x,1\nc,1,-1\nd,1,99999999999999999999\ne,1.5,2\n\"f\"g,1,2\n\"h,\"i\"\",1,1\n\"open,1,1",
 			[]wantedKey{{"a", 1, 2}},
 			[]string{`2: bytes "x"`, `3: ops "-1"`, `4: ops`, `5: bytes "1.5"`, `6: text after a quoted field`, `7: text after`, `8: a quoted field is not closed`}},
-		{"lines are numbered by the text", "a,1\n\"b\n\n\",1\nc,x\n", []wantedKey{{"a", 1, 0}, {"b\n\n", 1, 0}}, []string{"5: bytes"}},
+		{"line numbers include newlines inside quotes", "a,1\n\"b\n\n\",1\nc,x\n", []wantedKey{{"a", 1, 0}, {"b\n\n", 1, 0}}, []string{"5: bytes"}},
 		{"too few columns for a key", "ttl,key\n5\n", nil, []string{"2: 1 of 2 columns"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -90,8 +90,8 @@ func TestTextThatIsNotCSV(t *testing.T) {
 	}
 }
 
-// TestAutoFormat checks that the format is detected by the beginning of an
-// input and never by its name.
+// TestAutoFormat checks that the format is detected from the beginning of an
+// input and never from its name.
 func TestAutoFormat(t *testing.T) {
 	for _, test := range []struct {
 		name, data string
@@ -106,12 +106,12 @@ func TestAutoFormat(t *testing.T) {
 		{"keys.CSV", "key\na\n", 2, 4},                   // a header of one column is a key
 		{"keys.txt", "key,bytes\na,10\n", 1, 10},         // CSV by its header
 		{"keys.txt", "key:1,bytes\na\n", 2, 12},          // no header
-		{"keys.txt", "\ufeffab\n", 1, 2},                 // a byte order mark is no key
+		{"keys.txt", "\ufeffab\n", 1, 2},                 // a byte order mark is not part of the key
 		{"keys.txt", "", 0, 0},                           // nothing
 		{"keys.csv", "", 0, 0},                           // nothing
 		{"keys.csv", "\n\na,10\n\nb,5", 2, 15},           // blank lines between records
 		{"keys.txt", "REDIS0011 is a key\n", 1, 18},      // a key that begins like an RDB file
-		{"keys.txt", strings.Repeat("x", 10), 1, 10},     // a line without an end
+		{"keys.txt", strings.Repeat("x", 10), 1, 10},     // a line without a newline
 		{"keys.txt", "\"\"\n\"a\\nb\"\n", 2, 3},          // the empty key, and one with a line end in it
 		{"keys.txt", "a\r\n\r\n\n  \nb\r", 3, 1 + 2 + 1}, // carriage returns, blanks; spaces are a key
 	} {
@@ -136,13 +136,13 @@ func TestLinesQuotedOrRaw(t *testing.T) {
 	s := readString(t, data, Options{Format: Lines})
 	expect(t, s, []wantedKey{{"a", 1, 0}, {"b\"", 2, 0}})
 	if s.QuotedLines != 1 || s.BadLines != 1 || s.Bad[0].Line != 2 || s.Bad[0].Offset != 4 || !strings.Contains(s.Bad[0].Reason, "--input raw") {
-		t.Errorf("%d quoted, bad %+v", s.QuotedLines, s.Bad)
+		t.Errorf("got %d quoted lines and bad lines %+v; want 1 quoted line, and line 2 reported as bad", s.QuotedLines, s.Bad)
 	}
 	s = readString(t, data, Options{Format: Raw})
 	expect(t, s, []wantedKey{{`"a"`, 3, 0}, {`"a`, 2, 0}, {"b\"\r", 3, 0}})
 	s = readString(t, "a\nb\x00\x00\"c\"\r", Options{Format: NUL})
 	expect(t, s, []wantedKey{{"a\nb", 3, 0}, {"\"c\"\r", 4, 0}})
 	if s.BlankLines != 1 {
-		t.Errorf("%d blank", s.BlankLines)
+		t.Errorf("got %d blank lines, want 1", s.BlankLines)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"slotbench/internal/redis/endpoint"
 )
 
-// MaxDB is the largest possible number of a database.
+// MaxDB is the highest possible database index.
 const MaxDB = 1<<31 - 1
 
 // maxDatabases is the largest number of databases that are listed for an input.
@@ -86,7 +86,7 @@ func databases(ctx context.Context, options *redis.Options, o *Options) ([]int, 
 	return keyspaces(text), err
 }
 
-// keyspaces returns the numbers of the databases in a reply to INFO, which has
+// keyspaces returns the database indexes in a reply to INFO, which has
 // lines such as "db3:keys=5,…".
 func keyspaces(text string) (dbs []int) {
 	for line := range strings.Lines(text) {

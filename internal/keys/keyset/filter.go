@@ -20,8 +20,7 @@ type Filter struct {
 }
 
 // Lifetimes selects keys by their time to live: either keys that never expire,
-// or keys whose time to live is between two limits. The limits themselves are
-// excluded.
+// or keys whose time to live is strictly between Over and Under.
 type Lifetimes struct {
 	Never       bool
 	Over, Under time.Duration

@@ -19,7 +19,7 @@ type Format int
 
 // The formats.
 const (
-	// Auto detects the format by the beginning of the input, never by its name.
+	// Auto detects the format from the start of the input, never from its name.
 	Auto Format = iota
 	// Lines has one key per line. The reader drops a carriage return before
 	// the line end, and skips blank lines. It removes double quotes around
@@ -48,11 +48,11 @@ const (
 	JSONList
 	// Monitor is the output of MONITOR: operations on keys.
 	Monitor
-	// Twitter is a cache trace of Twitter: operations on keys.
+	// Twitter is a Twitter cache trace: operations on keys.
 	Twitter
 	// SlotStats is the output of CLUSTER SLOT-STATS or DFLYCLUSTER GETSLOTINFO.
 	SlotStats
-	// Inline has one typed command per line, as redis-cli --pipe accepts them.
+	// Inline has one inline command per line, as accepted by redis-cli --pipe.
 	Inline
 	// Answers is the output of redis-cli --csv: quoted keys, separated by
 	// commas.
@@ -94,7 +94,7 @@ func ParseFormat(text string) (Format, error) {
 // it.
 const sniffBytes = unpack.PeekBytes
 
-// recogniser detects one format by the beginning of an input.
+// recogniser detects one format from the beginning of an input.
 type recogniser struct {
 	format  Format
 	matches func(head []byte) bool
@@ -119,16 +119,15 @@ var recognisers = []recogniser{
 	{NUL, looksNUL},
 }
 
-// logs holds the formats that can be detected by any line. They are detected by
-// the second line if the first one is a header, or if tail -c has cut the first
-// one.
+// logs holds the formats that can be detected from any line. The second line is
+// used if the first is a header or was truncated by tail -c.
 var logs = []recogniser{{Monitor, looksMonitor}, {Numbered, numberedLine.Match}, {JSON, looksJSON}, {Twitter, looksTwitter}}
 
 // recognition holds what was found out about an input from its beginning.
 type recognition struct {
 	format    Format
 	csv       *columns
-	skipBytes int // the number of bytes before the first record, such as titles, a header, or warnings of redis-cli
+	skipBytes int // the number of bytes before the first record, such as titles, a header, or redis-cli warnings
 	skipLines int64
 	remark    string // a remark for the user, who may not expect the detected format
 }
@@ -139,8 +138,8 @@ func (r *recognition) skip(head []byte, length int) []byte {
 	return head[length:]
 }
 
-// cliMessages matches text of redis-cli that is not output of a command: warnings,
-// which 2>&1 writes into the file, and the prompt with a typed command, which
+// cliMessages matches redis-cli output that is not a reply: warnings, which
+// 2>&1 writes into the file, and the prompt with the user's command, which
 // people copy from a terminal.
 var cliMessages = regexp.MustCompile(`^(?:Warning: Using a password with [^\n]*\n|Warning: AUTH failed[^\n]*\n|[^ "\n]+:\d+(?:\[\d+\])?> [^\n]*\n)+`)
 
@@ -148,8 +147,8 @@ var cliMessages = regexp.MustCompile(`^(?:Warning: Using a password with [^\n]*\
 // terminal.
 var printedCursor = regexp.MustCompile(`^( *1\) "\d+"\r?\n) *2\) +1\) +"`)
 
-// recognise detects the format of an input by its beginning if f is Auto. If f
-// is another format, it only finds out the details.
+// recognise detects the format of an input from its beginning if f is Auto.
+// Otherwise it keeps the format f and detects only the columns of a table.
 func recognise(f Format, head []byte) (found recognition, err error) {
 	switch f {
 	case CSV, TSV:
@@ -177,7 +176,7 @@ func recognise(f Format, head []byte) (found recognition, err error) {
 		return found, nil
 	}
 	if printedAnswer.Match(head) {
-		return found, notKeys("output of redis-cli that is no list of keys")
+		return found, notKeys("output of redis-cli that is not a list of keys")
 	}
 	if err := found.table(f, head); err != nil || found.format != Lines {
 		return found, err
@@ -186,7 +185,7 @@ func recognise(f Format, head []byte) (found recognition, err error) {
 		found.format = Answers
 		if cursor := answeredCursor.FindSubmatch(head); cursor != nil {
 			found.skip(head, len(cursor[1]))
-			found.remark = fmt.Sprintf("an answer to SCAN: %s is its cursor and no key", bytes.TrimSuffix(cursor[1], []byte{','}))
+			found.remark = fmt.Sprintf("an answer to SCAN: %s is its cursor, not a key", bytes.TrimSuffix(cursor[1], []byte{','}))
 		}
 		return found, nil
 	}
@@ -199,8 +198,8 @@ func notKeys(what string) error {
 	return fmt.Errorf("looks like %s. If its lines are keys nevertheless, use --input lines", what)
 }
 
-// log detects a log by its second line, and by the third line if there is one.
-// It reports whether it has detected one.
+// log detects a log format from the second line and, if present, the third.
+// It reports whether it found such a format.
 func (found *recognition) log(head []byte) bool {
 	first, length, _ := firstLine(head)
 	second := head[length:]
@@ -226,7 +225,7 @@ func (found *recognition) lines(head []byte) (err error) {
 	case looksBinary(head):
 		return notKeys(fmt.Sprintf("binary data of a kind that is not known (it begins with %s)", snippet(head[:min(len(head), 16)])))
 	case looksObject(head):
-		return notKeys(`JSON without keys that can be found: want one object with a "key" per line, or a list of such objects (jq -c to_entries makes one from an object whose names are the keys)`)
+		return notKeys(`JSON with no recognisable keys: want one object with a "key" per line, or a list of such objects (jq -c to_entries makes one from an object whose names are the keys)`)
 	}
 	if c, remark := oneColumn(head); c != nil {
 		found.csv, found.format, found.remark = c, CSV, remark
@@ -237,7 +236,7 @@ func (found *recognition) lines(head []byte) (err error) {
 	return err
 }
 
-// printedAnswer matches an answer of redis-cli on a terminal, which has a
+// printedAnswer matches a reply as redis-cli prints it on a terminal, with a
 // number before each element.
 var printedAnswer = regexp.MustCompile(`^ *1\) (?:1\) )*[("]`)
 
@@ -251,7 +250,8 @@ func looksNUL(head []byte) bool {
 	return zeros > bytes.Count(head, []byte{'\n'}) && 2*controls(head) < zeros && 2*bytes.Count(head, []byte{0, 0}) < zeros
 }
 
-// controls returns the number of control characters that do not occur in text.
+// controls counts the control characters in head, other than NUL, line ends,
+// tab and escape.
 func controls(head []byte) (n int) {
 	for _, b := range head {
 		if b < ' ' && b != 0 && b != '\n' && b != '\r' && b != '\t' && b != 0x1B {
@@ -288,17 +288,17 @@ func looksObject(head []byte) bool {
 	return true
 }
 
-// Note describes an input: the detected format, and properties that the input
-// itself contains.
+// Note describes an input: the detected format, and any metadata that
+// the input contains.
 type Note struct {
 	Name       string
 	Format     Format
 	Columns    []string    // for CSV: the meaning of each column
-	Packed     string      // the removed compression, such as "gzip" or "gzip, tar"; "" for none
+	Packed     string      // how the input was packed, such as "gzip" or "gzip, tar"; "" for none
 	Remark     string      // a remark for the user, who may not expect the detected format
 	Lines      int64       // the number of lines, records, commands, keys or slots
 	UnpackBusy float64     // the share of the reading time in which all threads waited for the decompression
-	Dump       rdb.Info    // for RDB, and for AOF that begins with it
+	Dump       rdb.Info    // for RDB, and for an AOF with an RDB preamble
 	Checksum   string      // for RDB: "right", "wrong", "none" or "not verified"
 	DBs        []Database  // for dumps and running servers: the number of keys in each database
 	Nodes      []NodeBytes // for running servers whose keys were all read: the memory of each node

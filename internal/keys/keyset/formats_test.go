@@ -42,7 +42,7 @@ func lz4ed(t testing.TB, data string) string {
 	return packed.String()
 }
 
-// TestRecognised checks that each format is detected by its content, with every
+// TestRecognised checks that each format is detected from its content, with every
 // kind of compression.
 func TestRecognised(t *testing.T) {
 	const command = "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$5\r\nvalue\r\n"
@@ -95,7 +95,7 @@ func TestRecognised(t *testing.T) {
 }
 
 // TestDamaged checks that the readable part of a damaged input is read, and that
-// the error names the place where it ends.
+// the error says where the damage begins.
 func TestDamaged(t *testing.T) {
 	dump := tinyDump(5000)
 	flipped := []byte(dump)
@@ -117,7 +117,7 @@ func TestDamaged(t *testing.T) {
 		{"*2\r\n$1\r\n7\r\n", 1, "1 elements are missing"}, // the array may be an answer to SCAN with its cursor, but the element counts as a key
 		{"[\"a\",\"b\",", 2, "JSON at offset"},
 		{`["a","b"] more`, 2, "JSON at offset 9"},
-		{`["a","b"]{"key":"c"}`, 2, "JSON at offset 9: no list"},
+		{`["a","b"]{"key":"c"}`, 2, "JSON at offset 9: want a list"},
 		{"*2\r\n$1\r\na\r\n", 1, "offset 11: the input ends in the middle of an array: 1 elements are missing"},
 		{"5\nkey_count\n3\ntotal_reads\n", 3, `"total_reads" ends it`},
 		{"5\nkey_count\n3\n20000\nkey_count\n3\n", 3, `"20000" where the number of a slot`},
@@ -131,8 +131,8 @@ func TestDamaged(t *testing.T) {
 	}
 }
 
-// TestPaddedDump reads a file of Dragonfly's SAVE RDB, whose last block is
-// filled up with arbitrary bytes.
+// TestPaddedDump reads a file written by Dragonfly's SAVE RDB, which pads the
+// last block with arbitrary bytes.
 func TestPaddedDump(t *testing.T) {
 	dump := tinyDump(300)
 	padding := strings.Repeat("\x07", rdb.BlockBytes-len(dump)%rdb.BlockBytes)
@@ -143,7 +143,7 @@ func TestPaddedDump(t *testing.T) {
 		}
 		s, err = Read(context.Background(), []string{writeFile(t, "in", dump+padding+strings.Repeat("x", rdb.BlockBytes))}, Options{})
 		if err == nil || !s.Partial {
-			t.Errorf("a block more: partial %v, %v", s.Partial, err)
+			t.Errorf("with an extra block after the padding: partial = %v, error %v; want a partial result and an error", s.Partial, err)
 		}
 	}
 }
@@ -153,10 +153,10 @@ func TestValuesOfCSV(t *testing.T) {
 		"0,hash,a,100,hashtable,5,9,2030-01-01T00:00:00\n0,string,b,10,embstr,1,1,\n0,sortedset,c,50,skiplist,9,1,2020-01-01T00:00:00.5\n",
 		Options{Now: time.Date(2029, 12, 31, 23, 30, 0, 0, time.UTC)})
 	if got := s.Values.Kinds[rdb.Hash][rdb.EncodingHashtable]; got != (Total{1, 100, 5}) {
-		t.Errorf("hash %+v", got)
+		t.Errorf("hash totals = %+v, want 1 key, 100 bytes, 5 elements", got)
 	}
 	if got := s.Values.Kind(rdb.SortedSet); got != (Total{1, 50, 9}) {
-		t.Errorf("zset %+v", got)
+		t.Errorf("zset totals = %+v, want 1 key, 50 bytes, 9 elements", got)
 	}
 	for class, want := range map[TTLClass]uint64{NoTTL: 1, TTLHour: 1, Expired: 1} {
 		if got := s.Values.TTLs[class].Keys; got != want {
@@ -201,8 +201,8 @@ func TestOplogGrows(t *testing.T) {
 	}
 }
 
-// FuzzReadAnything checks that reading ends for every input. All ways of
-// reading must give the same result.
+// FuzzReadAnything checks that Read terminates on every input. One thread
+// and two threads must give the same result.
 func FuzzReadAnything(f *testing.F) {
 	f.Add([]byte(tinyDump(3)))
 	f.Add([]byte("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\nb\r\n"))
@@ -221,7 +221,7 @@ func FuzzReadAnything(f *testing.F) {
 			if first == "" {
 				first = result
 			} else if result != first {
-				t.Fatalf("%s\nwith more threads %s", first, result)
+				t.Fatalf("results differ:\n1 thread:  %s\n2 threads: %s", first, result)
 			}
 		}
 	})
@@ -235,7 +235,7 @@ func TestSummaryOfASnapshot(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := Read(context.Background(), []string{path}, Options{}); err == nil || !strings.Contains(err.Error(), "SAVE RDB") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error that recommends SAVE RDB", err)
 	}
 }
 

@@ -17,8 +17,8 @@ var groupColumns = map[string]bool{
 	"database": true, "db": true, "date": true, "time": true, "timestamp": true,
 }
 
-// checkNotSums returns an error for a table whose rows are sums over keys. The table
-// has patterns in place of keys, or a column with the number of keys.
+// checkNotSums returns an error for a table whose rows are sums over keys.
+// Such a table has patterns in place of keys, or a column of key counts.
 func (c *columns) checkNotSums(head []byte) error {
 	records, patterns, numbers := 0, 0, 0
 	var first []byte

@@ -10,9 +10,9 @@ import (
 	"slotbench/internal/redis/rdb"
 )
 
-// guess finds the columns of a table without a header by the numbers in its
+// guess finds the columns of a table without a header from the numbers in its
 // records. It returns nil if the text is not a table. Keys may contain blanks,
-// semicolons and bars, and may begin with a number. If one of these is the
+// semicolons and pipes, and may begin with a number. If one of these is the
 // separator, guess therefore also checks the rest of the line, to make sure
 // that the number is not a part of the key.
 func (found *recognition) guess(head, separators []byte) (*columns, error) {
@@ -81,8 +81,8 @@ func (c *columns) collapseBlanks(record []byte) []byte {
 // numbers.
 var thousands = regexp.MustCompile(`^ *[0-9]{1,3}(?:(?:[., \x60\'’]|\x{a0}|\x{202f})[0-9]{3})+(?:[.,][0-9]+)? *$`)
 
-// numbersAtEnd counts the numbers at the end of a record, up to two. The result
-// withMissing also counts missing numbers. The first field does not count.
+// numbersAtEnd counts the numbers at the end of a record, up to two. The second
+// result also includes missing values. The first field does not count.
 func numbersAtEnd(fields []field) (numbers, withMissing int) {
 	for i := len(fields) - 1; i > 0 && withMissing < 2; i-- {
 		switch {
@@ -100,13 +100,13 @@ func numbersAtEnd(fields []field) (numbers, withMissing int) {
 
 // guessColumns returns the columns of CSV or TSV without a header, or nil. It
 // also returns the number of records that it has checked. Every record must end
-// in the same number of numbers, some of which may be missing. If there is only
+// in equally many numeric fields, some of which may be missing. If there is only
 // one record, it must end in two numbers.
 func guessColumns(head []byte, separators []byte) (_ *columns, records int) {
 	for _, separator := range separators {
 		c := noColumns(separator)
 		c.padded = separator == ' '
-		numbers, most, full := 0, 2, 0 // most is the number of numbers in each record, including missing ones
+		numbers, most, full := 0, 2, 0 // most is how many numeric fields every record has, including missing ones
 		unfilled := 0                  // the number of records that lack only their last number
 		records = 0
 		for record := range c.records(head) {
@@ -194,12 +194,12 @@ func (c *columns) checkColumnCount(head []byte) error {
 	if records < 2 || fields <= c.count {
 		return nil
 	}
-	return notKeys(fmt.Sprintf("CSV with %d columns, as in %s, of which no header says where the key is: name them in a first line, such as database%[3]ckey%[3]cbytes",
+	return notKeys(fmt.Sprintf("CSV with %d columns, as in %s, and no header that says where the key is: name the columns in a first line, such as database%[3]ckey%[3]cbytes",
 		fields, snippet(first), c.separator))
 }
 
-// sizesFirst returns the columns of a table in which sizes stand before the
-// keys. It returns nil if the text is no such table. Every line must begin with
+// sizesFirst returns the columns of a table in which the sizes precede the
+// keys. It returns nil if head is not such a table. Every line must begin with
 // a number or a missing value.
 func sizesFirst(head []byte, separator byte) *columns {
 	c := noColumns(separator)
@@ -229,10 +229,10 @@ const (
 	smallestSize       = 16
 )
 
-// numbersAreValues reports whether the numbers in a table are values of the keys,
-// and not a part of them. If they are values, the rest of the line is different
-// in each line. numbersAreValues returns an error if the numbers are values but
-// not sizes. loose is set if the keys may contain the separator.
+// numbersAreValues reports whether the numbers in a table describe the keys
+// rather than being part of them. If they do, the lines differ even without
+// their numbers. It returns an error if the numbers describe the keys but are
+// not sizes. The caller sets loose if the keys may contain the separator.
 func (c *columns) numbersAreValues(head []byte, loose bool) (bool, error) {
 	keys := map[string]bool{}
 	var first []byte
@@ -281,7 +281,7 @@ func (c *columns) numbersAreValues(head []byte, loose bool) (bool, error) {
 	case times == records:
 		what = "a time beside each key"
 	case loose && signs == records:
-		return true, notKeys(fmt.Sprintf("keys with a sign and a number after each, as in %s: put a comma in place of the sign", snippet(first)))
+		return true, notKeys(fmt.Sprintf("keys that are each followed by punctuation and a number, as in %s: replace the punctuation with a comma", snippet(first)))
 	case next == records-1 && c.at[bytesColumn] == 0:
 		what = "numbered lines"
 	case small == records && c.at[bytesColumn] == 0:
@@ -293,7 +293,7 @@ func (c *columns) numbersAreValues(head []byte, loose bool) (bool, error) {
 }
 
 // typedTables holds the columns of known tables. They can be detected without a
-// header, because one column contains types. The first two tables are written
+// header, because one column contains Redis types. The first two tables are written
 // by programs that read dumps.
 var typedTables = []string{
 	rdbToolsHeader,

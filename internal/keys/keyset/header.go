@@ -31,7 +31,7 @@ var columnNames = map[string]column{
 // "redis_key", "Total size in bytes" or "cache key".
 var fillerWords = map[string]bool{"redis": true, "valkey": true, "cache": true, "the": true, "in": true, "of": true, "total": true, "estimated": true, "used": true, "full": true}
 
-// byteUnits maps units to their numbers of bytes. A column of bytes may have
+// byteUnits maps each unit to its size in bytes. A size column may have
 // such a unit at the end of its name.
 var byteUnits = map[string]uint64{"kb": 1 << 10, "kib": 1 << 10, "mb": 1 << 20, "mib": 1 << 20, "gb": 1 << 30, "gib": 1 << 30, "tb": 1 << 40, "tib": 1 << 40}
 
@@ -43,7 +43,7 @@ const rdbToolsHeader = "database,type,key,size_in_bytes,encoding,num_elements,le
 const maxTitleLines = 20
 
 // The separators of columns. If a table has no header, the common separators
-// are tried first, since semicolons and bars also occur in keys. Spreadsheets
+// are tried first, since semicolons and pipes also occur in keys. Spreadsheets
 // use semicolons in countries where numbers have a decimal comma.
 var (
 	commonSeparators = []byte{'\t', ','}
@@ -98,7 +98,7 @@ func (found *recognition) table(f Format, head []byte) (err error) {
 	found.csv, found.format = c, CSV
 	c.padded = f == Auto && !c.rows && !c.literal
 	if !utf8.Valid(head[:bytes.LastIndexByte(head, '\n')+1]) {
-		found.remark = "some text is not in UTF-8; its keys are read as the bytes that they are. If a spreadsheet saved it, save it as CSV UTF-8"
+		found.remark = "some text is not in UTF-8; its keys are read as raw bytes. If a spreadsheet saved it, save it as CSV UTF-8"
 	}
 	if c.separator == '\t' {
 		found.format = TSV
@@ -287,8 +287,8 @@ func columnName(text string) string {
 	return strings.Join(strings.Fields(name.String()), "_")
 }
 
-// isName reports whether a text can be the name of a column. It cannot be one
-// if it has punctuation between words, as keys have.
+// isName reports whether text can be a column name. Text with punctuation
+// between its words looks like a key instead.
 func isName(text string) bool { return nameOnly.MatchString(text) }
 
 var nameOnly = regexp.MustCompile(`^["' ]*\pL[\pL\pN _()-]*["' ]*$`)
@@ -401,7 +401,7 @@ var RowColumns = []string{
 }
 
 // areRows reports whether a header has the columns of RowColumns. The separator
-// may be any, since a spreadsheet may have changed it.
+// can vary, since a spreadsheet may have changed it.
 func areRows(header []byte, separator byte) bool {
 	return string(header) == strings.Join(RowColumns, string(separator))
 }

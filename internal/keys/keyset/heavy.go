@@ -14,8 +14,8 @@ import (
 // heavyKeys is the number of keys in a ranking of the heaviest ones.
 const heavyKeys = 256
 
-// loggedCounters is the number of keys of logs for which each reading goroutine
-// has a counter.
+// loggedCounters is how many distinct keys from logs each reading goroutine can
+// count.
 const loggedCounters = 1 << 16
 
 // HeavyKey is a key with its bytes and operations.
@@ -23,7 +23,7 @@ type HeavyKey struct {
 	ID         sketch.ID
 	Tag        sketch.ID // the id of its hash tag; 0 if it has none
 	Text       string
-	Unnamed    bool // the key comes from a part, a file with sums, that does not contain its name
+	Unnamed    bool // the key comes from a part (a file with sums) that omits the key's name
 	Bytes, Ops uint64
 }
 
@@ -45,8 +45,8 @@ func newHeavyKey(text string, bytes, ops uint64) HeavyKey {
 type Heavy struct {
 	ByBytes, ByOps []HeavyKey // ByOps includes the keys of logs
 	unlogged       []HeavyKey // the keys in ByOps that are not from logs
-	// OpsError is the largest number of operations that may be missing in a
-	// count. It is 0 except for logs with very many keys.
+	// OpsError is the most by which a key's operations may be
+	// undercounted. It is 0 except for logs with very many keys.
 	OpsError uint64
 }
 
@@ -70,13 +70,13 @@ func (k *HeavyKey) Load(m Measure) uint64 { return m.Of(1, k.Bytes, k.Ops) }
 type heaviest struct {
 	keys  []HeavyKey
 	by    Measure
-	least uint64 // the weight of the lightest key when the heap is full; 0 before
+	least uint64 // the weight of the lightest key once the heap is full; 0 until then
 }
 
 func (h *heaviest) Len() int      { return len(h.keys) }
 func (h *heaviest) Swap(i, j int) { h.keys[i], h.keys[j] = h.keys[j], h.keys[i] }
 func (h *heaviest) Push(k any)    { h.keys = append(h.keys, k.(HeavyKey)) }
-func (h *heaviest) Pop() any      { panic("keyset: the lightest is replaced, never taken") }
+func (h *heaviest) Pop() any      { panic("keyset: unexpected call of heaviest.Pop") }
 
 // Less orders keys of equal weight by their names, so that the result does not
 // depend on the order of the input.
@@ -113,7 +113,7 @@ func (h *heaviest) add(key []byte, bytes, ops uint64) {
 // weights holds the heaviest keys that one worker has read.
 type weights struct {
 	bytes, ops heaviest
-	logged     *sketch.Frequent // the keys of logs, by operations
+	logged     *sketch.Frequent // operation counts of the keys in logs
 	longOps    uint64           // operations on keys that are too long to be counted one by one
 }
 
@@ -137,7 +137,7 @@ func (w *weights) addLogged(key []byte, times uint64) {
 	w.logged.Add(key, [sketch.Measures]uint64{times})
 }
 
-// Logged holds the keys of logs, by their number of operations.
+// Logged counts the operations on each key that occurs in logs.
 type Logged struct {
 	named   *sketch.Named           // nil if there are no logs
 	tags    map[sketch.ID]sketch.ID // the hash tags of the heaviest keys whose names are unknown
@@ -160,8 +160,7 @@ func (l *Logged) counters() *sketch.Named {
 	return l.named
 }
 
-// Error returns the largest number of operations that may be missing in a
-// count.
+// Error returns the most by which a key's operations may be undercounted.
 func (l *Logged) Error() uint64 {
 	if l.named == nil {
 		return 0
@@ -185,7 +184,7 @@ func (l *Logged) Top(k int) []HeavyKey {
 	return top
 }
 
-// finish ranks the keys of all workers together with those of logs.
+// finish ranks the keys of all workers together with the keys from logs.
 func (h *Heavy) finish(l *Logged) {
 	h.ByBytes = sortHeavy(h.ByBytes, Bytes)
 	h.unlogged = sortHeavy(h.unlogged, Ops)

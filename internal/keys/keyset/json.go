@@ -156,7 +156,7 @@ func looksJSONList(head []byte) bool {
 }
 
 // readJSONList reads JSON lists of keys, or of objects with a key. There may be
-// several lists, for example the answers of several nodes. It reads to the end
+// several lists, for example the replies of several nodes. It reads to the end
 // of the input, because a decompressor reports damage only there.
 func (in *input) readJSONList(ctx context.Context, _ *Options, workers []*worker) error {
 	decoder := json.NewDecoder(in.reader)
@@ -177,7 +177,7 @@ func (in *input) readJSONList(ctx context.Context, _ *Options, workers []*worker
 		case err != nil:
 			return fmt.Errorf("JSON at offset %d: %w", began, err)
 		case token != json.Delim('['):
-			return fmt.Errorf("JSON at offset %d: no list, but %.60q", began, fmt.Sprint(token))
+			return fmt.Errorf("JSON at offset %d: want a list, got %.60q", began, fmt.Sprint(token))
 		}
 		if err := in.jsonValues(ctx, decoder, workers[0], true); err != nil {
 			return err
@@ -185,11 +185,11 @@ func (in *input) readJSONList(ctx context.Context, _ *Options, workers []*worker
 	}
 }
 
-// scannedList matches the beginning of an answer to SCAN: a cursor, followed by
+// scannedList matches the beginning of a SCAN reply: a cursor, followed by
 // a list of keys.
 var scannedList = regexp.MustCompile(`^\s*\[\s*"\d+"\s*,\s*\[`)
 
-// scanAnswer reads the keys in an answer to SCAN.
+// scanAnswer reads the keys in a SCAN reply.
 func (in *input) scanAnswer(decoder *json.Decoder, w *worker) error {
 	for range 2 { // skips the cursor and the opening bracket of the list
 		if _, err := decoder.Token(); err != nil {

@@ -30,7 +30,7 @@ import (
 // The limits of an input. A line that exceeds a limit counts as a bad line.
 // Reading continues after it.
 const (
-	MaxLineBytes = 1 << 20 // the length of a line or a CSV record without its end; plain keys may be longer
+	MaxLineBytes = 1 << 20 // the length of a line or a CSV record without its terminator; plain keys may be longer
 	MaxKeyBytes  = 1 << 29 // the length of a key, as in Redis; keys longer than MaxLineBytes are not held in memory
 	MaxTagBytes  = 256     // the length of a hash tag that is ranked; a longer one still counts for its slot
 	MaxAmount    = 1 << 53 // the bytes or operations of a key
@@ -53,9 +53,9 @@ type Options struct {
 	BadLines    int // the number of bad lines to keep; 0: DefaultBadLines
 	RankTags    Measure
 	Checksums   Checksums
-	Sample      int    // one key in Sample of a running server is measured; 0: DefaultSample
+	Sample      int    // on a running server, one in every Sample keys is measured; 0: DefaultSample
 	ByLength    bool   // if a running server refuses MEMORY USAGE, estimates the sizes of keys from their lengths
-	Ranked      int    // the least number of large and long keys to measure on a running server, in addition to the sample
+	Ranked      int    // the minimum number of large and long keys to measure on a running server, in addition to the sample
 	ClusterMode bool   // dumps come from servers in cluster mode, which need more memory for each key
 	Replication bool   // reads running servers by replication, as a replica does
 	Access      Access // the options for connecting to running servers
@@ -67,7 +67,7 @@ type Options struct {
 	DB           int
 	Filter       *Filter   // nil: all keys
 	Flags        string    // the flags that set Filter and OneDB, as text; all parts must be made with the same ones
-	Now          time.Time // the time from which times to live are calculated, if the input contains no time; zero: now
+	Now          time.Time // the reference timestamp for TTLs, if the input has none; zero: now
 	// Since names slot statistics that are older than those in the inputs.
 	// Only the operations since then are counted.
 	Since []string
@@ -81,9 +81,8 @@ type Options struct {
 	// visited.
 	Visit func() func(*Key)
 	// Survey is like Visit, but does not slow down the reading of long
-	// lists. For such lists, the function gets only a regular sample of the
-	// keys. Key.Count is the number of keys that a key of the sample stands
-	// for.
+	// lists. For such lists, the visitor gets only an evenly spaced sample
+	// of the keys. Key.Count is how many keys each sampled key represents.
 	Survey func() func(*Key)
 	// VisitPart, if not nil, is called with each part: a file with sums,
 	// which has no keys to visit. If VisitPart returns an error, the part
@@ -93,7 +92,7 @@ type Options struct {
 	// Progress, if not nil, counts the bytes that were read from the inputs.
 	Progress *atomic.Int64
 
-	longList              bool   // the inputs are long, so that Survey gets only a sample of plain keys
+	longList              bool   // the inputs are long, so Survey gets only a sample of plain keys
 	chunkBytes, lineBytes int    // smaller in tests
 	keyBytes              uint64 // smaller in tests
 	elementBytes          int    // the largest number of bytes to hold for the collections of an append-only file; 0: aof.MaxElementBytes
@@ -131,7 +130,7 @@ type Summary struct {
 	Ops   uint64 // does not overflow
 
 	// ByteSquares and OpSquares are the sums of the squares of the keys'
-	// bytes and operations. They show how unequal the keys are.
+	// bytes and operations. They show how much the keys vary.
 	ByteSquares, OpSquares float64
 	HasBytes, HasOps       bool // whether an input contains bytes or operations
 	byteSquares, opSquares squares
@@ -175,8 +174,8 @@ type Summary struct {
 	totals []uint64 // the bytes and operations in rows of CSV that may be the sum of all other rows
 }
 
-// Remarks returns sentences on inputs whose detected format the user may not
-// expect. It returns at most the given number of sentences.
+// Remarks returns remarks on inputs whose detected format may surprise the
+// user. The argument limits their number; a last line says if there are more.
 func (s *Summary) Remarks(most int) (remarks []string) {
 	for _, in := range s.Inputs {
 		if in.Remark == "" {

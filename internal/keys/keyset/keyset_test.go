@@ -17,7 +17,7 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// trickyLines returns text with every special case of lines.
+// trickyLines returns lines that cover every special case of the line formats.
 func trickyLines(random *rand.Rand, lines int) string {
 	pieces := []string{"user:", "{", "}", "\"", "\\", "\\x", "0a", "\r", "\x00", ",", "7", "é", "\xff", strings.Repeat("k", 30), " "}
 	var text strings.Builder
@@ -85,7 +85,7 @@ func TestReadEqualsNaive(t *testing.T) {
 	}
 }
 
-// TestReadFiles reads whole files, plain and compressed, by the function Read.
+// TestReadFiles reads whole files, plain and compressed, with Read.
 func TestReadFiles(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	data := trickyLines(random, 5000)
@@ -103,7 +103,7 @@ func TestReadFiles(t *testing.T) {
 			}
 			want.badLines = want.badLines[:min(len(want.badLines), len(s.Bad))]
 			if len(s.Bad) != min(DefaultBadLines, int(s.BadLines)) {
-				t.Fatalf("%d of %d bad lines are kept", len(s.Bad), s.BadLines)
+				t.Fatalf("kept %d of %d bad lines; want all, up to DefaultBadLines", len(s.Bad), s.BadLines)
 			}
 			compare(t, s, want)
 		})
@@ -231,8 +231,8 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// FuzzReadCSVAnyLimit checks that reading ends for every input. The result must
-// be the same for every size of the pieces.
+// FuzzReadCSVAnyLimit checks that Read terminates for every input, chunk size
+// and line limit. The result must not depend on the number of threads.
 func FuzzReadCSVAnyLimit(f *testing.F) {
 	f.Add([]byte("\"open\nkey,5\nmore,7\n\"\"\"\n"), uint8(3), uint8(5))
 	f.Fuzz(func(t *testing.T, data []byte, chunk, limit uint8) {
@@ -251,7 +251,7 @@ func FuzzReadCSVAnyLimit(f *testing.F) {
 				t.Fatalf("3 threads: %d lines, %d keys, bad %v\n1 thread: %d lines, %d keys, bad %v", s.Lines, s.Keys, s.Bad, first.Lines, first.Keys, first.Bad)
 			}
 			if lines := int64(bytes.Count(data, []byte{'\n'})); s.Lines != lines && s.Lines != lines+1 {
-				t.Fatalf("%d lines of %d", s.Lines, lines)
+				t.Fatalf("counted %d lines in an input with %d newlines", s.Lines, lines)
 			}
 		}
 	})
@@ -263,13 +263,13 @@ func TestReadManyInputs(t *testing.T) {
 	missing := filepath.Join(t.TempDir(), "missing")
 	s, err := Read(context.Background(), []string{good, missing, t.TempDir(), sheet, "-"}, Options{Stdin: strings.NewReader("five")})
 	if err == nil || !strings.Contains(err.Error(), missing+": no such file") || !strings.Contains(err.Error(), "a directory") {
-		t.Fatalf("error %v", err)
+		t.Fatalf("got %v, want errors for the missing file and the directory", err)
 	}
 	if s.Keys != 4 || s.Bytes != 3+3+10+4 || s.Ops != 2 || s.BadLines != 2 || !s.Partial {
 		t.Fatalf("%d keys, %d bytes, %d ops, %d bad lines", s.Keys, s.Bytes, s.Ops, s.BadLines)
 	}
 	if s.Bad[0].Input != good || s.Bad[0].Line != 3 || s.Bad[1].Input != sheet || s.Bad[1].Line != 3 || s.Bad[1].Text != `"four,20,x"` {
-		t.Fatalf("bad lines %+v", s.Bad)
+		t.Fatalf("bad lines = %+v, want line 3 of each file", s.Bad)
 	}
 	if _, err := os.Stat(good); err != nil {
 		t.Fatal(err)
@@ -283,12 +283,12 @@ func TestPlainLinesAllocateNothing(t *testing.T) {
 	data := []byte(strings.Repeat("user:1234567890\nitem:{a}:7\n", 1000))
 	w.addLines(data, '\n', false)
 	if n := testing.AllocsPerRun(20, func() { w.addLines(data, '\n', false) }); n != 0 {
-		t.Fatalf("addLines allocates %v times", n)
+		t.Fatalf("addLines allocates %v times, want 0", n)
 	}
 }
 
 // TestPackedSumsDoNotOverflow checks sums that hold two numbers in one word. They must be
-// emptied before one of the numbers overflows.
+// flushed before either number overflows.
 func TestPackedSumsDoNotOverflow(t *testing.T) {
 	o := Options{}
 	o.setDefaults()

@@ -17,7 +17,7 @@ type lineCounter struct {
 	mu    sync.Mutex
 	next  int64 // the first block that is not finished
 	early map[int64]tally
-	line  int64 // the number of lines in all blocks before next
+	line  int64 // the number of lines in all blocks before the first unfinished one
 	bad   []BadLine
 }
 

@@ -77,7 +77,7 @@ func (w *worker) addPlainLines(data []byte, at int, separator byte, literal bool
 	if tags != nil {
 		w.tagLines(data, ends, crcs, tags)
 	}
-	if from < len(data) { // the last line has no end
+	if from < len(data) { // the last line has no separator
 		w.addLine(data[from:], at+from, literal)
 	}
 }
@@ -122,7 +122,7 @@ func (w *worker) isSpecial(line []byte, literal bool) bool {
 		!literal && (line[0] == '"' || line[len(line)-1] == '\r')
 }
 
-// addLine adds a single line. at is its position in the block.
+// addLine adds a single line. The argument at is its offset in the block.
 func (w *worker) addLine(line []byte, at int, literal bool) {
 	number := w.tally.lines
 	w.tally.lines++
@@ -165,7 +165,7 @@ type braces struct {
 	opening, closing [maxBraces + 1]uint32
 	starts, ends     [stretchBytes + 1]uint32
 	marks            [stretchBytes + 1]uint16 // a short hash of each line's tag, as in a gate of tagSums
-	kept             [stretchBytes + 1]uint16 // the numbers of the lines whose tags must be counted
+	kept             [stretchBytes + 1]uint16 // the indexes of the lines whose tags must be counted
 }
 
 // tagsOf finds the hashed part of each line: the text between the first opening
@@ -201,8 +201,8 @@ func (w *worker) tagsOf(data []byte, lines []uint32) *braces {
 }
 
 // tagLines counts the hash tags of lines. It first removes the tags that do not
-// need a counter. The processor can then load the memory of the other counters
-// at the same time.
+// need a counter. The CPU can then prefetch the counters of the remaining tags
+// in parallel.
 func (w *worker) tagLines(data []byte, lines []uint32, crcs []uint16, b *braces) {
 	ends, tagged := b.ends[:len(lines)], 0
 	for i, end := range lines {

@@ -62,8 +62,8 @@ func Topology(ctx context.Context, url string, access Access) (t *slot.Topology,
 }
 
 // isFailingOver reports whether a failover is in progress. It asks each node that
-// looks like a primary without slots. If such a node reports another role, or
-// slots, there is a failover.
+// looks like a primary without slots. If such a node reports that it is a
+// replica or that it owns slots, there is a failover.
 func isFailingOver(ctx context.Context, url string, access Access, t *slot.Topology) bool {
 	options, err := clientOptions(url, access)
 	for i := range t.Nodes {
@@ -139,8 +139,9 @@ func topologyNow(ctx context.Context, url string, access Access) (*slot.Topology
 	return t, nil
 }
 
-// isAccessDenied reports whether an error reply means that the user lacks a right.
-// If not, the server does not support the command.
+// isAccessDenied reports whether an error reply means that the user lacks
+// permission. Any other error reply means that the server does not support the
+// command.
 func isAccessDenied(answer error) bool {
 	text := answer.Error()
 	return strings.HasPrefix(text, "NOPERM") || strings.HasPrefix(text, "WRONGPASS") || strings.Contains(text, "AUTH")
@@ -174,7 +175,7 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options) (workers
 	if o, err = o.pickedDB(url); err != nil {
 		return nil, err
 	}
-	if o.Filter.byValue() { // the filter needs the values of each key, so that every key must be measured
+	if o.Filter.byValue() { // the filter needs the values of each key, so every key must be measured
 		own := *o
 		own.Sample = 1
 		o = &own
@@ -233,7 +234,7 @@ func (w *worker) readNode(ctx context.Context, options *redis.Options) (Note, er
 func isEmpty(t *slot.Topology, node int) bool { return t.Slots(node) == 0 && len(t.Nodes) > 1 }
 
 // eachNode calls a function for all nodes at the same time, with the options for
-// connecting to them. It returns the errors of all.
+// connecting to them. It returns all their errors, joined.
 func eachNode(t *slot.Topology, url string, access Access, call func(node int, options *redis.Options) error) error {
 	options, err := clientOptions(url, access)
 	if err != nil {
@@ -254,7 +255,7 @@ func eachNode(t *slot.Topology, url string, access Access, call func(node int, o
 	return errors.Join(failures...)
 }
 
-// scan reads the keys of a server by SCAN, one database after the other.
+// scan reads the keys of a server with SCAN, one database after the other.
 func (w *worker) scan(ctx context.Context, options *redis.Options, o *Options) (note Note, err error) {
 	own := *options
 	own.DB = 0
@@ -274,8 +275,8 @@ func (w *worker) scan(ctx context.Context, options *redis.Options, o *Options) (
 	return note, err
 }
 
-// scanDB reads the keys of one database, and measures one in o.Sample. If there
-// is a filter, the server itself selects the names and types.
+// scanDB reads the keys of one database, and measures one in every o.Sample
+// keys. Filtering by name and type is left to the server.
 func (w *worker) scanDB(ctx context.Context, options *redis.Options, o *Options) (seen int64, err error) {
 	own := *options
 	own.OnConnect = func(ctx context.Context, conn *redis.Conn) error {
@@ -296,7 +297,7 @@ func (w *worker) scanDB(ctx context.Context, options *redis.Options, o *Options)
 		}
 	}
 	pace := &pace{client: client}
-	memory, _ := client.Info(ctx, "memory").Result() // if the server refuses this, the uses of keys stay unknown
+	memory, _ := client.Info(ctx, "memory").Result() // if the server refuses this, the keys' LFU counters are not read
 	lfu := strings.Contains(memory, "maxmemory_policy:") && strings.Contains(memory, "-lfu")
 	for _, kind := range kinds {
 		s := newScanner(w, client, options.DB, kind)
@@ -319,7 +320,7 @@ func (w *worker) scanDB(ctx context.Context, options *redis.Options, o *Options)
 	return seen, nil
 }
 
-// scanKeys reads the keys of a database by SCAN, and calls a function with each
+// scanKeys reads the keys of a database with SCAN, and calls a function with each
 // group of keys. If match is not empty, the keys must match that pattern. If
 // kind is not None, they must have that type.
 func scanKeys(ctx context.Context, client *redis.Client, match string, kind rdb.Kind, pace *pace, each func([]string) error) error {

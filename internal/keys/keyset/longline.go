@@ -6,7 +6,7 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// longLine holds the properties of a line that is too long for memory. The line
+// longLine holds the properties of a line that is too long to buffer. The line
 // is added in pieces, which are not kept.
 type longLine struct {
 	literal bool   // a carriage return at the end of the line belongs to the key
@@ -16,7 +16,7 @@ type longLine struct {
 	held    bool   // the last byte so far was a carriage return; it belongs to the key only if another byte follows
 
 	tagState tagState
-	tag      []byte // the beginning of the hash tag, with one byte more than a ranked tag may have
+	tag      []byte // the beginning of the hash tag, up to MaxTagBytes+1 bytes
 	tagBytes uint64
 	tagCRC   uint16
 }
@@ -29,7 +29,7 @@ const (
 	beforeTag tagState = iota
 	inTag
 	afterTag
-	noTag // there is nothing between the braces, so that the whole key is hashed
+	noTag // there is nothing between the braces, so the whole key is hashed
 )
 
 // add adds the next piece of the line.

@@ -54,7 +54,7 @@ func TestLongKeyOfRESP(t *testing.T) {
 	text := fmt.Sprintf("*3\r\n$1\r\na\r\n$%d\r\n%s\r\n$5\r\n{tag}\r\n", len(key), key)
 	s := readString(t, text, Options{Format: RESP})
 	if crc := slot.CRC16([]byte("tag")); s.Keys != 3 || s.Bins.Keys[crc] != 2 || s.Bins.Bytes[crc] != uint64(len(key)+5) || s.TaggedKeys != 2 || s.Lines != 3 {
-		t.Errorf("%d keys, %d tagged, %d and %d bytes in the tag's", s.Keys, s.TaggedKeys, s.Bins.Keys[crc], s.Bins.Bytes[crc])
+		t.Errorf("got %d keys, %d tagged; the tag's bin has %d keys and %d bytes", s.Keys, s.TaggedKeys, s.Bins.Keys[crc], s.Bins.Bytes[crc])
 	}
 	for cut, want := range map[int]string{len(text) - 30: "the input ends in the middle", len(text) - 13: "the input ends in the middle"} {
 		_, err := Read(context.Background(), []string{"-"}, Options{Format: RESP, Stdin: strings.NewReader(text[:cut])})
@@ -64,6 +64,6 @@ func TestLongKeyOfRESP(t *testing.T) {
 	}
 	o := Options{Format: RESP, Stdin: strings.NewReader(text), Visit: func() func(*Key) { return func(*Key) {} }}
 	if _, err := Read(context.Background(), []string{"-"}, o); err == nil || !strings.Contains(err.Error(), "longer than 1048576 bytes") {
-		t.Errorf("visited: %v", err)
+		t.Errorf("with Visit set: got %v, want an error that the key is too long", err)
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// mapFile maps the first size bytes of a regular file into memory. The function
-// unmap ends the mapping.
+// mapFile maps the first size bytes of a regular file into memory. Call unmap to
+// remove the mapping.
 func mapFile(file *os.File, size int) (data []byte, unmap func(), err error) {
 	data, err = unix.Mmap(int(file.Fd()), 0, size, unix.PROT_READ, unix.MAP_SHARED)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 )
 
 // The limits for measuring collections. Redis before 8.8 and Valkey measure a
-// collection by visiting its elements, and serve no other client meanwhile. A
-// visit of maxVisitedElements elements takes a few milliseconds.
+// collection by visiting its elements, and serve no other client meanwhile.
+// Visiting maxVisitedElements elements takes a few milliseconds.
 const (
 	maxVisitedElements = 1 << 14 // a longer collection is estimated from this many of its elements
 	errorDivisor       = 4       // one in errorDivisor of these elements is used to estimate the error
@@ -52,11 +52,11 @@ func (k *keyLength) elements() uint64 {
 }
 
 // lengthsOf reads the types and lengths of keys. Keys with similar names mostly
-// have the same type. For such a key, lengthsOf reads the length at once, by
-// the command for that type. It reads the type only for the first key with such
-// a name, and if the reply shows that the type is different.
+// have the same type. For such a key, lengthsOf guesses the type and sends
+// its length command directly. It sends TYPE only for the first such key, and
+// whenever a guess turns out to be wrong.
 func (s *scanner) lengthsOf(ctx context.Context, keys []string) ([]keyLength, error) {
-	const rounds = 4 // a key of another type than expected needs three: length, type, length; one more if the key changes meanwhile
+	const rounds = 4 // a key of an unexpected type needs three: length, type, length; one more if the key changes meanwhile
 	all, open := make([]keyLength, len(keys)), make([]int, len(keys))
 	for i, key := range keys {
 		open[i] = i
@@ -95,7 +95,7 @@ func (k *keyLength) answer(reply *redis.Cmd) bool {
 	if k.kind != rdb.None {
 		k.length, _ = reply.Uint64()
 		if k.length > 0 || !k.guessed {
-			return false // the length is 0 if the key was deleted, or has another type now
+			return false // the length is 0 if the key was deleted, or its type has changed
 		}
 		k.kind, k.guessed = rdb.None, false
 		return true

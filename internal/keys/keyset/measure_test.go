@@ -12,7 +12,7 @@ import (
 )
 
 // TestSizesOfUnevenCollections measures only one key in a hundred, and checks
-// the estimated bytes. It has collections with elements of different sizes,
+// the estimated bytes. The data includes collections with elements of different sizes,
 // keys that are much longer than others with similar names, and keys with large
 // elements.
 func TestSizesOfUnevenCollections(t *testing.T) {
@@ -64,15 +64,15 @@ func TestSizesOfUnevenCollections(t *testing.T) {
 		t.Errorf("%d bytes are %.1f %% off, reported ± %.1f %%, with %d of %d keys measured", s.Bytes, 100*off, 100*reported, s.Measured, len(keys))
 	}
 	if longest := s.Values.Kind(rdb.Hash); longest.Elements < 80_000 {
-		t.Errorf("hashes have %d elements", longest.Elements)
+		t.Errorf("hashes have %d elements, want at least 80000", longest.Elements)
 	}
 	if n := s.Inputs[0].Nodes; len(n) != 1 || math.Abs(float64(n[0].Summed)/float64(n[0].Reported)-1) > 0.2 || n[0].Summed != s.Bytes {
-		t.Errorf("what the server says of its memory: %+v", n)
+		t.Errorf("node memory = %+v; want one node whose summed bytes equal the summary's and are within 20 %% of the reported ones", n)
 	}
 }
 
-// TestLongCollectionsAreEstimated checks that the estimated error is larger if
-// the elements have different sizes.
+// TestLongCollectionsAreEstimated measures a sample of a long hash. The
+// estimate must be within 10 %, and must have a variance unless it is exact.
 func TestLongCollectionsAreEstimated(t *testing.T) {
 	t.Parallel()
 	client, _ := realServer(t)
@@ -88,7 +88,7 @@ func TestLongCollectionsAreEstimated(t *testing.T) {
 	}
 	part, spread, err := measure(ctx, client, []keyLength{{key: "h", kind: rdb.Hash, length: 20000}}, 4096, time.Now())
 	if off := float64(part[0].Bytes) - float64(whole[0].Bytes); err != nil || spread == 0 && off != 0 || math.Abs(off) > 0.1*float64(whole[0].Bytes) {
-		t.Errorf("%d bytes, truly %d, variance %v, %v", part[0].Bytes, whole[0].Bytes, spread, err)
+		t.Errorf("estimated %d bytes, exact size %d, variance %v, error %v", part[0].Bytes, whole[0].Bytes, spread, err)
 	}
 }
 

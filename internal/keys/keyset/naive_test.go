@@ -295,7 +295,7 @@ func compare(t *testing.T, s *Summary, n *naive) {
 		total = account{total.keys + want.keys, total.bytes + want.bytes, total.ops + want.ops}
 	}
 	if got := (account{s.Keys, s.Bytes, s.Ops}); got != total {
-		t.Fatalf("in all %+v, want %+v", got, total)
+		t.Fatalf("totals = %+v, want %+v", got, total)
 	}
 	got := [...]int64{s.Lines, s.BlankLines, s.QuotedLines, s.BadLines, int64(s.LongTags)}
 	want := [...]int64{n.lines, n.blank, n.quoted, n.bad, n.longTag}
@@ -304,7 +304,7 @@ func compare(t *testing.T, s *Summary, n *naive) {
 	}
 	for i, bad := range s.Bad {
 		if at := fmt.Sprintf("%d@%d", bad.Line, bad.Offset); at != n.badLines[i] {
-			t.Fatalf("bad line %d stands at %s, want %s", i, at, n.badLines[i])
+			t.Fatalf("bad line %d is at %s, want %s", i, at, n.badLines[i])
 		}
 	}
 	if s.Tags.Error() != 0 || s.Tags.Len() != len(n.tags) {

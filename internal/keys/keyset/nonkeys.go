@@ -15,7 +15,7 @@ type nonKeyPattern struct {
 	what  string         // describes the lines, and explains how to turn them into keys
 }
 
-// keyPattern matches a key with a * in place of a part.
+// keyPattern matches a key pattern in which * replaces a segment, as in user:*.
 var keyPattern = regexp.MustCompile(`(?:^|[^\pL\pN])\*(?:$|[^\pL\pN])`)
 
 // nonKeyPatterns holds the known kinds of such lines. They are checked in this
@@ -39,19 +39,18 @@ var numberLine = regexp.MustCompile(`^(?:\(integer\) )?\d+$`)
 const maxCheckedLines = 1000
 
 // checkLines returns an error if the lines at the beginning of an input contain
-// something besides keys. If only the first line may not be a key, it returns a
+// something besides keys. If only the first line is doubtful, it returns a
 // remark.
 func checkLines(head []byte) (remark string, err error) {
 	first, length, _ := firstLine(head)
 	if typedCommand.Match(first) {
 		return "", notKeys("a copy of a terminal: remove the command above the keys, and the prompt below them")
 	}
-	// For each pattern, met is the number of lines before the first one that
-	// does not match. some reports whether a line matched the second
-	// condition.
+	// For pattern i, met[i] counts the lines before the first mismatch, and
+	// some[i] records whether one of them also matched the field "some".
 	met, some := make([]int, len(nonKeyPatterns)), make([]bool, len(nonKeyPatterns))
 	lines, numbers, evenNumbers := 0, 0, 0
-	var separators [len(rareSeparators)]int // the number of each separator in a line; 0 if the lines have different numbers
+	var separators [len(rareSeparators)]int // how often each separator occurs per line; 0 if that varies
 	for line := range bytes.Lines(head) {
 		if lines == maxCheckedLines {
 			break

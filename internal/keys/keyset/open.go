@@ -28,8 +28,8 @@ type input struct {
 	stop      atomic.Bool                 // set if a worker has failed, so that the others stop too
 
 	// The following fields are for inputs that one goroutine reads from
-	// beginning to end. If the file is mapped into memory, data is set, and
-	// otherwise reader.
+	// beginning to end. If the file is mapped into memory, in.data is set;
+	// otherwise in.reader is.
 	sequential    func(*input, context.Context, *Options, []*worker) error
 	reader        *bufio.Reader
 	data          []byte
@@ -91,7 +91,7 @@ func eachFile(ctx context.Context, p member, o *Options, read func(member, *unpa
 	return errors.Join(failures...)
 }
 
-// open detects the format of a file by its beginning, and prepares its reading.
+// open detects the format of a file from its beginning and prepares to read it.
 func open(p member, file *unpack.File, o *Options) (*input, error) {
 	in := &input{separator: '\n', note: Note{Name: p.name, Packed: file.Packed}, log: p.log, close: func() {}}
 	format, text, onDisk, skip := o.Format, file.Reader, file.OnDisk, 0
@@ -159,7 +159,7 @@ func (in *input) setUp(file *os.File, skip int, o *Options) {
 	}
 	info, err := file.Stat()
 	if err != nil || info.Size() == 0 || info.Size() > math.MaxInt || f == RDB && o.verifies(info.Size()) {
-		return // read the file as a stream; files in /proc have the size 0 but contain data
+		return // read the file as a stream; files in /proc have size 0 but contain data
 	}
 	if f == RDB {
 		data, unmap, err := mapFile(file, int(info.Size()))
@@ -173,11 +173,10 @@ func (in *input) setUp(file *os.File, skip int, o *Options) {
 			chunk: o.chunkBytes, limit: o.lineBytes + len("\r\n"),
 		}
 	}
-	o.Progress.Add(-min(info.Size(), sniffBytes)) // the bytes for detecting the format have counted already, and are read again
+	o.Progress.Add(-min(info.Size(), sniffBytes)) // the bytes used to detect the format were already counted and will be read again
 }
 
-// fence begins the line before and the line after a block of text in Markdown
-// or in a chat.
+// fence opens and closes a code block in Markdown or in a chat message.
 const fence = "```"
 
 // unfenced removes the fence around a text. It returns a reader of the text

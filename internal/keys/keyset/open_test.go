@@ -71,7 +71,7 @@ func TestEndlessLine(t *testing.T) {
 	s := read(length - 1)
 	if s.Keys != 2 || s.BadLines != 1 || s.Bad[0].Line != 2 || s.Bad[0].Offset != 2 ||
 		!strings.Contains(s.Bad[0].Reason, "longer than 33554431 bytes") || len(s.Bad[0].Text) > 2*snippetBytes {
-		t.Fatalf("%+v", s.Bad)
+		t.Fatalf("bad lines = %+v, want only line 2, reported as too long", s.Bad)
 	}
 	if used := after.TotalAlloc - before.TotalAlloc; used > length/2 {
 		t.Fatalf("%d bytes were allocated for a line of %d", used, length)
@@ -86,7 +86,7 @@ func (xs) Read(p []byte) (int, error) {
 
 var manyXs = strings.Repeat("x", 1<<16)
 
-// TestTagsAreBounded gives every key another hash tag. The memory must not
+// TestTagsAreBounded gives the keys many different hash tags. The memory must not
 // exceed that of the sketch, which counts the heaviest tags.
 func TestTagsAreBounded(t *testing.T) {
 	var data strings.Builder
@@ -104,7 +104,7 @@ func TestTagsAreBounded(t *testing.T) {
 		t.Fatalf("%d tags, %d tagged keys, %d long tags", s.Tags.Len(), s.TaggedKeys, s.LongTags)
 	}
 	if top[0].Text != "hot" || top[0].Keys > 100_000 || top[0].Keys+s.Tags.Error() < 100_000 {
-		t.Fatalf("%+v, error %d", top[0], s.Tags.Error())
+		t.Fatalf("top tag = %+v with error bound %d, want the tag hot with 100000 keys", top[0], s.Tags.Error())
 	}
 }
 
@@ -115,11 +115,11 @@ func TestRankTags(t *testing.T) {
 	for m, want := range map[Measure]string{Keys: "a", Bytes: "b", Ops: "a"} {
 		top := readString(t, data, Options{RankTags: m}).Tags.Top(5)
 		if len(top) != 2 || top[0].Text != want {
-			t.Fatalf("by %s: %+v", m, top)
+			t.Fatalf("ranked by %s: wrong top tags: %+v", m, top)
 		}
 		for _, tag := range top {
 			if tag.Text == "a" && tag != (Tag{tagID([]byte("a")), "a", 2, 10, 101}) || tag.Text == "b" && tag != (Tag{tagID([]byte("b")), "b", 1, 500, 2}) {
-				t.Fatalf("by %s: %+v", m, tag)
+				t.Fatalf("ranked by %s: wrong sums for a tag: %+v", m, tag)
 			}
 		}
 	}
@@ -150,11 +150,11 @@ func TestFileShrinksWhileRead(t *testing.T) {
 	}
 	err = newWorker(&o).readBlocks(context.Background(), in, &lineCounter{}, o.Progress)
 	if err == nil || !strings.Contains(err.Error(), "shrank") {
-		t.Fatalf("error %v", err)
+		t.Fatalf("got %v, want an error that the file shrank", err)
 	}
 }
 
-// TestCancelKeepsWhatWasRead ends ctx during reading. The summary must hold the
+// TestCancelKeepsWhatWasRead cancels ctx during reading. The summary must hold the
 // lines that were read before. These must be complete lines from the beginning
 // of the input.
 func TestCancelKeepsWhatWasRead(t *testing.T) {
@@ -169,7 +169,7 @@ func TestCancelKeepsWhatWasRead(t *testing.T) {
 	})
 	s, err := Read(ctx, []string{"-", "never opened"}, Options{Stdin: stdin, chunkBytes: 1 << 16})
 	if !errors.Is(err, context.Canceled) || strings.Contains(err.Error(), "never") || !s.Partial {
-		t.Fatalf("error %v", err)
+		t.Fatalf("got %v, want context.Canceled and a partial result", err)
 	}
 	if s.Keys != 2 || s.Lines != 2 {
 		t.Fatalf("%d keys, %d lines", s.Keys, s.Lines)
@@ -177,7 +177,7 @@ func TestCancelKeepsWhatWasRead(t *testing.T) {
 	ctx2, cancel2 := context.WithCancelCause(context.Background())
 	cancel2(cause)
 	if _, err := Read(ctx2, []string{"x"}, Options{}); !errors.Is(err, cause) {
-		t.Fatalf("error %v", err)
+		t.Fatalf("got %v, want the context's cause", err)
 	}
 }
 
@@ -186,13 +186,13 @@ type readerFunc func(p []byte) (int, error)
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
 func TestReadersThatFail(t *testing.T) {
-	broken := errors.New("the cable is out")
+	broken := errors.New("simulated read error")
 	s, err := Read(context.Background(), []string{"-"}, Options{Stdin: io.MultiReader(strings.NewReader("a\nb\nhal"), readerFunc(func([]byte) (int, error) { return 0, broken }))})
 	if !errors.Is(err, broken) || s.Keys != 2 {
 		t.Fatalf("%d keys, error %v", s.Keys, err)
 	}
 	if _, err = Read(context.Background(), []string{"-"}, Options{}); err == nil {
-		t.Fatal("no standard input is no failure")
+		t.Fatal("Read succeeded although Stdin is nil; want an error")
 	}
 	first := true
 	idle := readerFunc(func(p []byte) (int, error) {
@@ -203,7 +203,7 @@ func TestReadersThatFail(t *testing.T) {
 		return 0, nil
 	})
 	if _, err = Read(context.Background(), []string{"-"}, Options{Stdin: idle}); !errors.Is(err, io.ErrNoProgress) {
-		t.Fatalf("error %v", err)
+		t.Fatalf("got %v, want io.ErrNoProgress", err)
 	}
 }
 
@@ -228,7 +228,7 @@ func TestParseNames(t *testing.T) {
 		}
 	}
 	if _, err := ParseFormat("live"); err == nil {
-		t.Error("live is accepted")
+		t.Error(`ParseFormat("live") succeeded; want an error`)
 	}
 	for _, m := range []Measure{Keys, Bytes, Ops} {
 		if got, err := ParseMeasure(m.String()); err != nil || got != m {
@@ -236,6 +236,6 @@ func TestParseNames(t *testing.T) {
 		}
 	}
 	if _, err := ParseMeasure("heat"); err == nil {
-		t.Error("heat is accepted")
+		t.Error(`ParseMeasure("heat") succeeded; want an error`)
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// OpenTimeout is the longest time for reading the open slots of a primary.
+// OpenTimeout is the timeout for reading a primary's open slots.
 const OpenTimeout = 5 * time.Second
 
 // OpenSlots returns the open slots of a cluster: those that are being migrated
@@ -74,7 +74,7 @@ func openOn(ctx context.Context, options *redis.Options) (open []clustermap.Open
 }
 
 // isDragonfly reports whether a server identifies itself as Dragonfly. If the
-// user may not run INFO, it returns false, which assumes a Redis with ACLs.
+// user may not run INFO, it assumes Redis with ACLs and returns false.
 func isDragonfly(ctx context.Context, client *redis.Client) bool {
 	about, err := client.Info(ctx, "server").Result()
 	return err == nil && strings.Contains(about, "dragonfly_version")
@@ -103,7 +103,7 @@ func copiedSlots(ctx context.Context, options *redis.Options, t *slot.Topology, 
 // keys, an error, and ranges of slots such as "[0, 9], [20, 20]".
 func dragonflyMigration(fields []any, self string) ([]clustermap.Open, error) {
 	if len(fields) < 6 {
-		return nil, fmt.Errorf("DFLYCLUSTER SLOT-MIGRATION-STATUS: %v: want way, peer, state, keys, error, ranges", fields)
+		return nil, fmt.Errorf("DFLYCLUSTER SLOT-MIGRATION-STATUS: %v: want direction, peer, state, keys, error, ranges", fields)
 	}
 	from, to := self, fmt.Sprint(fields[1])
 	if fmt.Sprint(fields[0]) == "in" {

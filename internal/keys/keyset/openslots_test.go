@@ -29,17 +29,17 @@ func TestOpenSlotsAsksEveryPrimary(t *testing.T) {
 	}
 	a, b := topology.Nodes[0], topology.Nodes[1]
 	conns[0].Text("cluster", "meet", b.Host, strconv.Itoa(b.Port))
-	for !strings.Contains(conns[1].Text("cluster", "nodes"), a.ID) { // ends in any case, since connections of package peer have a time limit
+	for !strings.Contains(conns[1].Text("cluster", "nodes"), a.ID) { // cannot loop forever, since a peer.Conn has a deadline
 		continue
 	}
 	conns[1].Text("cluster", "setslot", "30", "importing", a.ID)
 	open, dragonfly, err := OpenSlots(context.Background(), "redis://"+a.Addr(), Access{}, topology)
 	if want := []clustermap.Open{{Slot: 30, From: a.ID, To: b.ID}}; err != nil || dragonfly || !slices.Equal(open, want) {
-		t.Errorf("%v, %v, %v; want %v", open, dragonfly, err, want)
+		t.Errorf("OpenSlots returned %v, %v, %v; want %v", open, dragonfly, err, want)
 	}
 	topology.Nodes = append(topology.Nodes, slot.Node{ID: "gone", Host: "127.0.0.1", Port: 1})
 	if open, _, err = OpenSlots(context.Background(), "redis://"+a.Addr(), Access{}, topology); len(open) != 1 || err == nil || !strings.Contains(err.Error(), "127.0.0.1:1: ") {
-		t.Errorf("with a node that is not there: %v, %v", open, err)
+		t.Errorf("with an unreachable node: got %v, %v; want one slot and an error that names the node", open, err)
 	}
 }
 
@@ -50,18 +50,18 @@ func TestDragonflyMigration(t *testing.T) {
 	for _, o := range open {
 		slots = append(slots, o.Slot)
 		if o.From != "node-7501" || o.To != "node-7502" {
-			t.Errorf("%+v", o)
+			t.Errorf("got %+v, want a migration from node-7501 to node-7502", o)
 		}
 	}
 	if err != nil || !slices.Equal(slots, []slot.Slot{0, 1, 20}) {
-		t.Errorf("%v, %v", slots, err)
+		t.Errorf("got slots %v, %v; want 0, 1 and 20", slots, err)
 	}
 	if open, err = dragonflyMigration([]any{"in", "node-7501", "SYNC", int64(1), "0", "[5, 5]"}, "node-7502"); err != nil || len(open) != 1 || open[0].From != "node-7501" {
-		t.Errorf("%v, %v", open, err)
+		t.Errorf("got %v, %v; want one slot from node-7501", open, err)
 	}
 	for _, fields := range [][]any{nil, {"out", "x", "SYNC", int64(1), "0", "[5, 99999]"}} {
 		if _, err := dragonflyMigration(fields, "a"); err == nil {
-			t.Errorf("%v is accepted", fields)
+			t.Errorf("the invalid report %v was accepted; want an error", fields)
 		}
 	}
 }
@@ -76,7 +76,7 @@ func TestIsEmptyPrimary(t *testing.T) {
 		"a h:1@2 myself,master - 0 0 1 connected 7 [5-<-b]\n": false,
 	} {
 		if got := isEmptyPrimary(other + own); got != want {
-			t.Errorf("%s: %v", own, got)
+			t.Errorf("isEmptyPrimary(%q) = %v, want the opposite", own, got)
 		}
 	}
 }

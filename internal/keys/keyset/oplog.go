@@ -17,13 +17,13 @@ import (
 const MaxTracked = 5 << 20
 
 // oplog stores which keys a log of operations has named. It needs 16 bytes per
-// key, since it stores only a hash of 64 bits. Two keys with the same hash
-// count as one. In a million logs with a million keys each, this happens to
-// about two keys.
+// key, since it stores only a 64-bit hash. Two keys with the same hash count as
+// one. With a million keys, the chance of any collision is below one in ten
+// million.
 type oplog struct {
 	seed    maphash.Seed
 	tracked atomic.Int64
-	sized   atomic.Bool // the log contains bytes
+	sized   atomic.Bool // the log contains sizes
 	shards  [oplogShards]oplogShard
 
 	// keys holds the keys with their values. It is used for a log that
@@ -46,7 +46,7 @@ type oplogShard struct {
 // tracked is a key that the log has named.
 type tracked struct {
 	hash  uint64
-	state uint64 // four numbers with their sizes in bits: crc 16 | kind 4 | present 1 | bytes 43
+	state uint64 // four bit fields, with their widths: crc 16 | kind 4 | present 1 | bytes 43
 }
 
 const (
@@ -203,8 +203,8 @@ func (w *worker) addAccess(op *operation, first bool) {
 	}
 }
 
-// addCommand adds the keys of a command. times is the number of times that the
-// command was executed. addCommand reports whether the command is known.
+// addCommand adds the keys of a command. The argument times says how often
+// the command was executed. addCommand reports whether the command is known.
 func (w *worker) addCommand(args [][]byte, db int, times uint64) bool {
 	c := keyspec.Find(args)
 	if c == nil {

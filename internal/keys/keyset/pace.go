@@ -17,7 +17,7 @@ const (
 	busyRest   = 3    // after each group of keys, a busy server rests this many times as long as the group took
 	busyOps    = 1000 // a server is busy if other clients send at least this many commands per second
 	checkEvery = 2 * time.Second
-	countFor   = 20 * time.Millisecond  // the time for which the commands of other clients are counted
+	countFor   = 20 * time.Millisecond  // how long to count the commands of other clients
 	maxRest    = 200 * time.Millisecond // the longest rest
 )
 
@@ -36,8 +36,8 @@ func (p *pace) keys() int64 {
 	return idleKeys
 }
 
-// checkLoad checks from time to time whether the server has other clients. It sends
-// no commands while it counts theirs.
+// checkLoad checks from time to time whether other clients keep the server
+// busy. It sends no commands while it counts theirs.
 func (p *pace) checkLoad(ctx context.Context) error {
 	if time.Since(p.checked) < checkEvery {
 		return nil
@@ -63,8 +63,8 @@ func (p *pace) commands(ctx context.Context) int64 {
 	return n
 }
 
-// rest pauses the reading of a busy server. worked is the time that our last
-// commands took.
+// rest pauses the reading of a busy server. The argument worked is how long
+// our last commands took.
 func (p *pace) rest(ctx context.Context, worked time.Duration) error {
 	if !p.busy {
 		return nil
@@ -72,7 +72,7 @@ func (p *pace) rest(ctx context.Context, worked time.Duration) error {
 	return wait(ctx, min(busyRest*worked, maxRest))
 }
 
-// wait returns after the given time, or with an error when ctx ends.
+// wait returns after the given duration, or with an error when ctx ends.
 func wait(ctx context.Context, duration time.Duration) error {
 	select {
 	case <-time.After(duration):

@@ -49,7 +49,7 @@ func TestPace(t *testing.T) {
 				t.Fatal(err)
 			}
 			if rested := time.Since(began); rested != test.rests || p.keys() != test.keys {
-				t.Errorf("%d commands of others: %d keys at once, %s of rest", test.others, p.keys(), rested)
+				t.Errorf("with %d commands per second from other clients: got %d keys per request and a pause of %s", test.others, p.keys(), rested)
 			}
 		})
 	}

@@ -25,11 +25,11 @@ func TestSquaresAreExact(t *testing.T) {
 		down.addSquare(numbers[len(numbers)-1-i])
 	}
 	if up != down || up.high == 0 {
-		t.Errorf("%v and %v", up, down)
+		t.Errorf("the two orders give %v and %v; want equal sums of more than 64 bits", up, down)
 	}
 	var alike squares
 	if alike.addEqual(10*MaxAmount, 10); alike.float() != 10*float64(MaxAmount)*float64(MaxAmount) {
-		t.Errorf("%v: %g", alike, alike.float())
+		t.Errorf("addEqual gives %v (%g), want 10 times the square of MaxAmount", alike, alike.float())
 	}
 }
 
@@ -50,7 +50,7 @@ func TestPartMadeWithoutTopology(t *testing.T) {
 		for cluster, want := range map[bool]bool{false: false, true: differs} {
 			remarks := readString(t, file.String(), Options{ClusterMode: cluster}).Remarks(5)
 			if remarked := strings.Contains(strings.Join(remarks, ""), "was made without --topology"); remarked != want {
-				t.Errorf("%s, cluster %v: %q", server, cluster, remarks)
+				t.Errorf("server %s, cluster %v: wrong remarks: %q", server, cluster, remarks)
 			}
 		}
 	}
@@ -96,8 +96,8 @@ func FuzzPart(f *testing.F) {
 	})
 }
 
-// maxPartBytes is the largest size of the sums of a billion keys in a part. A
-// part may have 2 MB; the rest is for the templates.
+// maxPartBytes is the space that the sums of a billion keys may take in a part.
+// A part may take 2 MB; the rest is for the templates.
 const maxPartBytes = 1_100_000
 
 // TestPartOfABillionKeysIsSmall makes the sums of a billion keys, with more hash

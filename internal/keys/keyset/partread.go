@@ -32,7 +32,7 @@ func (o *Options) recipe(live bool) partfile.Recipe {
 }
 
 // checkRecipe returns an error if a part does not fit the other inputs, because
-// it was made with other options. It also returns an error if the part does not
+// it was made with different options. It also returns an error if the part does not
 // fit the flags.
 func (p *parts) checkRecipe(name string, r partfile.Recipe, o *Options) error {
 	made := func(flags string) string {
@@ -131,9 +131,9 @@ func (s *Summary) addPart(in *input, o *Options) error {
 	return nil
 }
 
-// remarkCluster adds a remark if the sizes in a part are those for another kind
-// of server. Keys take more memory in a cluster than outside. The argument
-// cluster reports whether the present report is for a cluster.
+// remarkCluster adds a remark if a part's sizes were computed for a standalone
+// server but are needed for a cluster, or vice versa. Keys take more memory in
+// a cluster. The argument cluster is true if the current report is for one.
 func remarkCluster(part string, notes []Note, cluster bool) {
 	for i := range notes {
 		if notes[i].Dump.Version == 0 || !notes[i].Dump.LinksSlots() {

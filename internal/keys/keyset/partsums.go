@@ -11,8 +11,8 @@ import (
 	"slotbench/internal/redis/rdb"
 )
 
-// The largest numbers of entries in a part. If a keyset has at most this number
-// of hash tags and of keys in logs, the sums are exact.
+// The limits on the entries in a part. The sums are exact as long as the hash
+// tags and the keys from logs stay within these limits.
 const (
 	partTags  = 1 << 15
 	partKeys  = 1 << 14 // the largest number of keys in logs
@@ -37,7 +37,7 @@ type partSums struct {
 
 	HasBytes    bool             `json:"bytes_told,omitempty"`
 	HasOps      bool             `json:"ops_told,omitempty"`
-	ByteSquares partfile.Numbers `json:"byte_squares"` // a number of 128 bits: the upper and the lower 64 bits
+	ByteSquares partfile.Numbers `json:"byte_squares"` // a 128-bit number: the upper 64 bits, then the lower
 	OpSquares   partfile.Numbers `json:"op_squares"`
 
 	Counters
@@ -99,7 +99,7 @@ type partHeavy struct {
 	Ops   uint64         `json:"ops,omitempty"`
 }
 
-// partLogged holds the keys in logs, by their number of operations.
+// partLogged holds the operation counts of the keys that occur in logs.
 type partLogged struct {
 	sketch.Listing
 	Unnamed partfile.List[partHeavy] `json:"unnamed,omitempty"` // the heaviest keys without names, with the ids of their hash tags

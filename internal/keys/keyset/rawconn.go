@@ -19,8 +19,8 @@ import (
 	"slotbench/internal/redis/resp"
 )
 
-// forkTimeout is the longest wait until a server begins to send its dump. The
-// server sends line ends while it prepares the dump.
+// forkTimeout is how long to wait for data during replication. The server
+// sends newlines as keepalives while it prepares the dump.
 const forkTimeout = 2 * time.Minute
 
 // replicate connects to a server as a replica, and reads the dump that the
@@ -112,7 +112,7 @@ func (r *rawConn) sync() error {
 	answer, err := r.ask("PSYNC", "?", "-1")
 	for err == nil && !strings.HasPrefix(answer, "$") {
 		if strings.Contains(answer, "unknown command") {
-			return fmt.Errorf("PSYNC: %s: this server sends its keys to no replica of Redis's kind: read it without --replication, or read a file of SAVE RDB", answer[1:])
+			return fmt.Errorf("PSYNC: %s: this server does not support Redis replication: read it without --replication, or read a file written by SAVE RDB", answer[1:])
 		}
 		if strings.HasPrefix(answer, "-") {
 			return fmt.Errorf("PSYNC: %s", answer[1:])
@@ -134,12 +134,12 @@ func dial(ctx context.Context, options *redis.Options) (net.Conn, error) {
 	return dialer.DialContext(ctx, "tcp", options.Addr)
 }
 
-// maxMonitorBytes is the largest number of bytes that WriteMonitor writes.
+// maxMonitorBytes limits how much WriteMonitor reads from each primary.
 const maxMonitorBytes = 256 << 20
 
-// WriteMonitor records the commands that the primaries of a cluster execute for
-// some time. It writes them as lines of MONITOR. It ends early when ctx ends,
-// or after maxMonitorBytes.
+// WriteMonitor records the commands that a cluster's primaries execute during
+// the given duration, and writes them in MONITOR's format. It stops early when
+// ctx ends, and reads at most maxMonitorBytes from each primary.
 func WriteMonitor(ctx context.Context, url string, access Access, duration time.Duration, w io.Writer) error {
 	t, err := Topology(ctx, url, access)
 	if err != nil {
@@ -159,8 +159,8 @@ func WriteMonitor(ctx context.Context, url string, access Access, duration time.
 	})
 }
 
-// monitorNode sends MONITOR to one server, and passes each line of the reply to
-// write.
+// monitorNode sends MONITOR to one server, and calls write with each line of
+// the reply.
 func monitorNode(ctx context.Context, options *redis.Options, duration time.Duration, write func([]byte) error) error {
 	conn, err := dial(ctx, options)
 	if err != nil {

@@ -27,8 +27,8 @@ const (
 	ChecksumNever
 )
 
-// affordableBytes is the largest file whose checksum a single thread verifies
-// by default. That takes half a second.
+// affordableBytes is the size of the largest file whose checksum a single
+// thread verifies by default. Verifying such a file takes half a second.
 const affordableBytes = 1 << 30
 
 // verifies reports whether the checksum of a file with the given size is
@@ -50,7 +50,7 @@ type dump struct {
 	verify   bool // the checksum is verified
 	queue    *batchQueue
 	keys     int64
-	now      int64 // the time from which times to live are calculated, in Unix milliseconds
+	now      int64 // the reference timestamp for TTLs, in Unix milliseconds
 	reported int64 // the offset at which the progress was last reported
 	released int
 	db       int   // the database of the current keys
@@ -128,8 +128,8 @@ func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 	}
 }
 
-// endDB records the number of keys of the current database. next is the number
-// of the database that follows.
+// endDB records the number of keys of the current database. The argument next
+// is the index of the following database.
 func (d *dump) endDB(next int) {
 	if d.inDB > 0 {
 		d.in.note.addDB(d.db, d.inDB)
@@ -164,7 +164,7 @@ func (d *dump) trailer() error {
 		d.in.note.Checksum = "right"
 	default:
 		d.in.note.Checksum = "wrong"
-		return fmt.Errorf("RDB at offset %d: the checksum is wrong: the file is damaged, and so may be what was read", end-8)
+		return fmt.Errorf("RDB at offset %d: the checksum is wrong: the file is damaged, so the keys read from it may be wrong", end-8)
 	}
 	if d.in.dataMayFollow {
 		return nil

@@ -42,35 +42,35 @@ func TestSavedByHand(t *testing.T) {
 		{"empty rows, no header", "user:1,100\nuser:2,90000\n,\n,\n", CSV, sized},
 		{"floats", "key,bytes\nuser:1,100.0\nuser:2,9E+04\n", CSV, sized},
 		{"floats with commas", "key;bytes\nuser:1;100,00\nuser:2;9,0E+04\n", CSV, sized},
-		{"a header by meaning", "redis_key,size\nuser:1,100\nuser:2,90000\n", CSV, sized},
-		{"another", "Cache key,Hits,Total size in bytes\nuser:1,,100\nuser:2,,90000\n", CSV, sized},
-		{"the column that is left", "item,size_bytes\nuser:1,100\nuser:2,90000\n", CSV, sized},
-		{"camels", "keyName,sizeInBytes\nuser:1,100\nuser:2,90000\n", CSV, sized},
+		{"synonyms in the header", "redis_key,size\nuser:1,100\nuser:2,90000\n", CSV, sized},
+		{"filler words in the header", "Cache key,Hits,Total size in bytes\nuser:1,,100\nuser:2,,90000\n", CSV, sized},
+		{"the only unknown column is the key", "item,size_bytes\nuser:1,100\nuser:2,90000\n", CSV, sized},
+		{"camel-case header", "keyName,sizeInBytes\nuser:1,100\nuser:2,90000\n", CSV, sized},
 		{"kilobytes", "key,Size (KB)\nuser:1,0.5\nuser:2,2\n", CSV, []wantedKey{{"user:1", 512, 0}, {"user:2", 2048, 0}}},
 		{"an empty first column", ",key,bytes\n,user:1,100\n,user:2,90000\n", CSV, sized},
 		{"UTF-16", inUTF16("key\tbytes\r\nuser:1\t100\r\nuser:2\t90000\r\n"), TSV, sized},
 		{"carriage returns alone", "key,bytes\ruser:1,100\ruser:2,90000\r", CSV, sized},
 		{"lines in UTF-16", inUTF16("user:1\r\nuser:2\r\n"), Lines, plain},
-		{"a password's warning", "Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe.\nuser:1\nuser:2\n", Lines, plain},
+		{"redis-cli's password warning", "Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe.\nuser:1\nuser:2\n", Lines, plain},
 		{"a log after the warning", "Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe.\nOK\n" + monitor, Monitor, logged},
 		{"a log with a title", "recorded on Monday\n" + monitor, Monitor, logged},
 		{"a trace with a header", "timestamp,anonymized key,key size,value size,client id,operation,TTL\n0,user:1,6,10,4,get,0\n1,user:1,6,10,4,get,0\n2,user:2,6,10,4,get,0\n", Twitter, []wantedKey{{"user:1", 16, 2}, {"user:2", 16, 1}}},
-		{"commands as typed", "SET user:1 100\r\n# remark\r\n\r\nset user:2 \"a b\"\r\nPING\r\nEXPIRE user:1 60\r\n", Inline, []wantedKey{{"user:1", 14, 2}, {"user:2", 9, 1}}},
+		{"inline commands", "SET user:1 100\r\n# remark\r\n\r\nset user:2 \"a b\"\r\nPING\r\nEXPIRE user:1 60\r\n", Inline, []wantedKey{{"user:1", 14, 2}, {"user:2", 9, 1}}},
 		{"redis-cli --csv", `"user:1","user:2"` + "\n", Answers, plain},
 		{"redis-cli --csv scan", `"0","user:1","user:2"` + "\n", Answers, plain},
 		{"SCAN on a terminal", "1) \"17\"\n2) 1) \"user:1\"\n   2) \"user:2\"\n", Numbered, plain},
 		{"SCAN after a prompt", "127.0.0.1:6379> scan 0\r\n1) \"17\"\r\n2) 1) \"user:1\"\r\n   2) \"user:2\"\r\n127.0.0.1:6379> exit\r\n", Numbered, plain},
 		{"a log after its command", "$ redis-cli monitor\nOK\n" + monitor, Monitor, logged},
 		{"a set in RESP3", "1~ \"user:1\"\n2~ \"user:2\"\n", Numbered, plain},
-		{"a table from a page", "```csv\nkey,bytes\nuser:1,100\n  \nuser:2,90000\n```\n", CSV, sized},
+		{"a table in a Markdown fence", "```csv\nkey,bytes\nuser:1,100\n  \nuser:2,90000\n```\n", CSV, sized},
 		{"keys with commas and quotes", `"a,b","c\",\"d"`, Answers, []wantedKey{{"a,b", 3, 0}, {`c","d`, 5, 0}}},
 		{"uniq -c", "      2 user:1\n     17 user:2\n", Counted, []wantedKey{{"user:1", 6, 2}, {"user:2", 6, 17}}},
 		{"BSD's uniq -c", "   2 user:1\n  17 user:2\n", Counted, []wantedKey{{"user:1", 6, 2}, {"user:2", 6, 17}}},
-		{"keys of Java", "\xac\xed\x00\x05t\x00\x01a\n\xac\xed\x00\x05t\x00\x01b\n", Lines, []wantedKey{{"\xac\xed\x00\x05t\x00\x01a", 8, 0}, {"\xac\xed\x00\x05t\x00\x01b", 8, 0}}},
+		{"Java-serialized keys", "\xac\xed\x00\x05t\x00\x01a\n\xac\xed\x00\x05t\x00\x01b\n", Lines, []wantedKey{{"\xac\xed\x00\x05t\x00\x01a", 8, 0}, {"\xac\xed\x00\x05t\x00\x01b", 8, 0}}},
 		{"SCAN as JSON", `["0",["user:1","user:2"]]` + "\n", JSONList, plain},
 		{"objects as jq prints them", "{\n  \"key\": \"user:1\",\n  \"bytes\": 100\n}\n{\n  \"key\": \"user:2\",\n  \"bytes\": 90000\n}\n", JSONList, sized},
-		{"objects with other names", `[{"name": "user:1", "memory": 100}, {"name": "user:2", "memory": 90000}]`, JSONList, sized},
-		{"lines with other names", "{\"key\":\"user:1\",\"memory_usage\":100}\n{\"key\":\"user:2\",\"memory_usage\":90000}\n", JSON, sized},
+		{"objects with synonyms as field names", `[{"name": "user:1", "memory": 100}, {"name": "user:2", "memory": 90000}]`, JSONList, sized},
+		{"JSON lines with synonyms as field names", "{\"key\":\"user:1\",\"memory_usage\":100}\n{\"key\":\"user:2\",\"memory_usage\":90000}\n", JSON, sized},
 		{"a session on a terminal", "127.0.0.1:6379> keys *\n1) \"user:1\"\n2) \"user:2\"\n(1.23s)\n127.0.0.1:6379[1]> \n", Numbered, plain},
 		{"kubectl logs", "[pod/a-0/redis] OK\n" + strings.ReplaceAll(monitor, "170", "[pod/a-0/redis] 170"), Monitor, logged},
 		{"kubectl logs --timestamps", strings.ReplaceAll(monitor, "170", "2024-01-02T03:04:05.6Z 170"), Monitor, logged},
@@ -79,7 +79,7 @@ func TestSavedByHand(t *testing.T) {
 		{"redis-rdb-tools without its header", "0,string,user:1,100,embstr,5,5,\n0,hash,user:2,90000,hashtable,900,50,\n", CSV, sized},
 		{"sizes with units", "key,size\nuser:1,100B\nuser:2,87.890625 KB\n", CSV, sized},
 		{"a size is missing", "user:1,100\nuser:2,\nuser:3,90000\n", CSV, []wantedKey{{"user:1", 100, 0}, {"user:2", 0, 0}, {"user:3", 90000, 0}}},
-		{"a size and its comma are missing", "user:1 100\nuser:2\nuser:3 (nil)\nuser:4 5\n", CSV, []wantedKey{{"user:1", 100, 0}, {"user:2", 0, 0}, {"user:3", 0, 0}, {"user:4", 5, 0}}},
+		{"a size and its separator are missing", "user:1 100\nuser:2\nuser:3 (nil)\nuser:4 5\n", CSV, []wantedKey{{"user:1", 100, 0}, {"user:2", 0, 0}, {"user:3", 0, 0}, {"user:4", 5, 0}}},
 		{"blanks after commas", "type, key, bytes\nstring, user:1, 100\nhash, \"user:2\" , 90000\n", CSV, sized},
 		{"keys and sizes", "user:1 100\nuser:2 90000\n", CSV, sized},
 		{"keys and sizes, aligned", "KEY       SIZE\nuser:1     100\nuser:2   90000\n", CSV, sized},
@@ -88,26 +88,26 @@ func TestSavedByHand(t *testing.T) {
 		{"a row of units", "key,type,bytes,ttl\n,,-,-\nuser:1,hash,100,-1\nuser:2,hash,90000,-1\n", CSV, sized},
 		{"sizes and keys", "100 user:1\n90000 user:2\n", CSV, sized},
 		{"sizes and keys, aligned", "       100 user:1\n     90000 user:2\n", CSV, sized},
-		{"sizes and keys between commas", "100,user:1\n90000,user:2\n", CSV, sized},
-		{"sizes after bars", "user:1|100\nuser:2|90000\n", CSV, sized},
+		{"sizes and keys, comma-separated", "100,user:1\n90000,user:2\n", CSV, sized},
+		{"sizes after pipes", "user:1|100\nuser:2|90000\n", CSV, sized},
 		{"sizes after semicolons", "user:1;100\nuser:2;90000\n", CSV, sized},
-		{"numbers of the keys' own", "user 1\nuser 2\nuser 3\n", Lines, []wantedKey{{"user 1", 6, 0}, {"user 2", 6, 0}, {"user 3", 6, 0}}},
-		{"numbers of the keys' own after bars", "user|1\nuser|2\n", Lines, []wantedKey{{"user|1", 6, 0}, {"user|2", 6, 0}}},
+		{"keys that end in a blank and a number", "user 1\nuser 2\nuser 3\n", Lines, []wantedKey{{"user 1", 6, 0}, {"user 2", 6, 0}, {"user 3", 6, 0}}},
+		{"keys that end in a pipe and a number", "user|1\nuser|2\n", Lines, []wantedKey{{"user|1", 6, 0}, {"user|2", 6, 0}}},
 		{"backslashes in quotes", "\"A\\Model:1\"\n\"A\\base:2\"\n", CSV, []wantedKey{{`A\Model:1`, 9, 0}, {`A\base:2`, 8, 0}}},
 		{"redis-cli's backslashes", "\"A\\\\Model:1\"\n\"A\\\\base:2\"\n", Lines, []wantedKey{{`A\Model:1`, 9, 0}, {`A\base:2`, 8, 0}}},
 		{"blanks at line ends", "user:1   \nuser:2   \n", CSV, plain},
 		{"blanks at line ends after quotes", "\"user:1\"   \n\"user:2\"   \n", Lines, plain},
-		{"blanks at the ends of an answer", "1) \"user:1\"   \n2) \"user:2\"   \n", Numbered, plain},
+		{"trailing blanks in a numbered reply", "1) \"user:1\"   \n2) \"user:2\"   \n", Numbered, plain},
 		{"rdb-cli", "database,type,key,size_in_bytes,encoding,num_elements,len_largest_element,expiry\n0,hash,\"user:1\",\"100 B\",ziplist,1,\"10 B\",\"\"\n0,list,\"user:2\",\"87.890625kB\",quicklist,20,\"80 B\",\"2027-04-02 16:00:00.000\"\n", CSV, sized},
 		{"an unknown size in JSON", `[{"key":"user:1","bytes":100},{"key":"user:2","bytes":"90000 B"},{"key":"user:3","bytes":"n/a"},{"key":"user:4","bytes":null}]`, JSONList, []wantedKey{{"user:1", 100, 0}, {"user:2", 90000, 0}, {"user:3", 0, 0}, {"user:4", 0, 0}}},
-		{"JSON from a page", "```json\n[{\"key\":\"user:1\",\"bytes\":100},{\"key\":\"user:2\",\"bytes\":90000}]\n```\nDone.\n", JSONList, sized},
-		{"keys from a page", "```\nuser:1\nuser:2\n```\n", Lines, plain},
+		{"JSON in a Markdown fence", "```json\n[{\"key\":\"user:1\",\"bytes\":100},{\"key\":\"user:2\",\"bytes\":90000}]\n```\nDone.\n", JSONList, sized},
+		{"keys in a Markdown fence", "```\nuser:1\nuser:2\n```\n", Lines, plain},
 		{"keys with tags", "{user:1}:a\n{\"b\"}\n", Lines, []wantedKey{{"{user:1}:a", 10, 0}, {`{"b"}`, 5, 0}}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := readString(t, test.data, Options{})
 			if s.BadLines > 0 && test.name != "a log with a title" {
-				t.Errorf("bad lines %+v", s.Bad)
+				t.Errorf("unexpected bad lines: %+v", s.Bad)
 			}
 			if got := s.Inputs[0]; got.Format != test.format || got.Format == Lines && got.Remark != "" {
 				t.Errorf("read as %s, remark %q; want %s", got.Format, got.Remark, test.format)
@@ -204,7 +204,7 @@ func TestFindings(t *testing.T) {
 }
 
 // TestMissingSizeOrExpiry reads keys whose size or expiry is missing or unreadable. The
-// keys must count, and the note must mention the fault.
+// keys must count, and the summary must report the problem.
 func TestMissingSizeOrExpiry(t *testing.T) {
 	s := readString(t, "key,bytes,expiry\na,1,31.12.2030\nb,n/a,never\nc,,2030-12-31\n", Options{})
 	if s.Keys != 3 || s.Bytes != 1 || s.BadLines != 0 || s.Unsized != 2 || s.Undated != 1 || !strings.Contains(s.UndatedText, "31.12.2030") {
@@ -226,7 +226,7 @@ func TestSlotTable(t *testing.T) {
 	}
 	_, err := Read(context.Background(), []string{"-"}, Options{Stdin: strings.NewReader("slot,keys\n0,3\n16384,4\n")})
 	if err == nil || !strings.Contains(err.Error(), `line 3: "16384,4": want the number of a slot`) {
-		t.Errorf("a slot that does not exist: %v", err)
+		t.Errorf("with slot 16384: got %v, want an error for line 3", err)
 	}
 }
 
@@ -241,7 +241,7 @@ func TestForeignTexts(t *testing.T) {
 		trace = binary.LittleEndian.AppendUint64(trace, ^uint64(0))
 	}
 	for data, want := range map[string]string{
-		"1) (integer) 5\n2) (nil)\n":                                                     "no list of keys",
+		"1) (integer) 5\n2) (nil)\n":                                                     "not a list of keys",
 		"type,bytes,ops\nhash,5,6\n":                                                     "names no column that is the key",
 		"database,prefix,size,size_readable,key_count\n0,user:,5,5B,2\n":                 "names no column that is the key",
 		"<?xml version=\"1.0\"?>\n<Error><Code>AccessDenied</Code></Error>\n":            "AccessDenied",
@@ -277,7 +277,7 @@ func TestForeignTexts(t *testing.T) {
 		"0,user:1,100\n0,user:2,200\n":                                                   "CSV with 3 columns",
 		"user:1,a\nuser:2,b\n":                                                           "a table with 2 columns",
 		"hash user:1 100\nstring user:2 200\nkey user:3 300\n":                           "CSV with 3 columns",
-		"user:1: 100\nuser:2: 200\n":                                                     "in place of the sign",
+		"user:1: 100\nuser:2: 200\n":                                                     "replace the punctuation",
 		"user:1=100\nuser:2=200\n":                                                       "in place of =",
 		"user:1 100 bytes\nuser:2 200 bytes\n":                                           "no blank within the size",
 		"user:1\n(integer) 100\nuser:2\n(integer) 200\n":                                 "paste -d, - -",
@@ -307,7 +307,7 @@ func TestTailOfLog(t *testing.T) {
 	s := readString(t, "ytes\":10}\n{\"key\":\"user:1\",\"bytes\":100.0}\n{\"key\":\"user:2\",\"bytes\":90000}\n", Options{})
 	expect(t, s, []wantedKey{{"user:1", 100, 0}, {"user:2", 90000, 0}})
 	if s.BadLines != 1 || s.Bad[0].Line != 1 {
-		t.Errorf("bad lines %+v", s.Bad)
+		t.Errorf("bad lines = %+v, want only line 1", s.Bad)
 	}
 }
 
