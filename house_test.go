@@ -18,36 +18,37 @@ import (
 
 const module = "slotbench/"
 
-// arrow is an import of one package of this module by another. Both names omit
-// the module's name.
+// arrow is an edge in the module's import graph. Both paths omit the module
+// prefix.
 type arrow struct{ from, to string }
 
 // forbidden returns the reason why an import is forbidden, or "".
 //
 // A program in cmd may import anything except the packages of another program.
-// Packages in scripts may import anything. workloads, targets, results and
-// server do not import each other; code that they share is in internal, which
-// imports only internal. Within server, only server/node connects the parts.
+// Packages in scripts may import anything. The trees workloads, targets, results
+// and server must not import each other. Their shared code lives in internal,
+// which imports nothing from the other trees. Within server, only server/node
+// connects the parts.
 func forbidden(a arrow) string {
-	from, to := room(a.from), room(a.to)
+	from, to := topDir(a.from), topDir(a.to)
 	switch {
 	case from == "scripts":
 		return ""
 	case from == "cmd":
 		if to == "cmd" && program(a.from) != program(a.to) {
-			return "a program imports no package of another"
+			return "a program must not import another program's packages"
 		}
 		return ""
 	case to == "cmd" || to == "scripts":
-		return "nothing imports a command"
+		return "library code must not import cmd or scripts"
 	case from == "internal" && to != "internal":
-		return "internal imports only internal"
+		return "packages in internal may import only from internal"
 	case from != "internal" && to != "internal" && from != to:
 		return from + " and " + to + " share code only through internal"
 	case from == "server":
 		return forbiddenInServer(a)
 	case a.from == "results" && a.to != "internal" && strings.HasPrefix(a.to, "results/"):
-		return "the record does not know its readers"
+		return "results must not import its own subpackages"
 	}
 	return ""
 }
@@ -56,7 +57,7 @@ func forbidden(a arrow) string {
 // forbidden, or "". The parts that make decisions import no part that carries them
 // out. Only server/node may import all parts.
 func forbiddenInServer(a arrow) string {
-	if room(a.to) == "internal" || a.from == "server/node" {
+	if topDir(a.to) == "internal" || a.from == "server/node" {
 		return ""
 	}
 	may := map[string][]string{
@@ -90,14 +91,14 @@ func forbiddenInServer(a arrow) string {
 	return fmt.Sprintf("%s may import %v and internal", a.from, targets)
 }
 
-// program returns the folder of a program in cmd that a package belongs to.
+// program returns the name of the program in cmd that contains the package.
 func program(path string) string {
 	parts := strings.SplitN(path, "/", 3)
 	return parts[1]
 }
 
-// room returns the first folder of a package's path.
-func room(path string) string {
+// topDir returns the first element of a package's path.
+func topDir(path string) string {
 	first, _, _ := strings.Cut(path, "/")
 	return first
 }
@@ -112,7 +113,7 @@ func TestImportArrows(t *testing.T) {
 	}
 }
 
-// TestForbiddenArrows checks that forbidden finds wrong imports.
+// TestForbiddenArrows checks that forbidden rejects imports that break the rules.
 func TestForbiddenArrows(t *testing.T) {
 	for _, a := range []arrow{
 		{"internal/redis/slot", "server/store"},
@@ -126,7 +127,7 @@ func TestForbiddenArrows(t *testing.T) {
 		{"cmd/analyze", "cmd/loadgen/engine"},
 	} {
 		if forbidden(a) == "" {
-			t.Errorf("%s may import %s, but must not", a.from, a.to)
+			t.Errorf("import from %s to %s was allowed; want it forbidden", a.from, a.to)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// TestCompilesForMacOS checks the types of every package with the files for
+// TestCompilesForMacOS type-checks every package as it would be built for
 // macOS. A build would find the same errors but take ten times as long.
 func TestCompilesForMacOS(t *testing.T) {
 	t.Parallel()
@@ -39,17 +39,17 @@ func TestCompilesForMacOS(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(all) < 50 {
-		t.Errorf("%d packages were found", len(all))
+		t.Errorf("found %d packages, want at least 50", len(all))
 	}
 	for _, p := range all {
-		for _, fault := range p.Errors {
-			t.Errorf("%v", fault)
+		for _, err := range p.Errors {
+			t.Errorf("%v", err)
 		}
 	}
 }
 
-// dropBodies removes the statements of a file's functions, so that their types
-// are not checked.
+// dropBodies removes all function bodies from file, so that they are not
+// type-checked.
 func dropBodies(file *ast.File) {
 	for _, declaration := range file.Decls {
 		if function, ok := declaration.(*ast.FuncDecl); ok {
@@ -58,9 +58,9 @@ func dropBodies(file *ast.File) {
 	}
 }
 
-// readAllFolders reads every folder of the module. go test then runs the tests
-// again after a file has changed, instead of printing a cached result. It would
-// not notice files that only the go command reads.
+// readAllFolders reads every folder of the module, so that a change to any file
+// invalidates the cached test result. The test cache does not track files that
+// only a subprocess, such as go list, reads.
 func readAllFolders(t *testing.T) {
 	t.Helper()
 	err := filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {

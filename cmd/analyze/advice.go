@@ -14,7 +14,7 @@ import (
 	"slotbench/internal/text/human"
 )
 
-// advice recommends a change of some keys.
+// advice is a recommendation to change some keys.
 type advice struct {
 	Name  string  `json:"name"` // a key, a kind of keys or a hash tag
 	Share float64 `json:"share"`
@@ -22,7 +22,7 @@ type advice struct {
 }
 
 // The report gives at most maxAdvice pieces of advice. The other constants are
-// the smallest shares of all bytes or operations for which it gives advice.
+// the smallest shares of all bytes or operations that trigger advice.
 const (
 	maxAdvice          = 3
 	neverExpiringShare = 0.005 // keys that never expire, although most other keys of their kind expire
@@ -36,18 +36,18 @@ const (
 )
 
 // A group of strings gets advice if it has at least smallKeys strings, and if
-// their mean size is at most smallBytes. The size includes the name, which then
-// takes most of the bytes.
+// their mean size is at most smallBytes. The size includes the key's name, which
+// accounts for most of the bytes of such a small string.
 const (
 	smallBytes = 96
 	smallKeys  = 10_000
 )
 
-// longNameBytes is the mean length of names from which the report advises
-// shorter names.
+// longNameBytes is the mean name length at or above which the report
+// recommends shorter names.
 const longNameBytes = 48
 
-// temporaryWords holds words which suggest that a key with such a name should expire.
+// temporaryWords lists words that, in a key's name, suggest the key should expire.
 var temporaryWords = []string{"sess", "cache", "tmp", "temp", "lock", "token", "otp", "rate", "limit", "nonce", "verif", "attempt", "fail", "heartbeat"}
 
 // advise sets r.Advice to the recommendations that affect the largest shares of
@@ -72,8 +72,8 @@ func (r *report) advise(s *keyset.Summary) {
 	r.Advice = r.Advice[:min(len(r.Advice), maxAdvice)]
 }
 
-// suggest adds advice. share is the part of all bytes or operations that the
-// change would affect.
+// suggest adds advice. The share is the fraction of all bytes or operations that
+// the change would affect.
 func (r *report) suggest(name string, share float64, format string, args ...any) {
 	r.Advice = append(r.Advice, advice{name, share, fmt.Sprintf(format, args...)})
 }
@@ -127,18 +127,18 @@ func (r *report) adviseSmallStrings(nodes []*kindNode) {
 	}
 }
 
-// adviseKeys gives advice on heavy keys. least is the smallest share of all
-// bytes or operations that makes a key heavy.
-func (r *report) adviseKeys(s *keyset.Summary, by keyset.Measure, least float64) {
+// adviseKeys gives advice on heavy keys. A key is heavy if its share of all
+// bytes or operations reaches minShare.
+func (r *report) adviseKeys(s *keyset.Summary, by keyset.Measure, minShare float64) {
 	keys, all := s.Heavy.By(by), by.Of(s.Keys, s.Bytes, s.Ops)
-	if len(keys) == 0 || shareOf(keys[0].Load(by), all) < max(least, heavyKeyFactor/float64(max(r.Keys, 1))) {
+	if len(keys) == 0 || shareOf(keys[0].Load(by), all) < max(minShare, heavyKeyFactor/float64(max(r.Keys, 1))) {
 		return
 	}
 	first := &keys[0]
 	name := keyName(first)
 	heavy, sum := 0, uint64(0)
 	for i := range keys {
-		if shareOf(keys[i].Load(by), all) < least {
+		if shareOf(keys[i].Load(by), all) < minShare {
 			break
 		}
 		heavy, sum = heavy+1, sum+keys[i].Load(by)
@@ -154,8 +154,7 @@ func (r *report) adviseKeys(s *keyset.Summary, by keyset.Measure, least float64)
 	r.suggest(name, shareOf(sum, all), "%s.", text)
 }
 
-// largestPart returns the part of the fullest node's excess load with the
-// largest effect.
+// largestPart returns the largest component of the fullest node's excess load.
 func (a *attributionReport) largestPart() (most rebalance.LoadPart) {
 	for _, p := range a.Parts {
 		if p.Mean > most.Mean {
@@ -192,8 +191,7 @@ func (a *attributionReport) mainCause(keys uint64) string {
 	return "chance"
 }
 
-// With fewer than fewKeys keys, hashing cannot spread them evenly over the
-// nodes.
+// Hashing cannot spread fewer than fewKeys keys evenly over the nodes.
 const fewKeys = 1000
 
 // nextSteps returns up to two commands that show more than the report.

@@ -15,7 +15,7 @@ import (
 	"testing"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the golden files anew; commit only a difference that you can explain")
+var rewrite = flag.Bool("rewrite", false, "regenerate the golden files; commit only a difference that you can explain")
 
 // analyze runs the command line with the given standard input.
 func analyze(t *testing.T, stdin string, args ...string) (code int, stdout, stderr string) {
@@ -70,7 +70,7 @@ func TestGolden(t *testing.T) {
 			if strings.HasSuffix(test.name, ".json") {
 				equalJSON(t, decode(t, stdout), decode(t, string(want)), "")
 			} else if stdout != string(want) {
-				t.Fatalf("differs from %s:\n%s", golden, stdout)
+				t.Fatalf("output differs from %s:\n%s", golden, stdout)
 			}
 		})
 	}
@@ -118,7 +118,7 @@ func equalJSON(t *testing.T, got, want any, path string) {
 }
 
 // TestCSVAddsUp checks that all rows of the CSV have the same length, and that
-// the counts of the slots add up to those of the nodes.
+// the key counts per slot and per node both add up to the total.
 func TestCSVAddsUp(t *testing.T) {
 	_, stdout, _ := analyze(t, "", "keys", "testdata/shop.csv", "--format", "csv", "--slots", "2048,32768")
 	rows, err := csv.NewReader(strings.NewReader(stdout)).ReadAll()
@@ -137,10 +137,10 @@ func TestCSVAddsUp(t *testing.T) {
 		rowsOf[kind]++
 	}
 	if sums["total"] != 401 || sums["node"] != 401 || sums["slot2048"] != 401 || sums["slot32768"] != 401 {
-		t.Fatalf("keys %v", sums)
+		t.Fatalf("keys by row kind = %v, want 401 each for total, node, slot2048 and slot32768", sums)
 	}
 	if rowsOf["slot2048"] != 2048 || rowsOf["slot32768"] != 32768 || rowsOf["node"] != 3 {
-		t.Fatalf("rows %v", rowsOf)
+		t.Fatalf("rows by kind = %v, want one per slot and one for each of 3 nodes", rowsOf)
 	}
 }
 
@@ -162,7 +162,7 @@ func TestUsage(t *testing.T) {
 		}
 		for _, want := range test.want {
 			if !strings.Contains(stderr, want) {
-				t.Errorf("%v: %q does not say %q", test.args, stderr, want)
+				t.Errorf("%v: stderr %q does not contain %q", test.args, stderr, want)
 			}
 		}
 	}
@@ -222,8 +222,8 @@ func TestInterrupt(t *testing.T) {
 		var out, messages bytes.Buffer
 		done := make(chan int)
 		go func() { done <- execute([]string{"keys", "-", "--format", format}, read, &out, &messages) }()
-		// This is more than a pipe can hold. Once it is written, analyze has
-		// begun to read, and handles signals.
+		// This is more than a pipe can hold. Once the write returns, analyze
+		// has started reading, so its signal handler is installed.
 		if _, err := write.WriteString(strings.Repeat("key:1\n", 100_000)); err != nil {
 			t.Fatal(err)
 		}
@@ -237,13 +237,13 @@ func TestInterrupt(t *testing.T) {
 		read.Close()
 		if format == "table" {
 			if !strings.HasPrefix(out.String(), "PARTIAL") {
-				t.Fatalf("%q", out.String())
+				t.Fatalf("output = %q, want the prefix PARTIAL", out.String())
 			}
 			continue
 		}
 		report := decode(t, out.String()).(map[string]any)
 		if keys := report["keys"].(float64); report["partial"] != true || keys < 1 || keys > 100_000 {
-			t.Fatalf("partial %v, %v keys", report["partial"], keys)
+			t.Fatalf("partial = %v with %v keys, want true with 1 to 100000 keys", report["partial"], keys)
 		}
 	}
 }

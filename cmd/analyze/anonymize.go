@@ -83,7 +83,7 @@ func newAnonymize(p *program) *cobra.Command {
 	return cmd
 }
 
-// maxSecretBytes is the largest number of bytes to read from a secret's file.
+// maxSecretBytes limits how much of the secret file is read.
 const maxSecretBytes = 1 << 16
 
 func (o *anonymizeOptions) validate(f *faults) {
@@ -161,7 +161,7 @@ func hasKind(k *keyset.Key) bool { return k.HasKind }
 var ttlSeconds = [keyset.TTLClasses]int{-1, 0, 60, 3600, 86400, 7 * 86400, 30 * 86400, 365 * 86400}
 
 // mustQuote reports whether a key needs quotes, because the line would
-// otherwise be read back as another key.
+// otherwise be read back as a different key.
 func mustQuote(key []byte) bool {
 	return len(key) == 0 || key[0] == '"' || key[len(key)-1] == '\r' || bytes.IndexByte(key, '\n') >= 0
 }
@@ -187,22 +187,22 @@ func (d *anonymizingWriter) printLeaks(w io.Writer) {
 	say("Each piece of the hashed part keeps its CRC16, from which likely names can be guessed (see analyze anonymize --help).")
 }
 
-// Several goroutines replace keys, one batch of keys at a time. These are the
-// size of a batch, and the number of batches that may wait for each goroutine.
+// Several workers anonymize keys, each one batch at a time. These constants
+// limit the size of a batch and the number of batches queued per worker.
 const (
 	batchKeys        = 1024
 	batchBytes       = 64 << 10
 	batchesPerWorker = 4
 )
 
-// anonymizingWriter replaces the text of keys in parallel, and writes them in their
-// order.
+// anonymizingWriter replaces the text of keys in parallel, and writes the keys
+// in input order.
 type anonymizingWriter struct {
 	secret, output string
 	cancel         context.CancelCauseFunc
 	columns        []column  // nil if the output is lines
-	current        *keyBatch // the batch to which add adds keys
-	err            error     // the first error of add
+	current        *keyBatch // the batch being filled
+	err            error     // the first error that the add method encountered
 
 	work, order chan *keyBatch
 	workers     sync.WaitGroup
@@ -211,7 +211,7 @@ type anonymizingWriter struct {
 	leaks       template.Leaks
 }
 
-// keyBatch holds a group of keys. The field out holds the keys that replace them.
+// keyBatch holds a group of keys and, in its out field, their anonymized form.
 type keyBatch struct {
 	text []byte
 	ends []int
@@ -295,7 +295,7 @@ func (d *anonymizingWriter) close() error {
 	return cmp.Or(d.err, <-d.written)
 }
 
-// replace replaces the keys of batches.
+// replace is the worker loop. It anonymizes each batch received from d.work.
 func (d *anonymizingWriter) replace() {
 	anonymizer := template.NewAnonymizer(d.secret)
 	var key []byte
@@ -326,8 +326,8 @@ func (d *anonymizingWriter) replace() {
 	d.leaks.Join(&anonymizer.Leaks)
 }
 
-// write writes the batches in their order. After an error, it discards the
-// remaining batches, so that add and replace never wait for it.
+// write writes the batches in input order. After an error, it discards the
+// remaining batches, so that d.add and d.replace do not block.
 func (d *anonymizingWriter) write(w io.Writer) (err error) {
 	for b := range d.order {
 		<-b.done

@@ -9,7 +9,7 @@ import (
 )
 
 // TestAnonymize checks that the output has the same histograms of keys, bytes
-// and operations as the original, and contains none of its words.
+// and operations as the original, and none of the original's words.
 func TestAnonymize(t *testing.T) {
 	var text strings.Builder
 	text.WriteString("key,bytes,ops,type,ttl\n")
@@ -28,14 +28,14 @@ func TestAnonymize(t *testing.T) {
 		}
 	}
 	if !reflect.DeepEqual(reports[0].BySlots, reports[1].BySlots) || !reflect.DeepEqual(reports[0].Values.Types, reports[1].Values.Types) {
-		t.Error("the replaced keys are in other slots, or have other types")
+		t.Error("the anonymized keys differ from the originals in their slots or types")
 	}
 	if code, _, stderr := analyze(t, "1339518083.107412 [0 127.0.0.1:60866] \"get\" \"x\"\n", "anonymize", "-"); code != exitFailed || !strings.Contains(stderr, "log of operations") {
-		t.Errorf("a log: exit %d, %s", code, stderr)
+		t.Errorf("MONITOR log as input: exit %d, stderr %s; want it rejected", code, stderr)
 	}
 }
 
-// TestAnonymizeLines checks that keys which contain line ends stay whole.
+// TestAnonymizeLines checks that keys containing newlines are not split.
 func TestAnonymizeLines(t *testing.T) {
 	code, stdout, stderr := analyze(t, "\"somewhat\\nlonger\"\nplainkeys\n", "anonymize", "-", "--secret", "s")
 	lines := strings.Split(strings.TrimSpace(stdout), "\n")

@@ -20,9 +20,8 @@ import (
 type attributionReport struct {
 	By string `json:"by"`
 	rebalance.Attribution
-	// Keys, Tags and Templates name the keys, hash tags and templates that
-	// put the most load on the node, beyond the node's fair share of their
-	// load.
+	// Keys, Tags and Templates list the contributors whose load on this
+	// node most exceeds the node's fair share of that load.
 	Keys      []contributor `json:"keys,omitempty"`
 	Tags      []contributor `json:"tags,omitempty"`
 	Templates []contributor `json:"templates,omitempty"`
@@ -30,11 +29,11 @@ type attributionReport struct {
 	// one exactly. The report then treats the load of the lighter ones as
 	// random variation.
 	Floors       bool `json:"floors,omitempty"`
-	beyondChance bool // the excess is above the band of random hashing
+	beyondChance bool // the excess is larger than random hashing would explain
 }
 
-// isNotable reports whether the fullest node has an excess that the report
-// explains.
+// isNotable reports whether the fullest node is far enough above the mean for
+// the report to explain why.
 func (a *attributionReport) isNotable() bool {
 	return a.beyondChance || a.MaxOverMean-1 > notableExcess
 }
@@ -43,7 +42,7 @@ func (a *attributionReport) isNotable() bool {
 type contributor struct {
 	Name     string  `json:"name"`
 	Load     uint64  `json:"load"`    // on the node
-	Mean     float64 `json:"of_mean"` // the excess over the fair share, as a part of the mean node's load
+	Mean     float64 `json:"of_mean"` // the excess over the fair share, as a fraction of the mean node's load
 	SlotBits int     `json:"slot_bits,omitempty"`
 	node     int     // for keys and hash tags: the node that holds them
 }
@@ -64,8 +63,8 @@ const (
 	obviousDivisor = 20
 )
 
-// maxContributors is the largest number of keys, of hash tags and of templates that
-// the report names.
+// maxContributors limits each of the report's lists of keys, hash tags and
+// templates.
 const maxContributors = 5
 
 // If the fullest node is above the mean by at least notableExcess, the report
@@ -94,8 +93,8 @@ type nodeLoads struct {
 }
 
 // assign attributes the load of a key or hash tag to a cause. It returns the node
-// that holds the key or tag, and the attributed load. That is less than load if
-// other causes already explain the rest of the node's load.
+// that holds the key or tag, and the attributed load. The attributed load is
+// capped at the part of the node's load that other causes do not yet explain.
 func (n *nodeLoads) assign(crc uint16, load uint64, cause []uint64) (node int, taken uint64) {
 	node = n.topology.Owner(slot.DefaultCount.FromCRC(crc))
 	if node == slot.NoOwner {
@@ -107,8 +106,8 @@ func (n *nodeLoads) assign(crc uint16, load uint64, cause []uint64) (node int, t
 	return node, taken
 }
 
-// attributionOf explains the load of the fullest node by one measure. owned
-// holds the number of slots of each node.
+// attributionOf explains the load of the fullest node by one measure.
+// Node i owns owned[i] slots.
 func attributionOf(s *keyset.Summary, m keyset.Measure, n *nodeLoads, owned []int, mined []*template.Template) attributionReport {
 	total := lists.Sum(n.loads)
 	r := attributionReport{By: m.String(), Floors: s.Tags.Error() > 0 || m == keyset.Ops && s.Heavy.OpsError > 0}
@@ -158,8 +157,8 @@ func attributionOf(s *keyset.Summary, m keyset.Measure, n *nodeLoads, owned []in
 type heavyLoads struct {
 	causes     []rebalance.Cause
 	keys, tags []contributor
-	// heavySum and heavySquares are the sums of the heavy keys' loads and of
-	// their squares.
+	// heavySum and heavySquares are the sum and the sum of squares of the
+	// heavy keys' loads.
 	heavySum, heavySquares float64
 }
 
@@ -210,14 +209,14 @@ func keyName(k *keyset.HeavyKey) string {
 	return printable(k.Text)
 }
 
-// unnamedLabel returns a text that replaces the name of a key or hash tag, if the
-// input does not contain the name.
+// unnamedLabel returns a placeholder for a key or hash tag whose name is not in
+// the input.
 func unnamedLabel(id sketch.ID) string {
 	return fmt.Sprintf("(no name, slot %d)", slot.DefaultCount.FromCRC(id.CRC()))
 }
 
-// heaviestFirst returns at most maxContributors of the entries. These have the
-// largest excess over their fair share, and the largest comes first.
+// heaviestFirst returns up to maxContributors entries, in descending order of
+// excess over their fair share.
 func heaviestFirst(all []contributor) []contributor {
 	slices.SortStableFunc(all, func(a, b contributor) int {
 		return cmp.Or(cmp.Compare(b.Mean, a.Mean), strings.Compare(a.Name, b.Name))
@@ -276,7 +275,7 @@ func (a *attributionReport) section(node string) human.Section {
 	return s
 }
 
-// minShownExcess is the smallest excess to show, as a part of the mean node's load.
+// minShownExcess is the smallest excess to show, as a fraction of the mean node's load.
 const minShownExcess = 0.0005
 
 // fullRank is the number of slot bits with which a template can reach all 2^14

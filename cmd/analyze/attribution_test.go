@@ -31,7 +31,7 @@ func TestAttribution(t *testing.T) {
 	}
 	want := map[string]string{"keys": hashTags, "bytes": bigKeys, "ops": hotKeys}
 	if len(r.Attribution) != len(want) {
-		t.Fatalf("%d measures", len(r.Attribution))
+		t.Fatalf("got attributions for %d measures, want %d", len(r.Attribution), len(want))
 	}
 	for _, a := range r.Attribution {
 		together, most := 0.0, a.Parts[0]
@@ -42,16 +42,16 @@ func TestAttribution(t *testing.T) {
 			}
 		}
 		if most.Cause != want[a.By] || most.Without > a.MaxOverMean {
-			t.Errorf("by %s: %+v", a.By, a.Parts)
+			t.Errorf("by %s: parts = %+v; want %s to be the largest cause, and no more skew without it", a.By, a.Parts, want[a.By])
 		}
 		if math.Abs(together-(a.MaxOverMean-1)) > 1e-9 {
 			t.Errorf("by %s the parts add up to %g, not %g", a.By, together, a.MaxOverMean-1)
 		}
 	}
 	if tags := r.Attribution[0].Tags; len(tags) != 1 || tags[0].Name != "{big}" || tags[0].Load != 3000 {
-		t.Errorf("tags: %+v", tags)
+		t.Errorf("tags = %+v, want only {big} with load 3000", tags)
 	}
 	if mined := r.Attribution[0].Templates; len(mined) == 0 || mined[0].Name != "cart:{big}:<int>" || mined[0].SlotBits != 0 {
-		t.Errorf("templates: %+v", mined)
+		t.Errorf("templates = %+v, want cart:{big}:<int> first, with 0 slot bits", mined)
 	}
 }

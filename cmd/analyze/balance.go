@@ -55,9 +55,9 @@ Exit status: 0 if the cluster is balanced, or there is a plan for it; 1 if the
 cluster could not be read, no plan within the tolerance was found, or not all of
 it could be applied; 2 for a command line that makes no sense.`
 
-// balanceTolerance is the default of --tolerance, the permitted excess of a
-// node over its target. A smaller tolerance would move slots for nothing, since
-// sizes change, and samples are not exact.
+// balanceTolerance is the default of --tolerance: how far a node may exceed its
+// target. A smaller tolerance would move slots needlessly, since sizes change
+// and samples are not exact.
 const balanceTolerance = "2%"
 
 // slotPriceBytes is the fixed cost of moving a slot, in bytes. About as many
@@ -65,8 +65,8 @@ const balanceTolerance = "2%"
 // this cost, the plan prefers a few heavy slots to many light ones.
 const slotPriceBytes = 64 << 10
 
-// minSlotPriceShare is a lower limit for the fixed cost of moving a slot, as a
-// share of the bytes in an average slot. Even an empty slot has a lasting cost:
+// minSlotPriceShare is a lower bound on the fixed cost of moving a slot, as a
+// fraction of the mean slot size. Even an empty slot has a lasting cost:
 // a move can split a range of slots, which makes the cluster's list of ranges
 // longer.
 const minSlotPriceShare = 0.25
@@ -123,11 +123,11 @@ func newBalance(p *program) *cobra.Command {
 	f.StringVar(&o.strategyName, "strategy", "auto", "how slots move: atomic, key-by-key, or auto, which is atomic where the servers can")
 	o.limitFlags.add(f)
 	f.StringVar(&o.log, "log", "", "`file` with the audit log of --apply (default: balance-HOST-PORT.jsonl, as in the URL)")
-	f.StringVar(&o.metricsAddr, "metrics", "", "serve Prometheus metrics at http://`HOST:PORT`/metrics, as 127.0.0.1:9100")
+	f.StringVar(&o.metricsAddr, "metrics", "", "serve Prometheus metrics at http://`HOST:PORT`/metrics, such as 127.0.0.1:9100")
 	f.StringSliceVar(&o.by, "by", nil, "what to balance: bytes, keys, ops, slots, or several with commas (default: bytes)")
-	f.StringVar(&o.tolerance, "tolerance", balanceTolerance, "how far a node may end above its target; if given, slots move for that even where it takes many to bring little")
+	f.StringVar(&o.tolerance, "tolerance", balanceTolerance, "how far a node may end above its target; if given, slots move to meet it even if many moves gain little")
 	f.StringSliceVar(&o.weightTexts, "weights", nil, "weights of all nodes in order, or NODE=WEIGHT,... (default: 1)")
-	f.StringVar(&o.pin, "pin", "", "slots that must not move, as 0-99,200")
+	f.StringVar(&o.pin, "pin", "", "slots that must not move, such as 0-99,200")
 	f.StringVar(&o.contiguity, "contiguity", "0", "how much more may move than necessary, to keep ranges whole")
 	o.reading.live.add(f)
 	_ = f.MarkHidden("db") // a slot moves with the keys of all databases
@@ -177,7 +177,7 @@ func (o *balanceOptions) readOwners(ctx context.Context) error {
 	return nil
 }
 
-// limitFlags holds the flags that limit the effect of moving slots on a cluster.
+// limitFlags holds the flags that limit how much migrations disturb a cluster.
 type limitFlags struct{ maxRate, maxLatency, maxLag, headroom string }
 
 // maxHeadroom is the largest value of --headroom.
@@ -187,8 +187,8 @@ const maxHeadroom = 0.9
 const unlimited = "off"
 
 func (b *limitFlags) add(f *pflag.FlagSet) {
-	f.StringVar(&b.maxRate, "max-rate", unlimited, "move at most this many `bytes` a second, as 50mb")
-	f.StringVar(&b.maxLatency, "max-latency", "150%", "slow down when 99 % of small requests take longer than this `time`, as 5ms, or than this share of what they took before; off: never")
+	f.StringVar(&b.maxRate, "max-rate", unlimited, "move at most this many `bytes` a second, such as 50mb")
+	f.StringVar(&b.maxLatency, "max-latency", "150%", "slow down when 99 % of small requests take longer than this `time`, such as 5ms, or than this share of what they took before; off: never")
 	f.StringVar(&b.maxLag, "max-lag", "64mb", "pause while a replica is this many `bytes` behind; off: never")
 	f.StringVar(&b.headroom, "headroom", "10%", "how much of a node's maxmemory stays free when it takes slots")
 }

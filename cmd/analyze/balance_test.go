@@ -42,10 +42,10 @@ func TestBalanceReports(t *testing.T) {
 		}
 		want := map[bool]string{true: "slot-stats", false: "sample"}[useSlotStats]
 		if r.MeasuredBy != want || r.Before.Imbalance["bytes"] < 2.5 || r.Plan.Imbalance["bytes"] > 1.05 || r.Plan.SlotsMoved > 16 || r.Bytes != 2_460_000 {
-			t.Errorf("%s: %s", want, stdout)
+			t.Errorf("want a report measured by %s that balances 2460000 bytes in at most 16 moves; got %s", want, stdout)
 		}
 		if _, table, _ := analyze(t, "", "balance", url); !strings.Contains(table, "The fullest node by bytes has 2.") || useSlotStats != strings.Contains(table, "SLOT-STATS") {
-			t.Errorf("%s", table)
+			t.Errorf("table lacks the imbalance or names the wrong source of sizes:\n%s", table)
 		}
 	}
 }
@@ -76,7 +76,7 @@ func TestBalanceSkipsMovesWithLittleEffect(t *testing.T) {
 	}
 }
 
-func TestBalanceNamesFaults(t *testing.T) {
+func TestBalanceRejectsInvalidArguments(t *testing.T) {
 	url := startCluster(t, 2, someKeys(10))
 	alone := startCluster(t, 1, someKeys(10))
 	for _, test := range []struct {
@@ -99,7 +99,7 @@ func TestBalanceNamesFaults(t *testing.T) {
 	} {
 		code, stdout, stderr := analyze(t, "", append([]string{"balance"}, strings.Fields(test.args)...)...)
 		if code != test.code || stdout != "" || !strings.Contains(stderr, test.want) || strings.Contains(stderr, "cret") {
-			t.Errorf("%s: exit %d, %q does not say %q", test.args, code, stderr, test.want)
+			t.Errorf("%s: exit %d, stderr %q; want exit %d and %q, with no password and no stdout", test.args, code, stderr, test.code, test.want)
 		}
 	}
 }
@@ -109,12 +109,12 @@ func TestLimitFlags(t *testing.T) {
 	f := &faults{}
 	l, err := b.parse(f), f.err()
 	if err != nil || l.BytesPerSecond != 50e6 || l.LatencyFactor != 1.5 || l.LagBytes != 64<<20 || l.Free != 0.1 {
-		t.Errorf("%+v, %v", l, err)
+		t.Errorf("flags %+v were parsed incorrectly: got %+v, %v", b, l, err)
 	}
 	b = limitFlags{maxRate: "500kb/s", maxLatency: "5ms", maxLag: "off", headroom: "0"}
 	l, err = b.parse(f), f.err()
 	if err != nil || l.BytesPerSecond != 5e5 || l.Latency != 5*time.Millisecond || l.LagBytes != 0 {
-		t.Errorf("%+v, %v", l, err)
+		t.Errorf("flags %+v were parsed incorrectly: got %+v, %v", b, l, err)
 	}
 }
 
@@ -130,12 +130,12 @@ func TestBalanceDryRun(t *testing.T) {
 	}
 	_, stdout, _ = analyze(t, "", append(args, "--when", "max/mean > 4.5")...)
 	if !strings.HasPrefix(stdout, "Nothing moves, because max/mean is 2.") {
-		t.Errorf("%s", stdout)
+		t.Errorf("want --when to prevent all moves; got:\n%s", stdout)
 	}
 }
 
 // TestBalanceOfDragonfly checks that the sizes come from the servers' own
-// counts by slot. With --apply, the command must fail at once, and name the
+// per-slot counters. With --apply, balance must fail at once and name the
 // command that can move the slots.
 func TestBalanceOfDragonfly(t *testing.T) {
 	url := "redis://" + scripted.StartDragonfly(t, 2, 0).Nodes[0].Addr()
@@ -143,12 +143,12 @@ func TestBalanceOfDragonfly(t *testing.T) {
 		t.Errorf("exit %d: %s", code, stderr)
 	}
 	if _, _, stderr := analyze(t, "", "balance", url); !strings.Contains(stderr, "there are no keys") {
-		t.Errorf("%s", stderr)
+		t.Errorf("stderr = %q, want it to say that there are no keys", stderr)
 	}
 }
 
-// TestBalanceWithoutSizes uses an account that may not measure keys. The plan
-// must then balance the number of keys, but only if --by keys is set.
+// TestBalanceWithoutSizes connects as a user who is denied MEMORY USAGE. The
+// command must then fail, unless --by keys tells it to balance key counts.
 func TestBalanceWithoutSizes(t *testing.T) {
 	keys := someKeys(30)
 	for i := range keys {

@@ -23,8 +23,8 @@ import (
 	"slotbench/targets/tend"
 )
 
-// The balancer moves the slots of a plan in steps. It writes its log and its
-// lock once for each step. These are the limits of a step.
+// The balancer moves the slots of a plan in steps. It updates its log and its
+// lock once per step. These constants limit the size of a step.
 const (
 	maxStepBytes       = 64 << 20
 	maxAtomicStepBytes = 2 << 20 // the largest atomic step if latency is limited
@@ -56,18 +56,18 @@ type planExecutor struct {
 }
 
 // closingTime returns how long before the end of a time window the balancer
-// begins to finish the slot that it is moving. The argument is the remaining
-// length of the window.
+// starts closing the slot that it is migrating. The argument is the time left
+// in the window.
 func closingTime(window time.Duration) time.Duration { return min(30*time.Second, window/10) }
 
-// apply balances a cluster, and stops at the time until, unless that is zero.
+// apply balances a cluster. If until is not zero, it is the deadline for moves.
 // It first makes a plan. It takes the lock and moves slots only if the plan is
-// worthwhile. If an earlier run left slots half moved, apply closes these
+// worthwhile. If an earlier run left slots half moved, apply closes them
 // before it plans.
 func (p *program) apply(ctx context.Context, o *balanceOptions, until time.Time) (err error) {
-	unread := make(chan os.Signal, 1) // if nobody reads the output any more, SIGPIPE must not end the program with an open slot
-	signal.Notify(unread, syscall.SIGPIPE)
-	defer signal.Stop(unread)
+	sigpipe := make(chan os.Signal, 1) // a closed output pipe must not kill the program while a slot is open
+	signal.Notify(sigpipe, syscall.SIGPIPE)
+	defer signal.Stop(sigpipe)
 	log, err := openBalanceLog(o.logPath())
 	if err != nil {
 		return err
@@ -79,7 +79,7 @@ func (p *program) apply(ctx context.Context, o *balanceOptions, until time.Time)
 	} else if dragonfly {
 		return fmt.Errorf("--apply cannot move slots of Dragonfly, which takes its configuration from outside; analyze plan %s --emit dflycluster > plan.sh writes a script that does", endpoint.Redacted(o.url))
 	} else if len(open) == 0 && log.left.Step == nil {
-		if report, err = p.balancePlan(ctx, o); err != nil { // a plan from an incomplete reading would ignore the unread keys
+		if report, err = p.balancePlan(ctx, o); err != nil { // a plan based on a partial scan would ignore the unread keys
 			return fmt.Errorf("nothing was moved, because the cluster could not be read to its end: %w", err)
 		}
 		if report.WhyNot != "" || report.Plan.SlotsMoved == 0 {
@@ -87,8 +87,8 @@ func (p *program) apply(ctx context.Context, o *balanceOptions, until time.Time)
 		}
 	}
 	// If slots are open, accept a cluster that reports itself as down. A
-	// node reports that if it was importing a slot from a node that died,
-	// until the slot is closed.
+	// node that was importing a slot from a node that has died reports
+	// the cluster as down until the slot is closed.
 	access := o.reading.live.access
 	options := redis.AttachOptions{AnyState: report == nil, TLS: access.TLS, Reach: access.Reach}
 	n, err := redis.Connect(ctx, o.url, options)
@@ -119,7 +119,7 @@ func (p *program) apply(ctx context.Context, o *balanceOptions, until time.Time)
 	return errors.Join(err, p.print(o.format, w.report))
 }
 
-// errStopped is the error after a signal has stopped the balancer.
+// errStopped is returned when a signal has stopped the balancer.
 var errStopped = errors.New("stopped before the end of the plan: no slot is open, and the same command continues it")
 
 // reason returns the reason for the moves, which the log records.
@@ -130,9 +130,9 @@ func (o *balanceOptions) reason(r *balanceReport) string {
 	return fmt.Sprintf("max/mean is %s by %s, and %s with the plan", formatRatio(r.Before.worst()), strings.Join(r.BalancedBy, " and "), formatRatio(r.Plan.worst()))
 }
 
-// logPath returns the path of the audit log. The default follows from the URL,
-// so that the same command finds the log again, even if other nodes are
-// primaries by then.
+// logPath returns the path of the audit log. The default is derived from the
+// URL, so that the same command finds the log again, even if the primaries have
+// changed by then.
 func (o *balanceOptions) logPath() string {
 	if o.log != "" {
 		return o.log
@@ -204,14 +204,14 @@ func (w *planExecutor) nodeIndexes(ctx context.Context) ([]int, error) {
 			return !n.Away && (n.ID == planned.ID && n.ID != "" || n.Addr() == planned.Addr)
 		})
 		if index[i] < 0 {
-			return nil, fmt.Errorf("node %s %s of the plan is no primary any more: start again", planned.Addr, planned.ID)
+			return nil, fmt.Errorf("node %s %s of the plan is no longer a primary: start again", planned.Addr, planned.ID)
 		}
 	}
 	return index, nil
 }
 
-// steps executes one step after the other. It returns when all slots have
-// moved, when no node has room for the next ones, or when ctx ends.
+// steps executes the plan step by step. It returns when all slots have
+// moved, when no node has room for the remaining slots, or when ctx ends.
 func (w *planExecutor) steps(ctx context.Context) error {
 	for len(w.left) > 0 {
 		if err := context.Cause(ctx); err != nil {
@@ -279,7 +279,7 @@ func (w *planExecutor) room(ctx context.Context) ([]float64, error) {
 }
 
 // refresh reads the owners of the slots again, since the balancer may have
-// closed slots, and other nodes may be primaries now.
+// closed slots, and the primaries may have changed.
 func (o *balanceOptions) refresh(ctx context.Context) error {
 	had := o.nodes
 	o.addrs = nil // a replica may be primary now
@@ -319,7 +319,7 @@ func openBalanceLog(path string) (l *balanceLog, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := file.Truncate(size); err != nil { // remove the beginning of a line that a killed balancer left
+	if err := file.Truncate(size); err != nil { // drop any partial line left by a killed balancer
 		return nil, err
 	}
 	_, err = file.Seek(size, io.SeekStart)

@@ -67,7 +67,7 @@ func TestBalanceApplies(t *testing.T) {
 		t.Fatalf("exit %d, %v: %s%s", code, err, stdout, stderr)
 	}
 	if r.Before.Imbalance["bytes"] < 2 || r.Applied.After["bytes"] > 1.051 || r.Applied.Left != 0 || r.Applied.Slots != r.Plan.SlotsMoved {
-		t.Errorf("%+v", r.Applied)
+		t.Errorf("applied = %+v, want the whole plan applied and the imbalance reduced from at least 2 to 1.05", r.Applied)
 	}
 	stats, err := n.Stats(t.Context())
 	if err != nil {
@@ -78,7 +78,7 @@ func TestBalanceApplies(t *testing.T) {
 		held += int(s.Keys)
 	}
 	if held != keys {
-		t.Errorf("%d of %d keys", held, keys)
+		t.Errorf("the cluster holds %d keys after balancing, want %d", held, keys)
 	}
 	log, err := os.Open(path)
 	if err != nil {
@@ -86,11 +86,11 @@ func TestBalanceApplies(t *testing.T) {
 	}
 	defer log.Close()
 	if left, _, err := tend.ReadMoveLog(log); err != nil || left.Run == "" || left.Step != nil {
-		t.Errorf("the log: %+v, %v", left, err)
+		t.Errorf("ReadMoveLog = %+v, %v; want a run with no unfinished step", left, err)
 	}
 	_, stdout, stderr = analyze(t, "", "balance", url, "--apply", "--log", path, "--max-latency", "off", "--tolerance", "5%")
 	if !strings.HasPrefix(stdout, "No slot has to move") {
-		t.Errorf("%s%s", stdout, stderr)
+		t.Errorf("want the second run to move nothing; got:\n%s%s", stdout, stderr)
 	}
 
 	if text, err := os.ReadFile(path); err != nil || !strings.Contains(string(text), `"latency":{"probes":`) {
@@ -109,8 +109,8 @@ func TestBalanceApplies(t *testing.T) {
 	}
 }
 
-// TestPlanFailsIfAPrimaryBecomesAReplica turns one of the plan's primaries into a replica. Once the
-// nodes agree on that change, the plan must not be executed.
+// TestPlanFailsIfAPrimaryBecomesAReplica turns one of the plan's primaries into a
+// replica. Once the nodes agree on that change, the plan must not be executed.
 func TestPlanFailsIfAPrimaryBecomesAReplica(t *testing.T) {
 	t.Parallel()
 	n, err := redis.Connect(t.Context(), "redis://"+redistest.Launch(t, 2).Access().Addrs[0], redis.AttachOptions{})
@@ -123,7 +123,7 @@ func TestPlanFailsIfAPrimaryBecomesAReplica(t *testing.T) {
 		w.report.file.Nodes = append(w.report.file.Nodes, rebalance.PlanNode{ID: node.ID, Addr: node.Addr()})
 	}
 	if index, err := w.nodeIndexes(t.Context()); err != nil || !slices.Equal(index, []int{0, 1}) {
-		t.Fatalf("%v, %v", index, err)
+		t.Fatalf("nodeIndexes = %v, %v; want [0 1]", index, err)
 	}
 	for _, command := range [][]any{{"CLUSTER", "FLUSHSLOTS"}, {"CLUSTER", "REPLICATE", n.List()[0].ID}} {
 		if _, err := n.Do(t.Context(), 1, command...); err != nil {
@@ -133,7 +133,7 @@ func TestPlanFailsIfAPrimaryBecomesAReplica(t *testing.T) {
 	if err := n.AwaitSettled(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if index, err := w.nodeIndexes(t.Context()); err == nil || !strings.Contains(err.Error(), "no primary any more") {
-		t.Errorf("%v, %v", index, err)
+	if index, err := w.nodeIndexes(t.Context()); err == nil || !strings.Contains(err.Error(), "no longer a primary") {
+		t.Errorf("nodeIndexes = %v, %v; want an error for the node that became a replica", index, err)
 	}
 }

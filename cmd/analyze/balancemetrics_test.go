@@ -37,7 +37,7 @@ func TestBalanceMetrics(t *testing.T) {
 		`max_over_target_ratio{by="bytes"} 2.5`, `probe_duration_seconds{quantile="0.99"} 0.004`,
 	} {
 		if !strings.Contains(string(text), "\nanalyze_balance_"+want+"\n") {
-			t.Errorf("no %s in\n%s", want, text)
+			t.Errorf("metric %s is missing from:\n%s", want, text)
 		}
 	}
 	if code, _, stderr := analyze(t, "", "balance", "redis://127.0.0.1:1", "--metrics", m.server.Addr); code != exitUsage || !strings.Contains(stderr, "want HOST:PORT that is free") {

@@ -26,7 +26,7 @@ func (p *program) balancePlan(ctx context.Context, o *balanceOptions) (*balanceR
 }
 
 // accuratePlan makes a plan from sizes that are accurate enough for the
-// tolerance, and that fit the nodes' own memory statistics. If the first sizes
+// tolerance, and consistent with the nodes' own memory statistics. If the first sizes
 // are not good enough, it reads the cluster again with a larger sample.
 func (p *program) accuratePlan(ctx context.Context, o *balanceOptions) (*balanceReport, error) {
 	report, err := p.balancePlanOnce(ctx, o, !o.reading.live.replication)
@@ -38,7 +38,7 @@ func (p *program) accuratePlan(ctx context.Context, o *balanceOptions) (*balance
 		sample, why = 1, report.sizeMismatch
 	} else if off := report.BytesError / float64(max(report.Bytes, 1)); report.Sampled && !o.sampleGiven {
 		sample = finerSample(sample, off, o.toleranceShare/2)
-		why = fmt.Sprintf("the sizes are accurate to ± %s, which is too little for --tolerance %s", human.Percent(off), o.tolerance)
+		why = fmt.Sprintf("the sizes are accurate to ± %s, which is not precise enough for --tolerance %s", human.Percent(off), o.tolerance)
 	}
 	if sample < o.reading.live.sample || report.sizeMismatch != "" && report.MeasuredBy == measuredBySlotStats {
 		fmt.Fprintf(p.stderr, "analyze: %s: reading again with --sample %d\n", why, sample)
@@ -94,10 +94,10 @@ func (p *program) balancePlanOnce(ctx context.Context, o *balanceOptions, useSlo
 	return report, err
 }
 
-// The limits below which sizeMismatch reports nothing.
+// The thresholds below which sizeMismatch reports nothing.
 const (
-	minMismatch      = 0.2     // the smallest difference to report, as a part of the mean node's bytes
-	minComparedBytes = 8 << 20 // the smallest mean size of a node; on smaller nodes, memory that holds no keys would distort the shares
+	minMismatch      = 0.2     // the smallest difference to report, as a fraction of the mean node's bytes
+	minComparedBytes = 8 << 20 // the smallest mean size of a node; on smaller nodes, server overhead would distort the shares
 )
 
 // sizeMismatch calculates each node's share of all bytes in two ways: from the sizes
@@ -129,8 +129,8 @@ func sizeMismatch(nodes []keyset.NodeBytes) string {
 	return text
 }
 
-// maxGiantRounds limits the number of plans. A plan that moves slots with keys
-// that are too large to move is replaced by a new one without these slots.
+// maxGiantRounds limits the planning attempts. If a plan moves a slot that holds
+// an oversized key, the slot is pinned and planning starts over.
 const maxGiantRounds = 8
 
 // stayingSlot is a slot that does not move because one of its keys is too large.

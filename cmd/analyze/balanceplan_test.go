@@ -7,8 +7,8 @@ import (
 	"slotbench/internal/keys/keyset"
 )
 
-// TestSizeMismatchNamesTheNode checks a node whose keys have other sizes than
-// its own memory statistics suggest. The result must name that node. If all
+// TestSizeMismatchNamesTheNode checks that sizeMismatch names a node whose
+// summed key sizes disagree with its own memory statistics. If all
 // nodes differ by the same factor, the result must be empty.
 func TestSizeMismatchNamesTheNode(t *testing.T) {
 	const mb = 1 << 20
@@ -25,7 +25,7 @@ func TestSizeMismatchNamesTheNode(t *testing.T) {
 		{nil, ""},
 	} {
 		if got := sizeMismatch(test.nodes); test.want == "" && got != "" || !strings.Contains(got, test.want) {
-			t.Errorf("%+v: %q, want %q", test.nodes, got, test.want)
+			t.Errorf("sizeMismatch(%+v) = %q, want %q", test.nodes, got, test.want)
 		}
 	}
 }

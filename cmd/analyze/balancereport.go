@@ -16,7 +16,7 @@ const (
 	measuredBySample      = "sample"
 )
 
-// sizeSources holds a sentence on each way to measure. The plan itself describes
+// sizeSources describes each method of measuring. The plan itself describes
 // the accuracy of a sample.
 var sizeSources = map[string]string{
 	measuredBySlotStats:   "The sizes are the servers' own accounts of their slots (CLUSTER SLOT-STATS, DFLYCLUSTER GETSLOTINFO).",
@@ -32,8 +32,8 @@ type balanceReport struct {
 	OpsAreMicros bool   `json:"ops_are_cpu_microseconds,omitempty"`
 	// Stay holds the slots that do not move because of a large key.
 	Stay []stayingSlot `json:"slots_that_stay,omitempty"`
-	// Applied reports the executed part of the plan. It is nil if nothing was to
-	// be done.
+	// Applied reports the executed part of the plan. It is nil if there was
+	// nothing to do.
 	Applied *applied `json:"applied,omitempty"`
 
 	// WhyNot is the reason not to execute the plan, or "" if there is none.
@@ -43,7 +43,7 @@ type balanceReport struct {
 	sizeMismatch string // the difference between bytesBySlot and the nodes' own statistics; "" if it is small
 }
 
-// document returns the plan, with the source of the sizes.
+// document returns the plan's document, with a note on how sizes were measured.
 func (r *balanceReport) document() *human.Document {
 	var before, after []string
 	if r.Applied != nil {

@@ -33,8 +33,8 @@ const minEvery = time.Second
 
 func (b *balanceTimes) add(f *pflag.FlagSet) {
 	f.BoolVar(&b.dryRun, "dry-run", false, "move nothing, and say what --apply would do in the next window")
-	f.DurationVar(&b.every, "every", 0, "go on until Ctrl-C, and look at the cluster again after this `time`, as 10m")
-	f.StringArrayVar(&b.windows, "window", nil, "when slots may move, as 'Sat,Sun 02:00-05:00 Europe/Berlin'; may be repeated")
+	f.DurationVar(&b.every, "every", 0, "go on until Ctrl-C, and look at the cluster again after this `time`, such as 10m")
+	f.StringArrayVar(&b.windows, "window", nil, "when slots may move, such as 'Sat,Sun 02:00-05:00 Europe/Berlin'; may be repeated")
 	f.StringVar(&b.when, "when", "", "how uneven the cluster must be for slots to move (default with --every: '"+defaultWhen+"')")
 }
 
@@ -56,7 +56,7 @@ func (b *balanceTimes) check(f *faults) {
 	}
 }
 
-// errWindow is the cause with which a context ends when a time window is over.
+// errWindow is the context's cancellation cause when a time window ends.
 // No slot may move after that.
 var errWindow = errors.New("the window ends")
 
@@ -103,8 +103,8 @@ func (p *program) balance(ctx context.Context, flags *balanceOptions) (err error
 	}
 }
 
-// longestSleep is the longest time for which await sleeps before it reads the
-// clock again. Somebody may have changed the clock meanwhile.
+// longestSleep limits how long await sleeps before it rechecks the clock,
+// which may have been adjusted in the meantime.
 const longestSleep = time.Minute
 
 // await waits until a time span begins. It returns false if ctx has ended.
@@ -143,8 +143,8 @@ func (p *program) balanceOnce(ctx context.Context, o *balanceOptions, span rebal
 	return errors.Join(err, p.print(o.format, report), report.toleranceError(&o.planOptions))
 }
 
-// assumedRate is the speed of moves, in bytes per second, that a dry run without
-// --max-rate assumes.
+// assumedRate is the migration rate, in bytes per second, that a dry run assumes
+// if --max-rate is not set.
 const assumedRate = 16e6
 
 // schedule sets the options that make the plan include a schedule of its moves.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// articleRows holds claims that can be checked with other figures from the same
-// article.
+// articleRows holds claims that can be checked against other figures in the
+// article that makes them.
 var articleRows = []claimRow{
 	{"18 ms to migrate a 1 GB slot (Dragonfly: 47 ms)", "bytes ÷ seconds; the time of 1 GB at 10 Gbit/s, and at the article's own rates of 12 and 4.2 GB/s", oneGigabyte},
 	{"100 slots in 45 minutes", "12 GB × 100/16384 over 45 minutes, and over 8", hundredSlots},
@@ -37,11 +37,11 @@ func restoreTTL(_ context.Context, f figures) (claimVerdict, string) {
 }
 
 // fiftyClients simulates the loop of the article's benchmark. The loop has 50
-// connections, and uses them in turn. It sends a request only after the answer
-// to the request before.
+// connections, and uses them in turn. It sends a request only after the reply
+// to the previous one has arrived.
 func fiftyClients(_ context.Context, f figures) (claimVerdict, string) {
 	const clients, requests, serviceMillis = 50, 10_000, 1.0
-	ends := make([]float64, clients) // time of each connection's last answer
+	ends := make([]float64, clients) // when each connection received its last reply
 	now, busy, most := 0.0, 0.0, 0
 	for i := range requests {
 		begin := now
@@ -61,7 +61,7 @@ func fiftyClients(_ context.Context, f figures) (claimVerdict, string) {
 	return verdictOf(most > 1), fmt.Sprintf("The loop waits for each answer, so the concurrency is %.0f (at most %d at once), however many connections there are.", mean, most)
 }
 
-// productRows holds claims about products and texts. Most cannot be computed,
+// productRows holds claims about products and tools. Most cannot be computed,
 // but are listed so that the result covers every claim.
 var productRows = []claimRow{
 	{"Dragonfly's slot count is configurable 1024–32768", "the effect can be computed: the floor of max/mean by slot counts over 12 nodes", dragonflySlots},

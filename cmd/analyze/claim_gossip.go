@@ -70,26 +70,26 @@ func gossipMessages(ctx context.Context, f figures) (claimVerdict, string) {
 	return False, fmt.Sprintf("At 10 / 100 / 200 / 1000 nodes: %s a second.", joinNumbers("%.0f", rates))
 }
 
-// The parameters of the cluster cron. Times are in milliseconds.
+// The parameters of the cluster cron. Durations are in milliseconds.
 const (
 	gossipTimeout = 15_000
 	gossipTick    = 100
-	gossipRandom  = 5 // each second, a node picks this many random nodes, and pings the one with the oldest news
+	gossipRandom  = 5 // each second, a node picks this many random nodes, and pings the one it has heard of least recently
 )
 
 // gossip simulates the cluster bus of a healthy cluster. For each pair of
-// nodes, it stores the time of the first node's latest news about the second.
+// nodes, it stores when the first node last heard of the second.
 type gossip struct {
 	random          *rand.Rand
 	nodes           int
 	nodesPerMessage int     // number of nodes that a message reports on
-	heard           []int32 // time of a node's latest news about another, at index node·nodes+other, in milliseconds
+	heard           []int32 // heard[a*nodes+b] is when node a last heard of node b, in milliseconds
 	now             int32
 	messages        int
 }
 
-// newGossip returns a new cluster. Each node's latest news about each other
-// node has a random age of at most half the timeout.
+// newGossip returns a new cluster. Each node last heard of each peer at a
+// random moment, at most half the timeout ago.
 func newGossip(nodes int) *gossip {
 	g := &gossip{random: newRandom(7), nodes: nodes, nodesPerMessage: min(max(3, nodes/10), nodes-2), heard: make([]int32, nodes*nodes), now: gossipTimeout}
 	for i := range g.heard {
@@ -113,8 +113,8 @@ func (g *gossip) rate(ctx context.Context, warmSeconds, measureSeconds int) floa
 }
 
 // tick simulates 100 ms. Once a second, each node also picks some random nodes,
-// and pings the one with the oldest news. Different nodes do so in different
-// ticks.
+// and pings the one it has heard of least recently. These pings are staggered
+// across the ticks.
 func (g *gossip) tick(ctx context.Context) {
 	if ctx.Err() != nil {
 		return
@@ -155,8 +155,8 @@ func (g *gossip) ping(from, to int) {
 	g.heard[from*g.nodes+to] = g.now
 }
 
-// send simulates a message from one node to another. The message contains the
-// times of the sender's latest news about some random nodes, in whole seconds.
+// send simulates a message from one node to another. For some random nodes, the
+// message says when the sender last heard of them, in whole seconds.
 func (g *gossip) send(from, to int) {
 	theirs, mine := g.heard[from*g.nodes:(from+1)*g.nodes], g.heard[to*g.nodes:(to+1)*g.nodes]
 	for range g.nodesPerMessage {

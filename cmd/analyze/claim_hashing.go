@@ -35,8 +35,8 @@ var hashRows = []claimRow{
 		"the slots of the keys i = 0 … 999, and of 1 … 1000", slot1234},
 }
 
-// histogram returns the number of keys in each slot. key appends the i-th of n
-// keys to dst.
+// histogram returns the number of keys in each slot. The key function appends
+// the i-th of n keys to dst.
 func histogram(n int, key func(dst []byte, i int) []byte) []uint64 {
 	counts := make([]uint64, slot.DefaultCount)
 	var text []byte
@@ -52,8 +52,8 @@ func sixDigits(dst []byte, i int) []byte {
 	return append(dst, text[1:]...)
 }
 
-// fullestShare returns the share of all keys that are in the fullest slots. part
-// is the share of the slots that count as the fullest.
+// fullestShare returns the share of all keys that are in the fullest slots.
+// The part argument is the fraction of slots to include, such as 0.2.
 func fullestShare(counts []uint64, part float64) float64 {
 	sorted := slices.Clone(counts)
 	slices.Sort(sorted)
@@ -83,8 +83,8 @@ func tagSlots(random *rand.Rand, tags int) []uint64 {
 	return counts
 }
 
-// tagsForFortyPercent returns the number of hash tags of equal size at which the
-// fullest 12 % of the slots hold 40 % of the keys. Two claims need it.
+// tagsForFortyPercent returns how many equally large hash tags it takes for the
+// fullest 12 % of the slots to hold 40 % of the keys. Two claims use the result.
 var tagsForFortyPercent = sync.OnceValue(func() int {
 	few, many := 1000, 200_000
 	for many-few > 50 {

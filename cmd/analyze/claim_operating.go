@@ -51,7 +51,7 @@ func operatingRows(run *operateRun) []claimRow {
 	}
 }
 
-// claimedOverhead is the claimed saving of consensus in per cent. The claim
+// claimedOverhead is the percentage that consensus is claimed to save. The claim
 // does not say whether it means commands or time. It is therefore partly true
 // if only one of the two falls by that much.
 const claimedOverhead = 71

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestOperatingClaims judges claims by the figures of a run.
+// TestOperatingClaims checks the verdicts derived from the figures of a run.
 func TestOperatingClaims(t *testing.T) {
 	const overhead, slots, failure = 0, 1, 2 // rows of operatingRows
 	task := func(control, commands, seconds string) string {
@@ -24,9 +24,9 @@ func TestOperatingClaims(t *testing.T) {
 		want      claimVerdict
 		text      string
 	}{
-		{"less of both", `{"tasks":[` + gossip + `,` + task("raft", `"a"`, "1") + `]}`, overhead, True, "1 instead of 4 commands"},
-		{"less time only", `{"tasks":[` + gossip + `,` + task("raft", `"a","b","c","d"`, "1") + `]}`, overhead, Partly, "0 % fewer"},
-		{"as much", `{"tasks":[` + gossip + `,` + task("raft", `"a","b","c","d"`, "10") + `]}`, overhead, False, "10.0 s instead of 10.0 s"},
+		{"raft needs fewer commands and less time", `{"tasks":[` + gossip + `,` + task("raft", `"a"`, "1") + `]}`, overhead, True, "1 instead of 4 commands"},
+		{"raft needs less time but as many commands", `{"tasks":[` + gossip + `,` + task("raft", `"a","b","c","d"`, "1") + `]}`, overhead, Partly, "0 % fewer"},
+		{"raft and gossip cost the same", `{"tasks":[` + gossip + `,` + task("raft", `"a","b","c","d"`, "10") + `]}`, overhead, False, "10.0 s instead of 10.0 s"},
 		{"no raft", `{"tasks":[` + gossip + `]}`, overhead, NotComputed, "loadgen operate"},
 		{"slots matter", counts("113", "240"), slots, True, "+13.0 %"},
 		{"slots do not matter", counts("101", "990"), slots, False, "+1.0 %"},
@@ -42,10 +42,10 @@ func TestOperatingClaims(t *testing.T) {
 		}
 		verdict, truth := operatingRows(run)[test.row].compute(t.Context(), figures{})
 		if verdict != test.want || !strings.Contains(truth, test.text) {
-			t.Errorf("%s: %s, %q", test.name, verdict, truth)
+			t.Errorf("%s: got %s, %q; want %s and a text containing %q", test.name, verdict, truth, test.want, test.text)
 		}
 	}
 	if _, err := readOperateRun(t.TempDir()); err == nil || !strings.Contains(err.Error(), "want the folder of a run of loadgen operate") {
-		t.Errorf("an empty folder: %v", err)
+		t.Errorf("readOperateRun on an empty folder: got %v, want an error that asks for the folder of a run", err)
 	}
 }

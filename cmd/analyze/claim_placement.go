@@ -83,8 +83,7 @@ func ringPoints(ctx context.Context, f figures) (claimVerdict, string) {
 		joinNumbers("%.2f", by[0]), joinNumbers("%.2f", by[1]), math.Round(needed/500)*500)
 }
 
-// countFloor returns the smallest possible ratio of the largest number of slots
-// on a node to the mean.
+// countFloor returns the best achievable max/mean ratio of slots per node.
 func countFloor(slots, nodes int) float64 {
 	mean := float64(slots) / float64(nodes)
 	return math.Ceil(mean) / mean

@@ -22,12 +22,12 @@ import (
 // claimVerdict is the result of comparing a claim with the computed figures.
 type claimVerdict string
 
-// The verdicts.
+// The possible verdicts on a claim.
 const (
 	True        claimVerdict = "true"
 	Partly      claimVerdict = "partly"
 	False       claimVerdict = "false"
-	NotComputed claimVerdict = "not computed" // the claim is about a product or a text, so it cannot be computed
+	NotComputed claimVerdict = "not computed" // the claim is about a product, or needs a measurement
 )
 
 // claimFinding is the result for one claim.

@@ -16,14 +16,14 @@ func TestClaimFigures(t *testing.T) {
 	err := recomputeClaims(context.Background(), nil, func(f claimFinding) {
 		verdicts[f.Verdict]++
 		if f.Claim == "" || f.Truth == "" || f.How == "" {
-			t.Errorf("%+v leaves something unsaid", f)
+			t.Errorf("finding %+v has an empty Claim, Truth or How", f)
 		}
 		for name, x := range f.Figures {
 			got[name] = x
 		}
 	})
 	if err != nil || verdicts[True]+verdicts[False]+verdicts[Partly]+verdicts[NotComputed] != len(claimRows(nil)) || verdicts[NotComputed] != 7 {
-		t.Fatalf("%v: %v of %d", err, verdicts, len(claimRows(nil)))
+		t.Fatalf("got error %v and verdicts %v; want %d verdicts, 7 of them NotComputed", err, verdicts, len(claimRows(nil)))
 	}
 	for name, want := range map[string]struct{ value, band float64 }{
 		"fullest_12_percent_share":    {0.146, 0.001},
@@ -70,7 +70,7 @@ func TestClaimsAreReproducible(t *testing.T) {
 			all[i].Verdict, all[i].Truth = r.compute(ctx, all[i].Figures)
 		}
 		if !reflect.DeepEqual(all[0], all[1]) {
-			t.Errorf("%s: %v and then %v", r.claim, all[0], all[1])
+			t.Errorf("%s: the first run gave %v, the second %v; want equal results", r.claim, all[0], all[1])
 		}
 	}
 }
@@ -81,6 +81,6 @@ func TestClaimsStopWhenInterrupted(t *testing.T) {
 	n := 0
 	err := recomputeClaims(ctx, nil, func(claimFinding) { n++; cancel(stop) })
 	if !errors.Is(err, stop) || n != 1 {
-		t.Errorf("%v after %d", err, n)
+		t.Errorf("got error %v after %d claims, want the cancellation cause after 1", err, n)
 	}
 }

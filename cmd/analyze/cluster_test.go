@@ -19,7 +19,7 @@ type liveKey struct {
 	text, kind      string
 	bytes, elements int
 	ttlMillis       int // -1 if the key never expires
-	partly          int // the size that the server estimates from very few elements; 0: the same as bytes
+	partly          int // the size that MEMORY USAGE reports when it samples few elements; 0 means the true size
 }
 
 // startCluster starts a simulated cluster that holds the keys, and returns its
@@ -28,8 +28,8 @@ func startCluster(t *testing.T, nodes int, keys []liveKey) string {
 	return startServers(t, nodes, keys, false)
 }
 
-// slotStats returns a node's answer to CLUSTER SLOT-STATS: the number and the
-// bytes of the keys in each slot that has any.
+// slotStats returns a node's reply to CLUSTER SLOT-STATS: the key count and
+// total size of each non-empty slot.
 func slotStats(held []*liveKey) []byte {
 	keys, bytes := map[slot.Slot]int{}, map[slot.Slot]int{}
 	for _, k := range held {
@@ -97,7 +97,7 @@ func startServers(t *testing.T, nodes int, keys []liveKey, useSlotStats bool) st
 	return "redis://" + c.Nodes[0].Addr()
 }
 
-// scanned returns the answer to SCAN, with its options MATCH and TYPE.
+// scanned returns the reply to SCAN. It supports the MATCH and TYPE options.
 func scanned(held []*liveKey, words []string) []byte {
 	const batch = 100
 	from, _ := strconv.Atoi(words[1])
@@ -144,14 +144,14 @@ func TestManyNodesAtOnce(t *testing.T) {
 				t.Fatalf("exit %d: %s", code, stderr)
 			}
 			if command == "anonymize" && strings.Count(stdout, "\n") != 3001 {
-				t.Errorf("%d lines for a head and 3000 keys", strings.Count(stdout, "\n"))
+				t.Errorf("got %d lines, want 3001 (a header and 3000 keys)", strings.Count(stdout, "\n"))
 			}
 		})
 	}
 }
 
 // TestLargeKeysDoNotRaiseOtherEstimates checks that a few large keys do not raise the
-// estimated size of small keys with other kinds of names.
+// estimated size of small keys that match a different template.
 func TestLargeKeysDoNotRaiseOtherEstimates(t *testing.T) {
 	keys := someKeys(3000)
 	for i := range 60 {
@@ -166,9 +166,9 @@ func TestLargeKeysDoNotRaiseOtherEstimates(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(r.Templates) != 2 || !r.Sampled || r.Templates[0].Bytes != 60_000_000 || r.Templates[1].Bytes != 300_000 || r.Templates[1].BytesError != 0 {
-		t.Errorf("%s", stdout)
+		t.Errorf("want two sampled templates of 60000000 and exactly 300000 bytes; got %s", stdout)
 	}
 	if never := r.Templates[1].Lifetimes[0]; never.Expires != "never" || never.Keys < 2000 || never.Keys > 2500 { // the true number is 2250
-		t.Errorf("never expire: %+v", never)
+		t.Errorf("first lifetime class = %+v, want 2000 to 2500 keys that never expire", never)
 	}
 }

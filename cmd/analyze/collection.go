@@ -11,13 +11,13 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// partTop is the number of the heaviest keys that a part lists for each
+// partTop is how many of the heaviest keys a part lists for each
 // measure. A part is a file with the results of reading some inputs. Other
 // commands can read and combine several parts.
 const partTop = 256
 
-// collection gathers the content of a part that is not a sum: the templates of
-// the keys, and the heaviest keys by each measure.
+// collection gathers what a part holds besides its sums: the key
+// templates, and the heaviest keys by each measure.
 type collection struct {
 	names      bool
 	miners     *miners
@@ -89,7 +89,7 @@ type topSection struct {
 	By        map[string]partfile.List[topRow] `json:"by"`
 }
 
-// topRow is a key of a topSection. Fields that no input contains are left out.
+// topRow is a key of a topSection. Fields that the input lacks are omitted.
 type topRow struct {
 	Key      partfile.Text `json:"key"`
 	Cut      bool          `json:"key_cut,omitempty"`

@@ -20,8 +20,8 @@ import (
 )
 
 // The values of the keyset are compared with a sample of the values that the
-// workload generates. These are the limits of the sample: the number of keys,
-// and the number of bytes in their requests.
+// workload generates. These constants limit the number of keys in the sample
+// and the total size of their requests.
 const (
 	sampledKeys  = 50_000
 	sampledBytes = 256 << 20
@@ -35,7 +35,7 @@ type generated struct {
 	distinct       template.Distinct
 	valueBytes     []float64     // the bytes of string values, by group
 	values         []float64     // the number of these values, by group
-	sizes          [][65]float64 // the number of these values, by group and octave of their size
+	sizes          [][65]float64 // the number of these values, by group and power-of-two size class
 }
 
 // divergences compares the workload's keys with the keyset. It returns a
@@ -185,8 +185,8 @@ func describeSlots(inKeyset, inWorkload []uint64) string {
 		human.Percent(apart), human.Percent(shapes), human.Ratio(workloadMost*float64(len(inWorkload))), human.Ratio(keysetMost*float64(len(inKeyset))))
 }
 
-// shareDifference returns half the sum of the differences between the shares of
-// two distributions, and the largest share of each.
+// shareDifference returns the total variation distance between two
+// distributions, and the largest share in each.
 func shareDifference(inKeyset, inWorkload []uint64) (apart, keysetMost, workloadMost float64) {
 	a, b := float64(max(lists.Sum(inKeyset), 1)), float64(max(lists.Sum(inWorkload), 1))
 	for i := range inKeyset {

@@ -91,7 +91,7 @@ type row struct {
 	Ops      *uint64  `json:"ops,omitempty"`
 }
 
-// expiryLayout is the format in which redis-rdb-tools writes the time of expiry.
+// expiryLayout is the format in which redis-rdb-tools writes expiry timestamps.
 const expiryLayout = "2006-01-02T15:04:05.000"
 
 func newRow(k *keyset.Key, t *slot.Topology) row {
@@ -140,8 +140,8 @@ func (r *row) cells(cells []string) []string {
 		formatOptional(r.Elements, formatUint), "", r.Expiry, ttl, strconv.Itoa(r.Slot), r.Node, formatOptional(r.Ops, formatUint))
 }
 
-// rowWriter returns a function that writes a row in a format, and one that must
-// be called after the last row. For CSV, it first writes the header.
+// rowWriter returns a function that writes a row in the given format, and one
+// that must be called after the last row. For CSV, rowWriter first writes the header.
 func rowWriter(out io.Writer, format string) (write func(*row) error, end func()) {
 	if format == "jsonl" {
 		objects := newJSONEncoder(out)

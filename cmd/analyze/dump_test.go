@@ -12,8 +12,8 @@ const oddKeys = "key,type,num_elements,bytes,ops,ttl\n" +
 	"=1+1,string,1,10,1,-1\n" + "'quoted,hash,3,20,2,60\n" + "-5,list,4,30,3,7200.5\n" + "@x,string,1,40,4,0\n" +
 	"\"a,b\"\"c\nd\",set,7,50,5,-1\n" + "\"\ttab\",string,1,60,6,-1\n" + "\xff\x80{tag}\x01,string,1,70,7,99999999\n" + "plain:1,zset,9,80,8,3600\n"
 
-// TestDumpReadsBack checks that the output of dump gives the same keyset when it
-// is read, whatever the keys contain.
+// TestDumpReadsBack checks that reading dump's output back yields the original
+// keyset, whatever the keys contain.
 func TestDumpReadsBack(t *testing.T) {
 	want := decode(t, keysJSON(t, oddKeys)).(map[string]any)
 	for _, format := range []string{"csv", "jsonl"} {
@@ -26,7 +26,7 @@ func TestDumpReadsBack(t *testing.T) {
 			equalJSON(t, got[field], want[field], format+" "+field)
 		}
 		if format == "csv" && (!strings.Contains(rows, ",'=1+1,") || !strings.Contains(rows, ",''quoted,") || !strings.Contains(rows, ",'-5,")) {
-			t.Errorf("a spreadsheet takes a key for a formula:\n%s", rows)
+			t.Errorf("a key lacks the leading ' that keeps spreadsheets from evaluating it:\n%s", rows)
 		}
 	}
 }
@@ -48,10 +48,10 @@ func TestDumpOfPlainKeys(t *testing.T) {
 		t.Errorf("exit %d: %s\n%s", code, stderr, rows)
 	}
 	if got := decode(t, keysJSON(t, rows)).(map[string]any); got["bytes_told"] != false || got["values"] != nil {
-		t.Errorf("plain keys have values: %v", got["values"])
+		t.Errorf("values = %v; want no values and no sizes for plain keys", got["values"])
 	}
 	if code, _, stderr := analyze(t, "1.0 [0 a:1] \"GET\" \"x\"\n", "dump", "-"); code != exitFailed || !strings.Contains(stderr, "analyze top --by ops") {
-		t.Errorf("a log: exit %d: %s", code, stderr)
+		t.Errorf("MONITOR log as input: exit %d, stderr %s; want it rejected", code, stderr)
 	}
 }
 
@@ -88,7 +88,7 @@ func TestFilters(t *testing.T) {
 				}
 			}
 			if code != exitOK || strings.Join(got, " ") != want {
-				t.Errorf("%s of %s: exit %d, %v, want %s: %s", flags, source, code, got, want, stderr)
+				t.Errorf("%s on input %s: exit %d, got keys %v, want %s; stderr: %s", flags, source, code, got, want, stderr)
 			}
 		}
 	}
@@ -102,6 +102,6 @@ func TestFilters(t *testing.T) {
 		}
 	}
 	if code, _, stderr := analyze(t, "a\nb\n", "keys", "-", "--type", "hash"); code != exitFailed || !strings.Contains(stderr, "2 keys left out, because") {
-		t.Errorf("a missing type: exit %d: %s", code, stderr)
+		t.Errorf("--type on an input without types: exit %d, stderr %s; want a failure with 2 keys left out", code, stderr)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// filterFlags holds the flags that select keys of the inputs.
+// filterFlags holds the flags that select which input keys are read.
 type filterFlags struct {
 	match, ttl, minBytes, slots string
 	kinds, nodes                []string
@@ -37,8 +37,8 @@ func (p *filterFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&p.match, "match", "", "only keys that match this pattern, as in KEYS")
 	f.StringSliceVar(&p.kinds, "type", nil, "only keys of these types: string, hash, list, set, zset, stream")
 	f.StringVar(&p.ttl, "ttl", "", "only keys with this time to live: none (they never expire), '<1h', '>30d'")
-	f.StringVar(&p.minBytes, "min-bytes", "", "only keys of at least this size, as 1000, 10KB or 1MiB")
-	f.StringVar(&p.slots, "slot", "", "only keys in these slots, as 0-99,200")
+	f.StringVar(&p.minBytes, "min-bytes", "", "only keys of at least this size, such as 1000, 10KB or 1MiB")
+	f.StringVar(&p.slots, "slot", "", "only keys in these slots, such as 0-99,200")
 	f.StringSliceVar(&p.nodes, "node", nil, "only keys of these nodes of --topology, by number, address or id")
 }
 
@@ -53,7 +53,7 @@ func (p *filterFlags) given() []string {
 	return names
 }
 
-// text returns the set flags as on a command line, always in the same order.
+// text returns the flags that are set, in command-line syntax and a fixed order.
 func (p *filterFlags) text() string {
 	var words []string
 	for i, value := range []string{p.match, strings.Join(p.kinds, ","), p.ttl, p.minBytes, p.slots, strings.Join(p.nodes, ",")} {
@@ -129,8 +129,7 @@ func (p *filterFlags) forTopology(t *slot.Topology) (*keyset.Filter, error) {
 	return &filter, nil
 }
 
-// ttlUnits holds the units of a time to live that time.ParseDuration does not
-// accept.
+// ttlUnits holds the TTL units that time.ParseDuration does not accept.
 var ttlUnits = map[string]time.Duration{"d": 24 * time.Hour, "w": 7 * 24 * time.Hour}
 
 // parseLifetimes parses a value of --ttl: none, <1h or >30d.

@@ -36,8 +36,8 @@ func shopKeyset() string {
 	return text.String()
 }
 
-// TestFitRoundTrip fits a workload, generates its keys and values, and analyzes
-// these.
+// TestFitRoundTrip fits a workload, generates its keys and values, and checks
+// that they resemble the original keyset.
 func TestFitRoundTrip(t *testing.T) {
 	keyset := shopKeyset()
 	file := filepath.Join(t.TempDir(), "fitted.yaml")
@@ -51,12 +51,12 @@ func TestFitRoundTrip(t *testing.T) {
 	}
 	for _, word := range []string{"customer", "profile", "basket", "shopper", "ledger", "100007"} {
 		if strings.Contains(string(text), word) {
-			t.Errorf("%q of the original stands in the workload", word)
+			t.Errorf("the workload leaks %q from the original keys", word)
 		}
 	}
 	for _, want := range []string{"# Against the keyset:", "template weights differ by 0 %", "type: hash", "ttl: 3600s", "kind: zipf", "every slot has as many keys as in the keyset", "1,988 hash tags, in the keyset 1,988; the heaviest 100 differ in size by 0 %"} {
 		if !strings.Contains(string(text), want) {
-			t.Errorf("no %q in\n%.2000s …", want, text)
+			t.Errorf("%q is missing from the workload:\n%.2000s …", want, text)
 		}
 	}
 	spec, err := workloads.Load(file)
@@ -69,11 +69,11 @@ func TestFitRoundTrip(t *testing.T) {
 	}
 	original, fitted := templatesOf(t, keyset), templatesOf(t, preloaded(w))
 	if original.Keys != fitted.Keys {
-		t.Errorf("%d keys for %d", fitted.Keys, original.Keys)
+		t.Errorf("the workload has %d keys, want %d", fitted.Keys, original.Keys)
 	}
 	compareFamilies(t, original, fitted)
 	if a, b := slotsOf(keyset), slotsOf(preloaded(w)); a != b {
-		t.Error("keys do not lie in the same slots")
+		t.Error("the workload's key counts per slot differ from the keyset's")
 	}
 }
 
@@ -120,7 +120,7 @@ func compareFamilies(t *testing.T, original, fitted *templatesReport) {
 	} {
 		a, b := pair[0], pair[1]
 		if a.Keys != b.Keys || math.Abs(a.KeyBytesMean-b.KeyBytesMean) > 1 || math.Abs(float64(b.Bytes)/float64(a.Bytes)-1) > 0.05 {
-			t.Errorf("%s: %+v for %+v", name, b, a)
+			t.Errorf("%s: fitted totals = %+v, want about %+v", name, b, a)
 		}
 	}
 }

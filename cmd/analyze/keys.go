@@ -152,7 +152,7 @@ type keysOptions struct {
 	counts     []slot.Count
 }
 
-// Limits of the flags.
+// Upper bounds on flag values.
 const (
 	maxMonitor = time.Minute
 	maxTop     = 10_000
@@ -203,7 +203,7 @@ func addSince(f *pflag.FlagSet, since *[]string) {
 	f.StringSliceVar(since, "since", nil, "earlier slot statistics of the same servers (files, separated by commas), to count only the operations since then")
 }
 
-// validate parses the flags. The error names every fault.
+// validate parses the flags. The error lists every problem found.
 func (o *keysOptions) validate(inputs []string) error {
 	f := &faults{}
 	o.reading.validate(f, inputs, o.topology)
@@ -257,7 +257,7 @@ func (o *keysOptions) kindsBy(s *keyset.Summary) keyset.Measure {
 // keys reads the inputs and prints the report.
 func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) error {
 	if o.partial && isTerminal(p.stdout) {
-		return misusef("--partial writes a file that is no text: append > node.part")
+		return misusef("--partial writes a binary file: redirect the output, as in > node.part")
 	}
 	if o.topology == "" && !o.nodesSet && len(inputs) == 1 && keyset.IsLive(inputs[0]) {
 		o.topology = inputs[0]
@@ -275,7 +275,7 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 	read.Survey, read.VisitPart = found.survey, found.visitPart
 	mined := &miners{configure: o.countByNode}
 	if o.templates {
-		read.Visit, read.VisitPart = mined.visit, refuseNodes
+		read.Visit, read.VisitPart = mined.visit, refusePart
 	}
 	if o.monitor > 0 {
 		stop, err := p.monitor(ctx, o, inputs[0])
@@ -298,9 +298,8 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 	return errors.Join(err, p.print(o.format, newReport(summary, o, mined.templates(), found)))
 }
 
-// monitor reads the commands that a running server executes, and passes them to
-// this program as its standard input. The returned function stop ends the
-// reading.
+// monitor runs MONITOR on a server and feeds the output to this program as its
+// standard input. The returned function stops monitoring.
 func (p *program) monitor(ctx context.Context, o *keysOptions, url string) (stop func(), err error) {
 	from, to, err := os.Pipe()
 	if err != nil {
@@ -313,11 +312,11 @@ func (p *program) monitor(ctx context.Context, o *keysOptions, url string) (stop
 		if err := keyset.WriteMonitor(ctx, url, o.reading.live.access, o.monitor, to); err != nil {
 			fmt.Fprintf(p.stderr, "analyze: %s: %v\n", keyset.Redacted(url), err)
 		}
-		_ = to.Close() // the reader sees the end
+		_ = to.Close() // the reader gets EOF
 	}()
 	p.stdin, o.reading.layout = from, keyset.Monitor
 	return func() {
-		_ = from.Close() // makes a writer that is still at work fail
+		_ = from.Close() // unblocks the writer if it is still running
 		<-ended
 	}, nil
 }

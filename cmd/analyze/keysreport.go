@@ -28,7 +28,7 @@ type report struct {
 	// NamesLeftOut reports whether parts were made with --no-names.
 	NamesLeftOut bool `json:"names_left_out,omitempty"`
 	// BytesError is half the width of the 95 % confidence interval of Bytes, if
-	// they were estimated from a sample.
+	// Bytes was estimated from a sample.
 	BytesError float64 `json:"bytes_error,omitempty"`
 	FromRDB    bool    `json:"bytes_estimated,omitempty"`
 
@@ -97,17 +97,17 @@ func (n *nodesSkew) known() []measureSkew {
 	return known
 }
 
-// nodeReport is a node with its part of the 16384 slots.
+// nodeReport describes a node and its share of the 16384 slots.
 type nodeReport struct {
 	Node      int     `json:"node"`           // nodes are numbered from 0
-	Addr      string  `json:"addr,omitempty"` // "" if the topology does not contain it
+	Addr      string  `json:"addr,omitempty"` // "" if the topology gives no address
 	Range     string  `json:"range"`
 	Slots     int     `json:"slots"`
 	Keys      uint64  `json:"keys"`
 	Bytes     uint64  `json:"bytes"`
 	Ops       uint64  `json:"ops"`
 	KeysShare float64 `json:"keys_share"`
-	OverMean  float64 `json:"keys_over_mean"` // the number of keys, divided by the mean of the nodes
+	OverMean  float64 `json:"keys_over_mean"` // the number of keys, divided by the mean per node
 }
 
 // slotsReport is the distribution of the keyset over a certain number of slots.
@@ -129,13 +129,13 @@ type hotSlot struct {
 	Bytes    uint64  `json:"bytes"`
 	Ops      uint64  `json:"ops"`
 	Share    float64 `json:"share"`            // the share of all load, by the measure of the ranking
-	OverMean float64 `json:"over_mean"`        // the same load, divided by the mean of the slots
+	OverMean float64 `json:"over_mean"`        // the same load, divided by the mean per slot
 	Cause    string  `json:"mostly,omitempty"` // the key that has more than half of the load
 }
 
-// tagReport describes one of the heaviest hash tags. By the measure that ranks
-// the tags, the true load may be higher than the reported one, by at most
-// Error. By the other measures, the true load may be higher by any amount.
+// tagReport describes one of the heaviest hash tags. Its loads are lower
+// bounds. For the measure that ranks the tags, the undercount is at most Error.
+// For the other measures, it is unbounded.
 type tagReport struct {
 	Tag   string  `json:"tag"` // quoted as by redis-cli if it is not printable
 	Keys  uint64  `json:"keys"`
@@ -144,7 +144,7 @@ type tagReport struct {
 	Share float64 `json:"share"` // the share of all load, by the measure of the ranking
 	Slot  int     `json:"slot"`
 	Error uint64  `json:"error"`
-	// Unnamed is set for a tag from a part that does not contain its name.
+	// Unnamed is set if the tag comes from a part file that omits its name.
 	Unnamed bool `json:"unnamed,omitempty"`
 }
 
@@ -152,7 +152,7 @@ type tagReport struct {
 type tagTotalReport struct {
 	TaggedKeys uint64 `json:"tagged_keys"`
 	LongTags   uint64 `json:"keys_with_long_tags"` // keys with tags too long for the ranking
-	Known      int    `json:"known_tags"`          // the number of tags with a counter; these are all tags if Error is 0
+	Known      int    `json:"known_tags"`          // the number of tags tracked; if Error is 0, every tag is tracked
 	Error      uint64 `json:"error"`
 }
 
@@ -243,7 +243,7 @@ func (r *report) slotsByNode() []int {
 	return lists.Map(r.Nodes, func(n nodeReport) int { return n.Slots })
 }
 
-// rangesText returns ranges of slots with blanks between them.
+// rangesText returns the slot ranges, separated by spaces.
 func rangesText(ranges []slot.Range) string {
 	return strings.Join(lists.Map(ranges, slot.Range.String), " ")
 }

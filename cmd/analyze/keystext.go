@@ -59,8 +59,8 @@ func partialWarning(partial bool) []human.Line {
 	return []human.Line{{Text: "PARTIAL: the inputs were not read to their end.", Tone: human.Bad}}
 }
 
-// lead returns the number and size of the keys, and the number and size of keys
-// that could be deleted.
+// lead returns the report's opening lines: the count and size of all keys, of
+// those that never expire, and of idle ones.
 func (r *report) lead() []human.Line {
 	text := human.Counted(r.Keys, "key")
 	if r.HasBytes {
@@ -107,7 +107,7 @@ func (r *report) balanceSection() human.Section {
 	s.Table = human.NewTable("by", "in all", "fullest node", "over mean", "by chance", "because of").Texts(5)
 	for i, n := range r.Skew.known() {
 		if n.MaxOverMean == 0 {
-			continue // a log has deleted all keys, so that they have no load
+			continue // the logged commands deleted every key, so there is no load
 		}
 		band, because := human.None, ""
 		if n.BandHigh > 0 {
@@ -189,7 +189,7 @@ func (n *nodeReport) name() string {
 }
 
 // slotsSection returns a table with a column for each slot count and measure.
-// The values of random hashing are in brackets.
+// The values expected from random hashing are in parentheses.
 func (r *report) slotsSection() human.Section {
 	s := human.Section{Title: "Slots (in brackets: what random hashing gives)", Table: human.NewTable("")}
 	rows := [][]string{{"fullest over mean"}, {""}, {"empty slots"}, {"coefficient of variation"}, {"Gini coefficient"}, {"share of the fullest 1 %"}, {"share of the fullest 12 %"}, {"χ², as z"}}
@@ -220,8 +220,8 @@ func (r *report) slotsSection() human.Section {
 	return s
 }
 
-// withExpected formats a value, followed by that of random hashing in brackets if it
-// is known.
+// withExpected formats a value, followed in parentheses by the value expected
+// from random hashing, if that is known.
 func withExpected(seen, expected float64, format func(float64) string) string {
 	if expected == 0 {
 		return format(seen)
@@ -265,8 +265,7 @@ func (r *report) tagsSection() human.Section {
 	return human.Section{Title: "Heaviest hash tags by " + r.RankedBy, Lead: human.Say(text), Table: t}
 }
 
-// maxNameRunes is the largest number of characters of a tag or template in a
-// table.
+// maxNameRunes limits the length of a tag or template in a table.
 const maxNameRunes = 48
 
 func shorten(name string) string {
@@ -305,8 +304,8 @@ func (r *report) heat() human.Section {
 }
 
 // heatCharacter returns the character for a cell that deviates from random
-// hashing by some standard deviations. With random hashing, fewer than one map
-// in a hundred has a cell beyond four standard deviations.
+// hashing by the given number of standard deviations. With random hashing,
+// fewer than one map in a hundred has a cell beyond four standard deviations.
 func heatCharacter(deviations float64) byte {
 	switch {
 	case deviations >= 64:

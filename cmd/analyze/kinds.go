@@ -29,8 +29,8 @@ func (k *kinds) survey() func(*keyset.Key) {
 	return own.Add
 }
 
-// visitPart adds the kinds of keys in a part, a file with the results of
-// earlier reading. The kinds follow from the templates in the part.
+// visitPart adds the kinds of keys in a part file, which holds the results of
+// an earlier run. The kinds are derived from the part's templates.
 func (k *kinds) visitPart(f *partfile.File) error {
 	if f.Templates == nil { // a part of slot statistics, or without names
 		return nil
@@ -48,7 +48,7 @@ func (k *kinds) joined() *template.Families {
 	return all
 }
 
-// The limits of the tree of kinds.
+// The tree lists at most maxKinds kinds and sums up the rest as otherKindsName.
 const (
 	maxKinds       = 1000 // in JSON, CSV and HTML
 	otherKindsName = "others"
@@ -59,7 +59,7 @@ type kindsReport struct {
 	By     string `json:"by"` // the measure of the shares: bytes, ops or keys
 	Prefix string `json:"prefix,omitempty"`
 	// Sampled is set if the numbers are estimates. The 95 % confidence
-	// interval of every share then reaches at most Error to either side.
+	// interval of every share is then at most ±Error.
 	Sampled bool        `json:"sampled,omitempty"`
 	Error   float64     `json:"share_error,omitempty"`
 	Count   int         `json:"count"`
@@ -70,9 +70,9 @@ type kindsReport struct {
 	all   uint64 // the load of all kinds
 }
 
-// kindNode is a kind of keys, or a group of kinds whose names begin alike.
+// kindNode is a kind of keys, or a group of kinds whose names share a prefix.
 type kindNode struct {
-	Name         string      `json:"name"` // for a group, the common beginning of the names, with the delimiter
+	Name         string      `json:"name"` // for a group, the common prefix, including the delimiter
 	Share        float64     `json:"share"`
 	Keys         uint64      `json:"keys"`
 	Bytes        uint64      `json:"bytes,omitempty"`
@@ -129,7 +129,7 @@ func (r *kindsReport) sum(name string, kinds []*kindNode) *kindNode {
 }
 
 // group arranges kinds in a tree by the words of their names, and returns the
-// top of the tree. All names begin with the same text; the argument common is
+// top of the tree. All names share a prefix, and the common argument is
 // its length. A group with a single member is replaced by that member.
 func (r *kindsReport) group(kinds []*kindNode, common int) []*kindNode {
 	byWord := map[string][]*kindNode{}
@@ -204,7 +204,7 @@ func (r *kindsReport) section(top int) human.Section {
 	return s
 }
 
-// among returns those kinds of a node that are in a set.
+// among returns the kinds at or below n that are in set.
 func (n *kindNode) among(set map[*kindNode]bool) (kinds []*kindNode) {
 	if set[n] {
 		return []*kindNode{n}

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestTheCauseIsTheKey checks that a key with most of a slot's bytes is named,
-// and not the hash tag that it has in common with others.
+// TestTheCauseIsTheKey checks that the report blames the key that holds most of
+// a slot's bytes, not the hash tag that the key shares with others.
 func TestTheCauseIsTheKey(t *testing.T) {
 	input := "key,bytes\n{u}:basket,9100\n{u}:name,500\n{u}:mail,400\na,100\nb,100\nc,100\n"
 	code, text, stderr := analyze(t, input, "keys", "-", "--by", "bytes", "--details")
@@ -40,11 +40,11 @@ func TestTreeOfKinds(t *testing.T) {
 		"100 keys were not used for 30 days: 300 kB, 6.7 % of the memory.",
 	} {
 		if code != exitOK || !strings.Contains(text, want) {
-			t.Errorf("exit %d, without %q: %s%s", code, want, stderr, text)
+			t.Errorf("exit %d; want success and %q in the output: %s%s", code, want, stderr, text)
 		}
 	}
 	if _, text, _ := analyze(t, input.String(), "keys", "-", "--prefix", "shop:item:*:"); !strings.Contains(text, "shop:item:*:name  11.1 %") || strings.Contains(text, "cart") {
-		t.Errorf("below a prefix: %s", text)
+		t.Errorf("with --prefix, want only the kinds below shop:item:*:; got %s", text)
 	}
 	code, page, _ := analyze(t, input.String(), "keys", "-", "--format", "html")
 	if code != exitOK || strings.Contains(page, "<script") || !strings.Contains(page, "&lt;script&gt;alert") || strings.Count(page, `class="box"`) != 3 {

@@ -58,14 +58,14 @@ func (f *faults) addf(format string, args ...any) {
 	f.list = append(f.list, fmt.Errorf(format, args...))
 }
 
-// checkRange adds a fault if the value of a flag is outside its limits.
+// checkRange records an error if a flag's value is out of range.
 func (f *faults) checkRange(flag string, value, least, most int) {
 	if value < least || value > most {
 		f.addf("%s %d: want %d to %d", flag, value, least, most)
 	}
 }
 
-// err returns a usageError that names every fault, or nil if there is none.
+// err returns a usageError that joins the collected errors, or nil if there are none.
 func (f *faults) err() error {
 	if len(f.list) == 0 {
 		return nil
@@ -110,7 +110,7 @@ const rootExamples = keysExamples + `
   analyze top dump.rdb
   analyze dump dump.rdb > keys.csv
 
-  # dumps on many machines: count where they lie, and report anywhere
+  # dumps on many machines: count on each machine, and report anywhere
   analyze keys dump.rdb --partial > node7.part
   analyze merge *.part --topology nodes.txt
 
@@ -150,5 +150,5 @@ named, and it writes workloads of the same shape.`,
 	return root
 }
 
-// errInterrupted is the cause of a context that a signal ended.
+// errInterrupted is the context's cancellation cause after a signal.
 var errInterrupted = errors.New("interrupted")

@@ -48,9 +48,9 @@ func newMerge(p *program) *cobra.Command {
 	})
 }
 
-// refuseNodes returns an error. With --templates, a part cannot be an input,
-// since it does not contain the load of each template by node.
-func refuseNodes(*partfile.File) error {
+// refusePart rejects a part as an input when --templates is set, since a part
+// does not record each template's load per node.
+func refusePart(*partfile.File) error {
 	return errors.New("--templates: a part does not say how much of a template lies on which node; analyze templates reads parts")
 }
 

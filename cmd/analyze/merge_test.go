@@ -112,14 +112,14 @@ func unpacked(t *testing.T, name string) string {
 	return string(text)
 }
 
-// TestPartsWithoutNames makes parts with --no-names. They must contain no text
-// of any key, but everything else.
+// TestPartsWithoutNames makes parts with --no-names. They must omit all key
+// text but keep everything else.
 func TestPartsWithoutNames(t *testing.T) {
 	inputs, parts := makeParts(t, 2, 3000, "--no-names")
 	for _, part := range parts {
 		for _, word := range []string{"customer", "basket", "shopper", "visit", "profile"} {
 			if strings.Contains(unpacked(t, part), word) {
-				t.Errorf("%s tells %q", part, word)
+				t.Errorf("part %s leaks %q despite --no-names", part, word)
 			}
 		}
 	}
@@ -143,15 +143,15 @@ func section(t *testing.T, text, title string) string {
 	t.Helper()
 	_, after, found := strings.Cut(text, "\n"+title+"\n")
 	if !found {
-		t.Fatalf("no %q in\n%s", title, text)
+		t.Fatalf("section %q is missing from:\n%s", title, text)
 	}
 	own, _, _ := strings.Cut(after, "\n\n")
 	return own
 }
 
-// TestPartsThatDoNotFit checks that unsuitable parts are left out, with an error
-// that names each part and the remedy.
-func TestPartsThatDoNotFit(t *testing.T) {
+// TestUnusablePartsAreSkipped checks that unusable parts are left out, with an
+// error that names each part and the remedy.
+func TestUnusablePartsAreSkipped(t *testing.T) {
 	inputs, parts := makeParts(t, 3, 40)
 	folder := t.TempDir()
 	write := func(name, text string) string {
@@ -173,22 +173,22 @@ func TestPartsThatDoNotFit(t *testing.T) {
 		wants string
 	}{
 		{"cut off", []string{write("cut.part", string(packed[:len(packed)/2]))}, "cut off: copy the part again"},
-		{"newer", []string{write("newer.part", strings.Replace(text, `"slotbench_part":1`, `"slotbench_part":2`, 1))}, "a part of version 2"},
+		{"newer version", []string{write("newer.part", strings.Replace(text, `"slotbench_part":1`, `"slotbench_part":2`, 1))}, "a part of version 2"},
 		{"changed", []string{write("changed.part", strings.Replace(text, `"lines":41`, `"lines":42`, 1))}, "changed after it was made"},
 		{"given twice", []string{parts[0]}, "given twice"},
 		{"a copy", []string{write("copy.part", string(packed)), parts[1]}, "copy.part holds the same keys"},
 		{"merged before", []string{makePart(t, filepath.Join(folder, "all.part"), parts...)}, "node00.part holds the same keys"},
-		{"other filters", []string{hashes}, "made with --type hash, and "},
-		{"a file with other filters", []string{inputs[2], "--db", "1"}, "without filters, and holds no keys to pick from"},
-		{"foreign", []string{write("page.part", "<!doctype html><html>")}, "an XML or HTML page"},
+		{"different filters", []string{hashes}, "made with --type hash, and "},
+		{"a file with different filters", []string{inputs[2], "--db", "1"}, "without filters, and holds no keys to pick from"},
+		{"not a part", []string{write("page.part", "<!doctype html><html>")}, "an XML or HTML page"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			code, stdout, stderr := analyze(t, "", append([]string{"merge", parts[0]}, test.args...)...)
 			if code != exitFailed || !strings.Contains(stderr, test.wants) {
 				t.Errorf("exit %d, want %q: %s", code, test.wants, stderr)
 			}
-			if test.name != "a file with other filters" && !strings.Contains(stdout, "PARTIAL") {
-				t.Errorf("the report is not marked:\n%s", stdout)
+			if test.name != "a file with different filters" && !strings.Contains(stdout, "PARTIAL") {
+				t.Errorf("the report is not marked PARTIAL:\n%s", stdout)
 			}
 		})
 	}

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestVersion1StaysReadable reads an old part. The first release that could
-// write parts made it from testdata/shop.csv. The file with the part must never
-// change.
+// TestVersion1StaysReadable reads testdata/version1.part, which was made from
+// testdata/shop.csv by the first release that could write parts. That fixture
+// must never change.
 func TestVersion1StaysReadable(t *testing.T) {
 	const part = "testdata/version1.part"
 	code, stdout, stderr := analyze(t, "", "merge", part, "--format", "json", "--slots", "1024", "--top", "4")
@@ -31,7 +31,7 @@ func TestVersion1StaysReadable(t *testing.T) {
 	}
 }
 
-// TestPartFormatIsDescribed checks that the pages on the format mention every
+// TestPartFormatIsDescribed checks that the format's documentation mentions every
 // field of a part.
 func TestPartFormatIsDescribed(t *testing.T) {
 	text := ""
@@ -51,15 +51,14 @@ func TestPartFormatIsDescribed(t *testing.T) {
 	for _, part := range parts {
 		fieldsOf(decode(t, unpacked(t, part)), func(name string) {
 			if !strings.Contains(text, "`"+name+"`") {
-				t.Errorf("internal/keys/partfile/FIELDS.md does not name %s", name)
+				t.Errorf("internal/keys/partfile/FIELDS.md does not mention the field %s", name)
 			}
 		})
 	}
 }
 
-// fieldsOf calls visit with the name of each field, and with the names of the
-// fields within. It leaves out the names within the field types, since these
-// are types of keys.
+// fieldsOf calls visit with the name of each field, recursively. It does not
+// descend into the "types" field, whose members are named after key types.
 func fieldsOf(value any, visit func(name string)) {
 	switch value := value.(type) {
 	case map[string]any:

@@ -102,7 +102,7 @@ type planOptions struct {
 	reading     readingOptions
 	since       []string
 
-	current         *slot.Topology // the present owners of the slots
+	current         *slot.Topology // the current owners of the slots
 	order           []slot.Node    // the nodes by number; each keeps its number from the first reading
 	remove          []int
 	weights         []float64 // the weight of every node; empty if all are equal
@@ -116,10 +116,10 @@ type planOptions struct {
 	parsedWindows   []rebalance.Window
 	begin           time.Time
 	whatIfNodes     [2]int  // the smallest and the largest number of nodes for --what-if
-	slotPrice       float64 // the fixed cost of moving a slot; the cost of its content is added to this
+	slotPrice       float64 // the fixed cost of moving a slot; the cost of its keys comes on top
 
 	giantTolerance float64 // see rebalance.Problem.GiantTolerance
-	toleranceGiven bool    // --tolerance is set, so that slots move even for little effect
+	toleranceGiven bool    // --tolerance was set explicitly, so slots move even if the gain is small
 }
 
 func newPlan(p *program) *cobra.Command {
@@ -156,15 +156,15 @@ func newPlan(p *program) *cobra.Command {
 	f.StringSliceVar(&o.by, "by", nil, "what to balance: bytes, keys, ops, slots, or several with commas; or count, as valkey-cli does (default: bytes if the input has them, else keys)")
 	f.StringVar(&o.tolerance, "tolerance", "1%", "how far a node may end above its target")
 	f.StringVar(&o.contiguity, "contiguity", "0.5%", "how much more may move than necessary, to keep ranges whole")
-	f.StringVar(&o.pin, "pin", "", "slots that must not move, as 0-99,200")
+	f.StringVar(&o.pin, "pin", "", "slots that must not move, such as 0-99,200")
 	f.StringSliceVar(&o.addrs, "addrs", nil, "HOST:PORT of every node in order, added nodes last (with --topology, only of the added ones); scripts need them")
 	f.StringSliceVar(&o.ids, "ids", nil, "ids of the nodes in order (default: scripts ask the nodes)")
-	f.StringVar(&o.rate, "rate", "", "how fast slots move, as 50MB/s or 20000keys/s; adds a schedule to the plan")
+	f.StringVar(&o.rate, "rate", "", "how fast slots move, such as 50MB/s or 20000keys/s; adds a schedule to the plan")
 	f.StringVar(&o.runFile, "run", "", "take the rate from the migrations of a loadgen run (its run.json)")
-	f.StringArrayVar(&o.windows, "window", nil, "when slots may move, as 'Mon-Fri 02:00-05:00 Europe/Berlin'; may be repeated")
-	f.StringVar(&o.start, "start", "", "begin of the schedule, as 2026-01-31T02:00:00Z (default: now)")
+	f.StringArrayVar(&o.windows, "window", nil, "when slots may move, such as 'Mon-Fri 02:00-05:00 Europe/Berlin'; may be repeated")
+	f.StringVar(&o.start, "start", "", "start of the schedule, such as 2026-01-31T02:00:00Z (default: now)")
 	f.StringVar(&o.emit, "emit", "", "print only a script or file that executes the plan: "+strings.Join(rebalance.EmitNames(), ", "))
-	f.StringVar(&o.whatIf, "what-if", "", "compare clusters of different sizes, as 3..24 nodes")
+	f.StringVar(&o.whatIf, "what-if", "", "compare clusters of different sizes, such as 3..24 nodes")
 	addFormat(f, &o.format)
 	o.reading.add(f)
 	addSince(f, &o.since)

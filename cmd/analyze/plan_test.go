@@ -49,7 +49,7 @@ func TestPlanGolden(t *testing.T) {
 				t.Fatal(err)
 			}
 			if stdout != string(want) {
-				t.Fatalf("differs from %s:\n%s", golden, stdout)
+				t.Fatalf("output differs from %s:\n%s", golden, stdout)
 			}
 		})
 	}
@@ -60,7 +60,7 @@ func TestPlanGolden(t *testing.T) {
 func TestPlanFileMatchesReport(t *testing.T) {
 	_, file, stderr := analyze(t, "", "plan", "testdata/shop.csv", "--nodes", "2", "--add", "2", "--emit", "plan")
 	if !strings.Contains(stderr, "No plan moves less than") {
-		t.Errorf("the answer is not told: %q", stderr)
+		t.Errorf("stderr lacks the plan's summary: %q", stderr)
 	}
 	plan, err := rebalance.ReadPlan(strings.NewReader(file))
 	if err != nil {
@@ -70,7 +70,7 @@ func TestPlanFileMatchesReport(t *testing.T) {
 	owners.Nodes = make([]slot.Node, 4)
 	for m := range plan.Slots() {
 		if owners.Owner(m.Slot) != m.From {
-			t.Fatalf("slot %d is not node %d's", m.Slot, m.From)
+			t.Fatalf("the plan moves slot %d from node %d, which does not own it", m.Slot, m.From)
 		}
 		owners.SetOwner(m.Slot, m.To)
 	}
@@ -80,7 +80,7 @@ func TestPlanFileMatchesReport(t *testing.T) {
 		t.Fatal(err)
 	}
 	if report.Plan.SlotsMoved != plan.Len() || plan.Len() == 0 || report.Gap < 0 || !report.Within {
-		t.Errorf("%+v", report)
+		t.Errorf("report = %+v; want a non-empty plan within the tolerance that moves the file's %d slots", report, plan.Len())
 	}
 	bytesOf := make([]float64, 4)
 	for key, size := range shopKeys(t) {
@@ -108,7 +108,7 @@ func TestPlanOfATopology(t *testing.T) {
 		t.Fatalf("exit %d, %v: %s", code, err, stderr)
 	}
 	if want := []rebalance.PlanNode{{ID: a, Addr: "10.0.0.1:6379"}, {ID: b, Addr: "10.0.0.2:6379"}}; !slices.Equal(plan.Nodes, want) || plan.Len() == 0 {
-		t.Errorf("%+v, %d slots", plan.Nodes, plan.Len())
+		t.Errorf("the plan has nodes %+v and moves %d slots; want nodes %+v and at least one move", plan.Nodes, plan.Len(), want)
 	}
 	code, stdout, stderr = analyze(t, "", "plan", "testdata/shop.csv", "--topology", path, "--add", "1", "--addrs", "10.0.0.3:6379", "--emit", "redis-cli")
 	if code != exitOK || !strings.Contains(stdout, "2) host=10.0.0.3 ") || !strings.Contains(stdout, "0) host=10.0.0.1 port=6379 wanted="+a) {
@@ -179,7 +179,7 @@ func TestPlanUsage(t *testing.T) {
 		}
 		for _, want := range test.want {
 			if !strings.Contains(stderr, want) {
-				t.Errorf("%v: %q does not say %q", test.args, stderr, want)
+				t.Errorf("%v: stderr %q, want it to contain %q", test.args, stderr, want)
 			}
 		}
 	}
@@ -201,13 +201,13 @@ func TestPlanFailures(t *testing.T) {
 	} {
 		code, _, stderr := analyze(t, test.stdin, append([]string{"plan"}, test.args...)...)
 		if code != exitFailed || !strings.Contains(stderr, test.want) {
-			t.Errorf("%v: exit %d, %q does not say %q", test.args, code, stderr, test.want)
+			t.Errorf("%v: exit %d, stderr %q, want it to contain %q", test.args, code, stderr, test.want)
 		}
 	}
 }
 
 // TestPlanNamesTheHeavyTag checks that the plan names the hash tag of a slot that
-// is too heavy for a balance.
+// is too heavy for the nodes to be balanced.
 func TestPlanNamesTheHeavyTag(t *testing.T) {
 	var data strings.Builder
 	data.WriteString("key,bytes\n")
@@ -221,7 +221,7 @@ func TestPlanNamesTheHeavyTag(t *testing.T) {
 	}
 	floor := report.Floors[0]
 	if floor.Tag != "huge" || floor.Imbalance < 3 || floor.Together != 1 || !slices.Contains(floor.Slots, slot.Of([]byte("huge"))) || floor.TagShare < 0.99 {
-		t.Errorf("%+v", floor)
+		t.Errorf("floor = %+v, want it attributed to the slot of the tag {huge}", floor)
 	}
 }
 
@@ -238,12 +238,12 @@ func TestRateOfARun(t *testing.T) {
 		}
 		got, err := speedOfRun(path)
 		if got != want || (err != nil) != (want == speed{}) {
-			t.Errorf("%s: %+v, %v", text, got, err)
+			t.Errorf("speedOfRun with record %s = %+v, %v; want %+v", text, got, err, want)
 		}
 	}
 	for text, want := range map[string]float64{"50MB/s": 50e6, "8 MiB/s": 8 << 20, "1kB": 1000, "20000keys/s": 20000} {
 		if got, err := parseSpeed(text); err != nil || got.perSecond != want {
-			t.Errorf("%q: %v, %v", text, got, err)
+			t.Errorf("parseSpeed(%q) = %v, %v; want %v per second", text, got, err, want)
 		}
 	}
 }
@@ -285,11 +285,11 @@ func TestSchemesAndClaimsPrint(t *testing.T) {
 			show = func() error { return p.printClaim(found) }
 		}
 		if err := show(); err != nil || !strings.Contains(out.String(), want) {
-			t.Errorf("%s: %v, %s", format, err, out.String())
+			t.Errorf("format %s: got error %v and output %q; want output containing %q", format, err, out.String(), want)
 		}
 		for line := range strings.Lines(out.String()) {
 			if format == formatTable && len(line) > pageWidth+1 {
-				t.Errorf("%d characters: %s", len(line), line)
+				t.Errorf("line of %d characters exceeds the page width: %s", len(line), line)
 			}
 		}
 	}

@@ -11,14 +11,14 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	_ "time/tzdata" // windows can name a time zone, and some machines lack the list of zones
+	_ "time/tzdata" // --window can name a time zone, and some machines lack the zone database
 
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/slot"
 )
 
-// measure is a quantity that a plan can balance: a measure of keyset, or the
+// measure is a quantity that a plan can balance: a keyset.Measure, or the
 // number of slots.
 type measure int
 
@@ -33,7 +33,7 @@ var measureNames = []string{"keys", "bytes", "ops", "slots"}
 
 func (m measure) String() string { return measureNames[m] }
 
-// Limits of the flags.
+// Upper bounds on flag values.
 const (
 	maxPlanNodes  = 1024
 	maxWhatIf     = 200 // the largest number of cluster sizes to compare
@@ -42,7 +42,7 @@ const (
 	maxTolerance  = 10.0
 )
 
-// validate parses the flags. The error names every fault.
+// validate parses the flags. The error lists every problem found.
 func (o *planOptions) validate(inputs []string, now time.Time) error {
 	f := &faults{}
 	if err := slot.Count(o.slots).Validate(); err != nil {
@@ -75,7 +75,7 @@ func (o *planOptions) validate(inputs []string, now time.Time) error {
 	return f.err()
 }
 
-// readTopology reads the present owners of the slots from --topology, a file or
+// readTopology reads the current owners of the slots from --topology, a file or
 // a running cluster. Without that flag it does nothing, and the plan assumes
 // that the slots are divided evenly.
 func (o *planOptions) readTopology(ctx context.Context, nodesGiven bool) error {
@@ -229,8 +229,8 @@ type speed struct {
 	from      string  // the source of the figure
 }
 
-// speedUnits holds the units of a rate. If a unit ends with another one, as kB
-// ends with B, the longer one stands first.
+// speedUnits holds the units of a rate. If one unit is a suffix of another, as
+// B is of kB, the longer one comes first.
 var speedUnits = []struct {
 	suffix string
 	times  float64
@@ -274,7 +274,7 @@ func speedOfRun(path string) (speed, error) {
 		} `json:"migrations"`
 	}
 	if err := json.Unmarshal(data, &record); err != nil {
-		return speed{}, fmt.Errorf("%s: no run record of loadgen: %w", path, err)
+		return speed{}, fmt.Errorf("%s: not a loadgen run record: %w", path, err)
 	}
 	keys, bytes, seconds, hasBytes := 0.0, 0.0, 0.0, true
 	for _, m := range record.Migrations {
@@ -291,7 +291,7 @@ func speedOfRun(path string) (speed, error) {
 }
 
 // rankTags returns the measure by which hash tags are ranked. The report can
-// then name the tag that prevents a balance.
+// then name the tag that keeps the nodes unbalanced.
 func (o *planOptions) rankTags() keyset.Measure {
 	if len(o.measures) > 0 && o.measures[0] != bySlots {
 		return keyset.Measure(o.measures[0])

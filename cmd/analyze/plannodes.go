@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// The limits for names of nodes.
+// Limits on how flags and messages refer to nodes.
 const (
-	minIDPrefix   = 6 // the least number of characters that identify a node by its id
-	maxNodesNamed = 8 // the largest number of nodes in a message
+	minIDPrefix   = 6 // the shortest id prefix that may identify a node
+	maxNodesNamed = 8 // the most nodes that a message lists
 )
 
 // nodeNames returns the address and the id of node i, or "" if they are unknown.
@@ -34,7 +34,7 @@ func (o *planOptions) nodeNames(i int) (addr, id string) {
 }
 
 // findNode returns the number of a node. The name may be its number, its
-// address, its id, or the beginning of its id.
+// address, its id, or a prefix of its id.
 func (o *planOptions) findNode(name string, all int) (int, error) {
 	exact, begins := -1, []int{}
 	for i := range all {
@@ -85,7 +85,7 @@ func (o *planOptions) numbering(all int) string {
 	return ": " + strings.Join(names, ", ")
 }
 
-// validateNames finds the nodes that --remove and --weights name.
+// validateNames resolves the node names given in --remove and --weights.
 func (o *planOptions) validateNames(f *faults) {
 	all := max(0, min(o.nodes+o.add, maxPlanNodes)) // validateNodes reports numbers beyond these limits
 	for _, name := range o.removeNames {
@@ -122,8 +122,8 @@ func (o *planOptions) parseWeightList(f *faults, all int) {
 	}
 }
 
-// parseNamedWeights parses a list of NODE=WEIGHT. The other nodes have the
-// weight 1.
+// parseNamedWeights parses a list of NODE=WEIGHT. Nodes that are not listed
+// get weight 1.
 func (o *planOptions) parseNamedWeights(f *faults, all int) {
 	o.weights = slices.Repeat([]float64{1}, all)
 	given := map[int]bool{}

@@ -23,8 +23,8 @@ func nodesFile(t *testing.T, open string) string {
 	return path
 }
 
-// TestPlanNamesNodes checks that flags accept a node's number, address, id, and
-// the beginning of the id, and that the report shows the number of each node.
+// TestPlanNamesNodes checks that flags accept a node's number, address, id or
+// id prefix, and that the report shows the number of each node.
 func TestPlanNamesNodes(t *testing.T) {
 	path := nodesFile(t, "")
 	for _, test := range []struct {
@@ -55,11 +55,11 @@ func TestPlanNamesNodes(t *testing.T) {
 	}
 	_, stdout, stderr := analyze(t, "", "plan", "testdata/shop.csv", "--topology", path)
 	if !strings.Contains(stdout, "2  10.0.0.1:6379  "+strings.Repeat("a", 40)) || !strings.Contains(stderr, "slots only of 10.0.0.2:6379") {
-		t.Errorf("%s%s", stdout, stderr)
+		t.Errorf("want a table of node numbers on stdout and a note about open slots on stderr; got:\n%s%s", stdout, stderr)
 	}
 }
 
-func TestPlanNamesFaults(t *testing.T) {
+func TestPlanRejectsInvalidNodeFlags(t *testing.T) {
 	path := nodesFile(t, "")
 	for _, test := range []struct{ flag, value, want string }{
 		{"--remove", "10.0.0.9:6379", "want a node's number, address or id: 0 10.0.0.2:6379 " + strings.Repeat("ab", 20) + ", 1 10.0.0.3:6379"},
@@ -72,7 +72,7 @@ func TestPlanNamesFaults(t *testing.T) {
 	} {
 		code, _, stderr := analyze(t, "", "plan", "testdata/shop.csv", "--topology", path, test.flag, test.value)
 		if code != exitUsage || !strings.Contains(stderr, test.want) {
-			t.Errorf("%s %s: exit %d, %q does not say %q", test.flag, test.value, code, stderr, test.want)
+			t.Errorf("%s %s: exit %d, stderr %q, want it to contain %q", test.flag, test.value, code, stderr, test.want)
 		}
 	}
 }
@@ -95,7 +95,7 @@ func TestCLIOptions(t *testing.T) {
 		"nodes.txt": "", "redis://h:1": "", "redis://:secret@h:1": " -a PASSWORD", "rediss://me:secret@h:1": " --tls --user 'me' -a PASSWORD",
 	} {
 		if got := cliOptions(url); got != want {
-			t.Errorf("%s: %q, want %q", url, got, want)
+			t.Errorf("cliOptions(%q) = %q, want %q", url, got, want)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// maxOpenShown is the largest number of ranges of open slots in a message.
+// maxOpenShown limits how many ranges of open slots a message lists.
 const maxOpenShown = 8
 
 // refuseOpen returns an error if slots are open. The keys of an open slot may
@@ -100,8 +100,8 @@ func openSlotsError(open []clustermap.Open, dragonfly bool, o *planOptions) erro
 	return fmt.Errorf("%s\nif nobody is moving them at this moment, close them: redis-cli --cluster fix %s%s\nthen plan again", what, ask, cliOptions(o.topology))
 }
 
-// cliOptions returns the options that redis-cli needs for the cluster of a URL.
-// It replaces the password by the word PASSWORD.
+// cliOptions returns the options that redis-cli needs to connect to a URL.
+// It replaces the password with the word PASSWORD.
 func cliOptions(topology string) string {
 	at, err := endpoint.Parse(topology)
 	if err != nil || !keyset.IsLive(topology) {

@@ -22,22 +22,22 @@ type planReport struct {
 	Slots      int     `json:"slots"`
 
 	BalancedBy []string `json:"balanced_by"`
-	CostUnit   string   `json:"cost_unit"` // the unit of moved and bound: bytes or keys
+	CostUnit   string   `json:"cost_unit"` // the unit of Moved and Bound: bytes or keys
 	Tolerance  float64  `json:"tolerance"` // the tolerance of the search; lower than the flag if Tightened is set
 	Tightened  bool     `json:"tightened"` // the rule of valkey-cli gives a more even result than the flag demands
 	Within     bool     `json:"within_tolerance"`
-	// The heaviest slot of the fullest node sets a lower limit for the
-	// node's load. Spared is the least number of other slots that would
-	// have to leave this node to bring its load within the tolerance of
-	// that limit. They stay, since moving them is not worth the cost.
+	// The heaviest slot of the fullest node is a lower bound on that
+	// node's load. Spared is the minimum number of other slots that would
+	// have to leave the node to bring its load within the tolerance of
+	// that bound. They stay, since moving them is not worth the cost.
 	Spared int `json:"slots_not_worth_moving,omitempty"`
 	// Whole is a plan that comes closer to the tolerance, but is not worth
 	// its higher cost. It is nil if no such plan exists.
 	Whole   *planWhole `json:"whole_plan,omitempty"`
 	Stopped bool       `json:"stopped"` // the search was interrupted
 
-	Bound     float64     `json:"bound"` // a lower limit for the cost of every plan within the tolerance
-	Gap       float64     `json:"gap"`   // the relative excess of the plan's cost over the bound
+	Bound     float64     `json:"bound"` // a lower bound on the cost of any plan within the tolerance
+	Gap       float64     `json:"gap"`   // how far the plan's cost exceeds Bound, as a fraction of Bound
 	Before    planOutcome `json:"before"`
 	Plan      planOutcome `json:"plan"`
 	Counted   planOutcome `json:"by_count"` // the result of valkey-cli --cluster rebalance
@@ -47,7 +47,7 @@ type planReport struct {
 	Rate      *planRate   `json:"rate,omitempty"`
 	Schedule  []planSpan  `json:"schedule,omitempty"`
 	Overrun   int         `json:"slots_longer_than_a_window,omitempty"`
-	Seconds   float64     `json:"seconds,omitempty"` // the time of the moves, without the time between windows
+	Seconds   float64     `json:"seconds,omitempty"` // how long the moves take, excluding the waits between windows
 	byCount   bool        // the plan follows the rule of valkey-cli
 	contained []measure   // the measures that the inputs contain, and the number of slots
 	begin     time.Time   // the start of the schedule, from the flags
@@ -69,7 +69,7 @@ type planOutcome struct {
 }
 
 // worst returns the largest imbalance over all balanced measures. It returns -1
-// if a node has load that should have none.
+// if a node that should be empty has load.
 func (o *planOutcome) worst() float64 {
 	worst := 0.0
 	for _, name := range o.balanced {
@@ -96,10 +96,10 @@ type planFloor struct {
 	By        string      `json:"by"`
 	Imbalance float64     `json:"max_over_target"`
 	Slots     []slot.Slot `json:"slots,omitempty"`
-	Together  int         `json:"together,omitempty"` // at least one node must hold this number of the heaviest slots
+	Together  int         `json:"together,omitempty"` // at least one node must hold this many of the heaviest slots
 	SlotShare float64     `json:"slot_share,omitempty"`
 	Tag       string      `json:"tag,omitempty"`       // the heaviest hash tag in the first of the slots
-	TagShare  float64     `json:"tag_share,omitempty"` // the least share of that slot's load
+	TagShare  float64     `json:"tag_share,omitempty"` // Tag's share of that slot's load (a lower bound)
 	nameless  bool        // the inputs contain slot statistics, without keys and tags
 }
 
@@ -117,8 +117,8 @@ type planNode struct {
 	BytesAfter  float64 `json:"bytes_after"`
 	OpsBefore   float64 `json:"ops_before"`
 	OpsAfter    float64 `json:"ops_after"`
-	// OverBefore and OverAfter are the node's load over its target, by the
-	// measure with the largest ratio. They are 0 for a node that leaves.
+	// OverBefore and OverAfter are the node's load divided by its target, for
+	// the measure with the largest ratio. They are 0 for a node that leaves.
 	OverBefore float64 `json:"over_target_before"`
 	OverAfter  float64 `json:"over_target_after"`
 	RangeAfter string  `json:"range_after"`
@@ -142,7 +142,7 @@ type planRate struct {
 	From      string  `json:"from"`
 }
 
-// planSpan is a time in which slots move, with the amount that moves.
+// planSpan is a period during which slots move, with the amount moved.
 type planSpan struct {
 	Begin     time.Time `json:"begin"`
 	End       time.Time `json:"end"`
@@ -179,7 +179,7 @@ func (o *planOptions) problem(s *keyset.Summary, add int, remove []int) *rebalan
 	before.Nodes = append(slices.Clone(before.Nodes), make([]slot.Node, add)...)
 	for i := range before.Nodes {
 		if i < len(o.addrs) {
-			addr, _ := splitAddr(o.addrs[i]) // has been validated
+			addr, _ := splitAddr(o.addrs[i]) // already validated
 			before.Nodes[i].Host, before.Nodes[i].Port = addr.Host, addr.Port
 		}
 		if i < len(o.ids) {
@@ -297,7 +297,7 @@ func (r *planReport) outcome(all *rebalance.Problem, o *rebalance.Outcome) planO
 }
 
 // finite returns x, or -1 if x is infinite, since JSON has no infinite numbers.
-// The imbalance is infinite if a node has load that should have none.
+// The imbalance is infinite if a node that should be empty has load.
 func finite(x float64) float64 {
 	if x > 1e300 {
 		return -1
@@ -332,7 +332,7 @@ func (r *planReport) addNodes(all *rebalance.Problem, found *rebalance.Result) {
 	}
 }
 
-// newPlanFloor returns the report on a floor: a lower limit for the imbalance,
+// newPlanFloor returns the report on a floor: a lower bound on the imbalance,
 // set by slots that cannot be divided. The report names the heaviest hash tag
 // of the slot that causes the floor.
 func newPlanFloor(m measure, floor rebalance.Floor, loads [][]float64, s *keyset.Summary) planFloor {

@@ -34,7 +34,7 @@ func (r *planReport) headline() []human.Line {
 		switch {
 		case r.byCount:
 			say("valkey-cli's rule moves %s.", moves)
-		case r.Whole != nil: // the bound applies to the plan Whole, and not to this one
+		case r.Whole != nil: // the bound applies to r.Whole, not to r.Plan
 			say("The plan moves %s.", moves)
 		default:
 			say("The plan moves %s. No plan moves less than %s (gap %s).", moves, r.amount(r.Bound), r.gap())
@@ -103,7 +103,7 @@ func (r *planReport) gap() string {
 	if r.Bound == 0 && r.Plan.Moved > 0 {
 		return "all of it"
 	}
-	if !r.Within && r.Gap < 0 { // the plan moves less than a balance would need
+	if !r.Within && r.Gap < 0 { // the plan moves less than balancing would require
 		return human.None
 	}
 	return human.Percent(r.Gap)
@@ -120,7 +120,7 @@ func amountOf(cost float64, unit string) string {
 }
 
 // minReportedFloor is the lowest floor that the report mentions; lower ones are
-// as good as the target. A floor is the lowest possible load of the fullest
+// negligible. A floor is the lowest possible load of the fullest
 // node, divided by its target.
 const minReportedFloor = 1.001
 

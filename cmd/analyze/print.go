@@ -13,7 +13,8 @@ import (
 	"slotbench/internal/text/human"
 )
 
-// printableReport is a report that print can write. Its JSON output is the value itself.
+// printableReport is a report that program.print can write. For JSON output,
+// the report itself is encoded.
 type printableReport interface {
 	// document returns the report in a readable form, with the answer first.
 	document() *human.Document
@@ -27,7 +28,7 @@ const (
 	formatCSV      = "csv"
 	formatMarkdown = "markdown"
 	formatJSON     = "json"
-	formatHTML     = "html" // only for reports that implement pager
+	formatHTML     = "html" // only for reports that implement htmlReport
 )
 
 const formatNames = "table, csv, markdown or json"
@@ -43,7 +44,7 @@ func checkFormat(f *faults, format string) {
 	}
 }
 
-// htmlReport is a report that can be a page for a browser.
+// htmlReport is a report that can be rendered as an HTML page.
 type htmlReport interface{ html(io.Writer) error }
 
 // print writes a report in a format that checkFormat has accepted.
@@ -81,7 +82,7 @@ func formatUint(n uint64) string { return strconv.FormatUint(n, 10) }
 
 func formatFloat(x float64) string { return strconv.FormatFloat(x, 'g', 9, 64) }
 
-// sheetRows builds rows from cells that are named by their column.
+// sheetRows builds rows from cells keyed by column name.
 type sheetRows struct {
 	head []string
 	rows [][]string

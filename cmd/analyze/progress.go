@@ -19,7 +19,8 @@ const (
 	progressEvery = 200 * time.Millisecond
 )
 
-// watcher shows the progress of reading. The readers update the field read.
+// watcher shows the progress of reading. Readers add their byte counts to
+// w.read.
 type watcher struct {
 	read  atomic.Int64 // the number of bytes read from the inputs
 	ended chan struct{}
@@ -34,7 +35,7 @@ func watchProgress(stderr io.Writer, inputs []string) *watcher {
 			progressbar.OptionSetWriter(stderr), progressbar.OptionShowBytes(true), progressbar.OptionSetPredictTime(total > 0),
 			progressbar.OptionSetDescription("reading"), progressbar.OptionClearOnFinish(), progressbar.OptionFullWidth())
 		for running := true; running; running = w.sleep(progressEvery) {
-			_ = bar.Set64(w.read.Load()) // an error does not matter, since this is only progress
+			_ = bar.Set64(w.read.Load()) // a failure to draw the bar is harmless
 		}
 		_ = bar.Clear()
 	})
@@ -45,13 +46,13 @@ func watchSearch(stderr io.Writer) *watcher {
 	begin := time.Now()
 	return newWatcher(stderr, func(w *watcher) {
 		for running := true; running; running = w.sleep(progressEvery) {
-			fmt.Fprintf(stderr, "\rsearching a plan, %.0f s; Ctrl-C takes the best so far ", time.Since(begin).Seconds())
+			fmt.Fprintf(stderr, "\rsearching for a plan, %.0f s; Ctrl-C takes the best so far ", time.Since(begin).Seconds())
 		}
 		fmt.Fprint(stderr, "\r\x1b[K")
 	})
 }
 
-// newWatcher calls show after progressAfter, unless stop is called before.
+// newWatcher calls show after progressAfter, unless the watcher is stopped first.
 func newWatcher(stderr io.Writer, show func(*watcher)) *watcher {
 	w := &watcher{ended: make(chan struct{})}
 	w.group.Go(func() {
@@ -62,8 +63,8 @@ func newWatcher(stderr io.Writer, show func(*watcher)) *watcher {
 	return w
 }
 
-// sleep waits for some time and returns true. It returns false as soon as stop
-// is called.
+// sleep waits for d and returns true. It returns false as soon as the watcher is
+// stopped.
 func (w *watcher) sleep(d time.Duration) bool {
 	select {
 	case <-time.After(d):
@@ -84,7 +85,7 @@ func (w *watcher) stop() {
 	w.group.Wait()
 }
 
-// totalBytes returns the size of the inputs, or -1 if the size of one is
+// totalBytes returns the total size of the inputs, or -1 if any input's size is
 // unknown.
 func totalBytes(inputs []string) int64 {
 	total := int64(0)

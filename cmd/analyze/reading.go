@@ -25,8 +25,8 @@ type readingOptions struct {
 	threads         int
 	live            liveFlags
 	filters         filterFlags
-	topology        string // a file or URL with the owners of the slots; "" for the topology of the running server that is read, if any
-	ranked          int    // the least number of large keys to measure on a running server
+	topology        string // a file or URL with the slot owners; if "", they come from the input, provided it is a running server
+	ranked          int    // the minimum number of large keys to measure on a running server
 	byLength        bool   // if a server refuses MEMORY USAGE, the sizes of its keys are estimated from their lengths
 	wholeSlots      bool   // the command needs all keys of a slot, and therefore has no filters
 
@@ -44,15 +44,15 @@ func (o *readingOptions) add(flags *pflag.FlagSet) {
 	flags.IntVar(&o.threads, "threads", 0, "number of threads that read (0: one per processor)")
 	o.filters.add(flags)
 	if o.wholeSlots {
-		for _, name := range filterNames { // validate refuses them, and explains why
+		for _, name := range filterNames { // o.validate rejects these flags and explains why
 			_ = flags.MarkHidden(name)
 		}
 	}
 }
 
-// readingCommand completes a command that reads keysets, and only uses the
-// topology to find the nodes of keys. validate checks the command's own flags,
-// and run executes the command.
+// readingCommand adds the reading flags and the action to cmd. It is for commands
+// that need the topology only to map keys to nodes. The validate function checks
+// the command's own flags, and the run function executes the command.
 func (o *readingOptions) readingCommand(cmd *cobra.Command, validate func(*faults), run func(ctx context.Context, inputs []string) error) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		f := &faults{}
@@ -95,8 +95,8 @@ var checksums = map[string]keyset.Checksums{
 	"auto": keyset.ChecksumAuto, "always": keyset.ChecksumAlways, "never": keyset.ChecksumNever,
 }
 
-// validate checks the flags. topology is the value of the command's own flag
-// --topology, if it has one.
+// validate checks the flags. The topology argument is the value of the command's
+// own --topology flag, if it has one.
 func (o *readingOptions) validate(f *faults, inputs []string, topology ...string) {
 	var err error
 	if o.layout, err = keyset.ParseFormat(o.input); err != nil {
@@ -123,9 +123,9 @@ func (o *readingOptions) validate(f *faults, inputs []string, topology ...string
 	}
 }
 
-// read reads the inputs with the options of the flags. own holds further options
-// of the command. If read returns a summary and an error, not everything was
-// read. Without a summary, the command must stop.
+// read reads the inputs as the flags specify. The own argument holds further,
+// command-specific options. A summary together with an error means that the
+// inputs were read only in part. If the summary is nil, the command must stop.
 func (p *program) read(ctx context.Context, o *readingOptions, inputs []string, own keyset.Options) (*keyset.Summary, error) {
 	if len(o.filters.nodes) > 0 {
 		if _, err := o.owners(ctx, inputs); err != nil {
@@ -203,7 +203,7 @@ func serialized(visit func(*keyset.Key)) func() func(*keyset.Key) {
 }
 
 // missingMeasure returns an error if the inputs lack the measure by which to
-// rank. The error names inputs that have it.
+// rank. The error suggests kinds of input that provide it.
 func missingMeasure(by keyset.Measure, s *keyset.Summary) error {
 	switch {
 	case s.Keys == 0:
@@ -239,7 +239,7 @@ func (l *liveFlags) add(f *pflag.FlagSet) {
 	l.tls.Register(f)
 }
 
-// validate checks the flags, and that they fit the inputs.
+// validate checks the flags, and that they are consistent with the inputs.
 func (l *liveFlags) validate(f *faults, inputs []string) {
 	if l.sample < 1 {
 		f.addf("--sample %d: want 1 or more", l.sample)

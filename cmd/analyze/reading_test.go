@@ -25,11 +25,11 @@ func TestReadingFlags(t *testing.T) {
 			}
 			_, _, stderr = analyze(t, "", command, path, "--checksum", "never")
 			if strings.Contains(stderr, "checksum") {
-				t.Errorf("--checksum never: %s", stderr)
+				t.Errorf("--checksum never still reported the checksum: %s", stderr)
 			}
 			code, _, stderr = analyze(t, "", command, path, "--checksum", "x", "--threads", "-1")
 			if code != exitUsage || strings.Count(stderr, "\n") != 2 {
-				t.Errorf("two faults: exit %d: %s", code, stderr)
+				t.Errorf("two invalid flags: exit %d, stderr %q; want a usage error with two lines", code, stderr)
 			}
 		})
 	}

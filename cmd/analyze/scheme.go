@@ -19,8 +19,8 @@ type scheme struct {
 	bytes int // the amount of memory that a client needs to place keys
 }
 
-// newScheme returns a scheme for a number of nodes, at least 1. The results for
-// two numbers show a cluster before and after it was scaled.
+// newScheme returns a scheme for a number of nodes, at least 1. Calling it with
+// two different numbers models a cluster before and after scaling.
 type newScheme func(nodes int) scheme
 
 // modulo places a key on the node whose number is the key's hash modulo the
@@ -75,8 +75,8 @@ func (r *hashRing) place(key []byte) int {
 }
 
 // maxOverMean returns the largest node's share of the hash range divided by the
-// mean share. The load of the nodes approaches this ratio with many keys of
-// equal load.
+// mean share. With many equally heavy keys, the nodes' max/mean load approaches
+// this ratio.
 func (r *hashRing) maxOverMean() float64 {
 	shares := make([]float64, r.nodes)
 	last := r.at[len(r.at)-1]
@@ -126,8 +126,9 @@ func jump(nodes int) scheme {
 
 // hashSlots returns Redis Cluster's scheme: CRC16 mod 16384, and a table of the
 // slots' owners. The cluster starts with initialNodes nodes, which own equal
-// ranges of slots. For another number of nodes, it is scaled as valkey-cli
-// --cluster rebalance does, which moves as few slots as equal slot counts allow.
+// ranges of slots. For any other number of nodes, it is scaled as valkey-cli
+// --cluster rebalance would do it, moving the fewest slots that equalize the
+// slot counts.
 func hashSlots(initialNodes int) newScheme {
 	return func(nodes int) scheme {
 		table := slot.Even(slot.DefaultCount, make([]slot.Node, initialNodes))

@@ -35,7 +35,7 @@ func TestScaling(t *testing.T) {
 			}
 			moved++
 			if test.onlyToNew && to != nodes {
-				t.Fatalf("%s: %s goes from %d to %d", before.name, key, from, to)
+				t.Fatalf("%s: key %s moved from node %d to node %d; want moves only to the new node", before.name, key, from, to)
 			}
 		}
 		most := 0
@@ -43,10 +43,10 @@ func TestScaling(t *testing.T) {
 			most = max(most, n)
 		}
 		if over := float64(most) * nodes / keys; over > test.most {
-			t.Errorf("%s: max/mean %.3f", before.name, over)
+			t.Errorf("%s: max/mean = %.3f, want at most %v", before.name, over, test.most)
 		}
 		if share := float64(moved) / keys; math.Abs(share-test.moved) > test.band {
-			t.Errorf("%s: %.4f move, want %.4f", before.name, share, test.moved)
+			t.Errorf("%s: share of keys moved = %.4f, want %.4f", before.name, share, test.moved)
 		}
 	}
 }
@@ -61,7 +61,7 @@ func TestJumpIsMonotone(t *testing.T) {
 		for n := 1; n < 60; n++ {
 			node := jump(n).place(key)
 			if node != last && node != n-1 {
-				t.Fatalf("key %d: from %d to %d with %d nodes", i, last, node, n)
+				t.Fatalf("key %d moved from node %d to node %d on growing to %d nodes; want moves only to the new node", i, last, node, n)
 			}
 			last = node
 		}
@@ -71,7 +71,7 @@ func TestJumpIsMonotone(t *testing.T) {
 // maxOverMean must agree with the distribution of many keys.
 func TestRingShares(t *testing.T) {
 	if over := newHashRing(1, 7, 3).maxOverMean(); math.Abs(over-1) > 1e-9 {
-		t.Errorf("one node has %v of the ring", over)
+		t.Errorf("max/mean of a ring with one node = %v, want 1", over)
 	}
 	ring := newHashRing(5, 50, 1)
 	counts := make([]float64, 5)
@@ -84,6 +84,6 @@ func TestRingShares(t *testing.T) {
 		most = max(most, n*5/keys)
 	}
 	if over := ring.maxOverMean(); math.Abs(over-most) > 0.02 {
-		t.Errorf("max/mean %v by arcs, %v by keys", over, most)
+		t.Errorf("max/mean is %v by arc length but %v by key count; want them within 0.02", over, most)
 	}
 }

@@ -46,7 +46,7 @@ type schemesOptions struct {
 	reading   readingOptions
 }
 
-// Limits of the flags.
+// Upper bounds on flag values.
 const (
 	maxSchemeKeys  = 10_000_000
 	maxSchemeNodes = 4096
@@ -110,7 +110,7 @@ type schemesReport struct {
 	Nodes    int         `json:"nodes"`
 	To       int         `json:"to_nodes"`
 	Least    float64     `json:"least_moved_share"` // the share that any scheme must move to be balanced again
-	BandLow  float64     `json:"band_low"`          // the band of the node_max_over_mean of random hashing
+	BandLow  float64     `json:"band_low"`          // BandLow to BandHigh is the range of max/mean expected from random hashing
 	BandHigh float64     `json:"band_high"`
 	Schemes  []schemeRow `json:"schemes"`
 }
@@ -136,8 +136,8 @@ func (p *program) schemes(ctx context.Context, o *schemesOptions, inputs []strin
 	return errors.Join(err, p.print(o.format, r))
 }
 
-// leastMoved returns the share of the keys that must move when an even cluster
-// grows or shrinks, and is to be even again.
+// leastMoved returns the share of the keys that must move to keep a balanced
+// cluster balanced when it grows or shrinks.
 func leastMoved(from, to int) float64 {
 	return 1 - float64(min(from, to))/float64(max(from, to))
 }
@@ -159,8 +159,8 @@ func measureScheme(kind newScheme, keys [][]byte, o *schemesOptions) (schemeRow,
 	return row, spread
 }
 
-// timeLookups returns the time of a look-up in nanoseconds. It takes the fastest
-// of several rounds, since disturbances can only make a round slower.
+// timeLookups returns the duration of one look-up in nanoseconds. It takes the
+// fastest of several rounds, since noise can only make a round slower.
 func timeLookups(s scheme, keys [][]byte, during time.Duration) float64 {
 	const round = 10_000
 	some := keys[:min(round, len(keys))]

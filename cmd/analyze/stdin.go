@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// interruptibleReader returns a reader of the file that ends when ctx ends, even
-// while it waits for input. It waits for the file and for ctx at the same time.
+// interruptibleReader returns a reader for file whose Read fails once ctx is
+// done, even while it is waiting for input.
 // The file itself stays in blocking mode, since other programs may share it.
 func interruptibleReader(ctx context.Context, file *os.File) io.Reader {
 	ended, end, err := os.Pipe()
@@ -33,7 +33,7 @@ type readFunc func(p []byte) (int, error)
 
 func (f readFunc) Read(p []byte) (int, error) { return f(p) }
 
-// waitFor waits until one of the files can be read or has ended.
+// waitFor blocks until either file is readable or at EOF.
 func waitFor(a, b *os.File) error {
 	files := []unix.PollFd{
 		{Fd: int32(a.Fd()), Events: unix.POLLIN},

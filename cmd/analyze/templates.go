@@ -146,7 +146,7 @@ type templatesReport struct {
 	HasTTLs   bool             `json:"ttls_told"`
 	Sampled   bool             `json:"bytes_sampled,omitempty"` // not all keys of the running servers were measured
 	RankedBy  string           `json:"ranked_by"`
-	Count     int              `json:"template_count"` // the number of all templates; Templates holds the heaviest
+	Count     int              `json:"template_count"` // the total number of templates; Templates holds only the heaviest
 	Templates []templateReport `json:"templates"`
 }
 
@@ -157,7 +157,7 @@ type templateReport struct {
 	KeysShare float64 `json:"keys_share"`
 	Bytes     uint64  `json:"bytes"`
 	// BytesError is half the width of the 95 % confidence interval of Bytes, if
-	// they were estimated from a sample. It is -1 if too few keys were measured.
+	// Bytes was estimated from a sample. It is -1 if too few keys were measured.
 	BytesError   float64          `json:"bytes_error,omitempty"`
 	BytesShare   float64          `json:"bytes_share"`
 	Ops          uint64           `json:"ops"`
@@ -166,13 +166,13 @@ type templateReport struct {
 	KeyBytesMin  int              `json:"key_bytes_min"`
 	KeyBytesMax  int              `json:"key_bytes_max"`
 	Tagged       uint64           `json:"tagged_keys"`
-	Tags         uint64           `json:"distinct_tags"`       // above 255 an estimate, with a standard error of 6 %
+	Tags         uint64           `json:"distinct_tags"`       // exact up to 255; beyond that, an estimate with a standard error of 6 %
 	SlotBits     int              `json:"slot_bits"`           // the template can reach at most 2^SlotBits slots
 	Reachable    uint64           `json:"reachable_slots"`     // the largest number of slots that the template can reach
 	Type         string           `json:"main_type,omitempty"` // the most frequent type of its keys
 	TTLShare     float64          `json:"with_ttl,omitempty"`  // the share of its keys that expire
 	Example      string           `json:"example"`
-	Lifetimes    []lifetimeReport `json:"lifetimes,omitempty"` // the keys by class; nil if no input has times to live
+	Lifetimes    []lifetimeReport `json:"lifetimes,omitempty"` // the keys by TTL class; nil if no input has times to live
 }
 
 func (p *program) templates(ctx context.Context, o *templatesOptions, inputs []string) error {
@@ -250,8 +250,8 @@ func (r *templatesReport) document() *human.Document {
 	return doc
 }
 
-// weights returns a table of the templates' keys, bytes and operations, as far
-// as the inputs contain them.
+// weights returns a table of the templates' keys, bytes and operations, omitting
+// measures that the inputs lack.
 func (r *templatesReport) weights() *human.Table {
 	t := human.NewTable("template", "keys", "share", "bytes", "share", "per key", "±", "ops", "share").Names(0)
 	for _, row := range r.Templates {
@@ -270,7 +270,7 @@ func (r *templatesReport) weights() *human.Table {
 	return t.WithoutEmpty()
 }
 
-// bytesError formats the error of the bytes in percent.
+// bytesError formats the margin of error of t.Bytes as a percentage.
 func (t *templateReport) bytesError() string {
 	switch {
 	case t.BytesError < 0:
@@ -288,7 +288,7 @@ func formatLengths(least, most int) string {
 	return fmt.Sprintf("%d–%d", least, most)
 }
 
-// exactTags is the largest number of tags that is exact and not an estimate.
+// exactTags is the largest exact tag count. Larger counts are estimates.
 const exactTags = 255
 
 func formatTagCount(t *templateReport) string {
@@ -332,16 +332,14 @@ func mainType(s *template.Stats) string {
 	return rdb.Kind(slices.Index(s.Kinds[:], slices.Max(s.Kinds[:]))).String()
 }
 
-// lifetimeReport counts the keys of a template that expire within a certain
-// time.
+// lifetimeReport counts the keys of a template that fall into one TTL class.
 type lifetimeReport struct {
 	Expires string `json:"expires"`
 	Keys    uint64 `json:"keys"`
 	Bytes   uint64 `json:"bytes"`
 }
 
-// lifetimeNames holds the names of the classes of times to live, in a form for
-// scripts.
+// lifetimeNames holds the machine-readable names of the TTL classes.
 var lifetimeNames = [keyset.TTLClasses]string{
 	"never", "expired", "within_minute", "within_hour", "within_day", "within_7_days", "within_30_days", "later",
 }
@@ -359,8 +357,8 @@ func newLifetimes(s *template.Stats) []lifetimeReport {
 	return list
 }
 
-// lifetimeColumns holds the columns of the table. Each column adds up the keys
-// of some classes.
+// lifetimeColumns holds the columns of the expiry table. Each column sums the
+// keys of one or more TTL classes.
 var lifetimeColumns = []struct {
 	head    string
 	classes []keyset.TTLClass
@@ -373,8 +371,8 @@ var lifetimeColumns = []struct {
 }
 
 // lifetimesSection returns a table with a row for each template. It shows how
-// many of the keys and bytes never expire, and how many expire within certain
-// times.
+// many of the keys and bytes never expire, and what share of the keys falls
+// into each TTL range.
 func (r *templatesReport) lifetimesSection() human.Section {
 	heads := []string{"template", "keys that never expire"}
 	if r.HasBytes {
@@ -402,5 +400,5 @@ func (r *templatesReport) lifetimesSection() human.Section {
 		}
 		table.Add(row...)
 	}
-	return human.Section{Title: "Expiry, and the share of the keys that expires within a time", Table: table}
+	return human.Section{Title: "Expiry, and the share of the keys in each TTL range", Table: table}
 }
