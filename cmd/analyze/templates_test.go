@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestTemplates reads keys with bytes and operations in several threads.
+// TestTemplates checks the templates and their totals when several threads read
+// keys that have sizes and operation counts.
 func TestTemplates(t *testing.T) {
 	var csv strings.Builder
 	csv.WriteString("key,bytes,ops,type,ttl\n")
@@ -24,14 +25,14 @@ func TestTemplates(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(r.Templates) != 2 {
-		t.Fatalf("templates: %s", stdout)
+		t.Fatalf("want 2 templates, got: %s", stdout)
 	}
 	cart, user := r.Templates[0], r.Templates[1]
 	if cart.Template != "cart:{u<int>}:items" || cart.Keys != 3000 || cart.Bytes != 900_000 || cart.Tags != 40 || cart.Type != "hash" || cart.TTLShare != 1 {
-		t.Errorf("carts: %+v", cart)
+		t.Errorf("wrong cart template: %+v", cart)
 	}
 	if user.Template != "user:<int>" || user.Ops != 6000 || user.Tagged != 0 || user.BytesShare != 0.25 {
-		t.Errorf("users: %+v", user)
+		t.Errorf("wrong user template: %+v", user)
 	}
 	for _, format := range []string{"table", "csv", "markdown"} {
 		if code, stdout, _ := analyze(t, csv.String(), "templates", "-", "--format", format); code != exitOK || !strings.Contains(stdout, "300,000") && !strings.Contains(stdout, "300000") {

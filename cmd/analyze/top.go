@@ -111,14 +111,14 @@ func (r *rankers) visit() func(*keyset.Key) {
 		switch {
 		case k.Estimated:
 			own.estimated++
-		case k.Logged: // the operations of logs are already in the summary
+		case k.Logged: // the summary already counts logged operations
 		case r.by.has(k):
 			own.add(k, r.by.weight(k))
 		}
 	}
 }
 
-// joined merges all rankings into one, and adds the keys of logs.
+// joined merges all rankings into one, and adds the keys found in logs.
 func (r *rankers) joined(logged *keyset.Logged) *ranking {
 	all := newRanking(r.top)
 	for _, one := range r.list {
@@ -150,7 +150,7 @@ func (p *program) top(ctx context.Context, o *topOptions, inputs []string) error
 	}
 	all := r.joined(&s.Logged)
 	if len(all.list) == 0 && s.Keys+s.LoggedOps > 0 {
-		return errors.Join(err, fmt.Errorf("--by %s: the inputs do not have it; want %s", o.by, o.measure.want))
+		return errors.Join(err, fmt.Errorf("--by %s: the inputs lack this measure; want %s", o.by, o.measure.want))
 	}
 	report := newTopReport(o, s, all, topology)
 	if all.estimated > 0 && slices.ContainsFunc(inputs, keyset.IsLive) {
@@ -165,17 +165,16 @@ func (p *program) top(ctx context.Context, o *topOptions, inputs []string) error
 	return errors.Join(err, p.print(o.format, report))
 }
 
-// maxRankedBytes is the largest number of bytes of a key's name that a ranking
-// keeps.
+// maxRankedBytes is the length at which a ranking truncates key names.
 const maxRankedBytes = 4 << 10
 
-// ranking keeps the keys with the largest weights. Its memory does not depend on
-// the number of other keys. Keys of equal weight are ordered by their names. A
-// key that occurs twice, for example in the dumps of a primary and its replica,
-// is ranked once.
+// ranking keeps the keys with the largest weights. Its memory use does not grow
+// with the number of keys it sees. Keys of equal weight are ordered by their
+// names. A key that occurs twice, for example in the dumps of a primary and its
+// replica, is ranked once.
 type ranking struct {
 	most int
-	list []rankedKey // a heap; its first element is the last key of the ranking
+	list []rankedKey // a heap; its root is the lowest-ranked key
 	held map[rankedName]bool
 
 	estimated uint64 // the number of keys that were left out because they were not measured
@@ -187,8 +186,8 @@ type rankedName struct {
 	text string
 }
 
-// rankedKey is a key with all that the inputs contain about it. The field text
-// holds its name, and Text is nil.
+// rankedKey is a key with everything the inputs say about it. Its name is in
+// rankedName.text; Key.Text is nil.
 type rankedKey struct {
 	rankedName
 	weight uint64
@@ -217,7 +216,7 @@ func (r *ranking) Len() int           { return len(r.list) }
 func (r *ranking) Less(i, j int) bool { return r.list[i].compareRank(&r.list[j]) > 0 }
 func (r *ranking) Swap(i, j int)      { r.list[i], r.list[j] = r.list[j], r.list[i] }
 func (r *ranking) Push(k any)         { r.list = append(r.list, k.(rankedKey)) }
-func (r *ranking) Pop() any           { panic("ranking: the last is replaced, never taken") }
+func (r *ranking) Pop() any           { panic("ranking: unexpected call to Pop") }
 
 // add adds a key, if its weight is large enough.
 func (r *ranking) add(k *keyset.Key, weight uint64) {

@@ -25,9 +25,9 @@ func rankedBy(t *testing.T, stdin string, args ...string) topReport {
 	return r
 }
 
-// TestTopEqualsAFullSort compares the ranking of many threads with the beginning of
-// a sorted list of all keys, for every measure. A second copy of the input must
-// not change the ranking.
+// TestTopEqualsAFullSort checks, for every measure, that a ranking built by
+// several threads matches the start of a sorted list of all keys. A second copy
+// of the input must not change the ranking.
 func TestTopEqualsAFullSort(t *testing.T) {
 	random := rand.New(rand.NewPCG(4, 0))
 	type key struct {
@@ -56,7 +56,7 @@ func TestTopEqualsAFullSort(t *testing.T) {
 		}
 		for i, got := range r.Top {
 			if got.Key != keys[i].name {
-				t.Fatalf("--by %s: place %d has %s, want %s", m.name, i, got.Key, keys[i].name)
+				t.Fatalf("--by %s: key at index %d is %s, want %s", m.name, i, got.Key, keys[i].name)
 			}
 		}
 	}
@@ -70,10 +70,10 @@ func TestTopOfALog(t *testing.T) {
 	}
 	r := rankedBy(t, log.String(), "-", "--by", "ops", "--top", "2")
 	if r.Top[0].Key != "user:0" || *r.Top[0].Ops <= *r.Top[1].Ops || r.OpsError != 0 {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v; want user:0 first, with exact counts", r)
 	}
 	if code, _, stderr := analyze(t, log.String(), "top", "-"); code != exitFailed || !strings.Contains(stderr, "want a dump") {
-		t.Errorf("bytes of a log: exit %d: %s", code, stderr)
+		t.Errorf("ranking a log by bytes: exit %d: %s; want a failure that asks for a dump", code, stderr)
 	}
 }
 
@@ -107,7 +107,7 @@ func TestRankingOfEqualNames(t *testing.T) {
 			r.add(k, 5)
 		}
 		if got := r.sorted(); len(got) != 1 || got[0].Elements != 7 {
-			t.Errorf("%+v", got)
+			t.Errorf("got %+v; want only the key with 7 elements", got)
 		}
 	}
 }
@@ -123,22 +123,22 @@ func TestRankingKeepsTheLargestWeight(t *testing.T) {
 	}
 	got := r.sorted()
 	if len(got) != 2 || got[0].text != "a" || got[0].weight != 9 || got[1].text != "a" || got[1].db != 1 {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v; want key a of database 0 with weight 9, then key a of database 1", got)
 	}
 }
 
-// TestTopSaysWhatIsEstimated measures every key of a server. One collection is
-// too long to be measured completely. The ranking must therefore not be
-// reported as exact.
+// In TestTopSaysWhatIsEstimated, every key of a server is measured, but one
+// collection is too long to be measured completely. The ranking must therefore
+// not be reported as exact.
 func TestTopSaysWhatIsEstimated(t *testing.T) {
 	keys := someKeys(10)
 	keys[3].kind, keys[3].elements, keys[3].bytes, keys[3].partly = "hash", 1_000_000, 80_000_000, 70_000_000
 	url := startCluster(t, 2, keys)
 	if r := rankedBy(t, "", url, "--sample", "1"); r.Exact || r.Top[0].Key != "user:3" || *r.Top[0].Bytes != 80_000_000 {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v; want an inexact ranking led by user:3 with 80,000,000 bytes", r)
 	}
 	if _, text, _ := analyze(t, "", "top", url, "--sample", "1"); !strings.Contains(text, "accurate to ± 14") {
-		t.Errorf("%s", text)
+		t.Errorf("the report does not state its accuracy:\n%s", text)
 	}
 	if r := rankedBy(t, "", url, "--sample", "1", "--by", "elements"); !r.Exact || *r.Top[0].Elements != 1_000_000 {
 		t.Errorf("by elements: %+v", r)

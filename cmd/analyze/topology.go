@@ -12,8 +12,7 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// maxTopologyBytes is the largest number of bytes to read from a topology's
-// file.
+// maxTopologyBytes limits how much of a topology file is read.
 const maxTopologyBytes = 16 << 20
 
 // topologyFrom returns the owners of the slots, from a file or a running
@@ -43,10 +42,10 @@ func topologyFrom(ctx context.Context, from string, nodes int, live *liveFlags) 
 	return t, nil
 }
 
-// renumber gives the nodes of a topology the same numbers as in an earlier
-// reading, since flags such as --weights refer to these. A topology numbers
-// nodes by their first slots, and these change when slots move. A new node gets
-// the number of a node that is gone.
+// renumber gives the nodes of a topology the same numbers as they had when it
+// was last read, because flags such as --weights refer to nodes by number. A
+// topology orders nodes by their first slot, so the numbers would otherwise
+// change when slots move. A new node gets the number of a node that is gone.
 func renumber(t *slot.Topology, earlier []slot.Node) *slot.Topology {
 	if len(earlier) != len(t.Nodes) {
 		return t
@@ -55,7 +54,7 @@ func renumber(t *slot.Topology, earlier []slot.Node) *slot.Topology {
 	for i, n := range t.Nodes {
 		places[i] = slices.IndexFunc(earlier, func(e slot.Node) bool { return e.ID == n.ID && e.Addr() == n.Addr() })
 		if places[i] >= 0 {
-			taken[places[i]] = true // at most one node has this place, since ids are unique
+			taken[places[i]] = true // at most one node gets this index, since IDs are unique
 		}
 	}
 	nodes := make([]slot.Node, len(t.Nodes))

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestNodesKeepTheirNumbers checks that moved slots and a takeover by a replica
-// do not change the numbers of the nodes, which --weights and the plan use.
+// TestNodesKeepTheirNumbers checks that moved slots and a failover do not change
+// the node numbers, which --weights and the plan use.
 func TestNodesKeepTheirNumbers(t *testing.T) {
 	o := &planOptions{topology: filepath.Join(t.TempDir(), "nodes"), slots: 16384}
 	read := func(lines string) []string {
@@ -33,6 +33,6 @@ func TestNodesKeepTheirNumbers(t *testing.T) {
 		t.Errorf("the nodes are %v, want %v", addrs, want)
 	}
 	if first, second, third := o.current.Owner(0), o.current.Owner(1), o.current.Owner(2); first != 2 || second != 1 || third != 0 {
-		t.Errorf("slots 0 to 2 are of the nodes %d, %d and %d, want 2, 1 and 0", first, second, third)
+		t.Errorf("slots 0 to 2 belong to nodes %d, %d and %d, want 2, 1 and 0", first, second, third)
 	}
 }

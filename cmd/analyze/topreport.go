@@ -17,23 +17,23 @@ type topReport struct {
 	Partial  bool     `json:"partial"`
 	RankedBy string   `json:"ranked_by"`
 	Keys     uint64   `json:"keys"` // the number of compared keys
-	// Measured is the number of keys of running servers whose size was measured.
+	// Measured is how many keys had their size measured on running servers.
 	// Exact reports whether the ranking is certain to be complete.
 	Measured uint64 `json:"measured_keys,omitempty"`
 	Exact    bool   `json:"exact"`
-	// LengthsAsked holds the types for which the lengths of all keys were read
-	// from running servers.
+	// LengthsAsked lists the types for which running servers were asked for every
+	// key's length.
 	LengthsAsked []string `json:"lengths_asked,omitempty"`
 	UnsureKeys   uint64   `json:"unsure_keys,omitempty"` // keys of an append-only file that may no longer exist
-	OpsError     uint64   `json:"ops_error,omitempty"`   // the largest number of operations by which a count can be too low
+	OpsError     uint64   `json:"ops_error,omitempty"`   // the most by which an operation count can be too low
 	LongKeys     uint64   `json:"operations_on_long_keys,omitempty"`
 	Modelled     bool     `json:"bytes_estimated,omitempty"` // the bytes come from a model of the server that wrote the dump
 	Top          []topKey `json:"top"`
 
-	sizeError float64 // the relative error of all bytes, if some keys were measured only in part
+	sizeError float64 // the relative error of the byte total, if some keys were measured only in part
 }
 
-// topKey is a ranked key. Its name is quoted as by redis-cli if it is not
+// topKey is a ranked key. Its name is quoted in redis-cli's style if it is not
 // printable.
 type topKey struct {
 	row
@@ -78,8 +78,8 @@ func ttlOf(k *keyset.Key) float64 {
 	return float64(k.LeftMillis) / 1000
 }
 
-// ownerOf returns the address of the node that owns a slot, or its number if the
-// address is unknown. It returns "" if the owner is unknown.
+// ownerOf returns the address of the node that owns a slot, or the node's number
+// if the address is unknown. It returns "" if the owner is unknown.
 func ownerOf(t *slot.Topology, s slot.Slot) string {
 	if t == nil {
 		return ""

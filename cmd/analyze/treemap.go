@@ -17,7 +17,7 @@ var pageText string
 
 var page = template.Must(template.New("page").Parse(pageText))
 
-// The limits of the treemap. Smaller boxes could not be told apart.
+// Dimensions of the treemap. Boxes below the minimum size could not be told apart.
 const (
 	mapWidth, mapHeight = 1140.0, 560.0 // pixels on a common screen
 	leastBox            = 120.0         // square pixels
@@ -26,11 +26,11 @@ const (
 	labelHeight         = 18.0
 )
 
-// hues are the colours of the groups, in turn.
+// hues are the colours assigned to the groups in rotation.
 var hues = []int{212, 28, 150, 280, 345, 185, 55, 245}
 
-// box is a kind or a group in the treemap. Its place is in percent of the box
-// around it.
+// box is a rectangle in the treemap: one kind of key, or a group of kinds. Its
+// position and size are percentages of the enclosing box.
 type box struct {
 	X, Y, W, H           float64
 	Hue                  int
@@ -61,7 +61,7 @@ func (n *kindNode) Never() string {
 	return human.Percent(shareOf(n.Forever, n.total.Dated))
 }
 
-// describe returns a line with the figures of a kind.
+// describe returns a one-line summary of this kind of key.
 func (n *kindNode) describe() string {
 	text := fmt.Sprintf("%s: %s, %s", n.Name, human.Percent(n.Share), human.Counted(n.Keys, "key"))
 	if each := n.Each(); each != "" {
@@ -152,8 +152,8 @@ func boxes(nodes []*kindNode, group string, width, height float64, hue int) (all
 	return all
 }
 
-// fill sets all fields of a box except its place. The boxes inside inherit its
-// colour, unless the box has no siblings.
+// fill sets all fields of a box except its position and size. The boxes inside
+// inherit its colour, unless the box has no siblings.
 func (b *box) fill(n *kindNode, group string, hue, number int, alone bool) {
 	b.ID, b.Title, b.Hue = n.ID, n.describe(), hue
 	if hue < 0 {

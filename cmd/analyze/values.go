@@ -15,12 +15,12 @@ import (
 type valuesReport struct {
 	Types []keyset.TypeTotal `json:"types,omitempty"`
 	TTLs  []ttlReport        `json:"ttl,omitempty"`
-	// Idle sums up the keys that were not used for 30 days. It is nil if the time
-	// of their last use is unknown.
+	// Idle sums up the keys that were not used for 30 days. It is nil if the inputs
+	// have no last-access times.
 	Idle *keyset.Total `json:"idle,omitempty"`
 }
 
-// ttlReport holds the sums over the keys of one class of times to live.
+// ttlReport holds the totals for the keys in one TTL class.
 type ttlReport struct {
 	TTL string `json:"ttl"`
 	keyset.Total
@@ -29,7 +29,7 @@ type ttlReport struct {
 // inputReport describes an input, with the format that analyze recognised.
 type inputReport struct {
 	keyset.InputRow
-	Server string `json:"server,omitempty"` // with the name of the product
+	Server string `json:"server,omitempty"` // product name and version
 }
 
 func newValues(v *keyset.Values) *valuesReport {
@@ -66,7 +66,7 @@ func newInputs(notes []keyset.Note) []inputReport {
 // mentions the wait for decompression.
 const unpackNotable = 0.5
 
-// describe returns a sentence on the input, or "" if there is nothing notable.
+// describe returns a sentence about the input, or "" if there is nothing notable.
 func (r *inputReport) describe() string {
 	var parts []string
 	switch {
@@ -89,7 +89,7 @@ func (r *inputReport) describe() string {
 	if r.Packed != "" {
 		parts = append(parts, r.Packed)
 		if r.UnpackBusy > unpackNotable {
-			parts = append(parts, fmt.Sprintf("decompression is the bottleneck, for which everything else waited %s of the time", human.Percent(r.UnpackBusy)))
+			parts = append(parts, fmt.Sprintf("decompression is the bottleneck: everything else waited for it %s of the time", human.Percent(r.UnpackBusy)))
 		}
 	}
 	if len(parts) == 0 {
@@ -98,8 +98,7 @@ func (r *inputReport) describe() string {
 	return fmt.Sprintf("%s: %s.", r.Name, strings.Join(parts, "; "))
 }
 
-// maxDatabasesListed is the largest number of an input's databases to list one
-// by one.
+// maxDatabasesListed limits how many databases are listed for each input.
 const maxDatabasesListed = 8
 
 // describeDatabases returns the databases that hold the keys, or "" if only the
@@ -122,10 +121,10 @@ func describeDatabases(dbs []keyset.Database) string {
 	return "databases " + strings.Join(parts, ", ")
 }
 
-// maxInputsListed is the largest number of inputs to list one by one.
+// maxInputsListed limits how many inputs are listed individually.
 const maxInputsListed = 8
 
-// describeInputs returns sentences on the recognised formats of the inputs, with
+// describeInputs returns sentences about each input's detected format, with
 // notes that a reader needs to interpret the figures.
 func (r *report) describeInputs() []string {
 	var lines []string
@@ -163,10 +162,10 @@ func (r *report) describeInputs() []string {
 		lines = append(lines, fmt.Sprintf("The log has %s, of which %s are writes.", human.Counted(r.LoggedOps, "operation"), human.Count(r.Writes)))
 	}
 	if r.Untracked {
-		lines = append(lines, fmt.Sprintf("The log has more than %s different keys. Of the others, analyze counts the operations, but not the keys.", human.Count(keyset.MaxTracked)))
+		lines = append(lines, fmt.Sprintf("The log has more than %s different keys. Beyond that limit, analyze counts operations but not keys.", human.Count(keyset.MaxTracked)))
 	}
 	if r.UnsureKeys > 0 {
-		lines = append(lines, fmt.Sprintf("%s may no longer exist, because analyze could not follow every command that may have emptied them. The number of keys may be too large by as many.", human.Counted(r.UnsureKeys, "key")))
+		lines = append(lines, fmt.Sprintf("%s may no longer exist, because analyze could not follow every command that may have emptied them. The key count may be too high by that many.", human.Counted(r.UnsureKeys, "key")))
 	}
 	if r.UnknownCommands > 0 {
 		lines = append(lines, fmt.Sprintf("analyze left out %s that it does not know.", human.Counted(r.UnknownCommands, "command")))
@@ -178,12 +177,12 @@ func (r *report) describeInputs() []string {
 // contain 95 % of a normal distribution.
 const normal95 = 1.96
 
-// bytesError returns half the width of the 95 % confidence interval of the
-// bytes, if they were estimated from a sample.
+// bytesError returns the margin of error (95 % confidence) of a byte total that
+// was estimated from a sample.
 func bytesError(s *keyset.Summary) float64 { return normal95 * math.Sqrt(s.BytesVariance) }
 
-// describeSample returns a sentence on the accuracy of estimates from a sample
-// of the keys.
+// describeSample returns a sentence that says how accurate the sampled estimates
+// are.
 func describeSample(measured, bytes uint64, bytesError float64) string {
 	text := fmt.Sprintf("analyze measured %s and estimates the others from them", human.Counted(measured, "key"))
 	if bytes > 0 {

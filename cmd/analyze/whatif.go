@@ -23,7 +23,7 @@ type whatIfRow struct {
 	Bound      float64 `json:"bound"`
 	Gap        float64 `json:"gap"`
 	Slots      int     `json:"slots_moved"`
-	Fullest    float64 `json:"fullest_node"` // the load of the fullest node by the first balanced measure
+	Fullest    float64 `json:"fullest_node"` // the fullest node's load, in the first measure being balanced
 	Within     bool    `json:"within_tolerance"`
 }
 
@@ -35,9 +35,10 @@ type whatIfReport struct {
 	Rows       []whatIfRow `json:"what_if"`
 }
 
-// planWhatIf makes a plan for each number of nodes, beginning with the present
-// nodes. For a larger cluster it adds nodes, and for a smaller one it removes
-// the last ones. It calls the function searched before it prints anything.
+// planWhatIf makes a plan for each cluster size. Every plan starts from the
+// current nodes. For a larger cluster it adds nodes, and for a smaller one it
+// removes the last ones. It calls searched() when the search is over, before
+// printing anything.
 func (p *program) planWhatIf(ctx context.Context, o *planOptions, s *keyset.Summary, searched func()) error {
 	r := &whatIfReport{From: o.nodes, BalancedBy: lists.Map(o.balanced(), measure.String), CostUnit: costMeasure(s).String()}
 	total := float64(keyset.Measure(costMeasure(s)).Of(s.Keys, s.Bytes, s.Ops))

@@ -38,7 +38,7 @@ func newAgent(p *program) *cobra.Command {
 	o := &agentOptions{}
 	cmd := &cobra.Command{
 		Use:   "agent",
-		Short: "Send a part of the load of runs that another machine starts",
+		Short: "Generate part of the load for runs started on another machine",
 		Long: `agent makes this machine one of several that send one load. It waits for runs
 that are started with --join or --listen, sends its part, and waits for the next
 one until it is interrupted.
@@ -88,13 +88,13 @@ type agentSetup struct {
 	Username, Password string
 	TLS                *agentTLS
 	Maps               []string // rules of --map
-	Sentinels          string   // the URL of --target, if Sentinels name its primary
+	Sentinels          string   // the --target URL, if the primary is discovered through Sentinels
 	Reads              *targets.Reads
 	Topology           agentTopology
 	Trace              []replay.File // the trace files that each agent reads on its own machine
 
 	Driver       string
-	Threads      int // 0: a number that depends on the agent's CPUs
+	Threads      int // 0 lets the agent choose, based on its CPUs
 	ClientCPUs   string
 	Spin         string
 	Local        bool // the servers are on this machine
@@ -155,7 +155,7 @@ func mapRules(access targets.Access, t *slot.Topology, reads *targets.Reads) (ru
 	return rules
 }
 
-// newFleetDriver returns a driver that lets the agents send its loads.
+// newFleetDriver returns a driver that delegates sending the load to the agents.
 func (s *setup) newFleetDriver(access targets.Access, t *slot.Topology) (_ request.Driver, err error) {
 	out := agentSetup{
 		Spec: *s.spec, Options: s.options,
@@ -285,7 +285,7 @@ type agentPart struct {
 	progress *progressPrinter
 }
 
-// Close ends the connections to the target.
+// Close closes the connections to the target.
 func (p *agentPart) Close() error { return errors.Join(p.AgentRun.Close(), p.stopWatching()) }
 
 func (p *agentPart) stopWatching() error {

@@ -47,7 +47,7 @@ func TestAgents(t *testing.T) {
 			t.Fatal(err)
 		}
 		if code := agent.wait(); code != exitOK {
-			t.Errorf("an agent exits with %d:\n%s", code, agent.stderr.String())
+			t.Errorf("an agent exited with code %d:\n%s", code, agent.stderr.String())
 		}
 	}
 	alone := start(t, briefly("--threads", "2", "--migrate", "10")...)
@@ -56,28 +56,28 @@ func TestAgents(t *testing.T) {
 	}
 	r, one := shared.record(), alone.record()
 	if r.Sent == nil || *r.Sent != *one.Sent || r.Sent.Requests != r.Totals.Requests || r.Totals.Errors != 0 {
-		t.Errorf("sent %+v of %d requests, one process %+v", r.Sent, r.Totals.Requests, one.Sent)
+		t.Errorf("agents sent %+v (total: %d requests); a single process sent %+v", r.Sent, r.Totals.Requests, one.Sent)
 	}
 	for slot, ops := range one.Skew.Slots {
 		if r.Skew.Slots[slot] != ops {
-			t.Fatalf("slot %d has %d operations, of one process %d", slot, r.Skew.Slots[slot], ops)
+			t.Fatalf("slot %d has %d operations, want %d as with a single process", slot, r.Skew.Slots[slot], ops)
 		}
 	}
 	if a := r.Skew.Accounts; a == nil || !a.Explained || a.ServerOps == 0 {
-		t.Errorf("accounts of agents and servers: %+v", a)
+		t.Errorf("the agents' and servers' operation counts are missing or disagree: %+v", a)
 	}
 	if i := r.Integrity; i == nil || i.Keys == 0 || i.Lost+i.Doubled+i.Unknown != 0 {
-		t.Errorf("integrity %+v", i)
+		t.Errorf("integrity = %+v; want keys checked and none lost, doubled or unknown", i)
 	}
 	var requests int64
 	for i, agent := range r.Agents {
 		requests += agent.Load.Requests
 		if agent.Name != []string{"a", "b"}[i] || agent.Lost != "" || agent.Load.Streams != 32 || agent.ClockErrorMicros <= 0 {
-			t.Errorf("%+v", agent)
+			t.Errorf("unexpected agent entry in the record: %+v", agent)
 		}
 	}
 	if len(r.Agents) != 2 || requests != r.Totals.Requests {
-		t.Errorf("%d agents with %d requests, %d in all", len(r.Agents), requests, r.Totals.Requests)
+		t.Errorf("%d agents sent %d requests, want 2 agents and %d requests", len(r.Agents), requests, r.Totals.Requests)
 	}
 }
 
@@ -112,12 +112,12 @@ func TestAgentsOnAttachedCluster(t *testing.T) {
 	}
 	alone, both := records[0], records[1]
 	if *alone.Sent != *both.Sent || !reflect.DeepEqual(alone.Replay, both.Replay) || len(both.Agents) != 2 {
-		t.Errorf("agents sent %+v of %+v, one process %+v of %+v", both.Sent, both.Replay, alone.Sent, alone.Replay)
+		t.Errorf("agents: sent %+v, replay %+v; want the same as a single process: sent %+v, replay %+v", both.Sent, both.Replay, alone.Sent, alone.Replay)
 	}
 }
 
-// TestAgentsSendMessages checks that the process that started the run receives
-// the messages that agents publish, and counts none as lost.
+// TestAgentsSendMessages checks that messages published by agents all reach the
+// process that started the run, and that none is counted as lost.
 func TestAgentsSendMessages(t *testing.T) {
 	t.Parallel()
 	url, _ := startAgents(t, "a", "b")
@@ -131,7 +131,7 @@ func TestAgentsSendMessages(t *testing.T) {
 	}
 	for _, d := range r.Deliveries {
 		if d.Published == 0 || d.Delivered != d.Expected || d.Lost == nil || *d.Lost != 0 || d.Extra != 0 || d.Response.Count != d.Delivered {
-			t.Errorf("%+v", d)
+			t.Errorf("deliveries = %+v; want every message delivered exactly once", d)
 		}
 	}
 }
@@ -161,11 +161,11 @@ func TestTokensAreNotShown(t *testing.T) {
 	o := linkOptions{token: "s3cret", join: "nats://me:pass@127.0.0.1"}
 	redacted := strings.Join(o.hideToken([]string{"run", "--token=s3cret", "--token", "s3cret", "--join", o.join}), " ")
 	if want := "run --token=TOKEN --token TOKEN --join nats://TOKEN@127.0.0.1"; redacted != want {
-		t.Errorf("%s, want %s", redacted, want)
+		t.Errorf("redacted arguments = %s, want %s", redacted, want)
 	}
 }
 
-func TestLinksAreRefused(t *testing.T) {
+func TestInvalidLinkFlagsAreRefused(t *testing.T) {
 	t.Setenv(tokenVariable, "")
 	for _, test := range []struct {
 		args []string

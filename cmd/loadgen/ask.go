@@ -14,16 +14,15 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// busyServer is a rate of requests from other clients, per second. From this
-// rate on, a server counts as in use. Monitoring and loadgen's own questions
-// cause less.
+// busyServer is the request rate (per second, from other clients) at which a
+// server counts as in use. Monitoring and loadgen's own polling stay below it.
 const busyServer = 100
 
 // inUse describes what other users have on an attached target: their keys and
 // their load.
 type inUse struct {
 	keys   int64
-	perSec int64 // requests of other clients per second
+	perSec int64 // requests per second from other clients
 }
 
 // askUse opens the target, and asks each node for its number of keys and its
@@ -45,7 +44,7 @@ func (o *targetOptions) askUse(ctx context.Context) (found inUse, err error) {
 		found.keys += max(0, node.Keys)
 		info, err := cluster.Command(ctx, i, "INFO", "stats")
 		if err != nil {
-			continue // the run itself checks its nodes later, and reports the fault
+			continue // the run itself checks its nodes later, and reports the error
 		}
 		found.perSec += max(0, nodes.ParseInfo(info).Int("instantaneous_ops_per_sec"))
 	}
@@ -73,11 +72,11 @@ func (u inUse) warning(target string, probes bool) string {
 var errDeclined = errors.New("nothing was sent")
 
 // askFirst warns the user if others use an attached target. On a terminal it
-// asks whether to go on. The answer yes also permits a run on a target that
+// asks whether to go on. Answering yes also permits a run on a target that
 // holds keys.
 //
-// Without a terminal, askFirst only warns if others send requests. If the
-// target holds keys, the run itself refuses it later.
+// Without a terminal, askFirst asks nothing, and warns only if others send
+// requests. If the target holds keys, the run itself refuses it later.
 func (o *runCommand) askFirst(ctx context.Context, probes bool) error {
 	if !o.attached() {
 		return nil

@@ -37,13 +37,13 @@ import (
 type foreignCluster struct {
 	t       *testing.T
 	binary  string
-	mark    string // text that is part of each node's file name
+	mark    string // random string that makes the nodes' file names unique
 	servers []*foreignServer
 }
 
 type foreignServer struct {
 	port int
-	tls  int // TLS port, 0: none
+	tls  int // TLS port, or 0 if there is none
 	id   string
 	args []string
 	dir  string
@@ -55,8 +55,8 @@ type foreignServer struct {
 // clusterShape describes the servers of a cluster beyond its three primaries,
 // and the options of all servers.
 type clusterShape struct {
-	replicas []int // for each replica, the number of its primary
-	empty    int   // number of primaries without slots; their numbers come before those of the replicas
+	replicas []int // for each replica, the index of its primary
+	empty    int   // number of primaries without slots; they precede the replicas in the server list
 	args     []string
 	password string
 	tls      bool // TLS between the nodes; each node also has a port without TLS
@@ -80,7 +80,7 @@ func startForeignCluster(t *testing.T, s clusterShape) *foreignCluster {
 	}
 	for i, server := range c.servers {
 		if i < 3 {
-			c.must(i, "CLUSTER", "ADDSLOTSRANGE", firstOf(i), firstOf(i+1)-1)
+			c.must(i, "CLUSTER", "ADDSLOTSRANGE", firstSlotOf(i), firstSlotOf(i+1)-1)
 		}
 		c.must(i, "CLUSTER", "SET-CONFIG-EPOCH", i+1)
 		c.must(i, "CLUSTER", "MEET", "127.0.0.1", cmp.Or(c.servers[0].tls, c.servers[0].port))
@@ -92,14 +92,14 @@ func startForeignCluster(t *testing.T, s clusterShape) *foreignCluster {
 	for i, of := range s.replicas {
 		c.must(primaries+i, "CLUSTER", "REPLICATE", c.servers[of].id)
 	}
-	c.until("the cluster serves", func() bool {
+	c.until("the cluster is ready", func() bool {
 		return c.all(func(i int) bool {
 			return strings.Contains(c.must(i, "CLUSTER", "INFO"), "cluster_state:ok") &&
 				strings.Count(c.must(i, "CLUSTER", "NODES"), "slave ") == len(s.replicas) &&
 				(i < primaries || strings.Contains(c.must(i, "INFO", "replication"), "master_link_status:up"))
 		})
 	})
-	for i := range 300 { // keys of the cluster's owner; some are in slots that runs move
+	for i := range 300 { // pre-existing user keys; some are in slots that the runs migrate
 		key := fmt.Sprintf("theirs:%d", i)
 		c.must(int(slot.Of([]byte(key)))*3/int(slot.DefaultCount), "SET", key, "value")
 	}
@@ -140,8 +140,8 @@ func certificate(t *testing.T) (certFile, keyFile string) {
 	return certFile, keyFile
 }
 
-// firstOf returns the first slot of a primary: 0, 5462 or 10923.
-func firstOf(primary int) int { return (primary*int(slot.DefaultCount) + 2) / 3 }
+// firstSlotOf returns the first slot of a primary: 0, 5462 or 10923.
+func firstSlotOf(primary int) int { return (primary*int(slot.DefaultCount) + 2) / 3 }
 
 // launch starts one more server on a free port.
 func (c *foreignCluster) launch(s clusterShape) {
@@ -172,9 +172,9 @@ func (c *foreignCluster) launch(s clusterShape) {
 		c.t.Logf("try %d: port %d was taken", try, port)
 	}
 	if s.tls {
-		c.t.Skipf("%s takes no certificate from %s", c.binary, c.t.TempDir())
+		c.t.Skipf("%s did not start with a TLS certificate from a folder like %s", c.binary, c.t.TempDir())
 	}
-	c.t.Fatal("no server starts")
+	c.t.Fatal("could not start a server in 5 attempts")
 }
 
 func free(port int) bool {
@@ -244,7 +244,7 @@ func (c *foreignCluster) until(what string, holds func() bool) {
 	c.t.Helper()
 	for deadline := time.Now().Add(patience); !holds(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			c.t.Fatalf("%s: not within %s", what, patience)
+			c.t.Fatalf("timed out waiting until %s (limit %s)", what, patience)
 		}
 	}
 }
@@ -293,7 +293,7 @@ func (c *foreignCluster) state() map[string]string {
 	return state
 }
 
-// number returns the number of the server with the given id.
+// number returns the index of the server with the given ID, as a string.
 func (c *foreignCluster) number(id string) string {
 	return strconv.Itoa(slices.IndexFunc(c.servers, func(s *foreignServer) bool { return s.id == id }))
 }

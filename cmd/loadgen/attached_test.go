@@ -25,10 +25,10 @@ type ending struct {
 	before func(c *foreignCluster)
 	during func(c *foreignCluster, p *loadgenProcess) // called during the measurement
 	after  func(c *foreignCluster)                    // called after the run, before any repair
-	// state is the state of the cluster before the run. expect applies to
-	// it the changes that the cluster's owner made during the run.
+	// expect updates state, the snapshot taken before the run, with the changes that
+	// the cluster's owner made during the run.
 	expect func(c *foreignCluster, state map[string]string)
-	exit   int    // wanted exit code; -1: killed; -2: any code
+	exit   int    // wanted exit code; -1 means killed, -2 accepts any code
 	says   string // text that the run must print
 }
 
@@ -36,7 +36,7 @@ type ending struct {
 var common = []string{"run", "--allow-data", "--rate", "500", "--duration", "3s", "--warmup", "0s", "--keys", "500", "-c", "4",
 	"--files=false", "--out", "run", "--format", "json"}
 
-// longest is the time limit of a run in which a node never comes back.
+// longest is the timeout for a run. It allows for a node that never comes back.
 const longest = 4 * time.Minute
 
 const lastSlot = int(slot.DefaultCount) - 1
@@ -122,11 +122,11 @@ var endings = []ending{
 	{name: "the destination dies and comes back", shape: clusterShape{empty: 1, args: []string{"--appendonly", "yes", "--appendfsync", "always"}}, args: []string{"--event", toEmpty},
 		during: func(c *foreignCluster, _ *loadgenProcess) { gains(3, 20)(c); c.kill(c.servers[3]) },
 		after:  func(c *foreignCluster) { c.start(3) }, exit: exitFailed, says: "not as it was before the run"},
-	{name: "the source fails over by hand in mid-move", shape: clusterShape{replicas: []int{2}}, args: []string{"--event", toSecond, "--duration", "6s"},
+	{name: "the source is failed over manually during a migration", shape: clusterShape{replicas: []int{2}}, args: []string{"--event", toSecond, "--duration", "6s"},
 		during: func(c *foreignCluster, _ *loadgenProcess) {
 			gains(1, 5470)(c)
 			var asked time.Time
-			c.until("it took over", func() bool {
+			c.until("the replica takes over", func() bool {
 				if time.Since(asked) > 6*time.Second { // a replica with an old view of the moving slots gets no votes, and gives up after 5 s
 					_, _ = c.do(3, "CLUSTER", "FAILOVER")
 					asked = time.Now()
@@ -139,7 +139,7 @@ var endings = []ending{
 		during: func(c *foreignCluster, _ *loadgenProcess) {
 			gains(1, 5470)(c)
 			c.kill(c.servers[2])
-			c.until("it took over", func() bool { return c.owned(3) > 0 })
+			c.until("the replica takes over", func() bool { return c.owned(3) > 0 })
 			c.start(2)
 		},
 		expect: func(c *foreignCluster, state map[string]string) { c.swap(state, 2, 3) }, exit: -2},
@@ -151,14 +151,14 @@ var endings = []ending{
 		after:  func(c *foreignCluster) { c.must(1, "CONFIG", "SET", "maxmemory", "0") }, exit: exitFailed},
 	{name: "the user moves one of the run's slots elsewhere", shape: clusterShape{}, args: []string{"--event", lastFifty, "--duration", "4s"},
 		during: func(c *foreignCluster, _ *loadgenProcess) {
-			c.until("all are there", func() bool { return c.owned(0) == firstOf(1)+50 })
+			c.until("all 50 slots have moved", func() bool { return c.owned(0) == firstSlotOf(1)+50 })
 			c.give(slot.Slot(lastSlot), 0, 1)
 		},
-		expect: func(c *foreignCluster, state map[string]string) { c.keepSlot(state, lastSlot) }},
+		expect: func(c *foreignCluster, state map[string]string) { c.checkUserMoveKept(state, lastSlot) }},
 	{name: "the user moves other slots", shape: clusterShape{empty: 1}, args: []string{"--event", toEmpty},
 		during: func(c *foreignCluster, _ *loadgenProcess) { c.give(20, 0, 1) },
-		expect: func(c *foreignCluster, state map[string]string) { c.keepSlot(state, 20) }},
-	{name: "a slot that is to move was left open by another program", shape: clusterShape{}, args: []string{"--event", lastFifty},
+		expect: func(c *foreignCluster, state map[string]string) { c.checkUserMoveKept(state, 20) }},
+	{name: "a slot due to migrate was left open by another program", shape: clusterShape{}, args: []string{"--event", lastFifty},
 		before: func(c *foreignCluster) { c.must(2, "CLUSTER", "SETSLOT", lastSlot, "MIGRATING", c.servers[0].id) },
 		exit:   exitUsage, says: "is open already"},
 	{name: "another slot was left open by another program", shape: clusterShape{empty: 1}, args: []string{"--migrate", "50"},
@@ -179,7 +179,7 @@ var endings = []ending{
 		"--event", "at=300ms migrate slots=200 from=0 to=2"}},
 	{name: "an empty shard with a replica takes slots twice", shape: clusterShape{empty: 1, replicas: []int{3, 0, 0}},
 		args: []string{"--duration", "6s", "--event", "at=200ms migrate slots=50 from=0 to=3", "--event", "at=3s migrate slots=80 from=2 to=3"}},
-	{name: "a replica that joined the filled node returns to its primary", shape: clusterShape{empty: 1, replicas: []int{0, 0}},
+	{name: "a replica that moved to the formerly empty node returns to its primary", shape: clusterShape{empty: 1, replicas: []int{0, 0}},
 		args: []string{"--duration", "12s", "--event", "at=100ms migrate slots=50 from=0 to=3"}},
 }
 
@@ -189,7 +189,8 @@ func (c *foreignCluster) everywhere(words ...any) {
 	}
 }
 
-// swap exchanges the roles of two servers in a state.
+// swap removes the roles of servers a and b from state, because a failover has
+// exchanged them.
 func (c *foreignCluster) swap(state map[string]string, a, b int) {
 	for name := range state {
 		if rest, ok := strings.CutPrefix(name, fmt.Sprintf("server %d ", a)); ok && (rest == "role" || rest == "slaveof" || rest == "replicaof") {
@@ -199,10 +200,10 @@ func (c *foreignCluster) swap(state map[string]string, a, b int) {
 	}
 }
 
-// keepSlot checks that the run did not return a slot that the user moved. It
+// checkUserMoveKept checks that the run did not move back a slot that the user moved. It
 // removes the roles and key counts from state, because the user's move changed
 // them.
-func (c *foreignCluster) keepSlot(state map[string]string, s int) {
+func (c *foreignCluster) checkUserMoveKept(state map[string]string, s int) {
 	owner := c.view(0).Owner(slot.Slot(s))
 	if at := c.number(owner); at == "-1" || at == "2" {
 		c.t.Errorf("slot %d, which the user moved, is on server %s", s, at)
@@ -268,7 +269,7 @@ func (e *ending) run(t *testing.T) {
 	if e.after != nil {
 		e.after(c)
 	}
-	if line := repairOf(p, code); line != "" {
+	if line := repairCommandOf(p, code); line != "" {
 		shell := exec.Command("sh", "-c", line)
 		shell.Env = append(os.Environ(), passwordVariable+"="+e.shape.password)
 		text, err := shell.CombinedOutput()
@@ -295,10 +296,10 @@ func (e *ending) run(t *testing.T) {
 	}
 }
 
-// repairOf returns the repair command that a run printed. If the run was
+// repairCommandOf returns the repair command that a run printed. If the run was
 // killed, it returns the command for the run's folder. It returns "" if there
 // is nothing to repair.
-func repairOf(p *loadgenProcess, code int) string {
+func repairCommandOf(p *loadgenProcess, code int) string {
 	for line := range strings.Lines(p.stderr.String()) {
 		if strings.Contains(line, " repair ") && !strings.HasPrefix(line, "loadgen") {
 			return strings.TrimSpace(line)

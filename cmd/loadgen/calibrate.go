@@ -26,10 +26,9 @@ const nullArg = "run-a-null-responder"
 // maxCalibrationBytes is the size limit of a calibration file.
 const maxCalibrationBytes = 1 << 20
 
-// attachCalibration sets the calibration with which the run is compared. That
-// is the file that --calibration names. Without the flag, it is the file that
-// an earlier calibration of the same configuration left in the user's cache
-// folder.
+// attachCalibration sets the calibration with which the run is compared. It uses
+// the file given by --calibration. Without that flag, it looks in the user's
+// cache folder for an earlier calibration of the same configuration.
 func (s *setup) attachCalibration() error {
 	plan := &s.plan
 	if s.calibration != "" {
@@ -118,7 +117,7 @@ much more it could have sent.`,
 	o.registerClients(f)
 	o.registerOutput(f)
 	f.Lookup("out").Usage = "`file` to write (default: kept for this machine and these flags)"
-	f.Lookup("format").Usage = "of the table on stdout: table or json"
+	f.Lookup("format").Usage = "format of the results on stdout: table or json"
 	return cmd
 }
 
@@ -127,7 +126,7 @@ func (o *calibrateOptions) run(cmd *cobra.Command) (err error) {
 	case o.driver != "" && o.driver != engine.DriverWire:
 		return misusef("--driver %s: only the wire driver can be calibrated", o.driver)
 	case o.trial <= 0:
-		return misusef("--trial %s: want more than 0, as 2s", o.trial)
+		return misusef("--trial %s: want more than 0, such as 2s", o.trial)
 	}
 	if err := checkTableFormat(cmp.Or(o.format, formatTable), formatTable, formatJSON); err != nil {
 		return err
@@ -177,7 +176,7 @@ func (s *setup) calibrate(ctx context.Context, trial time.Duration) (c *results.
 	return c, err
 }
 
-// libraryCost measures the cost of the run's client library itself. It uses one
+// libraryCost measures the overhead of the run's client library. It uses one
 // null responder, and takes about three seconds.
 func (s *setup) libraryCost(ctx context.Context, rate float64) (cost *results.LibraryCost, err error) {
 	own := *s
@@ -193,8 +192,8 @@ func (s *setup) libraryCost(ctx context.Context, rate float64) (cost *results.Li
 	return cost, err
 }
 
-// withResponders starts a null responder for each node, calls use with a
-// session on them, and stops them.
+// withResponders starts a null responder for each node, opens a session on them,
+// passes it to use(), and then stops the responders.
 func (s *setup) withResponders(ctx context.Context, cpus []int, use func(*engine.Session) error) (err error) {
 	command, err := ownCommand(nullArg)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"slotbench/results/report"
 )
 
-// duringMigrate is the value of --during.
+// duringMigrate is the only value that --during accepts.
 const duringMigrate = "migrate"
 
 // capacityOptions holds the flags of the capacity command.
@@ -58,7 +58,7 @@ p99<2ms; separate several with commas.`,
 	f := cmd.Flags()
 	f.SortFlags = false
 	f.StringVar(&o.slo, "slo", "p99<2ms", "`objective` that a rate must meet")
-	f.StringVar(&o.during, "during", "", "after each search, search again during this: migrate")
+	f.StringVar(&o.during, "during", "", "repeat each search during an operation; the only one is migrate")
 	f.IntVar(&o.searches, "searches", engine.DefaultSearches, "number of searches; their scatter gives the interval")
 	f.Float64Var(&o.resolution, "resolution", engine.DefaultResolution, "largest difference between the highest passed and the lowest failed rate at the end of a search, as a share")
 	f.DurationVar(&o.trial, "trial", engine.DefaultTrial, "how long each load is measured")
@@ -69,7 +69,7 @@ p99<2ms; separate several with commas.`,
 	o.registerChanges(f)
 	o.registerOutput(f)
 	f.Lookup("out").Usage = "`folder` of the record (default: runs/TIME-capacity-NAME)"
-	f.Lookup("format").Usage = "of the table on stdout: table or json"
+	f.Lookup("format").Usage = "format of the results on stdout: table or json"
 	f.Lookup("migrate").Usage = "with --during migrate, number of slots that migrate back and forth"
 	return cmd
 }

@@ -108,11 +108,11 @@ type comparisonOptions struct {
 	gateOptions
 	names   []string
 	primary string
-	metric  *compare.Metric // the metric that primary names; nil: the default
+	metric  *compare.Metric // parsed from --primary; nil selects the default
 }
 
 func (o *comparisonOptions) registerNames(f *pflag.FlagSet) {
-	f.StringArrayVar(&o.names, "name", nil, "`name` of a side in all output, as 'Redis 8'; repeat the flag in the order of the sides")
+	f.StringArrayVar(&o.names, "name", nil, "`name` of a side in all output, such as 'Redis 8'; repeat the flag in the order of the sides")
 }
 
 // parseComparison checks the format of a comparison, and parses its gates and

@@ -116,7 +116,7 @@ func TestCompareReadsOrder(t *testing.T) {
 	}
 	var c compare.Comparison
 	if err := json.Unmarshal(stdout.Bytes(), &c); err != nil || c.Sides[1].Name != "there" || c.Sides[1].Runs != 5 || c.Against[0].Primary().Outcome != compare.Worse {
-		t.Errorf("%v: %+v", err, c.Sides)
+		t.Errorf("error %v, sides %+v; want the second side to be \"there\", with 5 runs and a worse result", err, c.Sides)
 	}
 	for text, want := range map[string]string{
 		`{"sides":[]}`: "schema",
@@ -145,7 +145,7 @@ func FuzzParseOrder(f *testing.F) {
 		for _, side := range o.Sides {
 			for _, run := range side.Runs {
 				if !filepath.IsLocal(run) {
-					t.Errorf("%q is accepted, but lies outside", run)
+					t.Errorf("%q was accepted although it is outside the folder", run)
 				}
 			}
 		}
@@ -164,7 +164,7 @@ func TestBlocks(t *testing.T) {
 			seen[side] = true
 		}
 		if len(seen) != sides || fmt.Sprint(block) != fmt.Sprint(blocks(sides, runs, 1)[i]) {
-			t.Fatalf("block %d: %v", i, block)
+			t.Fatalf("block %d = %v; want every side once, in an order fixed by the seed", i, block)
 		}
 		first[block[0]]++
 	}

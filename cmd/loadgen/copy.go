@@ -63,7 +63,7 @@ copy changes nothing on the source. On the target it overwrites nothing unless
 you ask for it: by default it ends at the first key that is there already.
 
 After an interruption, start the same command again in the same folder: copy
-reads in its log what it has written, and ends with the same result as a copy
+learns from its log what it has written, and ends with the same result as a copy
 that was not interrupted. Started after a complete copy, it brings the target up
 to date.
 
@@ -103,9 +103,9 @@ func (o *copyOptions) register(f *pflag.FlagSet) {
 	f.SortFlags = false
 	f.StringVar(&o.options.Match, "match", "", "copy only keys that match this `pattern`, as in KEYS")
 	f.StringSliceVar(&o.kinds, "type", nil, "copy only keys of these `types`: string, hash, list, set, zset, stream")
-	f.StringVar(&o.slots, "slot", "", "copy only keys in these `slots`, as 0-99,200")
-	f.StringVar(&o.maxRate, "max-rate", "", "largest number of `bytes` to read and write a second, as 50mb")
-	f.StringVar(&o.maxLatency, "max-latency", "150%", "while others use the source, slow down if its p99 latency exceeds this `time`, as 5ms, or this share of its latency before the copy; off: never")
+	f.StringVar(&o.slots, "slot", "", "copy only keys in these `slots`, such as 0-99,200")
+	f.StringVar(&o.maxRate, "max-rate", "", "maximum `bytes` to read and write per second, such as 50mb")
+	f.StringVar(&o.maxLatency, "max-latency", "150%", "while others use the source, slow down if its p99 latency exceeds this `time`, such as 5ms, or this share of its latency before the copy; off: never")
 	f.StringVar(&o.onConflict, "on-conflict", string(transfer.Fail), "what to do if the target has a `key` already: fail, skip or replace")
 	f.BoolVar(&o.options.DryRun, "dry-run", false, "read everything, and say what would be copied, but write nothing")
 	f.BoolVar(&o.options.Verify, "verify", false, "read the source again after the copy, and compare every copied value and expiry")
@@ -124,12 +124,12 @@ func (o *copyOptions) register(f *pflag.FlagSet) {
 	o.tls.Register(f)
 }
 
-// checkEnds parses the source and the target. fromFile reports whether the
+// checkSourceAndTarget validates the source and target arguments. fromFile reports whether the
 // source is a file.
-func (o *copyOptions) checkEnds() (fromFile bool, err error) {
+func (o *copyOptions) checkSourceAndTarget() (fromFile bool, err error) {
 	o.target = endpoint.AddScheme(o.target)
 	if !redis.IsURL(o.target) {
-		return false, misusef("target %s: want a running server or cluster, as redis://host:port", endpoint.Redacted(o.target))
+		return false, misusef("target %s: want a running server or cluster, such as redis://host:port", endpoint.Redacted(o.target))
 	}
 	if err := redis.CheckURL(o.target); err != nil {
 		return false, usageError{err}
@@ -155,7 +155,8 @@ func (o *copyOptions) checkEnds() (fromFile bool, err error) {
 	return false, nil
 }
 
-// checkCombination returns an error for flags that exclude each other.
+// checkCombination returns an error if flags conflict with each other or with
+// the arguments.
 func (o *copyOptions) checkCombination(fromFile bool, given func(string) bool) error {
 	switch {
 	case (o.follow || o.switches) && fromFile:
@@ -167,11 +168,11 @@ func (o *copyOptions) checkCombination(fromFile bool, given func(string) bool) e
 	case o.switches && (o.switchLimits.MaxLag <= 0 || o.switchLimits.Pause < time.Second):
 		return misusef("want a --max-lag above 0 and a --max-pause of 1s or more")
 	case o.options.Snapshot != "" && o.onConflict != string(transfer.Replace):
-		return misusef("--snapshot keeps what is replaced, which takes --on-conflict replace")
+		return misusef("--snapshot keeps what is replaced, so it requires --on-conflict replace")
 	case o.source == o.target:
 		return misusef("source and target are the same: %s", endpoint.Redacted(o.target))
 	case o.tls != (cli.TLS{}) && !redis.IsTLS(o.target) && !redis.IsTLS(o.source):
-		return misusef("--tls-… flags need a source or target of rediss://")
+		return misusef("--tls-… flags need a rediss:// source or target")
 	}
 	return checkTableFormat(o.format, formatTable, formatJSON)
 }
@@ -179,7 +180,7 @@ func (o *copyOptions) checkCombination(fromFile bool, given func(string) bool) e
 // check parses and checks the arguments and flags. given reports whether the
 // user set a flag.
 func (o *copyOptions) check(given func(string) bool) error {
-	fromFile, err := o.checkEnds()
+	fromFile, err := o.checkSourceAndTarget()
 	if err != nil {
 		return err
 	}
@@ -202,7 +203,7 @@ func (o *copyOptions) check(given func(string) bool) error {
 	}
 	if o.maxRate != "" {
 		if o.options.MaxRate, err = parseScaled(strings.TrimSuffix(o.maxRate, "/s"), byteUnits); err != nil {
-			return misusef("--max-rate %q: want bytes a second, as 500kb, 50mb or 1gb", o.maxRate)
+			return misusef("--max-rate %q: want bytes per second, such as 500kb, 50mb or 1gb", o.maxRate)
 		}
 	}
 	if err := o.options.Validate(); err != nil {
@@ -292,9 +293,9 @@ func (o *copyOptions) run(ctx context.Context, given func(string) bool) (err err
 	return o.transfer(ctx, source, target)
 }
 
-// firstNodeName returns the part of a log's name that stands for a source or
-// target. It is the first node in alphabetical order, so it does not depend on
-// which nodes own the slots now.
+// firstNodeName returns the part of a log's file name that identifies a source
+// or target. It is the first node in alphabetical order, so it does not depend
+// on which nodes own the slots now.
 func firstNodeName(names []string) string { return fileName(slices.Min(names)) }
 
 // findLog returns the path of this copy's log in the current folder. After a
@@ -330,7 +331,7 @@ func (o *copyOptions) transfer(ctx context.Context, source transfer.Source, targ
 	return incomplete(summary)
 }
 
-// putBack restores the values on the target that earlier copies replaced.
+// putBack restores the values that earlier copies overwrote on the target.
 func (o *copyOptions) putBack(ctx context.Context, args []string, given func(string) bool) error {
 	if o.options.Snapshot != "" || given("on-conflict") || given("log") {
 		return misusef("--undo replaces what a copy has written: --snapshot, --on-conflict and --log do not apply")

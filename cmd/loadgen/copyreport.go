@@ -14,8 +14,8 @@ import (
 	"slotbench/targets/tend/transfer"
 )
 
-// The time between two progress messages of a copy. On a terminal they are more
-// frequent.
+// Intervals between a copy's progress updates. Updates are more frequent on a
+// terminal.
 const (
 	copyDrawInterval = 200 * time.Millisecond
 	copyLineInterval = 30 * time.Second
@@ -97,12 +97,12 @@ func copySummary(s *transfer.Summary, dry bool) string {
 	}{
 		{s.Replaced, "of them replaced a key of the target"},
 		{s.Unchanged, "were copied before, and are unchanged"},
-		{s.Deleted, "deleted on the target: they were copied before, and the source has them no more"},
+		{s.Deleted, "deleted on the target: they were copied before, and the source no longer has them"},
 		{s.Rewritten, "written again, since a node of the target had failed and may have lost them"},
 		{s.Kept, "not copied: the target has them already"},
 		{s.LeftOut, "left out by the filters"},
 		{s.Expired, "expired or were deleted before they could be copied"},
-		{s.OtherDBs, "not copied: they are in other databases than 0"},
+		{s.OtherDBs, "not copied: they are in databases other than 0"},
 	} {
 		if line.keys > 0 {
 			fmt.Fprintf(&b, "  %s %s\n", human.Count(line.keys), line.what)

@@ -30,17 +30,17 @@ func TestAttachedDragonfly(t *testing.T) {
 		t.Errorf("exit %d\n%s", code, text)
 	}
 	if health := d.Health(0); len(health) != 1 {
-		t.Errorf("replicas %v", health)
+		t.Errorf("replica health = %v, want exactly one replica", health)
 	}
 	beginMigration(t, d)
 	code, text = run("--migrate", "5", "--allow-data")
 	if code == 0 || !strings.Contains(text, "DFLYCLUSTER CONFIG '") {
-		t.Errorf("beside an open migration: exit %d\n%s", code, text)
+		t.Errorf("run during an unfinished migration: exit %d; want a refusal that prints DFLYCLUSTER CONFIG\n%s", code, text)
 	}
 }
 
-// TestRepairOfADragonfly kills a run during a migration. It checks that the
-// repair ends the migration and returns the slots.
+// TestRepairOfADragonfly simulates a run that was killed during a migration. It
+// checks that repair ends the migration and moves the slots back.
 func TestRepairOfADragonfly(t *testing.T) {
 	d := scripted.StartDragonfly(t, 2, 0)
 	beginMigration(t, d)
@@ -64,7 +64,7 @@ func TestRepairOfADragonfly(t *testing.T) {
 	for i := range d.Nodes {
 		topology, err := n.TopologyOf(t.Context(), i)
 		if err != nil || topology.Owner(5) != 0 {
-			t.Errorf("node %d: %v; the slots are not at home", i, err)
+			t.Errorf("node %d does not show slot 5 back on its original owner (error: %v)", i, err)
 		}
 	}
 }

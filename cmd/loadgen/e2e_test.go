@@ -30,8 +30,8 @@ import (
 // runs main instead of the tests, which saves building the program.
 var binary string
 
-// parallelTests is the smallest number of tests that run at the same time by
-// default. Most tests here only wait for runs that send a light load.
+// parallelTests is the minimum default for -test.parallel. Most tests here only
+// wait for runs that send a light load.
 const parallelTests = 4
 
 func TestMain(m *testing.M) {
@@ -55,7 +55,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// patience is the longest time that a test waits for a process.
+// patience is how long, at most, a test waits for a process.
 const patience = 60 * time.Second
 
 // loadgenProcess is a running loadgen. Each one runs a binary at its own path,
@@ -128,7 +128,7 @@ func (p *loadgenProcess) nodes() (pids []int) {
 	return pids
 }
 
-// reach waits until loadgen prints a line on stderr.
+// reach waits until loadgen prints the given line on stderr.
 func (p *loadgenProcess) reach(line string) {
 	p.t.Helper()
 	timeout := time.After(patience)
@@ -136,13 +136,13 @@ func (p *loadgenProcess) reach(line string) {
 		select {
 		case got, ok := <-p.phases:
 			if !ok {
-				p.t.Fatalf("ended before %q:\n%s", line, p.stderr.String())
+				p.t.Fatalf("loadgen exited before printing %q:\n%s", line, p.stderr.String())
 			}
 			if got == line {
 				return
 			}
 		case <-timeout:
-			p.t.Fatalf("no %q within %s", line, patience)
+			p.t.Fatalf("loadgen did not print %q within %s", line, patience)
 		}
 	}
 }
@@ -179,7 +179,7 @@ func (p *loadgenProcess) record() *results.Record {
 	p.t.Helper()
 	record, err := results.Unmarshal(p.stdout.Bytes())
 	if err != nil {
-		p.t.Fatalf("stdout is no record: %v\n%s\n%s", err, p.stdout.String(), p.stderr.String())
+		p.t.Fatalf("stdout is not a run record: %v\n%s\n%s", err, p.stdout.String(), p.stderr.String())
 	}
 	return record
 }
@@ -200,20 +200,20 @@ func TestRunWithMigration(t *testing.T) {
 		t.Errorf("totals %+v, probe %+v, partial %q", r.Totals, r.Probe, r.Partial)
 	}
 	if len(r.Migrations) != 1 || r.Migrations[0].Slots != 20 || r.Migrations[0].PauseMillis == nil {
-		t.Fatalf("migrations %+v", r.Migrations)
+		t.Fatalf("migrations = %+v; want one of 20 slots, with its pause measured", r.Migrations)
 	}
 	if i := r.Integrity; i == nil || i.Keys == 0 || i.Lost+i.Doubled+i.Unknown != 0 {
-		t.Errorf("integrity %+v", i)
+		t.Errorf("integrity = %+v; want keys checked and none lost, doubled or unknown", i)
 	}
 	if a := r.Skew.Accounts; a == nil || !a.Explained || a.ServerOps == 0 {
-		t.Errorf("accounts of client and servers: %+v", a)
+		t.Errorf("the client's and servers' operation counts are missing or disagree: %+v", a)
 	}
 	var keys int64
 	for _, node := range r.Nodes {
 		keys += node.Keys
 	}
 	if len(r.Nodes) != 3 || keys != 5000 || r.Nodes[0].CPUSeconds == nil {
-		t.Errorf("nodes %+v", r.Nodes)
+		t.Errorf("nodes = %+v; want 3, with CPU times and 5000 keys in total", r.Nodes)
 	}
 	if u := r.Undisturbed; runtime.GOOS == "linux" && (u == nil || u.Response.Count > r.Totals.Response.Count || len(r.Intervals) < 2 || r.Intervals[1].Noise == nil) {
 		t.Errorf("undisturbed %+v, intervals %+v", u, r.Intervals)
@@ -255,7 +255,7 @@ func TestSignals(t *testing.T) {
 		{syscall.SIGKILL, "measuring"},
 		{syscall.SIGKILL, "target: reference"},
 	} {
-		if signal.Ignored(test.signal) { // under nohup, loadgen inherits that the signal is ignored
+		if signal.Ignored(test.signal) { // under nohup, loadgen would also ignore the signal
 			continue
 		}
 		t.Run(fmt.Sprintf("%s when %s", test.signal, test.at), func(t *testing.T) {
@@ -273,7 +273,7 @@ func TestSignals(t *testing.T) {
 				t.Errorf("exit %d, want %d:\n%s", code, exitFailed, p.stderr.String())
 			}
 			if !strings.Contains(p.stderr.String(), "interrupted") {
-				t.Errorf("stderr:\n%s", p.stderr.String())
+				t.Errorf("stderr does not mention the interruption:\n%s", p.stderr.String())
 			}
 			if test.at == "measuring" {
 				// Requests that were due but unsent when the
@@ -290,9 +290,9 @@ func TestSignals(t *testing.T) {
 	}
 }
 
-// TestClosedOutputPipe closes the pipe that reads a run's output, as "2>&1 |
-// head -1" does. The run must continue to its end, and must leave nothing on
-// the attached server.
+// TestClosedOutputPipe closes the read end of a run's output pipe, as happens
+// with "2>&1 | head -1". The run must continue to its end, and must leave
+// nothing on the attached server.
 func TestClosedOutputPipe(t *testing.T) {
 	t.Parallel()
 	_, up := bringUp(t, "--nodes", "1")
@@ -318,7 +318,7 @@ func TestClosedOutputPipe(t *testing.T) {
 	}
 }
 
-func TestNodeDiesInMidRun(t *testing.T) {
+func TestNodeDiesMidRun(t *testing.T) {
 	t.Parallel()
 	for _, nodes := range []string{"3", "1"} {
 		t.Run(nodes+" nodes", func(t *testing.T) {
@@ -335,7 +335,7 @@ func TestNodeDiesInMidRun(t *testing.T) {
 				t.Errorf("exit %d, want %d", code, exitFailed)
 			}
 			if r := p.record(); !strings.Contains(r.Partial, "ended in mid-run") {
-				t.Errorf("partial %q", r.Partial)
+				t.Errorf("Partial = %q, want it to say that a node ended in mid-run", r.Partial)
 			}
 		})
 	}
@@ -378,7 +378,7 @@ func TestUp(t *testing.T) {
 	t.Parallel()
 	_, up := bringUp(t, "--nodes", "2")
 	if len(up.Addrs) != 2 || up.Nodes[0].Slots != "0-8191" || up.Nodes[1].Slots != "8192-16383" || len(up.Nodes[0].ID) != 40 {
-		t.Errorf("%+v", up)
+		t.Errorf("up printed %+v; want 2 nodes with half of the slots each", up)
 	}
 	p := start(t, briefly("--target", "redis://"+up.Addrs[1], "--migrate", "5")...)
 	if code := p.wait(); code != exitOK {

@@ -20,7 +20,7 @@ func TestCacheAtItsLimit(t *testing.T) {
 	}
 	rec := p.record()
 	if hits := rec.Totals.HitRatio; hits == nil || *hits < 0.2 || *hits > 0.999 || !rec.Config.FillMisses {
-		t.Errorf("hit ratio %v", hits)
+		t.Errorf("hit ratio = %v; want 0.2 to 0.999, with FillMisses set", hits)
 	}
 	var fills, all int64
 	for _, op := range rec.Operations {
@@ -31,12 +31,12 @@ func TestCacheAtItsLimit(t *testing.T) {
 		all += op.Requests
 	}
 	if fills == 0 || all != rec.Totals.Requests {
-		t.Errorf("%d writes after misses; the other operations have %d requests of %d", fills, all, rec.Totals.Requests)
+		t.Errorf("%d writes after misses; the other operations have %d requests, want %d", fills, all, rec.Totals.Requests)
 	}
 	if len(rec.Events) != 1 || rec.Events[0].Before == nil || rec.Events[0].Before.HitRatio == nil {
 		t.Errorf("no hit ratio before slots moved: %+v", rec.Events)
 	}
 	if i := rec.Integrity; i == nil || i.Lost+i.Doubled > 0 || len(rec.Harm) > 0 || rec.Totals.ErrorKinds["OOM"] > 0 {
-		t.Errorf("read back %+v, harm %q, errors %v", i, rec.Harm, rec.Totals.ErrorKinds)
+		t.Errorf("integrity %+v, harm %q, errors %v; want no losses, harm or OOM errors", i, rec.Harm, rec.Totals.ErrorKinds)
 	}
 }

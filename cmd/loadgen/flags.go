@@ -12,8 +12,8 @@ import (
 
 // withZeroDefaults registers flags for a struct in which a zero value means the
 // default. --help shows the defaults, but a field keeps its value until the user
-// gives the flag. A flag whose default is not zero refuses zero, which would
-// silently mean the default.
+// gives the flag. A flag with a non-zero default rejects zero, because zero
+// would silently select the default.
 func withZeroDefaults[T any](f *pflag.FlagSet, options *T, register func(*pflag.FlagSet)) {
 	own := pflag.NewFlagSet("", pflag.ContinueOnError)
 	own.SortFlags = false
@@ -82,7 +82,7 @@ func valueOr[T any](given *T, value T) T {
 	return value
 }
 
-// rateValue is the value of a flag for a rate in requests per second, such as
+// rateValue is a flag value that holds a rate in requests per second, such as
 // 20000, 20k or 1.5M.
 type rateValue float64
 
@@ -103,7 +103,7 @@ func rateVar(f *pflag.FlagSet, rate *float64, name string, value float64, usage 
 	f.Var((*rateValue)(rate), name, usage)
 }
 
-// countValue is the value of a flag for a number of things, such as 1000000 or
+// countValue is a flag value that holds a count, such as 1000000 or
 // 1M.
 type countValue int64
 
@@ -115,7 +115,7 @@ func (v *countValue) Set(text string) error {
 	value, err := workloads.ParseNumber(text)
 	whole := math.Round(value)
 	if err == nil && !(math.Abs(value-whole) < 1e-6 && math.Abs(whole) < 1<<53) {
-		err = errors.New("want a whole number, as 1000000, 100k or 1.5M")
+		err = errors.New("want a whole number, such as 1000000, 100k or 1.5M")
 	}
 	*v = countValue(whole)
 	return err

@@ -15,7 +15,7 @@ import (
 )
 
 // recordRoomBytes is the disk space that must be free before a run. It is
-// several times the size of the record and report files of a run of some
+// several times what the record and report files take for a run that lasts a few
 // minutes.
 const recordRoomBytes = 4 << 20
 
@@ -41,7 +41,7 @@ func claimFolder(path string) (release func(), err error) {
 	}
 	if err != nil {
 		release()
-		return nil, misusef("--out %s: the record could not be written there, which takes up to %d MB: %w", path, recordRoomBytes>>20, err)
+		return nil, misusef("--out %s: the record could not be written there (it needs up to %d MB): %w", path, recordRoomBytes>>20, err)
 	}
 	return release, nil
 }
@@ -70,7 +70,7 @@ func (p *program) moveAside(dir, file string) error {
 	}
 	names := []string{file}
 	if record, err := results.ReadRun(filepath.Join(dir, file)); err == nil && file == results.RunFile {
-		files, _ := report.Files(record, filepath.Join(dir, file)) // those report files that exist
+		files, _ := report.Files(record, filepath.Join(dir, file)) // only the report files that exist
 		for _, f := range files {
 			names = append(names, f.Name)
 		}
@@ -93,8 +93,8 @@ func (p *program) moveAside(dir, file string) error {
 	return fmt.Errorf("%s holds %d older records: move them elsewhere", dir, maxOlder)
 }
 
-// folderOf returns out, the value of --out. If out is "", it returns a new
-// folder, named after the time and the given name.
+// folderOf returns out, the value of --out. If out is "", it returns a path
+// built from the start time and the given name.
 func folderOf(out string, started time.Time, name string) string {
 	return cmp.Or(out, filepath.Join(runsFolder, started.Format("20060102-150405")+"-"+fileName(name)))
 }

@@ -17,18 +17,18 @@ func TestClaimFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	if entries, err := os.ReadDir(filepath.Join(dir, "a", "b")); err != nil || len(entries) > 0 {
-		t.Errorf("%v, %v", entries, err)
+		t.Errorf("ReadDir = %v, %v; want an empty folder", entries, err)
 	}
 	release()
 	if _, err := os.Stat(filepath.Join(dir, "a")); err == nil {
-		t.Error("an empty folder is left")
+		t.Error("release left an empty folder behind")
 	}
 	blocked := filepath.Join(dir, "file")
 	if err := os.WriteFile(blocked, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := claimFolder(filepath.Join(blocked, "run")); err == nil || !strings.Contains(err.Error(), "--out "+blocked) {
-		t.Errorf("below a file: %v", err)
+		t.Errorf("claiming a folder under a regular file: got %v, want an error that names --out", err)
 	}
 }
 
@@ -52,7 +52,7 @@ func TestMoveAside(t *testing.T) {
 		}
 		record, err := results.ReadRun(filepath.Join(dir, older))
 		if err != nil || record.Name != older || !isFile(filepath.Join(dir, older, "report.md")) || !strings.Contains(stderr.String(), filepath.Join(dir, older)) {
-			t.Errorf("%+v, %v, %s", record, err, stderr.String())
+			t.Errorf("the old record was not moved with its report, or the move was not announced: record %+v, error %v, stderr %s", record, err, stderr.String())
 		}
 		if isFile(filepath.Join(dir, results.RunFile)) || !isFile(filepath.Join(dir, "notes.txt")) {
 			t.Error("want the old record moved, and notes.txt left in its place")

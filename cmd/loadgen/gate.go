@@ -12,14 +12,14 @@ import (
 )
 
 // gateOptions holds the flags for gates: limits that the results of a run or a
-// comparison must keep.
+// comparison must stay within.
 type gateOptions struct {
 	gateTexts      []string
 	gates          []compare.Gate // the parsed gateTexts
 	cannotTellExit int
 }
 
-const gateHelp = `A gate is METRIC < LIMIT or METRIC > LIMIT. A limit with a sign and per cent
+const gateHelp = `A gate is METRIC < LIMIT or METRIC > LIMIT. A limit written as +N% or -N%
 applies to the change against the first side ('p99 < +5%', 'throughput > -3%').
 Any other limit is absolute and has a unit ('p99 < 2ms', 'throughput > 20k',
 'errors < 0.1%'). The metrics are
@@ -45,7 +45,7 @@ limit, the run cannot tell.
 In CI use --cannot-tell-exit 4: then 3 is a regression, and 4 is noise.`
 
 func (o *gateOptions) register(f *pflag.FlagSet) {
-	f.StringArrayVar(&o.gateTexts, "gate", nil, "`limit` that must hold, as 'p99 < 2ms'; may be repeated; exit code 3 if one fails")
+	f.StringArrayVar(&o.gateTexts, "gate", nil, "`limit` that must hold, such as 'p99 < 2ms'; may be repeated; exit code 3 if one fails")
 	f.IntVar(&o.cannotTellExit, "cannot-tell-exit", exitGate, "exit `code` if no gate failed, but the runs do not suffice to decide one (4 in CI, to tell noise from a regression; 0 to let it pass)")
 }
 
@@ -69,7 +69,7 @@ func (o *gateOptions) parseGates(given func(string) bool, relative bool) (err er
 	return nil
 }
 
-// gateFailed is the error of a gate that did not pass. The result of the gate
+// gateFailed is the error returned when a gate did not pass. The result of the gate
 // has already been printed.
 type gateFailed struct{ code int }
 

@@ -26,7 +26,7 @@ func TestGatesInTheManual(t *testing.T) {
 		}
 	}
 	if gates == 0 {
-		t.Error("the manual has no gate")
+		t.Error("found no --gate example in the manual")
 	}
 }
 
@@ -77,12 +77,12 @@ func TestAFailedGateHidesNothing(t *testing.T) {
 			got = rest.Error()
 		}
 		if got != c.want {
-			t.Errorf("%v: %q, want %q", c.err, got, c.want)
+			t.Errorf("unreported(%v) = %q, want %q", c.err, got, c.want)
 		}
 	}
 }
 
-func TestTheNullDeviceIsNoTerminal(t *testing.T) {
+func TestNullDeviceIsNotATerminal(t *testing.T) {
 	null, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0)
 	if err != nil {
 		t.Fatal(err)

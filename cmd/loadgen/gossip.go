@@ -48,7 +48,7 @@ prints the figures beside those that are usually claimed.
 Simulated clusters run the reference server's own control plane in virtual time,
 on a network without losses. Their CPU time and memory are those of the control
 plane alone. 300 nodes take some seconds, 1000 nodes some minutes and 5 GB
-of memory; beyond 400 nodes, no news spread and only two seconds are counted.
+of memory; beyond 400 nodes, only 2 s are simulated, and no propagation times.
 
 Processes are started on this machine and end with the command. Their CPU time
 and memory are those of whole servers. Each size takes about three node
@@ -64,7 +64,7 @@ timeouts.`,
 	f.SortFlags = false
 	f.IntSliceVar(&o.simulated, "simulate", []int{10, 100, 300}, "numbers of `nodes` to simulate, separated by commas, at most 1000; 0: none")
 	f.IntSliceVar(&o.processes, "processes", []int{6}, "numbers of `nodes` to start as processes, separated by commas, from 3 to 64; 0: none")
-	f.IntSliceVar(&o.slots, "slots", []int{1024, 4096, 65536}, "other numbers of `slots` than 16384 for which to compute the traffic; 0: none")
+	f.IntSliceVar(&o.slots, "slots", []int{1024, 4096, 65536}, "numbers of `slots`, other than 16384, for which to compute the traffic; 0: none")
 	f.StringVar(&o.target, "target", targetReference, "`system` to start: reference, local:redis or local:valkey")
 	f.StringVar(&o.binary, "binary", "", "`path` of the server to start with local:… (default: from PATH)")
 	f.DurationVar(&o.timeout, "node-timeout", 15*time.Second, "cluster-node-timeout of all nodes, which decides how often they ping each other")

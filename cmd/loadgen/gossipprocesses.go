@@ -17,14 +17,14 @@ import (
 )
 
 const (
-	askEvery  = 20 * time.Millisecond  // time between two questions to the same node
-	showEvery = 200 * time.Millisecond // time between two reports of progress
+	busPollInterval = 20 * time.Millisecond  // interval between polls of the same node
+	showEvery       = 200 * time.Millisecond // interval between progress updates
 )
 
 // measureGossip measures the gossip of a launched cluster without
 // clients. The nodes count their messages, but not all servers report how large
-// a message is. So size must come from a simulated cluster with the same number
-// of nodes.
+// a message is. The size argument must therefore come from a simulated cluster
+// with the same number of nodes.
 func measureGossip(ctx context.Context, cluster targets.Cluster, timeout time.Duration, size float64, show stepPrinter) (row report.GossipRow, err error) {
 	about, err := cluster.Describe(ctx)
 	if err != nil {
@@ -68,7 +68,7 @@ type idleCluster struct {
 	show     stepPrinter
 }
 
-// wait waits for the given time, and meanwhile shows how much of it has passed.
+// wait sleeps for the given duration, and shows its progress meanwhile.
 func (p *idleCluster) wait(ctx context.Context, what string, length time.Duration) error {
 	for begun := time.Now(); time.Since(begun) < length; {
 		passed := time.Since(begun)
@@ -80,7 +80,7 @@ func (p *idleCluster) wait(ctx context.Context, what string, length time.Duratio
 	return nil
 }
 
-// idleCost is what a cluster uses without clients.
+// idleCost holds the resource usage of a cluster without clients.
 type idleCost struct {
 	cpuShare       *float64 // CPU cores that all nodes use together; nil: unknown
 	memoryBytes    *float64 // mean memory of a node; nil: unknown
@@ -88,7 +88,7 @@ type idleCost struct {
 	uncounted      error // if not nil, the reason why messagesPerSec is unknown
 }
 
-// idleCost measures the nodes for the given time.
+// idleCost measures the nodes for the given duration.
 func (p *idleCluster) idleCost(ctx context.Context, length time.Duration) (cost idleCost, err error) {
 	begun := time.Now()
 	sentBefore, uncounted := p.sent(ctx)
@@ -138,9 +138,10 @@ func (p *idleCluster) sent(ctx context.Context) (int64, error) {
 	return sum, nil
 }
 
-// spread returns how long a change of the node with the given id takes to reach
-// all nodes. shows reports whether this node's line of CLUSTER NODES shows the
-// change. without is the index of a node that is not asked.
+// spread returns how many seconds it takes until all nodes know of a change to
+// the node with the given ID. The callback shows() reports whether that node's
+// line in CLUSTER NODES reflects the change. The node whose index equals the
+// argument "without" is not polled.
 func (p *idleCluster) spread(ctx context.Context, limit time.Duration, without int, id string, shows func(fields []string) bool) (float64, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -154,8 +155,8 @@ func (p *idleCluster) spread(ctx context.Context, limit time.Duration, without i
 			if err == nil && shows(nodeLine(text, id)) {
 				break
 			}
-			if nodes.Pause(ctx, askEvery) != nil {
-				return 0, errors.Join(fmt.Errorf("node %s has not seen it within %s", p.topology.Nodes[i].Addr(), limit), err)
+			if nodes.Pause(ctx, busPollInterval) != nil {
+				return 0, errors.Join(fmt.Errorf("node %s did not see the change within %s", p.topology.Nodes[i].Addr(), limit), err)
 			}
 		}
 	}
@@ -173,7 +174,7 @@ func nodeLine(text, id string) []string {
 	return nil
 }
 
-// move gives a slot of the first node to the last one, as at the end of a
+// move reassigns one slot from the first node to the last, as at the end of a
 // migration. It returns how long this change takes to reach all nodes.
 func (p *idleCluster) move(ctx context.Context, timeout time.Duration) (float64, error) {
 	last := len(p.topology.Nodes) - 1
@@ -189,7 +190,7 @@ func (p *idleCluster) move(ctx context.Context, timeout time.Duration) (float64,
 	})
 }
 
-// kill ends the node in the middle of the list. It returns how long the other
+// kill kills the node in the middle of the list. It returns how long the other
 // nodes take to notice.
 func (p *idleCluster) kill(ctx context.Context, timeout time.Duration) (float64, error) {
 	victim := len(p.topology.Nodes) / 2

@@ -24,15 +24,15 @@ import (
 type stepPrinter func(what string, share float64)
 
 // The work grows with the cube of the number of nodes. If a cluster has more
-// than briefFrom nodes, the measurement is shorter, and takes about a minute.
+// than briefAboveNodes nodes, the measurement is shorter, and takes about a minute.
 // It then does not measure how long a change takes to reach all nodes.
 const (
-	briefFrom     = 400
-	briefDuration = 2 * time.Second
+	briefAboveNodes = 400
+	briefDuration   = 2 * time.Second
 )
 
-// claimedPerNode is the number of messages per second that a node sends
-// according to common descriptions of Redis Cluster.
+// claimedPerNode is how many messages per second a Redis Cluster node is
+// commonly said to send.
 const claimedPerNode = 10
 
 // simulateGossip measures the gossip of a simulated cluster. The simulation
@@ -44,7 +44,7 @@ func simulateGossip(ctx context.Context, nodes int, timeout time.Duration, show 
 	var done atomic.Uint64 // share of the simulation that is done, stored as the bits of a float64
 	quiet := sim.Quiet{Seed: 1, Nodes: nodes, Timeout: timeout, CPU: machine.SelfCPU,
 		Progress: func(share float64) { done.Store(math.Float64bits(share)) }}
-	if nodes > briefFrom {
+	if nodes > briefAboveNodes {
 		quiet.For, quiet.NoNews = briefDuration, true
 	}
 	runtime.GC() // liveBytes returns the result of the last garbage collection
@@ -105,7 +105,7 @@ func liveBytes() int64 {
 	return int64(sample[0].Value.Uint64())
 }
 
-// gossipWithSlots converts a row to another number of slots. Each message
+// gossipWithSlots converts a row to a different number of slots. Each message
 // contains one bit for every slot.
 func gossipWithSlots(row report.GossipRow, slots int) report.GossipRow {
 	other := row

@@ -8,6 +8,6 @@ import (
 
 func TestHelpFitsATerminal(t *testing.T) {
 	for _, line := range cli.WideHelp(newRoot(newProgram(nil, nil))) {
-		t.Error(line)
+		t.Errorf("help line is too wide: %s", line)
 	}
 }

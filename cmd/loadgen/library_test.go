@@ -30,9 +30,9 @@ func findClients() {
 	}
 }
 
-// TestLibrariesSendTheSame sends the same load with every installed client
-// library. The values of the reads are checked.
-func TestLibrariesSendTheSame(t *testing.T) {
+// TestLibrariesSendTheSameRequests sends the same load with every installed client
+// library. The values that reads return are checked.
+func TestLibrariesSendTheSameRequests(t *testing.T) {
 	t.Parallel()
 	findClients()
 	run := func(driver string, more ...string) (*results.Record, error) {
@@ -52,7 +52,7 @@ func TestLibrariesSendTheSame(t *testing.T) {
 			t.Parallel()
 			r, err := run(name, "--nodes", "3")
 			if err != nil && (strings.Contains(err.Error(), "To install it") || strings.Contains(err.Error(), "Cannot find module") || strings.Contains(err.Error(), "not in PATH")) {
-				t.Skipf("scripts/peers installs the library: %v", err)
+				t.Skipf("the library is not installed (run scripts/peers): %v", err)
 			}
 			if err != nil {
 				t.Fatal(err)
@@ -62,7 +62,7 @@ func TestLibrariesSendTheSame(t *testing.T) {
 			}
 			l := r.Library
 			if l == nil || !strings.Contains(l.Version, " ") || l.Taken.Count != 400 || l.Own == nil || l.Own.CeilingPerSec <= 0 {
-				t.Errorf("the record has %+v of the library, and remarks %v", l, r.Checks)
+				t.Errorf("the record's library section is missing or incomplete: %+v; checks: %v", l, r.Checks)
 			}
 		})
 	}
@@ -78,8 +78,8 @@ func TestLostDriverLeavesTheTargetAsItWas(t *testing.T) {
 	}
 	_, up := bringUp(t, "--nodes", "1")
 	source, _ := library.Source("redis-py")
-	// This client invents its answers without asking a server, and ends
-	// after some requests.
+	// This client makes up its replies without contacting a server, and aborts at
+	// its 500th request.
 	_, protocol, _ := strings.Cut(source, "# The protocol")
 	file := filepath.Join(t.TempDir(), "mine.py")
 	text := `left = 500
@@ -97,7 +97,7 @@ async def call(client, words, key, write, marks):
 	}
 	p := start(t, "run", "--target", "redis://"+up.Addrs[0], "--driver", "exec:"+python+" "+file, "--rate", "1000", "--duration", "60s", "--warmup", "0s", "--keys", "2000", "--format", "json")
 	if code := p.wait(); code != exitFailed {
-		t.Errorf("exit %d", code)
+		t.Errorf("exit %d, want %d", code, exitFailed)
 	}
 	if r := p.record(); !strings.Contains(r.Partial, "it ended") || len(r.Harm)+len(r.LeftChanged) > 0 {
 		t.Errorf("partial %q, harm %v, left %v", r.Partial, r.Harm, r.LeftChanged)
@@ -125,6 +125,6 @@ func TestDriverFlags(t *testing.T) {
 	o := driverOptions{driverArgs: []string{"socket.keepAlive=true", "socket.family=4", "name=a=b", "RESP=\"3\""}}
 	all, err := o.libraryOptions()
 	if text, _ := json.Marshal(all); err != nil || string(text) != `{"RESP":"3","name":"a=b","socket":{"family":4,"keepAlive":true}}` {
-		t.Errorf("%s, %v", text, err)
+		t.Errorf("libraryOptions returned unexpected options %s, error %v", text, err)
 	}
 }

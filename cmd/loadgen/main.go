@@ -1,7 +1,7 @@
 // Command loadgen sends a realistic load to a cluster that distributes its keys
-// over slots. Meanwhile it moves slots, and records what that costs:
-// throughput, latency percentiles, duration and pause of the migration,
-// redirects, and the skew of slots and nodes.
+// over slots. Meanwhile it moves slots, and records what that costs: throughput,
+// latency percentiles, the migration's duration and pause, redirects, and the
+// skew of slots and nodes.
 //
 // This package handles the flags and connects the parts. The engine is in
 // cmd/loadgen/engine.
@@ -83,8 +83,8 @@ func execute(args []string, stdout, stderr io.Writer) int {
 }
 
 // unreported returns the part of an error that has not been printed yet. It
-// leaves out failures that a report has already shown, and errors because the
-// output pipe was closed.
+// leaves out failures that a report has already shown, and errors caused by a
+// closed output pipe.
 func unreported(err error) error {
 	if all, ok := err.(interface{ Unwrap() []error }); ok && err.Error() == errors.Join(all.Unwrap()...).Error() {
 		return errors.Join(lists.Map(all.Unwrap(), unreported)...)
@@ -109,7 +109,7 @@ type program struct {
 
 	recording atomic.Bool // set while a run measures, or writes its record
 
-	parts []*program // if several systems are loaded in turns, one program for each, with its own list of changes to undo
+	parts []*program // one per system when several are tested in turns; each has its own list of changes to undo
 
 	joined *joinedAgents // the agents that send the loads; nil if this process sends them
 }
@@ -119,8 +119,8 @@ func newProgram(stdout, stderr io.Writer) *program {
 	return &program{stdout: stdout, stderr: stderr, progress: &progressPrinter{w: stderr, terminal: isTerminal(stderr)}, pending: &engine.PendingChanges{}}
 }
 
-// part returns a new program for one of several systems that are loaded at the
-// same time. It prints no progress.
+// part returns a new program for one of several systems that are under test at
+// the same time. It prints no progress.
 func (p *program) part() *program {
 	part := newProgram(p.stdout, p.stderr)
 	part.progress.quiet = true
@@ -147,10 +147,11 @@ func (u usageError) Unwrap() error { return u.error }
 
 func misusef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
 
-// errReported is the error of a run whose record already explains the failure.
+// errReported is the error returned for a run whose record already explains the
+// failure.
 var errReported = errors.New("the run failed")
 
-// The load's workers block their threads. spareProcs is the number of further
+// The load's workers block their threads. spareProcs is the number of extra
 // threads that other goroutines need. The pause probe needs one of them.
 const spareProcs = 2
 
@@ -162,10 +163,10 @@ func raiseProcs(workers int) {
 	}
 }
 
-// errInterrupted is the reason why a context ends if a signal cancels it.
+// errInterrupted is the cancellation cause of a context that a signal cancelled.
 var errInterrupted = errors.New("interrupted")
 
-// giveUpLimit is the time that a run has to write its record after a second
+// giveUpLimit is how long a run may take to write its record after a second
 // signal.
 const giveUpLimit = 10 * time.Second
 
@@ -193,7 +194,7 @@ func (p *program) interruptible(ctx context.Context) (_ context.Context, stop fu
 		if !p.recording.Load() || until.Err() != nil {
 			leave()
 		}
-		fmt.Fprintln(p.stderr, "\nloadgen: interrupted again: writing the record; changes that are not yet undone stay")
+		fmt.Fprintln(p.stderr, "\nloadgen: interrupted again: writing the record; the remaining changes will not be undone")
 		giveUp(fmt.Errorf("%w a second time (%s)", errInterrupted, s))
 		time.AfterFunc(giveUpLimit, leave)
 	})

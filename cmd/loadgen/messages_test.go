@@ -49,7 +49,7 @@ func TestMessagesArrive(t *testing.T) {
 	for _, target := range []string{targetReference, gossiping, targetRedis} {
 		for _, by := range []string{engine.DriverWire, engine.DriverGoRedis} {
 			if target == gossiping && by != engine.DriverWire {
-				continue // on the other targets, both drivers can receive messages
+				continue // the other targets already cover both drivers
 			}
 			t.Run(fmt.Sprint(target, " ", by), func(t *testing.T) {
 				text := messages + referenceReceivers
@@ -85,7 +85,7 @@ func TestMessagesArrive(t *testing.T) {
 						t.Errorf("%s: delay %+v, response %+v", d.Name, d.Delay, d.Response)
 					}
 					if g := d.Group; g != nil && (g.Acknowledged != d.Delivered || g.LagEnd == nil || *g.LagEnd != 0) {
-						t.Errorf("%s: %+v", d.Name, g)
+						t.Errorf("%s: consumer group %+v; want every delivery acknowledged and no lag at the end", d.Name, g)
 					}
 				}
 			})

@@ -48,22 +48,22 @@ type phaseCount struct {
 	requests, errors int64
 }
 
-// The metrics follow the conventions of Prometheus: base units, and names of
-// counters that end in _total.
+// The metrics follow the conventions of Prometheus: base units, and counter
+// names that end in _total.
 var (
 	phaseDesc    = prometheus.NewDesc("loadgen_phase", "1 for the phase that the run is in, 0 for earlier ones.", []string{"phase"}, nil)
 	shareDesc    = prometheus.NewDesc("loadgen_phase_progress_ratio", "How much of the phase is over, 0 to 1; absent where that is unknown.", nil, nil)
 	requestsDesc = prometheus.NewDesc("loadgen_requests_total", "Requests that ended, however they ended, by phase.", []string{"phase"}, nil)
 	errorsDesc   = prometheus.NewDesc("loadgen_request_errors_total", "Requests that ended in an error or without an answer, by phase.", []string{"phase"}, nil)
 	offeredDesc  = prometheus.NewDesc("loadgen_offered_requests_per_second", "The rate of the open loop; absent in a closed loop.", nil, nil)
-	responseDesc = prometheus.NewDesc("loadgen_response_duration_seconds", "Response time in the measurement, from when a request was due; of the intervals that are over.", nil, nil)
-	recentDesc   = prometheus.NewDesc("loadgen_interval_response_duration_seconds", "Response time in the last interval that is over.", []string{"quantile"}, nil)
+	responseDesc = prometheus.NewDesc("loadgen_response_duration_seconds", "Response time in the measurement, from when a request was due; covers completed intervals only.", nil, nil)
+	recentDesc   = prometheus.NewDesc("loadgen_interval_response_duration_seconds", "Response time in the last completed interval.", []string{"quantile"}, nil)
 	lagDesc      = prometheus.NewDesc("loadgen_pacing_lag_seconds", "How late the load generator turned to its requests in the measurement so far.", []string{"quantile"}, nil)
 	verdictDesc  = prometheus.NewDesc("loadgen_verdict", "1 for the verdict that the measurement would get if it went on in the same way.", []string{"status"}, nil)
 )
 
-// serveMetrics starts the server at once. So it reports an unusable address
-// before the run begins.
+// serveMetrics starts the server at once, so that an unusable address is
+// reported before the run begins.
 func serveMetrics(address string, info prometheus.Labels) (m *metrics, err error) {
 	m = &metrics{}
 	run := prometheus.NewGauge(prometheus.GaugeOpts{Name: "loadgen_run_info", Help: "Always 1; the labels describe the run.", ConstLabels: info})

@@ -33,7 +33,7 @@ func TestMetrics(t *testing.T) {
 		t.Fatal(err)
 	}
 	if text := scrape(t, m); !strings.Contains(text, `loadgen_run_info{workload="mixed"} 1`) || strings.Contains(text, "loadgen_phase") {
-		t.Errorf("before the run:\n%s", text)
+		t.Errorf("before the run, want loadgen_run_info and no phase metrics; got:\n%s", text)
 	}
 	m.show(engine.State{Phase: "preloading", Share: -1, Requests: 300, Errors: 2})
 	m.show(engine.State{Phase: "preloading", Share: -1, Requests: 299, Errors: 1}) // a smaller number must not lower the counter
@@ -68,12 +68,12 @@ func TestMetrics(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := http.Get("http://" + m.server.Addr + "/metrics"); err == nil {
-		t.Error("the metrics are served after close")
+		t.Error("the metrics are still served after close")
 	}
 }
 
-// TestMetricsAddress checks that an unusable address is an error of the command
-// line, and is reported before anything begins.
+// TestMetricsAddress checks that an unusable address is a usage error, and is
+// reported before anything begins.
 func TestMetricsAddress(t *testing.T) {
 	m, err := serveMetrics("127.0.0.1:0", nil)
 	if err != nil {

@@ -23,7 +23,7 @@ import (
 	"slotbench/targets/redis"
 )
 
-// The load of the migrate command, and the limits of its migrations.
+// Load settings and size limits of the migrate command.
 const (
 	migratedSlot   = 1234
 	backgroundKeys = 10_000
@@ -80,8 +80,8 @@ Each row is a run, whose folder contains the workload file and the record.`,
 	f.SortFlags = false
 	f.StringSliceVar(&o.targets, "target", []string{targetReference}, "`systems` under test, as in loadgen run, separated by commas")
 	f.StringSliceVar(&o.strategies, "strategy", nil, "how slots move, separated by commas (default: every strategy of the target)")
-	f.StringSliceVar(&o.sizes, "sizes", []string{"100", "1k", "10k", "100k"}, "numbers of `keys` in the slot, as 100 or 10k")
-	f.StringSliceVar(&o.bytes, "bytes", nil, "total `bytes` of the slot's values, as 10mb or 1gb; may be combined with --sizes")
+	f.StringSliceVar(&o.sizes, "sizes", []string{"100", "1k", "10k", "100k"}, "numbers of `keys` in the slot, such as 100 or 10k")
+	f.StringSliceVar(&o.bytes, "bytes", nil, "total `bytes` of the slot's values, such as 10mb or 1gb; may be combined with --sizes")
 	f.IntVar(&o.valueBytes, "value-size", 1024, "`bytes` of a value")
 	f.IntVar(&o.slots, "slots", 1, "number of slots that hold the keys and move")
 	rateVar(f, &o.rate, "rate", defaultMoveRate, "requests per second while the slot moves, a tenth of them to the keys that move")
@@ -161,7 +161,7 @@ func (o *migrateOptions) check() (sizes []int64, err error) {
 		o.targets[i] = endpoint.AddScheme(target)
 		t := targetOptions{target: o.targets[i]}
 		if !t.attached() && strings.Contains(target, "@") {
-			return nil, misusef("--target: a system begins with a scheme, as redis://user:password@host:port; a comma in a password is %%2C")
+			return nil, misusef("--target: a URL must begin with a scheme, as in redis://user:password@host:port; a comma in a password is %%2C")
 		}
 		if err := t.check(); err != nil {
 			return nil, err
@@ -170,14 +170,14 @@ func (o *migrateOptions) check() (sizes []int64, err error) {
 	for _, text := range o.sizes {
 		n, err := parseScaled(text, map[string]int64{"k": 1e3, "m": 1e6})
 		if err != nil || n > maxMigratedKeys {
-			return nil, misusef("--sizes %q: want keys from 1 to %d, as 100 or 10k", text, maxMigratedKeys)
+			return nil, misusef("--sizes %q: want keys from 1 to %d, such as 100 or 10k", text, maxMigratedKeys)
 		}
 		sizes = append(sizes, n)
 	}
 	for _, text := range o.bytes {
 		n, err := parseScaled(text, byteUnits)
 		if err != nil || n > maxMigratedBytes {
-			return nil, misusef("--bytes %q: want bytes from 1 to %d, as 10mb or 1gb", text, int64(maxMigratedBytes))
+			return nil, misusef("--bytes %q: want bytes from 1 to %d, such as 10mb or 1gb", text, int64(maxMigratedBytes))
 		}
 		sizes = append(sizes, max(1, n/int64(o.valueBytes)))
 	}
@@ -192,7 +192,7 @@ func (o *migrateOptions) check() (sizes []int64, err error) {
 	return sizes, nil
 }
 
-// byteUnits holds the units of a number of bytes, for parseScaled.
+// byteUnits holds the size suffixes for parseScaled.
 var byteUnits = map[string]int64{"b": 1, "kb": 1e3, "mb": 1e6, "gb": 1e9}
 
 // parseScaled parses a whole number above 0 that may end in a unit. units maps
@@ -209,15 +209,14 @@ func parseScaled(text string, units map[string]int64) (int64, error) {
 	const most = 1 << 40
 	n, err := strconv.ParseInt(digits, 10, 64)
 	if err != nil || n < 1 || n > most/scale {
-		return 0, fmt.Errorf("%q is no number in range", digits)
+		return 0, fmt.Errorf("%q is not a number in range", digits)
 	}
 	return n * scale, nil
 }
 
-// strategiesOf returns the strategies for moving slots that are to be measured
-// on a target. These are the ones that the user gave, or else all that the
-// target supports. To find out which it supports, strategiesOf opens the target
-// for a moment.
+// strategiesOf returns the migration strategies to measure on a target: those
+// the user gave, or else all that the target supports. In the latter case it
+// briefly opens the target to find out.
 func (o *migrateOptions) strategiesOf(ctx context.Context, target string) (list []string, err error) {
 	if len(o.strategies) > 0 {
 		return o.strategies, nil
@@ -243,9 +242,9 @@ func (o *migrateOptions) strategiesOf(ctx context.Context, target string) (list 
 	return list, nil
 }
 
-// moving returns texts for the workload file. slots is the range of the slots
-// that move, in the form for an event. aim and family are the settings that
-// place keys in these slots.
+// moving returns three fragments of the workload file. The first is the range of
+// moving slots, in event syntax. The other two are the top-level and per-family
+// settings that place keys in those slots.
 func (o *migrateOptions) moving(keys int64) (slots, aim, family string) {
 	if o.slots == 1 {
 		return fmt.Sprintf("%d-%d", migratedSlot, migratedSlot), fmt.Sprintf("slot: %d\n", migratedSlot), `key: "migrate:{%[slot]s}:%d"`
@@ -289,7 +288,7 @@ func (o *migrateOptions) repeatEvent(keys int64, slots string) string {
 	return fmt.Sprintf("  - at=%s migrate slots=%s for=%s\n", repeatAt, slots, max(length, time.Millisecond))
 }
 
-// measure makes the run for a row, and fills the row with its results.
+// measure performs the run for a row, and fills the row with its results.
 func (o *migrateOptions) measure(ctx context.Context, target string, row *report.MigrationRow, out string) error {
 	dir := filepath.Join(out, fmt.Sprintf("%s-%s-%d", fileName(row.Target), row.Strategy, row.Keys))
 	workload := filepath.Join(dir, "workload.yaml")
@@ -306,7 +305,7 @@ func (o *migrateOptions) measure(ctx context.Context, target string, row *report
 	if strings.HasPrefix(target, "local:") {
 		run.binary = o.binary
 	}
-	record, err := o.runUntilEvents(ctx, run, fmt.Sprintf("%s: %s, %d keys in %d slot(s)", row.Target, row.Strategy, row.Keys, o.slots), dir)
+	record, err := o.runUntilLastEvent(ctx, run, fmt.Sprintf("%s: %s, %d keys in %d slot(s)", row.Target, row.Strategy, row.Keys, o.slots), dir)
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func TestMigrateWorkload(t *testing.T) {
 			t.Errorf("%d keys in the slot, want %d; %d events, want %d", inSlot, keys, len(spec.Events), events)
 		}
 		if events > 1 && !strings.HasSuffix(spec.Events[1], " for=300ms") {
-			t.Errorf("%d keys: event %q: want 1500 requests at 5000/s", keys, spec.Events[1])
+			t.Errorf("%d keys: event is %q, want for=300ms (1500 requests at 5000/s)", keys, spec.Events[1])
 		}
 	}
 }
@@ -57,7 +57,7 @@ func TestMigrateWorkloadOfManySlots(t *testing.T) {
 	}
 	for s, n := range held {
 		if n != 100 && n != 101 {
-			t.Errorf("slot %d has %d keys: %v", s, n, held)
+			t.Errorf("slot %d has %d keys, want 100 or 101; all slots: %v", s, n, held)
 		}
 	}
 }
@@ -66,7 +66,7 @@ func TestParseScaled(t *testing.T) {
 	units := map[string]int64{"k": 1000, "mb": 1_000_000}
 	for text, want := range map[string]int64{"1": 1, "5K": 5000, " 2mb ": 2_000_000, "": 0, "k": 0, "-1": 0, "0": 0, "1.5k": 0, "9g": 0, "9999999999999999mb": 0} {
 		if got, err := parseScaled(text, units); got != want || (err == nil) != (want > 0) {
-			t.Errorf("%q: %d, %v, want %d", text, got, err, want)
+			t.Errorf("parseScaled(%q) = %d, %v; want %d", text, got, err, want)
 		}
 	}
 }

@@ -25,8 +25,8 @@ const (
 	operateKeys        = 50_000
 	operateRate        = 2000.0
 	operateNodeTimeout = 5 * time.Second
-	idleFor            = 3 * time.Second
-	taskAt             = 2 * time.Second // time of the load before a task begins, for comparison
+	idleDuration       = 3 * time.Second
+	taskAt             = 2 * time.Second // how long the load runs before a task begins, as a baseline
 )
 
 // operateOptions holds the flags of the operate command.
@@ -43,7 +43,7 @@ type operateOptions struct {
 	format   string
 	// slotCounts holds the numbers of slots whose costs are compared.
 	slotCounts []int
-	upgrade    string // path of the server with which nodes are restarted
+	upgrade    string // path of the server binary that restarted nodes run
 }
 
 func newOperate(p *program) *cobra.Command {
@@ -75,8 +75,8 @@ reference server is measured under each of its control planes.`,
 	f.IntSliceVar(&o.slotCounts, "cluster-slots", nil, "also compare clusters with these numbers of `slots`, separated by commas, under raft and pushed: powers of two from 1024 to 32768")
 	f.StringVar(&o.upgrade, "upgrade-to", "", "`path` of the server with which the restart task starts the nodes again (default: the same)")
 	f.IntVar(&o.nodes, "nodes", 3, "number of primaries")
-	f.IntVar(&o.replicas, "replicas", 1, "number of replicas of each")
-	rateVar(f, &o.rate, "rate", operateRate, "requests per second meanwhile")
+	f.IntVar(&o.replicas, "replicas", 1, "number of replicas per primary")
+	rateVar(f, &o.rate, "rate", operateRate, "requests per second during each task")
 	f.DurationVar(&o.timeout, "node-timeout", operateNodeTimeout, "cluster-node-timeout, after which a silent node counts as dead")
 	f.StringVar(&o.out, "out", "", "`folder` of the records (default: runs/TIME-operate)")
 	f.StringVar(&o.format, "format", formatTable, "format of the figures on stdout: table, markdown, csv (the tasks) or json")
@@ -84,8 +84,8 @@ reference server is measured under each of its control planes.`,
 	return cmd
 }
 
-// system is a target with one of its control planes. A control plane is a way
-// in which the nodes agree on the owners of slots.
+// system is a target with one of its control planes. A control plane is the
+// mechanism by which nodes agree on slot ownership.
 type system struct{ target, control string }
 
 // systems returns the systems to measure.
@@ -193,7 +193,7 @@ func (o *operateOptions) run(ctx context.Context) error {
 	}
 	for _, s := range o.systems() {
 		for _, n := range o.slotCounts {
-			if ctx.Err() != nil || !s.countsSlots() {
+			if ctx.Err() != nil || !s.hasConfigurableSlots() {
 				break
 			}
 			row := report.SlotCountCost{Target: s.target, Control: s.control, Slots: n}
@@ -232,7 +232,7 @@ func (o *operateOptions) create(ctx context.Context, s system) (idle report.Idle
 		return idle, row, err
 	}
 	p := idleCluster{cluster, topology, o.progress.showStep}
-	cost, err := p.idleCost(ctx, idleFor)
+	cost, err := p.idleCost(ctx, idleDuration)
 	idle.CPUShare, idle.MemoryBytes = cost.cpuShare, cost.memoryBytes
 	if err == nil && cost.uncounted == nil {
 		idle.MessagesPerSec = &cost.messagesPerSec
@@ -253,7 +253,7 @@ func (o *operateOptions) runTask(ctx context.Context, t task, s system, row *rep
 	for i, event := range t.events(o, s) {
 		run.eventTexts = append(run.eventTexts, s.event(taskAt+time.Duration(i)*t.spacing, event))
 	}
-	record, err := o.runUntilEvents(ctx, run, fmt.Sprintf("%s, %s: %s", s.target, s.control, t.title), s.folder(out, t.name))
+	record, err := o.runUntilLastEvent(ctx, run, fmt.Sprintf("%s, %s: %s", s.target, s.control, t.title), s.folder(out, t.name))
 	if record != nil {
 		row.Fill(record)
 	}
@@ -283,8 +283,8 @@ func (o *operateOptions) print(costs *report.OperatingCosts, out string) error {
 	return costs.Write(o.stdout, o.format == report.FormatMarkdown, reportOptions(o.stdout, out))
 }
 
-// slotCountFor is the duration of the measurement for each number of slots.
-const slotCountFor = 3 * time.Second
+// slotCountDuration is how long each slot count is measured.
+const slotCountDuration = 3 * time.Second
 
 // checkSlotCounts checks the values of --cluster-slots.
 func (o *operateOptions) checkSlotCounts() error {
@@ -293,15 +293,17 @@ func (o *operateOptions) checkSlotCounts() error {
 			return misusef("--cluster-slots: %w", err)
 		}
 	}
-	if len(o.slotCounts) > 0 && !slices.ContainsFunc(o.systems(), system.countsSlots) {
+	if len(o.slotCounts) > 0 && !slices.ContainsFunc(o.systems(), system.hasConfigurableSlots) {
 		return misusef("--cluster-slots is for the reference server with --control raft or pushed: other clusters have %d slots", slot.DefaultCount)
 	}
 	return nil
 }
 
-// countsSlots reports whether the system supports other numbers of slots than
-// the 16384 of Redis Cluster.
-func (s system) countsSlots() bool { return s.target == targetReference && s.control != controlGossip }
+// hasConfigurableSlots reports whether the system supports slot counts other than Redis
+// Cluster's 16384.
+func (s system) hasConfigurableSlots() bool {
+	return s.target == targetReference && s.control != controlGossip
+}
 
 // measureSlotCount launches a cluster with the row's number of slots, measures
 // it with a closed loop, and fills the row. At the end of the run, one slot
@@ -309,7 +311,7 @@ func (s system) countsSlots() bool { return s.target == targetReference && s.con
 func (o *operateOptions) measureSlotCount(ctx context.Context, s system, row *report.SlotCountCost, out string) error {
 	run := runOptions{targetOptions: o.cluster(s), rate: new(0.0), keys: operateKeys}
 	run.serverArgs = append(run.serverArgs, fmt.Sprint("cluster-slots ", row.Slots))
-	run.eventTexts = []string{s.event(slotCountFor, "migrate slots=1")}
+	run.eventTexts = []string{s.event(slotCountDuration, "migrate slots=1")}
 	setup, err := run.prepare(o.program, time.Now()) // the balance needs the compiled workload
 	if err != nil {
 		return err
@@ -317,7 +319,7 @@ func (o *operateOptions) measureSlotCount(ctx context.Context, s system, row *re
 	if shares, _ := setup.plan.Workload.SlotShares(); shares != nil {
 		row.Balance = bestBalance(workloads.FoldShares(shares, row.Slots), o.nodes)
 	}
-	record, err := o.runUntilEvents(ctx, run, fmt.Sprintf("%s, %s: %d slots", s.target, s.control, row.Slots), s.folder(out, fmt.Sprint("slots-", row.Slots)))
+	record, err := o.runUntilLastEvent(ctx, run, fmt.Sprintf("%s, %s: %d slots", s.target, s.control, row.Slots), s.folder(out, fmt.Sprint("slots-", row.Slots)))
 	if record != nil {
 		row.Fill(record)
 	}

@@ -22,18 +22,18 @@ func TestOperatorCommands(t *testing.T) {
 			}
 			for _, line := range lines {
 				if strings.HasPrefix(line, "{") || strings.Contains(line, "{port}") {
-					t.Errorf("%s: %s", task.title, line)
+					t.Errorf("%s: unreplaced placeholder in %s", task.title, line)
 				}
 			}
 		}
 	}
 	created := o.operatorCommands(createTask, system{targetValkey, controlGossip})
 	if len(created) != 7 || created[5] != "valkey-server --port 7005 --cluster-enabled yes --dir 7005" {
-		t.Errorf("%q", created)
+		t.Errorf("commands to create a Valkey cluster = %q; want 7, the sixth starting a server on port 7005", created)
 	}
 	joining := o.operatorCommands(createTask, system{targetReference, controlRaft})
 	if joined := slices.IndexFunc(joining, func(line string) bool { return strings.HasSuffix(line, "--join 127.0.0.1:7000") }); joined != 1 {
-		t.Errorf("%q", joining)
+		t.Errorf("commands to create a Raft cluster = %q; want --join to appear first in the second command", joining)
 	}
 }
 
@@ -51,23 +51,23 @@ func TestOperate(t *testing.T) {
 			}
 			created, done := costs.Tasks[0], costs.Tasks[1]
 			if created.Seconds <= 0 || created.Error != "" || len(created.Commands) == 0 {
-				t.Errorf("%+v", created)
+				t.Errorf("cluster creation = %+v; want a duration, commands and no error", created)
 			}
 			if done.Error != "" || len(done.Commands) == 0 || done.Seconds <= 0 {
-				t.Errorf("%+v", done)
+				t.Errorf("task = %+v; want a duration, commands and no error", done)
 			}
 			if messages := costs.Idle[0].MessagesPerSec; (messages != nil && *messages > 0) != (control == controlGossip) {
-				t.Errorf("%+v", costs.Idle[0])
+				t.Errorf("idle costs = %+v; want bus messages if and only if the control plane is gossip", costs.Idle[0])
 			}
 		})
 	}
 }
 
-// TestBestBalance distributes a load of which one slot receives half. Two nodes
-// can share this load evenly, but four can't.
+// TestBestBalance distributes a load in which one slot gets half of the
+// requests. Two nodes can share this load evenly, but four can't.
 func TestBestBalance(t *testing.T) {
 	shares := []float64{0.1, 0.5, 0.2, 0.1, 0.1}
 	if two, four := bestBalance(shares, 2), bestBalance(shares, 4); math.Abs(two-1) > 1e-9 || math.Abs(four-2) > 1e-9 {
-		t.Errorf("%g and %g, want 1 and 2", two, four)
+		t.Errorf("bestBalance = %g for two nodes and %g for four, want 1 and 2", two, four)
 	}
 }

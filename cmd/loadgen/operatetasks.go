@@ -16,17 +16,17 @@ import (
 var controlPlanes = []string{controlGossip, controlRaft, controlPushed}
 
 // task is something that an operator does with a cluster. It holds the events
-// that do it in a run. It also holds the commands that an operator would type,
-// one list for each control plane.
+// that perform the task during a run. It also holds the commands that an
+// operator would type, one list for each control plane.
 //
 // In the commands, the servers use the ports from 7000 on, first the primaries
 // and then the replicas. Each placeholder such as {name} is replaced.
 type task struct {
 	name, title string
 	events      func(o *operateOptions, s system) []string
-	restarts    bool          // the task restarts all primaries, perhaps with another version
-	spacing     time.Duration // time between the starts of two events; 0: each event begins when the previous one has ended
-	gossip      []string      // commands that use the tools of Redis
+	restarts    bool          // the task restarts all primaries, possibly with a different server version
+	spacing     time.Duration // interval between event starts; if 0, each event begins when the previous one ends
+	gossip      []string      // commands that use Redis's own tools
 	raft        []string      // commands that use the cluster's HTTP interface
 	pushed      []string      // commands that use a file with the nodes and their slots
 }
@@ -117,7 +117,7 @@ var tasks = []task{
 	},
 }
 
-// restartDowntime is the time for which a server is down when it is restarted.
+// restartDowntime is how long a server stays down during a restart.
 const restartDowntime = "500ms"
 
 // restartByReplica holds commands that restart each primary, after a replica
@@ -137,8 +137,8 @@ func (o *operateOptions) operatorCommands(t task, s system) (lines []string) {
 	}
 	replace := strings.NewReplacer("{server}", program, "{addrs}", strings.Join(addrs, " "), "{replicas}", fmt.Sprint(o.replicas),
 		"{new}", fmt.Sprint(first+servers), "{last}", fmt.Sprint(first+o.nodes-1))
-	// A mark at the beginning of a line says for which servers the line is
-	// repeated.
+	// A line that starts with one of these markers is repeated for each server in
+	// the marker's index range.
 	repeated := map[string][2]int{"{each}": {0, servers}, "{joining}": {1, servers}, "{primary}": {0, o.nodes}, "{replica}": {o.nodes, servers}}
 	for _, line := range map[string][]string{controlGossip: t.gossip, controlRaft: t.raft, controlPushed: t.pushed}[s.control] {
 		line = replace.Replace(line)

@@ -88,7 +88,7 @@ func TestEveryKindOfOperation(t *testing.T) {
 				}
 				c := r.Certificate
 				if c == nil || c.Strange != 0 || len(c.Families) < 5 || c.Slots == nil || c.Slots.Distance > 1.5*c.Slots.ByChance {
-					t.Errorf("certificate %+v", c)
+					t.Errorf("the certificate does not show that the load matched the plan: %+v", c)
 				}
 			})
 		}
@@ -96,7 +96,7 @@ func TestEveryKindOfOperation(t *testing.T) {
 }
 
 // TestForeignValuesAreFound overwrites the workload's values, and checks that
-// the run notices it when it reads them.
+// the run reports them as foreign when it reads them.
 func TestForeignValuesAreFound(t *testing.T) {
 	t.Parallel()
 	_, up := bringUp(t, "--target", targetRedis, "--binary", realServer(t), "--nodes", "1")
@@ -117,7 +117,7 @@ func TestForeignValuesAreFound(t *testing.T) {
 		t.Errorf("exit %d:\n%s", code, p.stderr.String())
 	}
 	if r := p.record(); r.Totals.ErrorKinds["foreign-value"] != r.Totals.Requests || r.Totals.Requests == 0 {
-		t.Errorf("%d requests, errors %v", r.Totals.Requests, r.Totals.ErrorKinds)
+		t.Errorf("%d requests, errors %v; want a foreign-value error for every request", r.Totals.Requests, r.Totals.ErrorKinds)
 	}
 }
 

@@ -63,7 +63,7 @@ type runOptions struct {
 	keyPrefix   *string
 }
 
-// defaultSeed is the seed if the user gives none.
+// defaultSeed is used if the user gives no seed.
 const defaultSeed = 1
 
 // registerRun adds the flags that describe a run, except for its target and
@@ -74,9 +74,9 @@ func (o *runOptions) registerRun(f *pflag.FlagSet) {
 	o.registerWorkload(f)
 	o.registerClients(f)
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
-		pointerFlag(f, &o.rate, rateVar, "rate", 0, "requests per second of the whole open loop, as 20000 or 20k; 0: closed loop (default: half of the capacity that a probe finds, or a twentieth if servers share few CPUs with loadgen)")
-		f.VarP(nonzero{(*countValue)(&o.requests)}, "requests", "n", "number of requests to measure, as 1000000 or 1M, instead of a duration (with --duration: whichever ends first)")
-		f.StringArrayVar(&o.phases, "phase", nil, "`phase` of the load, as ramp,for=30s,from=10%,to=90%; may be repeated, in order. Kinds: load, warmup, steady, ramp, step, burst, sine. Rates: 20k per second, or a share of the probed capacity")
+		pointerFlag(f, &o.rate, rateVar, "rate", 0, "requests per second of the whole open loop, such as 20000 or 20k; 0: closed loop (default: half of the capacity that a probe finds, or a twentieth if servers share few CPUs with loadgen)")
+		f.VarP(nonzero{(*countValue)(&o.requests)}, "requests", "n", "number of requests to measure, such as 1000000 or 1M, instead of a duration (with --duration: whichever ends first)")
+		f.StringArrayVar(&o.phases, "phase", nil, "`phase` of the load, such as ramp,for=30s,from=10%,to=90%; may be repeated, in order. Kinds: load, warmup, steady, ramp, step, burst, sine. Rates: 20k per second, or a share of the probed capacity")
 	})
 	o.registerWarmup(f)
 	o.registerMeasurement(f)
@@ -87,9 +87,9 @@ func (o *runOptions) registerRun(f *pflag.FlagSet) {
 func (o *runOptions) registerWorkload(f *pflag.FlagSet) {
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		f.StringVarP(&o.workload, "workload", "w", workloads.Default, "workload: a preset's `name` (see loadgen workloads) or a YAML file")
-		f.Var(nonzero{(*countValue)(&o.keys)}, "keys", "number of keys, as 100000 or 100k (default: the workload's)")
+		f.Var(nonzero{(*countValue)(&o.keys)}, "keys", "number of keys, such as 100000 or 100k (default: the workload's)")
 		f.StringVar(&o.valueSize, "value-size", "", "`bytes` of a value: 100, 64-256, or a distribution (see loadgen help workload-format; default: the workload's)")
-		f.StringVar(&o.ratio, "ratio", "", "ratio `SET:GET`, as 1:9 (default: the workload's)")
+		f.StringVar(&o.ratio, "ratio", "", "ratio `SET:GET`, such as 1:9 (default: the workload's)")
 		pointerFlag(f, &o.slot, (*pflag.FlagSet).IntVar, "slot", 0, "slot for workloads that send everything to one slot (default: the workload's)")
 	})
 }
@@ -103,13 +103,13 @@ func (o *runOptions) registerClients(f *pflag.FlagSet) {
 		f.IntVarP(&o.pipeline, "pipeline", "P", engine.DefaultPipeline, "maximum number of requests in flight per connection")
 		f.IntVar(&o.waitFor, "wait-replicas", 0, "make each write wait until this `number` of replicas has it (WAIT); it counts as an error if too few have it in time")
 		f.DurationVar(&o.waitLimit, "wait-limit", engine.DefaultWaitLimit, "with --wait-replicas, how long a write waits at most")
-		f.BoolVar(&o.fillMisses, "fill-misses", false, "SET a key after each GET that did not find it, as applications with a cache do; these writes are counted apart")
+		f.BoolVar(&o.fillMisses, "fill-misses", false, "SET a key after each GET that did not find it, as applications with a cache do; these writes are counted separately")
 		o.driverOptions.register(f)
 		f.IntVar(&o.resp, "resp", defaultRESP, "protocol of the load: 2 or 3 (every connection begins with HELLO 3)")
 		f.StringVar(&o.spin, "spin", spinAuto, "spin instead of sleeping before a request is due: on, off, or auto (if a CPU is free)")
 		f.DurationVar(&o.timeout, "timeout", engine.DefaultTimeout, "how long to wait for an answer")
-		f.StringVar(&o.clientCPUs, "client-cpus", "", "`CPUs` for the threads, as 0,2-3 (default: not pinned)")
-		f.StringVar(&o.probes, "pause-probes", "auto", "how often to probe the slots of an event, to measure their pause: auto (with at most a tenth of the offered rate), off, or the `time` between two probes of a slot, as 1ms")
+		f.StringVar(&o.clientCPUs, "client-cpus", "", "`CPUs` for the threads, such as 0,2-3 (default: not pinned)")
+		f.StringVar(&o.probes, "pause-probes", "auto", "how often to probe the slots of an event, to measure their pause: auto (with at most a tenth of the offered rate), off, or the `time` between two probes of a slot, such as 1ms")
 		o.agentsOptions.register(f)
 	})
 }
@@ -127,8 +127,8 @@ func (o *runOptions) registerMeasurement(f *pflag.FlagSet) {
 		f.Float64Var(&o.migrateAt, "migrate-at", engine.DefaultMigrateAt, "when to migrate, as a share of the measurement")
 		f.DurationVar(&o.interval, "interval", engine.DefaultInterval, "length of an interval in the record's time series")
 		f.StringVar(&o.calibration, "calibration", "", "`file` written by loadgen calibrate (default: the one kept for this machine and these flags, if any)")
-		f.StringVar(&o.metrics, "metrics", "", "during the run, serve Prometheus metrics at http://`HOST:PORT`/metrics, as :9100 or 127.0.0.1:9100")
-		f.StringArrayVar(&o.eventTexts, "event", nil, "`event` on the timeline, as 'at=5s migrate slots=100' or 'at=3s kill node=1 for=2s'; may be repeated; loadgen run --help lists the kinds")
+		f.StringVar(&o.metrics, "metrics", "", "during the run, serve Prometheus metrics at http://`HOST:PORT`/metrics, such as :9100 or 127.0.0.1:9100")
+		f.StringArrayVar(&o.eventTexts, "event", nil, "`event` on the timeline, such as 'at=5s migrate slots=100' or 'at=3s kill node=1 for=2s'; may be repeated; loadgen run --help lists the kinds")
 	})
 }
 
@@ -150,8 +150,8 @@ func (o *runOptions) registerChanges(f *pflag.FlagSet) {
 func defaultThreads() int { return max(1, min(8, process.CPUs()/4)) }
 
 // resolve combines the options with the workload's suggestions and the
-// defaults. Options take precedence over suggestions, and these over defaults.
-// It returns an error if options contradict each other.
+// defaults. Options take precedence over suggestions, and suggestions over
+// defaults. It returns an error if options contradict each other.
 func (o runOptions) resolve(p *program) (*setup, error) {
 	s := &setup{program: p, runOptions: o}
 	for _, step := range []func() error{
@@ -260,7 +260,7 @@ func (s *setup) setLength() error {
 		c.Duration, c.Extends = engine.DefaultDuration, true
 	}
 	if s.timeout < 0 {
-		return misusef("--timeout %s: want more than 0, as 5s", s.timeout)
+		return misusef("--timeout %s: want more than 0, such as 5s", s.timeout)
 	}
 	s.timeout = cmp.Or(s.timeout, engine.DefaultTimeout)
 	return nil
@@ -297,7 +297,7 @@ func (s *setup) setMigration() error {
 	case s.strategy != "" && !slices.Contains(strategies, s.strategy):
 		return misusef("--strategy %q: want %s", s.strategy, strings.Join(strategies, ", "))
 	}
-	c.Strategy = targets.Strategy(s.strategy) // whether the target supports this is only known when it is open
+	c.Strategy = targets.Strategy(s.strategy) // support for the strategy can only be checked once the target is open
 	s.atomic = c.Strategy == targets.Atomic
 	return nil
 }

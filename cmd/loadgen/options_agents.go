@@ -19,9 +19,9 @@ import (
 	"slotbench/internal/redis/endpoint"
 )
 
-// tokenVariable is an environment variable. It holds the token if the user does
-// not give --token. A token on the command line would be visible to every user
-// of the machine.
+// tokenVariable names the environment variable that supplies the token if
+// --token is not given. A token on the command line would be visible to every
+// user of the machine.
 const tokenVariable = "SLOTBENCH_TOKEN"
 
 // maxAgents is the largest number of agents in a run.
@@ -38,7 +38,7 @@ type linkOptions struct {
 }
 
 func (o *linkOptions) registerLink(f *pflag.FlagSet) {
-	f.StringVar(&o.join, "join", "", "`URL` of the NATS server over which load machines work together, as nats://HOST:4222, or tls://")
+	f.StringVar(&o.join, "join", "", "`URL` of the NATS server over which load machines work together, such as nats://HOST:4222, or tls://")
 	f.StringVar(&o.listen, "listen", "", "run that NATS server within this process, at `HOST:PORT`")
 	f.StringVar(&o.token, "token", "", "`text` that the NATS server requires (default: the variable "+tokenVariable+")")
 	f.StringVar(&o.ca, "link-ca", "", "`file` with the certificates to trust between load machines")
@@ -66,7 +66,7 @@ func (o *linkOptions) hideToken(words []string) []string {
 	return hidden
 }
 
-// link converts the flags to the options that the package fleet uses.
+// link converts the flags to the options that package fleet uses.
 func (o *linkOptions) link() (fleet.LinkOptions, error) {
 	link := fleet.LinkOptions{Join: o.join, Listen: o.listen, Token: cmp.Or(o.token, os.Getenv(tokenVariable)), Patience: joinPatience}
 	var pool *x509.CertPool
@@ -106,7 +106,7 @@ func (o *linkOptions) link() (fleet.LinkOptions, error) {
 
 // open connects to the NATS server through which load machines communicate. If
 // this process runs the server, open prints how other machines can join.
-// joining is the text before the server's address.
+// That message consists of the joining argument and the server's address.
 func (o *linkOptions) open(progress *progressPrinter, joining string) (*fleet.Link, error) {
 	options, err := o.link()
 	if err != nil {
@@ -171,8 +171,8 @@ type joinedAgents struct {
 }
 
 // awaitAgents waits until all agents of a run have joined. If agents have
-// already joined for an earlier run, it does nothing. target names the target
-// in errors.
+// already joined for an earlier run, it does nothing. The target argument is
+// used only to check reachability and in error messages.
 func (s *setup) awaitAgents(ctx context.Context, target string) error {
 	if !s.shared() || s.joined != nil {
 		return nil
@@ -193,7 +193,7 @@ func (s *setup) awaitAgents(ctx context.Context, target string) error {
 	return nil
 }
 
-// releaseAgents releases the agents, and ends the connection to them.
+// releaseAgents releases the agents, and closes the connection to them.
 func (p *program) releaseAgents() {
 	if p.joined != nil {
 		_ = p.joined.Group.Close() // agents that do not receive the message leave by themselves
@@ -203,8 +203,9 @@ func (p *program) releaseAgents() {
 }
 
 // reachable returns an error if an agent can't reach the target, because the
-// target listens only on the loopback interface of another machine. own and
-// agent identify the networks of this process and of the agent.
+// target listens only on the loopback interface of another machine. The
+// arguments own and agent identify the networks of this process and of the
+// agent.
 func reachable(attached bool, target, own, agent string) error {
 	if own == agent || attached && !fleet.IsLoopback(hostOf(target)) {
 		return nil
@@ -223,8 +224,8 @@ func hostOf(target string) string {
 	return ""
 }
 
-// network returns a text that identifies this process's loopback interface.
-// Processes with the same text can reach each other through that interface.
+// network returns a string that identifies this process's loopback interface.
+// Processes with the same string can reach each other through that interface.
 func network() string {
 	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	space, err := os.Readlink("/proc/self/ns/net")

@@ -52,7 +52,7 @@ func (s *setup) checkLibrary() error {
 	case !s.external():
 		return nil
 	case strings.HasPrefix(s.driver, execDriver) && len(sideWords(s.driver[len(execDriver):])) == 0:
-		return misusef("--driver %s: want a command, as 'exec:node mine.js'", s.driver)
+		return misusef("--driver %s: want a command, such as 'exec:node mine.js'", s.driver)
 	case !strings.HasPrefix(s.driver, execDriver) && !slices.Contains(names, s.driver):
 		return misusef("--driver %q: want wire, go-redis, %s, or exec:COMMAND", s.driver, strings.Join(names, ", "))
 	case s.waitFor > 0:
@@ -72,7 +72,7 @@ func (s *setup) checkLibrary() error {
 }
 
 // libraryOptions returns the options for the client library. If a value is not
-// valid JSON, it counts as text. A dot in a name leads to a nested option.
+// valid JSON, it is taken as a string. A dotted name sets a nested option.
 func (o *driverOptions) libraryOptions() (map[string]any, error) {
 	all := map[string]any{}
 	for _, text := range o.driverArgs {

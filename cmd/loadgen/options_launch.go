@@ -16,12 +16,12 @@ import (
 type serverOptions struct{ serverArgs []string }
 
 func (o *serverOptions) register(f *pflag.FlagSet) {
-	f.StringArrayVar(&o.serverArgs, "server-arg", nil, "`option` of the launched servers, as 'io-threads 4' or, with local:dragonfly, proactor_threads=4; may be repeated")
+	f.StringArrayVar(&o.serverArgs, "server-arg", nil, "`option` of the launched servers, such as 'io-threads 4' or, with local:dragonfly, proactor_threads=4; may be repeated")
 }
 
 // reservedServerOptions lists the options that --server-arg may not set.
-// loadgen sets them itself, because it must be able to find the servers, form a
-// cluster of them, and connect to it.
+// loadgen sets them itself, because it must be able to find the servers, join
+// them into a cluster, and connect to it.
 var reservedServerOptions = []string{
 	"port", "bind", "daemonize", "dir", "cluster-enabled", "control", "cluster-config-file", "tls-port", "unixsocket",
 	"requirepass", "masterauth", "masteruser", "user", "aclfile", // not needed, since only this machine can reach the servers
@@ -35,7 +35,7 @@ func (o *serverOptions) args(target string) (args []string, err error) {
 	for _, text := range o.serverArgs {
 		parts, ok := resp.SplitWords([]byte(strings.TrimLeft(strings.TrimSpace(text), "-")), nil)
 		if !ok || len(parts) == 0 || len(parts[0]) == 0 {
-			return nil, misusef("--server-arg: want an option and its value, as 'io-threads 4'; a value with blanks in quotes")
+			return nil, misusef("--server-arg: want an option and its value, such as 'io-threads 4'; put a value that contains spaces in quotes")
 		}
 		words := lists.Map(parts, func(part []byte) string { return string(part) })
 		if name, value, joined := strings.Cut(words[0], "="); joined { // the user wrote name=value
@@ -54,25 +54,25 @@ func (o *serverOptions) args(target string) (args []string, err error) {
 			continue
 		}
 		if len(words) == 1 {
-			return nil, misusef("--server-arg %s: want its value too, as 'io-threads 4'", name)
+			return nil, misusef("--server-arg %s: want its value too, such as 'io-threads 4'", name)
 		}
 		args = append(append(args, "--"+words[0]), words[1:]...)
 	}
 	return args, nil
 }
 
-// The control planes: the ways in which launched reference nodes agree on the
-// owners of the slots.
+// The control planes: the ways in which launched reference nodes agree on slot
+// ownership.
 const (
 	controlAuto   = "auto"
-	controlPushed = "pushed" // loadgen sends the owners to the nodes
+	controlPushed = "pushed" // loadgen sends the slot map to the nodes
 	controlGossip = "gossip" // the nodes gossip, as in Redis Cluster
 	controlRaft   = "raft"   // the nodes decide together, with the Raft consensus protocol
 )
 
 // controlOptions holds the flag --control, which chooses how launched reference
 // nodes agree on the owners of slots. The other fields say what the run needs;
-// the default depends on them.
+// they determine the default control plane.
 type controlOptions struct {
 	control    string
 	partitions bool // an event cuts off nodes from the others
@@ -129,5 +129,5 @@ func (o *dragonflyOptions) register(f *pflag.FlagSet) {
 }
 
 func registerAdminOffset(f *pflag.FlagSet, offset *int) {
-	f.IntVar(offset, "admin-port-offset", 0, "for attached Dragonfly clusters whose slots migrate only through admin ports: admin port minus port of a node, as 10000")
+	f.IntVar(offset, "admin-port-offset", 0, "for attached Dragonfly clusters whose slots migrate only through admin ports: admin port minus port of a node, such as 10000")
 }

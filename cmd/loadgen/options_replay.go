@@ -148,11 +148,11 @@ func (s *setup) setReplay() error {
 	case s.maxBad < 0:
 		return misusef("--max-bad %d: want 1 or more", s.maxBad)
 	case s.arrival == string(workloads.Closed):
-		return misusef("--arrival closed: for a trace that is --speed 0")
+		return misusef("--arrival closed: for a trace, use --speed 0 instead")
 	case s.attached() && !s.keep && slices.ContainsFunc(s.traces, func(name string) bool { return !replay.Rereadable(name) }):
 		return misusef("a trace on standard input or a pipe can't be read again to remove its keys: use a file, or --keep")
 	case valueOr(s.migrate, 0) > 0 && c.Duration == 0:
-		return misusef("--migrate %d: the length of the trace is unknown before its end; add --duration, and slots migrate at half of it", *s.migrate)
+		return misusef("--migrate %d: the length of the trace is unknown before its end; add --duration, and slots migrate halfway through", *s.migrate)
 	}
 	if err := options.Validate(); err != nil {
 		return usageError{err}

@@ -17,7 +17,7 @@ type eventOptions struct {
 	probes     string           // value of --pause-probes
 }
 
-// pauseProbe returns the time between two probes of a slot near an event.
+// pauseProbe returns how often a slot is probed around an event, as an interval.
 func (o *eventOptions) pauseProbe() (time.Duration, error) {
 	switch o.probes {
 	case "auto", "":
@@ -32,10 +32,10 @@ func (o *eventOptions) pauseProbe() (time.Duration, error) {
 	return every, nil
 }
 
-// minPauseProbe is the shortest time between two probes of a slot.
+// minPauseProbe is the minimum interval between probes of a slot.
 const minPauseProbe = 100 * time.Microsecond
 
-// setEvents combines the events of the workload with those of the flags.
+// setEvents combines the workload's events with those given by --event.
 func (s *setup) setEvents() (err error) {
 	if s.events, err = s.spec.Timeline(); err != nil {
 		return usageError{err}
@@ -70,8 +70,8 @@ func (o *eventOptions) migrates() bool {
 	})
 }
 
-// goneAfter returns how long a node may be down before the run gives up. That
-// is longer than the longest time for which an event takes a node down.
+// goneAfter returns how long a node may be down before the run gives up. The
+// result exceeds the longest downtime that any event schedules.
 func (o *eventOptions) goneAfter() time.Duration {
 	var longest time.Duration
 	for _, event := range o.events {

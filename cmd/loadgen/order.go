@@ -15,7 +15,7 @@ import (
 // of each side.
 const orderFile = "order.json"
 
-// maxOrderBytes is the largest size of an order.json that is read.
+// maxOrderBytes is the maximum size of an order.json.
 const maxOrderBytes = 1 << 20
 
 // order is the content of order.json.
@@ -86,7 +86,8 @@ func (o *order) read(folder string) ([]compare.Side, error) {
 func (o *order) write(folder string) error { return writeJSON(filepath.Join(folder, orderFile), o) }
 
 // blocks returns the order of the runs. In each block, every side runs once, in
-// a new random order. So a slow change of the machine affects all sides alike.
+// a new random order. Gradual drift in the machine's performance thus affects
+// all sides alike.
 func blocks(sides, runs int, seed uint64) [][]int {
 	random := rand.New(rand.NewPCG(seed, orderStream))
 	all := make([][]int, runs)
@@ -96,6 +97,6 @@ func blocks(sides, runs int, seed uint64) [][]int {
 	return all
 }
 
-// orderStream makes the random numbers of the order differ from other random
-// numbers with the same seed.
+// orderStream selects a separate random stream for the run order, so that the
+// order is independent of other uses of the same seed.
 const orderStream = 0x6f72646572

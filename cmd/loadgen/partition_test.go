@@ -29,17 +29,17 @@ func TestPartition(t *testing.T) {
 			p.wait() // any verdict is allowed, since the machine may be busy
 			r := p.record()
 			if len(r.Events) != 1 || r.Events[0].Outcome != results.EventDone || r.Events[0].Outage == nil {
-				t.Fatalf("events %+v\n%s", r.Events, p.stderr.String())
+				t.Fatalf("events = %+v; want one completed event with an outage\n%s", r.Events, p.stderr.String())
 			}
 			e, o := r.Events[0], r.Events[0].Outage
 			if e.Successor == "" || o.Agreed == nil || o.Promoted == nil || o.SplitWrites == nil || o.ReturnedAs != results.ReturnedReplica {
 				t.Fatalf("successor %q, outage %+v", e.Successor, o)
 			}
 			if waits := strings.HasSuffix(name, "WAIT"); waits == (*o.SplitWrites > 0) || waits && *o.LostWrites > 0 {
-				t.Errorf("%d writes were acknowledged by the side that was cut off, %v keys lost one", *o.SplitWrites, *o.LostWrites)
+				t.Errorf("the isolated side acknowledged %d writes, and %v keys lost a write; want neither with WAIT, and acknowledged writes without it", *o.SplitWrites, *o.LostWrites)
 			}
 			if r.Target.Proxy == nil || r.Target.Proxy.RoundTripUS <= 0 {
-				t.Errorf("proxy %+v", r.Target.Proxy)
+				t.Errorf("proxy = %+v, want a measured round-trip time", r.Target.Proxy)
 			}
 		})
 	}
@@ -49,7 +49,7 @@ func TestPartition(t *testing.T) {
 // refused before any server is launched, and others when the target is known.
 func TestPartitionIsRefused(t *testing.T) {
 	t.Parallel()
-	unused, err := net.Listen("tcp", "127.0.0.1:0") // the test fails if anything connects to this address
+	unused, err := net.Listen("tcp", "127.0.0.1:0") // reserves an address that the run should never connect to
 	if err != nil {
 		t.Fatal(err)
 	}

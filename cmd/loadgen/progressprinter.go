@@ -51,9 +51,9 @@ func (t *progressPrinter) say(format string, args ...any) {
 	fmt.Fprintf(t.w, format+"\n", args...)
 }
 
-// beginRun begins one of several runs. The text describes the run. On a
-// terminal, it appears before the progress. Otherwise it is printed once, and
-// the phases of the run get no lines.
+// beginRun begins one of several runs. The formatted text is the run's heading.
+// On a terminal, it prefixes the progress line. Otherwise it is printed once,
+// and the run's phases are not printed.
 func (t *progressPrinter) beginRun(format string, args ...any) {
 	heading := fmt.Sprintf(format, args...)
 	if !t.terminal {
@@ -92,8 +92,8 @@ func (t *progressPrinter) showStep(step string, share float64) {
 	t.print(step, line)
 }
 
-// print replaces the progress line of a terminal with line. Without a terminal,
-// it prints the name of each phase once. The caller must hold t.mu.
+// print replaces the terminal's progress line with the given one. Without a
+// terminal, it prints the name of each phase once. The caller must hold t.mu.
 func (t *progressPrinter) print(phase, line string) {
 	switch {
 	case t.quiet:

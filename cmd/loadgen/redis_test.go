@@ -39,7 +39,7 @@ func client(t *testing.T, addr string) *redis.Client {
 	return c
 }
 
-// TestAttachedRedisStaysAsItWas runs on targets that hold keys of another user:
+// TestAttachedRedisStaysAsItWas runs on targets that hold another user's keys:
 // a single server and a cluster, each with both drivers.
 func TestAttachedRedisStaysAsItWas(t *testing.T) {
 	t.Parallel()
@@ -76,13 +76,13 @@ func TestAttachedRedisStaysAsItWas(t *testing.T) {
 				keys += client(t, addr).DBSize(t.Context()).Val()
 			}
 			if got := first.Get(t.Context(), "{06S}theirs").Val(); keys != 1 || got != "stays" {
-				t.Errorf("%d keys left, theirs holds %q", keys, got)
+				t.Errorf("%d keys left, and the other user's key holds %q; want 1 key, holding \"stays\"", keys, got)
 			}
 			if now := first.ConfigGet(t.Context(), "*").Val(); !maps.Equal(now, settings) {
-				t.Errorf("settings were %v, are %v", settings, now)
+				t.Errorf("settings changed from %v to %v", settings, now)
 			}
 			if now := first.Do(t.Context(), "CLUSTER", "SLOTS").String(); now != owners {
-				t.Errorf("slots were %v, are %v", owners, now)
+				t.Errorf("slot owners changed from %v to %v", owners, now)
 			}
 		})
 	}
@@ -94,10 +94,10 @@ func TestAttachedRedisStaysAsItWas(t *testing.T) {
 // The p99 of the response times is then S − 0.01·N·(1/λ − 1/C). Service times
 // show the stall only for the few requests that were in flight.
 //
-// The test checks only a lower limit, the formula with an unlimited C. It holds
-// on any machine, because a request that is due during the stall waits at least
-// until its end. An upper limit would need a quiet machine, and a script checks
-// it there.
+// The test checks only a lower bound: the formula with infinite C. That bound
+// holds on any machine, because a request that is due during the stall waits at
+// least until the stall ends. The upper bound needs a quiet machine, so a
+// separate script checks it.
 func TestStallShowsInResponseTimes(t *testing.T) {
 	server := realServer(t)
 	_, up := bringUp(t, "--target", targetRedis, "--binary", server, "--nodes", "1")
@@ -134,7 +134,7 @@ func TestStallShowsInResponseTimes(t *testing.T) {
 		t.Errorf("response p99 %.3f s: after a stall of %.3f s it must be at least %.3f s", p99, stall, least)
 	}
 	if service > p99/2 {
-		t.Errorf("service p99 %.3f s: at most 10 of %d requests were in flight", service, r.Totals.Requests)
+		t.Errorf("service p99 %.3f s, want at most half the response p99: no more than 10 of %d requests were in flight during the stall", service, r.Totals.Requests)
 	}
 }
 

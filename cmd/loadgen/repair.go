@@ -16,7 +16,7 @@ import (
 	"slotbench/targets/tend"
 )
 
-// repairLimit is the time limit of a repair.
+// repairLimit is the timeout for a repair.
 const repairLimit = 10 * time.Minute
 
 func newRepair(p *program) *cobra.Command {
@@ -24,9 +24,9 @@ func newRepair(p *program) *cobra.Command {
 		Use:   "repair [RUN]",
 		Short: "Put back what a run left behind on an attached cluster",
 		Long: `repair restores what a run changed on an attached cluster and could not
-restore itself, because it was killed or a node was away. RUN is the run's
+restore itself, because it was killed or a node was down. RUN is the run's
 folder, or the file ` + undoFileName + ` in it, which exists only while something is
-left to restore. Without RUN, repair lists the runs in the folder runs that left
+left to restore. Without RUN, repair lists the runs in ./runs that left
 something behind, and changes nothing.
 
 repair returns migrated slots, turns replicas that took over into replicas
@@ -53,8 +53,8 @@ does. The exit code is 0 if everything is as it was before the run, else 1.`,
 	}
 }
 
-// repair undoes the changes that an undo file lists. If it can't undo some of
-// them, these remain in the file.
+// repair undoes the changes that an undo file lists. Changes that it can't undo
+// remain in the file.
 func (p *program) repair(ctx context.Context, name string) (err error) {
 	file, path, err := readUndoFile(name)
 	if err != nil {
@@ -138,7 +138,7 @@ func (f *undoFile) putBack(ctx context.Context, cluster targets.Cluster, progres
 	return errorOf(strings.Join(stuck, "; "))
 }
 
-// runsFolder is the folder that holds the folders of all runs by default.
+// runsFolder is the default parent folder for runs.
 const runsFolder = "runs"
 
 // unrepairedRun is a run whose changes to an attached target have not all been
@@ -165,7 +165,7 @@ func unrepairedRuns() (found []unrepairedRun) {
 	return found
 }
 
-// listUnrepaired prints which changes runs have left on their targets, and the
+// listUnrepaired prints the changes that runs have left on their targets, and the
 // commands that undo them.
 func listUnrepaired(out io.Writer) error {
 	left := unrepairedRuns()

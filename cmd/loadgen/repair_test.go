@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestRepairListsWhatIsLeft runs the repair command without a folder. It does
-// so when nothing is left to undo, and when some runs have left changes.
+// TestRepairListsWhatIsLeft runs the repair command without an argument: first
+// with nothing to undo, then with runs that have left changes behind.
 func TestRepairListsWhatIsLeft(t *testing.T) {
 	t.Chdir(t.TempDir())
 	list := func() string {
@@ -20,7 +20,7 @@ func TestRepairListsWhatIsLeft(t *testing.T) {
 		return stdout.String()
 	}
 	if got := list(); got != "No run in runs has left anything behind.\n" {
-		t.Errorf("without runs: %q", got)
+		t.Errorf("with no runs, got %q; want a message that nothing is left behind", got)
 	}
 	for name, text := range map[string]string{
 		"runs/1/owed.json":       `{"target":"redis://127.0.0.1:1","changes":{"schema":1,"prefix":"a:"}}`,
@@ -43,6 +43,6 @@ redis://127.0.0.1:2, unless that run is under way:
   loadgen repair runs/2/001-A/owed.json
 `
 	if got := list(); got != want {
-		t.Errorf("%s\nwant\n%s", got, want)
+		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }

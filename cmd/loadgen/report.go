@@ -17,7 +17,7 @@ import (
 	"slotbench/results/report"
 )
 
-// The formats that commands other than report also support.
+// Output formats shared by several commands.
 const (
 	formatTable = report.FormatTable
 	formatJSON  = report.FormatJSON
@@ -49,7 +49,7 @@ func newReport(p *program) *cobra.Command {
   loadgen report --files runs/20260102-150405-mixed`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return misusef("report wants the folders of runs, as runs/20260102-150405-mixed")
+				return misusef("report wants the folders of runs, such as runs/20260102-150405-mixed")
 			}
 			if err := checkFormat(format); err != nil {
 				return err
@@ -173,7 +173,7 @@ func joinOr(names []string) string {
 	return strings.Join(names[:len(names)-1], ", ") + " or " + names[len(names)-1]
 }
 
-// checkTableFormat returns an error if --format is none of the known formats.
+// checkTableFormat returns an error if --format is not one of the known formats.
 func checkTableFormat(format string, known ...string) error {
 	if slices.Contains(known, format) {
 		return nil

@@ -24,11 +24,11 @@ func TestReportFiles(t *testing.T) {
 	}
 	page, err := os.ReadFile(strings.TrimSpace(stdout.String()))
 	if err != nil || !regexp.MustCompile(`<title>[^<]*mixed`).Match(page) {
-		t.Errorf("%v: %.600s", err, page)
+		t.Errorf("want an HTML page with the run's name in its title; got error %v, page %.600s", err, page)
 	}
 	for _, args := range [][]string{{"report", "--format", "hgrm", dir, dir}, {"report", "--format", "xml", dir}, {"report", "--files"}} {
 		if code := execute(args, io.Discard, io.Discard); code != exitUsage {
-			t.Errorf("%q: exit %d", args, code)
+			t.Errorf("%q: exit %d, want %d", args, code, exitUsage)
 		}
 	}
 }

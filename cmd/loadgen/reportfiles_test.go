@@ -26,11 +26,11 @@ func TestReportFilesThatCannotBeWritten(t *testing.T) {
 		t.Errorf("exit %d:\n%s", code, p.stderr.String())
 	}
 	if text := p.stdout.String(); !strings.HasSuffix(text, "\nRecord: "+filepath.Join(out, "run.json")+"\n") { // the summary must not mention the missing HTML page
-		t.Errorf("the summary does not end with the record alone:\n%s", text)
+		t.Errorf("the summary does not end with a line that names only the record:\n%s", text)
 	}
 	for _, name := range []string{"run.json", "report.md"} {
 		if _, err := os.Stat(filepath.Join(out, name)); err != nil {
-			t.Errorf("other files of the run: %v", err)
+			t.Errorf("the run did not write its other files: %v", err)
 		}
 	}
 }

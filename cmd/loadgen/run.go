@@ -68,7 +68,7 @@ type runCommand struct {
 	*program
 	runOptions
 	out     string
-	format  string // format of the report; "": print only a summary
+	format  string // report format; if empty, only a summary is printed
 	details bool
 	files   bool
 	versusOptions
@@ -147,7 +147,7 @@ each event.
 	return cmd
 }
 
-// run makes a benchmark run, and prints its report.
+// run performs a benchmark run, and prints its report.
 func (o *runCommand) run(cmd *cobra.Command) error {
 	ctx := cmd.Context()
 	given := cmd.Flags().Changed
@@ -191,7 +191,7 @@ func (o *runCommand) run(cmd *cobra.Command) error {
 	return errors.Join(err, o.writeAndPrint(record, out))
 }
 
-// prepare decides all options of a run, and compiles its workload.
+// prepare resolves all options of a run, and compiles its workload.
 func (o runOptions) prepare(p *program, started time.Time) (*setup, error) {
 	s, err := o.resolve(p)
 	if err != nil {
@@ -230,7 +230,7 @@ func (o *runCommand) writeAndPrint(record *results.Record, out string) error {
 		return errors.Join(unwritten, err)
 	}
 	if unwritten != nil {
-		fmt.Fprintf(o.stderr, "loadgen: %v\nloadgen: the record is whole; to write the files again: loadgen report --files %s\n", unwritten, out)
+		fmt.Fprintf(o.stderr, "loadgen: %v\nloadgen: the record is complete; to write the files again: loadgen report --files %s\n", unwritten, out)
 	}
 	o.printLeftBehind()
 	if record.Partial != "" {
@@ -281,17 +281,17 @@ func (s *setup) measure(ctx context.Context, undoFolder string) (record *results
 	return engine.Run(ctx, s.plan)
 }
 
-// The times of a run that ends with its events.
+// Warm-up and maximum duration of a run that ends after its last event.
 const (
-	eventsWarmup  = 500 * time.Millisecond
-	longestEvents = 10 * time.Minute
+	eventsWarmup        = 500 * time.Millisecond
+	maxEventRunDuration = 10 * time.Minute
 )
 
-// runUntilEvents makes a run that ends shortly after its last event, and writes
+// runUntilLastEvent performs a run that ends shortly after its last event, and writes
 // its record to a folder. name describes the run in progress messages. Once the
-// run has begun, runUntilEvents returns a record even if there is an error.
-func (p *program) runUntilEvents(ctx context.Context, run runOptions, name, folder string) (*results.Record, error) {
-	run.duration, run.warmup = longestEvents, new(eventsWarmup)
+// run has begun, runUntilLastEvent returns a record even if there is an error.
+func (p *program) runUntilLastEvent(ctx context.Context, run runOptions, name, folder string) (*results.Record, error) {
+	run.duration, run.warmup = maxEventRunDuration, new(eventsWarmup)
 	setup, err := run.prepare(p, time.Now())
 	if err != nil {
 		return nil, err
@@ -334,8 +334,8 @@ func fileName(name string) string {
 	}, name)
 }
 
-// hidePasswords returns a command line without passwords. It replaces the URL
-// target by redacted, and removes passwords from the targets in --vs.
+// hidePasswords returns a command line without passwords. It replaces the target
+// URL with its redacted form, and removes passwords from the targets in --vs.
 func hidePasswords(words []string, target, redacted string) []string {
 	hidden := make([]string, len(words))
 	for i, word := range words {

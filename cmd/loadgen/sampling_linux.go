@@ -5,10 +5,10 @@ import (
 	_ "unsafe" // for go:linkname
 )
 
-// statFile is a variable of the NATS library. It holds the path of the file
-// from which the library reads this process's CPU time once a second. Only
-// agents need the library, but it is linked into every process. It stops
-// reading if the file can't be read.
+// statFile is a variable of the NATS library. Once a second, the library reads
+// this process's CPU time from the file at this path. Only agents need the
+// library, but it is linked into every process. It stops reading if the file
+// can't be read.
 //
 // If a new version of the library lacks this variable, the build fails. Then
 // delete this source file. Idle nodes will need a little more CPU time.
@@ -17,7 +17,7 @@ import (
 var statFile string
 
 // An empty path stops these reads on a node. Otherwise an idle node would wake
-// up twice as often, only for them.
+// up twice as often.
 func init() {
 	if len(os.Args) > 1 && os.Args[1] == nodeArg {
 		statFile = ""

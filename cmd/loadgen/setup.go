@@ -16,7 +16,7 @@ import (
 	"slotbench/workloads"
 )
 
-// setup is a run for which all options are decided. They come from the flags,
+// setup describes a run whose options are all resolved from the flags,
 // the workload and the defaults.
 type setup struct {
 	*program
@@ -25,12 +25,12 @@ type setup struct {
 	options          workloads.Options
 	clientCPUs       []int
 	plan             engine.Plan
-	failoverPatience time.Duration // additional time for which a server may be down, because Sentinels replace it
+	failoverPatience time.Duration // how much longer a server may be down while Sentinels replace it
 }
 
-// sentinelPatience is the additional time for which a run waits for a server
-// with Sentinels. By default, Sentinels need 30 s to declare a server down, and
-// then they still have to promote another.
+// sentinelPatience is how much longer a run waits for a server that Sentinels
+// monitor. By default, Sentinels need 30 s to declare a server down, and then
+// they still have to promote another.
 const sentinelPatience = time.Minute
 
 // connect adds an open target to the plan.
