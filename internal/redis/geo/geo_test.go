@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// TestTrigonometry checks that sin² + cos² = 1 with more digits than a float64
-// has. It also checks that arcsine is the inverse of sine.
+// TestTrigonometry checks that sin² + cos² = 1 to a higher precision than
+// float64's. It also checks that arcsine is the inverse of sine.
 func TestTrigonometry(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	square := func(e exact) *big.Float {
@@ -24,8 +24,8 @@ func TestTrigonometry(t *testing.T) {
 		a, rest := nearest(x)
 		off := square(rotate(a.sine, a.cosine, rest))
 		off.Add(off, square(rotate(a.cosine, a.sine.negative(), rest)))
-		if error, _ := off.Sub(off, big.NewFloat(1)).Float64(); math.Abs(error) > 0x1p-64 {
-			t.Fatalf("sin² + cos² of %v is off by %g", x, error)
+		if diff, _ := off.Sub(off, big.NewFloat(1)).Float64(); math.Abs(diff) > 0x1p-64 {
+			t.Fatalf("sin² + cos² of %v is off by %g", x, diff)
 		}
 		if got := math.Abs(sine(x) - math.Sin(x)); got > 0x1p-52 {
 			t.Fatalf("the sine of %v is off by %g", x, got)
@@ -43,22 +43,22 @@ func TestScores(t *testing.T) {
 	for _, p := range []Place{{13.361389, 38.115556}, {-180, -MaxLatitude}, {0, 0}, {179.9999, 85}} {
 		back := Of(p.Score())
 		if math.Abs(back.Longitude-p.Longitude) > 1e-5 || math.Abs(back.Latitude-p.Latitude) > 1e-5 || back.Score() != p.Score() {
-			t.Errorf("%v comes back as %v", p, back)
+			t.Errorf("round trip of %v through its score gave %v", p, back)
 		}
 	}
 	if hash := string(Place{13.36138933897018433, 38.11555639549629859}.AppendGeohash(nil)); hash != "sqc8b49rny0" {
-		t.Errorf("the geohash of Palermo is %s", hash)
+		t.Errorf("the geohash of Palermo is %s, want sqc8b49rny0", hash)
 	}
 	for _, odd := range []float64{math.NaN(), math.Inf(1), math.Inf(-1), -1, 1e300, 0x1p63, 0.5} {
 		if p := Of(odd); !p.Valid() {
-			t.Errorf("the score %v stands for %v", odd, p)
+			t.Errorf("score %v decodes to the invalid place %v", odd, p)
 		}
 	}
 }
 
-// TestRanges compares searches in ranges with searches of all places. Redis's
-// ranges do not continue across the date line or the poles, so the test uses
-// areas far from both.
+// TestRanges checks that every place in an area lies in exactly one of the
+// area's score ranges. Redis's ranges do not continue across the date line or
+// the poles, so the test uses areas far from both.
 func TestRanges(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 6))
 	places := make([]Place, 3000)
@@ -83,12 +83,12 @@ func TestRanges(t *testing.T) {
 				}
 			}
 			if times != 1 {
-				t.Fatalf("%+v: %v is in %d ranges", a, p, times)
+				t.Fatalf("%+v: %v is in %d ranges, want 1", a, p, times)
 			}
 		}
 	}
 	if found < 1000 {
-		t.Errorf("only %d places found", found)
+		t.Errorf("found only %d places, want at least 1000", found)
 	}
 }
 
@@ -121,8 +121,8 @@ func TestAppendDegrees(t *testing.T) {
 	}
 }
 
-// TestWithin compares searches with distances, also around the poles and across
-// the date line.
+// TestWithin checks search results against Distance, including near the poles
+// and across the date line.
 func TestWithin(t *testing.T) {
 	random := rand.New(rand.NewPCG(9, 10))
 	anywhere := func() Place {
@@ -144,16 +144,16 @@ func TestWithin(t *testing.T) {
 			far := Distance(a.Centre, p)
 			hit, inside := search.Within(p.Score())
 			if inside != (far <= a.Radius) || search.Metres(hit) != far {
-				t.Fatalf("%+v: %v at %v metres is inside: %v, at %v", a, p, far, inside, search.Metres(hit))
+				t.Fatalf("%+v: place %v is %v metres away, but the search reports inside = %v and %v metres", a, p, far, inside, search.Metres(hit))
 			}
 			if got, want := search.Compare(&last, &hit), cmp.Compare(search.Metres(last), far); got != want {
-				t.Fatalf("%+v: %+v and %+v are compared with the result %d, want %d", a, last, hit, got, want)
+				t.Fatalf("%+v: Compare(%+v, %+v) = %d, want %d", a, last, hit, got, want)
 			}
 			last = hit
-			abreast := Distance(p, Place{a.Centre.Longitude, p.Latitude})
+			eastWest := Distance(p, Place{a.Centre.Longitude, p.Latitude})
 			north := Distance(a.Centre, Place{a.Centre.Longitude, p.Latitude})
-			if _, inside := box.Within(p.Score()); inside != (abreast <= a.Radius/2 && north <= a.Radius/2) {
-				t.Fatalf("%+v: %v, %v metres aside and %v north, is inside the box: %v", a, p, abreast, north, inside)
+			if _, inside := box.Within(p.Score()); inside != (eastWest <= a.Radius/2 && north <= a.Radius/2) {
+				t.Fatalf("%+v: place %v is %v metres east or west and %v north or south, but the box search reports inside = %v", a, p, eastWest, north, inside)
 			}
 		}
 	}

@@ -43,7 +43,7 @@ func (r *Registers) Count() uint64 {
 	return sum(&t).estimate()
 }
 
-// tallyDense counts the registers of a dense sketch. It uses four counters for
+// tallyDense counts a dense sketch's registers by rank. It uses four counters for
 // each rank, because the processor can add to different counters at the same
 // time.
 func tallyDense(packed []byte) *tallies {
@@ -89,7 +89,7 @@ func (t *tallies) estimate() uint64 {
 	return uint64(math.Round(alpha * m * m / z))
 }
 
-// sigma and tau are functions from the article; they have the same names there.
+// sigma and tau are the functions of the same names in Ertl's paper.
 func sigma(x float64) float64 {
 	if x == 1 {
 		return math.Inf(1)

@@ -51,7 +51,7 @@ func AppendNew(dst []byte) []byte {
 	return appendZeros(dst, registers)
 }
 
-// IsSketch reports whether a text has a sketch's header and length. The runs of
+// IsSketch reports whether s has a sketch's header and length. The runs of
 // a sparse sketch may still be corrupt.
 func IsSketch(s []byte) bool {
 	return len(s) >= headerBytes && string(s[:len(magic)]) == magic &&
@@ -61,8 +61,8 @@ func IsSketch(s []byte) bool {
 // IsDense reports whether a sketch is dense.
 func IsDense(s []byte) bool { return s[encodingAt] == dense }
 
-// Cached returns the count that a sketch holds. ok is false if the sketch has
-// changed since it was counted.
+// Cached returns the count cached in a sketch's header. ok is false if the
+// sketch has changed since it was counted.
 func Cached(s []byte) (n uint64, ok bool) {
 	return binary.LittleEndian.Uint64(s[countAt:]), s[staleAt]&staleBit == 0
 }
@@ -112,8 +112,8 @@ type Spot struct {
 	run  run // only for a sparse sketch
 }
 
-// Lacks reports whether a Mark would change the sketch, because the register's
-// rank is lower. If so, pass the spot to Put.
+// Lacks reports whether adding m would change the sketch, that is, whether the
+// register's rank is lower than m's. If so, pass the spot to Put.
 func Lacks(s []byte, m Mark) (spot Spot, lacks bool, err error) {
 	if IsDense(s) {
 		return Spot{mark: m}, Rank(s, m.register) < m.rank, nil
@@ -164,7 +164,8 @@ func Densify(s []byte) ([]byte, error) {
 	return d, nil
 }
 
-// Rank returns a register of a dense sketch. register must be below Len.
+// Rank returns the value of a register in a dense sketch. The register index
+// must be less than Len.
 func Rank(s []byte, register int) uint8 {
 	at, shift := headerBytes+register*6/8, register*6&7
 	pair := uint16(s[at])
@@ -214,10 +215,10 @@ func (r *Registers) pack(packed []byte) {
 	}
 }
 
-// Absorb replaces the registers of a sketch by r, in which no rank may be lower
-// than in the sketch. The result is dense if densify is set, or if a sparse one
-// would be too long. Like Put, Absorb may overwrite the sketch or return new
-// memory.
+// Absorb replaces the registers of a sketch with r. No rank in r may be lower
+// than the sketch's. The result is dense if densify is set, or if a sparse
+// sketch would be too long. Like Put, Absorb may overwrite the sketch or return
+// new memory.
 func Absorb(s []byte, r *Registers, densify bool, maxSparseBytes int) ([]byte, error) {
 	fits := false
 	if !IsDense(s) && !densify {

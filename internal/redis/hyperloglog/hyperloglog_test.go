@@ -21,12 +21,12 @@ func add(t testing.TB, s, element []byte, maxSparseBytes int) []byte {
 }
 
 // TestCount adds numbers to a sketch that stays sparse as long as possible and
-// to a dense one. Both must estimate the same number, and it must be close to
-// the true one.
+// to a dense one. Both must give the same estimate, which must be close to the
+// true count.
 func TestCount(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	thin := AppendNew(nil)
-	thick, err := Densify(AppendNew(nil))
+	sparseSketch := AppendNew(nil)
+	denseSketch, err := Densify(AppendNew(nil))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,15 +34,15 @@ func TestCount(t *testing.T) {
 	checkpoint := 1
 	for n := 1; n <= 100_000; n++ {
 		element := binary.LittleEndian.AppendUint64(nil, random.Uint64())
-		thin, thick = add(t, thin, element, denseBytes), add(t, thick, element, 0)
+		sparseSketch, denseSketch = add(t, sparseSketch, element, denseBytes), add(t, denseSketch, element, 0)
 		if n != checkpoint {
 			continue
 		}
 		checkpoint *= 10
-		a, errA := Count(thin)
-		b, errB := Count(thick)
+		a, errA := Count(sparseSketch)
+		b, errB := Count(denseSketch)
 		all = Registers{}
-		if err := all.Merge(thin); err != nil {
+		if err := all.Merge(sparseSketch); err != nil {
 			t.Fatal(err)
 		}
 		if c := all.Count(); errA != nil || errB != nil || a != b || a != c {
@@ -52,8 +52,8 @@ func TestCount(t *testing.T) {
 			t.Errorf("%d elements are counted as %d", n, a)
 		}
 	}
-	if !IsDense(thin) {
-		t.Error("100,000 elements fit a sparse sketch")
+	if !IsDense(sparseSketch) {
+		t.Error("the sketch is still sparse after 100,000 elements; want dense")
 	}
 }
 
@@ -73,7 +73,7 @@ func TestAbsorb(t *testing.T) {
 		}
 		var all Registers
 		if all.Merge(a) != nil || all.Merge(b) != nil {
-			t.Fatal("corrupt")
+			t.Fatal("Merge rejected a valid sketch as corrupt")
 		}
 		union, err := Absorb(a, &all, IsDense(b), 3000)
 		if err != nil {
@@ -84,12 +84,12 @@ func TestAbsorb(t *testing.T) {
 			t.Errorf("%d elements: the union has %d (%v), want %d", size, got, err, want)
 		}
 		if _, cached := Cached(union); cached {
-			t.Error("the union still has the cached count of a part")
+			t.Error("the union still has the cached count of one of its inputs")
 		}
 	}
 }
 
-// FuzzSketch uses damaged sketches.
+// FuzzSketch counts, merges and adds to sparse sketches with arbitrary runs.
 func FuzzSketch(f *testing.F) {
 	s := AppendNew(nil)
 	f.Add(s[headerBytes:], []byte("element"))
@@ -101,14 +101,14 @@ func FuzzSketch(f *testing.F) {
 	f.Fuzz(func(t *testing.T, runs, element []byte) {
 		s := append(AppendNew(nil)[:headerBytes], runs...)
 		if !IsSketch(s) {
-			t.Fatal("not a sketch")
+			t.Fatal("IsSketch = false for a valid sparse header, want true")
 		}
 		_ = Runs(s)
 		_, errCount := Count(s)
 		var all Registers
 		errMerge := all.Merge(s)
 		if errCount == nil && errMerge != nil {
-			t.Errorf("counted, but not merged: %v", errMerge)
+			t.Errorf("Count succeeded, but Merge failed: %v", errMerge)
 		}
 		spot, lacks, err := Lacks(s, MarkOf(element))
 		if err != nil || !lacks {
@@ -116,7 +116,7 @@ func FuzzSketch(f *testing.F) {
 		}
 		if s, err = Put(s, spot, 3000); err == nil && errCount == nil {
 			if _, err := Count(s); err != nil {
-				t.Errorf("%x was whole before %x was added: %v", runs, element, err)
+				t.Errorf("valid sketch %x became corrupt when %x was added: %v", runs, element, err)
 			}
 			if _, lacks, err := Lacks(s, MarkOf(element)); lacks || err != nil {
 				t.Errorf("%x lacks %x after it was added: %v", s, element, err)
@@ -152,12 +152,12 @@ func BenchmarkCountDense(b *testing.B) {
 }
 
 // TestRunsBeyondTheLastRegister appends runs to a sparse sketch, as a user can
-// do with APPEND. Redis refuses to convert such a sketch since it fixed
-// CVE-2025-32023.
+// do with APPEND. Since the fix for CVE-2025-32023, Redis refuses to convert
+// such a sketch.
 func TestRunsBeyondTheLastRegister(t *testing.T) {
 	for _, more := range []string{"\x80", "\x00", "\x40\x00"} {
 		if _, err := Densify(append(AppendNew(nil), more...)); err != ErrCorrupt {
-			t.Errorf("a sketch and %q: %v, want %v", more, err, ErrCorrupt)
+			t.Errorf("Densify of a sketch with %q appended: got %v, want %v", more, err, ErrCorrupt)
 		}
 	}
 }

@@ -24,7 +24,7 @@ type run struct {
 	length int
 	bytes  int
 	rank   uint8
-	before int // position of the run before it, or 0
+	before int // position of the previous run, or 0
 	second int // position of the run before that, or 0
 }
 
@@ -42,8 +42,8 @@ var lengths = func() (n [256]uint8) {
 	return n
 }()
 
-// longRun returns the number of registers in a run of two bytes. If the sketch
-// ends after the first byte, the second one counts as 0, as in Redis.
+// longRun returns the number of registers in a two-byte run. If the sketch
+// ends after the first byte, the second byte counts as 0, as in Redis.
 func longRun(s []byte, at int) int {
 	n := int(s[at]&^longZeros) << 8
 	if at+1 < len(s) {
@@ -70,7 +70,7 @@ func rankOf(b byte) uint8 {
 }
 
 // findRun returns the run that contains a register. The search begins at r,
-// which must not be behind that run. ok is false if the sketch ends before the
+// which must not come after that run. ok is false if the sketch ends before the
 // register.
 func findRun(s []byte, r run, register int) (_ run, ok bool) {
 	at, first, before, second := r.at, r.first, 0, 0
@@ -189,8 +189,9 @@ func (r *Registers) mergeSparse(s []byte) error {
 }
 
 // absorbSparse raises the registers of a sparse sketch to the ranks in all. It
-// does so one after the other, since the order of the changes decides which
-// runs are merged. It returns false if a sparse sketch cannot hold all of them.
+// updates one register at a time, because the order of the updates determines
+// which runs are merged. It returns false if a sparse sketch cannot hold the
+// result.
 func absorbSparse(s []byte, all *Registers, maxBytes int) (_ []byte, fits bool) {
 	from := run{at: headerBytes}
 	for register, rank := range all {

@@ -1,7 +1,7 @@
 // Package keyspec describes the keys of every Redis command: their positions
 // among the arguments, the command's effect on them, and their type. The table
 // contains the commands of Redis up to 8 and Valkey up to 9; a test compares it
-// with COMMAND of real servers. The package runs no command.
+// with real servers' replies to COMMAND. The package does not execute commands.
 package keyspec
 
 import (
@@ -31,7 +31,7 @@ const (
 // Has reports whether all of the given flags are set.
 func (e Effect) Has(bits Effect) bool { return e&bits == bits }
 
-// The combinations of flags that occur, each with a command as an example.
+// The combinations of flags that occur, each with an example command.
 const (
 	reads    Effect = 0
 	edits           = Writes                       // changes an existing key: PERSIST
@@ -68,7 +68,7 @@ func (c *Command) Writes() bool { return c.any(Writes) }
 // MayRemove reports whether the command may remove a key.
 func (c *Command) MayRemove() bool { return c.any(MayRemove) }
 
-// Makes reports whether the command creates a key if it does not exist.
+// Makes reports whether the command creates a missing key.
 func (c *Command) Makes() bool { return c.any(Present) }
 
 // HasKeys reports whether the command can have keys.
@@ -84,7 +84,7 @@ func (c *Command) any(bits Effect) bool {
 	return slices.ContainsFunc(c.specs, func(s spec) bool { return s.effect.Has(bits) })
 }
 
-// place is the way in which the arguments of a command show its keys.
+// place says how to locate the keys among a command's arguments.
 type place uint8
 
 const (
@@ -106,10 +106,10 @@ type spec struct {
 
 	effect Effect
 	kind   rdb.Kind
-	value  int // distance from the key to the argument with its whole new value, or 0 if there is none
+	value  int // distance from the key to the argument that becomes its value, or 0 if there is none
 }
 
-// maxName is the longest name of a command or subcommand.
+// maxName is the maximum length of a command or subcommand name.
 const maxName = 32
 
 // commands holds all commands by name.
@@ -132,8 +132,8 @@ func makeCommands() map[string]*Command {
 	return all
 }
 
-// Find returns the command with the given arguments, or nil if it is unknown.
-// args begins with the command's name, in any case.
+// Find returns the command that args invokes, or nil if it is unknown. args
+// begins with the command's name, which is case-insensitive.
 func Find(args [][]byte) *Command {
 	var scratch [2*maxName + 1]byte
 	if len(args) == 0 || len(args[0]) > maxName {
@@ -223,9 +223,9 @@ func (s *spec) keys(dst []Key, args [][]byte) ([]Key, error) {
 	return dst, nil
 }
 
-// optionArguments holds the number of arguments of each option that may precede
-// the word that wordAt searches for. wordAt skips these arguments, because they
-// may look like the word.
+// optionArguments maps the options that may precede a spec's word to their
+// argument counts. wordAt skips those arguments, because they may look like the
+// word.
 var optionArguments = map[string]int{"BY": 1, "GET": 1, "LIMIT": 2, "COUNT": 1, "BLOCK": 1, "AUTH": 1, "AUTH2": 2}
 
 // wordAt returns the position of the spec's word, or 0 if it is missing or has

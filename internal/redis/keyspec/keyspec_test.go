@@ -62,8 +62,7 @@ func TestKeys(t *testing.T) {
 	}
 }
 
-// checkKeys checks that the keys found in arbitrary arguments are among these
-// arguments.
+// checkKeys checks that every key and value position found for args is in range.
 func checkKeys(t *testing.T, args [][]byte) {
 	c := Find(args)
 	if c == nil {
@@ -72,7 +71,7 @@ func checkKeys(t *testing.T, args [][]byte) {
 	keys, _ := c.Keys(nil, args)
 	for _, k := range keys {
 		if k.Arg < 1 || k.Arg >= len(args) || k.Value >= len(args) {
-			t.Fatalf("%q: key at %d, value at %d", args, k.Arg, k.Value)
+			t.Fatalf("%q: position out of range: key at %d, value at %d", args, k.Arg, k.Value)
 		}
 	}
 }
@@ -84,8 +83,9 @@ func FuzzKeys(f *testing.F) {
 	f.Fuzz(func(t *testing.T, line string) { checkKeys(t, bytes.Fields([]byte(line))) })
 }
 
-// The test calls every command with arguments of all kinds, in any number.
-func TestKeysOfAnything(t *testing.T) {
+// TestKeysOfRandomArguments calls Keys for every command with a random number
+// of random arguments.
+func TestKeysOfRandomArguments(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	words := strings.Fields("a 0 1 2 3 -1 99 STREAMS STORE KEYS GET BY LIMIT COUNT")
 	for name := range commands {

@@ -78,8 +78,7 @@ func checkCommand(t *testing.T, server *peer.Conn, row resp.Value) {
 	if arity < 0 {
 		count = max(int(-arity), 8)
 	}
-	// Fill up with numbers: they are distinct, and one may be the number of
-	// keys.
+	// Pad with numbers: they are distinct, and any of them can serve as a key count.
 	for len(words) < count {
 		words = append(words, strconv.Itoa(len(words)))
 	}
@@ -118,7 +117,7 @@ func compareKeys(t *testing.T, server *peer.Conn, words []string, flags []resp.V
 	for _, key := range ours {
 		f, known := keys[words[key.Arg]]
 		if !known {
-			t.Errorf("%q: no key at %d, the server has %v", words, key.Arg, theirs)
+			t.Errorf("%q: the table has a key at %d, but the server reports only %v", words, key.Arg, theirs)
 			continue
 		}
 		delete(keys, words[key.Arg])
@@ -127,7 +126,7 @@ func compareKeys(t *testing.T, server *peer.Conn, words []string, flags []resp.V
 		}
 	}
 	for name := range keys {
-		t.Errorf("%q: %s is a key to the server and not in the table", words, name)
+		t.Errorf("%q: the server reports %s as a key, but the table does not", words, name)
 	}
 }
 
@@ -142,17 +141,16 @@ func differs(c *Command, key Key, has func(string) bool, readonly bool) string {
 		// change a stream's group or an encoding.
 		return ""
 	case e.Has(Writes) != changes:
-		return fmt.Sprintf("written %t", e.Has(Writes))
+		return fmt.Sprintf("the table has Writes = %t", e.Has(Writes))
 	case has("RM") && !e.Has(Removes):
-		return "not removed"
+		return "the table lacks Removes"
 	case has("delete") && !e.Has(MayRemove) && key.Kind != rdb.Stream:
-		// Streams are excepted, because they still exist when they are
-		// empty.
-		return "never removed"
+		// Streams are exempt, because an empty stream still exists.
+		return "the table lacks MayRemove"
 	case has("OW") && !e.Has(Replaces) && !has("insert"):
-		return "not replaced"
+		return "the table lacks Replaces"
 	case has("insert") && !e.Has(Writes):
-		return "not written"
+		return "the table lacks Writes"
 	}
 	return ""
 }

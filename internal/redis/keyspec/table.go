@@ -21,8 +21,8 @@ func span(first, last, step int, kind rdb.Kind, effect Effect) spec {
 	return spec{first: first, last: last, step: step, kind: kind, effect: effect}
 }
 
-// numbered describes keys that follow their number. The number is the argument
-// at the given position.
+// numbered describes keys that are preceded by their count. The count is the
+// argument at the given position.
 func numbered(number int, kind rdb.Kind, effect Effect) spec {
 	return spec{place: counted, first: number, step: 1, kind: kind, effect: effect}
 }
@@ -34,7 +34,7 @@ func after(word string, first int, kind rdb.Kind, effect Effect) spec {
 }
 
 // holding returns the spec for a command that sets the key's whole value. The
-// argument with the value is the given number of places after the key.
+// parameter is the distance from the key to the value argument.
 func (s spec) holding(value int) spec {
 	s.value = value
 	return s
@@ -111,7 +111,7 @@ var table = []row{
 
 	{"ZCARD ZCOUNT ZLEXCOUNT ZSCORE ZMSCORE ZRANK ZREVRANK ZRANGE ZREVRANGE ZRANGEBYSCORE ZREVRANGEBYSCORE ZRANGEBYLEX " +
 		"ZREVRANGEBYLEX ZRANDMEMBER ZSCAN GEOPOS GEODIST GEOHASH GEOSEARCH GEORADIUS_RO GEORADIUSBYMEMBER_RO", specs(at1(rdb.SortedSet, reads))},
-	{"ZINTER ZUNION ZDIFF ZINTERCARD", specs(numbered(1, anyKind, reads))}, // also accept sets
+	{"ZINTER ZUNION ZDIFF ZINTERCARD", specs(numbered(1, anyKind, reads))}, // these also accept sets
 	{"ZADD ZINCRBY GEOADD", specs(at1(rdb.SortedSet, fills))},
 	{"ZREM ZPOPMIN ZPOPMAX ZREMRANGEBYRANK ZREMRANGEBYSCORE ZREMRANGEBYLEX", specs(at1(rdb.SortedSet, drains))},
 	{"BZPOPMIN BZPOPMAX", specs(span(1, -2, 1, rdb.SortedSet, drains))},

@@ -2,8 +2,8 @@ package listpack
 
 import "encoding/binary"
 
-// Edit is a planned replacement of elements in a list. The caller changes the
-// length of the list, because it owns the memory:
+// Edit is a planned replacement of elements in a list. The caller owns the
+// memory, so it must resize the list:
 //
 //	e := listpack.Splice(lp, at, 1, text)
 //	grow := e.Grow()          // if grow is positive, make lp longer by grow before Apply
@@ -13,9 +13,9 @@ type Edit struct {
 	add                         [][]byte
 }
 
-// Splice plans to replace count elements, the first of which is at position at,
-// with the given texts. at may be End if count is 0. The texts must not change
-// until Apply, and must not be parts of the list.
+// Splice plans to replace count elements, starting at position at, with the
+// strings in add. If count is 0, at may be End. The strings must not change
+// until Apply, and must not share memory with the list.
 func Splice(lp []byte, at, count int, add ...[]byte) Edit {
 	to := at
 	for range count {
@@ -62,21 +62,21 @@ func (t *Tail) Int(n int64) {
 	t.elements++
 }
 
-// Text adds a text.
+// Text adds a string.
 func (t *Tail) Text(text []byte) {
 	t.lp = appendElement(t.lp, text)
 	t.elements++
 }
 
-// Close returns the list, which may have new memory.
+// Close returns the list, which may have been reallocated.
 func (t *Tail) Close() []byte {
 	lp := append(t.lp, end)
 	setHeader(lp, plus(count(lp), t.elements))
 	return lp
 }
 
-// PutInt replaces the integer at a position and returns the list, which may have
-// new memory.
+// PutInt replaces the integer at a position and returns the list, which may
+// have been reallocated.
 func PutInt(lp []byte, at int, n int64) []byte {
 	var scratch [10]byte
 	element := appendInt(scratch[:0], n)
@@ -94,6 +94,6 @@ func PutInt(lp []byte, at int, n int64) []byte {
 	return lp
 }
 
-// Is reports whether the element at a position equals a text. The list must be
+// Is reports whether the element at a position equals text. The list must be
 // canonical.
 func Is(lp []byte, at int, text []byte) bool { return isElement(lp[at:], text) }

@@ -8,11 +8,10 @@ import (
 // The functions in this file change a list in place, at its ends or in a single
 // pass. Changes at the end do not move the other elements.
 
-// count returns the number of elements that the header contains.
+// count returns the element count stored in the header.
 func count(lp []byte) uint16 { return binary.LittleEndian.Uint16(lp[4:]) }
 
-// plus returns the new number of elements for the header, after n elements were
-// added.
+// plus returns the header's element count after n elements are added.
 func plus(before uint16, n int) uint16 {
 	if before == manyElements {
 		return before
@@ -20,7 +19,7 @@ func plus(before uint16, n int) uint16 {
 	return uint16(min(int(before)+n, manyElements))
 }
 
-// BytesOf returns the number of bytes that texts take as elements.
+// BytesOf returns the number of bytes that texts occupy when encoded as elements.
 func BytesOf(texts [][]byte) int {
 	n := 0
 	for _, text := range texts {
@@ -83,14 +82,14 @@ func CutFirst(lp []byte, at, n int) []byte {
 	return lp
 }
 
-// Needle is a text to search for. The searched lists must be canonical.
+// Needle is a string to search for. The searched lists must be canonical.
 type Needle struct {
 	head      [9]byte // the element's bytes before the text
 	headBytes int
 	body      []byte
 }
 
-// NewNeedle returns a Needle for a text, which must not change while the Needle
+// NewNeedle returns a Needle for text, which must not change while the Needle
 // is used.
 func NewNeedle(text []byte) (n Needle) {
 	head := appendHead(n.head[:0], text)
@@ -101,7 +100,7 @@ func NewNeedle(text []byte) (n Needle) {
 	return n
 }
 
-// Is reports whether the element at a position equals the text.
+// Is reports whether the element at a position equals the needle.
 func (n *Needle) Is(lp []byte, at int) bool {
 	if lp[at] != n.head[0] {
 		return false
@@ -110,7 +109,7 @@ func (n *Needle) Is(lp []byte, at int) bool {
 	return bytes.HasPrefix(rest, n.head[:n.headBytes]) && bytes.HasPrefix(rest[n.headBytes:], n.body)
 }
 
-// Count returns the number of elements that equal the text.
+// Count returns the number of elements that equal the needle.
 func (n *Needle) Count(lp []byte) (found int) {
 	for at := First; at < End(lp); at = Next(lp, at) {
 		if n.Is(lp, at) {
@@ -120,8 +119,8 @@ func (n *Needle) Count(lp []byte) (found int) {
 	return found
 }
 
-// Remove removes up to limit elements that equal the text, and returns the list.
-// skip is the number of such elements that it first passes over.
+// Remove removes up to limit elements that equal the needle, and returns the
+// list. It leaves the first skip matches in place.
 func (n *Needle) Remove(lp []byte, skip, limit int) []byte {
 	elements, removed := count(lp), 0
 	to, from := First, First // lp[from:at] must still be moved to lp[to:]
@@ -144,7 +143,7 @@ func (n *Needle) Remove(lp []byte, skip, limit int) []byte {
 	return lp
 }
 
-// Join appends the elements of another list to the one in lp[:before]. lp must
+// Join appends the elements of other to the list in lp[:before]. lp must
 // be longer than that list by len(other) - EmptyBytes.
 func Join(lp []byte, before int, other []byte) {
 	elements := plus(count(lp), Len(other))

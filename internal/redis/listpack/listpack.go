@@ -1,5 +1,5 @@
 // Package listpack implements Redis's compact format for a list of strings and
-// integers in one piece of memory. Servers store and dump small collections in
+// integers in one contiguous buffer. Servers store and dump small collections in
 // it. The package allocates no memory for lists, except that functions with
 // Append in their name may grow a slice.
 //
@@ -9,8 +9,8 @@
 // Format: https://github.com/antirez/listpack/blob/master/listpack.md
 //
 // Lists that this package writes are canonical: the decimal text of an integer
-// is always stored as an integer, in the shortest encoding. So equal texts are
-// equal bytes.
+// is always stored as an integer, in the shortest encoding. Equal strings
+// therefore have identical encodings.
 package listpack
 
 import (
@@ -29,8 +29,7 @@ const (
 	EmptyBytes = First + 1
 
 	end = 0xFF
-	// manyElements in the header means that the number of elements does not fit
-	// there.
+	// manyElements is stored in the header when the element count does not fit.
 	manyElements = math.MaxUint16
 )
 
@@ -52,14 +51,14 @@ func Len(lp []byte) int {
 	return n
 }
 
-// Value is an element: an integer, or a text that aliases the list.
+// Value is an element: an integer, or a string that aliases the list.
 type Value struct {
 	Text  []byte
 	Int   int64
 	IsInt bool
 }
 
-// maxIntDigits is the length of the longest text of an integer.
+// maxIntDigits is the maximum length of an integer in decimal.
 const maxIntDigits = 20
 
 // Append appends the element's text.
@@ -70,8 +69,8 @@ func (v Value) Append(dst []byte) []byte {
 	return append(dst, v.Text...)
 }
 
-// Bytes returns the element's text. It aliases the list or, for an integer,
-// scratch, which should have at least 20 bytes.
+// Bytes returns the element's text. The result aliases the list, except that an
+// integer is formatted into scratch, which should have at least 20 bytes.
 func (v Value) Bytes(scratch []byte) []byte {
 	if v.IsInt {
 		return strconv.AppendInt(scratch[:0], v.Int, 10)
@@ -89,8 +88,8 @@ func (v Value) Len() int {
 }
 
 // sizes returns the sizes of the two parts of the element at lp[at]: the head,
-// which contains the encoding and a text's length, and the text. An integer is
-// part of the head.
+// which contains the encoding and a string's length, and the string's bytes. An
+// integer is part of the head.
 func sizes(lp []byte, at int) (head, data int) {
 	switch b := lp[at]; {
 	case b < 0x80:
@@ -115,7 +114,7 @@ func sizes(lp []byte, at int) (head, data int) {
 	panic("listpack: not the position of an element")
 }
 
-// backBytes returns the size of the length at the end of an element with n
+// backBytes returns the size of the trailing length field for an element of n
 // bytes.
 func backBytes(n int) int {
 	switch {
@@ -136,7 +135,7 @@ func Next(lp []byte, at int) int {
 	switch b := lp[at]; {
 	case b < 0x80:
 		return at + 2
-	case b < 0xC0: // a short text, by far the most frequent element
+	case b < 0xC0: // a short string, by far the most frequent element
 		return at + 2 + int(b&0x3F)
 	}
 	return nextOther(lp, at)
@@ -165,7 +164,7 @@ func Prev(lp []byte, at int) int {
 
 // Read returns the element at a position, and the position after it.
 func Read(lp []byte, at int) (v Value, next int) {
-	if b := lp[at]; b >= 0x80 && b < 0xC0 { // a short text
+	if b := lp[at]; b >= 0x80 && b < 0xC0 { // a short string
 		end := at + 1 + int(b&0x3F)
 		return Value{Text: lp[at+1 : end : end]}, end + 1
 	}
@@ -247,7 +246,7 @@ func Find(lp []byte, at int, text []byte, step int) int {
 func isIntHead(b byte) bool { return b < 0x80 || b >= 0xC0 && b < 0xE0 || b > 0xF0 }
 
 // appendHead appends the part of an element before the text's bytes. For an
-// integer, that is the whole element except the length at its end.
+// integer, that is the whole element except its trailing length.
 func appendHead(dst, text []byte) []byte {
 	if n, ok := resp.ParseInt(text); ok {
 		return appendInt(dst, n)
@@ -280,7 +279,7 @@ func appendInt(dst []byte, n int64) []byte {
 	}
 }
 
-// appendElement appends a text as a complete element.
+// appendElement appends text as a complete element.
 func appendElement(dst, text []byte) []byte {
 	at := len(dst)
 	dst = appendHead(dst, text)
@@ -301,7 +300,7 @@ func appendBack(dst []byte, n int) []byte {
 	return dst
 }
 
-// ElementBytes returns the number of bytes that a text takes as an element.
+// ElementBytes returns the number of bytes that text occupies as an element.
 func ElementBytes(text []byte) int {
 	var scratch [9]byte
 	head := appendHead(scratch[:0], text)
@@ -312,8 +311,8 @@ func ElementBytes(text []byte) int {
 	return n + backBytes(n)
 }
 
-// Append appends a text to a list and returns the list, which may have new
-// memory.
+// Append appends text to a list and returns the list, which may have been
+// reallocated.
 func Append(lp, text []byte) []byte {
 	lp = append(appendElement(lp[:End(lp)], text), end)
 	setHeader(lp, plus(count(lp), 1))

@@ -36,10 +36,10 @@ func all(t *testing.T, lp []byte) []string {
 	}
 	slices.Reverse(backward)
 	if !slices.Equal(forward, backward) {
-		t.Fatal("read backwards it is another list")
+		t.Fatal("reading backwards gives different elements than reading forwards")
 	}
 	if Len(lp) != len(forward) {
-		t.Fatalf("Len %d, elements %d", Len(lp), len(forward))
+		t.Fatalf("Len = %d, but the list has %d elements", Len(lp), len(forward))
 	}
 	return forward
 }
@@ -54,20 +54,20 @@ func TestEveryEncoding(t *testing.T) {
 		}
 	}
 	if got := all(t, lp); !slices.Equal(got, texts) {
-		t.Error("not the texts that were appended")
+		t.Error("the list's elements differ from the strings that were appended")
 	}
 	for i, text := range texts {
 		if at := Find(lp, First, []byte(text), 1); at != Seek(lp, i) || at != Seek(lp, i-len(texts)) {
-			t.Errorf("%.20q: Find %d, Seek %d and %d", text, at, Seek(lp, i), Seek(lp, i-len(texts)))
+			t.Errorf("%.20q: Find = %d, Seek from the front = %d, Seek from the end = %d; want all equal", text, at, Seek(lp, i), Seek(lp, i-len(texts)))
 		}
 	}
 	if Find(lp, First, []byte("nope"), 1) != -1 || Seek(lp, len(texts)) != -1 || Seek(lp, -len(texts)-1) != -1 {
-		t.Error("found a text that the list does not contain")
+		t.Error("Find of a missing string or Seek out of range returned a position; want -1")
 	}
 }
 
 // The wanted bytes are those of redis-server 7.0 after RPUSH k hello 1024 -1 12.
-func TestBytesAsRedis(t *testing.T) {
+func TestBytesMatchRedis(t *testing.T) {
 	lp := AppendNew(nil)
 	for _, text := range []string{"hello", "1024", "-1", "12"} {
 		lp = Append(lp, []byte(text))
@@ -78,7 +78,7 @@ func TestBytesAsRedis(t *testing.T) {
 }
 
 // The test makes the same edits on a slice of strings and compares the results.
-func TestEditsAsOnASlice(t *testing.T) {
+func TestEditsMatchSliceModel(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 2))
 	lp, model := AppendNew(nil), []string{}
 	for step := range 5000 {
@@ -105,24 +105,24 @@ func TestEditsAsOnASlice(t *testing.T) {
 		}
 		model = slices.Replace(model, index, index+count, added...)
 		if step%50 == 0 && !slices.Equal(all(t, lp), model) {
-			t.Fatalf("step %d: not as on a slice", step)
+			t.Fatalf("step %d: the list differs from the model slice", step)
 		}
 	}
 }
 
-func TestMoreThanTheHeaderCounts(t *testing.T) {
+func TestElementCountOverflowsHeader(t *testing.T) {
 	lp := AppendNew(nil)
 	for range manyElements + 10 {
 		lp = Append(lp, []byte("7"))
 	}
 	if n := Len(lp); n != manyElements+10 {
-		t.Errorf("Len %d", n)
+		t.Errorf("Len = %d, want %d", n, manyElements+10)
 	}
 	e := Splice(lp, First, 20)
 	e.Apply(lp, len(lp))
 	lp = lp[:len(lp)+e.Grow()]
 	if n := Len(lp); n != manyElements-10 {
-		t.Errorf("Len %d after cutting 20", n)
+		t.Errorf("Len = %d after removing 20 elements, want %d", n, manyElements-10)
 	}
 }
 
@@ -142,11 +142,11 @@ func FuzzValidate(f *testing.F) {
 			var v Value
 			v, at = Read(lp, at)
 			if v.Len() != len(v.Append(nil)) {
-				t.Fatal("Len is not the length")
+				t.Fatal("Value.Len differs from the length of the element's text")
 			}
 		}
 		if n != Len(lp) {
-			t.Fatalf("%d elements, Len %d", n, Len(lp))
+			t.Fatalf("read %d elements, but Len = %d", n, Len(lp))
 		}
 	})
 }
@@ -159,7 +159,7 @@ func BenchmarkFind(b *testing.B) {
 	}
 	for b.Loop() {
 		if Find(lp, First, []byte("field9"), 2) < 0 {
-			b.Fatal("not found")
+			b.Fatal("Find did not find field9")
 		}
 	}
 }

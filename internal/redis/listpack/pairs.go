@@ -5,8 +5,8 @@ import (
 	"encoding/binary"
 )
 
-// AppendAll appends texts to a list and returns the list, which may have new
-// memory.
+// AppendAll appends texts to a list and returns the list, which may have been
+// reallocated.
 func AppendAll(lp []byte, texts [][]byte) []byte {
 	lp = lp[:End(lp)]
 	for _, text := range texts {
@@ -24,7 +24,7 @@ func AppendAll(lp []byte, texts [][]byte) []byte {
 // order, ok is false and the copy is useless.
 func AppendUpdated(dst, lp []byte, pairs [][]byte) (updated []byte, ok bool) {
 	dst = append(dst, lp[:First]...)
-	kept, last := First, End(lp) // the elements from kept on are not copied yet
+	kept, last := First, End(lp) // lp[kept:] has not been copied yet
 	for at := First; at < last && len(pairs) > 0; {
 		valueAt := Next(lp, at)
 		next := Next(lp, valueAt)
@@ -43,9 +43,9 @@ func AppendUpdated(dst, lp []byte, pairs [][]byte) (updated []byte, ok bool) {
 	return dst, true
 }
 
-// isElement reports whether a complete element equals a text.
+// isElement reports whether a complete element equals text.
 func isElement(element, text []byte) bool {
-	if b := element[0]; b >= 0x80 && b < 0xC0 { // a short text, and so no integer
+	if b := element[0]; b >= 0x80 && b < 0xC0 { // a short string, not an integer
 		return int(b&0x3F) == len(text) && bytes.Equal(element[1:1+len(text)], text)
 	}
 	var scratch [9]byte

@@ -28,8 +28,8 @@ func TestAppendAll(t *testing.T) {
 	}
 }
 
-// TestAppendUpdated replaces the values of some keys, of all encodings, in the
-// right and in a wrong order.
+// TestAppendUpdated replaces the values of random keys, using every encoding.
+// It also checks that missing or out-of-order keys are rejected.
 func TestAppendUpdated(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 100 {
@@ -46,7 +46,7 @@ func TestAppendUpdated(t *testing.T) {
 		}
 		got, ok := AppendUpdated(nil, lp, pairs)
 		if !ok || !bytes.Equal(got, want) {
-			t.Fatal("AppendUpdated gives another list than Append with the new values")
+			t.Fatal("AppendUpdated failed, or its result differs from a list built with the new values")
 		}
 		if err := Validate(got); err != nil {
 			t.Fatal(err)
@@ -54,14 +54,14 @@ func TestAppendUpdated(t *testing.T) {
 		if len(pairs) >= 4 {
 			pairs[0], pairs[2] = pairs[2], pairs[0]
 			if _, ok := AppendUpdated(nil, lp, pairs); ok {
-				t.Fatal("found keys out of order")
+				t.Fatal("AppendUpdated accepted keys out of order; want ok = false")
 			}
 		}
 	}
 	lp := AppendAll(AppendNew(nil), bytesOf([]string{"a", "b", "b", "c"}))
 	for _, key := range []string{"c", "", "aa", "0", "-1"} {
 		if _, ok := AppendUpdated(nil, lp, bytesOf([]string{key, "x"})); ok {
-			t.Errorf("found %q", key)
+			t.Errorf("AppendUpdated accepted the missing key %q", key)
 		}
 	}
 }

@@ -6,15 +6,15 @@ import (
 	"fmt"
 )
 
-// Validate returns the first error in a list from another program. A valid list
-// need not be canonical. To get a canonical one, Append the elements to a new
-// list.
+// Validate checks a list written by another program and returns the first error
+// it finds. A valid list need not be canonical. To get a canonical list, call
+// Append to add the elements to a new list.
 func Validate(lp []byte) error {
 	if len(lp) < EmptyBytes {
 		return errors.New("listpack: shorter than its header")
 	}
 	if n := int(binary.LittleEndian.Uint32(lp)); n != len(lp) {
-		return fmt.Errorf("listpack: says %d bytes and has %d", n, len(lp))
+		return fmt.Errorf("listpack: header declares %d bytes, but there are %d", n, len(lp))
 	}
 	if lp[End(lp)] != end {
 		return errors.New("listpack: no end mark")
@@ -28,13 +28,13 @@ func Validate(lp []byte) error {
 		at = next
 	}
 	if said := int(count(lp)); said != n && said != manyElements {
-		return fmt.Errorf("listpack: says %d elements and has %d", said, n)
+		return fmt.Errorf("listpack: header declares %d elements, but there are %d", said, n)
 	}
 	return nil
 }
 
-// headBytes returns the number of bytes at the start of an element that the
-// function sizes needs.
+// headBytes returns the size of the head of an element that begins with b, or 0
+// if b is invalid. The sizes function reads at most that many bytes.
 func headBytes(b byte) int {
 	switch {
 	case b < 0xC0:
@@ -54,7 +54,7 @@ func headBytes(b byte) int {
 }
 
 // check returns the position after an element. ok is false if the element does
-// not end within lp, or if the length at its end is wrong.
+// not end within lp, or if its trailing length is wrong.
 func check(lp []byte, at int) (next int, ok bool) {
 	if n := headBytes(lp[at]); n == 0 || at+n > len(lp) {
 		return 0, false

@@ -11,9 +11,9 @@ import (
 // Ask sends a command to a server and returns the reply.
 type Ask func(args ...string) resp.Value
 
-// Differences compares all keys of two servers. It returns the keys with
-// different values, together with the values, and stops when it has found
-// the given number of them. The data must not change during the comparison.
+// Differences compares all keys of two servers. It returns each key that
+// differs, together with both values, and stops at the given maximum number of
+// differences. The data must not change during the comparison.
 func Differences(a, b Ask, most int) (differences []string) {
 	all := make(map[string]bool)
 	for _, ask := range []Ask{a, b} {
@@ -35,7 +35,7 @@ func Differences(a, b Ask, most int) (differences []string) {
 
 // contents returns the value, type and expiry of a key. Servers differ in the
 // order of unordered elements and in the format of scores, so contents sorts the
-// elements and formats the scores again.
+// elements and reformats the scores.
 func contents(ask Ask, key string) []string {
 	kind := ask("TYPE", key).Text
 	read, step := []string{"GET", key}, 0

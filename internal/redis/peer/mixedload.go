@@ -8,8 +8,8 @@ import (
 
 // Load generates an endless sequence of commands for tests of replication and
 // copying. Afterwards, a test compares the servers with Differences. The
-// commands change keys of every type, also in transactions and scripts, and let
-// keys expire. The same seed generates the same commands.
+// commands change keys of every type and set expiry times; some run in
+// transactions or scripts. The same seed generates the same commands.
 type Load struct {
 	random *rand.Rand
 	keys   int
@@ -59,7 +59,7 @@ func (l *Load) pick(words ...string) string { return words[l.random.IntN(len(wor
 
 func (l *Load) number(n int) string { return strconv.Itoa(l.random.IntN(n)) }
 
-// value returns a number, a word, or sometimes a long text.
+// value returns a number, a word, or sometimes a long string.
 func (l *Load) value() string {
 	switch l.random.IntN(20) {
 	case 0:
@@ -210,7 +210,7 @@ func (l *Load) key() []string {
 }
 
 // scripts holds scripts that change several keys. Some of the changes depend on
-// random numbers and the time.
+// random numbers and the current time.
 var scripts = [...]string{
 	`redis.call('SET', KEYS[1], ARGV[1]) redis.call('EXPIRE', KEYS[1], 10000) return redis.call('SPOP', KEYS[2])`,
 	`local t = redis.call('TIME') redis.call('SET', KEYS[1], t[2]) return redis.call('SADD', KEYS[2], t[2] % 100, ARGV[1])`,

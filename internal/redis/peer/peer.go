@@ -19,8 +19,8 @@ import (
 	"slotbench/internal/redis/resp"
 )
 
-// startLimit is the time limit for the start of a server. It allows for a busy
-// machine.
+// startLimit is how long a server may take to start, to accept a connection or
+// to reply. It is generous, to allow for a busy machine.
 const startLimit = 30 * time.Second
 
 // Binary returns the path of a real redis-server: REDIS_SERVER, or the one in
@@ -30,8 +30,8 @@ func Binary(t testing.TB) string {
 	return find(t, "redis-server", "REDIS_SERVER")
 }
 
-// find returns the path of a server. An environment variable may name another
-// program. If the program is not installed, find skips the test.
+// find returns the path of a server. If the given environment variable is set,
+// it overrides the name. If the program is not installed, find skips the test.
 func find(t testing.TB, name, variable string) string {
 	t.Helper()
 	path, err := exec.LookPath(cmp.Or(os.Getenv(variable), name))
@@ -41,8 +41,8 @@ func find(t testing.TB, name, variable string) string {
 	return path
 }
 
-// CLI returns the path of a real redis-cli: the one in the folder of
-// redis-server, or in PATH.
+// CLI returns the path of a real redis-cli: the one next to redis-server, or
+// else the one in PATH.
 func CLI(t testing.TB) string {
 	t.Helper()
 	beside := filepath.Join(filepath.Dir(Binary(t)), "redis-cli")
@@ -57,7 +57,7 @@ func CLI(t testing.TB) string {
 }
 
 // Start starts a redis-server with the given options on a free port of 127.0.0.1
-// and returns its address. The server ends with the test.
+// and returns its address. The server is killed when the test ends.
 func Start(t testing.TB, args ...string) (addr string) {
 	t.Helper()
 	return start(t, Binary(t), args)
@@ -70,7 +70,7 @@ func Valkey(t testing.TB) string {
 	return find(t, "valkey-server", "VALKEY_SERVER")
 }
 
-// StartValkey does the same as Start with a valkey-server. It skips the test if
+// StartValkey is like Start but starts a valkey-server. It skips the test if
 // the server does not have the given command.
 func StartValkey(t testing.TB, command []string, args ...string) (addr string) {
 	t.Helper()
@@ -108,7 +108,7 @@ func start(t testing.TB, binary string, args []string) (addr string) {
 		}
 		t.Logf("%s on port %d: %s", binary, port, output.String())
 	}
-	t.Fatalf("%s does not start", binary)
+	t.Fatalf("%s failed to start", binary)
 	return ""
 }
 
@@ -133,7 +133,7 @@ func freePort(t testing.TB) int {
 }
 
 // awaitListening waits until the server accepts connections. It returns false if
-// the server ends first.
+// the server exits first or startLimit passes.
 func awaitListening(addr string, ended <-chan struct{}) bool {
 	limit := time.After(startLimit)
 	for {
@@ -194,12 +194,12 @@ func (c *Conn) Send(commands ...[]string) {
 	}
 }
 
-// Receive returns the next raw reply to the commands of Send.
+// Receive returns the next raw reply to the commands passed to Send.
 func (c *Conn) Receive() []byte {
 	c.t.Helper()
 	reply, err := c.conn.Next()
 	if err != nil {
-		c.t.Fatalf("up to %q: %v", c.last, err)
+		c.t.Fatalf("reading a reply (last command sent: %q): %v", c.last, err)
 	}
 	return bytes.Clone(reply.Raw)
 }
@@ -225,12 +225,13 @@ func (c *Conn) Text(args ...string) string {
 	return v.Text
 }
 
-// endLimit is the longest time that a server in the test process may take to
+// endLimit is how long an in-process server may take to
 // stop.
 const endLimit = time.Minute
 
-// Run runs a server in the test process until the caller calls end or the test
-// ends. run must return nil soon after its context has ended.
+// Run runs a server in the test process until the returned function is called
+// or the test ends. The run function must return nil soon after its context is
+// canceled.
 func Run(t testing.TB, run func(context.Context) error) (end func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
@@ -243,7 +244,7 @@ func Run(t testing.TB, run func(context.Context) error) (end func()) {
 				t.Errorf("the server ended with %v", err)
 			}
 		case <-time.After(endLimit):
-			t.Error("the server does not end")
+			t.Error("the server did not stop after its context was canceled")
 		}
 	})
 	t.Cleanup(end)

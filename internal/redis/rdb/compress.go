@@ -17,13 +17,13 @@ type compressor struct {
 
 const (
 	compressorBits = 14
-	maxBack        = 1 << 13 // largest distance of a copy
-	minMatch       = 3       // shorter copies save nothing
+	maxBack        = 1 << 13 // largest distance of a back-reference
+	minMatch       = 3       // shorter matches save nothing
 	maxMatch       = maxLongCopy
 )
 
 // append appends src in compressed form. If that takes more than limit bytes,
-// it returns false and the unchanged dst.
+// it returns dst unchanged and false.
 func (c *compressor) append(dst, src []byte, limit int) (_ []byte, ok bool) {
 	if uint64(c.base)+uint64(len(src)) >= math.MaxUint32 {
 		c.seen, c.base = [1 << compressorBits]uint32{}, 0
@@ -59,8 +59,8 @@ func (c *compressor) append(dst, src []byte, limit int) (_ []byte, ok bool) {
 	return appendLiterals(dst, src[literal:]), true
 }
 
-// matching returns the number of bytes that a and b have in common at their
-// start. b must not be longer than a.
+// matching returns the length of the common prefix of a and b. b must not be
+// longer than a.
 func matching(a, b []byte) (n int) {
 	for ; n+8 <= len(b); n += 8 {
 		if differ := binary.LittleEndian.Uint64(a[n:]) ^ binary.LittleEndian.Uint64(b[n:]); differ != 0 {
@@ -83,8 +83,8 @@ func appendLiterals(dst, src []byte) []byte {
 	return dst
 }
 
-// appendCopyOf appends a copy of n bytes that begins back bytes before the
-// current position.
+// appendCopyOf appends a back-reference to n bytes. The back parameter is their
+// distance from the current position.
 func appendCopyOf(dst []byte, n, back int) []byte {
 	n, back = n-minCopy, back-1
 	if n < longCopy {

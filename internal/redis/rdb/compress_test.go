@@ -7,8 +7,8 @@ import (
 )
 
 // TestStringsAreCompressedOneByOne compresses several strings with one
-// compressor, which gives up on some of them. Each must be decompressed to its
-// original text.
+// compressor, which gives up on some of them. Every string that it compresses
+// must decompress to the original.
 func TestStringsAreCompressedOneByOne(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 6))
 	var c compressor
@@ -25,10 +25,10 @@ func TestStringsAreCompressedOneByOne(t *testing.T) {
 		}
 		packed++
 		if got, err := appendLZF(nil, out, len(text)); err != nil || !bytes.Equal(got, text) {
-			t.Fatalf("string %d, %q, becomes %q (%v)", i, text, got, err)
+			t.Fatalf("string %d, %q, decompresses to %q (%v)", i, text, got, err)
 		}
 	}
 	if packed < 1000 {
-		t.Errorf("only %d strings were compressed", packed)
+		t.Errorf("only %d strings were compressed, want at least 1000", packed)
 	}
 }

@@ -10,7 +10,8 @@ const polynomial = 0x95ac9329ac4bc9b5
 
 // crcTables[z][b] is the remainder of byte b followed by z zero bytes. With
 // these tables, eight bytes need eight independent lookups. hash/crc64 uses this
-// method only from 2 KiB on, and then computes the tables in each call.
+// method only for inputs of 2 KiB or more, and recomputes the tables on every
+// call.
 var crcTables = makeCRCTables()
 
 func makeCRCTables() *[8]crc64.Table {
@@ -35,8 +36,8 @@ const foldedBytes = 64
 var foldsBy = [2][2]uint64{foldBy(8 * foldedBytes), foldBy(8 * 16)}
 
 // foldBy returns x^(bits+63) and x^(bits-1), modulo the polynomial. The
-// exponents are not 64 and 0, because a product of two reflected words is
-// shifted by one bit.
+// exponents are one less than bits+64 and bits, because a product of two
+// reflected words is shifted by one bit.
 func foldBy(bits int) (by [2]uint64) {
 	power := uint64(1) << 63
 	for n := range bits + 63 {

@@ -26,10 +26,10 @@ func TestCRC64OfEveryLength(t *testing.T) {
 		crc, p := random.Uint64(), data[length%8:][:length]
 		want := bitwiseCRC64(crc, p)
 		if got := CRC64(crc, p); got != want {
-			t.Fatalf("%d bytes: %x, want %x", length, got, want)
+			t.Fatalf("CRC64 of %d bytes = %x, want %x", length, got, want)
 		}
 		if got := tableCRC64(crc, p); got != want {
-			t.Fatalf("%d bytes by tables: %x, want %x", length, got, want)
+			t.Fatalf("tableCRC64 of %d bytes = %x, want %x", length, got, want)
 		}
 	}
 }

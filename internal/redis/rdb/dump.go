@@ -85,8 +85,8 @@ func BeginDump(dst []byte, t Type) Dump {
 // End returns dst with the complete payload.
 func (d *Dump) End() []byte { return appendFooter(d.Data, d.start, Version) }
 
-// AppendDump appends the payload of a value that consists of one text: a string,
-// or a value of a packed type.
+// AppendDump appends the payload of a value that is stored as a single string:
+// a string value, or a value of a packed type.
 func AppendDump(dst []byte, t Type, text []byte) []byte {
 	d := BeginDump(dst, t)
 	d.Text(text)
@@ -103,8 +103,9 @@ func AppendPayload(dst []byte, t Type, version uint16, value []byte) []byte {
 // if there are no functions.
 func AppendEmptyDump(dst []byte) []byte { return appendFooter(dst, len(dst), Version) }
 
-// IsEmptyDump reports whether a payload has no value, such as those of
-// AppendEmptyDump. Like ReadDump, it returns ErrChecksum for a damaged payload.
+// IsEmptyDump reports whether a payload has no value, as is the case for the
+// output of AppendEmptyDump. Like ReadDump, it returns ErrChecksum for a
+// damaged payload.
 func IsEmptyDump(payload []byte) (bool, error) {
 	body, _, err := open(payload)
 	return err == nil && len(body) == 0, err

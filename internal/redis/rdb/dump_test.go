@@ -10,12 +10,12 @@ import (
 	"testing"
 )
 
-// dumps holds the recorded answers of real servers to DUMP: Redis 7.0, Redis 8.0
+// dumps holds the recorded replies of real servers to DUMP: Redis 7.0, Redis 8.0
 // and Valkey 9.1.
 var dumps = []struct {
 	text    string
 	hexDump [3]string
-	same    bool // AppendDump writes the same bytes as this server
+	same    bool // AppendDump writes the same bytes as Redis 7.0
 }{
 	{"", [3]string{"00000a005d9b5c400f7fa2da", "00000c0096ed6880f5553c93", "0000500092b195d1912dc52e"}, true},
 	{"0", [3]string{"00c0000a009840a778f8500308", "00c0000c00533693b8027a9d41", "00c0005000576a6ee9660264fc"}, true},
@@ -58,7 +58,7 @@ func unhex(t testing.TB, text string) []byte {
 	return p
 }
 
-// seal appends the footer of a version to the body of a payload.
+// seal returns a copy of body followed by a footer with the given version.
 func seal(body []byte, version uint16) []byte {
 	p := binary.LittleEndian.AppendUint16(bytes.Clone(body), version)
 	return binary.LittleEndian.AppendUint64(p, CRC64(0, p))
@@ -75,7 +75,7 @@ func TestReadDumpOfRealServers(t *testing.T) {
 	}
 }
 
-func TestAppendDumpIsRedis7sBytes(t *testing.T) {
+func TestAppendDumpMatchesRedis7(t *testing.T) {
 	for _, d := range dumps {
 		got := AppendDump(nil, TypeString, []byte(d.text))
 		if same := hex.EncodeToString(got) == d.hexDump[0]; same != d.same {
@@ -96,7 +96,7 @@ func TestReadDumpRefuses(t *testing.T) {
 		payload []byte
 		want    error
 	}{
-		{"nothing", nil, ErrChecksum},
+		{"an empty payload", nil, ErrChecksum},
 		{"a footer cut short", hello[len(hello)-9:], ErrChecksum},
 		{"a damaged byte", damaged, ErrChecksum},
 		{"version 16", seal([]byte("\x00\x01a"), 16), ErrChecksum},
@@ -107,16 +107,16 @@ func TestReadDumpRefuses(t *testing.T) {
 		{"a length beyond the payload", seal([]byte("\x00\x05abcd"), 10), ErrFormat},
 		{"a 32-bit length beyond the payload", seal([]byte("\x00\x80\xff\xff\xff\xffabcd"), 10), ErrFormat},
 		{"a 64-bit length beyond the payload", seal([]byte("\x00\x81\xff\xff\xff\xff\xff\xff\xff\xff"), 10), ErrFormat},
-		{"an unknown length", seal([]byte("\x00\x82abcd"), 10), ErrFormat},
-		{"an unknown encoding", seal([]byte("\x00\xc4abcd"), 10), ErrFormat},
+		{"an unknown length encoding", seal([]byte("\x00\x82abcd"), 10), ErrFormat},
+		{"an unknown string encoding", seal([]byte("\x00\xc4abcd"), 10), ErrFormat},
 		{"an integer cut short", seal([]byte("\x00\xc2abc"), 10), ErrFormat},
 		{"bytes after the string", seal([]byte("\x00\x01ab"), 10), ErrFormat},
 		{"LZF that claims 512 MiB", seal([]byte("\x00\xc3\x03\x80\x20\x00\x00\x00\x01aa"), 10), ErrFormat},
-		{"LZF that makes too little", seal([]byte("\x00\xc3\x03\x05\x01aa"), 10), ErrFormat},
-		{"LZF that makes too much", seal([]byte("\x00\xc3\x03\x01\x01aa"), 10), ErrFormat},
+		{"LZF that decompresses to too few bytes", seal([]byte("\x00\xc3\x03\x05\x01aa"), 10), ErrFormat},
+		{"LZF that decompresses to too many bytes", seal([]byte("\x00\xc3\x03\x01\x01aa"), 10), ErrFormat},
 		{"LZF that copies from before its start", seal([]byte("\x00\xc3\x04\x04\x00a\x20\x01"), 10), ErrFormat},
-		{"LZF that ends in a literal", seal([]byte("\x00\xc3\x02\x05\x04a"), 10), ErrFormat},
-		{"LZF that ends in a copy", seal([]byte("\x00\xc3\x03\x05\x00a\xe0"), 10), ErrFormat},
+		{"LZF truncated within a literal", seal([]byte("\x00\xc3\x02\x05\x04a"), 10), ErrFormat},
+		{"LZF truncated within a back-reference", seal([]byte("\x00\xc3\x03\x05\x00a\xe0"), 10), ErrFormat},
 	}
 	for _, c := range cases {
 		var v Value
@@ -124,7 +124,7 @@ func TestReadDumpRefuses(t *testing.T) {
 			t.Errorf("%s: %v, want %v", c.name, err, c.want)
 		}
 		if text, plain := PlainText(c.payload); plain {
-			t.Errorf("%s: PlainText reads %q", c.name, text)
+			t.Errorf("%s: PlainText accepted the payload and returned %q", c.name, text)
 		}
 	}
 }
@@ -145,24 +145,24 @@ func TestPlainTextIsWhatReadDumpReads(t *testing.T) {
 	text := bytes.Repeat([]byte("v"), 1000)
 	payload := AppendDump(nil, TypeString, text)
 	if got, plain := PlainText(payload); !plain || !bytes.Equal(got, text) {
-		t.Errorf("a long text is read as %q, %v", got, plain)
+		t.Errorf("PlainText of a long string = %q, %v; want the string, true", got, plain)
 	}
 }
 
 func TestLengths(t *testing.T) {
 	for _, n := range []int{0, 1, 63, 64, 16383, 16384, 70000} {
 		if text := make([]byte, n); len(AppendDump(nil, TypeString, text)) != DumpSize(text) {
-			t.Errorf("DumpSize of %d bytes is %d, they take %d", n, DumpSize(text), len(AppendDump(nil, TypeString, text)))
+			t.Errorf("DumpSize of %d bytes is %d, but AppendDump wrote %d", n, DumpSize(text), len(AppendDump(nil, TypeString, text)))
 		}
 	}
 	for _, n := range []uint64{0, 1, 63, 64, 16383, 16384, 1<<32 - 1, 1 << 32, 1<<64 - 1} {
 		p := AppendLength(nil, n)
 		if got, size := ReadLength(p); got != n || size != len(p) {
-			t.Errorf("length %d: read %d in %d of %d bytes", n, got, size, len(p))
+			t.Errorf("length %d: ReadLength returned %d and consumed %d of %d bytes", n, got, size, len(p))
 		}
 		for cut := range p {
 			if _, size := ReadLength(p[:cut]); size != 0 {
-				t.Errorf("length %d cut to %d bytes was read", n, cut)
+				t.Errorf("ReadLength accepted length %d truncated to %d bytes", n, cut)
 			}
 		}
 	}
@@ -183,7 +183,7 @@ func TestCRC64(t *testing.T) {
 			t.Errorf("CRC64 of %x = %x, hash/crc64 has %x", p, got, want)
 		}
 		if got := CRC64(CRC64(0, p[:size/3]), p[size/3:]); got != CRC64(0, p) {
-			t.Errorf("CRC64 in two steps of %x differs", p)
+			t.Errorf("CRC64 of %x differs when computed in two steps", p)
 		}
 	}
 }
@@ -214,7 +214,7 @@ func FuzzDumpRoundTrip(f *testing.F) {
 			t.Fatalf("%q came back as %q, %v", text, holds(&v), err)
 		}
 		if len(payload) != DumpSize(text) {
-			t.Fatalf("%d bytes took %d, DumpSize says %d", len(text), len(payload), DumpSize(text))
+			t.Fatalf("the payload for %d bytes has length %d, DumpSize says %d", len(text), len(payload), DumpSize(text))
 		}
 	})
 }

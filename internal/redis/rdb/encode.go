@@ -5,7 +5,7 @@ import (
 	"math"
 )
 
-// Chunk is a part of a file. It does not begin or end within a text.
+// Chunk is a part of a file. It never begins or ends in the middle of a string.
 type Chunk struct {
 	Data []byte
 	// Long holds the positions in Data of the strings that Writer tries to
@@ -14,20 +14,20 @@ type Chunk struct {
 }
 
 // Encoder appends keys and values to a Chunk. After a key, or at the start of a
-// DUMP payload, the value must be written in the order of its type:
+// DUMP payload, write the value with the calls listed for its type:
 //
 //	TypeString             Text
-//	TypeSet, TypeHash      Count of members or pairs, then a Text for each text
+//	TypeSet, TypeHash      Count of members or pairs, then a Text for each string
 //	TypeSortedSet          Count, then Text and Score alternately
 //	TypeListNodes          Count of nodes, then a Node for each
 //	the packed types       Text with the whole value
 type Encoder struct {
 	Chunk
-	// Notes makes the Encoder fill in the field Long of the Chunk.
+	// Notes makes the Encoder fill in Chunk.Long.
 	Notes bool
-	// Full, if not nil, is called before a text if Data has reached FullBytes.
-	// It must take the Chunk away and set a new one, which may be empty. So
-	// even large values take little memory at a time.
+	// Full, if not nil, is called before a string is written if Data has reached
+	// FullBytes. It must replace the Chunk with a new one, which may be empty.
+	// This keeps memory use low even for large values.
 	Full func()
 }
 
@@ -47,16 +47,16 @@ func (e *Encoder) Key(t Type, key []byte, expireAtMillis int64) {
 	e.Text(key)
 }
 
-// Idle writes the time since the next key was used. Key must follow.
+// Idle writes the next key's idle time. Key must follow.
 func (e *Encoder) Idle(seconds uint64) { e.Data = AppendLength(append(e.Data, opIdle), seconds) }
 
-// Frequency writes the counter of the next key's uses. Key must follow.
+// Frequency writes the next key's LFU counter. Key must follow.
 func (e *Encoder) Frequency(counter uint8) { e.Data = append(e.Data, opFrequency, counter) }
 
 // Count writes the number of elements that follow.
 func (e *Encoder) Count(n int) { e.Data = AppendLength(e.Data, uint64(n)) }
 
-// Text writes a text.
+// Text writes a string.
 func (e *Encoder) Text(text []byte) {
 	if e.Full != nil && len(e.Data) >= FullBytes {
 		e.Full()

@@ -1,8 +1,7 @@
 package rdb
 
 // Estimator estimates the memory that a server needs for keys. It uses only the
-// sizes of their values. For ordinary collections the error is less than a
-// tenth.
+// sizes of their values. For ordinary collections the error is less than 10%.
 type Estimator struct{ model model }
 
 // NewEstimator returns an estimator for the server that wrote a file, or for
@@ -12,8 +11,8 @@ func NewEstimator(info Info, cluster bool) *Estimator {
 	return &Estimator{newModel(&info, cluster)}
 }
 
-// String returns the memory of a key with a string. name is the length of the
-// key; integer is true if the string is an integer.
+// String returns the memory used by a key that holds a string. name is the
+// length of the key; integer is true if the string is an integer.
 func (e *Estimator) String(name int, length uint64, integer bool) uint64 {
 	seen := EncodingRaw
 	if integer {
@@ -27,18 +26,18 @@ type Shape struct {
 	Kind      Kind
 	Elements  uint64
 	TextBytes uint64 // total of all elements; in hashes, of fields and values
-	Large     bool   // an element is longer than 64 bytes
-	Texts     bool   // an element is not an integer
+	Large     bool   // some element is longer than 64 bytes
+	Texts     bool   // some element is not an integer
 }
 
-// The largest numbers of elements in packed collections by default.
+// The default limits on the number of elements in packed collections.
 const (
 	packedElements = 128
 	packedIntegers = 512
 )
 
-// Collection returns the memory of a key with a collection. name is the length
-// of the key.
+// Collection returns the memory used by a key that holds a collection. name is
+// the length of the key.
 func (e *Estimator) Collection(name int, s Shape) uint64 {
 	m, n := &e.model, max(s.Elements, 1)
 	mean := s.TextBytes / n
@@ -84,13 +83,13 @@ func (e *Estimator) Collection(name int, s Shape) uint64 {
 }
 
 const (
-	listpackHead = 7 // including the byte at its end
+	listpackHead = 7 // including the listpack's end marker
 	scoreEntry   = 4 // size of a score that is a small number
 	streamEntry  = 16
 )
 
 // integerBytes returns the size of an integer in an intset. digits is the
-// number of its digits.
+// integer's length in decimal.
 func integerBytes(digits uint64) uint64 {
 	switch {
 	case digits <= 4:

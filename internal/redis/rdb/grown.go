@@ -1,8 +1,7 @@
 package rdb
 
-// This file estimates memory that values have only because they grew: unused
-// bytes at the end of strings, and hash tables that are still moving to a larger
-// size.
+// This file estimates the extra memory that values use because they grew: spare
+// capacity in strings, and hash tables that are still being rehashed.
 
 // growth describes how values grow in one version of a server.
 type growth struct {
@@ -11,9 +10,9 @@ type growth struct {
 	// (7.2).
 	trims bool
 	logs  logGrowth
-	// A server moves a growing hash table to its new size in steps. These
-	// fields hold the number of steps that each insertion makes. 0 means
-	// that the server allocates the final size when it adds many elements.
+	// A server rehashes a growing hash table incrementally. These fields hold the
+	// number of rehash steps per insertion. 0 means that the server allocates the
+	// final size when it adds many elements.
 	setSteps, hashSteps, sortedSetSteps uint64
 	// smallHashes is true if only hashes with up to packedFields fields grow in
 	// steps. Larger ones have their final size from the start.
@@ -32,16 +31,16 @@ func newGrowth(info *Info, version int, tables bool) growth {
 	return growth{trims: true, logs: logGrows, hashSteps: 2, smallHashes: true}
 }
 
-// filled is the share of places in a full table that are in use. Only these
-// take time when the table is moved.
+// filled is the fraction of non-empty buckets in a full table. Only those
+// buckets cost a rehash step.
 const filled = 0.632 // 1 - 1/e
 
 // packedFields is the largest number of fields in a packed hash. A hash that
 // exceeds it gets a table for twice this number.
 const packedFields = 512
 
-// stepsOfHash returns the number of steps that an insertion makes to move the
-// table of a hash with n fields.
+// stepsOfHash returns the number of rehash steps per insertion for a hash with
+// n fields.
 func (g *growth) stepsOfHash(n uint64) uint64 {
 	smaller := tablePlaces(n) / 2
 	if smaller == packedFields || g.smallHashes && smaller > packedFields {
@@ -50,9 +49,9 @@ func (g *growth) stepsOfHash(n uint64) uint64 {
 	return g.hashSteps
 }
 
-// trimmedFrom is the smallest length of a string that a server takes directly
-// from its network buffer. It then trims the buffer if at least a tenth would remain
-// unused.
+// trimmedFrom is the minimum length at which a server takes a string directly
+// from its network buffer. The server then trims the buffer if at least a tenth
+// would remain unused.
 const trimmedFrom = 32 << 10
 
 // raw returns the memory of a string that is stored outside its object.
@@ -77,7 +76,7 @@ const (
 // The lengths of a sparse HyperLogLog, in bytes.
 const (
 	emptyLog   = 18
-	logNeeds   = 3 // free bytes that are necessary before an element is added
+	logNeeds   = 3 // free bytes required before an element is added
 	logAdds    = 300
 	longestLog = 3000 // hll-sparse-max-bytes; longer ones become dense
 )

@@ -16,13 +16,13 @@ func TestSparseLog(t *testing.T) {
 	} {
 		got := [...]uint64{redis7.sparseLog(test.length), redis8.sparseLog(test.length), valkey9.sparseLog(test.length)}
 		if want := [...]uint64{test.redis7, test.redis8, test.valkey9}; got != want {
-			t.Errorf("%d bytes: %d, want %d", test.length, got, want)
+			t.Errorf("sparseLog(%d) = %d, want %d", test.length, got, want)
 		}
 	}
 	for _, m := range []model{redis7, redis8, valkey9} {
 		for length := uint64(0); length < 1<<20; length += 997 {
 			if got := m.sparseLog(length); got < length {
-				t.Fatalf("%d bytes for %d", got, length)
+				t.Fatalf("estimated only %d bytes for a HyperLogLog of length %d", got, length)
 			}
 		}
 	}
@@ -47,21 +47,20 @@ func TestSparseLogIsFound(t *testing.T) {
 		file = append(file, 0xFF, 0, 0, 0, 0, 0, 0, 0, 0)
 		s := NewMemorySkimmer(file)
 		if _, err := s.Next(); err != nil || s.sparseLog != test.log {
-			t.Errorf("%q: %v, %v", test.value, s.sparseLog, err)
+			t.Errorf("%q: sparseLog = %v, error %v; want %v, nil", test.value, s.sparseLog, err, test.log)
 		}
 	}
 }
 
-// TestTablesThatGrow checks the memory while a table moves to a larger size:
-// the old and the new table count together, for as many insertions as the move
-// takes.
+// TestTablesThatGrow checks the memory estimate during rehashing. Both the old
+// and the new table count until enough insertions have completed the rehash.
 func TestTablesThatGrow(t *testing.T) {
 	const places = pointerBytes
 	for _, test := range []struct {
 		server string
 		format int
 		n      uint64
-		set    uint64 // number of places in the table
+		set    uint64 // number of buckets in the table
 		hash   uint64
 	}{
 		{"7.0.15", 10, 16, 16, 16}, {"7.0.15", 10, 20, 48, 48}, {"7.0.15", 10, 26, 48, 32}, {"7.0.15", 10, 27, 32, 32},
@@ -71,7 +70,7 @@ func TestTablesThatGrow(t *testing.T) {
 		m := newModel(&Info{Product: Redis, Server: test.server, Version: test.format}, false)
 		set, hash := m.set(test.n, 0)-objectBytes-dictBytes, m.hash(test.n, 0)-objectBytes-dictBytes
 		if set != places*test.set || hash != places*test.hash {
-			t.Errorf("%s, %d elements: %d places of a set, %d of a hash; want %d, %d", test.server, test.n, set/places, hash/places, test.set, test.hash)
+			t.Errorf("%s, %d elements: got %d buckets for a set, %d for a hash; want %d, %d", test.server, test.n, set/places, hash/places, test.set, test.hash)
 		}
 	}
 }
@@ -82,7 +81,7 @@ func TestTrimmedStrings(t *testing.T) {
 		{30_000, 32_768, 32_768}, {33_000, 40_960, 33_006}, {40_000, 40_960, 40_960}, {66_000, 81_920, 66_010},
 	} {
 		if a, b := old.raw(test.length), trims.raw(test.length); a != test.old || b != test.trims {
-			t.Errorf("%d bytes: %d and %d, want %d and %d", test.length, a, b, test.old, test.trims)
+			t.Errorf("raw(%d) = %d without trimming and %d with it, want %d and %d", test.length, a, b, test.old, test.trims)
 		}
 	}
 }

@@ -9,18 +9,18 @@ const MaxKept = 64 << 10
 // with a Skimmer from NewSkimmer.
 func (s *Skimmer) Keep() { s.keeps = true }
 
-// KeepWhole does the same as Keep for values of any length.
+// KeepWhole is like Keep but keeps values of any length.
 func (s *Skimmer) KeepWhole() { s.keeps, s.keepsWhole = true, true }
 
 // Kept returns the encoded value of the last key, or nil if the value was too
-// long. Walk can read it; pass it the returned type and version. The value is
-// valid until the next key.
+// long. To decode the value, pass it to Walk with the returned type and
+// version. It is valid until the next key is read.
 func (s *Skimmer) Kept() (t Type, version uint16, value []byte) {
 	return s.keptType, s.version(), s.kept
 }
 
-// version returns the version of the file as in DUMP payloads. Valkey's versions
-// are higher than Redis's.
+// version returns the file's version as a DUMP payload would state it. Valkey's
+// versions are higher than Redis's.
 func (s *Skimmer) version() uint16 {
 	if s.info.Product == Valkey {
 		return max(uint16(s.info.Version), ValkeyVersion)
@@ -39,7 +39,7 @@ func (s *Skimmer) keep(skip func(*Skimmer) uint64) uint64 {
 		s.kept = s.w.take()
 		return bytes
 	}
-	s.w.fill(MaxKept) // so that the value stays in one piece; the file may end earlier
+	s.w.fill(MaxKept) // so that the value is contiguous in the buffer; the file may end earlier
 	base, from := s.w.base, s.w.at
 	bytes := skip(s)
 	s.kept = nil

@@ -58,7 +58,7 @@ var valkeyLayouts = map[Type]layout{
 	valkeyPathHash:    {PathHash, refuse(ErrPathHash), (*Skimmer).pathHash},
 }
 
-// layoutOf returns the layout of a type. version is that of a DUMP payload.
+// layoutOf returns the layout of a type. version is numbered as in DUMP payloads.
 func layoutOf(t Type, version uint16) layout {
 	switch {
 	case t >= TypeHashExpiring && version >= ValkeyVersion:

@@ -19,7 +19,7 @@ const (
 )
 
 // appendLZF appends the decompressed src to dst. It returns an error unless the
-// result has exactly the given length. With an error, it still appends the bytes
+// result has exactly the given length. On error, it still appends the bytes
 // that it could decompress, up to this length.
 func appendLZF(dst, src []byte, length int) ([]byte, error) {
 	start, full := len(dst), len(dst)+length

@@ -12,8 +12,8 @@ import (
 // jemalloc allocates for them, on a 64-bit system.
 //
 // A file does not contain the history of its values. The estimate assumes that
-// clients built each value with one command after another and did not change it
-// afterwards (grown.go).
+// clients built each value incrementally, one command at a time, and did not
+// change it afterwards (grown.go).
 
 // The sizes of structures that all servers have, in bytes.
 const (
@@ -106,13 +106,13 @@ const (
 	formatOfRedis86 = 13
 )
 
-// LinksSlots reports whether keys took more memory on nodes of a cluster, in
-// the version of the server that wrote the file. In this case, Skimmer.Cluster
-// must be set for files of cluster nodes.
+// LinksSlots reports whether the server that wrote the file links the keys of
+// each slot in cluster mode, which takes extra memory per key. If so,
+// Skimmer.Cluster must be set for files from cluster nodes.
 func (i *Info) LinksSlots() bool { return i.version() < version74 }
 
 // version returns the version of the server that wrote the file. If the file
-// does not name it, version returns the first one that writes files of this
+// does not state it, the result is the earliest server version that writes this
 // format.
 func (i *Info) version() int {
 	switch named := parseVersion(i.Server); {
@@ -160,8 +160,8 @@ func (i *Info) Valkey(version int) bool {
 	return i.Product == Valkey || i.Version == formatOfRedis72 && version >= 80000
 }
 
-// parseVersion parses a version: "7.0.15" is 70015. It returns 0 for an invalid
-// text.
+// parseVersion parses a version: "7.0.15" is 70015. It returns 0 if text is
+// invalid.
 func parseVersion(text string) int {
 	version, scale := 0, 10000
 	for part := range strings.SplitSeq(text, ".") {
@@ -213,7 +213,7 @@ func (m *model) embedded(key int, expires bool, length uint64) uint64 {
 	return m.object(key, expires) - objectBytes + m.headBytes + embeddedString + length
 }
 
-// string returns the memory of a key with a string.
+// string returns the memory used by a key that holds a string.
 func (m *model) string(encoding Encoding, key int, expires bool, length uint64) uint64 {
 	keyBytes := m.key(key, expires)
 	switch {
@@ -257,7 +257,7 @@ func listpackEntry(length uint64) uint64 {
 }
 
 // table returns the memory of a hash table for n elements, without the elements.
-// steps is the number of steps that an insertion makes towards a larger table,
+// steps is the number of rehash steps per insertion,
 // or 0 if the table had its final size from the start.
 func (m *model) table(n, steps uint64) uint64 {
 	if m.tables {
@@ -270,7 +270,7 @@ func (m *model) table(n, steps uint64) uint64 {
 	return dictBytes + pointerBytes*places
 }
 
-// tablePlaces returns the number of places in a table for n elements.
+// tablePlaces returns the number of buckets in a table for n elements.
 func tablePlaces(n uint64) uint64 {
 	if n <= smallestTable {
 		return smallestTable
@@ -279,8 +279,8 @@ func tablePlaces(n uint64) uint64 {
 }
 
 // Valkey's hash tables have buckets of 7 elements. There are enough buckets for
-// all elements if these are spread evenly. A full bucket is followed by another
-// one.
+// all elements if these are spread evenly. A full bucket is chained to an
+// overflow bucket.
 const (
 	hashtableBytes = 80
 	bucketBytes    = 64
@@ -325,7 +325,7 @@ const (
 	fieldExpiryBytes   = 10  // additional size of a field that expires
 )
 
-// field returns the memory of a field in a hash with its value.
+// field returns the memory of a hash field and its value.
 func (m *model) field(field, value uint64, expires bool) uint64 {
 	if !m.tables {
 		return dictEntryBytes + allocated(sdsBytes(field)) + allocated(sdsBytes(value))
@@ -347,8 +347,8 @@ func (m *model) hash(n, bytes uint64) uint64 {
 	return objectBytes + m.table(n, m.stepsOfHash(n)) + bytes
 }
 
-// levelShares holds the numbers of nodes with one level, two levels and so on,
-// out of 256 nodes in a skiplist.
+// levelShares holds how many of every 256 skiplist nodes have one level, two
+// levels, and so on.
 var levelShares = [...]uint64{192, 48, 12, 3, 1}
 
 // scored returns the memory of a member in a sorted set.

@@ -2,7 +2,7 @@ package rdb
 
 import "testing"
 
-// TestTrackedCollections compares the results with the answers of Redis 8.8 to
+// TestTrackedCollections compares the results with the replies of Redis 8.8 to
 // MEMORY USAGE, without the 8 bytes that the key took outside its object.
 func TestTrackedCollections(t *testing.T) {
 	m := newModel(&Info{Product: Redis, Server: "8.8.0"}, false)
@@ -20,7 +20,7 @@ func TestTrackedCollections(t *testing.T) {
 	for _, expires := range []bool{false, true} {
 		for length, want := range map[uint64]Encoding{31: EncodingEmbedded, 32: EncodingRaw} {
 			if got := m.stringEncoding(EncodingRaw, 10, expires, length); got != want {
-				t.Errorf("a string of %d bytes, with a key of 10 bytes that expires (%v): %s, want %s", length, expires, got, want)
+				t.Errorf("a string of %d bytes, 10-byte key, expires = %v: got %s, want %s", length, expires, got, want)
 			}
 		}
 	}

@@ -57,7 +57,7 @@ func zipBody(e any) []byte {
 	case []byte:
 		return e
 	}
-	panic(fmt.Sprintf("no entry: %T", e))
+	panic(fmt.Sprintf("unsupported ziplist entry type %T", e))
 }
 
 func text(s string) string { return string(append(AppendLength(nil, uint64(len(s))), s...)) }
@@ -116,8 +116,8 @@ func TestOldEncodingsByRedis(t *testing.T) {
 	}
 }
 
-// TestDamagedOldEncodings changes each byte of each payload. The result must be
-// read to its end or refused.
+// TestDamagedOldEncodings changes each byte of each payload. ReadDump may
+// accept or refuse the result, but must not panic.
 func TestDamagedOldEncodings(t *testing.T) {
 	refused := 0
 	for _, s := range oldSamples {
@@ -134,17 +134,17 @@ func TestDamagedOldEncodings(t *testing.T) {
 		}
 	}
 	if refused < 1000 {
-		t.Errorf("%d damaged payloads were refused", refused)
+		t.Errorf("only %d damaged payloads were refused, want at least 1000", refused)
 	}
 	for name, p := range map[string]string{
-		"a length before that is wrong": strings.Replace(zl("a", "b"), "\x03\x01b", "\x02\x01b", 1),
-		"a wrong number of entries":     "\x0e\x00\x00\x00\x0a\x00\x00\x00\x02\x00\x00\x01a\xff",
-		"a last entry elsewhere":        "\x0e\x00\x00\x00\x0b\x00\x00\x00\x01\x00\x00\x01a\xff",
-		"an integer of no known size":   zl([]byte{0xC1, 0, 0}),
+		"a wrong previous-entry length":    strings.Replace(zl("a", "b"), "\x03\x01b", "\x02\x01b", 1),
+		"a wrong number of entries":        "\x0e\x00\x00\x00\x0a\x00\x00\x00\x02\x00\x00\x01a\xff",
+		"a wrong offset of the last entry": "\x0e\x00\x00\x00\x0b\x00\x00\x00\x01\x00\x00\x01a\xff",
+		"an unknown integer encoding":      zl([]byte{0xC1, 0, 0}),
 	} {
 		var v Value
 		if err := v.ReadDump(seal([]byte("\x0a"+text(p)), firstVersion)); err != ErrFormat {
-			t.Errorf("%s: %v, %q", name, err, holds(&v))
+			t.Errorf("%s: got error %v and contents %q, want ErrFormat", name, err, holds(&v))
 		}
 	}
 }

@@ -8,15 +8,15 @@ import (
 )
 
 // packing is a function that passes the elements of a packed value to v and
-// returns their number. It checks the value completely. Before it finds an
-// error, it may have passed some elements.
+// returns their number. It checks the value completely. It may already have
+// passed some elements to v when it finds an error.
 type packing func(w *window, p []byte, v Visitor) (elements int)
 
-// maxIntegerBytes is the length of the longest text of a 64-bit integer.
+// maxIntegerBytes is the maximum length of a 64-bit integer in decimal.
 const maxIntegerBytes = 20
 
-// packed returns a function that reads a string with packed elements. each is
-// the number of texts that form one element, such as 2 in a hash.
+// packed returns a function that reads a string with packed elements. The each
+// parameter is the number of strings per element, such as 2 for a hash.
 func packed(read packing, each int) func(*window, Visitor) {
 	return func(w *window, v Visitor) {
 		if p := w.string(); w.err == nil && read(w, p, v)%each != 0 {
@@ -50,9 +50,9 @@ func packedExpiring(headBytes int) func(*window, Visitor) {
 	}
 }
 
-// groupVisitor is a Visitor that divides the texts into groups, such as a
-// member and its score. It passes the last text of each group to do, and the
-// others to another Visitor.
+// groupVisitor is a Visitor that divides the strings into groups, such as a
+// member and its score. It passes the last string of each group to the do
+// callback, and the others to the embedded Visitor.
 type groupVisitor struct {
 	Visitor
 	window   *window
@@ -60,7 +60,7 @@ type groupVisitor struct {
 	do       func(text []byte)
 }
 
-// Text handles the next text of a group.
+// Text handles the next string of a group.
 func (t *groupVisitor) Text(text []byte) {
 	if t.at < t.last {
 		t.at++
@@ -116,7 +116,7 @@ func intset(w *window, p []byte, v Visitor) (elements int) {
 	return elements
 }
 
-// littleEndian returns a signed integer with up to 8 bytes.
+// littleEndian decodes a signed little-endian integer of up to 8 bytes.
 func littleEndian(p []byte) int64 {
 	u := uint64(0)
 	for i, b := range p {

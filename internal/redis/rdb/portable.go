@@ -11,11 +11,11 @@ const (
 	versionOfRedis72 = 11
 )
 
-// Widen changes the version of a DUMP payload to the oldest one that has the
-// payload's type. Otherwise servers refuse payloads with a newer version than
-// their own, and Redis and Valkey refuse each other's payloads, even if they
-// could read them. Widen does not change damaged payloads, or those with a type
-// that only one product has.
+// Widen changes the version of a DUMP payload to the oldest that supports the
+// payload's type, so that more servers accept it. Servers refuse versions newer
+// than their own, and Redis and Valkey refuse each other's versions, even if
+// they could read the value. Widen does not change damaged payloads, or those
+// with a type that only one product has.
 func Widen(payload []byte) {
 	t, version, _ := splitPayload(payload)
 	oldest := uint16(0)
@@ -35,12 +35,11 @@ func Widen(payload []byte) {
 
 // Older converts a DUMP payload of Redis 7.2 or later, or of Valkey, to a form
 // that Redis 7.0 can read. Only packed sets and streams need this. Streams lose
-// the times when consumers were active, and the data with which Redis 8.6 and
-// later avoids adding an entry twice.
+// their consumers' active times, and the data that Redis 8.6 and later use to
+// detect duplicate entries.
 //
-// Older returns all other payloads unchanged. Among them are streams of Redis
-// 8.8 with entries that consumers gave back (XNACK), because older servers
-// can't represent these.
+// Older returns all other payloads unchanged. Among them are Redis 8.8 streams
+// with entries released by XNACK, which older servers cannot represent.
 func Older(payload []byte) []byte {
 	switch t, version, _ := splitPayload(payload); t {
 	case TypeSetListpack:
@@ -77,7 +76,7 @@ func olderStream(payload []byte, layout int) []byte {
 		w.skipString()
 		w.skipString()
 	}
-	w.counts(8) // number of entries, and five ids and numbers of the stream
+	w.counts(8) // length, three ids of two numbers each, and number of entries added
 	older, copied := make([]byte, 0, len(body)), 0
 	for groups := w.count(); groups > 0 && w.err == nil; groups-- {
 		w.skipString()
@@ -90,13 +89,13 @@ func olderStream(payload []byte, layout int) []byte {
 			w.skipString()
 			w.skip(millisBytes)
 			older = append(older, body[copied:w.at]...)
-			w.skip(millisBytes) // time when the consumer was active
+			w.skip(millisBytes) // the consumer's active time
 			copied = w.at
 			w.skip(uint64(w.elements(streamIDBytes)) * streamIDBytes)
 		}
 		if layout >= 5 {
 			older = append(older, body[copied:w.at]...)
-			if w.count() > 0 { // entries that were given back
+			if w.count() > 0 { // entries released by XNACK
 				return payload
 			}
 			copied = w.at

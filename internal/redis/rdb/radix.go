@@ -1,8 +1,8 @@
 package rdb
 
 // radixTree counts the nodes of a server's radix tree over stream ids, which
-// must be added in order. There is a node for each place where ids differ, for
-// each run of bytes between two such places, and for the end of each id.
+// must be added in order. There is a node for each position where ids diverge,
+// for each run of bytes between two such positions, and for the end of each id.
 type radixTree struct {
 	ids, nodes uint64
 	last       [streamIDBytes]byte
@@ -32,8 +32,8 @@ func (t *radixTree) add(id []byte) {
 	copy(t.last[:], id)
 }
 
-// close counts the runs of bytes in the last id's path that come after the
-// position same. No later id continues there.
+// close counts the runs of bytes in the last id's path beyond the given
+// position. No later id shares that part of the path.
 func (t *radixTree) close(same int) {
 	from := streamIDBytes
 	for t.depth > 0 && t.forks[t.depth-1] > same {

@@ -3,12 +3,12 @@
 // and RESTORE. It uses the caller's buffers, checks every length that it reads,
 // and opens no files.
 //
-//	text.go    lengths and strings          lzf.go   compressed ones
+//	text.go    lengths and strings          lzf.go   compressed strings
 //	walk.go    values, element by element   packed.go  values in one string
 //	value.go   a complete and checked value, as RESTORE needs it
 //	dump.go    payloads of DUMP
 //	layouts.go the table of types, with the functions that read and skip each
-//	names.go   kinds and encodings, in the words of TYPE and OBJECT ENCODING
+//	names.go   kinds and encodings, as named by TYPE and OBJECT ENCODING
 //	skim*.go   whole files: the keys and their memory, without the values
 //	memory.go  the memory that values need on a server
 package rdb
@@ -22,7 +22,7 @@ import (
 // all older servers.
 const (
 	Version       = 10 // the version of written payloads: Redis 7.0's, which every newer server reads
-	ValkeyVersion = 80 // Valkey 9; Redis may use the numbers below
+	ValkeyVersion = 80 // Valkey 9; lower numbers are reserved for Redis
 )
 
 // MaxString is the largest length of a string: Redis's proto-max-bulk-len.
@@ -112,10 +112,10 @@ var (
 func unsupported(what string) error { return fmt.Errorf("%w: %s are not supported", ErrFormat, what) }
 
 // BlockBytes is the block size of the files that Dragonfly writes with SAVE RDB.
-// Their last block is filled up with arbitrary bytes.
+// Their last block is padded with arbitrary bytes.
 const BlockBytes = 4096
 
-// Padded reports whether the bytes after a dump may be the filling of the
-// file's last block. end is the length of the dump, and more is the number of
-// these bytes.
+// Padded reports whether the bytes after a dump may be the padding of the
+// file's last block. end is the length of the dump, and the second argument is
+// the number of bytes after it.
 func Padded(end, more int64) bool { return more < BlockBytes && (end+more)%BlockBytes == 0 }

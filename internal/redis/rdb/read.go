@@ -7,25 +7,25 @@ import (
 	"strings"
 )
 
-// Reader reads the keys of a file with their values. The caller calls Next and
-// then Read for each key. It supports versions up to NewestRedis and
-// NewestValkey. If the file contains something that a Value can't hold, the
-// Reader returns an error that names it. So no data is lost silently.
+// Reader reads the keys of a file with their values. For each key, call Next
+// and then Read. A Reader supports versions up to NewestRedis and NewestValkey.
+// If the file contains something that a Value can't hold, the Reader returns an
+// error that names it, so that no data is lost silently.
 type Reader struct {
 	s      Skimmer
 	unread bool // the value of the last key was not read yet
 }
 
-// NewReader returns a Reader of a stream. If sums is set, it verifies the
+// NewReader returns a Reader that reads from in. If sums is set, it verifies the
 // checksum of the file.
 func NewReader(in io.Reader, sums bool) *Reader {
 	return &Reader{s: Skimmer{w: window{in: in, summing: sums}, whole: true}}
 }
 
-// Info returns the information about the file that was read so far.
+// Info returns the file's metadata, as far as it has been read.
 func (r *Reader) Info() Info { return r.s.info }
 
-// Offset returns the number of bytes that were read.
+// Offset returns the number of bytes read so far.
 func (r *Reader) Offset() int64 { return r.s.Offset() }
 
 // Rest returns the data after the end of the file: first the bytes in held,
@@ -34,8 +34,8 @@ func (r *Reader) Offset() int64 { return r.s.Offset() }
 func (r *Reader) Rest() (held []byte, in io.Reader) { return r.s.Rest() }
 
 // Next returns the next key and its kind, or io.EOF at the end of the file. The
-// Entry is valid until the next call. Of its fields about the value, only Kind
-// is set. All other errors are a *FormatError.
+// Entry is valid until the next call. Kind is the only field that describes the
+// value. Any error other than io.EOF is a *FormatError.
 func (r *Reader) Next() (*Entry, error) {
 	if r.unread {
 		if err := r.Read(new(Value)); err != nil {
@@ -46,7 +46,7 @@ func (r *Reader) Next() (*Entry, error) {
 	if errors.Is(err, io.EOF) {
 		if sum, right := r.s.Checksum(); r.s.w.summing && !right && r.s.info.Version >= checksumVersion {
 			r.s.start = r.s.w.offset() - doubleBytes
-			r.s.w.fail(fmt.Errorf("the checksum %016x is not that of the file, which is damaged", sum))
+			r.s.w.fail(fmt.Errorf("the file is damaged: its checksum %016x does not match its contents", sum))
 			return nil, r.s.failure()
 		}
 	}
@@ -54,7 +54,7 @@ func (r *Reader) Next() (*Entry, error) {
 	return e, err
 }
 
-// Read reads the value of the last key. Its errors are a *FormatError. Some old
+// Read reads the value of the last key. Any error is a *FormatError. Some old
 // servers wrote collections without elements. For these, Read returns no error
 // and v.Len() is 0, unless v.Large has received the collection.
 func (r *Reader) Read(v *Value) error {

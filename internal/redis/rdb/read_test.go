@@ -12,8 +12,8 @@ import (
 	"testing/iotest"
 )
 
-// written returns a file with strings and collections, of which some are
-// compressed, and a description of its keys.
+// written returns a file of strings and collections, some of them compressed,
+// and a description of each key.
 func written(t testing.TB, f Format, keys int) (file []byte, want []string) {
 	t.Helper()
 	var out bytes.Buffer
@@ -90,7 +90,7 @@ func TestReaderReadsWhatWriterWrites(t *testing.T) {
 	for _, f := range []Format{{true, true}, {false, true}, {true, false}, {false, false}} {
 		file, want := written(t, f, 4500)
 		if !f.Compression && len(file) <= windowBytes {
-			t.Fatalf("%d bytes fit into the window", len(file))
+			t.Fatalf("the file has only %d bytes; the test needs one larger than the window", len(file))
 		}
 		for _, in := range []io.Reader{bytes.NewReader(file), iotest.HalfReader(bytes.NewReader(file))} {
 			if got, err := readAll(in, true); err != nil || !slices.Equal(got, want) {
@@ -101,7 +101,7 @@ func TestReaderReadsWhatWriterWrites(t *testing.T) {
 	packed, _ := written(t, Format{Compression: true}, 300)
 	plain, _ := written(t, Format{}, 300)
 	if len(packed) > len(plain)/2 {
-		t.Errorf("%d bytes compressed, %d bytes uncompressed", len(packed), len(plain))
+		t.Errorf("%d bytes compressed, %d bytes uncompressed; want compression to save at least half", len(packed), len(plain))
 	}
 }
 
@@ -112,12 +112,12 @@ func TestDamageIsFound(t *testing.T) {
 	for i := range file {
 		var format *FormatError
 		if _, err := readAll(bytes.NewReader(file[:i]), true); !errors.As(err, &format) {
-			t.Fatalf("cut to %d of %d bytes: %v", i, len(file), err)
+			t.Fatalf("truncated to %d of %d bytes: got %v, want a *FormatError", i, len(file), err)
 		}
 		damaged := bytes.Clone(file)
 		damaged[i] ^= 1 << (i % 8)
 		if _, err := readAll(bytes.NewReader(damaged), true); !errors.As(err, &format) {
-			t.Fatalf("with byte %d of %d changed: %v", i, len(file), err)
+			t.Fatalf("with byte %d of %d changed: got %v, want a *FormatError", i, len(file), err)
 		}
 	}
 }
@@ -135,13 +135,13 @@ func TestReaderNamesUnsupportedData(t *testing.T) {
 		{"a module's data", file("0010", "\xf7"+module), "data of the module"},
 		{"a module's data about a key", file("0014", "\xf3\x01abcd"), "data of a module about a key"},
 		{"an array", file("0014", "\x1c\x01a"), `in the value of "a": Bad data format: arrays`},
-		{"a hash of a template", file("0015", "\xf2\x01\x02\x01f\x01g", "\x1e\x01h"), `in the value of "h": Bad data format: template-encoded hashes`},
+		{"a template-encoded hash", file("0015", "\xf2\x01\x02\x01f\x01g", "\x1e\x01h"), `in the value of "h": Bad data format: template-encoded hashes`},
 		{"a path hash", "VALKEY081\x17\x01p\xff12345678", `in the value of "p": Bad data format: path hashes`},
 		{"a command within the file", "VALKEY081\xf2*1\r\n$4\r\nPING\r\n\xff12345678", "commands that arrived while it was written"},
 		{"a newer version", file("0016"), "the file has Redis's format version 16"},
 		{"a newer Valkey", "VALKEY083\xff12345678", "the file has Valkey's format version 83"},
 		{"an unknown type", file("0010", "\x40\x01k"), "value type 64"},
-		{"no file", "hello, this is text", "no RDB file"},
+		{"not an RDB file", "hello, this is text", "no RDB file"},
 	} {
 		if _, err := readAll(strings.NewReader(test.file), false); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: %v, want %s", test.name, err, test.want)
@@ -192,7 +192,7 @@ func TestLargeValuesGoToAVisitor(t *testing.T) {
 	var got textList
 	v := Value{Large: func(kind Kind) Visitor {
 		if kind != Set {
-			t.Errorf("a large %s", kind)
+			t.Errorf("Large was called for a %s, want only the set", kind)
 		}
 		return &got
 	}}
@@ -205,10 +205,10 @@ func TestLargeValuesGoToAVisitor(t *testing.T) {
 		}
 	}
 	if len(got) != members || got[members-1] != "member:0000099999" {
-		t.Errorf("%d members", len(got))
+		t.Errorf("the Visitor received %d members; want 100000, ending with member:0000099999", len(got))
 	}
 	if len(v.Text(0)) != 4*windowBytes {
-		t.Errorf("the long string has %d bytes", len(v.Text(0)))
+		t.Errorf("the long string has %d bytes, want %d", len(v.Text(0)), 4*windowBytes)
 	}
 	if _, err := r.Next(); !errors.Is(err, io.EOF) {
 		t.Error(err)
@@ -228,7 +228,7 @@ func FuzzReader(f *testing.F) {
 			return
 		}
 		if skimmed, err := skimAll(NewMemorySkimmer(file)); err != nil || len(skimmed) != len(got) {
-			t.Errorf("%d keys are read, %d are skimmed: %v", len(got), len(skimmed), err)
+			t.Errorf("the Reader found %d keys, but the Skimmer found %d (error: %v)", len(got), len(skimmed), err)
 		}
 	})
 }
@@ -244,12 +244,12 @@ func FuzzCompress(f *testing.F) {
 			packed, ok := c.append([]byte("before"), text, len(text))
 			if !ok {
 				if string(packed) != "before" {
-					t.Error("a text that does not fit has left some output")
+					t.Error("compression exceeded the limit but still changed dst")
 				}
 				continue
 			}
 			if len(packed)-6 > len(text) {
-				t.Errorf("%d bytes became %d", len(text), len(packed)-6)
+				t.Errorf("%d bytes compressed to %d, which exceeds the limit", len(text), len(packed)-6)
 			}
 			if back, err := appendLZF(nil, packed[6:], len(text)); err != nil || !bytes.Equal(back, text) {
 				t.Fatalf("%q comes back as %q: %v", text, back, err)
@@ -258,7 +258,7 @@ func FuzzCompress(f *testing.F) {
 	})
 }
 
-// BenchmarkCompress compresses texts that resemble the values in a cache.
+// BenchmarkCompress compresses a string that resembles a typical cached value.
 func BenchmarkCompress(b *testing.B) {
 	text := []byte(strings.Repeat(`{"id":12345,"name":"somebody","tags":["a","b"]},`, 20))
 	c := new(compressor)

@@ -7,9 +7,8 @@ import (
 )
 
 // Same reports whether two DUMP payloads hold the same value. It works for
-// payloads from different servers, which use different encodings and different
-// orders of sets. It ignores the times when the consumers of a stream were
-// active.
+// payloads from different servers, which may use different encodings and order
+// set members differently. It ignores the active times of stream consumers.
 func Same(a, b []byte) bool {
 	if len(a) <= footerBytes || len(b) <= footerBytes {
 		return false
@@ -20,9 +19,9 @@ func Same(a, b []byte) bool {
 	return sameDigest(a, b, false)
 }
 
-// SameButRead reports whether two payloads hold streams that are the same except
-// for the number of entries that their groups have read. Servers compute the lag
-// from this number, and Dragonfly does not store it.
+// SameButRead reports whether two payloads hold streams that differ only in
+// their groups' entries-read counters. Servers compute the lag from this
+// counter, and Dragonfly does not store it.
 func SameButRead(a, b []byte) bool {
 	return KindOf(a) == Stream && KindOf(b) == Stream && !Same(a, b) && sameDigest(a, b, true)
 }
@@ -42,7 +41,7 @@ type digest struct {
 	kind       Kind
 	sum        uint64
 	elements   uint64
-	ignoreRead bool   // ignore the number of entries that groups have read
+	ignoreRead bool   // ignore the groups' entries-read counters
 	field      uint64 // hash of the last field or member, to which the next text or score belongs
 }
 
@@ -67,7 +66,7 @@ func chain(before, next uint64) uint64 {
 	return maphash.Comparable(digestSeed, [2]uint64{before, next})
 }
 
-// Text adds a text.
+// Text adds a string.
 func (d *digest) Text(text []byte) {
 	sum := maphash.Bytes(digestSeed, text)
 	d.elements++

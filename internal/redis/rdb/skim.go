@@ -28,11 +28,11 @@ func (p Product) String() string {
 	return "Redis"
 }
 
-// magicBytes is the length of the start of a file: REDIS and four digits, or
+// magicBytes is the length of a file's signature: REDIS and four digits, or
 // VALKEY and three.
 const magicBytes = 9
 
-// Magic parses the start of a file.
+// Magic parses the signature at the start of a file.
 func Magic(head []byte) (p Product, version int, ok bool) {
 	if len(head) < magicBytes {
 		return 0, 0, false
@@ -78,7 +78,7 @@ type Info struct {
 	Preamble    bool   // the file is the start of an append-only file
 	Functions   int    // number of function libraries
 	ModuleAux   int    // number of entries that modules wrote outside the keys
-	Commands    int    // number of commands that arrived while the server wrote the file, and that are ignored
+	Commands    int    // number of commands that arrived during the save; they are ignored
 	// ReplicationID identifies the replication history to which the data
 	// belongs, and ReplicationOffset is the position in it. ReplicationID is ""
 	// if the file does not contain them.
@@ -102,19 +102,19 @@ type Entry struct {
 	DB       int
 	Key      []byte // valid until the next call
 	Kind     Kind
-	Encoding Encoding // the encoding on a server with the version of the file
+	Encoding Encoding // the encoding on the server version that wrote the file
 	Elements uint64   // number of elements in a collection; 1 for a string
 	// TextBytes is the length of a string. It is 0 for other kinds.
 	TextBytes uint64
 	// ExpireMillis is the time when the key expires, in milliseconds of Unix
 	// time; 0 means never.
 	ExpireMillis int64
-	// Idle is the time since the last use, if HasIdle is set. Only servers that
-	// evict keys by that time store it.
+	// Idle is the key's idle time, if HasIdle is set. Only servers with an LRU
+	// eviction policy store it.
 	Idle    time.Duration
 	HasIdle bool
-	// Frequency is the counter of the key's uses, if HasFrequency is set. Only
-	// servers that evict keys by that counter store it.
+	// Frequency is the key's LFU counter, if HasFrequency is set. Only servers
+	// with an LFU eviction policy store it.
 	Frequency    uint8
 	HasFrequency bool
 	// MemoryBytes is the estimated memory of the key and its value on the
@@ -122,15 +122,15 @@ type Entry struct {
 	MemoryBytes uint64
 }
 
-// Skimmer reads the keys of a file and skips their values. It needs the same
-// memory for values of any size.
+// Skimmer reads the keys of a file and skips their values. Its memory use does
+// not depend on the size of the values.
 type Skimmer struct {
 	// Pulse, if not nil, is called from time to time, even within large values.
 	// If it returns an error, reading ends.
 	Pulse func(offset int64) error
 	// Cluster must be set if the server was a node of a cluster. Up to Redis
-	// 7.2, keys take more memory there, and the files do not contain this
-	// information.
+	// 7.2, keys take more memory in cluster mode, and the file does not record the
+	// mode.
 	Cluster bool
 
 	w     window
@@ -158,20 +158,20 @@ type Skimmer struct {
 	sincePulse int // number of elements since the last call of Pulse
 }
 
-// NewSkimmer returns a Skimmer of a stream. If sums is set, it reads every byte
-// to verify the checksum of the file.
+// NewSkimmer returns a Skimmer that reads from in. If sums is set, it reads
+// every byte to verify the checksum of the file.
 func NewSkimmer(in io.Reader, sums bool) *Skimmer {
 	return &Skimmer{w: window{in: in, summing: sums}}
 }
 
-// NewMemorySkimmer returns a Skimmer of a file in memory, which may be mapped.
-// It reads only the necessary bytes, and does not verify the checksum.
+// NewMemorySkimmer returns a Skimmer for a file that is loaded or mapped into
+// memory. It reads only the necessary bytes, and does not verify the checksum.
 func NewMemorySkimmer(file []byte) *Skimmer { return &Skimmer{w: window{buf: file}} }
 
-// Info returns the information about the file that was read so far.
+// Info returns the file's metadata, as far as it has been read.
 func (s *Skimmer) Info() Info { return s.info }
 
-// Offset returns the number of bytes that were read.
+// Offset returns the number of bytes read so far.
 func (s *Skimmer) Offset() int64 { return s.w.offset() }
 
 // Rest returns the data after the end of the file: first the bytes in held,
@@ -179,16 +179,16 @@ func (s *Skimmer) Offset() int64 { return s.w.offset() }
 func (s *Skimmer) Rest() (held []byte, in io.Reader) { return s.w.buf[s.w.at:], s.w.in }
 
 // Checksum returns the checksum in the file once Next has returned io.EOF. It
-// is 0 if the file has none. right reports whether the checksum is correct.
-// Only a Skimmer from NewSkimmer with sums verifies this; for others, right is
-// false.
+// is 0 if the file has none. The second result reports whether the checksum is
+// correct. It is always false unless the Skimmer came from NewSkimmer with sums
+// set.
 func (s *Skimmer) Checksum() (sum uint64, right bool) { return s.sum, s.right }
 
 // FormatError is an error at a position in a file.
 type FormatError struct {
 	Offset int64  // position of the entry or opcode that could not be read
 	At     int64  // position at which reading stopped
-	Key    string // key of the value with the error, or ""
+	Key    string // key whose value could not be read, or ""
 	Err    error
 }
 
@@ -245,7 +245,7 @@ func (s *Skimmer) failure() error {
 	return &FormatError{s.start, s.w.offset(), string(s.key[:min(len(s.key), maxErrorKeyBytes)]), s.w.err}
 }
 
-// stop wraps an error of Pulse.
+// stop wraps an error returned by Pulse.
 type stop struct{ error }
 
 // pulseEvery is the number of elements between two calls of Pulse.
@@ -281,7 +281,7 @@ func (s *Skimmer) magic() {
 const (
 	opTemplate    = 242 // Redis 8.10: field names that hashes share
 	opCommand     = 242 // Valkey 9.2: a command that arrived while the file was written
-	opKeyMeta     = 243 // Redis 8.6: data of modules about the next key
+	opKeyMeta     = 243 // Redis 8.6: module metadata of the next key
 	opSlotImport  = 243 // Valkey 9: slots that are being imported
 	opSlotInfo    = 244
 	opFunction    = 245
@@ -298,7 +298,8 @@ const (
 
 	firstOpcode = opTemplate
 
-	// Opcodes of Redis Enterprise before a key. A number follows each of them.
+	// Opcodes that Redis Enterprise writes before a key. A number follows each of
+	// them.
 	opEnterpriseAge  = 107
 	opEnterpriseSlot = 121
 )
@@ -307,8 +308,8 @@ func isOpcode(op byte) bool {
 	return op >= firstOpcode || op == opEnterpriseAge || op == opEnterpriseSlot
 }
 
-// maxIdleSeconds is the longest time without a use that fits into a
-// time.Duration. Servers count less.
+// maxIdleSeconds caps a key's idle time so that it fits in a time.Duration.
+// Servers never report that much.
 const maxIdleSeconds = 1 << 32
 
 // maxDB is the largest database number.
@@ -374,7 +375,7 @@ func (s *Skimmer) opcode(op byte) {
 	}
 }
 
-// keyMeta skips the data of modules about the next key.
+// keyMeta skips the module metadata of the next key.
 func (s *Skimmer) keyMeta() {
 	for n := s.w.count(); n > 0 && s.w.err == nil; n-- {
 		s.w.skip(4) // class of the metadata
@@ -399,11 +400,10 @@ func (s *Skimmer) end() {
 	s.right = s.ended && s.w.summing && (s.sum == seen || s.sum == 0)
 }
 
-// maxAuxBytes limits how much is read of a field with information about the
-// file.
+// maxAuxBytes limits how much of an auxiliary field is read.
 const maxAuxBytes = 64
 
-// aux reads a field with information about the file.
+// aux reads an auxiliary field, which holds metadata about the file.
 func (s *Skimmer) aux() {
 	name := s.auxText()
 	if name == "cluster-asm-task" {

@@ -141,7 +141,7 @@ func valkeyFile() []byte {
 	return d.end()
 }
 
-// skimAll returns a line about every entry.
+// skimAll returns one line describing each entry.
 func skimAll(s *Skimmer) (lines []string, err error) {
 	for {
 		e, err := s.Next()
@@ -191,13 +191,13 @@ func TestSkimEveryType(t *testing.T) {
 			t.Fatalf("%v\n%s\nwant\n%s", err, strings.Join(got, "\n"), strings.Join(test.want, "\n"))
 		}
 		if !reflect.DeepEqual(memory.Info(), test.info) || memory.Offset() != int64(len(test.file)) {
-			t.Errorf("%+v, %d of %d bytes", memory.Info(), memory.Offset(), len(test.file))
+			t.Errorf("got %+v after %d bytes, want %+v after %d", memory.Info(), memory.Offset(), test.info, len(test.file))
 		}
 		for _, in := range []io.Reader{bytes.NewReader(test.file), iotest.OneByteReader(bytes.NewReader(test.file))} {
 			s := NewSkimmer(in, true)
 			streamed, err := skimAll(s)
 			if _, right := s.Checksum(); err != nil || !right || strings.Join(streamed, "\n") != strings.Join(lines, "\n") {
-				t.Fatalf("as a stream: %v, checksum %v\n%s", err, right, strings.Join(streamed, "\n"))
+				t.Fatalf("skimming from a reader: error %v, checksum correct = %v; want the same entries as from memory, got:\n%s", err, right, strings.Join(streamed, "\n"))
 			}
 		}
 	}
@@ -212,7 +212,7 @@ func TestSkimCutOff(t *testing.T) {
 		lines, err := skimAll(NewMemorySkimmer(file[:length]))
 		var where *FormatError
 		if !errors.As(err, &where) || where.At > int64(length) || len(lines) > len(whole) {
-			t.Fatalf("cut at %d: %d keys, %v", length, len(lines), err)
+			t.Fatalf("truncated at %d: got %d keys and error %v; want a *FormatError at or before that position", length, len(lines), err)
 		}
 		for i := range lines {
 			if lines[i] != whole[i] {
@@ -222,7 +222,7 @@ func TestSkimCutOff(t *testing.T) {
 	}
 }
 
-func TestSkimFaults(t *testing.T) {
+func TestSkimErrors(t *testing.T) {
 	head := func() *dumpFile { return newDumpFile("REDIS0011") }
 	for _, test := range []struct {
 		file []byte
@@ -236,7 +236,7 @@ func TestSkimFaults(t *testing.T) {
 		{newDumpFile("VALKEY082").op(opEnterpriseSlot).lengths(5).end(), "opcode 121, which Valkey 82"},
 		{newDumpFile("VALKEY082").op(opCommand).texts("k").end(), "a command with"},
 		{head().op(byte(typeHashTemplateArrayRef)).texts("k").lengths(4).end(), "template 4, which the file does not have"},
-		{head().op(byte(typeHashTemplateArray)).texts("k").lengths(2).end(), "in the form 2"},
+		{head().op(byte(typeHashTemplateArray)).texts("k").lengths(2).end(), "unknown format 2"},
 		{head().op(byte(typeHashTemplateListpackRef)).texts("k", pack(0)).end(), "without its template"},
 		{head().op(202).texts("k").end(), "SAVE RDB"},
 		{newDumpFile("VALKEY080").op(byte(typeHashListpackExpiring)).texts("k").end(), "which Valkey 80 does not have"},
@@ -244,12 +244,12 @@ func TestSkimFaults(t *testing.T) {
 		{head().op(byte(typeModule)).texts("k").lengths(1).end(), "only the module can read"},
 		{head().op(byte(typeModule2)).texts("k").lengths(1, 9).end(), "module's value of kind 9"},
 		{head().op(byte(TypeHashListpack)).texts("k", "abc").end(), "listpack that is damaged"},
-		{head().op(byte(TypeHashListpack)).texts("k", "1").end(), "an integer where packed memory"},
+		{head().op(byte(TypeHashListpack)).texts("k", "1").end(), "an integer where a packed value"},
 		{head().op(byte(TypeListNodes)).texts("k").lengths(1, 7).end(), "node of kind 7"},
 		{head().op(byte(TypeString)).texts("k").lengths(1 << 60).end(), "ends early"},
 		{head().op(byte(TypeString)).lengths(1 << 60).end(), "a string longer than"},
 		{head().op(byte(TypeString)).op(encodedLZF).lengths(3, 1<<40).end(), "cannot be as long"},
-		{head().op(byte(TypeSet)).op(0xC5).end(), "no length"},
+		{head().op(byte(TypeSet)).op(0xC5).end(), "invalid length encoding"},
 		{head().op(byte(TypeSet)).texts("k").op(encodedInt8).op(1).end(), "encoded string where a length"},
 		{head().op(byte(TypeSet)).texts("k").lengths(1 << 60).end(), "offset 9"},
 		{head().op(opSelectDB).lengths(1 << 40).end(), "database"},
@@ -266,7 +266,7 @@ func TestSkimFaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, right := s.Checksum(); right {
-		t.Error("a damaged file has the right checksum")
+		t.Error("Checksum reports a damaged file as correct")
 	}
 }
 
@@ -280,12 +280,11 @@ func TestSkimStops(t *testing.T) {
 	stop := errors.New("stop")
 	s.Pulse = func(int64) error { return stop }
 	if _, err := s.Next(); !errors.Is(err, stop) || s.Offset() > 3*pulseEvery {
-		t.Fatalf("%v at %d", err, s.Offset())
+		t.Fatalf("Next returned %v at offset %d; want Pulse's error near the start of the value", err, s.Offset())
 	}
 }
 
-// TestRadixTree compares the number of nodes with that of a tree that is really
-// built.
+// TestRadixTree compares radixTree's node count with that of naiveRadixNodes.
 func TestRadixTree(t *testing.T) {
 	for seed := range uint64(200) {
 		r := rand.New(rand.NewPCG(seed, 0))
@@ -307,7 +306,7 @@ func TestRadixTree(t *testing.T) {
 	}
 }
 
-// naiveRadixNodes counts the nodes by means of the set of all prefixes.
+// naiveRadixNodes counts the nodes by enumerating every prefix of the ids.
 func naiveRadixNodes(ids map[string]bool) uint64 {
 	children := map[string]map[byte]bool{}
 	for id := range ids {
@@ -353,7 +352,7 @@ func TestHeadOfCompressed(t *testing.T) {
 func TestAllocated(t *testing.T) {
 	for n, want := range map[uint64]uint64{1: 8, 9: 16, 17: 32, 33: 48, 128: 128, 129: 160, 257: 320, 1025: 1280, 20000: 20480, 70000: 81920} {
 		if got := allocated(n); got != want {
-			t.Errorf("%d bytes: %d, want %d", n, got, want)
+			t.Errorf("allocated(%d) = %d, want %d", n, got, want)
 		}
 	}
 }
@@ -372,7 +371,7 @@ func FuzzSkim(f *testing.F) {
 }
 
 // TestSkimRealDump compares the description of every key in the dump of a real
-// server with the server's answers: type, encoding, elements and memory.
+// server with the server's replies: type, encoding, elements and memory.
 func TestSkimRealDump(t *testing.T) {
 	addr := peer.Start(t)
 	conn := peer.Dial(t, addr)
@@ -415,7 +414,7 @@ func TestSkimRealDump(t *testing.T) {
 		keys++
 	}
 	if _, right := s.Checksum(); !right || keys != len(server) || keys < 100 {
-		t.Errorf("checksum %v, %d keys, the server has %d", right, keys, len(server))
+		t.Errorf("checksum correct = %v, %d keys; want true and the server's %d keys (at least 100)", right, keys, len(server))
 	}
 	if off := float64(estimated)/float64(sum) - 1; off < -0.1 || off > 0.1 {
 		t.Errorf("%d bytes in all, the server says %d", estimated, sum)

@@ -13,7 +13,7 @@ func (s *Skimmer) array() uint64 {
 	if flag := s.w.count(); flag == 1 {
 		s.w.count() // index for the next insertion
 	} else if flag != 0 {
-		s.w.fail(fmt.Errorf("an array's flag %d", flag))
+		s.w.fail(fmt.Errorf("an array with invalid flag %d", flag))
 	}
 	bytes := uint64(0)
 	for ; n > 0 && s.w.err == nil; n-- {

@@ -54,16 +54,16 @@ func (s *Skimmer) group(layout int) uint64 {
 	bytes := s.model.group(&pending)
 	for n := w.count(); n > 0 && w.err == nil; n-- {
 		name := w.skipString()
-		w.skip(millisBytes) // time when the consumer was seen
+		w.skip(millisBytes) // the consumer's seen time
 		if layout >= 3 {
-			w.skip(millisBytes) // time when the consumer was active
+			w.skip(millisBytes) // the consumer's active time
 		}
 		var own radixTree
 		s.ids(&own)
 		bytes += s.model.consumer(name, &own)
 	}
 	if layout >= 5 {
-		s.ids(new(radixTree)) // entries that were given back
+		s.ids(new(radixTree)) // entries released by XNACK
 	}
 	return bytes
 }
@@ -77,7 +77,7 @@ func (s *Skimmer) ids(tree *radixTree) {
 	s.countElement()
 }
 
-// producers skips the data with which a stream avoids adding an entry twice, and
+// producers skips the data that a stream uses to detect duplicate entries, and
 // returns its memory.
 func (s *Skimmer) producers() uint64 {
 	w := &s.w
@@ -91,6 +91,6 @@ func (s *Skimmer) producers() uint64 {
 			s.countElement()
 		}
 	}
-	w.counts(2) // numbers of added and of refused entries
+	w.counts(2) // counts of added and refused entries
 	return bytes
 }

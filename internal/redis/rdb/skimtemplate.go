@@ -6,8 +6,8 @@ import (
 )
 
 // In Redis 8.10, hashes can share their field names. A file contains each set of
-// names once, as a template. The hashes hold the number of their template, and
-// their values. A DUMP payload contains both names and values.
+// names once, as a template. Each hash holds its template's id and its own
+// values. A DUMP payload contains both names and values.
 
 // maxTemplates is the largest number of templates in a file.
 const maxTemplates = 1 << 20
@@ -29,7 +29,7 @@ func (s *Skimmer) template() {
 	s.templates[id] = fields
 }
 
-// names skips n texts.
+// names skips n field names.
 func (s *Skimmer) names(n uint64) {
 	for ; n > 0 && s.w.err == nil; n-- {
 		s.w.skipString()
@@ -37,13 +37,14 @@ func (s *Skimmer) names(n uint64) {
 	}
 }
 
-// The two forms of names in the value itself.
+// The two ways to store field names within the value itself.
 const (
 	namesPacked = 0 // a listpack
 	namesPlain  = 1 // the number of names, followed by the names
 )
 
-// ownNames skips the names in the value, and returns their number.
+// ownNames skips the field names stored within the value, and returns how many
+// there are.
 func (s *Skimmer) ownNames() (fields uint64) {
 	switch form := s.w.count(); form {
 	case namesPacked:
@@ -51,14 +52,14 @@ func (s *Skimmer) ownNames() (fields uint64) {
 		head, _ := s.w.blob(&scratch)
 		fields, ok := packedEntries(EncodingListpack, head)
 		if !ok {
-			s.w.fail(errors.New("names of a hash's fields that are damaged"))
+			s.w.fail(errors.New("a hash with damaged field names"))
 		}
 		return fields
 	case namesPlain:
 		fields = s.w.count()
 		s.names(fields)
 	default:
-		s.w.fail(fmt.Errorf("names of a hash's fields in the form %d", form))
+		s.w.fail(fmt.Errorf("a hash with field names in unknown format %d", form))
 	}
 	return fields
 }
@@ -70,8 +71,8 @@ func (s *Skimmer) templateListpack() uint64 {
 	return s.templateListpackRef()
 }
 
-// templateListpackRef skips a listpack with the number of a template and the
-// values, and returns the memory of the hash.
+// templateListpackRef skips a listpack that holds a template id and the values,
+// and returns the memory of the hash.
 func (s *Skimmer) templateListpackRef() uint64 {
 	bytes := s.packed(EncodingTemplateListpack, 1)
 	if s.entry.Elements == 0 {
@@ -94,7 +95,7 @@ func (s *Skimmer) templateArray(fields uint64) uint64 {
 	return objectBytes + pointerBytes + bytes
 }
 
-// templateArrayRef skips the number of a template and the values, and returns
+// templateArrayRef skips a template id and the values, and returns
 // the memory of the hash.
 func (s *Skimmer) templateArrayRef() uint64 {
 	id := s.w.count()

@@ -7,8 +7,8 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// This file handles numbers that have other meanings in Valkey's files than in
-// Redis's.
+// This file handles the types and opcodes whose meaning in Valkey's files
+// differs from Redis's.
 
 // The types of values that only Valkey has, each with the version that
 // introduced it.
@@ -34,8 +34,8 @@ func (s *Skimmer) setExpiring() uint64 {
 	return s.model.set(s.entry.Elements, bytes)
 }
 
-// pathHash skips a value that consists of small hashes with paths. Its elements
-// are the paths.
+// pathHash skips a value that consists of small hashes, each stored under a
+// path. Its elements are the paths.
 func (s *Skimmer) pathHash() uint64 {
 	bytes := uint64(0)
 	s.elements(EncodingPathHash, func() {
@@ -60,10 +60,10 @@ func (s *Skimmer) command() {
 	s.info.Commands++
 }
 
-// protocolLength reads a line with a sign and a number.
-func (s *Skimmer) protocolLength(sign byte) (n uint64) {
-	if got := s.w.byte(); got != sign && s.w.err == nil {
-		s.w.fail(fmt.Errorf("a command with %q where %q should be", got, sign))
+// protocolLength reads a line that holds the given type prefix and a length.
+func (s *Skimmer) protocolLength(prefix byte) (n uint64) {
+	if got := s.w.byte(); got != prefix && s.w.err == nil {
+		s.w.fail(fmt.Errorf("a command with %q where %q should be", got, prefix))
 	}
 	for digits := 0; s.w.err == nil; digits++ {
 		b := s.w.byte()
@@ -76,7 +76,7 @@ func (s *Skimmer) protocolLength(sign byte) (n uint64) {
 		n = 10*n + uint64(b-'0')
 	}
 	if s.w.byte() != '\n' {
-		s.w.fail(errors.New("a command with a line that does not end"))
+		s.w.fail(errors.New("a command with an unterminated line"))
 	}
 	return n
 }
@@ -84,7 +84,7 @@ func (s *Skimmer) protocolLength(sign byte) (n uint64) {
 // lineEnd reads the end of the line after an argument.
 func (s *Skimmer) lineEnd() {
 	if end := s.w.bytes(2); end != nil && string(end) != "\r\n" {
-		s.w.fail(errors.New("a command with an argument that is longer than it says"))
+		s.w.fail(errors.New("a command with an argument longer than its declared length"))
 	}
 }
 
@@ -95,7 +95,7 @@ func (s *Skimmer) slotImport() {
 	for n := w.count(); n > 0 && w.err == nil; n-- {
 		first, last := w.count(), w.count()
 		if first > last || last >= uint64(slot.DefaultCount) {
-			w.fail(fmt.Errorf("slots %d to %d are being imported", first, last))
+			w.fail(fmt.Errorf("invalid range of imported slots: %d to %d", first, last))
 			return
 		}
 		i.Ranges = append(i.Ranges, slot.Range{First: slot.Slot(first), Last: slot.Slot(last)})

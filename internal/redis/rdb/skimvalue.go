@@ -36,7 +36,7 @@ func (s *Skimmer) value(t Type) {
 	}
 }
 
-// unknown returns the error for something that can't be skipped.
+// unknown returns the error for an unknown opcode or value type.
 func (s *Skimmer) unknown(what string, number byte) error {
 	if newest := s.info.Product.newest(); s.info.Version > newest {
 		return fmt.Errorf("%s %d, which is not known: the file is of %s's version %d, and versions up to %d are read",
@@ -103,7 +103,7 @@ func (s *Skimmer) elements(encoding Encoding, do func()) {
 	}
 }
 
-// plainList skips a list in the format before quicklists, and returns its
+// plainList skips a list in the format that predates quicklists, and returns its
 // memory.
 func (s *Skimmer) plainList() uint64 {
 	bytes := uint64(0)
@@ -168,8 +168,8 @@ func skipPacked(encoding Encoding, each uint64) func(*Skimmer) uint64 {
 	return func(s *Skimmer) uint64 { return s.packed(encoding, each) }
 }
 
-// packed skips a packed value, and returns its memory. each is the number of
-// entries that form one element, such as 2 in a hash.
+// packed skips a packed value, and returns its memory. The each parameter is
+// the number of entries per element, such as 2 for a hash.
 func (s *Skimmer) packed(encoding Encoding, each uint64) uint64 {
 	var scratch [blobHeadBytes]byte
 	head, length := s.w.blob(&scratch)
@@ -201,7 +201,7 @@ func packedEntries(encoding Encoding, head []byte) (uint64, bool) {
 	return binary.LittleEndian.Uint64(count[:]), true
 }
 
-// nodes skips a list that consists of nodes in an encoding, and returns its
+// nodes skips a list whose nodes have the given encoding, and returns its
 // memory. marked is true if the kind of each node precedes it.
 func (s *Skimmer) nodes(encoding Encoding, marked bool) uint64 {
 	bytes, elements, plain := uint64(0), uint64(0), false

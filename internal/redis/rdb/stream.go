@@ -24,7 +24,7 @@ type StreamVisitor interface {
 // StreamHead describes a stream as a whole.
 type StreamHead struct {
 	Length     uint64   // number of entries
-	Last       StreamID // the largest ID that an entry has had
+	Last       StreamID // the largest ID ever assigned to an entry
 	First      StreamID // ID of the first entry; 0-0 if there are no entries
 	MaxDeleted StreamID // the largest ID that XDEL has deleted
 	Added      uint64   // number of entries that were ever added
@@ -84,7 +84,7 @@ func streams(layout int) func(*window, Visitor) {
 			if w.count() > 0 {
 				w.fail(ErrStreamProducers)
 			}
-			w.counts(2) // numbers of added and of refused entries
+			w.counts(2) // counts of added and refused entries
 		}
 	}
 }
@@ -129,7 +129,7 @@ func (w *window) streamGroup(to StreamVisitor, layout int) {
 		name = append(name[:0], w.string()...)
 		seen := w.fixed64()
 		if layout >= 3 {
-			w.fixed64() // time when the consumer last got an entry; Redis 7.0 does not store it
+			w.fixed64() // the consumer's active time, which Redis 7.0 does not store
 		}
 		if w.err != nil {
 			return

@@ -7,7 +7,7 @@ import (
 	"strconv"
 )
 
-// StreamID is the ID of a stream's entry. In text, a hyphen joins the numbers.
+// StreamID is the ID of a stream's entry. Its text form is Millis-Seq.
 type StreamID struct {
 	Millis uint64 // usually the Unix time at which the entry was added
 	Seq    uint64 // orders entries with the same Millis
@@ -50,8 +50,8 @@ func (id StreamID) Append(dst []byte) []byte {
 	return strconv.AppendUint(append(dst, '-'), id.Seq, 10)
 }
 
-// bytes returns the ID as files contain it. The order of these bytes is the
-// order of the IDs.
+// bytes returns the ID as stored in files. The byte strings sort in the same
+// order as the IDs.
 func (id StreamID) bytes() (p [streamIDBytes]byte) {
 	binary.BigEndian.PutUint64(p[:], id.Millis)
 	binary.BigEndian.PutUint64(p[streamIDBytes/2:], id.Seq)
@@ -64,7 +64,7 @@ func readStreamID(p []byte) StreamID {
 }
 
 // RadixNodes returns the number of nodes in the radix tree in which a server
-// keeps n IDs. at returns the i-th of them in ascending order.
+// keeps n IDs. The callback returns the i-th ID in ascending order.
 func RadixNodes(n int, at func(i int) StreamID) uint64 {
 	var tree radixTree
 	for i := range n {
@@ -72,5 +72,5 @@ func RadixNodes(n int, at func(i int) StreamID) uint64 {
 		tree.add(p[:])
 	}
 	tree.end()
-	return max(1, tree.nodes) // an empty tree has its root
+	return max(1, tree.nodes) // an empty tree still has a root
 }

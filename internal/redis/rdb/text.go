@@ -39,8 +39,8 @@ func AppendLength(dst []byte, n uint64) []byte {
 	}
 }
 
-// ReadLength reads a length at the start of p. size is the number of bytes that
-// it takes. It is 0 if p ends early or holds an encoded string instead.
+// ReadLength reads a length at the start of p. size is the number of bytes
+// consumed, or 0 if p ends early or holds an encoded string instead.
 func ReadLength(p []byte) (n uint64, size int) {
 	if len(p) == 0 {
 		return 0, 0
@@ -61,8 +61,8 @@ func ReadLength(p []byte) (n uint64, size int) {
 	return 0, 0
 }
 
-// AppendString appends a string. If it is the text of an integer with up to 32
-// bits, the integer is stored. AppendString does not compress.
+// AppendString appends a string. If it is the text of an integer that fits in
+// 32 bits, it is stored as an integer. AppendString does not compress.
 func AppendString(dst, text []byte) []byte {
 	n, ok := integer(text)
 	switch {

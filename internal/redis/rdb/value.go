@@ -11,21 +11,21 @@ import (
 	"slotbench/internal/redis/listpack"
 )
 
-// Value is a checked value of a payload: a string, or a collection with at least
-// one element and without duplicate members or fields. The zero Value is ready
-// to use. A Value can be used for several reads.
+// Value is a validated value from a payload: a string, or a collection with at
+// least one element and without duplicate members or fields. The zero Value is
+// ready to use. A Value can be used for several reads.
 type Value struct {
 	Kind Kind
 	// Packed is true if the collection was a packed string. Redis then leaves it
-	// packed, however long its texts are.
+	// packed, however long its elements are.
 	Packed bool
 	// Large, if not nil, is called for each stream, and for a collection when
-	// its texts exceed HeldBytes. It must return a Visitor, which receives all
-	// elements from the first one on. The Value itself remains empty. So a
-	// large collection is not in memory twice.
+	// its strings exceed HeldBytes in total. It must return a Visitor, which
+	// receives all elements from the first one on. The Value itself remains empty,
+	// so that a large collection is not held in memory twice.
 	Large func(kind Kind) Visitor
 
-	texts   []byte   // of all elements, one after the other
+	texts   []byte   // all elements, concatenated
 	ends    []uint32 // end of each text in texts
 	scores  []float64
 	longest int     // length of the longest text
@@ -34,8 +34,8 @@ type Value struct {
 	window  window
 }
 
-// HeldBytes limits the texts of a Value with Large: it is the largest total
-// length that the Value itself holds.
+// HeldBytes is the maximum total length of the elements that a Value holds
+// itself when Large is set.
 const HeldBytes = 1 << 20
 
 // maxTextBytes is the largest total length of the texts in a Value.
@@ -93,7 +93,7 @@ func (v *Value) finish() error {
 // collector is a Value into which elements are read. It implements Visitor.
 type collector Value
 
-// Text adds a text.
+// Text adds a string.
 func (v *collector) Text(text []byte) {
 	if len(v.texts)+len(text) > HeldBytes && v.Large != nil && v.Kind != String && v.onward == nil {
 		v.handOver()
@@ -112,7 +112,7 @@ func (v *collector) Text(text []byte) {
 }
 
 // handOver passes the elements read so far to the Visitor that will receive the
-// others.
+// rest.
 func (v *collector) handOver() {
 	v.onward = v.Large(v.Kind)
 	(*Value)(v).Visit(v.onward)
@@ -190,8 +190,8 @@ func (v *Value) hasDuplicates(step int) bool {
 	return false
 }
 
-// sort sorts a sorted set if it is not in order. Servers write large ones in
-// reverse order.
+// sort sorts a sorted set if it is not in order. Servers write large sorted
+// sets in reverse order.
 func (v *Value) sort() {
 	compare := func(i, j int) int {
 		if order := cmp.Compare(v.scores[i], v.scores[j]); order != 0 {
@@ -234,6 +234,6 @@ func (v *Value) Listpack(appendScore func(dst []byte, score float64) []byte) []b
 	return lp
 }
 
-// elementBytes is the approximate number of bytes that a listpack needs in
-// addition to each text.
+// elementBytes is the approximate number of bytes of listpack overhead per
+// element.
 const elementBytes = 4

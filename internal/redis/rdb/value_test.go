@@ -82,7 +82,7 @@ func TestDumpsOfRealServers(t *testing.T) {
 	var v Value // used for all samples, to check that no data of one appears in the next
 	all := samples(t)
 	if len(all) < 50 {
-		t.Fatalf("%d samples", len(all))
+		t.Fatalf("found only %d samples, want at least 50", len(all))
 	}
 	for _, s := range all {
 		err := v.ReadDump(s.payload)
@@ -105,12 +105,13 @@ func TestDumpsOfRealServers(t *testing.T) {
 		damaged := bytes.Clone(s.payload)
 		damaged[len(damaged)/2] ^= 4
 		if err := v.ReadDump(damaged); err != ErrChecksum {
-			t.Errorf("%s, damaged: %v", s.name, err)
+			t.Errorf("%s, damaged: got %v, want ErrChecksum", s.name, err)
 		}
 	}
 }
 
-// rewrite returns a new payload for a Value, either large or packed.
+// rewrite returns a new payload for a Value, in either the unpacked or the
+// packed encoding.
 func rewrite(v *Value, packed bool) []byte {
 	switch v.Kind {
 	case String:
@@ -156,10 +157,10 @@ func rewrite(v *Value, packed bool) []byte {
 		}
 		return d.End()
 	}
-	panic("no kind")
+	panic("unsupported kind")
 }
 
-func TestRewrittenDumpsHoldTheSame(t *testing.T) {
+func TestRewrittenDumpsHoldSameValue(t *testing.T) {
 	for _, s := range samples(t) {
 		var v, again Value
 		if v.ReadDump(s.payload) != nil {
@@ -176,7 +177,7 @@ func TestRewrittenDumpsHoldTheSame(t *testing.T) {
 
 func TestPackedFormsAreCanonical(t *testing.T) {
 	// A listpack that another server might write: 5 as a 16-bit integer, and a
-	// text that is a number.
+	// number stored as a string.
 	lp := []byte{0, 0, 0, 0, 2, 0, 0xF1, 5, 0, 3, 0x81, '7', 2, 0xFF}
 	lp[0] = byte(len(lp))
 	var v Value
@@ -203,7 +204,7 @@ func TestSortedSetsComeInOrder(t *testing.T) {
 		t.Errorf("%v, %v", holds(&v), err)
 	}
 	if v.LongestBytes() != 1 || v.TextBytes() != 5 || v.Len() != 5 {
-		t.Errorf("longest %d, together %d, members %d", v.LongestBytes(), v.TextBytes(), v.Len())
+		t.Errorf("LongestBytes = %d, TextBytes = %d, Len = %d; want 1, 5, 5", v.LongestBytes(), v.TextBytes(), v.Len())
 	}
 }
 
@@ -227,8 +228,8 @@ func TestReadDumpRefusesCollections(t *testing.T) {
 		"an empty list":                   join(TypeList, "\x00"),
 		"no nodes":                        join(TypeListNodes, "\x00"),
 		"an empty node":                   join(TypeListNodes, "\x01\x02", packed(lp())),
-		"a node of another kind":          join(TypeListNodes, "\x01\x03", packed(lp("a"))),
-		"fewer nodes than said":           join(TypeListNodes, "\x02\x02", packed(lp("a"))),
+		"a node of an unknown kind":       join(TypeListNodes, "\x01\x03", packed(lp("a"))),
+		"fewer nodes than declared":       join(TypeListNodes, "\x02\x02", packed(lp("a"))),
 		"no members":                      join(TypeSet, "\x00"),
 		"a member twice":                  join(TypeSet, "\x03\x01a\x01b\x01a"),
 		"a member twice, once as integer": join(TypeSet, "\x02\x011\xc0\x01"),
@@ -238,7 +239,7 @@ func TestReadDumpRefusesCollections(t *testing.T) {
 		"an intset with a member twice":   join(TypeSetIntset, intset(2, 2, "\x02\x00\x02\x00")),
 		"an intset of width 3":            join(TypeSetIntset, intset(3, 1, "\x02\x00\x00")),
 		"an intset that is too short":     join(TypeSetIntset, intset(4, 2, "\x02\x00\x00\x00")),
-		"an intset without its head":      join(TypeSetIntset, packed("\x02\x00\x00\x00")),
+		"an intset without its header":    join(TypeSetIntset, packed("\x02\x00\x00\x00")),
 		"an intset of 2^32 members":       join(TypeSetIntset, packed("\x08\x00\x00\x00\xff\xff\xff\xff")),
 		"a packed member twice":           join(TypeSetListpack, packed(lp("a", "b", "a"))),
 		"no fields":                       join(TypeHash, "\x00"),
@@ -246,13 +247,13 @@ func TestReadDumpRefusesCollections(t *testing.T) {
 		"a field without its value":       join(TypeHash, "\x01\x01a"),
 		"a packed field without a value":  join(TypeHashListpack, packed(lp("a", "b", "c"))),
 		"a packed field twice":            join(TypeHashListpack, packed(lp("a", "b", "a", "b"))),
-		"a score that is no number":       join(TypeSortedSet, "\x01\x01a", nan),
-		"a text score that is no number":  join(TypeSortedSetText, "\x01\x01a\xfd"),
+		"a NaN score":                     join(TypeSortedSet, "\x01\x01a", nan),
+		"a NaN score in text form":        join(TypeSortedSetText, "\x01\x01a\xfd"),
 		"a text score that is a word":     join(TypeSortedSetText, "\x01\x01a\x03one"),
 		"a packed score that is a word":   join(TypeSortedSetListpack, packed(lp("a", "one"))),
 		"a packed score that is nan":      join(TypeSortedSetListpack, packed(lp("a", "nan"))),
 		"a member without a score":        join(TypeSortedSetListpack, packed(lp("a", "1", "b"))),
-		"a sorted member twice":           join(TypeSortedSet, "\x02\x01a", one, "\x01a", nan[:7]+"\x00"),
+		"a sorted set member twice":       join(TypeSortedSet, "\x02\x01a", one, "\x01a", nan[:7]+"\x00"),
 		"a damaged listpack":              join(TypeHashListpack, packed(strings.Replace(lp("a", "b"), "a\x02", "a\x03", 1))),
 		"type 8":                          join(8, "\x00"),
 		"type 200":                        join(200, "\x00"),
@@ -261,7 +262,7 @@ func TestReadDumpRefusesCollections(t *testing.T) {
 	for name, body := range cases {
 		var v Value
 		if err := v.ReadDump(seal(body, Version)); err != ErrFormat {
-			t.Errorf("%s: %v, holds %q", name, err, holds(&v))
+			t.Errorf("%s: got error %v and contents %q, want ErrFormat", name, err, holds(&v))
 		}
 	}
 	for name, c := range map[string]struct {
@@ -269,15 +270,15 @@ func TestReadDumpRefusesCollections(t *testing.T) {
 		version uint16
 		want    error
 	}{
-		"a stream":                              {join(typeStream, "\x00"), 9, ErrStream},
-		"a stream of Redis 8.8":                 {join(typeStream5, "\x00"), NewestRedis, ErrStream},
-		"an array":                              {join(typeArray, "\x00"), NewestRedis, ErrArray},
-		"a module's value":                      {join(typeModule2, "\x00"), 9, ErrModule},
-		"a field that expires, before 7.4":      {join(typeHashExpiring0, "\x01\x05\x01a\x01b"), 12, ErrFieldExpiry},
-		"fields that never do, before 7.4":      {join(typeHashExpiring0, "\x01\x00\x01a\x01b"), 12, nil},
-		"packed, before 7.4":                    {join(typeHashListpackExpiring0, packed(lp("a", "b", "0"))), 12, nil},
-		"packed, without the time":              {join(typeHashListpackExpiring0, packed(lp("a", "b"))), 12, ErrFormat},
-		"fields that never do, with their head": {join(typeHashExpiring, "12345678\x01\x00\x01a\x01b"), 12, nil},
+		"a stream":                               {join(typeStream, "\x00"), 9, ErrStream},
+		"a stream of Redis 8.8":                  {join(typeStream5, "\x00"), NewestRedis, ErrStream},
+		"an array":                               {join(typeArray, "\x00"), NewestRedis, ErrArray},
+		"a module's value":                       {join(typeModule2, "\x00"), 9, ErrModule},
+		"7.4 prerelease, field with expiry":      {join(typeHashExpiring0, "\x01\x05\x01a\x01b"), 12, ErrFieldExpiry},
+		"7.4 prerelease, field without expiry":   {join(typeHashExpiring0, "\x01\x00\x01a\x01b"), 12, nil},
+		"7.4 prerelease, packed":                 {join(typeHashListpackExpiring0, packed(lp("a", "b", "0"))), 12, nil},
+		"7.4 prerelease, packed, expiry missing": {join(typeHashListpackExpiring0, packed(lp("a", "b"))), 12, ErrFormat},
+		"7.4 release, field without expiry":      {join(typeHashExpiring, "12345678\x01\x00\x01a\x01b"), 12, nil},
 	} {
 		var v Value
 		if err := v.ReadDump(seal(c.body, c.version)); err != c.want {
@@ -292,7 +293,7 @@ type textList []string
 func (l *textList) Text(text []byte) { *l = append(*l, string(text)) }
 func (l *textList) Score(float64)    {}
 
-// TestWalkValkeySet reads a type of Valkey whose number has another meaning in
+// TestWalkValkeySet reads a Valkey type whose number means something else in
 // Redis.
 func TestWalkValkeySet(t *testing.T) {
 	var members textList
@@ -300,13 +301,13 @@ func TestWalkValkeySet(t *testing.T) {
 	value := "\x02\x01a" + never + "\x01b" + never
 	kind, size, err := Walk(&members, valkeySetExpiring, 82, []byte(value))
 	if err != nil || kind != Set || size != len(value) || !slices.Equal(members, textList{"a", "b"}) {
-		t.Errorf("%s of %d bytes, %q, %v", kind, size, members, err)
+		t.Errorf("got a %s of %d bytes with members %q, error %v; want a set of a and b", kind, size, members, err)
 	}
 	if _, _, err := Walk(&members, valkeySetExpiring, 82, []byte("\x01\x01a12345678")); err != ErrFieldExpiry {
-		t.Errorf("a member that expires: %v", err)
+		t.Errorf("a member that expires: got %v, want ErrFieldExpiry", err)
 	}
 	if _, _, err := Walk(&members, valkeyPathHash, 82, []byte("\x00")); err != ErrPathHash {
-		t.Errorf("a path hash: %v", err)
+		t.Errorf("a path hash: got %v, want ErrPathHash", err)
 	}
 }
 
@@ -322,11 +323,11 @@ func FuzzReadDump(f *testing.F) {
 		var v, again Value
 		err := v.ReadDump(seal(body, uint16(version)))
 		if len(v.texts) > (len(body)+1)*maxLZFGrowth*maxIntegerBytes || len(v.ends) > (len(body)+1)*maxLZFGrowth {
-			t.Fatalf("%d bytes became %d texts of %d", len(body), len(v.ends), len(v.texts))
+			t.Fatalf("%d bytes expanded to %d strings totalling %d bytes, more than the format allows", len(body), len(v.ends), len(v.texts))
 		}
 		if err != nil {
 			if err != ErrChecksum && !strings.HasPrefix(err.Error(), ErrFormat.Error()) {
-				t.Fatalf("a sealed payload gives %v", err)
+				t.Fatalf("got error %v, want ErrChecksum or ErrFormat", err)
 			}
 			return
 		}

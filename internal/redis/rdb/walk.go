@@ -12,7 +12,7 @@ type Visitor interface {
 	// set, or alternately the fields and values of a hash. The text is valid
 	// until Text returns.
 	Text(text []byte)
-	// Score receives the score of the member before it.
+	// Score receives the score of the preceding member.
 	Score(score float64)
 }
 
@@ -21,8 +21,7 @@ type Visitor interface {
 // an Expirer.
 type Expirer interface {
 	Visitor
-	// Expires receives the time when the element before it expires, in Unix
-	// time.
+	// Expires receives the expiry of the preceding element, in Unix milliseconds.
 	Expires(atMillis int64)
 }
 
@@ -60,8 +59,8 @@ func WalkDump(v Visitor, payload []byte) error {
 	return err
 }
 
-// walkBytes reads the value at the start of p, and passes its elements to v. Its
-// errors are those of RESTORE, which do not describe the damage.
+// walkBytes reads the value at the start of p, and passes its elements to v. It
+// returns the same errors as RESTORE, which give no details of the damage.
 func (w *window) walkBytes(v Visitor, l layout, p []byte) error {
 	if l.walk == nil {
 		return ErrFormat
@@ -77,7 +76,7 @@ func (w *window) walkBytes(v Visitor, l layout, p []byte) error {
 
 const (
 	doubleBytes = 8
-	millisBytes = 8 // size of a time
+	millisBytes = 8 // size of a timestamp
 )
 
 // double reads a score in binary form.
@@ -121,8 +120,8 @@ func (w *window) score(v Visitor, f float64) {
 	}
 }
 
-// texts returns a function that reads elements. each is the number of strings
-// that form an element.
+// texts returns a function that reads elements. The each parameter is the
+// number of strings per element.
 func texts(each int) func(*window, Visitor) {
 	return func(w *window, v Visitor) {
 		for n := w.elements(each) * each; n > 0 && w.err == nil; n-- {
@@ -147,8 +146,8 @@ func scored(score func(*window) float64) func(*window, Visitor) {
 // hash contains the expiry, name and value of each field. An expiry of 0 means
 // never.
 //
-// If headBytes is not 0, the hash begins with the earliest expiry. The expiry
-// of each field is then relative to this one: 1 means the same time.
+// If headBytes is not 0, the hash begins with the earliest expiry. Each field's
+// expiry is then stored as an offset from it, plus 1.
 func expiring(headBytes int) func(*window, Visitor) {
 	return func(w *window, v Visitor) {
 		zero := int64(0)
@@ -167,7 +166,8 @@ func expiring(headBytes int) func(*window, Visitor) {
 }
 
 // valkeyExpiring returns a function that reads elements, each followed by its
-// expiry; -1 means never. each is the number of strings that form an element.
+// expiry; -1 means never. The each parameter is the number of strings per
+// element.
 func valkeyExpiring(each int) func(*window, Visitor) {
 	return func(w *window, v Visitor) {
 		for n := w.elements(each + millisBytes); n > 0 && w.err == nil; n-- {

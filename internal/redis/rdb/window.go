@@ -12,16 +12,16 @@ import (
 // windowBytes is the size of the buffer for a stream.
 const windowBytes = 1 << 20
 
-// maxEmptyReads is the largest number of reads in a row that return neither data
+// maxEmptyReads limits how many consecutive reads may return neither data
 // nor an error.
 const maxEmptyReads = 100
 
 // errEnds is returned if a file ends too early.
 var errEnds = errors.New("the file ends early")
 
-// window reads a file or a single value from start to end. The data are in
-// memory, or are a stream of which the window holds a part. After an error, all
-// reads return zeros.
+// window reads a file or a single value from start to end. The input is either
+// entirely in memory, or a stream that the window buffers piece by piece. After
+// an error, all reads return zeros.
 type window struct {
 	buf  []byte
 	at   int   // position in buf
@@ -112,7 +112,7 @@ func (w *window) slide() {
 	w.at = 0
 }
 
-// checksum returns the checksum of all bytes before offset.
+// checksum returns the checksum of all bytes before the current position.
 func (w *window) checksum() uint64 { return CRC64(w.sum, w.buf[:w.at]) }
 
 // bytes returns the next n bytes, or nil if the file has fewer. For a stream, n
@@ -161,7 +161,7 @@ func (w *window) skip(n uint64) {
 	}
 }
 
-// head skips n bytes, and returns the first of them, as many as fit into dst.
+// head skips n bytes, and returns as many of the leading bytes as fit into dst.
 func (w *window) head(dst []byte, n uint64) []byte {
 	first := min(n, uint64(len(dst)))
 	p := dst[:copy(dst, w.bytes(int(first)))]
@@ -188,7 +188,7 @@ func (w *window) length() (n uint64, encoding byte) {
 	case head >= encoded && head <= encodedLZF:
 		return 0, head
 	default:
-		w.fail(errors.New("no length"))
+		w.fail(errors.New("invalid length encoding"))
 	}
 	return 0, 0
 }
@@ -278,15 +278,15 @@ func (w *window) blob(dst *[blobHeadBytes]byte) (head []byte, length uint64) {
 		compressed, length := w.lzf()
 		// The compressed header always fits into this buffer.
 		var packed [2*blobHeadBytes + 4]byte
-		head, _ = appendLZF(dst[:0], w.head(packed[:], compressed), blobHeadBytes) // the error means that the value has another length than its head
+		head, _ = appendLZF(dst[:0], w.head(packed[:], compressed), blobHeadBytes) // an error is expected, because only the head is decompressed
 		return head, length
 	}
 	w.integer(encoding)
-	w.fail(errors.New("an integer where packed memory should be"))
+	w.fail(errors.New("an integer where a packed value should be"))
 	return nil, 0
 }
 
-// key appends a string to dst.
+// errLongString is the error for a string longer than MaxString.
 var errLongString = fmt.Errorf("a string longer than %d bytes", MaxString)
 
 // string reads a string. It is valid until the next read.
@@ -308,7 +308,7 @@ func (w *window) string() []byte {
 	return w.decoded
 }
 
-// decompress reads a string in LZF into w.decoded.
+// decompress reads an LZF-compressed string into w.decoded.
 func (w *window) decompress() {
 	compressed, length := w.lzf()
 	if length > MaxString {
@@ -324,8 +324,8 @@ func (w *window) decompress() {
 	}
 }
 
-// many is like bytes, but n may exceed windowBytes. It does not allocate more
-// memory than the file has data.
+// many is like bytes, but n may exceed windowBytes. It allocates memory only
+// for data that the file actually contains.
 func (w *window) many(n uint64) []byte {
 	switch {
 	case n > MaxString:
@@ -343,8 +343,8 @@ func (w *window) many(n uint64) []byte {
 	return w.long
 }
 
-// fixed64 reads a little-endian number of eight bytes: a time, a checksum, or
-// the bits of a score.
+// fixed64 reads a little-endian number of eight bytes: a timestamp, a checksum,
+// or the bits of a score.
 func (w *window) fixed64() int64 {
 	if p := w.bytes(8); p != nil {
 		return int64(binary.LittleEndian.Uint64(p))

@@ -7,7 +7,8 @@ import (
 	"strconv"
 )
 
-// Format holds the options of a file, with the names of redis.conf.
+// Format holds the options of a file. The comments give their names in
+// redis.conf.
 type Format struct {
 	Compression bool // rdbcompression: compress long strings
 	Checksum    bool // rdbchecksum: write a checksum instead of eight zero bytes
@@ -17,9 +18,8 @@ type Format struct {
 //
 //	Begin, Aux …, Database, Chunk …, End
 //
-// Each method writes its data. Up to outBytes may stay in memory until a later
-// call. After an error, nothing more is written, and all methods return the
-// error.
+// Output is buffered: up to outBytes may stay in memory until a later call.
+// After an error, nothing more is written, and all methods return the error.
 type Writer struct {
 	out        io.Writer
 	format     Format
@@ -47,7 +47,7 @@ func (w *Writer) Begin() error {
 	return w.flushFull()
 }
 
-// Aux writes a field with information about the file.
+// Aux writes an auxiliary field, which holds metadata about the file.
 func (w *Writer) Aux(name, value string) error {
 	w.buf = append(w.buf, opAux)
 	w.buf = AppendString(w.buf, []byte(name))
@@ -55,13 +55,13 @@ func (w *Writer) Aux(name, value string) error {
 	return w.flushFull()
 }
 
-// AuxInt writes a field with information about the file. Its value is a number.
+// AuxInt is like Aux but takes an integer value.
 func (w *Writer) AuxInt(name string, value int64) error {
 	return w.Aux(name, strconv.FormatInt(value, 10))
 }
 
-// Database begins the keys of a database. The numbers of keys and of keys that
-// expire help the reader to allocate memory, and need not be exact.
+// Database begins the keys of a database. The two key counts are allocation
+// hints for the reader and need not be exact.
 func (w *Writer) Database(db int, keys, expiring uint64) error {
 	w.buf = AppendLength(append(w.buf, opSelectDB), uint64(db))
 	w.buf = AppendLength(append(w.buf, opResizeDB), keys)

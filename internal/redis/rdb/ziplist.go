@@ -8,13 +8,13 @@ import (
 // Until Redis 7.0, small collections were stored as ziplists:
 //
 //	total bytes (4, little-endian) | position of the last entry (4) | entries (2) | entry … | 0xFF
-//	entry: bytes of the entry before it (1; or 254 and 4) | encoding | data
+//	entry: length of the previous entry (1 byte, or 254 and 4 bytes) | encoding | data
 //
 // The encoding is one of these:
 //
 //	00xxxxxx                  a string of up to 63 bytes
-//	01xxxxxx yyyyyyyy         of up to 16383
-//	10------ + 4 bytes        of any length, big-endian
+//	01xxxxxx yyyyyyyy         a string of up to 16383 bytes
+//	10------ + 4 bytes        a string of any length; the length is big-endian
 //	11000000, 11010000, 11100000, 11110000, 11111110
 //	                          an integer of 2, 4, 8, 3 or 1 bytes, little-endian
 //	1111xxxx                  an integer from 0 to 12: xxxx - 1
@@ -55,7 +55,7 @@ func ziplist(w *window, p []byte, v Visitor) (entries int) {
 	return entries
 }
 
-// zipLength reads the length of a ziplist's previous entry, or of a text in a
+// zipLength reads the length of a ziplist's previous entry, or of a string in a
 // zipmap.
 func (w *window) zipLength() int {
 	switch head := w.byte(); head {

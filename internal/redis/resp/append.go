@@ -157,7 +157,7 @@ func AppendNullArray(dst []byte, proto int) []byte {
 	return append(dst, "*-1\r\n"...)
 }
 
-// AppendVerbatim appends a verbatim string, which holds text for people. In
+// AppendVerbatim appends a verbatim string, which holds human-readable text. In
 // RESP2, that is a bulk string.
 func AppendVerbatim[S ~string | ~[]byte](dst []byte, proto int, s S) []byte {
 	if proto < 3 {

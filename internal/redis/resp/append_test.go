@@ -46,7 +46,7 @@ func TestAppendDouble(t *testing.T) {
 		{math.Inf(1), "inf"}, {math.Inf(-1), "-inf"}, {math.NaN(), "nan"},
 	} {
 		if got := string(AppendDouble(nil, 3, v.f)); got != ","+v.want+"\r\n" {
-			t.Errorf("%v in RESP3: %q", v.f, got)
+			t.Errorf("%v in RESP3: %q, want %q", v.f, got, ","+v.want+"\r\n")
 		}
 		if got, want := string(AppendDouble(nil, 2, v.f)), "$"+strconv.Itoa(len(v.want))+"\r\n"+v.want+"\r\n"; got != want {
 			t.Errorf("%v in RESP2: %q, want %q", v.f, got, want)
@@ -77,7 +77,7 @@ func TestNothingIsAllocated(t *testing.T) {
 	} {
 		run()
 		if n := testing.AllocsPerRun(100, run); n != 0 {
-			t.Errorf("%s: %v allocations", name, n)
+			t.Errorf("%s: %v allocations, want 0", name, n)
 		}
 	}
 }
@@ -113,7 +113,7 @@ func BenchmarkAppendCommand(b *testing.B) {
 	for b.Loop() {
 		out = AppendCommand(out[:0], verb, key, value)
 		if len(out) != 144 {
-			b.Fatalf("%d bytes", len(out))
+			b.Fatalf("wrote %d bytes, want 144", len(out))
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 // replyLimit is the time limit for a reply.
 const replyLimit = time.Minute
 
-// Client sends commands one after the other, for programs that look for errors
+// Client sends commands one after the other, for programs that check for errors
 // only at the end. It keeps the first error, and returns empty replies after it.
 type Client struct {
 	Conn

@@ -14,8 +14,8 @@ import (
 )
 
 // Cluster sends commands to the nodes that own their keys. It follows redirects.
-// It repeats a command that no node has carried out, but never one that a node
-// may have carried out. Only one goroutine may use it.
+// It retries a command only if it is certain that no node has executed it. Only
+// one goroutine may use it.
 type Cluster struct {
 	nodes  []string
 	conns  map[string]*Client
@@ -28,30 +28,29 @@ func NewCluster(nodes []string) *Cluster {
 	return &Cluster{nodes: nodes, conns: map[string]*Client{}, owners: map[slot.Slot]string{}}
 }
 
-// ErrUnanswered means that it is unknown whether a command was carried out.
+// ErrUnanswered means that it is unknown whether a command was executed.
 var ErrUnanswered = errors.New("the connection ended before the answer")
 
-// refusals lists the first words of errors that mean that the command had no
-// effect.
+// refusals lists the error codes that guarantee that a command had no effect.
 var refusals = []string{"CLUSTERDOWN", "TRYAGAIN", "LOADING", "MASTERDOWN", "READONLY", "UNBLOCKED"}
 
 // Refuses reports whether an error with this first word means that the command
 // had no effect, so that it can be sent again, to any node.
 func Refuses(word string) bool { return slices.Contains(refusals, word) }
 
-// longestPause is the longest time between two attempts.
+// longestPause is the maximum delay between two attempts.
 const longestPause = 4 * time.Millisecond
 
-// Ask sends a command with a key until a node has carried it out, and returns
-// the reply. If ctx ends first, no node has carried it out. The error may be
-// ErrUnanswered.
+// Ask sends a command to the owner of key, retrying until a node executes it,
+// and returns the reply. If Ask returns ctx's error, no node has executed the
+// command. If the connection breaks, Ask returns ErrUnanswered.
 func (c *Cluster) Ask(ctx context.Context, key string, args ...string) (Value, error) {
 	replies, err := c.AskTogether(ctx, key, args)
 	return replies[0], err
 }
 
-// AskTogether does the same with several commands, such as a WAIT after the
-// first. The same node carries them out one after the other.
+// AskTogether is like Ask but sends several commands, such as a write followed
+// by WAIT. A single node executes them in order.
 func (c *Cluster) AskTogether(ctx context.Context, key string, commands ...[]string) ([]Value, error) {
 	none := make([]Value, len(commands))
 	at, asking := slot.Of([]byte(key)), ""
@@ -101,7 +100,7 @@ func (c *Cluster) AskTogether(ctx context.Context, key string, commands ...[]str
 	return none, ctx.Err()
 }
 
-// pause removes the known owner of a slot, and waits for a short time.
+// pause forgets the owner of a slot and sleeps briefly.
 func (c *Cluster) pause(at slot.Slot) {
 	delete(c.owners, at)
 	time.Sleep(rand.N(longestPause))
@@ -118,8 +117,8 @@ func (c *Cluster) Close() {
 // 127.0.0.1:6381" or "ASK 3999 127.0.0.1:6381". It returns the first word and
 // the address. word is "" for any other error.
 //
-// from is the address of the node that sent the error. The error may contain
-// only a port, which means that the node to ask has the same host as from.
+// The from parameter is the address of the node that sent the error. If the
+// error contains only a port, the host is taken from that address.
 func Redirect(text []byte, from string) (word, addr string) {
 	words := strings.Fields(string(text))
 	if len(words) < 3 || words[0] != "MOVED" && words[0] != "ASK" {

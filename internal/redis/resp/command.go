@@ -5,13 +5,13 @@ import "bytes"
 // CommandReader splits a client's bytes into commands, which are arrays of bulk
 // strings or inline commands. Each connection needs its own reader; the zero
 // value is ready. The reader remembers how far it has read an incomplete
-// command. So it reads a command of a million arguments only once, even if it
-// arrives in many pieces.
+// command. It therefore scans a command with a million arguments only once,
+// even if the command arrives in many pieces.
 type CommandReader struct {
 	// Unauthenticated lowers the limits to what a client needs to send AUTH.
 	Unauthenticated bool
-	// MaxBulk is the largest size of an argument in bytes. 0 means the constant
-	// MaxBulk.
+	// MaxBulk is the largest size of an argument in bytes. 0 means the
+	// package-level default, also named MaxBulk.
 	MaxBulk int
 
 	args int   // number of arguments of the incomplete command; 0 until it is known
@@ -54,7 +54,7 @@ func (c *CommandReader) Next(buf []byte, args [][]byte) (_ [][]byte, size int, e
 	return c.resume(buf, args)
 }
 
-// Fresh reports whether the next command will be read from its start.
+// Fresh reports whether the reader has no partly read command.
 func (c *CommandReader) Fresh() bool { return c.args == 0 && c.need == 0 }
 
 // Need returns the number of bytes that buf must hold before Next can read more
@@ -72,9 +72,9 @@ func (c *CommandReader) maxBulk() int {
 	return MaxBulk
 }
 
-// readWhole reads a complete and well-formed command quickly. For any other
-// command, it returns the size 0. The caller must then use resume, which reads
-// or rejects the command.
+// readWhole is the fast path for a complete, well-formed command. For any other
+// command, it returns size 0. The caller must then use resume, which reads or
+// rejects the command.
 func readWhole(buf []byte, at, n int, args [][]byte, maxBulk int) (_ [][]byte, size int) {
 	for range n {
 		if at+4 > len(buf) || buf[at] != '$' {
@@ -138,8 +138,8 @@ func (c *CommandReader) resume(buf []byte, args [][]byte) (_ [][]byte, size int,
 	return args, size, nil
 }
 
-// reset prepares the reader for the next command and frees the memory of an
-// unusually long one.
+// reset prepares the reader for the next command. After an unusually long
+// command, it also frees c.ends.
 func (c *CommandReader) reset() {
 	c.args, c.at, c.need = 0, 0, 0
 	if cap(c.ends) > 2048 {
@@ -169,8 +169,8 @@ func lengthLine(buf []byte, at int, line, length string) (n int64, next int, err
 	return n, at + end + 2, nil
 }
 
-// inline reads a line of words, quoted as in redis-cli. It unescapes words
-// within buf.
+// inline reads a line of words, quoted as in redis-cli. It unescapes the words
+// in place, modifying buf.
 func (c *CommandReader) inline(buf []byte, args [][]byte) (_ [][]byte, size int, err error) {
 	end := bytes.IndexByte(buf, '\n')
 	if end < 0 || end > MaxInline {

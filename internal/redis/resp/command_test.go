@@ -107,19 +107,19 @@ func TestCommandLimits(t *testing.T) {
 		stream string
 		want   string // "" if there is no error
 	}{
-		{"most arguments", CommandReader{}, args(MaxArgs), ""},
-		{"one more", CommandReader{}, args(MaxArgs + 1), "invalid multibulk length"},
+		{"maximum argument count", CommandReader{}, args(MaxArgs), ""},
+		{"one argument too many", CommandReader{}, args(MaxArgs + 1), "invalid multibulk length"},
 		{"largest bulk", CommandReader{}, bulk(MaxBulk), ""},
-		{"own limit", CommandReader{MaxBulk: 100}, bulk(100), ""},
-		{"above the own limit", CommandReader{MaxBulk: 100}, bulk(101), "invalid bulk length"},
-		{"whole, above the own limit", CommandReader{MaxBulk: 2}, "*1\r\n$3\r\nabc\r\n", "invalid bulk length"},
-		{"own limit above the default", CommandReader{MaxBulk: MaxBulk + 1}, bulk(MaxBulk + 1), ""},
-		{"most before AUTH", CommandReader{Unauthenticated: true}, args(maxUnauthArgs), ""},
-		{"one more before AUTH", CommandReader{Unauthenticated: true}, args(maxUnauthArgs + 1), "unauthenticated multibulk length"},
-		{"too many before AUTH", CommandReader{Unauthenticated: true}, args(MaxArgs + 1), "invalid multibulk length"},
-		{"largest before AUTH", CommandReader{Unauthenticated: true}, bulk(maxUnauthBulk), ""},
-		{"larger before AUTH", CommandReader{Unauthenticated: true}, bulk(maxUnauthBulk + 1), "unauthenticated bulk length"},
-		{"too large before AUTH", CommandReader{Unauthenticated: true}, bulk(MaxBulk + 1), "invalid bulk length"},
+		{"at a custom limit", CommandReader{MaxBulk: 100}, bulk(100), ""},
+		{"above a custom limit", CommandReader{MaxBulk: 100}, bulk(101), "invalid bulk length"},
+		{"complete command above a custom limit", CommandReader{MaxBulk: 2}, "*1\r\n$3\r\nabc\r\n", "invalid bulk length"},
+		{"custom limit above the default", CommandReader{MaxBulk: MaxBulk + 1}, bulk(MaxBulk + 1), ""},
+		{"maximum argument count before AUTH", CommandReader{Unauthenticated: true}, args(maxUnauthArgs), ""},
+		{"one argument too many before AUTH", CommandReader{Unauthenticated: true}, args(maxUnauthArgs + 1), "unauthenticated multibulk length"},
+		{"more than MaxArgs before AUTH", CommandReader{Unauthenticated: true}, args(MaxArgs + 1), "invalid multibulk length"},
+		{"largest bulk before AUTH", CommandReader{Unauthenticated: true}, bulk(maxUnauthBulk), ""},
+		{"bulk one byte too long before AUTH", CommandReader{Unauthenticated: true}, bulk(maxUnauthBulk + 1), "unauthenticated bulk length"},
+		{"bulk above MaxBulk before AUTH", CommandReader{Unauthenticated: true}, bulk(MaxBulk + 1), "invalid bulk length"},
 	} {
 		reader := v.reader
 		_, err := commandsOf(&reader, []byte(v.stream), 1<<20)
@@ -133,20 +133,20 @@ func TestCommandNeedIsExactForLargeArguments(t *testing.T) {
 	var c CommandReader
 	head := []byte("*2\r\n$3\r\nSET\r\n$1000000\r\n")
 	if _, size, err := c.Next(head, nil); size != 0 || err != nil {
-		t.Fatalf("size %d, error %v from half a command", size, err)
+		t.Fatalf("incomplete command: size %d, error %v; want 0, nil", size, err)
 	}
 	whole := append(bytes.Clone(head), make([]byte, 1000002)...)
 	if c.Need() != len(whole) {
 		t.Errorf("Need() = %d, want %d", c.Need(), len(whole))
 	}
 	if _, size, err := c.Next(whole[:len(whole)-1], nil); size != 0 || err != nil {
-		t.Errorf("size %d, error %v one byte early", size, err)
+		t.Errorf("last byte missing: size %d, error %v; want 0, nil", size, err)
 	}
 	if args, size, err := c.Next(whole, nil); size != len(whole) || err != nil || len(args) != 2 {
 		t.Errorf("size %d of %d, %d arguments, error %v", size, len(whole), len(args), err)
 	}
 	if c.Need() != 0 {
-		t.Errorf("Need() = %d after the command", c.Need())
+		t.Errorf("Need() = %d after the command, want 0", c.Need())
 	}
 }
 
@@ -160,7 +160,7 @@ func TestManyArgumentsInPieces(t *testing.T) {
 	var c CommandReader
 	for end := 1000; end < len(stream); end += 1000 {
 		if _, size, err := c.Next(stream[:end], nil); size != 0 || err != nil {
-			t.Fatalf("size %d, error %v at byte %d", size, err, end)
+			t.Fatalf("got size %d, error %v after only %d bytes; want 0, nil", size, err, end)
 		}
 	}
 	args, size, err := c.Next(stream, nil)
@@ -168,7 +168,7 @@ func TestManyArgumentsInPieces(t *testing.T) {
 		t.Errorf("%d arguments, size %d of %d, error %v", len(args), size, len(stream), err)
 	}
 	if cap(c.ends) > 2048 {
-		t.Error("the reader keeps the memory of a very long command")
+		t.Error("the reader kept c.ends after a very long command; want it freed")
 	}
 }
 

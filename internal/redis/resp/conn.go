@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// keptBytes is the size up to which a Conn keeps its buffer. It frees a larger
-// buffer as soon as it has returned the replies in it.
+// keptBytes is the size of the largest buffer that a Conn retains. A larger
+// buffer is freed once its replies have been returned.
 const keptBytes = 8 << 20
 
 // Conn is a client's connection to a server. It returns whole replies. Only one
@@ -19,8 +19,8 @@ type Conn struct {
 	Patience time.Duration
 	// ReadBytes is the size of the buffer for ordinary replies. Zero means 64 KB.
 	ReadBytes int
-	// MaxBytes is the largest size of a reply. Zero means the limits of
-	// ReplyReader.
+	// MaxBytes is the largest size of a reply. Zero means that only ReplyReader's
+	// limits apply.
 	MaxBytes int
 
 	reader ReplyReader

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestConnReturnsWholeReplies sends replies byte by byte and in one piece, among
-// them one that is larger than the buffer.
+// TestConnReturnsWholeReplies sends replies byte by byte and in one piece,
+// including one reply that is larger than the buffer.
 func TestConnReturnsWholeReplies(t *testing.T) {
 	large := bytes.Repeat([]byte("x"), 10_000)
 	stream := AppendBulk([]byte("+OK\r\n:12\r\n"), large)
@@ -30,7 +30,7 @@ func TestConnReturnsWholeReplies(t *testing.T) {
 			}
 		}
 		if _, err := c.Next(); err == nil || c.Buffered() != 0 {
-			t.Errorf("after the end: %v, %d bytes buffered", err, c.Buffered())
+			t.Errorf("after the last reply: error %v, %d bytes buffered; want an error and 0 bytes", err, c.Buffered())
 		}
 	}
 }
@@ -47,10 +47,10 @@ func (c *countedReads) Read(p []byte) (int, error) {
 	return c.from.Read(p)
 }
 
-// TestConnGrowsByFactors reads an array that is much longer than the buffer that
-// a Conn keeps. Each read fills the buffer, so the reads count how often it was
-// copied.
-func TestConnGrowsByFactors(t *testing.T) {
+// TestConnBufferGrowsGeometrically reads an array that is much longer than the
+// buffer that a Conn keeps. Each read fills the buffer, so the number of reads
+// shows how often the buffer was copied.
+func TestConnBufferGrowsGeometrically(t *testing.T) {
 	const elementBytes = 1000
 	const elements = 3 * keptBytes / elementBytes
 	stream := fmt.Appendf(nil, "*%d\r\n", elements)

@@ -2,9 +2,8 @@ package resp
 
 import "iter"
 
-// Elements iterates over the parts of one whole reply in their order on the
-// wire. An aggregate's head comes before its elements. The zero value has no
-// parts.
+// Elements iterates over the parts of one complete reply in wire order. An
+// aggregate's head comes before its elements. The zero value has no parts.
 type Elements struct {
 	raw     []byte
 	at      int
@@ -34,7 +33,8 @@ func (e *Elements) Next() (part Reply, ok bool) {
 	return part, true
 }
 
-// List returns the elements of an array of texts and numbers, such as Reply.Raw.
+// List returns the elements of an array of strings and numbers. The argument is
+// a complete reply, such as Reply.Raw.
 func List(raw []byte) iter.Seq[Reply] {
 	return func(yield func(Reply) bool) {
 		parts := ElementsOf(raw)

@@ -39,6 +39,6 @@ func FuzzElements(f *testing.F) {
 				return
 			}
 		}
-		t.Fatal("more parts than bytes")
+		t.Fatal("Next returned more parts than the input has bytes")
 	})
 }

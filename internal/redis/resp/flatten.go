@@ -11,7 +11,7 @@ import (
 )
 
 // Flatten returns the words of a reply in any of its forms: the Redis protocol,
-// the output of redis-cli on a terminal or into a pipe, or JSON. Words are
+// redis-cli's terminal or piped output, or JSON. Words are
 // strings, numbers, booleans and, for null, "". They keep their order; arrays
 // and maps themselves are left out. If a part is malformed, Flatten returns the
 // words before it together with the error.
@@ -34,8 +34,8 @@ func Flatten(data []byte) ([]string, error) {
 	return words, nil
 }
 
-// LooksRESP reports whether data begins like a reply or command of the Redis
-// protocol that starts with a length.
+// LooksRESP reports whether data begins with a RESP length line, such as
+// "*2\r\n" or "$3\r\n".
 func LooksRESP(data []byte) bool {
 	end := bytes.IndexByte(data, '\n')
 	if end < 3 || data[end-1] != '\r' || bytes.IndexByte([]byte("*$~>%"), data[0]) < 0 {
@@ -96,7 +96,8 @@ func jsonWords(data []byte) (words []string, err error) {
 }
 
 // printedHead matches the beginning of a list or map as redis-cli prints it on a
-// terminal. printedWord matches the text after its numbers and arrows.
+// terminal. printedWord matches one value in such output, without the numbering
+// and arrows.
 var (
 	printedHead = regexp.MustCompile(`^\d+[)#] `)
 	printedWord = regexp.MustCompile(`\((?:integer|double)\) (\S+)|\((true|false|nil)\)|"((?:[^"\\]|\\.)*)"`)

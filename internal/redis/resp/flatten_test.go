@@ -9,15 +9,15 @@ import (
 func TestFlatten(t *testing.T) {
 	const want = "0 key-count 5 cpu-usec 7 1 key-count 0"
 	for name, text := range map[string]string{
-		"protocol":   "*2\r\n*2\r\n:0\r\n*4\r\n$9\r\nkey-count\r\n:5\r\n$8\r\ncpu-usec\r\n:7\r\n*2\r\n:1\r\n%1\r\n+key-count\r\n:0\r\n",
-		"terminal":   "1) 1) (integer) 0\n   2) 1) \"key-count\"\n      2) (integer) 5\n      3) \"cpu-usec\"\n      4) (integer) 7\n2) 1) (integer) 1\n   2) 1) \"key-count\"\n      2) (integer) 0\n",
-		"terminal 3": "   1) 1) (integer) 0\n      2) 1# \"key-count\" => (integer) 5\n         2# \"cpu-usec\" => (integer) 7\n   2) 1) (integer) 1\n      2) 1# \"key-count\" => (integer) 0\n",
-		"pipe":       "0\nkey-count\n5\ncpu-usec\n7\n1\nkey-count\n0\n",
-		"json":       `[[0,{"key-count":5,"cpu-usec":7}],[1,{"key-count":0}]]`,
+		"protocol":        "*2\r\n*2\r\n:0\r\n*4\r\n$9\r\nkey-count\r\n:5\r\n$8\r\ncpu-usec\r\n:7\r\n*2\r\n:1\r\n%1\r\n+key-count\r\n:0\r\n",
+		"terminal":        "1) 1) (integer) 0\n   2) 1) \"key-count\"\n      2) (integer) 5\n      3) \"cpu-usec\"\n      4) (integer) 7\n2) 1) (integer) 1\n   2) 1) \"key-count\"\n      2) (integer) 0\n",
+		"terminal, RESP3": "   1) 1) (integer) 0\n      2) 1# \"key-count\" => (integer) 5\n         2# \"cpu-usec\" => (integer) 7\n   2) 1) (integer) 1\n      2) 1# \"key-count\" => (integer) 0\n",
+		"pipe":            "0\nkey-count\n5\ncpu-usec\n7\n1\nkey-count\n0\n",
+		"json":            `[[0,{"key-count":5,"cpu-usec":7}],[1,{"key-count":0}]]`,
 	} {
 		words, err := Flatten([]byte(text))
 		if got := strings.Join(words, " "); err != nil || got != want {
-			t.Errorf("%s: %q, %v", name, got, err)
+			t.Errorf("%s: got %q, %v; want %q", name, got, err, want)
 		}
 	}
 	for name, text := range map[string]string{
@@ -31,14 +31,14 @@ func TestFlatten(t *testing.T) {
 	}
 	for _, text := range []string{"*1\r\n$5\r\nab", "*1\r\n:5", "*1\r\n\r\n", "*1\r\n?\r\n", "[1 x"} {
 		if words, err := Flatten([]byte(text)); err == nil {
-			t.Errorf("%q: %q", text, words)
+			t.Errorf("Flatten(%q) = %q, want an error", text, words)
 		}
 	}
 	if words, err := Flatten(nil); words != nil || err != nil {
-		t.Errorf("nothing: %q, %v", words, err)
+		t.Errorf("Flatten(nil) = %q, %v; want nil, nil", words, err)
 	}
 	if words, _ := Flatten([]byte("1) \"a\\\"b\\x00\"\n")); len(words) != 1 || words[0] != "a\"b\x00" {
-		t.Errorf("quotes: %q", words)
+		t.Errorf("quoted string with escapes: got %q, want one unescaped word", words)
 	}
 }
 
@@ -53,7 +53,7 @@ func FuzzFlatten(f *testing.F) {
 			size += len(word)
 		}
 		if size > 3*len(data) { // JSON writes 3 bytes for each byte that is not UTF-8
-			t.Fatalf("%d bytes of words in %d", size, len(data))
+			t.Fatalf("got %d bytes of words from only %d bytes of input", size, len(data))
 		}
 	})
 }

@@ -1,8 +1,7 @@
 package resp
 
-// MaxPatternBytes is the longest pattern that callers should accept. The time
-// of a comparison grows with the product of two lengths: the pattern's and the
-// text's.
+// MaxPatternBytes is the maximum pattern length that callers should accept. In
+// the worst case, matching takes time proportional to len(pattern) * len(text).
 const MaxPatternBytes = 4 << 10
 
 // MatchPattern reports whether text matches a pattern. In the pattern, * matches
@@ -26,7 +25,7 @@ func MatchPattern(pattern, text []byte) bool {
 		if starP < 0 {
 			return false
 		}
-		starT++ // the star matches one byte more
+		starT++ // the star matches one more byte
 		p, t = starP, starT
 	}
 	for p < len(pattern) && pattern[p] == '*' {
@@ -53,7 +52,7 @@ func matchByte(pattern []byte, p int, b byte) (next int, ok bool) {
 
 // matchClass reports whether a byte matches the class whose '[' is directly
 // before p. It also returns the position after the class. A class without ']'
-// ends with the pattern.
+// extends to the end of the pattern.
 func matchClass(pattern []byte, p int, b byte) (next int, ok bool) {
 	not := p < len(pattern) && pattern[p] == '^'
 	if not {

@@ -7,7 +7,7 @@ import (
 )
 
 // slowGlob follows the definition of MatchPattern: for a star, it tries every
-// possible rest of the text.
+// suffix of the text.
 func slowGlob(pattern, text []byte) bool {
 	if len(pattern) == 0 {
 		return len(text) == 0
@@ -42,12 +42,12 @@ func TestGlob(t *testing.T) {
 	}
 	for _, c := range cases {
 		if got := MatchPattern([]byte(c.pattern), []byte(c.text)); got != c.want {
-			t.Errorf("%q on %q: %v", c.pattern, c.text, got)
+			t.Errorf("MatchPattern(%q, %q) = %v, want %v", c.pattern, c.text, got, c.want)
 		}
 	}
 }
 
-// TestGlobIsNotExponential would take too long if the time of a comparison grew
+// TestGlobIsNotExponential would take too long if matching time grew
 // exponentially with the number of stars.
 func TestGlobIsNotExponential(t *testing.T) {
 	done := make(chan bool, 1)
@@ -57,10 +57,10 @@ func TestGlobIsNotExponential(t *testing.T) {
 	select {
 	case matched := <-done:
 		if matched {
-			t.Error("matched")
+			t.Error("the pattern matched a text without a b; want no match")
 		}
 	case <-time.After(time.Minute):
-		t.Fatal("still matching")
+		t.Fatal("MatchPattern did not return within a minute")
 	}
 }
 
@@ -73,7 +73,7 @@ func FuzzGlob(f *testing.F) {
 			return
 		}
 		if got, want := MatchPattern([]byte(pattern), []byte(text)), slowGlob([]byte(pattern), []byte(text)); got != want {
-			t.Fatalf("%q on %q: %v, want %v", pattern, text, got, want)
+			t.Fatalf("MatchPattern(%q, %q) = %v, want %v", pattern, text, got, want)
 		}
 	})
 }

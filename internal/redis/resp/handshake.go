@@ -15,7 +15,7 @@ const idBytes = 40
 // version. Redis does not support the announcement, and its error is ignored.
 const valkeyVersion = "9.0.0"
 
-// SyncIntroduction holds the facts that a replica announces to its primary.
+// SyncIntroduction holds the details that a replica announces to its primary.
 type SyncIntroduction struct {
 	User, Password string // for AUTH, which is only sent with a password
 	Port           int    // port at which clients reach the replica, or 0
@@ -28,7 +28,8 @@ type SyncIntroduction struct {
 
 // SyncHandshake is the replica's side of Redis's replication handshake, as a
 // state machine. It determines the commands that a replica sends until its
-// primary sends data. Each command waits for the reply to the previous one:
+// primary sends data. Each command is sent only after the reply to the previous
+// one:
 //
 //	PING ─► AUTH ─► REPLCONF … ─► PSYNC
 //
@@ -44,7 +45,7 @@ type SyncHandshake struct {
 
 // SyncGrant is the primary's answer to PSYNC.
 type SyncGrant struct {
-	Full   bool   // all data follow, and then the stream from Offset on
+	Full   bool   // a full snapshot follows, then the replication stream from Offset on
 	ID     string // replication ID; "" after a partial synchronisation if it has not changed
 	Offset int64  // offset of a full synchronisation
 }
@@ -82,7 +83,7 @@ func (h *SyncHandshake) Start() []string {
 }
 
 // Answered returns the next command. line is the primary's reply to the last
-// command, without the end of the line. If the primary grants the
+// command, without the line ending. If the primary grants the
 // synchronisation, next is nil and g describes the grant.
 func (h *SyncHandshake) Answered(line string) (next []string, g SyncGrant, err error) {
 	refused := strings.HasPrefix(line, "-")
@@ -102,7 +103,7 @@ func (h *SyncHandshake) Answered(line string) (next []string, g SyncGrant, err e
 	return next, g, nil
 }
 
-// wantsAuth reports whether the primary only rejected PING because AUTH must
+// wantsAuth reports whether the primary rejected PING only because AUTH must
 // come first.
 func wantsAuth(line string) bool {
 	return strings.HasPrefix(line, "-NOAUTH") || strings.HasPrefix(line, "-NOPERM") ||

@@ -11,7 +11,7 @@ const (
 	idB = "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"
 )
 
-// TestHandshake plays conversations. Lines with "<" are the primary's replies,
+// TestHandshake replays conversations. Lines with "<" are the primary's replies,
 // the others are the replica's commands. The last line is the result.
 func TestHandshake(t *testing.T) {
 	plain := SyncIntroduction{Port: 7001}
@@ -36,7 +36,7 @@ REPLCONF version 9.0.0
 PSYNC ? -1
 < +FULLRESYNC ` + idA + ` 100
 full ` + idA + ` 100`},
-		{"changes alone", changes, "", 0, `
+		{"changes only", changes, "", 0, `
 PING
 < +PONG
 REPLCONF capa eof capa psync2
@@ -82,7 +82,7 @@ PING
 AUTH pw
 < -WRONGPASS invalid username-password pair or user is disabled.
 error the primary refuses masteruser and masterauth: "-WRONGPASS invalid username-password pair or user is disabled."`},
-		{"no redis-server", plain, "", 0, `
+		{"a primary that rejects PING", plain, "", 0, `
 PING
 < -ERR unknown command
 error the primary answers PING with "-ERR unknown command"`},
@@ -135,7 +135,7 @@ func TestAnswersToPSYNC(t *testing.T) {
 			got = "error"
 		}
 		if got != c.want {
-			t.Errorf("asked with %q, answered %q: %s (%v), want %s", c.asked, c.line, got, err, c.want)
+			t.Errorf("PSYNC with ID %q, reply %q: got %s (%v), want %s", c.asked, c.line, got, err, c.want)
 		}
 	}
 }
@@ -156,13 +156,13 @@ func FuzzHandshake(f *testing.F) {
 			}
 			if next == nil {
 				if g.Offset < 0 || g.Full && !isID(g.ID) || !g.Full && id == "" {
-					t.Fatalf("a replica at %q takes %+v", id, g)
+					t.Fatalf("a replica with ID %q accepted the unusable grant %+v", id, g)
 				}
 				return
 			}
 			said++
 			if said > 7 {
-				t.Fatalf("the replica says %q as its %d. command", next, said)
+				t.Fatalf("the replica sent %q as command number %d; want at most 7 commands", next, said)
 			}
 		}
 	})

@@ -9,15 +9,15 @@ import (
 	"strings"
 )
 
-// markBytes is the length of the mark after a payload whose length the primary
-// does not know in advance.
+// markBytes is the length of the end mark, which terminates a payload whose
+// size the primary does not know in advance.
 const markBytes = 40
 
-// MaxSyncLineBytes is the longest accepted line during the handshake.
+// MaxSyncLineBytes is the maximum length of a line during the handshake.
 const MaxSyncLineBytes = 8 << 10
 
-// ReadSyncLine returns the next line without its end. It skips empty lines,
-// which primaries send while they prepare a reply.
+// ReadSyncLine returns the next line without its line ending. It skips empty
+// lines, which primaries send while they prepare a reply.
 func ReadSyncLine(r *bufio.Reader) (string, error) {
 	for {
 		line, err := r.ReadSlice('\n')
@@ -34,8 +34,8 @@ func ReadSyncLine(r *bufio.Reader) (string, error) {
 }
 
 // OpenSyncPayload reads the header of a full synchronisation and returns a
-// reader for exactly its data. bytes is the length, or -1 if the primary does
-// not send it.
+// reader for exactly its data. The second result is the data's length, or -1 if
+// the primary does not announce it.
 //
 //	$<length>\r\n<data>
 //	$EOF:<mark>\r\n<data><mark>
@@ -80,8 +80,8 @@ func (e *exactReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// markedReader reads up to a mark. It does not return the last bytes until it
-// is clear whether they are the mark.
+// markedReader reads up to a mark. It holds back the last bytes until it knows
+// whether they are the mark.
 type markedReader struct {
 	from  io.Reader
 	mark  []byte

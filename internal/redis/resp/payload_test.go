@@ -85,10 +85,10 @@ func FuzzPayload(f *testing.F) {
 			if length < 0 {
 				data = append(data, strings.TrimRight(string(head[len("$EOF:"):]), "\r")...)
 			} else if length != int64(len(data)) {
-				t.Fatalf("%d bytes are read, %d were announced", len(data), length)
+				t.Fatalf("read %d bytes, but %d were announced", len(data), length)
 			}
 			if !bytes.HasPrefix(body, data) {
-				t.Fatalf("%q is read of %q", data, sent)
+				t.Fatalf("read %q, which is not the payload in %q", data, sent)
 			}
 		}
 	})

@@ -2,8 +2,8 @@ package resp
 
 import "encoding/binary"
 
-// The beginnings of plain commands, which PlainCommand compares in words of
-// eight bytes.
+// The prefixes of plain GET and SET commands, which PlainCommand compares eight
+// bytes at a time.
 const (
 	getHead   = "*2\r\n$3\r\n"
 	setHead   = "*3\r\n$3\r\n"
@@ -57,7 +57,7 @@ func PlainCommand(buf []byte) (key []byte, valueAt, size int) {
 	return key, valueAt, valueAt + n + 2
 }
 
-// plainLength reads a length above 0 and the end of its line. next is 0 if buf
+// plainLength reads a positive length and its line ending. next is 0 if buf
 // holds anything else there.
 func plainLength(buf []byte, at int) (n, next int) {
 	for first := at; at < len(buf) && at-first <= plainDigits; at++ {

@@ -30,13 +30,13 @@ func TestPlainCommand(t *testing.T) {
 		}
 		for end := range size { // an incomplete command must not be read
 			if _, _, early := PlainCommand([]byte(v.text)[:end]); early != 0 {
-				t.Errorf("%.40q: size %d at byte %d", v.text, early, end)
+				t.Errorf("%.40q: got size %d from only the first %d bytes, want 0", v.text, early, end)
 			}
 		}
 	}
 }
 
-// A CommandReader must read the same command from every text that PlainCommand
+// A CommandReader must read the same command from every input that PlainCommand
 // accepts.
 func FuzzPlainCommand(f *testing.F) {
 	f.Add([]byte("*2\r\n$3\r\nGET\r\n$1\r\nk\r\n"))
@@ -52,12 +52,12 @@ func FuzzPlainCommand(f *testing.F) {
 		}
 		args, read, err := new(CommandReader).Next(text, nil)
 		if err != nil || read != size || len(args) != len(want) {
-			t.Fatalf("%q: %q of %d bytes, %v; as a plain command %d bytes", text, args, read, err, size)
+			t.Fatalf("%q: CommandReader read %q in %d bytes (error %v), but PlainCommand read %d bytes", text, args, read, err, size)
 		}
 		args[0] = bytes.ToLower(args[0])
 		for i := range want {
 			if !bytes.Equal(args[i], want[i]) {
-				t.Fatalf("%q: argument %d is %q, as a plain command %q", text, i, args[i], want[i])
+				t.Fatalf("%q: argument %d is %q from CommandReader but %q from PlainCommand", text, i, args[i], want[i])
 			}
 		}
 	})

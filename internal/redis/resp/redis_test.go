@@ -42,12 +42,12 @@ func startRedis(t *testing.T) string {
 			return socket
 		}
 	}
-	t.Fatalf("redis-server ended before it served: %v", lines.Err())
+	t.Fatalf("redis-server exited before it accepted connections: %v", lines.Err())
 	return ""
 }
 
 // A real server closes the connection after a protocol error, so the test can
-// read its answer up to the end.
+// read its reply until EOF.
 func TestMalformedAnswersEqualRedis(t *testing.T) {
 	socket := startRedis(t)
 	for _, v := range malformed {
@@ -69,7 +69,7 @@ func TestMalformedAnswersEqualRedis(t *testing.T) {
 }
 
 // A real server must understand the commands that this package writes, and this
-// package the server's replies in both protocols.
+// package must understand the server's replies in both protocols.
 func TestRoundTripWithRedis(t *testing.T) {
 	conn, err := net.Dial("unix", startRedis(t))
 	if err != nil {
@@ -113,13 +113,13 @@ func TestRoundTripWithRedis(t *testing.T) {
 			t.Errorf("GET in RESP%s: %+v", proto, v)
 		}
 		if v := ask("GET", "absent"); v.Kind != Null {
-			t.Errorf("GET of nothing in RESP%s: %+v", proto, v)
+			t.Errorf("GET of a missing key in RESP%s: got %+v, want a null", proto, v)
 		}
 		if v, ok := ask("CONFIG", "GET", "maxclients").Field("maxclients"); !ok || v.Text == "" {
 			t.Errorf("CONFIG GET in RESP%s: %+v", proto, v)
 		}
 		if v := ask("NOSUCH"); v.Err() == nil {
-			t.Errorf("NOSUCH in RESP%s: %+v", proto, v)
+			t.Errorf("NOSUCH in RESP%s: got %+v, want an error", proto, v)
 		}
 	}
 	for _, v := range []struct{ what, proto, want string }{

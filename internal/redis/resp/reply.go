@@ -29,12 +29,12 @@ var isKind = [256]bool{
 	BigNumber: true, BulkError: true, Verbatim: true, Map: true, Set: true, Attribute: true, Push: true,
 }
 
-// Reply is one whole reply. Its texts alias the caller's buffer.
+// Reply is one whole reply. Its byte slices alias the caller's buffer.
 type Reply struct {
 	Kind Kind   // also Null for RESP2's null bulk string and null array
 	Text []byte // text of a line or bulk string; nil for aggregates
 	Len  int    // number of elements of an aggregate on the wire; a map has two for each pair
-	Raw  []byte // the bytes of the reply, without an attribute before it
+	Raw  []byte // the bytes of the reply, excluding any preceding attribute
 }
 
 // IsError reports whether the reply is an error.
@@ -113,9 +113,9 @@ func (d *ReplyReader) Bulk(buf []byte) (size int) {
 	return size
 }
 
-// wholeBulk reads a complete and well-formed bulk string quickly. For anything
-// else, it returns the size 0. The caller must then use element, which reads or
-// rejects the text.
+// wholeBulk is the fast path for a complete, well-formed bulk string. For
+// anything else, it returns size 0. The caller must then use element, which
+// reads or rejects the input.
 func wholeBulk(buf []byte) (text []byte, size int) {
 	if len(buf) < 5 || buf[0] != byte(Bulk) {
 		return nil, 0
@@ -133,7 +133,8 @@ func wholeBulk(buf []byte) (text []byte, size int) {
 	return buf[at+2 : end : end], end + 2
 }
 
-// count counts an element that was read, and the elements that it contains.
+// count updates d.pending after an element was read: the element is done, and
+// the elements that it contains are still to come.
 func (d *ReplyReader) count(head Reply, more int64) {
 	switch {
 	case head.Kind == Attribute && !d.known && !d.inAttribute:
