@@ -10,7 +10,7 @@ import (
 	"slotbench/internal/redis/rdb"
 )
 
-// addRecords adds the records of a block. The last one may have no line end.
+// addRecords adds the records of a block. The last record may lack a newline.
 func (w *worker) addRecords(c *columns, data []byte) {
 	plain := c.literal || bytes.IndexByte(data, '"') < 0
 	for at := 0; at < len(data); {
@@ -65,8 +65,8 @@ func (w *worker) addRecord(c *columns, record []byte, plain bool) error {
 	return w.addRow(&p, c.unit)
 }
 
-// addRow adds the key of a record or a JSON object. unit is the unit of its
-// bytes.
+// addRow adds the key of a record or a JSON object. unit is the unit of the
+// bytes column.
 func (w *worker) addRow(p *rowValues, unit uint64) (err error) {
 	e := &w.current
 	*e = Key{Text: p[keyColumn]}
@@ -95,14 +95,13 @@ func (w *worker) addRow(p *rowValues, unit uint64) (err error) {
 	return nil
 }
 
-// totalNames holds the names that spreadsheets give to a row with the sums of
-// all others.
+// totalNames holds the labels that spreadsheets give to a totals row.
 var totalNames = []string{
 	"", "sum", "total", "totals", "grand total", "summe", "gesamt", "gesamtergebnis", "somme", "total général", "suma", "total general", "totale", "totaal",
 }
 
-// isTotal reports whether a row with this name may contain the sums of all
-// others. It may also be a key with that name.
+// isTotal reports whether a row with this name may be a totals row. Such a row
+// may also be a real key.
 func isTotal(key []byte) bool {
 	if len(key) > 0 && key[len(key)-1] <= '9' {
 		return false // a quick answer for most keys
@@ -115,12 +114,11 @@ func isTotal(key []byte) bool {
 	return false
 }
 
-// errTotal is the error for a table with a row that contains the sums of the
-// others.
+// errTotal is the error for a table that has a totals row.
 var errTotal = errors.New("a row (called total, or without a key) is the sum of all others, and counts as a key: remove it")
 
-// checkTotals returns an error if a row contains the sums of all others. All
-// keys would otherwise count twice.
+// checkTotals returns an error if one row is the sum of all the other rows,
+// since every key would then be counted twice.
 func (s *Summary) checkTotals() error {
 	const fewestKeys = 3 // with fewer keys, a row can equal the sum of the others by chance
 	for i := 0; i < len(s.totals) && s.Keys >= fewestKeys; i += 2 {
@@ -154,7 +152,7 @@ func (w *worker) setValueFields(e *Key, p *rowValues) (err error) {
 	case p[expiryColumn] != nil:
 		err = e.parseExpiry(p[expiryColumn], w.o.Now)
 	}
-	if err != nil { // this fault is only counted, since the key and its size are right
+	if err != nil { // only count this error: the key and its size are still valid
 		e.HasTTL = false
 		w.sums.Undated++
 		if w.sums.UndatedText == "" {
@@ -165,7 +163,7 @@ func (w *worker) setValueFields(e *Key, p *rowValues) (err error) {
 }
 
 // parseKind parses a type in upper or lower case, such as STRING, Hash or
-// Sorted set. It returns None for other texts.
+// Sorted set. It returns None for anything else.
 func parseKind(text []byte) rdb.Kind {
 	if kind := rdb.ParseKind(string(text)); kind != rdb.None {
 		return kind
@@ -193,7 +191,7 @@ func (c *columns) pickRecord(record []byte, p *rowValues) error {
 // pickPlain splits a record without quotes into its fields.
 func (c *columns) pickPlain(record []byte, p *rowValues) error {
 	fields := bytes.Count(record, []byte{c.separator}) + 1
-	if c.separator == ' ' && fields == 1 { // the number is missing, and so is the blank before it
+	if c.separator == ' ' && fields == 1 { // the number and the space before it are both missing
 		p[keyColumn], p[bytesColumn] = record, []byte{}
 		return nil
 	}
@@ -228,7 +226,7 @@ func (c *columns) pickPlain(record []byte, p *rowValues) error {
 	return nil
 }
 
-// byNumbers finds the columns of a single record by the numbers at its end.
+// byNumbers infers the columns of a single record from its trailing numbers.
 func (c *columns) byNumbers(record []byte) {
 	numbers := 0
 	for numbers < 2 {
@@ -242,8 +240,7 @@ func (c *columns) byNumbers(record []byte) {
 	c.withoutHeader(numbers)
 }
 
-// cut returns the position of the separator that follows n others. The record
-// must have enough separators.
+// cut returns the position of the record's (n+1)th separator, which must exist.
 func (c *columns) cut(record []byte, n int) int {
 	at := bytes.IndexByte(record, c.separator)
 	for ; n > 0; n-- {

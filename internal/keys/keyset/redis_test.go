@@ -18,7 +18,7 @@ import (
 )
 
 // realServer starts a redis-server that owns all slots. It skips the test if
-// there is none.
+// redis-server is not installed.
 func realServer(t *testing.T) (client *redis.Client, port string) {
 	t.Helper()
 	addr := peer.Start(t, "--cluster-enabled", "yes")
@@ -30,7 +30,7 @@ func realServer(t *testing.T) (client *redis.Client, port string) {
 	if err := client.ClusterAddSlotsRange(ctx, 0, 16383).Err(); err != nil {
 		t.Fatal(err)
 	}
-	// A cluster of a single node refuses writes during its first two seconds.
+	// A single-node cluster refuses writes during its first two seconds.
 	for again := time.Tick(20 * time.Millisecond); ; <-again {
 		info, err := client.ClusterInfo(ctx).Result()
 		if err != nil {
@@ -42,9 +42,9 @@ func realServer(t *testing.T) (client *redis.Client, port string) {
 	}
 }
 
-// TestSlotsOfARealServer compares the number of keys in each slot with that of
-// a real server. The keys are read in two forms: unquoted, and quoted as by
-// redis-cli on a terminal.
+// TestSlotsOfARealServer compares the key count of each slot with the count
+// that a real server reports. The keys are read in two forms: unquoted, and
+// quoted as redis-cli prints them on a terminal.
 func TestSlotsOfARealServer(t *testing.T) {
 	t.Parallel()
 	client, port := realServer(t)
@@ -82,7 +82,7 @@ func TestSlotsOfARealServer(t *testing.T) {
 			}
 		}
 	}
-	equal("keys with zero bytes between", readString(t, keys.String(), Options{Format: NUL}))
+	equal("NUL-separated keys", readString(t, keys.String(), Options{Format: NUL}))
 	cli, err := exec.LookPath("redis-cli")
 	if err != nil {
 		t.Skipf("redis-cli not found: %v", err)
@@ -94,9 +94,9 @@ func TestSlotsOfARealServer(t *testing.T) {
 	equal("redis-cli --no-raw --scan", readString(t, string(scan), Options{}))
 }
 
-// TestEveryFormatOfARealServer reads a real server's dump, its append-only
-// folder, its replication stream, and its keys by SCAN. The number of keys by
-// slot must always be that of the server.
+// TestEveryFormatOfARealServer reads a real server's keys from its dump, its
+// append-only directory, its replication stream, and SCAN. In each case, the
+// key count of every slot must match the server's.
 func TestEveryFormatOfARealServer(t *testing.T) {
 	t.Parallel()
 	client, port := realServer(t)
@@ -155,7 +155,7 @@ func TestEveryFormatOfARealServer(t *testing.T) {
 		}
 		for _, kind := range []rdb.Kind{rdb.String, rdb.Hash, rdb.List, rdb.SortedSet} {
 			if got := s.Values.Kind(kind).Keys; o.Sample == 0 && got != 750 {
-				t.Errorf("%s: %d keys are a %s", name, got, kind)
+				t.Errorf("%s: got %d keys of type %s, want 750", name, got, kind)
 			}
 		}
 	}

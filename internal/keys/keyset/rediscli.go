@@ -28,12 +28,12 @@ var (
 
 func looksFindings(head []byte) bool { return findingsHead.Match(head) }
 
-// maxFindings is the largest number of different keys in one output. Real
-// outputs name a few dozen.
+// maxFindings is the maximum number of distinct keys in the output of one
+// redis-cli run. Real output names a few dozen.
 const maxFindings = 100_000
 
-// findings holds the keys that an output of redis-cli names, each with the last
-// values in the output.
+// findings holds the keys named in the output of redis-cli, each with the
+// values last printed for it.
 type findings struct {
 	at      map[string]int
 	entries []Key
@@ -112,8 +112,8 @@ func (f *findings) line(line []byte) bool {
 	return true
 }
 
-// merge adds the values that another line contains for the same key. For
-// example, --bigkeys prints the length of a key, and --memkeys its memory.
+// merge adds the values that another line gives for the same key. For example,
+// --bigkeys prints a key's length, and --memkeys its memory usage.
 func (e *Key) merge(other *Key) {
 	if other.HasBytes {
 		e.Bytes, e.HasBytes = max(other.Bytes, e.Bytes), true
@@ -128,8 +128,8 @@ func (e *Key) merge(other *Key) {
 }
 
 // foundName returns the name of a key without quotes. Depending on its version,
-// redis-cli prints the name plain, in double quotes, or in double quotes within
-// single ones.
+// redis-cli prints the name bare, in double quotes, or in double quotes nested
+// in single quotes.
 func foundName(text []byte) []byte {
 	if len(text) > 1 && text[0] == '\'' && text[len(text)-1] == '\'' {
 		text = text[1 : len(text)-1]
@@ -146,20 +146,19 @@ func foundName(text []byte) []byte {
 // keys, separated by commas. The second key may be cut off.
 var answerHead = regexp.MustCompile(`^"(?:[^"\\\n]|\\.)*","`)
 
-// answeredCursor matches the cursor of SCAN at the beginning of such an output.
-// A first number is a cursor if the key after it is not a number.
+// answeredCursor matches a SCAN cursor at the start of redis-cli --csv output.
+// A leading number is taken for a cursor if the next key is not a number.
 var answeredCursor = regexp.MustCompile(`^("\d+",)"[^"]*[^"0-9]`)
 
-// looksAnswers reports whether the text is a single answer that redis-cli --csv
-// has printed. If there are several such lines, they are a table and not an
-// answer.
+// looksAnswers reports whether head is a single reply printed by redis-cli
+// --csv. Several such lines are a table, not a reply.
 func looksAnswers(head []byte) bool {
 	_, length, _ := firstLine(head)
 	return answerHead.Match(head) && len(bytes.TrimSpace(head[length:])) == 0
 }
 
-// answers returns a reader of an answer. The reader puts each key on its own
-// line, quoted as by redis-cli --scan.
+// answers returns a reader that converts a reply printed by redis-cli --csv to
+// one key per line, quoted as redis-cli --scan prints them.
 func answers(r *bufio.Reader) *bufio.Reader {
 	return bufio.NewReaderSize(&answerReader{in: r}, r.Size())
 }

@@ -13,8 +13,8 @@ import (
 	"slotbench/internal/redis/keyspec"
 )
 
-// maxHeadBytes is the largest length of a line in the Redis protocol. The texts
-// of bulk strings may be longer.
+// maxHeadBytes is the maximum length of a line in the Redis protocol. The
+// contents of a bulk string may be longer.
 const maxHeadBytes = 64 << 10
 
 // The limits for holding the arguments of a command in memory. An argument that
@@ -29,17 +29,17 @@ const (
 // protocol reads a stream in the Redis protocol.
 type protocol struct {
 	in      *bufio.Reader
-	offset  int64 // the number of bytes before the next one
+	offset  int64 // bytes read so far
 	text    []byte
 	ends    []int
 	args    [][]byte
-	lengths []uint64 // the full lengths of the arguments, of which some are held only in part
+	lengths []uint64 // the full lengths of the arguments, even of those that args holds truncated
 }
 
-// errTruncated is the error if the stream ends within an element.
+// errTruncated is returned when the stream ends in the middle of an element.
 var errTruncated = errors.New("the input ends in the middle")
 
-// line returns the next line without its end. It returns io.EOF only if the
+// line returns the next line without its terminator. It returns io.EOF only if the
 // stream ends before the line.
 func (p *protocol) line() ([]byte, error) {
 	line, err := p.in.ReadSlice('\n')
@@ -55,8 +55,8 @@ func (p *protocol) line() ([]byte, error) {
 	return trimLineEnd(line), nil
 }
 
-// bulk reads the text of a bulk string, and appends it to p.text. If the text
-// is longer than most, it skips the rest.
+// bulk reads the contents of a bulk string and appends them to p.text. It keeps
+// only the first most bytes and skips the rest.
 func (p *protocol) bulk(length uint64, most int) error {
 	from, held := len(p.text), int(min(length, uint64(most)))
 	p.text = slices.Grow(p.text, held)[:from+held]
@@ -72,8 +72,8 @@ func (p *protocol) bulk(length uint64, most int) error {
 	return p.bulkEnd()
 }
 
-// long reads the text of a bulk string without holding it in memory. It returns
-// the properties of the text.
+// long reads a bulk string without holding it in memory, and returns a summary
+// of its contents.
 func (p *protocol) long(length uint64) (*longLine, error) {
 	l := &longLine{literal: true}
 	for left := length; left > 0; {
@@ -89,11 +89,11 @@ func (p *protocol) long(length uint64) (*longLine, error) {
 	return l, p.bulkEnd()
 }
 
-// bulkEnd reads the line end after a text.
+// bulkEnd reads the line ending that follows a bulk string.
 func (p *protocol) bulkEnd() error {
 	var end [2]byte
 	n, err := io.ReadFull(p.in, end[:])
-	if n > 0 && end[0] == '\n' { // git has converted the line ends
+	if n > 0 && end[0] == '\n' { // git has converted the line endings
 		p.offset++
 		if n == len(end) {
 			return p.in.UnreadByte()
@@ -105,13 +105,13 @@ func (p *protocol) bulkEnd() error {
 	case err != nil:
 		return truncatedIfEOF(err)
 	case string(end[:]) != "\r\n":
-		return errors.New("a text without its line end. If git has changed those within values, get the file again as binary: *.aof binary in .gitattributes")
+		return errors.New("a bulk string is not followed by a line ending; if git converted line endings within values, add *.aof binary to .gitattributes and get the file again")
 	}
 	return nil
 }
 
-// truncatedIfEOF returns errTruncated for an error that means the end of the stream. It
-// returns other errors unchanged.
+// truncatedIfEOF returns errTruncated if err marks the end of the stream, and
+// err otherwise.
 func truncatedIfEOF(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return errTruncated
@@ -120,7 +120,7 @@ func truncatedIfEOF(err error) error {
 }
 
 // command returns the arguments of the next command. They are valid until the
-// next call. Lines that begin with # are comments, such as the times in an
+// next call. Lines that begin with # are comments, such as the timestamps in an
 // append-only file.
 func (p *protocol) command() ([][]byte, error) {
 	line, err := p.line()
@@ -186,12 +186,13 @@ func looksPreamble(head []byte) bool {
 	return looksRDB(head) && bytes.Contains(head[:min(len(head), maxPreambleHead)], []byte("aof-preamble\xc0\x01"))
 }
 
-// maxPreambleHead is the number of bytes at the beginning of a dump in which
-// the mark of a preamble must be.
+// maxPreambleHead is how many bytes at the start of a dump are searched for the
+// preamble marker.
 const maxPreambleHead = 1 << 10
 
 // looksCommands reports whether a stream in the Redis protocol contains
-// commands, and not keys. The first text must then be the name of a command.
+// commands rather than keys, that is, whether its first bulk string is a
+// command name.
 func looksCommands(head []byte) bool {
 	if bytes.HasPrefix(head, []byte("#TS:")) {
 		return true
@@ -210,7 +211,7 @@ func looksCommands(head []byte) bool {
 }
 
 // readRESP reads keys in the Redis protocol. Every bulk string is a key, except
-// the cursors in answers to SCAN.
+// the cursors in SCAN replies.
 func (in *input) readRESP(ctx context.Context, _ *Options, workers []*worker) error {
 	r := &respKeys{protocol: protocol{in: in.reader}, most: MaxKeyBytes}
 	if workers[0].visit != nil {
@@ -248,7 +249,7 @@ func (in *input) readRESP(ctx context.Context, _ *Options, workers []*worker) er
 			return fmt.Errorf("offset %d: %w", began, err)
 		}
 		if r.held {
-			continue // the element stays in the text until it is certain to be a key
+			continue // keep the element in the batch until it is known to be a key
 		}
 		if err := r.queue.sendIfFull(ctx); err != nil {
 			return err
@@ -262,21 +263,20 @@ type respKeys struct {
 	queue   *batchQueue
 	keys    int64
 	most    uint64 // the length up to which a key is held in memory
-	missing uint64 // the number of elements that are still missing in arrays
-	// An answer to SCAN is an array with two elements: the cursor, which is
-	// a number, and an array of keys. In other arrays, a number as the
-	// first element is a key. The second element decides this. pair is set
-	// at the beginning of an array with two elements. held is set while the
-	// first element waits for the decision.
+	missing uint64 // how many more elements the open arrays expect
+	// A SCAN reply is an array of two elements: a numeric cursor and an array
+	// of keys. In any other array, a leading number is a key. Only the second
+	// element tells the two cases apart. r.pair is set at the start of a
+	// two-element array, and r.held while its first element is pending.
 	pair, held bool
 }
 
-// element reads the element that begins with a line.
+// element reads the element whose first line is head.
 func (r *respKeys) element(head []byte) error {
 	if len(head) == 0 || bytes.IndexByte([]byte("*~>%$:+-_#,"), head[0]) < 0 {
 		return fmt.Errorf("no element of the Redis protocol begins with %s", snippet(head))
 	}
-	if r.held && head[0] == '*' { // the waiting element was the cursor of SCAN, and is dropped
+	if r.held && head[0] == '*' { // the pending element was a SCAN cursor; drop it
 		r.queue.current.text, r.held = r.queue.current.text[:r.committed()], false
 	}
 	r.commit()
@@ -313,8 +313,8 @@ func (r *respKeys) element(head []byte) error {
 	return nil
 }
 
-// committed returns the length of the text without an element that waits for
-// the decision. All of this text belongs to keys.
+// committed returns the length of the batch's text, excluding any pending
+// element. All of that text belongs to keys.
 func (r *respKeys) committed() int {
 	items := r.queue.current.items
 	if len(items) == 0 {
@@ -323,7 +323,7 @@ func (r *respKeys) committed() int {
 	return items[len(items)-1].end
 }
 
-// commit counts the waiting element as a key.
+// commit counts the pending element as a key.
 func (r *respKeys) commit() {
 	if r.held {
 		r.add()

@@ -10,8 +10,8 @@ import (
 	"slotbench/internal/text/human"
 )
 
-// FuzzRows writes a key into a row, and reads it again. The key must not
-// change, and no spreadsheet may treat the row as a formula.
+// FuzzRows writes a key into a row and reads it back. The key must not change,
+// and no spreadsheet may treat the row as a formula.
 func FuzzRows(f *testing.F) {
 	for _, key := range []string{"user:1", "=1+1", "'=1", "''", "-", "a,b\"\n\r\n", "\xff\x00", "+\t", "\"", "a\r"} {
 		f.Add(key)
@@ -23,7 +23,7 @@ func FuzzRows(f *testing.F) {
 		row[2] = human.SheetText(key)
 		if key == "" || strings.IndexByte("=+-@\t\r", row[2][0]) >= 0 {
 			if key != "" {
-				t.Fatalf("%q begins a formula", row[2])
+				t.Fatalf("a spreadsheet would treat %q as a formula", row[2])
 			}
 			return
 		}

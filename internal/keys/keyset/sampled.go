@@ -11,7 +11,7 @@ import (
 
 // scanner adds the keys of a running server. It reads the types and lengths of
 // all keys, but measures the memory of only some. It estimates the memory of
-// the others from measured keys that are similar.
+// the others from similar keys that it has measured.
 type scanner struct {
 	w      *worker
 	client *redis.Client
@@ -20,13 +20,13 @@ type scanner struct {
 	whole  uint64   // the largest number of elements that the server may visit to measure a key
 	strata *strata
 	seen   int     // the number of keys so far
-	sum    float64 // the bytes of these keys
-	spread float64 // the variance of the sizes of keys whose elements were not all visited
+	sum    float64 // the total size of those keys, in bytes
+	spread float64 // the variance added by keys that were measured from a sample of their elements
 
 	largest, longest topWeights // the weights of the largest and the longest keys so far; such keys are always measured
 	lfu              bool       // the server counts how often keys are used (an LFU policy)
 
-	chosen []keyLength // the keys of the current group that are measured; the memory is reused
+	chosen []keyLength // the keys to measure in the current group; the slice is reused
 }
 
 func newScanner(w *worker, client *redis.Client, db int, kind rdb.Kind) *scanner {
@@ -44,9 +44,9 @@ type topWeights struct {
 	most    int
 }
 
-// To replace the smallest of the top weights, a weight must be larger by the
-// fraction replaceMargin. Estimates for equal keys differ by less, and must not
-// replace each other.
+// To replace the smallest of the top weights, a weight must exceed it by the
+// fraction replaceMargin. Estimates for keys of equal size differ by less than
+// that, so they do not keep replacing each other.
 const replaceMargin = 0.02
 
 // add stores a weight if it is one of the largest so far, and reports whether
@@ -75,7 +75,7 @@ func (s *scanner) variance() float64 {
 }
 
 // firstKeys is the number of keys in the first group. It is small because the
-// measured sizes in a group help to choose the keys to measure in later ones.
+// sizes measured in one group guide the sampling of later groups.
 const firstKeys = 100
 
 // add adds a group of keys, and measures some of them.
@@ -166,10 +166,10 @@ func (s *scanner) byLength(measured []Key) {
 	}
 }
 
-// usesOf reads how often keys were used. With an LFU policy, the server has a
-// counter for each key, which grows with the logarithm of the uses. With the
-// default lfu-log-factor, a use raises the counter from n to n+1 with a
-// probability of 1 in 10(n-5)+1.
+// usesOf reads how often each key was accessed. With an LFU policy, the server
+// keeps a counter per key that grows with the logarithm of the access count.
+// With the default lfu-log-factor, an access raises the counter from n to n+1
+// with a probability of 1 in 10(n-5)+1.
 func (s *scanner) usesOf(ctx context.Context, keys []keyLength) error {
 	pipe, asked := s.client.Pipeline(), make([]*redis.IntCmd, len(keys))
 	for i := range keys {

@@ -13,9 +13,9 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// readServerSlotStats adds the server's own statistics of its slots (CLUSTER
-// SLOT-STATS, or DFLYCLUSTER GETSLOTINFO of Dragonfly). complete reports
-// whether the statistics include the bytes. If they do not, readServerSlotStats adds
+// readServerSlotStats adds the server's own slot statistics (CLUSTER
+// SLOT-STATS, or Dragonfly's DFLYCLUSTER GETSLOTINFO). The result complete
+// reports whether they include memory usage. If not, readServerSlotStats adds
 // only the operations, and the caller must still read the keys.
 func (w *worker) readServerSlotStats(ctx context.Context, options *redis.Options) (slots int64, complete bool, err error) {
 	client := newClient(options)
@@ -73,7 +73,7 @@ func (w *worker) addSlotOps(s *slotStat) {
 	w.sums.HasOps, w.sums.OpsAreMicros = true, true
 }
 
-// words appends all elements of a nested answer, in their order.
+// words appends all elements of a nested reply to dst, in order.
 func words(dst []string, answer any) []string {
 	switch answer := answer.(type) {
 	case []any:
@@ -97,8 +97,8 @@ type NodeBytes struct {
 	Summed, Reported uint64
 }
 
-// otherMemory holds the fields of INFO memory that are included in used_memory,
-// but are not memory of keys.
+// otherMemory lists the INFO memory fields that count toward used_memory but do
+// not belong to keys.
 var otherMemory = []string{
 	"used_memory_startup", "mem_clients_normal", "mem_cluster_links", "mem_aof_buffer", "used_memory_scripts_eval", "used_memory_functions",
 }
@@ -128,8 +128,8 @@ func bytesOfKeys(info string) uint64 {
 	if fields["used_memory_startup"] == 0 || fields["used_memory_dataset"] == 0 {
 		return 0
 	}
-	// From Redis 7.0 on, the replicas' buffers are a part of the backlog,
-	// and must not count twice.
+	// Since Redis 7.0, the replica buffers are part of the backlog, so they
+	// must not be counted twice.
 	other := max(fields["mem_total_replication_buffers"], fields["mem_replication_backlog"]+fields["mem_clients_slaves"])
 	for _, name := range otherMemory {
 		other += fields[name]

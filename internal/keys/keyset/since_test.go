@@ -7,8 +7,8 @@ import (
 )
 
 // TestSince reads earlier and later slot statistics, in every format and from
-// several servers. Keys and bytes must be those of the later statistics. The
-// operations must be the difference.
+// several servers. Keys and bytes must come from the later statistics, and the
+// operations must be the difference between the two.
 func TestSince(t *testing.T) {
 	const first = "5\nkey_count\n3\ntotal_reads\n100\ntotal_writes\n10\nmemory_bytes\n50\n9\nkey_count\n1\ntotal_reads\n7\ntotal_writes\n0\n"
 	for _, test := range []struct {

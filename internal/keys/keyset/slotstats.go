@@ -14,7 +14,7 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// maxSlotStatsBytes is the largest number of bytes of slot statistics to read.
+// maxSlotStatsBytes is the maximum size of the slot statistics in one input.
 const maxSlotStatsBytes = 64 << 20
 
 // slotStat holds a server's statistics of one slot.
@@ -24,7 +24,7 @@ type slotStat struct {
 }
 
 // slotFields maps the names of fields in CLUSTER SLOT-STATS and DFLYCLUSTER
-// GETSLOTINFO to the names that this package uses. Fields with the name "" are
+// GETSLOTINFO to the names that this package uses. Fields that map to "" are
 // ignored.
 var slotFields = map[string]string{
 	"key-count": "keys", "key_count": "keys", "memory-bytes": "bytes", "memory_bytes": "bytes",
@@ -34,7 +34,7 @@ var slotFields = map[string]string{
 
 // readSlotStats reads slot statistics. They may be in the Redis protocol, in
 // JSON, or in the forms that redis-cli prints on a terminal or into a pipe. In
-// all of these, the number of a slot precedes the names and numbers of its
+// all of these, the slot number precedes the names and values of the slot's
 // fields.
 func (in *input) readSlotStats(_ context.Context, o *Options, workers []*worker) error {
 	if o.Filter != nil && !o.Filter.bySlotAlone() {
@@ -52,8 +52,8 @@ func (in *input) readSlotStats(_ context.Context, o *Options, workers []*worker)
 	return err
 }
 
-// slotStats returns the statistics in an input. If there is a fault, it returns
-// the statistics before the fault, and an error.
+// slotStats returns the statistics in an input. On error, it also returns the
+// statistics parsed so far.
 func (in *input) slotStats() ([]slotStat, error) {
 	data, err := io.ReadAll(io.LimitReader(in.reader, maxSlotStatsBytes+1))
 	if err != nil {
@@ -70,8 +70,8 @@ func (in *input) slotStats() ([]slotStat, error) {
 	return stats, errors.Join(err, after)
 }
 
-// slotStats parses statistics from a list of words. If there is a fault, it
-// returns the statistics before the fault, and an error.
+// slotStats parses statistics from a list of words. On error, it also returns
+// the statistics parsed so far.
 func slotStats(words []string) (stats []slotStat, err error) {
 	for i := 0; i < len(words); {
 		number, err := strconv.ParseUint(words[i], 10, 64)
@@ -92,7 +92,7 @@ func slotStats(words []string) (stats []slotStat, err error) {
 			s.fields[words[i]] = n
 		}
 		if i == len(words)-1 {
-			return append(stats, s), fmt.Errorf("slot %d: %q ends it", number, words[i])
+			return append(stats, s), fmt.Errorf("slot %d: the input ends unexpectedly after %q", number, words[i])
 		}
 		stats = append(stats, s)
 	}
@@ -130,8 +130,8 @@ func (w *worker) addSlotStat(s *slotStat) {
 	w.sums.opSquares.addEqual(ops, keys)
 }
 
-// looksSlotStats reports whether the text begins like slot statistics, with the
-// number of a slot and the number of its keys.
+// looksSlotStats reports whether head begins like slot statistics: a slot
+// number followed by a key count.
 func looksSlotStats(head []byte) bool {
 	if separator, _ := slotTable(head); separator != 0 {
 		return true
@@ -156,14 +156,14 @@ func looksSlotStats(head []byte) bool {
 	return digits
 }
 
-// cumulative holds the fields of slot statistics that only grow. For these, the
-// difference between two statistics gives the operations in between. All other
-// fields describe the present state.
+// cumulative holds the slot statistics fields that only grow. For these, the
+// difference between two snapshots gives the activity in between. All other
+// fields describe the current state.
 var cumulative = map[string]bool{
 	"cpu-usec": true, "network-bytes-in": true, "network-bytes-out": true, "total_reads": true, "total_writes": true,
 }
 
-// snapshot holds the counters in earlier statistics, as sums over all servers.
+// snapshot holds the counters of earlier statistics, summed over all servers.
 type snapshot map[counter]uint64
 
 type counter struct {
@@ -203,9 +203,10 @@ func (b snapshot) readFile(p member, file *unpack.File, o *Options) error {
 	return err
 }
 
-// subtractFrom subtracts the earlier counters of a slot from the present ones.
-// Several servers may have counters for the same slot. The earlier sum is then
-// subtracted from the first of these, and what is left of it from the next.
+// subtractFrom subtracts a slot's earlier counters from its current ones. If
+// several servers have counters for the slot, it subtracts as much of the
+// earlier sum as possible from the first server, and carries the remainder over
+// to the next.
 func (b snapshot) subtractFrom(s *slotStat) {
 	for name, n := range s.fields {
 		at := counter{s.slot, name}
@@ -221,9 +222,9 @@ func (b snapshot) subtractFrom(s *slotStat) {
 	}
 }
 
-// resetSlots returns the number of slots whose present counters are lower than the
-// earlier ones. These counters were reset in between, so the number of
-// operations is a lower bound.
+// resetSlots returns how many slots have counters that are lower now than in
+// the snapshot. These counters were reset in between, so the operation count is
+// a lower bound.
 func (b snapshot) resetSlots() int {
 	slots := map[uint64]bool{}
 	for at := range b {

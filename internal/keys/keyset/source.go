@@ -13,9 +13,8 @@ import (
 // workers may call next at the same time. Each worker has a buffer for the data
 // of its block.
 type source interface {
-	// next returns the next block. If it returns no block, it returns an
-	// error. At the end of the input, the error is io.EOF, possibly
-	// together with the last block.
+	// next returns the next block, or an error if there is none. At the end of
+	// the input, the error is io.EOF, possibly together with the last block.
 	next(ctx context.Context, buffer *[]byte) (block, error)
 }
 
@@ -26,12 +25,12 @@ type block struct {
 	data   []byte
 	read   int64 // the number of bytes to add to the progress
 
-	long  *longLine // if not nil, a line after data that is too long for memory
-	lines int64     // the number of line ends that belong to that long line
+	long  *longLine // if not nil, a line that follows data and is too long to hold in memory
+	lines int64     // the number of line terminators that belong to that long line
 }
 
 // stream is an input that cannot be read in parallel, such as a pipe. The
-// workers take turns in reading blocks from it.
+// workers take turns reading blocks from it.
 type stream struct {
 	reader    io.Reader
 	separator byte
@@ -81,8 +80,8 @@ func (s *stream) next(ctx context.Context, buffer *[]byte) (block, error) {
 	return b, s.err
 }
 
-// maxEmptyReads is the largest number of successive reads that may return
-// neither data nor an error.
+// maxEmptyReads is how many consecutive reads may return neither data nor an
+// error.
 const maxEmptyReads = 100
 
 // fill reads until data has the given length, or the input ends. It may read
@@ -123,8 +122,8 @@ func (s *stream) wholeLines(data []byte) int {
 	}
 }
 
-// readLongLine reads a line that is too long for memory in pieces. It stops at the
-// first line end after the limit.
+// readLongLine reads, piece by piece, a line that is too long to hold in
+// memory. It stops at the first separator after s.limit bytes.
 func (s *stream) readLongLine(ctx context.Context, b block, data []byte) block {
 	b.long = &longLine{literal: s.literal}
 	from := s.limit
@@ -161,12 +160,12 @@ type chunked struct {
 	separator byte
 	literal   bool
 	chunk     int
-	limit     int          // the largest number of bytes to read after a chunk to find the end of its last line; a line that ends later is read by longLine
+	limit     int          // how far to read past a chunk to find the end of its last line; longLine reads lines that end later
 	at        atomic.Int64 // the number of the next chunk
 }
 
-// aheadBytes is the number of bytes that are read together with a chunk, to
-// find the end of its last line. If the line is longer, next reads again.
+// aheadBytes is how many extra bytes are read with each chunk to find the end
+// of its last line. If the line is longer, chunked.next reads again.
 const aheadBytes = 4 << 10
 
 var errShrank = errors.New("the file shrank while it was read")
@@ -185,7 +184,7 @@ func (c *chunked) next(ctx context.Context, buffer *[]byte) (block, error) {
 	b := block{number: number, read: int64(stop - start)}
 	base := start
 	if number > 0 {
-		base-- // the byte before the chunk shows whether a line begins with the chunk
+		base-- // the byte before the chunk shows whether the chunk starts a new line
 	}
 	data, err := c.fill(buffer, 0, base, min(stop+aheadBytes, c.size))
 	if err != nil {
@@ -210,7 +209,7 @@ func (c *chunked) next(ctx context.Context, buffer *[]byte) (block, error) {
 		switch {
 		case length >= 0:
 			to = whole + length
-		case near == c.size: // the last line of the file has no end
+		case near == c.size: // the last line of the file is unterminated
 			to = near - base
 		default:
 			to = from + bytes.LastIndexByte(data[from:whole], c.separator) + 1
@@ -224,9 +223,8 @@ func (c *chunked) next(ctx context.Context, buffer *[]byte) (block, error) {
 	return b, nil
 }
 
-// fill reads the part of the file from base to end into the buffer, and returns
-// it. The buffer already contains the first bytes of that part; held is their
-// number.
+// fill reads the file from base to end into the buffer, and returns those
+// bytes. The argument held is how many of them the buffer already contains.
 func (c *chunked) fill(buffer *[]byte, held, base, end int) ([]byte, error) {
 	if cap(*buffer) < end-base {
 		larger := make([]byte, max(end-base, 1+c.chunk+aheadBytes))

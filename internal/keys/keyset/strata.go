@@ -11,19 +11,18 @@ import (
 // similar names.
 const (
 	maxStrata      = 1 << 12
-	maxNamedStrata = 64 // the largest number of strata whose names differ only in words after the first
+	maxNamedStrata = 64 // how many strata may have names that differ only after the first word
 )
 
-// strata groups keys by the form of their names. The sizes of keys are
-// estimated from other keys in the same stratum, so a few large keys of one
-// kind do not affect the estimates for another kind. Keys are in the same
-// stratum if their names differ only in numbers and identifiers. If there are
-// too many strata, keys share one even if their names also differ in later
-// words.
+// strata groups keys by the shape of their names. A key's size is estimated
+// from other keys in its stratum, so a few large keys of one kind do not affect
+// the estimates for another kind. Keys share a stratum if their names differ
+// only in numbers and identifiers. Once there are too many strata, keys also
+// share a stratum if their names differ in words after the first.
 type strata struct {
 	all   []*stratum
-	named map[string]*stratum // by the form of the names, with all words
-	wide  map[string]*stratum // by the form of the names, with only the first word
+	named map[string]*stratum // by name shape, keeping all words
+	wide  map[string]*stratum // by name shape, keeping only the first word
 	rest  *stratum            // for all other keys, when there are maxStrata strata
 	shape []byte
 }
@@ -35,7 +34,7 @@ func newStrata() *strata {
 // stratum holds the classes of keys with similar names.
 type stratum struct {
 	classes map[classOf]*class
-	strata  int      // for a stratum in wide: the number of strata in named that were split off from it
+	strata  int      // for a stratum in strata.wide: how many named strata were split off from it
 	kind    rdb.Kind // the type of the last key whose type was read
 }
 
@@ -81,11 +80,11 @@ func (s *strata) make() *stratum {
 	return st
 }
 
-// appendShape appends the form of a key's name, which is the same for similar
-// names. Delimiters stay. A word with digits becomes 0, but letters before a
-// number stay, so that user17 and order17 differ. Other words stay if words is
-// set. If it is not set, only the first word stays. Each later word then
-// becomes the letter a, or 0 if it has digits.
+// appendShape appends the shape of a key's name, which similar names share.
+// Delimiters are kept. A word with digits becomes 0, but letters before a
+// number are kept, so that user17 and order17 differ. If the argument words is
+// true, all other words are kept. If it is false, only the first word is kept,
+// and each later word becomes "a", or "0" if it has digits.
 func appendShape(dst []byte, key string, words bool) []byte {
 	first := true
 	for at := 0; at < len(key); {
@@ -105,7 +104,7 @@ func appendShape(dst []byte, key string, words bool) []byte {
 		case letters < 0:
 			dst = append(dst, 'a')
 		default:
-			if (words || first) && !strings.ContainsFunc(key[letters:end], isNoDigit) {
+			if (words || first) && !strings.ContainsFunc(key[letters:end], isNonDigit) {
 				dst = append(dst, key[at:letters]...)
 			}
 			dst = append(dst, '0')
@@ -117,7 +116,7 @@ func appendShape(dst []byte, key string, words bool) []byte {
 
 func isDigit(b byte) bool { return '0' <= b && b <= '9' }
 
-func isNoDigit(r rune) bool { return r < '0' || r > '9' }
+func isNonDigit(r rune) bool { return r < '0' || r > '9' }
 
 func isWordByte(b byte) bool {
 	return isDigit(b) || 'a' <= b|0x20 && b|0x20 <= 'z' || b >= 0x80
@@ -125,7 +124,7 @@ func isWordByte(b byte) bool {
 
 // The limits that decide which keys of a class are measured.
 const (
-	minMeasured  = 10  // the first keys of a class are always measured, up to this number
+	minMeasured  = 10  // the first minMeasured keys of a class are always measured
 	heavyDivisor = 200 // a key is also measured if it probably has more than 1/heavyDivisor of all bytes so far
 )
 
@@ -136,7 +135,7 @@ type class struct {
 	keys  uint64 // the number of keys
 	sizes ratio
 	last  Key    // the last measured key
-	draws uint64 // the state of the random generator; a choice at regular distances could follow a pattern in the keys
+	draws uint64 // the state of the random generator; sampling at fixed intervals could coincide with a pattern in the keys
 
 	guessedUnits, guessedBytes float64
 }
@@ -164,11 +163,11 @@ func unitsOf(kind rdb.Kind, length uint64) float64 {
 }
 
 // next counts another key, and reports whether it must be measured. A key is
-// measured if it is one of the first, if it is heavy, or if it is chosen at
-// random, with a probability of 1 in sample. The generator by Knuth has a fixed
-// seed, so that the same keys always give the same sample. The argument units
-// is the length of the key as unitsOf returns it, and sum is the number of
-// bytes of all keys so far.
+// measured if it is among the first in its class, if it is heavy, or if it is
+// picked at random, with a probability of 1/sample. The generator (Knuth's) has
+// a fixed seed, so the same keys always give the same sample. The argument
+// units is the key's length as returned by unitsOf, and sum is the total size
+// of all keys so far.
 func (c *class) next(sample int, units, sum float64) bool {
 	c.keys++
 	c.draws = c.draws*6364136223846793005 + 1442695040888963407
@@ -202,8 +201,8 @@ func (c *class) guess(units float64) Key {
 	return e
 }
 
-// ratio holds sums over the measured keys. The bytes per unit and their
-// variance follow from these.
+// ratio holds the sums over the measured keys that are needed to compute the
+// bytes per unit and the variance.
 type ratio struct{ count, units, bytes, unitSquares, byteSquares, products float64 }
 
 func (r *ratio) add(units, bytes float64) {

@@ -47,7 +47,7 @@ func TestStrataKeepSizesApart(t *testing.T) {
 	}
 	for kind := range truth {
 		if off := estimated[kind]/truth[kind] - 1; off < -0.05 || off > 0.05 {
-			t.Errorf("kind %d: %.0f bytes, truly %.0f", kind, estimated[kind], truth[kind])
+			t.Errorf("kind %d: estimated %.0f bytes, want within 5%% of %.0f", kind, estimated[kind], truth[kind])
 		}
 	}
 }
@@ -64,10 +64,10 @@ func TestStrataAreBounded(t *testing.T) {
 		s.find("user:" + word(i))
 	}
 	if len(s.all) > maxStrata+1 {
-		t.Errorf("%d strata", len(s.all))
+		t.Errorf("got %d strata, want at most maxStrata+1", len(s.all))
 	}
 	if len(s.named) > len(s.all) || s.find("user:zzzz") != s.find("user:yyyy") {
-		t.Error("similar names still get strata of their own")
+		t.Error("similar names got separate strata although the limit was reached")
 	}
 }
 
@@ -93,6 +93,6 @@ func TestVarianceOfASample(t *testing.T) {
 	}
 	all := ratio{count: 2, units: 2, bytes: 30, unitSquares: 2, byteSquares: 500, products: 30}
 	if all.variance(2) != 0 {
-		t.Errorf("all keys measured: variance %v", all.variance(2))
+		t.Errorf("all keys measured: variance %v, want 0", all.variance(2))
 	}
 }

@@ -8,10 +8,10 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// cellTextBytes is the length of the longest hash tag that a cell can hold.
+// cellTextBytes is the maximum length of a hash tag in a cell.
 const cellTextBytes = 24
 
-// tagCell is a counter for one of the hash tags with a certain CRC16. It has
+// tagCell holds the counters for one of the hash tags that share a CRC16. It is
 // the size of a cache line.
 type tagCell struct {
 	sums    [sketch.Measures]uint64
@@ -20,11 +20,11 @@ type tagCell struct {
 	length  uint8 // the length of the tag; 0: the cell is empty
 }
 
-// gate holds a short summary of a cell. It is checked first, because it is
-// small: all gates together stay in the processor's cache. The lower bits are
-// the mark, a short hash of the tag in the cell. Most other tags have another
-// mark, and are recognised without reading the cell. The upper bits are the
-// total weight of tags that were skipped, which means not counted.
+// gate is a compact summary of a cell. It is checked first because all gates
+// together fit in the CPU cache. The low bits hold the mark, a short hash of
+// the cell's tag. Most other tags have a different mark, so they are ruled out
+// without reading the cell. The high bits hold the total weight of skipped
+// (uncounted) tags.
 type gate uint32
 
 const (
@@ -36,10 +36,10 @@ const (
 // its own cell, which is found without a search. The other tags are counted in
 // a sketch. All sums are exact until the sketch is full.
 //
-// After that, tags that cannot be heavy are skipped, which means not counted. A
-// tag cannot weigh more than all tags with the same CRC16 together. These tags
-// are therefore skipped while their total weight is below a certain share of
-// the weight of all tags. This share is smaller than the error of the sketch
+// After that, tags that cannot be heavy are skipped, that is, not counted. A
+// tag cannot weigh more than all tags with its CRC16 together. So the tags of a
+// CRC16 are skipped as long as their total weight stays below a fixed share of
+// the overall weight. That share is smaller than the error of the sketch
 // itself.
 type tagSums struct {
 	gates  *[1 << 16]gate
@@ -47,7 +47,7 @@ type tagSums struct {
 	others *sketch.Frequent
 	parts  uint64 // the tags of a CRC16 are skipped while they have less than 1/parts of the weight
 	weight uint64 // the total weight of all tags
-	limit  uint64 // weight / parts, updated from time to time; 0 while there is room for all tags
+	limit  uint64 // weight / parts, updated periodically; 0 while there is room for all tags
 	seen   uint8  // only written; without it, the compiler would remove the reads in prefetch
 }
 
@@ -55,9 +55,9 @@ func newTagSums(o *Options) *tagSums {
 	return &tagSums{others: sketch.NewFrequent(o.TagCounters), parts: 2 * uint64(o.TagCounters)}
 }
 
-// dropLight skips tags that cannot be heavy. Each tag has the weight 1 here. lines
-// holds the indexes of the lines to check. dropLight removes the lines with skipped
-// tags from this slice, and returns the rest.
+// dropLight skips tags that cannot be heavy, giving each tag a weight of 1. The
+// slice lines holds the indexes of the lines to check. dropLight removes the
+// lines whose tags it skipped, and returns the rest.
 func (t *tagSums) dropLight(crcs, marks, lines []uint16) []uint16 {
 	most := uint32(min(t.limit, maxGated))
 	if most == 0 {
@@ -77,8 +77,8 @@ func (t *tagSums) dropLight(crcs, marks, lines []uint16) []uint16 {
 	return lines[:kept]
 }
 
-// prefetch reads a value from the cells of several lines. The processor then loads
-// these cells at the same time, and not one after the other.
+// prefetch touches the cells of several lines, so that the CPU loads them in
+// parallel.
 func (t *tagSums) prefetch(crcs, lines []uint16) {
 	if t.cells == nil {
 		return
@@ -91,8 +91,8 @@ func (t *tagSums) prefetch(crcs, lines []uint16) {
 	t.seen = seen
 }
 
-// addIfHeld adds a key of weight 1 to a tag, if the cell for its CRC16 contains this
-// tag. It reports whether it has added the key.
+// addIfHeld adds a key of weight 1 to a tag if the cell for crc holds that tag,
+// and reports whether it did.
 func (t *tagSums) addIfHeld(crc uint16, tag []byte, bytes uint64) bool {
 	if t.cells == nil {
 		return false
@@ -140,8 +140,8 @@ func (t *tagSums) hold(crc uint16, tag []byte, sums [sketch.Measures]uint64) {
 	t.gates[crc] = t.gates[crc]>>markBits<<markBits | gate(slot.LineMark(tag))
 }
 
-// skip decides whether a tag is skipped, because the total weight of skipped
-// tags with the CRC16 stays small. It reports whether it has skipped the tag.
+// skip skips a tag if the total weight of the skipped tags with its CRC16 stays
+// within t.limit, and reports whether it did.
 func (t *tagSums) skip(crc uint16, weight uint64) bool {
 	skipped := lists.AddUp(t.skipped(crc), weight)
 	if skipped > t.limit {
@@ -170,7 +170,7 @@ type Tags struct {
 // Tag is a hash tag with the sums over its keys. The true sums may be higher.
 type Tag struct {
 	ID               sketch.ID
-	Text             string // "" if the tag comes from a part that does not contain its name
+	Text             string // "" if the tag comes from a part file that omits its name
 	Keys, Bytes, Ops uint64
 }
 
@@ -183,8 +183,8 @@ func newTags(o *Options) *Tags {
 // tagID returns the id of a hash tag.
 func tagID(tag []byte) sketch.ID { return sketch.NewID(slot.CRC16(tag), tag) }
 
-// join adds the sums of one reading goroutine. It leaves out tags whose weight
-// is not above the weight of skipped tags, since a skipped tag may be as heavy.
+// join adds the sums of one reading goroutine. It omits tags that are no
+// heavier than the skipped weight, since a skipped tag may be just as heavy.
 func (t *Tags) join(other *tagSums) {
 	t.named.Merge(other.others, tagID)
 	if other.cells == nil {
@@ -210,13 +210,13 @@ func (t *Tags) join(other *tagSums) {
 	}
 }
 
-// Error returns the largest weight that may be missing in the sum of a tag, by
-// the measure that ranks the tags.
+// Error returns the most weight that any tag's sum may be missing, in the
+// measure that ranks the tags.
 func (t *Tags) Error() uint64 {
 	return lists.AddUp(t.named.Error(), t.most)
 }
 
-// Len returns the number of tags. These are all tags if Error returns 0.
+// Len returns the number of tags held. If Error returns 0, no tag is missing.
 func (t *Tags) Len() int { return t.named.Len() }
 
 // Top returns the k heaviest tags.
@@ -229,8 +229,7 @@ func (t *Tags) Top(k int) []Tag {
 	return top
 }
 
-// reorder exchanges the first sum and the sum by the measure rank. A second
-// call restores the order.
+// reorder swaps sums[0] and sums[rank]. A second call restores the order.
 func reorder[T any](sums [sketch.Measures]T, rank Measure) [sketch.Measures]T {
 	sums[0], sums[rank] = sums[rank], sums[0]
 	return sums

@@ -10,9 +10,8 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// TestTagSumsAreLowerBounds checks that the sum of a tag is never too high, and
-// that at most Error is missing. This must also be true of tags that are not
-// listed.
+// TestTagSumsAreLowerBounds checks that a tag's sum is never too high, and
+// never too low by more than Tags.Error. This must also hold for unlisted tags.
 func TestTagSumsAreLowerBounds(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 0))
 	zipf := rand.NewZipf(random, 1.1, 5, 200_000)
@@ -22,9 +21,9 @@ func TestTagSumsAreLowerBounds(t *testing.T) {
 	}{
 		{"skewed", func(int) string { return fmt.Sprintf("user:%06d", zipf.Uint64()) }},
 		{"even", func(int) string { return fmt.Sprintf("user:%06d", random.IntN(100_000)) }},
-		{"each its own", func(i int) string { return fmt.Sprint(i) }},
-		{"late and heavy", func(i int) string { return fmt.Sprint(max(0, 100_000-i)) }},
-		{"of every length", func(i int) string { return strings.Repeat("x", i%40) + fmt.Sprint(random.IntN(9_000)) }},
+		{"one tag per key", func(i int) string { return fmt.Sprint(i) }},
+		{"heavy tag appears late", func(i int) string { return fmt.Sprint(max(0, 100_000-i)) }},
+		{"tags of every length", func(i int) string { return strings.Repeat("x", i%40) + fmt.Sprint(random.IntN(9_000)) }},
 	} {
 		var data strings.Builder
 		sums := map[string][2]uint64{}
@@ -52,7 +51,7 @@ func checkTags(t *testing.T, s *Summary, sums map[string][2]uint64, rank Measure
 		bins.Bytes[crc] += sum[Bytes]
 	}
 	if s.Bins != bins || s.TaggedKeys != s.Keys {
-		t.Fatal("the bins differ")
+		t.Fatal("the bins or the number of tagged keys differ from the expected values")
 	}
 	listed := map[string][2]uint64{}
 	for _, tag := range s.Tags.Top(s.Tags.Len()) {
@@ -61,7 +60,7 @@ func checkTags(t *testing.T, s *Summary, sums map[string][2]uint64, rank Measure
 	for tag, sum := range sums {
 		got := listed[tag]
 		if got[Keys] > sum[Keys] || got[Bytes] > sum[Bytes] || got[rank]+s.Tags.Error() < sum[rank] {
-			t.Fatalf("tag %q: %v of %v, error %d", tag, got, sum, s.Tags.Error())
+			t.Fatalf("tag %q: got sums %v, true sums %v, error bound %d", tag, got, sum, s.Tags.Error())
 		}
 		delete(listed, tag)
 	}
@@ -70,7 +69,7 @@ func checkTags(t *testing.T, s *Summary, sums map[string][2]uint64, rank Measure
 	}
 	total := [2]uint64{s.Keys, s.Bytes}[rank]
 	if s.Tags.Error() == 0 || s.Tags.Error() > total/16 {
-		t.Errorf("error %d of %d", s.Tags.Error(), total)
+		t.Errorf("error bound is %d, want above 0 and at most 1/16 of %d", s.Tags.Error(), total)
 	}
 }
 
@@ -93,10 +92,10 @@ func checkBraces(t *testing.T, data []byte) {
 	for i, end := range ends {
 		line := data[from:end]
 		if got := data[b.starts[i]:b.ends[i]]; len(line) <= w.shortBytes && !bytes.Equal(got, slot.Hashed(line)) {
-			t.Fatalf("of %q, %q is hashed", line, got)
+			t.Fatalf("key %q: the hashed part is %q, which differs from slot.Hashed", line, got)
 		}
 		if _, tagged := slot.Tag(line); len(line) <= w.shortBytes && tagged == (b.ends[i] == end) {
-			t.Fatalf("%q has a tag: %v", line, tagged)
+			t.Fatalf("key %q: tagsOf disagrees with slot.Tag, which reports tagged = %v", line, tagged)
 		}
 		from = int(end) + 1
 	}
@@ -110,13 +109,13 @@ func TestBraces(t *testing.T) {
 		}
 	}
 	checkBraces(t, []byte(strings.Repeat("{", stretchBytes-1)+"\n"))
-	// This line has braces up to the end of the bytes that are processed
-	// together, and beyond. Its hash tag follows after these.
+	// The braces of this line extend past the end of the stretch (the bytes
+	// that are processed together). Its hash tag comes after them.
 	long := strings.Repeat("}", maxPackedBytes-10) + "{tag}\n"
 	data := strings.Repeat("}\n", stretchBytes/2-1) + long
 	s := readString(t, data, Options{})
 	if crc := slot.CRC16([]byte("tag")); s.Bins.Keys[crc] != 1 || s.TaggedKeys != 1 {
-		t.Errorf("%d keys there, %d with tags", s.Bins.Keys[crc], s.TaggedKeys)
+		t.Errorf("got %d keys in the tag's bin and %d tagged keys, want 1 and 1", s.Bins.Keys[crc], s.TaggedKeys)
 	}
 }
 

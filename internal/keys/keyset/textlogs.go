@@ -11,9 +11,8 @@ import (
 	"slotbench/internal/redis/resp"
 )
 
-// addMonitorLine reads a line of a MONITOR log. If a script has executed the
-// command, it records only the keys. The script has a line of its own, which
-// counts as the operation.
+// addMonitorLine reads a line of a MONITOR log. For a command that a script
+// ran, it records only the keys: the script's own line counts as the operation.
 func (w *worker) addMonitorLine(line []byte) error {
 	if unpack.IsMonitorReply(line) {
 		return nil
@@ -22,8 +21,8 @@ func (w *worker) addMonitorLine(line []byte) error {
 	if !ok {
 		return errors.New(`want MONITOR's seconds [database client] "command" "argument" …`)
 	}
-	// Copy the arguments, since splitting changes them, and a bad line is
-	// shown unchanged.
+	// Copy the arguments: splitting modifies them, and a bad line must be
+	// reported as it was read.
 	w.text = append(w.text[:0], m.Arguments...)
 	if w.words, ok = resp.SplitWords(w.text, w.words[:0]); !ok || len(w.words) == 0 {
 		return errors.New("the command's quotes are not closed")
@@ -38,9 +37,10 @@ func (w *worker) addMonitorLine(line []byte) error {
 	return nil
 }
 
-// addNumberedLine reads a line of the output of KEYS in redis-cli on a terminal.
+// addNumberedLine reads a line of a KEYS reply as redis-cli prints it on a
+// terminal.
 func (w *worker) addNumberedLine(line []byte) error {
-	line = bytes.TrimRight(line, " ") // text that was copied from a terminal has blanks at line ends
+	line = bytes.TrimRight(line, " ") // text copied from a terminal may have trailing spaces
 	if terminalLine.Match(line) {
 		w.sums.BlankLines++
 		return nil
@@ -58,8 +58,8 @@ func (w *worker) addNumberedLine(line []byte) error {
 	return nil
 }
 
-// terminalLine matches lines on a terminal that are not a part of the answer:
-// the prompt with the typed command, and the duration.
+// terminalLine matches terminal lines that are not part of the reply: the
+// prompt with the typed command, and the duration.
 var terminalLine = regexp.MustCompile(`^(?:[^ "]+(?:\[\d+\])?> .*|[^ "]+>|\(\d+\.\d+s\))$`)
 
 var numberedLine = regexp.MustCompile(`^ *(?:\d+[)~] +)+"`) // ~ is for sets in RESP3
@@ -80,8 +80,7 @@ func (w *worker) addCacheRow(line []byte) error {
 	return nil
 }
 
-// looksTwitter reports whether the text begins like a cache trace of Twitter or
-// Meta.
+// looksTwitter reports whether head begins like a Twitter or Meta cache trace.
 func looksTwitter(head []byte) bool {
 	line, _, _ := firstLine(head)
 	_, err := unpack.ParseRow(line)
@@ -102,7 +101,7 @@ func looksMonitor(head []byte) bool {
 // text.
 var countedLine = regexp.MustCompile(`^( *)(\d+) (.+)$`)
 
-// The widths of the column with the numbers: in GNU and BusyBox, and in BSD.
+// The width of the count column in GNU and BusyBox uniq, and in BSD uniq.
 const (
 	countWidth    = 7
 	countWidthBSD = 4

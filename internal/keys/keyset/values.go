@@ -11,10 +11,10 @@ import (
 	"slotbench/internal/redis/rdb"
 )
 
-// IdleFrom is the time after which a key without any use counts as idle.
+// IdleFrom is how long a key must go unused to count as idle.
 const IdleFrom = 30 * 24 * time.Hour
 
-// idleOf returns the value of Key.idle for the time since the last use.
+// idleOf converts the time elapsed since a key's last use to a Key.idle value.
 func idleOf(t time.Duration) uint32 {
 	return uint32(1 + min(max(t/time.Second, 0), math.MaxUint32-1))
 }
@@ -32,7 +32,7 @@ func (e *Key) parseIdle(text []byte) error {
 	return nil
 }
 
-// TTLClass is a class of times to live.
+// TTLClass is a range of TTL values.
 type TTLClass uint8
 
 // The classes, by the remaining time to live.
@@ -53,7 +53,7 @@ var ttlNames = [TTLClasses]string{"none", "expired", "≤ 1 min", "≤ 1 h", "�
 // String returns the name of the class.
 func (c TTLClass) String() string { return ttlNames[c] }
 
-// ttlLimits holds the longest time to live of each class that has a limit.
+// ttlLimits holds the upper bound of each TTL class that has one.
 var ttlLimits = []struct {
 	class TTLClass
 	most  time.Duration
@@ -73,8 +73,8 @@ func ClassOf(left time.Duration) TTLClass {
 // time.Duration.
 const maxTTLMillis = 1 << 53 / 1000
 
-// isNever reports whether a text means that the key never expires. Some
-// programs write such a text in place of a time.
+// isNever reports whether text means that the key never expires. Some programs
+// write such a placeholder instead of a TTL or timestamp.
 func isNever(text []byte) bool {
 	return len(text) == 0 || text[0] > '9' && (isMissing(text) || bytes.EqualFold(text, []byte("never"))) || string(text) == "-"
 }
@@ -103,9 +103,8 @@ func (e *Key) setTTL(leftMillis int64) {
 	e.TTL = ClassOf(time.Duration(e.LeftMillis) * time.Millisecond)
 }
 
-// setExpiry sets the time at which a key expires, as a Unix time in
-// milliseconds. 0 means that the key never expires. nowMillis is the time from
-// which the remaining time to live is calculated.
+// setExpiry sets a key's expiry as a Unix time in milliseconds; 0 means that
+// the key never expires. The remaining TTL is computed relative to nowMillis.
 func (e *Key) setExpiry(expireMillis, nowMillis int64) {
 	e.TTL, e.LeftMillis, e.ExpireMillis = NoTTL, 0, expireMillis
 	if expireMillis != 0 {
@@ -113,8 +112,7 @@ func (e *Key) setExpiry(expireMillis, nowMillis int64) {
 	}
 }
 
-// expiryLayouts holds the layouts in which programs write the time at which a
-// key expires.
+// expiryLayouts holds the layouts in which programs write expiry timestamps.
 var expiryLayouts = []string{
 	time.RFC3339Nano, "2006-01-02T15:04:05.999999999", "2006-01-02 15:04:05.999999999", "2006-01-02 15:04:05.999999999Z07:00",
 	"2006-01-02 15:04:05.999999999 MST", "2006-01-02 15:04:05.999999999 -0700 MST", "2006-01-02 15:04", "2006-01-02",
@@ -124,9 +122,9 @@ var expiryLayouts = []string{
 // milliseconds. Smaller numbers are read as seconds.
 const millisFrom = 1e11
 
-// parseExpiry parses the time of expiry, in one of the layouts or as a Unix time
-// in seconds or milliseconds. An empty text and 0 mean that the key never
-// expires.
+// parseExpiry parses an expiry timestamp, either in one of expiryLayouts or as
+// a Unix time in seconds or milliseconds. An empty field or 0 means that the
+// key never expires.
 func (e *Key) parseExpiry(text []byte, now time.Time) error {
 	text = bytes.TrimSpace(text)
 	e.HasTTL = true
@@ -149,7 +147,7 @@ func (e *Key) parseExpiry(text []byte, now time.Time) error {
 	return fmt.Errorf("expiry %s: want a time such as 2030-12-31T23:59:59, or nothing", snippet(text))
 }
 
-// Total holds the sums over some keys.
+// Total holds the sums over a set of keys.
 type Total struct {
 	Keys     uint64 `json:"keys"`
 	Bytes    uint64 `json:"bytes"`
@@ -173,7 +171,7 @@ type Values struct {
 	HasKinds, HasTTLs bool
 	Kinds             [rdb.Kinds][rdb.Encodings]Total
 	TTLs              [TTLClasses]Total
-	// Idle holds the sums over the keys that were not used for IdleFrom.
+	// Idle holds the sums over the keys that have been idle for at least IdleFrom.
 	// Timed holds the sums over all keys whose last use is known.
 	Idle, Timed Total
 }

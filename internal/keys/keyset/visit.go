@@ -11,8 +11,8 @@ import (
 type Key struct {
 	Text   []byte // valid only until the visitor returns
 	Logged bool   // set for an operation in a log
-	// Count is 1 for a key, and 0 for a further operation on the same key.
-	// Keys that the log deletes later are visited too. In a survey, it can
+	// Count is 1 for a key, and 0 for each later operation on the same key.
+	// Keys that the log later deletes are visited too. In a survey, Count can
 	// be more than 1.
 	Count                             uint64
 	Bytes, Ops, Writes, Elements      uint64
@@ -26,9 +26,8 @@ type Key struct {
 	LeftMillis, ExpireMillis int64
 	DB                       int
 	HasDB                    bool
-	// Estimated is set if the key of a running server was not measured. Its
-	// bytes, type and time to live are then estimated from keys with
-	// similar names.
+	// Estimated is set for a key on a running server that was not measured. Its
+	// size, type and TTL are then estimated from keys with similar names.
 	Estimated bool
 
 	idle uint32 // 1 + the seconds since the last use; 0: unknown
@@ -59,9 +58,9 @@ func (w *worker) visitOperation(op *operation, first bool) {
 	w.show(&w.current)
 }
 
-// SurveyStep is the number of keys that each key of a sample stands for; a
-// survey of a long list gets only a sample. It is prime, so that the sample
-// does not follow a pattern in the list.
+// SurveyStep is the sampling interval for long lists: a survey sees one key in
+// SurveyStep. It is prime, so that the sample does not coincide with a pattern
+// in the list.
 const SurveyStep = 61
 
 // surveyedKeys is the number of keys that each reading goroutine passes to the
@@ -71,7 +70,7 @@ const surveyedKeys = 1 << 21
 // sampler chooses the keys that are passed to a survey.
 type sampler struct {
 	seen int // the number of keys so far, while all of them are passed on
-	skip int // the number of keys to skip before the next one
+	skip int // how many keys to skip before the next sampled key
 }
 
 // surveyLines passes lines to the survey, or only a sample if the list is long.

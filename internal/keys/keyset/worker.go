@@ -21,17 +21,16 @@ type worker struct {
 	bins *Bins // nil until it is needed, since allocating the memory takes time
 	tags *tagSums
 
-	// packed holds a sum for each CRC16, for short plain keys. Each sum
-	// consists of two numbers, so that a key needs only one addition. The
-	// lower packedBits bits are the number of keys, and the upper bits are
-	// their bytes. unpack moves a sum to the bins before one of the numbers
-	// overflows. The elements are small, so that packed stays in the
-	// processor's cache.
+	// packed holds one word per CRC16, for short plain keys. Each word packs
+	// two counters, so that a key needs only one addition: the low packedBits
+	// bits count the keys, and the high bits their bytes. w.unpack moves the
+	// counters to the bins before either overflows. The words are small, so
+	// that the array stays in the CPU cache.
 	packed     *[1 << 16]uint32
 	shortBytes int // longer keys are not added to packed
 
-	// wide holds such sums for keys with values. The lower wideBits bits
-	// are the number of keys. It is nil until the first such key.
+	// wide is like packed, but for keys with values. The low wideBits bits
+	// count the keys. It is nil until the first such key.
 	wide *[1 << 16]uint64
 
 	// pending holds the latest keys with values. addPending adds all of them to
@@ -76,7 +75,7 @@ const (
 
 	packedBits     = 12
 	maxPackedKeys  = 1<<packedBits - 1
-	maxPackedBytes = 1<<(32-2*packedBits) - 1 // the length of the longest key in packed: the total length of maxPackedKeys such keys fits
+	maxPackedBytes = 1<<(32-2*packedBits) - 1 // the longest key that worker.packed accepts; the total length of maxPackedKeys such keys cannot overflow
 
 	wideBits     = 16
 	maxWideKeys  = 1<<wideBits - 1
@@ -102,7 +101,7 @@ func newWorker(o *Options) *worker {
 		w.survey = o.Survey()
 	}
 	if w.visit != nil {
-		w.shortBytes = -1 // no key goes into packed, since the visitor needs each of them
+		w.shortBytes = -1 // bypass w.packed, since the visitor needs every key
 	}
 	return w
 }
@@ -152,13 +151,13 @@ func (w *worker) addBlock(in *input, b block) {
 	}
 }
 
-// tooLong returns the reason for a bad line that is too long to be held in
+// tooLong returns the reason to report for a line that is too long to hold in
 // memory.
 func (w *worker) tooLong() string { return fmt.Sprintf("longer than %d bytes", w.o.lineBytes) }
 
-// noKey returns the reason for a bad line that is too long to be a key.
+// noKey returns the reason to report for a line that is too long to be a key.
 func (w *worker) noKey() string {
-	return fmt.Sprintf("longer than %d bytes, the longest key that there can be", w.o.keyBytes)
+	return fmt.Sprintf("longer than %d bytes, the maximum key length", w.o.keyBytes)
 }
 
 // addPlainKey adds a plain key, unless the filter excludes it.
@@ -208,8 +207,8 @@ func (w *worker) addSums(crc uint16, bytes, ops uint64) {
 	}
 }
 
-// addPending adds the keys in pending to the sums by CRC16. It does not touch the
-// sums of operations if a key has none, which is true for most inputs.
+// addPending adds the keys in w.pending to the sums by CRC16. It does not touch
+// the operation sums for keys without operations, which is the common case.
 func (w *worker) addPending() {
 	if w.wide == nil && w.pendingKeys > 0 {
 		w.wide = new([1 << 16]uint64)
@@ -234,7 +233,7 @@ func (w *worker) addPending() {
 	w.pendingKeys = 0
 }
 
-// unpack moves the sums for a CRC16 from packed to the bins.
+// unpack moves the sums for a CRC16 from w.packed to the bins.
 func (w *worker) unpack(crc uint16) {
 	sum, bins := uint64(w.packed[crc]), w.ownBins()
 	bins.Keys[crc] += sum & maxPackedKeys
@@ -242,7 +241,7 @@ func (w *worker) unpack(crc uint16) {
 	w.packed[crc] = 0
 }
 
-// unpackWide moves the sums for a CRC16 from wide to the bins.
+// unpackWide moves the sums for a CRC16 from w.wide to the bins.
 func (w *worker) unpackWide(crc uint16) {
 	sum, bins := w.wide[crc], w.ownBins()
 	bins.Keys[crc] += sum & maxWideKeys
@@ -250,8 +249,8 @@ func (w *worker) unpackWide(crc uint16) {
 	w.wide[crc] = 0
 }
 
-// addEachLine calls a function with each line. The function returns an error for
-// a bad line.
+// addEachLine calls read for each line in data. If read returns an error, the
+// line is recorded as bad.
 func (w *worker) addEachLine(read func(*worker, []byte) error, data []byte) {
 	for at := 0; at < len(data); {
 		length := bytes.IndexByte(data[at:], '\n') + 1
@@ -282,7 +281,7 @@ func (w *worker) addBad(number int64, at int, line []byte, reason string) {
 	}
 }
 
-// flush moves the sums in pending and wide to the bins.
+// flush moves the sums in w.pending and w.wide to the bins.
 func (w *worker) flush() {
 	w.addPending()
 	if w.wide != nil {

@@ -15,7 +15,7 @@ import (
 // MaxRows is the largest number of rows in a column or list.
 const MaxRows = 1 << 17
 
-var errRows = fmt.Errorf("a list of more than %d", MaxRows)
+var errRows = fmt.Errorf("a list of more than %d rows", MaxRows)
 
 // Numbers is a column of numbers. Its JSON form is an array.
 type Numbers []uint64
@@ -81,13 +81,13 @@ func Deltas(ascending []uint64) Numbers {
 	return steps
 }
 
-// Ascending returns the numbers from which Deltas made the column. It returns
-// an error if the numbers do not ascend.
+// Ascending is the inverse of Deltas. It returns an error if the resulting
+// numbers are not strictly increasing.
 func (n Numbers) Ascending() ([]uint64, error) {
 	ascending, last := make([]uint64, len(n)), uint64(0)
 	for i, step := range n {
 		if last+step < last || step == 0 && i > 0 {
-			return nil, errors.New("a column that should ascend does not")
+			return nil, errors.New("a column is not in ascending order")
 		}
 		last += step
 		ascending[i] = last
@@ -127,8 +127,8 @@ func (l *List[T]) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// Text is a key or a piece of one. Its JSON form is the text itself if that is
-// UTF-8. Other texts, and those that begin with a double quote, are quoted as in
+// Text is a key or a piece of one. Valid UTF-8 is encoded in JSON as is. Any
+// other Text, and one that begins with a double quote, is first quoted as in
 // redis-cli.
 type Text string
 
@@ -150,7 +150,7 @@ func (t *Text) UnmarshalJSON(encoded []byte) error {
 	if strings.HasPrefix(text, `"`) {
 		plain, ok := resp.Unquote(nil, []byte(text))
 		if !ok {
-			return fmt.Errorf("%.60s is no quoted text", text)
+			return fmt.Errorf("%.60s is not a valid quoted string", text)
 		}
 		text = string(plain)
 	}

@@ -1,8 +1,8 @@
 // Package partfile reads and writes parts: files with the sums that analyze
 // computed for the keys on one machine, so that another machine can add them up
 // (docs/part-format.md). The package handles the fields that all parts have, and
-// the encoding of numbers and texts, but not the meaning of the sums. It opens
-// no file.
+// the encoding of numbers and strings, but not the meaning of the sums. It does
+// not open files.
 package partfile
 
 import (
@@ -19,8 +19,8 @@ import (
 	"slotbench/internal/base/process"
 )
 
-// Version is the newest version of the format, which Write writes. Read reads
-// all versions from 1 on.
+// Version is the newest format version, and the one that Write produces. Read
+// accepts every version from 1 up to Version.
 const Version = 1
 
 // MaxBytes is the largest size of an uncompressed part. The parts that analyze
@@ -47,13 +47,13 @@ type File struct {
 	Top          json.RawMessage `json:"top,omitempty"`
 }
 
-// Recipe describes the way in which sums were computed. Only sums with the same
-// Recipe can be added.
+// Recipe describes how sums were computed. Only sums with the same Recipe can
+// be added.
 type Recipe struct {
 	Flags  string `json:"flags,omitempty"`  // flags that selected keys, such as --type hash, or ""
-	Sample int    `json:"sample,omitempty"` // on running servers, one of this many keys was measured; 0 without running servers
-	// Cluster means that dumps were treated as files of cluster nodes.
-	// There, keys take more memory up to Redis 7.2.
+	Sample int    `json:"sample,omitempty"` // on running servers, one key in this many was measured; 0 without running servers
+	// Cluster means that dumps were treated as coming from cluster nodes, where
+	// keys take more memory up to Redis 7.2.
 	Cluster bool `json:"cluster,omitempty"`
 }
 
@@ -110,7 +110,7 @@ func Write(w io.Writer, f *File) (err error) {
 	return packed.Close()
 }
 
-// remedy is the advice at the end of the messages about damaged files.
+// remedy is the advice that ends every error message about a damaged file.
 const remedy = "copy the part again, or make it again with --partial"
 
 // Read reads a part. r must return uncompressed data.

@@ -47,7 +47,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 	text := packed(t, &File{Sums: encoded, Recipe: Recipe{Flags: "--match '<*>'"}})
 	if !IsPart([]byte(text)) {
-		t.Fatalf("is not known by its beginning: %.60s", text)
+		t.Fatalf("IsPart does not recognize a written part: %.60s", text)
 	}
 	f, err := Read(strings.NewReader(text))
 	if err != nil {
@@ -62,12 +62,12 @@ func TestRoundTrip(t *testing.T) {
 func TestDeltas(t *testing.T) {
 	for _, column := range [][]uint64{{}, {0}, {7}, {0, 1, 5, 1 << 63, 1<<64 - 1}} {
 		if back, err := Deltas(column).Ascending(); err != nil || !reflect.DeepEqual(back, column) {
-			t.Errorf("%v: %v, %v", column, back, err)
+			t.Errorf("round trip of %v returned %v, %v", column, back, err)
 		}
 	}
 	for _, steps := range []Numbers{{1, 0}, {1 << 63, 1 << 63}} {
 		if _, err := steps.Ascending(); err == nil {
-			t.Errorf("%v ascends", steps)
+			t.Errorf("Ascending accepted the deltas %v; want an error", steps)
 		}
 	}
 }
@@ -92,7 +92,7 @@ func TestRefused(t *testing.T) {
 	for _, text := range []string{`{"numbers":` + long + `}`, `{"texts":` + strings.ReplaceAll(long, "1", `"a"`) + `}`, `{"numbers":[1.5]}`, `{"numbers":["1"]}`, `{"numbers":[1,]}`, `{"texts":["\"a"]}`, `{"rows":{}}`} {
 		var s section
 		if err := Decode(json.RawMessage(text), &s); err == nil {
-			t.Errorf("%.80s is read as %v", text, s)
+			t.Errorf("%.80s was decoded as %v; want an error", text, s)
 		}
 	}
 }

@@ -7,19 +7,20 @@ import (
 	"time"
 )
 
-// Agenda holds the times at which a cluster is checked and balanced.
+// Agenda says when a cluster is checked and balanced.
 type Agenda struct {
-	Every   time.Duration // the time between two checks; 0: only one check
-	Windows []Window      // the times in which slots may move; empty: always
+	Every   time.Duration // the interval between checks; 0: check only once
+	Windows []Window      // when slots may move; empty: always
 }
 
-// leastWork is the shortest rest of a window that is worth using. If less is
-// left, Next chooses the next window.
+// leastWork is how much of a window must remain for it to be worth using. If
+// less remains, Next picks the following window.
 const leastWork = time.Minute
 
-// Next returns the next span in which slots may move. At its Begin, the cluster
-// must be checked. Its End is zero if there are no windows. The argument last
-// is the time of the last check, or zero if there was none.
+// Next returns the next span in which slots may move. The cluster must be
+// checked at the span's Begin. The span's End is zero if there are no windows.
+// The argument last is when the cluster was last checked, or zero if it never
+// was.
 func (a Agenda) Next(now, last time.Time) (Span, error) {
 	if !last.IsZero() {
 		now = later(now, last.Add(a.Every))
@@ -36,7 +37,7 @@ func (a Agenda) Next(now, last time.Time) (Span, error) {
 	return span, err
 }
 
-// Condition is a limit for the imbalance. Slots move only above the limit.
+// Condition is an imbalance threshold. Slots move only if it is exceeded.
 type Condition struct {
 	Above float64 // the largest permitted ratio of a node's load to its target
 	text  string
@@ -55,7 +56,7 @@ func ParseCondition(text string) (Condition, error) {
 	}
 	above, err := strconv.ParseFloat(found[1], 64)
 	if err != nil || above < 1 {
-		return Condition{}, errors.New("no cluster is more even than max/mean 1: want a number from 1, such as 'max/mean > 1.15'")
+		return Condition{}, errors.New("no cluster is more even than max/mean 1: want a number of at least 1, such as 'max/mean > 1.15'")
 	}
 	return Condition{above, text}, nil
 }

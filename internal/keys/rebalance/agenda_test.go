@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// TestAgenda sets the clock to the beginning of each span in turn. It checks
-// that every window comes once, at the local time of its place. In Berlin,
-// summer time in 2027 begins on March 28 at 02:00, and ends on October 31 at
-// 03:00.
+// TestAgenda sets the clock to the start of each span in turn. It checks that
+// every window occurs once, at the right local time in its time zone. In
+// Berlin, daylight saving time in 2027 begins on March 28 at 02:00, and ends on
+// October 31 at 03:00.
 func TestAgenda(t *testing.T) {
 	for _, test := range []struct {
 		windows, from string
@@ -52,11 +52,11 @@ func TestAgenda(t *testing.T) {
 func TestCondition(t *testing.T) {
 	c, err := ParseCondition("max/mean > 1.15")
 	if err != nil || c.Holds(1.15) || !c.Holds(1.16) || c.String() != "max/mean > 1.15" {
-		t.Errorf("%+v, %v", c, err)
+		t.Errorf("ParseCondition = %+v, %v; want a condition that holds only above 1.15", c, err)
 	}
 	for _, text := range []string{"", "1.15", "max/mean < 1.15", "max/mean > 0.5", "max/mean > 1.15 or so", "max/mean > x"} {
 		if _, err := ParseCondition(text); err == nil {
-			t.Errorf("%q is accepted", text)
+			t.Errorf("ParseCondition accepted %q; want an error", text)
 		}
 	}
 }

@@ -11,24 +11,23 @@ import (
 // Attribution divides the difference between the fullest node and the mean into
 // parts with different causes.
 //
-// Each part is the amount by which the fullest node's load would be smaller if
-// the part's load were spread evenly over all slots. T is the load of all N
-// nodes, S the number of slots that they own, and s the number of slots of the
+// Each part says how much the fullest node's load would drop if the load behind
+// that part were spread evenly over all slots. Let T be the total load of all N
+// nodes, S the number of slots they own, and s the number of slots on the
 // fullest node f:
 //
 //	uneven ownership   T·s/S − T/N        because f owns more than an Nth of the slots
 //	a cause c          L(c,f) − T(c)·s/S  for the load L(c) that the caller names
 //	hash noise         the same for all load without a named cause
 //
-// The parts add up to exactly L(f) − T/N, because they are computed in rational
-// numbers. A negative part makes the fullest node less full.
+// The parts add up to exactly L(f) − T/N, because they are computed with
+// rational numbers. A negative part lowers the fullest node's load.
 type Attribution struct {
 	Node        int        `json:"node"` // index of the fullest node
 	MaxOverMean float64    `json:"max_over_mean"`
 	Parts       []LoadPart `json:"parts"` // Ownership comes first, Noise last
-	// NoiseDeviation is the standard deviation that random hashing gives to
-	// the field Mean of the part Noise. It is 0 if the number of draws is
-	// unknown.
+	// NoiseDeviation is the standard deviation of the Noise part's Mean under
+	// random hashing. It is 0 if the number of draws is unknown.
 	NoiseDeviation float64 `json:"noise_deviation"`
 }
 
@@ -39,12 +38,12 @@ type LoadPart struct {
 	Mean  float64 `json:"of_mean"` // Load divided by the mean load; all parts add up to MaxOverMean - 1
 	// Without is the ratio of the largest load to the mean load, if only
 	// this part's load were spread evenly over all slots. The fullest node
-	// may then be another one.
+	// may then be a different one.
 	Without float64 `json:"max_over_mean_without"`
 }
 
-// Cause is a part of the load with a known cause. Loads holds this part on each
-// node.
+// Cause is a part of the load with a known cause. Loads holds the amount on
+// each node.
 type Cause struct {
 	Name  string
 	Loads []uint64
@@ -110,9 +109,9 @@ func skewWithoutPart(loads, part []uint64, slotsOwned []int) float64 {
 	return most / (all / float64(len(loads)))
 }
 
-// evenlyOwned returns the ratio of the largest load to the mean if all nodes had
-// the same number of slots, and their present load per slot. Nodes without slots
-// have no load.
+// evenlyOwned returns the ratio of the largest load to the mean if all nodes
+// owned equally many slots and kept their current load per slot. Nodes without
+// slots have no load.
 func evenlyOwned(loads []uint64, slotsOwned []int) float64 {
 	sum, most := 0.0, 0.0
 	for i, n := range loads {

@@ -19,7 +19,7 @@ func TestAttributePlanted(t *testing.T) {
 		{"ownership", []uint64{200, 100, 100}, []int{200, 100, 100}, nil, map[string]float64{Ownership: 0.5}},
 		{"noise", []uint64{110, 90, 100, 100}, even, nil, map[string]float64{Noise: 0.1}},
 		{"a giant", []uint64{100, 140, 100, 100}, even, []uint64{0, 40, 0, 0}, map[string]float64{"giant": 30.0 / 110, Noise: 0}},
-		{"a giant that evens out", []uint64{120, 100, 90, 90}, even, []uint64{0, 40, 0, 0}, map[string]float64{"giant": -0.1, Noise: 0.3}},
+		{"a giant that improves the balance", []uint64{120, 100, 90, 90}, even, []uint64{0, 40, 0, 0}, map[string]float64{"giant": -0.1, Noise: 0.3}},
 		{"nothing", []uint64{0, 0, 0, 0}, even, nil, nil},
 	} {
 		var causes []Cause

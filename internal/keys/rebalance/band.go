@@ -9,7 +9,7 @@ import (
 	"slotbench/internal/base/lists"
 )
 
-// tailOutside is the probability of a value below the band, and of one above it.
+// tailOutside is the probability of each tail: below the band, and above it.
 const tailOutside = 0.025
 
 // placeGroup is a group of places with equal probabilities. The statistics treat
@@ -34,11 +34,10 @@ func groupNodes(slotsOwned []int) []placeGroup {
 	return groups
 }
 
-// band assumes that the draws fall at random, and considers the ratio of the
-// largest count to the mean. It returns the range in which this ratio lies with
-// a probability of at least 95 %. This range is called the Poisson band, but it
-// is computed with binomial counts, which are also exact if a place has a large
-// share.
+// band returns a range that contains the ratio of the largest count to the mean
+// with a probability of at least 95%, assuming that the draws fall at random.
+// The range is called the Poisson band, but it is computed from binomial
+// counts, which stay exact even if a place has a large share.
 //
 // The counts X₁…X_N are multinomial, so each of them is binomial, and they are
 // negatively associated (Joag-Dev and Proschan, Annals of Statistics 11, 1983).
@@ -73,8 +72,8 @@ func band(groups []placeGroup, draws int64) (low, high float64) {
 }
 
 // normalVariance is the largest variance for which the probabilities in a
-// binomial tail are added one by one. For a larger variance, a normal
-// distribution that is corrected for skewness approximates the tail.
+// binomial tail are added one by one. Above it, the tail is approximated by a
+// normal distribution with a skewness correction.
 const normalVariance = 1e5
 
 // upperTail returns P(X > m) for the binomial number X of successes in draws
@@ -106,7 +105,7 @@ func normalTail(z, skewness float64) float64 {
 }
 
 // sumTerms returns the sum of the binomial probabilities of k, k+step,
-// k+2·step, … The probabilities must decrease. It stops as soon as the next one
+// k+2·step, … The terms must decrease. sumTerms stops as soon as the next term
 // is too small to change the sum.
 func sumTerms(n, p, k float64, step int) float64 {
 	whole, _ := math.Lgamma(n + 1)

@@ -7,17 +7,17 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// Bound returns a lower bound of the cost: no plan within the tolerance costs
+// Bound returns a lower bound on the cost: no plan within the tolerance costs
 // less.
 //
-// Every node must lose the load above its limit. Bound therefore calculates a
-// lower bound for each node, and returns the sum. For one node and one measure,
-// this is the cost of the cheapest slots that have at least that load. If
-// fractions of slots are allowed (the linear relaxation), that cost can be
-// calculated exactly. If slots are large, a branch and bound with limited steps
-// comes closer to the cost of whole slots. With several measures, the bound is
-// the largest of the costs by each measure. If the dual of the relaxation with
-// all measures as constraints is larger still, that is the bound.
+// Every node must shed the load above its limit, so Bound computes a lower
+// bound for each node and returns the sum. For one node and one measure, the
+// bound is the cost of the cheapest slots that carry at least the excess load.
+// If fractions of slots are allowed (the linear relaxation), that cost can be
+// computed exactly. If slots are large, a step-limited branch and bound gets
+// closer to the cost with whole slots. With several measures, Bound takes the
+// largest per-measure cost or, if it is larger, the dual value of the
+// relaxation that has all measures as constraints.
 //
 // A node that leaves the cluster loses all slots. A giant is a slot that alone
 // exceeds every node's limit. A node with a giant only has to lose the load
@@ -31,10 +31,10 @@ func (p *Problem) Bound() float64 {
 	return total
 }
 
-// Tighten tries to raise a bound. It does so only if moved, the cost of a known
-// plan, is further above the bound than the search aims for. The difference may
-// arise because heavy slots compete for the same nodes. A search with limited
-// steps can prove that. Tighten returns the old bound if it finds no higher one.
+// Tighten tries to raise bound, but only if moved (the cost of a known plan)
+// exceeds it by more than the gap that the search aims for. Such a gap may
+// arise because heavy slots compete for the same nodes, which a step-limited
+// search can prove. Tighten returns the old bound if it cannot raise it.
 func (p *Problem) Tighten(bound, moved float64) float64 {
 	if !p.costIsLoad() || moved <= bound*max(goodEnough, 1+p.Contiguity) {
 		return bound
@@ -61,7 +61,7 @@ func (st *state) nodeBound(node int) float64 {
 	return bound
 }
 
-// Floor is a lower bound of the imbalance: no distribution of whole slots is
+// Floor is a lower bound on the imbalance: no distribution of whole slots is
 // more even. It also holds the slots that cause this bound.
 type Floor struct {
 	Measure   int
@@ -123,8 +123,8 @@ func byLoad(loads []float64) []int {
 }
 
 // pigeonhole returns the highest floor that follows from the pigeonhole
-// principle, with its k. It tries every k > 0: some node must hold k+1 of the
-// heaviest slots. The floor is a multiple of the largest target.
+// principle, and the k that gives it. It tries every k > 0: some node must hold
+// k+1 of the heaviest slots. The floor is relative to the largest target.
 func pigeonhole(p *Problem, m int, order []int) (level float64, at int) {
 	loads, nodes := p.Loads[m], p.owners()
 	target := slices.Max(p.Targets()[m])
@@ -144,10 +144,9 @@ func pigeonhole(p *Problem, m int, order []int) (level float64, at int) {
 	return level, at
 }
 
-// SlotsToFloor considers the fullest node after a plan. It returns the least
-// number of further slots that this node would have to lose to come within the
-// tolerance of the floor f. It counts the heaviest slots first. It returns 0 if
-// the node is already within the tolerance.
+// SlotsToFloor returns how many more slots the fullest node would have to lose
+// after a plan, heaviest first, to come within the tolerance of the floor f. It
+// returns 0 if the node is already within the tolerance.
 func (p *Problem) SlotsToFloor(after *Outcome, f Floor) int {
 	targets, fullest, most := p.Targets()[f.Measure], -1, 0.0
 	for i, load := range after.Loads[f.Measure] {

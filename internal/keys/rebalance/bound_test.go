@@ -6,11 +6,10 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// TestFewSlotsOfAGiantsNode checks a node that stays the fullest because of one
-// slot. The node must lose its other heavy slots. It must not lose a thousand
-// light slots for a small gain. The slots that stay must also stay in the next
-// plan.
-func TestFewSlotsOfAGiantsNode(t *testing.T) {
+// TestNodeWithGiantSlotLosesFewSlots checks a node that stays the fullest
+// because of one slot. The node must lose its other heavy slots, but not a
+// thousand light slots for a small gain. A second plan must move nothing.
+func TestNodeWithGiantSlotLosesFewSlots(t *testing.T) {
 	before := even(3)
 	loads := make([]float64, slot.DefaultCount)
 	for s := range loads {
@@ -27,14 +26,14 @@ func TestFewSlotsOfAGiantsNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r.Plan.Slots != 2 || !r.Within() {
-		t.Errorf("%s, %d slots, within %v", r, r.Plan.Slots, r.Within())
+		t.Errorf("%s, %d slots moved, within tolerance: %v; want 2 and true", r, r.Plan.Slots, r.Within())
 	}
 	if more := p.SlotsToFloor(r.Plan, r.Floors[0]); more < 3000 {
-		t.Errorf("%d slots more would bring it to the floor", more)
+		t.Errorf("SlotsToFloor = %d, want at least 3000", more)
 	}
 	next := *p
 	next.Before = r.Plan.After
 	if r, err = Search(&next); err != nil || r.Plan.Slots != 0 {
-		t.Errorf("the next plan: %s, %v", r, err)
+		t.Errorf("second plan: %s, %v; want no moves", r, err)
 	}
 }

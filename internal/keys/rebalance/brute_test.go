@@ -84,7 +84,7 @@ func TestSolveAgainstEveryDistribution(t *testing.T) {
 		}
 		best, bound := cheapest(p), p.Bound()
 		if bound > best*(1+1e-9) {
-			t.Errorf("seed %d: bound %v is over the optimum %v", seed, bound, best)
+			t.Errorf("seed %d: bound %v is above the optimum %v", seed, bound, best)
 		}
 		st := newState(p)
 		after := Solve(p)
@@ -96,7 +96,7 @@ func TestSolveAgainstEveryDistribution(t *testing.T) {
 		}
 		overload, cost := st.overloadAndCost()
 		if tight := p.Tighten(bound, cost); overload <= slack && tight > best*(1+1e-9) {
-			t.Errorf("seed %d: tightened bound %v is over the optimum %v", seed, tight, best)
+			t.Errorf("seed %d: tightened bound %v is above the optimum %v", seed, tight, best)
 		}
 		switch {
 		case math.IsInf(best, 1):
@@ -105,15 +105,15 @@ func TestSolveAgainstEveryDistribution(t *testing.T) {
 			missed++
 			continue
 		case cost < best*(1-1e-9):
-			t.Errorf("seed %d: cost %v is under the optimum %v", seed, cost, best)
+			t.Errorf("seed %d: cost %v is below the optimum %v", seed, cost, best)
 		case cost <= best*(1+1e-9):
 			optimal++
 		}
 		solved++
 	}
-	t.Logf("%d can be solved, %d optimally, %d missed", solved, optimal, missed)
+	t.Logf("%d solved, %d optimally, %d missed", solved, optimal, missed)
 	if missed > solved/50 || optimal < solved*9/10 {
-		t.Errorf("of %d that can be solved %d are optimal, and %d were missed", solved+missed, optimal, missed)
+		t.Errorf("of %d solvable problems, only %d were solved optimally, and %d were not solved", solved+missed, optimal, missed)
 	}
 }
 
@@ -123,7 +123,7 @@ func TestSolveIsDeterministic(t *testing.T) {
 		loads := zipfTags(rand.New(rand.NewPCG(seed, 3)), 16384, 20_000, 1)
 		a, b := Solve(newProblem(even(13), loads)), Solve(newProblem(even(13), loads))
 		if !reflect.DeepEqual(a, b) {
-			t.Fatalf("seed %d: two plans for one problem", seed)
+			t.Fatalf("seed %d: solving the same problem twice gave different plans", seed)
 		}
 	}
 }
@@ -142,7 +142,7 @@ func FuzzSearch(f *testing.F) {
 			return
 		}
 		if p.Pinned == nil && r.Plan.Worst() > r.Counted.Worst()+1e-6 {
-			t.Fatalf("seed %d, %v: %v, by count %v", seed, data, r, r.Counted.Worst())
+			t.Fatalf("seed %d, %v: plan %v is less even than balancing by slot count (%v)", seed, data, r, r.Counted.Worst())
 		}
 	})
 }

@@ -9,25 +9,25 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// CountThreshold is the relative difference of slot counts that valkey-cli
-// --cluster rebalance tolerates. If no node has a larger difference, the tool
-// moves nothing.
+// CountThreshold is the relative deviation in slot count that valkey-cli
+// --cluster rebalance tolerates. If no node deviates by more, the tool moves
+// nothing.
 const CountThreshold = 0.02
 
 // ByCount returns the result of valkey-cli or redis-cli --cluster rebalance
 // --cluster-use-empty-masters. These tools balance only the number of slots.
 //
 // Every node gets ⌊slots · weight / Σ weights⌋ slots, calculated in single
-// precision as in the tools. Rounding leaves some slots over. These go to the
+// precision as in the tools. The slots left over by rounding go to the
 // nodes that lack slots, in the order of the nodes. Then the node with the
 // largest surplus gives its lowest slots to the node that lacks the most. This
 // is repeated until no node lacks slots. Nothing moves if every node differs
 // from its share by at most threshold, relative to its slots; the tools use
 // CountThreshold.
 //
-// The tools take the nodes in the order in which CLUSTER NODES lists them. If
-// two nodes are equal, the tools may therefore choose another one than ByCount.
-// The tools have no pinned slots.
+// The tools take the nodes in the order in which CLUSTER NODES lists them, so
+// they may break ties between nodes differently from ByCount. The tools do not
+// support pinned slots.
 func ByCount(before *slot.Topology, weights []float64, threshold float64) (*slot.Topology, error) {
 	nodes := make([]countNode, len(before.Nodes))
 	var totalWeight float32

@@ -71,9 +71,9 @@ func (st *state) cheapCover(node int, items []int, excess []float64) cover {
 	return st.newCover(node, st.withoutSurplus(taken, rest))
 }
 
-// withoutSurplus removes slots from a cover that is larger than necessary, the
-// most expensive slots first, and returns the others. For each measure, rest
-// holds the excess minus the load of the cover; it is never above 0.
+// withoutSurplus drops unnecessary slots from a cover, most expensive first,
+// and returns the remaining slots. For each measure, rest holds the excess
+// minus the load of the cover, which is never positive.
 func (st *state) withoutSurplus(taken []int, rest []float64) []int {
 	slices.SortStableFunc(taken, func(a, b int) int { return cmp.Compare(st.price(b), st.price(a)) })
 	return slices.DeleteFunc(taken, func(s int) bool {

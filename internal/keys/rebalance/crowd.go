@@ -9,19 +9,19 @@ import (
 	"slotbench/internal/base/lists"
 )
 
-// crowd plans for clusters of many nodes with only few slots each. Nearly every
-// slot is then a large part of a node's load, as in a bin packing problem.
-// crowd first takes slots from overfull nodes, and places each where it fits
-// best. Then it moves and exchanges slots between nodes. It begins with slots
-// that have already left their original node, since moving these to yet another
-// node costs nothing more.
+// crowd plans for clusters of many nodes with only a few slots each. Nearly
+// every slot is then a large part of a node's load, as in bin packing. A crowd
+// first takes slots from overfull nodes and places each where it fits best.
+// Then it moves and swaps slots between nodes, starting with slots that have
+// already left their original node, since moving them again costs nothing
+// extra.
 type crowd struct {
 	st      *state
 	cap     [][]float64 // the limits by node and measure, calculated after the giants were placed; a giant is a slot above every node's limit
 	on      [][]int     // the slots that may move, by node
 	unit    float64     // the cost of moving all slots of an average node
 	anySlot bool        // slots that are still on their original node may move as well
-	work    int         // the number of pairs of bundles that were compared; a bundle is one slot or two
+	work    int         // how many bundle pairs have been compared; a bundle is one or two slots
 }
 
 // The limits of a crowd. An "average node" stands for the mean load of the
@@ -31,14 +31,14 @@ const (
 	crowdSteps         = 40   // the largest number of trades per node, on average
 	crowdPairs         = 200  // the largest number of pairs of slots to try for a node
 	crowdPrice         = 0.02 // the overload, in average nodes, that justifies the cost of moving an average node
-	crowdWork          = 3e8  // the largest number of pairs of bundles to compare, which takes about ten seconds
-	crowdPerturbations = 60   // the largest number of calls of perturb
+	crowdWork          = 3e8  // how many bundle pairs to compare at most; that many take about ten seconds
+	crowdPerturbations = 60   // the maximum number of calls to perturb
 	crowdEnough        = 0.8  // if a trade removes this share of a node's overload, pairs of slots are not tried
-	leastProgress      = 1e-7 // the least gain of a trade, in average nodes
+	leastProgress      = 1e-7 // the minimum gain of a trade, in average nodes
 )
 
-// crowded reports whether a crowd must search for the plan: whether there are
-// many nodes, and more heavy slots than a heavySearch can place.
+// crowded reports whether the problem calls for a crowd, that is, whether there
+// are many nodes, and more heavy slots than a heavySearch can place.
 func (st *state) crowded() bool {
 	if len(st.load) <= crowdedNodes {
 		return false
@@ -197,8 +197,8 @@ func (c *crowd) place(pool []int) {
 	}
 }
 
-// afterAdding returns the overload of a node after it has received slot s, and
-// the room that remains. The measure with the most room counts.
+// afterAdding returns a node's overload and remaining room if it received slot
+// s. The room is the maximum over all measures.
 func (c *crowd) afterAdding(node, s int) (over, room float64) {
 	for m, mean := range c.st.mean {
 		if mean > 0 {

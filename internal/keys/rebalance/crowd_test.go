@@ -8,7 +8,7 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// TestCrowds plans for many nodes with only few slots each. The plans must stay
+// TestCrowds plans for many nodes with only a few slots each. The plans must stay
 // within the limits, be close to the bound, and respect weights and pinned
 // slots.
 func TestCrowds(t *testing.T) {
@@ -29,7 +29,7 @@ func TestCrowds(t *testing.T) {
 		}
 		t.Logf("%s: %v, floor %.4f", label, r, r.Floors[0].Imbalance)
 		if !r.Within() || r.Gap() > test.gap || r.Gap() < -slack {
-			t.Errorf("%s: %v, within %v", label, r, r.Within())
+			t.Errorf("%s: %v, within tolerance: %v; want true and a small gap to the bound", label, r, r.Within())
 		}
 		for s, pinned := range p.Pinned {
 			if pinned && r.Plan.After.Owner(slot.Slot(s)) != p.Before.Owner(slot.Slot(s)) {
@@ -60,10 +60,10 @@ func TestCrowdEmptiesNodes(t *testing.T) {
 	t.Logf("%v: %v", result, result.Plan.Imbalance)
 	for i, weight := range p.Weights {
 		if weight == 0 && result.Plan.After.Slots(i) > 0 {
-			t.Errorf("node %d keeps %d slots", i, result.Plan.After.Slots(i))
+			t.Errorf("node %d has weight 0 but keeps %d slots", i, result.Plan.After.Slots(i))
 		}
 	}
 	if !result.Within() {
-		t.Errorf("%v: %v", result, result.Plan.Imbalance)
+		t.Errorf("%v: imbalance %v exceeds the tolerance", result, result.Plan.Imbalance)
 	}
 }

@@ -11,21 +11,20 @@ import (
 // The cost of executing a plan. Each slot takes time, and so does its load.
 // Each additional range makes the slot map longer in every client.
 const (
-	slotPrice  = 1e-4 // as a share of an average node's load: a hundred slots must bring one percent
+	slotPrice  = 1e-4 // as a share of an average node's load: moving 100 slots must improve the balance by 1%
 	rangePrice = 8    // as a multiple of slotPrice
 	loadPrice  = 0.1  // for moving the load of an average node
-	// fewSlots is the largest number of slots that certainly move in
-	// seconds. A larger group must hold enough data: the mean cost of its
-	// slots must exceed Problem.SlotPrice by at least half, or the group is
-	// not worth moving.
+	// fewSlots is how many slots can be relied on to move within seconds. A
+	// larger group is worth moving only if it holds enough data: the mean cost
+	// of its slots must be at least 1.5 times Problem.SlotPrice.
 	fewSlots = 500
 )
 
 // Economize makes the plan cheaper to execute. Light slots leave their node in
-// whole ranges, if the result is as even. Sometimes a single heavy slot keeps a
-// node too full. The node then also keeps light slots whose move would bring
-// little, unless all is set. The field Whole contains the moves of these slots
-// in any case.
+// whole ranges if the result is just as even. Sometimes a single heavy slot
+// keeps a node too full. Unless the argument all is true, such a node also
+// keeps the light slots whose move would gain little. r.Whole always includes
+// the moves of those slots.
 func (r *Result) Economize(all bool) {
 	r.Whole = r.Problem.gather(r.Plan)
 	r.Plan = r.Whole
@@ -73,9 +72,9 @@ func (st *state) effort() float64 {
 	return effort
 }
 
-// worthwhile returns a plan without the slots that are not worth moving. These
-// are light slots of a node that exceeds its tolerance even after the plan. They
-// are in a range that, apart from heavy slots, has little load.
+// worthwhile returns the plan without the moves that gain too little. Such a
+// move takes light slots from a node that exceeds its tolerance even after the
+// plan, and its range carries little load apart from heavy slots.
 func (p *Problem) worthwhile(plan *Outcome) *Outcome {
 	after, targets, light := plan.After.Clone(), p.Targets(), p.light()
 	for _, move := range Moves(p.Before, plan.After) {
@@ -103,8 +102,8 @@ func (p *Problem) worthwhile(plan *Outcome) *Outcome {
 	return p.Assess(after)
 }
 
-// light returns a flag for each slot. It is set if the slot may move, but has
-// too little load to justify a range of its own.
+// light reports, for each slot, whether it may move but has too little load to
+// justify a range of its own.
 func (p *Problem) light() []bool {
 	light := make([]bool, len(p.Cost))
 	for s := range light {

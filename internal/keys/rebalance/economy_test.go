@@ -8,9 +8,9 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// giant returns a cluster of three nodes with equal slots, except for two slots
-// of the first node: one is as heavy as two nodes should be, and the other has a
-// tenth of that load.
+// giant returns a three-node cluster whose slots all have the same load, except
+// for two on the first node: one carries about twice a node's target load, and
+// the other a tenth as much.
 func giant() *Problem {
 	loads := make([]float64, slot.DefaultCount)
 	for s := range loads {
@@ -45,7 +45,7 @@ func TestLightSlotsLeaveInRanges(t *testing.T) {
 	got := p.gather(p.plan(append(scattered(2000, 3999), PlanMove{1000, 1000, 0, 2})...))
 	want := []PlanMove{{500, 1000, 0, 2}, {4961, 5460, 0, 1}}
 	if moves := Moves(p.Before, got.After); !slices.Equal(moves, want) {
-		t.Errorf("%v, want %v", moves, want)
+		t.Errorf("got moves %v, want %v", moves, want)
 	}
 }
 
@@ -60,7 +60,7 @@ func TestFewSlotsStayScattered(t *testing.T) {
 	}
 	plan := p.plan(PlanMove{2000, 2000, 0, 1}, PlanMove{3000, 3000, 0, 1}, PlanMove{4000, 4000, 0, 1})
 	if got := p.gather(plan); !slices.Equal(Moves(p.Before, got.After), Moves(p.Before, plan.After)) {
-		t.Error(Moves(p.Before, got.After))
+		t.Error("gather changed the plan; got moves", Moves(p.Before, got.After))
 	}
 }
 
@@ -70,30 +70,30 @@ func TestWorthwhileMoves(t *testing.T) {
 	p := giant() // the load of an average slot is 320
 	heavy, light := PlanMove{1000, 1000, 0, 2}, PlanMove{1001, 3000, 0, 2}
 	if got := Moves(p.Before, p.worthwhile(p.plan(heavy, light)).After); !slices.Equal(got, []PlanMove{heavy}) {
-		t.Errorf("light slots: %v", got)
+		t.Errorf("light slots: got moves %v, want only the heavy slot", got)
 	}
 	for s := 1001; s <= 3000; s++ {
 		p.Loads[0][s] = 250
 	}
 	all := PlanMove{1000, 3000, 0, 2}
 	if got := Moves(p.Before, p.worthwhile(p.plan(heavy, light)).After); !slices.Equal(got, []PlanMove{all}) {
-		t.Errorf("slots that hold enough: %v", got)
+		t.Errorf("slots with enough load: got moves %v, want all to move", got)
 	}
 	p.SlotPrice, p.Cost = 1000, slices.Clone(p.Cost) // announcing a slot's new owner takes longer than moving 250 bytes
 	for s := range p.Cost {
 		p.Cost[s] += p.SlotPrice
 	}
 	if got := Moves(p.Before, p.worthwhile(p.plan(heavy, light)).After); !slices.Equal(got, []PlanMove{heavy}) {
-		t.Errorf("small slots: %v", got)
+		t.Errorf("slots with little data: got moves %v, want only the heavy slot", got)
 	}
 	p.Loads[0][5] = 100 // without the giant, the tolerance can be reached
 	if got := Moves(p.Before, p.worthwhile(p.plan(all, PlanMove{4000, 4000, 0, 1})).After); len(got) != 2 {
-		t.Errorf("without a giant: %v", got)
+		t.Errorf("without a giant: got moves %v, want 2 moves", got)
 	}
 }
 
-// TestEconomize checks that slots which stay in one plan also stay in the next
-// plan. If all is set, they must move.
+// TestEconomize checks that slots which one plan leaves in place also stay in
+// the next plan, and that Economize(true) moves them.
 func TestEconomize(t *testing.T) {
 	p := giant()
 	p.GiantTolerance = 0.02
@@ -103,11 +103,11 @@ func TestEconomize(t *testing.T) {
 	}
 	r.Economize(true)
 	if all := r.Plan.Slots; all < 1000 || r.Plan != r.Whole {
-		t.Errorf("all: %s, %d slots", r, all)
+		t.Errorf("Economize(true): %s, %d slots moved; want the whole plan, at least 1000 slots", r, all)
 	}
 	r.Economize(false)
 	if r.Plan.Slots != 1 || r.Whole.Slots < 1000 || !r.Within() {
-		t.Errorf("%s, %d of %d slots, within %v", r, r.Plan.Slots, r.Whole.Slots, r.Within())
+		t.Errorf("Economize(false): %s, %d of %d slots moved, within tolerance: %v; want 1 of at least 1000, and true", r, r.Plan.Slots, r.Whole.Slots, r.Within())
 	}
 	next := *p
 	next.Before = r.Plan.After
@@ -115,13 +115,13 @@ func TestEconomize(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r.Economize(false); r.Plan.Slots != 0 || r.Whole.Slots < 1000 {
-		t.Errorf("the next plan: %s, %d of %d slots", r, r.Plan.Slots, r.Whole.Slots)
+		t.Errorf("second plan: %s, %d of %d slots moved; want 0 of at least 1000", r, r.Plan.Slots, r.Whole.Slots)
 	}
 }
 
-// TestRepeatedPlansEnd balances clusters with many kinds of giants again and
-// again. Each plan must make the cluster more even, and after a few plans
-// nothing may move any more.
+// TestRepeatedPlansEnd repeatedly rebalances clusters with various giant slots.
+// Each plan must make the cluster more even, and after a few plans nothing must
+// be left to move.
 func TestRepeatedPlansEnd(t *testing.T) {
 	for seed := range uint64(12) {
 		random := rand.New(rand.NewPCG(seed, 0))
@@ -148,7 +148,7 @@ func TestRepeatedPlansEnd(t *testing.T) {
 			before, _ := p.stateAfter(p.Before).overloadAndCost()
 			after, _ := p.stateAfter(r.Plan.After).overloadAndCost()
 			if after >= before || plan == maxPlans {
-				t.Errorf("seed %d, plan %d: %s; overload %.4f, then %.4f", seed, plan, r, before, after)
+				t.Errorf("seed %d, plan %d: %s; overload went from %.4f to %.4f, want a decrease and at most maxPlans plans", seed, plan, r, before, after)
 				break
 			}
 			next := *p

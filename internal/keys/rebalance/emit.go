@@ -1,7 +1,7 @@
 package rebalance
 
 import (
-	_ "embed" // the scripts
+	_ "embed" // for go:embed
 	"errors"
 	"fmt"
 	"io"
@@ -28,8 +28,8 @@ func EmitNames() []string {
 	return []string{"plan", "redis-cli", "migrateslots", "migration-import", "dflycluster"}
 }
 
-// The parts of the scripts. Every script consists of its own head, of common.sh,
-// and of the commands that move the slots.
+// The parts of the scripts. Every script consists of its own header, common.sh,
+// and the commands that move the slots.
 var (
 	//go:embed script/common.sh
 	commonScript string
@@ -85,8 +85,8 @@ const dragonflyAbout = `Moves slots by DFLYCLUSTER CONFIG.
 #               which can be its ordinary port or its admin port (default: 0)
 # WAIT          seconds that a migration may take to connect (default: 30)`
 
-// errOrder is the error if a plan cannot be written as a script for Dragonfly.
-var errOrder = errors.New("a plan for Dragonfly moves each slot once, out of a topology that owns all")
+// errOrder is returned if a plan cannot be written as a script for Dragonfly.
+var errOrder = errors.New("a plan for Dragonfly must move each slot at most once, and every slot must have an owner")
 
 func emitDragonfly(w io.Writer, p *Plan, before *slot.Topology) error {
 	if before.Slots(slot.NoOwner) > 0 {
@@ -100,8 +100,8 @@ func emitDragonfly(w io.Writer, p *Plan, before *slot.Topology) error {
 	return script{dragonflyAbout, dragonflyScript}.emit(w, p, before)
 }
 
-// script is a kind of shell script: the description in its first comment, and
-// the commands that move the slots.
+// script describes one kind of shell script: its header comment, and the
+// commands that move the slots.
 type script struct{ about, commands string }
 
 // emit writes the script for a plan: the description, the variables, the nodes,
@@ -136,7 +136,7 @@ func (s script) emit(w io.Writer, p *Plan, _ *slot.Topology) error {
 	return err
 }
 
-// plainWord reports whether a text needs no quotes in a script.
+// plainWord reports whether text needs no quotes in a script.
 func plainWord(text string) bool {
 	return !strings.ContainsFunc(text, func(r rune) bool {
 		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._:-", r))

@@ -28,7 +28,7 @@ func emitted(t *testing.T, name, addr string) (string, error) {
 // emitter has a name.
 func TestScriptsAreShell(t *testing.T) {
 	if len(EmitNames()) != len(Emitters) {
-		t.Fatalf("%v for %d emitters", EmitNames(), len(Emitters))
+		t.Fatalf("EmitNames = %v, want %d names", EmitNames(), len(Emitters))
 	}
 	for _, name := range EmitNames() {
 		text, err := emitted(t, name, "[::1]:6379")
@@ -46,21 +46,21 @@ func TestScriptsAreShell(t *testing.T) {
 	}
 }
 
-// TestScriptsRefuseOddAddresses checks that only plain addresses get into a
-// script.
+// TestScriptsRefuseOddAddresses checks that a script is emitted only for
+// addresses that need no shell quoting.
 func TestScriptsRefuseOddAddresses(t *testing.T) {
 	for _, addr := range []string{"", "host", ":1", "$(reboot):6379", "a b:1", "h:1;ls", "h`id`:1"} {
 		if text, err := emitted(t, "redis-cli", addr); err == nil || text != "" {
-			t.Errorf("%q is accepted", addr)
+			t.Errorf("address %q was accepted; want an error and no output", addr)
 		}
 	}
 }
 
-// answers is a shell script that replaces redis-cli. It simulates two nodes, a
-// and b, of servers that are not available in tests. Its replies were recorded
-// from Dragonfly 1.40.1 and Redis 8.8. END stands for the final state of the
-// migrations.
-const answers = `#!/bin/sh
+// fakeCLI is a shell script that stands in for redis-cli. It simulates two
+// nodes, a and b, running servers that are not available in tests. Its replies
+// were recorded from Dragonfly 1.40.1 and Redis 8.8. $END is the final state of
+// the migrations.
+const fakeCLI = `#!/bin/sh
 host=$2
 shift 5
 echo "$host $*" >> "$LOG"
@@ -93,13 +93,13 @@ case "$*" in
 esac
 `
 
-// runScript runs a script with answers in place of redis-cli. It returns the
+// runScript runs a script with fakeCLI in place of redis-cli. It returns the
 // output of the script, and the commands that it sent.
 func runScript(t *testing.T, text, end string, before func(log string)) (output, asked string, err error) {
 	t.Helper()
 	dir := t.TempDir()
 	cli, log := filepath.Join(dir, "cli"), filepath.Join(dir, "log")
-	if err := os.WriteFile(cli, []byte(answers), 0o755); err != nil {
+	if err := os.WriteFile(cli, []byte(fakeCLI), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	if before != nil {
@@ -137,7 +137,7 @@ func TestScriptsWait(t *testing.T) {
 		}
 		said, asked, err := runScript(t, text, test.end, nil)
 		if (err != nil) != test.fails || !strings.Contains(said, test.said) || !strings.Contains(asked, test.asked) {
-			t.Errorf("%s, %s: %v\n%s\nasked:\n%s", test.emitter, test.end, err, said, asked)
+			t.Errorf("%s, %s: %v\n%s\ncommands sent:\n%s", test.emitter, test.end, err, said, asked)
 		}
 	}
 }
@@ -157,10 +157,10 @@ func TestDragonflyMigrationsThatAreOpen(t *testing.T) {
 	}
 	said, asked, err := runScript(t, text, "FINISHED", open)
 	if err != nil || !strings.Contains(said, "done: 4 slots") || strings.Contains(asked, `10.0.0.1 DFLYCLUSTER CONFIG [{"slot_ranges":[{"start":0,"end":8191}]`) {
-		t.Errorf("its own: %v\n%s\n%s", err, said, asked)
+		t.Errorf("the script's own migrations are open: %v\n%s\n%s", err, said, asked)
 	}
 	said, asked, err = runScript(t, strings.Replace(text, "\n7 7 0 1\n", "\n8 8 0 1\n", 1), "FINISHED", open)
 	if err == nil || !strings.Contains(said, "not of this plan") || strings.Contains(asked, "CONFIG") {
-		t.Errorf("somebody's: %v\n%s\n%s", err, said, asked)
+		t.Errorf("another program's migrations are open: %v\n%s\n%s", err, said, asked)
 	}
 }

@@ -9,37 +9,37 @@ import (
 	"slotbench/internal/base/lists"
 )
 
-// The limits of the search for the places of heavy slots. An "average node"
+// The parameters of the search that places heavy slots. An "average node"
 // stands for the mean load of the nodes.
 const (
 	heavyShare    = 0.02 // a slot with at least this share of an average node is heavy
 	maxHeavy      = 400
 	annealSteps   = 400_000
-	stepsPerPlace = 500    // the largest number of steps per heavy slot and node
+	stepsPerPlace = 500    // the maximum number of steps per heavy slot and node
 	annealHot     = 0.3    // the temperature at the start, as a multiple of the cost of moving an average node
 	annealCold    = 0.0003 // the temperature at the end
-	lackingPrice  = 4      // the penalty for load that fits nowhere: for an average node, this many times the cost of moving it
+	lackingPrice  = 4      // the penalty for load that fits nowhere, as a multiple of the cost of moving that much load
 	maxDescents   = 40     // the largest number of rounds in descend
 	heavySeed     = 20260401
-	infeasibility = 1e6 // the value of lackingPrice in the last phase, when no load may be left over
+	infeasibility = 1e6 // replaces lackingPrice in the last phase, when all load must fit
 )
 
-// heavySearch searches the best nodes for the heavy slots, which are few and do
-// not fit everywhere. For speed, it treats the other, light slots as if they
-// could be divided freely. A node loses as much of their load as necessary, the
-// cheapest first, and this load fits wherever there is room. The cost of a
-// distribution of the heavy slots is then a sum over the nodes, which is fast to
-// calculate. The search makes random moves and swaps.
+// heavySearch searches for the best nodes for the heavy slots, which are few
+// and do not fit everywhere. For speed, it treats the light slots as freely
+// divisible: a node sheds as much of their load as necessary, cheapest first,
+// and that load fits wherever there is room. The cost of a placement of the
+// heavy slots is then a sum over the nodes, which is fast to compute. The
+// search makes random moves and swaps.
 type heavySearch struct {
 	st      *state
 	slots   []int
-	giant   [][]bool // reports by measure, and by index in slots, whether a slot alone exceeds every node's limit
+	giant   [][]bool // by measure and index in h.slots: whether the slot alone exceeds every node's limit
 	at      []int    // the node of each heavy slot
 	on      [][]int  // the heavy slots of each node, as indices into slots
 	cost    []float64
 	light   []lightSlots // by node
 	unit    float64      // the cost of moving all slots of an average node
-	penalty float64      // the cost of load that fits nowhere, for each average node
+	penalty float64      // the cost of load that fits nowhere, per average node's worth
 }
 
 // lightSlots holds the light slots of a node: their load by measure, and the
@@ -104,9 +104,8 @@ func newLightSlots(st *state, node int, heavy []bool) lightSlots {
 	return w
 }
 
-// drain returns the cost of moving a load away from the node. excess is the
-// amount of the load by measure m. If the light slots have less load than that,
-// lacking is the difference.
+// drain returns the cost of moving excess load (in measure m) off the node. If
+// the light slots carry less than that, the result lacking is the shortfall.
 func (w *lightSlots) drain(m int, excess float64) (cost, lacking float64) {
 	loads, costs := w.loads[m], w.costs[m]
 	last := len(loads) - 1
@@ -118,13 +117,12 @@ func (w *lightSlots) drain(m int, excess float64) (cost, lacking float64) {
 	return costs[at] + part*(costs[at+1]-costs[at]), 0
 }
 
-// none takes the place of a slot where there is none.
+// none is the slot index that means "no slot".
 const none = -1
 
-// weigh returns the cost of a node after a change. The node loses the heavy slot
-// lost, and receives the heavy slot received; both may be none. The cost
-// consists of moving heavy slots here from other nodes, and of moving light
-// slots away.
+// weigh returns a node's cost after it gives up one heavy slot (lost) and gains
+// another (received); either argument may be none. The cost consists of moving
+// heavy slots here from other nodes, and of moving light slots away.
 func (h *heavySearch) weigh(node, lost, received int) float64 {
 	st := h.st
 	moved, own := 0.0, h.on[node]
@@ -235,7 +233,7 @@ func (h *heavySearch) anneal(random *rand.Rand) {
 	h.reweigh(lackingPrice)
 }
 
-// descend makes single moves and swaps until none lowers the cost any more.
+// descend makes single moves and swaps for as long as they lower the cost.
 func (h *heavySearch) descend() {
 	changed := true
 	for round := 0; changed && round < maxDescents; round++ {
@@ -252,8 +250,8 @@ func (h *heavySearch) descend() {
 }
 
 // try moves heavy slot a to another node. In exchange, slot b moves from there
-// to the old node of a, unless b is none. try makes the change only if it
-// lowers the cost, and reports whether it does.
+// to a's old node, unless b == none. The change is made only if it lowers the
+// cost; try reports whether it was made.
 func (h *heavySearch) try(a, b, to int) bool {
 	from := h.at[a]
 	if from == to || h.st.leaves(to) || b != none && h.st.leaves(from) || h.cost[from]+h.cost[to] == 0 {

@@ -10,15 +10,15 @@ import (
 )
 
 // The limits of the search for the cheapest slots that one node can lose. The
-// search ends after this number of steps, or when the cost is this close to the
-// lower bound.
+// search ends after maxCoverSteps steps, or when the cost is within coverGap of
+// the lower bound.
 const (
 	maxCoverSteps = 20_000
 	coverGap      = 1e-4
 )
 
-// knapsack searches for the cheapest slots that have at least a certain load by
-// one measure. A node that exceeds its limit by this load must lose such slots.
+// knapsack searches for the cheapest set of slots that carries at least a given
+// load in one measure: the excess that an overfull node must shed.
 type knapsack struct {
 	slots        []int // in the order of their cost per load
 	load, cost   []float64
@@ -27,14 +27,14 @@ type knapsack struct {
 	steps   int
 	taken   []int
 	best    []int
-	least   float64 // the cost of best
-	floor   float64 // a lower bound of the cost, which allows fractions of slots
-	stopped bool    // the search used all its steps, so there may be a cheaper solution than best
+	least   float64 // the cost of k.best
+	floor   float64 // a lower bound on the cost, obtained by allowing fractions of slots
+	stopped bool    // the search ran out of steps, so k.best may not be the cheapest solution
 }
 
-// cheapestCover returns slots that have at least a certain load by measure m.
-// Their cost is nearly the lowest possible. The second result is a lower bound
-// of this cost. If the slots do not have enough load, it returns all of them.
+// cheapestCover returns slots that carry at least the given load in measure m,
+// at nearly the lowest possible cost. The second result is a lower bound on
+// that cost. If all slots together carry too little, it returns all of them.
 func cheapestCover(st *state, items []int, m int, over float64) (cover []int, least float64) {
 	k := newKnapsack(st, items, m)
 	if k.loads[len(k.slots)] <= over {
@@ -69,9 +69,9 @@ func newKnapsack(st *state, items []int, m int) *knapsack {
 	return k
 }
 
-// relaxed returns the lowest cost at which slot i and the later ones can
-// provide a load. The last slot may be taken in part. If these slots do not
-// have enough load, relaxed returns infinity.
+// relaxed returns the lowest cost at which the slots from index i on can supply
+// the given load, if the last one may be taken in part. It returns infinity if
+// these slots carry too little load.
 func (k *knapsack) relaxed(i int, rest float64) float64 {
 	wanted := k.loads[i] + rest
 	full := sort.Search(len(k.slots)-i, func(n int) bool { return k.loads[i+n+1] >= wanted })
@@ -82,8 +82,8 @@ func (k *knapsack) relaxed(i int, rest float64) float64 {
 	return k.costs[i+full] - k.costs[i] + part*k.cost[i+full]
 }
 
-// branch decides about slot i. It first tries to take the slot, as a greedy
-// search would, and then to leave it.
+// branch decides whether to take slot i. It first tries taking the slot, as a
+// greedy search would, and then skipping it.
 func (k *knapsack) branch(i int, rest, cost float64) {
 	for ; ; i++ {
 		if rest <= 0 {
@@ -122,8 +122,8 @@ const (
 //
 //	max over u ≥ 0 of Σ uₘ·excessₘ − Σₛ max(0, Σ uₘ·loadₘₛ − costₛ)
 //
-// Every u gives a valid bound. The function is concave, so multipliers improves
-// one value after the other by a ternary search.
+// Every u gives a valid bound. The function is concave, so the values are
+// improved one at a time by ternary search.
 func multipliers(st *state, items []int, excess []float64) (u []float64, bound float64) {
 	u = make([]float64, len(excess))
 	value := func() float64 {

@@ -17,8 +17,7 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// liveLimit is the longest time to wait until the nodes of a real cluster
-// agree.
+// liveLimit is how long to wait for the nodes of a real cluster to agree.
 const liveLimit = 60 * time.Second
 
 // live is a cluster of real servers.
@@ -28,7 +27,7 @@ type live struct {
 	nodes []slot.Node
 }
 
-// startLive starts a real cluster with these owners of the slots.
+// startLive starts a real cluster with the given slot owners.
 func startLive(t *testing.T, owners *slot.Topology, options ...string) *live {
 	t.Helper()
 	c := &live{t: t}
@@ -125,7 +124,7 @@ func TestByCountIsRedisCLI(t *testing.T) {
 		t.Fatal(err)
 	}
 	if moved := len(Moves(before, after)); moved == 0 {
-		t.Fatal("nothing moves")
+		t.Fatal("ByCount moved no slots; the test needs an unbalanced cluster")
 	}
 	output, err := exec.Command(cli, "--cluster", "rebalance", c.nodes[0].Addr(), "--cluster-use-empty-masters").CombinedOutput()
 	if err != nil {
@@ -159,7 +158,7 @@ func TestScriptOnARealCluster(t *testing.T) {
 	if err := Emitters["redis-cli"](&script, p, before); err != nil {
 		t.Fatal(err)
 	}
-	slow := filepath.Join(t.TempDir(), "cli") // prints how long every answer took, as redis-cli does for slow answers
+	slow := filepath.Join(t.TempDir(), "cli") // prints how long every reply took, as redis-cli does for slow replies
 	text := "#!/bin/sh\ncase \"$*\" in *--no-raw) " + cli + " \"$@\" | awk '{ print; print \"(0.62s)\" }' ;; *) exec " + cli + " \"$@\" ;; esac\n"
 	if err := os.WriteFile(slow, []byte(text), 0o700); err != nil {
 		t.Fatal(err)
@@ -197,7 +196,7 @@ func TestScriptWithPasswordKilledAndRunAgain(t *testing.T) {
 	t.Parallel()
 	cli := peer.CLI(t)
 	before := slot.Even(slot.DefaultCount, make([]slot.Node, 2))
-	const secret = `s*"\x` // a shell, awk and redis-cli would each change this text if it were not quoted
+	const secret = `s*"\x` // a shell, awk and redis-cli would each change this password if it were not quoted
 	c := startLive(t, before, "--requirepass", secret, "--masterauth", secret)
 	before.Nodes = c.nodes
 	for i := range 60 {
@@ -221,7 +220,7 @@ func TestScriptWithPasswordKilledAndRunAgain(t *testing.T) {
 	run("wants other credentials")
 	run("MIGRATE_AUTH=", "REDISCLI_AUTH="+secret, "MIGRATE_AUTH=AUTH other")
 	if text := c.conns[0].Text("CLUSTER", "NODES"); strings.Contains(text, "[") {
-		t.Fatalf("slots are open: %s", text)
+		t.Fatalf("the script opened slots despite wrong credentials: %s", text)
 	}
 	a, b := c.nodes[0], c.nodes[1]
 	open := func(slot string) {
@@ -232,7 +231,7 @@ func TestScriptWithPasswordKilledAndRunAgain(t *testing.T) {
 		open(half.slot)
 		c.conns[0].Text("MIGRATE", b.Host, strconv.Itoa(b.Port), "", "0", "5000", "AUTH", secret, "KEYS", half.key)
 	}
-	for _, conn := range c.conns[:2] { // the slot is closed although keys remain, and clients cannot reach one of them
+	for _, conn := range c.conns[:2] { // close the slot while its keys are split between the nodes, so that clients cannot reach one key
 		conn.Text("CLUSTER", "SETSLOT", "7365", "STABLE")
 	}
 	open("5000")

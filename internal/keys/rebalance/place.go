@@ -6,10 +6,10 @@ import (
 	"slices"
 )
 
-// levels returns the load up to which each node is to be filled, by node and
-// measure. This load is the same share of the target for every node, unless the
-// node's limit is lower. The share is the lowest that makes room for the excess
-// of all overfull nodes.
+// levels returns the fill level of each node, by node and measure. The level is
+// the same fraction of the target for every node, capped at the node's limit.
+// That fraction is the lowest that makes room for the excess of all overfull
+// nodes.
 func (st *state) levels() [][]float64 {
 	nodes := len(st.load)
 	levels := st.p.byNodeAndMeasure()
@@ -39,7 +39,7 @@ func (st *state) levels() [][]float64 {
 	return levels
 }
 
-// caps returns the present limits of all nodes, by node and measure.
+// caps returns the current limits of all nodes, by node and measure.
 func (st *state) caps() [][]float64 {
 	caps := st.p.byNodeAndMeasure()
 	for i := range caps {
@@ -72,8 +72,8 @@ func (st *state) place(from int, slots []int, levels [][]float64) {
 }
 
 // runs divides slots into runs of neighbours. A slot that needs more than a
-// third of the largest room is a run of its own. Heavy runs are placed first,
-// while there is still room for them.
+// third of the room on the emptiest node forms a run of its own. Heavy runs
+// come first, so that they are placed while there is still room for them.
 func (st *state) runs(from int, slots []int, levels [][]float64) [][]int {
 	room := make([]float64, len(st.mean))
 	for i := range st.load {
@@ -112,10 +112,10 @@ func (st *state) runs(from int, slots []int, levels [][]float64) [][]int {
 	return runs
 }
 
-// receiver returns the node that can take the most slots from the beginning of
-// a run, and the number of these slots. The node's load must not exceed fill.
-// Among equal nodes, receiver prefers the original owner, then the owner of a
-// neighbouring slot, and then the node with the most room.
+// receiver returns the node that can take the most slots from the start of a
+// run without exceeding its level in fill, and how many it can take. To break
+// ties, it prefers the original owner, then the owner of a neighbouring slot,
+// and then the node with the most room.
 func (st *state) receiver(from int, run []int, fill [][]float64) (to, n int) {
 	best := [3]float64{}
 	for i := range st.load {
@@ -134,8 +134,7 @@ func (st *state) receiver(from int, run []int, fill [][]float64) (to, n int) {
 	return to, n
 }
 
-// takes returns the number of slots from the beginning of a run that fit into a
-// node.
+// takes returns how many slots from the start of a run fit on a node.
 func (st *state) takes(node int, run []int, fill [][]float64) int {
 	load := slices.Clone(st.load[node])
 	for i, s := range run {

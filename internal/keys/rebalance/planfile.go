@@ -34,14 +34,14 @@ type Plan struct {
 	Moves  []PlanMove `json:"moves"` // in the order in which they are executed
 }
 
-// PlanNode is a primary. If Addr is empty, a node is known only by its place in
-// the list.
+// PlanNode is a primary. If Addr is empty, the node is identified only by its
+// index in Plan.Nodes.
 type PlanNode struct {
 	ID   string `json:"id"`
 	Addr string `json:"addr"` // host:port
 }
 
-// PlanMove moves the slots from Start to End, both included, from one node to
+// PlanMove moves the slots from Start to End, inclusive, from one node to
 // another.
 type PlanMove struct {
 	Start int `json:"start"`
@@ -110,7 +110,7 @@ func ReadPlan(r io.Reader) (*Plan, error) {
 		err = fmt.Errorf("offset %d: %w", syntax.Offset, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("plan: no JSON as analyze plan --emit plan writes it: %w", err)
+		return nil, fmt.Errorf("plan: not the JSON that analyze plan --emit plan writes: %w", err)
 	}
 	if err := p.validate(); err != nil {
 		return nil, fmt.Errorf("plan: %w", err)
@@ -118,8 +118,8 @@ func ReadPlan(r io.Reader) (*Plan, error) {
 	return p, nil
 }
 
-// maxPlanFaults is the largest number of faults that an error names.
-const maxPlanFaults = 10
+// maxPlanErrors is the maximum number of errors that validate reports.
+const maxPlanErrors = 10
 
 func (p *Plan) validate() error {
 	if p.Schema != PlanSchema {
@@ -131,17 +131,17 @@ func (p *Plan) validate() error {
 	if len(p.Nodes) > MaxPlanNodes {
 		return fmt.Errorf("nodes: %d of them, at most %d", len(p.Nodes), MaxPlanNodes)
 	}
-	var faults []error
+	var errs []error
 	moved := make([]bool, p.Count)
 	for i, m := range p.Moves {
-		if len(faults) == maxPlanFaults {
+		if len(errs) == maxPlanErrors {
 			break
 		}
 		if err := p.checkMove(m, moved); err != nil {
-			faults = append(faults, fmt.Errorf("moves[%d]: %w", i, err))
+			errs = append(errs, fmt.Errorf("moves[%d]: %w", i, err))
 		}
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 func (p *Plan) checkMove(m PlanMove, moved []bool) error {

@@ -26,7 +26,7 @@ func TestReadPlan(t *testing.T) {
 	}
 	again, err := ReadPlan(&out)
 	if err != nil || !reflect.DeepEqual(p, again) {
-		t.Fatalf("%+v written and read is %+v, %v", p, again, err)
+		t.Fatalf("round trip of %+v returned %+v, %v", p, again, err)
 	}
 }
 
@@ -38,8 +38,8 @@ func TestReadPlanInOtherEncodings(t *testing.T) {
 		utf16 = append(utf16, b, 0)
 	}
 	for name, data := range map[string]string{
-		"floats": strings.Replace(strings.Replace(goodPlan, ":16384", ":1.6384e4", 1), `"start":5`, `"start":5.0`, 1),
-		"marked": "\ufeff" + goodPlan, "UTF-16": string(utf16), "on Windows": strings.ReplaceAll(goodPlan, "\n", "\r\n"),
+		"floats":          strings.Replace(strings.Replace(goodPlan, ":16384", ":1.6384e4", 1), `"start":5`, `"start":5.0`, 1),
+		"byte order mark": "\ufeff" + goodPlan, "UTF-16": string(utf16), "on Windows": strings.ReplaceAll(goodPlan, "\n", "\r\n"),
 	} {
 		p, err := ReadPlan(strings.NewReader(data))
 		if err != nil || p.Len() != 4 {
@@ -82,7 +82,7 @@ func FuzzReadPlan(f *testing.F) {
 		seen := map[SlotMove]bool{}
 		for m := range p.Slots() {
 			if int(m.Slot) >= p.Count || m.From == m.To || seen[m] {
-				t.Fatalf("%+v", m)
+				t.Fatalf("ReadPlan accepted the invalid or duplicate move %+v", m)
 			}
 			seen[m] = true
 		}

@@ -7,17 +7,16 @@ import "slices"
 const (
 	maxProofSlots = 48
 	maxProofSteps = 400_000
-	stopEvery     = 1024  // the number of steps between two checks of Problem.Stop
-	proofGap      = 0.002 // the highest aim is below the cost of the known plan by this share
+	stopEvery     = 1024  // the number of steps between checks of Problem.Stop
+	proofGap      = 0.002 // the highest aim is this fraction below the cost of the known plan
 )
 
-// prover tries to raise a lower bound of the cost, which is possible if heavy
-// slots compete for the same nodes. It takes the heaviest slots one by one. For
-// each, it tries to leave the slot on its node, and to move it to every other
-// node. It treats all other slots as if they could be divided freely, which can
-// only lower the cost. If every placement costs at least the aim, the aim is a
-// lower bound. prover works only if there is a single measure, and the cost of a
-// slot is its load.
+// prover tries to raise a lower bound on the cost, which is possible if heavy
+// slots compete for the same nodes. It takes the heaviest slots one by one, and
+// tries both leaving each on its node and moving it to every other node. It
+// treats all other slots as freely divisible, which can only lower the cost. If
+// every placement costs at least the aim, the aim is a lower bound. This works
+// only if there is a single measure and a slot's cost is its load.
 type prover struct {
 	st      *state
 	slots   []int // the heaviest first
@@ -37,8 +36,9 @@ func (p *Problem) costIsLoad() bool {
 	return len(p.Loads) == 1 && slices.Equal(p.Loads[0], p.Cost)
 }
 
-// prove returns a lower bound of the cost. low is the bound so far, and known is
-// the cost of a known plan. prove returns low if it cannot prove a higher bound.
+// prove returns a lower bound on the cost. The argument low is the bound so
+// far, and known is the cost of a known plan. If prove cannot establish a
+// higher bound, it returns low.
 func prove(st *state, low, known float64) float64 {
 	for _, share := range []float64{1, 0.9, 0.75, 0.5, 0.25} {
 		aim := low + (known*(1-proofGap)-low)*share
@@ -158,7 +158,7 @@ func (pr *prover) setCost(node int, cost float64) {
 	pr.cost[node] = cost
 }
 
-// without returns a copy of the list that lacks one element with the value x.
+// without returns a copy of list with one occurrence of x removed.
 func without(list []float64, x float64) []float64 {
 	at := slices.Index(list, x)
 	return slices.Delete(slices.Clone(list), at, at+1)

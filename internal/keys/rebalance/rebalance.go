@@ -20,7 +20,7 @@ import (
 
 // Problem describes a cluster that is to be balanced.
 type Problem struct {
-	// Before holds the present owner of each slot. Every slot must have one. New
+	// Before holds the current owner of each slot. Every slot must have one. New
 	// nodes are in Before.Nodes, and own no slots.
 	Before *slot.Topology
 	// Weights holds the relative shares of the nodes, in any unit. If it is nil,
@@ -34,22 +34,21 @@ type Problem struct {
 	// SlotPrice is the fixed part of Cost. It is the same for every slot,
 	// even an empty one.
 	SlotPrice float64
-	// Tolerance is the permitted excess of a node over its target: 0.01 is one
-	// percent.
+	// Tolerance is how far a node may exceed its target: 0.01 is one percent.
 	Tolerance float64
-	// GiantTolerance applies to a node with a giant, a slot that is too
-	// heavy for every node. It is the permitted excess of the node's load
-	// over the giant's load. Such a node stays the fullest, so there is
-	// little use in moving many light slots away from it. If GiantTolerance
-	// is less than Tolerance, Tolerance applies.
+	// GiantTolerance applies to a node with a giant, a slot that is too heavy
+	// for every node. It is how far the node's load may exceed the giant's
+	// load. Such a node stays the fullest, so there is little point in moving
+	// many light slots away from it. If GiantTolerance is less than Tolerance,
+	// Tolerance applies.
 	GiantTolerance float64
 	// Pinned is set for slots that must not move. It may be nil.
 	Pinned []bool
-	// Contiguity is the permitted additional cost of plans that split fewer
-	// ranges of slots: 0.005 is half a percent.
+	// Contiguity is how much more a plan may cost if it splits fewer slot
+	// ranges: 0.005 is half a percent.
 	Contiguity float64
-	// Stop ends the search early when it is closed. The result is then the best
-	// plan found so far. If Stop is nil, the search always runs to its end.
+	// Closing Stop ends the search early, with the best plan found so far. If
+	// Stop is nil, the search always runs to completion.
 	Stop <-chan struct{}
 }
 
@@ -63,7 +62,7 @@ func (p *Problem) stopped() bool {
 	}
 }
 
-// Validate checks a problem. The error names every fault.
+// Validate checks p. The error lists everything that is invalid.
 func (p *Problem) Validate() error {
 	var faults []error
 	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf(format, args...)) }
@@ -76,11 +75,11 @@ func (p *Problem) Validate() error {
 	}
 	for i, w := range p.Weights {
 		if !(w >= 0) || math.IsInf(w, 1) {
-			fault("weight %v of node %d: want a number from 0", w, i)
+			fault("weight %v of node %d: want a non-negative number", w, i)
 		}
 	}
 	if p.Weights != nil && !(lists.Sum(p.Weights) > 0) {
-		fault("every node has weight 0: nobody is left to own the slots")
+		fault("every node has weight 0: no node is left to own the slots")
 	}
 	if len(p.Loads) == 0 {
 		fault("there is no measure to balance")
@@ -97,7 +96,7 @@ func (p *Problem) Validate() error {
 		}
 	}
 	if !(p.Tolerance >= 0) || math.IsInf(p.Tolerance, 1) {
-		fault("tolerance %v: want a number from 0", p.Tolerance)
+		fault("tolerance %v: want a non-negative number", p.Tolerance)
 	}
 	return errors.Join(append(faults, p.checkOwners())...)
 }
@@ -106,7 +105,7 @@ func (p *Problem) Validate() error {
 // that must lose all slots.
 func (p *Problem) checkOwners() error {
 	if p.Pinned != nil && len(p.Pinned) != int(p.Before.Count()) {
-		return fmt.Errorf("pins for %d slots of %d", len(p.Pinned), p.Before.Count())
+		return fmt.Errorf("%d pin flags for %d slots", len(p.Pinned), p.Before.Count())
 	}
 	for s := range int(p.Before.Count()) {
 		owner := p.Before.Owner(slot.Slot(s))
@@ -152,8 +151,8 @@ type Outcome struct {
 	After *slot.Topology
 	// Loads holds the loads of the nodes after the plan, as [measure][node].
 	Loads [][]float64
-	// Imbalance is the largest load over its target, by measure. 1 is perfect
-	// balance. It is infinite if a node has load that should have none.
+	// Imbalance is the largest ratio of load to target, by measure. 1 is
+	// perfect balance. It is infinite if a node that should be empty has load.
 	Imbalance []float64
 	Moved     float64 // the cost of the plan, in the unit of Problem.Cost
 	Slots     int     // the number of slots that move

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Result holds a plan, with figures for comparison: the present state, the
+// Result holds a plan, with figures for comparison: the current state, the
 // result of valkey-cli's rule, and the lower bounds.
 type Result struct {
 	Problem *Problem // the solved problem; if Tightened is set, its Tolerance is lower than requested
@@ -13,7 +13,7 @@ type Result struct {
 	Plan    *Outcome
 	Whole   *Outcome // the plan before Economize removed moves from it
 	Counted *Outcome // the result of valkey-cli's rule, from ByCount
-	Bound   float64  // the lower bound of Whole.Moved
+	Bound   float64  // the lower bound on Whole.Moved
 	Floors  []Floor  // by measure
 	// Tightened reports whether the search used a lower tolerance than
 	// requested, because balancing by count would give a more even result.
@@ -22,8 +22,7 @@ type Result struct {
 	Stopped bool
 }
 
-// sameImbalance is the largest difference between two imbalances that count as
-// equal.
+// sameImbalance is the tolerance within which two imbalances count as equal.
 const sameImbalance = 1e-9
 
 // Search solves a problem. The plan is at least as even as the result of
@@ -62,7 +61,7 @@ func Search(p *Problem) (*Result, error) {
 	return r, nil
 }
 
-// At returns the same result, but with other costs than the search used.
+// At returns the same plans, reassessed with the given slot costs.
 func (r *Result) At(cost []float64) *Result {
 	p, out := *r.Problem, *r
 	p.Cost, p.SlotPrice = cost, 0
@@ -73,10 +72,10 @@ func (r *Result) At(cost []float64) *Result {
 	return &out
 }
 
-// Within reports whether the plan Whole keeps every node within its limits.
-// Bound is valid only for these limits. They follow from the tolerance. They
-// are higher only for a node with a slot that is too heavy for every node, or
-// if some node must hold several heavy slots.
+// Within reports whether the plan r.Whole keeps every node within its limits.
+// Bound is valid only for these limits, which follow from the tolerance. A
+// limit is raised only for a node with a slot that is too heavy for every node,
+// or if some node must hold several heavy slots.
 func (r *Result) Within() bool {
 	st := r.Problem.stateAfter(r.Whole.After)
 	for i := range st.load {

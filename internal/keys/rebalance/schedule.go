@@ -6,25 +6,25 @@ import (
 	"time"
 )
 
-// Schedule holds the times at which slots move.
+// Schedule says when slots move.
 type Schedule struct {
 	Spans []WorkSpan
-	// Overrun is the number of slots that take longer than any window. The
-	// move of such a slot begins with a window, and continues after the
-	// window has ended.
+	// Overrun is the number of slots that take longer to move than any window
+	// lasts. Such a move starts when a window opens, and continues after it has
+	// closed.
 	Overrun int
 }
 
 // WorkSpan describes the slots that move within one span.
 type WorkSpan struct {
-	Begin, End time.Time // the times of the moves; the window may begin earlier and end later
+	Begin, End time.Time // when the moves start and finish; the window may begin earlier and end later
 	First      int       // the index of the first slot move in the plan
 	Slots      int
 	Cost       float64
 }
 
-// maxSpans is the largest number of spans in a schedule: enough for every night
-// of two years.
+// maxSpans is the maximum number of spans in a schedule, enough for one every
+// night for two years.
 const maxSpans = 1000
 
 // NewSchedule distributes slot moves over the windows after start, in the order
@@ -78,7 +78,7 @@ func NewSchedule(costs []float64, perSecond float64, windows []Window, start tim
 	return s, nil
 }
 
-// maxSlotSeconds is the longest time that a slot may take: a hundred days.
+// maxSlotSeconds is how long moving one slot may take: 100 days.
 const maxSlotSeconds = 100 * 86400
 
 func later(a, b time.Time) time.Time {

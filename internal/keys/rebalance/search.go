@@ -9,10 +9,10 @@ import (
 
 // The limits of the search.
 const (
-	repairsPerNode  = 4      // the largest number of steps in repair per node, on average
+	repairsPerNode  = 4      // the maximum number of repair steps per node, on average
 	maxSwaps        = 2e7    // the largest number of pairs of slots to compare
 	goodEnough      = 1.0005 // the search ends if the cost divided by the bound is at most this
-	maxSearchRounds = 8      // the largest number of rounds in improve
+	maxSearchRounds = 8      // the maximum number of rounds in state.improve
 )
 
 // Solve searches for the cheapest way to bring every node within the tolerance
@@ -60,7 +60,7 @@ func Solve(p *Problem) *slot.Topology {
 var variants = []struct {
 	settle     uint64  // the random stream for placing the heavy slots before all others; 0: no such step
 	contiguity float64 // the part of Problem.Contiguity that the search may use
-	even       bool    // fill nodes up to a common share of their targets, and not up to their limits
+	even       bool    // fill nodes up to a common share of their targets rather than up to their limits
 }{
 	{0, 1, true},
 	{1, 1, true},
@@ -70,10 +70,10 @@ var variants = []struct {
 	{0, 0, false},
 }
 
-// repair moves slots away from overfull nodes, the fullest first. It stops when
-// no node is overfull, or after a number of steps. If even is set, it fills the
-// receivers up to a common share of their targets, and otherwise up to their
-// limits.
+// repair moves slots away from overfull nodes, fullest first. It stops when no
+// node is overfull, or when it reaches its step limit. If the argument even is
+// true, it fills the receivers to a common fraction of their targets; otherwise
+// it fills them to their limits.
 func (st *state) repair(contiguity float64, even bool) {
 	best := st.clone()
 	limit := repairsPerNode*len(st.load) + 16
@@ -110,7 +110,7 @@ func (st *state) repair(contiguity float64, even bool) {
 
 // improve makes a plan cheaper, until the cost is at most aim. It moves slots
 // back to their original owners if there is room for them, and replaces moved
-// slots by cheaper ones.
+// slots with cheaper ones.
 func (st *state) improve(aim float64) {
 	for range maxSearchRounds {
 		over, cost := st.overloadAndCost()
@@ -196,9 +196,9 @@ func (st *state) exchange() (changed bool) {
 	return changed
 }
 
-// swapFits reports whether the swap of two slots may stay within the limits. It
-// is a quick check that rejects most unsuitable swaps, since a full check of
-// every pair would be slow.
+// swapFits reports whether swapping two slots might keep both nodes within
+// their limits. It is a quick check that rejects most unsuitable swaps, since a
+// full check of every pair would be slow.
 func (st *state) swapFits(x, y int) bool {
 	home, away := st.home[x], st.owner[x]
 	for m, loads := range st.p.Loads {
@@ -273,6 +273,6 @@ func (st *state) relieveOnce(from int, tried *int) bool {
 	return true
 }
 
-// maxSwapPairs is the largest number of pairs of slots for which relieveOnce
-// tries swaps between two nodes.
+// relieveOnce tries swaps between two nodes only if they have at most
+// maxSwapPairs pairs of slots.
 const maxSwapPairs = 10_000

@@ -40,13 +40,14 @@ type NodeSkew struct {
 // SkewOfNodes compares the nodes' loads with the numbers of slots that they own.
 // Loads may be keys, bytes or operations in any unit, and must not be negative.
 //
-// draws is the number of independent draws that make up the loads. For keys, it
-// is their number. For bytes or operations, each key is still a single draw, but
-// heavy keys have more effect. If the weights of the keys are known, pass
-// EffectiveDraws: the band then shows the result of placing these weights at
-// random. If only the number of keys is known, pass that: the band then shows
-// the variation for equally heavy keys, and an excess comes from the workload
-// (hot keys, Zipf's law, hash tags) and not from the hash function.
+// draws is the number of independent draws that make up the loads. For key
+// counts, it is the number of keys. For bytes or operations, each key is still
+// a single draw, but heavy keys have more effect. If the weights of the keys
+// are known, pass the result of EffectiveDraws: the band then shows the result
+// of placing these weights at random. If only the number of keys is known, pass
+// that: the band then shows the variation for equally heavy keys, and an excess
+// comes from the workload (hot keys, Zipf's law, hash tags) and not from the
+// hash function.
 //
 // SkewOfNodes panics if the slices have different lengths or a load is negative.
 func SkewOfNodes(loads []float64, slotsOwned []int, draws int64) NodeSkew {

@@ -8,11 +8,11 @@ import (
 	"slotbench/internal/base/lists"
 )
 
-// SlotSkew describes the distribution of load over slots. Where possible, the
-// expected value for random hashing follows each figure.
+// SlotSkew describes the distribution of load over slots. Where possible, each
+// figure is followed by its expected value under random hashing.
 type SlotSkew struct {
 	Slots int    `json:"slots"`
-	Total uint64 `json:"total"` // total load, or the largest number if it overflows
+	Total uint64 `json:"total"` // total load, or math.MaxUint64 on overflow
 	Draws int64  `json:"draws"` // number of independent draws that the expected values assume
 
 	FullestSlot int     `json:"fullest_slot"` // the first one if several are equally full
@@ -25,7 +25,7 @@ type SlotSkew struct {
 	CV         float64 `json:"cv"`
 	ExpectedCV float64 `json:"expected_cv"`
 
-	// Some expected values only apply to numbers of keys. They are absent for
+	// Some expected values apply only to key counts. They are absent for
 	// weighted load.
 	Empty              int     `json:"empty_slots"`
 	ExpectedEmpty      float64 `json:"expected_empty_slots,omitempty"`
@@ -44,7 +44,7 @@ type SlotSkew struct {
 	Reading    string  `json:"reading"`
 }
 
-// SkewOfSlots returns the distribution for a number of keys in each slot.
+// SkewOfSlots describes the distribution of keys over slots.
 func SkewOfSlots(keysBySlot []uint64) SlotSkew {
 	total := lists.Sum(keysBySlot)
 	s := SkewOfLoads(keysBySlot, int64(min(total, math.MaxInt64)))
@@ -54,10 +54,10 @@ func SkewOfSlots(keysBySlot []uint64) SlotSkew {
 	return s
 }
 
-// SkewOfLoads returns the distribution for bytes or operations in each slot.
+// SkewOfLoads describes the distribution of bytes or operations over slots.
 // draws is the number of independent draws, as for SkewOfNodes. For such loads,
-// it can calculate the expected values only of CV, chi-square and the band,
-// which follow from the variance. They are 0 if draws is 0.
+// only CV, chi-square and the band have expected values, which follow from the
+// variance. They are 0 if draws is 0.
 func SkewOfLoads(loadBySlot []uint64, draws int64) SlotSkew {
 	s := SlotSkew{Slots: len(loadBySlot), Draws: draws}
 	sum := 0.0
@@ -87,7 +87,7 @@ func SkewOfLoads(loadBySlot []uint64, draws int64) SlotSkew {
 	return s
 }
 
-// expectKeys sets the expected values that apply only to numbers of keys.
+// expectKeys sets the expected values that apply only to key counts.
 func (s *SlotSkew) expectKeys() {
 	slots := float64(s.Slots)
 	s.ExpectedEmpty = slots * math.Exp(float64(s.Draws)*math.Log1p(-1/slots))
@@ -163,9 +163,9 @@ func observed(loadBySlot []uint64) curve {
 }
 
 // manyDraws is the largest mean for which a Poisson distribution is calculated
-// exactly. For a larger mean it would have too many values, and a normal
-// distribution replaces it. This changes the Lorenz curves only in the sixth
-// decimal.
+// exactly. Above it, there would be too many values, so a normal distribution
+// is used instead. This changes the Lorenz curves only in the sixth decimal
+// place.
 const manyDraws = 1e6
 
 // poisson returns a Poisson distribution, limited to 12 standard deviations
@@ -187,7 +187,7 @@ func poisson(mean float64) curve {
 }
 
 // gaussian returns a normal distribution with the variance of a Poisson
-// distribution, for a fixed number of values.
+// distribution, sampled at a fixed number of points.
 func gaussian(mean float64) curve {
 	const steps, reach = 4000, 8.0
 	c := make(curve, 0, steps+1)
@@ -223,8 +223,8 @@ func (c curve) shape() shape {
 	}
 }
 
-// topShare returns the load of the heaviest slots. weight is the number of
-// these slots, which may be a fraction.
+// topShare returns the total load of the heaviest slots. The argument weight
+// says how many slots to include, and may be fractional.
 func (c curve) topShare(weight float64) float64 {
 	load := 0.0
 	for _, at := range c {

@@ -22,7 +22,7 @@ func TestSlotsByHand(t *testing.T) {
 	near(t, "top 12 %", s.Top12Share, 0.48*4/8, 1e-12) // 12 % of four slots are 0.48 of the fullest slot
 	near(t, "expected empty", s.ExpectedEmpty, 4*math.Pow(0.75, 8), 1e-12)
 	if s.Slots != 4 || s.Total != 8 || s.Empty != 1 || s.FullestSlot != 0 || s.FullestLoad != 4 {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v; want 4 slots, total 8, 1 empty slot, and slot 0 fullest with load 4", s)
 	}
 }
 
@@ -38,7 +38,7 @@ func TestEvenSlots(t *testing.T) {
 	near(t, "top 1 %", s.Top1Share, 0.01, 1e-12)
 	near(t, "top 12 %", s.Top12Share, 0.12, 1e-12)
 	if !strings.HasPrefix(s.Reading, "evener") {
-		t.Errorf("reading %q", s.Reading)
+		t.Errorf("Reading = %q, want prefix \"evener\"", s.Reading)
 	}
 }
 
@@ -51,7 +51,7 @@ func TestOneSlotHasAll(t *testing.T) {
 	near(t, "entropy", s.EntropyBits, 0, 1e-12)
 	near(t, "top 1 %", s.Top1Share, 1, 1e-12)
 	if s.FullestSlot != 77 || s.Empty != 16383 || !strings.Contains(s.Reading, "look at hash tags") {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v; want slot 77 fullest, all other slots empty, and a hint about hash tags", s)
 	}
 }
 
@@ -95,7 +95,7 @@ func TestRandomKeysAgreeWithExpectations(t *testing.T) {
 			t.Errorf("seed %d, %d keys: max/mean %.3f outside %.3f–%.3f", seed, keys, s.MaxOverMean, s.BandLow, s.BandHigh)
 		}
 		if s.Reading != "within what random hashing gives" {
-			t.Errorf("seed %d, %d keys: %q", seed, keys, s.Reading)
+			t.Errorf("seed %d, %d keys: Reading = %q, want it to say that the keys look random", seed, keys, s.Reading)
 		}
 	}
 }
@@ -117,7 +117,7 @@ func TestWeightedSlotsScale(t *testing.T) {
 	near(t, "Gini", b.Gini, a.Gini, 1e-9)
 	near(t, "z", b.ChiSquareZ, a.ChiSquareZ, 1e-6)
 	if a.Reading != b.Reading {
-		t.Errorf("%q and %q", a.Reading, b.Reading)
+		t.Errorf("Reading is %q for key counts but %q for scaled loads; want them equal", a.Reading, b.Reading)
 	}
 }
 
@@ -139,7 +139,7 @@ func FuzzSlots(f *testing.F) {
 			t.Fatalf("%v, %d draws: %v: %+v", loads, draws, err, s)
 		}
 		if s.BandLow > s.BandHigh || s.Gini < 0 || s.Gini > 1 || s.Reading == "" {
-			t.Fatalf("%v, %d draws: %+v", loads, draws, s)
+			t.Fatalf("%v, %d draws: invalid band, Gini or Reading in %+v", loads, draws, s)
 		}
 	})
 }

@@ -26,17 +26,17 @@ func TestNodesByHand(t *testing.T) {
 	near(t, "min/mean", s.MinOverMean, 0.75, 1e-12)
 	near(t, "CV", s.CV, math.Sqrt(0.125), 1e-12)
 	if s.Nodes != 3 || s.Fullest != 1 || s.Draws != 120 {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v; want 3 nodes, node 1 fullest, and 120 draws", s)
 	}
 	near(t, "excess", s.BandExcess, 0.5/(s.BandHigh-1), 1e-12)
 	if s.BandExcess < 1 || !strings.Contains(s.Reading, "look at hash tags") {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v; want BandExcess of at least 1 and a hint about hash tags", s)
 	}
 }
 
 // With three draws for two equal nodes, the fullest node has 3 with probability
 // 1/4, and 2 with probability 3/4. Both are more likely than tailOutside, so the
-// band is 2 to 3 over a mean of 1.5.
+// band is 2 to 3, divided by the mean of 1.5.
 func TestBandOfThreeDraws(t *testing.T) {
 	s := SkewOfNodes([]float64{2, 1}, []int{8192, 8192}, 3)
 	near(t, "low", s.BandLow, 2/1.5, 1e-12)
@@ -53,12 +53,12 @@ func TestUpperTailAgainstEveryOutcome(t *testing.T) {
 		choose *= float64(draws-m) / float64(m+1)
 	}
 	if upperTail(draws, p, draws) != 0 || upperTail(draws, 0, 0) != 0 || upperTail(draws, 1, draws-1) != 1 {
-		t.Error("certain outcomes are not certain")
+		t.Error("upperTail is not exactly 0 for an impossible outcome, or not exactly 1 for a certain one")
 	}
 }
 
-// For a small variance, the tail is summed, and for a large one, approximated.
-// Both results must agree where the method changes.
+// The tail is summed for a small variance and approximated for a large one. The
+// two methods must agree at the crossover point.
 func TestTailMethodsAgree(t *testing.T) {
 	for _, p := range []float64{1.0 / 16384, 1.0 / 12, 0.5, 0.9} {
 		n := normalVariance / (p * (1 - p))
@@ -98,9 +98,9 @@ func throw(random *rand.Rand, draws int, slotsOwned []int) []float64 {
 	return loads
 }
 
-// At most 2.5 % of random results may be above the band, and at most 2.5 %
-// below it, for any nodes. With equal nodes, the share above the band must not
-// be much smaller than 2.5 %.
+// For any set of nodes, at most 2.5 % of random results may be above the band,
+// and at most 2.5 % below it. With equal nodes, the share above the band must
+// not be much smaller than 2.5 %.
 func TestBandCoversRandomThrows(t *testing.T) {
 	const seed, throws = 11, 4000
 	random := rand.New(rand.NewPCG(seed, 0))
@@ -130,10 +130,10 @@ func TestBandCoversRandomThrows(t *testing.T) {
 		// The expected number is 2.5 % of 4000, or 100, with a standard
 		// deviation of 10.
 		if below > 140 || above > 140 {
-			t.Errorf("seed %d: %v, %d draws: %d below and %d above of %d", seed, test.owned, test.draws, below, above, throws)
+			t.Errorf("seed %d: %v, %d draws: %d results below the band and %d above it in %d trials, want at most 140 each", seed, test.owned, test.draws, below, above, throws)
 		}
 		if test.draws >= 400 && len(test.owned) > 2 && test.owned[2] > 0 && above < 30 {
-			t.Errorf("seed %d: %v: the upper end is too far out: %d above of %d", seed, test.owned, above, throws)
+			t.Errorf("seed %d: %v: the band's upper end is too high: only %d of %d trials exceed it", seed, test.owned, above, throws)
 		}
 	}
 }
@@ -177,7 +177,7 @@ func TestInvalidLoadsPanic(t *testing.T) {
 		func() {
 			defer func() {
 				if recover() == nil {
-					t.Errorf("load %v is accepted", load)
+					t.Errorf("SkewOfNodes did not panic for load %v", load)
 				}
 			}()
 			SkewOfNodes([]float64{load}, []int{1}, 1)
@@ -187,13 +187,13 @@ func TestInvalidLoadsPanic(t *testing.T) {
 
 func TestEffectiveDraws(t *testing.T) {
 	if got := EffectiveDraws(1000, 1000); got != 1000 { // 1000 keys with weight 1
-		t.Errorf("equal weights: %d", got)
+		t.Errorf("equal weights: got %d draws, want 1000", got)
 	}
 	if got := EffectiveDraws(1e9, 1e18); got != 1 { // a single key with the whole weight
-		t.Errorf("one key: %d", got)
+		t.Errorf("one key: got %d draws, want 1", got)
 	}
 	if got := EffectiveDraws(0, 0); got != 0 {
-		t.Errorf("nothing: %d", got)
+		t.Errorf("no keys: got %d draws, want 0", got)
 	}
 }
 
@@ -227,7 +227,7 @@ func TestBandForEffectiveDraws(t *testing.T) {
 		}
 	}
 	if outside > 36 || alarms < 90 {
-		t.Errorf("seed %d: of %d throws %d lie over the weighted band, %d over the plain one", seed, throws, outside, alarms)
+		t.Errorf("seed %d: in %d trials, %d exceeded the weighted band (want at most 36) and %d the unweighted band (want at least 90)", seed, throws, outside, alarms)
 	}
 }
 
@@ -259,12 +259,12 @@ func TestCountingKeysOnNodes(t *testing.T) {
 	even, slots := keysOverNodes(keys, 12, func(b []byte, i int) []byte { return fmt.Appendf(b, "%06d", i) })
 	noisy, _ := keysOverNodes(keys, 12, func(b []byte, _ int) []byte { return strconv.AppendUint(b, source.Uint64(), 16) })
 	if even.MaxOverMean > 1.0015 || even.MaxOverMean >= noisy.MaxOverMean {
-		t.Errorf("counting keys %.4f, random keys (seed %d) %.4f", even.MaxOverMean, seed, noisy.MaxOverMean)
+		t.Errorf("max/mean is %.4f for sequential keys (want at most 1.0015); for random keys (seed %d) it is %.4f (want higher)", even.MaxOverMean, seed, noisy.MaxOverMean)
 	}
 	if noisy.MaxOverMean < noisy.BandLow || noisy.MaxOverMean > noisy.BandHigh {
-		t.Errorf("random keys (seed %d): %+v", seed, noisy)
+		t.Errorf("random keys (seed %d): max/mean is outside the band: %+v", seed, noisy)
 	}
 	if slots.ChiSquareZ < 20 || slots.MaxOverMean > slots.BandHigh {
-		t.Errorf("%%06d: z = %.1f, %s", slots.ChiSquareZ, slots.Reading)
+		t.Errorf("sequential keys: z = %.1f, %s; want z of at least 20 and no slot above the band", slots.ChiSquareZ, slots.Reading)
 	}
 }

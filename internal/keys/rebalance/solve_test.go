@@ -29,8 +29,8 @@ func zipfTags(random *rand.Rand, slots, tags int, exponent float64) []float64 {
 	return loads
 }
 
-// planted returns equal slots, except for some very heavy ones (giants). The
-// load of each giant is given as a share of a node.
+// planted returns lognormal slot loads with a few very heavy slots (giants)
+// added. Each giant's extra load is given as a multiple of the mean node load.
 func planted(random *rand.Rand, slots, nodes int, giants ...float64) []float64 {
 	loads := lognormal(random, slots, 0.5)
 	total := lists.Sum(loads)
@@ -83,13 +83,13 @@ func TestSolveNearTheBound(t *testing.T) {
 			}
 			t.Logf("%s: %v, floor %.4f; by count %.4f; %d ranges", label, r, r.Floors[0].Imbalance, r.Counted.Worst(), r.Plan.Fragments)
 			if r.Gap() > 0.02 || r.Gap() < -slack {
-				t.Errorf("%s: %v", label, r)
+				t.Errorf("%s: %v; want a gap between 0 and 2%%", label, r)
 			}
 			if !r.Within() {
-				t.Errorf("%s: %v: the floor is %.4f", label, r, r.Floors[0].Imbalance)
+				t.Errorf("%s: %v: the plan exceeds the limits; the floor is %.4f", label, r, r.Floors[0].Imbalance)
 			}
 			if r.Plan.Worst() > r.Counted.Worst()+1e-9 {
-				t.Errorf("%s: %v: by count it would be %.5f", label, r, r.Counted.Worst())
+				t.Errorf("%s: %v: less even than balancing by slot count (%.5f)", label, r, r.Counted.Worst())
 			}
 		}
 	}

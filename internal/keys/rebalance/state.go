@@ -8,8 +8,8 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// slack is the relative excess over a limit that is still accepted, because
-// sums have rounding errors.
+// slack is the relative excess over a limit that is tolerated to allow for
+// rounding errors.
 const slack = 1e-9
 
 // state is a distribution of the slots over the nodes. The search changes it
@@ -20,7 +20,7 @@ type state struct {
 	owner    []int
 	load     [][]float64 // [node][measure]
 	limit    [][]float64 // the limit of each node, if it has no giant
-	mean     []float64   // the mean load of the nodes by measure; overload is a multiple of this
+	mean     []float64   // the mean node load, by measure; overload is expressed in multiples of it
 	giants   [][]int     // by measure: the giants, which are slots that alone exceed every node's limit
 	overhead float64     // the limit of a node with a giant, as a multiple of the giant's load
 	frozen   []bool      // slots that must stay where they are; nil: none
@@ -59,13 +59,13 @@ func (p *Problem) byNodeAndMeasure() [][]float64 {
 	return lists.Map(p.Before.Nodes, func(slot.Node) []float64 { return make([]float64, len(p.Loads)) })
 }
 
-// sumAt returns the sum of the loads or costs of some slots.
+// sumAt returns the sum of the loads or costs of the given slots.
 func sumAt(bySlot []float64, slots []int) float64 {
 	return lists.SumOf(slots, func(s int) float64 { return bySlot[s] })
 }
 
-// share returns the load of a slot as a multiple of the mean node's load. The
-// measure with the largest share counts.
+// share returns a slot's load as a multiple of the mean node load, taking the
+// maximum over all measures.
 func (st *state) share(s int) (share float64) {
 	for m, mean := range st.mean {
 		if mean > 0 {
@@ -113,10 +113,9 @@ func (st *state) clone() *state {
 	return &c
 }
 
-// cap returns the present limit of a node by measure m. A giant alone exceeds
-// the normal limit. A node with a giant may therefore be filled up to the
-// giant's load plus the tolerance, since it would gain nothing from losing
-// more.
+// cap returns a node's current limit in measure m. A giant alone exceeds the
+// normal limit, so a node with a giant may be filled up to the giant's load
+// plus the tolerance: it would gain nothing from losing more.
 func (st *state) cap(node, m int) float64 {
 	limit := st.limit[node][m]
 	if st.leaves(node) {
@@ -133,8 +132,8 @@ func (st *state) cap(node, m int) float64 {
 // leaves reports whether a node must lose all slots.
 func (st *state) leaves(node int) bool { return st.p.weight(node) == 0 }
 
-// excess returns by how much the load of a node exceeds its limit, for each
-// measure. It returns nil if no limit is exceeded.
+// excess returns how far a node's load exceeds its limit in each measure, or
+// nil if no limit is exceeded.
 func (st *state) excess(node int) []float64 {
 	var excess []float64
 	for m, load := range st.load[node] {
@@ -182,7 +181,7 @@ func (st *state) move(s, to int) {
 	st.owner[s] = to
 }
 
-// price returns the cost of moving a slot away from its present node. It is 0
+// price returns the cost of moving a slot away from its current node. It is 0
 // if the slot has already left its original node, since that move costs the
 // same wherever the slot goes.
 func (st *state) price(s int) float64 {

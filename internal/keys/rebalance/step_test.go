@@ -8,8 +8,8 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// TestNextStep checks that the heaviest slot that fits is in the first step,
-// with other slots between the same nodes.
+// TestNextStep checks that the first step holds the heaviest slot that fits,
+// together with other slots that move between the same two nodes.
 func TestNextStep(t *testing.T) {
 	sizes := map[slot.Slot]float64{1: 5, 2: 40, 3: 30, 4: 20, 5: 10, 6: 100}
 	left := []SlotMove{{1, 0, 1}, {2, 0, 1}, {3, 0, 2}, {4, 0, 1}, {5, 0, 1}, {6, 0, 2}}

@@ -15,13 +15,13 @@ func (c *crowd) over(node int, added []float64) float64 {
 // trade is an exchange between two nodes. Up to two slots move from one node to
 // the other, and up to two others move back.
 type trade struct {
-	there, back [2]int // the slots that move; none takes the place of a missing one
+	there, back [2]int // the slots that move; unused entries hold the constant none
 	from, to    int
 	gain        float64
 }
 
-// relieve takes the node with the largest overload, and makes its best trade.
-// It repeats this until no trade helps.
+// relieve repeatedly makes the best trade for the most overloaded node, until
+// no trade helps.
 func (c *crowd) relieve() {
 	stuck := make([]bool, len(c.st.load))
 	unchanged := make([]float64, len(c.st.mean))
@@ -104,7 +104,7 @@ func (c *crowd) bundles(node int, pairs bool) []bundle {
 }
 
 // bestTrade returns the best trade of a node with any other. The gain of a
-// trade is the overload that it removes from both nodes, less its cost.
+// trade is the overload that it removes from both nodes, minus its cost.
 // bestTrade tries pairs of slots only if single slots do not remove most of the
 // overload.
 func (c *crowd) bestTrade(from int) trade {

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Window is a part of the day in which slots may move, on certain days of the
-// week, in the local time of a place.
+// Window is a time of day during which slots may move, on certain days of the
+// week and in a given time zone.
 type Window struct {
 	days       [7]bool // the days on which the window begins, by time.Weekday
 	begin, end clock
@@ -25,8 +25,8 @@ func (c clock) minutes() int { return 60*c.hour + c.minute }
 // String returns the window as the user wrote it.
 func (w Window) String() string { return w.text }
 
-// length returns the length of the window as a clock shows it. On days when
-// summer time begins or ends, the real length can differ.
+// length returns the wall-clock length of the window. The elapsed time can
+// differ on days when daylight saving time begins or ends.
 func (w Window) length() time.Duration {
 	minutes := w.end.minutes() - w.begin.minutes()
 	if minutes <= 0 {
@@ -35,16 +35,16 @@ func (w Window) length() time.Duration {
 	return time.Duration(minutes) * time.Minute
 }
 
-// Span is a window on a certain day.
+// Span is one occurrence of a window.
 type Span struct{ Begin, End time.Time }
 
-// errWindow is the error for a window in the wrong form.
+// errWindow is the error for a malformed window.
 var errWindow = errors.New("want [DAYS] HH:MM-HH:MM [ZONE], such as 'Mon-Fri 02:00-05:00 Europe/Berlin' or 'Sat,Sun 22:00-06:00'")
 
 // ParseWindow parses a window such as "Mon-Fri 02:00-05:00 Europe/Berlin". Days
-// are names of three letters, and may form lists and ranges; the default is
-// every day. If the text has no time zone, the parameter local is used. If the
-// end is not after the beginning, it is on the next day.
+// are three-letter names, and may form lists and ranges; the default is every
+// day. If text has no time zone, the argument local is used. If the end is not
+// after the start, the window ends on the next day.
 func ParseWindow(text string, local *time.Location) (Window, error) {
 	w := Window{zone: local, text: strings.Join(strings.Fields(text), " ")}
 	fields := strings.Fields(text)
@@ -122,7 +122,7 @@ func parseClock(text string) (c clock, ok bool) {
 	return c, errHour == nil && errMinute == nil && len(hour) <= 2 && len(minute) == 2 && m < 60 && c.minutes() <= 24*60
 }
 
-// maxIdleDays is the number of days in which Next looks for the beginning of a
+// maxIdleDays is how many days ahead Window.Next looks for the start of a
 // window.
 const maxIdleDays = 15
 
@@ -132,7 +132,7 @@ const maxIdleDays = 15
 func (w Window) Next(t time.Time) (Span, bool) {
 	local := t.In(w.zone)
 	for ahead := -2; ahead < maxIdleDays; ahead++ {
-		day := time.Date(local.Year(), local.Month(), local.Day()+ahead, 12, 0, 0, 0, time.UTC) // noon in UTC, so that a change of the clock does not change the date
+		day := time.Date(local.Year(), local.Month(), local.Day()+ahead, 12, 0, 0, 0, time.UTC) // noon in UTC, so that a daylight saving transition cannot change the date
 		if !w.days[day.Weekday()] {
 			continue
 		}
@@ -151,10 +151,10 @@ func (w Window) Next(t time.Time) (Span, bool) {
 	return Span{}, false
 }
 
-// instant returns the time at which the clock of a zone shows c on a day. At
-// the end of summer time, the clock may show c twice; instant then returns the
-// first time. At the beginning of summer time, the clock may skip c; instant
-// then returns the moment of the change.
+// instant returns the moment at which clocks in zone show c on the given day.
+// When daylight saving time ends, c may occur twice; instant then returns the
+// first occurrence. When it begins, c may be skipped; instant then returns the
+// moment of the transition.
 func instant(day time.Time, c clock, zone *time.Location) time.Time {
 	wall := time.Date(day.Year(), day.Month(), day.Day(), c.hour, c.minute, 0, 0, time.UTC)
 	_, before := wall.Add(-24 * time.Hour).In(zone).Zone()
@@ -172,6 +172,6 @@ func instant(day time.Time, c clock, zone *time.Location) time.Time {
 	case lateOK:
 		return late
 	}
-	change, _ := late.ZoneBounds() // late was calculated with the old offset, so it is a time after the change
+	change, _ := late.ZoneBounds() // late was computed with the old offset, so it lies after the transition
 	return change
 }

@@ -25,8 +25,8 @@ func window(t *testing.T, text string) Window {
 	return w
 }
 
-// In Berlin, summer time in 2026 begins on March 29 at 02:00, which becomes
-// 03:00, and ends on October 25 at 03:00, which becomes 02:00.
+// In Berlin, daylight saving time in 2026 begins on March 29 at 02:00, which
+// becomes 03:00, and ends on October 25 at 03:00, which becomes 02:00.
 func TestWindowNext(t *testing.T) {
 	for _, test := range []struct{ window, from, begin, end string }{
 		{"02:00-05:00", "2026-01-05T00:00:00Z", "2026-01-05T02:00:00Z", "2026-01-05T05:00:00Z"},
@@ -49,7 +49,7 @@ func TestWindowNext(t *testing.T) {
 			t.Errorf("%s from %s: %s to %s, want %s to %s", test.window, test.from, span.Begin.UTC(), span.End.UTC(), test.begin, test.end)
 		}
 		if span.Begin.Location() != span.End.Location() {
-			t.Errorf("%s from %s: begins by the clocks of %s, ends by those of %s", test.window, test.from, span.Begin.Location(), span.End.Location())
+			t.Errorf("%s from %s: Begin is in zone %s but End is in zone %s", test.window, test.from, span.Begin.Location(), span.End.Location())
 		}
 	}
 }
@@ -85,13 +85,13 @@ func FuzzWindow(f *testing.F) {
 		}
 		from := time.Unix(second, 0)
 		if span, ok := w.Next(from); ok && (!span.End.After(span.Begin) || span.Begin.Before(from)) {
-			t.Fatalf("%q from %s: %s to %s", text, from.UTC(), span.Begin, span.End)
+			t.Fatalf("%q from %s: the span %s to %s is empty or begins too early", text, from.UTC(), span.Begin, span.End)
 		}
 	})
 }
 
 func TestSchedule(t *testing.T) {
-	hours := func(n int) []float64 { // slots of one hour each at 1/s
+	hours := func(n int) []float64 { // n slots that each take an hour at a rate of 1 per second
 		costs := make([]float64, n)
 		for i := range costs {
 			costs[i] = 3600
@@ -109,7 +109,7 @@ func TestSchedule(t *testing.T) {
 		got = append(got, span.Begin.UTC().Format("Mon 15:04")+" "+span.End.UTC().Format("15:04"))
 	}
 	if strings.Join(got, ", ") != "Fri 03:30 04:30, Mon 02:00 05:00, Tue 02:00 03:00" || s.Overrun != 0 {
-		t.Errorf("%v, overrun %d", got, s.Overrun)
+		t.Errorf("got spans %v and overrun %d; want spans on Fri, Mon and Tue, and no overrun", got, s.Overrun)
 	}
 	s, err = NewSchedule([]float64{4 * 3600, 3600}, 1, windows, start)
 	if err != nil || s.Overrun != 1 || len(s.Spans) != 2 || s.Spans[1].First != 1 {
@@ -121,10 +121,10 @@ func TestSchedule(t *testing.T) {
 	}
 	for _, rate := range []float64{0, -1, 1e-9} {
 		if _, err := NewSchedule(hours(1), rate, nil, start); err == nil {
-			t.Errorf("rate %v is accepted", rate)
+			t.Errorf("NewSchedule accepted rate %v; want an error", rate)
 		}
 	}
 	if s, err := NewSchedule(nil, 1, windows, start); err != nil || len(s.Spans) != 0 {
-		t.Errorf("nothing: %+v, %v", s, err)
+		t.Errorf("no moves: got %+v, %v; want an empty schedule", s, err)
 	}
 }

@@ -1,6 +1,6 @@
 // Package sketch finds the heaviest items in a stream, such as the keys with
-// the most requests. It adds up several measures for each item and has a hard
-// limit on memory. No known library does both. Its counts are never estimates:
+// the most requests. It sums several measures for each item within a hard
+// memory limit; no known library does both. Its counts are never estimates:
 // each is a lower bound, and the upper bound is the count plus the sketch's
 // error.
 package sketch
@@ -15,32 +15,31 @@ import (
 	"slotbench/internal/base/lists"
 )
 
-// Measures is the number of figures that are added up for each item. The first
-// one is the weight, which determines the items that are kept.
+// Measures is the number of values that are summed for each item. The first is
+// the weight, which decides which items are kept.
 const Measures = 3
 
 // Frequent finds the heaviest of many items. The algorithm is weighted
 // Space-Saving with evictions in batches (Anderson et al., "A High-Performance
 // Algorithm for Identifying Frequent Items in Data Streams", IMC 2017), which is
 // Misra-Gries with weights. When all counters are in use, it subtracts the
-// median count from every one of them and removes the items with nothing left.
-// Error is the sum of these subtractions, and no item's count is too low by more
-// than that. Named.Merge adds up sketches of parts of a stream; the error of
-// the result is the sum of theirs (Agarwal et al., "Mergeable Summaries", PODS
-// 2012).
+// median count from each of them and removes the items that reach zero. Error
+// is the sum of these subtractions, and no item's count is too low by more than
+// that. Named.Merge combines sketches of parts of a stream, and their errors
+// add up (Agarwal et al., "Mergeable Summaries", PODS 2012).
 //
 // As long as there are no more distinct items than counters, Error is 0 and
 // every number is exact, even after merging.
 type Frequent struct {
 	counters int
 	error    uint64
-	weighted bool // all counters have been in use; since then, only items with a weight get one
+	weighted bool // set once all counters have been in use; from then on, only items with a nonzero weight get a counter
 
 	items  []item
 	text   []byte   // the texts of all items, one after the other
 	index  []uint64 // hash table with open addressing: the upper half of the hash, and 1 + the index in items; 0 if free
 	seed   maphash.Seed
-	counts []uint64 // memory that evict reuses
+	counts []uint64 // scratch space for f.evict
 }
 
 type item struct {
@@ -53,7 +52,7 @@ type item struct {
 // Item holds the text of an item and the sums of its measures.
 type Item struct {
 	Text string
-	// Sums[0] is a lower bound of the item's weight. The true weight is at most
+	// Sums[0] is a lower bound on the item's weight. The true weight is at most
 	// Error higher. The other sums are lower bounds too: they only include what
 	// was added since the item last got a counter.
 	Sums [Measures]uint64
@@ -73,9 +72,9 @@ func NewFrequent(counters int) *Frequent {
 }
 
 // Add adds measures to an item. An item with weight 0 keeps its counter only
-// until an item with a weight needs it. Add copies the text of a new item. The
-// texts of all counters together must stay below 4 GiB, so callers must limit
-// their length.
+// until an item with a nonzero weight needs it. Add copies the text of a new
+// item. The texts of all counters together must stay below 4 GiB, so callers
+// must limit their length.
 func (f *Frequent) Add(text []byte, sums [Measures]uint64) {
 	hash := maphash.Bytes(f.seed, text)
 	at := f.find(hash, text)
@@ -111,7 +110,8 @@ func (f *Frequent) Add(text []byte, sums [Measures]uint64) {
 // without a counter has at most this weight.
 func (f *Frequent) Error() uint64 { return f.error }
 
-// Filled reports whether items with a weight have ever used all counters.
+// Filled reports whether all counters have ever been held by items with a
+// nonzero weight.
 func (f *Frequent) Filled() bool {
 	return f.error > 0 || len(f.items) == f.counters && (f.weighted || !slices.ContainsFunc(f.items, func(it item) bool { return it.sums[0] == 0 }))
 }
@@ -120,7 +120,7 @@ func (f *Frequent) Filled() bool {
 func (f *Frequent) Len() int { return len(f.items) }
 
 // Top returns the k items with the largest counts in descending order. Items
-// with equal counts are in the order of their bytes.
+// with equal counts are sorted by text.
 func (f *Frequent) Top(k int) []Item {
 	all := lists.Map(f.items, func(it item) Item { return Item{string(f.textOf(&it)), it.sums} })
 	slices.SortFunc(all, func(a, b Item) int {
@@ -199,17 +199,16 @@ func (f *Frequent) reindex(length int) {
 	}
 }
 
-// add adds measures. A sum that would overflow stays at the largest number.
+// add adds measures, saturating at math.MaxUint64.
 func add(to *[Measures]uint64, sums [Measures]uint64) {
 	for i, n := range sums {
 		to[i] = lists.AddUp(to[i], n)
 	}
 }
 
-// median returns the median of some counts. For an even number of counts, this
-// is the lower one of the two in the middle. median does not sort the counts
-// like lists.Median, because this would take most of the time of Add. It
-// changes their order.
+// median returns the median of counts, or the lower of the two middle values if
+// there is an even number. It reorders counts. Unlike lists.Median, it does not
+// fully sort them, because sorting would dominate the running time of Add.
 func median(counts []uint64) uint64 {
 	from, to, want := 0, len(counts)-1, (len(counts)-1)/2
 	for from < to {

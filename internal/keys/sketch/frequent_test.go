@@ -21,7 +21,7 @@ func (e exact) add(text string, sums [Measures]uint64) {
 }
 
 // check compares a sketch with the exact sums. No count may be too high, or too
-// low by more than the error. The error must be within its guaranteed limit.
+// low by more than the error. The error must be within its guaranteed bound.
 func check(t *testing.T, items []Item, countError uint64, truth exact, counters int) {
 	t.Helper()
 	weight := uint64(0)
@@ -29,32 +29,32 @@ func check(t *testing.T, items []Item, countError uint64, truth exact, counters 
 		weight += sums[0]
 	}
 	if countError > 2*weight/uint64(counters) {
-		t.Fatalf("error %d of weight %d with %d counters", countError, weight, counters)
+		t.Fatalf("error %d exceeds the guaranteed bound for total weight %d and %d counters", countError, weight, counters)
 	}
 	if len(items) > counters {
-		t.Fatalf("%d items with %d counters", len(items), counters)
+		t.Fatalf("got %d items, but there are only %d counters", len(items), counters)
 	}
 	counted := map[string]uint64{}
 	last := uint64(math.MaxUint64)
 	for _, it := range items {
 		sums := truth[it.Text]
 		if sums == nil {
-			t.Fatalf("%q never came", it.Text)
+			t.Fatalf("%q is listed but was never added", it.Text)
 		}
 		for i, n := range it.Sums {
 			if n > sums[i] {
-				t.Fatalf("%q: measure %d is %d, truly %d", it.Text, i, n, sums[i])
+				t.Fatalf("%q: measure %d is %d, want at most %d", it.Text, i, n, sums[i])
 			}
 		}
 		if it.Sums[0] > last {
-			t.Fatalf("%q stands below a smaller one", it.Text)
+			t.Fatalf("%q is listed after an item with a smaller count", it.Text)
 		}
 		last = it.Sums[0]
 		counted[it.Text] = it.Sums[0]
 	}
 	for text, sums := range truth {
 		if counted[text]+countError < sums[0] {
-			t.Fatalf("%q: counted %d with error %d, truly %d", text, counted[text], countError, sums[0])
+			t.Fatalf("%q: count %d plus error %d is below the true count %d", text, counted[text], countError, sums[0])
 		}
 	}
 }
@@ -69,7 +69,7 @@ func TestFrequentIsExactWithinItsCounters(t *testing.T) {
 		truth.add(text, sums)
 	}
 	if f.Error() != 0 || f.Len() != 100 {
-		t.Fatalf("error %d, %d items", f.Error(), f.Len())
+		t.Fatalf("got error %d and %d items, want 0 and 100", f.Error(), f.Len())
 	}
 	for _, it := range f.Top(100) {
 		if it.Sums != *truth[it.Text] {
@@ -96,8 +96,8 @@ func TestFrequentStaysWithinItsError(t *testing.T) {
 	}
 }
 
-// Merged sketches of parts of a stream must have the same guarantees as one of
-// the whole.
+// Merging the sketches of a stream's parts must give the same guarantees as one
+// sketch of the whole stream.
 func TestMerge(t *testing.T) {
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 1))
@@ -115,7 +115,7 @@ func TestMerge(t *testing.T) {
 			before := part.Len()
 			whole.Merge(part, id)
 			if part.Len() != before {
-				t.Fatal("Merge changed the sketch that it read")
+				t.Fatal("Merge changed its argument")
 			}
 		}
 		items := lists.Map(whole.Top(whole.Len()), func(it NamedItem) Item { return Item{it.Text, it.Sums} })
@@ -135,7 +135,7 @@ func TestTopOrdersEqualCountsByText(t *testing.T) {
 		got = append(got, it.Text)
 	}
 	if !slices.Equal(got, []string{"a", "", "b"}) {
-		t.Fatalf("Top = %q", got)
+		t.Fatalf("Top = %q, want \"a\", \"\" and \"b\"", got)
 	}
 }
 
@@ -169,7 +169,7 @@ func TestCountingKnownItemsAllocatesNothing(t *testing.T) {
 	text := []byte("user:1")
 	f.Add(text, [Measures]uint64{1})
 	if n := testing.AllocsPerRun(100, func() { f.Add(text, [Measures]uint64{1, 20, 1}) }); n != 0 {
-		t.Fatalf("Add allocates %v times", n)
+		t.Fatalf("Add allocates %v times, want 0", n)
 	}
 }
 

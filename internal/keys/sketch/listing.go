@@ -15,7 +15,8 @@ type Listing struct {
 	Error uint64                     `json:"error"` // largest amount by which a count can be too low
 	IDs   partfile.Numbers           `json:"ids"`   // differences between ascending ids
 	Sums  [Measures]partfile.Numbers `json:"sums"`  // empty if all are 0
-	// Named holds the rows of the heaviest items, and Names their texts.
+	// Named holds the row indexes of the heaviest items, and Names holds their
+	// texts.
 	Named partfile.Numbers             `json:"named"`
 	Names partfile.List[partfile.Text] `json:"names"`
 }
@@ -89,15 +90,16 @@ func (l *Listing) AddTo(n *Named, partIDs *PartIDs) error {
 	return nil
 }
 
-// Pseudonyms replaces ids by numbers, because somebody could guess a text from
-// its id. Such a number contains only the CRC16 of the id. A nil Pseudonyms
-// keeps the ids.
+// Pseudonyms replaces ids with serial numbers, because a text could be guessed
+// from its id. Each number retains only the id's CRC16. A nil Pseudonyms leaves
+// the ids unchanged.
 type Pseudonyms struct{ numbers map[ID]ID }
 
 // NewPseudonyms returns an empty Pseudonyms.
 func NewPseudonyms() *Pseudonyms { return &Pseudonyms{map[ID]ID{}} }
 
-// Of returns the number that replaces an id. It is always the same for an id.
+// Of returns the number that replaces id. The same id always gets the same
+// number.
 func (p *Pseudonyms) Of(id ID) ID {
 	if p == nil {
 		return id
@@ -110,9 +112,9 @@ func (p *Pseudonyms) Of(id ID) ID {
 	return number
 }
 
-// PartIDs converts the numbers of Pseudonyms in a part file into ids. Equal
-// numbers in different files stand for different texts, so they get different
-// ids. Digest is the digest of the file. A nil PartIDs keeps the numbers.
+// PartIDs converts the pseudonym numbers in a part file into ids. Equal numbers
+// in different files stand for different texts, so they get different ids.
+// Digest is the digest of the file. A nil PartIDs leaves the numbers unchanged.
 type PartIDs struct{ Digest string }
 
 // Of returns the id for a number.

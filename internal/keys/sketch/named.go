@@ -10,9 +10,9 @@ import (
 	"slotbench/internal/base/lists"
 )
 
-// ID identifies a text. It consists of the CRC16 of the part of the text that a
-// cluster hashes, followed by hashBits bits of hash.Text. Among a million texts,
-// the probability that any two have the same ID is about 1 in 100,000.
+// ID identifies a text. It consists of the CRC16 of the text's hashed part (the
+// part that determines the slot), followed by hashBits bits of hash.Text. Among
+// a million texts, the probability of any collision is about 1 in 100,000.
 type ID uint64
 
 const hashBits = 40
@@ -31,7 +31,7 @@ func (id ID) CRC() uint16 { return uint16(id >> hashBits) }
 type Named struct {
 	counts *Frequent
 	names  map[ID]string
-	lost   uint64 // part of the error that is not in counts
+	lost   uint64 // the part of the error that n.counts does not include
 }
 
 // NamedItem is an item with its sums. Known is true if Text is set.
@@ -55,7 +55,7 @@ func (n *Named) Add(id ID, sums [Measures]uint64) {
 }
 
 // Name sets the text of an item. The texts of items without a counter are
-// removed from time to time.
+// removed periodically.
 func (n *Named) Name(id ID, text string) {
 	if _, known := n.names[id]; known {
 		return
@@ -72,7 +72,7 @@ func (n *Named) Name(id ID, text string) {
 	n.names[id] = text
 }
 
-// Merge adds the counts of a Frequent. id returns the ID of a text.
+// Merge adds the counts of a Frequent. The function id maps a text to its ID.
 func (n *Named) Merge(other *Frequent, id func(text []byte) ID) {
 	for i := range other.items {
 		it := &other.items[i]

@@ -9,26 +9,26 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// The limits for the memory of an Anonymizer.
+// The memory limits of an Anonymizer.
 const (
 	maxKnownNames     = 1 << 16
 	maxKnownNameBytes = 32
 	maxPlans          = 256 // each takes up to 64 kB
-	maxLargeTables    = 48  // each takes up to 10 MB, usually 2
+	maxLargeTables    = 48  // each takes up to 10 MB, usually 2 MB
 	maxTables         = 4096
 )
 
-// Anonymizer replaces the text of keys and keeps their shape. It keeps the
-// CRC16, and therefore the slot. It also keeps lengths, delimiters, the
-// difference between numbers, names and identifiers, and which pieces are
-// equal. It opens nothing and prints nothing.
+// Anonymizer replaces the text of keys but preserves their shape. It preserves
+// the CRC16, and therefore the slot. It also preserves lengths, delimiters, the
+// distinction between numbers, names and identifiers, and which pieces are
+// equal. It does no I/O.
 //
 // A piece is the text between two delimiters. Anonymizer replaces each piece
-// separately, and equal pieces by equal ones. Names and hash tags that were
-// equal stay equal, and different ones stay different. Only a part of a key is
-// hashed: the hash tag, or the whole key if it has none. In this part, the new
-// piece has the same CRC16 as the old one. CRC16 is linear, so the CRC of the
-// whole key stays the same too, wherever the piece is.
+// separately, and equal pieces get equal replacements. Names and hash tags that
+// were equal stay equal, and different ones stay different. Only part of a key
+// is hashed: the hash tag, or the whole key if it has none. Within that part, a
+// new piece has the same CRC16 as the old one. CRC16 is linear, so the CRC of
+// the whole key stays the same too, wherever the piece is.
 //
 // The secret determines a permutation of all pieces with the same shape and
 // CRC. A piece is replaced by itself only if no other piece has this shape and
@@ -75,7 +75,7 @@ func (l *Leaks) Join(o *Leaks) {
 }
 
 // NewAnonymizer returns an Anonymizer. All Anonymizers with the same secret
-// replace a key by the same text.
+// give a key the same replacement.
 func NewAnonymizer(secret string) *Anonymizer {
 	key := sha256.Sum256([]byte("slotbench anonymize\x00" + secret))
 	block, err := aes.NewCipher(key[:])
@@ -145,8 +145,8 @@ func (a *Anonymizer) replace(text, pattern []byte, kind Kind, keepCRC bool) {
 	}
 }
 
-// plan returns the plan for replacing texts with a pattern. It makes the plan
-// on first use.
+// plan returns the plan for replacing texts that match pattern, creating it on
+// first use.
 func (a *Anonymizer) plan(cache *replacementCache, pattern []byte) *plan {
 	if p := cache.plans[string(pattern)]; p != nil {
 		return p
@@ -159,9 +159,9 @@ func (a *Anonymizer) plan(cache *replacementCache, pattern []byte) *plan {
 	return p
 }
 
-// table returns a table of all texts with a pattern. It makes the table on
-// first use. Short ids of letters and digits have hundreds of patterns. Most of
-// these get small tables, which are fast to make but slow to search.
+// table returns a table of all texts that match pattern, creating it on first
+// use. Short alphanumeric ids have hundreds of patterns. Most of these get
+// small tables, which are fast to build but slow to search.
 func (a *Anonymizer) table(pattern string) *table {
 	t := a.tables[pattern]
 	if t == nil {
@@ -186,7 +186,7 @@ type unit struct {
 	kind     Kind
 }
 
-// fixed stands in a pattern for a character that is not replaced.
+// fixed is the pattern byte for a character that is not replaced.
 const fixed = '.'
 
 // Kind is the kind of a piece of a key.
@@ -202,9 +202,9 @@ const (
 )
 
 // units finds the pieces of a key, appends them to dst, and returns the result.
-// The characters between pieces are delimiters. units also fills pattern, which
-// has a byte for each character of the key. This byte names the alphabet that
-// contains the replacement, or is the constant fixed.
+// The characters between pieces are delimiters. It also fills in pattern, which
+// has one byte per byte of the key: either the name of the alphabet that the
+// replacement is drawn from, or the constant fixed.
 func units(key, pattern []byte, dst []unit) []unit {
 	for at := 0; at < len(key); {
 		if !isWordByte(key[at]) {
@@ -230,9 +230,9 @@ func units(key, pattern []byte, dst []unit) []unit {
 	return dst
 }
 
-// pieceLength returns length if a text begins with a piece of that length, and
-// otherwise 0. The function matches must accept the piece, and no letter or
-// digit may follow the piece.
+// pieceLength returns length if text begins with a piece of that length, and 0
+// otherwise. The piece must satisfy the predicate matches, and must not be
+// followed by a letter or digit.
 func pieceLength(text []byte, length int, matches func([]byte) bool) int {
 	if len(text) < length || !matches(text[:length]) || len(text) > length && isWordByte(text[length]) {
 		return 0
@@ -240,8 +240,8 @@ func pieceLength(text []byte, length int, matches func([]byte) bool) int {
 	return length
 }
 
-// isWordByte reports whether a byte is a letter, a digit, or a part of a
-// character that is not ASCII.
+// isWordByte reports whether c is a letter, a digit, or part of a non-ASCII
+// character.
 func isWordByte(c byte) bool {
 	return c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z' || c >= 0x80
 }
@@ -268,8 +268,8 @@ func hexName(text []byte) byte {
 	return 'h'
 }
 
-// splitWord appends the pieces of a text of letters and digits, which has no
-// delimiters.
+// splitWord appends the pieces of key[from:to], a run of letters and digits
+// without delimiters.
 func splitWord(key, pattern []byte, from, to int, dst []unit) []unit {
 	text := key[from:to]
 	digits, tail, lower, upper, hex := 0, 0, 0, 0, 0
@@ -330,8 +330,8 @@ func setWord(pattern, text []byte) {
 	}
 }
 
-// epochDigits is the number of leading digits of a Unix time that are not
-// replaced. The result is therefore still a plausible time.
+// epochDigits is how many leading digits of a Unix timestamp are kept, so that
+// the result is still a plausible timestamp.
 const epochDigits = 2
 
 // setNumber sets the pattern of a number, and returns its kind. The replacement

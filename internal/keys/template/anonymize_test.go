@@ -45,24 +45,24 @@ func TestShapeStays(t *testing.T) {
 		}
 		seen[key], from[got] = true, key
 		if slot.CRC16(slot.Hashed([]byte(got))) != slot.CRC16(slot.Hashed([]byte(key))) || len(got) != len(key) {
-			t.Fatalf("%q has become %q", key, got)
+			t.Fatalf("%q became %q, which has a different CRC or length", key, got)
 		}
 		for i := range len(key) {
 			if !isWordByte(key[i]) && key[i] != got[i] {
-				t.Fatalf("%q has become %q: other delimiters", key, got)
+				t.Fatalf("%q became %q, which has different delimiters", key, got)
 			}
 		}
 		if repeated := string(again.Append([]byte("-"), []byte(key))); repeated != "-"+got {
-			t.Fatalf("%q becomes %q, and again %q", key, got, repeated)
+			t.Fatalf("%q became %q, but a second Anonymizer appending to \"-\" returned %q", key, got, repeated)
 		}
 	}
 	if other := NewAnonymizer("other").Append(nil, []byte("session:0af3b6c2-1d2e-4f5a-8b6c-7d8e9f0a1b2c")); from[string(other)] != "" {
-		t.Errorf("another secret gives the same: %s", other)
+		t.Errorf("a different secret gave a replacement that the first secret also gave: %s", other)
 	}
 }
 
-// TestSameTextAsEarlierReleases checks that a secret gives the same text as in earlier releases,
-// since people compare keysets that they shared at different times.
+// TestSameTextAsEarlierReleases checks that a secret gives the same text as in
+// earlier releases, since people compare newly shared keysets with old ones.
 func TestSameTextAsEarlierReleases(t *testing.T) {
 	k := NewAnonymizer("secret")
 	for key, want := range map[string]string{
@@ -80,7 +80,8 @@ func TestSameTextAsEarlierReleases(t *testing.T) {
 	}
 }
 
-// TestNoOriginalTextRemains searches the replaced keys for pieces of the original ones.
+// TestNoOriginalTextRemains searches the anonymized keys for pieces of the
+// originals.
 func TestNoOriginalTextRemains(t *testing.T) {
 	k := NewAnonymizer("secret")
 	var text bytes.Buffer
@@ -91,7 +92,7 @@ func TestNoOriginalTextRemains(t *testing.T) {
 	out := text.String()
 	for _, word := range []string{"customer", "profile", "cart", "shopper", "items", "session", "object", "view", "Ключи", "West", "Shopping", "Cart"} {
 		if strings.Contains(out, word) {
-			t.Errorf("%q is still there", word)
+			t.Errorf("%q survived anonymization", word)
 		}
 	}
 	afterPrefix := map[string]bool{}
@@ -101,11 +102,11 @@ func TestNoOriginalTextRemains(t *testing.T) {
 	}
 	for _, key := range keys() {
 		if prefix, id, _ := strings.Cut(key, ":"); (prefix == "object" || prefix == "session") && afterPrefix[id] {
-			t.Fatalf("%q is still there", id)
+			t.Fatalf("%q survived anonymization", id)
 		}
 	}
 	if k.Leaks.Left[Names] > 10 || k.Leaks.Left[Identifiers] > 1 || k.Leaks.Left[Dates] != 1 {
-		t.Errorf("left: %+v", k.Leaks)
+		t.Errorf("unexpected number of unchanged pieces: %+v", k.Leaks)
 	}
 }
 
@@ -122,7 +123,7 @@ func TestPermutation(t *testing.T) {
 		for n := low; n < 10*low; n += 1 + low/20_000 {
 			got := string(k.Append(nil, fmt.Appendf(nil, "{%d}", n)))
 			if seen[got] {
-				t.Fatalf("%d becomes %s, as another does", n, got)
+				t.Fatalf("%d becomes %s, which is already the replacement of another number", n, got)
 			}
 			seen[got] = true
 		}
@@ -134,7 +135,7 @@ func TestSmallTables(t *testing.T) {
 	for _, pattern := range []string{"dd", "Dddd", "lud", "lul", "hH", "nd", "bb", "dum"} {
 		large, small := newTable(pattern), newSmallTable(pattern)
 		if large.most != small.most {
-			t.Errorf("%s: most %d, want %d", pattern, small.most, large.most)
+			t.Errorf("%s: the small table has most = %d, want %d", pattern, small.most, large.most)
 		}
 		for crc := range 1 << 16 {
 			if got, want := small.withCRC(uint16(crc)), large.withCRC(uint16(crc)); !slices.Equal(got, want) {
@@ -151,7 +152,7 @@ func FuzzAppend(f *testing.F) {
 	f.Fuzz(func(t *testing.T, key []byte, _ string) {
 		got := k.Append(nil, key)
 		if slot.CRC16(slot.Hashed(got)) != slot.CRC16(slot.Hashed(key)) || len(got) != len(key) {
-			t.Fatalf("%q has become %q", key, got)
+			t.Fatalf("%q became %q, which has a different CRC or length", key, got)
 		}
 	})
 }

@@ -12,8 +12,8 @@ import (
 	"slotbench/internal/redis/rdb"
 )
 
-// MaxFamilies is the largest number of families. If there are more, some of
-// them are joined: words at the same position of names are replaced by *.
+// MaxFamilies is the maximum number of families. Beyond it, families are merged
+// by replacing the words at the same position in their names with *.
 const MaxFamilies = 1 << 13
 
 // Family holds the totals of the keys whose names have the same form. For
@@ -21,7 +21,7 @@ const MaxFamilies = 1 << 13
 type Family struct {
 	Name             string // with * for each id, such as cart:*:items
 	Keys, Bytes, Ops uint64
-	KeyBytes         uint64 // the lengths of the names
+	KeyBytes         uint64 // the total length of the key names
 	// Forever and ForeverBytes count the keys that never expire. Dated
 	// counts the keys whose time to live is known.
 	Forever, ForeverBytes, Dated uint64
@@ -31,12 +31,12 @@ type Family struct {
 	mixed bool // the keys have several types
 }
 
-// indexed is an entry in the hash table of Families. It holds the hash of a
-// name and not the name. With MaxFamilies names, two of them have the same hash
-// only once in 10^11 runs.
+// indexed is an entry in the hash table of Families. It stores a name's hash
+// instead of the name. With MaxFamilies names, a collision occurs only once in
+// 10^11 runs.
 type indexed struct {
 	hash  uint64
-	place int // 1 + the index in list; 0: the entry is free
+	place int // 1 + the index in Families.list; 0: the entry is free
 }
 
 // Join adds the totals of another family.
@@ -72,14 +72,15 @@ type Families struct {
 	seed    maphash.Seed
 	index   []indexed // a hash table with open addressing
 	list    []Family
-	prefix  string                 // the prefix of the counted keys
+	prefix  string                 // only keys with this prefix are counted
 	sampled bool                   // some keys are a sample, and each stands for several others
-	found   int                    // 1 + the index in list of the family that find returned last
-	recent  [recentFamilies]uint32 // indices in list, with the same offset as found
+	found   int                    // 1 + the index in f.list of the family that f.find last returned
+	recent  [recentFamilies]uint32 // 1 + the index in f.list of each recently found family
 }
 
-// NewFamilies returns an empty Families. It counts the keys that begin with a
-// prefix, and names them without it. A * in the prefix stands for an id.
+// NewFamilies returns an empty Families. It counts only the keys that begin
+// with prefix, and omits the prefix from family names. A * in the prefix
+// matches an id.
 func NewFamilies(prefix string) *Families {
 	return &Families{seed: maphash.MakeSeed(), index: make([]indexed, 256), prefix: prefix}
 }
@@ -122,9 +123,9 @@ func (f *Families) Add(key *keyset.Key) {
 // folding a name, which is slow.
 const recentFamilies = 64
 
-// familyOf returns the family of a key. Most keys are a text that ends with a
-// colon, and a number, such as cart:17. For such a key, familyOf first looks
-// for the text among the recent families.
+// familyOf returns the family of a key. Most keys end in a colon and a number,
+// such as cart:17. For such a key, familyOf first looks up the part before the
+// number among the recent families.
 func (f *Families) familyOf(key []byte) *Family {
 	head := len(key)
 	for head > 0 && key[head-1]-'0' <= 9 {
@@ -168,8 +169,8 @@ func prefixLength(key []byte, prefix string) int {
 	return at
 }
 
-// find returns the family with a folded name, in which * replaces each id. If
-// there is none, it adds one.
+// find returns the family with the given folded name (one in which * replaces
+// each id), adding the family if necessary.
 func (f *Families) find(name []byte) *Family {
 	hash := maphash.Bytes(f.seed, name)
 	at := f.at(hash)
@@ -191,7 +192,7 @@ func (f *Families) find(name []byte) *Family {
 	return &f.list[f.found-1]
 }
 
-// at returns the entry with a hash, or the free entry where the hash belongs.
+// at returns the entry with the given hash, or the free entry where the hash belongs.
 func (f *Families) at(hash uint64) *indexed {
 	mask := uint64(len(f.index) - 1)
 	for at := hash & mask; ; at = (at + 1) & mask {
@@ -263,9 +264,9 @@ func (t *Template) folded() string {
 // Sampled reports whether the numbers are estimates from a sample of the keys.
 func (f *Families) Sampled() bool { return f.sampled }
 
-// List returns the families, the heaviest first: by bytes, and then by keys. If
-// a position in the names has too many different words, List first replaces
-// them by *.
+// List returns the families, heaviest first: by bytes, and then by keys. If a
+// position in the names has too many distinct words, List first replaces them
+// with *.
 func (f *Families) List() []Family {
 	f.foldWords(firstWords, laterWords)
 	slices.SortFunc(f.list, func(a, b Family) int {
@@ -275,8 +276,8 @@ func (f *Families) List() []Family {
 	return f.list
 }
 
-// makeRoom joins families until at most half of MaxFamilies are left. To do so,
-// it replaces more and more words in their names by *.
+// makeRoom merges families until at most MaxFamilies/2 are left, by replacing
+// more and more words in their names with *.
 func (f *Families) makeRoom() {
 	for first, later := firstWords, laterWords; len(f.list) > MaxFamilies/2; first, later = first/2, later/2 {
 		if first == 0 { // the names have no common forms
@@ -306,13 +307,13 @@ func (f *Families) joinLighter() {
 // branch is a position in the names of families, with the words that occur
 // there. The branches form a tree.
 type branch struct {
-	words map[string]*branch // by a word with the delimiters after it
+	words map[string]*branch // keyed by the word and the delimiters that follow it
 	total Family
 }
 
-// foldWords replaces words by * at each position that has too many different
-// ones. first is the limit at the beginning of names, and later is the limit at
-// all other positions.
+// foldWords replaces words with * at each position that has too many distinct
+// words. The argument first is the limit for the first position, and later is
+// the limit for all others.
 func (f *Families) foldWords(first, later int) {
 	root := &branch{}
 	for i := range f.list {
@@ -352,8 +353,8 @@ func (p *branch) join(o *branch) {
 	}
 }
 
-// wordEnd returns the length of the first word of a name, first without and
-// then with the delimiters that follow the word.
+// wordEnd returns the length of the first word of a name, both without (bare)
+// and with (end) the delimiters that follow it.
 func wordEnd(name string, splits uint8) (bare, end int) {
 	for bare < len(name) && byteKinds[name[bare]]&splits == 0 {
 		bare++
@@ -376,9 +377,9 @@ func WordAt(name string, at int) string {
 	return name[at : at+end]
 }
 
-// foldPlace replaces the words at a position by * if there are more than most
-// different ones. It then does the same for the following positions, with the
-// limit later. It reports whether it has replaced any words.
+// foldPlace replaces the words at a position with * if their number exceeds the
+// limit most. It then does the same for the following positions, using the
+// argument later as the limit. It reports whether it replaced any words.
 func (f *Families) foldPlace(p *branch, before string, most, later int) (changed bool) {
 	if len(p.words) > most {
 		changed = true
@@ -403,8 +404,8 @@ func (f *Families) foldPlace(p *branch, before string, most, later int) (changed
 	return changed
 }
 
-// keepWords chooses the words of a position that are not replaced by *. These
-// are the words with a notable part of the position's keys or bytes.
+// keepWords chooses the words at a position that are not replaced with *: those
+// that account for a notable share of the position's keys or bytes.
 func (p *branch) keepWords(first bool, most int) *keptWords {
 	w, stems, part := &keptWords{words: map[string]bool{}}, map[string]bool{}, uint64(frequentDivisor)
 	if first {

@@ -40,7 +40,7 @@ func TestFold(t *testing.T) {
 			t.Errorf("%q: %q, want %q", key, got, want)
 		}
 		if again := string(f.fold([]byte(want))); again != want {
-			t.Errorf("%q folds again, to %q", want, again)
+			t.Errorf("folding the already folded name %q changed it to %q", want, again)
 		}
 	}
 }
@@ -56,8 +56,8 @@ func BenchmarkFamilies(b *testing.B) {
 	}
 }
 
-// TestFamiliesAreBounded uses names with more different words than there may be
-// families. The sums must equal those of a simple count.
+// TestFamiliesAreBounded adds names with more than MaxFamilies distinct words.
+// The sums must equal those of a simple count.
 func TestFamiliesAreBounded(t *testing.T) {
 	k := NewFamilies("")
 	want := map[string]uint64{}
@@ -103,12 +103,12 @@ func TestOneKindIsOneTemplate(t *testing.T) {
 		got = append(got, found.Text)
 	}
 	if want := "category:<word>-<word>-<int>:products job:<uuid>_done order-<uuid>"; strings.Join(got, " ") != want {
-		t.Errorf("%s\nwant %s", strings.Join(got, "\n"), want)
+		t.Errorf("got templates\n%s\nwant %s", strings.Join(got, "\n"), want)
 	}
 }
 
-// TestALargeKeyKeepsItsName checks a key that has most of the bytes, among many
-// small keys. Its name must not be replaced by <word>.
+// In TestALargeKeyKeepsItsName, one key among many small ones holds most of the
+// bytes. Its name must not be replaced with <word>.
 func TestALargeKeyKeepsItsName(t *testing.T) {
 	m := New()
 	for i := range 2000 {
@@ -119,6 +119,6 @@ func TestALargeKeyKeepsItsName(t *testing.T) {
 		}
 	}
 	if all := m.Templates(); len(all) != 2 || all[1].Text != "rank:all" {
-		t.Errorf("%d templates, the last is %s", len(all), all[len(all)-1].Text)
+		t.Errorf("got %d templates, the last being %s; want 2, the last being rank:all", len(all), all[len(all)-1].Text)
 	}
 }
