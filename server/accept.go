@@ -44,7 +44,7 @@ func (l *loop) arrive(k socket) {
 	}})
 }
 
-// cannotAccept logs the reason why no connection can be accepted. Since the
+// cannotAccept logs why accepting a connection failed. Since the
 // server keeps trying, later failures are not logged until a connection is
 // accepted again.
 func (s *Server) cannotAccept(err error) {

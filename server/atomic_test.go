@@ -65,7 +65,7 @@ func transactionsAreAtomic(t *testing.T, start starter) {
 			for range rounds {
 				from, to, n := random.IntN(accounts), random.IntN(accounts), random.IntN(50)
 				c.send(fmt.Sprintf("MULTI\r\nDECRBY account:%d %d\r\nINCRBY account:%d %d\r\nEXEC\r\n", from, n, to, n))
-				c.ask("PING", 7) // replies: OK, QUEUED twice, the array's head, two numbers, PONG
+				c.ask("PING", 7) // replies: OK, QUEUED twice, the array header, two numbers, PONG
 			}
 		})
 	}
@@ -90,7 +90,7 @@ func transactionsAreAtomic(t *testing.T, start starter) {
 					}
 					n, err := strconv.Atoi(got[at])
 					if err != nil {
-						t.Errorf("line %d of %q is no number", at, got)
+						t.Errorf("line %d of %q is not a number", at, got)
 						return
 					}
 					sum += n
@@ -181,7 +181,7 @@ func queuesBetweenLoops(t *testing.T, start starter) {
 	}
 	for element, times := range seen {
 		if times != 1 {
-			t.Errorf("%s was received %d times", element, times)
+			t.Errorf("%s was received %d times, want once", element, times)
 		}
 	}
 }
@@ -221,16 +221,16 @@ func blockedClientsHangUp(t *testing.T, start starter) {
 		runtime.Gosched()
 	}
 	if got := control.ask("RPUSH all x", 1)[0]; got != ":1" {
-		t.Errorf("RPUSH: %s", got)
+		t.Errorf("RPUSH = %s, want :1", got)
 	}
 	if got := control.ask("LLEN all", 1)[0]; got != ":1" {
-		t.Errorf("a closed client took the element: LLEN %s", got)
+		t.Errorf("LLEN = %s, want :1; a disconnected client must not pop the element", got)
 	}
 }
 
-// subscriberThatNeverReads checks that the server closes a subscriber for which
-// too much data waits, and that the other subscribers receive all messages in
-// order.
+// subscriberThatNeverReads checks that the server disconnects a subscriber with
+// too much pending output, and that the other subscribers receive all messages
+// in order.
 func subscriberThatNeverReads(t *testing.T, start starter) {
 	s := start(t, 2, command.Config{})
 	control := s.connect(t)
@@ -246,17 +246,17 @@ func subscriberThatNeverReads(t *testing.T, start starter) {
 	heard := 0
 	for n := 0; s.outputLimitHits.Load() == 0; n++ {
 		if n == 20_000 {
-			t.Fatal("a subscriber that never reads is not closed")
+			t.Fatal("the server did not disconnect a subscriber that never reads")
 		}
 		publisher.ask(fmt.Sprintf("PUBLISH c %d-%s", n, payload), 1)
 		got := listener.ask("", 7)
 		if !strings.HasPrefix(got[6], fmt.Sprintf("%d-", n)) {
-			t.Fatalf("message %d is %.20q", n, got[6])
+			t.Fatalf("message %d = %.20q, want it to begin with its number", n, got[6])
 		}
 		heard++
 	}
 	if got := publisher.ask("PUBLISH c last", 1)[0]; got != ":1" && got != ":2" {
-		t.Errorf("PUBLISH: %s", got)
+		t.Errorf("PUBLISH = %s, want :1 or :2", got)
 	}
 	if n := s.outputLimitHits.Load(); n != 1 || heard == 0 {
 		t.Errorf("%d clients were closed after %d messages, want one", n, heard)
@@ -264,7 +264,7 @@ func subscriberThatNeverReads(t *testing.T, start starter) {
 }
 
 // queuedCommandsAreBounded checks that a client is closed when its transaction
-// grows without end.
+// keeps growing.
 func queuedCommandsAreBounded(t *testing.T, start starter) {
 	s := start(t, 1, command.Config{})
 	c := s.connect(t)
@@ -281,6 +281,6 @@ func queuedCommandsAreBounded(t *testing.T, start starter) {
 		runtime.Gosched()
 	}
 	if n := s.queryLimitHits.Load(); n != 1 {
-		t.Errorf("%d clients were cut, want 1", n)
+		t.Errorf("%d clients were disconnected at the query buffer limit, want 1", n)
 	}
 }

@@ -18,7 +18,7 @@ const (
 )
 
 // item is one command of a batch. A command is brief if it is a plain GET or
-// SET, which can run in one step. Every other command has further facts in
+// SET, which can run in one step. Every other command also has an entry in
 // batch.generals.
 type item struct {
 	c         *conn
@@ -27,7 +27,7 @@ type item struct {
 	general   int // index in batch.generals; -1: the command is brief
 }
 
-// commandFacts holds the facts about a command that is not brief; see item.
+// commandFacts holds the details of a command that is not brief; see item.
 type commandFacts struct {
 	args     [][]byte // the arguments, which point into the connection's input
 	err      error    // protocol error that was found instead of a command
@@ -49,8 +49,8 @@ type batch struct {
 	reader     resp.CommandReader // parses the commands that are not brief
 }
 
-// keepArguments is the largest capacity of args that a batch keeps for the next
-// round.
+// A batch reuses b.args in the next round only if its capacity is at most
+// keepArguments.
 const keepArguments = 16 << 10
 
 func (b *batch) clear() {
@@ -110,16 +110,16 @@ func appendEmpty[T any](list *[]T) *T {
 	return &(*list)[n]
 }
 
-// addBrief adds a command if it is brief. The command begins at this position
-// in the connection's input. It returns the command's size, or 0 if it added
-// none.
+// addBrief adds the command at c.turn[from:] if it is brief. It returns the
+// command's size, or 0 if it added nothing.
 func (b *batch) addBrief(c *conn, from int) (size int) {
 	key, valueAt, size := resp.PlainCommand(c.turn[from:])
 	if size == 0 || valueAt == 0 && !b.gets || valueAt > 0 && !b.sets {
 		return 0
 	}
 	// Set the fields one by one: building a value first and then copying it
-	// would be slower, because the processor would wait for the parts.
+	// would be slower, because the copy would stall until the fields were
+	// stored.
 	hint := appendEmpty(&b.hints)
 	hint.Slot, hint.Key, hint.Brief = b.count.Of(key), key, true
 	it := appendEmpty(&b.items)

@@ -3,8 +3,8 @@ package server
 import "slices"
 
 // passChanges passes the journal's new changes to the append-only file and to
-// the replicas of all loops. It runs before the clients of these changes get
-// their replies.
+// the replicas of all loops. It runs before the clients that made the changes
+// get their replies.
 func (l *loop) passChanges() {
 	d := l.server.dispatcher
 	if d.Journal == nil || l.failure != nil {
@@ -29,7 +29,7 @@ func (l *loop) passChanges() {
 }
 
 // passTo wakes the loops that must still pass changes on to their replicas. end
-// is the journal's present end.
+// is the journal's current end.
 func (s *Server) passTo(end int64) {
 	for _, l := range s.loops {
 		if l.feeding.Load() > 0 && l.passed.Load() < end {
@@ -39,8 +39,8 @@ func (s *Server) passTo(end int64) {
 }
 
 // PassChanges makes an event loop call Config.BeforeReplies soon if the journal
-// has new changes. Call it after a change that was made neither by a client's
-// command nor by a task of an event loop.
+// has new changes. Call it after a change made outside client commands and
+// event loop tasks.
 func (s *Server) PassChanges() { s.loops[0].post(func() {}) }
 
 // feedAll sends the new changes to the replicas of this loop.

@@ -47,7 +47,7 @@ func changesPassBeforeReplies(t *testing.T, start starter) {
 					return
 				}
 				if end, _ := strconv.ParseInt(line[1:len(line)-2], 10, 64); passed.Load() < end {
-					t.Errorf("%s is answered when %d of %d bytes have been passed on", name, passed.Load(), end)
+					t.Errorf("%s was answered after only %d of %d journal bytes had been passed on", name, passed.Load(), end)
 				}
 			}
 		})
@@ -60,8 +60,8 @@ func changesPassBeforeReplies(t *testing.T, start starter) {
 		c.send(fmt.Sprintf("SET k %d\r\n", i))
 		c.expect("+OK")
 	}
-	if after := calls.Load(); after > before+2 { // each loop may make one late call for the changes before
-		t.Errorf("%d calls though the journal did not move", after-before)
+	if after := calls.Load(); after > before+2 { // each loop may make one late call for earlier changes
+		t.Errorf("BeforeReplies was called %d times although the journal did not grow", after-before)
 	}
 	log.Append([]byte("change")) // a change that no command made
 	s.PassChanges()
@@ -69,6 +69,6 @@ func changesPassBeforeReplies(t *testing.T, start starter) {
 		s.EachClient(func(*command.Client) bool { return false })
 	}
 	if passed.Load() != log.End() {
-		t.Errorf("%d of %d bytes have been passed on", passed.Load(), log.End())
+		t.Errorf("after PassChanges, %d journal bytes were passed on, want %d", passed.Load(), log.End())
 	}
 }

@@ -68,7 +68,7 @@ func (s *Server) tick(ctx context.Context, config command.Config) {
 	}
 }
 
-// newGovernTicker returns the ticker at which the governor checks how many
+// newGovernTicker returns the ticker that makes the governor check how many
 // event loops are needed. With a single loop, the ticker is stopped.
 func newGovernTicker(s *Server) *time.Ticker {
 	t := time.NewTicker(governMillis * time.Millisecond)
@@ -80,7 +80,7 @@ func newGovernTicker(s *Server) *time.Ticker {
 
 func (w *clockwork) pause() time.Duration { return time.Second / time.Duration(w.hz) }
 
-// busy returns the total time for which all loops were busy since the start, in
+// busy returns the combined busy time of all loops since startup, in
 // nanoseconds.
 func (w *clockwork) busy() int64 {
 	return lists.SumOf(w.loops, func(l *loop) int64 { return l.busyNanos.Load() })
@@ -109,8 +109,8 @@ func (w *clockwork) sweep(now time.Time) {
 	}
 }
 
-// maySleep reports whether the clockwork can tick rarely: the server was not
-// used for some time, and no key will expire. When a client uses the server
+// maySleep reports whether the clockwork can tick rarely: the server has been
+// idle for a while, and no key is set to expire. When a client uses the server
 // again, wakeClock ends the pause.
 func (w *clockwork) maySleep() bool {
 	if wakeUps := w.countWakeUps(); wakeUps != w.wakeUps {
@@ -140,7 +140,7 @@ func (s *Server) wakeClock() {
 	if s.clockPaused.CompareAndSwap(true, false) {
 		select {
 		case s.clockWoken <- struct{}{}:
-		default: // an earlier signal still waits to be received
+		default: // an earlier signal is still pending
 		}
 	}
 }
@@ -165,8 +165,8 @@ func (s *Server) wakeLoops() {
 	}
 }
 
-// tidy handles tidyKeys keys at a time, and stops after 1/tidyPart of the time
-// between two ticks.
+// tidy handles tidyKeys keys at a time, and stops after 1/tidyPart of the tick
+// interval.
 const (
 	tidyKeys = 500
 	tidyPart = 25

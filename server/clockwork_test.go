@@ -2,8 +2,8 @@ package server
 
 import "testing"
 
-// TestIdleClockPauses checks that an idle server ticks seldom until a loop has
-// work again.
+// TestIdleClockPauses checks that an idle server ticks only rarely until a loop
+// has work again.
 func TestIdleClockPauses(t *testing.T) {
 	s := &Server{loops: []*loop{{}, {}}, clockWoken: make(chan struct{}, 1)}
 	w := &clockwork{Server: s, govern: newGovernTicker(s)}
@@ -19,7 +19,7 @@ func TestIdleClockPauses(t *testing.T) {
 		t.Errorf("paused after %d ticks, want %d", n, pauseClockAfter+1)
 	}
 	if !w.maySleep() || len(s.clockWoken) > 0 {
-		t.Error("the clock does not stay paused")
+		t.Error("the clock resumed although the server was still idle")
 	}
 	s.loops[1].wakeUps.Add(1)
 	s.wakeClock()

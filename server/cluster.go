@@ -27,19 +27,19 @@ type ClusterConfig struct {
 	Port    int    // port of the cluster bus; 0: Config.Port+10000 or, if that is not possible, any free port
 	File    string // file with the node's view of the cluster; "": nodes-PORT.conf, or raft-PORT.db with ControlRaft
 
-	TimeoutMillis    int64  // a node that does not answer for this time is suspected to have failed
-	ValidityFactor   int    // greatest age of the data with which a replica can be elected, in node timeouts; 0: no limit
+	TimeoutMillis    int64  // a node that is silent for this long is suspected of having failed
+	ValidityFactor   int    // a replica cannot be elected if its data is older than this many node timeouts; 0: no limit
 	MigrationBarrier int    // number of working replicas that a primary must keep when one moves to another primary
 	ReplicaMigration bool   // replicas move to primaries without replicas
 	FullCoverage     bool   // the whole cluster refuses commands while one slot has no working owner
-	RESTHosts        string // names by which HTTP clients may call the node, separated by blanks
+	RESTHosts        string // host names that HTTP clients may use for the node, separated by spaces
 	ReassignLost     bool   // with ControlRaft: if a primary without a replica dies, other nodes get its slots, without the keys
 	NoFailover       bool   // when the node is a replica, it does not take part in elections
 	ReadsWhenDown    bool
 	ChannelsWhenDown bool
-	LinkLimitBytes   int64 // largest amount of data that waits to be sent to another node; 0: a default
+	LinkLimitBytes   int64 // limit on the data queued for another node; 0: a default
 
-	AnnouncePort, AnnounceBusPort, AnnounceTLSPort int    // ports that other nodes and clients are given; 0: the node's own
+	AnnouncePort, AnnounceBusPort, AnnounceTLSPort int    // ports announced to other nodes and to clients; 0: the node's own
 	Hostname, Nodename                             string // names of the node for clients and for people; "": none
 	Endpoint                                       string // how replies to clients name a node: ip, hostname or unknown-endpoint
 
@@ -48,8 +48,8 @@ type ClusterConfig struct {
 	SourceIP string
 }
 
-// endpoints holds the topology's constant for each value of
-// cluster-preferred-endpoint-type.
+// endpoints maps each value of cluster-preferred-endpoint-type to its
+// topology.Endpoint.
 var endpoints = map[string]topology.Endpoint{
 	"ip": topology.ByAddress, "hostname": topology.ByHostname, "unknown-endpoint": topology.Unnamed,
 }
@@ -97,7 +97,7 @@ func setControl(c *Config, v string) error {
 	return nil
 }
 
-// maxHostnameBytes is the largest length of Hostname and of Nodename.
+// maxHostnameBytes is the maximum length of Hostname and of Nodename.
 const maxHostnameBytes = 255
 
 //lint:ignore ST1005 Redis's words
@@ -118,7 +118,7 @@ func checkHostname(v string) error {
 
 func checkNodename(v string) error {
 	if len(v) > maxHostnameBytes || strings.ContainsFunc(v, func(r rune) bool { return !isLetterOrDigit(r) && !strings.ContainsRune("-._", r) }) {
-		return errors.New("names of nodes have at most 255 letters, digits, hyphens, dots and underscores")
+		return errors.New("a node name must consist of at most 255 letters, digits, hyphens, dots and underscores")
 	}
 	return nil
 }

@@ -44,17 +44,17 @@ type Config struct {
 	Password          string // "": none
 	ProtectedMode     bool
 	MaxClients        int
-	TimeoutSeconds    int // an idle client is closed after this time; 0: never
+	TimeoutSeconds    int // a client is disconnected after being idle this long; 0: never
 	KeepAliveSeconds  int
 	Backlog           int
 	MaxBulkBytes      int64
 	QueryLimitBytes   int64
 	Output            OutputLimit
-	MaxMemoryBytes    int64 // above this use of memory, keys are evicted, or commands that may need memory are refused; 0: no limit
+	MaxMemoryBytes    int64 // above this memory usage, the server evicts keys or refuses commands that may need memory; 0: no limit
 	Eviction          command.Eviction
-	BusyMillis        int         // when a script has run for this time, other commands on its slots are refused; 0: never
+	BusyMillis        int         // once a script has run this long, other commands on its slots are refused; 0: never
 	PubsubOutput      OutputLimit // output limit of clients that subscribe to channels
-	ReplicaOutput     OutputLimit // output limit of replicas; changes that were not sent yet count too
+	ReplicaOutput     OutputLimit // output limit of replicas; unsent changes count toward it
 	Primary           PrimaryConfig
 	Replica           ReplicaConfig
 	Cluster           ClusterConfig
@@ -62,12 +62,12 @@ type Config struct {
 	SlowEntries       int // number of entries in the slow log
 	Loops             int // largest number of event loops; the server uses more than one only under load
 	Hz                int // number of searches for expired keys per second
-	ShutdownSeconds   int // longest time for which the server waits for its replicas before it ends; 0: no wait
+	ShutdownSeconds   int // how long, at most, a shutdown waits for replicas; 0: no wait
 	LogLevel, LogFile string
 	Dir               string
 	Saving            SavingConfig
 	AppendOnly        AppendOnlyConfig
-	LatencyMillis     int            // shortest duration of the events that LATENCY records; 0: it records none
+	LatencyMillis     int            // LATENCY records events that last at least this long; 0: it records none
 	LatencyTracking   bool           // measure the duration of calls, for LATENCY HISTOGRAM and INFO latencystats
 	Debug             string         // clients that may use DEBUG: yes, local or no
 	Limits            command.Limits // largest sizes of collections that are stored in a compact encoding

@@ -6,17 +6,17 @@ import (
 	"testing"
 )
 
-// TestParametersReadBack sets every parameter to its present value. This must
+// TestParametersReadBack sets every parameter to its current value. This must
 // be allowed, and must change nothing.
 func TestParametersReadBack(t *testing.T) {
 	config := DefaultConfig(4)
 	if err := config.Validate(); err != nil {
-		t.Fatalf("the defaults: %v", err)
+		t.Fatalf("the default configuration is invalid: %v", err)
 	}
 	for _, p := range parameters {
 		before := p.get(&config)
 		if err := config.SetParameter(strings.ToUpper(p.name), before); err != nil && before != "" {
-			t.Errorf("%s does not take its own value %q: %v", p.name, before, err)
+			t.Errorf("%s rejects its own value %q: %v", p.name, before, err)
 		}
 		if after := p.get(&config); after != before {
 			t.Errorf("%s became %q, was %q", p.name, after, before)
@@ -30,7 +30,7 @@ func TestParametersReadBack(t *testing.T) {
 		names[i] = p.name
 	}
 	if !slices.IsSorted(names) {
-		t.Error("the parameters are not sorted, as findParameter needs them")
+		t.Error("the parameters are not sorted by name, but findParameter requires that")
 	}
 }
 
@@ -39,7 +39,7 @@ func TestValidateNamesEveryFault(t *testing.T) {
 	config.Port, config.MaxClients, config.LogLevel, config.Bind = -1, 0, "loud", nil
 	err := config.Validate()
 	if err == nil {
-		t.Fatal("no fault was found")
+		t.Fatal("Validate accepted an invalid configuration")
 	}
 	for _, name := range []string{"port", "maxclients", "loglevel", "bind"} {
 		if !strings.Contains(err.Error(), name+": ") {
@@ -58,6 +58,6 @@ func TestBareSaveLine(t *testing.T) {
 		}
 	}
 	if got := getSavePoints(&c); got != "3600 1" {
-		t.Errorf("the points are %q", got)
+		t.Errorf("save points = %q, want 3600 1", got)
 	}
 }

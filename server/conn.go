@@ -13,11 +13,11 @@ const (
 	readBytes         = 16 << 10 // size of an ordinary read
 	lineEndBytes      = 3        // largest result of CommandReader.Need while the length of the next argument is unknown
 	keepBytes         = 64 << 10 // largest buffer that an active connection keeps
-	growAtOnce        = 1 << 20  // largest growth of the buffer for a long argument that has not arrived yet
+	growAtOnce        = 1 << 20  // how far the buffer may grow in advance for a long argument
 	commandsPerTurn   = 64       // commands of one connection before others have their turn
 	writeBytesPerTurn = 1 << 20  // bytes written to one connection before others have their turn
 	replyBytesPerTurn = 1 << 20  // bytes of replies to one connection before others have their turn
-	compactAtBytes    = 64 << 10 // amount of written replies at which the buffer is compacted
+	compactAtBytes    = 64 << 10 // the output buffer may be compacted once this much of it has been written
 )
 
 // conn is a client's connection. It belongs to its loop; other goroutines use
@@ -30,36 +30,36 @@ type conn struct {
 	home   atomic.Pointer[loop] // the connection's loop; other goroutines read it to call post
 
 	in   []byte // incomplete commands, and those that must wait for the next turn
-	turn []byte // the input of this round: in, or a part of the loop's buffer
-	rest []byte // the part of turn after the last command that ran
+	turn []byte // the input of this round: c.in, or a part of the loop's buffer
+	rest []byte // the part of c.turn after the last command that ran
 
 	piece []byte // bytes of a replica's Feed that were not written yet
 	fed   bool   // the loop sends changes to this replica
 
-	unread       int    // number of bytes of turn after the last parsed command
-	repliedBytes int    // size of the replies to the commands in turn
+	unread       int    // number of bytes in c.turn after the last parsed command
+	repliedBytes int    // size of the replies to the commands in c.turn
 	out          []byte // replies
-	sent         int    // number of bytes of out that were written
-	peak         int    // the largest size of out since it was allocated
+	sent         int    // how much of c.out has been written
+	peak         int    // the largest size of c.out since it was allocated
 
 	pushing atomic.Int64 // size of pushed messages that have not reached the loop; any goroutine may use it
 
 	overflowed atomic.Bool // too many messages were pushed; any goroutine may use it
 
-	parked      bool     // the connection runs no commands until its present one has its reply
+	parked      bool     // the connection runs no commands until the current one has been answered
 	unreported  bool     // a parked client has sent more input, which the engine need not report again
 	parkedArgs  [][]byte // the command that waits, or runs on another goroutine
 	parkedBytes int
 	timer       *time.Timer // ends the wait of a blocked command
-	waiting     bool        // turn or in holds commands that can run without another read
-	dirty       bool        // the connection is in the loop's list dirty
+	waiting     bool        // c.turn or c.in holds commands that can run without another read
+	dirty       bool        // the connection is in loop.dirty
 	sending     bool        // the last read was full, so the client is probably still sending
-	heldRounds  int         // number of rounds for which replies were held back because of sending
-	writing     bool        // the socket takes no more output now
-	closing     bool        // the connection is closed when out is written
+	heldRounds  int         // how many rounds replies have been held back because c.sending was set
+	writing     bool        // the socket cannot accept more output yet
+	closing     bool        // the connection is closed once c.out has been written
 	ignored     bool        // the client has sent an HTTP request; the connection is closed soon
 	closed      bool
-	softSince   int64 // Unix milliseconds since which out has exceeded the soft limit; 0: it does not
+	softSince   int64 // when the unsent output rose above the soft limit, in Unix milliseconds; 0: it is within the limit
 }
 
 // post makes the connection's loop run a task soon. Any goroutine may call it.

@@ -11,9 +11,9 @@ import (
 	"slotbench/server/store"
 )
 
-// longCommand returns the command TLARGE key, which claims to be so long that
+// longCommand returns the command TLARGE key, which reports so much work that
 // the server must run it outside the event loops. The command sends its key on
-// begun, and ends after it has received from end.
+// the begun channel, then blocks until it receives from the end channel.
 func longCommand(begun chan<- string, end <-chan bool) command.Command {
 	return command.Command{Name: "tlarge", Arity: 2, Flags: command.Write, First: 1, Last: 1, Step: 1,
 		Work: func(c *command.Context) int { return 1 << 30 },
@@ -105,7 +105,7 @@ func largeWorkWakes(t *testing.T, start starter) {
 }
 
 // clientLeavesDuringLargeWork closes the connection during a long command. The
-// command must still end, and its slot must be free afterwards.
+// command must still finish, and its slot must be free afterwards.
 func clientLeavesDuringLargeWork(t *testing.T, start starter) {
 	s, begun, end := startHeavy(t, start, 1)
 	for _, disconnect := range []func(large, other *testClient, id string){

@@ -10,9 +10,9 @@ import (
 // ConfigFile is the configuration file that a server was started with.
 type ConfigFile struct {
 	Path string // absolute path; "": none, and CONFIG REWRITE is refused
-	Dir  string // relative names of included files, and a relative dir, begin at this folder
-	// Others holds the values of parameters that Config lacks, by name. CONFIG
-	// REWRITE writes them too.
+	Dir  string // base directory for relative paths in the include and dir directives
+	// Others holds the values of parameters that have no field in Config, by
+	// name. CONFIG REWRITE writes them too.
 	Others map[string]string
 }
 
@@ -44,7 +44,7 @@ func (c *Config) SetDirective(name string, words []string) error {
 
 // setWords sets the parameter from a command-line option or a line of a file.
 // Each value of save adds to the earlier ones. For other parameters, the last
-// value counts.
+// value wins.
 func (p parameter) setWords(c *Config, value string) error {
 	if p.name == "save" {
 		return addSavePoints(c, value)
@@ -62,7 +62,7 @@ var unsupported = map[string]string{
 	"lazyfree-lazy-eviction": "no", "lazyfree-lazy-expire": "no", "lazyfree-lazy-server-del": "no", "lazyfree-lazy-user-del": "no",
 	"lazyfree-lazy-user-flush": "no", "replica-lazy-flush": "no", "slave-lazy-flush": "no",
 	"replica-ignore-maxmemory": "yes", "slave-ignore-maxmemory": "yes",
-	// parameters about missing data types and about caching by clients
+	// parameters about missing data types and client-side caching
 	"tracking-table-max-keys": "1000000",
 	"locale-collate":          "",
 	// parameters about the process

@@ -47,8 +47,8 @@ func allStacks() string {
 	return string(text[:runtime.Stack(text, true)])
 }
 
-// endsWithItsGoroutines ends a server while its connections are in various
-// states.
+// endsWithItsGoroutines stops a server while its connections are in various
+// states, and checks that no goroutine leaks.
 func endsWithItsGoroutines(t *testing.T, start starter) {
 	t.Run("server", func(t *testing.T) { // the server stops when this subtest ends
 		s := start(t, 2, command.Config{})
@@ -77,11 +77,11 @@ func TestEngineIsChosen(t *testing.T) {
 	config := DefaultConfig(1)
 	config.Bind, config.Port, config.Engine = []string{"127.0.0.1"}, 0, "kqueue"
 	if err := config.Validate(); err == nil || !strings.Contains(err.Error(), "io-engine: argument must be one of auto, epoll,") {
-		t.Errorf("with an unknown engine: %v", err)
+		t.Errorf("Validate with an unknown engine = %v, want an error that lists the engines", err)
 	}
 	s := startServer(t, 1, command.Config{})
 	if s.engine != Engines()[0] {
-		t.Errorf("auto chooses %s, not %s", s.engine, Engines()[0])
+		t.Errorf("auto chose %s, want %s", s.engine, Engines()[0])
 	}
 }
 
@@ -92,7 +92,7 @@ func TestRefusedEngine(t *testing.T) {
 	refuse := func() error { return errors.New("operation not permitted") }
 	systems = []system{{"epoll", refuse, nil}, {"portable", probePortable, openPortable}}
 	if s := startServer(t, 1, command.Config{}); s.engine != "portable" {
-		t.Errorf("auto chooses %s", s.engine)
+		t.Errorf("auto chose %s, want portable", s.engine)
 	}
 	for engine, want := range map[string]string{
 		"epoll":    "--io-engine epoll: the system refuses it: operation not permitted",
@@ -106,13 +106,13 @@ func TestRefusedEngine(t *testing.T) {
 	}
 }
 
-// TestRemovedEngine starts a server with the name of an engine of earlier
-// releases.
+// TestRemovedEngine starts a server with an engine name that only earlier
+// releases implemented. The server must use epoll instead.
 func TestRemovedEngine(t *testing.T) {
 	defer func(before []system) { systems = before }(systems)
 	systems = []system{{"epoll", probePortable, openPortable}} // this engine exists on every system
 	if s := startOn(t, engineRemoved, 1, command.Config{}); s.engine != "epoll" {
-		t.Errorf("%s became %s", engineRemoved, s.engine)
+		t.Errorf("asking for %s selected %s, want epoll", engineRemoved, s.engine)
 	}
 }
 

@@ -25,7 +25,7 @@ type epoll struct {
 	epfd, wakefd int
 	events       []unix.EpollEvent
 	happened     int   // number of events in this round
-	resting      []int // event values of listening sockets that are paused until tidy
+	resting      []int // event values of listening sockets that are paused until the next call to tidy
 }
 
 func newEpoll(ports *rawPorts, l *loop) (engine, error) {
@@ -109,7 +109,7 @@ func (e *epoll) wait(limit waitLimit) (n int, woken bool, err error) {
 // spin waits in a raw system call, and returns the number of events. The Go
 // scheduler does not notice the wait, so it leaves the processor to this
 // goroutine, which can continue without a delay. The wait must be short. The
-// garbage collector can interrupt it by a signal.
+// garbage collector can interrupt it with a signal.
 func (e *epoll) spin(timeoutMillis int) int {
 	n, _, errno := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(e.epfd),
 		uintptr(unsafe.Pointer(&e.events[0])), uintptr(len(e.events)), uintptr(timeoutMillis), 0, 0)
@@ -145,7 +145,7 @@ func (e *epoll) report() {
 	}
 }
 
-// accept accepts the connections that wait at a listening socket.
+// accept accepts the connections that are pending on a listening socket.
 func (e *epoll) accept(listener, event int) {
 	for range acceptsPerRound {
 		k, err := acceptRaw(listener)

@@ -64,14 +64,14 @@ func replicasGetEveryChange(t *testing.T, start starter) {
 		replicas = append(replicas, s.follow(t))
 	}
 	alone := s.connect(t)
-	for range 100 { // without a wake-up for each change, the loops would exceed the time limit
+	for range 100 { // this times out unless each change wakes the loops
 		alone.send("TWRITE .\r\n")
 		if _, err := alone.in.ReadString('\n'); err != nil {
 			t.Fatal(err)
 		}
 		for i, r := range replicas {
 			if b, err := r.in.ReadByte(); err != nil || b != '.' {
-				t.Fatalf("replica %d: %q, %v", i, b, err)
+				t.Fatalf("replica %d read %q, %v; want '.'", i, b, err)
 			}
 		}
 	}
@@ -101,13 +101,13 @@ func replicasGetEveryChange(t *testing.T, start starter) {
 		if _, err := io.ReadFull(r.in, got); err != nil {
 			t.Errorf("replica %d: %v", i, err)
 		} else if !bytes.Equal(got, want) {
-			t.Errorf("replica %d gets other bytes than the journal has", i)
+			t.Errorf("replica %d received bytes that differ from the journal", i)
 		}
 	}
 }
 
 // uselessReplicasAreClosed checks that two replicas are disconnected: one that
-// does not read, and one that sends a command with a reply.
+// does not read, and one that sends a command that produces a reply.
 func uselessReplicasAreClosed(t *testing.T, start starter) {
 	log := journal.New(0, 0)
 	s := start(t, 1, command.Config{Journal: log, Replication: feeder{log}, Commands: []command.Command{writeCommand(log)}})
@@ -138,6 +138,6 @@ func uselessReplicasAreClosed(t *testing.T, start starter) {
 		t.Errorf("the killed replica gets %q (%v), want a closed connection", rest, err)
 	}
 	if n := s.replicas.Load(); n != 0 {
-		t.Errorf("%d replicas are counted, there is none", n)
+		t.Errorf("the server counts %d replicas, want 0", n)
 	}
 }

@@ -35,7 +35,7 @@ func (s *Server) Info() command.NodeInfo {
 	return info
 }
 
-// bufferSizes describes the memory of a loop's connections, in bytes.
+// bufferSizes describes the memory used by a loop's connections, in bytes.
 type bufferSizes struct {
 	clientBytes, replicaBytes   int64
 	longestInput, longestOutput int64
@@ -62,7 +62,7 @@ func (s *Server) Traffic() (inBytes, outBytes int64) {
 	return inBytes, outBytes
 }
 
-// ReplicaTraffic returns the number of bytes that replicas have got as changes.
+// ReplicaTraffic returns how many bytes of changes have been sent to replicas.
 func (s *Server) ReplicaTraffic() (outBytes int64) {
 	return lists.SumOf(s.loops, func(l *loop) int64 { return l.replicaBytesOut.Load() })
 }

@@ -5,10 +5,10 @@ package server
 // with the same result.
 const (
 	governMillis    = 100
-	saturatedShare  = 0.90 // if the active loops are busy for a greater share of the time, another one is needed
-	relaxedShare    = 0.50 // if one loop fewer would be busy for a smaller share of the time, it suffices
-	saturatedChecks = 5    // number of successive checks that add a loop
-	relaxedChecks   = 50   // number of successive checks that remove a loop
+	saturatedShare  = 0.90 // utilization of the active loops at which another one is needed
+	relaxedShare    = 0.50 // a loop can be removed if the others would stay below this utilization
+	saturatedChecks = 5    // consecutive saturated checks needed to add a loop
+	relaxedChecks   = 50   // consecutive relaxed checks needed to remove a loop
 )
 
 // governor decides how many event loops are active.
@@ -16,9 +16,9 @@ type governor struct {
 	saturated, relaxed int // how many checks in a row had this result
 }
 
-// decide returns the number of loops that should be active. busy is the time
-// for which the active loops were busy since the last check, divided by the
-// time since that check. So it is between 0 and active.
+// decide returns the number of loops that should be active. The argument busy
+// is the combined utilization of the active loops since the last check, so it
+// lies between 0 and the number of active loops.
 func (g *governor) decide(busy float64, active, limit int) int {
 	if busy >= saturatedShare*float64(active) && active < limit {
 		g.saturated++

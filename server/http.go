@@ -19,21 +19,21 @@ import (
 
 var (
 	errHTTP        = errors.New("the client speaks HTTP")
-	errRequestLine = errors.New("the client speaks HTTP, and is served") // the function that OnHTTP has set will serve this client
+	errRequestLine = errors.New("the client speaks HTTP, and is served") // the handler set by OnHTTP will serve this client
 )
 
 // speaksHTTP reports whether the name of an unknown command shows that the
-// client sends an HTTP request.
+// client is sending an HTTP request.
 func speaksHTTP(name []byte) bool {
 	return len(name) == 4 && bytes.EqualFold(name, []byte("post")) || len(name) == 5 && bytes.EqualFold(name, []byte("host:"))
 }
 
-// httpLinger is the time for which the server reads and ignores the client's
+// httpLinger is how long the server reads and discards the client's
 // data before it closes the connection. If it closed the connection at once, a
 // client that is still writing would get a reset.
 const httpLinger = 250 * time.Millisecond
 
-// httpLogMillis is the shortest time between two log lines about HTTP clients.
+// httpLogMillis is the minimum interval between log lines about HTTP clients.
 const httpLogMillis = 60_000
 
 // refuseHTTP ignores a connection's further input, and soon closes the
@@ -48,7 +48,7 @@ func (l *loop) refuseHTTP(c *conn) {
 	c.timer = time.AfterFunc(httpLinger, func() { c.post((*loop).close) })
 }
 
-// If OnHTTP was called, HTTP clients can use the port of the Redis clients. The
+// If OnHTTP was called, HTTP clients can use the same port as Redis clients. The
 // first line shows which protocol a client speaks: an HTTP request begins with
 // a method, a path and a version. "GET /path" alone is a Redis command.
 
@@ -66,8 +66,8 @@ func isRequestLine(words [][]byte) bool {
 		slices.Contains(httpMethods, string(words[0]))
 }
 
-// passHTTP passes a connection to the HTTP server. The request begins at this
-// position in the connection's input.
+// passHTTP passes a connection to the HTTP server. The request begins at
+// c.turn[from].
 func (l *loop) passHTTP(c *conn, from int) {
 	near, far := net.Pipe()
 	w := &webClient{client: &c.client, pipe: near}
@@ -80,8 +80,8 @@ func (l *loop) passHTTP(c *conn, from int) {
 }
 
 // webClient passes data between an event loop and the HTTP server, which needs
-// a net.Conn. It is the Intake of the connection. While the HTTP server has not
-// read the data that were received, the loop reads no more.
+// a net.Conn. It is the Intake of the connection. The loop reads no more input
+// until the HTTP server has consumed what was already received.
 type webClient struct {
 	client *command.Client
 	pipe   net.Conn // the HTTP server has the other end
@@ -94,11 +94,11 @@ type webClient struct {
 	gone  bool   // the client or the HTTP server has closed the connection
 }
 
-// Room returns memory for the next input of the connection.
+// Room returns the buffer for the connection's next input.
 func (w *webClient) Room() []byte { return w.room[:] }
 
-// Take accepts the n bytes of input that are in the memory of Room. The loop
-// pauses until the HTTP server has read them.
+// Take accepts the n bytes of input that were read into the buffer from Room.
+// The loop pauses until the HTTP server has read them.
 func (w *webClient) Take(n int) (more bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

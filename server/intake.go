@@ -1,6 +1,6 @@
 package server
 
-// fillIntake reads input of a connection into its Intake. A connection with an
+// fillIntake reads a connection's input into its Intake. A connection with an
 // Intake sends data instead of commands.
 func (l *loop) fillIntake(c *conn) {
 	into := c.client.Intake.Room()
@@ -15,7 +15,7 @@ func (l *loop) fillIntake(c *conn) {
 	}
 }
 
-// maxIntakeReadBytes is the largest size of one read for an Intake. Other
+// maxIntakeReadBytes is the maximum size of one read for an Intake. Other
 // connections must wait during the read.
 const maxIntakeReadBytes = 128 << 10
 
@@ -32,7 +32,7 @@ func (l *loop) fillIntakeRest(c *conn) {
 }
 
 // intakeFilled lets the Intake process n bytes, which were read into its
-// memory. If the Intake must pause, the connection waits.
+// buffer. If the Intake must pause, the connection waits.
 func (l *loop) intakeFilled(c *conn, n int) {
 	if !c.client.Intake.Take(n) && !c.parked {
 		c.parked = true // until the Intake calls Resume
@@ -40,8 +40,8 @@ func (l *loop) intakeFilled(c *conn, n int) {
 	}
 }
 
-// resumeIntake runs after the Intake has called Resume. It continues the
-// connection, or closes it if the Intake is over.
+// resumeIntake runs after the Intake has called Resume. It unparks the
+// connection, or closes it if the Intake has finished.
 func (l *loop) resumeIntake(c *conn) {
 	switch {
 	case c.closed:

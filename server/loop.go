@@ -12,11 +12,11 @@ import (
 const (
 	inputBytes      = 256 << 10 // size of the shared buffer for input; incomplete commands are kept in conn.in
 	housekeepMillis = 1000
-	idleKeepMillis  = 2000 // a connection that is silent for this time loses its buffers
-	// maxHeldRounds is the largest number of rounds for which a loop holds back
-	// a connection's replies because the client is still sending. Each read
-	// then fills its buffer. A write after each of these reads would cost more
-	// than many of the commands.
+	idleKeepMillis  = 2000 // a connection's buffers are released after it has been idle this long
+	// maxHeldRounds limits how many rounds a loop holds back a connection's
+	// replies while the client is still sending, that is, while every read
+	// fills the buffer. A write after each such read would cost more than
+	// running many of the commands.
 	maxHeldRounds = 3
 )
 
@@ -26,31 +26,31 @@ const (
 //	wait -> receive … -> run … -> pass changes on -> send … -> wait
 //
 // Only the loop's goroutine may use the connections, buffers and context. Other
-// goroutines pass tasks to it by post.
+// goroutines pass tasks to it with l.post.
 type loop struct {
 	server  *Server
 	engine  engine
 	stats   *command.Stats
 	context *command.Context
 
-	conns    []*conn // a connection's index is its place; nil: the place is free
-	free     []int   // free places
+	conns    []*conn // indexed by conn.place; nil: the entry is free
+	free     []int   // indexes of the free entries in l.conns
 	count    atomic.Int64
 	ready    []*conn // connections with input to read or to run
-	spare    []*conn // the previous round's list ready, whose memory is reused
+	spare    []*conn // the previous round's l.ready, whose memory is reused
 	dirty    []*conn // connections with output
-	clean    []*conn // the previous round's list dirty, whose memory is reused
+	clean    []*conn // the previous round's l.dirty, whose memory is reused
 	input    []byte
 	batch    batch
 	contexts []*command.Context // free contexts for commands on other goroutines
 	config   *Config            // the configuration for this round
 	now      time.Time
-	tidied   int64        // Unix milliseconds of the last housekeeping
+	tidied   int64        // time of the last housekeeping, in Unix milliseconds
 	replicas []*conn      // replicas to which this loop sends changes
-	feeding  atomic.Int32 // length of replicas, for other goroutines
+	feeding  atomic.Int32 // len(l.replicas), for other goroutines
 	passed   atomic.Int64 // the journal's end at the last call of passChanges, for other goroutines
 	stopped  bool
-	failure  error // error of BeforeReplies; after it, no reply may be sent
+	failure  error // error from BeforeReplies; once it is set, no reply may be sent
 
 	noHousekeeping    bool         // no periodic work is due
 	wakeUps           atomic.Int64 // number of long waits that ended because of an event
@@ -83,14 +83,14 @@ func (l *loop) post(task func()) bool {
 	if !ended {
 		l.posted = append(l.posted, task)
 	}
-	if first && !ended { // under the lock: the engine is closed only after ended is set
+	if first && !ended { // under the lock: the engine is closed only after l.ended is set
 		l.engine.wake()
 	}
 	l.mu.Unlock()
 	return !ended
 }
 
-// serve runs the loop until a task sets stopped.
+// serve runs the loop until a task sets l.stopped.
 func (l *loop) serve() error {
 	idle := false
 	for !l.stopped {
@@ -167,7 +167,7 @@ func (l *loop) flushDirty() {
 		switch {
 		case c.closed:
 		case c.sending && c.heldRounds < maxHeldRounds:
-			c.sending = false // the next read sets it again if it is full
+			c.sending = false // set again if the next read fills the buffer
 			c.heldRounds++
 			l.touch(c)
 		default:
@@ -179,10 +179,10 @@ func (l *loop) flushDirty() {
 	l.clean = dirty[:0]
 }
 
-// dropReplies closes the connections that have replies of this round. It runs
-// if the node's lease on its slots has ended during the round, for instance
-// because the process was suspended. Another node may then own the slots,
-// without this round's changes.
+// dropReplies closes the connections that have unsent replies from this round.
+// It runs if the node's lease on its slots has expired during the round, for
+// instance because the process was suspended. Another node may then own the
+// slots, without this round's changes.
 func (l *loop) dropReplies() {
 	for _, c := range l.dirty {
 		if !c.closed && c.client.Replica == nil {
@@ -205,7 +205,7 @@ func (l *loop) runPosted() {
 // event handles the signals that the engine reports for a connection.
 func (l *loop) event(c *conn, got signals) {
 	if got&writable != 0 {
-		l.passChanges() // a task may have added a reply to a change
+		l.passChanges() // a task may have queued the reply to a write command
 		l.flush(c)
 	}
 	switch {

@@ -19,7 +19,7 @@ import (
 	"slotbench/server/store"
 )
 
-// patience is the time after which a test gives up.
+// patience is how long a test waits before it gives up.
 const patience = time.Minute
 
 // startServer returns a server on loopback that runs until the test ends.
@@ -77,7 +77,7 @@ func (c *testClient) expect(lines ...string) (ok bool) {
 	for _, want := range lines {
 		got, err := c.in.ReadString('\n')
 		if err != nil || got != want+"\r\n" {
-			c.t.Errorf("%q (%v), want %q", got, err, want)
+			c.t.Errorf("got %q (%v), want %q", got, err, want)
 			return false
 		}
 	}
@@ -128,7 +128,7 @@ func connectionsChangeLoops(t *testing.T, start starter) {
 	close(stop)
 	<-moved
 	if n := s.clients.Load(); n != clients {
-		t.Errorf("%d connections are counted, want %d", n, clients)
+		t.Errorf("the server counts %d connections, want %d", n, clients)
 	}
 }
 
@@ -176,11 +176,11 @@ func TestWrittenReleasesMemory(t *testing.T) {
 	c := &conn{out: make([]byte, 1<<20)}
 	c.written(600 << 10)
 	if c.pending() != 424<<10 || c.sent != 0 {
-		t.Errorf("after most was written, %d bytes are pending behind %d", c.pending(), c.sent)
+		t.Errorf("after a partial write, %d bytes are pending at offset %d; want 424 KiB at offset 0", c.pending(), c.sent)
 	}
 	c.written(c.pending())
 	if c.out != nil {
-		t.Errorf("an empty buffer keeps %d bytes", cap(c.out))
+		t.Errorf("the drained buffer still has a capacity of %d bytes, want it released", cap(c.out))
 	}
 }
 
@@ -194,7 +194,7 @@ func TestSoftOutputLimit(t *testing.T) {
 	}{{1000, 50, false}, {3000, 50, false}, {3001, 50, true}, {4000, 5, false}, {5000, 50, false}, {7000, 50, false}, {7001, 50, true}, {7002, 101, true}} {
 		c.out = make([]byte, step.bytes)
 		if got := c.tooSlow(limit, step.nowMillis); got != step.want {
-			t.Errorf("%d bytes at %d ms: %v", step.bytes, step.nowMillis, got)
+			t.Errorf("tooSlow with %d bytes at %d ms = %v, want the opposite", step.bytes, step.nowMillis, got)
 		}
 	}
 }

@@ -11,7 +11,7 @@ func (l *loop) touch(c *conn) {
 }
 
 // answered schedules the output of a connection after a reply was appended. If
-// too much output waits, it closes the connection.
+// too much output is pending, it closes the connection.
 func (l *loop) answered(c *conn) {
 	c.closing = c.closing || c.client.CloseAfterReply
 	if c.pending() > 0 || c.closing {
@@ -44,10 +44,10 @@ func (l *loop) dropSlow(c *conn) {
 	l.close(c)
 }
 
-// flush writes a connection's output until the socket takes no more, or up to
+// flush writes a connection's output until the socket would block, or up to
 // the limit of one turn.
 func (l *loop) flush(c *conn) {
-	if c.fed && c.pending() > 0 { // a replica has a reply only after a command that it must not send
+	if c.fed && c.pending() > 0 { // a reply is pending only if the replica sent a forbidden command
 		l.server.log.Warn("closing a replica that sent a command which replicas must not send", "addr", c.client.Addr)
 		l.close(c)
 		return
@@ -78,8 +78,8 @@ func (l *loop) flush(c *conn) {
 	}
 }
 
-// send writes as many of the bytes as the socket takes, and returns their
-// number. If the socket takes none, the loop writes again when the socket is
+// send writes as many bytes as the socket accepts, and returns their
+// number. If the socket accepts none, the loop writes again when the socket is
 // ready. If the connection has ended, send closes it and returns gone.
 func (l *loop) send(c *conn, from []byte) (n int) {
 	n = c.socket.send(from)
@@ -94,7 +94,7 @@ func (l *loop) send(c *conn, from []byte) (n int) {
 	return n
 }
 
-// wantWrite sets whether the engine reports that the socket takes more output.
+// wantWrite sets whether the engine reports when the socket becomes writable.
 func (l *loop) wantWrite(c *conn, want bool) {
 	if c.writing != want {
 		c.writing = want
@@ -137,7 +137,7 @@ func (l *loop) pushed(c *conn, frame []byte) {
 	c.out = command.AppendPushed(c.out, c.client.Proto, frame)
 	if c.pending() > replyBytesPerTurn && !c.writing {
 		l.passChanges()
-		l.flush(c) // write now, so that a client that reads is not taken for a slow one
+		l.flush(c) // write now, so that a client that reads is not mistaken for a slow one
 	}
 	if !c.closed {
 		l.answered(c)

@@ -9,16 +9,16 @@ import (
 	"slotbench/server/command"
 )
 
-// OutputLimit limits the replies that wait for a client. The client is
-// disconnected when its waiting replies exceed HardBytes, or when they exceed
+// OutputLimit limits the replies queued for a client. The client is
+// disconnected when its queued replies exceed HardBytes, or when they exceed
 // SoftBytes for SoftSeconds. 0 means no limit.
 type OutputLimit struct {
 	HardBytes, SoftBytes int64
 	SoftSeconds          int64
 }
 
-// outputLimits returns the limits in c by the names of their classes of
-// clients. Replicas have two names.
+// outputLimits maps the name of each client class to its limit in c. The
+// replica class has two names.
 func (c *Config) outputLimits() map[string]*OutputLimit {
 	return map[string]*OutputLimit{"normal": &c.Output, "replica": &c.ReplicaOutput, "slave": &c.ReplicaOutput, "pubsub": &c.PubsubOutput}
 }

@@ -19,17 +19,17 @@ type parameter struct {
 	set     func(*Config, string) error
 	help    string
 
-	low, high int64 // smallest and largest value of a number; both 0: there are no limits
+	low, high int64 // inclusive bounds of a numeric value; both 0: unbounded
 }
 
-// between returns the parameter with limits for its value, which is a number.
+// between returns a copy of the numeric parameter p with the given bounds.
 func (p parameter) between(low, high int64) parameter {
 	p.low, p.high = low, high
 	return p
 }
 
-// outOfRange returns a message if the parameter's value in c exceeds its
-// limits, and otherwise "".
+// outOfRange returns a message if the parameter's value in c is out of bounds,
+// and otherwise "".
 func (p parameter) outOfRange(c *Config) string {
 	if p.low == p.high {
 		return ""
@@ -46,7 +46,7 @@ func custom(name string, mutable bool, get func(*Config) string, set func(*Confi
 }
 
 // fixed returns a parameter that accepts a single value, because this server
-// offers no other. why is the error message for other values.
+// supports no other. The argument why is the error message for other values.
 func fixed(name string, mutable bool, value, why, help string) parameter {
 	set := func(_ *Config, v string) error {
 		if v != value {
@@ -57,8 +57,8 @@ func fixed(name string, mutable bool, value, why, help string) parameter {
 	return custom(name, mutable, func(*Config) string { return value }, set, help)
 }
 
-// typed returns a parameter for a field of Config. parse converts a text to the
-// field's type.
+// typed returns a parameter for a field of Config. The parse function converts
+// a string to the field's type.
 func typed[T any](name string, mutable bool, field func(*Config) *T, parse func(string) (T, error), help string) parameter {
 	set := func(c *Config, v string) error {
 		parsed, err := parse(v)
@@ -108,12 +108,12 @@ func size[N int | int64](name string, mutable bool, field func(*Config) *N, help
 	}, help)
 }
 
-// text returns a parameter that accepts any text.
+// text returns a parameter that accepts any string.
 func text(name string, mutable bool, field func(*Config) *string, help string) parameter {
 	return typed(name, mutable, field, func(v string) (string, error) { return v, nil }, help)
 }
 
-// checkedText returns a parameter that accepts the texts for which check
+// checkedText returns a parameter that accepts the strings for which check
 // returns nil.
 func checkedText(name string, mutable bool, field func(*Config) *string, check func(string) error, help string) parameter {
 	return typed(name, mutable, field, func(v string) (string, error) { return v, check(v) }, help)

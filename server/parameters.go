@@ -34,7 +34,7 @@ var parameters = withOldNames(slices.Concat(replicaParameters, clusterParameters
 	number("auto-aof-rewrite-percentage", true, func(c *Config) *int { return &c.AppendOnly.RewritePercent },
 		"growth in percent after which the append-only file is rewritten; 0: never").between(0, math.MaxInt32),
 	size("auto-aof-rewrite-min-size", true, func(c *Config) *int64 { return &c.AppendOnly.RewriteBytes },
-		"size in bytes from which the append-only file is rewritten"),
+		"minimum size in bytes for an automatic rewrite of the append-only file"),
 	custom("bind", true, getBind, setBind, "addresses to listen on, separated by spaces; - before an address that may be missing"),
 	number("busy-reply-threshold", true, func(c *Config) *int { return &c.BusyMillis }, "milliseconds that a script runs before its slots answer BUSY; 0: never"),
 	custom("client-output-buffer-limit", true, getOutput, setOutput, "CLASS HARD SOFT SECONDS for normal, replica and pubsub clients: limits of their unread replies, in bytes"),
@@ -59,7 +59,7 @@ var parameters = withOldNames(slices.Concat(replicaParameters, clusterParameters
 		"microseconds that loading a snapshot waits after each key, for tests"),
 	flag("latency-tracking", true, func(c *Config) *bool { return &c.LatencyTracking }, "show in LATENCY HISTOGRAM and INFO latencystats how long calls took"),
 	number("latency-monitor-threshold", true, func(c *Config) *int { return &c.LatencyMillis },
-		"milliseconds from which LATENCY records a command; 0: never").between(0, math.MaxInt64),
+		"LATENCY records commands that take at least this many milliseconds; 0: never").between(0, math.MaxInt64),
 	number("list-compress-depth", true, func(c *Config) *int { return &c.CompressDepth }, "has no effect: lists are not compressed").between(0, math.MaxInt32),
 	number("list-max-listpack-size", true, func(c *Config) *int { return &c.Limits.ListSize },
 		"elements in a node of a list; -1 to -5: nodes of 4 to 64 KiB").between(minListSize, math.MaxInt32),
@@ -85,7 +85,7 @@ var parameters = withOldNames(slices.Concat(replicaParameters, clusterParameters
 	text("logfile", false, func(c *Config) *string { return &c.LogFile }, "file for the log; empty: standard error"),
 	text("loglevel", true, func(c *Config) *string { return &c.LogLevel }, "debug, verbose, notice or warning"),
 	number("maxclients", true, func(c *Config) *int { return &c.MaxClients }, "maximum number of connections").between(1, maxConfiguredClients),
-	size("maxmemory", true, func(c *Config) *int64 { return &c.MaxMemoryBytes }, "bytes in use from which maxmemory-policy applies; 0: no limit"),
+	size("maxmemory", true, func(c *Config) *int64 { return &c.MaxMemoryBytes }, "memory usage in bytes at which maxmemory-policy applies; 0: no limit"),
 	word("maxmemory-policy", true, func(c *Config) *string { return &c.Eviction.Policy }, command.EvictionPolicies(),
 		"which keys are evicted at maxmemory: "+strings.Join(command.EvictionPolicies(), ", ")+" (commands that may need memory are refused)"),
 	number("maxmemory-samples", true, func(c *Config) *int { return &c.Eviction.Samples },
@@ -93,9 +93,9 @@ var parameters = withOldNames(slices.Concat(replicaParameters, clusterParameters
 	number("maxmemory-eviction-tenacity", true, func(c *Config) *int { return &c.Eviction.Tenacity },
 		"0 to 100: how long clients may wait while many keys are evicted; 10: 0.5 ms").between(0, 100),
 	number("lfu-log-factor", true, func(c *Config) *int { return &c.Eviction.Frequency.LogFactor },
-		"the higher, the more uses fit into a key's counter of an LFU policy").between(0, math.MaxInt32),
+		"higher values make a key's LFU counter grow more slowly").between(0, math.MaxInt32),
 	number("lfu-decay-time", true, func(c *Config) *int { return &c.Eviction.Frequency.DecayMinutes },
-		"minutes without a use after which this counter falls by one; 0: never").between(0, math.MaxInt32),
+		"idle minutes after which a key's LFU counter drops by one; 0: never").between(0, math.MaxInt32),
 	custom("maxmemory-clients", true, func(*Config) string { return "0" }, setMaxMemoryClients, "0: the memory of all clients together has no limit"),
 	number("min-replicas-max-lag", true, func(c *Config) *int { return &c.Primary.MinReplicasLag },
 		"seconds of silence after which a replica does not count for min-replicas-to-write").between(0, math.MaxInt32),
@@ -111,7 +111,7 @@ var parameters = withOldNames(slices.Concat(replicaParameters, clusterParameters
 		"bytes of changes that are kept for replicas that were away").between(1, math.MaxInt64),
 	number("repl-backlog-ttl", true, func(c *Config) *int { return &c.Primary.BacklogTTLSeconds },
 		"seconds that these changes are kept after the last replica has left; 0: for ever").between(0, math.MaxInt32),
-	flag("repl-diskless-sync", true, func(c *Config) *bool { return &c.Primary.Diskless }, "send all data to replicas as they are read, without a file"),
+	flag("repl-diskless-sync", true, func(c *Config) *bool { return &c.Primary.Diskless }, "stream a full sync directly to replicas, without a file"),
 	number("repl-diskless-sync-delay", true, func(c *Config) *int { return &c.Primary.DelaySeconds },
 		"seconds to wait for more replicas before sending all data").between(0, math.MaxInt32),
 	number("repl-diskless-sync-max-replicas", true, func(c *Config) *int { return &c.Primary.DelayReplicas },
@@ -130,7 +130,7 @@ var parameters = withOldNames(slices.Concat(replicaParameters, clusterParameters
 		"refuse writes while the data cannot be saved, if there are save points"),
 	number("shutdown-timeout", true, func(c *Config) *int { return &c.ShutdownSeconds }, "seconds that a server waits for its replicas before it ends; 0: none"),
 	number("slowlog-log-slower-than", true, func(c *Config) *int { return &c.SlowMicros },
-		"microseconds from which the slow log records a command; 0: always; -1: never").between(-1, math.MaxInt64),
+		"log commands that take at least this many microseconds; 0: always; -1: never").between(-1, math.MaxInt64),
 	number("slowlog-max-len", true, func(c *Config) *int { return &c.SlowEntries }, "entries of the slow log").between(0, math.MaxInt32),
 	number("tcp-backlog", false, func(c *Config) *int { return &c.Backlog },
 		"length of the queue of connections before they are accepted").between(0, math.MaxInt32),
@@ -139,7 +139,7 @@ var parameters = withOldNames(slices.Concat(replicaParameters, clusterParameters
 	number("timeout", true, func(c *Config) *int { return &c.TimeoutSeconds }, "seconds until an idle client is closed; 0: never").between(0, math.MaxInt32),
 }))
 
-// oldNames maps names from earlier versions of Redis to the present ones.
+// oldNames maps names from earlier versions of Redis to the current ones.
 // CONFIG and the command line still accept the old names.
 var oldNames = map[string]string{
 	"cluster-slave-no-failover":     "cluster-replica-no-failover",
@@ -193,14 +193,15 @@ func (c *Config) SetParameter(name, value string) error {
 	return nil
 }
 
-// IsParameter reports whether this server has a parameter of redis.conf.
+// IsParameter reports whether this server supports the named redis.conf
+// parameter.
 func IsParameter(name string) bool {
 	_, ok := findParameter(name)
 	return ok
 }
 
-// The widths of the text from ParameterHelp, in characters: of a line, and of
-// the column before a description.
+// The layout of ParameterHelp's output, in characters: the width of a line and
+// the indentation of a description.
 const (
 	helpWidth  = 80
 	helpIndent = 33

@@ -17,8 +17,9 @@ func (l *loop) park(c *conn, args [][]byte, size int) {
 	l.updateParkedInterest(c)
 }
 
-// updateParkedInterest must be called when a connection is parked. It gives the
-// engine the connection's interest, unless the engine reports all input anyway.
+// updateParkedInterest must be called when a connection is parked. It tells the
+// engine which signals the connection now waits for, unless the engine is still
+// reporting all input.
 func (l *loop) updateParkedInterest(c *conn) {
 	if c.unreported {
 		l.engine.change(c)
@@ -56,7 +57,7 @@ func (l *loop) unblock(c *conn, reply []byte) {
 	l.answered(c)
 }
 
-// unpark continues a parked connection. It returns false if the connection has
+// unpark resumes a parked connection. It returns false if the connection has
 // been closed.
 func (l *loop) unpark(c *conn) bool {
 	c.parked = false
@@ -136,7 +137,7 @@ func (l *loop) resume(c *conn) {
 }
 
 // housekeep disconnects clients that were idle or too slow for too long, and
-// releases the buffers of silent clients. It also lets the engine do its
+// releases the buffers of idle clients. It also lets the engine do its
 // periodic work.
 func (l *loop) housekeep(nowMillis int64) {
 	l.engine.tidy()
@@ -171,8 +172,8 @@ func (l *loop) housekeep(nowMillis int64) {
 	}
 }
 
-// visit calls see for every connection. If see returns true, it closes the
-// connection.
+// visit calls the given function for every connection, and closes those for
+// which it returns true.
 func (l *loop) visit(see func(*command.Client) (kill bool)) {
 	for _, c := range l.conns {
 		if c == nil {
@@ -201,7 +202,7 @@ func (l *loop) handOver(n int, to *loop) {
 	}
 }
 
-// stop makes serve return. post then refuses tasks.
+// stop makes l.serve return. From then on, l.post refuses tasks.
 func (l *loop) stop() {
 	l.stopped = true
 	l.mu.Lock()
@@ -209,12 +210,12 @@ func (l *loop) stop() {
 	l.mu.Unlock()
 }
 
-// leave writes the remaining replies, as far as the sockets take them, and
+// leave writes the remaining replies, as far as the sockets accept them, and
 // closes all connections.
 func (l *loop) leave() {
 	for _, c := range l.conns {
 		if c != nil {
-			for l.flush(c); c.dirty; l.flush(c) { // without the limit of a turn, since no other clients are served
+			for l.flush(c); c.dirty; l.flush(c) { // ignore the per-turn limit, since no other clients are served
 				c.dirty = false
 			}
 			l.close(c)

@@ -16,8 +16,8 @@ type SavingConfig struct {
 	Checksum    bool
 	Incremental bool // the file is synced several times while it is being written
 	StopWrites  bool // writes are refused after a failed save, until a save succeeds
-	// Tests set these pauses, which follow each key when a snapshot is written
-	// or loaded.
+	// For tests: how long to pause after each key when a snapshot is written or
+	// loaded.
 	SavePauseMicros, LoadPauseMicros int
 }
 
@@ -25,10 +25,10 @@ type SavingConfig struct {
 // made, and more than Seconds seconds have passed since the last save.
 type SavePoint struct{ Seconds, Changes int64 }
 
-// Saving returns the present parameters of the snapshot file.
+// Saving returns the current parameters of the snapshot file.
 func (s *Server) Saving() SavingConfig { return s.config.Load().Saving }
 
-// getSavePoints returns the value of the parameter save.
+// getSavePoints returns the value of the "save" parameter.
 func getSavePoints(c *Config) string {
 	words := make([]string, 0, 2*len(c.Saving.Points))
 	for _, p := range c.Saving.Points {
@@ -83,7 +83,7 @@ type AppendOnlyConfig struct {
 	Filename       string
 	Fsync          string // sync policy: one of fsyncPolicies
 	NoFsyncOnSave  bool   // no sync while a snapshot or a rewrite is being written
-	LoadTruncated  bool   // a file that ends within a command is loaded up to there; otherwise, the server does not start
+	LoadTruncated  bool   // a truncated last command is dropped; if false, the server does not start
 	RDBPreamble    bool   // a rewrite stores an RDB file, not commands
 	Timestamps     bool
 	RewritePercent int // the file is rewritten when it has grown by this percentage; 0: never
@@ -93,11 +93,11 @@ type AppendOnlyConfig struct {
 // fsyncPolicies holds the values of appendfsync.
 var fsyncPolicies = []string{"everysec", "always", "no"}
 
-// AppendOnly returns the present parameters of the append-only file.
+// AppendOnly returns the current parameters of the append-only file.
 func (s *Server) AppendOnly() AppendOnlyConfig { return s.config.Load().AppendOnly }
 
-// checkFileName returns a check for a parameter that is a file name without a
-// folder.
+// checkFileName returns a function that checks that a parameter's value is a
+// plain file name, not a path.
 func checkFileName(parameter string) func(string) error {
 	return func(v string) error {
 		if v == "" || v == "." || v == ".." || filepath.Base(v) != v || strings.ContainsAny(v, `/\`) {

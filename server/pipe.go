@@ -26,21 +26,21 @@ const (
 type pipe struct {
 	net     net.Conn
 	running *sync.WaitGroup
-	writer  func() // the method write, stored so that starting a goroutine allocates nothing
+	writer  func() // p.write, stored so that starting a goroutine allocates nothing
 
 	mu      sync.Mutex
-	room    sync.Cond // signals that the loop has taken data from in, or that the pipe is closed
+	room    sync.Cond // signals that the loop has taken data from p.in, or that the pipe is closed
 	engine  *portable // the engine to which signals are reported; nil: the pipe has no event loop now
 	owner   *conn
 	wanted  signals
 	listed  bool   // the engine's list contains the pipe
 	round   uint64 // the engine's round in which signals were last reported
 	in      []byte
-	taken   int     // number of bytes of in that the loop has received
-	state   signals // lasting signals: ended and broken
+	taken   int     // how much of p.in the loop has received
+	state   signals // permanent signals: ended and broken
 	out     []byte
-	sending []byte // data that write is sending; the memory is reused
-	writing bool   // the goroutine of write is running
+	sending []byte // data that p.write is sending; the memory is reused
+	writing bool   // p.write is running
 	closed  bool
 }
 
@@ -56,7 +56,7 @@ func newPipe(conn net.Conn, running *sync.WaitGroup) *pipe {
 }
 
 // pendingSignals returns the signals that the loop must receive now. The caller
-// holds the lock.
+// must hold p.mu.
 func (p *pipe) pendingSignals() signals {
 	pending := p.state & broken
 	if p.wanted&readable != 0 && (p.taken < len(p.in) || p.state != 0) {
@@ -70,7 +70,7 @@ func (p *pipe) pendingSignals() signals {
 }
 
 // signal adds the pipe to the engine's list if the loop must receive signals.
-// The caller holds the lock.
+// The caller must hold p.mu.
 func (p *pipe) signal() {
 	if p.engine != nil && !p.listed && p.pendingSignals() != 0 {
 		p.listed = true
@@ -87,7 +87,7 @@ func (p *pipe) read() {
 		full := n == len(buffer)
 		switch {
 		case p.closed:
-		case p.taken == len(p.in) && n > 0: // the loop has received all of in: swap the buffers instead of copying
+		case p.taken == len(p.in) && n > 0: // the loop has received all of p.in: swap the buffers instead of copying
 			p.in, buffer, p.taken = buffer[:n], p.in[:cap(p.in)], 0
 		default:
 			p.in = append(p.in, buffer[:n]...)
@@ -114,7 +114,7 @@ func (p *pipe) read() {
 	}
 }
 
-// grown returns a buffer for the next read. It is larger than the present one,
+// grown returns a buffer for the next read. It is larger than the current one,
 // up to readBytes.
 func grown(buffer []byte) []byte {
 	switch {
@@ -166,8 +166,9 @@ func (p *pipe) send(from []byte) int {
 	return n
 }
 
-// write sends the contents of out, and ends when there is nothing more to send.
-// If the pipe was closed meanwhile, write closes the connection at the end.
+// write sends the contents of p.out, and ends when there is nothing more to
+// send. If the pipe was closed meanwhile, write closes the connection at the
+// end.
 func (p *pipe) write() {
 	defer p.running.Done()
 	p.mu.Lock()

@@ -14,8 +14,8 @@ const acceptPause = time.Second
 // portable is the engine that uses only the standard library, and so works on
 // every system. One goroutine reads from each connection, and another one
 // writes while there is output; see pipe.go. When a connection has signals for
-// the loop, these goroutines add its pipe to listed, and end the loop's wait
-// through the channel bell.
+// the loop, these goroutines add its pipe to e.listed, and wake the loop
+// through e.bell.
 type portable struct {
 	loop     *loop
 	ports    *portablePorts
@@ -86,11 +86,11 @@ func (e *portable) wake() {
 	e.ring()
 }
 
-// ring ends the present wait or, if there is none, the next one.
+// ring ends the current wait or, if there is none, the next one.
 func (e *portable) ring() {
 	select {
 	case e.bell <- struct{}{}:
-	default: // the wait is going to end already
+	default: // a wake-up is already pending
 	}
 }
 
@@ -171,8 +171,8 @@ func (e *portable) report() {
 }
 
 // accept accepts connections and passes them to the loop, until the listening
-// socket is closed. It pauses while the loop has not taken the connections that
-// were accepted before.
+// socket is closed. It pauses while too many accepted connections are waiting
+// for the loop.
 func (e *portable) accept(listener net.Listener) {
 	for {
 		select {

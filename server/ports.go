@@ -17,7 +17,7 @@ const engineParameter = "io-engine"
 // the system.
 const EngineAuto = "auto"
 
-// engineRemoved is the name of an engine of earlier releases. Where a command
+// engineRemoved names an engine that only earlier releases had. If a command
 // line or a configuration file still names it, the server uses epoll.
 const engineRemoved = "io_uring"
 
@@ -32,14 +32,13 @@ const keepAliveProbes = 3
 // system describes an engine that exists on this operating system.
 type system struct {
 	name string
-	// probe returns the reason why the engine cannot be used on this machine,
-	// or nil.
+	// probe returns an error if the engine cannot be used on this machine.
 	probe func() error
 	open  func(Config) (ports, error)
 }
 
-// Engines returns the names of the engines that work on this machine. The first
-// one is the choice of EngineAuto.
+// Engines returns the names of the engines that work on this machine.
+// EngineAuto selects the first one.
 func Engines() []string {
 	var names []string
 	for _, s := range systems {
@@ -50,8 +49,8 @@ func Engines() []string {
 	return names
 }
 
-// openPorts chooses the engine of a configuration, and opens the listening
-// sockets. name is the name of that engine.
+// openPorts chooses the engine for a configuration and opens the listening
+// sockets. It also returns the engine's name.
 func openPorts(c Config, log *slog.Logger) (p ports, name string, err error) {
 	if c.Engine == engineRemoved {
 		log.Warn("there is no engine " + engineRemoved + " any more: epoll takes its place")
@@ -103,8 +102,8 @@ func bindAll(c Config, bind func(ip net.IP, port int) (bound int, err error)) (p
 	return port, nil
 }
 
-// bindIP returns the IP address for a host in the parameter bind, or nil if the
-// host is not valid there.
+// bindIP returns the IP address for a host in the "bind" parameter, or nil if
+// the host is not valid there.
 func bindIP(host string) net.IP {
 	special := map[string]string{"*": "0.0.0.0", "::*": "::", "localhost": "127.0.0.1"}
 	return net.ParseIP(cmp.Or(special[host], host))

@@ -25,7 +25,7 @@ func listensElsewhere(t *testing.T, start starter) {
 	}
 	if conn, err := net.Dial("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(before))); err == nil {
 		conn.Close()
-		t.Errorf("port %d still takes connections", before)
+		t.Errorf("port %d still accepts connections", before)
 	}
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

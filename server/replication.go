@@ -12,10 +12,10 @@ import (
 // PrimaryConfig holds the parameters of a node as a primary.
 type PrimaryConfig struct {
 	BacklogBytes      int64
-	BacklogTTLSeconds int // if no replica is connected for this time, the backlog is freed; 0: it is always kept
+	BacklogTTLSeconds int // if no replica is connected for this long, the backlog is freed; 0: it is always kept
 	Diskless          bool
-	DelaySeconds      int // a full sync waits for this time, so that further replicas can share it
-	DelayReplicas     int // when this number of replicas waits, the full sync begins at once; 0: it waits for the whole time
+	DelaySeconds      int // a full sync is delayed this long, so that more replicas can share it
+	DelayReplicas     int // the delay ends as soon as this many replicas are waiting; 0: it never ends early
 	PingSeconds       int
 	TimeoutSeconds    int
 	MinReplicas       int // writes are refused while fewer replicas than this are connected; 0: never
@@ -26,7 +26,7 @@ type PrimaryConfig struct {
 const minBacklogBytes = 16 << 10
 
 // parseBacklog parses the size of the backlog, and raises a small size to
-// minBacklogBytes. 0 stays, so that the parameter's limits refuse it.
+// minBacklogBytes. It leaves 0 unchanged, so that the range check rejects it.
 func parseBacklog(v string) (int64, error) {
 	bytes, err := command.ParseBytes(v)
 	if bytes > 0 {
@@ -39,25 +39,24 @@ func parseBacklog(v string) (int64, error) {
 type ReplicaConfig struct {
 	Host           string // address of the node's primary; "": none
 	Port           int
-	User, Password string // for the command AUTH, which the node sends to its primary
+	User, Password string // for the AUTH command that the node sends to its primary
 	AnnounceIP     string // address at which the primary lists this node; "": the address from which this node connects
 	AnnouncePort   int    // port at which the primary lists this node; 0: the port on which the node listens
 	ReadOnly       bool   // clients cannot write
 	ServeStale     bool   // clients are served even while there is no connection to the primary
-	Priority       int    // number in INFO for programs that choose a new primary
-	DisklessLoad   string // when the data of a full sync are loaded: loadFromFile or loadWhenEmpty
+	Priority       int    // reported by INFO, for programs that choose a new primary
+	DisklessLoad   string // how a full sync is loaded: loadFromFile or loadWhenEmpty
 }
 
-// The values of repl-diskless-load. With loadFromFile, a node stores the data
-// of a full sync in a file before it loads them. With loadWhenEmpty, a node
-// without data loads them while they arrive.
+// The values of repl-diskless-load. With loadFromFile, a node stores a full
+// sync in a file before loading it. With loadWhenEmpty, an empty node loads it
+// as it arrives.
 const (
 	loadFromFile  = "disabled"
 	loadWhenEmpty = "on-empty-db"
 )
 
-// LoadsWhenEmpty reports whether a node without data loads a full sync while
-// the data arrive.
+// LoadsWhenEmpty reports whether an empty node loads a full sync as it arrives.
 func (c ReplicaConfig) LoadsWhenEmpty() bool { return c.DisklessLoad == loadWhenEmpty }
 
 // replicaParameters holds the parameters of ReplicaConfig.
@@ -65,7 +64,7 @@ var replicaParameters = []parameter{
 	text("masterauth", true, func(c *Config) *string { return &c.Replica.Password }, "password for AUTH at the primary; empty: none"),
 	text("masteruser", true, func(c *Config) *string { return &c.Replica.User }, "user for AUTH at the primary; empty: the default one"),
 	typed("repl-diskless-load", true, func(c *Config) *string { return &c.Replica.DisklessLoad }, parseDisklessLoad,
-		"load a primary's data from a file (disabled) or, without other data, as they come (on-empty-db)"),
+		"load a full sync from a file (disabled) or, if the node is empty, as it arrives (on-empty-db)"),
 	text("replica-announce-ip", true, func(c *Config) *string { return &c.Replica.AnnounceIP }, "address of this node that its primary reports; empty: the one that the primary sees"),
 	number("replica-announce-port", true, func(c *Config) *int { return &c.Replica.AnnouncePort }, "port of this node that its primary reports; 0: the port on which it listens").between(0, 65535),
 	number("replica-priority", true, func(c *Config) *int { return &c.Replica.Priority }, "priority that INFO reports to a monitor that chooses a new primary; 0: never this node").between(0, math.MaxInt32),

@@ -14,7 +14,7 @@ import (
 	"slotbench/server/configfile"
 )
 
-// Rewrite writes the present configuration to the configuration file, for
+// Rewrite writes the current configuration to the configuration file, for
 // CONFIG REWRITE. Lines that are up to date stay unchanged.
 func (s settings) Rewrite() error {
 	s.changing.Lock()
@@ -52,14 +52,14 @@ func rewriteError(err error) error {
 }
 
 // edits returns the changes that a configuration file needs so that it sets
-// every parameter to its value in c. directives holds the file's present lines.
+// every parameter to its value in c. directives holds the file's current lines.
 func (c *Config) edits(directives []configfile.Directive) (edits []configfile.Edit) {
 	if c.ClusterEnabled {
 		c.Replica.Host, c.Replica.Port = "", 0 // in a cluster, the topology determines a node's primary
 	}
 	written := DefaultConfig(process.CPUs())
 	written.Dir = c.File.Dir
-	lines := map[string][]configfile.Directive{} // by the parameter's present name
+	lines := map[string][]configfile.Directive{} // by the parameter's current name
 	invalid := map[string]bool{}
 	for _, d := range directives {
 		if _, passed := PassOver(d.Name, d.Value()); passed {
@@ -101,8 +101,8 @@ func (c *Config) edits(directives []configfile.Directive) (edits []configfile.Ed
 }
 
 // lines returns the text of the lines that set the parameter in a configuration
-// file, without the parameter's name. included must be true if another file
-// sets the parameter too.
+// file, without the parameter's name. The argument included must be true if
+// another file sets the parameter too.
 func (p parameter) lines(c *Config, included bool) (lines []string) {
 	words := []string{p.get(c)}
 	size := 1 // number of words in a line
@@ -113,7 +113,7 @@ func (p parameter) lines(c *Config, included bool) (lines []string) {
 	switch p.name {
 	case "save":
 		size = 2
-		if included || len(words) == 0 { // save points of several lines add up, so the first line removes the earlier ones
+		if included || len(words) == 0 { // save lines accumulate, so begin with one that clears the earlier save points
 			lines = append(lines, `""`)
 		}
 	case "client-output-buffer-limit":
@@ -130,15 +130,15 @@ func (p parameter) lines(c *Config, included bool) (lines []string) {
 	return lines
 }
 
-// grant is a parameter that got another value than the requested one: a free
-// port instead of 0, or a smaller number of clients. CONFIG REWRITE writes the
-// requested value.
+// grant records a parameter whose actual value differs from the requested one:
+// a free port instead of 0, or a smaller number of clients. CONFIG REWRITE
+// writes the requested value.
 type grant struct{ name, asked, given string }
 
 func (g grant) restore(c *Config) {
 	if p, ok := findParameter(g.name); ok && p.get(c) == g.given {
 		if err := p.set(c, g.asked); err != nil {
-			panic(fmt.Sprintf("%s refuses its earlier value %s: %v", g.name, g.asked, err))
+			panic(fmt.Sprintf("%s rejects its earlier value %s: %v", g.name, g.asked, err))
 		}
 	}
 }

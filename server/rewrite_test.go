@@ -89,18 +89,18 @@ func TestPassOver(t *testing.T) {
 		{"supervised", "auto", true, true},
 		{"supervised", "systemd", false, false},
 		{"daemonize", "yes", true, true},
-		{"daemonize", "no", false, false}, // the server has this parameter, so it does not pass it over
+		{"daemonize", "no", false, false}, // the server has this parameter, so the directive is not ignored
 		{"pidfile", "/run/x.pid", true, true},
 		{"databases", "32", false, false},
 		{"loadmodule", "x.so", false, false},
 	} {
 		if remark, ok := PassOver(test.name, test.value); ok != test.ok || (remark != "") != test.remarked {
-			t.Errorf("%s %s: %q, %v", test.name, test.value, remark, ok)
+			t.Errorf("PassOver(%s, %s) returned an unexpected result: %q, %v", test.name, test.value, remark, ok)
 		}
 	}
 	for name := range unsupported {
 		if IsParameter(name) {
-			t.Errorf("%s is a parameter of the server, and in the list of those that it lacks", name)
+			t.Errorf("%s is listed as unsupported although the server has this parameter", name)
 		}
 	}
 }

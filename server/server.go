@@ -28,8 +28,8 @@ const (
 // Server serves the clients of a node.
 type Server struct {
 	config       atomic.Pointer[Config]
-	granted      []grant                  // parameters that got another value than requested; not changed while the server serves
-	changing     sync.Mutex               // guards changes of config
+	granted      []grant                  // parameters whose values differ from the requested ones; read-only while serving
+	changing     sync.Mutex               // serializes updates of s.config
 	reconfigure  func(next *Config) error // called before a change of the configuration; may be nil
 	reconfigured func()                   // called after a change of the configuration; may be nil
 	log          *slog.Logger
@@ -52,9 +52,9 @@ type Server struct {
 	replicas                        atomic.Int32
 	connections, rejected           atomic.Int64
 	outputLimitHits, queryLimitHits atomic.Int64
-	cutSweeps                       atomic.Int64   // number of searches for expired keys that ended before they found all
+	cutSweeps                       atomic.Int64   // how many sweeps for expired keys were cut short
 	serveHTTP                       func(net.Conn) // serves HTTP clients; nil: they are refused
-	httpLogged                      atomic.Int64   // Unix milliseconds of refuseHTTP's last log line
+	httpLogged                      atomic.Int64   // when refuseHTTP last logged, in Unix milliseconds
 }
 
 // Listen opens a node's ports. Call Run to serve the clients.
@@ -80,8 +80,8 @@ func (s *Server) Close() { s.ports.close() }
 // Port returns the port on which the server listens.
 func (s *Server) Port() int { return s.ports.port() }
 
-// RunID returns the server's random id, which has 40 hexadecimal digits. Each
-// start gives a new one.
+// RunID returns the server's random id, which has 40 hexadecimal digits. It
+// changes with every start.
 func (s *Server) RunID() string { return s.runID }
 
 // clock returns the time since the server's start, in nanoseconds.
@@ -92,13 +92,14 @@ func (s *Server) clock() int64 { return int64(time.Since(s.started)) }
 var loopsRunning atomic.Int64
 
 // spareProcessors is the number of processors that reserveProcessors adds for
-// the goroutines outside the event loops. With a single one, a long computation
-// could delay all other goroutines by 10 ms: in that case, Go polls the network
-// only at this interval.
+// the goroutines outside the event loops. With only one spare, a long
+// computation could delay all other goroutines by 10 ms, because Go polls the
+// network only that often when all processors are busy.
 const spareProcessors = 3
 
 // reserveProcessors raises GOMAXPROCS, so that the event loops do not occupy
-// all of Go's processors. loops is the number of loops that a server adds.
+// all of Go's processors. The argument is the number of loops that a server
+// adds.
 func reserveProcessors(loops int) {
 	want := int(loopsRunning.Add(int64(loops))) + spareProcessors
 	if runtime.GOMAXPROCS(0) < want {
@@ -116,7 +117,7 @@ func (s *Server) Run(ctx context.Context, config command.Config) error {
 	config.Node, config.Clock, config.Done, config.Go = s, s.clock, ctx.Done(), s.detached.Go
 	config.Stir = s.wakeClock
 	s.dispatcher = command.NewDispatcher(config)
-	s.apply(s.config.Load()) // before Attach loads keys, since the eviction policy decides what is stored about their use
+	s.apply(s.config.Load()) // before Attach loads keys, since the eviction policy decides which access statistics they get
 	if config.Attach != nil {
 		config.Attach(s.dispatcher)
 	}
@@ -188,8 +189,8 @@ func (s *Server) serve(ctx context.Context, config command.Config) error {
 }
 
 // activate sets the number of active loops, and moves connections so that each
-// active loop has a similar number. active may differ by one from the present
-// number.
+// active loop has a similar share. The new number may differ from the current
+// one by at most one.
 func (s *Server) activate(active int) {
 	before := int(s.active.Load())
 	if active == before {

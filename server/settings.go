@@ -40,7 +40,7 @@ func (s settings) Set(names, values []string) error {
 		if slices.ContainsFunc(names[:i], func(earlier string) bool { return strings.EqualFold(earlier, name) }) {
 			return failedAt(name, "duplicate parameter")
 		}
-		// The engine cannot change. Its present value is accepted, because some
+		// The engine cannot change. Its current value is accepted, because some
 		// programs read all parameters and set them to the same values again.
 		if p.name == engineParameter {
 			if values[i] != next.Engine {
@@ -73,8 +73,8 @@ func (s settings) Set(names, values []string) error {
 	return nil
 }
 
-// prepareChange passes a new configuration to the function of OnReconfigure,
-// and moves the listening sockets. After an error, neither has an effect.
+// prepareChange passes a new configuration to the OnReconfigure callback, and
+// moves the listening sockets. If either step fails, nothing changes.
 func (s *Server) prepareChange(next *Config) error {
 	if s.reconfigure == nil {
 		return s.listenElsewhere(next)
@@ -110,7 +110,7 @@ func failedAt(name, why string) error {
 	return refusal(fmt.Sprintf("CONFIG SET failed (possibly related to argument '%s') - %s", name, why))
 }
 
-// apply passes the parameters that the dispatcher uses to the dispatcher.
+// apply gives the dispatcher the parameters that it uses.
 func (s *Server) apply(c *Config) {
 	s.dispatcher.SetSlowLog(int64(c.SlowMicros), c.SlowEntries)
 	s.dispatcher.SetLatencyThreshold(c.LatencyMillis)
@@ -119,5 +119,5 @@ func (s *Server) apply(c *Config) {
 	s.dispatcher.SetMaxMemory(c.MaxMemoryBytes)
 }
 
-// Config returns the present configuration.
+// Config returns the current configuration.
 func (s *Server) Config() Config { return s.config.Load().clone() }

@@ -14,10 +14,10 @@ import (
 // rawPorts holds listening sockets as file descriptors.
 type rawPorts struct {
 	// fds holds the sockets on which the accepting loop listens. -1 stands for
-	// a closed socket. Only that loop uses fds.
+	// a closed socket. Only that loop uses this field.
 	fds []int
 	// open holds the sockets that are in use, even if the loop has not added
-	// them to fds yet. Only the goroutine that calls move uses open.
+	// them to fds yet. Only the goroutine that calls move uses this field.
 	open  []int
 	bound atomic.Int64
 }
@@ -55,8 +55,8 @@ func (p *rawPorts) listen(c Config) error {
 }
 
 // move shuts the old sockets down, which frees their addresses, and opens new
-// ones. The loop still uses the old descriptors, so a task of the loop closes
-// them.
+// ones. The loop still uses the old descriptors, so a task posted to the loop
+// closes them.
 func (p *rawPorts) move(from, to Config, first *loop) error {
 	for _, fd := range p.open {
 		_ = unix.Shutdown(fd, unix.SHUT_RDWR)
@@ -88,7 +88,7 @@ func (p *rawPorts) engine(l *loop) (engine, error) { return newEpoll(p, l) }
 
 func (p *rawPorts) close() {
 	for _, fd := range p.fds {
-		if fd >= 0 && !slices.Contains(p.open, fd) { // the loop has ended before it could close this old socket
+		if fd >= 0 && !slices.Contains(p.open, fd) { // the loop ended before it could close this old socket
 			unix.Close(fd)
 		}
 	}
@@ -137,8 +137,8 @@ type rawSocket struct {
 
 var _ socket = (*rawSocket)(nil)
 
-// acceptRaw accepts a connection that waits at a listening socket. It returns
-// nil if none waits.
+// acceptRaw accepts a pending connection on a listening socket. It returns nil
+// if there is none.
 func acceptRaw(listener int) (*rawSocket, error) {
 	fd, peer, err := unix.Accept4(listener, unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
 	switch err {

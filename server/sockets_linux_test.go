@@ -8,7 +8,7 @@ import (
 )
 
 // TestFailedListenClosesItsSocket tries many times to listen on a port that is
-// in use. The process must not keep a descriptor for each attempt.
+// in use. The process must not leak a descriptor for each attempt.
 func TestFailedListenClosesItsSocket(t *testing.T) {
 	loopback := bindIP("127.0.0.1")
 	fd, port, err := listenOne(loopback, 0, 1)
@@ -27,7 +27,7 @@ func TestFailedListenClosesItsSocket(t *testing.T) {
 	before := descriptors()
 	for range attempts {
 		if _, _, err := listenOne(loopback, port, 1); err != unix.EADDRINUSE {
-			t.Fatalf("a second socket on port %d: %v", port, err)
+			t.Fatalf("listening on port %d a second time: got %v, want EADDRINUSE", port, err)
 		}
 	}
 	if more := descriptors() - before; more >= attempts {

@@ -12,7 +12,7 @@ import (
 	"slotbench/server/command"
 )
 
-// The tests of this file use three event loops. If a connection makes several
+// The tests in this file use three event loops. If a connection makes several
 // changes in one step, other connections must see either all of them or none.
 const (
 	atomicLoops   = 3
@@ -87,8 +87,8 @@ func balance(c *peer.Conn, key string) int {
 	return n
 }
 
-// sum reads both accounts in one step, and returns their sum. It uses a
-// different command in each of three successive rounds.
+// sum reads both accounts in one step, and returns their sum. It cycles through
+// three ways of reading them, one per round.
 func sum(c *peer.Conn, round int, a, b string) (sum int) {
 	var reply string
 	switch round % 3 {
@@ -108,8 +108,8 @@ func sum(c *peer.Conn, round int, a, b string) (sum int) {
 	return sum
 }
 
-// transfers moves money at once in all the ways that use contains. It returns
-// the number of wrong sums that readers have seen.
+// transfers runs the given movers concurrently. It returns how many wrong sums
+// the readers saw.
 func transfers(t *testing.T, use []mover) (wrong int) {
 	addr := startAtomic(t)
 	setup := peer.Dial(t, addr)
@@ -125,7 +125,7 @@ func transfers(t *testing.T, use []mover) (wrong int) {
 					from, to = to, from
 				}
 				if reply := m.move(c, from, to, strconv.Itoa(round%7+1)); strings.Contains(reply, "-ERR") || reply == "" {
-					t.Errorf("%s answers %q", m.name, reply)
+					t.Errorf("%s replied %q, want success", m.name, reply)
 					return
 				}
 			}
@@ -151,7 +151,7 @@ func transfers(t *testing.T, use []mover) (wrong int) {
 	close(done)
 	reading.Wait()
 	if n := sum(setup, 0, "{k}a", "{k}b"); n != total {
-		t.Errorf("in the end there is %d, want %d", n, total)
+		t.Errorf("final sum = %d, want %d", n, total)
 	}
 	return seen[0] + seen[1] + seen[2]
 }
@@ -164,19 +164,19 @@ func TestTransfersAreAtomic(t *testing.T) {
 		}
 	}
 	if wrong := transfers(t, whole); wrong > 0 {
-		t.Errorf("%d torn sums were seen", wrong)
+		t.Errorf("readers saw %d wrong sums, want none", wrong)
 	}
 }
 
 // TestTornTransfersAreSeen moves money in two separate steps, and checks that
-// transfers then counts wrong sums.
+// the readers then see wrong sums.
 func TestTornTransfersAreSeen(t *testing.T) {
 	for range 10 {
 		if transfers(t, movers[len(movers)-1:]) > 0 {
 			return
 		}
 	}
-	t.Error("no reader has seen a wrong sum, although the transfers had two steps")
+	t.Error("no reader saw a wrong sum, although the transfers had two steps")
 }
 
 // TestWatchedIncrementsLoseNothing increments a counter with WATCH, GET, and
@@ -198,7 +198,7 @@ func TestUnwatchedIncrementsAreLost(t *testing.T) {
 			return
 		}
 	}
-	t.Error("nothing is lost without WATCH: the test above shows nothing")
+	t.Error("no increment was lost without WATCH, so TestWatchedIncrementsLoseNothing proves nothing")
 }
 
 func countUp(t *testing.T, addr string, watches bool) int {

@@ -99,8 +99,8 @@ func (l *loop) runBriefly(part []item, hints []store.Hint) (done int) {
 }
 
 // receive reads from a connection. If the connection has an incomplete command,
-// receive appends to the connection's own buffer. Otherwise, it reads into
-// shared, and returns the number of bytes of shared that are in use.
+// receive appends to the connection's own buffer. Otherwise, it reads into the
+// shared buffer, and returns how many bytes of that buffer it used.
 func (l *loop) receive(c *conn, shared []byte) (used int) {
 	if c.closed {
 		return 0
@@ -253,8 +253,8 @@ func (l *loop) again(c *conn) {
 	}
 }
 
-// command runs one command, whose length is size. text is the command as it was
-// received, or nil if it is no longer available.
+// command runs one command that is size bytes long. The argument text is the
+// command as it was received, or nil if it is no longer available.
 func (l *loop) command(c *conn, p command.Prepared, args [][]byte, size int, text []byte) {
 	x := l.context
 	x.Client, x.Args, x.Text, x.Out = &c.client, args, text, c.out

@@ -30,9 +30,9 @@ var roundtripShapes = []roundtripShape{
 	{"a few hundred keys", func(r *rand.Rand, _ int) []roundtripKey { return tagged(40, 1)(r, 300) }},
 }
 
-// tagged returns keysets of three templates. Two of them share their hash tags,
-// and the number of keys per tag follows Zipf's law. Three keys in ten belong
-// to the third template, which has no tags.
+// tagged returns a generator of keysets with three key templates. Two templates
+// share their hash tags, and the number of keys per tag follows Zipf's law.
+// Three keys in ten belong to the third template, which has no tags.
 func tagged(tags int, exponent float64) func(r *rand.Rand, keys int) []roundtripKey {
 	return func(r *rand.Rand, keys int) []roundtripKey {
 		sums := make([]float64, tags)

@@ -18,14 +18,14 @@ on a network, disks and clocks that fail.
   scripts/simulate -seed 17        one seed again, with a transcript
   scripts/simulate -control raft   the same for clusters that agree by consensus
 
-A seed decides everything, so that it shows the same run each time. The first seed
+The seed determines everything, so it reproduces the same run. The first seed
 that breaks an invariant is shown with its transcript, and the command exits with 1.
 
 `
 
 // gcPercent lets the garbage grow to many times the live memory. The simulated
-// clusters need only a few megabytes, so that the collector would otherwise run
-// very often, and take a tenth of the time.
+// clusters need only a few megabytes, so by default the collector would run
+// very often and take a tenth of the run time.
 const gcPercent = 1000
 
 // simulateMain runs server/sim with many seeds, and prints the first seed that
@@ -37,7 +37,7 @@ func simulateMain() {
 	flag.IntVar(&o.nodes, "nodes", 0, "nodes of each cluster; 0: the seed decides, from 4 to 9")
 	flag.IntVar(&o.workers, "workers", runtime.GOMAXPROCS(0), "clusters at once")
 	flag.StringVar(&o.control, "control", "gossip", "control plane: gossip or raft")
-	seed := flag.Uint64("seed", 0, "run only this one, and show what happened")
+	seed := flag.Uint64("seed", 0, "run only this seed, and print its transcript")
 	trial.Main("simulate", simulateUsage, func(ctx context.Context) error {
 		one := false
 		flag.Visit(func(f *flag.Flag) { one = one || f.Name == "seed" })

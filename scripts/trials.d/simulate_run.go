@@ -14,7 +14,7 @@ import (
 	"slotbench/server/sim"
 )
 
-// leastNodes is the smallest cluster that can lose a node.
+// leastNodes is the size of the smallest cluster that can lose a node.
 const leastNodes = 3
 
 type simulateOptions struct {
@@ -26,7 +26,7 @@ type simulateOptions struct {
 
 // totals holds the sums over all runs.
 type totals struct {
-	sim.Result       // with the violation of the seed broken
+	sim.Result       // its Violation comes from the lowest failing seed
 	runs             int
 	broken           uint64 // the lowest seed that broke an invariant
 	began, printedAt time.Time
@@ -119,7 +119,7 @@ func (t *totals) add(seed uint64, r sim.Result) {
 	}
 }
 
-// progressEvery is the interval between two lines of progress.
+// progressEvery is the interval between progress lines.
 const progressEvery = 10 * time.Second
 
 func (t *totals) progress(seeds uint64) {

@@ -36,9 +36,9 @@ memory of the nodes at the end is 10 % larger than after four tenths of the time
 const (
 	slotsAtOnce   = 64 // the number of slots in one migration
 	restBetween   = 2 * time.Second
-	flatShare     = 1.10             // largest permitted resident memory at the end, divided by the resident memory after growingTenths
-	growingTenths = 4                // number of tenths of the time in which collections may still grow
-	flatFrom      = 10 * time.Minute // in shorter trials, the memory is not judged, because the servers' heaps still grow
+	flatShare     = 1.10             // factor by which resident memory may grow after growingTenths
+	growingTenths = 4                // collections may still grow during this many tenths of the trial
+	flatFrom      = 10 * time.Minute // shorter trials skip the memory check, because the servers' heaps are still growing
 	maxReported   = 20               // the largest number of wrong replies to print
 )
 
@@ -97,18 +97,18 @@ type soakResults struct {
 	commands, wrong, migrations atomic.Int64
 
 	failed      error // the error of a failed migration
-	early, late int64 // resident bytes after growingTenths and at the end; only memory sets them
+	early, late int64 // resident bytes after growingTenths and at the end; set only by the memory method
 }
 
-// reportWrong counts a wrong reply, and prints the first maxReported of them.
+// reportWrong counts a wrong reply. Only the first maxReported are printed.
 func (w *soakResults) reportWrong(format string, args ...any) {
 	if w.wrong.Add(1) <= maxReported {
 		fmt.Printf("WRONG: "+format+"\n", args...)
 	}
 }
 
-// migrate moves random slots between the nodes until the context ended is done.
-// A migration that has begun is completed.
+// migrate moves random slots between the nodes until ended.Done is closed. A
+// migration that has begun is completed.
 func (w *soakResults) migrate(ended, ctx context.Context) error {
 	rnd := rand.New(rand.NewPCG(11, 12))
 	for ended.Err() == nil {
@@ -166,7 +166,7 @@ func (w *soakResults) verdict(ctx context.Context, length time.Duration) error {
 		err = errors.Join(err, fmt.Errorf("memory is not flat: %d MB after four tenths of the time, %d MB at the end", w.early>>20, w.late>>20))
 	}
 	if err == nil && ctx.Err() == nil {
-		fmt.Printf("all %d replies are right, %d slots moved, and memory is %.2f times that after four tenths of the time\n",
+		fmt.Printf("all %d replies are right, %d slots moved, and memory changed by a factor of %.2f after the first 40 %% of the trial\n",
 			w.commands.Load(), w.migrations.Load(), float64(w.late)/float64(max(w.early, 1)))
 	}
 	return errors.Join(err, ctx.Err())

@@ -20,7 +20,7 @@ import (
 
 const (
 	soakKeysEach = 40  // keys of each type, for each worker
-	maxMembers   = 700 // of a collection; more than a listpack can hold
+	maxMembers   = 700 // per collection; more than a listpack can hold
 )
 
 // collection returns the model of a key, and creates it if there is none yet.
@@ -63,7 +63,7 @@ func newWorker(client redis.UniversalClient, number int, seed uint64, w *soakRes
 		lists: make(map[string][]string), sets: make(map[string]map[string]bool), sorted: make(map[string]map[string]float64)}
 }
 
-// run sends commands until the context ended is done. If ctx is done, a command
+// run sends commands until ended.Done is closed. If ctx is done, a command
 // in progress is cancelled, too.
 func (w *soakWorker) run(ended, ctx context.Context) {
 	steps := []func(context.Context){w.str, w.str, w.counter, w.hash, w.list, w.set, w.zset, w.transaction, w.expiring}

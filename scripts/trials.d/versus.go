@@ -21,7 +21,7 @@ import (
 
 const versusUsage = `Measures how far "loadgen versus" can be trusted on this machine: it compares real
 servers with each other while other processes take CPU time at random. Some pairs
-are equal. In others, one request in a hundred lets the second server count to a
+are equal. In others, one request in a hundred makes the second server count to a
 number, which lowers its throughput by some 3 %. In a third kind, slow commands
 decide p99, and those of the second server take 10 % longer. It prints how often a
 difference was shown, and beside it the same for whole runs in turns (loadgen run
@@ -29,7 +29,7 @@ difference was shown, and beside it the same for whole runs in turns (loadgen ru
 
   scripts/calibrate-versus                    a hundred comparisons of each kind, some hours
   scripts/calibrate-versus -comparisons 10
-  scripts/calibrate-versus -only-print        what is there already, also while it runs
+  scripts/calibrate-versus -only-print        the results so far, even during a run
 
 Each comparison is kept in the folder -out. Started again, the script goes on where it
 was stopped. Comparisons of other lengths (-time) need another folder.
@@ -40,9 +40,9 @@ was stopped. Comparisons of other lengths (-time) need another folder.
 type versusKind struct {
 	name          string
 	first, second string // the workloads of the sides
-	rate          string // of requests a second; 0: as many as possible
-	whole         bool   // the sides take turns after whole runs, and not within one run
-	oneIn         int    // one round in oneIn contains the kind
+	rate          string // requests per second; 0: as many as possible
+	whole         bool   // the sides alternate between whole runs instead of within one run
+	oneIn         int    // this kind is measured once every oneIn rounds
 }
 
 var versusKinds = []versusKind{
@@ -64,15 +64,15 @@ type versusTrial struct {
 
 func versusMain() {
 	var v versusTrial
-	comparisons := flag.Int("comparisons", 100, "of each kind")
+	comparisons := flag.Int("comparisons", 100, "number of comparisons of each kind")
 	only := flag.Bool("only-print", false, "measure nothing")
-	kinds := flag.String("kinds", "", "make only these kinds, as 'equal;planted p99' (default: all)")
+	kinds := flag.String("kinds", "", "measure only these kinds, such as 'equal;planted p99' (default: all)")
 	flag.StringVar(&v.dir, "out", "runs/calibrate-versus", "folder of the comparisons")
 	flag.StringVar(&v.programs, "programs", "", "folder that holds loadgen (default: it is built)")
-	flag.StringVar(&v.target, "target", "local:redis", "what both sides are")
-	flag.StringVar(&v.seconds, "time", "60s", "of each comparison")
+	flag.StringVar(&v.target, "target", "local:redis", "target for both sides")
+	flag.StringVar(&v.seconds, "time", "60s", "duration of each comparison")
 	flag.IntVar(&v.loops, "count-to", 15_000, "the planted difference: how far the second server counts for one request in a hundred")
-	flag.DurationVar(&v.wait, "wait", 5*time.Millisecond, "how long the slow commands take that decide p99; on the second server 10 % longer")
+	flag.DurationVar(&v.wait, "wait", 5*time.Millisecond, "duration of the slow commands that determine p99; 10 % longer on the second server")
 	flag.Float64Var(&v.noise, "noise", 0.2, "share of each of two CPUs that other processes take")
 	trial.Main("calibrate-versus", versusUsage, func(ctx context.Context) error {
 		if *comparisons < 1 || v.noise < 0 || v.noise >= 1 {
@@ -108,8 +108,9 @@ operations:
 // countScript counts to its argument.
 const countScript = "for i = 1, tonumber(ARGV[1]) do end return 1"
 
-// waitScript keeps the server busy for the microseconds in its argument. It
-// fails on servers whose clock stands still during a script, such as Valkey.
+// waitScript keeps the server busy for as many microseconds as its argument
+// specifies. It fails on servers whose clock stands still during a script, such
+// as Valkey.
 const waitScript = `local function now() local t = redis.call('TIME') return t[1] * 1e6 + t[2] end
 local last = now() + ARGV[1]
 for i = 1, 1e5 do
@@ -117,10 +118,10 @@ for i = 1, 1e5 do
 end
 return redis.error_reply('TIME stands still in the scripts of this server')`
 
-// versusFailures is the number of failed comparisons in a row that end the trial.
+// versusFailures is how many comparisons must fail in a row to end the trial.
 const versusFailures = 3
 
-// measure makes the comparisons that are missing in the folder.
+// measure makes the comparisons that are missing from the folder.
 func (v *versusTrial) measure(ctx context.Context, comparisons int) error {
 	if v.programs == "" {
 		programs, remove, err := trial.Programs(ctx, "slotbench/cmd/loadgen")
@@ -144,7 +145,7 @@ func (v *versusTrial) measure(ctx context.Context, comparisons int) error {
 			return err
 		}
 	}
-	failed := 0 // in a row
+	failed := 0 // consecutive failures
 	noisy, quiet := context.WithCancel(ctx)
 	defer quiet()
 	for range 2 {
@@ -165,7 +166,7 @@ func (v *versusTrial) measure(ctx context.Context, comparisons int) error {
 			if failed++; failed == versusFailures || ctx.Err() != nil {
 				return err
 			}
-			fmt.Fprintf(os.Stderr, "  left out: %v\n", err) // the next start of the trial makes this comparison
+			fmt.Fprintf(os.Stderr, "  left out: %v\n", err) // the comparison is retried when the trial is restarted
 		}
 	}
 	return nil
@@ -193,7 +194,7 @@ func (v *versusTrial) compare(ctx context.Context, loadgen, out string, n int, k
 	run.Cancel = func() error { return run.Process.Signal(os.Interrupt) }
 	text, err := run.CombinedOutput()
 	if ctx.Err() != nil {
-		return errors.New("stopped; started again, it goes on here")
+		return errors.New("interrupted; run the script again to resume")
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w\n%s", run, err, text)
@@ -220,7 +221,7 @@ func disturb(ctx context.Context, share float64) {
 	}
 }
 
-// print sums up the comparisons in the folder.
+// print summarizes the comparisons in the folder.
 func (v *versusTrial) print() error {
 	found := false
 	for _, kind := range versusKinds {

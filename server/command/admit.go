@@ -61,7 +61,7 @@ func (c *Context) unknown(container *Command) {
 
 // divert checks for rare conditions that affect a command, such as a
 // transaction, a subscription, a pause or an occupied slot. If diverted is
-// true, the command must not run now, and o is its outcome.
+// true, the command must not run now and its outcome is o.
 func (c *Context) divert(cmd *Command) (o Outcome, diverted bool) {
 	client, alert := c.Client, c.alert.Load()
 	tx := client.tx
@@ -98,9 +98,9 @@ func (c *Context) divert(cmd *Command) (o Outcome, diverted bool) {
 	return Done, false
 }
 
-// awaitOccupied reports whether the command needs slots that a command off the
-// event loops has locked. If so, the client will be resumed when the slots are
-// free.
+// awaitOccupied reports whether the command needs slots that are locked by a
+// command running outside the event loops. If so, the client will be resumed
+// when the slots are free.
 func (c *Context) awaitOccupied(cmd *Command) bool {
 	switch {
 	case cmd.Flags&OffLoop != 0:

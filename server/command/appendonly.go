@@ -5,19 +5,20 @@ import "errors"
 // AppendOnly gives commands access to the node's append-only file. Any goroutine
 // may call the methods.
 type AppendOnly interface {
-	// Rewrite starts to replace the file by a shorter one. If a snapshot is
+	// Rewrite starts replacing the file with a shorter one. If a snapshot is
 	// being written, Rewrite returns later = true, and the rewrite starts after
 	// the snapshot. If a rewrite is already running, Rewrite returns
 	// ErrRewriting.
 	Rewrite() (later bool, err error)
-	// Reload deletes all keys and loads those of the file. It works even if the
-	// node has stopped writing to the file. If there is no file, Reload changes
-	// nothing and returns ErrNoAppendOnly. Do not call it on an event loop.
+	// Reload deletes all keys and loads the keys from the file. It works even
+	// if the node has stopped writing to the file. If there is no file, Reload
+	// changes nothing and returns ErrNoAppendOnly. Do not call it on an event
+	// loop.
 	Reload() error
 	State() AppendOnlyState
 }
 
-// Commands reply to these errors of AppendOnly with messages of their own.
+// Commands translate these errors from AppendOnly into their own messages.
 var (
 	ErrRewriting    = errors.New("the append-only file is being rewritten")
 	ErrNoAppendOnly = errors.New("there is no append-only file")
@@ -31,7 +32,7 @@ type AppendOnlyState struct {
 	LastRewriteSeconds    int64 // duration of the last rewrite; -1: there was none
 	CurrentRewriteSeconds int64 // duration of the running rewrite; -1: there is none
 	LastRewriteFailed     bool
-	Rewrites, Failures    int64 // Failures counts since the last successful rewrite
+	Rewrites, Failures    int64 // Failures is reset by each successful rewrite
 	Fault                 string
 	Bytes, BaseBytes      int64 // size of the file now, and after the last rewrite
 	BufferBytes           int64 // size of the changes that are not yet written to the file
@@ -63,8 +64,8 @@ func (c *Context) appendOnlyState() AppendOnlyState {
 	return c.AppendOnly.State()
 }
 
-// infoAppendOnly writes the lines about the append-only file to the section
-// persistence of INFO. As in Redis, two lines about modules are among them.
+// infoAppendOnly writes the lines about the append-only file to INFO's
+// persistence section. As in Redis, two lines about modules are among them.
 func infoAppendOnly(p *infoPage) {
 	s := p.appendOnlyState()
 	p.lines(

@@ -30,9 +30,10 @@ func (d *Dispatcher) NewApplier() *Applier {
 	return a
 }
 
-// Apply runs a command whose text has size bytes. It returns the reply, which
-// is valid until the next call. Commands after MULTI wait, and run together at
-// EXEC. If the reply is an error, this server can no longer follow the stream.
+// Apply runs a command that is size bytes long. It returns the reply, which
+// is valid until the next call. Commands after MULTI are queued, and run
+// together at EXEC. If the reply is an error, this server can no longer follow
+// the stream.
 func (a *Applier) Apply(args [][]byte, size int) (reply []byte) {
 	c, args := a.context, withoutFieldExpiry(args)
 	c.Args, c.bytesIn, c.NowMillis = args, size, c.Config.NowMillis()
@@ -53,7 +54,7 @@ func (a *Applier) Apply(args [][]byte, size int) (reply []byte) {
 
 // withoutFieldExpiry converts HSETEX key KEEPTTL FIELDS … to HSET key …, and
 // returns other commands unchanged. Newer servers put such an HSETEX into the
-// stream when a hash changes. This server does not support an expiry for
+// stream when a hash changes. This server does not support expiry of hash
 // fields.
 func withoutFieldExpiry(args [][]byte) [][]byte {
 	if len(args) < 7 || !isWord(args[0], "hsetex") || !isWord(args[2], "keepttl") || !isWord(args[3], "fields") {
@@ -79,8 +80,8 @@ func (a *Applier) Expect(commands [][][]byte) {
 	clear(a.hints)
 }
 
-// Paused reports whether CLIENT PAUSE delays writes at present. If so, it calls
-// `over` at the end of the pause.
+// Paused reports whether CLIENT PAUSE is currently delaying writes. If so, it
+// calls `over` at the end of the pause.
 func (a *Applier) Paused(over func()) bool { return a.context.PausesWrites(over) }
 
 // Together calls `do`, which applies commands and records them in the journal.
@@ -131,7 +132,7 @@ func (a *Applier) run(cmd *Command) {
 }
 
 // hold locks the slot of a command whose keys are all in one slot. If the
-// command takes long, hold also marks the slot as occupied. Event loops then do
+// command is slow, hold also marks the slot as occupied. Event loops then do
 // not wait for the lock.
 func (a *Applier) hold(cmd *Command) {
 	c := a.context
@@ -183,7 +184,7 @@ type Importer struct {
 // NewImporter returns an Importer.
 func (d *Dispatcher) NewImporter() *Importer { return &Importer{applier: d.NewApplier()} }
 
-// ImportError is the reason why this node cannot make another node's changes.
+// ImportError explains why this node cannot apply another node's changes.
 type ImportError string
 
 // Error returns the reason.
@@ -192,9 +193,9 @@ func (e ImportError) Error() string { return string(e) }
 // ErrImportFull means that this node does not have enough memory for the keys.
 const ErrImportFull = ImportError("Ran out of memory (OOM) during slot import")
 
-// Apply runs a command that has changed keys on the other node. text is the
-// command as received. `mine` reports whether a slot is one of those that are
-// moving to this node. Apply returns an error if the command uses another slot.
+// Apply runs a command that has changed keys on the other node. `text` is the
+// command as received. `mine` reports whether a slot is moving to this node.
+// Apply returns an error if the command uses another slot.
 func (i *Importer) Apply(args [][]byte, text []byte, mine func(slot.Slot) bool) error {
 	c := i.applier.context
 	cmd, _ := c.find(args)
@@ -231,8 +232,8 @@ func (i *Importer) Apply(args [][]byte, text []byte, mine func(slot.Slot) bool) 
 }
 
 // Hold locks a slot and calls `do`, which adds or changes keys of the slot.
-// bytes is the memory that `do` needs. If record is true, `do` must return its
-// changes as commands, for the journal.
+// `bytes` is how much memory `do` needs. If `record` is true, `do` must return
+// its changes as commands, for the journal.
 func (i *Importer) Hold(s slot.Slot, bytes int64, do func(t store.Table, record bool) (changes []byte)) error {
 	d := i.applier.context.Dispatcher
 	if d.Store.Full(s, bytes) || d.alert.Load()&alertFull != 0 {

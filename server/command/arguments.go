@@ -14,7 +14,7 @@ import (
 // parseInt parses a decimal integer as Redis does.
 func parseInt(text []byte) (n int64, ok bool) { return resp.ParseInt(text) }
 
-// IntArg returns the argument at a position, which must be an integer. If ok is
+// IntArg parses c.Args[at] as an integer. If ok is
 // false, IntArg has replied with an error.
 func (c *Context) IntArg(at int) (n int64, ok bool) {
 	n, ok = parseInt(c.Args[at])
@@ -41,7 +41,7 @@ func isWord(arg []byte, word string) bool {
 	return true
 }
 
-// patternArg returns the argument at a position, which must be a pattern. If ok
+// patternArg returns c.Args[at] as a pattern. If ok
 // is false, patternArg has replied with an error.
 func (c *Context) patternArg(at int) (pattern []byte, ok bool) {
 	if len(c.Args[at]) > resp.MaxPatternBytes {
@@ -54,9 +54,9 @@ func (c *Context) patternArg(at int) (pattern []byte, ok bool) {
 // noLimit is the upper bound for an integer argument that has none.
 const noLimit = math.MaxInt64
 
-// intBetween returns the argument at a position, which must be an integer from
-// least to most. If ok is false, intBetween has replied with an error: with
-// errNotInt if the argument is not an integer, and otherwise with message.
+// intBetween parses c.Args[at] as an integer in the range [least, most]. If ok
+// is false, intBetween has replied with an error: with errNotInt if the
+// argument is not an integer, and otherwise with the given message.
 func (c *Context) intBetween(at int, least, most int64, message string) (n int64, ok bool) {
 	n, ok = c.IntArg(at)
 	if ok && (n < least || n > most) {
@@ -66,8 +66,8 @@ func (c *Context) intBetween(at int, least, most int64, message string) (n int64
 	return n, ok
 }
 
-// validInt is like intBetween, but also replies with message if the argument is
-// not an integer. Redis has commands of both kinds.
+// validInt is like intBetween, but also replies with the given message if the
+// argument is not an integer. Redis has commands of both kinds.
 func (c *Context) validInt(at int, least, most int64, message string) (n int64, ok bool) {
 	n, ok = parseInt(c.Args[at])
 	if !ok || n < least || n > most {
@@ -90,7 +90,7 @@ func (c *Context) popCount() (n int64, ok bool) {
 	return 0, false
 }
 
-// indexRange converts the indexes start and stop of a sequence with n elements
+// indexRange converts the start and stop indexes into a sequence of n elements
 // to the range `from` <= i < `to`. Negative indexes count from the end. Indexes
 // outside the sequence are permitted. If the range is empty, `from` equals
 // `to`.
@@ -108,10 +108,10 @@ func indexRange(start, stop int64, n int) (from, to int) {
 	return int(start), int(stop) + 1
 }
 
-// textRange converts the positions start and end in a text to a range. `first`
-// and `last` belong to the range. Negative positions count from the end. A
-// position before the text means its first byte. If the range is empty, `first`
-// is greater than `last`.
+// textRange converts the start and end offsets into a string to the inclusive
+// range [first, last]. Negative offsets count from the end. An offset before
+// the beginning is clamped to the first byte. If the range is empty, `first` is
+// greater than `last`.
 func textRange(start, end, length int64) (first, last int64) {
 	if start < 0 {
 		start = max(0, length+start)
@@ -155,8 +155,8 @@ func setOption(arg []byte, options ...option) bool {
 	return false
 }
 
-// millisArg returns the argument at a position, which must be a time of at most
-// limit milliseconds. If ok is false, millisArg has replied with an error.
+// millisArg parses c.Args[at] as a duration in milliseconds, which must not
+// exceed `limit`. If ok is false, millisArg has replied with an error.
 func (c *Context) millisArg(at int, limit int64) (millis int64, ok bool) {
 	millis, ok = parseInt(c.Args[at])
 	switch {
@@ -170,7 +170,7 @@ func (c *Context) millisArg(at int, limit int64) (millis int64, ok bool) {
 	return 0, false
 }
 
-// IntArgs returns two successive arguments, which must be integers. If ok is
+// IntArgs parses c.Args[at] and c.Args[at+1] as integers. If ok is
 // false, IntArgs has replied with an error.
 func (c *Context) IntArgs(at int) (first, second int64, ok bool) {
 	if first, ok = c.IntArg(at); ok {
@@ -179,14 +179,14 @@ func (c *Context) IntArgs(at int) (first, second int64, ok bool) {
 	return first, second, ok
 }
 
-// wordIndex returns the position in words of the word that equals arg, or -1.
+// wordIndex returns the index of arg in `words`, or -1.
 // The words are in lower case; arg may be in any case.
 func wordIndex(arg []byte, words ...string) int {
 	return slices.IndexFunc(words, func(word string) bool { return isWord(arg, word) })
 }
 
-// wordArg returns the position in words of the word that equals an argument. If
-// there is none, ok is false, and wordArg has replied with message.
+// wordArg returns the index of c.Args[at] in `words`. If it is not found, ok is
+// false, and wordArg has replied with the given message.
 func (c *Context) wordArg(at int, message string, words ...string) (index int, ok bool) {
 	index = wordIndex(c.Args[at], words...)
 	if index < 0 {
@@ -203,17 +203,16 @@ func (c *Context) eitherArg(at int, first, second string) (isFirst, ok bool) {
 }
 
 // cString returns the part of text before the first zero byte. Redis passes some
-// arguments to functions of C, which see only that part.
+// arguments to C functions, which see only that part.
 func cString(text []byte) []byte {
 	text, _, _ = bytes.Cut(text, []byte{0})
 	return text
 }
 
-// maxExcerptBytes is the largest number of bytes of a client's text that an
-// error message quotes.
+// maxExcerptBytes limits how much of a client's input an error message quotes.
 const maxExcerptBytes = 128
 
-// excerpt returns the part of a client's text that an error message quotes.
+// excerpt returns the part of a client's input that an error message quotes.
 func excerpt(text []byte) []byte { return cString(text[:min(len(text), maxExcerptBytes)]) }
 
 // lowerName returns the name of a command or subcommand in lower case.

@@ -10,11 +10,11 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// arrivals belongs to a replica. It holds the running migrations of whole slots
-// to the replica's primary. The primary replicates the keys of such a slot
-// before it owns the slot. Until the migration ends, the replica hides these
-// keys from clients. A replica that becomes a primary deletes them, as in Redis
-// 8.4 and Valkey 9.
+// arrivals tracks, on a replica, the whole-slot migrations that are under way
+// to its primary. The primary replicates the keys of such a slot before it owns
+// the slot. Until the migration ends, the replica hides these keys from
+// clients. A replica that becomes a primary deletes them, as in Redis 8.4 and
+// Valkey 9.
 type arrivals struct {
 	mu     sync.Mutex
 	byName map[string]Arrival
@@ -57,7 +57,7 @@ func (d *Dispatcher) arrived(name string) {
 	a.hide(d.Store.Count())
 }
 
-// hide computes a.hidden again. The caller holds a.mu.
+// hide recomputes a.hidden. The caller must hold a.mu.
 func (a *arrivals) hide(count slot.Count) {
 	var hidden []bool
 	for _, arrival := range a.byName {
@@ -98,8 +98,8 @@ func (c *Context) hiddenKeys() (n int64) {
 
 // EndArrivals ends all migrations to the old primary after this node has become
 // the primary. It calls `empty` with the slots of each migration, to delete the
-// keys of those slots that other nodes own. EndArrivals also reports the
-// failure of the migrations to this node's own replicas.
+// keys of those slots that other nodes own. EndArrivals also tells this node's
+// own replicas that the migrations have failed.
 func (d *Dispatcher) EndArrivals(empty func([]slot.Slot)) {
 	a := &d.arrivals
 	a.mu.Lock()
@@ -152,8 +152,8 @@ func (c *Context) find(args [][]byte) (cmd, container *Command) {
 	return cmd, container
 }
 
-// emptyRanges deletes all keys of the slots in the arguments. The ranges begin
-// at the argument `first`.
+// emptyRanges deletes all keys in the slot ranges that are listed from
+// c.Args[first] on.
 func (c *Context) emptyRanges(first int) {
 	for at := first; at+1 < len(c.Args); at += 2 {
 		from, ok := c.slotArg(at, c.Store.Count())
@@ -223,7 +223,8 @@ func followSyncSlots(c *Context) {
 	}
 }
 
-// rangesAfter returns the ranges of slots in the arguments after a word.
+// rangesAfter returns the slot ranges that follow the given word in the
+// arguments.
 func (c *Context) rangesAfter(word string) (ranges []slot.Range) {
 	at := 3
 	for at < len(c.Args) && !isWord(c.Args[at], word) {
@@ -249,8 +250,8 @@ func ValkeyArrival(name string, ranges []slot.Range) Arrival {
 }
 
 // RedisArrival returns an Arrival for a migration in the format of Redis:
-// "id:source:target:import:state:0-5 7-9". If the text has another format, the
-// Arrival has no slots.
+// "id:source:target:import:state:0-5 7-9". If the text has a different format,
+// the Arrival has no slots.
 func RedisArrival(task string, count slot.Count) (a Arrival) {
 	parts := strings.Split(task, ":")
 	if len(parts) < 6 || parts[3] != "import" && parts[3] != "migrate" {

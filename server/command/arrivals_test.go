@@ -71,7 +71,7 @@ func TestSlotMigrationsInStreams(t *testing.T) {
 			args = append(args, []byte(strings.ReplaceAll(word, "_", " ")))
 		}
 		if reply := a.Apply(args, 0); len(reply) == 0 || reply[0] == '-' {
-			t.Fatalf("%s: %q", text, reply)
+			t.Fatalf("%s: got %q, want success", text, reply)
 		}
 		var seen []string
 		for _, key := range []string{"a", "b", "c"} {
@@ -79,22 +79,22 @@ func TestSlotMigrationsInStreams(t *testing.T) {
 				seen = append(seen, key)
 			}
 			if in := strings.Contains(w.run(newClient(), "SCAN", "0", "COUNT", "1000"), "\n"+key+"\r"); in != slices.Contains(seen, key) {
-				t.Errorf("%s: SCAN shows %s: %v", text, key, in)
+				t.Errorf("%s: SCAN disagrees with KEYS about key %s (found by SCAN: %v)", text, key, in)
 			}
 		}
 		if got := strings.Join(seen, " "); got != want {
 			t.Errorf("%s: clients see %q, want %q", text, got, want)
 		}
 		if size := w.run(newClient(), "DBSIZE"); size != fmt.Sprintf(":%d\r\n", len(seen)) {
-			t.Errorf("%s: DBSIZE is %q with %q", text, size, seen)
+			t.Errorf("%s: DBSIZE = %q, but the visible keys are %q", text, size, seen)
 		}
 		if key := w.run(newClient(), "RANDOMKEY"); len(seen) == 1 && key != "$1\r\na\r\n" {
-			t.Errorf("%s: RANDOMKEY is %q", text, key)
+			t.Errorf("%s: RANDOMKEY = %q, want the only visible key, a", text, key)
 		}
 	}
 	for _, words := range [][]string{{"TRIMSLOTS", "RANGES", "1", "0", "1"}, {"CLUSTER", "FLUSHSLOT", "1"}} {
 		if reply := w.run(newClient(), words...); !strings.HasPrefix(reply, "-ERR unknown") {
-			t.Errorf("a client's %q: %q", words, reply)
+			t.Errorf("%q from an ordinary client got %q, want an unknown command error", words, reply)
 		}
 	}
 }
@@ -117,17 +117,17 @@ func TestNewPrimaryDeletesArrivingSlots(t *testing.T) {
 	var emptied []slot.Slot
 	w.d.EndArrivals(func(slots []slot.Slot) {
 		if size := w.run(newClient(), "DBSIZE"); size != ":0\r\n" {
-			t.Errorf("clients see the keys before they are deleted: %q", size)
+			t.Errorf("DBSIZE = %q before the deletion, want 0 because the keys are still hidden", size)
 		}
 		emptied = append(emptied, slots...)
 	})
 	if !slices.Equal(emptied, []slot.Slot{3300, 3301}) {
-		t.Errorf("the slots %v are emptied", emptied)
+		t.Errorf("emptied slots = %v, want [3300 3301]", emptied)
 	}
 	if log.End() == 0 {
 		t.Error("the failure of the migration is not reported to other replicas")
 	}
 	if size := w.run(newClient(), "DBSIZE"); size != ":1\r\n" {
-		t.Errorf("keys stay hidden: %q", size)
+		t.Errorf("DBSIZE = %q after EndArrivals, want 1 because no key is hidden any more", size)
 	}
 }

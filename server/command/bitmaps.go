@@ -121,7 +121,7 @@ func getBit(c *Context) {
 	}
 }
 
-// bitRange is the range of bits from first to last, including both.
+// bitRange is the range of bits from first to last, inclusive.
 type bitRange struct{ first, last int64 }
 
 // newBitRange returns the range between two positions of a value. The positions
@@ -158,7 +158,7 @@ func bitCount(c *Context) {
 	if !ok {
 		return
 	}
-	if start < 0 && end < 0 && start > end { // as in Redis, a wrong unit is no error here
+	if start < 0 && end < 0 && start > end { // as in Redis, an invalid unit is not an error here
 		c.Int(0)
 		return
 	}
@@ -227,8 +227,7 @@ func bitPos(c *Context) {
 		return
 	}
 	at := r.find(value, bit == 1)
-	// The value counts as followed by zeros, unless the client has given an
-	// end.
+	// Unless the client specified an end, treat the value as padded with zeros.
 	if at < 0 && bit == 0 && !endGiven {
 		at = int64(len(value)) * 8
 	}

@@ -46,7 +46,7 @@ func bitField(c *Context) {
 	if !ok {
 		return
 	}
-	end := int64(0) // end of the last field that an operation writes; 0: none writes
+	end := int64(0) // end of the last field that an operation writes; 0: there are no writes
 	for _, op := range ops {
 		if op.verb != fieldGet {
 			end = max(end, op.end())
@@ -130,7 +130,7 @@ func (c *Context) fieldOps(ops []fieldOp) (_ []fieldOp, ok bool) {
 			if !ok {
 				return nil, false
 			}
-			rule = overflowRule(index) // the words have the order of the constants
+			rule = overflowRule(index) // the words are in the same order as the constants
 			continue
 		default:
 			c.Error(errSyntax)
@@ -195,8 +195,8 @@ func writeField(value []byte, offset int64, width int, x uint64) {
 	copy(part[:n], window[:])
 }
 
-// extended converts the bits of a field to a number of 64 bits. It extends the
-// sign of a signed field.
+// extended converts the bits of a field to a 64-bit number. It sign-extends a
+// signed field.
 func (op fieldOp) extended(x uint64) uint64 {
 	if !op.signed {
 		return x
@@ -240,7 +240,7 @@ func (op fieldOp) outside(base uint64, by int64, sum uint64) (above, below bool)
 		default:
 			highest := int64(math.MaxInt64) >> (64 - op.width)
 			if by == 0 && op.width < 64 && s < highest+math.MinInt64+1 {
-				return true, false // as in Redis, which computes the distance to highest with an overflow
+				return true, false // as in Redis, where computing the distance to the maximum overflows
 			}
 			return s > highest, s < -highest-1
 		}

@@ -34,7 +34,7 @@ func TestBitmapsInClusterAsRedis(t *testing.T) {
 }
 
 // randomBitmapLines returns random bitmap commands. Many of their arguments are
-// at the limits, or next to them.
+// at or near boundary values.
 func randomBitmapLines(seed uint64, n int) string {
 	random := rand.New(rand.NewPCG(seed, 0))
 	pick := func(words ...string) string { return words[random.IntN(len(words))] }

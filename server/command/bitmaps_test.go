@@ -17,7 +17,7 @@ func modelBit(value []byte, at int64) uint64 {
 	return uint64(value[at>>3]>>(7-at&7)) & 1
 }
 
-// TestBitsEqualModel compares BITCOUNT and BITPOS with a loop over the single
+// TestBitsEqualModel compares BITCOUNT and BITPOS with a loop over individual
 // bits.
 func TestBitsEqualModel(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
@@ -49,13 +49,13 @@ func TestBitsEqualModel(t *testing.T) {
 			t.Fatalf("%x: %d bits set in %v, want %d", value, got, r, count)
 		}
 		if got := r.find(value, set); got != first {
-			t.Fatalf("%x: first %v in %v at %d, want %d", value, set, r, got, first)
+			t.Fatalf("%x: find(%v) in range %v = %d, want %d", value, set, r, got, first)
 		}
 	}
 }
 
 // TestBitOpsEqualModel compares the operations of BITOP, which combine whole
-// words, with a loop over single bytes.
+// words, with a loop over individual bytes.
 func TestBitOpsEqualModel(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	randomBytes := func(n int) []byte {
@@ -125,7 +125,7 @@ func TestFieldsEqualModel(t *testing.T) {
 		}
 		behind := int64(len(value)*8) + random.Int64N(100)
 		if got := readField(value, behind, width); got != 0 {
-			t.Fatalf("a field after the end reads %x", got)
+			t.Fatalf("a field past the end of the value reads as %x, want 0", got)
 		}
 	}
 }
@@ -171,7 +171,7 @@ func TestFieldArithmeticEqualsModel(t *testing.T) {
 		modulo := new(big.Int).Lsh(big.NewInt(1), uint(op.width))
 		want := new(big.Int).Mod(sum, modulo).Uint64()
 		if got, over := op.result(old); got != want || over != overflow {
-			t.Fatalf("%+v of %d: %d %v, want %d %v", op, int64(op.extended(old)), got, over, want, overflow)
+			t.Fatalf("%+v applied to %d = %d, %v; want %d, %v", op, int64(op.extended(old)), got, over, want, overflow)
 		}
 	}
 }
@@ -186,7 +186,7 @@ func TestBitmapsAllocateNothing(t *testing.T) {
 }
 
 // TestUnchangedBitsDoNotNotifyWatchers checks that WATCH ignores commands that
-// write the old bits again.
+// leave all bits unchanged.
 func TestUnchangedBitsDoNotNotifyWatchers(t *testing.T) {
 	b := newTestContext(t, nil)
 	b.run("SETBIT k 100 1")
@@ -198,7 +198,7 @@ func TestUnchangedBitsDoNotNotifyWatchers(t *testing.T) {
 		"BITFIELD k GET u8 0", "BITFIELD k OVERFLOW FAIL SET u4 0 16"} {
 		b.run(line)
 		if touched != 0 {
-			t.Fatalf("%s notifies the watcher without a change", line)
+			t.Fatalf("%s notified the watcher although nothing changed", line)
 		}
 	}
 	for i, line := range []string{"SETBIT k 3 1", "BITFIELD k SET u8 0 1", "SETBIT k 1000 0"} {

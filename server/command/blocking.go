@@ -83,8 +83,8 @@ func (c *Context) Candidates(keys [][]byte) [][]byte {
 // timeout. The slots of the keys must be locked.
 //
 // If Block returns true, the handler must not reply. Block returns false if a
-// client cannot wait, as in a transaction or a script. The handler must then
-// reply as after a timeout.
+// client cannot wait, such as in a transaction or a script. The handler must
+// then reply as if it had timed out.
 func (c *Context) Block(kind store.Type, timeoutMillis int64, keys [][]byte) bool {
 	if c.mode == Retried {
 		c.stillBlocked = true
@@ -142,8 +142,9 @@ func (c *Context) park() Outcome {
 	return Blocked
 }
 
-// serveHeld serves the blocked clients whose keys have changed and are all in
-// the slots that c has locked. The key that has changed first is served first.
+// serveHeld serves the clients blocked on keys that have changed, provided that
+// c has locked all the slots they need. The key that changed first is served
+// first.
 func (c *Context) serveHeld() {
 	held := c.view()
 	for q := c.nextReady(held); q != nil; q = c.nextReady(held) {
@@ -153,7 +154,8 @@ func (c *Context) serveHeld() {
 
 // settle serves the blocked clients that serveHeld could not serve, since they
 // need further slots. If the topology has changed, settle also ends the wait
-// for keys that have moved to other nodes. The caller holds no slot lock.
+// for keys that have moved to other nodes. The caller must not hold any slot
+// lock.
 func (c *Context) settle() {
 	if c.rerouted.Swap(false) {
 		c.pending.Add(-1)
@@ -188,7 +190,7 @@ func (c *Context) settleQueue(q *waitQueue) {
 }
 
 // serveQueue serves the clients that wait for the key of q: it runs their
-// commands again. The caller holds the slot locks.
+// commands again. The caller must hold the slot locks.
 func (c *Context) serveQueue(q *waitQueue) {
 	held := c.view()
 	t := held.table(q.slot)

@@ -10,7 +10,7 @@ import (
 )
 
 // testPops returns two blocking commands for strings. TPOP deletes a key, and
-// TMOVE renames it. They allow tests of blocking without the list commands.
+// TMOVE renames it. They let tests exercise blocking without the list commands.
 func testPops() []Command {
 	tpop := func(c *Context) {
 		timeout, ok := c.TimeoutArg(len(c.Args) - 1)
@@ -112,7 +112,7 @@ func (w *testClients) expectReceived(name, want string) {
 func (w *testClients) expectNoneBlocked() {
 	w.t.Helper()
 	if n := w.pending.Load(); n != 0 || len(w.blocked.queues) != 0 || w.blocked.count() != 0 {
-		w.t.Errorf("%d keys are pending, %d queues and %d clients are left", n, len(w.blocked.queues), w.blocked.count())
+		w.t.Errorf("got %d pending keys, %d wait queues and %d blocked clients, want none", n, len(w.blocked.queues), w.blocked.count())
 	}
 }
 
@@ -241,7 +241,7 @@ func TestTimeouts(t *testing.T) {
 	for text, want := range map[string]int64{"0": 0, "-0.0001": 0, "0.0001": 1, ".5": 500, "1.5": 1500, "2": 2000, "9223372036854775": 9223372036854775000} {
 		w.expectReply("a", "TPOP k "+text, "")
 		if got := w.client("a").Waiter.TimeoutMillis; got != want {
-			t.Errorf("%s is %d ms, want %d", text, got, want)
+			t.Errorf("timeout %s was parsed as %d ms, want %d", text, got, want)
 		}
 		w.client("a").Waiter.TimeOut()
 	}

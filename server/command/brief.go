@@ -6,9 +6,9 @@ import (
 	"slotbench/server/topology"
 )
 
-// A brief command is "GET key" or "SET key value". Most loads consist mainly of
-// these, so they have a faster path than Run. The event loop calls these
-// functions, from left to right:
+// A brief command is "GET key" or "SET key value". Most workloads consist
+// mainly of these, so they have a faster path than Run. The event loop calls
+// these functions, from left to right:
 //
 //	Briefly → store.Prefetch → GetBriefly, SetBriefly → Publish
 //
@@ -30,8 +30,8 @@ const (
 	setNeedsRun = alertDiverts | alertRecorded | alertPreserved
 )
 
-// Briefly reports whether GET commands, and whether SET commands, may use the
-// fast path at present.
+// Briefly reports whether GET and SET, respectively, may currently use the fast
+// path.
 func (c *Context) Briefly() (gets, sets bool) {
 	timesAll := c.slow.slowNanos.Load() < exactBelowNanos || c.latency.thresholdNanos.Load() != 0
 	if c.brief.arena == nil || timesAll || c.pending.Load() != 0 {
@@ -51,7 +51,7 @@ func (c *Client) Brief() bool {
 	return c.state == 0 && c.Authenticated && !c.Asking && !c.NoTouch && c.Reply == ReplyOn
 }
 
-// holdBriefly locks the slot of a brief command. leave holds the alert bits
+// holdBriefly locks the slot of a brief command. `leave` holds the alert bits
 // that forbid the fast path. If ok is false, the slot is not locked, and the
 // caller must use Run.
 func (c *Context) holdBriefly(h *store.Hint, leave uint32) (b store.Brief, ok bool) {
@@ -132,8 +132,8 @@ func (c *Context) SetBriefly(client *Client, h *store.Hint, value, text, out []b
 }
 
 // noteBriefDuration adds the duration of a timed command to the statistics.
-// Only one command in sampleBriefs is timed, so it returns the duration times
-// sampleBriefs, as an estimate for all of them.
+// Only one command in sampleBriefs is timed, so it returns the duration
+// multiplied by sampleBriefs, as an estimate for all of them.
 func (c *Context) noteBriefDuration(cmd *Command, start int64) int64 {
 	nanos := c.Clock() - start
 	c.stats.calls[cmd.id].addTimed(nanos, sampleBriefs)

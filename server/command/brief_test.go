@@ -47,13 +47,13 @@ func (b *testContext) runText(text []byte) {
 	case Detached: // the transaction is too large for the event loop
 		b.runText(resp.AppendCommand(nil, "DISCARD"))
 	default:
-		b.t.Errorf("%q: outcome %d", text, outcome)
+		b.t.Errorf("%q: unexpected outcome %d", text, outcome)
 	}
 }
 
 // TestBriefCommandsAreLikeOthers runs the same random commands on two nodes.
 // Only one of them uses the fast path for GET and SET. Replies, statistics and
-// the figures of each slot must be equal.
+// the per-slot counters must be equal.
 func TestBriefCommandsAreLikeOthers(t *testing.T) {
 	elsewhere := scriptedRouter{slot.DefaultCount.Of([]byte("k7")): {Kind: topology.Moved, Addr: "other:1"}}
 	for name, router := range map[string]Router{"standalone": nil, "cluster": elsewhere} {
@@ -83,11 +83,11 @@ func TestBriefCommandsAreLikeOthers(t *testing.T) {
 				other.Out = other.Out[:0]
 				other.runText(resp.AppendCommand(nil, args...))
 				if string(one.Out) != string(other.Out) {
-					t.Fatalf("command %d, %.60q: the brief one replies %.60q, the other %.60q", i, args, one.Out, other.Out)
+					t.Fatalf("command %d, %.60q: the fast path replied %.60q, but Run replied %.60q", i, args, one.Out, other.Out)
 				}
 			}
 			if brief < 3000 {
-				t.Errorf("only %d commands were brief", brief)
+				t.Errorf("only %d commands took the fast path, want at least 3000", brief)
 			}
 			one.Publish()
 			other.Publish()
@@ -95,7 +95,7 @@ func TestBriefCommandsAreLikeOthers(t *testing.T) {
 				a, b := one.Store.Account(slot.Slot(s)), other.Store.Account(slot.Slot(s))
 				a.CPUNanos, b.CPUNanos = 0, 0 // estimated from different samples, so never equal
 				if a != b {
-					t.Errorf("slot %d: %+v, without brief commands %+v", s, a, b)
+					t.Errorf("slot %d: %+v with the fast path, %+v without it", s, a, b)
 				}
 			}
 			if one.Changes() != other.Changes() || one.stats.Commands.Load() != other.stats.Commands.Load() ||
@@ -104,7 +104,7 @@ func TestBriefCommandsAreLikeOthers(t *testing.T) {
 			}
 			for id := range one.stats.calls {
 				if a, b := &one.stats.calls[id], &other.stats.calls[id]; a.Calls.Load() != b.Calls.Load() || a.Failed.Load() != b.Failed.Load() {
-					t.Errorf("%s: %d calls, without brief commands %d", one.all[id].full, a.Calls.Load(), b.Calls.Load())
+					t.Errorf("%s: %d calls with the fast path, %d without it", one.all[id].full, a.Calls.Load(), b.Calls.Load())
 				}
 			}
 		})
@@ -116,31 +116,31 @@ func TestBriefCommandsFallBackToRun(t *testing.T) {
 	expect := func(when string, gets, sets bool) {
 		t.Helper()
 		if get, set := b.runBriefly("GET", "k"), b.runBriefly("SET", "k", "v"); get != gets || set != sets {
-			t.Errorf("%s: GET is brief: %v, SET: %v", when, get, set)
+			t.Errorf("%s: unexpected use of the fast path: GET %v, SET %v", when, get, set)
 		}
 	}
-	expect("at first, for Run to time them", false, false)
-	expect("from then on", true, true)
+	expect("on the first calls, which Run must time", false, false)
+	expect("after the first calls", true, true)
 	for bit, gets := range map[uint32]bool{alertMonitored: false, alertFull: false, alertPaused: false, alertRecorded: true, alertPreserved: true} {
 		b.alert.Store(bit)
 		if get, set := b.Briefly(); get != gets || set {
-			t.Errorf("alert %b: GETs are brief: %v, SETs: %v", bit, get, set)
+			t.Errorf("alert %b: Briefly returned an unexpected result: gets %v, sets %v", bit, get, set)
 		}
 		hint := store.Hint{Slot: b.Store.Count().Of([]byte("k")), Key: []byte("k"), Brief: true}
 		if _, ok := b.SetBriefly(b.Client, &hint, []byte("v"), nil, nil); ok {
-			t.Errorf("a SET is brief although alert %b was set before it locked its slot", bit)
+			t.Errorf("a SET took the fast path although alert %b was set before it locked its slot", bit)
 		}
 		b.alert.Store(0)
 	}
 	b.Store.Lock(b.Store.Count().Of([]byte("k")), 0)
 	hint := store.Hint{Slot: b.Store.Count().Of([]byte("k")), Key: []byte("k"), Brief: true}
 	if _, ok := b.GetBriefly(b.Client, &hint, nil, nil); ok {
-		t.Error("a GET is brief while the slot is locked")
+		t.Error("a GET took the fast path although its slot was locked")
 	}
 	b.Store.Unlock(b.Store.Count().Of([]byte("k")))
 	b.Flights.Begin([][]byte{[]byte("k")})
 	if _, ok := b.SetBriefly(b.Client, &hint, []byte("v"), nil, nil); ok {
-		t.Error("a SET of a key in flight is brief")
+		t.Error("a SET took the fast path although its key was being migrated")
 	}
 	b.Flights.End([][]byte{[]byte("k")})
 	b.run("WATCH k")
@@ -149,11 +149,11 @@ func TestBriefCommandsFallBackToRun(t *testing.T) {
 	b.SetSlowLog(100, 10)
 	expect("with every command timed", false, false)
 	b.SetSlowLog(DefaultSlowMicros, 10)
-	expect("afterwards", true, true)
+	expect("with the default slow log threshold restored", true, true)
 }
 
-// TestBriefCommandsInSlowLog makes three brief commands slow that were timed
-// together. The slow log must contain the largest of them.
+// TestBriefCommandsInSlowLog times three brief commands as a group, and makes
+// the group appear slow. The slow log must contain the largest of them.
 func TestBriefCommandsInSlowLog(t *testing.T) {
 	b := newTestContext(t, nil)
 	b.Mark()
@@ -163,7 +163,7 @@ func TestBriefCommandsInSlowLog(t *testing.T) {
 	b.group.since -= DefaultSlowMicros * 1000
 	b.Check()
 	if entries := b.slow.entries; len(entries) != 1 || len(entries[0].args) != 3 || entries[0].args[1] != "large" {
-		t.Errorf("the slow log holds %+v", entries)
+		t.Errorf("slow log = %+v, want only the SET of the large value", entries)
 	}
 }
 
@@ -177,6 +177,6 @@ func TestBriefCommandsAreTimed(t *testing.T) {
 	}
 	perCommand := float64(b.Store.Account(slot.Of([]byte("k"))).CPUNanos) / commands
 	if perCommand < 80 || perCommand > 120 {
-		t.Errorf("%.1f ns a command, want about 100", perCommand)
+		t.Errorf("%.1f ns per command, want about 100", perCommand)
 	}
 }

@@ -37,7 +37,7 @@ type Client struct {
 	Asking        bool // set by ASKING: the next command may use a slot that is being imported
 	ReadOnly      bool
 	NoEvict       bool
-	NoTouch       bool // reads by this client do not update the last use of a key
+	NoTouch       bool // reads by this client do not update a key's last access time
 	Reply         ReplyMode
 	Last          *Command // the last command that ran
 	CreatedMillis int64
@@ -53,9 +53,10 @@ type Client struct {
 	// Deliver sends the reply of a command that has blocked. Any goroutine may
 	// call it.
 	Deliver func(reply []byte)
-	// Push sends a message that is not a reply to a command. frame is a line or
-	// an array in RESP2. For a RESP3 client, Push converts an array to a push.
-	// The caller must not change frame afterwards. Any goroutine may call Push.
+	// Push sends a message that is not a reply to a command. The frame is a
+	// line or an array in RESP2. For a RESP3 client, Push converts an array to
+	// a push. The caller must not change frame afterwards. Any goroutine may
+	// call Push.
 	Push func(frame []byte)
 	// Wake makes the connection's event loop send the new bytes of
 	// Replica.Feed. Any goroutine may call it.
@@ -75,7 +76,7 @@ type Client struct {
 	tx      *transaction // set between MULTI and EXEC
 	watch   *watching    // set by WATCH
 	sub     *subscriber  // set by the first subscription
-	// script is a script that has left the event loop, because it takes long.
+	// script is a script that has left the event loop, because it is slow.
 	// It is nil if there is none.
 	script *scriptRun
 
@@ -88,12 +89,12 @@ type Client struct {
 	QueuedBytes    int64 // size of the commands between MULTI and EXEC
 }
 
-// heldOverhead is the approximate memory of a watched key or a subscription,
-// without its name.
+// heldOverhead is the approximate memory used by a watched key or a
+// subscription, excluding its name.
 const heldOverhead = 200
 
-// HeldBytes returns the memory of the client's queued commands after MULTI,
-// watched keys and subscriptions.
+// HeldBytes returns the memory used by the client's watched keys, its
+// subscriptions, and the commands queued since MULTI.
 func (c *Client) HeldBytes() int64 {
 	held := c.QueuedBytes
 	if c.watch != nil {

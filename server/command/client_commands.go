@@ -135,7 +135,7 @@ func (c *Context) describe(client *Client) string {
 		defaultUser, client.Proto, client.LibName, client.LibVersion)
 }
 
-// flagLetters returns the value of the field flags in CLIENT LIST.
+// flagLetters returns the value of the flags field in CLIENT LIST.
 func (client *Client) flagLetters() string {
 	var letters []byte
 	for _, flag := range []struct {
@@ -160,8 +160,8 @@ func (client *Client) flagLetters() string {
 	return cmp.Or(string(letters), "N")
 }
 
-// clientUnblock ends the wait of another client. That client gets the reply of
-// a timeout or, after CLIENT UNBLOCK id ERROR, an error.
+// clientUnblock ends the wait of another client. That client gets the same
+// reply as on a timeout or, after CLIENT UNBLOCK id ERROR, an error.
 func clientUnblock(c *Context) {
 	id, ok := c.IntArg(2)
 	if !ok {
@@ -190,8 +190,8 @@ func clientInfo(c *Context) {
 	c.listClients(func(client *Client) bool { return client.ID == c.Client.ID })
 }
 
-// matchType returns a function that reports whether a client is of the type in
-// the argument. If ok is false, matchType has replied with an error.
+// matchType returns a function that reports whether a client has the type that
+// arg names. If ok is false, matchType has replied with an error.
 func (c *Context) matchType(arg []byte) (match func(*Client) bool, ok bool) {
 	switch strings.ToLower(string(arg)) {
 	case "normal":

@@ -79,8 +79,8 @@ func TestSlowLogAsRedis(t *testing.T) {
 			c.Do(strings.Fields(line)...)
 		}
 		reply := oneLine(c.Value("SLOWLOG", "GET", "-1"))
-		// Remove the time and the duration of each entry, which differ. Keep
-		// its number.
+		// Remove each entry's timestamp and duration, which differ between the
+		// servers. Keep its ID.
 		reply = regexp.MustCompile(`(:"\d+") :"\d+" :"\d+" \*`).ReplaceAllString(reply, "$1 *")
 		got[i] = regexp.MustCompile(`127\.0\.0\.1:\d+`).ReplaceAllString(reply, "ADDR") + oneLine(c.Value("SLOWLOG", "LEN"))
 	}
@@ -146,7 +146,7 @@ func TestClientMemoryAsRedis(t *testing.T) {
 		}
 		for began := time.Now(); unmeasured.MatchString(c.Text("CLIENT", "LIST")); {
 			if time.Since(began) > patience {
-				t.Fatalf("%s: no output is kept for a client that does not read: %s", addr, c.Text("CLIENT", "LIST"))
+				t.Fatalf("%s: CLIENT LIST shows no buffered output for a client that does not read: %s", addr, c.Text("CLIENT", "LIST"))
 			}
 		}
 	}
