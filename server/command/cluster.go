@@ -12,16 +12,17 @@ import (
 )
 
 // Cluster holds the methods of the control plane that the CLUSTER commands
-// call. Clients receive the text of an error after "ERR ".
+// call. If a method fails, the client receives "ERR " followed by the error's
+// text.
 type Cluster interface {
 	Router
 	// Map returns the topology as this node sees it.
 	Map() *topology.Map
-	// AddSlots makes this node the owner of slots that have no owner. After an
-	// error, no slot has changed.
+	// AddSlots assigns unowned slots to this node. If it fails, it changes no
+	// slot.
 	AddSlots(slots []slot.Slot) error
-	// DeleteSlots removes the owners of slots. After an error, no slot has
-	// changed.
+	// DeleteSlots leaves the given slots without an owner. If it fails, it
+	// changes no slot.
 	DeleteSlots(slots []slot.Slot) error
 	// Migrating marks a slot of this node as migrating to another node.
 	Migrating(s slot.Slot, to string) error
@@ -68,8 +69,8 @@ func clusterCommands() []Command {
 	}, gossipCommands(), slotMigrationCommands()))}}
 }
 
-// inCluster changes commands so that they reply with an error on a standalone
-// server.
+// inCluster wraps the handlers of rows so that they reply with an error on a
+// standalone server.
 func inCluster(rows []Command) []Command {
 	for i := range rows {
 		run := rows[i].Run
@@ -103,9 +104,9 @@ func changeSlots(change func(Cluster, []slot.Slot) error, args func(*Context) ([
 	}
 }
 
-// fromProtocol converts slots of the protocol to slots of this cluster. Clients
-// always use the protocol's 16384 slots, but the cluster may have another
-// number. If ok is false, fromProtocol has replied with an error.
+// fromProtocol converts protocol slots to this cluster's slots. Clients
+// always use the protocol's 16384 slots, but the cluster may have a different
+// slot count. If ok is false, fromProtocol has replied with an error.
 func (c *Context) fromProtocol(named []slot.Range) (ranges []slot.Range, ok bool) {
 	ranges, err := c.Store.Count().FromProtocol(named)
 	if err != nil {
@@ -114,8 +115,7 @@ func (c *Context) fromProtocol(named []slot.Range) (ranges []slot.Range, ok bool
 	return ranges, err == nil
 }
 
-// The errors for subcommands that this server does not have contain these
-// reasons.
+// These reasons appear in the error replies to unsupported subcommands.
 const (
 	whyPushed   = "nodes learn of each other by DFLYCLUSTER CONFIG"
 	whyEpoch    = "epochs rise by DFLYCLUSTER CONFIG and CLUSTER SETSLOT"
@@ -162,8 +162,8 @@ func (c *Context) slotArgs() (slots []slot.Slot, ok bool) {
 func (c *Context) slotRangeArgs() (slots []slot.Slot, ok bool) { return c.slotRangesFrom(2) }
 
 // slotRangesFrom returns the slots of all ranges in the arguments, beginning at
-// position `at`. If there are more slots than exist, it returns only some of
-// them. At least one is then repeated, so the command will fail.
+// position `at`. It stops early once it has collected more slots than the
+// protocol has. The result then contains a duplicate, so the command will fail.
 func (c *Context) slotRangesFrom(at int) (slots []slot.Slot, ok bool) {
 	if (len(c.Args)-at)%2 != 0 {
 		c.wrongCount(c.Command)
@@ -180,8 +180,8 @@ func (c *Context) slotRangesFrom(at int) (slots []slot.Slot, ok bool) {
 }
 
 // slotRangeArg parses two arguments: the first and the last slot of a range. If
-// the first one is greater, slotRangeArg replies with an error. descending is
-// the format of that error.
+// the first slot is greater than the last, slotRangeArg replies with an error,
+// using descending as the format string.
 func (c *Context) slotRangeArg(at int, count slot.Count, descending string) (r slot.Range, ok bool) {
 	if r.First, ok = c.slotArg(at, count); !ok {
 		return r, false
@@ -232,10 +232,10 @@ func setSlot(c *Context) {
 // need not change it.
 //
 // If a cluster has fewer slots than the protocol, each of its slots contains
-// several slots of the protocol. These move together, but programs such as
-// redis-cli move them one after the other. For all but the first one,
-// alreadyMoved returns true. It returns an error if the slot now belongs to a
-// node that the command does not concern.
+// several protocol slots. These move together, but programs such as redis-cli
+// move them one by one. alreadyMoved returns true for all but the first. It
+// returns an error if the slot now belongs to a node that is neither the source
+// nor the target.
 func (c *Context) alreadyMoved(s, named slot.Slot) (bool, error) {
 	if c.Store.Count() >= slot.DefaultCount || isWord(c.Args[3], "stable") {
 		return false, nil
@@ -262,7 +262,7 @@ func countKeysInSlot(c *Context) {
 	}
 }
 
-// keysInProtocolSlot returns the number of keys in a slot of the protocol.
+// keysInProtocolSlot returns the number of keys in a protocol slot.
 func (c *Context) keysInProtocolSlot(named slot.Slot) int64 {
 	n := c.Store.Count()
 	if n >= slot.DefaultCount {
@@ -279,8 +279,7 @@ func (c *Context) countKeys(s slot.Slot, match func(key []byte) bool) (n int64) 
 	return n
 }
 
-// maxCountedKeys is the largest number of keys in a slot for which keysIn reads
-// every key.
+// maxCountedKeys is the size, in keys, of the largest slot that keysIn scans.
 const maxCountedKeys = 1000
 
 // keysIn returns the number of keys in a slot. If the slot has few keys, keysIn
@@ -306,7 +305,7 @@ func getKeysInSlot(c *Context) {
 	}
 	var keys []string
 	// If the cluster has fewer slots than the protocol, the reply includes the
-	// keys of neighbouring slots of the protocol, since these move together.
+	// keys of neighbouring protocol slots, since these move together.
 	for _, s := range c.Store.Count().Sharing(slot.Slot(s)) {
 		keys = append(keys, c.listSlot(s, int(min(count, math.MaxInt32))-len(keys))...)
 	}

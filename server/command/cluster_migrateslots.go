@@ -11,8 +11,8 @@ import (
 
 // SlotMigrations moves whole slots to other nodes, as Valkey 9 does. It copies
 // the keys while clients continue to use them. Then it makes the other node the
-// owner of all the slots at once. Clients receive the text of an error after
-// "ERR ".
+// owner of all the slots at once. If a method fails, the client receives "ERR "
+// followed by the error's text.
 type SlotMigrations interface {
 	// Begin starts to move slots of this node to other nodes.
 	Begin(orders []SlotOrder) error
@@ -22,7 +22,8 @@ type SlotMigrations interface {
 	// the owner's reply, and returns the name of the migration.
 	Import(o SlotOrder) (name string, err error)
 	// CancelImports stops the migration to this node that has the given name,
-	// or all migrations to this node if name is "". It returns their number.
+	// or all migrations to this node if name is "". It returns how many it
+	// stopped.
 	CancelImports(name string) (cancelled int)
 	// Exporting reports whether a slot is moving from this node to another.
 	// Importing reports whether it is moving to this node.
@@ -37,7 +38,7 @@ type SlotMigrations interface {
 
 // SlotOrder is a request to move slots from one node to another.
 type SlotOrder struct {
-	Name           string // name of the migration; "": Begin or Import chooses one
+	Name           string // name of the migration; if empty, Begin or Import chooses one
 	Ranges         []slot.Range
 	Source, Target string // node ids
 }
@@ -56,8 +57,8 @@ type SlotMigration struct {
 	Phases       []SlotPhase
 }
 
-// SlotPhase is an additional number about a migration, such as the time when a
-// phase began.
+// SlotPhase is an extra statistic of a migration, such as the timestamp at
+// which a phase began.
 type SlotPhase struct {
 	Name  string
 	Value int64
@@ -65,11 +66,11 @@ type SlotPhase struct {
 
 // Intake reads all input of a connection that carries data instead of commands.
 type Intake interface {
-	// Room returns the memory into which the next input must be read. Its
+	// Room returns the buffer into which the next input must be read. Its
 	// length is never 0.
 	Room() []byte
-	// Take processes the first n bytes of the memory that Room has returned. If
-	// more is false, the connection must not read for now. The Intake calls
+	// Take processes the first n bytes of the buffer that Room returned. If
+	// more is false, the connection must pause reading. The Intake calls
 	// Client.Resume when it can accept more input.
 	Take(n int) (more bool)
 	// Over reports whether the connection must be closed. Call it after each
@@ -216,7 +217,7 @@ func (c *Context) rangesAt(at int, fromNode bool) (ranges []slot.Range, after in
 	return ranges, at, owner, true
 }
 
-// anySlot returns the first slot in the ranges for which `is` returns true.
+// anySlot returns the first slot in ranges that satisfies the predicate.
 func anySlot(ranges []slot.Range, is func(slot.Slot) bool) (s slot.Slot, found bool) {
 	for s := range slot.In(ranges) {
 		if is(s) {
@@ -280,7 +281,7 @@ func migrateSlots(c *Context) {
 			return
 		}
 		at = next + 2
-		name := "" // the target chooses the name if it has requested the slots, and sends it as NAME
+		name := "" // a target that requested the slots passes its own choice of name after NAME
 		if at+1 < len(c.Args) && isWord(c.Args[at], "name") && len(c.Args[at+1]) == nodeIDBytes {
 			name = string(c.Args[at+1])
 			at += 2
@@ -315,8 +316,8 @@ func syncSlots(c *Context) {
 // byte of the reply, and ignores the rest.
 const BulkSlots = " bulk1"
 
-// establishSlots handles ESTABLISH SOURCE id NAME name SLOTSRANGE first last
-// .... The three parts may come in any order.
+// establishSlots handles "ESTABLISH SOURCE id NAME name SLOTSRANGE first last
+// ...". The three parts may come in any order.
 func (c *Context) establishSlots() {
 	if !c.mayMoveSlots() {
 		return

@@ -104,8 +104,8 @@ func (c *Context) importSlots() {
 
 // replyTasks lists migrations in the format of Redis, which calls them tasks.
 // If id is not "", it lists only the migration of that name. Redis reports a
-// task as canceled if it does not try the task again. This server never tries a
-// failed migration again, so it reports all failed ones as canceled.
+// task that it will not retry as canceled. This server never retries, so it
+// reports every failed migration as canceled.
 func (c *Context) replyTasks(id string) {
 	tasks := slices.DeleteFunc(c.SlotMigrations.All(), func(m SlotMigration) bool { return id != "" && m.Name != id })
 	c.Array(len(tasks))

@@ -25,8 +25,8 @@ func startNodeA(t *testing.T) (c *peer.Conn, id string) {
 	return c, id
 }
 
-// expectReply sends a command and compares the reply. oneLine formats the reply
-// first.
+// expectReply sends a command and checks that the reply, formatted by oneLine,
+// equals want.
 func expectReply(t *testing.T, c *peer.Conn, line, want string) {
 	t.Helper()
 	if got := oneLine(c.Value(strings.Fields(line)...)); got != want {
@@ -35,8 +35,8 @@ func expectReply(t *testing.T, c *peer.Conn, line, want string) {
 }
 
 // TestRedirectsOfOpenSlots checks redirects while slots are migrating or
-// importing. The keys foo (slot 12182), a (15495), x and {x}y (both 16287)
-// belong to node b. The key bar (slot 5061) belongs to node a.
+// importing. The key "foo" (slot 12182) belongs to node b. The key "bar" (slot
+// 5061) belongs to node a.
 func TestRedirectsOfOpenSlots(t *testing.T) {
 	c, id := startNodeA(t)
 	expectReply(t, c, "SET foo 1", `-"MOVED 12182 10.0.0.2:2"`)
@@ -47,7 +47,7 @@ func TestRedirectsOfOpenSlots(t *testing.T) {
 	expectReply(t, c, "CLUSTER SETSLOT 12182 IMPORTING b", `+"OK"`)
 	expectReply(t, c, "CLUSTER SETSLOT 5061 MIGRATING b", `+"OK"`)
 	if text := c.Text("CLUSTER", "NODES"); !strings.Contains(text, " connected 0-8191 [5061->-b] [12182-<-b]\n") {
-		t.Errorf("open slots in CLUSTER NODES: %s", text)
+		t.Errorf("CLUSTER NODES does not list the migrating and importing slots: %s", text)
 	}
 	expectReply(t, c, "GET bar", `$"1"`)
 	expectReply(t, c, "GET {bar}2", `-"ASK 5061 10.0.0.2:2"`)
@@ -60,7 +60,7 @@ func TestRedirectsOfOpenSlots(t *testing.T) {
 	expectReply(t, c, "ASKING", `+"OK"`)
 	expectReply(t, c, "MGET foo {foo}2", `-"TRYAGAIN Multiple keys request during rehashing of slot"`)
 	if got := c.Text("RESTORE-ASKING", "{foo}2", "0", "\x00\xc0\x00\n\x00\x98@\xa7x\xf8P\x03\x08"); got != "OK" {
-		t.Errorf("RESTORE-ASKING: %s", got)
+		t.Errorf("RESTORE-ASKING = %s, want OK", got)
 	}
 	expectReply(t, c, "ASKING", `+"OK"`)
 	expectReply(t, c, "MGET foo {foo}2", `*[$"1" $"0"]`)
@@ -72,7 +72,7 @@ func TestRedirectsOfOpenSlots(t *testing.T) {
 	expectReply(t, c, "CLUSTER SETSLOT 12182 NODE "+id, `+"OK"`)
 	expectReply(t, c, "GET foo", `$"1"`)
 	if info := c.Text("CLUSTER", "INFO"); !strings.Contains(info, "cluster_current_epoch:3\r\ncluster_my_epoch:3\r\n") {
-		t.Errorf("the epoch did not rise: %s", info)
+		t.Errorf("CLUSTER INFO = %s, want both epochs raised to 3", info)
 	}
 }
 
@@ -101,7 +101,7 @@ func TestDflycluster(t *testing.T) {
 	fields := info.Elems[0].Elems
 	if len(info.Elems) != 2 || len(fields) != 9 || fields[0].Text != "5061" || fields[2].Text != "1" || fields[4].Text != "1" ||
 		fields[6].Text != "1" || fields[8].Text == "0" {
-		t.Errorf("GETSLOTINFO: %s", oneLine(info))
+		t.Errorf("GETSLOTINFO = %s, want two slots, the first being 5061 with 1 key, 1 read, 1 write and a nonzero size", oneLine(info))
 	}
 	expectReply(t, c, "CLUSTER SETSLOT 5061 MIGRATING b", `+"OK"`)
 	expectReply(t, c, "CLUSTER SETSLOT 12182 IMPORTING b", `+"OK"`)
@@ -111,9 +111,8 @@ func TestDflycluster(t *testing.T) {
 	expectReply(t, peer.Dial(t, startNode(t, false)), "DFLYCLUSTER MYID", `-"ERR This instance has cluster support disabled"`)
 }
 
-// TestSlotStats checks the format and the order of CLUSTER SLOT-STATS, which
-// are Valkey 8's. It also compares the numbers with the commands that it has
-// sent.
+// TestSlotStats checks that CLUSTER SLOT-STATS uses Valkey 8's format and
+// order, and that its numbers match the commands sent.
 func TestSlotStats(t *testing.T) {
 	c, _ := startNodeA(t)
 	for line, want := range map[string]string{
@@ -145,7 +144,7 @@ func TestSlotStats(t *testing.T) {
 	c.Text("SET", "b", "v") // the key b is in slot 3300
 	top := c.Value(strings.Fields("CLUSTER SLOT-STATS ORDERBY key-count LIMIT 2")...)
 	if len(top.Elems) != 2 || top.Elems[0].Elems[0].Text != "5061" || top.Elems[1].Elems[0].Text != "3300" {
-		t.Errorf("the slots with most keys: %s", oneLine(top))
+		t.Errorf("slots with the most keys = %s, want 5061 and 3300", oneLine(top))
 	}
 	stats := top.Elems[0].Elems[1]
 	in := 3 * len("*3\r\n$3\r\nSET\r\n$6\r\n{bar}0\r\n$1\r\nv\r\n")
@@ -192,8 +191,8 @@ func TestScanSeesEveryKey(t *testing.T) {
 	}
 }
 
-// TestKeysOfSlot sets keys, and compares the replies of COUNTKEYSINSLOT,
-// GETKEYSINSLOT and KEYS with them.
+// TestKeysOfSlot checks that COUNTKEYSINSLOT, GETKEYSINSLOT and KEYS report the
+// keys that were set.
 func TestKeysOfSlot(t *testing.T) {
 	c, _ := startNodeA(t)
 	bySlot := make(map[slot.Slot]int)
@@ -223,16 +222,16 @@ func TestKeysOfSlot(t *testing.T) {
 				keys[key.Text] = true
 			}
 			if len(keys) != min(count, want) {
-				t.Errorf("GETKEYSINSLOT %d %d returns %d keys", s, count, len(keys))
+				t.Errorf("GETKEYSINSLOT %d %d returned the wrong number of keys: %d", s, count, len(keys))
 			}
 		}
 	}
 }
 
 // TestSlotStatsOfOtherSlotCounts checks CLUSTER SLOT-STATS in a cluster with
-// 1024 slots. Each of these slots contains 16 slots of the protocol. The key a
-// is in slot 15495 of the protocol, and the reply must name 15488, the first of
-// its 16.
+// 1024 slots. Each of these slots contains 16 protocol slots. The key "a" is in
+// protocol slot 15495, so the reply must name 15488, the first slot in that
+// group of 16.
 func TestSlotStatsOfOtherSlotCounts(t *testing.T) {
 	t.Parallel()
 	for count, want := range map[slot.Count]string{1024: "15488", 32768: "15495"} {
@@ -243,7 +242,7 @@ func TestSlotStatsOfOtherSlotCounts(t *testing.T) {
 		expectReply(t, c, "SET a 1", `+"OK"`)
 		top := c.Value(strings.Fields("CLUSTER SLOT-STATS ORDERBY key-count LIMIT 1")...)
 		if len(top.Elems) != 1 || top.Elems[0].Elems[0].Text != want {
-			t.Errorf("%d slots: the slot with most keys is %s, want %s", count, oneLine(top), want)
+			t.Errorf("%d slots: the slot with the most keys is %s, want %s", count, oneLine(top), want)
 		}
 	}
 }

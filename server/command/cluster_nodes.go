@@ -11,9 +11,9 @@ import (
 	"slotbench/server/topology"
 )
 
-// clusterMembers returns all nodes of the cluster that this node has in its
-// view. If the topology was configured from outside, the nodes exchange no
-// messages, and none is ever reported as failed.
+// clusterMembers returns all cluster nodes that this node knows of. If the
+// topology was configured from outside, the nodes exchange no messages, and
+// none is ever reported as failed.
 func (c *Context) clusterMembers() []topology.Member {
 	members := c.knownMembers()
 	for i := range members {

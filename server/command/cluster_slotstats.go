@@ -9,8 +9,8 @@ import (
 	"slotbench/server/store"
 )
 
-// slotMetrics holds the metrics of CLUSTER SLOT-STATS. They are those of Valkey
-// 8, and memory-bytes of Redis 8.2.
+// slotMetrics holds the metrics of CLUSTER SLOT-STATS. They are Valkey 8's
+// metrics, plus memory-bytes from Redis 8.2.
 var slotMetrics = []slotMetric{
 	{"key-count", func(a store.Account) int64 { return a.Keys }},
 	{"cpu-usec", func(a store.Account) int64 { return a.CPUNanos / 1000 }},
@@ -43,9 +43,9 @@ func slotStats(c *Context) {
 }
 
 // ownSlotStats returns the statistics of this node's slots in the range r,
-// which uses the slot numbers of the protocol. If the cluster has fewer slots,
-// each of them stands for several slots of the protocol. The result then has a
-// single element for these, with the number of the first.
+// which uses protocol slot numbers. If the cluster has fewer slots than the
+// protocol, each cluster slot covers several protocol slots. The result then
+// has one element per cluster slot, numbered after its first protocol slot.
 func (c *Context) ownSlotStats(r slot.Range) []slotStat {
 	m, n := c.Cluster.Map(), c.Store.Count()
 	var stats []slotStat

@@ -3,7 +3,7 @@ package command_test
 import "testing"
 
 // awaitOK is a line of a conversation. It makes the test wait until the cluster
-// is up, which takes redis-server a moment.
+// is up, since redis-server needs a moment to get there.
 const awaitOK = "!cluster_state:ok\n"
 
 func TestClusterAsRedis(t *testing.T) {

@@ -28,7 +28,7 @@ func edit(t store.Table, key, lp []byte, e listpack.Edit) []byte {
 
 // eachElement calls visit for each element of a list, set or sorted set, in
 // order, until visit returns false. visit must not keep an element after it
-// returns. If the key of e does not exist, eachElement does nothing.
+// returns. If e is the entry of a missing key, eachElement does nothing.
 func eachElement(e store.Entry, visit func(element []byte) bool) {
 	var scratch [maxIntBytes]byte
 	switch o := e.Object.(type) {
@@ -84,9 +84,9 @@ func finishChange(table store.Table, key []byte, changed, empty bool) {
 	}
 }
 
-// repack replaces count elements of the listpack lp by those in `add`. It
-// begins at the byte position `at`. The caller must own lp, which may get new
-// memory.
+// repack replaces count elements of the listpack lp, starting at byte offset
+// `at`, with the elements in `add`. The caller must own lp, which may be
+// reallocated.
 func repack(lp []byte, at, count int, add ...[]byte) []byte {
 	edit, before := listpack.Splice(lp, at, count, add...), len(lp)
 	if grow := edit.Grow(); grow > 0 {
@@ -96,7 +96,7 @@ func repack(lp []byte, at, count int, add ...[]byte) []byte {
 	return lp[:before+edit.Grow()]
 }
 
-// maxPackBytes is the largest buffer that recyclePack keeps.
+// maxPackBytes is the capacity of the largest buffer that recyclePack keeps.
 const maxPackBytes = 64 << 10
 
 // recyclePack keeps the buffer in which a command has built a listpack, so that

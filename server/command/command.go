@@ -1,7 +1,7 @@
 // Package command implements the server's commands. A table holds the metadata
-// of each command. A dispatcher checks, routes and runs the commands. The
-// handlers of each group of the Redis manual are in files whose names begin
-// with the group's name.
+// of each command. A dispatcher checks, routes and runs the commands. Handlers
+// are grouped as in the Redis manual, and each file name begins with the name
+// of its group.
 //
 // The package declares an interface for each part of the node that it uses. It
 // does not open client sockets or read the system's clock: the event loops
@@ -9,7 +9,7 @@
 //
 // Some words have a fixed meaning here. An event loop is a goroutine that
 // serves many connections. A command "off the loop" runs on a goroutine of its
-// own, since it takes long. A slot is "open" while its keys move to another
+// own, since it is slow. A slot is "open" while its keys move to another
 // node one by one, between CLUSTER SETSLOT MIGRATING or IMPORTING and SETSLOT
 // NODE.
 package command
@@ -17,8 +17,7 @@ package command
 // Flags is a set of properties of a command. COMMAND shows most of them.
 type Flags uint32
 
-// The first flags are those of Redis's COMMAND. The last ones exist only in
-// this server.
+// The flags up to Dangerous come from Redis. The rest exist only in this server.
 const (
 	Write Flags = 1 << iota
 	ReadOnly
@@ -48,7 +47,7 @@ const (
 	// nodes, even if the keys are not there.
 	AnyPlace
 
-	// AllSlots marks a command that uses keys which its arguments do not name.
+	// AllSlots marks a command that uses keys not named in its arguments.
 	// A transaction or script that contains it must lock all slots.
 	AllSlots
 
@@ -107,19 +106,20 @@ type Doc struct {
 
 	DeprecatedSince, ReplacedBy string   // "": the command is not deprecated
 	Internal                    bool     // true: not meant for applications
-	Tips                        []string // hints of COMMAND for clients of a cluster, such as how to combine replies
+	Tips                        []string // COMMAND's hints for cluster clients, such as how to combine replies
 }
 
-// Command describes a command or subcommand. COMMAND, the check of the
-// arguments and the routing all read this description.
+// Command describes a command or subcommand. COMMAND, argument validation and
+// routing all use this description.
 type Command struct {
 	Name  string // in lower case; for a subcommand, without the name of the container
-	Arity int    // number of arguments as in Redis, which counts the names too; -n: at least n
+	Arity int    // number of arguments, including the command and subcommand names as in Redis; -n: at least n
 	Flags Flags
 	// First, Last and Step are the positions of the first and the last key
 	// among the arguments, and the distance between keys. First 0 means that
-	// the command has no keys, or that Keys finds them. A negative Last counts
-	// from the end. Last 0 means that there is one key. Step 0 means 1.
+	// the command has no keys, or that the Keys function finds them. A negative
+	// Last counts from the end. Last 0 means that there is one key. Step 0
+	// means 1.
 	First, Last, Step int
 	// KeySpec holds the flags of the keys in COMMAND INFO, such as "RO ACCESS".
 	KeySpec string
@@ -155,7 +155,7 @@ type Command struct {
 	Work func(c *Context) int
 
 	full string              // full name, such as "client|list"
-	rank int64               // unboundedWork if even short arguments can make the command take long, otherwise 0
+	rank int64               // unboundedWork if even short arguments can make the command slow, otherwise 0
 	id   int                 // index of the command in the statistics
 	subs map[string]*Command // Subcommands by name
 }

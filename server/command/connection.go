@@ -84,7 +84,7 @@ func reset(c *Context) {
 
 const errNoCluster = "ERR This instance has cluster support disabled"
 
-// setInCluster sets a flag of the client that has a meaning only in a cluster.
+// setInCluster sets a client flag that is meaningful only in a cluster.
 func (c *Context) setInCluster(flag *bool, on bool) {
 	if c.Router == nil {
 		c.Error(errNoCluster)
@@ -122,7 +122,7 @@ func auth(c *Context) {
 }
 
 // authenticate logs the client in, and reports whether the password is right.
-// If the server has no password, the default user may give any.
+// If the server has no password, any password is accepted for the default user.
 func (c *Context) authenticate(user, password []byte) bool {
 	want := c.Node.Password()
 	if string(user) != defaultUser ||

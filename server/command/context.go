@@ -16,7 +16,7 @@ type Context struct {
 	Client    *Client
 	Command   *Command
 	Args      [][]byte // begins with the command's name; valid until the handler returns
-	Text      []byte   // the received text of Args, valid until the handler returns; nil: not available
+	Text      []byte   // Args as received on the wire, valid until the handler returns; nil: not available
 	Out       []byte   // the reply; handlers append to it
 	NowMillis int64    // Unix time
 
@@ -28,7 +28,7 @@ type Context struct {
 	// Table holds the keys of the command's slot, which is locked. Table is nil
 	// if the command has no keys, if it runs off the loop, or if its keys are
 	// in several slots. The last case is possible only on a standalone server.
-	// Handlers that must support it call TableOf.
+	// Handlers that must support that case call TableOf.
 	Table store.Table
 	Slot  slot.Slot // the slot of Table
 
@@ -39,7 +39,7 @@ type Context struct {
 	prepared  Prepared
 	positions []int        // positions of the keys in Args
 	slots     []lockedSlot // locked slots, in ascending order
-	sample    uint64       // state of the random numbers that choose which commands are timed
+	sample    uint64       // state of the random generator that picks which commands are timed
 	hits      int64        // hits, misses and commands are counts that have not yet been added to stats
 	misses    int64
 	commands  int64
@@ -58,23 +58,23 @@ type Context struct {
 	lockedView   heldSlots // value of inner.Store
 	onVacant     func()    // called when an occupied slot becomes free; nil: Client.Resume
 	waiter       *Waiter   // describes the wait of a blocked client
-	readyKey     [1][]byte // the changed key because of which a blocked command runs again
+	readyKey     [1][]byte // the key whose change woke the blocked command
 	pushed       bool      // the reply is a push, so CLIENT REPLY does not suppress it
 	stillBlocked bool      // the blocked command has run again, and the client must continue to wait
 	pack         []byte    // buffer for building listpacks
 
-	spareScript   *scriptRun // ended script whose memory the next script uses
+	spareScript   *scriptRun // a finished run, kept so that the next script can reuse its memory
 	script        *scriptRun // the script that runs the commands of this Context
-	roamingLocked bool       // the running script has taken the lock roaming
-	// restartScript means that the script must begin anew. It needs further
-	// slots, or uses keys that it has not declared.
+	roamingLocked bool       // the running script holds the lock named "roaming"
+	// restartScript means that the script must start over, because it needs
+	// more slots or uses undeclared keys.
 	restartScript bool
 	nested        int64 // total duration of the inner commands, in nanoseconds
 	trusted       bool  // the Context belongs to an Applier: it ignores restrictions, and records nothing in the journal
 	unit          *unit // the unit that records the command's effects for the journal
 	ownUnit       unit  // value of unit if no outer Context has one
 
-	changesBefore int64 // number of changes of the command's tables before it ran
+	changesBefore int64 // change count of the command's tables before the command ran
 
 	postponed []func() // functions to call after the transaction, when no slot is locked
 

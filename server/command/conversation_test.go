@@ -13,8 +13,7 @@ import (
 	"slotbench/internal/redis/resp"
 )
 
-// patience is the longest time that a test waits for an expected event. Then
-// the test fails.
+// patience is how long a test waits for an expected event before it fails.
 const patience = 20 * time.Second
 
 // testClient is a client in a test with several clients. Unlike peer.Conn, it
@@ -114,7 +113,7 @@ func (s *testServer) runLine(line string) string {
 		v.send(words...)
 		for began := time.Now(); s.blocked() == before; {
 			if time.Since(began) > patience {
-				s.t.Fatalf("%s: the client does not block", line)
+				s.t.Fatalf("%s: timed out waiting for the client to block", line)
 			}
 		}
 		return ""
@@ -123,7 +122,7 @@ func (s *testServer) runLine(line string) string {
 		delete(s.clients, name)
 		return ""
 	}
-	s.t.Fatalf("the client's name has no known mark: %q", line)
+	s.t.Fatalf("unknown mark after the client's name in %q", line)
 	return ""
 }
 

@@ -25,8 +25,8 @@ func debugReaches(args [][]byte) bool {
 	return len(args) > 1 && wordIndex(args[1], "digest", "digest-value", "htstats-key", "object", "reload") >= 0
 }
 
-// debugLeavesLoop reports whether the subcommand of DEBUG in args takes long,
-// and so must run off the event loop.
+// debugLeavesLoop reports whether the subcommand of DEBUG in args is slow, and
+// so must run off the event loop.
 func debugLeavesLoop(args [][]byte) bool {
 	return len(args) > 1 && wordIndex(args[1], "loadaof", "populate") >= 0
 }
@@ -34,7 +34,7 @@ func debugLeavesLoop(args [][]byte) bool {
 // debugVerb is a subcommand of DEBUG.
 type debugVerb struct {
 	name, syntax, summary string
-	args                  int // number of arguments, including the names DEBUG and the subcommand; -n: at least n
+	args                  int // number of arguments, including DEBUG and the subcommand's name; -n: at least n
 	run                   func(*Context)
 }
 
@@ -116,7 +116,7 @@ func (c *Context) debugHelp() {
 	c.replyHelp(lines)
 }
 
-// debugSleep blocks the event loop for the given time, as Redis does. It
+// debugSleep blocks the event loop for the given duration, as Redis does. It
 // returns early if the server shuts down.
 func debugSleep(c *Context) {
 	seconds, err := strconv.ParseFloat(string(bytes.TrimSpace(c.Args[2])), 64)
@@ -183,8 +183,8 @@ func debugObject(c *Context) {
 // the version and the checksum.
 const dumpFrameBytes = 1 + 2 + 8
 
-// maxLRUClock is the highest value of the clock with which Redis notes the last
-// use of a key. The clock counts seconds and then begins again at 0.
+// maxLRUClock is the highest value of Redis's LRU clock, which records when a
+// key was last used. The clock counts seconds and wraps around to 0.
 const maxLRUClock = 1<<24 - 1
 
 // debugDigestValue replies with Redis's digest of each key's value. redis-cli

@@ -16,14 +16,14 @@ import (
 // does not.
 type digest [sha1.Size]byte
 
-// xor adds data to the digest. The order of several calls does not matter.
+// xor adds data to the digest. The order of calls does not matter.
 func (d *digest) xor(data []byte) {
 	for i, b := range sha1.Sum(data) {
 		d[i] ^= b
 	}
 }
 
-// mix adds data to the digest. The order of several calls matters.
+// mix adds data to the digest. The order of calls matters.
 func (d *digest) mix(data []byte) {
 	d.xor(data)
 	*d = sha1.Sum(d[:])
@@ -78,7 +78,7 @@ func (d *digest) addStream(s *value.Stream) {
 	}
 }
 
-// pair adds two texts that belong together, such as a field and its value.
+// pair adds two strings that belong together, such as a field and its value.
 func (d *digest) pair(first, second []byte) {
 	var own digest
 	own.mix(first)

@@ -68,7 +68,7 @@ func debugLoadAppendOnly(c *Context) {
 	}
 }
 
-// debugPopulate creates string keys, as many as requested. As in Redis, they
+// debugPopulate creates the requested number of string keys. As in Redis, they
 // are not sent to replicas or written to the append-only file.
 func debugPopulate(c *Context) {
 	if len(c.Args) > 5 {
@@ -114,8 +114,8 @@ func debugPopulate(c *Context) {
 	c.OK()
 }
 
-// debugTable replies with statistics of the hash table of a set, hash or sorted
-// set. The format is that of Redis.
+// debugTable replies with hash table statistics for a set, hash or sorted set,
+// in Redis's format.
 func debugTable(c *Context) {
 	key := c.Args[2]
 	s := c.Store.Count().Of(key)

@@ -6,8 +6,8 @@ import (
 	"slotbench/internal/redis/resp"
 )
 
-// protocolSamples holds an example of each type of reply. The texts are the
-// same as in Redis, since the tests of client libraries compare them.
+// protocolSamples holds an example of each type of reply. The values are the
+// same as in Redis, since the tests of client libraries expect them.
 var protocolSamples = []struct {
 	kind  string
 	reply func(*Context)

@@ -6,7 +6,7 @@ import (
 )
 
 // TestDebugProtocolAsRedis compares every type of reply with Redis's, in RESP2
-// and RESP3. Clients and scripts request the replies.
+// and RESP3. It requests each reply both directly and from a script.
 func TestDebugProtocolAsRedis(t *testing.T) {
 	t.Parallel()
 	var lines strings.Builder

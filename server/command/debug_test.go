@@ -84,8 +84,8 @@ func TestDebugAsRedis(t *testing.T) {
 	`)
 }
 
-// TestDebugReloadAsRedis changes the limits of the compact encodings after it
-// has created keys. Then it runs DEBUG RELOAD, and compares the values and
+// TestDebugReloadAsRedis creates keys and changes the size limits of the
+// compact encodings. Then it runs DEBUG RELOAD, and compares the values and
 // encodings with Redis's.
 func TestDebugReloadAsRedis(t *testing.T) {
 	t.Parallel()
@@ -148,7 +148,7 @@ func TestDebugTable(t *testing.T) {
 		var lines [2][]string
 		for i, c := range []*peer.Conn{theirs, ours} {
 			args := []string{command, command}
-			for n := range 1000 { // after 1,000 elements, Redis is not enlarging its table
+			for n := range 1000 { // at 1,000 elements, Redis is not in the middle of rehashing
 				args = append(args, strconv.Itoa(n), "m"+strconv.Itoa(n))
 			}
 			c.Do(args...)
@@ -170,7 +170,7 @@ func TestDebugCanBeForbidden(t *testing.T) {
 	addr := startConfigured(t, func(config *node.Config) { config.Server.Debug = "no" })
 	reply := peer.Dial(t, addr).Value("DEBUG", "SLEEP", "0")
 	if !strings.HasPrefix(reply.Text, "ERR DEBUG command not allowed.") {
-		t.Errorf("DEBUG replies %q", reply.Text)
+		t.Errorf("DEBUG replied %q, want a \"not allowed\" error", reply.Text)
 	}
 }
 
@@ -179,7 +179,7 @@ func TestLatencyMonitor(t *testing.T) {
 	c := peer.Dial(t, startNode(t, false))
 	c.Text("DEBUG", "SLEEP", "0.002")
 	if got := c.Value("LATENCY", "LATEST"); len(got.Elems) != 0 {
-		t.Errorf("a spike is recorded without a threshold: %v", got)
+		t.Errorf("a spike was recorded although no threshold is set: %v", got)
 	}
 	c.Text("CONFIG", "SET", "latency-monitor-threshold", "1")
 	c.Text("DEBUG", "SLEEP", "0.002")
@@ -191,13 +191,13 @@ func TestLatencyMonitor(t *testing.T) {
 		}
 	}
 	if event == nil || event[0] == "0" || event[1] == "0" {
-		t.Errorf("LATENCY LATEST after a spike: %v", latest)
+		t.Errorf("LATENCY LATEST after a spike = %v, want a \"command\" event with nonzero latencies", latest)
 	}
 	if got := c.Value("LATENCY", "HISTORY", "command"); len(got.Elems) == 0 {
-		t.Error("no history of a spike")
+		t.Error("LATENCY HISTORY is empty after a spike")
 	}
 	if text := c.Text("LATENCY", "DOCTOR"); !strings.HasPrefix(text, "command: ") {
-		t.Errorf("LATENCY DOCTOR: %q", text)
+		t.Errorf("LATENCY DOCTOR = %q, want a report of the \"command\" event", text)
 	}
 	if got := c.Text("LATENCY", "RESET", "command", "nope"); got != "1" {
 		t.Errorf("LATENCY RESET removed %s events, want 1", got)
@@ -213,12 +213,12 @@ func TestLatencyHistogram(t *testing.T) {
 	}
 	v := c.Value("LATENCY", "HISTOGRAM", "debug", "nope", "client")
 	if v.Kind != '%' || len(v.Elems) != 2 || v.Elems[0].Text != "debug" {
-		t.Fatalf("LATENCY HISTOGRAM: %v", v)
+		t.Fatalf("LATENCY HISTOGRAM = %v, want a map whose only key is \"debug\"", v)
 	}
 	figures := v.Elems[1].Elems
 	steps := figures[3].Elems
 	if figures[1].Text != "5" || len(steps) == 0 || steps[len(steps)-1].Text != "5" {
-		t.Errorf("LATENCY HISTOGRAM: %v, want 5 calls at the last step", v)
+		t.Errorf("LATENCY HISTOGRAM: %v, want a cumulative count of 5 calls in the last bucket", v)
 	}
 }
 
@@ -246,7 +246,7 @@ func TestInfoForMonitors(t *testing.T) {
 			text := c.Text("INFO", section)
 			for _, field := range fields {
 				if !strings.Contains(text, "\r\n"+field+":") {
-					t.Errorf("INFO %s of %s has no %s:\n%s", section, name, field, text)
+					t.Errorf("INFO %s from %s lacks the field %s:\n%s", section, name, field, text)
 				}
 			}
 		}
@@ -258,7 +258,7 @@ func TestInfoForMonitors(t *testing.T) {
 		t.Errorf("INFO everything has no latencystats:\n%s", text)
 	}
 	if text := ours.Text("INFO"); strings.Contains(text, "# Commandstats") || !strings.Contains(text, "# Errorstats") {
-		t.Errorf("INFO has other sections than in Redis:\n%s", text)
+		t.Errorf("plain INFO must include Errorstats and omit Commandstats, as in Redis; got:\n%s", text)
 	}
 }
 
@@ -273,13 +273,13 @@ func TestMemoryStats(t *testing.T) {
 		stats[v.Elems[i].Text] = v.Elems[i+1].Text
 	}
 	if stats["keys.count"] != "1" || stats["dataset.bytes"] != c.Text("MEMORY", "USAGE", "k") || stats["keys.bytes-per-key"] != stats["dataset.bytes"] {
-		t.Errorf("MEMORY STATS of one key: %v", stats)
+		t.Errorf("MEMORY STATS = %v, want one key with the size that MEMORY USAGE reports", stats)
 	}
 	if stats["lua.caches"] != "8" {
-		t.Errorf("MEMORY STATS with a script of 8 bytes: %v", stats)
+		t.Errorf("MEMORY STATS = %v, want lua.caches to be 8, the size of the script", stats)
 	}
 	if c.Text("MEMORY", "DOCTOR") == "" {
-		t.Error("MEMORY DOCTOR has no text")
+		t.Error("MEMORY DOCTOR returned an empty reply")
 	}
 }
 

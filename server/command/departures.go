@@ -5,8 +5,8 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// ChangeDetail says how much a Departures needs to receive about the changes of
-// a slot.
+// ChangeDetail is the level of detail in which a Departures wants to receive
+// changes to a slot.
 type ChangeDetail uint8
 
 // The values of ChangeDetail.
@@ -19,8 +19,8 @@ const (
 // Departures receives changes while slots are being copied to another node. The
 // caller of its methods holds the locks of the changed slots.
 type Departures interface {
-	// Wants returns the detail that the implementation needs about the changes
-	// of a slot.
+	// Wants returns the level of detail that the implementation needs for
+	// changes to slot s.
 	Wants(s slot.Slot) ChangeDetail
 	// Touched receives the names of keys that may have changed. The
 	// implementation must copy what it keeps.
@@ -72,7 +72,7 @@ func (d *Dispatcher) tellDepartures(changes []byte) {
 		var err error
 		args, size, err = reader.Next(changes, args[:0])
 		if err != nil || size == 0 {
-			panic("command: a change is not a whole command")
+			panic("command: a recorded change is not a complete command")
 		}
 		change := changes[:size]
 		changes = changes[size:]

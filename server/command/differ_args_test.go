@@ -22,9 +22,8 @@ func (g *generator) chance(percent int) bool { return g.IntN(100) < percent }
 
 func (g *generator) one(words ...string) string { return words[g.IntN(len(words))] }
 
-// keysOfKind holds the names of the keys for each kind of value. An argument of
-// a certain kind is usually one of these keys, and sometimes a key of another
-// kind.
+// keysOfKind holds the names of the keys for each kind of value. A key argument
+// is usually a key of the requested kind, and sometimes a key of another kind.
 var keysOfKind = map[string][]string{
 	"string": {"s:1", "s:2", "s:3", "\x00\xff\r\n", ""},
 	"bits":   {"b:1", "b:2", "b:3"},
@@ -52,8 +51,8 @@ func (g *generator) key(kind string) []string {
 	return []string{key}
 }
 
-// counted returns a generator of a number n and n elements, such as numkeys and
-// its keys. It sometimes generates a wrong number.
+// counted returns a generator of a count n followed by n elements, such as
+// numkeys and its keys. It sometimes generates a wrong count.
 func counted(one func(g *generator) []string) func(*generator) []string {
 	return func(g *generator) []string {
 		n := 1 + g.IntN(3)
@@ -78,8 +77,8 @@ func many(one func(g *generator) []string) func(*generator) []string {
 	}
 }
 
-// of returns a generator that chooses one of the words. It rarely chooses a
-// word after "|", since these are unusual values.
+// of returns a generator that chooses one of the words. The words after "|" are
+// edge cases, which it chooses only rarely.
 func of(words string) func(*generator) []string {
 	usual, edge, _ := strings.Cut(words, " | ")
 	usuals, edges := strings.Split(usual, " "), strings.Split(edge, " ")
@@ -92,7 +91,7 @@ func of(words string) func(*generator) []string {
 }
 
 // text generates the value of a string or an element: a number, a word, a long
-// text, or arbitrary bytes.
+// string, or arbitrary bytes.
 func text(g *generator) []string {
 	switch g.IntN(8) {
 	case 0, 1:
@@ -106,7 +105,7 @@ func text(g *generator) []string {
 	return []string{fmt.Sprint("word", g.IntN(30))}
 }
 
-// member generates an element of a collection. There are few different ones, so
+// member generates an element of a collection. It draws from a small pool, so
 // collections often have elements in common.
 func member(g *generator) []string {
 	switch g.IntN(10) {
@@ -128,12 +127,12 @@ func number(g *generator) []string {
 
 // spread is the smallest difference between two generated times to live. Since
 // the two servers run a command at different moments, their times to live also
-// differ a little. The spread is much larger, so the test can tell the two
-// apart.
+// differ a little. The spread is much larger, so the test can tell that skew
+// from a real difference.
 const spread = 1000 * time.Second
 
 // lifetime returns a generator of times to live in the given unit. If absolute
-// is true, it generates Unix times. A few of the times are in the past or
+// is true, it generates Unix times. A few of the values are in the past or
 // invalid.
 func lifetime(unit time.Duration, absolute bool) func(*generator) []string {
 	return func(g *generator) []string {
@@ -185,8 +184,8 @@ func init() {
 		"values": many(text), "members": many(member), "numbers": many(number),
 		"pairs": many(pair(member, text)), "scoredmembers": many(pair(score, member)),
 		"score": score,
-		// A range by member is undefined unless all scores are equal. They are
-		// equal in these sorted sets, which no other form uses.
+		// A lexicographic range is undefined unless all scores are equal, so
+		// those forms use sorted sets of their own, in which every score is 0.
 		"lex":      of("lex:1 lex:2 lex:3"),
 		"zeros":    many(pair(of("0"), member)),
 		"int":      of("0 1 -1 2 5 7 10 -10 100 1000000 | 9223372036854775807 -9223372036854775808 9223372036854775808 1.5 x 01 +1"),
@@ -195,7 +194,7 @@ func init() {
 		"offset":   of("0 1 2 3 5 10 20 40 | -1 100 9223372036854775807 536870912 x"),
 		"bit":      of("0 1 2 7 8 9 15 16 31 63 100 | -1 4294967296 x 9223372036854775807"),
 		"count":    of("0 1 2 3 4 5 10 | 100 -1 -2 9223372036854775807 x"),
-		"some":     of("1 2 3 5 -1 -2 -3 -5 0 | 100 -100 x"), // number of random elements; negative: they may repeat
+		"some":     of("1 2 3 5 -1 -2 -3 -5 0 | 100 -100 x"), // number of random elements; a negative count allows repeats
 		"least":    of("0 1 2 3 -1 (1 (2 1.5 -inf 5 | (x +inf inf ( nan"),
 		"most":     of("3 4 5 10 (5 (3 2.5 +inf inf 2 | (x -inf ( nan"),
 		"lexleast": of("- [m (m [n5 (f [ ( | + x [zz"), "lexmost": of("+ [n (n [m9 (z [zz | - x ["),

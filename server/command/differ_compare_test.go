@@ -14,7 +14,7 @@ import (
 // comparison compares the replies of Redis and of the slotbench node to a
 // command. It returns "" if they agree, and otherwise a description of the
 // difference. A comparison may send further commands to both servers.
-type comparison func(d *differ, command []string, theirs, ours resp.Value) (fault string)
+type comparison func(d *differ, command []string, theirs, ours resp.Value) (mismatch string)
 
 // exact is a comparison that requires equal replies.
 func exact(d *differ, _ []string, theirs, ours resp.Value) string {
@@ -24,8 +24,8 @@ func exact(d *differ, _ []string, theirs, ours resp.Value) string {
 	return difference(oneLine(theirs), oneLine(ours))
 }
 
-// withShortNumbers returns a reply whose decimal numbers have as few digits as
-// possible. Versions after Redis 7.0 write them in this way.
+// withShortNumbers returns v with its decimal numbers in their shortest form,
+// as versions after Redis 7.0 write them.
 func withShortNumbers(v resp.Value) resp.Value {
 	if f, err := strconv.ParseFloat(v.Text, 64); err == nil && strings.Contains(v.Text, ".") {
 		v.Text = strconv.FormatFloat(f, 'g', -1, 64)
@@ -84,12 +84,14 @@ var (
 	pairwise  = grouped(2)
 )
 
-// tolerance is the largest difference between two times that count as equal.
-// The servers read them one after the other, possibly on a busy machine.
+// tolerance is the largest difference between two TTLs or timestamps that count
+// as equal. The servers run a command one after the other, possibly on a busy
+// machine.
 const tolerance = spread / 10
 
-// near returns a comparison for times in the given unit. They may differ by the
-// tolerance. Negative numbers, such as -1 for "no expiry", must be equal.
+// near returns a comparison for TTLs or timestamps in the given unit. They may
+// differ by the tolerance. Negative numbers, such as -1 for "no expiry", must
+// be equal.
 func near(unit time.Duration) comparison {
 	return func(d *differ, command []string, theirs, ours resp.Value) string {
 		a, _ := theirs.Int()
@@ -104,9 +106,9 @@ func near(unit time.Duration) comparison {
 }
 
 // random returns a comparison for commands that choose random elements. The
-// command in list returns all elements of the key. slotbench's reply may
-// contain only these, and must have the same shape as Redis's. The comparison
-// does not work inside a transaction.
+// parameter list is a command that returns all elements of the key. slotbench's
+// reply may contain only those elements, and must have the same shape as
+// Redis's. The comparison does not work inside a transaction.
 func random(list ...string) comparison {
 	return func(d *differ, command []string, theirs, ours resp.Value) string {
 		whole := len(command) > 1 || list[0] == "KEYS"
@@ -136,7 +138,7 @@ func random(list ...string) comparison {
 	}
 }
 
-// leaves returns all texts in a reply, including those in nested arrays.
+// leaves returns all scalar values in a reply, including those in nested arrays.
 func leaves(v resp.Value) (texts []string) {
 	switch v.Kind {
 	case resp.Null:
@@ -162,10 +164,10 @@ func popped(d *differ, command []string, theirs, ours resp.Value) string {
 	key := command[1]
 	for _, m := range b {
 		if v := d.theirs.Value("SISMEMBER", key, m); v.Text != "1" && !slices.Contains(a, m) {
-			return fmt.Sprintf("slotbench pops %q, which the set does not contain", m)
+			return fmt.Sprintf("slotbench popped %q, which the set does not contain", m)
 		}
 		if v := d.ours.Value("SISMEMBER", key, m); v.Text != "0" {
-			return fmt.Sprintf("slotbench has popped %q and still has it", m)
+			return fmt.Sprintf("slotbench popped %q, but it is still in the set", m)
 		}
 	}
 	for s, gone := range map[*peer.Conn][]string{d.theirs: a, d.ours: b} {
@@ -197,7 +199,7 @@ func scanned(at, group int) comparison {
 			}
 		}
 		if command[at] != "0" {
-			return "" // other cursors have no common meaning on the two servers
+			return "" // a nonzero cursor means different things to the two servers
 		}
 		return difference(fmt.Sprint(follow(d.theirs, theirs)), fmt.Sprint(follow(d.ours, ours)))
 	}
@@ -207,8 +209,8 @@ func scanned(at, group int) comparison {
 // replies must be equal. Then expiresSoon waits until the key has expired on both
 // servers.
 func expiresSoon(d *differ, command []string, theirs, ours resp.Value) string {
-	if fault := exact(d, command, theirs, ours); fault != "" || len(command) < 2 {
-		return fault
+	if mismatch := exact(d, command, theirs, ours); mismatch != "" || len(command) < 2 {
+		return mismatch
 	}
 	limit := time.Now().Add(tolerance)
 	for _, s := range []*peer.Conn{d.theirs, d.ours} {
@@ -217,7 +219,7 @@ func expiresSoon(d *differ, command []string, theirs, ours resp.Value) string {
 				break
 			}
 			if time.Now().After(limit) {
-				return "the key does not expire"
+				return "timed out waiting for the key to expire"
 			}
 		}
 	}
@@ -225,7 +227,7 @@ func expiresSoon(d *differ, command []string, theirs, ours resp.Value) string {
 }
 
 // minLifetimeMillis is less than any generated time to live. A key with a shorter
-// time to live is one that must expire soon.
+// time to live is expected to expire soon.
 const minLifetimeMillis = int64(spread/time.Millisecond) / 2
 
 // quote formats a command so that redis-cli can run it.
@@ -269,8 +271,8 @@ func sized(d *differ, command []string, theirs, ours resp.Value) string {
 // Redis. SPOP changes the encoding of some sets in Redis.
 func repacked(by comparison) comparison {
 	return func(d *differ, command []string, theirs, ours resp.Value) string {
-		if fault := by(d, command, theirs, ours); fault != "" || len(command) < 2 {
-			return fault
+		if mismatch := by(d, command, theirs, ours); mismatch != "" || len(command) < 2 {
+			return mismatch
 		}
 		key := command[1]
 		for _, s := range []*peer.Conn{d.theirs, d.ours} {
@@ -284,7 +286,7 @@ func repacked(by comparison) comparison {
 }
 
 // collated is a comparison for SORT with the option ALPHA. It requires equal
-// replies, unless an element contains a zero byte. Redis compares texts only up
+// replies, unless an element contains a zero byte. Redis compares strings only up
 // to that byte, so several elements may count as equal and come in any order.
 // Then only the number of elements must agree.
 func collated(d *differ, command []string, theirs, ours resp.Value) string {
@@ -297,8 +299,8 @@ func collated(d *differ, command []string, theirs, ours resp.Value) string {
 
 // refCount is a comparison for OBJECT REFCOUNT. It requires equal replies, with
 // one exception: for a small integer that COPY has created, Redis replies 1,
-// and slotbench the number for a shared object. Redis also replies this number
-// for all other small integers.
+// but slotbench replies with the reference count of a shared object. Redis
+// gives that count for all other small integers too.
 func refCount(d *differ, command []string, theirs, ours resp.Value) string {
 	if oneLine(theirs) == `:"1"` && oneLine(ours) == `:"2147483647"` {
 		return ""
@@ -309,8 +311,8 @@ func refCount(d *differ, command []string, theirs, ours resp.Value) string {
 // opened is a comparison for MULTI. The replies must be equal. Then it ends the
 // transaction with DISCARD.
 func opened(d *differ, command []string, theirs, ours resp.Value) string {
-	if fault := exact(d, command, theirs, ours); fault != "" {
-		return fault
+	if mismatch := exact(d, command, theirs, ours); mismatch != "" {
+		return mismatch
 	}
 	return d.same(exact, "DISCARD")
 }
@@ -319,17 +321,17 @@ func opened(d *differ, command []string, theirs, ours resp.Value) string {
 // PERSIST or APPEND on the last key, followed by a transaction. The transaction
 // must succeed on both servers or fail on both.
 func watched(d *differ, command []string, theirs, ours resp.Value) string {
-	if fault := exact(d, command, theirs, ours); fault != "" {
-		return fault
+	if mismatch := exact(d, command, theirs, ours); mismatch != "" {
+		return mismatch
 	}
 	key := command[len(command)-1]
 	sequence := [][]string{{"PERSIST", key}, {"MULTI"}, {"TYPE", key}, {"EXEC"}}
-	if len(key) > 3 { // choose by the length of the name, so that each run is the same
+	if len(key) > 3 { // choose by the key's length, so that runs are reproducible
 		sequence[0] = []string{"APPEND", key, ""}
 	}
 	for _, words := range sequence {
-		if fault := d.same(exact, words...); fault != "" {
-			return fault
+		if mismatch := d.same(exact, words...); mismatch != "" {
+			return mismatch
 		}
 	}
 	return ""

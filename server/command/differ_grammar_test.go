@@ -8,15 +8,15 @@ import (
 // form describes a command, its possible arguments, and how the test compares
 // the replies. The syntax consists of these parts:
 //
-//	WORD        itself
-//	<argument>  a word that its generator in arguments returns
+//	WORD        the literal word
+//	<argument>  the output of the generator with that name
 //	[A|B C]     one of these or nothing
 //	(A|B C)     one of these
-//	{A}         once to four times
+//	{A}         A, one to four times
 type form struct {
 	syntax  string
 	compare comparison // nil: exact
-	weight  int        // how often the test uses the form, relative to others; 0: 1
+	weight  int        // how often the test uses the form, relative to others; 0 means 1
 	bare    bool       // true: do not compare the encoding of its keys
 	strict  bool       // true: never remove, repeat or replace an argument
 
@@ -38,7 +38,7 @@ type part struct {
 	argument string
 	choice   []sequence
 	optional bool
-	most     int // a choice is repeated 1 to most times
+	most     int // maximum number of times that the choice is repeated
 }
 
 // maxTimes is the largest number of repetitions for {A}.
@@ -50,12 +50,12 @@ type parser struct {
 }
 
 // parseForm parses the syntax of a form. It panics if the syntax is wrong,
-// which is a fault of the test.
+// which is a bug in the test.
 func parseForm(syntax string) sequence {
 	p := parser{syntax}
 	s := p.sequence()
 	if p.rest != "" {
-		panic(fmt.Sprintf("form %q: %q is left", syntax, p.rest))
+		panic(fmt.Sprintf("form %q: unexpected trailing text %q", syntax, p.rest))
 	}
 	return s
 }
@@ -89,7 +89,7 @@ func (p *parser) part() part {
 			group.choice = append(group.choice, p.sequence())
 		}
 		if p.rest == "" {
-			panic("a bracket without an end")
+			panic("unclosed bracket")
 		}
 		p.rest = p.rest[1:]
 		if open == '{' {

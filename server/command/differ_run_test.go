@@ -10,8 +10,8 @@ import (
 
 // run deletes all keys and runs the steps until the two servers differ. It
 // returns the index of that step, or len(steps) if only the data at the end
-// differ. fault describes the difference, or is "".
-func (d *differ) run(steps []step) (at int, fault string) {
+// differ. The result mismatch describes the difference, or is "".
+func (d *differ) run(steps []step) (at int, mismatch string) {
 	if d.journal != nil {
 		_ = d.journal.Truncate(0)
 		_, _ = d.journal.Seek(0, 0)
@@ -26,12 +26,12 @@ func (d *differ) run(steps []step) (at int, fault string) {
 		d.ours.Text(d.plant...)
 	}
 	for at, s := range steps {
-		if fault := d.step(s); fault != "" {
-			return at, fault
+		if mismatch := d.step(s); mismatch != "" {
+			return at, mismatch
 		}
 		if at%compareEvery == compareEvery-1 {
-			if fault := d.compareData(); fault != "" {
-				return at, fault
+			if mismatch := d.compareData(); mismatch != "" {
+				return at, mismatch
 			}
 		}
 	}
@@ -53,7 +53,7 @@ func (d *differ) ask(commands [][]string) (theirs, ours [][]byte) {
 
 // step runs one step and compares the replies. It returns a description of the
 // difference, or "".
-func (d *differ) step(s step) (fault string) {
+func (d *differ) step(s step) (mismatch string) {
 	var words [][]string
 	for _, c := range s.commands {
 		words = append(words, c.words)
@@ -72,8 +72,8 @@ func (d *differ) step(s step) (fault string) {
 		} else if bytes.Equal(theirs[i], ours[i]) {
 			continue
 		}
-		if fault := d.compareReplies(by, asked, theirs[i], ours[i]); fault != "" {
-			return fault
+		if mismatch := d.compareReplies(by, asked, theirs[i], ours[i]); mismatch != "" {
+			return mismatch
 		}
 	}
 	return ""
@@ -81,10 +81,10 @@ func (d *differ) step(s step) (fault string) {
 
 // compareReplies compares the two replies to a command. If they differ, it
 // returns a description that begins with the command.
-func (d *differ) compareReplies(by comparison, asked []string, theirs, ours []byte) (fault string) {
+func (d *differ) compareReplies(by comparison, asked []string, theirs, ours []byte) (mismatch string) {
 	defer func() {
-		if fault != "" {
-			fault = fmt.Sprintf("%.300s: %s", quote(asked), fault)
+		if mismatch != "" {
+			mismatch = fmt.Sprintf("%.300s: %s", quote(asked), mismatch)
 		}
 	}()
 	a, err := resp.Decode(theirs)

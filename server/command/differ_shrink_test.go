@@ -6,22 +6,22 @@ import (
 	"time"
 )
 
-// shrinkLimit is the longest time for which shrink searches.
+// shrinkLimit is how long shrink may search.
 const shrinkLimit = 60 * time.Second
 
 // shrink removes as many steps as possible, so that the rest still shows a
 // difference in the reply to the same command. It first tries to remove halves,
 // then quarters, and so on. This method is known as delta debugging.
 // Afterwards, it removes arguments of long commands.
-func (d *differ) shrink(steps []step, fault string) ([]step, string) {
+func (d *differ) shrink(steps []step, mismatch string) ([]step, string) {
 	limit := time.Now().Add(shrinkLimit)
-	wanted := faultyCommand(fault)
+	wanted := mismatchedCommand(mismatch)
 	try := func(candidate []step) bool {
 		at, found := d.run(candidate)
-		if faultyCommand(found) != wanted {
+		if mismatchedCommand(found) != wanted {
 			return false
 		}
-		steps, fault = candidate[:min(at+1, len(candidate))], found
+		steps, mismatch = candidate[:min(at+1, len(candidate))], found
 		return true
 	}
 	for size := len(steps) / 2; size >= 1 && time.Now().Before(limit); {
@@ -43,11 +43,10 @@ func (d *differ) shrink(steps []step, fault string) ([]step, string) {
 			d.shrinkWords(&steps, at, which, limit, try)
 		}
 	}
-	return steps, fault
+	return steps, mismatch
 }
 
-// longCommand is a number of words. Arguments are removed only from commands
-// with more words.
+// Arguments are removed only from commands with more than longCommand words.
 const longCommand = 6
 
 // shrinkWords removes as many arguments as possible from one command, so that
@@ -71,10 +70,10 @@ func (d *differ) shrinkWords(steps *[]step, at, which int, limit time.Time, try 
 	}
 }
 
-// faultyCommand returns the name of the command with which the description of a
-// difference begins.
-func faultyCommand(fault string) string {
-	fault = strings.TrimPrefix(fault, "in the end, ")
-	name, _, _ := strings.Cut(fault, " ")
+// mismatchedCommand returns the command name at the start of a difference's
+// description.
+func mismatchedCommand(mismatch string) string {
+	mismatch = strings.TrimPrefix(mismatch, "in the end, ")
+	name, _, _ := strings.Cut(mismatch, " ")
 	return name
 }

@@ -9,8 +9,8 @@ import (
 	"slotbench/internal/redis/resp"
 )
 
-// readers holds the command that reads a whole value, and the comparison for
-// its replies, by type.
+// readers maps each type to the command that reads a whole value, and to the
+// comparison for that command's replies.
 var readers = map[string]struct {
 	words   []string
 	compare comparison
@@ -33,7 +33,7 @@ func read(kind, key string) []string {
 
 // same sends a command to both servers and compares the replies. It returns a
 // description of the difference, or "".
-func (d *differ) same(by comparison, words ...string) (fault string) {
+func (d *differ) same(by comparison, words ...string) (mismatch string) {
 	theirs, ours := d.ask([][]string{words})
 	return d.compareReplies(by, words, theirs[0], ours[0])
 }
@@ -47,7 +47,7 @@ type query struct {
 // queryAll sends queries to both servers and compares the replies. It returns
 // the replies in the order of the queries, and a description of the first
 // difference, or "".
-func (d *differ) queryAll(all []query) (theirs, ours [][]byte, fault string) {
+func (d *differ) queryAll(all []query) (theirs, ours [][]byte, mismatch string) {
 	if len(all) == 0 {
 		return nil, nil, ""
 	}
@@ -58,8 +58,8 @@ func (d *differ) queryAll(all []query) (theirs, ours [][]byte, fault string) {
 	theirs, ours = d.ask(words)
 	for i, q := range all {
 		if q.compare != nil {
-			if fault := d.compareReplies(q.compare, q.words, theirs[i], ours[i]); fault != "" {
-				return theirs, ours, "in the end, " + fault
+			if mismatch := d.compareReplies(q.compare, q.words, theirs[i], ours[i]); mismatch != "" {
+				return theirs, ours, "in the end, " + mismatch
 			}
 		}
 	}
@@ -68,18 +68,18 @@ func (d *differ) queryAll(all []query) (theirs, ours [][]byte, fault string) {
 
 // compareData compares the keys, types, encodings, times to live and values on
 // the two servers. It returns a description of the difference, or "".
-func (d *differ) compareData() (fault string) {
-	if fault := d.same(unordered, "KEYS", "*"); fault != "" {
-		return fault
+func (d *differ) compareData() (mismatch string) {
+	if mismatch := d.same(unordered, "KEYS", "*"); mismatch != "" {
+		return mismatch
 	}
 	keys := leaves(d.theirs.Value("KEYS", "*"))
 	var all []query
 	for _, key := range keys {
 		all = append(all, query{[]string{"TYPE", key}, exact})
 	}
-	types, _, fault := d.queryAll(all)
-	if fault != "" {
-		return fault
+	types, _, mismatch := d.queryAll(all)
+	if mismatch != "" {
+		return mismatch
 	}
 	var kinds []string
 	all = []query{{[]string{"DBSIZE"}, exact}}
@@ -89,8 +89,8 @@ func (d *differ) compareData() (fault string) {
 		all = append(all, query{[]string{"OBJECT", "ENCODING", key}, exact}, query{[]string{"PTTL", key}, near(time.Millisecond)},
 			query{read(v.Text, key), readers[v.Text].compare})
 	}
-	if _, _, fault := d.queryAll(all); fault != "" {
-		return fault
+	if _, _, mismatch := d.queryAll(all); mismatch != "" {
+		return mismatch
 	}
 	return d.exchange(keys, kinds)
 }
@@ -98,7 +98,7 @@ func (d *differ) compareData() (fault string) {
 // exchange dumps each key on both servers, and restores each dump on the other
 // server. The restored values must be equal. It returns a description of the
 // difference, or "".
-func (d *differ) exchange(keys, kinds []string) (fault string) {
+func (d *differ) exchange(keys, kinds []string) (mismatch string) {
 	if len(keys) == 0 {
 		return ""
 	}
@@ -112,23 +112,23 @@ func (d *differ) exchange(keys, kinds []string) (fault string) {
 		unlink = append(unlink, restored)
 	}
 	theirs, ours, _ := d.queryAll(dumps)
-	if fault := d.restore(d.ours, theirs); fault != "" {
-		return "RESTORE of a payload of Redis on slotbench: " + fault
+	if mismatch := d.restore(d.ours, theirs); mismatch != "" {
+		return "restoring Redis's dump on slotbench: " + mismatch
 	}
-	if fault := d.restore(d.theirs, ours); fault != "" {
-		return "RESTORE of a payload of slotbench on Redis: " + fault
+	if mismatch := d.restore(d.theirs, ours); mismatch != "" {
+		return "restoring slotbench's dump on Redis: " + mismatch
 	}
-	theirs, ours, fault = d.queryAll(after)
-	if fault != "" {
-		return "after RESTORE on the other server: " + fault
+	theirs, ours, mismatch = d.queryAll(after)
+	if mismatch != "" {
+		return "after RESTORE on the other server: " + mismatch
 	}
 	for i, key := range keys {
 		compare, words := readers[kinds[i]].compare, after[3*i+1].words
 		if d.compareReplies(compare, words, theirs[3*i+2], theirs[3*i+1]) != "" {
-			continue // RESTORE changes the value on Redis too, such as a score of -0 that comes into a listpack
+			continue // RESTORE changes the value on Redis too, as when a score of -0 is stored in a listpack
 		}
-		if fault := d.compareReplies(compare, words, ours[3*i+2], ours[3*i+1]); fault != "" {
-			return fmt.Sprintf("on slotbench, %s differs from its copy with Redis's payload (below, Redis stands for the key and slotbench for the copy): %s", quote([]string{key}), fault)
+		if mismatch := d.compareReplies(compare, words, ours[3*i+2], ours[3*i+1]); mismatch != "" {
+			return fmt.Sprintf("on slotbench, %s differs from its copy restored from Redis's dump (in what follows, \"Redis\" labels the key and \"slotbench\" the copy): %s", quote([]string{key}), mismatch)
 		}
 	}
 	return d.same(exact, unlink...)
@@ -136,7 +136,7 @@ func (d *differ) exchange(keys, kinds []string) (fault string) {
 
 // restore runs RESTORE on a server for each of the dumps, which are replies to
 // DUMP. It returns a description of the first error, or "".
-func (d *differ) restore(s *peer.Conn, dumps [][]byte) (fault string) {
+func (d *differ) restore(s *peer.Conn, dumps [][]byte) (mismatch string) {
 	var commands [][]string
 	for i, reply := range dumps {
 		dump, _ := resp.Decode(reply)
@@ -144,9 +144,9 @@ func (d *differ) restore(s *peer.Conn, dumps [][]byte) (fault string) {
 	}
 	s.Send(commands...)
 	for i := range commands {
-		if v, _ := resp.Decode(s.Receive()); v.Text != "OK" && fault == "" {
-			fault = fmt.Sprintf("the reply to the payload %x is %s", commands[i][3], oneLine(v))
+		if v, _ := resp.Decode(s.Receive()); v.Text != "OK" && mismatch == "" {
+			mismatch = fmt.Sprintf("the reply to the payload %x is %s", commands[i][3], oneLine(v))
 		}
 	}
-	return fault
+	return mismatch
 }

@@ -27,7 +27,7 @@ const (
 
 const (
 	shortSteps   = 1500 // steps for each of shortSeeds
-	episodeSteps = 1000 // steps after which the test begins again without keys
+	episodeSteps = 1000 // steps after which the test starts over with an empty database
 	compareEvery = 200  // steps after which all data are compared
 	minForms     = 200
 )
@@ -78,7 +78,7 @@ func TestDifferential(t *testing.T) {
 }
 
 // TestDifferentialOfTwoRedisServers compares two real redis-servers. If it
-// finds a difference, the test itself is at fault.
+// finds a difference, the test itself has a bug.
 func TestDifferentialOfTwoRedisServers(t *testing.T) {
 	d := newDiffer(t, peer.Start(t, "--databases", "1"))
 	for number := range 2 {
@@ -88,17 +88,17 @@ func TestDifferentialOfTwoRedisServers(t *testing.T) {
 
 const twoRedisSteps = 400
 
-// TestDifferentialFindsADifference compares two real redis-servers, and sets
-// one of them to different limits. The test must find the difference, and must
-// reduce the commands to one or two steps.
+// TestDifferentialFindsADifference compares two real redis-servers, one of
+// which has a different encoding limit. The test must find the difference, and
+// must reduce the commands to one or two steps.
 func TestDifferentialFindsADifference(t *testing.T) {
 	d := newDiffer(t, peer.Start(t, "--databases", "1"))
 	d.plant = []string{"CONFIG", "SET", "zset-max-listpack-entries", "2"}
 	if d.episode(1, 0, episodeSteps) {
-		t.Fatal("the difference is not found")
+		t.Fatal("the planted difference was not detected")
 	}
 	if len(d.shortest) > 2 {
-		t.Errorf("%d steps show it, want 1 or 2", len(d.shortest))
+		t.Errorf("shrinking left %d steps, want 1 or 2", len(d.shortest))
 	}
 }
 
@@ -106,15 +106,15 @@ func TestDifferentialFindsADifference(t *testing.T) {
 type differ struct {
 	t            *testing.T
 	theirs, ours *peer.Conn // connections to redis-server and to the slotbench node
-	forms        []*form    // each form as often as its weight
+	forms        []*form    // each form, repeated according to its weight
 	plain        []*form    // forms that a transaction may contain
 	newer        bool       // the real server is newer than Redis 7.0
 	settings     []command
-	shortest     []step   // the steps that the last call of shrink has left
+	shortest     []step   // result of the last call to shrink
 	plant        []string // command that is sent only to `ours`, to cause a difference; nil: none
-	// journal receives the commands before they are sent. Thus they are known
-	// even if the slotbench node crashes, which ends this process. Nil means
-	// that they are not written.
+	// journal receives the commands before they are sent. This preserves them
+	// even if the slotbench node crashes, which ends this process. If journal
+	// is nil, the commands are not logged.
 	journal *os.File
 }
 
@@ -141,9 +141,9 @@ func newDiffer(t *testing.T, ours string) *differ {
 		}
 	}
 	if absent = slices.Compact(absent); len(absent) > 0 {
-		t.Logf("left out, since the slotbench node does not have them: %v", absent)
+		t.Logf("skipping commands that the slotbench node does not support: %v", absent)
 	} else if served < minForms {
-		t.Errorf("%d forms, want %d", served, minForms)
+		t.Errorf("got %d forms, want at least %d", served, minForms)
 	}
 	if os.Getenv(stepsVariable) != "" {
 		var err error
@@ -179,7 +179,7 @@ type step struct {
 	keys     []string // keys whose encodings are compared after the step
 }
 
-// smallLimits holds settings with which even small collections leave their
+// smallLimits holds settings with which even small collections outgrow their
 // compact encodings.
 var smallLimits = []string{
 	"hash-max-listpack-entries 8", "hash-max-listpack-value 20", "set-max-intset-entries 8", "set-max-listpack-entries 8",
@@ -196,8 +196,8 @@ var redisLimits = []string{
 }
 
 // episode deletes all keys and runs random steps. It returns false if it finds
-// a difference. Then it also reports the shortest steps that show the
-// difference.
+// a difference. Then it also reports the shortest sequence it can find that
+// reproduces the difference.
 func (d *differ) episode(seed uint64, number, steps int) bool {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, uint64(number))), startMillis: time.Now().UnixMilli()}
 	d.settings = []command{{words: []string{"HELLO", strconv.Itoa(2 + number%2)}}}
@@ -213,12 +213,12 @@ func (d *differ) episode(seed uint64, number, steps int) bool {
 	for i := range all {
 		all[i] = d.makeStep(g)
 	}
-	at, fault := d.run(all)
-	if fault == "" {
+	at, mismatch := d.run(all)
+	if mismatch == "" {
 		return true
 	}
-	d.t.Logf("seed %d, episode %d, step %d: %s", seed, number, at, fault)
-	d.shortest, fault = d.shrink(all[:min(at+1, len(all))], fault)
+	d.t.Logf("seed %d, episode %d, step %d: %s", seed, number, at, mismatch)
+	d.shortest, mismatch = d.shrink(all[:min(at+1, len(all))], mismatch)
 	if d.plant != nil {
 		return false
 	}
@@ -228,7 +228,7 @@ func (d *differ) episode(seed uint64, number, steps int) bool {
 			fmt.Fprintln(&b, quote(c.words))
 		}
 	}
-	d.t.Errorf("seed %d, episode %d: %s\nthe shortest sequence found:\n%s", seed, number, fault, b.String())
+	d.t.Errorf("seed %d, episode %d: %s\nthe shortest sequence found:\n%s", seed, number, mismatch, b.String())
 	return false
 }
 

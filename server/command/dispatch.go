@@ -17,7 +17,7 @@ const (
 	// event loop must call Run again for the same command after Client.Resume
 	// was called.
 	Parked
-	// Detached means that the command takes long. The event loop must start a
+	// Detached means that the command is slow. The event loop must start a
 	// goroutine that calls RunDetached.
 	Detached
 	// Blocked means that the command waits until another client changes a key.
@@ -49,7 +49,7 @@ func (d *Dispatcher) Prepare(args [][]byte) (p Prepared, hint store.Hint, keyed 
 }
 
 // Run runs the command in c.Args. p is the result of Prepare for that command,
-// and bytesIn is the size of its text.
+// and bytesIn is its size on the wire.
 func (c *Context) Run(p Prepared, bytesIn int) Outcome {
 	c.failed, c.pushed, c.bytesIn, c.prepared, c.replyAt = false, false, bytesIn, p, len(c.Out)
 	c.publishBriefs() // the command may read these statistics

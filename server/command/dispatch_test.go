@@ -79,7 +79,7 @@ func TestRoutedCommands(t *testing.T) {
 	b.expect("GET {i}a", moved) // ASKING affects only one command
 	b.expect("ASKING", "+OK\r\n")
 	b.expect("NOSUCH", "-ERR unknown command 'NOSUCH', with args beginning with: \r\n")
-	b.expect("GET {i}a", moved) // even if the server does not have that command
+	b.expect("GET {i}a", moved) // even an unknown command consumes ASKING
 	b.expect("ASKING", "+OK\r\n")
 	b.expect("MGET {i}a {i}b", "-TRYAGAIN Multiple keys request during rehashing of slot\r\n")
 	b.expect("ASKING", "+OK\r\n")
@@ -121,7 +121,7 @@ func TestWritesToKeysInFlightPark(t *testing.T) {
 	resumed := 0
 	b.Client.Resume = func() { resumed++ }
 	if !b.Flights.Begin([][]byte{[]byte("k")}) || b.Flights.Begin([][]byte{[]byte("x"), []byte("k")}) {
-		t.Fatal("Begin accepts a key that is already in flight")
+		t.Fatal("Begin must accept a new key and reject one that is already in flight")
 	}
 	b.expect("GET k", "$1\r\n1\r\n")
 	b.expect("SET x 1", "+OK\r\n")
@@ -132,7 +132,7 @@ func TestWritesToKeysInFlightPark(t *testing.T) {
 		}
 	}
 	if !b.Client.Asking {
-		t.Error("a parked command has used up ASKING")
+		t.Error("a parked command cleared the ASKING flag; want it kept")
 	}
 	b.Flights.End([][]byte{[]byte("k")})
 	if resumed != 3 {
@@ -152,11 +152,11 @@ func TestStandaloneCommandsHoldSeveralSlots(t *testing.T) {
 	b.run("MGET " + strings.Join(get, " "))
 	reply, err := resp.Decode(b.Out)
 	if err != nil || len(reply.Elems) != 50 || reply.Elems[0].Text != "49" || reply.Elems[49].Text != "0" {
-		t.Errorf("MGET over many slots: %q (%v)", b.Out, err)
+		t.Errorf("MGET over many slots = %q (%v), want 50 values from 49 down to 0", b.Out, err)
 	}
 	total := store.Total(b.Store)
 	if total.Writes != 50 || total.Reads != 50 {
-		t.Errorf("accounts count %d writes and %d reads, want 50 and 50", total.Writes, total.Reads)
+		t.Errorf("the slot accounts show %d writes and %d reads, want 50 and 50", total.Writes, total.Reads)
 	}
 }
 
@@ -178,7 +178,7 @@ func TestAccounts(t *testing.T) {
 	}
 	perCommand := float64(b.Store.Account(slot.Of([]byte("k"))).CPUNanos) / commands
 	if perCommand < 80 || perCommand > 120 {
-		t.Errorf("%.1f ns a command, want about 100", perCommand)
+		t.Errorf("%.1f ns per command, want about 100", perCommand)
 	}
 }
 
@@ -194,7 +194,7 @@ func TestAuthentication(t *testing.T) {
 	b.expect("HELLO 3 AUTH default wrong", "-WRONGPASS invalid username-password pair or user is disabled.\r\n")
 	b.run("HELLO 3")
 	if !bytes.HasPrefix(b.Out, []byte("-NOAUTH HELLO must be called")) {
-		t.Errorf("HELLO before AUTH: %q", b.Out)
+		t.Errorf("HELLO before AUTH = %q, want a NOAUTH error", b.Out)
 	}
 	b.expect("GET k", "-NOAUTH Authentication required.\r\n")
 	b.expect("AUTH default secret", "+OK\r\n")
@@ -230,7 +230,7 @@ func TestEveryRowIsComplete(t *testing.T) {
 			continue
 		}
 		if cmd.Summary == "" || cmd.Since == "" || cmd.Complexity == "" || cmd.Group == "" {
-			t.Errorf("%s: its row is incomplete", cmd.full)
+			t.Errorf("%s: Summary, Since, Complexity or Group is empty", cmd.full)
 		}
 		if strings.HasSuffix(cmd.Summary, ".") {
 			t.Errorf("%s: the summary ends in a full stop, which HELP adds", cmd.full)
@@ -284,8 +284,8 @@ func FuzzDispatch(f *testing.F) {
 	})
 }
 
-// TestRestoredIdleTime checks that DUMP and RESTORE with IDLETIME keep the time
-// for which a key was not used.
+// TestRestoredIdleTime checks that DUMP and RESTORE with IDLETIME preserve a
+// key's idle time.
 func TestRestoredIdleTime(t *testing.T) {
 	b := newTestContext(t, nil)
 	b.NowMillis = 1_700_000_000_500

@@ -18,7 +18,7 @@ type Dispatcher struct {
 	table
 	alert atomic.Uint32 // a set of the alert bits below
 	// pending is the number of changed keys for which clients wait, plus 1 if
-	// the topology has changed. The function settle handles both. pending is
+	// the topology has changed. Context.settle handles both cases. The value is
 	// almost always 0.
 	pending  atomic.Int32
 	occupied occupancy
@@ -55,7 +55,7 @@ type Dispatcher struct {
 	localKeys localKeys
 	listings  listings
 	arrivals  arrivals
-	// applying is used as a lock: it has room for a single element. An Applier
+	// applying is a channel of capacity 1 that serves as a lock. An Applier
 	// holds the lock until its changes are in the journal. Moment holds the
 	// lock while it runs.
 	applying chan struct{}
@@ -85,7 +85,7 @@ func (d *Dispatcher) setAlert(bit uint32, on bool) {
 	}
 }
 
-// Tick does what must happen at certain times, such as the end of a pause. It
+// Tick does time-driven work, such as ending a pause. It
 // also does work that commands have postponed. Call it several times a second,
 // always on the same goroutine. If Tick returns true, call it again soon, even
 // if no command arrives.
@@ -153,10 +153,10 @@ type Config struct {
 	// Migrate runs the command MIGRATE. found reports whether any of the keys
 	// existed.
 	Migrate func(Migration) (found bool, err error)
-	// MigrateLinks returns the number of connections that MIGRATE keeps open to
-	// use again. Nil means 0.
+	// MigrateLinks returns the number of connections that MIGRATE keeps open
+	// for reuse. Nil means 0.
 	MigrateLinks func() int
-	// Flights holds the keys that MIGRATE is moving at present. Nil means that
+	// Flights holds the keys that MIGRATE is currently moving. Nil means that
 	// there are never any.
 	Flights *Flights
 	Node    Node
@@ -167,8 +167,7 @@ type Config struct {
 	// event loop then stop waiting.
 	Done <-chan struct{}
 	// Stir makes the server call Tick soon, even if no command arrives. Stir
-	// returns at once. It may be nil if the server calls Tick often in any
-	// case.
+	// returns at once. It may be nil if the server calls Tick often anyway.
 	Stir func()
 	// Journal receives the changes that replicas and the append-only file need.
 	// It receives nothing before RecordChanges is called. Nil discards the

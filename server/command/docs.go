@@ -12,8 +12,7 @@ import (
 //go:embed commands.txt
 var commandsText string
 
-// readDocs parses the descriptions and returns them by the full names of the
-// commands.
+// readDocs parses the descriptions and returns them keyed by full command name.
 func readDocs(text string) map[string]Doc {
 	docs := make(map[string]Doc)
 	group := ""
@@ -72,7 +71,7 @@ func (c *Context) replyHelp(lines []string) {
 }
 
 // wrongSubcommand replies with the error for a subcommand that does not exist
-// or has a wrong number of arguments.
+// or has the wrong number of arguments.
 func (c *Context) wrongSubcommand() {
 	c.Errorf("ERR unknown subcommand or wrong number of arguments for '%s'. Try %s HELP.",
 		excerpt(c.Args[1]), strings.ToUpper(string(c.Args[0])))

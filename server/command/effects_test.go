@@ -75,8 +75,8 @@ func (l *replicaLink) until(mark string) string {
 }
 
 // effectSteps holds the commands that both servers run. Each line begins with
-// the name of a client, and with "?" instead of ":" if the command blocks. The
-// commands of the client "redis" are only for the real server.
+// the name of a client, followed by "?" if the command blocks and by ":"
+// otherwise. The commands of the client "redis" are only for the real server.
 const effectSteps = `
 redis: DEBUG SET-ACTIVE-EXPIRE 0
 a: SET k 1
@@ -466,7 +466,7 @@ var (
 )
 
 // comparableEffects replaces the parts of a stream that differ from run to run,
-// such as times.
+// such as timestamps.
 func comparableEffects(stream string) string {
 	now := time.Now().UnixMilli()
 	stream = strings.ReplaceAll(strings.ReplaceAll(stream, "SELECT 0\n", ""), "PING\n", "")

@@ -15,7 +15,7 @@ import (
 // maxmemory.
 type Eviction struct {
 	Policy    string // one of EvictionPolicies
-	Samples   int    // number of keys from which each key to delete is chosen
+	Samples   int    // number of keys sampled for each eviction
 	Tenacity  int    // 0 to 100, as maxmemory-eviction-tenacity: how long clients may wait for deletions
 	Frequency store.Frequency
 }
@@ -23,7 +23,7 @@ type Eviction struct {
 // NoEviction is the name of the policy that deletes no keys.
 const NoEviction = "noeviction"
 
-// EvictionPolicies returns the names of the policies, in the order of Redis.
+// EvictionPolicies returns the names of the policies, in Redis's order.
 func EvictionPolicies() []string {
 	return []string{"volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl", "allkeys-lru", "allkeys-lfu", "allkeys-random", NoEviction}
 }
@@ -57,15 +57,15 @@ type eviction struct {
 	totalMillis atomic.Int64 // total time above maxmemory before sinceMillis
 }
 
-// maxEvictNanos is the longest time for which an event loop deletes keys in one
-// round. It applies even if the memory still grows.
+// maxEvictNanos is how long, at most, an event loop deletes keys in one round.
+// The bound applies even if memory use is still growing.
 const maxEvictNanos = int64(20 * time.Millisecond)
 
-// backgroundPause is the time for which the goroutine sleeps when an event loop is
+// backgroundPause is how long the goroutine sleeps while an event loop is
 // deleting keys.
 const backgroundPause = 100 * time.Microsecond
 
-// evictionPolicy returns the present settings. If none were set, the policy is
+// evictionPolicy returns the current settings. If none were set, the policy is
 // NoEviction.
 func (d *Dispatcher) evictionPolicy() Eviction {
 	if e := d.eviction.policy.Load(); e != nil {
@@ -91,7 +91,7 @@ func (d *Dispatcher) SetEviction(e Eviction) {
 // often each key is used. Otherwise, it notes when each key was last used.
 func (e Eviction) countsUses() bool { return evictionPolicies[e.Policy].By == store.ByFrequency }
 
-// EvictedBy returns the property by which the present policy chooses keys.
+// EvictedBy returns the property by which the current policy chooses keys.
 func (d *Dispatcher) EvictedBy() store.Criterion {
 	if e, ok := evictionPolicies[d.evictionPolicy().Policy]; ok {
 		return e.By
@@ -113,7 +113,7 @@ func (e Eviction) nanos() int64 {
 }
 
 // mayEvict reports whether a key may be evicted. If key is nil, it reports
-// whether any key of the slot may be. The caller holds the slot's lock.
+// whether any key in the slot may be evicted. The caller holds the slot's lock.
 //
 // Keys that are moving between nodes must stay. If a whole slot is arriving,
 // this node does not own it yet, and later changes of a key need its old value.
@@ -140,7 +140,7 @@ func (d *Dispatcher) evict(nowMillis int64) bool {
 	}
 	policy.Samples = e.Samples
 	begun, patience := d.Clock(), e.nanos()
-	least := d.maxmemory.excess.Load() // excess that the last call has left
+	least := d.maxmemory.excess.Load() // excess left by the previous call
 	found := v.evictor.Evict(policy, nowMillis, func() bool {
 		excess := d.excess()
 		if took := d.Clock() - begun; excess > 0 && took > patience {
@@ -177,8 +177,8 @@ func (d *Dispatcher) evictRest() {
 	}
 }
 
-// noteExcess updates the time for which the memory was above maxmemory. exceeds
-// says whether it is above now.
+// noteExcess tracks how long memory use has been above maxmemory. The parameter
+// exceeds says whether it is above maxmemory now.
 func (v *eviction) noteExcess(exceeds bool, nowMillis int64) {
 	switch since := v.sinceMillis.Load(); {
 	case exceeds && since == 0:
@@ -201,8 +201,8 @@ func (v *eviction) resetStats() {
 	v.totalMillis.Store(0)
 }
 
-// exceeded returns how long the memory has now been above maxmemory. total also
-// includes the earlier times since CONFIG RESETSTAT.
+// exceeded returns how long memory use has been continuously above maxmemory.
+// total also includes the earlier periods since CONFIG RESETSTAT.
 func (v *eviction) exceeded(nowMillis int64) (now, total int64) {
 	if since := v.sinceMillis.Load(); since != 0 {
 		now = max(0, nowMillis-since)

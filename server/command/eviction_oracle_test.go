@@ -2,9 +2,9 @@ package command_test
 
 import "testing"
 
-// TestEvictionAsRedis compares the eviction settings and the counters of uses
-// with Redis's. It also sets maxmemory so low that both servers must evict all
-// keys that they may, and compares the remaining keys.
+// TestEvictionAsRedis compares the eviction settings and the LFU counters
+// with Redis's. It also sets maxmemory so low that both servers must evict
+// every evictable key, and compares the remaining keys.
 func TestEvictionAsRedis(t *testing.T) {
 	t.Parallel()
 	oracle(t, false, `

@@ -9,9 +9,9 @@ import (
 	"slotbench/server/topology"
 )
 
-// TestEvictionSparesMigratingKeys makes a cluster node evict all keys that it
-// may. It must keep the keys that MIGRATE is sending, and the keys of slots
-// that are moving as a whole.
+// TestEvictionSparesMigratingKeys makes a cluster node evict every evictable
+// key. The node must keep the keys that MIGRATE is sending, and the keys of
+// slots that are moving as a whole.
 func TestEvictionSparesMigratingKeys(t *testing.T) {
 	router := make(scriptedRouter)
 	b := newTestContext(t, router)
@@ -39,7 +39,7 @@ func TestEvictionSparesMigratingKeys(t *testing.T) {
 	b.Flights.End([][]byte{[]byte("{flies}1")})
 	b.KeepMaxMemory()
 	if got := b.Store.Account(slot.Of([]byte("flies"))).Keys; got != 0 {
-		t.Error("a key stays after its flight has ended")
+		t.Error("the key was not evicted after MIGRATE released it")
 	}
 	if got := b.eviction.evicted(); got != 12 {
 		t.Errorf("%d keys are counted as evicted, want 12", got)
@@ -47,7 +47,7 @@ func TestEvictionSparesMigratingKeys(t *testing.T) {
 }
 
 // TestGarbageCausesNoEviction sets maxmemory slightly above the memory in use,
-// without garbage. Garbage alone must not cause eviction.
+// not counting garbage. Garbage alone must not cause eviction.
 func TestGarbageCausesNoEviction(t *testing.T) {
 	b := newTestContext(t, nil)
 	b.SetEviction(Eviction{Policy: "allkeys-lru", Samples: 5, Tenacity: 100})
@@ -63,14 +63,14 @@ func TestGarbageCausesNoEviction(t *testing.T) {
 	}
 	b.KeepMaxMemory()
 	if got := b.eviction.evicted(); got != 0 {
-		t.Errorf("%d keys were evicted for %d pieces of garbage", got, len(garbage))
+		t.Errorf("%d keys were evicted after %d garbage allocations, want 0", got, len(garbage))
 	}
 	for i := range keys {
 		b.expect(fmt.Sprintf("SET more%d %0100d", i, i), "+OK\r\n")
 		b.KeepMaxMemory()
 	}
 	if got := b.eviction.evicted(); got < keys*8/10 || got > keys*12/10 {
-		t.Errorf("%d keys were evicted for %d others of the same size", got, keys)
+		t.Errorf("%d keys were evicted to make room for %d keys of the same size, want about as many", got, keys)
 	}
 	b.runToEnd("FLUSHALL") // the memory is freed later, by Arena.Tidy
 	before := b.eviction.evicted()
@@ -79,13 +79,13 @@ func TestGarbageCausesNoEviction(t *testing.T) {
 		b.KeepMaxMemory()
 	}
 	if got := b.eviction.evicted(); got != before {
-		t.Errorf("%d keys were evicted after FLUSHALL", got-before)
+		t.Errorf("%d keys were evicted after FLUSHALL, want 0", got-before)
 	}
 }
 
 // TestDeletedObjectsCauseNoEviction deletes a large set shortly after a garbage
-// collection. That collection has still counted the set as memory in use, but
-// the server must not evict keys for this reason.
+// collection. That collection counted the set as live memory, but the stale
+// figure must not cause eviction.
 func TestDeletedObjectsCauseNoEviction(t *testing.T) {
 	b := newTestContext(t, nil)
 	const setBytes, otherBytes = 1 << 30, 5 << 20

@@ -14,13 +14,12 @@ func (c *Context) sampled(n uint64) bool {
 }
 
 // execute runs the handler of the command. Only some commands are timed, and
-// each of them counts for several. For a timed command, execute returns the
-// duration, multiplied by the number of commands for which it counts. For any
-// other command, it returns 0.
+// each sample stands for several commands. For a timed command, execute returns
+// the duration multiplied by that weight. For any other command, it returns 0.
 func (c *Context) execute(cmd *Command) (nanos int64) {
 	calls := &c.stats.calls[cmd.id]
 	c.commands++
-	weight := int64(1) // number of commands for which the duration counts; 0: do not time this one
+	weight := int64(1) // how many commands this sample stands for; 0: do not time this one
 	if (cmd.First != 0 || cmd.Flags&Fast != 0) && cmd.Flags&OffLoop == 0 && c.latency.thresholdNanos.Load() == 0 {
 		weight = 0
 		if c.sampled(sampleEvery) {

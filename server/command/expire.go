@@ -47,7 +47,7 @@ func (c *Context) expireOptions(args [][]byte) (o expireOptions, ok bool) {
 
 // allow reports whether the options permit a command to replace the expiry
 // `current` by `next`. If current is 0, the key does not expire. GT and LT then
-// treat it as later than any other time.
+// treat its expiry as infinitely late.
 func (o expireOptions) allow(current, next int64) bool {
 	switch {
 	case o.nx && current != 0, o.xx && current == 0:
@@ -60,8 +60,8 @@ func (o expireOptions) allow(current, next int64) bool {
 	return true
 }
 
-// expiryMillis converts a time of n units to a Unix time. unitMillis is the
-// length of a unit. If relative is true, the time counts from nowMillis. ok is
+// expiryMillis converts n, in units of unitMillis, to a Unix time in
+// milliseconds. If relative is true, n is a duration from nowMillis. ok is
 // false if the result does not fit in 64 bits.
 func expiryMillis(n, unitMillis, nowMillis int64, relative bool) (at int64, ok bool) {
 	if n > math.MaxInt64/unitMillis || n < math.MinInt64/unitMillis {
@@ -101,9 +101,9 @@ func expire(c *Context, unitMillis int64, relative bool) {
 	c.Int(1)
 }
 
-// setExpiry sets the expiry of an existing key. If the time has passed, it
-// deletes the key. options are the arguments after the time, which the recorded
-// PEXPIREAT repeats.
+// setExpiry sets the expiry of an existing key. If atMillis has passed, it
+// deletes the key. options holds the command's trailing arguments, which are
+// copied to the recorded PEXPIREAT.
 func (c *Context) setExpiry(key []byte, atMillis int64, options ...[]byte) {
 	t := c.TableOf(key)
 	if c.due(atMillis) {
@@ -145,7 +145,7 @@ func replyTTL(c *Context, unitMillis int64, relative bool) {
 }
 
 // rounded converts milliseconds to units of unitMillis. It rounds to the
-// nearest unit, and half a unit up.
+// nearest unit, rounding halves up.
 func rounded(millis, unitMillis int64) int64 {
 	units, rest := millis/unitMillis, millis%unitMillis
 	if 2*rest >= unitMillis {

@@ -7,7 +7,7 @@ import (
 )
 
 // xForms holds the forms of the stream commands. Most IDs in them are small.
-// The last ID of the stream x:late is later than the present time. If a client
+// The last ID of the stream x:late lies in the future. If a client
 // adds an entry with the ID *, both servers therefore choose the same ID: the
 // next one after the last.
 var xForms = []form{
@@ -80,7 +80,7 @@ func init() {
 // milliseconds may differ by the tolerance.
 func dated(d *differ, command []string, theirs, ours resp.Value) string {
 	return exact(d, command, theirs, withEqualTimes(theirs, ours, func(at int, a, b int64) bool {
-		const longAgo = 1_000_000_000_000 // all numbers above this one are times
+		const longAgo = 1_000_000_000_000 // all numbers above this one are timestamps
 		return a > longAgo && b > longAgo
 	}))
 }
@@ -94,9 +94,9 @@ func idle(index int) comparison {
 	}
 }
 
-// withEqualTimes returns the reply `ours`. If isTime returns true for two
-// times, and they differ by less than the tolerance, the result contains the
-// time from `theirs`.
+// withEqualTimes returns a copy of `ours` with matching times taken from
+// `theirs`. Two integers are matching times if isTime accepts them and they
+// differ by less than the tolerance.
 func withEqualTimes(theirs, ours resp.Value, isTime func(at int, a, b int64) bool) resp.Value {
 	ours.Elems = slices.Clone(ours.Elems)
 	for i := range min(len(theirs.Elems), len(ours.Elems)) {

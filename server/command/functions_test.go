@@ -2,8 +2,8 @@ package command_test
 
 import "testing"
 
-// TestNoFunctionsAsRedis compares the replies to FUNCTION of a server that has
-// no functions.
+// TestNoFunctionsAsRedis compares the FUNCTION replies with those of a Redis
+// server that has no functions.
 func TestNoFunctionsAsRedis(t *testing.T) {
 	t.Parallel()
 	oracle(t, false, `

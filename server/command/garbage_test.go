@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestGarbageCollectionIsDue calls due for a sequence of samples. Each line is
-// one sample.
+// TestGarbageCollectionIsDue checks the result of garbage.due for a sequence of
+// heap samples.
 func TestGarbageCollectionIsDue(t *testing.T) {
 	const mb = 1 << 20
 	g := garbage{heap: 4 * mb}
@@ -16,7 +16,7 @@ func TestGarbageCollectionIsDue(t *testing.T) {
 	sample := func(what string, heap, dropped int64, want bool) {
 		t.Helper()
 		if got := g.due(heap, dropped, cycles); got != want {
-			t.Errorf("%s: due is %v", what, got)
+			t.Errorf("%s: due returned %v, want the opposite", what, got)
 		}
 	}
 	idle := func(what string, heap, dropped int64, want bool) {
@@ -26,20 +26,20 @@ func TestGarbageCollectionIsDue(t *testing.T) {
 		}
 		sample(what, heap, dropped, want)
 	}
-	idle("a heap as it was", 4*mb, 0, false)
-	idle("a little more", 5*mb-1, 0, false)
+	idle("unchanged heap", 4*mb, 0, false)
+	idle("slightly larger heap", 5*mb-1, 0, false)
 	cycles++
 	sample("a large command during which the runtime collected", 23*mb, 0, false)
-	idle("its buffers are garbage", 23*mb, 0, true)
+	idle("the large command's buffers are garbage", 23*mb, 0, true)
 	g.collected(12*mb, 0, cycles+1)
 	cycles++
-	idle("a large set stays", 12*mb, 0, false)
-	sample("it is deleted", 12*mb, 8*mb, true)
+	idle("a large set is still live", 12*mb, 0, false)
+	sample("the large set is deleted", 12*mb, 8*mb, true)
 	g.collected(4*mb, 8*mb, cycles)
-	idle("nothing is left", 4*mb, 8*mb, false)
+	idle("no garbage is left", 4*mb, 8*mb, false)
 	g.collected(400*mb, 8*mb, cycles)
-	idle("little beside a large heap", 450*mb, 20*mb, false)
-	sample("much beside it", 450*mb, 100*mb, true)
+	idle("little garbage relative to a large heap", 450*mb, 20*mb, false)
+	sample("a lot of garbage relative to a large heap", 450*mb, 100*mb, true)
 	for range 10 * idleSamples {
 		cycles++
 		sample("the runtime collects all the time", 900*mb, 300*mb, false)
@@ -68,21 +68,21 @@ func TestDeletedObjectsAreGarbage(t *testing.T) {
 		before := b.footprint().Dropped
 		b.runToEnd(deletion)
 		if dropped := b.footprint().Dropped - before; dropped < minGarbageBytes {
-			t.Errorf("%s drops %d bytes", deletion, dropped)
+			t.Errorf("%s counted only %d bytes as garbage, want at least minGarbageBytes", deletion, dropped)
 		}
 	}
 }
 
-// TestIdleServerCollects calls Tick until the server has collected the garbage
-// of its start. The test itself allocates no memory, so the runtime has no
-// reason to start a collection.
+// TestIdleServerCollects calls Tick until the server has collected its startup
+// garbage. The test itself allocates no memory, so the runtime has no reason to
+// start a collection.
 func TestIdleServerCollects(t *testing.T) {
 	b := newTestContext(t, nil)
 	b.Node = idleNode{}
 	held := make([]byte, 2*minGarbageBytes)
 	for ticks := 0; b.vitals.garbage.heap < int64(len(held)); ticks++ {
 		if ticks == 100 {
-			t.Fatal("the server is idle and does not collect")
+			t.Fatal("the idle server did not collect garbage within 100 ticks")
 		}
 		b.NowMillis += sampleMillis
 		b.Tick(b.NowMillis)

@@ -99,8 +99,8 @@ func renameNX(c *Context) {
 	c.Int(1)
 }
 
-// moveEntry renames a key. e is the entry of the old key. Its value is not
-// copied, however large it is.
+// moveEntry renames a key. e is the entry of the old key. A value stored as an
+// object is not copied, however large it is.
 func (c *Context) moveEntry(from, to []byte, e store.Entry) {
 	e.Value = slices.Clone(e.Value)
 	frequency, _ := c.TableOf(from).Frequency(from)

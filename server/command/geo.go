@@ -123,9 +123,9 @@ func geoHash(c *Context) {
 
 func geoPos(c *Context) { c.eachPlace(c.NullArray, c.place) }
 
-// eachPlace replies with an array with one element for each member that the
-// arguments name. It calls reply for a member of the sorted set, and missing
-// for any other.
+// eachPlace replies with an array that has one element for each member named in
+// the arguments. It calls reply if the member is in the sorted set, and calls
+// missing otherwise.
 func (c *Context) eachPlace(missing func(), reply func(geo.Place)) {
 	z, ok := c.zset(c.Args[1])
 	if !ok {

@@ -14,7 +14,7 @@ type comparison func(a, b *geoResult) int
 // sortByDistance sorts the results by distance, or at least the first n of
 // them. Places at the same distance come in the same order as in Redis. Redis
 // uses a stable sort if it needs all results, and a quicksort if it needs only
-// some. So this function does the same.
+// some, so this function does the same.
 func sortByDistance(search *geo.Search, all []geoResult, n int, farther bool) {
 	compare := func(a, b *geoResult) int { return search.Compare(&a.Hit, &b.Hit) }
 	if farther {
@@ -35,12 +35,12 @@ func sortByDistance(search *geo.Search, all []geoResult, n int, farther bool) {
 	}
 }
 
-// For few elements, sortFirst uses simpler methods. These are the largest
-// numbers of elements for each.
+// sortFirst uses simpler methods for short slices. These constants give the
+// maximum length for each method.
 const (
 	maxInsertionSort = 6
 	maxMiddlePivot   = 7  // the pivot is the middle element
-	maxMedianPivot   = 40 // the pivot is the median of three elements; with more elements, of nine
+	maxMedianPivot   = 40 // the pivot is the median of three elements; longer slices use the median of nine
 )
 
 // sortFirst sorts the first n elements. The others may be in any order
@@ -68,8 +68,7 @@ func sortFirst(all []geoResult, n int, compare comparison) {
 	}
 }
 
-// pivot returns the position of the element with which partition compares the
-// others.
+// pivot returns the index of the element to partition around.
 func pivot(all []geoResult, compare comparison) int {
 	middle, last := len(all)/2, len(all)-1
 	if len(all) <= maxMiddlePivot {
@@ -96,7 +95,7 @@ func pivot(all []geoResult, compare comparison) int {
 // those that are greater to the end. It returns how many are less and how many
 // are greater.
 func partition(all []geoResult, compare comparison) (less, greater int) {
-	// The elements are divided into these parts, until none is unknown:
+	// The loop maintains these regions until the unknown one is empty:
 	// equal [:a], less [a:b], unknown [b:c+1], greater [c+1:d+1], equal [d+1:]
 	a, b, c, d := 1, 1, len(all)-1, len(all)-1
 	for {

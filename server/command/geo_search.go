@@ -77,13 +77,14 @@ func (c *Context) parseSearch(q *geoQuery, kind geoKind) (ok bool) {
 	return c.geoOptionsValid(q, kind)
 }
 
-// geoOption parses the option at a position, and returns the number of its
-// arguments. If ok is false, geoOption has replied with an error.
+// geoOption parses the option at position `at`, and returns how many arguments
+// the option takes. If ok is false, geoOption has replied with an error.
 func (c *Context) geoOption(q *geoQuery, kind geoKind, at int) (used int, ok bool) {
 	left := len(c.Args) - at - 1
-	// once reports whether the option at this position is `name`, with enough
-	// arguments. The centre can be given by one of two options, and the shape
-	// too. once returns false if the other option has already set the part.
+	// The function once reports whether the option at this position is `name`,
+	// with enough arguments. The centre and the shape can each be given by one
+	// of two options. It returns false if the other option has already set
+	// *part.
 	once := func(part *string, name string, arguments int) bool {
 		if kind < searchArea || left < arguments || !isWord(c.Args[at], name) || *part != "" && *part != name {
 			return false
@@ -152,8 +153,8 @@ func (c *Context) geoOptionsValid(q *geoQuery, kind geoKind) bool {
 	return false
 }
 
-// centreArg sets the centre to the place of the member in an argument. If it
-// returns false, it has replied with an error.
+// centreArg sets the centre to the place of the member named at position `at`.
+// If it returns false, it has replied with an error.
 func (c *Context) centreArg(q *geoQuery, at int) bool {
 	score, found := q.source.score(c.Args[at])
 	if !found {
@@ -206,7 +207,7 @@ type geoResult struct {
 	geo.Hit
 }
 
-// fewPlaces is the number of results for which find allocates memory at first.
+// fewPlaces is the initial capacity of the slice that find returns.
 const fewPlaces = 16
 
 // find returns the places in the area, in the same order as Redis.
@@ -302,8 +303,8 @@ func (c *Context) storePlaces(q *geoQuery, all []geoResult) {
 const placeSteps = 6
 
 // examinedPlaces returns a function for Command.Work. The function counts the
-// places that a search will examine. If the sorted set is small, it returns the
-// number of all its members.
+// places that a search will examine. If the sorted set is small, it simply
+// returns the set's size.
 func examinedPlaces(kind geoKind) func(*Context) int {
 	return func(c *Context) (n int) {
 		e := c.entry(kind.source())

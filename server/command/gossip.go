@@ -8,7 +8,7 @@ import (
 )
 
 // Gossiping is a Cluster whose nodes exchange messages, like those of Redis.
-// Clients receive the text of an error after "ERR ".
+// If a method fails, the client receives "ERR " followed by the error's text.
 type Gossiping interface {
 	// Gossips reports whether the nodes exchange messages. If it returns false,
 	// do not call the other methods.
@@ -41,7 +41,7 @@ type Gossiping interface {
 	// SetConfigEpoch sets the epoch of a node that does not have one yet.
 	SetConfigEpoch(epoch uint64) error
 	// BumpEpoch gives this node a new epoch, higher than that of any other
-	// node. If it already has the highest one, bumped is false.
+	// node. If this node already has the highest epoch, bumped is false.
 	BumpEpoch() (epoch uint64, bumped bool)
 	// SaveConfig writes this node's view of the cluster to the node's file.
 	SaveConfig() error
@@ -97,8 +97,7 @@ func (d *Dispatcher) find(args [][]byte) (cmd, container *Command) {
 }
 
 // has reports whether the control plane supports a command. It also returns
-// true for a standalone server. There, the command itself replies with the
-// error.
+// true for a standalone server, where the command itself replies with an error.
 func (d *Dispatcher) has(cmd *Command) bool {
 	return cmd.Flags&Gossips == 0 || d.Cluster == nil || d.gossip() != nil
 }
@@ -135,8 +134,8 @@ func flushSlots(c *Context, g Gossiping) {
 	c.okOrError(g.FlushSlots())
 }
 
-// busPortDistance is the usual difference between the port for other nodes and
-// the port for clients.
+// busPortDistance is the default offset of the cluster bus port from the client
+// port.
 const busPortDistance = 10000
 
 func meet(c *Context, g Gossiping) {

@@ -62,7 +62,7 @@ func fieldValue(e store.Entry, field []byte) (v listpack.Value, ok bool) {
 	return v, true
 }
 
-// maxIntBytes is the largest number of characters in an integer of 64 bits.
+// maxIntBytes is the maximum length of a 64-bit integer in decimal.
 const maxIntBytes = 20
 
 // eachField calls visit for each field of a hash. The order is not defined.

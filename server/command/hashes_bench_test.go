@@ -6,7 +6,8 @@ import (
 )
 
 // BenchmarkHashesAndSets runs hash and set commands on many small keys, and on
-// one large key. For comparison, it also runs GET and SET on as many keys.
+// one large key. For comparison, it also runs GET and SET on the same number of
+// keys.
 func BenchmarkHashesAndSets(b *testing.B) {
 	const keys = 1 << 14
 	for _, shape := range []struct{ name, prepare, line string }{
@@ -33,7 +34,7 @@ func BenchmarkHashesAndSets(b *testing.B) {
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
 				if x.runArgs(lines[i*7919%keys], 100) != Done || x.Out[0] == '-' {
-					b.Fatalf("%q", x.Out)
+					b.Fatalf("the command failed or did not finish; reply %q", x.Out)
 				}
 			}
 		})

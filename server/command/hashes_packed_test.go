@@ -20,7 +20,7 @@ func fields(n int, value string) string {
 }
 
 // allocationFree holds commands that must not allocate memory. Each line leaves
-// the collections as large as they were before. Semicolons separate the
+// the collections at their original size. Semicolons separate the
 // commands of a line.
 var allocationFree = []string{
 	"HSET h field3 other" + strings.Repeat("x", 5),
@@ -155,13 +155,13 @@ func TestOnlyChangesNotifyWatchers(t *testing.T) {
 		b.Store.Unlock(s)
 		b.run(tagged(test.line))
 		if (*seen > 0) != (test.key != "") {
-			t.Errorf("%.40s, %s: %d notifications; %q", test.before, test.line, *seen, b.Out)
+			t.Errorf("after %.40s, %s sent %d notifications, want some only if it changes the key; reply %q", test.before, test.line, *seen, b.Out)
 		}
 	}
 }
 
-// TestPopsReturnEachMemberOnce pops sets of each encoding until they are empty,
-// by single members and by several at once. Afterwards, the statistics of the
+// TestPopsReturnEachMemberOnce empties sets of each encoding with SPOP, popping
+// either one member or several at a time. Afterwards, the statistics of the
 // slot must show no keys and no memory.
 func TestPopsReturnEachMemberOnce(t *testing.T) {
 	for _, kind := range []string{"%d", "m%d", "a-member-that-is-much-too-long-for-a-listpack-of-sixty-four-bytes-%d"} {
@@ -192,10 +192,10 @@ func TestPopsReturnEachMemberOnce(t *testing.T) {
 					}
 				}
 				if len(popped) != size {
-					t.Errorf("%s of %d members like %s: %d were popped", pop, size, kind, len(popped))
+					t.Errorf("%s on a set of %d members like %s: popped %d, want all", pop, size, kind, len(popped))
 				}
 				if a := store.Total(b.Store); a.Keys != 0 || a.Bytes != 0 {
-					t.Errorf("%d keys and %d bytes are left", a.Keys, a.Bytes)
+					t.Errorf("%d keys and %d bytes are left, want none", a.Keys, a.Bytes)
 				}
 			}
 		}
@@ -244,15 +244,15 @@ func TestRandomElements(t *testing.T) {
 					text := v.Elems[i].Text
 					all[text], once[text] = true, true
 					if test.withPair && v.Elems[i+1].Text != strings.Replace(text, "field", "v", 1) {
-						t.Fatalf("the field %q has the value %q", text, v.Elems[i+1].Text)
+						t.Fatalf("field %q came with the wrong value %q", text, v.Elems[i+1].Text)
 					}
 				}
 				if len(v.Elems) != test.n*step || !test.repeat && len(once) != test.n {
-					t.Fatalf("%s of %d: %d elements, %d different", test.line, size, len(v.Elems), len(once))
+					t.Fatalf("%s, size %d: wrong count or unwanted repeats: got %d elements, %d distinct", test.line, size, len(v.Elems), len(once))
 				}
 			}
 			if len(all) != test.of {
-				t.Errorf("%s of %d: only %d were ever returned", test.line, size, len(all))
+				t.Errorf("%s, size %d: only %d distinct elements were ever returned, want all", test.line, size, len(all))
 			}
 		}
 	}

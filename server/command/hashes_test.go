@@ -59,7 +59,7 @@ const hashConversation = `
 	HDEL h c d e n c
 	EXISTS h
 	TYPE dup
-	# texts that are nearly integers, and binary ones
+	# strings that are almost integers, and binary strings
 	HSET n 007 007 7 7 -0 -0 0 0 +1 +1 " 1" " 1" 9223372036854775807 9223372036854775808 -9223372036854775808 -9223372036854775809
 	HGETALL n
 	HGET n 7

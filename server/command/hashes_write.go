@@ -50,8 +50,8 @@ func hSetNX(c *Context) {
 
 // setFields sets fields of a hash, and returns the number of new ones. pairs
 // alternates between fields and values. e is the entry of the key, which may
-// not exist yet. If the hash gets too many fields, or a text that is too long,
-// it becomes a value.Hash.
+// not exist yet. If the hash gets too many fields, or a field or value that is
+// too long, it becomes a value.Hash.
 func (c *Context) setFields(key []byte, e store.Entry, pairs [][]byte) (added int64) {
 	table, limits := c.TableOf(key), c.Node.Limits()
 	if h, large := e.Object.(*value.Hash); large {
@@ -117,9 +117,9 @@ func setAll(h *value.Hash, pairs [][]byte) (added int64) {
 	return added
 }
 
-// setLarge replaces a hash by a large one, with the fields of the listpack lp
-// and then those of pairs. lp may be empty. setLarge returns how many fields of
-// pairs are not in lp.
+// setLarge replaces a hash with a value.Hash, built from the fields in the
+// listpack lp and then those in pairs. lp may be empty. setLarge returns how
+// many fields in pairs are not in lp.
 func (c *Context) setLarge(key []byte, e store.Entry, lp []byte, pairs [][]byte) (added int64) {
 	h := value.NewHash()
 	eachField(store.Entry{Value: lp}, func(field, value listpack.Value) {
@@ -153,8 +153,8 @@ func distinct(pairs [][]byte) bool {
 }
 
 // overwrite replaces the value of a field in place. It returns false if this is
-// impossible: the field does not exist, or the new value needs another number
-// of bytes.
+// impossible: the field does not exist, or the new value needs a different
+// number of bytes.
 func (c *Context) overwrite(table store.Table, key, lp []byte, pair [][]byte, limits *Limits) bool {
 	if len(lp) == 0 || listpack.Len(lp)/2 > limits.HashEntries {
 		return false

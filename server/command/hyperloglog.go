@@ -23,8 +23,8 @@ func hyperLogLogCommands() []Command {
 }
 
 // sketch returns the value of a key, which must be a HyperLogLog. If the key
-// does not exist, found is false. If it has another value, ok is false, and
-// sketch has replied with an error.
+// does not exist, found is false. If the value is not a HyperLogLog, ok is
+// false, and sketch has replied with an error.
 func (c *Context) sketch(key []byte) (s []byte, found, ok bool) {
 	s, found, ok = c.String(key)
 	if ok && found && !hyperloglog.IsSketch(s) {
@@ -34,8 +34,8 @@ func (c *Context) sketch(key []byte) (s []byte, found, ok bool) {
 	return s, found, ok
 }
 
-// maxSketchGrowth is the additional memory for a copied HyperLogLog. A few new
-// elements fit into it.
+// maxSketchGrowth is the spare capacity of a copied HyperLogLog, enough for a
+// few new elements.
 const maxSketchGrowth = 64
 
 // copySketch returns a copy of s that the caller may change. If s is nil, it
@@ -137,7 +137,7 @@ func (c *Context) cacheCount(key []byte, size int, n uint64) {
 	c.effectAsIs()
 }
 
-// union merges the HyperLogLogs of all keys. dense reports whether one of them
+// union merges the HyperLogLogs of all keys. dense reports whether any of them
 // has the dense encoding. If ok is false, union has replied with an error.
 func (c *Context) union(keys [][]byte) (all *hyperloglog.Registers, dense, ok bool) {
 	all = new(hyperloglog.Registers)
@@ -225,7 +225,7 @@ const (
 
 // pfSelfTest adds the same random elements to a sparse and to a dense
 // HyperLogLog. After 1, 10, 100 elements and so on, both must have the same
-// count, and the count must be near the number of elements.
+// count, and the count must be close to the number of elements.
 func pfSelfTest(c *Context) {
 	sparse := hyperloglog.AppendNew(nil)
 	dense, _ := hyperloglog.Densify(hyperloglog.AppendNew(nil))

@@ -90,7 +90,7 @@ func infoServer(p *infoPage) {
 	}
 	uptime := (p.NowMillis - p.node.StartedMillis) / 1000
 	hz, _ := p.Node.Settings().Get("hz")
-	executable, _ := os.Executable() // INFO only shows this name, so ignore an error
+	executable, _ := os.Executable() // the path is only informational, so ignore the error
 	p.lines(
 		"redis_version", Version,
 		"server_name", "slotbench",
@@ -283,7 +283,7 @@ func infoCommandStats(p *infoPage) {
 			nanos = int64(float64(nanos) / float64(timed) * float64(calls))
 		}
 		if calls > 0 {
-			nanos = max(nanos, 1000) // show at least 1 µs, since the time cannot be 0
+			nanos = max(nanos, 1000) // show at least 1 µs, since no call takes zero time
 		}
 		p.line("cmdstat_"+cmd.full, fmt.Sprintf("calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d",
 			calls, nanos/1000, float64(nanos)/1000/float64(max(calls, 1)), rejected, failed))
@@ -319,8 +319,8 @@ func infoKeyspace(p *infoPage) {
 }
 
 const (
-	ttlSample     = 64   // number of keys with an expiry from which the mean is computed
-	ttlSampleLook = 1024 // largest number of keys that are read to find them
+	ttlSample     = 64   // how many expiring keys are sampled for the mean
+	ttlSampleLook = 1024 // how many keys may be read to collect that sample
 )
 
 // meanTTLMillis returns the mean time to live of the keys that have an expiry.

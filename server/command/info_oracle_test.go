@@ -14,7 +14,7 @@ import (
 // run.
 var measured = regexp.MustCompile(`usec=\d+,usec_per_call=[\d.]+`)
 
-// TestCountersAsRedis compares the numbers of commands and of errors in INFO
+// TestCountersAsRedis compares the command and error counts in INFO
 // with Redis's.
 func TestCountersAsRedis(t *testing.T) {
 	t.Parallel()
@@ -44,7 +44,7 @@ func TestCountersAsRedis(t *testing.T) {
 		}
 		for line := range strings.Lines(c.Text("INFO", "commandstats") + c.Text("INFO", "errorstats")) {
 			if strings.Contains(line, "usec=0,") && !strings.Contains(line, "calls=0,usec") {
-				t.Errorf("%s: a call has no duration: %s", addr, line)
+				t.Errorf("%s: got usec=0 for a command that was called: %s", addr, line)
 			}
 			if !strings.Contains(line, "config") && !strings.Contains(line, "cluster|") {
 				counters = append(counters, measured.ReplaceAllString(strings.TrimSpace(line), "usec"))
@@ -61,7 +61,7 @@ func TestCountersAsRedis(t *testing.T) {
 		got := countersOf(startNode(t, cluster), cluster)
 		for _, line := range want {
 			if !strings.Contains("\n"+strings.Join(got, "\n")+"\n", "\n"+line+"\n") {
-				t.Errorf("cluster %v: Redis has %q, and slotbench\n%s", cluster, line, strings.Join(got, "\n"))
+				t.Errorf("cluster %v: Redis's line %q is missing from slotbench's INFO:\n%s", cluster, line, strings.Join(got, "\n"))
 			}
 		}
 	}

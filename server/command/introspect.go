@@ -103,8 +103,9 @@ var groupCategories = map[string]string{
 }
 
 // categories returns the ACL categories of a command. Some follow from its
-// flags. The others are in Categories or, if that is "", follow from the group.
-// A container without a handler does not get the category of its group.
+// flags. The others come from c.Categories, or from the command's group if
+// c.Categories is empty. A container without a handler does not get the
+// category of its group.
 func (c *Command) categories() []string {
 	implied := map[string]bool{
 		"read":      c.Flags&ReadOnly != 0 && c.Group != "scripting",

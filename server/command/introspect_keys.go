@@ -6,18 +6,18 @@ import (
 )
 
 // keySpec describes where some of a command's keys are among the arguments. The
-// format is that of COMMAND INFO in Redis 7: search says how to find the first
-// key, and find says how to find the others.
+// format is that of COMMAND INFO in Redis 7: the search field locates the first
+// key, and the find field locates the others.
 type keySpec struct {
 	flags  string // access to the keys, such as "RO ACCESS"
 	search specPart
 	find   specPart
 }
 
-// specPart is the field search or find of a keySpec.
+// specPart is the type of keySpec.search and keySpec.find.
 type specPart struct {
 	kind   string // a type that Redis defines: index, keyword, range, keynum or unknown
-	fields []any  // names and values in turn
+	fields []any  // alternating names and values
 }
 
 func atIndex(n int) specPart { return specPart{kind: "index", fields: []any{"index", n}} }
@@ -28,14 +28,14 @@ func afterWord(word string, from int) specPart {
 	return specPart{kind: "keyword", fields: []any{"keyword", word, "startfrom", from}}
 }
 
-// inRange describes keys that follow each other, with a distance of step.
+// inRange describes keys that are step positions apart.
 // `last` is the position of the last one. It counts from the first key or, if
 // it is negative, from the end of the arguments.
 func inRange(last, step int) specPart {
 	return specPart{kind: "range", fields: []any{"lastkey", last, "keystep", step, "limit", 0}}
 }
 
-// counted describes keys that follow the number of keys.
+// counted describes keys that follow a key count.
 var counted = specPart{kind: "keynum", fields: []any{"keynumidx", 0, "firstkey", 1, "keystep", 1}}
 
 var unknownPart = specPart{kind: "unknown"}
@@ -47,8 +47,7 @@ const (
 	takeSpec    = "RW ACCESS DELETE"
 )
 
-// countedAt describes a number of keys at the position index, and the keys
-// after it.
+// countedAt describes a key count at position index, followed by the keys.
 func countedAt(flags string, index int) []keySpec { return []keySpec{{flags, atIndex(index), counted}} }
 
 // storedCounted describes a destination key, the number of source keys, and the
@@ -74,8 +73,8 @@ func storedAfter(index int) []keySpec {
 		{replaceSpec, afterWord("STORE", index), inRange(0, 1)}, {replaceSpec, afterWord("STOREDIST", index), inRange(0, 1)}}
 }
 
-// specsByName describes the keys of the commands for which the fields First,
-// Last and Step of Command are not enough.
+// specsByName describes the keys of commands whose key positions do not fit
+// Command.First, Last and Step.
 var specsByName = map[string][]keySpec{
 	"eval":              countedAt(changeSpec, 2),
 	"evalsha":           countedAt(changeSpec, 2),
@@ -105,8 +104,8 @@ var specsByName = map[string][]keySpec{
 }
 
 // specs describes where the keys of the command are. "|" divides KeySpec into
-// parts. Each part holds the flags of one key, and the last part those of all
-// further keys.
+// parts. Each part holds the flags of one key, and the last part applies to all
+// remaining keys.
 func (c *Command) specs() []keySpec {
 	if specs, ok := specsByName[c.full]; ok {
 		return specs

@@ -32,8 +32,8 @@ func commandInfos(t *testing.T, addr, proto string) map[string][]resp.Value {
 	return all
 }
 
-// withoutNotes formats a field. It leaves out the notes that Redis adds to the
-// positions of some keys.
+// withoutNotes formats a field. It leaves out the notes that Redis adds to some
+// key specs.
 func withoutNotes(v resp.Value) string {
 	for i, spec := range v.Elems {
 		if len(spec.Elems) > 1 && spec.Elems[0].Text == "notes" {
@@ -58,7 +58,7 @@ func TestCommandInfoAsRedis(t *testing.T) {
 			}
 			compared++
 			if subs := len(commandFields); want[subs].Kind != fields[subs].Kind {
-				t.Errorf("RESP%s %s: the subcommands are %c, want %c", proto, name, fields[subs].Kind, want[subs].Kind)
+				t.Errorf("RESP%s %s: the subcommand list has type %c, want %c", proto, name, fields[subs].Kind, want[subs].Kind)
 			}
 			for i, field := range commandFields {
 				if withoutNotes(want[i]) != withoutNotes(fields[i]) {
@@ -68,7 +68,7 @@ func TestCommandInfoAsRedis(t *testing.T) {
 			}
 		}
 		if compared < 50 {
-			t.Errorf("only %d commands are known to both", compared)
+			t.Errorf("only %d commands are known to both servers, want at least 50", compared)
 		}
 	}
 }
@@ -146,7 +146,7 @@ func commandDocs(t *testing.T, addr string) map[string]map[string]string {
 }
 
 // TestCommandDocsAsRedis compares COMMAND DOCS with that of Redis, except for
-// the descriptions in words.
+// the free-text descriptions.
 func TestCommandDocsAsRedis(t *testing.T) {
 	t.Parallel()
 	theirs, ours := commandDocs(t, peer.Start(t)), commandDocs(t, startNode(t, false))

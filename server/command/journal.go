@@ -7,12 +7,12 @@ import (
 	"slotbench/internal/redis/resp"
 )
 
-// Journal records changes of keys, for replicas and the append-only file. It
+// Journal records changes to keys, for replicas and the append-only file. It
 // records them as commands in the Redis protocol, as Redis does. The type
 // journal.Log implements it.
 type Journal interface {
 	// Append copies one or more whole commands to the end of the journal. It
-	// returns the length of the journal after them. A goroutine that changes
+	// returns the journal's new length. A goroutine that changes
 	// keys must call Append before it unlocks their slots. The changes of a
 	// slot are then recorded in the right order. Append must not use the store.
 	Append(changes []byte) (end int64)
@@ -20,8 +20,8 @@ type Journal interface {
 	End() int64
 }
 
-// RecordChanges switches the recording of changes on or off. At first, it is
-// off. Call it inside Moment.
+// RecordChanges switches the recording of changes on or off. Recording is
+// initially off. Call it inside Moment.
 func (d *Dispatcher) RecordChanges(on bool) {
 	on = on && d.Journal != nil
 	if on {
@@ -32,9 +32,9 @@ func (d *Dispatcher) RecordChanges(on bool) {
 	d.setAlert(alertRecorded, on)
 }
 
-// ReadJournal says whether a replica or the append-only file reads the journal.
-// If nothing reads it, changes are only passed to the Departures. Call it
-// inside Moment.
+// ReadJournal tells the Dispatcher whether a replica or the append-only file
+// reads the journal. If nothing reads it, changes are only passed to the
+// Departures. Call it inside Moment.
 func (d *Dispatcher) ReadJournal(on bool) { d.journalRead.Store(on) }
 
 // Changes returns a number that grows with each change of a key. Compare it
@@ -46,7 +46,7 @@ func (d *Dispatcher) Changes() int64 { return d.Store.Changes() }
 func (d *Dispatcher) recordShed(keys [][]byte) {
 	read, listening := d.journalRead.Load(), d.departing.Load()
 	if !read && (listening == nil || listening.to.Wants(d.Store.Count().Of(keys[0])) == NoChanges) {
-		return // nothing needs the change, for example if the slot has moved and is now emptied
+		return // nothing needs the change, as when a slot that has moved away is being emptied
 	}
 	var text []byte
 	for _, key := range keys {
@@ -71,7 +71,8 @@ const (
 	unitBegin = "*1\r\n$5\r\nMULTI\r\n"
 	unitEnd   = "*1\r\n$4\r\nEXEC\r\n"
 
-	// maxUnitBytes is the largest buffer that flush keeps for the next unit.
+	// maxUnitBytes is the capacity of the largest buffer that flush keeps for
+	// the next unit.
 	maxUnitBytes = 64 << 10
 )
 
@@ -116,11 +117,11 @@ func (u *unit) flush(j Journal) (end int64) {
 
 // The effects of a command are the commands that make the same change on a
 // replica. Usually, the only effect is the command itself. If the result
-// depends on chance, on time or on blocked clients, the handler calls Effect
-// with other commands.
+// depends on randomness, on the clock or on blocked clients, the handler calls
+// Effect with other commands.
 //
 // The effects of a command, or of a whole transaction or script, form a unit.
-// The journal receives a unit at once.
+// The journal receives a unit atomically.
 
 // Effect records a command in the journal instead of the one that is running.
 // Several calls record several commands. name may be "" if args begins with the
@@ -137,8 +138,8 @@ func (c *Context) Effect(name string, args ...[]byte) {
 // effectAsIs records the running command, even if it has changed no key.
 func (c *Context) effectAsIs() { c.Effect("", c.Args...) }
 
-// recording reports whether effects are recorded at present. Handlers call it
-// before they do work that only effects need.
+// recording reports whether effects are currently being recorded. Handlers call
+// it before they do work that only effects need.
 func (c *Context) recording() bool { return c.alert.Load()&alertRecorded != 0 && !c.trusted }
 
 // prepare must be called before a command changes keys. It gives a snapshot the
@@ -185,9 +186,8 @@ func (c *Context) record(cmd *Command) {
 	c.endUnit()
 }
 
-// recordExpired records a DEL for each key that has expired and was deleted
-// because the command looked at it. Call it before the effects of the command
-// are recorded.
+// recordExpired records a DEL for each expired key that was deleted when the
+// command accessed it. Call it before the effects of the command are recorded.
 func (c *Context) recordExpired() {
 	for _, locked := range c.slots {
 		for _, key := range locked.table.TakeShed() {

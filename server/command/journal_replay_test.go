@@ -16,10 +16,10 @@ import (
 	"slotbench/server/store"
 )
 
-// This test checks that the journal leads to the same data on a replica.
-// Several clients of a slotbench dispatcher run random commands. A second
-// dispatcher and a real redis-server apply the changes in the journal. Then all
-// three must have the same data.
+// This test checks that replaying the journal reproduces the primary's data on
+// a replica. Several clients of a slotbench dispatcher run random commands. A
+// second dispatcher and a real redis-server apply the changes in the journal.
+// Then all three must have the same data.
 
 // streamForms holds commands whose effects may differ from the command itself.
 // The test uses them in addition to the forms of the differential test.
@@ -70,7 +70,7 @@ type testNode struct {
 func (s *testNode) Settings() commands.Settings { return permissive{} }
 func (s *testNode) Limits() *commands.Limits    { return &s.limits }
 
-// permissive holds settings, which all have the value "yes".
+// permissive is a Settings in which every setting is "yes".
 type permissive struct{ commands.Settings }
 
 func (permissive) Get(string) (value string, ok bool) { return "yes", true }
@@ -87,8 +87,8 @@ type testDispatcher struct {
 }
 
 func newTestDispatcher(t testing.TB, limits commands.Limits, log commands.Journal) *testDispatcher {
-	// This time is far in the future. Otherwise, keys would expire on the real
-	// server.
+	// The clock starts far in the future. Otherwise, keys would expire on the
+	// real server.
 	w := &testDispatcher{t: t, now: 4_000_000_000_000}
 	var nanos atomic.Int64
 	w.d = commands.NewDispatcher(commands.Config{
@@ -113,7 +113,7 @@ func (w *testDispatcher) run(client *commands.Client, words ...string) (reply st
 	p, _, _ := w.d.Prepare(args)
 	switch outcome := x.Run(p, 100); outcome {
 	case commands.Parked:
-		w.t.Fatalf("%q is parked", words)
+		w.t.Fatalf("%q was parked, want it to run", words)
 	case commands.Detached:
 		off := w.d.NewContext(w.d.NewStats())
 		off.Client, off.Args, off.NowMillis = client, args, w.now
@@ -130,8 +130,8 @@ func byteWords(words ...string) (args [][]byte) {
 	return args
 }
 
-// digest returns the reply to DEBUG DIGEST, which is equal if all keys are
-// equal.
+// digest returns the reply to DEBUG DIGEST, which is the same for dispatchers
+// that hold the same data.
 func (w *testDispatcher) digest() string {
 	return w.run(newClient(), "DEBUG", "DIGEST")
 }
@@ -149,7 +149,7 @@ func (w *testDispatcher) dataDifference(other *testDispatcher) string {
 			}
 			seen[key] = true
 			for _, side := range []*testDispatcher{w, other} {
-				fmt.Fprintf(&text, "\n%q: %.200q, ends at %q", key, side.run(newClient(), "DUMP", key), side.run(newClient(), "PEXPIRETIME", key))
+				fmt.Fprintf(&text, "\n%q: %.200q, expires at %q", key, side.run(newClient(), "DUMP", key), side.run(newClient(), "PEXPIRETIME", key))
 			}
 		}
 	}
@@ -164,7 +164,7 @@ func (w *testDispatcher) groupDifference(other *testDispatcher) string {
 		for _, g := range groups.Elems {
 			for _, words := range [][]string{{"XINFO", "GROUPS", key}, {"XPENDING", key, g.Elems[1].Text, "-", "+", "1000"}} {
 				if a, b := w.run(newClient(), words...), other.run(newClient(), words...); a != b {
-					return fmt.Sprintf("%s: %q, and on a slotbench replica %q", quote(words), a, b)
+					return fmt.Sprintf("%s: the primary replies %q, the slotbench replica %q", quote(words), a, b)
 				}
 			}
 		}
@@ -257,19 +257,19 @@ func followStream(t *testing.T, seed uint64, all []*form, theirs *peer.Conn) boo
 		}
 		stream := drain(reader)
 		replica.now = w.now
-		fault := applyStream(stream, applier, theirs)
+		mismatch := applyStream(stream, applier, theirs)
 		want := w.digest()
-		if got := replica.digest(); fault == "" && got != want {
-			fault = "a slotbench replica has other keys: " + w.dataDifference(replica)
+		if got := replica.digest(); mismatch == "" && got != want {
+			mismatch = "the slotbench replica's data differ from the primary's: " + w.dataDifference(replica)
 		}
-		if fault == "" {
-			fault = w.groupDifference(replica)
+		if mismatch == "" {
+			mismatch = w.groupDifference(replica)
 		}
-		if got := string(theirs.Do("DEBUG", "DIGEST")); fault == "" && got != want {
-			fault = "a real server has other keys"
+		if got := string(theirs.Do("DEBUG", "DIGEST")); mismatch == "" && got != want {
+			mismatch = "the real server's data differ from the primary's"
 		}
-		if fault != "" {
-			t.Errorf("seed %d, step %d: %s\n%s\njournal:\n%q", seed, step, fault, sent.String(), stream)
+		if mismatch != "" {
+			t.Errorf("seed %d, step %d: %s\n%s\njournal:\n%q", seed, step, mismatch, sent.String(), stream)
 			return false
 		}
 		sent.Reset()
@@ -286,7 +286,7 @@ func drain(reader *journal.Reader) (stream []byte) {
 
 // applyStream runs the commands of the journal on a slotbench replica and on a
 // real server. It returns a description of the first error reply, or "".
-func applyStream(stream []byte, applier *commands.Applier, theirs *peer.Conn) (fault string) {
+func applyStream(stream []byte, applier *commands.Applier, theirs *peer.Conn) (mismatch string) {
 	var r resp.CommandReader
 	var sent [][]string
 	for len(stream) > 0 {
@@ -299,19 +299,19 @@ func applyStream(stream []byte, applier *commands.Applier, theirs *peer.Conn) (f
 			words[i] = string(arg)
 		}
 		sent = append(sent, words)
-		if reply := applier.Apply(args, size); reply[0] == '-' && fault == "" {
-			fault = fmt.Sprintf("a slotbench replica replies %q to %.200q", reply, words)
+		if reply := applier.Apply(args, size); reply[0] == '-' && mismatch == "" {
+			mismatch = fmt.Sprintf("a slotbench replica replies %q to %.200q", reply, words)
 		}
 		stream = stream[size:]
 	}
 	if len(sent) == 0 {
-		return fault
+		return mismatch
 	}
 	theirs.Send(sent...)
 	for _, words := range sent {
-		if reply := theirs.Receive(); reply[0] == '-' && fault == "" {
-			fault = fmt.Sprintf("a real server replies %q to %.200q", reply, words)
+		if reply := theirs.Receive(); reply[0] == '-' && mismatch == "" {
+			mismatch = fmt.Sprintf("a real server replies %q to %.200q", reply, words)
 		}
 	}
-	return fault
+	return mismatch
 }
