@@ -11,8 +11,8 @@ import (
 	"slotbench/server/store"
 )
 
-// newRecorded returns a test context that records changes. The returned
-// function returns the changes since its last call, with one command on each
+// newRecorded returns a test context that records changes. The function it
+// returns yields the changes recorded since the previous call, one command per
 // line.
 func newRecorded(t *testing.T, router Router) (*testContext, func() string) {
 	t.Helper()
@@ -197,14 +197,14 @@ func TestRecordingAllocatesNothing(t *testing.T) {
 			t.Errorf("%s: WAIT would wait for offset %d, want %d", name, b.Client.changed, log.bytes)
 		}
 		if n := testing.AllocsPerRun(1000, set); n != 0 {
-			t.Errorf("%s: %v allocations", name, n)
+			t.Errorf("%s: %v allocations, want 0", name, n)
 		}
 	}
 }
 
 // TestRestartedScriptLeavesNothingBehind runs a script that reads an expired
-// key, and then needs the locks of all slots. The script must therefore begin
-// again. The deletion of the expired key must be recorded only once.
+// key, and then needs the locks of all slots. The script must therefore
+// restart. The deletion of the expired key must be recorded only once.
 func TestRestartedScriptLeavesNothingBehind(t *testing.T) {
 	b, changes := newRecorded(t, nil)
 	b.run("SET e 1 PXAT 1000005")
@@ -225,7 +225,7 @@ func TestWaitCoversWritesOfLongScripts(t *testing.T) {
 	b, changes := newRecorded(t, nil)
 	b.Dispatcher.Node = nil // without a Node, a script never counts as busy
 	if outcome := b.run(`EVAL "for i = 1, 3000000 do end; return redis.call('SET', KEYS[1], 1)" 1 k`); outcome != Detached || b.Client.script == nil {
-		t.Fatalf("outcome %d, want the script to leave the loop", outcome)
+		t.Fatalf("outcome %d, want the script to detach from the event loop", outcome)
 	}
 	b.RunDetached()
 	if got := changes(); got != "SET k 1\n" {

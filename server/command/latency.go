@@ -68,8 +68,8 @@ func (d *Dispatcher) SetLatencyThreshold(millis int) {
 // HISTOGRAM and INFO latencystats show no durations.
 func (d *Dispatcher) SetLatencyTracking(on bool) { d.latency.hidden.Store(!on) }
 
-// note records an event if it took at least as long as the threshold. If there
-// are several in the same second, it keeps only the longest one.
+// note records an event if it took at least as long as the threshold. Of
+// several spikes in the same second, it keeps only the longest.
 func (m *latencyMonitor) note(event string, nowMillis, nanos int64) {
 	if limit := m.thresholdNanos.Load(); limit == 0 || nanos < limit {
 		return
@@ -157,7 +157,7 @@ func latencyReset(c *Context) {
 	c.Int(int64(before - len(m.events)))
 }
 
-// latencyDoctor replies with the numbers of LATENCY LATEST in whole sentences.
+// latencyDoctor replies with the numbers of LATENCY LATEST as prose.
 func latencyDoctor(c *Context) {
 	m := &c.latency
 	m.mu.Lock()
@@ -182,15 +182,15 @@ func latencyDoctor(c *Context) {
 	c.Verbatim(text.String())
 }
 
-// Durations are counted in classes. Each range from 2^n to 2^(n+1) nanoseconds
-// is divided into durationParts classes of equal width. A counted duration is
-// thus known to within 1/16.
+// Durations are counted in histogram buckets, called classes. Each range from
+// 2^n to 2^(n+1) nanoseconds is divided into durationParts classes of equal
+// width. A counted duration is thus known to within 1/16.
 const (
 	durationParts   = 16
 	durationClasses = 40 * durationParts // up to 2.4 hours; the last class also counts all longer durations
 )
 
-// durations holds the number of a command's calls in each class of durations.
+// durations counts a command's calls by duration class.
 type durations [durationClasses]atomic.Int64
 
 // durationClass returns the class to which a duration belongs.
@@ -227,8 +227,8 @@ func (s *CallStats) addTimed(nanos, weight int64) {
 	d[durationClass(nanos)].Add(weight)
 }
 
-// durationsOf returns how many calls of a command there were in each class of
-// durations, and in total. It adds up the counts of all event loops.
+// durationsOf returns a command's call count for each duration class, and the
+// total. It adds up the counts of all event loops.
 func (d *Dispatcher) durationsOf(cmd *Command) (counts [durationClasses]int64, calls int64) {
 	for _, s := range d.allStats() {
 		if own := s.calls[cmd.id].durations.Load(); own != nil {
@@ -260,9 +260,9 @@ func percentile(counts *[durationClasses]int64, calls int64, share float64) (nan
 }
 
 // latencyHistogram handles LATENCY HISTOGRAM. The reply says how many calls
-// took at most 1, 2, 4, … microseconds. It leaves out a duration if the number
-// of calls is the same as for the previous one. Of frequent commands, only some
-// calls are timed, and each of them counts for several.
+// took at most 1, 2, 4, … microseconds. It omits a bucket whose cumulative
+// count equals that of the previous bucket. Frequent commands are sampled, so
+// each timed call stands for several calls.
 func latencyHistogram(c *Context) {
 	var asked []*Command
 	if len(c.Args) == 2 {
@@ -290,7 +290,7 @@ func latencyHistogram(c *Context) {
 // histogram replies with the histogram of one command. calls is the sum of
 // counts.
 func (c *Context) histogram(counts *[durationClasses]int64, calls int64) {
-	var steps []any // durations and numbers of calls in turn
+	var steps []any // alternating durations and call counts
 	class, sum := 0, int64(0)
 	for micros := int64(1); sum < calls; micros *= 2 {
 		before := sum

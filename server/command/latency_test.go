@@ -10,7 +10,7 @@ func TestDurationClasses(t *testing.T) {
 	last := int64(-1)
 	for class := range durationClasses {
 		if top := classNanos(class); top <= last {
-			t.Fatalf("class %d ends at %d ns, the one before at %d", class, top, last)
+			t.Fatalf("class %d ends at %d ns, want more than the previous class's %d", class, top, last)
 		} else {
 			last = top
 		}
@@ -26,7 +26,7 @@ func TestDurationClasses(t *testing.T) {
 		if top := classNanos(class); max(nanos, 1) > top || max(nanos, 1) <= low {
 			t.Fatalf("%d ns is in class %d, which is %d … %d", nanos, class, low+1, top)
 		} else if top > nanos+nanos/durationParts+1 {
-			t.Fatalf("the class of %d ns ends at %d", nanos, top)
+			t.Fatalf("%d ns is in a class that ends at %d ns, want a tighter bound", nanos, top)
 		}
 	}
 }
@@ -38,7 +38,7 @@ func TestPercentile(t *testing.T) {
 	}
 	for share, want := range map[float64]int64{0.5: 500, 0.99: 990, 0.999: 999, 1: 1000} {
 		if got := percentile(&counts, 1000, share); got < want || got > want+want/durationParts {
-			t.Errorf("the percentile %v of 1 … 1000 ns is %d, want %d", share, got, want)
+			t.Errorf("the %v quantile of 1 … 1000 ns is %d, want %d", share, got, want)
 		}
 	}
 }

@@ -20,14 +20,14 @@ func lazyFreed(t *testing.T, c *peer.Conn) string {
 			return number
 		}
 	}
-	t.Fatal("values are still being freed")
+	t.Fatal("timed out waiting for lazyfree_pending_objects to reach 0")
 	return ""
 }
 
 func TestLazyFreedObjectsAsRedis(t *testing.T) {
 	t.Parallel()
-	// repeated returns a script that runs a command n times. The command can
-	// use the number i of the repetition.
+	// repeated returns a script that runs a command n times. The command can use
+	// the loop variable i.
 	repeated := func(n, command string) string {
 		return "for i = 1, " + n + " do redis.call(" + command + ") end"
 	}

@@ -60,8 +60,8 @@ func listCommands() []Command {
 	}
 }
 
-// list is the list of a key. It is packed or large. If the key does not exist,
-// it is absent.
+// list is the list stored at a key. It is packed, large, or absent (if the key
+// does not exist).
 type list struct {
 	key    []byte
 	table  store.Table
@@ -74,7 +74,7 @@ type list struct {
 	plainBytes     int // see List.SetPlainBytes
 }
 
-// list looks up the list of a key. If the key does not exist, the list is
+// list looks up the list stored at a key. If the key does not exist, the list is
 // absent and has no elements. If the key has another type, ok is false, and
 // c.list has replied with an error.
 func (c *Context) list(key []byte) (l list, ok bool) {
@@ -102,7 +102,8 @@ func (c *Context) listOf(key []byte, e store.Entry, found bool) list {
 	return l
 }
 
-// fits reports whether the list can stay packed if texts are added.
+// fits reports whether the list can stay packed after the elements in texts are
+// added.
 func (l *list) fits(texts [][]byte) bool {
 	had := max(len(l.packed), listpack.EmptyBytes)
 	if had+listpack.BytesOf(texts) > packedListBytes {
@@ -140,8 +141,8 @@ func (l *list) changed() {
 	l.table.Changed(l.key)
 }
 
-// touch makes WATCH notice a change, although the list stays the same. Redis
-// does so for some commands.
+// touch marks the key as modified for WATCH without changing the list, as Redis
+// does for some commands.
 func (l *list) touch() {
 	if l.large != nil {
 		l.table.Changed(l.key)
@@ -150,8 +151,8 @@ func (l *list) touch() {
 	}
 }
 
-// push adds texts one after the other at the head or the tail. Afterwards, only
-// l.length is valid.
+// push adds the elements in texts, one by one, at the head or the tail.
+// Afterwards, only l.length is valid.
 func (c *Context) push(l *list, texts [][]byte, toHead bool) {
 	small := l.large == nil && l.fits(texts)
 	switch {
@@ -174,9 +175,9 @@ func (c *Context) push(l *list, texts [][]byte, toHead bool) {
 	l.length += len(texts)
 }
 
-// put adds texts at the head or the tail of a listpack. The listpack uses the
-// first `before` bytes of lp. The rest of lp has exactly the room that the
-// texts need.
+// put adds the elements in texts at the head or the tail of a listpack. The
+// listpack uses the first `before` bytes of lp. The rest of lp has exactly the
+// room that the new elements need.
 func put(lp []byte, before int, texts [][]byte, toHead bool) {
 	if toHead {
 		listpack.PutFirst(lp, before, texts)
@@ -185,7 +186,7 @@ func put(lp []byte, before int, texts [][]byte, toHead bool) {
 	}
 }
 
-// makePacked stores a packed list with the given texts. The key must not exist.
+// makePacked stores a packed list with the given elements. The key must not exist.
 func (c *Context) makePacked(l *list, texts [][]byte, toHead bool) {
 	n := listpack.EmptyBytes + listpack.BytesOf(texts)
 	c.pack = slices.Grow(c.pack[:0], n)
@@ -232,7 +233,7 @@ func (l *list) keepPacked(from, to int) {
 
 // each calls visit for count elements, beginning at an index. It goes towards
 // the head if toHead is true, and otherwise towards the tail. The list must
-// have that many elements there.
+// have count elements in that direction.
 func (l *list) each(index, count int, toHead bool, visit func(listpack.Value) bool) {
 	if l.large != nil {
 		l.large.Range(index, count, toHead, visit)

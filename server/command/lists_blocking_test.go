@@ -81,9 +81,9 @@ func TestWaitingForListsInClusterAsRedis(t *testing.T) {
 	oracleWithClients(t, true, waitingForLists)
 }
 
-// In waitingForLists, several clients wait for lists. The one that has waited
-// longest must be served first. All keys are in one slot, so that a cluster
-// node can run it too.
+// In waitingForLists, several clients wait for lists. The client that has
+// waited longest must be served first. All keys are in one slot, so that a
+// cluster node can run the commands too.
 const waitingForLists = `
 	p: FLUSHALL
 	a! BLPOP {l}k 0

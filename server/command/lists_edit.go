@@ -64,7 +64,7 @@ func lInsert(c *Context) {
 	c.Int(int64(l.length) + 1)
 }
 
-// insert inserts a text before or after the element at an index.
+// insert inserts a new element before or after the element at an index.
 func (l *list) insert(index int, after bool, text [][]byte) {
 	if l.large == nil && l.fits(text) {
 		at := listpack.Seek(l.packed, index)
@@ -93,10 +93,10 @@ func lRem(c *Context) {
 	c.Int(int64(l.remove(c.Args[3], int(count))))
 }
 
-// remove removes elements that equal text, and returns their number. If count
-// is positive, it removes at most count elements, beginning at the head. If
-// count is negative, it removes at most -count elements, beginning at the tail.
-// If count is 0, it removes all of them.
+// remove removes elements that equal text, and returns how many it removed. If
+// count is positive, it removes at most count elements, beginning at the head.
+// If count is negative, it removes at most -count elements, beginning at the
+// tail. If count is 0, it removes all of them.
 func (l *list) remove(text []byte, count int) (removed int) {
 	switch {
 	case l.packed != nil:

@@ -10,9 +10,9 @@ import (
 	"slotbench/internal/redis/peer"
 )
 
-// encodings holds a command, and the encoding that the list l must have after
+// encodingStep holds a command, and the encoding that the list l must have after
 // it.
-type encodings struct {
+type encodingStep struct {
 	lines, want string
 }
 
@@ -25,21 +25,21 @@ func TestListEncodingThresholds(t *testing.T) {
 	push := func(n int) string { return "RPUSH l" + strings.Repeat(" "+text, n) }
 	for _, test := range []struct {
 		size  string
-		steps []encodings
+		steps []encodingStep
 	}{
-		{"-2", []encodings{
+		{"-2", []encodingStep{
 			{push(79), "listpack"}, {push(1), "quicklist"},
 			{"RPOP l 1", "quicklist"}, // the list fits in one node again, but still uses more than half of it
 			{"LTRIM l 0 39", "quicklist"}, {"LTRIM l 0 38", "listpack"}, {push(1), "listpack"},
 			{"LSET l 0 " + strings.Repeat("L", 9000), "quicklist"}, {"LSET l 0 x", "listpack"},
 		}},
-		{"-1", []encodings{{push(39), "listpack"}, {push(1), "quicklist"}}},
-		{"3", []encodings{
+		{"-1", []encodingStep{{push(39), "listpack"}, {push(1), "quicklist"}}},
+		{"3", []encodingStep{
 			{push(3), "listpack"}, {push(1), "quicklist"}, {"LPOP l 3", "listpack"}, {push(2), "listpack"},
 			{"LINSERT l BEFORE " + text + " x", "quicklist"}, {"LREM l 0 " + text, "listpack"},
 		}},
-		{"100000", []encodings{{push(79), "listpack"}, {push(1), "quicklist"}}}, // a listpack is never larger than 8 KiB
-		{"0", []encodings{{push(1), "listpack"}, {push(1), "quicklist"}, {"LPOP l", "quicklist"}}},
+		{"100000", []encodingStep{{push(79), "listpack"}, {push(1), "quicklist"}}}, // a listpack is never larger than 8 KiB
+		{"0", []encodingStep{{push(1), "listpack"}, {push(1), "quicklist"}, {"LPOP l", "quicklist"}}},
 	} {
 		conn.Do("FLUSHALL")
 		conn.Do("CONFIG", "SET", "list-max-listpack-size", test.size)
@@ -49,7 +49,7 @@ func TestListEncodingThresholds(t *testing.T) {
 			got := conn.Text("OBJECT", "ENCODING", "l")
 			conn.Do("CONFIG", "SET", "object-encoding-names", "7.0")
 			if old := conn.Text("OBJECT", "ENCODING", "l"); got != step.want || old != "quicklist" {
-				t.Errorf("size %s, step %d: %s and %s, want %s", test.size, i, got, old, step.want)
+				t.Errorf("size %s, step %d: encoding is %s with 7.2 names and %s with 7.0 names, want %s and quicklist", test.size, i, got, old, step.want)
 			}
 		}
 	}

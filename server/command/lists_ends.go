@@ -93,9 +93,9 @@ type multiPop struct {
 }
 
 // multiPop parses the arguments of LMPOP or ZMPOP, beginning with the number of
-// keys at position `at`. The word `first` or `last` must follow the keys: LEFT
-// or RIGHT for lists, and MIN or MAX for sorted sets. If ok is false,
-// c.multiPop has replied with an error.
+// keys at position `at`. The keys must be followed by one of the two keywords
+// passed as first and last: LEFT or RIGHT for lists, and MIN or MAX for sorted
+// sets. If ok is false, c.multiPop has replied with an error.
 func (c *Context) multiPop(at int, first, last string) (m multiPop, ok bool) {
 	n, ok := c.validInt(at, 1, noLimit, errNumKeys)
 	if !ok {
@@ -175,7 +175,7 @@ func lMove(c *Context) {
 }
 
 // moveElement moves an element from the list in the first argument to the list
-// in the second one, and replies with it. If a key has another type, it replies
+// in the second, and replies with it. If a key has another type, it replies
 // with an error. If the source list is empty, it returns false without a reply.
 func (c *Context) moveElement(fromHead, toHead bool) bool {
 	source, target := c.Args[1], c.Args[2]
@@ -198,8 +198,7 @@ func (c *Context) moveElement(fromHead, toHead bool) bool {
 	// expiry.
 	case same && from.length == 1:
 		from.touch()
-	// Remove the element first, since the list might not have room for another
-	// one.
+	// Remove the element first, since the list might not have room for one more.
 	case same && (from.large == nil || !from.large.Split()):
 		from.dropEnd(fromHead)
 		to = c.listAgain(target)
@@ -219,7 +218,7 @@ func (c *Context) listAgain(key []byte) list {
 	return c.listOf(key, e, found)
 }
 
-// bulkText returns the text of the bulk string in a reply. The text stays valid
+// bulkText returns the contents of a bulk string reply. The result stays valid
 // when the list changes.
 func bulkText(reply []byte) []byte {
 	return reply[bytes.IndexByte(reply, '\n')+1 : len(reply)-2]

@@ -25,7 +25,7 @@ func TestListsInClusterAsRedis(t *testing.T) {
 }
 
 // TestLargeListsAsRedis runs the same commands on two kinds of large lists:
-// with many elements, and with only a few elements in each node.
+// those with many elements per node, and those with only a few.
 func TestLargeListsAsRedis(t *testing.T) {
 	t.Parallel()
 	var fill strings.Builder
@@ -93,7 +93,7 @@ func TestLargeListsAsRedis(t *testing.T) {
 		oracle(t, false, "CONFIG SET list-max-listpack-size "+size+"\nFLUSHALL\n"+
 			fill.String()+reads+edits+"DEBUG RELOAD\n"+reads+small)
 	}
-	for _, threshold := range []string{"1b", "7", "200"} { // sizes from which an element has a node of its own
+	for _, threshold := range []string{"1b", "7", "200"} { // minimum sizes at which an element gets a node of its own
 		oracle(t, false, "DEBUG QUICKLIST-PACKED-THRESHOLD "+threshold+"\nFLUSHALL\n"+
 			fill.String()+reads+edits+"DEBUG QUICKLIST-PACKED-THRESHOLD 0\n"+reads+edits+reads+small)
 	}
@@ -163,7 +163,7 @@ func TestRandomListsAsRedis(t *testing.T) {
 	oracle(t, false, "FLUSHALL\n"+b.String())
 }
 
-// listConversation uses keys of only one slot, so that a cluster node can run
+// listConversation keeps all its keys in one slot, so that a cluster node can run
 // it too.
 const listConversation = `
 	FLUSHALL
@@ -201,7 +201,7 @@ const listConversation = `
 	LPOP
 	RPUSH {l}a 1 2 3
 	RPOP {l}a 9223372036854775807
-	# binary texts, integers, and texts that are nearly integers
+	# binary strings, integers, and strings that are nearly integers
 	RPUSH {l}i 0 -0 00 1 +1 " 1" 1.0 127 128 -1 -4096 4095 4096 -4097 32767 32768 -32768 -32769 8388607 8388608
 	RPUSH {l}i -8388608 -8388609 2147483647 2147483648 -2147483648 -2147483649 9223372036854775807 9223372036854775808
 	RPUSH {l}i -9223372036854775808 -9223372036854775809 "\x00" "\xff\x00\r\n" 1e5 "" 0x10 18446744073709551615

@@ -11,8 +11,8 @@ func lLen(c *Context) {
 	}
 }
 
-// index converts an index that a client has sent. If it is negative, it counts
-// from the end. index returns false if the list has no such element.
+// index resolves an index sent by a client. A negative index counts from the
+// end. index returns false if the list has no such element.
 func (l *list) index(at int64) (int, bool) {
 	if at < 0 {
 		at += int64(l.length)
@@ -55,8 +55,8 @@ func lRange(c *Context) {
 type positionQuery struct {
 	rank    int64 // the reply begins with the rank-th match; the first one has rank 1
 	toHead  bool
-	count   int64 // largest number of matches; 0: all; -1: reply with one match, and not with an array
-	maxScan int64 // largest number of elements to compare; 0: no limit
+	count   int64 // maximum number of matches; 0: all; -1: reply with a single match instead of an array
+	maxScan int64 // maximum number of elements to compare; 0: no limit
 }
 
 func (c *Context) positionQuery() (q positionQuery, ok bool) {

@@ -26,8 +26,8 @@ func TestPackedPushesAndPopsAllocateNothing(t *testing.T) {
 	}
 }
 
-// TestListsGrowAndShrink checks the three forms of a growing and shrinking
-// list: it is packed, becomes large, and is then packed again.
+// TestListsGrowAndShrink checks that a list starts packed, becomes large as it
+// grows, and is packed again as it shrinks.
 func TestListsGrowAndShrink(t *testing.T) {
 	b := newTestContext(t, nil)
 	entry := func() store.Entry {
@@ -41,7 +41,7 @@ func TestListsGrowAndShrink(t *testing.T) {
 		b.run("RPUSH k " + text)
 		e := entry()
 		if large := e.Object != nil; large != (listpack.EmptyBytes+103*i > packedListBytes) {
-			t.Fatalf("%d elements: large %v", i, large)
+			t.Fatalf("%d elements: large is %v, want the opposite", i, large)
 		} else if large {
 			break
 		}
@@ -51,10 +51,10 @@ func TestListsGrowAndShrink(t *testing.T) {
 		b.run("LPOP k")
 		e := entry()
 		if large := e.Object != nil; large != (listpack.EmptyBytes+103*(n-1) > repackedListBytes) && n > 1 {
-			t.Fatalf("%d elements left: large %v", n-1, large)
+			t.Fatalf("%d elements left: large is %v, want the opposite", n-1, large)
 		}
 		if n > 1 && e.ExpireAtMillis != 2_000_000 {
-			t.Fatalf("%d elements left: expires at %d", n-1, e.ExpireAtMillis)
+			t.Fatalf("%d elements left: the key expires at %d, want 2000000", n-1, e.ExpireAtMillis)
 		}
 	}
 	b.expect("EXISTS k", ":0\r\n")

@@ -6,22 +6,22 @@ import (
 	"slotbench/server/store"
 )
 
-// localKeys holds the names of keys that clients have written on a writable
-// replica, and that have an expiry. The primary does not have these keys, so it
-// sends no DEL for them when they expire. The replica must delete them itself.
+// localKeys holds the names of expiring keys that clients have written on a
+// writable replica. The primary does not have these keys, so it sends no DEL
+// for them when they expire. The replica must delete them itself.
 type localKeys struct {
 	mu    sync.Mutex
 	names map[string]struct{}
 }
 
 const (
-	maxLocalKeys  = 1 << 20 // if there are so many names, further ones are ignored
-	localKeysStep = 1000    // largest number of keys that one call of expire checks
+	maxLocalKeys  = 1 << 20 // names beyond this many are not tracked
+	localKeysStep = 1000    // maximum number of keys that one call of expire checks
 )
 
 // noteLocal notes the keys that the running command has written, if they have
 // an expiry. It does nothing unless this node is a writable replica. The caller
-// holds the locks of their slots.
+// must hold the keys' slot locks.
 func (c *Context) noteLocal() {
 	if s := c.standing.Load(); !s.Replica || !s.Writable || c.trusted {
 		return

@@ -20,7 +20,7 @@ type memoryLimit struct {
 	// others is the memory in use outside the store, as measured after the last
 	// garbage collection.
 	others  atomic.Int64
-	cycles  atomic.Int64 // number of garbage collections when others was measured
+	cycles  atomic.Int64 // number of garbage collections when the others field was last set
 	dropped atomic.Int64 // Footprint.Dropped when measureMemory last ran
 	excess  atomic.Int64 // bytes above maxmemory when enforceLimit last ran
 }
@@ -29,14 +29,14 @@ type memoryLimit struct {
 func (d *Dispatcher) SetMaxMemory(bytes int64) {
 	d.maxmemory.bytes.Store(bytes)
 	d.measureMemory(readMemory(), d.footprint())
-	// The event loops evict keys only if the excess grows. A goroutine evicts
-	// the rest.
+	// The event loops evict keys only if the excess grows. The existing excess is
+	// left to a goroutine.
 	d.maxmemory.excess.Store(d.excess())
 	d.enforceLimit(d.NowMillis())
 }
 
-// tickMemory measures the memory and enforces the limit. Memory also changes if
-// no client sends commands.
+// tickMemory measures the memory and enforces the limit. Memory use can change
+// even when no client sends commands.
 func (d *Dispatcher) tickMemory(nowMillis int64) {
 	if d.maxmemory.bytes.Load() != 0 {
 		d.measureMemory(readMemory(), d.footprint())
@@ -70,9 +70,9 @@ func (d *Dispatcher) storeBytes() int64 {
 }
 
 // excess returns by how many bytes the memory in use exceeds maxmemory. A
-// result below 1 means that the limit is not exceeded. As in Redis, the limit
-// does not apply while the keys must not change: on a replica, while data are
-// being loaded, and during CLIENT PAUSE.
+// result of 0 or less means that the limit is not exceeded. As in Redis, the
+// limit does not apply while the keys must not change: on a replica, while data
+// are being loaded, and during CLIENT PAUSE.
 func (d *Dispatcher) excess() int64 {
 	limit := d.maxmemory.bytes.Load()
 	if limit == 0 || d.arena != nil && d.arena.Retains() {
@@ -82,7 +82,7 @@ func (d *Dispatcher) excess() int64 {
 }
 
 // KeepMaxMemory evicts keys if the memory in use exceeds maxmemory. Each event
-// loop calls it once a round, after the commands of the clients.
+// loop calls it once per iteration, after running the clients' commands.
 func (c *Context) KeepMaxMemory() {
 	if c.maxmemory.bytes.Load() != 0 {
 		c.enforceLimit(c.NowMillis)
@@ -139,7 +139,7 @@ func (c *Context) overMaxMemory() bool {
 
 // outOfMemory reports whether a command of a script must be refused because of
 // maxmemory. If the script has already changed keys, it may continue, since an
-// error would leave only a part of its changes.
+// error would leave its changes partly applied.
 func (r *scriptRun) outOfMemory(cmd *Command) bool {
 	return cmd.Flags&DenyOOM != 0 && r.script.Flags&script.AllowOOM == 0 && !r.runner.Wrote() && r.inner.overMaxMemory()
 }

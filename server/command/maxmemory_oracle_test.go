@@ -2,8 +2,8 @@ package command_test
 
 import "testing"
 
-// TestMaxMemoryAsRedis sets a low maxmemory, and compares with Redis which
-// commands, transactions and scripts are refused.
+// TestMaxMemoryAsRedis sets a low maxmemory, and checks that the server refuses
+// the same commands, transactions and scripts as Redis.
 func TestMaxMemoryAsRedis(t *testing.T) {
 	t.Parallel()
 	oracle(t, false, `

@@ -45,7 +45,7 @@ func memoryUsage(c *Context) {
 type memoryFigures struct {
 	used      int64 // all memory in use: keys, connections and everything else
 	active    int64 // memory that the allocator has reserved for `used`
-	resident  int64 // memory that the allocator has from the system, without what it has returned
+	resident  int64 // memory obtained from the system and not yet released
 	runtime   int64 // memory of the Go runtime itself, such as stacks
 	dataset   int64 // memory of all keys
 	rss       int64 // resident memory of the process, as the system reports it
@@ -58,7 +58,7 @@ type memoryFigures struct {
 	keysBytes int64 // mean size of a key: dataset / keys
 }
 
-// memoryNames holds the names of the metrics of the Go runtime that readMemory
+// memoryNames lists the Go runtime metrics that readMemory
 // reads. readMemory depends on their order.
 var memoryNames = []string{
 	"/memory/classes/heap/objects:bytes", "/memory/classes/heap/unused:bytes", "/memory/classes/heap/released:bytes",
@@ -92,7 +92,7 @@ func (d *Dispatcher) footprint() (f store.Footprint) {
 	return f
 }
 
-// memory returns all figures. account is the sum over all slots.
+// memory returns the complete memoryFigures. account is the sum over all slots.
 func (c *Context) memory(node NodeInfo, account store.Account) memoryFigures {
 	m := readMemory()
 	m.rss, m.dataset, m.keys = node.RSSBytes, account.Bytes, account.Keys
@@ -140,8 +140,8 @@ func memoryStats(c *Context) {
 // If none of these limits is exceeded, MEMORY DOCTOR reports no problem.
 const (
 	doctorMinBytes      = 5 << 20 // if the server uses less memory, MEMORY DOCTOR does not look further
-	doctorPeakRatio     = 1.5     // largest ratio of the peak to the memory in use
-	doctorResidentRatio = 2.0     // largest ratio of the resident memory to the memory in use
+	doctorPeakRatio     = 1.5     // maximum ratio of the peak to the memory in use
+	doctorResidentRatio = 2.0     // maximum ratio of the resident memory to the memory in use
 )
 
 func memoryDoctor(c *Context) {
@@ -158,7 +158,7 @@ func memoryDoctor(c *Context) {
 	}
 }
 
-// maxPurgeSteps is the largest number of steps of MEMORY PURGE. Each step
+// maxPurgeSteps limits how many steps MEMORY PURGE takes. Each step
 // tidies keysStep keys. Without this limit, the command might never end while
 // clients write.
 const maxPurgeSteps = 1 << 16

@@ -15,7 +15,7 @@ type Migration struct {
 	Addr     string // host:port of the target
 	Keys     [][]byte
 	DB       int64
-	Timeout  time.Duration // longest time to wait for each reply of the target
+	Timeout  time.Duration // how long to wait for each reply from the target
 	Copy     bool          // keep the keys on this node
 	Replace  bool          // replace existing keys on the target
 	User     string        // user name for AUTH2
@@ -37,9 +37,9 @@ const defaultMigrateTimeout = time.Second
 
 const errMigrateKeys = "ERR When using MIGRATE KEYS option, the key argument must be set to the empty string"
 
-// parseMigrate parses the arguments of MIGRATE, except for the numbers. It
+// parseMigrate parses the arguments of MIGRATE, except the numeric ones. It
 // returns the positions of the keys. If the arguments are wrong, message is the
-// text of the error, and otherwise "".
+// error text; otherwise it is empty.
 func parseMigrate(m *Migration, args [][]byte) (positions []int, message string) {
 	positions = []int{3}
 	for at := 6; at < len(args); at++ {
@@ -125,7 +125,7 @@ const maxMigrateMillis = 24 * 60 * 60 * 1000
 // node takes over the slot.
 type Flights struct {
 	// active is the number of keys in flight and of held slots. Writes check it
-	// first, since it is mostly 0.
+	// first, since it is usually 0.
 	active  atomic.Int64
 	mu      sync.Mutex
 	waiting map[string][]func() // functions that resume waiting clients, by key in flight
@@ -164,7 +164,7 @@ func (f *Flights) FreeSlots(slots []slot.Slot) {
 	resumeAll(wake)
 }
 
-// noteActive updates active. The caller holds f.mu.
+// noteActive updates f.active. The caller must hold f.mu.
 func (f *Flights) noteActive() { f.active.Store(int64(len(f.waiting) + len(f.held))) }
 
 // Holds reports whether the slot is held or the key is in flight. If key is
@@ -200,8 +200,8 @@ func (f *Flights) Begin(keys [][]byte) bool {
 	return true
 }
 
-// End removes the marks of the keys, and resumes the clients that have waited
-// for them.
+// End marks the keys as no longer in flight, and resumes the clients that have
+// waited for them.
 func (f *Flights) End(keys [][]byte) {
 	var wake []func()
 	f.mu.Lock()

@@ -8,16 +8,16 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// Moment locks all slots one after the other, and clients cannot use those that
-// it has locked already. If it cannot lock all slots within momentPatience, it
+// Moment locks all slots one after the other, and clients cannot use a slot
+// once it is locked. If it cannot lock all slots within momentPatience, it
 // unlocks them, and clients can continue. Then it tries again with twice the
-// time, but never more than maxMomentPatience.
+// timeout, up to maxMomentPatience.
 const (
 	momentPatience    = 2 * time.Millisecond
 	maxMomentPatience = 100 * time.Millisecond
 )
 
-// Moment locks every slot and calls `do`. At that time, no command, transaction
+// Moment locks every slot and calls `do`. While `do` runs, no command, transaction
 // or script is half done, and the journal contains all changes.
 //
 // `do` must be fast. It must not use keys or run commands. Do not call Moment
@@ -65,8 +65,8 @@ func errHeldTooLong(ctx context.Context) error {
 	return fmt.Errorf("a command holds its keys for too long: %w", context.Cause(ctx))
 }
 
-// lockAll locks every slot, and returns true. If this takes longer than the
-// deadline, it unlocks them and returns false.
+// lockAll locks every slot, and returns true. If the deadline passes first, it
+// unlocks the slots and returns false.
 func (d *Dispatcher) lockAll(all []lockedSlot, deadline time.Time) bool {
 	soon := func(try func() bool) bool {
 		for tries := 0; !try(); tries++ {

@@ -66,7 +66,7 @@ func contendedLoop(t *testing.T, d *commands.Dispatcher, seed uint64, steps int)
 	}
 }
 
-// keySnapshot is a snapshot. It consists of commands that restore the keys.
+// keySnapshot is a snapshot in the form of commands that restore the keys.
 type keySnapshot struct {
 	mu    sync.Mutex
 	slots map[slot.Slot][][][]byte
@@ -88,8 +88,8 @@ func (p *keySnapshot) Preserve(s slot.Slot, t store.Table) {
 
 // TestSnapshotAndJournalGiveAllKeys takes snapshots while several goroutines
 // run commands. The test restores each snapshot, and then runs the changes that
-// the journal has recorded since. The result must be the same keys as at the
-// end of the test.
+// the journal has recorded since. The resulting data must match the original's
+// final data.
 func TestSnapshotAndJournalGiveAllKeys(t *testing.T) {
 	const loops = 3
 	steps, snapshots := 1500, 6
@@ -140,7 +140,7 @@ func TestSnapshotAndJournalGiveAllKeys(t *testing.T) {
 		}
 		reader, ok := log.ReadFrom(p.offset)
 		if !ok {
-			t.Fatal("the journal is too short")
+			t.Fatal("the journal no longer reaches back to the snapshot's offset")
 		}
 		stream := drain(reader)
 		var r resp.CommandReader
@@ -155,7 +155,7 @@ func TestSnapshotAndJournalGiveAllKeys(t *testing.T) {
 			stream = stream[size:]
 		}
 		if copied.digest() != want {
-			t.Errorf("snapshot %d of %d leads to other keys:%s", number, len(taken), w.dataDifference(copied))
+			t.Errorf("snapshot %d of %d plus the journal differs from the final data:%s", number, len(taken), w.dataDifference(copied))
 		}
 	}
 }

@@ -54,9 +54,9 @@ func (c *Context) feedMonitors(cmd *Command) {
 }
 
 // feedMonitorsAlways sends the running command to the clients that have sent
-// MONITOR, whatever command it is. Functions that run scripts call it before
-// the script begins. MONITOR then shows the script before the commands that it
-// calls.
+// MONITOR, regardless of the command's flags. Functions that run scripts call
+// it before the script begins. MONITOR then shows the script before the
+// commands that it calls.
 func (c *Context) feedMonitorsAlways(cmd *Command) {
 	if c.alert.Load()&alertMonitored == 0 {
 		return

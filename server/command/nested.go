@@ -52,7 +52,7 @@ const (
 //	inner := c.Inner(InScript, &client) // client: a copy of *c.Client with the script's Proto
 //	inner.Out = inner.Out[:0]
 //	switch inner.Call(args) { … } // the reply is in inner.Out
-//	c.Absorb(inner)               // in the end
+//	c.Absorb(inner)               // after the last call
 func (c *Context) Inner(mode Mode, client *Client) *Context {
 	inner := c.inner
 	if inner == nil {
@@ -77,10 +77,10 @@ func (c *Context) Absorb(inner *Context) {
 // Call runs a command in an inner context, and appends its reply to Out. It
 // makes the same checks as Run, and two more: the mode of the context must
 // permit the command, and the slots of its keys must be locked. INFO counts the
-// command separately. A command that could block replies as after a timeout.
+// command separately. A command that could block replies as if it had timed out.
 func (c *Context) Call(args [][]byte) Called { return c.call(args, 0) }
 
-// call does the work of Call. bytesIn is the size of the command's text, or 0
+// call does the work of Call. bytesIn is the size of the encoded command, or 0
 // if it is unknown.
 func (c *Context) call(args [][]byte, bytesIn int) Called {
 	c.Args, c.bytesIn, c.failed, c.replyAt = args, bytesIn, false, len(c.Out)
@@ -233,13 +233,14 @@ func (c *Context) hasKeysHere(cmd *Command) bool {
 	return false
 }
 
-// HoldAll locks all slots for a command off the event loop that has so far
-// locked only those of its keys. A script needs this if it uses other keys.
+// HoldAll locks all slots. It is for a command that runs off the event loop and
+// has so far locked only the slots of its keys. A script needs this if it uses
+// other keys.
 //
 // HoldAll first unlocks the old slots, so other clients may change keys.
-// Therefore, the command must not have changed anything before, and must begin
-// again afterwards. If HoldAll returns false, the command cannot continue, and
-// HoldAll has replied with an error or a redirection.
+// Therefore, the command must not have changed anything before, and must
+// restart afterwards. If HoldAll returns false, the command cannot continue,
+// and HoldAll has replied with an error or a redirection.
 func (c *Context) HoldAll() bool {
 	if c.mode != Direct || !c.detached {
 		c.Error("ERR This command needs all slots, which a transaction cannot lock later")
@@ -265,10 +266,10 @@ func (c *Context) HoldAll() bool {
 type heldSlots struct {
 	store.Store
 	slots []lockedSlot // in ascending order
-	grown bool         // slots is a copy, which add may change
+	grown bool         // h.slots is a copy, so h.add may modify it
 }
 
-// view returns a store with only the slots that c has locked.
+// view returns a store limited to the slots that c has locked.
 func (c *Context) view() *heldSlots {
 	if held, nested := c.Store.(*heldSlots); nested {
 		return held
@@ -310,7 +311,7 @@ func (h *heldSlots) any() bool { return len(h.slots) > 0 }
 func (h *heldSlots) Lock(s slot.Slot, _ int64) store.Table {
 	t := h.table(s)
 	if t == nil {
-		panic("command: a handler locks a slot that is not held: its row needs AllSlots")
+		panic("command: a handler called Lock on a slot that is not held; its Command needs the AllSlots flag")
 	}
 	return t
 }

@@ -88,7 +88,7 @@ func TestCommandsInsideCommands(t *testing.T) {
 	b.call("TCALL 1 k MIGRATE h 1 k 0 1", "-ERR migrate cannot run together with commands that have keys, in one transaction or script\r\n")
 	use := b.Store.Account(slot.Of([]byte("k"))).Use
 	if use.Writes < 3 || use.Reads < 2 {
-		t.Errorf("the commands are missing in the account: %+v", use)
+		t.Errorf("the slot's usage counters are %+v, want at least 3 writes and 2 reads", use)
 	}
 	calls := b.stats.calls[b.byName["set"].id].Calls.Load()
 	if calls != 1 {
@@ -102,7 +102,7 @@ func TestCommandsInsideCommands(t *testing.T) {
 	b.expect("DBSIZE", "+QUEUED\r\n")
 	b.call("EXEC", "*4\r\n+OK\r\n:6\r\n+OK\r\n:0\r\n")
 	if b.Client.tx != nil || b.Client.state != 0 {
-		t.Error("the transaction has not ended")
+		t.Error("the client still has transaction state after EXEC")
 	}
 }
 
@@ -135,7 +135,7 @@ func TestOccupiedSlotsParkCommands(t *testing.T) {
 	b.expect("MULTI", "+OK\r\n")
 	b.expect("GET k", "+QUEUED\r\n")
 	if b.run("EXEC") != Parked {
-		t.Errorf("EXEC: %q", b.Out)
+		t.Errorf("EXEC replied %q, want it parked", b.Out)
 	}
 	script.release()
 	if resumed != 4 {
@@ -208,7 +208,7 @@ func TestTransactionsWaitForKeysInFlight(t *testing.T) {
 	flying := [][]byte{[]byte("k"), []byte("{k}2")}
 	b.Flights.Begin(flying)
 	if b.run("EXEC") != Parked || len(b.Out) > 0 {
-		t.Errorf("EXEC of a key in flight: %q", b.Out)
+		t.Errorf("EXEC with a key in flight replied %q, want it parked without a reply", b.Out)
 	}
 	b.Flights.End(flying[1:])
 	if resumed != 1 {
@@ -256,12 +256,12 @@ func TestSlowCommandsAreFoundInGroups(t *testing.T) {
 		}
 		b.Check()
 		if n := len(b.slow.entries); n != round+1 {
-			t.Fatalf("%d entries after %d slow commands", n, round+1)
+			t.Fatalf("the slow log has %d entries, want %d (one per slow command)", n, round+1)
 		}
 	}
 	for _, e := range b.slow.entries {
 		if strings.Join(e.args, " ") != "TSLOW k" || e.micros != DefaultSlowMicros {
-			t.Fatalf("the slow log has %q, with %d us", e.args, e.micros)
+			t.Fatalf("the slow log has %q with %d us, want TSLOW k with DefaultSlowMicros", e.args, e.micros)
 		}
 	}
 }

@@ -27,8 +27,7 @@ type Node interface {
 	// SetActiveExpire switches the background deletion of expired keys on or
 	// off.
 	SetActiveExpire(on bool)
-	// Shutdown makes the server end soon. It still sends the replies that are
-	// due.
+	// Shutdown makes the server exit soon. Pending replies are still sent.
 	Shutdown()
 }
 
@@ -40,10 +39,10 @@ type Settings interface {
 	// Get returns the value of a setting in the format of CONFIG GET. ok is
 	// false if there is no such setting.
 	Get(name string) (value string, ok bool)
-	// Set changes several settings. After an error, none has changed. CONFIG
-	// SET replies with the error's text after "ERR ".
+	// Set changes several settings. If it returns an error, no setting has changed.
+	// CONFIG SET replies with the error's text after "ERR ".
 	Set(names, values []string) error
-	// Rewrite writes the present settings to the configuration file. CONFIG
+	// Rewrite writes the current settings to the configuration file. CONFIG
 	// REWRITE replies with the error's text after "ERR ".
 	Rewrite() error
 }
@@ -55,8 +54,8 @@ type NodeInfo struct {
 	ConfigFile                 string // "": there is no configuration file
 	StartedMillis              int64
 	ClusterEnabled             bool
-	Engine                     string // how the server does input and output, such as "epoll"
-	Loops                      int    // largest number of event loops
+	Engine                     string // the I/O mechanism, such as "epoll"
+	Loops                      int    // maximum number of event loops
 	ActiveLoops                int
 	Clients                    int
 	MaxClients                 int
@@ -65,13 +64,13 @@ type NodeInfo struct {
 	RejectedConnections        int64
 	RSSBytes                   int64   // resident memory of the process
 	SystemBytes                int64   // memory of the machine
-	UserSeconds, SystemSeconds float64 // processor time of the process
+	UserSeconds, SystemSeconds float64 // CPU time of the process
 	NetInputBytes              int64
 	NetOutputBytes             int64
 	OutputLimitDisconnections  int64
 	QueryLimitDisconnections   int64
 	Reads, Writes              int64 // number of system calls that have read from or written to connections
-	ReplicaOutputBytes         int64 // part of NetOutputBytes: changes for replicas
+	ReplicaOutputBytes         int64 // the part of NetOutputBytes sent to replicas as changes
 	ClientBytes, ReplicaBytes  int64 // memory of the input and output buffers
 	LongestInput               int64 // size of the largest input buffer in bytes
 	LongestOutput              int64

@@ -41,8 +41,7 @@ func encoding(e store.Entry, limits *Limits) string {
 	return "listpack"
 }
 
-// maxEmbedded is the largest length of a string with the encoding embstr in
-// Redis.
+// maxEmbedded is the maximum length of an embstr-encoded string in Redis.
 const maxEmbedded = 44
 
 // stringEncoding returns the encoding that a String would have in Redis. It
@@ -106,8 +105,8 @@ const (
 	sharedReferences = math.MaxInt32
 )
 
-// objectRefCount replies with the same number as Redis. In this server, keys
-// never share a value.
+// objectRefCount replies with the count that Redis would report, although in
+// this server keys never share a value.
 func objectRefCount(c *Context) {
 	e, found := c.objectEntry()
 	if !found {

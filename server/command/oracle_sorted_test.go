@@ -10,10 +10,10 @@ import (
 )
 
 // oracleSorted sends a conversation to a real redis-server and to a slotbench
-// node, and compares the replies. Their elements may be in any order. If a line
-// begins with "&", it sorts the elements of the reply. After "&2", it sorts
-// pairs of elements, as in the reply to HGETALL. In the reply to SCAN, it sorts
-// the elements after the cursor.
+// node, and compares the replies. If a line begins with "&", oracleSorted first
+// sorts the elements of each reply. If it begins with "&2", it sorts pairs of
+// elements, as in the reply to HGETALL. In the reply to SCAN, it sorts the
+// elements after the cursor.
 func oracleSorted(t *testing.T, conversation string) {
 	t.Helper()
 	theirs, ours := newSide(t, peer.Start(t, "--databases", "1"), false), newSide(t, startNode(t, false), false)

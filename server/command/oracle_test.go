@@ -13,8 +13,8 @@ import (
 	"slotbench/server/node"
 )
 
-// startNode starts a slotbench node on a free port. The node ends with the
-// test.
+// startNode starts a slotbench node on a free port. The node stops when the
+// test ends.
 func startNode(t testing.TB, cluster bool) (addr string) {
 	t.Helper()
 	return startConfigured(t, func(config *node.Config) { config.Server.ClusterEnabled = cluster })
@@ -35,10 +35,10 @@ func startConfigured(t testing.TB, change func(*node.Config)) (addr string) {
 	return n.Addr()
 }
 
-// oracle sends several commands at once, up to these limits. It sends commands
-// one by one in two cases, since a server does some work only after it has run
-// all commands that it has received: Redis applies some changes of a cluster,
-// and slotbench evicts keys.
+// oracle pipelines commands in batches, up to these limits. In cluster mode and
+// in maxmemory tests, it sends them one by one, because a server defers some
+// work until the end of a batch: Redis defers some cluster state changes, and
+// slotbench defers eviction.
 const (
 	batchLines = 100
 	batchBytes = 32 << 10
@@ -48,14 +48,14 @@ const (
 // slotbench node, and compares the replies. In a line, ID means the id of the
 // node, and PORT means its port. If a line begins with "~", the replies may
 // differ. If a line begins with "!", the test waits until CLUSTER INFO contains
-// the text after it.
+// the rest of the line.
 func oracle(t *testing.T, cluster bool, conversation string) {
 	t.Helper()
 	options := []string{"--databases", "1", "--enable-debug-command", "yes"}
 	if cluster {
 		options = []string{"--enable-debug-command", "yes", "--cluster-enabled", "yes", "--cluster-announce-ip", "127.0.0.1"}
-		// If the cluster was down, Redis stays down for the node timeout, and at
-		// most for five seconds.
+		// If the cluster was down, Redis stays down for the node timeout, up to five
+		// seconds.
 		options = append(options, "--cluster-node-timeout", "500")
 	}
 	theirs := peer.Start(t, options...)
@@ -100,8 +100,9 @@ func oracle(t *testing.T, cluster bool, conversation string) {
 type side struct {
 	conn *peer.Conn
 	port string
-	// back matches the id and the address of the server. In replies, ID and
-	// ADDR replace them, so that the replies of both servers can be compared.
+	// back matches the server's id and address. In replies, the matches are
+	// replaced with ID and ADDR, so that the replies of both servers can be
+	// compared.
 	back *regexp.Regexp
 	id   string
 }
@@ -123,7 +124,7 @@ func newSide(t *testing.T, addr string, cluster bool) *side {
 
 var placeholder = regexp.MustCompile(`\b(?:ID|PORT)\b`)
 
-// fillIn replaces ID and PORT in a line by the id and the port of the server.
+// fillIn replaces ID and PORT in a line with the server's id and port.
 func (s *side) fillIn(line string) string {
 	return placeholder.ReplaceAllStringFunc(line, func(word string) string {
 		if word == "ID" {
@@ -139,8 +140,8 @@ func (s *side) ask(t *testing.T, line string) string {
 	return s.askAll(t, []string{line})[0]
 }
 
-// askAll sends several commands at once, and returns the replies as text. If a
-// line begins with "~", askAll leaves that out.
+// askAll sends several commands at once, and returns the replies as text. It
+// strips a leading "~" from each line.
 func (s *side) askAll(t *testing.T, lines []string) (replies []string) {
 	t.Helper()
 	if len(lines) == 0 {
@@ -180,11 +181,11 @@ func splitLine(t *testing.T, line string) []string {
 	return args
 }
 
-// pollPause is the time between two calls of CLUSTER INFO. Meanwhile, the
-// servers have the processors for themselves.
+// pollPause is the interval between CLUSTER INFO polls. Sleeping leaves the
+// CPUs to the servers.
 const pollPause = 5 * time.Millisecond
 
-// await repeats CLUSTER INFO until the reply contains a text.
+// await polls CLUSTER INFO until the reply contains the given state.
 func (s *side) await(state string) {
 	for !strings.Contains(s.conn.Text("CLUSTER", "INFO"), state) {
 		time.Sleep(pollPause)

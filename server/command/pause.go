@@ -7,17 +7,17 @@ import (
 	"sync/atomic"
 )
 
-// pause delays the commands of clients, for one or several reasons.
+// pause delays client commands, for one or more reasons.
 type pause struct {
-	until   atomic.Int64 // latest Unix time in milliseconds at which a hold ends; 0: no hold
+	until   atomic.Int64 // when the last hold ends, in Unix milliseconds; 0: no hold
 	mu      sync.Mutex
 	holds   [holders]hold
-	waiting []func() // functions to call at the end of a hold, which resume clients
+	waiting []func() // functions that resume clients; called when a hold ends
 }
 
 // hold is one reason to delay commands.
 type hold struct {
-	until int64 // Unix time in milliseconds at which it ends; 0: there is no hold
+	until int64 // when the hold ends, in Unix milliseconds; 0: there is no hold
 	all   bool  // delay all commands, and not only those that may write
 }
 
@@ -28,11 +28,11 @@ type holder uint8
 const (
 	byClients  holder = iota // CLIENT PAUSE, or SHUTDOWN while it saves the data
 	byHandover               // a planned failover, while a replica takes over
-	bySync                   // this replica, while it replaces its keys by those of the primary
+	bySync                   // this replica, while it replaces its keys with those of the primary
 	holders
 )
 
-// set replaces the hold that belongs to `who`. The caller holds p.mu.
+// set replaces the hold that belongs to `who`. The caller must hold p.mu.
 func (p *pause) set(who holder, h hold) {
 	p.holds[who] = h
 	until := int64(0)
@@ -42,8 +42,8 @@ func (p *pause) set(who holder, h hold) {
 	p.until.Store(until)
 }
 
-// clientPause handles CLIENT PAUSE. The pause ends at the first Tick after the
-// given time.
+// clientPause handles CLIENT PAUSE. The pause ends at the first Tick after its
+// timeout expires.
 func clientPause(c *Context) {
 	millis, ok := c.millisArg(2, maxPauseMillis)
 	if !ok {
@@ -65,13 +65,13 @@ func clientPause(c *Context) {
 	c.OK()
 }
 
-// maxPauseMillis is the longest permitted pause. With a longer one, the time at
-// which it ends might not fit in 64 bits.
+// maxPauseMillis is the longest permitted pause. The end time of a longer pause
+// might overflow 64 bits.
 const maxPauseMillis = 1 << 60
 
-// HoldWrites delays writes of clients until a Unix time. 0 ends the delay. When
-// HoldWrites returns, no write is running, and none will begin. The journal is
-// then complete. Do not call it on an event loop.
+// HoldWrites delays client writes until the Unix time untilMillis. A value of 0
+// ends the delay. When HoldWrites returns, no write is running, and none will
+// begin. The journal is then complete. Do not call it on an event loop.
 func (d *Dispatcher) HoldWrites(ctx context.Context, untilMillis int64) error {
 	if untilMillis == 0 {
 		d.endHold(byHandover)
@@ -96,7 +96,7 @@ func (d *Dispatcher) Held() bool {
 	return d.NowMillis() < p.holds[byHandover].until
 }
 
-// HoldClients starts or ends a delay of all commands of clients.
+// HoldClients starts or stops delaying all client commands.
 func (d *Dispatcher) HoldClients(on bool) {
 	if on {
 		d.beginHold(bySync, hold{until: math.MaxInt64, all: true})
@@ -130,7 +130,7 @@ func (d *Dispatcher) endHold(who holder) {
 	resumeAll(wake)
 }
 
-// endOverdue ends all holds whose time has passed.
+// endOverdue ends all holds that have expired.
 func (d *Dispatcher) endOverdue(nowMillis int64) {
 	p := &d.paused
 	p.mu.Lock()
@@ -145,7 +145,7 @@ func (d *Dispatcher) endOverdue(nowMillis int64) {
 
 // retain sets whether the store keeps expired keys. The store must keep them
 // during a pause, since no data may change then. On a replica, it must keep
-// them until the primary sends a DEL for each. The caller holds d.paused.mu.
+// them until the primary sends a DEL for each. The caller must hold d.paused.mu.
 func (d *Dispatcher) retain() {
 	s := d.standing.Load()
 	d.Store.Retain(s != nil && (s.Replica || s.Loading) || d.paused.until.Load() != 0)
@@ -182,7 +182,7 @@ func (p *pause) await(who holder, flags Flags, nowMillis int64, resume func()) b
 
 // PausesWrites reports whether CLIENT PAUSE is delaying writes. If so, and if
 // `over` is not nil, it calls `over` at the end of the pause. A replica calls
-// PausesWrites before it applies its primary's changes, and waits too.
+// PausesWrites before it applies its primary's changes, since those must wait too.
 func (d *Dispatcher) PausesWrites(over func()) bool {
 	if d.alert.Load()&alertPaused == 0 {
 		return false
@@ -199,8 +199,8 @@ func (d *Dispatcher) PausesWrites(over func()) bool {
 	return true
 }
 
-// awaitLateHold reports whether a write must wait because a hold has begun
-// after awaitPause has checked. The slots of the command are already locked.
+// awaitLateHold reports whether a write must wait because a hold began after
+// the check in awaitPause. The slots of the command are already locked.
 // awaitLateHold ignores CLIENT PAUSE, since the command came before the pause.
 func (c *Context) awaitLateHold(flags Flags, resume func()) bool {
 	return !c.trusted && c.alert.Load()&alertPaused != 0 && c.paused.await(byHandover, flags, c.NowMillis, resume)

@@ -8,7 +8,7 @@ import (
 	"slotbench/server/journal"
 )
 
-// TestHoldWritesStopsChanges calls HoldWrites again and again while several
+// TestHoldWritesStopsChanges calls HoldWrites repeatedly while several
 // event loops write. After HoldWrites has returned, the journal must not grow.
 func TestHoldWritesStopsChanges(t *testing.T) {
 	const loops, steps, holds, moments = 3, 1500, 10, 2

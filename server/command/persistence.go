@@ -8,7 +8,7 @@ import (
 // Persistence reads and writes the snapshot file of the node. Any goroutine may
 // call its methods.
 type Persistence interface {
-	// Save writes all data to the file. It returns when they are on disk.
+	// Save writes all data to the file. It returns when the file is on disk.
 	Save() error
 	// BeginSave starts to write all data in the background. If another snapshot
 	// is being written, it returns ErrSnapshot. If `later` is true, the save
@@ -20,14 +20,14 @@ type Persistence interface {
 	// wait if the append-only file is on, since that file contains the
 	// FLUSHALL.
 	Emptied(wait bool)
-	// Finish must be called before the server ends. It writes the data if the
-	// server has save points. If `always` is true, it writes them in any case.
-	// If `never` is true, it does not write them.
+	// Finish must be called before the server exits. It writes the data if the
+	// server has save points. If `always` is true, it saves even without save
+	// points. If `never` is true, it does not save.
 	Finish(always, never bool) error
 	State() PersistenceState
 }
 
-// Commands reply to these errors of Persistence with messages of their own.
+// Persistence returns these errors. Commands map them to specific replies.
 var (
 	ErrSaving   = errors.New("a save is in progress")
 	ErrSnapshot = errors.New("another snapshot is being written")
@@ -40,13 +40,13 @@ type PersistenceState struct {
 	Changes         int64 // number of changes since the last save
 	LastSaveSeconds int64 // Unix time of the last save
 	LastFailed      bool
-	LastError       string // why the last save has failed; "": it has not
+	LastError       string // why the last save failed; "": it did not fail
 	LastSeconds     int64  // duration of the last save; -1: there was none
 	CurrentSeconds  int64  // duration of the running save so far; -1: there is none
 	Saves           int64
 	SavedKeys       int64 // number of keys that the running save has written
 	AllKeys         int64
-	LoadedKeys      int64 // number of keys that were loaded at the start
+	LoadedKeys      int64 // number of keys that were loaded at startup
 	DueKeys         int64 // number of keys that were not loaded, since they had expired
 }
 
@@ -131,7 +131,7 @@ func (c *Context) persistenceState() PersistenceState {
 	return c.Persistence.State()
 }
 
-// infoPersistence writes the section persistence of INFO. Redis saves in a
+// infoPersistence writes the persistence section of INFO. Redis saves in a
 // child process. This server does not, so the fields about the child are 0.
 func infoPersistence(p *infoPage) {
 	s := p.persistenceState()
@@ -166,7 +166,7 @@ func infoPersistence(p *infoPage) {
 	}
 }
 
-// infoLoading writes the lines that INFO has while the server is loading its
+// infoLoading writes the INFO lines that appear while the server is loading its
 // data.
 func infoLoading(p *infoPage, l *LoadingState) {
 	left := int64(1)

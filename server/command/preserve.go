@@ -18,7 +18,7 @@ type Preserver interface {
 	Preserve(s slot.Slot, t store.Table)
 }
 
-// preserving holds the Preserver, and which slots it has already saved.
+// preserving holds the Preserver and tracks which slots it has saved.
 type preserving struct {
 	by   Preserver // nil: none; changes only while every slot is locked
 	done []bool    // whether Preserve was called, by slot; the lock of a slot guards its element
@@ -33,16 +33,16 @@ func (d *Dispatcher) SetPreserver(p Preserver) {
 	d.setAlert(alertPreserved, p != nil)
 }
 
-// Abandoner is a Preserver that can be stopped. FLUSHALL stops it, since all
-// clients would have to wait until all slots are saved. After Abandon, Preserve
-// is not called again.
+// Abandoner is a Preserver that can be stopped. FLUSHALL stops it, since
+// otherwise all clients would have to wait until all slots are saved. After
+// Abandon, Preserve is not called again.
 type Abandoner interface {
 	// Abandon stops the Preserver. The caller has locked every slot.
 	Abandon()
 }
 
 // preserveAll must be called before all slots are emptied. If the Preserver is
-// an Abandoner, it stops the Preserver. Otherwise, it saves all slots.
+// an Abandoner, preserveAll stops it. Otherwise, preserveAll saves all slots.
 func (d *Dispatcher) preserveAll(all []lockedSlot) {
 	if by, ok := d.preserving.by.(Abandoner); ok {
 		by.Abandon()
@@ -93,8 +93,8 @@ func (c *Context) awaitPreserved() bool {
 }
 
 // Hold locks a slot and calls `do`. Do not call it on an event loop. If a
-// client needs the slot meanwhile, only that client waits, and not its event
-// loop.
+// client needs the slot meanwhile, only that client waits; its event loop keeps
+// running.
 func (d *Dispatcher) Hold(s slot.Slot, do func(t store.Table)) {
 	one := []lockedSlot{{slot: s}}
 	d.occupy(one)

@@ -35,13 +35,13 @@ func TestLargeSlotIsPreservedOffTheLoop(t *testing.T) {
 		}
 		last := lines[len(lines)-1]
 		if o := b.run(last); o != Parked || len(off) != 1 || len(w) != 0 {
-			t.Fatalf("%s: outcome %d, %d tasks, %d slots preserved on the loop", last, o, len(off), len(w))
+			t.Fatalf("%s: outcome %d, %d tasks, %d slots preserved on the loop; want Parked, 1 and 0", last, o, len(off), len(w))
 		}
 		waiting := b.Client
 		b.Client = &Client{Proto: 2, Authenticated: true, Resume: waiting.Resume}
 		b.expect("SET {y}1 1", "+OK\r\n")
 		if o := b.run("GET {x}1"); o != Parked {
-			t.Errorf("%s: outcome %d of a read from the slot meanwhile, want it parked", last, o)
+			t.Errorf("%s: a read from the slot being preserved has outcome %d, want Parked", last, o)
 		}
 		b.Client = waiting
 		off[0]()
@@ -49,7 +49,7 @@ func TestLargeSlotIsPreservedOffTheLoop(t *testing.T) {
 			t.Errorf("%s: %d slots preserved, %d clients resumed; want 2 and 2", last, len(w), resumed)
 		}
 		if o := b.run(last); o != Done || len(off) != 1 {
-			t.Errorf("%s, again: outcome %d, %d tasks, %q", last, o, len(off), b.Out)
+			t.Errorf("%s, retried: outcome %d, %d tasks, reply %q; want Done and 1 task", last, o, len(off), b.Out)
 		}
 	}
 }

@@ -37,7 +37,8 @@ type subscriber struct {
 	bytes atomic.Int64 // approximate memory that the subscriptions use
 }
 
-// add adds a subscription. It returns the number for the reply; see count.
+// add adds a subscription. It returns the client's subscription count; see
+// subscriber.count.
 func (p *pubsub) add(s *subscriber, kind subscription, name string) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -58,16 +59,16 @@ func (p *pubsub) add(s *subscriber, kind subscription, name string) int {
 	return s.count(kind)
 }
 
-// remove removes a subscription. It returns the number for the reply; see
-// count.
+// remove removes a subscription. It returns the client's subscription count;
+// see subscriber.count.
 func (p *pubsub) remove(s *subscriber, kind subscription, name string) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.drop(s, kind, name)
 }
 
-// drop removes a subscription. It returns the number for the reply; see count.
-// The caller holds p.mu.
+// drop removes a subscription. It returns the client's subscription count; see
+// subscriber.count. The caller must hold p.mu.
 func (p *pubsub) drop(s *subscriber, kind subscription, name string) int {
 	if _, had := s.names[kind][name]; had {
 		s.bytes.Add(-int64(len(name) + heldOverhead))
@@ -80,8 +81,8 @@ func (p *pubsub) drop(s *subscriber, kind subscription, name string) int {
 	return s.count(kind)
 }
 
-// count returns the number that the reply to SUBSCRIBE and similar commands
-// contains. For shard channels, this is the number of the client's shard
+// count returns the subscription count that SUBSCRIBE and similar commands
+// report. For shard channels, this is the number of the client's shard
 // channels. Otherwise, it is the number of its channels and patterns together.
 func (s *subscriber) count(kind subscription) int {
 	if kind == toShard {
@@ -144,12 +145,12 @@ func (p *pubsub) clients() int {
 	return len(all)
 }
 
-// publish sends a message to all subscribers. It returns their number. A client
-// with several matching subscriptions receives the message several times, and
-// counts as often.
+// publish sends a message to all subscribers and returns the number of
+// deliveries. A client with several matching subscriptions receives the message
+// several times, and is counted each time.
 //
-// `own` is the publishing client, or nil if it has no subscriptions. If self is
-// not nil, publish passes the copies for that client to self.
+// `own` is the publishing client, or nil if it has no subscriptions. If the
+// function `self` is not nil, publish calls it to deliver that client's copies.
 func (p *pubsub) publish(kind subscription, channel, message []byte, own *subscriber, self func(frame []byte)) int {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
@@ -201,7 +202,7 @@ func (d *Dispatcher) Pinned(client *Client) bool {
 }
 
 // unsubscribeMoved removes the subscriptions to shard channels whose slots have
-// moved to other nodes. It also sends a message about this to the subscribers.
+// moved to other nodes. It sends each affected subscriber a sunsubscribe message.
 func (c *Context) unsubscribeMoved() {
 	p := &c.pubsub
 	p.mu.Lock()
@@ -246,8 +247,7 @@ func pubsubSubcommands() []Command {
 	}
 }
 
-// These words are in the messages that confirm the beginning and the end of a
-// subscription.
+// These are the message types that confirm subscribing and unsubscribing.
 var (
 	subscribeWords   = [subscriptionKinds]string{"subscribe", "psubscribe", "ssubscribe"}
 	unsubscribeWords = [subscriptionKinds]string{"unsubscribe", "punsubscribe", "sunsubscribe"}
@@ -272,8 +272,7 @@ func (c *Context) subscribe(kind subscription) {
 	}
 }
 
-// confirm writes the beginning of a message that confirms a subscription or its
-// end.
+// confirm writes the header of a subscribe or unsubscribe confirmation.
 func (c *Context) confirm(word string) {
 	c.Out = resp.AppendBulk(resp.AppendPush(c.Out, c.Client.Proto, 3), word)
 	c.pushed = true
@@ -303,11 +302,11 @@ func (c *Context) unsubscribe(kind subscription) {
 		}
 		c.Int(int64(left))
 	}
-	c.Subscribed(client) // clears the client's bit for subscriptions if none is left
+	c.Subscribed(client) // clears the client's "subscribed" bit if no subscription is left
 }
 
-// publish sends a message to all subscribers. If the client itself is one of
-// them, it receives the message before the reply.
+// publish sends a message to all subscribers. If the publisher itself is
+// subscribed, it receives the message before the reply.
 func (c *Context) publish(kind subscription) {
 	var self func(frame []byte)
 	if c.mode == Direct && !c.detached && c.Client.sub != nil {

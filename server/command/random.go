@@ -11,12 +11,12 @@ import (
 
 // This file holds HRANDFIELD, SRANDMEMBER and ZRANDMEMBER.
 
-// maxRandomPicks is the largest number of elements in a reply if elements may
-// repeat. Redis has no such limit except its memory.
+// maxRandomPicks is the maximum number of elements in a reply when elements may
+// repeat. Redis is limited only by its memory.
 const maxRandomPicks = 1 << 24
 
-// sampler chooses `want` of `left` elements at random. The caller visits the
-// elements one after the other, and calls take for each.
+// sampler chooses s.want elements at random out of the s.left that remain. The
+// caller visits the elements one after the other, and calls take for each.
 type sampler struct {
 	want, left int
 	random     func() uint64
@@ -32,12 +32,12 @@ func (s *sampler) take() bool {
 	return taken
 }
 
-// drawingIsFaster reports whether it is faster to draw elements at random until
-// `want` different ones were found than to visit all `of` elements.
-func drawingIsFaster(want, of int) bool { return want*3 < of }
+// drawingIsFaster reports whether drawing at random until `want` distinct
+// elements are found is faster than visiting all `total` elements.
+func drawingIsFaster(want, total int) bool { return want*3 < total }
 
-// randomQuery describes the elements with which HRANDFIELD, SRANDMEMBER or
-// ZRANDMEMBER must reply.
+// randomQuery describes the elements that HRANDFIELD, SRANDMEMBER or
+// ZRANDMEMBER must return.
 type randomQuery struct {
 	entry  store.Entry // the collection
 	n      int         // number of elements; at most the size of the collection, unless repeat is true
@@ -237,7 +237,8 @@ func zRandMember(c *Context) {
 }
 
 // fewRandomMembers replies with n different random members. It is fast if n is
-// much smaller than the set. It chooses their ranks with Floyd's algorithm.
+// much smaller than the size of the set. It chooses the members' ranks with
+// Floyd's algorithm.
 func (c *Context) fewRandomMembers(z *zset, n int, shape pairShape) {
 	size := z.size()
 	chosen := make(map[int]bool, n)

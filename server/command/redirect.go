@@ -23,7 +23,7 @@ const (
 	replyReadsOnly
 )
 
-// keysHere counts the different keys of a command, and how many of them this
+// keysHere counts the distinct keys of a command, and how many of them this
 // node lacks. It compares each key only with the first one, as Redis does. A
 // repeated key may thus count twice.
 type keysHere struct {
@@ -45,8 +45,8 @@ func (k *keysHere) add(t store.Table, key []byte) {
 }
 
 // decide returns how a cluster node handles a command, by the rules of Redis.
-// The command has `keys` different keys, all in one slot. The node lacks
-// `missing` of them.
+// The command has its keys in one slot. The argument `keys` counts the distinct
+// keys, and `missing` counts those that the node lacks.
 func decide(kind topology.RouteKind, asking bool, keys, missing int) routing {
 	switch kind {
 	case topology.Mine:
@@ -77,16 +77,17 @@ func decide(kind topology.RouteKind, asking bool, keys, missing int) routing {
 	return replyDown
 }
 
-// readsCopy reports whether this replica runs the command, and does not
-// redirect it to its primary. It runs commands that only read if the client has
-// sent READONLY. It also runs commands for shard channels.
+// readsCopy reports whether this replica runs the command instead of
+// redirecting it to the primary. A replica runs read-only commands if the
+// client has sent READONLY. It also runs commands for shard channels.
 func (c *Context) readsCopy(route topology.Route, flags Flags) bool {
 	return route.Kind == topology.Copied && flags&Write == 0 && (c.Client.ReadOnly || flags&Pubsub != 0)
 }
 
 const errDownToWrites = "CLUSTERDOWN The cluster is down and only accepts read commands"
 
-// redirect replies with the redirection or error for r. The texts are Redis's.
+// redirect replies with the redirection or error for r. The messages match
+// Redis's.
 func (c *Context) redirect(r routing, addr string) {
 	switch r {
 	case replyMoved:
@@ -106,7 +107,7 @@ func (c *Context) redirect(r routing, addr string) {
 	case replyReadsOnly:
 		c.Error(errDownToWrites)
 	case runHere:
-		panic("command: a command that runs here needs no redirection")
+		panic("command: redirect called for a command that runs on this node")
 	}
 }
 
@@ -123,8 +124,9 @@ func (c *Context) redirectTo(code, addr string) {
 	c.Out = append(c.Out, "\r\n"...)
 }
 
-// namedSlot returns the slot number for a redirection. Clients remember it, so
-// it must be the number in the protocol, and not in the cluster.
+// namedSlot returns the slot number for a redirection. Clients cache it, so it
+// must be one of the protocol's slot.DefaultCount slots, even if the cluster
+// uses a different slot count.
 func (c *Context) namedSlot() slot.Slot {
 	n := c.Dispatcher.Store.Count() // c.Store may be nil if the command was blocked
 	switch {
@@ -167,7 +169,7 @@ func (c *Context) route(s slot.Slot, flags Flags) topology.Route {
 }
 
 // routeHere reports whether this node runs the command. If not, it has replied
-// with a redirection or an error. The caller holds the lock of the slot.
+// with a redirection or an error. The caller must hold the slot's lock.
 func (c *Context) routeHere(cmd *Command, asking bool) bool {
 	if c.trusted {
 		return true

@@ -17,7 +17,7 @@ type Replication interface {
 	Acknowledged(offset int64) int
 	// AskReplicas makes all replicas report how many changes they have applied.
 	AskReplicas()
-	// ResetStats sets the counters of synchronisations to 0.
+	// ResetStats sets the sync counters to 0.
 	ResetStats()
 	// State returns the values for INFO and ROLE.
 	State() ReplicationState
@@ -62,10 +62,10 @@ type Replica struct {
 // on the replica's connection, which carries no replies. Only that event loop
 // may call the methods.
 type Feed interface {
-	// Next returns the next bytes to send. They never change. If there are
-	// none, the event loop must call Next again after Replica.Wake, or when the
-	// journal has grown. If over is true, the connection must be closed after
-	// these bytes.
+	// Next returns the next bytes to send. The returned bytes are never modified.
+	// If p is empty, the event loop must call Next again after Replica.Wake, or
+	// when the journal has grown. If `over` is true, the connection must be closed
+	// after these bytes.
 	Next() (p []byte, over bool)
 	// Behind returns how many bytes of changes were not yet sent to the
 	// replica.
@@ -81,18 +81,18 @@ type Feed interface {
 // An offset is a number of bytes since the history began. A history is a
 // sequence of changes with an id, which Redis calls the replication id.
 type ReplicationState struct {
-	History        string // id of the present history
-	Before         string // id of the history before it; "": none
+	History        string // id of the current history
+	Before         string // id of the previous history; "": none
 	BeforeEnd      int64  // offset at which the earlier history ended
 	Offset         int64  // offset after the last change
 	Backlog        bool   // the node keeps changes for replicas that connect again
-	BacklogBytes   int64  // largest size of the kept changes
-	BacklogStart   int64  // offset of the oldest kept change
+	BacklogBytes   int64  // maximum size of the backlog
+	BacklogStart   int64  // offset of the oldest change in the backlog
 	Replicas       []ReplicaState
 	KeepingUp      int // replicas that lag by at most min-replicas-max-lag; -1: writes need no replicas
 	FullSyncs      int64
 	PartialSyncs   int64
-	PartialRefused int64 // synchronisations that needed all data, although the replica had requested only changes
+	PartialRefused int64 // partial sync requests that fell back to a full sync
 }
 
 // ReplicaState holds the values that INFO and ROLE show about a replica.
@@ -110,7 +110,7 @@ type Upstream struct {
 	Host         string
 	Port         int
 	Phase        string // as in ROLE: connect, connecting, sync or connected
-	IdleSeconds  int64  // time since the primary has last sent anything; -1: not connected
+	IdleSeconds  int64  // time since the primary last sent anything; -1: not connected
 	DownSeconds  int64  // time since the connection broke; undefined while connected
 	LoadingBytes int64  // bytes of data still to receive; -1: unknown
 	Offset       int64  // this node has applied all changes up to this offset

@@ -88,7 +88,7 @@ func (c *Context) feed(history string, offset int64) {
 	client.Wake()
 }
 
-// maxAnnouncedBytes is the largest permitted length of a replica's address.
+// maxAnnouncedBytes is the maximum length of a replica's address.
 const maxAnnouncedBytes = 255
 
 func replconf(c *Context) {
@@ -188,8 +188,7 @@ func role(c *Context) {
 	})
 }
 
-// replicaofCommands returns the commands REPLICAOF and SLAVEOF, which do the
-// same.
+// replicaofCommands returns REPLICAOF and its synonym SLAVEOF.
 func replicaofCommands() []Command {
 	row := func(name string) Command {
 		return Command{Name: name, Arity: 3, Flags: Admin | NoScript | Stale | NoAsyncLoading | OffLoop, Run: replicaof}

@@ -32,7 +32,7 @@ func TestWriteIsRefusedAfterDemotion(t *testing.T) {
 		b.Store = demotingStore{b.Store, func() { b.SetStanding(Standing{Replica: true}) }}
 		b.expect(lines[len(lines)-1], "-"+errReadOnly+"\r\n")
 		if n := store.Keys(b.Config.Store); n != 0 {
-			t.Errorf("%q: the replica has %d keys of its own", lines, n)
+			t.Errorf("%q: the replica has %d keys of its own, want 0", lines, n)
 		}
 	}
 }
@@ -46,7 +46,7 @@ func TestDemotionUnblocksClients(t *testing.T) {
 	}
 	b.SetStanding(Standing{Replica: true})
 	if received != "-"+errBecameReplica+"\r\n" {
-		t.Errorf("the client receives %q", received)
+		t.Errorf("the blocked client received %q, want errBecameReplica", received)
 	}
 }
 

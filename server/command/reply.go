@@ -9,7 +9,7 @@ import (
 	"slotbench/internal/redis/resp"
 )
 
-// Many commands reply with these errors. The texts are Redis's.
+// Many commands reply with these errors. The messages match Redis's.
 const (
 	errSyntax        = "ERR syntax error"
 	errNotInt        = "ERR value is not an integer or out of range"
@@ -48,7 +48,7 @@ func appendBulk(out, b []byte) []byte {
 // BulkString writes a bulk string to the reply.
 func (c *Context) BulkString(s string) { c.Out = resp.AppendBulk(c.Out, s) }
 
-// Simple writes a simple string to the reply. s must not contain a line end.
+// Simple writes a simple string to the reply. s must not contain a line break.
 func (c *Context) Simple(s string) { c.Out = resp.AppendSimple(c.Out, s) }
 
 // Null writes null to the reply, in the client's version of the protocol.
@@ -61,8 +61,8 @@ func (c *Context) NullArray() { c.Out = resp.AppendNullArray(c.Out, c.Client.Pro
 // Array begins an array. The next n values that are written are its elements.
 func (c *Context) Array(n int) { c.Out = resp.AppendArray(c.Out, n) }
 
-// Map begins a map. The next 2*n values that are written are its keys and
-// values in turn.
+// Map begins a map. The next 2*n values that are written are its alternating
+// keys and values.
 func (c *Context) Map(n int) { c.Out = resp.AppendMap(c.Out, c.Client.Proto, n) }
 
 // Set begins a set. The next n values that are written are its elements.
@@ -82,7 +82,7 @@ func (c *Context) doubleText(text []byte) {
 	c.Out = append(c.Out, '\r', '\n')
 }
 
-// Verbatim writes a text for people to the reply. In RESP3, it is a verbatim
+// Verbatim writes human-readable text to the reply. In RESP3, this is a verbatim
 // string.
 func (c *Context) Verbatim(s string) { c.Out = resp.AppendVerbatim(c.Out, c.Client.Proto, s) }
 
@@ -99,7 +99,7 @@ func (c *Context) Errorf(format string, args ...any) { c.Error(fmt.Sprintf(forma
 // WrongType writes the error for a key whose value has the wrong type.
 func (c *Context) WrongType() { c.Error(errWrongType) }
 
-// bulkStrings replies with an array or a set of texts. begin is c.Array or
+// bulkStrings replies with an array or a set of bulk strings. begin is c.Array or
 // c.Set.
 func (c *Context) bulkStrings(begin func(n int), texts []string) {
 	begin(len(texts))
@@ -108,7 +108,7 @@ func (c *Context) bulkStrings(begin func(n int), texts []string) {
 	}
 }
 
-// simpleStrings is like bulkStrings, but writes the texts as simple strings.
+// simpleStrings is like bulkStrings, but writes simple strings.
 func (c *Context) simpleStrings(begin func(n int), texts []string) {
 	begin(len(texts))
 	for _, text := range texts {
@@ -143,8 +143,8 @@ func (c *Context) closeArray(at, n int) {
 	copy(c.Out[at+1+len(digits):], "\r\n")
 }
 
-// Fields replies with a map. The arguments are names and values in turn. A
-// value can be a text, a number, a stream ID, or a function that writes the
+// Fields replies with a map. The arguments are alternating names and values. A
+// value can be a string, a number, a stream ID, or a function that writes the
 // value.
 func (c *Context) Fields(namesAndValues ...any) {
 	c.Map(len(namesAndValues) / 2)
@@ -177,7 +177,7 @@ func (c *Context) replyWith(values ...any) {
 		case func():
 			v()
 		default:
-			panic(fmt.Sprintf("command: a reply holds a %T", v))
+			panic(fmt.Sprintf("command: unsupported type %T in a reply", v))
 		}
 	}
 }

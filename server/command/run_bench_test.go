@@ -41,7 +41,7 @@ func BenchmarkRun(b *testing.B) {
 					x.Args, x.Text, x.Out = args, texts[i%keys][0], out
 					p, _, _ := x.Prepare(args)
 					if x.Run(p, 150) != Done || x.Out[0] != line.want {
-						b.Fatalf("%q", x.Out)
+						b.Fatalf("unexpected outcome or reply: %q", x.Out)
 					}
 				}
 			})

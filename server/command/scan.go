@@ -48,7 +48,8 @@ func keys(c *Context) {
 }
 
 // matchingKeys writes the keys of a slot that match a pattern to the reply, and
-// returns their number. It may miss keys that are added or deleted meanwhile.
+// returns how many it wrote. It may miss keys that are added or deleted
+// meanwhile.
 func (c *Context) matchingKeys(s slot.Slot, pattern []byte) int {
 	seen := make(map[string]struct{}) // Scan may return a key twice if the table changes
 	for position := uint64(0); ; {
@@ -65,8 +66,8 @@ func (c *Context) matchingKeys(s slot.Slot, pattern []byte) int {
 	}
 }
 
-// cursorArg parses the cursor of SCAN or a similar command. As in Redis, an empty
-// text means 0. If ok is false, cursorArg has replied with an error.
+// cursorArg parses the cursor of SCAN or a similar command. As in Redis, an
+// empty string means 0. If ok is false, cursorArg has replied with an error.
 func (c *Context) cursorArg(at int) (cursor uint64, ok bool) {
 	text := cString(c.Args[at])
 	cursor, ok = parseUnsigned(text)
@@ -79,12 +80,12 @@ func (c *Context) cursorArg(at int) (cursor uint64, ok bool) {
 
 // scanState holds the arguments and the result of SCAN, HSCAN, SSCAN or ZSCAN.
 type scanState struct {
-	pattern []byte // the elements must match it; nil: return all
-	kind    string // return only keys of this type; "": of all types
+	pattern []byte // return only elements that match this; nil: all elements
+	kind    string // return only keys of this type; "": any type
 	count   int
 
-	found []byte // elements for the reply, in the format of the protocol
-	n     int    // number of elements in found
+	found []byte // elements for the reply, encoded as RESP
+	n     int    // number of elements in s.found
 }
 
 // scanOptions parses the options, which begin at the argument `from`. If ok is
@@ -114,7 +115,7 @@ func (c *Context) scanOptions(s *scanState, from int) (ok bool) {
 }
 
 // add adds an element to the result if it matches the pattern. If the element
-// has a value, add adds that too.
+// has a value, the value is added too.
 func (s *scanState) add(element []byte, value ...[]byte) {
 	if s.pattern != nil && !resp.MatchPattern(s.pattern, element) {
 		return
@@ -127,7 +128,7 @@ func (s *scanState) add(element []byte, value ...[]byte) {
 	}
 }
 
-// endScan replies with the next cursor and the found elements.
+// endScan replies with the next cursor and the elements found.
 func (c *Context) endScan(s *scanState, next uint64) {
 	c.Array(2)
 	c.Bulk(strconv.AppendUint(c.scratch[:0], next, 10))
@@ -154,9 +155,9 @@ func scan(c *Context) {
 }
 
 // scanCollection handles HSCAN, SSCAN and ZSCAN. It parses the cursor, looks up
-// the key, and then parses the options. Redis has the same order, which
+// the key, and then parses the options. Redis uses the same order, which
 // determines the error if several arguments are wrong. A small collection is
-// returned at once.
+// returned whole, in one reply.
 func (c *Context) scanCollection(want store.Type) {
 	cursor, ok := c.cursorArg(2)
 	if !ok {
@@ -204,15 +205,15 @@ func eachKey(t store.Table, visit func(key []byte, e store.Entry)) {
 const listingStep = 64
 
 // listings holds, for each recently listed slot, the position of the first key.
-// A program that migrates a slot lists its keys again and again, and moves the
-// first ones each time. The table is then empty at the beginning. Without the
+// A program that migrates a slot lists its keys repeatedly, and moves the first
+// ones each time. This leaves the front of the table empty. Without the
 // position, each listing would search that part again.
 type listings struct {
 	mu    sync.Mutex
 	first map[slot.Slot]uint64 // position at which store.Table.Scan must begin, by slot
 }
 
-// maxListings is the largest number of slots in listings.
+// maxListings is the maximum number of slots that a listings value remembers.
 const maxListings = 64
 
 // of returns the position at which a listing of the slot must begin.

@@ -9,7 +9,7 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// TestListingASlotThatEmpties lists a slot again and again. After each listing,
+// TestListingASlotThatEmpties lists a slot repeatedly. After each listing,
 // it deletes the first keys, as a migration does, and creates some of them
 // again. The listings must not miss an existing key.
 func TestListingASlotThatEmpties(t *testing.T) {
@@ -36,7 +36,7 @@ func TestListingASlotThatEmpties(t *testing.T) {
 		count := 1 + random.IntN(200)
 		keys := list(count)
 		if again := list(count); fmt.Sprint(again) != fmt.Sprint(keys) {
-			t.Fatalf("seed %d, round %d: the same slot is listed in another order", seed, round)
+			t.Fatalf("seed %d, round %d: two listings of the unchanged slot differ", seed, round)
 		}
 		if len(keys) != min(count, len(there)) {
 			t.Fatalf("seed %d, round %d: %d keys of %d listed, want %d", seed, round, len(keys), len(there), min(count, len(there)))

@@ -92,7 +92,7 @@ func (c *Context) flagsFor(cmd *Command, args [][]byte) Flags {
 	return now | Write | DenyOOM
 }
 
-// findScript returns the script whose text or hash is in the arguments. If
+// findScript returns the script whose source or hash is in the arguments. If
 // there is none, it replies with an error and returns nil. If ready is false,
 // the script must first be compiled off the event loop.
 func (c *Context) findScript() (s *script.Script, ready bool) {
@@ -113,7 +113,7 @@ func (c *Context) findScript() (s *script.Script, ready bool) {
 }
 
 // loadScript compiles the script in the arguments. For SCRIPT LOAD, `keep` is
-// true. If the script is wrong, loadScript replies with the error and returns
+// true. If the script is invalid, loadScript replies with the error and returns
 // nil.
 func (c *Context) loadScript(keep bool) *script.Script {
 	text := c.Args[1]
@@ -131,9 +131,8 @@ func (c *Context) loadScript(keep bool) *script.Script {
 	return s
 }
 
-// wideCommands returns a regular expression for the text of a script. It
-// matches if the script may call a command that uses keys of any slot, such as
-// KEYS.
+// wideCommands returns a regular expression that matches a script's source if
+// the script may call a command that uses keys of any slot, such as KEYS.
 func wideCommands(all []*Command) *regexp.Regexp {
 	var names []string
 	for _, cmd := range all {

@@ -44,9 +44,9 @@ func newTimedContext(router Router) *Context {
 	return x
 }
 
-// rateLimiter returns a context and two equivalent requests. script is an
-// EVALSHA of slidingWindow. plain holds the four commands that the script
-// calls.
+// rateLimiter returns a context and two equivalent requests. The result
+// `script` is an EVALSHA of slidingWindow, and `plain` holds the four commands
+// that the script calls.
 func rateLimiter(tb testing.TB) (x *Context, script [][]byte, plain [][][]byte) {
 	x = newTimedContext(scriptedRouter(nil))
 	s, err := x.scripting.engine.Load([]byte(slidingWindow), true)
@@ -82,7 +82,7 @@ func BenchmarkScript(b *testing.B) {
 		b.ReportAllocs()
 		for range b.N {
 			if reply := x.runAnywhere(script, out); string(reply) != "*2\r\n:1\r\n:99\r\n" && string(reply) != "*2\r\n:1\r\n:98\r\n" {
-				b.Fatalf("%q", reply)
+				b.Fatalf("unexpected reply %q", reply)
 			}
 		}
 	})
@@ -91,7 +91,7 @@ func BenchmarkScript(b *testing.B) {
 		for range b.N {
 			for _, args := range plain {
 				if reply := x.runAnywhere(args, out); reply[0] != ':' {
-					b.Fatalf("%q", reply)
+					b.Fatalf("unexpected reply %q", reply)
 				}
 			}
 		}
@@ -104,12 +104,12 @@ func TestScriptAllocations(t *testing.T) {
 	out := make([]byte, 0, 1024)
 	const most = 40
 	if n := testing.AllocsPerRun(200, func() { x.runAnywhere(script, out) }); n > most {
-		t.Errorf("the rate limiter allocates %v times a run, want at most %d", n, most)
+		t.Errorf("the rate limiter allocates %v times per run, want at most %d", n, most)
 	}
 }
 
-// BenchmarkUndeclaredKeys compares a script that sets keys in most slots with
-// separate commands. The script does not declare its keys.
+// BenchmarkUndeclaredKeys sets keys in most slots, first with a script that
+// does not declare its keys, and then with separate commands.
 func BenchmarkUndeclaredKeys(b *testing.B) {
 	const keys = 20_000
 	x := newTimedContext(nil)

@@ -20,7 +20,7 @@ func (c *Context) busyAfter() time.Duration {
 }
 
 // finishRun runs the rest of a script off the event loop. Meanwhile, SCRIPT KILL
-// can end the script. After busyAfter, it counts as busy.
+// can end the script. Once busyAfter has elapsed, the script counts as busy.
 func (c *Context) finishRun(r *scriptRun) {
 	d, s := c.Dispatcher, &c.scripting
 	s.mu.Lock()
@@ -54,7 +54,7 @@ func (d *Dispatcher) markBusy(r *scriptRun) {
 	}
 }
 
-// roam takes the lock roaming for a script. It returns false if the lock is not
+// roam takes the s.roaming lock for a script. It returns false if the lock is not
 // free.
 func (s *scripting) roam(r *scriptRun) bool {
 	if !s.roaming.TryLock() {
@@ -70,7 +70,8 @@ func (s *scripting) roam(r *scriptRun) bool {
 }
 
 // kill ends all scripts that run off the event loop and have not yet changed
-// keys. running is the number of all scripts that were running there.
+// keys. It returns how many scripts were running off the loop, and how many it
+// killed.
 func (s *scripting) kill() (running, killed int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -131,9 +132,10 @@ func (c *Context) refusedAsBusy(cmd *Command) bool {
 // slot locks. Two kinds of goroutines wait for a slot while they already hold
 // others: scripts with undeclared keys, which lock slots in any order, and
 // commands off the event loop that lock several slots. Only the goroutine that
-// holds roaming may do so. Take roaming before any slot lock, or use TryLock.
+// holds this lock may do so. Take it before any slot lock, or use TryLock.
 //
-// If a script holds roaming for too long, the others may stop waiting for it.
+// If a script holds the lock for too long, other goroutines may stop waiting
+// for it.
 type roaming struct {
 	mu     sync.Mutex
 	freed  sync.Cond
@@ -146,7 +148,7 @@ func (l *roaming) open(onBusy func(busy bool)) {
 	l.freed.L, l.onBusy = &l.mu, onBusy
 }
 
-// TryLock takes the lock and returns true if the lock is free.
+// TryLock takes the lock if it is free, and reports whether it did.
 func (l *roaming) TryLock() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -8,8 +8,8 @@ import (
 )
 
 // TestBusyScriptWithoutKeys runs an endless script without declared keys, which
-// therefore may use any key. It compares the replies to commands that other
-// clients send while the script is busy.
+// therefore may use any key. While the script is busy, other clients send
+// commands, whose replies must match Redis's.
 func TestBusyScriptWithoutKeys(t *testing.T) {
 	t.Parallel()
 	whileBusy := strings.Split(strings.TrimSpace(`
@@ -75,7 +75,7 @@ func TestWaitingForABusyScript(t *testing.T) {
 		for _, line := range []string{"FLUSHALL", "EVAL return(redis.call('get','k')) 0", "MSET k 1 other 2", "EVAL return(1) 2 k other"} {
 			conn := peer.Dial(t, addr)
 			if got := string(conn.Do(strings.Fields(line)...)); !strings.HasPrefix(got, "-BUSY") {
-				t.Errorf("%s beside a script with keys %v replies %q", line, keys, got)
+				t.Errorf("%s while a script with keys %v is busy: got %q, want a BUSY error", line, keys, got)
 			}
 		}
 	}

@@ -15,14 +15,14 @@ import (
 // scripting holds the scripts of a Dispatcher.
 type scripting struct {
 	engine     *script.Engine
-	wide       *regexp.Regexp // matches the text of scripts that need all slots
+	wide       *regexp.Regexp // matches the source of scripts that need all slots
 	allowDebug atomic.Bool    // scripts may call DEBUG
 
 	roaming roaming
 
 	mu sync.Mutex
 	// long holds the scripts that run off the event loop. The value is true if
-	// the script is busy, so that other clients get the error BUSY.
+	// the script is busy; other clients then get a BUSY error.
 	long map[*scriptRun]bool
 }
 
@@ -38,9 +38,9 @@ func (s *scripting) open(d *Dispatcher) {
 	s.roaming.open(func(busy bool) { d.setAlert(alertBusy, busy && d.Router == nil) })
 }
 
-// scriptRun is one run of a script. A later run uses its memory again. Most
-// scripts begin on the event loop. If a script takes long, it continues on
-// another goroutine, and its slots stay locked:
+// scriptRun is one run of a script. Later runs reuse the struct. Most
+// scripts begin on the event loop. If a script runs for a long time, it
+// continues on another goroutine, and its slots stay locked:
 //
 //	startScript -> done
 //	      \-> off the loop: finishScript -> done
@@ -54,11 +54,11 @@ type scriptRun struct {
 	script         *script.Script
 	client         Client
 	begun          int64  // time when the run began, in nanoseconds
-	lastError      string // last error of a command that the script has called; "": none
-	roams          bool   // this run has taken the lock roaming
-	roamingLocked  bool   // runScript has taken the lock roaming for this run
+	lastError      string // last error returned by a command that the script called; "": none
+	roams          bool   // this run has taken the scripting.roaming lock
+	roamingLocked  bool   // runScript has taken the scripting.roaming lock for this run
 	all            bool   // all slots are locked
-	needsMoreSlots bool   // the script must begin again, since it needs further slots
+	needsMoreSlots bool   // the script must restart, since it needs more slots
 }
 
 // startScript begins a script on the event loop. If the script does not end
@@ -97,7 +97,7 @@ func (c *Context) failUnstarted() {
 }
 
 // roams reports whether a script may use keys that it does not declare. It then
-// needs the lock roaming.
+// needs the scripting.roaming lock.
 func (c *Context) roams(job script.Job) bool {
 	return job.Script.Roams.Load() || c.Router == nil && len(job.Keys) == 0
 }
@@ -164,8 +164,8 @@ func (c *Context) finishScript() {
 	}
 }
 
-// runScript runs a whole script off the event loop. If the script needs further
-// slots, it begins again.
+// runScript runs a whole script off the event loop. If the script needs more
+// slots, it restarts.
 func (c *Context) runScript() {
 	for {
 		job, _, ok := c.scriptJob()
@@ -180,8 +180,8 @@ func (c *Context) runScript() {
 			return
 		}
 		ready := make(chan struct{})
-		// Check for a hold after roaming is locked. A new hold must wait for
-		// that lock.
+		// Check for a hold only after taking the scripting.roaming lock. A new hold
+		// must wait for that lock.
 		if roams && c.awaitLateHold(c.Command.Flags, func() { close(ready) }) {
 			c.scripting.roaming.Unlock()
 			if !c.await(ready) {
@@ -200,8 +200,9 @@ func (c *Context) runScript() {
 	}
 }
 
-// eval handles EVAL and similar commands where a script may take long: off the
-// event loop, or in a transaction. The slots are already locked.
+// eval handles EVAL and similar commands in contexts where a script may run for
+// a long time: off the event loop, or in a transaction. The slots are already
+// locked.
 func eval(c *Context) {
 	job, _, ok := c.scriptJob()
 	if !ok {
@@ -228,8 +229,8 @@ func eval(c *Context) {
 	r.drop()
 }
 
-// start begins the script. owner has locked its slots. done reports whether the
-// script has already ended.
+// start begins the script. The context `owner` must have locked the script's
+// slots. The result reports whether the script has already ended.
 func (r *scriptRun) start(owner *Context, job script.Job, out []byte) (done bool) {
 	mode := InScript
 	if job.ReadOnly {
@@ -252,11 +253,11 @@ func (r *scriptRun) start(owner *Context, job script.Job, out []byte) (done bool
 }
 
 // end must be called when the script has ended. It adds the reply and the
-// counters to c. If the script must begin again with further slots, end returns
+// counters to c. If the script must restart with more slots, end returns
 // true and adds no reply.
 func (r *scriptRun) end(c *Context) (needsMoreSlots bool) {
 	out, failed := r.runner.Take()
-	r.owner.endUnit() // record expired keys that were deleted, even if the script begins again
+	r.owner.endUnit() // record expired keys that were deleted, even if the script restarts
 	c.Client.changed = r.owner.Client.changed
 	if r.roams {
 		c.scripting.roaming.Unlock()
@@ -334,10 +335,10 @@ func (r *scriptRun) Call(args [][]byte, proto int, out []byte) (reply []byte, wr
 	return reply, called == Ran && inner.Command.Flags&(Write|MayWrite) != 0
 }
 
-// beginAgain stops the script because it needs a slot that is not locked. If
-// this may help, the script then begins again, with all slots locked or with
-// the lock roaming. This is possible only if the script has not changed any
-// key.
+// beginAgain stops the script because it needs a slot that is not locked. If a
+// restart can help, the script then restarts, with all slots locked or with the
+// scripting.roaming lock held. A restart is possible only if the script has not
+// changed any key.
 func (r *scriptRun) beginAgain(cmd *Command) {
 	helps := !r.roams && !r.roamingLocked
 	if cmd.Flags&AllSlots != 0 || cmd.Reaches != nil {
@@ -351,8 +352,8 @@ func (r *scriptRun) beginAgain(cmd *Command) {
 }
 
 // Allowed reports whether the user may run a command. This server has a single
-// user, who may run all commands. known reports whether the command exists with
-// this number of arguments.
+// user, who may run all commands. The result `known` reports whether the
+// command exists and accepts this number of arguments.
 func (r *scriptRun) Allowed(args [][]byte) (allowed, known bool) {
 	cmd, _ := r.owner.find(args)
 	return cmd != nil, cmd != nil && cmd.arityOK(len(args))
@@ -370,14 +371,14 @@ func (r *scriptRun) Log(level script.LogLevel, line string) {
 	}
 }
 
-// reachTries is the largest number of times that a script tries to lock the
-// slot of an undeclared key. This takes some seconds. If the slot is still
+// reachTries limits how many times a script tries to lock the slot of an
+// undeclared key. The attempts take a few seconds in all. If the slot is still
 // locked then, its owner may itself be waiting for a slot of this script.
 const reachTries = 100_000
 
 // reach locks the slot of a key that the script has not declared. If this is
-// impossible, it returns nil. Unless the script holds the lock roaming, reach
-// does not wait for a slot while the script holds others.
+// impossible, it returns nil. Unless the script holds the scripting.roaming
+// lock, reach does not wait for a slot while the script holds other slots.
 func (r *scriptRun) reach(s slot.Slot, key []byte) store.Table {
 	o := r.owner
 	if o.mode != Direct {

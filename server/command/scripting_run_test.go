@@ -9,8 +9,8 @@ import (
 	"slotbench/internal/redis/peer"
 )
 
-// awaitReplyChange repeats a command while its reply begins with the text
-// `before`. It returns the first other reply.
+// awaitReplyChange repeats a command while its reply begins with the prefix
+// `before`. It returns the first reply that does not.
 func awaitReplyChange(conn *peer.Conn, before string, args ...string) string {
 	for {
 		if got := string(conn.Do(args...)); !strings.HasPrefix(got, before) {
@@ -38,13 +38,13 @@ func TestKillScript(t *testing.T) {
 			}
 			runner.Send([]string{"EVAL", text, "1", "k"})
 			if got := awaitReplyChange(other, "-NOTBUSY", "SCRIPT", "KILL"); got != "+OK\r\n" {
-				t.Errorf("SCRIPT KILL of %q replies %q", text, got)
+				t.Errorf("SCRIPT KILL of %q replies %q, want OK", text, got)
 			}
 			if got := string(runner.Receive()); !strings.HasPrefix(got, "-ERR Script killed by user with SCRIPT KILL...") {
-				t.Errorf("the killed script %q replies %q", text, got)
+				t.Errorf("the killed script %q replies %q, want a SCRIPT KILL error", text, got)
 			}
 			if got := other.Text("SET", "k", "v"); got != "OK" {
-				t.Errorf("after the kill, SET replies %q", got)
+				t.Errorf("after the kill, SET replies %q, want OK", got)
 			}
 		}
 	}
@@ -52,8 +52,8 @@ func TestKillScript(t *testing.T) {
 
 // TestBusyScript runs a script for longer than busy-reply-threshold. The server
 // must refuse commands that need the slot of the script, and run the others.
-// The script has changed a key, so SCRIPT KILL must fail. When the server ends,
-// the script must end too.
+// The script has changed a key, so SCRIPT KILL must fail. When the server
+// stops, the script must stop too.
 func TestBusyScript(t *testing.T) {
 	addr := startNode(t, false)
 	runner, waiting, other := peer.Dial(t, addr), peer.Dial(t, addr), peer.Dial(t, addr)
@@ -61,19 +61,19 @@ func TestBusyScript(t *testing.T) {
 	runner.Send([]string{"EVAL", "redis.call('set', KEYS[1], 'v') while true do end", "1", "k"})
 	const busy = "-BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.\r\n"
 	if got := awaitReplyChange(other, "-NOTBUSY", "SCRIPT", "KILL"); !strings.HasPrefix(got, "-UNKILLABLE Sorry the script already executed write commands") {
-		t.Errorf("SCRIPT KILL of a script that has written replies %q", got)
+		t.Errorf("SCRIPT KILL of a script that has modified a key: got %q, want UNKILLABLE", got)
 	}
 	if got := string(waiting.Do("GET", "k")); got != busy {
-		t.Errorf("GET of the script's key replies %q", got)
+		t.Errorf("GET of the script's key replies %q, want BUSY", got)
 	}
 	if got := string(waiting.Do("EVAL", "return 1", "1", "k")); got != busy {
-		t.Errorf("EVAL on the script's key replies %q", got)
+		t.Errorf("EVAL on the script's key replies %q, want BUSY", got)
 	}
 	if got := string(other.Do("KEYS", "*")); got != busy {
 		t.Logf("KEYS replies %q", got)
 	}
 	if got := other.Text("SET", "elsewhere", "v"); got != "OK" {
-		t.Errorf("SET on another slot replies %q", got)
+		t.Errorf("SET on another slot replies %q, want OK", got)
 	}
 }
 
@@ -118,7 +118,7 @@ return n`
 						got = string(conn.Do("INCR", "{k}n"))
 					}
 					if strings.Contains(got, "-") {
-						t.Errorf("an update replies %q", got)
+						t.Errorf("an update failed with %q", got)
 						return
 					}
 					pair := conn.Value("MGET", "{k}a", "{k}b")
@@ -167,7 +167,7 @@ return 0`
 					run = all
 				}
 				if got := string(conn.Do("EVAL", run, "0", from, to)); got[0] != ':' {
-					t.Errorf("a script with undeclared keys replies %q", got)
+					t.Errorf("a script with undeclared keys replies %q, want an integer", got)
 					return
 				}
 			}
@@ -176,7 +176,7 @@ return 0`
 	running.Wait()
 	sum := peer.Dial(t, addr).Value("MGET", "a", "b")
 	if a, b := string(sum.Elems[0].Text), string(sum.Elems[1].Text); a != "0" || b != "0" {
-		t.Errorf("a and b are %s and %s", a, b)
+		t.Errorf("keys a and b are %s and %s, want 0 and 0", a, b)
 	}
 }
 
@@ -195,13 +195,13 @@ func TestScriptsInSlowLogAndMonitor(t *testing.T) {
 			}
 		}
 		if got := string(runner.Do("SLOWLOG", "GET", "3")); !strings.Contains(got, text) {
-			t.Errorf("the slow log has no script: %q", got)
+			t.Errorf("the script is missing from the slow log: %q", got)
 		}
 	}
 }
 
-// TestErrorsOfScriptsCountOnce compares the counters of errors with Redis's,
-// for errors of commands that a script has called.
+// TestErrorsOfScriptsCountOnce checks that the error counters match Redis's
+// when a command called by a script fails.
 func TestErrorsOfScriptsCountOnce(t *testing.T) {
 	t.Parallel()
 	var counters [2]string

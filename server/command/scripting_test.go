@@ -8,13 +8,13 @@ import (
 )
 
 // TestScriptsLikeRedis compares the replies to the commands in testdata/scripts
-// with Redis's. For the file that ends with cluster.txt, both servers run in
+// with Redis's. For a file whose name ends in cluster.txt, both servers run in
 // cluster mode.
 func TestScriptsLikeRedis(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("testdata/scripts/*.txt")
 	if err != nil || len(files) == 0 {
-		t.Fatal(files, err)
+		t.Fatalf("found no files in testdata/scripts (error: %v)", err)
 	}
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {

@@ -66,8 +66,8 @@ func (c *Context) addMembers(key []byte, e store.Entry, members [][]byte) (added
 	return added
 }
 
-// addInPlace adds a member that the set does not have. It returns false if this
-// is impossible in place: the set must be created, or needs another encoding.
+// addInPlace adds a member that is not yet in the set. It returns false if this
+// cannot be done in place: the set must be created, or needs another encoding.
 func (c *Context) addInPlace(key []byte, e store.Entry, member []byte) bool {
 	limits := c.Node.Limits()
 	switch {
@@ -97,7 +97,7 @@ func sRem(c *Context) {
 	}
 }
 
-// removeMembers removes members from a set, and returns how many the set had.
+// removeMembers removes members from a set, and returns how many it removed.
 // It deletes the key if the set is then empty.
 func (c *Context) removeMembers(key []byte, e store.Entry, members [][]byte) (removed int64) {
 	if set, large := e.Object.(*value.Set); large {

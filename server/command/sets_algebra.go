@@ -80,7 +80,7 @@ func (c *Context) sets(keys [][]byte) (sets []store.Entry, ok bool) {
 type setOperation func(sets []store.Entry, out *setBuild)
 
 // replySets replies with the result of an operation. The arguments are the keys
-// of the sets. distinct means that the operation adds no member twice.
+// of the sets. If `distinct` is true, the operation never adds a member twice.
 func (c *Context) replySets(operation setOperation, distinct bool) {
 	sets, ok := c.sets(c.Args[1:])
 	if !ok {
@@ -147,8 +147,8 @@ func union(sets []store.Entry, out *setBuild) {
 
 // difference looks up each member of the first set in the others. If the first
 // set is much larger, it instead copies that set and removes the members of the
-// others. Both ways can lead to different encodings, so the rule for the choice
-// is Redis's.
+// others. The two methods can produce different encodings, so the choice
+// between them follows Redis's rule.
 func difference(sets []store.Entry, out *setBuild) {
 	lookups, removals := 0, 0
 	for _, set := range sets {

@@ -40,7 +40,7 @@ func setHas(e store.Entry, member []byte) bool {
 
 // setBuild is a set that is being created or changed outside the store. It
 // always has the encoding that Redis would choose: first an intset if all
-// members are integers, then a listpack while the set is small, and at last a
+// members are integers, then a listpack while the set is small, and finally a
 // value.Set. It never goes back to an earlier encoding.
 type setBuild struct {
 	limits *Limits
@@ -48,7 +48,7 @@ type setBuild struct {
 	pack   []byte // intset or listpack; empty: the encoding is not yet chosen
 	object *value.Set
 
-	reply   bool // pack contains members in the format of a reply
+	reply   bool // the pack field holds members encoded as RESP bulk strings
 	replied int  // number of members in the reply
 }
 
@@ -57,9 +57,8 @@ func (c *Context) buildSet(e store.Entry) setBuild {
 	return setBuild{limits: c.Node.Limits(), form: e.Form, pack: append(c.pack[:0], e.Value...)}
 }
 
-// chooseForm chooses the encoding of a new set. count is the number of its
-// members. From Redis 7.2 on, the encoding depends on count and on the first
-// member.
+// chooseForm chooses the encoding of a new set. Since Redis 7.2, the encoding
+// depends on the member count and on the first member.
 func (b *setBuild) chooseForm(count int, first []byte) {
 	if b.limits.Names70 {
 		return

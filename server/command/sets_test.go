@@ -45,7 +45,7 @@ const setConversation = `
 	EXISTS i
 	SREM s c d
 	EXISTS s
-	# intsets across the edges of their widths
+	# intsets at the boundaries between integer widths
 	SADD w 32767
 	SADD w 32768 -32768 -32769
 	SMEMBERS w
@@ -63,7 +63,7 @@ const setConversation = `
 	SADD v 9223372036854775807 1
 	SADD v -9223372036854775808
 	SMEMBERS v
-	# texts that are nearly integers, and binary ones
+	# strings that are nearly integers, and binary strings
 	SADD n 007 7 -0 0 +1 1 " 1" "" "\x00\xff\r\n" 9223372036854775808 -9223372036854775809
 	&SMEMBERS n
 	SCARD n

@@ -9,7 +9,7 @@ import (
 )
 
 // shutdown handles SHUTDOWN. It saves the data if the server has save points,
-// and then ends the server. If the data cannot be saved, the server continues,
+// and then stops the server. If the data cannot be saved, the server continues,
 // unless the client has given FORCE.
 func shutdown(c *Context) {
 	var save, noSave, force, now, abort bool
@@ -40,12 +40,12 @@ func shutdown(c *Context) {
 	c.Client.CloseAfterReply = true
 }
 
-// Shutdown ends the server. First, it waits until the replicas have all
+// Shutdown stops the server. First, it waits until the replicas have all
 // changes, unless `now` is true. Then it saves the data as Persistence.Finish
 // does; see there for `always` and `never`.
 //
 // If the data cannot be saved, Shutdown returns the error, and the server
-// continues. With `force`, the server ends in any case. The server also
+// continues. With `force`, the server stops anyway. The server also
 // continues after SHUTDOWN ABORT.
 func (d *Dispatcher) Shutdown(always, never, force, now bool) error {
 	d.beginHold(byClients, hold{until: math.MaxInt64})
@@ -65,12 +65,12 @@ func (d *Dispatcher) Shutdown(always, never, force, now bool) error {
 
 var errAborted = errors.New("SHUTDOWN ABORT")
 
-// replicaCheckInterval is the time between two checks whether the replicas have
-// all changes.
+// replicaCheckInterval is how often waitForReplicas checks whether the replicas
+// have caught up.
 const replicaCheckInterval = 5 * time.Millisecond
 
-// waitForReplicas waits until all replicas have all changes, but at most for
-// shutdown-timeout. It returns false after SHUTDOWN ABORT.
+// waitForReplicas waits until all replicas have all changes, or until
+// shutdown-timeout expires. It returns false after SHUTDOWN ABORT.
 func (d *Dispatcher) waitForReplicas() bool {
 	timeout, _ := d.Node.Settings().Get("shutdown-timeout")
 	seconds, _ := strconv.Atoi(timeout) // an error gives 0, which means not to wait

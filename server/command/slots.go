@@ -144,15 +144,15 @@ func (c *Context) holdSlots() bool {
 	return true
 }
 
-// An event loop tries to lock a slot again and again, instead of waiting for
-// the lock. The lock may belong to a script on another event loop, and that
-// script may continue off the loop for a long time.
+// An event loop polls a slot's lock instead of blocking on it. The lock may
+// belong to a script on another event loop, and that script may continue off
+// the loop for a long time.
 const (
 	lockYields     = 100                   // number of attempts that are separated only by runtime.Gosched
 	lockPauseNanos = 20 * time.Microsecond // pause between later attempts
 )
 
-// lockSpinning locks a slot that is locked at present. It waits only for other
+// lockSpinning locks a slot that is currently locked. It waits only for other
 // event loops. If a command off the event loops has locked the slot, lockSpinning
 // returns nil, and the client will be resumed.
 func (c *Context) lockSpinning(s slot.Slot) store.Table {
@@ -248,8 +248,8 @@ func (c *Command) reaches(args [][]byte) bool {
 	return c.Flags&AllSlots != 0 || c.Reaches != nil && c.Reaches(args)
 }
 
-// holds reports whether a slot is locked for the command. The outer command may
-// have locked it, such as a script.
+// holds reports whether a slot is locked for the command. The lock may belong
+// to an outer command, such as a script.
 func (c *Context) holds(s slot.Slot) bool {
 	if outer, nested := c.Store.(*heldSlots); nested {
 		return outer.table(s) != nil
@@ -259,8 +259,8 @@ func (c *Context) holds(s slot.Slot) bool {
 }
 
 // lockMore locks further slots. Slots must be locked in ascending order, so it
-// first unlocks those that are locked. Afterwards, the command must look up its
-// keys again.
+// first releases the slots that it already holds. Afterwards, the command must
+// look up its keys again.
 //
 // A command inside a transaction or script must not call lockMore. It does not
 // need to, since all slots are locked for a command with Reaches.
@@ -297,13 +297,13 @@ func (c *Context) tableOf(s slot.Slot) store.Table {
 	}
 	at, ok := c.held(s)
 	if !ok {
-		panic("command: a handler asks for a table that it does not hold")
+		panic("command: a handler asked for the table of a slot that it has not locked")
 	}
 	return c.slots[at].table
 }
 
-// maxLockPause is the longest pause between two attempts of lockDetached to
-// lock a slot.
+// maxLockPause is the longest that lockDetached sleeps between attempts to lock
+// a slot.
 const maxLockPause = time.Millisecond
 
 // holdUnlessBusy locks the slots in c.slots. On an event loop, it does the same
@@ -318,8 +318,8 @@ func (c *Context) holdUnlessBusy() bool {
 }
 
 // holdDetached locks the slots in c.slots for a command off the event loops. If
-// patient is false, it does not wait for a script that has held a slot for too
-// long. Then it locks no slot, replies with an error, and returns false.
+// `patient` is false, it does not wait for a script that has held a slot for
+// too long. Then it locks no slot, replies with an error, and returns false.
 func (c *Context) holdDetached(patient bool) bool {
 	c.occupy(c.slots)
 	if len(c.slots) > 1 && !c.roamingLocked {
@@ -361,7 +361,7 @@ func (c *Context) giveUp(locked int) {
 	c.Error(errBusy)
 }
 
-// lockDetached locks a slot for a command off the event loops. If patient is
+// lockDetached locks a slot for a command off the event loops. If `patient` is
 // false and a script has held the slot for too long, it returns nil.
 func (c *Context) lockDetached(s slot.Slot, patient bool) store.Table {
 	if patient {

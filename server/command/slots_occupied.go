@@ -7,9 +7,9 @@ import (
 )
 
 // occupancy holds the slots that commands off the event loops have locked, or
-// are about to lock. These slots are "occupied". Since the commands may take
-// long, an event loop does not wait for such a slot. It parks the client's
-// connection, and serves other clients until the slot is free.
+// are about to lock. These slots are "occupied". Since the commands may run for
+// a long time, an event loop does not wait for such a slot. It parks the
+// client's connection, and serves other clients until the slot is free.
 type occupancy struct {
 	mu      sync.Mutex
 	slots   map[slot.Slot]int // number of commands that occupy a slot, by slot
@@ -36,7 +36,7 @@ func (d *Dispatcher) occupy(slots []lockedSlot) {
 	d.setAlert(alertOccupied, true)
 }
 
-// vacate removes the marks of occupy, and resumes the clients that wait for
+// vacate undoes a call of d.occupy, and resumes the clients that wait for
 // slots.
 func (d *Dispatcher) vacate(slots []lockedSlot) {
 	o := &d.occupied

@@ -9,7 +9,7 @@ import (
 	"slotbench/internal/redis/resp"
 )
 
-// slowlog holds the slow commands. The newest is the last one.
+// slowlog holds the slow commands. The newest comes last.
 type slowlog struct {
 	slowNanos atomic.Int64 // shortest duration of a slow command; math.MaxInt64: none is slow
 
@@ -51,8 +51,8 @@ func (d *Dispatcher) SetSlowLog(slowerThanMicros int64, maxEntries int) {
 	l.max = maxEntries
 }
 
-// The slow log keeps at most this many arguments of a command, and bytes of an
-// argument.
+// The slow log keeps at most slowArguments arguments per command, and
+// slowArgumentBytes bytes per argument.
 const (
 	slowArguments     = 32
 	slowArgumentBytes = 128
@@ -98,19 +98,19 @@ func (c *Context) noteSlow(cmd *Command, client *Client, args [][]byte, nanos in
 // group holds commands that are timed together. Reading the clock takes about
 // as long as a short command. So a Context reads it only after several
 // commands. If they took longer than the threshold of the slow log, the command
-// with the most work is logged, since the others can only have taken little
-// time.
+// with the most work is logged, since the others are unlikely to have been
+// slow.
 type group struct {
-	since   int64 // time when the group began; commands that were timed separately do not count
+	since   int64 // when the group began, advanced by the duration of commands that were timed separately
 	exact   bool  // time every command separately
-	work    int64 // work of the command below; -1: the group is empty
+	work    int64 // estimated work of g.command; -1: the group is empty
 	command *Command
 	client  *Client
 	args    [][]byte // arguments of the command, valid until Check
-	text    []byte   // text of the command, valid until Check; nil: see args
+	text    []byte   // the encoded command, valid until Check; nil: use g.args
 }
 
-// add adds a command that has run to the group. The group keeps only the
+// add adds a completed command to the group. The group keeps only the
 // command with the most work. bytes is the size of the command and its reply.
 func (g *group) add(cmd *Command, client *Client, args [][]byte, text []byte, bytes int) {
 	if work := cmd.rank + int64(bytes); work > g.work {
@@ -122,7 +122,7 @@ func (g *group) add(cmd *Command, client *Client, args [][]byte, text []byte, by
 // commands do not count.
 const GroupCommands = 8
 
-// unboundedWork is added to the work of commands that may take long even if
+// unboundedWork is added to the work of commands that may be slow even if
 // their arguments are short. They therefore count as more work than all others.
 const unboundedWork = 1 << 40
 

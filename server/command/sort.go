@@ -135,8 +135,8 @@ func sortKey(c *Context) {
 		// result, or one in a script, must always be the same.
 		o.unsorted, o.alpha, o.by = false, true, nil
 	}
-	// SORT may lock further slots below, and record would then mistake their
-	// change counters for changes. So job.store records the command itself.
+	// SORT may lock further slots below, and c.record would then misread those
+	// slots' change counters as changes. So job.store records the command itself.
 	c.noEffect()
 	job := sortJob{Context: c, options: o}
 	if !job.read(e) {
@@ -155,8 +155,8 @@ func sortKey(c *Context) {
 	job.reply()
 }
 
-// order sorts the elements. It returns false if the value of an element must be
-// a number but is not.
+// order sorts the elements. It returns false if a numeric sort meets a value
+// that is not a number.
 func (j *sortJob) order() bool {
 	o := j.options
 	for i := range j.items {
@@ -199,8 +199,8 @@ func (a sortItem) compare(b sortItem, alpha bool) int {
 	return bytes.Compare(a.element, b.element)
 }
 
-// each calls visit for each value of the result, in order. If GET leads to a
-// key that does not exist, the value is nil.
+// each calls visit for each value of the result, in order. If a GET pattern
+// refers to a key that does not exist, the value is nil.
 func (j *sortJob) each(visit func(value []byte)) {
 	for _, item := range j.items {
 		if len(j.options.get) == 0 {
@@ -247,24 +247,25 @@ type sortJob struct {
 	*Context
 	options sortOptions
 	items   []sortItem
-	texts   []byte // memory for the texts of all elements
-	name    []byte // memory for the name that target returns
+	texts   []byte // buffer for the bytes of all elements
+	name    []byte // buffer for the key name that j.target returns
 }
 
 // sortItem is an element of the sorted key.
 type sortItem struct {
 	element []byte
-	by      []byte // text by which the element is sorted; nil: the key of BY does not exist
+	by      []byte // value to sort by; nil: the BY key does not exist
 	score   float64
 }
 
-// SORT first locks only the slots of the keys to which its elements lead. These
-// may change meanwhile. After maxReachTries attempts, SORT locks every slot.
+// SORT first locks only the slots of the keys that BY and GET derive from the
+// elements. The elements may change while it takes those locks. After
+// maxReachTries attempts, SORT locks every slot.
 const maxReachTries = 3
 
-// read copies the elements of the sorted key. If they lead to further keys, it
-// also locks the slots of those keys. If read returns false, it has replied
-// with an error.
+// read copies the elements of the sorted key. If BY or GET derives further keys
+// from them, it also locks the slots of those keys. If read returns false, it
+// has replied with an error.
 func (j *sortJob) read(e store.Entry) bool {
 	for try := 0; ; try++ {
 		if e.Type != store.None && e.Type != store.List && e.Type != store.Set && e.Type != store.SortedSet {
@@ -315,9 +316,9 @@ func (j *sortJob) load(e store.Entry) {
 	}
 }
 
-// target returns the key to which a pattern leads for an element. If the
-// pattern contains "->", field is the field of a hash. ok is false if the
-// pattern has no star.
+// target returns the key that results from substituting an element into a
+// pattern. If the pattern contains "->", it also returns the hash field. ok is
+// false if the pattern has no star.
 func (j *sortJob) target(pattern, element []byte) (key, field []byte, ok bool) {
 	star := bytes.IndexByte(pattern, '*')
 	if star < 0 {
@@ -331,9 +332,9 @@ func (j *sortJob) target(pattern, element []byte) (key, field []byte, ok bool) {
 	return j.name, field, true
 }
 
-// follow returns the value to which a pattern leads: a String or a field of a
-// hash. For the pattern "#", this is the element itself. If there is no such
-// value, follow returns nil. The value is valid until the table changes.
+// follow returns the value that a pattern refers to for an element: a String or
+// a hash field. For the pattern "#", this is the element itself. If there is no
+// such value, follow returns nil. The value is valid until the table changes.
 func (j *sortJob) follow(pattern, element []byte) []byte {
 	if string(pattern) == "#" {
 		return element
@@ -362,8 +363,8 @@ func nonNil(value []byte) []byte {
 	return value
 }
 
-// missingSlots returns the slots that are not locked, but contain keys to which
-// the elements lead.
+// missingSlots returns the slots that the BY and GET keys need and that are not
+// yet locked.
 func (j *sortJob) missingSlots() (missing []slot.Slot) {
 	seen := make(map[slot.Slot]bool)
 	for _, pattern := range append([][]byte{j.options.by}, j.options.get...) {

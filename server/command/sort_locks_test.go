@@ -10,7 +10,7 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// TestSortSeesOneMoment runs SORT by keys of many slots while another client
+// TestSortSeesOneMoment runs SORT with BY keys in many slots while another client
 // changes all of them together. SORT must never see a mixture of old and new
 // values.
 func TestSortSeesOneMoment(t *testing.T) {
@@ -47,7 +47,7 @@ func TestSortSeesOneMoment(t *testing.T) {
 	for range rounds {
 		b.run("SORT l BY w*")
 		if string(b.Out) != rising && string(b.Out) != falling {
-			t.Errorf("the order is that of neither MSET: %q", b.Out)
+			t.Errorf("SORT replied %q, want the order set by one of the two MSETs", b.Out)
 			break
 		}
 	}
@@ -55,16 +55,16 @@ func TestSortSeesOneMoment(t *testing.T) {
 	writer.Wait()
 }
 
-// TestSortNeedsMoreSlots changes the sorted key while SORT locks slots. The
-// elements then lead to other keys, so SORT must lock further slots, and at
-// last all of them.
+// TestSortNeedsMoreSlots checks that SORT reads BY keys in other slots and
+// releases those slots afterwards. It also checks that lockMore can lock all
+// slots.
 func TestSortNeedsMoreSlots(t *testing.T) {
 	b := newTestContext(t, nil)
 	b.run("RPUSH l 1 2 3")
 	b.run("MSET w1 3 w2 2 w3 1")
 	b.expect("SORT l BY w*", "*3\r\n$1\r\n3\r\n$1\r\n2\r\n$1\r\n1\r\n")
 	if n := len(b.slots); n != 0 {
-		t.Errorf("%d slots are still held", n)
+		t.Errorf("%d slots are still held after SORT, want 0", n)
 	}
 	c := b.Context
 	c.Args, c.Command = words("SORT l BY w* GET w*"), c.byName["sort"]
@@ -72,7 +72,7 @@ func TestSortNeedsMoreSlots(t *testing.T) {
 	c.holdSlots()
 	c.lockMore(slices.Collect(slot.In([]slot.Range{{Last: slot.Slot(c.Store.Count() - 1)}})))
 	if len(c.slots) != int(c.Store.Count()) || c.Table != c.tableOf(c.Slot) {
-		t.Error("not all slots are held")
+		t.Error("after lockMore, not all slots are held or c.Table is stale")
 	}
 	c.release()
 }

@@ -38,7 +38,7 @@ func TestSortInClusterAsRedis(t *testing.T) {
 	`)
 }
 
-// sortConversation uses keys of only one slot. It contains no number that is
+// sortConversation keeps all its keys in one slot. It contains no number that is
 // too large for a double. After such a number, Redis 7.0 refuses all numbers in
 // SORT, since it does not reset errno.
 const sortConversation = `

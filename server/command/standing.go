@@ -10,10 +10,10 @@ type Standing struct {
 	Writable    bool   // replica-read-only is off: clients may write to this replica
 	Stale       bool   // this replica has lost its primary, and replica-serve-stale-data is off
 	FewReplicas bool   // fewer replicas than min-replicas-to-write are in contact
-	Misconf     string // if the data cannot be saved, the error for writes, which begins with "MISCONF "; otherwise ""
+	Misconf     string // error that writes get while saving fails; begins with "MISCONF "; "": none
 }
 
-// The node refuses commands with these errors. The texts are Redis's.
+// The node refuses commands with these errors. The messages match Redis's.
 const (
 	errLoading    = "LOADING Redis is loading the dataset in memory"
 	errReadOnly   = "READONLY You can't write against a read only replica."
@@ -26,7 +26,7 @@ const errBecameReplica = "UNBLOCKED force unblock from blocking operation, insta
 
 // SetStanding sets the Standing for all commands that begin afterwards. On a
 // replica, and while data are being loaded, the store keeps expired keys until
-// an Applier deletes them. Clients do not see them.
+// an Applier deletes them. Clients do not see these keys.
 func (d *Dispatcher) SetStanding(s Standing) {
 	before := d.standing.Swap(&s)
 	d.paused.mu.Lock()
@@ -87,7 +87,7 @@ func (c *Context) refusedByStanding(cmd *Command) bool {
 }
 
 // willRedirect reports whether a command will be redirected to another node.
-// flags are its flags with these arguments.
+// The caller passes the command's effective flags; see flagsFor.
 func (c *Context) willRedirect(cmd *Command, flags Flags) (elsewhere bool) {
 	if c.Router == nil || cmd.First == 0 && cmd.Keys == nil {
 		return false
@@ -105,7 +105,7 @@ func (c *Context) willRedirect(cmd *Command, flags Flags) (elsewhere bool) {
 }
 
 // becameReplica reports whether the node has become a replica since
-// refusedByStanding has checked the command. The command is a write, and its
+// refusedByStanding checked the command. The command is a write, and its
 // slots are locked. If becameReplica returns true, it has replied with an
 // error, since the change would not be on the primary.
 func (c *Context) becameReplica() bool {

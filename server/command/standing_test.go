@@ -45,7 +45,7 @@ EVAL "return 1" 0
 BLPOP k 0
 `
 
-// awaitInfo repeats INFO until the reply contains the line.
+// awaitInfo polls INFO until the reply contains the line.
 func awaitInfo(conn *peer.Conn, section, line string) {
 	for !strings.Contains(conn.Text("INFO", section), line) {
 		time.Sleep(pollPause)
@@ -53,7 +53,7 @@ func awaitInfo(conn *peer.Conn, section, line string) {
 }
 
 // TestRefusalsByNodeStateAsRedis brings both servers into each state in which
-// commands are refused. It compares which commands are refused, and the errors.
+// commands are refused. Both must refuse the same commands with the same errors.
 func TestRefusalsByNodeStateAsRedis(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // acts as a primary that never replies
 	if err != nil {

@@ -19,8 +19,8 @@ type Stats struct {
 	codes map[string]int64 // number of error replies by code; the code is the first word
 }
 
-// maxErrorCodes is the largest number of different error codes that are
-// counted. There may be any number, since scripts can create their own.
+// maxErrorCodes limits how many distinct error codes are counted, since scripts
+// can invent any number of them.
 const maxErrorCodes = 128
 
 // countError counts an error reply. If message is "", the error was already
@@ -102,7 +102,7 @@ func (d *Dispatcher) resetStats() {
 }
 
 // Publish adds the counts of the context to c.stats, where other goroutines can
-// read them. An event loop calls it once a round.
+// read them. An event loop calls it once per iteration.
 func (c *Context) Publish() {
 	c.publishBriefs()
 	publish(&c.commands, &c.stats.Commands)
@@ -120,7 +120,7 @@ func (d *Dispatcher) sum(counter func(*Stats) *atomic.Int64) (sum int64) {
 
 func commandsOf(s *Stats) *atomic.Int64 { return &s.Commands }
 
-// publish adds counter to the counter `to`, and sets counter to 0.
+// publish adds *counter to the shared counter `to`, and resets *counter to 0.
 func publish(counter *int64, to *atomic.Int64) {
 	if *counter > 0 {
 		to.Add(*counter)

@@ -62,9 +62,9 @@ func (c *Context) stream(key []byte) (s *value.Stream, ok bool) {
 	return e.Object.(*value.Stream), true
 }
 
-// existingStream looks up the stream whose key is the argument at a position. If
+// existingStream looks up the stream whose key is c.Args[at]. If
 // ok is false, existingStream has replied with an error. For a key that does not
-// exist, the error is `missing`.
+// exist, the error message is the argument `missing`.
 func (c *Context) existingStream(at int, missing string) (s *value.Stream, ok bool) {
 	if s, ok = c.stream(c.Args[at]); ok && s == nil {
 		c.Error(missing)
@@ -74,13 +74,13 @@ func (c *Context) existingStream(at int, missing string) (s *value.Stream, ok bo
 
 const errStreamID = "ERR Invalid stream ID specified as stream command argument"
 
-// maxStreamIDBytes is the largest length of an ID that Redis accepts. An ID can
+// maxStreamIDBytes is the maximum length of an ID that Redis accepts. An ID can
 // be long because of leading zeros.
 const maxStreamIDBytes = 127
 
-// parseStreamID parses an ID such as 1-2. If the text has only one number, seq
-// becomes the second one. If the second number is "*", auto is true; the caller
-// must refuse this where it is not permitted.
+// parseStreamID parses an ID such as 1-2. If the sequence number is omitted, it
+// defaults to seq. If it is "*", auto is true; the caller must refuse this
+// where it is not permitted.
 func parseStreamID(text []byte, seq uint64) (id rdb.StreamID, auto, ok bool) {
 	if len(text) > maxStreamIDBytes {
 		return id, false, false
@@ -99,7 +99,7 @@ func parseStreamID(text []byte, seq uint64) (id rdb.StreamID, auto, ok bool) {
 }
 
 // parseUint parses a number by the rules of Redis's string2ull: a plus sign and
-// leading zeros are permitted, and a minus sign if zeros follow it.
+// leading zeros are permitted, and so is a minus sign that is followed by a zero.
 func parseUint(text []byte) (n uint64, ok bool) {
 	if n, isInt := parseInt(text); isInt {
 		return uint64(n), n >= 0
@@ -107,7 +107,7 @@ func parseUint(text []byte) (n uint64, ok bool) {
 	return parseUnsigned(text)
 }
 
-// explicitID is like parseStreamID, but refuses "*" as the second number. If ok
+// explicitID is like parseStreamID, but refuses "*" as the sequence number. If ok
 // is false, explicitID has replied with an error.
 func (c *Context) explicitID(text []byte, seq uint64) (id rdb.StreamID, ok bool) {
 	id, auto, ok := parseStreamID(text, seq)
@@ -118,12 +118,12 @@ func (c *Context) explicitID(text []byte, seq uint64) (id rdb.StreamID, ok bool)
 	return id, true
 }
 
-// streamIDArg returns the argument at a position, which must be an ID. If ok is
+// streamIDArg parses c.Args[at] as an ID. If ok is
 // false, streamIDArg has replied with an error.
 func (c *Context) streamIDArg(at int) (id rdb.StreamID, ok bool) { return c.explicitID(c.Args[at], 0) }
 
-// streamIDArgs returns the arguments from a position to the end, which must all
-// be IDs. If ok is false, streamIDArgs has replied with an error.
+// streamIDArgs parses c.Args[from:] as IDs. If ok is false, streamIDArgs has
+// replied with an error.
 func (c *Context) streamIDArgs(from int) (ids []rdb.StreamID, ok bool) {
 	ids = make([]rdb.StreamID, len(c.Args)-from)
 	for i := range ids {
@@ -166,7 +166,7 @@ func (c *Context) streamID(id rdb.StreamID) {
 	c.Out = resp.AppendBulk(c.Out, id.Append(scratch[:0]))
 }
 
-// streamEntry writes the present entry of an iterator to the reply.
+// streamEntry writes an iterator's current entry to the reply.
 func (c *Context) streamEntry(i *value.StreamIterator) {
 	c.Array(2)
 	c.streamID(i.ID)
@@ -178,8 +178,8 @@ func (c *Context) streamEntry(i *value.StreamIterator) {
 	}
 }
 
-// streamEntries replies with an array of the next entries of an iterator, at most
-// `most` of them.
+// streamEntries replies with an array of an iterator's next entries. The
+// argument `most` limits their number.
 func (c *Context) streamEntries(i value.StreamIterator, most int64) {
 	head, n := c.openArray(), 0
 	for ; int64(n) < most && i.Next(); n++ {
@@ -271,7 +271,7 @@ func pendingEntries(key int) func(*Context) int {
 }
 
 // streamInfoSteps estimates the work of XINFO STREAM for Command.Work. The
-// command takes long only if the client has given FULL and COUNT.
+// command is slow only if the client has given FULL and COUNT.
 func streamInfoSteps(c *Context) int {
 	s := c.streamIn(c.Args[2])
 	switch {

@@ -19,19 +19,19 @@ type streamEdit struct {
 	idAt       int // position of the ID in the arguments
 	id         rdb.StreamID
 	auto       bool // the ID is *: the server chooses both numbers
-	autoSeq    bool // the ID is like 123-*: the server chooses the second number
+	autoSeq    bool // the ID is like 123-*: the server chooses the sequence number
 	noMkStream bool // the option NOMKSTREAM: do not create the stream
 }
 
-// With ~ and without LIMIT, trimming removes at most the entries of
-// trimmedNodes nodes, and never more than maxTrimmed entries.
+// With ~ and without LIMIT, trimming removes at most trimmedNodes nodes' worth
+// of entries, and never more than maxTrimmed entries.
 const (
 	trimmedNodes   = 100
 	defaultTrimmed = 10_000
 	maxTrimmed     = 1_000_000
 )
 
-// streamEdit parses the arguments after the key. adds is true for XADD. If ok
+// streamEdit parses the arguments after the key. `adds` is true for XADD. If ok
 // is false, c.streamEdit has replied with an error.
 func (c *Context) streamEdit(adds bool) (e streamEdit, ok bool) {
 	limited := false
@@ -173,8 +173,8 @@ func xAdd(c *Context) {
 }
 
 // nextStreamID chooses the missing parts of the ID of a new entry. The ID must
-// be larger than `last`. If this is impossible, it replies with an error and
-// returns false.
+// be larger than `last`. If this is impossible, nextStreamID replies with an
+// error and returns false.
 func (c *Context) nextStreamID(e *streamEdit, last rdb.StreamID) bool {
 	now := uint64(c.NowMillis)
 	switch {

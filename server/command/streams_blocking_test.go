@@ -2,8 +2,8 @@ package command_test
 
 import "testing"
 
-// TestStreamReadersWaitAsRedis compares with Redis how clients wait for new
-// entries.
+// TestStreamReadersWaitAsRedis checks that clients wait for new entries as they
+// do in Redis.
 func TestStreamReadersWaitAsRedis(t *testing.T) {
 	oracleWithClients(t, false, `
 		# new entries, and those after an ID

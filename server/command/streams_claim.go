@@ -23,7 +23,7 @@ func (c *Context) effectOfDelivery(key []byte, g *value.StreamGroup, id rdb.Stre
 		[]byte("FORCE"), []byte("JUSTID"), []byte("LASTID"), g.Last.Append(scratch[3][:0]))
 }
 
-// effectOfReading records up to which entry a group has read, as an XGROUP
+// effectOfReading records a group's read position, as an XGROUP
 // SETID. If the number of read entries is below -1 after an overflow, it
 // records -1, which means unknown. Replicas refuse other negative numbers.
 func (c *Context) effectOfReading(key []byte, g *value.StreamGroup) {
@@ -36,10 +36,10 @@ func (c *Context) effectOfReading(key []byte, g *value.StreamGroup) {
 // commands give pending entries to a consumer.
 type claim struct {
 	source   streamSource
-	minIdle  int64 // claim only entries that were last delivered at least so many milliseconds ago
+	minIdle  int64 // claim only entries that were last delivered at least this many milliseconds ago
 	atMillis int64 // the entries count as delivered at this time
-	// retries is the new number of deliveries. With -1, the old number grows by
-	// 1, or stays the same if onlyIDs is true.
+	// retries is the new delivery count. If it is -1, the count is incremented, or
+	// stays the same if onlyIDs is true.
 	retries  int64
 	onlyIDs  bool
 	changed  bool
@@ -71,8 +71,8 @@ func (l *claim) drop(c *Context, id rdb.StreamID) {
 	l.changed = true
 }
 
-// take gives an entry to the consumer, and replies with the entry. The stream
-// must still have it.
+// take gives an entry to the consumer, and replies with the entry. The entry
+// must still be in the stream.
 func (l *claim) take(c *Context, id rdb.StreamID, deliveries uint64) {
 	if l.consumer == nil {
 		l.consumer = c.groupMember(&l.source, c.Args[2], c.Args[3], false)
@@ -208,8 +208,8 @@ func (c *Context) claimOptions(l *claim, at int) (force bool, last rdb.StreamID,
 }
 
 const (
-	claimedEntries = 100 // value of COUNT if XAUTOCLAIM has none
-	claimAttempts  = 10  // XAUTOCLAIM examines at most COUNT times this many entries
+	claimedEntries = 100 // default COUNT for XAUTOCLAIM
+	claimAttempts  = 10  // XAUTOCLAIM examines at most COUNT*claimAttempts entries
 	maxClaimed     = math.MaxInt64 / 16
 )
 

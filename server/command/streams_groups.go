@@ -55,7 +55,7 @@ const errGroupWithoutKey = "ERR The XGROUP subcommand requires the key to exist.
 
 // existingGroup returns the stream and the group in the arguments of XGROUP or
 // XINFO. If ok is false, existingGroup has replied with an error. For a key that
-// does not exist, the error is `missing`.
+// does not exist, the error message is the argument `missing`.
 func (c *Context) existingGroup(missing string) (s *value.Stream, g *value.StreamGroup, ok bool) {
 	if s, ok = c.existingStream(2, missing); !ok {
 		return nil, nil, false
@@ -296,7 +296,7 @@ func xPending(c *Context) {
 }
 
 // pendingSummary replies with the number of pending entries, the lowest and the
-// highest ID, and the number for each consumer.
+// highest ID, and each consumer's pending count.
 func (c *Context) pendingSummary(g *value.StreamGroup) {
 	c.Array(4)
 	c.Int(int64(g.Pending()))
