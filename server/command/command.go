@@ -17,7 +17,8 @@ package command
 // Flags is a set of properties of a command. COMMAND shows most of them.
 type Flags uint32
 
-// The flags up to Dangerous come from Redis. The rest exist only in this server.
+// The flags up to Dangerous, and NoMandatoryKeys, come from Redis. The rest
+// exist only in this server.
 const (
 	Write Flags = 1 << iota
 	ReadOnly
