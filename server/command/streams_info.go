@@ -68,8 +68,8 @@ func (c *Context) orNull(n int64, known bool) any {
 	return c.Null
 }
 
-// fullGroups replies with a full description of all groups. It contains at most
-// `most` pending entries in each list.
+// fullGroups replies with a full description of all groups. Each list of
+// pending entries is limited to `most` items.
 func (c *Context) fullGroups(s *value.Stream, most int64) {
 	c.Array(len(s.Groups()))
 	for _, g := range s.Groups() {
@@ -86,9 +86,8 @@ func (c *Context) fullGroups(s *value.Stream, most int64) {
 	}
 }
 
-// firstPending replies with the first pending entries of a group, at most
-// `most` of them. If `of` is not nil, it replies only with those of that
-// consumer.
+// firstPending replies with a group's first pending entries, up to the limit
+// `most`. If the consumer `of` is not nil, only its entries are included.
 func (c *Context) firstPending(g *value.StreamGroup, of *value.StreamConsumer, most int64) {
 	head, n := c.openArray(), int64(0)
 	g.EachPending(rdb.StreamID{}, of, func(d *value.Delivery) bool {

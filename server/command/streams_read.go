@@ -11,8 +11,8 @@ import (
 	"slotbench/server/value"
 )
 
-// maxUnblockedEntries is the largest number of entries that a client receives
-// after it was blocked. It applies unless the client has given COUNT.
+// maxUnblockedEntries limits how many entries a client receives when it is
+// unblocked, unless it specified COUNT.
 const maxUnblockedEntries = 1000
 
 // A client that is blocked in XREADGROUP gets errStreamGone if the stream is
@@ -215,7 +215,7 @@ func (c *Context) blockForStreams(q *streamQuery, sources []streamSource) bool {
 	if c.mode == Direct {
 		c.Args = slices.Clone(args)
 		for i := range sources {
-			if at := len(args) - len(q.ids) + i; string(args[at]) == "$" { // replace $ by the present last ID, since the stream will have grown when the command runs again
+			if at := len(args) - len(q.ids) + i; string(args[at]) == "$" { // replace $ by the current last ID, since the stream will have grown when the command runs again
 				c.Args[at] = sources[i].after.Append(nil)
 			}
 		}
@@ -261,8 +261,8 @@ func (c *Context) readStream(q *streamQuery, s *streamSource, begins bool) bool 
 }
 
 // groupMember returns the consumer with the given name, and creates it if
-// necessary. record says whether to record the creation. This is unnecessary if
-// a later effect also creates the consumer on replicas.
+// necessary. If `record` is true, the creation is recorded as an effect. That
+// is not needed when a later effect also creates the consumer on replicas.
 func (c *Context) groupMember(s *streamSource, group, name []byte, record bool) *value.StreamConsumer {
 	if consumer := s.group.Consumer(name); consumer != nil {
 		consumer.SeenAtMillis = c.NowMillis
@@ -327,8 +327,8 @@ func xLen(c *Context) {
 	}
 }
 
-// xRange handles XRANGE and, with reverse, XREVRANGE. XREVRANGE replies in
-// descending order, and has the end of the range as its first argument.
+// xRange handles XRANGE or, if `reverse` is true, XREVRANGE. XREVRANGE replies
+// in descending order, and has the end of the range as its first argument.
 func (c *Context) xRange(reverse bool) {
 	startAt, endAt := 2, 3
 	if reverse {

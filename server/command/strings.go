@@ -32,8 +32,8 @@ func stringCommands() []Command {
 
 func get(c *Context) { c.replyString(c.Args[1]) }
 
-// replyString replies with the String under a key, or with null. If the key has
-// another type, it replies with an error and returns false.
+// replyString replies with the String stored at key, or with null. If the key
+// has another type, it replies with an error and returns false.
 func (c *Context) replyString(key []byte) bool {
 	value, found, ok := c.String(key)
 	switch {
@@ -174,8 +174,8 @@ func mGet(c *Context) {
 	}
 }
 
-// checkPairs checks that the arguments are pairs of a key and a value. If not, it
-// replies with an error and returns false.
+// checkPairs checks that the arguments are key-value pairs. If not, it replies
+// with an error and returns false.
 func (c *Context) checkPairs() bool {
 	if len(c.Args)%2 == 0 {
 		c.wrongCount(c.Command)
@@ -220,7 +220,7 @@ func strLen(c *Context) {
 type stringOptions struct {
 	ifAbsent, ifPresent, get, keepTTL, persist bool
 
-	expireArg  int   // position of the number after EX, PX, EXAT or PXAT; 0: none is given
+	expireArg  int   // position of the number after EX, PX, EXAT or PXAT; 0 if there is no such option
 	unitMillis int64 // unit of that number in milliseconds
 	absolute   bool  // the number is a Unix time
 }
@@ -255,8 +255,9 @@ func (c *Context) stringOptions(from int, isSet bool) (o stringOptions, ok bool)
 	return o, true
 }
 
-// expiryUnit returns the unit of the time after EX, PX, EXAT or PXAT. absolute
-// is true if the time is a Unix time. For any other word, the unit is 0.
+// expiryUnit returns the unit of the number that follows EX, PX, EXAT or PXAT,
+// and whether that number is a Unix timestamp. For any other word, the unit is
+// 0.
 func expiryUnit(word []byte) (unitMillis int64, absolute bool) {
 	switch {
 	case isWord(word, "ex"):
@@ -323,8 +324,8 @@ func getRange(c *Context) {
 	c.Bulk(substring(value, start, end))
 }
 
-// substring returns the bytes from position start to position end, including
-// both. Negative positions count from the end.
+// substring returns the bytes from position start to position end, inclusive.
+// Negative positions count from the end.
 func substring(value []byte, start, end int64) []byte {
 	if start < 0 && end < 0 && start > end {
 		return nil

@@ -9,8 +9,8 @@ import (
 )
 
 // maxLCSCells is the largest permitted size of the table that LCS computes. A
-// cell is one bit, and 64 cells are computed at a time. The limit bounds the
-// time for which the slot is locked.
+// cell is one bit, and 64 cells are computed at a time. The limit bounds how
+// long the slot stays locked.
 const maxLCSCells = 4 << 30
 
 // lcsOptions holds the options of LCS.
@@ -75,13 +75,13 @@ func (c *Context) lcsOptions() (o lcsOptions, ok bool) {
 	return o, true
 }
 
-// lcsSteps is the table that LCS computes for two texts a and b. The cell in
-// row i and column j belongs to the first i+1 bytes of a and the first j+1
-// bytes of b. The cell is 0 if their longest common subsequence is longer by
-// one than that of the cell to the left, and otherwise 1.
+// lcsSteps is the table that LCS computes for two strings a and b. The cell in
+// row i and column j corresponds to the first i+1 bytes of a and the first j+1
+// bytes of b. The cell is 0 if their longest common subsequence is one byte
+// longer than that of the cell to the left, and otherwise 1.
 //
 // This is enough to find the subsequence. Begin at the last cell. If both bytes
-// are equal, they belong to the subsequence, and the way continues diagonally.
+// are equal, they belong to the subsequence, and the path continues diagonally.
 // Otherwise, it continues upwards if the cell is 0, and to the left if it is 1.
 type lcsSteps struct {
 	rows   []uint64 // all rows of the table; nil if the caller needs only the length
@@ -131,8 +131,8 @@ func newLCSSteps(a, b []byte, keep bool) lcsSteps {
 	return s
 }
 
-// up reports whether the way from a cell continues upwards. The bytes of the
-// cell must be different.
+// up reports whether the path from a cell continues upwards. It requires that
+// a[row] != b[column].
 func (s lcsSteps) up(row, column int) bool {
 	return s.rows[row*s.words+column/64]>>(column%64)&1 == 0
 }
@@ -164,8 +164,8 @@ func (s lcsSteps) text(a, b []byte) []byte {
 	return text
 }
 
-// lcsMatch is a run of bytes that are equal in both texts. It begins at
-// position a in the first text, and at b in the second.
+// lcsMatch is a run of bytes that are equal in both strings. It begins at
+// position a in the first string, and at b in the second.
 type lcsMatch struct{ a, b, length int }
 
 // matches returns the runs of bytes in the subsequence. The last run comes

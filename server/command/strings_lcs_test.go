@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// lengthsOfLCS computes the usual table for this problem. The element [i][j] is
-// the length of the longest common subsequence of the first i bytes of a and
-// the first j bytes of b.
+// lengthsOfLCS computes the textbook dynamic-programming table. The element
+// [i][j] is the length of the longest common subsequence of the first i bytes
+// of a and the first j bytes of b.
 func lengthsOfLCS(a, b []byte) [][]int {
 	cells := [][]int{make([]int, len(b)+1)}
 	for i := range a {
@@ -73,12 +73,12 @@ func TestLCSEqualsPlainTable(t *testing.T) {
 			}
 		}
 		if n != len(want) {
-			t.Fatalf("%s and %s: matches of %d bytes, want %d", a, b, n, len(want))
+			t.Fatalf("%s and %s: the matches cover %d bytes, want %d", a, b, n, len(want))
 		}
 	}
 }
 
-// TestLCSOfLongTexts uses texts so long that a table with one word for each
+// TestLCSOfLongTexts uses strings so long that a table with one word for each
 // cell would not fit in memory.
 func TestLCSOfLongTexts(t *testing.T) {
 	b := newTestContext(t, nil)
@@ -91,6 +91,6 @@ func TestLCSOfLongTexts(t *testing.T) {
 	b.expect("LCS x y LEN", ":8000\r\n")
 	b.run("LCS x y")
 	if !bytes.HasSuffix(b.Out, append(long, "\r\n"...)) {
-		t.Error("the LCS of two equal texts is not the text")
+		t.Error("the LCS of two equal strings differs from them; want the whole string")
 	}
 }

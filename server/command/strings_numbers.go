@@ -21,8 +21,8 @@ func decrBy(c *Context) {
 	}
 }
 
-// increment adds a number to the integer under a key, and replies with the sum.
-// A key that does not exist counts as 0.
+// increment adds a number to the integer stored at a key, and replies with the
+// sum. A key that does not exist counts as 0.
 func (c *Context) increment(by int64) {
 	key := c.Args[1]
 	value, found, ok := c.String(key)
@@ -106,8 +106,7 @@ func parseLongDouble(text []byte) (*big.Float, bool) {
 	return f, exp >= longDoubleMinExp && exp <= longDoubleMaxExp // MantExp returns 0 for the number 0
 }
 
-// formatLongDouble formats a number without an exponent, and without zeros at
-// the end.
+// formatLongDouble formats a number without an exponent or trailing zeros.
 func formatLongDouble(f *big.Float) []byte {
 	text := f.Append(nil, 'f', longDoubleDigits)
 	text = bytes.TrimRight(text, "0")
@@ -118,7 +117,7 @@ func formatLongDouble(f *big.Float) []byte {
 	return text
 }
 
-// sumOf returns n+by. If the sum is outside 64 bits, ok is false, and sumOf has
+// sumOf returns n+by. If the sum overflows int64, ok is false, and sumOf has
 // replied with an error.
 func (c *Context) sumOf(n, by int64) (sum int64, ok bool) {
 	if by > 0 && n > math.MaxInt64-by || by < 0 && n < math.MinInt64-by {

@@ -88,7 +88,7 @@ func newTable(groups [][]Command) table {
 // panics if the command is defined wrongly.
 func (t *table) addRow(cmd *Command, full string, docs map[string]Doc) {
 	if cmd.Name != strings.ToLower(cmd.Name) || cmd.Arity == 0 || cmd.Run == nil && cmd.Subcommands == nil {
-		panic(fmt.Sprintf("command: the row of %q is incomplete", full))
+		panic(fmt.Sprintf("command: the definition of %q is incomplete", full))
 	}
 	if doc, found := docs[full]; found {
 		cmd.Doc = doc
@@ -103,7 +103,7 @@ func (t *table) addRow(cmd *Command, full string, docs map[string]Doc) {
 	t.all = append(t.all, cmd)
 }
 
-// maxNameBytes is more than the length of any command's name.
+// maxNameBytes exceeds the length of every command name.
 const maxNameBytes = 32
 
 // lookup returns the command with the given name, in upper or lower case, or
@@ -124,7 +124,8 @@ func lookup(names map[string]*Command, name []byte) *Command {
 }
 
 // find returns the command or subcommand in args, or nil if there is none. If
-// the command exists but the subcommand does not, container is the command.
+// the command exists but the subcommand does not, the command is returned as
+// container.
 func (t *table) find(args [][]byte) (cmd, container *Command) {
 	if cmd = t.quick.find(args[0]); cmd == nil {
 		cmd = lookup(t.byName, args[0])
@@ -139,18 +140,18 @@ func (t *table) find(args [][]byte) (cmd, container *Command) {
 }
 
 // quickNames is a hash table of commands. It contains only short names, in
-// lower case and in upper case, since clients usually send them so. It is
-// faster than a Go map. The name is the key, converted to an integer. If the
-// place of a name is taken, the name is at the next free one.
+// lower case and in upper case, since clients usually send one of these two
+// forms. It is faster than a Go map. The key is the name converted to an
+// integer. Collisions are resolved by linear probing.
 type quickNames [quickCells]quickName
 
 type quickName struct {
-	word uint64 // the name as an integer; 0: this place is free
+	word uint64 // the name as an integer; 0 if the cell is free
 	cmd  *Command
 }
 
 const (
-	quickBits  = 11 // the table is much larger than the number of names, so most names are at their own place
+	quickBits  = 11 // the table is much larger than the number of names, so collisions are rare
 	quickCells = 1 << quickBits
 	quickBytes = 8                  // length of the longest name in the table
 	quickMix   = 0x9e3779b97f4a7c15 // 2^64 divided by the golden ratio; multiplying by it spreads similar names

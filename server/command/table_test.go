@@ -13,19 +13,19 @@ func TestQuickNames(t *testing.T) {
 		mixed := strings.ToUpper(name[:1]) + name[1:]
 		for _, written := range []string{name, strings.ToUpper(name), mixed} {
 			if cmd, _ := all.find([][]byte{[]byte(written)}); cmd != want {
-				t.Errorf("%s leads to %v", written, cmd)
+				t.Errorf("find(%s) returned the wrong command: %v", written, cmd)
 			}
 		}
 		if len(name) <= quickBytes && all.quick.find([]byte(name)) != want {
-			t.Errorf("%s is not found by its word", name)
+			t.Errorf("quick.find(%s) did not return the command", name)
 		}
 		for _, other := range []string{name[1:], name + "x", "\x00" + name, name + "\x00"} {
 			if all.byName[other] == nil && all.quick.find([]byte(other)) != nil {
-				t.Errorf("%q is found, but is no command", other)
+				t.Errorf("quick.find(%q) returned a command, want nil", other)
 			}
 		}
 	}
 	if all.quick.find(nil) != nil {
-		t.Error("the empty name is found")
+		t.Error("quick.find returned a command for the empty name, want nil")
 	}
 }

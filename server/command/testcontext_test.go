@@ -64,7 +64,7 @@ func words(line string) [][]byte {
 func (b *testContext) run(line string) Outcome { return b.runArgs(words(line), len(line)) }
 
 // runArgs runs a command and returns its outcome. It allocates no memory
-// itself. size is the size of the command in the protocol.
+// itself. size is the command's length on the wire.
 func (b *testContext) runArgs(args [][]byte, size int) Outcome {
 	b.Args, b.Out = args, b.Out[:0]
 	prepared, _, _ := b.Prepare(args)
@@ -112,7 +112,7 @@ func (b *testContext) expectNoAllocations(lines ...string) {
 		run()
 	}
 	if n := testing.AllocsPerRun(1000, run); n != 0 {
-		b.t.Errorf("%.80q: %v allocations", lines, n)
+		b.t.Errorf("%.80q: %v allocations, want 0", lines, n)
 	}
 }
 

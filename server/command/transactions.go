@@ -40,7 +40,7 @@ type queued struct {
 	bytesIn int
 }
 
-// A queued command uses about this much memory, in addition to the texts of its
+// A queued command uses about this much memory, in addition to the bytes of its
 // arguments.
 const (
 	queuedOverhead   = 64 // for the command

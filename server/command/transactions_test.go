@@ -2,8 +2,8 @@ package command_test
 
 import "testing"
 
-// TestTransactionsAnswerAsRedis compares the replies to whole transactions with
-// Redis's.
+// TestTransactionsAnswerAsRedis checks that whole transactions get the same
+// replies as in Redis.
 func TestTransactionsAnswerAsRedis(t *testing.T) {
 	oracle(t, false, `
 		EXEC a

@@ -31,14 +31,14 @@ type vitals struct {
 	garbage garbage // guarded by Dispatcher.ticking
 }
 
-// counterSample holds the values of some counters at one time.
+// counterSample holds the values of some counters at one instant.
 type counterSample struct {
 	atMillis, commands, bytesIn, bytesOut int64
 	primaryIn, replicasOut                int64 // bytes received from the primary, and sent to replicas
 }
 
-// notePeak updates the highest memory in use, and returns it. `used` is the
-// present value.
+// notePeak updates the peak memory usage and returns it. `used` is the current
+// usage.
 func (w *vitals) notePeak(used int64) int64 {
 	for {
 		peak := w.peak.Load()
@@ -77,7 +77,7 @@ func (w *vitals) rates() (r rates) {
 }
 
 // sampleVitals reads the counters if sampleMillis have passed since the last
-// time. It then also measures the memory, and collects garbage if necessary.
+// sample. It then also measures the memory, and collects garbage if necessary.
 func (d *Dispatcher) sampleVitals(nowMillis int64) {
 	if !d.sampleCounters(nowMillis) {
 		return
@@ -97,7 +97,7 @@ func (d *Dispatcher) sampleVitals(nowMillis int64) {
 }
 
 // sampleCounters reads the counters if sampleMillis have passed since the last
-// time. It reports whether it has read them.
+// sample. It reports whether it has read them.
 func (d *Dispatcher) sampleCounters(nowMillis int64) bool {
 	w := &d.vitals
 	w.mu.Lock()
@@ -132,14 +132,14 @@ const (
 // garbage decides when the server starts a garbage collection.
 type garbage struct {
 	heap    int64 // size of the heap after the last collection that the server has started
-	dropped int64 // value of Footprint.Dropped at the same time
-	cycles  int64 // number of collections at the last sample
+	dropped int64 // value of Footprint.Dropped after that collection
+	cycles  int64 // number of collections as of the last sample
 	idle    int   // number of samples since the last collection
 }
 
 // due reports whether to start a collection now. Each call is one sample. heap
-// is the size of the heap with its garbage. dropped is Footprint.Dropped.
-// cycles is the number of collections so far.
+// is the heap size, including garbage. dropped is Footprint.Dropped. cycles is
+// the number of collections so far.
 func (g *garbage) due(heap, dropped, cycles int64) bool {
 	if cycles != g.cycles {
 		g.cycles, g.idle = cycles, 0
@@ -149,12 +149,12 @@ func (g *garbage) due(heap, dropped, cycles int64) bool {
 	return g.idle >= idleSamples && g.left(heap, dropped) >= max(minGarbageBytes, heap/garbagePart)
 }
 
-// left returns the largest possible size of the garbage. heap and dropped are
-// the arguments of due.
+// left returns an upper bound on the bytes of garbage. The arguments are the
+// same as for g.due.
 func (g *garbage) left(heap, dropped int64) int64 { return max(0, heap-g.heap) + dropped - g.dropped }
 
 // collected must be called after a collection that the server has started. The
-// arguments are those of due.
+// arguments are the same as for g.due.
 func (g *garbage) collected(heap, dropped, cycles int64) {
 	*g = garbage{heap: heap, dropped: dropped, cycles: cycles}
 }

@@ -6,7 +6,7 @@ import "testing"
 func TestRates(t *testing.T) {
 	var w vitals
 	if w.rates() != (rates{}) {
-		t.Error("rates without a sample")
+		t.Error("got nonzero rates before the first sample")
 	}
 	for i := range int64(20) {
 		w.samples[w.next] = counterSample{1000 + i*250, i * 100, i * 50, i * 25, i * 75, i * 125}

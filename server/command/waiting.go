@@ -21,7 +21,7 @@ type blocked struct {
 	queues  map[string]*waitQueue
 	ready   []*waitQueue // queues whose keys have changed; the earliest change is first
 	waiters map[int64]*Waiter
-	waits   int // number of clients in waiters that wait for replicas, and not for keys
+	waits   int // number of clients in waiters that wait for replicas rather than keys
 }
 
 // waitQueue holds the clients that wait for the same key. The first one has
@@ -59,7 +59,7 @@ const (
 // Waiter describes a blocked client and its command.
 type Waiter struct {
 	// TimeoutMillis is the timeout of the command, or 0 for none. The event
-	// loop must call TimeOut when it has passed.
+	// loop must call TimeOut when it expires.
 	TimeoutMillis int64
 
 	dispatcher *Dispatcher
@@ -76,8 +76,8 @@ type Waiter struct {
 	changed  int64    // the replicas must have the changes up to this offset
 	others   [][]byte // keys that the command uses, but for which it does not wait
 	state    atomic.Int32
-	// late is a reply that must end the wait, such as that of a timeout. It is
-	// used if the command runs again at that time and finds nothing.
+	// late holds a reply, such as a timeout reply, that arrived while the command
+	// was being retried. If the retry finds nothing, this reply ends the wait.
 	late atomic.Pointer[[]byte]
 }
 
@@ -100,7 +100,7 @@ func (q *waitQueue) mark(later bool) {
 	b.markReady(q)
 }
 
-// markReady adds a queue to b.ready. The caller holds b.mu.
+// markReady adds a queue to b.ready. The caller must hold b.mu.
 func (b *blocked) markReady(q *waitQueue) {
 	if !q.ready {
 		q.ready = true
@@ -109,9 +109,9 @@ func (b *blocked) markReady(q *waitQueue) {
 	}
 }
 
-// nextReady removes a queue from blocked.ready and returns it. held says which
-// slots are locked, and the queue must be in one of them. If held is nil, any
-// queue may be returned. The result is nil if there is none.
+// nextReady removes a queue from blocked.ready and returns it. If `held` is not
+// nil, only queues in those locked slots qualify. The result is nil if no queue
+// qualifies.
 func (d *Dispatcher) nextReady(held *heldSlots) *waitQueue {
 	b := &d.blocked
 	b.mu.Lock()
@@ -178,9 +178,9 @@ func (b *blocked) remove(w *Waiter) {
 	}
 }
 
-// next returns the first client in a queue or, if tried is not nil, the client
-// after tried. If the queue is empty, next removes it and returns nil. t is the
-// table of the key, whose slot is locked.
+// next returns the first client in a queue or, if `tried` is not nil, the
+// client after that one. If the queue is empty, next removes it and returns
+// nil. t is the table of the key, whose slot is locked.
 func (b *blocked) next(q *waitQueue, tried *Waiter, t store.Table) *Waiter {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -205,8 +205,8 @@ func (b *blocked) next(q *waitQueue, tried *Waiter, t store.Table) *Waiter {
 	return place.Value.(*waitedKey).waiter
 }
 
-// othersOf returns the keys that the commands of the clients in a queue use,
-// but for which they do not wait.
+// othersOf returns the keys that the queue's blocked commands use but do not
+// wait for.
 func (b *blocked) othersOf(q *waitQueue) (keys [][]byte) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -252,8 +252,8 @@ func (b *blocked) timed() (n int) {
 // the wait has ended.
 func (w *Waiter) claim() bool { return w.state.CompareAndSwap(waiting, serving) }
 
-// unclaim changes the state back to waiting. If a reply has arrived in late
-// meanwhile, unclaim ends the wait with that reply.
+// unclaim changes the state back to waiting. If a reply was stored in w.late in
+// the meantime, unclaim ends the wait with that reply.
 func (w *Waiter) unclaim() {
 	w.state.Store(waiting)
 	if reply := w.late.Load(); reply != nil {
@@ -269,8 +269,8 @@ func (d *Dispatcher) EndWait(client *Client) {
 	client.Waiter = nil
 }
 
-// end ends the wait with a reply. The caller must have changed the state from
-// waiting, so that no other goroutine ends the wait too.
+// end ends the wait with a reply. The caller must have moved w.state out of
+// `waiting`, so that no other goroutine ends the wait too.
 func (w *Waiter) end(reply []byte) {
 	w.state.Store(ended)
 	w.dispatcher.blocked.remove(w)

@@ -28,7 +28,8 @@ type watchedKey struct {
 
 var _ store.Watcher = (*watching)(nil)
 
-// Up to fewWatched keys, `has` compares each key instead of using a map.
+// With at most fewWatched keys, watching.has uses a linear search instead of a
+// map.
 const fewWatched = 16
 
 // has reports whether the client already watches the key.
@@ -140,8 +141,8 @@ func (w *watching) forget(d *Dispatcher, nowMillis int64) {
 	w.forgetNow(d, nowMillis)
 }
 
-// oldWatches holds WATCHes that have ended, but have too many keys for an event
-// loop. Tick handles them.
+// oldWatches holds ended WATCHes with too many keys to unwatch on an event
+// loop. Tick unwatches them.
 type oldWatches struct {
 	mu       sync.Mutex
 	watching []*watching

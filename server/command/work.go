@@ -7,26 +7,26 @@ import (
 	"slotbench/server/store"
 )
 
-// An event loop must not run commands that take long. After a command's slots
-// are locked, the dispatcher estimates its work from the arguments and the
-// sizes of the values. If it is too much, the command runs off the event loop.
-// Most commands are always short, and need no estimate.
+// An event loop must not run slow commands. After a command's slots are locked,
+// the dispatcher estimates its work from the arguments and the sizes of the
+// values. If it is too much, the command runs off the event loop. Most commands
+// are always short, and need no estimate.
 
 // Work is counted in steps. A step takes about 30 ns.
 const (
-	// loopWork is the largest work that an event loop does for a command. It
-	// takes about a millisecond.
+	// loopWork is the maximum number of steps that a command may take on an event
+	// loop: about a millisecond.
 	loopWork = 32 << 10
 	// stepBytes is the number of bytes that can be copied or read in one step.
 	stepBytes = 64
 	// argumentSteps is the work for an argument, a key or an element.
 	argumentSteps = 8
-	// If the text of a command is at most lightBytes long, it cannot have too
-	// many arguments. They need not be counted.
+	// A command of at most lightBytes bytes cannot have too many arguments, so they
+	// need not be counted.
 	lightBytes = 16 << 10
 )
 
-// hasWork marks a command that has a function Work.
+// hasWork marks a command that has a Work function.
 const hasWork Flags = 1 << 31
 
 // workRow says how to estimate the work of some commands.
@@ -39,13 +39,13 @@ type workRow struct {
 // maxWorkUnits limits the result of workRow.of, so that the work cannot overflow.
 const maxWorkUnits = 1 << 40
 
-// attachWork sets the field Work of the commands in rows.
+// attachWork sets the Work field of the commands in rows.
 func (t *table) attachWork(rows []workRow) {
 	for _, row := range rows {
 		for name := range strings.FieldsSeq(row.commands) {
 			at := slices.IndexFunc(t.all, func(cmd *Command) bool { return cmd.full == name })
 			if at < 0 || t.all[at].Work != nil {
-				panic("command: a row of work names no command, or one for the second time: " + name)
+				panic("command: unknown or duplicate command in workRows: " + name)
 			}
 			t.all[at].Work = func(c *Context) int { return min(row.of(c), maxWorkUnits) * row.steps }
 		}
@@ -95,7 +95,7 @@ func (c *Context) manyArgumentsQueued(tx *transaction) bool {
 }
 
 // heavyTransaction reports whether a transaction is too much work for an event
-// loop. It adds up the estimates for all commands, with the present values of
+// loop. It adds up the estimates for all commands, with the current values of
 // the keys. The slots are locked.
 func (c *Context) heavyTransaction(tx *transaction) bool {
 	if tx.flags&hasWork == 0 || tx.failed {

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// threadNanos returns the processor time that this thread has used. Other
-// programs on the machine do not affect it.
+// threadNanos returns the CPU time that this thread has used. Other programs on
+// the machine do not affect it.
 func threadNanos() int64 {
 	var now unix.Timespec
 	if unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &now) != nil {
@@ -18,8 +18,8 @@ func threadNanos() int64 {
 	return now.Nano()
 }
 
-// BenchmarkWork checks the estimates of work. If they are right, every line
-// shows about 30 ns for a step.
+// BenchmarkWork checks the work estimates. If they are accurate, every result
+// is about 30 ns per step.
 func BenchmarkWork(b *testing.B) {
 	for line := range strings.Lines(strings.TrimSpace(heavyLines)) {
 		line = strings.TrimSpace(line)

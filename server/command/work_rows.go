@@ -6,8 +6,8 @@ import (
 	"slotbench/server/store"
 )
 
-// workRows says how to estimate the work of all commands that may take long. If
-// an exact number would need too much time, the estimate is an upper limit.
+// workRows says how to estimate the work of all commands that may be slow.
+// Where an exact count would be too expensive, the estimate is an upper bound.
 func workRows() []workRow {
 	return []workRow{
 		{"hgetall", 8, allElements},
@@ -72,11 +72,11 @@ func workRows() []workRow {
 	}
 }
 
-// allElements returns the number of elements of the command's first key.
+// allElements returns how many elements the command's first key holds.
 func allElements(c *Context) int { return elements(c.entry(1)) }
 
-// valueSteps returns the number of steps that are needed to copy the value of the
-// command's first key.
+// valueSteps returns how many steps it takes to copy the value of the command's
+// first key.
 func valueSteps(c *Context) int {
 	e := c.entry(1)
 	if e.Object != nil {
@@ -85,15 +85,14 @@ func valueSteps(c *Context) int {
 	return len(e.Value) / stepBytes
 }
 
-// scannedBytes is the number of bytes in which BITCOUNT can count the bits in
-// one step.
+// scannedBytes is how many bytes BITCOUNT scans in one step.
 const scannedBytes = 8 * stepBytes
 
 // bitCountSteps returns the number of steps that BITCOUNT needs for the value.
 func bitCountSteps(c *Context) int { return len(c.entry(1).Value) / scannedBytes }
 
-// restoredElements returns the largest possible number of elements in the payload
-// of RESTORE.
+// restoredElements returns an upper bound on the number of elements in a
+// RESTORE payload.
 func restoredElements(c *Context) int { return len(c.Args[3]) / packedElementBytes }
 
 // poppedElements returns the number of elements that a command such as LPOP
@@ -123,7 +122,7 @@ func visitedAtRandom(c *Context) int {
 	return size // the command visits all elements once
 }
 
-// multiPopElements returns an upper limit for the number of elements that LMPOP
+// multiPopElements returns an upper bound on the number of elements that LMPOP
 // or ZMPOP removes.
 func multiPopElements(c *Context) int {
 	last := len(c.Args) - 1
@@ -138,8 +137,8 @@ func multiPopElements(c *Context) int {
 	return min(most, int(max(n, 0)))
 }
 
-// sumFrom returns a function that adds up the numbers of elements of several
-// keys. It skips the first `first` keys, since a destination does not count.
+// sumFrom returns a function that sums the element counts of several keys. It
+// skips the first `first` keys, since a destination does not count.
 func sumFrom(first int) func(*Context) int {
 	return func(c *Context) (sum int) {
 		for _, at := range c.positions[min(first, len(c.positions)):] {
@@ -163,9 +162,9 @@ func leastFrom(first int) func(*Context) int {
 	}
 }
 
-// indexes returns the number of elements of a list, and the range that the
-// arguments of LRANGE or LTRIM select. For a short list, it always returns the
-// whole range, since the work is small.
+// indexes returns the length of a list, and the range that the arguments of
+// LRANGE or LTRIM select. For a short list, it always returns the whole range,
+// since the work is small.
 func (c *Context) indexes() (n, from, to int) {
 	if n = elements(c.entry(1)); n <= loopWork {
 		return n, 0, n
@@ -202,7 +201,7 @@ func trimSteps(c *Context) int {
 
 // rangeMembers returns a function that counts the members in a range of a
 // sorted set. `at` is the position of the key, and the range follows it. If the
-// set is small, the function returns the number of all members.
+// set is small, the function returns the size of the whole set.
 func rangeMembers(q rangeQuery, at int) func(*Context) int {
 	q.count = -1
 	return func(c *Context) (n int) {
@@ -246,8 +245,7 @@ func bitOpSteps(c *Context) (steps int) {
 	return steps
 }
 
-// cellsPerStep is the number of cells in the table of LCS that are computed in
-// one step.
+// cellsPerStep is how many table cells LCS computes in one step.
 const cellsPerStep = 1 << 11
 
 // lcsWork returns the number of steps that LCS needs.

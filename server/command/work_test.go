@@ -11,8 +11,8 @@ import (
 )
 
 // fill creates a large value of each type with `size` elements, and some small
-// values. The names are {k}hash, {k}list and so on, and {k}hash2 and so on for
-// a second copy. All keys are in one slot.
+// values. The names are {k}hash, {k}list and so on. A second series has the
+// suffix 2, as in {k}hash2. All keys are in one slot.
 func (b *testContext) fill(size int) {
 	table := b.Store.Lock(slot.DefaultCount.Of([]byte("{k}")), b.NowMillis)
 	defer b.Store.Unlock(slot.DefaultCount.Of([]byte("{k}")))
@@ -155,7 +155,7 @@ func TestHeavyCommandsLeaveTheLoop(t *testing.T) {
 		}
 	}
 	if b.alert.Load() != 0 {
-		t.Errorf("after all commands, the alert is %b", b.alert.Load())
+		t.Errorf("after all commands, alert = %b, want 0", b.alert.Load())
 	}
 }
 
@@ -164,10 +164,10 @@ func TestLightCommandsStayOnTheLoop(t *testing.T) {
 	b.fill(largeSize)
 	for line := range strings.Lines(strings.TrimSpace(lightLines)) {
 		if line = strings.TrimSpace(line); b.run(line) != Done {
-			t.Errorf("%s leaves the loop", line)
+			t.Errorf("%s did not finish on the event loop; want outcome Done", line)
 		}
 		if off := b.alert.Load(); off != 0 {
-			t.Errorf("%s: the alert is %b", line, off)
+			t.Errorf("%s: alert = %b, want 0", line, off)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 // score. A large one is stored as a value.SortedSet. In both, the members are
 // ordered by score, and members with the same score by their bytes.
 //
-// The handlers and their functions are in these files:
+// The handlers and their helper functions are in these files:
 //   - zset_add: adding and removing members
 //   - zset_read: reading single members, and writing members to the reply
 //   - zset_range: reading and removing ranges of members
@@ -61,8 +61,8 @@ func (c *Context) zset(key []byte) (z zset, ok bool) {
 	return z, true
 }
 
-// zsetOf returns the sorted set in an entry. The result has no table and key, so
-// it can only be read.
+// zsetOf returns the sorted set in an entry. The result has neither a table nor
+// a key, so it can only be read.
 func zsetOf(e store.Entry) zset {
 	if e.Object != nil {
 		return zset{large: e.Object.(*value.SortedSet), expireAtMillis: e.ExpireAtMillis}
@@ -112,8 +112,8 @@ func (z *zset) enlarge() {
 	z.table.Set(z.key, store.Entry{Type: store.SortedSet, Object: z.large, ExpireAtMillis: z.expireAtMillis})
 }
 
-// storeSortedSet stores a sorted set under a key, and replies with the number
-// of its members. If the set is empty, storeSortedSet deletes the key.
+// storeSortedSet stores a sorted set under a key, and replies with its size. If
+// the set is empty, storeSortedSet deletes the key.
 func (c *Context) storeSortedSet(key []byte, result *value.SortedSet) {
 	table := c.TableOf(key)
 	c.Int(int64(result.Len()))

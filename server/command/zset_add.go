@@ -17,9 +17,9 @@ type addOptions struct {
 	countChanged, increments bool // options CH and INCR
 }
 
-// addOptions parses the options of ZADD. pairs is the position of the first
-// score in the arguments. If ok is false, c.addOptions has replied with an
-// error.
+// addOptions parses the options of ZADD. The result `pairs` is the position of
+// the first score in the arguments. If ok is false, c.addOptions has replied
+// with an error.
 func (c *Context) addOptions() (o addOptions, pairs int, ok bool) {
 	pairs = 2
 options:
@@ -78,7 +78,7 @@ const (
 )
 
 // addScored adds the members in the arguments with their scores. The first
-// score is at the position pairs.
+// score is c.Args[pairs].
 func (c *Context) addScored(o addOptions, pairs int) {
 	for at := pairs; at < len(c.Args); at += 2 {
 		if _, ok := parseScore(c.Args[at]); !ok {
@@ -101,11 +101,11 @@ func (c *Context) addScored(o addOptions, pairs int) {
 	c.replyAdditions(&z, o, &counts, score)
 }
 
-// additions counts the members by what ZADD has done with them.
+// additions counts the members of a ZADD by outcome.
 type additions [scoreNaN + 1]int64
 
-// replyAdditions replies to ZADD or GEOADD after all members were added. counts
-// says what was done with them. score is the new score of the last member.
+// replyAdditions replies to ZADD or GEOADD after all members were added.
+// `counts` holds the outcomes, and `score` is the new score of the last member.
 func (c *Context) replyAdditions(z *zset, o addOptions, counts *additions, score float64) {
 	if z.large != nil && counts[memberAdded]+counts[memberChanged] > 0 {
 		z.table.Changed(z.key)
@@ -166,7 +166,7 @@ func (c *Context) addMember(z *zset, o addOptions, score float64, member []byte)
 	return memberChanged, score
 }
 
-// insertMember adds a member that the set does not contain. The key may not
+// insertMember adds a member that the set does not contain. The key need not
 // exist yet.
 func (c *Context) insertMember(z *zset, score float64, member []byte) {
 	limits := c.Node.Limits()
@@ -210,9 +210,9 @@ func (z *zset) changePacked(scoreAt int, score float64, member []byte) {
 	z.movePacked(listpack.Prev(z.packed, scoreAt), score, member, text)
 }
 
-// movePacked changes the score of a member in a listpack, if the member needs
-// another place in the order. The member is at position `at`. text is the new
-// score.
+// movePacked changes the score of a member in a listpack, and moves the member
+// to its new sorted position. The member is currently at position `at`. `text`
+// is the new score, formatted.
 func (z *zset) movePacked(at int, score float64, member, text []byte) {
 	before := len(z.packed)
 	cut := listpack.Splice(z.packed, at, 2)
@@ -250,8 +250,8 @@ func zRem(c *Context) {
 	c.Int(n)
 }
 
-// cutPacked removes members from a listpack, beginning at the position `at`. If
-// none is left, it deletes the key.
+// cutPacked removes `pairs` members from a listpack, beginning at position
+// `at`. If the set becomes empty, it deletes the key.
 func (z *zset) cutPacked(at, pairs int) {
 	e := listpack.Splice(z.packed, at, 2*pairs)
 	if len(z.packed)+e.Grow() == listpack.EmptyBytes {

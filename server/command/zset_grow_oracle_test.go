@@ -72,8 +72,9 @@ ZADD z 1 i
 OBJECT ENCODING z
 `
 
-// TestSortedSetEncodingsAsRedis compares the encodings of sorted sets around
-// the limits. It also runs all other commands with large sets.
+// TestSortedSetEncodingsAsRedis compares the encodings of sorted sets with
+// Redis's near the size limits. It also repeats the other sorted set
+// conversations with the large encoding.
 func TestSortedSetEncodingsAsRedis(t *testing.T) {
 	oracle(t, false, sortedSetThresholds)
 	// With a limit of 0, every sorted set is a large one.

@@ -81,8 +81,8 @@ type mergeOptions struct {
 }
 
 // zMerge handles the commands that combine several sorted sets. `at` is the
-// position of the number of sets in the arguments. A destination key, if there
-// is one, comes before it.
+// position of the numkeys argument. A destination key, if there is one, comes
+// before it.
 func (c *Context) zMerge(how zMerging, at int) {
 	n, ok := c.IntArg(at)
 	switch {
@@ -140,7 +140,7 @@ func (c *Context) mergeOptions(how zMerging, sources []mergeSource, at int, stor
 			}
 			at += 1 + len(sources)
 		case (how == zUnion || how == zIntersection) && left >= 2 && isWord(arg, "aggregate"):
-			i, ok := c.wordArg(at+1, errSyntax, "sum", "min", "max") // the words have the order of the constants
+			i, ok := c.wordArg(at+1, errSyntax, "sum", "min", "max") // same order as the aggregate constants
 			if !ok {
 				return o, false
 			}
@@ -261,8 +261,8 @@ func eachCommonScored(sources []mergeSource, a aggregate, visit func(member []by
 	})
 }
 
-// countCommon returns the number of members that are in all sets. It stops at
-// the limit, unless that is 0.
+// countCommon returns the number of members that are in all sets. It stops
+// counting at limit; 0 means no limit.
 func countCommon(sources []mergeSource, limit int64) (n int64) {
 	eachCommonScored(sources, sumOfScores, func([]byte, float64) bool {
 		n++

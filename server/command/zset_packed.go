@@ -8,11 +8,11 @@ import (
 	"slotbench/server/value"
 )
 
-// maxPackedBytes is the largest size of a listpack with a sorted set. It
-// applies even if the settings permit more.
+// maxPackedBytes is the maximum size of a sorted set's listpack. It applies
+// even if the settings permit more.
 const maxPackedBytes = 256 << 20
 
-// scoreTextBytes is more than the length of any score as text.
+// scoreTextBytes exceeds the length of any formatted score.
 const scoreTextBytes = 32
 
 // packedScore reads the score at a position of a listpack. It also returns the
@@ -25,7 +25,7 @@ func packedScore(lp []byte, at int) (float64, int) {
 	return textScore(v.Text), next
 }
 
-// textScore parses the text of a score, which this server or Redis has written.
+// textScore parses a score that this server or Redis has formatted.
 func textScore(text []byte) float64 {
 	f, err := strconv.ParseFloat(string(text), 64)
 	if err != nil { // a restored listpack may contain words such as "-nan"
@@ -34,7 +34,7 @@ func textScore(text []byte) float64 {
 	return f
 }
 
-// compareElement compares the text of an element with another text, as
+// compareElement compares an element's string form with a byte string, as
 // bytes.Compare does.
 func compareElement(v listpack.Value, with []byte) int {
 	if !v.IsInt {
@@ -52,7 +52,7 @@ func packedPlace(lp []byte, score float64, member []byte) int {
 		return end
 	}
 	if last, _ := packedScore(lp, listpack.Prev(lp, end)); last < score {
-		return end // fast path for scores that only grow, such as times
+		return end // fast path for scores that only grow, such as timestamps
 	}
 	for at := listpack.First; at < end; {
 		v, scoreAt := listpack.Read(lp, at)
@@ -65,7 +65,7 @@ func packedPlace(lp []byte, score float64, member []byte) int {
 	return end
 }
 
-// staysBetween reports whether a member keeps its place in the order with a new
+// staysBetween reports whether a member keeps its rank when it gets a new
 // score. Its old score is at scoreAt.
 func staysBetween(lp []byte, scoreAt int, score float64) bool {
 	memberAt := listpack.Prev(lp, scoreAt)
@@ -98,8 +98,8 @@ func packSortedSet(s *value.SortedSet, maxMemberBytes int) []byte {
 	return lp
 }
 
-// rankSpan is a range of members in a sorted set. first is the rank of the
-// first one, and n is their number.
+// rankSpan is a range of members in a sorted set. It covers n members, starting
+// at rank `first`.
 type rankSpan struct{ first, n int }
 
 // packedScoreSpan returns the members of a listpack whose scores are in a
@@ -120,10 +120,10 @@ func packedScoreSpan(lp []byte, r *scoreRange) (s rankSpan) {
 	return s
 }
 
-// packedLexSpan returns the members of a listpack that are in a range of texts.
-// The range makes sense only if all scores are equal. Otherwise, the result
-// depends on where the search begins, so this function begins at the same end
-// as Redis.
+// packedLexSpan returns the members of a listpack that are in a lexicographic
+// range. The range makes sense only if all scores are equal. Otherwise, the
+// result depends on where the search begins, so this function begins at the
+// same end as Redis.
 func packedLexSpan(lp []byte, r *lexRange, reverse bool) (s rankSpan) {
 	last := listpack.Prev(lp, listpack.Prev(lp, listpack.End(lp)))
 	if r.placeOf(lp, last) < 0 || r.placeOf(lp, listpack.First) > 0 {

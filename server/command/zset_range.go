@@ -41,7 +41,7 @@ const (
 type rangeQuery struct {
 	kind       rangeKind
 	reverse    bool
-	fixed      bool // the command has no options BYSCORE, BYLEX and REV
+	fixed      bool // the command does not accept BYSCORE, BYLEX or REV
 	storing    bool
 	withScores bool
 
@@ -51,9 +51,9 @@ type rangeQuery struct {
 	members       lexRange
 }
 
-// zQuery parses the range in the arguments, and the options after it. bounds is
-// the position of the first bound. If zQuery returns false, it has replied with
-// an error.
+// zQuery parses the range in the arguments, and the options after it. `bounds`
+// is the position of the first bound. If zQuery returns false, it has replied
+// with an error.
 func (c *Context) zQuery(q *rangeQuery, bounds int) bool {
 	if !c.zRangeOptions(q, bounds+2) {
 		return false
@@ -133,9 +133,9 @@ func (z *zset) find(q *rangeQuery) rankSpan {
 	return s.limit(q.offset, q.count, q.reverse)
 }
 
-// spanOfRanks returns the members with the ranks from start to stop, including
-// both. Negative ranks count from the end. If reverse is true, rank 0 is the
-// last member.
+// spanOfRanks returns the members with the ranks from start to stop, inclusive.
+// Negative ranks count from the end. If reverse is true, rank 0 is the last
+// member.
 func spanOfRanks(size int, start, stop int64, reverse bool) rankSpan {
 	from, to := indexRange(start, stop, size)
 	if reverse {
@@ -172,8 +172,8 @@ func (z *zset) lexSpan(r *lexRange, reverse bool) rankSpan {
 	return rankSpan{first, max(0, end-first)}
 }
 
-// limit applies the option LIMIT: it skips offset members, and returns at most
-// count of the others. If count is negative, it returns all others. If offset
+// limit applies the LIMIT option: it skips `offset` members and returns at most
+// `count` of the rest. If count is negative, it returns all the rest. If offset
 // is negative, it returns none.
 func (s rankSpan) limit(offset, count int64, reverse bool) rankSpan {
 	if offset < 0 || offset >= int64(s.n) {

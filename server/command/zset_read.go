@@ -35,8 +35,8 @@ func (c *Context) scoreOf(z *zset, member []byte) {
 	}
 }
 
-// zRank handles ZRANK and, if behind is true, ZREVRANK. It replies with the
-// number of members before the given one, or after it.
+// zRank handles ZRANK and, if `behind` is true, ZREVRANK. It replies with the
+// number of members before the given member or, for ZREVRANK, after it.
 func (c *Context) zRank(behind bool) {
 	z, ok := c.zset(c.Args[1])
 	if !ok {
@@ -90,8 +90,8 @@ func (z *zset) eachFrom(rank int, visit func(member []byte, score float64) bool)
 
 // eachFromScore calls visit for each member whose score is at least min, in
 // ascending order, until visit returns false. Instead of the member, it passes
-// a reference, since few callers need each member. z.member returns the member
-// for a reference.
+// a reference, since callers rarely need every member. z.member returns the
+// member for a reference.
 func (z *zset) eachFromScore(min float64, visit func(ref uint32, score float64) bool) {
 	if z.large != nil {
 		z.large.EachRefFrom(z.large.RankOfScore(min, false), visit)
@@ -106,9 +106,9 @@ func (z *zset) eachFromScore(min float64, visit func(ref uint32, score float64) 
 	}
 }
 
-// member returns the member for a reference from eachFromScore. It is valid
-// until the set changes, or until the caller changes scratch. scratch must have
-// at least maxIntBytes bytes.
+// member returns the member for a reference from eachFromScore. The result is
+// valid until the set changes, or until the caller changes scratch. scratch
+// must have at least maxIntBytes bytes.
 func (z *zset) member(ref uint32, scratch []byte) []byte {
 	if z.large != nil {
 		return z.large.Member(ref)
@@ -117,7 +117,7 @@ func (z *zset) member(ref uint32, scratch []byte) []byte {
 	return v.Bytes(scratch)
 }
 
-// pairShape says how a reply contains the members of a sorted set and their
+// pairShape says how a reply lays out the members of a sorted set and their
 // scores, or the fields of a hash and their values.
 type pairShape uint8
 

@@ -47,8 +47,8 @@ func parseShortInt(text []byte) (float64, bool) {
 }
 
 // parseDouble parses a number by the rules of strtod in C. ok is false unless
-// the whole text is a number; NaN does not count as one. outside means that the
-// number is too large or too small for a double. f is then an infinity or 0.
+// the whole text is a number; NaN does not count as one. `outside` is true if
+// the number overflows or underflows a double; f is then an infinity or 0.
 func parseDouble(text []byte) (f float64, outside, ok bool) {
 	unsigned := bytes.TrimLeft(text, "+-")
 	if len(unsigned) >= 3 && isWord(unsigned[:3], "nan") {
@@ -95,9 +95,9 @@ func parseScoreRange(lower, upper []byte) (r scoreRange, ok bool) {
 	return r, ok && okMax
 }
 
-// parseScoreBound parses a bound of a range of scores. open is true if the text
-// begins with "(". Unlike a score, a bound may be too large or too small for a
-// double.
+// parseScoreBound parses a bound of a range of scores. `open` is true if the
+// text begins with "(". Unlike a score, a bound may be too large or too small
+// for a double.
 func parseScoreBound(text []byte) (f float64, open, ok bool) {
 	if len(text) > 0 && text[0] == '(' {
 		text, open = text[1:], true
@@ -120,10 +120,10 @@ func parseLooseDouble(text []byte) (f float64, outside, ok bool) {
 	return parseDouble(bytes.TrimLeft(text, " \t\n\v\f\r"))
 }
 
-// lexBound is the first or the last text of a range of members.
+// lexBound is the lower or upper bound of a lexicographic range.
 type lexBound struct {
 	text     []byte
-	infinite int // -1: before all members; 1: after all members; 0: see text
+	infinite int // -1: before all members; 1: after all members; 0: the bound is the text field
 	open     bool
 }
 

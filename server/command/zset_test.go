@@ -16,7 +16,7 @@ import (
 	"slotbench/server/value"
 )
 
-// limitedNode is a Node that has only limits.
+// limitedNode is a quietNode with configurable limits.
 type limitedNode struct {
 	quietNode
 	limits *Limits
@@ -72,7 +72,7 @@ func TestScoresAndPackedBytesAsRedis(t *testing.T) {
 		want := redis.Do("ZRANGE", "k", "0", "-1", "WITHSCORES")
 		b.run("ZRANGE k 0 -1 WITHSCORES")
 		if !bytes.Equal(b.Out, want) {
-			t.Errorf("seed %d, %s: other texts than in Redis\n%s", seed, encoding, firstDifference(b.Out, want))
+			t.Errorf("seed %d, %s: the reply differs from Redis's\n%s", seed, encoding, firstDifference(b.Out, want))
 		}
 		if got := redis.Text("OBJECT", "ENCODING", "k"); got != encoding {
 			t.Errorf("Redis stores a %s, want a %s", got, encoding)
@@ -87,7 +87,7 @@ func TestScoresAndPackedBytesAsRedis(t *testing.T) {
 }
 
 // comparePacked compares the listpack under the key k with that in a DUMP
-// payload of Redis. The payload consists of the type, a length of 32 bits, the
+// payload of Redis. The payload consists of the type, a 32-bit length, the
 // listpack, and 10 further bytes.
 func comparePacked(t *testing.T, b *testContext, dump []byte) {
 	t.Helper()
@@ -98,7 +98,7 @@ func comparePacked(t *testing.T, b *testContext, dump []byte) {
 	e, _ := b.Store.Lock(s, b.NowMillis).Peek([]byte("k"))
 	defer b.Store.Unlock(s)
 	if want := dump[6 : len(dump)-10]; !bytes.Equal(e.Value, want) || uint32(len(want)) != binary.BigEndian.Uint32(dump[2:]) {
-		t.Errorf("the packed set has other bytes than in Redis\n%s", firstDifference(e.Value[4:], want[4:]))
+		t.Errorf("the packed set differs from Redis's listpack\n%s", firstDifference(e.Value[4:], want[4:]))
 	}
 }
 
@@ -178,7 +178,7 @@ func TestSortedSetsNotifyWatchersOfChanges(t *testing.T) {
 		} {
 			b.run(line)
 			if *w != 0 {
-				t.Fatalf("packed up to %d entries: %s notifies the watcher without a change", entries, line)
+				t.Fatalf("packed up to %d entries: %s notified the watcher although it changed nothing", entries, line)
 			}
 		}
 		for _, line := range []string{
@@ -202,14 +202,14 @@ func FuzzScoreBounds(f *testing.F) {
 		score, okScore := parseScore(text)
 		bound, open, ok := parseScoreBound(text)
 		if okScore && (math.IsNaN(score) || !ok || open || bound != score) {
-			t.Errorf("%q is the score %v, and the bound %v %v %v", text, score, bound, open, ok)
+			t.Errorf("%q parses as score %v, but as bound %v (open %v, ok %v)", text, score, bound, open, ok)
 		}
 		if ok && (math.IsNaN(bound) || open != (len(text) > 0 && text[0] == '(')) {
 			t.Errorf("%q: bound %v, open %v", text, bound, open)
 		}
 		if okScore {
 			if again, ok := parseScore(value.AppendScore(nil, score)); !ok || again != score {
-				t.Errorf("%q: written %s, read %v", text, value.AppendScore(nil, score), again)
+				t.Errorf("%q: score does not round-trip: formatted as %s, parsed as %v", text, value.AppendScore(nil, score), again)
 			}
 		}
 	})
@@ -222,14 +222,14 @@ func FuzzLexBounds(f *testing.F) {
 	f.Fuzz(func(t *testing.T, lower, upper, member []byte) {
 		r, ok := parseLexRange(lower, upper)
 		if ok && r.empty() && !r.below(member) && !r.above(member) {
-			t.Errorf("the range %q … %q is empty, and contains %q", lower, upper, member)
+			t.Errorf("the range %q … %q is reported as empty, but contains %q", lower, upper, member)
 		}
 	})
 }
 
-// TestBlockedForSortedSets lets several clients wait for a sorted set. The
-// client that has waited longest must get the first new member. While the key
-// has another type, all clients must continue to wait.
+// TestBlockedForSortedSets blocks several clients on a sorted set. The client
+// that has waited longest must get the first new member. While the key has
+// another type, all clients must continue to wait.
 func TestBlockedForSortedSets(t *testing.T) {
 	w := newTestClients(t, nil)
 	w.Node = limitedNode{limits: &Limits{SortedSetEntries: 4, SortedSetValueBytes: 64}}

@@ -12,42 +12,42 @@ import (
 
 // The limits of a configuration, including all included files.
 const (
-	maxDepth      = 16 // largest number of nested includes
+	maxDepth      = 16 // maximum nesting depth of includes
 	maxFiles      = 1000
 	maxTotalBytes = 16 << 20
 )
 
 // Load returns the directives of a file and of the files that it includes, in
 // the order in which they apply. Relative names of included files are relative
-// to dir. The error joins all faults.
+// to dir. All errors are joined into one.
 func Load(path, dir string) ([]Directive, error) {
 	l := loader{dir: dir}
 	l.open(path)
-	return l.directives, errors.Join(l.faults...)
+	return l.directives, errors.Join(l.errs...)
 }
 
-// Read works like Load, but reads the first text from a reader. name stands for
-// that text in error messages.
+// Read works like Load, but reads the top-level configuration from a reader.
+// Error messages refer to it by the given name.
 func Read(text io.Reader, name, dir string) ([]Directive, error) {
 	l := loader{dir: dir}
 	l.read(text, name)
-	return l.directives, errors.Join(l.faults...)
+	return l.directives, errors.Join(l.errs...)
 }
 
 type loader struct {
 	dir        string
 	directives []Directive
-	faults     []error
+	errs       []error
 	within     []string // the files that are being read; each one includes the next
 	files      int
 	bytes      int64
-	full       bool // a limit was reached, and its fault was reported
+	full       bool // a limit was reached, and the error was recorded
 }
 
 func (l *loader) open(path string) {
 	file, err := os.Open(path)
 	if err != nil {
-		l.faults = append(l.faults, err)
+		l.errs = append(l.errs, err)
 		return
 	}
 	defer file.Close()
@@ -60,36 +60,36 @@ func (l *loader) read(from io.Reader, name string) {
 	l.files++
 	switch {
 	case err != nil:
-		l.faults = append(l.faults, fmt.Errorf("%s: %w", name, err))
+		l.errs = append(l.errs, fmt.Errorf("%s: %w", name, err))
 		return
 	case l.bytes > maxTotalBytes || l.files > maxFiles:
 		l.full = true
-		l.faults = append(l.faults, fmt.Errorf("%s: the configuration has more than %d files or %d MiB", name, maxFiles, maxTotalBytes>>20))
+		l.errs = append(l.errs, fmt.Errorf("%s: the configuration has more than %d files or %d MiB", name, maxFiles, maxTotalBytes>>20))
 		return
 	}
 	l.within = append(l.within, name)
 	defer func() { l.within = l.within[:len(l.within)-1] }()
 	directives, err := Parse(name, string(text))
 	if err != nil {
-		l.faults = append(l.faults, err)
+		l.errs = append(l.errs, err)
 	}
 	for _, d := range directives {
 		if d.Name != "include" {
 			l.directives = append(l.directives, d)
 		} else if err := l.include(d); err != nil {
-			l.faults = append(l.faults, fmt.Errorf("%s: include %s: %w", d.Place(), d.Value(), err))
+			l.errs = append(l.errs, fmt.Errorf("%s: include %s: %w", d.Place(), d.Value(), err))
 		}
 	}
 }
 
-// include reads the files that a directive names. As in Redis, a pattern may
-// match none.
+// include reads the files that a directive names. As in Redis, it is not an
+// error if a pattern matches no files.
 func (l *loader) include(d Directive) error {
 	if len(d.Words) != 1 || d.Words[0] == "" {
 		return errors.New("want the name of one file, or a pattern")
 	}
 	if len(l.within) == maxDepth {
-		return fmt.Errorf("more than %d files include each other", maxDepth)
+		return fmt.Errorf("includes are nested more than %d files deep", maxDepth)
 	}
 	path := d.Words[0]
 	if !filepath.IsAbs(path) {

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// write creates files in a new folder. The arguments are the first file's name
-// and text, then those of the second file, and so on.
+// write creates files in a new directory. The arguments alternate between file
+// names and contents.
 func write(t *testing.T, files ...string) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -38,7 +38,7 @@ func TestLoadFollowsIncludes(t *testing.T) {
 	}
 }
 
-func TestLoadNamesEveryFault(t *testing.T) {
+func TestLoadReportsEveryError(t *testing.T) {
 	dir := write(t, "main", "hz \"1\ninclude missing\ninclude a b\ninclude main\ninclude d1\n")
 	for depth := 1; depth <= maxDepth; depth++ {
 		text := fmt.Sprintf("include d%d\n", depth+1)
@@ -48,9 +48,9 @@ func TestLoadNamesEveryFault(t *testing.T) {
 	}
 	_, err := Load(filepath.Join(dir, "main"), dir)
 	for _, want := range []string{"main:1: a quotation mark", "main:2: include missing: ", "main:3: include a b: want the name of one file",
-		"main:4: include main: the file includes itself", "d15:1: include d16: more than 16 files include each other"} {
+		"main:4: include main: the file includes itself", "d15:1: include d16: includes are nested more than 16 files deep"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("no %q in %v", want, err)
+			t.Errorf("want %q in the error, got %v", want, err)
 		}
 	}
 }
@@ -65,6 +65,6 @@ func TestLoadLimitsIncludedFiles(t *testing.T) {
 	dir := write(t, append(files, fmt.Sprint(maxDepth-1), "")...)
 	_, err := Load(filepath.Join(dir, "0"), dir)
 	if err == nil || strings.Count(err.Error(), "more than 1000 files") != 1 {
-		t.Errorf("32,768 files are read with %v", err)
+		t.Errorf("loading 32,768 files: got error %v, want the file limit reported once", err)
 	}
 }

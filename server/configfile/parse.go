@@ -1,6 +1,6 @@
 // Package configfile reads and rewrites files in the syntax of redis.conf: one
-// directive a line, with comments and quotation marks. The package interprets
-// only the directive include; all others are parameters for its caller.
+// directive per line, with comments and quotation marks. The package interprets
+// only the "include" directive; it returns all others to the caller.
 package configfile
 
 import (
@@ -26,18 +26,18 @@ func (d Directive) Place() string { return fmt.Sprintf("%s:%d", d.File, d.Line) 
 // Value returns the words after the name, with a space between them.
 func (d Directive) Value() string { return strings.Join(d.Words, " ") }
 
-// Parse returns the directives of a text. The error joins a fault, with its
-// place, for each line that is invalid.
+// Parse returns the directives of a text. The error lists every invalid line
+// with its position.
 func Parse(file, text string) ([]Directive, error) {
 	var directives []Directive
-	var faults []error
+	var errs []error
 	number := 0
 	for line := range strings.Lines(text) {
 		number++
 		d := Directive{File: file, Line: number}
 		words, err := split(line)
 		if err != nil {
-			faults = append(faults, fmt.Errorf("%s: %w", d.Place(), err))
+			errs = append(errs, fmt.Errorf("%s: %w", d.Place(), err))
 			continue
 		}
 		if len(words) > 0 {
@@ -45,7 +45,7 @@ func Parse(file, text string) ([]Directive, error) {
 			directives = append(directives, d)
 		}
 	}
-	return directives, errors.Join(faults...)
+	return directives, errors.Join(errs...)
 }
 
 var (

@@ -10,7 +10,7 @@ func TestSplit(t *testing.T) {
 	for _, test := range []struct {
 		line  string
 		words []string
-		fault error
+		err   error
 	}{
 		{"save 900  1\t\r\n", []string{"save", "900", "1"}, nil},
 		{`requirepass "a b\x41"`, []string{"requirepass", "a bA"}, nil},
@@ -23,8 +23,8 @@ func TestSplit(t *testing.T) {
 		{"port \x001", nil, errZeroByte},
 	} {
 		words, err := split(test.line)
-		if !slices.Equal(words, test.words) || err != test.fault {
-			t.Errorf("%q: %q, %v, want %q, %v", test.line, words, err, test.words, test.fault)
+		if !slices.Equal(words, test.words) || err != test.err {
+			t.Errorf("%q: %q, %v, want %q, %v", test.line, words, err, test.words, test.err)
 		}
 	}
 }

@@ -18,7 +18,7 @@ type Edit struct {
 	Last bool
 }
 
-// mark precedes the lines that Rewrite appends.
+// mark is the comment that precedes the lines that Rewrite appends.
 const mark = "# Appended by CONFIG REWRITE"
 
 // Rewrite returns the text with the edits applied. The new lines of a parameter
@@ -59,7 +59,7 @@ func Rewrite(text string, edits []Edit) string {
 
 // Replace replaces a file's text. Even after a crash, the file has either the
 // whole old text or the whole new one. The file keeps its permissions. If path
-// is a symbolic link, Replace changes the file that the link names.
+// is a symbolic link, Replace changes the link's target.
 func Replace(path, text string) error {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {

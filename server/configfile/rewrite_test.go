@@ -21,7 +21,7 @@ func TestRewrite(t *testing.T) {
 		t.Errorf("the file became\n%s\nwant\n%s", got, want)
 	}
 	if again := Rewrite(got, []Edit{{Names: []string{"maxclients"}, Values: []string{"9"}}}); again != want+"maxclients 9\n" {
-		t.Errorf("the next time it became\n%s", again)
+		t.Errorf("wrong text after the second rewrite:\n%s", again)
 	}
 }
 
@@ -67,9 +67,9 @@ func TestReplaceKeepsLinkAndPermissions(t *testing.T) {
 	text, err := os.ReadFile(path)
 	info, statErr := os.Lstat(path)
 	if err != nil || statErr != nil || string(text) != "new" || info.Mode() != 0o640 {
-		t.Errorf("the file has %q, %v (%v, %v)", text, info.Mode(), err, statErr)
+		t.Errorf("got content %q and mode %v (errors: %v, %v); want the new content and mode 0640", text, info.Mode(), err, statErr)
 	}
 	if names, _ := filepath.Glob(filepath.Join(dir, "*")); len(names) != 2 {
-		t.Errorf("there are %q, want the file and its link", names)
+		t.Errorf("the directory contains %q, want only the file and its link", names)
 	}
 }

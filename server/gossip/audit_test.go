@@ -32,24 +32,24 @@ func (m *Machine) audit() error {
 		joined += len(n.replicas)
 		switch {
 		case owned != int(n.owned):
-			return fmt.Errorf("node %s owns %d slots, counted are %d", n.id, owned, n.owned)
+			return fmt.Errorf("node %s owns %d slots, but its counter says %d", n.id, owned, n.owned)
 		case m.seats[n.seat] != n || m.byID[n.id] != n:
-			return fmt.Errorf("node %s cannot be found", n.id)
+			return fmt.Errorf("node %s is missing from m.seats or m.byID", n.id)
 		case n.is(Primary) && n.is(Replica), n.is(Primary) && n.of != nil:
 			return fmt.Errorf("node %s is a primary and a replica", n.id)
 		case n.of != nil && !slices.Contains(n.of.replicas, n):
 			return fmt.Errorf("node %s is not among its primary's replicas", n.id)
 		case n.of != nil && m.byID[n.of.id] != n.of:
-			return fmt.Errorf("node %s copies a node that is forgotten", n.id)
+			return fmt.Errorf("node %s replicates from a removed node", n.id)
 		case n.out != nil && m.links[n.out.number] != n.out, n.in != nil && m.links[n.in.number] != n.in:
 			return fmt.Errorf("node %s has a link that is closed", n.id)
 		}
 	}
 	if unowned != m.unowned || size != m.size || len(m.nodes) != len(m.byID) {
-		return fmt.Errorf("%d unowned slots, %d owners, %d nodes; counted are %d, %d, %d", unowned, size, len(m.nodes), m.unowned, m.size, len(m.byID))
+		return fmt.Errorf("%d unowned slots, %d owners, %d nodes; but the machine records %d, %d, %d", unowned, size, len(m.nodes), m.unowned, m.size, len(m.byID))
 	}
 	if joined != m.joined {
-		return fmt.Errorf("%d replicas, counted are %d", joined, m.joined)
+		return fmt.Errorf("%d replicas, but m.joined is %d", joined, m.joined)
 	}
 	return m.auditMap()
 }
@@ -63,16 +63,16 @@ func (m *Machine) auditMap() error {
 	m.lastMap = stepwise
 	switch {
 	case !slices.Equal(mapped, m.mapped) || !slices.Equal(stepwise.Nodes(), whole.Nodes()) || stepwise.SelfIndex() != whole.SelfIndex():
-		return fmt.Errorf("the map has the nodes %v, not %v", stepwise.Nodes(), whole.Nodes())
+		return fmt.Errorf("the map has the nodes %v, want %v", stepwise.Nodes(), whole.Nodes())
 	case !slices.Equal(stepwise.Spans(), whole.Spans()) || !slices.Equal(stepwise.Opened(), whole.Opened()) || stepwise.Assigned() != whole.Assigned():
-		return fmt.Errorf("the map has the slots %v and %v, not %v and %v", stepwise.Spans(), stepwise.Opened(), whole.Spans(), whole.Opened())
+		return fmt.Errorf("the map has the slots %v and %v, want %v and %v", stepwise.Spans(), stepwise.Opened(), whole.Spans(), whole.Opened())
 	case stepwise.Serves() != whole.Serves() || stepwise.CurrentEpoch() != whole.CurrentEpoch():
-		return fmt.Errorf("the map serves: %t, epoch %d; it should be %t, %d", stepwise.Serves(), stepwise.CurrentEpoch(), whole.Serves(), whole.CurrentEpoch())
+		return fmt.Errorf("the map has Serves = %t, epoch %d; want %t, %d", stepwise.Serves(), stepwise.CurrentEpoch(), whole.Serves(), whole.CurrentEpoch())
 	}
 	a, stepwiseCopies := stepwise.Primary()
 	b, wholeCopies := whole.Primary()
 	if a != b || stepwiseCopies != wholeCopies {
-		return fmt.Errorf("the map's primary is %v, not %v", a, b)
+		return fmt.Errorf("the map's primary is %v, want %v", a, b)
 	}
 	return nil
 }

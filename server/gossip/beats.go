@@ -1,12 +1,12 @@
 package gossip
 
-// An idle node costs least if it wakes up seldom and does much work at a time.
-// So it sends its pings together, at regular times called beats.
+// An idle node is cheapest if it wakes up rarely and batches its work. So it
+// sends its pings together, at regular instants called beats.
 //
 // In a cluster of up to maxNodesInStep nodes, all nodes have the same beats, at
 // whole seconds of the clock. Most messages then arrive while a node is awake
 // anyway. In a larger cluster, so many messages at one moment would overload
-// the network. There, each node shifts its beats by a random time.
+// the network. There, each node shifts its beats by a random offset.
 
 const (
 	tickMillis   = 100
@@ -17,8 +17,8 @@ const (
 )
 
 // NextTickMillis returns the time until Tick must be called again, from 100 ms
-// to a second. It is 100 ms while the node waits for something whose time it
-// cannot compute.
+// to a second. It is 100 ms while the node waits for an event whose timing it
+// cannot predict.
 func (m *Machine) NextTickMillis() int64 {
 	if m.needsTicks() {
 		return tickMillis
@@ -32,8 +32,8 @@ func (m *Machine) NextTickMillis() int64 {
 	return min(max(next-m.now(), tickMillis), secondMillis)
 }
 
-// needsTicks reports whether the node waits for something whose time it cannot
-// compute, and so needs a Tick every 100 ms.
+// needsTicks reports whether the node waits for an event whose timing it cannot
+// predict, and so needs a Tick every 100 ms.
 func (m *Machine) needsTicks() bool {
 	if m.state.waits || m.handover.until != 0 || len(m.suspects) > 0 {
 		return true
@@ -45,7 +45,7 @@ func (m *Machine) needsTicks() bool {
 // watches reports whether checkDueNodes has to check the node n.
 func (m *Machine) watches(n *node) bool { return n != nil && n != m.self && !n.is(NoAddress) }
 
-// secondPassed reports whether the work that is done once a second is due.
+// secondPassed reports whether the once-per-second work is due.
 func (m *Machine) secondPassed() bool {
 	now := m.now()
 	if left := m.nextSecond - now; left > 0 && left <= secondMillis {
@@ -59,9 +59,9 @@ func (m *Machine) secondPassed() bool {
 	return true
 }
 
-// beatMillis returns the time between two beats. A second is a whole number of
-// beats. At least beatShare beats fit into a node timeout, unless the timeout
-// is very short.
+// beatMillis returns the interval between beats, which divides a second evenly.
+// At least beatShare beats fit into a node timeout, unless the timeout is very
+// short.
 func (m *Machine) beatMillis() int64 {
 	for _, beat := range [...]int64{1000, 500, 200} {
 		if beat*beatShare <= m.settings.TimeoutMillis {
@@ -76,7 +76,7 @@ func (m *Machine) beatMillis() int64 {
 //
 // If the node timeout is short, there is a beat every 100 ms. The ping is then
 // sent at the first beat after half the timeout, as in Redis. Earlier pings
-// would add much traffic.
+// would add a lot of traffic.
 func (m *Machine) pingDue(n *node) int64 {
 	beat := m.beatMillis()
 	due := n.ponged + m.settings.TimeoutMillis/2 + max(beat/2, tickMillis)

@@ -2,7 +2,7 @@ package gossip
 
 import "testing"
 
-// runWithFewTicks advances the time, and calls each machine's Tick only when
+// runWithFewTicks advances the clock, and calls each machine's Tick only when
 // NextTickMillis demands it. It returns the number of these calls.
 func (w *world) runWithFewTicks(millis int64, each func()) (ticks int) {
 	due := make([]int64, len(w.nodes))
@@ -39,12 +39,12 @@ func TestFewTicks(t *testing.T) {
 			s.meet(w.nodes[0])
 		}
 	}
-	w.until("everybody knows everybody", w.acquainted)
+	w.until("all nodes know each other", w.acquainted)
 	for i, s := range w.nodes {
 		s.take(i*1638, i*1638+1637)
 	}
 	w.nodes[0].take(16380, 16383)
-	w.until("everybody agrees, and serves", w.agree)
+	w.until("all nodes agree and serve", w.agree)
 	w.run(timeout)
 
 	sent := func() (pings int64) {
@@ -68,10 +68,10 @@ func TestFewTicks(t *testing.T) {
 	})
 	seldom := sent() - before
 	if ratio := float64(seldom) / float64(often); ratio < 0.9 || ratio > 1.1 {
-		t.Errorf("%d pings with few ticks, %d with all", seldom, often)
+		t.Errorf("%d pings with few ticks, %d with ten ticks a second; want them within a tenth of each other", seldom, often)
 	}
 	if most := nodes * minutes * 60 * 11 / 10; ticks > most {
-		t.Errorf("%d ticks, want one a second and node: %d at most", ticks, most)
+		t.Errorf("%d ticks, want at most %d (about one per node per second)", ticks, most)
 	}
 
 	victim := w.nodes[3]
@@ -103,7 +103,7 @@ func TestDeadNode(t *testing.T) {
 	w.runWithFewTicks(40_000, func() {})
 	for _, s := range others {
 		if n := s.byID[dead.id()]; !n.is(Failed) || s.Map().Serves() {
-			t.Fatal("the cluster serves without a primary")
+			t.Fatal("the dead primary is not marked as failed, or the cluster still serves clients")
 		}
 		s.dials = 0
 	}

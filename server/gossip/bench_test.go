@@ -20,7 +20,7 @@ func BenchmarkSecond(b *testing.B) {
 			for _, s := range w.nodes[1:] {
 				s.meet(w.nodes[0])
 			}
-			w.until("everybody knows everybody", w.acquainted)
+			w.until("all nodes know each other", w.acquainted)
 			w.run(30_000)
 			sent := int64(0)
 			count := func() {

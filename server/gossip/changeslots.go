@@ -7,10 +7,9 @@ import (
 	"slotbench/server/topology"
 )
 
-// ChangeSlots carries out an operator's order to change the owners of slots, or
-// to mark slots as migrating or importing. The function change receives the
-// present Map, and returns the changed one. It must create this with a method
-// of Map.
+// ChangeSlots carries out an admin command to change the owners of slots, or to
+// mark slots as migrating or importing. The callback receives the current Map
+// and returns the new one, which it must derive by calling a Map method.
 func (m *Machine) ChangeSlots(l Local, change func(*topology.Map) (*topology.Map, error)) error {
 	m.begin(l)
 	defer m.end()

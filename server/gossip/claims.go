@@ -31,7 +31,7 @@ func (m *Machine) acceptClaim(claimer *node, epoch uint64, claimed *Slots) {
 		return
 	}
 	ours := m.self.shardPrimary() // this node or, if it is a replica, its primary
-	var lost []slot.Slot          // lost slots of which this node still has keys
+	var lost []slot.Slot          // lost slots in which this node still has keys
 	total, taken := 0, 0
 	changed := false
 	claimer.partial = false
@@ -87,13 +87,14 @@ func (m *Machine) acceptClaim(claimer *node, epoch uint64, claimed *Slots) {
 // an operator has to decide.
 func (m *Machine) shortenChain() {
 	if primary := m.self.of; primary != nil && primary.of != nil && primary.of != m.self {
-		m.note("This node's primary is a replica: this node follows that one's primary, %s.", primary.of.id)
+		m.note("This node's primary is a replica: this node now follows the primary of that replica, %s.", primary.of.id)
 		m.follow(primary.of)
 	}
 }
 
-// correctClaim informs a node that claims a slot whose owner has a newer claim. The
-// owner may be unable to do so itself, for example after a partition.
+// correctClaim sends an Update to the sender if it claims a slot whose owner
+// has a newer claim. The owner itself may be unable to reach the sender, for
+// example after a partition.
 func (m *Machine) correctClaim(sender *node, epoch uint64, claimed *Slots) {
 	for s := range each(claimed.without(sender.slots)) {
 		owner := m.owner(s)
@@ -107,8 +108,8 @@ func (m *Machine) correctClaim(sender *node, epoch uint64, claimed *Slots) {
 	}
 }
 
-// claimedBy returns the slots in a primary's last claim. This node may record
-// more slots as the primary's own: see Machine.unclaimed.
+// claimedBy returns the slots in a primary's last claim. This node's records
+// may assign additional slots to that primary: see Machine.unclaimed.
 func (m *Machine) claimedBy(owner *node) *Slots {
 	if !owner.partial {
 		return owner.share()
@@ -116,7 +117,7 @@ func (m *Machine) claimedBy(owner *node) *Slots {
 	return owner.slots.without(&m.unclaimed)
 }
 
-// applyUpdate applies a third node's claim that a message reports.
+// applyUpdate applies a third node's claim, as reported in an Update message.
 func (m *Machine) applyUpdate(c *Claim) {
 	if c == nil {
 		return

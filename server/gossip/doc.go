@@ -1,8 +1,8 @@
-// Package gossip is the control plane of Redis Cluster as a step machine. Its
+// Package gossip is the control plane of Redis Cluster as a state machine. Its
 // input is everything that happens to a node: messages, ticks of a clock, links
-// that open or break, and operators' orders. Its output is the work that the
-// node must do, as Effects. The package opens no socket, reads no clock, writes
-// no file and starts no goroutine. So the same code runs in a server and in the
+// that open or break, and admin commands. Its output is the work that the node
+// must do, as Effects. The package opens no socket, reads no clock, writes no
+// file and starts no goroutine. So the same code runs in a server and in the
 // simulation of package sim.
 //
 // Joining: an operator introduces a node to one member (Meet). Every ping and

@@ -6,7 +6,7 @@ import "slotbench/internal/redis/slot"
 // numbers.
 type Link uint64
 
-// Local is the state of the node's own server. Callers pass the present state
+// Local is the state of the node's own server. Callers pass the current state
 // to every step of the Machine.
 type Local struct {
 	NowMillis int64 // Unix time
@@ -28,16 +28,16 @@ type Effects struct {
 	Lost []slot.Slot
 	// Follow is the node's new role in replication. Nil means no change.
 	Follow *Follow
-	// PauseMillis is the time for which the server must hold back clients'
-	// writes. A negative value ends a pause, and 0 changes nothing. Begin the
-	// pause before the next step. The Machine assumes that no client writes
-	// after that step's Local.Offset: see Machine.Advance.
+	// PauseMillis is how long the server must hold back clients' writes. A negative
+	// value ends a pause, and 0 changes nothing. Begin the pause before the next
+	// step. The Machine assumes that no client writes after that step's
+	// Local.Offset: see Machine.Advance.
 	PauseMillis int64
 	Close       []Link // links to close; do not call Machine.Unlinked for them
 	Dial        []Dial
 	Send        []Send
 	Delivered   []Delivery
-	Notes       []string // sentences for the log
+	Notes       []string // log messages
 }
 
 // Follow is the node's role in replication: a replica of the primary at this
@@ -61,8 +61,8 @@ type Send struct {
 	Message *Message
 }
 
-// Delivery is a published message that has arrived from another node, for the
-// subscribers of this one.
+// Delivery is a published message that has arrived from another node, for this
+// node's subscribers.
 type Delivery struct {
 	Channel, Payload []byte
 	Shard            bool

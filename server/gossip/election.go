@@ -17,8 +17,8 @@ const (
 	// each epoch.
 	queueMillis = 500
 	// An election lasts for electionTimeouts node timeouts, and for at least
-	// minElectionMillis. If the replica is not elected, it waits for the same
-	// time again, and then plans the next election.
+	// minElectionMillis. If the replica is not elected, it waits equally long
+	// again, and then plans the next election.
 	electionTimeouts  = 2
 	minElectionMillis = 2000
 )
@@ -30,17 +30,17 @@ const (
 //	           ^                                           |
 //	           +--- not elected: a new one is planned <----+
 type election struct {
-	at         int64 // time at which it begins
+	at         int64 // start time
 	asked      bool
 	epoch      uint64
 	votes      int
-	turn       int64 // the delay that electionDelay returned; at includes it
+	turn       int64 // result of electionDelay; already included in the start time
 	progressed bool  // a vote has arrived since the last check
 }
 
 // runElection plans, begins or completes this replica's election. An election is
-// needed if the replica's primary has failed, or if an operator has ordered a
-// failover. With a majority of the votes, the replica takes over.
+// needed if the replica's primary has failed, or if an operator has requested a
+// manual failover. With a majority of the votes, the replica takes over.
 func (m *Machine) runElection() {
 	self, e, now := m.self, &m.election, m.now()
 	ordered := m.handover.until != 0 && m.handover.ready
@@ -82,7 +82,7 @@ func (m *Machine) dataTooOld() bool {
 	return factor > 0 && age > m.settings.PrimaryPingMillis+factor*timeout
 }
 
-// planElection sets the time of the next election.
+// planElection sets the start time of the next election.
 func (m *Machine) planElection() {
 	e := &m.election
 	*e = election{turn: m.electionDelay()}
@@ -144,7 +144,7 @@ func (m *Machine) requestVotes() {
 	m.broadcast(msg)
 }
 
-// countVote adds a node's vote for this replica, if it belongs to the present
+// countVote adds a node's vote for this replica, if it belongs to the current
 // election.
 func (m *Machine) countVote(voter *node, msg *Message) {
 	if m.election.asked && voter.is(Primary) && voter.owned > 0 && msg.CurrentEpoch >= m.election.epoch {

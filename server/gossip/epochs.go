@@ -4,8 +4,8 @@ package gossip
 // with the higher epoch wins. The current epoch is the highest one that this
 // node has seen.
 //
-// Every election has an epoch of its own. But some orders of an operator create
-// an epoch without a vote, so that two nodes may get the same one. Then
+// Every election has an epoch of its own. But some admin commands create an
+// epoch without a vote, so that two nodes may get the same one. Then
 // separateEpochs gives one of them a new epoch.
 
 // observeEpoch raises the current epoch to the given one, if that is higher.
@@ -42,12 +42,12 @@ func (m *Machine) takeHighestEpoch() bool {
 }
 
 // separateEpochs gives this node a new epoch if another primary has the same
-// one and a greater id. If many primaries have the same epoch, all but one of
+// epoch and a greater id. If many primaries have the same epoch, all but one of
 // them change it, until all epochs differ.
 func (m *Machine) separateEpochs(other *node, epoch uint64) {
 	if epoch != m.self.epoch || !m.self.is(Primary) || !other.is(Primary) || m.self.id >= other.id {
 		return
 	}
 	m.takeNewEpoch()
-	m.note("Node %s has the epoch %d, too: this node takes %d.", other.id, epoch, m.self.epoch)
+	m.note("Node %s also has epoch %d: this node takes epoch %d.", other.id, epoch, m.self.epoch)
 }

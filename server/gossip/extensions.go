@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// banMillis is the time for which gossip cannot bring back a node that an
+// banMillis is how long gossip is prevented from re-adding a node that an
 // operator has removed with CLUSTER FORGET. Within that time, the operator has
 // to remove the node from all other nodes too.
 const banMillis = 60_000
@@ -45,7 +45,7 @@ func (m *Machine) addExtensions(msg *Message) {
 func (m *Machine) applyExtensions(sender *node, msg *Message) {
 	for _, f := range msg.Forgotten {
 		if n := m.byID[f.ID]; n != nil && n != m.self && n != m.self.of && n != sender {
-			m.note("Node %s is forgotten, as node %s forgot it.", n.id, sender.id)
+			m.note("Node %s is removed because node %s has forgotten it.", n.id, sender.id)
 			m.ban(n, m.now()+f.Seconds*1000)
 		}
 	}

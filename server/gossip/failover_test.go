@@ -13,7 +13,7 @@ func TestMinority(t *testing.T) {
 	w := cluster(t, 3, 1)
 	isolated, successor := w.nodes[0], w.nodes[3]
 	isolated.apart, successor.apart = 1, 1
-	took := w.until("the minority refuses", func() bool { return !isolated.Map().Serves() })
+	took := w.until("the minority stops serving", func() bool { return !isolated.Map().Serves() })
 	if took < 2000 || took > 4000 {
 		t.Errorf("the primary stopped serving after %d ms, with a node timeout of 2000", took)
 	}
@@ -27,11 +27,11 @@ func TestMinority(t *testing.T) {
 	isolated.apart, successor.apart = 0, 0
 	w.until("all serve again", w.agree)
 	if !isolated.Map().Owns(0) {
-		t.Error("the primary lost its slots although nobody could replace it")
+		t.Error("the primary lost its slots although no node could replace it")
 	}
 }
 
-// TestStaleClaim has a replaced primary that returns while its successor is
+// In TestStaleClaim, a replaced primary returns while its successor is
 // unreachable. The other nodes must inform it of the successor.
 func TestStaleClaim(t *testing.T) {
 	w := cluster(t, 3, 2)
@@ -45,7 +45,7 @@ func TestStaleClaim(t *testing.T) {
 		}
 	}
 	old.revive()
-	w.until("the old primary knows", func() bool { return old.self.is(Replica) && old.self.of.id == owner.id })
+	w.until("the old primary follows its successor", func() bool { return old.self.is(Replica) && old.self.of.id == owner.id })
 }
 
 // TestSameEpochs checks that primaries that begin with the same epoch end with
@@ -67,12 +67,12 @@ func TestSameEpochs(t *testing.T) {
 		return len(epochs) == len(w.nodes) && w.agree()
 	})
 	if last := w.nodes[4]; last.self.epoch != 4 {
-		t.Errorf("the node with the greatest id has the epoch %d: it needed no new one", last.self.epoch)
+		t.Errorf("the node with the greatest id has epoch %d, want it unchanged at 4", last.self.epoch)
 	}
 }
 
-// TestOrderedFailover checks that an ordered failover holds back clients'
-// writes until the replica has all data, and no longer.
+// TestOrderedFailover checks that a manual failover holds back clients' writes
+// until the replica has all data, and no longer.
 func TestOrderedFailover(t *testing.T) {
 	w := cluster(t, 3, 1)
 	primary, replica := w.nodes[0], w.nodes[3]
@@ -81,13 +81,13 @@ func TestOrderedFailover(t *testing.T) {
 	replica.must(replica.Failover(replica.local(), Gently))
 	w.run(1000)
 	if !primary.paused || !replica.self.is(Replica) {
-		t.Fatal("the primary must pause, and the replica wait for its data")
+		t.Fatal("the primary did not pause, or the replica took over before it had all data")
 	}
 	replica.offset = 500
 	took := w.until("the replica is the primary", func() bool { return replica.Map().Owns(0) })
 	w.until("all agree", w.agree)
 	if took > 100 || primary.paused || primary.self.of == nil || primary.copies != "7003" {
-		t.Errorf("%d ms; the old primary is paused: %t, copies %q", took, primary.paused, primary.copies)
+		t.Errorf("failover took %d ms; old primary: paused = %t, replicates from %q; want at most 100 ms, false, 7003", took, primary.paused, primary.copies)
 	}
 	// If the replica never gets all data, both nodes give up the failover.
 	primary.offset = 100
@@ -107,7 +107,7 @@ func TestForcedFailover(t *testing.T) {
 		w := cluster(t, 3, 1)
 		replica := w.nodes[3]
 		if err := w.nodes[0].Failover(w.nodes[0].local(), mode); err == nil {
-			t.Error("a primary took over from itself")
+			t.Error("Failover succeeded on a primary; want an error")
 		}
 		for _, s := range w.nodes {
 			s.apart = 1
@@ -133,13 +133,13 @@ func TestReplicaMigration(t *testing.T) {
 	w := cluster(t, 3, 1)
 	spare := w.start()
 	spare.meet(w.nodes[0])
-	w.until("everybody knows it", w.acquainted)
+	w.until("all nodes know the spare node", w.acquainted)
 	spare.must(spare.Replicate(spare.local(), w.nodes[1].id()))
 	w.until("all agree", w.agree)
 	w.nodes[3].kill()
 	orphan := w.nodes[2].byID[w.nodes[0].id()]
-	w.until("the first primary has none", func() bool { return orphan.working(Failed) == 0 })
-	w.until("it has one again", func() bool { return orphan.working(Failed) == 1 })
+	w.until("the first primary has no replica", func() bool { return orphan.working(Failed) == 0 })
+	w.until("the first primary has a replica again", func() bool { return orphan.working(Failed) == 1 })
 	w.run(10_000)
 	if w.nodes[2].byID[w.nodes[1].id()].working(Failed) != 1 {
 		t.Error("more than one replica moved")
@@ -167,31 +167,31 @@ func TestChain(t *testing.T) {
 	middle, last := w.start(), w.start()
 	middle.meet(w.nodes[0])
 	last.meet(w.nodes[0])
-	w.until("everybody knows them", w.acquainted)
+	w.until("all nodes know the new nodes", w.acquainted)
 	last.must(last.Replicate(last.local(), middle.id()))
 	w.until("all agree", w.agree)
 	middle.must(middle.Replicate(middle.local(), w.nodes[1].id()))
 	w.until("both follow the same primary", func() bool { return last.self.of.id == w.nodes[1].id() && last.copies == "7001" })
 }
 
-// TestSuccessorLearnedFromOldPrimary has a node that cannot reach a new primary.
-// The old primary must inform this node of the new one. At no time may the slots
-// be without an owner in the node's records.
+// In TestSuccessorLearnedFromOldPrimary, a node cannot reach a new primary. The
+// old primary must inform this node of the new one. At no time may the slots be
+// without an owner in the node's records.
 func TestSuccessorLearnedFromOldPrimary(t *testing.T) {
 	w := cluster(t, 5, 1)
 	old, successor, far := w.nodes[0], w.nodes[5], w.nodes[1]
 	w.cut = [2]*server{successor, far}
 	successor.must(successor.Failover(successor.local(), Gently))
-	w.until("the far node knows", func() bool {
+	w.until("the cut-off node learns of the successor", func() bool {
 		if far.unowned > 0 {
-			t.Fatal("slots have no owner")
+			t.Fatal("some slots lost their owner during the failover")
 		}
 		return far.owner(0).id == successor.id() && far.byID[old.id()].is(Replica)
 	})
 }
 
-// TestVotesCountOnce has a replica that has won an election, and later becomes a
-// replica again. It must not use its old votes for another takeover.
+// In TestVotesCountOnce, a replica wins an election and later becomes a replica
+// again. It must not use its old votes for another takeover.
 func TestVotesCountOnce(t *testing.T) {
 	w := cluster(t, 3, 1)
 	a, b := w.nodes[0], w.nodes[3]
@@ -207,9 +207,9 @@ func TestVotesCountOnce(t *testing.T) {
 	}
 }
 
-// TestInterruptedImport has a primary that fails while another node imports a
-// slot from it. The importing node must accept the failed primary's successor
-// as the slot's owner, and must keep the slot open.
+// In TestInterruptedImport, a primary fails while another node imports a slot
+// from it. The importing node must accept the failed primary's successor as the
+// slot's owner, and must keep the slot open.
 func TestInterruptedImport(t *testing.T) {
 	w := cluster(t, 3, 1)
 	source, importer, successor := w.nodes[0], w.nodes[1], w.nodes[3]
@@ -217,12 +217,12 @@ func TestInterruptedImport(t *testing.T) {
 	source.kill()
 	w.until("all serve again", func() bool { return successor.Map().Owns(7) && w.agree() })
 	if r := importer.Map().Route(7); r.Kind != topology.Importing {
-		t.Errorf("the slot's route is %v: only an operator closes it", r)
+		t.Errorf("the slot's route is %v, want Importing: only an operator may end the import", r)
 	}
 }
 
-// TestRank checks the order in which replicas begin their elections: by their
-// data and, with equal data, by their ids.
+// TestRank checks the order in which replicas begin their elections: by
+// replication offset, and then by id.
 func TestRank(t *testing.T) {
 	w := cluster(t, 3, 3)
 	w.nodes[6].offset, w.nodes[9].offset = 20, 20
@@ -234,12 +234,12 @@ func TestRank(t *testing.T) {
 		}
 	}
 	w.nodes[0].kill()
-	w.until("the first is elected", func() bool { return w.nodes[6].Map().Owns(0) })
+	w.until("the replica with rank 0 is elected", func() bool { return w.nodes[6].Map().Owns(0) })
 }
 
-// TestElectionsOfSeveralPrimaries has several primaries that fail together. The
-// elections for them must be held one after the other, since each voter has only
-// one vote in an epoch.
+// In TestElectionsOfSeveralPrimaries, several primaries fail together. The
+// elections for them must be held one after the other, since each voter has
+// only one vote in an epoch.
 func TestElectionsOfSeveralPrimaries(t *testing.T) {
 	w := cluster(t, 5, 1)
 	first, second := w.nodes[5], w.nodes[6]
@@ -248,17 +248,17 @@ func TestElectionsOfSeveralPrimaries(t *testing.T) {
 	}
 	for _, s := range []*server{first, second} {
 		if got := s.failedPrimariesAhead(); got != 0 {
-			t.Errorf("%d primaries are to be replaced before node %s's, of which none has failed", got, s.id())
+			t.Errorf("failedPrimariesAhead = %d on node %s, want 0 before any failure", got, s.id())
 		}
 		for _, failed := range w.nodes[:2] {
 			s.byID[failed.id()].set(Failed, true)
 		}
 	}
 	if first.failedPrimariesAhead() != 0 || second.failedPrimariesAhead() != 1 {
-		t.Errorf("%d and %d primaries are to be replaced first, want 0 and 1", first.failedPrimariesAhead(), second.failedPrimariesAhead())
+		t.Errorf("failedPrimariesAhead = %d and %d, want 0 and 1", first.failedPrimariesAhead(), second.failedPrimariesAhead())
 	}
 	if ahead := second.electionDelay() - first.electionDelay(); ahead != queueMillis {
-		t.Errorf("the second one waits %d ms longer, want %d", ahead, queueMillis)
+		t.Errorf("the second replica waits %d ms longer, want %d", ahead, queueMillis)
 	}
 	w.nodes[0].kill()
 	w.nodes[1].kill()
@@ -266,7 +266,7 @@ func TestElectionsOfSeveralPrimaries(t *testing.T) {
 }
 
 // TestIdlePrimary checks the age at which a replica's data are too old for an
-// election. An idle primary sends only pings. So the limit is higher if these
+// election. An idle primary sends only pings. So the limit is higher if pings
 // are rare.
 func TestIdlePrimary(t *testing.T) {
 	m := cluster(t, 3, 1).nodes[3].Machine
@@ -281,7 +281,7 @@ func TestIdlePrimary(t *testing.T) {
 	} {
 		m.settings.PrimaryPingMillis, m.local.AgeMillis = c.pingMillis, c.ageMillis
 		if m.dataTooOld() != c.outdated {
-			t.Errorf("pings each %d ms: data of %d ms ago are outdated: %v", c.pingMillis, c.ageMillis, !c.outdated)
+			t.Errorf("ping interval %d ms, data age %d ms: dataTooOld = %v, want the opposite", c.pingMillis, c.ageMillis, !c.outdated)
 		}
 	}
 }

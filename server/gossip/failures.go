@@ -3,12 +3,11 @@ package gossip
 import "slices"
 
 const (
-	// reportValidity is the number of node timeouts for which a report of an
-	// unreachable node is valid.
+	// reportValidity is how long a failure report stays valid, in node timeouts.
 	reportValidity = 2
-	// failedTimeouts is the number of node timeouts for which a primary stays
-	// marked as failed although it answers again. After that time, it is
-	// unlikely that another node still takes over its slots.
+	// failedTimeouts is how long, in node timeouts, a primary stays marked as
+	// failed even if it answers again. After that, another node is unlikely to take
+	// over its slots.
 	failedTimeouts = 2
 )
 
@@ -18,7 +17,7 @@ type report struct {
 	at int64
 }
 
-// report records that the primary reporter cannot reach n.
+// report records that reporter, a primary, cannot reach n.
 func (m *Machine) report(n, reporter *node) {
 	i := slices.IndexFunc(n.reports, func(r report) bool { return r.by == reporter })
 	if i < 0 {
@@ -91,8 +90,8 @@ func (m *Machine) answered(n *node) {
 }
 
 // markAlive removes the flag Failed from a node that answers again. A node with
-// slots keeps the flag for failedTimeouts, since another node may be taking over
-// its slots.
+// slots keeps the flag for failedTimeouts node timeouts, since another node may
+// be taking over its slots.
 func (m *Machine) markAlive(n *node) {
 	if n.owned > 0 && m.now()-n.failed <= failedTimeouts*m.settings.TimeoutMillis {
 		return

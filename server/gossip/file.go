@@ -8,7 +8,7 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// File returns the present content of the file nodes.conf.
+// File returns the current content of nodes.conf.
 func (m *Machine) File() *File {
 	return &File{CurrentEpoch: m.currentEpoch, LastVoteEpoch: m.lastVoteEpoch, Members: m.Members(), Opened: m.listOpened(), Remains: m.remains.list()}
 }
@@ -79,9 +79,9 @@ func (m *Machine) addFromFile(k *Member) {
 // file, for example after a crash. Call it once after a start, when the data
 // are loaded.
 //
-// Loaded deletes keys that were due for deletion anyway. If a slot with other
-// keys has no owner, this node becomes its owner. If another node owns it, the
-// slot is marked as importing, so that an operator sees it.
+// Loaded deletes keys that were due for deletion anyway. For any other slot
+// with keys: if it has no owner, this node takes it; if another node owns it,
+// the slot is marked as importing, so that an operator sees it.
 func (m *Machine) Loaded(l Local) {
 	m.begin(l)
 	defer m.end()
@@ -102,7 +102,7 @@ func (m *Machine) Loaded(l Local) {
 			m.effects.Lost = append(m.effects.Lost, s)
 			continue
 		default:
-			m.note("Slot %d has keys here and is node %s's: this node imports it.", s, owner.id)
+			m.note("Slot %d has keys here but belongs to node %s: this node imports it.", s, owner.id)
 			m.open(s, owner)
 		}
 		m.topologyChanged()

@@ -37,17 +37,17 @@ func TestRestart(t *testing.T) {
 	replica.restart()
 	w.run(100)
 	if replica.copies != "7000" {
-		t.Errorf("a restarted replica copies %q", replica.copies)
+		t.Errorf("the restarted replica replicates from %q, want 7000", replica.copies)
 	}
 	if took := w.until("all serve", w.agree); took < 1900 {
-		t.Errorf("the restarted primary serves after %d ms: it may have been replaced", took)
+		t.Errorf("the restarted primary served after only %d ms; want it to wait at least 1900, in case it was replaced", took)
 	}
 }
 
-// TestRemainsAreDeletedAfterACrash ends a node while another one sends it the
-// keys of slots. At its next start, the node must delete these keys. It also
-// has a key in slot 8, which was not part of a migration. This slot must be
-// marked as importing, so that an operator sees it.
+// TestRemainsAreDeletedAfterACrash kills a node while slots are being migrated
+// to it. At its next start, the node must delete the keys it has received. It
+// also has a key in slot 8, which was not part of a migration. This slot must
+// be marked as importing, so that an operator sees it.
 func TestRemainsAreDeletedAfterACrash(t *testing.T) {
 	w := newWorld(t, 2)
 	a, b := w.nodes[0], w.nodes[1]
@@ -66,20 +66,20 @@ func TestRemainsAreDeletedAfterACrash(t *testing.T) {
 	a.Take()
 	a.Loaded(a.local())
 	if lost := a.Take().Lost; !slices.Equal(lost, []slot.Slot{5, 7}) {
-		t.Errorf("the keys of the slots %v are deleted, want 5 and 7", lost)
+		t.Errorf("deleted the keys of slots %v, want slots 5 and 7", lost)
 	}
 	if open := a.Map().Opened(); len(open) != 1 || open[0].Slot != 8 || !a.Map().Owns(9) {
-		t.Errorf("open: %v, and it owns slot 9: %t", open, a.Map().Owns(9))
+		t.Errorf("open slots = %v, owns slot 9 = %t; want only slot 8 open and slot 9 owned", open, a.Map().Owns(9))
 	}
 	a.keys = map[slot.Slot]bool{7: true}
 	w.run(3000)
 	if f := a.File(); len(f.Remains) != 1 || f.Remains[0] != (slot.Range{First: 7, Last: 7}) {
-		t.Errorf("the file still names %v", f.Remains)
+		t.Errorf("Remains = %v, want only slot 7", f.Remains)
 	}
 }
 
-// TestSlotsLostDuringLoading has a node that receives another node's claim to
-// its slot while its data are loading. It must delete the slot's keys only
+// In TestSlotsLostDuringLoading, a node receives another node's claim to its
+// slot while its data are loading. It must delete the slot's keys only
 // afterwards, since its append-only file would miss an earlier deletion.
 func TestSlotsLostDuringLoading(t *testing.T) {
 	w := cluster(t, 3, 0)
@@ -90,15 +90,15 @@ func TestSlotsLostDuringLoading(t *testing.T) {
 	}
 	a.restart()
 	a.keys = map[slot.Slot]bool{5: true}
-	w.until("it learns of the new owner", func() bool { return !a.Map().Owns(5) })
+	w.until("the node learns of the new owner", func() bool { return !a.Map().Owns(5) })
 	w.run(3000)
 	if len(a.lost) > 0 {
-		t.Errorf("the keys of the slots %v are deleted while others load", a.lost)
+		t.Errorf("the keys of slots %v were deleted while the data were still loading", a.lost)
 	}
 	a.keys = map[slot.Slot]bool{5: true, 6: true}
 	a.Loaded(a.local())
 	if lost, open := a.Take().Lost, a.Map().Opened(); !slices.Equal(lost, []slot.Slot{5}) || len(open) > 0 {
-		t.Errorf("the keys of the slots %v are deleted, want 5, and open are %v", lost, open)
+		t.Errorf("lost slots = %v, open slots = %v; want slot 5 lost and none open", lost, open)
 	}
 }
 
@@ -124,6 +124,6 @@ func TestLoaded(t *testing.T) {
 	a.Loaded(a.local())
 	m := a.Map()
 	if open := m.Opened(); !m.Owns(200) || m.Assigned() != 102 || len(open) != 1 || open[0].Slot != 5 || open[0].Migrating {
-		t.Errorf("owns 200: %t, open: %v", m.Owns(200), open)
+		t.Errorf("owns slot 200 = %t, open slots = %v; want slot 200 owned and only slot 5 importing", m.Owns(200), open)
 	}
 }

@@ -3,18 +3,17 @@ package gossip
 import "cmp"
 
 const (
-	// A message carries news of 1/rumourShare of all nodes, but of at least
-	// minRumours nodes. Any two nodes exchange about eight messages within two
-	// node timeouts. So most reports of an unreachable node reach a majority in
-	// time.
+	// A message carries news of 1/rumourShare of all nodes, and of at least
+	// minRumours nodes. Any two nodes exchange about eight messages within two node
+	// timeouts. So most reports of an unreachable node reach a majority in time.
 	rumourShare = 10
 	minRumours  = 3
 	// drawsPerRumour limits the random draws for each rumour. A draw fails if
 	// the message already names the drawn node.
 	drawsPerRumour = 3
-	// With each message, the estimated difference between two clocks shrinks to
-	// aheadKept sixteenths. Otherwise an old estimate would remain after
-	// somebody has corrected a clock.
+	// With each message, the estimated difference between two clocks is multiplied
+	// by aheadKept/16. Otherwise an old estimate would remain after somebody has
+	// corrected a clock.
 	aheadKept = 15
 )
 
@@ -78,9 +77,9 @@ func (m *Machine) applyGossip(sender *node, rumours []Rumour) {
 }
 
 // compareClocks estimates how far the sender's clock is ahead of this node's.
-// The sender reports when it received its last pongs. If such a time is still
-// in the future, the sender's clock is ahead. Without this correction, a node
-// that the sender cannot reach would seem alive for longer.
+// The sender reports when it received its last pongs. If such a timestamp is in
+// the future, the sender's clock is ahead. Without this correction, a node that
+// the sender cannot reach would seem alive for longer.
 func (m *Machine) compareClocks(sender *node, rumours []Rumour) {
 	sender.ahead = sender.ahead * aheadKept / 16
 	for i := range rumours {
@@ -91,8 +90,8 @@ func (m *Machine) compareClocks(sender *node, rumours []Rumour) {
 func (r *Rumour) is(f Flags) bool { return r.Flags&f != 0 }
 
 // addFromRumour adds a node that a member's gossip names. It needs no handshake,
-// since the node's id is known. If another node answers at the address, its id
-// differs.
+// since the node's id is known. If a different node answers at that address,
+// its id reveals the mismatch.
 func (m *Machine) addFromRumour(r *Rumour) {
 	role := cmp.Or(r.Flags&Replica, Primary|r.Flags&MigratesTo)
 	n := newNode(r.ID, role|r.Flags&(Suspected|Failed|NoFailover), m.now())

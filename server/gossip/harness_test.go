@@ -78,7 +78,7 @@ func (s *server) local() Local {
 	return Local{NowMillis: s.w.now, Offset: s.offset, Linked: true, HasKeys: func(slot slot.Slot) bool { return s.keys[slot] }}
 }
 
-// run advances the time, and calls each living machine's Tick every 100 ms.
+// run advances the clock, and calls each living machine's Tick every 100 ms.
 func (w *world) run(millis int64) {
 	for ; millis > 0; millis -= 100 {
 		w.now += 100
@@ -91,8 +91,8 @@ func (w *world) run(millis int64) {
 	}
 }
 
-// until advances the time until a condition holds. It returns the time that
-// this took.
+// until advances the clock until a condition holds. It returns the elapsed
+// milliseconds.
 func (w *world) until(goal string, holds func() bool) int64 {
 	w.t.Helper()
 	for begun := w.now; w.now < begun+60_000; w.run(100) {
@@ -100,7 +100,7 @@ func (w *world) until(goal string, holds func() bool) int64 {
 			return w.now - begun
 		}
 	}
-	w.t.Fatalf("not within a minute: %s", goal)
+	w.t.Fatalf("timed out after a simulated minute, waiting until %s", goal)
 	return 0
 }
 
@@ -163,7 +163,7 @@ func (w *world) at(port int) *server {
 	return nil
 }
 
-// kill ends a server and breaks its links.
+// kill stops a server and breaks its links.
 func (s *server) kill() {
 	s.dead = true
 	for l := range s.links {
@@ -171,7 +171,7 @@ func (s *server) kill() {
 	}
 }
 
-// revive continues a killed server with its old state, as if it had only been
+// revive resumes a killed server with its old state, as if it had only been
 // paused.
 func (s *server) revive() { s.dead = false }
 
@@ -215,11 +215,11 @@ func cluster(t testing.TB, primaries, replicas int) *world {
 	for _, s := range w.nodes[1:] {
 		s.meet(w.nodes[0])
 	}
-	w.until("everybody knows everybody", w.acquainted)
+	w.until("all nodes know each other", w.acquainted)
 	for i, s := range w.nodes[primaries:] {
 		s.must(s.Replicate(s.local(), w.nodes[i%primaries].id()))
 	}
-	w.until("everybody agrees, and serves", w.agree)
+	w.until("all nodes agree and serve", w.agree)
 	return w
 }
 

@@ -134,7 +134,7 @@ func (m *Machine) updateAddress(n *node, l *link, msg *Message) {
 	m.topologyChanged()
 }
 
-// copyFrom orders the server to replicate from a primary, if the primary's
+// copyFrom tells the server to replicate from a primary, if the primary's
 // address is known.
 func (m *Machine) copyFrom(primary *node) {
 	if primary.is(NoAddress) || primary.host == "" {
@@ -145,7 +145,7 @@ func (m *Machine) copyFrom(primary *node) {
 	m.following = true
 }
 
-// startFollowing orders the server to replicate from its primary, if the
+// startFollowing tells the server to replicate from its primary, if the
 // primary's address was not known before.
 func (m *Machine) startFollowing() {
 	if m.self.of != nil && !m.following {

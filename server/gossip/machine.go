@@ -15,12 +15,12 @@ type Machine struct {
 	settings Settings
 	random   *rand.Rand
 
-	local       Local // the server's state at the present step
+	local       Local // the server's state at the current step
 	effects     Effects
 	stats       Stats
 	rumourRound uint64 // number of messages with gossip so far
 
-	nextSecond int64 // time at which the work that is done once a second is due
+	nextSecond int64 // when the once-per-second work is next due
 	phase      int64 // in a large cluster, how many ms after each whole second this node has a beat
 
 	self     *node
@@ -49,7 +49,7 @@ type Machine struct {
 	election election
 	handover handover
 
-	following bool // the server has been ordered to replicate from this node's primary
+	following bool // the server has been told to replicate from this node's primary
 
 	lastMap      *topology.Map // the last result of Map; nil: none yet
 	current      bool          // lastMap is up to date
@@ -78,8 +78,8 @@ func New(id Identity, s Settings, seed uint64) *Machine {
 	return m
 }
 
-// Tick does the work that depends on the time. Call it every 100 ms, or after
-// the time that NextTickMillis returns.
+// Tick does the timer-driven work. Call it every 100 ms, or after the delay
+// that NextTickMillis returns.
 func (m *Machine) Tick(l Local) {
 	m.begin(l)
 	second := m.secondPassed()
@@ -112,10 +112,10 @@ func (m *Machine) Take() Effects {
 	return taken
 }
 
-// begin begins a step with the present state of the server.
+// begin starts a step with the current state of the server.
 func (m *Machine) begin(l Local) { m.local = l }
 
-// end completes a step with the work that the step has made possible.
+// end completes a step by doing any follow-up work that the step has triggered.
 func (m *Machine) end() {
 	if m.handover.progressed {
 		m.handover.progressed = false
@@ -147,7 +147,7 @@ func (m *Machine) topologyChanged() {
 	m.state.stale = true
 }
 
-// note adds a sentence to the node's log.
+// note adds a message to the node's log.
 func (m *Machine) note(format string, args ...any) {
 	m.effects.Notes = append(m.effects.Notes, fmt.Sprintf(format, args...))
 }

@@ -3,16 +3,15 @@ package gossip
 import "slotbench/server/topology"
 
 const (
-	// handoverMillis is the time limit of an ordered failover.
+	// handoverMillis is the time limit of a manual failover.
 	handoverMillis = 5000
-	// pauseMillis is the longest time for which the primary's clients wait. It
-	// is longer than the failover, so that no client writes before the new
-	// primary is known.
+	// pauseMillis is how long, at most, the primary's clients wait. It exceeds
+	// handoverMillis, so that no client writes before the new primary is known.
 	pauseMillis = 2 * handoverMillis
 )
 
-// handover is the state of a failover that an operator has ordered. While the
-// primary works, no write is lost:
+// handover is the state of a manual failover. As long as the primary is up, no
+// write is lost:
 //
 //	replica                              primary
 //	   | ---- PauseStart ------------------> | holds back its clients' writes,
@@ -20,10 +19,10 @@ const (
 //	   | applies the changes up to there
 //	   | ---- AuthRequest, Forced ---------> all primaries
 type handover struct {
-	until      int64 // time at which the failover is given up; 0: no failover is under way
+	until      int64 // deadline of the failover; 0: no failover is under way
 	replica    *node // for the primary: the replica that takes over
 	paused     bool  // for the primary: writes are held back and none is running, so the offset is final
-	offset     int64 // for the replica: the primary's final offset; unknown: not received yet
+	offset     int64 // for the replica: the primary's final offset, or the constant unknown until it arrives
 	ready      bool  // for the replica: it may ask for votes
 	progressed bool  // a message has arrived that may make the replica ready
 }
@@ -32,8 +31,7 @@ const unknown = -1
 
 func (h *handover) reset() { *h = handover{offset: unknown} }
 
-// FailoverMode selects how a replica replaces its primary when an operator
-// orders it.
+// FailoverMode selects how a replica replaces its primary in a manual failover.
 type FailoverMode uint8
 
 // The modes of a failover.
@@ -73,7 +71,7 @@ func (m *Machine) Failover(l Local, mode FailoverMode) error {
 	return nil
 }
 
-// abandonHandover ends an ordered failover, in whatever state it is.
+// abandonHandover ends a manual failover, in whatever state it is.
 func (m *Machine) abandonHandover() {
 	if m.handover.replica != nil {
 		m.effects.PauseMillis = -1
@@ -81,7 +79,7 @@ func (m *Machine) abandonHandover() {
 	m.handover.reset()
 }
 
-// expireHandover ends an ordered failover that takes too long.
+// expireHandover ends a manual failover that takes too long.
 func (m *Machine) expireHandover() {
 	if m.handover.until != 0 && m.handover.until < m.now() {
 		m.note("The ordered failover took too long.")
@@ -101,14 +99,14 @@ func (m *Machine) pause(replica *node) {
 	m.note("Writes wait: replica %s takes over, as ordered.", replica.id)
 }
 
-// HandingOver reports whether an ordered failover is under way at this node. If
+// HandingOver reports whether a manual failover is under way at this node. If
 // so, calls of Advance speed it up.
 func (m *Machine) HandingOver() bool { return m.handover.until != 0 }
 
-// Advance continues an ordered failover. Otherwise the next Tick continues it,
-// and clients wait for longer. A primary should call Advance when it has
-// applied Effects.PauseMillis. A replica should call it when it has applied
-// more of the primary's changes.
+// Advance continues a manual failover. Without this call, the failover
+// continues only at the next Tick, and clients wait longer. A primary should
+// call Advance when it has applied Effects.PauseMillis. A replica should call
+// it when it has applied more of the primary's changes.
 func (m *Machine) Advance(l Local) {
 	m.begin(l)
 	defer m.end()
@@ -118,7 +116,7 @@ func (m *Machine) Advance(l Local) {
 	}
 }
 
-// advanceHandover begins the next part of an ordered failover if its conditions
+// advanceHandover begins the next phase of a manual failover if its conditions
 // are met.
 func (m *Machine) advanceHandover() {
 	h := &m.handover

@@ -11,7 +11,7 @@ import (
 
 // Map returns the nodes and the owners of the slots. It leaves out nodes in a
 // handshake. After a change, it returns a new map. If no node has joined or
-// left, it computes only the changed slots again.
+// left, it recomputes only the changed slots.
 func (m *Machine) Map() *topology.Map {
 	if m.lastMap != nil && m.current {
 		return m.lastMap
@@ -133,7 +133,7 @@ func (set *Slots) ranges() (all []slot.Range) {
 
 // Standing holds a node's own role and slots.
 type Standing struct {
-	Of                        string // id of the primary that it copies; "": it is a primary
+	Of                        string // id of the primary that it replicates from; "": it is a primary
 	Serves                    bool   // the cluster serves clients, in this node's view
 	ConfigEpoch, CurrentEpoch uint64
 	Slots                     *Slots // the slots that it owns itself; nil: none. Do not change them.

@@ -8,8 +8,8 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// TestRanges compares the ranges of random sets with the ranges of the same
-// slots in a list.
+// TestRanges checks that a random set of slots yields the same ranges as
+// slot.Ranges does for the equivalent list.
 func TestRanges(t *testing.T) {
 	seed := rand.Uint64()
 	random := rand.New(rand.NewPCG(seed, 0))

@@ -14,7 +14,7 @@ const (
 	Fail                     // the node Message.Failed has failed, as a majority agrees
 	Publish                  // a message for the subscribers of all nodes
 	AuthRequest              // a replica requests a vote
-	AuthAck                  // gives the vote
+	AuthAck                  // grants the vote
 	Update                   // corrects an outdated claim: another node claims the slots under a higher epoch
 	PauseStart               // a replica asks its primary to hold back writes for a manual failover
 	Module                   // never sent, and ignored
@@ -28,7 +28,7 @@ type Flags uint16
 // The flags of a node.
 const (
 	Primary   Flags = 1 << iota // with or without slots
-	Replica                     // it copies a primary
+	Replica                     // it replicates from a primary
 	Suspected                   // this node cannot reach it (PFAIL)
 	Failed                      // a majority cannot reach it (FAIL)
 	Myself
@@ -69,10 +69,10 @@ type Message struct {
 	// These fields are in every message, and describe its sender.
 	Sender       string // its id: 40 hex digits
 	Flags        Flags
-	Of           string // id of the primary that it copies; "": it is a primary
+	Of           string // id of the primary that it replicates from; "": it is a primary
 	Host         string // its announced address; "": use the address of the connection
 	Port         int    // port for clients
-	TLSPort      int    // second port: for TLS, or without TLS if Port is for TLS; 0: none
+	TLSPort      int    // alternate port: the TLS port, or the plain port if Port uses TLS; 0: none
 	BusPort      int
 	CurrentEpoch uint64
 	ConfigEpoch  uint64 // epoch of its claim; for a replica, of its primary's claim
@@ -86,13 +86,13 @@ type Message struct {
 	// These fields are used in Ping, Pong and Meet.
 	Gossip    []Rumour
 	Hostname  string
-	Nodename  string // a name for people
+	Nodename  string // human-readable name
 	ShardID   string // shared by a primary and its replicas; "": not sent
 	Forgotten []Forgotten
 
 	Failed  string // used in Fail: id of the failed node
 	Claim   *Claim // used in Update: the newer claim
-	Channel []byte // used in Publish and PublishShard, like Payload
+	Channel []byte // Channel and Payload are used in Publish and PublishShard
 	Payload []byte
 }
 
@@ -110,13 +110,13 @@ type Rumour struct {
 
 // Claim states that a node owns slots.
 type Claim struct {
-	ID    string // of the owner
+	ID    string // id of the owner
 	Epoch uint64
 	Slots *Slots
 }
 
-// Forgotten names a node that an operator has removed. For the given time, no
-// node may add it again.
+// Forgotten names a node that an operator has removed. No node may add it again
+// for the given number of seconds.
 type Forgotten struct {
 	ID      string
 	Seconds int64

@@ -2,9 +2,9 @@ package gossip
 
 import "cmp"
 
-// migrationMillis is the time after which a primary without working replicas
-// gets one from another primary. After a failover, its own replicas need that
-// time to return.
+// migrationMillis is how long a primary must be without working replicas before
+// it gets one from another primary. After a failover, its own replicas need
+// that time to return.
 const migrationMillis = 5000
 
 // migrateReplica moves this replica to a primary that has lost its replicas.

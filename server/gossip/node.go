@@ -6,9 +6,9 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// node is a member of the cluster, or a node that may become one. The fields up
-// to reports share a cache line, since each message with gossip reads them for
-// a tenth of all nodes.
+// node is a member of the cluster, or a node that may become one. The fields
+// from `flags` to `reports` share a cache line, since handling a gossip message
+// reads them for a tenth of all nodes.
 type node struct {
 	flags       Flags
 	seat        int16    // its index in Machine.seats
@@ -22,7 +22,7 @@ type node struct {
 	in       *link // its link to this node
 	heard    int64 // time of its last message
 	ahead    int64 // estimate of how far its clock is ahead of this node's
-	of       *node // the primary that it copies; nil: it is a primary, or its primary is unknown
+	of       *node // the primary that it replicates from; nil: it is a primary, or its primary is unknown
 	replicas []*node
 
 	id string
@@ -33,7 +33,7 @@ type node struct {
 
 	epoch   uint64 // epoch of its claim to its slots
 	slots   *Slots // never nil
-	private bool   // slots may be changed in place, since no message refers to them
+	private bool   // the slots field may be modified in place, since no message shares it
 	partial bool   // its last claim lacked some of its slots: see Machine.unclaimed
 
 	created  int64
@@ -77,8 +77,7 @@ func (n *node) shardPrimary() *node {
 // reachable reports whether a message can be sent to the node at once.
 func (n *node) reachable() bool { return n.out != nil && n.out.up }
 
-// working returns the number of n's replicas that have none of the flags in
-// broken.
+// working returns the number of n's replicas that have none of the given flags.
 func (n *node) working(broken Flags) int {
 	working := 0
 	for _, r := range n.replicas {

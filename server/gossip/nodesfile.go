@@ -98,8 +98,9 @@ func appendMember(b []byte, m *Member, opened []Opened) []byte {
 }
 
 // appendNames appends the fields after the address: ",hostname,name=value…".
-// Redis 7.0 writes only the host name. When it reads the other fields, it adds
-// them to the host name. This lasts until the node itself sends its host name.
+// Redis 7.0 writes only the host name. When it reads such a file, it treats the
+// other fields as part of the host name, until the node in question announces
+// its own.
 func appendNames(b []byte, m *Member) []byte {
 	hostname, fields := m.Hostname, ""
 	if !IsName(hostname) {
@@ -155,8 +156,8 @@ func appendOpened(b []byte, opened []Opened) []byte {
 const IDLen = 40
 
 // These bits name the fields in which a character is allowed. Redis splits
-// nodes.conf and the answer to CLUSTER NODES at spaces, commas and quotes.
-// Redis 8 also refuses a file with some other characters in names.
+// nodes.conf and the reply to CLUSTER NODES at spaces, commas and quotes. Redis
+// 8 also rejects a file whose names contain certain other characters.
 const (
 	inID = 1 << iota
 	inHost
@@ -192,9 +193,9 @@ func fits(text string, field uint8) bool {
 func IsID(text string) bool { return len(text) == IDLen && fits(text, inID) }
 
 // IsHost reports whether the text is allowed as the host of a node's address.
-// The empty text is allowed, and means that the host is unknown.
+// The empty string is allowed, and means that the host is unknown.
 func IsHost(text string) bool { return fits(text, inHost) }
 
-// IsName reports whether the text is allowed as a node's host name or human
-// name. The empty text is allowed.
+// IsName reports whether the text is allowed as a node's host name or
+// human-readable name. The empty string is allowed.
 func IsName(text string) bool { return fits(text, inName) }

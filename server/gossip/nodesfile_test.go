@@ -15,7 +15,7 @@ import (
 	"slotbench/server/topology"
 )
 
-// notKept matches fields of newer servers that slotbench does not use.
+// notKept matches fields that newer servers write and slotbench does not use.
 var notKept = regexp.MustCompile(`client-ipv4=[0-9.]+,|tls-port=0,`)
 
 // TestFilesOfRealServers parses files of real servers, from clusters with a
@@ -33,7 +33,7 @@ func TestFilesOfRealServers(t *testing.T) {
 				t.Fatal(err)
 			}
 			if len(f.Members) != 4 || len(f.Opened) != 3 || f.CurrentEpoch != 3 {
-				t.Errorf("%d members, %d open slots, epoch %d", len(f.Members), len(f.Opened), f.CurrentEpoch)
+				t.Errorf("got %d members, %d open slots, epoch %d; want 4, 3, 3", len(f.Members), len(f.Opened), f.CurrentEpoch)
 			}
 			for i := range f.Members {
 				m := &f.Members[i]
@@ -43,7 +43,7 @@ func TestFilesOfRealServers(t *testing.T) {
 				}
 			}
 			if got, want := string(f.Append(nil)), notKept.ReplaceAllString(string(text), ""); got != want {
-				t.Errorf("written again:\n%s\nwant\n%s", got, want)
+				t.Errorf("the rewritten file is\n%s\nwant\n%s", got, want)
 			}
 		})
 	}
@@ -97,8 +97,8 @@ func silentPort(t *testing.T) int {
 	return l.Addr().(*net.TCPAddr).Port
 }
 
-// facts returns the parts of the nodes' lines that a server must not change, in
-// the order of the ids. It leaves out the ports.
+// facts extracts from each node's line the fields that a server must not
+// change, and sorts the lines by id. It leaves out the ports.
 func facts(nodes string) (lines []string) {
 	for line := range strings.Lines(nodes) {
 		if fields := strings.Fields(line); len(fields) >= minNodeFields {
@@ -125,7 +125,7 @@ func TestBrokenFiles(t *testing.T) {
 		{vars, "no node is \"myself\""},
 		{"\n\n" + a + " 127.0.0.1:1@2\n", "line 3: 2 fields; a node has at least 8"},
 		{strings.ToUpper(me) + "\n", "line 1: node id \"" + strings.ToUpper(a) + "\": want 40 hex digits"},
-		{me + "\n" + me + "\n", "line 2: node " + a + " has a line already"},
+		{me + "\n" + me + "\n", "line 2: node " + a + " is listed twice"},
 		{me + "\n" + strings.Replace(me, a, b, 1) + "\n", "line 2: a second node is \"myself\""},
 		{strings.Replace(me, ":1@2", "", 1) + "\n", "line 1: address \"127.0.0.1\" has no port"},
 		{strings.Replace(me, ":1@2", ":1@70000", 1) + "\n", "line 1: port \"70000\": want 0-65535"},
@@ -140,8 +140,8 @@ func TestBrokenFiles(t *testing.T) {
 		{me + " 1-5 5\n", "line 1: slot 5 has an owner already"},
 		{me + " [5->-" + a + "] [5-<-" + a + "]\n", "line 1: slot 5 is open twice"},
 		{me + " [5->" + b + "]\n", "line 1: open slot \"[5->" + b + "]\": want [SLOT->-ID] or [SLOT-<-ID]"},
-		{me + " [5->-" + b + "]\n" + vars, "slot 5 is open to " + b + ", which has no line"},
-		{strings.Replace(me, "- 0", b+" 0", 1) + "\n" + vars, "node " + a + " copies " + b + ", which has no line"},
+		{me + " [5->-" + b + "]\n" + vars, "slot 5 is migrating to or importing from " + b + ", which is not listed in the file"},
+		{strings.Replace(me, "- 0", b+" 0", 1) + "\n" + vars, "node " + a + " replicates from " + b + ", which is not listed in the file"},
 	} {
 		if _, err := ParseFile([]byte(c.text)); err == nil || err.Error() != c.want {
 			t.Errorf("%q: %v\nwant %s", c.text, err, c.want)
@@ -157,7 +157,7 @@ func TestOlderFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	if m := f.Members[0]; m.Host != "::1" || m.Port != 7000 || m.BusPort != 17000 || f.CurrentEpoch != 9 {
-		t.Errorf("%+v, epoch %d", m, f.CurrentEpoch)
+		t.Errorf("got %+v, epoch %d; want host ::1, ports 7000 and 17000, epoch 9", m, f.CurrentEpoch)
 	}
 }
 
@@ -176,7 +176,7 @@ func TestInvalidNames(t *testing.T) {
 func FuzzParseFile(f *testing.F) {
 	files, err := filepath.Glob("testdata/*.conf")
 	if err != nil || len(files) == 0 {
-		f.Fatalf("no files: %v", err)
+		f.Fatalf("found no testdata/*.conf files: %v", err)
 	}
 	for _, file := range files {
 		text, err := os.ReadFile(file)

@@ -17,9 +17,9 @@ const busOffset = 10000
 const minNodeFields = 8
 
 // ParseFile reads the nodes.conf of a Redis, Valkey or slotbench node. It
-// returns an error, with the line's number, for any text that such a server
-// would not have written. It must be strict: with half of its file, a node
-// could claim slots or vote a second time.
+// returns an error, with the line number, for any text that such a server would
+// not have written. It must be strict: with a truncated file, a node could
+// claim slots or vote a second time.
 //
 // An empty file is an error too. Since a server creates the file before it
 // writes to it, callers should treat an empty file as a missing one.
@@ -55,7 +55,7 @@ type fileParser struct {
 
 func (p *fileParser) line(fields []string) error {
 	switch {
-	case len(fields) == 0: // when the file becomes shorter, Redis fills it up with empty lines
+	case len(fields) == 0: // when the file becomes shorter, Redis pads it with empty lines
 		return nil
 	case strings.EqualFold(fields[0], "vars"):
 		p.hasVars = true
@@ -104,7 +104,7 @@ func (p *fileParser) node(fields []string) error {
 		return fmt.Errorf("node id %q: want %d hex digits", m.ID, IDLen)
 	}
 	if p.seen[m.ID] {
-		return fmt.Errorf("node %s has a line already", m.ID)
+		return fmt.Errorf("node %s is listed twice", m.ID)
 	}
 	if err := parseAddress(&m, fields[1]); err != nil {
 		return err
@@ -133,7 +133,7 @@ func (p *fileParser) node(fields []string) error {
 		return fmt.Errorf("%q: want the times of ping and pong, and an epoch", strings.Join(fields[4:7], " "))
 	}
 	m.PingSentMillis, m.PongMillis, m.ConfigEpoch = ping, pong, epoch
-	if fields[7] != "connected" && fields[7] != "disconnected" { // check only the format: no node is connected yet at a start
+	if fields[7] != "connected" && fields[7] != "disconnected" { // check only the format: no node is connected at startup
 		return fmt.Errorf("link %q: want connected or disconnected", fields[7])
 	}
 	for _, text := range fields[minNodeFields:] {
@@ -289,13 +289,13 @@ func (p *fileParser) check() error {
 	}
 	for _, m := range f.Members {
 		if m.Of != "" && !p.seen[m.Of] {
-			return fmt.Errorf("node %s copies %s, which has no line", m.ID, m.Of)
+			return fmt.Errorf("node %s replicates from %s, which is not listed in the file", m.ID, m.Of)
 		}
 		f.CurrentEpoch = max(f.CurrentEpoch, m.ConfigEpoch)
 	}
 	for _, o := range f.Opened {
 		if !p.seen[o.Peer] {
-			return fmt.Errorf("slot %d is open to %s, which has no line", o.Slot, o.Peer)
+			return fmt.Errorf("slot %d is migrating to or importing from %s, which is not listed in the file", o.Slot, o.Peer)
 		}
 	}
 	return nil

@@ -28,12 +28,12 @@ func TestOldFile(t *testing.T) {
 	old.kill()
 	w.until("the replica has the slots", func() bool { return successor.Map().Owns(0) && w.agree() })
 	old.startWith(before)
-	w.until("it follows its successor", func() bool {
+	w.until("the old primary follows its successor", func() bool {
 		if !successor.Map().Owns(0) || w.nodes[1].owner(0).id != successor.id() {
-			t.Fatal("an old file took slots from their owner")
+			t.Fatal("the node with the old file took slots from their owner")
 		}
 		if old.Map().Serves() && old.Map().Owns(0) {
-			t.Fatal("the old primary serves before it has heard the others")
+			t.Fatal("the old primary serves before it has heard from the other nodes")
 		}
 		return old.self.is(Replica) && old.self.of.id == successor.id() && w.agree()
 	})
@@ -56,7 +56,7 @@ func TestOldFileAndMovedSlots(t *testing.T) {
 	give(successor, 7)
 	w.run(5000) // the new owner does not claim the slot yet
 	if !successor.unclaimed.Has(7) {
-		t.Fatal("the new owner claims the slot before it gets the order")
+		t.Fatal("the new owner claims the slot before it has received SETSLOT")
 	}
 	to.must(to.ChangeSlots(to.local(), func(m *topology.Map) (*topology.Map, error) { return m.Import(7, successor.id()) }))
 	give(to, 7)
@@ -69,7 +69,7 @@ func TestOldFileAndMovedSlots(t *testing.T) {
 	old.startWith(before)
 	w.until("the old primary has the slot that nobody owned", func() bool {
 		if successor.owner(7).id != to.id() || far.owner(7).id != to.id() {
-			t.Fatal("an old file took a slot from its owner")
+			t.Fatal("the node with the old file took a slot from its owner")
 		}
 		owner := far.owner(9)
 		return owner != nil && owner.id == old.id()
@@ -84,7 +84,7 @@ func TestOldFileAndMovedSlots(t *testing.T) {
 func TestForeignFile(t *testing.T) {
 	other := cluster(t, 3, 0)
 	foreign := other.nodes[1].File()
-	for i := range foreign.Members { // both clusters have the same addresses, as after a copy of all machines
+	for i := range foreign.Members { // both clusters have the same addresses, as if all machines had been cloned
 		foreign.Members[i].ID = "ff" + foreign.Members[i].ID[2:]
 		foreign.Members[i].ConfigEpoch += 100
 	}

@@ -83,7 +83,8 @@ func (m *Machine) holdsKeys() bool {
 }
 
 // Reset makes this node leave the cluster, and removes all other nodes from its
-// records. With hard, the node also gets the new id, and its epochs become 0.
+// records. If hard is true, the node also takes newID as its id, and its epochs
+// become 0.
 func (m *Machine) Reset(l Local, hard bool, newID string) error {
 	m.begin(l)
 	defer m.end()
@@ -93,7 +94,7 @@ func (m *Machine) Reset(l Local, hard bool, newID string) error {
 	if m.self.is(Replica) {
 		for s := range slot.Slot(slot.DefaultCount) {
 			if m.hasKeys(s) {
-				m.effects.Lost = append(m.effects.Lost, s) // they belonged to the primary
+				m.effects.Lost = append(m.effects.Lost, s) // the keys belonged to the primary
 			}
 		}
 		m.promote(m.self)
@@ -132,7 +133,7 @@ func (m *Machine) SetConfigEpoch(l Local, epoch uint64) error {
 }
 
 // BumpEpoch gives this node a new epoch above all others, unless it already has
-// the highest one. It returns the node's epoch, and whether this has changed.
+// the highest one. It returns the node's epoch, and whether it has changed.
 func (m *Machine) BumpEpoch(l Local) (epoch uint64, bumped bool) {
 	m.begin(l)
 	defer m.end()
@@ -140,8 +141,8 @@ func (m *Machine) BumpEpoch(l Local) (epoch uint64, bumped bool) {
 	return m.self.epoch, bumped
 }
 
-// Publish sends a message to the subscribers of all nodes. With shard, it sends
-// the message only to the nodes of this node's shard.
+// Publish sends a message to the subscribers of all nodes. If shard is true, it
+// sends the message only to the nodes of this node's shard.
 func (m *Machine) Publish(l Local, channel, payload []byte, shard bool) {
 	m.begin(l)
 	defer m.end()

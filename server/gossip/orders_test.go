@@ -8,7 +8,8 @@ import (
 	"slotbench/server/topology"
 )
 
-// TestMigrationOfASlot sends the four orders of a migration, as redis-cli does.
+// TestMigrationOfASlot sends the four SETSLOT commands of a migration, as
+// redis-cli does.
 func TestMigrationOfASlot(t *testing.T) {
 	w := cluster(t, 3, 1)
 	from, to := w.nodes[0], w.nodes[1]
@@ -25,22 +26,22 @@ func TestMigrationOfASlot(t *testing.T) {
 	from.must(order(from, func(m *topology.Map) (*topology.Map, error) { return m.Migrate(7, to.id()) }))
 	w.run(5000)
 	if r := from.Map().Route(7); r.Kind != topology.Migrating {
-		t.Errorf("at the source, the slot's route is %v", r)
+		t.Errorf("at the source, the slot's route is %v, want Migrating", r)
 	}
 	if r := to.Map().Route(7); r.Kind != topology.Importing {
-		t.Errorf("at the destination, the slot's route is %v", r)
+		t.Errorf("at the destination, the slot's route is %v, want Importing", r)
 	}
 	if err := order(from, assign(true)); err == nil {
-		t.Error("a slot with keys was given away")
+		t.Error("assigning away a slot that still has keys succeeded; want an error")
 	}
 	delete(from.keys, 7)
 	epoch := to.self.epoch
 	to.must(order(to, assign(false)))
 	if to.self.epoch <= epoch || to.self.epoch != to.currentEpoch {
-		t.Errorf("the destination's epoch was %d, is %d, the highest is %d", epoch, to.self.epoch, to.currentEpoch)
+		t.Errorf("the destination's epoch went from %d to %d; want it to rise and equal the current epoch %d", epoch, to.self.epoch, to.currentEpoch)
 	}
 	from.must(order(from, assign(false)))
-	w.until("all nodes know", func() bool { return w.agree() && w.nodes[5].Map().Owner(7) == w.nodes[5].Map().Owner(6000) })
+	w.until("all nodes know the new owner", func() bool { return w.agree() && w.nodes[5].Map().Owner(7) == w.nodes[5].Map().Owner(6000) })
 	if len(from.Map().Opened())+len(to.Map().Opened()) != 0 {
 		t.Error("the slot is still open")
 	}
@@ -53,7 +54,7 @@ func TestMigrationOfASlot(t *testing.T) {
 	}
 }
 
-// TestLostSlot has a node whose slots are claimed by another node under a newer
+// In TestLostSlot, a node's slots are claimed by another node under a newer
 // epoch. The node must delete the keys of a slot that it loses. When it loses
 // its last slot, it must keep the keys and become a replica of the other node.
 func TestLostSlot(t *testing.T) {
@@ -69,7 +70,7 @@ func TestLostSlot(t *testing.T) {
 		winner.act()
 	}
 	claim(7, 8)
-	w.until("all nodes know", w.agree)
+	w.until("all nodes know the new owner", w.agree)
 	if !slices.Equal(loser.lost, []slot.Slot{7}) {
 		t.Errorf("the keys of the slots %v were deleted, want 7, the only one with keys", loser.lost)
 	}
@@ -82,7 +83,7 @@ func TestLostSlot(t *testing.T) {
 		return w.agree() && loser.self.of != nil && loser.self.of.id == winner.id() && successor.self.of.id == winner.id()
 	})
 	if len(loser.lost) != 1 || successor.copies != "7001" {
-		t.Errorf("the keys of the slots %v were deleted, want only 7; the replica copies %q", loser.lost, successor.copies)
+		t.Errorf("the keys of the slots %v were deleted, want only 7; the replica replicates from %q, want 7001", loser.lost, successor.copies)
 	}
 }
 
@@ -103,7 +104,7 @@ func TestForget(t *testing.T) {
 	gone.revive()
 	w.run(20_000)
 	if _, known := w.nodes[0].byID[gone.id()]; known {
-		t.Error("a forgotten node was learned again within a minute")
+		t.Error("a forgotten node was re-added within a minute")
 	}
 	for _, refused := range []struct{ id, want string }{
 		{w.nodes[0].id(), "I tried hard but I can't forget myself..."},
@@ -114,7 +115,7 @@ func TestForget(t *testing.T) {
 		}
 	}
 	if err := w.nodes[3].Forget(w.nodes[3].local(), w.nodes[0].id()); err == nil || err.Error() != "Can't forget my master!" {
-		t.Errorf("a replica forgets its primary: %v", err)
+		t.Errorf("FORGET of a replica's own primary: got %v, want a refusal", err)
 	}
 }
 
@@ -134,7 +135,7 @@ func TestReset(t *testing.T) {
 	}
 	w.nodes[1].keys[6000] = true
 	if err := w.nodes[1].Reset(w.nodes[1].local(), false, ""); err == nil {
-		t.Error("a primary with keys was reset")
+		t.Error("Reset succeeded on a primary with keys; want an error")
 	}
 }
 
@@ -146,10 +147,10 @@ func TestPublish(t *testing.T) {
 	w.nodes[3].act()
 	for i, s := range w.nodes {
 		if got := len(s.heard); got != 1 {
-			t.Errorf("node %d heard %d messages, want 1", i, got)
+			t.Errorf("node %d received %d messages, want 1", i, got)
 		}
 	}
 	if heard := w.nodes[0].heard; len(heard) != 1 || !heard[0].Shard || string(heard[0].Channel) != "shard" {
-		t.Errorf("the primary heard %v", heard)
+		t.Errorf("the primary received %v, want only the shard message", heard)
 	}
 }

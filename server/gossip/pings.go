@@ -117,8 +117,8 @@ func (m *Machine) pingRandomNode() {
 	}
 }
 
-// checkDueNodes checks the nodes whose check is due. Of 1000 nodes, about ten
-// are due at a tick.
+// checkDueNodes checks the nodes whose check is due. In a cluster of 1000
+// nodes, that is about ten per tick.
 func (m *Machine) checkDueNodes() {
 	now := m.now()
 	m.suspects = m.suspects[:0]
@@ -188,5 +188,5 @@ func (m *Machine) check(n *node) {
 	}
 }
 
-// seconds converts a time from milliseconds to the seconds that gossip uses.
+// seconds converts milliseconds to the seconds that gossip uses.
 func seconds(millis int64) int64 { return millis / time.Second.Milliseconds() }

@@ -118,7 +118,8 @@ func (m *Machine) learnOwnHost(on *link, t Type) {
 }
 
 // acceptMeet begins a handshake with a node that asks to join this node's cluster.
-// Its gossip can be trusted, since an operator has ordered the message.
+// Its gossip can be trusted, since the message results from an operator's
+// CLUSTER MEET.
 func (m *Machine) acceptMeet(on *link, msg *Message) {
 	n := newNode(m.newID(), Handshake, m.now())
 	n.address = address{cmp.Or(msg.Host, on.remoteHost), msg.Port, msg.TLSPort, msg.BusPort}

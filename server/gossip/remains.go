@@ -2,9 +2,9 @@ package gossip
 
 import "slotbench/internal/redis/slot"
 
-// remains holds slots of other nodes whose keys this node may still have to
-// delete. Such keys remain if a migration to this node was not finished, or
-// after a migration to another node.
+// remains holds slots that other nodes own, but in which this node may still
+// have keys to delete. Such keys remain if a migration to this node was not
+// finished, or after a migration to another node.
 //
 // The node's file lists these slots, so that the keys are deleted even after a
 // crash. Otherwise the node would treat them as keys that an operator has put

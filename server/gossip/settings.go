@@ -5,17 +5,17 @@ import "cmp"
 // Identity holds the properties of a node that never change.
 type Identity struct {
 	ID      string // 40 hex digits
-	Host    string // "": the address at which the first other node reaches this one
+	Host    string // "": use the address at which another node first reaches this one
 	Port    int    // port for clients
-	TLSPort int    // second port: for TLS, or without TLS if Port is for TLS; 0: none
+	TLSPort int    // alternate port: the TLS port, or the plain port if Port uses TLS; 0: none
 	BusPort int
 }
 
-// Settings holds the parameters that may change while the node runs. They are
-// named after Redis's.
+// Settings holds the parameters that may change while the node runs. They
+// correspond to Redis's configuration parameters.
 type Settings struct {
-	TimeoutMillis     int64 // cluster-node-timeout: a node without an answer for this time is suspected
-	ValidityFactor    int   // cluster-replica-validity-factor: the greatest age of a replica's data at an election, in node timeouts; 0: no limit
+	TimeoutMillis     int64 // cluster-node-timeout: a node that does not answer for this long is suspected
+	ValidityFactor    int   // cluster-replica-validity-factor: the maximum age of a replica's data at an election, in node timeouts; 0: no limit
 	PrimaryPingMillis int64 // repl-ping-replica-period: added to the limit above, since an idle primary sends nothing between two pings
 	MigrationBarrier  int   // cluster-migration-barrier: the number of working replicas that a primary must keep when one of them moves away
 	ReplicaMigration  bool  // cluster-allow-replica-migration
@@ -23,7 +23,7 @@ type Settings struct {
 	NoFailover        bool  // cluster-replica-no-failover
 
 	// The address that other nodes and clients should use. "" and 0 mean the
-	// address that the node has found out itself.
+	// address that the node has discovered itself.
 	AnnounceHost                                   string
 	AnnouncePort, AnnounceTLSPort, AnnounceBusPort int
 

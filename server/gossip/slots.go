@@ -9,7 +9,7 @@ import (
 // The owner of each slot is recorded twice: in Machine.owners, and in the
 // owner's node.slots, which has the same form as in messages.
 //
-// A simulation of 1000 nodes has a million such sets, which would need much
+// A simulation of 1000 nodes has a million such sets, which would need a lot of
 // memory. So nodes and messages share equal sets, and a set is copied before it
 // is changed.
 
@@ -141,8 +141,8 @@ func (m *Machine) open(s slot.Slot, peer *node) {
 	}
 }
 
-// closeSlotsWith removes the marks of all slots that are open towards n. If n is
-// nil, it removes all marks.
+// closeSlotsWith removes the marks of all slots that are migrating to n or
+// importing from it. If n is nil, it removes all marks.
 func (m *Machine) closeSlotsWith(n *node) {
 	for s := range each(&m.opened) {
 		if n == nil || m.peer(s) == n {

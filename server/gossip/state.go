@@ -2,8 +2,8 @@ package gossip
 
 const (
 	// A primary that reaches a majority again waits before it serves, since it
-	// may have been replaced. It waits for one node timeout, but within these
-	// limits.
+	// may have been replaced. It waits for one node timeout, clamped to these
+	// bounds.
 	minRejoinMillis = 500
 	maxRejoinMillis = 5000
 	// After its start, a primary waits for writableMillis before it serves.
@@ -16,7 +16,7 @@ type state struct {
 	down      bool
 	stale     bool  // something has changed that may affect the state
 	started   int64 // time of the first evaluation
-	minority  int64 // time at which this node last reached only a minority
+	minority  int64 // when this node last regained contact with a majority
 	alone     bool  // this node reaches only a minority
 	waits     bool  // it will serve after a delay, if nothing changes
 	evaluated bool

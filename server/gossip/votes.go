@@ -1,7 +1,7 @@
 package gossip
 
-// voteInterval is the number of node timeouts between two votes of this node
-// for replicas of the same primary. It gives the winner time to announce
+// voteInterval is how long, in node timeouts, this node waits before it votes
+// again for a replica of the same primary. It gives the winner time to announce
 // itself.
 const voteInterval = 2
 

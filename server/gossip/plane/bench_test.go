@@ -29,7 +29,7 @@ func BenchmarkAppend(b *testing.B) {
 	}
 }
 
-// BenchmarkParse parses the messages of one link with a common MessageParser,
+// BenchmarkParse parses the messages of one link with a single MessageParser,
 // as a node does.
 func BenchmarkParse(b *testing.B) {
 	frame := AppendMessage(nil, typical())
@@ -47,6 +47,6 @@ func TestAppendAllocatesNothing(t *testing.T) {
 	m := typical()
 	frame := AppendMessage(nil, m)
 	if n := testing.AllocsPerRun(100, func() { frame = AppendMessage(frame[:0], m) }); n != 0 {
-		t.Errorf("%v allocations", n)
+		t.Errorf("%v allocations, want 0", n)
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"os"
 )
 
-// draft is a newer text for a NodesFile. It is stored in a second file, which
-// is overwritten in place and not synced. A power failure may damage any part
-// of it, so it begins with checksums:
+// draft is a newer version of a NodesFile's text. It is stored in a second
+// file, which is overwritten in place and not synced. A power failure may
+// damage any part of it, so it begins with checksums:
 //
 //	checksum of the text that it replaces, 8 bytes
 //	checksum of its own text, 8 bytes
@@ -54,7 +54,7 @@ func (d *draft) write(old, text []byte) error {
 }
 
 // recover reads the draft that an earlier process has left. It removes the
-// draft if that is damaged, or does not belong to the old text.
+// draft if it is damaged, or was not written to replace the text `old`.
 func (d *draft) recover(old []byte) {
 	b, err := os.ReadFile(d.path)
 	if err != nil {
@@ -90,7 +90,7 @@ func (d *draft) remove() {
 
 func (d *draft) close() {
 	if d.file != nil {
-		_ = d.file.Close() // an error does no harm, since the draft may be lost
+		_ = d.file.Close() // an error does no harm, since losing a draft is acceptable
 		d.file = nil
 	}
 }

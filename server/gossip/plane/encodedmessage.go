@@ -8,7 +8,7 @@ import (
 )
 
 // encodedMessage is a message in the format of Redis's cluster bus. All links
-// that send it share its memory. users counts them.
+// that send it share its memory. The users field is its reference count.
 type encodedMessage struct {
 	bytes []byte
 	users atomic.Int32
@@ -30,7 +30,8 @@ func remainderOf(p *encodedMessage, n int) *encodedMessage {
 	return rest
 }
 
-// release removes a user of the message. Without users, its memory is reused.
+// release removes a user of the message. After the last one, its memory may be
+// reused.
 func (p *encodedMessage) release() {
 	if p.users.Add(-1) == 0 && cap(p.bytes) <= keepBytes {
 		messagePool.Put(p)
@@ -77,15 +78,15 @@ type traffic struct {
 	bytesSent, bytesReceived            atomic.Uint64
 }
 
-// Traffic holds the numbers of messages and bytes on all links since the start.
+// Traffic holds the message and byte counts of all links since startup.
 type Traffic struct {
-	Sent, Received           uint64 // Sent includes messages that are still waiting
+	Sent, Received           uint64 // Sent includes messages that are still queued
 	BytesSent, BytesReceived uint64
 	Refused                  uint64 // messages that could not be parsed
 	Overflowed               uint64 // links closed because the other node read too slowly
 }
 
-// Traffic returns the present numbers for all links.
+// Traffic returns the current counts for all links.
 func (l *Links) Traffic() Traffic {
 	t := &l.traffic
 	return Traffic{

@@ -13,8 +13,7 @@ import (
 )
 
 // BenchmarkIdleCluster runs the nodes of an idle cluster in one process, and
-// reports the cost for each node and second. GOSSIP_NODES sets the number of
-// nodes.
+// reports the cost per node per second. GOSSIP_NODES sets the number of nodes.
 func BenchmarkIdleCluster(b *testing.B) {
 	count := 10
 	if text := os.Getenv("GOSSIP_NODES"); text != "" {
@@ -41,7 +40,7 @@ func BenchmarkIdleCluster(b *testing.B) {
 	const seconds = 10
 	for b.Loop() {
 		before, sent := processorTime(b), nodes[0].links.Traffic().Sent
-		time.Sleep(seconds * time.Second) // the benchmark measures this time
+		time.Sleep(seconds * time.Second) // the measurement interval
 		b.ReportMetric(float64((processorTime(b)-before).Microseconds())/seconds/float64(count), "µs-CPU/s/node")
 		b.ReportMetric(float64(nodes[0].links.Traffic().Sent-sent)/seconds, "messages/s/node")
 	}

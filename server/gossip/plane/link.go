@@ -24,7 +24,7 @@ const (
 type link struct {
 	number   gossip.Link
 	all      *Links
-	dialling context.Context // ends the attempt to connect; only for a link that this node opens
+	dialling context.Context // cancelling it aborts the dial; only for a link that this node opens
 	abandon  context.CancelFunc
 	parser   MessageParser
 	warned   bool // an unreadable message was logged, so do not log the next one
@@ -62,8 +62,8 @@ func (k *link) dial(host string, port int) {
 	k.serve()
 }
 
-// setConn sets the connection. The caller must hold mu, or be the only user of
-// the link.
+// setConn sets the connection. The caller must hold k.mu, or be the only user
+// of the link.
 func (k *link) setConn(conn net.Conn) { k.conn, k.raw = conn, newRawConn(conn) }
 
 // serve reads until the link breaks.
@@ -136,9 +136,9 @@ func (k *link) receive(buf []byte) (used int, err error) {
 	}
 }
 
-// send sends a message. If atOnce is set and no other message waits, it writes
-// the message itself. Otherwise it queues the message. It drops the message if
-// the link is closed or not connected yet.
+// send sends a message. If atOnce is set and no other message is queued, it
+// writes the message itself. Otherwise it queues the message. It drops the
+// message if the link is closed or not connected yet.
 func (k *link) send(p *encodedMessage, atOnce bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -216,7 +216,7 @@ func (k *link) close() {
 	k.closeLocked()
 }
 
-// closeLocked closes the link. The caller holds mu.
+// closeLocked closes the link. The caller must hold k.mu.
 func (k *link) closeLocked() {
 	k.closed = true
 	if k.abandon != nil {

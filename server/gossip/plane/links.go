@@ -16,8 +16,8 @@ const (
 	// maxLinks is the largest number of links. Even the largest possible
 	// cluster needs far fewer: two links for each node.
 	maxLinks = 50_000
-	// maxQueueBytes is the default limit of the data that wait for a slow node.
-	// Two of the largest messages fit.
+	// maxQueueBytes is the default limit on the bytes queued for a slow node. Two
+	// of the largest messages fit.
 	maxQueueBytes = 2 * MaxMessageBytes
 	// maxAtOnce is the largest number of messages that a step writes itself.
 	// Writing more would delay the next step.
@@ -45,13 +45,13 @@ type Links struct {
 	traffic   traffic
 	ending    context.Context
 	end       context.CancelFunc
-	running   sync.WaitGroup // Go is called under mu, and only while not closed
+	running   sync.WaitGroup // call running.Go only with mu held and closed false
 
 	mu       sync.Mutex
 	closed   bool
 	links    map[gossip.Link]*link
 	arriving int                      // number of accepted connections that have no link number yet
-	missed   map[gossip.Link]struct{} // numbers of links that the machine has closed, but that arrive may not have added yet
+	missed   map[gossip.Link]struct{} // numbers of links that the machine has closed, but that Links.arrive may not have added yet
 }
 
 // OpenLinks accepts links from other nodes until Close is called. Links.Do
@@ -69,8 +69,8 @@ func OpenLinks(listeners []net.Listener, handler Handler, log *slog.Logger) *Lin
 	return l
 }
 
-// LimitQueues sets the limit of the bytes that wait on a link. A link with more
-// is closed. The limit is Redis's cluster-link-sendbuf-limit. 0 means
+// LimitQueues sets how many bytes may be queued on a link. A link that exceeds
+// the limit is closed. The limit is Redis's cluster-link-sendbuf-limit. 0 means
 // maxQueueBytes.
 func (l *Links) LimitQueues(limitBytes int64) {
 	if limitBytes <= 0 {
@@ -122,7 +122,7 @@ func (l *Links) Do(e *gossip.Effects) {
 // to write them together.
 func isHeartbeat(m *gossip.Message) bool { return m.Type <= gossip.Meet }
 
-// newLink adds a link to the records and returns it. The caller holds mu.
+// newLink adds a link to the records and returns it. The caller must hold l.mu.
 func (l *Links) newLink(number gossip.Link) *link {
 	k := &link{number: number, all: l}
 	l.links[number] = k
@@ -170,8 +170,8 @@ func (l *Links) broken(k *link) {
 	}
 }
 
-// Close closes all links and waits until no method of the handler runs any
-// more. The caller must not hold a lock that the handler takes.
+// Close closes all links and waits until all calls to the handler have
+// returned. The caller must not hold a lock that the handler takes.
 func (l *Links) Close() {
 	l.mu.Lock()
 	l.closed = true

@@ -14,7 +14,7 @@ import (
 	"slotbench/server/gossip"
 )
 
-// waitLimit is the time after which a test gives up. It is long, since the
+// waitLimit is how long a test waits before it gives up. It is long, since the
 // machine may be busy.
 const waitLimit = 30 * time.Second
 
@@ -60,7 +60,7 @@ func (r *recorder) expect(want string) {
 			r.t.Fatalf("%s, want %s", got, want)
 		}
 	case <-time.After(waitLimit):
-		r.t.Fatalf("no event came, want %s", want)
+		r.t.Fatalf("timed out waiting for an event, want %s", want)
 	}
 }
 
@@ -110,7 +110,7 @@ func TestLinks(t *testing.T) {
 	send(atB, publication("back"), 1, 2)
 	for range 2 { // the two messages may arrive in any order
 		if got := <-a.events; got != "1 received back" && got != "2 received back" {
-			t.Errorf("%s", got)
+			t.Errorf("unexpected event %q", got)
 		}
 	}
 	if sent, received := atA.Traffic(), atB.Traffic(); sent.Sent != 3 || received.Received != 3 || received.BytesReceived < 1<<20 || sent.BytesSent != received.BytesReceived {
@@ -126,17 +126,17 @@ func TestLinks(t *testing.T) {
 	atA.Do(&gossip.Effects{Dial: []gossip.Dial{{Link: 3, Host: "127.0.0.1", Port: port}, {Link: 4, Host: "", Port: port}}})
 	for range 2 {
 		if got := <-a.events; got != "3 unlinked" && got != "4 unlinked" {
-			t.Errorf("%s", got)
+			t.Errorf("unexpected event %q", got)
 		}
 	}
 	atA.Close()
 	if len(a.events)+len(b.events) > 0 {
-		t.Errorf("%d and %d further events came, want none", len(a.events), len(b.events))
+		t.Errorf("got %d and %d extra events, want none", len(a.events), len(b.events))
 	}
 }
 
-// TestBrokenLink sends wrong data. A message with a wrong version must be
-// skipped, but data that are no message must end the link.
+// TestBrokenLink sends malformed data. A message with a wrong version must be
+// skipped, but bytes that are not a message must close the link.
 func TestBrokenLink(t *testing.T) {
 	var a recorder
 	links, port := open(t, &a)
@@ -156,12 +156,12 @@ func TestBrokenLink(t *testing.T) {
 	a.expect("1 received good")
 	a.expect("1 unlinked")
 	if got := links.Traffic().Refused; got != 2 {
-		t.Errorf("%d messages refused", got)
+		t.Errorf("%d messages refused, want 2", got)
 	}
 }
 
 // TestSlowNode checks that the link to a node that does not read is closed when
-// too much data wait.
+// its send queue overflows.
 func TestSlowNode(t *testing.T) {
 	var a recorder
 	slow := recorder{stall: make(chan struct{})}
@@ -179,8 +179,8 @@ func TestSlowNode(t *testing.T) {
 	a.expect("1 unlinked")
 }
 
-// TestClosedWhileAccepted has a machine that closes a link while the handler's
-// method Accepted still runs. The connection must be closed, too.
+// In TestClosedWhileAccepted, the machine closes a link while the handler's
+// Accepted method is still running. The connection must be closed, too.
 func TestClosedWhileAccepted(t *testing.T) {
 	var links *Links
 	ready := make(chan struct{})
@@ -201,7 +201,7 @@ func TestClosedWhileAccepted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := conn.Read(make([]byte, 1)); err != io.EOF {
-		t.Errorf("%v, want a closed link", err)
+		t.Errorf("Read returned %v, want EOF from a closed link", err)
 	}
 }
 

@@ -17,7 +17,7 @@ const (
 	// clients.
 	busOffset = 10000
 	maxPort   = 65535
-	// freeTries is the largest number of free ports that are tried. A port that
+	// freeTries is how many system-chosen ports Listen tries at most. A port that
 	// is free on the first address may be in use on another one.
 	freeTries = 20
 	// acceptPause is the time to wait after a failed accept, for example when
@@ -68,7 +68,7 @@ func listenAll(bind []string, port int) (listeners []net.Listener, bound int, er
 				continue
 			}
 			for _, l := range listeners {
-				_ = l.Close() // ignore this error, since the first one says more
+				_ = l.Close() // ignore this error, since the listen error is more useful
 			}
 			return nil, 0, fmt.Errorf("listen on %s port %d: %w", host, port, err)
 		}
@@ -113,7 +113,8 @@ func Accept(ctx context.Context, listener net.Listener, log *slog.Logger, serve 
 	}
 }
 
-// Sleep waits for the time d. It returns false at once if ctx ends before.
+// Sleep waits for the duration d. If ctx is done first, it returns false at
+// once.
 func Sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
