@@ -15,8 +15,8 @@ import (
 )
 
 // gcPercent and memoryBytes make the garbage collector run less often while
-// there is enough memory. Otherwise, the collector takes a large part of the
-// time.
+// there is enough memory. Without them, garbage collection takes up much of the
+// run time.
 const (
 	gcPercent   = 400
 	memoryBytes = 2 << 30

@@ -8,11 +8,11 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// pollInterval is the pause between two checks of Await.
+// pollInterval is how long Await pauses between checks.
 const pollInterval = 20 * time.Millisecond
 
-// Await calls check repeatedly until it returns nil. After the limit, or when
-// ctx ends, Await returns the last error of check.
+// Await calls check repeatedly until it returns nil. If limit elapses or ctx
+// ends first, Await returns the last error from check.
 func Await(ctx context.Context, limit time.Duration, check func() error) error {
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

@@ -21,12 +21,11 @@ type Command struct {
 	began  time.Time
 }
 
-// outputLimit is the longest time that Command waits for the end of the output
-// after the program has ended. A child process that still runs can keep the
-// output open.
+// outputLimit is how long Command waits for the output pipe to close after the
+// program has exited. A surviving child process can keep the pipe open.
 const outputLimit = 5 * time.Second
 
-// Start starts a program. The end of ctx kills it.
+// Start starts a program, which is killed when ctx ends.
 func Start(ctx context.Context, path string, args ...string) (*Command, error) {
 	ended := make(chan struct{})
 	c := &Command{Ended: ended, cmd: exec.CommandContext(ctx, path, args...), began: time.Now()}
@@ -37,7 +36,7 @@ func Start(ctx context.Context, path string, args ...string) (*Command, error) {
 	}
 	go func() {
 		defer close(ended)
-		_ = c.cmd.Wait() // Code and String report how the program has ended
+		_ = c.cmd.Wait() // Code and String report how the program ended
 	}()
 	return c, nil
 }
@@ -48,7 +47,7 @@ func (c *Command) PID() int { return c.cmd.Process.Pid }
 // Signal sends a signal to the program, unless it has ended.
 func (c *Command) Signal(s os.Signal) { _ = c.cmd.Process.Signal(s) }
 
-// Kill kills the program and waits for its end.
+// Kill kills the program and waits for it to exit.
 func (c *Command) Kill() {
 	c.Signal(os.Kill)
 	<-c.Ended
@@ -111,7 +110,7 @@ func FileSize(path string) int {
 	return int(info.Size())
 }
 
-// Output returns all that the program has written so far to standard output and
+// Output returns everything the program has written so far to standard output and
 // standard error.
 func (c *Command) Output() string { return c.output.String() }
 

@@ -28,12 +28,12 @@ type Instance struct {
 const (
 	// Host is the address of all launched servers.
 	Host      = "127.0.0.1"
-	loadLimit = 5 * time.Minute // longest time for a server to load its data and answer
+	loadLimit = 5 * time.Minute // how long a server may take to load its data and answer
 )
 
 // Serve starts a server on a free port, and returns when it has loaded its
-// data. The server saves nothing unless args contain such options. cpus holds
-// the CPUs that it may run on; nil means any.
+// data. Persistence is off unless args turn it on. cpus lists the CPUs that the
+// server may run on; nil means any.
 func Serve(ctx context.Context, command []string, cpus []int, args ...string) (*Instance, error) {
 	s := &Instance{}
 	spec := func(port int) launch.Spec {
@@ -64,7 +64,7 @@ func Serve(ctx context.Context, command []string, cpus []int, args ...string) (*
 // Close closes the connection and stops the server.
 func (s *Instance) Close() {
 	_ = s.Client.Close()
-	_ = s.Process.Close() // an error at the end does not matter to a trial
+	_ = s.Process.Close() // a shutdown error does not matter to a trial
 }
 
 // Write sends encoded commands. Read their replies with Client.Next.

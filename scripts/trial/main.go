@@ -17,9 +17,9 @@ import (
 // usage.
 var ErrUsage = errors.New("see the usage")
 
-// Main parses the flags, runs a trial until it returns or a signal arrives, and
-// ends the program. Every trial calls Main directly after it has defined its
-// flags.
+// Main parses the flags and runs a trial until it returns or a signal arrives.
+// If the trial fails, Main exits with a non-zero code. Every trial calls Main
+// directly after it has defined its flags.
 func Main(name, usage string, run func(context.Context) error) {
 	MainWithArgs(name, usage, func(ctx context.Context, args []string) error {
 		if len(args) > 0 {

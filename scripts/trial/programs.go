@@ -19,8 +19,8 @@ func Build(ctx context.Context, dir string, args ...string) error {
 	return err
 }
 
-// Programs builds Go programs into a new folder for the files of a trial.
-// remove deletes the folder.
+// Programs builds Go programs into a new temporary folder, which the trial can
+// also use for its files. Calling remove deletes the folder.
 func Programs(ctx context.Context, args ...string) (dir string, remove func(), err error) {
 	if dir, err = os.MkdirTemp("", "slotbench-trial-"); err != nil {
 		return "", nil, err
@@ -38,8 +38,8 @@ const Reference = "reference"
 // Products holds the names that Server accepts.
 var Products = []string{"redis7", "redis8", "valkey", Reference}
 
-// ServerHelp explains, as a part of usage texts, where Server looks for
-// servers.
+// ServerHelp is a paragraph for usage messages that explains where Server looks
+// for servers.
 const ServerHelp = `Products are redis7, redis8, valkey and reference. The command lines of the first three
 are in REDIS_SERVER (default redis-server), REDIS8_SERVER and VALKEY_SERVER (default
 valkey-server).
@@ -47,7 +47,7 @@ valkey-server).
 
 // Server returns the command line of a product's server. It expects the
 // reference server in dir, where Build has put it. A name that is not in
-// Products is itself a command line. Server returns nil if the product is not
+// Products is treated as a command line. Server returns nil if the product is not
 // installed.
 func Server(dir, name string) []string {
 	switch name {

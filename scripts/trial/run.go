@@ -11,19 +11,20 @@ import (
 	"time"
 )
 
-// Result holds the output of a program that has ended, and the time that it took.
+// Result holds the output and run time of a finished program.
 type Result struct {
 	Stdout, Stderr []byte
 	Wall, CPU      time.Duration
 	State          *os.ProcessState
 }
 
-// interruptLimit is the time after which Run kills a program that it has
-// interrupted.
+// interruptLimit is how long Run waits for an interrupted program before killing
+// it.
 const interruptLimit = time.Minute
 
-// Run runs a command line to its end. The end of ctx interrupts the program as
-// Ctrl-C does. If the exit code is not 0, the error contains the output.
+// Run runs a command line to completion. When ctx ends, the program is
+// interrupted as if by Ctrl-C. If the exit code is not 0, the error contains the
+// output.
 func Run(ctx context.Context, line ...string) (Result, error) {
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, line[0], line[1:]...)

@@ -16,7 +16,7 @@ import (
 	"slotbench/targets/redis"
 )
 
-// answerLimit is the longest time that a command may take, including redirects
+// answerLimit is how long a command may take, including redirects
 // and retries.
 const answerLimit = time.Minute
 
@@ -24,7 +24,7 @@ const answerLimit = time.Minute
 // interface.
 type System struct {
 	targets.Cluster
-	Addrs []string // of all servers, beginning with the original primaries
+	Addrs []string // addresses of all servers, the original primaries first
 
 	mu    sync.Mutex // guards the fields below
 	keyed *resp.Cluster
@@ -62,7 +62,7 @@ func Launch(ctx context.Context, command []string, o redis.LaunchOptions) (*Syst
 // End stops the servers.
 func (s *System) End() {
 	s.keyed.Close()
-	_ = s.Close(context.Background()) // an error at the end does not matter to a trial
+	_ = s.Close(context.Background()) // a shutdown error does not matter to a trial
 }
 
 // URL returns the URL of the first server.

@@ -68,7 +68,7 @@ type Key struct {
 	Stray  bool   // another server owns its slot
 }
 
-// Keys returns the keys of all primaries in the cluster of a server.
+// Keys returns the keys of all primaries in the cluster that addr belongs to.
 func Keys(addr string) (all []Key, err error) {
 	view, err := View(addr)
 	if err != nil {

@@ -20,9 +20,9 @@ type balanceCluster struct {
 	client       *redis.ClusterClient
 }
 
-// fill writes the large values. Most of the bytes go to a few slots of the
-// first node. A quarter of that amount is spread over slots of all nodes. fill
-// returns the value of each key.
+// fill writes the large values. It writes the given number of megabytes to a few
+// slots of the first node, and spreads another quarter of that amount over all
+// nodes. fill returns the value of each key.
 func (c *balanceCluster) fill(ctx context.Context, megabytes int) (map[string]string, error) {
 	const heavySlots, largest = 40, 200_000
 	owners := slot.Even(slot.DefaultCount, make([]slot.Node, len(c.Addrs)))

@@ -18,7 +18,7 @@ import (
 const (
 	balanceWorkers = 16
 	smallKeys      = 20_000
-	reads          = 2 // out of three requests; the third one writes
+	reads          = 2 // reads per write
 )
 
 // balanceLoad reads and writes small keys of all slots at a fixed rate.
@@ -40,7 +40,7 @@ func beginBalanceLoad(ctx context.Context, client *redis.ClusterClient, rate int
 }
 
 // work sends requests at their due times. A request that is sent late, because
-// the previous request took long, is still measured from its due time.
+// the previous request was slow, is still measured from its due time.
 func (l *balanceLoad) work(ctx context.Context, worker int) error {
 	due := time.Now().Add(l.every * time.Duration(worker) / balanceWorkers)
 	for turn := 0; ctx.Err() == nil && nodes.Pause(ctx, time.Until(due)) == nil; turn++ {

@@ -19,7 +19,7 @@ import (
 const (
 	maxImbalance = 1.05             // the bytes of the largest node, divided by the mean
 	maxSlowdown  = 1.5              // latency of the load while slots move, divided by its latency in the pauses
-	agreeLimit   = 30 * time.Second // until all nodes have the new owners of moved slots
+	agreeLimit   = 30 * time.Second // how long the nodes may take to agree on the new owners of moved slots
 )
 
 // apply returns the command line of analyze balance --apply with more flags.
@@ -27,7 +27,7 @@ func (c *balanceCluster) apply(more ...string) []string {
 	return slices.Concat([]string{c.analyze, "balance", c.URL(), "--apply", "--log", c.log}, more, strings.Fields(c.flags))
 }
 
-// balanceReport holds the fields that we read of the balancer's report.
+// balanceReport holds the fields of the balancer's report that the trial uses.
 type balanceReport struct {
 	Before struct {
 		Imbalance map[string]float64 `json:"max_over_target"`
@@ -91,9 +91,9 @@ func (c *balanceCluster) balanceInRounds(ctx context.Context, l *balanceLoad) er
 }
 
 // balanceWithKills kills the balancer again and again, and lets the last run
-// finish. Every second time, it waits with the kill until the balancer has
+// finish. It delays every other kill until the balancer has
 // begun to move slots. Otherwise, most kills would come while the balancer
-// still reads the sizes of the slots.
+// is still reading the slot sizes.
 func (c *balanceCluster) balanceWithKills(ctx context.Context) error {
 	const longest, longestMoving = 5 * time.Second, 2 * time.Second
 	fmt.Println("seed:", c.seed)
@@ -124,7 +124,7 @@ func (c *balanceCluster) balanceWithKills(ctx context.Context) error {
 }
 
 // checkWhole checks that the cluster is whole, and that the audit log records
-// the end of every step that it began.
+// the end of every step that was begun.
 func (c *balanceCluster) checkWhole(ctx context.Context) error {
 	if err := trial.Await(ctx, agreeLimit, c.Whole); err != nil {
 		return err

@@ -72,14 +72,14 @@ type benchOptions struct {
 	serverCPU int
 	clientCPU int
 	engine    string
-	fsync     string // policy of the append-only file; "": the server writes none
+	fsync     string // fsync policy of the append-only file, or "" for no such file
 	seconds   float64
 
-	dir, loadgen string    // folder of the built programs, and loadgen in it
+	dir, loadgen string    // folder of the built programs, and the path of loadgen
 	servers      []product // the reference server, followed by the real ones
 }
 
-// matching returns the loads whose names match the flag.
+// matching returns the loads whose names match -match.
 func matching[L fmt.Stringer](o benchOptions, loads []L) []L {
 	return slices.DeleteFunc(loads, func(l L) bool { return !o.match.MatchString(l.String()) })
 }
@@ -176,7 +176,7 @@ func (o benchOptions) serverNames() []string {
 	return lists.Map(o.servers, func(p product) string { return p.name })
 }
 
-// onClientCPU returns a command line that runs another one on the client's core.
+// onClientCPU wraps a command line so that it runs on the client's core.
 func (o benchOptions) onClientCPU(line ...string) []string {
 	return append([]string{"taskset", "-c", strconv.Itoa(o.clientCPU)}, line...)
 }

@@ -21,9 +21,9 @@ const analyzeUsage = `Measures how fast analyze reads files, with one thread and
   scripts/bench-analyze -mb 200 -rounds 3   smaller, faster
   scripts/bench-analyze FILE…               your own files: keys, dumps, logs
 
-Each row is the median of interleaved rounds. MB are 10^6 bytes of the file. The column
-"of wc" divides the throughput by that of wc -l on the same file. The trial creates its
-files in the folder for temporary files (TMPDIR), and deletes them.
+Each row is the median of interleaved rounds. MB are 10^6 bytes of the file. The
+column "wc time / time" is the throughput relative to wc -l on the same file.
+The trial creates its files in TMPDIR, and deletes them afterwards.
 
 `
 

@@ -43,8 +43,8 @@ var rdbFiles = []struct {
 	{name: "RDB, values of 100 B", keys: 3_000_000, valueBytes: 100},
 }
 
-// makeInputs writes the input files. There is one file of each shape in the
-// first size. The first shape also comes in all other sizes.
+// makeInputs writes the input files. It writes the first key shape in every size
+// given by -mb, and the other shapes only in the first size.
 func (o *analyzeOptions) makeInputs(ctx context.Context, folder string) (inputs []input, err error) {
 	for i, shape := range keyShapes {
 		for j, megabytes := range o.megabytes {
@@ -92,10 +92,10 @@ func (o *analyzeOptions) makeKeys(ctx context.Context, path string, size int, ke
 	return errors.Join(w.Flush(), ctx.Err())
 }
 
-// dumpLimit is the longest time in which a server must create or save the keys.
+// dumpLimit is how long a server may take to create or save the keys.
 const dumpLimit = 10 * time.Minute
 
-// makeDump starts a server, fills it with its own DEBUG command, and saves an
+// makeDump starts a server, fills it using DEBUG POPULATE, and saves an
 // RDB file.
 func makeDump(ctx context.Context, command []string, path string, keys, valueBytes int) error {
 	server, err := trial.Serve(ctx, command, nil, "--enable-debug-command", "yes",

@@ -20,7 +20,8 @@ type cost struct {
 	peak      int64 // bytes of memory
 }
 
-// threadCounts returns the powers of two below most, followed by most.
+// threadCounts returns the thread counts to measure: 1, 2, 4 and so on, ending
+// with the given maximum.
 func threadCounts(most int) (counts []int) {
 	for n := 1; n < most; n *= 2 {
 		counts = append(counts, n)
@@ -61,7 +62,7 @@ func (o *analyzeOptions) measure(ctx context.Context, analyze string, in input, 
 	return nil
 }
 
-// peakBytes returns the largest resident memory of a program.
+// peakBytes returns the peak resident memory of a program.
 func peakBytes(r trial.Result) int64 {
 	peak := int64(r.State.SysUsage().(*syscall.Rusage).Maxrss)
 	if runtime.GOOS == "darwin" {

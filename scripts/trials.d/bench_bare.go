@@ -17,9 +17,9 @@ import (
 // add to each value.
 const framingBytes = 90
 
-// bareMBPerSecond returns the speed at which the bytes of a move pass through a
-// loopback socket. One thread writes the bytes, and another reads them without
-// parsing. No migration can be faster.
+// bareMBPerSecond returns the speed at which the bytes of a migration pass
+// through a loopback socket. One thread writes the bytes, and another reads them
+// without parsing. No migration can be faster.
 func bareMBPerSecond(move benchMove) (float64, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

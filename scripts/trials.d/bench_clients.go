@@ -34,15 +34,15 @@ operations: [{command: %s}]
 	return path, os.WriteFile(path, []byte(text), 0o600)
 }
 
-// generator is a load generator. run sends a load from the client's core, and
-// returns the requests per CPU second of the generator.
+// generator is a load generator. Its run function sends a load from the client's
+// core and returns the generator's requests per CPU second.
 type generator struct {
 	name string
 	run  func(l clientLoad) (float64, error)
 }
 
-// benchmarkArgs returns the arguments of redis-benchmark, which
-// valkey-benchmark takes too.
+// benchmarkArgs returns the arguments of redis-benchmark, which valkey-benchmark
+// also accepts.
 func benchmarkArgs(port string, a clientLoad, n int) []string {
 	return []string{"-p", port, "-q", "-t", a.command, "-c", strconv.Itoa(a.connections), "-P", strconv.Itoa(a.pipeline),
 		"-n", strconv.Itoa(n), "-r", strconv.Itoa(benchKeys), "-d", strconv.Itoa(valueBytes)}
@@ -67,8 +67,8 @@ func bareArgs(port string, a clientLoad, n int) []string {
 	return []string{bareClient, port, strconv.Itoa(a.connections), strconv.Itoa(a.pipeline), strconv.Itoa(n), a.command}
 }
 
-// findClients returns the load generators for a server: the others that are
-// installed, then loadgen, and then the bare client.
+// findClients returns the load generators for a server: the installed
+// third-party tools, then loadgen, and then the bare client.
 func findClients(ctx context.Context, o benchOptions, s *benchServer) (found []generator, err error) {
 	add := func(name string, command []string, args func(port string, a clientLoad, n int) []string) {
 		if command == nil {
@@ -186,12 +186,12 @@ func medianRatio(a, b []float64) float64 {
 	return lists.Median(ratios)
 }
 
-// benchMixed prints how many times as much client CPU time loadgen needs for a
-// request of the preset "mixed" as for a GET with uniform keys. The preset has
-// Zipf keys in four families, values of many sizes, and GET and SET. There are
-// two kinds of GET. One reads values of valueBytes, as the other load
-// generators do. The other reads values of the preset's mean length, so that
-// the kernel has to copy as many bytes as for the preset.
+// benchMixed prints loadgen's CPU time per request for the preset "mixed",
+// relative to a GET with uniform keys. The preset has Zipf keys in four
+// families, values of many sizes, and GET and SET. It is compared with two kinds
+// of GET. One reads values of valueBytes, as the other load generators do. The
+// other reads values of the preset's mean length, so that the kernel has to copy
+// as many bytes as for the preset.
 func benchMixed(ctx context.Context, o benchOptions, s *benchServer) error {
 	loads := matching(o, []clientLoad{{"get", 50, 1}, {"get", 50, 16}, {"get", 50, 64}})
 	if len(loads) == 0 {
@@ -222,8 +222,8 @@ func benchMixed(ctx context.Context, o benchOptions, s *benchServer) error {
 // workload "mixed".
 const mixedPreset = "mixed"
 
-// likeMixed is the value of clientLoad.command that stands for GETs of values
-// of mixedBytes, the mean size of the values in the requests of mixedPreset.
+// likeMixed is the value of clientLoad.command that stands for GETs whose values
+// are mixedBytes long, which is the mean value size in mixedPreset.
 const (
 	likeMixed  = "like-mixed"
 	mixedBytes = 232
@@ -244,14 +244,14 @@ func (a clientLoad) String() string {
 	return fmt.Sprintf("%s, %d conn, pipeline %d", strings.ToUpper(a.command), a.connections, a.pipeline)
 }
 
-// expectedRates holds the expected requests per second, by length of the pipeline.
+// expectedRates holds the expected requests per second, by pipeline depth.
 var expectedRates = map[int]float64{1: 80e3, 16: 600e3, 64: 900e3}
 
 // requests returns the number of requests in one measurement of the load.
 func (a clientLoad) requests(o benchOptions) int { return int(expectedRates[a.pipeline] * o.seconds) }
 
-// loadgenRate sends a load with loadgen in a closed loop, and returns the requests
-// per CPU second of its process during the measurement.
+// loadgenRate sends a load with loadgen in a closed loop, and returns loadgen's
+// requests per CPU second during the measurement.
 func loadgenRate(ctx context.Context, o benchOptions, addr string, l clientLoad) (float64, error) {
 	flags := []string{"--workload", l.command} // the preset has its own keys, and deletes them afterwards
 	if l.command != mixedPreset {

@@ -17,13 +17,13 @@ const (
 	elementCount = 10    // fields of a hash, members of a sorted set, keys of one MGET
 	groups       = 10000 // number of hashes, lists, sets, sorted sets and hash tags
 	nameBytes    = 8
-	framePool    = 8192 // number of different requests of a load, which are sent repeatedly
+	framePool    = 8192 // number of distinct requests that a load cycles through
 )
 
 // benchLoad describes a sequence of commands, and the connections that send it.
 type benchLoad struct {
 	name        string
-	commands    string // one command, or several with "; " between them, which are sent in turn
+	commands    string // commands to send in turn, separated by "; "
 	valueBytes  int
 	keyCount    int
 	connections int
@@ -34,7 +34,7 @@ func (l benchLoad) String() string {
 	return fmt.Sprintf("%s, %d conn, pipeline %d", l.name, l.connections, l.pipeline)
 }
 
-// isPlain reports whether the function plain has made the load. All frames of
+// isPlain reports whether l was created by the function plain. All frames of
 // such a load have the same length.
 func (l benchLoad) isPlain() bool {
 	return strings.HasPrefix(l.name, "GET ") || strings.HasPrefix(l.name, "SET ")
@@ -50,7 +50,7 @@ func plain(command string, valueBytes, connections, pipeline int) benchLoad {
 		connections: connections, pipeline: pipeline}
 }
 
-// frame appends a command to dst, and replaces these words of its text:
+// frame appends a command to dst, expanding these placeholders in text:
 //
 //	%012d  the number of the key or group
 //	VALUE  valueBytes bytes

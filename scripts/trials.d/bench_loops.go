@@ -23,8 +23,8 @@ import (
 )
 
 // The bare loops make the system calls of a server and of a client, and nothing
-// else: they parse no commands, ignore the content of the answers, and count
-// only bytes. So no program that uses epoll and a socket for each client can
+// else: they parse no commands, ignore the content of replies, and only count
+// bytes. Hence no program that uses epoll and a socket for each client can
 // handle more requests per CPU second. The bare loops run as child processes of
 // this program.
 const (
@@ -33,7 +33,8 @@ const (
 )
 
 // bareMain runs a bare loop. os.Args holds the loop's name and its arguments.
-// They are valid, because driveBare or findClients has written them.
+// The arguments need no validation, because they come from driveBare or
+// findClients.
 func bareMain() {
 	args := os.Args
 	numbers := make([]int, len(args))
@@ -52,7 +53,7 @@ func bareMain() {
 	}
 }
 
-// answerOf returns the answer of a bare server: a value of valueBytes bytes, or
+// answerOf returns the reply of a bare server: a value of valueBytes bytes, or
 // OK if valueBytes is 0.
 func answerOf(valueBytes int) []byte {
 	if valueBytes == 0 {
@@ -94,7 +95,7 @@ func rawCall(call uintptr, fd int, p []byte) (int, error) {
 
 var errGone = errors.New("the other side is gone")
 
-// serveBare sends the same answer for every frameBytes bytes that it receives.
+// serveBare sends the same reply for every frameBytes bytes that it receives.
 func serveBare(port string, frameBytes, valueBytes int) error {
 	runtime.LockOSThread()
 	listener, err := net.Listen("tcp", "127.0.0.1:"+port)
@@ -114,7 +115,7 @@ func serveBare(port string, frameBytes, valueBytes int) error {
 	}
 	in, answer := make([]byte, 64<<10), answerOf(valueBytes)
 	out := bytes.Repeat(answer, len(in)/frameBytes+2)
-	rest := map[int]int{} // the bytes of the unfinished frame, by socket
+	rest := map[int]int{} // bytes received of the current incomplete frame, by socket
 	return waitBare(epoll, func(fd int) error {
 		if fd == listening {
 			fd, _, err := unix.Accept4(listening, unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
@@ -147,7 +148,7 @@ func watchBare(epoll, fd int) error {
 }
 
 // askBare sends n requests in all, in prepared pipelines, and counts the bytes
-// of the answers.
+// of the replies.
 func askBare(port string, connections, pipeline, n int, command string) error {
 	runtime.LockOSThread()
 	epoll, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
@@ -166,7 +167,7 @@ func askBare(port string, connections, pipeline, n int, command string) error {
 		}
 	}
 	want, turn, left := pipeline*len(answerOf(valueLength)), 0, n
-	missing := map[int]int{} // the bytes of unfinished answers, by socket
+	missing := map[int]int{} // reply bytes still expected, by socket
 	send := func(fd int) error {
 		for batch := batches[turn%len(batches)]; len(batch) > 0; {
 			sent, err := rawCall(unix.SYS_SENDTO, fd, batch)
@@ -243,5 +244,6 @@ func driveBare(ctx context.Context, o benchOptions, l benchLoad) (figure, error)
 	return drive(ctx, o, &trial.Instance{Process: p, Addr: net.JoinHostPort("127.0.0.1", strconv.Itoa(port))}, l, 0, o.seconds)
 }
 
-// bareStartLimit is the longest time until a bare server accepts connections.
+// bareStartLimit is how long a bare server may take to start accepting
+// connections.
 const bareStartLimit = 10 * time.Second

@@ -22,7 +22,7 @@ type dataSet struct {
 	texts        []string // commands that make one key
 	valueBytes   int
 	count        int
-	payloadBytes int // of one key: the bytes of its names and values
+	payloadBytes int // bytes of names and values per key
 }
 
 // dataSets returns the data sets to measure.
@@ -40,8 +40,8 @@ func dataSets() []dataSet {
 // streamEntries is the number of entries in each measured stream.
 const streamEntries = 250
 
-// benchMemory prints the resident bytes per key, without baseBytes and without
-// the key's payload.
+// benchMemory prints the resident bytes per key, excluding baseBytes and the
+// key's payload.
 func benchMemory(ctx context.Context, o benchOptions) error {
 	var rows [][]string
 	for _, d := range dataSets() {
@@ -108,7 +108,7 @@ func printChurn(churn string, after, fresh int64) {
 }
 
 // measureMemory starts a server, fills it with a data set, and sends it a number
-// of changes. It returns the resident bytes once they are stable.
+// of changes. It returns the resident memory in bytes once it has settled.
 func measureMemory(ctx context.Context, o benchOptions, p product, d dataSet, changes int, change func(dst []byte, n int) []byte) (int64, error) {
 	s, err := o.start(ctx, p)
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 // benchMove describes slots that move under load, and their data.
 type benchMove struct {
 	slots      int
-	bytes      int64 // in all values together
+	bytes      int64 // total size of the values
 	valueBytes int
 }
 
@@ -109,7 +109,7 @@ func (m mover) run(ctx context.Context, o benchOptions, move benchMove) (row rep
 	if m.binary != "" {
 		line = append(line, "--binary", m.binary)
 	}
-	r, err := trial.Run(ctx, line...) // if there is a row, it says more than the exit code
+	r, err := trial.Run(ctx, line...) // a result row, if any, is more informative than the exit code
 	var rows []report.MigrationRow
 	if json.Unmarshal(r.Stdout, &rows) != nil || len(rows) != 1 {
 		return row, errors.Join(fmt.Errorf("%s: loadgen has printed no row", m.name), err)
@@ -121,8 +121,8 @@ func (m mover) run(ctx context.Context, o benchOptions, move benchMove) (row rep
 	return row, nil
 }
 
-// benchMoves prints the speed at which slots move under 5,000 requests a
-// second, and the effect on the latency of these requests.
+// benchMoves prints the speed at which slots move under a load of 5,000 requests
+// per second, and the effect on the latency of these requests.
 func benchMoves(ctx context.Context, o benchOptions) error {
 	movers, err := findMovers(ctx, o)
 	if err != nil {
@@ -182,7 +182,7 @@ func printMoves(o benchOptions, move benchMove, movers []mover, rows [][]report.
 	fmt.Printf("The same bytes over a loopback socket, by bare system calls: %.0f MB/s. The CPU time is that of the servers, including other requests.\n\n", bare)
 }
 
-// overBestMove returns the ratio of a speed to best. best is the speed of the
+// overBestMove formats speed/best, where best is the speed of the
 // fastest real server with the same strategy.
 func overBestMove(speed, best float64) string {
 	if best == 0 {

@@ -22,7 +22,7 @@ type benchServer struct {
 	folder string
 }
 
-// start starts a server on the core for servers.
+// start starts a server on the core given by -server-cpu.
 func (o benchOptions) start(ctx context.Context, p product, extra ...string) (*benchServer, error) {
 	root, dir := "", o.dir
 	if p.command[0] == "chroot" {
@@ -45,7 +45,7 @@ func (s *benchServer) stop() {
 	_ = os.RemoveAll(s.folder)
 }
 
-// fillBatch is the number of commands in one pipeline when we fill a server.
+// fillBatch is the number of commands per pipeline when filling a server.
 const fillBatch = 1000
 
 // fill runs each command text once for each number below count.
@@ -54,8 +54,8 @@ func (s *benchServer) fill(ctx context.Context, valueBytes, count int, texts ...
 	return s.send(ctx, len(texts)*count, func(dst []byte, n int) []byte { return frame(dst, texts[n/count], n%count, valueBytes, rnd) })
 }
 
-// send sends count commands in pipelines, and reads their replies. command
-// appends the command with the number n.
+// send sends count commands in pipelines, and reads their replies. The function
+// command appends the nth command to dst.
 func (s *benchServer) send(ctx context.Context, count int, command func(dst []byte, n int) []byte) error {
 	var frames []byte
 	for first := 0; first < count; first += fillBatch {
@@ -80,9 +80,9 @@ func (s *benchServer) send(ctx context.Context, count int, command func(dst []by
 	return nil
 }
 
-// settledRSS waits until the resident memory has changed by less than a percent
-// for five seconds, or until a minute has passed. It returns the resident
-// memory.
+// settledRSS waits until the resident memory has changed by at most 1% per
+// second for five seconds in a row, or until a minute has passed. It returns the
+// resident memory.
 func (s *benchServer) settledRSS(ctx context.Context) (int64, error) {
 	_, last, err := s.Usage()
 	still := 0

@@ -43,7 +43,7 @@ func plainLoads(quick bool) []benchLoad {
 }
 
 // limiter is a rate limiter with a sliding window: it allows at most ARGV[3]
-// events within a time of ARGV[2].
+// events in a window of length ARGV[2].
 const limiter = `local now = tonumber(ARGV[1])
 redis.call('ZREMRANGEBYSCORE', KEYS[1], 0, now - tonumber(ARGV[2]))
 if redis.call('ZCARD', KEYS[1]) < tonumber(ARGV[3]) then
@@ -135,8 +135,8 @@ func (g benchGroup) stop() {
 	}
 }
 
-// drive sends a load to one server after the other, and returns the figures by
-// server. Each round begins with another server.
+// drive sends a load to each server in turn, and returns the figures by server.
+// Each round begins with a different server.
 func (g benchGroup) drive(ctx context.Context, o benchOptions, round int, l benchLoad, rate, seconds float64) (_ []figure, err error) {
 	all := make([]figure, len(g))
 	for i := range g {
@@ -153,12 +153,12 @@ func halfOfSlowest(all []figure) float64 {
 	return slices.Min(lists.Map(all, func(f figure) float64 { return f.perSecond })) / 2
 }
 
-// loadFigures holds the results of one load, by round and server. bare has one
-// server, or no rounds if the bare loop cannot serve the load.
+// loadFigures holds the results of one load, by round and server. The field bare
+// has one figure per round, and is empty if the bare loop cannot serve the load.
 type loadFigures struct{ closed, open, bare [][]figure }
 
 // benchServers compares servers under the same loads. For each server, it
-// prints the operations per second of its CPU time. It also prints the latency
+// prints the operations per CPU second. It also prints the latency
 // at a rate that is the same for all servers.
 func benchServers(ctx context.Context, o benchOptions, title string, loads []benchLoad) error {
 	running, err := o.startAll(ctx)
@@ -209,7 +209,7 @@ func medians(rounds [][]figure, value func(figure) float64) []float64 {
 	return all
 }
 
-// medianOf returns the median of the values of all elements.
+// medianOf returns the median of value(e) over the elements e of list.
 func medianOf[T any](list []T, value func(T) float64) float64 {
 	return lists.Median(lists.Map(list, value))
 }
@@ -223,7 +223,7 @@ func printServers(o benchOptions, title string, loads []benchLoad, all []loadFig
 	fmt.Printf("%s: thousand operations per server CPU second, closed loop; and p50 / p99 µs at the same rate for all, which is half the maximum of the slowest server\n", title)
 	fmt.Printf("client on core %d, server on core %d, medians of %d interleaved rounds of %g s\n", o.clientCPU, o.serverCPU, o.rounds, o.seconds)
 	var rows [][]string
-	var ratios []float64 // of the loads without scripts
+	var ratios []float64 // CPU ratios of the loads that run no script
 	for l, load := range loads {
 		row := []string{load.String()}
 		rates, p50s, p99s := medians(all[l].closed, perCPU), medians(all[l].open, p50), medians(all[l].open, p99)

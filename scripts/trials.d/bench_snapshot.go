@@ -17,7 +17,7 @@ import (
 	"slotbench/scripts/trial"
 )
 
-// snapshotMain lets the reference server and redis-server load and save the
+// snapshotMain makes the reference server and redis-server load and save the
 // same keys. It compares the time, the additional memory, and the latency of
 // GETs.
 func snapshotMain() {
@@ -27,7 +27,7 @@ func snapshotMain() {
 	trial.Main("bench-snapshot", "", func(ctx context.Context) error { return snapshotRun(ctx, *keys, *writes, *redis) })
 }
 
-// snapshotRun writes an RDB file, and lets both servers load it and save it
+// snapshotRun writes an RDB file, and makes both servers load it and save it
 // again.
 func snapshotRun(ctx context.Context, keys, writes int, redis string) error {
 	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/server")
@@ -87,11 +87,11 @@ func writeKeys(name string, keys int) error {
 // load and save the keys.
 type snapshotFigures struct {
 	load, save       time.Duration
-	memory, increase int64 // bytes: after the load, and the largest increase during the save
+	memory, increase int64 // bytes in use after loading, and peak growth during the save
 	before, during   []time.Duration
 }
 
-// measureSnapshot starts a server that loads the RDB file in dir, and lets it
+// measureSnapshot starts a server that loads the RDB file in dir, and makes it
 // save a snapshot while requests arrive.
 func measureSnapshot(ctx context.Context, binary, dir string, keys, writes int) (m snapshotFigures, err error) {
 	s, err := trial.Serve(ctx, []string{binary}, nil, "--dir", dir)

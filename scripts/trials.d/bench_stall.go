@@ -12,8 +12,8 @@ import (
 	"slotbench/results"
 )
 
-// The stall to measure: a server stops for a second in the middle of an open
-// loop of ten seconds.
+// The stall to measure: a server is suspended for one second in the middle of a
+// ten-second open-loop run.
 const (
 	stallRate    = 5000.0
 	stallSeconds = 10.0
@@ -21,11 +21,11 @@ const (
 	stallAfter   = 5 * time.Second // after loadgen's start; the run has no warm-up
 )
 
-// benchStall stops the server for a second under an open loop. It compares the
-// latency that loadgen reports with the calculated latency. Let S be the length
-// of the stall in seconds. The run has N requests at the rate λ, and the server
-// then works off its backlog at the rate C. The 99th percentile of the response
-// time is S - 0.01·N·(1/λ - 1/C).
+// benchStall suspends the server for a second under an open-loop load. It
+// compares the latency that loadgen reports with the calculated latency. Let S
+// be the length of the stall in seconds. The run has N requests at the rate λ,
+// and the server then works off its backlog at the rate C. The 99th percentile
+// of the response time is S - 0.01·N·(1/λ - 1/C).
 func benchStall(ctx context.Context, o benchOptions) error {
 	s, err := o.start(ctx, o.servers[1])
 	if err != nil {
@@ -62,7 +62,7 @@ func benchStall(ctx context.Context, o benchOptions) error {
 	return nil
 }
 
-// stall stops the server's process for about stallFor, and returns the exact
+// stall suspends the server's process for about stallFor, and returns the exact
 // length of the pause.
 func (s *benchServer) stall() time.Duration {
 	_ = syscall.Kill(s.PID(), syscall.SIGSTOP) // sent directly, because the process that guards the servers would delay the signal

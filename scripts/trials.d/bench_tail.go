@@ -10,12 +10,11 @@ import (
 	"strings"
 )
 
-// tailKeys is the number of keys on the server while the tail of the latency is
-// measured.
+// tailKeys is the number of keys on the server while tail latency is measured.
 const tailKeys = 2_000_000
 
-// benchTail prints the tail of the latency with many keys. All servers get the
-// same rate: half of the slowest server's highest rate.
+// benchTail prints the tail latency of servers that hold many keys. All servers
+// get the same rate: half of the slowest server's highest rate.
 func benchTail(ctx context.Context, o benchOptions) error {
 	running, err := o.startAll(ctx)
 	defer running.stop()

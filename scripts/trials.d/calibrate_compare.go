@@ -70,12 +70,12 @@ expected    how often it expects to show a difference of 5 %
 
 `
 
-// tally sums up many comparisons. Shares are in percent.
+// tally summarizes many comparisons. Shares are in percent.
 type tally struct {
 	primary    string  // name of the primary metric
 	shown      float64 // share of the comparisons with a difference in the primary metric
 	any        float64 // share of the comparisons with a difference in at least one metric
-	expected   float64 // mean of the reported probability to detect a difference of 5 %
+	expected   float64 // mean reported probability of detecting a difference of 5 %
 	detectable float64 // median of the smallest detectable difference
 }
 
@@ -111,7 +111,8 @@ func tallyOf(cases [][]compare.Side) (t tally, err error) {
 }
 
 // calibrate compares equal sides, sides with the smallest detectable difference,
-// and sides that differ by 5 %. draw returns cases whose sides differ by factor.
+// and sides that differ by 5 %. The function draw must return cases whose sides
+// differ by the given factor.
 func calibrate(seed uint64, draw func(seed uint64, factor float64) [][]compare.Side) (same, planted, five tally, err error) {
 	same, errSame := tallyOf(draw(seed, 1))
 	planted, errPlanted := tallyOf(draw(seed+1, 1+same.detectable/100))

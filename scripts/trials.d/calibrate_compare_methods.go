@@ -46,8 +46,7 @@ func hodgesLehmann(a, b, scratch []float64) float64 {
 	return sortedMedian(scratch)
 }
 
-// method returns the p-value of a difference, calculated with one kind of
-// confidence interval.
+// method is one way to calculate the p-value of a difference.
 type method struct {
 	name string
 	p    func(e estimator, a, b []float64, r *rand.Rand, replicates int) float64
@@ -98,7 +97,7 @@ func smallerShare(z []float64) float64 {
 }
 
 // expandedP returns the p-value of the expanded percentile interval, which
-// corrects the bootstrap for few runs. q is the result of smallerShare.
+// corrects the bootstrap for small samples. q is the result of smallerShare.
 func expandedP(q float64, nA, nB int) float64 {
 	h := harmonic(nA, nB)
 	t := distuv.UnitNormal.Quantile(q) / math.Sqrt(h/(h-1))
@@ -120,9 +119,9 @@ func bcaP(e estimator, a, b []float64, r *rand.Rand, n int) float64 {
 	return 2 * min(level, 1-level)
 }
 
-// acceleration estimates the acceleration of the BCa interval. For this, it
-// leaves out each run in turn, and estimates the difference from the other
-// runs.
+// acceleration estimates the acceleration of the BCa interval with the
+// jackknife: it leaves out each run in turn and estimates the difference using
+// the remaining runs.
 func acceleration(e estimator, a, b, scratch []float64) float64 {
 	num, den := 0.0, 0.0
 	for side, s := range [][]float64{a, b} {
@@ -149,8 +148,8 @@ func acceleration(e estimator, a, b, scratch []float64) float64 {
 }
 
 // permutationP divides all runs into two sides at random, many times. It
-// returns the share of the divisions whose sides differ at least as much as a
-// and b.
+// returns the share of these splits whose sides differ at least as much as a and
+// b do.
 func permutationP(e estimator, a, b []float64, r *rand.Rand, n int) float64 {
 	all := append(slices.Clone(a), b...)
 	scratch := make([]float64, len(a)*len(b))

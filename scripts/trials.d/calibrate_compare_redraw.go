@@ -11,8 +11,8 @@ import (
 	"slotbench/results/compare"
 )
 
-// slowdown returns a copy of a record with all latencies multiplied, and the
-// throughput divided, by factor.
+// slowdown returns a copy of a record that is slower by factor: its latencies
+// are multiplied and its throughput is divided.
 func slowdown(rec *results.Record, factor float64) *results.Record {
 	slow := *rec
 	slow.Totals.OpsPerSec /= factor
@@ -58,7 +58,7 @@ func redraw(folder string, cases int, seed uint64) error {
 	return nil
 }
 
-// draws returns cases with two sides of n runs each, which it draws at random.
+// draws returns cases of two sides, each with n runs drawn at random.
 // The second side is slower by factor.
 func draws(runs []compare.Run, n, cases int, seed uint64, factor float64) (all [][]compare.Side) {
 	random := rand.New(rand.NewPCG(seed, uint64(n)))

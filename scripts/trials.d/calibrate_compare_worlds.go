@@ -13,9 +13,9 @@ import (
 // simulated worlds.
 const scatter = 0.05
 
-// world simulates runs on a machine with one kind of noise. draw returns the
-// logarithms of n results for each of two equal systems. Each block contains
-// one run of both systems.
+// world simulates runs on a machine with one kind of noise. Its draw function
+// returns the logarithms of n results for each of two equal systems. Each block
+// contains one run of each system.
 type world struct {
 	name string
 	draw func(r *rand.Rand, n int) (a, b []float64)
@@ -23,7 +23,7 @@ type world struct {
 
 var worlds = []world{
 	{"lognormal", independent(func(r *rand.Rand) float64 { return scatter * r.NormFloat64() })},
-	{"outliers", independent(func(r *rand.Rand) float64 { // in one run of ten, another program slows the machine down
+	{"outliers", independent(func(r *rand.Rand) float64 { // in one run out of ten, another program slows the machine down
 		x := scatter * r.NormFloat64()
 		if r.Float64() < 0.1 {
 			x += 0.5 * r.Float64()

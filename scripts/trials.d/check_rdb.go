@@ -22,14 +22,14 @@ import (
 	"slotbench/scripts/trial"
 )
 
-// maxErrorPercent is the largest permitted error of the estimated memory of all
-// keys, in percent.
+// maxErrorPercent is the largest permitted error in the total memory estimate,
+// in percent.
 const maxErrorPercent = 10
 
 // checkRDBMain checks internal/redis/rdb against a real server. It fills the server
-// with keys of every type and encoding, and saves an RDB file. internal/redis/rdb
-// then reads the file. The number, types, encodings and memory of the keys must
-// agree with the server's own report.
+// with keys of every type and encoding, and saves an RDB file. The package then
+// reads the file. The number, types, encodings and memory of the keys must agree
+// with the server's own report.
 func checkRDBMain() {
 	server := flag.String("server", "redis-server", "command line of the server; options are appended")
 	root := flag.String("root", "", "root folder of the server if it runs in a chroot")
@@ -50,8 +50,8 @@ type reportedKey struct {
 	bytes          uint64
 }
 
-// checkRDBRun starts the server, fills it, and compares its RDB file with its
-// answers.
+// checkRDBRun starts the server, fills it, and compares its RDB file with what
+// it reports about each key.
 func checkRDBRun(ctx context.Context, command, root string, cluster bool, keys int, verbose bool) error {
 	folder, err := os.MkdirTemp(filepath.Join(root, "/tmp"), "rdbcheck")
 	if err != nil {
@@ -162,7 +162,7 @@ func checkRDBCompare(file io.Reader, cluster bool, onServer map[string]reportedK
 	return errors.Join(faults...)
 }
 
-// print prints the line of a shape.
+// print prints the totals for one shape on one line.
 func (t rdbTally) print(name string, verbose bool) {
 	fmt.Printf("  %-18s %6d keys %12d bytes, estimated %12d: %+6.1f %%", name, t.keys, t.reported, t.estimated, errorPercent(t))
 	if verbose {
@@ -171,7 +171,7 @@ func (t rdbTally) print(name string, verbose bool) {
 	fmt.Println()
 }
 
-// errorPercent returns the error of an estimate in percent of the server's
+// errorPercent returns the error of an estimate as a percentage of the server's
 // figure.
 func errorPercent(t rdbTally) float64 {
 	return 100 * (float64(t.estimated) - float64(t.reported)) / float64(t.reported)

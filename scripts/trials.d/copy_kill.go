@@ -22,7 +22,7 @@ import (
 const (
 	followLimit    = 10 * time.Minute
 	copyEqualLimit = time.Minute
-	longestPX      = 500 * time.Millisecond // the longest time after which keys of the load expire
+	longestPX      = 500 * time.Millisecond // the longest TTL that the load sets
 )
 
 // kill copies a cluster of one product to a cluster of another, and kills
@@ -98,8 +98,8 @@ func (c *restartedCopy) start(ctx context.Context) (*trial.Command, error) {
 	return trial.Start(ctx, c.o.loadgen, "copy", c.source.URL(), c.target.URL(), "--follow", "--log", c.log)
 }
 
-// startAndAwait starts the copy. It returns when the log records that all existing
-// keys are copied, and that the copy follows the changes.
+// startAndAwait starts the copy. It returns when the log records that all
+// existing keys have been copied and the copy is following changes.
 func (c *restartedCopy) startAndAwait(ctx context.Context) (*trial.Command, error) {
 	size := trial.FileSize(c.log)
 	p, err := c.start(ctx)

@@ -15,7 +15,7 @@ import (
 )
 
 // The size of the load. Each writer changes keys of a single slot, so that it
-// can also send transactions, scripts and commands of several keys.
+// can also send transactions, scripts and multi-key commands.
 const (
 	copyWriters    = 8
 	keysPerType    = 100  // keys of each type, for each writer
@@ -38,7 +38,7 @@ func copyFill(s *trial.System) error {
 	return s.Err()
 }
 
-// copyWrite sends random commands about the keys of one writer until ctx ends,
+// copyWrite sends random commands for the keys of one writer until ctx ends,
 // and counts them in writes. If streams is set, it writes to streams too.
 func copyWrite(ctx context.Context, s *trial.System, seed uint64, streams bool, writes *atomic.Int64) error {
 	tag := "w" + strconv.FormatUint(seed, 10)

@@ -19,8 +19,8 @@ import (
 	"slotbench/targets/tend/transfer"
 )
 
-// partLimit is the measuring time of the slow methods, which copy only a part
-// of the keys.
+// partLimit is how long each slow method is measured. It may copy only some of
+// the keys in that time.
 const partLimit = 15 * time.Second
 
 // measure copies a server to a cluster in three ways, each time to an empty
@@ -104,7 +104,7 @@ func parseBytes(text string) (int64, error) {
 	return 0, fmt.Errorf("-bytes %q: want 1mb to 1gb", text)
 }
 
-// fillMixed writes keys of five types with about size bytes of text in all.
+// fillMixed writes keys of five types with about size bytes of data in total.
 // Half of the keys expire.
 func fillMixed(s *trial.System, size int64, seed uint64) (keys int, err error) {
 	c, err := resp.Dial(s.Addrs[0])

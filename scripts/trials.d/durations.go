@@ -6,12 +6,13 @@ import (
 	"time"
 )
 
-// randomDuration returns a random time that is shorter than limit.
+// randomDuration returns a random duration shorter than limit.
 func randomDuration(random *rand.Rand, limit time.Duration) time.Duration {
 	return time.Duration(random.Int64N(int64(limit)))
 }
 
-// percentile sorts the times and returns a percentile, or 0 if there are no times.
+// percentile sorts the durations in place and returns the given percentile, or 0
+// if there are none.
 func percentile(times []time.Duration, percent float64) time.Duration {
 	if len(times) == 0 {
 		return 0

@@ -41,11 +41,11 @@ type failoverOptions struct {
 	loadgen     string
 	driver      string
 	keep        bool
-	kills       int // number of kills of each product, for the medians; 0: a single failover, whose times are compared with the logs
+	kills       int // kills per product, for the medians; 0 runs a single failover and checks it against the logs
 }
 
-// failoverMain kills a primary under load. It compares the times of the
-// failover that loadgen reports with the times in the servers' logs.
+// failoverMain kills a primary under load. It compares the failover timeline
+// that loadgen reports with the timestamps in the servers' logs.
 func failoverMain() {
 	var o failoverOptions
 	flag.StringVar(&o.server, "server", "redis-server", "binary of redis-server or valkey-server")

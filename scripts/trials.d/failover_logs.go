@@ -16,7 +16,7 @@ var logLine = regexp.MustCompile(`^\d+:\w (\d{2} \w{3} \d{4} \d{2}:\d{2}:\d{2}\.
 
 // logPatterns holds, for each stage of a failover, a pattern that matches the
 // servers' log messages. failoverCompare uses the same names for the stages.
-// The first matching line after the kill gives the time of a stage.
+// The timestamp of a stage is that of its first matching line after the kill.
 var logPatterns = map[string]*regexp.Regexp{
 	"agreed":   regexp.MustCompile(`Marking node .* as failing|FAIL message received|^\+odown`),
 	"suspect":  regexp.MustCompile(`^\+sdown master|possibly failing`),
@@ -26,8 +26,8 @@ var logPatterns = map[string]*regexp.Regexp{
 	"serves":   regexp.MustCompile(`Cluster state changed: ok`),
 }
 
-// readLogs returns, for each stage, the time of the first log line after the
-// given time.
+// readLogs returns, for each stage, the timestamp of its first log line,
+// ignoring lines older than the given instant.
 func readLogs(dir string, after time.Time) (map[string]time.Time, error) {
 	text, err := os.ReadFile(filepath.Join(dir, "servers.log"))
 	if err != nil {

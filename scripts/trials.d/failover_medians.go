@@ -17,8 +17,8 @@ import (
 	"slotbench/scripts/trial"
 )
 
-// stage is a point in a failover. cause explains the time since the previous
-// stage.
+// stage is a point in a failover. Its cause field explains the delay since the
+// previous stage.
 type stage struct {
 	name, cause string
 	of          func(*results.Outage) *float64
@@ -43,7 +43,7 @@ type failoverSide struct {
 // Each run launches a new cluster, whose first node is killed at killedAt.
 const (
 	killedAt   = time.Second
-	afterwards = 4 * time.Second // time for the stages that follow after the node timeout
+	afterwards = 4 * time.Second // time allowed for the stages that follow the node timeout
 )
 
 // failoverMedians kills primaries of the reference server and of a real server
@@ -102,7 +102,7 @@ func compareMedians(w io.Writer, sides []*failoverSide) error {
 	for _, s := range sides {
 		fmt.Fprintf(table, "\t%s\tfrom – to", s.name)
 	}
-	fmt.Fprint(table, "\tcause of the time\n")
+	fmt.Fprint(table, "\tcause of the delay\n")
 	for i, stage := range failoverStages {
 		fmt.Fprint(table, stage.name)
 		for _, s := range sides {

@@ -114,18 +114,18 @@ func awaitWatched(ctx context.Context, url string) error {
 	return nodes.Pause(ctx, sentinelsMeet)
 }
 
-// sentinelsMeet is the longest time that Sentinels need to discover each other
+// sentinelsMeet is how long, at most, Sentinels need to discover each other
 // and the replicas. They announce themselves every two seconds, and query the
 // primary every ten.
 const sentinelsMeet = 12 * time.Second
 
-// The times before the measurement of loadgen.
+// The phases of a loadgen run that precede its measurement.
 const (
-	setUpAllowance = time.Second // about the time to check and to fill the target
+	setUpAllowance = time.Second // roughly how long loadgen takes to check and fill the target
 	warmUp         = time.Second
 )
 
-// load runs loadgen with the folder out, and kills the primary during the
+// load runs loadgen with the given output folder, and kills the primary during the
 // measurement. It returns the record and the time of the kill.
 func (s *failoverServers) load(ctx context.Context, o failoverOptions, out string) (rec *results.Record, killed time.Time, err error) {
 	run, err := trial.Start(ctx, o.loadgen, "run", "--target", s.url, "--workload", "mixed", "--keys", "20000",

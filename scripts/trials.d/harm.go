@@ -77,7 +77,7 @@ func harmMain() {
 	})
 }
 
-// run runs the rounds, and changes the product from round to round. It returns
+// run runs the rounds, cycling through the products. It returns
 // an error if a round found a fault.
 func (o harmOptions) run(ctx context.Context) error {
 	products := slices.DeleteFunc(strings.Split(o.servers, ","), func(name string) bool {

@@ -23,8 +23,8 @@ import (
 // program.
 type action struct {
 	name     string
-	first    bool // may be the first action: it takes so long that a second action can begin before its end
-	replicas int  // required number of replicas of each primary; -1: any
+	first    bool // may be the first action: it lasts long enough for a second action to overlap it
+	replicas int  // required number of replicas per primary; -1: any
 	moves    bool // the owners of slots may differ afterwards
 	do       func(*harmRound, context.Context) error
 }
@@ -67,7 +67,7 @@ func chooseActions(only string) ([]action, error) {
 	return some, nil
 }
 
-// node chooses a primary with slots at random, and returns its number and
+// node chooses a random primary that owns slots, and returns its number and
 // address.
 func (r *harmRound) node(ctx context.Context) (number int, addr string, err error) {
 	now, err := r.cluster.Topology(ctx)
@@ -82,7 +82,7 @@ func (r *harmRound) node(ctx context.Context) (number int, addr string, err erro
 	return number, now.Nodes[number].Addr(), nil
 }
 
-// failover promotes a replica by CLUSTER FAILOVER, while its primary is
+// failover promotes a replica with CLUSTER FAILOVER while its primary is
 // healthy.
 func (r *harmRound) failover(ctx context.Context) error {
 	_, addr, err := r.node(ctx)
@@ -109,7 +109,7 @@ func replicaOf(primary string) (string, error) {
 	return "", fmt.Errorf("%s has no replica", primary)
 }
 
-// kill kills a primary, and restarts it after a random time. If the primary has
+// kill kills a primary, and restarts it after a random delay. If the primary has
 // a replica, kill first waits until the replica has all data.
 func (r *harmRound) kill(ctx context.Context) error {
 	number, addr, err := r.node(ctx)
@@ -174,7 +174,7 @@ func (r *harmRound) stop(ctx context.Context) error {
 	return errors.Join(r.cluster.Signal(ctx, number, targets.Pause), nodes.Pause(ctx, length), r.cluster.Signal(context.WithoutCancel(ctx), number, targets.Resume))
 }
 
-// full limits a node's memory to little more than it uses, until the programs
+// full limits a node's memory to slightly more than it uses, until the programs
 // have ended.
 func (r *harmRound) full(ctx context.Context) error {
 	const room = 200_000

@@ -28,7 +28,7 @@ const (
 	elementBytes   = 50
 	counters       = 300
 	expiryMillis   = 4_000_000_000_000 // in the year 2096
-	harmReadLimit  = 5 * time.Minute   // to read all keys
+	harmReadLimit  = 5 * time.Minute   // how long reading all keys may take
 )
 
 // fixed is a key that does not change after harmFill has written it.
@@ -36,10 +36,10 @@ type fixed struct {
 	name        string
 	write, read []string
 	sorted      bool     // the server may return the elements in any order, so sort them first
-	want        []string // the expected reply to read
+	want        []string // the expected reply to the read command
 }
 
-// newFixed returns the fixed key with a number, which decides its type.
+// newFixed returns the fixed key number i. The number determines the key's type.
 func newFixed(i int) fixed {
 	f := fixed{name: "fixed:" + strconv.Itoa(i)}
 	size := smallBytes
@@ -87,7 +87,7 @@ func newFixed(i int) fixed {
 	return f
 }
 
-// holds reports whether a reply to the command read shows the written value.
+// holds reports whether a reply to f.read contains the value that was written.
 func (f *fixed) holds(reply resp.Value) bool {
 	found := []string{reply.Text}
 	if f.want[0] != reply.Text {
@@ -122,7 +122,7 @@ func harmFill(ctx context.Context, s *trial.System) (*harmKeys, error) {
 	return k, nil
 }
 
-// count increases the counters in turn until ctx ends.
+// count increments the counters in turn until ctx ends.
 func (k *harmKeys) count(ctx context.Context, addrs []string) {
 	const pause = time.Millisecond // leaves CPU time for the cluster
 	client := resp.NewCluster(addrs)
@@ -139,8 +139,8 @@ func (k *harmKeys) count(ctx context.Context, addrs []string) {
 }
 
 // check returns an error that names missing keys and keys with wrong values. It
-// checks the counters only if counted is set. The target of a copy that has
-// ended no longer receives changes of the counters.
+// checks the counters only if counted is set, because the target of a finished
+// copy no longer receives counter updates.
 func (k *harmKeys) check(ctx context.Context, s *trial.System, counted bool) error {
 	ctx, cancel := context.WithTimeout(ctx, harmReadLimit)
 	defer cancel()
@@ -194,7 +194,7 @@ func (k *harmKeys) checkNoOtherKeys(s *trial.System, benchmarks bool) error {
 			stray = append(stray, key.Name)
 		}
 	}
-	for fault, names := range map[string][]string{"are left that nobody needs": found, "are on a server that does not own their slots": stray} {
+	for fault, names := range map[string][]string{"should not exist": found, "are on a server that does not own their slots": stray} {
 		if len(names) > 0 {
 			err = errors.Join(err, fmt.Errorf("%d keys %s: %q", len(names), fault, names[:min(len(names), shownKeys)]))
 		}

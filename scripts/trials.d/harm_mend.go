@@ -60,7 +60,7 @@ func (r *harmRound) mend(ctx context.Context) error {
 	}
 }
 
-// errWhole is the error in messages if the cluster itself has no fault.
+// errWhole is the error to report when nothing is wrong with the cluster itself.
 var errWhole = errors.New("the cluster is whole, but a program has not finished its work")
 
 // remedy returns the next command line that may help and has not been tried.
@@ -78,7 +78,7 @@ func (r *harmRound) remedy(broken bool, unfinished []*command, tried map[string]
 	for _, c := range unfinished {
 		lines = append(lines, c.again)
 	}
-	needsFix := func(c *command) bool { // killed by a signal, or one of redis-cli's reshard and rebalance
+	needsFix := func(c *command) bool { // c was killed by a signal, or is redis-cli's reshard or rebalance
 		return c.Code() == -1 || strings.Contains(c.String(), "redis-cli --cluster re")
 	}
 	if fix, err := trial.CLI("--cluster", "fix", r.cluster.Addrs[0]); err == nil && broken && slices.ContainsFunc(r.commands, needsFix) {
@@ -101,8 +101,8 @@ var remedies = regexp.MustCompile(`(?m)^ *((?:redis-cli -h|while \[|for n in) .*
 // because the report's lines may be cut to the width of a terminal.
 var repairs = regexp.MustCompile(`(?m)^\S*loadgen repair .*$`)
 
-// recommendedCommand returns a shell command that runs all commands which a
-// text recommends, or nil if there are none.
+// recommendedCommand returns a shell command that runs all the commands
+// recommended in text, or nil if there are none.
 func recommendedCommand(text string) []string {
 	if line := repairs.FindString(text); line != "" {
 		return []string{"sh", "-c", "exec " + line} // signals reach the program itself
@@ -119,6 +119,6 @@ func recommendedCommand(text string) []string {
 	return shell(strings.Join(lines, "\n"))
 }
 
-// shell returns the command line that runs a shell script, and answers its
-// questions with yes.
+// shell returns the command line that runs a shell script, and answers yes to
+// every prompt.
 func shell(text string) []string { return []string{"sh", "-c", "yes yes | {\n" + text + "\n}"} }

@@ -26,8 +26,8 @@ type command struct {
 	// not finished its work. It is nil if the program's own output recommends a
 	// command.
 	again []string
-	// log is the file in which the program records its changes; each change
-	// contains word. It is "" if the program has no such file.
+	// log is the file in which the program records its changes; each change contains
+	// the string in the word field. The path is "" if the program has no such file.
 	log, word string
 	// deletesLog is set if the program deletes its log once nothing is left to do.
 	deletesLog bool
@@ -95,8 +95,8 @@ func (r *harmRound) balance(ctx context.Context) error {
 	return r.start(ctx, command{again: line, log: log, word: `"event":"move"`}, line...)
 }
 
-// migrate starts a measurement that moves slots to other nodes, and back at the
-// end.
+// migrate starts a loadgen run that moves slots to other nodes, and moves them
+// back when it ends.
 func (r *harmRound) migrate(ctx context.Context) error {
 	out := r.path("run-" + strconv.Itoa(len(r.commands)))
 	return r.start(ctx, command{log: filepath.Join(out, "owed.json"), word: `"slots"`, deletesLog: true},
@@ -104,7 +104,7 @@ func (r *harmRound) migrate(ctx context.Context) error {
 		"--warmup", "0s", "--duration", "4s", "--migrate", strconv.Itoa(100+r.random.IntN(900)), "--migrate-at", "0.2", "--out", out, "--files=false", "--quiet")
 }
 
-// repair kills a measurement while its slots are on other nodes. Then it starts
+// repair kills a loadgen run while its slots are on other nodes. Then it starts
 // loadgen repair, which moves the slots back.
 func (r *harmRound) repair(ctx context.Context) error {
 	if err := r.migrate(ctx); err != nil {
@@ -121,7 +121,7 @@ func (r *harmRound) repair(ctx context.Context) error {
 }
 
 // signal sends a signal to a program. A killed program cannot print how to
-// finish its work, so signal sets the command for that.
+// finish its work, so signal stores the repair command in c.again.
 func (r *harmRound) signal(c *command, s syscall.Signal) {
 	if s == syscall.SIGKILL && c.deletesLog {
 		c.again = []string{r.program("loadgen"), "repair", filepath.Dir(c.log)}

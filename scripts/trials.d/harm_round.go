@@ -153,17 +153,17 @@ func (r *harmRound) checkOwners(before []string) error {
 		}
 	}
 	if moved > 0 {
-		return fmt.Errorf("%d slots have another owner than before the round, although no action should leave them elsewhere", moved)
+		return fmt.Errorf("%d slots changed owner during the round, although neither action should move slots permanently", moved)
 	}
 	return nil
 }
 
-// harm performs both actions, waits until the programs end, and then calls heal
-// if one of the actions has set it.
+// harm performs both actions, waits until the programs end, and then calls
+// r.heal if one of the actions has set it.
 func (r *harmRound) harm(ctx context.Context) error {
 	delay := longestDelay
 	err := r.actions[0].do(r, ctx)
-	if err == nil && r.random.IntN(3) > 0 { // usually wait for the first change, which would otherwise mostly come after the second action
+	if err == nil && r.random.IntN(3) > 0 { // usually wait for the program's first change; otherwise the second action would tend to precede it
 		r.commands[len(r.commands)-1].awaitChange(ctx)
 		delay = longestDelayAfterChange
 	}

@@ -10,12 +10,12 @@ import (
 	"slotbench/scripts/trial"
 )
 
-// harmTestLimit limits the time of the whole test.
+// harmTestLimit is the timeout for the whole test.
 const harmTestLimit = 7 * time.Minute
 
 // TestNothingIsLost runs one round of the trial that scripts/harm repeats for
-// half an hour. With this seed, analyze balance starts while loadgen run moves
-// slots, and there are only about a hundred of them.
+// half an hour. With this seed, analyze balance starts while loadgen run is
+// migrating, and that migration covers only about a hundred slots.
 func TestNothingIsLost(t *testing.T) {
 	t.Parallel()
 	peer.CLI(t)
@@ -27,7 +27,7 @@ func TestNothingIsLost(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), harmTestLimit)
 	defer cancel()
 	if err := o.run(ctx); err != nil {
-		t.Errorf("%v\n%s", err, out.String())
+		t.Errorf("the round failed: %v\n%s", err, out.String())
 	}
 }
 
@@ -40,12 +40,12 @@ func TestCommandsInReport(t *testing.T) {
 	} {
 		got := recommendedCommand(text)
 		if want == "" && got != nil || want != "" && !strings.Contains(strings.Join(got, " "), want) {
-			t.Errorf("%q names %q, want %q", text, got, want)
+			t.Errorf("recommendedCommand(%q) = %q, want %q", text, got, want)
 		}
 	}
 }
 
-// TestSeedRepeats checks that the same seed chooses the same faults.
+// TestSeedRepeats checks that the same seed chooses the same actions.
 func TestSeedRepeats(t *testing.T) {
 	choice, err := chooseActions("")
 	if err != nil {
@@ -55,11 +55,11 @@ func TestSeedRepeats(t *testing.T) {
 	for n := range 100 {
 		title := newRound(harmOptions{seed: 7}, n, "redis7", choice).title()
 		if again := newRound(harmOptions{seed: 7}, n, "redis7", choice).title(); title != again {
-			t.Errorf("round %d: %s, then %s", n, title, again)
+			t.Errorf("round %d: the same seed chose %q and then %q", n, title, again)
 		}
 		titles[title] = true
 	}
 	if len(titles) < 30 {
-		t.Errorf("100 rounds have only %d pairs", len(titles))
+		t.Errorf("got %d distinct action pairs in 100 rounds, want at least 30", len(titles))
 	}
 }

@@ -20,7 +20,7 @@ It also checks that each slot has one owner at a time.
 
 A kill may lose writes that were acknowledged just before it, since a replica receives
 each write a little later than its primary. On one machine this hardly ever happens;
--lag imitates the delay of a network between machines. Such losses are no fault: the
+-lag imitates the delay of a network between machines. Such losses are expected: the
 trial checks the histories before and after a kill separately, and counts the lost writes.
 
   scripts/histories                          20 seconds

@@ -10,8 +10,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// checkLimit is the longest time that the check of one piece of a history may
-// take.
+// checkLimit is the timeout for checking one piece of a history.
 const checkLimit = 20 * time.Second
 
 // state is the value of a key. At first it may be unknown; the first answer
@@ -21,8 +20,8 @@ type state struct {
 	value int64
 }
 
-// step reports whether an operation can have its answer if the key is in the
-// state s. next is the key's state after the operation.
+// step reports whether the answer to o is possible when the key is in state s.
+// It also returns the key's state after o.
 func step(s state, o operation) (possible bool, next state) {
 	before, after := o.answer, o.answer
 	switch o.kind {
@@ -43,8 +42,8 @@ func step(s state, o operation) (possible bool, next state) {
 	return true, state{true, after}
 }
 
-// model returns Porcupine's model of a key that begins in the state start. Its
-// operations work as step describes.
+// model returns Porcupine's model of a key with the given initial state. The
+// function step defines its transitions.
 func model(start state) porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return start },
@@ -55,9 +54,9 @@ func model(start state) porcupine.Model {
 	}
 }
 
-// historiesCheck checks whether a history that begins in a state is linearizable.
-// If it is, historiesCheck also returns an order of the operations that explains
-// all answers.
+// historiesCheck checks whether a history is linearizable from the given initial
+// state. If it is, historiesCheck also returns an order of the operations that
+// explains all answers.
 func historiesCheck(start state, history []operation) (porcupine.CheckResult, []operation) {
 	operations := make([]porcupine.Operation, len(history))
 	for i, o := range history {
@@ -71,17 +70,17 @@ func historiesCheck(start state, history []operation) (porcupine.CheckResult, []
 	return result, order
 }
 
-// verdict is the result of the check of a key's history.
+// verdict is the result of checking a key's history.
 type verdict struct {
 	result porcupine.CheckResult
 	order  []operation // an order that explains all answers, if there is one
-	start  state       // the state in which broken begins
+	start  state       // the key's state before the operations in broken
 	broken []operation // the shortest history that no order explains
 }
 
 // judge checks the whole history of a key, piece by piece. It cuts the history
 // at operations that overlap no other operation. The answer of such an
-// operation determines the state. So the later operations can be checked
+// operation determines the state, so the later operations can be checked
 // without the earlier ones. Short pieces are checked faster, and make a fault
 // easier to understand.
 func judge(start state, history []operation) verdict {

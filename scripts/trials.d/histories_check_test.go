@@ -9,9 +9,9 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// correctHistory returns the history of clients of a correct server, and the final
-// value of the key. Each operation takes effect at a moment between its call
-// and its return. On average, one answer in lostEvery is missing; if
+// correctHistory returns a history that a correct server could produce, and the
+// final value of the key. Each operation takes effect at a moment between its
+// call and its return. On average, one answer in lostEvery is missing; if
 // lostEvery is 0, none is.
 func correctHistory(random *rand.Rand, operations int, counter bool, lostEvery int) (history []operation, value int64) {
 	const clients = 4
@@ -43,14 +43,14 @@ func TestFaultlessHistories(t *testing.T) {
 	for seed := range uint64(200) {
 		h, _ := correctHistory(rand.New(rand.NewPCG(seed, 1)), 100, seed%2 == 0, 40)
 		if v := judge(state{known: true}, h); v.result != porcupine.Ok {
-			t.Fatalf("seed %d: %s\n%s", seed, v.result, transcript(v.broken))
+			t.Fatalf("seed %d: got %s for a correct history, want Ok\n%s", seed, v.result, transcript(v.broken))
 		}
 	}
 }
 
 // TestJudgeAgreesWithPorcupine compares judge, which checks a history piece by
-// piece, with Porcupine's check of the whole history. If a history is wrong,
-// the part that judge returns must be wrong by itself.
+// piece, with Porcupine's check of the whole history. If a history is not
+// linearizable, the part that judge returns must not be linearizable either.
 func TestJudgeAgreesWithPorcupine(t *testing.T) {
 	found := map[porcupine.CheckResult]int{}
 	for seed := range uint64(2000) {
@@ -61,19 +61,19 @@ func TestJudgeAgreesWithPorcupine(t *testing.T) {
 		v := judge(state{known: true}, h)
 		found[want]++
 		if v.result != want {
-			t.Fatalf("seed %d: %s by pieces, %s as a whole:\n%s", seed, v.result, want, transcript(h))
+			t.Fatalf("seed %d: judge returned %s, but Porcupine returned %s for the whole history:\n%s", seed, v.result, want, transcript(h))
 		}
 		if again, _ := historiesCheck(v.start, v.broken); want == porcupine.Illegal && (again != want || len(v.broken) > len(h)) {
-			t.Fatalf("seed %d: %s is shown as the fault of\n%s", seed, transcript(v.broken), transcript(h))
+			t.Fatalf("seed %d: judge returned\n%swhich is not a valid counterexample for\n%s", seed, transcript(v.broken), transcript(h))
 		}
 	}
 	if found[porcupine.Ok] < 200 || found[porcupine.Illegal] < 200 {
-		t.Errorf("want 200 or more histories with each result, found %v", found)
+		t.Errorf("got result counts %v, want at least 200 each of Ok and Illegal", found)
 	}
 }
 
-// afterAll returns o with an answer, and with times that lie after all
-// operations of the history. call and ret are in milliseconds.
+// afterAll returns o, marked as answered and placed after every operation in
+// history. The offsets call and ret are in milliseconds.
 func afterAll(history []operation, call, ret int, o operation) operation {
 	end := history[len(history)-1].ret + time.Second
 	o.answered, o.call, o.ret = true, end+time.Duration(call)*time.Millisecond, end+time.Duration(ret)*time.Millisecond
@@ -94,7 +94,7 @@ func TestStaleReadIsShown(t *testing.T) {
 	)
 	v := judge(state{known: true}, h)
 	if v.result != porcupine.Illegal || len(v.broken) != 2 || v.broken[0].value != fresh || v.broken[1].client != 3 {
-		t.Errorf("%s\n%s", v.result, transcript(v.broken))
+		t.Errorf("got %s, want Illegal with only the write and the stale read:\n%s", v.result, transcript(v.broken))
 	}
 }
 
@@ -110,6 +110,6 @@ func TestLostIncrementIsShown(t *testing.T) {
 	)
 	v := judge(state{known: true}, h)
 	if v.result != porcupine.Illegal || len(v.broken) != 2 || v.broken[0].client != 1 || v.broken[1].client != 3 {
-		t.Errorf("%s\n%s", v.result, transcript(v.broken))
+		t.Errorf("got %s, want Illegal with only the two increments:\n%s", v.result, transcript(v.broken))
 	}
 }

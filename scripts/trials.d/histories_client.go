@@ -16,19 +16,19 @@ import (
 // another node.
 const retryPause = 4 * time.Millisecond
 
-// maxAttempts is the number of times that a client sends an operation before it
-// gives up, because no node serves the key. It then goes on with other keys.
+// maxAttempts is the number of times that a client sends an operation while no
+// node serves the key. It then gives up and moves on to other keys.
 const maxAttempts = 20
 
-// answerLimit is the time after which an answer counts as lost.
+// answerLimit is how long a client waits before it treats an answer as lost.
 const answerLimit = 10 * time.Second
 
-// confirmMillis is the longest time that a replica may take to confirm a write.
+// confirmMillis is how long a replica may take to confirm a write.
 const confirmMillis = "1000"
 
-// client sends one operation after the other. It repeats an operation only if
-// the node certainly did not execute it: a client that repeated an INCR after a
-// lost answer could count twice.
+// client sends operations one at a time. It retries an operation only if the
+// node definitely did not execute it: a client that retried an INCR after a lost
+// answer could count twice.
 type client struct {
 	id     int
 	random *rand.Rand
@@ -54,8 +54,7 @@ func (c *client) close() {
 
 // do executes an operation on a key. It returns done = false if no node
 // accepted the operation. The operation's call time is the start of the
-// accepted attempt. An error means that a server gave an answer that is never
-// correct.
+// accepted attempt. An error means that a server sent an invalid reply.
 func (c *client) do(ctx context.Context, key string, o operation) (_ operation, done bool, err error) {
 	asked := "" // the node that the last ASK redirect named
 	for range maxAttempts {
@@ -103,8 +102,8 @@ func (c *client) forgetOwner(key string) {
 	time.Sleep(randomDuration(c.random, retryPause))
 }
 
-// attempt sends an operation to its node, and records the times of call and
-// return. It returns sent = true if the node may have received the operation.
+// attempt sends an operation to its node, and records its call and return times.
+// It returns sent = true if the node may have received the operation.
 func (c *client) attempt(key string, o *operation, asking bool) (reply resp.Value, sent bool, err error) {
 	conn := c.conns[o.node]
 	if conn == nil {

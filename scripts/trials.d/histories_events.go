@@ -18,14 +18,14 @@ type events struct {
 	random  *rand.Rand
 	keys    int
 	began   time.Time
-	lag     time.Duration // time for which replicas miss all writes before a kill
+	lag     time.Duration // how long replicas are cut off before their primary is killed
 
 	strategies []targets.Strategy // the ways in which slots move; used in turn
 	say        func(format string, args ...any)
 
 	turn             []int // the order in which the primaries will be replaced
 	known            []int // the primaries after the last event
-	changed          bool  // an event has changed the primaries since known was set
+	changed          bool  // an event has changed the primaries since e.known was set
 	kills            []kill
 	owners           [][]ownerChange // by key
 	partitions       bool            // cut every second primary off instead of killing it
@@ -96,9 +96,9 @@ func (e *events) failover(ctx context.Context) error {
 	return nil
 }
 
-// nextPrimary returns the primary to replace next, and the topology. New
-// primaries come last in turn, because nodes do not vote twice within a short time
-// for replicas of the same primary.
+// nextPrimary returns the primary to replace next, and the topology. Newly
+// promoted primaries go to the back of the queue, because nodes do not vote
+// twice in quick succession for replicas of the same primary.
 func (e *events) nextPrimary(ctx context.Context) (int, *slot.Topology, error) {
 	topology, primaries, err := e.primaries(ctx)
 	if err != nil {

@@ -29,7 +29,7 @@ type operation struct {
 	client   int
 	kind     kind
 	value    int64         // the value that a set writes
-	answer   int64         // the answer. get: the value; set: the value before; incr: the value after
+	answer   int64         // the current value for get, the old value for set, the new value for incr
 	answered bool          // answer is valid
 	call     time.Duration // since the run began
 	ret      time.Duration // since the run began; never if the answer was lost

@@ -16,8 +16,8 @@ import (
 )
 
 // kill records that a primary was killed by SIGKILL, or cut off from the other
-// nodes. The history of its keys is cut at the time dead: the operations before
-// belong to this primary, the later ones to its successor.
+// nodes. The history of its keys is split at the timestamp in the dead field:
+// earlier operations belong to this primary, later ones to its successor.
 type kill struct {
 	node string
 	at   time.Duration // since the run began
@@ -36,14 +36,14 @@ func (k kill) after(o operation) bool {
 	return o.call >= k.dead
 }
 
-// reactionLimit is the longest time in which the cluster must react to a kill. It
+// reactionLimit is how long the cluster may take to react to a kill. It
 // is longer than any useful -node-timeout.
 const reactionLimit = 5 * time.Minute
 
 // kill kills a primary that has a connected replica, and waits until the
 // replica has taken over. Then it restarts the killed node, which becomes a
-// replica of the new primary. If partitions is set, it cuts off every second
-// primary instead.
+// replica of the new primary. If e.partitions is set, every other call cuts the
+// primary off instead of killing it.
 func (e *events) kill(ctx context.Context) error {
 	node, topology, err := e.nextPrimary(ctx)
 	if err != nil {
@@ -153,9 +153,9 @@ func (e *events) partition(ctx context.Context, node int) (heal func(), err erro
 	return sync.OnceFunc(heal), nil
 }
 
-// delayReplicas cuts a primary off and waits for the time lag, so that the replicas
-// miss the writes of that time. The partition lasts until the caller calls heal,
-// which is never nil.
+// delayReplicas cuts a primary off and waits for e.lag, so that the replicas
+// miss the writes made in the meantime. The partition lasts until the caller
+// calls heal, which is never nil.
 func (e *events) delayReplicas(ctx context.Context, node int) (heal func(), err error) {
 	if e.lag == 0 {
 		return func() {}, nil
@@ -168,11 +168,11 @@ func (e *events) delayReplicas(ctx context.Context, node int) (heal func(), err 
 }
 
 // errUnplanned means that the result of the run is useless, because a replica
-// took over although events had not caused it.
+// took over without an event causing it.
 var errUnplanned = errors.New("a replica took over although no primary was killed: this machine is too busy for the nodes' timeout. That may lose writes, so try again with a longer -node-timeout")
 
-// checkPlanned returns an error if the primaries have changed although events
-// had not caused it.
+// checkPlanned returns an error if the primaries have changed without an event
+// causing it.
 func (e *events) checkPlanned(primaries []int) error {
 	if !e.changed && e.known != nil && !slices.Equal(e.known, primaries) {
 		return errUnplanned

@@ -28,9 +28,8 @@ func slotOfKey(i int) slot.Slot {
 	return slot.Of([]byte(name))
 }
 
-// runClients lets the clients work until ctx ends, a client gets an answer that is
-// never correct, or maxOperations is reached. It returns the history of each
-// key.
+// runClients runs the clients until ctx ends, a client gets an invalid
+// reply, or maxOperations is reached. It returns the history of each key.
 func (opts historiesOptions) runClients(ctx context.Context, began time.Time, nodes []string) ([][]operation, error) {
 	var started atomic.Int64 // the number of started operations, which is also the value that a set writes
 	byClient := make([][][]operation, opts.clients)

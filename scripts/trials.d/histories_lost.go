@@ -11,7 +11,7 @@ import (
 type loss struct {
 	acknowledged []time.Duration // the return times of lost writes
 	unconfirmed  int             // lost writes that no replica had confirmed, although the client waited for that
-	unseen       int             // keys of which no answer shows the value after the takeover
+	unseen       int             // keys whose value after the takeover no answer reveals
 }
 
 // undelivered reports whether an operation was sent to a dead node. Such an
@@ -50,17 +50,17 @@ func initialState(order []operation) state {
 	return state{true, order[0].answer}
 }
 
-// add counts the writes of a dead primary that its successor lacks. done holds
-// the dead primary's operations in their order, and start is the state before
-// them. rest is the state with which the successor began. If the key had the
-// value of rest more than once, the last time counts. All later writes are
-// lost. add returns false if the key never had that value.
+// add counts the writes that a dead primary executed but its successor lacks.
+// The arguments are the key's initial state on the dead primary, that primary's
+// operations in order, and the key's initial state on the successor. All writes
+// after the last point at which the key had the successor's value count as lost.
+// add returns false if the key never had that value.
 func (l *loss) add(start state, done []operation, rest state) bool {
 	if !rest.known {
 		l.unseen++
 		return true
 	}
-	left := -1 // number of operations whose effect the successor has; -1: no number explains rest
+	left := -1 // how many operations reached the successor; -1 if no prefix leads to its state
 	if start == rest {
 		left = 0
 	}
@@ -85,7 +85,7 @@ func (l *loss) add(start state, done []operation, rest state) bool {
 	return true
 }
 
-// print prints how many writes were lost by a kill. A primary that is cut off
+// print prints how many writes were lost in a kill. A primary that is cut off
 // also loses the writes that it accepts after the cut.
 func (l *loss) print(out io.Writer, k kill) {
 	fault := "killed"

@@ -16,7 +16,7 @@ func writes(first, last int64) (history []operation) {
 	return history
 }
 
-// TestLossOfACutOffPrimary checks the text about writes that a primary accepted
+// TestLossOfACutOffPrimary checks the report of writes that a primary accepted
 // after it was cut off.
 func TestLossOfACutOffPrimary(t *testing.T) {
 	l := loss{acknowledged: []time.Duration{105 * time.Millisecond, 180 * time.Millisecond}}
@@ -27,9 +27,10 @@ func TestLossOfACutOffPrimary(t *testing.T) {
 	}
 }
 
-// TestLostWrites cuts the history of a register by a kill. Acknowledged writes
-// that the kill lost are counted, and are no fault. It is a fault if the
-// successor begins with a value that the key never had, or loses writes itself.
+// TestLostWrites checks register histories that a kill splits in two.
+// Acknowledged writes lost in the kill are counted, but are not an error. It is
+// an error if the successor begins with a value that the key never had, or loses
+// writes itself.
 func TestLostWrites(t *testing.T) {
 	kills := []kill{{node: "old:1", at: 100 * time.Millisecond, dead: 101 * time.Millisecond, back: 150 * time.Millisecond, keys: []int{0}}}
 	read := func(millis int, value int64) operation {
@@ -46,22 +47,22 @@ func TestLostWrites(t *testing.T) {
 		want    string
 		broken  bool
 	}{
-		{"nothing", append(writes(1, 99), read(200, 99)), "no acknowledged write was lost\n", false},
-		{"the last three", append(writes(1, 99), read(200, 96)), "3 acknowledged writes were lost, of the last 3.999 ms\n", false},
-		{"everything", append(writes(1, 99), read(200, 0)), "99 acknowledged writes were lost, of the last 99.999 ms\n", false},
-		{"one of two is unconfirmed", append(unconfirmed, read(200, 97)), "1 acknowledged writes were lost, of the last 2.999 ms; 1 writes were lost that no replica had confirmed\n", false},
-		{"an unanswered write is there", append(writes(1, 99), unanswered, read(200, 500)), "no acknowledged write was lost\n", false},
-		{"an unanswered write is not there", append(writes(1, 99), unanswered, read(200, 99)), "no acknowledged write was lost\n", false},
-		{"a dead node has a write", append(writes(1, 99), undelivered, read(200, 501)), "NOT linearizable\n", true},
-		{"nobody looked", writes(1, 99), "1 keys were not read after the takeover\n", false},
-		{"a value that nobody wrote", append(writes(1, 99), read(200, 7000)), "which the key did not have", true},
-		{"the successor forgets", append(writes(1, 99), read(200, 96), read(201, 95)), "NOT linearizable\n", true},
+		{"no write is lost", append(writes(1, 99), read(200, 99)), "no acknowledged write was lost\n", false},
+		{"the last three writes are lost", append(writes(1, 99), read(200, 96)), "3 acknowledged writes were lost, of the last 3.999 ms\n", false},
+		{"all writes are lost", append(writes(1, 99), read(200, 0)), "99 acknowledged writes were lost, of the last 99.999 ms\n", false},
+		{"one of two lost writes is unconfirmed", append(unconfirmed, read(200, 97)), "1 acknowledged writes were lost, of the last 2.999 ms; 1 writes were lost that no replica had confirmed\n", false},
+		{"an unanswered write survives", append(writes(1, 99), unanswered, read(200, 500)), "no acknowledged write was lost\n", false},
+		{"an unanswered write is lost", append(writes(1, 99), unanswered, read(200, 99)), "no acknowledged write was lost\n", false},
+		{"a write sent to a dead node takes effect", append(writes(1, 99), undelivered, read(200, 501)), "NOT linearizable\n", true},
+		{"the key is not read after the takeover", writes(1, 99), "1 keys were not read after the takeover\n", false},
+		{"a read returns a value that nobody wrote", append(writes(1, 99), read(200, 7000)), "which the key did not have", true},
+		{"the successor loses a write", append(writes(1, 99), read(200, 96), read(201, 95)), "NOT linearizable\n", true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var out strings.Builder
 			err := historiesReport(&out, [][]operation{test.history}, kills)
 			if (err != nil) != test.broken || !strings.Contains(out.String(), test.want) {
-				t.Errorf("%v\n%s", err, out.String())
+				t.Errorf("got error %v, want error: %t; want %q in the report:\n%s", err, test.broken, test.want, out.String())
 			}
 		})
 	}

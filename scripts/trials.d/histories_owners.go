@@ -13,15 +13,15 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// ownerChange is a change of the node that owns a key's slot. It happened
-// between the times call and ret.
+// ownerChange records that a key's slot got a new owner at some point between
+// the timestamps call and ret.
 type ownerChange struct {
 	call, ret time.Duration // since the run began
 	to        string
 }
 
 // noteOwners records the keys whose owner has changed since the last call.
-// began is the start of the event that changed the owners.
+// The began argument is the start time of the event that changed the owners.
 func (e *events) noteOwners(ctx context.Context, began time.Duration) error {
 	topology, err := e.cluster.Topology(ctx)
 	if err != nil {
@@ -44,7 +44,7 @@ func (e *events) noteOwners(ctx context.Context, began time.Duration) error {
 	return nil
 }
 
-// ownership is the model of a slot's owner for Porcupine. A change replaces the
+// ownership is the Porcupine model of a slot's owner. A change replaces the
 // owner, and only the owner executes operations.
 var ownership = porcupine.Model{
 	Init: func() any { return "" },
@@ -67,8 +67,8 @@ func oneOwner(history []operation, changes []ownerChange) (broken []operation, r
 		if i+1 < len(changes) {
 			until = changes[i+1].call
 		}
-		// All operations that overlap no change are alike, so a few of them are
-		// enough.
+		// Only operations that overlap the change need Porcupine. For the others, it is
+		// enough to check which node answered.
 		var during, before, after []operation
 		for _, o := range history {
 			switch {

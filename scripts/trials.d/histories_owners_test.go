@@ -19,13 +19,13 @@ func TestOneOwner(t *testing.T) {
 		history []operation
 		want    porcupine.CheckResult
 	}{
-		{"in order", []operation{at("a", 1, 2), at("a", 11, 14), at("b", 13, 16), at("b", 30, 31)}, porcupine.Ok},
-		{"both at once", []operation{at("b", 11, 12), at("a", 13, 14)}, porcupine.Illegal},
-		{"the old owner goes on", []operation{at("b", 30, 31), at("a", 32, 33)}, porcupine.Illegal},
-		{"too early", []operation{at("b", 5, 6)}, porcupine.Illegal},
+		{"the new owner follows the old", []operation{at("a", 1, 2), at("a", 11, 14), at("b", 13, 16), at("b", 30, 31)}, porcupine.Ok},
+		{"both nodes serve at once", []operation{at("b", 11, 12), at("a", 13, 14)}, porcupine.Illegal},
+		{"the old owner keeps serving", []operation{at("b", 30, 31), at("a", 32, 33)}, porcupine.Illegal},
+		{"the new owner serves too early", []operation{at("b", 5, 6)}, porcupine.Illegal},
 	} {
 		if broken, got := oneOwner(test.history, changes); got != test.want {
-			t.Errorf("%s: %v, %v", test.name, got, broken)
+			t.Errorf("%s: got %v, want %v; offending operations: %v", test.name, got, test.want, broken)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 var errBroken = errors.New("not linearizable")
 
 // historiesReport prints the result for each key, and the writes that were lost
-// by each kill.
+// in each kill.
 func historiesReport(out io.Writer, histories [][]operation, kills []kill) error {
 	var failed error
 	losses := make([]loss, len(kills))
@@ -30,7 +30,7 @@ func historiesReport(out io.Writer, histories [][]operation, kills []kill) error
 }
 
 // reportKey checks the history of a key, and prints the result at the end of the
-// key's line. It returns false if the history is wrong.
+// key's line. It returns false if the history is not linearizable.
 func reportKey(out io.Writer, key int, history []operation, kills []kill, losses []loss) bool {
 	var cuts []kill // the kills of the key's own primaries
 	var lost []*loss

@@ -41,7 +41,7 @@ func buildAndTest(m *testing.M) int {
 	return m.Run()
 }
 
-// historiesTestLimit limits the time of a test.
+// historiesTestLimit is the timeout for one test.
 const historiesTestLimit = time.Minute
 
 // TestClusterIsLinearizable checks the registers and counters of a real cluster
@@ -54,6 +54,6 @@ func TestClusterIsLinearizable(t *testing.T) {
 	var out strings.Builder
 	err := historiesRun(ctx, historiesOptions{server: serverBinary, rounds: 1, seed: 5, clients: 6, keys: 10, nodeTimeout: 5 * time.Second}, &out)
 	if err != nil || !strings.Contains(out.String(), "\n20 slots moved, 1 failovers by command, 0 kills\n") || strings.Count(out.String(), "linearizable\n") != 10 {
-		t.Errorf("%v\n%s", err, out.String())
+		t.Errorf("got error %v; want no error, 20 moved slots, 1 failover and 10 linearizable keys:\n%s", err, out.String())
 	}
 }

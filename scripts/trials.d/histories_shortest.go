@@ -12,17 +12,17 @@ import (
 
 // shortest shortens a history that is not linearizable. It removes all
 // operations that are not needed to show the fault. It returns the remaining
-// operations, and the state in which they begin. No step can make a
-// linearizable history wrong, so the result still shows a fault of the server.
+// operations, and the state in which they begin. No step can introduce a
+// violation, so the result still shows a bug in the server.
 func shortest(start state, whole []operation) (state, []operation) {
 	broken := func(from state, h []operation) bool {
 		result, _ := historiesCheck(from, h)
 		return result == porcupine.Illegal
 	}
 	if !broken(start, whole) {
-		return start, whole // the check was not finished within its limit
+		return start, whole // the check timed out
 	}
-	// Find the earliest moment at which the history is wrong, and drop all
+	// Find the earliest moment at which the history shows a violation, and drop all
 	// later operations.
 	returns := lists.Map(whole, func(o operation) time.Duration { return o.ret })
 	slices.Sort(returns)
@@ -31,16 +31,16 @@ func shortest(start state, whole []operation) (state, []operation) {
 	if pair := counterFault(history); pair != nil {
 		return state{}, pair
 	}
-	// Find the latest moment without an operation in progress after which the
-	// history is still wrong. Drop the operations before that moment.
+	// Drop the longest prefix that can go: no operation may be in progress at the
+	// cut, and the rest must still show a violation.
 	for i := len(history) - 1; i >= 0; i-- {
 		if rest := history[i:]; noneInProgress(history, i) && broken(state{}, rest) {
 			start, history = state{}, rest
 			break
 		}
 	}
-	// Drop single operations, or only their answers, while the history stays
-	// wrong.
+	// Drop single operations, or only their answers, as long as the violation
+	// remains.
 	for again := true; again; {
 		again = false
 		for i := len(history) - 1; i >= 0; i-- {
@@ -55,13 +55,14 @@ func shortest(start state, whole []operation) (state, []operation) {
 			}
 		}
 	}
-	return start, slices.DeleteFunc(slices.Clone(whole), func(o operation) bool { // return the remaining operations, with the answers that were dropped
+	return start, slices.DeleteFunc(slices.Clone(whole), func(o operation) bool { // return the remaining operations, with their answers restored
 		return !slices.ContainsFunc(history, func(left operation) bool { return left.client == o.client && left.call == o.call })
 	})
 }
 
-// counterFault returns two operations that show that a counter did not grow as it
-// must, whatever the other operations did. It returns nil if there are none.
+// counterFault returns two operations whose answers prove that a counter failed
+// to increase, regardless of the other operations. It returns nil if there are
+// none.
 func counterFault(history []operation) []operation {
 	for i, b := range history {
 		for _, a := range history[:i] {
@@ -99,9 +100,9 @@ func until(history []operation, moment time.Duration) (before []operation) {
 	return before
 }
 
-// dispensable reports whether operation i can be removed without making a
-// linearizable history wrong. This is possible for a read. It is also possible
-// for a write if no answer contains the written value.
+// dispensable reports whether operation i can be removed without introducing a
+// violation. This is possible for a read. It is also possible for a write if no
+// answer contains the written value.
 func dispensable(history []operation, i int) bool {
 	o := history[i]
 	return o.kind == get || o.kind == set && !slices.ContainsFunc(history, func(other operation) bool {

@@ -32,8 +32,8 @@ percentage point.
 
 `
 
-// hitsTolerance is the largest permitted difference if the reference server has
-// a lower hit ratio than redis-server.
+// hitsTolerance is how far the reference server's hit ratio may fall below that
+// of redis-server.
 const hitsTolerance = 0.01
 
 // hitsMain compares how well the reference server and redis-server choose the
@@ -166,7 +166,7 @@ const hitsAtOnce = 200
 
 // compareHits fills the caches. Then it limits their memory to a share of the
 // memory that all keys need. It sends each batch of requests to all caches
-// before the next batch, so that the same time passes for all of them.
+// before the next batch, so that time passes equally for all of them.
 func compareHits(ctx context.Context, caches []*cache, w *workloads.Workload, share float64, requests int) error {
 	for _, c := range caches {
 		c.Ask("CONFIG", "SET", "maxmemory", "0")
@@ -185,7 +185,7 @@ func compareHits(ctx context.Context, caches []*cache, w *workloads.Workload, sh
 	for sent := 0; sent < 2*requests; sent += len(batch) {
 		if sent >= requests && sent < requests+len(batch) {
 			for _, c := range caches {
-				c.reads, c.hits = 0, 0 // count from here on: the cache has reached its usual state
+				c.reads, c.hits = 0, 0 // count from here on: the cache has reached its steady state
 			}
 		}
 		for i := range batch {

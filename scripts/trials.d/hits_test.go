@@ -7,14 +7,13 @@ import (
 
 // TestHitsAsRedis compares the hit ratios of the reference server and
 // redis-server under a short load. It leaves out the LRU policies: they record
-// the time of a use only in whole seconds, which is too coarse for a short
-// load.
+// access times only in whole seconds, which is too coarse for a short load.
 func TestHitsAsRedis(t *testing.T) {
 	redis, err := exec.LookPath("redis-server")
 	if err != nil {
 		t.Skipf("%v; install it with scripts/peers", err)
 	}
-	const tolerance = 0.02 // of 20,000 reads
+	const tolerance = 0.02 // permitted shortfall in hit ratio, over 20,000 requests
 	w, err := hitsWorkload("twitter-52", 1)
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +30,7 @@ func TestHitsAsRedis(t *testing.T) {
 		}
 		ours, theirs := caches[0], caches[1]
 		if ours.ratio() < theirs.ratio()-tolerance || theirs.ratio() < 0.3 || theirs.keys > w.Keys()/2 {
-			t.Errorf("%s: hit ratio %.3f with %d keys, redis-server has %.3f with %d", policy, ours.ratio(), ours.keys, theirs.ratio(), theirs.keys)
+			t.Errorf("%s: hit ratio is %.3f with %d keys, redis-server's is %.3f with %d keys; want ours at most 0.02 lower, and redis-server's at least 0.3 with at most half of the keys", policy, ours.ratio(), ours.keys, theirs.ratio(), theirs.keys)
 		}
 	}
 }

@@ -20,8 +20,8 @@ func randomText(random *rand.Rand, n int) string {
 	return string(text)
 }
 
-// elements returns n random texts of the given length. If before is not nil, its
-// result precedes each text.
+// elements returns n random strings of the given length. If the function before
+// is not nil, its result is inserted ahead of each string.
 func elements(r *rand.Rand, n, length int, before func(r *rand.Rand, i int) string) (args []string) {
 	for i := range n {
 		if before != nil {
@@ -32,7 +32,7 @@ func elements(r *rand.Rand, n, length int, before func(r *rand.Rand, i int) stri
 	return args
 }
 
-// texts returns the texts of a reply's elements.
+// texts returns the elements of an array reply as strings.
 func texts(v resp.Value) []string {
 	return lists.Map(v.Elems, func(e resp.Value) string { return e.Text })
 }
@@ -47,7 +47,7 @@ type versionedKey struct {
 	tried, acknowledged int
 }
 
-// versionedKeys returns n keys whose names are prefix and a number.
+// versionedKeys returns n keys whose names are prefix followed by a number.
 func versionedKeys(prefix string, n int) []versionedKey {
 	keys := make([]versionedKey, n)
 	for i := range keys {
@@ -56,7 +56,7 @@ func versionedKeys(prefix string, n int) []versionedKey {
 	return keys
 }
 
-// write passes the next version to set, and returns the error of set.
+// write calls the function set with the next version, and returns its error.
 func (k *versionedKey) write(set func(version string) error) error {
 	k.tried++
 	err := set(strconv.Itoa(k.tried))
@@ -66,8 +66,8 @@ func (k *versionedKey) write(set func(version string) error) error {
 	return err
 }
 
-// check returns an error unless the key may have this value. "" stands for a
-// missing key.
+// check returns an error if value is not a possible value of the key. "" stands
+// for a missing key.
 func (k *versionedKey) check(value string) error {
 	if found, _ := strconv.Atoi(value); found < k.acknowledged || found > k.tried {
 		return fmt.Errorf("%s: %q, want %d to %d", k.name, value, k.acknowledged, k.tried)

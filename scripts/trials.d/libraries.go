@@ -60,8 +60,8 @@ func librariesMain() {
 	})
 }
 
-// run makes the missing runs, unless only is set, and prints a table of all runs
-// so far.
+// run performs the missing runs and prints a table of all runs so far. With
+// -only-print, it just prints the table.
 func (l *librariesTrial) run(ctx context.Context, only bool) error {
 	if !only {
 		if err := os.MkdirAll(l.out, 0o755); err != nil {
@@ -119,11 +119,11 @@ func (l *librariesTrial) run(ctx context.Context, only bool) error {
 	return nil
 }
 
-// libraryExtraTime is the time that a run may take in addition to its load.
+// libraryExtraTime is how much longer than its load a run may take.
 const libraryExtraTime = 4 * time.Minute
 
-// measure makes one run. It ignores the exit code of loadgen, which reports that
-// requests failed: some always do when a node is killed.
+// measure performs one run. It ignores the exit code of loadgen, which reports
+// that requests failed: some always do when a node is killed.
 func (l *librariesTrial) measure(ctx context.Context, folder, cluster, driver string) (*results.Record, error) {
 	if err := os.RemoveAll(folder); err != nil { // the folder may hold a run that failed or was stopped
 		return nil, err
@@ -143,9 +143,8 @@ func (l *librariesTrial) measure(ctx context.Context, folder, cluster, driver st
 	return rec, nil
 }
 
-// failedRow returns the row of a run without figures. The row contains the last
-// line of the error that begins with "loadgen: ". If there is none, it contains
-// the first line.
+// failedRow returns the row of a run without figures. The row quotes one line of
+// the error: the last that begins with "loadgen: " or, failing that, the first.
 func failedRow(cluster, driver string, err error) string {
 	reason := ""
 	for line := range strings.Lines(err.Error()) {

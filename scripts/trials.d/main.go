@@ -1,7 +1,7 @@
 // Command trials holds the long trials of the project. Most of them run
 // slotbench together with real servers, and fail if data was lost or a result
 // is wrong. Trials whose names begin with bench measure the speed of slotbench.
-// The folder above has a script for each trial, which starts it.
+// Each trial is started by a script in the parent folder.
 package main
 
 import (

@@ -20,8 +20,8 @@ const (
 	manageWriters   = 8
 	manageKeysEach  = 500
 	managePause     = 2 * time.Millisecond // between two writes; leaves CPU time for the cluster
-	redirects       = 16                   // for each request, since a slot may move again before the request arrives
-	manageReadLimit = 30 * time.Second     // to read a key at the end
+	redirects       = 16                   // allowed per request, since a slot may move again before the request arrives
+	manageReadLimit = 30 * time.Second     // how long the final read of a key may take
 )
 
 // manageTally counts the results of all writers.
@@ -56,7 +56,7 @@ func manageMain() {
 }
 
 // write works on the keys of one writer until ctx ends. It writes the next
-// version to one key after the other, and reads each key immediately after the
+// version to each key in turn, and reads each key immediately after the
 // write. At the end, it reads all keys once more.
 func (t *manageTally) write(ctx context.Context, client *redis.ClusterClient, number int) {
 	keys := versionedKeys(fmt.Sprintf("load:%d:", number), manageKeysEach)
@@ -75,9 +75,9 @@ func (t *manageTally) write(ctx context.Context, client *redis.ClusterClient, nu
 	}
 }
 
-// check reads a key, and records a wrong version. If the read fails, check tries
-// again for the time limit, and then records the error. With a limit of 0, it
-// ignores errors: a cluster that is down gives no wrong answer.
+// check reads a key and records an error if its version is wrong. If the read
+// fails, check retries until limit elapses, and then records the error. With a
+// limit of 0, it ignores errors: a cluster that is down gives no wrong answer.
 func (t *manageTally) check(client *redis.ClusterClient, k *versionedKey, when string, limit time.Duration) {
 	var value string
 	err := trial.Await(context.Background(), limit, func() (err error) {

@@ -38,7 +38,7 @@ standard error. The exit code is 1 if there was a fault.
 With -replicas, the primary has a replica of the same or another product. Its slots move
 to another node and back all the time, key by key or as a whole, and it is killed at a
 random moment. The replica must take over, and no write may be lost that WAIT had
-confirmed. The only exception are slots that are moving back to the primary at that
+confirmed. The only exceptions are slots that are moving back to the primary at that
 moment, since the replica had deleted their keys. Each round has a new cluster.
 
   scripts/moves -replicas mixed              replicas of another product: ours of Redis 8 and Valkey, theirs of ours
@@ -71,9 +71,9 @@ type movesOptions struct {
 }
 
 // movesMain moves slots between real servers and the reference server while
-// clients write, and looks for lost and doubled writes. It interrupts the moves
-// half way. With -replicas, it instead kills a primary whose replica is another
-// product.
+// clients write, and looks for lost and duplicated writes. It interrupts the
+// moves partway through. With -replicas, it instead kills a primary whose
+// replica runs a different product.
 func movesMain() {
 	var o movesOptions
 	flag.IntVar(&o.rounds, "rounds", 3, "number of rounds for each direction and case")

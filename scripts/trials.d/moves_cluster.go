@@ -33,13 +33,13 @@ type node struct {
 // second one receives them. The third node is needed for a majority, which must
 // agree that a node has failed.
 type movesCluster struct {
-	commands map[string][]string // the servers' command lines, by name of the product
+	commands map[string][]string // the servers' command lines, by product name
 	fsync    string
 	nodes    []*node
 }
 
-// form starts a node for each name of a product, and makes them a cluster. Call
-// close even after an error.
+// form starts one node for each product name and joins the nodes into a cluster.
+// Call close even after an error.
 func (c *movesCluster) form(ctx context.Context, names ...string) error {
 	for i, name := range names {
 		n, err := c.start(ctx, name)
@@ -162,12 +162,12 @@ func (m move) over() bool {
 	return m.state == "success" || m.state == "failed" || m.state == "cancelled"
 }
 
-// migrationStates holds the states of a migration at its source, in their order,
-// beginning with the copy of the keys.
+// migrationStates holds the states that a migration goes through on its source
+// node, in order, beginning with the snapshot of the keys.
 var migrationStates = []string{"snapshotting", "replicating", "waiting-to-pause", "failover-paused", "failover-granted"}
 
-// reached reports whether a migration has reached a state of migrationStates, or is
-// over.
+// reached reports whether a migration is over or has reached the given state,
+// which is one of migrationStates.
 func (m move) reached(state string) bool {
 	return m.over() || slices.Index(migrationStates, m.state) >= slices.Index(migrationStates, state)
 }
@@ -202,7 +202,7 @@ func (n *node) move(name string) (move, error) {
 }
 
 // awaitNoStrayKeys waits until no node holds keys of a slot that it does not own.
-// If the nodes do not delete them, it returns their number with the error.
+// If such keys remain, it returns their count along with the error.
 func (c *movesCluster) awaitNoStrayKeys(ctx context.Context) (count int, err error) {
 	err = trial.Await(ctx, deletedLimit, func() error {
 		keys, err := trial.Keys(c.nodes[0].Addr)

@@ -28,7 +28,7 @@ type heldKey struct {
 	name                      string
 	slot                      slot.Slot
 	tried, acknowledged, held int
-	heldAt                    time.Time // the time at which the held version was sent
+	heldAt                    time.Time // when the held version was sent
 }
 
 // heldLoad holds the keys of each writer.
@@ -81,15 +81,16 @@ func (k *heldKey) write(ctx context.Context, c *resp.Cluster) error {
 	return nil
 }
 
-// heldSums holds numbers of keys: all keys, keys with a held version, keys that
-// lost a held version, and keys that lost another acknowledged version.
+// heldSums holds key counts: all keys, keys with a held version, keys that
+// lost a held version, and keys that lost an acknowledged version that was not
+// held.
 type heldSums struct{ keys, held, lostHeld, lostOthers int }
 
 // check reads every key from the remaining nodes, and counts lost writes.
-// returning is the time at which slots began to move back to the killed primary,
-// or zero. The primary's replica may lack the older writes of these slots: it
-// deleted them when the slots left, and had not confirmed that it received them
-// again.
+// The returning argument is when slots began to move back to the killed primary,
+// or zero if none were moving back. The primary's replica may lack the older
+// writes of these slots: it deleted them when the slots left, and had not
+// confirmed that it received them again.
 func (l *heldLoad) check(ctx context.Context, addrs []string, returning time.Time) (sums heldSums, err error) {
 	c := resp.NewCluster(addrs)
 	defer c.Close()
@@ -121,9 +122,9 @@ const (
 	lostHeld    // a write that a replica had confirmed, or a version that nobody wrote
 )
 
-// lostWrite returns the kind of write that is missing in a key whose version is
-// found. arriving says whether the key's slot was moving to the killed primary.
-// began is the start of that move.
+// lostWrite reports which kind of write was lost, given the version that was
+// read from the key. If arriving is true, the key's slot was moving to the
+// killed primary, and began is the start time of that move.
 func (k *heldKey) lostWrite(found int, began time.Time, arriving bool) int {
 	switch {
 	case found > k.tried:

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// TestHeldWrites checks which missing writes count as lost although a replica had
-// confirmed them. Writes from before the slot began to move to the killed primary
-// do not count.
+// TestHeldWrites checks which missing writes count as lost confirmed writes
+// (lostHeld). Writes from before the slot began to move to the killed primary do
+// not count.
 func TestHeldWrites(t *testing.T) {
 	arrived := time.Unix(100, 0)
 	k := heldKey{tried: 9, acknowledged: 7, held: 5, heldAt: arrived.Add(-1)}
@@ -25,7 +25,7 @@ func TestHeldWrites(t *testing.T) {
 		{k, 0, true, lostOther}, {again, 4, true, lostHeld}, {again, 5, true, lostOther},
 	} {
 		if got := c.key.lostWrite(c.found, arrived, c.arriving); got != c.want {
-			t.Errorf("%+v, found %d, slot arriving %v: %d, want %d", c.key, c.found, c.arriving, got, c.want)
+			t.Errorf("key %+v, version read %d, slot arriving %v: lostWrite = %d, want %d", c.key, c.found, c.arriving, got, c.want)
 		}
 	}
 }
@@ -40,12 +40,12 @@ func TestPairRows(t *testing.T) {
 		rows, err := pairRows(pairs)
 		var got []string
 		for i, r := range rows {
-			if i%2 == 0 { // each pair has a row for both strategies
+			if i%2 == 0 { // each pair has two rows, one per strategy
 				got = append(got, r.primary+"-"+r.replica)
 			}
 		}
 		if strings.Join(got, " ") != want || (err != nil) != (want == "") {
-			t.Errorf("%s: %v, %v; want %s", pairs, got, err, want)
+			t.Errorf("pairRows(%q) = %v, %v; want %q", pairs, got, err, want)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // kinds holds, for each type of key, the command that adds an entry, the
-// command that reads the key, and a function that returns the entries of the
+// command that reads the key, and a function that extracts the entries from the
 // reply.
 var kinds = []struct {
 	name    string
@@ -39,7 +39,7 @@ var kinds = []struct {
 		func(key string) []string { return []string{"ZRANGE", key, "0", "-1"} }, texts},
 }
 
-// byNumber returns the texts of a reply in the order in which they were
+// byNumber returns the entries of a reply in the order in which they were
 // written. Sets and hashes do not keep that order.
 func byNumber(v resp.Value) []string {
 	entries := texts(v)
@@ -68,12 +68,11 @@ type movesKey struct {
 // movesChange is an added entry, or the deletion of the key if entry is "".
 type movesChange struct {
 	entry  string
-	unsure bool // no answer came, so the change may have been executed or not
+	unsure bool // no answer came, so the change may or may not have been executed
 }
 
-// maxUnsure is the largest number of unanswered changes of a key that judge
-// considers. Each may have been executed or not, so that judge compares up to
-// two to the power of maxUnsure results.
+// maxUnsure is how many unanswered changes judge considers per key. Each may or
+// may not have been executed, so judge tries up to 2^maxUnsure combinations.
 const maxUnsure = 12
 
 // judge compares the entries found in a key with the changes that its writer
@@ -110,9 +109,9 @@ func (k *movesKey) judge(found []string) (lost, doubled int, fault string) {
 	return lost, doubled, fault
 }
 
-// after returns the expected entries of the key. unsure holds the indices of
-// the unanswered changes. Each bit of made decides whether one of them is
-// applied.
+// after returns the expected entries of the key. The slice unsure holds the
+// indices of the unanswered changes, and the bit mask made selects which of them
+// to apply.
 func (k *movesKey) after(unsure []int, made int) []string {
 	entries := slices.Clone(k.known)
 	for i, c := range k.since {

@@ -7,8 +7,8 @@ import (
 )
 
 // TestJudge compares the entries found in a key with its writer's changes. In
-// the field since, +N is an acknowledged entry, and - an acknowledged deletion.
-// A ? instead of + or - marks a change without an answer.
+// c.since, "+N" is an acknowledged entry, and "-" is an acknowledged deletion. A
+// "?" in place of "+" or "-" marks a change without an answer.
 func TestJudge(t *testing.T) {
 	for _, c := range []struct {
 		since, found  string
@@ -37,10 +37,10 @@ func TestJudge(t *testing.T) {
 		}
 		found := strings.Fields(c.found)
 		if lost, doubled, fault := k.judge(found); lost != c.lost || doubled != c.doubled || fault == "" != (lost+doubled == 0) {
-			t.Errorf("%s, and there is %q: %d lost, %d doubled (%s), want %d and %d", c.since, c.found, lost, doubled, fault, c.lost, c.doubled)
+			t.Errorf("changes %q, entries found %q: got %d lost, %d doubled (%s), want %d and %d", c.since, c.found, lost, doubled, fault, c.lost, c.doubled)
 		}
 		if len(k.since) > 0 || !slices.Equal(k.known, found) {
-			t.Errorf("%s: the next look begins with %v, %v", c.since, k.known, k.since)
+			t.Errorf("changes %q: after judge, known = %v and since = %v; want the entries found and no pending changes", c.since, k.known, k.since)
 		}
 	}
 }

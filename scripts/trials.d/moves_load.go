@@ -18,7 +18,7 @@ import (
 // The size of the load.
 const (
 	movingSlots     = 300 // the slots 0 to 299
-	otherSlots      = 60  // about the number of other slots with keys, which do not move
+	otherSlots      = 60  // approximate number of slots that hold keys but do not move
 	firstEntries    = 10  // entries of each key before the moves
 	entryBytes      = 100 // mean length
 	movesLargeBytes = 300_000
@@ -94,7 +94,7 @@ func (l *movesLoad) fillKeys(ctx context.Context, w int) error {
 	return nil
 }
 
-// begin starts the writers, which work until end is called.
+// begin starts the writers, which run until l.end is called.
 func (l *movesLoad) begin(ctx context.Context) { l.writers = trial.Go(ctx, movesWriters, l.write) }
 
 func (l *movesLoad) end() { l.err = errors.Join(l.err, l.writers.Stop()) }

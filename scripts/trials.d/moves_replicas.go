@@ -16,12 +16,11 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// longestRun is the longest time for which slots move before their primary is
-// killed.
+// longestRun is how long, at most, migrations run before the primary is killed.
 const longestRun = 5 * time.Second
 
-// pairRow is a row of the table. It has a primary with a replica of another
-// product, the strategy by which slots move, and the sums over all rounds.
+// pairRow is a row of the table. It holds the products of a primary and its
+// replica, the migration strategy, and the sums over all rounds.
 type pairRow struct {
 	primary, replica string // names of products
 	strategy         targets.Strategy
@@ -58,9 +57,9 @@ func pairRows(pairs string) (rows []*pairRow, err error) {
 	return rows, nil
 }
 
-// tryPairs runs every row. It returns an error if a write is lost although a
-// replica had it. Other errors are that a replica needs a second full
-// synchronisation, or that a cluster does not recover.
+// tryPairs runs every row. It returns an error if a write that a replica had
+// confirmed is lost, if a replica needs a second full synchronisation, or if a
+// cluster does not recover.
 func tryPairs(ctx context.Context, o movesOptions, rows []*pairRow, commands map[string][]string) error {
 	wrong := false
 	for i, r := range rows {
@@ -84,7 +83,7 @@ func tryPairs(ctx context.Context, o movesOptions, rows []*pairRow, commands map
 	return nil
 }
 
-// round kills the primary after the given time. It waits until the replica has
+// round kills the primary after the given delay. It waits until the replica has
 // taken over, and checks which writes are still there.
 func (r *pairRow) round(ctx context.Context, c *movesCluster, after time.Duration) (err error) {
 	defer c.close()
@@ -150,8 +149,8 @@ func (r *pairRow) round(ctx context.Context, c *movesCluster, after time.Duratio
 	return nil
 }
 
-// resyncs returns the number of full synchronisations of a node's replica after
-// the first one.
+// resyncs returns how many full synchronisations the node has served, not
+// counting the first.
 func (n *node) resyncs() (int, error) {
 	info, err := trial.Info(n.Addr)
 	return max(0, int(info.Int("sync_full"))-1), err

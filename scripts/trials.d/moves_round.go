@@ -15,8 +15,8 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// cases holds the events that can interrupt a move half way. "succeeds" means
-// that nothing interrupts the move.
+// cases holds the events that can interrupt a move partway through. "succeeds"
+// means that nothing interrupts the move.
 var cases = []string{"succeeds", "cancelled", "target killed", "source killed"}
 
 // movesRow is a row of the table: a source and a target, an event during the
@@ -30,7 +30,7 @@ type movesRow struct {
 	random  *rand.Rand
 	cluster *movesCluster
 	load    *movesLoad
-	span    time.Duration // the length of an undisturbed move
+	span    time.Duration // the duration of an undisturbed move
 }
 
 func say(format string, args ...any) { fmt.Fprintf(os.Stderr, format+"\n", args...) }
@@ -96,8 +96,7 @@ func (r *movesRow) startMigration(from, to int) (name string, err error) {
 	return moves[0].name, nil
 }
 
-// move moves the slots without a disturbance, and returns the time that it
-// took.
+// move moves the slots undisturbed, and returns how long that took.
 func (r *movesRow) move(ctx context.Context, from, to int) (took time.Duration, err error) {
 	began := time.Now()
 	name, err := r.startMigration(from, to)
@@ -120,7 +119,7 @@ func (r *movesRow) move(ctx context.Context, from, to int) (took time.Duration, 
 }
 
 // round moves the slots, disturbs the move if the row's case is not "succeeds",
-// and checks cluster and keys. It returns an error if the cluster does not
+// and checks the cluster and the keys. It returns an error if the cluster does not
 // recover.
 func (r *movesRow) round(ctx context.Context) error {
 	r.load.begin(ctx)
@@ -141,7 +140,7 @@ func (r *movesRow) round(ctx context.Context) error {
 	for s := range slot.Slot(movingSlots) {
 		atTarget := owners[s] == r.cluster.nodes[1].id
 		if s > 0 && atTarget != moved {
-			return fmt.Errorf("slot %d has another owner than slot 0", s)
+			return fmt.Errorf("slot %d and slot 0 have different owners", s)
 		}
 		moved = atTarget
 	}
@@ -171,8 +170,9 @@ func (r *movesRow) round(ctx context.Context) error {
 	return nil
 }
 
-// fault starts the move, and cancels it or kills a node half way. It returns
-// the migration's name, and a text that describes when that happened.
+// fault starts the move, and cancels it or kills a node partway through. It
+// returns the migration's name and a description of when the move was
+// interrupted.
 func (r *movesRow) fault(ctx context.Context) (name, when string, err error) {
 	name, err = r.startMigration(0, 1)
 	if err != nil || r.event == "succeeds" {
@@ -205,9 +205,9 @@ func (r *movesRow) fault(ctx context.Context) (name, when string, err error) {
 	return name, when, victim.Restart(ctx)
 }
 
-// awaitMoment waits for a random moment during a move. The number of the round
-// decides on the phase: during the copy of the keys, soon after the copy, or
-// near the takeover by the target.
+// awaitMoment waits for a random moment during a move. The round number selects
+// the phase: while the keys are being copied, soon after that, or around the
+// target's takeover.
 func (r *movesRow) awaitMoment(ctx context.Context, name string) (m move, err error) {
 	chance := r.random.Float64()
 	state, limit, more := "replicating", time.Duration(chance*float64(r.span)), time.Duration(0)
@@ -231,14 +231,14 @@ func (r *movesRow) awaitMoment(ctx context.Context, name string) (m move, err er
 	return r.cluster.nodes[0].move(name)
 }
 
-// The approximate lengths of a move's last phases.
+// The approximate durations of a move's last phases.
 const (
 	longestReplicating = 100 * time.Millisecond
 	longestTakeover    = 5 * time.Millisecond
 	statePollInterval  = 200 * time.Microsecond // interval at which awaitMoment reads the state
 )
 
-// longestDowntime is the longest time until a killed node is restarted. In many
+// longestDowntime is how long, at most, a killed node stays down. In many
 // cases, the other nodes have marked the node as failed before the restart.
 const longestDowntime = 3 * movesNodeTimeout
 

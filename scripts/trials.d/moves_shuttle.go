@@ -27,8 +27,8 @@ type slotShuttle struct {
 	endedAt   time.Time                 // when run returned
 }
 
-// nodesOf returns the client that loadgen also uses to manage the nodes of a
-// cluster.
+// nodesOf returns an admin client for the given nodes, of the kind that loadgen
+// uses.
 func nodesOf(c []*node) *nodes.Nodes {
 	list := lists.Map(c, func(n *node) slot.Node { return slot.Node{ID: n.id, Host: n.Node.Host, Port: n.Node.Port} })
 	return nodes.New(nodes.Options{Cluster: true}, list)
@@ -68,7 +68,7 @@ func (t *slotShuttle) confirm() error {
 		return err
 	}
 	if replies[1].Text == "0" {
-		return fmt.Errorf("no replica follows the primary within %v", movesWholeLimit)
+		return fmt.Errorf("no replica caught up with the primary within %v", movesWholeLimit)
 	}
 	return nil
 }

@@ -73,7 +73,7 @@ func noiseMain() {
 	})
 }
 
-// takeTime uses the CPU in bursts of random length at random times.
+// takeTime burns CPU time in bursts of random length, at random intervals.
 func (n *noiseTrial) takeTime(ctx context.Context) error {
 	if n.neighbours == 0 {
 		return trial.ErrUsage
@@ -87,7 +87,7 @@ func (n *noiseTrial) takeTime(ctx context.Context) error {
 	return nil
 }
 
-// run starts the neighbours, makes the runs, and prints their verdicts.
+// run starts the neighbours, performs the runs, and prints their verdicts.
 func (n *noiseTrial) run(ctx context.Context) error {
 	dir, err := os.MkdirTemp("", "slotbench-noise-")
 	if err != nil {
@@ -142,7 +142,7 @@ func (n *noiseTrial) run(ctx context.Context) error {
 	return errors.Join(faults...)
 }
 
-// measure makes one run, in which a server may stop for a while.
+// measure performs one run. With -stall, it suspends a server for part of the run.
 func (n *noiseTrial) measure(ctx context.Context, out string) (*results.Record, error) {
 	command := []string{n.loadgen, "--out", out}
 	if n.above {
@@ -164,7 +164,8 @@ func (n *noiseTrial) measure(ctx context.Context, out string) (*results.Record, 
 	return results.ReadRun(filepath.Join(out, "run.json"))
 }
 
-// stop stops a server of the run in the middle of the measurement.
+// stop suspends one of the run's servers for n.stall in the middle of the
+// measurement.
 func (n *noiseTrial) stop(ctx context.Context, run *trial.Command) error {
 	const begins, limit, middle = "offers ", time.Minute, 3 * time.Second
 	if err := run.Await(ctx, limit, func() error {

@@ -20,7 +20,7 @@ import (
 	"slotbench/scripts/trial"
 )
 
-const replicationUsage = `Lets a real server replicate the reference server under a mixed load of all types,
+const replicationUsage = `Makes a real server replicate the reference server under a mixed load of all types,
 with transactions, scripts and keys that expire. The trial cuts their connection again
 and again, and compares their data after each cut.
 
@@ -60,9 +60,9 @@ func replicationMain() {
 	})
 }
 
-// replicate starts a primary and its replica, and runs the rounds. If the command
-// line primary is empty, the reference server is the primary; otherwise it is the
-// replica.
+// replicate starts a primary and its replica, and runs the rounds. If no command
+// line is given for the primary, the reference server is the primary; otherwise
+// it is the replica.
 func replicate(ctx context.Context, length time.Duration, cuts int, seed uint64, primary, replica []string) error {
 	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/server")
 	if err != nil {
@@ -130,8 +130,8 @@ func replicationRounds(ctx context.Context, length time.Duration, cuts int, seed
 	return errors.Join(primary.Err, replica.Err)
 }
 
-// replicationChange runs the writers for the given time, and returns the number
-// of commands that they sent.
+// replicationChange runs the writers for the given duration, and returns the
+// number of commands that they sent.
 func replicationChange(ctx context.Context, addr string, loads []*peer.Load, length time.Duration) (commands int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, length)
 	defer cancel()
@@ -171,7 +171,7 @@ func awaitOffset(ctx context.Context, primary, replica *resp.Client) error {
 // compares the values.
 func awaitEqual(ctx context.Context, primary, replica *resp.Client) error {
 	for deadline := time.Now().Add(replicationEqualLimit); ; {
-		primary.Ask("SCAN", "0", "COUNT", strconv.Itoa(math.MaxInt32)) // a full SCAN deletes expired keys, which otherwise could remain for long
+		primary.Ask("SCAN", "0", "COUNT", strconv.Itoa(math.MaxInt32)) // a full SCAN deletes expired keys, which could otherwise linger
 		if primary.Ask("DEBUG", "DIGEST").Text == replica.Ask("DEBUG", "DIGEST").Text {
 			return errors.Join(primary.Err, replica.Err)
 		}

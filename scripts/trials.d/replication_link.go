@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// link forwards connections to a server. cut closes them all, so that the bytes
-// in transit are lost, as in a network failure.
+// link forwards connections to a server. Its cut method closes them all, so that
+// the bytes in transit are lost, as in a network failure.
 type link struct {
 	net.Listener
 	to string

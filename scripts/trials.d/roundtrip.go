@@ -54,7 +54,7 @@ func roundtripMain() {
 	})
 }
 
-// roundtripRounds makes a round for each shape, and prints the results.
+// roundtripRounds runs one round for each shape, and prints the results.
 func roundtripRounds(ctx context.Context, target string, keys int, seed uint64) error {
 	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/...")
 	if err != nil {

@@ -15,9 +15,9 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// divergence holds the difference between two distributions: half the sum of
-// the differences of their shares. measured is the difference that we found.
-// stated is the difference that analyze fit predicted.
+// divergence holds the difference between two distributions: their total
+// variation distance (see shareDistance). It holds both the measured value and
+// the one that analyze fit stated in its report.
 type divergence struct{ measured, stated float64 }
 
 func (d divergence) String() string {
@@ -37,8 +37,8 @@ type roundtripResult struct {
 const comparedTags = 100
 
 // roundtripCompare compares two sets of keys: the keyset from which analyze fit
-// has made a workload (fitted), and the keys in the cluster (found). report is
-// the output of analyze fit.
+// built a workload (fitted), and the keys in the cluster (found). The report
+// argument is the output of analyze fit.
 func roundtripCompare(fitted, found []roundtripKey, report string) *roundtripResult {
 	a, b := countAll(fitted), countAll(found)
 	r := &roundtripResult{keys: len(fitted), missing: len(fitted) - len(found), meanSize: b.bytes/a.bytes - 1}
@@ -52,8 +52,8 @@ func roundtripCompare(fitted, found []roundtripKey, report string) *roundtripRes
 	return r
 }
 
-// statedShare returns the share in the part of report that matches the pattern.
-// It returns 0 if no part matches.
+// statedShare returns the percentage that pattern captures in report, as a
+// fraction. It returns 0 if there is no match.
 func statedShare(report, pattern string) float64 {
 	found := regexp.MustCompile(pattern).FindStringSubmatch(report)
 	if found == nil {
@@ -66,8 +66,8 @@ func statedShare(report, pattern string) float64 {
 	return percent / 100
 }
 
-// keysetShares holds the shares of a keyset's keys by slot, by power of two of
-// the value's size, and by hash tag.
+// keysetShares holds the shares of a keyset's keys by slot, by value size (in
+// powers of two), and by hash tag.
 type keysetShares struct {
 	slots   [slot.DefaultCount]float64
 	octaves [65]float64
@@ -110,8 +110,8 @@ func templatesOf(keys []roundtripKey) []float64 {
 	return heaviest(lists.Map(miner.Templates(), func(t *template.Template) float64 { return float64(t.Keys) / float64(len(keys)) }), mostTemplates)
 }
 
-// shareDistance returns half the sum of the differences between the values of a
-// and b.
+// shareDistance returns the total variation distance between a and b: half the
+// sum of the absolute differences of their elements.
 func shareDistance(a, b []float64) (sum float64) {
 	for i := range a {
 		sum += math.Abs(a[i]-b[i]) / 2

@@ -13,7 +13,7 @@ import (
 
 // opacity returns the opacity of a slot's colour, 0 … 1. share is the position
 // of the slot's value on the scale. The opacity grows slowly at first, so that
-// slots with much load stand out.
+// heavily loaded slots stand out.
 func opacity(share float64) float64 {
 	share = min(max(share, 0), 1)
 	return minOpacity + (1-minOpacity)*share*share
@@ -27,16 +27,16 @@ const minOpacity = 0.1
 func Side(slots int) int { return int(math.Ceil(math.Sqrt(float64(slots)))) }
 
 // SlotMap is a square of slots, row by row. The larger the logarithm of a slot's
-// value, the more its colour differs from the background; slots with 0 stay
-// empty.
+// value, the more its colour differs from the background; slots whose value is 0
+// stay empty.
 type SlotMap struct {
 	Title, Description string
 	Values             []float64
 	Format             func(float64) string
 }
 
-// The sizes of a slot, of the margin below a map, and of the colour scale in
-// this margin, in pixels.
+// Sizes in pixels: the side of a slot, the margin below a map, and the width of
+// the colour scale drawn in that margin.
 const (
 	slotPixels = 4
 	mapMargin  = 24

@@ -8,8 +8,7 @@ import (
 	"slotbench/internal/base/lists"
 )
 
-// Stack is a picture of bars that are divided into parts, one bar below the
-// other.
+// Stack is a chart of horizontal stacked bars.
 type Stack struct {
 	ID          string
 	Title       string
@@ -83,7 +82,7 @@ func (r StackRow) draw(b *strings.Builder, x scale, top float64) {
 }
 
 // drawLegend draws the names of the parts in as many rows as they need, and
-// returns the height at which the bars begin.
+// returns the y coordinate at which the bars begin.
 func (c Stack) drawLegend(b *strings.Builder, width int) (top int) {
 	seen := map[int]bool{}
 	x, y := 8, 6

@@ -32,7 +32,7 @@ func Variables(dark bool) string {
 	return b.String()
 }
 
-// Style returns the CSS of pictures, without the colours of a scheme.
+// Style returns the CSS for charts, without the colours of a scheme.
 func Style() string {
 	var b strings.Builder
 	b.WriteString(`.chart text{font:12px system-ui,sans-serif;fill:var(--muted)}` +
