@@ -1,11 +1,11 @@
 // Package compare compares runs of one system with runs of another: how large
-// the difference is, how certain it is, and which differences such runs could
-// not have shown. It reads only run records, opens no file and reads no clock;
-// the same records always give the same result.
+// the difference is, how certain it is, and which differences would be too small
+// to detect. It reads only run records, opens no file and reads no clock; the
+// same records always give the same result.
 //
-// The unit of the statistics is the run. The intervals and requests within a run
-// are not independent: a neighbour on the machine or an unlucky placement
-// changes all of them. Resampling them would give confidence intervals that are
+// The statistical unit is the run. The intervals and requests within a run are
+// not independent: another process on the machine or an unlucky placement
+// affects all of them. Resampling them would give confidence intervals that are
 // too narrow.
 package compare
 
@@ -29,10 +29,10 @@ type Run struct {
 
 // Side holds the runs of one system.
 type Side struct {
-	Name string // for people, unique among the sides: "A", or a target
+	Name string // display name, unique among the sides, such as "A" or a target
 	Runs []Run
 	// Capacity is the rate that a closed loop reached before the runs, in
-	// requests a second; 0: there was none.
+	// requests per second, or 0 if it was not measured.
 	Capacity float64
 }
 
@@ -59,14 +59,13 @@ type Comparison struct {
 	// Differs lists the differences between the sides' configurations and
 	// targets. One of them may be the subject of the comparison.
 	Differs []string `json:"differs"`
-	// Differences holds all of these differences as a table.
+	// Differences holds the same differences, complete and as a table.
 	Differences []Difference `json:"differences"`
 	Warnings    []string     `json:"warnings"`
 	Against     []Pair       `json:"against"` // compares every other side with the base
-	// Among compares the sides other than the base with each other: each
-	// with those before it. Their p values are corrected separately from
-	// those of Against. The p values of Against therefore do not depend on
-	// the number of sides.
+	// Among compares the sides other than the base with each other. The p values
+	// of these pairs are corrected separately, so they do not affect the p
+	// values in Against.
 	Among []Pair `json:"among"`
 	// Gates is empty after Compare. A caller can store the results of Judge
 	// in it.
@@ -103,7 +102,7 @@ type Figure struct {
 type Pair struct {
 	Base    string   `json:"base"`
 	Other   string   `json:"other"`
-	Claim   string   `json:"claim"` // why nothing can be concluded; "" if something can
+	Claim   string   `json:"claim"` // why no conclusion is possible; "" if one is
 	Changes []Change `json:"changes"`
 }
 
@@ -112,7 +111,7 @@ const (
 	Better      = "better"
 	Worse       = "worse"
 	NoneShown   = "no difference shown"
-	NotAfter    = "not after correction" // significant alone, but not after the correction for several comparisons
+	NotAfter    = "not after correction" // significant alone, but not after the correction for multiple comparisons
 	TooFew      = "too few runs"
 	NoClaim     = "no claim" // runs with errors
 	NotMeasured = "not measured"
@@ -125,10 +124,10 @@ type Change struct {
 	Ratio      float64   `json:"ratio"`      // other / base
 	Interval   *Interval `json:"interval"`   // of the ratio; null: fewer than MinRuns
 	P          *float64  `json:"p"`          // of this metric, without correction
-	Corrected  *float64  `json:"corrected"`  // P after Holm's correction for several comparisons: of all pairs' primary metrics together, and of all other metrics together
-	Detectable *float64  `json:"detectable"` // the smallest relative increase that these runs show with probability Power
-	Power5     *float64  `json:"power_5"`    // probability of showing an increase by 5 %
-	RunsFor5   *int      `json:"runs_for_5"` // number of runs on each side that would show this increase with probability Power
+	Corrected  *float64  `json:"corrected"`  // P after Holm's correction for multiple comparisons; the primary metrics of all pairs form one family, the other metrics another
+	Detectable *float64  `json:"detectable"` // the smallest relative increase that these runs detect with probability Power
+	Power5     *float64  `json:"power_5"`    // probability of detecting an increase of 5 %
+	RunsFor5   *int      `json:"runs_for_5"` // runs needed on each side to detect an increase of 5 % with probability Power
 	Outcome    string    `json:"outcome"`
 	Note       string    `json:"note,omitempty"` // why a metric is not compared
 
@@ -139,9 +138,9 @@ type Change struct {
 // are computed.
 var fivePercent = math.Log(1.05)
 
-// Compare compares every side with the first. If there is one side alone, it
-// describes the scatter of its runs. It returns an error if the comparison would
-// have no meaning.
+// Compare compares every side with the first. Given only one side, it describes
+// the scatter of that side's runs. It returns an error if the comparison would
+// be meaningless.
 func Compare(sides []Side, o Options) (*Comparison, error) {
 	if err := checkSides(sides); err != nil {
 		return nil, err
@@ -184,8 +183,8 @@ func Compare(sides []Side, o Options) (*Comparison, error) {
 	return c, nil
 }
 
-// maxAmong is the largest number of sides that are compared with each other: the
-// number of pairs grows with its square.
+// maxAmong limits how many sides are compared with each other, since the number
+// of pairs grows quadratically.
 const maxAmong = 10
 
 // among compares each side other than the base with the sides before it.
@@ -233,9 +232,9 @@ func summarise(side Side) (Summary, error) {
 	return s, nil
 }
 
-// usualPrimary returns the primary metric for this kind of load. It is latency
-// if the load had a given rate, and throughput if the load saturated the
-// target. At saturation, latency mostly shows how long requests queue.
+// usualPrimary returns the default primary metric: latency if the load had a
+// fixed rate, and throughput if the load saturated the target. At saturation,
+// latency mostly shows how long requests queue.
 func (c *Comparison) usualPrimary() *Metric {
 	if c.Sides[0].runs[0].Record.Totals.AtSaturation {
 		return knownMetric("throughput")
@@ -260,8 +259,8 @@ func (c *Comparison) metrics(primary *Metric) []*Metric {
 	return shown
 }
 
-// logs returns a metric's values in a side's runs and their logarithms, or the
-// reason why there are none.
+// logs returns a metric's values in a side's runs, and their logarithms. If a
+// value is missing or zero, the result why says so.
 func (s *Summary) logs(m *Metric) (values, logs []float64, why string) {
 	missing, zero := 0, 0
 	for _, run := range s.runs {
@@ -299,8 +298,8 @@ func (s *Summary) figures(metrics []*Metric, seed uint64) {
 	}
 }
 
-// newFigure estimates the location of a metric's values with its interval. If
-// some values have no logarithm, it returns their median.
+// newFigure estimates the location of a metric's values, with a confidence
+// interval. If some values have no logarithm, it uses the median instead.
 func newFigure(m *Metric, values, logs []float64, allPositive bool, seed uint64) Figure {
 	f := Figure{Metric: m.Name, Unit: m.Unit, Values: values}
 	if !allPositive || len(values) == 1 {

@@ -16,8 +16,9 @@ import (
 	"slotbench/results"
 )
 
-// side returns n runs of an open loop. Their times are slower by the given
-// factor and scatter by 3 %. The start times of several sides alternate.
+// side returns n runs of an open loop. Their latencies are multiplied by the
+// factor slower and scatter by 3 %. Runs of different sides have interleaved
+// start times.
 func side(name string, n int, slower float64) Side {
 	r := rand.New(rand.NewPCG(5, uint64(len(name)+int(name[0]))))
 	s := Side{Name: name}
@@ -67,7 +68,7 @@ func TestConclusions(t *testing.T) {
 			t.Errorf("%d runs: interval %v", test.n, primary.Interval)
 		}
 		if primary.Interval != nil && !primary.Interval.Holds(test.slower) {
-			t.Errorf("%d runs: the interval %v does not hold %.1f", test.n, *primary.Interval, test.slower)
+			t.Errorf("%d runs: the interval %v does not contain %.1f", test.n, *primary.Interval, test.slower)
 		}
 	}
 	saturated := []Side{side("A", 5, 1), side("B", 5, 1.3)}
@@ -77,7 +78,7 @@ func TestConclusions(t *testing.T) {
 		}
 	}
 	if p := comparison(t, saturated...).Against[0].Primary(); p.Metric != "throughput" || p.Outcome != Worse {
-		t.Errorf("closed loop: %s is %s", p.Metric, p.Outcome)
+		t.Errorf("closed loop: %s is %s, want throughput to be worse", p.Metric, p.Outcome)
 	}
 }
 
@@ -89,7 +90,7 @@ func TestSameRecordsCompareTheSame(t *testing.T) {
 		}
 	}
 	if !bytes.Equal(one.Bytes(), two.Bytes()) {
-		t.Error("the same records gave two comparisons")
+		t.Error("the same records gave two different comparisons")
 	}
 }
 
@@ -117,9 +118,8 @@ func TestOddValues(t *testing.T) {
 	}
 }
 
-// TestSeveralSides adds further sides to a comparison. The comparison of the
-// first two sides must not change, except for the correction for several
-// comparisons.
+// TestSeveralSides compares four sides. It checks the outcome of every pair, the
+// correction for multiple comparisons, and the limit on the number of pairs.
 func TestSeveralSides(t *testing.T) {
 	a, b, c, d := side("A", 8, 1), side("B", 8, 1.2), side("C", 8, 1.2), side("D", 8, 0.9)
 	all := comparison(t, a, b, c, d)
@@ -140,7 +140,7 @@ func TestSeveralSides(t *testing.T) {
 		}
 	}
 	if got := *least.Corrected / *least.P; math.Abs(got-3) > 1e-9 {
-		t.Errorf("the least p is counted %g times, want 3", got)
+		t.Errorf("the smallest p is multiplied by %g, want 3", got)
 	}
 	if two := comparison(t, a, b); two.Among == nil || len(two.Among) != 0 {
 		t.Errorf("two sides: among %v, want an empty list", two.Among)
@@ -156,7 +156,7 @@ func TestSeveralSides(t *testing.T) {
 
 func TestHolm(t *testing.T) {
 	p := []float64{0.01, 0.04, 0.03, 0.005}
-	want := []float64{0.03, 0.06, 0.06, 0.02} // Holm's own arithmetic
+	want := []float64{0.03, 0.06, 0.06, 0.02} // p after Holm's correction
 	changes := make([]Change, len(p))
 	family := make([]*Change, len(p))
 	for i := range p {
@@ -227,8 +227,8 @@ func TestWarnings(t *testing.T) {
 	}
 }
 
-// TestOrderOfDifferences checks the order of the differences, and that the
-// table contains the differences that the sentences leave out.
+// TestOrderOfDifferences checks the order of the differences, and that the table
+// (Differences) includes those that the sentences (Differs) omit.
 func TestOrderOfDifferences(t *testing.T) {
 	a, b := side("A", 5, 1), side("B", 5, 1)
 	for i := range a.Runs {
@@ -249,10 +249,10 @@ func TestOrderOfDifferences(t *testing.T) {
 		t.Errorf("%q, want %q first", order, want)
 	}
 	if last := c.Differences[len(order)-1]; last.What != "setting old" || !slices.Equal(last.Values, []string{"1", "none"}) {
-		t.Errorf("%+v", last)
+		t.Errorf("last difference = %+v, want setting old with the values 1 and none", last)
 	}
 	if len(c.Differs) != maxDiffers+1 || c.Differs[1] != "version: A 7, B 8" {
-		t.Errorf("%q", c.Differs)
+		t.Errorf("Differs = %q, want maxDiffers+1 entries with the version second", c.Differs)
 	}
 }
 
@@ -261,11 +261,12 @@ func TestErrorsMakeNoClaim(t *testing.T) {
 	b.Runs[0].Record.Verdict.Status = results.Errors
 	c := comparison(t, side("A", 10, 1), b)
 	if p := c.Against[0].Primary(); p.Outcome != NoClaim || c.Against[0].Claim == "" {
-		t.Errorf("%+v, claim %q", p, c.Against[0].Claim)
+		t.Errorf("%+v, claim %q; want the outcome NoClaim and a reason", p, c.Against[0].Claim)
 	}
 }
 
-// TestMedianOfPairs checks the resampling against a sort of all pairs.
+// TestMedianOfPairs checks medianOf against the median of an explicit list of
+// all resampled pairs.
 func TestMedianOfPairs(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 200 {
@@ -296,11 +297,11 @@ func TestMedianOfPairs(t *testing.T) {
 func TestKeyGroupsByConfigurationAndTarget(t *testing.T) {
 	a := side("A", 2, 1)
 	if Key(a.Runs[0].Record) != Key(a.Runs[1].Record) {
-		t.Error("runs of one configuration with other seeds have other keys")
+		t.Error("runs that differ only in their seeds have different keys")
 	}
 	b := *a.Runs[0].Record
 	b.Config.Pipeline = 16
 	if Key(&b) == Key(a.Runs[0].Record) {
-		t.Error("another pipeline, and the same key")
+		t.Error("runs with different pipeline depths have the same key")
 	}
 }

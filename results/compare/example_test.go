@@ -7,7 +7,8 @@ import (
 	"slotbench/results/compare"
 )
 
-// Two systems, five runs of each: is the second faster?
+// This example compares five runs each of two systems, to find out whether the
+// second is faster.
 func Example() {
 	side := func(name string, rates ...float64) compare.Side {
 		s := compare.Side{Name: name}

@@ -11,8 +11,8 @@ import (
 	"slotbench/results"
 )
 
-// facetKind is a kind of property. It selects the warning if the sides differ
-// in the property.
+// facetKind is a kind of property. It determines which warning is given if the
+// sides differ in that property.
 type facetKind int
 
 const (
@@ -30,8 +30,8 @@ type facet struct {
 	kind  facetKind
 }
 
-// facets returns the properties of a run with their paths. It leaves out a rate
-// that the run determined itself, since no two runs would have the same.
+// facets returns the properties of a run with their paths. It omits the rate if
+// the run determined it by probing, since that rate differs in every run.
 func facets(rec *results.Record) []facet {
 	c, e, t := rec.Config, rec.Environment, rec.Target
 	seconds := c.DurationSeconds
@@ -115,7 +115,8 @@ func flatten(all []facet, path string, value any) []facet {
 	return all
 }
 
-// facetValues holds the distinct values of a property in each side, sorted.
+// facetValues holds, for each side, the distinct values of a property in sorted
+// order.
 type facetValues struct {
 	kind   facetKind
 	values [][]string // by side
@@ -141,7 +142,7 @@ func collectFacets(sides []Summary) map[string]*facetValues {
 	return all
 }
 
-// settingPrefix begins the paths of the target's settings.
+// settingPrefix is the prefix of the paths of the target's settings.
 const settingPrefix = "setting "
 
 // rank returns the position of a facet in the list of differences. Facts that
@@ -163,7 +164,7 @@ func (s *facetValues) differs() bool {
 	return slices.ContainsFunc(s.values[1:], func(values []string) bool { return !slices.Equal(values, s.values[0]) })
 }
 
-// maxFacetText is the largest length of a value in a sentence.
+// maxFacetText is how many characters of a value are shown at most.
 const maxFacetText = 40
 
 func (s *facetValues) text(side int) string {
@@ -180,8 +181,8 @@ func (s *facetValues) text(side int) string {
 	return cmp.Or(strings.Join(values, " or "), NoValue)
 }
 
-// Key returns a text that is equal for runs of the same configuration and target,
-// whatever their seeds and machines.
+// Key returns a string that is the same for all runs with the same configuration
+// and target, regardless of their seeds and machines.
 func Key(rec *results.Record) string {
 	var parts []string
 	for _, f := range facets(rec) {

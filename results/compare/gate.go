@@ -11,8 +11,8 @@ import (
 	"slotbench/results"
 )
 
-// Gate is a limit for a metric: for its change against the base, such as "p99 <
-// +5%", or for its value, such as "p99 < 2ms".
+// Gate is a limit on a metric. It applies either to the change from the base, as
+// in "p99 < +5%", or to the value, as in "p99 < 2ms".
 type Gate struct {
 	Text     string
 	Metric   *Metric
@@ -21,7 +21,7 @@ type Gate struct {
 	Limit    float64 // in the unit of Metric if the gate is absolute
 }
 
-// maxGateBytes is the largest length of a gate's text.
+// maxGateBytes is the maximum length of a gate's text.
 const maxGateBytes = 200
 
 var (
@@ -41,15 +41,15 @@ var unitFactors = map[Unit]map[string]float64{
 		"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "TiB": 1 << 40},
 }
 
-// unitExamples holds the limits that an error message proposes for each unit.
+// unitExamples holds example limits for each unit, for use in error messages.
 var unitExamples = map[Unit]string{
 	Micros: "2ms or 500us", CPUMicros: "20us", Millis: "50ms", Seconds: "2s",
 	PerSecond: "20000 or 20k", Share: "0.1%", Bytes: "500MB or 120B",
 }
 
-// ParseGate reads "METRIC < LIMIT"; the operator can also be >, <= or >=. A
-// limit with a sign and a per cent sign is a change against the base. Any other
-// limit is an absolute value with its unit.
+// ParseGate parses "METRIC < LIMIT"; the operator can also be >, <= or >=. A
+// signed percentage is a change from the base. Any other limit is an absolute
+// value with a unit.
 func ParseGate(text string) (Gate, error) {
 	g := Gate{Text: strings.TrimSpace(text)}
 	fault := func(format string, args ...any) (Gate, error) {
@@ -61,7 +61,7 @@ func ParseGate(text string) (Gate, error) {
 	}
 	parts := gateForm.FindStringSubmatch(text)
 	if parts == nil {
-		return fault("want METRIC < LIMIT or METRIC > LIMIT, as 'p99 < +5%%' or 'p99 < 2ms'")
+		return fault("want METRIC < LIMIT or METRIC > LIMIT, such as 'p99 < +5%%' or 'p99 < 2ms'")
 	}
 	var err error
 	if g.Metric, err = MetricNamed(parts[1]); err != nil {
@@ -70,11 +70,11 @@ func ParseGate(text string) (Gate, error) {
 	g.Less = parts[2][0] == '<'
 	number := numberForm.FindStringSubmatch(parts[3])
 	if number == nil {
-		return fault("%q is no limit: want a change as +5%% or -3%%, or a figure as %s", parts[3], unitExamples[g.Metric.Unit])
+		return fault("%q is not a limit: want a change such as +5%% or -3%%, or a value such as %s", parts[3], unitExamples[g.Metric.Unit])
 	}
 	value, err := strconv.ParseFloat(number[1], 64)
 	if err != nil || math.IsInf(value, 0) {
-		return fault("%q is no number", number[1])
+		return fault("%q is not a number", number[1])
 	}
 	signed := strings.ContainsAny(number[1][:1], "+-")
 	if number[2] == "%" && (signed || g.Metric.Unit != Share) {
@@ -83,9 +83,9 @@ func ParseGate(text string) (Gate, error) {
 	factor, known := unitFactors[g.Metric.Unit][number[2]]
 	switch {
 	case !known && number[2] == "":
-		return fault("the limit of %s needs a unit, as %s", g.Metric.Name, unitExamples[g.Metric.Unit])
+		return fault("the limit of %s needs a unit, such as %s", g.Metric.Name, unitExamples[g.Metric.Unit])
 	case !known:
-		return fault("%q is no unit of %s: want %s, or a change as +5%%", number[2], g.Metric.Name, unitExamples[g.Metric.Unit])
+		return fault("%q is not a unit of %s: want %s, or a change such as +5%%", number[2], g.Metric.Name, unitExamples[g.Metric.Unit])
 	case value < 0:
 		return fault("%s is never below 0", g.Metric.Name)
 	}
@@ -99,15 +99,15 @@ func (g Gate) relative(percent float64, signed bool, fault func(string, ...any) 
 	case !signed:
 		return fault("a change needs a sign: +%s%% or -%s%%", size, size)
 	case percent <= -100:
-		return fault("nothing falls by %s%%", size)
+		return fault("a metric cannot fall by %s%%", size)
 	case g.Metric.gateOnly:
-		return fault("%s is a share: want an absolute limit, as %s", g.Metric.Name, unitExamples[g.Metric.Unit])
+		return fault("%s is a share: want an absolute limit, such as %s", g.Metric.Name, unitExamples[g.Metric.Unit])
 	}
 	g.Relative, g.Limit = true, percent/100
 	return g, nil
 }
 
-// ParseGates reads several gates. It returns the first error.
+// ParseGates parses several gates. It returns the first error.
 func ParseGates(texts []string) ([]Gate, error) {
 	gates := make([]Gate, len(texts))
 	for i, text := range texts {
@@ -134,14 +134,14 @@ type GateResult struct {
 	Unit     Unit      `json:"unit"` // of an absolute gate's value
 	Side     string    `json:"side"` // "": there is only one run
 	Outcome  string    `json:"outcome"`
-	Value    *float64  `json:"value"`    // for a relative gate the change, such as 0.05; for others in the metric's unit; null: none
+	Value    *float64  `json:"value"`    // the change (such as 0.05) for a relative gate, otherwise in the metric's unit; null: not measured
 	Interval *Interval `json:"interval"` // of Value; null: not enough runs, or a single run
 	Limit    float64   `json:"limit"`
 	Why      string    `json:"why"` // a sentence
 }
 
 // Judge applies every gate to every side other than the base, or to the only
-// side. A gate is held if the metric's whole interval is within the limit, and
+// side. A gate holds if the metric's whole interval is within the limit, and is
 // broken if the whole interval is beyond it. The outcome is CannotTell if the
 // limit lies in the interval, if there are fewer than MinRuns runs, or if runs
 // had errors.
@@ -223,9 +223,10 @@ func (g Gate) keeps(x float64) bool {
 // JudgeRun applies absolute gates to one run. It compares the figure itself,
 // since one run has no interval.
 //
-// A partial run and a run with the verdict ERRORS decide only gates on the
-// share of errors. A response time beyond its limit decides nothing if the
-// cause may be the load generator's lateness or a disturbance of its machine.
+// If the run is partial, the outcome is CannotTell. The same applies to a run
+// with the verdict ERRORS, except for gates on a share such as the error rate.
+// It also applies to a response time that may exceed its limit only because the
+// load generator was late or its machine was disturbed.
 func JudgeRun(gates []Gate, rec *results.Record) []GateResult {
 	all := make([]GateResult, len(gates))
 	for i, g := range gates {
@@ -243,9 +244,9 @@ func JudgeRun(gates []Gate, rec *results.Record) []GateResult {
 		case g.keeps(value):
 			r.Outcome = Held
 		case g.brokenByClient(rec, value):
-			r.Why = fmt.Sprintf("the load generator itself was late by %.3g ms (p99), without which the figure may keep the limit", rec.Pacing.Error.P99/1e3)
+			r.Why = fmt.Sprintf("the load generator itself was late by %.3g ms (p99); without that delay the figure might be within the limit", rec.Pacing.Error.P99/1e3)
 		case g.brokenByNoise(rec):
-			r.Why = fmt.Sprintf("the figure keeps the limit in the %.0f %% of the time in which nothing disturbed this machine", 100*rec.Undisturbed.Share)
+			r.Why = fmt.Sprintf("the figure is within the limit in the %.0f %% of the time in which nothing disturbed this machine", 100*rec.Undisturbed.Share)
 		case rec.MostlyDisturbed() && slices.Contains([]Unit{Micros, Millis, Seconds, PerSecond}, g.Metric.Unit):
 			r.Why = "this machine was disturbed most of the time by " + rec.Disturber()
 		default:
@@ -261,7 +262,7 @@ func JudgeRun(gates []Gate, rec *results.Record) []GateResult {
 
 // brokenByClient reports whether a response time may be beyond the limit only
 // because the load generator sent its requests late. In that case the service
-// time keeps the limit, and so does the response time minus the lateness.
+// time is within the limit, and so is the response time minus the lateness.
 func (g Gate) brokenByClient(rec *results.Record, value float64) bool {
 	quantile := g.Metric.responseQuantile
 	if quantile == nil || rec.Pacing == nil || rec.Pacing.Error.P99 <= results.LagLimitMicros(rec.Totals.Response.P99) {
@@ -289,7 +290,8 @@ func Worst(all []GateResult) string {
 	return worst
 }
 
-// result returns a result with the gate's properties, but without an outcome.
+// result returns a result with the gate's properties and the default outcome,
+// CannotTell.
 func (g Gate) result() GateResult {
 	r := GateResult{Gate: g.Text, Metric: g.Metric.Name, Relative: g.Relative, Limit: g.Limit, Outcome: CannotTell}
 	if !g.Relative {

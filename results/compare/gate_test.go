@@ -51,12 +51,12 @@ func TestInvalidGates(t *testing.T) {
 		"p98 < 5ms":              "p98",
 		"p99 < 5%":               "+5% or -5%",
 		"p99 < 5":                "needs a unit",
-		"p99 < 5 parsecs":        "no unit",
-		"p99 < fast":             "no limit",
+		"p99 < 5 parsecs":        "not a unit",
+		"p99 < fast":             "not a limit",
 		"p99 < -2ms":             "below 0",
-		"throughput > -100%":     "nothing falls",
+		"throughput > -100%":     "cannot fall",
 		"errors < +5%":           "absolute limit",
-		"p99 < 1e999ms":          "no number",
+		"p99 < 1e999ms":          "not a number",
 		strings.Repeat("p", 300): "longer than",
 	} {
 		if _, err := ParseGate(text); err == nil || !strings.Contains(err.Error(), want) {
@@ -127,9 +127,9 @@ func TestGatesOfOneRun(t *testing.T) {
 	partial.Partial = "interrupted"
 	failed.Verdict.Status = results.Errors
 	failed.Totals.Errors = failed.Totals.Requests / 2
-	// Both have a response time of 8.9 ms, because the load generator sent
-	// requests 8.2 ms late. Only one of the two systems answered quickly
-	// after that.
+	// Both runs have a response time of 8.9 ms, and in both the load generator
+	// sent requests 8.2 ms late. The server answered quickly in the run called
+	// late, but not in the one called slow.
 	late, slow := *whole, *whole
 	late.Pacing = &results.Pacing{Error: results.Latency{Count: 1, P50: 10, P99: 8200}}
 	late.Totals.Response, late.Totals.Service = results.Latency{Count: 1, P50: 900, P99: 8900}, results.Latency{Count: 1, P50: 800, P99: 1500}
@@ -171,6 +171,6 @@ func TestGatesOfOneRun(t *testing.T) {
 		}
 	}
 	if got := Worst([]GateResult{{Outcome: Held}, {Outcome: Broken}, {Outcome: CannotTell}}); got != Broken {
-		t.Errorf("the worst is %s", got)
+		t.Errorf("Worst = %s, want broken", got)
 	}
 }

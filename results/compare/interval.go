@@ -20,17 +20,16 @@ const (
 	Confidence = 0.95
 	// Power is the probability of detecting the minimum detectable difference.
 	Power = 0.80
-	// MinRuns is the smallest number of runs of a side for a conclusion.
+	// MinRuns is how many runs each side needs for a conclusion.
 	MinRuns = 5
-	// MaxRuns is the largest number of runs of a side, since every run of one
-	// side is compared with every run of the other.
+	// MaxRuns limits the number of runs per side, since every run of one side is
+	// compared with every run of the other.
 	MaxRuns = 300
 
-	replicates = 10_000 // of the bootstrap
-	// minTail is the smallest number of bootstrap estimates from which p is
-	// computed. Only estimates are counted whose sign is not that of
-	// the result. If there are fewer, p is computed from the standard
-	// error.
+	replicates = 10_000 // number of bootstrap resamples
+	// minTail is how many bootstrap estimates must lie in the tail beyond 0 for
+	// p to be computed from their count. If there are fewer, p is computed from
+	// the standard error.
 	minTail = 25
 )
 
@@ -62,11 +61,11 @@ type shift struct {
 // percentile interval by two factors: Student's t over the normal distribution,
 // and √(n/(n-1)).
 //
-// The plain percentile and BCa intervals of so few runs are too narrow: with
-// five runs a side they show a difference in 10 % of the cases without one
-// (scripts/calibrate-compare -methods). A permutation test does so in 13 % if
-// the sides scatter differently. This interval does so in 3 to 5 %, or in 6.5 %
-// if a side with five runs scatters far more than the other.
+// With so few runs, the plain percentile and BCa intervals are too narrow: at
+// five runs per side their false positive rate is 10 %
+// (scripts/calibrate-compare -methods). That of a permutation test is 13 % if
+// the sides scatter differently. That of this interval is 3 to 5 %, or 6.5 % if
+// a side with five runs scatters far more than the other.
 func distance(a, b []float64, seed uint64) shift { return distanceIn(replicates, a, b, seed) }
 
 func distanceIn(replicates int, a, b []float64, seed uint64) shift {
@@ -90,9 +89,9 @@ func distanceIn(replicates int, a, b []float64, seed uint64) shift {
 	return s
 }
 
-// leastP returns the p value for two sides whose values do not overlap. It is
-// two over the number of ways to divide the runs into sides. It is used if the
-// values do not scatter.
+// leastP returns the p value for two sides whose values do not overlap: 2
+// divided by the number of ways to split the runs into the two sides. It is used
+// if the values do not scatter.
 func leastP(a, b int) float64 {
 	return min(1, 2/combin.GeneralizedBinomial(float64(a+b), float64(a)))
 }
@@ -229,8 +228,8 @@ func (s shift) student() distuv.StudentsT {
 }
 
 // standardError returns the standard error, computed from the interval's width.
-// Few runs usually scatter less than many would; the median of χ² corrects
-// that.
+// A small sample usually underestimates the scatter; the median of χ² corrects
+// for that.
 func (s shift) standardError() float64 {
 	middle := distuv.ChiSquared{K: s.freedom}.Quantile(0.5)
 	return s.half / s.student().Quantile((1+Confidence)/2) * math.Sqrt(s.freedom/middle)

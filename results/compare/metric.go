@@ -41,7 +41,7 @@ type Metric struct {
 	responseQuantile func(results.Latency) float64
 }
 
-// Value returns the metric's figure in a run, false if it has none.
+// Value returns the metric's value in a run, and whether the run has one.
 func (m *Metric) Value(rec *results.Record) (float64, bool) { return m.value(rec) }
 
 // Metrics holds all known metrics, in the order in which they are shown.
@@ -100,8 +100,8 @@ func buildMetrics() []*Metric {
 	)
 }
 
-// MetricNamed finds a metric by the name that gates use; response.p99 is p99,
-// and p999 is p99.9.
+// MetricNamed finds a metric by the name that gates use. It also accepts
+// response.p99 for p99, and p999 for p99.9.
 func MetricNamed(name string) (*Metric, error) {
 	plain := strings.TrimPrefix(strings.ToLower(name), "response.")
 	plain = strings.Replace(plain, "p999", "p99.9", 1)
@@ -113,7 +113,7 @@ func MetricNamed(name string) (*Metric, error) {
 	return Metrics[i], nil
 }
 
-// knownMetric returns the metric with a name that this package has supplied.
+// knownMetric is like MetricNamed, but panics if the name is unknown.
 func knownMetric(name string) *Metric {
 	m, err := MetricNamed(name)
 	if err != nil {
@@ -141,8 +141,9 @@ func undisturbed(r *results.Record, quantile func(results.Latency) float64) (flo
 	return quantile(r.Undisturbed.Response), true
 }
 
-// delivery returns a quantile of the time between a message's due time and its
-// receipt, for the slowest group of receivers. ok is false if no group has one.
+// delivery returns a quantile of the delay from when a message was due to when
+// it was received, for the slowest group of receivers. ok is false if no group
+// has recorded a delay.
 func delivery(r *results.Record, quantile func(results.Latency) float64) (longest float64, ok bool) {
 	for _, d := range r.Deliveries {
 		if d.Response.Count > 0 {
@@ -152,8 +153,8 @@ func delivery(r *results.Record, quantile func(results.Latency) float64) (longes
 	return longest, ok
 }
 
-// undelivered returns the share of expected receipts that never came; ok is
-// false if that is unknown for some group of receivers.
+// undelivered returns the share of expected deliveries that never happened. It
+// reports false if that is unknown for any group of receivers.
 func undelivered(r *results.Record) (float64, bool) {
 	var lost, expected int64
 	for _, d := range r.Deliveries {
@@ -204,8 +205,8 @@ func memory(r *results.Record) (float64, bool) {
 	return float64(bytes), bytes > 0
 }
 
-// memoryPerKey returns the resident memory divided by the keys at the end of the
-// run. It includes the memory of an empty server.
+// memoryPerKey returns the resident memory divided by the number of keys at the
+// end of the run. The baseline memory of an empty server is not subtracted.
 func memoryPerKey(r *results.Record) (float64, bool) {
 	bytes, ok := memory(r)
 	var keys int64

@@ -21,7 +21,7 @@ func TestDeliveriesAreCompared(t *testing.T) {
 	rec := &results.Record{}
 	for _, name := range []string{"delivery.p99", "delivery.p999", "lost"} {
 		if _, ok := metricOf(t, name, rec); ok {
-			t.Errorf("%s of a run without receivers", name)
+			t.Errorf("%s has a value although the run had no receivers", name)
 		}
 	}
 	one, none := int64(1), int64(0)
@@ -31,10 +31,10 @@ func TestDeliveriesAreCompared(t *testing.T) {
 		{Lost: &none}, // nobody published to it
 	}
 	if p99, ok := metricOf(t, "delivery.p99", rec); !ok || p99 != 500 {
-		t.Errorf("p99 %v, %v", p99, ok)
+		t.Errorf("delivery.p99 = %v, %v; want 500, true", p99, ok)
 	}
 	if lost, ok := metricOf(t, "lost", rec); !ok || lost != 0.01 {
-		t.Errorf("lost %v, %v", lost, ok)
+		t.Errorf("lost = %v, %v; want 0.01, true", lost, ok)
 	}
 	rec.Deliveries[1].Lost = nil
 	if lost, ok := metricOf(t, "lost", rec); ok {
@@ -72,10 +72,10 @@ func TestBenchstatLeavesOutAThroughputThatIsNotClaimed(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n := strings.Count(out.String(), "/Throughput "); n != 1 {
-		t.Errorf("%d throughputs in\n%s", n, out.String())
+		t.Errorf("got %d throughput lines, want 1, in\n%s", n, out.String())
 	}
 	if !strings.Contains(out.String(), ": no throughput, half of it failed\n") {
-		t.Errorf("no reason in\n%s", out.String())
+		t.Errorf("the reason for the missing throughput is not in\n%s", out.String())
 	}
 }
 
@@ -90,11 +90,11 @@ func TestPromotedNodesDoNotCount(t *testing.T) {
 	*joined = append(*joined, results.Node{Joined: true})
 	c := comparison(t, sides...)
 	if !strings.Contains(c.Sides[1].Product, "3 nodes") {
-		t.Error(c.Sides[1].Product)
+		t.Errorf("Product = %q, want it to mention 3 nodes", c.Sides[1].Product)
 	}
 	for _, d := range c.Differs {
 		if strings.HasPrefix(d, "nodes:") {
-			t.Error(d)
+			t.Errorf("a node that joined during the run counts as a difference: %s", d)
 		}
 	}
 }

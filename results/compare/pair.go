@@ -39,9 +39,9 @@ func newChange(base, other *Summary, m *Metric, seed uint64) Change {
 		change.Outcome, change.Note = NotMeasured, why
 		return change
 	}
-	// Divide the figures that the reader sees, so that the ratio agrees
-	// with them. For runs that scatter much, the median difference can even
-	// have the opposite sign.
+	// Divide the figures that the reader sees, so that the ratio agrees with
+	// them. If the runs scatter widely, the median difference can even point in
+	// the opposite direction.
 	change.Ratio = other.Figure(m.Name).Center / base.Figure(m.Name).Center
 	if x, y, ok := inTurns(base, other); ok && len(x) >= MinRuns {
 		poolX, errX := poolOf(m, x)
@@ -61,8 +61,8 @@ func newChange(base, other *Summary, m *Metric, seed uint64) Change {
 	return change
 }
 
-// setEstimate sets the figures that are computed from the estimate s. runs is
-// the number of runs a side.
+// setEstimate sets the figures that derive from the estimate s, given the number
+// of runs per side.
 func (change *Change) setEstimate(s shift, runs int) {
 	change.shift = s
 	change.Interval = &Interval{exp(s.interval.Low), exp(s.interval.High)}
@@ -91,9 +91,8 @@ func correct(pairs []Pair) {
 	holm(rest)
 }
 
-// holm adjusts the p values of changes that are corrected together. It
-// multiplies the smallest by their number, the next by one less, and so on. No
-// result is smaller than the one before it.
+// holm adjusts the p values of a family of n changes. It multiplies the smallest
+// by n, the next by n-1, and so on, and keeps the results non-decreasing.
 func holm(family []*Change) {
 	slices.SortStableFunc(family, func(a, b *Change) int { return cmp.Compare(*a.P, *b.P) })
 	floor := 0.0
@@ -132,7 +131,7 @@ func (p *Pair) Primary() *Change {
 			return &p.Changes[i]
 		}
 	}
-	panic("compare: a pair without its primary metric")
+	panic("compare: pair has no primary metric")
 }
 
 // Change returns the change of one metric, nil if the pair does not have it.

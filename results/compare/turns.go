@@ -16,15 +16,16 @@ import (
 	"slotbench/results"
 )
 
-// The load generator can measure several systems in turns of some milliseconds,
-// so that all of them meet the same noise. The runs that were measured together
-// form a group: one run of each side, all with the same seed.
+// The load generator can measure several systems in alternating turns of a few
+// milliseconds, so that all of them are exposed to the same noise. The runs that
+// were measured together form a group: one run of each side, all with the same
+// seed.
 //
 // The bootstrap draws whole groups. It adds up their turns, and computes the
 // sides' figures from the sums. The servers are restarted for each group, so
 // that the interval includes the scatter between starts.
 
-// turnReplicates is the number of bootstrap samples of such groups.
+// turnReplicates is the number of bootstrap samples for runs measured in turns.
 const turnReplicates = 2000
 
 // inTurns returns the runs of two sides that were measured in turns with each
@@ -90,7 +91,7 @@ func poolOf(m *Metric, runs []*results.Record) (pool, error) {
 // bootstrap sample. share is the quantile, such as 0.99.
 func quantileOf(runs []*results.Record, share float64, text func(*results.Record) string) (pool, error) {
 	bars := make([][]hdrhistogram.Bar, len(runs))
-	var nanos []int64 // every time that occurs in a run, in ascending order
+	var nanos []int64 // every latency that occurs in any run, in ascending order
 	for i, r := range runs {
 		h, err := results.Histogram(text(r))
 		if err != nil {
@@ -108,7 +109,7 @@ func quantileOf(runs []*results.Record, share float64, text func(*results.Record
 	nanos = slices.Compact(nanos)
 	atLeast := lists.Map(bars, func(run []hdrhistogram.Bar) []int64 { return countAtLeast(run, nanos) })
 	return func(times []int) float64 {
-		requests := func(from int) (sum float64) { // of the sample, with a time of at least nanos[from]
+		requests := func(from int) (sum float64) { // counts the sample's requests that took at least nanos[from]
 			for i, n := range times {
 				sum += float64(int64(n) * atLeast[i][from])
 			}
@@ -120,8 +121,8 @@ func quantileOf(runs []*results.Record, share float64, text func(*results.Record
 	}, nil
 }
 
-// countAtLeast returns for each of the times how many requests took at least
-// that long. bars and nanos are in ascending order.
+// countAtLeast returns, for each latency in nanos, how many requests took at
+// least that long. Both bars and nanos must be in ascending order.
 func countAtLeast(bars []hdrhistogram.Bar, nanos []int64) []int64 {
 	counts, sum := make([]int64, len(nanos)), int64(0)
 	for i, least := range slices.Backward(nanos) {
@@ -147,8 +148,8 @@ func together(a, b pool, groups int, seed uint64) shift {
 	return expanded(math.Log(b(all)/a(all)), estimates, float64(groups), float64(groups-1))
 }
 
-// pooled sets f to the figure of all runs' turns together, if they were
-// measured in turns and there are at least MinRuns.
+// pooled sets f to the figure for the turns of all runs combined, provided that
+// at least MinRuns runs were measured in turns.
 func (s *Summary) pooled(m *Metric, f *Figure, seed uint64) {
 	runs, _, ok := inTurns(s, s)
 	if !ok || len(runs) < MinRuns {
@@ -181,8 +182,8 @@ func (c *Comparison) turnWarnings() (warnings []string) {
 		}
 		away /= runs
 		if away > awayLimit {
-			warnings = append(warnings, fmt.Sprintf("%s used %.0f %% of a CPU while it was not its turn (as for snapshots, expiry or replicas): "+
-				"this slows the others down and is missing in its own figures; turn that off, or compare without turns", side.Name, 100*away))
+			warnings = append(warnings, fmt.Sprintf("%s used %.0f %% of a CPU outside its turns (for example for snapshots, expiry or replicas): "+
+				"this slows the others down and is missing from its own figures; turn that off, or compare without turns", side.Name, 100*away))
 		}
 		if !side.runs[0].Record.Target.Launched {
 			attached = append(attached, side.Name)
@@ -215,42 +216,41 @@ func (c *Comparison) disturbance() string {
 		return ""
 	}
 	by := slices.MaxFunc(slices.Sorted(maps.Keys(causes)), func(a, b string) int { return causes[a] - causes[b] })
-	return fmt.Sprintf("%s took CPUs of this machine in %.0f %% of the time: all systems met that alike, but it widens the intervals", by, 100*share/watched)
+	return fmt.Sprintf("%s took CPUs of this machine in %.0f %% of the time: all systems were affected equally, but it widens the intervals", by, 100*share/watched)
 }
 
 // disturbedLimit is the smallest share of disturbed time that a comparison in
 // turns mentions.
 const disturbedLimit = 0.05
 
-// awayLimit is the number of CPUs that a system may use in the turns of others.
+// awayLimit is how many CPUs a system may use during other systems' turns
+// without a warning.
 const awayLimit = 0.05
 
-// The rules by which a comparison may end before its time is over. They are
-// strict, because they are applied after every group of runs.
+// Thresholds for ending a comparison early. They are strict, because they are
+// checked after every group of runs.
 const (
 	clearP       = 0.002 // a difference is clear if its p value is at most this
 	fineEnough   = 0.01  // sides count as equal if even a difference of this size would be detected
-	leastOutlook = 0.001 // with a smaller probability that a difference will be shown, further runs are not worth their time
+	leastOutlook = 0.001 // stop if the probability of still detecting a difference is at most this
 )
 
-// Decided reports whether further runs would hardly change the conclusion about
-// the primary metric. That is so if a difference is clear already, or unlikely
-// to become clear. The argument is the largest possible number of runs on each
-// side.
+// Decided reports whether further runs are unlikely to change the conclusion
+// about the primary metric: a difference is either clear already or unlikely to
+// become clear. The argument is the maximum number of runs per side.
 func (c *Comparison) Decided(most int) bool {
 	return !slices.ContainsFunc(c.Against, func(p Pair) bool {
 		change := p.Primary()
 		if change.P == nil || change.Detectable == nil {
-			return change.Outcome != NotMeasured // too few runs until now
+			return change.Outcome != NotMeasured // too few runs so far
 		}
 		return *change.P > clearP && *change.Detectable > fineEnough && change.shift.outlook(c.Sides[0].Runs, most) > leastOutlook
 	})
 }
 
-// outlook returns the probability that a difference will be shown after the
-// last group. The first argument is the number of groups until now, and the
-// second one their total number. outlook assumes that the remaining groups are
-// like these.
+// outlook returns the probability that a difference will be detected after the
+// last group. Its arguments are the number of groups so far and the maximum
+// number of groups. It assumes that the remaining groups resemble those so far.
 func (s shift) outlook(groups, most int) float64 {
 	if groups >= most {
 		return 0

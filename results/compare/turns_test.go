@@ -12,7 +12,7 @@ import (
 	"slotbench/results"
 )
 
-// The simulated turns of a comparison. Each group of runs has random noise that
+// Parameters of the simulated turns. Each group of runs has random noise that
 // both sides share. Each newly started server has a random speed of its own.
 const (
 	sharedScatter = 0.30
@@ -71,8 +71,8 @@ func burstGroups(r *rand.Rand) (a, b []*results.Record) {
 	return a, b
 }
 
-// TestTurnsAreCalibrated counts in how many comparisons equal systems seem to
-// differ, and in how many a real difference is shown.
+// TestTurnsAreCalibrated checks how often equal systems seem to differ, and how
+// often a real difference is detected.
 func TestTurnsAreCalibrated(t *testing.T) {
 	m, err := MetricNamed("throughput")
 	if err != nil {
@@ -99,8 +99,8 @@ func TestTurnsAreCalibrated(t *testing.T) {
 	}
 }
 
-// TestEarlyEnds checks that comparisons which end early show hardly more
-// differences between equal systems.
+// TestEarlyEnds checks that ending comparisons early hardly raises the rate of
+// false positives.
 func TestEarlyEnds(t *testing.T) {
 	for name, draw := range map[string]func(*rand.Rand) (a, b []*results.Record){
 		"steady noise": func(r *rand.Rand) (a, b []*results.Record) { return turnGroups(r, 0) }, "bursts": burstGroups,
@@ -131,10 +131,10 @@ func checkEarlyEnds(t *testing.T, draw func(*rand.Rand) (a, b []*results.Record)
 		}
 	}
 	if share := float64(apart) / trials; share > 0.11 {
-		t.Errorf("equal systems are told apart in %g of the cases", share)
+		t.Errorf("false positive rate is %g, want at most 0.11", share)
 	}
 	if mean := float64(runs) / trials; mean > groups-0.5 {
-		t.Errorf("%g of %d groups are measured: nothing ends early", mean, groups)
+		t.Errorf("on average %g of %d groups were measured; want comparisons to end earlier", mean, groups)
 	}
 }
 
@@ -153,18 +153,18 @@ func TestTurnWarnings(t *testing.T) {
 	}
 	warnings := c.turnWarnings()
 	if len(warnings) != 3 || !strings.Contains(warnings[0], "other processes took CPUs of this machine in 40 % of the time") {
-		t.Fatalf("%q", warnings)
+		t.Fatalf("warnings = %q, want 3, the first about other processes", warnings)
 	}
 	if warnings = warnings[1:]; !strings.Contains(warnings[0], "saving used 30 % of a CPU") || !strings.Contains(warnings[1], "never restarted: theirs.") {
-		t.Errorf("%q", warnings)
+		t.Errorf("remaining warnings = %q, want one about CPU use out of turn and one about a process that was never restarted", warnings)
 	}
 }
 
-// timedRun returns a run in turns whose requests took the given times, all of
-// them in undisturbed time.
+// timedRun returns a run whose requests have the given latencies. All requests
+// count as undisturbed.
 func timedRun(t *testing.T, nanos []int64) *results.Record {
 	t.Helper()
-	h := hdrhistogram.New(1, 2000, 3) // exact for these times
+	h := hdrhistogram.New(1, 2000, 3) // exact for these latencies
 	for _, one := range nanos {
 		if err := h.RecordValue(one); err != nil {
 			t.Fatal(err)
@@ -178,7 +178,7 @@ func timedRun(t *testing.T, nanos []int64) *results.Record {
 }
 
 // TestPooledQuantile compares the quantiles of bootstrap samples with those
-// of a sorted list of all their times.
+// of a sorted list of all their latencies.
 func TestPooledQuantile(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 6))
 	nanos, runs := make([][]int64, 6), make([]*results.Record, 6)

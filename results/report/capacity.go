@@ -9,8 +9,8 @@ import (
 	"slotbench/results"
 )
 
-// Capacity writes the result of a search for the capacity. sentence is its
-// summary.
+// Capacity writes the result of a capacity search, with the given sentence as
+// its summary.
 func Capacity(w io.Writer, c *results.Capacity, sentence string, o Options) error {
 	found := human.Section{Title: "Highest rate", Table: human.NewTable("", "median", "interval", "confidence", "searches", "trials").Texts(2)}
 	capacityRow(found.Table, "idle", c.Idle, c.Trials, false)

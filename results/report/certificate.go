@@ -62,8 +62,8 @@ func familyText(f results.CertifiedFamily) string {
 	return strings.Join(parts, "; ")
 }
 
-// gapNote returns the distance between the specified distribution and the one
-// that was sent. It returns "" if there is a single value, or nothing to compare
+// gapNote describes the distance between the specified distribution and the one
+// that was sent. It returns "" if there is only one bin, or nothing to compare
 // with. It does not compare means, since a few large values dominate them.
 func gapNote(s *results.CertifiedSpread) string {
 	if s == nil || len(s.UpTo) < 2 || len(s.Asked) != len(s.Sent) {
@@ -76,8 +76,8 @@ func gapNote(s *results.CertifiedSpread) string {
 // meanText returns a mean with three significant digits.
 func meanText(x float64) string { return human.Significant(x, 3) }
 
-// maxSpreads is the largest number of distributions that are drawn. The table
-// has all of them.
+// maxSpreads limits how many distributions are drawn. The table lists all of
+// them.
 const maxSpreads = 24
 
 // distribution is one distribution of the certificate: how requests spread over
@@ -108,8 +108,8 @@ func spreads(c *results.Certificate) []distribution {
 	return all
 }
 
-// distributionsFigure compares the specified with the sent requests. It has a small
-// picture for each distribution.
+// distributionsFigure compares the requests that were sent with the workload's
+// specification, in one small chart per distribution.
 func distributionsFigure(rec *results.Record, id string) *staticFigure {
 	all := spreads(rec.Certificate)
 	if len(all) == 0 {
@@ -118,7 +118,7 @@ func distributionsFigure(rec *results.Record, id string) *staticFigure {
 	picture := chart.Panels{
 		ID: id, Title: "Requested and sent distributions",
 		Description: "For each family of keys: the share of the requests that one key gets, by its rank of popularity, on logarithmic axes; " +
-			"and the share of the requests with values, keys and tags not above a size. The table says how far requested and sent sizes are apart.",
+			"and the share of the requests with values, keys and tags up to a given size. The table says how far apart the requested and sent sizes are.",
 		Legend: []chart.Line{{Name: "requested"}, {Name: "sent", Dots: true}}, Area: "95 of 100 by chance",
 	}
 	for _, s := range all[:min(len(all), maxSpreads)] {
@@ -150,8 +150,8 @@ func (s distribution) panel() chart.Lines {
 	return p
 }
 
-// cumulated returns a line that shows, at the end of each bin, the share of the
-// requests up to there.
+// cumulated returns the cumulative distribution as a line, with a point at the
+// end of each bin.
 func (s distribution) cumulated(name string, shares []float64) chart.Line {
 	line, sum := chart.Line{Name: name}, 0.0
 	for i, share := range shares {
@@ -207,12 +207,12 @@ type rankBin struct {
 	asked, sent float64
 }
 
-// minExpected is the smallest expected number of requests in a bin of ranks.
-// Bins with fewer are joined. Many of them would have no request, and a
-// logarithmic axis cannot show 0.
+// minExpected is the minimum expected number of requests in a bin of ranks.
+// Smaller bins are merged, because many of them would be empty and a logarithmic
+// axis cannot show 0.
 const minExpected = 5
 
-// rankBins returns the bins of ranks. It joins neighbouring bins in which few
+// rankBins returns the bins of ranks. It merges neighbouring bins in which few
 // requests are expected. The last bin also holds the remainder.
 func (s distribution) rankBins() []rankBin {
 	var all []rankBin
@@ -237,10 +237,10 @@ func (s distribution) rankBins() []rankBin {
 	return all
 }
 
-// gap returns two numbers. far is the largest distance between the cumulated
-// shares of specified and sent requests (the Kolmogorov-Smirnov statistic). In
-// 95 of 100 random samples of a continuous distribution, the distance is below
-// byChance. With few different values, it is even smaller.
+// gap returns, as far, the largest distance between the specified and the sent
+// cumulative distribution (the Kolmogorov-Smirnov statistic). For 95 % of random
+// samples from a continuous distribution, that distance is below byChance. It is
+// even smaller if there are few distinct values.
 func (s distribution) gap() (far, byChance float64) {
 	asked, sent := 0.0, 0.0
 	for i := range s.Asked {
@@ -295,7 +295,7 @@ func tickShare(share float64) string {
 	return strconv.FormatFloat(share*100, 'g', 4, 64) + " %"
 }
 
-// tickPower formats a number for an axis of many decades: 10⁻³, 2·10⁻³.
+// tickPower formats a number for an axis that spans many orders of magnitude: 10⁻³, 2·10⁻³.
 func tickPower(v float64) string {
 	if v <= 0 {
 		return "0"

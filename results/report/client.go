@@ -96,7 +96,7 @@ func machineText(e results.Environment) string {
 	return strings.Join(parts, ", ")
 }
 
-// checksSection lists lost and doubled keys, the warnings, the notes, and the
+// checksSection lists lost and duplicated keys, the warnings, the notes, and the
 // path of the record.
 func checksSection(rec *results.Record, o Options) human.Section {
 	s := human.Section{Title: "Remarks"}
@@ -153,11 +153,11 @@ func addLibrary(t *human.Table, l *results.Library) {
 	}
 }
 
-// busyAtCeiling is the busy share of the load generator from which it counts as
-// the limit in a calibration.
+// busyAtCeiling is the utilization at or above which the load generator counts
+// as the bottleneck of a calibration.
 const busyAtCeiling = 0.9
 
-// CalibrationFile writes the load generator's largest rate and its own response
+// CalibrationFile writes the load generator's maximum rate and its own response
 // times.
 func CalibrationFile(w io.Writer, c *results.CalibrationFile, o Options) error {
 	ceiling := human.Facts()
@@ -182,8 +182,8 @@ func CalibrationFile(w io.Writer, c *results.CalibrationFile, o Options) error {
 	return doc.Terminal(w, o.style())
 }
 
-// calibrationText returns a text on the load generator's share in a run's
-// figures, or "" if it is unknown.
+// calibrationText describes how much the load generator itself contributes to a
+// run's figures. It returns "" if that is unknown.
 func calibrationText(c *results.Calibration) string {
 	if c == nil {
 		return ""
@@ -193,13 +193,13 @@ func calibrationText(c *results.Calibration) string {
 		text = fmt.Sprintf("%s of the response p99 is the load generator's own (floor %s at %s); ", human.Percent(*c.HarnessShare), human.Micros(c.FloorP99US), human.Rate(c.FloorRate)) + text
 	}
 	if c.Differs != "" {
-		text += "; roughly: measured with another " + c.Differs
+		text += "; approximate: calibrated with a different " + c.Differs
 	}
 	return text
 }
 
-// maxAgentsShown is the largest number of machines in the table. The record has
-// all of them.
+// maxAgentsShown limits how many machines the table shows. The record lists all
+// of them.
 const maxAgentsShown = 64
 
 // agentsSection describes the load that each machine sent. It is empty if one

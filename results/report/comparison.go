@@ -16,8 +16,8 @@ import (
 	"slotbench/results/compare"
 )
 
-// FormatBenchstat is the Go benchmark format, which benchstat reads. Only
-// comparisons have it.
+// FormatBenchstat is the Go benchmark format, which benchstat reads. It is
+// available only for comparisons.
 const FormatBenchstat = "benchstat"
 
 // ComparisonFormats holds the formats of Comparison.
@@ -101,8 +101,8 @@ func singleSideSection(side *compare.Summary) human.Section {
 	return human.Section{Title: human.Counted(side.Runs, "run"), Table: t}
 }
 
-// detectableText returns a text on the smallest change that these runs can
-// show, and on the number of runs that would show a change by 5 %.
+// detectableText describes the smallest change that these runs can detect, and
+// how many runs would be needed to detect a change of 5 %.
 func detectableText(c *compare.Change) string {
 	text := fmt.Sprintf("Such runs show (in %.0f of 100 cases) if %s rises by %s or more.", 100*compare.Power, metricTitle(c.Metric), sizeText(*c.Detectable))
 	switch {
@@ -119,8 +119,8 @@ func detectableText(c *compare.Change) string {
 // columns.
 const fullWidth = 116
 
-// maxNarrowNames is the largest total length of two sides' names with which a
-// table of 80 columns still has room for the intervals.
+// maxNarrowNames is the maximum combined length of two sides' names that leaves
+// room for the intervals in an 80-column table.
 const maxNarrowNames = 26
 
 // changesSection returns a table of every metric of a pair, in the layout of
@@ -224,8 +224,8 @@ func changeText(ratio float64) string {
 	return human.Change(ratio - 1)
 }
 
-// maxPercentRatio is the ratio from which a change is shown as a factor, since
-// large percentages are hard to read.
+// maxPercentRatio is the ratio at or above which a change is shown as a factor,
+// since large percentages are hard to read.
 const maxPercentRatio = 10
 
 func intervalText(i *compare.Interval) string {
@@ -269,8 +269,8 @@ func figureText(f *compare.Figure, narrow bool) string {
 	return text
 }
 
-// maxReach is the largest width of an interval that is printed as a number,
-// relative to the figure.
+// maxReach is the largest ± margin, relative to its figure, that is printed as a
+// number.
 const maxReach = 9.99
 
 func wholePercent(share float64) string {
@@ -302,8 +302,8 @@ func unitText(x float64, unit compare.Unit) string {
 	return human.Number(x)
 }
 
-// gateOutcomes holds the words for the outcomes of gates in reports. The JSON
-// has the original words.
+// gateOutcomes maps the outcomes of gates to the words that reports use. The
+// JSON keeps the outcomes unchanged.
 var gateOutcomes = map[string]string{compare.Held: "passed", compare.Broken: "failed", compare.CannotTell: "cannot tell"}
 
 // GateText returns the outcome of a gate in a sentence, with the figure and the
@@ -333,10 +333,10 @@ func GateText(g compare.GateResult) string {
 	return text
 }
 
-// endZeros matches zeros at the end of a decimal fraction.
+// endZeros matches trailing zeros in a decimal fraction.
 var endZeros = regexp.MustCompile(`\.0+( |$)|(\.\d*?[1-9])0+( |$)`)
 
-// withoutEndZeros returns a figure without needless zeros: +5 %, not +5.0 %.
+// withoutEndZeros returns a figure without trailing zeros: +5 %, not +5.0 %.
 func withoutEndZeros(figure string) string { return endZeros.ReplaceAllString(figure, "$2$1$3") }
 
 // upperFirst returns text with a capital first letter, to begin a sentence.

@@ -17,8 +17,8 @@ import (
 	"slotbench/results/compare"
 )
 
-// contender returns n runs of a target. They are slower than those of full by
-// the given factor, and scatter by a few per cent.
+// contender returns n runs of a target, based on the record from full(). They
+// are slower by the given factor, and scatter by a few per cent.
 func contender(name string, n int, slower float64) compare.Side {
 	s := compare.Side{Name: name}
 	for i := range n {
@@ -92,12 +92,12 @@ func TestComparisonGolden(t *testing.T) {
 			}
 			if form.format == FormatCSV {
 				if rows, err := csv.NewReader(&out).ReadAll(); err != nil || len(rows) < 10 {
-					t.Errorf("%d rows: %v", len(rows), err)
+					t.Errorf("got %d CSV rows, error %v; want at least 10 rows", len(rows), err)
 				}
 				continue // the last digits differ between machines
 			}
 			if !bytes.Equal(out.Bytes(), want) {
-				t.Errorf("%s: not as before (-rewrite):\n%s", path, out.String())
+				t.Errorf("%s: output differs from the golden file (update it with -rewrite):\n%s", path, out.String())
 			}
 		}
 	}
@@ -111,7 +111,7 @@ func TestComparisonJSONAndBenchstat(t *testing.T) {
 	}
 	var back compare.Comparison
 	if err := json.Unmarshal(out.Bytes(), &back); err != nil || back.Against[0].Primary().Outcome != compare.Worse || len(back.Gates) != 3 {
-		t.Errorf("%v: %+v", err, back)
+		t.Errorf("decoding the JSON: error %v, result %+v; want the outcome Worse and 3 gates", err, back)
 	}
 	out.Reset()
 	if err := Comparison(&out, FormatBenchstat, c, Options{}); err != nil {
@@ -123,15 +123,15 @@ func TestComparisonJSONAndBenchstat(t *testing.T) {
 		if fields := strings.Fields(line); strings.HasPrefix(line, "Benchmark") {
 			lines++
 			if len(fields) != 4 || fields[1] != "200104" {
-				t.Errorf("%q", line)
+				t.Errorf("line %q: want 4 fields, the second being 200104", line)
 			}
 		}
 	}
 	if lines != 2*10*14 {
-		t.Errorf("%d lines", lines)
+		t.Errorf("got %d benchmark lines, want 280", lines)
 	}
 	if err := Comparison(&out, "xml", c, Options{}); err == nil || CheckComparisonFormat("xml") == nil {
-		t.Error("xml is written")
+		t.Error("the format xml was accepted; want an error")
 	}
 }
 

@@ -16,9 +16,9 @@ import (
 	"slotbench/results/report/chart"
 )
 
-// ComparisonHTML writes a comparison as one page that loads no other file. The
-// page begins with an overview. Below it are the texts and tables of Comparison,
-// pictures of the intervals, and the latencies of each side over all its runs.
+// ComparisonHTML writes a comparison as a self-contained page. The page begins
+// with an overview. Below it are the text and tables that Comparison writes,
+// charts of the intervals, and the latencies of each side over all its runs.
 func ComparisonHTML(w io.Writer, c *compare.Comparison, sides []compare.Side, o Options) error {
 	c, sides = byProduct(c), slices.Clone(sides)
 	for i := range sides {
@@ -94,7 +94,7 @@ func tickChange(change float64) string {
 }
 
 // maxLinearRatio is the largest ratio that a linear axis shows. Larger ratios
-// need a logarithmic axis, on which half and twice are equally far from 1.
+// need a logarithmic axis, on which the ratios 0.5 and 2 are equally far from 1.
 const maxLinearRatio = 2.5
 
 // maxDrawnRatio is the largest ratio on the logarithmic axis.
@@ -170,7 +170,7 @@ type sideBar struct {
 	Tone               human.Tone
 	Colour             int
 	Percent            float64
-	Interval           bool // there is a confidence interval, drawn from From on
+	Interval           bool // there is a confidence interval, which starts at From
 	From, Width        float64
 	Cut                bool // the interval is longer than the track
 }
@@ -231,13 +231,13 @@ func newOverview(c *compare.Comparison) *overview {
 	first, rest := comparedTables(c)
 	f.Differences = newPageTable("What was compared", first)
 	if n := len(rest.Rows); n > 0 {
-		f.Rest = newPageTable("More that differs", rest)
+		f.Rest = newPageTable("Further differences", rest)
 		f.RestTitle = fmt.Sprintf("%d more properties differ", n)
 	}
 	return f
 }
 
-// basis returns a text on the metric and on the certainty of the conclusions.
+// basis explains the primary metric and says how certain the conclusions are.
 func basis(c *compare.Comparison) string {
 	runs := lists.Map(c.Sides, func(s compare.Summary) int { return s.Runs })
 	least, most := slices.Min(runs), slices.Max(runs)
@@ -255,8 +255,8 @@ func basis(c *compare.Comparison) string {
 	return strings.TrimSpace(meaning + " " + upperFirst(text) + ".")
 }
 
-// gatesSummary returns a text with the number of gates of each outcome, and its
-// colour.
+// gatesSummary says how many gates had each outcome, and returns the colour for
+// the worst outcome.
 func gatesSummary(gates []compare.GateResult) (text string, tone human.Tone) {
 	if len(gates) == 0 {
 		return "", human.Plain
@@ -348,7 +348,7 @@ func comparedTables(c *compare.Comparison) (first, rest *human.Table) {
 		cells := cleanRow(d.What, d.Values)
 		switch {
 		case d.What == "product" || d.What == "version" || d.What == "mode" || d.What == "nodes":
-			// the row of the system already contains these
+			// the "system" row already contains these
 		case len(first.Rows) < maxOverviewDiffers && !slices.Contains(d.Values, compare.NoValue):
 			first.Add(cells...)
 		default: // also properties that only some sides have: they follow from the products, which the first row names

@@ -24,19 +24,19 @@ func TestOverviewConclusions(t *testing.T) {
 	} {
 		f := newOverview(all[test.of])
 		if got := f.Conclusions[0]; got.Text != test.text || got.Tone != test.tone {
-			t.Errorf("%s: %+v", test.of, got)
+			t.Errorf("%s: unexpected conclusion %+v", test.of, got)
 		}
 	}
 	f := newOverview(all["three"])
 	if f.Gates != "2 failed, 1 cannot tell, 3 passed" || f.GatesTone != human.Bad {
-		t.Errorf("gates %q, %s", f.Gates, f.GatesTone)
+		t.Errorf("gates summary %q, tone %s; want 2 failed, 1 cannot tell, 3 passed and the tone Bad", f.Gates, f.GatesTone)
 	}
 	if want := "Response p99 is the time within which 99 % of the requests were answered. 5 to 6 runs of each, 95 % confidence."; f.Basis != want {
-		t.Errorf("basis %q", f.Basis)
+		t.Errorf("basis = %q, want %q", f.Basis, want)
 	}
 	alone, err := compare.Compare([]compare.Side{contender("only", 5, 1)}, compare.Options{})
 	if err != nil || newOverview(alone) != nil {
-		t.Errorf("an overview of one side: %v", err)
+		t.Errorf("comparing a single side: want no overview and no error; the error is %v", err)
 	}
 }
 
@@ -63,7 +63,7 @@ func TestSideBars(t *testing.T) {
 		}
 	}
 	if newSideBars(c, "pause") != nil {
-		t.Error("there are bars of a metric that was not measured")
+		t.Error("got bars for a metric that was not measured")
 	}
 }
 
@@ -75,7 +75,7 @@ func TestOverviewLinks(t *testing.T) {
 	}
 	for _, want := range []string{`href="#compare-gates"`, `<section id="compare-gates"`, `href="#compare-warnings"`, `<section id="compare-warnings"`, `class="interval"`, "What was compared"} {
 		if !strings.Contains(out.String(), want) {
-			t.Errorf("no %s", want)
+			t.Errorf("the page does not contain %s", want)
 		}
 	}
 }
@@ -108,14 +108,14 @@ func TestSidesAreNamedByProduct(t *testing.T) {
 	named := byProduct(c)
 	if p := named.Against[0]; named.Sides[1].Name != "Valkey 9.1.0" || p.Base != "Redis 7.0.15" || p.Claim != "1 run of Valkey 9.1.0 failed" ||
 		named.Warnings[0] != "Redis 7.0.15 and Valkey 9.1.0 did not have the same seeds" || c.Sides[0].Name != "local:redis" {
-		t.Errorf("%+v", named)
+		t.Errorf("byProduct = %+v; want product names throughout, and the original unchanged", named)
 	}
 	c.Sides[1].Name = "with a patch"
 	if byProduct(c) != c {
-		t.Error("a name that somebody gave is gone")
+		t.Error("byProduct replaced a name that the user had chosen")
 	}
 	c.Sides[1].Name, c.Sides[1].Product = "local:valkey", c.Sides[0].Product
 	if byProduct(c) != c {
-		t.Error("two sides have the same name")
+		t.Error("byProduct renamed the sides although they have the same product")
 	}
 }

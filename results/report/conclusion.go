@@ -12,9 +12,9 @@ import (
 	"slotbench/results/compare"
 )
 
-// metricFamilies holds the metrics that a conclusion can name, the most important
-// first. The metrics of a family measure nearly the same. A conclusion
-// therefore names at most maxPerFamily of them.
+// metricFamilies holds the metrics that a conclusion can name, the most
+// important first. The metrics of a family measure nearly the same thing, so a
+// conclusion names at most maxPerFamily of them.
 var metricFamilies = [][]string{
 	{"p99", "p50", "p99.9", "p90", "service.p99", "service.p50", "service.p99.9", "service.p90"},
 	{"undisturbed.p99"},
@@ -22,16 +22,16 @@ var metricFamilies = [][]string{
 	{"throughput"}, {"capacity"}, {"cpu"}, {"memory", "memory.key"}, {"migration"}, {"pause"},
 }
 
-// maxPerFamily is the largest number of metrics of a family in a conclusion.
+// maxPerFamily limits how many metrics from one family a conclusion names.
 const maxPerFamily = 2
 
-// minThroughputChange is the smallest change of the throughput that matters if both
+// minThroughputChange is the smallest change in throughput that matters if both
 // sides were offered the same load.
 const minThroughputChange = 0.01
 
-// throughputMatters reports whether a change of the throughput is worth mentioning
-// although both sides were offered the same load: it is certain, and at least
-// minThroughputChange.
+// throughputMatters reports whether a change in throughput is worth mentioning
+// although both sides were offered the same load. The change must be
+// statistically significant and at least minThroughputChange.
 func throughputMatters(change *compare.Change) bool {
 	return change != nil && change.Interval != nil && max(change.Ratio-1, 1-change.Ratio) >= minThroughputChange && !change.Interval.Holds(1)
 }
@@ -115,7 +115,7 @@ func conclusion(c *compare.Comparison, p *compare.Pair) human.Line {
 	return line
 }
 
-// productNames holds the products' names in the makers' spelling.
+// productNames holds the official spelling of each product's name.
 var productNames = map[string]string{"redis": "Redis", "valkey": "Valkey", "dragonfly": "Dragonfly"}
 
 // productName returns a product with its version.
@@ -123,10 +123,10 @@ func productName(product, version string) string {
 	return strings.TrimSpace(cmp.Or(productNames[product], product) + " " + version)
 }
 
-// byProduct returns the comparison with sides that are named by product and
-// version, such as "Redis 7.0.15". It does so only if the user did not name the
-// sides and these names differ. Formats for scripts keep the names of the
-// targets.
+// byProduct returns the comparison with its sides renamed to product and
+// version, such as "Redis 7.0.15". It renames them only if the user did not name
+// them and the new names are unique. Machine-readable formats keep the names of
+// the targets.
 func byProduct(c *compare.Comparison) *compare.Comparison {
 	var old, names []string
 	for _, s := range c.Sides {

@@ -25,7 +25,7 @@ func CSV(w io.Writer, records ...*results.Record) error {
 }
 
 // EventsCSV writes a header and one line for each event of the records. Each
-// line begins with the record's name and start.
+// line begins with the record's name and start time.
 func EventsCSV(w io.Writer, records ...*results.Record) error {
 	return linesCSV(w, records, func(rec *results.Record) []results.Event { return rec.Events })
 }
@@ -65,8 +65,8 @@ func rowOf[T any](v *T) (row csvRow) {
 	return row
 }
 
-// object adds the fields of a struct. If the struct is null, v is not valid, and
-// the cells stay empty.
+// object adds the fields of a struct. For a nil struct pointer, v is the zero
+// Value and the cells stay empty.
 func (r *csvRow) object(v reflect.Value, typ reflect.Type, path string) {
 	for i := range typ.NumField() {
 		field := typ.Field(i)
@@ -114,7 +114,7 @@ func (r *csvRow) cell(v reflect.Value, path string, text func() string) {
 		r.cells = append(r.cells, "")
 		return
 	}
-	cell := human.Clean(text()) // on one line, since some readers count lines
+	cell := human.Clean(text()) // on one line, since some programs treat each line as a row
 	if v.Kind() == reflect.String {
 		cell = human.SheetText(cell)
 	}
@@ -185,14 +185,14 @@ func IntervalsCSV(w io.Writer, records ...*results.Record) error {
 	return linesCSV(w, records, func(rec *results.Record) []results.Interval { return rec.Intervals })
 }
 
-// fieldUnits maps the ends of field names to their units.
+// fieldUnits maps suffixes of field names to units.
 var fieldUnits = []struct{ end, unit string }{
 	{"_per_sec", "1/s"}, {"_us", "us"}, {"_ms", "ms"}, {"seconds", "s"}, {"_bytes", "B"}, {"_share", "share"},
 }
 
-// unitOf returns the unit at the end of a field's name. If there is none, it
-// takes the unit of the object that contains the field, as for response_us.p99.
-// Counts and ratios have no unit.
+// unitOf returns the unit that the suffix of a field's name indicates. Without
+// such a suffix, it uses the unit of the enclosing object, as in
+// response_us.p99. Counts and ratios have no unit.
 func unitOf(path string) string {
 	names := strings.Split(path, ".")
 	if last := names[len(names)-1]; last == "count" {

@@ -8,9 +8,9 @@ import (
 	"slotbench/results"
 )
 
-// TestDeliveries reports on two groups of receivers: subscribers that lost
-// messages, and a consumer group that is behind. The server does not report how
-// far the group is behind.
+// TestDeliveries checks the report for two groups of receivers: subscribers that
+// lost messages, and a consumer group that lags. The server does not report the
+// group's final lag.
 func TestDeliveries(t *testing.T) {
 	lost := int64(12)
 	rec := full()

@@ -13,7 +13,7 @@ import (
 	"slotbench/results"
 )
 
-// The largest numbers of rows of long lists. The record has all of them.
+// Limits on how many rows of a long list are shown. The record has all rows.
 const (
 	maxNodes      = 12
 	maxOperations = 12
@@ -66,8 +66,8 @@ func runDocument(rec *results.Record, o Options) *human.Document {
 	return doc
 }
 
-// more returns a line with the number of elements that a list leaves out, if
-// any.
+// more returns a line that says how many elements of a list are omitted, or nil
+// if none are.
 func more(shown, all int, thing string) []human.Line {
 	if all <= shown {
 		return nil
@@ -75,8 +75,8 @@ func more(shown, all int, thing string) []human.Line {
 	return human.Say("… and " + human.Counted(all-shown, thing) + " more in the record")
 }
 
-// atMost returns the first lines, and leaves out the others if there are more
-// than most. In that case it adds a line with their number.
+// atMost truncates lines to the given limit. If it omits any, it appends a line
+// that says how many.
 func atMost(most int, lines []human.Line, thing string) []human.Line {
 	return append(lines[:min(most, len(lines))], more(most, len(lines), thing)...)
 }
@@ -121,7 +121,7 @@ func loadText(rec *results.Record) string {
 }
 
 // closedLoop reports whether the load was a closed loop, in which clients wait for
-// answers.
+// replies.
 func closedLoop(rec *results.Record) bool { return rec.Totals.AtSaturation }
 
 func verdictSection(rec *results.Record) human.Section {
@@ -169,7 +169,7 @@ func tone(status string) human.Tone {
 	return human.Fair
 }
 
-// latencyText returns a percentile as text, or a mark if there is no sample.
+// latencyText returns a percentile as text, or human.None if there are no samples.
 func latencyText(l results.Latency, us float64) string {
 	if l.Count == 0 {
 		return human.None
@@ -191,7 +191,7 @@ func errorsText(t results.Totals) string {
 
 // pauseText returns a pause together with the resolution of its measurement.
 func pauseText(m results.Migration) string {
-	resolution := strconv.FormatFloat(m.PauseResolution, 'g', 3, 64) + " ms" // in the form in which it was configured
+	resolution := strconv.FormatFloat(m.PauseResolution, 'g', 3, 64) + " ms" // formatted as it was configured
 	switch {
 	case m.PauseMillis == nil:
 		return "not probed"
@@ -205,8 +205,7 @@ func harmText(m results.Migration) string {
 	return fmt.Sprintf("%s lost, %s doubled, %s unknown", human.Count(m.Lost), human.Count(m.Doubled), human.Count(m.Unknown))
 }
 
-// byCount returns a text with the number and name of each kind, the most
-// frequent first.
+// byCount returns a "count name" string for each kind, the most frequent first.
 func byCount(counts map[string]int64) []string {
 	kinds := slices.SortedFunc(maps.Keys(counts), func(a, b string) int {
 		return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b))

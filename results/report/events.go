@@ -9,13 +9,12 @@ import (
 	"slotbench/results/report/chart"
 )
 
-// maxEvents is the largest number of events in the table. The record has all of
-// them.
+// maxEvents limits how many events the table shows. The record has all of them.
 const maxEvents = 16
 
-// shortestWindow is the shortest time, in seconds, for which a rate is printed.
-// The time between two events can be shorter if one immediately follows the
-// other, and it is 0 after the load.
+// shortestWindow is the minimum length, in seconds, of a window whose rate is
+// printed. A window can be shorter if one event immediately follows another,
+// and its length is 0 once the load has ended.
 const shortestWindow = 0.001
 
 // eventsSection shows the timeline with the effect of each event on the load. A
@@ -73,8 +72,8 @@ func windowP99(w *results.Window) string {
 	return human.Micros(*w.P99US)
 }
 
-// eventPause returns the longest time without a successful request to a probed
-// slot, as text.
+// eventPause formats the longest period in which no request to a probed slot
+// succeeded.
 func eventPause(e results.Event) string {
 	switch {
 	case e.PauseMillis == nil && e.Unavailable != nil:
@@ -107,8 +106,8 @@ func outageLines(e results.Event) []human.Line {
 	return append(lines, human.Item(aftermathText(e)))
 }
 
-// clientsText returns a text on the time in which requests failed, and on how
-// long some slots and the whole target were unavailable.
+// clientsText says when requests failed, and how long some slots and the whole
+// target were unavailable.
 func clientsText(e results.Event) string {
 	if e.Unavailable == nil {
 		return "clients did not notice: no request failed or waited long"
@@ -126,8 +125,7 @@ func clientsText(e results.Event) string {
 	return text
 }
 
-// stagesText returns a text on the times at which the other servers showed each
-// step of a failover.
+// stagesText says when the other servers reported each stage of a failover.
 func stagesText(e results.Event) string {
 	var parts []string
 	for _, stage := range []struct {
@@ -166,8 +164,8 @@ func failedText(o *results.Outage) string {
 	return text
 }
 
-// splitText returns a text on the writes that the smaller part of a divided
-// cluster acknowledged.
+// splitText describes the writes that the minority side of a partitioned cluster
+// acknowledged.
 func splitText(e results.Event) string {
 	o := e.Outage
 	if *o.SplitWrites == 0 {
@@ -175,12 +173,12 @@ func splitText(e results.Event) string {
 	}
 	text := fmt.Sprintf("split brain: the nodes that were cut off acknowledged %s, the last at %s", human.Counted(*o.SplitWrites, "write"), human.Seconds(*o.SplitUntil))
 	if e.Successor == "" {
-		return text + "; nobody took their place, so that these stand"
+		return text + "; no other node took their place, so these writes were kept"
 	}
 	return text + "; these are gone, since others took their place"
 }
 
-// aftermathText returns a text on the lost writes, and on the role in which the
+// aftermathText describes the lost writes, and says when and in which role the
 // node came back.
 func aftermathText(e results.Event) string {
 	text := "acknowledged writes: not read back"
@@ -201,8 +199,8 @@ func aftermathText(e results.Event) string {
 	return text + fmt.Sprintf("; the node was back at %s", human.Seconds(*e.Outage.Returned))
 }
 
-// outageBands returns the stages of a failover as bands for the pictures over
-// time.
+// outageBands returns the stages of a failover as bands for the time series
+// charts.
 func outageBands(e results.Event) []chart.Band {
 	if e.Outage == nil {
 		return nil

@@ -24,12 +24,12 @@ type figure struct {
 	zoom  bool // the reader can zoom into the x axis
 }
 
-// maxLines is the largest number of lines in a picture. Readers could not
-// distinguish more.
+// maxLines limits the number of lines in a chart. Readers could not tell more
+// lines apart.
 const maxLines = chart.Colours
 
-// pointsPerDecade is the resolution of a latency picture: the number of points
-// in which the share of slower requests falls to a tenth.
+// pointsPerDecade is the resolution of a latency chart: the number of points per
+// decade of its x axis, such as from 90 % to 99 %.
 const pointsPerDecade = 30
 
 // namedHistogram is a histogram with its name.
@@ -87,9 +87,9 @@ func percentileFigure(id, title, description string, all []namedHistogram) *figu
 	return f
 }
 
-// percentileLine returns the line of a histogram's percentiles. It leaves out
-// the percentiles for which there are too few samples: with n samples, the last
-// percentile is the one that a single sample exceeds.
+// percentileLine returns the line of a histogram's percentiles. It omits
+// percentiles for which there are too few samples: the line ends at the
+// percentile that only one sample exceeds.
 func percentileLine(n namedHistogram) chart.Line {
 	line := chart.Line{Name: n.name}
 	end := math.Log10(float64(n.h.TotalCount()))
@@ -129,7 +129,7 @@ func percentileText(percent float64) string {
 	return strconv.FormatFloat(percent, 'f', decimals, 64) + " %"
 }
 
-// tickMicros formats a round time without needless zeros.
+// tickMicros formats a latency as a tick label, without trailing zeros.
 func tickMicros(us float64) string {
 	if us == 0 {
 		return "0"
@@ -142,7 +142,7 @@ func tickMicros(us float64) string {
 	return strconv.FormatFloat(v, 'g', 4, 64) + " " + units[i]
 }
 
-// tickRate formats a round rate.
+// tickRate formats a rate as a tick label.
 func tickRate(perSecond float64) string {
 	switch {
 	case perSecond >= 1e6:
@@ -155,7 +155,8 @@ func tickRate(perSecond float64) string {
 	return strconv.FormatFloat(perSecond, 'g', 4, 64)
 }
 
-// tickSeconds formats a time since the start of the measurement.
+// tickSeconds formats an offset from the start of the measurement as a tick
+// label.
 func tickSeconds(s float64) string { return strconv.FormatFloat(s, 'g', 6, 64) + " s" }
 
 // latencyFigure shows the latency of the whole run by percentile.

@@ -29,9 +29,9 @@ const (
 	FileCSV      = "report.csv"
 )
 
-// Files returns the record in every form, as files: the HTML page, Markdown
-// with its pictures, and the formats of other tools. If some forms fail, it
-// returns an error that names them, together with all other files.
+// Files renders the record in every format: the HTML page, Markdown with its
+// pictures, and the formats of other tools. If some formats fail, it still
+// returns the other files, with an error that names the last failure.
 func Files(rec *results.Record, path string) ([]File, error) {
 	var files []File
 	var failed error

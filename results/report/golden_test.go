@@ -15,9 +15,9 @@ import (
 	"slotbench/results"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the golden files anew")
+var rewrite = flag.Bool("rewrite", false, "update the golden files")
 
-// spread returns an invented distribution of n times with the given median.
+// spread returns a synthetic distribution of n latencies with the given median.
 func spread(n int64, p50 float64) results.Latency {
 	return results.Latency{Count: n, Min: p50 / 3, Mean: p50 * 1.13, P50: p50, P90: p50 * 2.1, P95: p50 * 2.6,
 		P99: p50 * 4.27, P999: p50 * 11, P9999: p50 * 30, Max: p50 * 71.77}
@@ -138,8 +138,8 @@ func interrupted() *results.Record {
 	return rec
 }
 
-// attached returns the record of a run on a single server that was running
-// before, without a migration.
+// attached returns the record of a run against a single server that was already
+// running. The run has no migration.
 func attached() *results.Record {
 	rec := full()
 	rec.Config.MigrateSlots, rec.Config.MigrateAtShare = 0, 0
@@ -222,7 +222,7 @@ func TestTableIsCompact(t *testing.T) {
 			t.Fatal(err)
 		}
 		if lines := bytes.Count(text, []byte("\n")); lines > limit {
-			t.Errorf("%s has %d lines, at most %d are wanted", name, lines, limit)
+			t.Errorf("%s has %d lines, want at most %d", name, lines, limit)
 		}
 	}
 }
@@ -236,7 +236,7 @@ func TestTableKeepsToTheWidth(t *testing.T) {
 			}
 			for line := range strings.Lines(out.String()) {
 				if n := utf8.RuneCountInString(strings.TrimSuffix(line, "\n")); n > width {
-					t.Errorf("%d columns of %d: %s", n, width, line)
+					t.Errorf("line is %d columns wide, want at most %d: %s", n, width, line)
 				}
 			}
 		}
@@ -253,7 +253,7 @@ func TestNoEscapesReachTheTerminal(t *testing.T) {
 			t.Fatal(err)
 		}
 		if strings.ContainsAny(out.String(), "\x1b\x07\u202e") {
-			t.Errorf("%s holds a control character", format)
+			t.Errorf("%s output contains a control character", format)
 		}
 	}
 }
@@ -266,7 +266,7 @@ func TestCSVColumns(t *testing.T) {
 		t.Fatal(err)
 	}
 	if lines := strings.Count(out.String(), "\n"); lines != 4 {
-		t.Errorf("%d lines", lines)
+		t.Errorf("got %d lines, want 4", lines)
 	}
 	rows, err := csv.NewReader(&out).ReadAll() // returns an error if rows differ in length
 	if err != nil {
@@ -329,7 +329,7 @@ func TestJSONEqualsRunFile(t *testing.T) {
 func TestUnknownFormat(t *testing.T) {
 	err := Write(&bytes.Buffer{}, "xml", full(), Options{})
 	if err == nil || !strings.Contains(err.Error(), "table, csv, csv-events, csv-nodes, csv-operations, csv-metrics, csv-intervals, markdown, json") {
-		t.Errorf("error %v", err)
+		t.Errorf("got error %v, want one that lists the formats", err)
 	}
 	for _, format := range Formats() {
 		if err := CheckFormat(format); err != nil {
@@ -348,11 +348,11 @@ func TestMetricsCSV(t *testing.T) {
 	for _, want := range []string{"run.name,run.started,metric,value,unit\n", ",totals.ops_per_sec,20006.39,1/s\n", ",totals.response_us.p99,806.603,us\n",
 		",totals.response_us.count,200104,\n", ",config.duration_seconds,10,s\n", ",environment.cpus,2,\n"} {
 		if !strings.Contains(out.String(), want) {
-			t.Errorf("no %q", want)
+			t.Errorf("the output does not contain %q", want)
 		}
 	}
 	if strings.Contains(out.String(), "environment.os,") {
-		t.Error("a text is a metric")
+		t.Error("the string field environment.os is listed as a metric")
 	}
 }
 

@@ -15,20 +15,19 @@ type GossipRow struct {
 	Slots          int      `json:"slots"` // slots of the cluster; only figures for 16384 slots are measured or simulated, all others are computed from these
 	Links          int      `json:"links"` // connections; each node opens one to every other node
 	MessagesPerSec float64  `json:"messages_per_sec"`
-	Claimed        float64  `json:"claimed_messages_per_sec"` // the number that is usually claimed: ten a second for each node
+	Claimed        float64  `json:"claimed_messages_per_sec"` // the commonly quoted rate: ten messages per second per node
 	MessageBytes   float64  `json:"message_bytes"`            // mean size of a message
 	BytesPerSec    float64  `json:"bytes_per_sec"`
 	Times          float64  `json:"times_16384_slots"`  // BytesPerSec relative to a cluster with 16384 slots
-	CPUShare       *float64 `json:"cpu_share"`          // of one core, for all nodes; null: not known
+	CPUShare       *float64 `json:"cpu_share"`          // CPU use of all nodes together, as a share of one core; null: unknown
 	MemoryBytes    *float64 `json:"memory_bytes"`       // of one node
 	JoinedSeconds  *float64 `json:"join_seen_seconds"`  // until every node listed a new node
 	MovedSeconds   *float64 `json:"moved_seen_seconds"` // until every node reported the new owner of a slot
-	FailedSeconds  *float64 `json:"death_seen_seconds"` // until every node considered a dead node as failed
+	FailedSeconds  *float64 `json:"death_seen_seconds"` // until every node had marked a dead node as failed
 	Error          string   `json:"error,omitempty"`
 }
 
-// segmentBytes is the payload of a packet in a network with Ethernet frames of
-// the usual size.
+// segmentBytes is the payload of one TCP segment in a standard Ethernet frame.
 const segmentBytes = 1460
 
 // Gossip writes rows as a table, in Markdown or for a terminal.
@@ -62,5 +61,5 @@ func Gossip(w io.Writer, rows []GossipRow, markdown bool, o Options) error {
 	return o.write(w, &doc, markdown)
 }
 
-// GossipCSV writes rows as CSV; columns have the names of the JSON.
+// GossipCSV writes rows as CSV. The columns are named after the JSON fields.
 func GossipCSV(w io.Writer, rows []GossipRow) error { return rowsCSV(w, rows) }

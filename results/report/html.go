@@ -105,8 +105,8 @@ type mapPart struct {
 	Top    *pageTable
 }
 
-// HTML writes the whole reports of the records as one page, side by side if
-// there are several. The page is one file and loads no other.
+// HTML writes the full reports of the records as one self-contained page, side
+// by side if there are several.
 func HTML(w io.Writer, records []*results.Record, paths []string) error {
 	if len(records) == 0 {
 		return fmt.Errorf("no record to report")
@@ -140,8 +140,9 @@ func writePage(w io.Writer, p page) error {
 	return err
 }
 
-// runName returns the name of a run among several. It consists of a number and
-// the run's folder, or the workload and target if the path where is empty.
+// runName returns the name of a run among several: a number, followed by the
+// run's folder. If the path is empty, the workload and target replace the
+// folder.
 func runName(rec *results.Record, index int, where string) string {
 	name := rec.Name + " on " + strings.TrimSpace(rec.Target.Product+" "+rec.Target.Version)
 	if where != "" {
@@ -171,7 +172,7 @@ func newRunPage(rec *results.Record, number int, name, where string) runPage {
 	}
 	for _, s := range runDocument(rec, Options{}).Filled() {
 		if s.ID == sectionVerdict || s.ID == sectionMeasured {
-			continue // the head of the page shows it
+			continue // the page header already shows these sections
 		}
 		r.Parts = append(r.Parts, newPart(rec, r.ID, len(r.Parts), s))
 	}
@@ -192,7 +193,7 @@ func newPart(rec *results.Record, run string, number int, s human.Section) part 
 	return p
 }
 
-// maxUnbroken is the largest length of a cell that stays on one line.
+// maxUnbroken is the length of the longest cell that is kept on one line.
 const maxUnbroken = 24
 
 // unbroken prevents line breaks in a short cell, such as a figure with its unit.
@@ -282,7 +283,7 @@ func draw(f *figure, run string) drawn {
 		Names  []string    `json:"names"`
 		X      []string    `json:"xt"` // the x values of the longest line, as text
 		Y      [][]string  `json:"yt"`
-		From   float64     `json:"from"` // times at the ends of the x axis in seconds, if the reader can zoom
+		From   float64     `json:"from"` // From and To are the range of the x axis in seconds, used for zooming
 		To     float64     `json:"to"`
 	}{Wide: newPictureData(wide), Narrow: newPictureData(narrow), Names: d.Names}
 	for _, line := range f.Lines.Lines {

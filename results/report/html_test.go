@@ -25,7 +25,7 @@ import (
 	"slotbench/results/compare"
 )
 
-// recorded returns the result of a recorder after an invented load. All tests
+// recorded returns the result of a recorder after a synthetic load. All tests
 // share the result and must not change it.
 var recorded = sync.OnceValue(func() results.Result {
 	r := results.NewRecorder(results.RecorderOptions{Ops: []string{"GET", "SET"}, Nodes: 3, Interval: 100e6})
@@ -98,7 +98,7 @@ func TestPageEscapesText(t *testing.T) {
 	rec.Target.Settings = map[string]string{bad: bad}
 	page := pageOf(t, rec, rec)
 	if strings.Contains(page, "<img") || strings.Count(page, "</script>") != strings.Count(page, "<script") {
-		t.Error("a name became part of the page")
+		t.Error("the page contains unescaped text from the record")
 	}
 	files, err := Files(rec, bad)
 	if err != nil {
@@ -106,7 +106,7 @@ func TestPageEscapesText(t *testing.T) {
 	}
 	for _, f := range files {
 		if strings.HasSuffix(f.Name, ".svg") && bytes.Contains(f.Content, []byte("<img")) {
-			t.Errorf("a name became part of %s", f.Name)
+			t.Errorf("%s contains unescaped text from the record", f.Name)
 		}
 	}
 }
@@ -119,20 +119,20 @@ func TestPageContent(t *testing.T) {
 		`"moved":[[5361,5460]]`, "half of the probe",
 	} {
 		if !strings.Contains(page, want) {
-			t.Errorf("no %s", want)
+			t.Errorf("the page does not contain %s", want)
 		}
 	}
 	for _, data := range regexp.MustCompile(`(?s)<script type="application/json">(.*?)</script>`).FindAllStringSubmatch(page, -1) {
 		if !json.Valid([]byte(data[1])) {
-			t.Errorf("no JSON: %.200s", data[1])
+			t.Errorf("embedded data is not valid JSON: %.200s", data[1])
 		}
 	}
 	several := pageOf(t, measured(), interrupted())
 	if !strings.Contains(several, "1: mixed on slotbench reference 0.1") || !strings.Contains(several, "2: mixed") || !strings.Contains(several, "Beside each other") {
-		t.Error("two runs do not stand beside each other")
+		t.Error("the page does not show the two runs side by side")
 	}
 	if err := HTML(io.Discard, nil, nil); err == nil {
-		t.Error("a page without a record was written")
+		t.Error("HTML succeeded without any record; want an error")
 	}
 }
 
@@ -151,7 +151,7 @@ func TestFiles(t *testing.T) {
 	want := []string{"report.html", "latency.svg", "throughput.svg", "quantiles.svg", "operations.svg", "operations-time.svg", "nodes-response.svg", "nodes.svg", "certificate.svg", "mean.svg", "calibration.svg", "slots.svg", "report.md",
 		"report.csv", "memtier.json", "redis-benchmark.csv", "response.hgrm", "service.hgrm", "response.hlog"}
 	if !slices.Equal(names, want) {
-		t.Errorf("files %q", names)
+		t.Errorf("unexpected list of files: %q", names)
 	}
 	markdown := string(files[slices.Index(names, FileMarkdown)].Content)
 	for _, name := range names {
@@ -160,7 +160,7 @@ func TestFiles(t *testing.T) {
 		}
 	}
 	if files, err := Files(nothing(), ""); err != nil || len(files) < 3 {
-		t.Errorf("a nearly empty record has %d files: %v", len(files), err)
+		t.Errorf("nearly empty record: got %d files, error %v; want at least 3 files", len(files), err)
 	}
 }
 
@@ -188,11 +188,11 @@ func TestExchangeFormats(t *testing.T) {
 	}
 	rows, err := csv.NewReader(written(FormatRedis)).ReadAll()
 	if err != nil || len(rows) != 3 || rows[0][4] != "p50_latency_ms" || rows[1][0] != "GET" {
-		t.Errorf("redis-benchmark: %v %q", err, rows)
+		t.Errorf("redis-benchmark CSV: error %v, rows %q; want a header and 2 rows, GET first", err, rows)
 	}
 	hgrm := written(FormatHGRM).String()
 	if !strings.Contains(hgrm, "Percentile") || !strings.Contains(hgrm, "#[Mean") || !strings.Contains(hgrm, "inf") {
-		t.Errorf("percentile text %s", hgrm)
+		t.Errorf("hgrm output lacks Percentile, #[Mean or inf: %s", hgrm)
 	}
 	reader := hdrhistogram.NewHistogramLogReader(written(FormatHDRLog))
 	var all int64
@@ -210,7 +210,7 @@ func TestExchangeFormats(t *testing.T) {
 		}
 	}
 	if all != rec.Totals.Response.Count {
-		t.Errorf("the log holds %d of %d", all, rec.Totals.Response.Count)
+		t.Errorf("the log contains %d samples, want %d", all, rec.Totals.Response.Count)
 	}
 }
 
@@ -265,18 +265,18 @@ func TestComparisonPage(t *testing.T) {
 	page := out.String()
 	for _, want := range []string{"after &lt;b&gt; vs before", `class="span good"`, "Response time of the sides", "throughput"} {
 		if !strings.Contains(page, want) {
-			t.Errorf("no %s", want)
+			t.Errorf("the page does not contain %s", want)
 		}
 	}
 	if strings.Contains(page, "<b>") {
-		t.Error("a name became part of the page")
+		t.Error("the page contains a side's name unescaped")
 	}
 	if err := Comparison(io.Discard, FormatHTML, c, Options{}); err != nil {
 		t.Error(err)
 	}
 }
 
-// TestOutageIsDrawn checks that the pictures over time show an outage and the
+// TestOutageIsDrawn checks that the time series charts show an outage and the
 // stages of its failover.
 func TestOutageIsDrawn(t *testing.T) {
 	var labels []string

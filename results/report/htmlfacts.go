@@ -38,10 +38,10 @@ func factGroups(rec *results.Record) []factGroup {
 				human.Seconds(p.phase.Seconds), human.Rate(p.phase.OpsPerSec), human.Counted(p.phase.Errors, "error"))})
 		}
 	}
-	return append(groups, factGroup{"Course", when})
+	return append(groups, factGroup{"Timing", when})
 }
 
-// fields returns the single values of a struct with their names in the record.
+// fields returns the scalar fields of a struct, each with its JSON name.
 func fields(v reflect.Value) [][2]string {
 	var rows [][2]string
 	for i := range v.NumField() {
@@ -62,7 +62,8 @@ func fields(v reflect.Value) [][2]string {
 	return rows
 }
 
-// factText formats a single value. The end of the field's name gives the unit.
+// factText formats a scalar value. The suffix of the field's name gives the
+// unit.
 func factText(name string, v reflect.Value) string {
 	switch v.Kind() {
 	case reflect.Float64:
@@ -105,7 +106,7 @@ type bar struct {
 	Percent    int
 }
 
-// maxBars is the largest number of nodes that are shown as bars.
+// maxBars limits how many nodes are shown as bars.
 const maxBars = 32
 
 // nodeBars compares the nodes. It returns nothing for a single node.

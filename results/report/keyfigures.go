@@ -10,8 +10,8 @@ import (
 	"slotbench/results"
 )
 
-// figuresTable returns the main figures, each with an explanation. If a node
-// was away, they describe its absence.
+// figuresTable returns the main figures, each with an explanation. If a node was
+// down during the run, the figures describe that outage instead.
 func figuresTable(rec *results.Record) *human.Table {
 	if e := worstOutage(rec); e != nil {
 		return outageFigures(e)
@@ -37,7 +37,7 @@ func figuresTable(rec *results.Record) *human.Table {
 	return t
 }
 
-// outageFigures returns the figures that show the effects of a node's absence.
+// outageFigures returns the figures that show the effects of a node's outage.
 func outageFigures(e *results.Event) *human.Table {
 	t := human.Figures()
 	without, by := "0 s", "no request failed or waited long"
@@ -80,17 +80,17 @@ func capacitySentence(rec *results.Record) string {
 // unmovedText returns the reason why no slot migrated.
 func unmovedText(rec *results.Record, slots int) string {
 	if rec.Partial != "" {
-		return fmt.Sprintf("%s were to move; the run ended before", human.Counted(slots, "slot"))
+		return fmt.Sprintf("%s were to move; the run ended first", human.Counted(slots, "slot"))
 	}
 	return fmt.Sprintf("%s were to move; none did", human.Counted(slots, "slot"))
 }
 
-// minSucceededShare is the smallest share of the offered requests that must succeed. If
+// minSucceededShare is the share of the offered requests that must succeed. If
 // fewer succeed, the report says that the rate was too high.
 const minSucceededShare = 0.95
 
-// throughputRow returns a row with the offered rate. For a closed loop, which
-// has none, it returns the reached rate.
+// throughputRow returns a row with the offered rate. A closed loop has no
+// offered rate, so its row shows the achieved rate.
 func throughputRow(rec *results.Record) []string {
 	t, p := rec.Totals, rec.Pacing
 	reached := human.Rate(t.OpsPerSec)
@@ -143,8 +143,8 @@ func latencySentence(rec *results.Record) string {
 	return fmt.Sprintf("good: 99 of 100 requests took at most this, not far from the median of %s", human.Micros(response.P50))
 }
 
-// worstMigration returns the migration that failed or had the largest effect on
-// clients, or else the first one.
+// worstMigration returns the migration with the most lost or duplicated keys,
+// counting a failure as one such key. In a tie it returns the first.
 func worstMigration(all []results.Migration) results.Migration {
 	rank := func(m results.Migration) int64 {
 		if m.Error != "" {
@@ -228,13 +228,13 @@ func answerText(rec *results.Record) string {
 // rateNumber returns a rate without its unit.
 func rateNumber(rate float64) string { return strings.TrimSuffix(human.Rate(rate), "/s") }
 
-// maxClientBusyShare is the largest busy share of the load generator's threads at which
-// the measured rate counts as the target's limit. A busier load generator may
-// have been the limit itself.
+// maxClientBusyShare is the highest utilization of the load generator's threads
+// at which the measured rate still counts as the target's limit. Above it, the
+// load generator may have been the bottleneck.
 const maxClientBusyShare = 0.9
 
-// capacityText returns a sentence on the largest rate of a closed loop. The
-// rate is only a lower bound if the load generator had no CPU time left.
+// capacityText describes the maximum rate of a closed loop. The rate is only a
+// lower bound if the load generator had no CPU time left.
 func capacityText(rate, busy float64) string {
 	word := "about"
 	if busy > maxClientBusyShare {
@@ -253,9 +253,9 @@ func systemName(rec *results.Record) string {
 	return product
 }
 
-// worstOutage returns the event during which slots were unavailable for the
-// longest time. If clients noticed no outage, it returns any event that took a
-// node away, or nil if there was none.
+// worstOutage returns the event during which slots were unavailable the longest.
+// If clients noticed no outage, it returns the first event that took a node
+// down, or nil if there was none.
 func worstOutage(rec *results.Record) *results.Event {
 	var worst *results.Event
 	for i := range rec.Events {
@@ -277,12 +277,12 @@ func orZero[T any](x *T) (value T) {
 	return value
 }
 
-// outageVerbs holds the words for taking a node away, by kind of event.
+// outageVerbs holds the verb for each kind of event that takes a node down.
 var outageVerbs = map[string]string{
 	"failover": "Failing over", "kill": "Killing", "stop": "Stopping", "partition": "Cutting off",
 }
 
-// outageAnswer returns a sentence on the effects of a node's absence.
+// outageAnswer returns a sentence about the effects of a node's outage.
 func outageAnswer(e *results.Event) string {
 	act := cmp.Or(outageVerbs[e.Kind], "Losing") + " " + cmp.Or(e.Target, "a node")
 	var costs []string
@@ -301,8 +301,8 @@ func outageAnswer(e *results.Event) string {
 	return act + " cost " + enumerated(costs)
 }
 
-// lostText returns a text on the acknowledged writes that were lost, or "" if
-// no loss is known.
+// lostText describes the acknowledged writes that were lost. It returns "" if no
+// loss is known.
 func lostText(e *results.Event) string {
 	if split := e.Outage.SplitWrites; split != nil && *split > 0 && e.Successor != "" {
 		return human.Counted(*split, "acknowledged write")
@@ -313,7 +313,7 @@ func lostText(e *results.Event) string {
 	return ""
 }
 
-// enumerated joins the parts of an enumeration.
+// enumerated joins parts in the form "a, b and c".
 func enumerated(parts []string) string {
 	last := len(parts) - 1
 	if last < 1 {

@@ -45,7 +45,7 @@ func operationsSection(rec *results.Record) human.Section {
 	return human.Section{ID: sectionOperations, Title: "Operations", Table: t, Notes: more(maxOperations, len(all), "operation")}
 }
 
-// maxPhases is the largest number of phases in the table.
+// maxPhases limits how many phases the table shows.
 const maxPhases = 24
 
 // phasesSection returns a table with a row for each phase of the measurement.
@@ -91,7 +91,7 @@ func steadyText(s *results.Steadiness) string {
 	return "no"
 }
 
-// maxDeliveries is the largest number of groups of receivers in the table.
+// maxDeliveries limits how many groups of receivers the table shows.
 const maxDeliveries = 12
 
 // deliveriesSection compares the messages that receivers got with those that
@@ -134,5 +134,5 @@ func groupText(d results.Delivery) string {
 
 func deliveriesFigure(rec *results.Record) *figure {
 	all := lists.Map(rec.Deliveries, func(d results.Delivery) namedHistogram { return named(d.Name, d.DelayHDR) })
-	return percentileFigure("deliveries", "Delivery delay", "Time from when a message was written until its receiver had read it by percentile, a line for each group of receivers.", all)
+	return percentileFigure("deliveries", "Delivery delay", "Delay from writing a message to receiving it, by percentile, with a line for each group of receivers.", all)
 }

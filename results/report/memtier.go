@@ -19,7 +19,7 @@ import (
 // default, and those that scripts usually request.
 var memtierPercentiles = []float64{50, 90, 95, 99, 99.9, 99.99}
 
-// memtierKB is the size of memtier_benchmark's KB.
+// memtierKB is the number of bytes in what memtier_benchmark calls a KB.
 const memtierKB = 1024
 
 // memtierStats is one part of "ALL STATS", for one operation or for the totals.
@@ -47,8 +47,9 @@ type memtierStats struct {
 }
 
 // Memtier writes the record in the format of memtier_benchmark 2 with
-// --json-out-file. The latencies are response times. The record has no bytes
-// and hits by operation. They are therefore only in "Totals", and 0 elsewhere.
+// --json-out-file. The latencies are response times. The record does not count
+// bytes or hits per operation, so bytes appear only in "Totals", and hits only
+// there and in "Gets".
 func Memtier(w io.Writer, rec *results.Record) error {
 	c := rec.Config
 	all := map[string]any{"Runtime": memtierRuntime(rec), "Totals": memtierTotals(rec)}
@@ -75,9 +76,8 @@ func Memtier(w io.Writer, rec *results.Record) error {
 	return writeJSON(w, "memtier JSON", doc)
 }
 
-// perThread returns the number of connections of each thread, for
-// memtier_benchmark's option -c. The record holds the number of all threads
-// together.
+// perThread returns the number of connections per thread, as in
+// memtier_benchmark's option -c. The record holds the total over all threads.
 func perThread(c results.Config) int { return c.Connections / max(1, c.Threads) }
 
 // memtierName returns an operation's name as memtier_benchmark writes it.
@@ -98,8 +98,8 @@ func memtierRuntime(rec *results.Record) map[string]any {
 	}
 }
 
-// measurementStart returns the time at which the measurement began. Old records lack it;
-// for them, measurementStart returns the start of the run.
+// measurementStart returns when the measurement began. For old records, which
+// lack that timestamp, it returns the start of the run.
 func measurementStart(rec *results.Record) time.Time {
 	if rec.Measured.IsZero() {
 		return rec.Started
@@ -174,7 +174,7 @@ func memtierOperation(rec *results.Record, op results.Operation) memtierStats {
 	}
 	if seconds := rec.Totals.Seconds; seconds > 0 {
 		s.MissesPerSec = threeDecimals(float64(op.Misses) / seconds)
-		if op.Name == "GET" { // for other commands the record does not show whether they read
+		if op.Name == "GET" { // the record does not say whether other commands are reads
 			s.HitsPerSec = threeDecimals(float64(s.Count-op.Misses) / seconds)
 		}
 	}
@@ -227,14 +227,14 @@ func (s memtierSecond) MarshalJSON() ([]byte, error) {
 	return json.Marshal(all)
 }
 
-// timeSerie is a "Time-Serie", by second. It has whole seconds, since other
-// tools use the count of a second as a rate.
+// timeSerie is a "Time-Serie", keyed by second. Each entry covers exactly one
+// second, since other tools treat an entry's count as a rate.
 type timeSerie map[int]*memtierSecond
 
-// maxSerieSeconds is the longest series, in seconds: a day.
+// maxSerieSeconds limits the length of a series to one day.
 const maxSerieSeconds = 86_400
 
-// add adds an interval. Shorter intervals of the same second are joined. The
+// add adds an interval. Short intervals within the same second are merged. The
 // count of a longer interval is spread evenly over its seconds, and each of
 // these seconds gets the latencies of the whole interval.
 func (t timeSerie) add(i results.Interval) {

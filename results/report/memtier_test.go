@@ -69,31 +69,31 @@ func TestMemtier(t *testing.T) {
 	totals, l := doc.All.Totals, rec.Totals.Response
 	if totals.Count != rec.Totals.Succeeded || math.Abs(totals.Percentiles.P999-l.P999/1e3) > 0.002 || math.Abs(totals.Latency-l.Mean/1e3) > 0.002 ||
 		totals.Moved == nil || totals.KB <= 0 || doc.Run["Format version"] != 2.0 {
-		t.Errorf("totals %+v", totals)
+		t.Errorf("Totals do not match the record, or the format version is not 2: %+v", totals)
 	}
 	if doc.All.Gets.Count+doc.All.Sets.Count != totals.Count || doc.All.Gets.Percentiles.P50 <= 0 {
-		t.Errorf("gets %d, sets %d", doc.All.Gets.Count, doc.All.Sets.Count)
+		t.Errorf("got %d gets and %d sets; want them to add up to the total, and a positive p50 for Gets", doc.All.Gets.Count, doc.All.Sets.Count)
 	}
 	for name, b := range map[string]block{"Totals": totals, "Gets": doc.All.Gets, "Sets": doc.All.Sets} {
 		var sum int64
 		for at, second := range b.Serie {
 			sum += second.Count
 			if !second.consistent() {
-				t.Errorf("%s, second %s: %+v", name, at, second)
+				t.Errorf("%s, second %s: inconsistent figures: %+v", name, at, second)
 			}
 		}
 		if len(b.Serie) < 3 || sum != b.Count {
-			t.Errorf("%s: %d seconds with %d of %d", name, len(b.Serie), sum, b.Count)
+			t.Errorf("%s: got %d seconds with %d requests, want at least 3 seconds with %d", name, len(b.Serie), sum, b.Count)
 		}
 	}
 	h, err := results.Histogram(totals.Percentiles.Log.Histogram)
 	if err != nil || h.TotalCount() != totals.Count || math.Abs(float64(h.ValueAtPercentile(50))-l.P50) > 2 {
-		t.Errorf("the histogram is not of microseconds: %v", err)
+		t.Errorf("the histogram does not hold the record's latencies in microseconds (error: %v)", err)
 	}
 }
 
 // TestTimeSerie checks the conversion of intervals to seconds. Long intervals
-// are spread over their seconds, and short ones are joined. The sum must stay
+// are spread over their seconds, and short ones are merged. The sum must stay
 // the same.
 func TestTimeSerie(t *testing.T) {
 	got := timeSerie{}
@@ -107,6 +107,6 @@ func TestTimeSerie(t *testing.T) {
 		counts, in, out = append(counts, s.Count), append(in, s.BytesIn), append(out, s.BytesOut)
 	}
 	if !slices.Equal(counts, []int64{40, 40, 2, 3, 3, 3}) || !slices.Equal(in, []int64{28, 28, 0, 0, 0, 0}) || !slices.Equal(out, []int64{0, 0, 0, 1, 1, 1}) {
-		t.Errorf("%v, in %v, out %v", counts, in, out)
+		t.Errorf("unexpected series: counts %v, bytes in %v, bytes out %v", counts, in, out)
 	}
 }

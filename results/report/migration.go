@@ -68,8 +68,8 @@ func migrationTable(m results.Migration, hits string) *human.Table {
 	return t
 }
 
-// phasesText returns the duration of each phase of a migration, in the order of
-// time.
+// phasesText returns the duration of each phase of a migration, in chronological
+// order.
 func phasesText(m results.Migration) string {
 	parts := make([]string, len(m.Phases))
 	for i, p := range m.Phases {
@@ -156,7 +156,7 @@ type MigrationRow struct {
 	CPUSeconds    *float64 `json:"cpu_seconds"` // of all nodes during the migration; null: not known
 }
 
-// Fill takes a row's figures from the record of its run.
+// Fill sets a row's figures from the record of its run.
 func (r *MigrationRow) Fill(rec *results.Record) {
 	r.Product, r.Verdict, r.Error = rec.Target.Product+" "+rec.Target.Version, rec.Verdict.Status, rec.Partial
 	r.Errors = rec.Totals.Errors
@@ -212,5 +212,5 @@ func Migrations(w io.Writer, rows []MigrationRow, o Options) error {
 	return doc.Terminal(w, o.style())
 }
 
-// MigrationsCSV writes rows as CSV; columns have the names of the JSON.
+// MigrationsCSV writes rows as CSV. The columns are named after the JSON fields.
 func MigrationsCSV(w io.Writer, rows []MigrationRow) error { return rowsCSV(w, rows) }

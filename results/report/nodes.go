@@ -39,9 +39,9 @@ func nodesSection(rec *results.Record) human.Section {
 	return s
 }
 
-// startToEnd returns a number at the end of the run. If it was different at the
-// start, startToEnd returns both. A negative number is unknown, for example
-// because the node is gone.
+// startToEnd formats a count at the end of the run, preceded by the count at the
+// start if the two differ. A negative count means unknown, for example because
+// the node is gone.
 func startToEnd(start, end int64) string { return human.Then(countOrNone(start), countOrNone(end)) }
 
 func countOrNone(n int64) string {
@@ -117,9 +117,9 @@ func hottestTags(all []results.HotTag) string {
 	}), ", ")
 }
 
-// farUnevenFactor is the smallest factor at which a load is called "far" more uneven
-// than chance. It is the ratio of two distances from the mean load: that of the
-// busiest node, and the largest that chance explains.
+// farUnevenFactor is the threshold for calling a load "far" more uneven than
+// chance: the busiest node must exceed the mean by more than this many times the
+// excess that chance explains.
 const farUnevenFactor = 3
 
 // maxEvenRatio is the largest ratio of the busiest node's load to the mean that is
@@ -132,8 +132,8 @@ func uneven(s results.NodeSkew) bool {
 	return s.Nodes > 1 && s.BandHigh > 0 && s.MaxOverMean > s.BandHigh
 }
 
-// overMean returns the ratio of the busiest node's load to the mean as text, or
-// a mark for an unknown ratio.
+// overMean formats the ratio of the busiest node's load to the mean. It returns
+// human.None if the ratio is unknown.
 func overMean(s results.NodeSkew) string {
 	if s.MaxOverMean <= 0 {
 		return human.None
@@ -141,8 +141,8 @@ func overMean(s results.NodeSkew) string {
 	return human.Ratio(s.MaxOverMean)
 }
 
-// unevenness returns words that compare the skew with that of keys placed at
-// random.
+// unevenness describes the skew relative to what a random placement of the keys
+// would give.
 func unevenness(s results.NodeSkew) string {
 	switch {
 	case uneven(s) && s.MaxOverMean-1 > farUnevenFactor*(s.BandHigh-1):
@@ -156,8 +156,8 @@ func unevenness(s results.NodeSkew) string {
 	return "good: as even as chance allows"
 }
 
-// evenSpreadText returns a text on how far the busiest node's load is above the mean
-// if keys are placed at random.
+// evenSpreadText says how far the busiest node's load would exceed the mean if
+// the keys were placed at random.
 func evenSpreadText(s results.NodeSkew) string {
 	if s.BandHigh == 0 {
 		return "the ratio of an even spread is not known"
@@ -173,8 +173,8 @@ func skewText(k results.Skew) string {
 	return k.Reading
 }
 
-// replicationLine returns a sentence on how far the replicas were behind their
-// primaries, or "" if there are none.
+// replicationLine says how far the replicas lagged behind their primaries. It
+// returns "" if there are no replicas.
 func replicationLine(rec *results.Record) string {
 	r := rec.Replication
 	if r == nil || len(r.Points) == 0 {

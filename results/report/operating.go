@@ -13,22 +13,22 @@ import (
 // LoseNode is the value of OperatorTask.Task for the death of a node.
 const LoseNode = "lose a node, and start it again"
 
-// OperatorTask holds the cost of one operator's task on one system, such as
-// adding a node.
+// OperatorTask holds the cost of one administrative task, such as adding a node,
+// on one system.
 type OperatorTask struct {
 	Target   string   `json:"target"`
 	Control  string   `json:"control"` // how the nodes agree on the slots' owners: gossip, pushed or raft
 	Product  string   `json:"product"`
 	Task     string   `json:"task"`
 	Commands []string `json:"commands"` // commands that an operator has to type
-	// Seconds is the time until every node agrees and serves requests.
+	// Seconds is how long it takes until all nodes agree and serve requests.
 	Seconds     float64  `json:"seconds"`
 	P99BeforeUS *float64 `json:"p99_before_us"` // null: fewer than 1000 samples
 	P99DuringUS *float64 `json:"p99_during_us"`
 	Requests    int64    `json:"requests"` // during the task
 	Errors      int64    `json:"errors"`   // failed requests among them
-	// Unavailable is the longest time in which some slot served no request. It is
-	// null if no node was away.
+	// Unavailable is the longest outage of any one slot. It is null if no node
+	// was down.
 	Unavailable *float64 `json:"unavailable_seconds"`
 	Lost        int64    `json:"lost_writes"` // acknowledged writes that were lost
 	Verdict     string   `json:"verdict"`
@@ -82,10 +82,10 @@ type IdleCluster struct {
 	Control string `json:"control"`
 	Product string `json:"product"`
 	Servers int    `json:"servers"`
-	// MessagesPerSec is the number of messages that all nodes send each other. It
-	// is null if the nodes do not count their messages.
+	// MessagesPerSec is the rate of messages between the nodes, summed over all
+	// nodes. It is null if the nodes do not count their messages.
 	MessagesPerSec *float64 `json:"messages_per_sec"`
-	CPUShare       *float64 `json:"cpu_share"`    // of one core, for all primaries; null: not known
+	CPUShare       *float64 `json:"cpu_share"`    // CPU use of all primaries together, as a share of one core; null: unknown
 	MemoryBytes    *float64 `json:"memory_bytes"` // of one primary; null: not known
 }
 
@@ -95,8 +95,8 @@ type SlotCountCost struct {
 	Target  string `json:"target"`
 	Control string `json:"control"`
 	Slots   int    `json:"slots"`
-	// MemoryBytes is the mean memory of a primary with the keys of the run. It is
-	// null if it is not known.
+	// MemoryBytes is the mean memory use of a primary while it holds the run's
+	// keys. It is null if unknown.
 	MemoryBytes *float64 `json:"memory_bytes"`
 	// MovedSeconds is the time until every node reports the new owner of a
 	// slot.
@@ -202,5 +202,6 @@ func systemText(target, control string) string {
 	return target + ", " + control
 }
 
-// OperatorTasksCSV writes the tasks as CSV; columns have the names of the JSON.
+// OperatorTasksCSV writes the tasks as CSV. The columns are named after the JSON
+// fields.
 func OperatorTasksCSV(w io.Writer, rows []OperatorTask) error { return rowsCSV(w, rows) }

@@ -22,6 +22,6 @@ func TestReplicationIsShown(t *testing.T) {
 		t.Errorf("%v, want %q", lines, want)
 	}
 	if f := replicationFigure(rec); f == nil || len(f.table.Rows) != 5 || !strings.Contains(f.Description, "4.00 kB") || f.yText(4000) != "4.00 kB" {
-		t.Errorf("%+v", f)
+		t.Errorf("replicationFigure = %+v, want 5 rows and a lag of 4.00 kB", f)
 	}
 }

@@ -105,7 +105,8 @@ func (o Options) write(w io.Writer, doc *human.Document, markdown bool) error {
 	return doc.Terminal(w, o.style())
 }
 
-// writeJSON writes a value as indented JSON. what names the value in errors.
+// writeJSON writes a value as indented JSON. Errors are prefixed with the
+// argument what.
 func writeJSON(w io.Writer, what string, value any) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetIndent("", "  ")

@@ -108,7 +108,8 @@ func sideBySideTable(records []*results.Record, names []string) *human.Table {
 	return t
 }
 
-// cleanRow returns a row of a table with texts that human.Clean has cleaned.
+// cleanRow returns a table row of name and cells, each passed through
+// human.Clean.
 func cleanRow(name string, cells []string) []string {
 	return lists.Map(append([]string{name}, cells...), human.Clean)
 }

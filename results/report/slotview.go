@@ -97,8 +97,8 @@ func newSlotView(rec *results.Record) *slotView {
 	return v
 }
 
-// owners returns for each slot the node that owned it, at the start or at the
-// end of the run. It returns -1 for slots without a known owner.
+// owners returns the index of each slot's owner, at the start or at the end of
+// the run. The index is -1 if the owner is unknown.
 func owners(rec *results.Record, slots int, start bool) []int {
 	all := slices.Repeat([]int{-1}, slots)
 	for i, node := range rec.Nodes {
@@ -115,8 +115,8 @@ func owners(rec *results.Record, slots int, start bool) []int {
 	return all
 }
 
-// slotFacts returns the content of the map as a table, which has a row for each
-// node with the sums of its slots.
+// slotFacts summarises the map as a table with one row per node: how many slots
+// the node owns, how many of them are in use, and its top slot in each layer.
 func slotFacts(rec *results.Record, layers []layer, owner []int) *human.Table {
 	t := human.NewTable("node", "slots", "slots in use")
 	for _, l := range layers {
@@ -148,7 +148,7 @@ func slotFacts(rec *results.Record, layers []layer, owner []int) *human.Table {
 	return t
 }
 
-// The largest numbers of nodes and slots in the tables beside the map.
+// Limits on how many nodes and slots the tables beside the map show.
 const (
 	maxSlotNodes = 100
 	maxTopSlots  = 20

@@ -22,8 +22,8 @@ type staticFigure struct {
 	table     *human.Table
 }
 
-// sectionStaticFigures returns the static figures for a section of a record's report. Their IDs
-// begin with prefix.
+// sectionStaticFigures returns the static figures for a section of a record's
+// report. Their IDs begin with prefix.
 func sectionStaticFigures(rec *results.Record, section, prefix string) []*staticFigure {
 	var all []*staticFigure
 	switch section {
@@ -35,8 +35,8 @@ func sectionStaticFigures(rec *results.Record, section, prefix string) []*static
 	return slices.DeleteFunc(all, func(p *staticFigure) bool { return p == nil })
 }
 
-// drawnStatic is a staticFigure that was drawn for the page's template. It has no table if
-// the section already has one.
+// drawnStatic is a staticFigure that was drawn for the page's template. It has
+// no table if the section already has one.
 type drawnStatic struct {
 	ID, Title    string
 	Wide, Narrow template.HTML
@@ -117,7 +117,7 @@ func meanPartsFigure(rec *results.Record, id string) *staticFigure {
 }
 
 // floorFigure compares the run with the load generator's own response time and
-// largest rate.
+// maximum rate.
 func floorFigure(rec *results.Record, id string) *staticFigure {
 	c := rec.Calibration
 	if c == nil || len(c.Floors) < 2 || rec.Totals.OpsPerSec <= 0 || rec.Totals.Response.Count == 0 {

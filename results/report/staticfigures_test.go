@@ -42,15 +42,15 @@ func TestDistributionsFigure(t *testing.T) {
 		"user|keys of the tag|–|1|–|9|–|9|–|4.5 %|900",
 	}
 	if !slices.Equal(rows, want) {
-		t.Errorf("table %q", rows)
+		t.Errorf("unexpected table rows: %q", rows)
 	}
 	rec.Certificate.Families[0].Ranks.Sent = nil // a damaged record
 	if p := distributionsFigure(rec, "id"); len(p.table.Rows) != 2 {
-		t.Errorf("%d rows of a damaged certificate", len(p.table.Rows))
+		t.Errorf("damaged certificate: got %d rows, want 2", len(p.table.Rows))
 	}
 	rec.Certificate = nil
 	if distributionsFigure(rec, "id") != nil {
-		t.Error("a record without a certificate has a picture of one")
+		t.Error("got a figure although the record has no certificate")
 	}
 }
 
@@ -65,11 +65,11 @@ func TestMeanParts(t *testing.T) {
 		sum += p.us
 	}
 	if len(parts) != 4 || math.Abs(sum/rec.Totals.Response.Mean-1) > 0.01 || parts[2].us != 55 {
-		t.Errorf("%v of %g", parts, rec.Totals.Response.Mean)
+		t.Errorf("got parts %v; want 4 parts that add up to %g, the third being 55", parts, rec.Totals.Response.Mean)
 	}
 	rec.Pacing.Wait.Mean *= 10
 	if parts := meanParts(rec); parts != nil {
-		t.Errorf("%v do not add up", parts)
+		t.Errorf("got parts %v although they do not add up to the mean; want nil", parts)
 	}
 }
 
@@ -81,7 +81,7 @@ func TestTickPower(t *testing.T) {
 	}
 }
 
-// TestRankBins checks that ranks with few expected requests are joined, and
+// TestRankBins checks that ranks with few expected requests are merged, and
 // that no rank is lost.
 func TestRankBins(t *testing.T) {
 	s := distribution{CertifiedSpread: &results.CertifiedSpread{
@@ -94,10 +94,10 @@ func TestRankBins(t *testing.T) {
 		asked, sent, lasts = asked+b.asked, sent+b.sent, append(lasts, b.last)
 	}
 	if !slices.Equal(lasts, []int64{1, 2, 8, 32}) || math.Abs(asked-1) > 1e-9 || math.Abs(sent-1) > 1e-9 {
-		t.Errorf("bins to %v with %g and %g", lasts, asked, sent)
+		t.Errorf("bins end at %v and their shares add up to %g and %g; want [1 2 8 32], 1 and 1", lasts, asked, sent)
 	}
 	s.Samples = 1
 	if bins := s.rankBins(); len(bins) != 1 || bins[0].last != 32 {
-		t.Errorf("of one sample %v", bins)
+		t.Errorf("with one sample: got bins %v, want a single bin that ends at 32", bins)
 	}
 }

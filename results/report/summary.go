@@ -15,10 +15,10 @@ import (
 // terminals.
 const summaryWidth = 80
 
-// The largest lengths of lists in a summary. Table prints longer lists, and the
-// record has everything.
+// Limits on the length of the lists in a summary. Table prints longer lists, and
+// the record has everything.
 const (
-	summaryReasons  = 3 // besides lasting changes to the target, which are always listed completely
+	summaryReasons  = 3 // exceeded if needed to list all lasting changes to the target
 	summaryWarnings = 2
 	summaryOutages  = 3
 )
@@ -45,7 +45,7 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 	return doc.Terminal(w, o.style())
 }
 
-// verdictMeanings explains the meaning of each verdict for the figures.
+// verdictMeanings explains what each verdict means for the figures.
 var verdictMeanings = map[string]string{
 	results.Valid:        "The figures can be trusted.",
 	results.Unsteady:     "Throughput or latency drifted while it was measured.",
@@ -75,7 +75,7 @@ func briefVerdictSection(rec *results.Record) human.Section {
 	return s
 }
 
-// briefEvents lists the nodes that were away, and the events that failed.
+// briefEvents lists the nodes that were down, and the events that failed.
 func briefEvents(rec *results.Record) []human.Line {
 	var lines []human.Line
 	worst := worstOutage(rec)
@@ -94,7 +94,7 @@ func briefEvents(rec *results.Record) []human.Line {
 	return atMost(summaryOutages, lines, "event")
 }
 
-// harmOfOutage returns a text on how a node's absence affected clients.
+// harmOfOutage describes how a node's outage affected clients.
 func harmOfOutage(e results.Event) string {
 	text := "no request failed or waited long"
 	if e.Unavailable != nil {
@@ -143,7 +143,7 @@ func nextSteps(rec *results.Record, o Options) []human.Line {
 	return lines
 }
 
-// verdictAdvice returns what to do after a run with its verdict.
+// verdictAdvice returns advice that fits the run's verdict.
 func verdictAdvice(rec *results.Record) string {
 	status := rec.Verdict.Status
 	if rec.Verdict.Cause != "" && (status == results.ClientBound || status == results.Unsteady) {

@@ -9,7 +9,7 @@ import (
 	"slotbench/results"
 )
 
-// runs holds a function for each kind of invented record, by name.
+// runs holds the constructors of the synthetic records, by name.
 var runs = map[string]func() *results.Record{
 	"full": full, "outage": outage, "saturated": saturated, "interrupted": interrupted, "attached": attached, "nothing": nothing,
 }
@@ -28,7 +28,7 @@ func TestSummary(t *testing.T) {
 		text := summary(t, rec(), Options{Path: "runs/x/run.json", Page: "runs/x/report.html"})
 		golden(t, name+".summary.txt", []byte(text))
 		if n := strings.Count(text, "\n"); n > 32 {
-			t.Errorf("%s has %d lines", name, n)
+			t.Errorf("%s has %d lines, want at most 32", name, n)
 		}
 	}
 }
@@ -38,7 +38,7 @@ func TestSummaryKeepsToTheWidth(t *testing.T) {
 		for width, limit := range map[int]int{0: 80, 60: 60, 200: 80} {
 			for line := range strings.Lines(summary(t, rec(), Options{Width: width})) {
 				if n := utf8.RuneCountInString(strings.TrimSuffix(line, "\n")); n > limit {
-					t.Errorf("%s: %d columns of %d: %s", name, n, limit, line)
+					t.Errorf("%s: line is %d columns wide, want at most %d: %s", name, n, limit, line)
 				}
 			}
 		}
@@ -52,7 +52,7 @@ func TestSummaryListsAllHarm(t *testing.T) {
 	rec.Harm = []string{"harm 1", "harm 2", "harm 3", "harm 4"}
 	rec.Verdict = results.Verdict{Status: results.Errors, Reasons: append(rec.Harm[:4:4], "another reason")}
 	if text := summary(t, rec, Options{}); !strings.Contains(text, "- harm 4\n… and 1 reason more in the record") {
-		t.Error(text)
+		t.Errorf("want all 4 lasting changes, followed by 1 omitted reason; got:\n%s", text)
 	}
 }
 
@@ -76,7 +76,7 @@ func TestSummaryOfExpectedErrors(t *testing.T) {
 	rec.Verdict.Status, rec.Totals.Succeeded, rec.Totals.Errors = results.Valid, rec.Pacing.Offered/2, rec.Pacing.Offered/2
 	text := summary(t, rec, Options{})
 	if offered := throughputRow(rec)[2]; !strings.Contains(text, "What happened in the run:\n- ") || !strings.Contains(offered, "; 50.0 % of the requests") {
-		t.Error(offered, text)
+		t.Errorf("want the expected errors to be mentioned; got row %q and summary:\n%s", offered, text)
 	}
 }
 
@@ -86,6 +86,6 @@ func TestLatencyOfALateLoadGenerator(t *testing.T) {
 	rec := full()
 	rec.Pacing.Error.P99 = rec.Totals.Response.P99 / 2
 	if got := latencySentence(rec); !strings.HasPrefix(got, "partly the load generator's own") {
-		t.Error(got)
+		t.Errorf("latencySentence = %q, want it to blame the load generator", got)
 	}
 }

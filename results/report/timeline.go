@@ -12,15 +12,15 @@ import (
 	"slotbench/results/report/chart"
 )
 
-// overTime returns a figure over the time of the measurement. yText formats the
-// values of its points.
+// overTime returns a time series figure that spans the measurement. yText
+// formats the values of its points.
 func overTime(rec *results.Record, lines chart.Lines, yText func(float64) string, table *human.Table) *figure {
 	lines.Bands = bands(rec)
 	return &figure{Lines: lines, xText: human.Seconds, yText: yText, table: table, zoom: true}
 }
 
-// bands returns the phases and events of a run as marks for the pictures over
-// time.
+// bands returns the phases and events of a run as bands for the time series
+// charts.
 func bands(rec *results.Record) []chart.Band {
 	var all []chart.Band
 	for _, p := range rec.Phases {
@@ -56,12 +56,12 @@ func eventText(e results.Event) string {
 	return text
 }
 
-// minCovered is the smallest share of the last interval that must have had a
-// load. Otherwise the interval is not drawn, because it has only a handful of
-// requests.
+// minCovered is the share of the last interval that must have been under load
+// for it to be drawn. A shorter part would hold only a handful of requests.
 const minCovered = 0.5
 
-// intervals returns the record's intervals. The last one ends with the load.
+// intervals returns the record's intervals, with the last one cut off where the
+// load ended.
 func intervals(rec *results.Record) []results.Interval {
 	end := rec.Totals.Seconds
 	if n := len(rec.Phases); n > 0 { // Totals.Seconds leaves out the time between phases
@@ -80,8 +80,8 @@ func intervals(rec *results.Record) []results.Interval {
 	return all
 }
 
-// intervalLine returns a line with one figure of each interval. Each point is
-// at the middle of its interval.
+// intervalLine returns a line with one point per interval, placed at the middle
+// of the interval.
 func intervalLine(all []results.Interval, name string, of func(results.Interval) float64) chart.Line {
 	line := chart.Line{Name: name}
 	for _, i := range all {
@@ -96,7 +96,7 @@ func timeAxis(all []results.Interval) chart.Axis {
 	return chart.Axis{Label: "seconds of the measurement", Origin: true, Top: last.AtSeconds + last.Seconds, Format: tickSeconds}
 }
 
-// perSecond returns a count of an interval as a rate per second.
+// perSecond converts n, a count within the interval, to a rate per second.
 func perSecond(n int64, i results.Interval) float64 {
 	if i.Seconds <= 0 {
 		return math.NaN()
@@ -142,8 +142,8 @@ func offeredOf(rec *results.Record) func(results.Interval) float64 {
 	return func(results.Interval) float64 { return rec.Config.RatePerSec }
 }
 
-// timeOrNaN returns a response time of an interval, or NaN if no request ended
-// in the interval. NaN is a gap in a line, and human.None in a table.
+// timeOrNaN returns an interval's response time, or NaN if no request ended in
+// the interval. NaN is shown as a gap in a line, and as human.None in a table.
 func timeOrNaN(us float64) float64 {
 	if us <= 0 {
 		return math.NaN()
@@ -187,8 +187,8 @@ func quantilesTable(rec *results.Record) *human.Table {
 	return t
 }
 
-// minIntervalSamples is the smallest number of requests for which an interval's
-// p99 is drawn. With fewer, the p99 would be the slowest request.
+// minIntervalSamples is how many requests an interval needs for its p99 to be
+// drawn. With fewer, the p99 would simply be the slowest request.
 const minIntervalSamples = 100
 
 // operationsTimeFigure returns the p99 of each operation over time.

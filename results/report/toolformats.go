@@ -35,8 +35,8 @@ func RedisBenchmarkCSV(w io.Writer, rec *results.Record) error {
 	return err
 }
 
-// ticksPerHalf is the number of lines of .hgrm text for each halving of the
-// share of slower requests, as in wrk2 and memtier_benchmark.
+// ticksPerHalf is how many lines an .hgrm file has for each halving of the
+// distance to 100 %, as in wrk2 and memtier_benchmark.
 const ticksPerHalf = 5
 
 // nanosPerMilli converts nanoseconds to milliseconds, which tools that plot
@@ -64,9 +64,9 @@ func hgrm(w io.Writer, encoded string) error {
 }
 
 // HDRLog writes the response times of each interval as an HdrHistogram log
-// (format 1.3, V2 histograms of nanoseconds; the maximum of a line is in
-// milliseconds). Times count from the start of the measurement. Events are
-// written as comments.
+// (format 1.3). The V2 histograms are in nanoseconds, and each line's maximum is
+// in milliseconds. Timestamps are relative to the start of the measurement.
+// Events are written as comments.
 func HDRLog(w io.Writer, rec *results.Record) error {
 	var out bytes.Buffer
 	log := hdrhistogram.NewHistogramLogWriter(&out)

@@ -38,9 +38,9 @@ type Line struct {
 	Dots bool // a dot at each point instead of a line
 }
 
-// Area is the area between two lines. It is drawn behind all lines. If Low
-// cannot be shown, as 0 on a logarithmic axis, the area reaches down to the
-// axis.
+// Area is the area between two lines. It is drawn behind all lines. Where Low
+// cannot be shown, such as 0 on a logarithmic axis, the area reaches down to the
+// x axis.
 type Area struct {
 	X, Low, High []float64
 	Step         bool // as for a Line
@@ -51,7 +51,7 @@ type Area struct {
 type Band struct {
 	From, To float64
 	Label    string // shown when the pointer is on the band
-	Name     string // a few words, written beside the band in files (File)
+	Name     string // a few words, written beside the band by File
 	Edge     bool   // mark only its beginning, as for a phase that follows another
 }
 
@@ -109,8 +109,8 @@ func (c Lines) Draw(width int) Plot {
 	return p
 }
 
-// extent returns the smallest and the largest of the finite values that of
-// selects from the lines.
+// extent returns the minimum and maximum of the lines' finite values. The
+// function argument selects the coordinate.
 func (c Lines) extent(of func(Line) []float64) [2]float64 {
 	values := finite(slices.Concat(lists.Map(c.Lines, of)...))
 	if len(values) == 0 {
@@ -154,8 +154,8 @@ func (c Lines) drawBands(b *strings.Builder, p *Plot, x scale) {
 	}
 }
 
-// place returns the positions of a line's points, NaN for those outside the
-// axes.
+// place returns the positions of a line's points, with NaN for values that the
+// axis cannot show.
 func place(l Line, x, y scale) (xs, ys []float64) {
 	for i := range min(len(l.X), len(l.Y)) {
 		xs, ys = append(xs, x.at(l.X[i])), append(ys, y.at(l.Y[i]))
@@ -260,8 +260,8 @@ func (s scale) draw(b *strings.Builder, top, bottom float64) {
 	}
 }
 
-// drawLegend writes the name of a line at x, and returns the position for the
-// next.
+// drawLegend draws the line's legend entry at x, and returns the position of the
+// next entry.
 func (l Line) drawLegend(b *strings.Builder, number, x int) (next int) {
 	if l.Dots {
 		fmt.Fprintf(b, `<g class="m%d"><circle cx="%d" cy="10" r="%g"/></g>`, number%Colours, x+16, dotRadius+0.5)

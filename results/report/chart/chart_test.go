@@ -30,7 +30,7 @@ func wellFormed(t *testing.T, svg string) {
 		}
 		for _, a := range start.Attr {
 			if strings.Contains(a.Value, "NaN") || strings.Contains(a.Value, "Inf") {
-				t.Errorf("%s %s=%q", start.Name.Local, a.Name.Local, a.Value)
+				t.Errorf("attribute is not finite: %s %s=%q", start.Name.Local, a.Name.Local, a.Value)
 			}
 		}
 	}
@@ -67,7 +67,7 @@ func TestLinesKeepOrder(t *testing.T) {
 	plot := Lines{Lines: []Line{{X: []float64{0, 1, 2}, Y: []float64{1, 10, 100}}}}.Draw(600)
 	x, y := plot.PX[0], plot.PY[0]
 	if !(x[0] < x[1] && x[1] < x[2]) || !(y[0] > y[1] && y[1] > y[2]) {
-		t.Errorf("%v, %v", x, y)
+		t.Errorf("pixel positions x = %v, y = %v; want x to increase and y to decrease", x, y)
 	}
 }
 
@@ -76,26 +76,26 @@ func TestLinesKeepOrder(t *testing.T) {
 func TestZeroHasNoSign(t *testing.T) {
 	svg := Lines{Lines: []Line{{X: []float64{0, 1}, Y: []float64{-0.001, 50_000}}}, Y: Axis{Zero: true}}.Draw(600).SVG
 	if strings.Contains(svg, ">-0<") {
-		t.Error(svg)
+		t.Errorf("a tick is labelled -0 in %s", svg)
 	}
 }
 
-// TestFileNamesBands checks that a file has the names of its bands, in the order
-// of time and apart from each other.
+// TestFileNamesBands checks that File writes the names of the bands in
+// chronological order, without overlap.
 func TestFileNamesBands(t *testing.T) {
 	svg := File(Lines{ID: "p", Lines: []Line{{Name: "a", X: []float64{0, 10}, Y: []float64{0, 1}}}, Y: Axis{Label: "requests <a second>"},
 		Bands: []Band{{From: 5.001, To: 5.001, Edge: true, Name: "agreed"}, {From: 5, To: 8, Name: "<killed>"}, {From: 99, To: 99, Name: "outside"}, {From: 1, To: 2, Label: "no name"}}}, 600)
 	wellFormed(t, svg)
 	names := regexp.MustCompile(`translate\(([\d.]+) [\d.]+\)rotate\(90\)">([^<]*)<`).FindAllStringSubmatch(svg, -1)
 	if len(names) != 2 || names[0][2] != "&lt;killed&gt;" || names[1][2] != "agreed" {
-		t.Fatalf("names %q", names)
+		t.Fatalf("got band names %q, want <killed> and agreed", names)
 	}
 	first, _ := strconv.ParseFloat(names[0][1], 64)
 	second, _ := strconv.ParseFloat(names[1][1], 64)
 	if second-first < nameGap {
-		t.Errorf("names at %g and %g", first, second)
+		t.Errorf("band names at %g and %g are too close together", first, second)
 	}
 	if !strings.Contains(svg, "requests &lt;a second&gt;") {
-		t.Error("no unit")
+		t.Error("the file lacks the escaped label of the y axis")
 	}
 }

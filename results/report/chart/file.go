@@ -15,9 +15,9 @@ type Picture interface {
 	Draw(width int) string
 }
 
-// File returns a picture of lines as a separate SVG file. The names of the lines
-// are above it, and each band has its name beside it. The file follows the
-// reader's colour scheme.
+// File returns a line chart as a standalone SVG file. The legend is above the
+// chart, and each band has its name beside it. The file follows the reader's
+// colour scheme.
 func File(c Lines, width int) string {
 	unit := c.Y.Label
 	c.Title, c.Y.Label = strings.TrimSpace(c.Title), ""
@@ -37,8 +37,8 @@ func File(c Lines, width int) string {
 // nameGap is the distance between the names of neighbouring bands, in pixels.
 const nameGap = 14
 
-// bandNames writes the names of the bands downwards, each to the right of the
-// start of its band.
+// bandNames returns the names of the bands as vertical SVG text, each just to
+// the right of where its band starts.
 func (c Lines) bandNames(p Plot) string {
 	scale := newScale(c.X, c.extent(func(l Line) []float64 { return l.X }), p.Left, p.Right, tickGap)
 	bands := slices.Clone(c.Bands)
@@ -59,7 +59,8 @@ func (c Lines) bandNames(p Plot) string {
 // PictureFile returns a picture without bands as a separate SVG file.
 func PictureFile(p Picture, width int) string { return standAlone(p.Draw(width), "") }
 
-// standAlone adds the colours to a picture, and the given content above it.
+// standAlone embeds the style sheet in a picture, and inserts the given markup,
+// such as a legend, before the picture's content.
 func standAlone(svg, above string) string {
 	style := "<style>svg{" + Variables(false) + "background:var(--ground)}" +
 		"@media (prefers-color-scheme:dark){svg{" + Variables(true) + "}}" + Style() + "</style>"

@@ -37,7 +37,7 @@ const (
 	Bad    Outcome = "bad"
 )
 
-// outcomeWords explains the marks above the picture.
+// outcomeWords holds the legend for the marks, which is drawn above the picture.
 var outcomeWords = []struct {
 	outcome Outcome
 	text    string

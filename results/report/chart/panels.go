@@ -10,7 +10,7 @@ type Panels struct {
 	ID          string
 	Title       string
 	Description string
-	Panels      []Lines // their titles stand above them
+	Panels      []Lines // their titles are drawn above them
 	Legend      []Line  // explains the lines of all panels; only Name and Dots are used
 	Area        string  // explains the areas; "": there are none
 }
@@ -23,7 +23,7 @@ const (
 	legendRow   = 24
 )
 
-// Draw draws the panels, width pixels wide in all, in as many columns as fit.
+// Draw draws the panels in as many columns as fit into width pixels.
 func (c Panels) Draw(width int) string {
 	columns := min(max(1, width/panelWidth), max(1, len(c.Panels)))
 	each := width / columns

@@ -131,8 +131,8 @@ func roundUp(v float64) float64 {
 	return 10 * unit
 }
 
-// logTicks returns the ticks of a logarithmic axis. Their number is at most
-// about room. It takes the first of these sets that fits: 1, 2 and 5 times each
+// logTicks returns the ticks of a logarithmic axis, given how many ticks there
+// is room for. It uses the first of these sets that fits: 1, 2 and 5 times each
 // power of ten; 1 and 3 times each power; the powers alone; or only some of the
 // powers.
 func logTicks(from, to float64, room int) []float64 {
@@ -158,9 +158,9 @@ func decadeTicks(from, to float64, mantissas []float64, every int) []float64 {
 	return ticks
 }
 
-// linearTicks returns the ticks of a linear axis. Their number is about room.
-// They are multiples of 1, 2 or 5 times a power of ten. The last tick is at the
-// end of the axis or beyond it.
+// linearTicks returns the ticks of a linear axis, given roughly how many ticks
+// there is room for. The step between ticks is 1, 2 or 5 times a power of ten.
+// The last tick is at or beyond the end of the axis.
 func linearTicks(from, to float64, room int) []float64 {
 	step := roundUp((to - from) / float64(max(room, 2)))
 	var ticks []float64
