@@ -13,7 +13,7 @@ func TestUntilBeat(t *testing.T) {
 		{7300 * time.Millisecond, 200 * time.Millisecond, 100 * time.Millisecond},
 	} {
 		if got := UntilBeat(time.Unix(1_700_000_000, 0).Add(c.after), c.every); got != c.want {
-			t.Errorf("%s after a whole second, UntilBeat returns %s for every %s, want %s", c.after, got, c.every, c.want)
+			t.Errorf("%s after a whole second, UntilBeat returned %s for an interval of %s, want %s", c.after, got, c.every, c.want)
 		}
 	}
 }

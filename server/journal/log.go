@@ -38,7 +38,7 @@ type Log struct {
 	keep  int64 // size of the backlog
 }
 
-// block is a part of a log. The bytes before filled never change, so readers
+// block is a part of a log. The bytes in data[:filled] never change, so readers
 // need no lock.
 type block struct {
 	start  int64 // offset of data[0]
@@ -49,8 +49,8 @@ type block struct {
 
 func newBlock(start int64) *block { return &block{start: start, data: make([]byte, blockBytes)} }
 
-// New returns an empty log. Its first byte will have the offset end. keep is
-// the size of the backlog.
+// New returns an empty log. The parameter end is the offset of its first byte,
+// and keep is the size of the backlog.
 func New(end, keep int64) *Log {
 	l := &Log{keep: keep}
 	l.Reset(end)
@@ -83,8 +83,8 @@ func (l *Log) Append(changes []byte) (end int64) {
 	return end
 }
 
-// trim removes the blocks before the backlog from the log. The caller holds the
-// lock.
+// trim removes the blocks before the backlog from the log. The caller must hold
+// l.mu.
 func (l *Log) trim() {
 	for next := l.first.next.Load(); next != nil && l.end.Load()-next.start >= l.keep; next = l.first.next.Load() {
 		l.first = next
@@ -106,11 +106,11 @@ func (l *Log) Start() int64 {
 	return l.start()
 }
 
-// start does the same as Start. The caller holds the lock. The first block may
-// contain some bytes before the backlog, which do not count.
+// start is like Start. The caller must hold l.mu. The first block may contain
+// some bytes before the backlog, which do not count.
 func (l *Log) start() int64 { return max(l.first.start, l.end.Load()-l.keep) }
 
-// Reset empties the log. Its next byte will have the offset end. Existing
+// Reset empties the log. Its next byte will have the given offset. Existing
 // readers get no more bytes.
 func (l *Log) Reset(end int64) {
 	l.mu.Lock()
@@ -135,7 +135,7 @@ func (l *Log) ReadFrom(offset int64) (*Reader, bool) {
 	return &Reader{at: at, taken: offset - at.start}, true
 }
 
-// ReadOn returns a Reader that begins at the present end of the log.
+// ReadOn returns a Reader that begins at the current end of the log.
 func (l *Log) ReadOn() *Reader {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -143,11 +143,11 @@ func (l *Log) ReadOn() *Reader {
 }
 
 // Reader reads a Log. As long as a Reader exists, the bytes that it has not
-// read stay in memory, even those before the backlog. So the owner must give up
+// read stay in memory, even those before the backlog. So the owner must discard
 // a Reader that is too slow. Only one goroutine may use a Reader at a time.
 type Reader struct {
 	at    *block
-	taken int64 // position of the next byte in the block at
+	taken int64 // index of the next byte in at.data
 }
 
 // Offset returns the offset of the next byte to be read.
@@ -158,8 +158,8 @@ func (r *Reader) Offset() int64 { return r.at.start + r.taken }
 // the next call returns the rest.
 func (r *Reader) Next() []byte { return r.NextUntil(math.MaxInt64) }
 
-// NextUntil does the same as Next, but returns only bytes before the offset
-// end. If end is a result of Log.End, all commands before it are complete.
+// NextUntil is like Next, but returns only bytes before the given offset. If
+// end is a result of Log.End, all commands before it are complete.
 func (r *Reader) NextUntil(end int64) []byte {
 	if r.taken == blockBytes {
 		next := r.at.next.Load()

@@ -33,7 +33,7 @@ func TestReadersSeeEveryByteOnce(t *testing.T) {
 	var read []byte
 	for l.End() < begin+5*blockBytes {
 		if end := l.Append(pattern(l.End(), random.IntN(3000))); end != l.End() {
-			t.Fatalf("Append returns %d, End %d", end, l.End())
+			t.Fatalf("Append returned %d, but End returned %d", end, l.End())
 		}
 		if random.IntN(3) == 0 {
 			read = append(read, drain(early)...)
@@ -42,7 +42,7 @@ func TestReadersSeeEveryByteOnce(t *testing.T) {
 	l.Append(pattern(l.End(), 3*blockBytes)) // longer than a block
 	read = append(read, drain(early)...)
 	if want := pattern(begin, int(l.End()-begin)); !bytes.Equal(read, want) {
-		t.Fatalf("a reader saw other bytes than were appended: %d instead of %d", len(read), len(want))
+		t.Fatalf("the %d bytes read differ from the %d bytes appended", len(read), len(want))
 	}
 	if early.Offset() != l.End() {
 		t.Errorf("the reader is at %d, the log ends at %d", early.Offset(), l.End())
@@ -56,7 +56,7 @@ func TestBacklogSize(t *testing.T) {
 		l.Append(pattern(l.End(), 10_007))
 	}
 	if got := l.End() - l.Start(); got != keep {
-		t.Errorf("%d bytes can be read again, want %d", got, keep)
+		t.Errorf("the backlog has %d bytes, want %d", got, keep)
 	}
 	for _, offset := range []int64{l.Start(), l.Start() + 1, l.End() - 1, l.End()} {
 		r, ok := l.ReadFrom(offset)
@@ -64,21 +64,21 @@ func TestBacklogSize(t *testing.T) {
 			t.Fatalf("offset %d cannot be read", offset)
 		}
 		if got := drain(r); !bytes.Equal(got, pattern(offset, int(l.End()-offset))) {
-			t.Errorf("from %d on: other bytes than were appended", offset)
+			t.Errorf("the bytes read from offset %d differ from those appended", offset)
 		}
 	}
 	for _, offset := range []int64{l.Start() - 1, l.End() + 1} {
 		if _, ok := l.ReadFrom(offset); ok {
-			t.Errorf("offset %d can be read, though the log has %d to %d", offset, l.Start(), l.End())
+			t.Errorf("offset %d can be read, although the log covers offsets %d to %d", offset, l.Start(), l.End())
 		}
 	}
 	l.Keep(10)
 	if got := l.End() - l.Start(); got != 10 {
-		t.Errorf("%d bytes can be read again, want 10", got)
+		t.Errorf("the backlog has %d bytes, want 10", got)
 	}
 	l.Reset(7)
 	if l.Start() != 7 || l.End() != 7 {
-		t.Errorf("after Reset the log has %d to %d, want 7 to 7", l.Start(), l.End())
+		t.Errorf("after Reset the log covers offsets %d to %d, want 7 to 7", l.Start(), l.End())
 	}
 }
 
@@ -96,7 +96,7 @@ func TestNextUntilStopsAtEnd(t *testing.T) {
 		}
 	}
 	if !bytes.Equal(read, pattern(5, 2*blockBytes)) {
-		t.Error("other bytes than were appended")
+		t.Error("the bytes read differ from those appended")
 	}
 }
 
@@ -118,6 +118,6 @@ func TestWritersAndReadersAtOnce(t *testing.T) {
 	}
 	writing.Wait()
 	if !bytes.Equal(read, bytes.Repeat([]byte("0123456789"), writers*each)) {
-		t.Error("the bytes of different writers are mixed")
+		t.Error("the bytes of different writers are interleaved; want each Append to be atomic")
 	}
 }

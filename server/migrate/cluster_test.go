@@ -187,7 +187,7 @@ func TestMigrationUnderLoad(t *testing.T) {
 			carriedOut[op] += n
 		}
 	}
-	t.Logf("%d moves, %d keys in the end; carried out: %v", moves, len(want), carriedOut)
+	t.Logf("%d moves, %d keys at the end; completed operations: %v", moves, len(want), carriedOut)
 	for key, value := range want {
 		if got := from.conn.Value("GET", key); got.Text != value {
 			t.Errorf("%s holds %.60q in the end, want %.60q", key, got.Text, value)
@@ -199,7 +199,7 @@ func TestMigrationUnderLoad(t *testing.T) {
 	}
 	slices.Sort(there)
 	if expected := slices.Sorted(maps.Keys(want)); !slices.Equal(there, expected) {
-		t.Errorf("the owner has %d keys, want %d", len(there), len(expected))
+		t.Errorf("the owner's %d keys differ from the %d expected keys", len(there), len(expected))
 	}
 	if n := to.conn.Text("DBSIZE"); n != "0" {
 		t.Errorf("the other node still has %s keys", n)

@@ -105,7 +105,7 @@ func (s *source) set(key, value string, expireAtMillis int64) {
 	})
 }
 
-// has returns the given keys that are on this node.
+// has returns those of the given keys that exist on this node.
 func (s *source) has(keys ...string) (here []string) {
 	for _, key := range keys {
 		s.with([]byte(key), func(t store.Table) {
@@ -127,8 +127,8 @@ func (s *source) migrate(r command.Migration, keys ...string) (bool, error) {
 	return s.Migrate(r)
 }
 
-// script returns a dial function for a fake target. The function answer returns
-// the target's reply to a command. If the reply is "", the target closes the
+// script returns a dial function for a fake target. The target calls answer to
+// get its reply to each command. If the reply is "", the target closes the
 // connection.
 func script(t *testing.T, answer func(words []string) string) func(context.Context, string, string) (net.Conn, error) {
 	return func(context.Context, string, string) (net.Conn, error) {
@@ -184,8 +184,8 @@ func readCommand(r *bufio.Reader) ([]string, error) {
 	return words, nil
 }
 
-// pipe is one end of a net.Pipe with a buffer for writes. So a write need not
-// wait for the reader, as on a real socket.
+// pipe is one end of a net.Pipe with a buffer for writes. As on a real socket,
+// a write does not wait for the reader.
 type pipe struct {
 	net.Conn
 	frames chan []byte

@@ -20,8 +20,8 @@ type keyBatch struct {
 	held  []byte        // copies of the values of these entries
 }
 
-// plantedFault is empty in a normal build. The linker can set it to build in a
-// fault, which scripts/histories -planted must find. With lost-writes, writes
+// plantedFault is empty in a normal build. The linker can set it to plant a bug
+// that "scripts/histories -planted" must find. If it is "lost-writes", writes
 // do not wait for a key in flight.
 var plantedFault string
 
@@ -38,9 +38,9 @@ func (m *Mover) recycle(p *keyBatch) {
 	}
 }
 
-// pack adds keys to a batch until the batch is full or no key is left. It
-// returns full if the next key would exceed maxInFlightBytes. It returns blocked
-// if the next key is in flight for another transfer.
+// pack adds keys to a batch until the batch is full or no key is left. It sets
+// full if the next key would exceed maxInFlightBytes, and blocked if the next
+// key is in flight for another transfer.
 func (t *transfer) pack(p *keyBatch) (full, blocked bool) {
 	for t.next < len(t.request.Keys) && len(p.frames) < batchBytes && !full && !blocked {
 		full, blocked = t.packSlice(p)
@@ -48,7 +48,7 @@ func (t *transfer) pack(p *keyBatch) (full, blocked bool) {
 	return full, blocked
 }
 
-// packSlice adds some successive keys of one slot to a batch, and skips keys
+// packSlice adds a few consecutive keys of one slot to a batch, and skips keys
 // that this node does not have. While it holds the slot's lock, it only copies
 // the values. It encodes them afterwards, so that the slot is locked only for a
 // short time.
@@ -82,7 +82,7 @@ func (t *transfer) takeSlice(p *keyBatch, nowMillis int64) (full, blocked bool) 
 			t.next++
 			continue
 		}
-		if e.Object != nil && len(p.taken) > 0 { // the commands must keep the order of the keys, so the taken ones must be encoded first
+		if e.Object != nil && len(p.taken) > 0 { // the commands must keep the order of the keys, so p.taken must be encoded first
 			return false, false
 		}
 		if inFlight := t.bytes + len(p.frames) + len(p.held); inFlight > 0 && int64(inFlight)+payloadBytes(e) > maxInFlightBytes {

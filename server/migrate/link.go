@@ -18,7 +18,7 @@ const (
 	// maxIdleLinks is the largest number of idle links that are kept for the
 	// next MIGRATE.
 	maxIdleLinks = 64
-	// idleLimit is the time for which an idle link is kept.
+	// idleLimit is how long an idle link is kept.
 	idleLimit = 10 * time.Second
 	// maxReplyBytes is the largest size of the answer to a RESTORE.
 	maxReplyBytes = 64 << 10
@@ -42,9 +42,9 @@ type link struct {
 	answers resp.Conn // reads from conn through a batchedReader
 	cached  bool      // the link was idle, and the target has not answered since: it may have closed the link
 	expiry  *time.Timer
-	release func() bool // cancels the closing of conn by Mover.Close
+	release func() bool // stops Mover.Close from closing conn
 
-	expected int // smallest number of bytes for which a read waits; see expect
+	expected int // minimum number of bytes that a read waits for; see link.expect
 }
 
 // close closes the connection.
@@ -93,8 +93,8 @@ type batchedReader struct {
 	link *link
 }
 
-// Read reads answers. If fewer answers than expected have arrived at the time
-// limit, it returns these.
+// Read reads answers. If fewer answers than expected have arrived by the
+// deadline, it returns those that have.
 func (w batchedReader) Read(p []byte) (int, error) {
 	n, err := w.Conn.Read(p)
 	if w.link.expected > 1 && isTimeout(err) {
@@ -108,16 +108,16 @@ func (w batchedReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// lastLook is the time limit for reading answers that have already arrived.
+// lastLook is the timeout for reading answers that have already arrived.
 const lastLook = 10 * time.Millisecond
 
-// holdsMore reports whether data after the last answer have been read already.
+// holdsMore reports whether any data is buffered beyond the last answer.
 func (l *link) holdsMore() bool { return l.answers.Buffered() > 0 }
 
 func isTimeout(err error) bool { return errors.Is(err, os.ErrDeadlineExceeded) }
 
-// prepare authenticates a new link and selects its database. An error has the
-// text of MIGRATE's reply.
+// prepare authenticates a new link and selects its database. The text of any
+// error is MIGRATE's reply.
 func (l *link) prepare(timeout time.Duration) error {
 	var commands [][]byte
 	if l.id.auth && l.id.user != "" {
@@ -143,8 +143,8 @@ func (l *link) prepare(timeout time.Duration) error {
 	return nil
 }
 
-// take returns an idle link to the request's target, or a new one. An error has
-// the text of MIGRATE's reply.
+// take returns an idle link to the request's target, or a new one. The text of
+// any error is MIGRATE's reply.
 func (m *Mover) take(r command.Migration) (*link, error) {
 	id := identity{addr: r.Addr, db: r.DB, auth: r.AUTH, user: r.User, password: r.Password}
 	if l := m.removeIdle(func(l *link) bool { return l.id == id }); l != nil {

@@ -39,11 +39,12 @@ const (
 // Flights marks keys as in flight, which means that they are being migrated.
 // Writes to such keys wait.
 type Flights interface {
-	// Begin marks keys as in flight. The caller holds their slot's lock. If one
-	// of them is in flight already, Begin marks none and returns false.
+	// Begin marks keys as in flight. The caller must hold the lock of the keys'
+	// slot. If any key is in flight already, Begin marks none and returns
+	// false.
 	Begin(keys [][]byte) bool
 	// End removes the marks and wakes the commands that wait for the keys. The
-	// caller holds their slot's lock.
+	// caller must hold the lock of the keys' slot.
 	End(keys [][]byte)
 	// Await makes Flights call landed once, when the key is no longer in
 	// flight. If the key is not in flight now, Await returns false, and landed
@@ -66,17 +67,17 @@ type Config struct {
 // several goroutines at once.
 type Mover struct {
 	Config
-	open context.Context // Close ends it; its end closes every link
+	open context.Context // cancelled by Close, which closes every link
 	end  context.CancelFunc
 
-	mu     sync.Mutex // guards idle; Close calls end under it
+	mu     sync.Mutex // guards idle; Close holds it while calling m.end
 	idle   []*link    // the most recently used one is first
 	moving sync.WaitGroup
 
 	spare sync.Pool // of *keyBatch
 }
 
-// New returns a Mover. Call Close at the end.
+// New returns a Mover. The caller must close it when done.
 func New(config Config) *Mover {
 	m := &Mover{Config: config, spare: sync.Pool{New: func() any { return new(keyBatch) }}}
 	m.open, m.end = context.WithCancel(context.Background())
@@ -104,7 +105,7 @@ func errRefused(text []byte) error {
 }
 
 // Migrate moves or copies keys to another node. It returns false if this node
-// has none of the keys. An error has the text of MIGRATE's reply. Even if there
+// has none of the keys. The text of any error is MIGRATE's reply. Even if there
 // is an error, the keys for which the target has answered +OK have moved.
 func (m *Mover) Migrate(r command.Migration) (found bool, err error) {
 	m.mu.Lock()

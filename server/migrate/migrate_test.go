@@ -22,7 +22,7 @@ func TestNoKeyDoesNotConnect(t *testing.T) {
 	s := newSource(t, func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("connected") })
 	s.set("old", "v", nowMillis) // this key has expired
 	if found, err := s.migrate(command.Migration{}, "nope", "old"); found || err != nil {
-		t.Errorf("found %v, %v", found, err)
+		t.Errorf("Migrate = %v, %v; want false, nil", found, err)
 	}
 }
 
@@ -37,10 +37,10 @@ func TestFrames(t *testing.T) {
 	s.set("c", "three", nowMillis+1)
 	found, err := s.migrate(command.Migration{Asking: true, Replace: true, AUTH: true, User: "u", Password: "p", DB: 3}, "a", "b", "nope", "c")
 	if !found || err != nil {
-		t.Fatalf("found %v, %v", found, err)
+		t.Fatalf("Migrate = %v, %v; want true, nil", found, err)
 	}
 	if here := s.has("a", "b", "c"); here != nil {
-		t.Errorf("still here: %q", here)
+		t.Errorf("keys still on the source: %q, want none", here)
 	}
 	want := [][]string{
 		{"AUTH", "u", "p"},
@@ -54,11 +54,11 @@ func TestFrames(t *testing.T) {
 	}
 	s.set("d", "4", 0)
 	if _, err := s.migrate(command.Migration{AUTH: true, User: "u", Password: "p", DB: 3}, "d"); err != nil || s.dialled != 1 {
-		t.Errorf("%v; dialled %d times, want the connection used again", err, s.dialled)
+		t.Errorf("%v; dialled %d times, want the connection to be reused", err, s.dialled)
 	}
 	s.set("e", "5", 0)
 	if _, err := s.migrate(command.Migration{}, "e"); err != nil || s.dialled != 2 {
-		t.Errorf("%v; dialled %d times, want a connection that is not authenticated", err, s.dialled)
+		t.Errorf("%v; dialled %d times, want a new, unauthenticated connection", err, s.dialled)
 	}
 }
 
@@ -80,10 +80,10 @@ func TestBatchesAreBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	if most > (maxInFlightBytes+batchBytes)/1000 || atOnce != 0 {
-		t.Errorf("%d keys in flight at once, %d in the end", most, atOnce)
+		t.Errorf("up to %d keys were in flight at once and %d remain; want a bounded number and none remaining", most, atOnce)
 	}
 	if here := s.has(append(names, "large")...); here != nil {
-		t.Errorf("still here: %d keys", len(here))
+		t.Errorf("%d keys are still on the source, want none", len(here))
 	}
 }
 
@@ -125,24 +125,24 @@ func TestFailures(t *testing.T) {
 		}, "ERR Target instance replied with error: BUSYKEY Target key name already exists.", "[b]"},
 		{"the first error is reported", command.Migration{}, func(words []string) string { return "-" + words[1] + "\r\n" },
 			"ERR Target instance replied with error: a", "[a b c]"},
-		{"copies stay", command.Migration{Copy: true}, func([]string) string { return "+OK\r\n" }, "<nil>", "[a b c]"},
-		{"the target hangs up after one", command.Migration{}, func(words []string) string {
+		{"COPY keeps the keys", command.Migration{Copy: true}, func([]string) string { return "+OK\r\n" }, "<nil>", "[a b c]"},
+		{"the target hangs up after one key", command.Migration{}, func(words []string) string {
 			if words[1] == "b" {
 				return ""
 			}
 			return "+OK\r\n"
 		}, "IOERR error or timeout reading to target instance", "[b c]"},
-		{"the target stops answering after one", command.Migration{Timeout: 250 * time.Millisecond}, func(words []string) string {
+		{"the target stops answering after one key", command.Migration{Timeout: 250 * time.Millisecond}, func(words []string) string {
 			if words[1] == "b" {
 				<-never
 			}
 			return "+OK\r\n"
 		}, "IOERR error or timeout reading to target instance", "[b c]"},
-		{"an answer that is no answer", command.Migration{}, func([]string) string { return "hello\r\n" },
+		{"a malformed reply", command.Migration{}, func([]string) string { return "hello\r\n" },
 			"IOERR error or timeout reading to target instance", "[a b c]"},
-		{"an answer without an end", command.Migration{}, func([]string) string { return "$9999999\r\n" + strings.Repeat("x", 2*maxReplyBytes) },
+		{"an oversized reply", command.Migration{}, func([]string) string { return "$9999999\r\n" + strings.Repeat("x", 2*maxReplyBytes) },
 			"IOERR error or timeout reading to target instance", "[a b c]"},
-		{"an integer for an answer", command.Migration{}, func([]string) string { return ":1\r\n" },
+		{"an integer reply", command.Migration{}, func([]string) string { return ":1\r\n" },
 			"ERR Target instance replied with error: 1", "[a b c]"},
 		{"a wrong password", command.Migration{AUTH: true, Password: "p"}, func([]string) string { return "-WRONGPASS no\r\n" },
 			"ERR Target instance replied with error: WRONGPASS no", "[a b c]"},
@@ -155,18 +155,18 @@ func TestFailures(t *testing.T) {
 			}
 			found, err := s.migrate(c.request, "a", "b", "c")
 			if !found || fmt.Sprint(err) != c.want {
-				t.Errorf("found %v, %v; want %s", found, err, c.want)
+				t.Errorf("Migrate = %v, %v; want true, %s", found, err, c.want)
 			}
 			if here := fmt.Sprint(s.has("a", "b", "c")); here != c.stay {
-				t.Errorf("here: %s, want %s", here, c.stay)
+				t.Errorf("keys on the source: %s, want %s", here, c.stay)
 			}
 		})
 	}
 }
 
-// TestAnswersBeforeSilence has a target that answers only the first two of five
-// keys. These two must be deleted, although the transfer was waiting for all
-// answers.
+// In TestAnswersBeforeSilence, the target answers for only the first two of
+// five keys. These two must be deleted, although the transfer was waiting for
+// all answers.
 func TestAnswersBeforeSilence(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -197,7 +197,7 @@ func TestAnswersBeforeSilence(t *testing.T) {
 	}
 	_, err = s.migrate(command.Migration{Addr: l.Addr().String(), Timeout: 250 * time.Millisecond}, names...)
 	if here := fmt.Sprint(s.has(names...)); here != "[c d e]" || fmt.Sprint(err) != "IOERR error or timeout reading to target instance" {
-		t.Errorf("%v; here: %s, want [c d e]", err, here)
+		t.Errorf("got error %v with %s on the source, want a read timeout with [c d e]", err, here)
 	}
 }
 
@@ -221,7 +221,7 @@ func TestDeadIdleLink(t *testing.T) {
 		}
 	}
 	if commands != 5 || s.dialled != 3 {
-		t.Errorf("%d commands on %d connections", commands, s.dialled)
+		t.Errorf("got %d commands on %d connections, want 5 on 3", commands, s.dialled)
 	}
 }
 
@@ -260,11 +260,11 @@ func TestTwoMigrationsOfTheSameKeys(t *testing.T) {
 	group.Wait()
 	for _, key := range names {
 		if restored[key] != 1 {
-			t.Errorf("key %s was restored %d times", key, restored[key])
+			t.Errorf("key %s was restored %d times, want once", key, restored[key])
 		}
 	}
 	if here := s.has(names...); here != nil {
-		t.Errorf("still here: %q", here)
+		t.Errorf("keys still on the source: %q, want none", here)
 	}
 }
 
@@ -283,13 +283,13 @@ func TestCloseEndsTransfers(t *testing.T) {
 		_ = s.Close()
 	}()
 	if _, err := s.migrate(command.Migration{}, "a"); err == nil {
-		t.Error("a migration that Close has ended returns no error")
+		t.Error("Migrate succeeded although Close interrupted it; want an error")
 	}
 	if here := s.has("a"); len(here) != 1 {
-		t.Error("the key is gone")
+		t.Error("the interrupted migration deleted the key; want it kept")
 	}
 	if _, err := s.migrate(command.Migration{}, "a"); err == nil {
-		t.Error("a closed Mover moves")
+		t.Error("Migrate succeeded after Close; want an error")
 	}
 }
 
@@ -317,28 +317,28 @@ func TestRealServer(t *testing.T) {
 	target.Text("SELECT", "2")
 	for key, value := range values {
 		if got := target.Text("GET", key); got != value {
-			t.Errorf("%s is %.40q there", key, got)
+			t.Errorf("key %s has the wrong value on the target: %.40q", key, got)
 		}
 		if got := target.Text("PTTL", key); got != "-1" {
-			t.Errorf("%s has PTTL %s there", key, got)
+			t.Errorf("key %s has PTTL %s on the target, want -1", key, got)
 		}
 	}
 	if left, _ := strconv.Atoi(target.Text("PTTL", "ends")); left < 1 || left > 100_000 {
-		t.Errorf("ends has PTTL %d there", left)
+		t.Errorf("the expiring key has PTTL %d on the target, want 1 to 100000", left)
 	}
 	s.set("int", "9", 0)
 	const busy = "ERR Target instance replied with error: BUSYKEY Target key name already exists."
 	if _, err := s.migrate(request, "int"); fmt.Sprint(err) != busy || len(s.has("int")) != 1 {
-		t.Errorf("over a key that is there: %v", err)
+		t.Errorf("migrating a key that exists on the target: got %v, want BUSYKEY and the key kept on the source", err)
 	}
 	request.Replace = true
 	if _, err := s.migrate(request, "int"); err != nil || target.Text("GET", "int") != "9" {
-		t.Errorf("REPLACE: %v", err)
+		t.Errorf("with REPLACE: got error %v, want no error and the new value on the target", err)
 	}
 	s.set("text", "v", 0)
 	const noAuth = "ERR Target instance replied with error: NOAUTH Authentication required."
 	if _, err := s.migrate(command.Migration{Addr: addr}, "text"); fmt.Sprint(err) != noAuth {
-		t.Errorf("without a password: %v", err)
+		t.Errorf("without a password: got %v, want NOAUTH", err)
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 // processorTime returns the processor time that this process has used. Both
-// nodes run in it.
+// nodes run in this process.
 func processorTime(b *testing.B) time.Duration {
 	var usage syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
@@ -23,8 +23,8 @@ func processorTime(b *testing.B) time.Duration {
 }
 
 // BenchmarkMove moves a slot back and forth between two nodes, with the same
-// commands as redis-cli and loadgen. On a busy machine, rely on the processor
-// time for each key.
+// commands as redis-cli and loadgen. On a busy machine, rely on the cpu-ns/key
+// metric.
 func BenchmarkMove(b *testing.B) {
 	for _, of := range []struct{ keys, valueBytes int }{{50_000, 100}, {50_000, 1024}, {3_000, 16 << 10}} {
 		for _, batch := range []int{100, 1000} {

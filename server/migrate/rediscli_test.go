@@ -73,20 +73,20 @@ func TestRedisCLI(t *testing.T) {
 		"--cluster-slots", "150", "--cluster-pipeline", "3", "--cluster-yes")
 	check(t, members[2], keys)
 	if after, _ := strconv.Atoi(members[0].conn.Text("DBSIZE")); after >= before {
-		t.Errorf("the source has %d keys, before it had %d", after, before)
+		t.Errorf("the source has %d keys after the reshard, want fewer than %d", after, before)
 	}
 	if got := members[0].conn.Text("CLUSTER", "NODES"); !strings.Contains(got, "connected 150-5460\n") {
-		t.Errorf("the source owns other slots than 150-5460:\n%s", got)
+		t.Errorf("the source does not own exactly slots 150-5460:\n%s", got)
 	}
 	for i := range keys {
 		key := "key:" + strconv.Itoa(i)
 		if got, err := client.Get(ctx, key).Result(); err != nil || got != strings.Repeat("v", i) {
-			t.Fatalf("%s: %.40q, %v", key, got, err)
+			t.Fatalf("GET %s = %.40q, %v; want the value set before the reshard", key, got, err)
 		}
 	}
 }
 
-// TestWritesOfKeysInFlightWait has a target that does not answer a MIGRATE.
+// In TestWritesOfKeysInFlightWait, the target does not answer a MIGRATE.
 // Meanwhile, the source must answer a read of the key. A write to the key must
 // wait, and must run after the migration has failed.
 func TestWritesOfKeysInFlightWait(t *testing.T) {
@@ -105,25 +105,25 @@ func TestWritesOfKeysInFlightWait(t *testing.T) {
 		runtime.Gosched()
 	}
 	if got := reading.Text("GET", "k"); got != "old" {
-		t.Errorf("a read of a key in flight: %q", got)
+		t.Errorf("GET of a key in flight = %q, want old", got)
 	}
 	if got := reading.Text("APPEND", "other", "+"); got != "2" {
-		t.Errorf("a write to another key: %q", got)
+		t.Errorf("APPEND to a different key = %q, want 2", got)
 	}
 	select {
 	case reply := <-written:
-		t.Errorf("a write to a key in flight was answered %q", reply)
+		t.Errorf("a write to a key in flight returned %q; want it to block", reply)
 	default:
 	}
 	target.hangUp()
 	if got := <-failed; got != "-IOERR error or timeout reading to target instance\r\n" {
-		t.Errorf("MIGRATE: %q", got)
+		t.Errorf("MIGRATE = %q, want an IOERR for reading", got)
 	}
 	if got := <-written; got != ":7\r\n" {
-		t.Errorf("the write afterwards: %q", got)
+		t.Errorf("the blocked APPEND returned %q, want 7", got)
 	}
 	if got := reading.Text("GET", "k"); got != "old+new" {
-		t.Errorf("in the end: %q", got)
+		t.Errorf("final GET = %q, want old+new", got)
 	}
 }
 

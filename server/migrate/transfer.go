@@ -74,8 +74,8 @@ func (t *transfer) run() (err error) {
 	return t.refused
 }
 
-// fill sends batches until the limit of unanswered data is reached. It returns
-// blocked if it has stopped at a key that is in flight for another transfer.
+// fill sends batches until the limit of unanswered data is reached. It sets
+// blocked if it stopped at a key that is in flight for another transfer.
 func (t *transfer) fill() (blocked bool, err error) {
 	for full := false; !full && !blocked && t.next < len(t.request.Keys) && t.bytes < maxInFlightBytes; {
 		p := t.mover.spare.Get().(*keyBatch)
@@ -171,8 +171,8 @@ func (t *transfer) recover(err error) error {
 	return errReading
 }
 
-// endFlights removes the marks of all keys without an answer. The keys stay on
-// this node.
+// endFlights removes the in-flight marks of all unanswered keys. The keys stay
+// on this node.
 func (t *transfer) endFlights() {
 	for _, p := range t.batches {
 		t.finishKeys(nil, p.keys[p.answered:])
@@ -181,8 +181,8 @@ func (t *transfer) endFlights() {
 	t.batches, t.bytes = nil, 0
 }
 
-// finishKeys deletes the keys in gone. It removes the marks of all keys, so
-// that commands that wait for them continue.
+// finishKeys deletes the keys listed in gone. It removes the in-flight marks of
+// the keys in both lists, so that the commands waiting for them can continue.
 func (t *transfer) finishKeys(gone, stay [][]byte) {
 	t.inSlices(gone, func(table store.Table, keys [][]byte) {
 		for _, key := range keys {

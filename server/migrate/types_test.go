@@ -10,9 +10,9 @@ import (
 	"slotbench/internal/redis/peer"
 )
 
-// kinds holds two commands for each type. The function fill returns the first
-// one, which fills a key with n elements. The second one reads the key. The
-// word KEY stands for the key.
+// kinds holds two commands for each type: fill(n) creates a key with n
+// elements, and the command in the read field reads it. KEY is a placeholder
+// for the key's name.
 var kinds = []struct {
 	name string
 	fill func(n int) []string
@@ -33,8 +33,8 @@ var kinds = []struct {
 	{"longhash", elements("HSET", "%d", strings.Repeat("v", 100)+"%d"), []string{"HGETALL", "KEY"}},
 }
 
-// elements returns a function for the field fill of kinds. It returns a command
-// that adds n numbered elements.
+// elements returns a fill function for the kinds table. The function's command
+// adds n numbered elements.
 func elements(command string, formats ...string) func(n int) []string {
 	return func(n int) []string {
 		words := []string{command, "KEY"}
@@ -91,10 +91,10 @@ func TestAllTypesThereAndBack(t *testing.T) {
 	}
 	for key, was := range before {
 		if encoding := ours.conn.Text("OBJECT", "ENCODING", key); encoding != was.encoding {
-			t.Errorf("%s: here its encoding is %s, there %s", key, encoding, was.encoding)
+			t.Errorf("%s: encoding is %s on our node, but was %s on the real server", key, encoding, was.encoding)
 		}
 		if kind := ours.conn.Text("TYPE", key); kind != was.kind {
-			t.Errorf("%s: here it is a %s, there a %s", key, kind, was.kind)
+			t.Errorf("%s: type is %s on our node, but was %s on the real server", key, kind, was.kind)
 		}
 	}
 	host, port, _ := strings.Cut(theirs, ":")
@@ -103,7 +103,7 @@ func TestAllTypesThereAndBack(t *testing.T) {
 		t.Errorf("our node still has %s keys", n)
 	}
 	if info := ours.conn.Text("INFO", "stats"); !strings.Contains(info, "\nmigrate_cached_sockets:1\r\n") {
-		t.Errorf("the connection of MIGRATE is not counted: %s", info)
+		t.Errorf("INFO lacks migrate_cached_sockets:1 after MIGRATE: %s", info)
 	}
 	for _, size := range sizes {
 		for _, k := range kinds {
@@ -112,12 +112,12 @@ func TestAllTypesThereAndBack(t *testing.T) {
 				t.Errorf("%s has become %.200q, was %.200q", key, after, before[key])
 			}
 			if ttl := source.Text("PTTL", key); ttl != "-1" {
-				t.Errorf("%s has PTTL %s", key, ttl)
+				t.Errorf("%s has PTTL %s, want -1", key, ttl)
 			}
 		}
 	}
 	if ttl, _ := strconv.Atoi(source.Text("PTTL", "ends")); ttl < 1 || ttl > 100_000 {
-		t.Errorf("ends has PTTL %d", ttl)
+		t.Errorf("the expiring key has PTTL %d, want 1 to 100000", ttl)
 	}
 }
 
@@ -140,11 +140,11 @@ func TestGroupsThereAndBack(t *testing.T) {
 	before := string(source.Do(all...))
 	source.Text("MIGRATE", ours.host, ours.port, "stream", "0", "30000")
 	if here := string(ours.conn.Do(all...)); here != before {
-		t.Errorf("here it is %q, was %q", here, before)
+		t.Errorf("the stream on our node is %q, want %q", here, before)
 	}
 	host, port, _ := strings.Cut(theirs, ":")
 	ours.conn.Text("MIGRATE", host, port, "stream", "0", "30000")
 	if after := string(source.Do(all...)); after != before {
-		t.Errorf("it has become %q, was %q", after, before)
+		t.Errorf("the stream after the round trip is %q, want %q", after, before)
 	}
 }

@@ -4,6 +4,6 @@ package migrate
 
 import "net"
 
-// wakeAfter does nothing on this system: a read returns as soon as there is any
-// byte.
+// wakeAfter does nothing on this system: a read returns as soon as any data is
+// available.
 func wakeAfter(net.Conn, int) {}

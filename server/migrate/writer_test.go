@@ -74,7 +74,7 @@ func (w *writer) setNX(ctx context.Context, key string) error {
 	_, there := w.model[key]
 	set, err := w.client.SetNX(ctx, key, value, time.Hour).Result()
 	if err == nil && set == there {
-		return fmt.Errorf("said %v, the key is there: %v", set, there)
+		return fmt.Errorf("returned %v, but the model says exists=%v", set, there)
 	}
 	if err == nil && set {
 		w.model[key] = value
@@ -100,7 +100,7 @@ func (w *writer) del(ctx context.Context, key string) error {
 	n, err := w.client.Del(ctx, key).Result()
 	_, there := w.model[key]
 	if err == nil && (n == 1) != there {
-		return fmt.Errorf("said %d, the key is there: %v", n, there)
+		return fmt.Errorf("returned %d, but the model says exists=%v", n, there)
 	}
 	if err == nil {
 		delete(w.model, key)
@@ -111,7 +111,7 @@ func (w *writer) del(ctx context.Context, key string) error {
 func (w *writer) appendTo(ctx context.Context, key string) error {
 	n, err := w.client.Append(ctx, key, "+").Result()
 	if want := int64(len(w.model[key]) + 1); err == nil && n != want {
-		return fmt.Errorf("said %d, want %d", n, want)
+		return fmt.Errorf("returned %d, want %d", n, want)
 	}
 	if err == nil {
 		w.model[key] += "+"
@@ -132,7 +132,7 @@ func (w *writer) mget(ctx context.Context, key string) error {
 	other := w.key()
 	got, err := w.client.MGet(ctx, key, other).Result()
 	if err == nil && !(w.expects(key, got[0]) && w.expects(other, got[1])) {
-		return fmt.Errorf("and %s hold %.60q", other, got)
+		return fmt.Errorf("with second key %s: got %.60q, which differs from the model", other, got)
 	}
 	return err
 }
@@ -147,7 +147,7 @@ func (w *writer) expects(key string, got any) bool {
 func (w *writer) expire(ctx context.Context, key string) error {
 	set, err := w.client.Expire(ctx, key, time.Hour).Result()
 	if _, there := w.model[key]; err == nil && set != there {
-		return fmt.Errorf("said %v, the key is there: %v", set, there)
+		return fmt.Errorf("returned %v, but the model says exists=%v", set, there)
 	}
 	return err
 }
@@ -162,7 +162,7 @@ func (w *writer) rename(ctx context.Context, key string) error {
 	case err != nil && err.Error() == "ERR no such key":
 		return nil
 	case err == nil && !there:
-		return errors.New("found a key that is deleted")
+		return errors.New("succeeded although the key was deleted")
 	case err == nil:
 		delete(w.model, key)
 		w.model[other] = value

@@ -22,14 +22,14 @@ type appendOnly struct {
 	node    *Node
 	file    *persist.AOF
 	wanted  atomic.Bool                     // the parameter appendonly is yes
-	running atomic.Pointer[context.Context] // ends after the last command; nil until the node's keys are loaded
+	running atomic.Pointer[context.Context] // cancelled after the last command; nil until the node's keys are loaded
 	late    sync.WaitGroup                  // goroutines that stop the recording of changes
 }
 
 var errStillLoading = errors.New("the keys are still being loaded")
 
-// newAppendOnly returns the node's append-only file. It is off until begin or
-// reconfigure turns it on.
+// newAppendOnly returns the node's append-only file. It is off until its begin
+// or reconfigure method turns it on.
 func (n *Node) newAppendOnly(changes *journal.Log) *appendOnly {
 	a := &appendOnly{node: n}
 	config := n.config.Server
@@ -93,7 +93,7 @@ func (a *appendOnly) reconfigure(next *server.Config) error {
 	a.wanted.Store(next.AppendOnly.On)
 	if !next.AppendOnly.On {
 		err := a.file.TurnOff()
-		a.late.Go(func() { _ = a.record(*ctx) }) // in the background, because an event loop must not wait; an error only means that the node is ending
+		a.late.Go(func() { _ = a.record(*ctx) }) // in the background, because an event loop must not wait; an error only means that the node is shutting down
 		return err
 	}
 	if err := a.file.TurnOn(*ctx); err != nil {
@@ -109,7 +109,7 @@ func (a *appendOnly) reconfigure(next *server.Config) error {
 func (a *appendOnly) renew() {
 	ctx := a.running.Load()
 	if ctx == nil {
-		return // the node is ending
+		return // the node is shutting down
 	}
 	if err := a.file.Renew(*ctx); err != nil {
 		a.node.config.Log.Error("cannot begin an append-only file with the primary's data", "error", err)
@@ -130,8 +130,8 @@ func (a *appendOnly) setFault(err error) {
 	a.node.control.refuseWrites(notAppended, why)
 }
 
-// Rewrite rewrites the file for the command BGREWRITEAOF. later reports whether
-// it waits for a running save.
+// Rewrite rewrites the file for the command BGREWRITEAOF. The result later
+// reports whether the rewrite must wait for a running save.
 func (a *appendOnly) Rewrite() (later bool, err error) {
 	ctx := a.running.Load()
 	if ctx == nil {
@@ -141,8 +141,8 @@ func (a *appendOnly) Rewrite() (later bool, err error) {
 }
 
 // Reload deletes all keys and loads the file, for the command DEBUG LOADAOF. If
-// loading fails, the data are incomplete. Then the node ends without saving
-// them, as in Redis.
+// loading fails, the data are incomplete. The node then shuts down without
+// saving them, as in Redis.
 func (a *appendOnly) Reload() error {
 	control, ctx := &a.node.control, a.running.Load()
 	if ctx == nil {

@@ -64,7 +64,7 @@ func changeKeys(c *peer.Conn, r changer, steps int) {
 		}
 		c.Send(commands...)
 		for range commands {
-			c.Receive() // ignore errors, since the key may have another type
+			c.Receive() // ignore errors, since the key may have a different type
 		}
 	}
 }
@@ -92,8 +92,8 @@ func dialLoaded(t testing.TB, addr string) *peer.Conn {
 	return c
 }
 
-// digest returns a text that describes the data of all keys. Before that, it
-// waits until keys that expire soon have expired.
+// digest returns a string that summarises the data of all keys. It first waits
+// for short-lived keys to expire.
 func digest(c *peer.Conn) string {
 	exists := []string{"EXISTS"}
 	groups := crc32.NewIEEE()
@@ -127,11 +127,11 @@ func TestKeysOutliveTheNode(t *testing.T) {
 				t.Run("run", func(t *testing.T) {
 					c := dialLoaded(t, startNode(t, withAOF(dir, parameters...)))
 					if got := digest(c); want != "" && got != want {
-						t.Errorf("after a start there are %s, want %s", got, want)
+						t.Errorf("after a restart the node has %s, want %s", got, want)
 					}
 					changeKeys(c, r, fewer(800))
 					if answer := string(c.Do("BGREWRITEAOF")); !strings.HasPrefix(answer, "+Background") {
-						t.Error(answer)
+						t.Errorf("BGREWRITEAOF = %q, want +Background...", answer)
 					}
 					changeKeys(c, r, fewer(800))
 					for !strings.Contains(c.Text("INFO", "persistence"), "aof_rewrite_in_progress:0") {
@@ -144,7 +144,7 @@ func TestKeysOutliveTheNode(t *testing.T) {
 						t.Errorf("DEBUG LOADAOF leaves %s, want %s", got, want)
 					}
 					if info := c.Text("INFO", "persistence"); !strings.Contains(info, "aof_enabled:1") || !strings.Contains(info, "aof_last_bgrewrite_status:ok") {
-						t.Error(info)
+						t.Errorf("INFO lacks aof_enabled:1 or aof_last_bgrewrite_status:ok:\n%s", info)
 					}
 				})
 			}
@@ -174,7 +174,7 @@ func TestKeysOfARealServer(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := digest(dialLoaded(t, startNode(t, withAOF(copied)))); got != want {
-			t.Errorf("preamble %s: there are %s, want %s", preamble, got, want)
+			t.Errorf("preamble %s: the node has %s, want %s", preamble, got, want)
 		}
 	}
 }
@@ -199,7 +199,7 @@ func TestAppendOnlyAtRunTime(t *testing.T) {
 		want = digest(c)
 	})
 	if got := digest(dialLoaded(t, startNode(t, withAOF(dir)))); got != want {
-		t.Errorf("after a start there are %s, want %s", got, want)
+		t.Errorf("after a restart the node has %s, want %s", got, want)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "appendonlydir", "appendonly.aof.manifest")); err != nil {
 		t.Error(err)
@@ -214,25 +214,25 @@ func TestRewriteAfterSave(t *testing.T) {
 	c := peer.Dial(t, startNode(t, func(c *server.Config) { c.Debug, c.Saving.SavePauseMicros = "yes", 1_000_000 }))
 	c.Text("SET", "k", "v")
 	if got := string(c.Do("DEBUG", "LOADAOF")); got != "-ERR there is no append-only file\r\n" || c.Text("GET", "k") != "v" {
-		t.Errorf("without a file: %q, then k holds %q", got, c.Text("GET", "k"))
+		t.Errorf("DEBUG LOADAOF without a file returned %q and left k = %q; want an error and v", got, c.Text("GET", "k"))
 	}
 	c.Do("MULTI")
 	c.Do("BGSAVE")
 	c.Do("BGREWRITEAOF")
 	c.Do("INFO", "persistence")
 	if got := string(c.Do("EXEC")); !strings.Contains(got, "rewriting scheduled") || !strings.Contains(got, "aof_rewrite_scheduled:1") {
-		t.Errorf("during a save: %q", got)
+		t.Errorf("BGREWRITEAOF during a save: got %q, want a scheduled rewrite", got)
 	}
 	until(t, c, "aof_rewrites:1\r\n", "INFO", "persistence")
 	c.Text("DEL", "k")
 	c.Text("DEBUG", "LOADAOF")
 	if got := c.Text("GET", "k"); got != "v" {
-		t.Errorf("the file holds %q", got)
+		t.Errorf("after DEBUG LOADAOF k = %q, want v", got)
 	}
 }
 
 // TestReplicasStoreDataOfPrimary checks that a new replica replaces the
-// content of its append-only file by its primary's data.
+// content of its append-only file with its primary's data.
 func TestReplicasStoreDataOfPrimary(t *testing.T) {
 	t.Parallel()
 	primary := startReal(t)
@@ -253,12 +253,12 @@ func TestReplicasStoreDataOfPrimary(t *testing.T) {
 		until(t, c, "aof_rewrite_in_progress:0", "INFO", "persistence")
 	})
 	if got := digest(dialLoaded(t, startNode(t, withAOF(dir)))); got != want {
-		t.Errorf("there are %s, want %s", got, want)
+		t.Errorf("after a restart the node has %s, want %s", got, want)
 	}
 }
 
-// TestSnapshotFileBesideAppendOnly checks that a node with appendonly yes does
-// not load the snapshot file, as in Redis. The log must say so. To keep the
+// TestSnapshotFileBesideAppendOnly checks that a node with appendonly yes
+// ignores the snapshot file, as Redis does. The log must say so. To keep the
 // file's keys, one can start with appendonly no and then change it with CONFIG
 // SET.
 func TestSnapshotFileBesideAppendOnly(t *testing.T) {
@@ -276,11 +276,11 @@ func TestSnapshotFileBesideAppendOnly(t *testing.T) {
 	t.Run("append", func(t *testing.T) {
 		addr := startLogged(t, withAOF(dir), slog.New(slog.NewTextHandler(&log, nil)))
 		if n := dialLoaded(t, addr).Text("DBSIZE"); n != "0" {
-			t.Errorf("%s keys are loaded", n)
+			t.Errorf("%s keys were loaded, want 0", n)
 		}
 	})
 	if !strings.Contains(log.String(), "the snapshot file is not loaded") {
-		t.Error(log.String())
+		t.Errorf("the log does not say that the snapshot file was skipped:\n%s", log.String())
 	}
 	t.Run("turn on", func(t *testing.T) {
 		c := dialLoaded(t, startNode(t, func(c *server.Config) { c.Dir = kept }))
@@ -288,7 +288,7 @@ func TestSnapshotFileBesideAppendOnly(t *testing.T) {
 		until(t, c, "aof_rewrite_in_progress:0", "INFO", "persistence")
 	})
 	if value := dialLoaded(t, startNode(t, withAOF(kept))).Text("GET", "key"); value != "value" {
-		t.Errorf("the key holds %q", value)
+		t.Errorf("the key holds %q, want value", value)
 	}
 }
 

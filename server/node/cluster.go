@@ -28,7 +28,7 @@ type cluster struct {
 	node   *Node
 	closed sync.Once
 
-	replacing   sync.Mutex                   // locked while pushedPlane may change
+	replacing   sync.Mutex                   // held while pushedPlane may change
 	pushedPlane atomic.Pointer[pushed.Plane] // the control plane after DFLYCLUSTER CONFIG; nil: the node gossips
 }
 
@@ -53,7 +53,7 @@ func (n *Node) gossips() (bool, error) {
 		return false, nil
 	case server.ControlGossip:
 		if !possible {
-			return false, fmt.Errorf("control gossip: the bus of Redis Cluster has %d slots, and the node %d", slot.DefaultCount, n.config.Slots)
+			return false, fmt.Errorf("control gossip: the bus of Redis Cluster has %d slots, but this node has %d", slot.DefaultCount, n.config.Slots)
 		}
 	}
 	return possible, nil
@@ -116,12 +116,12 @@ func (c *cluster) reconfigure(next *server.Config) error {
 	return c.node.refuseNewAddress(next)
 }
 
-// refuseNewAddress returns an error if next changes the node's address for
-// clients. It is for control planes that cannot inform the other nodes of a new
-// address.
+// refuseNewAddress returns an error if the new configuration changes the node's
+// client address. It is for control planes that cannot inform the other nodes
+// of a new address.
 func (n *Node) refuseNewAddress(next *server.Config) error {
 	if next.AnnounceIP != n.server.Config().AnnounceIP {
-		return server.Fault{Parameter: "cluster-announce-ip", Why: "it lasts as long as the process: set it on the command line"}
+		return server.Fault{Parameter: "cluster-announce-ip", Why: "it cannot change while the server runs: set it on the command line"}
 	}
 	return nil
 }
@@ -129,8 +129,8 @@ func (n *Node) refuseNewAddress(next *server.Config) error {
 // Gossips reports whether the node still gossips.
 func (c *cluster) Gossips() bool { return c.pushedPlane.Load() == nil }
 
-// Configure replaces the topology by one in the JSON format of Dragonfly. If
-// the node was gossiping, it stops.
+// Configure replaces the topology with one given in Dragonfly's JSON format.
+// The node stops gossiping.
 func (c *cluster) Configure(config []byte) error {
 	c.replacing.Lock()
 	defer c.replacing.Unlock()
@@ -169,7 +169,7 @@ func (c *cluster) OnChange(changed func()) {
 	})
 }
 
-// Close ends the node's present control plane.
+// Close stops the node's current control plane.
 func (c *cluster) Close() error {
 	c.replacing.Lock()
 	defer c.replacing.Unlock()
@@ -192,12 +192,11 @@ func (c *cluster) current() command.Cluster {
 	return c.Plane
 }
 
-// AddSlots makes this node the owner of slots that have no owner. After an
-// error, it has changed none of them.
+// AddSlots makes this node the owner of slots that have no owner. On error, no
+// slot is changed.
 func (c *cluster) AddSlots(slots []slot.Slot) error { return c.current().AddSlots(slots) }
 
-// DeleteSlots removes the owners of slots. After an error, it has changed none
-// of them.
+// DeleteSlots removes the owners of slots. On error, no slot is changed.
 func (c *cluster) DeleteSlots(slots []slot.Slot) error { return c.current().DeleteSlots(slots) }
 
 // Migrating marks a slot of this node as migrating to another one.

@@ -21,7 +21,7 @@ type ignoredDirective struct {
 }
 
 // readFile reads the parameters in a configuration file. The name "-" means the
-// standard input. The error lists all faulty lines.
+// standard input. The error lists all invalid lines.
 func (o *options) readFile(name string, stdin io.Reader) error {
 	dir, err := os.Getwd()
 	if err != nil {
@@ -79,8 +79,8 @@ func (o *options) logIgnored(log *slog.Logger) {
 	}
 }
 
-// validate checks the configuration. Its error names every fault and, if a file
-// contains it, the line.
+// validate checks the configuration. The error lists every problem, with the
+// line number if the setting came from a file.
 func (o *options) validate() error {
 	err := o.config.Validate()
 	joined, ok := err.(interface{ Unwrap() []error })

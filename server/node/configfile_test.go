@@ -74,11 +74,11 @@ func TestConfigRewriteWithoutFile(t *testing.T) {
 	gone := filepath.Join(t.TempDir(), "gone")
 	c = dial(t, startNode(t, func(config *server.Config) { config.File.Path = gone }))
 	if got := c.do("CONFIG REWRITE"); !strings.HasPrefix(got, "-ERR Rewriting config file: ") {
-		t.Errorf("without its file, CONFIG REWRITE answers %q", got)
+		t.Errorf("without its file, CONFIG REWRITE returned %q, want an error", got)
 	}
 }
 
-func TestConfigFileNamesEveryFault(t *testing.T) {
+func TestConfigFileReportsEveryError(t *testing.T) {
 	path := configFile(t, "loadmodule x.so\nhz fast\nrequirepass my secret\nport\ntls-port 6380\nsupervised systemd\nmaxclients 0\ntimeout -1\ncluster-slots 1000\n")
 	var stderr bytes.Buffer
 	code := Main(context.Background(), []string{path, "--nosuch", "1"}, io.Discard, &stderr)
@@ -87,18 +87,18 @@ func TestConfigFileNamesEveryFault(t *testing.T) {
 		":4: port: no value", `:5: tls-port: the server does not have this`, ":6: supervised: ", ":9: --cluster-slots", "unknown option --nosuch",
 	} {
 		if !strings.Contains(stderr.String(), want) {
-			t.Errorf("no %q in\n%s", want, &stderr)
+			t.Errorf("stderr lacks %q:\n%s", want, &stderr)
 		}
 	}
 	if code != exitUsage || strings.Contains(stderr.String(), "secret") {
-		t.Errorf("code %d, %s", code, &stderr)
+		t.Errorf("got exit code %d, want a usage error that does not reveal the password; stderr: %s", code, &stderr)
 	}
 
 	path = configFile(t, "maxclients 0\ntimeout -1\nhz 0\n")
 	_, err := parse([]string{path, "--hz", "-5"}, nil)
 	for _, want := range []string{path + ":1: maxclients: ", path + ":2: timeout: ", "\nhz: "} {
 		if err == nil || !strings.Contains("\n"+err.Error(), want) {
-			t.Errorf("no %q in %v", want, err)
+			t.Errorf("the error lacks %q: %v", want, err)
 		}
 	}
 }
@@ -109,7 +109,7 @@ func TestConfigFromStandardInput(t *testing.T) {
 		t.Fatal(err)
 	}
 	if o.config.Hz != 40 || o.slots != 1024 || len(o.config.Saving.Points) != 1 || o.config.File.Path != "" {
-		t.Errorf("the options became %+v", o)
+		t.Errorf("got options %+v; want hz 40, 1024 slots, one save point and no file path", o)
 	}
 	var log bytes.Buffer
 	o.logIgnored(slog.New(slog.NewTextHandler(&log, nil)))
@@ -132,7 +132,7 @@ func TestStartsWithRedisDefaults(t *testing.T) {
 		}
 	}
 	if len(parameters) < 300 {
-		t.Errorf("a real server has only these parameters:\n%s", &text)
+		t.Errorf("the real server reported too few parameters:\n%s", &text)
 	}
 	if _, err := parse([]string{"-"}, strings.NewReader(text.String())); err != nil {
 		t.Error(err)
@@ -153,7 +153,7 @@ func TestRedisCLISetsTimeouts(t *testing.T) {
 	clusterCLI{t, peer.CLI(t), addrs[0]}.run("set-timeout "+addrs[0]+" 20000", "3 OK, 0 ERR")
 	for _, path := range paths {
 		if text := content(t, path); !strings.HasPrefix(text, "cluster-enabled yes\ncluster-node-timeout 20000\n") {
-			t.Errorf("%s has\n%s", path, text)
+			t.Errorf("%s lacks the new node timeout:\n%s", path, text)
 		}
 	}
 }

@@ -14,11 +14,11 @@ func TestConfigSetTakesEffectAtOnce(t *testing.T) {
 	for range 20 {
 		c.Text("CONFIG", "SET", "min-replicas-to-write", "1")
 		if got := string(c.Do("SET", "k", "v")); !strings.HasPrefix(got, "-NOREPLICAS") {
-			t.Fatalf("a write without a replica: %q", got)
+			t.Fatalf("SET with min-replicas-to-write 1 = %q, want NOREPLICAS", got)
 		}
 		c.Text("CONFIG", "SET", "min-replicas-to-write", "0")
 		if got := c.Text("SET", "k", "v"); got != "OK" {
-			t.Fatalf("a write that needs no replica: %q", got)
+			t.Fatalf("SET with min-replicas-to-write 0 = %q, want OK", got)
 		}
 	}
 }
@@ -29,9 +29,9 @@ func TestSmallBacklog(t *testing.T) {
 	c := peer.Dial(t, startNode(t, nil))
 	c.Text("CONFIG", "SET", "repl-backlog-size", "100")
 	if got := string(c.Do("CONFIG", "GET", "repl-backlog-size")); !strings.Contains(got, "\r\n16384\r\n") {
-		t.Errorf("after 100 the size is %q", got)
+		t.Errorf("repl-backlog-size is %q after being set to 100, want 16384", got)
 	}
 	if got := string(c.Do("CONFIG", "SET", "repl-backlog-size", "0")); !strings.Contains(got, "argument must be between 1 and") {
-		t.Errorf("0: %q", got)
+		t.Errorf("setting repl-backlog-size to 0 returned %q, want a range error", got)
 	}
 }

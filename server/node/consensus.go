@@ -23,13 +23,13 @@ type consensus struct {
 	file *plane.File
 }
 
-// joinPatience is the longest time for which a new node tries to reach the
-// cluster that it should join.
+// joinPatience is how long a new node tries to reach the cluster that it should
+// join.
 const joinPatience = time.Minute
 
 // openConsensus opens the node's file and determines the number of slots. If
-// the node belongs to a cluster or should join one, this is the number of slots
-// in that cluster.
+// the node belongs to a cluster or should join one, it adopts that cluster's
+// number of slots.
 func (n *Node) openConsensus(ctx context.Context) error {
 	file, err := plane.OpenFile(n.clusterFile("raft-%d.db"))
 	if err != nil {
@@ -61,7 +61,7 @@ func (n *Node) findCluster(ctx context.Context, addr string) (slot.Count, error)
 			return contact.Slots, err
 		}
 		if attempt == 1 {
-			n.config.Log.Warn("waiting for the cluster to join", "addr", addr, "error", err)
+			n.config.Log.Warn("cannot join the cluster yet; retrying", "addr", addr, "error", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -71,7 +71,7 @@ func (n *Node) findCluster(ctx context.Context, addr string) (slot.Count, error)
 	}
 }
 
-// findPause is the time between two attempts of findCluster.
+// findPause is the delay between findCluster's attempts.
 const findPause = 200 * time.Millisecond
 
 // open opens the port of the bus, and creates the control plane.
@@ -110,7 +110,7 @@ func (c *consensus) OnChange(changed func()) {
 	})
 }
 
-// Close ends the control plane.
+// Close stops the control plane.
 func (c *consensus) Close() error {
 	err := c.Plane.Close()
 	c.node.role.late.Wait()
@@ -127,8 +127,8 @@ func (r consensusRole) MoveSlots(name string, slots []slot.Range, target string)
 	_ = r.node.moves.Begin([]command.SlotOrder{{Name: name, Ranges: slots, Source: self, Target: target}}) // never fails
 }
 
-// Passwords returns own, the password that clients of this node need, and
-// others, the password that this node uses at other nodes.
+// Passwords returns the password that this node requires from its clients, and
+// the password that it sends to other nodes.
 func (r consensusRole) Passwords() (own, others string) {
 	c := r.node.server.Config()
 	return c.Password, c.Replica.Password
@@ -146,7 +146,7 @@ func (n *Node) slotMoveEnded(m command.SlotMigration, cancelled bool) {
 	}
 }
 
-// orderedMoves replaces the method Begin of ranges.Moves. With Raft, the
+// orderedMoves overrides the Begin method of ranges.Moves. With Raft, the
 // cluster has to agree to a migration before it begins.
 type orderedMoves struct {
 	*ranges.Moves

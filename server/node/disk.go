@@ -85,8 +85,8 @@ func (n *Node) setSaveFault(err error) {
 	n.control.refuseWrites(notSaved, why)
 }
 
-// savingReconfigured makes a change of stop-writes-on-bgsave-error effective at
-// once.
+// savingReconfigured applies a change to stop-writes-on-bgsave-error
+// immediately.
 func (n *Node) savingReconfigured() {
 	if s := n.saver.State(); s.LastFailed {
 		n.setSaveFault(errors.New(s.LastError))
@@ -107,9 +107,9 @@ type disk struct {
 	ready     atomic.Bool // the data are loaded
 
 	mu    sync.Mutex     // guards the fields below
-	began time.Time      // start of the present loading; zero: nothing is being loaded
+	began time.Time      // when the current load began; zero: nothing is being loaded
 	bytes int64          // size of the file that is being loaded
-	done  persist.Loaded // numbers of the data that the present or the last loading has loaded
+	done  persist.Loaded // statistics of the current or most recent load
 }
 
 func (n *Node) newDisk(ctx context.Context) *disk {
@@ -127,7 +127,7 @@ func (d *disk) path() string {
 }
 
 // exists reports whether the snapshot file exists. It returns true if this
-// cannot be determined. Then load will fail and return the reason.
+// cannot be determined. In that case, d.load will fail and return the reason.
 func (d *disk) exists() bool {
 	_, err := os.Stat(d.path())
 	return !errors.Is(err, os.ErrNotExist)
@@ -141,7 +141,7 @@ func (d *disk) load(ctx context.Context) error {
 	switch {
 	case errors.Is(err, os.ErrNotExist): // there is no file, and clients are already served
 	case ctx.Err() != nil:
-		return nil // the node is ending
+		return nil // the node is shutting down
 	case err != nil:
 		return fmt.Errorf("cannot load %s, which stays as it is: %w", path, err)
 	default:
@@ -201,14 +201,14 @@ func (d *disk) loadFile(ctx context.Context, path string) error {
 	return err
 }
 
-// end saves changes that are not saved yet. The node calls it when it ends,
-// after the last command.
+// end saves any unsaved changes. The node calls it at shutdown, after the last
+// command.
 func (d *disk) end(ctx context.Context) error {
 	if d.discard.Load() || !d.ready.Load() || len(d.node.server.Saving().Points) == 0 || d.node.saver.State().Changes == 0 {
 		return nil
 	}
 	if err := d.node.saver.Save(ctx); err != nil {
-		return fmt.Errorf("the data of the last moments are lost: %w", err)
+		return fmt.Errorf("the final save failed, so the latest changes are lost: %w", err)
 	}
 	return nil
 }
@@ -219,8 +219,8 @@ func (d *disk) Save() error { return d.save() }
 // BeginSave saves the data in the background, for the command BGSAVE.
 func (d *disk) BeginSave(later bool) error { return d.begin(later) }
 
-// Emptied saves the data after FLUSHALL. With wait, it returns when they are
-// saved.
+// Emptied saves the data after FLUSHALL. If wait is true and the append-only
+// file is off, it blocks until the save is done.
 func (d *disk) Emptied(wait bool) {
 	switch {
 	case !d.ready.Load() || len(d.node.server.Saving().Points) == 0:
@@ -231,8 +231,8 @@ func (d *disk) Emptied(wait bool) {
 	}
 }
 
-// Finish saves the data before the node ends, for the command SHUTDOWN. always
-// and never are its options SAVE and NOSAVE.
+// Finish saves the data for the SHUTDOWN command. The parameters always and
+// never correspond to the options SAVE and NOSAVE.
 func (d *disk) Finish(always, never bool) error {
 	if never || !always && len(d.node.server.Saving().Points) == 0 || !d.ready.Load() {
 		d.discard.Store(never)
@@ -241,7 +241,7 @@ func (d *disk) Finish(always, never bool) error {
 	return d.saveNext()
 }
 
-// State returns the numbers for INFO persistence.
+// State returns the statistics for INFO persistence.
 func (d *disk) State() command.PersistenceState {
 	state := d.node.saver.State()
 	state.Saving = state.Saving || d.node.synchronising.Load()

@@ -83,7 +83,7 @@ func sameKeys(t *testing.T, ours, theirs *peer.Conn) {
 		t.Errorf("%s keys, Redis has %s", a, b)
 	}
 	for _, key := range theirs.Value("KEYS", "*").Elems {
-		if !as70 && theirs.Text("TYPE", key.Text) == "zset" { // newer servers format scores in another way, so their digests differ
+		if !as70 && theirs.Text("TYPE", key.Text) == "zset" { // newer servers format scores differently, so their digests differ
 			sameScores(t, ours, theirs, key.Text)
 			continue
 		}
@@ -167,8 +167,8 @@ func awaitLoaded(t *testing.T, c *peer.Conn) {
 }
 
 // TestNodeKeepsItsDataOnDisk checks that a node with a save point saves its
-// data when it ends, and has them after a restart. After SHUTDOWN NOSAVE, it
-// must have the old data.
+// data at shutdown, and has that data after a restart. After SHUTDOWN NOSAVE,
+// it must have the old data.
 func TestNodeKeepsItsDataOnDisk(t *testing.T) {
 	dir := t.TempDir()
 	configure := func(c *server.Config) { c.Dir, c.Saving.Points = dir, []server.SavePoint{{Seconds: 3600, Changes: 1}} }
@@ -179,7 +179,7 @@ func TestNodeKeepsItsDataOnDisk(t *testing.T) {
 		c := peer.Dial(t, startNode(t, configure))
 		awaitLoaded(t, c)
 		if got := c.Text("GET", "k"); got != "v" {
-			t.Errorf("after a restart k is %q", got)
+			t.Errorf("after a restart k is %q, want v", got)
 		}
 		c.Text("SET", "k", "w")
 		c.Send([]string{"SHUTDOWN", "NOSAVE"})
@@ -188,7 +188,7 @@ func TestNodeKeepsItsDataOnDisk(t *testing.T) {
 		c := peer.Dial(t, startNode(t, configure))
 		awaitLoaded(t, c)
 		if got := c.Text("GET", "k"); got != "v" {
-			t.Errorf("after SHUTDOWN NOSAVE k is %q", got)
+			t.Errorf("after SHUTDOWN NOSAVE k is %q, want the old value v", got)
 		}
 	})
 }
@@ -212,25 +212,25 @@ func TestFailedSaveIsReported(t *testing.T) {
 	}
 	c.Text("SET", "k", "w")
 	if reply := string(c.Do("SAVE")); !strings.HasPrefix(reply, "-ERR cannot save") || !strings.Contains(reply, "is a directory") {
-		t.Errorf("SAVE: %q", reply)
+		t.Errorf("SAVE = %q, want an error that gives the cause", reply)
 	}
 	if info := c.Text("INFO", "persistence"); !strings.Contains(info, "rdb_last_bgsave_status:err") || !strings.Contains(info, "is a directory") {
-		t.Errorf("INFO: %s", info)
+		t.Errorf("INFO does not report the failed save and its cause: %s", info)
 	}
 	if reply := string(c.Do("SET", "k", "x")); !strings.HasPrefix(reply, "-MISCONF Redis is configured to save") {
-		t.Errorf("a write: %q", reply)
+		t.Errorf("SET after a failed save = %q, want MISCONF", reply)
 	}
 	for _, stop := range []string{"no", "yes"} { // each change must be effective at once
 		c.Text("CONFIG", "SET", "stop-writes-on-bgsave-error", stop)
 		if reply := string(c.Do("SET", "k", "x")); strings.HasPrefix(reply, "-MISCONF") != (stop == "yes") {
-			t.Errorf("a write with stop-writes-on-bgsave-error %s: %q", stop, reply)
+			t.Errorf("SET with stop-writes-on-bgsave-error %s = %q, want MISCONF if and only if it is yes", stop, reply)
 		}
 	}
 	if reply := string(c.Do("SHUTDOWN")); !strings.HasPrefix(reply, "-ERR Errors trying to SHUTDOWN") {
-		t.Errorf("SHUTDOWN: %q", reply)
+		t.Errorf("SHUTDOWN = %q, want an error", reply)
 	}
 	if after, _ := os.ReadFile(filepath.Join(dir, "dump.rdb")); string(after) != string(before) {
-		t.Error("the old file has changed")
+		t.Error("the failed saves modified the old file")
 	}
 	if err := os.Remove(temporary); err != nil {
 		t.Fatal(err)
@@ -240,8 +240,8 @@ func TestFailedSaveIsReported(t *testing.T) {
 }
 
 // TestDamagedFilePreventsStart checks the error of a node that starts with a
-// damaged snapshot file. It must name the file, the offset and the key. The
-// file must not change.
+// damaged snapshot file. The error must name the file, the offset and the key.
+// The file must not change.
 func TestDamagedFilePreventsStart(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "dump.rdb")
@@ -266,9 +266,9 @@ func TestDamagedFilePreventsStart(t *testing.T) {
 	}
 	err = n.Run(t.Context())
 	if err == nil || !strings.Contains(err.Error(), file) || !strings.Contains(err.Error(), `in the value of "k"`) || !strings.Contains(err.Error(), "offset") {
-		t.Errorf("the node ends with %v", err)
+		t.Errorf("Run returned %v, want an error that names the file, the offset and the key", err)
 	}
 	if after, _ := os.ReadFile(file); string(after) != string(cut) {
-		t.Error("the file has changed")
+		t.Error("the node modified the damaged file")
 	}
 }

@@ -49,7 +49,7 @@ func (c *dispatcherControl) restrict(change func(*command.Standing)) {
 
 // beginLoading makes clients wait while the keys are being replaced. If this
 // takes longer than loadPatience, clients get the error LOADING. Call the
-// returned function at the end.
+// returned function when loading is done.
 func (c *dispatcherControl) beginLoading() (loaded func()) {
 	var mu sync.Mutex
 	over, refusing := false, false // refusing: clients get LOADING and no longer wait
@@ -80,8 +80,8 @@ func (c *dispatcherControl) beginLoading() (loaded func()) {
 // refusal is a part of the node that can make the node refuse writes.
 type refusal uint8
 
-// If there are several refusals, clients get the reason of the first one in
-// this order, as in Redis.
+// If several parts refuse writes, clients get the reason from the part listed
+// first here, as in Redis.
 const (
 	notSaved refusal = iota
 	notAppended
@@ -89,8 +89,8 @@ const (
 )
 
 // refuseWrites makes the node refuse writes, because the given part cannot
-// store the data. Clients get the reason. An empty reason ends the refusal of
-// this part.
+// store the data. Clients get the reason. An empty reason lifts this part's
+// refusal.
 func (c *dispatcherControl) refuseWrites(part refusal, reason string) {
 	c.restrict(func(s *command.Standing) {
 		c.misconf[part] = reason
@@ -124,7 +124,7 @@ func (c *dispatcherControl) setRole(replica bool) {
 // updateRecording starts or stops the recording of changes in the journal. A
 // primary records them if any part of the node needs them. A replica does not,
 // since it adds its primary's changes to the journal as they arrive. The caller
-// holds mu, and no command is running.
+// must hold c.mu, and no command may be running.
 func (c *dispatcherControl) updateRecording() {
 	c.dispatcher.RecordChanges(c.recorders != 0 && !c.standing.Replica)
 	c.dispatcher.ReadJournal(c.recorders&^forMigrations != 0)

@@ -77,7 +77,7 @@ func TestWritesAfterAFailedShutdownAsRedis(t *testing.T) {
 		t.Cleanup(func() { _ = os.Remove(temporary) }) // so that the node can save when it ends
 		c.Text("SET", "k", "v")
 		if got := string(c.Do("SHUTDOWN")); !strings.HasPrefix(got, "-ERR Errors trying to SHUTDOWN") {
-			t.Errorf("SHUTDOWN: %q", got)
+			t.Errorf("SHUTDOWN = %q, want an error", got)
 		}
 	}
 	sameAnswers(t, a, b, "SET k w", "GET k")

@@ -34,7 +34,7 @@ var conformance = []struct {
 	{"Floods", testFloods},
 	{"ServingAllocatesNothing", servingAllocatesNothing},
 	{"ProtocolErrorsAsRedis", protocolErrorsAsRedis},
-	{"HTTPIsNoCommand", httpIsNoCommand},
+	{"HTTPIsNoCommand", httpIsNotACommand},
 }
 
 func TestEngines(t *testing.T) {

@@ -44,11 +44,11 @@ func TestEvictionsReachReplicasAndFiles(t *testing.T) {
 	want := have(primary)
 	evicted := infoField(t, figures, "evicted_keys")
 	if left, _ := strconv.Atoi(primary.Text("DBSIZE")); left+evicted != keys || left < 100 || evicted < 100 {
-		t.Errorf("%d keys were evicted, %d are left of %d", evicted, left, keys)
+		t.Errorf("%d keys were evicted and %d remain; want at least 100 each and a total of %d", evicted, left, keys)
 	}
 	untilEqual(t, primary, replica)
 	if got := have(replica); got != want || !strings.Contains(replica.Text("INFO", "stats"), "evicted_keys:0\r\n") {
-		t.Errorf("the replica has %s, its primary %s", got, want)
+		t.Errorf("the replica has %s and its primary has %s; want the same data and no evictions on the replica", got, want)
 	}
 	primary.Send([]string{"SHUTDOWN"})
 	awaitExit(t, cmd)
@@ -102,8 +102,8 @@ func TestSavedIdleTimesAndCountersAsRedis(t *testing.T) {
 	}
 }
 
-// TestLoadedKeysHaveNewCounters loads a file without access counters with an
-// LFU policy. The keys must then have the counter of a new key.
+// TestLoadedKeysHaveNewCounters loads a file that has no access counters into a
+// node with an LFU policy. The keys must then have the counter of a new key.
 func TestLoadedKeysHaveNewCounters(t *testing.T) {
 	dir := t.TempDir()
 	before := dialLoaded(t, startNode(t, func(c *server.Config) { c.Dir = dir }))

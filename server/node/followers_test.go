@@ -20,7 +20,7 @@ func untilEqual(t *testing.T, ours, theirs *peer.Conn) {
 	for deadline := time.Now().Add(patience); ; time.Sleep(pollPause) {
 		want, got := ours.Text("DEBUG", "DIGEST"), theirs.Text("DEBUG", "DIGEST")
 		if want == strings.Repeat("0", len(want)) {
-			t.Fatal("there are no data")
+			t.Fatal("our server is empty, so there is nothing to compare")
 		}
 		if want == got || !sameDigest && len(peer.Differences(ours.Value, theirs.Value, 1)) == 0 {
 			return
@@ -89,8 +89,8 @@ func TestFollowersHaveTheSameData(t *testing.T) {
 	})
 }
 
-// TestFollowersOfFollowers has real servers that replicate from a node, which
-// itself replicates from another node. All must have the same data in the end.
+// In TestFollowersOfFollowers, real servers replicate from a node, which itself
+// replicates from another node. All must have the same data in the end.
 func TestFollowersOfFollowers(t *testing.T) {
 	twoLoops := func(c *server.Config) { c.Loops = 2 }
 	first, middle := startNode(t, twoLoops), startNode(t, twoLoops)
@@ -106,7 +106,7 @@ func TestFollowersOfFollowers(t *testing.T) {
 	}
 	t.Cleanup(working.Wait)
 	var last []*peer.Conn
-	for range 3 { // the data change meanwhile, so each replica gets another snapshot
+	for range 3 { // the data change meanwhile, so each replica gets a different snapshot
 		theirs := startRealReplica(t, middle)
 		until(t, theirs, "master_link_status:up", "INFO", "replication")
 		last = append(last, theirs)

@@ -35,7 +35,7 @@ func TestFullReadsAreAnswered(t *testing.T) {
 		}
 		for range reads {
 			if reply, err := replies.ReadString('\n'); err != nil || reply != "+OK\r\n" {
-				t.Fatalf("%d full reads: %q, %v", reads, reply, err)
+				t.Fatalf("after %d full buffers: got reply %q, %v; want +OK", reads, reply, err)
 			}
 		}
 	}

@@ -142,12 +142,11 @@ func (l *library) must(err error) {
 	}
 }
 
-// same fails the test if there is an error, or if got does not have the text
-// want.
+// same fails the test if there is an error, or if fmt.Sprint(got) != want.
 func (l *library) same(want string, got any, err error) {
 	l.Helper()
 	if text := fmt.Sprint(got); err != nil || text != want {
-		l.Fatalf("%s (%v), want %s", text, err, want)
+		l.Fatalf("got %s (error %v), want %s", text, err, want)
 	}
 }
 
@@ -166,7 +165,7 @@ func (l *library) pipeline() {
 	for i, get := range gets {
 		l.same(strconv.Itoa(i), get.Val(), get.Err())
 	}
-	spread := l.Pipeline() // keys in many slots, and so on all nodes
+	spread := l.Pipeline() // keys in many slots, and therefore on all nodes
 	for i := range n {
 		spread.Incr(l.ctx, "p"+strconv.Itoa(i))
 	}
@@ -188,12 +187,12 @@ func (l *library) transaction() {
 		return nil
 	})
 	if !redis.HasErrorPrefix(err, "WRONGTYPE") {
-		l.Fatalf("a transaction with a command of the wrong type: %v", err)
+		l.Fatalf("transaction with LPUSH on a string: got %v, want WRONGTYPE", err)
 	}
 	l.same("43", last.Val(), last.Err())
 }
 
-// watch has several goroutines that increase one counter. Each uses WATCH, GET,
+// watch increments one counter from several goroutines. Each uses WATCH, GET,
 // MULTI, SET and EXEC, and tries again after a conflict.
 func (l *library) watch() {
 	const workers, each = 4, 10
@@ -234,7 +233,7 @@ func (l *library) script() {
 	add := redis.NewScript(`local n = redis.call("INCRBY", KEYS[1], ARGV[1]) return {n, "of", false, {ok = "FINE"}}`)
 	err := add.EvalSha(l.ctx, l, []string{"{u}a"}, 1).Err()
 	if !redis.HasErrorPrefix(err, "NOSCRIPT") {
-		l.Fatalf("a script that is not known: %v", err)
+		l.Fatalf("EVALSHA of an unknown script: got %v, want NOSCRIPT", err)
 	}
 	for i := range 3 { // the first call tries EVALSHA, gets the error NOSCRIPT, and then uses EVAL
 		reply, err := add.Run(l.ctx, l, []string{"{u}a"}, 5).Slice()
@@ -269,7 +268,7 @@ func (l *library) channels() {
 	l.must(err)
 	l.must(named.Ping(l.ctx))
 	if reply, err := named.Receive(l.ctx); err != nil || !strings.HasPrefix(fmt.Sprint(reply), "Pong") {
-		l.Fatalf("PING of a subscriber: %v, %v", reply, err)
+		l.Fatalf("PING from a subscriber: got %v, %v; want Pong", reply, err)
 	}
 	cluster, isCluster := l.UniversalClient.(*redis.ClusterClient)
 	publish := l.UniversalClient.Publish

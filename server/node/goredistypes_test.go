@@ -16,7 +16,7 @@ func (l *library) strings() {
 	l.must(l.Set(l.ctx, key, "value", time.Hour).Err())
 	ttl, err := l.TTL(l.ctx, key).Result()
 	if err != nil || ttl <= 0 || ttl > time.Hour {
-		l.Fatalf("TTL: %v, %v", ttl, err)
+		l.Fatalf("TTL = %v, %v; want a positive TTL of at most an hour", ttl, err)
 	}
 	old, err := l.SetArgs(l.ctx, key, "new", redis.SetArgs{Get: true, KeepTTL: true}).Result()
 	l.same("value", old, err)
@@ -34,7 +34,7 @@ func (l *library) strings() {
 	gone, err := l.GetDel(l.ctx, key).Result()
 	l.same("newer", gone, err)
 	if _, err := l.Get(l.ctx, key).Result(); !errors.Is(err, redis.Nil) {
-		l.Fatalf("a key that is gone: %v", err)
+		l.Fatalf("GET of a deleted key: got %v, want redis.Nil", err)
 	}
 	l.must(l.SetBit(l.ctx, key, 100, 1).Err())
 	bits, err := l.BitCount(l.ctx, key, &redis.BitCount{Start: 0, End: 100, Unit: redis.BitCountIndexBit}).Result()
@@ -50,7 +50,7 @@ func (l *library) strings() {
 	large := strings.Repeat("slot", 1<<18)
 	l.must(l.Set(l.ctx, key, large, 0).Err())
 	if got, err := l.Get(l.ctx, key).Result(); err != nil || got != large {
-		l.Fatalf("a value of %d bytes: %d bytes, %v", len(large), len(got), err)
+		l.Fatalf("GET did not return the stored value of %d bytes: got %d bytes, %v", len(large), len(got), err)
 	}
 }
 

@@ -18,13 +18,13 @@ type clusterCLI struct {
 }
 
 // run runs a subcommand of redis-cli --cluster, and checks that its output
-// contains the wanted texts.
+// contains every string in wants.
 func (m clusterCLI) run(line string, wants ...string) {
 	m.t.Helper()
 	out := runTool(m.t, "yes\n", m.cli, append([]string{"--cluster"}, strings.Fields(line)...)...)
 	for _, want := range wants {
 		if !strings.Contains(out, want) {
-			m.t.Fatalf("redis-cli --cluster %s: no %q in\n%s", line, want, out)
+			m.t.Fatalf("redis-cli --cluster %s: the output lacks %q:\n%s", line, want, out)
 		}
 	}
 }
@@ -110,11 +110,11 @@ func TestRedisCLIManagesACluster(t *testing.T) {
 	backup := t.TempDir()
 	m.run("backup "+m.addr+" "+backup, "Backup created into")
 	if saved, err := os.ReadDir(backup); err != nil || len(saved) != 4 { // one file for each primary, and nodes.json
-		t.Errorf("%d files, %v", len(saved), err)
+		t.Errorf("the backup has %d files (%v), want 4", len(saved), err)
 	}
 }
 
-// TestRedisCLIRepairsACluster has a cluster with interrupted migrations and
+// In TestRedisCLIRepairsACluster, a cluster has interrupted migrations and
 // slots without an owner. redis-cli must be able to repair it.
 func TestRedisCLIRepairsACluster(t *testing.T) {
 	t.Parallel()
@@ -134,7 +134,7 @@ func TestRedisCLIRepairsACluster(t *testing.T) {
 	m.run("fix "+m.addr, "Fixing slots coverage")
 	m.awaitAgreement(addrs, 3)
 	if got := runTool(t, "", m.cli, "-c", "-p", portOf(t, m.addr), "GET", "key3"); got != "value\n" {
-		t.Errorf("after the repair the key is %q", got)
+		t.Errorf("after the repair GET returned %q, want value", got)
 	}
 }
 

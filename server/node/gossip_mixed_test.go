@@ -8,7 +8,7 @@ import (
 	"slotbench/server"
 )
 
-// TestFailoverAmongRealServers has a cluster of two real servers and one
+// TestFailoverAmongRealServers runs a cluster of two real servers and one
 // slotbench node. A slotbench replica replaces a real primary, and then a real
 // replica replaces the slotbench primary. Each election needs votes from both
 // kinds of server. No key may be lost.
@@ -37,7 +37,7 @@ func TestFailoverAmongRealServers(t *testing.T) {
 			}
 		}
 		if got := primary.do("WAIT 1 30000"); got != ":1\r\n" {
-			t.Fatalf("WAIT: %q", got)
+			t.Fatalf("WAIT = %q, want 1", got)
 		}
 		primary.send(raw("SHUTDOWN", "NOSAVE"))
 		awaitReply(t, c, "ROLE", "master")

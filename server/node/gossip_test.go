@@ -12,7 +12,8 @@ import (
 )
 
 // startGossiping starts nodes that gossip, each alone in its own cluster.
-// change edits their configurations. It returns the nodes' addresses.
+// It returns their addresses. If change is not nil, it is applied to each
+// node's configuration.
 func startGossiping(t *testing.T, nodes int, change func(*server.Config)) []string {
 	t.Helper()
 	addrs := make([]string, nodes)
@@ -27,7 +28,7 @@ func startGossiping(t *testing.T, nodes int, change func(*server.Config)) []stri
 	return addrs
 }
 
-// createCluster connects nodes to a cluster with redis-cli.
+// createCluster joins nodes into a cluster with redis-cli.
 func createCluster(t *testing.T, addrs []string, replicas int) {
 	t.Helper()
 	args := append([]string{"--cluster", "create"}, addrs...)
@@ -40,7 +41,7 @@ func createCluster(t *testing.T, addrs []string, replicas int) {
 	}
 }
 
-// awaitReply repeats a command until the reply contains a text.
+// awaitReply repeats a command until the reply contains want.
 func awaitReply(t testing.TB, c *client, line, want string) {
 	t.Helper()
 	for end := time.Now().Add(patience); ; {
@@ -49,13 +50,13 @@ func awaitReply(t testing.TB, c *client, line, want string) {
 			return
 		}
 		if time.Now().After(end) {
-			t.Fatalf("%s: no %q in %q", line, want, got)
+			t.Fatalf("%s: timed out waiting for %q; the last reply was %q", line, want, got)
 		}
 		time.Sleep(pollPause)
 	}
 }
 
-// TestRedisCLICreatesACluster creates a cluster with replicas with redis-cli.
+// TestRedisCLICreatesACluster uses redis-cli to create a cluster with replicas.
 // The key that it writes must be readable at one replica.
 func TestRedisCLICreatesACluster(t *testing.T) {
 	t.Parallel()
@@ -107,7 +108,7 @@ func TestPushedConfigurationEndsGossip(t *testing.T) {
 	id := c.do("CLUSTER MYID")[5:45]
 	c.expect("CLUSTER ADDSLOTS 1", "+OK\r\n")
 	if got := files(t, dir); len(got) != 1 {
-		t.Errorf("files %q, want nodes.conf alone", got)
+		t.Errorf("files %q, want only nodes.conf", got)
 	}
 	c.expect("CLUSTER REPLICATE "+id, "-ERR Can't replicate myself\r\n")
 	config := fmt.Sprintf(`[{"slot_ranges":[{"start":0,"end":16383}],"master":{"id":"%s","ip":"127.0.0.1","port":%s},"replicas":[]}]`, id, portOf(t, addr))
@@ -119,7 +120,7 @@ func TestPushedConfigurationEndsGossip(t *testing.T) {
 	c.expect("CLUSTER NODES", bulk(fmt.Sprintf("%s %s@0 myself,master - 0 0 1 connected 0-16383\n", id, addr)))
 	c.expect("SET key value", "+OK\r\n")
 	if got := files(t, dir); len(got) > 0 {
-		t.Errorf("a node with a pushed configuration keeps %q", got)
+		t.Errorf("a node with a pushed configuration left the files %q, want none", got)
 	}
 
 	pair := startGossiping(t, 2, nil)
@@ -131,8 +132,8 @@ func TestPushedConfigurationEndsGossip(t *testing.T) {
 	}
 }
 
-// TestGossipingNodeRestarts checks that a node has its id, epoch and slots
-// after a restart, even on another port. A second node must not be able to use
+// TestGossipingNodeRestarts checks that a node keeps its id, epoch and slots
+// across a restart, even on another port. A second node must not be able to use
 // the same file.
 func TestGossipingNodeRestarts(t *testing.T) {
 	t.Parallel()
@@ -146,7 +147,7 @@ func TestGossipingNodeRestarts(t *testing.T) {
 		}
 		if second, err := New(Config{Server: config}); before != "" && err == nil {
 			_ = second.Close()
-			t.Error("two nodes use one file")
+			t.Error("a second node opened the same nodes.conf; want an error")
 		} else if err == nil {
 			_ = second.Close()
 		}
@@ -161,15 +162,15 @@ func TestGossipingNodeRestarts(t *testing.T) {
 		fields := strings.Fields(c.do("CLUSTER NODES"))
 		now := strings.Join(append(fields[1:2], fields[7:]...), " ")
 		if !strings.HasSuffix(now, " 7 connected 0-16383") || before != "" && now != before {
-			t.Errorf("the node is %q, and was %q", now, before)
+			t.Errorf("CLUSTER NODES shows %q (before the restart: %q); want the same id, epoch 7 and all slots", now, before)
 		}
 		before = now
 		end()
 	}
 }
 
-// TestConfigSetDuringFailovers sends CONFIG SET all the time while a replica
-// and its primary change their roles.
+// TestConfigSetDuringFailovers sends CONFIG SET continuously while a replica
+// and its primary swap roles.
 func TestConfigSetDuringFailovers(t *testing.T) {
 	t.Parallel()
 	addrs := startGossiping(t, 4, nil)
@@ -205,7 +206,7 @@ func TestConfigSetDuringFailovers(t *testing.T) {
 	}()
 	var ordered time.Time
 	eventually(t, "the replica has become a primary", func() bool {
-		if time.Since(ordered) > 6*time.Second { // an order expires after five seconds, which a busy machine may need
+		if time.Since(ordered) > 6*time.Second { // CLUSTER FAILOVER times out after five seconds, and a busy machine may take that long
 			replica.do("CLUSTER FAILOVER")
 			ordered = time.Now()
 		}

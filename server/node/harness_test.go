@@ -14,8 +14,8 @@ import (
 	"slotbench/server"
 )
 
-// patience is the time after which a test gives up. Tests that succeed never
-// wait for so long.
+// patience is how long a test waits before it gives up. Passing tests never
+// wait that long.
 const patience = time.Minute
 
 // pollPause is the pause between two checks of a condition that a test waits
@@ -23,8 +23,8 @@ const patience = time.Minute
 const pollPause = 5 * time.Millisecond
 
 // fewer returns a fifth of n under go test -short, and n otherwise. Tests with
-// the race detector use -short, since they are slow. To find a data race, it is
-// enough that it occurs once.
+// the race detector use -short, since they are slow. A data race needs to occur
+// only once to be detected.
 func fewer(n int) int {
 	if testing.Short() {
 		return n / 5
@@ -32,9 +32,9 @@ func fewer(n int) int {
 	return n
 }
 
-// testConfig returns the configuration of a node on a free port of loopback.
-// The node has its own folder, since clients can make it write files. It sends
-// its data to a new replica at once.
+// testConfig returns the configuration of a node on a free loopback port. The
+// node has its own folder, since clients can make it write files. It sends its
+// data to a new replica at once.
 func testConfig(t testing.TB) server.Config {
 	config := server.DefaultConfig(1)
 	config.Bind, config.Port, config.Dir = []string{"127.0.0.1"}, 0, t.TempDir()
@@ -43,13 +43,13 @@ func testConfig(t testing.TB) server.Config {
 }
 
 // startNode runs a node in this process until the test ends, and returns its
-// address. change edits the configuration.
+// address. If change is not nil, it is applied to the configuration.
 func startNode(t testing.TB, change func(*server.Config)) string {
 	t.Helper()
 	return startLogged(t, change, nil)
 }
 
-// startLogged does the same as startNode, and gives the node a log.
+// startLogged is like startNode, but gives the node a logger.
 func startLogged(t testing.TB, change func(*server.Config), log *slog.Logger) string {
 	t.Helper()
 	config := testConfig(t)

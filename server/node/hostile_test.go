@@ -29,13 +29,13 @@ func (l *testLog) logger() *slog.Logger {
 	return slog.New(slog.NewTextHandler(l, &slog.HandlerOptions{Level: slog.LevelDebug}))
 }
 
-// until waits until the log contains a text.
+// until blocks until the log contains the given text.
 func (l *testLog) until(t *testing.T, text string) {
 	t.Helper()
 	eventually(t, fmt.Sprintf("the log says %q", text), func() bool { return l.count(text) > 0 })
 }
 
-// count returns the number of lines that contain a text.
+// count returns how often the given text occurs in the log.
 func (l *testLog) count(text string) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -48,7 +48,7 @@ type flood struct {
 	name   string
 	change func(*server.Config)
 	first  []byte                 // sent once, at the beginning
-	next   func(round int) []byte // returns the data to send in a round; there are rounds until the server closes the connection
+	next   func(round int) []byte // returns the data to send in a round; rounds continue until the server closes the connection
 	// others runs commands on another connection after each round. It may be
 	// nil.
 	others  func(c *client)
@@ -112,9 +112,9 @@ func rawNames(command string, round, n int) []byte {
 	return raw(words...)
 }
 
-// testFloods runs the clients in floods. Meanwhile, the server must serve other
-// clients. It must close the connection of the flooding client, and give the
-// reason in the log once.
+// testFloods runs each client in the floods table. Meanwhile, the server must
+// serve other clients. It must close the connection of the flooding client, and
+// give the reason in the log once.
 func testFloods(t *testing.T, start starter) {
 	for _, f := range floods {
 		t.Run(f.name, func(t *testing.T) {
@@ -160,8 +160,8 @@ var bombs = []struct{ text, want string }{
 	{"return string.find(string.rep('a', 100000), string.rep('a*', 50) .. 'b')", "-"},
 }
 
-// TestScriptBombs runs the scripts in bombs while another client is being
-// served. It kills scripts that do not end by themselves.
+// TestScriptBombs runs each script in the bombs table while another client is
+// being served. It kills scripts that do not end by themselves.
 func TestScriptBombs(t *testing.T) {
 	addr := startNode(t, func(c *server.Config) { c.BusyMillis = 0 }) // allow SCRIPT KILL at once, even on a slow machine
 	for _, bomb := range bombs {
@@ -181,7 +181,7 @@ func TestScriptBombs(t *testing.T) {
 			}
 		}
 		if !strings.HasPrefix(got, bomb.want) {
-			t.Errorf("%s: %.100q", bomb.text, got)
+			t.Errorf("%s: unexpected reply %.100q", bomb.text, got)
 		}
 		runner.conn.Close()
 		other.conn.Close()
@@ -221,7 +221,7 @@ func TestMillionArguments(t *testing.T) {
 				case <-time.After(time.Millisecond):
 				}
 				if got != "" && got != step.want {
-					t.Errorf("%s of %d arguments: %.100q", step.words[0], len(step.words), got)
+					t.Errorf("%s with %d arguments: unexpected reply %.100q", step.words[0], len(step.words), got)
 				}
 			}
 		}

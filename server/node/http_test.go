@@ -2,10 +2,10 @@ package node
 
 import "testing"
 
-// httpIsNoCommand sends HTTP requests such as a browser would send for a
+// httpIsNotACommand sends HTTP requests such as a browser would send for a
 // malicious web page. The server must close the connection before it runs the
 // commands in the request's body.
-func httpIsNoCommand(t *testing.T, start starter) {
+func httpIsNotACommand(t *testing.T, start starter) {
 	var log testLog
 	addr := start(t, nil, log.logger())
 	other := dial(t, addr)

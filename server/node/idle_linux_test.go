@@ -12,8 +12,8 @@ import (
 
 const (
 	idleClients = 2000
-	// spareDescriptors is the number of file descriptors that are needed for
-	// other purposes than the connections.
+	// spareDescriptors is the number of file descriptors reserved for uses
+	// other than the connections.
 	spareDescriptors = 200
 )
 
@@ -31,7 +31,7 @@ func TestIdleClients(t *testing.T) {
 	clients := idleClients
 	if limit.Cur < idleClients+spareDescriptors {
 		clients = int(limit.Cur) - spareDescriptors
-		t.Logf("a process may open %d descriptors: only %d clients", limit.Cur, clients)
+		t.Logf("a process may open %d descriptors, so the test uses only %d clients", limit.Cur, clients)
 	}
 	for _, engine := range server.Engines() {
 		t.Run(engine, func(t *testing.T) { testIdleClients(t, engine, clients, maxIdleBytes[engine]) })
@@ -58,17 +58,17 @@ func testIdleClients(t *testing.T, engine string, clients, most int) {
 			t.Fatal(err)
 		}
 		if n, err := unix.Read(fd, reply); err != nil || string(reply[:n]) != "+PONG\r\n" {
-			t.Fatalf("%q (%v)", reply[:n], err)
+			t.Fatalf("PING = %q (%v), want +PONG", reply[:n], err)
 		}
 	}
 	watcher.expect("SET k v", "+OK\r\n")
 	watcher.expect("GET k", "$1\r\nv\r\n")
 	if n := infoField(t, watcher, "connected_clients"); n != clients+1 {
-		t.Errorf("%d clients are connected", n)
+		t.Errorf("%d clients are connected, want the idle clients plus one", n)
 	}
 	watcher.do("MEMORY PURGE") // frees garbage, so that used_memory is only memory in use
 	each := (infoField(t, watcher, "used_memory") - before) / clients
-	t.Logf("%d bytes an idle connection", each)
+	t.Logf("%d bytes per idle connection", each)
 	if each > most {
 		t.Errorf("an idle connection takes %d bytes, want at most %d", each, most)
 	}

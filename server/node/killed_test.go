@@ -72,13 +72,13 @@ func (w *sequenceWriter) check(t *testing.T, c *peer.Conn, killed time.Time, los
 	t.Helper()
 	stored, _ := strconv.Atoi(c.Text("LLEN", w.name))
 	if last := c.Text("GET", "last:"+w.name); stored > 0 && last != strconv.Itoa(stored) {
-		t.Errorf("%s: half a transaction is stored: %d and %s", w.name, stored, last)
+		t.Errorf("%s: a transaction was stored in part: the list has %d numbers, but the second key holds %s", w.name, stored, last)
 	}
 	if stored > w.sent {
-		t.Errorf("%s: %d numbers are stored, %d were sent", w.name, stored, w.sent)
+		t.Errorf("%s: %d numbers are stored, but only %d were sent", w.name, stored, w.sent)
 	}
 	if stored < len(w.acked) && killed.Sub(w.acked[stored]) > lossWindow {
-		t.Errorf("%s: number %d is lost, which was acknowledged %v before the kill; %d were", w.name, stored+1, killed.Sub(w.acked[stored]), len(w.acked))
+		t.Errorf("%s: number %d was lost although it was acknowledged %v before the kill (%d acknowledged in all)", w.name, stored+1, killed.Sub(w.acked[stored]), len(w.acked))
 	}
 	for len(w.acked) < stored {
 		w.acked = append(w.acked, killed)
@@ -87,7 +87,7 @@ func (w *sequenceWriter) check(t *testing.T, c *peer.Conn, killed time.Time, los
 }
 
 // killsPerPolicy is the number of kills for each value of appendfsync.
-// scripts/crash sets CRASH_KILLS for more.
+// scripts/crash sets CRASH_KILLS to raise it.
 const killsPerPolicy = 3
 
 // TestKilledNodes kills a node again and again: under load, during a rewrite,
@@ -100,7 +100,7 @@ func TestKilledNodes(t *testing.T) {
 	}
 	for _, policy := range []struct {
 		name       string
-		lossWindow time.Duration // changes may be lost if they were acknowledged within this time before the kill
+		lossWindow time.Duration // changes may be lost if they were acknowledged at most this long before the kill
 	}{{"always", 0}, {"everysec", 2 * time.Second}} {
 		t.Run(policy.name, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(uint64(kills), 99))
@@ -136,8 +136,8 @@ func TestKilledNodes(t *testing.T) {
 }
 
 // killUnderLoad kills a node after the given number of acknowledgements, and
-// returns the time of the kill. With rewrite, a rewrite of the append-only file
-// begins before that.
+// returns the time of the kill. If rewrite is true, it sends BGREWRITEAOF
+// halfway through.
 func killUnderLoad(cmd *exec.Cmd, addr string, writers []*sequenceWriter, answers int64, rewrite bool) (killed time.Time) {
 	var acked atomic.Int64
 	var working sync.WaitGroup
@@ -177,19 +177,19 @@ func (w *sequenceWriter) checkOrder(t *testing.T, c *peer.Conn) {
 	t.Helper()
 	for i, e := range c.Value("LRANGE", w.name, "0", "-1").Elems {
 		if e.Text != strconv.Itoa(i+1) {
-			t.Errorf("%s: number %s stands at place %d", w.name, e.Text, i+1)
+			t.Errorf("%s: number %s is out of order at position %d", w.name, e.Text, i+1)
 			return
 		}
 	}
 }
 
 // TestFullDisk limits the size of a node's files, which has the same effect as
-// a full disk. With appendfsync always, the node must end, and must not
+// a full disk. With appendfsync always, the node must exit, and must not
 // acknowledge changes that it has not stored. With everysec, it must refuse
 // writes until a rewrite has made the file smaller.
 func TestFullDisk(t *testing.T) {
 	if _, err := exec.LookPath("bash"); err != nil {
-		t.Skip("bash sets the limit")
+		t.Skip("bash is needed to set the file size limit")
 	}
 	start := func(t *testing.T, dir, policy string) (*exec.Cmd, string) {
 		const limitKiB = 64
@@ -211,7 +211,7 @@ func TestFullDisk(t *testing.T) {
 		w := &sequenceWriter{name: "list", pipelined: 20}
 		w.write(addr, func() {})
 		if err := cmd.Wait(); err == nil || len(w.acked) == 0 {
-			t.Errorf("the node ended with %v after %d answers", err, len(w.acked))
+			t.Errorf("the node exited with %v after %d acknowledgements; want an error after at least one", err, len(w.acked))
 		}
 		w.check(t, dialLoaded(t, startNode(t, withAOF(dir))), time.Now(), 0)
 	})
@@ -227,11 +227,11 @@ func TestFullDisk(t *testing.T) {
 			}
 		}
 		if !strings.HasPrefix(refused, "-MISCONF Errors writing to the AOF file: File too large") {
-			t.Error(refused)
+			t.Errorf("SET = %q, want MISCONF with File too large", refused)
 		}
 		info := c.Text("INFO", "persistence")
 		if !strings.Contains(info, "aof_last_write_status:err") || !strings.Contains(info, "aof_last_write_error:") {
-			t.Error(info)
+			t.Errorf("INFO does not report the failed write:\n%s", info)
 		}
 		want := digest(c)
 		c.Text("BGREWRITEAOF")
@@ -239,11 +239,11 @@ func TestFullDisk(t *testing.T) {
 		}
 		c.Text("DEL", "other")
 		if got := digest(c); got != want {
-			t.Errorf("there are %s, want %s", got, want)
+			t.Errorf("after the rewrite the node has %s, want %s", got, want)
 		}
 		kill(cmd)
 		if got := digest(dialLoaded(t, startNode(t, withAOF(dir)))); got != want {
-			t.Errorf("after a start there are %s, want %s", got, want)
+			t.Errorf("after a restart the node has %s, want %s", got, want)
 		}
 	})
 }

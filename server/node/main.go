@@ -27,7 +27,7 @@ const (
 )
 
 // parentOption is the option for the file descriptor of a pipe from the parent
-// process. The node ends when the parent closes the pipe.
+// process. The node exits when the parent closes the pipe.
 const parentOption = "exit-with-parent-fd"
 
 // slotsOption is the option for the number of hash slots.
@@ -41,7 +41,7 @@ type options struct {
 	help     bool
 	all      bool // the help text must describe every parameter
 	version  bool
-	places   map[string]string // for each parameter from a configuration file, its place: FILE:LINE
+	places   map[string]string // for each parameter from a configuration file, its location as FILE:LINE
 	ignored  []ignoredDirective
 }
 
@@ -49,10 +49,10 @@ type options struct {
 // may be the name of a configuration file; "-" means the standard input. Main
 // returns when ctx ends, a client sends SHUTDOWN, or the parent process closes
 // its pipe. It returns the exit code: 0 for success, 1 for a failure, or 2 for
-// a wrong command line.
+// an invalid command line.
 //
-// The end of ctx has the same effect as SIGTERM in Redis. If the node should
-// save its data but cannot, it continues.
+// Cancelling ctx has the same effect as SIGTERM in Redis. If the node should
+// save its data but cannot, it keeps running.
 //
 // When the node is ready, it prints one line to stdout:
 //

@@ -35,7 +35,8 @@ func TestMain(m *testing.M) {
 var readyLine = regexp.MustCompile(`^ready addr=(127\.0\.0\.1:\d+) pid=(\d+)$`)
 
 // startChild runs a node in its own process, and returns its address. The node
-// ends when the test closes parent, the pipe at the node's file descriptor 3.
+// exits when the test closes the returned pipe, whose other end is the node's
+// file descriptor 3.
 func startChild(t *testing.T, args ...string) (cmd *exec.Cmd, addr string, parent *os.File) {
 	t.Helper()
 	child, parent, err := os.Pipe()
@@ -56,7 +57,7 @@ func startChild(t *testing.T, args ...string) (cmd *exec.Cmd, addr string, paren
 	cmd.Stderr = output
 	t.Cleanup(func() {
 		if text, _ := os.ReadFile(output.Name()); t.Failed() {
-			t.Logf("the node of %v says\n%s", args, text)
+			t.Logf("stderr of the node started with %v:\n%s", args, text)
 		}
 		_ = output.Close()
 	})
@@ -75,7 +76,7 @@ func startChild(t *testing.T, args ...string) (cmd *exec.Cmd, addr string, paren
 	line, err := bufio.NewReader(out).ReadString('\n')
 	match := readyLine.FindStringSubmatch(strings.TrimSpace(line))
 	if match == nil || match[2] != strconv.Itoa(cmd.Process.Pid) {
-		t.Fatalf("the child prints %q (%v), its process is %d", line, err, cmd.Process.Pid)
+		t.Fatalf("the child printed %q (%v), want a ready line with pid %d", line, err, cmd.Process.Pid)
 	}
 	return cmd, match[1], parent
 }
@@ -88,10 +89,10 @@ func awaitExit(t *testing.T, cmd *exec.Cmd) {
 	select {
 	case err := <-done:
 		if err != nil {
-			t.Errorf("the child ended with %v", err)
+			t.Errorf("the child exited with %v, want exit code 0", err)
 		}
 	case <-time.After(patience):
-		t.Error("the child does not end")
+		t.Error("timed out waiting for the child to exit")
 	}
 }
 
@@ -108,7 +109,7 @@ func TestShutdownCommand(t *testing.T) {
 	c := dial(t, addr)
 	c.expect("AUTH p", "+OK\r\n")
 	if got := c.do("SHUTDOWN NOSAVE"); got != "" {
-		t.Errorf("SHUTDOWN answers %q", got)
+		t.Errorf("SHUTDOWN returned %q, want the connection closed without a reply", got)
 	}
 	awaitExit(t, cmd)
 }
@@ -153,7 +154,7 @@ func TestCommandLine(t *testing.T) {
 		code := Main(context.Background(), []string{option}, &stdout, io.Discard)
 		for _, want := range wants {
 			if code != exitOK || !strings.Contains(stdout.String(), want) {
-				t.Errorf("%s: code %d, no %s in %q", option, code, want, stdout.String())
+				t.Errorf("%s: got exit code %d; want 0, and %s in the output %q", option, code, want, stdout.String())
 			}
 		}
 	}
@@ -165,7 +166,7 @@ func TestPortInUse(t *testing.T) {
 	_, port, _ := strings.Cut(addr, ":")
 	code := Main(context.Background(), []string{"--bind", "127.0.0.1", "--port", port}, io.Discard, &stderr)
 	if code != exitFailed || !strings.Contains(stderr.String(), "listen on 127.0.0.1 port "+port) {
-		t.Errorf("a port in use: code %d, %q", code, stderr.String())
+		t.Errorf("with the port in use: got exit code %d and stderr %q, want 1 and a listen error", code, stderr.String())
 	}
 }
 
@@ -179,17 +180,17 @@ func TestMainEndsWithItsContext(t *testing.T) {
 	line, err := bufio.NewReader(out).ReadString('\n')
 	match := readyLine.FindStringSubmatch(strings.TrimSpace(line))
 	if match == nil {
-		t.Fatalf("printed %q (%v)", line, err)
+		t.Fatalf("Main printed %q (%v), want a ready line", line, err)
 	}
 	dial(t, match[1]).expect("PING", "+PONG\r\n")
 	cancel()
 	select {
 	case c := <-code:
 		if c != exitOK {
-			t.Errorf("exit code %d", c)
+			t.Errorf("exit code %d, want 0", c)
 		}
 	case <-time.After(patience):
-		t.Error("Main does not end")
+		t.Error("Main did not return after its context was cancelled")
 	}
 }
 

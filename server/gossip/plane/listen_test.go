@@ -29,25 +29,25 @@ func TestListen(t *testing.T) {
 	defer func() { _ = taken.Close() }()
 	port := taken.Addr().(*net.TCPAddr).Port
 
-	// The usual port is in use, or is beyond the highest port. Listen must
-	// choose another one.
+	// If the default bus port is in use or out of range, Listen must choose a
+	// different port.
 	for _, clients := range []int{port - busOffset, maxPort - busOffset + 1, 0} {
 		if got, err := listen(t, "127.0.0.1 -::1", clients, 0); err != nil || got == port || got == 0 {
-			t.Errorf("clients' port %d: bus port %d, %v", clients, got, err)
+			t.Errorf("client port %d: got bus port %d, %v; want a free port", clients, got, err)
 		}
 	}
 	if _, err := listen(t, "127.0.0.1", 7000, port); err == nil || !strings.HasSuffix(err.Error(), "choose another port with --cluster-port") {
-		t.Errorf("a configured port that is in use: %v", err)
+		t.Errorf("Listen on a configured port that is in use: got %v, want an error that suggests --cluster-port", err)
 	}
 	if _, err := listen(t, "203.0.113.1 -203.0.113.2", 0, 0); err == nil {
-		t.Error("an address of another machine is accepted")
+		t.Error("Listen succeeded on another machine's address; want an error")
 	}
 	if _, err := listen(t, "-203.0.113.2", 0, 0); err == nil {
-		t.Error("no address can be used, and there is no error")
+		t.Error("Listen succeeded without a usable address; want an error")
 	}
 
-	// Listen must choose the usual port if it is free. No other process may use
-	// it between the two calls.
+	// Listen must choose the default port if it is free. Another process may
+	// take that port between the two calls, so try several times.
 	for range freeTries {
 		free, err := listen(t, "127.0.0.1", 0, 0)
 		if err != nil {
@@ -57,5 +57,5 @@ func TestListen(t *testing.T) {
 			return
 		}
 	}
-	t.Error("the port 10000 above the clients' is never chosen")
+	t.Error("Listen never chose the client port plus 10000")
 }

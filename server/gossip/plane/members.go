@@ -5,7 +5,7 @@ import (
 	"slotbench/server/topology"
 )
 
-// Members returns all nodes in this node's records, beginning with itself.
+// Members returns all known nodes, with this node first.
 func (p *Plane) Members() []topology.Member {
 	p.mu.Lock()
 	members := p.machine.Members()
@@ -43,8 +43,8 @@ func (p *Plane) Traffic() []topology.Traffic {
 	return all
 }
 
-// Cut returns the number of links that were closed because too much data waited
-// to be sent on them.
+// Cut returns the number of links that were closed because their send queues
+// overflowed.
 func (p *Plane) Cut() int64 {
 	if links := p.links.Load(); links != nil {
 		return int64(links.Traffic().Overflowed)

@@ -158,7 +158,8 @@ func (r real) line(id string) string {
 	return ""
 }
 
-// await waits until a node's line for another node contains the given texts.
+// await waits until a node's line for another node contains all strings in
+// want.
 func await(t testing.TB, view string, line func(id string) string, id string, want ...string) {
 	t.Helper()
 	for limit := time.Now().Add(waitLimit); ; <-time.After(10 * time.Millisecond) {
@@ -176,7 +177,8 @@ func await(t testing.TB, view string, line func(id string) string, id string, wa
 }
 
 // TestClusterWithARealServer connects a slotbench node and a real server in two
-// ways: by an order to the slotbench node, and by an order to the real server.
+// ways: first the slotbench node starts the handshake, then the real server
+// does.
 func TestClusterWithARealServer(t *testing.T) {
 	for _, ours := range []bool{true, false} {
 		theirs := startReal(t, "100", "199")
@@ -201,7 +203,7 @@ func TestClusterWithARealServer(t *testing.T) {
 		subscriber.Do("SUBSCRIBE", "news")
 		n.step(func(l gossip.Local) { n.machine.Publish(l, []byte("news"), []byte("from ours"), false) })
 		if got := string(subscriber.Receive()); !strings.Contains(got, "from ours") {
-			t.Errorf("the real server's subscriber hears %q", got)
+			t.Errorf("the real server's subscriber received %q, want our node's message", got)
 		}
 		theirs.Text("PUBLISH", "news", "from theirs")
 		await(t, "the real server's message", func(string) string {
@@ -218,9 +220,9 @@ func TestClusterWithARealServer(t *testing.T) {
 	}
 }
 
-// TestRealServersReportAFailure has a slotbench node with a node timeout so
-// long that it does not detect a failure itself. It must mark a node as failed
-// when the real servers report this.
+// In TestRealServersReportAFailure, the slotbench node's timeout is too long
+// for it to detect a failure itself. It must mark a peer as failed when the
+// real servers report the failure.
 func TestRealServersReportAFailure(t *testing.T) {
 	a, b, c := startReal(t, "0", "99"), startReal(t, "100", "199"), startReal(t, "200", "299")
 	n := startNode(t, time.Minute.Milliseconds())
@@ -238,8 +240,8 @@ func TestRealServersReportAFailure(t *testing.T) {
 	await(t, "the failed server, as our node sees it", n.line, c.id, "master,fail ")
 }
 
-// TestRealServerCorrectsAClaim has a node with an outdated claim to slots. A
-// third node must inform it of their owner.
+// In TestRealServerCorrectsAClaim, our node has an outdated claim to slots. A
+// third node must tell it who owns them now.
 func TestRealServerCorrectsAClaim(t *testing.T) {
 	a, b := startReal(t), startReal(t, "100", "199")
 	a.Text("CLUSTER", "SET-CONFIG-EPOCH", "3") // otherwise our node would share epoch 0 with a, and might get a new epoch above b's

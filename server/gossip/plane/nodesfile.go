@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 )
 
-// NodesFile is a node's file nodes.conf. It is locked until the process ends,
+// NodesFile is a node's nodes.conf file. It is locked until the process ends,
 // so that no other slotbench or Redis node can use it. Otherwise two nodes
 // could have the same id, and would have two votes.
 type NodesFile struct {
@@ -48,11 +48,11 @@ func (k *NodesFile) openLocked(flags int) error {
 			return err
 		}
 		if err := lock(file); err != nil {
-			_ = file.Close() // ignore this error, since the first one says more
+			_ = file.Close() // ignore this error, since the earlier error is more useful
 			return err
 		}
 		// While this process waited for the lock, another node may have
-		// replaced the file and ended. Then the lock is on the old file.
+		// replaced the file and exited. Then the lock is on the old file.
 		current, err := k.isCurrent(file)
 		if current {
 			k.file = file
@@ -65,7 +65,7 @@ func (k *NodesFile) openLocked(flags int) error {
 	}
 }
 
-// isCurrent reports whether the path still leads to this open file.
+// isCurrent reports whether the path still refers to this open file.
 func (k *NodesFile) isCurrent(file *os.File) (bool, error) {
 	opened, err := file.Stat()
 	if err != nil {
@@ -90,9 +90,9 @@ func (k *NodesFile) Write(text []byte) error {
 }
 
 // WriteQuickly replaces the text like Write, but does not wait for the disk.
-// The text survives the end of the process. After a power failure before Sync,
-// the file may have the old text again. So use it only for changes that other
-// nodes would report again, such as the owners of slots.
+// The text survives a process crash, but a power failure before Sync may bring
+// back the old text. So use it only for changes that other nodes would report
+// again, such as the owners of slots.
 //
 // Write takes some milliseconds, which is too long when thousands of slots
 // move. Therefore, WriteQuickly writes the text to a draft beside the file.
@@ -146,7 +146,7 @@ func (k *NodesFile) write(text []byte) error {
 	}
 	if err != nil {
 		_ = file.Close()
-		_ = os.Remove(temporary) // ignore this error, since the first one says more
+		_ = os.Remove(temporary) // ignore this error, since the earlier error is more useful
 		return err
 	}
 	_ = k.file.Close() // the old file, to which nothing was written
@@ -176,7 +176,7 @@ func (k *NodesFile) Close() {
 	}
 }
 
-// syncFolder makes sure that new names in a folder are on disk.
+// syncFolder makes sure that new directory entries are on disk.
 func syncFolder(name string) error {
 	folder, err := os.Open(name)
 	if err != nil {

@@ -27,7 +27,7 @@ func TestNodesFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "nodes.conf")
 	k, late := openWith(t, path, ""), openWith(t, path, "")
 	if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("there is a file before anything was written: %v", err)
+		t.Errorf("Stat before the first write: got %v, want ErrNotExist", err)
 	}
 	for i, write := range []func([]byte) error{k.Write, k.WriteQuickly} {
 		text := [...]string{"one\n", "two\n"}[i]
@@ -35,22 +35,22 @@ func TestNodesFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, _, err := OpenNodesFile(path); !errors.Is(err, errTaken) {
-			t.Errorf("after %q another node gets the file: %v", text, err)
+			t.Errorf("after writing %q, OpenNodesFile by a second node: got %v, want errTaken", text, err)
 		}
 		if err := late.Write(nil); !errors.Is(err, errTaken) {
-			t.Errorf("after %q a node that started at the same time writes: %v", text, err)
+			t.Errorf("after writing %q, Write by a node that started at the same time: got %v, want errTaken", text, err)
 		}
 	}
 	k.Close()
 	if err := late.Write([]byte("three\n")); err == nil {
-		t.Error("a node overwrites a text that another node has written since it read the file")
+		t.Error("Write succeeded although another node wrote the file after it was opened; want an error")
 	}
 	k = openWith(t, path, "two\n")
 	if err := k.Remove(); err != nil {
 		t.Fatal(err)
 	}
 	if entries, err := os.ReadDir(filepath.Dir(path)); err != nil || len(entries) > 0 {
-		t.Errorf("Remove has left %v (%v)", entries, err)
+		t.Errorf("Remove left %v behind (%v), want an empty directory", entries, err)
 	}
 	if err := k.Write([]byte("four\n")); err != nil {
 		t.Error(err)
@@ -136,6 +136,6 @@ func TestRealServerLocksNodesFile(t *testing.T) {
 	c := peer.Dial(t, peer.Start(t, "--cluster-enabled", "yes", "--cluster-config-file", path))
 	c.Text("CLUSTER", "MYID") // a server accepts connections before it locks the file, but answers only afterwards
 	if _, _, err := OpenNodesFile(path); !errors.Is(err, errTaken) {
-		t.Errorf("slotbench opens the file of a running real node: %v", err)
+		t.Errorf("opening the file of a running Redis server: got %v, want errTaken", err)
 	}
 }

@@ -7,17 +7,17 @@ import (
 	"slotbench/server/topology"
 )
 
-// change returns a changed Map for an operator's order, or an error.
+// change returns a changed Map for an admin command, or an error.
 type change = func(*topology.Map) (*topology.Map, error)
 
-// AddSlots makes this node the owner of slots that have no owner. After an
-// error, it has changed none of them.
+// AddSlots makes this node the owner of slots that have no owner. On error, no
+// slot is changed.
 func (p *Plane) AddSlots(slots []slot.Slot) error {
 	return p.changeSlots(slots, func(m *topology.Map) (*topology.Map, error) { return m.Add(slots) })
 }
 
-// DeleteSlots removes the owners of slots. After an error, it has changed none
-// of them. The slots' keys stay, as in Redis.
+// DeleteSlots removes the owners of slots. On error, no slot is changed. The
+// slots' keys stay, as in Redis.
 func (p *Plane) DeleteSlots(slots []slot.Slot) error {
 	return p.changeSlots(slots, func(m *topology.Map) (*topology.Map, error) { return m.Delete(slots) })
 }
@@ -28,9 +28,9 @@ func (p *Plane) FlushSlots() error {
 }
 
 // changeSlots changes the owners of slots. When it returns, all commands that
-// still used the old owners have ended. A command holds its slot's lock from
-// the choice of the owner to its end. So changeSlots only has to lock each slot
-// once.
+// were routed by the old topology have finished. A command holds its slot's
+// lock from routing until it finishes. So changeSlots only has to lock each
+// slot once.
 func (p *Plane) changeSlots(slots []slot.Slot, c change) error {
 	p.acting.Lock()
 	defer p.acting.Unlock()
@@ -67,7 +67,7 @@ func (p *Plane) Stable(s slot.Slot) error {
 }
 
 // Assign makes a node the owner of a slot. It fails if this node owns the slot
-// and still has keys of it.
+// and the slot still has keys.
 func (p *Plane) Assign(s slot.Slot, id string) error {
 	return p.changeSlot(s, func(t store.Table) change {
 		hasKeys := store.Living(t)
@@ -98,8 +98,8 @@ func (p *Plane) Meet(host string, port, busPort int) error {
 	return p.order(func(l gossip.Local) error { return p.machine.Meet(l, host, port, busPort) })
 }
 
-// Forget removes a node from the records. For a minute, gossip cannot bring it
-// back.
+// Forget removes a node from the list of known nodes. For a minute, gossip
+// cannot bring it back.
 func (p *Plane) Forget(id string) error {
 	return p.order(func(l gossip.Local) error { return p.machine.Forget(l, id) })
 }
@@ -122,9 +122,9 @@ func (p *Plane) Failover(force, takeover bool) error {
 	return p.order(func(l gossip.Local) error { return p.machine.Failover(l, mode) })
 }
 
-// Reset makes this node leave the cluster, and removes all other nodes from its
-// records. With hard, the node also gets a new id, and its epochs become 0. If
-// the node was a replica, its data are deleted when Reset returns.
+// Reset makes this node leave the cluster, and forget all other nodes. With
+// hard, the node also gets a new id, and its epochs become 0. If the node was a
+// replica, its data is deleted before Reset returns.
 func (p *Plane) Reset(hard bool) error {
 	err := p.order(func(l gossip.Local) error { return p.machine.Reset(l, hard, slot.NewID()) })
 	if err == nil {
@@ -143,7 +143,7 @@ func (p *Plane) SetConfigEpoch(epoch uint64) error {
 }
 
 // BumpEpoch gives this node a new epoch above all others, unless it already has
-// the highest one. It returns the node's epoch, and whether this has changed.
+// the highest one. It returns the node's epoch, and whether the epoch changed.
 func (p *Plane) BumpEpoch() (epoch uint64, bumped bool) {
 	p.step(func(l gossip.Local) { epoch, bumped = p.machine.BumpEpoch(l) })
 	return epoch, bumped

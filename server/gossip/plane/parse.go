@@ -15,19 +15,19 @@ import (
 // type is unknown, only its header is parsed.
 //
 // Names with characters that are not allowed in nodes.conf are left out. Redis
-// 7.0 may send a damaged name for a newer server to which it has not been
-// connected yet.
+// 7.0 may send a damaged name for a newer server that it has not yet connected
+// to.
 func ParseMessage(frame []byte) (*gossip.Message, error) { return new(MessageParser).Parse(frame) }
 
 // MessageParser parses the messages of one link, as ParseMessage does. Most
-// messages have the same slots as the previous one, and some of the same texts.
-// The parser keeps these, so that all results share one copy.
+// messages have the same slots as the previous message, and some of the same
+// strings. The parser caches both, so that all results share one copy.
 type MessageParser struct {
 	sender, of, host, hostname, nodename, shardID lastText
 	slots                                         *gossip.Slots
 }
 
-// lastText is a text from the previous message.
+// lastText is a string cached from the previous message.
 type lastText string
 
 // share returns the text as a string. If it equals the previous text, share
@@ -39,15 +39,15 @@ func (l *lastText) share(text []byte) string {
 	return string(*l)
 }
 
-// Parse parses a message as ParseMessage does. The result may share texts and
-// slots with earlier ones.
+// Parse parses a message as ParseMessage does. The result may share strings and
+// slots with earlier results.
 func (p *MessageParser) Parse(frame []byte) (*gossip.Message, error) {
 	length, err := frameLen(frame)
 	switch {
 	case err != nil:
 		return nil, err
 	case length != len(frame):
-		return nil, fmt.Errorf("%d bytes of a message of %d", len(frame), length)
+		return nil, fmt.Errorf("message has %d bytes, but its header says %d", len(frame), length)
 	}
 	m, err := p.header(frame)
 	if err != nil {
@@ -60,7 +60,7 @@ func (p *MessageParser) Parse(frame []byte) (*gossip.Message, error) {
 // must have at least atVersion bytes.
 func frameLen(frame []byte) (int, error) {
 	if len(frame) < atVersion || string(frame[:atLength]) != signature {
-		return 0, errors.New("no message of a cluster bus: it does not begin with " + signature)
+		return 0, errors.New("not a cluster bus message: it does not begin with " + signature)
 	}
 	length := binary.BigEndian.Uint32(frame[atLength:])
 	if length < headerLen || length > MaxMessageBytes {
@@ -115,7 +115,7 @@ func (p *MessageParser) body(m *gossip.Message, frame, body []byte) error {
 		return nil
 	}
 	if len(body) != want {
-		return fmt.Errorf("%d bytes behind the header of a message of type %d: want %d", len(body), m.Type, want)
+		return fmt.Errorf("%d bytes after the header of a message of type %d: want %d", len(body), m.Type, want)
 	}
 	var err error
 	switch m.Type {
@@ -160,11 +160,12 @@ func parsePublish(m *gossip.Message, body []byte) error {
 	return nil
 }
 
-// gossip parses the news of other nodes, called rumours, and the extensions.
+// gossip parses the reports about other nodes, called rumours, and the
+// extensions.
 func (p *MessageParser) gossip(m *gossip.Message, frame, body []byte) error {
 	count := int(binary.BigEndian.Uint16(frame[atCount:]))
 	if len(body) < count*rumourLen {
-		return fmt.Errorf("%d bytes for %d rumours of %d bytes", len(body), count, rumourLen)
+		return fmt.Errorf("body of %d bytes is too short for %d rumours of %d bytes", len(body), count, rumourLen)
 	}
 	if count > 0 {
 		m.Gossip = make([]gossip.Rumour, count)
@@ -186,19 +187,19 @@ func (p *MessageParser) gossip(m *gossip.Message, frame, body []byte) error {
 		}
 	}
 	if len(body) > 0 {
-		return fmt.Errorf("%d bytes too many behind rumours and extensions", len(body))
+		return fmt.Errorf("%d extra bytes after the rumours and extensions", len(body))
 	}
 	return nil
 }
 
 // parseRumour parses the rumour at the beginning of body. text is a string with
-// the same bytes, from which the id and the host are cut.
+// the same bytes, from which the id and the host are sliced.
 func parseRumour(r *gossip.Rumour, body []byte, text string) error {
 	const atHost = gossip.IDLen + 8
 	e := binary.BigEndian
 	r.ID = text[:gossip.IDLen]
 	if !gossip.IsID(r.ID) {
-		return fmt.Errorf("rumour: %q is no node's id", r.ID)
+		return fmt.Errorf("rumour: %q is not a node id", r.ID)
 	}
 	size := len(untilZero(body[atHost : atHost+hostLen]))
 	r.Host = text[atHost : atHost+size]
@@ -220,7 +221,7 @@ func (p *MessageParser) extension(m *gossip.Message, body []byte) (int, error) {
 	}
 	size, kind := binary.BigEndian.Uint32(body), binary.BigEndian.Uint16(body[4:])
 	if size < extensionLen || size%extensionLen != 0 || uint64(size) > uint64(len(body)) {
-		return 0, fmt.Errorf("an extension of %d bytes in %d", size, len(body))
+		return 0, fmt.Errorf("invalid extension size %d with %d bytes left", size, len(body))
 	}
 	data := body[extensionLen:size]
 	var err error
@@ -231,22 +232,22 @@ func (p *MessageParser) extension(m *gossip.Message, body []byte) (int, error) {
 		m.Nodename = parseName(&p.nodename, data)
 	case extForgotten:
 		if len(data) < gossip.IDLen+8 {
-			return 0, fmt.Errorf("an extension of %d bytes names a forgotten node", size)
+			return 0, fmt.Errorf("extension of %d bytes is too short for a forgotten node", size)
 		}
 		f := gossip.Forgotten{Seconds: int64(min(binary.BigEndian.Uint64(data[gossip.IDLen:]), math.MaxInt32))}
 		f.ID, err = parseID(new(lastText), data)
 		m.Forgotten = append(m.Forgotten, f)
 	case extShardID:
 		if len(data) < gossip.IDLen {
-			return 0, fmt.Errorf("an extension of %d bytes has a shard id", size)
+			return 0, fmt.Errorf("extension of %d bytes is too short for a shard id", size)
 		}
 		m.ShardID, err = parseID(&p.shardID, data)
 	}
 	return int(size), err
 }
 
-// parseID parses the id at the beginning of text. If it equals the last one,
-// parseID returns that string and allocates nothing.
+// parseID parses the id at the beginning of text. If it equals *last, parseID
+// returns that string and allocates nothing.
 func parseID(last *lastText, text []byte) (string, error) {
 	text = text[:gossip.IDLen]
 	if string(text) == string(*last) {
@@ -254,7 +255,7 @@ func parseID(last *lastText, text []byte) (string, error) {
 	}
 	id := string(text)
 	if !gossip.IsID(id) {
-		return "", fmt.Errorf("%q is no node's id", id)
+		return "", fmt.Errorf("%q is not a node id", id)
 	}
 	*last = lastText(id)
 	return id, nil

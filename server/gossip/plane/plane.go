@@ -1,8 +1,8 @@
-// Package plane runs the control plane of Redis Cluster in a server. The
-// decisions about the cluster are made in package gossip, by a step machine.
-// This package provides the machine with a clock, connections and a file, and
-// carries out its effects on the node. It also converts messages to the format
-// of Redis's cluster bus and back.
+// Package plane runs the control plane of Redis Cluster in a server. A state
+// machine in package gossip makes the decisions about the cluster. This package
+// provides the machine with a clock, connections and a file, and carries out
+// its effects on the node. It also converts messages to the format of Redis's
+// cluster bus and back.
 //
 // Steps run one at a time, and the effects of a step are complete before the
 // next one begins. Commands find the owner of a slot in a topology.Holder,
@@ -25,7 +25,7 @@ import (
 // Config holds the settings that a Plane needs at its start.
 type Config struct {
 	Store    store.Store
-	Self     slot.Node // if Host is empty, the node finds it out from other nodes' connections
+	Self     slot.Node // if Host is empty, the node learns it from other nodes' connections
 	Bind     []string  // addresses of the bus, as in server.Config
 	Source   net.Addr  // local address of links to other nodes; nil: the system chooses
 	BusPort  int       // 0: Port+10000 or, if that is not possible, any free port
@@ -40,7 +40,7 @@ type Config struct {
 type Settings struct {
 	gossip.Settings
 	topology.Manners
-	LinkLimitBytes int64 // largest amount of waiting data on a link; 0: the default
+	LinkLimitBytes int64 // maximum size of a link's send queue; 0: the default
 }
 
 // Node is the server to which the Plane belongs. The Plane calls the methods
@@ -62,7 +62,7 @@ type Node interface {
 	HoldWrites(untilMillis int64)
 	// Deliver sends a published message to the subscribers at this node.
 	Deliver(channel, message []byte, shard bool)
-	// Fail ends the node after an error that makes it dangerous for the
+	// Fail shuts the node down after an error that makes it a danger to the
 	// cluster. For example, it could vote twice if its votes cannot be stored.
 	Fail(err error)
 }
@@ -80,11 +80,11 @@ type Plane struct {
 	heldUntil atomic.Int64 // Unix milliseconds until which writes are held back; 0: they are not
 
 	// acting is held during a step and its effects. A goroutine that needs both
-	// acting and a slot's lock must lock acting first.
+	// p.acting and a slot's lock must lock p.acting first.
 	acting       sync.Mutex
 	manners      topology.Manners
 	epochsOnDisk *usedEpochs // the epochs in the file on disk; nil: nothing was written yet
-	over         bool        // the plane has ended and makes no more steps
+	over         bool        // the plane has stopped and runs no more steps
 
 	// mu guards the machine. While a goroutine holds mu, it takes no other
 	// lock. So even a command that has slots locked may lock mu.
@@ -139,7 +139,7 @@ func (p *Plane) Start() {
 // Loaded informs the machine that the node's data are loaded.
 func (p *Plane) Loaded() { p.step(p.machine.Loaded) }
 
-// Close ends the plane, closes its port and unlocks its file.
+// Close stops the plane, closes its port and unlocks its file.
 func (p *Plane) Close() error {
 	p.acting.Lock()
 	p.over = true
@@ -149,7 +149,7 @@ func (p *Plane) Close() error {
 		links.Close()
 	}
 	for _, l := range p.listeners {
-		_ = l.Close() // with links, the listener is already closed
+		_ = l.Close() // after Start, links.Close has already closed it
 	}
 	p.sweeper.Close()
 	err := p.nodesFile.Sync()
@@ -168,8 +168,8 @@ func (p *Plane) Reconfigure(s Settings) {
 	})
 }
 
-// Retire replaces this control plane: it calls install, which installs another
-// one, and then ends this one. If the node is connected to other nodes, or
+// Retire replaces this control plane: it calls install, which installs the
+// replacement, and then stops p. If the node is connected to other nodes, or
 // install fails, Retire returns an error, and this control plane continues.
 func (p *Plane) Retire(install func() error) error {
 	p.acting.Lock()

@@ -27,8 +27,8 @@ func (s idleNode) Fail(err error)                   { s.t.Error(err) }
 
 var myself, other = strings.Repeat("a", 40), strings.Repeat("b", 40)
 
-// openPair opens a plane whose records contain a second node, which does not
-// run. Each of the two nodes owns half of the slots.
+// openPair opens a plane that knows a second node, which is not running. Each
+// of the two nodes owns half of the slots.
 func openPair(t testing.TB) *Plane {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "nodes.conf")
@@ -53,8 +53,8 @@ func put(p *Plane, s slot.Slot) {
 	p.config.Store.Unlock(s)
 }
 
-// TestLostSlotLosesItsKeys has another node that claims a slot of this node
-// under a higher epoch. The slot's keys must be deleted, and commands must be
+// In TestLostSlotLosesItsKeys, a peer claims one of this node's slots under a
+// higher epoch. The slot's keys must be deleted, and commands must be
 // redirected to the new owner.
 func TestLostSlotLosesItsKeys(t *testing.T) {
 	p := openPair(t)
@@ -71,7 +71,7 @@ func TestLostSlotLosesItsKeys(t *testing.T) {
 	h.Receive(link, &gossip.Message{Type: gossip.Ping, Sender: other, Flags: gossip.Primary, Port: 3, BusPort: 4,
 		CurrentEpoch: 7, ConfigEpoch: 7, Slots: claim})
 	if r := p.Route(5); r.Kind != topology.Moved && r.Kind != topology.Down {
-		t.Errorf("slot 5 has the route %+v", r)
+		t.Errorf("slot 5 has the route %+v, want Moved or Down", r)
 	}
 	for p.sweeper.Marked(5) {
 		runtime.Gosched()
@@ -83,7 +83,7 @@ func TestLostSlotLosesItsKeys(t *testing.T) {
 	}
 	text, err := os.ReadFile(p.config.File)
 	if err != nil || !strings.Contains(string(text), "currentEpoch 7") {
-		t.Errorf("nodes.conf has %s (%v)", text, err)
+		t.Errorf("nodes.conf has %s (%v), want currentEpoch 7", text, err)
 	}
 }
 
@@ -93,24 +93,24 @@ func TestAssignKeepsSlotWithKeys(t *testing.T) {
 	p := openPair(t)
 	put(p, 5)
 	if err := p.Assign(5, other); err == nil || !strings.Contains(err.Error(), "while I still hold keys") {
-		t.Errorf("a slot with a key is given away: %v", err)
+		t.Errorf("Assign of a slot that has a key: got %v, want a refusal because of the key", err)
 	}
 	if err := p.Importing(5, other); err == nil {
-		t.Error("a node imports its own slot")
+		t.Error("Importing succeeded for the node's own slot; want an error")
 	}
 	if err := p.Assign(6, other); err != nil {
 		t.Error(err)
 	}
 	if p.Map().Owns(6) || !p.Map().Owns(5) {
-		t.Error("the topology does not follow the orders")
+		t.Error("wrong owners after Assign; want this node to own slot 5 but not slot 6")
 	}
 	if err := p.Retire(func() error { return nil }); err == nil {
-		t.Error("a node that knows others gives up gossip")
+		t.Error("Retire succeeded although the node has peers; want an error")
 	}
 }
 
-// TestCommandsDoNotWaitForSteps has a goroutine that holds the locks of slots
-// while a step waits for them. The goroutine must still be able to publish a
+// In TestCommandsDoNotWaitForSteps, a goroutine holds a slot's lock while a
+// step waits for that lock. The goroutine must still be able to publish a
 // message and to read the members.
 func TestCommandsDoNotWaitForSteps(t *testing.T) {
 	p := openPair(t)
@@ -123,14 +123,14 @@ func TestCommandsDoNotWaitForSteps(t *testing.T) {
 	}
 	p.Publish([]byte("news"), []byte("hello"), false)
 	if n := len(p.Members()); n != 2 {
-		t.Errorf("%d members", n)
+		t.Errorf("got %d members, want 2", n)
 	}
 	p.config.Store.Unlock(5)
 	if err := <-done; err != nil {
 		t.Error(err)
 	}
 	if queued := p.queue.take(); len(queued) != 1 || string(queued[0].Payload) != "hello" {
-		t.Errorf("queued %v", queued)
+		t.Errorf("queued %v, want one message with the payload hello", queued)
 	}
 }
 

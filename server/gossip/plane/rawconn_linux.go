@@ -70,7 +70,7 @@ func (p *rawConn) read(into []byte) (n int, err error) {
 }
 
 // send writes as many bytes as the connection accepts without waiting, and
-// returns their number. If the connection is broken, send returns 0.
+// returns the count. If the connection is broken, send returns 0.
 func (p *rawConn) send(from []byte) (n int) {
 	if p.err != nil {
 		return 0

@@ -53,16 +53,16 @@ func TestRealFrames(t *testing.T) {
 	newer := len(frame) == headerLen // newer servers send their name only when this node has announced extensions
 	if m.Type != gossip.Meet || m.Sender != c.Text("CLUSTER", "MYID") || !newer && m.Hostname != "real.example.org" ||
 		!m.Slots.Has(5) || !m.Slots.Has(600) || m.Slots.Has(601) || net.JoinHostPort("127.0.0.1", strconv.Itoa(m.Port)) != addr {
-		t.Errorf("%+v", m)
+		t.Errorf("got %+v, want a MEET with the real server's id, host name, port and slots", m)
 	}
 	frame[atFlags] &= byte(knownFlags >> 8)
 	ours := AppendMessage(nil, m)
 	for i := range min(len(ours), len(frame)) {
 		if ours[i] != frame[i] {
-			t.Errorf("byte %d is %d, the real server's %d", i, ours[i], frame[i])
+			t.Errorf("byte %d is %d, but the real server sent %d", i, ours[i], frame[i])
 		}
 	}
 	if !bytes.Equal(ours, frame) {
-		t.Errorf("%d bytes, the real server's has %d", len(ours), len(frame))
+		t.Errorf("our encoding (%d bytes) differs from the real server's (%d bytes)", len(ours), len(frame))
 	}
 }

@@ -20,8 +20,8 @@ func (p *Plane) step(do func(gossip.Local)) {
 	_ = p.order(func(l gossip.Local) error { do(l); return nil })
 }
 
-// order does the same as step. It also returns the machine's error, with which
-// the machine may refuse an operator's order.
+// order is like step, but returns an error if the machine refuses an admin
+// command.
 func (p *Plane) order(do func(gossip.Local) error) error {
 	p.acting.Lock()
 	defer p.acting.Unlock()
@@ -30,7 +30,7 @@ func (p *Plane) order(do func(gossip.Local) error) error {
 
 const errOver = topology.Refusal("This node no longer gossips")
 
-// act does the same as order. The caller holds acting.
+// act is like p.order, but the caller must hold p.acting.
 func (p *Plane) act(do func(gossip.Local) error) error {
 	if p.over {
 		return errOver
@@ -133,7 +133,7 @@ func (p *Plane) save(f *gossip.File) error {
 	return p.nodesFile.Write(f.Append(nil))
 }
 
-// sync writes the changes to disk that save has not written there yet.
+// sync flushes to disk any changes that p.save has not yet made durable.
 func (p *Plane) sync() {
 	p.acting.Lock()
 	defer p.acting.Unlock()

@@ -32,9 +32,9 @@ func (p *Plane) ObserveEpoch(epoch uint64) {
 	p.step(func(l gossip.Local) { p.machine.ObserveEpoch(l, epoch) })
 }
 
-// AwaitSlots prepares this node for receiving the keys of other nodes' slots,
-// and deletes old keys in these slots. Call TakeSlots or EmptySlots at the end.
-// If the node crashes before that, it deletes the keys at its next start.
+// AwaitSlots prepares this node to receive the keys of other nodes' slots, and
+// deletes old keys in these slots. Call TakeSlots or EmptySlots at the end. If
+// the node crashes before that, it deletes the keys at its next start.
 func (p *Plane) AwaitSlots(slots []slot.Slot) {
 	p.step(func(l gossip.Local) { p.machine.Await(l, slots) })
 	p.empty(slots)
@@ -48,7 +48,7 @@ func (p *Plane) EmptySlots(slots []slot.Slot) {
 }
 
 // empty deletes this node's keys in other nodes' slots at once. It does not
-// wait for the background deletion that earlier steps may have ordered.
+// wait for the background deletion that earlier steps may have scheduled.
 func (p *Plane) empty(slots []slot.Slot) {
 	for _, s := range slots {
 		p.sweeper.Empty(s, func(s slot.Slot) bool { return p.Map().Foreign(s) })

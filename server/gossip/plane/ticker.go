@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	// syncPause is the shortest time between two syncs of nodes.conf, when the
-	// sync is not urgent. It is a little shorter than a second: syncs follow
-	// the alarm, which goes off once a second, but may be a little early.
+	// syncPause is the minimum interval between non-urgent syncs of nodes.conf.
+	// It is a little shorter than a second: syncs follow the alarm, which goes
+	// off once a second, but may be a little early.
 	syncPause = 900 * time.Millisecond
-	// handoverPause is the time between two steps during an ordered failover. It
+	// handoverPause is the interval between steps during a manual failover. It
 	// is short, since clients wait for the failover.
 	handoverPause = 5 * time.Millisecond
-	// maxQueuedBytes is the largest amount of published messages that may wait
-	// to be sent.
+	// maxQueuedBytes limits the total size of the published messages waiting to
+	// be sent.
 	maxQueuedBytes = 64 << 20
 )
 

@@ -16,7 +16,7 @@ const (
 	atVersion      = 8
 	atPort         = 10
 	atType         = 12
-	atCount        = 14 // number of rumours: news of other nodes
+	atCount        = 14 // number of rumours, which are reports about other nodes
 	atCurrentEpoch = 16
 	atConfigEpoch  = 24
 	atOffset       = 32
@@ -55,8 +55,8 @@ const (
 	extends // the sender understands extensions, and the message may have some
 )
 
-// The types of extensions. Redis 8 and Valkey use the types from 4 on for
-// different things. slotbench ignores these and never sends them.
+// The types of extensions. Redis 8 and Valkey use types 4 and above for
+// conflicting purposes. slotbench ignores those types and never sends them.
 const (
 	extHostname = iota
 	extNodename
@@ -183,7 +183,7 @@ func appendText(b []byte, text string, size int) []byte {
 }
 
 // appendHost appends a host. If the host is too long, it appends an empty one,
-// since a part of the host would mean another machine. The receivers then use
+// since a truncated host would name a different machine. The receivers then use
 // the address from which the connection comes.
 func appendHost(b []byte, host string) []byte {
 	if len(host) >= hostLen {

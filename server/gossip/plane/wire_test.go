@@ -61,7 +61,7 @@ func TestMessagesSurviveTheWire(t *testing.T) {
 		}
 		for _, wrong := range [][]byte{frame[:len(frame)-1], frame[:100], nil, append(bytes.Clone(frame), 0), extended(frame)} {
 			if _, err := ParseMessage(wrong); err == nil {
-				t.Errorf("type %d: %d bytes are taken for a message of %d", m.Type, len(wrong), len(frame))
+				t.Errorf("type %d: ParseMessage accepted a malformed frame of %d bytes (the valid one has %d)", m.Type, len(wrong), len(frame))
 			}
 		}
 	}
@@ -83,20 +83,20 @@ func TestBrokenMessages(t *testing.T) {
 		put  string
 		want string
 	}{
-		{0, "RCmc", "no message of a cluster bus: it does not begin with RCmb"},
+		{0, "RCmc", "not a cluster bus message: it does not begin with RCmb"},
 		{atLength, "\x00\x00\x00\x10", "a message of 16 bytes: want 2256 to 537919488"},
 		{atLength, "\xff\xff\xff\xff", "a message of 4294967295 bytes: want 2256 to 537919488"},
 		{atVersion, "\x00\x02", "version 2 of the bus protocol: want 1"},
-		{atSender, "x", `sender: "xaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa" is no node's id`},
-		{atOf, "x", `sender's primary: "xbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb" is no node's id`},
+		{atSender, "x", `sender: "xaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa" is not a node id`},
+		{atOf, "x", `sender's primary: "xbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb" is not a node id`},
 		{atHost, "a b", `host "a b0.0.1" has a character that hosts cannot have`},
-		{atCount, "\xff\xff", "408 bytes for 65535 rumours of 104 bytes"},
-		{atCount, "\x00\x01", "an extension of 808530483 bytes in 304"},
+		{atCount, "\xff\xff", "body of 408 bytes is too short for 65535 rumours of 104 bytes"},
+		{atCount, "\x00\x01", "invalid extension size 808530483 with 304 bytes left"},
 		{atExtensions, "\xff\xff", "an extension is missing"},
-		{atExtensions, "\x00\x00", "200 bytes too many behind rumours and extensions"},
-		{headerLen, "B", `rumour: "Bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb" is no node's id`},
-		{gossipEnd, "\x00\x00\x00\x00", "an extension of 0 bytes in 200"},
-		{gossipEnd, "\x00\x00\x00\x0c", "an extension of 12 bytes in 200"},
+		{atExtensions, "\x00\x00", "200 extra bytes after the rumours and extensions"},
+		{headerLen, "B", `rumour: "Bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb" is not a node id`},
+		{gossipEnd, "\x00\x00\x00\x00", "invalid extension size 0 with 200 bytes left"},
+		{gossipEnd, "\x00\x00\x00\x0c", "invalid extension size 12 with 200 bytes left"},
 	} {
 		frame := AppendMessage(nil, ping)
 		copy(frame[c.at:], c.put)
@@ -120,7 +120,7 @@ func TestUnknownExtensionsAreSkipped(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got.Hostname != "" || got.Nodename != "" || got.ShardID != ping.ShardID {
-		t.Errorf("hostname %q, nodename %q, shard %q", got.Hostname, got.Nodename, got.ShardID)
+		t.Errorf("hostname %q, nodename %q, shard %q; want empty names and the original shard id", got.Hostname, got.Nodename, got.ShardID)
 	}
 }
 

@@ -18,7 +18,8 @@ import (
 // slot is copied frame by frame, and clients' commands run in between. A
 // command may need keys that the target does not have yet. So until every key
 // has been copied once, the source does not send changes as commands. It
-// records the names of the changed keys in dirty, and copies these keys again.
+// records the names of the changed keys in s.dirty, and copies these keys
+// again.
 
 // copy sends the keys of all slots to the target.
 func (s *source) copy() {
@@ -113,7 +114,7 @@ func (s *source) copyDirty(f *frame, at slot.Slot) bool {
 const patientRounds = 1000
 
 // copySome sends a frame of keys from s.dirty, with at most mostLarge large
-// values. It returns done if s.dirty is empty now, and large if it has left out
+// values. It sets done if s.dirty is now empty, and large if it skipped any
 // large values.
 func (s *source) copySome(f *frame, at slot.Slot, t store.Table, mostLarge int) (done, large bool) {
 	f.begin(s.out.buffer)
@@ -174,8 +175,8 @@ func (s *source) touched(keys [][]byte) {
 	}
 }
 
-// plantedFault is empty in a normal build. The linker can set it to build in a
-// fault, which scripts/histories -planted must find. With lost-tail, changes of
+// plantedFault is empty in a normal build. The linker can set it to plant a bug
+// that "scripts/histories -planted" must find. If it is "lost-tail", changes to
 // copied slots are not sent.
 var plantedFault string
 

@@ -1,6 +1,6 @@
 package ranges
 
-// exporting is the source's side of a migration, as a step machine:
+// exporting is the source's side of a migration, as a state machine:
 //
 //	connecting -> authenticating -> establishing --------------------> copying
 //	                                                                      |
@@ -10,12 +10,12 @@ package ranges
 //
 // After a failure before the grant, the state is failed, and clients continue
 // to write at the source. After the grant, the target may own the slots
-// although the source has no message about it yet. So the source holds back
-// writes until the control plane shows the owner. Otherwise an acknowledged
-// write could be lost.
+// although the source has not heard so yet. So the source holds back writes
+// until the control plane shows the owner. Otherwise an acknowledged write
+// could be lost.
 type exporting struct {
 	progress
-	sinceMillis int64 // Unix milliseconds of the pause or, in the state Granted, of the grant
+	sinceMillis int64 // when the pause began or, in state Granted, when the grant was made; Unix milliseconds
 	lost        bool  // the connection was lost after the grant
 }
 
@@ -81,8 +81,8 @@ func (x *exporting) step(e Event, text string, nowMillis int64) Action {
 	return Nothing
 }
 
-// stepGranted does the same as step in the state Granted. In this state, the
-// source waits until the slots' owner is certain.
+// stepGranted implements x.step for state Granted. In this state, the source
+// waits until the slots' owner is certain.
 func (x *exporting) stepGranted(e Event, nowMillis int64) Action {
 	switch e {
 	case Taken:

@@ -44,8 +44,8 @@ type frame struct {
 	dump  []byte // buffer for a value in the format of DUMP
 }
 
-// begin empties the frame for new keys. It uses the frame's old memory again.
-// If end has given this away, begin gets new memory from fresh.
+// begin empties the frame for new keys. It reuses the frame's buffer. If f.end
+// has given the buffer away, f.begin calls fresh for a new one.
 func (f *frame) begin(fresh func() []byte) {
 	if f.bytes == nil {
 		f.bytes = fresh()
@@ -83,7 +83,7 @@ func (f *frame) add(key []byte, e store.Entry) {
 }
 
 // appendKey appends a command that creates a key with its value. dump is a
-// buffer. Both are returned, since they may have grown.
+// scratch buffer. appendKey returns dst and dump, since both may have grown.
 func appendKey(dst, dump, key []byte, e store.Entry) (_, _ []byte) {
 	expiry := strconv.FormatInt(e.ExpireAtMillis, 10)
 	switch {
@@ -130,8 +130,8 @@ func (f *frame) end() (p []byte, skip int) {
 
 var errFrame = errors.New("the other node sent keys that cannot be read")
 
-// nextEntry decodes the first entry in p, and returns the rest of p. The key,
-// and the text of a String, are parts of p and not copied.
+// nextEntry decodes the first entry in p, and returns the rest of p. The key
+// and a String's value alias p.
 func nextEntry(p []byte, l *value.Limits) (key []byte, e store.Entry, rest []byte, err error) {
 	if len(p) < entryHead {
 		return nil, e, nil, errFrame

@@ -1,14 +1,14 @@
 package ranges
 
-// importing is the target's side of a migration, as a step machine:
+// importing is the target's side of a migration, as a state machine:
 //
 //	waiting for ack -> receiving -> waiting for pause -> requested -> taking over -> succeeded
 //	       |               |                |                |            |
 //	       +---------------+----------------+----------------+------------+-> cleaning up -> failed
 type importing struct {
 	progress
-	cancelled       bool  // an operator cancelled it
-	requestedMillis int64 // Unix milliseconds of the request to take over
+	cancelled       bool  // an operator cancelled the migration
+	requestedMillis int64 // when the takeover was requested, in Unix milliseconds
 }
 
 // step changes the state after an event. It returns the action that the target
@@ -26,8 +26,8 @@ func (m *importing) step(e Event, text string, nowMillis int64) Action {
 		}
 		return Nothing
 	}
-	// next changes the state from one to another. In any other state, the event
-	// is an error, and the migration fails.
+	// next makes the transition from -> to. If m.state differs from the
+	// expected state, the event is an error, and the migration fails.
 	next := func(from, to State, do Action) Action {
 		if m.state != from {
 			return m.fail("Unexpected state machine transition")

@@ -5,20 +5,19 @@ import "sync"
 // These limits apply to data that were received but are not stored yet.
 const (
 	fullInboxBytes = 4 << 20 // the event loop stops receiving when this many bytes are unread
-	roomInboxBytes = 2 << 20 // with so few unread bytes, it continues
+	roomInboxBytes = 2 << 20 // the event loop resumes when at most this many bytes are unread
 	chunkBytes     = 256 << 10
 	// headBytes is the free space at the start of a chunk. If a command begins
 	// in the previous chunk, its beginning is copied there.
 	headBytes = 128 << 10
-	// leastRoom is the smallest space at the end of a chunk that is still used.
-	// With less space, a new chunk is begun.
+	// leastRoom is the minimum free space worth using at the end of a chunk.
+	// With less, the inbox starts a new chunk.
 	leastRoom   = 16 << 10
 	spareChunks = (fullInboxBytes + chunkBytes) / chunkBytes
 )
 
-// inbox holds data that were received from the source. An event loop receives
-// them directly into the inbox's memory. One goroutine reads them there without
-// copying.
+// inbox holds data received from the source. An event loop receives directly
+// into the inbox's memory, and one goroutine reads the data in place.
 type inbox struct {
 	resume func() // makes the event loop receive data again, or close the connection
 
@@ -26,7 +25,7 @@ type inbox struct {
 	more    sync.Cond
 	chunks  []*chunk // the first one is being read, and the last one is being filled
 	held    int      // unread bytes
-	stopped bool     // the event loop has stopped receiving until the call of resume
+	stopped bool     // the event loop has stopped receiving until resume is called
 	ended   bool     // no more bytes will come
 	spare   []*chunk
 }
@@ -35,7 +34,7 @@ type inbox struct {
 type chunk struct {
 	bytes  []byte // the first headBytes bytes are free for the beginning of a command
 	filled int    // end of the received bytes, guarded by the inbox's lock
-	read   int    // end of the bytes that next has returned
+	read   int    // end of the bytes that inbox.next has returned
 	begin  int    // start of the data, including the beginning of a command from the previous chunk
 }
 
@@ -46,7 +45,7 @@ func newInbox(resume func()) *inbox {
 }
 
 // room returns memory for the next received bytes. Only the event loop may call
-// it. After receiving, the event loop must call filled.
+// it. After receiving, the event loop must call b.filled.
 func (b *inbox) room() []byte {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -59,7 +58,7 @@ func (b *inbox) room() []byte {
 	return last.bytes[last.filled:]
 }
 
-// fresh returns an empty chunk. The caller holds the lock.
+// fresh returns an empty chunk. The caller must hold b.mu.
 func (b *inbox) fresh() *chunk {
 	var c *chunk
 	if n := len(b.spare); n > 0 {
@@ -71,8 +70,9 @@ func (b *inbox) fresh() *chunk {
 	return c
 }
 
-// filled records that n bytes were received into the memory from room. It
-// returns false if the event loop should stop receiving until resume is called.
+// filled records that n bytes were received into the buffer that b.room
+// returned. It returns false if the event loop should stop receiving until
+// resume is called.
 func (b *inbox) filled(n int) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -86,12 +86,12 @@ func (b *inbox) filled(n int) bool {
 	return !b.stopped
 }
 
-// next waits for new bytes, and returns them after rest, in one slice. ok is
-// false if no more bytes will come. The result is valid until the next call.
+// next waits for new bytes, and returns them appended to rest. ok is false if
+// no more bytes will come. The result is valid until the next call.
 //
 // rest is the end of the last result: a part of a command that was not complete
-// yet. need is the size of the whole command, or 0 if it is unknown. So next
-// can allocate enough memory for a large command at once.
+// yet. need is the size of the whole command, or 0 if it is unknown. Knowing
+// the size lets b.next allocate the memory for a large command in one step.
 func (b *inbox) next(rest []byte, need int) (p []byte, ok bool) {
 	b.mu.Lock()
 	for !b.ended && b.empty() {
@@ -135,8 +135,8 @@ func (b *inbox) next(rest []byte, need int) (p []byte, ok bool) {
 	return p, true
 }
 
-// empty reports whether next has returned all received bytes. The caller holds
-// the lock.
+// empty reports whether b.next has returned all received bytes. The caller must
+// hold b.mu.
 func (b *inbox) empty() bool {
 	return len(b.chunks) == 0 || len(b.chunks) == 1 && b.chunks[0].read == b.chunks[0].filled
 }

@@ -50,7 +50,7 @@ func TestInboxLosesNothing(t *testing.T) {
 		var ok bool
 		if p, ok = b.next(p, reader.Need()); !ok {
 			if at != len(sent) || b.held != 0 {
-				t.Fatalf("%d of %d commands came, and %d bytes are left", at, len(sent), b.held)
+				t.Fatalf("%d of %d commands arrived, and %d bytes are left", at, len(sent), b.held)
 			}
 			return
 		}
@@ -63,7 +63,7 @@ func TestInboxLosesNothing(t *testing.T) {
 				break
 			}
 			if !bytes.Equal(args[1], sent[at]) {
-				t.Fatalf("command %d has %d bytes, which differ from the %d sent ones", at, len(args[1]), len(sent[at]))
+				t.Fatalf("command %d has %d bytes, which differ from the %d bytes sent", at, len(args[1]), len(sent[at]))
 			}
 			p = p[size:]
 			at++
@@ -71,7 +71,7 @@ func TestInboxLosesNothing(t *testing.T) {
 	}
 }
 
-// TestInboxIsBounded has a source that sends faster than the data are read. The
+// In TestInboxIsBounded, the source sends faster than the data is read. The
 // inbox must stop the event loop, and resume it later.
 func TestInboxIsBounded(t *testing.T) {
 	resumed := 0
@@ -82,11 +82,11 @@ func TestInboxIsBounded(t *testing.T) {
 		more = b.filled(1 << 10)
 	}
 	if n != fullInboxBytes>>10 || len(b.chunks) > fullInboxBytes/(chunkBytes-leastRoom)+1 {
-		t.Errorf("%d KB came in %d chunks, want %d KB", n, len(b.chunks), fullInboxBytes>>10)
+		t.Errorf("the inbox accepted %d KB in %d chunks, want %d KB", n, len(b.chunks), fullInboxBytes>>10)
 	}
 	for b.held > roomInboxBytes {
 		if resumed > 0 {
-			t.Fatalf("with %d bytes waiting there is room", b.held)
+			t.Fatalf("the loop was resumed too early, with %d bytes still unread", b.held)
 		}
 		b.next(nil, 0)
 	}
@@ -96,6 +96,6 @@ func TestInboxIsBounded(t *testing.T) {
 	b.abandon()
 	b.room()
 	if !b.filled(10) || resumed != 2 {
-		t.Error("an abandoned inbox does not let the loop read on until the connection is closed")
+		t.Error("the loop is still stopped after abandon; want it to keep reading until the connection is closed")
 	}
 }

@@ -22,29 +22,28 @@ type migration struct {
 	order command.SlotOrder
 	slots []slot.Slot
 
-	// The numbers of copied keys, of their bytes, and of changes that were sent
-	// as commands.
+	// Counters: keys copied, bytes copied, and changes sent as commands.
 	keys, bytes, commands atomic.Int64
 
-	// mu guards the fields below, and the step machine. A goroutine that holds
+	// mu guards the fields below, and the state machine. A goroutine that holds
 	// mu must not lock a slot.
 	mu       sync.Mutex
-	progress *progress // points into the step machine
+	progress *progress // points into the state machine
 
 	created, updated, acked, lastTick int64 // Unix seconds
-	// These times are Unix microseconds. 0 means that the migration has not
-	// reached that state.
+	// These timestamps are in Unix microseconds. 0 means that the migration has
+	// not reached that state.
 	copyBegan, copyDone, caughtUp, pauseBegan, granted, tookOver, keysDeleted int64
 }
 
-// begin initialises a migration. p belongs to its step machine.
+// begin initialises a migration. p belongs to its state machine.
 func (m *migration) begin(moves *Moves, o command.SlotOrder, p *progress) {
 	m.moves, m.order, m.slots, m.progress = moves, o, slices.Collect(slot.In(o.Ranges)), p
 	m.heard()
 	m.created, m.updated = m.acked, m.acked
 }
 
-// heard records that a message of the other node has arrived.
+// heard records that a message from the other node has arrived.
 func (m *migration) heard() {
 	now := time.Now()
 	m.mu.Lock()
@@ -52,15 +51,15 @@ func (m *migration) heard() {
 	m.acked, m.progress.heardMillis = now.Unix(), now.UnixMilli()
 }
 
-// state returns the state of the step machine.
+// state returns the state of the state machine.
 func (m *migration) state() State {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.progress.state
 }
 
-// entered records the time at which the step machine has entered its state. The
-// caller holds mu.
+// entered records when the state machine entered its current state. The caller
+// must hold m.mu.
 func (m *migration) entered(now time.Time) {
 	m.updated = now.Unix()
 	micros := now.UnixMicro()
@@ -81,7 +80,7 @@ func (m *migration) entered(now time.Time) {
 }
 
 // report describes the migration for CLUSTER GETSLOTMIGRATIONS. Phases holds
-// the times and numbers that Valkey does not report.
+// the timestamps and counters that Valkey does not report.
 func (m *migration) report() command.SlotMigration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -102,14 +101,14 @@ func rangesText(ranges []slot.Range) string {
 	return strings.Join(lists.Map(ranges, slot.Range.String), " ")
 }
 
-// newPeer returns a reader for the messages of the other node, which are short.
+// newPeer returns a reader for the other node's messages, which are short.
 func newPeer(conn net.Conn) *resp.Conn {
 	return &resp.Conn{Conn: conn, ReadBytes: 4 << 10, MaxBytes: 64 << 10}
 }
 
 // authenticate sends AUTH if there is a password. It returns the error text, or
 // "" if there was no error.
-func (m *Moves) authenticate(peer *resp.Conn) (fault string) {
+func (m *Moves) authenticate(peer *resp.Conn) (errText string) {
 	user, password := m.config.Credentials()
 	if password == "" {
 		return ""
@@ -149,7 +148,7 @@ func appendBounds(words []string, ranges []slot.Range) []string {
 	return words
 }
 
-// syncCommand returns the command CLUSTER SYNCSLOTS with further words.
+// syncCommand returns the command CLUSTER SYNCSLOTS with the given arguments.
 func syncCommand(words ...string) []byte {
 	return resp.AppendCommand(nil, append([]string{"CLUSTER", "SYNCSLOTS"}, words...)...)
 }

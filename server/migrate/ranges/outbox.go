@@ -26,7 +26,7 @@ type outbox struct {
 	changed   sync.Cond // signals that data were added or sent, or that the outbox was closed
 	pieces    [][]byte
 	waiting   int64 // number of bytes that are not sent yet
-	limit     int64 // with more waiting bytes, the target counts as too slow
+	limit     int64 // if more bytes than this are waiting, the target is too slow
 	full      bool
 	closed    bool
 	onDrained func() // called once, when at most drainedBytes bytes wait
@@ -46,7 +46,7 @@ func (b *outbox) buffer() []byte {
 	return b.fresh()
 }
 
-// fresh returns empty memory for a piece. The caller holds the lock.
+// fresh returns empty memory for a piece. The caller must hold b.mu.
 func (b *outbox) fresh() []byte {
 	if n := len(b.spare); n > 0 {
 		p := b.spare[n-1]
@@ -77,8 +77,8 @@ func (b *outbox) add(p []byte) {
 	b.mu.Unlock()
 }
 
-// added adds n to the number of waiting bytes, and wakes run. The caller holds
-// the lock.
+// added adds n to the number of waiting bytes, and wakes b.run. The caller must
+// hold b.mu.
 func (b *outbox) added(n int) {
 	b.waiting += int64(n)
 	if b.closed {
@@ -99,8 +99,8 @@ func (b *outbox) awaitRoom() bool {
 	return !b.closed
 }
 
-// whenDrained makes run call do once, when at most drainedBytes bytes wait to
-// be sent.
+// whenDrained registers a callback. The sending goroutine calls it once, as
+// soon as at most drainedBytes bytes are waiting.
 func (b *outbox) whenDrained(do func()) {
 	b.mu.Lock()
 	b.onDrained = do
@@ -116,7 +116,7 @@ func (b *outbox) size() (waiting int64, full bool) {
 	return b.waiting, b.full
 }
 
-// close makes run and awaitRoom return.
+// close makes b.run and b.awaitRoom return.
 func (b *outbox) close() {
 	b.mu.Lock()
 	b.closed, b.onDrained = true, nil

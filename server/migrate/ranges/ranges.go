@@ -1,8 +1,8 @@
 // Package ranges moves whole slots to another node while clients continue to
 // use them. Its protocol is that of Valkey 9, CLUSTER SYNCSLOTS.
 //
-// The source connects to the target's port for clients. It copies the keys of
-// each slot, and then sends every later change. When the target has nearly all
+// The source connects to the target's client port. It copies the keys of each
+// slot, and then sends every later change. When the target has nearly all
 // changes, the source holds back writes to these slots, and to no others. It
 // sends the last changes and grants the slots to the target. The target becomes
 // their owner and informs the cluster.
@@ -12,10 +12,10 @@
 // So it holds back writes until the control plane shows the owner. Otherwise an
 // acknowledged write could be lost.
 //
-// Two step machines make the decisions: exporting at the source, and importing
-// at the target. Diagrams of their states are in their comments. The types
-// source and target carry out the machines' actions. The owners of the slots
-// are recorded by the control plane, behind the interface Cluster.
+// Two state machines make the decisions: type exporting at the source, and type
+// importing at the target. Diagrams of their states are in their comments. The
+// types source and target carry out the machines' actions. The owners of the
+// slots are recorded by the control plane, behind the Cluster interface.
 package ranges
 
 import (
@@ -44,7 +44,7 @@ type Cluster interface {
 	Map() *topology.Map
 	Members() []topology.Member
 	// BumpEpoch gives this node a new epoch above all others, unless it already
-	// has the highest one. It returns the node's epoch, and whether this has
+	// has the highest one. It returns the node's epoch, and whether the epoch
 	// changed.
 	BumpEpoch() (epoch uint64, bumped bool)
 	// TakeSlots makes this node the owner of a migration's slots, and informs
@@ -60,9 +60,9 @@ type Cluster interface {
 	// ObserveEpoch raises the current epoch to the given one, if that is
 	// higher, and stores it on disk.
 	ObserveEpoch(epoch uint64)
-	// AwaitSlots prepares this node for receiving the keys of slots, and
-	// deletes old keys in these slots. If the node crashes before it owns the
-	// slots, it deletes their keys at its next start.
+	// AwaitSlots prepares this node to receive the keys of slots, and deletes
+	// old keys in these slots. If the node crashes before it owns the slots, it
+	// deletes their keys at its next start.
 	AwaitSlots(slots []slot.Slot)
 	// EmptySlots deletes the received keys after a migration has failed.
 	EmptySlots(slots []slot.Slot)
@@ -97,19 +97,19 @@ type Moves struct {
 	ctx        context.Context
 	end        context.CancelFunc
 	running    sync.WaitGroup
-	changed    chan struct{} // wakes watch after a change of the topology, or when a migration begins
+	changed    chan struct{} // wakes Moves.watch after a change of the topology, or when a migration begins
 
 	// receivers holds, for each slot, the migration that needs the slot's
 	// changes. The slot's lock guards the element.
 	receivers []changeReceiver
 
-	recording sync.Mutex // guards records, and is held while Record is called
+	recording sync.Mutex // guards the records field, and is held while Config.Record runs
 	records   bool       // changes are recorded in the journal
 	mu        sync.Mutex
 	jobs      []job                    // the newest is first
 	active    int                      // number of migrations that have not ended
-	begun     int                      // number of all migrations so far
-	expected  map[string]chan struct{} // by name of a migration that this node has requested; closed when the migration begins
+	begun     int                      // total number of migrations started
+	expected  map[string]chan struct{} // migrations that this node has requested, by name; each channel is closed when its migration begins
 }
 
 // changeReceiver is a migration that needs a slot's changes, and the kind of
@@ -128,8 +128,8 @@ type job interface {
 	checkOwner(m *topology.Map, members []topology.Member)
 }
 
-// maxLog is the largest number of migrations in the list. Above it, the oldest
-// ones that have ended are removed.
+// maxLog is the largest number of migrations in the list. Beyond that, the
+// oldest finished migrations are removed.
 const maxLog = 1000
 
 // New returns the Moves of a node. Call Start before the first migration, and
@@ -141,8 +141,8 @@ func New(c Config) *Moves {
 	return m
 }
 
-// Start sets the node's dispatcher, and starts the goroutine that checks time
-// limits.
+// Start sets the node's dispatcher, and starts the goroutine that checks for
+// timeouts.
 func (m *Moves) Start(d *command.Dispatcher) {
 	m.dispatcher = d
 	m.running.Go(m.watch)
@@ -164,11 +164,11 @@ func (m *Moves) TopologyChanged() {
 	}
 }
 
-// tickMillis is the interval at which migrations check their time limits.
+// tickMillis is the interval at which migrations check for timeouts.
 const tickMillis = 100
 
-// watch informs the unfinished migrations of changes of the topology, and calls
-// them regularly to check their time limits.
+// watch notifies the unfinished migrations of topology changes, and sends them
+// regular ticks so that they can check for timeouts.
 func (m *Moves) watch() {
 	ticks := time.NewTicker(tickMillis * time.Millisecond)
 	defer ticks.Stop()
@@ -185,7 +185,7 @@ func (m *Moves) watch() {
 		jobs := m.unfinished()
 		switch {
 		case len(jobs) == 0 && ticking:
-			ticks.Stop() // no ticks until add begins a migration and wakes this loop
+			ticks.Stop() // no ticks until m.add registers a migration and wakes this loop
 		case len(jobs) > 0 && !ticking:
 			ticks.Reset(tickMillis * time.Millisecond)
 		}
@@ -229,7 +229,7 @@ func (m *Moves) add(j job) {
 	m.jobs = append([]job{j}, m.jobs...)
 	m.active++
 	m.begun++
-	m.TopologyChanged() // wakes watch
+	m.TopologyChanged() // wakes m.watch
 	for i := len(m.jobs) - 1; i >= 0 && len(m.jobs) > maxLog; i-- {
 		if m.jobs[i].state().Over() {
 			m.jobs = slices.Delete(m.jobs, i, i+1)
@@ -258,7 +258,7 @@ func (m *Moves) record() {
 	}
 }
 
-// recordsLinger is the time for which changes are still recorded after the last
+// recordsLinger is how long changes are still recorded after the last
 // migration. Stopping the recording locks every slot for a moment. This should
 // not happen while clients look for the new owners and moved keys are deleted.
 const recordsLinger = 2 * time.Second
@@ -298,8 +298,8 @@ func (m *Moves) Begin(orders []command.SlotOrder) error {
 	return nil
 }
 
-// Cancel ends the migrations from this node. It leaves out migrations whose
-// target may already own the slots.
+// Cancel ends the migrations from this node. It skips migrations whose target
+// may already own the slots.
 func (m *Moves) Cancel() error {
 	found := false
 	for _, j := range m.unfinished() {
@@ -347,7 +347,7 @@ func (m *Moves) Importing(s slot.Slot) bool {
 	return slices.ContainsFunc(m.unfinished(), func(j job) bool { _, is := j.(*target); return is && j.concerns(s) })
 }
 
-// Wants returns the kind of changes of a slot that a migration needs. The
+// Wants returns how much detail a migration needs about changes to slot s. The
 // caller holds the slot's lock.
 func (m *Moves) Wants(s slot.Slot) command.ChangeDetail {
 	if n := &m.receivers[s]; n.to != nil && !n.to.stoppedSending.Load() {
@@ -379,8 +379,8 @@ func ownerOf(m *topology.Map, slots []slot.Slot) string {
 	return m.Nodes()[owner].ID
 }
 
-// askMillis is the time within which the owner of requested slots has to begin
-// the migration.
+// askMillis is how long Import waits for the slots' owner to begin the
+// migration.
 const askMillis = 10_000
 
 // Import asks the owner of slots to move them to this node. When the migration
@@ -415,7 +415,7 @@ func (m *Moves) Import(o command.SlotOrder) (name string, err error) {
 	}()
 	words := appendBounds([]string{"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"}, m.config.Store.Count().Protocol(o.Ranges))
 	if _, err := conn.Write(resp.AppendCommand(nil, append(words, "NODE", o.Target, "NAME", name)...)); err != nil {
-		return "", fmt.Errorf("the owner of the slots does not listen: %w", err)
+		return "", fmt.Errorf("cannot send the request to the owner of the slots: %w", err)
 	}
 	switch answer, err := peer.Next(); {
 	case err != nil:
@@ -432,7 +432,7 @@ func (m *Moves) Import(o command.SlotOrder) (name string, err error) {
 }
 
 // CancelImports ends the migration to this node with the given name, or all of
-// them if name is "". It returns their number.
+// them if name is "". It returns how many it cancelled.
 func (m *Moves) CancelImports(name string) (cancelled int) {
 	for _, j := range m.unfinished() {
 		if t, imports := j.(*target); imports && (name == "" || t.order.Name == name) {

@@ -31,7 +31,7 @@ func TestRecordingLingers(t *testing.T) {
 			time.Sleep(length)
 			synctest.Wait()
 			if got := records.Load(); got != want {
-				t.Errorf("changes are recorded %v after the migration: %t, want %t", length, got, want)
+				t.Errorf("after waiting %v: recording = %t, want %t", length, got, want)
 			}
 		}
 		move(time.Minute)
@@ -46,7 +46,7 @@ func TestRecordingLingers(t *testing.T) {
 
 		move(time.Second)
 		if err := m.Close(); err != nil || records.Load() {
-			t.Errorf("after Close (%v) changes are recorded: %t", err, records.Load())
+			t.Errorf("Close returned %v with recording = %t; want nil and false", err, records.Load())
 		}
 	})
 }

@@ -72,7 +72,7 @@ func (s *source) serveTarget() {
 	s.mu.Lock()
 	s.conn = conn
 	s.mu.Unlock()
-	defer context.AfterFunc(s.running, func() { _ = conn.Close() })() // makes reading end with the migration
+	defer context.AfterFunc(s.running, func() { _ = conn.Close() })() // interrupts reads when the migration ends
 	s.handle(Connected, "")
 	peer := newPeer(conn)
 	if fault := s.moves.authenticate(peer); fault != "" {
@@ -156,7 +156,7 @@ func (s *source) handleCapa(words [][]byte) {
 	}
 }
 
-// handle passes an event to the step machine, and carries out the machine's
+// handle passes an event to the state machine, and carries out the machine's
 // action.
 func (s *source) handle(e Event, text string) {
 	now := time.Now()
@@ -188,7 +188,7 @@ func (s *source) handle(e Event, text string) {
 	}
 }
 
-// act carries out an action of the step machine. It must not wait, since the
+// act carries out an action of the state machine. It must not wait, since the
 // caller holds s.mu.
 func (s *source) act(a Action) {
 	switch a {
@@ -245,7 +245,7 @@ func (s *source) hold() {
 	s.handle(Held, "")
 }
 
-// checkOwner informs the step machine if the slots have a new owner. If the
+// checkOwner informs the state machine if the slots have a new owner. If the
 // connection was lost after the grant, it also reports whether the target is
 // alive.
 func (s *source) checkOwner(known *topology.Map, members []topology.Member) {
@@ -283,12 +283,12 @@ func (s *source) describe() command.SlotMigration {
 	return m
 }
 
-// deletionMillis is the time between two checks whether the moved keys are
-// deleted.
+// deletionMillis is the interval at which awaitDeletion polls for the moved
+// keys to be gone.
 const deletionMillis = 5
 
 // awaitDeletion waits until the keys of the moved slots are deleted from this
-// node, and records the time.
+// node, and records when that happened.
 func (s *source) awaitDeletion() {
 	ticks := time.NewTicker(deletionMillis * time.Millisecond)
 	defer ticks.Stop()

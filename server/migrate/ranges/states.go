@@ -41,11 +41,11 @@ func (s State) String() string {
 // Over reports whether the migration has ended.
 func (s State) Over() bool { return s >= Succeeded }
 
-// progress is the part of their state that both step machines have.
+// progress holds the fields that both state machines share.
 type progress struct {
 	state       State
 	message     string // why the migration has failed
-	heardMillis int64  // Unix milliseconds of the other node's last message
+	heardMillis int64  // when the other node's last message arrived, in Unix milliseconds
 }
 
 // change enters a state, and returns the given action.
@@ -54,7 +54,7 @@ func (p *progress) change(to State, do Action) Action {
 	return do
 }
 
-// Event is an event that a step machine handles.
+// Event is an event that a state machine handles.
 type Event uint8
 
 // First come the events at the source, then those at the target, and then the
@@ -87,7 +87,7 @@ const (
 	CancelOrdered // an operator cancels the migration
 )
 
-// Action is something that a step machine orders.
+// Action is what a state machine tells its caller to do.
 type Action uint8
 
 // The actions.
@@ -101,26 +101,26 @@ const (
 	Grant              // allow the target to take the slots
 	Close              // close the connection, and wait until the control plane shows the owner
 	Reclaim            // make sure that the target cannot take the slots any more, and then let writes continue
-	Release            // let writes continue at the present owner of the slots
+	Release            // let writes continue at the current owner of the slots
 	AskPause           // send REQUEST-PAUSE
 	AskTakeover        // send REQUEST-FAILOVER
 	TakeOver           // make this node the owner of the slots
 	CleanUp            // delete the received keys
 )
 
-// The time limits of a migration.
+// The timeouts of a migration.
 const (
-	// pauseMillis is the longest time for which writes are held back before the
-	// grant. After this time, the migration fails.
+	// pauseMillis is how long, at most, writes are held back before the grant.
+	// After that, the migration fails.
 	pauseMillis = 5000
-	// leaseMillis is the longest time between the target's request for the
-	// slots and the arrival of the grant. After this time, the target must not
-	// take the slots. Its process may have been suspended, and the source may
-	// have reclaimed the slots meanwhile.
+	// leaseMillis is how long, at most, the grant may take to arrive once the
+	// target has requested the slots. After that, the target must not take the
+	// slots. Its process may have been suspended, and the source may have
+	// reclaimed the slots meanwhile.
 	leaseMillis = 3000
-	// grantMillis is the time within which the target has to take the slots
-	// after the grant. After this time, the source checks whether it can
-	// reclaim them. It is longer than leaseMillis.
+	// grantMillis is how long after the grant the source waits for the target
+	// to take the slots. After that, the source checks whether it can reclaim
+	// them. grantMillis is longer than leaseMillis.
 	grantMillis = 5000
 	// A connection counts as lost if no message has arrived for silenceMillis.
 	silenceMillis = 60_000

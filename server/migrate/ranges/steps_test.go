@@ -97,7 +97,7 @@ func (w *world) target(e Event) {
 }
 
 // gossip compares the two nodes' claims to the slots. The claim with the lower
-// epoch ends.
+// epoch loses.
 func (w *world) gossip() {
 	switch {
 	case w.asleep:
@@ -183,7 +183,7 @@ func (w *world) randomStep() {
 		w.note("cut")
 		w.cut = true
 	case n == 390 && !w.ownsThere:
-		w.note("the target is emptied")
+		w.note("the target is flushed")
 		w.target(Emptied)
 	}
 }
@@ -224,13 +224,13 @@ func TestNoAcknowledgedWriteIsLost(t *testing.T) {
 		fault := ""
 		switch {
 		case w.ownsHere == w.ownsThere:
-			fault = fmt.Sprintf("the source owns the slots: %v, the target: %v", w.ownsHere, w.ownsThere)
+			fault = fmt.Sprintf("source owns the slots: %v, target owns them: %v; want exactly one owner", w.ownsHere, w.ownsThere)
 		case !w.exports.state.Over() || !w.imports.state.Over():
-			fault = fmt.Sprintf("it does not end: %s, %s", w.exports.state, w.imports.state)
+			fault = fmt.Sprintf("the migration did not end: the source is in state %s, the target in %s", w.exports.state, w.imports.state)
 		case w.held:
-			fault = "writes are held for ever"
+			fault = "writes are still held after the migration ended"
 		case fmt.Sprint(owner) != fmt.Sprint(w.acknowledged):
-			fault = fmt.Sprintf("the owner has %v, and clients were told of %v", owner, w.acknowledged)
+			fault = fmt.Sprintf("the owner has %v, but the acknowledged writes are %v", owner, w.acknowledged)
 		}
 		if fault != "" {
 			for _, line := range w.trace {
@@ -243,7 +243,7 @@ func TestNoAcknowledgedWriteIsLost(t *testing.T) {
 	for _, want := range []string{"success: ", "cancelled: ", "failed: Timed out before streaming completed",
 		"failed: The target was granted the slots and did not take them"} {
 		if ends[want] == 0 {
-			t.Errorf("no migration ended with %q, but with %v", want, ends)
+			t.Errorf("no migration ended with %q; the outcomes were %v", want, ends)
 		}
 	}
 }

@@ -37,8 +37,8 @@ func newTarget(m *Moves, o command.SlotOrder, client *command.Client) *target {
 // Room returns memory into which the event loop can receive the source's data.
 func (t *target) Room() []byte { return t.input.room() }
 
-// Take records that n bytes were received into the memory from Room. It returns
-// false if the event loop should stop receiving for some time.
+// Take records that n bytes were received into the buffer that Room returned.
+// It returns false if the event loop should stop receiving for some time.
 func (t *target) Take(n int) (more bool) { return t.input.filled(n) }
 
 // Over reports whether the event loop should close the connection.
@@ -179,7 +179,7 @@ func (t *target) store(importer *command.Importer, entries []byte) (err error) {
 	return errors.Join(err, full)
 }
 
-// handle passes an event to the step machine, and carries out the machine's
+// handle passes an event to the state machine, and carries out the machine's
 // action.
 func (t *target) handle(e Event, text string) {
 	now := time.Now()
@@ -209,7 +209,7 @@ func (t *target) handle(e Event, text string) {
 		}
 		t.push(syncCommand("CAPA", takenWord, strconv.FormatUint(epoch, 10)))
 		t.handle(TookOver, "")
-	case CleanUp: // run deletes the keys; that is not possible here, since the caller may have slots locked
+	case CleanUp: // t.run deletes the keys; they cannot be deleted here, since the caller may have slots locked
 		t.input.end()
 	}
 }
