@@ -6,13 +6,13 @@ import "slotbench/internal/load/request"
 type Agent struct {
 	Name string `json:"name"`
 	CPUs int    `json:"cpus"`
-	Lost string `json:"lost,omitempty"` // the reason why the run continued without this agent, whose figures are missing; "": the agent was not lost
-	// ClockOffsetMillis is the distance of the machine's wall clock from the
-	// coordinator's. All times are on the coordinator's clock, so no figure
-	// depends on it.
+	Lost string `json:"lost,omitempty"` // why the agent was lost, or "" if it was not; a lost agent's figures are missing
+	// ClockOffsetMillis is the offset of the machine's wall clock from the
+	// coordinator's. All timestamps use the coordinator's clock, so no figure
+	// depends on this offset.
 	ClockOffsetMillis float64   `json:"clock_offset_ms"`
-	ClockErrorMicros  float64   `json:"clock_error_us"` // largest possible error of its clock's offset
-	RoundTripMicros   float64   `json:"round_trip_us"`  // shortest time from sending a message to the agent until its reply arrives
+	ClockErrorMicros  float64   `json:"clock_error_us"` // error bound of the clock offset
+	RoundTripMicros   float64   `json:"round_trip_us"`  // shortest round trip of a message to the agent
 	Load              AgentLoad `json:"load"`
 }
 
@@ -26,10 +26,10 @@ type AgentLoad struct {
 	Sent          int64     `json:"sent"`
 	OpsPerSec     float64   `json:"ops_per_sec"`
 	ResponseP99US float64   `json:"response_p99_us"`
-	LagP99US      float64   `json:"lag_p99_us"` // p99 of the time from when a request is due until a worker begins to send it; 0 in a closed loop
-	BusyShare     []float64 `json:"busy_share"` // busy share of each worker's time
+	LagP99US      float64   `json:"lag_p99_us"` // p99 delay between a request's due time and the start of sending; 0 in a closed loop
+	BusyShare     []float64 `json:"busy_share"` // share of the time that each worker was busy
 	CPUSeconds    float64   `json:"cpu_seconds"`
-	StealShare    float64   `json:"steal_share"`       // share of its machine's CPU time that the host gave to others
+	StealShare    float64   `json:"steal_share"`       // share of its machine's CPU time that the host gave to other guests
 	Throttled     float64   `json:"throttled_seconds"` // seconds for which a CPU quota stopped its threads
 	BytesOut      int64     `json:"bytes_out"`
 	BytesIn       int64     `json:"bytes_in"`
@@ -39,7 +39,7 @@ type AgentLoad struct {
 // or on the number of threads and machines that sent them.
 type SentDigest struct {
 	Requests int64 `json:"requests"`
-	// Digest is a sum with one hash for each request. The hash covers the
+	// Digest is the sum of the requests' hashes. Each hash covers the
 	// request's stream, number, key and length, and in an open loop its due
 	// time.
 	Digest string `json:"digest"`
@@ -61,7 +61,7 @@ func (l *AgentLoad) Add(next AgentLoad) {
 }
 
 // Disturber returns what kept the agent's threads from running, such as the
-// host or a CPU quota. It returns "" if nothing did so for long.
+// host or a CPU quota. It returns "" if there was no significant disturbance.
 func (l *AgentLoad) Disturber() string {
 	switch {
 	case l.CPUSeconds > 0 && l.Throttled > disturbingShare*l.CPUSeconds:
@@ -72,8 +72,8 @@ func (l *AgentLoad) Disturber() string {
 	return ""
 }
 
-// AgentLoad returns the load that this agent sent in a phase, whose tally is t.
-// The recorder's workers must have ended.
+// AgentLoad returns the load that this agent sent in the phase with tally t.
+// The recorder's workers must have finished.
 func (r *Recorder) AgentLoad(t request.Tally) AgentLoad {
 	m, response := r.merge(r.parts()), newDist()
 	for i := range m.ops {

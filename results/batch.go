@@ -34,8 +34,8 @@ func setGroup(q *request.Request, group uint16) {
 	}
 }
 
-// RecordBatch records requests whose answers arrived together. The result is the
-// same as that of Record for each of them.
+// RecordBatch records requests whose answers arrived together. It is equivalent
+// to calling Record for each of them.
 func (r *Recorder) RecordBatch(worker int, b *request.Batch) {
 	s, n := r.shards[worker], int64(len(b.Items))
 	s.requests += n
@@ -99,8 +99,8 @@ func (a *slotAccounts) countBatch(b *request.Batch) {
 	}
 }
 
-// fetch reads the accounts of all slots of a batch in one loop without other
-// work. The processor can then load them from memory in parallel.
+// fetch prefetches the counters of every slot in a batch. The loop does nothing
+// else, so the processor can load them from memory in parallel.
 func (a *slotAccounts) fetch(b *request.Batch) {
 	counts, sum := a.counts, uint32(0)
 	for i := range b.Items {

@@ -17,7 +17,7 @@ type seen struct{ keys []string }
 func (s *seen) Record(_ int, r *request.Request) { s.keys = append(s.keys, string(r.Key())) }
 
 // TestBatchEqualsSingleRequests records the same requests in batches and one by
-// one. All figures of the records must be equal.
+// one. Both ways must produce the same result.
 func TestBatchEqualsSingleRequests(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(3, 4))
@@ -56,10 +56,10 @@ func TestBatchEqualsSingleRequests(t *testing.T) {
 		tally := request.Tally{End: done}
 		a, b := together.Result(tally, 1), apart.Result(tally, 1)
 		if a.Totals.Requests < 5_000 || len(sampled[0].keys) < 100 {
-			t.Fatalf("%+v, %d sampled", a.Totals, len(sampled[0].keys))
+			t.Fatalf("totals %+v, %d sampled; want at least 5000 requests and 100 samples", a.Totals, len(sampled[0].keys))
 		}
 		if !reflect.DeepEqual(a, b) {
-			t.Errorf("closed %v: together %+v\none by one %+v", closed, a.Totals, b.Totals)
+			t.Errorf("closed %v: results differ: in batches %+v\none by one %+v", closed, a.Totals, b.Totals)
 		}
 		if !slices.Equal(sampled[0].keys, sampled[1].keys) {
 			t.Errorf("closed %v: different requests were sampled", closed)

@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// Calibration holds the fastest rate and shortest times that the load generator
-// reaches on its machine, and their share in this run's figures. "loadgen
-// calibrate" measured them against a responder that does no work.
+// Calibration holds the load generator's own limits on its machine, its highest
+// rate and lowest latencies, and relates them to this run's figures. "loadgen
+// calibrate" measures the limits against a responder that does no work.
 type Calibration struct {
 	File          string    `json:"file"`
 	Measured      time.Time `json:"measured"`
-	CeilingPerSec float64   `json:"ceiling_per_sec"` // largest rate in requests a second, in a closed loop with the same workload and clients
+	CeilingPerSec float64   `json:"ceiling_per_sec"` // highest rate in requests per second, in a closed loop with the same workload and clients
 	FloorRate     float64   `json:"floor_rate_per_sec"`
 	FloorP50US    float64   `json:"floor_p50_us"` // response time at the calibrated rate nearest to this run's
 	FloorP99US    float64   `json:"floor_p99_us"`
@@ -32,7 +32,7 @@ type Calibration struct {
 }
 
 // CalibrationFile is the file that "loadgen calibrate" writes: the load
-// generator's largest rate, its response times at several rates, and the
+// generator's highest rate, its response times at several rates, and the
 // conditions under which it measured them.
 type CalibrationFile struct {
 	Schema        int                `json:"schema"`
@@ -49,7 +49,7 @@ type CalibrationFile struct {
 	CPUs          string             `json:"client_cpus"`
 	CeilingPerSec float64            `json:"ceiling_per_sec"`
 	PerCPUSecond  float64            `json:"requests_per_cpu_second"`
-	BusyShare     float64            `json:"busy_share"` // of the busiest worker at the largest rate; far below 1, the responders limited the rate
+	BusyShare     float64            `json:"busy_share"` // of the busiest worker at the highest rate; a value far below 1 means the responders were the bottleneck
 	Floors        []CalibrationFloor `json:"floors"`
 }
 
@@ -60,7 +60,7 @@ type CalibrationFloor struct {
 	P99US      float64 `json:"p99_us"`
 	P999US     float64 `json:"p999_us"`
 	Samples    int64   `json:"samples"`
-	// The means of response and service time; null in older files, which did not
+	// The mean response and service times; null in older files, which did not
 	// store them.
 	MeanUS        *float64 `json:"mean_us"`
 	ServiceMeanUS *float64 `json:"service_mean_us"`
@@ -80,11 +80,11 @@ func ParseCalibration(text []byte) (*CalibrationFile, error) {
 	case c.Schema != Schema:
 		return nil, fmt.Errorf("schema %d: this program reads schema %d; run loadgen calibrate again", c.Schema, Schema)
 	case !(c.CeilingPerSec > 0):
-		return nil, errors.New("no calibration: ceiling_per_sec is not above 0")
+		return nil, errors.New("invalid calibration: ceiling_per_sec is not above 0")
 	}
 	for i, floor := range c.Floors {
 		if !(floor.RatePerSec > 0) || floor.P99US < 0 {
-			return nil, fmt.Errorf("floors[%d]: no rate above 0, or a negative time", i)
+			return nil, fmt.Errorf("floors[%d]: rate_per_sec must be above 0 and p99_us must not be negative", i)
 		}
 	}
 	return c, nil

@@ -9,7 +9,7 @@ const goodCalibration = `{"schema":1,"ceiling_per_sec":1000,"floors":[{"rate_per
 
 func TestParseCalibration(t *testing.T) {
 	if c, err := ParseCalibration([]byte(goodCalibration)); err != nil || c.CeilingPerSec != 1000 || len(c.Floors) != 1 {
-		t.Errorf("%+v, %v", c, err)
+		t.Errorf("got %+v, %v; want a ceiling of 1000 and one floor", c, err)
 	}
 	for text, want := range map[string]string{
 		"":  "unexpected end",
@@ -29,7 +29,7 @@ func FuzzParseCalibration(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		c, err := ParseCalibration(text)
 		if err == nil && !(c.CeilingPerSec > 0) {
-			t.Errorf("%q: %+v", text, c)
+			t.Errorf("%q was accepted without a positive ceiling: %+v", text, c)
 		}
 	})
 }

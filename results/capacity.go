@@ -2,7 +2,7 @@ package results
 
 import "time"
 
-// CapacityFile is the name of a capacity record in its folder.
+// CapacityFile is the file name of a capacity record.
 const CapacityFile = "capacity.json"
 
 // Capacity is the highest rate at which a target meets a latency objective. It
@@ -21,12 +21,12 @@ type Capacity struct {
 	Config       Config          `json:"config"`
 	Environment  Environment     `json:"environment"`
 	Target       Target          `json:"target"`
-	ProbePerSec  float64         `json:"probe_per_sec"` // throughput of the closed loop that gave the search its first rate
+	ProbePerSec  float64         `json:"probe_per_sec"` // throughput of the closed loop that determined the search's starting rate
 	Idle         CapacityFinding `json:"idle"`
 	// During is the capacity while slots migrate. It is null if it was not
 	// measured.
 	During *CapacityFinding `json:"during"`
-	// Tax is the share of the capacity that migrating takes away.
+	// Tax is the share of the capacity that is lost during migration.
 	Tax    *CapacityTax    `json:"tax"`
 	Trials []CapacityTrial `json:"trials"`
 }
@@ -37,7 +37,7 @@ type CapacityFinding struct {
 	Low        float64   `json:"low"`     // with probability Confidence, the true median lies between Low and High
 	High       float64   `json:"high"`
 	Confidence float64   `json:"confidence"`
-	Searches   []float64 `json:"searches"` // the result of each, in order
+	Searches   []float64 `json:"searches"` // the result of each search, in order
 }
 
 // CapacityTax compares each search during a migration with the search before
@@ -47,7 +47,7 @@ type CapacityTax struct {
 	Low        float64 `json:"low"`
 	High       float64 `json:"high"`
 	Confidence float64 `json:"confidence"`
-	// SlotsPerSec and the next figures describe the migrations in the trials
+	// SlotsPerSec and KeysPerSec describe the migrations in the trials
 	// that met the objective.
 	SlotsPerSec float64 `json:"slots_per_sec"`
 	KeysPerSec  float64 `json:"keys_per_sec"`

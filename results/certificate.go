@@ -17,13 +17,13 @@ type Certificate struct {
 // Distance measures how far the counts of sent requests are from the specified
 // shares.
 type Distance struct {
-	Distance float64 `json:"distance"`  // total variation distance: the share of the requests that would need another value to match the specification
-	ByChance float64 `json:"by_chance"` // mean distance of the same number of random draws from the specified shares
+	Distance float64 `json:"distance"`  // total variation distance: the share of requests that would have to change to match the specification
+	ByChance float64 `json:"by_chance"` // distance expected by chance alone, for a random sample of the same size
 }
 
 // CertifiedFamily compares the requests for one family's keys with the
 // specification. A figure is null if the sample has no value for it, or if it
-// has no meaning.
+// does not apply.
 type CertifiedFamily struct {
 	Name       string             `json:"name"`
 	Samples    int64              `json:"samples"`
@@ -35,7 +35,7 @@ type CertifiedFamily struct {
 	// Ranks and the other spreads show how requests spread over the values
 	// of a property. They are null for all but the first MaxSpreadFamilies
 	// families.
-	Ranks      *CertifiedSpread `json:"by_rank"` // of the popularity of their keys, from 1
+	Ranks      *CertifiedSpread `json:"by_rank"` // by the key's popularity rank, starting at 1
 	KeySizes   *CertifiedSpread `json:"by_key_bytes"`
 	ValueSizes *CertifiedSpread `json:"by_value_bytes"`
 	TagSizes   *CertifiedSpread `json:"by_tag_keys"`
@@ -67,8 +67,8 @@ type AskedSent struct {
 	Sent  float64 `json:"sent"`
 }
 
-// CertifiedOperation is an operation's share of the requests, and its times to
-// live where it has any.
+// CertifiedOperation is an operation's share of the requests, and its TTLs if
+// it sets any.
 type CertifiedOperation struct {
 	Name       string     `json:"name"`
 	Share      AskedSent  `json:"share"`
@@ -77,8 +77,8 @@ type CertifiedOperation struct {
 	TTLMax     *float64   `json:"ttl_seconds_max"`
 }
 
-// MaxSpreadFamilies is the largest number of key families whose spreads a record
-// holds. Each takes up to 25 kB.
+// MaxSpreadFamilies limits how many key families have their spreads stored in a
+// record. Each takes up to 25 kB.
 const MaxSpreadFamilies = 32
 
 // CertifiedSpread shows how requests spread over ranges of values, called bins.

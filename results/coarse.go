@@ -8,24 +8,24 @@ import (
 )
 
 // A coarse distribution divides each power of two into coarseCells cells of 16
-// ns or more. A quantile is therefore at most 0.8 % too high, and below 2 µs at
-// most 16 ns.
+// ns or more. A quantile is therefore at most 0.8 % too high, or at most 16 ns
+// too high for values below 2 µs.
 const (
 	coarseCellBits = 7
 	coarseCells    = 1 << coarseCellBits
 	coarseUnitBits = 4
-	// coarseSize is the number of cells. The cell of MaxNanos, the longest
-	// time, has the number 4049.
+	// coarseSize is the number of cells. MaxNanos, the longest duration,
+	// falls in cell 4049.
 	coarseSize = 4096
 )
 
-// coarseDist is a distribution of times with less resolution than dist. It has
-// the form of an HDR histogram with two digits.
+// coarseDist is a distribution of durations with lower resolution than dist. It
+// has the layout of an HDR histogram with two significant digits.
 //
-// The recorder uses it for the many distributions by node and by interval, and
-// for the lateness of requests. They are updated most often, and hundreds are
-// merged during a load. A plain array of fixed length does both several times
-// faster than the library's histogram.
+// The recorder uses it for the many per-node and per-interval distributions, and
+// for request lag. These are updated most often, and hundreds are merged during
+// a load. Updating and merging are several times faster with a plain array than
+// with the library's histogram.
 type coarseDist struct {
 	moments
 	cells [coarseSize]uint64
@@ -35,26 +35,26 @@ func newCoarseDist() *coarseDist {
 	return &coarseDist{moments: moments{min: math.MaxInt64}}
 }
 
-// coarseCell returns the cell of a time.
+// coarseCell returns the index of the cell that holds a duration.
 func coarseCell(nanos int64) int {
 	units := uint64(nanos) >> coarseUnitBits
 	shift := bits.Len64(units|(2*coarseCells-1)) - (coarseCellBits + 1)
 	return shift<<coarseCellBits + int(units>>shift)
 }
 
-// coarseTop returns the longest time in a cell.
+// coarseTop returns the longest duration that falls in a cell.
 func coarseTop(cell int) int64 {
 	shift := max(0, cell>>coarseCellBits-1)
 	units := int64(cell-shift<<coarseCellBits) + 1
 	return units<<(shift+coarseUnitBits) - 1
 }
 
-// record adds a time n times.
+// record adds n samples of the given duration.
 func (d *coarseDist) record(nanos, n int64) {
 	d.cells[coarseCell(d.add(nanos, n))%coarseSize] += uint64(n)
 }
 
-// merge adds the times of another distribution.
+// merge adds the samples of another distribution.
 func (d *coarseDist) merge(from *coarseDist) {
 	if from.n == 0 {
 		return
@@ -74,8 +74,8 @@ func (d *coarseDist) reset() {
 	d.moments = moments{min: math.MaxInt64}
 }
 
-// quantile returns the time in nanoseconds that is not exceeded by the given
-// percentage of the times. It returns 0 if there are none.
+// quantile returns the given percentile in nanoseconds, or 0 if there are no
+// samples.
 func (d *coarseDist) quantile(percent float64) int64 {
 	rank := min(max(uint64(percent/100*float64(d.n)+0.5), 1), uint64(d.n))
 	seen := uint64(0)

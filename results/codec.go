@@ -49,7 +49,7 @@ func (c *codec) int(values ...*int64) {
 	}
 }
 
-// size writes or reads a number, and fails if it is above a limit.
+// size writes or reads a number, and fails if it exceeds the given maximum.
 func (c *codec) size(n, most int) int {
 	v := uint64(n)
 	c.uint(&v)
@@ -83,7 +83,7 @@ func (c *codec) bytes(b []byte, most int) []byte {
 }
 
 // counts writes or reads a list of numbers, most of which are 0. It stores only
-// the others, each after the number of zeros before it.
+// the nonzero values, each prefixed with the number of zeros skipped.
 func counts[T uint16 | uint32 | uint64 | int64](c *codec, all []T) {
 	if !c.reads {
 		used, last := 0, -1

@@ -17,17 +17,17 @@ type Delivery struct {
 	Connections int64   `json:"connections"` // of all receivers to all nodes
 	Published   int64   `json:"published"`   // messages that the server accepted and that had at least one receiver
 	Expected    int64   `json:"expected"`    // receipts that these messages should have caused
-	Delivered   int64   `json:"delivered"`   // expected receipts before the load generator stopped waiting for them
+	Delivered   int64   `json:"delivered"`   // expected receipts that arrived before the load generator stopped waiting for them
 	Lost        *int64  `json:"lost"`        // expected receipts that will never come; null: not known
 	Extra       int64   `json:"extra"`       // unexpected receipts: duplicates, and messages that the server did not acknowledge
-	Untold      int64   `json:"untold"`      // messages that were not tracked, because more than a million were still to be received
+	Untold      int64   `json:"untold"`      // messages that were not tracked, because more than a million were outstanding
 	PerSec      float64 `json:"per_sec"`     // Delivered per second
 	Response    Latency `json:"response_us"` // from the message's due time until it was read
 	Delay       Latency `json:"delay_us"`    // from writing the message until it was read
 	ResponseHDR string  `json:"response_hdr"`
 	DelayHDR    string  `json:"delay_hdr"`
 	Reconnects  int64   `json:"reconnects"` // connections opened again during the run
-	Moved       int64   `json:"moved"`      // number of times that a channel or stream was followed to another node
+	Moved       int64   `json:"moved"`      // how often a receiver followed a channel or stream to another node
 	Errors      int64   `json:"errors"`     // error replies to receivers
 	// Group is null for subscribers.
 	Group *GroupDelivery `json:"group"`
@@ -41,7 +41,7 @@ type GroupDelivery struct {
 	LagEnd       *int64 `json:"lag_end"`      // undelivered entries in the streams at the end; null: not reported by the servers
 }
 
-// The limits of the memory for messages that are still to be received.
+// Limits on the memory used to track outstanding messages.
 const (
 	deliveryShards  = 8
 	maxOpenMessages = 1 << 20 // for each group of receivers
@@ -50,21 +50,21 @@ const (
 // Deliveries matches sent messages with received ones. Each message contains a
 // stamp that identifies it. Record takes the sent requests, and Received takes
 // the messages; either may come first. Deliveries stores a message until all
-// receivers have got it.
+// receivers have received it.
 //
 // A reception is a group of receivers with the same command.
 type Deliveries struct {
-	origin     atomic.Int64 // start of the phase, in nanoseconds since base; requests count their times from it
+	origin     atomic.Int64 // start of the phase, in nanoseconds since base; the origin of request timestamps
 	base       time.Time
 	senders    [][]int // by operation: indices of the receptions that get its messages
 	receptions []*receipts
 }
 
-// receipts holds the counts and open messages of one reception.
+// receipts holds the counts and outstanding messages of one reception.
 type receipts struct {
 	in     request.Reception
 	expect map[string]int32 // number of receivers of each key
-	open   atomic.Int64     // expected receipts of accepted messages
+	open   atomic.Int64     // outstanding receipts of accepted messages
 	peak   atomic.Int64
 	shards [deliveryShards]receiptShard
 }
@@ -98,15 +98,15 @@ type messageID struct {
 	seq    uint64
 }
 
-// message is a message that some receiver has not got yet.
+// message is a message that some receiver has not received yet.
 type message struct {
 	due, written int64   // nanoseconds since base; written is 0 until the server has accepted the message
 	missing      int32   // number of missing receipts, if the message was accepted
-	early        []int64 // times of receipts before the server's answer to the sender
+	early        []int64 // timestamps of receipts that arrived before the server replied to the sender
 }
 
 // NewDeliveries returns Deliveries for the given receptions. commands holds the
-// command of each operation of the load; base is any time before the load.
+// command of each operation of the load; base is any instant before the load.
 func NewDeliveries(receptions []request.Reception, commands []string, base time.Time) *Deliveries {
 	d := &Deliveries{base: base, senders: make([][]int, len(commands))}
 	for i := range receptions {
@@ -130,7 +130,7 @@ func NewDeliveries(receptions []request.Reception, commands []string, base time.
 	return d
 }
 
-// Begin sets the origin of the requests' times.
+// Begin sets the origin of request timestamps.
 func (d *Deliveries) Begin(origin time.Time) { d.origin.Store(int64(origin.Sub(d.base))) }
 
 // Reset drops all messages and counts. The caller must not send requests during
@@ -150,7 +150,7 @@ func (d *Deliveries) Reset() {
 	}
 }
 
-// Record counts the message of an ended request.
+// Record counts the message of a completed request.
 func (d *Deliveries) Record(_ int, r *request.Request) {
 	if int(r.Op) >= len(d.senders) {
 		return
@@ -175,7 +175,7 @@ func (r *receipts) shard(id messageID) *receiptShard {
 }
 
 // sent counts a request and its expected receipts. It counts none if the
-// request failed: the server may not have accepted the message, so that it
+// request failed: the server may not have accepted the message, so it
 // cannot be counted as lost.
 func (r *receipts) sent(q *request.Request, origin int64) {
 	expected := r.expect[string(q.Key())]
@@ -234,8 +234,7 @@ func (r *receipts) received(id messageID, at int64) {
 	}
 }
 
-// count counts one receipt of an accepted message. The caller holds the shard's
-// lock.
+// count counts one receipt of an accepted message. The caller must hold s.mu.
 func (r *receipts) count(s *receiptShard, id messageID, m *message, at int64) {
 	if m.missing == 0 {
 		s.sums.extra++
@@ -260,7 +259,7 @@ func (d *Deliveries) Outstanding() (open int64) {
 }
 
 // Results returns the deliveries of a measurement that took the given number of
-// seconds. The caller fills in the figures of the connections. For subscribers,
+// seconds. The caller fills in the connection statistics. For subscribers,
 // every message that has not arrived is lost. For consumer groups, the number
 // of lost messages is unknown.
 func (d *Deliveries) Results(seconds float64) ([]Delivery, error) {

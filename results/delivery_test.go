@@ -11,10 +11,10 @@ import (
 	"slotbench/internal/redis/resp"
 )
 
-// deliveryBase is the time at which the tests' clocks begin.
+// deliveryBase is the origin of the tests' timestamps.
 var deliveryBase = time.Unix(1000, 0)
 
-// published returns an ended PUBLISH request of stream 0, and its message.
+// published returns a completed PUBLISH request of stream 0, and its message.
 func published(channel string, seq uint64, status request.Status, due, written int64) (*request.Request, []byte) {
 	message := make([]byte, request.StampBytes+8)
 	request.PutStamp(message, []byte(channel), 0, seq)
@@ -33,15 +33,14 @@ func result(t *testing.T, d *Deliveries) Delivery {
 	t.Helper()
 	all, err := d.Results(2)
 	if err != nil || len(all) != 1 {
-		t.Fatalf("%d deliveries, %v", len(all), err)
+		t.Fatalf("got %d deliveries, %v; want 1", len(all), err)
 	}
 	return all[0]
 }
 
 // TestDeliveries checks six kinds of messages: some arrive before their
 // publisher has its reply and some after it; one never arrives; the server
-// refuses one; one goes to a channel without subscribers; and one arrives too
-// often.
+// refuses one; one goes to a channel without subscribers; and one has no stamp.
 func TestDeliveries(t *testing.T) {
 	d := NewDeliveries(twoSubscribers(), []string{"GET", "PUBLISH"}, deliveryBase)
 	d.Begin(deliveryBase.Add(time.Second))
@@ -65,20 +64,20 @@ func TestDeliveries(t *testing.T) {
 	send("a", 3, request.OK)                          // nobody gets it
 	arrive("b", send("b", 4, request.Failed), 400)    // arrives although the server refused it: not expected
 	send("c", 5, request.OK)                          // no subscriber
-	arrive("a", []byte("a message of others"), 10000) // a message without a stamp
+	arrive("a", []byte("from another client"), 10000) // a message without a stamp
 	r, _ := published("a", 6, request.OK, 0, 0)       // a GET
 	d.Record(0, r)
 
 	got := result(t, d)
 	if got.Published != 3 || got.Expected != 5 || got.Delivered != 3 || *got.Lost != 2 || got.Extra != 1 || got.PerSec != 1.5 {
-		t.Errorf("%+v, lost %d", got, *got.Lost)
+		t.Errorf("wrong counts: %+v, lost %d", got, *got.Lost)
 	}
 	if got.Delay.Min != 1 || got.Delay.Max != 3 || got.Response.Min != 1.2 || got.Response.Max != 3.2 {
 		t.Errorf("delay %+v, response %+v", got.Delay, got.Response)
 	}
 	d.Reset()
 	if got := result(t, d); got.Published+got.Expected+got.Delivered+got.Extra != 0 || d.Outstanding() != 0 {
-		t.Errorf("after a reset %+v", got)
+		t.Errorf("after Reset: got %+v, want zero counts", got)
 	}
 }
 
@@ -96,7 +95,7 @@ func TestGroupGetsEachEntryOnce(t *testing.T) {
 	}
 	got := result(t, d)
 	if got.Expected != 4 || got.Delivered != 2 || got.Lost != nil || got.Group == nil || got.Group.LagMax != 3 {
-		t.Errorf("%+v, group %+v", got, got.Group)
+		t.Errorf("wrong counts: %+v, group %+v", got, got.Group)
 	}
 }
 
@@ -129,7 +128,7 @@ func TestDeliveriesInAnyOrder(t *testing.T) {
 		}
 		got := result(t, d)
 		if got.Expected != expected || got.Delivered != delivered || *got.Lost != expected-delivered || got.Extra != 0 || d.Outstanding() != *got.Lost {
-			t.Errorf("seed %d: %+v, want %d of %d", seed, got, delivered, expected)
+			t.Errorf("seed %d: %+v, want %d of %d receipts delivered", seed, got, delivered, expected)
 		}
 	}
 }
@@ -150,7 +149,7 @@ func TestDeliveriesAreBounded(t *testing.T) {
 		clear(d.receptions[0].shards[i].messages)
 	}
 	if got := result(t, d); got.Untold != 1 || got.Expected != 0 || got.Delivered != 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want one untracked message and no receipts", got)
 	}
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// MaxNanos is the longest time that histograms hold: an hour. Longer times are
-// counted as an hour, and a Check reports their number.
+// MaxNanos is the longest duration that histograms hold: an hour. Longer
+// durations are counted as an hour, and a Check reports how many there were.
 const MaxNanos = int64(3600e9)
 
 // fineDigits is the number of significant decimal digits in the histograms of
@@ -20,17 +20,17 @@ const fineDigits = 3
 // record.
 const histogramRange = "1 ns to 1 h, 3 significant digits; a longer time is counted as 1 h"
 
-// moments holds exact sums over a number of times in nanoseconds.
+// moments holds exact statistics of a set of durations in nanoseconds.
 type moments struct {
 	n        int64
 	sum      sum
-	min, max int64 // min is math.MaxInt64 if there are no times
-	over     int64 // times above MaxNanos
-	negative int64 // times below 0, counted as 0
+	min, max int64 // min is math.MaxInt64 if there are no samples
+	over     int64 // samples above MaxNanos
+	negative int64 // samples below 0, counted as 0
 }
 
-// add adds the given time n times. It returns the time to record in the
-// histogram, which has a limited range.
+// add adds n samples of the given duration. It returns the duration clamped to
+// the histogram's range.
 func (m *moments) add(nanos, n int64) (counted int64) {
 	counted = nanos
 	if uint64(nanos) > uint64(MaxNanos) {
@@ -43,8 +43,8 @@ func (m *moments) add(nanos, n int64) (counted int64) {
 	return counted
 }
 
-// outside handles a time that is negative or above MaxNanos. It returns the
-// time to add to the exact sum, and the time to record in the histogram.
+// outside handles a duration that is negative or above MaxNanos. It returns the
+// value to add to the exact sum, and the value to record in the histogram.
 func (m *moments) outside(nanos, n int64) (exact, counted int64) {
 	if nanos < 0 {
 		m.negative += n
@@ -63,7 +63,7 @@ func (m *moments) merge(from *moments) {
 	m.negative += from.negative
 }
 
-// dist is a distribution of times in nanoseconds with high resolution.
+// dist is a high-resolution distribution of durations in nanoseconds.
 type dist struct {
 	moments
 	h *hdrhistogram.Histogram
@@ -73,14 +73,14 @@ func newDist() *dist {
 	return &dist{moments{min: math.MaxInt64}, hdrhistogram.New(1, MaxNanos, fineDigits)}
 }
 
-// record adds a time n times.
+// record adds n samples of the given duration.
 func (d *dist) record(nanos, n int64) {
-	// RecordValues cannot fail: add returns only times within the
+	// RecordValues cannot fail: add returns only values within the
 	// histogram's range.
 	_ = d.h.RecordValues(d.add(nanos, n), n)
 }
 
-// merge adds the times of another distribution.
+// merge adds the samples of another distribution.
 func (d *dist) merge(from *dist) {
 	if from.n > 0 {
 		d.h.Merge(from.h)
@@ -88,9 +88,8 @@ func (d *dist) merge(from *dist) {
 	}
 }
 
-// quantile returns the time in nanoseconds that is not exceeded by the given
-// percentage of the times. The histogram returns the upper end of a bucket,
-// which may be above the longest time.
+// quantile returns the given percentile in nanoseconds. The result is capped at
+// the largest sample, because the histogram returns the upper bound of a bucket.
 func (d *dist) quantile(percent float64) int64 {
 	return min(d.h.ValueAtPercentile(percent), d.max)
 }
@@ -100,7 +99,7 @@ func (d *dist) latency() Latency { return d.moments.latency(d.quantile) }
 // hdr returns the whole histogram; see encodeHistogram.
 func (d *dist) hdr() string { return encodeHistogram(d.h) }
 
-// latency returns the distribution in microseconds, in the form of the record.
+// latency summarises the distribution in microseconds, for the run record.
 func (m *moments) latency(quantile func(percent float64) int64) Latency {
 	if m.n == 0 {
 		return Latency{}
@@ -138,8 +137,8 @@ func (s *sum) merge(other sum) {
 
 func (s sum) float() float64 { return float64(s.high)*(1<<64) + float64(s.low) }
 
-// Histogram decodes a histogram of times in nanoseconds from a record. It
-// returns nil for "", which stands for no sample.
+// Histogram decodes a histogram of nanosecond durations from a record. It
+// returns nil for "", which means that there were no samples.
 func Histogram(text string) (*hdrhistogram.Histogram, error) {
 	if text == "" {
 		return nil, nil
@@ -151,12 +150,12 @@ func Histogram(text string) (*hdrhistogram.Histogram, error) {
 	return h, nil
 }
 
-// encodeHistogram returns a histogram in the form of the record: HDR V2,
+// encodeHistogram encodes a histogram in the record's format: HDR V2,
 // compressed, in base64. It returns "" if the histogram is empty.
 func encodeHistogram(h *hdrhistogram.Histogram) string {
 	if h.TotalCount() == 0 {
 		return ""
 	}
-	text, _ := h.Encode(hdrhistogram.V2CompressedEncodingCookieBase) // cannot fail: the format is valid, and the output is memory
+	text, _ := h.Encode(hdrhistogram.V2CompressedEncodingCookieBase) // cannot fail: the format is valid, and the output goes to memory
 	return string(text)
 }

@@ -11,13 +11,13 @@ import (
 
 func TestCoarseCellsCoverTheRange(t *testing.T) {
 	if cell := coarseCell(MaxNanos); cell != 4049 || cell >= coarseSize {
-		t.Fatalf("cell of the longest time is %d", cell)
+		t.Fatalf("coarseCell(MaxNanos) = %d, want 4049", cell)
 	}
 	next := int64(0)
 	for cell := range coarseSize {
 		top := coarseTop(cell)
 		if coarseCell(next) != cell || coarseCell(top) != cell {
-			t.Fatalf("cell %d: %d … %d fall into %d … %d", cell, next, top, coarseCell(next), coarseCell(top))
+			t.Fatalf("cell %d: its bounds %d and %d map to cells %d and %d", cell, next, top, coarseCell(next), coarseCell(top))
 		}
 		if width := top - next; width >= 1<<coarseUnitBits && float64(width) > 0.008*float64(next) {
 			t.Fatalf("cell %d: %d … %d is wider than 0.8 %%", cell, next, top)
@@ -27,7 +27,7 @@ func TestCoarseCellsCoverTheRange(t *testing.T) {
 }
 
 // TestQuantilesAgainstSortedTimes compares the quantiles of both kinds of
-// distributions with those of the sorted times.
+// distributions with the exact quantiles of the sorted samples.
 func TestQuantilesAgainstSortedTimes(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	fine, coarse := newDist(), newCoarseDist()
@@ -62,7 +62,7 @@ func TestQuantilesAgainstSortedTimes(t *testing.T) {
 			t.Errorf("mean %v, exact %v", l.Mean, mean)
 		}
 		if l.Count != 20_000 || l.Min != float64(times[0])/1e3 || l.Max != float64(times[len(times)-1])/1e3 || l.P9999 > l.Max {
-			t.Errorf("%+v", l)
+			t.Errorf("wrong count, minimum or maximum: %+v", l)
 		}
 	}
 }
@@ -83,10 +83,10 @@ func TestTimesOutsideTheRange(t *testing.T) {
 	}
 	coarse.reset()
 	if coarse.n != 0 || coarse.quantile(99) != 0 || coarse.cells != newCoarseDist().cells {
-		t.Error("reset left something")
+		t.Error("the distribution is not empty after reset")
 	}
 	if l := coarse.latency(); l != (Latency{}) {
-		t.Errorf("latency of nothing: %+v", l)
+		t.Errorf("latency of an empty distribution = %+v, want the zero value", l)
 	}
 }
 
@@ -112,6 +112,6 @@ func TestEncodedHistogramIsReadByTheLibrary(t *testing.T) {
 	}
 	back, err := hdrhistogram.Decode([]byte(d.hdr()))
 	if err != nil || !back.Equals(d.h) {
-		t.Errorf("read back differently: %v", err)
+		t.Errorf("the decoded histogram differs from the original (error: %v)", err)
 	}
 }

@@ -11,10 +11,10 @@ import (
 )
 
 // Marshal returns the content of run.json: indented JSON with lists of numbers
-// on one line. It completes rec first. A nil list becomes an empty one. A
-// figure that is not a number, such as a quotient by zero, becomes null or 0,
-// since JSON cannot hold it, and a Check says so. The rest of the record is
-// still written.
+// on one line. It first normalises rec in place. A nil list becomes an empty
+// one. A NaN or infinity, such as the result of dividing by zero, becomes null
+// or 0 because JSON cannot represent it, and a Check reports the replacement.
+// The rest of the record is still written.
 func Marshal(rec *Record) ([]byte, error) {
 	var bad []string
 	complete(reflect.ValueOf(rec).Elem(), "", &bad)
@@ -70,9 +70,10 @@ func complete(v reflect.Value, path string, bad *[]string) (ok bool) {
 	return true
 }
 
-// finite replaces infinities and NaN in the values of a configuration by their
-// names, since JSON cannot hold them. Null would be wrong: it means a missing
-// figure, but the user set these numbers.
+// finite replaces infinities and NaN in configuration values with strings such
+// as "+Inf", since JSON cannot hold them.
+// Null would be wrong: it means a missing figure,
+// but the user set these numbers.
 func finite(value any) any {
 	switch value := value.(type) {
 	case float64:

@@ -12,15 +12,15 @@ type Event struct {
 	Outcome   string  `json:"outcome"`    // EventDone, EventFailed or EventNotReached
 	Error     string  `json:"error,omitempty"`
 	// ToBeExpected reports whether failed requests are an expected effect
-	// of the event, and not a fault of the run.
+	// of the event rather than a problem with the run.
 	ToBeExpected bool `json:"errors_expected"`
 
-	PauseMillis     *float64 `json:"pause_ms"`            // longest time without a successful request to one probed slot; null: no slot was probed
+	PauseMillis     *float64 `json:"pause_ms"`            // longest gap between successful requests on any one probed slot; null: no slot was probed
 	PauseResolution float64  `json:"pause_resolution_ms"` // shorter pauses are not visible
-	PauseBefore     *float64 `json:"pause_before_ms"`     // the same for these slots before the event
+	PauseBefore     *float64 `json:"pause_before_ms"`     // PauseMillis of the same slots before the event
 	ProbedSlots     int      `json:"probed_slots"`
 
-	Before *Window `json:"before"` // figures of the time before the event; null: the event was not reached, or ended after the load
+	Before *Window `json:"before"` // figures for the period before the event; null: the event was not reached, or ended after the load
 	During *Window `json:"during"`
 	After  *Window `json:"after"`
 
@@ -29,7 +29,7 @@ type Event struct {
 	// request failed.
 	FirstFailed *float64 `json:"first_failed_seconds"`
 	LastFailed  *float64 `json:"last_failed_seconds"`
-	Unavailable *float64 `json:"unavailable_seconds"` // the longest time without a successful request to some slot
+	Unavailable *float64 `json:"unavailable_seconds"` // longest outage of any one slot
 	Successor   string   `json:"successor"`           // address of the node that took over the slots; "": none did, or not known
 	Outage      *Outage  `json:"outage"`              // null: the event takes no node away
 }
@@ -42,32 +42,31 @@ const (
 )
 
 // Outage describes how clients and the other servers saw the absence of a node.
-// Times count from the start of the measurement. Null means that the event was
-// not observed.
+// Timestamps are relative to the start of the measurement. A null timestamp
+// means that the stage was not observed.
 type Outage struct {
-	// ClusterUnavailable is the longest time in which no request of any slot
-	// succeeded while some failed or waited.
+	// ClusterUnavailable is the longest period in which requests failed or
+	// waited and none succeeded on any slot.
 	ClusterUnavailable float64 `json:"cluster_unavailable_seconds"`
-	// Resolution is the possible error of the times that clients saw: the
-	// mean time between two requests to the slots of one node.
+	// Resolution is the uncertainty of the client-side timings: the mean
+	// interval between two requests to one node's slots.
 	Resolution float64       `json:"resolution_seconds"`
-	Ranges     []OutageRange `json:"ranges"` // one for each node that owned slots at first; empty: no request failed or waited
+	Ranges     []OutageRange `json:"ranges"` // one for each node that initially owned slots; empty: no request failed or waited
 
 	Requests   int64            `json:"requests_failed"`
 	ErrorKinds map[string]int64 `json:"error_kinds"`
 	Unanswered int64            `json:"unanswered"` // failed requests without a reply
 
-	// The times at which the other servers showed each stage of the
-	// failover.
+	// When the other servers reported each stage of the failover.
 	Suspected *float64 `json:"suspected_seconds"`         // a server suspected the node: PFAIL, or subjectively down
 	Agreed    *float64 `json:"agreed_seconds"`            // the servers agreed that the node was down: FAIL, or objectively down
 	Election  *float64 `json:"election_seconds"`          // a replica requested votes
 	Promoted  *float64 `json:"promoted_seconds"`          // a replica became the primary
-	Served    *float64 `json:"served_seconds"`            // clients had a successful request again on every affected node's slots
-	StagesBy  float64  `json:"stages_resolution_seconds"` // possible error of these times
-	// Late is the time for which requests still failed or waited after
-	// servers served the slots again. The clients did not yet send them to
-	// the new owner.
+	Served    *float64 `json:"served_seconds"`            // requests succeeded again on every affected node's slots
+	StagesBy  float64  `json:"stages_resolution_seconds"` // uncertainty of these timestamps
+	// Late is how long requests kept failing or waiting after the slots were
+	// being served again, because the clients had not yet switched to the
+	// new owner.
 	Late *float64 `json:"clients_late_seconds,omitempty"`
 
 	Returned   *float64 `json:"returned_seconds"` // the node answered again
@@ -76,14 +75,14 @@ type Outage struct {
 	LostWrites *int64 `json:"lost_writes"` // keys in the node's slots whose last acknowledged write is gone; null: keys were not read back
 
 	// SplitWrites is the number of writes that a partitioned node
-	// acknowledged until the network was whole again. They are lost if
+	// acknowledged before the partition healed. They are lost if
 	// another node took over its slots. Null means that there was no
 	// partition.
 	SplitWrites *int64   `json:"split_writes,omitempty"`
 	SplitUntil  *float64 `json:"split_until_seconds,omitempty"` // time of the last of these writes; null: there was none
 }
 
-// OutageRange describes how clients saw the slots that one node owned at first.
+// OutageRange describes how clients saw the slots that one node initially owned.
 type OutageRange struct {
 	Node        string      `json:"node"` // its address
 	Slots       []SlotRange `json:"slots"`

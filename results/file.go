@@ -13,12 +13,12 @@ import (
 // RunFile is the name of the record in a run's folder.
 const RunFile = "run.json"
 
-// MaxRecordBytes is the longest run.json that is read.
+// MaxRecordBytes is the maximum size of a run.json that ReadRun accepts.
 const MaxRecordBytes = 256 << 20
 
 // WriteRun writes the record to dir/run.json, and creates dir if it is missing.
 // A reader sees either the whole new file or the whole old one, even after a
-// crash. It completes rec as Marshal does.
+// crash. It normalises rec as Marshal does.
 func WriteRun(dir string, rec *Record) error {
 	text, err := Marshal(rec)
 	if err != nil {
@@ -74,7 +74,7 @@ func syncDir(dir string) error {
 
 // ReadRun reads a record from a run's folder or from the file itself. It skips
 // unknown fields. A newer schema is an error, because its fields may have
-// another meaning.
+// a different meaning.
 func ReadRun(path string) (*Record, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		path = filepath.Join(path, RunFile)
@@ -121,7 +121,7 @@ func Unmarshal(text []byte) (*Record, error) {
 	return rec, nil
 }
 
-// withLine adds the line number to an error of the JSON reader.
+// withLine adds the line number to a JSON decoding error.
 func withLine(text []byte, err error) error {
 	var offset int64
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {

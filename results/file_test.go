@@ -82,26 +82,26 @@ func TestWrittenRunIsReadBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !reflect.DeepEqual(rec, back) {
-			t.Errorf("read back differently from %s", path)
+			t.Errorf("the record read from %s differs from the one written", path)
 		}
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil || len(entries) != 1 {
-		t.Errorf("folder holds %v, %v", entries, err)
+		t.Errorf("folder holds %v, %v; want only run.json", entries, err)
 	}
 }
 
 func TestFailedWriteLeavesTheOldFile(t *testing.T) {
 	dir := t.TempDir()
-	// A folder has the file's name, so WriteRun must fail.
+	// A directory named run.json is in the way, so WriteRun must fail.
 	if err := os.MkdirAll(filepath.Join(dir, RunFile, "x"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	if err := WriteRun(dir, whole()); err == nil || !strings.Contains(err.Error(), RunFile) {
-		t.Errorf("error %v", err)
+		t.Errorf("got error %v, want one that names run.json", err)
 	}
 	if entries, _ := os.ReadDir(dir); len(entries) != 1 {
-		t.Errorf("left behind: %v", entries)
+		t.Errorf("the failed write left files behind: %v", entries)
 	}
 }
 
@@ -120,14 +120,14 @@ func TestUnmarshalErrors(t *testing.T) {
 		}
 	}
 	if _, err := ReadRun(filepath.Join(t.TempDir(), "none")); err == nil || !strings.Contains(err.Error(), "none") {
-		t.Errorf("of a missing folder: %v", err)
+		t.Errorf("ReadRun of a missing folder: got %v, want an error that names it", err)
 	}
 }
 
 func TestUnknownFieldsAreSkipped(t *testing.T) {
 	rec, err := Unmarshal([]byte(`{"schema": 1, "name": "x", "invented": {"a": [1]}, "totals": {"requests": 5, "new": 1}}`))
 	if err != nil || rec.Name != "x" || rec.Totals.Requests != 5 {
-		t.Errorf("%+v, %v", rec, err)
+		t.Errorf("got %+v, %v; want name x and 5 requests", rec, err)
 	}
 }
 
@@ -147,13 +147,13 @@ func TestMarshalReplacesNaN(t *testing.T) {
 		t.Fatal(err)
 	}
 	if back.Totals.OpsPerSec != 0 || back.Nodes[0].CPUSeconds != nil || back.Migrations[0].P99DuringUS != nil {
-		t.Errorf("%+v", back)
+		t.Errorf("NaN and infinities were not replaced with 0 or null: %+v", back)
 	}
 	if len(back.Checks) != 1 || !strings.Contains(back.Checks[0].Text, "totals.ops_per_sec, nodes.0.cpu_seconds, migrations.0.p99_during_us") {
-		t.Errorf("checks %+v", back.Checks)
+		t.Errorf("got checks %+v, want one that names the replaced fields", back.Checks)
 	}
 	if bytes.Contains(text, []byte(`"reasons": null`)) || bytes.Contains(text, []byte(`"slots": null`)) {
-		t.Error("a list is null")
+		t.Error("a nil list was encoded as null, want []")
 	}
 }
 
@@ -165,7 +165,7 @@ func TestListsOfNumbersStandOnOneLine(t *testing.T) {
 		t.Fatal(err)
 	}
 	if lines := bytes.Count(text, []byte("\n")); lines > 3000 {
-		t.Errorf("%d lines", lines)
+		t.Errorf("got %d lines, want at most 3000", lines)
 	}
 	var compact, plain bytes.Buffer
 	raw, _ := json.Marshal(rec)
@@ -176,12 +176,12 @@ func TestListsOfNumbersStandOnOneLine(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(compact.Bytes(), plain.Bytes()) {
-		t.Error("the content changed")
+		t.Error("Marshal and json.Marshal differ in more than white space")
 	}
 }
 
 // TestFormatNamesEveryField checks that record-format.md names every field of
-// the record, in the section on the field's object.
+// the record.
 func TestFormatNamesEveryField(t *testing.T) {
 	text, err := os.ReadFile("../docs/record-format.md")
 	if err != nil {
@@ -199,7 +199,7 @@ func TestFormatNamesEveryField(t *testing.T) {
 		}
 	})
 	if fields < 150 {
-		t.Errorf("only %d fields were looked at", fields)
+		t.Errorf("checked only %d fields, want at least 150", fields)
 	}
 	if !strings.Contains(string(text), fmt.Sprintf("schema **%d**", Schema)) {
 		t.Errorf("record-format.md does not describe schema %d", Schema)

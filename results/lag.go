@@ -1,9 +1,9 @@
 package results
 
-// A load generator's lag is its delay behind its schedule. A lag below these
+// Lag is how far the load generator runs behind schedule. A lag below these
 // limits does not distort the results.
 const (
-	lagFloorMicros = 100  // too small to affect any measured time
+	lagFloorMicros = 100  // too small to affect any measured latency
 	lagShareOfP99  = 0.10 // of the response p99
 )
 

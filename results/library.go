@@ -2,39 +2,39 @@ package results
 
 import "slotbench/internal/load/request"
 
-// Library describes the client library that sent the load, and divides the time
-// of its requests into parts. Each distribution contains only the requests for
-// which the library reports the beginning and the end of the part.
+// Library describes the client library that sent the load, and breaks request
+// latency down into stages. A stage's distribution contains a request only if
+// the library reported both the start and the end of that stage.
 type Library struct {
 	Name       string         `json:"name"`    // of the driver
 	Version    string         `json:"version"` // name and version of the library
 	Runtime    string         `json:"runtime"` // version of its language's runtime
 	Options    map[string]any `json:"options"` // given with --driver-option
 	CPUSeconds *float64       `json:"cpu_seconds"`
-	// CPUPerRequest is the CPU time of the driver for each request.
+	// CPUPerRequest is the driver's CPU time per request.
 	CPUPerRequest *float64  `json:"cpu_us_per_request"`
-	BusyShare     []float64 `json:"busy_share"` // of one CPU, by process
+	BusyShare     []float64 `json:"busy_share"` // share of one CPU that each process used
 
 	Taken     Latency `json:"taken_us"`     // from the due time until the application called the library
 	Written   Latency `json:"written_us"`   // from then until the library wrote the command
 	Answered  Latency `json:"answered_us"`  // from then until the library read the reply
 	Delivered Latency `json:"delivered_us"` // from then until the application had the reply
 
-	Repeated *int64       `json:"repeated"` // number of times that it sent a command again; null if it does not report that
+	Repeated *int64       `json:"repeated"` // how often the library resent a command; null if it does not report retries
 	Own      *LibraryCost `json:"own"`      // null: not measured
 }
 
-// LibraryCost holds the speed of a library with servers that do no work. The
-// library, the driver and this machine limit it.
+// LibraryCost holds a library's performance against servers that do no work.
+// Only the library, the driver and this machine limit that performance.
 type LibraryCost struct {
 	CeilingPerSec float64 `json:"ceiling_per_sec"` // closed loop
-	RatePerSec    float64 `json:"rate_per_sec"`    // rate of the run, or the library's largest rate if that is lower
+	RatePerSec    float64 `json:"rate_per_sec"`    // rate of the run, or the library's highest rate if that is lower
 	P50US         float64 `json:"p50_us"`          // response time at this rate
 	P99US         float64 `json:"p99_us"`
 }
 
-// Stages is a request sink that divides the time of a client library's requests
-// into parts. It accepts requests from one worker.
+// Stages is a request sink that breaks a client library's request latency down
+// into stages. It accepts requests from one worker.
 type Stages struct {
 	taken, written, answered, delivered *coarseDist
 	shown, repeated                     int64
@@ -66,7 +66,7 @@ func (s *Stages) Record(_ int, r *request.Request) {
 	}
 }
 
-// Fill writes the results into the record of a library.
+// Fill stores the results in l.
 func (s *Stages) Fill(l *Library) {
 	l.Taken, l.Written, l.Answered, l.Delivered = s.taken.latency(), s.written.latency(), s.answered.latency(), s.delivered.latency()
 	if s.shown > 0 {

@@ -14,9 +14,9 @@ type Migration struct {
 	Seconds         float64    `json:"seconds"`
 	SlotMillis      *Spread    `json:"slot_ms"` // duration for each slot
 	MBPerSec        float64    `json:"mb_per_sec"`
-	PauseMillis     *float64   `json:"pause_ms"`            // longest time without a successful request to one probed slot; null: no slot was probed
+	PauseMillis     *float64   `json:"pause_ms"`            // longest gap between successful requests on any one probed slot; null: no slot was probed
 	PauseResolution float64    `json:"pause_resolution_ms"` // the probes' interval: shorter pauses are not visible
-	PauseBefore     *float64   `json:"pause_before_ms"`     // the same for these slots before the migration
+	PauseBefore     *float64   `json:"pause_before_ms"`     // PauseMillis of the same slots before the migration
 	ProbedSlots     int        `json:"probed_slots"`
 	ProbeRequests   int64      `json:"probe_requests"`
 	Lost            int64      `json:"lost"`
@@ -35,14 +35,14 @@ type Migration struct {
 	// and Seconds is the median duration of a move.
 	Legs int `json:"legs,omitempty"`
 	// Phases divides the migration into its steps, in order. It is nil if
-	// nothing reported them, and in records of older versions.
+	// no steps were reported, and in records from older versions.
 	Phases []MigrationPhase `json:"phases,omitempty"`
-	// PhaseResolution is the resolution of the phases' times, 0 if the servers
-	// report them.
+	// PhaseResolution is the resolution of the phase timings. It is 0 if the
+	// servers report the timings themselves.
 	PhaseResolution float64 `json:"phase_resolution_ms,omitempty"`
 	// ServedMillis is the time from the beginning of the takeover until the
 	// new owner answers ordinary requests, not only those after an ASK
-	// redirect. It is the longest such time of a probed slot, or null if no
+	// redirect. It is the maximum over the probed slots, or null if no
 	// slot was probed.
 	ServedMillis *float64 `json:"served_ms,omitempty"`
 	// CPUSeconds is the processor time of all nodes during the migration.
@@ -50,8 +50,8 @@ type Migration struct {
 	CPUSeconds *float64 `json:"cpu_seconds,omitempty"`
 }
 
-// MigrationPhase is one step in moving slots to their new owner. Its times are
-// on the clock of the machine that ran loadgen.
+// MigrationPhase is one step in moving slots to their new owner. It is timed
+// by the clock of the machine that ran loadgen.
 type MigrationPhase struct {
 	Name          string  `json:"name"`       // snapshot, tail, pause, takeover
 	AtMillis      float64 `json:"at_ms"`      // start of the phase for the first slot, counted from the beginning of that slot's move
@@ -59,22 +59,21 @@ type MigrationPhase struct {
 	LongestMillis float64 `json:"longest_ms"` // of one slot, or of slots that moved together
 }
 
-// Spread is a small distribution.
+// Spread summarises a distribution by its minimum, median and maximum.
 type Spread struct {
 	Min    float64 `json:"min"`
 	Median float64 `json:"median"`
 	Max    float64 `json:"max"`
 }
 
-// MinWindowSamples is the smallest number of requests from which a p99 is
-// computed.
+// MinWindowSamples is the minimum number of requests needed to compute a p99.
 const MinWindowSamples = 1000
 
 // Integrity holds the result of reading the written keys back after the run.
 type Integrity struct {
 	Slots   int   `json:"slots"` // slots whose keys were read back
 	Keys    int64 `json:"keys"`
-	Stamped int64 `json:"stamped"` // keys whose value names the write it comes from; the others are only checked for existence
+	Stamped int64 `json:"stamped"` // keys whose value identifies the write that stored it; the others are only checked for existence
 	Lost    int64 `json:"lost"`    // keys whose last acknowledged, unexpired write is gone
 	Doubled int64 `json:"doubled"` // keys on two primaries after the cluster had finished moving slots
 	Unknown int64 `json:"unknown"` // keys that cannot be checked, because the outcome of a write is unknown

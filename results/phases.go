@@ -3,7 +3,7 @@ package results
 import "slotbench/internal/load/request"
 
 // MeasuredPhase is a part of the measurement with its own offered load. It
-// begins after all requests of the phase before have ended. Requests that
+// begins after all requests of the previous phase have ended. Requests that
 // queued in one phase are therefore not counted in the next.
 type MeasuredPhase struct {
 	Name         string      `json:"name"`
@@ -38,7 +38,7 @@ type Steadiness struct {
 // Trend is a straight line through a series, fitted so that outliers hardly
 // affect it (Theil 1950, Sen 1968), with a test for whether there is a trend at
 // all (Mann 1945, Kendall 1975, with a variance that accounts for the
-// correlation of neighbours).
+// correlation between neighbouring points).
 type Trend struct {
 	First  float64 `json:"first"` // value of the line at the first interval, per second or in microseconds
 	Last   float64 `json:"last"`  // value at the last interval
@@ -47,10 +47,10 @@ type Trend struct {
 }
 
 // EndPhase returns the measurements since the last phase ended, or since the
-// beginning. start is the time at which the phase began, and the tally's times
-// count from it. No worker may record during the call.
+// beginning. The start parameter is the instant at which the phase began; the
+// tally's timestamps are relative to it. No worker may record during the call.
 //
-// The caller fills in the name, kind and rates, which the recorder lacks.
+// The caller fills in the name, kind and rates, which the recorder does not know.
 // Result returns all phases together.
 func (r *Recorder) EndPhase(t request.Tally, start int64) MeasuredPhase {
 	m := r.merge(r.shards)

@@ -29,7 +29,7 @@ func TestPhasesAddUp(t *testing.T) {
 			parts.Record(w, &copied)
 		}
 		if live := parts.Live(); live.Requests > (p+1)*(p+2)*500 {
-			t.Errorf("phase %d: %d requests live", p, live.Requests)
+			t.Errorf("phase %d: Live reports %d requests, more than were recorded", p, live.Requests)
 		}
 		phases = append(phases, parts.EndPhase(request.Tally{End: phaseNanos - 1000}, start))
 	}
@@ -40,7 +40,7 @@ func TestPhasesAddUp(t *testing.T) {
 		one.Operations[i].OpsPerSec = sum.Operations[i].OpsPerSec
 	}
 	if !reflect.DeepEqual(one, sum) {
-		t.Errorf("in one go %+v\nin phases %+v", one, sum)
+		t.Errorf("results differ:\none phase %+v\nthree phases %+v", one, sum)
 	}
 	requests, seconds := int64(0), 0.0
 	for p, phase := range phases {
@@ -50,13 +50,13 @@ func TestPhasesAddUp(t *testing.T) {
 			t.Errorf("phase %d: %+v, want %d requests", p, phase.Totals, want)
 		}
 		if phase.StartSeconds != float64(2*p) || phase.EndSeconds < float64(2*p)+1.99 || phase.EndSeconds > float64(2*p)+2.01 {
-			t.Errorf("phase %d: %v … %v s", p, phase.StartSeconds, phase.EndSeconds)
+			t.Errorf("phase %d: wrong bounds: %v s to %v s", p, phase.StartSeconds, phase.EndSeconds)
 		}
 		if low := float64(50 + 100*p); phase.Totals.Service.Min < low || phase.Totals.Service.Max > low+40 || phase.Totals.ServiceHDR == "" {
-			t.Errorf("phase %d: service times of another: %+v", p, phase.Totals.Service)
+			t.Errorf("phase %d: service times are missing or include another phase's: %+v", p, phase.Totals.Service)
 		}
 	}
 	if requests != sum.Totals.Requests || seconds != sum.Totals.Seconds {
-		t.Errorf("phases have %d requests in %v s, the whole %d in %v s", requests, seconds, sum.Totals.Requests, sum.Totals.Seconds)
+		t.Errorf("phases have %d requests in %v s, but the totals have %d in %v s", requests, seconds, sum.Totals.Requests, sum.Totals.Seconds)
 	}
 }

@@ -7,8 +7,8 @@ package results
 import "time"
 
 // Schema is the version of the run record's format that this program writes. It
-// grows when a field is removed or changes its meaning. A new field does not
-// change it.
+// is incremented when a field is removed or changes its meaning, but not when a
+// field is added.
 const Schema = 1
 
 // Record describes one run: its configuration, its environment and its
@@ -23,7 +23,7 @@ type Record struct {
 	Command     []string    `json:"command"`
 	Partial     string      `json:"partial,omitempty"` // why the run ended early, "" if it did not
 	Verdict     Verdict     `json:"verdict"`
-	Harm        []string    `json:"harm,omitempty"` // remaining changes to an attached target that the run could not undo
+	Harm        []string    `json:"harm,omitempty"` // changes to an attached target that the run could not undo
 	Config      Config      `json:"config"`
 	Environment Environment `json:"environment"`
 	Target      Target      `json:"target"`
@@ -34,9 +34,9 @@ type Record struct {
 	Deliveries  []Delivery  `json:"deliveries"` // by group of receivers; empty: the workload has none
 	Client      Client      `json:"client"`
 	Pacing      *Pacing     `json:"pacing"` // null in a closed loop
-	// Undisturbed holds the figures of the time in which nothing outside
-	// the run took this machine's CPUs. It is null if the run did not check
-	// that.
+	// Undisturbed holds the figures for the periods in which nothing outside
+	// the run competed for this machine's CPUs. It is null if the run did not
+	// monitor disturbances.
 	Undisturbed *Undisturbed `json:"undisturbed,omitempty"`
 	Intervals   []Interval   `json:"intervals"`
 	Nodes       []Node       `json:"nodes"`
@@ -64,7 +64,7 @@ type Record struct {
 
 	Sent   *SentDigest `json:"sent"`             // null: nothing was measured
 	Agents []Agent     `json:"agents,omitempty"` // machines that sent the load; empty: one process on this machine sent it
-	Turns  *Turns      `json:"turns,omitempty"`  // nil: the target did not share the time with other systems in turns
+	Turns  *Turns      `json:"turns,omitempty"`  // nil: the target did not take turns with other systems
 
 	Library *Library `json:"library,omitempty"` // nil: the load was not sent by a client library in separate processes
 }
@@ -122,24 +122,24 @@ type Config struct {
 	Connections     int            `json:"connections"`  // number of simulated clients on all threads together
 	Threads         int            `json:"threads"`
 	Pipeline        int            `json:"pipeline"`
-	Requests        int64          `json:"requests"` // 0: the run ended after a given time
+	Requests        int64          `json:"requests"` // 0: the run ended after a fixed duration
 	DurationSeconds float64        `json:"duration_seconds"`
 	WarmupSeconds   float64        `json:"warmup_seconds"`
 	DrainSeconds    float64        `json:"drain_seconds"`
 	MigrateSlots    int            `json:"migrate_slots"`
-	MigrateAtShare  float64        `json:"migrate_at_share"` // time of the migration, as a share of the run's duration
+	MigrateAtShare  float64        `json:"migrate_at_share"` // when the migration starts, as a share of the run's duration
 	Events          []string       `json:"events"`           // the events as the user gave them, in order
 	ServerCPUs      string         `json:"server_cpus"`      // "": not pinned
 	ServerArgs      []string       `json:"server_args,omitempty"`
 	ClientCPUs      string         `json:"client_cpus"`
 	ReadFrom        string         `json:"read_from,omitempty"` // replica or any; "": primaries only
 	// WaitReplicas is the number of replicas that had to confirm each write
-	// (WAIT). WaitSeconds is the longest time to wait for them.
+	// (WAIT). WaitSeconds is the timeout for those confirmations.
 	WaitReplicas int     `json:"wait_replicas,omitempty"` // 0: writes did not wait
 	WaitSeconds  float64 `json:"wait_seconds,omitempty"`
 	// FillMisses reports whether clients wrote a key after a read had not
-	// found it. These writes are the operation FillName, and count in no
-	// other figure.
+	// found it. These writes are reported as the operation FillName and are
+	// excluded from all other figures.
 	FillMisses bool `json:"fill_misses,omitempty"`
 }
 
@@ -151,12 +151,12 @@ const FillName = "fill"
 type Turns struct {
 	Millis       float64 `json:"millis"`        // length of a turn
 	Count        int     `json:"count"`         // number of measured turns
-	ColdMillis   float64 `json:"cold_millis"`   // time at the beginning of each turn that is left out, because caches were still cold
+	ColdMillis   float64 `json:"cold_millis"`   // how much of the start of each turn is excluded because caches are still cold
 	CountedShare float64 `json:"counted_share"` // counted requests, as a share of all requests in turns
-	AwayCPUs     float64 `json:"away_cpus"`     // number of CPUs that this system's servers used in the turns of others
-	// DisturbedShare is the share of all sides' turns in which something
-	// other than the load and the systems took CPUs of this machine. It is
-	// null if the run did not check that.
+	AwayCPUs     float64 `json:"away_cpus"`     // number of CPUs that this system's servers used during other systems' turns
+	// DisturbedShare is the share of all systems' turns in which something
+	// other than the load and the systems competed for this machine's CPUs. It
+	// is null if the run did not monitor disturbances.
 	DisturbedShare *float64 `json:"disturbed_share"`
 }
 
@@ -167,23 +167,23 @@ type Environment struct {
 	Kernel        string  `json:"kernel"`
 	CPUModel      string  `json:"cpu_model"`
 	CPUs          int     `json:"cpus"`
-	CPUQuota      float64 `json:"cpu_quota,omitempty"` // CPUs whose time a container may use; 0: no limit
+	CPUQuota      float64 `json:"cpu_quota,omitempty"` // the container's CPU quota, in CPUs; 0: no limit
 	GOMAXPROCS    int     `json:"gomaxprocs"`
 	MemoryBytes   uint64  `json:"memory_bytes"`
 	Governor      string  `json:"governor"` // of the CPU frequency; "" if it cannot be read
 	Virtual       string  `json:"virtual"`  // the hypervisor, "" if none was detected
 	Affinity      string  `json:"affinity"` // the CPUs that loadgen may use
 	LoadAverage1  float64 `json:"load_average_1"`
-	StealShare    float64 `json:"steal_share"`    // share of all CPU time in the run that the host gave to others
+	StealShare    float64 `json:"steal_share"`    // share of all CPU time in the run that the host gave to other guests
 	PressureShare float64 `json:"pressure_share"` // share of the run in which some task waited for a CPU (PSI); -1 if unknown
-	// OthersShare is the share of all CPU time in the measurement that processes
-	// other than the servers and the load generator used.
+	// OthersShare is the share of all CPU time during the measurement that went
+	// to processes other than the servers and the load generator.
 	OthersShare float64 `json:"others_share,omitempty"`
 	// LateShare is the share of the measurement for which a test thread
 	// waited for its CPU, although no server used this CPU.
 	LateShare float64 `json:"late_share,omitempty"`
-	// ThrottledSeconds is the time in the measurement for which a CPU quota
-	// stopped threads, summed over CPUs.
+	// ThrottledSeconds is how long a CPU quota stopped threads during the
+	// measurement, summed over CPUs.
 	ThrottledSeconds float64 `json:"throttled_seconds,omitempty"`
 	SharedHost       bool    `json:"shared_host"` // servers and client share this machine
 	Go               string  `json:"go"`
@@ -201,7 +201,7 @@ type Target struct {
 	Proxy     *Proxy            `json:"proxy,omitempty"` // delay of the proxy between the nodes; null: they connect directly
 }
 
-// Proxy describes the delay of a proxy between the nodes. Its times are round
+// Proxy describes the delay of a proxy between the nodes. The figures are round
 // trips of one byte between two processes on this machine.
 type Proxy struct {
 	DirectUS    float64 `json:"direct_us"`     // round trip without the proxy; both times are medians
@@ -215,7 +215,7 @@ type Phase struct {
 	ErrorKinds map[string]int64 `json:"error_kinds,omitempty"`
 	Seconds    float64          `json:"seconds"`
 	OpsPerSec  float64          `json:"ops_per_sec"`
-	BusyShare  float64          `json:"busy_share"` // busy share of the load generator's busiest thread; near 1, the target may have more capacity
+	BusyShare  float64          `json:"busy_share"` // utilisation of the load generator's busiest thread; if it is near 1, the target may have more capacity
 }
 
 // Totals holds the figures of the whole measurement.
@@ -234,8 +234,8 @@ type Totals struct {
 	BytesOut       int64            `json:"bytes_out"`
 	BytesIn        int64            `json:"bytes_in"`
 	AtSaturation   bool             `json:"at_saturation"` // closed loop: the latencies are those of a saturated system
-	Response       Latency          `json:"response_us"`   // from the due time; in a closed loop, from the time at which the client could send it
-	Service        Latency          `json:"service_us"`    // from the time at which the request was written
+	Response       Latency          `json:"response_us"`   // from the due time; in a closed loop, from when the client could send the request
+	Service        Latency          `json:"service_us"`    // from when the request was written
 	Redirects      *Redirects       `json:"redirects"`     // null: the driver does not report them
 	Redirected     *Latency         `json:"redirected_us"` // response time of the requests that were redirected
 	ResponseHDR    string           `json:"response_hdr"`  // the whole histogram in nanoseconds: HDR V2, compressed, base64
@@ -244,7 +244,7 @@ type Totals struct {
 	HistogramRange string           `json:"histogram_range"`
 }
 
-// Latency describes a distribution of times in microseconds.
+// Latency describes a distribution of durations in microseconds.
 type Latency struct {
 	Count int64   `json:"count"`
 	Min   float64 `json:"min"`
@@ -258,7 +258,7 @@ type Latency struct {
 	Max   float64 `json:"max"`
 }
 
-// Redirects counts redirecting answers by kind.
+// Redirects counts redirect replies by kind.
 type Redirects struct {
 	Moved    int64 `json:"moved"`
 	Ask      int64 `json:"ask"`
@@ -290,8 +290,8 @@ type OperationIntervals struct {
 	MeanUS   []float64 `json:"mean_us"`  // mean response time; 0: no sample
 	MinUS    []float64 `json:"min_us"`
 	MaxUS    []float64 `json:"max_us"`
-	// ResponseHDR holds the whole histogram of each interval, with 32 cells to
-	// each power of two; "" if it is empty.
+	// ResponseHDR holds the whole histogram of each interval, with 32 cells
+	// per power of two; "" if it is empty.
 	ResponseHDR []string `json:"response_hdr"`
 }
 
@@ -300,7 +300,7 @@ type Client struct {
 	CPUSeconds           float64   `json:"cpu_seconds"` // of the whole process in the measurement
 	WorkerCPUSeconds     []float64 `json:"worker_cpu_seconds"`
 	RequestsPerCPUSecond float64   `json:"requests_per_cpu_second"`
-	BusyShare            []float64 `json:"busy_share"` // busy share of each worker's time
+	BusyShare            []float64 `json:"busy_share"` // share of the time that each worker was busy
 	RSSBytes             int64     `json:"rss_bytes"`
 	GCPauseMaxUS         float64   `json:"gc_pause_max_us"`
 	GCCycles             int64     `json:"gc_cycles"`
@@ -326,10 +326,10 @@ type Pacing struct {
 // Interval holds the figures of the requests that ended in one part of the
 // measurement.
 type Interval struct {
-	AtSeconds float64 `json:"at_seconds"` // time at which it began
+	AtSeconds float64 `json:"at_seconds"` // start of the interval
 	Seconds   float64 `json:"seconds"`
 	Requests  int64   `json:"requests"` // successful requests
-	// Offered is the number of requests that the schedule has for the
+	// Offered is the number of requests scheduled for the
 	// interval. It is null in a closed loop and for a trace.
 	Offered    *float64 `json:"offered"`
 	Errors     int64    `json:"errors"`
@@ -343,7 +343,7 @@ type Interval struct {
 	HitRatio   *float64 `json:"hit_ratio"` // share of the reads that found their key; null: no read
 	// ResponseHDR is the whole histogram, with two significant digits.
 	ResponseHDR string  `json:"response_hdr"`
-	LagMaxUS    float64 `json:"lag_max_us"` // longest delay of a request by the load generator; 0 in a closed loop
+	LagMaxUS    float64 `json:"lag_max_us"` // the load generator's longest delay in sending a request; 0 in a closed loop
 	// Noise is null if the run did not record disturbances.
 	Noise *Noise `json:"noise,omitempty"`
 }
@@ -352,7 +352,7 @@ type Interval struct {
 type Noise struct {
 	DisturbedShare   float64 `json:"disturbed_share"`   // share of the interval that was disturbed, see Undisturbed
 	WakeMaxUS        float64 `json:"wake_max_us"`       // longest delay of a thread that was ready to run
-	StealShare       float64 `json:"steal_share"`       // share of all CPU time that the host gave to others
+	StealShare       float64 `json:"steal_share"`       // share of all CPU time that the host gave to other guests
 	ThrottledSeconds float64 `json:"throttled_seconds"` // seconds for which a CPU quota stopped threads, summed over CPUs
 }
 
@@ -364,7 +364,7 @@ type Node struct {
 	SlotsStart  int         `json:"slots_start"`
 	Keys        int64       `json:"keys"` // number of keys at the end of the run; -1: unknown
 	KeysStart   int64       `json:"keys_start"`
-	Ops         int64       `json:"ops"`       // operations of the measurement that it answered
+	Ops         int64       `json:"ops"`       // operations that it answered during the measurement
 	OpsShare    float64     `json:"ops_share"` // share of all operations
 	CPUSeconds  *float64    `json:"cpu_seconds"`
 	RSSBytes    *int64      `json:"rss_bytes"`
@@ -381,7 +381,7 @@ type Node struct {
 type Replica struct {
 	Addr     string  `json:"addr"`
 	Of       string  `json:"of"`        // address of its primary at the start
-	Ops      int64   `json:"ops"`       // operations of the measurement that it answered
+	Ops      int64   `json:"ops"`       // operations that it answered during the measurement
 	OpsShare float64 `json:"ops_share"` // share of all operations
 	Response Latency `json:"response_us"`
 	Service  Latency `json:"service_us"`
@@ -407,8 +407,8 @@ type Replay struct {
 	Skipped     map[string]int64 `json:"skipped"`      // operations that are not replayed, by kind
 	BadLines    int64            `json:"bad_lines"`    // number of unreadable lines
 	Faults      []string         `json:"faults"`       // descriptions of the first unreadable lines
-	OutOfOrder  int64            `json:"out_of_order"` // operations that are older than the one before
-	Crowded     int64            `json:"crowded"`      // number of time units of the trace that have too many operations to spread them evenly
+	OutOfOrder  int64            `json:"out_of_order"` // operations with an earlier timestamp than the previous one
+	Crowded     int64            `json:"crowded"`      // how many ticks of the trace's clock had too many operations to spread evenly
 	Late        int64            `json:"late"`         // requests that were read from the trace after they were due
 	LateMillis  float64          `json:"late_ms"`      // the largest delay of these requests; a lower bound
 	SpanSeconds float64          `json:"span_seconds"` // from the first operation to the last, as recorded

@@ -8,11 +8,11 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// RecorderOptions configures a Recorder. A zero field has the default that its
-// comment names.
+// RecorderOptions configures a Recorder. A zero field takes the default given in
+// its comment.
 type RecorderOptions struct {
 	Workers       int           // number of workers, which call Record with 0 … Workers-1; default 1
-	Ops           []string      // names of the workload's operations, indexed by request.Op; other operations panic
+	Ops           []string      // names of the workload's operations, indexed by request.Op; recording any other Op panics
 	Nodes         int           // expected number of nodes; more may appear
 	Slots         slot.Count    // number of the target's slots; default and largest value slot.DefaultCount, see Result.Slots
 	Interval      time.Duration // initial length of the time series' intervals; default one second
@@ -21,7 +21,7 @@ type RecorderOptions struct {
 	Windows       int           // expected number of windows, which are time spans with their own figures; default 1, more may be opened
 	Closed        bool          // closed loop: there is no schedule, and so no lag to measure
 	HideRedirects bool          // the driver does not report redirects: their figures are null
-	Moments       Moments       // reports which times were disturbed; may be nil
+	Moments       Moments       // reports which periods were disturbed; may be nil
 	Fills         bool          // the last operation writes keys after cache misses: its requests are left out of the totals
 }
 
@@ -30,12 +30,12 @@ const (
 	DefaultInterval  = time.Second
 	DefaultTagsOneIn = 32
 	// MaxIntervals is the largest number of intervals in the time series.
-	// When a run takes longer, each two neighbours are merged, and new
+	// When a run needs more, adjacent intervals are merged in pairs, and new
 	// intervals are twice as long.
 	MaxIntervals = 256
 	// MaxWindows is the largest number of windows (migrations and other
-	// events) with their own p99. Requests of later windows are counted in
-	// the time after the last of these windows.
+	// events) with their own p99. Requests in any further window count
+	// towards the period after the last tracked window.
 	MaxWindows = 32
 	// MaxSeriesOps is the largest number of operations with their own time
 	// series.
@@ -43,19 +43,19 @@ const (
 	// MaxTimedNodes is the largest number of nodes with a distribution of
 	// service times. For further nodes only the operations are counted.
 	MaxTimedNodes = 128
-	// MaxErrorKinds is the largest number of kinds of errors that a worker
+	// MaxErrorKinds is the maximum number of error kinds that a worker
 	// counts separately. It counts all further kinds as "other".
 	MaxErrorKinds = 64
 )
 
-// Recorder counts and times ended requests. Each worker records in its own
-// shard. It takes a lock only when it begins a new interval. Recording
+// Recorder counts and times completed requests. Each worker records in its own
+// shard and takes a lock only when it begins a new interval. Recording
 // allocates memory only for new nodes, and memory does not grow with the length
 // of the run.
 //
-// Record, OpenWindow, CloseWindow and Live may be called concurrently, but
-// Record by only one goroutine for each worker. Result may be called only after
-// the workers have ended.
+// Record, OpenWindow, CloseWindow and Live may be called concurrently, but only
+// one goroutine may call Record for a given worker. Result may be called only
+// after the workers have finished.
 type Recorder struct {
 	options RecorderOptions
 	shards  []*shard
@@ -91,7 +91,7 @@ func NewRecorder(o RecorderOptions) *Recorder {
 	return r
 }
 
-// Record counts and times an ended request of the given worker.
+// Record counts and times a request that the given worker has completed.
 //
 // Totals.Requests counts every request, and Totals.Succeeded those without an
 // error. The response times include successful requests, and also requests that
@@ -204,7 +204,7 @@ func (r *Recorder) settle(s *shard) {
 }
 
 // requestGroup is a group of consecutive requests that differ only in their
-// keys. A pipeline's requests have the same times if their replies were read
+// keys. Pipelined requests have the same timestamps if their replies were read
 // together. The distributions can then be updated once for the whole group.
 type requestGroup struct {
 	n                 int64

@@ -12,8 +12,8 @@ import (
 )
 
 // traffic returns n requests similar to those of a run on three nodes. They are
-// due at a rate of 100,000 a second, with log-normal times around 150 µs,
-// Zipf-like tags, two operations.
+// due at a rate of 100,000 per second, with log-normal service times around
+// 150 µs, Zipf-like tags and two operations.
 func traffic(n int) []request.Request {
 	random := rand.New(rand.NewPCG(1, 2))
 	tags := rand.NewZipf(random, 1.1, 1, 50_000)
@@ -38,14 +38,14 @@ func traffic(n int) []request.Request {
 }
 
 func benchmarkRecord(b *testing.B, closed bool) {
-	const n = 1 << 10 // the number of requests that a driver has sent without a reply
+	const n = 1 << 10 // the number of requests that a driver has in flight
 	all := traffic(n)
 	r := NewRecorder(RecorderOptions{Ops: []string{"GET", "SET"}, Nodes: 3, Closed: closed, Interval: 100 * time.Millisecond})
 	b.ReportAllocs()
 	i, lap, jitter := 0, int64(0), uint64(1)
 	var q request.Request
 	for b.Loop() {
-		// Change the times in each pass over the requests.
+		// Change the timestamps in each pass over the requests.
 		at := &all[i&(n-1)]
 		jitter = jitter*6364136223846793005 + 1442695040888963407
 		q.Op, q.Slot, q.Frame, q.KeyAt, q.KeyLen = at.Op, at.Slot, at.Frame, at.KeyAt, at.KeyLen
@@ -84,7 +84,7 @@ func BenchmarkOneHistogram(b *testing.B) {
 		i++
 	}
 	if d.h.TotalCount() != int64(i) {
-		b.Fatal("lost a value")
+		b.Fatal("the histogram's count differs from the number of recorded values")
 	}
 }
 
@@ -108,7 +108,7 @@ func BenchmarkCoarsen(b *testing.B) {
 		b.StartTimer()
 		t.coarsen()
 		if t.used != MaxIntervals/2 {
-			b.Fatal("not merged")
+			b.Fatal("coarsen did not halve the number of intervals")
 		}
 	}
 }

@@ -14,8 +14,9 @@ import (
 
 const second = int64(time.Second)
 
-// ended returns a request with the given due time and status. lag, wait and
-// service are the durations of its three parts. All times are in microseconds.
+// ended returns a request with the given due time and status. The lag, wait and
+// service parameters are the durations of its three stages. All values are in
+// microseconds.
 func ended(due, lag, wait, service int64, status request.Status) *request.Request {
 	q := &request.Request{Frame: []byte("*2\r\n$3\r\nGET\r\n$5\r\n{a}:1\r\n"), KeyAt: 17, KeyLen: 5, Due: due * 1000}
 	q.Slot = slot.Of(q.Key())
@@ -34,7 +35,7 @@ func ended(due, lag, wait, service int64, status request.Status) *request.Reques
 	return q
 }
 
-// TestEndings checks which counts and times include a request. That depends on
+// TestEndings checks which counters and histograms include a request. That depends on
 // how the request ended, as docs/record-format.md describes.
 func TestEndings(t *testing.T) {
 	type row struct {
@@ -72,7 +73,7 @@ func TestEndings(t *testing.T) {
 			t.Errorf("%v: pacing %+v", w.status, p)
 		}
 		if sum := got.Slots[slot.Of([]byte("a"))]; sum != w.sent {
-			t.Errorf("%v: %d operations in the slot", w.status, sum)
+			t.Errorf("%v: %d operations in the slot, want %d", w.status, sum, w.sent)
 		}
 		if op := got.Operations[0]; op.Requests != 1 || op.Errors != 1-w.succeeded || op.Response.Count != w.response {
 			t.Errorf("%v: operation %+v", w.status, op)
@@ -80,7 +81,7 @@ func TestEndings(t *testing.T) {
 	}
 }
 
-// TestMissingTimes records requests of drivers that do not report all times. If
+// TestMissingTimes records requests from drivers that omit some timestamps. If
 // the driver does not report when it began to send a request, the whole wait
 // counts as lag. If it does not report when it wrote the request, there is no
 // service time.
@@ -90,19 +91,19 @@ func TestMissingTimes(t *testing.T) {
 	q.Ready = 0
 	r.Record(0, q)
 	if p := r.Result(request.Tally{}, 1).Pacing; p.Sent != 1 || p.Error.Max != 15 || p.Wait.Max != 0 {
-		t.Errorf("without ready: %+v", p)
+		t.Errorf("with Ready unset: got %+v, want the whole wait counted as lag", p)
 	}
 	r = NewRecorder(RecorderOptions{Ops: []string{"GET"}, Nodes: 1})
 	q = ended(1000, 5, 10, 100, request.OK)
 	q.Written = 0
 	r.Record(0, q)
 	if got := r.Result(request.Tally{}, 1); got.Totals.Response.Count != 1 || got.Totals.Service.Count != 0 || got.Nodes[0].Service.Count != 0 {
-		t.Errorf("without written: %+v", got.Nodes[0])
+		t.Errorf("with Written unset: got %+v, want a response time but no service time", got.Nodes[0])
 	}
 }
 
 // TestResultAgainstBruteForce compares the result of a random load by several
-// workers with plain sums and sorted times.
+// workers with directly computed sums.
 func TestResultAgainstBruteForce(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 6))
 	const workers = 3
@@ -173,7 +174,7 @@ func TestResultAgainstBruteForce(t *testing.T) {
 		}
 	}
 	if sum != n || len(got.Intervals) != 4 {
-		t.Errorf("intervals hold %d of %d: %+v", sum, n, got.Intervals)
+		t.Errorf("intervals hold %d of %d requests: %+v", sum, n, got.Intervals)
 	}
 }
 
@@ -198,7 +199,7 @@ func TestWindows(t *testing.T) {
 	load(30_000, 700, 1200)
 	got := r.Result(request.Tally{End: 40_000_000}, 1)
 	if len(got.Windows) != 2 {
-		t.Fatalf("%d windows", len(got.Windows))
+		t.Fatalf("got %d windows, want 2", len(got.Windows))
 	}
 	near := func(p *float64, want float64) bool { return p != nil && *p >= want && *p <= want*1.001 }
 	w := got.Windows[0]
@@ -239,7 +240,7 @@ func TestOverlappingWindows(t *testing.T) {
 	}
 	w := got.Windows[outer]
 	if w.During.AtSeconds != 10e-6 || w.During.Seconds != 30e-6 || w.After.Seconds != 10e-6 || w.Before.Seconds != 10e-6 {
-		t.Errorf("times %+v", w)
+		t.Errorf("wrong start or durations for the outer window: %+v", w)
 	}
 }
 
@@ -263,10 +264,10 @@ func TestWindowsLeadAndEnd(t *testing.T) {
 	got := r.Result(request.Tally{End: 30_000}, 1).Windows
 	w := got[n]
 	if w.OpenedAt != 10_000 || w.Before.Requests != 9 || w.Before.Seconds != 10e-6 || w.During.Requests != 21 || w.During.Errors != 1 || w.During.Seconds != 20e-6 {
-		t.Errorf("with a lead: %+v", w)
+		t.Errorf("wrong figures for the window with a lead time: %+v", w)
 	}
 	if w := got[late]; w.Before.Seconds != 20e-6 || w.During.Seconds != 0 || w.During.OpsPerSec != 0 || w.After.Seconds != 0 {
-		t.Errorf("behind the end: %+v", w)
+		t.Errorf("wrong figures for the window opened after the end of the run: %+v", w)
 	}
 }
 
@@ -277,7 +278,7 @@ func TestTooManyWindows(t *testing.T) {
 	}
 	got := r.Result(request.Tally{}, 0)
 	if len(got.Windows) != MaxWindows || len(got.Checks) != 1 {
-		t.Errorf("%d windows, checks %+v", len(got.Windows), got.Checks)
+		t.Errorf("got %d windows and checks %+v, want MaxWindows and one check", len(got.Windows), got.Checks)
 	}
 }
 
@@ -296,7 +297,7 @@ func TestLongRunsCoarsenTheirIntervals(t *testing.T) {
 	}
 	got := r.Result(request.Tally{Origin: origin, End: origin + 5000*second}, 1).Intervals
 	if len(got) > MaxIntervals || len(got) != 157 {
-		t.Fatalf("%d intervals", len(got))
+		t.Fatalf("got %d intervals, want 157", len(got))
 	}
 	sum := int64(0)
 	for i, piece := range got {
@@ -310,7 +311,7 @@ func TestLongRunsCoarsenTheirIntervals(t *testing.T) {
 		}
 	}
 	if sum != n {
-		t.Errorf("intervals hold %d of %d", sum, n)
+		t.Errorf("intervals hold %d of %d requests", sum, n)
 	}
 }
 
@@ -333,19 +334,19 @@ func TestOddOptionsAndOutcomes(t *testing.T) {
 		t.Errorf("a closed loop with redirects hidden: %+v, %+v", got.Pacing, got.Totals)
 	}
 	if len(got.Slots) != 1024 || got.Slots[1023] != 1 {
-		t.Errorf("%d slots, the last holds %d", len(got.Slots), got.Slots[len(got.Slots)-1])
+		t.Errorf("got %d slots with %d operations in the last, want 1024 and 1", len(got.Slots), got.Slots[len(got.Slots)-1])
 	}
 	if len(got.Nodes) != MaxTimedNodes+4 || got.Nodes[MaxTimedNodes+3].Ops != 1 || got.Nodes[MaxTimedNodes+3].Service.Count != 0 {
-		t.Errorf("%d nodes", len(got.Nodes))
+		t.Errorf("got %d nodes; want MaxTimedNodes+4, the last one counted but not timed", len(got.Nodes))
 	}
 	if len(got.Totals.ErrorKinds) != MaxErrorKinds+1 || got.Totals.ErrorKinds[otherKind] != 5 {
-		t.Errorf("%d kinds, %d others", len(got.Totals.ErrorKinds), got.Totals.ErrorKinds[otherKind])
+		t.Errorf("got %d error kinds and %d errors counted as other, want MaxErrorKinds+1 and 5", len(got.Totals.ErrorKinds), got.Totals.ErrorKinds[otherKind])
 	}
-	if len(got.Checks) != 4 { // for times above an hour, times before the due time, nodes without times, and merged intervals
-		t.Errorf("checks %+v", got.Checks)
+	if len(got.Checks) != 4 { // for durations above an hour, negative durations, untimed nodes, and merged intervals
+		t.Errorf("got checks %+v, want 4", got.Checks)
 	}
 	if got.TagsOneIn != 0 || got.TagSamples != 0 || len(got.HottestTags) != 0 {
-		t.Errorf("tags %d, %d, %v", got.TagsOneIn, got.TagSamples, got.HottestTags)
+		t.Errorf("tags were sampled although sampling is off: one in %d, %d samples, %v", got.TagsOneIn, got.TagSamples, got.HottestTags)
 	}
 }
 
@@ -368,7 +369,7 @@ func TestConcurrentUse(t *testing.T) {
 			window := r.OpenWindow(i*1000, 0)
 			live := r.Live()
 			if live.Requests < last || live.Requests > workers*each {
-				t.Errorf("live went from %d to %d", last, live.Requests)
+				t.Errorf("Live().Requests went from %d to %d; it must not decrease or exceed the total", last, live.Requests)
 			}
 			last = live.Requests
 			r.CloseWindow(window, i*1000+500)
@@ -377,7 +378,7 @@ func TestConcurrentUse(t *testing.T) {
 	group.Wait()
 	got := r.Result(request.Tally{End: each * 10_000}, 1)
 	if got.Totals.Requests != workers*each || got.Totals.Response.Count != workers*each {
-		t.Errorf("%d requests, %d times", got.Totals.Requests, got.Totals.Response.Count)
+		t.Errorf("got %d requests and %d response times, want %d of each", got.Totals.Requests, got.Totals.Response.Count, workers*each)
 	}
 }
 
@@ -395,7 +396,7 @@ func TestLive(t *testing.T) {
 	}
 	live := r.Live()
 	if live.Requests < 3000-publishEvery || live.Errors < 290 || live.OpsPerSec != 900 || live.Until != 2*second || live.P99US < 100 || live.P99US > 101 {
-		t.Errorf("%+v", live)
+		t.Errorf("wrong figures from Live: %+v", live)
 	}
 }
 
@@ -415,10 +416,10 @@ func TestRecordAllocatesNothing(t *testing.T) {
 		}
 	})
 	if allocs != 0 {
-		t.Errorf("%v allocations a request", allocs)
+		t.Errorf("got %v allocations per request, want 0", allocs)
 	}
 	if r.series.width == int64(time.Millisecond) && r.series.used < 40 {
-		t.Errorf("only %d intervals were passed", r.series.used)
+		t.Errorf("the requests spanned only %d intervals, want at least 40", r.series.used)
 	}
 }
 
@@ -450,14 +451,14 @@ func TestEqualRequestsAreRecordedAsAGroup(t *testing.T) {
 	tally := request.Tally{End: 2000}
 	a, b := together.Result(tally, 1), apart.Result(tally, 1)
 	if a.Totals.Succeeded != 124 || a.Totals.Errors != 4 {
-		t.Fatalf("%+v", a.Totals)
+		t.Fatalf("got %+v, want 124 successes and 4 errors", a.Totals)
 	}
 	if !reflect.DeepEqual(a, b) {
-		t.Errorf("together %+v\napart    %+v", a.Totals, b.Totals)
+		t.Errorf("results differ:\ngrouped     %+v\ninterleaved %+v", a.Totals, b.Totals)
 	}
 }
 
-// TestHitRatio records reads and other requests of two intervals and a window,
+// TestHitRatio records reads and other requests over three intervals and a window,
 // one by one and as a batch. A write without a result is not a miss. The writes
 // after misses are left out of the totals.
 func TestHitRatio(t *testing.T) {
@@ -493,13 +494,13 @@ func TestHitRatio(t *testing.T) {
 			}
 		}
 		ratio("all", result.Totals.HitRatio, 4.0/6)
-		ratio("first second", result.Intervals[0].HitRatio, 0.75)
-		ratio("second", result.Intervals[1].HitRatio, 0.5)
+		ratio("first interval", result.Intervals[0].HitRatio, 0.75)
+		ratio("second interval", result.Intervals[1].HitRatio, 0.5)
 		ratio("without reads", result.Intervals[2].HitRatio, -1)
 		ratio("before", result.Windows[0].Before.HitRatio, 0.75)
 		ratio("during", result.Windows[0].During.HitRatio, 0.5)
 		if all, fills := result.Totals, result.Operations[2]; all.Requests != 9 || all.Response.Count != 9 || all.Errors != 0 || fills.Requests != 2 || fills.Errors != 1 || fills.Response.Count != 1 {
-			t.Errorf("%d requests, %d errors, and as fills %+v", all.Requests, all.Errors, fills)
+			t.Errorf("got %d requests, %d errors and fills %+v; want the fills left out of the totals", all.Requests, all.Errors, fills)
 		}
 	}
 }

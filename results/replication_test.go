@@ -18,6 +18,6 @@ func TestReplicationStaysSmall(t *testing.T) {
 		}
 	}
 	if r.Replicas != 3 || r.BehindMax != seconds || r.FullSyncs != 3 || r.BehindP50 < seconds/3 || r.BehindP50 > 2*seconds/3 {
-		t.Errorf("%d replicas, %d at most and %d in the median behind, %d full syncs", r.Replicas, r.BehindMax, r.BehindP50, r.FullSyncs)
+		t.Errorf("wrong summary: %d replicas, maximum lag %d, median lag %d, %d full syncs", r.Replicas, r.BehindMax, r.BehindP50, r.FullSyncs)
 	}
 }

@@ -23,8 +23,8 @@ type Result struct {
 	Totals     Totals
 	Operations []Operation
 	Pacing     *Pacing // nil in a closed loop
-	// Undisturbed has no Share, which the recorder cannot compute. It is
-	// nil without RecorderOptions.Moments.
+	// Undisturbed.Share is left unset because the recorder cannot compute it.
+	// Undisturbed is nil without RecorderOptions.Moments.
 	Undisturbed *Undisturbed
 	Intervals   []Interval
 	Nodes       []NodeResult // indexed by Outcome.Node
@@ -33,7 +33,7 @@ type Result struct {
 	// clients cannot distinguish more.
 	Slots        []int64
 	SlotsUsed    int
-	BySlot       *BySlot   // figures of the same requests; those that only the nodes count are empty
+	BySlot       *BySlot   // covers the same requests as Slots; fields that only the servers know are empty
 	HottestSlots []HotSlot // without owners, which the caller fills in
 	HottestTags  []HotTag
 	TagsOneIn    int
@@ -46,8 +46,8 @@ type Result struct {
 type NodeResult struct {
 	Ops   int64   // replies, including errors
 	Share float64 // share of all nodes' replies
-	// The response and service times of replies without an error, within 1
-	// %, and their whole histograms. An empty histogram is "".
+	// The response and service times of successful requests, accurate to 1 %,
+	// and their full histograms. An empty histogram is "".
 	Response, Service       Latency
 	ResponseHDR, ServiceHDR string
 }
@@ -116,8 +116,8 @@ func (r *Recorder) merge(parts []*shard) *shard {
 	return sum
 }
 
-// add adds the content of another shard. That shard must have no waiting
-// requests, see settle.
+// add adds the content of another shard. That shard must have no pending
+// requests; see Recorder.settle.
 func (s *shard) add(from *shard) {
 	s.requests += from.requests
 	s.errors += from.errors
@@ -285,7 +285,7 @@ func (r *Recorder) checks(m *shard, t Totals) []Check {
 		note(LevelNote, "%d of %d response times are lower bounds: these requests ended without an answer", t.AtLeast, t.Response.Count)
 	}
 	if n := r.windows.refused; n > 0 {
-		note(LevelWarning, "%d events have no p99, because a record has it for at most %d events", n, MaxWindows)
+		note(LevelWarning, "%d events have no p99, because a record stores the p99 of at most %d events", n, MaxWindows)
 	}
 	for i := MaxSeriesOps; i < len(m.ops); i++ {
 		if m.ops[i].requests > 0 {
@@ -297,10 +297,10 @@ func (r *Recorder) checks(m *shard, t Totals) []Check {
 		note(LevelWarning, "%d of %d writes after misses failed", last.errors, last.requests)
 	}
 	if len(m.nodes) > MaxTimedNodes {
-		note(LevelNote, "service times by node are of the first %d of %d nodes", MaxTimedNodes, len(m.nodes))
+		note(LevelNote, "service times by node cover only the first %d of %d nodes", MaxTimedNodes, len(m.nodes))
 	}
 	if width := r.series.width; width > int64(r.options.Interval) {
-		note(LevelNote, "the time series has pieces of %g s: the run was longer than %d intervals", float64(width)/1e9, MaxIntervals)
+		note(LevelNote, "the time series has intervals of %g s, because it is limited to %d intervals", float64(width)/1e9, MaxIntervals)
 	}
 	return found
 }

@@ -23,7 +23,7 @@ func (c *spanCounts) merge(from spanCounts) {
 	c.reads.merge(from.reads)
 }
 
-// span holds the counts and times of the requests that ended in one interval.
+// span holds the counts and response times of the requests that ended in one interval.
 type span struct {
 	spanCounts
 	response *coarseDist
@@ -63,9 +63,10 @@ func (t *series) init(width int64) {
 	}
 }
 
-// nextInterval adds a worker's records of the interval that began at start, if begun is
-// true. It returns the start and end of the interval in which the worker's next
-// request ended.
+// nextInterval moves a worker on to a new interval and returns its bounds. The
+// new interval is the one in which the worker's next request ended. If begun is
+// true, nextInterval first adds the worker's records for its previous interval,
+// which began at start.
 func (t *series) nextInterval(s *workerSpan, start int64, begun bool, due, done int64) (spanStart, spanEnd int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -105,9 +106,9 @@ func (t *series) take(p *workerSpan, start int64) {
 	}
 }
 
-// coarsen merges each two neighbouring intervals into one. The calling worker
-// needs a quarter of a millisecond for that. It happens only each time the
-// length of the run has doubled.
+// coarsen merges adjacent intervals in pairs. This stalls the calling worker for
+// a quarter of a millisecond, but happens only when the length of the run has
+// doubled.
 func (t *series) coarsen() {
 	if t.width > math.MaxInt64/2/MaxIntervals {
 		panic("results: time series beyond the range of the clock")
@@ -119,8 +120,8 @@ func (t *series) coarsen() {
 	t.used = (t.used + 1) / 2
 }
 
-// intervals returns the intervals in the form of the record. Their times count
-// from origin, a time on the run clock.
+// intervals returns the intervals for the run record. Their timestamps are
+// relative to origin, an instant on the run clock.
 func (t *series) intervals(origin int64) []Interval {
 	all := make([]Interval, 0, t.used)
 	for i, s := range t.spans[:t.used] {
@@ -144,19 +145,19 @@ func (t *series) intervals(origin int64) []Interval {
 	return all
 }
 
-// Live is an approximate state of a run that is still in progress.
+// Live is an approximate snapshot of a run that is still in progress.
 type Live struct {
-	Requests, Errors int64 // ended requests; the latest few of each worker may be missing
+	Requests, Errors int64 // completed requests; the latest few of each worker may be missing
 	// The fields below describe the last complete interval. A worker
 	// completes an interval when it gets a reply in a later one. If Until
-	// does not advance, the workers therefore get no replies.
+	// does not advance, the workers are not getting replies.
 	Until     int64 // end of this interval on the run clock, in nanoseconds; 0: no interval is complete
 	OpsPerSec float64
 	P50US     float64 // response time, within 1 %
 	P99US     float64
 	HitRatio  *float64 // nil if there were no reads, or if other processes sent the requests
-	LagP99US  float64  // lag of the slowest worker until now; 0 in a closed loop
-	Latest    int      // the process with the largest lag, by its number in Hear; meaningless without other processes
+	LagP99US  float64  // lag of the slowest worker so far; 0 in a closed loop
+	Latest    int      // the process with the largest lag, by the number passed to Hear; meaningless without other processes
 }
 
 // Live returns the current figures for a progress line. It may be called at any
@@ -192,7 +193,7 @@ func (l *Live) add(p *progress, process int) {
 	}
 }
 
-// LiveBounds holds the upper limits of the counts in LiveResponse.Below, in
+// LiveBounds holds the upper bounds of the buckets in LiveResponse.Below, in
 // seconds.
 var LiveBounds = []float64{
 	50e-6, 100e-6, 200e-6, 500e-6, 1e-3, 2e-3, 5e-3, 10e-3, 20e-3, 50e-3, 100e-3, 200e-3, 500e-3, 1, 2, 5, 10,
@@ -203,10 +204,10 @@ var LiveBounds = []float64{
 type LiveResponse struct {
 	Count      uint64
 	SumSeconds float64
-	Below      []uint64 // number of times up to each of LiveBounds, with limits accurate to 1 %
+	Below      []uint64 // cumulative count for each of LiveBounds; the bounds are accurate to 1 %
 }
 
-// LiveResponse returns the response times until now. It may be called at any
+// LiveResponse returns the response times so far. It may be called at any
 // time.
 func (r *Recorder) LiveResponse() LiveResponse {
 	t := &r.series
@@ -229,7 +230,7 @@ func (r *Recorder) LiveResponse() LiveResponse {
 }
 
 // workerSpan holds a worker's records of the current interval. The worker adds
-// them to the common series at the end of the interval.
+// them to the shared series at the end of the interval.
 type workerSpan struct {
 	spanCounts
 	ops []workerOpSpan
@@ -238,7 +239,7 @@ type workerSpan struct {
 // workerOpSpan holds a worker's records of one operation in an interval.
 type workerOpSpan struct {
 	response   *coarseDist
-	unanswered int64 // requests without a reply, whose times are lower bounds
+	unanswered int64 // requests without a reply, whose response times are lower bounds
 }
 
 func newWorkerSpan(ops int) *workerSpan {
@@ -272,8 +273,8 @@ func (s *span) op(i int) *opSpan {
 }
 
 // takeOps adds the records of another span's operations to s. The caller no
-// longer needs that span. takeOps therefore uses its memory where possible:
-// that is fast, and a worker waits for the result.
+// longer needs that span. takeOps therefore reuses its memory where possible,
+// which keeps the waiting worker's stall short.
 func (s *span) takeOps(ops []*opSpan) {
 	if len(s.ops) < len(ops) {
 		s.ops, ops = ops, s.ops
@@ -308,7 +309,7 @@ func (s *opSpan) merge(from *opSpan) {
 	s.unanswered += from.unanswered
 }
 
-// hdr returns the histogram in base64. Each time is counted at the upper
+// hdr returns the histogram in base64. Each sample is counted at the upper
 // end of its cell.
 func (s *opSpan) hdr() string {
 	fine := newCoarseDist()

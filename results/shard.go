@@ -13,8 +13,8 @@ import (
 // figures that Live reads.
 const publishEvery = 64
 
-// shard holds the records of one worker. Only that worker uses it before the end
-// of the run, except for the field live.
+// shard holds the records of one worker. Until the run ends, only that worker
+// accesses the shard, except for shard.live.
 type shard struct {
 	pending           requestGroup
 	groups            groups
@@ -41,7 +41,7 @@ type shard struct {
 	earlierOut int64       // part of bytesOut that belongs to earlier intervals; earlierIn is the same for bytesIn
 	earlierIn  int64
 	spanStart  int64
-	spanEnd    int64 // the interval ends just before this time; math.MinInt64 before the first request
+	spanEnd    int64 // end of the interval, exclusive; math.MinInt64 before the first request
 
 	live struct {
 		requests, errors atomic.Int64
@@ -60,8 +60,8 @@ type nodeShard struct {
 	response, service *coarseDist // nil for all but the first MaxTimedNodes nodes
 }
 
-// segmentShard holds the requests that were due between the edges of two
-// windows.
+// segmentShard holds the requests that were due between two consecutive window
+// edges.
 type segmentShard struct {
 	requests, errors int64
 	reads            reads
@@ -69,8 +69,8 @@ type segmentShard struct {
 	redirects        Redirects
 }
 
-// pacingShard holds the delays between the due times of requests and their
-// writing.
+// pacingShard holds the delays from when requests were due until they were
+// written.
 type pacingShard struct {
 	offered, sent, unsent int64
 	lag, wait             *coarseDist
@@ -181,8 +181,8 @@ func (s *shard) failed(op *opShard, q *request.Request, n int64) {
 	s.failure(op, cmp.Or(q.Err, q.Status.String()), n)
 }
 
-// unanswered counts n requests that got no reply, or that no server took in
-// time. Their times are lower bounds.
+// unanswered counts n requests that got no reply, or that no server accepted
+// in time. Their response times are lower bounds.
 func (s *shard) unanswered(op *opShard, q *request.Request, kind string, n int64) {
 	s.atLeast += n
 	s.span.ops[q.Op].unanswered += n
@@ -232,10 +232,10 @@ func (p *pacingShard) record(q *request.Request, n int64) (lag int64) {
 		p.lag.record(lag, n)
 		p.unsent += n
 		return lag
-	case ready == 0: // the driver does not report it: the whole delay counts as lag
+	case ready == 0: // the driver does not report q.Ready: the whole delay counts as lag
 		ready = written
 	}
-	// A worker may begin with a request before it is due. That does not
+	// A worker may start on a request before it is due. That does not
 	// count as a negative lag.
 	lag = max(0, ready-q.Due)
 	p.lag.record(lag, n)
@@ -277,8 +277,8 @@ func (s *shard) nextInterval(all *series, q *request.Request) {
 	s.spanStart, s.spanEnd = all.nextInterval(s.span, s.spanStart, begun, q.Due, q.Done)
 }
 
-// countBytes sets the bytes of the current interval: all bytes without those of
-// earlier intervals.
+// countBytes sets the current interval's byte counts to the totals minus the
+// bytes of earlier intervals.
 func (s *shard) countBytes() {
 	s.span.bytesOut, s.span.bytesIn = s.bytesOut-s.earlierOut, s.bytesIn-s.earlierIn
 	s.earlierOut, s.earlierIn = s.bytesOut, s.bytesIn

@@ -9,13 +9,12 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// maxHourBytes is the largest accepted size of the record of a run that takes
-// an hour.
+// maxHourBytes is the size limit for the record of a one-hour run.
 const maxHourBytes = 20 << 20
 
 // TestHourStaysSmall checks the size of a large record: an hour on twelve
 // nodes, with eight operations and all slots in use. Neighbouring slots have
-// different owners, and the times range over five decades.
+// different owners, and the response times span five orders of magnitude.
 func TestHourStaysSmall(t *testing.T) {
 	const operations, nodes, perSecond, seconds = 8, 12, 50, 3600
 	names := make([]string, operations)

@@ -19,9 +19,9 @@ type Skew struct {
 // of all nodes.
 type NodeSkew struct {
 	MaxOverMean float64 `json:"node_max_over_mean"`
-	// BandLow and BandHigh are the limits of max/mean in 95 of 100 cases if
-	// keys were placed at random on the slots. The nodes keep their numbers
-	// of slots.
+	// BandLow and BandHigh bound the range in which MaxOverMean would fall
+	// 95 % of the time if keys were assigned to slots at random, given each
+	// node's actual number of slots.
 	BandLow  float64 `json:"band_low"`
 	BandHigh float64 `json:"band_high"`
 	Nodes    int     `json:"nodes"`
@@ -50,13 +50,13 @@ type HotTag struct {
 type SlotSkew struct {
 	CV       float64 `json:"cv"` // standard deviation / mean
 	Gini     float64 `json:"gini"`
-	Top1Pct  float64 `json:"top_1pct_share"` // share of the 1 % of slots with the most operations
+	Top1Pct  float64 `json:"top_1pct_share"` // share of operations in the busiest 1 % of slots
 	Top10Pct float64 `json:"top_10pct_share"`
 	MaxShare float64 `json:"max_share"` // of the slot with the most operations
 }
 
-// Agreement compares the operations in each slot as the servers counted them
-// with the load generator's counts.
+// Agreement compares the servers' per-slot operation counts with the load
+// generator's.
 type Agreement struct {
 	ServerOps  int64 `json:"server_ops"`
 	ClientOps  int64 `json:"client_ops"`

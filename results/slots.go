@@ -9,34 +9,34 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// BySlot holds further figures by slot. The position in a list is the slot, as
-// in Skew.Slots. A list is empty if its figures are unknown.
+// BySlot holds additional per-slot figures. Each list is indexed by slot, like
+// Skew.Slots. A list is empty if its figures are unknown.
 type BySlot struct {
-	Bytes   []int64   `json:"bytes"`   // commands and replies of the measurement in RESP
+	Bytes   []int64   `json:"bytes"`   // RESP bytes of commands and replies during the measurement
 	MeanUS  []float64 `json:"mean_us"` // mean response time with three significant digits; 0: no sample
-	P99US   []float64 `json:"p99_us"`  // an estimate that is wrong by at most a fifth
+	P99US   []float64 `json:"p99_us"`  // an estimate, accurate to within 20 %
 	MaxUS   []float64 `json:"max_us"`
 	Keys    []int64   `json:"keys"`    // number of keys at the end, as the nodes count them
 	Keeping string    `json:"keeping"` // source of Keys
 }
 
-// SlotRange holds the first and the last of a range of slots.
+// SlotRange holds the first and last slot of a range.
 type SlotRange [2]int
 
 // Each slot has a distribution of response times. Its cells are powers of two,
 // beginning at 1<<slotCellFloorBits nanoseconds. The first cell also counts all
-// shorter times, and the last all longer ones.
+// shorter durations, and the last all longer ones.
 const (
 	slotCells         = 15
 	slotCellFloorBits = 14 // 16 µs
 	slotLongestBits   = 7  // the longest time is stored in units of 128 ns
 )
 
-// Every request counts in its slot's operations, bytes and longest time. The
-// distribution and the mean include only some requests: first the worker's
-// first slotAll requests, which is everything in a short run, and then one
-// request in slotOneIn. A worker that sends a million requests a second would
-// otherwise wait for memory at each of them.
+// Every request counts towards its slot's operations, bytes and maximum response
+// time. The distribution and the mean use a sample: all of the worker's first
+// slotAll requests, which covers a short run, and after that one in every
+// slotOneIn. Without sampling, a worker that sends a million requests per second
+// would take a cache miss on each of them.
 const (
 	slotAll   = 1 << 16
 	slotOneIn = 32
@@ -47,7 +47,7 @@ func slotCell(nanos int64) int {
 	return min(bits.Len64(uint64(nanos)>>slotCellFloorBits), slotCells-1)
 }
 
-// slotCellEdge returns the shortest time in a cell. It returns 0 for the first
+// slotCellEdge returns the lower bound of a cell. It returns 0 for the first
 // cell.
 func slotCellEdge(cell int) int64 {
 	if cell == 0 {
@@ -60,7 +60,7 @@ func slotCellEdge(cell int) int64 {
 type slotCount struct {
 	bytes   int64
 	ops     uint32 // modulo 2^32; slotAccounts.overflows counts the overflows
-	longest uint32 // longest response time in units of 128 ns, at most the largest uint32
+	longest uint32 // longest response time in units of 128 ns, clamped to math.MaxUint32
 }
 
 // slotTimes is the distribution of a slot's response times.
@@ -78,7 +78,7 @@ type slotAccounts struct {
 	overflows map[slot.Slot]int64 // number of overflows of a slot's ops
 	times     []slotTimes
 	waiting   [slotsAtOnce]slotEntry
-	entries   int   // number of requests that wait to be counted
+	entries   int   // number of requests waiting to be counted
 	until     int64 // number of requests until the next one whose time is recorded
 	kept      int64
 	random    uint64
@@ -89,7 +89,7 @@ type slotAccounts struct {
 // in one batch.
 const slotsAtOnce = 64
 
-// slotEntry is a request that waits to be counted.
+// slotEntry is a request waiting to be counted.
 type slotEntry struct {
 	slot   slot.Slot
 	failed bool // errors are often fast, so their times are left out
@@ -101,7 +101,7 @@ func newSlotAccounts(slots int, seed uint64) slotAccounts {
 	return slotAccounts{counts: make([]slotCount, slots), overflows: map[slot.Slot]int64{}, times: make([]slotTimes, slots), until: 1, random: seed*2 + 1}
 }
 
-// count adds a written request to the waiting ones. settle counts them.
+// count queues a written request in a.waiting, for a.settle to count later.
 func (a *slotAccounts) count(q *request.Request) {
 	if a.entries == slotsAtOnce {
 		a.settle()
@@ -136,8 +136,8 @@ func (a *slotAccounts) settle() {
 	a.entries = 0
 }
 
-// recordTime adds a request's time to its slot's distribution. It also chooses the
-// next request whose time is recorded.
+// recordTime adds a request's response time to its slot's distribution. It also
+// chooses the next request to sample.
 func (a *slotAccounts) recordTime(e *slotEntry) {
 	a.kept++
 	weight := int64(1)
@@ -145,9 +145,9 @@ func (a *slotAccounts) recordTime(e *slotEntry) {
 	if a.kept > slotAll {
 		weight = slotOneIn
 		// The distance to the next sample is random, so that the sample
-		// does not follow a period in the load. Each distance from 1 to
-		// 2·slotOneIn-1 is equally likely (Knuth's linear congruential
-		// generator).
+		// does not lock on to a periodic pattern in the load. Each distance
+		// from 1 to 2·slotOneIn-1 is equally likely (Knuth's linear
+		// congruential generator).
 		a.random = a.random*6364136223846793005 + 1442695040888963407
 		a.until = 1 + int64(a.random>>33%(2*slotOneIn-1))
 	}
@@ -156,8 +156,8 @@ func (a *slotAccounts) recordTime(e *slotEntry) {
 	}
 }
 
-// goldenMultiplier distributes numbers evenly when it multiplies them (Knuth's
-// multiplicative hashing: 2^64 over the golden ratio).
+// goldenMultiplier is the constant for Knuth's multiplicative hashing: 2^64
+// divided by the golden ratio.
 const goldenMultiplier = 0x9E3779B97F4A7C15
 
 func (t *slotTimes) add(nanos, weight int64) {
@@ -167,9 +167,9 @@ func (t *slotTimes) add(nanos, weight int64) {
 	for int64(*cell)+weight > math.MaxUint16 {
 		t.halve()
 	}
-	// After the cells were halved, a single time counts as a fraction of 1.
+	// Once the cells have been halved, one sample counts as a fraction of 1.
 	// Round the fraction up or down at random, in proportion to its size,
-	// so that the rounding does not follow a period in the load.
+	// so that the rounding does not lock on to a periodic pattern in the load.
 	step := weight >> t.halved
 	if part := uint64(weight) & (1<<t.halved - 1); uint64(t.timed)*goldenMultiplier>>(64-t.halved) < part {
 		step++
@@ -185,8 +185,8 @@ func (t *slotTimes) halve() {
 	t.halved++
 }
 
-// merge adds the counts of another slotAccounts. If a has fewer slots, each of
-// them gets the counts of a range of slots.
+// merge adds the counts of another slotAccounts. If the receiver has fewer
+// slots, each of them gets the counts of a range of source slots.
 func (a *slotAccounts) merge(from *slotAccounts) {
 	a.settle()
 	from.settle()
@@ -232,8 +232,8 @@ func (t *slotTimes) merge(from *slotTimes) {
 	}
 }
 
-// quantile estimates a quantile in nanoseconds, such as 0.99 for the p99. No
-// time is above longest.
+// quantile estimates a quantile in nanoseconds, such as 0.99 for the p99. The
+// longest parameter is an upper bound on all samples.
 func (t *slotTimes) quantile(share, longest float64) float64 {
 	total := lists.SumOf(t.cells[:], func(c uint16) float64 { return float64(c) })
 	rank, seen := share*total, 0.0
@@ -252,11 +252,12 @@ func (t *slotTimes) quantile(share, longest float64) float64 {
 	return longest
 }
 
-// within estimates where in a cell a quantile lies, from 0 to 1. share is the
-// share of the cell's times below the quantile. within assumes that the density
-// changes in the cell in the same way as between the neighbouring cells.
+// within estimates where in a cell a quantile lies, from 0 to 1. The share
+// parameter is the fraction of the cell's samples below the quantile. The
+// estimate assumes that the density changes across the cell as it does between
+// the neighbouring cells.
 func (t *slotTimes) within(cell int, share float64) float64 {
-	before, after := 0.5, 0.5 // add half a time, so that neither is 0
+	before, after := 0.5, 0.5 // add half a sample, so that neither is 0
 	if cell > 0 {
 		before += float64(t.cells[cell-1])
 	}
@@ -271,9 +272,9 @@ func (t *slotTimes) within(cell int, share float64) float64 {
 	return math.Log(1-share*(1-fall)) / math.Log(fall)
 }
 
-// results returns the operations of n slots, and separately their other
-// figures. If n is below the protocol's number of slots, each result is for a
-// range of the protocol's slots.
+// results returns the operation counts of n slots and, separately, their other
+// figures. If n is less than slot.DefaultCount, each entry covers a range of the
+// slots that clients compute.
 func (a *slotAccounts) results(n slot.Count) (ops []int64, rest *BySlot) {
 	folded := newSlotAccounts(int(n), 0)
 	folded.merge(a)
@@ -293,8 +294,8 @@ func (a *slotAccounts) results(n slot.Count) (ops []int64, rest *BySlot) {
 	return ops, rest
 }
 
-// threeDigits returns x with three significant digits. There are 16384 such
-// figures, and all their digits would make up most of a record.
+// threeDigits rounds x to three significant digits. There are 16384 such
+// figures, and at full precision they would make up most of a record.
 func threeDigits(x float64) float64 {
 	if x <= 0 {
 		return 0

@@ -10,7 +10,7 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// TestSlotCells checks that every time lies between the edges of its cell, and
+// TestSlotCells checks that every duration lies between the edges of its cell, and
 // that there are no gaps between cells.
 func TestSlotCells(t *testing.T) {
 	for _, nanos := range []int64{0, 1, 16_383, 16_384, 32_767, 32_768, 100_000, 1e6, 1e9, MaxNanos, math.MaxInt64} {
@@ -21,13 +21,13 @@ func TestSlotCells(t *testing.T) {
 	}
 	for cell := 1; cell < slotCells; cell++ {
 		if edge := slotCellEdge(cell); slotCell(edge) != cell || slotCell(edge-1) != cell-1 {
-			t.Errorf("edge %d of cell %d is in %d, before it %d", edge, cell, slotCell(edge), slotCell(edge-1))
+			t.Errorf("lower bound %d of cell %d maps to cell %d, and the value below it to cell %d", edge, cell, slotCell(edge), slotCell(edge-1))
 		}
 	}
 }
 
-// TestSlotQuantile compares the estimated quantile with the exact one of the
-// same times.
+// TestSlotQuantile compares the estimated quantile with the exact quantile of the
+// same samples.
 func TestSlotQuantile(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 8))
 	for _, median := range []float64{30e3, 150e3, 2e6, 12e6} {
@@ -55,11 +55,11 @@ func TestBySlot(t *testing.T) {
 	}
 	send(0, 4, 100_000, request.OK)
 	send(1, 7, 300_000, request.Miss) // slots 4 to 7 of 16384 are slot 1 of 4096
-	send(0, 5, 1_000, request.Failed) // errors are left out of the times
+	send(0, 5, 1_000, request.Failed) // errors are left out of the response times
 	send(0, 16383, 2_000_000, request.TimedOut)
 	got := r.Result(request.Tally{End: 1}, 0)
 	if len(got.Slots) != 4096 || got.Slots[1] != 3 || got.Slots[4095] != 1 {
-		t.Fatalf("operations %d … %d, %d", got.Slots[1], got.Slots[4095], len(got.Slots))
+		t.Fatalf("got %d operations in slot 1, %d in slot 4095 and %d slots; want 3, 1 and 4096", got.Slots[1], got.Slots[4095], len(got.Slots))
 	}
 	by := got.BySlot
 	if by.Bytes[1] != 3*42 || by.MeanUS[1] != 200 || by.MaxUS[1] != 300 || by.MaxUS[4095] != 2000 || by.MeanUS[0] != 0 {
@@ -68,7 +68,7 @@ func TestBySlot(t *testing.T) {
 }
 
 // TestBusySlot checks that a million requests of one slot are counted exactly, and
-// that the slot's cells keep their proportions, also after a merge.
+// that the slot's cells keep their proportions, even after a merge.
 func TestBusySlot(t *testing.T) {
 	const many = 1 << 20
 	a := newSlotAccounts(int(slot.DefaultCount), 3)
@@ -96,14 +96,14 @@ func TestBusySlot(t *testing.T) {
 			t.Errorf("mean %g, p99 %g", mean, p99)
 		}
 		if timed := float64(sum.times[9].timed); math.Abs(timed/float64(n*many)-1) > 0.02 {
-			t.Errorf("%g times of %d", timed, n*many)
+			t.Errorf("the sample represents %g requests, want about %d", timed, n*many)
 		}
 		if p97 := sum.times[9].quantile(0.97, 3e6) / 1e3; p97 < 65 || p97 > 132 {
-			t.Errorf("p97 %g µs", p97)
+			t.Errorf("p97 = %g µs, want 65 to 132", p97)
 		}
 	}
 	if a.times[9].halved == 0 {
-		t.Error("no cell ran over")
+		t.Error("the cells were never halved, so the test does not cover overflow")
 	}
 }
 
@@ -122,10 +122,10 @@ func TestHistogramsOfTheRecord(t *testing.T) {
 			t.Fatalf("%s: %v", what, err)
 		}
 		if h.TotalCount() != count {
-			t.Errorf("%s: %d of %d", what, h.TotalCount(), count)
+			t.Errorf("%s: the histogram has %d samples, want %d", what, h.TotalCount(), count)
 		}
 		if us := float64(h.ValueAtPercentile(99)) / 1e3; math.Abs(us/p99-1) > 0.01 {
-			t.Errorf("%s: p99 %g µs, of the record %g", what, us, p99)
+			t.Errorf("%s: the histogram's p99 is %g µs, but the record says %g", what, us, p99)
 		}
 	}
 	for _, op := range got.Operations {
@@ -137,7 +137,7 @@ func TestHistogramsOfTheRecord(t *testing.T) {
 		same("node", node.ResponseHDR, node.Response.Count, node.Response.P99)
 	}
 	if len(got.Intervals) < 5 {
-		t.Fatalf("%d intervals", len(got.Intervals))
+		t.Fatalf("got %d intervals, want at least 5", len(got.Intervals))
 	}
 	for _, op := range got.Operations {
 		n := int64(0)
@@ -149,7 +149,7 @@ func TestHistogramsOfTheRecord(t *testing.T) {
 			n += op.Intervals.Requests[i]
 		}
 		if n != op.Requests-op.Errors || len(op.Intervals.MeanUS) != len(got.Intervals) {
-			t.Errorf("%s: %d of %d in intervals", op.Name, n, op.Requests-op.Errors)
+			t.Errorf("%s: the intervals hold %d successful requests, want %d", op.Name, n, op.Requests-op.Errors)
 		}
 	}
 	out, in := int64(0), int64(0)
@@ -157,19 +157,19 @@ func TestHistogramsOfTheRecord(t *testing.T) {
 		out, in = out+i.BytesOut, in+i.BytesIn
 	}
 	if out != got.Totals.BytesOut || in != got.Totals.BytesIn {
-		t.Errorf("bytes %d and %d in intervals, %d and %d in all", out, in, got.Totals.BytesOut, got.Totals.BytesIn)
+		t.Errorf("the intervals hold %d bytes out and %d in, but the totals are %d and %d", out, in, got.Totals.BytesOut, got.Totals.BytesIn)
 	}
 	for _, i := range got.Intervals {
 		same("interval", i.ResponseHDR, i.Requests, i.P99US)
 		if i.P999US < i.P99US || i.P999US > i.MaxUS {
-			t.Errorf("p99.9 %g between p99 %g and max %g", i.P999US, i.P99US, i.MaxUS)
+			t.Errorf("p99.9 %g is not between p99 %g and max %g", i.P999US, i.P99US, i.MaxUS)
 		}
 	}
 	if h, err := Histogram(""); h != nil || err != nil {
-		t.Error("an empty text was not decoded as nil")
+		t.Error("the empty string was not decoded as nil")
 	}
 	if _, err := Histogram("HISTnonsense"); err == nil {
-		t.Error("nonsense was decoded")
+		t.Error("Histogram accepted invalid input; want an error")
 	}
 }
 
@@ -181,13 +181,13 @@ func TestLiveResponse(t *testing.T) {
 	}
 	l := r.LiveResponse()
 	if l.Count == 0 || l.Count > 5000 || l.Below[len(l.Below)-1] != l.Count || !slices.IsSorted(l.Below) {
-		t.Errorf("%+v", l)
+		t.Errorf("inconsistent counts in LiveResponse: %+v", l)
 	}
 	if mean := l.SumSeconds / float64(l.Count); mean < 100e-6 || mean > 400e-6 {
-		t.Errorf("mean %g s", mean)
+		t.Errorf("mean = %g s, want 100 to 400 µs", mean)
 	}
 	if lag := r.Live().LagP99US; lag < 2 || lag > 12.2 {
-		t.Errorf("lag %g µs", lag)
+		t.Errorf("lag = %g µs, want 2 to 12.2", lag)
 	}
 }
 

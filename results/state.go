@@ -17,7 +17,7 @@ const stateVersion = 2
 // maxStateBytes is the largest size of a State after decompression.
 const maxStateBytes = 1 << 30
 
-// errState is the error for bytes that the method State has not returned.
+// errState is returned for input that is not a valid encoding of a recorder.
 var errState = errors.New("results: not the state of a recorder of this version")
 
 // Options returns the options of the recorder.
@@ -29,7 +29,7 @@ func (r *Recorder) Sampled() request.Sink { return r.options.Sampled }
 
 // Align sets the beginning of the time series. Without it, the series begins
 // when the first request was due. Several machines must call it with the same
-// time, so that their series have the same intervals. Call it before recording
+// instant, so that their series have the same intervals. Call it before recording
 // anything.
 func (r *Recorder) Align(begin int64) {
 	r.series.mu.Lock()
@@ -120,7 +120,7 @@ func renumbered(nodes []nodeShard, numbers []int) ([]nodeShard, error) {
 	most := -1
 	for i := range nodes {
 		if i >= len(numbers) || numbers[i] < 0 || numbers[i] > math.MaxInt16 {
-			return nil, fmt.Errorf("results: node %d of a state has no number here", i)
+			return nil, fmt.Errorf("results: node %d of the added state has no valid node number in this recorder", i)
 		}
 		most = max(most, numbers[i])
 	}
@@ -144,7 +144,7 @@ func (t *series) add(from *series) error {
 		t.begun, t.begin = true, from.begin
 	}
 	if t.begin != from.begin {
-		return fmt.Errorf("results: a time series that begins at %d ns, not at %d", from.begin, t.begin)
+		return fmt.Errorf("results: the added time series begins at %d ns, want %d", from.begin, t.begin)
 	}
 	for t.width < from.width {
 		t.coarsen()
@@ -153,7 +153,7 @@ func (t *series) add(from *series) error {
 		from.coarsen()
 	}
 	if from.width != t.width {
-		return errors.New("results: a time series with other intervals")
+		return errors.New("results: the added time series has an incompatible interval length")
 	}
 	t.used = max(t.used, from.used)
 	t.total.merge(from.total)
@@ -178,8 +178,8 @@ func (c *codec) progress(p *progress) {
 }
 
 // ownProgress returns the progress of this process, and the hit ratio of its
-// last complete interval. The caller holds r.series.mu while it uses the
-// progress.
+// last complete interval. The caller must hold r.series.mu for as long as it
+// uses the result.
 func (r *Recorder) ownProgress() (p *progress, hitRatio *float64) {
 	t := &r.series
 	// Use the span before the newest one, because some workers have not yet
@@ -209,9 +209,9 @@ func (r *Recorder) News() []byte {
 	return c.text
 }
 
-// Hear stores the progress that the News of another process returned. It
-// replaces the earlier progress of that process. Live and LiveResponse include
-// it.
+// Hear stores another process's progress, as returned by News, and replaces any
+// earlier report from that process. Live and LiveResponse include the stored
+// progress.
 func (r *Recorder) Hear(from int, news []byte) error {
 	if len(news) == 0 || news[0] != stateVersion {
 		return errState
@@ -228,16 +228,15 @@ func (r *Recorder) Hear(from int, news []byte) error {
 	return nil
 }
 
-// Forget deletes the stored progress of a process. Call it when Add has taken
-// over the process's complete State.
+// Forget deletes the stored progress of a process. Call it once Add has merged
+// the process's complete State.
 func (r *Recorder) Forget(from int) {
 	r.series.mu.Lock()
 	defer r.series.mu.Unlock()
 	delete(r.remote, from)
 }
 
-// Edges returns the due times at which the recorder has divided the run into
-// segments until now.
+// Edges returns the segment boundaries set so far, as due times.
 func (r *Recorder) Edges() []int64 {
 	w := &r.windows
 	edges := make([]int64, w.set.Load())
@@ -247,8 +246,8 @@ func (r *Recorder) Edges() []int64 {
 	return edges
 }
 
-// FollowEdges divides the run at the same times as another recorder, whose
-// Edges returned edges. It may be called while workers record.
+// FollowEdges adopts another recorder's segment boundaries, as returned by its
+// Edges method. It may be called while workers record.
 func (r *Recorder) FollowEdges(edges []int64) {
 	w := &r.windows
 	w.mu.Lock()

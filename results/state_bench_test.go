@@ -45,7 +45,7 @@ func BenchmarkMergeAgents(b *testing.B) {
 			}
 		}
 		if got := all.Result(request.Tally{End: hour}, 0).Totals.Requests; got != agents*200_000 {
-			b.Fatalf("%d requests", got)
+			b.Fatalf("got %d requests, want %d", got, agents*200_000)
 		}
 	}
 }
@@ -62,7 +62,7 @@ func BenchmarkNews(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		if len(r.News()) == 0 {
-			b.Fatal("there is no news")
+			b.Fatal("News returned no bytes")
 		}
 	}
 }

@@ -17,7 +17,7 @@ func stateOptions(workers int) RecorderOptions {
 	return RecorderOptions{Ops: []string{"GET", "SET"}, Nodes: 3, Workers: workers, TagsOneIn: 1, Interval: 10_000_000}
 }
 
-// someRequest returns a random request of a load that lasts for some seconds.
+// someRequest returns a random request of a load that lasts a few seconds.
 func someRequest(random *rand.Rand) *request.Request {
 	status := request.OK
 	if random.IntN(20) == 0 {
@@ -33,8 +33,8 @@ func someRequest(random *rand.Rand) *request.Request {
 	return q
 }
 
-// recorded returns a recorder with an open and closed window, as after an
-// event.
+// recorded returns a recorder with one window that has been opened and closed,
+// as after an event.
 func recorded(workers int) *Recorder {
 	r := NewRecorder(stateOptions(workers))
 	r.Align(0)
@@ -61,7 +61,7 @@ func TestAddEqualsOneMachine(t *testing.T) {
 		one.Record(0, q)
 		machines[i%3/2].Record(i%3%2, q) // two workers on the first machine, one on the second
 	}
-	// The second machine numbers the last two nodes differently.
+	// Both machines use the same node numbers as the merged recorder.
 	numbers := []int{0, 1, 2, 3, 4}
 	for i, m := range machines {
 		if i == 0 {
@@ -69,7 +69,7 @@ func TestAddEqualsOneMachine(t *testing.T) {
 				t.Fatal(err)
 			}
 			if live := all.Live(); live.Requests == 0 || live.P99US == 0 || all.LiveResponse().Count == 0 {
-				t.Errorf("nothing was heard: %+v", live)
+				t.Errorf("Live or LiveResponse omits the progress passed to Hear: %+v", live)
 			}
 			all.Forget(i)
 		}
@@ -84,7 +84,7 @@ func TestAddEqualsOneMachine(t *testing.T) {
 		if load.Requests != result.Totals.Requests || load.Errors != result.Totals.Errors || load.OpsPerSec != result.Totals.OpsPerSec ||
 			load.ResponseP99US != result.Totals.Response.P99 || load.Offered != result.Pacing.Offered || load.Sent != result.Pacing.Sent ||
 			load.LagP99US != result.Pacing.Error.P99 || load.BytesOut != result.Totals.BytesOut || load.BytesIn != result.Totals.BytesIn {
-			t.Errorf("%+v of %+v", load, result.Totals)
+			t.Errorf("AgentLoad %+v does not match the totals %+v", load, result.Totals)
 		}
 	}
 	tally := request.Tally{End: 3e9, DrainEnd: 3e9}
@@ -96,7 +96,7 @@ func TestAddEqualsOneMachine(t *testing.T) {
 		}
 	}
 	if want.Totals.Requests != 20_000 || len(want.Windows) != 1 || want.Windows[0].During.Requests == 0 {
-		t.Errorf("the test's own load is odd: %+v", want.Totals)
+		t.Errorf("bad test setup: want 20000 requests and one non-empty window, got totals %+v", want.Totals)
 	}
 }
 
@@ -118,10 +118,10 @@ func TestNodesAreRenumbered(t *testing.T) {
 	}
 	nodes := all.Result(request.Tally{End: 1e9}, 0).Nodes
 	if nodes[4].Ops != 4 || nodes[3].Ops != 5 || nodes[4].Response.Count != 4 {
-		t.Errorf("%+v", nodes)
+		t.Errorf("got %+v, want nodes 3 and 4 swapped", nodes)
 	}
 	if err := all.Add(state, []int{0, 1, 2}); err == nil {
-		t.Error("a node without a number was taken")
+		t.Error("Add accepted a mapping that omits some nodes; want an error")
 	}
 }
 
@@ -135,12 +135,12 @@ func TestStatesThatDoNotFitAreRefused(t *testing.T) {
 	other := stateOptions(1)
 	other.Ops = []string{"GET"}
 	if err := NewRecorder(other).Add(state, nil); err == nil {
-		t.Error("the state of another workload was taken")
+		t.Error("Add accepted the state of a different workload; want an error")
 	}
 	later := NewRecorder(stateOptions(1))
 	later.Align(77)
 	if err := later.Add(state, nil); err == nil {
-		t.Error("a time series on another grid was taken")
+		t.Error("Add accepted a time series with a different start; want an error")
 	}
 }
 

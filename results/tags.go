@@ -51,8 +51,8 @@ func newTagSketch(oneIn, worker int) *tagSketch {
 }
 
 // stride returns the number of requests until the next sample. The mean is
-// oneIn. The number is random, so that the sample does not follow a period in
-// the load.
+// oneIn. The number is random, so that the sample does not lock on to a periodic
+// pattern in the load.
 func (t *tagSketch) stride() int64 {
 	if t.oneIn == 1 {
 		return 1
@@ -101,9 +101,8 @@ func (t *tagSketch) floor(hash uint64) int64 {
 	return least
 }
 
-// hottestTags merges the sketches and returns the most frequent tags. top is
-// the largest number of tags to return. They are sorted by the smallest count
-// that is certain.
+// hottestTags merges the sketches and returns the most frequent tags. The top
+// parameter limits how many. They are sorted by the lower bound of their counts.
 func hottestTags(sketches []*tagSketch, top int) []HotTag {
 	samples := lists.SumOf(sketches, func(t *tagSketch) int64 { return t.samples })
 	oneIn := sketches[0].oneIn
@@ -140,9 +139,9 @@ func mergeSet(sketches []*tagSketch, set int) (all []*tagEntry) {
 	return all
 }
 
-// mergeTag adds up the counts of a tag in all sketches. A sketch may lack the
-// tag; the tag's count there is at most the smallest in the set, so mergeTag
-// adds that one.
+// mergeTag adds up the counts of a tag in all sketches. If a sketch lacks the
+// tag, mergeTag adds the smallest count in the tag's set, which is an upper
+// bound on the missing count.
 func mergeTag(sketches []*tagSketch, like *tagEntry) *tagEntry {
 	sum := *like
 	sum.count, sum.error = 0, 0
@@ -160,7 +159,7 @@ func mergeTag(sketches []*tagSketch, like *tagEntry) *tagEntry {
 	return &sum
 }
 
-// tagText returns a tag in the form of the record, which is printable UTF-8.
+// tagText returns a tag as printable UTF-8, for the run record.
 func tagText(e *tagEntry) string {
 	text := string(e.text[:e.size])
 	if e.long {

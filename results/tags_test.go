@@ -25,7 +25,7 @@ func TestHottestTags(t *testing.T) {
 	}
 	hottest := hottestTags(sketches, 10)
 	if len(hottest) != 10 {
-		t.Fatalf("%d tags", len(hottest))
+		t.Fatalf("got %d tags, want 10", len(hottest))
 	}
 	for rank, h := range hottest {
 		if h.Tag != fmt.Sprint("user:", rank) {
@@ -49,7 +49,7 @@ func TestTagsBeyondTheSketch(t *testing.T) {
 	}
 	held := hottestTags([]*tagSketch{s}, tagSets*tagWays)
 	if len(held) != tagSets*tagWays {
-		t.Fatalf("%d tags held", len(held))
+		t.Fatalf("the sketch holds %d tags, want %d", len(held), tagSets*tagWays)
 	}
 	for _, h := range held {
 		if count := truth[h.Tag]; h.Ops < count || h.Ops-h.Error > count {
@@ -65,12 +65,12 @@ func TestMeanStride(t *testing.T) {
 		for range n {
 			step := s.stride()
 			if step < 1 || step >= int64(2*oneIn) {
-				t.Fatalf("1 in %d: stride %d", oneIn, step)
+				t.Fatalf("sampling 1 in %d: stride %d is out of range", oneIn, step)
 			}
 			sum += step
 		}
 		if mean := float64(sum) / n; mean < 0.97*float64(oneIn) || mean > 1.03*float64(oneIn) {
-			t.Errorf("1 in %d: one in %.2f", oneIn, mean)
+			t.Errorf("sampling 1 in %d: the mean stride is %.2f", oneIn, mean)
 		}
 	}
 }

@@ -1,31 +1,31 @@
 package results
 
-// Moments reports which times of a load were disturbed from outside. Times are
-// on the clock of the requests. Workers call the methods concurrently.
+// Moments reports which periods of a load were disturbed from outside. It uses
+// the same clock as the requests. Workers call the methods concurrently.
 type Moments interface {
-	// Known returns the time up to which the results of Disturbed are
+	// Known returns the instant up to which the results of Disturbed are
 	// final.
 	Known() int64
 	// Disturbed reports whether something other than the load and its
-	// target took this machine's CPUs at the given time. The result must
+	// target took this machine's CPUs at the given instant. The result must
 	// not depend on the target's latency. Otherwise a stall of the target
 	// could count as a disturbance and be left out.
 	Disturbed(at int64) bool
 }
 
-// Undisturbed holds the figures of the time in which nothing outside the run
-// took this machine's CPUs. They include the requests that were due in this
-// time, however long these took.
+// Undisturbed holds the figures for the periods in which nothing outside the run
+// competed for this machine's CPUs. They include every request that was due in
+// those periods, however long it took.
 type Undisturbed struct {
 	Share       float64 `json:"share"`         // of the measured time
 	Response    Latency `json:"response_us"`   // as in Totals, within 1 %
 	Lag         Latency `json:"lag_us"`        // as Pacing.Error; empty in a closed loop
 	PromptP99US float64 `json:"prompt_p99_us"` // p99 of the response time without the load generator's lag
-	ResponseHDR string  `json:"response_hdr"`  // the whole histogram, in two significant digits
+	ResponseHDR string  `json:"response_hdr"`  // the whole histogram, with two significant digits
 }
 
-// The smallest amount of undisturbed time whose figures describe the target up
-// to p99.
+// The minimum undisturbed data needed to describe the target's latency up to
+// p99.
 const (
 	leastUndisturbedShare    = 0.5
 	leastUndisturbedRequests = 1000 // ten of them are slower than p99
@@ -42,8 +42,8 @@ func (u *Undisturbed) Suffices() bool {
 // with the lag still describes the target.
 const promptRatio = 1.25
 
-// Prompt reports whether the load generator sent its requests in time, or so
-// little late that p99 hardly changed.
+// Prompt reports whether the load generator sent its requests on time, or with
+// so little lag that p99 hardly changed.
 func (u *Undisturbed) Prompt() bool {
 	return u.Lag.P99 <= LagLimitMicros(u.Response.P99) || u.Response.P99 <= promptRatio*u.PromptP99US
 }
@@ -60,13 +60,13 @@ const (
 // hundred is late.
 const disturbingShare = 0.005
 
-// busyOthersShare is the smallest share of the CPU time with which other
-// processes count as a disturbance. Smaller shares are uncertain, since the
+// busyOthersShare is the share of CPU time above which other processes count
+// as a disturbance. Smaller shares are uncertain, since the
 // kernel counts this time in whole ticks.
 const busyOthersShare = 0.05
 
-// Disturber returns what kept threads on the load generator's machine from
-// running for the longest time, or "" if nothing did so for long. The kernel
+// Disturber returns the main cause of thread delays on the load generator's
+// machine, or "" if there was no significant disturbance. The kernel
 // reports the time that the host and a CPU quota took. If other processes were
 // busy, the remaining delay of threads is attributed to them.
 func (r *Record) Disturber() (by string) {
@@ -94,10 +94,9 @@ func (r *Record) MostlyDisturbed() bool {
 	return r.Undisturbed != nil && r.Undisturbed.Share < leastUndisturbedShare && r.Disturber() != ""
 }
 
-// maxUndecided is the largest number of groups of requests that a worker stores
-// until it is certain whether they were disturbed. That takes about two
-// milliseconds. If there are more groups, the worker decides about the oldest
-// before it is certain.
+// maxUndecided limits how many request groups a worker buffers while it waits to
+// learn whether they were disturbed. The wait is about two milliseconds. If the
+// buffer is full, the worker classifies the oldest group without waiting.
 const maxUndecided = 2048
 
 // calmShard holds the response times of a worker's requests that were due in
@@ -111,7 +110,7 @@ type calmShard struct {
 	first, held   int
 }
 
-// dueGroup is a number of requests with the same times.
+// dueGroup is a group of requests with the same due time, response time and lag.
 type dueGroup struct{ due, response, lag, n int64 }
 
 func newCalmShard(m Moments) *calmShard {
@@ -154,7 +153,7 @@ func (c *calmShard) decide() {
 	}
 }
 
-// finish decides about all remaining groups. The worker must have ended.
+// finish classifies all remaining groups. The worker must have ended.
 func (c *calmShard) finish() {
 	for c != nil && c.held > 0 {
 		c.decide()

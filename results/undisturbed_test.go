@@ -7,25 +7,25 @@ import (
 )
 
 // noisy reports the second half of every millisecond as disturbed. The test
-// sets known, the time up to which this is certain.
+// sets n.known, the instant up to which the results are final.
 type noisy struct{ known int64 }
 
 func (n *noisy) Known() int64            { return n.known }
 func (n *noisy) Disturbed(at int64) bool { return at%1e6 >= 5e5 }
 
 // TestUndisturbed checks that a request counts as undisturbed if it was due in
-// undisturbed time. Neither the length of the request nor a late result of
+// undisturbed time. Neither the request's duration nor a late answer from
 // Moments may change that.
 func TestUndisturbed(t *testing.T) {
 	for name, know := range map[string]func(n *noisy, i int64){
-		"at once":     func(n *noisy, _ int64) { n.known = 1e18 },
-		"later":       func(n *noisy, i int64) { n.known = 1e5*i - 2e6 },
-		"at the end":  func(*noisy, int64) {},
-		"in mid-time": func(n *noisy, i int64) { n.known = i / 2500 * 1e8 },
+		"at once":    func(n *noisy, _ int64) { n.known = 1e18 },
+		"later":      func(n *noisy, i int64) { n.known = 1e5*i - 2e6 },
+		"at the end": func(*noisy, int64) {},
+		"halfway":    func(n *noisy, i int64) { n.known = i / 2500 * 1e8 },
 	} {
 		moments := &noisy{}
 		r := NewRecorder(RecorderOptions{Ops: []string{"GET"}, Moments: moments})
-		const requests = 5000 // one every 100 µs; more than a worker stores until it decides
+		const requests = 5000 // one every 100 µs; more than maxUndecided
 		for i := range int64(requests) {
 			service := int64(100)
 			if i >= 1000 && i < 1100 { // the server stalls for 10 ms, which contain disturbed and undisturbed time
@@ -42,15 +42,15 @@ func TestUndisturbed(t *testing.T) {
 			t.Errorf("%s: %+v", name, u)
 		}
 		if u.Response.Max != 10_005 || u.Response.P99 < 4500 || u.Response.P50 > 106 {
-			t.Errorf("%s: the stall is missing, or not only the stall is there: %+v", name, u.Response)
+			t.Errorf("%s: got %+v, want the stall to raise the maximum and p99 but not p50", name, u.Response)
 		}
 	}
 }
 
-// TestPrompt checks how many late requests change p99.
+// TestPrompt checks how many requests must be late before p99 changes.
 func TestPrompt(t *testing.T) {
 	for _, test := range []struct {
-		late int64 // requests of 1,000 that were late by a millisecond
+		late int64 // how many of the 1,000 requests are a millisecond late
 		want bool
 	}{{0, true}, {9, true}, {20, false}} {
 		r := NewRecorder(RecorderOptions{Ops: []string{"GET"}, Moments: &noisy{known: 1e18}})
@@ -79,7 +79,7 @@ func TestSuffices(t *testing.T) {
 		{&Undisturbed{Share: 1, Response: Latency{Count: 999}}, false},
 	} {
 		if test.u.Suffices() != test.want {
-			t.Errorf("%+v", test.u)
+			t.Errorf("Suffices() of %+v = %v, want %v", test.u, !test.want, test.want)
 		}
 	}
 }
@@ -87,7 +87,7 @@ func TestSuffices(t *testing.T) {
 func TestDisturber(t *testing.T) {
 	idle := &Record{Environment: Environment{OthersShare: 0.04, LateShare: 0.1}} // the host does not report the CPU time that it takes
 	if got := idle.Disturber(); got != "" {
-		t.Errorf("an idle machine is disturbed by %s", got)
+		t.Errorf("Disturber() = %q for an idle machine, want none", got)
 	}
 	for want, env := range map[string]Environment{
 		"":                {CPUs: 2, StealShare: 0.004, OthersShare: 0.8, LateShare: 0.01, ThrottledSeconds: 0.08},

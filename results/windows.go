@@ -14,7 +14,7 @@ type windows struct {
 	refused int        // number of windows beyond MaxWindows
 	spans   []windowSpan
 	edges   [2 * MaxWindows]atomic.Int64
-	times   [2 * MaxWindows]int64 // times at which the edges were set; used for lengths and rates
+	times   [2 * MaxWindows]int64 // the edges' timestamps without the lead; used for lengths and rates
 	set     atomic.Int32          // number of valid edges; they are ascending and never change
 	dropped [2 * MaxWindows]bool  // edges of dropped windows, which no longer divide the run
 }
@@ -41,14 +41,14 @@ func (w *windows) segment(due int64) int {
 	return 0
 }
 
-// OpenWindow begins a window. at is its time on the run clock, which is usually
-// the current time. The result is the window's number for CloseWindow, or
+// OpenWindow begins a window at the given instant on the run clock, usually the
+// current one. The result is the window's number for CloseWindow, or
 // NoWindow if there are already MaxWindows.
 //
 // The window holds requests that are recorded after the call. They must be due
 // after the window's beginning, or at most lead nanoseconds earlier. With a
 // lead, the window also includes requests that were sent but not yet answered.
-// The lead does not lengthen the window, since most requests of that time have
+// The lead does not lengthen the window, since most requests due during it have
 // already been recorded.
 func (r *Recorder) OpenWindow(at, lead int64) (number int) {
 	w := &r.windows
@@ -74,8 +74,8 @@ func (r *Recorder) CloseWindow(number int, at int64) {
 }
 
 // DropWindow removes a window that is no longer needed, such as an outage that
-// was too short to count. The times before and after other windows then extend
-// over its edges. The window's result stays in the list, but is empty.
+// was too short to count. The periods before and after other windows then extend
+// past its edges. The window's result stays in the list, but is empty.
 func (r *Recorder) DropWindow(number int) {
 	w := &r.windows
 	w.mu.Lock()
@@ -90,8 +90,8 @@ func (r *Recorder) DropWindow(number int) {
 	}
 }
 
-// next returns the nearest edge, beginning with i and going on by step, whose
-// window was not dropped. step is 1 or -1.
+// next returns the nearest edge that was not dropped. It searches from index i
+// in the direction of step, which is 1 or -1.
 func (w *windows) next(i, step int) int {
 	for i >= 0 && i < int(w.set.Load()) && w.dropped[i] {
 		i += step
@@ -100,7 +100,7 @@ func (w *windows) next(i, step int) int {
 }
 
 // edge adds an edge and returns its index. The edge is never earlier than the
-// last one. The caller holds w.mu.
+// last one. The caller must hold w.mu.
 func (w *windows) edge(at, lead int64) int {
 	n := int(w.set.Load())
 	due := max(0, at-lead)
@@ -128,16 +128,16 @@ type Window struct {
 	HitRatio  *float64 `json:"hit_ratio"`
 }
 
-// EventWindow is a window with the times before and after it. Each of these
-// reaches to the nearest edge of another window.
+// EventWindow is a window with the periods before and after it. Each period
+// extends to the nearest edge of another window.
 type EventWindow struct {
-	OpenedAt, ClosedAt    int64 // times on the run clock; ClosedAt is 0 if the window was never closed
+	OpenedAt, ClosedAt    int64 // instants on the run clock; ClosedAt is 0 if the window was never closed
 	Before, During, After Window
 	Redirects             *Redirects // of the requests due in the window; null if the driver hides them
 }
 
 // windowResults computes the windows from the merged segments. The run lasted
-// from origin to end. A window that was still open ends there.
+// from origin to end. A window that was still open ends with the run.
 func (r *Recorder) windowResults(segments []*segmentShard, origin, end int64) []EventWindow {
 	w := &r.windows
 	set := int(w.set.Load())
@@ -184,8 +184,8 @@ func (r *Recorder) windowResults(segments []*segmentShard, origin, end int64) []
 	return all
 }
 
-// window returns a segment in the form of the record. at and length are in
-// nanoseconds.
+// window converts a segment to a Window for the run record. Both parameters are
+// in nanoseconds.
 func (s *segmentShard) window(at, length int64) Window {
 	w := Window{
 		AtSeconds: float64(at) / 1e9, Seconds: max(0, float64(length)/1e9),

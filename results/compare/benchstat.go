@@ -29,7 +29,7 @@ func (c *Comparison) Benchstat(w io.Writer) error {
 	out.WriteString("Unit op/s better=higher\nUnit cpu-ns/op better=lower\nUnit B better=lower\n")
 	for _, s := range c.Sides {
 		// Write the side's other properties as comments: benchstat
-		// would make a separate table for each value of a further key.
+		// would make a separate table for each value of any additional key.
 		fmt.Fprintf(&out, "\n# %s: %s\nside: %s\n", benchValue(s.Target), benchValue(s.Product), benchValue(s.Name))
 		for _, run := range s.runs {
 			refused := run.Record.Verdict.NoClaim

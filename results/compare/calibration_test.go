@@ -46,7 +46,7 @@ var (
 		}
 		return a, b
 	}
-	// The sides scatter differently, but around the same location.
+	// The sides have different variances but the same mean.
 	unequal world = func(r *rand.Rand, nA, nB int) (a, b []float64) {
 		a, b = lognormal(r, nA, nB)
 		for i := range b {
@@ -61,7 +61,7 @@ var (
 const fewReplicates = 1000
 
 // TestSameSystemsRarelyDiffer simulates sides that are the same system. At most
-// 5 of 100 comparisons may show a difference, however the runs scatter. The
+// 5 % of comparisons may show a difference, whatever the runs' distribution. The
 // seeds are fixed; scripts/calibrate-compare does the same with many more runs.
 func TestSameSystemsRarelyDiffer(t *testing.T) {
 	t.Parallel()
@@ -90,15 +90,15 @@ func TestSameSystemsRarelyDiffer(t *testing.T) {
 				}
 			}
 			if share := float64(shown) / cases; share > 1-Confidence {
-				t.Errorf("a difference in %.1f %% of %d cases without one", 100*share, cases)
+				t.Errorf("false positives in %.1f %% of %d cases, more than the confidence level allows", 100*share, cases)
 			}
 		})
 	}
 }
 
 // TestPowerIsAsPrinted simulates two differences: the smallest that the runs
-// claim to detect, and one of 5 %. It compares how often each is shown with the
-// printed probability.
+// claim to detect, and one of 5 %. Each must be detected about as often as the
+// printed probability says.
 func TestPowerIsAsPrinted(t *testing.T) {
 	t.Parallel()
 	const cases, tolerance = 300, 0.06
@@ -129,7 +129,7 @@ func TestPowerIsAsPrinted(t *testing.T) {
 					}
 				}
 				if got := shown / cases; math.Abs(got-planted.want) > tolerance {
-					t.Errorf("planted %+.1f %%: shown in %.0f %% of the cases, said %.0f %%", 100*math.Expm1(planted.difference), 100*got, 100*planted.want)
+					t.Errorf("a true difference of %+.1f %% was detected in %.0f %% of the cases, but the printed power is %.0f %%", 100*math.Expm1(planted.difference), 100*got, 100*planted.want)
 				}
 			}
 		})

@@ -12,14 +12,14 @@ import (
 	"slotbench/results"
 )
 
-// The limits of a list of differences.
+// Limits for reporting differences between the sides.
 const (
 	maxDiffers   = 12
-	rateScatter  = 0.02 // accepted relative difference of rates that the runs determined themselves
-	minOrderRuns = 2    // smallest number of runs of a side whose order is checked
+	rateScatter  = 0.02 // tolerated relative spread of probed rates
+	minOrderRuns = 2    // the order of runs is checked only if both sides have this many
 )
 
-// checkSides returns an error if a comparison of the sides would have no meaning.
+// checkSides returns an error if comparing the sides would be meaningless.
 func checkSides(sides []Side) error {
 	if len(sides) == 0 {
 		return errors.New("no runs to compare")
@@ -57,7 +57,7 @@ func (c *Comparison) checkLoops() error {
 	for _, side := range c.Sides {
 		for _, run := range side.runs {
 			if run.Record.Totals.AtSaturation != first.Record.Totals.AtSaturation {
-				return fmt.Errorf("%s and %s: one is a closed loop and one an open one; the latency at saturation does not compare with that at a rate",
+				return fmt.Errorf("%s and %s: one is a closed loop and the other an open loop; latency at saturation is not comparable with latency at a given rate",
 					first.Path, run.Path)
 			}
 		}
@@ -65,8 +65,8 @@ func (c *Comparison) checkLoops() error {
 	return nil
 }
 
-// kindWarnings holds a warning for each kind of property. It is given if the
-// sides differ in such a property.
+// kindWarnings maps each kind of property to the warning that is issued when
+// the sides differ in a property of that kind.
 var kindWarnings = map[facetKind]string{
 	ofLoad:    "the load differs between the sides; ignore this if it is what you compare",
 	ofClient:  "the load generator differs between the sides; ignore this if it is what you compare",
@@ -144,7 +144,8 @@ func listed(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// rateWarnings returns a warning if each run determined its own rate.
+// rateWarnings returns a warning if the runs probed their own rates and those
+// rates differ by more than rateScatter.
 func (c *Comparison) rateWarnings() []string {
 	var rates []float64
 	for _, side := range c.Sides {
@@ -198,7 +199,7 @@ func (c *Comparison) verdictWarnings() (warnings []string) {
 
 var verdictRemarks = map[string]string{
 	results.Errors:       ": nothing is claimed of them",
-	results.ClientBound:  ": what differs may be the load generator",
+	results.ClientBound:  ": the difference may come from the load generator",
 	results.ShortOffered: ": the target did not take the rate",
 }
 
@@ -214,7 +215,7 @@ func (c *Comparison) orderWarnings() (warnings []string) {
 	for _, side := range c.Sides[1:] {
 		firstB, lastB := span(side)
 		if min(base.Runs, side.Runs) >= minOrderRuns && (lastA < firstB || lastB < firstA) {
-			warnings = append(warnings, fmt.Sprintf("all runs of one of %s and %s were made before those of the other: "+
+			warnings = append(warnings, fmt.Sprintf("%s and %s were measured one after the other: "+
 				"a drift of the machine looks the same as a difference; loadgen run --vs interleaves them", base.Name, side.Name))
 		}
 	}

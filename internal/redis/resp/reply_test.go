@@ -67,7 +67,7 @@ func TestReplyVectors(t *testing.T) {
 		for _, step := range []int{1, 2, 3, 11, 1 << 20} {
 			got, err := repliesOf([]byte(v.stream), step)
 			if err != nil || !slices.Equal(got, v.want) {
-				t.Errorf("%.60q in steps of %d: %v, %v", v.stream, step, got, err)
+				t.Errorf("%.60q in steps of %d: unexpected result %v, %v", v.stream, step, got, err)
 			}
 		}
 	}
@@ -108,7 +108,7 @@ func TestDecode(t *testing.T) {
 	a, _ := v.Field("a")
 	b, _ := v.Field("b")
 	if _, ok := v.Field("c"); ok {
-		t.Error("an attribute is a field")
+		t.Error("Field found the key of an attribute; want attributes to be skipped")
 	}
 	if len(a.Elems) != 2 || a.Elems[1].Text != "x" || b.Err() == nil || b.Err().Error() != "ERR e" {
 		t.Errorf("decoded %+v", v)
@@ -130,7 +130,7 @@ func sameValue(t *testing.T, got readReply) {
 		if strings.Contains(err.Error(), "nested deeper") {
 			return // only Decode limits depth: the reader does not recurse
 		}
-		t.Fatalf("%q was read, but Decode says %v", got.raw, err)
+		t.Fatalf("ReplyReader accepts %q, but Decode fails: %v", got.raw, err)
 	}
 	text := got.text
 	if got.kind == Verbatim && len(text) >= 4 {
@@ -167,7 +167,7 @@ func FuzzDecode(f *testing.F) {
 		}
 		replies, err := repliesOf(raw, len(raw)+1)
 		if err != nil || len(replies) != 1 {
-			t.Fatalf("Decode reads %q, the reader says %+v, %v", raw, replies, err)
+			t.Fatalf("Decode accepts %q, but ReplyReader returns %+v, %v; want one reply", raw, replies, err)
 		}
 	})
 }

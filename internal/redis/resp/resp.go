@@ -1,11 +1,11 @@
 // Package resp reads and writes the Redis protocol, RESP2 and RESP3, for
 // servers and clients: a server reads commands and appends replies, a client
 // appends commands and reads replies. The readers return slices of the caller's
-// buffer. They can continue an incomplete message when more bytes have arrived.
+// buffer. They can resume an incomplete message once more bytes have arrived.
 // In steady state, they allocate nothing.
 //
 // The package also has the replica's side of the replication handshake, Redis's
-// patterns for keys, and a simple client. Only that client opens sockets.
+// glob-style key patterns, and a simple client. Only that client opens sockets.
 package resp
 
 import (
@@ -13,17 +13,15 @@ import (
 	"math"
 )
 
-// The limits of commands and replies. The limits of commands are Redis's
-// defaults.
+// Limits on commands and replies. The command limits are Redis's defaults.
 const (
 	MaxInline = 64 << 10  // largest size of an inline command, and of a line in a reply
 	MaxArgs   = 1 << 20   // largest number of arguments of a command
 	MaxBulk   = 512 << 20 // largest size of one argument or bulk reply
 	MaxDepth  = 128       // largest depth of a reply that Decode accepts
-	// MaxBulkHead is the largest number of bytes that a bulk string needs in
-	// addition to its text.
+	// MaxBulkHead is the maximum framing overhead of a bulk string, in bytes.
 	MaxBulkHead    = 32
-	maxLengthLine  = 32       // largest length of a line such as "*123", without its end
+	maxLengthLine  = 32       // largest length of a line such as "*123", without CR LF
 	maxUnauthArgs  = 10       // largest number of arguments of a command before AUTH
 	maxUnauthBulk  = 16 << 10 // largest size of an argument before AUTH
 	maxReplyLength = 1 << 40  // largest number of elements of an aggregate reply
@@ -33,7 +31,7 @@ const (
 // sends after "-ERR ".
 type ProtocolError string
 
-// Error returns the text.
+// Error returns the error message.
 func (e ProtocolError) Error() string { return string(e) }
 
 func protocolErrorf(format string, args ...any) error {
@@ -42,8 +40,8 @@ func protocolErrorf(format string, args ...any) error {
 
 // ParseInt parses a decimal integer as Redis's string2ll does: an optional minus
 // sign, digits without a leading zero, and a value within 64 bits. It does not
-// use strconv, which allocates an error for each text that only begins like a
-// number.
+// use strconv, which allocates an error for every input that starts like a
+// number but is not one.
 func ParseInt(text []byte) (n int64, ok bool) {
 	digits := text
 	negative := len(text) > 0 && text[0] == '-'

@@ -8,7 +8,7 @@ import (
 // Shape recognises a reply that has the same first line and size as an earlier
 // one. Servers often send many similar replies in a row, such as +OK or values
 // of the same length. A Shape recognises each of them with a single comparison.
-// Only replies whose first line determines their size have a Shape. The zero
+// A reply has a Shape only if its first line determines its size. The zero
 // value matches no reply.
 type Shape struct {
 	line, mask uint64 // the first line, at most eight bytes, and the mask that selects it
@@ -37,7 +37,7 @@ func ShapeOf(raw []byte) Shape {
 }
 
 // Alike returns the size of the reply at the start of buf if it is complete and
-// has this shape. Otherwise it returns 0, and the caller must use Next.
+// has shape s. Otherwise it returns 0, and the caller must use Next.
 func (d *ReplyReader) Alike(s *Shape, buf []byte) int {
 	if s.size == 0 || len(buf) < s.minBytes || binary.LittleEndian.Uint64(buf)&s.mask != s.line {
 		return 0

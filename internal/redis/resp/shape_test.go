@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// checkShape compares Alike with Next at each reply of a stream. raw is the
-// reply that the shape comes from.
+// checkShape compares Alike with Next at every offset of stream, using the shape
+// of the reply raw.
 func checkShape(t *testing.T, raw string, stream []byte) {
 	t.Helper()
 	shape := ShapeOf([]byte(raw))
@@ -18,7 +18,7 @@ func checkShape(t *testing.T, raw string, stream []byte) {
 		}
 		reply, want, err := plain.Next(stream[at:])
 		if err != nil || size != want || (reply.Kind == Null) != (raw[0] == '_' || strings.HasPrefix(raw, "$-")) || reply.IsError() || reply.Len > 0 {
-			t.Fatalf("%q recognises %d bytes of %q, which is %+v of %d bytes, %v", raw, size, stream[at:], reply, want, err)
+			t.Fatalf("the shape of %q matches %d bytes of %q, but Next returns %+v, %d bytes, %v", raw, size, stream[at:], reply, want, err)
 		}
 	}
 }
@@ -36,10 +36,10 @@ func TestShapes(t *testing.T) {
 			want = len(raw)
 		}
 		if got := reader.Alike(&shape, []byte(raw+"+FOLLOWS\r\n")); got != want {
-			t.Errorf("%.20q recognises %d bytes of itself, want %d", raw, got, want)
+			t.Errorf("%.20q: Alike with the reply's own shape = %d, want %d", raw, got, want)
 		}
 		if got := reader.Alike(&shape, []byte(raw)[:max(0, len(raw)-1)]); got != 0 {
-			t.Errorf("%.20q recognises itself without its end", raw)
+			t.Errorf("%.20q: Alike matched although the last byte is missing", raw)
 		}
 		checkShape(t, raw, []byte("$1\r\nvv\r\n+OK \r\n+OK\r\n$-1\r\n$-10\r\n$1\r\nv\r\n$10\r\n0123456789\r\n:12\r\n:123\r\n"+long))
 	}

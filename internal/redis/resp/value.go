@@ -10,7 +10,7 @@ import (
 type Value struct {
 	Kind  Kind
 	Text  string  // the text, without the "txt:" of a verbatim string; "" for aggregates
-	Elems []Value // elements of an aggregate; those of a map are key, value, key, value …
+	Elems []Value // elements of an aggregate; in a map, keys and values alternate
 }
 
 // Decode parses one whole reply, such as Reply.Raw. It leaves out attributes.
@@ -50,7 +50,7 @@ func decode(raw []byte, at, depth int) (Value, int, error) {
 	return v, next, nil
 }
 
-// Int returns the value as an integer. It reports false if the text is no
+// Int returns the value as an integer. It reports false if v.Text is not an
 // integer.
 func (v Value) Int() (int64, bool) {
 	n, err := strconv.ParseInt(v.Text, 10, 64)

@@ -5,9 +5,9 @@ import "encoding/hex"
 // SplitWords splits a line into words as redis-cli and inline commands do. White
 // space separates words. Within "…" it replaces the escapes \n, \r, \t, \b, \a,
 // \xHH and other escaped characters; within '…' only \'. A closing quote must
-// end its word. SplitWords appends the words to words. They alias line, which it
-// overwrites where unescaping shortens a word. It reports false if a quote is
-// not closed or does not end its word.
+// end its word. SplitWords appends its results to the words slice. The results
+// alias line, which is unescaped in place. SplitWords reports false if a quote
+// is not closed or does not end its word.
 func SplitWords(line []byte, words [][]byte) ([][]byte, bool) {
 	at := 0
 	for {
@@ -26,8 +26,8 @@ func SplitWords(line []byte, words [][]byte) ([][]byte, bool) {
 	}
 }
 
-// splitWord reads one word and writes it over its own quoted text, which is
-// never shorter.
+// splitWord reads one word and unquotes it in place. Unquoting never makes a
+// word longer.
 func splitWord(line []byte, at int) (word []byte, next int, ok bool) {
 	start, write := at, at
 	var quote byte
@@ -119,7 +119,7 @@ func AppendQuoted(dst, text []byte) []byte {
 }
 
 // Unquote appends the text of one double-quoted word to dst. It reports false if
-// quoted is anything but one such word. It does not change quoted.
+// the input is not exactly one such word. It does not modify the input.
 func Unquote(dst, quoted []byte) ([]byte, bool) {
 	if len(quoted) < 2 || quoted[0] != '"' || quoted[len(quoted)-1] != '"' {
 		return dst, false

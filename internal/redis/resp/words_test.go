@@ -59,12 +59,12 @@ func TestAppendQuoted(t *testing.T) {
 func TestUnquoteRejects(t *testing.T) {
 	for _, bad := range []string{``, `"`, `a`, `a"`, `"a`, `"a\"`, `"a"b"`, `"a" "b"`, `"\`, `""" `, `"""`} {
 		if got, ok := Unquote(nil, []byte(bad)); ok {
-			t.Errorf("Unquote(%q) = %q", bad, got)
+			t.Errorf("Unquote(%q) = %q, want failure", bad, got)
 		}
 	}
 }
 
-// Both readers of quoted text must return what AppendQuoted was given.
+// Both Unquote and SplitWords must reverse AppendQuoted.
 func FuzzQuotedRoundTrip(f *testing.F) {
 	f.Add([]byte("user:1"))
 	f.Add([]byte("\x00\"\\ \n'é"))
@@ -72,11 +72,11 @@ func FuzzQuotedRoundTrip(f *testing.F) {
 		quoted := AppendQuoted([]byte("kept"), text)[len("kept"):]
 		got, ok := Unquote([]byte("kept"), quoted)
 		if !ok || !bytes.Equal(got, append([]byte("kept"), text...)) {
-			t.Fatalf("%s is unquoted as %q, %v", quoted, got, ok)
+			t.Fatalf("Unquote(%s) = %q, %v; want the original text", quoted, got, ok)
 		}
 		words, ok := SplitWords(bytes.Clone(quoted), nil)
 		if !ok || len(words) != 1 || !bytes.Equal(words[0], text) {
-			t.Fatalf("%s is split into %q, %v", quoted, words, ok)
+			t.Fatalf("SplitWords(%s) = %q, %v; want the original text as one word", quoted, words, ok)
 		}
 	})
 }
@@ -119,7 +119,7 @@ func FuzzSplitWords(f *testing.F) {
 		}
 		again, ok := SplitWords(quoted, nil)
 		if !ok || fmt.Sprintf("%q", again) != fmt.Sprintf("%q", words) {
-			t.Fatalf("%q: words %q, quoted and split again %q, %v", line, words, again, ok)
+			t.Fatalf("%q splits into %q, but quoting and splitting those words gives %q, %v", line, words, again, ok)
 		}
 	})
 }

@@ -5,15 +5,14 @@ import (
 	"slices"
 )
 
-// Clients of Redis always compute one of DefaultCount slots, even if a cluster
-// has another number of slots. These are called the slots of the protocol here.
+// Redis clients always hash a key to one of DefaultCount slots, even if the
+// cluster has a different slot count. This file calls those "protocol slots".
 //
-// In a cluster with fewer slots, each slot consists of several adjacent slots
-// of the protocol. In a cluster with more, slots s and s+DefaultCount are both
-// slot s of the protocol. The protocol then names the owner of slot s.
+// In a cluster with fewer slots, each slot consists of several adjacent
+// protocol slots. In a cluster with more, slots s and s+DefaultCount both map to
+// protocol slot s, and clients are given the owner of cluster slot s.
 
-// Protocol converts ranges of the cluster's slots to ranges of the protocol's
-// slots.
+// Protocol converts ranges of cluster slots to ranges of protocol slots.
 func (n Count) Protocol(ranges []Range) []Range {
 	if n == DefaultCount {
 		return ranges
@@ -30,9 +29,8 @@ func (n Count) Protocol(ranges []Range) []Range {
 	return converted
 }
 
-// FromProtocol converts ranges of the protocol's slots to ranges of the
-// cluster's slots. It returns an error if they contain only a part of one of the
-// cluster's slots.
+// FromProtocol converts ranges of protocol slots to ranges of cluster slots. It
+// returns an error if the ranges cover only part of a cluster slot.
 func (n Count) FromProtocol(ranges []Range) ([]Range, error) {
 	if n == DefaultCount {
 		return ranges, nil
@@ -46,15 +44,14 @@ func (n Count) FromProtocol(ranges []Range) ([]Range, error) {
 		}
 		each := int(DefaultCount / n)
 		if int(r.First)%each != 0 || (int(r.Last)+1)%each != 0 {
-			return nil, fmt.Errorf("slots %s cannot move alone: this cluster has %d slots, each of which is %d for clients, from a multiple of %d on", r, n, each, each)
+			return nil, fmt.Errorf("slots %s cannot move alone: this cluster has %d slots, each covering %d client slots and starting at a multiple of %d", r, n, each, each)
 		}
 		own = append(own, Range{r.First / Slot(each), r.Last / Slot(each)})
 	}
 	return own, nil
 }
 
-// Sharing returns the slots of the cluster whose keys can be in slot s of the
-// protocol.
+// Sharing returns the cluster slots that overlap protocol slot s.
 func (n Count) Sharing(s Slot) []Slot {
 	if n > DefaultCount {
 		return []Slot{s, s + Slot(DefaultCount)}
@@ -62,8 +59,8 @@ func (n Count) Sharing(s Slot) []Slot {
 	return []Slot{s / Slot(DefaultCount/n)}
 }
 
-// Even returns a topology of the protocol's slots that gives each node about the
-// same number of the cluster's slots.
+// Even returns a topology of protocol slots that gives each node about the same
+// number of cluster slots.
 func (n Count) Even(nodes []Node) *Topology {
 	n = min(n, DefaultCount)
 	shares, t := Even(n, nodes), NewTopology(DefaultCount, nodes)

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestProtocol checks that clients, which know only the protocol's slots, find
-// every key at its owner.
+// TestProtocol checks that clients, which know only protocol slots, look for
+// every key on the node that owns it.
 func TestProtocol(t *testing.T) {
 	for _, n := range []Count{1024, 4096, 16384, 32768} {
 		// For every n, these ranges consist of whole slots.
@@ -29,19 +29,19 @@ func TestProtocol(t *testing.T) {
 		for i := range 1000 {
 			key := fmt.Appendf(nil, "key:%d", i)
 			if known := shares.Owner(Of(key) / 16); owner[n.Of(key)] != known || !slices.Contains(n.Sharing(Of(key)), n.Of(key)) {
-				t.Fatalf("%d slots: clients look for %s at node %d, and node %d has it", n, key, known, owner[n.Of(key)])
+				t.Fatalf("%d slots: clients look for %s on node %d, but node %d owns it", n, key, known, owner[n.Of(key)])
 			}
 		}
 	}
-	for _, parted := range []Range{{1, 15}, {0, 14}, {8, 23}, {5, 5}} {
-		if got, err := Count(1024).FromProtocol([]Range{parted}); err == nil {
-			t.Errorf("%v is %v, want an error", parted, got)
+	for _, partial := range []Range{{1, 15}, {0, 14}, {8, 23}, {5, 5}} {
+		if got, err := Count(1024).FromProtocol([]Range{partial}); err == nil {
+			t.Errorf("FromProtocol(%v) = %v, want an error", partial, got)
 		}
 	}
 	if got, err := Count(1024).FromProtocol([]Range{{0, 7}, {8, 15}}); err != nil || !slices.Equal(got, []Range{{0, 0}}) {
-		t.Errorf("two halves of a slot are %v, %v", got, err)
+		t.Errorf("FromProtocol of both halves of slot 0 = %v, %v; want slot 0", got, err)
 	}
 	if got := Count(32768).Protocol([]Range{{16000, 17000}, {20000, 20001}}); !slices.Equal(got, []Range{{16000, 16383}}) {
-		t.Errorf("%v", got)
+		t.Errorf("Protocol with 32768 slots = %v, want 16000-16383", got)
 	}
 }

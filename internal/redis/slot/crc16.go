@@ -31,14 +31,14 @@ func makeCRCTables() *[16][256]uint16 {
 
 // CRC16 returns the CRC16-XMODEM of p: "123456789" gives 0x31C3.
 //
-// The look-ups for one key do not depend on those for the key before, so the
+// The look-ups for one key do not depend on those for the previous key, so the
 // processor already runs several calls at once. Interleaving them by hand was no
 // faster, nor were tables for pairs of bytes (512 KB). For the lines of a text,
 // LineCRCs is faster.
 func CRC16(p []byte) uint16 { return ContinueCRC16(0, p) }
 
-// ContinueCRC16 returns the CRC16 of a text that ends in p. crc is the CRC16 of
-// the text before p.
+// ContinueCRC16 returns the result of adding the bytes in p to crc, the CRC16 of
+// the preceding bytes.
 func ContinueCRC16(crc uint16, p []byte) uint16 {
 	t := crcTables
 	for len(p) >= 16 {

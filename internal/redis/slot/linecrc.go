@@ -11,8 +11,8 @@ import (
 	"math"
 )
 
-// MaxLinesBytes is the longest accepted text, because positions are stored in 32
-// bits.
+// MaxLinesBytes is the maximum input size. The limit exists because positions
+// are stored in 32 bits.
 const MaxLinesBytes = 1 << 31
 
 const (
@@ -60,9 +60,9 @@ func LineCRCs(data []byte, ends []uint32, crcs []uint16) {
 	textCRCs(data, ends[:len(ends)-1], ends[1:], 1, crcs[1:], nil)
 }
 
-// LineCRCsBetween sets crcs to the CRC16 of the parts of data between starts and
-// ends, and marks to their LineMark. The ends must not decrease. LineCRCsBetween
-// panics if there are fewer starts, crcs or marks than ends, or if an end is
+// LineCRCsBetween sets crcs[i] to the CRC16 of data[starts[i]:ends[i]], and
+// marks[i] to its LineMark. The end positions must not decrease. LineCRCsBetween
+// panics if starts, crcs or marks is shorter than ends, or if an end position is
 // outside data.
 func LineCRCsBetween(data []byte, starts, ends []uint32, crcs, marks []uint16) {
 	textCRCs(data, starts, ends, 0, crcs, marks[:len(ends)])
@@ -106,10 +106,10 @@ func textCRCs(data []byte, starts, ends []uint32, gap uint32, crcs, marks []uint
 	}
 }
 
-// LineMark returns 16 bits that differ for most texts with the same CRC16. They
-// depend on the last windowBytes bytes. A mark costs little in addition to the
-// CRC, because it is a hash of an intermediate result: the 64-bit remainder by a
-// multiple of the CRC's polynomial.
+// LineMark returns a 16-bit fingerprint that distinguishes most texts with the
+// same CRC16. It depends on the last windowBytes bytes. A mark adds little to the
+// cost of the CRC, because it is a hash of an intermediate result: the 64-bit
+// remainder modulo a multiple of the CRC polynomial.
 func LineMark(text []byte) uint16 {
 	var window [windowBytes]byte
 	text = text[max(0, len(text)-windowBytes):]

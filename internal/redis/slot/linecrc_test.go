@@ -38,8 +38,8 @@ func check(t *testing.T, data []byte, separator byte) {
 	checkParts(t, data, ends)
 }
 
-// checkParts checks the CRCs and marks of parts of lines, which lack some bytes
-// at either end.
+// checkParts checks the CRCs and marks of lines after trimming a few bytes from
+// each end.
 func checkParts(t *testing.T, data []byte, lines []uint32) {
 	t.Helper()
 	var starts, ends []uint32
@@ -86,7 +86,7 @@ func TestLineEndsFillsItsSlice(t *testing.T) {
 	want, _ := linesOf(data, '\n')
 	for room := range 300 {
 		if got := LineEnds(data, '\n', make([]uint32, room)); !slices.Equal(got, want[:min(room, len(want))]) {
-			t.Fatalf("room for %d: %v", room, got)
+			t.Fatalf("LineEnds with room for %d positions returned the wrong ones: %v", room, got)
 		}
 	}
 }
@@ -139,7 +139,8 @@ func BenchmarkLines(b *testing.B) {
 	})
 }
 
-// Of the texts with the same CRC16, only one in 65536 may have the same mark.
+// Only about one in 65536 pairs of texts with the same CRC16 may also have the
+// same mark.
 func TestMarksTellTextsApart(t *testing.T) {
 	for _, format := range []string{"%d", "user:%07d", "order:{%x", "%d:an-end-that-is-equal", "%026d"} {
 		seen, equal, pairs := map[uint32]int{}, 0, 0
@@ -154,7 +155,7 @@ func TestMarksTellTextsApart(t *testing.T) {
 			byCRC[crc]++
 		}
 		if want := pairs >> 16; equal > 4*want+40 {
-			t.Errorf("%s: %d pairs of %d have the same mark, want about %d", format, equal, pairs, want)
+			t.Errorf("%s: %d of %d pairs with the same CRC have the same mark, want about %d", format, equal, pairs, want)
 		}
 	}
 }

@@ -22,7 +22,7 @@ func bitwiseCRC16(p []byte) uint16 {
 	return crc
 }
 
-// referenceHashed follows the hash tag rule as the cluster specification words
+// referenceHashed follows the hash tag rule as the cluster specification states
 // it, one byte at a time.
 func referenceHashed(key []byte) []byte {
 	for open := range key {
@@ -42,8 +42,8 @@ func referenceHashed(key []byte) []byte {
 	return key
 }
 
-// The check value comes from the catalogue of CRC algorithms, the others from a
-// real server's CLUSTER KEYSLOT.
+// The expected CRC comes from the catalogue of CRC algorithms. The expected
+// slots come from a real server's CLUSTER KEYSLOT.
 func TestCRC16AndSlotVectors(t *testing.T) {
 	if got := CRC16([]byte("123456789")); got != 0x31C3 {
 		t.Fatalf("CRC16 = %#x, want 0x31C3", got)
@@ -138,7 +138,7 @@ func TestCountValidate(t *testing.T) {
 	}
 	for _, n := range []Count{-1024, 0, 1, 512, 1023, 1025, 3000, 16383, 65536} {
 		if n.Validate() == nil {
-			t.Errorf("%d slots are accepted", n)
+			t.Errorf("Validate accepted %d slots; want an error", n)
 		}
 	}
 }
@@ -162,13 +162,13 @@ func TestFromCRC(t *testing.T) {
 				t.Fatalf("%d slots: crc %#x is in slot %d, want %d", n, crc, got, want)
 			}
 			if n == MaxCount && int(got)%16384 != client {
-				t.Fatalf("%d slots: crc %#x left the client's slot %d", n, crc, client)
+				t.Fatalf("%d slots: crc %#x maps to a slot outside client slot %d", n, crc, client)
 			}
 			perSlot[got]++
 		}
 		for s, crcs := range perSlot {
 			if crcs != (1<<16)/int(n) {
-				t.Fatalf("%d slots: slot %d gets %d of the CRCs", n, s, crcs)
+				t.Fatalf("%d slots: slot %d gets %d CRC values, want an equal share", n, s, crcs)
 			}
 		}
 	}
@@ -232,7 +232,7 @@ func benchmarkCRC(b *testing.B, crc16 func([]byte) uint16) {
 					got ^= crc16(key)
 				}
 				if got != want {
-					b.Fatalf("CRCs add up to %#x, want %#x", got, want)
+					b.Fatalf("XOR of the CRCs = %#x, want %#x", got, want)
 				}
 			}
 		})

@@ -28,8 +28,8 @@ func (r Range) String() string {
 	return fmt.Sprintf("%d-%d", r.First, r.Last)
 }
 
-// Ranges returns the fewest ranges that cover exactly the slots, which may be in
-// any order.
+// Ranges returns the fewest ranges that cover exactly the given slots. The slots
+// may be in any order.
 func Ranges(slots []Slot) []Range {
 	sorted := slices.Clone(slots)
 	slices.Sort(sorted)
@@ -50,7 +50,7 @@ func appendSlot(ranges []Range, s Slot) []Range {
 	return append(ranges, Range{s, s})
 }
 
-// In returns the slots of some ranges, in their order.
+// In returns an iterator over the slots in ranges, in order.
 func In(ranges []Range) iter.Seq[Slot] {
 	return func(yield func(Slot) bool) {
 		for _, r := range ranges {
@@ -63,13 +63,13 @@ func In(ranges []Range) iter.Seq[Slot] {
 	}
 }
 
-// Holds reports whether one of the ranges contains a slot.
+// Holds reports whether any of the ranges contains s.
 func Holds(ranges []Range, s Slot) bool {
 	return slices.ContainsFunc(ranges, func(r Range) bool { return r.First <= s && s <= r.Last })
 }
 
 // Text formats ranges for a message. It shortens a long list to the first few
-// and the number of ranges.
+// ranges, followed by the total count.
 func Text(ranges []Range) string {
 	const most = 5
 	text := fmt.Sprint(ranges[:min(len(ranges), most)])
@@ -140,7 +140,7 @@ func NewTopology(n Count, nodes []Node) *Topology {
 }
 
 // Even returns a topology that gives every node one range of about the same
-// length. It cuts the n slots as redis-cli --cluster create does: node i starts
+// length. It divides the n slots as redis-cli --cluster create does: node i starts
 // at slot round(i·n/N). Like redis-cli it computes in single precision; with
 // double precision, most clusters of more than 77 nodes would differ by a slot
 // somewhere. If there are more nodes than slots, some nodes own none.
@@ -216,7 +216,7 @@ func (t *Topology) Clone() *Topology {
 	return &Topology{Nodes: slices.Clone(t.Nodes), owners: slices.Clone(t.owners)}
 }
 
-// NewID returns 40 random hex digits: the form in which Redis names nodes,
+// NewID returns 40 random hex digits, the format of Redis's IDs for nodes,
 // migrations and replication histories.
 func NewID() string {
 	var id [20]byte

@@ -17,7 +17,7 @@ func nodes(n int) []Node {
 }
 
 // The wanted ranges are those that redis-cli --cluster create prints.
-func TestEvenCutsAsRedisCLI(t *testing.T) {
+func TestEvenMatchesRedisCLI(t *testing.T) {
 	for _, test := range []struct {
 		nodes int
 		want  string
@@ -41,7 +41,7 @@ func TestEvenCutsAsRedisCLI(t *testing.T) {
 	}
 }
 
-// The wanted ranges come from redis-cli's loop with its own types. In double
+// The wanted ranges come from a copy of redis-cli's float32 loop. In double
 // precision, large clusters would get different ranges.
 func TestEvenInSinglePrecision(t *testing.T) {
 	differs := 0
@@ -67,7 +67,7 @@ func TestEvenInSinglePrecision(t *testing.T) {
 		}
 	}
 	if differs == 0 {
-		t.Fatal("single precision made no difference: the test shows nothing")
+		t.Fatal("single precision made no difference, so the test proves nothing")
 	}
 }
 
@@ -83,7 +83,7 @@ func TestEvenCoversEverySlotOnce(t *testing.T) {
 				owned[topology.Owner(Slot(s))]++
 			}
 			if least, most := slices.Min(owned), slices.Max(owned); most-least > 2 {
-				t.Errorf("%d slots over %d nodes: from %d to %d slots a node", count, n, least, most)
+				t.Errorf("%d slots over %d nodes: nodes own from %d to %d slots, want a difference of at most 2", count, n, least, most)
 			}
 		}
 	}
@@ -117,13 +117,13 @@ func TestParseRanges(t *testing.T) {
 	}
 	for _, bad := range []string{"16384", "0-16384", "5-4", "-1", "1-", "a", "1-2-3", "65536", "+1", "1.5"} {
 		if got, err := ParseRanges(bad, DefaultCount); err == nil {
-			t.Errorf("ParseRanges(%q) = %v", bad, got)
+			t.Errorf("ParseRanges(%q) = %v, want an error", bad, got)
 		} else if !strings.Contains(err.Error(), bad) || !strings.Contains(err.Error(), "0-16383") {
-			t.Errorf("ParseRanges(%q): the error does not say what and which limits: %v", bad, err)
+			t.Errorf("ParseRanges(%q): the error does not name both the input and the valid range: %v", bad, err)
 		}
 	}
 	if _, err := ParseRanges("1024", MinCount); err == nil {
-		t.Error("slot 1024 is accepted among 1024")
+		t.Error("ParseRanges accepted slot 1024 in a cluster of 1024 slots; want an error")
 	}
 }
 
@@ -139,7 +139,7 @@ func FuzzParseRanges(f *testing.F) {
 		var printed []string
 		for _, r := range ranges {
 			if r.Len() < 1 || int(r.Last) >= int(DefaultCount) {
-				t.Fatalf("ParseRanges(%q) gives %v", text, r)
+				t.Fatalf("ParseRanges(%q) returned the invalid range %v", text, r)
 			}
 			printed = append(printed, r.String())
 		}
@@ -179,16 +179,16 @@ func TestOwnedAgainstOwner(t *testing.T) {
 		total += len(slots)
 	}
 	if total != int(MinCount) {
-		t.Fatalf("seed %d: %d slots in all", seed, total)
+		t.Fatalf("seed %d: owned and unowned slots add up to %d, want MinCount", seed, total)
 	}
 	topology.SetOwner(5, 3)
 	topology.SetOwner(5, NoOwner)
 	if topology.Owner(5) != NoOwner {
-		t.Fatal("slot 5 kept its owner")
+		t.Fatal("slot 5 still has an owner after SetOwner(5, NoOwner)")
 	}
 	topology.SetRange(Range{0, 1023}, 0)
 	if before.Slots(0) == int(MinCount) {
-		t.Fatal("a clone changed with its original")
+		t.Fatal("changing the original also changed its clone")
 	}
 }
 

@@ -11,19 +11,19 @@ import (
 )
 
 // AddressRules holds the values of --map. They map the addresses that a cluster
-// announces to those at which it can be reached, which differ with NAT, port
+// announces to reachable addresses. The two can differ because of NAT, port
 // forwarding or containers. A rule has the form ANNOUNCED=REACHABLE. Each side
-// is a host or host:port. A rule for a host keeps the port.
+// is a host or host:port. A rule without ports leaves the port unchanged.
 type AddressRules []string
 
-// Register adds the flag.
+// Register adds the --map flag to f.
 func (m *AddressRules) Register(f *pflag.FlagSet, cluster string) {
-	f.StringArrayVar((*[]string)(m), "map", nil, "reach an address that "+cluster+" announces at another one, `announced=reachable`, each a host or host:port; may be repeated")
+	f.StringArrayVar((*[]string)(m), "map", nil, "map an address that "+cluster+" announces to a reachable one, `announced=reachable`, each a host or host:port; may be repeated")
 }
 
 // Reach returns a function that translates an announced address (host:port), or
-// nil if there are no rules. A rule with the port takes precedence over one for
-// the host. Without a rule, an address stays the same.
+// nil if there are no rules. A host:port rule takes precedence over a host-only
+// rule. An address that matches no rule is unchanged.
 func (m AddressRules) Reach() (func(addr string) string, error) {
 	if len(m) == 0 {
 		return nil, nil
@@ -34,14 +34,14 @@ func (m AddressRules) Reach() (func(addr string) string, error) {
 		from, to := parseHostPort(left), parseHostPort(right)
 		switch {
 		case from.host == "" || to.host == "":
-			return nil, fmt.Errorf("--map %q: want ANNOUNCED=REACHABLE, as 10.0.0.5=127.0.0.1 or 10.0.0.5:6379=127.0.0.1:7001", rule)
+			return nil, fmt.Errorf("--map %q: want ANNOUNCED=REACHABLE, such as 10.0.0.5=127.0.0.1 or 10.0.0.5:6379=127.0.0.1:7001", rule)
 		case (from.port == "") != (to.port == ""):
 			return nil, fmt.Errorf("--map %q: one side has a port and the other has none: want both or neither", rule)
 		}
 		reachable[from] = to
 	}
 	return func(addr string) string {
-		host, port, _ := net.SplitHostPort(addr) // no rule has the empty host of an invalid address
+		host, port, _ := net.SplitHostPort(addr) // an invalid address yields an empty host, which matches no rule
 		to := cmp.Or(reachable[hostPort{host, port}], reachable[hostPort{host, ""}])
 		if to.host == "" {
 			return addr
@@ -54,7 +54,7 @@ func (m AddressRules) Reach() (func(addr string) string, error) {
 type hostPort struct{ host, port string }
 
 // parseHostPort parses host or host:port. An IPv6 address with a port needs
-// brackets. For an invalid text, the host of the result is empty.
+// brackets. If text is invalid, the result has an empty host.
 func parseHostPort(text string) hostPort {
 	text = strings.TrimSpace(text)
 	if host := strings.Trim(text, "[]"); net.ParseIP(host) != nil || !strings.Contains(text, ":") {

@@ -25,7 +25,7 @@ func TestReach(t *testing.T) {
 		}
 	}
 	if reach, err := AddressRules(nil).Reach(); reach != nil || err != nil {
-		t.Errorf("without rules: a function or an error (%v), want neither", err)
+		t.Errorf("Reach without rules returned a function or an error (%v); want nil, nil", err)
 	}
 }
 
@@ -37,7 +37,7 @@ func TestInvalidRules(t *testing.T) {
 	}
 }
 
-// FuzzReach checks that the result is a valid address with any rules.
+// FuzzReach checks that every accepted rule maps valid addresses to valid ones.
 func FuzzReach(f *testing.F) {
 	f.Add("10.0.0.5=127.0.0.1", "10.0.0.5:1")
 	f.Add("[::1]:6=[::2]:7", "[::1]:6")

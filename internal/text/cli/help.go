@@ -16,13 +16,13 @@ import (
 	"slotbench/internal/text/human"
 )
 
-// helpWidth is the largest width of a line in the help.
+// helpWidth is the maximum width of a help line.
 const helpWidth = 80
 
 // The limits of the short help.
 const (
 	maxBriefExamples = 4
-	maxBriefName     = 27 // width of the column with the names of the options
+	maxBriefName     = 27 // width of the option name column
 )
 
 // Group is a group of options in the short help.
@@ -34,9 +34,8 @@ type Group struct {
 // Help describes the short help of a program, which --help prints. --help-all
 // prints everything.
 type Help struct {
-	// Groups holds the most important options in Shared, the set of options
-	// that many commands have. The short help does not list the other
-	// options in Shared.
+	// Shared is the set of options that many commands have in common. Groups
+	// holds the most important of them; the short help omits the rest.
 	Groups []Group
 	Shared *pflag.FlagSet
 	// Examples maps names of commands to the examples in their short help.
@@ -72,7 +71,7 @@ func AddHelp(root *cobra.Command, h Help) {
 	}
 }
 
-// eachCommand calls do for a command and for all commands below it.
+// eachCommand calls do(c) for each command c in the tree rooted at cmd.
 func eachCommand(cmd *cobra.Command, do func(*cobra.Command)) {
 	do(cmd)
 	for _, child := range cmd.Commands() {
@@ -80,8 +79,8 @@ func eachCommand(cmd *cobra.Command, do func(*cobra.Command)) {
 	}
 }
 
-// plainUsage removes the backquotes around the names of values in descriptions.
-// A shell would show them in its completions.
+// plainUsage removes the backquotes around value names in flag descriptions,
+// because a shell would show them in its completions.
 func plainUsage(cmd *cobra.Command) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Usage = strings.ReplaceAll(f.Usage, "`", "") })
 }
@@ -104,7 +103,7 @@ func complete(root *cobra.Command, option string, values func(*pflag.Flag) []str
 // enumeration matches the separators between the values in a description.
 var enumeration = regexp.MustCompile(`,? or |, `)
 
-// formatsOf returns the values of --format, which its description lists.
+// formatsOf extracts the valid values of --format from the flag's description.
 func formatsOf(f *pflag.Flag) (formats []string) {
 	_, list, found := strings.Cut(f.Usage, ": ")
 	if !found {
@@ -144,7 +143,7 @@ func addHelpAll(cmd *cobra.Command, all *bool) {
 }
 
 // write writes the short help of a command: what it does, examples, and its
-// commands or usual options.
+// subcommands or common options.
 func (h Help) write(w io.Writer, cmd *cobra.Command) {
 	purpose, _, _ := strings.Cut(cmd.Long, "\n\n")
 	purpose = cmp.Or(purpose, cmd.Short)
@@ -241,9 +240,9 @@ func defaultOf(f *pflag.Flag) string {
 	return fmt.Sprintf(" (default %s)", f.DefValue)
 }
 
-// shorten cuts a description to width by removing remarks at its end. A remark
-// begins with a bracket or a semicolon. If the text without remarks is still too
-// wide, shorten returns it in full.
+// shorten fits a description into width by removing trailing remarks. A remark
+// begins with a parenthesis or a semicolon. If the text is still too wide
+// without any remarks, shorten does not cut it further.
 func shorten(text string, width int) string {
 	if displaywidth.String(text) <= width {
 		return text
@@ -265,8 +264,8 @@ func shorten(text string, width int) string {
 	return shortest
 }
 
-// WideHelp returns the lines of the help that are too wide. Each one follows
-// the name of the command that prints it. Tests use it.
+// WideHelp returns the lines of the help that are too wide. Each is prefixed
+// with the name of the command that prints it. WideHelp is for tests.
 func WideHelp(root *cobra.Command) []string {
 	var wide []string
 	for line := range strings.Lines(root.Long + "\n" + root.UsageString()) {
@@ -275,7 +274,7 @@ func WideHelp(root *cobra.Command) []string {
 		}
 	}
 	for _, command := range root.Commands() {
-		// Commands that do nothing are pages of the manual, which wrap their
+		// Commands that are not runnable are manual pages, which wrap their
 		// own text.
 		if command.Runnable() {
 			wide = append(wide, WideHelp(command)...)

@@ -1,6 +1,6 @@
 // Package cli holds the parts that the programs' command lines share: man
 // pages, the width of the help, signals, the flags for reaching servers, and
-// the page with metrics for Prometheus.
+// the Prometheus metrics endpoint.
 package cli
 
 import (
@@ -19,7 +19,7 @@ import (
 )
 
 // packaged is the prefix of program names in system packages. Without it, the
-// names would be too common for a folder that all packages share.
+// names would be too generic for a directory that all packages share.
 const packaged = "slotbench-"
 
 // Called returns the name under which this program was called: its own, or
@@ -33,8 +33,8 @@ func Called(name string) string {
 }
 
 // AddMan adds the command "man FOLDER", which writes the program's man pages.
-// Only scripts/package needs it, so --help does not list it. misuse returns the
-// error for a wrong command line.
+// Only scripts/package needs it, so --help does not list it. The misuse function
+// builds the error for an invalid command line.
 func AddMan(root *cobra.Command, misuse func(format string, args ...any) error) {
 	root.AddCommand(&cobra.Command{
 		Use:    "man FOLDER",
@@ -70,8 +70,8 @@ func writeMan(root *cobra.Command, folder string, date time.Time) error {
 }
 
 // keepWords makes a man page break lines only between words, so that names and
-// addresses can be copied. The requests for this (.nh and .ad l) must follow the
-// title, which resets them.
+// addresses can be copied. The roff requests for this (.nh and .ad l) must come
+// after the title, which resets them.
 func keepWords(page string) error {
 	text, err := os.ReadFile(page)
 	if err != nil {
@@ -88,9 +88,9 @@ func keepWords(page string) error {
 // breaks.
 var indented = regexp.MustCompile(`(?m)(^  .*\n?)+`)
 
-// describeValues makes man pages show an option as in the help: with the name
-// of its value, and the default in the description. Otherwise, cobra would show
-// a zero value as the default.
+// describeValues makes man pages show each option as --help does: the value's
+// name follows the option, and the default goes in the description. Otherwise,
+// cobra would show a zero value as the default.
 func describeValues(cmd *cobra.Command) {
 	cmd.Long = indented.ReplaceAllString(cmd.Long, "\n```\n$0\n```\n")
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
@@ -102,8 +102,8 @@ func describeValues(cmd *cobra.Command) {
 	})
 }
 
-// described changes the type of an option's value, because man pages show the
-// default of a string in quotes.
+// described overrides the type name of an option's value, because man pages
+// put quotes around the default of a string option.
 type described struct{ pflag.Value }
 
 func (described) Type() string { return "value" }

@@ -41,7 +41,7 @@ func TestManPages(t *testing.T) {
 	}
 	for _, want := range []string{"Mar 2026", "works hard", "hours", "how long (default 8)", "=int", "\n  hard    much\n  soft    little\n", ".nh\n.ad l\n.SH NAME"} {
 		if !strings.Contains(string(text), want) {
-			t.Errorf("the page of work lacks %q:\n%s", want, text)
+			t.Errorf("program-work.1 lacks %q:\n%s", want, text)
 		}
 	}
 }
@@ -51,7 +51,7 @@ func TestManWantsAFolder(t *testing.T) {
 	AddMan(root, fmt.Errorf)
 	root.SetArgs([]string{"man"})
 	if err := root.Execute(); err == nil || !strings.Contains(err.Error(), "one folder") {
-		t.Errorf("man without a folder: %v", err)
+		t.Errorf("man without a folder: got %v, want a usage error", err)
 	}
 	folder := filepath.Join(t.TempDir(), "new")
 	root.SetArgs([]string{"man", folder})
@@ -73,12 +73,12 @@ func TestCalled(t *testing.T) {
 	} {
 		os.Args = []string{path}
 		if got := Called("analyze"); got != want {
-			t.Errorf("%s is called %s, want %s", path, got, want)
+			t.Errorf("run as %s: Called = %s, want %s", path, got, want)
 		}
 	}
 }
 
-// program returns a program whose command has more options than its short help.
+// program returns a program with more options than its short help lists.
 func program(out *bytes.Buffer) *cobra.Command {
 	run := func(*cobra.Command, []string) {}
 	root := &cobra.Command{Use: "program", Short: "does things", Run: run}
@@ -124,6 +124,6 @@ func TestFormatsAreCompleted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := formatsOf(work.Flags().Lookup("format")); !slices.Equal(got, []string{"table", "csv", "html"}) {
-		t.Errorf("%q", got)
+		t.Errorf("formatsOf = %q, want table, csv and html", got)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// The time limits of the server.
+// The server's timeouts.
 const (
 	headerTimeout = 5 * time.Second
 	closeTimeout  = 2 * time.Second // for requests that are still running when the server stops
@@ -38,7 +38,7 @@ func ServeMetrics(address, program string, metrics ...prometheus.Collector) (*Me
 	}
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
-		return nil, fmt.Errorf("%w; want HOST:PORT that is free, as 127.0.0.1:9100", err)
+		return nil, fmt.Errorf("%w; want HOST:PORT that is free, such as 127.0.0.1:9100", err)
 	}
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
@@ -53,7 +53,7 @@ func ServeMetrics(address, program string, metrics ...prometheus.Collector) (*Me
 	return s, nil
 }
 
-// Close stops the server and waits for its end.
+// Close stops the server and waits for it to exit.
 func (s *MetricsServer) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()

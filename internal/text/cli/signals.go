@@ -8,17 +8,17 @@ import (
 	"time"
 )
 
-// sameSignal is the time after the first signal in which further signals are
-// ignored. The command timeout sends its signal twice: to the process and to
-// the process group.
+// sameSignal is how long further signals are ignored after the first one. It is
+// needed because timeout(1) sends its signal twice: to the process and to the
+// process group.
 const sameSignal = 100 * time.Millisecond
 
-// Interruptible returns a context that ends at the first SIGINT, SIGTERM or
-// SIGHUP. The result of cause becomes the context's cause. again is called for
-// each later signal.
+// Interruptible returns a context that is cancelled by the first SIGINT, SIGTERM
+// or SIGHUP. For that signal s, cause(s) becomes the context's cause. Each later
+// signal triggers a call to again(s).
 //
 // SIGHUP means that the terminal was closed. It is ignored if the process was
-// started under nohup. It never leads to a call of again, because a process can
+// started under nohup. It never triggers again(s), because a process can
 // receive it twice, from the terminal and from the shell.
 func Interruptible(ctx context.Context, cause func(os.Signal) error, again func(os.Signal)) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -50,7 +50,7 @@ func Interruptible(ctx context.Context, cause func(os.Signal) error, again func(
 	}
 }
 
-// EndBy ends the process by a signal, as if it had not been caught.
+// EndBy terminates the process with signal s, as if s had not been caught.
 func EndBy(s os.Signal) {
 	signal.Reset(s)
 	_ = syscall.Kill(os.Getpid(), s.(syscall.Signal))

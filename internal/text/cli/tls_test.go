@@ -29,6 +29,6 @@ func TestConfig(t *testing.T) {
 		t.Errorf("without flags: %v, %v; want the default", config, err)
 	}
 	if config, err := (&TLS{ServerName: "redis.example"}).Config(); err != nil || config.ServerName != "redis.example" || config.InsecureSkipVerify {
-		t.Errorf("with a name: %+v, %v", config, err)
+		t.Errorf("with a server name: got %+v, %v; want a config that verifies that name", config, err)
 	}
 }

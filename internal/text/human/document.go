@@ -21,8 +21,8 @@ type Document struct {
 	Sections []Section
 }
 
-// Section is a heading and the parts below it, in the order of the fields. Each
-// part may be missing. A section without any part is not shown.
+// Section is a heading and the parts below it, which are shown in field order.
+// Every part is optional. A section with no parts is not shown.
 type Section struct {
 	ID       string // identifies the section in code; not shown
 	Title    string
@@ -59,7 +59,7 @@ func (t Tone) String() string {
 	return [...]string{Plain: "", Good: "good", Fair: "fair", Bad: "bad"}[t]
 }
 
-// Say returns a line without a tone for each text.
+// Say returns one Plain line for each text.
 func Say(texts ...string) []Line {
 	return lists.Map(texts, func(text string) Line { return Line{Text: text} })
 }
@@ -92,8 +92,8 @@ func cleanLines(lines []Line) []Line {
 	return lists.Map(lines, func(l Line) Line { return Line{Clean(l.Text), l.Item, l.Tone} })
 }
 
-// Clean returns text on one line, without control characters and characters that
-// change the order of text on a terminal. Names, settings and errors come from
+// Clean returns text on one line, replacing control characters and
+// bidirectional formatting characters. Names, settings and errors come from
 // files and servers, which may contain anything.
 func Clean(text string) string {
 	return strings.Map(func(r rune) rune {

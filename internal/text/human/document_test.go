@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// hostile is the name of a key with special characters of terminals, Markdown
-// and HTML, none of which may take effect.
+// hostile is a key name full of characters that are special to terminals,
+// Markdown or HTML. None of them may take effect.
 const hostile = "a|b`*_<b>[x](y)\\|~$#&amp;\x1b[31m\n\u202e:100:"
 
 func sample() *Document {
@@ -109,7 +109,7 @@ func TestSheetText(t *testing.T) {
 	}
 }
 
-// A table that is too wide must continue below, again with its first column, and
+// A table that is too wide must continue below, repeating its first column, and
 // must not lose a cell.
 func TestFolded(t *testing.T) {
 	table := NewTable("", "first", "second", "third")
@@ -119,11 +119,11 @@ func TestFolded(t *testing.T) {
 		t.Errorf("%d parts: %+v", len(parts), parts)
 	}
 	if whole := table.folded(0); len(whole) != 1 || whole[0] != table {
-		t.Error("folded for any width")
+		t.Error("folded(0) did not return the original table; width 0 means no limit")
 	}
 }
 
-// No name may leave its cell: a terminal must not receive control characters,
+// No name may break out of its cell: a terminal must not receive control characters,
 // and Markdown must not contain additional cells or lines.
 func FuzzNames(f *testing.F) {
 	f.Add(hostile)
@@ -139,7 +139,7 @@ func FuzzNames(f *testing.F) {
 		}
 		for _, r := range text.String() {
 			if r < ' ' && r != '\n' || r == 0x7f || r == 0x9b {
-				t.Fatalf("%q", text.String())
+				t.Fatalf("terminal output contains a control character: %q", text.String())
 			}
 		}
 		if err := doc.Markdown(&markdown); err != nil {
@@ -148,7 +148,7 @@ func FuzzNames(f *testing.F) {
 		lines := strings.Split(markdown.String(), "\n")
 		row := lines[len(lines)-4]
 		if len(lines) != 12 || !utf8.ValidString(row) || cells(row) != 2 {
-			t.Fatalf("%q", lines)
+			t.Fatalf("got Markdown %q, want 12 lines and a valid row of 2 cells", lines)
 		}
 	})
 }

@@ -16,7 +16,7 @@ const columnGap = 2
 const minWrapped = 24
 
 // folded splits a table that is wider than width into several tables, which are
-// shown below each other. Each begins with the first column. A width of 0 means
+// shown one below another. Each begins with the first column. A width of 0 means
 // no limit.
 func (t *Table) folded(width int) []*Table {
 	widths := t.widths()

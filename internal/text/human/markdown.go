@@ -54,7 +54,7 @@ func markdownLines(out *bytes.Buffer, lines []Line) {
 func (t *Table) markdown(out *bytes.Buffer) {
 	heads := t.Heads()
 	out.WriteByte('\n')
-	if heads == nil { // a Markdown table must have heads
+	if heads == nil { // a Markdown table must have a header row
 		t.markdownList(out)
 		return
 	}
@@ -78,8 +78,8 @@ func (t *Table) markdown(out *bytes.Buffer) {
 	}
 }
 
-// markdownList writes a table without heads as a list: the name, the figure, and
-// its explanation.
+// markdownList writes a table without headers as a list. Each item has a name,
+// a figure and its explanation.
 func (t *Table) markdownList(out *bytes.Buffer) {
 	for _, row := range t.Rows {
 		fmt.Fprintf(out, "%s**%s**", bullet, escape(row[0]))
@@ -102,15 +102,15 @@ func (c Column) markdown(cell string) string {
 	return escape(KeepUnits(cell))
 }
 
-// markdownEscapes escapes the characters that have a meaning anywhere in
-// Markdown.
+// markdownEscapes escapes the characters that are special at any position in a
+// line of Markdown.
 var markdownEscapes = strings.NewReplacer(
 	`\`, `\\`, "`", "\\`", "*", `\*`, "_", `\_`, "<", `\<`, ">", `\>`, "[", `\[`, "]", `\]`, "|", `\|`, "~", `\~`, "#", `\#`, "&", `\&`, "$", `\$`)
 
 func escape(text string) string { return markdownEscapes.Replace(text) }
 
-// marks matches the characters that have a meaning only at the start of a line,
-// where they begin an item of a list or underline a heading.
+// marks matches the characters that are special only at the start of a line,
+// where they begin a list item or underline a heading.
 var marks = regexp.MustCompile(`^(\d*)([-+=.)]+)(\s|$)`)
 
 func escapeStart(text string) string { return marks.ReplaceAllString(text, `$1\$2$3`) }

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/term"
 )
 
-// Page writes a text. If the text has more lines than the terminal, Page shows
+// Page writes text to w. If the text has more lines than the terminal, Page shows
 // it with the program in PAGER, or with less if PAGER is not set.
 func Page(w io.Writer, text string) {
 	file, ok := w.(*os.File)

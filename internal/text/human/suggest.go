@@ -8,14 +8,13 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// MaxTypos is the largest number of letters by which a suggested name may
-// differ from the typed one.
+// MaxTypos is the maximum edit distance between a typed name and a suggestion.
 const MaxTypos = 2
 
-// ClosestName returns the name that differs from text by the fewest letters, at
-// most MaxTypos, or "". Among equally similar names, it prefers those with the
-// same first letter, which people rarely mistype, and then the first in
-// alphabetical order.
+// ClosestName returns the name with the smallest edit distance from text, or ""
+// if none is within MaxTypos. In a tie, it prefers names with the same first
+// letter as text, since people rarely mistype that letter, and then the first
+// name in alphabetical order.
 func ClosestName(text string, names []string) string {
 	const longest = 64
 	if len(text) > longest {
@@ -56,8 +55,8 @@ func editDistance(a, b string) int {
 	return row[len(b)]
 }
 
-// SuggestFlag adds the most similar flag of the set to an error about an unknown
-// flag. It returns other errors unchanged.
+// SuggestFlag rewrites an unknown-flag error to suggest the most similar flag in
+// the set. It returns other errors unchanged.
 func SuggestFlag(flags *pflag.FlagSet, err error) error {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok {

@@ -15,24 +15,24 @@ type ColumnKind int
 // The kinds of columns.
 const (
 	NumberColumn ColumnKind = iota // a figure or nothing, aligned right
-	TextColumn                     // text, which is wrapped in the last column
-	NameColumn                     // a name from users, such as a key, which is never wrapped
+	TextColumn                     // text; wrapped if this is the last column
+	NameColumn                     // a user-supplied name, such as a key; never wrapped
 )
 
-// Column is a column of a table. If no column has a head, the table is shown
-// without heads.
+// Column is a column of a table. If no column has a header, the table is shown
+// without a header row.
 type Column struct {
 	Head string
 	Kind ColumnKind
 }
 
-// Table is a table. Each row has as many cells as there are columns.
+// Table holds rows of cells. Each row has as many cells as there are columns.
 type Table struct {
 	Columns []Column
 	Rows    [][]string
 }
 
-// NewTable returns a table with the given heads. The first column contains
+// NewTable returns a table with the given headers. The first column contains
 // text, the others numbers. The methods Texts, Names and Numbers change the
 // kinds of columns.
 func NewTable(heads ...string) *Table {
@@ -40,11 +40,11 @@ func NewTable(heads ...string) *Table {
 	return t.Texts(0)
 }
 
-// Facts returns a table without heads that has a name and a text in each row.
+// Facts returns a table without headers. Each row has a name and some text.
 func Facts() *Table { return NewTable("", "").Texts(1) }
 
-// Figures returns a table without heads that has a name, a figure and its
-// explanation in each row.
+// Figures returns a table without headers. Each row has a name, a figure and
+// its explanation.
 func Figures() *Table { return NewTable("", "", "").Texts(2) }
 
 // Texts sets the kind of the given columns to TextColumn.
@@ -93,7 +93,7 @@ func (t *Table) WithoutEmpty() *Table {
 	return t.only(filled)
 }
 
-// Heads returns the heads of the columns, or nil if all are empty.
+// Heads returns the column headers, or nil if all are empty.
 func (t *Table) Heads() []string {
 	if !slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Head != "" }) {
 		return nil
@@ -126,10 +126,10 @@ func (t *Table) cleaned() *Table {
 	}
 }
 
-// formulaBytes holds the characters at which spreadsheets recognise a formula.
+// formulaBytes holds the characters that can start a spreadsheet formula.
 const formulaBytes = "=+-@\t\r"
 
-// SheetText prepares text from users for a cell of a CSV file. It puts an
+// SheetText prepares user-supplied text for a CSV cell. It puts an
 // apostrophe before text that a spreadsheet would run as a formula. Text that
 // already begins with an apostrophe gets another one, so that readers can
 // always remove one.

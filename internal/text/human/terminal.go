@@ -14,12 +14,13 @@ import (
 
 // Style configures the output of a document on a terminal.
 type Style struct {
-	Width int  // width to which text and tables are limited; 0 means no limit
+	Width int  // maximum width of text and tables; 0 means no limit
 	Color bool // whether to use colours
 }
 
-// StyleOf returns the style for w. If w is a terminal, the style has its width,
-// and colours unless NO_COLOR is set. Otherwise StyleOf returns the zero Style.
+// StyleOf returns the style for w. If w is a terminal, the style has the
+// terminal's width and uses colours unless NO_COLOR is set. Otherwise StyleOf
+// returns the zero Style.
 func StyleOf(w io.Writer) Style {
 	width := WidthOf(w)
 	return Style{Width: width, Color: width > 0 && os.Getenv("NO_COLOR") == ""}
@@ -96,8 +97,8 @@ func (p *printer) lines(lines []Line) {
 	}
 }
 
-// line writes a text in lines that fit into the width. The first line begins
-// with mark, and the others are indented by its length.
+// line writes text, wrapped to p.Width. The first line begins with mark, and the
+// others are indented by len(mark).
 func (p *printer) line(mark, text, colour string) {
 	width := p.Width
 	if width > len(mark) {
@@ -113,7 +114,7 @@ func (p *printer) line(mark, text, colour string) {
 	}
 }
 
-// table writes a table without lines between cells. Two spaces between columns
+// table writes a table without borders. Two spaces between columns
 // are easy to read, and grep and awk can process the lines.
 func (p *printer) table(t *Table) error {
 	alignment := make(tw.Alignment, len(t.Columns))

@@ -1,4 +1,4 @@
-// The functions of this file format numbers for people: counts, bytes, rates,
+// The functions in this file format numbers for people: counts, bytes, rates,
 // durations, percentages and ratios. All reports and messages use them, so that
 // equal figures look the same everywhere. JSON and CSV output contains
 // unrounded numbers.
@@ -15,7 +15,7 @@ import (
 // None is shown in place of an unknown figure.
 const None = "–"
 
-// The numbers of significant digits. Times have three, since histograms store
+// The numbers of significant digits. Durations have three, since histograms store
 // no more.
 const (
 	timeDigits  = 3
@@ -24,12 +24,12 @@ const (
 	ratioDigits = 4
 )
 
-// integer contains the types of counts.
+// integer permits the types that are used for counts.
 type integer interface {
 	~int | ~int32 | ~int64 | ~uint | ~uint32 | ~uint64
 }
 
-// Count returns an exact number with commas between its thousands.
+// Count returns n, unrounded, with commas as thousands separators.
 func Count[T integer](n T) string {
 	if n < 0 {
 		return thousands(strconv.FormatInt(int64(n), 10))
@@ -37,8 +37,8 @@ func Count[T integer](n T) string {
 	return thousands(strconv.FormatUint(uint64(n), 10))
 }
 
-// Counted returns a number and the name of the counted things, with an s unless
-// the number is 1: "1 key", "1,401 keys".
+// Counted returns n followed by a noun, which gets a plural s unless n
+// is 1: "1 key", "1,401 keys".
 func Counted[T integer](n T, thing string) string {
 	if n == 1 {
 		return "1 " + thing
@@ -88,12 +88,12 @@ func thousands(text string) string {
 	return text
 }
 
-// step is a unit of a scale, such as kB. size is its size in the next smaller
-// unit, such as 1000 bytes.
+// step is a unit of a scale, such as kB. Its size field is measured in the next
+// smaller unit: 1000 (bytes) for kB.
 type step struct {
 	name string
 	size float64
-	from float64 // smallest value that is shown in this unit, given in the next smaller one
+	from float64 // threshold for switching to this unit, measured in the next smaller unit
 }
 
 var (
@@ -119,7 +119,7 @@ func scaled(x float64, digits int, scale []step) string {
 	return Significant(x, digits) + " " + unit.name
 }
 
-// Micros returns a time, given in microseconds, with a suitable unit: "807 µs",
+// Micros formats a duration in microseconds with a suitable unit: "807 µs",
 // "3.12 ms", "10.0 s", "25.0 min", "4.17 d".
 func Micros(us float64) string {
 	if us == 0 {
@@ -128,21 +128,21 @@ func Micros(us float64) string {
 	return scaled(us*1000, timeDigits, durations)
 }
 
-// Millis returns a time, given in milliseconds, as Micros does.
+// Millis is like Micros but takes milliseconds.
 func Millis(ms float64) string { return Micros(ms * 1e3) }
 
-// Seconds returns a time, given in seconds, as Micros does.
+// Seconds is like Micros but takes seconds.
 func Seconds(s float64) string { return Micros(s * 1e6) }
 
 // Bytes returns a number of bytes with a decimal unit: "312 kB".
 func Bytes[T integer | ~float64](n T) string {
-	if x := math.Round(float64(n)); math.Abs(x) < sizes[1].from { // a byte cannot be divided
+	if x := math.Round(float64(n)); math.Abs(x) < sizes[1].from { // no fractions of a byte
 		return strconv.FormatFloat(x, 'f', 0, 64) + " " + sizes[0].name
 	}
 	return scaled(float64(n), byteDigits, sizes)
 }
 
-// Rate returns a number of operations a second: "20,010/s".
+// Rate returns a number of operations per second: "20,010/s".
 func Rate(perSecond float64) string {
 	if text := Number(perSecond); text != None {
 		return text + "/s"

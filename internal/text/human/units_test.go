@@ -79,12 +79,12 @@ func TestFormats(t *testing.T) {
 func TestIsUnit(t *testing.T) {
 	for word, want := range map[string]bool{"%": true, "%,": true, "ms);": true, "kB/s": true, "µs/op": true, "keys": false, "": false, "a": false} {
 		if IsUnit(word) != want {
-			t.Errorf("%q", word)
+			t.Errorf("IsUnit(%q) = %v, want %v", word, !want, want)
 		}
 	}
 }
 
-// No number may cause a panic or an empty text.
+// No number may cause a panic or an empty string.
 func FuzzFormats(f *testing.F) {
 	f.Add(0.0)
 	f.Add(999.5)
@@ -95,7 +95,7 @@ func FuzzFormats(f *testing.F) {
 		for _, format := range []func(float64) string{Micros, Millis, Seconds, Bytes[float64], Rate, Percent, Change, Ratio} {
 			text := format(x)
 			if text == "" || strings.Contains(text, None) && text != None {
-				t.Errorf("%q for %v", text, x)
+				t.Errorf("invalid output %q for %v", text, x)
 			}
 		}
 	})

@@ -7,8 +7,8 @@ import (
 )
 
 // Wrap breaks a text between words into lines of at most width columns. A width
-// of 0 means no limit. A word that is longer has its own line. A number and its
-// unit stay on the same line.
+// of 0 means no limit. A word wider than the limit gets its own line. A number
+// and its unit stay on the same line.
 func Wrap(text string, width int) []string {
 	if width <= 0 || displaywidth.String(text) <= width {
 		return []string{text}
@@ -30,8 +30,8 @@ func Wrap(text string, width int) []string {
 	return append(lines, current)
 }
 
-// KeepUnits returns a text for a browser with non-breaking spaces between
-// numbers and units.
+// KeepUnits puts a non-breaking space between each number and its unit, so that
+// a browser keeps them on one line.
 func KeepUnits(text string) string {
 	words := strings.Split(text, " ")
 	for i, word := range words[:len(words)-1] {

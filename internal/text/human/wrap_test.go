@@ -26,7 +26,7 @@ func TestWrap(t *testing.T) {
 		{"", 3, []string{""}},
 	} {
 		if got := Wrap(c.line, c.width); !slices.Equal(got, c.want) {
-			t.Errorf("%q at %d: %q", c.line, c.width, got)
+			t.Errorf("Wrap(%q, %d) = %q, want %q", c.line, c.width, got, c.want)
 		}
 	}
 }
@@ -36,7 +36,7 @@ func TestKeepUnits(t *testing.T) {
 		"": "", "a": "a", "took 12.5 ms, 3 of 4 %": "took 12.5\u00a0ms, 3 of 4\u00a0%", " two  blanks ": " two  blanks ", "a ms": "a ms",
 	} {
 		if got := KeepUnits(text); got != want {
-			t.Errorf("%q: %q", text, got)
+			t.Errorf("KeepUnits(%q) = %q, want %q", text, got, want)
 		}
 	}
 }
@@ -50,11 +50,11 @@ func FuzzWrap(f *testing.F) {
 		}
 		lines := Wrap(text, width)
 		if got := strings.Fields(strings.Join(lines, " ")); !slices.Equal(got, strings.Fields(text)) {
-			t.Fatalf("%q at %d: %q", text, width, lines)
+			t.Fatalf("Wrap(%q, %d) changed the words: %q", text, width, lines)
 		}
 		for _, line := range lines {
 			if width > 0 && displaywidth.String(line) > width && len(unbroken(strings.Fields(line))) > 1 {
-				t.Fatalf("%q at %d: %q", text, width, line)
+				t.Fatalf("Wrap(%q, %d): line %q is too wide", text, width, line)
 			}
 		}
 	})
