@@ -10,7 +10,8 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// Pause waits for the given time. If ctx ends before, Pause returns the reason.
+// Pause waits for the given duration. If ctx ends first, Pause returns the
+// cause.
 func Pause(ctx context.Context, wait time.Duration) error {
 	select {
 	case <-ctx.Done():
@@ -20,9 +21,9 @@ func Pause(ctx context.Context, wait time.Duration) error {
 	}
 }
 
-// Until calls ask at an interval until it returns no error. If ctx ends
-// before, Until returns the last useful error: errors that only report the end
-// of ctx do not count.
+// Until calls ask periodically until it returns no error. If ctx ends first,
+// Until returns the last useful error: errors that only report the end of ctx
+// do not count.
 func Until(ctx context.Context, every time.Duration, ask func(context.Context) error) error {
 	end, limited := ctx.Deadline()
 	var last error
@@ -40,7 +41,7 @@ func Until(ctx context.Context, every time.Duration, ask func(context.Context) e
 	}
 }
 
-// servingPoll is the time between two checks whether a started server is ready.
+// servingPoll is the interval between readiness checks of a starting server.
 const servingPoll = 5 * time.Millisecond
 
 // AwaitServing waits until a node replies and has loaded its data. It also
@@ -93,7 +94,7 @@ func (n *Nodes) AwaitSettled(ctx context.Context) error {
 				continue
 			}
 			if own, err := n.View(ctx, i); err == nil && !isSettled(own, t.Owned(i)) {
-				return fmt.Errorf("node %s and others do not agree yet which slots it has: start again in a moment", node.Addr())
+				return fmt.Errorf("node %s and its peers do not yet agree on which slots it owns: start again in a moment", node.Addr())
 			}
 		}
 		return nil
@@ -106,15 +107,15 @@ func isSettled(own View, slots []slot.Range) bool {
 	return slices.ContainsFunc(own.Primaries, func(p Primary) bool { return p.ID == own.Myself && slices.Equal(p.Owned, slots) })
 }
 
-// gonePoll is the time between two attempts to reach a target that does not
+// gonePoll is the interval between attempts to reach a target that does not
 // answer.
 const gonePoll = 50 * time.Millisecond
 
-// GoneWatch detects that no node of a target can be reached any more. Make it
-// with a capacity of 1.
+// GoneWatch detects that no node of a target can be reached any more. Create
+// the channel with a capacity of 1.
 type GoneWatch chan struct{}
 
-// Suspect reports that a request could not reach a node. It never waits.
+// Suspect reports that a request could not reach a node. It never blocks.
 func (w GoneWatch) Suspect() {
 	select {
 	case w <- struct{}{}:
@@ -122,9 +123,9 @@ func (w GoneWatch) Suspect() {
 	}
 }
 
-// Await waits until no node could be reached for the time limit, and returns
-// the reason. It returns nil when ctx ends. reach tries to connect to any node.
-// Await calls it only after Suspect.
+// Await waits until all nodes have been unreachable for the duration limit, and
+// returns the connection error. It returns nil when ctx ends. reach tries to
+// connect to any node. Await calls reach only after a call to Suspect.
 func (w GoneWatch) Await(ctx context.Context, limit time.Duration, reach func(context.Context) error) error {
 	for {
 		select {

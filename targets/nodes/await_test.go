@@ -9,8 +9,9 @@ import (
 	"slotbench/targets/nodes/scripted"
 )
 
-// TestRestartedServerIsReachedImmediately stops a server during many requests,
-// and restarts it. The first request after that must reach the server.
+// TestRestartedServerIsReachedImmediately stops a server, sends it many
+// requests, and restarts it. The first request after the restart must reach the
+// server.
 func TestRestartedServerIsReachedImmediately(t *testing.T) {
 	servers := scripted.Start(t, 1, func(_ int, words []string) []byte {
 		if words[0] != "INFO" {
@@ -24,12 +25,12 @@ func TestRestartedServerIsReachedImmediately(t *testing.T) {
 	ctx := context.Background()
 	for range 3 * poolSize {
 		if _, err := n.Info(ctx, 0); err == nil || !strings.Contains(err.Error(), "refused") {
-			t.Fatalf("%v: want that the connection was refused", err)
+			t.Fatalf("got error %v, want connection refused", err)
 		}
 	}
 	servers.Return(t, 0)
 	if info, err := n.Info(ctx, 0); err != nil || info["process_id"] != "7" {
-		t.Errorf("the first question is answered by %v, %v", info, err)
+		t.Errorf("first Info after the restart = %v, %v; want process_id 7", info, err)
 	}
 	if err := n.AwaitServing(ctx, 0, 7); err != nil {
 		t.Error(err)

@@ -70,7 +70,7 @@ func (m *mover) tryClose(ctx context.Context, p *movingSlot) (completed bool, er
 	if id := newOwner(own, move.Slot, from, to); id != "" {
 		return false, m.leaveSlot(ctx, move, id)
 	}
-	if own.Owner(move.Slot) == "" { // releaseLastSlot made the source give up the slot, which has no keys there
+	if own.Owner(move.Slot) == "" { // releaseLastSlot made the source give up the slot; the source holds none of its keys
 		return true, m.handOverOne(ctx, move)
 	}
 	if _, importing := view.Open[move.Slot]; importing {
@@ -101,7 +101,7 @@ func (m *mover) tryClose(ctx context.Context, p *movingSlot) (completed bool, er
 	return true, m.handOverOne(ctx, move)
 }
 
-// followFailover returns the move with its current source. That is another node
+// followFailover returns the move with its current source. The source changes
 // if a replica has taken over the slot.
 func (m *mover) followFailover(ctx context.Context, move targets.Move, view View) (targets.Move, error) {
 	from, owner := m.nodes[move.From], view.Owner(move.Slot)
@@ -119,10 +119,10 @@ func (m *mover) followFailover(ctx context.Context, move targets.Move, view View
 	return move, nil
 }
 
-// awaitNewOwner waits until the destination works again and names the slot's
-// new owner. While a node imports a slot, it ignores changes of the slot's
-// owner. If the source has died in that time, the destination considers the
-// cluster down and accepts no keys.
+// awaitNewOwner waits until the destination is healthy again and reports the
+// slot's new owner. While a node imports a slot, it ignores changes of the
+// slot's owner. If the source has died in that time, the destination considers
+// the cluster down and accepts no keys.
 //
 // awaitNewOwner waits for a limited time and returns no error. The next MIGRATE
 // then reports the problem.
@@ -138,7 +138,7 @@ func (m *mover) awaitNewOwner(ctx context.Context, move targets.Move) {
 			return err
 		}
 		if state := info["cluster_state"]; view.Owner(move.Slot) != from.ID || state != "ok" {
-			return fmt.Errorf("node %s: cluster_state %s, slot %d is of %q", to.Addr(), state, move.Slot, view.Owner(move.Slot))
+			return fmt.Errorf("node %s: cluster_state %s, slot %d is owned by %q", to.Addr(), state, move.Slot, view.Owner(move.Slot))
 		}
 		return nil
 	})
@@ -214,9 +214,9 @@ func (m *mover) assignOwner(ctx context.Context, move targets.Move) error {
 	return m.handOverOne(ctx, targets.Move{Slot: move.Slot, From: other, To: newOwner})
 }
 
-// manualCommands returns shell commands that end the move of a slot, for a time
-// when its nodes can be reached again. The commands complete the move, which is
-// correct at whatever point it stopped.
+// manualCommands returns shell commands for the user to run once the slot's
+// nodes are reachable again. The commands complete the move, which is safe no
+// matter where it stopped.
 func (m *mover) manualCommands(move targets.Move) string {
 	from, to := m.nodes[move.From], m.nodes[move.To]
 	var text strings.Builder

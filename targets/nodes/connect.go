@@ -20,14 +20,14 @@ import (
 // goroutine may read from it.
 type Conn struct {
 	resp.Conn
-	WriteLimit time.Duration // time limit of Send
+	WriteLimit time.Duration // timeout for Send
 
 	// Unbind reverses Bind. It returns false if the context has already
 	// ended.
 	Unbind func() bool
 }
 
-// Connect connects to the node that announces an address, and logs in. The
+// Connect connects to a node, given its announced address, and logs in. The
 // caller must call Bind next.
 func Connect(ctx context.Context, access targets.Access, announced string) (*Conn, error) {
 	addr := access.Dial(announced)
@@ -102,7 +102,8 @@ func (c *Conn) Close() {
 
 // dialAlways makes a client open a connection whenever a command needs one. By
 // default, after several failures, the client's pool tries to connect only once
-// a second. A restarted server would then seem to be away for longer.
+// a second. A restarted server would then seem to be down for longer than it
+// was.
 //
 // The pool counts only errors of the dialer. dialAlways therefore makes the
 // dialer return a failed connection instead of an error.
@@ -119,7 +120,7 @@ func dialAlways(options *redis.Options) *redis.Options {
 }
 
 // failedConn stands for a connection that could not be established. All
-// operations on it return the reason.
+// operations on it return the dial error.
 type failedConn struct{ err error }
 
 func (c failedConn) Read([]byte) (int, error)         { return 0, c.err }
@@ -171,8 +172,9 @@ func (h *hostNames) reach(addr string) string {
 }
 
 // ReachedBy returns options with which all nodes in a view can be reached. They
-// use the hosts that the cluster prefers, or other hosts that answer. asked
-// holds the node that returned the view, and host is that node's host.
+// use the hosts that the cluster prefers, or other hosts that answer. The
+// parameter asked holds the node that returned the view, and host is that
+// node's host.
 func (o Options) ReachedBy(ctx context.Context, asked *Nodes, view View, host string) Options {
 	all := view.Servers()
 	slots, _ := asked.Do(ctx, 0, "CLUSTER", "SLOTS") // if the command is refused, use the addresses

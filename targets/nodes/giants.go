@@ -18,18 +18,17 @@ import (
 )
 
 // A key moves as a whole, and during that time neither of its two nodes serves
-// other commands. If it takes too long, the other nodes consider the two as
-// failed, and replicas replace them. Such keys, the giants, are therefore not
-// moved.
+// other commands. If it takes too long, the other nodes mark both as failed,
+// and replicas replace them. Such keys are called giants and are not moved.
 const (
 	GiantBytes          = 8 << 20              // smallest size of a giant; smaller keys are not examined
-	maxExaminedKeys     = 100_000              // largest number of keys in a slot that are examined
-	giantTimeoutDivisor = 3                    // a key may take up to cluster-node-timeout divided by this number, since nodes ping each other twice in that time
+	maxExaminedKeys     = 100_000              // maximum number of keys examined per slot
+	giantTimeoutDivisor = 3                    // moving a key may take at most cluster-node-timeout divided by this number, since nodes ping each other twice per timeout
 	usualTimeout        = 15 * time.Second     // assumed cluster-node-timeout if a server does not report it
 	giantElements       = 10_000               // number of elements that are read to measure the server's speed
-	giantReads          = 3                    // number of measurements, of which the median counts
+	giantReads          = 3                    // number of measurements; the median is used
 	giantFactor         = 2                    // time to move an element, divided by the time to read it
-	giantByteNanos      = 10 * time.Nanosecond // time for each byte, on a network with 1 Gbit/s
+	giantByteNanos      = 10 * time.Nanosecond // transfer time per byte on a 1 Gbit/s network
 )
 
 // Giant is a key that cannot be moved, because its nodes would not serve other
@@ -45,7 +44,8 @@ type Giant struct {
 	Timeout  time.Duration // the node's cluster-node-timeout
 }
 
-// String returns a sentence with the key and the reason why it cannot be moved.
+// String returns a sentence that names the key and explains why it cannot be
+// moved.
 func (g Giant) String() string {
 	what := g.Kind
 	if g.Elements > 0 {
@@ -136,7 +136,7 @@ func (n node) giants(ctx context.Context, slots []slot.Slot) (found []Giant, err
 	return found, nil
 }
 
-// largeKeys returns those of the keys that have at least GiantBytes.
+// largeKeys returns the keys whose size is at least GiantBytes.
 func (n node) largeKeys(ctx context.Context, keys []string) (large []Giant, err error) {
 	for part := range slices.Chunk(keys, maxPipeline) {
 		answers, err := n.memoryOf(ctx, part)
@@ -152,7 +152,7 @@ func (n node) largeKeys(ctx context.Context, keys []string) (large []Giant, err 
 	return large, nil
 }
 
-// memoryOf asks a node for the memory that each of the keys takes.
+// memoryOf asks a node for the memory usage of each key.
 func (n node) memoryOf(ctx context.Context, keys []string) ([]*redis.Cmd, error) {
 	return forEach(ctx, n, keys, func(key string) []any { return []any{"MEMORY", "USAGE", key} })
 }
@@ -176,7 +176,7 @@ var giantCommands = map[string]struct{ length, scan string }{
 	"zset": {"ZCARD", "ZSCAN"},
 }
 
-// timeToMove estimates how long it takes to move a key. For that it measures
+// timeToMove estimates how long it takes to move a key. To do so, it measures
 // how long the node needs to read some of the key's elements.
 func (n node) timeToMove(ctx context.Context, g *Giant) (time.Duration, error) {
 	answers, err := n.pipeline(ctx, CallTimeout, [][]any{{"TYPE", g.Key}})

@@ -61,21 +61,21 @@ func TestGiantKeysAreNotMoved(t *testing.T) {
 	for _, g := range giants {
 		found[g.Key] = g.Slot
 		if g.Timeout != 3*time.Second || g.Node != f.Nodes[0].Addr() {
-			t.Errorf("%+v", g)
+			t.Errorf("got giant %+v, want a timeout of 3s and the address of node 0", g)
 		}
 	}
 	if len(found) != 2 || found["long string"] != 5 || found["long hash"] != 7 {
-		t.Errorf("%v", giants)
+		t.Errorf("got giants %v, want the long string in slot 5 and the long hash in slot 7", giants)
 	}
 	moves := []targets.Move{{Slot: 6, To: 1}, {Slot: 5, To: 1}}
 	if err := n.refuseGiants(ctx, moves, nil); err == nil || !strings.Contains(err.Error(), `slot 5 has the key "long string", a string of 419 MB`) || !strings.Contains(err.Error(), "cluster-node-timeout of 3") {
-		t.Errorf("%v", err)
+		t.Errorf("got error %v, want one that names the long string and the node timeout", err)
 	}
 	if err := n.refuseGiants(ctx, moves[:1], nil); err != nil {
 		t.Error(err)
 	}
 	product = "slotbench_version" // a server that serves other commands during a MIGRATE
 	if giants, err := n.Giants(ctx, []slot.Slot{5, 7}); err != nil || len(giants) != 0 {
-		t.Errorf("%v, %v", giants, err)
+		t.Errorf("Giants = %v, %v; want no giants and no error", giants, err)
 	}
 }

@@ -81,8 +81,8 @@ func (f Info) seconds(name string) time.Duration {
 const maxSeconds = float64(math.MaxInt64 / int64(time.Second))
 
 // Product returns the server's product and version. Products that are
-// compatible with Redis also report a Redis version, which Product ignores for
-// them.
+// compatible with Redis also report a Redis version; Product prefers their own
+// version.
 func (f Info) Product() (product, version string) {
 	for _, other := range []string{"slotbench", "valkey", "dragonfly"} {
 		if version, ok := f[other+"_version"]; ok {
@@ -99,7 +99,7 @@ func (f Info) Product() (product, version string) {
 func (n *Nodes) Info(ctx context.Context, i int) (Info, error) { return n.Fields(ctx, i, "INFO") }
 
 // Fields sends a command to a node and returns the fields of the reply. The
-// reply must have the format of INFO, as that of CLUSTER INFO has.
+// reply must be in INFO format, like the reply to CLUSTER INFO.
 func (n *Nodes) Fields(ctx context.Context, i int, command ...any) (Info, error) {
 	return n.node(i).fields(ctx, command...)
 }
@@ -111,7 +111,7 @@ func (n node) fields(ctx context.Context, command ...any) (Info, error) {
 	}
 	text, ok := answer.(string)
 	if !ok {
-		return nil, fmt.Errorf("node %s: %s: the answer is no text", n.Addr(), commandName(command))
+		return nil, fmt.Errorf("node %s: %s: the reply is not a string", n.Addr(), commandName(command))
 	}
 	return ParseInfo(text), nil
 }
@@ -165,15 +165,14 @@ func (n *Nodes) Describe(ctx context.Context) (targets.Description, error) {
 			}
 		}
 		if d.OwnSlots, err = n.OwnSlots(ctx); err != nil || d.OwnSlots < slot.DefaultCount {
-			return d, err // each entry of the statistics is for several of the topology's slots
+			return d, err // with fewer slots, each statistics entry would cover several slots of the topology
 		}
 		d.Can.SlotStats, err = n.hasSlotStats(ctx)
 	}
 	return d, err
 }
 
-// maxReplicas is the largest number of replicas that are read from a server's
-// INFO.
+// maxReplicas is the maximum number of replicas to read from a server's INFO.
 const maxReplicas = 1000
 
 // replicaLines returns the fields of each replica in a server's INFO:
@@ -218,9 +217,8 @@ func (f Info) ReplicaWithin(behindBytes int64) bool {
 	return slices.ContainsFunc(f.replicaLags(), func(lag int64) bool { return lag <= behindBytes })
 }
 
-// Behind returns how far the replicas are behind in the replication stream: the
-// number of bytes for the slowest of them. It returns 0 if there are no
-// replicas.
+// Behind returns the replication lag of the slowest replica, in bytes. It
+// returns 0 if there are no replicas.
 func (f Info) Behind() int64 {
 	return slices.Max(append(f.replicaLags(), 0))
 }

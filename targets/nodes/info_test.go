@@ -26,7 +26,7 @@ func TestReplicaWithin(t *testing.T) {
 		"master_repl_offset:100\nconnected_slaves:0":                                                                        false,
 	} {
 		if got := ParseInfo(text).ReplicaWithin(10); got != want {
-			t.Errorf("%q: %v", text, got)
+			t.Errorf("%q: ReplicaWithin(10) = %v, want the opposite", text, got)
 		}
 	}
 }

@@ -73,10 +73,10 @@ func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how t
 
 // The limits of a migration.
 const (
-	migrateSlack  = 30 * time.Second // longest wait for a MIGRATE after its own timeout
+	migrateSlack  = 30 * time.Second // how long to wait for a MIGRATE beyond its own timeout
 	maxBroken     = 3                // number of consecutive failed MIGRATEs after which the move fails
-	maxIdle       = 1000             // number of consecutive batches whose keys were all gone, after which the move fails
-	closePatience = 60 * time.Second // longest time to end a slot's unfinished move after a failure
+	maxIdle       = 1000             // the move fails after this many consecutive batches whose keys were all gone
+	closePatience = 60 * time.Second // timeout for ending a slot's unfinished move after a failure
 	settleLimit   = 10 * time.Second // longest wait for all nodes to agree on the new owners
 	settlePoll    = 20 * time.Millisecond
 )
@@ -86,7 +86,7 @@ type mover struct {
 	all   *Nodes
 	nodes []node
 	how   targets.Migration
-	owned map[int]int         // for each source, the number of its slots in the moves
+	owned map[int]int         // number of slots owned by each node that takes part in the moves
 	ports map[[2]int]int      // port for MIGRATE, by source and destination
 	auth  []any               // MIGRATE's AUTH or AUTH2 with its arguments; nil without a password
 	bytes map[slot.Slot]int64 // size of each slot, as Bytes returns it
@@ -181,7 +181,7 @@ func (n *Nodes) checkMoves(ctx context.Context, moves []targets.Move) ([]node, e
 			return nil, fmt.Errorf("migrate: no such move: slot %d from node %d to node %d", move.Slot, move.From, move.To)
 		}
 		if owner := topology.Owner(move.Slot); owner != move.From {
-			return nil, fmt.Errorf("migrate: slot %d is node %d's, not node %d's", move.Slot, owner, move.From)
+			return nil, fmt.Errorf("migrate: slot %d belongs to node %d, not node %d", move.Slot, owner, move.From)
 		}
 		for _, i := range []int{move.From, move.To} {
 			if _, known := views[i]; !known {
@@ -233,22 +233,23 @@ func checkEmptied(ctx context.Context, nodes []node, moved []targets.Moved,
 	return nil
 }
 
-// settle calls ask until it returns no error, but no longer than limit.
+// settle calls ask until it returns no error, or until the duration limit has
+// passed.
 func settle(ctx context.Context, limit time.Duration, ask func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	return Until(ctx, settlePoll, ask)
 }
 
-// hasMoved reports whether the owner of a slot is another node than the source
-// of its move. That is also true if somebody else has moved the slot to a third
-// node since. It is false if a replica has replaced the source.
+// hasMoved reports whether a slot's owner differs from the source of its move.
+// That is also true if somebody else has moved the slot to a third node since.
+// It is false if a replica has replaced the source.
 func hasMoved(nodes []node, owner string, from int) bool {
 	i := indexByID(nodes, owner)
 	return i >= 0 && i != from
 }
 
-// checkAgreed returns an error if a primary does not name the new owners.
+// checkAgreed returns an error if a primary does not yet know the new owners.
 func checkAgreed(ctx context.Context, nodes []node, moved []targets.Moved) error {
 	var errs []error
 	for _, node := range nodes {
@@ -262,7 +263,7 @@ func checkAgreed(ctx context.Context, nodes []node, moved []targets.Moved) error
 		}
 		for _, done := range moved {
 			if !hasMoved(nodes, view.Owner(done.Slot), done.From) {
-				errs = append(errs, fmt.Errorf("migrate: %s does not yet know that slot %d is %s's",
+				errs = append(errs, fmt.Errorf("migrate: %s does not yet know that slot %d belongs to %s",
 					node.Addr(), done.Slot, nodes[done.To].Addr()))
 				break
 			}
@@ -300,7 +301,7 @@ func (n *Nodes) Migrate(ctx context.Context, moves []targets.Move, how targets.M
 // migrateGroups moves slots key by key between servers that have fewer slots
 // than the protocol. Each of their slots stands for a group of neighbouring
 // slots. When the first slot of a group moves, the others move with it. The
-// last argument is the size of a group.
+// parameter each is the group size.
 func (n *Nodes) migrateGroups(ctx context.Context, moves []targets.Move, how targets.Migration, each int) ([]targets.Moved, error) {
 	firsts := slices.DeleteFunc(slices.Clone(moves), func(m targets.Move) bool { return int(m.Slot)%each != 0 })
 	group := func(first targets.Moved) []targets.Moved {

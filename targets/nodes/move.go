@@ -40,8 +40,9 @@ func (m *mover) open(ctx context.Context, moving []*movingSlot) (failed int, err
 	return 0, nil
 }
 
-// listCommand returns the command that lists the next keys of a slot. sending
-// is the number of keys that are moved by the MIGRATE sent with this command.
+// listCommand returns the command that lists the next keys of a slot. The
+// parameter sending is the number of keys in the MIGRATE that is sent with this
+// command.
 func (m *mover) listCommand(ctx context.Context, p *movingSlot, sending int) []any {
 	most := m.batchingOf(ctx, p.From).keys
 	if sending > 0 && m.how.BatchBytes > 0 {
@@ -55,9 +56,9 @@ func (m *mover) listCommand(ctx context.Context, p *movingSlot, sending int) []a
 // setSlots changes the state of slots at a node. After an error, failed is the
 // index of the first slot that was not changed.
 //
-// setSlots changes the first slot alone. If its replicas do not answer, Valkey
-// waits two seconds for each slot before it returns an error. With one slot,
-// that wait occurs only once.
+// setSlots sends the command for the first slot separately. If a node's
+// replicas do not answer, Valkey waits two seconds per slot before it returns
+// an error. This way, that wait occurs only once.
 func (n node) setSlots(ctx context.Context, moves []targets.Move, how ...any) (failed int, err error) {
 	if failed, err = n.setSlotsAtOnce(ctx, moves[:1], how...); err != nil || len(moves) == 1 {
 		return failed, err
@@ -157,7 +158,7 @@ func (m *mover) handleReplies(p *movingSlot, from node, migrated, listed *redis.
 		p.replace = true
 	case strings.Contains(answer, "BUSYKEY"): // it follows "ERR Target instance replied with error:"
 		p.busy = true
-		return fmt.Errorf("the destination has got a key of the same name, "+
+		return fmt.Errorf("the destination already has a key of the same name, "+
 			"which is not replaced since it may be the newer one: %s", answer)
 	case strings.HasPrefix(answer, "MOVED ") || strings.HasPrefix(answer, "ASK "):
 		return fmt.Errorf("%w: %s", errTaken, answer)
@@ -188,7 +189,7 @@ func (m *mover) migrateCommand(ctx context.Context, p *movingSlot) ([]any, error
 // destination.
 func isBroken(answer string) bool { return strings.HasPrefix(answer, "IOERR") }
 
-// noConnection is a part of the error reply if a MIGRATE could not connect.
+// noConnection appears in the error reply of a MIGRATE that could not connect.
 // Such a MIGRATE is not repeated, because the source serves no clients while it
 // tries to connect.
 const noConnection = "connecting to the client"
@@ -207,8 +208,8 @@ func (m *mover) migratePort(ctx context.Context, move targets.Move) (int, error)
 	return m.ports[pair], nil
 }
 
-// knownPort returns the port for a move, which an earlier call of migratePort
-// has found. It does not ask a node.
+// knownPort returns the port that migratePort found earlier for a move. It does
+// not ask a node.
 func (m *mover) knownPort(move targets.Move) int {
 	return cmp.Or(m.ports[[2]int{move.From, move.To}], m.nodes[move.To].Port)
 }
@@ -259,14 +260,14 @@ func (n node) isReplica(ctx context.Context) bool {
 // releaseLastSlot makes a node give up its last slot before the destination
 // takes it. It does so only if the node must stay a primary. When a primary
 // loses its last slot to another node, it becomes a replica of that node
-// (cluster-allow-replica-migration), and so do its own replicas. After it has
-// given up the slot by itself, it has no slot to lose.
+// (cluster-allow-replica-migration), and so do its own replicas. A node that
+// has already given up the slot has none to lose.
 //
 // The node has no keys left in the slot at that time. For a moment, no node
 // serves the slot, until the destination becomes its owner.
 //
 // If the destination does not take the slot, the caller must call undo, which
-// gives the slot to the node again.
+// returns the slot to the node.
 func (m *mover) releaseLastSlot(ctx context.Context, move targets.Move) (undo func(), err error) {
 	nothing := func() {}
 	from := m.nodes[move.From]

@@ -3,8 +3,8 @@
 // statistics and slots, and moves slots between them. The targets for Redis,
 // Valkey and the reference cluster share this code.
 //
-// It starts and ends no process, and changes nothing except for the slots that
-// Migrate moves.
+// It neither starts nor stops processes, and changes nothing except the slots
+// that Migrate moves.
 package nodes
 
 import (
@@ -26,7 +26,7 @@ import (
 	"slotbench/targets"
 )
 
-// The limits of requests to nodes.
+// Limits for requests to nodes.
 const (
 	dialTimeout = 3 * time.Second
 	// CallTimeout is the longest wait for one reply.
@@ -44,7 +44,7 @@ type Options struct {
 	// an address that a node announces. Nil means that the addresses are
 	// the same.
 	Reach func(announced string) string
-	names *hostNames // used by Reach; nil: not used
+	names *hostNames // host mapping used by Reach; may be nil
 }
 
 // Nodes is an ordered set of primaries. A node's index never changes.
@@ -56,13 +56,13 @@ type Nodes struct {
 	alone int // without a cluster: index of the server that has all slots
 
 	abandoned  map[openSlot]bool // slots that were marked as moving although nobody moves them
-	othersSeen time.Time         // last time at which somebody else was moving slots
+	othersSeen time.Time         // when another tool was last seen moving slots
 }
 
 // node holds a primary and its client.
 type node struct {
 	slot.Node
-	pid     int  // the node's process if it is on this machine, otherwise 0
+	pid     int  // the node's process id if it runs on this machine, otherwise 0
 	passive bool // it was not a primary in the latest topology
 	gone    bool // it was removed: its index remains in use, but it receives no requests
 	client  *redis.Client
@@ -131,7 +131,7 @@ func (n *Nodes) Addr(node int) (string, error) {
 // LearnID asks a node for its id, records the id and returns it.
 func (n *Nodes) LearnID(ctx context.Context, i int) (string, error) {
 	id, err := n.Do(ctx, i, "CLUSTER", "MYID")
-	if err != nil { // older versions of Dragonfly have another command
+	if err != nil { // older versions of Dragonfly use a different command
 		var older error
 		if id, older = n.Do(ctx, i, "DFLYCLUSTER", "MYID"); older != nil {
 			return "", err
@@ -143,7 +143,7 @@ func (n *Nodes) LearnID(ctx context.Context, i int) (string, error) {
 	return n.nodes[i].ID, nil
 }
 
-// SetPID records the process of a node on this machine.
+// SetPID records the process id of a node on this machine.
 func (n *Nodes) SetPID(i, pid int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -157,7 +157,7 @@ func (n *Nodes) all() []node {
 	return slices.Clone(n.nodes)
 }
 
-// node returns the node with an index. If there is none, or if it was removed,
+// node returns the node at index i. If there is none, or if it was removed,
 // every request to the result fails.
 func (n *Nodes) node(i int) node {
 	n.mu.Lock()
@@ -193,9 +193,8 @@ func (n *Nodes) Add(added slot.Node) int {
 	return len(n.nodes) - 1
 }
 
-// Appoint records the server that now has all slots of a target without a
-// cluster. It returns the server's index, which is new if the server was
-// unknown.
+// Appoint records which server now owns all slots of a standalone target. It
+// returns the server's index, which is new if the server was unknown.
 func (n *Nodes) Appoint(primary slot.Node) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -206,8 +205,8 @@ func (n *Nodes) Appoint(primary slot.Node) int {
 	return n.alone
 }
 
-// Alone returns the index of the server that has all slots of a target without
-// a cluster.
+// Alone returns the index of the server that owns all slots of a standalone
+// target.
 func (n *Nodes) Alone() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -230,8 +229,8 @@ func (n *Nodes) Gone(i int) bool {
 	return n.nodes[i].gone
 }
 
-// Beside returns Nodes with a single node, which uses the same options. The
-// caller must close it.
+// Beside returns a new Nodes that holds only the given node and uses the same
+// options as n. The caller must close the result.
 func (n *Nodes) Beside(node slot.Node) *Nodes { return New(n.options, []slot.Node{node}) }
 
 // Close closes the connections.
@@ -259,7 +258,7 @@ func (n *Nodes) Ask(ctx context.Context, server slot.Node, args ...any) (any, er
 	return one.Do(ctx, 0, args...)
 }
 
-// do sends a command with the default time limit.
+// do sends a command with the default timeout.
 func (n node) do(ctx context.Context, args ...any) (any, error) {
 	if n.err != nil {
 		return nil, n.err
@@ -307,8 +306,8 @@ func IsAnswer(err error) bool {
 	return is
 }
 
-// commandName returns the first two words of a command for messages. They never
-// contain a password.
+// commandName returns a command's name for error messages, with the subcommand
+// for cluster commands. It omits the arguments, which may contain a password.
 func commandName(args []any) string {
 	if len(args) > 1 && (args[0] == "CLUSTER" || args[0] == "DFLYCLUSTER") {
 		return fmt.Sprintf("%v %v", args[0], args[1])
@@ -317,8 +316,8 @@ func commandName(args []any) string {
 }
 
 // AskServing calls ask for each node that owns slots in a topology. The calls
-// run at the same time. It returns their results by the index of the node, and
-// all errors together.
+// run concurrently. AskServing returns their results, indexed by node, and
+// their joined errors.
 func AskServing[T any](t *slot.Topology, ask func(i int) (T, error)) ([]T, error) {
 	results, errs := make([]T, len(t.Nodes)), make([]error, len(t.Nodes))
 	var asking sync.WaitGroup
@@ -329,8 +328,8 @@ func AskServing[T any](t *slot.Topology, ask func(i int) (T, error)) ([]T, error
 	return results, errors.Join(errs...)
 }
 
-// each calls a function for each node that was not removed. The calls run at
-// the same time. It returns all errors together.
+// each calls ask concurrently for every node that was not removed, and returns
+// the joined errors.
 func (n *Nodes) each(ask func(i int, node node) error) error {
 	all := n.all()
 	errs := make([]error, len(all))
@@ -344,7 +343,7 @@ func (n *Nodes) each(ask func(i int, node node) error) error {
 	return errors.Join(errs...)
 }
 
-// indexByID returns the index of the node with an id, or -1.
+// indexByID returns the index of the node with the given id, or -1.
 func indexByID(nodes []node, id string) int {
 	return slices.IndexFunc(nodes, func(n node) bool { return n.ID == id })
 }

@@ -47,13 +47,13 @@ func TestParseView(t *testing.T) {
 	}
 	for s, owner := range map[slot.Slot]string{0: idB, 7000: idB, 7001: "", 5461: idC, 12000: ""} {
 		if got := view.Owner(s); got != owner {
-			t.Errorf("slot %d is %q's, want %q's", s, got, owner)
+			t.Errorf("Owner(%d) = %q, want %q", s, got, owner)
 		}
 	}
 }
 
-// TestSettled checks whether a node's own view says that it has lost its slots.
-// Other nodes already see it as a primary without slots.
+// TestSettled checks that a node is settled only if it sees itself as the other
+// nodes do: as a primary without slots.
 func TestSettled(t *testing.T) {
 	line := func(id, role, slots string) string { return id + " h:1 " + role + " 0 0 1 connected " + slots + "\n" }
 	for _, test := range []struct {
@@ -69,7 +69,7 @@ func TestSettled(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := isSettled(own, nil); got != test.want {
-			t.Errorf("%s: %v", test.view, got)
+			t.Errorf("%s: isSettled = %v, want %v", test.view, got, test.want)
 		}
 	}
 }
@@ -85,7 +85,7 @@ func TestParseViewRefuses(t *testing.T) {
 		"a h:1@2 slave b 0 0 1 connected\n",
 	} {
 		if view, err := ParseView(text, "x"); !errors.Is(err, errNoView) {
-			t.Errorf("%q: %+v, %v", text, view, err)
+			t.Errorf("ParseView(%q) = %+v, %v; want errNoView", text, view, err)
 		}
 	}
 }
@@ -100,11 +100,11 @@ func FuzzParseView(f *testing.F) {
 		}
 		for _, primary := range view.Primaries {
 			if primary.Port <= 0 || primary.Port > 65535 || primary.Host == "" {
-				t.Fatalf("%+v", primary)
+				t.Fatalf("primary has an invalid address: %+v", primary)
 			}
 			for _, r := range primary.Owned {
 				if r.First > r.Last || r.Last >= slot.Slot(slot.DefaultCount) {
-					t.Fatalf("%+v", r)
+					t.Fatalf("invalid slot range: %+v", r)
 				}
 			}
 		}
@@ -123,7 +123,7 @@ func TestNodesKeepTheirIndexes(t *testing.T) {
 		topology := n.topologyFrom(view)
 		if len(topology.Nodes) != 3 || topology.Owner(5) != 0 || topology.Owner(15) != 1 || topology.Owner(25) != 2 ||
 			topology.Owner(30) != slot.NoOwner || topology.Nodes[0].ID != idA {
-			t.Errorf("%v: 5 is %d's, 15 %d's, 25 %d's", topology.Nodes, topology.Owner(5), topology.Owner(15), topology.Owner(25))
+			t.Errorf("nodes %v: slots 5, 15 and 25 belong to nodes %d, %d and %d; want 0, 1 and 2", topology.Nodes, topology.Owner(5), topology.Owner(15), topology.Owner(25))
 		}
 	}
 }
@@ -133,11 +133,11 @@ func TestInfo(t *testing.T) {
 		"# Keyspace\r\ndb0:keys=7,expires=1,avg_ttl=0\r\ndb12:keys=5,expires=0\r\ndbx:keys=100\r\n" +
 		"used_cpu_sys:1.5\r\nused_cpu_user:0.250000\r\ntotal_forks:3\r\nno field\r\n")
 	if product, version := info.Product(); product != "valkey" || version != "9.1.2" {
-		t.Errorf("%s %s", product, version)
+		t.Errorf("got %s %s, want valkey 9.1.2", product, version)
 	}
 	stats := fromInfo(info)
 	if stats.Keys != 12 || stats.CPU != 1750*time.Millisecond || stats.ForkedSaves != 3 || stats.Evicted != -1 || stats.RSSBytes != -1 {
-		t.Errorf("%+v", stats)
+		t.Errorf("unexpected statistics: %+v", stats)
 	}
 	for text, want := range map[string]string{
 		"redis_version:7.0.15":                                 "redis 7.0.15",
@@ -196,12 +196,12 @@ func TestIsServer(t *testing.T) {
 	} {
 		info := Info{"executable": c.executable, "uptime_in_seconds": c.uptime}
 		if got := isServer(self, info, created.Add(c.age)); got != c.want {
-			t.Errorf("%+v: %v", c, got)
+			t.Errorf("%+v: isServer = %v", c, got)
 		}
 	}
 	n := node{Node: slot.Node{Host: "192.0.2.1", Port: 1}}
 	if n.process(Info{"process_id": strconv.Itoa(os.Getpid())}) != nil {
-		t.Error("a node elsewhere has a process here")
+		t.Error("got a local process for a remote node; want nil")
 	}
 }
 

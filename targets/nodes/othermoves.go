@@ -14,17 +14,17 @@ import (
 // A slot is open while it is marked as moving at one of its nodes. Other tools
 // do not use slotbench's lock, and redis-cli checks for open slots only when it
 // starts. If two tools move the same slot, keys may end up on a node that no
-// client asks. Or a node deletes keys, because gossip names another owner for
+// client asks, or a node may delete keys because gossip names another owner for
 // their slot. A mover therefore checks the slot at the source twice: before it
 // opens the slot, and before it gives the slot to the destination.
 
-// errTaken means that somebody else moves the slot.
+// errTaken means that another tool is moving the slot.
 var errTaken = errors.New("somebody else moves the slot")
 
-// checkUnmoved asks the source of some moves about their slots. The source must
-// own each slot, and have it open towards the node with the given id. If the id
-// is "", the slots must not be open. Otherwise, checkUnmoved returns an error
-// and the index of the first wrong slot.
+// checkUnmoved checks that the source still owns each slot in moves and has it
+// open towards the node with the given id. If the id is "", the slots must not
+// be open. If a slot fails the check, checkUnmoved returns its index and an
+// error.
 func (m *mover) checkUnmoved(ctx context.Context, moves []targets.Move, towards string) (failed int, err error) {
 	if towards != "" {
 		m.awaitOthers(ctx, moves)
@@ -42,12 +42,12 @@ func (m *mover) checkUnmoved(ctx context.Context, moves []targets.Move, towards 
 	return 0, nil
 }
 
-// The limits of waiting while somebody else has slots open at one of the two
-// nodes.
+// Timeouts for waiting while another tool has slots open at the source or the
+// destination.
 const (
 	abandonedAfter = 5 * time.Second        // a slot that stays open for longer counts as abandoned
 	othersLimit    = time.Minute            // longest wait for all slots together
-	quietTime      = 500 * time.Millisecond // other moves are over if no slot was open for this time; other tools open one slot after the other
+	quietTime      = 500 * time.Millisecond // other moves are over once no slot has been open for this long; other tools open slots one at a time
 )
 
 // openSlot is a slot that is open at a node, towards another node.
@@ -60,10 +60,10 @@ type openSlot struct {
 // our moves. Abandoned slots do not count.
 //
 // A node that takes a slot gets a new epoch, and the claim with the highest
-// epoch decides who owns a slot. Suppose that another tool is moving another
-// slot away from this node. The node still claims that slot, and its new epoch
-// makes the claim win. The new owner of that slot then gives it up, and deletes
-// its keys.
+// epoch decides who owns a slot. Suppose that another tool is moving a
+// different slot away from this node. The node still claims that slot, and its
+// new epoch makes the claim win. The new owner of that slot then gives it up,
+// and deletes its keys.
 //
 // The other tool would lose its slot in this way if our destination took a slot
 // now. We would lose ours if our source took a slot from somebody else.
@@ -74,7 +74,7 @@ func (m *mover) awaitOthers(ctx context.Context, moves []targets.Move) {
 		for _, i := range []int{moves[0].From, moves[0].To} {
 			view, err := m.nodes[i].view(ctx)
 			if err != nil {
-				return // the next command to the node reports it
+				return // the next command to the node reports the error
 			}
 			for s, peer := range view.Open {
 				one := openSlot{view.Myself, peer, s}
@@ -97,8 +97,9 @@ func (m *mover) awaitOthers(ctx context.Context, moves []targets.Move) {
 	}
 }
 
-// othersAreQuiet reports whether no other tool has had a slot open for
-// quietTime. openNow reports that a slot is open at this moment.
+// othersAreQuiet reports whether quietTime has passed since another tool last
+// had a slot open. The caller sets openNow if such a slot is open at this
+// moment.
 func (n *Nodes) othersAreQuiet(openNow bool) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -123,10 +124,10 @@ func (n *Nodes) markAbandoned(one openSlot) {
 	n.abandoned[one] = true
 }
 
-// newOwner returns the id of a third node to which somebody else moves a slot,
-// or has moved it. own is the source's view. newOwner returns "" if there is no
-// such node. A slot may also be open towards a dead node that the source or
-// destination has replaced; such a node does not count.
+// newOwner returns the id of a third node to which another tool is moving or
+// has moved a slot. The parameter own is the source's view. newOwner returns ""
+// if there is no such node. A slot may also be open towards a dead node that
+// the source or destination has replaced; such a node does not count.
 func newOwner(own View, s slot.Slot, from, to node) string {
 	if own.IsReplica() {
 		return "" // the node that replaced the source has the slot
@@ -141,8 +142,9 @@ func newOwner(own View, s slot.Slot, from, to node) string {
 	return ""
 }
 
-// leaveSlot ends our move of a slot that somebody else moves to a third node.
-// It sends that node the keys that have already arrived at our destination.
+// leaveSlot ends our move of a slot that another tool is moving to a third
+// node. It sends that node the keys that have already arrived at our
+// destination.
 func (m *mover) leaveSlot(ctx context.Context, move targets.Move, id string) error {
 	if _, err := m.all.Topology(ctx); err != nil { // add a new primary to the list
 		return err
@@ -172,7 +174,7 @@ func (m *mover) leaveSlot(ctx context.Context, move targets.Move, id string) err
 }
 
 // epochLimit is the longest wait until a node has received another node's
-// epoch. Nodes exchange messages at least once in half a node timeout.
+// epoch. Nodes exchange messages at least twice per node timeout.
 const epochLimit = 20 * time.Second
 
 // awaitEpochs waits until the destinations of moves have received the current

@@ -8,7 +8,7 @@ import (
 )
 
 // TestNewOwner tests a move of slot 7 from a to b. In some cases another
-// program moves the slot to c. newOwner must find c in the view of a.
+// program moves the slot to c. newOwner must find c in node a's view.
 func TestNewOwner(t *testing.T) {
 	from, to := node{Node: slot.Node{ID: "a"}}, node{Node: slot.Node{ID: "b"}}
 	for _, row := range []struct{ open, third, want string }{
@@ -33,7 +33,7 @@ func TestHasMoved(t *testing.T) {
 	nodes := []node{{Node: slot.Node{ID: "a"}}, {Node: slot.Node{ID: "b"}}, {Node: slot.Node{ID: "c"}}}
 	for owner, want := range map[string]bool{"a": false, "b": true, "c": true, "the replica of a": false, "": false} {
 		if got := hasMoved(nodes, owner, 0); got != want {
-			t.Errorf("the owner is %q: %v", owner, got)
+			t.Errorf("owner %q: hasMoved = %v, want the opposite", owner, got)
 		}
 	}
 }

@@ -45,8 +45,8 @@ func (s *observedPhases) see(state string, now time.Time) {
 	}
 }
 
-// The names of fields in which the reference server reports the times of a
-// migration. Valkey does not have them.
+// The fields in which the reference server reports a migration's timestamps.
+// Valkey does not have them.
 const (
 	snapshotBegan = "snapshot_began_us"
 	snapshotDone  = "snapshot_done_us"
@@ -56,8 +56,8 @@ const (
 )
 
 // reportedPhases returns the phases of a migration whose server reports their
-// times. The second result is false if the server reports none. The last
-// argument is the server's clock minus ours.
+// timestamps. The second result is false if the server reports none. The
+// parameter ahead is the server's clock minus ours.
 func reportedPhases(job map[string]string, ahead time.Duration) (p targets.Phases, reported bool) {
 	at := func(name string) time.Time {
 		micros, err := strconv.ParseInt(job[name], 10, 64)

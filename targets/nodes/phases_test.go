@@ -7,8 +7,8 @@ import (
 	"slotbench/targets"
 )
 
-// TestPhasesFromStates computes the phases from the states of a source at
-// different times, in milliseconds.
+// TestPhasesFromStates computes the phases from a source's states, observed at
+// the given millisecond offsets.
 func TestPhasesFromStates(t *testing.T) {
 	start := time.Unix(1000, 0)
 	at := func(millis int) time.Time { return start.Add(time.Duration(millis) * time.Millisecond) }
@@ -29,8 +29,8 @@ func TestPhasesFromStates(t *testing.T) {
 	}
 }
 
-// TestReportedPhases checks that times of the server's clock are converted to
-// this machine's clock.
+// TestReportedPhases checks that the server's timestamps are converted to this
+// machine's clock.
 func TestReportedPhases(t *testing.T) {
 	job := map[string]string{"snapshot_began_us": "5000000", "snapshot_done_us": "6000000", "caught_up_us": "6100000",
 		"pause_began_us": "6200000", "granted_us": "6200300", "took_over_us": "6200800"}
@@ -47,7 +47,7 @@ func TestReportedPhases(t *testing.T) {
 	}
 	for _, without := range []map[string]string{{}, {"snapshot_began_us": "0"}, {"snapshot_began_us": "x", "snapshot_done_us": "7"}} {
 		if _, reported := reportedPhases(without, 0); reported {
-			t.Errorf("%v: phases without times", without)
+			t.Errorf("%v: got phases although the job has no valid timestamps", without)
 		}
 	}
 }
@@ -75,13 +75,13 @@ func TestPhasesOfBothSides(t *testing.T) {
 	}
 	seen := targets.Phases{Snapshot: phase(1, 2)}
 	if got := importPhases(seen, map[string]string{}, destination, 0, 0); got != seen {
-		t.Errorf("a source that reports no times: %+v", got)
+		t.Errorf("source without timestamps: got %+v, want the observed phases", got)
 	}
 }
 
-// TestBatchesFitTheirBudget checks how the number of keys in a MIGRATE follows
-// the time that the last one took. It may change only if the source serves
-// other commands during a MIGRATE.
+// TestBatchesFitTheirBudget checks how the number of keys in a MIGRATE adapts
+// to the duration of the previous MIGRATE. The number may change only if the
+// source serves other commands during a MIGRATE.
 func TestBatchesFitTheirBudget(t *testing.T) {
 	b := batching{keys: 100, adapts: true}
 	for _, step := range []struct {
@@ -93,7 +93,7 @@ func TestBatchesFitTheirBudget(t *testing.T) {
 		{4 * batchBudget, 100},  // over the budget
 		{1000 * batchBudget, 1}, // a single key takes longer than the budget
 		{batchBudget / 100, 4},  // the growth is limited again
-		{0, 4},                  // without a measured time
+		{0, 4},                  // no duration was measured
 		{batchBudget / 4, 16},
 	} {
 		b.learn(b.keys, step.took)

@@ -9,15 +9,14 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// trialTimeout is the longest time for which a test MIGRATE may block its
-// source.
+// trialTimeout is how long, at most, a trial MIGRATE may block its source.
 const trialTimeout = 500 * time.Millisecond
 
-// migratePort returns the port to which a MIGRATE must connect, for keys that
-// go from one node to another. A node can have one port with TLS and one
-// without. Redis uses TLS between nodes if and only if tls-cluster is yes,
-// whatever its clients use. Nodes report to a client only the ports of the kind
-// that this client uses. migratePort may therefore have to find the other port.
+// migratePort returns the port that MIGRATE must use to send keys from one node
+// to another. A node can have one port with TLS and one without. Redis uses TLS
+// between nodes if and only if tls-cluster is yes, whatever its clients use.
+// Nodes report to a client only the ports of the kind that this client uses.
+// migratePort may therefore have to find the other port.
 func (n *Nodes) migratePort(ctx context.Context, from, to node) (int, error) {
 	overTLS := n.options.TLS != nil
 	setting, _ := from.setting(ctx, "tls-cluster")
@@ -73,8 +72,8 @@ func (n node) otherPort(ctx context.Context, overTLS bool) int {
 }
 
 // shardPort returns the port with the given name from a node's entry in the
-// reply to CLUSTER SHARDS, or 0. The reply is a list of shards. Each shard
-// consists of names and values. Its "nodes" is a list of the same form.
+// reply to CLUSTER SHARDS, or 0. The reply is a list of shards. Each shard is a
+// list of name-value pairs. Its "nodes" field holds one such list per node.
 func shardPort(answer any, id, name string) int {
 	shards, _ := answer.([]any)
 	for _, shard := range shards {

@@ -9,8 +9,8 @@ import (
 )
 
 // Pushed is the complete configuration of a cluster whose nodes do not use
-// gossip. Each node receives it, and discards everything that it does not
-// contain.
+// gossip. It is sent to each node and replaces the node's previous
+// configuration entirely.
 type Pushed struct {
 	Topology   *slot.Topology // without nodes that do not answer
 	Replicas   []PushedReplica

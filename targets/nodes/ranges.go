@@ -34,12 +34,12 @@ type RangeMover interface {
 	Bytes(ctx context.Context, moves []targets.Move) map[slot.Slot]int64
 }
 
-// phaseReporter is implemented by some RangeMovers. Their servers report more
-// about the phases of a batch when it has moved.
+// phaseReporter is implemented by RangeMovers whose servers report more about a
+// batch's phases after the batch has moved.
 type phaseReporter interface {
 	// Phases returns the phases that the servers report. If they report
-	// none, it returns the phases that were observed during the migration,
-	// which are its last argument.
+	// none, it returns its argument seen, the phases observed during the
+	// migration.
 	Phases(ctx context.Context, b Batch, task string, seen targets.Phases) targets.Phases
 }
 
@@ -56,25 +56,25 @@ type Progress struct {
 	Message string // the reason for a failure, or ""
 	Ended   bool
 	Moved   bool // the batch has ended successfully: the destination serves the slots
-	// Phases holds the times of the batch's phases, or nil if the servers do
+	// Phases holds the timing of the batch's phases, or nil if the servers do
 	// not report them.
 	Phases *targets.Phases
 }
 
-// The limits of a migration that moves ranges of slots.
+// Limits for a migration that moves ranges of slots.
 const (
-	maxBatchRanges = 1000                  // largest number of ranges in one batch; the servers repeat them all in each report of the progress
-	rangePoll      = 10 * time.Millisecond // time between two requests for the progress
-	silenceLimit   = 15 * time.Second      // a batch is cancelled if the servers do not report its progress for this time
+	maxBatchRanges = 1000                  // maximum number of ranges per batch; the servers repeat them all in each progress report
+	rangePoll      = 10 * time.Millisecond // interval between progress polls
+	silenceLimit   = 15 * time.Second      // a batch is cancelled if the servers do not report its progress for this long
 )
 
 // MigrateRanges moves slots in batches, one batch for each pair of nodes, in
 // the order of the moves. All slots of a batch move together, so each slot is
-// recorded with the time of the whole batch.
+// recorded with the duration of the whole batch.
 //
-// When ctx ends, MigrateRanges cancels the current batch. Its slots stay,
-// unless they have already moved. When a batch has moved, its keys are counted
-// at the destination.
+// When ctx ends, MigrateRanges cancels the current batch. Its slots stay at the
+// source, unless they have already moved. When a batch has moved, its keys are
+// counted at the destination.
 func (n *Nodes) MigrateRanges(ctx context.Context, moves []targets.Move, how targets.Migration, by RangeMover) ([]targets.Moved, error) {
 	nodes, err := n.checkMoves(ctx, moves)
 	if err != nil {
@@ -170,7 +170,7 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 	r.seen = observedPhases{}
 	task, err := r.by.Begin(ctx, b)
 	if err != nil {
-		return nil, r.moveError(b, err, "the slots stay where they were, unless the order was carried out and only its answer lost:\n"+r.by.ManualCommands(b, task))
+		return nil, r.moveError(b, err, "the slots stay where they were, unless the command was executed and only its reply was lost:\n"+r.by.ManualCommands(b, task))
 	}
 	progress, err := r.await(ctx, b, task)
 	if err != nil {
@@ -277,9 +277,9 @@ func (r *rangeMigration) movedSlots(ctx context.Context, b Batch, started time.T
 }
 
 // findOwner asks both nodes whether the slots of a batch have moved. It also
-// returns a text on their location for an error message. A source may report a
-// failure although it has given up the slots. The destination then has them, or
-// will soon take them.
+// returns a description of where the slots are, for use in an error message. A
+// source may report a failure although it has given up the slots. The
+// destination then has them, or will soon take them.
 func (r *rangeMigration) findOwner(ctx context.Context, b Batch, task string) (moved bool, where string) {
 	err := settle(context.WithoutCancel(ctx), cmp.Or(r.patience, settleLimit), func(ctx context.Context) (err error) {
 		moved, err = r.hasMoved(ctx, b)

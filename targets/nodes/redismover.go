@@ -39,13 +39,13 @@ func (m redisMover) Begin(ctx context.Context, b Batch) (string, error) {
 	}
 	task, ok := answer.(string)
 	if !ok || task == "" || strings.ContainsAny(task, " \r\n") {
-		return "", fmt.Errorf("node %s: CLUSTER MIGRATION IMPORT: the answer is no task: %.80q", to.Addr(), fmt.Sprint(answer))
+		return "", fmt.Errorf("node %s: CLUSTER MIGRATION IMPORT: the reply is not a task id: %.80q", to.Addr(), fmt.Sprint(answer))
 	}
 	return task, nil
 }
 
-// importTask returns the description that a node has of a task. It returns nil
-// if the node has no such task.
+// importTask returns a node's description of a task. It returns nil if the node
+// has no such task.
 func (n node) importTask(ctx context.Context, task string) (map[string]string, error) {
 	answer, err := n.do(ctx, "CLUSTER", "MIGRATION", "STATUS", "ID", task)
 	if err != nil {
@@ -118,10 +118,11 @@ func (m redisMover) Cancel(ctx context.Context, b Batch, task string) error {
 	return err
 }
 
-// Phases returns the phases of a migration, with exact times for the last two.
-// These come from both nodes: how long the source delayed writes, and when the
-// destination took over the slots. Phases waits until the source has finished
-// its task, because before that the source refuses the next migration.
+// Phases returns the phases of a migration, with exact timing for the pause and
+// the takeover. The timing comes from both nodes: how long the source delayed
+// writes, and when the destination took over the slots. Phases waits until the
+// source has finished its task, because before that the source refuses the next
+// migration.
 func (m redisMover) Phases(ctx context.Context, b Batch, task string, seen targets.Phases) targets.Phases {
 	ctx, cancel := context.WithTimeout(ctx, sourceLag)
 	defer cancel()
@@ -152,8 +153,8 @@ func (m redisMover) Phases(ctx context.Context, b Batch, task string, seen targe
 
 // importPhases returns the phases of a completed task from the descriptions of
 // both nodes. sourceAhead and destinationAhead are the nodes' clocks minus
-// ours. The descriptions lack the start of the tail. That time comes from the
-// observed phases, unless the tail was too short to be observed.
+// ours. The descriptions lack the start of the tail. That timestamp comes from
+// the observed phases, unless the tail was too short to be observed.
 func importPhases(seen targets.Phases, source, destination map[string]string, sourceAhead, destinationAhead time.Duration) targets.Phases {
 	began, errBegan := strconv.ParseInt(source["start_time"], 10, 64)
 	ended, errEnded := strconv.ParseInt(source["end_time"], 10, 64)

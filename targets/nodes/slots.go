@@ -48,8 +48,7 @@ func (n node) countKeys(ctx context.Context, slots []slot.Slot) ([]int64, error)
 	return counts, nil
 }
 
-// KeysInSlot returns names of keys that a node holds in a slot. limit is the
-// largest number of names.
+// KeysInSlot returns the names of up to limit keys that a node holds in a slot.
 func (n *Nodes) KeysInSlot(ctx context.Context, i int, s slot.Slot, limit int) ([]string, error) {
 	if err := n.clusterOnly("list the keys of a slot"); err != nil {
 		return nil, err
@@ -71,8 +70,7 @@ func (n node) listedKeys(answer *redis.Cmd, s slot.Slot) ([]string, error) {
 	return keys, nil
 }
 
-// listKeys asks a node for names of keys in each of the slots. limit is the
-// largest number of names for each slot.
+// listKeys asks a node for the names of up to limit keys in each of the slots.
 func (n node) listKeys(ctx context.Context, slots []slot.Slot, limit int) ([]*redis.Cmd, error) {
 	return forEach(ctx, n, slots, func(s slot.Slot) []any { return []any{"CLUSTER", "GETKEYSINSLOT", int(s), limit} })
 }
@@ -152,15 +150,15 @@ func IntValue(pairs any, name string) int64 {
 	return -1
 }
 
-// The limits of measuring the size of slots.
+// Limits for measuring the size of slots.
 const (
-	maxSized      = 10_000    // largest number of keys in a slot whose sizes are measured
+	maxSized      = 10_000    // maximum number of keys measured per slot
 	maxSizedInAll = 2_000_000 // the same limit for all slots of a migration together
 	sizedAtOnce   = 16        // number of slots whose keys are listed in one round trip
 )
 
 // slotSizes returns the size of each slot in bytes. It uses how.Sizes if the
-// caller of the migration has set it, and otherwise measure.
+// caller of the migration has set it, and otherwise calls measure.
 func slotSizes(ctx context.Context, moves []targets.Move, how targets.Migration,
 	measure func(context.Context, []targets.Move) map[slot.Slot]int64) map[slot.Slot]int64 {
 	if how.Sizes == nil {
@@ -174,11 +172,11 @@ func slotSizes(ctx context.Context, moves []targets.Move, how targets.Migration,
 }
 
 // Bytes returns the size of each slot in bytes before the slot moves. It uses
-// memory-bytes of CLUSTER SLOT-STATS. If the servers lack it, it adds up the
-// lengths of the keys and of their string values.
+// memory-bytes of CLUSTER SLOT-STATS. If the servers lack that field, Bytes
+// adds up the lengths of the keys and of their string values.
 //
-// The size is -1 in three cases: if a slot contains other types than strings,
-// if it has more than maxSized keys, or if all slots have more than
+// The size is -1 in three cases: if a slot contains types other than strings,
+// if it has more than maxSized keys, or if all slots together have more than
 // maxSizedInAll keys.
 func (n *Nodes) Bytes(ctx context.Context, moves []targets.Move) map[slot.Slot]int64 {
 	hasStats, err := n.hasSlotStats(ctx)
@@ -206,9 +204,8 @@ func (n *Nodes) Bytes(ctx context.Context, moves []targets.Move) map[slot.Slot]i
 	return bytes
 }
 
-// reportedBytes sets the sizes of some slots from the source's statistics. The
-// slots are those from first to last. It returns false if the statistics have
-// no sizes.
+// reportedBytes fills in the sizes of slots first through last, using the
+// source's statistics. It returns false if the statistics have no sizes.
 func (n node) reportedBytes(ctx context.Context, first, last slot.Slot, bytes map[slot.Slot]int64) (known bool) {
 	stats, err := n.slotStats(ctx, first, last)
 	if err != nil {

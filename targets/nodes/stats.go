@@ -14,7 +14,7 @@ import (
 
 // uptimeTolerance is the largest accepted difference between the age of a
 // process and the uptime that a server reports. If the difference is larger,
-// the process is not that server. Both times are in whole seconds.
+// the process is not that server. Both durations are in whole seconds.
 const uptimeTolerance = 4 * time.Second
 
 // Stats returns the statistics of each node. If a node's process is on this

@@ -15,7 +15,7 @@ import (
 // and would keep the nodes as busy as their clients do.
 const (
 	togetherSlots = 32
-	togetherBytes = 512 << 10 // largest size of all keys and values in these slots
+	togetherBytes = 512 << 10 // maximum total size of the keys and values in these slots
 )
 
 // movingSlot is a slot that is moving.
@@ -29,11 +29,11 @@ type movingSlot struct {
 	// busy is true if the destination has a key that the source did not
 	// send.
 	busy         bool
-	broken, idle int  // number of consecutive MIGRATEs: broken for the ones that failed, idle for the ones that found no key
+	broken, idle int  // consecutive MIGRATEs that failed (broken) or found no key (idle)
 	completed    bool // the move was completed after a failure
 }
 
-// nextGroup returns the first moves, as many as may be made at the same time.
+// nextGroup returns the longest prefix of moves that may run at the same time.
 func (m *mover) nextGroup(ctx context.Context, moves []targets.Move) []targets.Move {
 	first, bytes := moves[0], m.bytes[moves[0].Slot]
 	if bytes < 0 || len(moves) == 1 || !m.batchingOf(ctx, first.From).adapts || m.how.KeepPrimary && m.owned[first.From] <= togetherSlots {
@@ -52,8 +52,8 @@ func (m *mover) nextGroup(ctx context.Context, moves []targets.Move) []targets.M
 }
 
 // moveTogether moves slots between two nodes at the same time. It returns the
-// slots that the destination owns at the end. There can be some even after an
-// error.
+// slots that the destination owns at the end. That list may be non-empty even
+// after an error.
 func (m *mover) moveTogether(ctx context.Context, moves []targets.Move) (moved []targets.Moved, err error) {
 	from, to := m.nodes[moves[0].From], m.nodes[moves[0].To]
 	counts, err := to.countKeys(ctx, Batch{Moves: moves}.slots())
@@ -108,8 +108,8 @@ func (m *mover) moveTogether(ctx context.Context, moves []targets.Move) (moved [
 }
 
 // closeAll ends the moves of all slots, because one of them has failed. It
-// returns a text on the failed slot, and on the slots whose moves could not be
-// ended.
+// returns a message that describes the failed slot and any slots whose moves
+// could not be ended.
 func (m *mover) closeAll(ctx context.Context, moving []*movingSlot, failed int) string {
 	ctx, cancel := context.WithTimeout(ctx, closePatience)
 	defer cancel()
@@ -130,9 +130,9 @@ func (m *mover) closeAll(ctx context.Context, moving []*movingSlot, failed int) 
 // Valkey serve no other command during a MIGRATE. For them the number is always
 // targets.DefaultBatch.
 //
-// The reference server serves other commands during a MIGRATE. Its number of
-// keys is adapted so that a MIGRATE takes about batchBudget. With such a
-// number, the time between two commands hardly matters.
+// The reference server serves other commands during a MIGRATE. For it, the
+// number of keys is adjusted so that a MIGRATE takes about batchBudget. With
+// batches of that size, the gap between commands is negligible.
 const (
 	batchBudget    = 20 * time.Millisecond
 	maxBudgetBatch = 1000 // largest number of keys that a server reads and copies at once
@@ -168,7 +168,7 @@ func (n node) servesDuringMigrate(ctx context.Context) bool {
 	return product == "slotbench"
 }
 
-// learn adapts the number of keys to the time that the last MIGRATE took. It
+// learn adapts the number of keys to the duration of the last MIGRATE. It
 // limits the growth, because the first keys may not be typical.
 func (b *batching) learn(keys int, took time.Duration) {
 	const growth = 4

@@ -45,7 +45,7 @@ type Replica struct {
 	Of string // id of its primary
 }
 
-// errNoView is the error for a text that is not the reply to CLUSTER NODES.
+// errNoView means that the input is not a valid reply to CLUSTER NODES.
 var errNoView = errors.New("not the text of CLUSTER NODES")
 
 // ParseView parses the reply to CLUSTER NODES, which has one line for each
@@ -173,7 +173,7 @@ func (v View) Owner(s slot.Slot) string {
 	return ""
 }
 
-// Primary returns the primary with an id.
+// Primary returns the primary with the given id.
 func (v View) Primary(id string) (p Primary, known bool) {
 	if i := slices.IndexFunc(v.Primaries, func(p Primary) bool { return p.ID == id }); i >= 0 {
 		return v.Primaries[i], true
@@ -181,7 +181,7 @@ func (v View) Primary(id string) (p Primary, known bool) {
 	return Primary{}, false
 }
 
-// Replica returns the replica with an id.
+// Replica returns the replica with the given id.
 func (v View) Replica(id string) (r Replica, known bool) {
 	if i := slices.IndexFunc(v.Replicas, func(r Replica) bool { return r.ID == id }); i >= 0 {
 		return v.Replicas[i], true
@@ -225,7 +225,7 @@ func (n node) view(ctx context.Context) (View, error) {
 }
 
 // OwnSlots returns the number of slots into which the cluster divides its keys.
-// Only the reference server can have another number than the protocol.
+// Only the reference server can differ from the protocol's slot count.
 func (n *Nodes) OwnSlots(ctx context.Context) (slot.Count, error) {
 	info, err := n.Fields(ctx, 0, "CLUSTER", "INFO")
 	if err != nil {
@@ -338,8 +338,8 @@ func sameHost(a, b string) bool {
 const maxAsked = 32
 
 // Members asks every server of the cluster for its role and slots, including
-// replicas. It leaves out servers that do not answer. It returns an error if
-// none does.
+// replicas. It leaves out servers that do not answer. It returns an error if no
+// server answers.
 func (n *Nodes) Members(ctx context.Context) ([]targets.Member, error) {
 	if err := n.clusterOnly("list its members"); err != nil {
 		return nil, err

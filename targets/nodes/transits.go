@@ -88,7 +88,7 @@ func (n node) atomicMigrations(ctx context.Context) ([]Transit, error) {
 	var all []Transit
 	for i, fields := range migrationFields {
 		answer, err := answers[i].Result()
-		if err != nil { // the node is of the other product, which has another command
+		if err != nil { // the node runs the other product, which uses a different command
 			continue
 		}
 		tasks, err := n.tasks("atomic migrations", answer)

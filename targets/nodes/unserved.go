@@ -15,8 +15,8 @@ import (
 // write their keys.
 type Unserved struct {
 	Slots   string `json:"slots"`             // in the form "0-99 200"
-	Node    string `json:"node,omitempty"`    // the owner, which is down; "": there is no owner
-	Replica string `json:"replica,omitempty"` // a replica of that node, which works but has not replaced it
+	Node    string `json:"node,omitempty"`    // the owner, which is down; empty if there is no owner
+	Replica string `json:"replica,omitempty"` // a running replica of the owner that has not taken over
 }
 
 // String describes the problem and its remedy.

@@ -7,8 +7,8 @@ import (
 )
 
 // valkeyMover controls Valkey's atomic migration. The source receives CLUSTER
-// MIGRATESLOTS. It sends a snapshot and then later writes, pauses new writes,
-// and gives the slots to the destination. Tested with Valkey 9.1.
+// MIGRATESLOTS. It sends a snapshot and then the subsequent writes, pauses new
+// writes, and gives the slots to the destination. Tested with Valkey 9.1.
 type valkeyMover struct{ *Nodes }
 
 var _ RangeMover = valkeyMover{}
@@ -121,7 +121,7 @@ func (n node) exportTasks(ctx context.Context) ([]map[string]string, error) {
 }
 
 // ClockAhead returns a node's clock minus ours. It also returns the duration of
-// the request. The difference of the clocks is wrong by at most half of that.
+// the request. The clock offset is accurate to within half of that duration.
 func (n *Nodes) ClockAhead(ctx context.Context, i int) (ahead, took time.Duration, err error) {
 	node := n.node(i)
 	if node.err != nil {
@@ -136,18 +136,18 @@ func (n *Nodes) ClockAhead(ctx context.Context, i int) (ahead, took time.Duratio
 	return theirs.Sub(began.Add(took / 2)), took, nil
 }
 
-// tasks parses a reply that is a list of descriptions. Each consists of names
-// and values.
+// tasks parses a reply that is a list of descriptions. Each description is a
+// list of name-value pairs.
 func (n node) tasks(command string, answer any) ([]map[string]string, error) {
 	list, ok := answer.([]any)
 	if !ok {
-		return nil, fmt.Errorf("node %s: %s: the answer is no list", n.Addr(), command)
+		return nil, fmt.Errorf("node %s: %s: the reply is not an array", n.Addr(), command)
 	}
 	tasks := make([]map[string]string, len(list))
 	for i, entry := range list {
 		fields, ok := entry.([]any)
 		if !ok || len(fields)%2 != 0 {
-			return nil, fmt.Errorf("node %s: %s: an entry is not names and values", n.Addr(), command)
+			return nil, fmt.Errorf("node %s: %s: an entry is not a list of name-value pairs", n.Addr(), command)
 		}
 		tasks[i] = map[string]string{}
 		for j := 0; j < len(fields); j += 2 {

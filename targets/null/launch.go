@@ -25,17 +25,17 @@ type Options struct {
 	CPUs       []int // CPUs to run on; nil means any
 }
 
-// The limits of a launch.
+// Limits for launching responders.
 const (
 	MaxValueBytes = 1 << 20
 	startPoll     = 5 * time.Millisecond
 )
 
-// Main runs this process as a responder. args are the port and the size of
-// values in bytes. Main returns only if it fails. Its result is the exit code.
+// Main runs this process as a responder. The arguments are the port and the
+// value size in bytes. Main returns only on failure, with the exit code.
 func Main(args []string, stderr io.Writer) int {
 	if len(args) != 2 {
-		fmt.Fprintln(stderr, "null responder: want a port and the bytes of a value")
+		fmt.Fprintln(stderr, "null responder: want a port and a value size in bytes")
 		return 2
 	}
 	valueBytes, err := strconv.Atoi(args[1])
@@ -81,7 +81,7 @@ func Launch(ctx context.Context, o Options) (targets.Cluster, error) {
 	return c, nil
 }
 
-// awaitListening returns when a responder accepts connections.
+// awaitListening waits until a responder accepts connections.
 func awaitListening(ctx context.Context, _ *launch.Process, port int) error {
 	ctx, cancel := context.WithTimeout(ctx, launch.StartLimit)
 	defer cancel()

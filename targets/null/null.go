@@ -40,8 +40,8 @@ const (
 	kindCommand             // the reply to COMMAND
 )
 
-// listLength is the number of values in a list reply. A real server would
-// return another number, which the responder cannot compute.
+// listLength is the number of values in a list reply. On a real server the
+// length depends on the data, which the responder does not store.
 const listLength = 10
 
 // kinds holds the reply types of all commands whose reply is not OK.
@@ -90,8 +90,8 @@ func newResponder(valueBytes, port int) *responder {
 	return &responder{port: port, value: resp.AppendBulk(nil, bytes.Repeat([]byte{'v'}, valueBytes)), queued: -1}
 }
 
-// serve appends the reply to every complete command in data. taken is the
-// length of these commands.
+// serve appends the reply to every complete command in data. The result taken
+// is the number of bytes consumed.
 func (r *responder) serve(out, data []byte) (_ []byte, taken int, err error) {
 	for taken < len(data) {
 		args, size, err := r.input.Next(data[taken:], r.args[:0])
@@ -210,8 +210,8 @@ func (r *responder) cluster(out []byte, args [][]byte) []byte {
 	return resp.AppendError(out, "ERR a null responder only knows CLUSTER SLOTS and CLUSTER INFO")
 }
 
-// commandTable appends a reply to COMMAND. It says for every command that the
-// first argument is the only key.
+// commandTable appends a reply to COMMAND. The reply declares each command's
+// first argument to be its only key.
 func commandTable(out []byte) []byte {
 	names := slices.Sorted(maps.Keys(kinds))
 	out = resp.AppendArray(out, len(names)+1)

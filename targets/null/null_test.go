@@ -54,7 +54,7 @@ func TestTransactionInPieces(t *testing.T) {
 func TestCommandNamesFit(t *testing.T) {
 	for name := range kinds {
 		if len(name) > longestName {
-			t.Errorf("%s is %d long", name, len(name))
+			t.Errorf("command name %s has %d bytes, want at most %d", name, len(name), longestName)
 		}
 	}
 }
@@ -67,7 +67,7 @@ func TestAnsweringAllocatesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n := testing.AllocsPerRun(100, func() { _, _, _ = r.serve(out[:0], frame) }); n != 0 {
-		t.Errorf("%v allocations", n)
+		t.Errorf("got %v allocations, want 0", n)
 	}
 }
 
@@ -77,7 +77,7 @@ func FuzzServe(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		out, taken, err := newResponder(3, 1).serve(nil, bytes.Clone(data))
 		if taken > len(data) || err != nil && len(out) == 0 {
-			t.Errorf("%q: took %d, %v", data, taken, err)
+			t.Errorf("%q: consumed %d bytes with error %v; want no more than the input, and a reply for every error", data, taken, err)
 		}
 	})
 }

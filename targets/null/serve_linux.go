@@ -21,7 +21,7 @@ type peer struct {
 	*responder
 	fd       int
 	in, out  []byte
-	watching bool // epoll reports when the socket can take more data
+	watching bool // the socket is registered for EPOLLOUT
 }
 
 // server is a loop that serves all connections with epoll.
@@ -129,8 +129,8 @@ func (s *server) turn(p *peer, events uint32) bool {
 	return s.flush(p) && err == nil
 }
 
-// flush writes the waiting replies. If the socket's buffer is full, flush is
-// called again when it has room.
+// flush writes the pending replies. If the socket's buffer is full, flush is
+// called again once the socket is writable.
 func (s *server) flush(p *peer) bool {
 	for len(p.out) > 0 {
 		n, err := unix.Write(p.fd, p.out)

@@ -16,17 +16,17 @@ func answer(text string) any {
 	if json.Unmarshal([]byte(text), &value) != nil {
 		return nil
 	}
-	return whole(value)
+	return withIntegers(value)
 }
 
-// whole converts the numbers of JSON to integers.
-func whole(value any) any {
+// withIntegers returns value with its JSON numbers converted to integers.
+func withIntegers(value any) any {
 	switch value := value.(type) {
 	case float64:
 		return int64(value)
 	case []any:
 		for i := range value {
-			value[i] = whole(value[i])
+			value[i] = withIntegers(value[i])
 		}
 	}
 	return value
@@ -45,12 +45,12 @@ func TestParseReplicas(t *testing.T) {
 		{Replica: nodes.Replica{Node: slot.Node{ID: "s", Host: "h", Port: 3}, Of: "a"}, Health: nodes.HealthFail},
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
 	for _, text := range []string{`1`, `[1]`, `[["nodes",1]]`, `[["nodes",[["role","replica","id","r","ip","h","port",2]]]]`,
 		`[["nodes",[["role","master","id","a"],["role","replica","id","r","ip","h","port",70000]]]]`} {
 		if got, err := parseReplicas(answer(text)); err == nil {
-			t.Errorf("%s: %+v", text, got)
+			t.Errorf("%s: got %+v, want an error", text, got)
 		}
 	}
 }
@@ -61,7 +61,7 @@ func FuzzParseReplicas(f *testing.F) {
 		replicas, err := parseReplicas(answer(text))
 		for _, r := range replicas {
 			if err != nil || r.ID == "" || r.Host == "" || r.Of == "" || r.Port < 1 || r.Port > 65535 {
-				t.Fatalf("%+v, %v", r, err)
+				t.Fatalf("got replica %+v with error %v; want a valid replica and no error", r, err)
 			}
 		}
 	})
@@ -77,11 +77,11 @@ func TestParseMigrations(t *testing.T) {
 		{Peer: "c", State: "SYNC"},
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
 	for _, text := range []string{`"x"`, `[["in"]]`, `[["in","b","SYNC",0,"0","[9, 3]"]]`, `[["in","b","SYNC",0,"0","[0, 16384]"]]`, `[["in","b","SYNC",0,"0","all"]]`} {
 		if got, err := parseMigrations(answer(text)); err == nil {
-			t.Errorf("%s: %+v", text, got)
+			t.Errorf("%s: got %+v, want an error", text, got)
 		}
 	}
 }

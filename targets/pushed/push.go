@@ -21,8 +21,8 @@ func (c *Cluster) Push(ctx context.Context, p nodes.Pushed) error {
 	return c.push(ctx, p, pushOrder(p))
 }
 
-// push sends the configuration to some nodes and to the replicas. The caller
-// holds c.pushing.
+// push sends the configuration to the nodes with the given indexes and to the
+// replicas. The caller must hold c.pushing.
 func (c *Cluster) push(ctx context.Context, p nodes.Pushed, to []int) error {
 	own, err := c.OwnSlots(ctx)
 	if err != nil {
@@ -62,7 +62,7 @@ func pushOrder(p nodes.Pushed) []int {
 }
 
 // Configuration returns the current configuration. A new configuration must
-// repeat all of it, because nodes discard everything that is missing.
+// repeat all of it, because nodes discard whatever the new one omits.
 func (c *Cluster) Configuration(ctx context.Context) (nodes.Pushed, error) {
 	topology, err := c.Topology(ctx)
 	if err != nil {
@@ -102,9 +102,9 @@ func (c *Cluster) replicas(ctx context.Context, node int) ([]nodes.PushedReplica
 }
 
 // addHidden returns the known replicas and the hidden ones, which only their
-// primary reports. connected holds the addresses of the primary's replicas.
-// addHidden leaves out replicas that do not answer, because their id is
-// unknown.
+// primary reports. The parameter connected holds the addresses of the primary's
+// replicas. addHidden leaves out replicas that do not answer, because their id
+// is unknown.
 func (c *Cluster) addHidden(ctx context.Context, known []nodes.PushedReplica, primary slot.Node, connected []slot.Node) []nodes.PushedReplica {
 	for _, found := range connected {
 		if slices.ContainsFunc(known, func(r nodes.PushedReplica) bool { return r.Addr() == found.Addr() }) {
@@ -122,10 +122,11 @@ func (c *Cluster) addHidden(ctx context.Context, known []nodes.PushedReplica, pr
 	return known
 }
 
-var errShards = errors.New("the answer is not shards with their nodes")
+var errShards = errors.New("the reply is not a list of shards and their nodes")
 
 // parseReplicas returns the replicas in the reply to CLUSTER SHARDS. Each shard
-// consists of names and values, and so does each node in its "nodes".
+// is a list of name-value pairs, and so is each node in the shard's "nodes"
+// field.
 func parseReplicas(answer any) ([]nodes.PushedReplica, error) {
 	shards, ok := answer.([]any)
 	if !ok {

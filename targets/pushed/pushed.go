@@ -1,7 +1,7 @@
-// Package pushed implements targets for clusters whose configuration comes from
-// outside, by DFLYCLUSTER CONFIG. These are the reference cluster and
+// Package pushed implements targets for clusters whose configuration is pushed
+// from outside with DFLYCLUSTER CONFIG. These are the reference cluster and
 // Dragonfly. Their nodes connect to each other only to migrate slots. They lose
-// their data when they end.
+// their data when they exit.
 package pushed
 
 import (
@@ -26,7 +26,7 @@ type Options struct {
 	CPUs       []int                      // CPUs to which Spec pins the nodes; only for the description
 }
 
-// AdminPort returns the second port of a launched node, given its first one.
+// AdminPort returns the admin port of a launched node, given its client port.
 func AdminPort(port int) int { return port + launch.BusOffset }
 
 // noReplicas is the reason why these clusters have no failover.
@@ -36,7 +36,7 @@ const noReplicas = "no replica takes over in a cluster that is configured from o
 type Cluster struct {
 	launch.Servers
 	options Options    // the zero Options for an attached cluster
-	pushing sync.Mutex // held from the reading of a configuration until the next one is pushed
+	pushing sync.Mutex // held while a configuration is read, changed and pushed
 }
 
 var _ targets.Cluster = (*Cluster)(nil)
@@ -144,7 +144,7 @@ func (c *Cluster) configurationOfOthers(ctx context.Context, node int) (nodes.Pu
 	return nodes.Pushed{}, fmt.Errorf("no other node reports the owners of the slots: %w", errors.Join(errs...))
 }
 
-// Failover returns an error, because these clusters do not support it.
+// Failover returns an error, because these clusters do not support failover.
 func (c *Cluster) Failover(context.Context, int) error {
 	return fmt.Errorf("failover: %s: %w", noReplicas, targets.ErrUnsupported)
 }
@@ -173,7 +173,7 @@ func (c *Cluster) AddNode(ctx context.Context) (int, error) {
 	return node, c.push(ctx, config, pushOrder(config))
 }
 
-// RemoveNode pushes a configuration that lacks the given node, and ends the
+// RemoveNode pushes a configuration that lacks the given node, and stops the
 // node. It returns an error if the node owns slots.
 func (c *Cluster) RemoveNode(ctx context.Context, node int) error {
 	if err := c.CheckResizable(); err != nil {

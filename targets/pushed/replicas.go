@@ -14,8 +14,8 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// The longest wait until a launched replica has copied all data of its primary,
-// and the time between two checks.
+// The timeout and poll interval for a launched replica's initial sync with its
+// primary.
 const (
 	copyLimit = 30 * time.Second
 	copyPoll  = 10 * time.Millisecond
@@ -43,7 +43,7 @@ func (c *Cluster) startReplicas(ctx context.Context) ([]nodes.PushedReplica, err
 	return all, nil
 }
 
-// awaitCopies waits until replicas have all data of their primaries.
+// awaitCopies waits until replicas have copied all data from their primaries.
 func (c *Cluster) awaitCopies(ctx context.Context, replicas []nodes.PushedReplica) error {
 	ctx, cancel := context.WithTimeout(ctx, copyLimit)
 	defer cancel()
@@ -59,7 +59,7 @@ func (c *Cluster) awaitCopies(ctx context.Context, replicas []nodes.PushedReplic
 // visibleReplicas returns the replicas that clients may use, as the first node
 // that answers reports them.
 func (c *Cluster) visibleReplicas(ctx context.Context) ([]nodes.PushedReplica, error) {
-	err := errors.New("no node is there")
+	err := errors.New("the cluster has no nodes left")
 	for i := range c.List() {
 		if c.Gone(i) {
 			continue

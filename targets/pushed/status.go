@@ -44,7 +44,7 @@ func (c *Cluster) Migrations(ctx context.Context, node int) ([]Migration, error)
 func parseMigrations(answer any) ([]Migration, error) {
 	list, ok := answer.([]any)
 	if !ok {
-		return nil, fmt.Errorf("the answer is no list")
+		return nil, fmt.Errorf("the reply is not an array")
 	}
 	found := make([]Migration, 0, len(list))
 	for _, entry := range list {
@@ -78,7 +78,7 @@ func parseBracketed(text string) ([]slot.Range, error) {
 		first, last, _ := strings.Cut(part, ", ")
 		parsed, err := slot.ParseRanges(first+"-"+last, slot.DefaultCount)
 		if err != nil || len(parsed) != 1 {
-			return nil, fmt.Errorf("%q are no slot ranges", text)
+			return nil, fmt.Errorf("invalid slot ranges %q", text)
 		}
 		ranges = append(ranges, parsed[0])
 	}
@@ -104,8 +104,8 @@ func (c *Cluster) SlotStats(ctx context.Context) ([][]targets.SlotStats, error) 
 	return stats, nil
 }
 
-// SlotInfo returns a node's statistics of the given slots, whichever node owns
-// these.
+// SlotInfo returns a node's statistics for the given slots, whether or not the
+// node owns them.
 func (c *Cluster) SlotInfo(ctx context.Context, node int, slots []slot.Slot) (stats []targets.SlotStats, err error) {
 	for part := range slices.Chunk(slots, maxAsked) {
 		args := []any{"DFLYCLUSTER", "GETSLOTINFO", "SLOTS"}
@@ -123,17 +123,17 @@ func (c *Cluster) SlotInfo(ctx context.Context, node int, slots []slot.Slot) (st
 	return stats, nil
 }
 
-// appendStats parses the reply to GETSLOTINFO, and appends its statistics. The
-// reply has the number of each slot, followed by names and values.
+// appendStats parses the reply to GETSLOTINFO, and appends its statistics. Each
+// entry of the reply is a slot number followed by name-value pairs.
 func appendStats(stats []targets.SlotStats, answer any) ([]targets.SlotStats, error) {
 	list, ok := answer.([]any)
 	if !ok {
-		return nil, fmt.Errorf("DFLYCLUSTER GETSLOTINFO: the answer is no list")
+		return nil, fmt.Errorf("DFLYCLUSTER GETSLOTINFO: the reply is not an array")
 	}
 	for _, entry := range list {
 		fields, _ := entry.([]any)
 		if len(fields) == 0 {
-			return nil, fmt.Errorf("DFLYCLUSTER GETSLOTINFO: an entry is no list")
+			return nil, fmt.Errorf("DFLYCLUSTER GETSLOTINFO: an entry is empty or not an array")
 		}
 		number, ok := fields[0].(int64)
 		if !ok {

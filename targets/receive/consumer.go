@@ -17,7 +17,7 @@ import (
 // read.
 type consumer struct {
 	all     *Receivers
-	number  int // index of its group of receivers
+	number  int // index of its receiver group
 	in      *request.Reception
 	name    string
 	streams []string
@@ -25,8 +25,8 @@ type consumer struct {
 
 	read    []byte // the encoded XREADGROUP command
 	frame   []byte
-	unacked int64 // number of entries that were read, but whose acknowledgement is not sent or not confirmed
-	listens bool  // it has begun to read, at least once
+	unacked int64 // number of entries that were read, but whose acknowledgement is not confirmed yet
+	listens bool  // the consumer has started reading at least once
 }
 
 // errNoGroup means that a stream or its group does not exist, for example after
@@ -38,7 +38,7 @@ var errNoGroup = errors.New("no such stream or group")
 var errAgain = errors.New("the slot is on its way")
 
 // transientErrors holds the first words of errors that a migration or an
-// election causes. Such errors soon end by themselves.
+// election causes. Such errors soon go away on their own.
 var transientErrors = []string{"ASK", "TRYAGAIN", "CLUSTERDOWN", "UNBLOCKED", "LOADING"}
 
 // errMoved means that the slot is on another node. The consumer's addr already
@@ -78,8 +78,7 @@ func (c *consumer) run() {
 }
 
 // serve opens a connection, creates missing consumer groups, and reads until an
-// error occurs. Its argument is the ID of an entry, after which new groups
-// begin.
+// error occurs. Newly created groups start after the entry with the given ID.
 func (c *consumer) serve(from string) error {
 	conn, err := c.all.dial(c.addr)
 	if err != nil {
@@ -134,8 +133,8 @@ func (c *consumer) failure(command string, text []byte) error {
 }
 
 // answers reads the replies to several XACKs and to the read that follows them.
-// acks is the number of XACKs. It writes the XACKs for the new entries to
-// c.frame, and returns the number of these commands.
+// The parameter acks is the number of XACKs sent. The method writes the XACKs
+// for the new entries to c.frame, and returns how many it wrote.
 func (c *consumer) answers(conn *messageConn, acks int) (next int, err error) {
 	for range acks {
 		reply, err := conn.Next()
@@ -159,9 +158,9 @@ func (c *consumer) answers(conn *messageConn, acks int) (next int, err error) {
 	return c.take(conn, reply)
 }
 
-// take passes the entries in the reply to a read to the sink. The reply holds
-// the name and the entries of each stream, and the id and the fields of each
-// entry. take returns the number of XACK commands that it has added to c.frame.
+// take hands the sink the entries of an XREADGROUP reply. The reply holds the
+// name and the entries of each stream, and the id and the fields of each entry.
+// take returns the number of XACK commands that it has added to c.frame.
 func (c *consumer) take(conn *messageConn, reply resp.Reply) (acks int, err error) {
 	elements := resp.ElementsOf(reply.Raw)
 	head, _ := elements.Next()
@@ -209,8 +208,8 @@ func (c *consumer) addUnacknowledged(n int64) {
 	c.all.unacked.Add(n)
 }
 
-// entry passes the first field value with a stamp to the sink. An entry that
-// was deleted in the meantime has no fields.
+// entry hands the sink the first field value that carries a stamp. An entry
+// that was deleted in the meantime has no fields.
 func (c *consumer) entry(conn *messageConn, key []byte, elements *resp.Elements, fields resp.Reply) {
 	if fields.Kind != resp.Array {
 		return

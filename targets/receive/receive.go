@@ -1,13 +1,13 @@
 // Package receive receives messages: it subscribes to channels, and reads
 // streams as consumer groups do. It uses its own connections, separate from
-// those that send a load. It reports each message with the time at which it was
-// read. When a channel or stream moves to another node, the package continues
-// there.
+// those that send the load. It reports each message with the time at which it
+// was read. When a channel or stream moves to another node, its receivers
+// follow it.
 //
-// A subscriber has one connection to each node with its channels. A consumer
-// has one connection for each slot with its streams, because all keys of a
-// blocking read must be in the same slot. Each connection has its own
-// goroutine.
+// A subscriber has one connection to each node that serves one of its channels.
+// A consumer has one connection for each slot that holds one of its streams,
+// because all keys of a blocking read must be in the same slot. Each connection
+// has its own goroutine.
 package receive
 
 import (
@@ -27,7 +27,7 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// The limits of the receivers.
+// Limits for the receivers.
 const (
 	OpenTimeout = 30 * time.Second // longest wait until all receivers are subscribed or reading
 	maxDials    = 64               // largest number of connections that are opened at the same time
@@ -36,8 +36,8 @@ const (
 	startBuffer = 4 << 10         // initial size of a buffer in bytes; it grows with the messages
 )
 
-// Counts holds all figures of one group of receivers except those about its
-// messages.
+// Counts holds the counters of one receiver group, apart from message
+// statistics.
 type Counts struct {
 	Connections int64 // number of open connections
 	Reconnects  int64 // number of connections that had to be opened again
@@ -61,7 +61,7 @@ type Receivers struct {
 	addrs    []string
 	topology *slot.Topology // nil for a single server
 	sink     request.Receipts
-	ctx      context.Context // ends when Close is called; the context of Open may end before
+	ctx      context.Context // ends when Close is called; the context passed to Open may end earlier
 	end      context.CancelFunc
 	reading  sync.WaitGroup
 	dials    chan struct{}
@@ -75,13 +75,14 @@ type Receivers struct {
 	term context.Context // ends when another server becomes the primary, which closes all connections
 }
 
-// counts holds the figures of Counts while they change.
+// counts holds the live, atomic counters behind Counts.
 type counts struct{ connections, reconnects, moved, errors, acked atomic.Int64 }
 
 // Open starts all receivers, and returns when all of them are subscribed or
 // reading. No message that is sent later is missed. With each message, the sink
-// gets the index of the message's group in receptions. If a server cannot be
-// reached or refuses a receiver, Open stops all receivers and returns an error.
+// gets the index, in receptions, of the group that received it. If a server
+// cannot be reached or refuses a receiver, Open stops all receivers and returns
+// an error.
 func Open(ctx context.Context, access targets.Access, t *slot.Topology, receptions []request.Reception, sink request.Receipts) (*Receivers, error) {
 	r := &Receivers{
 		access: access, sink: sink, dials: make(chan struct{}, maxDials), counts: make([]counts, len(receptions)),
@@ -179,7 +180,7 @@ func (r *Receivers) markListening() {
 	}
 }
 
-// failOpen makes Open return err, if Open still waits.
+// failOpen makes Open return err, if Open is still waiting.
 func (r *Receivers) failOpen(err error) {
 	select {
 	case <-r.ready:
@@ -267,8 +268,8 @@ func Links(t *slot.Topology, isCluster bool, receptions []request.Reception) int
 	return links
 }
 
-// errNotRESP is the error for a reply that the command cannot have.
-var errNotRESP = errors.New("an answer that the command does not have")
+// errNotRESP means that a reply has the wrong shape for its command.
+var errNotRESP = errors.New("unexpected reply to the command")
 
 // messageConn is a connection on which messages arrive.
 type messageConn struct {

@@ -35,7 +35,7 @@ func (b *inbox) wait(t *testing.T, n int) []string {
 		case one := <-b.came:
 			all = append(all, one)
 		case <-time.After(20 * time.Second):
-			t.Fatalf("only %q came", all)
+			t.Fatalf("timed out after receiving only %q", all)
 		}
 	}
 	slices.Sort(all)
@@ -58,8 +58,8 @@ func confirm(command, channel string) []byte {
 
 func message(kind, channel, text string) []byte { return resp.AppendCommand(nil, kind, channel, text) }
 
-// TestSubscribersFollow subscribes to two channels. The node replies MOVED for
-// the first one. The second one moves to another node later. Messages arrive
+// TestSubscribersFollow subscribes to three channels. The node replies MOVED
+// for one, and another moves to a different node later. Messages arrive
 // immediately after the confirmations.
 func TestSubscribersFollow(t *testing.T) {
 	var c *scripted.Cluster
@@ -93,7 +93,7 @@ func TestSubscribersFollow(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 	if got := r.Counts()[0]; got.Moved != 2 || got.Errors != 0 || got.Reconnects != 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("got counts %+v, want 2 moves, no errors and no reconnects", got)
 	}
 }
 
@@ -152,17 +152,17 @@ func TestConsumersReadAndAcknowledge(t *testing.T) {
 	defer r.Close()
 	box.wait(t, 2)
 	if got := <-acked; got != "XACK s g 1-0 1-1" {
-		t.Errorf("acknowledged by %q", got)
+		t.Errorf("got acknowledgement %q, want XACK s g 1-0 1-1", got)
 	}
 	if got := r.Unacknowledged(); got != 2 {
-		t.Errorf("%d entries wait for the answer to their XACK", got)
+		t.Errorf("got %d unacknowledged entries before the XACK reply, want 2", got)
 	}
 	close(answer)
 	for r.Unacknowledged() != 0 { // wait as the driver does; the test's time limit ends the loop
 		time.Sleep(time.Millisecond)
 	}
 	if got := r.Counts()[0]; got.Moved != 1 || got.Errors != 1 || got.Reconnects != 0 || got.Acked != 2 {
-		t.Errorf("%+v", got)
+		t.Errorf("got counts %+v, want 1 move, 1 error, no reconnects and 2 acknowledgements", got)
 	}
 }
 
@@ -189,7 +189,7 @@ func TestReceiversFollowThePrimary(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 	if got := r.Counts()[0]; got.Reconnects != 2 {
-		t.Errorf("%+v", got)
+		t.Errorf("got counts %+v, want 2 reconnects", got)
 	}
 }
 
@@ -204,7 +204,7 @@ func TestOpenNamesTheRefusedCommand(t *testing.T) {
 	} {
 		_, err := Open(t.Context(), targets.Access{}, topology, []request.Reception{in}, newInbox())
 		if err == nil || !strings.Contains(err.Error(), "NOPERM") || !strings.Contains(err.Error(), c.Nodes[0].Addr()) {
-			t.Errorf("%s: %v", in.Command, err)
+			t.Errorf("%s: got error %v, want NOPERM and the node's address", in.Command, err)
 		}
 	}
 	ctx, cancel := context.WithCancelCause(t.Context())
@@ -212,7 +212,7 @@ func TestOpenNamesTheRefusedCommand(t *testing.T) {
 	quiet := scripted.Start(t, 1, func(int, []string) []byte { return nil })
 	topology = slot.NewTopology(slot.DefaultCount, quiet.Nodes)
 	if _, err := Open(ctx, targets.Access{}, topology, []request.Reception{{Command: request.Subscribe, Receivers: [][]string{{"a"}}}}, newInbox()); err == nil || err.Error() != "enough" {
-		t.Errorf("%v", err)
+		t.Errorf("got error %v, want the cause of the cancellation", err)
 	}
 }
 
@@ -230,7 +230,7 @@ func TestLinks(t *testing.T) {
 	} {
 		in := request.Reception{Command: c.command, AnyNode: c.any, Receivers: [][]string{keys}}
 		if got := Links(topology, c.isCluster, []request.Reception{in}); got != c.want {
-			t.Errorf("%+v: %d", c, got)
+			t.Errorf("%+v: Links = %d", c, got)
 		}
 	}
 }
@@ -258,7 +258,7 @@ func FuzzAnswers(f *testing.F) {
 			data = data[size:]
 			c := &consumer{all: r, in: in}
 			if acks, err := c.take(&messageConn{arrivals: new(timedConn)}, reply); err == nil && acks > reply.Len {
-				t.Fatalf("%d acknowledgements of %d streams", acks, reply.Len)
+				t.Fatalf("got %d XACK commands for %d streams, want at most one per stream", acks, reply.Len)
 			}
 			s := &subscriber{all: r, command: request.Subscribe, links: map[string]*link{}, known: map[string]bool{}}
 			l := &link{subscriber: s, held: map[string]bool{}, asked: []string{"a"}}

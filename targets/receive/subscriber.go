@@ -13,10 +13,10 @@ import (
 // each node with at least one of its channels.
 type subscriber struct {
 	all     *Receivers
-	number  int // index of its group of receivers
+	number  int // index of its receiver group
 	command string
 
-	mu    sync.Mutex // guards links, known and some fields of each link
+	mu    sync.Mutex // guards s.links, s.known and some fields of each link
 	links map[string]*link
 	known map[string]bool // channels that any node has confirmed
 }
@@ -50,12 +50,12 @@ func (s *subscriber) subscribe(channel, addr string) {
 	}
 	l.waiting = append(l.waiting, channel)
 	if l.conn != nil && l.askWaiting() != nil {
-		l.conn.Close() // run then subscribes to the channels again
+		l.conn.Close() // l.run then subscribes to the channels again
 	}
 }
 
-// askWaiting sends the subscriptions for the waiting channels. The caller holds
-// mu.
+// askWaiting sends the subscriptions for the waiting channels. The caller must
+// hold l.mu.
 func (l *link) askWaiting() error {
 	var frame []byte
 	for _, channel := range l.waiting {
@@ -138,7 +138,7 @@ func (l *link) push(conn *messageConn, reply resp.Reply) {
 		l.all.sink.Received(l.number, channel.Text, content.Text, conn.arrivals.readAt)
 	case "subscribe", "ssubscribe":
 		l.confirmed(string(channel.Text))
-	case "unsubscribe", "sunsubscribe": // the server sends this by itself when the slot moves away
+	case "unsubscribe", "sunsubscribe": // the server sends this unsolicited when the slot moves away
 		l.leave(string(channel.Text), l.all.next(l.addr))
 	}
 }

@@ -34,7 +34,7 @@ type AttachOptions struct {
 
 // Attach connects to a single server, or to a cluster through one of its nodes.
 // It detects which of the two it is. The URL has the form
-// redis://[user:password@]host:port, or rediss for TLS. Of a cluster, Attach
+// redis://[user:password@]host:port, or rediss for TLS. For a cluster, Attach
 // uses the primaries, in the order of their slots.
 //
 // With redis+sentinel://host:port,host:port/NAME it asks Sentinels for the
@@ -118,7 +118,7 @@ func closeUnlessUsable(n *nodes.Nodes, err error) (*nodes.Nodes, error) {
 		return n, nil
 	}
 	if n != nil {
-		_ = n.Close() // the caller needs err instead
+		_ = n.Close() // err matters more than an error from Close
 	}
 	text := err.Error()
 	switch {
@@ -189,7 +189,7 @@ func primaries(view nodes.View) []slot.Node {
 }
 
 // checkServes returns an error if a node of the cluster cannot be reached, or
-// if the node reports that the cluster does not serve.
+// if the node reports that the cluster is down.
 func checkServes(ctx context.Context, all *nodes.Nodes) error {
 	for i, node := range all.List() {
 		state, err := all.Fields(ctx, i, "CLUSTER", "INFO")
@@ -218,7 +218,7 @@ type address struct {
 	username string
 	password string
 	tls      bool
-	// master is the name of the primary that Sentinels use. It is ""
+	// master is the name by which the Sentinels know the primary. It is ""
 	// without Sentinels.
 	master           string
 	sentinelUsername string
@@ -250,9 +250,9 @@ func CheckURL(text string) error {
 //
 // With Sentinels, the form is
 // redis+sentinel://[[user:]password@]host[:port][,host…]/name, as in Python's
-// clients, or redis-sentinel://…#name, as in Lettuce. User and password are for
-// the primary. Those for the Sentinels are the parameters sentinel_username and
-// sentinel_password.
+// clients, or redis-sentinel://…#name, as in Lettuce. The user and password
+// apply to the primary. The Sentinels' credentials go in the parameters
+// sentinel_username and sentinel_password.
 //
 // Errors never repeat the URL, because it may contain a password.
 func parseURL(text string) (address, error) {
@@ -273,7 +273,7 @@ func checkPlain(u endpoint.URL) error {
 	case path != "" && path != "0":
 		return fmt.Errorf("target URL: path %q: only database 0 can be measured", u.Path)
 	case len(u.Query) > 0 || u.Fragment != "":
-		return fmt.Errorf("target URL: takes no parameters behind the address")
+		return fmt.Errorf("target URL: takes no parameters after the address")
 	}
 	return nil
 }

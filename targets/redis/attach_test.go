@@ -72,11 +72,11 @@ func FuzzParseURL(f *testing.F) {
 			return
 		}
 		if len(a.hosts) == 0 || len(a.hosts) > endpoint.MaxSentinels || !IsURL(text) {
-			t.Fatalf("%q: %+v", text, a)
+			t.Fatalf("%q: accepted an invalid URL as %+v", text, a)
 		}
 		for _, host := range a.hosts {
 			if host.Host == "" || host.Port < 1 || host.Port > 65535 {
-				t.Fatalf("%q: %+v", text, host)
+				t.Fatalf("%q: accepted the invalid host %+v", text, host)
 			}
 		}
 	})
@@ -94,7 +94,7 @@ func TestAttachRefusesASentinel(t *testing.T) {
 		})
 		_, err := Attach(context.Background(), "redis://"+servers.Nodes[0].Addr(), AttachOptions{})
 		if err == nil || !strings.Contains(err.Error(), "is a Sentinel") {
-			t.Errorf("%s: %v", field, err)
+			t.Errorf("%s: got error %v, want one that says the server is a Sentinel", field, err)
 		}
 	}
 }
@@ -127,10 +127,10 @@ func TestAttachThroughSentinels(t *testing.T) {
 	}
 	defer c.Close(ctx)
 	if access := c.Access(); len(access.Addrs) != 1 || access.Addrs[0] != servers.Nodes[2].Addr() || access.Password != "" || !authed {
-		t.Errorf("%+v, authed %v", access, authed)
+		t.Errorf("got access %+v, Sentinel login %v; want the primary's address, no password, and a login", access, authed)
 	}
 	_, err = Attach(ctx, "redis+sentinel://"+hosts+"/other", AttachOptions{})
 	if err == nil || !strings.Contains(err.Error(), `"other"`) || !strings.Contains(err.Error(), "no such name") {
-		t.Errorf("another name: %v", err)
+		t.Errorf("unknown primary name: got error %v, want no such name", err)
 	}
 }

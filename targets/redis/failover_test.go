@@ -26,16 +26,16 @@ func slotsOf(t testing.TB, c targets.Cluster) []int {
 	return owned
 }
 
-// TestFailover promotes a replica while clients write, and then the old primary
-// again. No acknowledged write may be lost. Afterwards, slots must still be
-// able to move between the other nodes.
+// TestFailover writes keys, promotes a replica, and then promotes the old
+// primary again. No acknowledged write may be lost. Afterwards, slots must
+// still be able to move between the other nodes.
 func TestFailover(t *testing.T) {
 	t.Parallel()
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1})
 	ctx := soon(t)
 	d, err := c.Describe(ctx)
 	if err != nil || !d.Can.Failover || !d.Can.Resize || len(d.Can.Cannot) != 0 {
-		t.Fatalf("%+v, %v", d.Can, err)
+		t.Fatalf("Describe = %+v, %v", d.Can, err)
 	}
 	before := slotsOf(t, c)
 	client := clusterClient(t, c)
@@ -49,32 +49,32 @@ func TestFailover(t *testing.T) {
 	}
 	stats, err := c.Stats(ctx)
 	if err != nil || len(stats) != 4 || !stats[0].Replica || stats[3].Replica || stats[3].PID == 0 || stats[3].Keys != 30 {
-		t.Errorf("%+v, %v", stats, err)
+		t.Errorf("Stats = %+v, %v", stats, err)
 	}
 	for _, list := range keys {
 		for _, key := range list {
 			if got, err := client.Get(ctx, key).Result(); err != nil || got != "0" {
-				t.Errorf("%s: %q, %v", key, got, err)
+				t.Errorf("GET %s = %q, %v; want 0", key, got, err)
 			}
 		}
 	}
 	moves, slots := plan(t, c, 3)
 	for _, move := range moves {
 		if move.From == 0 || move.To == 0 {
-			t.Fatalf("planned to move a slot by way of a replica: %+v", move)
+			t.Fatalf("planned a move to or from a replica: %+v", move)
 		}
 	}
 	if moved, err := c.Migrate(ctx, moves, targets.Migration{}); err != nil || len(moved) != len(slots) {
-		t.Errorf("%v, %v", moved, err)
+		t.Errorf("Migrate = %v, %v; want all slots moved", moved, err)
 	}
 	if err := c.Failover(ctx, 0); !errors.Is(err, targets.ErrUnsupported) {
-		t.Errorf("failover of a replica: %v", err)
+		t.Errorf("failover of a replica: got %v, want ErrUnsupported", err)
 	}
 	if err := c.Failover(ctx, 3); err != nil {
 		t.Fatal(err)
 	}
 	if back := slotsOf(t, c); len(back) != 4 || back[0] == 0 || back[3] != 0 {
-		t.Errorf("slots %v after going back", back)
+		t.Errorf("slots per node after failing back: %v; want node 0 to own slots and node 3 none", back)
 	}
 }
 
@@ -112,13 +112,13 @@ func TestFailoverOfAnAttachedCluster(t *testing.T) {
 	}
 	d, err := c.Describe(ctx)
 	if err != nil || !d.Can.Failover || d.Can.Resize || d.Can.Cannot["resize"] == "" {
-		t.Errorf("%+v, %v", d.Can, err)
+		t.Errorf("Describe = %+v, %v", d.Can, err)
 	}
 	if err := c.Failover(ctx, 2); err != nil {
 		t.Fatal(err)
 	}
 	if after := slotsOf(t, launched); after[2] != 0 {
-		t.Errorf("slots %v after the failover", after)
+		t.Errorf("slots per node after the failover: %v; want none on node 2", after)
 	}
 	if err := c.Close(ctx); err != nil {
 		t.Fatal(err)
@@ -134,11 +134,11 @@ func TestAddAndRemoveNode(t *testing.T) {
 	ctx := soon(t)
 	node, err := c.AddNode(ctx)
 	if err != nil || node != 3 {
-		t.Fatalf("node %d, %v", node, err)
+		t.Fatalf("AddNode = %d, %v; want 3", node, err)
 	}
 	moves, slots := plan(t, c, 4)
 	if moves[0].To != node {
-		t.Fatalf("planned to %d, want the new node", moves[0].To)
+		t.Fatalf("planned a move to node %d, want the new node", moves[0].To)
 	}
 	fill(t, clusterClient(t, c), slots, 5)
 	if _, err := c.Migrate(ctx, moves, targets.Migration{}); err != nil {
@@ -146,7 +146,7 @@ func TestAddAndRemoveNode(t *testing.T) {
 	}
 	checkCounts(t, c, node, slots, 5)
 	if err := c.RemoveNode(ctx, node); err == nil || !strings.Contains(err.Error(), "owns 4 slots") {
-		t.Errorf("removed with its slots: %v", err)
+		t.Errorf("RemoveNode of a node with slots: got %v, want an error that says it owns 4 slots", err)
 	}
 	back := make([]targets.Move, len(moves))
 	for i, move := range moves {
@@ -159,23 +159,23 @@ func TestAddAndRemoveNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if owned := slotsOf(t, c); len(owned) != 4 || owned[3] != 0 {
-		t.Errorf("slots %v", owned)
+		t.Errorf("slots per node: %v; want 4 nodes, the last without slots", owned)
 	}
 	for i := range 3 {
 		text, err := c.Command(ctx, i, "CLUSTER", "NODES")
 		if err != nil || strings.Count(text, "\n") != 6 && strings.Count(text, "\n") != 5 {
-			t.Errorf("node %d still knows others: %v\n%s", i, err, text)
+			t.Errorf("node %d lists the wrong number of servers after the removal: %v\n%s", i, err, text)
 		}
 	}
 	stats, err := c.Stats(ctx)
 	if err != nil || len(stats) != 4 || stats[3].Keys != -1 || stats[3].PID != 0 || stats[3].Addr == "" {
-		t.Errorf("%+v, %v", stats, err)
+		t.Errorf("Stats = %+v, %v", stats, err)
 	}
 	if _, err := c.Migrate(ctx, moves, targets.Migration{}); err == nil {
-		t.Error("migrated to a node that was removed")
+		t.Error("Migrate to a removed node succeeded; want an error")
 	}
 	if next, err := c.AddNode(ctx); err != nil || next != 4 {
-		t.Errorf("another node: %d, %v", next, err)
+		t.Errorf("second AddNode = %d, %v; want 4", next, err)
 	}
 }
 
@@ -185,27 +185,27 @@ func TestSingleServerRefusesChanges(t *testing.T) {
 	ctx := soon(t)
 	d, err := alone.Describe(ctx)
 	if err != nil || d.Can.Cannot["failover"] == "" || d.Can.Cannot["resize"] == "" {
-		t.Errorf("%+v, %v", d.Can, err)
+		t.Errorf("Describe = %+v, %v", d.Can, err)
 	}
 	for name, err := range map[string]error{
 		"failover": alone.Failover(ctx, 0), "add": errorOf(alone.AddNode(ctx)), "remove": alone.RemoveNode(ctx, 0),
 	} {
 		if !errors.Is(err, targets.ErrUnsupported) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want ErrUnsupported", name, err)
 		}
 	}
 	text, err := alone.Command(ctx, 0, "CONFIG", "GET", "port")
 	if err != nil || !strings.HasPrefix(text, "port\n") {
-		t.Errorf("%q, %v", text, err)
+		t.Errorf("CONFIG GET port = %q, %v; want the port setting", text, err)
 	}
 	if _, err := alone.Command(ctx, 0, "NOSUCH"); err == nil || !strings.Contains(err.Error(), "unknown command") {
-		t.Errorf("an unknown command: %v", err)
+		t.Errorf("NOSUCH: got %v, want an unknown command error", err)
 	}
 	for _, o := range []redis.LaunchOptions{
 		{Product: "redis", Nodes: 1, Replicas: 1}, {Product: "redis", Nodes: 3, Replicas: -1}, {Product: "redis", Nodes: 30, Replicas: 2},
 	} {
 		if err := o.Validate(); err == nil {
-			t.Error(fmt.Sprintf("%+v", o), "is valid")
+			t.Error(fmt.Sprintf("%+v", o), "passed Validate; want an error")
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// form makes a cluster of the servers, adds the replicas, and sets the
+// form joins the servers into a cluster, adds the replicas, and sets the
 // configuration for normal operation.
 func (c *cluster) form(ctx context.Context) error {
 	if err := c.formPrimaries(ctx); err != nil {
@@ -25,8 +25,8 @@ func (c *cluster) form(ctx context.Context) error {
 	return nil
 }
 
-// formPrimaries makes a cluster of the empty primaries, and waits until it
-// serves.
+// formPrimaries joins the empty primaries into a cluster, and waits until the
+// cluster is up.
 func (c *cluster) formPrimaries(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, formLimit)
 	defer cancel()
@@ -70,9 +70,9 @@ func formByGossip(ctx context.Context, n *nodes.Nodes) (*slot.Topology, error) {
 	return topology, nil
 }
 
-// formByConsensus makes one cluster of servers that agree by consensus. At
-// first, each server is a cluster of its own with all slots. The others then
-// join the first one, which gives each of them an equal number of slots.
+// formByConsensus forms a cluster from servers that use consensus. At first,
+// each server is a cluster of its own with all slots. The others then join the
+// first one, which gives each of them an equal number of slots.
 func formByConsensus(ctx context.Context, n *nodes.Nodes) (*slot.Topology, error) {
 	list := n.List()
 	own, err := n.OwnSlots(ctx)
@@ -111,8 +111,8 @@ func formByConsensus(ctx context.Context, n *nodes.Nodes) (*slot.Topology, error
 	return topology, nil
 }
 
-// checkFormed returns an error unless every node serves and reports the right
-// owners of all slots.
+// checkFormed returns an error unless every node is serving requests and
+// reports the right owners of all slots.
 func checkFormed(ctx context.Context, n *nodes.Nodes, want *slot.Topology) error {
 	if err := checkServes(ctx, n); err != nil {
 		return err

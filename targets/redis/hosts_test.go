@@ -58,6 +58,6 @@ func TestUnreachableAddress(t *testing.T) {
 	})
 	_, err := redis.Attach(context.Background(), "redis://"+c.Nodes[0].Addr(), redis.AttachOptions{})
 	if want := fmt.Sprintf("--map 127.0.0.9:%d=", c.Nodes[0].Port); err == nil || !strings.Contains(err.Error(), want) {
-		t.Errorf("%v: want %q", err, want)
+		t.Errorf("got error %v, want it to contain %q", err, want)
 	}
 }

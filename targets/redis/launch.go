@@ -24,9 +24,9 @@ type LaunchOptions struct {
 	CPUs     []int    // the CPUs that all servers share; nil: any
 	Yield    bool     // the servers have a lower priority than this program, if both need a CPU
 	Args     []string // further options of the servers, after those that Launch sets
-	Upgrade  string   // path of another server, with which nodes are restarted; "": the same server
-	// Partitions puts a proxy between the servers, which can interrupt
-	// their connections.
+	Upgrade  string   // path of the server binary used to restart nodes; "": the original binary
+	// Partitions routes traffic between the servers through a proxy that can
+	// cut their connections.
 	Partitions bool
 	// Command, if not nil, is the command line of another server that accepts
 	// redis-server's options. It replaces Binary and Product.
@@ -36,12 +36,12 @@ type LaunchOptions struct {
 	Consensus bool
 }
 
-// formLimit is the longest wait until a new cluster serves.
+// formLimit is the longest wait for a new cluster to come up.
 const formLimit = 60 * time.Second
 
 // Two values of the node timeout: while a cluster forms, and afterwards. Nodes
-// get each other's slots with pings, and send more pings with a shorter
-// timeout. A cluster therefore forms faster with a short one. Afterwards it
+// learn each other's slots from pings, and ping more often when the timeout is
+// short. A cluster therefore forms faster with a short timeout. Afterwards it
 // uses Redis's default.
 const (
 	timeoutOption        = "cluster-node-timeout"
@@ -149,9 +149,9 @@ func (o LaunchOptions) spec(port int) launch.Spec {
 	return launch.Spec{Path: command[0], Upgrade: o.Upgrade, Own: len(command) - 1, Args: append(args, o.Args...), CPUs: o.CPUs, Yield: o.Yield}
 }
 
-// setServing sets the configuration of a node for normal operation: the node
-// timeout, and that a primary without slots stays a primary. Servers before
-// Redis 7 do not support the second setting.
+// setServing configures a node for normal operation. It sets the node timeout,
+// and disables replica migration so that a primary without slots stays a
+// primary. Servers before Redis 7 do not support the latter setting.
 func (c *cluster) setServing(ctx context.Context, n *nodes.Nodes, node int) error {
 	if c.options.Nodes == 1 {
 		return nil

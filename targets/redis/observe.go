@@ -15,8 +15,8 @@ import (
 )
 
 // observers is the largest number of other servers that Observe asks about a
-// node. It asks each of them two questions. One server is not enough, because
-// each detects a failure at another time.
+// node. It sends each of them two commands. One server is not enough, because
+// each detects a failure at a different time.
 const observers = 3
 
 // Observe asks some other servers about a node that may have failed, and about
@@ -92,8 +92,8 @@ func joinSightings(a, b targets.Sighting) targets.Sighting {
 
 // observe asks Sentinels about a server that was the primary. Only the Sentinel
 // that leads a failover reports its progress. Two commands return the primary's
-// address, and after a failover one of them changes earlier. observe therefore
-// sends both.
+// address, and after a failover one reflects the change before the other, so
+// observe sends both.
 func (w *watch) observe(ctx context.Context, node slot.Node) (targets.Sighting, error) {
 	var ask []func() (targets.Sighting, error)
 	for _, sentinel := range w.sentinels[:min(observers, len(w.sentinels))] {
@@ -119,8 +119,8 @@ func (w *watch) observe(ctx context.Context, node slot.Node) (targets.Sighting, 
 }
 
 // parseSentinelPrimary parses the reply to SENTINEL MASTER, which describes the
-// current primary. If that is another server than node, it is node's successor.
-// Otherwise, the flags in the reply describe node.
+// current primary. If that primary is not the given node, it is the node's
+// successor. Otherwise, the flags in the reply describe the given node.
 func parseSentinelPrimary(answer any, node slot.Node) (targets.Sighting, error) {
 	var seen targets.Sighting
 	field := func(name string) string {

@@ -24,7 +24,7 @@ func TestSightings(t *testing.T) {
 		"failed":    {b + r + "a 127.0.0.1:1@11 master,fail - 0 0 1 disconnected 0-8191\n", targets.Sighting{Suspected: true, Agreed: true}},
 		"replaced": {b + "r 127.0.0.1:3@13 master - 0 0 3 connected 0-8191\na 127.0.0.1:1@11 master,fail - 0 0 1 disconnected\n",
 			targets.Sighting{Suspected: true, Agreed: true, Successor: "127.0.0.1:3"}},
-		"back": {b + "r 127.0.0.1:3@13 master - 0 0 3 connected 0-8191\na 127.0.0.1:1@11 slave r 0 0 3 connected\n",
+		"back as a replica": {b + "r 127.0.0.1:3@13 master - 0 0 3 connected 0-8191\na 127.0.0.1:1@11 slave r 0 0 3 connected\n",
 			targets.Sighting{Successor: "127.0.0.1:3"}},
 	} {
 		view, err := nodes.ParseView(test.text, "h")
@@ -38,7 +38,7 @@ func TestSightings(t *testing.T) {
 		want   targets.Sighting
 	}{
 		"all well": {[]any{"ip", "127.0.0.1", "port", "1", "flags", "master"}, targets.Sighting{}},
-		"elects": {[]any{"ip", "127.0.0.1", "port", "1", "flags", "master,s_down,o_down,failover_in_progress"},
+		"election in progress": {[]any{"ip", "127.0.0.1", "port", "1", "flags", "master,s_down,o_down,failover_in_progress"},
 			targets.Sighting{Suspected: true, Agreed: true, Electing: true}},
 		"replaced": {[]any{"ip", "127.0.0.1", "port", "3", "flags", "master"}, targets.Sighting{Successor: "127.0.0.1:3"}},
 	} {
@@ -56,7 +56,7 @@ func FuzzSighting(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		view, err := nodes.ParseView(text, "h")
 		if seen := sightingIn(view, "a", 5); err == nil && seen.Agreed && !seen.Suspected {
-			t.Errorf("%q: %+v", text, seen)
+			t.Errorf("%q: got %+v, want Suspected whenever Agreed is set", text, seen)
 		}
 	})
 }

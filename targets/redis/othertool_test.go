@@ -76,9 +76,9 @@ func TestMigrateBesideAnotherTool(t *testing.T) {
 		during, after func(a otherTool)
 		moved         int // number of slots that our migration moved
 	}{
-		{"opened before its turn", func(a otherTool) { a.s++; a.begin() }, func(a otherTool) { a.s++; a.finish(keys) }, 1},
+		{"second slot opened before we reach it", func(a otherTool) { a.s++; a.begin() }, func(a otherTool) { a.s++; a.finish(keys) }, 1},
 		{"opened", func(a otherTool) { a.begin() }, func(a otherTool) { a.finish(keys) }, 0},
-		{"opened, with keys there", func(a otherTool) { a.begin(); a.moveKeys(5) }, func(a otherTool) { a.finish(keys) }, 0},
+		{"opened, some keys already moved", func(a otherTool) { a.begin(); a.moveKeys(5) }, func(a otherTool) { a.finish(keys) }, 0},
 		{"moved", func(a otherTool) { a.begin(); a.finish(keys) }, func(otherTool) {}, 0},
 	} {
 		first := slot.Slot(100 + 2*i)

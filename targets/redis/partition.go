@@ -21,7 +21,7 @@ const noPartitions = "its nodes were not launched behind a proxy"
 
 // proxyOptions returns the options of a server that others reach through a
 // proxy. The server gets its own source address, by which the proxy identifies
-// it. Servers before Redis 7.0 cannot be identified in another way.
+// it. For servers before Redis 7.0, this is the only means of identification.
 func proxyOptions(d *launch.Proxy) []string {
 	port := strconv.Itoa(d.Port)
 	return []string{

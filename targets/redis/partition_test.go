@@ -31,15 +31,15 @@ func eventually(ctx context.Context, t *testing.T, ask func() error) {
 	}
 }
 
-// TestSplitBrain separates a primary from the others. It accepts writes until
-// it detects that the others do not answer. Then a replica on their side
-// replaces it. The writes are lost when the old primary returns.
+// TestSplitBrain separates a primary from the others. The isolated primary
+// accepts writes until it detects that the others do not answer. Then a replica
+// on their side replaces it. The writes are lost when the old primary returns.
 func TestSplitBrain(t *testing.T) {
 	t.Parallel()
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1, Partitions: true, Args: []string{"--cluster-node-timeout", "1000"}})
 	ctx := soon(t)
 	if d, err := c.Describe(ctx); err != nil || !d.Can.Partition || !d.Can.Failover {
-		t.Fatalf("%+v, %v", d.Can, err)
+		t.Fatalf("Describe = %+v, %v", d.Can, err)
 	}
 	key, owned := "", slot.Slot(0)
 	for i := 0; key == ""; i++ {
@@ -54,7 +54,7 @@ func TestSplitBrain(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := command(0, "SET", key, "taken"); err != nil {
-		t.Fatalf("the node that was cut off refuses writes at once: %v", err)
+		t.Fatalf("the isolated node refused a write right after the partition: %v", err)
 	}
 	observer := c.(interface {
 		Observe(context.Context, int, slot.Slot) (targets.Sighting, error)
@@ -62,7 +62,7 @@ func TestSplitBrain(t *testing.T) {
 	eventually(ctx, t, func() error {
 		seen, err := observer.Observe(ctx, 0, owned)
 		if err == nil && (!seen.Agreed || seen.Successor == "") {
-			err = fmt.Errorf("seen as %+v", seen)
+			err = fmt.Errorf("got sighting %+v, want an agreed failure and a successor", seen)
 		}
 		return err
 	})
@@ -83,11 +83,11 @@ func TestSplitBrain(t *testing.T) {
 			return errors.New("node 0 still owns its slots")
 		}
 		if value, err := command(owner, "GET", key); err != nil || value != "" {
-			return fmt.Errorf("the successor has %q, %v", value, err)
+			return fmt.Errorf("GET on the successor = %q, %v; want no value", value, err)
 		}
 		stats, err := c.Stats(ctx)
 		if err == nil && !stats[0].Replica {
-			err = errors.New("node 0 is no replica yet")
+			err = errors.New("node 0 is not a replica yet")
 		}
 		return err
 	})

@@ -1,9 +1,11 @@
 // Package redis implements targets for Redis and Valkey, as single servers or
-// as clusters. They are attached where they run, or launched from a local
-// binary. Other servers that support the same commands can be attached too.
+// as clusters. The package attaches to running servers, or launches them from a
+// local binary. Other servers that support the same commands can be attached
+// too.
 //
-// In an attached system, the package changes only what the caller orders, such
-// as the owners of slots. It never starts, stops or signals a server there.
+// In an attached system, the package changes only what the caller requests,
+// such as the owners of slots. It never starts, stops or signals a server
+// there.
 package redis
 
 import (
@@ -72,7 +74,7 @@ func (c *cluster) Describe(ctx context.Context) (targets.Description, error) {
 // noCluster is the reason why a single server does not support some operations.
 const noCluster = "the server is not part of a cluster"
 
-// Start restarts a killed server that was launched. The server has the same
+// Start restarts a launched server that was killed. The server has the same
 // port and the same id in its cluster, but no keys. Start returns when the
 // server replies; the cluster accepts it a little later.
 //
@@ -85,7 +87,7 @@ func (c *cluster) Start(ctx context.Context, node int) error {
 	return c.setServing(ctx, c.Nodes, node)
 }
 
-// Close closes the connections, and ends the servers that were launched. In an
+// Close closes the connections, and stops the servers that were launched. In an
 // attached cluster, it reverses the failovers that the target has made.
 func (c *cluster) Close(ctx context.Context) error {
 	if c.network != nil {
@@ -98,11 +100,11 @@ func (c *cluster) Close(ctx context.Context) error {
 	return errors.Join(watching, c.failBack(ctx), c.Servers.Close(ctx))
 }
 
-// The limits of changing a cluster.
+// Timeouts and intervals for changes to a cluster.
 const (
 	joinLimit     = 60 * time.Second      // longest wait until all nodes list a new node
 	failoverLimit = 90 * time.Second      // longest wait until a replica has replaced its primary, including a lost election
-	failoverAgain = 6 * time.Second       // time after which CLUSTER FAILOVER is repeated, since servers give up after 5 s without an error
+	failoverAgain = 6 * time.Second       // interval for resending CLUSTER FAILOVER, since servers silently give up after 5 s
 	pollEvery     = 20 * time.Millisecond // time between two checks
 )
 

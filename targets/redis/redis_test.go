@@ -48,7 +48,7 @@ func TestAttachToSingleServerWithPassword(t *testing.T) {
 	node := redistest.Start(t, access, "--port", "--requirepass", "s3cret:@/")
 	ctx := soon(t)
 	if _, err := redis.Attach(ctx, "redis://"+node.Addr(), redis.AttachOptions{}); err == nil || !strings.Contains(err.Error(), "redis://user:password@") {
-		t.Errorf("attached without the password: %v", err)
+		t.Errorf("Attach without the password: got %v, want an error that shows the URL form", err)
 	}
 	c, err := redis.Attach(ctx, "redis://:s3cret%3A%40%2F@"+node.Addr(), redis.AttachOptions{})
 	if err != nil {
@@ -61,10 +61,10 @@ func TestAttachToSingleServerWithPassword(t *testing.T) {
 	}
 	if d.Product != "redis" && d.Product != "valkey" || d.Version == "" || d.Mode != "standalone" || d.Launched ||
 		d.Can.Migrate || d.Can.SlotStats || d.Can.Signal || len(d.Can.Strategies) > 0 {
-		t.Errorf("described as %+v", d)
+		t.Errorf("unexpected description: %+v", d)
 	}
 	if d.Settings["appendonly"] != "no" || d.Settings["maxmemory-policy"] == "" {
-		t.Errorf("settings %v", d.Settings)
+		t.Errorf("unexpected settings: %v", d.Settings)
 	}
 	topology, err := c.Topology(ctx)
 	if err != nil || len(topology.Nodes) != 1 || topology.Slots(0) != 16384 {
@@ -75,7 +75,7 @@ func TestAttachToSingleServerWithPassword(t *testing.T) {
 		t.Fatal(stats, err)
 	}
 	if s := stats[0]; s.Addr != node.Addr() || s.PID == 0 || s.CPU < 0 || s.RSSBytes <= 0 || s.Keys != 0 || s.Commands <= 0 {
-		t.Errorf("stats %+v", s)
+		t.Errorf("unexpected statistics: %+v", s)
 	}
 	for what, err := range map[string]error{
 		"signal":     c.Signal(ctx, 0, targets.Kill),
@@ -89,7 +89,7 @@ func TestAttachToSingleServerWithPassword(t *testing.T) {
 		}
 	}
 	if a := c.Access(); a.Cluster || a.Password != access.Password || a.Addrs[0] != node.Addr() {
-		t.Errorf("access %+v", a)
+		t.Errorf("unexpected access: %+v", a)
 	}
 }
 
@@ -105,7 +105,7 @@ func TestAttachWithAnEmptyPassword(t *testing.T) {
 	}
 	defer c.Close(ctx)
 	if _, err := redis.Attach(ctx, "redis://"+node.Addr(), redis.AttachOptions{}); err == nil || !strings.Contains(err.Error(), "wants a password") {
-		t.Errorf("without a user: %v", err)
+		t.Errorf("Attach without a user: got %v, want an error that asks for a password", err)
 	}
 }
 
@@ -122,7 +122,7 @@ func TestAttachSaysThatThereIsNoTLS(t *testing.T) {
 				t.Parallel()
 				_, err := redis.Attach(soon(t), url, redis.AttachOptions{})
 				if err == nil || !strings.Contains(err.Error(), node.Addr()+" speaks no TLS") {
-					t.Errorf("%s: %v", url, err)
+					t.Errorf("%s: got %v, want an error that says the server has no TLS", url, err)
 				}
 			})
 		}
@@ -152,12 +152,12 @@ func TestAttachRefuses(t *testing.T) {
 func TestLaunchRefuses(t *testing.T) {
 	for _, o := range []redis.LaunchOptions{{Product: "mysql", Nodes: 1}, {Product: "redis"}, {Product: "valkey", Nodes: 1000}} {
 		if _, err := redis.Launch(soon(t), o); err == nil {
-			t.Errorf("%+v was launched", o)
+			t.Errorf("Launch(%+v) succeeded; want an error", o)
 		}
 	}
 	o := redis.LaunchOptions{Product: "redis", Nodes: 1, Binary: peer.Binary(t), Args: []string{"--no-such-option", "1"}}
 	if _, err := redis.Launch(soon(t), o); err == nil || !strings.Contains(err.Error(), "no-such-option") {
-		t.Errorf("a failed start does not say why: %v", err)
+		t.Errorf("got %v, want an error that names the unknown option", err)
 	}
 }
 
@@ -241,7 +241,7 @@ func TestMigrateUnderWrites(t *testing.T) {
 	ctx := soon(t)
 	d, err := c.Describe(ctx)
 	if err != nil || d.Mode != "cluster" || !d.Launched || !d.Can.Migrate || !d.Can.Signal {
-		t.Fatalf("%+v, %v", d, err)
+		t.Fatalf("Describe = %+v, %v", d, err)
 	}
 	const slotCount, keysEach = 50, 30
 	moves, slots := plan(t, c, slotCount)
@@ -270,7 +270,7 @@ func TestMigrateUnderWrites(t *testing.T) {
 	}
 	for _, done := range moved {
 		if done.Keys != keysEach || done.Bytes < keysEach*5 || done.Took <= 0 || done.Started.IsZero() {
-			t.Errorf("%+v", done)
+			t.Errorf("unexpected record of a moved slot: %+v", done)
 		}
 	}
 	topology, err := c.Topology(ctx)
@@ -279,7 +279,7 @@ func TestMigrateUnderWrites(t *testing.T) {
 	}
 	for _, move := range moves {
 		if owner := topology.Owner(move.Slot); owner != move.To {
-			t.Errorf("slot %d is node %d's", move.Slot, owner)
+			t.Errorf("slot %d belongs to node %d, want %d", move.Slot, owner, move.To)
 		}
 	}
 	checkCounts(t, c, moves[0].From, slots, 0)
@@ -323,14 +323,14 @@ func TestMigrateInterrupted(t *testing.T) {
 		}
 	}})
 	if !errors.Is(err, context.Canceled) {
-		t.Fatalf("interrupted with %v", err)
+		t.Fatalf("got error %v, want context.Canceled", err)
 	}
 	t.Log(len(moved), err)
 	checkNothingOpen(t, c)
 	for s, list := range keys {
 		for _, key := range list {
 			if n, err := client.Exists(soon(t), key).Result(); err != nil || n != 1 {
-				t.Errorf("slot %d: %s: %d, %v", s, key, n, err)
+				t.Errorf("slot %d: EXISTS %s = %d, %v; want 1", s, key, n, err)
 			}
 		}
 	}
@@ -367,7 +367,7 @@ func TestMigrateInterruptedWithinASlot(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "was completed") || len(moved) != 1 {
-		t.Errorf("%d moved, %v", len(moved), err)
+		t.Errorf("got %d moved slots and error %v; want 1 slot, completed despite the cancellation", len(moved), err)
 	}
 	checkNothingOpen(t, c)
 	checkCounts(t, c, moves[0].To, slots[:1], keysEach)
@@ -403,7 +403,7 @@ func TestMigrateRefusesLeftovers(t *testing.T) {
 	begun := false
 	_, err = c.Migrate(ctx, moves, targets.Migration{Begin: func(targets.Move) { begun = true }})
 	if err == nil || !strings.Contains(err.Error(), "already holds 1 keys") || begun {
-		t.Errorf("%v, begun %v", err, begun)
+		t.Errorf("got error %v, begun %v; want a refusal before any move begins", err, begun)
 	}
 	checkNothingOpen(t, c)
 	checkCounts(t, c, moves[0].To, slots, 1)
@@ -437,7 +437,7 @@ func TestMigrateKeepsAKeyOfTheDestination(t *testing.T) {
 	}})
 	for _, want := range []string{"a key of the same name", "could not be closed", "these lines close it"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v: want %q", err, want)
+			t.Errorf("got error %v, want it to contain %q", err, want)
 		}
 	}
 	var found *goredis.StringCmd
@@ -485,7 +485,7 @@ func TestMigrateToAKilledNode(t *testing.T) {
 	}
 	if err == nil || !strings.Contains(err.Error(), "REPLACE KEYS || break") ||
 		!strings.Contains(err.Error(), fmt.Sprintf("CLUSTER SETSLOT %d NODE", slots[0])) {
-		t.Errorf("the error does not say what closes the slot: %v", err)
+		t.Errorf("the error lacks the commands that close the slot: %v", err)
 	}
 	if err := c.Start(ctx, moves[0].To); err != nil {
 		t.Fatal(err)
@@ -529,7 +529,7 @@ func TestMigrateRefuses(t *testing.T) {
 	}
 	text, err := from.ClusterNodes(ctx).Result()
 	if err != nil || !strings.Contains(text, fmt.Sprintf("[%d->-%s]", slots[1], toID)) {
-		t.Errorf("the slot that another opened was touched: %v\n%s", err, text)
+		t.Errorf("Migrate changed a slot that another client had opened: %v\n%s", err, text)
 	}
 }
 
@@ -544,7 +544,7 @@ func TestAttachToCluster(t *testing.T) {
 	}
 	d, err := c.Describe(ctx)
 	if err != nil || d.Mode != "cluster" || d.Launched || d.Can.Signal || !d.Can.Migrate {
-		t.Errorf("%+v, %v", d, err)
+		t.Errorf("Describe = %+v, %v", d, err)
 	}
 	if got := c.Access(); !got.Cluster || strings.Join(got.Addrs, " ") != strings.Join(addrs, " ") {
 		t.Errorf("attached to %v, want %v", got.Addrs, addrs)
@@ -552,7 +552,7 @@ func TestAttachToCluster(t *testing.T) {
 	moves, slots := plan(t, c, 2)
 	fill(t, clusterClient(t, c), slots, 3)
 	if moved, err := c.Migrate(ctx, moves, targets.Migration{}); err != nil || len(moved) != 2 {
-		t.Errorf("%v, %v", moved, err)
+		t.Errorf("Migrate = %v, %v; want 2 moved slots", moved, err)
 	}
 	keys, err := c.KeysInSlot(ctx, moves[0].To, slots[0], 2)
 	if err != nil || len(keys) != 2 || slot.Of([]byte(keys[0])) != slots[0] {
@@ -562,7 +562,7 @@ func TestAttachToCluster(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := launched.Stats(ctx); err != nil {
-		t.Errorf("Close has harmed an attached server: %v", err)
+		t.Errorf("Stats failed after the attached target was closed: %v", err)
 	}
 }
 
@@ -582,7 +582,7 @@ func TestStopAndContinue(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := c.Stats(ctx); err != nil {
-		t.Errorf("does not answer again: %v", err)
+		t.Errorf("the server does not answer after Resume: %v", err)
 	}
 }
 

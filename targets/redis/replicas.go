@@ -10,12 +10,12 @@ import (
 	"slotbench/targets"
 )
 
-// replicaLimit is the longest wait until a replica serves. After it has joined
-// the cluster, it first replies CLUSTERDOWN for a moment.
+// replicaLimit is the longest wait for a replica to serve requests. Right after
+// joining the cluster, a replica briefly replies CLUSTERDOWN.
 const replicaLimit = 10 * time.Second
 
-// Replicas waits until the cluster's replicas serve, and returns them. It
-// leaves out replicas that are marked as failed.
+// Replicas waits until the cluster's replicas are serving requests, and returns
+// them. It leaves out replicas that are marked as failed.
 func (c *cluster) Replicas(ctx context.Context) ([]targets.Replica, error) {
 	view, err := c.FirstView(ctx)
 	if err != nil {
@@ -38,7 +38,7 @@ func (c *cluster) Replicas(ctx context.Context) ([]targets.Replica, error) {
 	return all, nil
 }
 
-// awaitReplica waits until a replica reports that the cluster serves.
+// awaitReplica waits until a replica reports that the cluster is up.
 func (c *cluster) awaitReplica(ctx context.Context, node slot.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, replicaLimit)
 	defer cancel()

@@ -39,13 +39,13 @@ func (c *cluster) AddNode(ctx context.Context) (int, error) {
 }
 
 // join connects a node with the nodes that do not list it yet. It returns an
-// error until all nodes list it and it serves.
+// error until all nodes list the new node and it is serving requests.
 func (c *cluster) join(ctx context.Context, joining *nodes.Nodes, node slot.Node) error {
 	unaware := 0
 	for i, known := range c.List() {
 		view, err := c.View(ctx, i)
 		if err != nil {
-			continue // this node is down, and will get the new one by gossip
+			continue // this node is down, and will learn of the new node by gossip
 		}
 		if !knows(view, node.ID) {
 			unaware++
@@ -66,7 +66,7 @@ func knows(view nodes.View, id string) bool {
 	return known
 }
 
-// RemoveNode ends a launched node and its replicas, and removes them from the
+// RemoveNode stops a launched node and its replicas, and removes them from the
 // other nodes' lists. It returns an error if the node owns slots.
 func (c *cluster) RemoveNode(ctx context.Context, node int) error {
 	if err := c.CheckResizable(); err != nil {
@@ -100,10 +100,9 @@ func (c *cluster) RemoveNode(ctx context.Context, node int) error {
 	return errors.Join(errs...)
 }
 
-// endAndForget ends a node. All nodes that remain then remove it from their
-// lists.
+// endAndForget stops a node, and makes all remaining nodes forget it.
 func (c *cluster) endAndForget(ctx context.Context, view nodes.View, leaver slot.Node, leaving []slot.Node) error {
-	err := c.Processes.Remove(leaver.Addr()) // end it first, because a running node would add itself again
+	err := c.Processes.Remove(leaver.Addr()) // stop it first, because a running node would add itself again
 	for _, node := range view.Servers() {
 		if slices.ContainsFunc(leaving, func(n slot.Node) bool { return n.ID == node.ID }) {
 			continue

@@ -24,7 +24,8 @@ func (c *cluster) CheckMoves(ctx context.Context, moves []targets.Move) error {
 }
 
 // Promote makes a replica the primary, in place of the primary that it copies.
-// If that reverses a failover of this target, Close does not reverse it again.
+// If that reverses a failover that this target made, Close does not reverse it
+// again.
 func (c *cluster) Promote(ctx context.Context, id string) error {
 	members, err := c.Members(ctx)
 	if err != nil {
@@ -62,10 +63,10 @@ func find(members []targets.Member, id string) (targets.Member, bool) {
 }
 
 // Follow makes a server the replica of another primary. The first id names the
-// server, and the second one the primary. If the second id is "", the server
+// server, and the second the primary. If the second id is "", the server
 // becomes a primary without slots. Valkey 9 has a command for that. On other
-// servers, Follow resets the node softly, which keeps its id, and then adds it
-// to the cluster again.
+// servers, Follow sends CLUSTER RESET SOFT, which keeps its id, and then adds
+// it to the cluster again.
 func (c *cluster) Follow(ctx context.Context, id, of string) error {
 	members, err := c.Members(ctx)
 	if err != nil {
@@ -117,7 +118,7 @@ func resetSoftly(ctx context.Context, one *nodes.Nodes, replica targets.Member, 
 		return fmt.Errorf("%s is a replica, and no primary answers whose cluster it could join", replica.Addr())
 	}
 	meet := []any{"CLUSTER", "MEET", members[i].Host, members[i].Port}
-	view, _ := one.View(ctx, 0) // without a view, the server uses the default port of the bus
+	view, _ := one.View(ctx, 0) // without a view, the server uses the default bus port
 	if bus := view.Statuses[members[i].ID].BusPort; bus != 0 {
 		meet = append(meet, bus)
 	}
@@ -245,8 +246,9 @@ func (c *cluster) checkVoters(ctx context.Context, h handover) error {
 	})
 }
 
-// checkViews returns an error if a node's view does not show a change yet. what
-// names the change for the error. It ignores nodes that do not answer.
+// checkViews returns an error if a node's view does not show a change yet. The
+// parameter what names the change in the error. checkViews ignores nodes that
+// do not answer.
 func (c *cluster) checkViews(ctx context.Context, what string, shows func(nodes.View) bool) error {
 	for i, node := range c.List() {
 		if view, err := c.View(ctx, i); err == nil && !shows(view) {

@@ -42,7 +42,7 @@ func TestEmptiedNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	id := topology.Nodes[node].ID
-	for i := range topology.Nodes { // set what servers use by default
+	for i := range topology.Nodes { // restore the servers' default setting
 		if _, err := c.Command(ctx, i, "CONFIG", "SET", "cluster-allow-replica-migration", "yes"); err != nil {
 			t.Fatal(err)
 		}
@@ -64,15 +64,15 @@ func TestEmptiedNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if m := memberOf(t, c, id); m.Of != "" {
-		t.Errorf("%+v", m)
+		t.Errorf("got %+v after Follow, want a primary", m)
 	}
 	if moved, err := c.Migrate(ctx, there, targets.Migration{}); err != nil || len(moved) != 2 {
-		t.Errorf("after its return: %v, %v", moved, err)
+		t.Errorf("Migrate after the node became a primary again = %v, %v; want 2 moved slots", moved, err)
 	}
 }
 
-// TestCloseSlot ends the move of a slot after its program was killed. All of
-// the slot's keys must then be on one node.
+// TestCloseSlot ends the move of a slot that a killed program left unfinished.
+// All of the slot's keys must then be on one node.
 func TestCloseSlot(t *testing.T) {
 	t.Parallel()
 	c := redistest.Launch(t, 2)
@@ -131,7 +131,7 @@ func TestCloseSlotWithoutOwner(t *testing.T) {
 	for i := range 3 {
 		view, err := c.Command(ctx, i, "CLUSTER", "NODES")
 		if err != nil || !strings.Contains(view, " 0-5460") {
-			t.Errorf("%v: %v", err, view)
+			t.Errorf("CLUSTER NODES: got error %v and view %v; want a node with slots 0-5460", err, view)
 		}
 	}
 	checkCounts(t, c, 0, []slot.Slot{5, 6}, 3)
@@ -183,6 +183,6 @@ func TestMissingPermissionIsNamed(t *testing.T) {
 	}
 	everywhere("ACL", "SETUSER", "mover", "~*")
 	if moved, err := c.Migrate(ctx, []targets.Move{{Slot: 7, From: 0, To: 1}}, targets.Migration{}); err != nil || len(moved) != 1 {
-		t.Errorf("with all rules: %v, %v", moved, err)
+		t.Errorf("Migrate with all permissions = %v, %v; want 1 moved slot", moved, err)
 	}
 }

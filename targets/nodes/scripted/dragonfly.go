@@ -13,12 +13,11 @@ import (
 )
 
 // AdminOffset is the difference between a simulated node's admin port and its
-// port. It is small, so that the admin port is always a valid number.
+// client port. It is small, to keep the admin port within the valid range.
 const AdminOffset = 7
 
-// refusedAsks determines when a refused source tries again: after it was asked
-// for its state this number of times. A real Dragonfly waits half a second, and
-// loadgen asks every 10 ms.
+// refusedAsks is the number of status polls after which a refused source
+// retries. A real Dragonfly waits half a second, and loadgen polls every 10 ms.
 const refusedAsks = 50
 
 // The states of replicas that clients must not use, in Dragonfly's
@@ -28,17 +27,17 @@ const (
 	healthHidden = "hidden"
 )
 
-// Dragonfly simulates nodes of Dragonfly v1.40.1. Their replies have the form
-// of recorded ones. They also support commands on string keys. Each node has
-// only the configurations that were sent to it. A migration advances by one
-// state each time its source is asked for its state.
+// Dragonfly simulates nodes of Dragonfly v1.40.1. Their replies are modelled on
+// recordings of a real server. The nodes also support commands on string keys.
+// Each node has only the configurations that were sent to it. A migration
+// advances by one state each time its source is polled.
 type Dragonfly struct {
 	*Cluster
-	// States, if not nil, lists the states of every migration. The last
-	// state does not end. Set States before the first command.
+	// States, if not nil, lists the states of every migration. A migration
+	// stays in the last state forever. Set States before the first command.
 	States []string
 	// Asked, if not nil, is called whenever a source is asked for the state
-	// of a migration. times counts these requests.
+	// of a migration. The argument is the number of such polls so far.
 	Asked func(times int)
 	// Emulated simulates --cluster_mode=emulated: one node with all slots.
 	Emulated bool
@@ -74,7 +73,7 @@ type dflyMove struct {
 	state   string
 	message string
 	asked   int
-	waits   int // number of further requests until a refused source tries again
+	waits   int // polls left until a refused source retries
 	keys    int64
 }
 
@@ -101,8 +100,8 @@ type (
 )
 
 // StartDragonfly starts primaries with equal numbers of slots, and replicas of
-// the first primary. In Nodes, the replicas follow the primaries. All nodes
-// have this configuration.
+// the first primary. In Nodes, the replicas follow the primaries. Every node
+// starts with the matching configuration.
 func StartDragonfly(t testing.TB, primaries, replicas int) *Dragonfly {
 	t.Helper()
 	d := &Dragonfly{primaries: primaries}
@@ -221,9 +220,10 @@ func (d *Dragonfly) configure(node int, text string) (accepted bool) {
 	return true
 }
 
-// keep returns the known migration that a configuration orders, or a new one if
-// the order is new. peer is the index of the other node. source is the index of
-// the sending node, or -1 if the order is for the destination.
+// keep returns the migration in known that matches order, an entry of a
+// configuration, or a new migration if none matches. The parameter peer is the
+// index of the other node; source is the index of the sending node, or -1 if
+// the record is for the destination.
 func (d *Dragonfly) keep(known []*dflyMove, order dflyOrder, peer, source int) *dflyMove {
 	for _, move := range known {
 		if move.peer == peer && slices.Equal(move.order.Ranges, order.Ranges) {
@@ -250,7 +250,7 @@ func (d *Dragonfly) incoming(source int, move *dflyMove) *dflyMove {
 }
 
 // listens reports whether the destination of a migration listens on the port
-// that the order names.
+// named in the source's configuration.
 func (d *Dragonfly) listens(move *dflyMove) bool {
 	port := d.Nodes[move.peer].Port
 	return move.order.Port == port || move.order.Port == port+AdminOffset

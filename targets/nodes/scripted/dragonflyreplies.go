@@ -12,7 +12,8 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// answer returns a node's reply to a command, in the format of the recording.
+// answer returns a node's reply to a command, in the format recorded from a
+// real Dragonfly.
 func (d *Dragonfly) answer(node int, words []string) []byte {
 	m := d.members[node]
 	switch words[0] {
@@ -99,8 +100,8 @@ func (d *Dragonfly) route(node int, s slot.Slot) (at int, moved bool) {
 	return node, false
 }
 
-// cluster returns the reply to a CLUSTER command. Dragonfly has few of its
-// subcommands, and only KEYSLOT takes an argument.
+// cluster returns the reply to a CLUSTER command. Dragonfly supports only a few
+// CLUSTER subcommands, and only KEYSLOT takes an argument.
 func (d *Dragonfly) cluster(node int, words []string) []byte {
 	m := d.members[node]
 	sub := strings.Join(words[1:min(2, len(words))], "")
@@ -261,7 +262,7 @@ func (d *Dragonfly) status(node int, peer []string) []byte {
 	return List(entries...)
 }
 
-// config returns the reply to CONFIG GET. Dragonfly has few of Redis's
+// config returns the reply to CONFIG GET. Dragonfly has only a few of Redis's
 // settings.
 func (d *Dragonfly) config(words []string) []byte {
 	known := map[string]string{"maxmemory": "19622517145", "maxclients": "64000"}

@@ -1,6 +1,6 @@
 // Package scripted simulates nodes for tests. A test can provide every reply
-// itself. Or it can use simulated nodes of Dragonfly, which repeat the recorded
-// replies of a real one.
+// itself, or use simulated Dragonfly nodes, which imitate replies recorded from
+// a real server.
 package scripted
 
 import (
@@ -154,5 +154,5 @@ func List(replies ...[]byte) []byte {
 	return append(resp.AppendArray(nil, len(replies)), slices.Concat(replies...)...)
 }
 
-// Fields returns an array reply with names and values in turn.
+// Fields returns an array reply of alternating names and values.
 func Fields(texts ...string) []byte { return resp.AppendCommand(nil, texts...) }
