@@ -47,7 +47,7 @@ func cluster(t *testing.T, n int) *State {
 	return s
 }
 
-// take carries out all moves.
+// take completes all pending moves.
 func take(t *testing.T, s *State) *State {
 	for len(s.Moves) > 0 {
 		m := s.Moves[0]
@@ -62,15 +62,15 @@ func TestAllocateMovesSlots(t *testing.T) {
 	s, a := apply(t, s, Command{Allocate: wanted})
 	o, _ := s.Operation(a.Operation)
 	if o.Slots != 700 || o.State != Running || len(s.Moves) != 3 {
-		t.Fatalf("%+v with %d moves, want 700 slots in 3", o, len(s.Moves))
+		t.Fatalf("got operation %+v with %d moves; want it running, with 700 slots in 3 moves", o, len(s.Moves))
 	}
 	if _, again := apply(t, s, Command{Allocate: wanted}); again.Operation != a.Operation {
-		t.Errorf("the same order again is operation %d, want %d", again.Operation, a.Operation)
+		t.Errorf("repeating the command returned operation %d, want %d", again.Operation, a.Operation)
 	}
 	s = take(t, s)
 	o, _ = s.Operation(a.Operation)
 	if o.State != Done || o.Moved != 700 {
-		t.Errorf("%+v, want it done", o)
+		t.Errorf("got operation %+v; want it done, with 700 slots moved", o)
 	}
 	for node, want := range map[string]string{id(1): "[700-1023]", id(2): "[0-599]", id(3): "[600-699]"} {
 		if got := fmt.Sprint(s.SlotsOf(node)); got != want {
@@ -80,7 +80,7 @@ func TestAllocateMovesSlots(t *testing.T) {
 	s, a = apply(t, s, Command{Allocate: wanted})
 	o, _ = s.Operation(a.Operation)
 	if o.State != Done || o.Slots != 0 {
-		t.Errorf("an order that is carried out already: %+v", o)
+		t.Errorf("repeating a completed allocation gave operation %+v; want it done, with 0 slots", o)
 	}
 }
 
@@ -90,21 +90,21 @@ func TestRemoveSpreadsSlots(t *testing.T) {
 	s, _ = apply(t, s, Command{Allocate: &Allocate{Wanted: []Allocation{{id(2), slot.Range{First: 0, Last: 99}}}}})
 	s, a := apply(t, take(t, s), Command{Remove: &Remove{id(1)}})
 	if _, early := try(s, Command{Drop: &Drop{id(1)}}); early.Refusal == nil {
-		t.Error("a node leaves before its slots have moved")
+		t.Error("Drop succeeded before the node's slots had moved; want a refusal")
 	}
 	s, _ = apply(t, take(t, s), Command{Drop: &Drop{id(1)}})
 	if o, _ := s.Operation(a.Operation); o.State != Done || s.Index(id(1)) >= 0 || !s.WasRemoved(id(1)) {
-		t.Fatalf("%+v, and the node is at %d", o, s.Index(id(1)))
+		t.Fatalf("got operation %+v and node index %d; want the operation done and the node removed", o, s.Index(id(1)))
 	}
 	if counts := s.Owners.Count(len(s.Nodes)); counts[0] != 512 || counts[1] != 512 {
-		t.Errorf("the others have %v slots", counts)
+		t.Errorf("the remaining nodes have %v slots; want 512 for each primary", counts)
 	}
 	if replica, _ := s.Node(id(4)); replica.Of != id(2) {
-		t.Errorf("its replica follows %q", replica.Of)
+		t.Errorf("the removed node's replica follows %q; want node 2", replica.Of)
 	}
 	node := member(1)
 	if _, a := try(s, Command{Join: &node}); a.Refusal == nil {
-		t.Error("a removed node comes back")
+		t.Error("a removed node was allowed to rejoin; want a refusal")
 	}
 }
 
@@ -117,7 +117,7 @@ func TestTakeoverFencesMoves(t *testing.T) {
 	granted := Command{Take: &Take{s.Moves[0].Name(), id(2)}}
 	promote := Command{Promote: &Promote{id(3), id(1)}}
 	if _, a := try(s, promote); a.Refusal == nil {
-		t.Fatal("a living primary was replaced")
+		t.Fatal("Promote replaced a primary that had not failed; want a refusal")
 	}
 	s, _ = apply(t, s, Command{Mark: &Mark{id(1), true}})
 	s, _ = apply(t, s, promote)
@@ -126,7 +126,7 @@ func TestTakeoverFencesMoves(t *testing.T) {
 	}
 	s = take(t, s)
 	if fmt.Sprint(s.SlotsOf(id(2)), s.SlotsOf(id(3))) != "[5-6] [0-4 7-1023]" {
-		t.Errorf("%v and %v", s.SlotsOf(id(2)), s.SlotsOf(id(3)))
+		t.Errorf("nodes 2 and 3 have slots %v and %v; want [5-6] and [0-4 7-1023]", s.SlotsOf(id(2)), s.SlotsOf(id(3)))
 	}
 }
 
@@ -135,17 +135,17 @@ func TestGivenUpMoves(t *testing.T) {
 	s, a := apply(t, s, Command{Allocate: &Allocate{Wanted: []Allocation{{id(2), slot.Range{First: 0, Last: 9}}}}})
 	for i := range maxTries {
 		if len(s.Moves) != 1 {
-			t.Fatalf("no move is left after %d tries", i)
+			t.Fatalf("want exactly one pending move after %d tries", i)
 		}
 		s, _ = apply(t, s, Command{GiveUp: &GiveUp{Move: s.Moves[0].Name(), Why: "no room"}})
 	}
 	if o, _ := s.Operation(a.Operation); o.State != Failed || o.Error != "no room" || len(s.Moves) > 0 {
-		t.Errorf("%+v with %d moves", o, len(s.Moves))
+		t.Errorf("got operation %+v with %d moves; want it failed for lack of room, with no moves", o, len(s.Moves))
 	}
 }
 
-// TestLocalAddresses checks what happens when one of several nodes on a machine
-// reports the machine's address: all of them get it.
+// TestLocalAddresses checks that when one node reports its machine's address,
+// all nodes on that machine get the address.
 func TestLocalAddresses(t *testing.T) {
 	first, second := member(1), member(2)
 	first.Host, second.Host = "", "127.0.0.1"
@@ -156,7 +156,7 @@ func TestLocalAddresses(t *testing.T) {
 	first.Host = "10.0.0.7"
 	s, _ = apply(t, s, Command{Readdress: &first})
 	if s.Nodes[0].Host != "10.0.0.7" || s.Nodes[1].Host != "10.0.0.7" {
-		t.Errorf("%+v", s.Nodes)
+		t.Errorf("got nodes %+v; want host 10.0.0.7 for both", s.Nodes)
 	}
 }
 
@@ -171,14 +171,14 @@ func TestEncoding(t *testing.T) {
 		`"moves":[{"id":0,"operation":2,"ranges":[{"First":0,"Last":9}],"source":"#1","target":"#2","try":0,"failed":0}],"nextMove":1,` +
 		`"operations":[{"id":2,"kind":"allocate","slots":10,"moved":0,"state":"running","began":1}]}`
 	if got := strings.ReplaceAll(string(s.Encode()), strings.Repeat("0", 39), "#"); got != want {
-		t.Errorf("%s\nwant\n%s", got, want)
+		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 	later := append([]byte{Format + 1}, s.Encode()[1:]...)
 	if _, err := Decode(later); !errors.As(err, new(FormatError)) {
-		t.Errorf("a later format: %v", err)
+		t.Errorf("decoding a newer format returned %v; want a FormatError", err)
 	}
 	if _, err := DecodeCommand([]byte("\x01" + `{"id":1,"unheardOf":{}}`)); err == nil {
-		t.Error("an unknown order is accepted")
+		t.Error("DecodeCommand accepted an unknown command; want an error")
 	}
 }
 
@@ -190,7 +190,7 @@ func FuzzDecode(f *testing.F) {
 			return
 		}
 		if again, err := Decode(s.Encode()); err != nil || !bytes.Equal(again.Encode(), s.Encode()) {
-			t.Errorf("%q is read as %q: %v", s.Encode(), again.Encode(), err)
+			t.Errorf("round trip of %q gave %q, error %v", s.Encode(), again.Encode(), err)
 		}
 	})
 }
@@ -277,28 +277,29 @@ func TestRandomCommands(t *testing.T) {
 			case err != nil:
 				t.Fatalf("seed %d, step %d: after %s: %v", seed, step, c.Encode()[1:], err)
 			case !bytes.Equal(before, s.Encode()):
-				t.Fatalf("seed %d, step %d: %s changed the state before it", seed, step, c.Encode()[1:])
+				t.Fatalf("seed %d, step %d: %s modified the state it was applied to", seed, step, c.Encode()[1:])
 			case !bytes.Equal(after, other.Encode()) || !reflect.DeepEqual(a, same):
-				t.Fatalf("seed %d, step %d: two nodes differ after %s", seed, step, c.Encode()[1:])
+				t.Fatalf("seed %d, step %d: the state and its decoded copy differ after %s", seed, step, c.Encode()[1:])
 			}
 			if again, answer := next.Apply(read); again != next || !reflect.DeepEqual(answer, a) {
-				t.Fatalf("seed %d, step %d: %s has two effects", seed, step, c.Encode()[1:])
+				t.Fatalf("seed %d, step %d: applying %s a second time changed the state or the answer", seed, step, c.Encode()[1:])
 			}
 			if a.Refusal == nil {
-				accepted[orderOf(&c)]++
+				accepted[kindOfCommand(&c)]++
 			}
 			s, before = next, after
 		}
 	}
 	for _, order := range []string{"Join", "Mark", "Replicate", "HandOver", "Promote", "Remove", "Drop", "Reassign", "Allocate", "Take", "GiveUp", "Own", "Shift"} {
 		if accepted[order] < 5 {
-			t.Errorf("only %d commands to %s were accepted", accepted[order], order)
+			t.Errorf("only %d commands of kind %s were accepted; want at least 5", accepted[order], order)
 		}
 	}
 }
 
-// orderOf returns the name of the order in a command.
-func orderOf(c *Command) string {
+// kindOfCommand returns the kind of a command, which is the name of its non-nil
+// field.
+func kindOfCommand(c *Command) string {
 	v := reflect.ValueOf(*c)
 	for i := range v.NumField() {
 		if f := v.Field(i); f.Kind() == reflect.Pointer && !f.IsNil() {

@@ -18,7 +18,7 @@ import (
 //	transfer  a snapshot, if the replica needs one
 //	changes   the journal from there on
 //
-// A goroutine that needs both Primary.mu and this mu must lock Primary.mu
+// A goroutine that needs both Primary.mu and delivery.mu must lock Primary.mu
 // first.
 type delivery struct {
 	primary *Primary
@@ -28,9 +28,9 @@ type delivery struct {
 
 	mu       sync.Mutex
 	lines    []byte
-	begun    bool // after the beginning of data or changes, a newline would damage them
+	begun    bool // the snapshot or the changes have started, so a keep-alive newline would corrupt them
 	transfer *transfer
-	data     *journal.Reader // reads the data of transfer
+	data     *journal.Reader // reads the data of d.transfer
 	changes  *journal.Reader
 	held     bool // the replica has not confirmed the snapshot yet, so changes must wait
 	over     bool
@@ -75,7 +75,7 @@ func (d *delivery) Next() (p []byte, over bool) {
 	return p, over
 }
 
-// Behind returns the number of bytes of changes that were not sent yet.
+// Behind returns how many bytes of the journal have not been sent yet.
 func (d *delivery) Behind() int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -139,7 +139,7 @@ func (d *delivery) end() {
 }
 
 // begin sends the answer to PSYNC and then the snapshot t. After that, it sends
-// the changes that follow the present end of the journal.
+// the changes that follow the current end of the journal.
 func (d *delivery) begin(answer string, t *transfer) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -159,8 +159,8 @@ func (d *delivery) name() string {
 }
 
 // answer returns the reply to PSYNC before a full sync. The snapshot contains
-// the data at offset. mark is the text that will follow the snapshot, or "" if
-// its length precedes it.
+// the data at offset. mark is the EOF marker that will follow the snapshot, or
+// "" if the snapshot is length-prefixed.
 func (d *delivery) answer(id string, offset int64, mark string) string {
 	text := ""
 	if !d.replica.Old {

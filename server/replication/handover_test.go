@@ -9,10 +9,9 @@ import (
 	"slotbench/server/journal"
 )
 
-// TestNothingIsAddedWhileHeld has a primary that holds back writes for an
-// ordered failover. The replica waits for exactly the primary's final offset.
-// So the primary must not add a PING or a request for acknowledgements to the
-// history.
+// In TestNothingIsAddedWhileHeld, a primary holds back writes for a manual
+// failover. The replica waits for exactly the primary's final offset. So the
+// primary must not add a PING or a request for acknowledgements to the history.
 func TestNothingIsAddedWhileHeld(t *testing.T) {
 	log, held, now := journal.New(0, 1<<20), false, int64(0)
 	p := NewPrimary(PrimaryConfig{
@@ -33,7 +32,7 @@ func TestNothingIsAddedWhileHeld(t *testing.T) {
 	}
 	for _, held = range []bool{false, true, false} {
 		if _, offset := p.Position(); grown() == held {
-			t.Errorf("held %v: the history went from %d to %d", held, offset, log.End())
+			t.Errorf("held = %v: the offset went from %d to %d; want it to grow if and only if writes are not held", held, offset, log.End())
 		}
 	}
 }

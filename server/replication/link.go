@@ -28,7 +28,7 @@ type link struct {
 }
 
 // serve connects to the primary and applies its changes until the connection
-// ends. It always returns an error: the reason for the end.
+// ends. It always returns an error: the reason the connection ended.
 func (l *link) serve(ctx context.Context, addr string) error {
 	l.settings = l.config.Settings()
 	l.enter(phaseConnecting)
@@ -132,7 +132,7 @@ func (l *link) handshake() (resp.SyncGrant, error) {
 	}
 }
 
-// sync replaces the node's data by the primary's. If the node has data, sync
+// sync replaces the node's data with the primary's. If the node has data, sync
 // first receives the new data completely and checks them. So the old data stay
 // if the connection breaks, or if this server does not support one of the keys.
 func (l *link) sync(ctx context.Context, g resp.SyncGrant) error {
@@ -191,9 +191,9 @@ func (l *link) load(ctx context.Context, rdb io.Reader, g resp.SyncGrant) error 
 	return nil
 }
 
-// keepAlive returns a reader for the RDB file rdb. During the reading, it
-// regularly sends a newline to the primary. Otherwise the primary would close
-// the connection. The reader returns an error when ctx ends.
+// keepAlive returns a reader for the RDB file rdb. While it is being read, it
+// periodically sends a newline to the primary. Otherwise the primary would
+// close the connection. The reader returns an error when ctx ends.
 func (l *link) keepAlive(ctx context.Context, rdb io.Reader) *keepAliveReader {
 	return &keepAliveReader{ctx: ctx, from: rdb, link: l, signalledAt: time.Now()}
 }
@@ -204,7 +204,7 @@ type keepAliveReader struct {
 	from        io.Reader
 	link        *link
 	signalledAt time.Time
-	broken      bool // reading has failed, so the file itself may be without fault
+	broken      bool // reading has failed, so the file itself may be valid
 }
 
 func (r *keepAliveReader) Read(p []byte) (n int, err error) {
@@ -250,7 +250,7 @@ func (l *link) awaitPause(ctx context.Context, a Applier) error {
 }
 
 // stream applies the primary's changes until the connection ends. It sends an
-// acknowledgement at the interval Pace.Acknowledge, or when the primary
+// acknowledgement every Pace.Acknowledge, and whenever the primary
 // requests one.
 func (l *link) stream(ctx context.Context) error {
 	s := stream{applier: l.config.Data.NewApplier(), record: l.config.Data.Record}

@@ -20,7 +20,7 @@ import (
 	"slotbench/server/store"
 )
 
-// patience is the time after which a test gives up.
+// patience is how long a test waits before it gives up.
 const patience = time.Minute
 
 // startPrimary runs a server with replication.Primary, and returns its address.
@@ -66,7 +66,7 @@ func startPrimary(t *testing.T) (addr string) {
 	return net.JoinHostPort("127.0.0.1", strconv.Itoa(s.Port()))
 }
 
-// until repeats a command until its reply contains a text.
+// until repeats a command until its reply contains the string want.
 func until(t *testing.T, c *peer.Conn, want string, args ...string) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); ; time.Sleep(time.Millisecond) { // pause between two checks
@@ -90,6 +90,6 @@ func TestRedisFollows(t *testing.T) {
 	ours.Do("CHANGE", "INCR", "n")
 	until(t, theirs, "1", "GET", "n")
 	if got := theirs.Text("GET", "k"); got != "v" {
-		t.Errorf("the replica has the last change, but k holds %q", got)
+		t.Errorf("the replica has the last change, but k holds %q; want v", got)
 	}
 }

@@ -23,10 +23,10 @@ type PrimaryConfig struct {
 	Journal  *journal.Log
 	Snapshot Snapshot
 	Dir      string // folder for temporary files with snapshots
-	// Moment calls do while no data can change.
+	// Moment calls the given function while no data can change.
 	Moment func(ctx context.Context, do func()) error
 	// Record starts or stops recording the node's changes in the journal. It is
-	// called within Moment.
+	// called from within Moment.
 	Record func(on bool)
 	// OnAppend is called when the journal contains new bytes that no command has
 	// added, such as a PING.
@@ -34,7 +34,7 @@ type PrimaryConfig struct {
 	// Follows reports whether the node is a replica itself. Nil means that it
 	// never is.
 	Follows func() bool
-	// Held reports whether writes are held back for an ordered failover. Then
+	// Held reports whether writes are held back for a manual failover. Then
 	// nothing may be added to the journal, because the replica waits for
 	// exactly the final offset that it has received. Nil means that this never
 	// happens.
@@ -63,7 +63,7 @@ type Primary struct {
 	askedAt    int64 // end of the journal after the last request for acknowledgements
 	full       int64 // number of full syncs
 	partial    int64
-	refused    int64 // number of requests for a partial sync that needed a full one
+	refused    int64 // number of partial sync requests that fell back to a full sync
 }
 
 var _ command.Replication = (*Primary)(nil)
@@ -75,7 +75,7 @@ func NewPrimary(config PrimaryConfig) *Primary {
 		deliveries: make(map[int64]*delivery), lineage: lineage{id: slot.NewID()}}
 }
 
-// tickMillis is the time between two checks for due work.
+// tickMillis is the interval between checks for due work.
 const tickMillis = 1000
 
 // Run does the work that is due for the replicas, until ctx ends.
@@ -108,8 +108,8 @@ func (p *Primary) wakeRun() {
 
 var pingCommand = resp.AppendCommand(nil, "PING")
 
-// step does the work that is due. It does not send snapshots, but returns the
-// tasks, which name the replicas that need one.
+// step does the work that is due. It sends no snapshots itself; the returned
+// tasks list the replicas that need one.
 func (p *Primary) step(ctx context.Context) tasks {
 	now := p.config.NowMillis()
 	p.mu.Lock()
@@ -149,7 +149,7 @@ func (p *Primary) step(ctx context.Context) tasks {
 }
 
 // setTooFew makes the node refuse writes if tooFew is true, and accept them
-// otherwise. The caller holds the lock.
+// otherwise. The caller must hold p.mu.
 func (p *Primary) setTooFew(tooFew bool) {
 	if tooFew != p.tooFew {
 		p.tooFew = tooFew
@@ -166,15 +166,15 @@ func (p *Primary) Reconfigured() {
 }
 
 // ownChanges reports whether the changes in the history come from this node,
-// and not from its primary. The caller holds the lock.
+// and not from its primary. The caller must hold p.mu.
 func (p *Primary) ownChanges() bool {
 	return !p.isReplica && (p.config.Follows == nil || !p.config.Follows())
 }
 
-// mayAdd reports whether the node may now add commands to the history that
-// change no key, such as a PING. The caller must hold the lock until it has
-// added them. Otherwise an ordered failover could begin in between, and
-// Position would return an offset that is not final.
+// mayAdd reports whether the node may now extend the history with commands that
+// change no key, such as PING. The caller must hold p.mu until it has added
+// them. Otherwise a manual failover could begin in between, and Position would
+// return an offset that is not final.
 func (p *Primary) mayAdd() bool {
 	return p.ownChanges() && (p.config.Held == nil || !p.config.Held())
 }
@@ -193,7 +193,7 @@ func (p *Primary) release(ctx context.Context) {
 	})
 }
 
-// Sync adds a replica after its request PSYNC. history and offset describe the
+// Sync adds a replica that has sent PSYNC. history and offset describe the
 // data that the replica has.
 func (p *Primary) Sync(r command.Replica, history string, offset int64) command.Feed {
 	now := p.config.NowMillis()
@@ -308,15 +308,15 @@ func (p *Primary) State() command.ReplicationState {
 	return s
 }
 
-// Position returns the id of the node's replication history, and its present
-// end.
+// Position returns the id of the node's replication history, and its current
+// end offset.
 func (p *Primary) Position() (id string, offset int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.lineage.id, p.config.Journal.End()
 }
 
-// History returns the same as Position, for storing it together with the data.
+// History is like Position, but its result is meant to be stored with the data.
 // If the journal does not record all changes, replicas could not continue from
 // that position. Then the id is empty.
 func (p *Primary) History() (id string, offset int64) {
@@ -329,9 +329,10 @@ func (p *Primary) History() (id string, offset int64) {
 }
 
 // Inherit makes a primary continue its replication history after a restart. The
-// node's data include all changes of the history id up to offset. After this
-// offset, the history has a new id. Replicas that have reached the same offset
-// can continue without a full sync. Call Inherit while nothing can change.
+// node's data include all changes up to offset in the history with the given
+// id. After this offset, the history has a new id. Replicas that have reached
+// the same offset can continue without a full sync. Call Inherit while nothing
+// can change.
 func (p *Primary) Inherit(id string, offset int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -343,9 +344,9 @@ func (p *Primary) Inherit(id string, offset int64) {
 }
 
 // Adopt records that this node is a replica, and that its data were replaced by
-// its primary's. They include all changes of the history id up to offset. An
-// empty id means that the data belong to no history. The node's own replicas
-// need a full sync as well.
+// its primary's. They include all changes up to offset in the history with the
+// given id. An empty id means that the data belong to no history. The node's
+// own replicas need a full sync as well.
 func (p *Primary) Adopt(id string, offset int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -358,7 +359,7 @@ func (p *Primary) Adopt(id string, offset int64) {
 	p.disconnect()
 }
 
-// Rename gives the history another id from now on, and disconnects the replicas
+// Rename gives the history a new id from now on, and disconnects the replicas
 // so that they request the new id. With an empty id, the node becomes a
 // primary, and the id is a new random one.
 func (p *Primary) Rename(id string) {
@@ -370,7 +371,7 @@ func (p *Primary) Rename(id string) {
 }
 
 // disconnect closes the connections of all replicas. They will connect again.
-// The caller holds the lock.
+// The caller must hold p.mu.
 func (p *Primary) disconnect() {
 	for _, d := range p.deliveries {
 		d.end()
@@ -381,7 +382,7 @@ func (p *Primary) disconnect() {
 // have the same id, their histories have the same bytes at the same offsets.
 type lineage struct {
 	id string
-	// before is the previous id of the history, or "" if there is none. It is
+	// The field before is the previous id of the history, or "" if there is none. It is
 	// valid for the changes up to the offset renamedAt. After a failover, the
 	// other replicas of the old primary still use this id.
 	before    string
@@ -393,8 +394,8 @@ func (l lineage) renamed(id string, offset int64) lineage {
 	return lineage{id: id, before: l.id, renamedAt: offset}
 }
 
-// includes reports whether this history contains all changes up to offset of
-// the history with the given id.
+// includes reports whether the history with the given id, up to offset, is a
+// prefix of this history.
 func (l lineage) includes(id string, offset int64) bool {
 	return id == l.id || l.before != "" && id == l.before && offset <= l.renamedAt
 }

@@ -21,12 +21,12 @@ type History interface {
 	// Position returns the id of the history, and the offset that the node has
 	// reached.
 	Position() (id string, offset int64)
-	// Adopt records that the data were replaced. The new data include all
-	// changes of the history id up to offset. An empty id means that they
+	// Adopt records that the data were replaced. The new data include all changes
+	// up to offset in the history with the given id. An empty id means that they
 	// belong to no history. The node's own replicas need a full sync.
 	Adopt(id string, offset int64)
-	// Rename gives the history another id from now on. The old id stays valid
-	// for the changes before.
+	// Rename gives the history a new id from now on. The old id stays valid for
+	// earlier changes.
 	Rename(id string)
 }
 
@@ -37,9 +37,9 @@ type Data interface {
 	// Check reads an RDB file. It returns the error that Replace would return
 	// for the file, if any.
 	Check(rdb io.Reader) error
-	// Replace deletes all data, calls emptied, and loads the data in an RDB
-	// file. Until they are loaded, clients get the old data or an error. If
-	// loading fails after the call of emptied, the node has no data.
+	// Replace deletes all data, calls the emptied callback, and loads the data in
+	// an RDB file. Until they are loaded, clients get the old data or an error. If
+	// loading fails after that callback, the node has no data.
 	Replace(rdb io.Reader, emptied func()) error
 	// NewApplier returns an Applier, which applies the changes from one
 	// connection to a primary.
@@ -68,7 +68,7 @@ type ReplicaConfig struct {
 // ReplicaSettings holds the parameters of a replica.
 type ReplicaSettings struct {
 	resp.SyncIntroduction
-	Timeout time.Duration // longest time without a byte from the primary; after it, the connection is closed
+	Timeout time.Duration // the connection is closed if the primary is silent for this long
 	Dir     string        // folder for temporary files with the data of a full sync
 
 	LoadWhenEmpty bool // if the node has no data, load a full sync's data while they arrive
@@ -77,15 +77,15 @@ type ReplicaSettings struct {
 	ReadOnly bool // reported by INFO
 }
 
-// Pace holds the times between the repeated actions of a replica.
+// Pace holds the intervals of a replica's periodic actions.
 type Pace struct {
-	Retry        time.Duration // time between two attempts to connect
-	LongestRetry time.Duration // the longest value to which Retry grows: see DefaultPace
-	Acknowledge  time.Duration // time between two acknowledgements
+	Retry        time.Duration // delay between connection attempts
+	LongestRetry time.Duration // upper bound on the growing retry delay; see DefaultPace
+	Acknowledge  time.Duration // interval between acknowledgements
 }
 
-// DefaultPace has the same times as Redis. There is one difference: if this
-// server cannot use the primary's data, the time between two attempts grows up
+// DefaultPace has the same intervals as Redis. There is one difference: if this
+// server cannot use the primary's data, the delay between attempts grows up
 // to LongestRetry. Each attempt costs the primary a snapshot.
 var DefaultPace = Pace{Retry: time.Second, LongestRetry: time.Minute, Acknowledge: time.Second}
 
@@ -105,7 +105,7 @@ type status struct {
 	phase     string
 	downSince time.Time // valid only while the replica is not connected
 	fault     string    // error that ended the last connection; "": the replica is connected
-	syncBytes int64     // size of the data of the full sync; -1: unknown
+	syncBytes int64     // size of the full sync's payload; -1: unknown
 }
 
 // Replica keeps a node's data equal to a primary's. This is done by a
@@ -122,7 +122,7 @@ type Replica struct {
 
 	heardNanos, syncRead atomic.Int64 // heardNanos: Unix time of the last byte from the primary; syncRead: number of bytes received in the full sync
 	received             atomic.Int64 // number of bytes from all primaries
-	currentNanos         atomic.Int64 // Unix time at which the last connection with changes ended; 0: there was none since the node became a replica
+	currentNanos         atomic.Int64 // Unix time at which the last replication stream ended; 0: none has ended since the node became a replica
 }
 
 var _ command.Following = (*Replica)(nil)
@@ -173,8 +173,8 @@ func (r *Replica) Close() error {
 	return nil
 }
 
-// end ends the connection to the primary, if there is one. The caller holds
-// changing.
+// end ends the connection to the primary, if there is one. The caller must hold
+// r.changing.
 func (r *Replica) end() {
 	if r.stop != nil {
 		r.stop()
@@ -228,7 +228,7 @@ const never = 100 * 365 * 24 * time.Hour
 
 // Age reports whether changes can arrive from the primary now. If so, age is
 // the time since the last byte from the primary. Otherwise, it is the time
-// since the last connection with changes ended.
+// since the last replication stream ended.
 func (r *Replica) Age(now time.Time) (linked bool, age time.Duration) {
 	nanos := r.currentNanos.Load()
 	linked = r.read().phase == phaseConnected
@@ -297,7 +297,7 @@ func (r *Replica) follow(ctx context.Context, addr string) {
 	}
 }
 
-// pause returns the time before the next attempt to connect. refusals counts
+// pause returns the delay before the next connection attempt. refusals counts
 // the successive attempts that failed because this server could not use the
 // primary's data.
 func (p Pace) pause(refusals int) time.Duration {

@@ -22,11 +22,11 @@ const (
 	idA = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 	idB = "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"
 
-	mark = "0123456789012345678901234567890123456789" // the text after the data of a full sync
+	mark = "0123456789012345678901234567890123456789" // the EOF marker of a full sync
 )
 
-// fakeNode is a node for tests. Its data are the texts of the commands that it
-// has run.
+// fakeNode is a node for tests. Its data are the commands that it has run, as
+// strings.
 type fakeNode struct {
 	recorder
 	mu      sync.Mutex
@@ -106,8 +106,8 @@ func (n *fakeNode) Record(changes []byte) {
 	n.changed.Broadcast()
 }
 
-// await waits until the node has reached the given offset in the history id. It
-// returns the commands that the node has run.
+// await waits until the node has reached the given offset in the history with
+// the given id. It returns the commands that the node has run.
 func (n *fakeNode) await(id string, offset int64) (ran string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -219,7 +219,7 @@ func TestReplicaGoesOnAfterEachCut(t *testing.T) {
 	n := newFakeNode()
 	r, arriving := startReplica(t, n, time.Minute)
 	if !r.Follow("a", 1) || r.Follow("a", 1) {
-		t.Error("Follow does not report whether the primary is a new one")
+		t.Error("want Follow to return true for a new primary, and false when repeated")
 	}
 	p := <-arriving
 	p.greet("PSYNC "+idB+" 1", "+FULLRESYNC "+idA+" 100")
@@ -228,7 +228,7 @@ func TestReplicaGoesOnAfterEachCut(t *testing.T) {
 	p.say(string(first) + string(transaction[:len(transaction)-3]))
 	at := 100 + int64(len(first))
 	if ran := n.await(idA, at); !strings.HasPrefix(ran, "DATA, SET a 1") {
-		t.Errorf("the node ran %s", ran)
+		t.Errorf("the node ran %q; want it to start with DATA, SET a 1", ran)
 	}
 	p.expect(fmt.Sprintf("REPLCONF ACK %d", at))
 	_ = p.Close()
@@ -237,16 +237,16 @@ func TestReplicaGoesOnAfterEachCut(t *testing.T) {
 	p.greet(fmt.Sprintf("PSYNC %s %d", idA, at+1), "+CONTINUE "+idB)
 	p.say(string(transaction))
 	if ran := n.await(idB, at+int64(len(transaction))); !strings.HasSuffix(ran, "EXEC") {
-		t.Errorf("the node ran %s", ran)
+		t.Errorf("the node ran %q; want it to end with EXEC", ran)
 	}
 	if up, following := r.Upstream(); !following || up.Phase != "connected" || up.Offset != at+int64(len(transaction)) {
-		t.Errorf("while connected: %+v", up)
+		t.Errorf("Upstream() = %+v; want a connected link whose offset is the end of the transaction", up)
 	}
 	if n.renames != 1 {
-		t.Errorf("the history got %d new names, want 1", n.renames)
+		t.Errorf("the history was renamed %d times, want 1", n.renames)
 	}
 	if !r.Follow("", 0) || r.Follow("", 0) || r.read().host != "" || !slices.Equal(n.roles, []bool{true, false}) {
-		t.Error("Follow without a host does not make the node its own primary")
+		t.Error("Follow with an empty host did not make the node a primary exactly once")
 	}
 	_ = p.Close()
 }
@@ -263,18 +263,18 @@ func TestReplicaRefusesUnsupportedData(t *testing.T) {
 	p.say("$EOF:" + mark + "\r\nstream s" + mark)
 	p = <-arriving
 	if s := r.read(); !strings.Contains(s.fault, `key "s" is a stream`) {
-		t.Errorf("status %+v", s)
+		t.Errorf("got status %+v; want an error that names what the primary sent", s)
 	}
 	p.greet("PSYNC ? -1", "+FULLRESYNC "+idA+" 200")
 	p.say("$4\r\nDATA" + string(commands("XADD s * a b")))
 	p = <-arriving
 	if s := r.read(); !strings.Contains(s.fault, `cannot run the primary's "XADD"`) {
-		t.Errorf("status %+v", s)
+		t.Errorf("got status %+v; want an error that names what the primary sent", s)
 	}
 	p.greet("PSYNC ? -1", "-LOADING the data")
 	p = <-arriving
 	if s := r.read(); !strings.Contains(s.fault, "-LOADING") {
-		t.Errorf("status %+v", s)
+		t.Errorf("got status %+v; want an error that names what the primary sent", s)
 	}
 	_ = p.Close()
 }
@@ -296,7 +296,7 @@ func TestReplicaGivesUpASilentPrimary(t *testing.T) {
 		p.say(sent)
 		<-arriving
 		if s := r.read(); !strings.Contains(s.fault, "the primary has sent nothing for 20ms") {
-			t.Errorf("waiting for %s: %+v", awaited, s)
+			t.Errorf("waiting for %s: got status %+v; want a timeout error", awaited, s)
 		}
 		_ = p.Close()
 	}
@@ -305,7 +305,7 @@ func TestReplicaGivesUpASilentPrimary(t *testing.T) {
 func TestPauseGrowsWithRefusals(t *testing.T) {
 	for refusals, want := range map[int]time.Duration{0: time.Second, 1: 2 * time.Second, 5: 32 * time.Second, 6: time.Minute, 1e9: time.Minute} {
 		if got := DefaultPace.pause(refusals); got != want {
-			t.Errorf("after %d refusals %v, want %v", refusals, got, want)
+			t.Errorf("pause(%d) = %v, want %v", refusals, got, want)
 		}
 	}
 }

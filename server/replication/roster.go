@@ -6,7 +6,7 @@ import (
 	"slotbench/server/command"
 )
 
-// phase is the state of a replica at its primary:
+// phase is the state of a replica, as its primary sees it:
 //
 //	waiting --> preparing --> receiving --> online
 //	   |   (a file is written)    ^           ^
@@ -42,7 +42,7 @@ func (m *member) lagSeconds(nowMillis int64) int64 { return max(0, nowMillis-m.h
 // roster lists the replicas of a node, and decides what has to be done for
 // them. It is a step machine: the caller provides the time and does the work.
 type roster struct {
-	members []*member // in the order of joining
+	members []*member // in the order in which they joined
 	syncing bool      // a snapshot is being sent; the sender resets this at the end
 
 	keptAliveMillis int64 // time at which waiting replicas last got a newline
@@ -55,7 +55,7 @@ type roster struct {
 // of their connections.
 type tasks struct {
 	sync      []int64 // send a snapshot to these replicas
-	mark      bool    // send the snapshot while it is being made: its length is not known then, so a mark follows it
+	mark      bool    // stream the snapshot as it is written; its length is unknown, so an EOF marker follows it
 	empty     bool    // the snapshot must have no keys, since the replicas need only changes
 	keepAlive []int64 // send a newline to these replicas, which would otherwise close the connection
 	ping      bool    // send a PING to all replicas that are online
@@ -64,7 +64,7 @@ type tasks struct {
 	tooFew    bool    // refuse writes, since too few replicas are up to date
 }
 
-// keepAliveMillis is the time between two newlines to a waiting replica.
+// keepAliveMillis is the interval between keep-alive newlines to a waiting replica.
 const keepAliveMillis = 1000
 
 func (r *roster) find(id int64) *member {
@@ -117,8 +117,8 @@ func (r *roster) step(s PrimarySettings, nowMillis int64) (t tasks) {
 	return t
 }
 
-// tooFewReplicas reports whether fewer replicas are up to date than writes
-// need.
+// tooFewReplicas reports whether too few replicas are up to date for writes to
+// be accepted.
 func (r *roster) tooFewReplicas(s PrimarySettings, nowMillis int64) bool {
 	return s.needsReplicas() && r.keepingUp(s, nowMillis) < s.MinReplicas
 }
@@ -176,7 +176,7 @@ func (r *roster) acknowledged(offset int64) (n int) {
 // PrimarySettings holds the parameters in redis.conf that concern a primary.
 type PrimarySettings struct {
 	BacklogBytes      int64 // repl-backlog-size
-	BacklogTTLSeconds int   // repl-backlog-ttl; 0: keep the backlog for ever
+	BacklogTTLSeconds int   // repl-backlog-ttl; 0: keep the backlog forever
 	Diskless          bool  // repl-diskless-sync
 	DelaySeconds      int   // repl-diskless-sync-delay
 	DelayReplicas     int   // repl-diskless-sync-max-replicas; 0: always wait for the whole delay

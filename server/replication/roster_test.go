@@ -17,29 +17,29 @@ func TestRoster(t *testing.T) {
 		settings   func(*PrimarySettings)
 		transcript string
 	}{
-		{"replicas that come within the delay share a snapshot", nil, `
+		{"replicas that connect within the delay share a snapshot", nil, `
 			0 join 1 eof      -> newline 1, ping
 			1                 -> newline 1
 			4 join 2 eof      -> newline 1 2
-			5                 -> sync 1 2 to a mark, newline 1 2
+			5                 -> sync 1 2 with EOF marker, newline 1 2
 			6 join 3 eof      -> newline 1 2 3
 			7 receiving 1 2   -> newline 3
 			9 online 1 2      -> newline 3
 			10                -> newline 3, ping
-			11 synced         -> sync 3 to a mark, newline 3`},
+			11 synced         -> sync 3 with EOF marker, newline 3`},
 		{"enough replicas end the delay", func(s *PrimarySettings) { s.DelayReplicas = 2 }, `
 			0 join 1 eof      -> newline 1, ping
-			1 join 2 eof      -> sync 1 2 to a mark, newline 1 2`},
-		{"a file has no delay, and is for all waiting replicas", nil, `
+			1 join 2 eof      -> sync 1 2 with EOF marker, newline 1 2`},
+		{"a disk-based sync starts at once and serves all waiting replicas", nil, `
 			0 join 1 eof      -> newline 1, ping
 			1 join 2          -> sync 1 2, newline 1 2
 			2 preparing 1 2   -> newline 1 2
 			3 receiving 1 2   -> nothing`},
-		{"files on request", func(s *PrimarySettings) { s.Diskless = false }, `
+		{"the snapshot goes to a file if diskless sync is off", func(s *PrimarySettings) { s.Diskless = false }, `
 			0 join 1 eof      -> sync 1, newline 1, ping`},
 		{"replicas that need no keys get a snapshot without keys", func(s *PrimarySettings) { s.DelaySeconds = 0 }, `
-			0 join 1 eof empty, join 2 eof, join 3 eof empty -> sync 1 3 to a mark without keys, newline 1 2 3, ping
-			1 online 1 3, synced -> sync 2 to a mark, newline 2`},
+			0 join 1 eof empty, join 2 eof, join 3 eof empty -> sync 1 3 with EOF marker without keys, newline 1 2 3, ping
+			1 online 1 3, synced -> sync 2 with EOF marker, newline 2`},
 		{"silent replicas are dropped, except old ones, which send no acknowledgements", func(s *PrimarySettings) { s.PingSeconds = 1000 }, `
 			0 online 1 2 3 old -> ping
 			30 hear 2          -> nothing
@@ -48,7 +48,7 @@ func TestRoster(t *testing.T) {
 			61 leave 1         -> nothing
 			90                 -> nothing
 			91                 -> drop 2`},
-		{"the backlog outlives the last replica by its time", func(s *PrimarySettings) { s.PingSeconds = 1000 }, `
+		{"the backlog is released one TTL after the last replica leaves", func(s *PrimarySettings) { s.PingSeconds = 1000 }, `
 			0                  -> nothing
 			200                -> nothing
 			200 online 1, online 2 -> ping
@@ -57,7 +57,7 @@ func TestRoster(t *testing.T) {
 			320                -> nothing
 			321                -> release
 			321 online 1       -> nothing`},
-		{"the backlog stays for ever with a time of 0", func(s *PrimarySettings) { s.BacklogTTLSeconds = 0 }, `
+		{"a TTL of 0 keeps the backlog forever", func(s *PrimarySettings) { s.BacklogTTLSeconds = 0 }, `
 			0 online 1, leave 1 -> nothing
 			100000000           -> nothing`},
 		{"writes need replicas that keep up", func(s *PrimarySettings) { s.MinReplicas, s.MinReplicasLag, s.PingSeconds = 2, 10, 1000 }, `
@@ -134,7 +134,7 @@ func play(t *testing.T, r *roster, words []string, nowMillis int64) {
 	default:
 		p, known := phases[words[0]]
 		if !known {
-			t.Fatalf("no event %q", words[0])
+			t.Fatalf("unknown event %q", words[0])
 		}
 		for _, m := range named {
 			m.phase = p
@@ -153,7 +153,7 @@ func (t tasks) String() string {
 	}
 	add("sync", t.sync)
 	if len(t.sync) > 0 && t.mark {
-		due[0] += " to a mark"
+		due[0] += " with EOF marker"
 	}
 	if len(t.sync) > 0 && t.empty {
 		due[0] += " without keys"

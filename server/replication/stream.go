@@ -11,16 +11,16 @@ import (
 // transaction take effect at its EXEC. An unfinished transaction has no effect.
 // The arguments of a command are valid only during the call.
 type Applier interface {
-	// Expect announces the next commands. So the Applier can load their keys
-	// into the processor's cache in time.
+	// Expect announces the next commands, so that the Applier can prefetch their
+	// keys into the CPU cache.
 	Expect(commands [][][]byte)
 	Apply(args [][]byte, size int) (reply []byte)
-	// Together calls do, which applies commands and adds them to the journal.
-	// No snapshot of the data begins in the middle of do. So at the beginning
-	// of a snapshot, the data and the journal contain the same changes.
+	// Together calls the given function, which applies commands and adds them to
+	// the journal. No snapshot of the data begins during the call, so when a
+	// snapshot begins, the data and the journal contain the same changes.
 	Together(do func())
 	// Paused reports whether an operator has paused writes. If so, the Applier
-	// calls over at the end of the pause. over may be nil.
+	// calls the callback, which may be nil, when the pause ends.
 	Paused(over func()) bool
 }
 
@@ -35,7 +35,7 @@ func (e errDiverged) Error() string {
 // These are sizes of a stream's buffer.
 const (
 	streamBytes = 256 << 10 // initial size
-	largeBytes  = 64 << 10  // if an argument lacks more bytes than this, the buffer gets exactly the size that it needs
+	largeBytes  = 64 << 10  // if more bytes than this are missing from an argument, the buffer grows to fit it exactly
 )
 
 // stream applies the commands that the primary sends after a sync. It also adds
@@ -44,7 +44,7 @@ const (
 //	buf: | run, not in the journal | unread | free |
 //	     0                        ran      len   cap
 //
-// The commands between 0 and ran have been applied, but belong to an unfinished
+// The commands in buf[:ran] have been applied, but belong to an unfinished
 // transaction. A transaction is added to the journal as a whole. So replicas
 // can never continue in the middle of one.
 type stream struct {
@@ -53,7 +53,7 @@ type stream struct {
 
 	reader        resp.CommandReader
 	args          [][]byte   // arguments of the commands that were read together
-	commands      [][][]byte // for each of these commands, its arguments: a part of args
+	commands      [][][]byte // for each of these commands, its arguments, as a subslice of s.args
 	sizes         []int
 	buf           []byte
 	ran           int
@@ -63,7 +63,7 @@ type stream struct {
 
 // room returns free memory for at least one more byte. If the buffer is too
 // small, it usually doubles, so that bytes are rarely copied. But if a large
-// argument is incomplete, the buffer gets exactly the size for this argument.
+// argument is incomplete, the buffer grows to fit that argument exactly.
 func (s *stream) room() []byte {
 	missing := max(1, s.reader.Need()-(len(s.buf)-s.ran))
 	if cap(s.buf)-len(s.buf) < missing {
@@ -76,9 +76,9 @@ func (s *stream) room() []byte {
 	return s.buf[len(s.buf):cap(s.buf)]
 }
 
-// take applies all complete commands after n bytes were read into the memory
-// from room. After an error, the stream cannot be used any more. Then the
-// journal contains the commands before the error.
+// take applies all complete commands after n bytes were read into the slice
+// that s.room returned. After an error, the stream cannot be used any more.
+// Then the journal contains the commands before the error.
 func (s *stream) take(n int) (err error) {
 	s.buf = s.buf[:len(s.buf)+n]
 	s.applier.Together(func() {
@@ -92,8 +92,8 @@ func (s *stream) take(n int) (err error) {
 	return err
 }
 
-// batchCommands is the largest number of commands that are read before the
-// first one of them is applied.
+// batchCommands is the maximum number of commands that are parsed before any of
+// them is applied.
 const batchCommands = 32
 
 // runAll applies all complete commands, but stops when writes are paused. It

@@ -29,7 +29,8 @@ func (n *recorder) Expect([][][]byte) {}
 
 func (n *recorder) Together(do func()) { do() }
 
-// feed passes bytes to a stream, in pieces of random sizes up to most.
+// feed passes bytes to a stream, in randomly sized pieces; the parameter most
+// is the maximum size.
 func feed(s *stream, sent []byte, most int, random *rand.Rand) error {
 	for len(sent) > 0 {
 		n := copy(s.room(), sent[:min(len(sent), 1+random.IntN(most))])
@@ -58,7 +59,7 @@ func TestStreamRunsAndRecordsEverything(t *testing.T) {
 		var journal []byte
 		s := stream{applier: &notes, record: func(p []byte) {
 			if open := strings.LastIndex(string(p), "MULTI"); open > strings.LastIndex(string(p), "EXEC") {
-				t.Errorf("seed %d: the journal gets half a transaction", seed)
+				t.Errorf("seed %d: an unfinished transaction was added to the journal", seed)
 			}
 			journal = append(journal, p...)
 		}}
@@ -69,13 +70,13 @@ func TestStreamRunsAndRecordsEverything(t *testing.T) {
 			return slices.Contains([]string{"SELECT 0", "PING", "replconf getack *"}, line)
 		})
 		if !slices.Equal(notes.ran, want) {
-			t.Errorf("seed %d: ran %.200q", seed, notes.ran)
+			t.Errorf("seed %d: ran %.200q; want all commands except SELECT, PING and REPLCONF", seed, notes.ran)
 		}
 		if !bytes.Equal(journal, sent) || !s.wantsAck {
-			t.Errorf("seed %d: the journal got %d bytes of %d; an acknowledgement is wanted: %v", seed, len(journal), len(sent), s.wantsAck)
+			t.Errorf("seed %d: the journal got %d of %d bytes, and wantsAck = %v; want an exact copy and true", seed, len(journal), len(sent), s.wantsAck)
 		}
 		if cap(s.buf) > 2*streamBytes {
-			t.Errorf("seed %d: the stream keeps a buffer of %d bytes", seed, cap(s.buf))
+			t.Errorf("seed %d: the buffer still holds %d bytes; want it to have shrunk", seed, cap(s.buf))
 		}
 	}
 }
@@ -99,8 +100,8 @@ func TestStreamEndsAtAnUnsupportedCommand(t *testing.T) {
 	}
 }
 
-// FuzzStream checks that the result does not depend on the pieces in which the
-// bytes arrive.
+// FuzzStream checks that the result does not depend on how the input is split
+// into reads.
 func FuzzStream(f *testing.F) {
 	f.Add(commands("SET a 1", "MULTI", "SET b 1", "EXEC", "PING"), uint64(1))
 	f.Add([]byte("SET a 1\r\n*1\r\n$4\r\nEXEC\r\n"), uint64(2))
@@ -115,7 +116,7 @@ func FuzzStream(f *testing.F) {
 		whole, ran := run(len(sent) + 1)
 		parts, ranInParts := run(3)
 		if whole != parts || ran != ranInParts {
-			t.Fatalf("%q at once: %s\nin parts: %s", sent, ran, ranInParts)
+			t.Fatalf("results for %q differ\nfed at once: %s\nfed in parts: %s", sent, ran, ranInParts)
 		}
 	})
 }

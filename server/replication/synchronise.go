@@ -12,8 +12,8 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// emptyData is an RDB file without keys. It consists of the version 10, the end
-// mark, and an empty checksum.
+// emptyData is an RDB file without keys. It consists of the header for version
+// 10, the EOF opcode, and a zero checksum.
 const emptyData = "REDIS0010\xff\x00\x00\x00\x00\x00\x00\x00\x00"
 
 // selectCommand is added to the journal at the beginning of each snapshot, as
@@ -144,8 +144,8 @@ func (p *Primary) begin(t *transfer, replicas []*delivery, mark string) {
 	p.enter(replicas, next)
 }
 
-// enter records that replicas have entered another phase. The caller holds the
-// lock.
+// enter records that replicas have entered another phase. The caller must hold
+// p.mu.
 func (p *Primary) enter(replicas []*delivery, next phase) {
 	for _, d := range replicas {
 		if m := p.roster.find(d.replica.ID); m != nil {
@@ -155,7 +155,7 @@ func (p *Primary) enter(replicas []*delivery, next phase) {
 }
 
 // deliveriesOf returns the deliveries of the replicas with the given ids. It
-// leaves out replicas that are no longer connected. The caller holds the lock.
+// leaves out replicas that are no longer connected. The caller must hold p.mu.
 func (p *Primary) deliveriesOf(ids []int64) (connected []*delivery) {
 	for _, id := range ids {
 		if d := p.deliveries[id]; d != nil {

@@ -7,17 +7,17 @@ import (
 	"slotbench/server/journal"
 )
 
-// aheadBytes limits the part of a snapshot that waits in memory for the slowest
-// replica. When this part is larger, writing the snapshot has to wait.
+// aheadBytes limits how much of a snapshot is buffered for the slowest replica.
+// Beyond this limit, writing the snapshot blocks.
 const aheadBytes = 4 << 20
 
-// errNoReplicas is returned if no replica of a snapshot is left.
+// errNoReplicas is returned if all recipients of a snapshot have disconnected.
 var errNoReplicas = errors.New("all replicas have left")
 
 // transfer sends one snapshot to several replicas. Each replica reads it at its
 // own speed.
 type transfer struct {
-	marked bool // a mark follows the data; false: the length of the data precedes them
+	marked bool // an EOF marker follows the data; false: the data are length-prefixed
 	log    *journal.Log
 
 	mu         sync.Mutex
@@ -58,8 +58,8 @@ func (t *transfer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// wakeAll makes the event loops of all replicas take more data. The caller
-// holds the lock.
+// wakeAll makes the event loops of all replicas take more data. The caller must
+// hold t.mu.
 func (t *transfer) wakeAll() {
 	for d := range t.recipients {
 		d.wake()
@@ -67,7 +67,7 @@ func (t *transfer) wakeAll() {
 }
 
 // largestLag returns the number of bytes that the slowest replica still has to
-// read. The caller holds the lock.
+// read. The caller must hold t.mu.
 func (t *transfer) largestLag() (most int64) {
 	for _, r := range t.recipients {
 		most = max(most, t.log.End()-r.taken)

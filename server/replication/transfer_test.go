@@ -42,19 +42,19 @@ func TestTransferWaitsForTheSlowest(t *testing.T) {
 			behind := tr.largestLag()
 			tr.mu.Unlock()
 			if behind > aheadBytes {
-				t.Errorf("after a write the slowest is %d bytes behind, more than %d", behind, aheadBytes)
+				t.Errorf("after a write the slowest replica is %d bytes behind; want at most %d", behind, aheadBytes)
 			}
 		}
 		tr.end()
 	})
 	var got [2][]byte
 	working.Go(func() { got[0] = drain(tr, quick) })
-	tr.leave(gone) // otherwise Write would wait for this replica for ever
+	tr.leave(gone) // otherwise Write would wait for this replica forever
 	working.Go(func() { got[1] = drain(tr, slow) })
 	working.Wait()
 	for i := range got {
 		if !bytes.Equal(got[i], data) {
-			t.Errorf("replica %d took %d bytes, which differ from the %d written ones", i, len(got[i]), written)
+			t.Errorf("replica %d took %d bytes, which differ from the %d bytes written", i, len(got[i]), written)
 		}
 	}
 }
@@ -62,7 +62,7 @@ func TestTransferWaitsForTheSlowest(t *testing.T) {
 func TestTransferEndsWithoutReplicas(t *testing.T) {
 	for name, end := range map[string]func(*transfer, *delivery){
 		"the last replica leaves": (*transfer).leave,
-		"the node ends":           func(tr *transfer, _ *delivery) { tr.abandon() },
+		"the node shuts down":     func(tr *transfer, _ *delivery) { tr.abandon() },
 	} {
 		d := idle()
 		tr := newTransfer(true, []*delivery{d})
@@ -77,7 +77,7 @@ func TestTransferEndsWithoutReplicas(t *testing.T) {
 		}()
 		end(tr, d)
 		if err := <-failed; !errors.Is(err, errNoReplicas) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Write returned %v; want errNoReplicas", name, err)
 		}
 	}
 }

@@ -159,7 +159,7 @@ func (f frame) load(source, name string) int {
 func basePcall(f frame) int {
 	n := f.protected(max(0, f.L.GetTop()-1), nil)
 	if n == 2 && f.L.Get(-2) == lua.LFalse {
-		if t, ok := f.L.Get(-1).(*lua.LTable); ok { // redis.call raises errors as tables; return the table's text instead
+		if t, ok := f.L.Get(-1).(*lua.LTable); ok { // redis.call raises errors as tables; return the table's message instead
 			if text, ok := stringField(t, "err"); ok {
 				f.L.Pop(1)
 				f.L.Push(lua.LString(text))
@@ -339,8 +339,8 @@ func concat(f frame) int {
 	return f.push(lua.LString(b))
 }
 
-// concatSlowly implements concat if some values are neither strings nor
-// numbers. It joins from the right, as Lua does.
+// concatSlowly implements concat for the case where some values are neither
+// strings nor numbers. It joins from the right, as Lua does.
 func concatSlowly(f frame, top int) int {
 	right := f.L.Get(top)
 	for i := top - 1; i > 0; i-- {

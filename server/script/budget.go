@@ -8,15 +8,15 @@ import (
 )
 
 const (
-	// checkEvery is the number of Lua instructions after which check reads the
+	// checkEvery is the number of Lua instructions after which budget.check reads the
 	// clock.
 	checkEvery = 64
 	// A Redis command counts as callInstructions instructions.
 	callInstructions = 16
-	// grownBytes is the total size of new strings after which measure checks
-	// the heap.
+	// grownBytes is how many bytes of new strings a script may create before
+	// budget.measure checks the heap.
 	grownBytes = 16 << 20
-	// heapEveryNanos is the interval at which measure checks the heap during a
+	// heapEveryNanos is the interval at which budget.measure checks the heap during a
 	// long script.
 	heapEveryNanos = int64(5 * time.Millisecond)
 )
@@ -43,20 +43,20 @@ var closed = func() chan struct{} {
 
 // budget ends scripts that must stop. It is the context of the Lua state:
 // gopher-lua calls Done before every instruction. So budget can count the
-// instructions, read the clock at intervals, and end the script by a closed
-// channel.
+// instructions, read the clock at intervals, and end the script by returning a
+// closed channel.
 type budget struct {
 	context.Context
-	left     int           // number of instructions before the next call of check
+	left     int           // number of instructions until b.check is next called
 	done     chan struct{} // closed when the script must stop; nil until then
 	err      error         // the reason why the script must stop
 	runner   *Runner
 	start    int64 // clock time at which the script began
-	heapAt   int64 // clock time of the last call of measure
-	baseLive int64 // size of the live heap at the first call of measure
-	baseAll  int64 // the same including garbage; 0: measure was not called yet
-	checks   int   // number of calls of check
-	grown    int   // total size of new strings since the last call of measure
+	heapAt   int64 // clock time of the last call to b.measure
+	baseLive int64 // size of the live heap at the first call to b.measure
+	baseAll  int64 // like baseLive, but including garbage; 0: b.measure has not been called yet
+	checks   int   // number of calls to b.check
+	grown    int   // total size of new strings since the last call to b.measure
 }
 
 // Done returns a closed channel if the script must stop. gopher-lua calls it
@@ -72,13 +72,13 @@ func (b *budget) Done() <-chan struct{} {
 // Err returns the reason why the script must stop, or nil.
 func (b *budget) Err() error { return b.err }
 
-// begin prepares the budget for a script that begins at the clock time now.
+// begin prepares the budget for a script that begins at the given clock time.
 func (b *budget) begin(now int64) {
 	b.left, b.done, b.err = checkEvery, nil, nil
 	b.start, b.heapAt, b.baseAll, b.grown, b.checks = now, now, 0, 0, 0
 }
 
-// check reads the clock. If the script has run for long, check moves it to
+// check reads the clock. If the script has run for a long time, check moves it to
 // another goroutine, so that the event loop can continue. If the script was
 // killed, check ends it.
 func (b *budget) check() {
@@ -151,7 +151,7 @@ func (b *budget) measure() {
 	if all-b.baseAll < garbageFactor*limit {
 		return
 	}
-	b.runner.Detach() // a garbage collection takes long, so the event loop must not wait for it
+	b.runner.Detach() // a garbage collection is slow, so the event loop must not wait for it
 	runtime.GC()
 	live, b.baseAll = heapBytes()
 	if live-b.baseLive > limit {
@@ -159,12 +159,13 @@ func (b *budget) measure() {
 	}
 }
 
-// garbageFactor says when measure runs a garbage collection: when the heap,
-// including garbage, has grown by this multiple of the limit for live memory.
+// garbageFactor determines when budget.measure runs a garbage collection: when
+// the heap, including garbage, has grown by this multiple of the limit for live
+// memory.
 const garbageFactor = 4
 
 // heapBytes returns the size of the live objects at the last garbage
-// collection. all is the present size of the heap, including garbage.
+// collection. The second result is the current size of the heap, including garbage.
 func heapBytes() (live, all int64) {
 	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/objects:bytes"}}
 	metrics.Read(sample)

@@ -38,7 +38,7 @@ var flagNames = map[string]Flags{
 
 // Script is a compiled script.
 type Script struct {
-	Hash  string // SHA1 of the text, in hexadecimal
+	Hash  string // SHA1 of the source, in hexadecimal
 	Flags Flags
 	// The Host sets Roams if the script uses keys that it has not declared, and
 	// Wide if the script runs commands that use all keys.
@@ -52,7 +52,8 @@ type Script struct {
 // Text returns the script's source.
 func (s *Script) Text() string { return s.text }
 
-// compile compiles a script. The text of an error is the reply to the client.
+// compile compiles a script. If it fails, the error message is the reply to the
+// client.
 func compile(text string) (*Script, error) {
 	s := &Script{Hash: hashOf(text), Flags: Compatible, text: text}
 	body := text
@@ -65,7 +66,7 @@ func compile(text string) (*Script, error) {
 		if s.Flags, err = shebang(line); err != nil {
 			return nil, err
 		}
-		body = text[len(line):] // with the line's end, so that error messages have the right line numbers
+		body = text[len(line):] // keep the newline, so that error messages have the right line numbers
 	}
 	var err error
 	if s.proto, err = compileChunk(body, chunkName); err != nil {
@@ -113,8 +114,8 @@ func shebang(line string) (Flags, error) {
 	return flags, nil
 }
 
-// compileChunk compiles Lua source, for scripts and for loadstring. name stands
-// for the source in error messages.
+// compileChunk compiles Lua source, for scripts and for loadstring. Error
+// messages refer to the source by the given name.
 func compileChunk(source, name string) (proto *lua.FunctionProto, err error) {
 	if len(source) > MaxScriptBytes {
 		return nil, fmt.Errorf("%s: script is longer than %d bytes", name, MaxScriptBytes)
@@ -136,7 +137,7 @@ func compileChunk(source, name string) (proto *lua.FunctionProto, err error) {
 		return nil, syntaxError(err, name)
 	}
 	if !arg {
-		proto.IsVarArg &^= lua.VarArgNeedsArg // do not create the table arg for each call, since the script does not use it
+		proto.IsVarArg &^= lua.VarArgNeedsArg // do not create Lua's "arg" table for each call, since the script does not use it
 	}
 	return proto, nil
 }

@@ -14,13 +14,13 @@ import (
 
 // The limits of the engine.
 const (
-	// MaxScriptBytes is the length of the longest script.
+	// MaxScriptBytes is the maximum length of a script.
 	MaxScriptBytes = 4 << 20
-	// MaxCachedScripts is the largest number of scripts in the cache. If there
-	// are more, the oldest scripts of EVAL are removed; those of SCRIPT LOAD
-	// stay.
+	// MaxCachedScripts is the maximum number of scripts in the cache. If there
+	// are more, the oldest scripts loaded by EVAL are evicted; those loaded by
+	// SCRIPT LOAD stay.
 	MaxCachedScripts = 20_000
-	// maxIdleStates is the largest number of Lua states that are kept for later
+	// maxIdleStates is the maximum number of Lua states that are kept for later
 	// scripts.
 	maxIdleStates = 16
 	// maxReuses is the number of scripts after which a Lua state is replaced,
@@ -56,7 +56,7 @@ const (
 type Config struct {
 	// Clock returns the time of a monotonic clock in nanoseconds.
 	Clock func() int64
-	// LoopNanos is the longest time for which a script may run in Start. After
+	// LoopNanos is how long a script may run in Start. After
 	// that, Start returns, and Finish runs the rest. 0 means 100 microseconds.
 	LoopNanos int64
 	// MemoryBytes limits the memory of a script: the script ends when the
@@ -81,7 +81,7 @@ type Engine struct {
 	byAge  []*Script // scripts in the order in which they were added
 
 	states  atomic.Int64 // number of Lua states that were created so far
-	flushes atomic.Int64 // number of calls of Flush; Lua states that are older than the last one are not reused
+	flushes atomic.Int64 // number of calls to Flush; Lua states created before the latest call are not reused
 
 	idleMu sync.Mutex
 	idle   []*Runner
@@ -126,8 +126,8 @@ func (e *Engine) Lookup(hash []byte) *Script {
 }
 
 // Load compiles a script and adds it to the cache. keep is set for SCRIPT LOAD,
-// whose scripts stay in the cache until Flush is called. The text of an error
-// is the reply to the client.
+// whose scripts stay in the cache until Flush is called. If compiling fails,
+// the error message is the reply to the client.
 func (e *Engine) Load(text []byte, keep bool) (*Script, error) {
 	s := e.Find(text)
 	if s == nil {
@@ -149,7 +149,7 @@ func (e *Engine) Load(text []byte, keep bool) (*Script, error) {
 	return s, nil
 }
 
-// makeRoom removes the oldest scripts of EVAL if the cache has too many
+// makeRoom evicts the oldest scripts loaded by EVAL if the cache has too many
 // scripts.
 func (e *Engine) makeRoom() {
 	for len(e.byHash) > MaxCachedScripts && len(e.byAge) > 0 {
@@ -177,8 +177,7 @@ func (e *Engine) Flush() {
 	}
 }
 
-// Cached returns the number of cached scripts and the total size of their
-// texts.
+// Cached returns the number of cached scripts and the total size of their sources.
 func (e *Engine) Cached() (scripts int, bytes int64) {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
@@ -188,13 +187,13 @@ func (e *Engine) Cached() (scripts int, bytes int64) {
 	return len(e.byHash), bytes
 }
 
-// hashOf returns the SHA1 of a text in hexadecimal.
+// hashOf returns the SHA1 of a string in hexadecimal.
 func hashOf(text string) string {
 	sum := sha1.Sum([]byte(text))
 	return hex.EncodeToString(sum[:])
 }
 
-// Runner returns a Runner that can run a script. Call its method Release
+// Runner returns a Runner that can run a script. Call its Release method
 // afterwards.
 func (e *Engine) Runner() *Runner {
 	e.idleMu.Lock()

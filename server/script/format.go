@@ -122,8 +122,8 @@ func unsigned(n float64) int64 {
 	return truncate(n)
 }
 
-// verbAs returns the directive as a format for Go's fmt, with another verb. It
-// leaves out the flags that are in without.
+// verbAs returns the directive as a format for Go's fmt, with the given verb.
+// It omits the flags listed in the second argument.
 func (d directive) verbAs(verb byte, without string) string {
 	s := "%"
 	for _, flag := range d.flags {
@@ -166,7 +166,7 @@ func (d directive) appendFloat(b []byte, n float64) []byte {
 	return append(b, fmt.Sprintf(d.verbAs(d.verb, ""), n)...)
 }
 
-// pad appends a text, and fills it with spaces up to the directive's width.
+// pad appends text, padded with spaces to the directive's width.
 func (d directive) pad(b []byte, text string) []byte {
 	fill := strings.Repeat(" ", max(0, d.width-len(text)))
 	if strings.Contains(d.flags, "-") {

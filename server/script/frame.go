@@ -33,7 +33,7 @@ func (f frame) badArgument(at int, why string) {
 	f.fail("bad argument #%d to '%s' (%s)", at, f.name, why)
 }
 
-// wrongType raises the error for an argument whose type is not want.
+// wrongType raises the error for an argument that does not have the wanted type.
 func (f frame) wrongType(at int, want string) {
 	got := "no value"
 	if at <= f.L.GetTop() {
@@ -88,7 +88,7 @@ func (f frame) num(at int) float64 {
 	return 0
 }
 
-// integer returns an argument as num does, without its fraction.
+// integer returns an argument as f.num does, truncated to an integer.
 func (f frame) integer(at int) int { return int(truncate(f.num(at))) }
 
 // optInt works like integer, but returns fallback if the argument is nil or
@@ -114,7 +114,7 @@ func (f frame) push(v lua.LValue) int {
 	return 1
 }
 
-// pushAll pushes several values onto the stack, and returns their number.
+// pushAll pushes several values onto the stack, and returns how many it pushed.
 func (f frame) pushAll(values ...lua.LValue) int {
 	for _, v := range values {
 		f.L.Push(v)
@@ -132,7 +132,7 @@ func (f frame) pushBuilt(b []byte) int {
 	return f.push(lua.LString(b))
 }
 
-// maxStack is the largest number of values on the stack of a library function,
+// maxStack is the maximum number of values on the stack of a library function,
 // including its arguments. It is equal to LUAI_MAXCSTACK in Redis's Lua.
 const maxStack = 8000
 
@@ -147,7 +147,7 @@ func (f frame) checkStack(n int, what string) {
 	}
 }
 
-// MaxStringBytes is the length of the longest string that a script can create.
+// MaxStringBytes is the maximum length of a string that a script can create.
 const MaxStringBytes = 256 << 20
 
 // checkBytes raises an error if a string of n bytes would be too long.
@@ -203,8 +203,8 @@ func (f frame) enterNative() {
 	f.nativeDepth++
 }
 
-// errorWordings lists error messages of gopher-lua by their beginning, with the
-// messages that Lua has instead.
+// errorWordings maps prefixes of gopher-lua's error messages to the
+// corresponding Lua messages.
 var errorWordings = []struct{ begin, want string }{
 	{"attempt to call a non-function object", "attempt to call a nil value"},
 	{"for statement init must be a number", "'for' initial value must be a number"},
@@ -220,7 +220,7 @@ var errorWordings = []struct{ begin, want string }{
 	{"can not resume a dead thread", "cannot resume dead coroutine"},
 }
 
-// reword returns an error message of gopher-lua with Lua's wording.
+// reword translates a gopher-lua error message into Lua's wording.
 func reword(message string) string {
 	if strings.HasPrefix(message, "lua callstack overflow") {
 		return "stack overflow"
@@ -254,8 +254,7 @@ func reword(message string) string {
 	return message
 }
 
-// clampInt converts a number to an int. A number outside the range of 32 bits
-// becomes the nearest limit.
+// clampInt converts a number to an int, clamping it to the range of int32.
 func clampInt(f float64) int {
 	if math.IsNaN(f) {
 		return 0

@@ -10,7 +10,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 )
 
-// jsonConfig holds the settings that scripts can change for the library cjson.
+// jsonConfig holds the settings that scripts can change for the cjson library.
 type jsonConfig struct {
 	sparseConvert           bool
 	sparseRatio, sparseSafe int
@@ -28,8 +28,8 @@ var defaultJSON = jsonConfig{
 	decodeInvalid: true, keepBuffer: true,
 }
 
-// jsonFunctions holds the functions of cjson. Only the function new is missing,
-// since it uses this map.
+// jsonFunctions holds the functions of cjson. It omits cjson.new, which itself
+// uses this map.
 var jsonFunctions = map[string]function{
 	"encode": jsonEncode, "decode": jsonDecode, "encode_sparse_array": jsonSparse,
 	"encode_max_depth":        jsonInteger(func(c *jsonConfig) *int { return &c.encodeDepth }, math.MaxInt32),
@@ -92,8 +92,8 @@ func jsonSwitch(field func(*jsonConfig) *bool) function {
 	}
 }
 
-// intBetween returns the argument at a position, which must be an integer from
-// least to most.
+// intBetween returns the argument at a position, which must be an integer in
+// the range [least, most].
 func (f frame) intBetween(at, least, most int) int {
 	n := f.integer(at)
 	if n < least || n > most {
@@ -241,8 +241,7 @@ func (f frame) arrayLength(t *lua.LTable) int {
 
 const hexDigits = "0123456789abcdef"
 
-// In a JSON string, a backslash and a character of escapeLetters stand for the
-// character at the same position in escaped.
+// In a JSON string, a backslash followed by escapeLetters[i] stands for escaped[i].
 const (
 	escapeLetters = `"\/btnfr`
 	escaped       = "\"\\/\b\t\n\f\r"

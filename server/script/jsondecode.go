@@ -9,8 +9,8 @@ import (
 	lua "github.com/yuin/gopher-lua"
 )
 
-// tokenKind is the kind of a JSON token. Its text is the kind's name in the
-// error messages of cjson.
+// tokenKind is the kind of a JSON token. Its value is the name that cjson's
+// error messages use.
 type tokenKind string
 
 // The kinds of token.
@@ -26,11 +26,11 @@ const (
 	colonToken  tokenKind = "T_COLON"
 	commaToken  tokenKind = "T_COMMA"
 	endToken    tokenKind = "T_END"
-	faultToken  tokenKind = "T_ERROR"
+	errorToken  tokenKind = "T_ERROR"
 )
 
-// token is a JSON token. For a string, text is its value. For a faultToken,
-// text describes the fault.
+// token is a JSON token. For a string, text is its value. For a errorToken,
+// text describes the error.
 type token struct {
 	kind  tokenKind
 	at    int
@@ -65,7 +65,7 @@ func jsonDecode(f frame) int {
 // The first argument describes the allowed tokens.
 func (p *jsonParser) expected(what string, t token) {
 	found := string(t.kind)
-	if t.kind == faultToken {
+	if t.kind == errorToken {
 		found = t.text
 	}
 	p.f.fail("Expected %s but found %s at character %d", what, found, t.at+1)
@@ -130,8 +130,8 @@ func (p *jsonParser) array() lua.LValue {
 }
 
 // more reads the token after an element of an array or object. If the token is
-// a comma, more reads the next token into t and returns true. If it is end,
-// more returns false.
+// a comma, more reads the next token into t and returns true. If it is the
+// closing token, more returns false.
 func (p *jsonParser) more(end tokenKind, name string, t *token) bool {
 	switch *t = p.next(); t.kind {
 	case end:
@@ -167,7 +167,7 @@ func (p *jsonParser) next() token {
 		p.string(&t)
 	case c == '-' || isDigit(c):
 		if !p.f.json.decodeInvalid && isInvalidNumber(rest) {
-			t.kind, t.text = faultToken, "invalid number"
+			t.kind, t.text = errorToken, "invalid number"
 			return t
 		}
 		p.number(&t)
@@ -183,12 +183,12 @@ func (p *jsonParser) next() token {
 	case p.f.json.decodeInvalid && isInvalidNumber(rest):
 		p.number(&t)
 	default:
-		t.kind, t.text = faultToken, "invalid token"
+		t.kind, t.text = errorToken, "invalid token"
 	}
 	return t
 }
 
-// isInvalidNumber reports whether a text begins with a number that C accepts
+// isInvalidNumber reports whether text begins with a number that C accepts
 // and JSON does not, such as 0x1 or nan.
 func isInvalidNumber(text string) bool {
 	if text[0] == '+' {
@@ -208,21 +208,21 @@ func isInvalidNumber(text string) bool {
 	return begin == "inf" || begin == "nan"
 }
 
-// number parses a number at the present position. Like C's strtod, it stops at
+// number parses a number at the current position. Like C's strtod, it stops at
 // the first character that cannot belong to the number.
 func (p *jsonParser) number(t *token) {
 	end := p.at + numberPrefix(p.text[p.at:])
 	n, ok := parseNumber(p.text[p.at:end])
 	if !ok {
-		t.kind, t.text = faultToken, "invalid number"
+		t.kind, t.text = errorToken, "invalid number"
 		return
 	}
 	t.kind, t.value = numberToken, number(n)
 	p.at = end
 }
 
-// numberPrefix returns the length of the text at the beginning that may be a
-// number. parseNumber checks whether it is one.
+// numberPrefix returns the length of the prefix of text that may be a number.
+// parseNumber checks whether it is one.
 func numberPrefix(text string) int {
 	const decimal = "0123456789"
 	rest := withoutSign(text)
@@ -255,8 +255,8 @@ func withoutSign(text string) string {
 	return text
 }
 
-// string parses a string, and stores it in t. The present position is the
-// opening quote.
+// string parses a string, and stores it in t. The parser must be at the opening
+// quote.
 func (p *jsonParser) string(t *token) {
 	p.at++
 	t.kind = stringToken
@@ -279,7 +279,7 @@ func (p *jsonParser) string(t *token) {
 		case strings.HasPrefix(rest, `\u`):
 			code, size := unicodeEscape(rest)
 			if size == 0 {
-				*t = token{kind: faultToken, at: p.at, text: "invalid unicode escape code"}
+				*t = token{kind: errorToken, at: p.at, text: "invalid unicode escape code"}
 				return
 			}
 			b = utf8.AppendRune(b, code)
@@ -288,16 +288,16 @@ func (p *jsonParser) string(t *token) {
 			b = append(b, escaped[strings.IndexByte(escapeLetters, rest[1])])
 			p.at += 2
 		default:
-			*t = token{kind: faultToken, at: p.at, text: "invalid escape code"}
+			*t = token{kind: errorToken, at: p.at, text: "invalid escape code"}
 			return
 		}
 	}
-	*t = token{kind: faultToken, at: len(p.text), text: "unexpected end of string"}
+	*t = token{kind: errorToken, at: len(p.text), text: "unexpected end of string"}
 }
 
-// unicodeEscape decodes an escape \uXXXX at the beginning of a text, or two
-// escapes that form a surrogate pair. size is the length of the decoded text,
-// or 0 if it is invalid.
+// unicodeEscape decodes a \uXXXX escape at the start of text, or two
+// escapes that form a surrogate pair. size is the number of bytes consumed, or
+// 0 if the escape is invalid.
 func unicodeEscape(text string) (code rune, size int) {
 	unit := func(text string) (rune, bool) {
 		if len(text) < 6 || text[0] != '\\' || text[1] != 'u' {

@@ -78,7 +78,7 @@ func TestKillStopsEverything(t *testing.T) {
 		}
 		r := e.Runner()
 		if r.Start(Job{Script: s, Proto: 2, Host: &countingHost{}}) {
-			t.Errorf("%s: has ended in Start", text)
+			t.Errorf("%s: the script ended within Start; want it to keep running", text)
 			continue
 		}
 		if r.Wrote() { // this host reports every command as a write, and Kill refuses scripts that have written
@@ -87,7 +87,7 @@ func TestKillStopsEverything(t *testing.T) {
 		r.Kill()
 		r.Finish()
 		if out, failed := r.Take(); !failed || !strings.HasPrefix(string(out), "-ERR Script killed by user") {
-			t.Errorf("%s: %q", text, out)
+			t.Errorf("%s: got reply %q; want the error for a killed script", text, out)
 		}
 		r.Release()
 	}
@@ -118,12 +118,12 @@ func TestDetach(t *testing.T) {
 	go func() { defer close(ended); r.Finish() }()
 	<-ended
 	if got, failed := r.Take(); failed || string(got) != "$4\r\nkept\r\n" || len(h.calls) != 2 {
-		t.Errorf("%q after %q", got, h.calls)
+		t.Errorf("got reply %q after calls %q; want the bulk string kept after two calls", got, h.calls)
 	}
 }
 
 // TestStatesDoNotLeak runs scripts in the same Lua state, one after the other.
-// None of them may see values of an earlier one.
+// None of them may see values left by an earlier script.
 func TestStatesDoNotLeak(t *testing.T) {
 	e := newTestEngine()
 	for _, c := range []struct{ text, want string }{
@@ -156,30 +156,30 @@ func TestCacheIsBounded(t *testing.T) {
 		load(n+2, false)
 	}
 	if scripts, _ := e.Cached(); scripts > MaxCachedScripts {
-		t.Errorf("%d scripts are cached", scripts)
+		t.Errorf("%d scripts are cached; want at most MaxCachedScripts", scripts)
 	}
 	if e.Lookup([]byte(first.Hash)) != nil || e.Lookup([]byte(kept.Hash)) == nil {
-		t.Error("the oldest script of EVAL is kept, or one of SCRIPT LOAD is not")
+		t.Error("want the oldest EVAL script evicted and the SCRIPT LOAD script kept")
 	}
 	e.Flush()
 	if e.Lookup([]byte(kept.Hash)) != nil {
-		t.Error("a script outlives SCRIPT FLUSH")
+		t.Error("a script is still cached after Flush")
 	}
 }
 
-// TestHostPanics checks that a panic of the Host reaches the caller, and is not
-// turned into an error of the script.
+// TestHostPanics checks that a panic in the Host reaches the caller, and is not
+// turned into a script error.
 func TestHostPanics(t *testing.T) {
 	defer func() {
 		if p := recover(); p != "broken" {
-			t.Errorf("the host's panic became %v", p)
+			t.Errorf("recovered %v; want the host's panic value", p)
 		}
 	}()
 	eval(t, newTestEngine(), &fakeHost{onCall: func() { panic("broken") }}, "return redis.pcall('x')", 2)
 }
 
-// libraryFuzz runs a script that passes a fuzzed text to a library. The script
-// may fail, but it must not panic or run for ever.
+// libraryFuzz runs a script that passes a fuzzed string to a library. The script
+// may fail, but it must not panic or run forever.
 func libraryFuzz(f *testing.F, text string, seeds ...string) {
 	for _, s := range seeds {
 		f.Add([]byte(s))
@@ -196,7 +196,7 @@ func libraryFuzz(f *testing.F, text string, seeds ...string) {
 			r.Finish()
 		}
 		if out, _ := r.Take(); len(out) == 0 || strings.Contains(string(out), "runtime error") {
-			t.Errorf("%q replies %q", data, out)
+			t.Errorf("input %q: got reply %q; want a non-empty reply without a Go runtime error", data, out)
 		}
 		r.Release()
 	})

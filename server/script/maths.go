@@ -8,8 +8,8 @@ import (
 	lua "github.com/yuin/gopher-lua"
 )
 
-// These constants belong to the random generator lrand48 of POSIX. If a script
-// calls math.randomseed, its sequence of numbers ends with the script.
+// These constants belong to the POSIX random number generator lrand48. If a script
+// calls math.randomseed, the seeded sequence lasts only until that script ends.
 // Otherwise, the script continues the sequence of the previous script in its
 // Lua state.
 const (

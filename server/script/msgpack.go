@@ -74,7 +74,7 @@ func (f frame) appendPackedTable(b []byte, t *lua.LTable, depth int) []byte {
 }
 
 // shapeOf returns the number of items in a table. list reports whether all keys
-// are positive integers. In that case, most is the largest key.
+// are positive integers. If so, the result named most is the largest key.
 func shapeOf(t *lua.LTable) (items, most int, list bool) {
 	list = true
 	for key, _ := t.Next(lua.LNil); key != lua.LNil; key, _ = t.Next(key) {
@@ -89,10 +89,10 @@ func shapeOf(t *lua.LTable) (items, most int, list bool) {
 	return items, most, list
 }
 
-// appendPackedLength appends the first bytes of a string, array or map, which
-// contain its length n. A length up to most is stored in a single byte,
-// together with short. A greater length follows one of the codes. code8 is 0 if
-// the type has no 8-bit length.
+// appendPackedLength appends the header of a string, array or map of length n.
+// If n <= most, the header is the single byte short|n. Otherwise it is code8,
+// code16 or code32, followed by the length. code8 is 0 if the type has no 8-bit
+// length.
 func appendPackedLength(b []byte, n int, short byte, most int, code8, code16, code32 byte) []byte {
 	switch {
 	case n <= most:
@@ -145,10 +145,10 @@ func msgpackUnpackLimit(f frame) int {
 	return f.unpackSome(f.str(1), f.integer(2), f.optInt(3, 0))
 }
 
-// unpackSome pushes unpacked values. The first one is at an offset of data, and
-// limit is the largest number of values. If limit is not 0, another number
-// comes before the values: the offset of the next one, or -1 if there is none.
-// unpackSome returns the number of pushed values.
+// unpackSome unpacks values from data[offset:] and pushes them. If limit is not
+// 0, it unpacks at most that many, and precedes them with the offset of the
+// next value, or -1 if there is none. unpackSome returns the number of pushed
+// values.
 func (f frame) unpackSome(data string, limit, offset int) int {
 	switch {
 	case offset < 0 || limit < 0:
@@ -170,7 +170,7 @@ func (f frame) unpackSome(data string, limit, offset int) int {
 }
 
 // unpack pushes unpacked values: no more than limit or, if limit is 0, all of
-// them. It returns their number, and the position after the last one.
+// them. It returns how many it pushed, and the position after the last value.
 func (f frame) unpack(data string, limit, offset int) (n, at int) {
 	u := unpacker{f: f, data: data, at: offset}
 	for u.at < len(data) && (limit == 0 || n < limit) {
@@ -181,14 +181,14 @@ func (f frame) unpack(data string, limit, offset int) (n, at int) {
 	return n, u.at
 }
 
-// unpacker parses a text in MessagePack format.
+// unpacker parses data in MessagePack format.
 type unpacker struct {
 	f    frame
 	data string
 	at   int
 }
 
-// take returns the next n bytes, and moves the position behind them.
+// take returns the next n bytes, and advances past them.
 func (u *unpacker) take(n int) string {
 	if n > len(u.data)-u.at {
 		u.f.fail("Missing bytes in input.")

@@ -29,8 +29,8 @@ func appendG(dst []byte, f float64, digits int) []byte {
 	return strconv.AppendFloat(dst, f, 'g', digits, 64)
 }
 
-// maxSmall is the length of small, which holds Lua values for the smallest
-// integers. This saves an allocation for each use.
+// maxSmall is the length of the array named small, which caches the Lua values
+// of small integers to save an allocation on each use.
 const maxSmall = 1024
 
 var small = func() (values [maxSmall]lua.LValue) {
@@ -59,7 +59,7 @@ func appendText(dst []byte, v lua.LValue) (_ []byte, ok bool) {
 	return dst, false
 }
 
-// maxNumberBytes is the length of the longest text that parseNumber accepts.
+// maxNumberBytes is the maximum length of a string that parseNumber accepts.
 const maxNumberBytes = 200
 
 // parseNumber parses a number as Lua's tonumber does. It accepts the syntax of
@@ -111,13 +111,13 @@ func parseBase(text string, base int) (float64, bool) {
 		return 0, false
 	}
 	if text[0] == '-' {
-		n = -n // C's strtoul returns the same for negative numbers
+		n = -n // negative numbers wrap around, as in C's strtoul
 	}
 	return float64(n), true
 }
 
 // truncate converts a number to an integer. If the number is out of range, the
-// result is that of a C program on x86.
+// result is what a C cast gives on x86.
 func truncate(f float64) int64 {
 	if f >= math.MinInt64 && f < math.MaxInt64 {
 		return int64(f)
@@ -125,9 +125,9 @@ func truncate(f float64) int64 {
 	return math.MinInt64
 }
 
-// loopBound replaces a bound of a numeric for loop. It converts a string that
-// contains a number, and pushes other values unchanged. If they are no numbers,
-// the loop raises an error.
+// loopBound coerces a bound of a numeric for loop. It converts a string that
+// contains a number, and pushes other values unchanged. If such a value is not
+// a number, the loop raises an error.
 func loopBound(f frame) int {
 	v := f.L.Get(1)
 	if text, ok := v.(lua.LString); ok {

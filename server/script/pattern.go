@@ -5,19 +5,19 @@ import "strings"
 // The limits for Lua's patterns.
 const (
 	maxCaptures     = 32
-	maxPatternDepth = 10_000 // largest number of nested calls of match
-	commandSteps    = 256    // number of steps that count as much work as a Redis command
+	maxPatternDepth = 10_000 // maximum recursion depth of matcher.match
+	commandSteps    = 256    // this many matcher steps cost as much budget as one Redis command
 )
 
-// captures holds these values in place of a length: the first one for a capture
-// that has not ended yet, the second one for a capture of a position, ().
+// Special values for the size of a capture. captureOpen marks a capture that
+// has not been closed yet, and capturePosition marks a position capture, "()".
 const (
 	captureOpen     = -1
 	capturePosition = -2
 )
 
-// matcher matches a pattern of Lua with a text. Like Lua's own matcher, it
-// works by backtracking. It ends if the script must stop.
+// matcher matches a Lua pattern against a string. Like Lua's own matcher, it
+// works by backtracking. It aborts if the script must stop.
 type matcher struct {
 	f             frame
 	text, pattern string
@@ -26,14 +26,14 @@ type matcher struct {
 	depth, steps  int
 }
 
-// at matches the whole pattern with the text from position s. It returns the
+// at matches the whole pattern against the text from position s. It returns the
 // end of the match, or -1 if there is none.
 func (m *matcher) at(s int) int {
 	m.level = 0
 	return m.match(s, 0)
 }
 
-// match matches the pattern from position p with the text from position s. It
+// match matches the pattern from position p against the text from position s. It
 // returns the end of the match, or -1 if there is none.
 func (m *matcher) match(s, p int) int {
 	m.depth++
@@ -96,8 +96,8 @@ func (m *matcher) match(s, p int) int {
 }
 
 // special matches one of the items %b, %f and %1 to %9. p is the position of
-// the character after '%'. It returns the positions after the item: end in the
-// text, and next in the pattern. end is -1 if the item does not match.
+// the character after '%'. It returns the positions after the item, first in
+// the text and then in the pattern. The first is -1 if the item does not match.
 func (m *matcher) special(s, p int) (end, next int) {
 	switch m.pattern[p] {
 	case 'b':
@@ -112,7 +112,7 @@ func (m *matcher) special(s, p int) (end, next int) {
 	return m.backReference(s, m.pattern[p]), p + 1
 }
 
-// step counts a step of the matcher. It ends the matcher if the script must
+// step counts a step of the matcher. It aborts the match if the script must
 // stop.
 func (m *matcher) step() {
 	m.steps++
@@ -124,9 +124,8 @@ func (m *matcher) step() {
 	}
 }
 
-// greedy matches an item with '*' or '+'. The item is the part of the pattern
-// from p to end. greedy first tries as many repetitions as possible, and then
-// fewer.
+// greedy matches an item with '*' or '+'. The item is m.pattern[p:end]. greedy
+// first tries as many repetitions as possible, and then fewer.
 func (m *matcher) greedy(s, p, end int) int {
 	n := 0
 	for s+n < len(m.text) && m.single(m.text[s+n], p, end) {
@@ -141,8 +140,8 @@ func (m *matcher) greedy(s, p, end int) int {
 	return -1
 }
 
-// lazy matches an item with '-'. The item is the part of the pattern from p to
-// end. lazy first tries no repetition, and then more.
+// lazy matches an item with '-'. The item is m.pattern[p:end]. lazy first tries
+// no repetition, and then more.
 func (m *matcher) lazy(s, p, end int) int {
 	for {
 		if e := m.match(s, end+1); e >= 0 {
@@ -273,8 +272,7 @@ func (m *matcher) classEnd(p int) int {
 	return p
 }
 
-// single reports whether a character matches an item. The item is the part of
-// the pattern from p to end.
+// single reports whether a character matches an item. The item is m.pattern[p:end].
 func (m *matcher) single(c byte, p, end int) bool {
 	switch m.pattern[p] {
 	case '.':
@@ -288,7 +286,7 @@ func (m *matcher) single(c byte, p, end int) bool {
 }
 
 // set reports whether a character matches a set. p is the position of the set's
-// '[', and last is that of its ']'.
+// '[', and last is the position of its ']'.
 func (m *matcher) set(c byte, p, last int) bool {
 	in := true
 	p++

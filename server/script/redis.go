@@ -8,7 +8,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 )
 
-// redisLibrary holds the functions and constants of the table redis. It lacks
+// redisLibrary holds the functions and constants of the "redis" table. It lacks
 // those for SCRIPT DEBUG, which this server does not support.
 var redisLibrary = library{
 	name: "redis",
@@ -64,8 +64,8 @@ func (f frame) mustRun() []byte {
 }
 
 // callHost runs a command through the Host, and stores the reply in f.reply. If
-// the Host panics, callHost keeps the panic's value, and run raises the panic
-// again. Otherwise, Lua would treat the panic as an error of the script.
+// the Host panics, callHost keeps the panic's value, and Runner.run panics with
+// it again. Otherwise, Lua would treat the panic as a script error.
 func (f frame) callHost(args [][]byte) {
 	f.budget.spend(callInstructions)
 	returned := false
@@ -141,13 +141,13 @@ func redisStatusReply(f frame) int {
 	return f.push(f.field("ok", text))
 }
 
-// errorTable returns an error in the form that the functions of the table redis
-// use: a table with the field err.
+// errorTable returns an error in the form that the redis.* functions use: a
+// table with an "err" field.
 func (f frame) errorTable(message string) *lua.LTable {
 	return f.field("err", lua.LString("ERR "+message))
 }
 
-// refuse raises an error in the form of errorTable.
+// refuse raises an error in the form that errorTable returns.
 func (f frame) refuse(message string) { f.raise(f.errorTable(message)) }
 
 func redisHash(f frame) int {

@@ -122,11 +122,11 @@ func cutLine(raw []byte) (line []byte, next int) {
 	return raw, len(raw)
 }
 
-// maxReplyDepth is the depth up to which nested tables can be returned. In
+// maxReplyDepth is the maximum nesting depth of tables in a script's result. In
 // Redis, Lua's stack is full at this depth.
 const maxReplyDepth = 7994
 
-// appendReply converts a value that a script has returned to a reply, and
+// appendReply converts a script's return value into a reply, and
 // appends the reply to out. depth is the number of tables around the value.
 func (r *Runner) appendReply(out []byte, v lua.LValue, depth int) []byte {
 	proto := r.job.Proto
@@ -160,7 +160,7 @@ func (r *Runner) appendReply(out []byte, v lua.LValue, depth int) []byte {
 }
 
 // appendTable appends a table to a reply. Usually, the table becomes an array.
-// A field such as err or map selects another type.
+// A field such as "err" or "map" selects another type.
 func (r *Runner) appendTable(out []byte, t *lua.LTable, depth int) []byte {
 	proto := r.job.Proto
 	if key, _ := t.Next(lua.LNil); key == lua.LNil {
@@ -206,8 +206,8 @@ func (r *Runner) appendTable(out []byte, t *lua.LTable, depth int) []byte {
 	return out
 }
 
-// appendKeys appends the keys of a table as a set or, with isMap, the keys and
-// values as a map.
+// appendKeys appends the keys of a table as a set or, if isMap is true, the
+// keys and values as a map.
 func (r *Runner) appendKeys(out []byte, t *lua.LTable, isMap bool, depth int) []byte {
 	n := 0
 	t.ForEach(func(lua.LValue, lua.LValue) { n++ })
@@ -238,7 +238,7 @@ func stringField(t *lua.LTable, name string) (string, bool) {
 	return string(text), ok
 }
 
-// lineEnds replaces line ends by spaces, since some replies must be a single
+// lineEnds replaces line endings with spaces, since some replies must be a single
 // line.
 var lineEnds = strings.NewReplacer("\r", " ", "\n", " ")
 

@@ -7,7 +7,7 @@ import (
 	"github.com/yuin/gopher-lua/ast"
 )
 
-// maxSyntaxDepth is the largest number of nested expressions and blocks. There
+// maxSyntaxDepth is the maximum number of nested expressions and blocks. There
 // must be a limit, because the compiler calls itself for each level.
 const maxSyntaxDepth = 1000
 
@@ -17,12 +17,12 @@ const (
 	concatName   = "\x00concat"   // function that replaces the operator ..
 	readOnlyName = "\x00readonly" // replaces a global on the left side of an assignment
 	boundName    = "\x00bound"    // function that replaces the bound of a numeric for loop
-	quietSuffix  = "\x00quiet"    // end of the name of the function that replaces redis.call if the result is not used
+	quietSuffix  = "\x00quiet"    // name suffix for the variant of redis.call that discards its result
 )
 
 // rewriter changes a parsed script before it is compiled:
 //   - The operator .. becomes a function call. gopher-lua's own operator
-//     formats numbers in another way than Lua, and does not limit the length
+//     formats numbers differently from Lua, and does not limit the length
 //     of strings.
 //   - The bounds in "for i = a, b, c" become function calls. gopher-lua accepts
 //     only numbers there, but Lua also accepts strings that contain a number,
@@ -31,18 +31,19 @@ const (
 //     must not change globals. gopher-lua would not call the metatable for a
 //     global that exists.
 //   - redis.call and similar functions become globals with names such as
-//     "redis.call". This saves the lookup of call in the table redis, which
+//     "redis.call". This saves the lookup of "call" in the redis table, which
 //     takes time because that table is read-only.
 type rewriter struct {
 	name   string
 	locals []string // names of the visible local variables; those of the innermost scope are last
 	depth  int
 	err    error
-	arg    bool // the script uses arg, the table with the further arguments of a function
+	arg    bool // the script uses "arg", Lua's table of variadic arguments
 }
 
-// rewrite changes a parsed script in place. name stands for the script in error
-// messages. arg reports whether the script uses the table arg.
+// rewrite changes a parsed script in place. Error messages refer to the script
+// by the given name. The result arg reports whether the script uses Lua's "arg"
+// table.
 func rewrite(chunk []ast.Stmt, name string) (arg bool, err error) {
 	w := &rewriter{name: name}
 	w.block(chunk)
@@ -218,7 +219,7 @@ func (w *rewriter) attribute(e *ast.AttrGetExpr) ast.Expr {
 }
 
 // quiet is called for a statement that is a function call. If the function is
-// redis.call, quiet replaces it by one that does not convert the reply.
+// redis.call, quiet replaces it with a variant that does not convert the reply.
 func (w *rewriter) quiet(e ast.Expr) {
 	call, ok := e.(*ast.FuncCallExpr)
 	if !ok {
@@ -229,7 +230,7 @@ func (w *rewriter) quiet(e ast.Expr) {
 	}
 }
 
-// concat replaces a..b..c by a single function call.
+// concat replaces a..b..c with a single function call.
 func (w *rewriter) concat(e *ast.StringConcatOpExpr) ast.Expr {
 	call := callOf(concatName, e)
 	var rest ast.Expr = e
@@ -255,11 +256,11 @@ func (w *rewriter) bound(e ast.Expr) ast.Expr {
 	return callOf(boundName, e, single(e))
 }
 
-// maxConcatArgs is the largest number of operands in one call, since gopher-lua
+// maxConcatArgs is the maximum number of operands in one call, since gopher-lua
 // limits the registers of a function.
 const maxConcatArgs = 100
 
-// single returns an expression of which only the first value is used.
+// single limits an expression to its first value.
 func single(e ast.Expr) ast.Expr {
 	switch e := e.(type) {
 	case *ast.FuncCallExpr:
@@ -277,8 +278,8 @@ func ident(name string, at ast.PositionHolder) *ast.IdentExpr {
 	return e
 }
 
-// callOf returns a call of a global function. It has the line numbers of at,
-// the expression that it replaces.
+// callOf returns a call of a global function. The call takes its line numbers
+// from the expression that it replaces.
 func callOf(name string, at ast.PositionHolder, args ...ast.Expr) *ast.FuncCallExpr {
 	call := &ast.FuncCallExpr{Func: ident(name, at), Args: args, AdjustRet: true}
 	call.SetLine(at.Line())

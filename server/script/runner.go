@@ -12,10 +12,10 @@ const (
 	registryValues     = 1 << 10
 	maxRegistryValues  = 1 << 20
 	registryGrowValues = 4 << 10
-	maxCallDepth       = 20_000 // largest number of nested Lua functions, as LUAI_MAXCALLS in Redis
-	maxNativeDepth     = 200    // largest number of nested Go functions that call Lua, as LUAI_MAXCCALLS in Redis
+	maxCallDepth       = 20_000 // maximum number of nested Lua functions, like LUAI_MAXCALLS in Redis
+	maxNativeDepth     = 200    // maximum number of nested Go functions that call Lua, like LUAI_MAXCCALLS in Redis
 	keepBufferBytes    = 64 << 10
-	maxReusableChecks  = 1000 // after a script with more calls of budget.check, the Lua state is not reused
+	maxReusableChecks  = 1000 // a Lua state is not reused after a script that needed more calls to budget.check than this
 )
 
 // maxArrayIndex is the largest index in the array part of a Lua table. Without
@@ -29,8 +29,7 @@ func init() { lua.MaxArrayIndex = maxArrayIndex }
 type Job struct {
 	Script     *Script
 	Keys, Args [][]byte // valid until the script has begun
-	// ReadOnly means that commands that write are refused. The Host must do
-	// that.
+	// ReadOnly means that write commands are refused. The Host must enforce this.
 	ReadOnly bool
 	Proto    int // protocol version of the client
 	Host     Host
@@ -39,7 +38,7 @@ type Job struct {
 }
 
 // Runner has a Lua state, and runs one script at a time on a coroutine. A
-// script begins on the goroutine that calls Start. If the script takes long,
+// script begins on the goroutine that calls Start. If the script runs for too long,
 // Start returns, and the goroutine that calls Finish runs the rest:
 //
 //	idle -> Start -> done -> Release
@@ -55,7 +54,7 @@ type Runner struct {
 	job         Job
 	failed      bool
 	fault       any   // value of a panic in the Host
-	detached    bool  // the script has run for long, so Start has returned
+	detached    bool  // the script has run for a long time, so Start has returned
 	running     bool  // a script has begun, and has not ended yet
 	discard     bool  // the Lua state must not be used for another script
 	uses        int   // number of scripts that have used the Lua state
@@ -78,8 +77,8 @@ type Runner struct {
 // scratch holds buffers that successive calls reuse.
 type scratch struct {
 	packed []byte   // the arguments of a command, one after the other
-	ends   []int    // position in packed at which each argument ends
-	argv   [][]byte // the arguments, as parts of packed
+	ends   []int    // end offset of each argument in the packed buffer
+	argv   [][]byte // the arguments, as subslices of the packed buffer
 	reply  []byte   // the reply of a command
 	build  []byte   // the string that a library function creates
 	result []byte   // the reply of the script
@@ -109,7 +108,7 @@ func newRunner(e *Engine) *Runner {
 }
 
 // Start begins a script, and reports whether the script has ended. If not, call
-// Finish on a goroutine that may be busy for long.
+// Finish on a goroutine that can afford to block for a long time.
 func (r *Runner) Start(job Job) (done bool) {
 	r.job, r.failed, r.detached, r.running = job, false, false, true
 	r.uses++
@@ -128,11 +127,11 @@ func (r *Runner) Finish() {
 	for r.running {
 		r.resume()
 	}
-	r.discard = r.discard || r.budget.checks > maxReusableChecks // a long script may have left much memory in use
+	r.discard = r.discard || r.budget.checks > maxReusableChecks // a long script may have left a lot of memory in use
 }
 
 // Detach makes Start return now. Call it on the script's goroutine, for
-// instance in Host.Call, before work that may take long. After Start has
+// instance in Host.Call, before work that may be slow. After Start has
 // returned, Detach has no effect.
 func (r *Runner) Detach() {
 	if r.detached {
@@ -167,7 +166,8 @@ func (r *Runner) Kill() (ok bool) {
 }
 
 // GiveUp ends the running script before its next instruction. The Host calls it
-// from Call, to run the script again later. The present reply has no meaning.
+// from Call, to run the script again later. The reply from the current run is
+// meaningless.
 func (r *Runner) GiveUp() { r.budget.stop(errGivenUp) }
 
 // Detached reports whether Start has returned before the end of the script.

@@ -6,14 +6,14 @@ import (
 	lua "github.com/yuin/gopher-lua"
 )
 
-// errReadOnly is the error message for a change of a global or of a library.
+// errReadOnly is the error message for an attempt to modify a global or a library.
 const errReadOnly = "Attempt to modify a readonly table"
 
 // libraries holds the globals and libraries of a Lua state. Scripts can use
 // them only through read-only tables.
 type libraries struct {
 	globals     *lua.LTable                 // the table of all globals, including hidden ones
-	real        map[*lua.LTable]*lua.LTable // maps each read-only table to the table that it shows
+	real        map[*lua.LTable]*lua.LTable // maps each read-only table to its underlying table
 	locked      *lua.LTable                 // the read-only table that scripts see as _G
 	guard       *lua.LTable                 // the read-only table that scripts see as the metatable of _G
 	null        *lua.LUserData              // the value cjson.null
@@ -139,9 +139,9 @@ func (r *Runner) builtin(name string, f function) *lua.LFunction {
 	return r.state.NewFunction(func(L *lua.LState) int { return f(frame{r, L, name}) })
 }
 
-// readOnly returns a table that shows the content of another table, but cannot
-// be changed. The new table is empty: its metatable looks up values in the
-// other one, and refuses changes.
+// readOnly returns a table that is a read-only view of the given table. The
+// view is empty: its metatable looks up values in the underlying table, and
+// refuses changes.
 func (r *Runner) readOnly(table *lua.LTable) *lua.LTable {
 	shown := r.state.CreateTable(0, 0)
 	meta := r.state.CreateTable(0, 2)
@@ -156,7 +156,7 @@ func (r *Runner) readOnly(table *lua.LTable) *lua.LTable {
 	return shown
 }
 
-// underlying returns the table that a read-only table shows. For other tables, it
+// underlying returns the table behind a read-only view. For other tables, it
 // returns t itself.
 func (r *Runner) underlying(t *lua.LTable) *lua.LTable {
 	if t.Metatable != lua.LNil {
@@ -194,11 +194,11 @@ func globalIndex(f frame) int {
 	return f.push(value)
 }
 
-// isHidden reports whether scripts cannot use a global by its name. Only the
+// isHidden reports whether a global is hidden from scripts. Only the
 // rewriter uses these globals.
 func isHidden(name string) bool { return strings.ContainsAny(name, ".\x00") }
 
-// refuseChange raises the error for a change of a read-only table.
+// refuseChange raises the error for an attempt to modify a read-only table.
 func refuseChange(f frame) int {
 	f.fail(errReadOnly)
 	return 0

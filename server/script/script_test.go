@@ -119,7 +119,7 @@ func BenchmarkLimiter(b *testing.B) {
 	}
 	b.ReportMetric(float64(h.n)/float64(b.N), "calls/op")
 	if string(out) != "*2\r\n:1\r\n:94\r\n" {
-		b.Fatalf("%q", out)
+		b.Fatalf("got reply %q; want the array [1, 94]", out)
 	}
 }
 

@@ -102,8 +102,8 @@ func stringSub(f frame) int {
 func stringFind(f frame) int  { return f.search(true) }
 func stringMatch(f frame) int { return f.search(false) }
 
-// search implements string.find and string.match. find selects string.find,
-// which also returns the positions of the match.
+// search implements string.find and string.match. If find is true, it acts as
+// string.find, which also returns the positions of the match.
 func (f frame) search(find bool) int {
 	s, p := f.str(1), f.str(2)
 	from := f.optInt(3, 1)
@@ -135,7 +135,7 @@ func (f frame) search(find bool) int {
 	}
 }
 
-// capture returns the value of a capture, which is a text or a position.
+// capture returns the value of a capture, which is a string or a position.
 func (m *matcher) capture(at int) lua.LValue {
 	c := m.captures[at]
 	switch c.size {
@@ -224,8 +224,8 @@ func stringGsub(f frame) int {
 }
 
 // replace implements string.gsub for one match, m.text[from:to]. It appends the
-// text that replaces the match. The second parameter is the third argument of
-// string.gsub.
+// text that replaces the match. The second parameter is the replacement that
+// the script passed to string.gsub.
 func (m *matcher) replace(b []byte, with lua.LValue, from, to int) []byte {
 	f := m.f
 	var value lua.LValue
@@ -251,7 +251,7 @@ func (m *matcher) replace(b []byte, with lua.LValue, from, to int) []byte {
 	return append(b, m.text[from:to]...)
 }
 
-// expand appends a replacement text. In this text, %0 stands for the whole
+// expand appends a replacement string, in which %0 stands for the whole
 // match, and %1 to %9 stand for the captures.
 func (m *matcher) expand(b []byte, with string, from, to int) []byte {
 	for i := 0; i < len(with); i++ {

@@ -12,13 +12,13 @@ var structLibrary = library{name: "struct", functions: map[string]function{
 	"pack": structPack, "unpack": structUnpack, "size": structSize,
 }}
 
-// The limits for the formats of the library struct.
+// The limits for format strings of the struct library.
 const (
 	maxIntegerBytes = 32
 	maxAlignBytes   = 8
 )
 
-// layout parses a format of the library struct.
+// layout parses a format string of the struct library.
 type layout struct {
 	f      frame
 	format string
@@ -33,7 +33,7 @@ type option struct {
 	size   int
 }
 
-// number parses a number at the present position of the format. If there is
+// number parses a number at the current position in the format. If there is
 // none, it returns fallback.
 func (l *layout) number(fallback int) int {
 	if l.at >= len(l.format) || !isDigit(l.format[l.at]) {
@@ -51,8 +51,7 @@ func (l *layout) number(fallback int) int {
 	return n
 }
 
-// next parses the next option. Options that only change the layout have the
-// size 0.
+// next parses the next option. Options that only change the layout have size 0.
 func (l *layout) next() option {
 	letter := l.format[l.at]
 	l.at++
@@ -90,8 +89,8 @@ func (l *layout) next() option {
 	return option{letter: letter}
 }
 
-// padding returns the number of bytes before an option that align its value.
-// total is the length of the data before them.
+// padding returns how many padding bytes are needed to align an option's value.
+// total is the length of the data so far.
 func (l *layout) padding(o option, total int) int {
 	size := min(o.size, l.align)
 	if o.letter == 'c' || size <= 1 {
@@ -192,7 +191,7 @@ func structUnpack(f frame) int {
 		if at > len(data) || o.size > len(data)-at {
 			f.badArgument(2, "data string too short")
 		}
-		f.checkStack(2, "too many results") // the value, and after the last value the end position
+		f.checkStack(2, "too many results") // room for this value and for the final position
 		piece := data[at : at+o.size]
 		size := o.size
 		switch o.letter {

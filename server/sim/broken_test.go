@@ -83,7 +83,7 @@ func TestBrokenRules(t *testing.T) {
 			}},
 		},
 		{
-			invariant: CollisionsEnd, rule: "of two primaries with one epoch, one takes another", seeds: 500,
+			invariant: CollisionsEnd, rule: "if two primaries share an epoch, one of them takes a new epoch", seeds: 500,
 			broken: broken{receive: func(m Machine, l gossip.Local, link gossip.Link, msg *gossip.Message) {
 				if msg.ConfigEpoch > 0 && msg.ConfigEpoch == m.Standing().ConfigEpoch && msg.Flags&gossip.Primary != 0 {
 					other := *msg
@@ -136,7 +136,7 @@ func TestBrokenRules(t *testing.T) {
 					return
 				}
 			}
-			t.Errorf("%d seeds do not notice that the rule %q is broken: %v", test.seeds, test.rule, seen)
+			t.Errorf("none of %d seeds detected that the rule %q is broken; other violations: %v", test.seeds, test.rule, seen)
 		})
 	}
 }

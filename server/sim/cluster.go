@@ -10,7 +10,7 @@ import (
 )
 
 // shape describes a cluster. Its first nodes are primaries, and the others are
-// replicas. For each replica, copies holds the index of its primary.
+// replicas. The field copies holds the index of each replica's primary.
 type shape struct {
 	primaries int
 	copies    []int
@@ -46,8 +46,8 @@ func (s shape) even() *slot.Topology {
 	return slot.Even(slot.DefaultCount, make([]slot.Node, s.primaries))
 }
 
-// restore starts nodes that have formed a cluster before. Processes beyond the
-// shape stay off.
+// restore starts nodes that have formed a cluster before. Processes that are
+// not part of the shape are not started.
 func (w *world) restore(s shape) {
 	slots := s.even()
 	nodes := w.processes[:s.primaries+len(s.copies)]
@@ -69,7 +69,7 @@ func (w *world) restore(s shape) {
 }
 
 // create makes a cluster of empty nodes, as redis-cli --cluster create does. It
-// reports success.
+// reports whether it succeeded.
 func (w *world) create(s shape) bool {
 	for _, p := range w.processes {
 		p.start()
@@ -88,7 +88,7 @@ func (w *world) create(s shape) bool {
 		w.meetFirst(p)
 	}
 	if !w.pass(SettleBound(w.timeout()), 500*time.Millisecond, w.acquainted) {
-		w.fail(ViewsConverge, nil, "nodes that met the same one do not know each other")
+		w.fail(ViewsConverge, nil, "the nodes do not all know each other after meeting the first node")
 		return false
 	}
 	for i, p := range w.processes[s.primaries:] {
@@ -117,7 +117,7 @@ func (w *world) acquainted() bool {
 	return true
 }
 
-// order gives a node an operator's command, and reports whether the node
+// order sends an admin command to a node, and reports whether the node
 // accepts it.
 func (w *world) order(p *process, what string, do func(l gossip.Local) error) bool {
 	if p.machine == nil || p.asleep || w.violation != nil {

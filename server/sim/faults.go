@@ -13,7 +13,8 @@ import (
 )
 
 // drawGone chooses the nodes that a fault removes, by index: usually a minority
-// of the primaries, and sometimes any nodes. size is the number of primaries.
+// of the primaries, and sometimes an arbitrary set of nodes. size is the number
+// of primaries.
 func (w *world) drawGone(size int) []bool {
 	gone := make([]bool, len(w.processes))
 	if w.random.IntN(4) == 0 {
@@ -65,7 +66,8 @@ func (w *world) takeAway(gone []bool, apart bool) {
 	}
 }
 
-// split divides the network into two parts: the nodes in apart, and the others.
+// split divides the network into two parts: the nodes for which apart[i] is
+// true, and the rest.
 func (w *world) split(apart []bool) {
 	w.catchUp()
 	var names []string
@@ -141,8 +143,8 @@ func (w *world) disturb() {
 	}
 }
 
-// operate gives the nodes operators' orders, and causes a few faults. Some of
-// the orders create an epoch without an election.
+// operate sends admin commands to the nodes, and causes a few faults. Some of
+// the commands create an epoch without an election.
 func (w *world) operate() {
 	isPrimary := func(p *process) bool { return p.writes.of == nil }
 	for range 1 + w.random.IntN(4) {
@@ -173,8 +175,8 @@ func (w *world) operate() {
 }
 
 // restoreBackup starts a replica with an old nodes.conf, in which it may be a
-// primary. Epochs and votes are missing in the file, so the node must get the
-// present state from the others.
+// primary. Epochs and votes are missing from the file, so the node must get the
+// current state from the others.
 func (w *world) restoreBackup(p *process) {
 	if p.machine != nil {
 		p.kill(false)

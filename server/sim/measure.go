@@ -17,37 +17,36 @@ type Quiet struct {
 	Nodes   int           // at least 3
 	Timeout time.Duration // cluster-node-timeout; 0: 15 s
 	For     time.Duration // virtual time to measure; 0: Timeout
-	NoNews  bool          // do not measure Heartbeat.Joined and Failed, which takes two timeouts more
+	NoNews  bool          // do not measure Heartbeat.Joined and Failed, which would take two more timeouts
 	// CPU returns the processor time that this process has used. If it is nil,
 	// Heartbeat.CPU is not measured.
 	CPU func() time.Duration
-	// Progress is called now and then while the traffic is measured. share
+	// Progress is called periodically while the traffic is measured. share
 	// grows from 0 to 1. Progress may be nil.
 	Progress func(share float64)
 }
 
 // Heartbeat holds the traffic of a quiet cluster, in which nodes only check
-// each other. It also holds the time until all nodes have recorded a change.
+// each other. It also holds how long a change takes to reach all nodes.
 type Heartbeat struct {
-	Messages float64       // a second, sent by all nodes together
-	Bytes    float64       // a second, on the cluster bus, without TCP's headers
-	CPU      float64       // processors that the whole simulation uses
-	Joined   time.Duration // from a new node's introduction to one member until all members have its id
+	Messages float64       // per second, sent by all nodes together
+	Bytes    float64       // per second, on the cluster bus, without TCP's headers
+	CPU      float64       // CPU cores used by the whole simulation
+	Joined   time.Duration // from when a new node meets one member until all members know its id
 	Failed   time.Duration // from a node's death until all other nodes have marked it as failed
 }
 
-// progressEvery is the virtual time between two calls of Quiet.Progress.
+// progressEvery is the virtual time between calls to Quiet.Progress.
 const progressEvery = 50 * time.Millisecond
 
-// newsBound is the longest time until all nodes have recorded a change, in node
-// timeouts.
+// newsBound is how long, in node timeouts, a change may take to reach all nodes.
 const newsBound = 10
 
 // Measure measures a quiet cluster. Except for CPU, the same Quiet always gives
 // the same Heartbeat.
 func Measure(q Quiet) (Heartbeat, error) {
 	if q.Nodes < 3 {
-		return Heartbeat{}, fmt.Errorf("%d nodes: a cluster needs 3", q.Nodes)
+		return Heartbeat{}, fmt.Errorf("got %d nodes, but a cluster needs at least 3", q.Nodes)
 	}
 	w := emptyWorld(Options{Seed: q.Seed}, 0xbea7)
 	w.ordered, w.noRestarts = true, true
@@ -98,17 +97,17 @@ func Measure(q Quiet) (Heartbeat, error) {
 	w.meetFirst(newcomer)
 	var err error
 	if h.Joined, err = w.news(func(p *process) bool { return p.knows(newcomer, 0) }); err != nil {
-		return h, fmt.Errorf("a new node: %w", err)
+		return h, fmt.Errorf("measuring a node's join: %w", err)
 	}
 	first.kill(false)
 	if h.Failed, err = w.news(func(p *process) bool { return p == first || p.knows(first, gossip.Failed) }); err != nil {
-		return h, fmt.Errorf("a dead node: %w", err)
+		return h, fmt.Errorf("measuring a node's failure: %w", err)
 	}
 	return h, nil
 }
 
-// news waits until heard returns true for all nodes, and returns the time that
-// this has taken.
+// news waits until the given predicate holds for all nodes, and returns how
+// long that took.
 func (w *world) news(heard func(p *process) bool) (time.Duration, error) {
 	began, known := w.now, 0
 	if !w.pass(newsBound*w.timeout(), 100*time.Millisecond, func() bool {
@@ -120,13 +119,12 @@ func (w *world) news(heard func(p *process) bool) (time.Duration, error) {
 		if w.violation != nil {
 			return 0, errors.New(w.violation.Text)
 		}
-		return 0, fmt.Errorf("%s has not heard of it after %d node timeouts", w.processes[known], newsBound)
+		return 0, fmt.Errorf("%s has not learned of the change after %d node timeouts", w.processes[known], newsBound)
 	}
 	return w.now - began, nil
 }
 
-// knows reports whether the process has the id and the given flags of another
-// process.
+// knows reports whether p lists the other process as a member with the given flags.
 func (p *process) knows(other *process, flags gossip.Flags) bool {
 	return slices.ContainsFunc(p.machine.Members(), func(m gossip.Member) bool { return m.ID == other.identity.ID && m.Flags&flags == flags })
 }

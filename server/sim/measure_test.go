@@ -16,25 +16,25 @@ func TestMeasure(t *testing.T) {
 		t.Fatal(err)
 	}
 	if again, _ := Measure(q); again != h {
-		t.Errorf("the same cluster gives %+v and then %+v", h, again)
+		t.Errorf("two measurements of the same cluster differ: %+v and %+v", h, again)
 	}
 	// Each second, a node pings one other node. It also pings every node that
 	// was silent for half a timeout. Each ping is answered by a pong.
 	least, most := 2.0*nodes*0.95, 2.0*nodes*(1+(nodes-1)/2.5)
 	if h.Messages < least || h.Messages > most {
-		t.Errorf("%.1f messages a second; it should be from %.1f to %.1f", h.Messages, least, most)
+		t.Errorf("got %.1f messages per second; want %.1f to %.1f", h.Messages, least, most)
 	}
 	if size := h.Bytes / h.Messages; size < headerBytes+3*rumourBytes || size > headerBytes+4*rumourBytes+shardIDBytes {
-		t.Errorf("a message has %.0f bytes, which is not a header with three rumours", size)
+		t.Errorf("mean message size is %.0f bytes; want about a header plus three rumours", size)
 	}
 	if h.Failed < q.Timeout || h.Failed > 2*q.Timeout {
-		t.Errorf("a death is known after %v, with a node timeout of %v", h.Failed, q.Timeout)
+		t.Errorf("a failure reached all nodes after %v; want one to two node timeouts of %v", h.Failed, q.Timeout)
 	}
 	if h.Joined <= 0 || h.Joined > 4*q.Timeout {
-		t.Errorf("a new node is known after %v", h.Joined)
+		t.Errorf("all nodes knew the new node after %v; want a positive duration of at most four node timeouts", h.Joined)
 	}
 	if _, err := Measure(Quiet{Nodes: 2}); err == nil {
-		t.Error("two nodes are measured")
+		t.Error("Measure accepted a cluster of two nodes; want an error")
 	}
 }
 
@@ -48,7 +48,7 @@ func TestBusBytes(t *testing.T) {
 				for _, s := range e.Send {
 					seen[s.Message.Type]++
 					if is, want := busBytes(s.Message), len(plane.AppendMessage(nil, s.Message)); is != int64(want) {
-						t.Errorf("message of type %d: %d bytes, the bus has %d", s.Message.Type, is, want)
+						t.Errorf("message of type %d: busBytes = %d, want the encoded length %d", s.Message.Type, is, want)
 					}
 				}
 			}}

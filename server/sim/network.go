@@ -8,7 +8,7 @@ import (
 )
 
 // conn is a TCP connection. It delivers all messages in order until it breaks.
-// Then all messages on their way are lost. The two ends notice the break at
+// Then all messages in flight are lost. The two ends notice the break at
 // different times.
 type conn struct {
 	ends   [2]end // first the process that has dialled, then the other one
@@ -19,7 +19,7 @@ type conn struct {
 // end is one of the two ends of a conn.
 type end struct {
 	process *process
-	life    int // process.life when this end was opened; a restarted process does not have it
+	life    int // process.life when this end was opened; the end is invalid once the process restarts
 	link    gossip.Link
 	known   bool              // the machine has the link, and must be informed when it ends
 	last    time.Duration     // when the newest message arrives here; no later one may overtake it
@@ -32,7 +32,7 @@ type port struct {
 	side uint8
 }
 
-// address is the address of a node's port for clients or of its cluster bus.
+// address is the address of a node's client port or cluster bus.
 type address struct {
 	host string
 	port int
@@ -42,22 +42,22 @@ type address struct {
 const (
 	dialRetry  = time.Second
 	dialTries  = 5
-	resendMost = 3 * time.Second // longest time from the end of a partition until the held messages arrive
+	resendMost = 3 * time.Second // maximum delay of held messages after a partition heals
 	copiesMost = 16
 )
 
 // network carries messages between the processes.
 type network struct {
-	slow      int      // of a thousand packets, the number that TCP has to send twice
+	slow      int      // how many packets per thousand TCP has to retransmit
 	blocked   [][]bool // blocked[from][to]: packets in this direction are lost
-	cuts      int      // number of true values in blocked
+	cuts      int      // number of true values in the blocked matrix
 	kept      []port   // ends for which messages are held back
 	addresses map[address]*process
 
 	// After a link has broken, the sender does not know which messages have
 	// arrived. So the sender sometimes sends a message again on the next link,
 	// although it was delivered.
-	repeats int // of a thousand messages, the number that are delivered again
+	repeats int // how many messages per thousand are delivered again
 	copies  []repeat
 }
 
@@ -97,8 +97,8 @@ func (w *world) block(a, b *process, blocked bool) {
 	}
 }
 
-// unblock ends all partitions, and makes TCP repeat the held messages after a
-// random time.
+// unblock ends all partitions, and makes TCP retransmit the held messages after
+// a random delay.
 func (w *world) unblock() {
 	for _, row := range w.blocked {
 		clear(row)

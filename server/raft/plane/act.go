@@ -15,19 +15,19 @@ import (
 // actor is the state of the goroutine that runs act.
 type actor struct {
 	life        int         // the Plane.life in which the other fields were set
-	shown       *raft.State // the state that publish has passed to commands
+	shown       *raft.State // the state that publish last made visible to commands
 	manners     topology.Manners
 	follows     slot.Node       // the primary whose keys this replica copies
 	readdressed raft.Node       // the address that this node last reported to the cluster
 	begun       map[string]bool // names of the moves that this node has begun
 }
 
-// starting is the reason why a node serves no clients until it has got its
-// first state.
+// starting is the reason a node gives for refusing clients until it has
+// received its first state.
 const starting = "this node is starting"
 
-// act changes the node as the cluster has decided: its role, its topology and
-// its lease. It runs until the plane is closed.
+// act applies the cluster's decisions to the node's role, topology and lease.
+// It runs until the plane is closed.
 func (p *Plane) act() {
 	for {
 		select {
@@ -179,8 +179,9 @@ func (p *Plane) mapOf(s *raft.State, why string) *topology.Map {
 	return topology.FromView(v).With(p.settings.Load().Manners)
 }
 
-// peers returns, for each slot that clients move key by key from or to this
-// node, the index of the other node. It returns nil if there are no such slots.
+// peers returns the index of the other node for each slot that a client is
+// migrating, key by key, to or from this node. It returns nil if there are no
+// such slots.
 func (p *Plane) peers(s *raft.State) (peers []int16) {
 	for _, o := range s.Open {
 		peer := -1
@@ -232,17 +233,17 @@ func (p *Plane) handOver(me raft.Node) {
 		return
 	}
 	if err := p.config.Node.HoldWrites(math.MaxInt64); err != nil { // after a while, the leader ends the handover
-		p.config.Log.Warn("writes are not held back for a replica that is to take over", "error", err)
+		p.config.Log.Warn("cannot hold back writes for the handover to a replica", "error", err)
 		return
 	}
 	p.heldFor.Store(at)
 	p.inbox.add(func(l raft.Local) { p.machine.Beat(l) })
 }
 
-// leased reports whether the node has a lease at the time now.
+// leased reports whether the node has a lease at the given time.
 func (p *Plane) leased(now time.Time) bool { return p.clock(now) < p.until.Load() }
 
-// Leased reports whether the node may serve clients at the time now. If it
+// Leased reports whether the node may serve clients at the given time. If it
 // returns false, commands are refused from then on. Event loops call it in
 // every round, so that a node whose process was suspended does not serve
 // clients under an old lease.
@@ -261,11 +262,11 @@ func (p *Plane) Leased(now time.Time) bool {
 	return false
 }
 
-// errUnchanged makes Change keep the present topology.
+// errUnchanged makes Change keep the current topology.
 const errUnchanged = topology.Refusal("nothing has changed")
 
-// beginMoves begins moves of this node's slots, one after the other. Moves that
-// a client has ordered by name begin at once.
+// beginMoves begins moves of this node's slots, one at a time. Moves that a
+// client has requested by name begin immediately.
 func (p *Plane) beginMoves(s *raft.State) {
 	if !p.loaded.Load() {
 		return
@@ -302,11 +303,11 @@ func (p *Plane) beginMove(m raft.Move) {
 // After the second failure, the delay is twice as long, and so on.
 const movePause = 200 * time.Millisecond
 
-// MoveEnded records that a move has ended without success. With final, the move
-// is not repeated.
+// MoveEnded records that a move has ended without success. If final is true,
+// the move is not repeated.
 func (p *Plane) MoveEnded(name, why string, final bool) {
 	if p.ctx.Err() != nil {
-		return // the next start of this node gives the move up
+		return // this node abandons the move when it next starts
 	}
 	p.running.Go(func() { p.giveUp(name, why, final) })
 }

@@ -25,13 +25,13 @@ type Contact struct {
 	localHost string // this node's address on the connection to it
 }
 
-// Asker sends commands to other nodes, at their port for clients.
+// Asker sends commands to the client ports of other nodes.
 type Asker struct {
 	Source   net.Addr // local address of connections; nil: the system chooses
 	Password func() string
 }
 
-// contactTimeout is the longest wait for one reply of another node.
+// contactTimeout limits one exchange with another node, including the dial.
 const contactTimeout = 5 * time.Second
 
 // The fields of CLUSTER INFO that only this control plane adds.
@@ -54,9 +54,9 @@ func (p *Plane) Details() []topology.Detail {
 	}
 }
 
-// send sends commands to the node at an address, and returns the texts of its
-// replies and the local address of the connection. It stops at the first error
-// reply.
+// send sends commands to the node at an address, and returns its replies as
+// strings, along with the local address of the connection. It stops at the
+// first error reply.
 func (a Asker) send(ctx context.Context, addr string, commands ...[]string) (replies []string, localHost string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, contactTimeout)
 	defer cancel()
@@ -95,7 +95,7 @@ func (a Asker) send(ctx context.Context, addr string, commands ...[]string) (rep
 func (a Asker) Find(ctx context.Context, addr string) (c Contact, err error) {
 	host, _, err := net.SplitHostPort(addr)
 	if err != nil {
-		return c, topology.Refusal(fmt.Sprintf("%q is no address: want HOST:PORT", addr))
+		return c, topology.Refusal(fmt.Sprintf("%q is not an address: want HOST:PORT", addr))
 	}
 	replies, localHost, err := a.send(ctx, addr, []string{"CLUSTER", "INFO"}, []string{"CLUSTER", "NODES"}, []string{"DBSIZE"})
 	if err != nil {
@@ -108,7 +108,7 @@ func (a Asker) Find(ctx context.Context, addr string) (c Contact, err error) {
 		info[name] = value
 	}
 	if info[controlField] != "raft" {
-		return c, topology.Refusal(addr + " is no node with --control raft")
+		return c, topology.Refusal(addr + " is not a node with --control raft")
 	}
 	slots, _ := strconv.Atoi(info[slotsField])
 	c.Slots, c.Alone, c.localHost = slot.Count(slots), info["cluster_known_nodes"] == "1", localHost

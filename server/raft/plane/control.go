@@ -33,7 +33,7 @@ func (p *Plane) Refresh(ctx context.Context) error {
 }
 
 // refusal turns an error into a raft.Refusal if another
-// node has refused an order. It returns other errors unchanged.
+// node has refused an admin command. It returns other errors unchanged.
 func refusal(err error) error {
 	if _, refused := errors.AsType[topology.Refusal](err); refused {
 		return &raft.Refusal{Reason: raft.Conflict, Text: err.Error()}
@@ -75,7 +75,7 @@ func (p *Plane) Allocate(ctx context.Context, wanted []raft.Allocation) (operati
 	return a.Operation, err
 }
 
-// Create makes one cluster of this node and others.
+// Create forms a cluster from this node and the nodes in c.
 func (p *Plane) Create(ctx context.Context, c raft.Creation) error {
 	refuse := func(format string, args ...any) error {
 		return &raft.Refusal{Reason: raft.Conflict, Text: fmt.Sprintf(format, args...)}

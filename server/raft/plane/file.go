@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"go.etcd.io/bbolt"
-	faults "go.etcd.io/bbolt/errors"
+	bolterrors "go.etcd.io/bbolt/errors"
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
@@ -35,14 +35,14 @@ var (
 	snapshotKey = []byte("snapshot")
 )
 
-// lockTimeout is the longest time for which OpenFile waits until another node
-// has unlocked the file. That node may be about to end.
+// lockTimeout is how long OpenFile waits for another node to unlock the file.
+// That node may be about to exit.
 const lockTimeout = time.Second
 
 // OpenFile opens a file, or creates it.
 func OpenFile(path string) (*File, error) {
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: lockTimeout, NoStatistics: true})
-	if errors.Is(err, faults.ErrTimeout) {
+	if errors.Is(err, bolterrors.ErrTimeout) {
 		err = errors.New("another node uses this file: give each node its own with --cluster-config-file or --dir")
 	}
 	if err != nil {
@@ -59,7 +59,7 @@ func OpenFile(path string) (*File, error) {
 		return nil
 	})
 	if err != nil {
-		_ = db.Close() // keep the first error, which says more
+		_ = db.Close() // keep the first error, which is more informative
 		return nil, err
 	}
 	return f, nil
@@ -113,7 +113,8 @@ func (f *File) Load() (id string, d raft.Disk, err error) {
 	return id, d, err
 }
 
-// Slots returns the number of slots of the node's cluster, or 0 if it has none.
+// Slots returns the slot count of the node's cluster, or 0 if the node has no
+// cluster.
 func (f *File) Slots() (slot.Count, error) {
 	_, d, err := f.Load()
 	if err != nil || d.Snapshot == nil {

@@ -28,10 +28,10 @@ func TestFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	if slots, err := f.Slots(); slots != 0 || err != nil {
-		t.Errorf("a new file has %d slots, %v", slots, err)
+		t.Errorf("Slots() of a new file = %d, %v; want 0, nil", slots, err)
 	}
 	if _, err := OpenFile(path); err == nil {
-		t.Error("two nodes use one file")
+		t.Error("OpenFile succeeded although the file is locked; want an error")
 	}
 	self := raft.Node{ID: slot.NewID(), Port: 1}
 	first := raft.Begin(slot.NewID(), 2048, raft.Settings{}, self)
@@ -55,10 +55,10 @@ func TestFile(t *testing.T) {
 	defer f.Close()
 	id, d, err := f.Load()
 	if err != nil || id != self.ID || len(d.Entries) != 2 || d.Entries[0].GetIndex() != 3 || d.Entries[1].GetTerm() != 3 {
-		t.Errorf("node %s, entries %v, %v", id, d.Entries, err)
+		t.Errorf("Load returned id %s, entries %v, error %v; want the stored id, entry 3, and entry 4 from term 3", id, d.Entries, err)
 	}
 	if slots, err := f.Slots(); slots != slot.Count(2048) || err != nil {
-		t.Errorf("%d slots, %v", slots, err)
+		t.Errorf("Slots() = %d, %v; want 2048, nil", slots, err)
 	}
 }
 
@@ -77,7 +77,7 @@ func FuzzFrame(f *testing.F) {
 			if kind == publishFrame || kind == shardFrame {
 				_, _, _ = parsePublished(content)
 			} else if m, err := decodeMessage(1, kind, content); err == nil && m.Raft == nil && m.Beat == nil && m.Grant == nil && m.Join == nil {
-				t.Errorf("%q is an empty message", data)
+				t.Errorf("%q was decoded as an empty message without an error", data)
 			}
 		}
 	})

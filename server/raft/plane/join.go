@@ -13,8 +13,7 @@ import (
 	"slotbench/server/topology"
 )
 
-// joinPause is the interval at which a node tries to reach the cluster that it
-// is to join.
+// joinPause is the delay between attempts to reach the cluster in Config.Join.
 const joinPause = 500 * time.Millisecond
 
 // asker returns an Asker with this node's address and password.
@@ -43,7 +42,7 @@ func (p *Plane) join() {
 			})
 		case err.Error() != logged:
 			logged = err.Error()
-			p.config.Log.Warn("cannot reach the cluster to join, and tries again", "addr", p.config.Join, "error", err)
+			p.config.Log.Warn("cannot reach the cluster to join; retrying", "addr", p.config.Join, "error", err)
 		}
 		if !plane.Sleep(p.ctx, joinPause) {
 			return
@@ -72,13 +71,13 @@ func (p *Plane) knows(id string) bool {
 	return s != nil && s.Index(id) >= 0
 }
 
-// alone reports whether this node is the only one of its cluster.
+// alone reports whether this node is the only node in its cluster.
 func (p *Plane) alone() bool {
 	s := p.memberState()
 	return s != nil && len(s.Nodes) == 1
 }
 
-// Meet joins the clusters of this node and of another node. One of the two
+// Meet puts this node and another node into the same cluster. One of the two
 // nodes must be alone and empty; it joins the cluster of the other.
 func (p *Plane) Meet(host string, port, _ int) error {
 	ctx, cancel := context.WithTimeout(p.ctx, orderTimeout)
@@ -100,7 +99,7 @@ func (p *Plane) Meet(host string, port, _ int) error {
 		return err
 	}
 	if !p.awaitMember(ctx, contact.ID) {
-		return topology.Refusal("the cluster of " + addr + " has not admitted this node yet, which goes on asking")
+		return topology.Refusal("the cluster of " + addr + " has not admitted this node yet; the node will keep asking")
 	}
 	return nil
 }
@@ -109,7 +108,7 @@ func (p *Plane) Meet(host string, port, _ int) error {
 const awaitPause = 5 * time.Millisecond
 
 // awaitMember waits until this node and the node with the given id are in one
-// cluster. It returns false if ctx ends before.
+// cluster. It returns false if ctx is done first.
 func (p *Plane) awaitMember(ctx context.Context, id string) bool {
 	for !p.knows(id) {
 		if !plane.Sleep(ctx, awaitPause) {
@@ -120,8 +119,8 @@ func (p *Plane) awaitMember(ctx context.Context, id string) bool {
 }
 
 // begin makes the node leave its cluster. If d holds data, the node begins a
-// new cluster with them. Otherwise it joins the cluster of the node at the
-// address contact.
+// new cluster from that data. Otherwise it joins an existing cluster through
+// the bus address in contact.
 func (p *Plane) begin(self raft.Node, d raft.Disk, contact string) error {
 	done := make(chan error, 1)
 	p.inbox.add(func(l raft.Local) {

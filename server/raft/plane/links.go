@@ -21,18 +21,18 @@ import (
 
 // The limits of a link.
 const (
-	// queueFrames and queueBytes limit the data that wait to be sent to one
-	// node. Further frames are dropped, and the consensus repeats them.
+	// queueFrames and queueBytes limit the send queue for one node. Further frames
+	// are dropped, and Raft retransmits them.
 	queueFrames = 4096
 	queueBytes  = 64 << 20
-	// greetingTimeout is the longest time for the greetings on a new connection.
+	// greetingTimeout limits the handshake on a new connection.
 	greetingTimeout = 5 * time.Second
 )
 
 // links holds a node's connections to other nodes. Two nodes share one
 // connection, or have two if both dialled at the same time.
 type links struct {
-	number atomic.Uint64 // of this node
+	number atomic.Uint64 // this node's Raft number
 	owner  *Plane        // handles the events on the links
 	log    *slog.Logger
 
@@ -40,7 +40,7 @@ type links struct {
 	end     context.CancelFunc
 	running sync.WaitGroup
 	traffic [256]struct{ sent, received atomic.Int64 } // number of messages by kind
-	cut     atomic.Int64                               // number of messages that were dropped because too many waited to be sent
+	cut     atomic.Int64                               // number of messages dropped because a send queue was full
 
 	mu        sync.Mutex
 	byNumber  map[uint64]*link // the link to each node
@@ -103,7 +103,7 @@ func (l *links) accept(conn net.Conn) {
 		l.log.Debug("a connection to the bus does not come from a node", "from", conn.RemoteAddr(), "error", err)
 		return
 	case h.To != 0 && h.To != l.number.Load():
-		return // the sender looks for a former node at this address
+		return // the sender wants a node that used to be at this address
 	case own != "" && !hmac.Equal(h.Proof, prove(own, nonce)):
 		l.log.Warn("a node does not know the password: start it with --masterauth", "from", conn.RemoteAddr())
 		return
@@ -222,7 +222,7 @@ func (k *link) read(from *bufio.Reader) error {
 		}
 		m, err := decodeMessage(k.to.Load(), frameKind, content)
 		if err != nil {
-			return fmt.Errorf("a message that cannot be read: %w", err)
+			return fmt.Errorf("cannot decode message: %w", err)
 		}
 		if k.to.Load() == 0 && m.Raft != nil { // until now, only the address of the other node was known
 			k.identify(m.Raft.GetFrom())

@@ -13,11 +13,11 @@ import (
 	"slotbench/server/topology"
 )
 
-// orderTimeout is the longest time that a client's order waits for the
+// orderTimeout is how long an admin command waits for the
 // cluster's decision.
 const orderTimeout = 10 * time.Second
 
-// The errors of orders.
+// Errors returned for admin commands.
 const (
 	errOver      = topology.Refusal("the node is shutting down")
 	errUndecided = topology.Refusal("the cluster did not decide in time: a majority of the voting nodes may be missing. The order may still be carried out")
@@ -37,8 +37,8 @@ func (p *Plane) decide(ctx context.Context, c *raft.Command) (raft.Answer, error
 	return a, a.Err()
 }
 
-// wait chooses a new number, calls step with it, and returns the answer to that
-// number.
+// wait chooses a new request id, calls step with it, and waits for the answer
+// that carries that id.
 func (p *Plane) wait(ctx context.Context, step func(l raft.Local, id uint64)) (raft.Answer, error) {
 	id, answer := newNumber(), make(chan raft.Answer, 1)
 	p.mu.Lock()
@@ -75,8 +75,8 @@ func (p *Plane) order(c *raft.Command) error {
 
 func (p *Plane) id() string { return p.self.Load().ID }
 
-// AddSlots makes this node the owner of slots that have no owner. After an
-// error, none of them has changed.
+// AddSlots makes this node the owner of slots that have no owner. If it fails,
+// no slot is changed.
 func (p *Plane) AddSlots(slots []slot.Slot) error {
 	if err := checkDistinct(slots); err != nil {
 		return err
@@ -87,8 +87,7 @@ func (p *Plane) AddSlots(slots []slot.Slot) error {
 	return p.order(&raft.Command{Own: &raft.Own{Ranges: slot.Ranges(slots), Node: p.id(), By: p.id(), Free: true}})
 }
 
-// DeleteSlots removes the owners of slots. After an error, none of them has
-// changed.
+// DeleteSlots removes the owners of slots. If it fails, no slot is changed.
 func (p *Plane) DeleteSlots(slots []slot.Slot) error {
 	if err := checkDistinct(slots); err != nil {
 		return err
@@ -108,7 +107,7 @@ func checkDistinct(slots []slot.Slot) error {
 	return nil
 }
 
-// FlushSlots removes the owner of all slots that this node owns.
+// FlushSlots unassigns all of this node's slots.
 func (p *Plane) FlushSlots() error {
 	mine := p.Map().Owned()
 	if len(mine) == 0 {
@@ -138,7 +137,7 @@ func (p *Plane) Stable(s slot.Slot) error {
 func (p *Plane) Assign(s slot.Slot, id string) error {
 	m, state := p.Map(), p.memberState()
 	if at, known := m.Lookup(id); known && m.Owner(s) == at && (state == nil || !state.Opened(s)) {
-		return nil // the other node got the same order, and has proposed the change
+		return nil // the other node got the same command, and has proposed the change
 	}
 	if m.Owns(s) && id != p.id() {
 		if p.hasKeys(s) {
@@ -153,14 +152,14 @@ func (p *Plane) Assign(s slot.Slot, id string) error {
 	return p.order(&raft.Command{Own: &raft.Own{Ranges: []slot.Range{{First: s, Last: s}}, Node: id, By: p.id()}})
 }
 
-// hasKeys reports whether this node has keys of a slot that have not expired.
+// hasKeys reports whether this node has unexpired keys in a slot.
 func (p *Plane) hasKeys(s slot.Slot) bool {
 	t := p.config.Store.Lock(s, p.config.Node.NowMillis())
 	defer p.config.Store.Unlock(s)
 	return store.Living(t)
 }
 
-// Forget removes a node. Its slots move to others first.
+// Forget removes a node. Its slots move to other nodes first.
 func (p *Plane) Forget(id string) error {
 	if id == p.id() {
 		return topology.Refusal("I tried hard but I can't forget myself...")
@@ -177,7 +176,7 @@ func (p *Plane) Replicate(id string) error {
 }
 
 // Failover makes this replica replace its primary, which first holds back
-// writes. If the primary has failed, the leader replaces it without an order.
+// writes. If the primary has failed, the leader replaces it automatically.
 func (p *Plane) Failover(_, takeover bool) error {
 	if takeover {
 		return topology.Refusal("with --control raft, no node takes over without the majority: leave out TAKEOVER")
@@ -185,8 +184,7 @@ func (p *Plane) Failover(_, takeover bool) error {
 	return p.order(&raft.Command{HandOver: &raft.HandOver{To: p.id()}})
 }
 
-// SetConfigEpoch does nothing: the number of the cluster's decisions is the
-// epoch.
+// SetConfigEpoch does nothing: the epoch is the count of the cluster's decisions.
 func (p *Plane) SetConfigEpoch(uint64) error { return nil }
 
 // BumpEpoch returns the node's epoch, which it leaves unchanged.
@@ -198,8 +196,8 @@ func (p *Plane) SaveConfig() error { return nil }
 // Gossips reports whether the nodes exchange messages: they always do.
 func (p *Plane) Gossips() bool { return true }
 
-// Publish sends a message to the subscribers at all other nodes or, with shard,
-// at the other nodes of this node's shard.
+// Publish sends a message to the subscribers at all other nodes or, if shard is
+// true, at the other nodes of this node's shard.
 func (p *Plane) Publish(channel, message []byte, shard bool) {
 	kind := publishFrame
 	if shard {
@@ -271,17 +269,17 @@ func (p *Plane) Traffic() (all []topology.Traffic) {
 	return all
 }
 
-// Cut returns the number of messages that were dropped because too many waited
-// to be sent to a node.
+// Cut returns the number of messages that were dropped because a node's send
+// queue was full.
 func (p *Plane) Cut() int64 { return p.links.cut.Load() }
 
-// AwaitSlots prepares this node for receiving other nodes' slots: it deletes
+// AwaitSlots prepares this node to receive other nodes' slots: it deletes
 // the old keys that this node may still have in them.
 func (p *Plane) AwaitSlots(slots []slot.Slot) { p.EmptySlots(slots) }
 
 // EmptySlots deletes the keys that this node has in other nodes' slots. A node
-// without a lease keeps them until it has one, because it may own the slots
-// without having that decision yet.
+// without a lease keeps them until it has one, because it may already own the
+// slots and not have learned of that yet.
 func (p *Plane) EmptySlots(slots []slot.Slot) {
 	if !p.leased(time.Now()) {
 		p.swept.Store(false)
@@ -293,8 +291,8 @@ func (p *Plane) EmptySlots(slots []slot.Slot) {
 }
 
 // TakeSlots makes this node the owner of the slots of a migration, after the
-// source has granted them. It returns an error only if the cluster refuses
-// that, or if this node ends.
+// source has granted them. It returns an error only if the cluster refuses the
+// change or this node shuts down.
 func (p *Plane) TakeSlots(migration string, _ []slot.Slot) (epoch uint64, err error) {
 	if _, err := p.decide(p.ctx, &raft.Command{Take: &raft.Take{Move: migration, Node: p.id()}}); err != nil {
 		return 0, err
@@ -302,11 +300,11 @@ func (p *Plane) TakeSlots(migration string, _ []slot.Slot) (epoch uint64, err er
 	return p.Map().Self().ConfigEpoch, nil
 }
 
-// Concede does nothing: every node gets the new owner with the cluster's
+// Concede does nothing: every node learns the new owner from the cluster's
 // decisions.
 func (p *Plane) Concede(string, uint64, []slot.Slot) {}
 
-// ObserveEpoch does nothing: the cluster's decisions number themselves.
+// ObserveEpoch does nothing: the epoch is the count of the cluster's decisions.
 func (p *Plane) ObserveEpoch(uint64) {}
 
 // Reclaim waits until the cluster has decided that the target of a migration
@@ -318,11 +316,11 @@ func (p *Plane) Reclaim(migration string) {
 // giveUp proposes to end an attempt to move slots.
 func (p *Plane) giveUp(name, why string, final bool) {
 	if _, err := p.decide(p.ctx, &raft.Command{GiveUp: &raft.GiveUp{Move: name, Why: why, Final: final}}); err != nil && !errors.Is(err, errOver) {
-		p.config.Log.Warn("a move of slots is not given up", "name", name, "error", err)
+		p.config.Log.Warn("cannot abandon a slot move", "name", name, "error", err)
 	}
 }
 
-// MoveSlots begins a migration of this node's slots, as a client has ordered.
+// MoveSlots begins a migration of this node's slots, at a client's request.
 func (p *Plane) MoveSlots(name string, ranges []slot.Range, target string) error {
 	a := &raft.Allocate{Called: name}
 	for _, r := range ranges {

@@ -1,6 +1,6 @@
 // Package plane runs the control plane of package raft in a server. It gives
-// the step machine a clock, links to other nodes and a file. It changes the
-// node as the cluster has decided, and decides nothing itself.
+// the step machine a clock, links to other nodes and a file. It applies the
+// cluster's decisions to the node, and decides nothing itself.
 //
 // Two goroutines do the work. One runs the machine (run.go). It must not wait
 // for the node, because other nodes wait for the machine's messages. The other
@@ -26,7 +26,7 @@ import (
 	"slotbench/server/topology"
 )
 
-// Config holds what a Plane needs at its start.
+// Config holds what a Plane needs to start.
 type Config struct {
 	Store store.Store
 	File  *File // the Plane closes the file
@@ -39,7 +39,7 @@ type Config struct {
 	BusPort  int      // port of the cluster bus; 0: Port+10000 or, if that is not possible, any free port
 	Bind     []string // addresses at which the bus listens, as in server.Config
 	Source   net.Addr // local address of connections to other nodes; nil: the system chooses
-	Join     string   // host:port for clients of any member of the cluster to join; "": a new node begins a cluster
+	Join     string   // client address (host:port) of any member of the cluster to join; "": a new node starts its own cluster
 	Settings Settings
 	Node     Node
 	Log      *slog.Logger
@@ -50,13 +50,13 @@ type Settings struct {
 	raft.Settings
 	topology.Manners
 	FullCoverage bool // one failed primary stops the whole cluster
-	NoFailover   bool // as a replica, this node takes over only by order
+	NoFailover   bool // as a replica, this node takes over only on an admin command
 }
 
 // Node is the server to which the Plane belongs. Any goroutine may call the
 // methods, but not while it holds the lock of a slot.
 type Node interface {
-	// NowMillis returns the Unix time.
+	// NowMillis returns the Unix time in milliseconds.
 	NowMillis() int64
 	// Replication returns the node's replication offset. linked reports whether
 	// the link to its primary is up. ageMillis is the time since the last data
@@ -66,8 +66,8 @@ type Node interface {
 	// the node itself a primary. After Follow has returned, the node applies no
 	// more changes from its former primary.
 	Follow(primary slot.Node)
-	// HoldWrites holds back clients' writes until a Unix time; 0 ends that. When
-	// it returns without an error, no write is running.
+	// HoldWrites holds back clients' writes until the given Unix time; 0 releases
+	// them. When it returns without an error, no write is running.
 	HoldWrites(untilMillis int64) error
 	// MoveSlots begins to move slots of this node to another node. The server
 	// calls Plane.MoveEnded if the move ends without success.
@@ -89,27 +89,27 @@ type Plane struct {
 	listeners []net.Listener
 	links     *links
 	sweeper   *store.Sweeper
-	began     time.Time // the beginning of the node's monotonic clock
+	began     time.Time // the origin of the node's monotonic clock
 	self      atomic.Pointer[raft.Node]
 
 	ctx     context.Context
 	end     context.CancelFunc
 	running sync.WaitGroup
 	inbox   inbox
-	machine *raft.Machine // only the goroutine of run uses machine and life
+	machine *raft.Machine // only the goroutine of p.run uses p.machine and p.life
 	life    int           // number of clusters that the node has left
-	news    news          // from run to act
+	news    news          // passed from p.run to p.act
 	view    atomic.Pointer[status]
 
 	actor   actor
-	until   atomic.Int64  // end of the lease, on the clock that clock returns
+	until   atomic.Int64  // end of the lease, on the monotonic clock; see p.clock
 	full    atomic.Bool   // the disk has no room for the next decision
 	loaded  atomic.Bool   // the node's data are loaded
 	swept   atomic.Bool   // the keys of other nodes' slots have been deleted
 	heldFor atomic.Uint64 // the HandingAt of the handover for which writes are held back; see raft.Copy
 
 	mu      sync.Mutex
-	waiting map[uint64]chan raft.Answer // the goroutines that wait for an answer, by number of the command
+	waiting map[uint64]chan raft.Answer // the goroutines that wait for an answer, by command id
 }
 
 // newNumber returns a random number.
@@ -190,7 +190,7 @@ func (p *Plane) Loaded() {
 func (p *Plane) Close() error {
 	p.end()
 	for _, l := range p.listeners {
-		_ = l.Close() // an error means that it was closed before
+		_ = l.Close() // an error means that it was already closed
 	}
 	if p.links != nil {
 		p.links.close()

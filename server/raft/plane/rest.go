@@ -29,10 +29,10 @@ import (
 // The limits of a request.
 const (
 	maxBodyBytes = 1 << 20
-	// decisionTimeout is the longest time that a request waits for the
+	// decisionTimeout is how long a request waits for the
 	// cluster's decision.
 	decisionTimeout = 10 * time.Second
-	// refreshTimeout is the longest time that a request waits for the latest
+	// refreshTimeout is how long a request waits for the latest
 	// state. If there is no majority, the answer contains the state that this
 	// node has.
 	refreshTimeout = time.Second
@@ -90,17 +90,17 @@ func NewREST(config RESTConfig) http.Handler {
 	return a.guard(plainErrors(mux))
 }
 
-// fault is the reason why a request is refused.
+// fault is the error with which a request is refused.
 type fault struct {
 	status int
 	Text   string          `json:"error"`
 	Want   json.RawMessage `json:"want,omitempty"` // an example of a correct body
 }
 
-// Error returns the text.
+// Error returns the error message.
 func (f *fault) Error() string { return f.Text }
 
-// statuses holds the HTTP status for each reason of a refusal.
+// statuses holds the HTTP status for each refusal reason.
 var statuses = map[raft.Reason]int{
 	raft.Invalid: http.StatusBadRequest, raft.Unknown: http.StatusNotFound,
 	raft.Conflict: http.StatusConflict, raft.Unavailable: http.StatusServiceUnavailable,
@@ -113,7 +113,7 @@ func refuse(w http.ResponseWriter, err error) {
 	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &f):
-		f = &fault{f.status, err.Error(), f.Want} // err may add where the fault is
+		f = &fault{f.status, err.Error(), f.Want} // err may wrap f with the location of the error
 	case errors.As(err, &refusal):
 		f.status = statuses[refusal.Reason]
 	case errors.As(err, &tooLarge):
@@ -198,9 +198,10 @@ func isJSON(contentType string) bool {
 	return strings.EqualFold(strings.TrimSpace(kind), "application/json")
 }
 
-// allowedHost reports whether a Host header is allowed. Addresses always are,
-// because a web page's request has the name of its site. An empty Host is
-// allowed, too: only HTTP/1.0 clients omit it, and no browser does.
+// allowedHost reports whether a Host header is allowed. IP addresses are always
+// allowed, because a request from a web page carries the name of its site. An
+// empty Host is allowed, too: only HTTP/1.0 clients omit it, and no browser
+// does.
 func (a *api) allowedHost(hostPort string) bool {
 	host := hostOfURL(hostPort)
 	if _, err := netip.ParseAddr(host); err == nil || host == "" || strings.EqualFold(host, "localhost") {

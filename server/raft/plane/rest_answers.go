@@ -48,8 +48,9 @@ func (a *api) view(r *http.Request) (v raft.View, current bool, err error) {
 	return v, current, nil
 }
 
-// hostFor returns the host of a node. A node has none until another node has
-// connected to it. Then hostFor returns the host that the client has used.
+// hostFor returns the host of a node. A node's host is unknown until another
+// node has connected to it. Until then, hostFor returns the host from the
+// client's request.
 func hostFor(n raft.Node, r *http.Request) string { return cmp.Or(n.Host, hostOfURL(r.Host)) }
 
 func describe(v raft.View, n raft.Node, r *http.Request) node {

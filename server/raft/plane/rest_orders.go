@@ -15,7 +15,8 @@ import (
 	"slotbench/server/raft"
 )
 
-// Examples of correct bodies. The answer to a wrong body contains one.
+// Examples of correct bodies. The response to an invalid body includes the
+// matching example.
 var (
 	createExample   = json.RawMessage(`{"cluster_id": "cache", "nodes": ["10.0.0.1:6379", "10.0.0.2:6379"]}`)
 	nodeExample     = json.RawMessage(`{"node": "10.0.0.4:6379"}`)
@@ -42,20 +43,20 @@ func read(r *http.Request, into any, example json.RawMessage) error {
 	return wrong(example, "%v", err)
 }
 
-// wrong returns the error for a wrong body. It contains an example of a correct
-// one.
+// wrong returns the error for an invalid body. The error includes an example of
+// a valid body.
 func wrong(example json.RawMessage, format string, args ...any) error {
 	return &fault{http.StatusBadRequest, fmt.Sprintf(format, args...), example}
 }
 
-// accepted is the answer to an order that takes time. It names the operation.
+// accepted is the response to a long-running request. It names the operation.
 type accepted struct {
 	Operation string `json:"operation"`
 	Location  string `json:"href"`
 }
 
-// accept returns the answer to an order: the operation with that id, or the
-// error.
+// accept returns the response to a long-running request: a reference to the
+// operation with the given id, or err.
 func accept(id uint64, err error) (int, any, error) {
 	if err != nil {
 		return 0, nil, err

@@ -81,8 +81,8 @@ func (c *control) Create(ctx context.Context, creation raft.Creation) error {
 	return err
 }
 
-// finishMoves ends all moves with success. Nodes that were to leave after them
-// are removed.
+// finishMoves completes all moves. It then removes the nodes that were waiting
+// to leave.
 func (c *control) finishMoves(t *testing.T) {
 	for _, m := range c.View().Moves {
 		if _, err := c.decide(raft.Command{Take: &raft.Take{Move: m.Name(), Node: m.Target}}); err != nil {
@@ -125,8 +125,8 @@ func noPassword() string { return "" }
 
 func noHosts() []string { return nil }
 
-// TestCreateAllocateRemove creates a cluster, distributes its slots, finds one,
-// and removes a node.
+// TestCreateAllocateRemove creates a cluster, distributes its slots, looks up a
+// slot, and removes a node.
 func TestCreateAllocateRemove(t *testing.T) {
 	c := newControl()
 	api := NewREST(RESTConfig{Control: c, Password: noPassword, Hosts: noHosts})
@@ -146,7 +146,7 @@ func TestCreateAllocateRemove(t *testing.T) {
 		{"node":"localhost:7002","slot_start":5461,"slot_end":10922},{"node":"n3","slot_start":10923,"slot_end":16383}]}`
 	href := expect("POST", "/v1/cluster/slots/allocate", thirds, 202, "operation")["href"].(string)
 	if again := expect("POST", "/v1/cluster/slots/allocate", thirds, 202, "operation")["href"]; again != href {
-		t.Errorf("the repeated order is %v, and the first %v", again, href)
+		t.Errorf("the repeated request returned operation %v; want %v, as the first did", again, href)
 	}
 	expect("GET", href, "", 200, `"state":"running"`)
 	c.finishMoves(t)
@@ -198,15 +198,15 @@ func TestWrongRequests(t *testing.T) {
 			t.Errorf("%s %s %.60s: %d %q, want %d with %q", test.method, test.path, test.body, code, text, test.status, test.want)
 		}
 		if _, hasExample := answer["want"]; hasExample != (code == 400) {
-			t.Errorf("%s %s %.60s: an example of a correct body: %v", test.method, test.path, test.body, hasExample)
+			t.Errorf("%s %s %.60s: response includes an example body = %v; want one only with status 400", test.method, test.path, test.body, hasExample)
 		}
 	}
 	c.minority = true
 	if code, answer, _ := ask(t, api, "POST", "/v1/cluster/nodes", `{"node":"127.0.0.1:7002"}`); code != 504 {
-		t.Errorf("without a majority: %d %v", code, answer)
+		t.Errorf("adding a node without a majority: got %d %v; want 504", code, answer)
 	}
 	if code, answer, _ := ask(t, api, "GET", "/v1/cluster/nodes", ""); code != 200 || answer["current"] != false {
-		t.Errorf("the nodes without a majority: %d %v", code, answer)
+		t.Errorf("listing nodes without a majority: got %d %v; want 200 with current=false", code, answer)
 	}
 }
 
@@ -235,7 +235,7 @@ func TestGuard(t *testing.T) {
 	}
 	code, _, _ := ask(t, api, "POST", "/v1/cluster/create", "{}", "Authorization", basic, "Content-Type", "text/plain")
 	if code != http.StatusUnsupportedMediaType {
-		t.Errorf("a form of a web page: %d", code)
+		t.Errorf("POST with Content-Type text/plain: got status %d; want 415", code)
 	}
 }
 
@@ -251,6 +251,6 @@ func TestDescription(t *testing.T) {
 	}
 	slices.Sort(described)
 	if answered := slices.Sorted(maps.Keys((&api{}).routes())); !slices.Equal(described, answered) {
-		t.Errorf("described:\n%q\nanswered:\n%q", described, answered)
+		t.Errorf("the OpenAPI description lists\n%q\nbut the routes are\n%q", described, answered)
 	}
 }

@@ -19,11 +19,11 @@ import (
 type inbox struct {
 	mu    sync.Mutex
 	steps []func(raft.Local)
-	woken chan struct{} // wakes run; holds at most one token
+	woken chan struct{} // wakes Plane.run; holds at most one token
 }
 
 // maxSteps limits the queue of steps. Beyond that limit, messages from other
-// nodes are dropped, and the consensus repeats them.
+// nodes are dropped, and Raft retransmits them.
 const maxSteps = 10_000
 
 func (b *inbox) add(step func(raft.Local)) { b.addUnlessFull(step, math.MaxInt) }
@@ -53,8 +53,8 @@ func (p *Plane) local() raft.Local {
 			Loading: !p.loaded.Load(), Keys: store.Keys(p.config.Store) > 0, NoFailover: p.settings.Load().NoFailover}}
 }
 
-// neverMillis is a time longer than any server runs. If the last data from the
-// primary are older, the node has never had a complete copy.
+// neverMillis is a duration longer than any server's uptime. If the last data
+// from the primary are older than that, the node has never had a complete copy.
 const neverMillis = 10 * 365 * 24 * 3600 * 1000
 
 // run carries out the steps in the queue and the machine's ticks, until the
@@ -129,7 +129,7 @@ const fullPause = time.Second
 // diskFull is the reason why a node with a full disk serves no clients.
 const diskFull = "the disk of this node is full, so it takes no part in the cluster until there is room"
 
-// store makes a change of the file, and repeats it while the disk is full.
+// store calls change to update the file, and retries while the disk is full.
 // Meanwhile, the node answers no other node, so that the cluster does not rely
 // on it. store returns false if the node must stop.
 func (p *Plane) store(change func() error) bool {
@@ -213,17 +213,17 @@ type status struct {
 	term             uint64
 	voters, learners []string
 	fault            string // why the node must serve no clients, or ""
-	until            int64  // end of the lease, on the clock that Plane.clock returns
+	until            int64  // end of the lease, on the monotonic clock; see Plane.clock
 	offsets          []int64
 	heardMillis      int64 // Unix time of the step
 }
 
-// news passes the latest status and all answers from run to act.
+// news passes the latest status and all answers from Plane.run to Plane.act.
 type news struct {
 	mu      sync.Mutex
-	latest  *status // nil: act has taken it already
+	latest  *status // nil: Plane.act has taken it already
 	answers []raft.Answer
-	woken   chan struct{} // wakes act; holds at most one token
+	woken   chan struct{} // wakes Plane.act; holds at most one token
 }
 
 // wake puts a token into a channel, unless it holds one already.
@@ -234,7 +234,7 @@ func wake(woken chan<- struct{}) {
 	}
 }
 
-// tell passes the machine's present state and answers to act.
+// tell passes the machine's current state and answers to p.act.
 func (p *Plane) tell(answers []raft.Answer) {
 	s := &status{life: p.life, state: p.machine.State(), fault: p.machine.Fault(), until: p.machine.Lease(), offsets: p.machine.Offsets(),
 		heardMillis: p.config.Node.NowMillis()}

@@ -24,15 +24,15 @@ func TestStoreWaitsForRoom(t *testing.T) {
 					return nil
 				}
 				if tries > 1 && p.withoutLease() != diskFull {
-					t.Errorf("clients are told: %s", p.withoutLease())
+					t.Errorf("with a full disk, clients are told %q; want the diskFull message", p.withoutLease())
 				}
 				return full
 			})
 			if !stored || tries != 4 || p.withoutLease() == diskFull {
-				t.Errorf("after %d tries: stored %v, %s", tries, stored, p.withoutLease())
+				t.Errorf("after %d tries: stored = %v, reason %q; want success after 4 tries, with the disk no longer reported full", tries, stored, p.withoutLease())
 			}
 			if strings.Count(log.String(), diskFull) != 1 || !strings.Contains(log.String(), "has room again") {
-				t.Errorf("the log says\n%s", &log)
+				t.Errorf("want one disk-full line and a recovery line in the log; got\n%s", &log)
 			}
 		})
 	}

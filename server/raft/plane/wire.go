@@ -17,18 +17,18 @@ import (
 	"slotbench/server/raft"
 )
 
-// On a new connection, the node that was dialled first sends magic and a nonce.
-// The other node answers with a hello. Then both send frames:
+// On a new connection, the accepting node begins by sending the magic string
+// and a nonce. The other node answers with a hello. Then both send frames:
 //
 //	length of the rest, 4 bytes | kind, 1 byte | content
 //
-// Magic contains the version of the protocol.
+// The magic string contains the version of the protocol.
 const magic = "slotbench raft 1"
 
 const (
 	nonceBytes = 16
 	frameHead  = 5
-	// maxFrameBytes is the largest size of a frame. Even a snapshot of the
+	// maxFrameBytes is the maximum frame size. Even a snapshot of the
 	// largest cluster is smaller.
 	maxFrameBytes = 64 << 20
 )
@@ -46,7 +46,7 @@ const (
 	shardFrame   kind = 's' // a message for the subscribers of a shard channel
 )
 
-// hello is the first frame of the node that has dialled.
+// hello is the first frame that the dialling node sends.
 type hello struct {
 	From  uint64 `json:"from"`            // number of the node that sends it
 	To    uint64 `json:"to"`              // number of the node that it wants to reach; 0: any node at the address
@@ -77,7 +77,7 @@ func readGreeting(from io.Reader) (nonce []byte, err error) {
 		return nil, err
 	}
 	if string(greeting[:len(magic)]) != magic {
-		return nil, errors.New("no slotbench node of this version with --control raft answers there")
+		return nil, errors.New("the peer is not a slotbench node of this version with --control raft")
 	}
 	return greeting[len(magic):], nil
 }
@@ -98,7 +98,7 @@ func readFrame(from *bufio.Reader) (k kind, content []byte, err error) {
 	}
 	length := int64(binary.BigEndian.Uint32(head[:]))
 	if length < 1 || length > maxFrameBytes {
-		return 0, nil, fmt.Errorf("a frame of %d bytes", length)
+		return 0, nil, fmt.Errorf("invalid frame length: %d bytes", length)
 	}
 	if length-1 <= int64(from.Size()) {
 		content = make([]byte, length-1)
@@ -154,7 +154,7 @@ func decodeMessage(from uint64, k kind, content []byte) (m raft.Message, err err
 		m.Join = new(raft.Node)
 		err = json.Unmarshal(content, m.Join)
 	default:
-		err = fmt.Errorf("a frame of the unknown kind %q", byte(k))
+		err = fmt.Errorf("unknown frame kind %q", byte(k))
 	}
 	return m, err
 }
@@ -166,7 +166,7 @@ func appendPublished(channel, message []byte) []byte {
 
 func parsePublished(content []byte) (channel, message []byte, err error) {
 	if len(content) < 4 || int64(binary.BigEndian.Uint32(content)) > int64(len(content)-4) {
-		return nil, nil, errors.New("a published message that is cut off")
+		return nil, nil, errors.New("truncated published message")
 	}
 	n := 4 + binary.BigEndian.Uint32(content)
 	return content[4:n], content[n:], nil
