@@ -36,13 +36,13 @@ const maxDue = 1 << 62
 // evenly spaced.
 func newSchedule(a Arrival, seed uint64, i, n int, rate float64) request.Schedule {
 	if i < 0 || i >= n {
-		panic(fmt.Sprintf("workloads: schedule %d of %d", i, n))
+		panic(fmt.Sprintf("workloads: stream index %d out of range for %d streams", i, n))
 	}
 	if a == Closed {
 		return nil
 	}
 	if !(rate > 0) || math.IsInf(rate, 1) {
-		panic(fmt.Sprintf("workloads: a schedule of %v requests a second", rate))
+		panic(fmt.Sprintf("workloads: invalid rate of %v requests a second", rate))
 	}
 	switch a {
 	case Constant:
@@ -53,10 +53,10 @@ func newSchedule(a Arrival, seed uint64, i, n int, rate float64) request.Schedul
 			mean:   1e9 / rate * float64(n),
 		}
 	}
-	panic(fmt.Sprintf("workloads: arrival %q", a))
+	panic(fmt.Sprintf("workloads: unknown arrival %q", a))
 }
 
-// constantSchedule computes each due time from the number of the request. So no
+// constantSchedule computes each due time from the number of the request, so no
 // rounding errors accumulate: after a day, the error is still below a
 // nanosecond.
 type constantSchedule struct {

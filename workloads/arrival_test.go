@@ -36,7 +36,7 @@ func TestNoDriftOverHours(t *testing.T) {
 	const rate, day = 300_007, 24 * 3600
 	s := constantSchedule{next: rate * day, step: 1, nanos: 1e9 / float64(rate)}
 	if due := s.Next(); due < day*1e9-1 || due > day*1e9+1 {
-		t.Errorf("after a day: %d ns off", due-day*1e9)
+		t.Errorf("after a day, the due time is off by %d ns", due-day*1e9)
 	}
 	// After a day, the gaps of a Poisson stream must still equal the gaps at
 	// its beginning.
@@ -49,7 +49,7 @@ func TestNoDriftOverHours(t *testing.T) {
 		}
 	}
 	if due := early.due; due < 9_900_000 || due > 10_100_000 {
-		t.Errorf("100000 gaps of 100 ns end at %d", due)
+		t.Errorf("100000 gaps with a mean of 100 ns add up to %d ns, want about 10 ms", due)
 	}
 }
 
@@ -66,7 +66,7 @@ func TestPoissonSuperposes(t *testing.T) {
 			for range perStream / n * 4 {
 				due := s.Next()
 				if due < last {
-					t.Fatalf("due at %d, after %d", due, last)
+					t.Fatalf("due time %d is earlier than the previous one, %d", due, last)
 				}
 				merged, last = append(merged, due), due
 			}
@@ -87,7 +87,7 @@ func TestPoissonSuperposes(t *testing.T) {
 			expected[i] = float64(len(merged)-1) / bins
 		}
 		if p := chiSquareP(counts, expected); p < leastP {
-			t.Errorf("%d streams: gaps have p = %g", n, p)
+			t.Errorf("%d streams: gaps are not exponentially distributed: p = %g", n, p)
 		}
 		mean := float64(merged[len(merged)-1]) / float64(len(merged))
 		if want := 1e9 / rate; math.Abs(mean-want) > 0.03*want {
@@ -103,7 +103,7 @@ func TestSlowSchedulesSaturate(t *testing.T) {
 		for range 100 {
 			due := s.Next()
 			if due < last || due > maxDue {
-				t.Fatalf("%s: %d after %d", a, due, last)
+				t.Fatalf("%s: due time %d follows %d; want no decrease and at most maxDue", a, due, last)
 			}
 			last = due
 		}
@@ -113,15 +113,15 @@ func TestSlowSchedulesSaturate(t *testing.T) {
 func TestParseArrival(t *testing.T) {
 	for _, text := range []string{"closed", "constant", "poisson"} {
 		if a, err := ParseArrival(text); err != nil || string(a) != text {
-			t.Errorf("%s: %s, %v", text, a, err)
+			t.Errorf("ParseArrival(%q) = %s, %v; want the same name and no error", text, a, err)
 		}
 	}
 	for _, text := range []string{"", "Poisson", "open"} {
 		if _, err := ParseArrival(text); err == nil {
-			t.Errorf("%q is accepted", text)
+			t.Errorf("ParseArrival(%q) succeeded, want an error", text)
 		}
 	}
 	if s := newSchedule(Closed, 1, 0, 1, 0); s != nil {
-		t.Error("a closed loop has a schedule")
+		t.Error("newSchedule returned a schedule for a closed loop, want nil")
 	}
 }

@@ -24,7 +24,7 @@ func TestBatchesEqualSingleRequests(t *testing.T) {
 		for n := range 60 {
 			b.Empty()
 			if !together.NextBatch(&b, n) || len(b.Items) != n {
-				t.Fatalf("%d of %d requests", len(b.Items), n)
+				t.Fatalf("NextBatch failed or made %d requests, want %d", len(b.Items), n)
 			}
 			for i := range n {
 				want.Outcome = request.Outcome{}
@@ -36,6 +36,6 @@ func TestBatchesEqualSingleRequests(t *testing.T) {
 		}
 	}
 	if compared < 2 {
-		t.Errorf("only %d workloads make batches", compared)
+		t.Errorf("only %d workloads make batches, want at least 2", compared)
 	}
 }

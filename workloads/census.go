@@ -14,8 +14,8 @@ import (
 
 // Census counts a sample of the sent requests by family and operation, so that a
 // report can compare them with the workload. It parses the bytes of the requests
-// and does not rely on the code that made them. Each worker records under its
-// own number and takes no lock; in steady state, recording allocates nothing.
+// and does not rely on the code that made them. Each worker records into its
+// own shard and takes no lock; in steady state, recording allocates nothing.
 type Census struct {
 	w      *Workload
 	oneIn  int
@@ -28,7 +28,7 @@ var _ request.Sink = (*Census)(nil)
 // in it, are exported for encoding/gob.
 type censusShard struct {
 	Samples  int64
-	Strange  int64 // requests whose key no family contains
+	Strange  int64 // requests whose key belongs to no family
 	Families []familyCount
 	TTLs     []sizeCount // by operation: the times to live that it set, in milliseconds
 	reader   resp.CommandReader
@@ -103,8 +103,7 @@ func (p *program) drawsByPopularity(f *family) bool {
 	return !p.insert && !p.follows && (p.shared == 0 || p.shared >= f.numbers())
 }
 
-// countArguments counts the sizes of values and the times to live of a request
-// of one command.
+// countArguments counts the value sizes and TTLs in a single-command request.
 func (s *censusShard) countArguments(r *request.Request, p *program, f *family, seen *familyCount) {
 	call := &p.calls[0]
 	words, size, err := s.reader.Next(r.Frame, s.words[:0])
@@ -178,7 +177,7 @@ func (c *Census) Add(state []byte) error {
 	}
 	all := &c.shards[0]
 	if len(from.Families) != len(all.Families) || len(from.TTLs) != len(all.TTLs) {
-		return errors.New("a census of another workload")
+		return errors.New("the census belongs to a different workload")
 	}
 	all.merge(&from)
 	return nil

@@ -26,7 +26,7 @@ func TestKeysAreReadBack(t *testing.T) {
 				for j := range w.families {
 					got, tag, ok := w.families[j].match(key)
 					if ok != (i == j) || ok && got != n {
-						t.Fatalf("%s: %s is key %d of %s, read as %d, %v by %s", w.spec.Name, key, n, f.name, got, ok, w.families[j].name)
+						t.Fatalf("%s: %s is key %d of family %s, but match returned %d, %v for family %s", w.spec.Name, key, n, f.name, got, ok, w.families[j].name)
 					}
 					if ok && f.tags != nil {
 						if want, _ := f.tags.tagOf(n); want != tag {
@@ -48,7 +48,7 @@ func TestScatterIsInverted(t *testing.T) {
 			s := newScatter(n, seed, 7)
 			for x := range uint64(n) {
 				if back := s.from(s.of(x)); back != x {
-					t.Fatalf("n %d seed %d: %d comes back as %d", n, seed, x, back)
+					t.Fatalf("n %d seed %d: from(of(%d)) = %d, want the original number", n, seed, x, back)
 				}
 			}
 		}
@@ -69,7 +69,7 @@ func TestFitFindsTheExponent(t *testing.T) {
 			}
 			fitted, margin := fitZipf(n, logs/draws, draws)
 			if math.Abs(fitted-exponent) > 2*margin {
-				t.Errorf("n %d: asked %g, fitted %g ± %g", n, exponent, fitted, margin)
+				t.Errorf("n %d: true exponent %g is too far from the fit %g ± %g", n, exponent, fitted, margin)
 			}
 			if math.Abs(fitted-exponent-0.3) < 2*margin || margin > 0.1 {
 				t.Errorf("n %d: the fit of %g ± %g cannot tell %g from %g", n, fitted, margin, exponent, exponent+0.3)
@@ -127,12 +127,12 @@ operations:
 	}
 	sent := census.Sent()
 	if sent.Strange != 0 || sent.OneIn != 1 || sent.Samples != 400_000 || len(sent.Families) != 2 {
-		t.Fatalf("%+v", sent)
+		t.Fatalf("Sent() = %+v, want 400000 samples in 2 families and no strange keys", sent)
 	}
 	near := func(what string, m MeanSent, want, share float64) {
 		t.Helper()
 		if math.Abs(m.Asked/want-1) > 1e-3 || math.Abs(m.Sent/m.Asked-1) > share {
-			t.Errorf("%s: asked %g, sent %g, want %g", what, m.Asked, m.Sent, want)
+			t.Errorf("%s: specified mean %g, sent mean %g; want both near %g", what, m.Asked, m.Sent, want)
 		}
 	}
 	plain, tagged := sent.Families[0], sent.Families[1]
@@ -141,22 +141,22 @@ operations:
 	near("tagged values", tagged.ValueBytes.Mean, 64, 1e-9)
 	near("times to live", sent.Operations[0].Mean, 25, 0.05)
 	if plain.ValueBytes.P50 != 103 || plain.ValueBytes.Max != 300 || sent.Operations[0].Min != 10 || sent.Operations[0].Max != 30 {
-		t.Errorf("values %+v, ttls %+v", plain.ValueBytes, sent.Operations[0])
+		t.Errorf("value sizes %+v, TTLs %+v; want P50 103 and max 300, TTLs from 10 to 30", plain.ValueBytes, sent.Operations[0])
 	}
 	for _, f := range sent.Families {
 		if e := f.Exponent; math.Abs(e.Sent-e.Asked) > 2*e.Margin || e.Margin > 0.1 {
-			t.Errorf("%s: exponent %+v", f.Name, e)
+			t.Errorf("%s: exponent %+v, want Sent within two margins of Asked and a margin of at most 0.1", f.Name, e)
 		}
 	}
 	if m := tagged.TagKeys; math.Abs(m.Sent/m.Asked-1) > 0.1 || m.Asked < 10 {
-		t.Errorf("tags %+v", m)
+		t.Errorf("keys per tag: %+v, want Asked of at least 10 and Sent within a tenth of it", m)
 	}
 	shares, why := w.SlotShares()
 	if shares == nil {
 		t.Fatal(why)
 	}
 	if apart, byChance := Distance(counts[:], shares, w.StepsAtOnce()); apart > 1.1*byChance || apart < 0.9*byChance {
-		t.Errorf("slots %g apart, by chance %g", apart, byChance)
+		t.Errorf("distance from the expected slot shares is %g, want about %g", apart, byChance)
 	}
 }
 
@@ -172,7 +172,7 @@ func TestMeanOfLongLifetimes(t *testing.T) {
 	}
 	const year = 365 * 86400
 	if got := census.Sent().Operations[0]; got.Mean != (MeanSent{year, year}) || got.Min != year || got.Max != year {
-		t.Errorf("%+v, want %d seconds", got, year)
+		t.Errorf("TTLs are %+v, want %d seconds", got, year)
 	}
 }
 
@@ -194,12 +194,12 @@ func TestSlotSharesOfSteps(t *testing.T) {
 		}
 		apart, byChance := Distance(counts[:], shares, w.StepsAtOnce())
 		if apart > 1.15*byChance {
-			t.Errorf("%s: %g apart, by chance %g", name, apart, byChance)
+			t.Errorf("%s: distance from the expected slot shares is %g, want about %g or less", name, apart, byChance)
 		}
 	}
 	for name, want := range map[string]string{"ycsb-d": "inserts"} {
 		if shares, why := mustLoad(t, name, Options{Streams: 1}).SlotShares(); shares != nil || why == "" {
-			t.Errorf("%s: %q, want %s", name, why, want)
+			t.Errorf("%s: SlotShares gave the reason %q, want no shares because of %s", name, why, want)
 		}
 	}
 }
@@ -215,7 +215,7 @@ func TestCensusAllocatesNothing(t *testing.T) {
 				census.Record(0, &r)
 			}
 		}); n != 0 {
-			t.Errorf("%v allocations in 5000 requests", n)
+			t.Errorf("%v allocations in 5000 requests, want 0", n)
 		}
 	}
 }
@@ -225,12 +225,12 @@ func TestSizeBins(t *testing.T) {
 	for size := range 100_000 {
 		bin := sizeBin(size)
 		if bin < last || bin > last+1 || binTop(bin) < size || float64(binTop(bin)) > float64(size)*9/8+1 {
-			t.Fatalf("size %d: bin %d up to %d", size, bin, binTop(bin))
+			t.Fatalf("size %d is in the wrong bin: %d, whose upper bound is %d", size, bin, binTop(bin))
 		}
 		last = bin
 	}
 	if top := binTop(sizeBin(MaxValueBytes)); top < MaxValueBytes {
-		t.Errorf("the largest value is in a bin up to %d", top)
+		t.Errorf("the bin of MaxValueBytes ends at %d, below MaxValueBytes", top)
 	}
 }
 
@@ -285,7 +285,7 @@ func TestAddedCensuses(t *testing.T) {
 		}
 	}
 	want, got := one.Sent(), all.Sent()
-	for i := range want.Families { // the logarithms were added in another order
+	for i := range want.Families { // the logarithms were added in a different order
 		if e := want.Families[i].Exponent; e != nil {
 			if d := e.Sent - got.Families[i].Exponent.Sent; d > 1e-9 || d < -1e-9 {
 				t.Errorf("exponent %v, want %v", got.Families[i].Exponent.Sent, e.Sent)

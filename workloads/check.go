@@ -20,9 +20,9 @@ const (
 	checkByKey               // element i is the value of key i
 )
 
-// newForm returns the steps and answer checks of an operation's requests, for a
-// driver. It returns nil if each request is a single command whose answer is not
-// checked.
+// newForm returns the request.Form that tells a driver how many answers an
+// operation's requests have and how to check them. It returns nil if each
+// request is a single command whose answer is not checked.
 func (s *Spec) newForm(calls []Mix, transaction bool) *request.Form {
 	f := &request.Form{Answers: 1}
 	var checks []check
@@ -62,7 +62,7 @@ type check struct {
 	expect [][]byte // accepted answers; empty: any
 }
 
-// parseExpect reads "0|1".
+// parseExpect parses a list of accepted answers, such as "0|1".
 func parseExpect(text string) (texts [][]byte) {
 	if text == "" {
 		return nil
@@ -73,8 +73,8 @@ func parseExpect(text string) (texts [][]byte) {
 	return texts
 }
 
-// answer returns a description of the fault in a whole answer, or "" if there
-// is none. The caller has already handled errors and null answers.
+// answer checks a whole answer and returns an error class, or "" if the answer
+// is correct. The caller has already handled errors and null answers.
 func (c check) answer(r *request.Request, raw []byte) string {
 	elements := resp.ElementsOf(raw)
 	first, ok := elements.Next()
@@ -94,7 +94,7 @@ func (c *check) expects(text []byte) bool {
 }
 
 // values checks that the values in an answer belong to the request's key. It
-// returns a description of the fault, or "".
+// returns an error class, or "" if they do.
 func (c *check) values(r *request.Request, first resp.Reply, rest *resp.Elements) string {
 	switch c.where {
 	case checkNothing:
@@ -132,8 +132,8 @@ func nextBulk(frame []byte, at, length int) (nextAt, nextLength int) {
 	return at + len("\r\n"), nextLength
 }
 
-// checkValue compares the stamp in a value with the key. It returns a
-// description of the fault, or "". Values without a stamp pass. These are short
+// checkValue compares the stamp in a value with the key. It returns an error
+// class, or "" if they match. Values without a stamp pass. These are short
 // values, and the values of counters.
 func checkValue(value, key []byte) string {
 	if len(value) < request.StampBytes {

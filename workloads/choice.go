@@ -3,9 +3,9 @@ package workloads
 // choice draws one of several numbers by weight in constant time, with Vose's
 // form of Walker's alias table (IEEE TSE 17(9), 1991). Each cell has an equal
 // share of the probability. Below its bound, a cell stands for its own number;
-// above, it stands for another number. One draw takes 64 random bits, so that
-// each cell changes a number's probability by at most 2^-32 divided by the
-// number of cells.
+// above, it stands for another number. One draw takes 64 random bits, so
+// rounding in each cell changes a number's probability by at most 2^-32 divided
+// by the number of cells.
 type choice struct{ cells []choiceCell }
 
 type choiceCell struct {
@@ -46,7 +46,7 @@ func newChoice(weights []float64) choice {
 		}
 	}
 	// Rounding may leave small cells without a partner. The heaviest number
-	// then fills the rest of these cells, which is mostly tiny.
+	// then fills the rest of these cells, which is usually tiny.
 	for _, s := range small {
 		cells[s].lend(scaled[s], heaviest)
 	}

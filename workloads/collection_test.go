@@ -11,8 +11,9 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// collections is a second test workload beside everything. It has the types,
-// placeholders and kinds of operations that are missing there.
+// collections is a second test workload in addition to the one named
+// "everything". It has the types, placeholders and kinds of operations that the
+// other lacks.
 const collections = `
 name: collections
 keys: 2200
@@ -158,34 +159,34 @@ func TestStepsShareTheirNumber(t *testing.T) {
 			user = between(key)
 		case "visit 2 HLEN", "visit 3 GET":
 			if between(key) != user {
-				t.Fatalf("%s after user %s", key, user)
+				t.Fatalf("key %s does not belong to user %s of the first step", key, user)
 			}
 			visits++
 		case "again read":
 			order = key
 		case "again write":
 			if key != order {
-				t.Fatalf("%s is written after %s was read", key, order)
+				t.Fatalf("wrote %s, want the key that was just read, %s", key, order)
 			}
 			pairs++
 		case "buy":
 			commands := readCommands(t, r.Frame)
 			if len(commands) != 5 || commands[0][0] != "MULTI" || commands[4][0] != "EXEC" {
-				t.Fatalf("the transaction has the commands %q, want three from MULTI to EXEC", commands)
+				t.Fatalf("the transaction has the commands %q, want three between MULTI and EXEC", commands)
 			}
 			for _, args := range commands[1:4] {
 				if slot.Of([]byte(args[1])) != r.Slot {
-					t.Fatalf("%s is in another slot than %s", args[1], key)
+					t.Fatalf("%s is not in the same slot as %s", args[1], key)
 				}
 			}
 			if _, _, ok := request.ReadStamp([]byte(commands[2][2]), []byte(commands[2][1])); !ok {
-				t.Fatal("a value in a transaction has no stamp of its own key")
+				t.Fatal("a value in a transaction is not stamped with its own key")
 			}
 			buys++
 		}
 	}
 	if visits == 0 || pairs == 0 || buys == 0 {
-		t.Errorf("%d visits, %d pairs, %d transactions", visits, pairs, buys)
+		t.Errorf("got %d visits, %d pairs, %d transactions; want at least one of each", visits, pairs, buys)
 	}
 }
 
@@ -215,7 +216,7 @@ func TestPreloadOfEveryType(t *testing.T) {
 		}
 	}
 	if int64(len(keys)) != w.Preloaded() || w.Preloaded() != w.Keys()-400 {
-		t.Errorf("%d keys, Preloaded says %d of %d", len(keys), w.Preloaded(), w.Keys())
+		t.Errorf("preload wrote %d keys, Preloaded() = %d, Keys() = %d; want all but 400 preloaded", len(keys), w.Preloaded(), w.Keys())
 	}
 	for prefix, want := range map[string]struct {
 		command string
@@ -226,13 +227,13 @@ func TestPreloadOfEveryType(t *testing.T) {
 	} {
 		for key, at := range keys {
 			if strings.HasPrefix(key, prefix) && (at.command != want.command || !slices.Contains(want.counts, len(at.elements))) {
-				t.Fatalf("%s: %s of %d arguments, want %s of %v", key, at.command, len(at.elements), want.command, want.counts)
+				t.Fatalf("%s: got %s with %d arguments, want %s with one of %v", key, at.command, len(at.elements), want.command, want.counts)
 			}
 		}
 	}
 	for key := range keys {
 		if strings.HasPrefix(key, "late:") || strings.HasPrefix(key, "stream:") {
-			t.Fatalf("%s is preloaded", key)
+			t.Fatalf("%s was preloaded, but its family must start empty", key)
 		}
 	}
 }
@@ -252,7 +253,7 @@ func TestInsertsIntoTagsOfEqualSize(t *testing.T) {
 				t.Fatalf("insert %d is %s, want %s", inserted, r.Key(), want)
 			}
 			if args := readCommands(t, r.Frame)[0]; len(args) != 22 {
-				t.Fatalf("a record of %d arguments", len(args))
+				t.Fatalf("the insert command has %d words, want 22", len(args))
 			}
 			inserted++
 		}

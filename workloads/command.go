@@ -1,12 +1,12 @@
 package workloads
 
 // command describes a Redis command: the arguments after its name, in the
-// language of form.go, and the types of keys that it works on.
+// syntax described in form.go, and the types of keys that it works on.
 type command struct {
 	form    string
 	on      Type // type of the families that the command works on; anyType: all
 	counter bool // the values must be integers
-	text    bool // the values must not be integers, because the command would change them to other texts
+	text    bool // the values must not be integers, because the command would turn them into non-numeric strings
 	many    bool // the operation specifies the number of keys
 	ttl     bool // the operation must have a ttl
 	check   answerCheck
@@ -114,15 +114,15 @@ var commands = map[string]command{
 func refusal(name string) string {
 	switch name {
 	case "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "UNSUBSCRIBE", "PUNSUBSCRIBE", "SUNSUBSCRIBE", "PUBSUB":
-		return "gets messages without asking for them; write subscribers beside the operations, whose PUBLISH or SPUBLISH they get"
+		return "gets messages without asking for them; use the subscribers section; subscribers receive what the PUBLISH or SPUBLISH operations send"
 	case "XREAD", "XREADGROUP", "XGROUP", "XACK", "XCLAIM", "XAUTOCLAIM":
-		return "reads a stream for a consumer; write consumers beside the operations, whose XADD they get"
+		return "reads a stream for a consumer; use the consumers section; consumers receive what the XADD operations write"
 	case "BLPOP", "BRPOP", "BLMOVE", "BLMPOP", "BRPOPLPUSH", "BZPOPMIN", "BZPOPMAX", "BZMPOP", "WAIT", "WAITAOF":
-		return "may block its connection, and with it the requests behind it; take the form that does not"
+		return "may block its connection, and with it the requests behind it; use a non-blocking command"
 	case "MULTI", "EXEC", "DISCARD", "WATCH", "UNWATCH":
 		return "is half of a transaction; give the operation steps and transaction: true"
 	case "EVAL", "EVAL_RO", "FCALL", "FCALL_RO", "SCRIPT", "FUNCTION":
-		return `is sent by itself; write the script under scripts and call it by "EVALSHA {script:NAME} 1 {key}"`
+		return `cannot be used directly; write the script under scripts and call it by "EVALSHA {script:NAME} 1 {key}"`
 	case "AUTH", "HELLO", "RESET", "SELECT", "QUIT", "MONITOR", "SYNC", "PSYNC", "REPLCONF", "CLIENT", "ASKING", "READONLY", "READWRITE":
 		return "changes the state of its connection, which a workload may not do"
 	case "FLUSHALL", "FLUSHDB", "SWAPDB", "SHUTDOWN", "CONFIG", "CLUSTER", "DEBUG", "MIGRATE", "MODULE", "ACL", "REPLICAOF",
@@ -132,7 +132,7 @@ func refusal(name string) string {
 	return ""
 }
 
-// suits reports whether a command works on a family's keys by their type. Redis
+// suits reports whether a command works on the type of a family's keys. Redis
 // stores bitmaps as strings. But Bitmap is a separate type here, because
 // bitmaps have no stamps.
 func (c *command) suits(f *Family) bool {

@@ -17,7 +17,7 @@ import (
 type Options struct {
 	Seed      uint64
 	Streams   int        // number of streams; needed for sequential keys and inserts
-	Keys      int64      // in all
+	Keys      int64      // total number of keys
 	ValueSize string     // for all families except counters, as in a spec
 	Ratio     string     // ratio of SET to GET, such as "1:9"; divides the combined weight of the two
 	Prefix    string     // added before every key and the spec's own prefix; without braces
@@ -46,7 +46,7 @@ type Workload struct {
 	families     []family
 	ops          []Operation
 	programs     []program
-	picks        []pick // the elements that choice draws
+	picks        []pick // the elements that w.choice draws from
 	choice       choice
 	weights      []float64 // weights of the picks
 	pool         []byte
@@ -59,8 +59,8 @@ type Workload struct {
 	hasForms     bool // at least one program has a form
 }
 
-// pick is an operation with one of its families. The random choice of a request
-// draws a pick.
+// pick is an operation with one of its families. Each request is chosen by
+// drawing a pick at random.
 type pick struct {
 	op      request.Op
 	family  uint16
@@ -68,7 +68,7 @@ type pick struct {
 }
 
 // Compile applies the options and compiles the workload. The error lists every
-// fault of the spec and the options.
+// problem in the spec and the options.
 func (s *Spec) Compile(o Options) (*Workload, error) {
 	effective, err := s.apply(o)
 	if err != nil {
@@ -129,7 +129,7 @@ func (s *Spec) setRatio(ratio string) error {
 	set, errSet := strconv.ParseFloat(setText, 64)
 	get, errGet := strconv.ParseFloat(getText, 64)
 	if errSet != nil || errGet != nil || !(set >= 0 && get >= 0 && set+get > 0) || set+get > maxWeight {
-		return fmt.Errorf("ratio %q: want SET:GET, as 1:9, at least one of them above 0", ratio)
+		return fmt.Errorf("ratio %q: want SET:GET, such as 1:9, with at least one of them above 0", ratio)
 	}
 	sumSet, sumGet := s.weightOf("SET"), s.weightOf("GET")
 	both := sumSet + sumGet

@@ -68,8 +68,8 @@ func (w *Workload) addCall(p *program, op *Operation, m *Mix, family int) {
 	w.commands = append(w.commands, parsed.form.name)
 }
 
-// sharedNumbers returns the smallest result of numbers among the families of an
-// operation. Only numbers below the result exist in all these families.
+// sharedNumbers returns the minimum of family.numbers over an operation's
+// families. Only numbers below this minimum exist in all these families.
 func (w *Workload) sharedNumbers(m *Mix, families []int) int64 {
 	least := int64(MaxKeys)
 	for _, i := range append(w.spec.familiesOf(m), families...) {

@@ -17,7 +17,7 @@ const (
 	contentCompressible = "compressible"
 )
 
-// The limits of a compression ratio.
+// The bounds of a compression ratio.
 const (
 	minRatio = 1
 	maxRatio = 100
@@ -41,7 +41,7 @@ func parseContent(text string) (kind string, ratio float64, err error) {
 		if err == nil && ratio >= minRatio && ratio <= maxRatio {
 			return contentCompressible, ratio, nil
 		}
-		return "", 0, fmt.Errorf("%q: want a ratio from %d to %d, as compressible:3", clip(text), minRatio, maxRatio)
+		return "", 0, fmt.Errorf("%q: want a ratio from %d to %d, as in compressible:3", clip(text), minRatio, maxRatio)
 	}
 	return "", 0, fmt.Errorf("%q is unknown; want random, unique or compressible:RATIO", clip(text))
 }

@@ -9,8 +9,8 @@ import (
 	"slotbench/internal/load/request"
 )
 
-// DescribeAll lists the presets for people: a line for each, under the titles of
-// their groups.
+// DescribeAll returns a human-readable list of the presets: a line for each,
+// under the titles of their groups.
 func DescribeAll() (string, error) {
 	width := 0
 	for _, name := range presetNames {
@@ -34,8 +34,8 @@ func DescribeAll() (string, error) {
 	return b.String(), nil
 }
 
-// Describe returns a description of the workload for people: its purpose, its
-// source, examples of its keys, its mix of operations and the suggested
+// Describe returns a human-readable description of the workload: its purpose,
+// its source, examples of its keys, its mix of operations and the suggested
 // settings.
 func (w *Workload) Describe() string {
 	s := &w.spec
@@ -78,7 +78,8 @@ func (w *Workload) Describe() string {
 	return b.String()
 }
 
-// describeReception describes a group of receivers for people.
+// describeReception returns a human-readable description of a group of
+// receivers.
 func describeReception(r *request.Reception) string {
 	listening := lists.SumOf(r.Receivers, func(keys []string) int { return len(keys) })
 	thing := "channels"
@@ -93,7 +94,7 @@ func describeReception(r *request.Reception) string {
 		float64(listening)/float64(len(r.Receivers)), thing, r.Receivers[0][0], where)
 }
 
-// String describes the popularity for people.
+// String returns a human-readable description of the popularity.
 func (p Popularity) String() string {
 	exponent := valueOr(p.Exponent, DefaultExponent)
 	switch p.Kind {
@@ -109,7 +110,7 @@ func (p Popularity) String() string {
 	return p.Kind
 }
 
-// spread describes for people how a family's keys share tags and slots.
+// spread describes in words how a family's keys share tags and slots.
 func (f *family) spread(in *Family) string {
 	switch {
 	case in.Slots == "":
@@ -120,7 +121,8 @@ func (f *family) spread(in *Family) string {
 	return ", in given slots"
 }
 
-// String describes the tags for people. It returns "" if there are none.
+// String returns a human-readable description of the tags. It returns "" if
+// there are none.
 func (t *Tags) String() string {
 	switch {
 	case t == nil:
@@ -131,7 +133,8 @@ func (t *Tags) String() string {
 	return fmt.Sprintf(", tags of %d keys on average with sizes by Zipf %g", t.KeysPerTag, t.Exponent)
 }
 
-// String describes the suggestions for people. It returns "" if there are none.
+// String returns a human-readable description of the suggestions. It returns ""
+// if there are none.
 func (r Suggestions) String() string {
 	var parts []string
 	add := func(known bool, format string, args ...any) {

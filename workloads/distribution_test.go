@@ -9,7 +9,7 @@ import (
 )
 
 // leastP is the smallest p value with which a test passes. Seeds are fixed, so
-// that a test either always passes or always fails.
+// a test either always passes or always fails.
 const leastP = 1e-4
 
 // chiSquareP returns the p value of a chi-square test of counts against
@@ -72,12 +72,12 @@ func checkZipf(t *testing.T, exponent float64, n int64) {
 	for range draws {
 		rank := z.draw(&r)
 		if rank < 1 || rank > n {
-			t.Fatalf("rank %d of %d", rank, n)
+			t.Fatalf("drew rank %d, want 1 to %d", rank, n)
 		}
 		counts[binOf[rank]]++
 	}
 	if p := chiSquareP(counts, expected); p < leastP {
-		t.Errorf("p = %g", p)
+		t.Errorf("the ranks do not fit the Zipf distribution: p = %g", p)
 	}
 }
 
@@ -98,7 +98,7 @@ func TestChiSquareDetectsWrongExponent(t *testing.T) {
 		expected[i] *= draws / sum
 	}
 	if p := chiSquareP(counts, expected); p > leastP {
-		t.Errorf("p = %g for another exponent", p)
+		t.Errorf("the wrong exponent was not detected: p = %g", p)
 	}
 }
 
@@ -109,7 +109,7 @@ func TestZipfExtremes(t *testing.T) {
 			z := newZipf(n, exponent)
 			for range 1000 {
 				if rank := z.draw(&r); rank < 1 || rank > n {
-					t.Fatalf("exponent %v: rank %d of %d", exponent, rank, n)
+					t.Fatalf("exponent %v: drew rank %d, want 1 to %d", exponent, rank, n)
 				}
 			}
 		}
@@ -124,7 +124,7 @@ func TestScatterIsAPermutation(t *testing.T) {
 			for x := range uint64(n) {
 				y := s.of(x)
 				if seen[y] {
-					t.Fatalf("n %d seed %d: %d twice", n, seed, y)
+					t.Fatalf("n %d seed %d: two numbers map to %d", n, seed, y)
 				}
 				seen[y] = true
 			}
@@ -137,7 +137,7 @@ func TestScatterIsAPermutation(t *testing.T) {
 		}
 	}
 	if neighbours > 20 { // a random order has about 2 neighbours among 1000 ranks
-		t.Errorf("%d of 1000 neighbouring ranks stand within 100 keys", neighbours)
+		t.Errorf("%d of 1000 neighbouring ranks map to keys less than 100 apart, want at most 20", neighbours)
 	}
 }
 
@@ -201,7 +201,7 @@ func checkPopularity(t *testing.T, name string, p *popularity, shares []float64,
 		counts[p.draw(&r, &at, 0, 1)]++
 	}
 	if pValue := chiSquareP(counts, expected); pValue < leastP {
-		t.Errorf("%s: p = %g", name, pValue)
+		t.Errorf("%s: the draws do not fit the probabilities: p = %g", name, pValue)
 	}
 }
 
@@ -217,7 +217,7 @@ func TestSequentialStreamsShareTheKeys(t *testing.T) {
 	}
 	for key, count := range counts {
 		if count != streams {
-			t.Fatalf("key %d drawn %d times in %d rounds", key, count, streams)
+			t.Fatalf("key %d drawn %d times in %d rounds, want once per round", key, count, streams)
 		}
 	}
 }
@@ -243,7 +243,7 @@ func TestChoiceShares(t *testing.T) {
 			}
 		}
 		if p := chiSquareP(counts, expected); p < leastP {
-			t.Errorf("%v: %v, p = %g", weights, counts, p)
+			t.Errorf("weights %v: the counts %v do not fit: p = %g", weights, counts, p)
 		}
 	}
 }
@@ -259,13 +259,13 @@ func TestBelowIsUniform(t *testing.T) {
 			counts[r.below(n)]++
 		}
 		if p := chiSquareP(counts, expected); p < leastP {
-			t.Errorf("below %d: p = %g", n, p)
+			t.Errorf("below(%d) is not uniform: p = %g", n, p)
 		}
 	}
 	const large = 1<<63 + 1 // every second draw is rejected and repeated
 	for range 1000 {
 		if r.below(large) >= large {
-			t.Fatal("a number is above the limit")
+			t.Fatal("below returned a number at or above its bound")
 		}
 	}
 }

@@ -63,7 +63,7 @@ func newElements(f *Family) elements {
 	return e
 }
 
-// parseElement reads the template for names of fields or members: a text with
+// parseElement reads the template for names of fields or members: a string with
 // one %d.
 func parseElement(text string) ([]part, error) {
 	if text == "" {
@@ -88,7 +88,7 @@ func parseElement(text string) ([]part, error) {
 	return parts, nil
 }
 
-// parseSpan reads "LOW-HIGH", whole numbers from 0.
+// parseSpan parses "LOW-HIGH", a range of non-negative integers.
 func parseSpan(text string) (low, high int64, err error) {
 	first, last, ranged := strings.Cut(text, "-")
 	if !ranged {
@@ -97,7 +97,7 @@ func parseSpan(text string) (low, high int64, err error) {
 	low, errLow := strconv.ParseInt(strings.TrimSpace(first), 10, 64)
 	high, errHigh := strconv.ParseInt(strings.TrimSpace(last), 10, 64)
 	if errLow != nil || errHigh != nil || low < 0 || high < low || high > MaxScore {
-		return 0, 0, fmt.Errorf("%q is no range of whole numbers; want LOW-HIGH, from 0 to 2^53", clip(text))
+		return 0, 0, fmt.Errorf("%q is not a range of whole numbers; want LOW-HIGH, from 0 to 2^53", clip(text))
 	}
 	return low, high, nil
 }

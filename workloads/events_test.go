@@ -24,7 +24,7 @@ func TestEvents(t *testing.T) {
 	}
 	events, err := spec.Timeline()
 	if err != nil || len(events) != 2 || events[0].Kind != timeline.Stop || events[1].Slots != 10 {
-		t.Errorf("%+v, %v", events, err)
+		t.Errorf("Timeline() = %+v, %v; want a stop and a migration of 10 slots", events, err)
 	}
 }
 
@@ -32,6 +32,6 @@ func TestEventFaultsAreLocated(t *testing.T) {
 	_, err := Parse("e.yaml", []byte(strings.Replace(eventful, "stop node=1", "halt node=1", 1)))
 	var faults *Faults
 	if !errors.As(err, &faults) || len(faults.List) != 1 || faults.List[0].Line != 6 || faults.List[0].Field != "events[0]" || !strings.Contains(err.Error(), "unknown kind") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want one error for an unknown kind in events[0] on line 6", err)
 	}
 }

@@ -23,7 +23,7 @@ type family struct {
 	absent       bool // the preload does not write its keys
 	elements     elements
 	padding      *padding // sizes for %[pad]s; nil if the template has none
-	lengthDigits int      // number of digits in the length of most of its keys
+	lengthDigits int      // how many digits the key length has, for most keys
 	stencils     *stencils
 
 	// parts[hashFrom:hashTo] make the hashed part of the key. If hashTo is 0,
@@ -33,12 +33,12 @@ type family struct {
 	popularity popularity
 }
 
-// maxTagTries is the largest number of tags to try when slotTag looks for a tag
-// in a given slot. On average, it needs 16384 tries.
+// maxTagTries limits how many tags slotTag tries when it looks for one in a
+// given slot. On average, it needs 16384 tries.
 const maxTagTries = 1 << 20
 
-// slotTag returns the smallest number that belongs to a slot if its decimal
-// digits are used as a hash tag.
+// slotTag returns the smallest number whose decimal digits, used as a hash tag,
+// hash to slot s.
 func slotTag(s slot.Slot) string {
 	var text []byte
 	for n := range uint64(maxTagTries) {
@@ -50,10 +50,10 @@ func slotTag(s slot.Slot) string {
 	panic("workloads: no decimal number hashes to the slot")
 }
 
-// layOut joins neighbouring texts and splits them at the ends of the hash tag.
-// The tag lies between the first '{' and the next '}'. An empty tag does not
-// count. Numbers contain no braces and are never empty, so the tag is at the
-// same place in all keys of a template.
+// layOut joins neighbouring literal parts and splits them at the ends of the
+// hash tag. The tag lies between the first '{' and the next '}'. An empty tag
+// does not count. Numbers contain no braces and are never empty, so the tag is
+// at the same place in all keys of a template.
 func layOut(parts []part) (laid []part, hashFrom, hashTo int) {
 	for _, p := range parts {
 		if n := len(laid); p.kind == literalField && n > 0 && laid[n-1].kind == literalField {
@@ -81,8 +81,8 @@ func layOut(parts []part) (laid []part, hashFrom, hashTo int) {
 	return laid, hashFrom, hashTo
 }
 
-// find returns the position of the first byte b in the texts, from the given
-// position on.
+// find returns the position of the first byte b in the literal parts, starting
+// at the given position.
 func find(parts []part, from, offset int, b byte) (position, bool) {
 	for i := from; i < len(parts); i++ {
 		if at := strings.IndexByte(parts[i].text[min(offset, len(parts[i].text)):], b); at >= 0 {
@@ -221,7 +221,7 @@ var twoDigits = func() (pairs [100][2]byte) {
 // times log10 2, plus one if n has passed a power of ten. It contains no
 // branch, because a processor could not predict the branch for random numbers.
 func decimalDigits(n uint64) int {
-	n |= 1 // 0 also has one digit; other numbers keep theirs
+	n |= 1 // 0 also has one digit; the digit count of other numbers does not change
 	digits := bits.Len64(n) * 1233 >> 12
 	_, fewer := bits.Sub64(n, powersOfTen[digits], 0)
 	return digits + 1 - int(fewer)
@@ -261,7 +261,7 @@ func (p *part) filler() byte {
 	return 'x'
 }
 
-// padding holds the sizes of a family's filled keys. A hash of the key's number
+// padding holds the sizes of a family's padded keys. A hash of the key's number
 // selects the size from a table, so that a key always has the same size.
 type padding struct {
 	sizes []uint16
@@ -283,7 +283,7 @@ func newPadding(f *family, keySizes sizes, r random) *padding {
 	return p
 }
 
-// most returns the largest size of a filled key, or 0 if the keys have no
+// most returns the largest size of a padded key, or 0 if the keys have no
 // filler.
 func (p *padding) most() int {
 	if p == nil {

@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// Fault is a single fault of a workload.
+// Fault is a single validation error in a workload.
 type Fault struct {
-	Field        string // as "families[1].key"; "" for the file as a whole
-	Line, Column int    // from 1; 0 if there is no file
+	Field        string // such as "families[1].key"; "" for the file as a whole
+	Line, Column int    // 1-based; 0 if there is no file
 	Problem      string // what is wrong, and how to correct it
 }
 
-// Faults holds all faults of a workload.
+// Faults holds all validation errors in a workload.
 type Faults struct {
 	File string // name of the file or, if there is none, of the workload
 	List []Fault

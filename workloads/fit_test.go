@@ -28,9 +28,9 @@ func ksP(draws []float64, below func(float64) float64) float64 {
 	return min(max(sum, 0), 1)
 }
 
-// sizeCases holds forms of sizes. below returns the probability that an
-// unrounded draw is below x. For x+½, this is the probability that the rounded
-// draw is at most x.
+// sizeCases holds size distributions. The field below returns the probability
+// that an unrounded draw is below x. For x+½, this is the probability that the
+// rounded draw is at most x.
 var sizeCases = []struct {
 	text  string
 	below func(x float64) float64
@@ -101,13 +101,13 @@ func TestSizesFit(t *testing.T) {
 	for _, test := range sizeCases {
 		t.Run(test.text, func(t *testing.T) {
 			if p := sizeP(t, test.text, test.below); p < leastP {
-				t.Errorf("p = %g", p)
+				t.Errorf("the draws do not fit the distribution: p = %g", p)
 			}
 			if strings.HasPrefix(test.text, "10:1") {
 				return // there are only two sizes, which a factor of 0.9 would not change
 			}
 			if p := sizeP(t, test.text, func(x float64) float64 { return test.below(x * 0.9) }); p > leastP {
-				t.Errorf("p = %g for sizes of a tenth more", p)
+				t.Errorf("a distribution with sizes a tenth larger was not rejected: p = %g", p)
 			}
 		})
 	}
@@ -156,10 +156,10 @@ func TestTailsFit(t *testing.T) {
 		draws[i] = quantile(r.unit())
 	}
 	if p := ksP(slices.Clone(draws), func(x float64) float64 { return paretoBelow(x, 15, 214.476, 0.348238) }); p < leastP {
-		t.Errorf("p = %g", p)
+		t.Errorf("the draws do not fit the distribution: p = %g", p)
 	}
 	if p := ksP(draws, func(x float64) float64 { return paretoBelow(x, 15, 214.476, 0.45) }); p > leastP {
-		t.Errorf("p = %g for another shape", p)
+		t.Errorf("a distribution with the wrong shape was not rejected: p = %g", p)
 	}
 	s, _ := parseSizes("gpareto:location=15,scale=214.476,shape=0.348238")
 	s.prepare()
@@ -170,7 +170,7 @@ func TestTailsFit(t *testing.T) {
 		}
 	}
 	if beyond < 140 || beyond > 260 { // 200 expected, deviation 14
-		t.Errorf("%d of %d draws are beyond the 0.9999 quantile", beyond, n)
+		t.Errorf("%d of %d draws are beyond the 0.9999 quantile, want 140 to 260", beyond, n)
 	}
 }
 
@@ -183,7 +183,7 @@ func TestMeansMatchDraws(t *testing.T) {
 			sum += float64(s.draw(&r))
 		}
 		if mean := sum / float64(n); math.Abs(mean/s.mean()-1) > 0.02 {
-			t.Errorf("%s: mean %g, draws have %g", test.text, s.mean(), mean)
+			t.Errorf("%s: mean() = %g, but the draws average %g", test.text, s.mean(), mean)
 		}
 	}
 }
@@ -209,7 +209,7 @@ func TestPopularitiesFit(t *testing.T) {
 			expected[i] = probabilities[i] * draws
 		}
 		if p := chiSquareP(counts, expected); p < leastP {
-			t.Errorf("%+v: p = %g", c.kind, p)
+			t.Errorf("%+v: the draws do not fit the probabilities: p = %g", c.kind, p)
 		}
 	}
 }
@@ -225,7 +225,7 @@ func TestExponentialHasItsPercentile(t *testing.T) {
 		}
 	}
 	if share := sum / all; math.Abs(share-0.95) > 0.001 {
-		t.Errorf("the first 85.7 %% of the keys get %.4f", share)
+		t.Errorf("the first 85.7 %% of the keys get a share of %.4f, want 0.95", share)
 	}
 }
 
@@ -264,10 +264,10 @@ func TestLifetimesByWeight(t *testing.T) {
 		counts[l.draw(&r, 3600e9)]++
 	}
 	if len(counts) != 3 || math.Abs(float64(counts[24])-6500) > 200 || math.Abs(float64(counts[336])-2700) > 200 || !l.wholeSeconds() {
-		t.Errorf("%v", counts)
+		t.Errorf("draws by TTL in hours: %v, want three TTLs, about 6500 of 24 and 2700 of 336, in whole seconds", counts)
 	}
 	if mean := l.mean(); math.Abs(mean-86400*(0.65+14*0.27+0.5*0.08)) > 1 {
-		t.Errorf("mean %g", mean)
+		t.Errorf("mean() = %g, want the weighted mean of the TTLs in seconds", mean)
 	}
 }
 
@@ -298,7 +298,7 @@ func TestContentCompresses(t *testing.T) {
 			in, out = in+len(value), out+packed.Len()
 		}
 		if ratio := float64(in) / float64(out); math.Abs(ratio/want-1) > 0.15 {
-			t.Errorf("%s: packed to 1/%.2f", text, ratio)
+			t.Errorf("%s: compression ratio %.2f, want about %g", text, ratio, want)
 		}
 	}
 }
@@ -335,6 +335,6 @@ func TestKeysHaveTheirSizes(t *testing.T) {
 		}
 	}
 	if lengths[0] < 16 || lengths[len(lengths)-1] > 250 {
-		t.Errorf("from %g to %g bytes", lengths[0], lengths[len(lengths)-1])
+		t.Errorf("key lengths range from %g to %g bytes, want within 16 to 250", lengths[0], lengths[len(lengths)-1])
 	}
 }

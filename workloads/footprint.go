@@ -8,8 +8,8 @@ import (
 )
 
 // The memory that servers need in addition to the bytes of keys and values.
-// These are the largest figures measured on Redis 7.0 and Valkey 9.1, alone and
-// as a cluster, in bytes.
+// These are the largest figures measured on Redis 7.0 and Valkey 9.1,
+// standalone and as a cluster, in bytes.
 const (
 	keyOverhead     = 112   // a string with its entry in the table of keys
 	ttlOverhead     = 56    // a time to live
@@ -38,8 +38,8 @@ type Footprint struct {
 // family.
 type Growth struct {
 	PerRequest float64 // mean growth per request, over all operations
-	Most       float64 // limit of the growth; +Inf: none
-	Seconds    float64 // time to live of the added data; +Inf: it stays
+	Most       float64 // upper bound on the growth; +Inf: none
+	Seconds    float64 // time to live of the added data; +Inf: it never expires
 }
 
 // Footprints estimates the memory that the workload needs for each family.
@@ -164,7 +164,8 @@ func (w *Workload) growth(family int, p *program, c *callProgram, preloaded floa
 }
 
 // written returns the mean number of bytes of values and elements that a call
-// writes. times is the mean number of repetitions of the part in brackets.
+// writes. The result times is the mean number of repetitions of the part in
+// brackets.
 func (c *callProgram) written(f *family) (payload, times float64) {
 	times = 1
 	if c.varies {
@@ -208,8 +209,8 @@ func (c *callProgram) constants() (words []string) {
 	return words
 }
 
-// trimmed reports whether an operation trims the family's lists. kept is the
-// number of elements that remain.
+// trimmed reports whether an operation trims the family's lists. The result
+// kept is the number of elements that remain.
 func (w *Workload) trimmed(family int) (kept float64, ok bool) {
 	for _, p := range w.picks {
 		for _, program := range w.programsOf(&p) {

@@ -62,7 +62,7 @@ func compareFootprint(t *testing.T, server *peer.Conn, name string) {
 	}
 	t.Logf("%s: %.0f bytes, estimated %.0f (%.2f)", name, took, estimate, estimate/took)
 	if took > 1.25*estimate || took < estimate/3 {
-		t.Errorf("%s: %.0f bytes, estimated %.0f", name, took, estimate)
+		t.Errorf("%s: used %.0f bytes, want 1/3 to 1.25 times the estimate of %.0f", name, took, estimate)
 	}
 }
 

@@ -23,7 +23,7 @@ import (
 type argKind uint8
 
 const (
-	argText    argKind = iota // a constant text
+	argText    argKind = iota // a literal string
 	argKey                    // the drawn key; with a parameter, the related key of the named family
 	argKeys                   // several keys of one tag; their number is the operation's count
 	argPairs                  // several keys of one tag, each followed by a value
@@ -36,7 +36,7 @@ const (
 	argIndex  // index of a list element or a bit
 	argNumber // a uniform number within the range in the parameter
 	argSeq    // the number of the request in its stream
-	argUnique // a text that no other request has
+	argUnique // a string that no other request has
 	argN      // the drawn key's number
 	argSeconds
 	argMillis
@@ -77,7 +77,7 @@ type form struct {
 func parseForm(text string) (form, error) {
 	fields := strings.Fields(text)
 	if len(fields) == 0 {
-		return form{}, fmt.Errorf("is empty; write a command, as GET, or ZADD {key} {score} {member}")
+		return form{}, fmt.Errorf("is empty; write a command, such as GET or ZADD {key} {score} {member}")
 	}
 	if len(fields) > MaxForm {
 		return form{}, fmt.Errorf("has %d words, the limit is %d", len(fields), MaxForm)
@@ -120,7 +120,7 @@ func parseForm(text string) (form, error) {
 	return f, nil
 }
 
-// parseWord reads a word: a text, or one placeholder in braces.
+// parseWord reads a word: a literal, or one placeholder in braces.
 func parseWord(field string) (word, error) {
 	if !strings.ContainsAny(field, "{}[]") {
 		return word{text: field}, nil
@@ -128,7 +128,7 @@ func parseWord(field string) (word, error) {
 	inner, opened := strings.CutPrefix(field, "{")
 	inner, closed := strings.CutSuffix(inner, "}")
 	if !opened || !closed || strings.ContainsAny(inner, "{}[]") {
-		return word{}, fmt.Errorf("has %q; a word is either text or one placeholder, as {key}", clip(field))
+		return word{}, fmt.Errorf("has %q; a word is either text or one placeholder, such as {key}", clip(field))
 	}
 	name, parameter, given := strings.Cut(inner, ":")
 	kind, known := placeholders[name]
@@ -146,7 +146,7 @@ func parseWord(field string) (word, error) {
 }
 
 // closestPlaceholder returns a hint for an unknown placeholder: the most
-// similar name, or the command that lists all.
+// similar name, or the command that lists all placeholders.
 func closestPlaceholder(name string) string {
 	if best := human.ClosestName(name, slices.Sorted(maps.Keys(placeholders))); best != "" {
 		return fmt.Sprintf("did you mean {%s}?", best)
@@ -200,10 +200,10 @@ func (m *Mix) call() (call, error) {
 	if len(f.words) == 0 {
 		names := slices.Sorted(maps.Keys(commands))
 		if best := human.ClosestName(f.name, names); best != "" && best != m.Command {
-			return call{}, fmt.Errorf("%q is unknown; did you mean %s? `loadgen help workload-format` lists the commands; any other is written with its arguments, as ZADD {key} {score} {member}",
+			return call{}, fmt.Errorf("%q is unknown; did you mean %s? `loadgen help workload-format` lists the commands; any other is written with its arguments, as in ZADD {key} {score} {member}",
 				clip(m.Command), best)
 		}
-		return call{}, fmt.Errorf("%q is unknown; want one of %s, or a command with its arguments, as ZADD {key} {score} {member}", clip(m.Command), strings.Join(names, ", "))
+		return call{}, fmt.Errorf("%q is unknown; want one of %s, or a command with its arguments, as in ZADD {key} {score} {member}", clip(m.Command), strings.Join(names, ", "))
 	}
 	if !f.has(argKey, argKeys, argPairs) {
 		return call{}, fmt.Errorf("%q has no key; put {key} in the place of the key", clip(m.Command))

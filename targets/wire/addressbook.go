@@ -13,13 +13,13 @@ import (
 	"slotbench/targets"
 )
 
-// resolveTimeout is the longest time for resolving a host name.
+// resolveTimeout is the timeout for resolving a host name.
 const resolveTimeout = 5 * time.Second
 
-// addressBook holds the addresses of the nodes for all workers. The index of a
-// node is the number of its address. It never removes an address. When a
-// redirect contains a host name, it resolves the name in a separate goroutine,
-// so that no worker has to wait.
+// addressBook holds the addresses of the nodes for all workers. A node's index
+// is the position of its address in the book. Addresses are never removed. A
+// host name in a redirect is resolved in a separate goroutine, so that no
+// worker has to wait.
 type addressBook struct {
 	mu      sync.Mutex
 	byAddr  map[string]int32
@@ -27,7 +27,7 @@ type addressBook struct {
 	ctx     context.Context // cancelled by close; ends the goroutines that resolve names
 	cancel  context.CancelFunc
 	wait    sync.WaitGroup
-	quotes  targets.Quotes // texts of the error replies to all workers
+	quotes  targets.Quotes // texts of the error replies that any worker has received
 	reach   func(addr string) string
 }
 
@@ -62,13 +62,13 @@ func (b *addressBook) get(i int32) *entry  { return (*b.entries.Load())[i] }
 func (b *addressBook) host(i int32) string { return b.get(i).host }
 func (b *addressBook) len() int            { return len(*b.entries.Load()) }
 
-// addrs returns all known addresses, indexed by number.
+// addrs returns all known addresses, by node index.
 func (b *addressBook) addrs() []string {
 	return lists.Map(*b.entries.Load(), func(e *entry) string { return e.addr })
 }
 
-// index returns the number of an address. It adds an unknown address. It
-// returns -1 if there are too many.
+// index returns the node index of addr, adding addr if it is new. It returns -1
+// if the book is full.
 func (b *addressBook) index(addr string) int32 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -82,7 +82,7 @@ func (b *addressBook) index(addr string) int32 {
 }
 
 // add appends an address, even if the address is already in the list. The
-// target's own nodes thus keep their numbers.
+// target's own nodes thus keep their indexes.
 func (b *addressBook) add(addr string) int32 {
 	e := &entry{addr: addr}
 	e.host, _, _ = net.SplitHostPort(addr)
@@ -112,7 +112,7 @@ func (e *entry) resolve(ctx context.Context, host string, port uint16) {
 	defer cancel()
 	ips, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	if err != nil {
-		return // connections to this node fail with the class for unresolved names
+		return // connections to this node fail with the error class for unresolved names
 	}
 	addrs := lists.Map(ips, func(ip netip.Addr) netip.AddrPort { return netip.AddrPortFrom(ip.Unmap(), port) })
 	e.resolved.Store(&addrs)

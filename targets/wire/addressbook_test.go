@@ -8,8 +8,9 @@ import (
 )
 
 // TestNodesHaveOneNumberUnderAllNames uses a cluster that lists a node by IP
-// address, but redirects to it by host name. Both must have the same number. If
-// an address is mapped to another one, only connections use the other.
+// address, but redirects to it by host name. Both names must yield the same
+// index. If Reach maps an address to another, the mapped address is used only
+// for connecting.
 func TestNodesHaveOneNumberUnderAllNames(t *testing.T) {
 	topology := slot.Even(slot.DefaultCount, []slot.Node{
 		{Host: "10.0.0.1", Port: 7000, Hostname: "redis-0.example"},
@@ -36,9 +37,9 @@ func TestNodesHaveOneNumberUnderAllNames(t *testing.T) {
 		}
 	}
 	if at, ok := b.get(1).pick(0); !ok || at.String() != "127.0.0.1:17001" {
-		t.Errorf("node 1 is reached at %s", at)
+		t.Errorf("node 1 is reached at %s, want 127.0.0.1:17001", at)
 	}
 	if got := b.addrs()[1]; got != "10.0.0.2:7000" {
-		t.Errorf("node 1 is called %s", got)
+		t.Errorf("node 1 has the address %s, want 10.0.0.2:7000", got)
 	}
 }

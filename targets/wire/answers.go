@@ -26,7 +26,7 @@ func (c *core) partAnswer(k *conn, reply *resp.Reply) bool {
 
 // wholeAnswer counts the replies of a request that has several. It returns true
 // while more are to come. If one of the replies is an error, wholeAnswer
-// replaces the last reply by that error. For example, the last reply may be
+// replaces the last reply with that error. For example, the last reply may be
 // EXECABORT, although the cause is an earlier MOVED.
 func (c *core) wholeAnswer(k *conn, f *flight, reply *resp.Reply) bool {
 	f.answers++
@@ -83,7 +83,7 @@ func (c *core) checkContent(f *flight, reply *resp.Reply) {
 }
 
 // evaluate sends the text of a script that the server lacks. It returns false
-// if the error has another cause.
+// if the error has a different cause or the request cannot be resent.
 func (c *core) evaluate(k *conn, f *flight, text []byte, now int64) bool {
 	if f.Form == nil || f.Form.Script == "" || f.hops == MaxHops || !request.NoScript(text) || !f.Eval() {
 		return false

@@ -80,7 +80,7 @@ func TestTransactionIsOneRequest(t *testing.T) {
 			s.begin((&transactions{n: 5, form: form, open: open}).load())
 			s.run()
 			if len(s.ended) != 5 || s.statuses()[request.OK] != 5 || checked != 5 {
-				t.Errorf("open %v, %d bytes: %v, %d checked", open, most, s.statuses(), checked)
+				t.Errorf("open loop %v, %d bytes per write: statuses %v, %d replies checked; want 5 OK and 5 checked", open, most, s.statuses(), checked)
 			}
 		}
 	}
@@ -100,10 +100,10 @@ func TestTransactionReadsQueuedAnswers(t *testing.T) {
 	s.begin((&transactions{n: 6, form: &request.Form{Answers: 4}}).load())
 	s.run()
 	if s.statuses()[request.OK] != 6 || s.ended[len(s.ended)-1].Moved != 0 || s.core.owners[at] != int16(owner) {
-		t.Fatalf("%v, owner %d", s.statuses(), s.core.owners[at])
+		t.Fatalf("statuses %v, owner %d; want 6 OK and the owner that MOVED named", s.statuses(), s.core.owners[at])
 	}
 	if first := s.ended[0]; first.Moved != 1 || int32(first.Node) != owner {
-		t.Errorf("%+v", first.Outcome)
+		t.Errorf("first outcome is %+v, want one MOVED to the new owner", first.Outcome)
 	}
 }
 
@@ -115,7 +115,7 @@ func TestTransactionFailsByItsFirstError(t *testing.T) {
 	s.run()
 	for _, r := range s.ended {
 		if r.Status != request.Failed || r.Err != "OOM" {
-			t.Errorf("%+v", r.Outcome)
+			t.Errorf("outcome is %+v, want a failure with OOM", r.Outcome)
 		}
 	}
 }
@@ -140,7 +140,7 @@ func TestTransactionIsLostAsAWhole(t *testing.T) {
 	s.begin(load)
 	s.run()
 	if got := s.statuses(); got[request.Unknown] != 1 || got[request.OK] != 3 {
-		t.Errorf("%v", got)
+		t.Errorf("statuses %v, want 1 unknown and 3 OK", got)
 	}
 }
 
@@ -183,7 +183,7 @@ func TestUnknownScriptIsSentByEval(t *testing.T) {
 	s.begin(request.Load{Connections: 1, Streams: []request.Stream{{Source: &scripts{n: 5}}}})
 	s.run()
 	if s.statuses()[request.OK] != 5 || evals != 1 || s.ended[0].Redirected() {
-		t.Errorf("%v, %d by EVAL", s.statuses(), evals)
+		t.Errorf("statuses %v, %d EVAL calls; want 5 OK, 1 call and no redirect", s.statuses(), evals)
 	}
 }
 
@@ -193,7 +193,7 @@ func TestWrongAnswersFail(t *testing.T) {
 	s.begin(request.Load{Connections: 1, Streams: []request.Stream{{Source: &scripts{n: 2}}}})
 	s.run()
 	if s.statuses()[request.Failed] != 2 || s.ended[0].Err != request.ClassUnexpected {
-		t.Errorf("%v, %q", s.statuses(), s.ended[0].Err)
+		t.Errorf("statuses %v, error class %q; want 2 failures for unexpected replies", s.statuses(), s.ended[0].Err)
 	}
 }
 
@@ -210,6 +210,6 @@ func TestReusedFlightHasNoForm(t *testing.T) {
 	s.begin(closedLoad(2, 2, 8))
 	s.run()
 	if s.statuses()[request.OK] != 8 {
-		t.Errorf("%v", s.statuses())
+		t.Errorf("statuses %v, want 8 OK", s.statuses())
 	}
 }

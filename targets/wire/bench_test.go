@@ -40,7 +40,7 @@ func (c *countingSink) Record(_ int, r *request.Request) {
 }
 
 // coreRig connects a core to a simulated server without sockets. It measures
-// the driver's own cost of a request.
+// the driver's own cost per request.
 type coreRig struct {
 	core    *core
 	now     int64
@@ -109,7 +109,7 @@ func closedPhase(n, clients, pipeline int, sink request.Sink) phase {
 	return p
 }
 
-// BenchmarkCore measures the driver's own cost of a request, without system
+// BenchmarkCore measures the driver's own cost per request, without system
 // calls.
 func BenchmarkCore(b *testing.B) {
 	for _, pipeline := range []int{1, 16, 64} {
@@ -123,7 +123,7 @@ func BenchmarkCore(b *testing.B) {
 			b.ResetTimer()
 			rig.run(closedPhase(b.N, 50, pipeline, &sink))
 			if sink.answered != b.N || sink.failed != 0 {
-				b.Fatalf("%d answered, %d failed of %d", sink.answered, sink.failed, b.N)
+				b.Fatalf("%d requests answered and %d failed; want all %d answered", sink.answered, sink.failed, b.N)
 			}
 		})
 	}
@@ -149,6 +149,6 @@ func TestSteadyStateAllocatesNothing(t *testing.T) {
 		t.Errorf("a phase of 1,000 requests allocates %v times, one of 100,000 %v times", short, long)
 	}
 	if sink.failed > 0 {
-		t.Errorf("%d failed", sink.failed)
+		t.Errorf("%d requests failed, want none", sink.failed)
 	}
 }

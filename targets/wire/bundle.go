@@ -17,12 +17,12 @@ import (
 type bundle struct {
 	request.Batch                // Items holds the requests that are being recorded
 	all           []request.Item // all requests in the order in which they are written
-	answered      int            // number of answered requests in all
+	answered      int            // number of leading requests in b.all that are answered
 	next          *bundle        // the next unused bundle in core.bundles
 }
 
-// maxBundleBytes is the largest size of the requests in a bundle. If a client's
-// requests are larger, it makes all later requests one by one.
+// maxBundleBytes limits the total size of a bundle's requests. A client that
+// exceeds it makes all later requests one by one.
 const maxBundleBytes = gatherBytes
 
 // takeBundle returns an empty bundle.
@@ -127,8 +127,8 @@ func (c *core) flightOf(b *bundle, i int, client int32) *flight {
 	return f
 }
 
-// unbundle replaces a connection's bundle by flights for the requests that are
-// not answered yet.
+// unbundle replaces a connection's bundle with flights for the requests that
+// are not answered yet.
 func (c *core) unbundle(k *conn) {
 	b := k.bundle
 	if b == nil {
@@ -148,7 +148,7 @@ func (c *core) unbundle(k *conn) {
 }
 
 // bundleToWrite returns the requests of a connection's bundle as bytes, and
-// records now as the time of writing. The bytes belong to the bundle. It
+// sets the bundle's write timestamp to now. The bytes belong to the bundle. It
 // returns nil if there is no bundle to write.
 func (c *core) bundleToWrite(k *conn, now int64) []byte {
 	b := k.bundle
@@ -175,8 +175,8 @@ func (c *core) unbundlePartlyWritten(k *conn) {
 
 // bundleAnswers handles ordinary replies to a connection's bundle. It returns
 // the number of bytes that it has handled. If the connection still has a bundle
-// afterwards, the remaining bytes are an incomplete reply. Otherwise, received
-// must handle them.
+// afterwards, the remaining bytes are an incomplete reply. Otherwise,
+// core.received must handle them.
 func (c *core) bundleAnswers(k *conn, data []byte, now int64) (consumed int) {
 	b := k.bundle
 	if b.Written == 0 {
@@ -225,17 +225,17 @@ func (c *core) bundleAnswers(k *conn, data []byte, now int64) (consumed int) {
 	return consumed
 }
 
-// answerPattern stores the form of the last replies. Most replies have the same
-// form as the one before, and can then be recognised quickly.
+// answerPattern stores the shapes of the latest replies. Most replies have the
+// same shape as the one before, and can then be recognised quickly.
 type answerPattern struct {
 	bulk   resp.Shape
-	size   int // size of the last bulk string whose form was not the one in bulk
+	size   int // size of the last bulk string that did not match the shape in the bulk field
 	line   resp.Shape
-	status request.Status // status for replies that have the form in line
+	status request.Status // status for replies that match the shape in the line field
 }
 
-// plain returns the size of the next reply if it is a bulk string, or if it has
-// the form in l.line. Otherwise it returns 0.
+// plain returns the size of the next reply if it is a bulk string, or if it
+// matches the shape l.line. Otherwise it returns 0.
 func (l *answerPattern) plain(reader *resp.ReplyReader, data []byte, status *request.Status) int {
 	if size := reader.Alike(&l.bulk, data); size > 0 {
 		return size
@@ -252,8 +252,8 @@ func (l *answerPattern) plain(reader *resp.ReplyReader, data []byte, status *req
 	return size
 }
 
-// finishBundle records the requests that have just been answered. to is the
-// index of the first request that still has no reply.
+// finishBundle records the requests that have just been answered. The argument
+// to is the index of the first request that still has no reply.
 func (c *core) finishBundle(k *conn, b *bundle, to int, first, now int64) {
 	c.heard(k, now)
 	from := b.answered

@@ -36,7 +36,7 @@ func (b *batches) NextBatch(into *request.Batch, n int) bool {
 type erratic struct {
 	*cluster
 	seed uint64
-	rare uint64 // one reply in this number is unusual
+	rare uint64 // on average, one reply in v.rare is unusual
 }
 
 func (v *erratic) draw(n uint64, what ...any) uint64 {
@@ -115,18 +115,18 @@ func TestBundlesEndAsFlights(t *testing.T) {
 		want, sent := play(t, seed, nodes, false)
 		got, alsoSent := play(t, seed, nodes, true)
 		if len(want) != 500 || len(got) != len(want) || sent != alsoSent {
-			t.Fatalf("seed %d: %d and %d ended, %d and %d sent", seed, len(want), len(got), sent, alsoSent)
+			t.Fatalf("seed %d: ended %d as flights, %d as bundles; sent %d and %d; want 500 ended and equal counts", seed, len(want), len(got), sent, alsoSent)
 		}
 		for i := range want {
 			if !reflect.DeepEqual(want[i], got[i]) {
-				t.Fatalf("seed %d: flight %+v\nbundle %+v", seed, want[i], got[i])
+				t.Fatalf("seed %d: outcomes differ:\nflight %+v\nbundle %+v", seed, want[i], got[i])
 			}
 			statuses[got[i].Status]++
 		}
 	}
 	for _, status := range []request.Status{request.OK, request.Miss, request.Failed, request.Unknown} {
 		if statuses[status] == 0 {
-			t.Errorf("none of %v ended as %v", statuses, status)
+			t.Errorf("statuses %v, want at least one %v", statuses, status)
 		}
 	}
 }

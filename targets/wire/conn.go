@@ -24,9 +24,8 @@ const (
 )
 
 // conn is one client's connection to one node. It holds its requests in ring,
-// from head to tail. The index sent separates the requests that were written to
-// the server from the others. Instead of these requests, the connection can
-// have a bundle.
+// from head to tail. The requests before k.sent have been written to the
+// server. A connection may hold a bundle instead of requests in the ring.
 type conn struct {
 	id     int32 // index in core.conns
 	client int32
@@ -43,18 +42,18 @@ type conn struct {
 	head, sent, tail uint32
 	bundle           *bundle
 	partial          int   // number of bytes of ring[sent] that are already written
-	blockedAt        int64 // time at which the kernel stopped accepting data; 0: it accepts data
+	blockedAt        int64 // when the kernel stopped accepting data; 0: it accepts data
 
-	// The values of sent and partial before the last gather. wrote restores
+	// The values of sent and partial before the last gather. core.wrote restores
 	// them if the kernel does not accept all data.
 	gatheredFrom    uint32
 	gatheredPartial int
 
 	reader       resp.ReplyReader
-	firstAt      int64 // time at which the first byte of an incomplete reply was read; 0: there is none
+	firstAt      int64 // when the first byte of an incomplete reply was read; 0: there is none
 	dialedAt     int64
 	greetingLeft int    // number of replies to the greeting that have not arrived yet
-	firstError   []byte // the request at head can have several replies: the first error among those that have arrived
+	firstError   []byte // first error so far among the replies to the request at head
 
 	// Only the loop uses these fields.
 	socket socket
@@ -89,8 +88,8 @@ func (k *conn) push(f *flight) {
 var asking = resp.AppendCommand(nil, "ASKING")
 
 // gather appends the bytes that must be written next to out, at most limit
-// bytes. It records now as the time at which their requests were written. If
-// the kernel then accepts fewer bytes, wrote corrects that.
+// bytes. It sets the write timestamp of these requests to now. If
+// the kernel then accepts fewer bytes, core.wrote corrects that.
 func (c *core) gather(k *conn, out []byte, limit int, now int64) []byte {
 	if k.state == connGreeting {
 		return c.gatherGreeting(k, out)
@@ -119,8 +118,8 @@ func (c *core) gather(k *conn, out []byte, limit int, now int64) []byte {
 	return out
 }
 
-// gatherPart appends those bytes of a request that were not written yet, up to
-// the limit. If it appends all of them, it sets k.partial to 0.
+// gatherPart appends the unwritten bytes of a request, up to limit. If it
+// appends all of them, it sets k.partial to 0.
 func (k *conn) gatherPart(f *flight, out []byte, limit int) []byte {
 	if f.asking && k.partial < len(asking) {
 		n := min(len(asking)-k.partial, limit-len(out))
@@ -143,8 +142,7 @@ func (k *conn) gatherPart(f *flight, out []byte, limit int) []byte {
 	return out
 }
 
-// wrote records how many bytes of the last write the kernel accepted. n is that
-// number, and size is the length of the whole write.
+// wrote records that the kernel accepted n of the size bytes of the last write.
 func (c *core) wrote(k *conn, n, size int, now int64) {
 	if n == size {
 		k.blockedAt = 0
@@ -176,8 +174,7 @@ func (c *core) wrote(k *conn, n, size int, now int64) {
 	k.partial += n
 	for i := k.sent; i != end; i++ {
 		f := k.at(i)
-		// After a redirect, the request was already sent before, and
-		// still counts as sent.
+		// A redirected request has been sent before, so it still counts as sent.
 		if f.hops == 0 {
 			f.started, f.Written = false, 0
 			c.sent--
@@ -214,7 +211,7 @@ func newGreeting(username, password string, protocol int) greeting {
 }
 
 // gatherGreeting appends the remaining bytes of the greeting. Until the
-// greeting is written, partial counts its written bytes.
+// greeting is written, k.partial counts its written bytes.
 func (c *core) gatherGreeting(k *conn, out []byte) []byte {
 	k.gatheredPartial = k.partial
 	out = append(out, c.greeting.frame[k.partial:]...)

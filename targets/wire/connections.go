@@ -37,7 +37,7 @@ func (c *core) openMore(n *node, now int64) {
 	}
 }
 
-// connected handles the event that a connection was established.
+// connected is called when a connection has been established.
 func (c *core) connected(k *conn, now int64) {
 	k.heard = false
 	k.greetingLeft = c.greeting.answers
@@ -72,8 +72,8 @@ func (c *core) greetAnswer(k *conn, reply *resp.Reply, now int64) {
 	}
 }
 
-// dialFailed handles the event that a connection could not be opened. cause and
-// detail describe the error. If the node could not be reached for
+// dialFailed is called when a connection could not be opened. cause and
+// detail describe the error. If the node has been unreachable for
 // NodeFailAfter, the requests that wait for it fail.
 func (c *core) dialFailed(k *conn, cause, detail string, now int64) {
 	n := k.node
@@ -103,7 +103,7 @@ func (c *core) fail(f *flight, n *node, now int64) {
 	c.finish(f, now)
 }
 
-// lost handles the event that an open connection has ended. The server may have
+// lost is called when an open connection has ended. The server may have
 // run the requests that were written to it. Their outcome is therefore unknown,
 // and they are never sent again. The other requests continue on another
 // connection.
@@ -198,9 +198,8 @@ func (c *core) check(now int64) {
 	c.checkGone(now)
 }
 
-// checkGone sets gone if no node could be reached for a time of limits.gone.
-// After half of that time, it also tries nodes to which no connection was
-// opened before.
+// checkGone sets c.gone if all nodes have been unreachable for limits.gone.
+// After half that duration, it also dials the nodes it has not tried yet.
 func (c *core) checkGone(now int64) {
 	c.gone = ""
 	shortest := int64(-1)
@@ -232,8 +231,8 @@ func (c *core) checkGone(now int64) {
 	}
 }
 
-// maxConnecting is the largest number of connections that connectAll opens to a
-// node at the same time. A server has only a short queue for new connections.
+// maxConnecting limits how many connections connectAll dials to one node at a
+// time. A server has only a short queue for new connections.
 const maxConnecting = 64
 
 // connectAll begins to connect every client to every node that gets requests

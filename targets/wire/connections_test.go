@@ -25,15 +25,15 @@ func TestWrittenRequestOfALostConnectionIsUnknown(t *testing.T) {
 	s.run()
 	// s0:0 and s0:1 were answered just before the connection was lost.
 	if got := s.statuses(); got[request.OK] != 10 || got[request.Unknown] != 2 {
-		t.Fatalf("%v", got)
+		t.Fatalf("statuses %v, want 10 OK and 2 unknown", got)
 	}
 	for _, r := range s.ended {
 		if unknown := r.Status == request.Unknown; unknown != (r.Err == targets.ClassClosed) || sent[string(r.Key())] != 1 {
-			t.Errorf("%s: %v %q, sent %d times", r.Key(), r.Status, r.Err, sent[string(r.Key())])
+			t.Errorf("%s: status %v, error %q, sent %d times; want one send, and ClassClosed exactly for unknown outcomes", r.Key(), r.Status, r.Err, sent[string(r.Key())])
 		}
 	}
 	if len(s.dialed) != 2 {
-		t.Errorf("connections %v", s.dialed)
+		t.Errorf("dialed %v, want 2 connections", s.dialed)
 	}
 }
 
@@ -63,14 +63,14 @@ func TestUnwrittenRequestsAreQueuedAgainInOrder(t *testing.T) {
 		s.begin(load)
 		s.run()
 		if got := s.statuses(); got[request.OK] != 6 || got[request.Unknown] != 2 {
-			t.Errorf("%s: %v", name, got)
+			t.Errorf("%s: statuses %v, want 6 OK and 2 unknown", name, got)
 		}
 		if len(order) != 8 {
-			t.Fatalf("%s: sent %v", name, order)
+			t.Fatalf("%s: server received %v, want 8 requests", name, order)
 		}
 		for i, r := range s.ended {
 			if i > 0 && r.Seq != uint64(i+1) {
-				t.Errorf("%s: request %d ended in place %d", name, r.Seq, i)
+				t.Errorf("%s: request %d ended out of order, at index %d", name, r.Seq, i)
 			}
 		}
 	}
@@ -87,20 +87,20 @@ func TestRequestTimesOut(t *testing.T) {
 	s.begin(openLoad(1, 1, 3, milli))
 	s.run()
 	if got := s.statuses(); got[request.OK] != 2 || got[request.TimedOut] != 1 {
-		t.Fatalf("%v", got)
+		t.Fatalf("statuses %v, want 2 OK and 1 timeout", got)
 	}
 	slow := s.ended[1]
 	if slow.Err != targets.ClassTimeout || slow.ServiceNanos() < 100*milli || slow.ServiceNanos() > 110*milli {
 		t.Errorf("timed out after %d µs: %+v", slow.ServiceNanos()/micro, slow.Outcome)
 	}
 	if third := s.ended[2]; third.Written < slow.Done || len(s.dialed) != 2 {
-		t.Errorf("the next went out at %d on connections %v", third.Written, s.dialed)
+		t.Errorf("third request written at %d, dialed %v; want it after the timeout, on a second connection", third.Written, s.dialed)
 	}
 }
 
-// TestTargetGone runs phases without a time limit, whose target stops
-// answering. They must end. A server that accepts connections, but neither
-// reads nor replies, also counts as gone.
+// TestTargetGone checks that a phase without a time limit ends when its target
+// stops answering. A server that accepts connections, but neither reads nor
+// replies, also counts as gone.
 func TestTargetGone(t *testing.T) {
 	for name, rig := range map[string]func(s *sim){
 		"refuses": func(s *sim) {
@@ -123,11 +123,11 @@ func TestTargetGone(t *testing.T) {
 		"never reads": func(s *sim) {
 			s.takes = func(*conn, int) int { return 0 }
 		},
-		"says no": func(s *sim) {
+		"rejects the password": func(s *sim) {
 			s.core.greeting = newGreeting("", "wrong", 0)
 			s.serve = func(*conn, []string) (string, int64) { return "-WRONGPASS no\r\n", s.now }
 		},
-		"is silent on connecting": func(s *sim) {
+		"never completes the handshake": func(s *sim) {
 			s.accept = func(*conn) (string, int64) { return "", 1 << 60 }
 		},
 	} {
@@ -144,7 +144,7 @@ func TestTargetGone(t *testing.T) {
 					s.step()
 				}
 				if s.core.gone == "" || s.now < 2*sec || s.now > 3500*milli {
-					t.Errorf("%s, %s loop, %d nodes: gone %q at %d ms", name, mode, nodes, s.core.gone, s.now/milli)
+					t.Errorf("%s, %s loop, %d nodes: gone = %q at %d ms, want a reason between 2000 and 3500 ms", name, mode, nodes, s.core.gone, s.now/milli)
 					continue
 				}
 				s.core.abort(s.core.gone, s.now)
@@ -152,7 +152,7 @@ func TestTargetGone(t *testing.T) {
 					t.Errorf("%s, %s loop, %d nodes: %d requests are not recorded", name, mode, nodes, s.core.pending)
 				}
 				if got := s.statuses(); got[request.OK] != 0 {
-					t.Errorf("%s, %s loop, %d nodes: %v", name, mode, nodes, got)
+					t.Errorf("%s, %s loop, %d nodes: statuses %v, want no OK", name, mode, nodes, got)
 				}
 			}
 		}
@@ -198,17 +198,17 @@ func TestSlotsOfADeadNodeAreFound(t *testing.T) {
 		late := 0
 		for _, r := range s.ended {
 			if r.Status != request.OK || r.Node == 1 {
-				t.Fatalf("%s: %s: %v %s at node %d", mode, r.Key(), r.Status, r.Err, r.Node)
+				t.Fatalf("%s: %s: got %v %s from node %d, want OK from a live node", mode, r.Key(), r.Status, r.Err, r.Node)
 			}
 			if r.Due < sec/2 && r.Done > sec/2 {
 				late++
 			}
 		}
 		if late == 0 || len(s.ended) < 1000 {
-			t.Errorf("%s: %d requests, %d waited for the other owner", mode, len(s.ended), late)
+			t.Errorf("%s: %d requests ended, %d waited for the new owner; want at least 1000 and 1", mode, len(s.ended), late)
 		}
 		if s.core.nodes[1].queue.len != 0 {
-			t.Errorf("%s: %d still wait", mode, s.core.nodes[1].queue.len)
+			t.Errorf("%s: %d requests are still queued for the dead node", mode, s.core.nodes[1].queue.len)
 		}
 	}
 }
@@ -232,19 +232,19 @@ func TestRequestsForADeadNodeFailWhileOthersGoOn(t *testing.T) {
 			continue
 		}
 		if dead := s.core.owners[r.Slot] == 1; dead != (r.Status == request.Failed) {
-			t.Fatalf("%s: node %d, %v", r.Key(), s.core.owners[r.Slot], r.Status)
+			t.Fatalf("%s: owner %d, status %v; want a failure if and only if node 1 owns the key", r.Key(), s.core.owners[r.Slot], r.Status)
 		} else if dead {
 			failed++
 			if r.Err != targets.ClassRefused || r.Written != 0 && r.Moved == 0 { // some requests had been sent to another node before
-				t.Fatalf("%+v", r.Outcome)
+				t.Fatalf("outcome is %+v, want a refused connection and no write", r.Outcome)
 			}
 		}
 	}
 	if failed < 100 || len(s.ended) < 3*failed/2 || s.core.gone != "" {
-		t.Errorf("%d of %d failed; gone: %q", failed, len(s.ended), s.core.gone)
+		t.Errorf("%d of %d requests failed, gone = %q; want at least 100 failures, at most two thirds, and a live target", failed, len(s.ended), s.core.gone)
 	}
 	if len(s.dialed) > 400 {
-		t.Errorf("%d attempts to connect in 10 s", len(s.dialed))
+		t.Errorf("%d connection attempts in 10 s, want at most 400", len(s.dialed))
 	}
 }
 
@@ -259,10 +259,10 @@ func TestANodeThatComesBackIsUsedAgain(t *testing.T) {
 	s.begin(closedLoad(10, 2, 200))
 	s.run()
 	if got := s.statuses(); got[request.OK] != 200 {
-		t.Errorf("%v", got)
+		t.Errorf("statuses %v, want 200 OK", got)
 	}
 	if s.now > 700*milli || len(s.dialed) > 40 {
-		t.Errorf("ended at %d ms after %d attempts", s.now/milli, len(s.dialed))
+		t.Errorf("ended at %d ms after %d connection attempts, want at most 700 ms and 40", s.now/milli, len(s.dialed))
 	}
 }
 
@@ -280,7 +280,7 @@ func TestBackoff(t *testing.T) {
 		}
 	}
 	if h.downFor(3*sec) != 2*sec {
-		t.Errorf("down for %d", h.downFor(3*sec))
+		t.Errorf("downFor = %d ns, want 2 s", h.downFor(3*sec))
 	}
 }
 
@@ -313,10 +313,10 @@ func TestGreeting(t *testing.T) {
 		s.begin(closedLoad(1, 1, 1))
 		s.run()
 		if got[0] != v.want || got[len(got)-1] != "GET s0:0" || s.statuses()[request.OK] != 1 {
-			t.Errorf("%+v: commands %q", v, got)
+			t.Errorf("%+v: server received %q, want the greeting and then a successful GET", v, got)
 		}
 		if r := s.ended[0]; r.ServiceNanos() > 5*milli {
-			t.Errorf("%+v: the greeting is part of the service time: %+v", v, r.Outcome)
+			t.Errorf("%+v: the service time wrongly includes the greeting: %+v", v, r.Outcome)
 		}
 	}
 }
@@ -334,7 +334,7 @@ func TestGarbageEndsTheConnection(t *testing.T) {
 	s.begin(closedLoad(1, 2, 4))
 	s.run()
 	if got := s.statuses(); got[request.Unknown] != 2 || got[request.OK] != 2 || s.ended[0].Err != targets.ClassProtocol {
-		t.Errorf("%v, %q", got, s.ended[0].Err)
+		t.Errorf("statuses %v, first error %q; want 2 unknown, 2 OK and a protocol error", got, s.ended[0].Err)
 	}
 }
 
@@ -352,7 +352,7 @@ func TestUnexpectedAnswer(t *testing.T) {
 	s.run()
 	// The additional reply must not count for the next request.
 	if got := s.statuses(); got[request.OK] != 3 || len(s.dialed) != 2 {
-		t.Errorf("%v, connections %v", got, s.dialed)
+		t.Errorf("statuses %v, dialed %v; want 3 OK and 2 connections", got, s.dialed)
 	}
 }
 
@@ -367,18 +367,18 @@ func TestErrorsAreClassedByTheirFirstWord(t *testing.T) {
 	s.run()
 	for i, r := range s.ended {
 		if r.Status != request.Failed || r.Err != want[i] || r.Node != 0 {
-			t.Errorf("%q: %v %q", answers[i], r.Status, r.Err)
+			t.Errorf("reply %q: got status %v, class %q; want a failure with the reply's class", answers[i], r.Status, r.Err)
 		}
 	}
 	if quotes := s.core.book.quotes.All(); quotes["OOM"] != "OOM command not allowed" || len(quotes) != 5 {
-		t.Errorf("quotes %q", quotes)
+		t.Errorf("quotes = %q, want 5, including the OOM text", quotes)
 	}
 	var w errorClasses
 	for i := range 2 * maxClasses {
 		w.of([]byte{'A' + byte(i/26%26), 'A' + byte(i%26), byte('0' + i/676)})
 	}
 	if len(w.seen) != maxClasses || w.of([]byte("NEW word")) != targets.ClassOther {
-		t.Errorf("%d words are kept", len(w.seen))
+		t.Errorf("%d error classes kept, want maxClasses and ClassOther for any new one", len(w.seen))
 	}
 }
 
@@ -401,11 +401,11 @@ func TestTheLastRequestOfADeadNodeFails(t *testing.T) {
 			s.run()
 			for _, r := range s.ended {
 				if dead := s.core.owners[r.Slot] == 1; dead != (r.Status == request.Failed) {
-					t.Fatalf("%s, %d ms: %s: %v", mode, latency/milli, r.Key(), r.Status)
+					t.Fatalf("%s, %d ms: %s: status %v; want a failure if and only if node 1 owns the key", mode, latency/milli, r.Key(), r.Status)
 				}
 			}
 			if len(s.ended) != 400 || s.now > 30*sec {
-				t.Errorf("%s, %d ms: %d requests ended after %d s", mode, latency/milli, len(s.ended), s.now/sec)
+				t.Errorf("%s, %d ms: %d requests ended after %d s, want 400 within 30 s", mode, latency/milli, len(s.ended), s.now/sec)
 			}
 		}
 	}

@@ -37,23 +37,23 @@ func (o Options) limits() limits {
 
 // core makes the decisions of one worker: what to send, where and when, and the
 // outcome of each request. The caller reports events with the methods below.
-// The times of the events never decrease.
+// The timestamps of the events never decrease.
 //
 //	begin                                    a phase begins
 //	connected, dialFailed, received, lost    events of a connection
-//	turn                                     the events due by now are reported
+//	turn                                     all events up to now are reported
 //	stop, abort                              the phase must end
 //
-// After turn, the caller opens the connections in dial and closes the ones in
-// closing. For each connection in dirty, it writes the result of gather. wake
-// returns the latest time for the next turn.
+// After turn, the caller opens the connections in c.dial and closes the ones in
+// c.closing. For each connection in c.dirty, it writes the result of c.gather.
+// c.wake returns the deadline for the next turn.
 type core struct {
 	worker   int
 	limits   limits
 	greeting greeting
 	book     *addressBook
 
-	nodes    []*node // by their numbers in the address book
+	nodes    []*node // indexed as in the address book
 	conns    []*conn // indexed by id
 	known    map[string]int32
 	owners   []int16       // owner of each slot; nil: standalone
@@ -61,7 +61,7 @@ type core struct {
 	alone    int16         // standalone: the node that receives all requests
 	primary  func() string // standalone: returns the current primary; nil: it never changes
 	count    slot.Count
-	shift    uint // converts a slot number of the protocol to one of the target, if the target has fewer slots
+	shift    uint // right shift from a protocol slot to a target slot, if the target has fewer slots
 	classes  errorClasses
 	pool     flightPool
 	bundles  *bundle // unused bundles
@@ -81,7 +81,7 @@ type core struct {
 	freeLen     int
 	ended       int     // number of clients that send no more requests
 	starved     []int32 // clients whose sources had no request ready
-	feedAt      int64   // time at which these sources are asked again
+	feedAt      int64   // when these sources are polled again
 	merge       merge
 	lastOther   int     // index of the node that otherNode returned last
 	waiting     []*node // open loop: nodes with requests in their queue
@@ -112,7 +112,7 @@ type phase struct {
 	nanos    int64 // length of the phase; 0: no limit
 	drain    int64
 	sink     request.Sink
-	refill   func(worker int, missed, next *request.Request) bool // makes the write that follows a read without a result, as in request.Load
+	refill   func(worker int, missed, next *request.Request) bool // makes the write that follows a read miss, as in request.Load
 }
 
 // stream is a stream of requests, with the number of requests that it may still
@@ -126,7 +126,7 @@ type stream struct {
 // client is a simulated client of the closed loop.
 type client struct {
 	out    int   // number of unanswered requests in its batch
-	freeAt int64 // time at which its last batch ended
+	freeAt int64 // when its last batch ended
 }
 
 func newCore(worker int, t target, o Options, b *addressBook) *core {
@@ -180,7 +180,7 @@ func (c *core) begin(p phase, now int64) {
 	}
 	if p.closed {
 		for i := range c.clients {
-			if c.refill == nil { // with refill, a read may cause a further request, so that requests cannot be handled in batches
+			if c.refill == nil { // with refill, a read may cause a further request, so requests cannot be handled in batches
 				c.streams[i].batches, _ = c.streams[i].Source.(request.BatchSource)
 			}
 			c.release(int32(i), now)
@@ -308,8 +308,8 @@ func (c *core) assign(now int64) {
 	}
 }
 
-// release lets a client send its next batch, after the clients that already
-// wait for that.
+// release lets a client send its next batch, after the clients that are already
+// waiting to send.
 func (c *core) release(id int32, now int64) {
 	c.clients[id].freeAt = now
 	at := c.freeHead + c.freeLen
@@ -320,7 +320,7 @@ func (c *core) release(id int32, now int64) {
 	c.freeLen++
 }
 
-// wake returns the latest time for the next turn.
+// wake returns the deadline for the next turn.
 func (c *core) wake() int64 {
 	if c.canIssue() {
 		return 0
@@ -367,9 +367,9 @@ func (c *core) abort(why string, now int64) {
 	c.end(now)
 }
 
-// end ends all pending requests. Written requests count as cut off, the others
-// as unsent. It closes connections on which a reply is missing, so that the
-// reply cannot affect the next phase.
+// end finishes all pending requests. Written requests count as cut off, the
+// others as unsent. It closes connections on which a reply is missing, so that
+// the reply cannot affect the next phase.
 func (c *core) end(now int64) {
 	c.stage = stageEnded
 	c.dropWaiting(now)

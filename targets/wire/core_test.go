@@ -34,8 +34,8 @@ func (v *slowServer) doneAt(now int64) int64 {
 	return v.freeAt
 }
 
-// TestResponseTimeAfterAStallMatchesTheory stops the server for a time S in a
-// run of N requests. The requests are due at rate λ. After the stall, the
+// TestResponseTimeAfterAStallMatchesTheory stops the server for a duration S in
+// a run of N requests. The requests are due at rate λ. After the stall, the
 // server answers the waiting requests at rate C.
 //
 // In theory, the response p99 is S − 0.01·N·(1/λ − 1/C), which is 908 ms here.
@@ -60,7 +60,7 @@ func TestResponseTimeAfterAStallMatchesTheory(t *testing.T) {
 	for i := range s.ended {
 		r := &s.ended[i]
 		if r.Ready != r.Due {
-			t.Fatalf("request %d: due %d, ready %d: the driver lags in a simulation", i, r.Due, r.Ready)
+			t.Fatalf("request %d: due %d, ready %d; want no lag in a simulation", i, r.Due, r.Ready)
 		}
 		response = append(response, r.ResponseNanos())
 		served = append(served, r.ServiceNanos())
@@ -90,7 +90,7 @@ func TestClosedLoopWaitsForTheWholeBatch(t *testing.T) {
 	s.begin(closedLoad(2, 4, 80))
 	s.run()
 	if len(s.ended) != 80 || s.statuses()[request.OK] != 80 {
-		t.Fatalf("%d ended: %v", len(s.ended), s.statuses())
+		t.Fatalf("%d requests ended with statuses %v, want 80 OK", len(s.ended), s.statuses())
 	}
 	byStream := make(map[int32][]request.Request)
 	nodes := make(map[int16]int)
@@ -102,7 +102,7 @@ func TestClosedLoopWaitsForTheWholeBatch(t *testing.T) {
 		}
 	}
 	if len(nodes) != 3 {
-		t.Errorf("the keys went to nodes %v", nodes)
+		t.Errorf("requests per node: %v, want 3 nodes", nodes)
 	}
 	for stream, requests := range byStream {
 		slices.SortFunc(requests, func(a, b request.Request) int { return int(a.Seq) - int(b.Seq) })
@@ -119,7 +119,7 @@ func TestClosedLoopWaitsForTheWholeBatch(t *testing.T) {
 		}
 	}
 	if len(s.dialed) != 6 {
-		t.Errorf("2 clients and 3 nodes: connections %v", s.dialed)
+		t.Errorf("dialed %v, want 6 connections for 2 clients and 3 nodes", s.dialed)
 	}
 }
 
@@ -136,10 +136,10 @@ func TestOpenLoopFillsConnectionsUpToThePipeline(t *testing.T) {
 	s.begin(openLoad(3, 2, 1000, 200*micro)) // on average, five requests are sent but not answered
 	s.run()
 	if !maps.Equal(most, map[int32]int{0: 2, 1: 2, 2: 2}) && !maps.Equal(most, map[int32]int{0: 2, 1: 2, 2: 1}) {
-		t.Errorf("most in flight by connection: %v", most)
+		t.Errorf("peak requests in flight per connection: %v, want 2 each (1 or 2 on the last)", most)
 	}
 	if s.statuses()[request.OK] != 1000 {
-		t.Errorf("ended: %v", s.statuses())
+		t.Errorf("statuses %v, want all requests OK", s.statuses())
 	}
 }
 
@@ -156,11 +156,11 @@ func TestOpenLoopConnectsEveryClient(t *testing.T) {
 		s.begin(openLoad(clients, 1, uint64(2*clients), milli))
 		s.run()
 		if len(s.dialed) != clients || s.core.mostOpen != clients || len(used) != clients || s.core.dropped != 0 {
-			t.Errorf("%d clients: %d connections, %d at once, %d used", clients, len(s.dialed), s.core.mostOpen, len(used))
+			t.Errorf("%d clients: %d connections dialed, %d open at once, %d used; want one per client and none dropped", clients, len(s.dialed), s.core.mostOpen, len(used))
 		}
 		for client, n := range used {
 			if n != 2 {
-				t.Errorf("%d clients: client %d sent %d of %d requests", clients, client, n, 2*clients)
+				t.Errorf("%d clients: client %d sent %d of %d requests, want 2", clients, client, n, 2*clients)
 			}
 		}
 	}
@@ -185,10 +185,10 @@ func TestDroppedConnectionsAreCounted(t *testing.T) {
 	s.begin(openLoad(10, 1, 100, milli))
 	s.run()
 	if s.core.dropped != 2 || s.core.mostOpen != 7 {
-		t.Errorf("%d dropped, at most %d open", s.core.dropped, s.core.mostOpen)
+		t.Errorf("%d connections dropped, peak of %d open; want 2 and 7", s.core.dropped, s.core.mostOpen)
 	}
 	if s.statuses()[request.OK] != 100 {
-		t.Errorf("ended: %v", s.statuses())
+		t.Errorf("statuses %v, want all requests OK", s.statuses())
 	}
 }
 
@@ -201,11 +201,11 @@ func TestWaitForAConnectionIsNotLag(t *testing.T) {
 	first, second := s.ended[0], s.ended[1]
 	want := request.Outcome{Ready: 1000, Written: 1 + 3*milli, FirstByte: 1 + 4*milli, Done: 1 + 4*milli, BytesIn: 7}
 	if first.Due != 1000 || first.Outcome != want {
-		t.Errorf("first: due %d, %+v", first.Due, first.Outcome)
+		t.Errorf("first request: due %d, %+v; want 1000, %+v", first.Due, first.Outcome, want)
 	}
 	want = request.Outcome{Ready: 2000, Written: 1 + 4*milli, FirstByte: 1 + 5*milli, Done: 1 + 5*milli, BytesIn: 7}
 	if second.Due != 2000 || second.Outcome != want {
-		t.Errorf("second: due %d, %+v", second.Due, second.Outcome)
+		t.Errorf("second request: due %d, %+v; want 2000, %+v", second.Due, second.Outcome, want)
 	}
 }
 
@@ -224,7 +224,7 @@ func TestFirstByteOfAnAnswerInParts(t *testing.T) {
 	s.begin(openLoad(1, 2, 2, 0))
 	s.run()
 	if len(s.ended) != 2 {
-		t.Fatalf("%d ended", len(s.ended))
+		t.Fatalf("%d requests ended, want 2", len(s.ended))
 	}
 	for i, want := range []request.Outcome{
 		{Status: request.OK, Ready: 1000, Written: 1000, FirstByte: 1000 + milli, Done: 1000 + 2*milli, BytesIn: 9},
@@ -243,15 +243,15 @@ func TestPartialWritesAreNotCountedAsWritten(t *testing.T) {
 	s.begin(closedLoad(1, 5, 20))
 	s.run()
 	if s.statuses()[request.OK] != 20 || s.core.sent != 20 {
-		t.Fatalf("%v, sent %d", s.statuses(), s.core.sent)
+		t.Fatalf("statuses %v, %d sent; want 20 OK and 20 sent", s.statuses(), s.core.sent)
 	}
 	for _, r := range s.ended {
 		if r.Written < r.Ready || r.Done < r.Written {
-			t.Errorf("stamps out of order: %+v", r.Outcome)
+			t.Errorf("timestamps out of order: %+v", r.Outcome)
 		}
 	}
 	if s.ended[0].Written == s.ended[0].Ready {
-		t.Error("a request whose first byte was written counts as written")
+		t.Error("request counted as written after only its first byte")
 	}
 }
 
@@ -262,10 +262,10 @@ func TestEndOfAPhase(t *testing.T) {
 		nanos int64
 		want  int
 	}{
-		{"open, by the sources", openLoad(2, 1, 10, milli), 0, 10},
-		{"open, by time: what is due at its end is not part of it", openLoad(2, 1, 100, milli), 1000 + 5*milli, 5},
-		{"closed, by the sources", closedLoad(3, 2, 12), 0, 12},
-		{"closed, by time", closedLoad(1, 1, 1<<40), 10*milli + 1, 10},
+		{"open loop, sources run out", openLoad(2, 1, 10, milli), 0, 10},
+		{"open loop, time limit excludes a request due exactly then", openLoad(2, 1, 100, milli), 1000 + 5*milli, 5},
+		{"closed loop, sources run out", closedLoad(3, 2, 12), 0, 12},
+		{"closed loop, time limit", closedLoad(1, 1, 1<<40), 10*milli + 1, 10},
 	} {
 		s := newSim(t, 1, false, Options{})
 		s.serve = func(*conn, []string) (string, int64) { return "+OK\r\n", s.now + milli }
@@ -294,12 +294,12 @@ func TestRequestsAreDividedAmongStreams(t *testing.T) {
 					want = 3
 				}
 				if st.left != want {
-					t.Errorf("%d workers: stream %d has %d requests", workers, st.Source.(*keySource).stream, st.left)
+					t.Errorf("%d workers: stream %d has %d requests, want 3 for streams 0 and 1, otherwise 2", workers, st.Source.(*keySource).stream, st.left)
 				}
 			}
 		}
 		if total != 10 || conns != 4 {
-			t.Errorf("%d workers: %d requests, %d connections", workers, total, conns)
+			t.Errorf("%d workers: %d requests, %d connections; want 10 and 4", workers, total, conns)
 		}
 	}
 }
@@ -317,18 +317,18 @@ func TestDrainGivesUp(t *testing.T) {
 	s.begin(load)
 	s.run()
 	if got := s.statuses(); got[request.OK] != 1 || got[request.CutOff] != 2 || got[request.Unsent] != 7 {
-		t.Fatalf("%v", got)
+		t.Fatalf("statuses %v, want 1 OK, 2 cut off and 7 unsent", got)
 	}
 	for _, r := range s.ended[1:] {
 		if r.Done != 1000+109*milli {
-			t.Errorf("%v given up at %d", r.Status, r.Done)
+			t.Errorf("%v request was abandoned at %d, want at the end of the drain", r.Status, r.Done)
 		}
 		if (r.Status == request.Unsent) != (r.Written == 0) {
-			t.Errorf("%v was written at %d", r.Status, r.Written)
+			t.Errorf("%v request has Written = %d; want 0 exactly for unsent requests", r.Status, r.Written)
 		}
 	}
 	if s.core.queuedBytes != 0 || s.core.pending != 0 {
-		t.Errorf("left: %d bytes queued, %d pending", s.core.queuedBytes, s.core.pending)
+		t.Errorf("after the phase, %d bytes are queued and %d requests pending; want none", s.core.queuedBytes, s.core.pending)
 	}
 	// No late event may affect the next phase, which uses new connections.
 	s.serve = func(*conn, []string) (string, int64) { return "+OK\r\n", s.now }
@@ -336,7 +336,7 @@ func TestDrainGivesUp(t *testing.T) {
 	s.begin(openLoad(1, 2, 3, milli))
 	s.run()
 	if s.statuses()[request.OK] != 3 || len(s.dialed) != 2 {
-		t.Errorf("second phase: %v, connections %v", s.statuses(), s.dialed)
+		t.Errorf("second phase: statuses %v, dialed %v; want 3 OK and 2 connections", s.statuses(), s.dialed)
 	}
 }
 
@@ -346,10 +346,10 @@ func TestQueueLimitAbortsThePhase(t *testing.T) {
 	s.begin(openLoad(1, 1, 1_000_000, micro))
 	s.run()
 	if !s.core.cut || !strings.HasPrefix(s.core.aborted, targets.ClassQueue) {
-		t.Errorf("aborted: %q", s.core.aborted)
+		t.Errorf("aborted = %q, want an abort at the queue limit", s.core.aborted)
 	}
 	if got := s.statuses(); got[request.CutOff] != 1 || got[request.Unsent] != 101 {
-		t.Errorf("%v", got)
+		t.Errorf("statuses %v, want 1 cut off and 101 unsent", got)
 	}
 }
 
@@ -360,10 +360,10 @@ func TestStopAwaitsOnlySentRequests(t *testing.T) {
 	s.begin(openLoad(1, 1, 1000, milli))
 	s.run()
 	if got := s.statuses(); got[request.OK] != 1 || got[request.Unsent] != 4 || len(s.ended) != 5 {
-		t.Errorf("%v", got)
+		t.Errorf("statuses %v, want 1 OK and 4 unsent", got)
 	}
 	if s.core.aborted != "why" || s.core.cut {
-		t.Errorf("aborted %q, cut %v", s.core.aborted, s.core.cut)
+		t.Errorf("aborted = %q, cut = %v; want the reason given to stop, and false", s.core.aborted, s.core.cut)
 	}
 }
 
@@ -388,6 +388,6 @@ func TestMergeKeepsOneOrder(t *testing.T) {
 		t.Errorf("got  %s\nwant %s", strings.Join(got, " "), want)
 	}
 	if m.due() != 1<<63-1 {
-		t.Errorf("an empty merge is due at %d", m.due())
+		t.Errorf("an empty merge is due at %d, want math.MaxInt64", m.due())
 	}
 }

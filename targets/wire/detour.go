@@ -16,9 +16,9 @@ import (
 //	                          requests for it are sent elsewhere
 //	anything else             is the answer to the request
 //
-// A detour does not count as a redirect for the limit MaxHops, but its MOVED
+// A detour does not count as a redirect toward MaxHops, but its MOVED
 // reply is counted in the results. A request may be sent back to a node that
-// could not be reached for NodeFailAfter. Such a request makes no second
+// has been unreachable for NodeFailAfter. Such a request makes no second
 // detour, and fails with the next failed attempt to connect. Otherwise, the
 // last request of a phase would go back and forth until the node answers.
 
@@ -49,7 +49,7 @@ func (c *core) detour(n *node, now int64) {
 	}
 }
 
-// otherNode returns another node than n, each time the next one. It prefers
+// otherNode returns a node other than n, in round-robin order. It prefers
 // nodes that answer. Otherwise it returns a node that was not tried yet, or nil
 // if there is none.
 func (c *core) otherNode(n *node) *node {
@@ -97,14 +97,14 @@ func (c *core) lostSlots(from int16, now int64) {
 	}
 }
 
-// A node that replies CLUSTERDOWN may be separated from the other nodes. The
-// others may have given its slots to a replica. The separated node does not
+// A node that replies CLUSTERDOWN may be partitioned from the other nodes. The
+// others may have given its slots to a replica. The partitioned node does not
 // redirect clients to that replica. From time to time, a request that the node
 // refuses is therefore sent to another node. When another node has served such
 // a request, all refused requests are sent elsewhere.
 
-// recheckNanos is the time between two requests that check a node's
-// CLUSTERDOWN at another node.
+// recheckNanos is the interval at which a request refused with CLUSTERDOWN is
+// retried on another node.
 const recheckNanos = 50e6
 
 // clusterDown is the class of the error with which a node refuses all requests.

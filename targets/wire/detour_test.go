@@ -8,9 +8,9 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// cutOff returns a cluster whose node 0 is separated from the others and
-// refuses all requests. from is the time from which the other nodes report its
-// successor.
+// cutOff returns a cluster whose node 0 is partitioned from the others and
+// refuses all requests. Once s.now reaches from, the other nodes report
+// successor as the owner of its slots.
 func cutOff(s *sim, successor int32, from int64) *cluster {
 	c := simulateCluster(s)
 	owners := c.owners
@@ -48,9 +48,9 @@ func TestSuccessorOfANodeThatIsCutOff(t *testing.T) {
 	for _, r := range s.ended {
 		switch {
 		case r.Due < promoted-milli && (r.Status != request.Failed || r.Err != "CLUSTERDOWN"):
-			t.Errorf("due at %d ms, before there was a successor: %+v", r.Due/milli, r.Outcome)
+			t.Errorf("request due at %d ms, before the promotion: got %+v, want CLUSTERDOWN", r.Due/milli, r.Outcome)
 		case r.Due > promoted+recheckNanos+10*milli && (r.Status != request.OK || r.Node != 2):
-			t.Errorf("due at %d ms, long after there was one: %+v", r.Due/milli, r.Outcome)
+			t.Errorf("request due at %d ms, long after the promotion: got %+v, want OK from node 2", r.Due/milli, r.Outcome)
 		}
 	}
 	asked := 0
@@ -65,7 +65,7 @@ func TestSuccessorOfANodeThatIsCutOff(t *testing.T) {
 }
 
 // TestWholeClusterDown uses a cluster in which every node refuses requests. The
-// requests must stay refused, and few additional requests may be sent.
+// requests must all fail, and only a few may be retried on other nodes.
 func TestWholeClusterDown(t *testing.T) {
 	s := newSim(t, 3, true, Options{})
 	asked := 0
@@ -76,6 +76,6 @@ func TestWholeClusterDown(t *testing.T) {
 	s.begin(oneKey("a", 100, true))
 	s.run()
 	if got := s.statuses(); got[request.Failed] != 100 || asked > 125 {
-		t.Errorf("%v, asked %d times", got, asked)
+		t.Errorf("statuses %v, %d commands sent; want 100 failures and at most 125 commands", got, asked)
 	}
 }

@@ -22,7 +22,7 @@ type Driver struct {
 	book    *addressBook
 	loops   []engine
 	running sync.Mutex
-	closed  bool // guarded by running
+	closed  bool // guarded by d.running
 }
 
 var _ request.Driver = (*Driver)(nil)
@@ -56,8 +56,8 @@ func New(access targets.Access, topology *slot.Topology, o Options) (*Driver, er
 func (d *Driver) Workers() int { return d.options.Threads }
 
 // Nodes returns the addresses of the nodes, indexed by request.Outcome.Node. It
-// begins with the target's own nodes, in the order of the topology. The nodes
-// that redirects named follow.
+// begins with the target's own nodes, in the order of the topology. Nodes
+// learned from redirects come after them.
 func (d *Driver) Nodes() []string { return d.book.addrs() }
 
 // Quotes returns the first error text that servers sent for each class of
@@ -79,16 +79,16 @@ func (d *Driver) Close() error {
 	return nil
 }
 
-// Run sends one phase. All times in outcomes and in the tally count from the
-// start of the phase, so Tally.Origin is 0.
+// Run sends one phase. All timestamps in outcomes and in the tally are relative
+// to the start of the phase, so Tally.Origin is 0.
 //
 // Worker i mod N sends stream i. N is the number of workers, or of connections
-// if that is smaller. A limit of requests is divided evenly among the streams,
+// if that is smaller. A request limit is divided evenly among the streams,
 // so that the requests do not depend on the number of workers. In the closed
 // loop, stream i is client i. After the last request, Run waits for the missing
 // replies, which is called the drain. It waits at most DrainNanos, or
-// targets.DefaultDrain if DrainNanos is 0. If it is negative, Run does not
-// wait.
+// targets.DefaultDrain if DrainNanos is 0. If DrainNanos is negative, Run does
+// not wait.
 //
 // When ctx ends, Run sends no more requests, waits for the missing replies, and
 // returns normally.
@@ -117,11 +117,11 @@ func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, err
 		load.Began(start)
 	}
 	var wait sync.WaitGroup
-	faults := make([]error, len(phases))
+	errs := make([]error, len(phases))
 	for i, p := range phases {
 		l := d.loops[i]
 		l.starts(start, raw)
-		wait.Go(func() { faults[i] = d.runWorker(i, p, all, &tally) })
+		wait.Go(func() { errs[i] = d.runWorker(i, p, all, &tally) })
 	}
 	told := make(chan struct{})
 	unhook := context.AfterFunc(ctx, func() {
@@ -136,7 +136,7 @@ func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, err
 	if !measuresCPU || d.target.portable(d.options) {
 		tally.CPUNanos = nil // not known: other threads did a part of the work
 	}
-	err := errors.Join(faults...)
+	err := errors.Join(errs...)
 	if err != nil {
 		tally.Aborted = err.Error()
 	}

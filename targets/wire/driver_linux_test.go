@@ -37,14 +37,14 @@ func TestClosedLoopOverSockets(t *testing.T) {
 		for _, pipeline := range []int{4, deepPipeline} {
 			sink, tally := run(t, d, closedLoad(5, pipeline, 1000))
 			if got := sink.statuses(); got[request.OK] != 1000 || tally.Sent != 1000 || tally.Aborted != "" {
-				t.Errorf("%d threads, pipeline %d: %v, %+v", threads, pipeline, got, tally)
+				t.Errorf("%d threads, pipeline %d: statuses %v, tally %+v; want 1000 sent and OK", threads, pipeline, got, tally)
 			}
 			if tally.Origin != 0 || tally.End <= 0 || tally.DrainEnd < tally.End || len(tally.BusyShare) != threads || d.Workers() != threads {
-				t.Errorf("%d threads, pipeline %d: %+v", threads, pipeline, tally)
+				t.Errorf("%d threads, pipeline %d: wrong timestamps or worker count in tally %+v", threads, pipeline, tally)
 			}
 			for _, r := range sink.ended {
 				if r.Due > r.Ready || r.Ready > r.Written || r.Written > r.FirstByte || r.FirstByte > r.Done {
-					t.Fatalf("pipeline %d: stamps out of order: due %d, %+v", pipeline, r.Due, r.Outcome)
+					t.Fatalf("pipeline %d: timestamps out of order: due %d, %+v", pipeline, r.Due, r.Outcome)
 				}
 			}
 		}
@@ -144,8 +144,7 @@ func TestServersThatMisbehave(t *testing.T) {
 		{"answers half", func(map[string]string, []string) ([]byte, bool) { return []byte("*2\r\n$3\r\nab"), false }, request.TimedOut, targets.ClassTimeout},
 		{"answers an error", func(map[string]string, []string) ([]byte, bool) { return []byte("-OOM no\r\n"), false }, request.Failed, "OOM"},
 	} {
-		// On each connection, every second request first gets an
-		// ordinary reply.
+		// On each connection, the first request gets an ordinary reply.
 		server := serveScript(t, func(state map[string]string, command []string) ([]byte, bool) {
 			if state["served"] == "" {
 				state["served"] = "yes"
@@ -165,7 +164,7 @@ func TestServersThatMisbehave(t *testing.T) {
 			bad = 3
 		}
 		if got[request.OK] != 4-bad || got[v.status] != bad || sink.ended[1].Err != v.word || tally.Aborted != "" {
-			t.Errorf("%s: %v, %q, %+v", v.name, got, sink.ended[1].Err, tally)
+			t.Errorf("%s: unexpected result: statuses %v, error class %q, tally %+v", v.name, got, sink.ended[1].Err, tally)
 		}
 	}
 }
@@ -189,10 +188,10 @@ func TestATargetThatDiesEndsThePhase(t *testing.T) {
 		sink, tally := run(t, d, load)
 		<-died
 		if !tally.TargetGone || !strings.Contains(tally.Aborted, server.addr) {
-			t.Errorf("gone %v, aborted %q", tally.TargetGone, tally.Aborted)
+			t.Errorf("TargetGone = %v, Aborted = %q; want true and the server's address", tally.TargetGone, tally.Aborted)
 		}
 		if got := sink.statuses(); got[request.OK] == 0 {
-			t.Errorf("%v", got)
+			t.Errorf("statuses %v, want some OK", got)
 		}
 	}
 }
@@ -203,10 +202,10 @@ func TestNobodyListens(t *testing.T) {
 	d := drive(t, server.access(), nil, Options{GoneAfter: 50 * time.Millisecond})
 	sink, tally := run(t, d, closedLoad(2, 1, 100))
 	if !tally.TargetGone || !strings.Contains(tally.Aborted, targets.ClassRefused) || tally.Sent != 0 {
-		t.Errorf("%+v", tally)
+		t.Errorf("tally %+v, want TargetGone, a refused connection and nothing sent", tally)
 	}
 	if got := sink.statuses(); got[request.Unsent] != 2 || len(sink.ended) != 2 {
-		t.Errorf("%v", got)
+		t.Errorf("statuses %v, want only 2 unsent", got)
 	}
 }
 
@@ -229,10 +228,10 @@ func TestContextEndsAPhase(t *testing.T) {
 	load.Sink = sink
 	tally, err := d.Run(ctx, load)
 	if err != nil || tally.Aborted != "enough" || tally.TargetGone {
-		t.Errorf("%v, %+v", err, tally)
+		t.Errorf("Run returned %v, tally %+v; want no error and the context's cause in Aborted", err, tally)
 	}
 	if got := sink.statuses(); got[request.OK] < 200 || got[request.OK] != len(sink.ended) {
-		t.Errorf("%v", got)
+		t.Errorf("statuses %v, want at least 200 requests, all OK", got)
 	}
 }
 
@@ -254,11 +253,11 @@ func TestLargeValuesBothWays(t *testing.T) {
 	}}
 	sink, tally := run(t, d, load)
 	if got := sink.statuses(); got[request.OK] != 2*each || tally.Sent != int64(2*each) {
-		t.Fatalf("%v, sent %d, %q", got, tally.Sent, sink.ended[0].Err)
+		t.Fatalf("statuses %v, %d sent, first error %q; want all sent and OK", got, tally.Sent, sink.ended[0].Err)
 	}
 	for _, r := range sink.ended {
 		if int(r.BytesIn) != len(resp.AppendBulk(nil, value)) || r.FirstByte > r.Done {
-			t.Errorf("%+v", r.Outcome)
+			t.Errorf("wrong BytesIn or timestamps in %+v", r.Outcome)
 		}
 	}
 }
@@ -288,7 +287,7 @@ func TestPhasesReuseOpenConnections(t *testing.T) {
 		accepted := server.accepted
 		server.mu.Unlock()
 		if got := sink.statuses(); got[request.OK] != 60 || accepted != want {
-			t.Errorf("phase %d: %v, %d connections", phase, got, accepted)
+			t.Errorf("phase %d: statuses %v, %d connections; want 60 OK and %d", phase, got, accepted, want)
 		}
 	}
 	// A phase with fewer clients uses fewer connections.
@@ -315,12 +314,12 @@ func TestAuthOverSockets(t *testing.T) {
 	access.Username, access.Password = "me", "secret"
 	sink, _ := run(t, drive(t, access, nil, Options{}), closedLoad(2, 2, 20))
 	if got := sink.statuses(); got[request.OK] != 20 {
-		t.Errorf("%v", got)
+		t.Errorf("statuses %v, want 20 OK", got)
 	}
 	access.Password = "wrong"
 	_, tally := run(t, drive(t, access, nil, Options{GoneAfter: 50 * time.Millisecond}), closedLoad(2, 2, 20))
 	if !tally.TargetGone || !strings.Contains(tally.Aborted, "WRONGPASS") || strings.Contains(tally.Aborted, "secret") {
-		t.Errorf("%+v", tally)
+		t.Errorf("tally %+v, want TargetGone and WRONGPASS, without the password", tally)
 	}
 }
 
@@ -337,13 +336,13 @@ func TestPinnedAndSpinning(t *testing.T) {
 	d := drive(t, server.access(), nil, Options{Spin: true, CPUs: []int{cpu}})
 	sink, tally := run(t, d, openLoad(2, 1, 100, 100_000))
 	if got := sink.statuses(); got[request.OK] != 100 || !tally.Spinning {
-		t.Errorf("%v, %+v", got, tally)
+		t.Errorf("statuses %v, tally %+v; want 100 OK and Spinning", got, tally)
 	}
 	d = drive(t, server.access(), nil, Options{CPUs: []int{1023}, Threads: 2})
 	load := closedLoad(2, 1, 10)
 	load.Sink = &outcomeLog{}
 	if tally, err := d.Run(t.Context(), load); err == nil || tally.Aborted == "" {
-		t.Errorf("pinned to a CPU that is not there: %v, %+v", err, tally)
+		t.Errorf("pinning to a nonexistent CPU returned %v, tally %+v; want an error and an abort", err, tally)
 	}
 }
 
@@ -365,7 +364,7 @@ func TestNewSaysWhatIsWrong(t *testing.T) {
 		{cluster, slot.NewTopology(1000, []slot.Node{{Host: "h", Port: 1}}), Options{}, "slot count 1000"},
 	} {
 		if d, err := New(v.access, v.topology, v.options); err == nil || !strings.Contains(err.Error(), v.want) {
-			t.Errorf("%+v: %v, %v, want %q", v.options, d, err, v.want)
+			t.Errorf("New with %+v = %v, %v; want an error containing %q", v.options, d, err, v.want)
 		}
 	}
 }
@@ -387,7 +386,7 @@ func TestRunSaysWhatIsWrong(t *testing.T) {
 		load.Sink, load.Streams = sink, slices.Clone(good.Streams)
 		change(&load)
 		if _, err := d.Run(t.Context(), load); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v, want %q", err, want)
+			t.Errorf("Run returned %v, want an error containing %q", err, want)
 		}
 	}
 	if err := d.Close(); err != nil {
@@ -395,10 +394,10 @@ func TestRunSaysWhatIsWrong(t *testing.T) {
 	}
 	good.Sink = sink
 	if _, err := d.Run(t.Context(), good); err == nil || !strings.Contains(err.Error(), "closed") {
-		t.Errorf("after Close: %v", err)
+		t.Errorf("Run after Close returned %v, want an error that says the driver is closed", err)
 	}
 	if len(sink.ended) != 0 {
-		t.Errorf("%d requests of loads that could not be begun", len(sink.ended))
+		t.Errorf("rejected loads recorded %d requests, want none", len(sink.ended))
 	}
 }
 
@@ -407,7 +406,7 @@ func TestHostNamesAreResolved(t *testing.T) {
 	access := targets.Access{Addrs: []string{strings.Replace(server.addr, "127.0.0.1", "localhost", 1)}}
 	sink, _ := run(t, drive(t, access, nil, Options{}), closedLoad(1, 1, 10))
 	if got := sink.statuses(); !maps.Equal(got, map[request.Status]int{request.OK: 10}) {
-		t.Errorf("%v", got)
+		t.Errorf("statuses %v, want 10 OK", got)
 	}
 }
 

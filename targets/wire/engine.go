@@ -10,7 +10,7 @@ import (
 type engine interface {
 	executor
 	starts(at time.Time, raw bool) // sets the start of the next phase; for raw, see the type loop
-	catchUp()                      // handles events of connections that occurred after the last phase
+	catchUp()                      // handles connection events that occurred after the last phase
 	wait()                         // waits until something is ready or due, and handles what is ready
 	now() int64                    // returns the nanoseconds since the phase began; never 0
 	idled() int64                  // returns the nanoseconds of the phase that were spent waiting
@@ -19,11 +19,11 @@ type engine interface {
 	close()
 }
 
-// portable reports whether to use netLoop even on Linux. That is so if the
+// portable reports whether to use netLoop even on Linux. It returns true if the
 // options require it, or if the connections use TLS.
 func (t target) portable(o Options) bool { return o.Portable || t.tls != nil }
 
-// executor carries out the decisions of a core with sockets.
+// executor performs the socket operations that a core requests.
 type executor interface {
 	dial(*conn)    // starts to connect
 	send(*conn)    // writes as much as the kernel accepts
@@ -52,7 +52,7 @@ func (c *core) work(h executor) {
 // run executes one phase with the sockets of an engine. The last argument is
 // the state that all workers share.
 func (c *core) run(l engine, p phase, all *shared) {
-	var handled *ending // the reason to end the phase that was handled last
+	var handled *ending // the most recently handled reason to end the phase
 	c.begin(p, l.now())
 	l.catchUp()
 	for c.stage != stageEnded {
@@ -96,7 +96,7 @@ func (c *core) closeSockets(h executor) {
 type shared struct {
 	loops      []engine
 	ending     atomic.Pointer[ending]
-	gone       []atomic.Bool // by worker: it can reach no node, or has ended
+	gone       []atomic.Bool // per worker: true if it can reach no node or has finished
 	targetGone atomic.Bool
 }
 

@@ -14,14 +14,14 @@ type flight struct {
 	hops     uint8 // number of redirects that it has followed
 	asking   bool  // ASKING must precede it
 	detour   bool  // sent to another node, because its own node cannot be reached; see detour.go
-	returned bool  // sent back by another node when its own node could not be reached for NodeFailAfter
+	returned bool  // redirected back to its own node after that had been unreachable for NodeFailAfter
 	skip     bool  // the next reply on its connection belongs to ASKING
 	started  bool  // some of its bytes were written before
-	answers  uint8 // number of replies until now, if the request has several
+	answers  uint8 // number of replies so far, if the request has several
 }
 
-// The memory of a flight, which counts for the limit of the queue, and the
-// sizes of allocations.
+// The size of a flight, which counts toward the queue limit, and allocation
+// sizes.
 const (
 	flightBytes = 176
 	frameBytes  = 88 // initial memory for a request's bytes in an open loop
@@ -31,8 +31,8 @@ const (
 	keptFlights = 1 << 16
 )
 
-// resendAt returns the field with the time at which a request is sent again
-// after TRYAGAIN. That is the field Done, which is not needed until the request
+// resendAt returns a pointer to the timestamp at which the request is resent
+// after TRYAGAIN. It is stored in f.Done, which is not needed until the request
 // ends.
 func (f *flight) resendAt() *int64 { return &f.Done }
 
@@ -140,7 +140,8 @@ func (p *flightPool) build() {
 	p.len += slabFlights
 }
 
-// filled must be called when the bytes of a request from take are complete.
+// filled must be called once the frame of a flight returned by p.take is
+// complete.
 func (p *flightPool) filled(f *flight) {
 	if p.pages != nil {
 		f.page = p.pages.hold(f.Frame)

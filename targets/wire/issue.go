@@ -52,12 +52,12 @@ func (c *core) issueClosed(now int64) {
 	}
 }
 
-// starvedNanos is the time until the next attempt to get a request, if the
-// source had none ready.
+// starvedNanos is the delay before a source that had no request ready is polled
+// again.
 const starvedNanos = 200_000
 
-// starve records a client whose source has no request ready. feed makes it try
-// again.
+// starve records a client whose source has no request ready. c.feed lets it try
+// again later.
 func (c *core) starve(id int32, now int64) {
 	if len(c.starved) == 0 {
 		c.feedAt = now + starvedNanos
@@ -65,7 +65,7 @@ func (c *core) starve(id int32, now int64) {
 	c.starved = append(c.starved, id)
 }
 
-// feed lets the clients try again whose sources had no request ready. Their
+// feed lets the starved clients try again. Their
 // wait does not count as response time, because they count as free only now.
 func (c *core) feed(now int64) {
 	if len(c.starved) == 0 || now < c.feedAt {
@@ -107,7 +107,7 @@ func (c *core) issueOpen(now int64) {
 }
 
 // issue starts a new request: it chooses the node, and passes the request to
-// place.
+// c.place.
 func (c *core) issue(f *flight, due, now int64) {
 	f.Due, f.Ready = due, now
 	f.node = c.route(&f.Request)
@@ -125,8 +125,8 @@ func (c *core) issue(f *flight, due, now int64) {
 }
 
 // route returns the node that owns the request's slot. If the slot has no
-// owner, it returns the first node, because the error reply of a node says more
-// than an error from here.
+// owner, it returns the first node, because a node's error reply is more
+// informative than a local error.
 func (c *core) route(r *request.Request) int16 {
 	if c.owners == nil {
 		return c.alone

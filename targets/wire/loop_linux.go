@@ -10,17 +10,15 @@ import (
 
 const (
 	receiveBytes = 64 << 10
-	// rawWaitMillis limits the time for which the thread waits without
-	// giving its processor to other goroutines. If nothing happens in this
-	// time, the thread waits in the usual way, and other goroutines can use
-	// the processor.
+	// rawWaitMillis limits how long the thread waits without yielding its processor
+	// to other goroutines. If nothing happens in this time, the thread waits in the
+	// usual way, and other goroutines can use the processor.
 	rawWaitMillis = 10
-	// deepPipeline is the smallest size of a batch with which a client of a
-	// closed loop sends its next batch as soon as it has all replies. The
-	// data is then still in the first-level cache. With smaller batches,
-	// the loop first reads all sockets. The server then gets many requests
-	// at once, and no reply waits while another client's requests are
-	// written.
+	// deepPipeline is the smallest batch size at which a closed-loop client sends
+	// its next batch as soon as it has all replies. The data is then still in the
+	// first-level cache. With smaller batches, the loop first reads all sockets.
+	// The server then gets many requests at once, and no reply waits while another
+	// client's requests are written.
 	deepPipeline = 16
 )
 
@@ -33,7 +31,7 @@ type loop struct {
 	raw    bool // short waits keep the processor, see rawWaitMillis
 	start  time.Time
 	idle   int64 // time in this phase that was spent waiting, in nanoseconds
-	spunAt int64 // time of the last check for events, if nothing has happened since; 0: something has
+	spunAt int64 // timestamp of the last poll if it found no events; otherwise 0
 	spunOn int64 // value of core.sent at that time
 	in     [receiveBytes]byte
 	out    []byte
@@ -60,7 +58,7 @@ func (l *loop) close() {
 // stands for "never" in other fields.
 func (l *loop) now() int64 { return max(1, int64(time.Since(l.start))) }
 
-// catchUp handles events of connections that occurred after the last phase.
+// catchUp handles connection events that occurred after the last phase.
 func (l *loop) catchUp() {
 	l.idle, l.spunAt, l.poller.armed = 0, 0, 0
 	l.poll(l.poller.wait(0, true), false)
@@ -70,7 +68,7 @@ func (l *loop) catchUp() {
 func (l *loop) wait() {
 	before := l.now()
 	if l.spunAt != 0 && l.spunOn == l.core.sent {
-		l.idle += before - l.spunAt // nothing was sent since, so that this time counts as waiting
+		l.idle += before - l.spunAt // nothing was sent since the last poll, so the interval counts as idle
 	}
 	l.spunAt = 0
 	due := l.core.wake()
@@ -136,8 +134,8 @@ func (l *loop) ready(k *conn, events uint32) {
 		return
 	}
 	// epoll reports each change of a socket only once. The socket must
-	// therefore be read until it is empty. That is so when a read did not
-	// fill its buffer, except that the end of the stream may follow.
+	// therefore be read until it is empty. A short read shows that it is empty,
+	// unless the end of the stream is still to be read.
 	ending := events&^(unix.EPOLLIN|unix.EPOLLOUT) != 0
 	generation := k.generation
 	for more := true; more && k.generation == generation; more = more || ending {
@@ -153,8 +151,8 @@ func (l *loop) ready(k *conn, events uint32) {
 // reply. A short one is copied to the front of the next read's buffer. A long
 // one stays in its own buffer, which grows.
 //
-// more reports that the read filled its buffer. drained reports that nothing is
-// left to read.
+// The result more reports whether the read filled its buffer, and drained
+// whether nothing is left to read.
 func (l *loop) receive(k *conn) (more, drained bool) {
 	data := l.in[:]
 	have := len(k.rest)

@@ -3,8 +3,8 @@ package wire
 import "math"
 
 // merge puts the requests of a worker's streams in the order of their due
-// times. It is a heap. Requests with the same due time are ordered by the
-// number of the stream.
+// times. It is a heap. Requests with the same due time are ordered by stream
+// index.
 type merge struct {
 	heap    []scheduled
 	streams []stream
@@ -57,7 +57,7 @@ func (m *merge) next(now int64) (s *stream, due int64, ok bool) {
 	return &m.streams[m.heap[0].stream], m.heap[0].due, true
 }
 
-// advance replaces the first stream's request by the stream's next one.
+// advance replaces the first stream's request with the stream's next one.
 func (m *merge) advance() {
 	s := &m.streams[m.heap[0].stream]
 	s.left--

@@ -32,7 +32,7 @@ type netLoop struct {
 	idle   int64
 	events chan netEvent
 	woken  chan struct{}
-	done   chan struct{} // closed by the method close
+	done   chan struct{} // closed by netLoop.close
 	timer  *time.Timer
 	links  map[int]*link // connections that are not closed, by their numbers
 	number int
@@ -55,7 +55,7 @@ type link struct {
 type netEvent struct {
 	link    *link
 	conn    net.Conn // the connection was opened
-	data    *[]byte  // data were received
+	data    *[]byte  // data was received
 	written bool     // the buffer was written
 	err     error    // the connection ended, or could not be opened
 }
@@ -76,7 +76,7 @@ func (l *netLoop) now() int64                  { return max(1, int64(time.Since(
 func (l *netLoop) wake() {
 	select {
 	case l.woken <- struct{}{}:
-	default: // an earlier wake was not handled yet
+	default: // an earlier wake-up is still pending
 	}
 }
 
@@ -254,12 +254,12 @@ func (l *netLoop) dial(k *conn) {
 	})
 }
 
-var errSelf = errors.New("the connection met itself")
+var errSelf = errors.New("the socket connected to itself")
 
-// connect opens a connection, including the TLS handshake. It returns the error
-// of a refused connection if the connection leads back to itself. That can
-// happen on loopback if no server listens on the port, and the kernel chooses
-// the same port for this end.
+// connect opens a connection, including the TLS handshake. It returns
+// ECONNREFUSED if the connection leads back to itself. That can happen on
+// loopback if no server listens on the port, and the kernel chooses the same
+// port for this end.
 func (l *netLoop) connect(ctx context.Context, addr string) (net.Conn, error) {
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
 	if err != nil {

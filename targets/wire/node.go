@@ -27,13 +27,13 @@ type node struct {
 // closes them.
 type health struct {
 	failures  int    // number of failures since the last reply
-	downSince int64  // time of the first of these failures; has no meaning if there are none
+	downSince int64  // timestamp of the first of these failures; meaningless if there are none
 	retryAt   int64  // no connection is opened before this time
 	cause     string // error class of the last failure
 	detail    string // text of the server's error, if there was one
 	lost      bool   // some of its slots have other owners now
 	// believedUntil and deposed are for a node that replies CLUSTERDOWN.
-	// Before the time believedUntil, this reply is final. deposed is true
+	// Until believedUntil, this reply is final. deposed is true
 	// when other nodes have served requests for its slots.
 	believedUntil int64
 	deposed       bool
@@ -62,7 +62,7 @@ func (h *health) downFor(now int64) int64 {
 }
 
 // connOf returns the client's connection to the node. If there is none, it
-// creates one, which is closed.
+// creates one in the closed state.
 func (c *core) connOf(n *node, client int32) *conn {
 	for int(client) >= len(n.conns) {
 		n.conns = append(n.conns, nil)

@@ -11,16 +11,16 @@ type page struct {
 type pages struct {
 	current *page
 	idle    []*page
-	// longest is the length of the longest request since the current page
-	// was begun. before is the same for the previous page. The next page
-	// has room for several requests of this length, so that few requests
-	// need their own memory.
+	// longest is the length of the longest request since the current page was
+	// started. The field before is the same for the previous page. The next page
+	// has room for several requests of this length, so that few requests need their
+	// own memory.
 	longest, before int
 }
 
 const (
 	pageBytes  = 16 << 10
-	pageFrames = 4 // a new page has room for at least this number of the longest requests
+	pageFrames = 4 // a new page has room for at least this many requests of the longest recent size
 	keptPages  = 64
 )
 
@@ -58,7 +58,7 @@ func (r *pages) begin() *page {
 }
 
 // hold returns the page that contains a request's bytes. The caller has
-// appended them to the result of room. It returns nil if they have separate
+// appended them to the result of r.room. hold returns nil if they have separate
 // memory.
 func (r *pages) hold(frame []byte) *page {
 	r.longest = max(r.longest, len(frame))

@@ -30,7 +30,7 @@ func TestPagesKeepFramesApart(t *testing.T) {
 		for len(out) > random.IntN(300) {
 			i := random.IntN(len(out))
 			if !bytes.Equal(out[i].f.Frame, out[i].want) {
-				t.Fatalf("after %d: a frame of %d bytes was written over", n, len(out[i].want))
+				t.Fatalf("after %d requests: a frame of %d bytes was overwritten", n, len(out[i].want))
 			}
 			h.put(out[i].f)
 			out[i] = out[len(out)-1]
@@ -41,6 +41,6 @@ func TestPagesKeepFramesApart(t *testing.T) {
 		h.put(s.f)
 	}
 	if held := h.pages.current.held; held != 0 || len(h.pages.idle) > keptPages {
-		t.Errorf("%d frames are held with no flight out, %d pages idle", held, len(h.pages.idle))
+		t.Errorf("after all flights ended, %d frames are held and %d pages idle; want 0 and at most keptPages", held, len(h.pages.idle))
 	}
 }

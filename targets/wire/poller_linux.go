@@ -22,7 +22,7 @@ const (
 // can wake it.
 type poller struct {
 	epoll, timer, waker int
-	armed               int64 // time at which the timer expires; 0: it is not set
+	armed               int64 // when the timer expires; 0: it is not set
 	events              [pollEvents]unix.EpollEvent
 }
 
@@ -69,7 +69,7 @@ func (p *poller) add(fd int, events uint32, id, generation int32) error {
 }
 
 // arm sets the timer, which expires after the given number of nanoseconds. The
-// second argument is the same time on the loop's clock.
+// argument at is the expiry as a timestamp on the loop's clock.
 func (p *poller) arm(nanos, at int64) {
 	spec := unix.ItimerSpec{Value: unix.NsecToTimespec(max(1, nanos))}
 	_, _, errno := unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, uintptr(p.timer), 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0)
@@ -109,7 +109,7 @@ func (p *poller) wake() {
 	_, _ = unix.Write(p.waker, one[:])
 }
 
-// woken resets the event that wake caused.
+// woken resets the event that p.wake caused.
 func (p *poller) woken() {
 	var count [8]byte
 	_, _ = unix.Read(p.waker, count[:])

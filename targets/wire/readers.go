@@ -32,7 +32,7 @@ func (t *target) addReplicas(reads *targets.Reads) error {
 	primaries := len(t.addrs)
 	for _, replica := range reads.Replicas {
 		if replica.Of < 0 || replica.Of >= primaries {
-			return fmt.Errorf("wire: replica %s of node %d among %d", replica.Addr, replica.Of, primaries)
+			return fmt.Errorf("wire: replica %s belongs to node %d, but there are %d primaries", replica.Addr, replica.Of, primaries)
 		}
 		t.readers[replica.Of] = append(t.readers[replica.Of], int16(len(t.addrs)))
 		t.addrs = append(t.addrs, replica.Addr)
@@ -57,7 +57,7 @@ func (c *core) setReaders(all [][]int16) {
 	}
 }
 
-// reader returns the node that must answer the next read of an owner's slots.
+// reader returns the node that should answer the next read of an owner's slots.
 func (c *core) reader(owner int16, now int64) int16 {
 	if int(owner) >= len(c.readers) {
 		return owner // the owner was promoted during the run

@@ -70,7 +70,7 @@ func TestReadsGoToReplicasInTurn(t *testing.T) {
 			var reads, writes [5]int
 			for _, r := range s.ended {
 				if r.Status != request.OK || r.Moved > 0 {
-					t.Fatalf("%s: %+v", from, r.Outcome)
+					t.Fatalf("%s: outcome %+v, want OK without a redirect", from, r.Outcome)
 				}
 				if r.Write {
 					writes[r.Node]++
@@ -81,7 +81,7 @@ func TestReadsGoToReplicasInTurn(t *testing.T) {
 			even := reads[2]-reads[3] <= 1 && reads[3]-reads[2] <= 1
 			primaries := reads[0] > 0 && reads[1] > 0
 			if !even || reads[4] == 0 || primaries != (from == targets.ReadAny) || writes[0]+writes[1] != 120 {
-				t.Errorf("open %v, %s: reads %v, writes %v", open, from, reads, writes)
+				t.Errorf("open loop %v, %s: wrong distribution over the nodes: reads %v, writes %v", open, from, reads, writes)
 			}
 		}
 	}
@@ -105,14 +105,14 @@ func TestReadsWithoutOneReplica(t *testing.T) {
 		back := 0
 		for _, r := range s.ended {
 			if r.Status != request.OK {
-				t.Fatalf("open %v: %+v", open, r.Outcome)
+				t.Fatalf("open loop %v: outcome %+v, want OK", open, r.Outcome)
 			}
 			if r.Node == 2 {
 				back++
 			}
 		}
 		if open && back < 100 {
-			t.Errorf("the replica that came back answered %d reads", back)
+			t.Errorf("the recovered replica answered %d reads, want at least 100", back)
 		}
 	}
 }
@@ -133,10 +133,10 @@ func TestReplicasRedirect(t *testing.T) {
 	s.run()
 	for i, r := range s.ended {
 		if i == 0 && (r.Moved != 1 || r.Node != 1) || i > 0 && (r.Moved != 0 || r.Node != 4) || r.Status != request.OK {
-			t.Errorf("request %d: %+v", i, r.Outcome)
+			t.Errorf("request %d: outcome %+v; want the first redirected to node 1 and the rest served by node 4", i, r.Outcome)
 		}
 	}
 	if len(s.ended) != 20 {
-		t.Errorf("%d requests ended", len(s.ended))
+		t.Errorf("%d requests ended, want 20", len(s.ended))
 	}
 }

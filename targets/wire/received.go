@@ -153,7 +153,7 @@ func (c *core) finish(f *flight, now int64) {
 	c.pool.put(f)
 }
 
-// fillMiss sends the write that follows a read without a result. The client of
+// fillMiss sends the write that follows a read miss. The client of
 // a closed loop also waits for this write.
 func (c *core) fillMiss(f *flight, now int64) {
 	next := c.pool.take()

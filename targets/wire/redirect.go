@@ -11,15 +11,15 @@ import (
 type redirect uint8
 
 const (
-	redirectNone     redirect = iota // an error that is no redirect
+	redirectNone     redirect = iota // an error that is not a redirect
 	redirectMoved                    // the slot has another owner
 	redirectAsk                      // send the request once to another node, after ASKING
 	redirectTryAgain                 // during a migration, the command's keys are on both nodes: try again later
 )
 
 // parseRedirect parses "MOVED 3999 host:port", "ASK 3999 host:port" and
-// "TRYAGAIN …". addr is a part of text. Its host is empty if the server means
-// its own host. A malformed redirect counts as an error.
+// "TRYAGAIN …". addr is a subslice of text. Its host is empty if the server
+// means its own host. A malformed redirect counts as an ordinary error.
 func parseRedirect(text []byte) (kind redirect, slot int, addr []byte) {
 	word, rest, _ := bytes.Cut(text, []byte(" "))
 	switch string(word) {
@@ -69,8 +69,8 @@ func splitAddr(addr []byte) (host, port []byte, ok bool) {
 }
 
 // follow sends a request to the node that an error reply names. It returns
-// false if the error is the request's final reply. That is so if the error is
-// no redirect, if the target is no cluster, or if the request was already
+// false if the error is the request's final reply. That happens if the error is
+// not a redirect, if the target is not a cluster, or if the request was already
 // redirected MaxHops times.
 func (c *core) follow(k *conn, f *flight, text []byte, now int64) bool {
 	if c.owners == nil {
@@ -124,7 +124,7 @@ func (c *core) follow(k *conn, f *flight, text []byte, now int64) bool {
 	return true
 }
 
-// nodeIndex returns the index of the node with an address. It adds an unknown
+// nodeIndex returns the index of the node at addr. It adds an unknown
 // node, or returns -1 if there are too many. If the host is empty or unknown,
 // it uses the host of sender, the node that sent the redirect.
 func (c *core) nodeIndex(addr []byte, sender int32) int32 {

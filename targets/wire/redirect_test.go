@@ -36,7 +36,7 @@ func TestParseRedirect(t *testing.T) {
 	} {
 		kind, s, addr := parseRedirect([]byte(v.text))
 		if kind != v.kind || kind != redirectNone && (s != v.slot || string(addr) != v.addr) {
-			t.Errorf("%q: %d %d %q", v.text, kind, s, addr)
+			t.Errorf("parseRedirect(%q) = %d, %d, %q; want %d, %d, %q", v.text, kind, s, addr, v.kind, v.slot, v.addr)
 		}
 	}
 }
@@ -52,7 +52,7 @@ func FuzzParseRedirect(f *testing.F) {
 		}
 		host, port, ok := splitAddr(addr)
 		if !ok || s < 0 || s > 99999 || !strings.HasSuffix(text, string(addr)) || len(port) == 0 || len(host) > 253 {
-			t.Fatalf("%q: slot %d, address %q", text, s, addr)
+			t.Fatalf("parseRedirect(%q) returned an invalid slot %d or address %q", text, s, addr)
 		}
 	})
 }
@@ -133,15 +133,15 @@ func TestMovedUpdatesTheOwnerAndIsFollowed(t *testing.T) {
 		s.begin(oneKey("a", 3, open))
 		s.run()
 		if len(s.ended) != 3 || s.statuses()[request.OK] != 3 {
-			t.Fatalf("%v", s.statuses())
+			t.Fatalf("statuses %v, want 3 OK", s.statuses())
 		}
 		for i, r := range s.ended {
 			if want := uint8(1 - min(i, 1)); r.Moved != want || int32(r.Node) != c.owner[at] || r.Redirected() != (i == 0) {
-				t.Errorf("open %v: request %d: %+v", open, i, r.Outcome)
+				t.Errorf("open loop %v: request %d: outcome %+v, want it served by the new owner, with MOVED only for the first", open, i, r.Outcome)
 			}
 		}
 		if s.core.owners[at] == from || s.core.sent != 3 {
-			t.Errorf("the slot stays with %d; %d sent", from, s.core.sent)
+			t.Errorf("want the slot moved away from node %d and 3 requests sent; %d were sent", from, s.core.sent)
 		}
 	}
 }
@@ -161,10 +161,10 @@ func TestMovedToAnUnknownNode(t *testing.T) {
 	s.begin(oneKey("a", 2, false))
 	s.run()
 	if s.core.book.len() != 3 || s.core.book.addrs()[2] != "10.0.0.1:7009" {
-		t.Fatalf("nodes %v", s.core.book.addrs())
+		t.Fatalf("nodes = %v, want 10.0.0.1:7009 added as the third", s.core.book.addrs())
 	}
 	if s.ended[0].Node != 2 || s.ended[0].Moved != 1 || s.ended[1].Node != 2 || s.ended[1].Moved != 0 {
-		t.Errorf("%+v\n%+v", s.ended[0].Outcome, s.ended[1].Outcome)
+		t.Errorf("want both requests served by node 2, only the first after MOVED; got\n%+v\n%+v", s.ended[0].Outcome, s.ended[1].Outcome)
 	}
 }
 
@@ -178,7 +178,7 @@ func TestAskingGoesRightBeforeItsCommandInOneWrite(t *testing.T) {
 		s.run()
 		for i, r := range s.ended {
 			if r.Status != request.OK || r.Ask != 1 || r.Moved != 0 || int32(r.Node) != c.to[at] || r.BytesIn != 7 {
-				t.Errorf("open %v: request %d: %+v", open, i, r.Outcome)
+				t.Errorf("open loop %v: request %d: outcome %+v, want OK from the importing node after one ASK", open, i, r.Outcome)
 			}
 		}
 		asked := 0
@@ -186,12 +186,12 @@ func TestAskingGoesRightBeforeItsCommandInOneWrite(t *testing.T) {
 			if strings.Contains(line, "ASKING") {
 				asked++
 				if !strings.HasSuffix(line, ": ASKING GET a0") {
-					t.Errorf("a write: %s", line)
+					t.Errorf("write %s does not hold just ASKING and its command", line)
 				}
 			}
 		}
 		if asked != 2 || int32(s.core.owners[at]) != c.owners(at) {
-			t.Errorf("asked %d times; the slot is with %d", asked, s.core.owners[at])
+			t.Errorf("ASKING sent %d times, slot owner %d; want 2 and an unchanged owner", asked, s.core.owners[at])
 		}
 	}
 }
@@ -205,7 +205,7 @@ func TestAskingSurvivesPartialWrites(t *testing.T) {
 	s.begin(oneKey("a", 5, false))
 	s.run()
 	if s.statuses()[request.OK] != 5 || s.core.sent != 5 {
-		t.Errorf("%v, sent %d", s.statuses(), s.core.sent)
+		t.Errorf("statuses %v, %d sent; want 5 OK and 5 sent", s.statuses(), s.core.sent)
 	}
 }
 
@@ -219,7 +219,7 @@ func TestTryAgainBacksOff(t *testing.T) {
 	s.run()
 	r := s.ended[0]
 	if r.Status != request.OK || r.Ask != 1 || r.TryAgain != 3 {
-		t.Fatalf("%+v", r.Outcome)
+		t.Fatalf("outcome %+v, want OK after 1 ASK and 3 TRYAGAIN", r.Outcome)
 	}
 	if want := 3 * int64(TryAgainDelay); r.ResponseNanos() < want || r.ResponseNanos() > want+milli {
 		t.Errorf("took %d µs, want %d", r.ResponseNanos()/micro, want/micro)
@@ -245,7 +245,7 @@ func TestHopsAreLimited(t *testing.T) {
 		s.run()
 		r := s.ended[0]
 		if r.Status != request.Failed || r.Err != want.Err || r.Moved != want.Moved || r.Ask != want.Ask || r.TryAgain != want.TryAgain || asked != MaxHops+1 {
-			t.Errorf("%q: asked %d times, %+v", answer, asked, r.Outcome)
+			t.Errorf("reply %q: sent %d times, outcome %+v; want a failure after MaxHops redirects", answer, asked, r.Outcome)
 		}
 	}
 }
@@ -266,7 +266,7 @@ func TestAbandonedRedirectCountsAsCutOff(t *testing.T) {
 	s.begin(load)
 	s.run()
 	if r := s.ended[0]; r.Status != request.CutOff || r.Moved != 1 || r.Written == 0 || s.core.sent != 1 {
-		t.Errorf("%+v", r.Outcome)
+		t.Errorf("outcome %+v, want it written once and cut off after one MOVED", r.Outcome)
 	}
 }
 

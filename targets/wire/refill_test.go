@@ -10,7 +10,7 @@ import (
 
 // TestMissedKeysAreWritten simulates a cache in which every second read finds
 // no key. The key must be written at once, and only once. The client of a
-// closed loop must wait for that.
+// closed loop must wait for that write.
 func TestMissedKeysAreWritten(t *testing.T) {
 	const n = 40
 	for name, load := range map[string]request.Load{
@@ -49,15 +49,15 @@ func TestMissedKeysAreWritten(t *testing.T) {
 					lastMiss = r.Done
 				case r.Op == 9:
 					if at, missed := misses[string(r.Key())]; !missed || r.Due != at || r.Status != request.OK {
-						t.Errorf("%s was written at %d, %v, and missed at %d", r.Key(), r.Due, r.Status, at)
+						t.Errorf("refill of %s was due at %d with status %v; want OK and due at the miss, at %d", r.Key(), r.Due, r.Status, at)
 					}
 					fills++
 				case name == "closed" && lastMiss != 0 && r.Due < lastMiss+50:
-					t.Errorf("the client went on at %d, before the write of what it had missed at %d", r.Due, lastMiss)
+					t.Errorf("the client continued at %d without waiting for the refill of its miss at %d", r.Due, lastMiss)
 				}
 			}
 			if len(s.ended) != n+fills || fills != len(misses) || fills < n/3 {
-				t.Errorf("%d requests ended, %d missed, %d writes followed: %s", len(s.ended), len(misses), fills, fmt.Sprint(seen))
+				t.Errorf("%d requests ended, with %d misses and %d refills; want one refill per miss; server saw %s", len(s.ended), len(misses), fills, fmt.Sprint(seen))
 			}
 		})
 	}

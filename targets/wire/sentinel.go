@@ -1,6 +1,6 @@
 package wire
 
-// Sentinels may monitor a single server, and replace it by another. Requests
+// Sentinels may monitor a single server, and replace it with another. Requests
 // that no connection has taken then go to the new primary. Requests that were
 // written to the old one end as after any lost connection.
 

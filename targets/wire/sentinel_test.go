@@ -44,11 +44,11 @@ func TestAppointedPrimaryIsFollowed(t *testing.T) {
 		s.run()
 		got := s.statuses()
 		if served[0] == 0 || served[1] == 0 || got[request.Failed] != 0 || got[request.Unknown] > 2 || got[request.OK] != len(s.ended)-got[request.Unknown] {
-			t.Errorf("%s: served %v, ended %v", name, served, got)
+			t.Errorf("%s: requests per node %v, statuses %v; want both nodes used, at most 2 unknown and the rest OK", name, served, got)
 		}
 		for _, r := range s.ended {
 			if r.Status == request.OK && r.Written > appointed && r.Node != 1 {
-				t.Errorf("%s: a request written at %d was answered by node %d", name, r.Written, r.Node)
+				t.Errorf("%s: a request written at %d was answered by node %d, want the new primary", name, r.Written, r.Node)
 			}
 		}
 	}

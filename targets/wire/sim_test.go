@@ -112,7 +112,7 @@ func (s *sim) begin(load request.Load) {
 }
 
 // run simulates the phase until it ends. It fails the test if the core needs
-// too many turns without any progress of time.
+// too many turns without the clock advancing.
 func (s *sim) run() {
 	s.t.Helper()
 	turns, at := 0, s.now
@@ -122,12 +122,12 @@ func (s *sim) run() {
 		if s.now > at {
 			turns, at = 0, s.now
 		} else if turns > 100_000 {
-			s.t.Fatalf("the core does the same again and again at %d", s.now)
+			s.t.Fatalf("the core is looping without progress at timestamp %d", s.now)
 		}
 	}
 }
 
-// step calls turn once, and advances the time to the next event.
+// step calls core.turn once, and advances the clock to the next event.
 func (s *sim) step() {
 	s.t.Helper()
 	s.core.turn(s.now)
@@ -140,7 +140,7 @@ func (s *sim) step() {
 		next = min(next, s.events[0].at)
 	}
 	if next == math.MaxInt64 {
-		s.t.Fatal("the core waits for nothing")
+		s.t.Fatal("deadlock: the core is waiting, but no event is pending")
 	}
 	s.now = max(s.now, next)
 	for len(s.events) > 0 && s.events[0].at <= s.now {
@@ -200,7 +200,7 @@ func (s *sim) write(k *conn) {
 	for {
 		args, size, err := in.reader.Next(in.bytes, nil)
 		if err != nil {
-			s.t.Fatalf("the core writes what is not RESP: %v", err)
+			s.t.Fatalf("the core wrote invalid RESP: %v", err)
 		}
 		if size == 0 {
 			break
@@ -262,7 +262,7 @@ func (k *keySource) Next(r *request.Request) bool {
 	return true
 }
 
-// every is a schedule with the due times from, from+step and so on.
+// every is a schedule with the due times e.from, e.from+e.step and so on.
 type every struct{ from, step int64 }
 
 func (e *every) Next() int64 {
@@ -284,7 +284,7 @@ func closedLoad(clients, pipeline int, n uint64) request.Load {
 }
 
 // openLoad returns a load with one stream of n requests. The first request is
-// due at the time 1000, and the others follow every step nanoseconds.
+// due at timestamp 1000, and the others follow every step nanoseconds.
 func openLoad(conns, pipeline int, n uint64, step int64) request.Load {
 	return request.Load{Connections: conns, Pipeline: pipeline, Streams: []request.Stream{
 		{Source: &keySource{prefix: "k", n: n}, Schedule: &every{1000, step}},

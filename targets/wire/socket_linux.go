@@ -30,10 +30,10 @@ func dialSocket(addr netip.AddrPort) (fd int, err error) {
 	return fd, nil
 }
 
-// finishDial returns the result of an attempt to connect. It returns the error
-// of a refused connection if the connection leads back to itself. That can
-// happen on loopback if no server listens on the port, and the kernel chooses
-// the same port for this end.
+// finishDial returns the result of an attempt to connect. It returns
+// ECONNREFUSED if the connection leads back to itself. That can happen on
+// loopback if no server listens on the port, and the kernel chooses the same
+// port for this end.
 func finishDial(fd int) error {
 	code, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_ERROR)
 	if err != nil {

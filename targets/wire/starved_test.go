@@ -6,8 +6,8 @@ import (
 	"slotbench/internal/load/request"
 )
 
-// intermittent is a source that has requests only from time to time. Request i
-// is ready at the time readyAt[i]. Before that, the source must be asked again.
+// intermittent is a source that has requests only some of the time. Request i
+// is ready at readyAt[i]. Until then, the source must be polled again.
 type intermittent struct {
 	keySource
 	now      *int64
@@ -56,7 +56,7 @@ func TestLateSource(t *testing.T) {
 	s.begin(request.Load{Connections: 2, Pipeline: 1, Streams: []request.Stream{{Source: source, Schedule: intermittentTimes{source}}}})
 	s.run()
 	if len(s.ended) != 3 {
-		t.Fatalf("%d requests", len(s.ended))
+		t.Fatalf("%d requests ended, want 3", len(s.ended))
 	}
 	for i, late := range []int64{0, 40 * milli, 0} {
 		r := &s.ended[i]
@@ -65,7 +65,7 @@ func TestLateSource(t *testing.T) {
 		}
 	}
 	if source.asked == 0 || source.asked > 200 {
-		t.Errorf("asked in vain %d times", source.asked)
+		t.Errorf("the source was polled %d times with no request ready, want 1 to 200", source.asked)
 	}
 }
 
@@ -81,14 +81,14 @@ func TestClientWithoutRequests(t *testing.T) {
 	}})
 	s.run()
 	if len(s.ended) != 402 {
-		t.Fatalf("%d requests", len(s.ended))
+		t.Fatalf("%d requests ended, want 402", len(s.ended))
 	}
 	for i := range s.ended {
 		if r := &s.ended[i]; r.ResponseNanos() > 5*milli {
-			t.Errorf("request %d of stream %d took %d µs", r.Seq, r.Stream, r.ResponseNanos()/micro)
+			t.Errorf("request %d of stream %d took %d µs, want at most 5000", r.Seq, r.Stream, r.ResponseNanos()/micro)
 		}
 	}
 	if starved.asked == 0 || starved.asked > 1000 {
-		t.Errorf("asked in vain %d times", starved.asked)
+		t.Errorf("the source was polled %d times with no request ready, want 1 to 1000", starved.asked)
 	}
 }

@@ -55,7 +55,7 @@ func TestWriteThatWaits(t *testing.T) {
 				{Source: &waiting{form: &request.Form{Answers: 2, Replicas: 1, Check: refused}}}}})
 			s.run()
 			if len(s.ended) != 4 {
-				t.Fatalf("%q, %q: %d ended", own, waited, len(s.ended))
+				t.Fatalf("replies %q, %q: %d requests ended, want 4", own, waited, len(s.ended))
 			}
 			for _, r := range s.ended {
 				if r.Status != want.Status || r.Err != want.Err {

@@ -1,12 +1,12 @@
 // Package wire is the client with which loads are measured. It sends a load to
 // a Redis-compatible server or cluster with its own event loops. For each
-// request it records five times: when the request was due, when the driver
+// request it records five timestamps: when the request was due, when the driver
 // began to handle it, when it was written, when its reply began to arrive, and
 // when the reply was complete.
 //
 // Decisions are separate from input and output. A core makes the decisions
 // (core.go and most other files). It is a state machine: it receives events
-// with their times, and returns bytes to write and connections to open or
+// with their timestamps, and returns bytes to write and connections to open or
 // close. It opens no socket, reads no clock and starts no goroutine, so that
 // tests can simulate a stalled server in virtual time. A loop (loop_linux.go)
 // is a thread that waits for events with epoll, and reports them to a core. On
@@ -48,20 +48,19 @@ const (
 	MaxThreads = 1024
 	MaxHops    = 5 // largest number of redirects that a request follows
 
-	// TryAgainDelay is the time until a request is sent again after
+	// TryAgainDelay is the delay before a request is sent again after
 	// TRYAGAIN.
 	TryAgainDelay = 2 * time.Millisecond
-	// NodeFailAfter is the time after which requests for a node fail if the
-	// node cannot be reached.
+	// NodeFailAfter is how long a node may be unreachable before the requests for
+	// it fail.
 	NodeFailAfter = time.Second
-	// SpinNanos is the time before a due time in which a worker with
-	// Options.Spin does not sleep. A timer could wake it late by about this
-	// time.
+	// SpinNanos is how long before a request is due a worker with Options.Spin
+	// stops sleeping. A timer could wake it about this much too late.
 	SpinNanos = 60_000
 
-	firstBackoffNanos = 1_000_000  // time between the second and the third attempt to reach a node
-	maxBackoffNanos   = 50_000_000 // largest time between later attempts; a new owner of the node's slots is found with at most this delay
-	maxCheckNanos     = 50_000_000 // largest time between two checks for timeouts
+	firstBackoffNanos = 1_000_000  // delay between the second and the third attempt to reach a node
+	maxBackoffNanos   = 50_000_000 // longest delay between later attempts; a new owner of the node's slots is found with at most this delay
+	maxCheckNanos     = 50_000_000 // longest interval between two checks for timeouts
 	gatherBytes       = 128 << 10  // largest size of one write
 	keptRestBytes     = 64 << 10   // largest buffer for incomplete replies that a connection keeps
 	issueBatch        = 1024       // largest number of overdue requests that are made before the sockets are read
@@ -73,34 +72,34 @@ type Options struct {
 	CPUs           []int         // worker i is pinned to CPUs[i%len(CPUs)]; nil: not pinned
 	Spin           bool          // workers do not sleep in the last SpinNanos before a due time; each needs a free CPU
 	Timeout        time.Duration // longest wait for the reply to a written request; 0: targets.DefaultTimeout
-	ConnectTimeout time.Duration // longest time to open a connection, including its first commands; 0: targets.DefaultConnectTimeout
-	GoneAfter      time.Duration // the phase ends if no node can be reached for this time; 0: targets.DefaultGoneAfter
-	QueueBytes     int64         // largest memory for requests that are due but not written; 0: DefaultQueueBytes
+	ConnectTimeout time.Duration // timeout for opening a connection, including its first commands; 0: targets.DefaultConnectTimeout
+	GoneAfter      time.Duration // the phase ends if no node can be reached for this long; 0: targets.DefaultGoneAfter
+	QueueBytes     int64         // memory limit for requests that are due but not written; 0: DefaultQueueBytes
 	Protocol       int           // 3: RESP3, with HELLO 3 on every connection; 0 or 2: RESP2
 	Portable       bool          // use two goroutines for each connection instead of epoll; always the case on systems other than Linux
 }
 
 // Validate returns an error that lists all invalid options.
 func (o Options) Validate() error {
-	var faults []error
+	var errs []error
 	if o.Threads < 0 || o.Threads > MaxThreads {
-		faults = append(faults, fmt.Errorf("%d threads: must be 1 to %d", o.Threads, MaxThreads))
+		errs = append(errs, fmt.Errorf("%d threads: must be 1 to %d", o.Threads, MaxThreads))
 	}
 	for _, cpu := range o.CPUs {
 		if cpu < 0 {
-			faults = append(faults, fmt.Errorf("CPU %d: must not be negative", cpu))
+			errs = append(errs, fmt.Errorf("CPU %d: must not be negative", cpu))
 		}
 	}
 	if o.Timeout < 0 || o.ConnectTimeout < 0 || o.GoneAfter < 0 {
-		faults = append(faults, errors.New("a time limit is negative"))
+		errs = append(errs, errors.New("a time limit is negative"))
 	}
 	if o.QueueBytes < 0 {
-		faults = append(faults, fmt.Errorf("%d bytes of queue: must not be negative", o.QueueBytes))
+		errs = append(errs, fmt.Errorf("%d bytes of queue: must not be negative", o.QueueBytes))
 	}
 	if o.Protocol != 0 && o.Protocol != 2 && o.Protocol != 3 {
-		faults = append(faults, fmt.Errorf("protocol %d: must be 2 or 3", o.Protocol))
+		errs = append(errs, fmt.Errorf("protocol %d: must be 2 or 3", o.Protocol))
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 func (o Options) withDefaults() Options {

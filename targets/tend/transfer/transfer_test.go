@@ -59,7 +59,7 @@ func pipeline(c *peer.Conn, commands [][]string) (failed int) {
 	return failed
 }
 
-// setKeys sets n keys to a value. Their names are the prefix and a number.
+// setKeys sets n keys to value. Each name is prefix followed by a number.
 func (s *server) setKeys(prefix string, n int, value string) {
 	s.t.Helper()
 	words := []string{"MSET"}
@@ -107,7 +107,8 @@ func (s *server) fill(seed uint64) {
 	s.Value(members...)
 }
 
-// streams returns the names of the streams that fill creates.
+// streams returns the entries and the XPENDING summary of each stream that fill
+// creates.
 func (s *server) streams() (all []string) {
 	for i := range 60 {
 		key := "stream:" + strconv.Itoa(i)
@@ -142,8 +143,8 @@ func mustCopy(t *testing.T, from Source, to *nodes.Nodes, o Options) *Summary {
 	return s
 }
 
-// TestProducts copies between every two of the available servers. These are
-// redis-server, and the server in VALKEY_SERVER if that variable is set.
+// TestProducts copies between every pair of available servers: redis-server,
+// and the server in VALKEY_SERVER if that variable is set.
 func TestProducts(t *testing.T) {
 	binaries := []string{peer.Binary(t)}
 	if other := os.Getenv("VALKEY_SERVER"); other != "" {
@@ -160,7 +161,7 @@ func TestProducts(t *testing.T) {
 				target := start(t)
 				s := mustCopy(t, Running(source.nodes()), target.nodes(), Options{Verify: true})
 				if s.Keys != keys || s.Verified.Same != keys {
-					t.Errorf("%d keys, %d copied, %+v", keys, s.Keys, s.Verified)
+					t.Errorf("source has %d keys; copied %d, verified %+v; want all copied and equal", keys, s.Keys, s.Verified)
 				}
 				compare(t, source, target)
 			})
@@ -197,7 +198,7 @@ func TestFile(t *testing.T) {
 	source.Text("SAVE")
 	path := filepath.Join(dir, "dump.rdb")
 	if s := mustCopy(t, File(path), target.nodes(), Options{}); s.OtherDBs != 1 {
-		t.Errorf("%d keys of other databases, want 1", s.OtherDBs)
+		t.Errorf("counted %d keys in other databases, want 1", s.OtherDBs)
 	}
 	compare(t, source, target)
 
@@ -219,7 +220,7 @@ func TestFile(t *testing.T) {
 	}
 	target.Text("FLUSHALL")
 	if _, err := Copy(context.Background(), File(path), target.nodes(), Options{}); err == nil || !strings.Contains(err.Error(), "checksum") {
-		t.Errorf("a damaged file: %v", err)
+		t.Errorf("copy of a damaged file returned %v, want a checksum error", err)
 	}
 	if left := target.Text("DBSIZE"); left != "0" {
 		t.Errorf("%s keys of a damaged file were copied", left)
@@ -236,20 +237,20 @@ func TestConflicts(t *testing.T) {
 		t.Errorf("dry run: %+v", s)
 	}
 	if _, err := Copy(context.Background(), from, to, Options{}); err == nil || !strings.Contains(err.Error(), `"a"`) {
-		t.Errorf("conflict: %v", err)
+		t.Errorf("conflicting copy returned %v, want an error that names key a", err)
 	}
 	if got := target.Text("GET", "b"); got != "new" {
-		t.Errorf("b, which was counted, is %q", got)
+		t.Errorf("b = %q, want new: the conflict on a must not prevent its copy", got)
 	}
 	if got := target.Text("GET", "a"); got != "old" {
-		t.Errorf("a is %s after a copy that overwrites nothing", got)
+		t.Errorf("a = %s, want old: the copy must not overwrite it", got)
 	}
 	target.Value("DEL", "b")
 	if s := mustCopy(t, from, to, Options{OnConflict: Skip}); s.Keys != 1 || s.Kept != 1 {
 		t.Errorf("skip: %+v", s)
 	}
 	if a, b := target.Text("GET", "a"), target.Text("GET", "b"); a != "old" || b != "new" {
-		t.Errorf("skip: a %s, b %s", a, b)
+		t.Errorf("skip: a = %s, b = %s; want old, new", a, b)
 	}
 	target.Value("PEXPIREAT", "a", "4000000000123")
 	folder, log := t.TempDir(), filepath.Join(t.TempDir(), "log")
@@ -261,7 +262,7 @@ func TestConflicts(t *testing.T) {
 			t.Errorf("replace: %+v", s)
 		}
 		if a := target.Text("GET", "a"); a != "new" {
-			t.Errorf("replace: a %s", a)
+			t.Errorf("replace: a = %s, want new", a)
 		}
 	}
 	before, _, err := Snapshot(folder)
@@ -270,13 +271,13 @@ func TestConflicts(t *testing.T) {
 	}
 	mustCopy(t, before, to, Options{OnConflict: Replace})
 	if a, expires := target.Text("GET", "a"), target.Text("PEXPIRETIME", "a"); a != "old" || expires != "4000000000123" {
-		t.Errorf("restored: a %s, expires %s", a, expires)
+		t.Errorf("after the restore, a = %s and expires at %s; want old, 4000000000123", a, expires)
 	}
 	if _, err := Copy(context.Background(), from, to, Options{Log: log}); err == nil || !strings.Contains(err.Error(), "has the key") {
-		t.Errorf("restored keys count as written by the copy: %v", err)
+		t.Errorf("copy over restored keys returned %v, want a conflict", err)
 	}
 	if _, err := Copy(context.Background(), before, source.nodes(), Options{OnConflict: Replace}); err == nil || !strings.Contains(err.Error(), "not of this target") {
-		t.Errorf("restored to another server: %v", err)
+		t.Errorf("restore to a different server returned %v, want a refusal", err)
 	}
 }
 

@@ -8,19 +8,19 @@ import (
 	"slotbench/internal/redis/resp"
 )
 
-// maxExamples is the largest number of different keys that the result names.
+// maxExamples limits how many differing keys the result names.
 const maxExamples = 10
 
 // Verified is the result of comparing source and target.
 type Verified struct {
 	Same    int64 `json:"same"`    // keys with the same value and expiry time on both sides
-	Changed int64 `json:"changed"` // keys that the source has changed after they were copied
+	Changed int64 `json:"changed"` // keys that the source changed after they were copied
 	// Different is the number of keys that differ although the source has
 	// not changed them after the copy. The target has changed or lost them.
 	Different int64    `json:"different"`
-	Examples  []string `json:"examples"` // names of some different keys
+	Examples  []string `json:"examples"` // names of some of the keys that differ
 	// ButRead is the number of streams counted in Same whose consumer
-	// groups have different counters of read entries.
+	// groups differ in their entries-read counters.
 	ButRead int64 `json:"same_but_entries_read,omitempty"`
 }
 
@@ -85,7 +85,7 @@ func (w *verifier) batch(l *link, b *batch) error {
 	return nil
 }
 
-// same reports whether the payloads from the target and from the source mean
+// same reports whether the payloads from the target and from the source encode
 // the same value.
 func (w *verifier) same(theirs, payload []byte) bool {
 	if !rdb.SameButRead(theirs, payload) {
@@ -110,7 +110,7 @@ func (w *verifier) compareMoved(i *item) (bool, error) {
 
 // shiftMillis is the largest difference between two expiry times that count as
 // equal. When a slot moves key by key, each key gets its remaining time to live
-// at the new node. Its expiry time therefore becomes later by the duration of
+// at the new node. Its expiry is therefore delayed by the duration of
 // the transfer.
 const shiftMillis = 5
 

@@ -19,7 +19,7 @@ func TestVerify(t *testing.T) {
 	o := Options{Log: t.TempDir() + "/log", Verify: true, OnConflict: Skip}
 	from, to := Running(source.nodes()), target.nodes()
 	if v := mustCopy(t, from, to, o).Verified; v.Same != keys || v.Changed+v.Different != 0 {
-		t.Errorf("%+v, want %d the same", v, keys)
+		t.Errorf("got %+v, want %d equal keys", v, keys)
 	}
 	target.Value("SADD", "many", "another")
 	target.Value("PERSIST", "expires:1")
@@ -46,7 +46,7 @@ func TestChangedKeyIsNotDifferent(t *testing.T) {
 	c.refused = map[string]Refusal{"array": {Kind: "array", Keys: 1}}
 	w.judge(array, false) // the target does not support arrays
 	if v := w.all; v.Changed != 2 || v.Different != 1 || v.Same != 1 {
-		t.Errorf("%+v", v)
+		t.Errorf("got %+v, want 2 changed, 1 different, 1 same", v)
 	}
 }
 
@@ -60,7 +60,7 @@ func TestExpiresAt(t *testing.T) {
 		{"5000", 5000, true}, {"5005", 5000, true}, {"4995", 5000, true}, {"5006", 5000, false}, {"4994", 5000, false},
 	} {
 		if got := expiresAt(resp.Reply{Kind: resp.Int, Text: []byte(test.answer)}, &item{expireMillis: test.copied}); got != test.want {
-			t.Errorf("PEXPIRETIME %s of a key that was copied with %d: %v", test.answer, test.copied, got)
+			t.Errorf("expiresAt(reply %s, copied expiry %d) = %v, want the opposite", test.answer, test.copied, got)
 		}
 	}
 }

@@ -17,12 +17,12 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// The intervals and time limits of a watcher.
+// The intervals and timeouts of a watcher.
 const (
-	watchRetry   = 200 * time.Millisecond // time between two attempts to connect
-	watchAck     = time.Second            // time between two acknowledgements to the primary
-	watchSilence = 60 * time.Second       // time without data after which a connection is closed
-	prepareLimit = 10 * time.Minute       // longest wait for the synchronisation, since a primary may be busy with other replicas
+	watchRetry   = 200 * time.Millisecond // interval between connection attempts
+	watchAck     = time.Second            // interval between acknowledgements to the primary
+	watchSilence = 60 * time.Second       // idle timeout of a connection
+	prepareLimit = 10 * time.Minute       // timeout of the synchronisation; long, since a primary may be busy with other replicas
 )
 
 // watcher reads the changes of one primary of the source, as a replica does. It
@@ -161,8 +161,7 @@ func (w *watcher) stream(conn *timeoutConn, in *bufio.Reader) error {
 	}
 }
 
-// timeoutConn is a connection on which a read fails after some time without
-// data.
+// timeoutConn is a connection whose reads time out after c.limit.
 type timeoutConn struct {
 	*link
 	limit time.Duration

@@ -14,25 +14,25 @@ type action byte
 
 const (
 	create         action = iota
-	replaceForeign        // replace a value that the copy has not written, as the user has allowed
+	replaceForeign        // replace a value that the copy did not write; the user has allowed this
 	replace               // replace a value that an earlier run of the copy wrote
 	replaceAgain          // replace a value that this run wrote, since the key was read twice
 	keep                  // leave the target's value
 	unchanged             // leave the value, since an earlier run wrote the same one
 	remove                // delete the key, since the source no longer has it
-	undecided             // the method single decides later, since the key's slot is moving
+	undecided             // writer.single decides later, since the key's slot is moving
 )
 
 func (a action) writes() bool { return a <= replaceAgain || a == remove }
 
 // writer writes batches to one node of the target. It first asks which of the
-// keys exist, because it may not overwrite all of them.
+// keys exist, because some existing keys must not be overwritten.
 type writer struct {
 	c           *copying
 	l           *link
 	redirecting *redirectingClient
 	actions     []action
-	later       []*item // items that the batch could not write; the method single writes them
+	later       []*item // items that the batch could not write; writer.single writes them
 	number      []byte
 	keys        []LogKey
 	words       [6][]byte
@@ -123,8 +123,8 @@ func (i *item) logKey(act action) LogKey {
 var wordExists = []byte("EXISTS")
 
 // decide asks the target which keys of a batch exist, and chooses the action
-// for each key. *conflict gets the first error for a key that may not be
-// overwritten.
+// for each key. *conflict is set to the error for the first key that must not
+// be overwritten.
 func (w *writer) decide(b *batch, conflict *error) error {
 	for n := range b.items {
 		w.l.queue(wordExists, b.items[n].key)
@@ -199,13 +199,13 @@ func (c *copying) disown(i *item) {
 	c.count.Bytes.Add(-int64(len(i.payload)))
 }
 
-// conflictError returns the error for a key that the copy may not overwrite.
+// conflictError returns the error for a key that the copy must not overwrite.
 func conflictError(key []byte) error {
 	return fmt.Errorf("the target already has the key %.200q, and the copy overwrites nothing unless you ask for it: "+
 		"--on-conflict skip keeps the target's value, --on-conflict replace takes the source's", key)
 }
 
-// restore writes those keys of a batch whose actions require that.
+// restore writes or deletes the keys of a batch according to their actions.
 func (w *writer) restore(b *batch) error {
 	for n := range b.items {
 		if w.actions[n].writes() {
