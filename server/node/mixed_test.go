@@ -70,7 +70,7 @@ func TestMixedCluster(t *testing.T) {
 		}
 		for i := range keys {
 			if got, err := client.Get(t.Context(), fmt.Sprint("key", i)).Int(); err != nil || got != i {
-				t.Errorf("key%d is %d, %v", i, got, err)
+				t.Errorf("GET key%d = %d, %v; want %d", i, got, err, i)
 			}
 		}
 	})

@@ -62,10 +62,10 @@ func TestSavedTransactionsAreWhole(t *testing.T) {
 		admin.Text("SAVE")
 		sum, all := sumOf(t, filepath.Join(dir, "dump.rdb"), int64(accounts))
 		if sum != accounts*begin {
-			t.Errorf("the accounts have %d, want %d", sum, accounts*begin)
+			t.Errorf("the accounts sum to %d, want %d", sum, accounts*begin)
 		}
 		if all == before {
-			t.Error("nothing has moved between two saves")
+			t.Error("two consecutive snapshots are identical; want transfers between them")
 		}
 		before = all
 	}
@@ -73,8 +73,8 @@ func TestSavedTransactionsAreWhole(t *testing.T) {
 	moving.Wait()
 }
 
-// sumOf loads a snapshot file with numbers. It returns their sum, and a text
-// with all keys and values.
+// sumOf loads a snapshot file whose values are numbers. It returns their sum,
+// and a string that lists all keys and values.
 func sumOf(t *testing.T, name string, keys int64) (sum int, all string) {
 	t.Helper()
 	file, err := os.Open(name)
@@ -86,7 +86,7 @@ func sumOf(t *testing.T, name string, keys int64) (sum int, all string) {
 	config := server.DefaultConfig(1)
 	loaded, err := persist.Load(t.Context(), file, persist.LoadOptions{Store: st, Limits: &config.Limits, NowMillis: nowMillis})
 	if err != nil || loaded.Keys != keys {
-		t.Fatalf("%d keys, %v", loaded.Keys, err)
+		t.Fatalf("loaded %d keys, error %v; want %d keys", loaded.Keys, err, keys)
 	}
 	store.Scan(st, 0, nowMillis(), int(keys), func(key []byte, e store.Entry) {
 		n, _ := strconv.Atoi(string(e.Value))

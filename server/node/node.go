@@ -55,23 +55,23 @@ type Node struct {
 	aof       *appendOnly
 	cluster   controlPlane                       // the control plane if nodes exchange messages; nil without cluster, or if only clients send the topology
 	raft      *consensus                         // the same control plane if it uses Raft; otherwise nil
-	role      *role                              // through it, the control plane changes the node's role
+	role      *role                              // lets the control plane change the node's role
 	mover     *migrate.Mover                     // migrations of single keys
 	moves     *ranges.Moves                      // migrations of whole slots; nil if cluster is nil
 	closers   []io.Closer                        // the parts to be closed at the end, in this order
-	fault     atomic.Pointer[error]              // the error that makes the node end itself; nil: none
+	fault     atomic.Pointer[error]              // the fatal error that stops the node, or nil
 	serving   atomic.Pointer[command.Dispatcher] // the dispatcher; nil until Run has started it
-	alive     context.Context                    // ends after a fault, or at a Shutdown before Run has started the dispatcher
-	stop      context.CancelFunc                 // ends alive
+	alive     context.Context                    // canceled by a fatal error, or by a Shutdown before Run has started the dispatcher
+	stop      context.CancelFunc                 // cancels n.alive
 
-	synchronising atomic.Bool // a full sync sends all data to replicas; INFO reports this as a save
+	synchronising atomic.Bool // a full sync to replicas is in progress; INFO reports this as a save
 }
 
 // New opens the ports of a node. The caller must call Run or Close afterwards.
 func New(config Config) (*Node, error) { return Open(context.Background(), config) }
 
-// Open does the same as New. If the node should join a cluster, Open waits
-// until it has found the cluster. The end of ctx ends this search.
+// Open is like New, but takes a context. If the node is to join a cluster, Open
+// waits until it has found the cluster or ctx is done.
 func Open(ctx context.Context, config Config) (*Node, error) {
 	config.Slots = cmp.Or(config.Slots, slot.DefaultCount)
 	if err := config.Slots.Validate(); err != nil {
@@ -99,8 +99,8 @@ func Open(ctx context.Context, config Config) (*Node, error) {
 	return n, nil
 }
 
-// loadPatience is the time for which clients wait while the data are being
-// loaded. After this time, they get the error LOADING.
+// loadPatience is how long clients are kept waiting while the data are loaded.
+// After that, they get a LOADING error.
 var loadPatience = 100 * time.Millisecond
 
 func nowMillis() int64 { return time.Now().UnixMilli() }
@@ -180,7 +180,7 @@ func (n *Node) newPushedPlane(holder *topology.Holder) *pushed.Plane {
 	return plane
 }
 
-// reconfigure makes the changes of a CONFIG SET effective.
+// reconfigure applies the changes made by CONFIG SET.
 func (n *Node) reconfigure(next *server.Config) error {
 	if err := n.aof.reconfigure(next); err != nil {
 		return err
@@ -200,9 +200,9 @@ func (n *Node) reconfigure(next *server.Config) error {
 	return nil
 }
 
-// host returns the host at which clients reach the node. It is the announced
-// one or, without it, the first one on which the node listens. If the node
-// listens on all addresses, it is 127.0.0.1.
+// host returns the host at which clients reach the node. This is the announced
+// host if there is one, and otherwise the first bind address. If the node
+// listens on all addresses, host returns 127.0.0.1.
 func (n *Node) host() string {
 	return cmp.Or(n.config.Server.AnnounceIP, onlyHost(n.config.Server.Bind[:1]), "127.0.0.1")
 }
@@ -318,7 +318,7 @@ func (n *Node) load(ctx context.Context, data *disk) error {
 	data.loadingEnds()
 	switch {
 	case ctx.Err() != nil:
-		return nil // the node is ending
+		return nil // the node is shutting down
 	case err != nil:
 		return err
 	}

@@ -61,12 +61,12 @@ func TestRaftCluster(t *testing.T) {
 		dial(t, addrs[2]).expect("CLUSTER COUNTKEYSINSLOT 0", ":0\r\n")
 	}
 	if got := dial(t, addrs[2]).do("CLUSTER SETSLOT 5061 NODE " + b.do("CLUSTER MYID")[5:45]); !strings.HasPrefix(got, "-ERR slot 5061 is served by node") {
-		t.Errorf("a third node gives a slot away: %q", got)
+		t.Errorf("SETSLOT NODE on a node that is neither owner nor target = %q, want an error", got)
 	}
 }
 
-// TestRaftNodeRestarts checks that a node has its id, keys and slots after a
-// restart. A wrong address in --join must do no harm then.
+// TestRaftNodeRestarts checks that a node keeps its id, keys and slots across a
+// restart, even if --join then names a wrong address.
 func TestRaftNodeRestarts(t *testing.T) {
 	t.Parallel()
 	config := server.DefaultConfig(1)
@@ -136,7 +136,7 @@ func TestRaftKeepsReplicatedKeys(t *testing.T) {
 	replica.expect("SET key other", "+OK\r\n")
 }
 
-// TestRaftOverHTTP connects two nodes to a cluster through the HTTP interface,
+// TestRaftOverHTTP forms a cluster of two nodes through the HTTP interface,
 // and gives some slots to the second node.
 func TestRaftOverHTTP(t *testing.T) {
 	t.Parallel()
@@ -172,7 +172,7 @@ func TestRaftOverHTTP(t *testing.T) {
 }
 
 // TestOtherSlotCounts checks clusters with fewer or more than 16384 slots.
-// Clients always compute one of 16384 slots for a key. They must find all keys,
+// Clients always compute a key's slot modulo 16384. They must find all keys,
 // even after slots have moved.
 func TestOtherSlotCounts(t *testing.T) {
 	t.Parallel()

@@ -46,7 +46,8 @@ func TestRepliesAsRedis(t *testing.T) {
 }
 
 // protocolErrorsAsRedis sends data that are not valid commands. The server must
-// give the same replies as a real one, and close the connection like it.
+// give the same replies as a real one, and close the connection when a real one
+// does.
 func protocolErrorsAsRedis(t *testing.T, start starter) {
 	realAddr, addr := peer.Start(t), start(t, nil)
 	for _, raw := range []string{

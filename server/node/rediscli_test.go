@@ -195,14 +195,14 @@ func TestRedisBenchmark(t *testing.T) {
 	for name, args := range map[string][]string{
 		"node":          {"-p", portOf(t, node)},
 		"node in RESP3": {"-p", portOf(t, node), "-3"},
-		"cluster":       {"-p", portOf(t, addrs[1]), "--cluster", "-t", "get,mset"}, // not all, since in this mode, redis-benchmark spins for 250 ms after each
+		"cluster":       {"-p", portOf(t, addrs[1]), "--cluster", "-t", "get,mset"}, // only two benchmarks: in cluster mode, redis-benchmark spins for 250 ms after each one
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel() // each benchmark of redis-benchmark takes at least a tenth of a second
 			got := runTool(t, "", benchmark, append(args, common...)...)
 			tooFew := name != "cluster" && strings.Count(got, "\n") < 20
 			if tooFew || strings.Contains(strings.ToLower(got), "err") || !strings.Contains(got, `"GET"`) || !strings.Contains(got, "MSET (10 keys)") {
-				t.Errorf("redis-benchmark prints\n%s", got)
+				t.Errorf("unexpected output from redis-benchmark:\n%s", got)
 			}
 		})
 	}

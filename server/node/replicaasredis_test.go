@@ -28,9 +28,9 @@ func sameAnswers(t *testing.T, theirs, ours *peer.Conn, lines ...string) {
 	}
 }
 
-// TestScriptsOnClusterReplicasAsRedis has a real and a slotbench replica of
-// the same primary in a cluster. Both must give the same replies to scripts and
-// transactions.
+// TestScriptsOnClusterReplicasAsRedis attaches a real replica and a slotbench
+// replica to the same primary in a cluster. Both must give the same replies to
+// scripts and transactions.
 func TestScriptsOnClusterReplicasAsRedis(t *testing.T) {
 	t.Parallel()
 	addr := startReal(t, "--cluster-enabled", "yes")
@@ -59,9 +59,9 @@ func TestScriptsOnClusterReplicasAsRedis(t *testing.T) {
 	}
 }
 
-// TestScriptsOnAStaleReplicaAsRedis has a real and a slotbench replica that
-// have lost their primary and must not serve old data. Both must refuse the
-// same commands and scripts.
+// TestScriptsOnAStaleReplicaAsRedis checks that a real replica and a slotbench
+// replica refuse the same commands and scripts when they have lost their
+// primary and may not serve stale data.
 func TestScriptsOnAStaleReplicaAsRedis(t *testing.T) {
 	t.Parallel()
 	addr := startReal(t)
@@ -118,7 +118,7 @@ func TestClusterReplicaContinuesAfterRestart(t *testing.T) {
 	until(t, ours, linked, "INFO", "replication")
 	until(t, ours, "$1\r\n2", "GET", "b")
 	if got := theirs.Text("INFO", "stats"); !strings.Contains(got, "sync_full:1\r\n") || !strings.Contains(got, "sync_partial_ok:1\r\n") {
-		t.Errorf("a cluster's replica started again, and its primary says\n%s", got)
+		t.Errorf("after the replica's restart, want one full and one partial sync; the primary reports\n%s", got)
 	}
 }
 
@@ -158,6 +158,6 @@ func TestSmallSyncsGoUnnoticed(t *testing.T) {
 	}
 	close(over)
 	if got := <-read; got != "v" {
-		t.Errorf("during a sync a client reads %q", got)
+		t.Errorf("GET during a sync = %q, want the value v", got)
 	}
 }

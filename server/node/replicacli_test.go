@@ -26,7 +26,7 @@ func TestRedisCLIAsReplica(t *testing.T) {
 		data, err := os.ReadFile(file)
 		if err != nil || !strings.Contains(output, "Transfer finished with success") ||
 			!strings.HasPrefix(string(data), "REDIS0010") || !strings.Contains(string(data), "before") {
-			t.Errorf("redis-cli --rdb says %q and has %q (%v)", output, data, err)
+			t.Errorf("redis-cli --rdb printed %q and wrote %q (%v); want a snapshot that contains the key", output, data, err)
 		}
 
 		watching := exec.CommandContext(t.Context(), cli, "-p", portOf(t, addr), "--replica")
@@ -42,11 +42,11 @@ func TestRedisCLIAsReplica(t *testing.T) {
 		lines := bufio.NewScanner(shown)
 		for lines.Scan() && lines.Text() != `"SET","after","2"` {
 			if strings.Contains(lines.Text(), "before") {
-				t.Errorf("redis-cli --replica shows %q, although it has asked for no existing keys", lines.Text())
+				t.Errorf("redis-cli --replica printed %q, although it did not request existing keys", lines.Text())
 			}
 		}
 		if lines.Text() == "" {
-			t.Error("redis-cli --replica ends before it shows the change")
+			t.Error("redis-cli --replica exited before printing the change")
 		}
 		_ = watching.Process.Kill()
 		_ = watching.Wait()

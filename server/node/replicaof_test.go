@@ -37,8 +37,8 @@ func startReal(t *testing.T, args ...string) (addr string) {
 
 const linked = "master_link_status:up"
 
-// TestNodeFollowsRedis has a node that becomes a replica of a real server while
-// the data change. A second node is a replica of the first one. All must have
+// In TestNodeFollowsRedis, a node becomes a replica of a real server while the
+// data change. A second node replicates the first. All three must end up with
 // the same data. Broken connections must not cause another full sync.
 func TestNodeFollowsRedis(t *testing.T) {
 	eachRealServer(t, func(t *testing.T) {
@@ -73,7 +73,7 @@ func TestNodeFollowsRedis(t *testing.T) {
 				until(t, ours, "sync_full:1\r\n", "INFO", "stats")
 				theirs.Do("SET", "last", "change")
 				if got := string(theirs.Do("WAIT", "1", "0")); got != ":1\r\n" {
-					t.Errorf("WAIT at the primary answers %q", got)
+					t.Errorf("WAIT on the primary = %q, want 1", got)
 				}
 			})
 		}
@@ -140,9 +140,9 @@ func TestReplicaLeavesExpiryToItsPrimary(t *testing.T) {
 	until(t, ours, ":0\r\n", "DBSIZE")
 }
 
-// TestReplicaRefusesFunctionLibraries has a primary with a function library,
-// which slotbench does not support. A replica must name the library in its log,
-// and must keep its old data.
+// In TestReplicaRefusesFunctionLibraries, the primary has a function library,
+// which slotbench does not support. The replica must name the library in its
+// log, and must keep its old data.
 func TestReplicaRefusesFunctionLibraries(t *testing.T) {
 	t.Parallel()
 	addr := startReal(t)
@@ -193,15 +193,15 @@ func TestKilledLink(t *testing.T) {
 	theirs, ours := peer.Dial(t, addr), peer.Dial(t, startReplica(t, addr, nil))
 	until(t, ours, linked, "INFO", "replication")
 	if got := ours.Text("CLIENT", "KILL", "TYPE", "normal"); got != "0" {
-		t.Errorf("of type normal are %s", got)
+		t.Errorf("CLIENT KILL TYPE normal = %s, want 0", got)
 	}
 	if got := ours.Text("CLIENT", "KILL", addr); got != "OK" {
-		t.Errorf("by address: %s", got)
+		t.Errorf("CLIENT KILL by address = %s, want OK", got)
 	}
 	until(t, theirs, "sync_partial_ok:1\r\n", "INFO", "stats")
 	until(t, ours, linked, "INFO", "replication")
 	if got := ours.Text("CLIENT", "KILL", "TYPE", "master"); got != "1" {
-		t.Errorf("of type master are %s", got)
+		t.Errorf("CLIENT KILL TYPE master = %s, want 1", got)
 	}
 	until(t, theirs, "sync_partial_ok:2\r\n", "INFO", "stats")
 	theirs.Do("SET", "k", "v")

@@ -57,7 +57,7 @@ func feed(b *testing.B, conn net.Conn) {
 				return
 			}
 		}
-		b.Fatal("the replica has left")
+		b.Fatal("the replica closed the connection")
 	}
 	for _, step := range [][2]string{{"PING", "+PONG\r\n"}, {"listening-port", "+OK\r\n"}, {"psync2", "+OK\r\n"},
 		{"PSYNC", fmt.Sprintf("+FULLRESYNC %040d 0\r\n$%d\r\n%s", 1, len(empty), empty)}} {

@@ -15,9 +15,9 @@ import (
 	"slotbench/server"
 )
 
-// eachRealServer runs a test with redis-server. If VALKEY_SERVER names a
-// valkey-server, it also runs the test with that. Otherwise, the test runs in
-// parallel with others, which is impossible with a changed environment.
+// eachRealServer runs a test with redis-server. If VALKEY_SERVER is set, it
+// also runs the test with that valkey-server. The test is parallel only if
+// VALKEY_SERVER is unset, because parallel tests cannot call t.Setenv.
 func eachRealServer(t *testing.T, test func(t *testing.T)) {
 	valkey := os.Getenv("VALKEY_SERVER")
 	if valkey == "" {
@@ -39,7 +39,7 @@ func startRealReplica(t *testing.T, addr string, args ...string) *peer.Conn {
 	return peer.Dial(t, peer.Start(t, append([]string{"--replicaof", host + " " + port, "--enable-debug-command", "yes"}, args...)...))
 }
 
-// until repeats a command until its reply contains a text, and returns the
+// until repeats a command until its reply contains text, and returns the
 // reply.
 func until(t *testing.T, c *peer.Conn, text string, args ...string) string {
 	t.Helper()
@@ -54,8 +54,8 @@ func until(t *testing.T, c *peer.Conn, text string, args ...string) string {
 	}
 }
 
-// fakeReplica is a connection on which a test plays the part of a replica. So
-// the test decides what is acknowledged.
+// fakeReplica is a connection on which a test plays the part of a replica, so
+// that the test decides what is acknowledged.
 type fakeReplica struct {
 	t    *testing.T
 	conn net.Conn
@@ -93,8 +93,8 @@ func syncFakeReplica(t *testing.T, addr string) *fakeReplica {
 	return r
 }
 
-// takeAll reads all data up to the mark at their end. It returns the line with
-// the reply to PSYNC.
+// takeAll reads a full sync up to its EOF mark. It returns the +FULLRESYNC
+// line that answered PSYNC.
 func (r *fakeReplica) takeAll() (resync string) {
 	r.t.Helper()
 	resync = r.line("+FULLRESYNC ")
@@ -117,14 +117,14 @@ func (r *fakeReplica) send(args ...string) {
 }
 
 // line returns the next line that is not empty. The test fails if the line does
-// not begin with begin.
-func (r *fakeReplica) line(begin string) string {
+// not start with prefix.
+func (r *fakeReplica) line(prefix string) string {
 	r.t.Helper()
 	for {
 		line, err := r.in.ReadString('\n')
 		line = strings.TrimSpace(line)
-		if err != nil || line != "" && !strings.HasPrefix(line, begin) {
-			r.t.Fatalf("%q (%v), want %s…", line, err, begin)
+		if err != nil || line != "" && !strings.HasPrefix(line, prefix) {
+			r.t.Fatalf("%q (%v), want %s…", line, err, prefix)
 		}
 		if line != "" {
 			return line
@@ -146,7 +146,7 @@ func offsetOf(t *testing.T, c *peer.Conn) int {
 }
 
 // TestWaitCountsReplicas checks that WAIT returns the number of replicas that
-// have acknowledged the last change of the same client.
+// have acknowledged the calling client's last change.
 func TestWaitCountsReplicas(t *testing.T) {
 	addr := startNode(t, func(c *server.Config) { c.Loops = 2 })
 	writer, other := peer.Dial(t, addr), peer.Dial(t, addr)
@@ -173,7 +173,7 @@ func TestWaitCountsReplicas(t *testing.T) {
 	until(t, other, "blocked_clients:1", "INFO", "clients")
 	second.acknowledge(mine)
 	if got := string(writer.Receive()) + string(writer.Receive()); got != ":2\r\n+PONG\r\n" {
-		t.Errorf("the wait for two ends with %q", got)
+		t.Errorf("WAIT 2 and PING replied %q, want 2 and PONG", got)
 	}
 
 	other.Send([]string{"BLPOP", "l", "0"})
@@ -190,10 +190,10 @@ func TestWaitCountsReplicas(t *testing.T) {
 	until(t, other, "blocked_clients:1", "INFO", "clients")
 	expect(other, ":1\r\n", "CLIENT", "UNBLOCK", id)
 	if got := string(writer.Receive()); got != ":0\r\n" {
-		t.Errorf("an unblocked wait answers %q", got)
+		t.Errorf("WAIT after CLIENT UNBLOCK = %q, want 0", got)
 	}
 	if got := string(writer.Do("EVAL", "return redis.call('WAIT', 1, 0)", "0")); !strings.HasPrefix(got, "-") {
-		t.Errorf("a script may wait: %q", got)
+		t.Errorf("WAIT in a script = %q, want an error", got)
 	}
 	writer.Do("MULTI")
 	writer.Do("SET", "k", "w")
@@ -211,7 +211,7 @@ func TestRedisAnswersWait(t *testing.T) {
 		for i := range 100 {
 			ours.Do("SET", "k", strconv.Itoa(i))
 			if got := string(ours.Do("WAIT", "1", "0")); got != ":1\r\n" {
-				t.Fatalf("WAIT answers %q", got)
+				t.Fatalf("WAIT = %q, want 1", got)
 			}
 			if got := theirs.Text("GET", "k"); got != strconv.Itoa(i) {
 				t.Fatalf("after WAIT the replica has %s, not %d", got, i)
@@ -239,8 +239,8 @@ func TestWritesNeedReplicas(t *testing.T) {
 	until(t, ours, "+OK", "SET", "k", "v")
 }
 
-// TestChangesBeginWithSelect checks that the first change after the data
-// follows a SELECT. Programs that read only the changes need it.
+// TestChangesBeginWithSelect checks that a SELECT precedes the first change
+// after a full sync. Programs that read only the changes depend on it.
 func TestChangesBeginWithSelect(t *testing.T) {
 	addr := startNode(t, nil)
 	writer := peer.Dial(t, addr)
@@ -254,7 +254,7 @@ func TestChangesBeginWithSelect(t *testing.T) {
 	}
 }
 
-// TestReplicasShareASnapshot has three replicas that request all data. The node
+// In TestReplicasShareASnapshot, three replicas request a full sync. The node
 // must wait for the third one, and then send the same snapshot to all of them.
 func TestReplicasShareASnapshot(t *testing.T) {
 	addr := startNode(t, func(c *server.Config) { c.Primary.DelaySeconds, c.Primary.DelayReplicas = 10000, 3 })
@@ -266,7 +266,7 @@ func TestReplicasShareASnapshot(t *testing.T) {
 	first := replicas[0].takeAll()
 	for _, r := range replicas[1:] {
 		if resync := r.takeAll(); resync != first {
-			t.Errorf("one replica has %s, another %s", first, resync)
+			t.Errorf("replicas got different replies to PSYNC: %s and %s", first, resync)
 		}
 	}
 	until(t, peer.Dial(t, addr), "sync_full:3", "INFO", "stats")

@@ -81,7 +81,7 @@ type history struct {
 }
 
 // Adopt records the id and offset of the primary's history after a full sync.
-// The data have been replaced, so a new append-only file is begun.
+// The data have been replaced, so a new append-only file is started.
 func (h history) Adopt(id string, offset int64) {
 	h.Primary.Adopt(id, offset)
 	if id != "" {
@@ -104,8 +104,8 @@ func (f following) Follow(host string, port int) (changed bool) {
 	return changed
 }
 
-// changeRole makes the node a replica or a primary while no command is running.
-// So every change belongs either to the old replication history or to the new
+// changeRole makes the node a replica or a primary while no command is running,
+// so that every change belongs either to the old replication history or to the new
 // one.
 func (n *Node) changeRole(replica bool) {
 	n.control.exclusively(func() {
@@ -131,8 +131,8 @@ func (n *Node) restrictReplica(c server.ReplicaConfig, up bool) {
 // replicaData gives the replication.Replica access to the node's data.
 type replicaData struct{ node *Node }
 
-// flushAll deletes all keys. FLUSHALL would also save the empty data set, so
-// this is FLUSHDB.
+// flushAll deletes all keys. It uses FLUSHDB, because FLUSHALL would also save
+// the empty data set.
 var flushAll = [][]byte{[]byte("FLUSHDB")}
 
 // Empty reports whether the node has no keys.
@@ -165,7 +165,7 @@ func (m replicaData) Replace(rdb io.Reader, emptied func()) error {
 func (m replicaData) NewApplier() replication.Applier { return m.node.control.dispatcher.NewApplier() }
 
 // Record adds the primary's changes to the journal. The node's own replicas and
-// its append-only file read them there.
+// its append-only file read them from there.
 func (m replicaData) Record(changes []byte) {
 	m.node.commands.Journal.Append(changes)
 	m.node.server.PassChanges()

@@ -37,7 +37,7 @@ func TestReplicaContinuesAfterRestart(t *testing.T) {
 	until(t, ours, "3", "GET", "c")
 	untilEqual(t, theirs, ours)
 	if got := theirs.Text("INFO", "stats"); !strings.Contains(got, "sync_full:1\r\n") || !strings.Contains(got, "sync_partial_ok:1\r\n") {
-		t.Errorf("a replica started again, and its primary says\n%s", got)
+		t.Errorf("after the replica's restart, want one full and one partial sync; the primary reports\n%s", got)
 	}
 }
 
@@ -73,7 +73,7 @@ func TestReplicasContinueAfterPrimaryRestart(t *testing.T) {
 	until(t, theirs, ":2\r\n", "DBSIZE")
 	untilEqual(t, ours, theirs)
 	if got := ours.Text("INFO", "stats"); !strings.Contains(got, "sync_full:0\r\n") || !strings.Contains(got, "sync_partial_ok:1\r\n") {
-		t.Errorf("a primary started again, and says\n%s", got)
+		t.Errorf("after the primary's restart, want one partial sync and no full sync; it reports\n%s", got)
 	}
 }
 
@@ -93,14 +93,14 @@ func TestShutdownWaitsForReplicas(t *testing.T) {
 	for string(ours.Do("SHUTDOWN", "ABORT")) != "+OK\r\n" { // repeat until SHUTDOWN is waiting
 	}
 	if got := string(leaving.Receive()); !strings.HasPrefix(got, "-ERR Errors trying to SHUTDOWN") {
-		t.Errorf("after ABORT: %q", got)
+		t.Errorf("reply to the aborted SHUTDOWN = %q, want an error", got)
 	}
 	if got := ours.Text("SET", "k", "x"); got != "OK" {
-		t.Errorf("a write after ABORT: %q", got)
+		t.Errorf("SET after SHUTDOWN ABORT = %q, want OK", got)
 	}
 	leaving.Send([]string{"SHUTDOWN"})
 	replica.acknowledge(offsetOf(t, ours) + 1000) // a high offset, which also covers the requests for acknowledgements that will follow
 	if got := <-code; got != exitOK {
-		t.Errorf("the exit code is %d", got)
+		t.Errorf("exit code = %d, want %d", got, exitOK)
 	}
 }

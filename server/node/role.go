@@ -13,7 +13,7 @@ import (
 )
 
 // controlPlane is a control plane whose nodes exchange messages, by gossip or
-// Raft. A pushed.Plane is different, since only clients send its topology.
+// Raft. A pushed.Plane is not one, since it gets its topology only from clients.
 type controlPlane interface {
 	command.Cluster
 	command.Gossiping
@@ -23,23 +23,23 @@ type controlPlane interface {
 	Start()
 	// Loaded informs the control plane that the node's data are loaded.
 	Loaded()
-	// reconfigure makes changed parameters effective.
+	// reconfigure applies changed parameters.
 	reconfigure(next *server.Config) error
 }
 
-// role makes the node a primary or a replica when the control plane orders it.
+// role makes the node a primary or a replica at the control plane's request.
 type role struct {
 	node *Node
 
 	mu     sync.Mutex
 	ready  bool       // the node's data are loaded
-	wanted *slot.Node // the primary to follow as soon as the data are loaded; nil: no order yet
+	wanted *slot.Node // the primary to follow as soon as the data are loaded; nil: none requested yet
 
 	reporting sync.Mutex     // locked while the parameter replicaof is being updated
 	late      sync.WaitGroup // background work that must end before the control plane is closed
 }
 
-// NowMillis returns the Unix time.
+// NowMillis returns the Unix time in milliseconds.
 func (r *role) NowMillis() int64 { return nowMillis() }
 
 // Replication returns the node's replication offset. The other results are for
@@ -56,8 +56,8 @@ func (r *role) Replication() (offset int64, linked bool, ageMillis int64) {
 }
 
 // Follow makes the node a replica of the given primary. With the zero Node, it
-// makes the node a primary. If the data are not loaded yet, Follow does this
-// afterwards.
+// makes the node a primary. If the data are not loaded yet, the change is
+// deferred until they are.
 func (r *role) Follow(primary slot.Node) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -81,8 +81,8 @@ func (r *role) follow(primary slot.Node) {
 	})
 }
 
-// loaded records that the node's data are loaded, and follows an earlier order
-// of the control plane.
+// loaded records that the node's data are loaded, and applies any role change
+// that the control plane requested earlier.
 func (r *role) loaded() {
 	r.mu.Lock()
 	r.ready = true
@@ -96,16 +96,17 @@ func (r *role) loaded() {
 	r.node.cluster.Loaded()
 }
 
-// HoldWrites holds back clients' writes until a Unix time. 0 ends the pause.
-// When HoldWrites returns without an error, no write is running.
+// HoldWrites holds back clients' writes until the Unix time untilMillis. An
+// argument of 0 ends the pause. When HoldWrites returns without an error, no
+// write is running.
 func (r *role) HoldWrites(untilMillis int64) error {
 	ctx, cancel := context.WithTimeout(r.node.alive, holdPatience)
 	defer cancel()
 	return r.node.control.dispatcher.HoldWrites(ctx, untilMillis)
 }
 
-// holdPatience is the longest time for which HoldWrites waits for running
-// scripts. After this time, the ordered failover fails.
+// holdPatience is how long, at most, HoldWrites waits for running scripts.
+// After that, the manual failover fails.
 const holdPatience = 5 * time.Second
 
 // Deliver sends a message that was published at another node to this node's
@@ -114,9 +115,9 @@ func (r *role) Deliver(channel, message []byte, shard bool) {
 	r.node.control.dispatcher.Deliver(channel, message, shard)
 }
 
-// Fail ends the node after an error of the control plane.
+// Fail stops the node after a fatal error in the control plane.
 func (r *role) Fail(err error) {
-	r.node.config.Log.Error("the node ends, since it cannot go on in its cluster", "error", err)
+	r.node.config.Log.Error("stopping the node after a fatal error in the control plane", "error", err)
 	r.node.fault.CompareAndSwap(nil, &err)
 	r.node.stop()
 }

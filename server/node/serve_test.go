@@ -61,8 +61,8 @@ func longPipeline(t *testing.T, start starter) {
 }
 
 // largeRepliesInOnePipeline sends many commands with large replies at once. The
-// server interrupts a connection after some replies to serve others. It must
-// then continue at the right command.
+// server pauses a connection after a few replies to serve other connections. It
+// must then resume at the right command.
 func largeRepliesInOnePipeline(t *testing.T, start starter) {
 	c := dial(t, start(t, nil))
 	const commands = 8
@@ -110,8 +110,7 @@ func byteAtATime(t *testing.T, start starter) {
 	}
 }
 
-// clientField returns a number from a line of CLIENT LIST. name is the name of
-// its field.
+// clientField returns the named numeric field from a line of CLIENT LIST.
 func clientField(t *testing.T, line, name string) int {
 	t.Helper()
 	match := regexp.MustCompile(` ` + name + `=(-?\d+)`).FindStringSubmatch(line)
@@ -130,7 +129,7 @@ func bigValuesAndTheirBuffers(t *testing.T, start starter) {
 		t.Fatalf("SET: %q", got)
 	}
 	if got := c.do("GET big"); got != bulk(big) {
-		t.Fatalf("GET answers %d bytes", len(got))
+		t.Fatalf("GET returned a wrong reply of %d bytes", len(got))
 	}
 	line := c.do("CLIENT LIST")
 	if kept := clientField(t, line, "tot-mem"); kept > 200<<10 {
@@ -147,13 +146,13 @@ func announcedLengthTakesNoMemory(t *testing.T, start starter) {
 	c2.send([]byte("*1000000\r\n$3\r\nDEL\r\n"))
 	for _, line := range strings.Split(watcher.do("CLIENT LIST"), "\n") {
 		if strings.HasPrefix(line, "id=") && clientField(t, line, "tot-mem") > 2<<20 {
-			t.Errorf("an announcement took memory: %s", line)
+			t.Errorf("memory was allocated for a declared length before the data arrived: %s", line)
 		}
 	}
 	watcher.expect("PING", "+PONG\r\n")
 }
 
-// infoField returns a number from INFO. name is the name of its field.
+// infoField returns the named numeric field from INFO.
 func infoField(t *testing.T, c *client, name string) int {
 	t.Helper()
 	match := regexp.MustCompile(`\r\n` + name + `:(\d+)\r\n`).FindStringSubmatch(c.do("INFO everything"))
@@ -165,7 +164,7 @@ func infoField(t *testing.T, c *client, name string) int {
 }
 
 // eventually waits until check returns true. If this takes longer than
-// patience, the test fails with the text claim.
+// patience, the test fails. claim describes the condition in the message.
 func eventually(t *testing.T, claim string, check func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); !check(); time.Sleep(pollPause) {
@@ -191,7 +190,7 @@ func clientThatDoesNotRead(t *testing.T, start starter) {
 		return infoField(t, other, "client_output_buffer_limit_disconnections") == 1
 	})
 	if n, err := io.Copy(io.Discard, c.conn); n > 90<<20 {
-		t.Errorf("the client got %d bytes (%v) beyond the limit", n, err)
+		t.Errorf("the client received %d bytes (%v), far more than the output buffer limit", n, err)
 	}
 	if n := infoField(t, other, "connected_clients"); n != 1 {
 		t.Errorf("%d clients are connected, want 1", n)
@@ -211,10 +210,10 @@ func maxBulkIsConfigured(t *testing.T, start starter) {
 	c := dial(t, start(t, func(c *server.Config) { c.MaxBulkBytes = 1 << 20 }))
 	c.send([]byte("*2\r\n$3\r\nGET\r\n$1048577\r\n"))
 	if got := c.reply(); got != "-ERR Protocol error: invalid bulk length\r\n" {
-		t.Errorf("beyond proto-max-bulk-len: %q", got)
+		t.Errorf("bulk string longer than proto-max-bulk-len: got %q, want a protocol error", got)
 	}
 	if got := c.reply(); got != "" {
-		t.Errorf("after a protocol error: %q", got)
+		t.Errorf("after a protocol error: got %q, want a closed connection", got)
 	}
 }
 
@@ -225,10 +224,10 @@ func maxClients(t *testing.T, start starter) {
 	b.expect("PING", "+PONG\r\n")
 	c := dial(t, addr)
 	if got := c.reply(); got != "-ERR max number of clients reached\r\n" {
-		t.Errorf("one client too many: %q", got)
+		t.Errorf("client beyond maxclients: got %q, want a refusal", got)
 	}
 	if got := c.reply(); got != "" {
-		t.Errorf("after the refusal: %q", got)
+		t.Errorf("after the refusal: got %q, want a closed connection", got)
 	}
 	a.expect("CONFIG SET maxclients 3", "+OK\r\n")
 	dial(t, addr).expect("PING", "+PONG\r\n")
@@ -251,7 +250,7 @@ func password(t *testing.T, start starter) {
 	stranger := dial(t, addr)
 	stranger.send(raw("SET", "k", strings.Repeat("x", 20<<10)))
 	if got := stranger.reply(); got != "-ERR Protocol error: unauthenticated bulk length\r\n" {
-		t.Errorf("a large argument before AUTH: %q", got)
+		t.Errorf("large argument before AUTH: got %q, want a protocol error", got)
 	}
 }
 
@@ -297,7 +296,7 @@ func idleClientIsClosed(t *testing.T, start starter) {
 	c := dial(t, start(t, func(c *server.Config) { c.TimeoutSeconds = 1 }))
 	c.expect("PING", "+PONG\r\n")
 	if got := c.reply(); got != "" { // reply waits until the server closes the connection
-		t.Errorf("an idle client got %q", got)
+		t.Errorf("an idle client got %q, want a closed connection", got)
 	}
 }
 
@@ -338,6 +337,6 @@ func servingAllocatesNothing(t *testing.T, start starter) {
 		n = testing.AllocsPerRun(50, serve)
 	}
 	if n > 0 {
-		t.Errorf("%v allocations for 64 commands", n)
+		t.Errorf("%v allocations for 64 commands, want 0", n)
 	}
 }

@@ -57,16 +57,16 @@ func TestSignalWhenDataCannotBeSaved(t *testing.T) {
 		failed = bytes.Contains(text, []byte("the server continues"))
 	}
 	if got := c.Text("SET", "k", "w"); got != "OK" {
-		t.Errorf("a write after the save that failed: %q", got)
+		t.Errorf("SET after the failed save = %q, want OK", got)
 	}
 	if err := os.Remove(dump); err != nil {
 		t.Fatal(err)
 	}
 	c.Send([]string{"SHUTDOWN"})
 	if got := <-code; got != exitOK {
-		t.Errorf("the exit code is %d", got)
+		t.Errorf("exit code = %d, want %d", got, exitOK)
 	}
 	if info, err := os.Stat(dump); err != nil || !info.Mode().IsRegular() {
-		t.Errorf("the data are not saved: %v", err)
+		t.Errorf("SHUTDOWN did not write the snapshot file: %v", err)
 	}
 }

@@ -34,7 +34,7 @@ func awaitMoveEnd(t *testing.T, c *client) map[string]string {
 			return move
 		}
 		if time.Now().After(end) {
-			t.Fatalf("the migration does not end: %v", move)
+			t.Fatalf("timed out waiting for the migration to end: %v", move)
 		}
 	}
 }
@@ -45,8 +45,8 @@ func awaitKeys(t *testing.T, c *client, keys int) {
 	awaitReply(t, c, "DBSIZE", fmt.Sprintf(":%d\r\n", keys))
 }
 
-// TestCancelledMovesLeaveAllKeys cancels migrations after different times. Then
-// each key must be at the owner of its slot, and only there.
+// TestCancelledMovesLeaveAllKeys cancels migrations after varying delays.
+// Afterwards, each key must be on the node that owns its slot, and only there.
 func TestCancelledMovesLeaveAllKeys(t *testing.T) {
 	t.Parallel()
 	const keys = 2000
@@ -76,7 +76,7 @@ func TestTargetsAskForSlots(t *testing.T) {
 	t.Parallel()
 	const keys = 200
 	from, to, _ := startFilledPair(t, keys)
-	for order, answer := range map[string]string{ // for each command, the error of Redis 8.8
+	for args, answer := range map[string]string{ // the error that Redis 8.8 returns for each command
 		"IMPORT 0 10":         "this node is already the owner of the slot range",
 		"IMPORT 5":            "wrong number of arguments for 'cluster|migration' command",
 		"IMPORT 5 6 7":        "wrong number of arguments for 'cluster|migration' command",
@@ -92,13 +92,13 @@ func TestTargetsAskForSlots(t *testing.T) {
 		"CANCEL ID x y":       "wrong number of arguments for 'cluster|migration' command",
 		"LIST ALL":            "unknown argument",
 	} {
-		from.expect("CLUSTER MIGRATION "+order, "-ERR "+answer+"\r\n")
+		from.expect("CLUSTER MIGRATION "+args, "-ERR "+answer+"\r\n")
 	}
 	task := to.do("CLUSTER MIGRATION IMPORT 0 8191 9000 16382")[len("$40\r\n"):][:40]
 	awaitReply(t, to, "CLUSTER MIGRATION STATUS ID "+task, "completed")
 	here, _ := strconv.Atoi(strings.Trim(to.do("DBSIZE"), ":\r\n"))
 	if here == 0 || here == keys {
-		t.Errorf("%d of %d keys have moved", here, keys)
+		t.Errorf("%d of %d keys moved, want some but not all", here, keys)
 	}
 	awaitKeys(t, from, keys-here)
 	awaitReply(t, from, "CLUSTER MIGRATION STATUS ALL", "completed")
@@ -108,7 +108,7 @@ func TestTargetsAskForSlots(t *testing.T) {
 }
 
 // TestMovesEndWithTheirNodes interrupts migrations: the target or the source
-// ends, the target runs out of memory, or FLUSHALL deletes the keys.
+// shuts down, the target runs out of memory, or FLUSHALL deletes the keys.
 func TestMovesEndWithTheirNodes(t *testing.T) {
 	t.Parallel()
 	const keys = 2000
@@ -122,7 +122,7 @@ func TestMovesEndWithTheirNodes(t *testing.T) {
 		from, to := begin(t)
 		to.send(raw("SHUTDOWN", "NOSAVE"))
 		if move := awaitMoveEnd(t, from); move["state"] != "failed" {
-			t.Errorf("%v", move)
+			t.Errorf("migration = %v, want state failed", move)
 		}
 		awaitKeys(t, from, keys)
 		from.expect("SET key:1 anew", "+OK\r\n")
@@ -145,7 +145,7 @@ func TestMovesEndWithTheirNodes(t *testing.T) {
 		from.expect("CLUSTER MIGRATESLOTS SLOTSRANGE 0 8191 NODE "+target, "+OK\r\n")
 		awaitMoveEnd(t, from)
 		if move := awaitMoveEnd(t, to); !strings.Contains(move["message"], "OOM") {
-			t.Errorf("%v", move)
+			t.Errorf("migration = %v, want an OOM message", move)
 		}
 		awaitKeys(t, to, 0)
 		awaitKeys(t, from, keys)
@@ -156,7 +156,7 @@ func TestMovesEndWithTheirNodes(t *testing.T) {
 		from.expect("FLUSHALL", "+OK\r\n")
 		move := awaitMoveEnd(t, from)
 		if sent, _ := strconv.Atoi(move["keys"]); move["state"] == "failed" && !strings.Contains(move["message"], "flushed") {
-			t.Errorf("%v, %d keys were sent", move, sent)
+			t.Errorf("migration = %v (%d keys sent), want a message that mentions the flush", move, sent)
 		}
 		if move["state"] == "failed" {
 			awaitKeys(t, to, 0)
@@ -178,7 +178,7 @@ func TestKilledTargetDeletesReceivedKeys(t *testing.T) {
 	owner := startPair(t, nil)[0]
 	cmd, addr := start("0")
 	from, to := dial(t, owner), dial(t, addr)
-	for _, c := range []*client{from, to} { // a long timeout, since the nodes may need much time to connect on a busy machine
+	for _, c := range []*client{from, to} { // a long timeout, since the nodes may be slow to connect on a busy machine
 		c.expect("CONFIG SET cluster-node-timeout 15000", "+OK\r\n")
 	}
 	meetNode(t, from, addr)

@@ -26,8 +26,8 @@ func (n *Node) newSlotMoves() *ranges.Moves {
 	})
 }
 
-// arrivals returns the migrations of slots to a server that were not finished
-// when the server wrote an RDB file.
+// arrivals returns the slot imports that were still in progress when an RDB
+// file was written.
 func arrivals(info *rdb.Info, count slot.Count) (all []command.Arrival) {
 	for _, i := range info.SlotImports {
 		all = append(all, command.ValkeyArrival(i.Name, i.Ranges))
@@ -48,7 +48,7 @@ func (n *Node) endArrivals() {
 		d.EndArrivals(func([]slot.Slot) {}) // keep the keys, since no other node has the slots
 		return
 	}
-	// Run this in the background: the step of the control plane that has made
-	// this node a primary must end first.
+	// Run this in the background: the control plane must first finish the
+	// step in which it promoted this node.
 	n.role.late.Go(func() { d.EndArrivals(n.cluster.EmptySlots) })
 }

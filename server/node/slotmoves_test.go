@@ -18,7 +18,7 @@ import (
 func startPair(t *testing.T, change func(*server.Config)) []string {
 	t.Helper()
 	addrs := startGossiping(t, 2, func(c *server.Config) {
-		c.Cluster.TimeoutMillis = 2000 // the nodes wait for this time before they serve clients
+		c.Cluster.TimeoutMillis = 2000 // the nodes wait this long before they serve clients
 		if change != nil {
 			change(c)
 		}
@@ -27,7 +27,7 @@ func startPair(t *testing.T, change func(*server.Config)) []string {
 	return addrs
 }
 
-// pair connects two nodes to a cluster, and divides the slots as startPair
+// pair joins two nodes into a cluster, and divides the slots as startPair
 // describes.
 func pair(t testing.TB, addrs []string) {
 	t.Helper()
@@ -76,15 +76,15 @@ func moveSlots(t testing.TB, from, to *client, ranges string) {
 				break
 			}
 			if move["state"] == "failed" || time.Now().After(end) {
-				t.Fatalf("the migration ends with %v, and at the target with %v", move, lastMove(t, to))
+				t.Fatalf("the migration did not succeed: %v; on the target: %v", move, lastMove(t, to))
 			}
 		}
 	}
 }
 
-// unpredictable holds words of commands whose replies may differ between two
-// servers. They depend on chance or on the time, or contain a score, which
-// Valkey formats differently.
+// unpredictable lists commands and options whose replies may differ between two
+// servers. These replies are random, depend on the clock, or contain a score,
+// which Valkey formats differently.
 var unpredictable = []string{"ZINCRBY", "SPOP", "EVAL", "PEXPIRE", "EXPIRE", "PX", "EX", "BLPOP", "BRPOP", "BZPOPMIN"}
 
 // TestClientsDoNotNoticeThatSlotsMove changes keys of all types while their
@@ -140,8 +140,8 @@ func changeWhileSlotsMove(t *testing.T, addrs []string) {
 			}
 			alone.Send(unit...)
 			for i := range unit {
-				if got := string(alone.Receive()); got != want[i] && (got[0] != '-' || want[i][0] != '-') { // the servers have different texts for some errors
-					t.Fatalf("%v: the cluster answers %q, a server of its own %q", unit[i], want[i], got)
+				if got := string(alone.Receive()); got != want[i] && (got[0] != '-' || want[i][0] != '-') { // the servers word some errors differently
+					t.Fatalf("%v: the cluster answers %q, a standalone server %q", unit[i], want[i], got)
 				}
 			}
 			return
@@ -191,7 +191,7 @@ func changeWhileSlotsMove(t *testing.T, addrs []string) {
 }
 
 // cancelledMove begins a migration, and cancels it after the given number of
-// checks. moved reports whether this was too late.
+// status polls. moved reports whether the migration succeeded anyway.
 func cancelledMove(t *testing.T, from, to *client, ranges string, checks int) (moved bool) {
 	t.Helper()
 	target := to.do("CLUSTER MYID")[len("$40\r\n"):][:40]
@@ -235,7 +235,7 @@ func TestReplicasFollowSlotsThatMove(t *testing.T) {
 }
 
 // BenchmarkSlotsMove moves 64 MiB of values back and forth between two nodes.
-// Each value has 1 KiB.
+// Each value is 1 KiB.
 func BenchmarkSlotsMove(b *testing.B) {
 	const keys, valueBytes = 64 << 10, 1 << 10
 	addrs := make([]string, 2)

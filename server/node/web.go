@@ -30,7 +30,7 @@ func (n *Node) serveWeb(handler http.Handler) {
 }
 
 // webListener is a net.Listener. Its connections were accepted on the node's
-// port for clients, and then recognised as HTTP.
+// client port, and then recognised as HTTP.
 type webListener struct {
 	conns  chan net.Conn
 	closed chan struct{}

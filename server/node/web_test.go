@@ -45,7 +45,7 @@ func TestHTTPClients(t *testing.T) {
 	}))
 	client := &http.Client{Transport: new(http.Transport)}
 	defer client.CloseIdleConnections()
-	for range 3 { // the later requests use the same connection again
+	for range 3 { // the later requests reuse the connection
 		for _, test := range []struct{ method, path, body, want string }{
 			{"GET", "/v1/x?y=z%20z", "", "GET /v1/x?y=z%20z 0 "},
 			{"POST", "/small", "SET a by-a-page\r\n", "POST /small 17 "},
@@ -62,7 +62,7 @@ func TestHTTPClients(t *testing.T) {
 			got, err := io.ReadAll(response.Body)
 			response.Body.Close()
 			if err != nil || string(got) != test.want {
-				t.Errorf("%s %s: %.80q of %d bytes, %v", test.method, test.path, got, len(got), err)
+				t.Errorf("%s %s: unexpected response %.80q (%d bytes), %v", test.method, test.path, got, len(got), err)
 			}
 		}
 	}
@@ -74,7 +74,8 @@ func TestHTTPClients(t *testing.T) {
 }
 
 // TestHTTPClientsLeave closes connections in the middle of a request, and while
-// the handler is still running. The node must be able to end meanwhile.
+// the handler is still running. The node must be able to shut down while a
+// request is still incomplete.
 func TestHTTPClientsLeave(t *testing.T) {
 	left := make(chan struct{})
 	addr := startWeb(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -130,7 +131,7 @@ func TestHTTPAnswersArriveWhole(t *testing.T) {
 				got, err := io.ReadAll(response.Body)
 				response.Body.Close()
 				if err != nil || string(got) != "whole" {
-					t.Errorf("%q, %v", got, err)
+					t.Errorf("body = %q, %v; want %q", got, err, "whole")
 					return
 				}
 			}

@@ -24,7 +24,7 @@ func startReplicas(t *testing.T) (primary *peer.Conn, replicas [2]*peer.Conn) {
 	return primary, replicas
 }
 
-// TestWritableReplicaDeletesItsOwnKeys has clients that write expiring keys to
+// In TestWritableReplicaDeletesItsOwnKeys, clients write expiring keys to
 // replicas. The replicas must delete these keys themselves, since their primary
 // does not have them.
 func TestWritableReplicaDeletesItsOwnKeys(t *testing.T) {

@@ -32,9 +32,9 @@ const (
 type AOFOptions struct {
 	Fsync            Fsync
 	NoFsyncOnRewrite bool // no syncs during a snapshot: no-appendfsync-on-rewrite
-	CommandBase      bool // bases consist of commands, not of an RDB file: aof-use-rdb-preamble no
-	Timestamps       bool // each write begins with the time: aof-timestamp-enabled
-	LoadTruncated    bool // Load cuts off an incomplete end: aof-load-truncated
+	CommandBase      bool // a base is written as commands, not as an RDB file: aof-use-rdb-preamble no
+	Timestamps       bool // each write begins with a timestamp: aof-timestamp-enabled
+	LoadTruncated    bool // Load cuts off an incomplete tail: aof-load-truncated
 	// An automatic rewrite begins when the file has more than RewriteMinBytes
 	// bytes, and has grown by RewritePercent since the last rewrite. If
 	// RewritePercent is 0, there are no automatic rewrites.
@@ -61,9 +61,9 @@ type AOFConfig struct {
 	Log     *slog.Logger
 }
 
-// AOF is an append-only file in the format of Redis 7.0. It is a folder with a
-// base, which holds the keys of one moment, and with increments, which hold the
-// later commands.
+// AOF is an append-only file in the format of Redis 7.0. It is a folder that
+// contains a base, which is a point-in-time snapshot of the keys, and
+// increments, which hold the commands since then.
 //
 //	off -- TurnOn --> waiting -- first base stored --> on -- TurnOff --> off
 //	off -- Start ------------------------------------> on
@@ -81,7 +81,7 @@ type AOF struct {
 	rewrite  rewriting
 }
 
-// aofMode is the state of an AOF. The comment of AOF draws the transitions.
+// aofMode is the state of an AOF. See AOF for the transitions.
 type aofMode uint8
 
 const (
@@ -133,7 +133,7 @@ func (a *AOF) Load(ctx context.Context, keys AOFKeys) (AOFLoaded, error) {
 
 // Start turns the AOF on, and continues the existing files. Call it after Load.
 // If there is no append-only file yet, Start first stores a base with the
-// present keys.
+// current keys.
 func (a *AOF) Start(ctx context.Context) error {
 	m, err := a.folder.readUpgraded()
 	if err != nil {
@@ -160,7 +160,7 @@ func (a *AOF) Start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if fresh { // after the file was created, since a manifest must never name a missing file
+	if fresh { // store the manifest only after creating the file, since a manifest must never name a missing file
 		if err := a.folder.store(m); err != nil {
 			_ = last.file.Close() // the file is empty, so an error does no harm
 			return err
@@ -181,7 +181,7 @@ func (a *AOF) Start(ctx context.Context) error {
 // as Redis does.
 func (a *AOF) Flush() error { return a.writer.flush() }
 
-// TurnOn begins a new append-only file with the present keys (CONFIG SET
+// TurnOn begins a new append-only file with the current keys (CONFIG SET
 // appendonly yes). An older append-only file stays valid until the first base
 // is stored. If that fails, Run tries again.
 func (a *AOF) TurnOn(ctx context.Context) error {
@@ -217,7 +217,7 @@ func (a *AOF) TurnOff() error {
 }
 
 // Renew begins a new append-only file if the AOF is on. Call it after a full
-// sync, which replaces all keys and the journal by those of a primary.
+// sync, which replaces all keys and the journal with those of a primary.
 func (a *AOF) Renew(ctx context.Context) error {
 	a.mu.Lock()
 	on := a.mode != aofOff
@@ -235,7 +235,8 @@ func (a *AOF) Run(ctx context.Context) error {
 	return a.TurnOff()
 }
 
-// tick does the work that is due. It reports whether the next tick can be late.
+// tick does the work that is due. It reports whether the AOF is idle, in which
+// case the next tick may be delayed.
 func (a *AOF) tick(ctx context.Context) (idle bool) {
 	a.writer.tick()
 	a.mu.Lock()

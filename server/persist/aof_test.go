@@ -39,7 +39,7 @@ func TestFilesAfterCrashes(t *testing.T) {
 			}
 			found, _, err := loadFolder(t, crashed(t, dir))
 			if err != nil || !maps.Equal(found.keys, m.keys) {
-				t.Errorf("seed %d, %s: a crash leaves %d keys of %d, or others; %v", seed, when, len(found.keys), len(m.keys), err)
+				t.Errorf("seed %d, %s: keys differ after a crash (got %d, want %d); %v", seed, when, len(found.keys), len(m.keys), err)
 			}
 		}
 		change := func() {
@@ -73,7 +73,7 @@ func TestFilesAfterCrashes(t *testing.T) {
 				m.must(err)
 				next.options, next.snapshot = m.options, m.snapshot
 				if !maps.Equal(next.keys, m.keys) {
-					t.Fatalf("seed %d: a start finds other keys", seed)
+					t.Fatalf("seed %d: the keys differ after a restart", seed)
 				}
 				m = next
 				m.must(m.aof.Start(t.Context()))
@@ -118,10 +118,10 @@ func TestRewriteLeavesThreeFiles(t *testing.T) {
 	m.aof.rewrites.Wait()
 	want := []string{"appendonly.aof.2.base.rdb", "appendonly.aof.2.incr.aof", "appendonly.aof.manifest"}
 	if got := files(t, dir); !slices.Equal(got, want) {
-		t.Errorf("%q are left, want %q", got, want)
+		t.Errorf("remaining files = %q, want %q", got, want)
 	}
 	if s := m.aof.State(); s.Bytes >= before.Bytes || s.BaseBytes != s.Bytes || s.Rewrites != 1 || s.Rewriting || !s.On {
-		t.Errorf("%+v before, then %+v", before, s)
+		t.Errorf("state before the rewrite: %+v; unexpected state after it: %+v", before, s)
 	}
 	m.must(m.aof.TurnOff())
 }
@@ -139,7 +139,7 @@ func TestOldSingleFile(t *testing.T) {
 			m.must(os.WriteFile(filepath.Join(dir, "appendonlydir", "appendonly.aof.manifest"), []byte("file appendonly.aof seq 1 type b\n"), 0o600))
 		}
 		if _, err := m.aof.Load(t.Context(), m); err != nil || m.keys["a"] != "b" {
-			t.Fatalf("%q, %v", m.keys, err)
+			t.Fatalf("Load: keys %q, error %v; want a=b", m.keys, err)
 		}
 		m.must(m.aof.Start(t.Context()))
 		m.do("set", "c", "d")
@@ -162,7 +162,7 @@ func TestRewritesBeginByThemselves(t *testing.T) {
 		{201, 100, 200, 100, true}, {65, 0, 64, 100, true}, {1 << 62, 1, 0, 100, true},
 	} {
 		if got := grown(c.bytes, c.base, c.min, c.percent); got != c.want {
-			t.Errorf("%+v: %v", c, got)
+			t.Errorf("grown(%+v) = %v", c, got)
 		}
 	}
 	for failures, want := range []time.Duration{0, time.Second, time.Second, time.Minute, 2 * time.Minute, 4 * time.Minute} {
@@ -171,7 +171,7 @@ func TestRewritesBeginByThemselves(t *testing.T) {
 		}
 	}
 	if rewriteDelay(1000) != time.Hour {
-		t.Error("rewrites are put off for more than an hour")
+		t.Error("rewriteDelay is not capped at one hour")
 	}
 	dir := t.TempDir()
 	m := newModel(t, dir)
@@ -184,7 +184,7 @@ func TestRewritesBeginByThemselves(t *testing.T) {
 		m.aof.writer.syncs.Wait() // otherwise, the next write might wait for this sync
 		m.aof.rewrites.Wait()
 		if s := m.aof.State(); s.Bytes > 1100 {
-			t.Fatalf("no rewrite: %+v", s)
+			t.Fatalf("no rewrite began although the file outgrew the threshold: %+v", s)
 		}
 	}
 	m.must(m.aof.TurnOff())
@@ -199,13 +199,13 @@ func TestFailedRewritesCount(t *testing.T) {
 	m.must(m.aof.BeginRewrite(t.Context()))
 	m.aof.rewrites.Wait()
 	if s := m.aof.State(); !s.LastRewriteFailed || s.Failures != 1 || s.Rewrites != 0 {
-		t.Errorf("after a rewrite that failed: %+v", s)
+		t.Errorf("state after a failed rewrite = %+v, want 1 failure and no rewrite", s)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	m.snapshot = func(string) error { cancel(); return ctx.Err() }
 	m.must(m.aof.BeginRewrite(ctx))
 	m.aof.rewrites.Wait()
 	if s := m.aof.State(); s.Failures != 1 {
-		t.Errorf("after one that was given up: %+v", s)
+		t.Errorf("state after a cancelled rewrite = %+v, want still 1 failure", s)
 	}
 }

@@ -14,8 +14,8 @@ import (
 	"slotbench/server/value"
 )
 
-// itemsPerCommand is the largest number of elements that one command of a base
-// adds, as in Redis.
+// itemsPerCommand is the maximum number of elements per command in a base, as
+// in Redis.
 const itemsPerCommand = 64
 
 // commandSnapshot writes a base that consists of commands (aof-use-rdb-preamble
@@ -105,7 +105,7 @@ func (c *keyCommands) Text(text []byte) {
 	c.add(text)
 }
 
-// Score receives the score of the member that Text has received before.
+// Score receives the score of the member last passed to Text.
 func (c *keyCommands) Score(score float64) {
 	c.add(value.AppendScore(nil, score))
 	c.add(c.member)

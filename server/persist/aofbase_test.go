@@ -83,8 +83,8 @@ func TestCommandsMakeTheSameKeys(t *testing.T) {
 	}
 }
 
-// TestCommandSnapshotFails checks that commandSnapshot ends after a failure of
-// either side, and returns the first error.
+// TestCommandSnapshotFails checks that commandSnapshot returns the first error
+// when either the snapshot or its conversion to commands fails.
 func TestCommandSnapshotFails(t *testing.T) {
 	planned := errors.New("planned")
 	err := commandSnapshot(t.Context(), io.Discard, func(_ context.Context, w io.Writer) error {
@@ -102,12 +102,12 @@ func TestCommandSnapshotFails(t *testing.T) {
 		}
 	})
 	if err == nil {
-		t.Error("other data were accepted as an RDB file")
+		t.Error("invalid data were accepted as an RDB file")
 	}
 }
 
-// TestBaseNotesItsTime checks that a base of commands begins with the time.
-// redis-check-aof needs it to truncate the file to that time.
+// TestBaseNotesItsTime checks that a base of commands begins with a timestamp,
+// which redis-check-aof needs to truncate the file to a point in time.
 func TestBaseNotesItsTime(t *testing.T) {
 	dir := t.TempDir()
 	m := newModel(t, dir)

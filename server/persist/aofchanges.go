@@ -12,12 +12,12 @@ import (
 // replicas.
 var keyless = []string{"ping", "replconf", "publish", "spublish"}
 
-// keylessMarks holds texts that occur in every keyless command, in the spelling
-// of this server, of primaries and of nearly all clients. The texts may also
-// occur in other commands, as arguments.
+// keylessMarks holds byte strings that reveal a keyless command. Every such
+// command contains one, as spelled by this server, by primaries and by nearly
+// all clients. They may also occur as arguments of other commands.
 var keylessMarks = [][]byte{[]byte("PING\r\n"), []byte("REPLCONF\r\n"), []byte("PUBLISH\r\n"), []byte("publish\r\n")}
 
-// longestMark is the length of the longest text in keylessMarks.
+// longestMark is the length of the longest entry in keylessMarks.
 const longestMark = len("REPLCONF\r\n")
 
 // changesOf returns pieces of the journal without the keyless commands.

@@ -31,7 +31,7 @@ func TestOnlyChangesAreKept(t *testing.T) {
 			pieces, rest = append(pieces, rest[:n]), rest[n:]
 		}
 		if got := bytes.Join(changesOf(pieces), nil); !bytes.Equal(got, want) {
-			t.Fatalf("of the pieces %q, %q are kept, want %q", pieces, got, want)
+			t.Fatalf("changesOf(%q) = %q, want %q", pieces, got, want)
 		}
 	}
 }
@@ -44,7 +44,7 @@ func BenchmarkChangesOf(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		if len(changesOf(pieces)) != 1 {
-			b.Fatal("nothing is left")
+			b.Fatal("changesOf did not return exactly one piece")
 		}
 	}
 }

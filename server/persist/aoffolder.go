@@ -13,10 +13,10 @@ import (
 
 // The names of temporary files. If a rewrite is interrupted, its files remain.
 const (
-	temporaryBase      = "temp-rewriteaof-bg-%d.aof" // with the process's id
+	temporaryBase      = "temp-rewriteaof-bg-%d.aof" // %d is the process ID
 	temporaryBases     = "temp-rewriteaof-*.aof"
-	temporaryIncrement = "temp-%s.incr"                 // with appendfilename
-	temporaryManifest  = "temp-%s" + aof.ManifestSuffix // with appendfilename
+	temporaryIncrement = "temp-%s.incr"                 // %s is appendfilename
+	temporaryManifest  = "temp-%s" + aof.ManifestSuffix // %s is appendfilename
 )
 
 // aofFolder is the folder of an append-only file.
@@ -125,8 +125,8 @@ func (f aofFolder) bytes(file aof.File) int64 {
 	return info.Size()
 }
 
-// openIncrement opens a file for appending, and creates it if necessary. With
-// empty set, an existing file loses its content.
+// openIncrement opens a file for appending, and creates it if necessary. If empty
+// is true, it truncates an existing file.
 func (f aofFolder) openIncrement(name string, empty bool) (*increment, error) {
 	flags := os.O_WRONLY | os.O_APPEND | os.O_CREATE
 	if empty {
@@ -138,7 +138,7 @@ func (f aofFolder) openIncrement(name string, empty bool) (*increment, error) {
 	}
 	info, err := file.Stat()
 	if err != nil {
-		_ = file.Close() // keep the first error, which says more
+		_ = file.Close() // keep the first error, which is more informative
 		return nil, err
 	}
 	return &increment{file: diskFile{file}, bytes: info.Size()}, nil

@@ -19,7 +19,7 @@ type increment struct {
 	begun bool // this process has written commands to the file
 }
 
-// cut is a position in the journal. Changes before it belong to the present
+// cut is a position in the journal. Changes before it belong to the current
 // increment, and changes after it to the next one.
 type cut struct {
 	at     int64
@@ -28,14 +28,14 @@ type cut struct {
 }
 
 // continueIn makes the writer use another increment for all changes after the
-// journal's present end. If every slot is locked during the call, the present
-// keys include exactly the changes before that position.
+// journal's current end. If every slot is locked during the call, the current
+// keys reflect exactly the changes before that position.
 func (w *aofWriter) continueIn(next *increment) {
 	reader := w.config.Journal.ReadOn()
 	w.nextCut.Store(&cut{at: reader.Offset(), reader: reader, next: next})
 }
 
-// changeIncrement ends the present increment, and continues with the next one.
+// changeIncrement ends the current increment, and continues with the next one.
 func (w *aofWriter) changeIncrement(c *cut) {
 	if w.current != nil {
 		w.retired = append(w.retired, w.current.file)
@@ -50,7 +50,7 @@ func (w *aofWriter) changeIncrement(c *cut) {
 	w.nextCut.CompareAndSwap(c, nil)
 }
 
-// skipToCut changes to the next increment at once. It drops older changes that
+// skipToCut switches to the next increment at once. It drops older changes that
 // were not written yet, since the new base includes them. baseBytes is the size
 // of that base.
 func (w *aofWriter) skipToCut(baseBytes int64) {
@@ -70,8 +70,8 @@ func (w *aofWriter) begin(into *increment, earlierBytes int64) {
 	w.skipToCut(earlierBytes)
 }
 
-// writeUntil writes the journal's changes up to an offset, at which a command
-// must begin.
+// writeUntil writes the journal's changes up to the offset end, which must be
+// a command boundary.
 func (w *aofWriter) writeUntil(end int64) error {
 	if w.current == nil {
 		return nil
@@ -103,8 +103,8 @@ func (w *aofWriter) writeUntil(end int64) error {
 	return nil
 }
 
-// appendHeading appends what a write must contain before its commands: the
-// time, if timestamps are enabled, and selectZero in a new increment.
+// appendHeading appends what a write must contain before its commands: a
+// timestamp, if enabled, and selectZero in a new increment.
 func (w *aofWriter) appendHeading(pieces [][]byte) [][]byte {
 	if w.config.Options().Timestamps {
 		if now := w.config.Clock().Unix(); now != w.annotatedSecond {
@@ -119,14 +119,14 @@ func (w *aofWriter) appendHeading(pieces [][]byte) [][]byte {
 	return pieces
 }
 
-// annotation returns a comment line for an append-only file that contains the
-// time, in Unix seconds.
+// annotation returns the comment line that records a timestamp, in Unix
+// seconds, in an append-only file.
 func annotation(second int64) []byte { return fmt.Appendf(nil, "%s%d\r\n", aof.Annotation, second) }
 
 // undo removes the bytes of a failed write from the file. If that is
 // impossible, it removes them from the batch, so that the next write continues
-// after them. bytes is the number of bytes that were written. The last of them
-// are the first part bytes of w.batch[piece].
+// after them. bytes is how much was written in total. The write stopped in
+// w.batch[piece], after w.batch[piece][:part].
 func (w *aofWriter) undo(bytes int64, piece, part int) {
 	err := w.current.file.Truncate(w.current.bytes)
 	if err == nil {
@@ -138,7 +138,7 @@ func (w *aofWriter) undo(bytes int64, piece, part int) {
 	w.batch = w.batch[piece:]
 }
 
-// aofFile is the file of an increment. Tests replace it by one in memory.
+// aofFile is the file of an increment. Tests replace it with one in memory.
 type aofFile interface {
 	Name() string
 	Write(p []byte) (n int, err error)
@@ -150,6 +150,6 @@ type aofFile interface {
 // diskFile is an aofFile on a disk.
 type diskFile struct{ *os.File }
 
-// Sync stores the file's bytes on disk. Where the system allows it, Sync omits
-// the file's times, which takes less time.
+// Sync stores the file's bytes on disk. Where the system allows it, Sync skips
+// the file's timestamps, which is faster.
 func (f diskFile) Sync() error { return syncData(f.File) }

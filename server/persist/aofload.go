@@ -35,7 +35,7 @@ type AOFLoaded struct {
 	Files    int
 	Bytes    int64
 	Commands int64
-	CutBytes int64 // size of an incomplete end that was removed from the file
+	CutBytes int64 // size of the incomplete tail that was removed from the file
 }
 
 // ErrDamaged means that an append-only file cannot be read completely.
@@ -50,7 +50,7 @@ type aofLoader struct {
 }
 
 // loadFile loads one file. Only the last file may end within a command or
-// transaction, as after a crash. loadFile removes this incomplete end.
+// transaction, as after a crash. loadFile removes this incomplete tail.
 func (l *aofLoader) loadFile(ctx context.Context, name string, last bool) error {
 	file, err := os.Open(name)
 	if err != nil {
@@ -87,7 +87,7 @@ func (l *aofLoader) loadFile(ctx context.Context, name string, last bool) error 
 	return l.cut(name, whole)
 }
 
-// cut shortens a file. whole is the new length.
+// cut truncates a file to the length given by whole.
 func (l *aofLoader) cut(name string, whole int64) error {
 	info, err := os.Stat(name)
 	if err != nil {
@@ -153,5 +153,5 @@ func refusal(reply []byte) string {
 	return ""
 }
 
-// rdbHeadBytes is the length of the beginning that distinguishes an RDB file.
+// rdbHeadBytes is the length of the header that identifies an RDB file.
 const rdbHeadBytes = 9

@@ -49,8 +49,8 @@ func commands(lines ...string) (text string) {
 }
 
 // TestTruncatedAtEveryByte loads files that end within their last command or
-// transaction. Load must remove the incomplete part, and new commands must be
-// possible afterwards.
+// transaction. Load must remove the incomplete part, and the file must accept
+// new commands afterwards.
 func TestTruncatedAtEveryByte(t *testing.T) {
 	whole := commands("SELECT 0", "set a 1") + "#TS:1700000000\r\n"
 	for _, last := range []string{commands("set a 2"), "#TS:1700000001\r\n" + commands("MULTI", "set a 2", "set b 3", "EXEC")} {
@@ -63,7 +63,7 @@ func TestTruncatedAtEveryByte(t *testing.T) {
 			left, err := os.ReadFile(names[0])
 			m.must(err)
 			if !strings.HasPrefix(whole+last[:cut], string(left)) || loaded.CutBytes != int64(len(whole)+cut-len(left)) {
-				t.Fatalf("cut to %q: %q is left, %d bytes are said to be cut off", last[:cut], left, loaded.CutBytes)
+				t.Fatalf("cut to %q: the file now holds %q, but CutBytes = %d", last[:cut], left, loaded.CutBytes)
 			}
 			m.must(m.aof.Start(t.Context()))
 			m.do("set", "c", "4")
@@ -109,7 +109,7 @@ func TestDamagedFilesAreRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, _, err := loadFolder(t, dir); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), names[0]) {
-		t.Errorf("a file is missing: %v", err)
+		t.Errorf("Load with a missing file = %v, want ErrDamaged with the file's name", err)
 	}
 }
 
@@ -131,11 +131,11 @@ func FuzzAOF(f *testing.F) {
 		}
 		keys, whole, err := read(text)
 		if err == nil && whole != int64(len(text)) || whole > int64(len(text)) {
-			t.Fatalf("%d bytes are read of %d", whole, len(text))
+			t.Fatalf("apply consumed %d bytes of a %d-byte input", whole, len(text))
 		}
 		again, all, failed := read(text[:whole])
 		if failed != nil || all != whole || !maps.Equal(keys, again) {
-			t.Fatalf("the complete part has %d bytes (%v), of which only %d are read again (%v)", whole, err, all, failed)
+			t.Fatalf("the complete part has %d bytes (%v), but reading it again gives a different result: %d bytes (%v)", whole, err, all, failed)
 		}
 	})
 }

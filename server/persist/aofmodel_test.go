@@ -77,8 +77,8 @@ func (m *model) apply(args []string) string {
 	return "+OK\r\n"
 }
 
-// write writes a snapshot as an RDB file. While no key can change, it calls the
-// function that it was given.
+// write writes a snapshot as an RDB file. It calls the callback, at, while no
+// key can change.
 func (m *model) write(_ context.Context, w io.Writer, at func()) error {
 	if err := m.step("before"); err != nil {
 		return err
@@ -171,7 +171,7 @@ func loadFolder(t testing.TB, dir string) (*model, AOFLoaded, error) {
 func same(t testing.TB, dir string, want map[string]string, when string) {
 	t.Helper()
 	if m, _, err := loadFolder(t, dir); err != nil || !maps.Equal(m.keys, want) {
-		t.Errorf("%s: %d keys are loaded, want %d, or they differ; %v", when, len(m.keys), len(want), err)
+		t.Errorf("%s: the loaded keys differ (got %d, want %d); %v", when, len(m.keys), len(want), err)
 	}
 }
 
@@ -186,7 +186,7 @@ func crashed(t testing.TB, dir string) string {
 	return to
 }
 
-// files returns the names of all files of the append-only file in dir.
+// files returns the names of all files in the AOF folder under dir.
 func files(t testing.TB, dir string) (names []string) {
 	t.Helper()
 	entries, err := os.ReadDir(filepath.Join(dir, "appendonlydir"))

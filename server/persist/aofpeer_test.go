@@ -38,7 +38,7 @@ func startOn(t testing.TB, dir string, args ...string) *peer.Conn {
 
 // TestRealServerLoadsOurFiles checks that a real Redis server loads the files
 // of this package, even after a rewrite and a crash. redis-check-aof must find
-// no fault in them.
+// no errors in them.
 func TestRealServerLoadsOurFiles(t *testing.T) {
 	check := aofCheck(t)
 	dir := t.TempDir()
@@ -62,10 +62,10 @@ func TestRealServerLoadsOurFiles(t *testing.T) {
 		}
 		c := startOn(t, at)
 		if n := c.Text("dbsize"); n != "1001" {
-			t.Errorf("%s: a real server finds %s keys", name, n)
+			t.Errorf("%s: a real server loaded %s keys, want 1001", name, n)
 		}
 		if got := c.Text("get", "key999"); got != m.keys["key999"] || c.Text("get", "a") != "old" {
-			t.Errorf("%s: a real server finds other values", name)
+			t.Errorf("%s: a real server loaded different values", name)
 		}
 	}
 }
@@ -91,12 +91,12 @@ func TestFilesOfARealServer(t *testing.T) {
 	m.aof.config.Filename, m.aof.folder.name = name, name
 	loaded, err := m.aof.Load(t.Context(), m)
 	if err != nil || len(m.keys) != 101 || m.keys["a"] != "12" || loaded.CutBytes != 0 {
-		t.Fatalf("%d keys, %+v, %v", len(m.keys), loaded, err)
+		t.Fatalf("Load: %d keys, %+v, %v; want 101 keys, a=12 and nothing cut off", len(m.keys), loaded, err)
 	}
 	m.must(m.aof.Start(t.Context()))
 	m.do("set", "more", "keys")
 	m.must(m.aof.TurnOff())
 	if n := startOn(t, at, "--appendfilename", name).Text("dbsize"); n != "102" {
-		t.Errorf("the real server finds %s keys in its file", n)
+		t.Errorf("the real server loaded %s keys, want 102", n)
 	}
 }

@@ -35,7 +35,7 @@ type rewriting struct {
 }
 
 // BeginRewrite starts a rewrite in the background. It replaces the append-only
-// file by a shorter one with the same keys. If the AOF is off, BeginRewrite
+// file with a shorter one with the same keys. If the AOF is off, BeginRewrite
 // stores a new file too, as BGREWRITEAOF does in Redis. If a rewrite is running
 // already, BeginRewrite returns command.ErrRewriting.
 func (a *AOF) BeginRewrite(ctx context.Context) error {
@@ -86,7 +86,7 @@ func (a *AOF) rewritten(err error, stopped bool) {
 		return
 	}
 	if stopped {
-		a.config.Log.Info("the rewrite of the append-only file was given up")
+		a.config.Log.Info("the rewrite of the append-only file was cancelled")
 		return
 	}
 	r.failures++
@@ -95,7 +95,7 @@ func (a *AOF) rewritten(err error, stopped bool) {
 }
 
 // rewriteDue reports whether a scheduled or automatic rewrite must begin now.
-// The caller holds the lock.
+// The caller must hold a.mu.
 func (a *AOF) rewriteDue() bool {
 	r := &a.rewrite
 	if r.scheduled && r.stop == nil {
@@ -129,8 +129,8 @@ func grown(bytes, base, minBytes int64, percent int) bool {
 	return percent > 0 && bytes > minBytes && float64(bytes)*100/float64(max(base, 1))-100 >= float64(percent)
 }
 
-// rewriteNow stores a new base and an increment. The base holds the keys of one
-// moment, and the increment receives the changes after that moment.
+// rewriteNow stores a new base and an increment. The base is a snapshot taken
+// at one moment, and the increment receives the changes after that moment.
 //
 //	1  create the next increment, and list it in the manifest
 //	2  at the snapshot's moment, begin to write changes to that increment
@@ -160,7 +160,7 @@ func (a *AOF) rewriteNow(ctx context.Context) error {
 	return a.firstBase(ctx, m, base, mode == aofWaiting)
 }
 
-// replaceBase does the steps of rewriteNow if the AOF is on.
+// replaceBase performs the steps of rewriteNow if the AOF is on.
 func (a *AOF) replaceBase(ctx context.Context, m aof.Manifest, base string) error {
 	m, f := m.WithIncrement(a.config.Filename)
 	next, err := a.folder.openIncrement(f.Name, true)
@@ -184,10 +184,10 @@ func (a *AOF) replaceBase(ctx context.Context, m aof.Manifest, base string) erro
 	return a.publish(m, map[string]string{base: f.Name}, bytes)
 }
 
-// firstBase does the steps of rewriteNow if the AOF is off or waiting for its
-// first base. With follow set, an increment with the later changes is stored
-// too. It gets its final name, and the manifest is written, only when the base
-// is complete.
+// firstBase performs the steps of rewriteNow if the AOF is off or waiting for
+// its first base. If follow is true, it also stores an increment with the later
+// changes. Only when the base is complete does it rename that increment and
+// write the manifest.
 func (a *AOF) firstBase(ctx context.Context, m aof.Manifest, base string, follow bool) (err error) {
 	atMoment := func() {}
 	increment := a.folder.file(fmt.Sprintf(temporaryIncrement, a.config.Filename))
@@ -211,12 +211,12 @@ func (a *AOF) firstBase(ctx context.Context, m aof.Manifest, base string, follow
 	}
 	if err != nil && follow {
 		a.writer.drop()
-		_ = os.Remove(increment) // keep the first error, which says more
+		_ = os.Remove(increment) // keep the first error, which is more informative
 	}
 	return err
 }
 
-// adopt stores a manifest and makes it the AOF's present one.
+// adopt stores a manifest and makes it the AOF's current one.
 func (a *AOF) adopt(m aof.Manifest) error {
 	if err := a.folder.store(m); err != nil {
 		return err
@@ -260,8 +260,8 @@ func (a *AOF) baseFormat() aof.BaseFormat {
 	return aof.RDB
 }
 
-// writeBase writes a base with the keys of one moment, and returns its size. It
-// calls atMoment at that moment.
+// writeBase writes a snapshot as a base, and returns its size. It calls
+// atMoment at the moment the snapshot is taken.
 func (a *AOF) writeBase(ctx context.Context, name string, atMoment func()) (bytes int64, err error) {
 	file, err := os.Create(name)
 	if err != nil {

@@ -11,10 +11,10 @@ import (
 	"slotbench/server/journal"
 )
 
-// These times are the same as in Redis.
+// These durations are the same as in Redis.
 const (
 	syncEvery        = time.Second
-	postponeAtMost   = 2 * time.Second // longest delay of a write because of a running sync
+	postponeAtMost   = 2 * time.Second // how long, at most, a write waits for a running sync
 	repeatFailureLog = 30 * time.Second
 )
 
@@ -24,9 +24,9 @@ const (
 //	journal -> batch -> increment -> disk
 //	        reader   written      durable      (offsets of the journal)
 //
-// Each write ends between two commands. If a write fails, the file is cut back
-// to the write's beginning, so that it does not end within a command. The next
-// write tries the same batch again.
+// Each write ends between two commands. If a write fails, the file is truncated
+// to its previous length, so that it does not end within a command. The next
+// write retries the same batch.
 type aofWriter struct {
 	config *AOFConfig
 
@@ -45,9 +45,9 @@ type aofWriter struct {
 	written             int64
 	durable             int64
 	syncedAt            time.Time
-	waiting             time.Time // time at which a write began to wait for a sync; zero: none waits
+	waiting             time.Time // when a write began to wait for a sync; zero if none is waiting
 	delayed             int64     // number of writes that waited for postponeAtMost
-	annotatedSecond     int64     // time of the last annotation
+	annotatedSecond     int64     // Unix second in the last annotation
 	faultAt             time.Time // time of the last log line about a failed write or sync
 	unwritten, unsynced error     // errors of the last write and the last sync
 	fatal               error     // error with appendfsync always; after it, no reply may be sent
@@ -59,8 +59,8 @@ func newAOFWriter(c *AOFConfig) *aofWriter {
 	return w
 }
 
-// off reports whether the writer has no increment, and waits for none. The
-// caller holds the lock.
+// off reports whether the writer has neither a current nor a pending increment.
+// The caller must hold w.mu.
 func (w *aofWriter) off() bool { return w.current == nil && w.nextCut.Load() == nil }
 
 // flush writes the journal's new changes. With appendfsync always, it returns
@@ -80,8 +80,8 @@ func (w *aofWriter) flush() error {
 	return nil
 }
 
-// force writes the journal's new changes. If a sync is running, force waits for
-// its end first.
+// force writes the journal's new changes. If a sync is running, force first
+// waits for it to finish.
 func (w *aofWriter) force() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -129,8 +129,8 @@ func (w *aofWriter) writeUnlessSyncing() {
 	w.note(&w.unwritten, w.write())
 }
 
-// tick writes the changes that writeUnlessSyncing has left, and starts a sync
-// if one is due. It is called several times a second.
+// tick writes the changes that writeUnlessSyncing has postponed, and starts a
+// sync if one is due. It is called several times a second.
 func (w *aofWriter) tick() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -156,8 +156,8 @@ func (w *aofWriter) tick() {
 	})
 }
 
-// sync stores the written changes on disk. The caller holds the lock, which
-// sync releases while the disk works.
+// sync stores the written changes on disk. The caller must hold w.mu, which
+// sync releases during the disk I/O.
 func (w *aofWriter) sync() error {
 	w.syncing = true
 	retired, file, end := w.retired, w.current.file, w.written
@@ -182,8 +182,8 @@ func (w *aofWriter) sync() error {
 // write writes all new changes of the journal.
 func (w *aofWriter) write() error {
 	end := w.config.Journal.End()
-	// continueIn stores a cut before later changes enter the journal. So if end
-	// is after a cut, nextCut already has this cut.
+	// continueIn stores a cut before later changes enter the journal. So if the
+	// offset in end lies beyond a cut, w.nextCut already holds that cut.
 	if c := w.nextCut.Load(); c != nil {
 		if err := w.writeUntil(c.at); err != nil {
 			return err
@@ -234,7 +234,7 @@ func (w *aofWriter) close() error {
 	return nil
 }
 
-// drop closes the present and the next increment. It writes nothing, since the
+// drop closes the current and the next increment. It writes nothing, since the
 // files will be deleted.
 func (w *aofWriter) drop() {
 	w.mu.Lock()

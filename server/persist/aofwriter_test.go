@@ -97,27 +97,27 @@ func TestFullDisk(t *testing.T) {
 		w := newTestWriter(FsyncEverySecond)
 		want := selectZero + w.append("set", "a", "1")
 		if err := w.flush(); err != nil || string(w.file.data) != want {
-			t.Fatalf("%q, %v", w.file.data, err)
+			t.Fatalf("after flush: file = %q, error %v; want %q", w.file.data, err, want)
 		}
 		w.file.room, w.file.stuck = 20, stuck
 		all := want + w.append("set", "b", "2") + w.append("set", "c", "3")
 		_ = w.flush() // no error, since clients get their replies even if a write fails
 		if got := string(w.file.data); !stuck && got != want || stuck && got != all[:len(want)+20] {
-			t.Errorf("a full disk leaves %q", got)
+			t.Errorf("unexpected file content on a full disk: %q", got)
 		}
 		if !strings.Contains(w.misconf, "no space left") {
-			t.Errorf("clients are told %q", w.misconf)
+			t.Errorf("error reported to clients = %q, want ENOSPC", w.misconf)
 		}
 		w.now = w.now.Add(time.Second)
 		w.tick() // the sync succeeds, but the disk is still full
 		w.syncs.Wait()
 		if !strings.Contains(w.misconf, "no space left") {
-			t.Errorf("after a sync clients are told %q", w.misconf)
+			t.Errorf("after a sync, error reported to clients = %q, want still ENOSPC", w.misconf)
 		}
 		w.file.room = 1 << 20
 		w.tick()
 		if got := string(w.file.data); got != all || w.misconf != "<nil>" {
-			t.Errorf("with room again there is %q, and clients are told %s", got, w.misconf)
+			t.Errorf("after freeing space: file = %q, error %s; want all commands and no error", got, w.misconf)
 		}
 		if w.size() != int64(len(all)) {
 			t.Errorf("the size is %d, want %d", w.size(), len(all))
@@ -138,12 +138,12 @@ func TestFullDiskWithAlways(t *testing.T) {
 	w.append("set", "b", "2")
 	for range 2 {
 		if w.flush() == nil {
-			t.Fatal("a change that is not stored is acknowledged")
+			t.Fatal("flush succeeded although a change was not stored")
 		}
 		w.file.room = 1000
 	}
 	if w.file.durable != len(w.file.data) {
-		t.Error("half a command is left")
+		t.Error("the file ends with a partial command")
 	}
 }
 
@@ -164,7 +164,7 @@ func TestGroupCommit(t *testing.T) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		if err != nil || w.durable < end {
-			t.Errorf("flush returns when %d bytes are durable, want %d; %v", w.durable, end, err)
+			t.Errorf("flush returned with %d bytes durable, want %d; %v", w.durable, end, err)
 		}
 	}
 	appended.Add(1 + loops)
@@ -203,7 +203,7 @@ func TestWritesWaitForASync(t *testing.T) {
 		_ = w.flush()
 		w.file.mu.Lock()
 		if waits := len(w.file.data) == written; waits != step.waits {
-			t.Errorf("after %v more the write waits: %v", step.after, waits)
+			t.Errorf("after another %v: write postponed = %v, want %v", step.after, waits, step.waits)
 		}
 		w.file.mu.Unlock()
 	}
@@ -242,7 +242,7 @@ func TestNoSyncDuringASnapshot(t *testing.T) {
 			w.tick()
 			w.syncs.Wait()
 			if synced := w.file.syncs > 0; synced == busy {
-				t.Errorf("%v: synced %v during a snapshot %v", policy, synced, busy)
+				t.Errorf("%v: synced = %v, snapshot running = %v; want a sync only when no snapshot is running", policy, synced, busy)
 			}
 		}
 	}

@@ -14,8 +14,7 @@ import (
 
 const benchKeys = 500_000
 
-// benchNode returns a node with strings of 100 bytes, which cannot be
-// compressed.
+// benchNode returns a node filled with incompressible 100-byte strings.
 func benchNode() *node {
 	n := &node{Store: store.NewArena(slot.DefaultCount, 2)}
 	random := rand.New(rand.NewPCG(1, 1))

@@ -24,7 +24,7 @@ const nowMillis = 1_700_000_000_000
 
 func clock() int64 { return nowMillis }
 
-// node is a store with the commands that the tests need. Before a change of a
+// node is a store with the commands that the tests need. Before it changes a
 // slot, it calls a Preserver.
 type node struct {
 	store.Store
@@ -78,8 +78,8 @@ func (n *node) change(keys []string, do func(t store.Table, key []byte)) {
 	}
 }
 
-// contents returns the value of every key as text, which does not depend on its
-// encoding.
+// contents returns the value of every key as text that is independent of the
+// value's encoding.
 func (n *node) contents() map[string]string {
 	all := map[string]string{}
 	for s := range int(n.Count()) {

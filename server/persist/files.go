@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 )
 
-// replaceFile replaces a file by what write writes. The content goes to the
-// file temporary first, so after an error, the old file is unchanged.
+// replaceFile replaces the named file with the output of the write function.
+// It writes to a temporary file first, so an error leaves the old file intact.
 func replaceFile(name, temporary string, write func(*os.File) error) error {
 	file, err := os.Create(temporary)
 	if err != nil {
@@ -22,7 +22,7 @@ func replaceFile(name, temporary string, write func(*os.File) error) error {
 		err = os.Rename(temporary, name)
 	}
 	if err != nil {
-		_ = os.Remove(temporary) // keep the first error, which says more
+		_ = os.Remove(temporary) // keep the first error, which is more informative
 		return err
 	}
 	return syncFolder(filepath.Dir(name))
@@ -43,7 +43,7 @@ func syncFolder(name string) error {
 const syncBytes = 4 << 20
 
 // syncingWriter writes a large file, and syncs it after each part. A single sync
-// at the end would block the disk for long.
+// at the end would block the disk for a long time.
 type syncingWriter struct {
 	file          *os.File
 	syncAtEnd     bool // no syncs between the parts; the caller syncs the file at the end

@@ -33,7 +33,7 @@ type LoadOptions struct {
 	// KeyPause returns the length of a pause after each key. Tests use it to
 	// slow down loading. Nil means no pause.
 	KeyPause func() time.Duration
-	// OnProgress is called after every progressKeys keys, with the numbers so
+	// OnProgress is called after every progressKeys keys, with the totals so
 	// far. It may be nil.
 	OnProgress func(Loaded)
 }
@@ -133,7 +133,7 @@ func (l *loader) take(key *rdb.Entry) error {
 		return nil
 	}
 	if !l.put(key, e, due) {
-		return l.in.Fail(errors.New("the key is there twice"))
+		return l.in.Fail(errors.New("the key occurs twice"))
 	}
 	l.keys++
 	return nil
@@ -172,8 +172,8 @@ func (l *loader) put(from *rdb.Entry, e store.Entry, due bool) bool {
 	return true
 }
 
-// restOf returns a reader for the rest of a stream: first held, which was
-// already read from it, and then in.
+// restOf returns a reader for the rest of a stream: the bytes in held, which
+// have already been read from the stream, followed by the remaining input.
 func restOf(held []byte, in io.Reader) io.Reader {
 	if in == nil {
 		return bytes.NewReader(held)
@@ -182,8 +182,8 @@ func restOf(held []byte, in io.Reader) io.Reader {
 }
 
 // Check reads a snapshot without storing its keys. It returns an error if Load
-// would refuse the snapshot. Call it before you replace existing data by those
-// of a file.
+// would refuse the snapshot. Call it before replacing existing data with the
+// contents of a file.
 func Check(in io.Reader) error {
 	r := rdb.NewReader(in, true)
 	var stream *value.StreamBuilder

@@ -52,7 +52,7 @@ func TestDueKeys(t *testing.T) {
 			keys, due = 3, 0
 		}
 		if total := n.count(); got.Keys != keys || got.Due != due || total != keys {
-			t.Errorf("keep %v: loaded %d keys, left out %d, %d are there", keep, got.Keys, got.Due, total)
+			t.Errorf("KeepDue %v: %d keys loaded, %d skipped, %d stored; want %d, %d, %d", keep, got.Keys, got.Due, total, keys, due, keys)
 		}
 	}
 }
@@ -67,7 +67,7 @@ func TestLoadLeavesTheRest(t *testing.T) {
 		t.Fatal(err)
 	}
 	if rest, err := io.ReadAll(got.Rest); err != nil || string(rest) != "*1\r\n$4\r\nPING\r\n" {
-		t.Errorf("the rest is %q, %v", rest, err)
+		t.Errorf("Rest = %q, %v; want the PING command", rest, err)
 	}
 }
 
@@ -86,7 +86,7 @@ func TestLoadRefuses(t *testing.T) {
 		name, want string
 		write      func(e *rdb.Encoder)
 	}{
-		{"a key twice", `in the value of "k": the key is there twice`, func(e *rdb.Encoder) { textKey(e, "k", 0); textKey(e, "k", 0) }},
+		{"a key twice", `in the value of "k": the key occurs twice`, func(e *rdb.Encoder) { textKey(e, "k", 0); textKey(e, "k", 0) }},
 		{"a member twice", `in the value of "s": Bad data format`, func(e *rdb.Encoder) {
 			e.Key(rdb.TypeSet, []byte("s"), 0)
 			e.Count(2)

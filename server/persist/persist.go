@@ -9,7 +9,7 @@
 //
 // The append-only file consists of a base, which is a snapshot, and of the
 // later commands, which are read from the journal. From time to time, a new
-// base replaces the older files, so that the file does not grow without end.
+// base replaces the older files, so that the file does not grow without bound.
 // See AOF and rewriteNow.
 //
 //	snapshot.go  writes the data of one moment while commands continue
@@ -18,7 +18,7 @@
 //
 //	aof.go           the append-only file: on, off, and its state for INFO
 //	aofwriter.go     writes the journal to disk, with one sync for all waiting callers
-//	aofincrement.go  the file that receives commands, and the change to the next one
-//	aofrewrite.go    replaces older files by a new base
-//	aofload.go       loads the files of a manifest, and cuts off an incomplete end
+//	aofincrement.go  the file that receives commands, and the switch to the next one
+//	aofrewrite.go    replaces older files with a new base
+//	aofload.go       loads the files of a manifest, and cuts off an incomplete tail
 package persist

@@ -18,7 +18,7 @@ import (
 type queue struct {
 	mu     sync.Mutex
 	pieces []piece // in order; the pieces of a slot follow each other
-	limit  int64   // largest value of held
+	limit  int64   // upper bound for q.held
 	held   int64   // bytes of pieces in memory
 	free   []rdb.Chunk
 	spool  spool
@@ -45,8 +45,8 @@ const (
 func sizeOf(c rdb.Chunk) int64 { return int64(len(c.Data) + longBytes*len(c.Long)) }
 
 // add encodes a slot, which the caller has locked, and returns the number of
-// its keys. If the server evicts keys by their last use or by the frequency of
-// their use, add encodes these facts too.
+// its keys. If the server evicts keys by LRU or LFU, add also encodes each
+// key's idle time or access frequency.
 func (q *queue) add(t store.Table, by store.Criterion, nowMillis int64) (keys int) {
 	chunk, ok := q.fresh()
 	if !ok {
@@ -115,7 +115,7 @@ func (q *queue) fail(err error) {
 	q.err = cmp.Or(q.err, err)
 }
 
-// release keeps the memory of a written chunk for another one.
+// release keeps the memory of a written chunk for reuse.
 func (q *queue) release(c rdb.Chunk) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -180,8 +180,8 @@ type spool struct {
 	closed bool
 }
 
-// extent is the position of a chunk in the spool. The file has the chunk's
-// marks, rdb.Chunk.Long, with four bytes each, and then the chunk's data. The
+// extent is the position of a chunk in the spool. The file holds the chunk's
+// marks (rdb.Chunk.Long, four bytes each), followed by the chunk's data. The
 // zero value means that there is no chunk.
 type extent struct {
 	at, size int64

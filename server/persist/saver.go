@@ -33,10 +33,10 @@ type SaverConfig struct {
 	Snapshots *Snapshotter
 	Options   func() SaverOptions
 	// Changes returns a counter of changes to keys. Only the difference between
-	// two results has a meaning.
+	// two results is meaningful.
 	Changes func() int64
 	// Replication returns the id of the data's replication history, and the
-	// present offset in that history. If there is none, id is "". It is called
+	// current offset in that history. If there is none, id is "". It is called
 	// while no data can change.
 	Replication func() (id string, offset int64)
 	// OnFault is called with the reason after each failed save, and with nil
@@ -71,11 +71,10 @@ type Saver struct {
 // errCancelled is the error of a save whose context has ended.
 var errCancelled = errors.New("the server shuts down")
 
-// retryDelay is the time between a failed save and the next one at a save
-// point.
+// retryDelay is how long save points are ignored after a failed save began.
 const retryDelay = 5 * time.Second
 
-// NewSaver returns a Saver. It treats the present data as saved.
+// NewSaver returns a Saver. It treats the current data as saved.
 func NewSaver(c SaverConfig) *Saver {
 	return &Saver{config: c, ticker: make(ticker, 1), savedAt: c.Clock(), state: command.PersistenceState{LastSeconds: -1}}
 }
@@ -87,8 +86,8 @@ func (s *Saver) Loaded() {
 	s.saved = s.config.Changes()
 }
 
-// Run saves the data at the save points until ctx ends. The end of ctx also
-// cancels a running save.
+// Run saves the data at the save points until ctx ends. That also cancels a
+// running save.
 func (s *Saver) Run(ctx context.Context) {
 	s.ticker.run(ctx, s.tick)
 	s.saves.Wait()
@@ -101,7 +100,7 @@ func (s *Saver) tick(ctx context.Context) (idle bool) {
 	s.mu.Lock()
 	wanted := s.scheduled
 	changes := int64(0)
-	if len(points) > 0 { // counting takes time, so it is done only for save points
+	if len(points) > 0 { // counting takes time, so it is done only if save points are configured
 		changes = s.config.Changes() - s.saved
 	}
 	if point, due := s.due(points, changes); due && !s.saving {
@@ -136,8 +135,8 @@ func (s *Saver) due(points []SavePoint, changes int64) (SavePoint, bool) {
 
 // Begin starts a save in the background; the end of ctx cancels it. If a save
 // is already running, Begin returns command.ErrSaving. If another snapshot is
-// being written, Begin returns command.ErrSnapshot. With later set, the save
-// then begins after that snapshot.
+// being written, Begin returns command.ErrSnapshot. In that case, if later is
+// true, it also schedules the save to begin after that snapshot.
 func (s *Saver) Begin(ctx context.Context, later bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -176,7 +175,7 @@ func (s *Saver) saveUnlessSaving(ctx context.Context, reported bool) error {
 	return s.save(ctx, reported)
 }
 
-// SaveNext waits for the end of a running save, and then saves the data. As in
+// SaveNext waits for a running save to finish, and then saves the data. As in
 // Redis, a failure is logged and returned, but does not change State. So if
 // SHUTDOWN fails, clients can still write.
 func (s *Saver) SaveNext(ctx context.Context) error {
@@ -239,8 +238,8 @@ func (s *Saver) save(ctx context.Context, reported bool) error {
 	return err
 }
 
-// write replaces the file, and returns its size. The file holds the data of the
-// moment at which write calls atMoment.
+// write replaces the file, and returns its size. The file holds the data as of
+// the call to atMoment.
 func (s *Saver) write(ctx context.Context, atMoment func()) (bytes int64, err error) {
 	o := s.config.Options()
 	temporary := filepath.Join(s.config.Dir, fmt.Sprintf("temp-%d.rdb", os.Getpid()))

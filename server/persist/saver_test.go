@@ -62,11 +62,11 @@ func TestSavePoints(t *testing.T) {
 	} {
 		w.changes.Add(step.changes)
 		if got := w.after(t, step.seconds); got != step.saves {
-			t.Fatalf("after %+v there were %d saves", step, got)
+			t.Fatalf("after %+v there were %d saves, want %d", step, got, step.saves)
 		}
 	}
 	if got := w.State().Changes; got != 0 {
-		t.Errorf("%d changes since the last save", got)
+		t.Errorf("%d changes since the last save, want 0", got)
 	}
 }
 
@@ -84,17 +84,17 @@ func TestFailedSaveIsTriedAgain(t *testing.T) {
 	}
 	w.changes.Add(1)
 	if saves := w.after(t, 2); saves != 0 || w.fault == nil || !w.State().LastFailed {
-		t.Fatalf("%d saves, fault %v", saves, w.fault)
+		t.Fatalf("unwritable folder: %d saves, error %v; want a failed save", saves, w.fault)
 	}
 	if err := os.Chmod(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
 	w.Saver.config.Dir = dir
 	if saves := w.after(t, 5); saves != 0 || w.fault == nil {
-		t.Errorf("tried again at once: %d saves, fault %v", saves, w.fault)
+		t.Errorf("before the retry delay: %d saves, error %v; want no retry yet", saves, w.fault)
 	}
 	if saves := w.after(t, 1); saves != 1 || w.fault != nil {
-		t.Errorf("then %d saves, fault %v", saves, w.fault)
+		t.Errorf("after the retry delay: %d saves, error %v; want 1 save and no error", saves, w.fault)
 	}
 }
 
@@ -126,6 +126,6 @@ func TestSaveBeginsAnewAfterFlushAll(t *testing.T) {
 	}
 	defer file.Close()
 	if got := load(t, file).count(); got != 0 || !emptied {
-		t.Errorf("the file has %d keys", got)
+		t.Errorf("the file has %d keys, emptied = %v; want 0 and true", got, emptied)
 	}
 }

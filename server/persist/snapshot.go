@@ -46,21 +46,20 @@ type Config struct {
 	// KeyPause returns the length of a pause after each key. Tests use it to
 	// slow down snapshots.
 	KeyPause func() time.Duration
-	// EvictedBy returns the criterion by which the server evicts keys. If the
-	// criterion is the last use or the frequency of use, the snapshot stores it
-	// with each key.
+	// EvictedBy returns the criterion by which the server evicts keys. With
+	// LRU or LFU, the snapshot stores each key's idle time or access frequency.
 	EvictedBy func() store.Criterion
 	// Version is the server's version for the file's header.
 	Version string
 }
 
-// Snapshotter writes the data of one moment while commands continue.
+// Snapshotter writes the data as of one moment while commands continue.
 //
 // At that moment, every slot is locked, so that no transaction is half done.
 // Afterwards, each command that is about to change a slot calls Preserve. If
 // the slot was not encoded yet, Preserve encodes it before the change. At the
-// same time, walk encodes the other slots one by one, and locks each of them
-// meanwhile.
+// same time, walk encodes the other slots one by one, and locks each slot
+// while it encodes it.
 //
 // So each slot is encoded exactly once, before its first change after the
 // moment. Together, the encoded slots are the data of that moment. They include
@@ -68,8 +67,8 @@ type Config struct {
 type Snapshotter struct {
 	config Config
 	turn   chan struct{} // holds a token when no snapshot is being written
-	keys   atomic.Int64  // number of keys that the present snapshot has encoded
-	all    atomic.Int64  // number of keys at the beginning of the present snapshot
+	keys   atomic.Int64  // number of keys that the current snapshot has encoded
+	all    atomic.Int64  // number of keys at the beginning of the current snapshot
 }
 
 // NewSnapshotter returns a Snapshotter.
@@ -85,13 +84,13 @@ type SnapshotOptions struct {
 	// must be fast. It may be nil.
 	At func()
 	// Replication returns the id of the data's replication history, and the
-	// present offset in that history. The file's header stores them.
+	// current offset in that history. The file's header stores them.
 	// Replication is called right after At. If it is nil or returns an empty
 	// id, the header has neither.
 	Replication func() (id string, offset int64)
 	// Preamble marks the snapshot as the beginning of an append-only file.
 	Preamble bool
-	// QueueBytes is the largest amount of memory for encoded slots that wait to
+	// QueueBytes limits the memory used by encoded slots that are waiting to
 	// be written. Further slots wait in a temporary file. 0 means
 	// DefaultQueueBytes.
 	QueueBytes int64
@@ -101,22 +100,22 @@ type SnapshotOptions struct {
 const (
 	// DefaultQueueBytes is the default of SnapshotOptions.QueueBytes.
 	DefaultQueueBytes = 64 << 20
-	// endPatience is the longest time for which a finished snapshot tries to
-	// remove its Preserver. To do that, it must lock every slot. If it fails,
-	// commands call the Preserver without need until the next snapshot.
+	// endPatience is how long, at most, a finished snapshot tries to remove
+	// its Preserver. To do that, it must lock every slot. If it fails,
+	// commands call the Preserver needlessly until the next snapshot.
 	endPatience = time.Second
 )
 
 // Busy reports whether a snapshot is being written.
 func (s *Snapshotter) Busy() bool { return len(s.turn) == 0 }
 
-// Progress returns the number of keys that the present snapshot has encoded,
+// Progress returns the number of keys that the current snapshot has encoded,
 // and the number of keys when the snapshot began.
 func (s *Snapshotter) Progress() (keys, all int64) { return s.keys.Load(), s.all.Load() }
 
-// Alone waits for the end of the present snapshot, and then calls the given
-// function. No other snapshot can begin meanwhile. Use Alone for changes of
-// keys that do not call the Preserver.
+// Alone waits for the current snapshot to finish, and then calls the given
+// function. No other snapshot can begin meanwhile. Use Alone to change
+// keys without calling the Preserver.
 func (s *Snapshotter) Alone(do func() error) error {
 	<-s.turn
 	defer func() { s.turn <- struct{}{} }()
@@ -124,7 +123,7 @@ func (s *Snapshotter) Alone(do func() error) error {
 }
 
 // Write writes a snapshot to w. If another snapshot is being written, Write
-// first waits for its end.
+// first waits for it to finish.
 func (s *Snapshotter) Write(ctx context.Context, w io.Writer, o SnapshotOptions) error {
 	select {
 	case <-s.turn:

@@ -76,10 +76,10 @@ func TestSnapshotIsOfOneMoment(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := load(t, &file).contents(); !maps.Equal(got, want) {
-				t.Fatalf("seed %d: the file has %d keys, there were %d, and they differ", seed, len(got), len(want))
+				t.Fatalf("seed %d: the file (%d keys) differs from the data when the snapshot began (%d keys)", seed, len(got), len(want))
 			}
 			if w.steps < 500 || maps.Equal(w.contents(), want) {
-				t.Fatalf("seed %d: the data changed %d times", seed, w.steps)
+				t.Fatalf("seed %d: too few changes during the snapshot (%d steps)", seed, w.steps)
 			}
 		}
 	}
@@ -133,7 +133,7 @@ func TestSnapshotAmongWriters(t *testing.T) {
 		for w := range writers {
 			got.change(keysOf[w], func(table store.Table, key []byte) {
 				if e, _ := table.Peek(key); string(e.Value) != strconv.Itoa(then[w]) {
-					t.Errorf("%s holds %q; at the moment it was %d", key, e.Value, then[w])
+					t.Errorf("%s = %q, want %d, its value when the snapshot began", key, e.Value, then[w])
 				}
 			})
 		}
@@ -142,8 +142,8 @@ func TestSnapshotAmongWriters(t *testing.T) {
 	writing.Wait()
 }
 
-// fullDisk is a writer that accepts a limited number of bytes. room is the rest
-// of that number.
+// fullDisk is a writer that accepts a limited number of bytes. room is how many
+// it still accepts.
 type fullDisk struct{ room int }
 
 var errFull = errors.New("no space left on device")
@@ -165,13 +165,13 @@ func TestSnapshotThatCannotBeWritten(t *testing.T) {
 	}
 	s := n.snapshotter()
 	if err := s.Write(t.Context(), &fullDisk{100_000}, SnapshotOptions{}); !errors.Is(err, errFull) {
-		t.Errorf("on a full disk: %v", err)
+		t.Errorf("Write to a full disk = %v, want errFull", err)
 	}
 	if n.preserver != nil {
 		t.Error("commands still preserve old values for a snapshot that has failed")
 	}
 	var file bytes.Buffer
 	if err := s.Write(t.Context(), &file, SnapshotOptions{}); err != nil || len(load(t, &file).contents()) != 10_000 {
-		t.Errorf("the next one: %v", err)
+		t.Errorf("the snapshot after the failed one also failed or is incomplete: %v", err)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"syscall"
 )
 
-// syncData stores a file's bytes and its length on disk, but not its times.
+// syncData stores a file's bytes and its length on disk, but not its timestamps.
 func syncData(file *os.File) error {
 	raw, err := file.SyscallConn()
 	if err != nil {

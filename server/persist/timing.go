@@ -14,15 +14,15 @@ const (
 	idleEvery = time.Second
 )
 
-// ticker runs the periodic work of a Saver or an AOF. It holds a value when the
-// work must run before the next tick.
+// ticker runs the periodic work of a Saver or an AOF. The channel holds a
+// value when the work must run before the next tick.
 type ticker chan struct{}
 
 // wake makes run call tick at once.
 func (t ticker) wake() {
 	select {
 	case t <- struct{}{}:
-	default: // run is going to call tick already
+	default: // a wake-up is already pending
 	}
 }
 
@@ -53,7 +53,7 @@ const minPause = time.Millisecond
 // pause slows down loading and snapshots, so that tests can act during them.
 type pause struct{ owed time.Duration }
 
-// after sleeps for the given time per key, or until ctx ends.
+// after sleeps for the given duration per key, or until ctx ends.
 func (p *pause) after(ctx context.Context, keys int64, each time.Duration) {
 	p.owed += time.Duration(keys) * each
 	if p.owed < minPause {

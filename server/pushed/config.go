@@ -14,19 +14,19 @@ import (
 
 // These limits apply to a configuration.
 const (
-	// MaxConfigBytes is the largest size of a configuration. A configuration
-	// that lists every slot separately has about 1 MiB.
+	// MaxConfigBytes is the maximum size of a configuration. A configuration
+	// that lists every slot separately takes about 1 MiB.
 	MaxConfigBytes = 4 << 20
-	// MaxNodeIDBytes is the largest length of a node id. Redis uses 40 hex
+	// MaxNodeIDBytes is the maximum length of a node id. Redis uses 40 hex
 	// digits, and Dragonfly allows any text.
 	MaxNodeIDBytes = 256
-	// MaxHostBytes is the largest length of a host. Domain names have the same
+	// MaxHostBytes is the maximum length of a host name. DNS has the same
 	// limit.
 	MaxHostBytes = 255
 )
 
 // ErrConfig is returned for an invalid configuration. The previous one stays
-// valid. The text is Dragonfly's.
+// in effect. The message is Dragonfly's.
 //
 //lint:ignore ST1005 Dragonfly's words
 var ErrConfig = errors.New("Invalid cluster configuration.")

@@ -26,24 +26,24 @@ func TestParse(t *testing.T) {
 		name, config, want string
 	}{
 		{"two shards", "[" + a + "," + b + "]", "a=127.0.0.1:1 b=127.0.0.1:2 0-8191:0 8192-16383:1"},
-		{"one shard, ranges in disorder", "[" + shardJSON("a", 1, high+","+low) + "]", "a=127.0.0.1:1 8192-16383:0 0-8191:0"},
+		{"one shard, ranges out of order", "[" + shardJSON("a", 1, high+","+low) + "]", "a=127.0.0.1:1 8192-16383:0 0-8191:0"},
 		{"a shard without slots", "[" + a + "," + b + "," + shardJSON("c", 3, "") + "]", "a=127.0.0.1:1 b=127.0.0.1:2 c=127.0.0.1:3 0-8191:0 8192-16383:1"},
 		{"unknown fields, health", `[{"slot_ranges":[{"start":0,"end":16383,"x":1}],"master":{"id":"a","ip":"h","port":1,"health":"online"},"replicas":[],"migrations":[]}]`, "a=h:1 0-16383:0"},
 		{"nothing", "", "error"},
-		{"no JSON", "{bad", "error"},
-		{"no list", "{}", "error"},
+		{"not JSON", "{bad", "error"},
+		{"not a list", "{}", "error"},
 		{"null", "null", "error"},
 		{"no shards", "[]", "error"},
-		{"text behind it", "[" + a + "," + b + "]x", "error"},
-		{"a second list behind it", "[" + a + "," + b + "][]", "error"},
+		{"trailing text", "[" + a + "," + b + "]x", "error"},
+		{"a trailing second list", "[" + a + "," + b + "][]", "error"},
 		{"a gap", "[" + shardJSON("a", 1, `{"start":0,"end":8190}`) + "," + b + "]", "error"},
 		{"an overlap", "[" + shardJSON("a", 1, `{"start":0,"end":8192}`) + "," + b + "]", "error"},
 		{"a range twice in a shard", "[" + shardJSON("a", 1, low+","+low) + "," + b + "]", "error"},
-		{"start behind end", "[" + shardJSON("a", 1, low+`,{"start":9,"end":8}`) + "," + b + "]", "error"},
+		{"start after end", "[" + shardJSON("a", 1, low+`,{"start":9,"end":8}`) + "," + b + "]", "error"},
 		{"beyond the last slot", "[" + a + "," + shardJSON("b", 2, `{"start":8192,"end":16384}`) + "]", "error"},
 		{"below the first slot", "[" + shardJSON("a", 1, `{"start":-1,"end":8191}`) + "," + b + "]", "error"},
-		{"a slot that is no integer", "[" + shardJSON("a", 1, `{"start":0.5,"end":8191}`) + "," + b + "]", "error"},
-		{"a slot as text", "[" + shardJSON("a", 1, `{"start":"0","end":8191}`) + "," + b + "]", "error"},
+		{"a slot that is not an integer", "[" + shardJSON("a", 1, `{"start":0.5,"end":8191}`) + "," + b + "]", "error"},
+		{"a slot as a string", "[" + shardJSON("a", 1, `{"start":"0","end":8191}`) + "," + b + "]", "error"},
 		{"no start", "[" + shardJSON("a", 1, `{"end":8191}`) + "," + b + "]", "error"},
 		{"no end", "[" + shardJSON("a", 1, `{"start":0}`) + "," + b + "]", "error"},
 		{"no replicas", without(a, `,"replicas":[]`), "error"},
@@ -54,7 +54,7 @@ func TestParse(t *testing.T) {
 		{"no port", without(a, `,"port":1`), "error"},
 		{"an empty id", "[" + shardJSON("", 1, low) + "," + b + "]", "error"},
 		{"an id with a space", "[" + shardJSON("a b", 1, low) + "," + b + "]", "error"},
-		{"an id with a line end", "[" + shardJSON(`a\n`, 1, low) + "," + b + "]", "error"},
+		{"an id with a newline", "[" + shardJSON(`a\n`, 1, low) + "," + b + "]", "error"},
 		{"an id that is too long", "[" + shardJSON(strings.Repeat("a", MaxNodeIDBytes+1), 1, low) + "," + b + "]", "error"},
 		{"an id twice", "[" + a + "," + shardJSON("a", 2, high) + "]", "error"},
 		{"port 0", "[" + shardJSON("a", 0, low) + "," + b + "]", "error"},
@@ -62,9 +62,9 @@ func TestParse(t *testing.T) {
 		{"too long", "[" + a + "," + b + strings.Repeat(" ", MaxConfigBytes) + "]", "error"},
 		{"a replica", "[" + strings.Replace(a, `"replicas":[]`, `"replicas":[{"id":"r","ip":"h","port":9,"health":"online"}]`, 1) + "," + b + "]",
 			"a=127.0.0.1:1 b=127.0.0.1:2 r@a=h:9 0-8191:0 8192-16383:1"},
-		{"a replica without port", "[" + strings.Replace(a, `"replicas":[]`, `"replicas":[{"id":"r","ip":"h"}]`, 1) + "," + b + "]", "error"},
+		{"a replica without a port", "[" + strings.Replace(a, `"replicas":[]`, `"replicas":[{"id":"r","ip":"h"}]`, 1) + "," + b + "]", "error"},
 		{"a replica with a primary's id", "[" + strings.Replace(a, `"replicas":[]`, `"replicas":[{"id":"b","ip":"h","port":9}]`, 1) + "," + b + "]", "error"},
-		{"a replica that is no object", "[" + strings.Replace(a, `"replicas":[]`, `"replicas":["r"]`, 1) + "," + b + "]", "error"},
+		{"a replica that is not an object", "[" + strings.Replace(a, `"replicas":[]`, `"replicas":["r"]`, 1) + "," + b + "]", "error"},
 		{"migrations", "[" + strings.Replace(a, `"replicas":[]`, `"replicas":[],"migrations":[{}]`, 1) + "," + b + "]", "migrations"},
 	}
 	for _, c := range cases {
@@ -108,7 +108,7 @@ func FuzzParse(f *testing.F) {
 		owners := make([]int, slot.DefaultCount)
 		for _, span := range spans {
 			if span.Owner >= len(nodes) {
-				t.Fatalf("owner %d of %d", span.Owner, len(nodes))
+				t.Fatalf("owner index %d is out of range for %d nodes", span.Owner, len(nodes))
 			}
 			for s := int(span.First); s <= int(span.Last); s++ {
 				owners[s]++

@@ -33,8 +33,8 @@ type Plane struct {
 	nowMillis func() int64
 	sweeper   *store.Sweeper
 
-	// changing is held during a change. A goroutine that needs both changing
-	// and a slot's lock must lock changing first.
+	// changing serializes changes. A goroutine that needs both p.changing and
+	// a slot's lock must lock p.changing first.
 	changing sync.Mutex
 	// follow makes this node a replica of the given primary. With the zero
 	// Node, it makes this node a primary. When follow returns, no more changes
@@ -44,7 +44,7 @@ type Plane struct {
 }
 
 // New returns a control plane in which the node self is alone and owns no
-// slots. nowMillis returns the Unix time. Call Close at the end.
+// slots. nowMillis returns the Unix time in milliseconds. Call Close when done.
 func New(st store.Store, self topology.Node, nowMillis func() int64) *Plane {
 	return Over(topology.NewHolder(topology.New(st.Count(), self)), st, nowMillis)
 }
@@ -60,15 +60,15 @@ func Over(holder *topology.Holder, st store.Store, nowMillis func() int64) *Plan
 // with the zero Node, a primary. Call OnRole before the first Configure.
 func (p *Plane) OnRole(follow func(primary slot.Node)) { p.follow = follow }
 
-// Close ends the deletion of keys in the background. Some keys of slots that
-// this node does not own may be left.
+// Close stops the background deletion of keys. Some keys may remain in slots
+// that this node does not own.
 func (p *Plane) Close() error {
 	p.sweeper.Close()
 	return nil
 }
 
-// AddSlots makes this node the owner of slots that have no owner. After an
-// error, it has changed none of them.
+// AddSlots makes this node the owner of slots that have no owner. If it fails,
+// no slot is changed.
 func (p *Plane) AddSlots(slots []slot.Slot) error {
 	p.changing.Lock()
 	defer p.changing.Unlock()
@@ -80,8 +80,8 @@ func (p *Plane) AddSlots(slots []slot.Slot) error {
 	return err
 }
 
-// DeleteSlots removes the owners of slots. After an error, it has changed none
-// of them. The slots' keys stay, as in Redis.
+// DeleteSlots removes the owners of slots. If it fails, no slot is changed.
+// The slots' keys stay, as in Redis.
 func (p *Plane) DeleteSlots(slots []slot.Slot) error {
 	p.changing.Lock()
 	defer p.changing.Unlock()
@@ -90,12 +90,12 @@ func (p *Plane) DeleteSlots(slots []slot.Slot) error {
 	return err
 }
 
-// Migrating marks a slot of this node as migrating to another one.
+// Migrating marks a slot of this node as migrating to another node.
 func (p *Plane) Migrating(s slot.Slot, to string) error {
 	return p.changeSlot(s, func(m *topology.Map, _ store.Table) (*topology.Map, error) { return m.Migrate(s, to) })
 }
 
-// Importing marks a slot of another node as importing to this one.
+// Importing marks another node's slot as being imported by this node.
 func (p *Plane) Importing(s slot.Slot, from string) error {
 	return p.changeSlot(s, func(m *topology.Map, _ store.Table) (*topology.Map, error) { return m.Import(s, from) })
 }
@@ -106,13 +106,13 @@ func (p *Plane) Stable(s slot.Slot) error {
 }
 
 // Assign makes a node the owner of a slot. It fails if this node owns the slot
-// and still has keys of it.
+// and still has keys in it.
 func (p *Plane) Assign(s slot.Slot, id string) error {
 	return p.changeSlot(s, func(m *topology.Map, t store.Table) (*topology.Map, error) { return m.Assign(s, id, store.Living(t)) })
 }
 
-// changeSlot changes one slot while it holds the slot's lock. So no command can
-// add a key between the check for keys and the change.
+// changeSlot changes one slot while holding the slot's lock, so that no command
+// can add a key between the check for keys and the change.
 func (p *Plane) changeSlot(s slot.Slot, change func(*topology.Map, store.Table) (*topology.Map, error)) error {
 	p.changing.Lock()
 	defer p.changing.Unlock()
@@ -122,9 +122,9 @@ func (p *Plane) changeSlot(s slot.Slot, change func(*topology.Map, store.Table) 
 	return p.Change(func(m *topology.Map) (*topology.Map, error) { return change(m, t) })
 }
 
-// awaitCommands waits until all commands have ended that still used the slots' old
-// owners. A command holds its slot's lock from the choice of the owner to its
-// end. So awaitCommands only has to lock each slot once.
+// awaitCommands waits for all commands that were routed under the slots' old
+// ownership. A command holds its slot's lock from the moment it is routed until
+// it finishes, so locking each slot once is enough.
 func (p *Plane) awaitCommands(slots []slot.Slot) {
 	for _, s := range slots {
 		p.store.Lock(s, p.nowMillis())
@@ -135,7 +135,7 @@ func (p *Plane) awaitCommands(slots []slot.Slot) {
 //lint:ignore ST1005 an answer after "-ERR ", like ErrConfig
 var errReplica = errors.New("Invalid cluster configuration. This node cannot be a replica.")
 
-// Configure replaces the topology by one in the JSON format of Dragonfly. It
+// Configure replaces the topology with one in Dragonfly's JSON format. It
 // removes the marks of all migrating and importing slots. It also deletes the
 // keys of slots that now belong to other nodes. If the topology is the same as
 // before, nothing changes.

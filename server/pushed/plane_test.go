@@ -15,8 +15,8 @@ import (
 
 const nowMillis = 1_700_000_000_000
 
-// newPlane returns the control plane of node a, and its store. The first slots
-// have one key each; keys is their number.
+// newPlane returns the control plane of node a, and its store. Slots 0 to
+// keys-1 hold one key each.
 func newPlane(t *testing.T, keys int) (*Plane, *store.Arena) {
 	st := store.NewArena(slot.DefaultCount, 1)
 	p := New(st, topology.Node{Node: slot.Node{ID: "a", Port: 1}}, func() int64 { return nowMillis })
@@ -31,7 +31,7 @@ func newPlane(t *testing.T, keys int) (*Plane, *store.Arena) {
 	return p, st
 }
 
-// put adds a key to any slot. The key's name would belong to another slot, but
+// put adds a key to slot s. The key's name would belong to another slot, but
 // the store does not check this.
 func put(st store.Store, s slot.Slot, expireAtMillis int64) {
 	st.Lock(s, nowMillis).Set([]byte(fmt.Sprint(s)), store.Entry{Type: store.String, ExpireAtMillis: expireAtMillis})
@@ -64,11 +64,11 @@ func TestConfigureReplacesAndDeletes(t *testing.T) {
 		t.Errorf("slot 9000: %v", r)
 	}
 	if host := p.Map().Self().Host; host != "127.0.0.1" {
-		t.Errorf("the node did not learn its address, but %q", host)
+		t.Errorf("the node's host = %q, want 127.0.0.1 from the configuration", host)
 	}
 	awaitSwept(p)
 	if n := store.Total(st).Keys; n != 10 {
-		t.Errorf("%d keys, all 10 slots are still owned", n)
+		t.Errorf("%d keys, want 10, since the node still owns their slots", n)
 	}
 	if err := p.Migrating(3, "b"); err != nil {
 		t.Fatal(err)
@@ -76,10 +76,10 @@ func TestConfigureReplacesAndDeletes(t *testing.T) {
 	configure(t, p, shardJSON("a", 1, `{"start":4,"end":8191}`), shardJSON("b", 2, high+`,{"start":0,"end":3}`))
 	awaitSwept(p)
 	if n := store.Total(st).Keys; n != 6 {
-		t.Errorf("%d keys, want those of 4-9", n)
+		t.Errorf("%d keys, want the 6 keys in slots 4-9", n)
 	}
 	if open := p.Map().Opened(); len(open) > 0 {
-		t.Errorf("open slots: %v", open)
+		t.Errorf("open slots = %v, want none", open)
 	}
 }
 
@@ -106,11 +106,11 @@ func TestConfigureAgainChangesNothing(t *testing.T) {
 	}
 	configure(t, p, shardJSON("a", 1, low), shardJSON("b", 2, high))
 	if len(p.Map().Opened()) > 0 {
-		t.Error("the same owners again left a slot open")
+		t.Error("a configuration with unchanged owners did not close the open slot")
 	}
 }
 
-// TestStaleKeysNeverComeBack has a node that loses a slot and gets it back in
+// In TestStaleKeysNeverComeBack, a node loses a slot and gets it back in
 // several ways. The slot must then be empty, even if its old keys were not
 // deleted yet.
 func TestStaleKeysNeverComeBack(t *testing.T) {
@@ -162,7 +162,7 @@ func TestAssignIgnoresExpiredKeys(t *testing.T) {
 	p, st := newPlane(t, 2)
 	configure(t, p, shardJSON("a", 1, low), shardJSON("b", 2, high))
 	if err := p.Assign(0, "b"); err == nil {
-		t.Error("a slot with a key was given away")
+		t.Error("Assign gave away a slot that still has a key; want an error")
 	}
 	st.Lock(0, nowMillis).Delete([]byte("0"))
 	st.Unlock(0)
@@ -218,7 +218,7 @@ func TestConfigurationDecidesTheRole(t *testing.T) {
 	b := shardJSON("b", 2, low+","+high)
 	copies := strings.Replace(b, `"replicas":[]`, `"replicas":[{"id":"a","ip":"127.0.0.1","port":1}]`, 1)
 	if err := p.Configure([]byte("[" + copies + "]")); err != errReplica {
-		t.Fatalf("without replication: %v", err)
+		t.Fatalf("Configure without OnRole = %v, want errReplica", err)
 	}
 	var told []string
 	p.OnRole(func(primary slot.Node) {
@@ -226,7 +226,7 @@ func TestConfigurationDecidesTheRole(t *testing.T) {
 	})
 	configure(t, p, copies)
 	if primary, ok := p.Map().Primary(); !ok || primary.ID != "b" {
-		t.Errorf("the primary is %+v", primary)
+		t.Errorf("the primary is %+v, want b", primary)
 	}
 	configure(t, p, copies) // the same configuration again changes nothing
 	a := shardJSON("a", 1, low+","+high)

@@ -19,7 +19,7 @@ func (s *State) Apply(c *Command) (*State, Answer) {
 	a := Answer{Command: c.ID}
 	operation, refusal := next.carryOut(c)
 	if refusal != nil {
-		next = s.clone() // undoes the changes before the refusal
+		next = s.clone() // undoes the changes made before the refusal
 		next.Decisions++
 	}
 	a.Operation, a.Refusal = operation, refusal
@@ -34,7 +34,7 @@ func refuse(r Reason, format string, args ...any) *Refusal {
 // carryOut carries out a command on this state, which must be a copy.
 func (s *State) carryOut(c *Command) (operation uint64, refusal *Refusal) {
 	if s.Decisions-c.Since > maxAnswers { // the command may have been carried out before, and its answer forgotten
-		return 0, refuse(Unavailable, "the cluster has decided too much else since this was proposed: try again")
+		return 0, refuse(Unavailable, "the proposal is too old, as too many other commands were applied since: try again")
 	}
 	switch {
 	case c.Join != nil:
@@ -115,7 +115,7 @@ func (s *State) join(n Node) *Refusal {
 	return nil
 }
 
-// readdress stores a node's present address.
+// readdress stores a node's current address.
 func (s *State) readdress(n Node) *Refusal {
 	at, refusal := s.known(n.ID)
 	if refusal != nil {
@@ -223,13 +223,13 @@ func (s *State) promote(p Promote, atMillis int64) *Refusal {
 	old := s.Index(p.For)
 	switch {
 	case old < 0 || s.Nodes[at].Of != p.For:
-		return refuse(Conflict, "node %s is no replica of %s", p.Node, p.For)
+		return refuse(Conflict, "node %s is not a replica of %s", p.Node, p.For)
 	case !s.Nodes[old].Failed && s.Nodes[old].HandingTo != p.Node:
 		return refuse(Conflict, "node %s is alive", p.For)
 	}
-	for _, id := range []string{p.For, p.Node} { // the order to remove either node was given for its former role
+	for _, id := range []string{p.For, p.Node} { // a request to remove either node was made for its former role
 		if o := s.removal(id); o != nil {
-			s.fail(o.ID, "node "+p.Node+" has replaced "+p.For+": repeat the order for the one that is to leave", atMillis)
+			s.fail(o.ID, "node "+p.Node+" has replaced "+p.For+": repeat the removal for the node that should leave", atMillis)
 		}
 	}
 	for i, owner := range s.Owners {
@@ -260,7 +260,7 @@ func (s *State) closeSlotsOf(id string) {
 	s.Open = slices.DeleteFunc(s.Open, func(o Open) bool { return o.Source == id || o.Target == id })
 }
 
-// dropLeaving ends the removal of a node.
+// dropLeaving completes the removal of a node.
 func (s *State) dropLeaving(d Drop, atMillis int64) *Refusal {
 	if !s.MayLeave(d.Node) {
 		return refuse(Conflict, "node %s is not ready to leave", d.Node)

@@ -8,8 +8,8 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// Command is a change of a State that the cluster's nodes agree on. Exactly one
-// of its orders (the pointers) is set.
+// Command is a change to a State that the cluster's nodes agree on. Exactly one
+// of its pointer fields is set.
 type Command struct {
 	// ID is random. A command that is proposed twice is carried out once.
 	ID uint64 `json:"id"`
@@ -37,7 +37,7 @@ type Command struct {
 	Shift    *Shift    `json:"shift,omitempty"`
 }
 
-// The orders that a Command can contain.
+// The actions that a Command can contain.
 type (
 	// Mark notes that a node has failed, or that it is back.
 	Mark struct {
@@ -65,9 +65,9 @@ type (
 	Remove struct {
 		Node string `json:"node"`
 	}
-	// Drop ends the removal of a node whose slots have moved. The leader orders
-	// Drop only after the node has lost its vote, because the node's process
-	// may end at once.
+	// Drop completes the removal of a node whose slots have moved. The leader
+	// proposes Drop only when the node is no longer a voter, because the
+	// node's process may exit at once.
 	Drop struct {
 		Node string `json:"node"`
 	}
@@ -110,12 +110,12 @@ type (
 	// node already has.
 	Own struct {
 		Ranges []slot.Range `json:"ranges"`
-		Node   string       `json:"node,omitempty"` // "": the slots have no owner then
+		Node   string       `json:"node,omitempty"` // "": the slots become unowned
 		By     string       `json:"by"`             // the node that proposes this
 		Free   bool         `json:"free,omitempty"` // refuse slots that have an owner
 	}
-	// Shift changes one node's side of a slot that clients move key by key: it
-	// begins to send or to accept keys, or stops.
+	// Shift changes one node's side of a slot that clients move key by key: the
+	// node starts or stops sending or accepting keys.
 	Shift struct {
 		Slot slot.Slot `json:"slot"`
 		Node string    `json:"node"`           // the node that changes
@@ -144,7 +144,7 @@ func (a Answer) Err() error {
 // would no longer equal the State of the other nodes.
 const Format = 1
 
-// FormatError is an unknown version of the encoding.
+// FormatError reports an unknown version of the encoding.
 type FormatError byte
 
 // Error says that the node needs a newer program.
@@ -175,7 +175,7 @@ func decode(data []byte, into any) error {
 // Encode returns the state's encoding. Equal states have equal encodings.
 func (s *State) Encode() []byte { return encode(s) }
 
-// Decode returns the state with that encoding.
+// Decode parses an encoded state.
 func Decode(data []byte) (*State, error) {
 	s := new(State)
 	err := decode(data, s)
@@ -191,7 +191,7 @@ func Decode(data []byte) (*State, error) {
 // Encode returns the command's encoding.
 func (c *Command) Encode() []byte { return encode(c) }
 
-// DecodeCommand returns the command with that encoding.
+// DecodeCommand parses an encoded command.
 func DecodeCommand(data []byte) (*Command, error) {
 	c := new(Command)
 	if err := decode(data, c); err != nil {

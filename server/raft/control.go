@@ -11,7 +11,7 @@ import (
 //
 // The methods with a context wait until the cluster has decided. An error of
 // type *Refusal means that nothing has changed. After any other error, such as
-// the end of the context, the proposal may still be carried out. Repeating a
+// a cancelled context, the proposal may still be carried out. Repeating a
 // proposal that was carried out changes nothing.
 type Control interface {
 	// View returns the cluster as this node knows it. It neither locks nor
@@ -31,7 +31,7 @@ type Control interface {
 	// the slots already, the operation is done at once. If an operation already
 	// moves the same slots to the same nodes, Allocate returns its id.
 	Allocate(ctx context.Context, wanted []Allocation) (operation uint64, err error)
-	// Create makes one cluster of this node and others. Each of them must be
+	// Create forms a cluster from this node and others. Each of them must be
 	// alone in its cluster and have no keys. This node keeps all slots until
 	// Allocate distributes them.
 	Create(ctx context.Context, c Creation) error
@@ -61,7 +61,7 @@ type Allocation struct {
 type Creation struct {
 	Name  string
 	Nodes []string   // addresses for clients, host:port; may include this node
-	Slots slot.Count // 0: the number that this node has
+	Slots slot.Count // 0: this node's slot count
 }
 
 // Reason classifies a Refusal, so that callers can choose an HTTP status.
@@ -71,7 +71,7 @@ type Reason string
 const (
 	Invalid     Reason = "invalid"     // the proposal makes no sense, such as a slot beyond the last
 	Unknown     Reason = "unknown"     // there is no such node or operation
-	Conflict    Reason = "conflict"    // the present state does not allow it
+	Conflict    Reason = "conflict"    // the current state does not allow the proposal
 	Unavailable Reason = "unavailable" // a node does not answer, or there is no majority: try again later
 )
 

@@ -8,7 +8,7 @@ import (
 const (
 	NoLease     = "this node reaches no leader that a majority of the voting nodes follows, and takes no commands until it does"
 	joining     = "this node is about to join a cluster"
-	endingMoves = "this node ends the moves of slots that were under way when it stopped"
+	endingMoves = "this node is aborting the slot moves that were under way when it stopped"
 	removed     = "this node was removed from its cluster: CLUSTER RESET HARD makes it a cluster of its own"
 )
 
@@ -27,10 +27,10 @@ func (m *Machine) Fault() string {
 	return ""
 }
 
-// giveUpOldMoves ends the moves of this node's slots that began before the node
-// started. A move's target may take the slots at any time, and the restarted
-// node no longer has the list of writes to hold back. giveUpOldMoves is called with
-// the first lease, because the state is up to date then.
+// giveUpOldMoves aborts the outgoing moves that began before this node started.
+// A move's target may take the slots at any time, and the restarted node no
+// longer knows which writes to hold back. giveUpOldMoves is called when the
+// first lease begins, because the state is up to date then.
 func (m *Machine) giveUpOldMoves() {
 	if m.oldMoves != nil {
 		return
@@ -45,7 +45,7 @@ func (m *Machine) giveUpOldMoves() {
 }
 
 // hasOldMoves reports whether the state still contains a move that giveUpOldMoves
-// has ended.
+// is aborting.
 func (m *Machine) hasOldMoves() bool {
 	return len(m.oldMoves) > 0 && slices.ContainsFunc(m.state.Moves, func(move Move) bool { return m.oldMoves[move.Name()] })
 }

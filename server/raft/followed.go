@@ -26,7 +26,7 @@ func (m *Machine) follows(term uint64) {
 	f.at = m.now
 }
 
-// oldLeases returns the time at which all leases of earlier leaders have ended.
+// oldLeases returns the time by which all leases of earlier leaders have ended.
 // An earlier leader granted leases only while a majority answered it. Any two
 // majorities share a node. So the last grant was no later than the last answer
 // from any majority.

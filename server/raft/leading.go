@@ -32,16 +32,16 @@ type report struct {
 }
 
 const (
-	// introductionTicks is the time that a new leader waits for a node's first
-	// report before it treats the node as silent. The same time applies to new
-	// nodes.
+	// introductionTicks is how long a new leader waits for a node's first
+	// report before it treats the node as silent. A newly joined node gets the
+	// same grace period.
 	introductionTicks = 8
-	// handoverMillis is the time after which a handover fails.
+	// handoverMillis is the timeout for a handover.
 	handoverMillis = 5000
-	// neededTimeouts limits how long a replica that leaves the cluster waits
-	// for a sign of life of its primary. The unit is the node timeout.
+	// neededTimeouts limits how long a replica that is leaving the cluster
+	// waits for a report from its primary. The unit is the node timeout.
 	neededTimeouts = 2
-	// reassignTimeouts is the time that a failed primary without replicas has
+	// reassignTimeouts is how long a failed primary without replicas has
 	// to come back before others get its slots. The unit is the node timeout.
 	reassignTimeouts = 1
 )
@@ -140,8 +140,8 @@ func (m *Machine) decide() (c *Command, concerns string) {
 }
 
 // silent reports whether a node has no lease, and has not reported for
-// leaseNanos. old is the time at which all leases of earlier leaders have
-// ended.
+// leaseNanos. The argument old is the time by which all leases of earlier
+// leaders have ended.
 func (m *Machine) silent(id string, old int64) bool {
 	if id == m.self.ID {
 		return false
@@ -153,8 +153,8 @@ func (m *Machine) silent(id string, old int64) bool {
 }
 
 // needed reports whether a replica must not leave yet, because its primary may
-// have failed. That is so until the primary reports again, but not longer than
-// neededTimeouts.
+// have failed. The replica is needed until the primary reports again, but for at
+// most neededTimeouts.
 func (m *Machine) needed(n Node) bool {
 	leaving := m.report(n.ID).leaving
 	if n.Of == "" || m.report(n.Of).heard > leaving || m.now-leaving > neededTimeouts*m.timeoutNanos() {
@@ -216,7 +216,7 @@ func (m *Machine) handOver(n Node) *Command {
 	case r.HeldFor == n.HandingAt && to.Complete && to.Offset >= r.Offset:
 		return &Command{Promote: &Promote{Node: n.HandingTo, For: n.ID}}
 	case m.now-r.handed > handoverMillis*nanosPerMilli:
-		m.note("replica %s does not get the last changes of %s, which goes on as the primary", n.HandingTo, n.ID)
+		m.note("replica %s did not catch up with %s, which remains the primary", n.HandingTo, n.ID)
 		return &Command{HandOver: &HandOver{To: n.HandingTo, Cancel: true}}
 	}
 	return nil

@@ -25,10 +25,10 @@ import (
 // the old leases have ended. See followed.go.
 //
 // A clock is monotonic and may run faster or slower than another by maxDrift.
-// It must go on while a process or a machine is suspended.
+// It must keep running while a process or a machine is suspended.
 
 const (
-	// leasePercent is the length of a lease in percent of the node timeout.
+	// leasePercent is the length of a lease as a percentage of the node timeout.
 	leasePercent = 75
 	// leastPart limits how short a lease may be: at least 1/leastPart of
 	// leaseNanos. Otherwise, the leader grants none.
@@ -102,8 +102,8 @@ func (m *Machine) beat() {
 	}
 }
 
-// confirmed records that a majority followed this leader at the time asked.
-// beat has sent that time, encoded, with its question.
+// confirmed records that a majority followed this leader at a given time.
+// The argument is that time, as beat encoded it in its ReadIndex request.
 func (m *Machine) confirmed(asked []byte) {
 	if m.leading == nil {
 		return
@@ -150,7 +150,7 @@ func (m *Machine) alone() bool {
 	return len(voters) == 1 && voters[0] == Number(m.self.ID) && len(m.members.GetVotersOutgoing()) == 0
 }
 
-// hasLostKeys reports whether a primary has started again without its keys,
+// hasLostKeys reports whether a primary has restarted without its keys,
 // while a replica still has them. Such a primary must get no lease: its replica
 // would copy the empty data. A replica that has not reported to this leader yet
 // may have keys, unless it has just joined: new members are empty.
@@ -213,7 +213,7 @@ func (m *Machine) useGrant() {
 	}
 	m.lease.waiting = nil
 	until := g.Nanos + g.Lease
-	if until == Forever && !m.alone() { // other nodes have got a vote since
+	if until == Forever && !m.alone() { // other nodes have become voters since the grant
 		return
 	}
 	if g.Lease > 0 && until > m.lease.until {

@@ -2,9 +2,9 @@ package raft
 
 import "fmt"
 
-// silentLogger is a log for go.etcd.io/raft. It drops all messages, but panics when
-// go.etcd.io/raft reports a broken invariant. Messages for operators are in
-// Effects.Notes.
+// silentLogger is a logger for go.etcd.io/raft. It drops all messages, but
+// panics when the library reports a broken invariant. Messages for operators
+// are in Effects.Notes.
 type silentLogger struct{}
 
 func (silentLogger) Debug(...any)            {}

@@ -28,7 +28,7 @@ import (
 // Settings holds the parameters that an operator may change while the node
 // runs.
 type Settings struct {
-	// TimeoutMillis is the time after which a silent node is replaced. All
+	// TimeoutMillis is how long a node may be silent before it is replaced. All
 	// other intervals are fractions or multiples of it.
 	TimeoutMillis int64
 	// ValidityFactor limits the age of a replica's data: a replica with older
@@ -40,7 +40,7 @@ type Settings struct {
 	Reassign bool
 }
 
-// Local holds the facts about its node that the machine needs in each step.
+// Local holds what the machine needs to know about its node in each step.
 type Local struct {
 	NowMillis int64 // Unix time
 	Nanos     int64 // monotonic clock with any starting point; never 0
@@ -54,8 +54,8 @@ type Copy struct {
 	AgeMillis int64 `json:"age,omitempty"` // time since the primary's last sign of life
 	Loading   bool  `json:"loading,omitempty"`
 	Keys      bool  `json:"keys,omitempty"` // the node has keys
-	// NoFailover means that the node replaces its primary only if an operator
-	// orders it.
+	// NoFailover means that the node replaces its primary only at an operator's
+	// request.
 	NoFailover bool `json:"noFailover,omitempty"`
 	// HeldFor is the Node.HandingAt of the handover for which this primary
 	// holds back writes, or 0. While it holds them back, Offset stays the same.
@@ -73,20 +73,20 @@ type Disk struct {
 type Machine struct {
 	self     Node // this node's address; its role is in the state
 	settings Settings
-	local    Local // the argument of the present step
+	local    Local // the argument of the current step
 	now      int64 // local.Nanos
 
 	node     *consensus.RawNode
 	storage  *consensus.MemoryStorage
-	ready    *consensus.Ready // its data are being stored; nil: no data are
-	hard     *pb.HardState    // see Take; nil: the disk has the last one
+	ready    *consensus.Ready // the Ready whose data are being stored, or nil
+	hard     *pb.HardState    // hard state not yet on disk, or nil; see Take
 	members  *pb.ConfState    // the voting nodes and the others
 	applied  uint64           // index of the last entry that the state includes
 	term     uint64           // term of the last entry that the state includes
 	snapshot uint64           // index of the last snapshot
 	outdated bool             // the snapshot lists former members, so that a new node could not use it
 	state    *State           // nil: the node is about to join a cluster
-	contact  string           // address of the cluster bus of a member, through which this node joins; "": it is not joining
+	contact  string           // bus address of the member through which this node joins; "": it is not joining
 	refused  string           // why the cluster refuses this node
 
 	tickAt    int64 // when the next tick is due
@@ -109,7 +109,7 @@ type Effects struct {
 	Notes   []string // for the log
 	Send    []Letter
 	Changed bool     // the state, the leader or the lease has changed
-	Answers []Answer // to commands that this node or another one has proposed
+	Answers []Answer // answers to commands proposed by any node
 	Fatal   error    // the node must stop
 }
 
@@ -152,7 +152,7 @@ func Number(id string) uint64 {
 	return n
 }
 
-// Begin returns the disk of a new cluster of one node.
+// Begin returns the initial Disk of a new single-node cluster.
 func Begin(clusterID string, slots slot.Count, s Settings, self Node) Disk {
 	first := NewState(clusterID, slots, s.timeoutMillis(), self)
 	return Disk{
@@ -167,7 +167,7 @@ func Begin(clusterID string, slots slot.Count, s Settings, self Node) Disk {
 // cluster: call Join. Call Start before the first step.
 func New(self Node, s Settings, d Disk) (*Machine, error) {
 	if Number(self.ID) == 0 {
-		return nil, fmt.Errorf("%q is no node id: want 40 hex digits", self.ID)
+		return nil, fmt.Errorf("%q is not a node id: want 40 hex digits", self.ID)
 	}
 	m := &Machine{self: self, settings: s, storage: consensus.NewMemoryStorage(), members: new(pb.ConfState)}
 	if d.Snapshot != nil {
@@ -286,10 +286,11 @@ func (m *Machine) note(format string, args ...any) {
 // more is false. While it stores the data, it sends the letters in early, so
 // that other nodes store the decisions at the same time.
 //
-// A commit index that rises alone needs no write. It is stored with the next log
-// entries: after a restart, a node that has them must also know that earlier
-// changes of the members are committed. Otherwise it could be elected by former
-// members, beside the leader of the present ones.
+// If only the commit index has advanced, nothing is written. The index is
+// stored with the next log entries: after a restart, a node that has those
+// entries must also know that earlier membership changes are committed.
+// Otherwise former members could elect it while the current members have
+// another leader.
 func (m *Machine) Take() (d Disk, early []Letter, more bool) {
 	if !m.node.HasReady() {
 		e := &m.effects
@@ -303,7 +304,7 @@ func (m *Machine) Take() (d Disk, early []Letter, more bool) {
 	if !consensus.IsEmptyHardState(ready.HardState) {
 		m.hard = ready.HardState
 	}
-	if ready.MustSync || d.Snapshot != nil { // otherwise only the commit index has risen
+	if ready.MustSync || d.Snapshot != nil { // otherwise only the commit index has advanced
 		d.Hard, m.hard = m.hard, nil
 	}
 	d.Entries = ready.Entries
@@ -453,7 +454,7 @@ func (m *Machine) Compact() *pb.Snapshot {
 	return s
 }
 
-// State returns the present state, or nil if the node has not joined its
+// State returns the current state, or nil if the node has not joined its
 // cluster yet. The returned State never changes.
 func (m *Machine) State() *State { return m.state }
 
@@ -477,8 +478,8 @@ func (m *Machine) Members() (voters, learners []string) {
 	return voters, learners
 }
 
-// Leader returns the id of the present leader, or "" if none is known, and the
-// present term.
+// Leader returns the id of the current leader, or "" if none is known, and the
+// current term.
 func (m *Machine) Leader() (id string, term uint64) {
 	status := m.node.BasicStatus()
 	if m.state != nil {

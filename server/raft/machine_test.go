@@ -30,13 +30,13 @@ func TestCompactAfterSnapshot(t *testing.T) {
 	}
 	m.leading = &leading{}
 	if s := m.Compact(); s != nil {
-		t.Errorf("a snapshot of entry %d replaces the snapshot of the same entry", s.GetMetadata().GetIndex())
+		t.Errorf("Compact returned a second snapshot at index %d, want nil", s.GetMetadata().GetIndex())
 	}
 }
 
-// TestCommitIndexIsStoredWithEntries expects that a disk with a log entry says that
-// the entry before it is committed. Without that, a node that starts again could
-// campaign among former members.
+// TestCommitIndexIsStoredWithEntries checks that each log entry is stored with
+// a commit index that covers the previous entry. Otherwise, a restarted node
+// could campaign among former members.
 func TestCommitIndexIsStoredWithEntries(t *testing.T) {
 	m, _ := firstNode(t)
 	m.Start(Local{})
@@ -48,7 +48,7 @@ func TestCommitIndexIsStoredWithEntries(t *testing.T) {
 				break
 			}
 			if n := len(d.Entries); n > 0 && id > 0 && d.Hard.GetCommit() != d.Entries[0].GetIndex()-1 {
-				t.Errorf("entry %d is stored with commit index %d", d.Entries[0].GetIndex(), d.Hard.GetCommit())
+				t.Errorf("entry %d is stored with commit index %d, want the previous entry's index", d.Entries[0].GetIndex(), d.Hard.GetCommit())
 			}
 			m.Done()
 		}

@@ -12,7 +12,7 @@ import (
 // all decisions, too.
 const maxVoters = 5
 
-// manageMembers adapts the members of the consensus to the nodes of the state,
+// manageMembers brings the Raft membership in line with the state's nodes,
 // one change at a time. An odd number of nodes vote: with an even number, the
 // failure of half of them would stop the cluster.
 func (m *Machine) manageMembers() {
@@ -34,7 +34,7 @@ func promote(number uint64) *pb.ConfChangeSingle { return change(number, pb.Conf
 
 func demote(number uint64) *pb.ConfChangeSingle { return change(number, pb.ConfChangeAddLearnerNode) }
 
-// nextMembers returns the next change of the members, or nil.
+// nextMembers returns the next membership change, or nil.
 func (m *Machine) nextMembers() []*pb.ConfChangeSingle {
 	able := map[uint64]bool{} // by number, for each node of the state: whether it can vote
 	staying := 0
@@ -112,7 +112,7 @@ func (m *Machine) leaves(number uint64) bool {
 }
 
 // spare returns the members that could vote but do not, in the order of their
-// numbers. left is a member that has left the cluster, or 0.
+// numbers. The result left is a member that has left the cluster, or 0.
 func (m *Machine) spare(able map[uint64]bool) (fit []uint64, left uint64) {
 	m.node.WithProgress(func(number uint64, kind consensus.ProgressType, p tracker.Progress) {
 		if kind != consensus.ProgressTypeLearner {

@@ -29,7 +29,7 @@ type Beat struct {
 	ID    string `json:"id"`
 	Nanos int64  `json:"nanos"` // the node's clock
 	Seen  int64  `json:"seen"`  // the leader's clock in the last Grant
-	// Term is the term of the present leader. Before is the time since the node
+	// Term is the term of the current leader. Before is the time since the node
 	// last answered a leader of an earlier term.
 	Term   uint64 `json:"term"`
 	Before int64  `json:"before"`
@@ -51,7 +51,7 @@ type Grant struct {
 	Ask     bool    `json:"ask,omitempty"`     // the leader wants a Beat now; the Grant contains no lease
 }
 
-// unmarshal parses an encoded change of the members.
+// unmarshal parses an encoded membership change.
 func unmarshal(data []byte, into pb.ConfChangeI) error {
 	if err := proto.Unmarshal(data, into.(proto.Message)); err != nil {
 		return fmt.Errorf("change of the cluster's members: %w", err)

@@ -8,8 +8,8 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// Operation is an operator's order that takes time. It can also record a loss
-// of slots, which operators must see.
+// Operation is a long-running admin request. It can also record that slots lost
+// their keys, which operators need to know.
 type Operation struct {
 	ID          uint64         `json:"id"`
 	Kind        OperationKind  `json:"kind"`
@@ -64,7 +64,7 @@ const (
 	maxTries = 10
 )
 
-// Name returns the name of the present attempt. Each attempt has its own name,
+// Name returns the name of the current attempt. Each attempt has its own name,
 // so the target of an earlier attempt cannot take the slots any more.
 func (m *Move) Name() string {
 	if m.Called != "" && m.Try == 0 {
@@ -98,8 +98,8 @@ func (s *State) hasMoves(operation uint64) bool {
 	return slices.ContainsFunc(s.Moves, func(m Move) bool { return m.Operation == operation })
 }
 
-// settle ends an operation that has no moves left. But the removal of a node
-// ends only with Drop.
+// settle ends an operation that has no moves left. The exception is the removal
+// of a node, which ends only with Drop.
 func (s *State) settle(id uint64, atMillis int64) {
 	o := s.operation(id)
 	if s.hasMoves(id) || o == nil || o.State != Running || o.Kind == Removing {

@@ -20,7 +20,7 @@ func (o Owners) of(owner int16) (ranges []slot.Range) {
 	return ranges
 }
 
-// extend adds a slot to ranges, all of which are below the slot.
+// extend adds slot s to a list of ranges that all end before s.
 func extend(ranges []slot.Range, s slot.Slot) []slot.Range {
 	if n := len(ranges); n > 0 && int(ranges[n-1].Last)+1 == int(s) {
 		ranges[n-1].Last = s
@@ -66,7 +66,7 @@ func (o *Owners) UnmarshalJSON(text []byte) error {
 	*o = nil
 	for _, s := range spans {
 		if s[0] != len(*o) || s[1] < 1 || s[1] > int(slot.MaxCount)-len(*o) || s[2] < slot.NoOwner || s[2] >= MaxNodes {
-			return fmt.Errorf("owners of slots: %v after %d slots", s, len(*o))
+			return fmt.Errorf("invalid span of slot owners %v after %d slots", s, len(*o))
 		}
 		for range s[1] {
 			*o = append(*o, int16(s[2]))

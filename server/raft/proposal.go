@@ -16,8 +16,8 @@ const (
 	// proposalTicks is the interval, in ticks, at which an unanswered command
 	// is proposed again.
 	proposalTicks = 10
-	// joinTimeouts is the time after which the machine forgets a command that
-	// adds a node; the node asks again. The unit is the node timeout.
+	// joinTimeouts is how long the machine keeps proposing a command that adds
+	// a node; after that, the node must ask again. The unit is the node timeout.
 	joinTimeouts = 4
 )
 
@@ -50,15 +50,15 @@ func (m *Machine) propose(c *Command, until int64) {
 	m.repeatProposals()
 }
 
-// Forget stops the repetition of the command or the Read with that id. The
+// Forget stops retrying the command or the Read with that id. The
 // command may still be carried out.
 func (m *Machine) Forget(id uint64) {
 	m.reads = slices.DeleteFunc(m.reads, func(r read) bool { return r.id == id })
 	m.proposals = slices.DeleteFunc(m.proposals, func(p proposal) bool { return p.command.ID == id })
 }
 
-// proposes reports whether this node has an unanswered command for which the
-// argument returns true.
+// proposes reports whether this node has an unanswered command that satisfies
+// the given predicate.
 func (m *Machine) proposes(is func(c *Command) bool) bool {
 	return slices.ContainsFunc(m.proposals, func(p proposal) bool { return is(p.command) })
 }

@@ -7,7 +7,7 @@ import (
 	consensus "go.etcd.io/raft/v3"
 )
 
-// read is a request of Read that has no answer yet.
+// read is a Read request that has no answer yet.
 type read struct {
 	id    uint64
 	index uint64 // the state must include the log entry with this index; 0: not known yet
@@ -16,8 +16,8 @@ type read struct {
 
 // go.etcd.io/raft answers a request for the latest index with the context that
 // the request contained. The leader also sends such requests to check whether
-// it still leads. Their context is the leader's clock, and has stampBytes. The
-// context of a request of Read has readBytes.
+// it still leads. Their context is the leader's clock, and is stampBytes long.
+// The context of a Read request is readBytes long.
 const (
 	stampBytes   = 8
 	readBytes    = 9
@@ -25,7 +25,7 @@ const (
 )
 
 // Read requests a state that includes all decisions that the cluster has made
-// before. When this node has that state, Effects.Answers contains an answer
+// so far. When this node has that state, Effects.Answers contains an answer
 // with the given id.
 func (m *Machine) Read(l Local, id uint64) {
 	m.step(l)

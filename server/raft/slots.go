@@ -35,7 +35,7 @@ func (s *State) targets(wanted []Allocation) (to Owners, refusal *Refusal) {
 		}
 		for x := range slot.In([]slot.Range{w.Slots}) {
 			if to[x] != slot.NoOwner && int(to[x]) != at {
-				return nil, refuse(Invalid, "slot %d is wanted for two nodes", x)
+				return nil, refuse(Invalid, "slot %d is allocated to two nodes", x)
 			}
 			to[x] = int16(at)
 		}
@@ -76,7 +76,7 @@ func (s *State) allocate(a Allocate, atMillis int64) (operation uint64, refusal 
 		}
 	}
 	most := moveSlots
-	if a.Called != "" { // a client follows all of them as one move, by its name
+	if a.Called != "" { // a client tracks all these slots as a single move, by name
 		most = len(s.Owners)
 	}
 	moves := s.plan(to, most)
@@ -102,8 +102,8 @@ func (s *State) operationOf(called string) uint64 {
 	return 0
 }
 
-// plan returns the moves that bring slots to new owners. No move has more than
-// most slots.
+// plan returns the moves that bring slots to new owners. The argument most
+// limits the number of slots per move.
 func (s *State) plan(to Owners, most int) (moves []Move) {
 	filling := map[[2]int16]int{} // by source and target: the index of the last move, which may have room
 	sizes := []int{}
@@ -124,7 +124,7 @@ func (s *State) plan(to Owners, most int) (moves []Move) {
 	return moves
 }
 
-// attempt returns the index of the move whose present attempt has the given
+// attempt returns the index of the move whose current attempt has the given
 // name, or -1.
 func (s *State) attempt(name string) int {
 	return slices.IndexFunc(s.Moves, func(m Move) bool { return m.Name() == name })
@@ -186,7 +186,7 @@ func (s *State) spread(from int) (to Owners) {
 	if len(others) == 0 {
 		return nil
 	}
-	lacks := func(i int) int { // the number of slots that a node may still get; the sum is at least the number to distribute
+	lacks := func(i int) int { // how many more slots a node may get; together, the nodes have room for all slots to distribute
 		share := sum / len(others)
 		if i < sum%len(others) {
 			share++

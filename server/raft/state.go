@@ -41,8 +41,8 @@ type State struct {
 	Moves      []Move      `json:"moves,omitempty"` // in the order in which they begin
 	NextMove   uint64      `json:"nextMove"`
 	Operations []Operation `json:"operations,omitempty"` // oldest first
-	Removed    []string    `json:"removed,omitempty"`    // ids of removed nodes, which must not come back; the latest is last
-	Answers    []Answer    `json:"answers,omitempty"`    // answers to the latest commands; the latest is last
+	Removed    []string    `json:"removed,omitempty"`    // ids of removed nodes, which must not come back; oldest first
+	Answers    []Answer    `json:"answers,omitempty"`    // answers to the latest commands; oldest first
 }
 
 // Node is a member of the cluster.
@@ -54,16 +54,16 @@ type Node struct {
 	TLSPort  int    `json:"tlsPort,omitempty"`
 	Hostname string `json:"hostname,omitempty"`
 	Nodename string `json:"nodename,omitempty"`
-	Of       string `json:"of,omitempty"` // id of the primary that it copies; "": it is a primary
+	Of       string `json:"of,omitempty"` // id of this node's primary; "": the node is a primary
 	Epoch    uint64 `json:"epoch"`        // the decision that last gave the node slots
 	Failed   bool   `json:"failed,omitempty"`
-	// HandingTo is the replica that is about to replace this primary because an
-	// operator has ordered it. Until then, the primary holds back writes.
+	// HandingTo is the replica that is about to replace this primary at an
+	// operator's request. Until then, the primary holds back writes.
 	HandingTo string `json:"handingTo,omitempty"`
 	HandingAt uint64 `json:"handingAt,omitempty"` // the decision that began this handover
 }
 
-// Pace holds the node timeout. The length of leases is a part of it.
+// Pace holds the node timeout. A lease lasts for a fraction of it.
 type Pace struct {
 	TimeoutMillis int64 `json:"timeout"`
 	// FormerMillis is the longest timeout that may still determine a running
