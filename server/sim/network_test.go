@@ -64,16 +64,16 @@ func (c *counter) Unlinked(_ gossip.Local, link gossip.Link) {
 func (c *counter) Receive(_ gossip.Local, link gossip.Link, m *gossip.Message) {
 	*c.got++
 	if !slices.Contains(c.open, link) {
-		c.t.Errorf("link %d brings a message, but is not open", link)
+		c.t.Errorf("got a message on link %d, which is not open", link)
 	}
 	c.heard[link]++
 	if uint64(m.Offset) != c.heard[link] {
-		c.t.Errorf("link %d brings message %d, after %d", link, m.Offset, c.heard[link]-1)
+		c.t.Errorf("link %d delivered message %d after message %d; want consecutive numbers", link, m.Offset, c.heard[link]-1)
 		c.heard[link] = uint64(m.Offset)
 	}
 }
 
-// TestLinksKeepOrder tests the simulated network. During all faults, each link
+// TestLinksKeepOrder tests the simulated network. Whatever the faults, each link
 // must deliver its messages in order until it ends.
 func TestLinksKeepOrder(t *testing.T) {
 	for seed := range uint64(20) {
@@ -96,7 +96,7 @@ func TestLinksKeepOrder(t *testing.T) {
 			w.pass(300*time.Millisecond, time.Hour, nil)
 		}
 		if w.violation != nil || got < 1000 {
-			t.Errorf("seed %d: %d messages arrived, %v", seed, got, w.violation)
+			t.Errorf("seed %d: %d messages arrived, violation %v; want at least 1000 and no violation", seed, got, w.violation)
 		}
 		if t.Failed() {
 			return

@@ -27,12 +27,12 @@ type process struct {
 
 	disk    *gossip.File // the file that the process reads when it starts
 	backup  *gossip.File // an earlier version of disk
-	writing *gossip.File // the file that is being saved; nil: none is
+	writing *gossip.File // the file that is being saved; nil: no save is in progress
 	effects gossip.Effects
 	killAt  killPoint
 
 	asleep bool          // the process is suspended, or waits for its disk
-	until  time.Duration // when the process goes on
+	until  time.Duration // when the process resumes
 	inbox  []event       // events that wait while the process is suspended
 
 	claim          claim  // the slots that the process serves as a primary
@@ -52,11 +52,11 @@ const (
 	killPoints
 )
 
-// clock is a node's own clock. Its speed may be wrong, and an operator may set
-// it to another time.
+// clock is a node's own clock. It may drift, and an operator may set it forward
+// or back.
 type clock struct {
 	aheadMillis int64
-	speed       int64 // error of the speed, in millionths
+	speed       int64 // drift, in parts per million
 }
 
 // startMillis is the Unix time at which every run begins.
@@ -95,7 +95,7 @@ func (p *process) start() {
 	p.tickIn(w.upTo(clockTick))
 }
 
-// tickIn schedules the machine's next tick after the time rest, unless an
+// tickIn schedules the machine's next tick after the given delay, unless an
 // earlier tick is scheduled.
 func (p *process) tickIn(rest time.Duration) {
 	if at := p.world.now + rest; p.tickAt == never || at < p.tickAt {
@@ -138,15 +138,14 @@ func (p *process) kill(hostDown bool) {
 	p.writes.accepting, p.claim = false, claim{}
 }
 
-// sleep suspends the process for a while. Its messages wait.
+// sleep suspends the process for a while. Incoming messages are queued.
 func (p *process) sleep(d time.Duration) {
 	p.world.catchUp()
 	p.asleep, p.until = true, p.world.now+d
 	p.world.queue.add(event{at: p.until, kind: wakes, life: p.life, process: p})
 }
 
-// wake ends the suspension of the process, and handles the events that have
-// waited.
+// wake resumes the process and handles its queued events.
 func (p *process) wake() {
 	p.writes.asOf = p.world.now // it has accepted no writes while it was suspended
 	p.asleep = false
@@ -167,7 +166,7 @@ func (p *process) wake() {
 }
 
 // happen handles an event of the process. If the process is suspended, the
-// event waits.
+// event is queued.
 func (p *process) happen(e event) {
 	if p.machine == nil || e.conn != nil && e.conn.ends[e.side].life != p.life {
 		return
@@ -236,13 +235,13 @@ func (p *process) finish() {
 	p.disk = file
 	switch p.killAt {
 	case afterSave:
-		w.say(p, "is killed when it has saved")
+		w.say(p, "is killed after it has saved")
 		p.kill(false)
 		return
 	case halfSent:
 		effects.Send = effects.Send[:len(effects.Send)/2]
 		p.carryOut(effects)
-		w.say(p, "is killed when it has sent half of its messages")
+		w.say(p, "is killed after it has sent half of its messages")
 		p.kill(false)
 		return
 	}

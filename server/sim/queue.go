@@ -11,19 +11,19 @@ type kind uint8
 
 const (
 	ticks    kind = iota // the machine's next tick is due
-	wakes                // a suspended process goes on
+	wakes                // a suspended process resumes
 	knocks               // a connection request arrives
 	connects             // the process that has dialled is informed that its link is open
 	arrives              // a message arrives; if there is none, the other end has closed the link
 	breaks               // one end is informed that its link is broken
-	retries              // TCP repeats the messages that a partition has held back
+	retries              // TCP retransmits the messages that a partition has held back
 )
 
 // clockTick is the shortest interval between two ticks of a machine.
 const clockTick = 100 * time.Millisecond
 
 // event is something that happens at a certain time. Runs of package gossip use
-// the fields from kind to message. Runs of package raft use only do.
+// the fields from kind to message. Runs of package raft use only the do field.
 type event struct {
 	at      time.Duration
 	order   uint64 // position among the events at the same time

@@ -1,11 +1,11 @@
 // The files raft*.go test package raft; the other files test package gossip.
 // Both use the same virtual time, but different networks. The nodes of package
-// gossip need the order that TCP keeps. The machine of package raft accepts
+// gossip rely on TCP's in-order delivery. The machine of package raft accepts
 // messages in any order.
 //
 // First, the nodes join one cluster. Then come several rounds of faults and
-// operators' orders. After each round, all nodes must agree again. These are
-// the faults: messages are late, overtake each other, arrive twice or never.
+// admin commands. After each round, all nodes must agree again. These are the
+// faults: messages are late, overtake each other, arrive twice or never.
 // Partitions hold back messages in one or both directions. Nodes are killed,
 // even while they store a decision, and start again from their disk. Processes
 // are suspended for a while. Clocks run at different speeds.
@@ -33,13 +33,13 @@ type raftWorld struct {
 	run
 	processes  []*raftProcess
 	settings   raft.Settings
-	lossy      int                    // of a thousand messages, the number that are lost
-	fullDisks  int                    // of a thousand decisions, the number for which a node's disk is full when the node first tries to store them
-	twice      int                    // of a thousand messages, the number that arrive twice
+	lossy      int                    // messages lost, per thousand
+	fullDisks  int                    // decisions whose first write finds the disk full, per thousand
+	twice      int                    // messages delivered twice, per thousand
 	blocked    [][]bool               // blocked[from][to]: messages in this direction are lost
 	parted     bool                   // there was a partition since the cluster last settled
-	voters     []string               // ids of the nodes that voted when the cluster last settled
-	reported   map[uint64]bool        // ids of the commands that a proposer got an answer to
+	voters     []string               // ids of the nodes that were voters when the cluster last settled
+	reported   map[uint64]bool        // ids of the commands whose proposer got an answer
 	states     map[uint64]*raft.State // the state after each decision, by number, without Answers
 	latest     *raft.State
 	leaderless *leaderless     // set when the leader was lost; nil: all remaining nodes follow a leader
@@ -97,12 +97,12 @@ func (w *raftWorld) transcript() string {
 	return b.String()
 }
 
-// after calls do when d has passed.
+// after schedules a call of the given function once d has elapsed.
 func (w *raftWorld) after(d time.Duration, do func()) {
 	w.queue.add(event{at: w.now + max(d, 0), do: do})
 }
 
-// pass advances the time; see run.advance.
+// pass advances the virtual time; see run.advance.
 func (w *raftWorld) pass(most time.Duration, enough func() bool) bool {
 	return w.advance(most, 100*time.Millisecond, func(e event) { e.do() }, func() bool {
 		w.noteSuccession()

@@ -16,17 +16,17 @@ func TestRaftBrokenRules(t *testing.T) {
 		rule, notice string
 		options      Options
 	}{
-		{"a lease has an end", "both accept writes", Options{Break: func(m *raft.Message) {
+		{"a lease expires", "both accept writes", Options{Break: func(m *raft.Message) {
 			if m.Grant != nil && m.Grant.Lease > 0 {
 				m.Grant.Lease += int64(5 * time.Second)
 			}
 		}}},
-		{"a lease begins with the state of its time", "both accept writes", Options{Break: func(m *raft.Message) {
+		{"a lease is valid only once the node has caught up with the grant", "both accept writes", Options{Break: func(m *raft.Message) {
 			if m.Grant != nil {
 				m.Grant.Index = 0
 			}
 		}}},
-		{"a new leader asks when the old one had a majority", "both accept writes", Options{Break: func(m *raft.Message) {
+		{"a new leader learns when the old leader last had a majority", "both accept writes", Options{Break: func(m *raft.Message) {
 			if m.Beat != nil {
 				m.Beat.Before = math.MaxInt64 / 2
 			}
@@ -47,7 +47,7 @@ func TestRaftBrokenRules(t *testing.T) {
 					return
 				}
 			}
-			t.Errorf("%d seeds do not notice it", seeds)
+			t.Errorf("none of %d seeds detected the broken rule", seeds)
 		})
 	}
 }
@@ -57,7 +57,7 @@ func TestRaftReplay(t *testing.T) {
 	for seed := range uint64(5) {
 		first, second := RunRaft(Options{Seed: seed, Record: true}), RunRaft(Options{Seed: seed, Record: true})
 		if first.Transcript != second.Transcript || first.Messages != second.Messages {
-			t.Errorf("seed %d gives\n%s\nand then\n%s", seed, first.Transcript, second.Transcript)
+			t.Errorf("two runs with seed %d differ; first:\n%s\nsecond:\n%s", seed, first.Transcript, second.Transcript)
 		}
 	}
 }

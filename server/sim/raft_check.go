@@ -27,7 +27,7 @@ func (p *raftProcess) writes(s slot.Slot) bool {
 	return owned && owner.ID == p.id() && p.held[s] == ""
 }
 
-// written returns the slots for which writes returns true.
+// written returns the slots for which p.writes returns true.
 func (p *raftProcess) written() (all []slot.Slot) {
 	s := p.machine.State()
 	self := s.Index(p.id())
@@ -74,7 +74,7 @@ func (p *raftProcess) observe() {
 
 // checkCopiesKept checks a primary that has lost its data. It must not serve
 // clients while a replica still has the data, because the replica would then
-// delete them. Replicas that the leader cannot reach are not checked.
+// delete its copy. Replicas that the leader cannot reach are not checked.
 func (w *raftWorld) checkCopiesKept(p *raftProcess) {
 	if !p.data.blank || p.data.offset > 0 || p.disturbed() || !p.serves() {
 		return
@@ -85,7 +85,7 @@ func (w *raftWorld) checkCopiesKept(p *raftProcess) {
 	}
 	for _, i := range s.Replicas(p.id()) {
 		if q := w.byID(s.Nodes[i].ID); q.machine != nil && !q.disturbed() && q.data.whole && q.data.offset > 0 {
-			w.fail("%s serves without data, which its replica %s has", p, q)
+			w.fail("%s serves clients without its data, although its replica %s still has the data", p, q)
 		}
 	}
 }
@@ -117,7 +117,7 @@ func (w *raftWorld) checkSameState(p *raftProcess, s *raft.State) {
 		return // this comparison is much faster than the one below
 	}
 	if own, other := short.Encode(), known.Encode(); !bytes.Equal(own, other) {
-		w.fail("%s has another state after decision %d than another node:\n%s\n%s", p, s.Decisions, own, other)
+		w.fail("the state of %s after decision %d differs from another node's:\n%s\n%s", p, s.Decisions, own, other)
 	}
 }
 
@@ -215,7 +215,7 @@ func (w *raftWorld) members() (all []*raftProcess) {
 	return all
 }
 
-// disagreement returns the reason why the cluster has not settled yet, or "".
+// disagreement returns why the cluster has not settled yet, or "".
 func (w *raftWorld) disagreement() string {
 	all := w.members()
 	var first *raft.State
@@ -236,7 +236,7 @@ func (w *raftWorld) disagreement() string {
 	}
 	for _, n := range first.Nodes {
 		if n.Failed || n.HandingTo != "" {
-			return n.ID + " counts as failed, or hands over"
+			return n.ID + " is marked as failed or is handing over"
 		}
 	}
 	if len(first.Moves) > 0 {
@@ -247,7 +247,7 @@ func (w *raftWorld) disagreement() string {
 	}
 	voters, _ := all[0].machine.Members()
 	if want := min(5, len(all)); len(voters) != want-(1-want%2) {
-		return strings.Join(voters, ", ") + " vote, which is a wrong number"
+		return strings.Join(voters, ", ") + " are the voters; want a different number of voters"
 	}
 	return ""
 }
@@ -289,8 +289,8 @@ func (w *raftWorld) noteSuccession() {
 	w.leaderless = nil
 }
 
-// redirectJoiners restarts new nodes that try to join through a node which has
-// left the cluster. They then use another member.
+// redirectJoiners restarts joining nodes whose contact has left the cluster,
+// and gives them a current member as their contact.
 func (w *raftWorld) redirectJoiners() {
 	all := w.members()
 	for _, p := range all {
@@ -345,7 +345,7 @@ func (w *raftWorld) settle() bool {
 	return w.violation == nil
 }
 
-// checkDecisionsKept checks that every command which was answered is still part
+// checkDecisionsKept checks that every answered command is still part
 // of the state.
 func (w *raftWorld) checkDecisionsKept() {
 	s := w.members()[0].machine.State()
@@ -354,27 +354,27 @@ func (w *raftWorld) checkDecisionsKept() {
 	}
 	for id := range w.reported {
 		if !slices.ContainsFunc(s.Answers, func(a raft.Answer) bool { return a.Command == id }) {
-			w.fail("a decision is lost that was reported as made")
+			w.fail("a decision was acknowledged and then lost")
 		}
 	}
 }
 
-// The limits for the invariants, as functions of the node timeout.
+// The time bounds of the invariants, as functions of the node timeout.
 
-// settleBound is the longest time from the last fault until all nodes agree and
-// serve clients. It allows for moves of slots that fail a few times.
+// settleBound is how long after the last fault the nodes may take to agree and
+// serve clients. It allows for slot moves that fail a few times.
 func settleBound(timeout time.Duration) time.Duration { return 8*timeout + time.Minute }
 
-// takeoverBound is the longest time after a failure for which slots may have no
-// primary. It covers an election, the end of the last leader's leases, and the
+// takeoverBound is how long slots may be without a primary after a failure. It
+// covers an election, the expiry of the previous leader's leases, and the
 // replicas' reports.
 func takeoverBound(timeout time.Duration) time.Duration { return 2*timeout + time.Second }
 
-// minorityBound is the longest time for which a node may serve clients when it
-// reaches only a minority.
+// minorityBound is how long a node may keep serving clients once it can reach
+// only a minority.
 func minorityBound(timeout time.Duration) time.Duration { return timeout }
 
-// majority reports whether the given processes have most of the votes. It
+// majority reports whether the given processes have a majority of the votes. It
 // counts the nodes that could vote when the cluster last settled.
 func (w *raftWorld) majority(group func(p *raftProcess) bool) bool {
 	votes := 0

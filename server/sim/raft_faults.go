@@ -15,7 +15,7 @@ func (w *raftWorld) some() *raftProcess {
 
 // lose removes nodes from a settled cluster for a while: it kills them,
 // suspends them or cuts them off. If the remaining nodes have a majority, they
-// must serve all slots of which they have the data. A minority must stop
+// must serve all slots whose data they have. A minority must stop
 // serving.
 func (w *raftWorld) lose() {
 	gone := map[*raftProcess]bool{}
@@ -61,7 +61,7 @@ func (w *raftWorld) lose() {
 }
 
 // replaceable returns the slots that the remaining processes can serve: their
-// own slots, and the slots of which they have a copy as replicas.
+// own slots, and the slots that they replicate.
 func (w *raftWorld) replaceable(left func(p *raftProcess) bool) (wanted []slot.Slot) {
 	s := w.members()[0].machine.State()
 	able := map[int16]bool{}
@@ -110,7 +110,7 @@ func (w *raftWorld) checkServed(left func(p *raftProcess) bool, wanted []slot.Sl
 func (w *raftWorld) checkStopped(minority func(p *raftProcess) bool) {
 	for _, p := range w.members() {
 		if minority(p) && p.serves() {
-			w.fail("%s reaches only a minority of the voters since %v, and serves clients", p, minorityBound(w.timeout()))
+			w.fail("%s still serves clients after %v with only a minority of the voters reachable", p, minorityBound(w.timeout()))
 		}
 	}
 }
@@ -161,7 +161,7 @@ func (w *raftWorld) disturb() {
 	}
 }
 
-// operate gives the nodes operators' orders, and causes a few faults.
+// operate sends admin commands to the nodes and causes a few faults.
 func (w *raftWorld) operate() {
 	for range 2 + w.random.IntN(6) {
 		w.order()
@@ -172,10 +172,10 @@ func (w *raftWorld) operate() {
 	}
 }
 
-// mostNodes is the largest number of nodes; no more are added.
+// mostNodes is the node count at which a run stops adding nodes.
 const mostNodes = 9
 
-// order gives a random node a random order of an operator.
+// order sends a random admin command to a random node.
 func (w *raftWorld) order() {
 	p, q := w.some(), w.some()
 	if p.machine == nil || p.machine.State() == nil {

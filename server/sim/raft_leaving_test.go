@@ -22,7 +22,7 @@ func TestRaftLeaderLeavesWhileVoterIsDead(t *testing.T) {
 			}
 		}})
 		if r.Violation != nil {
-			t.Errorf("n%d is dead:\n%s", dead, r.Transcript)
+			t.Errorf("invariant violated after n%d was killed:\n%s", dead, r.Transcript)
 		}
 	}
 }

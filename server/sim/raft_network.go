@@ -55,8 +55,9 @@ func (w *raftWorld) delay() time.Duration {
 	return d
 }
 
-// split cuts the nodes for which apart returns true off from the others. If
-// both is false, only messages from these nodes are lost.
+// split partitions the network: messages from the nodes selected by apart to
+// the other nodes are lost. If the argument both is true, so are messages in
+// the opposite direction.
 func (w *raftWorld) split(apart func(p *raftProcess) bool, both bool) {
 	w.parted = true
 	for i, p := range w.processes {

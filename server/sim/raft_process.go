@@ -18,35 +18,35 @@ type raftProcess struct {
 	index   int
 	self    raft.Node
 	number  uint64       // see raft.Number
-	contact *raftProcess // the node through which this one joins a cluster; nil: it begins a cluster
+	contact *raftProcess // the node through which this one joins a cluster; nil: it founds a new cluster
 
 	machine   *raft.Machine // nil: the process is not running
 	life      int           // number of times that the process has ended
 	asleep    bool
 	sleeps    int        // number of times that the process was suspended
-	writing   *raft.Disk // data that cannot be stored because the disk is full; nil: there are none
+	writing   *raft.Disk // data that cannot be stored because the disk is full; nil: no write is pending
 	inbox     []func()   // steps that wait while the process is suspended or its disk is full
 	tickAt    time.Duration
 	killAfter int         // number of decisions to store until the process is killed; 0: it is not killed
 	checked   *raft.State // the last state that checkSameState has checked
 
-	speed    int64 // error of the clock's speed, in millionths
+	speed    int64 // clock drift, in parts per million
 	disk     raft.Disk
 	data     data
-	begun    map[string]bool // names of the moves that the process has begun
+	begun    map[string]bool // names of the moves that the process has started
 	held     map[slot.Slot]string
 	heldFor  uint64            // see raft.Copy
 	proposed map[uint64]string // unanswered commands, by id
 }
 
-// data counts the writes that a node has. A primary accepts one write a
+// data counts the writes that a node has. A primary accepts one write per
 // millisecond, and a replica copies the writes of its primary.
 type data struct {
 	offset int64
 	asOf   time.Duration
 	of     string // id of the primary that the node copies; "": it is a primary
 	heard  time.Duration
-	whole  bool // the node has once had all data of its primary
+	whole  bool // the node has completed a full sync with its primary
 	blank  bool // the node has started without its old data
 }
 
@@ -73,7 +73,7 @@ func (p *raftProcess) String() string { return processName(p.index) }
 func (p *raftProcess) id() string { return p.self.ID }
 
 // begin starts a new node, which joins the cluster of contact. If contact is
-// nil, the node begins a cluster.
+// nil, the node founds a new cluster.
 func (p *raftProcess) begin(contact *raftProcess) {
 	p.contact = contact
 	if contact == nil {
@@ -125,7 +125,7 @@ func (p *raftProcess) sleep(d time.Duration) {
 	})
 }
 
-// takeSteps makes the steps that have waited.
+// takeSteps runs the queued steps.
 func (p *raftProcess) takeSteps() {
 	life, inbox := p.life, p.inbox
 	p.inbox = nil
@@ -135,8 +135,8 @@ func (p *raftProcess) takeSteps() {
 }
 
 // fillDisk makes the disk full for a while, so that the data cannot be stored.
-// Until then, the machine waits, but the node still serves clients while it has
-// a lease.
+// Meanwhile the machine is blocked, but the node still serves clients as long
+// as it has a lease.
 func (p *raftProcess) fillDisk(d raft.Disk) {
 	length := p.world.upTo(2 * p.world.timeout())
 	p.world.say(p, "has a full disk for %v", length)
@@ -149,7 +149,7 @@ func (p *raftProcess) fillDisk(d raft.Disk) {
 	})
 }
 
-// emptyDisk makes room on a full disk, and lets the machine go on.
+// emptyDisk makes room on a full disk, and lets the machine continue.
 func (p *raftProcess) emptyDisk() {
 	if p.writing == nil {
 		return
@@ -175,8 +175,9 @@ func (p *raftProcess) local() raft.Local {
 	return l
 }
 
-// step runs a step of the machine, or lets it wait while the process is
-// suspended. It does nothing if the process has ended since the given life.
+// step runs a step of the machine, or queues it while the process is suspended.
+// It does nothing if the process has ended in the meantime, so that p.life
+// differs from the given value.
 func (p *raftProcess) step(life int, do func()) {
 	switch {
 	case p.life != life || p.machine == nil || p.world.violation != nil:
@@ -190,8 +191,8 @@ func (p *raftProcess) step(life int, do func()) {
 	}
 }
 
-// later runs a step of the machine after the time d, unless the process has ended
-// by then.
+// later runs a step of the machine after a delay of d, unless the process has
+// ended by then.
 func (p *raftProcess) later(d time.Duration, do func()) {
 	life := p.life
 	p.world.after(d, func() { p.step(life, do) })
@@ -241,7 +242,7 @@ func (p *raftProcess) finish() {
 	}
 }
 
-// carryOut carries out the effects of the machine whose data are now on disk.
+// carryOut carries out the machine's effects once its data is on disk.
 func (p *raftProcess) carryOut() {
 	w := p.world
 	e := p.machine.Done()
@@ -311,7 +312,7 @@ func (p *raftProcess) recordAnswers(answers []raft.Answer) {
 	}
 }
 
-// catchUp adds the writes since its last call to the node's data.
+// catchUp updates p.data with the writes made since the previous call.
 func (p *raftProcess) catchUp() {
 	w, d := p.world, &p.data
 	if p.machine == nil || p.asleep || d.asOf == w.now {
@@ -341,7 +342,7 @@ func (p *raftProcess) catchUp() {
 	}
 	q.catchUp()
 	if q.data.blank && !q.serves() {
-		return // until then, the primary accepts no replicas
+		return // a primary that lost its data accepts no replicas until it serves clients
 	}
 	if copied := q.data.offset - 1; copied > d.offset || !d.whole || q.heldFor != 0 || q.data.blank {
 		d.offset = q.data.offset

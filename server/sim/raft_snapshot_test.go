@@ -13,7 +13,7 @@ import (
 func TestRaftSnapshot(t *testing.T) {
 	const (
 		decisions = 2500
-		mostKept  = 1000 // limit for the entries after the last snapshot
+		mostKept  = 1000 // maximum number of entries after the last snapshot
 	)
 	r := RunRaft(Options{Seed: 1, Nodes: 3, Record: true, faults: func(w *raftWorld) {
 		first, away := w.processes[0], w.processes[2]
@@ -25,7 +25,7 @@ func TestRaftSnapshot(t *testing.T) {
 		}
 		for _, p := range w.processes[:2] {
 			if kept := len(p.disk.Entries); kept > mostKept {
-				w.fail("%s has %d entries on disk", p, kept)
+				w.fail("%s has %d entries on disk, more than compaction should leave", p, kept)
 			}
 		}
 		w.settle()
@@ -34,6 +34,6 @@ func TestRaftSnapshot(t *testing.T) {
 		t.Fatal(r.Violation.Text)
 	}
 	if r.Decisions < decisions || !strings.Contains(r.Transcript, "n2   has the state of the cluster up to decision") {
-		t.Errorf("%d decisions, and n2 got no snapshot", r.Decisions)
+		t.Errorf("too few decisions (got %d), or n2 received no snapshot", r.Decisions)
 	}
 }

@@ -6,7 +6,7 @@ import "testing"
 // processor time.
 const raftSeedsTested = 60
 
-// raftSeedsBroken holds seeds that once found a fault. The faults are fixed.
+// raftSeedsBroken holds seeds that exposed bugs, which have since been fixed.
 var raftSeedsBroken = []uint64{208, 333, 1469, 2340, 2359}
 
 // TestRaftInvariants runs many seeds. scripts/simulate -control raft runs more.

@@ -95,9 +95,9 @@ func (w *world) heal() {
 	}
 }
 
-// lose removes some nodes of a settled cluster for good. If most primaries are
-// left, the remaining nodes must then serve all slots of which they have the
-// data.
+// lose removes some nodes of a settled cluster for good. If a majority of the
+// primaries is left, the remaining nodes must then serve all slots whose data
+// they have.
 func (w *world) lose() {
 	w.catchUp()
 	before := make([]claim, len(w.processes))
@@ -161,7 +161,7 @@ func (w *world) lose() {
 func (w *world) checkStopped(minority []*process) {
 	for _, p := range minority {
 		if p.machine != nil && !p.asleep && p.writes.accepting {
-			w.fail(MinorityStops, []*process{p}, "%s reaches only a minority of the primaries since %v, and accepts writes", p, MinorityBound(w.timeout()))
+			w.fail(MinorityStops, []*process{p}, "%s still accepts writes after %v with only a minority of the primaries reachable", p, MinorityBound(w.timeout()))
 		}
 	}
 }

@@ -34,9 +34,9 @@ func newRun(o Options, stream uint64) run {
 	return run{options: o, random: rand.New(rand.NewPCG(o.Seed, stream))}
 }
 
-// advance moves the time forward by up to most, and calls happen for each event.
-// At the interval every, it calls enough, and returns true as soon as enough does.
-// enough may be nil.
+// advance runs the simulation for up to the given duration, passing each event
+// to the happen callback. At the given interval it polls the enough callback,
+// which may be nil, and returns true as soon as that returns true.
 func (r *run) advance(most, every time.Duration, happen func(e event), enough func() bool) bool {
 	for end := r.now + most; r.now < end && r.violation == nil; {
 		stop := min(end, r.now+every)
@@ -55,7 +55,7 @@ func (r *run) advance(most, every time.Duration, happen func(e event), enough fu
 	return false
 }
 
-// upTo returns a random time that is shorter than limit.
+// upTo returns a random duration shorter than limit.
 func (r *run) upTo(limit time.Duration) time.Duration {
 	return time.Duration(r.random.Int64N(int64(limit)))
 }
@@ -76,7 +76,7 @@ func (r *run) say(p fmt.Stringer, format string, args ...any) {
 	r.events = append(r.events, entry{at: r.now, who: who, text: r.shorten(fmt.Sprintf(format, args...))})
 }
 
-// shorten replaces the nodes' ids in a text with their short names.
+// shorten replaces the nodes' ids in text with their short names.
 func (r *run) shorten(text string) string {
 	for i, id := range r.nodeIDs {
 		text = strings.ReplaceAll(text, id, processName(i))

@@ -24,15 +24,15 @@ const (
 	// EpochsRise means that a node never sends a lower current epoch than
 	// before, even if it restarts.
 	EpochsRise Invariant = "epochs rise"
-	// ViewsConverge means that the nodes agree SettleBound after the last
-	// fault. They have the same living nodes, roles, owners of slots and config
-	// epochs, and serve all slots.
+	// ViewsConverge means that the nodes agree within SettleBound of the last
+	// fault. They see the same live nodes, roles, slot owners and config epochs,
+	// and serve all slots.
 	ViewsConverge Invariant = "views converge"
 	// CollisionsEnd means that, SettleBound after the last fault, no two
-	// primaries have the same config epoch. This holds whatever an operator has
-	// ordered.
+	// primaries have the same config epoch. This holds regardless of any admin
+	// commands.
 	CollisionsEnd Invariant = "collisions end"
-	// ServedAgain means that all slots are served again TakeoverBound after a
+	// ServedAgain means that all slots are served again within TakeoverBound of a
 	// failure. This applies if a majority of the primaries is alive, and each
 	// missing one has a replica with fresh data.
 	ServedAgain Invariant = "served again"
@@ -119,14 +119,14 @@ func (w *world) register(c claim) {
 func (p *process) checkSent(to *process, m *gossip.Message) {
 	w := p.world
 	if m.CurrentEpoch < p.announcedEpoch {
-		w.fail(EpochsRise, []*process{p}, "%s tells %s that the current epoch is %d, and has told %d before", p, to, m.CurrentEpoch, p.announcedEpoch)
+		w.fail(EpochsRise, []*process{p}, "%s tells %s that the current epoch is %d, although it announced %d earlier", p, to, m.CurrentEpoch, p.announcedEpoch)
 	}
 	p.announcedEpoch = m.CurrentEpoch
 	if m.Type != gossip.AuthAck {
 		return
 	}
 	if first, voted := p.votes[m.CurrentEpoch]; voted {
-		w.fail(OneVote, []*process{p, first, to}, "%s votes for %s in epoch %d, in which it has voted for %s", p, to, m.CurrentEpoch, first)
+		w.fail(OneVote, []*process{p, first, to}, "%s votes for %s in epoch %d, although it has already voted for %s", p, to, m.CurrentEpoch, first)
 	}
 	if p.votes == nil {
 		p.votes = map[uint64]*process{}

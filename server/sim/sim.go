@@ -4,11 +4,11 @@
 // gives the same run.
 //
 // First, all nodes must agree. Then come several rounds of faults, and the
-// nodes must agree again after each round. These are the faults. Messages
+// nodes must agree again after each round. The faults are as follows. Messages
 // arrive late. Links break and lose their messages. Partitions hold messages
 // back in one or both directions. Nodes are killed, even while they save their
-// state, and start again from their disk. Hosts lose their power. Processes are
-// suspended for a while. Clocks are set, and run at different speeds.
+// state, and start again from their disk. Hosts lose power. Processes are
+// suspended for a while. Clocks jump, and run at different speeds.
 //
 // The package opens no socket, reads no clock and starts no goroutine. No
 // server uses it.
@@ -67,19 +67,19 @@ type Result struct {
 	Length     time.Duration
 	Messages   int64
 	Promotions int             // number of replicas that became primaries
-	Settled    []time.Duration // times from the end of the faults until all nodes agreed
+	Settled    []time.Duration // how long the nodes took to agree after each round of faults
 	Transcript string          // "": not recorded
 
 	// Only Run sets these.
 	Votes     int             // number of votes in elections
-	Written   int64           // number of acknowledged writes; each primary accepts one a millisecond
+	Written   int64           // number of acknowledged writes; each primary accepts one per millisecond
 	Lost      int64           // number of acknowledged writes that a promoted replica did not have
-	Takeovers []time.Duration // times from a fault until all slots were served again
+	Takeovers []time.Duration // how long it took after each fault until all slots were served again
 
 	// Only RunRaft sets these.
-	Decisions   int             // number of commands that a proposer got an answer to
+	Decisions   int             // number of commands whose proposer got an answer
 	Elections   int             // number of terms that had a leader
-	Successions []time.Duration // times from the loss of a leader until the remaining nodes followed a new one and served clients
+	Successions []time.Duration // for each lost leader, how long the remaining nodes took to follow a new leader and serve clients
 }
 
 // world is the state of a run of package gossip.
@@ -89,11 +89,11 @@ type world struct {
 	settings   gossip.Settings
 	processes  []*process
 	ids        map[string]*process
-	slowDisks  int  // of a thousand saves, the number that take long
+	slowDisks  int  // slow saves, per thousand
 	noRestarts bool // no node starts again, so nodes need not save their state
 
 	claims   map[uint64][]claim    // all claims so far, by config epoch
-	ordered  bool                  // an operator's order has created epochs without an election
+	ordered  bool                  // an admin command has created epochs without an election
 	forks    map[primaryTerm]int64 // for each ended primaryTerm, the number of its writes that the next primary had
 	bytes    int64                 // size of all messages on the bus
 	received []entry               // the messages for the transcript
@@ -112,8 +112,8 @@ func Run(o Options) (result Result) {
 	return
 }
 
-// emptyWorld returns a world without processes. stream selects one of the seed's
-// random sequences.
+// emptyWorld returns a world without processes. The stream argument selects one
+// of the seed's random sequences.
 func emptyWorld(o Options, stream uint64) *world {
 	if o.New == nil {
 		o.New = func(id gossip.Identity, s gossip.Settings, seed uint64) Machine { return gossip.New(id, s, seed) }
@@ -133,7 +133,7 @@ func newWorld(o Options) *world {
 	w.latency = time.Duration(100+w.random.IntN(900)) * time.Microsecond
 	switch w.random.IntN(10) {
 	case 0, 1:
-		w.latency *= 50 // nodes are in different towns
+		w.latency *= 50 // nodes are in different cities
 	case 2:
 		w.latency *= 150 // nodes are on different continents
 		w.settings.TimeoutMillis = max(w.settings.TimeoutMillis, 3000)
@@ -161,7 +161,7 @@ func (w *world) timeout() time.Duration {
 	return time.Duration(w.settings.TimeoutMillis) * time.Millisecond
 }
 
-// pass advances the time; see run.advance.
+// pass advances the virtual time; see run.advance.
 func (w *world) pass(most, every time.Duration, enough func() bool) bool {
 	return w.advance(most, every, w.happen, enough)
 }

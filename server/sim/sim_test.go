@@ -13,7 +13,7 @@ const seedsTested = 300
 // TestInvariants runs many seeds; scripts/simulate runs more. The runs must contain
 // enough failovers and lost writes to test the invariants.
 func TestInvariants(t *testing.T) {
-	results := make([]Result, seedsTested) // of the seeds from 1
+	results := make([]Result, seedsTested) // results[i] belongs to seed i+1
 	if testing.Short() {
 		results = results[:seedsTested/5]
 	}
@@ -50,13 +50,13 @@ func TestReplay(t *testing.T) {
 	for seed := range uint64(8) {
 		first, second := Run(Options{Seed: seed, Record: true}), Run(Options{Seed: seed, Record: true})
 		if first.Transcript != second.Transcript || first.Messages != second.Messages {
-			t.Errorf("seed %d gives\n%s\nand then\n%s", seed, first.Transcript, second.Transcript)
+			t.Errorf("two runs with seed %d differ; first:\n%s\nsecond:\n%s", seed, first.Transcript, second.Transcript)
 		}
 		if unseen := Run(Options{Seed: seed}); unseen.Messages != first.Messages || unseen.Length != first.Length {
 			t.Errorf("seed %d runs differently when it is recorded", seed)
 		}
 		if other, known := seen[first.Transcript]; known {
-			t.Errorf("seeds %d and %d do the same", seed, other)
+			t.Errorf("seeds %d and %d produced the same transcript", seed, other)
 		}
 		seen[first.Transcript] = seed
 	}

@@ -13,7 +13,7 @@ import (
 const (
 	eventsShown   = 60
 	messagesShown = 25
-	messagesSpan  = 3 * time.Second // messages are shown if they arrived this long before the violation
+	messagesSpan  = 3 * time.Second // messages are shown if they arrived at most this long before the violation
 	heartbeatSpan = 300 * time.Millisecond
 )
 
@@ -45,7 +45,7 @@ func (w *world) recordMessage(p, from *process, m *gossip.Message) {
 	w.received = append(w.received, entry{w.now, p.String(), from.String(), m.Type == gossip.Ping || m.Type == gossip.Pong, text})
 }
 
-// name returns the short name of the node with an id.
+// name returns the short name of the node with the given id.
 func (w *world) name(id string) string {
 	if p := w.ids[id]; p != nil {
 		return p.String()
@@ -53,8 +53,8 @@ func (w *world) name(id string) string {
 	return "unknown " + id
 }
 
-// transcript returns the latest events, and the last messages that the nodes of the
-// violation have sent or received.
+// transcript returns the latest events, and the last messages sent or received
+// by the nodes involved in the violation.
 func (w *world) transcript() string {
 	var b strings.Builder
 	b.WriteString(w.heading(w.timeout()))

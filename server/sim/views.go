@@ -11,27 +11,27 @@ import (
 	"slotbench/server/gossip"
 )
 
-// The limits for the invariants, as functions of the node timeout.
+// The time bounds of the invariants, as functions of the node timeout.
 
-// SettleBound returns the longest time for which the nodes may disagree after
-// all faults have ended. TCP has to repeat messages. Restarted nodes wait
+// SettleBound returns how long the nodes may disagree after
+// all faults have ended. TCP has to retransmit messages. Restarted nodes wait
 // before they serve clients. And a primary that was marked as failed, but not
 // replaced, counts as healthy again only after two node timeouts.
 func SettleBound(timeout time.Duration) time.Duration { return 4*timeout + 8*time.Second }
 
-// TakeoverBound returns the longest time after a failure for which slots may
-// have no primary. In this time, the other nodes notice that the primary is
-// silent, and inform each other. Its replicas wait for their turn, and one
-// election may fail.
+// TakeoverBound returns how long slots may be without a primary after a
+// failure. During that period, the other nodes notice that the primary is
+// silent, and inform each other. The primary's replicas wait for their turn,
+// and one election may fail.
 func TakeoverBound(timeout time.Duration) time.Duration {
 	return 2*timeout + 3*time.Second + max(4*timeout, 4*time.Second) + time.Second
 }
 
-// MinorityBound returns the longest time for which a primary that reaches only
-// a minority may accept writes.
+// MinorityBound returns how long a primary may keep accepting writes once it
+// can reach only a minority.
 func MinorityBound(timeout time.Duration) time.Duration { return 2*timeout + time.Second }
 
-// excluded holds the flags that no node may give to a living node.
+// excluded holds the flags that no node may set on a live node.
 const excluded = gossip.Suspected | gossip.Failed | gossip.Handshake | gossip.NoAddress
 
 // disagreement returns the first difference between the nodes' views, or "" if
@@ -42,7 +42,7 @@ func (w *world) disagreement() (Invariant, []*process, string) {
 	for _, p := range w.processes {
 		s := p.machine.Standing()
 		if !s.Serves {
-			return ViewsConverge, []*process{p}, "for " + p.String() + " the cluster is down"
+			return ViewsConverge, []*process{p}, p.String() + " considers the cluster down"
 		}
 		if s.CurrentEpoch != first.machine.Standing().CurrentEpoch {
 			return ViewsConverge, []*process{p, first}, p.String() + " and " + first.String() + " are not in the same epoch"
@@ -123,14 +123,14 @@ func served(group []*process) (all gossip.Slots) {
 	return all
 }
 
-// addSlots adds the slots in more to all.
+// addSlots adds the slots of the second set to the first.
 func addSlots(all, more *gossip.Slots) {
 	for i, octet := range more {
 		all[i] |= octet
 	}
 }
 
-// subtract removes the slots in less from all.
+// subtract removes the slots of the second set from the first.
 func subtract(all, less *gossip.Slots) {
 	for i, octet := range less {
 		all[i] &^= octet

@@ -6,7 +6,7 @@ import (
 	"slotbench/server/gossip"
 )
 
-// writes counts the writes that a process has. A primary accepts one write a
+// writes counts the writes that a process has. A primary accepts one write per
 // millisecond, and a replica copies the writes of its primary.
 type writes struct {
 	offset      int64
@@ -17,13 +17,13 @@ type writes struct {
 
 	of      *process      // the primary that the process copies; nil: it is a primary itself
 	copying bool          // the replica has a link to its primary
-	ready   time.Duration // when the first copy is complete
+	ready   time.Duration // when the initial sync completes
 	heard   time.Duration // when the replica last received something from its primary
 }
 
 const (
 	never     = -24 * time.Hour
-	copyMost  = 2 * time.Second // the longest time that a first copy takes
+	copyMost  = 2 * time.Second // maximum duration of an initial sync
 	replyMost = time.Minute     // after this silence, a replica closes its link
 )
 
@@ -37,10 +37,11 @@ func (s *writes) begin(p *process) {
 	s.of = p.world.ids[p.machine.Standing().Of]
 }
 
-// linked reports whether a replica has a link and data of its primary.
+// linked reports whether a replica is connected to its primary and has received
+// data from it.
 func (s *writes) linked() bool { return s.copying && s.heard != never }
 
-// catchUp adds the writes since its last call to the offset.
+// catchUp advances the offset by the writes made since the previous call.
 func (p *process) catchUp() {
 	w, s := p.world, &p.writes
 	if p.machine == nil || p.asleep {
@@ -88,7 +89,7 @@ func (w *world) catchUp() {
 }
 
 // follow changes the role of a process. It counts the acknowledged writes that
-// are lost because of that.
+// are lost as a result.
 func (p *process) follow(f gossip.Follow) {
 	w, s := p.world, &p.writes
 	p.catchUp()

@@ -8,11 +8,11 @@ import (
 // gauge is a number that one goroutine at a time writes, under a slot's lock,
 // and that others read without a lock. An ordinary addition is enough, since
 // 64-bit processors read and write a word as a whole. An atomic addition would
-// cost more than the rest of a command's work on its slot's account.
+// cost more than all the other accounting that a command does.
 type gauge struct{ n int64 }
 
-// atomicGauges reports whether gauges need atomic additions. This is so with
-// the race detector, and on 32-bit processors.
+// atomicGauges reports whether gauges need atomic additions. They do with the
+// race detector, and on 32-bit processors.
 const atomicGauges = raceEnabled || unsafe.Sizeof(uintptr(0)) < 8
 
 func (g *gauge) add(n int64) {
@@ -29,7 +29,7 @@ func (g *gauge) load() int64 { return atomic.LoadInt64(&g.n) }
 // use holds the numbers that every command adds to its slot's account.
 type use struct{ reads, writes, bytesIn, bytesOut gauge }
 
-// account holds the number of keys in a slot, the size of their memory, and the
+// account holds the number of keys in a slot, the memory they use, and the
 // number of keys with an expiry.
 type account struct{ keys, bytes, expiring gauge }
 

@@ -11,8 +11,8 @@ import (
 )
 
 // Arena is a Store. It keeps keys, values and tables outside of the memory that
-// Go's garbage collector scans. A lookup reads the parts on the first line,
-// usually one cache line of each:
+// Go's garbage collector scans. A lookup follows the top row of this diagram,
+// and usually reads one cache line at each step:
 //
 //	slot -> table -> buckets -> entries
 //	          |         \________/
@@ -23,10 +23,10 @@ type Arena struct {
 	groups []group
 
 	objects  atomic.Int64 // total size of all Objects
-	dropped  atomic.Int64 // total size of Objects that were removed, and of the parts by which Objects have shrunk
+	dropped  atomic.Int64 // total bytes released by removing or shrinking Objects
 	expired  atomic.Int64
 	retains  atomic.Bool
-	onShed   func(keys [][]byte) // the function of OnShed; changes only while every slot is locked
+	onShed   func(keys [][]byte) // the callback set by OnShed; changes only while every slot is locked
 	sweeping sync.Mutex          // held during Expire
 	sweepAt  int                 // the slot at which the next Expire begins
 
@@ -130,7 +130,7 @@ const (
 )
 
 // Full reports whether a slot's shard has too little free memory for a command
-// with this number of bytes.
+// of the given size.
 func (a *Arena) Full(s slot.Slot, bytes int64) bool { return a.shardOf(s).full(bytes) }
 
 func (s *shard) full(bytes int64) bool { return s.room.Load() < bytes+s.reserveBytes() }

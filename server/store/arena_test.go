@@ -10,11 +10,11 @@ import (
 )
 
 // TestScanReturnsRemainingKeys adds or removes many keys during a scan. The
-// scan must still visit every key that exists all the time.
+// scan must still visit every key that exists throughout the scan.
 func TestScanReturnsRemainingKeys(t *testing.T) {
 	for _, resize := range []struct {
 		name         string
-		first, later int // numbers of other keys: those that exist before the scan, and those that are added during it
+		first, later int // how many other keys exist before the scan, and how many are added during it
 	}{{"growing", 0, 20_000}, {"shrinking", 20_000, 0}} {
 		t.Run(resize.name, func(t *testing.T) {
 			st := NewArena(slot.MinCount, 2)
@@ -74,11 +74,11 @@ func TestExpireIsBoundedAndComplete(t *testing.T) {
 		})
 	}
 	if deleted, more := st.Expire(99, 10); deleted != 0 || more {
-		t.Fatalf("before the first key expires, Expire = %d, %v", deleted, more)
+		t.Fatalf("before the first key expires, Expire = %d, %v; want 0, false", deleted, more)
 	}
 	deleted, more := st.Expire(100+keys/2, 10)
-	if deleted > 10+4*bucketCells || !more { // no chain in this test has that many keys beyond the limit
-		t.Fatalf("Expire with a limit of 10 = %d, %v", deleted, more)
+	if deleted > 10+4*bucketCells || !more { // Expire finishes a chain, so it may exceed the limit, but not by this much
+		t.Fatalf("Expire with a limit of 10 = %d, %v; want about 10, true", deleted, more)
 	}
 	for more {
 		n := 0
@@ -86,7 +86,7 @@ func TestExpireIsBoundedAndComplete(t *testing.T) {
 		deleted += n
 	}
 	if deleted != keys/2+1 || Total(st).Keys != keys-int64(deleted) || st.Expired() != int64(deleted) {
-		t.Fatalf("%d keys expired, %d are left, %d counted", deleted, Total(st).Keys, st.Expired())
+		t.Fatalf("wrong totals: Expire deleted %d keys, %d keys are left, Expired() = %d", deleted, Total(st).Keys, st.Expired())
 	}
 }
 
@@ -143,11 +143,11 @@ func TestRandomReachesEveryKey(t *testing.T) {
 	}
 	for key, n := range seen { // 400 are expected, with a standard deviation of 19
 		if n < 280 || n > 520 {
-			t.Errorf("%s was picked %d times of %d", key, n, picks)
+			t.Errorf("%s was picked %d times in %d draws, want about 400", key, n, picks)
 		}
 	}
 	if len(seen) != keys {
-		t.Errorf("%d of %d keys were picked", len(seen), keys)
+		t.Errorf("only %d of %d keys were ever picked", len(seen), keys)
 	}
 	if Random(NewArena(slot.MinCount, 2), 0, random.Uint64, func([]byte) {}) {
 		t.Error("Random finds a key in an empty store")
@@ -164,12 +164,12 @@ func TestSteadyStateAllocatesNothing(t *testing.T) {
 		table := st.Lock(s, 1)
 		table.Set(key, Entry{Type: String, Value: value})
 		if e, ok := table.Get(key); !ok || len(e.Value) != len(value) {
-			t.Fatal("the value is not there")
+			t.Fatal("Get did not return the value that was set")
 		}
 		table.Charge(Use{Reads: 1, Writes: 1, BytesIn: 1, BytesOut: 1})
 		st.Unlock(s)
 	}); n != 0 {
-		t.Errorf("%v allocations for a Set and a Get", n)
+		t.Errorf("got %v allocations for a Set and a Get, want 0", n)
 	}
 }
 
@@ -181,11 +181,11 @@ func TestResetUse(t *testing.T) {
 	})
 	s := st.Count().Of([]byte("k"))
 	if got := st.Account(s).Use; got != (Use{1, 2, 3, 4, 5}) {
-		t.Fatalf("account after Charge: %+v", got)
+		t.Fatalf("account after Charge = %+v, want the charged values", got)
 	}
 	st.ResetUse()
 	if got := st.Account(s); got.Use != (Use{}) || got.Keys != 1 {
-		t.Fatalf("account after ResetUse: %+v", got)
+		t.Fatalf("account after ResetUse = %+v, want 1 key and a zero Use", got)
 	}
 }
 

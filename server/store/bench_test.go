@@ -14,8 +14,8 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// keyOf returns the i-th key in the memory of key. n is the length of the key,
-// and must be at least 8.
+// keyOf writes the i-th key into the given buffer and returns it. n is the
+// length of the key, and must be at least 8.
 func keyOf(key []byte, n, i int) []byte {
 	key = key[:n]
 	for at := range key {
@@ -25,8 +25,8 @@ func keyOf(key []byte, n, i int) []byte {
 	return key
 }
 
-// loadedArena returns an Arena with keys. It also returns the number of bytes
-// that the Arena uses for each key, without the bytes of the key and its value.
+// loadedArena returns an Arena filled with keys, and its overhead per key in
+// bytes, which excludes the key and value themselves.
 func loadedArena(keys, keyBytes, valueBytes int) (*Arena, float64) {
 	a := NewArena(slot.DefaultCount, 1)
 	key, value := make([]byte, keyBytes), bytes.Repeat([]byte("v"), valueBytes)
@@ -84,7 +84,7 @@ func BenchmarkGet(b *testing.B) {
 						}
 					}
 					if e, ok := a.Lock(hint.Slot, 0).Get(hint.Key); !ok || e.Value[0] != 'v' || len(e.Value) != valueBytes {
-						b.Fatal("the value is not there")
+						b.Fatal("the lookup did not return the stored value")
 					}
 					a.Unlock(hint.Slot)
 				}
@@ -99,7 +99,7 @@ func BenchmarkGet(b *testing.B) {
 			for b.Loop() {
 				key = keyOf(key, keyBytes, random.IntN(keys))
 				if v := maps[slot.Of(key)][string(key)]; v[0] != 'v' || len(v) != valueBytes {
-					b.Fatal("the value is not there")
+					b.Fatal("the lookup did not return the stored value")
 				}
 			}
 		})

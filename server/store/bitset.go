@@ -20,7 +20,7 @@ func (s *bitset) add(i uint32) {
 
 func (s bitset) remove(i uint32) { s[i/64] &^= 1 << (i % 64) }
 
-// lowest returns the lowest number in the set that is not below from. It
+// lowest returns the smallest member n of the set with n >= from. It
 // returns false if there is none.
 func (s bitset) lowest(from uint32) (uint32, bool) {
 	for word := int(from / 64); word < len(s); word++ {

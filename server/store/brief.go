@@ -9,8 +9,8 @@ type Brief struct {
 	s *shard
 }
 
-// TryBrief locks the slot of a hint, unless another goroutine has locked it. If
-// ok is true, call Unlock afterwards.
+// TryBrief locks the slot that h names, unless another goroutine has locked it.
+// If ok is true, call Unlock afterwards.
 func (a *Arena) TryBrief(h *Hint) (b Brief, ok bool) {
 	t := &a.tables[h.Slot]
 	if !t.mu.TryLock() {
@@ -40,7 +40,8 @@ func (b Brief) find(h *Hint) (place, layout) {
 	return b.search(h.Key, tag, at)
 }
 
-// search looks for a key in a chain of buckets, and returns the same as find.
+// search looks for a key in a chain of buckets, with the same results as
+// Brief.find.
 func (b Brief) search(key []byte, tag byte, chain reference) (place, layout) {
 	for at := chain; at != 0; {
 		bucket := b.s.bucket(at)
@@ -56,7 +57,7 @@ func (b Brief) search(key []byte, tag byte, chain reference) (place, layout) {
 }
 
 // Get returns the value of a key, and records this use of the key. The value is
-// valid until Unlock. Get returns ok as false if the command needs a Table,
+// valid until Unlock. The result ok is false if the command needs a Table,
 // because the key has expired or is not a String.
 func (b Brief) Get(h *Hint, nowMillis int64) (value []byte, found, ok bool) {
 	at, l := b.find(h)
@@ -78,10 +79,10 @@ func (b Brief) Get(h *Hint, nowMillis int64) (value []byte, found, ok bool) {
 	return e.value(l), true, true
 }
 
-// Set sets a key to a String without an expiry. bytes is the length of the
-// command. Set returns false if the command needs a Table. This is the case if
-// the key has another type or an expiry, if a key of the slot is watched, or if
-// the store has too little memory.
+// Set sets a key to a String without an expiry. The bytes argument is the size
+// of the command. Set returns false if the command needs a Table. This is the
+// case if the key has another type or an expiry, if a key of the slot is
+// watched, or if the store has too little memory.
 func (b Brief) Set(h *Hint, value []byte, nowMillis, bytes int64) bool {
 	t := b.t
 	at, had := b.find(h)
@@ -121,15 +122,13 @@ func (b Brief) Set(h *Hint, value []byte, nowMillis, bytes int64) bool {
 	return true
 }
 
-// ChargeRead adds the cost of a command that has read one key to the slot's
-// account.
+// ChargeRead charges the slot's account for a command that read one key.
 func (b Brief) ChargeRead(bytesIn, bytesOut, nanos int64) {
 	b.t.use.reads.add(1)
 	b.charge(bytesIn, bytesOut, nanos)
 }
 
-// ChargeWrite adds the cost of a command that has written one key to the slot's
-// account.
+// ChargeWrite charges the slot's account for a command that wrote one key.
 func (b Brief) ChargeWrite(bytesIn, bytesOut, nanos int64) {
 	b.t.use.writes.add(1)
 	b.charge(bytesIn, bytesOut, nanos)

@@ -7,7 +7,7 @@ import (
 )
 
 // TestBriefFindsKeysElsewhere checks that a Brief finds a key that is no longer
-// in the cell where Prefetch has seen it.
+// in the cell where Prefetch saw it.
 func TestBriefFindsKeysElsewhere(t *testing.T) {
 	const keys = 300 // all in one slot, so that some buckets have a chain
 	a := NewArena(1024, 1)
@@ -23,11 +23,11 @@ func TestBriefFindsKeysElsewhere(t *testing.T) {
 			hint := Hint{Slot: s, Key: key(i), cell: cell}
 			b, ok := a.TryBrief(&hint)
 			if !ok {
-				t.Fatal("the slot is locked")
+				t.Fatal("TryBrief failed although the slot is not locked")
 			}
 			value, found, ok := b.Get(&hint, 0)
 			if !ok || found != (i < keys) || found && string(value) != string(key(i)) {
-				t.Errorf("%s, expected in cell %d: %q, found %v", key(i), cell, value, found)
+				t.Errorf("Get(%s) with a hint for cell %d: unexpected result %q, found = %v", key(i), cell, value, found)
 			}
 			b.Unlock()
 		}

@@ -13,8 +13,8 @@ import (
 // that begins with it.
 type bucket struct {
 	tags [bucketCells]byte // 0: the cell is empty
-	// more is the reference of the next bucket in the chain. Its lowest bits
-	// hold flags; a reference does not need them, because buckets begin at
+	// The more field is the reference of the next bucket in the chain. Its lowest
+	// bits hold flags; a reference does not need them, because buckets begin at
 	// cache lines.
 	more reference
 	refs [bucketCells]reference
@@ -32,8 +32,8 @@ const (
 
 var _ [bucketBytes]byte = [unsafe.Sizeof(bucket{})]byte{}
 
-// tagOf returns the tag of a hash, which is never 0. Its bits do not select the
-// bucket.
+// tagOf returns the tag of a hash, which is never 0. The tag comes from bits
+// that are not used to select the bucket.
 func tagOf(hash uint64) byte { return max(byte(hash>>56), 1) }
 
 const (
@@ -45,8 +45,8 @@ const (
 // zero, and 0 otherwise.
 func zeroBytes(x uint64) uint64 { return ^((x&lowBits + lowBits) | x | lowBits) }
 
-// match returns the set of cells that have a tag. Use cellOf to read the set.
-// Empty cells have tag 0.
+// match returns the set of cells that have the given tag. Use cellOf to read
+// the set. Empty cells have tag 0.
 func (b *bucket) match(tag byte) uint64 {
 	each := uint64(tag) * eachByte
 	first := zeroBytes(binary.LittleEndian.Uint64(b.tags[:8]) ^ each)
@@ -54,9 +54,9 @@ func (b *bucket) match(tag byte) uint64 {
 	return first>>7 | rest>>3
 }
 
-// cellOf returns the first cell of a set from match. In such a set, the bits 0,
-// 8, … 56 stand for the first eight cells, and the bits 4, 12, 20 and 28 for
-// the other four.
+// cellOf returns the first cell of a set returned by match. In such a set, the
+// bits 0, 8, … 56 stand for the first eight cells, and the bits 4, 12, 20 and
+// 28 for the other four.
 func cellOf(set uint64) int {
 	bit := bits.TrailingZeros64(set)
 	return bit>>3 | bit&4<<1

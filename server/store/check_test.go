@@ -25,7 +25,7 @@ func (a *Arena) check(t *testing.T) {
 			expiring += a.tables[s].account.expiring.load()
 		}
 		if g := &a.groups[i]; g.keys.Load() != keys || g.expiring.Load() != expiring {
-			t.Errorf("group %d counts %d keys, %d expiring; its slots %d, %d", i, g.keys.Load(), g.expiring.Load(), keys, expiring)
+			t.Errorf("group %d counts %d keys, %d expiring; its slots add up to %d and %d", i, g.keys.Load(), g.expiring.Load(), keys, expiring)
 		}
 	}
 	objects := int64(0)
@@ -35,7 +35,7 @@ func (a *Arena) check(t *testing.T) {
 		}
 	}
 	if f := a.Footprint(); f.Objects != objects {
-		t.Errorf("%d bytes of Objects are counted, there are %d", f.Objects, objects)
+		t.Errorf("Footprint reports %d bytes of Objects, want %d", f.Objects, objects)
 	}
 	for i := range a.shards {
 		c := checker{t, &a.shards[i], owned[i], fmt.Sprintf("shard %d", i)}
@@ -48,7 +48,7 @@ func (a *Arena) check(t *testing.T) {
 			inUse -= d.rest()
 		}
 		if got := c.inUse.load(); got != inUse {
-			c.errorf("%d bytes count as in use, there are %d", got, inUse)
+			c.errorf("inUse = %d bytes, want %d", got, inUse)
 		}
 		c.slabs()
 		c.extents()
@@ -83,12 +83,12 @@ func (c checker) own(ref reference, by string) {
 	switch {
 	case at >= c.top:
 		if c.runs[ref>>unitRefShift].state&runUsed == 0 {
-			c.errorf("%s is no extent", by)
+			c.errorf("%s is not an allocated extent", by)
 		}
 	case c.pages[at].state != pageInUse && c.pages[at].state != pageDraining:
 		c.errorf("%s lies in a page that is not in use", by)
 	case uint32(ref&(1<<pageRefShift-1))<<granuleShift%classBytes[c.pages[at].class] != 0:
-		c.errorf("%s does not lie where an object of its page begins", by)
+		c.errorf("%s is not at an object boundary of its page", by)
 	}
 }
 
@@ -99,7 +99,7 @@ func (c checker) buckets(b buckets) {
 	}
 	c.own(b.ref(), "buckets")
 	if uint32(b.ref())>>pageRefShift < c.top && uint32(classBytes[c.pages[b.ref()>>pageRefShift].class]) != uint32(roomFor(b.size())) {
-		c.errorf("%d buckets lie in an object of %d bytes", b.n(), classBytes[c.pages[b.ref()>>pageRefShift].class])
+		c.errorf("%d buckets are stored in an object of the wrong size, %d bytes", b.n(), classBytes[c.pages[b.ref()>>pageRefShift].class])
 	}
 	if !b.flat() {
 		for i := range b.segments() {
@@ -116,7 +116,7 @@ func (c checker) table(t *table) {
 		head := c.bucketRef(b, i)
 		for ref := head; ref != 0; ref = c.bucket(ref).next() {
 			if uintptr(c.at(ref))%cacheLineBytes != 0 {
-				c.errorf("bucket %d does not lie at a cache line", i)
+				c.errorf("bucket %d is not aligned to a cache line", i)
 			}
 			if ref != head {
 				c.own(ref, "bucket")
@@ -133,7 +133,7 @@ func (c checker) table(t *table) {
 				if at := e.expiry(l); at != 0 {
 					expiring++
 					if !c.bucket(ref).expires() || t.nextExpiry.Load() > at {
-						c.errorf("the expiry of %q will not be found", e.key(l))
+						c.errorf("a sweep would miss the expiry of %q", e.key(l))
 					}
 				}
 				if e.hasObject() {
@@ -180,12 +180,12 @@ func (c checker) slabs() {
 	for at := uint32(1); at < c.top; at++ {
 		p := &c.pages[at]
 		if (p.state == pageFree) != c.freePages.has(at) {
-			c.errorf("page %d is in state %d and in the set of free ones: %v", at, p.state, c.freePages.has(at))
+			c.errorf("page %d has state %d, but freePages.has = %v", at, p.state, c.freePages.has(at))
 		}
 		if p.state == pageFree {
 			free++
 			if at < c.lowFree {
-				c.errorf("page %d is free and below the lowest free one", at)
+				c.errorf("page %d is free but lies below lowFree", at)
 			}
 			continue
 		}
@@ -198,7 +198,7 @@ func (c checker) slabs() {
 		c.freeList(at, p)
 		room := p.state == pageInUse && uint32(p.used) < pageObjects[p.class]
 		if room != (p.next != 0) {
-			c.errorf("page %d has room: %v, it is in the ring: %v", at, room, p.next != 0)
+			c.errorf("page %d: has room = %v, but is in the ring = %v", at, room, p.next != 0)
 		}
 		if room {
 			inRings++
@@ -207,7 +207,7 @@ func (c checker) slabs() {
 	for i := range classes {
 		pool := &c.classes[i]
 		if pool.pages != classes[i].pages || pool.live != classes[i].live {
-			c.errorf("class %d counts %d pages, %d objects; there are %d, %d", i, pool.pages, pool.live, classes[i].pages, classes[i].live)
+			c.errorf("class %d counts %d pages, %d objects; want %d and %d", i, pool.pages, pool.live, classes[i].pages, classes[i].live)
 		}
 		for at := pool.partial; at != 0; {
 			inRings--
@@ -221,15 +221,15 @@ func (c checker) slabs() {
 		}
 	}
 	if inRings != 0 || free != c.freeCount {
-		c.errorf("%d pages with room are missed in rings; %d pages are free, %d are counted", inRings, free, c.freeCount)
+		c.errorf("%d pages with room are missing from the rings; %d pages are free, %d are counted", inRings, free, c.freeCount)
 	}
 	for i, n := range used {
 		if c.chunks[i].used != n || n > 0 && !c.chunks[i].held {
-			c.errorf("chunk %d counts %d pages in use, there are %d", i, c.chunks[i].used, n)
+			c.errorf("chunk %d counts %d pages in use, want %d", i, c.chunks[i].used, n)
 		}
 	}
 	if int(c.top) != len(c.chunks)*chunkPages || c.bottomBytes() < c.topBytes() || c.room.Load() != int64(c.bottomBytes()-c.topBytes()) {
-		c.errorf("top %d of %d chunks, bottom %d, room %d", c.top, len(c.chunks), c.bottom, c.room.Load())
+		c.errorf("inconsistent bounds: top %d with %d chunks, bottom %d, room %d", c.top, len(c.chunks), c.bottom, c.room.Load())
 	}
 }
 
@@ -263,20 +263,20 @@ func (c checker) extents() {
 	for at := c.bottom; at < uint32(len(c.runs)); at += c.runs[at].units {
 		r := c.runs[at]
 		if r.units == 0 {
-			c.errorf("unit %d begins no run", at)
+			c.errorf("no run starts at unit %d", at)
 			return
 		}
 		last := c.runs[at+r.units-1]
 		free := r.state&runFree != 0
 		switch {
 		case free == held[at]:
-			c.errorf("the run at %d is free: %v, and held: %v", at, free, held[at])
+			c.errorf("the run at %d has free = %v and held = %v; want exactly one to be true", at, free, held[at])
 		case free && (last.units != r.units || r.next == 0):
-			c.errorf("the free run at %d cannot be found", at)
+			c.errorf("the free run at %d is in no bin, or its last unit has the wrong length", at)
 		case free && wasFree:
-			c.errorf("the free run at %d follows another", at)
+			c.errorf("the free run at %d was not merged with the free run before it", at)
 		case free != (last.state&runFreeLast != 0):
-			c.errorf("the run at %d is free: %v, its last unit is not marked so", at, free)
+			c.errorf("the run at %d has free = %v, but the flag on its last unit disagrees", at, free)
 		}
 		if free {
 			binned++
@@ -290,12 +290,12 @@ func (c checker) extents() {
 	}
 	for b, head := range c.bins {
 		if (head != 0) != (c.binned[b/64]>>(b%64)&1 != 0) {
-			c.errorf("bin %d begins with run %d (0: none), which its bit in binned contradicts", b, head)
+			c.errorf("bin %d begins with run %d (0: none), but its bit in c.binned disagrees", b, head)
 		}
 		for at := head; at != 0; {
 			binned--
 			if binOf(c.runs[at].units) != uint32(b) {
-				c.errorf("a run of %d units is in bin %d", c.runs[at].units, b)
+				c.errorf("a run of %d units is in the wrong bin, %d", c.runs[at].units, b)
 			}
 			at = c.runs[at].next
 			if at == head {

@@ -2,7 +2,8 @@ package store
 
 import "math/bits"
 
-// A reference counts in units of granuleBytes. With 32 bits, it reaches 32 GiB.
+// A reference counts in units of granuleBytes. With 32 bits, it can address 32
+// GiB.
 const (
 	granuleBytes = 8
 	granuleShift = 3
@@ -20,11 +21,11 @@ const (
 
 // These constants define the size classes. Up to 256 bytes, the sizes are the
 // multiples of 8. From there to 4 KiB, there are 16 sizes between a power of
-// two and the next. Larger sizes are fractions of a page. So little memory is
-// wasted within objects and at the end of a page.
+// two and the next. Larger sizes are fractions of a page. This wastes little
+// memory, either within objects or at the end of a page.
 //
-// An object begins at a cache line if its size is a multiple of cacheLineBytes,
-// or is at least 1 KiB. Tables rely on this.
+// An object is aligned to a cache line if its size is a multiple of
+// cacheLineBytes, or is at least 1 KiB. Tables rely on this.
 const (
 	fineBytes   = 256
 	fineClasses = fineBytes / granuleBytes

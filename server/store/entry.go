@@ -38,8 +38,8 @@ type layout struct {
 func (l layout) valueAt() int { return l.keyAt + l.keyBytes }
 func (l layout) size() int    { return l.keyAt + l.keyBytes + l.valueBytes }
 
-// layoutOf returns the layout of a new entry. expires means that it needs room
-// for an expiry.
+// layoutOf returns the layout of a new entry. If expires is true, the entry
+// needs room for an expiry.
 func layoutOf(keyBytes, valueBytes int, expires bool) layout {
 	l := layout{keyAt: headBytes + lengthBytes(keyBytes) + lengthBytes(valueBytes), keyBytes: keyBytes, valueBytes: valueBytes}
 	if expires || l.size() >= wideFrom {
@@ -49,8 +49,7 @@ func layoutOf(keyBytes, valueBytes int, expires bool) layout {
 	return l
 }
 
-// lengthBytes returns the number of further bytes that a length needs after the
-// first one.
+// lengthBytes returns how many bytes a length needs beyond its first byte.
 func lengthBytes(n int) int {
 	switch {
 	case n <= lengthShort:
@@ -61,8 +60,8 @@ func lengthBytes(n int) int {
 	return 4
 }
 
-// putLength writes a length. The first byte goes to first, and further bytes to
-// the beginning of more. putLength returns the rest of more.
+// putLength writes a length. It stores the first byte in *first and any extra
+// bytes at the start of the slice, and returns the unused rest of the slice.
 func putLength(first *byte, more []byte, n int) []byte {
 	switch lengthBytes(n) {
 	case 0:
@@ -107,8 +106,8 @@ func (e entry) longLayout(l layout) layout {
 	return l
 }
 
-// longLength returns a length. first is its first byte, and at the position of
-// the further bytes. next is the position after them.
+// longLength decodes a length, given its first byte and the offset of its extra
+// bytes. It also returns the offset that follows those bytes.
 func (e entry) longLength(first, at int) (n, next int) {
 	switch first {
 	case length2:
@@ -165,12 +164,12 @@ func (e entry) putExpiry(l layout, atMillis int64) {
 	binary.LittleEndian.PutUint64(e.slice(l.keyAt-expiryBytes, expiryBytes), uint64(atMillis))
 }
 
-// used returns the time of the last use, in Unix seconds modulo 2^24. So the
-// result begins again with 0 every 194 days.
+// used returns the time of the last use, in Unix seconds modulo 2^24. The
+// result therefore wraps around every 194 days.
 func (e entry) used() uint32 { return binary.LittleEndian.Uint32(e.head[:4]) >> 8 }
 
-// setUsed records a use of the key. It writes only if the second has changed.
-// So reads of a frequently used key rarely write to its cache line.
+// setUsed records a use of the key. It writes only if the second has changed,
+// so reads of a frequently used key rarely write to its cache line.
 func (e entry) setUsed(nowMillis int64) {
 	if second := uint32(nowMillis / 1000); (second^e.used())&usedMask != 0 {
 		e.putUsed(second)

@@ -18,9 +18,8 @@ type Eviction struct {
 // Criterion is the property by which an Eviction compares keys.
 type Criterion uint8
 
-// The criteria decide which key is deleted first: the one whose last use was
-// the longest ago, the one that is used least often, the one that expires
-// first, or a random one.
+// The criteria decide which key is deleted first: the least recently used, the
+// least frequently used, the one that expires first, or a random one.
 const (
 	ByUse Criterion = iota
 	ByFrequency
@@ -30,8 +29,8 @@ const (
 
 // Evictor deletes keys to free memory. Like Redis, it does not find the very
 // best key to delete. For each deletion, it compares a few random keys with the
-// best ones of earlier comparisons, which are its candidates. Unlike Redis, it
-// does not delete a candidate that has been used since then.
+// best keys from earlier comparisons, called candidates. Unlike Redis, it
+// does not delete a candidate that has been used since it was sampled.
 type Evictor struct {
 	arena     *Arena
 	random    func() uint64
@@ -44,7 +43,7 @@ type Evictor struct {
 	n         int     // number of candidates in pool; the last one is deleted first
 	toExamine int     // number of keys to examine before the next deletion
 	sums      []int64 // for each group of slots, the number of keys in it and in all groups before it
-	picks     int     // number of calls of pick before sums is computed again
+	picks     int     // calls to pick that remain until v.sums is recomputed
 	resume    search
 }
 
@@ -67,8 +66,8 @@ type search struct {
 const (
 	poolSize   = 16
 	maxKeptKey = 1 << 10 // if a candidate's key is longer than this, its memory is not reused
-	// picksPerCount is the number of calls of pick between two counts of all
-	// keys. A count takes as long as several picks.
+	// picksPerCount is the number of calls to pick between recounts of all keys. A
+	// count takes as long as several picks.
 	picksPerCount = 64
 	// sampleBuckets is the largest number of buckets that sample examines
 	// before it unlocks the slot.
@@ -89,7 +88,7 @@ func NewEvictor(a *Arena, random func() uint64, mayDelete func(s slot.Slot, key 
 // Evicted returns the number of keys that this Evictor has deleted.
 func (v *Evictor) Evicted() int64 { return v.keys.Load() }
 
-// Evict deletes keys while the function more returns true. It returns false if
+// Evict deletes keys as long as more() returns true. It returns false if
 // it finds no further key that may be deleted. The caller must not have
 // locked a slot. If another goroutine is in Evict, the call returns at once,
 // and that goroutine continues.
@@ -138,8 +137,8 @@ func (v *Evictor) evictOne(nowMillis int64) bool {
 }
 
 // sample examines the keys of a random bucket, and offers them as candidates.
-// seen is their number. anyKeys is false if the store has no keys to
-// choose from.
+// The result seen is how many it offered. anyKeys is false if the store has no
+// keys to choose from.
 func (v *Evictor) sample(nowMillis int64) (seen int, anyKeys bool) {
 	from := v.resume
 	v.resume.valid = false
@@ -197,8 +196,9 @@ func (v *Evictor) keysOf(t *table) int64 {
 	return t.account.keys.load()
 }
 
-// pick returns a random slot. The more keys a slot has, the more likely it is.
-// ok is false if there are no keys, or if their number has just changed.
+// pick returns a random slot. The more keys a slot has, the more likely it is
+// to be picked. ok is false if there are no keys, or if their number has just
+// changed.
 func (v *Evictor) pick() (s slot.Slot, ok bool) {
 	if v.picks == 0 {
 		v.count()
@@ -225,7 +225,7 @@ func (v *Evictor) pick() (s slot.Slot, ok bool) {
 	return 0, false
 }
 
-// count computes sums.
+// count recomputes v.sums.
 func (v *Evictor) count() {
 	sum := int64(0)
 	for i := range v.arena.groups {

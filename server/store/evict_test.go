@@ -41,7 +41,8 @@ func (c *cache) has(key string) (found bool) {
 	return found
 }
 
-// evict deletes n keys by a policy. It returns false if it finds too few.
+// evict deletes n keys under the given policy. It returns false if it finds too
+// few.
 func (c *cache) evict(e Eviction, n int) (found bool) {
 	return c.Evict(e, c.now, func() bool { n--; return n >= 0 })
 }
@@ -98,7 +99,7 @@ func TestEvictedKeysAreTheWorst(t *testing.T) {
 				}
 			}
 			if good > keys/4/20 || worst < keys/4*2/3 {
-				t.Errorf("%+v, tagged %v: of %d evicted keys, %d were of the worst quarter, %d of the better half", test.policy, tagged, keys/4, worst, good)
+				t.Errorf("%+v, tagged %v: of %d evicted keys, %d came from the worst quarter and %d from the better half; want mostly the worst quarter", test.policy, tagged, keys/4, worst, good)
 			}
 			c.check(t)
 		}
@@ -121,13 +122,13 @@ func TestEvictedAtRandom(t *testing.T) {
 			early++
 		}
 	}
-	if share := float64(early) / (keys / 2); share < 0.47 || share > 0.53 { // the limits are six standard deviations
-		t.Errorf("%.3f of the evicted keys are from the older half", share)
+	if share := float64(early) / (keys / 2); share < 0.47 || share > 0.53 { // the bounds are six standard deviations
+		t.Errorf("%.3f of the evicted keys are from the older half, want about 0.5", share)
 	}
 }
 
-// TestFewKeysExpire gives one of many keys in a slot an expiry. Eviction must
-// find this key, and delete no other one.
+// TestFewKeysExpire sets an expiry on just one of the many keys in a slot.
+// Eviction must find this key, and delete no other one.
 func TestFewKeysExpire(t *testing.T) {
 	c := newCache(t)
 	const keys = 30_000
@@ -136,7 +137,7 @@ func TestFewKeysExpire(t *testing.T) {
 	}
 	e := Eviction{Volatile: true, Samples: 5}
 	if c.evict(e, 1) {
-		t.Error("a key was evicted although none expires")
+		t.Error("a key was evicted although no key has an expiry")
 	}
 	c.set("{a}777", 1<<50)
 	if !c.evict(e, 1) || c.has("{a}777") || c.Evicted() != 1 {
@@ -144,7 +145,7 @@ func TestFewKeysExpire(t *testing.T) {
 	}
 }
 
-// TestUsedCandidateStays uses the best candidates before the next eviction.
+// TestUsedCandidateStays accesses the best candidates before the next eviction.
 // They must not be deleted.
 func TestUsedCandidateStays(t *testing.T) {
 	c := newCache(t)
@@ -196,7 +197,7 @@ func TestKeysThatMustStay(t *testing.T) {
 	}
 	c.Retain(true)
 	if c.evict(e, 1) {
-		t.Error("a key was evicted that the store must retain")
+		t.Error("a key was evicted although Retain is on")
 	}
 }
 
@@ -248,7 +249,7 @@ func TestCountersOfUses(t *testing.T) {
 		t.Helper()
 		with(c.Arena, "k", c.now, func(t Table) {
 			if got, _ := t.Frequency([]byte("k")); got != want {
-				c.Errorf("%s: %d, want %d", why, got, want)
+				c.Errorf("%s: counter = %d, want %d", why, got, want)
 			}
 		})
 	}
@@ -268,13 +269,13 @@ func TestCountersOfUses(t *testing.T) {
 	for range 300 {
 		c.get("k")
 	}
-	frequency(MaxFrequency, "very often")
+	frequency(MaxFrequency, "after 300 more uses")
 	c.Arena.SetFrequency(&Frequency{LogFactor: 1 << 30})
 	c.set("k2", 0)
 	frequency(MaxFrequency, "without decay")
 }
 
-// BenchmarkEvict adds keys, and evicts one key for each.
+// BenchmarkEvict adds keys, and evicts one key for each key added.
 func BenchmarkEvict(b *testing.B) {
 	a := NewArena(slot.DefaultCount, 1)
 	v := NewEvictor(a, rand.Uint64, func(slot.Slot, []byte) bool { return true })

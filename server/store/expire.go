@@ -9,12 +9,12 @@ import (
 // never is the value of nextExpiry if no key expires.
 const never = math.MaxInt64
 
-// sweepAtOnce is the largest number of entries that a sweep examines under one
-// lock.
+// sweepAtOnce is the largest number of entries that a sweep examines each time
+// it locks a slot.
 const sweepAtOnce = 128
 
-// Expire deletes expired keys. It locks only slots that have one, and skips
-// groups of slots in which no key has an expiry.
+// Expire deletes expired keys. It locks only slots that have an expired key,
+// and skips groups of slots in which no key has an expiry.
 func (a *Arena) Expire(nowMillis int64, limit int) (deleted int, more bool) {
 	a.sweeping.Lock()
 	defer a.sweeping.Unlock()
@@ -35,8 +35,8 @@ func (a *Arena) Expire(nowMillis int64, limit int) (deleted int, more bool) {
 }
 
 // expireGroup deletes the expired keys in the rest of a group. It subtracts the
-// number of examined entries from limit. whole reports whether it has reached
-// the end of the group.
+// number of examined entries from limit. The result whole reports whether it
+// reached the end of the group.
 func (a *Arena) expireGroup(nowMillis int64, limit *int) (deleted int, whole bool) {
 	for end := (a.sweepAt/GroupSlots + 1) * GroupSlots; a.sweepAt < end; a.sweepAt++ {
 		t := &a.tables[a.sweepAt]
@@ -46,7 +46,7 @@ func (a *Arena) expireGroup(nowMillis int64, limit *int) (deleted int, whole boo
 			}
 			s := slot.Slot(a.sweepAt)
 			if _, ok := a.TryLock(s, nowMillis); !ok {
-				break // the slot may be locked for long; a later call returns to it
+				break // the slot may stay locked for a long time; a later call returns to it
 			}
 			looked, n := t.sweep(min(*limit, sweepAtOnce))
 			a.Unlock(s)
@@ -72,7 +72,7 @@ func (a *Arena) Expires() bool {
 // expired.
 func (a *Arena) Expired() int64 { return a.expired.Load() }
 
-// Retain sets whether the store keeps expired keys. They are invisible then.
+// Retain sets whether the store keeps expired keys. Retained keys are invisible.
 func (a *Arena) Retain(on bool) { a.retains.Store(on) }
 
 // Retains reports whether the store keeps expired keys.
@@ -86,7 +86,7 @@ func (t *table) KeepDue(on bool) (was bool) {
 }
 
 // noteExpired must be called before an expired entry is removed. It reports the
-// key to OnShed's function, and makes the removal not count as a change.
+// key to the OnShed callback, and keeps the removal from counting as a change.
 func (t *table) noteExpired(e entry) {
 	t.changes.add(-1)
 	t.noteShed(e)
@@ -123,9 +123,9 @@ func (t *table) Expire(limit int) {
 	}
 }
 
-// sweep deletes expired keys of the slot. It continues where the last call has
-// ended. limit is the approximate number of entries to examine. looked is the
-// number of entries and buckets that sweep has examined.
+// sweep deletes expired keys of the slot. It continues where the previous call
+// stopped, and examines about limit entries. The result looked is how many
+// entries and buckets it examined.
 func (t *table) sweep(limit int) (looked, deleted int) {
 	if t.sweepAt == 0 {
 		t.sweepMin = never

@@ -14,8 +14,8 @@ const (
 	unitRefShift = 12 - granuleShift
 )
 
-// run describes a run of units that follow each other. It is stored at the
-// index of the first unit. For a free run, units is also stored at the last
+// run describes a sequence of consecutive units. It is stored at the
+// index of the first unit. For a free run, the length is also stored at the last
 // unit, so that the next run can merge with it.
 type run struct {
 	units      uint32
@@ -30,23 +30,24 @@ const (
 	runUsed     runState = 1 << iota // the first unit of an object
 	runFree                          // the first unit of a free run
 	runFreeLast                      // the last unit of a free run
-	runDirty                         // with runFree: the run may still have memory
+	runDirty                         // with runFree: the run may still be backed by physical memory
 )
 
-// extents holds the runs of a shard. They occupy its address space from bottom
-// to the end. Two neighbouring runs are never both free, except while purgeRun
-// returns the memory of one of them. The shard's mutex guards all fields.
+// extents holds the runs of a shard. They occupy its address space from
+// s.bottom to the end. Two neighbouring runs are never both free, except while
+// purgeRun returns the memory of one of them. The shard's mutex guards all
+// fields.
 type extents struct {
 	runs   []run // by the index of the unit, for the whole address space
 	bottom uint32
 	bins   [numBins]uint32 // for each bin, one of its free runs; 0: the bin is empty
 	binned [(numBins + 63) / 64]uint64
-	dirty  uint32 // number of units in free runs that may still have memory
+	dirty  uint32 // number of units in free runs that may still be backed by physical memory
 	used   uint32 // number of units in extents that are in use
 }
 
 // Free runs are kept in bins by their length. Up to exactBins units, each
-// length has its own bin. Above, there are eight bins between a power of two
+// length has its own bin. Above that, there are eight bins between a power of two
 // and the next.
 const (
 	exactBins = 64
@@ -90,7 +91,7 @@ func (s *shard) allocExtent(units uint32) reference {
 		s.unbin(at)
 		r := &s.runs[at]
 		if r.state&runDirty != 0 {
-			s.dirty -= units // bin adds the units of the rest again
+			s.dirty -= units // the remainder stays counted as dirty
 		}
 		s.runs[at+r.units-1].state &^= runFreeLast
 		if rest := r.units - units; rest > 0 { // use the upper part, so that the rest can merge with the free range below the extents
@@ -140,7 +141,7 @@ func (s *shard) freeExtent(ref reference) {
 	at := uint32(ref) >> unitRefShift
 	r := s.runs[at]
 	if r.state != runUsed {
-		panic("store: an object is freed that is not allocated")
+		panic("store: free of an object that is not allocated")
 	}
 	s.used -= r.units
 	s.inUse.add(-int64(r.units) * unitBytes)
@@ -149,7 +150,8 @@ func (s *shard) freeExtent(ref reference) {
 }
 
 // join merges a run of units with its free neighbours, and adds the result to a
-// bin. state has the flag runDirty if the run may still have memory.
+// bin. state has the flag runDirty if the run may still be backed by physical
+// memory.
 func (s *shard) join(at, units uint32, state runState) {
 	if after := at + units; after < uint32(len(s.runs)) && s.runs[after].state&runFree != 0 {
 		s.unbin(after)
@@ -168,9 +170,9 @@ func (s *shard) join(at, units uint32, state runState) {
 }
 
 // absorb must be called before a free run is merged with other free units. It
-// returns the flag runDirty if the run may have memory. If one part of the
-// merged run may have memory, the whole run counts as dirty, so absorb updates
-// the number of dirty units. units and state describe the other part.
+// returns that run's runDirty flag. If either part of the merged run is dirty,
+// the whole run counts as dirty, so absorb updates s.dirty. The units and state
+// arguments describe the other part.
 func (s *shard) absorb(at, units uint32, state runState) runState {
 	r := &s.runs[at]
 	switch had := r.state & runDirty; {

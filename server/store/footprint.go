@@ -5,9 +5,8 @@ type Footprint struct {
 	Used    int64 // size of keys, values and tables
 	Taken   int64 // memory that was obtained from the system for them
 	Objects int64 // size of all Objects, which are in Go's memory
-	// Dropped is the total size of Objects that were removed since the start,
-	// and of the parts by which others have shrunk. Go's garbage collector
-	// frees this memory.
+	// Dropped is the number of bytes released since the start by removing or
+	// shrinking Objects. Go's garbage collector frees this memory.
 	Dropped int64
 	// Dead is the number of keys that were removed by Clear, but not freed by
 	// Tidy yet. Freed is the number of such keys that Tidy has freed since the
@@ -16,7 +15,7 @@ type Footprint struct {
 }
 
 // Footprint returns the memory that keys, values and tables use. It does not
-// include the records of free and used memory.
+// include the allocator's bookkeeping.
 func (a *Arena) Footprint() (f Footprint) {
 	f.Dropped, f.Objects = a.dropped.Load(), a.objects.Load()
 	for i := range a.shards {

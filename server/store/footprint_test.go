@@ -23,19 +23,19 @@ func TestFootprint(t *testing.T) {
 	fill(func(table Table, key []byte) { table.Set(key, Entry{Type: String, Value: value}) })
 	full := a.Footprint()
 	if used := full.Used - empty.Used; used < keys*valueBytes || used > keys*valueBytes*3/2 {
-		t.Errorf("%d bytes of values use %d", keys*valueBytes, used)
+		t.Errorf("%d bytes of values use %d bytes of memory, want 1 to 1.5 times as much", keys*valueBytes, used)
 	}
 	if full.Taken < full.Used {
-		t.Errorf("%d bytes are used of %d taken", full.Used, full.Taken)
+		t.Errorf("Used = %d exceeds Taken = %d", full.Used, full.Taken)
 	}
 	fill(func(table Table, key []byte) { table.Delete(key) })
 	if after := a.Footprint(); after.Used > empty.Used+keys*valueBytes/100 {
-		t.Errorf("without keys %d bytes are used, at first %d", after.Used, empty.Used)
+		t.Errorf("Used = %d after deleting all keys, want about the initial %d", after.Used, empty.Used)
 	}
 }
 
 // TestClearedKeysAreCounted clears a slot with many keys and one with few.
-// Clear must free the few keys itself, and leave only the many to Tidy.
+// Clear must free the small slot itself, and leave only the large one to Tidy.
 func TestClearedKeysAreCounted(t *testing.T) {
 	a := NewArena(slot.DefaultCount, 1)
 	const many = 5000
@@ -48,11 +48,11 @@ func TestClearedKeysAreCounted(t *testing.T) {
 		a.Unlock(slot.Slot(s))
 	}
 	if f := a.Footprint(); f.Dead != many || f.Freed != 0 {
-		t.Errorf("%d cleared keys are to be freed and %d are free, want %d and 0", f.Dead, f.Freed, many)
+		t.Errorf("after Clear, Dead = %d and Freed = %d; want %d and 0", f.Dead, f.Freed, many)
 	}
 	for a.Tidy(1, 100) {
 	}
 	if f := a.Footprint(); f.Dead != 0 || f.Freed != many {
-		t.Errorf("%d cleared keys are to be freed and %d are free, want 0 and %d", f.Dead, f.Freed, many)
+		t.Errorf("after Tidy, Dead = %d and Freed = %d; want 0 and %d", f.Dead, f.Freed, many)
 	}
 }

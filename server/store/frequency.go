@@ -2,19 +2,18 @@ package store
 
 import "math/rand/v2"
 
-// With an LFU policy, the bytes in an entry that usually hold the time of the
-// key's last use hold two other numbers, as in Redis. These are their lengths
-// in bits:
+// With an LFU policy, an entry's last-use timestamp is replaced by two numbers,
+// as in Redis. These are their lengths in bits:
 //
 //	minute of the last use 16 | counter 8
 //
 // The counter shows how often the key is used. The higher it is, the less
-// likely a use increases it. With the usual LogFactor of 10, the highest value,
-// 255, stands for about a million uses.
+// likely a use is to increase it. With the usual LogFactor of 10, the highest
+// value, 255, stands for about a million uses.
 
 // Frequency holds the settings of the counters for LFU policies.
 type Frequency struct {
-	LogFactor    int // the higher this is, the more uses increase a counter by one
+	LogFactor    int // the higher this is, the more uses it takes to increase a counter by one
 	DecayMinutes int // a counter decreases by one for each period of this length without a use; 0: never
 }
 
@@ -37,8 +36,8 @@ func (a *Arena) SetFrequency(f *Frequency) {
 
 func minuteOf(nowMillis int64) uint32 { return uint32(nowMillis/60_000) & minuteMask }
 
-// now returns the present counter of an entry. It takes into account for how
-// long the key was not used.
+// now returns an entry's current counter, decayed by how long the key has been
+// idle.
 func (f *Frequency) now(e entry, nowMillis int64) int {
 	counter := int(e.used() & MaxFrequency)
 	if f.DecayMinutes > 0 {

@@ -26,7 +26,7 @@ func TestFull(t *testing.T) {
 		a.Unlock(here)
 	}
 	if keys < 100 || a.Full(there, int64(len(value))) {
-		t.Fatalf("full after %d keys; the other shard: %v", keys, a.Full(there, 0))
+		t.Fatalf("shard is full after %d keys, other shard full = %v; want at least 100 keys and false", keys, a.Full(there, 0))
 	}
 	table := a.Lock(here, 0)
 	for i := range keys {
@@ -36,7 +36,7 @@ func TestFull(t *testing.T) {
 	}
 	for i := range keys {
 		if e, ok := table.Get(fmt.Append(nil, i)); !ok || !bytes.Equal(e.Value, value[:i%len(value)]) {
-			t.Fatalf("key %d holds %d bytes (%v)", i, len(e.Value), ok)
+			t.Fatalf("key %d has the wrong value: %d bytes, found = %v", i, len(e.Value), ok)
 		}
 	}
 	table.Clear()
@@ -44,7 +44,7 @@ func TestFull(t *testing.T) {
 	a.tidyAll()
 	a.check(t)
 	if a.Full(here, int64(len(value))) {
-		t.Error("the shard is full without keys")
+		t.Error("the shard is still full after all keys were cleared")
 	}
 }
 
@@ -67,7 +67,7 @@ func TestShardWithoutRoom(t *testing.T) {
 		}
 	}
 	if e, ok := table.Get(fmt.Append(nil, n-1)); !ok || len(e.Value) != 100 || kept == 0 {
-		t.Fatalf("the last key holds %d bytes (%v), %d of %d got an expiry", len(e.Value), ok, kept, n)
+		t.Fatalf("the last key holds %d bytes (found = %v), and %d of %d keys got an expiry; want 100 bytes and at least one expiry", len(e.Value), ok, kept, n)
 	}
 	a.Unlock(0)
 	a.tidyAll()

@@ -23,7 +23,7 @@ func TestOneSlotGrowsAndShrinks(t *testing.T) {
 		with(a, key(0), 0, func(table Table) {
 			for i := range keys {
 				if e, ok := table.Peek([]byte(key(i))); ok != (i < n) || ok && string(e.Value) != key(i) {
-					t.Fatalf("with %d keys, %s holds %q (%v)", n, key(i), e.Value, ok)
+					t.Fatalf("with %d keys, Peek(%s) returned the wrong result %q, %v", n, key(i), e.Value, ok)
 				}
 			}
 		})
@@ -57,7 +57,7 @@ func TestClearOfALargeSlotIsLeftToTidy(t *testing.T) {
 	}
 	with(a, "{slot}", 0, func(table Table) { table.Clear() })
 	if got := a.Account(a.Count().Of([]byte("{slot}"))); got != (Account{}) {
-		t.Fatalf("a slot that was cleared holds %+v", got)
+		t.Fatalf("account after Clear = %+v, want zero", got)
 	}
 	steps := 0
 	for a.Tidy(0, 100) {
@@ -67,11 +67,11 @@ func TestClearOfALargeSlotIsLeftToTidy(t *testing.T) {
 		}
 	}
 	if steps < keys/200 {
-		t.Errorf("%d keys were freed in %d steps of 100", keys, steps)
+		t.Errorf("%d keys were freed in only %d calls to Tidy with a limit of 100", keys, steps)
 	}
 	a.check(t)
 	if s := &a.shards[0]; s.used != 0 || len(s.chunks) > 2 {
-		t.Errorf("%d units and %d chunks are left", s.used, len(s.chunks))
+		t.Errorf("%d units and %d chunks remain after Tidy, want 0 and at most 2", s.used, len(s.chunks))
 	}
 }
 
@@ -98,7 +98,7 @@ func TestConcurrentUse(t *testing.T) {
 					e, ok := table.Get([]byte(key))
 					n, there := last[key]
 					if ok != there || len(e.Value) != n {
-						t.Errorf("%s holds %d bytes (%v), want %d (%v)", key, len(e.Value), ok, n, there)
+						t.Errorf("%s holds %d bytes (found = %v), want %d (found = %v)", key, len(e.Value), ok, n, there)
 					}
 					switch n := random.IntN(2000) >> random.IntN(10); random.IntN(5) {
 					case 0:

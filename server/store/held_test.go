@@ -32,9 +32,9 @@ func TestExpireAndTidySkipHeldSlots(t *testing.T) {
 	}
 	a.Unlock(held)
 	if want := keys/2 - int(left); deleted != want {
-		t.Errorf("%d keys are deleted while a slot is locked, want %d", deleted, want)
+		t.Errorf("Expire deleted %d keys while a slot was locked, want %d", deleted, want)
 	}
 	if deleted, _ := a.Expire(due, 10*keys); deleted != int(left) {
-		t.Errorf("%d keys are deleted after it is unlocked, want %d", deleted, left)
+		t.Errorf("Expire deleted %d keys after the slot was unlocked, want %d", deleted, left)
 	}
 }

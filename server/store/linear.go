@@ -12,10 +12,10 @@ import (
 // bucket. If there is no such bucket yet, the lowest L bits are the index. When
 // bucket n is added, it gets its keys from bucket n - 2^L.
 //
-// Up to flatBuckets buckets are a single object. When the table grows, this
-// object may have to be copied, so its size is limited. In larger tables, the
-// buckets are divided into segments, and another object holds the references of
-// the segments.
+// A table with at most flatBuckets buckets keeps them in a single object. When
+// the table grows, this object may have to be copied, so its size is limited.
+// In larger tables, the buckets are divided into segments, and another object
+// holds the references of the segments.
 const (
 	flatBuckets    = 256
 	segmentBuckets = 32
@@ -24,7 +24,8 @@ const (
 
 // A table grows when it has more than growTenths keys for every ten buckets,
 // and shrinks when it has fewer than shrinkTenths. A bucket has bucketCells
-// cells. A higher limit would save memory, but more keys would be in chains.
+// cells. A higher load factor would save memory, but more keys would be in
+// chains.
 const (
 	growTenths   = 98
 	shrinkTenths = 76
@@ -103,8 +104,7 @@ func (t *table) grow() {
 	}
 }
 
-// extend changes the memory of the buckets so that there is room for n. Before
-// the call, there are n-1.
+// extend grows the bucket storage from n-1 to n buckets.
 func (t *table) extend(n uint32) {
 	s, was := t.shard, t.buckets
 	now := makeBuckets(was.ref(), n)
@@ -131,9 +131,9 @@ func (t *table) extend(n uint32) {
 	t.buckets = now
 }
 
-// resizeBuckets allocates a new object for buckets or for references of
-// segments. It copies as much of the old object as fits, frees the old object,
-// and returns the new reference.
+// resizeBuckets allocates a new object for buckets or for segment references.
+// It copies as much of the old object as fits, frees the old object, and
+// returns the new reference.
 func (t *table) resizeBuckets(b buckets, size int) reference {
 	s := t.shard
 	ref := s.mustAlloc(size)
@@ -144,7 +144,7 @@ func (t *table) resizeBuckets(b buckets, size int) reference {
 	return ref
 }
 
-// split moves the keys whose hash contains bit from one chain to a new one.
+// split moves the keys whose hash has the given bit set to a new chain.
 func (t *table) split(from, to reference, bit uint32) {
 	s := t.shard
 	for ref := from; ref != 0; ref = s.bucket(ref).next() {
@@ -168,7 +168,7 @@ func (t *table) split(from, to reference, bit uint32) {
 }
 
 // put adds an entry to the first free cell of a chain, and returns the place.
-// expires means that the key may have an expiry.
+// If expires is true, the key may have an expiry.
 func (s *shard) put(chain reference, tag byte, ref reference, expires bool) place {
 	for {
 		b := s.bucket(chain)
@@ -232,8 +232,7 @@ func (t *table) shrink() {
 	t.cut(last)
 }
 
-// cut changes the memory of the buckets so that there is room for n. Before the
-// call, there are n+1.
+// cut shrinks the bucket storage from n+1 to n buckets.
 func (t *table) cut(n uint32) {
 	s, was := t.shard, t.buckets
 	now := makeBuckets(was.ref(), n)

@@ -13,10 +13,10 @@ const (
 	adviseFree   = unix.MADV_DONTNEED
 )
 
-// hugePages asks the system to use large pages for an address range. Call it
+// hugePages asks the system to use huge pages for an address range. Call it
 // before the first write to the range.
 func hugePages(p unsafe.Pointer, n uintptr) {
-	if ahead := -uintptr(p) % uintptr(unix.Getpagesize()); ahead < n { // the range must begin at a page
+	if ahead := -uintptr(p) % uintptr(unix.Getpagesize()); ahead < n { // the range must be page-aligned
 		p, n = unsafe.Add(p, ahead), n-ahead
 	}
 	_ = unix.Madvise(unsafe.Slice((*byte)(p), n), unix.MADV_HUGEPAGE)

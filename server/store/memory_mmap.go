@@ -10,8 +10,8 @@ import (
 )
 
 // maxReachBytes is the address space that a shard tries to reserve. It is as
-// large as 32-bit references can reach. If the system refuses, the shard tries
-// half of the size, and so on. The smallest size is minReachBytes.
+// large as 32-bit references can address. If the system refuses, the shard
+// halves the size and tries again. The smallest size is minReachBytes.
 const (
 	maxReachBytes = granuleBytes << 32
 	minReachBytes = 64 << 20
@@ -28,8 +28,8 @@ type mapping struct {
 // bytes are zero at first. The system allocates memory only where the program
 // writes.
 //
-// The range exists as long as owner is reachable. Until then, reading at an
-// outdated reference is harmless.
+// The range exists as long as owner is reachable. Until then, reading through a
+// stale reference is harmless.
 func reserve[T any](owner *T, n uintptr) unsafe.Pointer {
 	whole := mapping{n: n + chunkBytes}
 	var err error

@@ -3,5 +3,5 @@
 package store
 
 // maxReachBytes is the size of a shard's memory. On this system, Go allocates
-// all of it at the beginning.
+// all of it up front.
 const maxReachBytes = 1 << 30

@@ -38,7 +38,7 @@ type countingWatcher struct{ touches int }
 func (b *countingWatcher) Touch() { b.touches++ }
 
 // machine makes the same changes to an Arena and to a model, and compares their
-// contents. next chooses the changes.
+// contents. Its next function chooses the changes.
 type machine struct {
 	testing.TB
 	*Arena
@@ -99,7 +99,7 @@ func (m *machine) step() {
 		// If the key is absent, t.Peek may have deleted it just now because it
 		// had expired.
 		if b := m.watchers[key]; b != nil && (b.touches > touches) != changes && (changes || present) {
-			m.Fatalf("%.40q changed: %v; its watcher was notified %d times", key, changes, b.touches-touches)
+			m.Fatalf("%.40q changed = %v, but its watcher was notified %d times", key, changes, b.touches-touches)
 		}
 	})
 	switch m.next(40) {
@@ -145,7 +145,7 @@ func (m *machine) change(t Table, key string, had expected, present bool) bool {
 		grown := t.Resize(k, n, form)
 		want := append(bytes.Clone(had.Value), make([]byte, n)...)[:n]
 		if !bytes.Equal(grown, want) {
-			m.Fatalf("Resize(%.40q, %d) does not return the old bytes and zeros", key, n)
+			m.Fatalf("Resize(%.40q, %d) did not return the old bytes padded with zeros", key, n)
 		}
 		for i := range grown[min(len(grown), len(had.Value)):] {
 			grown[len(had.Value)+i], want[len(had.Value)+i] = 'r', 'r'
@@ -166,7 +166,7 @@ func (m *machine) change(t Table, key string, had expected, present bool) bool {
 	case 10, 11:
 		at := m.expiry()
 		if t.SetExpiry(k, at) != present {
-			m.Fatalf("SetExpiry(%.40q) is not %v", key, present)
+			m.Fatalf("SetExpiry(%.40q) returned the wrong result, want %v", key, present)
 		}
 		if !present {
 			return false
@@ -175,7 +175,7 @@ func (m *machine) change(t Table, key string, had expected, present bool) bool {
 		m.model[key] = had
 	case 12, 13, 14:
 		if t.Delete(k) != present {
-			m.Fatalf("Delete(%.40q) is not %v", key, present)
+			m.Fatalf("Delete(%.40q) returned the wrong result, want %v", key, present)
 		}
 		delete(m.model, key)
 		return present
@@ -235,7 +235,7 @@ func (m *machine) compare(t *testing.T) {
 			n, _ := table.Usage([]byte(key))
 			usage += n
 			if least := int64(len(key)+len(want.Value)) + want.objectBytes; n < least || n > least+least/2+64 {
-				m.Fatalf("%.40q is accounted for with %d bytes, its key, value and object are %d", key, n, least)
+				m.Fatalf("Usage(%.40q) = %d bytes, want about %d (key, value and object)", key, n, least)
 			}
 		})
 		if want.ExpireAtMillis != 0 {
@@ -287,7 +287,7 @@ func TestAgainstModel(t *testing.T) {
 	m.compare(t)
 	for i := range m.shards {
 		if s := &m.shards[i]; len(s.chunks) > 2 || s.bottom != uint32(len(s.runs)) && s.dirty > keptUnits {
-			t.Errorf("without keys, shard %d keeps %d chunks and %d units", i, len(s.chunks), s.dirty)
+			t.Errorf("empty shard %d retains too much memory: %d chunks and %d dirty units", i, len(s.chunks), s.dirty)
 		}
 	}
 }

@@ -1,11 +1,11 @@
 package store
 
 // objects holds the Objects of a slot, which are large collections. The entry
-// of such a key contains the index of its Object in list. This index is called
-// the Object's number.
+// of such a key contains the index of its Object in the list field. This index
+// is called the Object's number.
 type objects struct {
 	list []object
-	free int32 // first number that is free again, plus 1; 0: none
+	free int32 // first number on the free list, plus 1; 0: none
 	held int32 // number of Objects in list
 }
 

@@ -13,7 +13,7 @@ import (
 
 const plantVariable = "SLOTBENCH_PLANT_RACE"
 
-// TestPlantedRace checks that the race detector notices a wrong use of a value.
+// TestPlantedRace checks that the race detector catches misuse of a value.
 // It starts another process, which reads a value after Unlock while another
 // goroutine writes the value.
 func TestPlantedRace(t *testing.T) {
@@ -25,7 +25,7 @@ func TestPlantedRace(t *testing.T) {
 	child.Env = append(os.Environ(), plantVariable+"=1")
 	out, err := child.CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "DATA RACE") {
-		t.Fatalf("a race on a value was not noticed: %v\n%s", err, out)
+		t.Fatalf("the race detector missed the planted race: %v\n%s", err, out)
 	}
 }
 

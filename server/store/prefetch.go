@@ -13,7 +13,7 @@ type Hint struct {
 	Key   []byte
 	Brief bool      // the lookup will use a Brief
 	cell  uint8     // the cell in which Prefetch has seen the key
-	at    reference // reference of what the last pass of Prefetch has loaded; 0: nothing
+	at    reference // the object that the latest pass of Prefetch loaded; 0: nothing
 	hash  uint64    // hash of Key; 0: not computed yet
 }
 
@@ -24,7 +24,7 @@ type Hint struct {
 // different keys happen at the same time.
 //
 // Prefetch takes no lock. The data that it reads may be outdated, or may change
-// at the same time. It only uses them to compute addresses in the Arena's
+// at the same time. Prefetch uses it only to compute addresses in the Arena's
 // address space, and changes nothing but the hints.
 func (a *Arena) Prefetch(hints []Hint) {
 	for i := range hints {
@@ -66,7 +66,7 @@ func (a *Arena) Prefetch(hints []Hint) {
 
 // peekable reports whether Prefetch may read a table. Normally, it always may.
 // With the race detector, the table must be locked: peekable locks it, and
-// peeked unlocks it.
+// t.peeked unlocks it.
 func (t *table) peekable() bool { return !raceEnabled || t.mu.TryLock() }
 
 func (t *table) peeked() {
@@ -75,7 +75,7 @@ func (t *table) peeked() {
 	}
 }
 
-// peek returns the address at a reference that may be outdated. It returns nil
+// peek returns the address for a reference that may be stale. It returns nil
 // if the reference is outside of the shard.
 func (s *shard) peek(ref reference) unsafe.Pointer {
 	if uint64(ref)<<granuleShift+cacheLineBytes > uint64(s.reach) {
@@ -122,8 +122,8 @@ func (h *Hint) prefetchEntry(s *shard, at reference) reference {
 	return ref
 }
 
-// prefetchBytes is the largest part of an entry that Prefetch loads. When a
-// command reads on, the processor loads the rest by itself.
+// prefetchBytes is the largest part of an entry that Prefetch loads. If a
+// command reads further, the processor loads the rest by itself.
 const prefetchBytes = 4 * cacheLineBytes
 
 // prefetchValue loads the rest of an entry. prefetchEntry has loaded the first

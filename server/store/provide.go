@@ -5,18 +5,17 @@ package store
 // an event loop would serve no client meanwhile. So Provide allocates the
 // memory of chunks on another goroutine, before they are needed.
 const (
-	// lowPages is a number of free pages. When a shard has no more than this,
-	// it will soon need another chunk.
+	// lowPages is the low-water mark for free pages. A shard that reaches it will
+	// soon need another chunk.
 	lowPages = chunkPages / 2
-	// A shard has memory for at least one further chunk. For every aheadPart
-	// chunks that it uses, it has memory for one more, up to mostAhead. The
-	// reason is that a large shard probably grows fast.
+	// A shard preallocates one chunk, plus one for every aheadPart chunks that it
+	// uses, up to mostAhead, because a large shard probably grows fast.
 	aheadPart = 32
 	mostAhead = 8
 )
 
-// requestMemory puts a token into the channel of Short, so that Provide is
-// called.
+// requestMemory sends a token on the channel that Short returns, so that
+// Provide is called.
 func (a *Arena) requestMemory() {
 	select {
 	case a.short <- struct{}{}:
@@ -39,7 +38,7 @@ func (a *Arena) Provide() {
 	}
 }
 
-// provide allocates the memory of one chunk, if the shard should have more. It
+// provide preallocates one chunk if the shard needs it. It
 // returns false if there was nothing to do. Only one goroutine at a time may
 // call it.
 func (s *shard) provide() bool {
@@ -64,8 +63,8 @@ func (s *shard) provide() bool {
 	return true
 }
 
-// releaseAhead returns the memory of further chunks to the system. It leaves
-// out the parts that extents now use.
+// releaseAhead returns the preallocated chunks to the system. It skips the
+// parts that extents now use.
 func (s *shard) releaseAhead() {
 	for ; s.ahead > 0; s.ahead-- {
 		if s.roomForChunks(s.ahead) {

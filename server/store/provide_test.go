@@ -7,8 +7,8 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// TestProvideAllocatesAhead adds keys, and calls Provide whenever Short has a
-// token. The memory for new chunks must then always be ready.
+// TestProvideAllocatesAhead adds keys, and calls Provide whenever a token
+// arrives on a.Short(). The memory for new chunks must then always be ready.
 func TestProvideAllocatesAhead(t *testing.T) {
 	a := NewArena(slot.MinCount, 1)
 	s := &a.shards[0]
@@ -20,7 +20,7 @@ func TestProvideAllocatesAhead(t *testing.T) {
 		with(a, key, 0, func(table Table) { table.Set([]byte(key), Entry{Type: String, Value: value}) })
 		if n := len(s.chunks); n > chunks {
 			if chunks > hugeFromChunk && ahead == 0 {
-				t.Fatalf("chunk %d had no memory when keys reached it", n)
+				t.Fatalf("chunk %d was not preallocated before its first use", n)
 			}
 			chunks = n
 		}
@@ -32,13 +32,13 @@ func TestProvideAllocatesAhead(t *testing.T) {
 		most = max(most, s.ahead)
 	}
 	if want := uint32(2); most != want { // one chunk, and one more for the first aheadPart chunks
-		t.Errorf("of %d chunks, up to %d had memory in advance, want %d", chunks, most, want)
+		t.Errorf("with %d chunks in use, at most %d were preallocated, want %d", chunks, most, want)
 	}
 	a.check(t)
 	with(a, "{slot}", 0, func(table Table) { table.Clear() })
 	a.tidyAll()
 	a.check(t)
 	if s.ahead != 0 {
-		t.Errorf("an empty store has memory for %d chunks in advance", s.ahead)
+		t.Errorf("an empty store has %d preallocated chunks, want 0", s.ahead)
 	}
 }

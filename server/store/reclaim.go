@@ -1,43 +1,42 @@
 package store
 
 // After deletions and changes of size, some pages contain only a few objects. A
-// round of reclaim empties such pages. plan chooses pages whose objects fit
-// into other pages. From then on, no new object is allocated in the chosen
-// pages. continueRound then locks one slot after the other, and moves the
-// slot's objects to other pages. When all slots are done, the chosen pages are
-// empty.
+// reclaim round empties such pages. First, shard.plan chooses pages whose
+// objects fit into other pages. From then on, no new object is allocated in the
+// chosen pages. continueRound then locks one slot after the other, and moves
+// the slot's objects to other pages. When all slots are done, the chosen pages
+// are empty.
 
 // reclaim is the state of a round. It points to the next part of the work.
 type reclaim struct {
 	running bool
-	drain   bitset // the pages that plan has chosen
+	drain   bitset // the pages that shard.plan has chosen
 	slot    int    // index of the next table
 	segment uint32 // index of the next segment in this table
 	at      uint64 // position of the next bucket in this table; see nextPosition
 }
 
-// A round begins if it can free at least one in wasteParts of the used pages,
-// and no fewer than wastePages. It also begins if free pages are scattered
-// among used ones, so that their memory cannot be returned to the system. They
-// must be at least one chunk, and one in holeParts of the used pages.
+// A round begins if it can free at least 1/wasteParts of the used pages, and no
+// fewer than wastePages. It also begins if free pages are scattered among used
+// ones, so that their memory cannot be returned to the system. These free pages
+// must amount to at least one chunk, and to 1/holeParts of the used pages.
 const (
 	wasteParts = 24
 	wastePages = chunkPages / 2
 	holeParts  = 64
-	spareParts = 128 // a round leaves room for the needed pages, one more for every spareParts of them, and sparePages
+	spareParts = 128 // a round leaves room for needed + needed/spareParts + sparePages pages
 	sparePages = 4
 )
 
 // These numbers measure work. Examining one bucket costs 1.
 const (
 	moveCost    = 8
-	costAtOnce  = 256  // largest amount of work under one lock of a slot, approximately
-	pagesAtOnce = 4096 // number of pages that plan examines under one lock of the shard
+	costAtOnce  = 256  // approximate maximum work each time a slot is locked
+	pagesAtOnce = 4096 // number of pages that shard.plan examines each time it locks the shard
 )
 
-// surplus returns the number of pages of each class that would become free if
-// all objects were moved together. sum is the total of these numbers. used is
-// the number of all pages in use.
+// surplus returns how many pages a full compaction would free, by class and in
+// total, and how many pages are in use.
 func (s *shard) surplus() (byClass [numClasses]uint32, sum, used uint32) {
 	for c := range s.classes {
 		pages, live := s.classes[c].pages, s.classes[c].live
@@ -48,8 +47,8 @@ func (s *shard) surplus() (byClass [numClasses]uint32, sum, used uint32) {
 	return byClass, sum, used
 }
 
-// held returns the number of pages in chunks that may have memory. free is the
-// number of free pages among them.
+// held returns the number of pages in chunks that may be backed by physical
+// memory, and how many of those pages are free.
 func (s *shard) held() (pages, free uint32) {
 	for i := range s.chunks {
 		if s.chunks[i].held {
@@ -114,8 +113,8 @@ func (s *shard) finish() {
 func (r *reclaim) drains(ref reference) bool { return r.drain.has(uint32(ref) >> pageRefShift) }
 
 // continueRound does a part of a round, and subtracts its cost from budget. It
-// stops when budget is used up. The tables with the indexes 0, step, 2*step and
-// so on belong to the shard.
+// stops when budget is used up. The shard owns tables[0], tables[step],
+// tables[2*step] and so on.
 func (s *shard) continueRound(tables []table, step int, budget *int) {
 	r := &s.reclaim
 	for r.slot < len(tables) {
@@ -127,7 +126,7 @@ func (s *shard) continueRound(tables []table, step int, budget *int) {
 			}
 			cost := min(*budget, costAtOnce)
 			*budget -= cost
-			if !t.mu.TryLock() { // the slot may be locked for long; try again in the next call
+			if !t.mu.TryLock() { // the slot may stay locked for a long time; try again in the next call
 				*budget += cost
 				return
 			}
@@ -148,8 +147,8 @@ func (s *shard) continueRound(tables []table, step int, budget *int) {
 }
 
 // relocate moves the objects of a slot out of the chosen pages, as far as
-// budget allows. done reports whether all of them were moved. ok is false if
-// there is no room for them.
+// budget allows. The result done reports whether all of them were moved. ok is
+// false if there is no room for them.
 func (t *table) relocate(r *reclaim, budget *int) (done, ok bool) {
 	if t.buckets == 0 {
 		return true, true
@@ -174,8 +173,8 @@ func (t *table) relocate(r *reclaim, budget *int) (done, ok bool) {
 	}
 }
 
-// relocateBuckets moves the objects that contain the slot's buckets. It returns
-// the same as relocate.
+// relocateBuckets moves the objects that contain the slot's buckets. Its
+// results are those of relocate.
 func (t *table) relocateBuckets(r *reclaim, budget *int) (done, ok bool) {
 	s := t.shard
 	if b := t.buckets; r.drains(b.ref()) {

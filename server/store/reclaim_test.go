@@ -8,7 +8,8 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// heldPages returns the number of pages in chunks that may have memory.
+// heldPages returns the number of pages in chunks that may be backed by
+// physical memory.
 func (a *Arena) heldPages() (n uint32) {
 	for i := range a.shards {
 		held, _ := a.shards[i].held()
@@ -20,7 +21,7 @@ func (a *Arena) heldPages() (n uint32) {
 // zeros provides the values of keys.
 var zeros [1 << 20]byte
 
-// fill sets keys to values. size returns the size of the i-th value.
+// fill stores the given number of keys. The i-th value has size(i) bytes.
 func fill(a *Arena, keys int, size func(i int) int) {
 	for i := range keys {
 		key := fmt.Appendf(nil, "key:%012d", i)
@@ -69,7 +70,7 @@ func TestReclaim(t *testing.T) {
 				got, want := a.heldPages(), fresh.heldPages()
 				t.Logf("%s: %d pages, a new Arena has %d: %.3f", when, got, want, float64(got)/float64(want))
 				if float64(got) > 1.15*float64(want) {
-					t.Errorf("%s: %d pages, a new Arena has %d", when, got, want)
+					t.Errorf("%s: %d pages, want at most 1.15 times the %d of a new Arena", when, got, want)
 				}
 			}
 			for range c.changes {

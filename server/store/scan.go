@@ -17,11 +17,11 @@ func nextPosition(position uint64, mask uint32) uint64 {
 	return uint64(bits.Reverse32(bits.Reverse32(uint32(position)|^mask) + 1))
 }
 
-// scanBucketsPerKey limits the number of buckets that Scan examines. The limit
-// is this number for each key that Scan should visit.
+// scanBucketsPerKey is the maximum number of buckets that Scan examines per
+// requested key.
 const scanBucketsPerKey = 10
 
-// Scan calls visit for a part of the keys. See Table.
+// Scan calls visit for some of the keys. See Table.
 func (t *table) Scan(position uint64, want int, visit func(key []byte, e Entry)) (next uint64) {
 	seen := 0
 	for range max(want, 1) * scanBucketsPerKey {
@@ -62,9 +62,9 @@ func (t *table) eachOf(chain reference, visit func(e entry, l layout)) {
 // The limits for Random.
 const (
 	randomWalk    = 8   // in tables with no more buckets than this, Random counts keys; see walkTo
-	randomTries   = 64  // in larger tables, it first tries this number of random cells; see tryCells
-	randomCells   = 48  // number of cells of a chain from which it chooses; no chain has more
-	randomExpired = 256 // largest number of expired keys that it deletes in one call
+	randomTries   = 64  // in larger tables, Random first tries this many random cells; see tryCells
+	randomCells   = 48  // how many cells of a chain Random chooses from; no chain has more
+	randomExpired = 256 // largest number of expired keys that Random deletes in one call
 )
 
 // Random returns a random key. See Table.
@@ -116,8 +116,8 @@ func (t *table) tryCells(pick uint64) bool {
 	return false
 }
 
-// walkTo stores the place of a key in t.found. preceding is the number of
-// keys before this key in the table.
+// walkTo skips the given number of keys, and stores the place of the next key
+// in t.found.
 func (t *table) walkTo(preceding uint64) {
 	for i := range t.buckets.n() {
 		for at := t.shard.bucketRef(t.buckets, i); at != 0; {

@@ -21,7 +21,7 @@ type reference uint32
 //
 // An object belongs to the slot that has allocated it. Only a goroutine that
 // has locked this slot may read, write or free the object. The mutex guards
-// only the records of free and used memory.
+// only the allocator's bookkeeping.
 type shard struct {
 	// Every command reads these fields. They change rarely or never.
 	base  unsafe.Pointer
@@ -38,7 +38,7 @@ type shard struct {
 	extents
 	cleared []clearedTable // tables that were removed by Clear, but are not freed yet
 	freed   int64          // number of keys in such tables that were freed
-	inUse   gauge          // size of all objects, except those in cleared
+	inUse   gauge          // size of all objects, except those in cleared tables
 
 	room atomic.Int64 // size of the free range between top and bottom
 
@@ -55,7 +55,7 @@ func (s *shard) init(a *Arena, seed maphash.Seed) {
 		s.reach /= 2
 	}
 	if s.base == nil {
-		panic("store: the system reserves no address space")
+		panic("store: cannot reserve address space")
 	}
 	s.initExtents()
 	s.initSlabs()
@@ -66,7 +66,7 @@ func (s *shard) init(a *Arena, seed maphash.Seed) {
 func mustReserve(a *Arena, n uintptr) unsafe.Pointer {
 	p := reserve(a, n)
 	if p == nil {
-		panic("store: the system reserves no address space")
+		panic("store: cannot reserve address space")
 	}
 	return p
 }
@@ -111,7 +111,7 @@ func (s *shard) alloc(size int) reference {
 func (s *shard) mustAlloc(size int) reference {
 	ref := s.alloc(size)
 	if ref == 0 {
-		panic("store: a shard is full to the end of its reach")
+		panic("store: a shard has run out of address space")
 	}
 	return ref
 }
@@ -131,5 +131,5 @@ func (s *shard) freeLocked(ref reference) {
 	}
 }
 
-// updateRoom updates room after a change of top or bottom.
+// updateRoom updates s.room after s.top or s.bottom has changed.
 func (s *shard) updateRoom() { s.room.Store(int64(s.bottomBytes()) - int64(s.topBytes())) }

@@ -4,23 +4,23 @@ import "slices"
 
 // The store deletes some keys although no command asks for it. These are
 // expired keys, and keys that have moved to another node, alone or with their
-// slot. Such a deletion is called shedding. The function that OnShed sets
-// receives the keys, so that they can also be deleted in replicas and in the
-// append-only file.
+// slot. Such a deletion is called shedding. The OnShed callback receives the
+// keys, so that they can also be deleted in replicas and in the append-only
+// file.
 
-// OnShed sets the function that receives the keys that the store sheds.
+// OnShed sets the callback to which the store reports the keys it sheds.
 func (a *Arena) OnShed(report func(keys [][]byte)) { a.onShed = report }
 
-// noteShed must be called before an entry is shed. It records the key for
-// OnShed's function.
+// noteShed must be called before an entry is shed. It records the key for the
+// OnShed callback.
 func (t *table) noteShed(e entry) {
 	if t.shard.arena.onShed != nil {
 		t.shed, t.hasShed = append(t.shed, slices.Clone(e.key(e.layout()))), true
 	}
 }
 
-// TakeShed returns the recorded keys that OnShed's function has not received
-// yet. The function will not receive them afterwards.
+// TakeShed returns the recorded keys that the OnShed callback has not received
+// yet. The callback will not receive them afterwards.
 func (t *table) TakeShed() (keys [][]byte) {
 	if !t.hasShed {
 		return nil
@@ -30,7 +30,7 @@ func (t *table) TakeShed() (keys [][]byte) {
 	return keys
 }
 
-// Shed deletes a key, and reports it to OnShed's function.
+// Shed deletes a key, and reports it to the OnShed callback.
 func (t *table) Shed(key []byte) bool {
 	ref, _ := t.find(key)
 	if ref == 0 {
@@ -41,8 +41,8 @@ func (t *table) Shed(key []byte) bool {
 	return true
 }
 
-// ShedAll deletes every key of the slot, and reports these keys to OnShed's
-// function.
+// ShedAll deletes every key of the slot, and reports these keys to the OnShed
+// callback.
 func (t *table) ShedAll() {
 	if t.shard.arena.onShed != nil {
 		for i := range t.buckets.n() {

@@ -9,9 +9,9 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// TestOnShedReceivesKeys deletes keys in all ways. OnShed's function must
-// receive each key that no command has deleted, once and before Unlock returns.
-// It must receive no other key.
+// TestOnShedReceivesKeys deletes keys in every possible way. The OnShed
+// callback must receive each key that the store sheds, exactly once and before
+// Unlock returns. It must receive no other key.
 func TestOnShedReceivesKeys(t *testing.T) {
 	a := NewArena(slot.DefaultCount, 1)
 	var received []string
@@ -30,7 +30,7 @@ func TestOnShedReceivesKeys(t *testing.T) {
 		t.Helper()
 		slices.Sort(received)
 		if got := strings.Join(received, " "); got != want {
-			t.Errorf("%s: OnShed's function received %q, want %q", step, got, want)
+			t.Errorf("%s: the OnShed callback received %q, want %q", step, got, want)
 		}
 		received = nil
 	}
@@ -47,10 +47,10 @@ func TestOnShedReceivesKeys(t *testing.T) {
 	in(10, func(table Table) {
 		table.Peek([]byte("left"))
 		if got := table.TakeShed(); len(got) != 1 || string(got[0]) != "left" {
-			t.Errorf("TakeShed returns %q", got)
+			t.Errorf("TakeShed() = %q, want only the key \"left\"", got)
 		}
 	})
-	expect("a key that the command took", "")
+	expect("a key taken with TakeShed", "")
 	a.Expire(10, 1000)
 	expect("a sweep", "swept")
 
@@ -87,21 +87,21 @@ func TestRetainedKeysAreHidden(t *testing.T) {
 
 	table = a.Lock(s, 10)
 	if _, found := table.Get(key); found || table.Len() != 1 {
-		t.Errorf("found %v among %d keys, want a hidden one", found, table.Len())
+		t.Errorf("found = %v, Len() = %d; want false and 1", found, table.Len())
 	}
 	if _, ok := table.Random(1); ok {
 		t.Error("Random returns a hidden key")
 	}
 	table.KeepDue(true)
 	if e, found := table.Get(key); !found || string(e.Value) != "old" {
-		t.Errorf("with KeepDue, the key holds %q, %v", e.Value, found)
+		t.Errorf("with KeepDue, Get = %q, %v; want the old value and true", e.Value, found)
 	}
 	a.Unlock(s)
 
 	table = a.Lock(s, 10)
 	table.Set(key, Entry{Type: String, Value: []byte("new")})
 	if e, _ := table.Get(key); string(e.Value) != "new" || e.ExpireAtMillis != 0 || table.Len() != 1 {
-		t.Errorf("after Set: %q, expires at %d, %d keys", e.Value, e.ExpireAtMillis, table.Len())
+		t.Errorf("after Set: %q, expires at %d, %d keys; want the new value, no expiry and 1 key", e.Value, e.ExpireAtMillis, table.Len())
 	}
 	a.Unlock(s)
 }

@@ -3,17 +3,17 @@ package store
 import "unsafe"
 
 // A chunk is a group of pages. The store obtains memory from the system and
-// returns it in units of a chunk. A chunk is as large as the processor's large
-// pages.
+// returns it in units of a chunk. A chunk is as large as one of the processor's
+// huge pages.
 const (
 	chunkBytes   = 2 << 20
 	chunkPages   = chunkBytes / pageBytes
 	pageRefShift = pageShift - granuleShift
-	// hugeFromChunk is the number of chunks for which the store does not ask
-	// for large pages. With large pages, even a small store would use two
-	// megabytes at once. In a larger store, large pages save most translations
-	// of addresses. In a virtual machine, these translations cost more than
-	// reading the data.
+	// hugeFromChunk is the index of the first chunk for which the store asks for
+	// huge pages. With huge pages from the start, even a small store would use two
+	// megabytes at once. In a larger store, huge pages avoid most address
+	// translations. In a virtual machine, these translations cost more than reading
+	// the data.
 	hugeFromChunk = 1
 )
 
@@ -21,9 +21,9 @@ const (
 // room does not read unused memory.
 type page struct {
 	next, prev uint32 // neighbours in a ring: all pages of the same class that have room; 0: the page is not in the ring
-	used       uint16 // number of objects in use; never more than bump
+	used       uint16 // number of objects in use; never more than p.bump
 	bump       uint16 // number of positions in the page that were ever used for an object
-	free       uint16 // position of the first free object below bump, in granules; each free object holds the position of the next
+	free       uint16 // position of the first free object below p.bump, in granules; each free object holds the position of the next
 	class      class
 	state      pageState
 }
@@ -53,7 +53,7 @@ type slabs struct {
 	classes [numClasses]classPages
 	chunks  []chunk
 	top     uint32 // number of pages in all chunks
-	ahead   uint32 // number of further chunks above top that already have memory
+	ahead   uint32 // number of preallocated chunks above s.top
 
 	freePages bitset
 	lowFree   uint32 // no page below this index is free
@@ -62,7 +62,7 @@ type slabs struct {
 
 // classPages describes the pages of one size class.
 type classPages struct {
-	partial uint32 // a page with room, through which the ring of such pages is found; 0: none
+	partial uint32 // head of the ring of pages that have room; 0: none
 	pages   uint32
 	live    uint32 // number of objects in use
 }
@@ -70,7 +70,7 @@ type classPages struct {
 // chunk describes a chunk.
 type chunk struct {
 	used uint8 // number of its pages that are in use
-	held bool  // the chunk may have memory
+	held bool  // the chunk may be backed by physical memory
 }
 
 func (s *shard) initSlabs() {
@@ -117,7 +117,7 @@ func (s *shard) freeObject(ref reference) {
 	at := uint32(ref) >> pageRefShift
 	p := &s.pages[at]
 	if p.state != pageInUse && p.state != pageDraining || p.used == 0 {
-		panic("store: an object is freed that is not allocated")
+		panic("store: free of an object that is not allocated")
 	}
 	*(*uint16)(s.at(ref)) = p.free
 	p.free = uint16(ref & (1<<pageRefShift - 1))
@@ -167,8 +167,8 @@ func (s *shard) unlinkPage(at uint32) {
 	p.next, p.prev = 0, 0
 }
 
-// takePage returns the free page with the lowest index, which is in use
-// afterwards. It returns 0 if there is no room.
+// takePage allocates the free page with the lowest index and returns that
+// index. It returns 0 if there is no room.
 func (s *shard) takePage() uint32 {
 	at, ok := s.freePages.lowest(s.lowFree)
 	if !ok {
@@ -189,7 +189,7 @@ func (s *shard) takePage() uint32 {
 	return at
 }
 
-// givePage makes a page free.
+// givePage frees a page.
 func (s *shard) givePage(at uint32) {
 	s.pages[at].state = pageFree
 	s.freePages.add(at)
@@ -198,7 +198,7 @@ func (s *shard) givePage(at uint32) {
 	s.chunks[at/chunkPages].used--
 }
 
-// growChunk adds a chunk of free pages above top. It returns false if there is
+// growChunk adds a chunk of free pages above s.top. It returns false if there is
 // no room.
 func (s *shard) growChunk() bool {
 	if !s.roomForChunks(1) {
@@ -218,7 +218,7 @@ func (s *shard) growChunk() bool {
 	return true
 }
 
-// roomForChunks reports whether n more chunks fit between top and the extents.
+// roomForChunks reports whether n more chunks fit between s.top and the extents.
 func (s *shard) roomForChunks(n uint32) bool {
 	return s.bottomBytes() >= s.topBytes()+uintptr(n)*chunkBytes
 }

@@ -1,7 +1,7 @@
 // Package store holds a node's keys and values, divided into hash slots. Each
 // slot has a lock, a table of keys, and an account of its size and cost. The
 // package opens no socket, reads no clock and starts no goroutine except in
-// Sweeper. Callers pass the time when they lock a slot.
+// Sweeper. Callers supply the current time whenever they lock a slot.
 //
 // Store and Table are the interfaces. Arena implements them.
 package store
@@ -22,7 +22,7 @@ const (
 	Stream
 )
 
-// String returns the type's name in the reply of TYPE.
+// String returns the type's name as TYPE reports it.
 func (t Type) String() string {
 	return [...]string{"none", "string", "list", "set", "zset", "hash", "stream"}[t]
 }
@@ -81,7 +81,7 @@ type Watcher interface {
 }
 
 // Entry is the value of a key. It has few enough fields that Go returns it in
-// registers. With one more, each lookup would take longer.
+// registers. With one more field, each lookup would take longer.
 type Entry struct {
 	Type           Type
 	Form           Form
@@ -100,7 +100,7 @@ const GroupSlots = 64
 type Store interface {
 	// Count returns the number of slots.
 	Count() slot.Count
-	// Lock locks a slot and returns its table. nowMillis is the present time in
+	// Lock locks a slot and returns its table. nowMillis is the current time in
 	// Unix milliseconds. Until Unlock, keys that expire at or before this time
 	// are expired. Do not use the table after Unlock.
 	Lock(s slot.Slot, nowMillis int64) Table
@@ -116,10 +116,10 @@ type Store interface {
 	// begins with slot i*GroupSlots. It needs no lock.
 	GroupKeys(i int) int64
 	// Account returns the account of a slot. It needs no lock. If the slot
-	// changes during the call, the numbers may belong to different moments.
+	// changes during the call, the numbers may not be a consistent snapshot.
 	Account(s slot.Slot) Account
 	// Expire deletes expired keys in one slot after the other, and skips locked
-	// slots. Each call continues where the last one has ended. limit is the
+	// slots. Each call continues where the previous one stopped. limit is the
 	// approximate number of keys to examine. Expire returns the number of
 	// deleted keys, and whether there may be more expired ones.
 	Expire(nowMillis int64, limit int) (deleted int, more bool)
@@ -130,11 +130,10 @@ type Store interface {
 	// nothing. Replicas need this, since their primary decides when keys are
 	// deleted.
 	Retain(on bool)
-	// OnShed sets the function that receives the keys that the store deletes
-	// although no command asks for it, such as expired keys. With nil, nothing
-	// receives them. The function runs before Unlock returns, while the slot is
-	// still locked, and must not use the store. Call OnShed only while every
-	// slot is locked.
+	// OnShed sets a callback for keys that the store deletes on its own, such as
+	// expired keys. A nil callback disables these reports. The callback runs before
+	// Unlock returns, while the slot is still locked, and must not use the store.
+	// Call OnShed only while every slot is locked.
 	OnShed(report func(keys [][]byte))
 	// Changes returns the number of changes to keys in all slots since the
 	// start. Deletions of expired keys do not count. It needs no lock.
@@ -144,14 +143,13 @@ type Store interface {
 	Expired() int64
 	// ResetUse sets the field Use of every slot's account to zero.
 	ResetUse()
-	// Full reports whether a slot has too little memory for a command with this
-	// number of bytes. If so, commands that may need memory must be refused. It
-	// needs no lock.
+	// Full reports whether a slot has too little memory for a command of the given
+	// size. If so, commands that may need memory must be refused. It needs no lock.
 	Full(s slot.Slot, bytes int64) bool
-	// Tidy does a part of the store's maintenance. It moves data together where
-	// deletions and changes of size have left unused memory, and returns free
-	// memory to the system. limit is the approximate number of keys to handle.
-	// Tidy reports whether there is more to do. It locks the slots itself.
+	// Tidy does a part of the store's maintenance. It compacts memory that
+	// deletions and resizing have fragmented, and returns free memory to the
+	// system. limit is the approximate number of keys to handle. Tidy reports
+	// whether there is more to do. It locks the slots itself.
 	Tidy(nowMillis int64, limit int) (more bool)
 	// Provide allocates memory that new keys will need. Short returns a channel
 	// that contains a token when memory is running out. A goroutine should then
@@ -204,10 +202,11 @@ type Table interface {
 	// WATCH ignores.
 	ChangedUnwatched(key []byte)
 	// Watch makes the table call w.Touch after every change of the key, until
-	// Unwatch is called. Changes of its expiry, Clear, and the deletion of the
-	// expired key count as well. The key need not exist. w must be comparable.
+	// Unwatch is called. Changes of its expiry, Clear, and the deletion of the key
+	// when it expires count as changes too. The key need not exist. w must be
+	// comparable.
 	Watch(key []byte, w Watcher)
-	// Unwatch ends the effect of one call of Watch.
+	// Unwatch undoes one call to Watch.
 	Unwatch(key []byte, w Watcher)
 	// SetExpiry sets the time at which a key expires, in Unix milliseconds. 0
 	// means never. It returns false if the key is absent, or if there is no
@@ -218,7 +217,7 @@ type Table interface {
 	// Usage returns the number of bytes that a key adds to the slot's account:
 	// for the key, its value, and its share of the table.
 	Usage(key []byte) (bytes int64, ok bool)
-	// Scan calls visit for some of the keys; want is their approximate number.
+	// Scan calls visit for some of the keys; the want argument says roughly how many.
 	// It returns the position for the next call, or 0 at the end. A scan begins
 	// with position 0. It visits each key that exists during the whole scan at
 	// least once, even if the table changes between the calls. visit must not
@@ -236,20 +235,20 @@ type Table interface {
 	Random(pick uint64) (key []byte, ok bool)
 	// Clear removes every key.
 	Clear()
-	// Shed deletes a key that no command has asked to delete. OnShed's function
+	// Shed deletes a key that no command has asked to delete. The OnShed callback
 	// receives the key. Shed reports whether the key existed.
 	Shed(key []byte) bool
-	// ShedAll works like Clear, but OnShed's function receives all keys.
+	// ShedAll works like Clear, but the OnShed callback receives all keys.
 	ShedAll()
 	// Changes returns the number of changes to the slot's keys since the start.
 	// Deletions of expired keys do not count.
 	Changes() int64
-	// TakeShed returns the keys that OnShed's function would otherwise receive
+	// TakeShed returns the keys that the OnShed callback would otherwise receive
 	// in Unlock. The caller must report them itself.
 	TakeShed() (keys [][]byte)
 	// KeepDue sets whether expired keys are visible until Unlock. It returns
-	// the previous setting. A replica needs expired keys when it repeats
-	// commands that its primary ran before the keys expired.
+	// the previous setting. A replica needs expired keys when it replays commands
+	// that its primary ran before the keys expired.
 	KeepDue(on bool) (was bool)
 	// Charge adds the cost of commands to the slot's account.
 	Charge(u Use)

@@ -26,12 +26,13 @@ type Sweeper struct {
 	running sync.WaitGroup
 }
 
-// heldPause is the time between two calls of held while deletions must wait.
+// heldPause is the interval at which Sweeper.held is polled while deletions
+// must wait.
 const heldPause = 100 * time.Millisecond
 
-// StartSweeper starts a Sweeper. Call Close at the end. nowMillis returns the
-// time in Unix milliseconds. held reports whether deletions in the background
-// must wait. It is called while a slot is locked, and may be nil.
+// StartSweeper starts a Sweeper. The caller must Close it. nowMillis returns the
+// time in Unix milliseconds. The held callback reports whether background
+// deletions must wait. It is called while a slot is locked, and may be nil.
 func StartSweeper(st Store, nowMillis func() int64, held func() bool) *Sweeper {
 	w := &Sweeper{
 		store:     st,
@@ -45,9 +46,9 @@ func StartSweeper(st Store, nowMillis func() int64, held func() bool) *Sweeper {
 	return w
 }
 
-// Mark marks the present keys of a slot for deletion. First, foreign must
-// confirm that the slot belongs to another node; it is called while the slot is
-// locked. The keys are deleted after the next Wake.
+// Mark marks a slot's current keys for deletion, provided that foreign(s)
+// confirms that the slot belongs to another node. That callback runs while the
+// slot is locked. The keys are deleted after the next Wake.
 func (w *Sweeper) Mark(s slot.Slot, foreign func(slot.Slot) bool) {
 	t := w.store.Lock(s, w.nowMillis())
 	defer w.store.Unlock(s)
@@ -66,7 +67,7 @@ func (w *Sweeper) Wake() {
 // slot belongs to this node again.
 func (w *Sweeper) Sweep(s slot.Slot) { w.sweep(s, nil) }
 
-// sweep deletes a slot's keys if they are marked. If held returns true, it
+// sweep deletes a slot's keys if they are marked. If held() is true, sweep
 // keeps them and returns true.
 func (w *Sweeper) sweep(s slot.Slot, held func() bool) (later bool) {
 	t := w.store.Lock(s, w.nowMillis())
@@ -82,9 +83,9 @@ func (w *Sweeper) sweep(s slot.Slot, held func() bool) (later bool) {
 	return false
 }
 
-// Empty deletes all keys of a slot at once, even if they are not marked. First,
-// foreign must confirm that the slot belongs to another node; it is called
-// while the slot is locked.
+// Empty deletes all keys of a slot at once, even if they are not marked,
+// provided that foreign(s) confirms that the slot belongs to another node. That
+// callback runs while the slot is locked.
 func (w *Sweeper) Empty(s slot.Slot, foreign func(slot.Slot) bool) {
 	t := w.store.Lock(s, w.nowMillis())
 	defer w.store.Unlock(s)
@@ -101,7 +102,7 @@ func (w *Sweeper) Marked(s slot.Slot) bool {
 	return w.stale[s]
 }
 
-// Close ends the work in the background. Marked keys stay until Sweep is
+// Close stops the background work. Marked keys stay until Sweep is
 // called.
 func (w *Sweeper) Close() {
 	w.end()

@@ -30,7 +30,7 @@ func TestSweepDeletesMarkedForeignSlots(t *testing.T) {
 	sweepFill(st, 0) // the slot belongs to this node again, so its new keys must stay
 	w.Sweep(0)
 	if st.Account(0).Keys != 1 {
-		t.Error("keys were deleted that were added after the sweep")
+		t.Error("a second Sweep deleted a key that was added after the first")
 	}
 }
 

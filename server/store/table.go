@@ -16,13 +16,13 @@ type table struct {
 	use          use
 	changes      gauge // number of changes to keys since the start, without deletions of expired keys
 	showsExpired bool  // expired keys are visible; see KeepDue
-	hasShed      bool  // shed is not empty
-	watching     bool  // watched is not empty
+	hasShed      bool  // t.shed is not empty
+	watching     bool  // t.watched is not empty
 	_            [5]byte
 
 	// The second cache line has the other fields that most lookups need, and
 	// those that change with the number of keys.
-	nowMillis int64 // the time that Lock has received
+	nowMillis int64 // the timestamp passed to Lock
 	shard     *shard
 	group     *group
 	found     place // place of the last key that was looked up since Lock; empty if it is not valid any more
@@ -31,12 +31,12 @@ type table struct {
 	// Only a few commands need the other cache lines.
 	cpuNanos gauge
 	watched  map[string][]Watcher // watchers by key
-	shed     [][]byte             // keys that OnShed's function has not received yet
+	shed     [][]byte             // keys that the OnShed callback has not received yet
 	objects  objects
-	// nextExpiry is not later than the earliest expiry of all keys. If it is in
+	// nextExpiry is a lower bound on the earliest expiry of any key. If it is in
 	// the future, no key has expired.
 	nextExpiry atomic.Int64
-	sweepAt    uint64 // position at which the sweep for expired keys continues; 0: the next one begins anew
+	sweepAt    uint64 // position at which the sweep for expired keys continues; 0: the next sweep starts from the beginning
 	sweepMin   int64  // earliest expiry that this sweep has found
 	_          [32]byte
 }
@@ -162,8 +162,8 @@ func (t *table) UsedAtMillis(key []byte) (atMillis int64, found bool) {
 	return t.shard.entry(ref).usedAtMillis(t.nowMillis), true
 }
 
-// MaxIdleSeconds is the longest time since the last use that an entry can
-// store. After a longer time, the result is too small.
+// MaxIdleSeconds is the longest idle time that an entry can represent. Longer
+// idle times wrap around and appear too short.
 const MaxIdleSeconds = usedMask
 
 // SetUsedAt sets the time of a key's last use. With an LFU policy, it does

@@ -6,7 +6,7 @@ import "math"
 // Their memory must still be freed.
 type clearedTable struct {
 	buckets buckets
-	left    uint32 // buckets with this and higher indexes were freed
+	left    uint32 // buckets from this index up have been freed
 	keys    int64  // number of keys that the table had
 	bytes   int64  // size of the entries that the table had
 }
@@ -16,8 +16,8 @@ func (d *clearedTable) rest() int64 {
 	return int64(float64(d.bytes) * float64(d.left) / float64(d.buckets.n()))
 }
 
-// discardTable frees the memory of a table and its entries. If now is false, it
-// leaves that to Tidy.
+// discardTable frees the memory of a table and its entries. If the argument now
+// is false, it leaves that to Tidy.
 func (s *shard) discardTable(b buckets, keys int, bytes int64, now bool) {
 	d := clearedTable{b, b.n(), int64(keys), bytes}
 	if now {
@@ -31,9 +31,9 @@ func (s *shard) discardTable(b buckets, keys int, bytes int64, now bool) {
 	s.mu.Unlock()
 }
 
-// freeTable frees keys of a cleared table, beginning with the last bucket. limit
-// is the approximate number of keys to free; freeTable subtracts the freed ones
-// from it. It returns true when the whole table is free.
+// freeTable frees keys of a cleared table, beginning with the last bucket. It
+// frees about *limit keys, and subtracts the work done from *limit. It returns
+// true when the whole table is free.
 func (s *shard) freeTable(d *clearedTable, limit *int) bool {
 	for ; d.left > 0; d.left-- {
 		if *limit <= 0 {
@@ -96,8 +96,8 @@ func (s *shard) freeCleared(limit *int) (more bool) {
 	}
 }
 
-// Tidy does a part of the maintenance of each shard. Each call begins with
-// another shard.
+// Tidy does a part of the maintenance of each shard. Each call begins with a
+// different shard.
 func (a *Arena) Tidy(_ int64, limit int) (more bool) {
 	a.tidying.Lock()
 	defer a.tidying.Unlock()
@@ -129,7 +129,8 @@ func (a *Arena) tidyShard(first int, limit *int) (more bool) {
 }
 
 // giveBack returns free memory to the system. It keeps a few free pages, and
-// some memory of free extents. It returns true if limit did not suffice.
+// some memory of free extents. It returns true if it used up *limit before it
+// was done.
 func (s *shard) giveBack(limit *int) (more bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -177,7 +178,8 @@ func (s *shard) giveChunk(at uint32) {
 	s.chunks[at].held = false
 }
 
-// lowerTop removes the last chunks if they have no memory.
+// lowerTop removes the last chunks if their memory has been returned to the
+// system.
 func (s *shard) lowerTop() {
 	for last := len(s.chunks) - 1; last > 0 && s.chunks[last] == (chunk{}); last-- {
 		s.releaseAhead()
@@ -192,15 +194,15 @@ func (s *shard) lowerTop() {
 	s.updateRoom()
 }
 
-// Free extents keep some of their memory for later ones: up to keptUnits, and
-// one part in keptPart of the memory in use.
+// Free extents keep some of their memory for reuse: up to keptUnits plus
+// 1/keptPart of the units in use.
 const (
 	keptUnits = 1 << 20 / unitBytes
 	keptPart  = 32
 )
 
 // purge returns the memory of a free extent to the system. It chooses one of
-// the longest that have memory.
+// the longest dirty extents.
 func (s *shard) purge() {
 	for b := numBins - 1; b >= 0; b-- {
 		head := s.bins[b]
@@ -215,7 +217,7 @@ func (s *shard) purge() {
 			}
 		}
 	}
-	panic("store: free extents have memory and none is found")
+	panic("store: dirty units are counted, but no free extent is dirty")
 }
 
 // purgeRun returns the memory of a free extent to the system. It unlocks the
@@ -231,7 +233,7 @@ func (s *shard) purgeRun(at uint32) {
 	s.join(at, units, 0)
 }
 
-// raiseBottom removes the first extents if they are free and have no memory.
+// raiseBottom removes the first extents if they are free and not dirty.
 // Their address space is then available for pages.
 func (s *shard) raiseBottom() {
 	for s.bottom < uint32(len(s.runs)) && s.runs[s.bottom].state&(runFree|runDirty) == runFree {

@@ -7,15 +7,15 @@ import "slotbench/internal/redis/slot"
 // slot's table.
 const cursorSlotBits = 15
 
-// expiredPerKey limits the number of keys that Scan examines to delete expired
-// ones. The limit is this number for each key that Scan should visit.
+// expiredPerKey is how many keys Scan checks for expiry, per key that it is
+// asked to visit.
 const expiredPerKey = 4
 
-// Scan calls visit for some of the keys in the store; want is their approximate
-// number. It handles one slot after the other. It returns the cursor for the
-// next call, or 0 at the end. A scan begins with cursor 0. It visits each key
-// that exists during the whole scan at least once. It also deletes expired
-// keys.
+// Scan calls visit for some of the keys in the store; the want argument says
+// roughly how many. It handles one slot after the other. It returns the cursor
+// for the next call, or 0 at the end. A scan begins with cursor 0. It visits
+// each key that exists during the whole scan at least once. It also deletes
+// expired keys.
 //
 // Scan locks the slots itself. visit is called while the key's slot is locked,
 // and must not lock another one. The arguments of visit are valid only during
@@ -34,7 +34,7 @@ func Scan(st Store, cursor uint64, nowMillis int64, want int, visit func(key []b
 			if seen >= want || visits >= 10*want {
 				return position<<cursorSlotBits | s
 			}
-			visits++ // limits the call even if it finds only expired keys
+			visits++ // bounds the work even if the call finds only expired keys
 			t := st.Lock(slot.Slot(s), nowMillis)
 			position = t.Scan(position, want-seen, func(key []byte, e Entry) {
 				seen++
@@ -74,9 +74,8 @@ func Random(st Store, nowMillis int64, random func() uint64, visit func(key []by
 	}
 }
 
-// pickSlot returns the slot that contains a certain key of the store.
-// preceding is the number of keys before this key. pickSlot returns false if too
-// many keys were deleted meanwhile.
+// pickSlot skips the given number of keys, and returns the slot that contains
+// the next key. It returns false if too many keys were deleted meanwhile.
 func pickSlot(st Store, preceding int64) (slot.Slot, bool) {
 	for i := range int(st.Count()) / GroupSlots {
 		if keys := st.GroupKeys(i); preceding >= keys {

@@ -37,7 +37,7 @@ func (t *table) Watch(key []byte, w Watcher) {
 	t.watching = true
 }
 
-// Unwatch ends the effect of one call of Watch.
+// Unwatch undoes one call to Watch.
 func (t *table) Unwatch(key []byte, w Watcher) {
 	left := t.watched[string(key)]
 	if at := slices.Index(left, w); at >= 0 {

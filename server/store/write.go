@@ -49,7 +49,7 @@ func (t *table) Set(key []byte, e Entry) {
 	t.touch(key)
 }
 
-// begin writes the head and the value of an entry. It returns the memory for
+// begin writes the header and the value of an entry. It returns the memory for
 // the key, which the caller must fill if the entry is new.
 func (t *table) begin(ref reference, l layout, e Entry) (key []byte) {
 	held := t.shard.entry(ref)
@@ -84,8 +84,8 @@ func (t *table) replace(fresh reference, l, had layout) {
 	t.found.ref = fresh
 }
 
-// fits reports whether an entry can stay in its memory when its layout changes
-// from had to l. It cannot if the memory is too small or much too large. If an
+// fits reports whether an entry can stay in its memory when it changes to the
+// new layout l. It cannot if the memory is too small or much too large. If an
 // extent has too much unused memory at its end, fits frees that part.
 func (t *table) fits(ref reference, had, l layout) bool {
 	before, size := had.size(), l.size()
@@ -106,9 +106,9 @@ func (t *table) fits(ref reference, had, l layout) bool {
 	return true
 }
 
-// slackPart limits the unused part of an extent to one in slackPart. When an
-// extent must grow, it gets some more memory than it needs, since commands such
-// as APPEND are often repeated.
+// slackPart limits the unused part of an extent to 1/slackPart of its size.
+// When an extent must grow, it gets some more memory than it needs, since
+// commands such as APPEND are often repeated.
 const slackPart = 8
 
 // Resize changes the length of a key's Value to n bytes, and returns the Value.
@@ -150,7 +150,7 @@ func (t *table) Resize(key []byte, n int, form Form) []byte {
 	return e.value(l)
 }
 
-// move copies the entry at t.found to a new place, where it has another layout.
+// move copies the entry at t.found to a new place, with a different layout.
 // It keeps the expiry, and as much of the value as fits. It frees the old
 // entry, and returns the new one.
 func (t *table) move(ref reference, had, l layout, kind byte) entry {
@@ -188,7 +188,8 @@ func (t *table) SetExpiry(key []byte, atMillis int64) bool {
 	return true
 }
 
-// setExpiry changes the expiry of the entry at t.found from before to now.
+// setExpiry changes the expiry of the entry at t.found and updates the
+// bookkeeping. The arguments before and now are the old and the new expiry.
 func (t *table) setExpiry(e entry, l layout, before, now int64) {
 	e.putExpiry(l, now)
 	if before == 0 && now != 0 {

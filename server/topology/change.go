@@ -7,8 +7,8 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// Refusal is an error that explains why an order is refused. The texts are
-// Redis's, without "-ERR ".
+// Refusal is an error that explains why an admin command is refused. The
+// messages match Redis's, without the "-ERR " prefix.
 type Refusal string
 
 // Error returns the text of the refusal.
@@ -78,7 +78,7 @@ func (m *Map) known(id string) (index int, err error) {
 	return index, nil
 }
 
-// Stable removes the mark of a migrating or importing slot. The slot's owner
+// Stable clears a slot's migrating or importing state. The slot's owner
 // stays the same.
 func (m *Map) Stable(s slot.Slot) *Map {
 	next := m.change()
@@ -180,10 +180,10 @@ func (m *Map) checkSlots(slots []slot.Slot, wantOwner bool) error {
 	return nil
 }
 
-// Replace returns a topology with other nodes and owners. No slot is migrating
-// or importing in it. This node keeps its id. If nodes does not contain this
-// node, it becomes a primary without slots. All nodes get new epochs above the
-// current one, in the order of nodes.
+// Replace returns a topology with the given nodes and slot owners. No slot is
+// migrating or importing in it. This node keeps its id. If this node is not in
+// the list, it becomes a primary without slots. All nodes get new epochs above
+// the current one, in list order.
 func (m *Map) Replace(nodes []Node, spans []Span) *Map {
 	self := m.Self()
 	next := New(m.Count(), self)
@@ -209,7 +209,7 @@ func (m *Map) Replace(nodes []Node, spans []Span) *Map {
 	return next
 }
 
-// Alone returns a topology with the single node self. It owns the slots that
+// Alone returns a topology whose only node is self, which owns the slots that
 // this node owns in m.
 func (m *Map) Alone(self Node) (*Map, error) {
 	self.ConfigEpoch = m.Self().ConfigEpoch

@@ -7,7 +7,7 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// Holder holds the present Map of a node. Reading it needs no lock.
+// Holder holds a node's current Map. Reading it needs no lock.
 type Holder struct {
 	changing sync.Mutex
 	current  atomic.Pointer[Map]
@@ -26,20 +26,20 @@ func NewHolder(m *Map) *Holder {
 	return h
 }
 
-// Map returns the present topology.
+// Map returns the current topology.
 func (h *Holder) Map() *Map { return h.current.Load() }
 
 // Route returns where the commands of a slot must run. A command calls Route
-// while it holds the slot's lock, and keeps the lock until its end.
+// while it holds the slot's lock, and keeps the lock until it finishes.
 //
 // To change a route safely, a goroutine must hold that lock during the change,
 // or lock and unlock it afterwards. Then every command that has used the old
 // route has ended.
 func (h *Holder) Route(s slot.Slot) Route { return h.current.Load().Route(s) }
 
-// Change replaces the present Map by the result of change. If change returns an
-// error, the present Map stays. Changes run one at a time. change must not take
-// a lock.
+// Change replaces the current Map with the result of the given function. If the
+// function returns an error, the Map is left as it is. Changes run one at a
+// time. The function must not take a lock.
 func (h *Holder) Change(change func(*Map) (*Map, error)) error {
 	h.changing.Lock()
 	defer h.changing.Unlock()

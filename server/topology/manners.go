@@ -42,7 +42,7 @@ func (e Endpoint) Name(n slot.Node) string {
 // Manners returns the settings for replies to clients.
 func (m *Map) Manners() Manners { return m.manners }
 
-// With returns the same topology with other settings for replies.
+// With returns the same topology with different settings for replies.
 func (m *Map) With(manners Manners) *Map {
 	next := *m
 	next.manners, next.addrs = manners, make([]string, len(m.nodes))

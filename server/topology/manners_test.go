@@ -45,7 +45,7 @@ func TestRouteDown(t *testing.T) {
 		}
 	}
 	if got := m.RouteDown(5, Reads).Kind; got != Unbound {
-		t.Errorf("route %d of a slot without an owner", got)
+		t.Errorf("route of a slot without an owner = %d, want Unbound", got)
 	}
 }
 

@@ -6,7 +6,7 @@ import "slotbench/internal/redis/slot"
 // Only a control plane whose nodes exchange messages provides it.
 type Member struct {
 	Node
-	TLSPort  int    // second port: for TLS, or without TLS if Port is for TLS; 0: none
+	TLSPort  int    // secondary port: the TLS port, or the plaintext port if Port uses TLS; 0: none
 	Nodename string // name that an operator has chosen
 	ShardID  string // id of the shard, which is the same for a primary and its replicas; "": unknown
 
@@ -18,15 +18,15 @@ type Member struct {
 	PingSentMillis    int64 // Unix time of the unanswered ping; 0: none
 	PongMillis        int64 // Unix time of the last pong; 0: there was none
 	Linked            bool  // this node is connected to the member
-	LinkSinceMillis   int64 // time at which this node opened the connection to the member; 0: there is none
-	InLinkSinceMillis int64 // time at which the member opened its connection to this node; 0: there is none
+	LinkSinceMillis   int64 // timestamp at which this node opened the connection to the member; 0: there is none
+	InLinkSinceMillis int64 // timestamp at which the member opened its connection to this node; 0: there is none
 
 	Reports int   // number of primaries that have reported the member as unreachable
 	Offset  int64 // replication offset
 	Slots   []slot.Range
 }
 
-// Traffic holds the numbers of messages of one type that a node has sent and
+// Traffic counts the messages of one type that a node has sent and
 // received.
 type Traffic struct {
 	Type           string // name of the type in CLUSTER INFO

@@ -12,7 +12,7 @@ import (
 // the previous Map. So a change costs little, even if there are many slots.
 type pages struct {
 	parts  []*page
-	shared []*page // the previous Map's pages: if parts still has one of them, copy it before a change
+	shared []*page // the previous Map's pages: a page that is also in p.parts must be copied before it is changed
 	count  int     // number of slots
 }
 
@@ -75,6 +75,6 @@ func (m *Map) Differences(other *Map) iter.Seq[slot.Slot] {
 	}
 }
 
-// Peer returns the index in Nodes of the node to which an open slot moves, or
-// from which it comes. If the slot is not open, it returns slot.NoOwner.
+// Peer returns the node that an open slot is migrating to or importing from, as
+// an index into Nodes. If the slot is not open, it returns slot.NoOwner.
 func (m *Map) Peer(s slot.Slot) int { return int(m.cells.at(s).peer) }

@@ -38,10 +38,10 @@ func TestMapsNeverChange(t *testing.T) {
 			next = m.Stable(s)
 		}
 		if err != nil {
-			continue // this change is not allowed in the slot's present state
+			continue // this change is not allowed in the slot's current state
 		}
 		if !slices.Equal(cells(before), saw) {
-			t.Fatalf("a change of slot %d has changed another map; seed %d", s, seed)
+			t.Fatalf("changing slot %d also modified an earlier Map; seed %d", s, seed)
 		}
 		now, want := cells(next), []slot.Slot(nil)
 		for i := range now {

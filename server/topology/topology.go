@@ -1,6 +1,6 @@
 // Package topology holds the nodes of a cluster and the owners of its slots,
 // and decides where a command must run. A Map never changes. Every change of
-// the topology makes a new Map, and a Holder holds the present one. The package
+// the topology makes a new Map, and a Holder holds the current one. The package
 // opens no socket, reads no clock and starts no goroutine.
 package topology
 
@@ -21,8 +21,9 @@ type Node struct {
 // none is used in place of an index if there is no node.
 const none = slot.NoOwner
 
-// cell holds the state of a slot. The diagram shows the states from the view of
-// this node, which is called me. A migrating or importing slot is called open.
+// cell holds the state of a slot. The diagram shows the states from the point
+// of view of this node, which is called me. A migrating or importing slot is
+// called open.
 //
 //	           ADDSLOTS, NODE me                SETSLOT MIGRATING b
 //	unbound ----------------------> owned -------------------------> migrating
@@ -41,10 +42,10 @@ const none = slot.NoOwner
 // A slot without an owner (unbound) can be importing, too.
 type cell struct {
 	owner int16 // index of the slot's owner in Map.nodes, or none
-	peer  int16 // for an open slot, index of the node to which it moves or from which it comes; otherwise none
+	peer  int16 // for an open slot, index of the node it is migrating to or importing from; otherwise none
 }
 
-// Map is the topology at one moment, from the view of one node. It never
+// Map is the topology at one moment, as one node sees it. It never
 // changes, so reading it needs no lock.
 type Map struct {
 	self         int      // index of this node in nodes
@@ -55,9 +56,9 @@ type Map struct {
 	unbound      int      // number of slots without an owner
 	open         int      // number of open slots
 	currentEpoch uint64   // at least as high as every node's ConfigEpoch
-	downIsSet    bool     // true: the field down is used; false: the cluster serves clients if every slot has an owner
+	downIsSet    bool     // true: m.down decides whether the cluster serves clients; false: the cluster serves clients if every slot has an owner
 	down         bool     // the control plane has decided that the cluster does not serve clients
-	why          string   // reason why the cluster does not serve clients; "": none is given
+	why          string   // why the cluster does not serve clients; "": no reason is given
 	manners      Manners
 }
 
@@ -69,8 +70,8 @@ func New(count slot.Count, self Node) *Map {
 	return m
 }
 
-// setNodes replaces the nodes, and finds this node's primary among them. Set self
-// first.
+// setNodes replaces the nodes, and finds this node's primary among them. The
+// caller must set m.self first.
 func (m *Map) setNodes(nodes []Node) {
 	m.nodes, m.addrs = nodes, make([]string, len(nodes))
 	for i, n := range nodes {
@@ -94,7 +95,7 @@ func (m *Map) SelfIndex() int { return m.self }
 // Nodes returns all nodes. Do not change them.
 func (m *Map) Nodes() []Node { return m.nodes }
 
-// Lookup returns the index in Nodes of the node with the given id.
+// Lookup returns the index into Nodes for the given node id.
 func (m *Map) Lookup(id string) (index int, ok bool) {
 	index = slices.IndexFunc(m.nodes, func(n Node) bool { return n.ID == id })
 	return index, index >= 0
@@ -191,7 +192,7 @@ func (m *Map) Opened() []Open {
 	return opened
 }
 
-// Foreign reports whether this node must delete its keys of a slot: another
+// Foreign reports whether this node must delete its keys in a slot: another
 // node owns the slot, and this node is not importing it. On a replica, the
 // result is always false, since its primary decides which keys it has.
 func (m *Map) Foreign(s slot.Slot) bool {
@@ -199,7 +200,7 @@ func (m *Map) Foreign(s slot.Slot) bool {
 	return m.primary == none && c.owner != none && int(c.owner) != m.self && c.peer == none
 }
 
-// Stray reports whether this node should have no keys of a slot, because it
+// Stray reports whether this node should have no keys in a slot, because it
 // neither owns nor imports the slot. Unlike Foreign, it also returns true if
 // the slot has no owner.
 func (m *Map) Stray(s slot.Slot) bool {
@@ -229,7 +230,7 @@ func (m *Map) Replicas(primary int) (indices []int) {
 // Same reports whether Replace would change nothing except the epochs.
 func (m *Map) Same(nodes []Node, spans []Span) bool {
 	known := m.nodes
-	if m.self == len(nodes) { // this node is not in nodes, so Replace has added it at the end
+	if m.self == len(nodes) { // this node is not in the given list, so Replace has added it at the end
 		known = known[:m.self]
 	}
 	if m.open > 0 || m.unbound > 0 || len(nodes) != len(known) {

@@ -16,7 +16,7 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-var rewrite = flag.Bool("rewrite", false, "replace the expected results in testdata by the present ones")
+var rewrite = flag.Bool("rewrite", false, "replace the expected results in testdata with the actual ones")
 
 // abc returns the nodes in the transcripts. The transcripts show the view of
 // node a.
@@ -55,7 +55,7 @@ func TestTranscripts(t *testing.T) {
 					t.Fatal(err)
 				}
 			} else if got.String() != string(text) {
-				t.Errorf("%s answers now:\n%s", file, got.String())
+				t.Errorf("results differ from those in %s; got:\n%s", file, got.String())
 			}
 		})
 	}
@@ -111,8 +111,8 @@ func runLine(t *testing.T, h *Holder, words []string) string {
 	return describe(h.Map())
 }
 
-// replaced returns the topology after Replace. owned describes the new nodes:
-// "a=0-99,200" is a primary with its slots, and "c@b" is a replica of b.
+// replaced returns the topology after Replace. The strings describe the new
+// nodes: "a=0-99,200" is a primary with its slots, and "c@b" is a replica of b.
 func replaced(m *Map, owned []string) *Map {
 	var nodes []Node
 	var spans []Span
@@ -161,7 +161,7 @@ func describe(m *Map) string {
 }
 
 // TestRandomChangesKeepTheInvariants makes many random changes. After each one,
-// the numbers in the new Map must be right, and the previous Map must be
+// the counters in the new Map must be correct, and the previous Map must be
 // unchanged.
 func TestRandomChangesKeepTheInvariants(t *testing.T) {
 	const few = 12 // number of slots that are changed; it is small, so that each slot is changed many times
@@ -200,7 +200,7 @@ func TestRandomChangesKeepTheInvariants(t *testing.T) {
 			open += count(c.peer != none)
 		}
 		if unbound != m.unbound || open != m.open {
-			t.Fatalf("seed %d, step %d: %d unbound and %d open, counted %d and %d", seed, step, m.unbound, m.open, unbound, open)
+			t.Fatalf("seed %d, step %d: the Map reports %d unbound and %d open slots, want %d and %d", seed, step, m.unbound, m.open, unbound, open)
 		}
 	}
 }
@@ -208,6 +208,6 @@ func TestRandomChangesKeepTheInvariants(t *testing.T) {
 func TestRouteAllocatesNothing(t *testing.T) {
 	h := NewHolder(replaced(New(slot.DefaultCount, Node{Node: abc()[0]}), []string{"a=0-8191", "b=8192-16383"}))
 	if n := testing.AllocsPerRun(100, func() { h.Route(9000) }); n != 0 {
-		t.Errorf("%v allocations", n)
+		t.Errorf("Route made %v allocations, want 0", n)
 	}
 }

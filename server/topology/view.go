@@ -19,8 +19,8 @@ type View struct {
 	Why          string // reason for Down, which clients get in the error; "": none
 }
 
-// FromView returns a Map with the content of a View. The Map does not refer to
-// v.Owners and v.Peers.
+// FromView returns a Map with the content of a View. The Map retains neither
+// v.Owners nor v.Peers.
 func FromView(v View) *Map {
 	m := New(slot.Count(len(v.Owners)), v.Nodes[v.Self])
 	m.self, m.currentEpoch, m.downIsSet, m.down, m.why = v.Self, v.CurrentEpoch, true, v.Down, v.Why
@@ -43,9 +43,9 @@ type Held struct {
 }
 
 // Revise returns the same Map as FromView, but faster if few slots have
-// changed. v must have the same number of slots and the same Self as m. changed
-// must contain every slot that differs from m. Revise does not read v.Owners
-// and v.Peers.
+// changed. v must have the same number of slots and the same Self as m. The
+// changed sequence must contain every slot that differs from m. Revise reads
+// neither v.Owners nor v.Peers.
 func (m *Map) Revise(v View, changed iter.Seq[Held]) *Map {
 	next := m.change()
 	next.currentEpoch, next.down, next.why = v.CurrentEpoch, v.Down, v.Why
@@ -66,6 +66,6 @@ func (m *Map) Stopped(why string) *Map {
 	return &next
 }
 
-// Why returns the reason why the cluster does not serve clients, for their
-// error message. It returns "" if there is none.
+// Why returns the reason that clients are given when the cluster is down, or ""
+// if there is none.
 func (m *Map) Why() string { return m.why }

@@ -26,12 +26,12 @@ func TestFromView(t *testing.T) {
 	}
 	v.Down = true
 	if got := FromView(v).Route(1).Kind; got != Down {
-		t.Errorf("route %d of a cluster that is down", got)
+		t.Errorf("route while the cluster is down = %d, want Down", got)
 	}
 }
 
 // TestImportsWithAReplica checks that a primary with a replica keeps its epoch
-// when it imports a slot. The replica has the same epoch, but this is no
+// when it imports a slot. The replica has the same epoch, but that is not a
 // conflict.
 func TestImportsWithAReplica(t *testing.T) {
 	nodes := abc()
@@ -51,6 +51,6 @@ func TestImportsWithAReplica(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := m.Self().ConfigEpoch; got != 5 || !m.Owns(7) {
-		t.Errorf("epoch %d, want 5; slot 7 is ours: %t", got, m.Owns(7))
+		t.Errorf("epoch = %d, Owns(7) = %t; want 5 and true", got, m.Owns(7))
 	}
 }

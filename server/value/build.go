@@ -33,9 +33,9 @@ func NewBuilder(l *Limits) *Builder {
 
 var errDuplicate = errors.New("an element occurs twice")
 
-// Read reads the value of the key that r has returned last. ok is false for a
-// collection without elements, which cannot be the value of a key. A String is
-// valid until the next call of Read.
+// Read reads the value of the key that r returned most recently. ok is false
+// for an empty collection, which cannot be the value of a key. A
+// String is valid until the next call of Read.
 func (b *Builder) Read(r *rdb.Reader) (e store.Entry, ok bool, err error) {
 	b.large, b.stream = large{}, nil
 	if err := r.Read(&b.value); err != nil {
@@ -61,11 +61,11 @@ func (b *Builder) Read(r *rdb.Reader) (e store.Entry, ok bool, err error) {
 }
 
 // large receives the elements of a large collection, and adds them to a new
-// one.
+// store.Object.
 type large struct {
 	object    store.Object
 	text      []byte // the last member, whose score comes next, or the last field, whose value comes next
-	inPair    bool   // text is a field whose value comes next
+	inPair    bool   // g.text is a field whose value comes next
 	duplicate bool   // a member or a field has occurred twice
 }
 
@@ -107,7 +107,7 @@ func (g *large) Text(text []byte) {
 	g.duplicate = g.duplicate || !added
 }
 
-// Score receives the score of the member that Text has received before.
+// Score receives the score of the member that was last passed to Text.
 func (g *large) Score(score float64) {
 	added, _ := g.object.(*SortedSet).Put(g.text, score)
 	g.duplicate = g.duplicate || !added

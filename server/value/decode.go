@@ -12,8 +12,8 @@ var types = map[rdb.Kind]store.Type{
 	rdb.Stream: store.Stream,
 }
 
-// ReadDump returns the value in a DUMP payload as an entry. RESTORE sends an
-// error's text to the client, after "ERR ".
+// ReadDump returns the value in a DUMP payload as an entry. If it fails,
+// RESTORE sends the error message to the client with the prefix "ERR ".
 func ReadDump(payload []byte, l *Limits) (e store.Entry, err error) {
 	if text, plain := rdb.PlainText(payload); plain {
 		return store.Entry{Type: store.String, Value: text}, nil
@@ -63,7 +63,8 @@ func Decode(v *rdb.Value, l *Limits) (e store.Entry) {
 }
 
 // packs reports whether a collection is small enough to be packed. For a list,
-// it checks only the length of the text. Decode checks the other limits.
+// it checks only the total length of the elements. Decode checks the other
+// limits.
 func (l *Limits) packs(v *rdb.Value) bool {
 	fits := func(entries, valueBytes int) bool {
 		return v.Len() <= entries && (v.Packed || v.LongestBytes() <= valueBytes)

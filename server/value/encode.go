@@ -8,7 +8,7 @@ import (
 	"slotbench/server/store"
 )
 
-// LoopBytes is the largest size of a slot that may be encoded while event loops
+// LoopBytes is the size of the largest slot that may be encoded while event loops
 // wait for the slot's lock. Encoding a slot of this size takes less than a
 // millisecond.
 const LoopBytes = 512 << 10

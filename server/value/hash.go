@@ -1,6 +1,6 @@
 package value
 
-// Hash is a hash that is too large to be packed. Its fields are in no order.
+// Hash is a hash that is too large to be packed. Its fields are unordered.
 type Hash struct{ table }
 
 // NewHash returns a hash without fields.
@@ -27,11 +27,11 @@ func (h *Hash) Delete(field []byte) bool { return h.remove(field) }
 // visit are valid only during the call. visit must not change the hash.
 func (h *Hash) Each(visit func(field, value []byte) bool) { h.visitAll(visit) }
 
-// Scan calls visit for some of the fields; want is their approximate number. It
-// returns the cursor for the next call, or 0 at the end. A scan begins with
-// cursor 0. It visits each field that exists during the whole scan at least
-// once, even if the hash changes between the calls. visit must not change the
-// hash.
+// Scan calls visit for some of the fields; the want argument says roughly how
+// many. It returns the cursor for the next call, or 0 at the end. A scan begins
+// with cursor 0. It visits each field that exists during the whole scan at
+// least once, even if the hash changes between the calls. visit must not change
+// the hash.
 func (h *Hash) Scan(cursor uint64, want int, visit func(field, value []byte)) (next uint64) {
 	return h.scan(cursor, want, visit)
 }

@@ -97,10 +97,10 @@ func IntsetGrown(is []byte, n int64) int {
 }
 
 // IntsetInsert inserts a member that the intset does not contain. Before the
-// call, the caller must extend is to the length that IntsetGrown returns.
+// call, the caller must extend the slice to the length that IntsetGrown returns.
 func IntsetInsert(is []byte, n int64) {
 	count, width := IntsetLen(is), intsetWidth(is)
-	if wide := intWidth(n); wide > width { // the new member is less than all others, or greater
+	if wide := intWidth(n); wide > width { // the new member is either the smallest or the largest
 		shift := 0
 		if n < 0 {
 			shift = 1
@@ -121,7 +121,7 @@ func IntsetInsert(is []byte, n int64) {
 
 // IntsetAdd adds a member, and reports whether the member is new. It returns
 // the intset, which may have moved to other memory. The caller must own the
-// memory of is.
+// intset's memory.
 func IntsetAdd(is []byte, n int64) ([]byte, bool) {
 	if IntsetHas(is, n) {
 		return is, false

@@ -33,17 +33,17 @@ func FuzzIntset(f *testing.F) {
 			var did bool
 			if step < 0x80 {
 				if is, did = IntsetAdd(is, n); did == model[n] {
-					t.Fatalf("Add(%d) reports %v", n, did)
+					t.Fatalf("IntsetAdd(%d) = %v, want the opposite", n, did)
 				}
 				model[n] = true
 			} else {
 				if is, did = IntsetRemove(is, n); did != model[n] {
-					t.Fatalf("Remove(%d) reports %v", n, did)
+					t.Fatalf("IntsetRemove(%d) = %v, want the opposite", n, did)
 				}
 				delete(model, n)
 			}
 			if IntsetHas(is, n) != model[n] {
-				t.Fatalf("Has(%d) is not %v", n, model[n])
+				t.Fatalf("IntsetHas(%d) returned the wrong result, want %v", n, model[n])
 			}
 		}
 		want := slices.Sorted(maps.Keys(model))
@@ -52,7 +52,7 @@ func FuzzIntset(f *testing.F) {
 			got[i] = IntsetAt(is, i)
 		}
 		if !slices.Equal(got, want) || len(is) != IntsetHead+len(want)*intsetWidth(is) {
-			t.Fatalf("%d bytes: %v, want %v", len(is), got, want)
+			t.Fatalf("intset of %d bytes holds %v, want %v", len(is), got, want)
 		}
 	})
 }
@@ -73,7 +73,7 @@ func TestIntsetAsRedis(t *testing.T) {
 // TestSmallSetsOfIntegersBecomeIntsets checks that a loaded intset is sorted and
 // has the smallest width.
 func TestSmallSetsOfIntegersBecomeIntsets(t *testing.T) {
-	for _, c := range []struct{ members, want string }{ // want is empty if the set is no intset
+	for _, c := range []struct{ members, want string }{ // want is empty if the set cannot be an intset
 		{"3 -1 300", "0200000003000000ffff03002c01"},
 		{"32768", "040000000100000000800000"},
 		{"1 -2147483649", "0800000002000000ffffff7fffffffff0100000000000000"},
@@ -99,7 +99,7 @@ func BenchmarkIntsetHas(b *testing.B) {
 	}
 	for i := int64(0); b.Loop(); i++ {
 		if !IntsetHas(is, i%512*1000) {
-			b.Fatal("a member is not found")
+			b.Fatal("IntsetHas did not find a member")
 		}
 	}
 }

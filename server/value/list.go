@@ -18,16 +18,16 @@ import (
 // Each element has a number, and the numbers increase by 1 from head to tail.
 // They do not change when elements are added or removed at the ends. The first
 // number may be negative. Each node stores the number of its first element, so
-// that a binary search finds the node of an index.
+// that a binary search finds the node that holds an index.
 //
-// The list is divided into nodes as in Redis's quicklist, as far as clients can
-// see the difference through OBJECT ENCODING.
+// The division into nodes follows Redis's quicklist wherever clients can
+// observe it through OBJECT ENCODING.
 type List struct {
 	fill  ListFill
-	asked ListFill // setting of the last SetFill; if split is true, fill still has an earlier one
-	split bool     // the list became too long for one node, and has not been shorter than half of one since then
-	// plainBytes is the length at which a text gets a plain node, which
-	// contains no other element. 0 means that only texts that are too long for
+	asked ListFill // value last passed to SetFill; while l.split is true, l.fill keeps the earlier value
+	split bool     // the list outgrew one node, and has not shrunk to half a node since
+	// plainBytes is the length at which a string gets a plain node, which
+	// contains no other element. 0 means that only strings that are too long for
 	// other nodes get a plain node.
 	plainBytes int
 
@@ -36,7 +36,7 @@ type List struct {
 	to    int
 	end   int    // number of the last element, plus 1
 	spare []byte // free memory for the next node; nil: there is none
-	bytes int64  // size of room, of the memory of all nodes, and of spare
+	bytes int64  // total size of l.room, l.spare and the nodes' buffers
 }
 
 // listBytes is the size of a List without its nodes.
@@ -54,7 +54,7 @@ const (
 	// of elements.
 	safeNodeBytes = 8 << 10
 	// estimatedHeadBytes is the approximate number of bytes that an element
-	// needs in addition to its text.
+	// needs in addition to its content.
 	estimatedHeadBytes = 8
 )
 
@@ -78,7 +78,7 @@ func (f ListFill) Exceeded(bytes, elements int) bool {
 func NewList(fill ListFill) *List { return &List{fill: fill, asked: fill} }
 
 // SetFill sets the limit for nodes. While the list has several nodes, its
-// present limit stays in effect.
+// current limit stays in effect.
 func (l *List) SetFill(fill ListFill) {
 	l.asked = fill
 	if !l.split {
@@ -86,8 +86,8 @@ func (l *List) SetFill(fill ListFill) {
 	}
 }
 
-// SetPlainBytes sets the length at which an added text gets a node of its own.
-// 0 means that only a text that is too long for other nodes gets one.
+// SetPlainBytes sets the length at which an added string gets a node of its own.
+// 0 means that only a string that is too long for other nodes gets one.
 func (l *List) SetPlainBytes(bytes int) { l.plainBytes = bytes }
 
 // NewListFrom returns a List with the elements of a listpack, which it copies.
@@ -138,8 +138,8 @@ func (l *List) count(node int) int {
 	return nodes[node+1].first - nodes[node].first
 }
 
-// seek returns the node that contains the element at index. offset is the
-// element's index within the node. The element must exist.
+// seek returns the node that contains the element at index. It also returns the
+// element's offset within that node. The element must exist.
 func (l *List) seek(index int) (node, offset int) {
 	nodes := l.nodes()
 	number := nodes[0].first + index
@@ -154,7 +154,7 @@ func (l *List) seek(index int) (node, offset int) {
 	return node, number - nodes[node].first
 }
 
-// noteGrowth must be called before texts are added. It sets split if the list
+// noteGrowth must be called before strings are added. It sets l.split if the list
 // will then be too long for one node, as Redis 7.2 does.
 func (l *List) noteGrowth(texts ...[]byte) {
 	if l.split {
@@ -171,8 +171,8 @@ func (l *List) noteGrowth(texts ...[]byte) {
 	l.split = l.split || l.asked.Exceeded(bytes, elements)
 }
 
-// noteShrinking must be called after elements were removed. It clears split if
-// the list is no longer than half of one node.
+// noteShrinking must be called after elements were removed. It clears l.split
+// if the list has shrunk to half a node or less.
 func (l *List) noteShrinking() {
 	if !l.split || l.to-l.from != 1 || l.room[l.from].plain {
 		return
@@ -186,16 +186,16 @@ func (l *List) noteShrinking() {
 	}
 }
 
-// plain reports whether a text needs a plain node, which contains nothing else.
+// plain reports whether a string needs a plain node, which contains nothing else.
 func (l *List) plain(text []byte) bool {
 	bytes, _ := l.fill.limits()
 	return l.split && len(text) > bytes || l.isLong(text)
 }
 
-// isLong reports whether a text needs a plain node because of plainBytes.
+// isLong reports whether a string needs a plain node because of plainBytes.
 func (l *List) isLong(text []byte) bool { return l.plainBytes > 0 && len(text) >= l.plainBytes }
 
-// fits reports whether a text may be added to an existing node.
+// fits reports whether a string may be added to an existing node.
 func (l *List) fits(node int, text []byte) bool {
 	if !l.split {
 		return true

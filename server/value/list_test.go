@@ -37,14 +37,14 @@ func checkList(l *List, model []string) error {
 		// A node may exceed the limit after Set, or after Insert has divided a
 		// full node.
 		if n.elements() == 0 || !n.plain && l.fill.Exceeded(n.bytes()/4, n.elements()) {
-			return fmt.Errorf("node %d has %d elements in %d bytes", i, n.elements(), n.bytes())
+			return fmt.Errorf("node %d is empty or too large: %d elements in %d bytes", i, n.elements(), n.bytes())
 		}
 	}
 	if count > 0 && number != l.end || held != l.bytes {
 		return fmt.Errorf("end %d, want %d; bytes %d, want %d", l.end, number, l.bytes, held)
 	}
 	if !l.split && len(l.nodes()) > 1 {
-		return fmt.Errorf("%d nodes and not split", len(l.nodes()))
+		return fmt.Errorf("the list has %d nodes but is not marked as split", len(l.nodes()))
 	}
 	var got []string
 	l.Each(func(text []byte) bool {
@@ -52,7 +52,7 @@ func checkList(l *List, model []string) error {
 		return true
 	})
 	if !slices.Equal(got, model) {
-		return fmt.Errorf("%.300q\nwant %.300q", got, model)
+		return fmt.Errorf("got %.300q\nwant %.300q", got, model)
 	}
 	return nil
 }
@@ -110,7 +110,7 @@ func listStep(rnd *rand.Rand, l *List, model []string, text func() string) ([]st
 		removed := l.Remove([]byte(s), count)
 		left := removeFrom(model, s, count)
 		if removed != n-len(left) {
-			return left, fmt.Sprintf("Remove, which reports %d in place of %d elements", removed, n-len(left))
+			return left, fmt.Sprintf("Remove (returned %d, want %d)", removed, n-len(left))
 		}
 		return left, "Remove"
 	}
@@ -185,7 +185,7 @@ func checkReads(rnd *rand.Rand, l *List, model []string) error {
 		at := rnd.IntN(len(model)+2) - 1
 		v, ok := l.At(at)
 		if inside := at >= 0 && at < len(model); ok != inside || ok && string(v.Append(nil)) != model[at] {
-			return fmt.Errorf("At(%d): %v", at, ok)
+			return fmt.Errorf("At(%d) differs from the model (ok = %v)", at, ok)
 		}
 	}
 	n := len(model)
@@ -200,7 +200,7 @@ func checkReads(rnd *rand.Rand, l *List, model []string) error {
 		return true
 	})
 	if !slices.Equal(there, model[from:from+count]) {
-		return fmt.Errorf("Range %d of %d", from, count)
+		return fmt.Errorf("Range(%d, %d) towards the tail differs from the model", from, count)
 	}
 	l.Range(from, min(count, from+1), true, func(v listpack.Value) bool {
 		back = append(back, string(v.Append(nil)))
@@ -208,7 +208,7 @@ func checkReads(rnd *rand.Rand, l *List, model []string) error {
 	})
 	slices.Reverse(back)
 	if !slices.Equal(back, model[from+1-min(count, from+1):from+1]) {
-		return fmt.Errorf("Range to the head %d of %d", from, count)
+		return fmt.Errorf("Range towards the head (from %d, count %d) differs from the model", from, count)
 	}
 	for _, toHead := range []bool{false, true} {
 		s, most := model[rnd.IntN(n)], rnd.IntN(n+2)
@@ -223,7 +223,7 @@ func checkReads(rnd *rand.Rand, l *List, model []string) error {
 			}
 		}
 		if !slices.Equal(got, want) {
-			return fmt.Errorf("Search %q toHead %v most %d: %v, want %v", s, toHead, most, got, want)
+			return fmt.Errorf("Search(%q, toHead=%v, limit=%d) = %v, want %v", s, toHead, most, got, want)
 		}
 	}
 	return nil
@@ -246,20 +246,20 @@ func TestQueueReusesNodes(t *testing.T) {
 	}
 	before := l.Bytes()
 	if n := testing.AllocsPerRun(20000, turn); n != 0 {
-		t.Errorf("a push and a pop allocate %v times", n)
+		t.Errorf("a push and a pop allocate %v times, want 0", n)
 	}
 	if after := l.Bytes(); after > before+before/4 {
-		t.Errorf("%d bytes, then %d", before, after)
+		t.Errorf("the list grew from %d to %d bytes while used as a queue", before, after)
 	}
 	for l.PopTail() {
 	}
 	if l.Len() != 0 || l.Bytes() > 1<<10 {
-		t.Errorf("an empty list takes %d bytes", l.Bytes())
+		t.Errorf("an empty list takes %d bytes, want at most 1 KiB", l.Bytes())
 	}
 }
 
-// TestListBytes limits the memory that a long list of short texts uses in
-// addition to the texts.
+// TestListBytes checks that a long list of short strings has little memory
+// overhead.
 func TestListBytes(t *testing.T) {
 	l, payload := NewList(-2), 0
 	for i := range 100_000 {
@@ -267,28 +267,28 @@ func TestListBytes(t *testing.T) {
 		payload += len(text)
 		l.PushTail(text)
 	}
-	if over := float64(l.Bytes())/float64(payload) - 1; over > 0.16 { // the listpack adds 2 bytes to the 15 bytes of each text
-		t.Errorf("%.0f %% more than the payload", over*100)
+	if over := float64(l.Bytes())/float64(payload) - 1; over > 0.16 { // the listpack adds 2 bytes to the 15 bytes of each string
+		t.Errorf("the list uses %.0f%% more memory than its payload, want at most 16%%", over*100)
 	}
 	if c := l.Clone().Bytes(); c > l.Bytes() {
-		t.Errorf("the clone takes %d bytes, the list %d", c, l.Bytes())
+		t.Errorf("the clone takes %d bytes, more than the original's %d", c, l.Bytes())
 	}
 	for range 99_990 {
 		l.PopHead()
 	}
 	if l.Bytes() > 20<<10 {
-		t.Errorf("10 texts take %d bytes", l.Bytes())
+		t.Errorf("the remaining 10 elements take %d bytes, want at most 20 KiB", l.Bytes())
 	}
 }
 
 // TestListSplit checks that Split changes at the same sizes as in Redis 7.2.
 func TestListSplit(t *testing.T) {
-	text := bytes.Repeat([]byte("s"), 100) // each text needs 103 bytes in a listpack, so 79 of them fit into 8 KiB
+	text := bytes.Repeat([]byte("s"), 100) // each string needs 103 bytes in a listpack, so 79 of them fit into 8 KiB
 	l := NewList(-2)
 	for i := 1; !l.Split(); i++ {
 		l.PushTail(text)
 		if i > 80 {
-			t.Fatal("81 elements do not split the list")
+			t.Fatal("the list is still not split at 81 elements")
 		}
 	}
 	if l.Len() != 80 {
@@ -296,7 +296,7 @@ func TestListSplit(t *testing.T) {
 	}
 	for l.Split() {
 		if !l.PopHead() {
-			t.Fatal("the list stays split")
+			t.Fatal("the list is still split although it is empty")
 		}
 	}
 	if l.Len() != 1 { // the push has created a second node
@@ -340,7 +340,7 @@ func BenchmarkListAt(b *testing.B) {
 	for b.Loop() {
 		at := rnd.IntN(1_000_000)
 		if v, _ := l.At(at); v.Int != int64(at) {
-			b.Fatal("At returns another element")
+			b.Fatal("At returned the wrong element")
 		}
 	}
 }

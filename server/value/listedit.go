@@ -26,8 +26,8 @@ func (l *List) Set(index int, text []byte) {
 	l.noteShrinking()
 }
 
-// splice replaces some elements of a node by texts. offset is the index of the
-// first one in the node, and cut is the number of elements to remove.
+// splice edits a node at the given offset: it removes as many elements as the
+// cut argument says, and inserts the given strings in their place.
 func (l *List) splice(n *listNode, offset, cut int, texts ...[]byte) {
 	at := listpack.End(n.text())
 	if offset < n.elements() {
@@ -72,15 +72,15 @@ func (l *List) shift(node, delta int) {
 	l.end += delta
 }
 
-// Insert inserts a text next to an existing element: after the element if after
-// is true, and otherwise before it.
+// Insert inserts a string next to an existing element: behind it if the argument
+// after is true, and otherwise before it.
 func (l *List) Insert(index int, after bool, text []byte) {
 	l.noteGrowth(text)
 	node, offset := l.seek(index)
 	if after {
 		offset++
 	}
-	// From here, the text belongs before the element at offset, or at the end
+	// From here on, the string belongs before the element at offset, or at the end
 	// of the node if there is no such element.
 	switch count := l.count(node); {
 	case l.fits(node, text):
@@ -105,7 +105,7 @@ func (l *List) Insert(index int, after bool, text []byte) {
 }
 
 // insertNode inserts a new node before an existing one. The new node contains a
-// single text.
+// single string.
 func (l *List) insertNode(node int, text []byte) {
 	l.start(node, text, false)
 	if n := &l.nodes()[node]; !n.plain {
@@ -113,10 +113,11 @@ func (l *List) insertNode(node int, text []byte) {
 	}
 }
 
-// insertBetween inserts a text after divide has split a full node. node is the
-// index of the first half. The text becomes the last element of this half or,
-// if after is true, the first element of the other half. Finally, insertBetween
-// merges neighbouring nodes that fit into one, as Redis does.
+// insertBetween inserts a string once l.divide has split a full node. The node
+// argument is the index of the first half. The string becomes the last element of
+// this half or, if the argument after is true, the first element of the other
+// half. Finally, insertBetween merges neighbouring nodes that fit into one, as
+// Redis does.
 func (l *List) insertBetween(node int, after bool, text []byte) {
 	if l.plain(text) {
 		l.insertNode(node+1, text)
@@ -129,7 +130,7 @@ func (l *List) insertBetween(node int, after bool, text []byte) {
 	}
 	l.put(&l.nodes()[into], [][]byte{text}, after)
 	l.shift(into+1, 1)
-	center := node + 1 - (into - node) // the half that does not contain the new text
+	center := node + 1 - (into - node) // the half that does not contain the new string
 	l.join(center + 1)
 	if l.join(center - 2) {
 		center--
@@ -174,10 +175,10 @@ func (l *List) join(node int) bool {
 	return true
 }
 
-// Remove removes elements that are equal to text, and returns their number. If
-// count is positive, it removes no more than count elements, beginning at the
-// head. If count is negative, it removes no more than -count elements,
-// beginning at the tail. If count is 0, it removes all.
+// Remove removes elements that are equal to text, and returns how many it
+// removed. If count is positive, it removes no more than count elements,
+// beginning at the head. If count is negative, it removes no more than -count
+// elements, beginning at the tail. If count is 0, it removes all.
 func (l *List) Remove(text []byte, count int) (removed int) {
 	skip, most := 0, count
 	switch {

@@ -2,14 +2,14 @@ package value
 
 import "slotbench/internal/redis/listpack"
 
-// PushHead adds texts at the head, one after the other. So the last text
+// PushHead adds strings at the head, one after the other. So the last string
 // becomes the first element.
 func (l *List) PushHead(texts ...[]byte) { l.push(texts, true) }
 
-// PushTail adds texts at the tail.
+// PushTail adds strings at the tail.
 func (l *List) PushTail(texts ...[]byte) { l.push(texts, false) }
 
-// push adds texts at one end, one after the other.
+// push adds strings at one end, one after the other.
 func (l *List) push(texts [][]byte, toHead bool) {
 	l.noteGrowth(texts...)
 	for i := range texts {
@@ -34,9 +34,8 @@ func (l *List) push(texts [][]byte, toHead bool) {
 	}
 }
 
-// start inserts a new node before the node with this index. The new node is
-// meant for a text. If the node is plain, start stores the text in it;
-// otherwise, the caller must do so.
+// start inserts a new node for a string at the given index. If the new node is
+// plain, start stores the string in it; otherwise, the caller must do so.
 func (l *List) start(node int, text []byte, toHead bool) {
 	n := l.open(node)
 	n.plain = l.plain(text)
@@ -48,7 +47,7 @@ func (l *List) start(node int, text []byte, toHead bool) {
 	n.to = copy(n.chunk, text)
 }
 
-// put adds a text at one end of a node's listpack.
+// put adds a string at one end of a node's listpack.
 func (l *List) put(n *listNode, text [][]byte, atHead bool) {
 	need, before := listpack.BytesOf(text), n.bytes()
 	l.reserve(n, need, atHead)
@@ -91,15 +90,15 @@ func (l *List) PopTail() bool {
 	return true
 }
 
-// cutHead removes the first elements of a node: count elements, which end at the
-// position at.
+// cutHead removes the first count elements of a node. The argument at is the
+// byte offset where they end.
 func (l *List) cutHead(n *listNode, at, count int) {
 	n.from = n.to - len(listpack.CutFirst(n.text(), at, count))
 	n.first += count
 }
 
-// cutTail removes the last elements of a node: count elements, which begin at
-// the position at.
+// cutTail removes the last count elements of a node. The argument at is the
+// byte offset where they begin.
 func (l *List) cutTail(n *listNode, at, count int) {
 	n.to = n.from + len(listpack.CutLast(n.text(), at, count))
 }

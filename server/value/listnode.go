@@ -8,10 +8,10 @@ import (
 )
 
 // listNode is a part of a List. It contains a listpack or, if plain is true, a
-// single long text.
+// single long string.
 type listNode struct {
 	chunk []byte
-	from  int // chunk[from:to] contains the listpack or the text
+	from  int // chunk[from:to] contains the listpack or the string
 	to    int
 	first int // number of the first element; see List
 	plain bool
@@ -57,12 +57,11 @@ func (l *List) release(chunk []byte) {
 	}
 }
 
-// minRoom is the smallest length of room if the list has two or more nodes.
+// minRoom is the smallest length of List.room if the list has two or more nodes.
 const minRoom = 4
 
-// open inserts a new node without memory. The node that had this index comes
-// after the new one. If there is no such node, the new one becomes the last.
-// Its first number is already set.
+// open inserts a node without a buffer at the given index, which may be one
+// past the last node. Only the number of its first element is set.
 func (l *List) open(at int) *listNode {
 	number := l.end
 	if at < l.to-l.from {
@@ -84,8 +83,8 @@ func (l *List) open(at int) *listNode {
 	return n
 }
 
-// spread moves the nodes to the middle of room. If less than half of room is
-// free, spread first makes room longer.
+// spread moves the nodes to the middle of l.room. It first grows l.room unless
+// more than half of it is free.
 func (l *List) spread() {
 	count, size := l.to-l.from, len(l.room)
 	switch {
@@ -97,7 +96,7 @@ func (l *List) spread() {
 	l.resize(size)
 }
 
-// resize changes the length of room to size, and moves the nodes to the middle.
+// resize changes the length of l.room to size, and moves the nodes to the middle.
 func (l *List) resize(size int) {
 	room, count := l.room, l.to-l.from
 	if size != len(room) {
@@ -132,7 +131,7 @@ func (l *List) close(from, to int) {
 	l.tidy()
 }
 
-// tidy makes room shorter if there are only a few nodes.
+// tidy shrinks l.room if there are only a few nodes.
 func (l *List) tidy() {
 	count := l.to - l.from
 	if count <= 1 && l.spare != nil {
@@ -152,8 +151,9 @@ func (l *List) adopt(n *listNode, lp []byte) {
 	l.end += listpack.Len(lp)
 }
 
-// begin gives a new node memory, and an empty listpack. There is space for the
-// text, and usually for further elements, at the end that toHead selects.
+// begin gives a new node a buffer that holds an empty listpack. There is space
+// for the string, and usually for further elements, at the end that toHead
+// selects.
 func (l *List) begin(n *listNode, text []byte, toHead bool) {
 	need := listpack.EmptyBytes + listpack.ElementBytes(text)
 	switch full := l.full(); {
@@ -161,7 +161,7 @@ func (l *List) begin(n *listNode, text []byte, toHead bool) {
 		n.chunk, l.spare = l.spare, nil
 	case need <= full/2:
 		n.chunk = l.alloc(full)
-	default: // a second text of this length would not fit
+	default: // a second string of this length would not fit
 		n.chunk = l.alloc(need)
 	}
 	if toHead {
@@ -170,9 +170,8 @@ func (l *List) begin(n *listNode, text []byte, toHead bool) {
 	n.to = n.from + len(listpack.AppendNew(n.chunk[n.from:n.from]))
 }
 
-// reserve ensures that there is enough free memory next to a node's listpack:
-// before it if atHead is true, and otherwise after it. need is the number of
-// bytes.
+// reserve ensures that the given number of bytes is free next to a node's
+// listpack: before it if atHead is true, and otherwise after it.
 func (l *List) reserve(n *listNode, need int, atHead bool) {
 	if atHead && n.from >= need || !atHead && n.to+need <= len(n.chunk) {
 		return
@@ -196,7 +195,8 @@ func (l *List) reserve(n *listNode, need int, atHead bool) {
 	n.chunk, n.from, n.to = chunk, from, from+used
 }
 
-// fit moves a node to smaller memory if it uses only a small part of its own.
+// fit moves a node to a smaller buffer if it uses less than a quarter of its
+// current one.
 func (l *List) fit(n *listNode) {
 	if used := n.bytes(); used < len(n.chunk)/4 {
 		chunk := l.alloc(used)

@@ -22,8 +22,8 @@ func (l *List) At(index int) (v listpack.Value, ok bool) {
 }
 
 // Range calls visit for some elements, until visit returns false. It begins at
-// index, and moves towards the head or the tail. count is the number of
-// elements. All of them must exist.
+// index, and moves towards the head or the tail. It visits up to count
+// elements, all of which must exist.
 func (l *List) Range(index, count int, toHead bool, visit func(listpack.Value) bool) {
 	if count == 0 {
 		return
@@ -79,7 +79,7 @@ func RangePacked(lp []byte, index, count int, toHead bool, visit func(listpack.V
 }
 
 // Each calls visit for every element from head to tail until visit returns
-// false. The text is valid only during the call of visit.
+// false. The string is valid only during the call of visit.
 func (l *List) Each(visit func(text []byte) bool) {
 	var scratch [32]byte
 	l.Range(0, l.Len(), false, func(v listpack.Value) bool { return visit(v.Bytes(scratch[:])) })
@@ -114,8 +114,8 @@ func SearchPacked(lp, text []byte, toHead bool, limit int, visit func(index int)
 	searchNode(lp, listpack.Len(lp), &needle, toHead, limit, visit)
 }
 
-// searchNode does the same as List.Search for a listpack. count is the number
-// of its elements. searchNode returns false if visit has returned false.
+// searchNode does the same as List.Search for a listpack of count elements. It
+// returns false if visit has returned false.
 func searchNode(lp []byte, count int, needle *listpack.Needle, toHead bool, limit int, visit func(index int) bool) bool {
 	if toHead {
 		at := listpack.End(lp)

@@ -14,7 +14,7 @@ import (
 type ordered[T identified] struct {
 	chunks [][]T // every chunk has at least one record
 	count  int
-	room   int // number of records for which all chunks have memory
+	room   int // total capacity of the chunks, in records
 }
 
 type identified interface{ id() rdb.StreamID }
@@ -32,8 +32,8 @@ func (o *ordered[T]) bytes() int64 {
 }
 
 // place returns the position of the first record whose ID is not less than id.
-// found reports whether it has this ID. If there is no such record, chunk is
-// len(o.chunks).
+// The result found reports whether that record has exactly this ID. If there is
+// no such record, chunk is len(o.chunks).
 func (o *ordered[T]) place(id rdb.StreamID) (chunk, at int, found bool) {
 	last := len(o.chunks) - 1
 	if last < 0 || o.after(last, id) { // a frequent case, since new entries have the largest IDs
@@ -76,7 +76,7 @@ func (o *ordered[T]) last() *T {
 	return &records[len(records)-1]
 }
 
-// each calls visit for all records whose ID is not less than from, until visit
+// each calls visit for each record whose ID is >= from, until visit
 // returns false. visit must not add or remove records.
 func (o *ordered[T]) each(from rdb.StreamID, visit func(*T) bool) {
 	chunk, at, _ := o.place(from)
@@ -151,14 +151,13 @@ func (o *ordered[T]) remove(id rdb.StreamID) bool {
 	return true
 }
 
-// alloc returns an empty chunk. room is the number of records for which it has
-// memory.
+// alloc returns an empty chunk with the given capacity.
 func (o *ordered[T]) alloc(room int) []T {
 	o.room += room
 	return make([]T, 0, room)
 }
 
-// resize moves a chunk to new memory, whose capacity is room records.
+// resize moves a chunk to a new slice with the given capacity.
 func (o *ordered[T]) resize(chunk, room int) {
 	if old := o.chunks[chunk]; room != cap(old) {
 		o.room -= cap(old)
@@ -173,6 +172,6 @@ func (o *ordered[T]) drop(chunk int) {
 		o.chunks = slices.Delete(o.chunks, chunk, chunk+1)
 		return
 	}
-	o.chunks[0] = nil // do not move the other chunks, since a queue loses its first chunk again and again
+	o.chunks[0] = nil // do not move the other chunks, since a queue loses its first chunk repeatedly
 	o.chunks = o.chunks[1:]
 }
