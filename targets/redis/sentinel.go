@@ -17,17 +17,17 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// The limits of following Sentinels.
+// Intervals and limits for following Sentinels.
 const (
-	watchEvery = 100 * time.Millisecond // time between two requests for the primary's address; a new primary is found with at most this delay
+	watchEvery = 100 * time.Millisecond // how often the Sentinels are polled for the primary's address
 	watchLimit = time.Second            // longest wait for one reply
 
 	maxBehindBytes = 64 << 10 // a replica counts as up to date if it is at most this far behind its primary, which is normal under load
 )
 
-// watch follows the primary that Sentinels choose. A server that becomes the
-// primary for the first time is a new node at the end of the list. The old
-// primary keeps its index, which is used again if it returns as the primary.
+// watch tracks which server the Sentinels have chosen as the primary. A server
+// that becomes the primary for the first time is appended to the node list. The
+// old primary keeps its index, and uses it again if it is promoted later.
 type watch struct {
 	master    string
 	sentinels []*nodes.Nodes
@@ -40,7 +40,8 @@ type watch struct {
 	switches []targets.Switch
 }
 
-// follow starts to follow the Sentinels of a URL. watch.close ends that.
+// follow starts polling the Sentinels that the URL names. Call watch.close to
+// stop.
 func (a address) follow(servers *nodes.Nodes, access nodes.Options) *watch {
 	access.Username, access.Password, access.Cluster = a.sentinelUsername, a.sentinelPassword, false
 	w := &watch{master: a.master, servers: servers}
@@ -62,8 +63,8 @@ func (a address) follow(servers *nodes.Nodes, access nodes.Options) *watch {
 // primary returns the latest known address of the primary.
 func (w *watch) primary() string { return *w.current.Load() }
 
-// refresh asks the Sentinels once for the primary. If it is another server than
-// before, refresh records it.
+// refresh asks the Sentinels once for the primary, and records the switch if
+// the primary has changed.
 func (w *watch) refresh(ctx context.Context) error {
 	answer, err := w.ask(ctx, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", w.master)
 	if err != nil {
@@ -98,9 +99,9 @@ func (w *watch) ask(ctx context.Context, args ...any) (any, error) {
 	return nil, errors.Join(errs...)
 }
 
-// failover makes the Sentinels choose another primary, and returns when that
-// server reports itself as the primary. They refuse while no replica is
-// suitable, for example just after a failover. failover then tries again.
+// failover makes the Sentinels choose a new primary, and returns when that
+// server reports itself as the primary. The Sentinels refuse while no replica
+// is suitable, for example just after a failover; in that case it retries.
 func (w *watch) failover(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, failoverLimit)
 	defer cancel()
@@ -109,7 +110,7 @@ func (w *watch) failover(ctx context.Context) error {
 		if err := w.refresh(ctx); err != nil {
 			return err
 		}
-		if to := w.primary(); to != from { // perhaps an earlier order had an effect although its reply was lost
+		if to := w.primary(); to != from { // an earlier SENTINEL FAILOVER may have succeeded even if its reply was lost
 			return w.checkPrimary(ctx, to)
 		}
 		if !ordered {
@@ -122,12 +123,12 @@ func (w *watch) failover(ctx context.Context) error {
 			}
 			ordered = true
 		}
-		return errors.New("they have not appointed another primary yet")
+		return errors.New("the Sentinels have not promoted a new primary yet")
 	})
 }
 
-// checkReplicas returns an error if the primary has no replica that is up to
-// date. Sentinels may then promote another replica, and recent writes would be
+// checkReplicas returns an error if the primary has no up-to-date replica. The
+// Sentinels could then promote a lagging replica, and recent writes would be
 // lost.
 func (w *watch) checkReplicas(ctx context.Context, addr string) error {
 	info, err := w.info(ctx, addr)
@@ -142,7 +143,7 @@ func (w *watch) checkReplicas(ctx context.Context, addr string) error {
 func (w *watch) checkPrimary(ctx context.Context, addr string) error {
 	info, err := w.info(ctx, addr)
 	if err == nil && info["role"] != "master" {
-		err = fmt.Errorf("%s is no primary yet", addr)
+		err = fmt.Errorf("%s is not a primary yet", addr)
 	}
 	return err
 }
@@ -211,18 +212,18 @@ func (a address) primaryOf(ctx context.Context, access nodes.Options) (slot.Node
 	return slot.Node{}, errors.Join(errs...)
 }
 
-// parseSentinelAddr parses an address that consists of host and port.
+// parseSentinelAddr parses a Sentinel's reply of the form [host, port].
 func parseSentinelAddr(answer any) (slot.Node, error) {
 	if answer == nil {
 		return slot.Node{}, errors.New("it knows no such name")
 	}
 	pair, _ := answer.([]any)
 	if len(pair) != 2 {
-		return slot.Node{}, errors.New("the answer is no address")
+		return slot.Node{}, errors.New("the reply is not an address")
 	}
 	port, err := strconv.ParseUint(fmt.Sprint(pair[1]), 10, 16)
 	if err != nil || port == 0 {
-		return slot.Node{}, fmt.Errorf("the answer is no address: port %q", fmt.Sprint(pair[1]))
+		return slot.Node{}, fmt.Errorf("the reply is not an address: port %q", fmt.Sprint(pair[1]))
 	}
 	return slot.Node{Host: fmt.Sprint(pair[0]), Port: int(port)}, nil
 }

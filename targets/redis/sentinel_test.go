@@ -15,14 +15,14 @@ import (
 )
 
 // sentinels simulates three servers. Server 2 is a Sentinel that makes server 0
-// or 1 the primary. The replica is up to date from the fifth INFO command to
-// the primary.
+// or 1 the primary. The replica lags until the primary has answered four INFO
+// commands.
 type sentinels struct {
 	*scripted.Cluster
 	primary  atomic.Int32
 	asked    atomic.Int32 // number of INFO commands to the primary
-	ordered  atomic.Int32 // number of failovers
-	tooEarly atomic.Bool  // a failover was ordered before the replica was up to date
+	ordered  atomic.Int32 // number of SENTINEL FAILOVER commands
+	tooEarly atomic.Bool  // a failover was requested before the replica was up to date
 }
 
 func startSentinels(t *testing.T) *sentinels {
@@ -72,11 +72,11 @@ func TestSentinelsAreFollowed(t *testing.T) {
 	defer c.Close(ctx)
 	d, err := c.Describe(ctx)
 	if err != nil || !d.Can.Failover || d.Can.Migrate || d.Mode != "standalone" {
-		t.Errorf("described as %+v, %v", d, err)
+		t.Errorf("Describe = %+v, %v; want a standalone target that can fail over but not migrate", d, err)
 	}
 	primary := c.Access().Primary
 	if primary() != s.Nodes[0].Addr() {
-		t.Errorf("the primary is %s", primary())
+		t.Errorf("the primary is %s, want server 0", primary())
 	}
 	s.primary.Store(1)
 	if err := until(ctx, "follow", func(context.Context) error {
@@ -89,24 +89,23 @@ func TestSentinelsAreFollowed(t *testing.T) {
 	}
 	topology, err := c.Topology(ctx)
 	if err != nil || len(topology.Nodes) != 2 || topology.Owner(7) != 1 || !topology.Nodes[0].Away || topology.Nodes[1].Away {
-		t.Errorf("%+v, %v", topology, err)
+		t.Errorf("Topology = %+v, %v; want 2 nodes, with node 0 away and node 1 owning the slots", topology, err)
 	}
 	if stats, err := c.Stats(ctx); err != nil || !stats[0].Replica || stats[1].Replica {
-		t.Errorf("%+v, %v", stats, err)
+		t.Errorf("Stats = %+v, %v; want node 0 as replica and node 1 as primary", stats, err)
 	}
 	switches := c.(*cluster).Switches()
 	if len(switches) != 1 || switches[0].From != s.Nodes[0].Addr() || switches[0].To != s.Nodes[1].Addr() {
-		t.Errorf("%+v", switches)
+		t.Errorf("Switches = %+v, want one switch from server 0 to server 1", switches)
 	}
 	if standby, err := c.(*cluster).Standby(ctx); err != nil || len(standby) != 1 {
-		t.Errorf("%+v, %v", standby, err)
+		t.Errorf("Standby = %+v, %v; want one server", standby, err)
 	}
 }
 
-// TestSentinelFailover makes a failover and then another one back. The replica
-// is not up to date at first, the Sentinel refuses once, and the reply to the
-// second order is lost. No third node may appear, and no failover may be
-// ordered twice.
+// TestSentinelFailover fails over and then back. The replica lags at first, the
+// Sentinel refuses once, and the reply to the second failover is lost. No third
+// node may appear, and no failover may be performed twice.
 func TestSentinelFailover(t *testing.T) {
 	s := startSentinels(t)
 	ctx := t.Context()
@@ -125,13 +124,13 @@ func TestSentinelFailover(t *testing.T) {
 		}
 	}
 	if s.tooEarly.Load() || s.ordered.Load() != 3 {
-		t.Errorf("ordered %d times, too early: %v", s.ordered.Load(), s.tooEarly.Load())
+		t.Errorf("got %d FAILOVER commands, want 3; sent while the replica lagged: %v", s.ordered.Load(), s.tooEarly.Load())
 	}
 	var addrs []string
 	for _, node := range c.(*cluster).List() {
 		addrs = append(addrs, node.Addr())
 	}
 	if !slices.Equal(addrs, []string{s.Nodes[0].Addr(), s.Nodes[1].Addr()}) {
-		t.Errorf("nodes %s", strings.Join(addrs, " "))
+		t.Errorf("got nodes %s, want servers 0 and 1", strings.Join(addrs, " "))
 	}
 }

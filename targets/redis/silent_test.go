@@ -14,11 +14,11 @@ import (
 	"slotbench/targets/redis/redistest"
 )
 
-// TestMigrateWithASilentReplica stops a replica. Valkey changes the state of a
-// slot only when its replicas have acknowledged the change. Otherwise it
+// TestMigrateWithASilentReplica suspends a replica. Valkey changes the state of
+// a slot only when its replicas have acknowledged the change. Otherwise it
 // replies NOREPLICAS after two seconds. Slots that move together must wait for
-// that only once. Slots that were not yet marked as moving need no further
-// commands.
+// that timeout only once. Slots that were not yet marked as moving need no
+// cleanup.
 func TestMigrateWithASilentReplica(t *testing.T) {
 	t.Parallel()
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Product: "valkey", Nodes: 2, Replicas: 1})
@@ -49,7 +49,7 @@ func TestMigrateWithASilentReplica(t *testing.T) {
 	}
 	moved, err := c.Migrate(ctx, moves, targets.Migration{})
 	if len(moved) != 0 || err == nil || !strings.Contains(err.Error(), "NOREPLICAS") || strings.Contains(err.Error(), "could not be closed") {
-		t.Errorf("%d moved, %v", len(moved), err)
+		t.Errorf("Migrate moved %d slots, error %v; want no slots, a NOREPLICAS error and no failed cleanup", len(moved), err)
 	}
 	checkNothingOpen(t, c)
 }

@@ -39,7 +39,7 @@ func TestGossipingNodesElect(t *testing.T) {
 	c := start(t, Options{Nodes: 3, Replicas: 1, Gossip: true, Args: []string{"--cluster-node-timeout", "1000"}})
 	ctx := soon(t)
 	if d, err := c.Describe(ctx); err != nil || d.Product != "slotbench" || !d.Can.Failover || !d.Can.Resize || !d.Can.Signal {
-		t.Fatalf("%+v, %v", d, err)
+		t.Fatalf("Describe = %+v, %v; want slotbench with failover, resize and signals", d, err)
 	}
 	client := client(t, c)
 	for i := range 100 {
@@ -66,7 +66,7 @@ func TestGossipingNodesElect(t *testing.T) {
 	eventually(t, func() error {
 		topology, err := c.Topology(ctx)
 		if err == nil && (topology.Slots(0) > 0 || len(topology.Nodes) != 4) {
-			err = errors.New("nobody has taken over yet")
+			err = errors.New("no replica has taken over yet")
 		}
 		return err
 	})
@@ -77,7 +77,7 @@ func TestGossipingNodesElect(t *testing.T) {
 		stats, err := c.Stats(ctx)
 		if err == nil && !stats[0].Replica {
 			known, _ := c.Command(ctx, 0, "CLUSTER", "NODES")
-			err = fmt.Errorf("the old primary is no replica yet; it knows\n%s", known)
+			err = fmt.Errorf("the old primary is not a replica yet; its CLUSTER NODES:\n%s", known)
 		}
 		return err
 	})
@@ -92,8 +92,8 @@ func TestGossipingNodesElect(t *testing.T) {
 	}
 }
 
-// TestFailoverAndResizeWithGossip checks that ordered failovers, new nodes and
-// the removal of nodes work as with real servers.
+// TestFailoverAndResizeWithGossip checks that manual failover and adding and
+// removing nodes work as they do with real servers.
 func TestFailoverAndResizeWithGossip(t *testing.T) {
 	t.Parallel()
 	c := start(t, Options{Nodes: 3, Replicas: 1, Gossip: true})
@@ -103,11 +103,11 @@ func TestFailoverAndResizeWithGossip(t *testing.T) {
 	}
 	topology, err := c.Topology(ctx)
 	if err != nil || topology.Slots(1) != 0 || topology.Slots(3) != 5462 {
-		t.Fatalf("%v, %v", topology, err)
+		t.Fatalf("Topology = %v, %v; want node 3 to own the 5462 slots of node 1", topology, err)
 	}
 	node, err := c.AddNode(ctx)
 	if err != nil || node != 4 {
-		t.Fatalf("node %d, %v", node, err)
+		t.Fatalf("AddNode = %d, %v; want node 4", node, err)
 	}
 	if err := c.RemoveNode(ctx, node); err != nil {
 		t.Error(err)
@@ -128,7 +128,7 @@ func TestGossipingNodesArePartitioned(t *testing.T) {
 	eventually(t, func() error {
 		topology, err := c.Topology(ctx)
 		if err == nil && topology.Slots(2) > 0 {
-			err = errors.New("nobody has taken over yet")
+			err = errors.New("no replica has taken over yet")
 		}
 		return err
 	})
@@ -136,7 +136,7 @@ func TestGossipingNodesArePartitioned(t *testing.T) {
 	eventually(t, func() error {
 		stats, err := c.Stats(ctx)
 		if err == nil && !stats[2].Replica {
-			err = errors.New("the node that was cut off is no replica yet")
+			err = errors.New("the node that was cut off is not a replica yet")
 		}
 		return err
 	})

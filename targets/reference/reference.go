@@ -24,14 +24,13 @@ import (
 type Options struct {
 	Command []string // command line of a node, without options
 	Nodes   int
-	// Replicas is the number of replicas of each node. They answer reads of
-	// clients that choose replicas. Without Gossip, they never become
-	// primaries.
+	// Replicas is the number of replicas per node. They serve clients that
+	// read from replicas. Without Gossip, they never become primaries.
 	Replicas int
 	CPUs     []int    // CPUs that all nodes share; nil means any
 	Yield    bool     // whether this program has priority over the nodes on a shared CPU
-	Args     []string // additional options of a node, which follow those of this package
-	Upgrade  string   // path of another server, with which nodes are restarted; "": the same server
+	Args     []string // extra node options, appended to the ones that this package sets
+	Upgrade  string   // path of the server binary to restart nodes with; "" means the original binary
 	// Gossip makes the nodes agree on the owners of the slots among themselves,
 	// as in Redis Cluster, and lets replicas replace their primaries.
 	// Otherwise, the nodes are configured from outside.
@@ -39,8 +38,8 @@ type Options struct {
 	// Consensus does the same as Gossip, but the nodes agree by consensus
 	// instead of gossip.
 	Consensus bool
-	// Partitions puts a proxy between gossiping nodes, which can interrupt
-	// their connections.
+	// Partitions routes the cluster bus through a proxy that can cut the
+	// connections between nodes.
 	Partitions bool
 }
 

@@ -82,7 +82,7 @@ func TestMigrateUnderWrites(t *testing.T) {
 	ctx := soon(t)
 	d, err := c.Describe(ctx)
 	if err != nil || d.Product != "slotbench" || d.Mode != "cluster" || !d.Launched || !d.Can.Migrate || !d.Can.SlotStats {
-		t.Fatalf("%+v, %v", d, err)
+		t.Fatalf("Describe = %+v, %v; want a launched slotbench cluster with migration and slot statistics", d, err)
 	}
 	topology, err := c.Topology(ctx)
 	if err != nil {
@@ -132,13 +132,13 @@ func TestMigrateUnderWrites(t *testing.T) {
 	close(stop)
 	<-stopped
 	if err != nil || len(moved) != len(moves) {
-		t.Fatalf("%d moved, %v", len(moved), err)
+		t.Fatalf("Migrate moved %d slots, error %v; want all slots moved", len(moved), err)
 	}
 	movedKeys := int64(0)
 	for _, done := range moved {
 		movedKeys += done.Keys
 		if done.Bytes < 0 || done.Keys > 0 && done.Bytes < done.Keys {
-			t.Errorf("%+v", done)
+			t.Errorf("implausible byte count in move %+v", done)
 		}
 	}
 	if movedKeys != int64(len(keys)) {
@@ -152,8 +152,8 @@ func TestMigrateUnderWrites(t *testing.T) {
 	checkSlotStats(t, c, moves, int64(len(keys)))
 }
 
-// checkSlotStats compares the sums of the nodes' figures by slot with the
-// figures of the whole nodes.
+// checkSlotStats checks that each node's per-slot statistics add up to the
+// node's totals.
 func checkSlotStats(t testing.TB, c targets.Cluster, moves []targets.Move, keys int64) {
 	t.Helper()
 	ctx := soon(t)
@@ -171,13 +171,13 @@ func checkSlotStats(t testing.TB, c targets.Cluster, moves []targets.Move, keys 
 		for _, s := range list {
 			held += s.Keys
 			if s.Bytes < 0 || s.Reads < 0 || s.Writes < 0 {
-				t.Errorf("%+v", s)
+				t.Errorf("negative counter in slot statistics %+v", s)
 			}
 		}
 		slots += len(list)
 		total += held
 		if s := stats[node]; s.Keys != held || s.PID == 0 || s.RSSBytes <= 0 || s.CPU < 0 {
-			t.Errorf("node %d: %d keys by slot, %+v", node, held, s)
+			t.Errorf("node %d: its slots hold %d keys; node statistics %+v disagree or are incomplete", node, held, s)
 		}
 	}
 	if slots != 16384 || total != keys {
@@ -185,7 +185,7 @@ func checkSlotStats(t testing.TB, c targets.Cluster, moves []targets.Move, keys 
 	}
 	counts, err := c.CountKeys(ctx, moves[0].From, []slot.Slot{moves[0].Slot})
 	if err != nil || counts[0] != 0 {
-		t.Errorf("%v, %v", counts, err)
+		t.Errorf("CountKeys = %v, %v; want no keys left on the source", counts, err)
 	}
 }
 
@@ -204,14 +204,14 @@ func TestKillAndStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := c.Stats(ctx); err == nil {
-		t.Error("a killed node has statistics")
+		t.Error("Stats succeeded although a node was killed; want an error")
 	}
 	if err := c.Start(ctx, 0); err != nil {
 		t.Fatal(err)
 	}
 	after, err := c.Topology(ctx)
 	if err != nil || after.Owner(0) != 1 || after.Owner(1) != 0 || after.Nodes[0].Addr() != before.Nodes[0].Addr() {
-		t.Errorf("after the restart %v, %v", after, err)
+		t.Errorf("after the restart, Topology = %v, %v; want the same owners and address as before the kill", after, err)
 	}
 	client := client(t, c)
 	for i := range 200 {
@@ -232,28 +232,28 @@ func TestOneNode(t *testing.T) {
 	}
 	topology, err := c.Topology(ctx)
 	if err != nil || topology.Slots(0) != 16384 {
-		t.Errorf("%v, %v", topology, err)
+		t.Errorf("Topology = %v, %v; want node 0 to own all slots", topology, err)
 	}
 	d, err := c.Describe(ctx)
 	if err != nil || d.Can.Migrate {
-		t.Errorf("%+v, %v", d, err)
+		t.Errorf("Describe = %+v, %v; want a target that cannot migrate", d, err)
 	}
 }
 
 func TestLaunchRefuses(t *testing.T) {
 	for _, o := range []Options{{Nodes: 3}, {Command: []string{serverBinary}}, {Command: []string{serverBinary}, Nodes: 1000}} {
 		if _, err := Launch(soon(t), o); err == nil {
-			t.Errorf("%+v was launched", o)
+			t.Errorf("Launch(%+v) succeeded, want an error", o)
 		}
 	}
 	_, err := Launch(soon(t), Options{Command: []string{serverBinary}, Nodes: 1, Args: []string{"--no-such-option", "1"}})
 	if err == nil || !strings.Contains(err.Error(), "no-such-option") {
-		t.Errorf("a failed start does not say why: %v", err)
+		t.Errorf("Launch with an unknown option: got %v, want an error that names the option", err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	if _, err := Launch(ctx, Options{Command: []string{serverBinary}, Nodes: 1}); !errors.Is(err, context.Canceled) {
-		t.Errorf("launched in an ended context: %v", err)
+		t.Errorf("Launch with a canceled context: got %v, want context.Canceled", err)
 	}
 }
 
@@ -261,14 +261,14 @@ func TestAddAndRemoveNode(t *testing.T) {
 	c := start(t, Options{Nodes: 2})
 	ctx := soon(t)
 	if d, err := c.Describe(ctx); err != nil || !d.Can.Resize || d.Can.Failover || d.Can.Cannot["failover"] == "" {
-		t.Errorf("%+v, %v", d.Can, err)
+		t.Errorf("capabilities = %+v, %v; want resize, and a reason why failover is unsupported", d.Can, err)
 	}
 	if err := c.Failover(ctx, 0); !errors.Is(err, targets.ErrUnsupported) {
-		t.Errorf("failover: %v", err)
+		t.Errorf("Failover = %v, want ErrUnsupported", err)
 	}
 	node, err := c.AddNode(ctx)
 	if err != nil || node != 2 {
-		t.Fatal(node, err)
+		t.Fatalf("AddNode = %d, %v; want node 2", node, err)
 	}
 	key := "{user}:1"
 	s := slot.Of([]byte(key))
@@ -285,7 +285,7 @@ func TestAddAndRemoveNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := c.RemoveNode(ctx, node); err == nil || !strings.Contains(err.Error(), "owns 1 slots") {
-		t.Errorf("removed with its slot: %v", err)
+		t.Errorf("RemoveNode of a node that owns a slot: got %v, want a refusal", err)
 	}
 	if _, err := c.Migrate(ctx, []targets.Move{back}, targets.Migration{}); err != nil {
 		t.Fatal(err)
@@ -294,10 +294,10 @@ func TestAddAndRemoveNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if topology, err = c.Topology(ctx); err != nil || len(topology.Nodes) != 3 || !topology.Nodes[2].Away || topology.Slots(2) != 0 {
-		t.Errorf("%+v, %v", topology, err)
+		t.Errorf("Topology = %+v, %v; want 3 nodes, with node 2 away and without slots", topology, err)
 	}
 	if value, err := client(t, c).Get(ctx, key).Result(); err != nil || value != "v" {
-		t.Errorf("%q, %v", value, err)
+		t.Errorf("GET = %q, %v; want v", value, err)
 	}
 	if err := c.Signal(ctx, 0, targets.Kill); err != nil {
 		t.Fatal(err)
@@ -316,7 +316,7 @@ func TestReplicas(t *testing.T) {
 	lister := c.(targets.ReplicasLister)
 	replicas, err := lister.Replicas(ctx)
 	if err != nil || len(replicas) != 2 || replicas[0].Of == replicas[1].Of {
-		t.Fatalf("%+v, %v", replicas, err)
+		t.Fatalf("Replicas = %+v, %v; want one for each of the 2 nodes", replicas, err)
 	}
 	key := "{user}:1"
 	s := slot.Of([]byte(key))
@@ -325,7 +325,7 @@ func TestReplicas(t *testing.T) {
 	}
 	topology, err := c.Topology(ctx)
 	if err != nil || len(topology.Nodes) != 2 {
-		t.Fatalf("%+v, %v", topology, err)
+		t.Fatalf("Topology = %+v, %v; want 2 nodes", topology, err)
 	}
 	owner := topology.Owner(s)
 	reads := func(node int) bool {
@@ -355,9 +355,9 @@ func TestReplicas(t *testing.T) {
 		t.Fatal(err)
 	}
 	if reads(owner) || !reads(1-owner) {
-		t.Error("the replicas do not know where the slot has moved")
+		t.Error("after the migration, want only the new owner's replica to serve the key")
 	}
 	if again, err := lister.Replicas(ctx); err != nil || !slices.Equal(again, replicas) {
-		t.Errorf("after the migration the replicas are %+v, %v", again, err)
+		t.Errorf("after the migration the replicas are %+v, %v; want them unchanged", again, err)
 	}
 }

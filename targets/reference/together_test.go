@@ -38,12 +38,12 @@ func TestSmallSlotsMoveTogether(t *testing.T) {
 		held[slot.Of([]byte(fmt.Sprint("key:", i)))]++
 	}
 	if topology.Owner(0) != 0 {
-		t.Fatalf("slot 0 is node %d's", topology.Owner(0))
+		t.Fatalf("slot 0 belongs to node %d, want node 0", topology.Owner(0))
 	}
 
 	moved, err := c.Migrate(ctx, moves, targets.Migration{})
 	if err != nil || len(moved) != len(moves) {
-		t.Fatalf("%d moved, %v", len(moved), err)
+		t.Fatalf("Migrate moved %d slots, error %v; want all slots moved", len(moved), err)
 	}
 	begun := map[int64]bool{}
 	for _, one := range moved {
@@ -53,7 +53,7 @@ func TestSmallSlotsMoveTogether(t *testing.T) {
 		}
 	}
 	if len(begun) > len(moves)/2 {
-		t.Errorf("%d slots moved at %d times", len(moves), len(begun))
+		t.Errorf("%d slots moved in %d groups, want at most half as many groups as slots", len(moves), len(begun))
 	}
 
 	ended, end := context.WithCancel(ctx)
@@ -65,7 +65,7 @@ func TestSmallSlotsMoveTogether(t *testing.T) {
 		}
 	}})
 	if !errors.Is(err, context.Canceled) || len(moved) >= len(back) {
-		t.Fatalf("%d moved, %v", len(moved), err)
+		t.Fatalf("interrupted Migrate moved %d slots, error %v; want only some slots and context.Canceled", len(moved), err)
 	}
 	if topology, err = c.Topology(ctx); err != nil {
 		t.Fatal(err)
@@ -76,7 +76,7 @@ func TestSmallSlotsMoveTogether(t *testing.T) {
 			want = 0
 		}
 		if owner := topology.Owner(move.Slot); owner != want {
-			t.Errorf("slot %d is node %d's, want %d's", move.Slot, owner, want)
+			t.Errorf("slot %d belongs to node %d, want node %d", move.Slot, owner, want)
 		}
 	}
 	for i := range keys {

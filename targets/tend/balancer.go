@@ -22,8 +22,8 @@ import (
 
 // BalanceOptions configures a balancer.
 type BalanceOptions struct {
-	// Strategy is the way in which slots move. If it is "", the slots move
-	// atomically if all servers support that, and otherwise key by key.
+	// Strategy selects how slots move. If it is "", they move atomically if
+	// all servers support that, and otherwise key by key.
 	Strategy targets.Strategy
 	// Keep stores a line of the log. The balancer calls Keep before it does
 	// what the line announces. If Keep returns an error, the balancer moves
@@ -71,7 +71,7 @@ func BeginBalance(ctx context.Context, n *nodes.Nodes, cluster targets.Cluster, 
 	return b, held, nil
 }
 
-// stamp formats a time for the log.
+// stamp formats a timestamp for the log.
 func stamp(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
 
 // bestStrategy returns the atomic strategy if all servers support it, and
@@ -87,12 +87,12 @@ func bestStrategy(ctx context.Context, n *nodes.Nodes) (targets.Strategy, error)
 	return targets.KeyByKey, nil
 }
 
-// Strategy returns the way in which slots move.
+// Strategy reports how slots move.
 func (b *Balancer) Strategy() targets.Strategy { return b.options.Strategy }
 
 // begin writes the first line of the log. It also completes or undoes the moves
-// that the last run or a dead program has left unfinished. own describes this
-// process, and dead the holder of an expired lock.
+// that the last run or a dead program left unfinished. The argument own
+// describes this process; dead describes the holder of an expired lock.
 func (b *Balancer) begin(ctx context.Context, own, dead Holder) (err error) {
 	if b.options.Strategy == "" {
 		if b.options.Strategy, err = bestStrategy(ctx, b.nodes); err != nil {
@@ -119,8 +119,8 @@ func (b *Balancer) begin(ctx context.Context, own, dead Holder) (err error) {
 			return err
 		}
 		// A node that was importing a slot from a dead node has
-		// reported the cluster as down. It needs some time until it
-		// accepts the write of the lock.
+		// reported the cluster as down. It takes a while before the
+		// lock can be written there.
 		for end := time.Now().Add(servingPatience); !b.lock.Stored() && time.Now().Before(end); {
 			if err := errors.Join(b.lock.Note(ctx, func(*Holder) {}), nodes.Pause(ctx, taskPoll)); err != nil {
 				return err
@@ -134,8 +134,8 @@ func (b *Balancer) begin(ctx context.Context, own, dead Holder) (err error) {
 // an unfinished move has ended.
 const servingPatience = 10 * time.Second
 
-// checkNothingMoves returns an error if slots of the cluster are moving,
-// because another program then moves them.
+// checkNothingMoves returns an error if any slot is moving, which means that
+// another program is moving it.
 func (b *Balancer) checkNothingMoves(ctx context.Context) error {
 	transits, err := b.nodes.Transits(ctx)
 	if err != nil || len(transits) == 0 {
@@ -167,8 +167,8 @@ type Step struct {
 	Bytes    func(slot.Slot) int64
 }
 
-// batchBytes is the largest size of all keys in one MIGRATE command. The source
-// serves no other requests during the command.
+// batchBytes limits the total size of the keys in one MIGRATE command. The
+// source serves no other requests during the command.
 const batchBytes = 64 << 10
 
 func (s *Step) bytes() int64 { return lists.SumOf(s.Slots, s.Bytes) }
@@ -266,10 +266,10 @@ func (b *Balancer) End(ctx context.Context, failure error) error {
 	return errors.Join(err, b.lock.Release(ctx, b.allClosed))
 }
 
-// The limits for ending the moves that a dead balancer left unfinished.
+// Poll interval and timeout for cleaning up the moves of a dead balancer.
 const (
 	taskPoll     = 200 * time.Millisecond
-	taskPatience = 10 * time.Minute // longest wait for an atomic migration that the servers still carry out
+	taskPatience = 10 * time.Minute // longest wait for an atomic migration that is still running on the servers
 )
 
 // closeLeft ends the step during which a balancer died. Servers complete an
@@ -284,9 +284,9 @@ func (b *Balancer) closeLeft(ctx context.Context, left LeftOpen) error {
 	if err != nil {
 		return err
 	}
-	// Slots move one after the other. Besides the slots that are marked as
-	// moving, only the first slot without a recorded end can be in
-	// disorder: perhaps only some nodes have its new owner.
+	// Slots move one after the other. Apart from the slots marked as
+	// moving, only the first slot not logged as moved can be inconsistent:
+	// some nodes may not know its new owner yet.
 	var slots []slot.Slot
 	for i, s := range left.Slots {
 		if i == 0 || slices.ContainsFunc(transits, func(t nodes.Transit) bool { return t.Holds(s) }) {
@@ -294,15 +294,15 @@ func (b *Balancer) closeLeft(ctx context.Context, left LeftOpen) error {
 		}
 	}
 	b.options.Say(fmt.Sprintf("the last run was interrupted while slots moved: closing %s", slot.Text(slot.Ranges(slots))))
-	var faults []error
+	var errs []error
 	for _, s := range slots {
 		if err := b.nodes.CloseSlot(ctx, s, left.Step.From, left.Step.To); err != nil {
-			faults = append(faults, err)
+			errs = append(errs, err)
 		}
 	}
-	if len(faults) > 0 { // perhaps replicas have replaced the primaries
+	if len(errs) > 0 { // perhaps replicas have replaced the primaries
 		if err := b.putBack(ctx, left, slots); err != nil {
-			return errors.Join(append(faults, err)...)
+			return errors.Join(append(errs, err)...)
 		}
 	}
 	return b.options.Keep(&MoveLine{Event: EventClosed, Time: stamp(time.Now()), Slots: slot.Ranges(left.Slots), Seconds: time.Since(begun).Seconds()})

@@ -15,8 +15,8 @@ import (
 	"slotbench/targets/redis/redistest"
 )
 
-// keysOf returns a slot of a node, and names of keys in that slot. number is
-// the number of names.
+// keysOf returns a slot that the node owns, and the given number of key names
+// in that slot.
 func keysOf(t *slot.Topology, node, number int) (slot.Slot, []string) {
 	for i := 0; ; i++ {
 		tag := fmt.Sprintf("{%d}", i)
@@ -99,14 +99,14 @@ func TestBalancer(t *testing.T) {
 	do(0, "CLUSTER", "SETSLOT", int(s), "MIGRATING", ids[1].ID)
 	do(0, append([]any{"MIGRATE", ids[1].Host, ids[1].Port, "", 0, 5000, "KEYS"}, words(keys[:20])...)...)
 	if _, _, err := BeginBalance(ctx, n, cluster, options); err == nil || !strings.Contains(err.Error(), "is open between") {
-		t.Fatalf("a slot that somebody else has open: %v", err)
+		t.Fatalf("BeginBalance while another program is moving a slot: got %v, want a refusal", err)
 	}
 	if answer := do(topology.Owner(LockSlot()), "EXISTS", LockKey); answer != any(int64(0)) {
-		t.Error("the lock stays after a refusal")
+		t.Error("the lock still exists after BeginBalance failed")
 	}
 
-	// The balancer ends the unfinished move only if a balancer began it.
-	// That is known from its own log, or from the lock of a dead balancer.
+	// The balancer cleans up an unfinished move only if its own log, or the
+	// lock of a dead balancer, shows that a balancer began the move.
 	for _, l := range []*MoveLine{
 		{Event: EventBegin, Schema: MoveLogSchema, Run: "dead"},
 		{Event: EventMove, Step: 1, Slots: SlotRanges{{First: s, Last: s}}, From: ids[0].ID, To: ids[1].ID},
@@ -120,23 +120,23 @@ func TestBalancer(t *testing.T) {
 		t.Fatal(err)
 	}
 	if left := log.left(t); left.Step != nil || len(left.Slots) > 0 {
-		t.Errorf("the log still has %v open", left.Slots)
+		t.Errorf("the log still lists slots %v as unfinished", left.Slots)
 	}
 	if at := owner(t, n, s); at != 1 || held.Err() != nil {
-		t.Fatalf("slot %d is node %d's, %v", s, at, context.Cause(held))
+		t.Fatalf("slot %d belongs to node %d, context error %v; want node 1 and no error", s, at, context.Cause(held))
 	}
 
 	// A second balancer must detect that the first one renews its lock.
 	busy := options
 	busy.Say = func(string) { do(topology.Owner(LockSlot()), "PEXPIRE", LockKey, 90_000) }
 	if _, _, err := BeginBalance(ctx, n, cluster, busy); err == nil || !strings.Contains(err.Error(), "moves slots of this cluster since") {
-		t.Errorf("a second balancer: %v", err)
+		t.Errorf("second BeginBalance: got %v, want an error that the cluster is locked", err)
 	}
 
 	step := &Step{From: 1, To: 2, Slots: []slot.Slot{s}, Bytes: size}
 	moved, err := b.Move(held, step)
 	if err != nil || len(moved) != 1 || moved[0].Keys != 60 || moved[0].Bytes != 60_000 {
-		t.Fatalf("%+v, %v", moved, err)
+		t.Fatalf("Move = %+v, %v; want one slot with 60 keys and 60000 bytes", moved, err)
 	}
 	// A balancer that is stopped while a slot moves must complete or undo
 	// that move.
@@ -154,10 +154,10 @@ func TestBalancer(t *testing.T) {
 	}()
 	step.From, step.To = 2, 0
 	if _, err := b.Move(broken, step); err == nil || errors.Is(err, ErrSlotsOpen) {
-		t.Errorf("a move that was interrupted: %v", err)
+		t.Errorf("interrupted Move: got %v, want an error other than ErrSlotsOpen", err)
 	}
 	if transits, err := n.Transits(ctx); err != nil || len(transits) > 0 {
-		t.Errorf("on their way: %v, %v", transits, err)
+		t.Errorf("Transits = %v, %v; want none", transits, err)
 	}
 	b.brake.mu.Lock()
 	b.brake.brake.Obstruct("")
@@ -168,7 +168,7 @@ func TestBalancer(t *testing.T) {
 	step.From = owner(t, n, s)
 	step.To = (step.From + 1) % 3
 	if _, err := b.Move(held, step); !errors.Is(err, ErrLockLost) || !strings.Contains(err.Error(), "somebody else") {
-		t.Errorf("a move under the lock of another: %v", err)
+		t.Errorf("Move after another program took the lock: got %v, want ErrLockLost naming the holder", err)
 	}
 	do(lockAt, "SET", LockKey, value, "PX", 60_000)
 	if err := b.End(ctx, nil); err != nil {
@@ -180,11 +180,11 @@ func TestBalancer(t *testing.T) {
 		t.Errorf("node %d has %v of 60 keys, %v", at, counts, err)
 	}
 	if answer := do(topology.Owner(LockSlot()), "EXISTS", LockKey); answer != any(int64(0)) {
-		t.Error("the lock stays at the end")
+		t.Error("the lock still exists after End")
 	}
 	want := []MoveEvent{EventBegin, EventEnd, EventBegin, EventMove, EventBegin, EventClosed, EventMove, EventMoved, EventDone, EventMove}
 	if got := log.events(); len(got) < len(want) || !slices.Equal(got[:len(want)], want) || got[len(got)-1] != EventEnd {
-		t.Errorf("%v", got)
+		t.Errorf("logged events %v, want %v first and EventEnd last", got, want)
 	}
 }
 
@@ -196,8 +196,8 @@ func words(keys []string) []any {
 	return list
 }
 
-// owner returns the node that owns a slot. It fails the test if the nodes do
-// not agree.
+// owner waits until all nodes agree on the owner of a slot, and returns that
+// node.
 func owner(t *testing.T, n *nodes.Nodes, s slot.Slot) int {
 	t.Helper()
 	for {

@@ -15,31 +15,31 @@ import (
 // which data may move. Probes are small requests whose latency the caller
 // measures.
 const (
-	ratePeriod     = 2 * time.Second // length of a period, after which the rate changes
+	ratePeriod     = 2 * time.Second // how often the rate is adjusted
 	firstRate      = 8e6             // bytes a second in the first period
 	firstShare     = 4               // the first rate is at least this multiple of BrakeLimits.Least
 	leastRate      = 1e6             // lowest rate; with less, data would hardly move at all
-	faster         = 1.25            // factor for the rate after a period in which the latency kept its limit
+	faster         = 1.25            // factor for the rate after a period in which the latency stayed within its limit
 	slower         = 0.5             // factor for the rate after a period in which it did not
 	firstPause     = time.Second
 	longPause      = 4 * time.Second
 	lateCredit     = 20 * time.Millisecond  // see Pace.Credit
 	toleratedShare = 0.01                   // share of the probes that may exceed the latency limit
-	toleratedCount = 3                      // number of further probes that may exceed the limit, because one disturbance affects several
-	baselineProbes = 1000                   // number of stored latencies from times in which no data moved
-	leastBaseline  = 100                    // smallest number of these latencies from which a limit is computed
-	leastLimit     = 500 * time.Microsecond // smallest limit that is computed from BrakeLimits.Factor; shorter times vary at random
+	toleratedCount = 3                      // extra slow probes allowed, since one hiccup delays several probes
+	baselineProbes = 1000                   // how many baseline latencies (measured while no data moved) are kept
+	leastBaseline  = 100                    // minimum number of baseline latencies needed to compute a limit
+	leastLimit     = 500 * time.Microsecond // floor for a limit computed from BrakeLimits.Factor; smaller latencies are mostly noise
 )
 
 // BrakeLimits holds the limits that the brake enforces.
 type BrakeLimits struct {
 	BytesPerSecond float64 // 0 means no limit
-	// Latency is the limit for 99 % of the probes; 0 means no limit.
+	// Latency is the limit on the p99 latency of probes; 0 means no limit.
 	//
-	// If Factor is not 0, it sets the limit instead: Factor times the
-	// latency that 99 % of the probes do not exceed while nothing moves.
-	// The brake measures that latency again in each pause. A cluster that
-	// becomes slow for other reasons therefore does not stop the data.
+	// If Factor is not 0, the limit is instead Factor times the p99 latency
+	// while nothing moves. The brake measures this baseline again in each
+	// pause, so a cluster that becomes slow for other reasons does not
+	// stall the transfer.
 	Latency time.Duration
 	Factor  float64
 	// Least is the lowest rate in bytes a second, however slow the probes
@@ -60,7 +60,7 @@ type Brake struct {
 	periodStart time.Time     // start of the current period
 	limit       time.Duration // latency limit of the current period
 	probes      int           // number of probes in the current period
-	slow        int           // number of these that exceeded the limit
+	slow        int           // how many of those probes exceeded the limit
 	obstacle    string        // the last argument of Obstruct
 
 	baseline []time.Duration // latencies of the last probes that were sent while no data moved
@@ -94,8 +94,8 @@ func (b *Brake) Baseline(took time.Duration) {
 	b.next = (b.next + 1) % baselineProbes
 }
 
-// Limit returns the current latency limit for 99 % of the probes, or 0 if there
-// is no limit.
+// Limit returns the current limit on the p99 latency of probes, or 0 if there
+// is none.
 func (b *Brake) Limit() time.Duration {
 	if b.limits.Factor == 0 || len(b.baseline) < leastBaseline {
 		return b.limits.Latency
@@ -142,12 +142,11 @@ func (b *Brake) adjustRate(now time.Time) {
 	b.probes, b.slow = 0, 0
 }
 
-// Obstruct stops all data because of the given reason, for example because a
-// replica is far behind. An empty reason lets data move again.
+// Obstruct halts the transfer for the given reason, such as a lagging replica.
+// An empty reason lets data move again.
 func (b *Brake) Obstruct(why string) { b.obstacle = why }
 
-// obstacleWait is the wait that Next returns while a reason given to Obstruct
-// stops all data.
+// obstacleWait is the wait that Next returns while Obstruct is in effect.
 const obstacleWait = 100 * time.Millisecond
 
 // Next returns 0 if the given number of bytes may move now, and counts these

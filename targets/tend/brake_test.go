@@ -6,10 +6,9 @@ import (
 	"time"
 )
 
-// drive simulates a cluster for the given time, and moves data whenever the
-// brake allows it. The function latency returns the latency of requests while
-// data moves at a certain rate. drive returns the mean rate in the second half
-// of the time.
+// drive simulates a cluster for the given duration, and moves data whenever the
+// brake allows it. The latency callback maps a transfer rate to the latency of
+// requests. drive returns the mean rate over the second half of the simulation.
 func drive(l BrakeLimits, length time.Duration, latency func(bytesPerSecond float64) time.Duration) float64 {
 	const parcel, probeEvery = 64_000, 5 * time.Millisecond
 	start := time.Unix(0, 0)
@@ -43,9 +42,9 @@ func TestRate(t *testing.T) {
 	}
 }
 
-// TestLatency uses clusters whose latency depends on the rate. The rate must
-// stay near the one at which the latency reaches its limit. In a cluster that
-// is always slow, it must be low.
+// TestLatency uses clusters whose latency depends on the rate. The brake must
+// settle near the rate at which the latency reaches its limit. If the cluster
+// is always slow, the rate must be low.
 func TestLatency(t *testing.T) {
 	l := BrakeLimits{BytesPerSecond: 60e6, Latency: 2 * time.Millisecond}
 	got := drive(l, 60*time.Second, func(rate float64) time.Duration {
@@ -55,17 +54,17 @@ func TestLatency(t *testing.T) {
 		return time.Millisecond
 	})
 	if got < 3e6 || got > 11e6 {
-		t.Errorf("%.3g bytes a second where 10 MB/s are too many", got)
+		t.Errorf("%.3g bytes a second through a cluster that slows down above 10 MB/s, want 3 to 11 MB/s", got)
 	}
 	// With a relative limit, latency caused by other clients must not slow
 	// the data down.
 	noisy := func(float64) time.Duration { return 30 * time.Millisecond }
 	if got := drive(BrakeLimits{BytesPerSecond: 5e6, Factor: 1.5}, 60*time.Second, noisy); got < 4e6 {
-		t.Errorf("%.3g bytes a second through a cluster that is slow without them", got)
+		t.Errorf("%.3g bytes a second through a cluster that is slow even when idle, want at least 4 MB/s", got)
 	}
 	slow := func(float64) time.Duration { return 3 * time.Millisecond }
 	if got := drive(l, 60*time.Second, slow); got > 5e5 || got == 0 {
-		t.Errorf("%.3g bytes a second through a slow cluster", got)
+		t.Errorf("%.3g bytes a second through a slow cluster, want more than 0 and at most 0.5 MB/s", got)
 	}
 }
 
@@ -84,11 +83,11 @@ func TestObstruct(t *testing.T) {
 	b := NewBrake(BrakeLimits{}, nil, now)
 	b.Obstruct("a replica is behind")
 	if wait, why := b.Next(now, 1); wait == 0 || why != "a replica is behind" {
-		t.Errorf("%v, %q", wait, why)
+		t.Errorf("Next while obstructed = %v, %q; want a wait and the reason", wait, why)
 	}
 	b.Obstruct("")
 	if wait, _ := b.Next(now, 1); wait != 0 {
-		t.Errorf("%v", wait)
+		t.Errorf("Next returned a wait of %v after the obstacle was cleared, want 0", wait)
 	}
 }
 
@@ -98,9 +97,9 @@ func TestPace(t *testing.T) {
 	for range 10 {
 		now = now.Add(p.Reserve(now, 500))
 	}
-	// The last 500 bytes may move when the time for all bytes before them
-	// is over, less the credit.
+	// The last 500 bytes may move once all earlier bytes have had their
+	// time, minus the credit.
 	if took := now.Sub(start); took != 9*500*time.Millisecond-p.Credit {
-		t.Errorf("5000 bytes at 1000 a second took %v", took)
+		t.Errorf("5000 bytes at 1000 a second took %v, want 4.5s minus the credit", took)
 	}
 }

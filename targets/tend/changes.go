@@ -32,11 +32,11 @@ type RunChanges struct {
 	Servers  []ServerBefore `json:"servers"`            // before the run
 	Slots    []ChangedSlots `json:"slots,omitempty"`    // slots that moved
 	Promoted []string       `json:"promoted,omitempty"` // ids of primaries that were replaced by a replica during the run
-	Commands []UndoCommand  `json:"commands,omitempty"` // commands that undo the user's commands, in the order in which the user's commands ran
+	Commands []UndoCommand  `json:"commands,omitempty"` // the inverses of the user's commands, in the order those ran
 	Prefix   string         `json:"prefix,omitempty"`   // prefix of the run's keys, or "" if there are none to remove
 }
 
-// ServerBefore describes a server before a run or a balance.
+// ServerBefore describes a server before a run or a rebalancing.
 type ServerBefore struct {
 	ID   string `json:"id"`
 	Addr string `json:"addr"`
@@ -78,7 +78,7 @@ func (c *RunChanges) Empty() bool {
 	return len(c.Slots)+len(c.Promoted)+len(c.Commands) == 0 && c.Prefix == ""
 }
 
-// ReadRunChanges parses the text of a file with RunChanges.
+// ReadRunChanges parses the contents of a RunChanges file.
 func ReadRunChanges(text []byte) (*RunChanges, error) {
 	var c RunChanges
 	if err := json.Unmarshal(text, &c); err != nil {
@@ -128,9 +128,8 @@ func (u *UndoLog) Servers(members []targets.Member) {
 
 func serverBefore(m targets.Member) ServerBefore { return ServerBefore{m.ID, m.Addr(), m.Of} }
 
-// Note adds changes to the list before they are made. Its argument is a
-// function that adds them. If Note returns an error, the caller must not make
-// the changes.
+// Note records changes before they are made: it calls add, which adds them to
+// the list. If Note returns an error, the caller must not make the changes.
 func (u *UndoLog) Note(add func(*RunChanges)) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -143,7 +142,7 @@ func (u *UndoLog) Note(add func(*RunChanges)) error {
 	return nil
 }
 
-// Left replaces the changes by the ones that PutBack could not undo.
+// Left replaces the recorded changes with those that PutBack could not undo.
 func (u *UndoLog) Left(left *RunChanges) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -183,8 +182,8 @@ func (c *RunChanges) clone() RunChanges {
 	return now
 }
 
-// SlotChange holds the ids of the node that a slot left and of the node that
-// got it. Stay reports whether the slot must stay there.
+// SlotChange holds the ids of a slot's old node (Home) and new node (At). Stay
+// reports whether the slot must stay on the new node.
 type SlotChange struct {
 	Home, At string
 	Stay     bool
@@ -237,7 +236,7 @@ func (c *RunChanges) Replaced(id string) {
 	}
 }
 
-// Lines returns a line of text on each change, except on the keys that the run
+// Lines describes each change in one line. It omits the keys that the run
 // wrote.
 func (c *RunChanges) Lines() []string {
 	name := func(id string) string {

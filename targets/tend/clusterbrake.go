@@ -13,32 +13,32 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// BalanceLimits holds limits for the effects of moving slots on a cluster. A
-// zero field sets no limit.
+// BalanceLimits bounds the impact of slot moves on a cluster. A zero field sets
+// no limit.
 type BalanceLimits struct {
 	BytesPerSecond float64
-	// Latency is the largest permitted p99 of the latency of small
-	// requests. If it is 0, LatencyFactor sets the limit as a multiple of
-	// the p99 before the first move.
+	// Latency is the highest permitted p99 latency of small requests. If it
+	// is 0, LatencyFactor sets the limit as a multiple of the p99 before
+	// the first move.
 	Latency       time.Duration
 	LatencyFactor float64
-	LagBytes      int64 // largest permitted number of bytes by which a replica of the source or destination may be behind
-	// Free is a share of the destination's maxmemory that must stay free.
+	LagBytes      int64 // how far a replica of the source or destination may lag, in bytes
+	// Free is the fraction of the destination's maxmemory that must stay free.
 	Free float64
 }
 
-// The times for measuring and for pauses.
+// Durations of measurements and pauses.
 const (
-	baselineTime          = 2 * time.Second // time for which the latency is measured before anything moves
+	baselineTime          = 2 * time.Second // how long the latency is measured before anything moves
 	nodeCheckEvery        = time.Second
-	obstaclePatience      = time.Minute // longest pause of a move; then the move fails, and its slot is completed or undone
+	obstaclePatience      = time.Minute // longest pause of a move; then the move fails, and is completed or undone
 	shortestReportedPause = time.Second
 )
 
-// clusterBrake slows down the moves of a balancer, so that they keep
-// BalanceLimits. Three goroutines send probes. The first asks the node that the
-// moving slot leaves, and the second the node that gets the slot. The third
-// asks all nodes in turn for a key in a slot that does not move.
+// clusterBrake slows a balancer's moves to keep them within BalanceLimits.
+// Three goroutines send probes: one to the source of the moving slot, one to
+// its destination, and one to all nodes in turn, for a key in a slot that does
+// not move.
 type clusterBrake struct {
 	limits BalanceLimits
 	nodes  *nodes.Nodes
@@ -55,8 +55,8 @@ type clusterBrake struct {
 	latencies Latencies // since the last call of drain
 }
 
-// startClusterBrake measures the cluster's latency before anything moves. Then
-// it starts to check the nodes regularly.
+// startClusterBrake measures the cluster's latency before anything moves, and
+// then starts checking the nodes periodically.
 func startClusterBrake(ctx context.Context, n *nodes.Nodes, l BalanceLimits, keep func(*MoveLine) error, say func(string)) (*clusterBrake, error) {
 	b := &clusterBrake{limits: l, nodes: n, keep: keep, say: say, from: -1, to: -1, brake: NewBrake(BrakeLimits{}, nil, time.Now())}
 	watching, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -190,8 +190,8 @@ func Room(maxmemory, used, uncounted int64, free float64) float64 {
 	return float64(maxmemory)*(1-free) - float64(used-uncounted)
 }
 
-// nextTarget returns the node and the slot of the next probe. lane is the
-// number of the goroutine, from 0.
+// nextTarget returns the node and slot for the next probe. The lane is the
+// index of the probing goroutine.
 func (b *clusterBrake) nextTarget(lane, number int) (node int, s slot.Slot) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -204,7 +204,7 @@ func (b *clusterBrake) nextTarget(lane, number int) (node int, s slot.Slot) {
 	return (number + lane) % len(b.nodes.List()), LockSlot()
 }
 
-// drain returns the latencies since its last call, and removes them.
+// drain returns and clears the latencies collected since the last call.
 func (b *clusterBrake) drain() Latencies {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -213,16 +213,16 @@ func (b *clusterBrake) drain() Latencies {
 	return taken
 }
 
-// moveLatency returns the quantiles of the latencies in the form of the
-// balancer's log.
+// moveLatency returns the latency quantiles in the format of the balancer's
+// log.
 func moveLatency(l *Latencies) *MoveLatency {
 	q := l.Quantiles()
 	millis := func(d time.Duration) float64 { return float64(d.Microseconds()) / 1e3 }
 	return &MoveLatency{Probes: q.Probes, P50Millis: millis(q.P50), P99Millis: millis(q.P99)}
 }
 
-// slotKeyTags is the number of hash tags that are tried. With so many, there is
-// one for each slot.
+// slotKeyTags is how many hash tags slotTags tries, enough to find one for each
+// slot.
 const slotKeyTags = 1 << 20
 
 // slotTags returns a hash tag for each slot.

@@ -53,8 +53,8 @@ func newClusterView(before []ServerBefore, members []targets.Member) *clusterVie
 	return v
 }
 
-// root returns the id of the primary that a server's shard had before the run.
-// A shard is a primary with its replicas.
+// root returns the id of the server that was the primary of id's shard before
+// the run. A shard is a primary with its replicas.
 func (v *clusterView) root(id string) string { return cmp.Or(v.before[id].Of, id) }
 
 // sameShard reports whether two servers belonged to the same shard.
@@ -84,9 +84,9 @@ func (v *clusterView) name(id string) string {
 	return cmp.Or(v.before[id].Addr, v.byID[id].Addr(), id)
 }
 
-// decide returns the next steps. leftover contains slots that are on their old
-// node again, but still have keys at the other one. lost contains slots that no
-// server of the cluster owns.
+// decide returns the next steps. The set leftover holds slots that are back on
+// their old node but still have keys on the other node. The set lost holds
+// slots that no server owns.
 func decide(c *RunChanges, members []targets.Member, leftover, lost map[slot.Slot]bool) plan {
 	v := newClusterView(c.Servers, members)
 	var p plan
@@ -101,8 +101,8 @@ func decide(c *RunChanges, members []targets.Member, leftover, lost map[slot.Slo
 	return p
 }
 
-// primaries adds steps that restore primaries which a replica replaced during
-// the run.
+// primaries adds steps to restore the primaries that were replaced by a replica
+// during the run.
 func (v *clusterView) primaries(c *RunChanges, p *plan) {
 	for _, id := range c.Promoted {
 		m, there := v.byID[id]
@@ -118,8 +118,8 @@ func (v *clusterView) primaries(c *RunChanges, p *plan) {
 	}
 }
 
-// slots adds steps that end interrupted moves, and that return the slots which
-// the run has moved.
+// slots adds steps to clean up interrupted moves and to move the run's slots
+// back.
 func (v *clusterView) slots(c *RunChanges, leftover, lost map[slot.Slot]bool, p *plan) {
 	missing, theirs := map[string][]slot.Slot{}, map[string][]slot.Slot{}
 	changes := c.SlotChanges()
@@ -169,7 +169,7 @@ func (v *clusterView) isOurs(s slot.Slot, at string, change SlotChange) bool {
 
 // roles adds steps that restore the roles of servers. Moves of slots can change
 // them: a primary that loses its last slot becomes a replica of the slot's new
-// owner, and a replica may change to a primary that has none. A replica that
+// owner, and a replica may switch to a primary without replicas. A replica that
 // has replaced its own primary keeps its new role.
 func (v *clusterView) roles(c *RunChanges, p *plan) {
 	involved := map[string]bool{} // the shards from which or to which the run moved slots
@@ -192,7 +192,7 @@ func (v *clusterView) roles(c *RunChanges, p *plan) {
 // maxShownRanges is the largest number of slot ranges in one line.
 const maxShownRanges = 8
 
-// ShortSlots returns a text with the number of slots and their first ranges.
+// ShortSlots formats the number of slots and their first few ranges.
 func ShortSlots(slots []slot.Slot) string {
 	ranges, more := slot.Ranges(slots), ""
 	if len(ranges) > maxShownRanges {

@@ -34,8 +34,8 @@ func server(t *testing.T, text string) targets.Member {
 }
 
 // TestDecide checks the plan for different states of a cluster. In each case, a
-// run moved slots 5 to 7 from a to b. a has the replicas a1 and a2, b has the
-// replica b1, and e had no slots.
+// run moved slots 5 to 7 away from node "a". Node "a" has the replicas "a1" and
+// "a2", node "b" has the replica "b1", and node "e" had no slots.
 func TestDecide(t *testing.T) {
 	before := []ServerBefore{{ID: "a"}, {ID: "a1", Of: "a"}, {ID: "a2", Of: "a"}, {ID: "b"}, {ID: "b1", Of: "b"}, {ID: "c"}, {ID: "e"}}
 	for name, test := range map[string]struct {
@@ -74,7 +74,7 @@ func TestDecide(t *testing.T) {
 				members = append(members, server(t, text))
 			}
 			if got := text(decide(&c, members, map[slot.Slot]bool{test.leftover: test.leftover > 0}, map[slot.Slot]bool{test.lost: test.lost > 0})); got != test.want {
-				t.Errorf("%q, want %q", got, test.want)
+				t.Errorf("plan = %q, want %q", got, test.want)
 			}
 		})
 	}
@@ -118,11 +118,11 @@ func TestChanges(t *testing.T) {
 	delete(changes, 9)
 	c.SetSlotChanges(changes)
 	if got := fmt.Sprint(c.Slots); got != "[{[1] a b false} {[2] a c false}]" {
-		t.Error(got)
+		t.Errorf("Slots = %s, want slot 1 moved from a to b and slot 2 from a to c", got)
 	}
 }
 
-// TestShortSlots checks that the text names only some ranges, however many
+// TestShortSlots checks that ShortSlots lists only a few ranges, however many
 // slots there are.
 func TestShortSlots(t *testing.T) {
 	var odd []slot.Slot
@@ -135,7 +135,7 @@ func TestShortSlots(t *testing.T) {
 		"2 slots (0-1)":                   {0, 1},
 	} {
 		if got := ShortSlots(slots); got != want {
-			t.Errorf("%q, want %q", got, want)
+			t.Errorf("ShortSlots = %q, want %q", got, want)
 		}
 	}
 }
@@ -150,7 +150,7 @@ func FuzzRead(f *testing.F) {
 		}
 		for s := range c.SlotChanges() {
 			if int(s) >= int(slot.DefaultCount) {
-				t.Fatalf("slot %d", s)
+				t.Fatalf("slot %d is out of range", s)
 			}
 		}
 		decide(c, nil, nil, nil)

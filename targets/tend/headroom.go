@@ -17,7 +17,7 @@ import (
 
 // The limits for writing to servers that hold other people's keys.
 const (
-	roomCheckEvery = 100 * time.Millisecond // time between two checks
+	roomCheckEvery = 100 * time.Millisecond // interval between checks
 	reserve        = 0.01                   // share of a node's limit that must remain free
 	growthReserve  = 3                      // in addition, this multiple of the growth since the last check must remain free
 )
@@ -31,8 +31,8 @@ func BytesLeft(n targets.NodeStats) (bytes float64, ok bool) {
 	return float64(max(0, n.LimitBytes-(n.UsedBytes-n.UncountedBytes))), true
 }
 
-// AtLimit returns a text on what a server does when it reaches its memory
-// limit. policy is its eviction policy.
+// AtLimit describes what a server with the given eviction policy does when it
+// reaches its memory limit.
 func AtLimit(policy string) string {
 	if policy == "noeviction" || policy == "" {
 		return "beyond which it refuses everybody's writes"
@@ -48,8 +48,8 @@ func Mebibytes(bytes float64) string {
 	return fmt.Sprintf("%.0f MiB", bytes/(1<<20))
 }
 
-// Evicted compares two statistics of a node. It returns a text on the keys that
-// the node has evicted in between, or "" if there are none.
+// Evicted compares two samples of a node's statistics. It returns a message
+// saying how many keys were evicted in between, or "" if none were.
 func Evicted(before, now targets.NodeStats) string {
 	if evicted := now.Evicted - before.Evicted; before.Evicted >= 0 && evicted > 0 {
 		return fmt.Sprintf("node %s evicted %d keys while it was written to", now.Addr, evicted)
@@ -58,9 +58,9 @@ func Evicted(before, now targets.NodeStats) string {
 }
 
 // Crowding returns the reason why a program must stop writing to a node: the
-// node has begun to evict keys, or will soon do so. It returns "" if there is
-// no reason. before holds the statistics from the start of the writing, and
-// last those of the previous check.
+// node has begun to evict keys, or will soon do so. It returns "" if writing
+// may continue. The statistics in before date from when writing began, and
+// those in last from the previous check.
 func Crowding(before, last, now targets.NodeStats) string {
 	if evicted := Evicted(before, now); evicted != "" {
 		return evicted
@@ -76,11 +76,11 @@ func Crowding(before, last, now targets.NodeStats) string {
 	return ""
 }
 
-// WatchRoom checks the nodes' statistics regularly until the caller calls stop.
-// It passes them to crowding, for example to the function Crowding. When
-// crowding returns a reason, WatchRoom calls full once and ends. before holds
-// the statistics from the start of the writing. If no node has a limit,
-// WatchRoom does nothing.
+// WatchRoom polls the nodes' statistics until the caller calls stop, and passes
+// them to the crowding callback, such as Crowding. When the callback returns a
+// reason, WatchRoom calls full once and stops. The statistics in before date
+// from when writing began. If no node has a memory limit, WatchRoom does
+// nothing.
 func WatchRoom(ctx context.Context, before []targets.NodeStats, stats func(context.Context) ([]targets.NodeStats, error),
 	crowding func(before, last, now targets.NodeStats) string, full func(error)) (stop func()) {
 	if !slices.ContainsFunc(before, func(node targets.NodeStats) bool { return node.LimitBytes > 0 }) {

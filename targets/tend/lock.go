@@ -6,12 +6,12 @@
 //	balancer.go  moves the slots of a plan step by step; movelog.go: its log
 //	logframe.go  reads the logs of balancers and of copies
 //	brake.go     decides how fast data may move while clients use the cluster
-//	pace.go      keeps a limit on bytes a second
-//	probes.go    measures the latency of its nodes with small requests
+//	pace.go      enforces a limit on bytes a second
+//	probes.go    measures the latency of nodes with small requests
 //	headroom.go  computes how much memory the servers have left
 //	changes.go   lists the changes of a run; putback.go undoes them
 //
-// The folder transfer copies keys from one cluster to another.
+// Subpackage transfer copies keys from one cluster to another.
 package tend
 
 import (
@@ -44,13 +44,13 @@ const LockKey = "{slotbench}:balance"
 // LockSlot returns the slot of LockKey.
 func LockSlot() slot.Slot { return slot.Of([]byte(LockKey)) }
 
-// The times that determine when a lock is renewed and when it expires.
+// Durations that govern the renewal and expiry of a lock.
 const (
 	lockLife     = 20 * time.Second
 	lockRenew    = lockLife / 5
 	lockPoll     = 250 * time.Millisecond
 	lockMargin   = lockLife / 4 // if the lock is not renewed, work must stop this long before the lock expires
-	silenceLimit = lockLife / 2 // if the server does not answer for this time, work begins without a lock
+	silenceLimit = lockLife / 2 // if the server does not answer for this long, work begins without a lock
 )
 
 // Holder is the value of a lock. It describes the program that holds the lock,
@@ -79,8 +79,8 @@ func NewHolder(command string) Holder {
 	}
 }
 
-// valuePrefix returns the beginning of the JSON of a run's Holder. It does not
-// depend on the slots that the run is moving.
+// valuePrefix returns the prefix of the JSON encoding of a run's Holder. The
+// prefix does not depend on which slots the run is moving.
 func valuePrefix(run string) string { return fmt.Sprintf(`{"run":%q,`, run) }
 
 // setLock sets a lock unless another program holds it. In that case it returns
@@ -130,13 +130,13 @@ type Lock struct {
 	mu      sync.Mutex
 	own     Holder
 	renewed time.Time // time of the last renewal; zero: the server has not stored the lock
-	warned  bool      // the user has got the message that the lock is not stored
+	warned  bool      // the user has been warned that the lock is not stored
 }
 
-// Take takes a lock and renews it until Release. If another program holds the
-// lock, Take waits until the lock expires or is renewed. If it expires, dead
-// describes the other program and the slots that it was moving. If it is
-// renewed, the other program still runs, and the error is a Busy.
+// Take acquires a lock and renews it until Release. If another program holds
+// the lock, Take waits until the lock expires or is renewed. If it expires, the
+// result dead describes the other program and the slots it was moving. If it is
+// renewed, the other program is still running, and Take returns a Busy error.
 //
 // If the server cannot store the lock, Take warns the user and returns without
 // an error. The process continues to try to store the lock.
@@ -173,7 +173,7 @@ func (l *Lock) Stored() bool {
 	return !l.renewed.IsZero()
 }
 
-// Busy is the error if another program holds the lock.
+// Busy is the error returned when another program holds the lock.
 type Busy struct {
 	Holder
 	What string // description of the other program's work
@@ -183,8 +183,8 @@ func (b Busy) Error() string {
 	return fmt.Sprintf("%s %s since %s: wait until that is over", b.By, b.What, b.Since)
 }
 
-// take waits until this process has the lock. It returns a Busy if another
-// program renews the lock in that time.
+// take waits until this process has the lock. It returns a Busy error if
+// another program renews the lock in the meantime.
 func (l *Lock) take(ctx context.Context) (dead Holder, err error) {
 	for left := time.Duration(-1); ; {
 		other, err := l.set(ctx, func(*Holder) {})
@@ -309,7 +309,7 @@ func (l *Lock) write(ctx context.Context) (other string, err error) {
 	case !nodes.IsAnswer(err):
 		return other, err
 	}
-	// Perhaps the user may set a key, but not run scripts.
+	// The ACL user may be allowed to set keys but not to run scripts.
 	if stored, err := l.client.SetNX(ctx, l.o.Key, text, lockLife).Result(); err != nil || stored {
 		return "", err
 	}
@@ -328,7 +328,7 @@ func (l *Lock) remove(ctx context.Context) error {
 	}
 	text, err := l.client.Get(ctx, l.o.Key).Result()
 	if err == nil && strings.HasPrefix(text, own) {
-		if err = l.client.Del(ctx, l.o.Key).Err(); err != nil { // perhaps the user may only send UNLINK
+		if err = l.client.Del(ctx, l.o.Key).Err(); err != nil { // the ACL may allow only UNLINK
 			err = l.client.Unlink(ctx, l.o.Key).Err()
 		}
 	}
@@ -338,9 +338,9 @@ func (l *Lock) remove(ctx context.Context) error {
 	return nil
 }
 
-// Release ends the renewal of the lock. closed reports that no slot is half
-// moved. Release then also deletes the key. Otherwise the key describes the
-// half moved slots until it expires.
+// Release stops renewing the lock. If closed is true, meaning that no slot is
+// half moved, it also deletes the key. Otherwise the key describes the
+// half-moved slots until it expires.
 func (l *Lock) Release(ctx context.Context, closed bool) error {
 	close(l.ended)
 	l.group.Wait()
@@ -354,7 +354,7 @@ func (l *Lock) Release(ctx context.Context, closed bool) error {
 	return errors.Join(err, l.client.Close())
 }
 
-// The limits of requests to the server that stores a lock.
+// Limits for requests to the server that stores the lock.
 const (
 	dialTimeout = 2 * time.Second
 	callTimeout = 3 * time.Second

@@ -64,20 +64,20 @@ func (c *cluster) free(what string) {
 		c.t.Fatalf("%s: %v", what, err)
 	}
 	if value := c.do(c.at, "GET", LockKey); !strings.Contains(value, "(test)") || said.Len() > 0 {
-		c.t.Errorf("%s: the lock is %q; said: %s", what, value, said)
+		c.t.Errorf("%s: lock value %q, messages: %s; want this test as the holder and no messages", what, value, said)
 	}
 	if err := l.Release(c.t.Context(), true); err != nil {
 		c.t.Error(err)
 	}
 	if left := c.do(c.at, "EXISTS", LockKey); left != "0" {
-		c.t.Errorf("%s: the lock stays after its release", what)
+		c.t.Errorf("%s: the lock still exists after Release", what)
 	}
 }
 
 func TestLock(t *testing.T) {
 	t.Parallel()
 	c := launch(t)
-	c.free("nobody has it")
+	c.free("unlocked cluster")
 
 	// The lock of a dead program expires. The lock of a running program
 	// does not.
@@ -85,7 +85,7 @@ func TestLock(t *testing.T) {
 	live := Options{Say: func(string) { c.do(c.at, "PEXPIRE", LockKey, "90000") }}
 	var busy Busy
 	if _, _, err := c.take(live, c.Access()); !errors.As(err, &busy) || busy.By != "them" || busy.To != "y" {
-		t.Errorf("a living holder: %v", err)
+		t.Errorf("Take while the holder is alive: got %v, want a Busy error that describes the holder", err)
 	}
 	dead := Options{Say: func(string) { c.do(c.at, "PEXPIRE", LockKey, "1") }}
 	l, _, err := c.take(dead, c.Access())
@@ -97,7 +97,7 @@ func TestLock(t *testing.T) {
 	// changes to its value.
 	c.do(c.at, "DEL", LockKey)
 	if err := l.Note(t.Context(), func(h *Holder) { h.From = "here" }); err != nil || !strings.Contains(c.do(c.at, "GET", LockKey), `"from":"here"`) {
-		t.Errorf("an evicted lock: %v", err)
+		t.Errorf("Note did not restore an evicted lock with its new value (error: %v)", err)
 	}
 	// A run that continues the log of a dead one gets that run's lock at
 	// once.
@@ -106,7 +106,7 @@ func TestLock(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := l.Note(t.Context(), func(*Holder) {}); !errors.Is(err, ErrLockLost) || !errors.As(err, &busy) || l.Lost() != nil {
-		t.Errorf("another has the lock: %v, %v", err, l.Lost())
+		t.Errorf("after another run took the lock: Note = %v, Lost = %v; want ErrLockLost and nil", err, l.Lost())
 	}
 	if err := errors.Join(l.Release(t.Context(), true), next.Note(t.Context(), func(*Holder) {}), next.Release(t.Context(), true)); err != nil {
 		t.Error(err)
@@ -123,7 +123,7 @@ func TestForeignKey(t *testing.T) {
 	} {
 		c.do(c.at, words...)
 		if _, _, err := c.take(Options{}, c.Access()); err == nil || !strings.Contains(err.Error(), "DEL '"+LockKey+"'") {
-			t.Errorf("%v: %v", words, err)
+			t.Errorf("Take after %v: got %v, want an error that suggests DEL", words, err)
 		}
 		c.do(c.at, "DEL", LockKey)
 	}
@@ -143,23 +143,23 @@ func TestUnwritable(t *testing.T) {
 	access.Username, access.Password = "plain", "x"
 	l, said, err := c.take(Options{}, access)
 	if err != nil || said.Len() > 0 {
-		t.Fatalf("without scripts: %v, said: %s", err, said)
+		t.Fatalf("Take without permission for EVAL: error %v, messages: %s; want neither", err, said)
 	}
 	if err := errors.Join(l.Note(t.Context(), func(*Holder) {}), l.Release(t.Context(), true)); err != nil || c.do(c.at, "EXISTS", LockKey) != "0" {
-		t.Errorf("without scripts: %v", err)
+		t.Errorf("without permission for EVAL, Note and Release failed or left the lock behind (error: %v)", err)
 	}
 
 	c.do(c.at, "CONFIG", "SET", "min-replicas-to-write", "1")
 	l, said, err = c.take(Options{}, c.Access())
 	if err != nil || strings.Count(said.String(), "going on without it") != 1 {
-		t.Fatalf("a node that lacks replicas: %v, said: %s", err, said)
+		t.Fatalf("Take on a node with too few replicas: error %v, messages: %s; want no error and one warning", err, said)
 	}
 	if err := l.Note(t.Context(), func(*Holder) {}); err != nil || l.Lost() != nil {
-		t.Errorf("a lock that was never stored is lost: %v", err)
+		t.Errorf("a lock that was never stored was reported as lost: %v", err)
 	}
 	c.do(c.at, "CONFIG", "SET", "min-replicas-to-write", "0")
 	if err := l.Note(t.Context(), func(*Holder) {}); err != nil || c.do(c.at, "EXISTS", LockKey) != "1" {
-		t.Errorf("the node takes writes again: %v", err)
+		t.Errorf("Note did not store the lock once the node accepted writes again (error: %v)", err)
 	}
 	if err := l.Release(t.Context(), true); err != nil {
 		t.Error(err)
@@ -192,9 +192,9 @@ func TestLockMoves(t *testing.T) {
 	}
 	cancel()
 	if err := <-noted; err != nil || l.Lost() != nil || said.Len() > 0 {
-		t.Errorf("%v, %v, said: %s", err, l.Lost(), said)
+		t.Errorf("while the lock's slot moved: Note = %v, Lost = %v, messages: %s; want no errors or messages", err, l.Lost(), said)
 	}
 	if err := l.Release(t.Context(), true); err != nil || c.do(c.at, "EXISTS", LockKey) != "0" {
-		t.Errorf("the lock stays: %v", err)
+		t.Errorf("Release failed or left the lock behind (error: %v)", err)
 	}
 }

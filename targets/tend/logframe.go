@@ -1,6 +1,6 @@
-// The logs of balancers and of copies have the same frame. Each line is a JSON
-// object. The first line of each run has the event "begin" and the version of
-// the format. If a program was killed, the last line may be incomplete.
+// The logs of balancers and of copies share one structure. Each line is a JSON
+// object. The first line of each run has the event "begin" and the format
+// version. If a program was killed, the last line may be incomplete.
 
 package tend
 
@@ -25,14 +25,15 @@ func Marshal(value any) []byte {
 
 // LogLine is a line of a log.
 type LogLine interface {
-	// Begins reports whether the line begins a run, and returns its version
-	// of the format.
+	// Begins reports whether the line begins a run, and returns its format
+	// version.
 	Begins() (begins bool, schema int)
 }
 
-// ReadLog reads a log and passes every line to each. writer names the kind of
-// program that writes such logs, and newest is the newest version of the format
-// that the caller supports. size is the length of all complete lines.
+// ReadLog reads a log and calls each for every line. The argument writer names
+// the kind of program that writes such logs, and newest is the highest format
+// version that the caller supports. The result size is the total length of the
+// complete lines.
 func ReadLog[Line LogLine](in io.Reader, writer string, newest int, each func(*Line) error) (size int64, err error) {
 	lines := bufio.NewReaderSize(in, 1<<16)
 	for number := 1; ; number++ {

@@ -54,7 +54,7 @@ type MoveLine struct {
 	Keys    int64          `json:"keys,omitempty"`  // Moved
 	Bytes   int64          `json:"bytes,omitempty"` // Move, Moved: size of the slots, if it is known
 	Seconds float64        `json:"seconds,omitempty"`
-	// Latency is the latency of probes during a step, for Done and Paused.
+	// Latency is the latency of probes during a step; it is set for Done.
 	Latency *MoveLatency `json:"latency,omitempty"`
 	Error   string       `json:"error,omitempty"` // Done, End
 }
@@ -77,8 +77,8 @@ func (l MoveLine) Begins() (bool, int) { return l.Event == EventBegin && l.Run !
 type LeftOpen struct {
 	Run     string
 	Servers []ServerBefore
-	// Step is the last step whose end is not in the log, or nil. Its field
-	// Slots holds the slots that may be half moved.
+	// Step is the last step whose end is not in the log, or nil. Slots
+	// holds those of its slots that may be half moved.
 	Step  *MoveLine
 	Slots []slot.Slot
 }
@@ -100,9 +100,9 @@ func (l *LeftOpen) add(line *MoveLine) {
 	}
 }
 
-// ReadMoveLog returns what the last run left unfinished. size is the length of
-// all complete lines. After them, there may be a part of a line if the balancer
-// was killed.
+// ReadMoveLog returns what the last run left unfinished, and the total length
+// of the complete lines. A partial line may follow them if the balancer was
+// killed.
 func ReadMoveLog(in io.Reader) (left LeftOpen, size int64, err error) {
 	size, err = ReadLog(in, "balancer", MoveLogSchema, func(l *MoveLine) error {
 		left.add(l)

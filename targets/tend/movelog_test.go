@@ -11,8 +11,8 @@ import (
 
 func line(l MoveLine) string { return string(l.Append(nil)) }
 
-// TestLogShowsOpenSlots cuts a log off at every point. The rest must show which
-// slots may be half moved.
+// TestLogShowsOpenSlots truncates a log after each line and in the middle of
+// the next. What remains must show which slots may be half moved.
 func TestLogShowsOpenSlots(t *testing.T) {
 	ranges := func(text string) SlotRanges {
 		r, err := slot.ParseRanges(text, slot.DefaultCount)
@@ -60,11 +60,11 @@ func FuzzMovelogRead(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		left, size, _ := ReadMoveLog(bytes.NewReader(text))
 		if size > int64(len(text)) {
-			t.Fatalf("%d bytes of %d", size, len(text))
+			t.Fatalf("size %d exceeds the input length %d", size, len(text))
 		}
 		for _, s := range left.Slots {
 			if int(s) >= int(slot.DefaultCount) {
-				t.Fatalf("slot %d", s)
+				t.Fatalf("slot %d is out of range", s)
 			}
 		}
 	})

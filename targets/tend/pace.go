@@ -12,14 +12,14 @@ import (
 // call Reserve and Wait.
 type Pace struct {
 	Rate   float64       // bytes a second; 0 means no limit
-	Credit time.Duration // a caller that is late may catch up with at most this much time
+	Credit time.Duration // how much lost time a late caller may make up
 
 	mu   sync.Mutex
 	free time.Time // time at which the next bytes may move
 }
 
-// Reserve reserves the next free time for the given number of bytes. It returns
-// how long the caller must wait until then, which may be negative. Rate must
+// Reserve schedules the given number of bytes at the earliest possible moment.
+// It returns how long the caller must wait, which may be negative. Rate must
 // not be 0.
 func (p *Pace) Reserve(now time.Time, bytes int64) time.Duration {
 	p.mu.Lock()

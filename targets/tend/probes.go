@@ -36,11 +36,11 @@ func SendProbes(ctx context.Context, n *nodes.Nodes, next func(number int) Probe
 	}, observe)
 }
 
-// sendProbes does the work of SendProbes. While a probe waits for its reply, no
-// other probe is sent. If that takes longer than the interval, sendProbes also
-// reports the latencies that the missing probes would have had. Each of these
-// is shorter by one interval than the one before. Probes without an answer do
-// not count, because a node that is down has no latency.
+// sendProbes implements SendProbes. While a probe waits for its reply, no other
+// probe is sent. If the reply takes longer than the interval, sendProbes also
+// reports the latencies that the skipped probes would have had, each one
+// interval shorter than the one before. Unanswered probes do not count, because
+// a node that is down has no latency.
 func sendProbes(ctx context.Context, next func(number int) Probe, ask func(Probe) (answered bool), observe func(at time.Time, took time.Duration)) {
 	var p Probe
 	for number := 0; ; number++ {
@@ -74,8 +74,8 @@ type Latencies struct {
 	count int
 }
 
-// Add adds a latency. When latenciesKept are stored, it deletes every second
-// one, and then stores only half as many.
+// Add adds a latency. Once latenciesKept samples are stored, it drops every
+// second sample and halves the sampling rate.
 func (l *Latencies) Add(took time.Duration) {
 	l.count++
 	l.max = max(l.max, took)

@@ -60,6 +60,6 @@ func TestLatencies(t *testing.T) {
 		return float64(got) > 0.98*want && float64(got) < 1.02*want
 	}
 	if len(l.kept) >= latenciesKept || q.Probes != count || q.Max != (count-1)*time.Microsecond || !near(q.P50, 0.5) || !near(q.P99, 0.99) {
-		t.Errorf("%+v of %d latencies, %d kept", q, count, len(l.kept))
+		t.Errorf("wrong quantiles or too many samples: got %+v from %d latencies, with %d samples kept", q, count, len(l.kept))
 	}
 }

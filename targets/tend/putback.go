@@ -19,13 +19,13 @@ const (
 	maxStall    = 25 * time.Second // time without progress after which PutBack gives up; it is long enough for a replica to replace its primary
 	retryPause  = 250 * time.Millisecond
 	maxFailures = 3 // number of consecutive failed moves after which the other moves wait for the next plan
-	maxClosings = 3 // ending the same slot's unfinished move counts as progress at most this often
+	maxClosings = 3 // how many times closing the same slot still counts as progress
 )
 
 // Outcome is the result of undoing changes.
 type Outcome struct {
 	Left  *RunChanges // changes that are not undone yet
-	Stuck []string    // the reasons for that
+	Stuck []string    // why those changes remain
 	Kept  []string    // changes that others made in the meantime; they are kept
 }
 
@@ -39,11 +39,11 @@ func PutBack(ctx context.Context, cluster targets.Cluster, c *RunChanges) Outcom
 		return Outcome{Left: &left}
 	}
 	var p plan
-	var faults []error
+	var errs []error
 	for progress := time.Now(); ; {
 		members, err := r.servers.Members(ctx)
 		if err != nil {
-			p, faults = plan{stuck: []string{err.Error()}}, nil
+			p, errs = plan{stuck: []string{err.Error()}}, nil
 		} else {
 			p = decide(c, members, r.leftover(ctx, c, members), r.lost(ctx, c, members))
 			if p.idle() && len(p.stuck) == 0 {
@@ -51,19 +51,19 @@ func PutBack(ctx context.Context, cluster targets.Cluster, c *RunChanges) Outcom
 				return Outcome{Left: &left, Kept: p.theirs}
 			}
 			var done int
-			done, faults = r.carryOut(ctx, p)
+			done, errs = r.carryOut(ctx, p)
 			if done > 0 {
 				progress = time.Now()
 			}
 		}
-		if ctx.Err() != nil || time.Since(progress) > maxStall || slices.ContainsFunc(faults, isUnreachable) {
+		if ctx.Err() != nil || time.Since(progress) > maxStall || slices.ContainsFunc(errs, isUnreachable) {
 			break
 		}
 		_ = nodes.Pause(ctx, retryPause) // the loop checks whether ctx has ended
 	}
 	o := Outcome{Left: &left, Stuck: p.stuck, Kept: p.theirs}
-	for _, fault := range faults {
-		o.Stuck = append(o.Stuck, fault.Error())
+	for _, err := range errs {
+		o.Stuck = append(o.Stuck, err.Error())
 	}
 	if len(o.Stuck) == 0 {
 		o.Stuck = []string{"it took too long"}
@@ -76,8 +76,8 @@ func PutBack(ctx context.Context, cluster targets.Cluster, c *RunChanges) Outcom
 // while it tries to connect.
 func isUnreachable(err error) bool { return errors.Is(err, targets.ErrUnreachable) }
 
-// UndoCommands runs the commands that undo the user's commands, the last one
-// first. The ones that fail remain in Outcome.Left.
+// UndoCommands undoes the user's commands in reverse order. Undo commands that
+// fail remain in Outcome.Left.
 func UndoCommands(ctx context.Context, cluster targets.Cluster, c *RunChanges) Outcome {
 	left := c.clone()
 	left.Commands = nil
@@ -112,11 +112,11 @@ type restoration struct {
 	closed  map[slot.Slot]int  // how often each slot's unfinished move was ended
 }
 
-// carryOut carries out a plan. It returns the number of steps that succeeded.
-func (r *restoration) carryOut(ctx context.Context, p plan) (done int, faults []error) {
+// carryOut executes a plan. It returns the number of steps that succeeded.
+func (r *restoration) carryOut(ctx context.Context, p plan) (done int, errs []error) {
 	note := func(err error) {
 		if err != nil {
-			faults = append(faults, err)
+			errs = append(errs, err)
 			return
 		}
 		done++
@@ -126,7 +126,7 @@ func (r *restoration) carryOut(ctx context.Context, p plan) (done int, faults []
 	}
 	for _, m := range p.closing {
 		if err := r.servers.CloseSlot(ctx, m.slot, m.from, m.to); err != nil {
-			return done, append(faults, err)
+			return done, append(errs, err)
 		}
 		r.closed[m.slot]++
 		if r.closed[m.slot] <= maxClosings {
@@ -136,12 +136,12 @@ func (r *restoration) carryOut(ctx context.Context, p plan) (done int, faults []
 	moved, err := r.move(ctx, p.moves)
 	done += moved
 	if err != nil {
-		faults = append(faults, err)
+		errs = append(errs, err)
 	}
 	for _, f := range p.follow {
 		note(r.servers.Follow(ctx, f.id, f.of))
 	}
-	return done, faults
+	return done, errs
 }
 
 // move moves slots back to their old nodes. If a move fails, it continues with
@@ -159,7 +159,7 @@ func (r *restoration) move(ctx context.Context, moves []move) (done int, err err
 		to := indexOf(t, m.to)
 		if from := indexOf(t, m.from); min(from, to) >= 0 && t.Owner(m.slot) == from {
 			list = append(list, targets.Move{Slot: m.slot, From: from, To: to})
-		} // otherwise a node does not have the current owner yet
+		} // otherwise a node does not know the current owner yet
 	}
 	var errs []error
 	for failures := 0; len(list) > 0 && failures < maxFailures && ctx.Err() == nil; {
@@ -212,11 +212,11 @@ func (r *restoration) leftover(ctx context.Context, c *RunChanges, members []tar
 	return leftover
 }
 
-// lost returns the slots that no server claims to own. Another program's move
-// of another slot can cause that. If other servers still name an owner, the
-// named server must have answered that it does not own the slot. A slot counts
-// only if it also had no owner at the last call, since its owner may just be
-// changing.
+// lost returns the slots that no server claims. This can happen when another
+// program moves a different slot. If the topology still names an owner, that
+// server must have answered and not claimed the slot. A slot counts as lost
+// only if it was also unowned at the previous call, since it may be between
+// owners.
 func (r *restoration) lost(ctx context.Context, c *RunChanges, members []targets.Member) map[slot.Slot]bool {
 	n, before := newClusterView(c.Servers, members), r.unowned
 	r.unowned = map[slot.Slot]bool{}
@@ -250,8 +250,8 @@ func indexOf(t *slot.Topology, id string) int {
 }
 
 // restorable returns the cluster as a targets.Restorable. If the cluster does
-// not support that interface, the result can only list the servers, and only
-// slots can be moved back.
+// not implement that interface, the result supports only Members, so PutBack
+// can move slots back but cannot change roles.
 func restorable(cluster targets.Cluster) targets.Restorable {
 	if r, can := cluster.(targets.Restorable); can {
 		return r

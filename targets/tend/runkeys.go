@@ -16,8 +16,7 @@ import (
 // such as "slotbench:20260102-150405-00ff:".
 const RunsPrefix = "slotbench:"
 
-// runKey is the end of the name of a run's lock. The name begins with the run's
-// prefix.
+// runKey is appended to a run's prefix to form the key of the run's lock.
 const runKey = "{slotbench}:run"
 
 // PrefixLock returns the options of the lock for the keys with a run's prefix.

@@ -59,10 +59,10 @@ func LaunchWith(t testing.TB, o redis.LaunchOptions) targets.Cluster {
 	return c
 }
 
-// Start launches one server and returns its address. portOption is the name of
-// the server's option for the port. args are its further options. access holds
-// the options for connecting, whose TLS and password must match args. The
-// server ends with the test.
+// Start launches one server and returns its address. portOption names the
+// server option that sets the port, and args holds any other server options.
+// The TLS settings and password in access must match args. The server is
+// stopped when the test ends.
 func Start(t testing.TB, access nodes.Options, portOption string, args ...string) slot.Node {
 	t.Helper()
 	binary := peer.Binary(t)

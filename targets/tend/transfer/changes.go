@@ -20,7 +20,7 @@ import (
 type changes struct {
 	mu    sync.Mutex
 	names map[string]struct{}
-	heavy map[string]time.Time // by name: large values may not be copied again before this time
+	heavy map[string]time.Time // by key name: the earliest time at which a large value may be copied again
 	room  sync.Cond            // wakes add when names were removed
 	ended bool
 }
@@ -52,8 +52,8 @@ func (c *changes) add(names [][]byte) {
 	}
 }
 
-// take removes and returns the names of the keys that may be copied. now is the
-// current time. If it is zero, take returns all names. left reports whether
+// take removes and returns the names of the keys that are due to be copied at
+// time now, or all names if now is zero. The result left reports whether any
 // names remain.
 func (c *changes) take(now time.Time) (names []string, left bool) {
 	c.mu.Lock()
@@ -90,10 +90,10 @@ func (c *changes) end() {
 	c.room.Broadcast()
 }
 
-// Both servers serve no other clients while a large value is read and written.
-// After each copy of such a value, the next copy of the same key must therefore
-// wait. The copies then take at most 1/heavyShare of the servers' time, even if
-// the value changes all the time.
+// Neither server serves other clients while a large value is read or written,
+// so each copy of such a value delays the next copy of the same key. The copies
+// then take at most 1/heavyShare of the servers' time, even if the value
+// changes constantly.
 const (
 	heavyBytes     = 1 << 20
 	bytesPerSecond = 250 << 20 // approximate speed at which a server runs DUMP or RESTORE
@@ -114,7 +114,7 @@ func (c *changes) recordCopy(name []byte, size int) {
 
 // changedKeys finds the keys that the commands of a replication stream change.
 type changedKeys struct {
-	otherDB bool // the stream has selected another database than 0
+	otherDB bool // the stream has selected a database other than 0
 	keys    []keyspec.Key
 	// emptied holds the slots that the last command has emptied.
 	emptied []slot.Range
@@ -222,8 +222,8 @@ func (f *follower) copyFlushed(ctx context.Context) error {
 	return err
 }
 
-// copyEarlier copies some keys of the log again. Its argument is a function
-// that selects them by name. It deletes keys that the source no longer has.
+// copyEarlier copies again the logged keys that the filter selects by name. It
+// deletes keys that the source no longer has.
 func (f *follower) copyEarlier(ctx context.Context, which func(name []byte) bool) error {
 	var names []string
 	err := f.c.journal.earlier(func(name []byte) error {
@@ -271,7 +271,7 @@ func emptiedSlots(name string, args [][]byte) []slot.Range {
 	return ranges
 }
 
-// named is a source that consists of certain keys of a running source.
+// named is a source restricted to the listed keys of a running source.
 type named struct {
 	running
 	from  *route

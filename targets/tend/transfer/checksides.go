@@ -84,7 +84,8 @@ func (c *copying) explainNetworkError(ctx context.Context, from Source, err erro
 	return fmt.Errorf("%w. The copy is not complete%s. Start the same command again when all slots are served", err, why)
 }
 
-// checkServed returns an error if no node of one side serves a wanted slot.
+// checkServed returns an error if a wanted slot is not served by any node of
+// the given side.
 func checkServed(ctx context.Context, side *nodes.Nodes, t *slot.Topology, wanted *[slot.DefaultCount]bool) error {
 	missing, err := side.Unserved(ctx, t, wanted)
 	if err != nil {
@@ -93,8 +94,8 @@ func checkServed(ctx context.Context, side *nodes.Nodes, t *slot.Topology, wante
 	return nodes.UnservedError(missing)
 }
 
-// warnAboutEviction warns the user if the source evicts keys by their last use
-// or its frequency, and would count the copy's reads as use.
+// warnAboutEviction warns the user if the source has an LRU or LFU eviction
+// policy and would count the copy's reads as accesses.
 func (c *copying) warnAboutEviction(ctx context.Context, source running, from []nodes.Info) {
 	for i, info := range from {
 		policy := info["maxmemory_policy"]
@@ -151,6 +152,6 @@ func refuseSame(from, to side) error {
 	return nil
 }
 
-// runOf returns an id that a server chooses anew at each start. Dragonfly has
-// no run_id.
+// runOf returns an id that a server generates at each start. It falls back to
+// master_replid, because Dragonfly has no run_id.
 func runOf(info nodes.Info) string { return cmp.Or(info["run_id"], info["master_replid"]) }

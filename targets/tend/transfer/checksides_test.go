@@ -23,7 +23,7 @@ import (
 func refused(t *testing.T, from Source, to *nodes.Nodes, o Options, want string) {
 	t.Helper()
 	if s, err := Copy(t.Context(), from, to, o); err == nil || !strings.Contains(err.Error(), want) {
-		t.Errorf("%+v, %v; want an error with %q", s, err, want)
+		t.Errorf("Copy = %+v, %v; want an error with %q", s, err, want)
 	}
 }
 
@@ -40,9 +40,9 @@ func TestSameServer(t *testing.T) {
 	refused(t, Running(server.nodes()), other, Options{OnConflict: Replace}, "source and target are the same")
 }
 
-// TestDeadShard copies from a cluster that works without a third of its slots.
-// An earlier copy has written keys of these slots to the target, where they
-// must stay.
+// TestDeadShard copies from a cluster that keeps running with a third of its
+// slots unserved. An earlier copy wrote keys of those slots to the target,
+// where they must stay.
 func TestDeadShard(t *testing.T) {
 	t.Parallel()
 	cluster, target := redistest.Launch(t, 3, "--cluster-require-full-coverage", "no"), start(t)
@@ -69,7 +69,7 @@ func TestDeadShard(t *testing.T) {
 	defer n.Close()
 	o := Options{Log: filepath.Join(t.TempDir(), "log"), Verify: true}
 	if s := mustCopy(t, Running(n), target.nodes(), o); s.Keys != 300 || s.Unread != nil {
-		t.Errorf("all nodes: %+v", s)
+		t.Errorf("with all nodes up: got %+v, want 300 keys and no unread slots", s)
 	}
 	for i := range 3 { // change this limit on each node; its default is 15 s
 		if _, err := cluster.Command(t.Context(), i, "CONFIG", "SET", "cluster-node-timeout", "1000"); err != nil {
@@ -86,10 +86,10 @@ func TestDeadShard(t *testing.T) {
 	fill("after")
 	s := mustCopy(t, Running(n), target.nodes(), o)
 	if s.Keys == 0 || s.Keys == 300 || s.Deleted != 0 || len(s.Unread) != 1 || s.Unread[0].Slots != "10923-16383" || s.Unread[0].Node != n.List()[2].Addr() {
-		t.Errorf("one node is dead: %+v", s)
+		t.Errorf("with node 2 dead: got %+v, want some keys copied, none deleted, and that node's slots unread", s)
 	}
 	if has := target.Text("DBSIZE"); has != "300" {
-		t.Errorf("the target has %s keys", has)
+		t.Errorf("the target has %s keys, want 300", has)
 	}
 	refused(t, Running(n), target.nodes(), Options{Log: o.Log, Follow: true, Switch: &Switch{time.Second, time.Second}}, "slots 10923-16383")
 	source := start(t)
@@ -165,12 +165,12 @@ func TestDeadPrimary(t *testing.T) {
 	})
 	s := mustCopy(t, Running(n), target.nodes(), Options{Verify: true})
 	if s.Keys != 300 || s.Verified.Same != 300 || len(s.Unread) != 1 || !s.Unread[0].FromReplica {
-		t.Errorf("%+v %+v", s, s.Verified)
+		t.Errorf("got %+v, verification %+v; want 300 identical keys and one shard read from its replica", s, s.Verified)
 	}
 }
 
 // TestClocksDiffer copies keys that expire in half an hour to a server whose
-// clock is an hour ahead. After the clock was corrected, it copies them again.
+// clock is an hour ahead. It then corrects the clock and copies them again.
 func TestClocksDiffer(t *testing.T) {
 	source, target := start(t), start(t)
 	expires := time.Now().Add(30 * time.Minute).UnixMilli()
@@ -191,7 +191,7 @@ func TestClocksDiffer(t *testing.T) {
 			t.Errorf("expires at %s, want %d", got, want)
 		}
 		if len(s.Warnings) != warned || s.Verified.Same != 2 {
-			t.Errorf("%+v %+v", s, s.Verified)
+			t.Errorf("got %+v, verification %+v; want %d warnings and 2 identical keys", s, s.Verified, warned)
 		}
 	}
 	check(expires+time.Hour.Milliseconds(), 1)
@@ -207,15 +207,15 @@ func TestCompareClocks(t *testing.T) {
 	got := fmt.Sprint(k.sourceAhead("a:1", false), k.sourceAhead("a:2", false), k.sourceAhead("a:3", false), k.sourceAhead("a:1", true),
 		k.targetAhead(0), k.targetAhead(1), k.targetAhead(2), k.targetAhead(9))
 	if got != "0 0 60000 -10000 0 -5000 0 0" {
-		t.Error(got)
+		t.Errorf("clock offsets = %s, want 0 0 60000 -10000 0 -5000 0 0", got)
 	}
 	if want := "clocks differ from that of the source's node a:1: source node a:3 is 1m0s ahead, target node b:2 is 5s behind"; text != want {
-		t.Errorf("%q, want %q", text, want)
+		t.Errorf("message = %q, want %q", text, want)
 	}
 }
 
-// TestFindLog searches the log of a copy after other nodes have become the
-// primaries.
+// TestFindLog checks that the log of a copy is found even after other nodes
+// have become the primaries.
 func TestFindLog(t *testing.T) {
 	source, target := start(t), start(t)
 	dir := t.TempDir()
@@ -240,7 +240,7 @@ func TestFindLog(t *testing.T) {
 	}
 	got, err := FindLog(t.Context(), filepath.Join(dir, "*"), Running(source.nodes()), target.nodes())
 	if err != nil || filepath.Base(got) != "found" {
-		t.Errorf("%s, %v", got, err)
+		t.Errorf("FindLog = %s, %v; want the file named \"found\"", got, err)
 	}
 	mustCopy(t, Running(source.nodes()), target.nodes(), Options{Log: got})
 	refused(t, Running(source.nodes()), target.nodes(), Options{Log: filepath.Join(dir, "former")}, "is of a copy from x:1")
@@ -258,10 +258,10 @@ func TestKeysOfRuns(t *testing.T) {
 	}
 	s := mustCopy(t, Running(source.nodes()), target.nodes(), Options{Verify: true})
 	if s.Keys != 3 || s.LeftOut != 0 || s.Verified.Same != 3 || s.Verified.Different != 0 || len(s.Warnings) != 1 || !strings.Contains(s.Warnings[0], "slotbench:1:") {
-		t.Errorf("%+v, %+v", s, s.Verified)
+		t.Errorf("got %+v, verification %+v; want 3 identical keys and one warning about the active run's prefix", s, s.Verified)
 	}
 	source.Text("DEL", lock)
 	if s := mustCopy(t, Running(source.nodes()), target.nodes(), Options{OnConflict: Skip}); s.Keys != 1 || len(s.Warnings) != 0 {
-		t.Errorf("after the run: %+v", s)
+		t.Errorf("after the run: got %+v, want 1 key and no warnings", s)
 	}
 }

@@ -14,26 +14,25 @@ import (
 
 // The limits for comparing clocks.
 const (
-	clockReadings  = 5           // number of readings, of which the one with the fastest reply counts
-	clockTolerance = time.Second // smaller differences count as none
+	clockReadings  = 5           // readings per server; the one with the fastest reply is used
+	clockTolerance = time.Second // smaller differences are ignored
 )
 
-// clocks holds how far the clocks of all servers are ahead of one reference
-// clock, that of the source's first node. The values are in milliseconds,
-// rounded to whole seconds. They are 0 for differences below clockTolerance.
+// clocks holds each server's clock offset from a reference clock, which is that
+// of the source's first node. Offsets are in milliseconds, rounded to whole
+// seconds. An offset below clockTolerance is 0.
 //
-// A server stores the time at which a key expires. If the clocks differ, the
-// copy converts this time, so that the key keeps its remaining time to live.
+// A server stores expiry times as timestamps. If the clocks differ, the copy
+// converts each timestamp, so that the key keeps its remaining time to live.
 type clocks struct {
 	source map[string]int64 // by address
 	target []int64          // by index of the target's node
 	here   int64            // for this machine's clock
 }
 
-// sourceAhead returns how far the clock of a source server's expiry times is
-// ahead of the reference clock. That clock is usually the server's own. An old
-// server returns only the remaining time to live, which the copy adds to this
-// machine's time.
+// sourceAhead returns the offset of the clock that a source server's expiry
+// times refer to. That is usually the server's own clock. An old server reports
+// only the remaining time to live, so this machine's clock applies instead.
 func (k *clocks) sourceAhead(addr string, old bool) int64 {
 	if old {
 		return k.here
@@ -41,9 +40,9 @@ func (k *clocks) sourceAhead(addr string, old bool) int64 {
 	return k.source[addr]
 }
 
-// targetAhead returns how far the clock of a target's node is ahead of the
-// reference clock. For a node that is new since the comparison, it returns the
-// value of the first node.
+// targetAhead returns how far a target node's clock is ahead of the reference
+// clock. For a node added after the comparison, it returns the first node's
+// offset.
 func (k *clocks) targetAhead(node int) int64 {
 	switch {
 	case len(k.target) == 0:
@@ -67,8 +66,7 @@ func aheadMillis(clock, of time.Duration) int64 {
 // remaining time to live even if the clocks differ. Expiry times in a file are
 // not converted, since the clock of the server that wrote the file is unknown.
 //
-// changed reports whether expiry times are now converted differently than
-// before.
+// The result reports whether the conversion of expiry times has changed.
 func (c *copying) compareClocks(ctx context.Context, from Source) (changed bool) {
 	if _, undo := from.(snapshot); undo { // the expiry times in a snapshot come from the target's own clock
 		return false
@@ -90,7 +88,7 @@ func (c *copying) compareClocks(ctx context.Context, from Source) (changed bool)
 	k, differ := compareAll(clocks, target, to.Nodes)
 	if !isRunning {
 		if differ != "" {
-			c.warn(differ + ". Keys of the file that expire do so by the target's clock")
+			c.warn(differ + ". Keys from the file expire according to the target's clock")
 		}
 		return false
 	}
@@ -118,8 +116,8 @@ func (k *clocks) same(other *clocks, to []slot.Node) bool {
 }
 
 // compareAll compares the clocks of all nodes with a reference clock: that of
-// the source's first node, or of this machine if the source has no nodes.
-// differ is a text on the nodes whose clocks differ.
+// the source's first node, or of this machine if the source has no nodes. The
+// result differ is a message listing the nodes whose clocks differ.
 func compareAll(source, target map[string]time.Duration, to []slot.Node) (k clocks, differ string) {
 	k = clocks{source: map[string]int64{}, target: make([]int64, len(to))}
 	base, whose := time.Duration(0), "this machine's"
@@ -176,8 +174,8 @@ func clockOf(ctx context.Context, n *nodes.Nodes, i int) (ahead time.Duration, e
 	return ahead, nil
 }
 
-// clocksOf returns how far the clocks of all primaries of one side are ahead of
-// this machine's clock, by address.
+// clocksOf returns, by address, how far each primary's clock is ahead of this
+// machine's.
 func (c *copying) clocksOf(ctx context.Context, n *nodes.Nodes, t *slot.Topology) (map[string]time.Duration, error) {
 	clock := c.clock
 	if clock == nil {

@@ -37,7 +37,7 @@ const (
 	EventEnd     LogEvent = "end"     // the copy is complete
 
 	EventFollowed LogEvent = "followed" // everything is copied, and the copy continues with changes at the source
-	EventSwitched LogEvent = "switched" // clients may now use the target, so that the copy cannot be continued
+	EventSwitched LogEvent = "switched" // clients may now use the target, so the copy cannot be continued
 
 	// EventReplaced records keys with the values that they had before a
 	// copy replaced them. Only snapshots use it.
@@ -52,7 +52,7 @@ type LogLine struct {
 	Time   string   `json:"time,omitempty"`   // Begin, End: RFC 3339
 	Source []string `json:"source,omitempty"` // Begin: addresses of the nodes, or the name of the file
 	Target []string `json:"target,omitempty"` // Begin
-	Log    string   `json:"log,omitempty"`    // Begin of a snapshot: the name of the log of the copy that replaces the keys
+	Log    string   `json:"log,omitempty"`    // Begin of a snapshot: log name of the copy that is replacing the keys
 	Batch  int64    `json:"batch,omitempty"`  // Write, Written
 	Node   string   `json:"node,omitempty"`   // Write
 	Why    string   `json:"why,omitempty"`    // Refused
@@ -155,9 +155,8 @@ func (l *LogLine) Append(dst []byte) []byte {
 // Begins implements tend.LogLine.
 func (l LogLine) Begins() (bool, int) { return l.Event == EventBegin, l.Schema }
 
-// ReadLog reads a log and passes every line to a function. size is the length
-// of all complete lines. After them, there may be a part of a line if the copy
-// was killed.
+// ReadLog reads a log, calls each for every line, and returns the total length
+// of the complete lines. A partial line may follow them if the copy was killed.
 func ReadLog(in io.Reader, each func(*LogLine) error) (size int64, err error) {
 	return tend.ReadLog(in, "copy", LogSchema, each)
 }

@@ -30,7 +30,7 @@ func TestLinesAreReadAsWritten(t *testing.T) {
 		return nil
 	})
 	if err != nil || size != int64(whole) || !reflect.DeepEqual(got, lines) {
-		t.Errorf("%d of %d bytes, %v:\n%+v, want\n%+v", size, whole, err, got, lines)
+		t.Errorf("ReadLog read %d bytes (want %d), error %v; lines:\n%+v, want\n%+v", size, whole, err, got, lines)
 	}
 }
 
@@ -56,10 +56,10 @@ func FuzzRead(f *testing.F) {
 			return nil
 		})
 		if size > int64(len(text)) {
-			t.Fatalf("%d of %d bytes", size, len(text))
+			t.Fatalf("size %d exceeds the input length %d", size, len(text))
 		}
 		if _, second := ReadLog(bytes.NewReader(again), func(*LogLine) error { return nil }); err == nil && second != nil {
-			t.Fatalf("lines written again cannot be read: %v", second)
+			t.Fatalf("cannot read the re-encoded lines: %v", second)
 		}
 	})
 }

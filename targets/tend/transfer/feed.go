@@ -36,8 +36,7 @@ const historyID = "0000000000000000000000000000000000000001"
 
 // FeedOptions holds the limits for a server that loads a file.
 type FeedOptions struct {
-	// MemoryBytes is the largest memory that the server may use; 0 means no
-	// limit.
+	// MemoryBytes is how much memory the server may use; 0 means no limit.
 	MemoryBytes int64
 	// Sent, if not nil, counts the bytes of the files that were sent.
 	Sent *atomic.Int64
@@ -81,8 +80,8 @@ func (l *FileLog) Into(ctx context.Context, server *nodes.Nodes, o FeedOptions) 
 	return nil
 }
 
-// watchMemory cancels the load if the server uses too much memory. The last
-// argument is the limit in bytes.
+// watchMemory cancels the load if the server's memory use exceeds the given
+// number of bytes. A limit of 0 disables the check.
 func watchMemory(ctx context.Context, cancel context.CancelCauseFunc, server *nodes.Nodes, most int64) {
 	for most > 0 && nodes.Pause(ctx, memoryCheckEvery) == nil {
 		info, _ := server.Info(ctx, 0) // a server that does not answer is busy
@@ -177,8 +176,8 @@ func (r *replica) listen() error {
 	}
 }
 
-// command reads a command that the server sends. It skips empty lines, which
-// only show that the server still works.
+// command reads a command from the server. It skips empty lines, which are only
+// keepalives.
 func (r *replica) command() (words []string, err error) {
 	var reader resp.CommandReader
 	var text []byte
@@ -194,7 +193,7 @@ func (r *replica) command() (words []string, err error) {
 		}
 		text = text[size:]
 	}
-	return nil, fmt.Errorf("it says %.100q", text)
+	return nil, fmt.Errorf("the server sent an overlong command: %.100q", text)
 }
 
 // send sends a file to the server. Only the first file may begin with a dump.
@@ -213,7 +212,7 @@ func (r *replica) send(name string, first, last bool, sent *atomic.Int64) error 
 	if first {
 		err = r.sendDump(io.LimitReader(file, dump), dump, sent)
 	} else if dump > 0 {
-		err = errors.New("a dump that is not the first file")
+		err = errors.New("only the first file may begin with a dump")
 	}
 	if err != nil {
 		return err

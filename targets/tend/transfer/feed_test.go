@@ -47,7 +47,7 @@ func into(t *testing.T, path string) (*peer.Conn, error) {
 	t.Helper()
 	log, is, err := FindFileLog(path)
 	if err != nil || !is {
-		t.Fatalf("%s: %v, %v", path, is, err)
+		t.Fatalf("FindFileLog(%s) = %v, %v; want true and no error", path, is, err)
 	}
 	return feed(t, log)
 }
@@ -65,8 +65,8 @@ func feed(t *testing.T, log *FileLog) (*peer.Conn, error) {
 	return peer.Dial(t, addr), log.Into(context.Background(), server, FeedOptions{})
 }
 
-// same fails the test if two servers hold different data. It first waits until
-// all keys that can expire have expired.
+// same fails the test if two servers hold different data. It retries for up to
+// ten seconds, so that short-lived keys can expire on both.
 func same(t *testing.T, a, b *peer.Conn) {
 	t.Helper()
 	ask := func(c *peer.Conn) peer.Ask {
@@ -82,7 +82,7 @@ func same(t *testing.T, a, b *peer.Conn) {
 		t.Error(difference)
 	}
 	if one, other := a.Do("XRANGE", "stream", "-", "+"), b.Do("XRANGE", "stream", "-", "+"); string(one) != string(other) {
-		t.Errorf("stream: %q and %q", one, other)
+		t.Errorf("the streams differ: %q and %q", one, other)
 	}
 }
 
@@ -136,8 +136,9 @@ func TestLoadOldFile(t *testing.T) {
 	same(t, written, loaded)
 }
 
-// TestBadFiles loads unknown commands, damaged files, and more data than the
-// server may hold. Each must cause an error.
+// TestBadFiles checks that unknown commands, damaged files and empty
+// directories cause errors, and that a missing file is not taken for an
+// append-only file.
 func TestBadFiles(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct{ text, want string }{
@@ -153,9 +154,9 @@ func TestBadFiles(t *testing.T) {
 		}
 	}
 	if _, is, err := FindFileLog(t.TempDir()); !is || err == nil {
-		t.Errorf("an empty folder: %v, %v", is, err)
+		t.Errorf("FindFileLog of an empty directory = %v, %v; want true and an error", is, err)
 	}
 	if _, is, err := FindFileLog(filepath.Join(t.TempDir(), "none")); is || errors.Is(err, os.ErrNotExist) {
-		t.Errorf("no file: %v, %v", is, err)
+		t.Errorf("FindFileLog of a missing file = %v, %v; want false and no error", is, err)
 	}
 }

@@ -26,8 +26,8 @@ const (
 // within these limits delays them by a fraction of a millisecond.
 const (
 	throttledKeys       = 100
-	throttledBytes      = 32 << 10  // size in the server's memory; it determines the time of DUMP more than the payload's size does
-	throttledGatherFrom = 256 << 10 // values from this size are read in pieces; without other clients, the limit is gatherFrom
+	throttledBytes      = 32 << 10  // in-memory size, which predicts the duration of DUMP better than the payload size does
+	throttledGatherFrom = 256 << 10 // values at least this large are read in pieces; without other clients, gatherFrom applies
 )
 
 // fetcher reads the values of keys by their names.
@@ -38,7 +38,7 @@ type fetcher struct {
 	sink        *sink
 	mean        int    // mean size of the last values
 	expiryWord  []byte // the command that reads a key's expiry time
-	ahead       int64  // how far the clock of the server's expiry times is ahead; see clocks.sourceAhead
+	ahead       int64  // clock offset of the server's expiry times; see clocks.sourceAhead
 	wanted      [][]byte
 	sizes       []int // sizes of the wanted values in the server's memory; 0: unknown
 }
@@ -87,7 +87,7 @@ func (f *fetcher) read(names [][]byte) error {
 // readGroup reads those keys of a group that the filters accept.
 func (f *fetcher) readGroup(names [][]byte) error {
 	f.wanted = f.wanted[:0]
-	ended := "" // prefix of a run that has ended
+	ended := "" // key prefix of a run that has ended
 	for _, name := range names {
 		if !f.c.wants(name) {
 			continue
@@ -123,9 +123,9 @@ func (f *fetcher) readGroup(names [][]byte) error {
 	return nil
 }
 
-// isRunning reports whether a run of loadgen uses the keys with a prefix now,
-// or used them when the copy first asked. The copy leaves out such keys, since
-// the run removes them at its end.
+// isRunning reports whether a loadgen run is using the given key prefix, or was
+// using it at an earlier check. The copy skips such keys, since the run deletes
+// them when it ends.
 func (f *fetcher) isRunning(prefix string) (bool, error) {
 	f.c.mu.Lock()
 	known := f.c.runs[prefix]
@@ -145,7 +145,7 @@ func (f *fetcher) isRunning(prefix string) (bool, error) {
 	return true, nil
 }
 
-// window returns how many of the next values to read at once. sizes holds their
+// window returns how many of the next values to read at once, given their
 // sizes.
 func (f *fetcher) window(sizes []int) (n int) {
 	if !f.c.throttle.needed() {
@@ -194,7 +194,7 @@ func (f *fetcher) readLarge() error {
 		if err != nil {
 			return err
 		}
-		if reply.IsError() && !redirects(reply) { // the server refuses the command, so that the size stays unknown
+		if reply.IsError() && !redirects(reply) { // the server refuses the command, so the size stays unknown
 			f.l.sizeless = true
 		}
 		size, _ := strconv.Atoi(string(reply.Text)) // 0 if the key no longer exists, or is on another node
@@ -230,8 +230,8 @@ func (f *fetcher) readLarge() error {
 	return nil
 }
 
-// pickKinds removes keys from the wanted ones if the filter excludes their
-// types. It does so before their values are read.
+// pickKinds drops from f.wanted the keys whose types the filter excludes,
+// before their values are read.
 func (f *fetcher) pickKinds() error {
 	if f.c.Kinds == nil || len(f.wanted) == 0 {
 		return nil
@@ -264,9 +264,9 @@ func (f *fetcher) pickKinds() error {
 }
 
 // readValues reads the values and expiry times of some keys. It reads each
-// value before its expiry time. If the key changes in between, the expiry time
-// is therefore the newer of the two, and the key cannot expire earlier on the
-// target than on the source.
+// value before its expiry time. If the key changes in between, the copy thus
+// gets the new expiry time, and the key cannot expire earlier on the target
+// than on the source.
 func (f *fetcher) readValues(names [][]byte) error {
 	for _, name := range names {
 		f.l.queue(wordDump, name)
@@ -362,10 +362,9 @@ var (
 // goneMillis is a server's reply for a key that does not exist.
 const goneMillis = -2
 
-// expiry reads the reply to the command f.expiryWord. next returns the
-// next reply. expiry returns the Unix time in milliseconds at which the key
-// expires. It returns 0 if the key never expires, and goneMillis if the key
-// does not exist.
+// expiry calls next to read the reply to the command f.expiryWord. It returns
+// the key's expiry time in Unix milliseconds, 0 if the key never expires, or
+// goneMillis if the key does not exist.
 func (f *fetcher) expiry(next func() (resp.Reply, error)) (int64, error) {
 	reply, err := next()
 	if err != nil || reply.IsError() {

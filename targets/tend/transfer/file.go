@@ -50,8 +50,8 @@ func (f file) read(ctx context.Context, c *copying) error {
 	return nil
 }
 
-// check compares the file with its checksum, which is in the last 8 bytes.
-// Dragonfly may write further bytes after the checksum, to fill the last block.
+// check verifies the file's checksum, which is in the last 8 bytes. Dragonfly
+// may write padding after the checksum to fill the last block.
 func (f file) check(ctx context.Context, in *os.File) error {
 	info, err := in.Stat()
 	if err != nil {
@@ -88,8 +88,8 @@ func (f file) check(ctx context.Context, in *os.File) error {
 	return err
 }
 
-// isPaddedDump reports whether a file contains a complete dump with a correct
-// checksum. Only bytes that fill the last block may follow.
+// isPaddedDump reports whether a file holds a complete dump with a correct
+// checksum, followed only by padding up to the end of the block.
 func isPaddedDump(in *os.File, size int64) bool {
 	if size%rdb.BlockBytes != 0 {
 		return false

@@ -32,11 +32,11 @@ type FileLog struct {
 // magicBytes is the number of bytes that identify the type of a file.
 const magicBytes = 9
 
-// FindFileLog returns the append-only file at a path. The path names a
-// manifest, a folder or a file of commands. A file of commands may begin with a
-// dump. The manifest of a folder may also be in a folder directly below it. The
-// second result reports whether there is an append-only file at the path. A
-// dump without commands is none.
+// FindFileLog returns the append-only file at path, which names a manifest, a
+// directory or a file of commands. A file of commands may begin with a dump.
+// For a directory, the manifest may also be in an immediate subdirectory. The
+// second result reports whether path is an append-only file; a plain dump
+// without commands is not.
 func FindFileLog(path string) (l *FileLog, is bool, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -49,7 +49,7 @@ func FindFileLog(path string) (l *FileLog, is bool, err error) {
 			found = append(found, names...)
 		}
 		if len(found) != 1 {
-			return nil, true, fmt.Errorf("%s: want a folder with the manifest of one append-only file, which has %d", path, len(found))
+			return nil, true, fmt.Errorf("%s: want a folder with exactly one append-only file manifest, found %d", path, len(found))
 		}
 		path = found[0]
 	}

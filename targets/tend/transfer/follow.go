@@ -15,10 +15,10 @@ import (
 
 // The intervals of a follower.
 const (
-	roundPause     = 20 * time.Millisecond // pause after each copy of the changed keys; several changes of a key in this time are copied once
+	roundPause     = 20 * time.Millisecond // pause between rounds; a key that changes repeatedly during the pause is copied once
 	retryPause     = 200 * time.Millisecond
-	primariesEvery = time.Second // time between two searches for new primaries
-	logEvery       = time.Minute // time between two lines in the log that say that the copy still follows the source
+	primariesEvery = time.Second // how often to look for new primaries
+	logEvery       = time.Minute // how often to log that the copy is still following the source
 	lastRoundLimit = 10 * time.Second
 )
 
@@ -27,11 +27,11 @@ const (
 //	watchers ──names──► changed ──round──► their values, read from the source and written to the target
 //
 // Each key arrives whole, but the keys of one transaction may arrive one after
-// the other. Each copy of the changed keys is a round. A round begins when all
-// keys of the round before are written. An older value therefore never
-// overwrites a newer one. If a watcher may have missed changes, the follower
-// reads every key again. It does so at the beginning of a copy, and after a
-// failover of the source.
+// the other. A round is one pass that copies the changed keys. It begins only
+// when the previous round has written all its keys, so an older value never
+// overwrites a newer one. Whenever a watcher may have missed changes, the
+// follower reads every key again: at the start of a copy, and after a failover
+// of the source.
 type follower struct {
 	c       *copying
 	source  running
@@ -43,7 +43,7 @@ type follower struct {
 	mu       sync.Mutex
 	watchers map[string]*watcher
 	again    bool              // every key must be read again
-	flush    bool              // the source has deleted all its keys by a command
+	flush    bool              // the source was flushed
 	troubles map[string]string // the last error of each node, by address
 	failure  error
 
@@ -57,8 +57,7 @@ type follower struct {
 	watching  sync.WaitGroup
 }
 
-// mark holds the replication offsets of all primaries of the source at one
-// time.
+// mark holds the replication offsets of all source primaries at one instant.
 type mark struct {
 	at      time.Time // zero if the mark is empty
 	offsets map[string]int64
@@ -123,7 +122,7 @@ func (f *follower) step(ctx context.Context) (done bool, err error) {
 		}
 		if f.copied {
 			copiedAgain, err := f.c.copyFailedAgain(ctx, f.source)
-			if copiedAgain { // keys may exist again that were considered deleted
+			if copiedAgain { // keys that were considered deleted may exist again
 				f.readAgain()
 			}
 			if err != nil {
@@ -172,9 +171,9 @@ func (f *follower) step(ctx context.Context) (done bool, err error) {
 	return f.switchOver(ctx)
 }
 
-// due reports whether a watcher follows every primary. It also reports whether
-// every key must be read again, and whether the source has deleted all its
-// keys. If ready is true, it resets the other two.
+// due reports whether every primary has an active watcher (ready), whether
+// every key must be read again, and whether the source was flushed. If ready is
+// true, it clears f.again and f.flush.
 func (f *follower) due() (ready, again, flush bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -196,14 +195,14 @@ func (f *follower) mustReadAgain() bool {
 	return f.again
 }
 
-// readAgain orders that every key is read again.
+// readAgain requests that every key be read again.
 func (f *follower) readAgain() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.again = true
 }
 
-// recordFlush records that the source has deleted all its keys by a command.
+// recordFlush records that a command has deleted all keys of the source.
 func (f *follower) recordFlush() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -223,8 +222,8 @@ func (f *follower) failed() error {
 	return f.failure
 }
 
-// reportTrouble reports an error that interrupts the copy, but not the same
-// error twice. If err is nil, it reports that the copy continues.
+// reportTrouble reports an error that interrupts the copy, unless it repeats
+// the previous one. If err is nil, it reports that the copy has resumed.
 func (f *follower) reportTrouble(addr string, err error) {
 	text := ""
 	if err != nil {
@@ -274,10 +273,9 @@ func (f *follower) watchPrimaries(ctx context.Context) error {
 }
 
 // readAll reads every key of the source, and writes the keys that the target
-// lacks. flush reports whether the source has deleted all its keys by a
-// command.
+// lacks. The flush argument reports whether the source was flushed.
 func (f *follower) readAll(ctx context.Context, flush bool) error {
-	if f.c.took == 0 { // until now, the copy has waited until the source accepted it as a replica
+	if f.c.took == 0 { // so far the copy has only waited for the source to accept it as a replica
 		f.c.recordBegin()
 	}
 	f.c.owned.startReading()
@@ -297,8 +295,7 @@ func (f *follower) readAll(ctx context.Context, flush bool) error {
 	})
 }
 
-// flushedAtOnce is the largest number of names of deleted keys that are held in
-// memory.
+// flushedAtOnce limits how many names of deleted keys are held in memory.
 const flushedAtOnce = 100_000
 
 // copy copies the keys with the given names. It deletes keys that the source no
@@ -314,8 +311,9 @@ func (f *follower) copy(ctx context.Context, names []string) error {
 	return err
 }
 
-// round copies the changed keys. due is the current time: large values that
-// were copied recently must wait. If due is zero, no key must wait.
+// round copies the changed keys. The argument due is the current time; large
+// values that were copied shortly before it are postponed. If due is zero, no
+// key is postponed.
 func (f *follower) round(ctx context.Context, due time.Time) error {
 	if f.mark.at.IsZero() {
 		f.mark = f.measure(ctx)
@@ -367,8 +365,8 @@ func (f *follower) reached(m mark) bool {
 	return true
 }
 
-// lag returns the age of the last state of the source that the target has
-// completely.
+// lag returns how far the target is behind: the age of the latest source state
+// that it holds completely.
 func (f *follower) lag() time.Duration {
 	if f.current.IsZero() {
 		return time.Since(f.c.begun)
@@ -386,8 +384,8 @@ func (f *follower) note(switched bool) error {
 	return f.c.journal.write(&LogLine{Event: event, Time: f.noted.UTC().Format(time.RFC3339), Changes: f.counts.Followed.Load()})
 }
 
-// isTemporary reports whether an error may end by itself, because a server may
-// return or because slots of the cluster are moving.
+// isTemporary reports whether an error may clear up by itself, for example when
+// a server comes back or slots finish moving.
 func isTemporary(err error) bool {
 	var network net.Error
 	if errors.As(err, &network) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, context.DeadlineExceeded) {
@@ -396,7 +394,7 @@ func isTemporary(err error) bool {
 	return containsAny(err.Error(), "CLUSTERDOWN", "LOADING", "MASTERDOWN", "TRYAGAIN", "READONLY", "MOVED", "nobody owns")
 }
 
-// containsAny reports whether a text contains one of the parts.
+// containsAny reports whether text contains any of the substrings.
 func containsAny(text string, parts ...string) bool {
 	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
 }

@@ -65,23 +65,23 @@ func TestChangedKeys(t *testing.T) {
 	}
 }
 
-// TestLargeValuesAreCopiedRarely checks that a large value that changes all the
-// time is copied only from time to time.
+// TestLargeValuesAreCopiedRarely checks that a large value that changes
+// constantly is copied only occasionally.
 func TestLargeValuesAreCopiedRarely(t *testing.T) {
 	c := newChanges()
 	c.recordCopy([]byte("large"), heavyBytes)
 	c.recordCopy([]byte("small"), heavyBytes-1)
 	c.add([][]byte{[]byte("large"), []byte("small"), []byte("small")})
 	if names, left := c.take(time.Now()); len(names) != 1 || names[0] != "small" || !left {
-		t.Errorf("at once: %q, left %v", names, left)
+		t.Errorf("immediate take = %q, left %v; want only the small key, and true", names, left)
 	}
 	if names, left := c.take(time.Now().Add(time.Minute)); len(names) != 1 || names[0] != "large" || left {
-		t.Errorf("later: %q, left %v", names, left)
+		t.Errorf("take a minute later = %q, left %v; want only the large key, and false", names, left)
 	}
 }
 
-// startFollowing starts a copy that follows its source. It returns when
-// everything is copied. end ends the copy in the same way as Ctrl-C.
+// startFollowing starts a copy that follows its source, and returns once
+// everything is copied. The returned function stops the copy as Ctrl-C would.
 func startFollowing(t *testing.T, from Source, to *server, o Options) (p *Progress, end func() (*Summary, error)) {
 	t.Helper()
 	ctx, cancel := context.WithCancelCause(context.Background())
@@ -113,7 +113,7 @@ func startFollowing(t *testing.T, from Source, to *server, o Options) (p *Progre
 		select {
 		case r = <-ended:
 			if o.Switch == nil {
-				t.Fatalf("the copy has ended: %+v, %v", r.s, r.err)
+				t.Fatalf("the copy ended early: %+v, %v", r.s, r.err)
 			}
 			return true
 		default:
@@ -129,7 +129,7 @@ func until(t *testing.T, what string, is func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); !is(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("not within a minute: %s", what)
+			t.Fatalf("timed out after a minute waiting until %s", what)
 		}
 	}
 }
@@ -165,21 +165,21 @@ func TestFollow(t *testing.T) {
 	awaitLastChange(t, source, target)
 	compare(t, source, target)
 	if got := target.Text("PEXPIRETIME", "expires:4"); got != "4000000000123" {
-		t.Errorf("expires:4 expires at %s", got)
+		t.Errorf("expires:4 expires at %s, want 4000000000123", got)
 	}
 	source.Value("CLIENT", "KILL", "TYPE", "replica")
 	source.Value("SADD", "few", "after the cut")
 	awaitLastChange(t, source, target)
 	compare(t, source, target)
 	if full := source.infoField("sync_full"); full != "1" {
-		t.Errorf("%s full syncs, want 1: a cut link goes on", full)
+		t.Errorf("%s full syncs, want 1: a dropped connection must resume with a partial sync", full)
 	}
 	source.Text("FLUSHALL")
 	source.Text("SET", "after", "v")
 	awaitLastChange(t, source, target)
 	until(t, "the flushed keys are deleted", func() bool { return target.Text("DBSIZE") == "2" })
 	if s, err := end(); err != nil || s.Followed == 0 {
-		t.Errorf("the end: %+v, %v", s, err)
+		t.Errorf("copy returned %+v, %v; want followed changes and no error", s, err)
 	}
 }
 
@@ -192,8 +192,8 @@ func (s *server) infoField(name string) string {
 	return ""
 }
 
-// TestSwitch writes to the source until the source delays writes, so that
-// clients can switch. All acknowledged writes must be on the target.
+// TestSwitch writes to the source until the copy pauses its writes for the
+// switch. All acknowledged writes must be on the target.
 func TestSwitch(t *testing.T) {
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t)
@@ -213,17 +213,17 @@ func TestSwitch(t *testing.T) {
 	_, end := startFollowing(t, Running(source.nodes()), target, Options{Log: log, Switch: &Switch{MaxLag: time.Second, Pause: time.Minute}})
 	s, err := end()
 	if err != nil || s.Switched == nil {
-		t.Fatalf("%+v, %v", s, err)
+		t.Fatalf("copy returned %+v, %v; want a completed switch", s, err)
 	}
 	compare(t, source, target)
 	if got := target.Text("GET", "counter"); got != strconv.FormatInt(acknowledged.Load(), 10) {
-		t.Errorf("the target has write %s, and %d was acknowledged", got, acknowledged.Load())
+		t.Errorf("the target's counter is %s, want the last acknowledged value, %d", got, acknowledged.Load())
 	}
 	done.Store(true)
 	source.Text("CLIENT", "UNPAUSE")
 	<-stopped
 	if _, err := Copy(context.Background(), Running(source.nodes()), target.nodes(), Options{Log: log}); err == nil || !strings.Contains(err.Error(), "to switch to the target") {
-		t.Errorf("a copy after the switch: %v", err)
+		t.Errorf("Copy after the switch: got %v, want a refusal", err)
 	}
 }
 
@@ -260,7 +260,7 @@ func TestFollowWithoutPSYNC(t *testing.T) {
 	source.Text("ACL", "SETUSER", "default", "-psync")
 	_, err := Copy(context.Background(), Running(source.nodes()), target.nodes(), Options{Follow: true, Log: filepath.Join(t.TempDir(), "log")})
 	if !errors.Is(err, errNoPSYNC) {
-		t.Errorf("%v", err)
+		t.Errorf("Copy returned %v, want errNoPSYNC", err)
 	}
 }
 
@@ -291,8 +291,8 @@ func TestFollowFailover(t *testing.T) {
 	awaitLastChange(t, second, target)
 }
 
-// TestSwitchTakesTooLong stops the target while the source delays writes. The
-// source must accept writes again, and the copy must continue.
+// TestSwitchTakesTooLong stalls the target while writes to the source are
+// paused. The source must accept writes again, and the copy must continue.
 func TestSwitchTakesTooLong(t *testing.T) {
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t)
@@ -320,10 +320,10 @@ func TestSwitchTakesTooLong(t *testing.T) {
 	select {
 	case <-resumed:
 	case err := <-ended:
-		t.Fatalf("the copy has ended: %v", err)
+		t.Fatalf("the copy ended early: %v", err)
 	}
-	source.Text("SET", "a", "3") // the source does not reply while it delays writes
-	until(t, "the copy goes on", func() bool { return target.Text("GET", "a") == "3" })
+	source.Text("SET", "a", "3") // the source does not reply while its writes are paused
+	until(t, "the copy resumes", func() bool { return target.Text("GET", "a") == "3" })
 	cancel(errors.New("the test ends"))
 	if err := <-ended; err != nil {
 		t.Error(err)
@@ -383,7 +383,7 @@ func TestFollowMovingSlots(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the target has every last value", func() bool {
+	until(t, "the target has the latest value of every key", func() bool {
 		for key, value := range last {
 			if target.Value("GET", key).Text != value {
 				return false
@@ -393,8 +393,8 @@ func TestFollowMovingSlots(t *testing.T) {
 	})
 }
 
-// TestFollowTypes starts a copy again, now only for hashes. Keys of other types
-// that were copied before must stay. A hash that becomes a string must be
+// TestFollowTypes restarts a copy with a filter for hashes only. Keys of other
+// types that were copied before must stay. A hash that becomes a string must be
 // deleted.
 func TestFollowTypes(t *testing.T) {
 	t.Parallel()
@@ -413,6 +413,6 @@ func TestFollowTypes(t *testing.T) {
 		return target.Text("EXISTS", "last") == "1" && target.Text("EXISTS", "hash") == "0"
 	})
 	if got := target.Text("GET", "string"); got != "1" {
-		t.Errorf("a string that the filter leaves out is %q", got)
+		t.Errorf("the filtered-out string is %q on the target, want its old value 1", got)
 	}
 }

@@ -17,7 +17,7 @@ import (
 // a DUMP. Large values are therefore read in pieces. WATCH shows whether the
 // value has changed in that time; if it has, it is read again.
 const (
-	gatherFrom  = 4 << 20 // values of this size in the server's memory, in bytes, are read in pieces
+	gatherFrom  = 4 << 20 // values that take at least this many bytes of server memory are read in pieces
 	gatherTries = 3
 	// gatherElements is the number of elements in one piece. With 2000
 	// elements, other clients of a busy server would wait for 10 ms.
@@ -35,7 +35,7 @@ type gathering struct {
 
 	body     []byte
 	elements uint64
-	expiring bool // some fields of the hash expire, so that the payload has an expiry time for each field
+	expiring bool // some fields of the hash expire, so the payload has an expiry time for each field
 	// seen holds the hashes of the elements that were read, because SCAN
 	// may return an element twice if the value changes. It is nil at the
 	// first attempt, whose result counts only if the value has not changed.
@@ -44,11 +44,11 @@ type gathering struct {
 }
 
 // gather reads a value in pieces, and calls awaitTurn before each piece. It
-// returns nil in three cases: only DUMP can read the value, the key does not
-// exist, or it is on another node now.
+// returns nil if only DUMP can read the value, if the key does not exist, or if
+// the key has moved to another node.
 //
-// A set, hash or sorted set may change all the time. The result then contains
-// each element as it was at some time during the reading.
+// If a set, hash or sorted set keeps changing, the result contains each element
+// as it was at some moment during the read.
 func (l *link) gather(name []byte, awaitTurn func(elements, bytes int) error) (payload []byte, err error) {
 	expiring := false
 	for try := 1; ; try++ {
@@ -90,8 +90,7 @@ func (g *gathering) payload() []byte {
 	return rdb.AppendPayload(make([]byte, 0, len(g.body)+payloadRoom), t, version, append(head, g.body...))
 }
 
-// payloadRoom is more than the number of bytes in a payload besides its
-// elements.
+// payloadRoom is an upper bound on a payload's overhead in bytes.
 const payloadRoom = 64
 
 // request sends a command and returns the reply. ok is false if the server
@@ -105,8 +104,8 @@ func (g *gathering) request(words ...[]byte) (reply resp.Reply, ok bool, err err
 	return reply, err == nil && !reply.IsError(), err
 }
 
-// read reads the value once. whole is false if the value cannot be read in
-// pieces. steady is false if the value has changed in that time.
+// read reads the value once. The result whole is false if the value cannot be
+// read in pieces, and steady is false if it changed during the read.
 func (g *gathering) read() (whole, steady bool, err error) {
 	if _, ok, err := g.request([]byte("WATCH"), g.name); !ok {
 		return false, false, err
@@ -215,8 +214,7 @@ func (g *gathering) scan() (whole bool, err error) {
 	}
 }
 
-// take adds elements to the payload. width is the number of texts in each
-// element.
+// take adds elements to the payload. Each element consists of width strings.
 func (g *gathering) take(texts [][]byte, width int) error {
 	times, err := g.expiries(texts)
 	if err != nil {

@@ -33,10 +33,10 @@ type journal struct {
 	batch atomic.Int64
 }
 
-// openJournal opens or creates a log. It reads from the log which keys earlier
-// runs have written, and records them in o. source and target are the addresses
-// of their nodes. It returns an error if the log belongs to another copy. If
-// dry is true, it only reads the log, and returns no journal.
+// openJournal opens or creates a log, and records in o the keys that earlier
+// runs have written. The arguments source and target list the node addresses of
+// the two sides. It returns an error if the log belongs to another copy. If dry
+// is true, it only reads the log, and returns no journal.
 func openJournal(path string, source, target []string, o *owned, dry bool) (j *journal, err error) {
 	flags := os.O_RDWR | os.O_CREATE
 	if dry {
@@ -90,8 +90,8 @@ func openLog(path string, flags int, each func(*LogLine) error) (j *journal, err
 type resumeState struct {
 	owned   *owned
 	begin   *LogLine           // first line of the latest run; earlier runs may name other nodes
-	pending map[int64][]LogKey // batches without a line that says that they were written
-	twice   map[uint64]bool    // hashes of keys that were written twice, so that their last value is unknown
+	pending map[int64][]LogKey // batches not yet logged as written
+	twice   map[uint64]bool    // hashes of keys that were written twice, so their last value is unknown
 }
 
 // line reads the next line of the log.
@@ -128,14 +128,14 @@ func (r *resumeState) line(l *LogLine) error {
 	return nil
 }
 
-// isOf reports whether a log belongs to copies between two sides. begin is the
-// first line of its latest run.
+// isOf reports whether a log belongs to a copy from source to target, judging
+// by the first line of its latest run.
 func isOf(begin *LogLine, source, target []string) bool {
 	return overlap(begin.Source, source) && overlap(begin.Target, target)
 }
 
 // overlap reports whether two lists have an element in common. One common
-// address is enough, since a cluster may have got new nodes.
+// address is enough, since a cluster may have gained new nodes.
 func overlap(a, b []string) bool {
 	return slices.ContainsFunc(a, func(one string) bool { return slices.Contains(b, one) })
 }
@@ -156,8 +156,8 @@ func (j *journal) write(l *LogLine) error {
 	return nil
 }
 
-// begin writes a line on keys that will be written next. It returns the number
-// of this batch, which the caller passes to written.
+// begin logs the keys that are about to be written. It returns the batch
+// number, which the caller passes to j.written.
 func (j *journal) begin(node string, keys []LogKey) (batch int64, err error) {
 	if j == nil || len(keys) == 0 {
 		return 0, nil
@@ -194,8 +194,8 @@ func (j *journal) close(complete bool) error {
 	return errors.Join(err, j.file.Sync(), j.file.Close())
 }
 
-// earlier calls a function with the name of every key in the log that the copy
-// has begun to write. It may pass the same name several times.
+// earlier calls each with the name of every logged key that the copy has begun
+// to write. It may pass the same name several times.
 func (j *journal) earlier(each func(name []byte) error) error {
 	_, err := ReadLog(io.NewSectionReader(j.file, 0, j.size), func(l *LogLine) error {
 		if l.Event != EventWrite {
@@ -249,9 +249,9 @@ func knownAs(ctx context.Context, side Source) []string {
 	return names
 }
 
-// FindLog returns the path of the newest log of copies between two sides, among
-// the files that match a pattern. It also finds the log if other nodes are the
-// primaries now. It returns "" if there is no such log.
+// FindLog returns the newest file that matches pattern and is the log of a copy
+// between the two sides, or "" if there is none. It finds the log even if
+// different nodes are the primaries now.
 func FindLog(ctx context.Context, pattern string, from Source, to *nodes.Nodes) (string, error) {
 	paths, err := filepath.Glob(pattern)
 	if err != nil || len(paths) == 0 {

@@ -14,17 +14,18 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// The things that clients may need on a server besides the keys of database 0.
-// A copy does not include any of them.
+// Kinds of server state, other than the keys of database 0, that clients may
+// need. A copy includes none of them.
 const (
 	Databases = "databases" // keys in other databases
-	Functions = "functions" // libraries of FUNCTION LOAD
+	Functions = "functions" // libraries loaded with FUNCTION LOAD
 	Users     = "users"     // users of the access control list
 	Scripts   = "scripts"   // scripts for EVALSHA
-	Settings  = "settings"  // keyspace events, eviction and the limit of connections
+	Settings  = "settings"  // keyspace events, eviction and the connection limit
 )
 
-// Needs returns the names of these things.
+// Needs returns the kinds of server state that clients may need but a copy does
+// not include.
 func Needs() []string { return []string{Databases, Functions, Users, Scripts, Settings} }
 
 // Lack describes something that the source has and that the target lacks.
@@ -34,8 +35,8 @@ type Lack struct {
 	Text string `json:"text"`
 }
 
-// inventory holds everything besides the keys of database 0 that a server
-// offers to its clients, or that a whole cluster offers.
+// inventory holds what a server or cluster offers its clients, apart from the
+// keys of database 0.
 type inventory struct {
 	keys        map[string]int64  // number of keys in each database except database 0
 	functions   map[string]string // code of the libraries, by name
@@ -45,7 +46,7 @@ type inventory struct {
 	events      string            // notify-keyspace-events
 	evicts      string            // eviction policy; "": the server never evicts keys
 	clients     int64             // number of connected clients
-	room        int64             // number of further clients that may connect
+	room        int64             // connection limit (maxclients)
 	unknown     map[string]error  // errors for the kinds that could not be read
 }
 
@@ -160,7 +161,7 @@ func askUsers(ctx context.Context, n *nodes.Nodes, i int, into map[string]bool) 
 // otherwise. A server without the command has nothing that the command would
 // list.
 func unlessUnknown(err error) error {
-	if containsAny(strings.ToLower(err.Error()), "unknown command", "unknown subcommand", "is not supported") { // the last one is the reference server's
+	if containsAny(strings.ToLower(err.Error()), "unknown command", "unknown subcommand", "is not supported") { // the last wording is used by the reference server
 		return nil
 	}
 	return err
@@ -204,14 +205,14 @@ func (from *inventory) compare(to *inventory) (lacks []Lack) {
 	return lacks
 }
 
-// missing returns a text with the first few names for which isThere returns
-// false.
+// missing returns a comma-separated list of the first few names for which
+// isThere returns false.
 func missing[T any](all map[string]T, isThere func(name string) bool) string {
 	return firstFew(slices.DeleteFunc(slices.Sorted(maps.Keys(all)), isThere), 5)
 }
 
-// firstFew joins texts with commas. Of those after the first few, it gives only
-// the number.
+// firstFew joins the first few strings with commas, and adds a count of the
+// rest.
 func firstFew(texts []string, few int) string {
 	if more := len(texts) - few; more > 0 {
 		texts = append(texts[:few], fmt.Sprintf("%d more", more))
@@ -219,9 +220,8 @@ func firstFew(texts []string, few int) string {
 	return strings.Join(texts, ", ")
 }
 
-// without returns the flags that are in the first text but not in the second.
-// Both texts are values of notify-keyspace-events. The flag A stands for all
-// kinds of events except two.
+// without returns the characters of flags that are not in others. Both are
+// values of notify-keyspace-events, where A is an alias for most event classes.
 func without(flags, others string) string {
 	const all = "g$lshzxetd"
 	others = strings.ReplaceAll(others, "A", all)

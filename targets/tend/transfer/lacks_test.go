@@ -9,9 +9,8 @@ import (
 	"time"
 )
 
-// TestSwitchNeeds copies for clients that need more than the keys of database
-// 0. The clients must not switch while the target lacks something, unless the
-// user has allowed that.
+// In TestSwitchNeeds, clients need more than the keys of database 0. They must
+// not switch while the target lacks something, unless the user allows it.
 func TestSwitchNeeds(t *testing.T) {
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t)
@@ -33,7 +32,7 @@ func TestSwitchNeeds(t *testing.T) {
 		refused(t, Running(source.nodes()), target.nodes(), o, test.want)
 		refused(t, Running(source.nodes()), target.nodes(), o, "--without "+test.what)
 		if has := target.Text("DBSIZE"); has != "0" {
-			t.Errorf("%s: %s keys were copied", test.what, has)
+			t.Errorf("%s: %s keys were copied, want none", test.what, has)
 		}
 		test.needs(target)
 	}
@@ -44,7 +43,7 @@ func TestSwitchNeeds(t *testing.T) {
 	o.Without = []string{Settings, Scripts}
 	s, err := Copy(t.Context(), Running(source.nodes()), target.nodes(), o)
 	if err != nil || s.Switched == nil {
-		t.Fatalf("the target has everything: %+v, %v", s, err)
+		t.Fatalf("Copy = %+v, %v; want a switch now that the target lacks nothing required", s, err)
 	}
 }
 
@@ -57,16 +56,17 @@ func TestInventory(t *testing.T) {
 	}
 	want := []string{"functions functions of f", "scripts 3 cached scripts", "settings a memory that keeps all keys", "settings room for 20 connections"}
 	if !slices.EqualFunc(got, want, strings.HasPrefix) {
-		t.Errorf("%q", got)
+		t.Errorf("compare = %q, want the prefixes %q", got, want)
 	}
 	from.usesEvalSHA = false // clients have used only EVAL, which sends the whole script
 	if got := from.compare(&to); len(got) != 3 {
-		t.Errorf("%q", got)
+		t.Errorf("without EVALSHA, compare = %q, want 3 entries", got)
 	}
 }
 
-// TestServerWithoutACL uses a server without ACL commands, which has no
-// users to compare. A server that forbids these commands may have users.
+// TestServerWithoutACL checks that a server without ACL commands counts as
+// having no users to compare. A server that merely forbids these commands may
+// still have users.
 func TestServerWithoutACL(t *testing.T) {
 	for text, want := range map[string]bool{
 		"ERR unknown command 'ACL'":                                         true,
@@ -74,7 +74,7 @@ func TestServerWithoutACL(t *testing.T) {
 		"NOPERM this user has no permissions to run the 'acl|list' command": false,
 	} {
 		if got := unlessUnknown(errors.New(text)) == nil; got != want {
-			t.Errorf("%s: unknown is %v", text, got)
+			t.Errorf("%s: treated as an unknown command = %v, want %v", text, got, want)
 		}
 	}
 }

@@ -14,8 +14,8 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// answerLimit is the longest wait for a reply. Replies with large values take
-// long.
+// answerLimit is the longest wait for a reply. It is generous because replies
+// with large values are slow.
 const answerLimit = 2 * time.Minute
 
 // link is a connection that sends commands in pipelines. Only one goroutine may
@@ -24,7 +24,7 @@ type link struct {
 	*nodes.Conn
 	addr      string
 	announced string          // address that the cluster announces
-	ctx       context.Context // context of the copy; waiting reads end with it
+	ctx       context.Context // context of the copy; canceling it aborts blocked reads
 	out       []byte          // commands to send
 
 	used bool // the link was used before, and then kept for later use
@@ -70,8 +70,8 @@ func (l *link) send() error {
 // keptBytes is the largest buffer that is kept for later use.
 const keptBytes = 8 << 20
 
-// withAddr returns err with the address of the server. If the copy has ended,
-// it returns the reason for that instead.
+// withAddr prefixes err with the server's address. If the copy was canceled, it
+// returns the cause of the cancellation instead.
 func (l *link) withAddr(err error) error {
 	switch {
 	case err == nil:
@@ -134,7 +134,7 @@ func (r *route) refresh(ctx context.Context) error {
 	return nil
 }
 
-// link returns a connection to a node. The caller gives it back with done.
+// link returns a connection to a node. The caller must return it with r.done.
 func (r *route) link(ctx context.Context, addr string) (*link, error) {
 	r.mu.Lock()
 	idle := r.idle[addr]
@@ -149,9 +149,9 @@ func (r *route) link(ctx context.Context, addr string) (*link, error) {
 	return l, nil
 }
 
-// dial connects to a server, and asks it not to count reads as a use of keys.
-// Otherwise, an evicting server would consider all copied keys as used, and
-// evict other keys first.
+// dial connects to a server and sends CLIENT NO-TOUCH. Otherwise a server that
+// evicts keys would treat all copied keys as recently used, and evict other
+// keys first.
 func (r *route) dial(ctx context.Context, addr string) (*link, error) {
 	l, err := dial(ctx, r.access, addr)
 	if err != nil {
@@ -179,7 +179,7 @@ func (r *route) done(l *link, err error) {
 	defer r.mu.Unlock()
 	if !kept {
 		l.Close()
-		for _, other := range r.idle[l.announced] { // the server may have restarted, so that the other connections have probably failed too
+		for _, other := range r.idle[l.announced] { // the server may have restarted, so the other connections have probably failed too
 			other.Close()
 		}
 		delete(r.idle, l.announced)

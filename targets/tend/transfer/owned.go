@@ -6,9 +6,9 @@ import (
 	"sync"
 )
 
-// owned records the keys that the copy has written itself, in this run and in
-// earlier ones, which it knows from the log. For each key it holds a checksum
-// of the written value. It stores hashes instead of names, and so needs only 16
+// owned records the keys that the copy itself has written, in this run or,
+// according to the log, in earlier ones. For each key it holds a checksum of
+// the written value. It stores hashes instead of names, and so needs only 16
 // bytes per key.
 type owned struct {
 	seed         maphash.Seed
@@ -90,8 +90,7 @@ func (o *owned) isUnknownInLog(key []byte) bool {
 	return o.unknownInLog[o.hash(key)]
 }
 
-// noteUnknown records the keys from a line of the log whose checksums are
-// unknown.
+// noteUnknown records which of the logged keys have an unknown checksum.
 func (o *owned) noteUnknown(keys []LogKey) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -136,7 +135,7 @@ func (o *owned) isLeft(key []byte) bool {
 	return left
 }
 
-// forget records that a key of earlier runs no longer exists.
+// forget records that a key written by an earlier run no longer exists.
 func (o *owned) forget(key []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

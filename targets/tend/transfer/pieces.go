@@ -19,7 +19,7 @@ import (
 // step:
 //
 //	MULTI · RPUSH temp … · PEXPIRE temp · EXEC   for every piece
-//	LLEN temp                                    all are there
+//	LLEN temp                                    checks that none was lost
 //	MULTI · PERSIST temp · RENAME temp key · EXEC
 //
 // If the copy is killed, the temporary key expires.
@@ -28,7 +28,7 @@ const (
 	pieceTexts = 4000
 	pieceLife  = time.Minute // time to live of the temporary key after each piece
 	pieceTries = 5           // number of attempts for the whole value, since its node may fail
-	plainFrom  = 8 << 20     // strings from this size are written in pieces; it is large, since RESTORE is fast for strings
+	plainFrom  = 8 << 20     // strings at least this long are written in pieces; the threshold is high because RESTORE is fast for strings
 )
 
 // errNoPieces is the error for a value that only RESTORE can write.
@@ -47,9 +47,9 @@ func needsPieces(i *item) bool {
 	return false
 }
 
-// temporaryKey returns the name of the temporary key for a key, which is in the
-// same slot. The name never changes, so that the next run deletes the temporary
-// key of a killed one.
+// temporaryKey returns the name of the temporary key for a key. Both are in the
+// same slot. The name is deterministic, so the next run deletes a temporary key
+// that a killed run left behind.
 func temporaryKey(key []byte) []byte {
 	at := slot.Of(key)
 	for n := 0; ; n++ {
@@ -67,11 +67,11 @@ type pieces struct {
 	kind        rdb.Kind
 	temp        []byte
 
-	texts     []byte // texts of the current piece, one after the other: elements, fields and values, or members and scores
-	ends      []int  // end of each text in texts
+	texts     []byte // strings of the current piece, concatenated: elements, fields and values, or members and scores
+	ends      []int  // end offset of each string in p.texts
 	expiring  []expiry
 	begun     bool
-	length    int64 // length of the part that is written, as the server counts it
+	length    int64 // length written so far, as the server counts it
 	mayExpire int64 // number of fields with an expiry time; some may expire before the whole hash is written
 	refusal   string
 	err       error
@@ -79,7 +79,7 @@ type pieces struct {
 
 // expiry is the time at which a field of a hash expires.
 type expiry struct {
-	text     int // index of the field among the texts of its piece
+	text     int // index of the field among the strings of its piece
 	atMillis int64
 }
 
@@ -100,8 +100,9 @@ var (
 	pieceMillis = strconv.AppendInt(nil, pieceLife.Milliseconds(), 10)
 )
 
-// inPieces writes a value in pieces. If the target refuses one of them, refusal
-// is its error reply, and the target keeps no part of the value.
+// inPieces writes a value in pieces. If the target refuses a piece, inPieces
+// returns its error reply as the refusal, and the target keeps no part of the
+// value.
 func (w *writer) inPieces(i *item, act action) (refusal string, err error) {
 	for range pieceTries {
 		p := &pieces{redirecting: w.redirecting, kind: kindOf(i), temp: temporaryKey(i.key)}
@@ -120,7 +121,8 @@ func (w *writer) inPieces(i *item, act action) (refusal string, err error) {
 	return "", fmt.Errorf("the key %.200q was written %d times, and each time the target had lost a part of it before the end", i.key, pieceTries)
 }
 
-// Text adds a string, or the next text of an element, to the current piece.
+// Text adds a string value, or the next string of a collection, to the current
+// piece.
 func (p *pieces) Text(text []byte) {
 	for p.kind == rdb.String && len(text) > pieceBytes {
 		p.add(text[:pieceBytes])
@@ -232,8 +234,8 @@ func (p *pieces) moveToKey(i *item, act action) bool {
 	return true
 }
 
-// number sends a command about a key and returns the number in the reply. It
-// returns -1 if the reply has none.
+// number sends a command for a key and returns the integer reply, or -1 if the
+// reply is not an integer.
 func (p *pieces) number(command, key []byte) int64 {
 	reply, err := p.redirecting.ask(key, command, key)
 	n, bad := strconv.ParseInt(string(reply.Text), 10, 64)

@@ -35,29 +35,30 @@ func TestPieces(t *testing.T) {
 	target.Value("RPUSH", string(temporaryKey([]byte("list"))), "left by a copy that was killed")
 	mustCopy(t, Running(source.nodes()), target.nodes(), Options{OnConflict: Replace})
 	if n, _ := target.Value("DBSIZE").Int(); n != 5 {
-		t.Errorf("the target has %d keys: %v", n, target.Value("KEYS", "*"))
+		t.Errorf("the target has %d keys, want 5: %v", n, target.Value("KEYS", "*"))
 	}
 	for _, key := range []string{"string", "list", "set", "hash", "sorted set"} {
 		if !sameValue(source, target, key) {
-			t.Errorf("%s differs", key)
+			t.Errorf("key %q differs between source and target", key)
 		}
 		if a, b := source.Value("PEXPIRETIME", key), target.Value("PEXPIRETIME", key); fmt.Sprint(a) != fmt.Sprint(b) {
 			t.Errorf("%s expires at %v, on the source at %v", key, b, a)
 		}
 	}
 	if stats := target.Text("INFO", "commandstats"); strings.Contains(stats, "cmdstat_restore:") {
-		t.Errorf("a large value was restored at once:\n%s", stats)
+		t.Errorf("a large value was written with a single RESTORE instead of in pieces:\n%s", stats)
 	}
 }
 
-// TestPiecesOfExpiringFields copies a hash whose fields expire one by one.
+// TestPiecesOfExpiringFields copies a hash in which some fields have their own
+// expiry times.
 func TestPiecesOfExpiringFields(t *testing.T) {
 	source := &server{t: t, addr: peer.StartValkey(t, nil)}
 	source.Conn = peer.Dial(t, source.addr)
 	target := &server{t: t, addr: peer.StartValkey(t, nil)}
 	target.Conn = peer.Dial(t, target.addr)
 	if source.Value("COMMAND", "INFO", "HPEXPIREAT").Elems[0].Elems == nil {
-		t.Skip("the server has no fields that expire")
+		t.Skip("the server does not support hash field expiry")
 	}
 	words := []string{"HSET", "hash"}
 	for n := range 30_000 {
@@ -72,7 +73,7 @@ func TestPiecesOfExpiringFields(t *testing.T) {
 		t.Errorf("fields expire at %v, on the source at %v", got, want)
 	}
 	if !sameValue(source, target, "hash") {
-		t.Error("the hash differs")
+		t.Error("the hash differs between source and target")
 	}
 }
 
@@ -93,7 +94,7 @@ func TestTooLarge(t *testing.T) {
 				t.Fatal(err)
 			}
 			if len(s.Refused) != refused || refused > 0 && s.Refused[0].Example != "large" {
-				t.Errorf("refused: %+v", s.Refused)
+				t.Errorf("Refused = %+v, want %d entries for the large key", s.Refused, refused)
 			}
 			want := int64(5001 - refused)
 			if n, _ := target.Value("DBSIZE").Int(); n != want || s.Keys != want {
@@ -135,16 +136,16 @@ func TestGather(t *testing.T) {
 		}
 		if kind := s.Text("TYPE", key.Text); kind == "stream" {
 			if payload != nil {
-				t.Errorf("%s: a stream in pieces", key.Text)
+				t.Errorf("%s: gather returned a payload for a stream, want nil", key.Text)
 			}
 			continue
 		}
 		read++
 		if !rdb.Same(payload, []byte(s.Text("DUMP", key.Text))) {
-			t.Errorf("%s (%s) differs", key.Text, s.Text("TYPE", key.Text))
+			t.Errorf("%s (%s): the gathered payload differs from that of DUMP", key.Text, s.Text("TYPE", key.Text))
 		}
 	}
 	if read < 100 {
-		t.Errorf("only %d keys", read)
+		t.Errorf("compared only %d keys, want at least 100", read)
 	}
 }

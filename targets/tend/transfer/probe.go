@@ -10,9 +10,9 @@ import (
 	"slotbench/targets/tend"
 )
 
-// The times of the probes. A copy sends a few small requests per second to
-// source and target, and measures their latency. That shows how much the copy
-// delays other clients.
+// Probe intervals and durations. A copy sends small requests to source and
+// target, and measures their latency. This shows how much the copy delays other
+// clients.
 const (
 	probeFirst  = 4 * time.Millisecond   // time between two probes before the copy
 	probeLater  = 200 * time.Millisecond // time between two probes while a copy follows its source
@@ -21,7 +21,8 @@ const (
 )
 
 // Latency holds the latency of small requests to one side before, during and
-// after the copy. They use separate connections, as other clients do.
+// after the copy. The requests use their own connections, as other clients
+// would.
 type Latency struct {
 	Before tend.Quantiles `json:"before"`
 	During tend.Quantiles `json:"during"`
@@ -99,8 +100,8 @@ type prober struct {
 	end            context.CancelFunc
 }
 
-// newProber starts the probes. It returns when it has measured the latency
-// before the copy. observer gets each latency of the source.
+// newProber starts the probes, and returns once it has measured the latency
+// before the copy. Each latency of the source is also passed to the observer.
 func newProber(ctx context.Context, from, to *route, observer *throttle) *prober {
 	ctx, end := context.WithCancel(ctx)
 	p := &prober{end: end, target: &sideProbes{to: to, now: new(atomic.Int32)}}

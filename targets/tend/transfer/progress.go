@@ -11,7 +11,7 @@ import (
 type Progress struct {
 	// Expected is the number of keys in the source, or the size of a file
 	// in bytes. It is 0 if that is unknown. Seen counts the keys or bytes
-	// that were read until now, and ends at Expected.
+	// read so far, and ends at Expected.
 	Expected, Seen atomic.Int64
 
 	Verifying atomic.Bool // the copy is complete, and is now compared with the source
@@ -29,7 +29,7 @@ type Progress struct {
 
 	Following atomic.Bool  // everything is copied, and the copy now follows the changes of the source
 	Followed  atomic.Int64 // changes that were copied after that; a key counts each time it was written or deleted
-	LagNanos  atomic.Int64 // age of the newest state of the source that the target has completely
+	LagNanos  atomic.Int64 // how far the target is behind the source
 }
 
 // restart resets the counters, so that the whole source can be read again.
@@ -61,8 +61,8 @@ type Summary struct {
 	OtherDBs  int64     `json:"other_databases"`
 	Refused   []Refusal `json:"refused"`
 	Followed  int64     `json:"followed,omitempty"` // number of keys that were written or deleted after everything had been copied
-	// BytesPerSecond and the rates below are for the copy of all keys. They
-	// do not include later changes.
+	// BytesPerSecond and KeysPerSecond cover the initial copy of all keys,
+	// not later changes.
 	BytesPerSecond int64         `json:"bytes_per_second"`
 	KeysPerSecond  int64         `json:"keys_per_second"`
 	Latency        *Latencies    `json:"latency,omitempty"`
@@ -72,9 +72,9 @@ type Summary struct {
 	// Unread holds the slots of the source that no node served. Their keys
 	// may be missing on the target.
 	Unread []Unread `json:"unread,omitempty"`
-	// Lacks lists what the target lacks besides the copied keys, and what
-	// clients of the source may need. Warnings holds all other messages
-	// that a user should read.
+	// Lacks lists things other than keys of database 0 that clients may
+	// need but the target lacks. Warnings holds all other messages that a
+	// user should read.
 	Lacks    []Lack   `json:"target_lacks,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
 }

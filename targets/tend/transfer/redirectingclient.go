@@ -17,8 +17,8 @@ const (
 )
 
 // redirectingClient sends single commands to the current owner of a key's slot.
-// The copy uses it for the few keys whose slots move while it sends many
-// commands at once. Only one goroutine may use it.
+// The copy uses it for the few keys whose slots move during a pipeline. Only
+// one goroutine may use it.
 type redirectingClient struct {
 	ctx   context.Context
 	to    *route
@@ -48,8 +48,8 @@ func redirects(reply resp.Reply) bool {
 	return false
 }
 
-// ask sends a command about a key, until the node that has the key replies. The
-// reply may be an error. It is valid until the next call.
+// ask sends a command for a key, and retries until the node that has the key
+// replies. The reply may be an error. It is valid until the next call.
 func (r *redirectingClient) ask(key []byte, args ...[]byte) (resp.Reply, error) {
 	return r.run(key, string(args[0]), singleCommand(args), false)
 }
@@ -60,7 +60,7 @@ func singleCommand(args [][]byte) exchange {
 		l.queue(args...)
 		failed := l.send()
 		reply, err := l.next()
-		if failed != nil && (err != nil || !reply.IsError()) { // an error reply is better than err: it explains why the server has closed the connection
+		if failed != nil && (err != nil || !reply.IsError()) { // prefer an error reply to the send error: it explains why the server has closed the connection
 			err = failed
 		}
 		return reply, err

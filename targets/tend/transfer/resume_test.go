@@ -53,7 +53,7 @@ func TestResume(t *testing.T) {
 	target.Value("DEL", "theirs")
 	compare(t, source, target)
 	if again := mustCopy(t, from, to, o); again.Keys != 0 || again.Unchanged != s.Keys+s.Unchanged {
-		t.Errorf("after %+v nothing had changed, but %+v", s, again)
+		t.Errorf("after copy %+v, repeating it gave %+v; want all keys unchanged", s, again)
 	}
 }
 
@@ -70,9 +70,9 @@ func TestResumeFromLog(t *testing.T) {
 		lines []LogLine
 		want  string // the target's values of the keys "written", "begun", "gone" and "theirs", or the error
 	}{
-		{"nothing", nil, `already has the key "theirs"`},
-		{"a batch begun", []LogLine{{Event: EventWrite, Batch: 1, Keys: append(key("begun"), key("theirs")...)}}, "new new  new"},
-		{"a key kept", []LogLine{
+		{"no keys in the log", nil, `already has the key "theirs"`},
+		{"a batch was begun but not finished", []LogLine{{Event: EventWrite, Batch: 1, Keys: append(key("begun"), key("theirs")...)}}, "new new  new"},
+		{"a key was logged as kept", []LogLine{
 			{Event: EventWrite, Batch: 1, Keys: key("theirs")}, {Event: EventKept, Keys: key("theirs")}, {Event: EventWritten, Batch: 1},
 		}, `already has the key "theirs"`},
 		{"a key that is gone", []LogLine{
@@ -112,7 +112,7 @@ func TestEmptiedSource(t *testing.T) {
 	mustCopy(t, Running(source.nodes()), target.nodes(), o)
 	source.Text("FLUSHALL")
 	if _, err := Copy(context.Background(), Running(source.nodes()), target.nodes(), o); err == nil || !strings.Contains(err.Error(), "copied before (2)") {
-		t.Errorf("an empty source: %v", err)
+		t.Errorf("Copy from an emptied source: got %v, want an error about the lost keys", err)
 	}
 	if left := target.Text("DBSIZE"); left != "2" {
 		t.Errorf("%s of 2 keys are left on the target", left)
@@ -124,6 +124,6 @@ func TestLogOfAnotherCopy(t *testing.T) {
 	o := Options{Log: filepath.Join(t.TempDir(), "log")}
 	mustCopy(t, Running(source.nodes()), target.nodes(), o)
 	if _, err := Copy(context.Background(), Running(source.nodes()), other.nodes(), o); err == nil || !strings.Contains(err.Error(), "another one with --log") {
-		t.Errorf("a log of another copy: %v", err)
+		t.Errorf("Copy with the log of another copy: got %v, want a refusal", err)
 	}
 }

@@ -19,17 +19,17 @@ import (
 // source. They show how many of the source's keys the target already has.
 const sampledKeys = 100
 
-// growthShare limits how much of a node's growth between two checks is taken
-// into account, as a share of its maxmemory. Without this limit, a fast copy to
-// a small server would end long before the server is full.
+// growthShare caps the growth between two checks that guardRoom takes into
+// account, as a fraction of the node's maxmemory. Without the cap, a fast copy
+// to a small server would stop long before the server is full.
 const growthShare = 0.02
 
-// checkRoom returns an error if the target has too little memory for the copy.
-// Otherwise, the copy could make it evict other data. It compares the memory of
-// the source's keys with the free memory of the target's nodes.
+// checkRoom returns an error if the target has too little memory for the copy,
+// which could make it evict other data. It compares the memory used by the
+// source's keys with the free memory of the target's nodes.
 //
-// Two products may need different amounts of memory for the same keys, up to
-// about a fifth. guardRoom covers such cases.
+// The memory that two products need for the same keys can differ by about a
+// fifth. guardRoom covers such cases.
 func (c *copying) checkRoom(ctx context.Context, source running, from []nodes.Info) (err error) {
 	t, err := source.nodes.Topology(ctx)
 	if err != nil {
@@ -44,15 +44,15 @@ func (c *copying) checkRoom(ctx context.Context, source running, from []nodes.In
 			continue
 		}
 		if share[i], err = c.newShare(ctx, source, i); err != nil {
-			return nil // there is no estimate without RANDOMKEY, so that only guardRoom protects the target
+			return nil // there is no estimate without RANDOMKEY, so only guardRoom protects the target
 		}
 	}
 	return c.tooLarge(t, from, share)
 }
 
-// checkFileRoom does the same for an RDB file. Its keys need at least as much
-// memory as the file has bytes. It checks nothing if the target may already
-// have some of the keys.
+// checkFileRoom is like checkRoom, but for an RDB file, whose size is a lower
+// bound on the memory that its keys need. It checks nothing if the target may
+// already have some of the keys.
 func (c *copying) checkFileRoom(from Source) error {
 	f, isFile := from.(file)
 	if _, err := os.Stat(c.Log); !isFile || err == nil || c.OnConflict == Skip || c.OnConflict == Replace || c.Match != "" || c.Kinds != nil {
@@ -75,9 +75,9 @@ func (c *copying) warnIfDry(err error) error {
 	return err
 }
 
-// tooLarge returns an error that names a node of the target with too little
-// memory, or nil if there is none. share holds, for each node of the source,
-// which share of its keys must be copied.
+// tooLarge returns an error that names a target node with too little memory, or
+// nil if there is none. For source node i, share[i] is the fraction of its keys
+// that must be copied.
 func (c *copying) tooLarge(t *slot.Topology, from []nodes.Info, share []float64) error {
 	to := c.to.now.Load()
 	needs := make([]float64, len(to.Nodes))
@@ -109,9 +109,9 @@ func (c *copying) tooLarge(t *slot.Topology, from []nodes.Info, share []float64)
 	return nil
 }
 
-// newShare estimates which share of a node's keys must be copied and is not on
-// the target yet. For keys that the target already has, it assumes that the new
-// value needs as much memory as the old one.
+// newShare estimates what fraction of a node's keys must be copied and is not
+// on the target yet. For keys that the target already has, it assumes that the
+// new value needs as much memory as the old one.
 func (c *copying) newShare(ctx context.Context, source running, node int) (float64, error) {
 	target := newRedirectingClient(ctx, c.to)
 	defer target.close()
@@ -149,7 +149,7 @@ func (c *copying) newShare(ctx context.Context, source running, node int) (float
 	return float64(fresh) / float64(max(1, asked)), nil
 }
 
-// errFull is the reason why the copy ended, if the target ran out of memory.
+// errFull is the cancellation cause when the target runs out of memory.
 type errFull struct{ error }
 
 // guardRoom ends the copy if a node of the target evicts keys or runs out of

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestRoom copies to servers with too little memory. One has other keys, and
-// the other already has more than half of the copy.
+// TestRoom copies to a server that is short of memory: first while it holds an
+// unrelated key, and again when it already has all the copied keys.
 func TestRoom(t *testing.T) {
 	source := start(t)
 	source.setKeys("key:", 1000, strings.Repeat("x", 10_000))
@@ -19,17 +19,17 @@ func TestRoom(t *testing.T) {
 	from, to := Running(source.nodes()), target.nodes()
 	refused(t, from, to, o, "has room for")
 	if s := mustCopy(t, from, to, Options{DryRun: true}); len(s.Warnings) != 1 || !strings.Contains(s.Warnings[0], "has room for") {
-		t.Errorf("dry run: %+v", s)
+		t.Errorf("dry run = %+v, want one warning about memory", s)
 	}
 	if has := target.Text("DBSIZE"); has != "1" {
-		t.Errorf("%s keys", has)
+		t.Errorf("the target has %s keys, want only its original one", has)
 	}
 	mustCopy(t, from, to, Options{Log: o.Log, Match: "key:1*"}) // copies 111 keys
 	target.Text("CONFIG", "SET", "maxmemory", "20mb")
 	mustCopy(t, from, to, o)
 	target.Text("CONFIG", "SET", "maxmemory", strconv.Itoa(usedBytes(t, target)+2<<20))
 	if s := mustCopy(t, from, to, o); s.Unchanged != 1000 {
-		t.Errorf("keys that are already there need no room: %+v", s)
+		t.Errorf("repeated copy = %+v, want 1000 unchanged keys, which need no memory", s)
 	}
 }
 
@@ -67,6 +67,6 @@ func TestEvictionEndsCopy(t *testing.T) {
 	s, err := end()
 	var full errFull
 	if !errors.As(err, &full) {
-		t.Errorf("%+v, %v", s, err)
+		t.Errorf("copy returned %+v, %v; want errFull", s, err)
 	}
 }

@@ -19,7 +19,7 @@ import (
 // A copy therefore ends only when the replicas have everything. If a node has
 // failed in the meantime, the keys of its slots are copied again.
 const (
-	replicaLimit = time.Minute // longest time in which a replica that is behind makes no progress
+	replicaLimit = time.Minute // how long a lagging replica may go without progress
 	replicaPause = 50 * time.Millisecond
 	settleTries  = 5
 )
@@ -36,9 +36,10 @@ func historyOf(info nodes.Info) history {
 	return history{info["run_id"], info["master_replid"], strings.Trim(info["master_replid2"], "0")}
 }
 
-// continues reports whether a primary still has all writes that it acknowledged
-// at the time of an earlier history. If the earlier history is unknown, it
-// reports whether this primary has never replaced another one.
+// continues reports whether a primary still has all the writes it had
+// acknowledged when the earlier history was read. If there is no earlier
+// history (known is false), it reports whether this primary has never replaced
+// another one.
 func (h history) continues(earlier history, known bool) bool {
 	if !known {
 		return h.before == ""
@@ -64,8 +65,8 @@ func (c *copying) readHistories(ctx context.Context) (map[string]history, error)
 	return all, nil
 }
 
-// findFailed returns the slots and addresses of nodes that may have lost data
-// since c.histories was read. now holds the current histories.
+// findFailed compares the current histories with c.histories, and returns the
+// slots and addresses of nodes that may have lost data in between.
 func (c *copying) findFailed(now map[string]history) (slots *[slot.DefaultCount]bool, addrs []string) {
 	topology := c.to.now.Load()
 	for i, node := range topology.Nodes {
@@ -100,7 +101,7 @@ func (c *copying) settle(ctx context.Context, from Source) error {
 		switch {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case err != nil && isTemporary(err) && time.Now().Before(deadline): // perhaps a replica is just replacing its primary
+		case err != nil && isTemporary(err) && time.Now().Before(deadline): // a failover may be in progress
 			_ = nodes.Pause(ctx, retryPause)
 		case err != nil || !again:
 			return err
@@ -111,8 +112,8 @@ func (c *copying) settle(ctx context.Context, from Source) error {
 	return errors.New("nodes of the target fail again and again while keys are written: see their logs, then start the copy again")
 }
 
-// copyFailedAgain copies the slots of nodes that may have lost data again.
-// copiedAgain reports whether there were any.
+// copyFailedAgain recopies the slots of nodes that may have lost data, and
+// reports whether there were any such nodes.
 func (c *copying) copyFailedAgain(ctx context.Context, from Source) (copiedAgain bool, err error) {
 	if err := c.to.refresh(ctx); err != nil {
 		return false, err

@@ -7,8 +7,8 @@ import (
 	"slotbench/internal/redis/peer"
 )
 
-// losingSource is a source that calls lose after it was read for the first
-// time. lose makes the target lose its keys.
+// losingSource is a source that makes the target lose its keys, by calling
+// l.lose after the first read.
 type losingSource struct {
 	running
 	lose func()
@@ -62,7 +62,7 @@ func TestHistory(t *testing.T) {
 		{"a replica took over", history{"r3", "b", "a"}, false, false},
 	} {
 		if got := c.now.continues(first, c.known); got != c.want {
-			t.Errorf("%s: %v, want %v", c.what, got, c.want)
+			t.Errorf("%s: continues = %v, want %v", c.what, got, c.want)
 		}
 	}
 }

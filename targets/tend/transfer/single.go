@@ -21,8 +21,8 @@ const (
 // target. The target may still be able to store other values.
 var answersLarge = []string{answerMemory, answerCloses, answerTooLong, "exceeds maximum allowed size"}
 
-// answerCloses is used as the reply if the server closes the connection.
-// Servers do that if a client exceeds some of their limits.
+// answerCloses stands in for the reply when the server closes the connection,
+// as servers do when a client exceeds certain limits.
 const answerCloses = "the target closes the connection when it is written: client-query-buffer-limit or maxmemory-clients may be too low"
 
 // wholeTries is the number of attempts to send a value to a server that closes
@@ -30,9 +30,9 @@ const answerCloses = "the target closes the connection when it is written: clien
 const wholeTries = 3
 
 // refusedCreate handles an error reply to the RESTORE of a new key. If the key
-// exists now, another client has created it. The copy then no longer counts the
-// key as its own. If the copy has read the key twice, it may have created the
-// key itself.
+// exists now, another client has created it, and the copy no longer counts it
+// as its own. The exception is a key that the copy read twice, and so may have
+// created itself.
 func (w *writer) refusedCreate(i *item, text string) {
 	if strings.HasPrefix(text, answerBusy) && !w.c.owned.claimedTwice(i.key) {
 		w.c.disown(i)
@@ -85,8 +85,8 @@ func (w *writer) single(i *item) error {
 	}
 }
 
-// set writes or deletes one key. If the target refuses that, refusal is its
-// error reply.
+// set writes or deletes one key. If the target refuses, set returns its error
+// reply as the refusal.
 func (w *writer) set(i *item, act action) (refusal string, err error) {
 	inPieces := act != remove && needsPieces(i)
 	if !inPieces {
@@ -118,15 +118,15 @@ func (w *writer) whole(i *item, act action) (refusal string, err error) {
 		case try == wholeTries:
 			return "", err
 		}
-		if _, err := w.redirecting.ask(i.key, wordExists, i.key); err != nil { // returns when a failed node was replaced
+		if _, err := w.redirecting.ask(i.key, wordExists, i.key); err != nil { // blocks until a failed node has been replaced
 			return "", err
 		}
 	}
 }
 
-// refusal decides what to do after an error reply to RESTORE. again reports
-// whether to try again. If again is false and err is nil, the copy continues
-// without this key. Otherwise err ends the copy.
+// refusal decides what to do after an error reply to RESTORE, and reports
+// whether to try again. A non-nil error ends the copy. If the result is false
+// and nil, the copy continues without this key.
 func (w *writer) refusal(i *item, text string) (again bool, err error) {
 	isLarge := len(i.payload) > batchBytes
 	switch {

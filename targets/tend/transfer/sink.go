@@ -24,7 +24,7 @@ func (c *copying) newSink(ctx context.Context) *sink {
 }
 
 // wants reports whether the filters accept the name of a key. It counts the
-// excluded keys. It also excludes the locks of other programs, which have a
+// excluded keys. It also excludes the locks of other programs, which have
 // meaning only on the source.
 func (c *copying) wants(key []byte) bool {
 	if tend.IsLock(key) {

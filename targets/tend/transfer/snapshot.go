@@ -24,7 +24,7 @@ func openSnapshot(folder string, target []string, log string) (*journal, error) 
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return nil, fmt.Errorf("snapshot: %w", err)
 	}
-	names := []string{snapshotFile} // all saved values are from the target, so that the source's names do not matter
+	names := []string{snapshotFile} // all saved values are from the target, so the source's names do not matter
 	j, err := openJournal(filepath.Join(folder, snapshotFile), names, target, newOwned(), false)
 	if err != nil || log == "" {
 		return j, err
@@ -35,8 +35,8 @@ func openSnapshot(folder string, target []string, log string) (*journal, error) 
 	return j, err
 }
 
-// keep saves the values of keys that a batch will replace, if the copy has not
-// written these values itself.
+// keep saves the values that a batch is about to replace, except those that the
+// copy wrote itself.
 func (w *writer) keep(b *batch) error {
 	if w.c.snapshot == nil {
 		return nil
@@ -65,8 +65,8 @@ func (w *writer) keep(b *batch) error {
 // snapshotKeys is the number of keys whose values are read at once.
 const snapshotKeys = 16
 
-// keepKeys reads the values and expiry times of keys, and saves them. Its
-// second argument is the function that reads them.
+// keepKeys calls ask to read the values and expiry times of keys, and saves
+// them in the snapshot.
 func (w *writer) keepKeys(names [][]byte, ask func(key []byte, words ...[]byte) (resp.Reply, error)) error {
 	var kept []LogKey
 	var failed error
@@ -105,8 +105,8 @@ type snapshot struct {
 	target []string
 }
 
-// Snapshot returns a source with the keys that copies have replaced and saved
-// in a folder. target holds the addresses of the nodes that had these keys.
+// Snapshot returns a source with the replaced values that copies have saved in
+// a directory. It also returns the addresses of the nodes that held these keys.
 func Snapshot(folder string) (from Source, target []string, err error) {
 	s := snapshot{folder: folder}
 	err = s.lines(func(l *LogLine) error {
@@ -132,9 +132,8 @@ func (s snapshot) lines(each func(*LogLine) error) error {
 	return err
 }
 
-// disown records in the logs of the copies that the restored keys no longer
-// belong to these copies. Otherwise, a copy that is started again would treat
-// the keys as its own.
+// disown records in each copy's log that the restored keys no longer belong to
+// that copy. Otherwise, a restarted copy would treat the keys as its own.
 func (s snapshot) disown() error {
 	var logs []string
 	names := map[string][]LogKey{} // names by the log to which they belong
@@ -171,8 +170,8 @@ func (s snapshot) holds(context.Context) (func([]byte) (bool, error), func(), er
 	return func([]byte) (bool, error) { return true, nil }, func() {}, nil
 }
 
-// read passes on each key with its value from before the first copy replaced
-// it. It includes keys that would have expired since: the target then deletes
+// read emits each key with the value it had before any copy replaced it. It
+// includes keys that would have expired since; for those, the target deletes
 // the new value.
 func (s snapshot) read(ctx context.Context, c *copying) error {
 	to := addresses(c.to.all)

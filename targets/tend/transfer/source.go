@@ -16,8 +16,8 @@ import (
 )
 
 // scanCount is the number of keys that a server examines for one SCAN, which
-// takes about a millisecond. If other clients use the server, throttledKeys
-// replaces it.
+// takes about a millisecond. If other clients use the server, throttledKeys is
+// used instead.
 const scanCount = 1000
 
 // running is a running server or cluster that is used as a source.
@@ -56,9 +56,9 @@ func (r running) holds(ctx context.Context) (func([]byte) (bool, error), func(),
 	}, client.close, nil
 }
 
-// read scans all nodes in parallel. It then reads again all slots that have
-// moved in the meantime: their keys may have gone from a node that was not
-// scanned yet to a node that was already scanned.
+// read scans all nodes in parallel. It then rereads the slots that moved in the
+// meantime, because their keys may have gone from an unscanned node to one that
+// was already scanned.
 func (r running) read(ctx context.Context, c *copying) error {
 	from, err := newRoute(ctx, r.nodes)
 	if err != nil {
@@ -84,7 +84,7 @@ func (r running) read(ctx context.Context, c *copying) error {
 	return r.readMoved(ctx, c, from, before)
 }
 
-// expect sets the counters for the number of keys in the source.
+// expect sets count.Expected and count.OtherDBs from the source's key counts.
 func (r running) expect(ctx context.Context, from *route, count *Progress) error {
 	for i := range from.now.Load().Serving() {
 		size, err := r.nodes.Do(ctx, i, "DBSIZE")
@@ -102,9 +102,9 @@ func (r running) expect(ctx context.Context, from *route, count *Progress) error
 	return nil
 }
 
-// lister lists names of keys on one node. It passes groups of names to a
-// function, until the function returns an error or there are no more names. The
-// function may keep the names.
+// A lister lists key names on one node. It calls each with groups of names
+// until the callback returns an error or no names remain. The callback may keep
+// the names.
 type lister func(l *link, each func(names [][]byte) error) error
 
 // readNode reads the values of keys on one node. The function list provides the
@@ -162,7 +162,7 @@ func (l *link) scan(each func([][]byte) error) error {
 	}
 }
 
-// namesOf returns copies of the texts in a reply. For SCAN, the first text is
+// namesOf returns copies of the bulk strings in a reply. For SCAN, the first is
 // the cursor.
 func namesOf(reply resp.Reply) ([][]byte, error) {
 	var names [][]byte
@@ -173,7 +173,7 @@ func namesOf(reply resp.Reply) ([][]byte, error) {
 		}
 	}
 	if len(names) == 0 && reply.Len > 0 {
-		return nil, errors.New("an answer without texts")
+		return nil, errors.New("the reply contains no bulk strings")
 	}
 	return names, nil
 }
@@ -210,10 +210,10 @@ func (r running) readSlotState(ctx context.Context, from *route) (p slotState, e
 	return p, nil
 }
 
-// movedSlots compares two states of the cluster. It returns the slots whose
-// keys may have gone to another node in between. If readSince is true, all
-// slots that were moving in the first state have been read since then. Of
-// these, it returns only the ones with a new owner.
+// movedSlots compares two states of the cluster, and returns the slots whose
+// keys may have gone to another node in between. If readSince is true, the
+// slots that were moving in the first state have been read since then, so they
+// are included only if their owner has changed.
 func movedSlots(before, after slotState, readSince bool) (moved []slot.Slot) {
 	for s := range slot.Slot(slot.DefaultCount) {
 		changed := before.owners.Owner(s) != after.owners.Owner(s)
@@ -224,11 +224,11 @@ func movedSlots(before, after slotState, readSince bool) (moved []slot.Slot) {
 	return moved
 }
 
-// maxPasses is the largest number of times that moving slots are read again.
+// maxPasses limits how many times moving slots are reread.
 const maxPasses = 20
 
-// readMoved reads the slots again that have moved since an earlier state of the
-// cluster. It repeats that until no slot has moved in the meantime.
+// readMoved rereads the slots that have moved since an earlier state of the
+// cluster. It repeats until no slot moves during a pass.
 //
 // The keys of a moving slot go from its owner to the other node. readMoved
 // reads the owner first. If a key has already left the owner, it is therefore

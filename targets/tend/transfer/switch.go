@@ -13,13 +13,12 @@ import (
 
 // Switch holds the conditions under which clients may switch to the target.
 type Switch struct {
-	// MaxLag is the largest lag of the target at which an attempt to switch
-	// begins. The source then delays writes.
+	// MaxLag is the highest lag of the target at which a switch is
+	// attempted. The attempt pauses writes on the source.
 	MaxLag time.Duration
-	// Pause is the longest time for which the source delays writes while
-	// the last changes are copied. After that, it delays writes once more
-	// for this time, in which clients can switch. The source ends each
-	// pause by itself.
+	// Pause is how long, at most, the source pauses writes while the last
+	// changes are copied. A second pause of the same length follows, during
+	// which clients can switch. The source ends each pause by itself.
 	Pause time.Duration
 }
 
@@ -28,14 +27,14 @@ type Switch struct {
 // source has acknowledged.
 type Switched struct {
 	At    time.Time     `json:"at"`
-	Until time.Time     `json:"until"`        // time until which the source delays writes
-	Held  time.Duration `json:"held_nanos"`   // time for which the source delayed writes before At
+	Until time.Time     `json:"until"`        // when the source's write pause ends
+	Held  time.Duration `json:"held_nanos"`   // how long writes had been paused before At
 	Tries int           `json:"tries"`        // number of attempts, including this one
-	Rest  int64         `json:"keys_at_last"` // keys that were copied while the source delayed writes
+	Rest  int64         `json:"keys_at_last"` // keys that were copied while writes were paused
 }
 
-// switchRetry is the time until the next attempt to switch, if one has taken
-// too long. The source accepts writes in this time.
+// switchRetry is the delay before the next attempt to switch, if one has taken
+// too long. The source accepts writes in the meantime.
 const switchRetry = 5 * time.Second
 
 // switchOver makes the source delay (hold) all writes, copies the last changes,
@@ -44,10 +43,10 @@ const switchRetry = 5 * time.Second
 //
 //	hold writes ─► copy the rest ─► hold writes anew ─► still nothing left? ─► switch
 //
-// The source ends each pause by itself. If the copy is killed, clients
-// therefore lose only time. The second pause gives them the whole time of Pause
-// to switch. It also lets switchOver copy writes that the source accepted if
-// the first pause had already ended.
+// The source ends each pause by itself, so killing the copy only delays
+// clients. The second pause gives them the full Switch.Pause to switch. It also
+// lets switchOver copy any writes that the source accepted after the first
+// pause expired.
 func (f *follower) switchOver(ctx context.Context) (done bool, err error) {
 	if time.Since(f.tried) < switchRetry {
 		return false, nil
@@ -94,8 +93,8 @@ func (f *follower) switchOver(ctx context.Context) (done bool, err error) {
 	return true, nil
 }
 
-// catchUp copies changes until the target has everything, or until the given
-// time. equal reports whether the target has everything.
+// catchUp copies changes until the target has everything or the deadline
+// passes, and reports whether the target has everything.
 func (f *follower) catchUp(ctx context.Context, until time.Time) (equal bool, err error) {
 	ctx, cancel := context.WithDeadline(ctx, until)
 	defer cancel()
@@ -128,10 +127,10 @@ func sameOwners(a, b *slot.Topology) bool {
 	return true
 }
 
-// hold makes every primary of the source delay writes for the time of Pause.
+// hold pauses writes on every source primary for Switch.Pause.
 func (f *follower) hold(ctx context.Context) error {
 	millis := strconv.FormatInt(f.c.Switch.Pause.Milliseconds(), 10)
-	if err := f.order(ctx, "CLIENT", "PAUSE", millis, "WRITE"); err != nil {
+	if err := f.sendToPrimaries(ctx, "CLIENT", "PAUSE", millis, "WRITE"); err != nil {
 		return fmt.Errorf("the source cannot hold writes: %w", err)
 	}
 	return nil
@@ -141,11 +140,11 @@ func (f *follower) hold(ctx context.Context) error {
 func (f *follower) release(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), answerLimit)
 	defer cancel()
-	return f.order(ctx, "CLIENT", "UNPAUSE")
+	return f.sendToPrimaries(ctx, "CLIENT", "UNPAUSE")
 }
 
-// order sends a command to all primaries of the source at the same time.
-func (f *follower) order(ctx context.Context, words ...any) error {
+// sendToPrimaries sends a command to all source primaries concurrently.
+func (f *follower) sendToPrimaries(ctx context.Context, words ...any) error {
 	_, err := nodes.AskServing(f.from.now.Load(), func(i int) (any, error) { return f.source.nodes.Do(ctx, i, words...) })
 	return err
 }

@@ -16,9 +16,9 @@ import (
 // The limits that protect other clients of the source.
 const (
 	usedEvery = time.Second
-	usedFrom  = 5   // other clients count as using the source if they send at least this number of commands a second
-	keyCost   = 200 // finding a key takes a server as long as reading this number of bytes
-	leastRate = 8e6 // smallest limit in bytes a second; it takes about a tenth of a server's time
+	usedFrom  = 5   // the source counts as in use if other clients send at least this many commands a second
+	keyCost   = 200 // a key lookup costs the server as much as reading this many bytes
+	leastRate = 8e6 // lowest throttled rate in bytes a second; reading at this rate takes about a tenth of a server's time
 )
 
 // throttle limits how fast the copy reads the source, if the source's other
@@ -35,8 +35,8 @@ type throttle struct {
 	tell  func(text string) // reports the first time that the copy slows down; nil after that
 }
 
-// newThrottle starts to check whether other clients use the source. The caller
-// must pass the latency of each probe to probed.
+// newThrottle starts watching for other clients of the source. The caller must
+// pass the latency of each probe to t.probed.
 func newThrottle(ctx context.Context, from *route, latency time.Duration, factor float64, tell func(string)) *throttle {
 	t := &throttle{from: from, tell: tell}
 	t.brake = tend.NewBrake(tend.BrakeLimits{Latency: latency, Factor: factor, Least: leastRate}, nil, time.Now())
@@ -46,8 +46,8 @@ func newThrottle(ctx context.Context, from *route, latency time.Duration, factor
 	return t
 }
 
-// watch checks regularly whether other clients use the source. before is the
-// result of countOthers at the start.
+// watch checks periodically whether other clients use the source. The argument
+// before is the initial result of countOthers.
 func (t *throttle) watch(ctx context.Context, before int64) {
 	every := probeMargin * 9 / 10 // the first check ends shortly before the copy begins
 	for at := time.Now(); ; every = usedEvery {

@@ -18,22 +18,22 @@ func TestOtherClientsAreCounted(t *testing.T) {
 	s := &throttle{from: from}
 	before := s.countOthers(t.Context())
 	if before == 0 {
-		t.Error("filling the source was not counted")
+		t.Error("countOthers = 0 after filling the source, want more")
 	}
 	mustCopy(t, Running(source.nodes()), start(t).nodes(), Options{Verify: true, Probe: true})
 	if copied := s.countOthers(t.Context()) - before; copied > usedFrom {
-		t.Errorf("%d commands of the copy were counted", copied)
+		t.Errorf("%d commands of the copy were counted as other clients' commands", copied)
 	}
 	for range 10 {
 		source.Value("GET", "a")
 	}
 	if got := s.countOthers(t.Context()) - before; got < 10 {
-		t.Errorf("%d commands of others, want 10", got)
+		t.Errorf("counted %d commands of other clients, want at least 10", got)
 	}
 }
 
 // TestWindow checks that requests for values are small while other clients use
-// the source. Otherwise, one request could keep the source busy for long.
+// the source. Otherwise, one request could block the source for a long time.
 func TestWindow(t *testing.T) {
 	s := &throttle{}
 	f := &fetcher{c: &copying{throttle: s}, mean: 100}

@@ -58,12 +58,10 @@ func (c *copying) tidy(ctx context.Context, from Source) error {
 	return err
 }
 
-// fewKeys is the number of missing keys that is always accepted as normal, if
-// the source still has some keys. If more are missing, the source may have lost
-// its data.
+// fewKeys is how many keys may be missing without suggesting data loss,
+// provided that the source still has some keys.
 const fewKeys = 1000
 
-// emptied reports whether a source has probably lost its data. has is the
-// number of keys that it has. gone is the number of copied keys that it no
-// longer has.
+// emptied reports whether a source has probably lost its data, given how many
+// keys it holds (has) and how many copied keys it no longer holds (gone).
 func emptied(has, gone int) bool { return has == 0 || gone > max(fewKeys, has) }

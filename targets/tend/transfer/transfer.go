@@ -7,13 +7,13 @@
 //	checksides.go refuses impossible copies    room.go     checks the target's memory
 //	source.go     keys of running servers      file.go     keys of RDB files
 //	link.go       connections to the nodes     sink.go     picks keys and routes them
-//	write.go      writes batches               single.go   writes keys that a batch could not
-//	pieces.go     writes large values          settle.go   repeats what a failed node has lost
+//	write.go      writes batches               single.go   retries keys that failed in a batch
+//	pieces.go     writes large values          settle.go   recopies what a failed node has lost
 //	journal.go    finds and writes the log     owned.go    the keys that the copy has written
 //	verify.go     compares source and target   tidy.go     deletes keys that the source has deleted
 //	follow.go     copies further changes       watcher.go  reads the changes of one source node
 //	changes.go    names of changed keys        switch.go   finds a moment for clients to switch
-//	clocks.go     expiry with different clocks lacks.go    what clients need besides the keys
+//	clocks.go     adjusts for clock skew       lacks.go    what clients need besides the keys
 //	probe.go      the latency of both sides    snapshot.go saves replaced values, to restore them
 package transfer
 
@@ -56,8 +56,8 @@ type Options struct {
 	Match string     // pattern for names of keys, as in KEYS; "": all keys
 	Kinds []rdb.Kind // nil: all types
 	Slots *[slot.DefaultCount]bool
-	// MaxRate is the largest speed of the copy, in bytes of values per
-	// second. 0 means no limit.
+	// MaxRate limits the speed of the copy, in bytes of values per second.
+	// 0 means no limit.
 	MaxRate    int64
 	OnConflict Conflict
 	// DryRun reads the source and checks which keys the target has, but
@@ -76,15 +76,15 @@ type Options struct {
 	// Switch, if not nil, makes the copy find a time at which the target
 	// has everything, so that clients can switch to it. It needs Follow.
 	Switch *Switch
-	// Without holds the kinds of things (see Needs) that clients do not
-	// need after the switch.
+	// Without lists the kinds of server state (see Needs) that clients do
+	// not need after the switch.
 	Without []string
 	// Probe measures the latency of source and target before, during and
 	// after the copy. The copy then takes one second longer.
 	Probe bool
-	// MaxLatency is the largest permitted p99 of the latency of small
-	// requests to a running source. LatencyFactor sets this limit as a
-	// multiple of the p99 before the copy.
+	// MaxLatency is the highest permitted p99 latency of small requests to
+	// a running source. LatencyFactor sets this limit as a multiple of the
+	// p99 before the copy.
 	//
 	// The copy slows down if the limit is exceeded and other clients use
 	// the source. If both are 0, it never slows down. Both need Probe.
@@ -174,18 +174,18 @@ type copying struct {
 	verified  *Verified
 	switched  *Switched
 	// changed holds the names of changed keys while the copy follows its
-	// source. It is nil while all keys are read. Keys that the source no
-	// longer has are then deleted by tidy.
+	// source. It is nil during a full read, after which c.tidy deletes the
+	// keys that the source no longer has.
 	changed *changes
 	older   atomic.Bool              // the target is older than the source and needs older encodings: see rdb.Older
-	wanted  *[slot.DefaultCount]bool // Options.Slots as the user has set it; settle changes Slots for a while
+	wanted  *[slot.DefaultCount]bool // Options.Slots as the user set it; c.settle changes Slots temporarily
 	clocks  clocks
 	before  []targets.NodeStats    // statistics of the target's nodes before the copy
 	unread  atomic.Pointer[unread] // slots that no node served; nil before the source was read, and without a cluster
 	lacks   []Lack
 	mu      sync.Mutex
 	refused map[string]Refusal
-	runs    map[string]bool // prefixes of keys that runs of loadgen were using
+	runs    map[string]bool // key prefixes that loadgen runs were using
 	// warnings holds messages for the user about problems that do not end
 	// the copy.
 	warnings []string
@@ -267,8 +267,8 @@ func Copy(ctx context.Context, from Source, to *nodes.Nodes, o Options) (summary
 	return c.summary(), err
 }
 
-// pass reads the source once. For each node of the target, several goroutines
-// call serve, which handles the batches for the node.
+// pass reads the source once. For each target node, several goroutines call
+// serve to handle that node's batches.
 func (c *copying) pass(ctx context.Context, from Source, serve func(ctx context.Context, node int) error) error {
 	work, working := errgroup.WithContext(ctx)
 	c.free = make(chan *batch, 2*linksPerNode*len(c.to.nodes()))
@@ -292,8 +292,8 @@ func (c *copying) pass(ctx context.Context, from Source, serve func(ctx context.
 	return context.Cause(ctx) // if ctx has ended, batches were discarded
 }
 
-// serve calls the function take for each batch for a node, until there are no
-// more. take also gets a connection to the node.
+// serve calls take with each of a node's batches and a connection to the node,
+// until there are no more batches.
 func (c *copying) serve(ctx context.Context, node int, take func(l *link, b *batch) error) (err error) {
 	var l *link
 	defer func() {
