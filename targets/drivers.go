@@ -17,8 +17,8 @@ import (
 const (
 	DefaultTimeout        = 5 * time.Second // longest wait for the reply to a request
 	DefaultConnectTimeout = 2 * time.Second
-	DefaultGoneAfter      = 3 * time.Second // time after which a phase ends if no node can be reached
-	DefaultDrain          = 2 * time.Second // longest wait for replies after the last request, for a load whose DrainNanos is 0
+	DefaultGoneAfter      = 3 * time.Second // a phase ends if no node is reachable for this long
+	DefaultDrain          = 2 * time.Second // how long to wait for replies after the last request if the load's DrainNanos is 0
 	MaxPipeline           = 1 << 16         // largest number of unanswered requests on one connection
 	MaxNodes              = 4096            // largest number of nodes, including those that redirects add
 )
@@ -40,13 +40,12 @@ const (
 	ClassQueue       = "queue-full"
 	ClassOther       = "other-error"
 
-	// MaxClassBytes is the longest first word of an error reply that can be
-	// a class.
+	// MaxClassBytes is the maximum length of a class taken from an error reply.
 	MaxClassBytes = 32
 )
 
-// ClassOf returns the class of an error that is not a server's reply. The
-// second argument is the result for an unknown error.
+// ClassOf returns the class of an error that is not a server's reply. For an
+// unknown error, it returns its second argument.
 func ClassOf(err error, otherwise string) string {
 	var failure net.Error
 	switch {
@@ -66,7 +65,7 @@ func ClassOf(err error, otherwise string) string {
 	return otherwise
 }
 
-// AnswerClass returns the class of an error answer, which is its first word.
+// AnswerClass returns the class of an error reply, which is its first word.
 func AnswerClass(text string) string {
 	word, _, _ := strings.Cut(text, " ")
 	if word == "" || len(word) > MaxClassBytes {
@@ -80,10 +79,10 @@ func AnswerClass(text string) string {
 	return strings.Clone(word)
 }
 
-// The limits of the stored texts of error replies.
+// Limits on the error messages that Quotes stores.
 const (
 	MaxQuotes     = 64  // largest number of classes
-	MaxQuoteBytes = 200 // largest size of a text
+	MaxQuoteBytes = 200 // maximum length of a message
 )
 
 // Quotes holds the text of the first error reply of each class. A class alone,

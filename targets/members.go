@@ -9,7 +9,7 @@ import (
 )
 
 // Member describes one server of a cluster. Each Member comes from the server
-// itself, because other servers may have an older state.
+// itself, because other servers' view of it may be stale.
 type Member struct {
 	slot.Node
 	Of    string               // the id of the primary that a replica copies, "" for a primary
@@ -31,9 +31,9 @@ type Restorable interface {
 	Members(ctx context.Context) ([]Member, error)
 	// Promote makes a replica take the place of its primary.
 	Promote(ctx context.Context, id string) error
-	// Follow makes a server a replica of another one. The first id names
-	// the server, and the second one its new primary. If the second id is
-	// "", the server becomes a primary without slots.
+	// Follow makes the server with the first id a replica of the server with
+	// the second. If the second id is "", the server becomes a primary without
+	// slots.
 	Follow(ctx context.Context, id, of string) error
 	// CloseSlot ends an unfinished move of a slot between two servers.
 	// Afterwards, one of the two has the slot and all of its keys.
@@ -73,7 +73,8 @@ type ProxyCost struct{ Direct, Proxied time.Duration }
 //
 //	Observe(ctx context.Context, node int, s slot.Slot) (Sighting, error)
 //
-// It asks a few servers. s is one of the slots that the node owned.
+// Observe queries a few servers. The argument s is one of the slots that the
+// node owned.
 type Sighting struct {
 	Suspected bool // a server cannot reach the node: PFAIL in a cluster, subjectively down for a Sentinel
 	Agreed    bool // the servers agree that the node has failed: FAIL in a cluster, objectively down for Sentinels

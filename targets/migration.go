@@ -26,8 +26,8 @@ const (
 	Pushed Strategy = "pushed"
 )
 
-// Choose returns the requested strategy if the target supports it. Without a
-// request (""), it returns the target's first strategy. Otherwise it returns
+// Choose returns the requested strategy if the target supports it. If asked is
+// "", it returns the target's first strategy. Otherwise it returns
 // ErrUnsupported with a list of the supported strategies.
 func (a Abilities) Choose(asked Strategy) (Strategy, error) {
 	switch {
@@ -59,9 +59,8 @@ type Phase struct {
 // All slots that move together have the same Phases.
 type Phases struct {
 	Snapshot, Tail, Pause, Takeover Phase
-	// Resolution is the possible error of the times. It is above 0 if they
-	// come from regular requests for the servers' state, and 0 if the
-	// servers report the times.
+	// Resolution is the uncertainty of the timings. It is positive if they come
+	// from polling the servers, and 0 if the servers report them.
 	Resolution time.Duration
 }
 
@@ -91,11 +90,11 @@ func PlanMoves(t *slot.Topology, n int) ([]Move, error) {
 	return PlanBetween(t, []int{from}, []int{to}, n), nil
 }
 
-// PlanBetween returns n moves, each of one slot. The first list of nodes gives
-// slots, and the second list receives them. Neither list may be empty. Each
-// move takes the highest slot of the giving node with the most slots left. The
-// slot goes to the receiving node that has the fewest slots at that point. If
-// the giving nodes have fewer than n slots, all of these move.
+// PlanBetween returns n moves, each of one slot. The first list holds the
+// source nodes, and the second the destinations. Neither list may be empty.
+// Each move takes the highest slot of the source with the most slots left. The
+// slot goes to the destination that has the fewest slots at that point. If the
+// sources have fewer than n slots in total, all of their slots move.
 func PlanBetween(t *slot.Topology, from, to []int, n int) []Move {
 	slots := make([][]slot.Slot, len(t.Nodes)) // slots of each source, in ascending order
 	for s := range int(t.Count()) {

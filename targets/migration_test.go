@@ -55,7 +55,7 @@ func TestPlanMoves(t *testing.T) {
 		n        int
 		want     []Move // nil if PlanMoves must fail
 	}{
-		"even: from the first to the last": {
+		"equal sizes: from the first node to the last": {
 			ranges(3, slot.Range{First: 0, Last: 99}, slot.Range{First: 100, Last: 199}, slot.Range{First: 200, Last: 299}), 2,
 			[]Move{{99, 0, 2}, {98, 0, 2}},
 		},
@@ -67,10 +67,10 @@ func TestPlanMoves(t *testing.T) {
 			ranges(2, slot.Range{First: 0, Last: 9}, slot.Range{First: 10, Last: 99}), 1,
 			[]Move{{99, 1, 0}},
 		},
-		"not to one that is away": {away, 1, []Move{{99, 1, 0}}},
-		"none":                    {ranges(2, slot.Range{First: 0, Last: 9}), 0, []Move{}},
-		"too many":                {ranges(2, slot.Range{First: 0, Last: 9}), 11, nil},
-		"one node only":           {ranges(1, slot.Range{First: 0, Last: 9}), 1, nil},
+		"skips nodes that are away": {away, 1, []Move{{99, 1, 0}}},
+		"no moves":                  {ranges(2, slot.Range{First: 0, Last: 9}), 0, []Move{}},
+		"too many moves":            {ranges(2, slot.Range{First: 0, Last: 9}), 11, nil},
+		"one node only":             {ranges(1, slot.Range{First: 0, Last: 9}), 1, nil},
 	} {
 		moves, err := PlanMoves(c.topology, c.n)
 		if (err != nil) != (c.want == nil) || !slices.Equal(moves, c.want) {

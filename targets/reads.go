@@ -18,8 +18,8 @@ type Replica struct {
 	Of   int // index of its primary in Topology.Nodes
 }
 
-// Reads selects the servers that answer reads. If these include replicas, it
-// lists them.
+// Reads selects the servers that answer reads. If replicas answer reads, it
+// also lists the replicas.
 type Reads struct {
 	From     ReadFrom
 	Replicas []Replica // the replicas that existed before the run

@@ -1,7 +1,7 @@
 // Package targets defines the interface to a system under test: its nodes, the
 // owners of its slots, the changes that can be made while a load runs, and the
-// figures that the system reports. Each product has its own folder below this
-// one. So does each driver that sends loads.
+// figures that the system reports. Each product and each load driver has its
+// own subpackage.
 package targets
 
 import (
@@ -13,9 +13,9 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// ErrUnsupported is the error of a target that cannot make a requested change.
-// The returned error also names the change and the reason. A run does not start
-// if it needs a change that its target's Description excludes.
+// ErrUnsupported is returned when a target cannot make a requested change. The
+// returned error also names the change and the reason. A run does not start if
+// it needs a change that its target's Description excludes.
 var ErrUnsupported = errors.New("not supported by this target")
 
 // Cluster is a system under test. It can be observed and changed while a load
@@ -37,14 +37,14 @@ type Cluster interface {
 	// CountKeys returns the number of keys that a node holds in each of the
 	// slots, even in slots that another node owns.
 	CountKeys(ctx context.Context, node int, slots []slot.Slot) ([]int64, error)
-	// KeysInSlot returns names of keys that a node holds in a slot. limit
-	// is the largest number of names. Another node may own the slot.
+	// KeysInSlot returns the names of up to limit keys that a node holds in a
+	// slot, even if another node owns the slot.
 	KeysInSlot(ctx context.Context, node int, s slot.Slot, limit int) ([]string, error)
 	// Migrate moves slots to their new owners. It returns a description of
 	// each completed move, even if a later one failed. If a move fails or
 	// ctx ends, Migrate finishes or undoes the unfinished move, so that the
-	// slot is on one node. If that is impossible, the error ends with
-	// commands that do it.
+	// slot is on one node. If that is impossible, the error lists the commands
+	// for doing so by hand.
 	Migrate(ctx context.Context, moves []Move, strategy Migration) ([]Moved, error)
 	// Signal pauses, resumes or kills a launched node.
 	Signal(ctx context.Context, node int, signal Signal) error
@@ -69,17 +69,15 @@ type Cluster interface {
 	// the format that redis-cli uses without a terminal. An error reply is
 	// returned as an error.
 	Command(ctx context.Context, node int, args ...string) (reply string, err error)
-	// Close stops launched servers. It does not stop servers that were
-	// running before.
+	// Close stops launched servers. It leaves attached servers running.
 	Close(ctx context.Context) error
 }
 
 // SlotsLister is a Cluster that can list the keys of many slots at once. That
 // takes no longer than listing the keys of one slot.
 type SlotsLister interface {
-	// KeysInSlots returns names of keys that a node holds in each of the
-	// slots. limit is the largest number of names for each slot. Another
-	// node may own the slots.
+	// KeysInSlots returns, for each slot, the names of up to limit keys that a
+	// node holds in it, even if another node owns the slot.
 	KeysInSlots(ctx context.Context, node int, slots []slot.Slot, limit int) ([][]string, error)
 }
 
@@ -95,7 +93,7 @@ type Description struct {
 	// OwnSlots is the number of slots into which the cluster divides its
 	// keys, if that differs from the number in its Topology. Only the
 	// reference server can have fewer slots. Several slots of the Topology
-	// then always move together. 0 means that the numbers are equal.
+	// then always move together. It is 0 if the two slot counts are equal.
 	OwnSlots slot.Count
 }
 
@@ -132,9 +130,9 @@ type Access struct {
 	// Reads selects the servers of a cluster that answer reads. Nil means
 	// the primaries.
 	Reads *Reads
-	// Primary, if not nil, returns the current address of a single server.
-	// Sentinels may replace that server with another one. Primary is fast
-	// and may be called at any time.
+	// Primary, if not nil, returns the current address of a standalone server.
+	// Sentinels may replace that server with another one. Primary is fast and
+	// may be called at any time.
 	Primary func() string
 }
 
@@ -153,8 +151,8 @@ type Switch struct {
 	From, To string // addresses
 }
 
-// NodeStats holds the figures that a node reports about itself, and figures of
-// its process from the operating system. Unknown figures are negative.
+// NodeStats holds the figures that a node reports about itself, and those that
+// the operating system reports about its process. Unknown figures are negative.
 type NodeStats struct {
 	Addr      string
 	PID       int           // 0 if the process is not on this machine
@@ -173,7 +171,7 @@ type NodeStats struct {
 	SystemBytes    int64  // memory of the node's machine or container, as the node reports it
 	Copies         int64  // number of connected replicas
 	PrimaryAddr    string // address of the primary that a replica copies
-	StreamOffset   int64  // position in the replication stream: up to here, a primary has written it, or a replica has applied it
+	StreamOffset   int64  // replication offset: how far a primary has written, or a replica has applied
 	ForkedSaves    int64  // RDB saves and AOF rewrites in a forked process, which slow the node down
 	FullSyncs      int64  // full synchronisations of replicas since the node started
 	AOFRewrites    int64  // rewrites of the append-only file since the node started
@@ -201,17 +199,17 @@ type Migration struct {
 	// them. For an unsupported strategy, Migrate returns ErrUnsupported
 	// before it moves anything.
 	Strategy Strategy
-	// Batch is the number of keys in one MIGRATE. 0 means a default. It is
-	// DefaultBatch, or as many keys as take about 20 ms if the source
-	// serves other clients during a MIGRATE.
+	// Batch is the number of keys in one MIGRATE. 0 means DefaultBatch or, if
+	// the source keeps serving other clients during a MIGRATE, as many keys as
+	// move in about 20 ms.
 	Batch   int
 	Timeout time.Duration // for one MIGRATE; 0 means DefaultMigrateTimeout
 	// If KeepPrimary is true, a node that gives away its last slot stays a
 	// primary. Otherwise, it becomes a replica of the slot's new owner in
-	// Redis and Valkey. It only affects slots that move key by key.
+	// Redis and Valkey. KeepPrimary only affects slots that move key by key.
 	KeepPrimary bool
-	// BatchBytes is the largest size of all keys in one MIGRATE, as MEMORY
-	// USAGE reports it. It limits the time for which the source serves no
+	// BatchBytes is the maximum total size of the keys in one MIGRATE, as
+	// MEMORY USAGE reports it. It bounds how long the source blocks its
 	// clients. A larger key is moved alone. 0 means no limit.
 	BatchBytes int64
 	// Pace, if not nil, is called before each MIGRATE with the size of its
@@ -240,7 +238,7 @@ type Moved struct {
 	Keys    int64         // number of keys that moved
 	Bytes   int64         // size of keys and values as the source reports it, -1 if unknown
 	Started time.Time     // time immediately before the move began
-	Took    time.Duration // time until every node had the new owner
+	Took    time.Duration // how long it took until every node knew the new owner
 	Batch   int           // number of keys in the largest MIGRATE; 0 if the servers decide
 	Phases  Phases
 }

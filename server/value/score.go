@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// Whole scores below maxPlainInt are written without an exponent.
+// Integer scores below maxPlainInt are written without an exponent.
 const maxPlainInt = 1e17
 
 // AppendScore appends a score as Redis 7.0 formats it, which is C's %.17g.

@@ -1,12 +1,12 @@
 package value
 
-// Set is a set that is too large to be packed. Its members are in no order.
+// Set is a set that is too large to be packed. Its members are unordered.
 type Set struct{ table }
 
-// NewSet returns a set without members.
+// NewSet returns an empty set.
 func NewSet() *Set { return &Set{newTable(false)} }
 
-// Has reports whether the set has a member.
+// Has reports whether the set contains member.
 func (s *Set) Has(member []byte) bool {
 	_, _, ok := s.find(member, hashOf(member))
 	return ok
@@ -25,11 +25,10 @@ func (s *Set) Each(visit func(member []byte) bool) {
 	s.visitAll(func(member, _ []byte) bool { return visit(member) })
 }
 
-// Scan calls visit for some of the members; want is their approximate number.
-// It returns the cursor for the next call, or 0 at the end. A scan begins with
-// cursor 0. It visits each member that exists during the whole scan at least
-// once, even if the set changes between the calls. visit must not change the
-// set.
+// Scan calls visit for about want members. It returns the cursor for the next
+// call, or 0 at the end. A scan begins with cursor 0. It visits each member
+// that exists during the whole scan at least once, even if the set changes
+// between the calls. visit must not change the set.
 func (s *Set) Scan(cursor uint64, want int, visit func(member []byte)) (next uint64) {
 	return s.scan(cursor, want, func(member, _ []byte) { visit(member) })
 }

@@ -12,15 +12,15 @@ import (
 // parts contain references to the records:
 //
 //	index:   finds a reference by the hash of a member         (sortedindex.go)
-//	order:   a tree with the scores and references in order    (sortedorder.go)
+//	order:   a sorted tree of scores and references            (sortedorder.go)
 //	records: the scores and members                            (sortedrecords.go)
 //
 // Members that the methods return are valid until the set changes. There are no
-// pointers to single members, so the garbage collector has little to scan.
+// pointers to individual members, so the garbage collector has little to scan.
 type SortedSet struct {
 	records sortedRecords
 	index   sortedIndex
-	root    *sortedNode // root of the tree with the order; nil: the set is empty
+	root    *sortedNode // root of the order tree; nil: the set is empty
 	count   int
 	nodes   int64 // number of nodes in the tree
 	fans    int64 // number of inner nodes, each of which has a sortedFan
@@ -30,7 +30,7 @@ type SortedSet struct {
 // the index.
 var sortedSeed = maphash.MakeSeed()
 
-// NewSortedSet returns a set without members.
+// NewSortedSet returns an empty set.
 func NewSortedSet() *SortedSet {
 	s := new(SortedSet)
 	s.records.init()
@@ -41,7 +41,7 @@ func NewSortedSet() *SortedSet {
 // Len returns the number of members.
 func (s *SortedSet) Len() int { return s.count }
 
-// Bytes returns the size of the set's memory.
+// Bytes returns how much memory the set uses.
 func (s *SortedSet) Bytes() int64 {
 	return int64(unsafe.Sizeof(*s)) + s.records.bytes + s.index.bytes +
 		(s.nodes+s.fans)*nodeBytes
@@ -74,7 +74,7 @@ func (s *SortedSet) find(member []byte, hash uint64) (ref uint32) {
 // a new score.
 func (s *SortedSet) Put(member []byte, score float64) (added, changed bool) {
 	if math.IsNaN(score) {
-		panic("value: a score that is not a number")
+		panic("value: score is NaN")
 	}
 	hash := maphash.Bytes(sortedSeed, member)
 	if ref := s.find(member, hash); ref != 0 {
@@ -139,8 +139,8 @@ func (s *SortedSet) RemoveRange(rank, n int) {
 }
 
 // drop removes a member from the records and from the index. The caller must
-// remove the member from the order, either before or directly afterwards, since
-// the order compares members by their records.
+// remove the member from the tree, either before or immediately afterwards,
+// since the tree compares members by their records.
 func (s *SortedSet) drop(hash uint64, ref uint32) {
 	s.index.remove(hash, ref)
 	s.records.release(ref)

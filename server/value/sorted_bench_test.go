@@ -26,12 +26,12 @@ func BenchmarkSortedSet(b *testing.B) {
 		for name, run := range map[string]func(){
 			"Score": func() {
 				if _, ok := s.Score(member()); !ok {
-					b.Fatal("a member is not found")
+					b.Fatal("an existing member was not found")
 				}
 			},
 			"Rank": func() {
 				if _, ok := s.Rank(member()); !ok {
-					b.Fatal("a member is not found")
+					b.Fatal("an existing member was not found")
 				}
 			},
 			"Move": func() { s.Put(member(), rnd.Float64()*1e6) },

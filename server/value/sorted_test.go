@@ -24,7 +24,7 @@ func byOrder(a, b pair) int {
 	return cmp.Or(cmp.Compare(a.score, b.score), strings.Compare(a.member, b.member))
 }
 
-// model is a simple sorted set, with which the tests compare a SortedSet.
+// model is a naive sorted set that the tests compare SortedSet against.
 type model struct {
 	scores map[string]float64
 	sorted []pair // the members in order; nil after a change, until they are needed
@@ -57,12 +57,11 @@ func (m *model) compare(t *testing.T, s *SortedSet) {
 	})
 	slices.Reverse(down)
 	if !slices.Equal(got, want) || !slices.Equal(down, want) {
-		t.Fatalf("unlike the model: %d members in ascending order, %d in descending order, want %d", len(got), len(down), len(want))
+		t.Fatalf("members differ from the model's: got %d members in ascending order, %d in descending order, want %d", len(got), len(down), len(want))
 	}
 }
 
-// probe compares the results of methods for a member, a rank and a score with
-// those of the model.
+// probe checks Score, Rank and RankOfScore against the model.
 func (m *model) probe(t *testing.T, s *SortedSet, member string, score float64) {
 	t.Helper()
 	want, there := m.scores[member]
@@ -73,7 +72,7 @@ func (m *model) probe(t *testing.T, s *SortedSet, member string, score float64) 
 	}
 	sorted := m.order()
 	if there && sorted[rank].member != member {
-		t.Fatalf("%q: rank %d", member, rank)
+		t.Fatalf("%q: got rank %d, where the model has a different member", member, rank)
 	}
 	below := sort.Search(len(sorted), func(i int) bool { return sorted[i].score >= score })
 	upTo := sort.Search(len(sorted), func(i int) bool { return sorted[i].score > score })
@@ -82,10 +81,10 @@ func (m *model) probe(t *testing.T, s *SortedSet, member string, score float64) 
 	}
 }
 
-// TestSortedSetAsTheModel makes the same changes to a SortedSet and to the
+// TestSortedSetMatchesModel makes the same changes to a SortedSet and to the
 // model. It uses several kinds of members and scores. The set first grows and
 // then shrinks.
-func TestSortedSetAsTheModel(t *testing.T) {
+func TestSortedSetMatchesModel(t *testing.T) {
 	for name, mix := range map[string]struct {
 		members, scores, longest int
 	}{
@@ -114,7 +113,7 @@ func TestSortedSetAsTheModel(t *testing.T) {
 					was, there := m.scores[key]
 					added, changed := s.Put([]byte(key), score)
 					if added == there || changed != (there && was != score) {
-						t.Fatalf("seed %d step %d: Put says added %v, changed %v", seed, step, added, changed)
+						t.Fatalf("seed %d step %d: Put returned added %v, changed %v; the model disagrees", seed, step, added, changed)
 					}
 					m.scores[key], m.sorted = score, nil
 				case what == 0 && step%40 == 0 && s.Len() > 0:
@@ -128,7 +127,7 @@ func TestSortedSetAsTheModel(t *testing.T) {
 				default:
 					_, there := m.scores[key]
 					if s.Remove([]byte(key)) != there {
-						t.Fatalf("seed %d step %d: Remove is wrong", seed, step)
+						t.Fatalf("seed %d step %d: Remove and the model disagree on whether the member existed", seed, step)
 					}
 					delete(m.scores, key)
 					m.sorted = nil
@@ -160,7 +159,7 @@ func TestSortedSetInOrderFillsItsNodes(t *testing.T) {
 				t.Fatal(err)
 			}
 			if least := int64(10_000/nodeEntries + 3); s.nodes > least {
-				t.Errorf("%d nodes, want %d", s.nodes, least)
+				t.Errorf("%d nodes, want at most %d", s.nodes, least)
 			}
 		})
 	}
@@ -174,7 +173,7 @@ func TestSortedSetLexRanks(t *testing.T) {
 	for i := range 2000 {
 		text := fmt.Appendf(nil, "%04d", i)
 		if below, upTo := s.RankOfMember(text, false), s.RankOfMember(text, true); below != (i+1)/2 || upTo != i/2+1 {
-			t.Fatalf("%s: %d members are less, %d less or equal", text, below, upTo)
+			t.Fatalf("%s: wrong ranks: got %d exclusive, %d inclusive", text, below, upTo)
 		}
 	}
 }
@@ -186,13 +185,13 @@ func TestSortedSetRandomIsUniform(t *testing.T) {
 	}
 	for pick := range uint64(900) {
 		if member, score := s.Random(pick); score != float64(pick%300) || string(member) != fmt.Sprint(pick%300) {
-			t.Fatalf("Random(%d) returns %s with the score %v", pick, member, score)
+			t.Fatalf("Random(%d) = %s with score %v; want both to equal pick modulo 300", pick, member, score)
 		}
 	}
 }
 
 // TestSortedSetScanGuarantee adds or removes members during a scan. The scan
-// must still visit each member that exists all the time.
+// must still visit each member that exists throughout.
 func TestSortedSetScanGuarantee(t *testing.T) {
 	for seed := range uint64(8) {
 		rnd := rand.New(rand.NewPCG(seed, 1))
@@ -242,7 +241,7 @@ func TestSortedSetScanSteps(t *testing.T) {
 		total += n
 	}
 	if total != 10_000 {
-		t.Errorf("an unchanged set: %d members visited", total)
+		t.Errorf("scan of an unchanged set visited %d members, want 10000", total)
 	}
 	rnd := rand.New(rand.NewPCG(1, 1))
 	for range 1000 {
@@ -272,7 +271,7 @@ func TestSortedSetReusesRoom(t *testing.T) {
 	fresh := NewSortedSet()
 	s.Each(func(member []byte, score float64) bool { fresh.Put(member, score); return true })
 	if s.records.bytes > fresh.records.bytes*3/2 {
-		t.Errorf("%d bytes of records, in a fresh set %d", s.records.bytes, fresh.records.bytes)
+		t.Errorf("records take %d bytes, want at most 1.5 times the %d of a fresh set", s.records.bytes, fresh.records.bytes)
 	}
 	before := s.Bytes()
 	for _, member := range there[100:] {
@@ -282,23 +281,23 @@ func TestSortedSetReusesRoom(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s.Bytes() > before/4 {
-		t.Errorf("%d bytes for 100 members, %d for 5000", s.Bytes(), before)
+		t.Errorf("100 members take %d bytes, want at most a quarter of the %d that 5000 took", s.Bytes(), before)
 	}
 }
 
 func TestSortedSetSizes(t *testing.T) {
 	// For larger objects with pointers, Go's allocator adds 8 bytes.
 	if n := unsafe.Sizeof(sortedNode{}) + 8; n != nodeBytes {
-		t.Errorf("a node takes %d bytes", n)
+		t.Errorf("a node takes %d bytes, want nodeBytes", n)
 	}
-	if n := unsafe.Sizeof(sortedFan{}) + 8; n > nodeBytes || n <= 1408 { // 1408 is the next smaller size that the allocator provides
-		t.Errorf("a fan takes %d bytes", n)
+	if n := unsafe.Sizeof(sortedFan{}) + 8; n > nodeBytes || n <= 1408 { // 1408 is the next smaller size class
+		t.Errorf("a fan takes %d bytes, want 1409 to nodeBytes", n)
 	}
 	if n := unsafe.Sizeof(sortedSegment{}); n != 64 {
-		t.Errorf("a segment takes %d bytes", n)
+		t.Errorf("a segment takes %d bytes, want 64", n)
 	}
 	if !math.IsNaN(math.Float64frombits(roomMark << 32)) {
-		t.Error("roomMark may be part of a score")
+		t.Error("roomMark is not the upper half of a NaN, so a score could be mistaken for it")
 	}
 	for n, want := range map[int]int{0: 2, 7: 2, 8: 3, 127: 17, 128: 18, 16383: 2050, 16384: 2050} {
 		if got := unitsOf(n); got != want {

@@ -13,12 +13,12 @@ func (s *SortedSet) check() error {
 	walk = func(n *sortedNode, depth int) (int, error) {
 		nodes++
 		if n.n <= 0 || n.n > nodeEntries {
-			return 0, fmt.Errorf("a node of %d entries", n.n)
+			return 0, fmt.Errorf("invalid number of entries in a node: %d", n.n)
 		}
 		if n.fan == nil {
 			for i, ref := range n.refs[:n.n] {
 				if refs[ref] || s.records.score(ref) != n.scores[i] {
-					return 0, fmt.Errorf("record %d is in the tree twice, or with another score", ref)
+					return 0, fmt.Errorf("record %d is in the tree twice, or with a different score", ref)
 				}
 				refs[ref] = true
 			}
@@ -49,7 +49,7 @@ func (s *SortedSet) check() error {
 		}
 	}
 	if len(refs) != s.count || nodes != s.nodes || fans != s.fans {
-		return fmt.Errorf("%d members in %d nodes with %d fans, counted %d in %d with %d", len(refs), nodes, fans, s.count, s.nodes, s.fans)
+		return fmt.Errorf("the tree has %d members, %d nodes and %d fans, but the counters say %d, %d and %d", len(refs), nodes, fans, s.count, s.nodes, s.fans)
 	}
 	if err := s.checkIndex(refs); err != nil {
 		return err
@@ -71,11 +71,11 @@ func (s *SortedSet) checkIndex(refs map[uint32]bool) error {
 			n++
 			hash := s.hashOf(ref)
 			if !refs[ref] || uint16(hash) != g.tags[at] || s.index.segment(hash) != g || s.find(s.records.member(ref), hash) != ref {
-				return fmt.Errorf("index: record %d is not found, or not in the order", ref)
+				return fmt.Errorf("index: record %d cannot be looked up, or is not in the tree", ref)
 			}
 		}
 		if n != g.n {
-			return fmt.Errorf("index: a segment counts %d of %d", g.n, n)
+			return fmt.Errorf("index: a segment's counter is %d, but it holds %d references", g.n, n)
 		}
 		found += n
 		memory += indexSegmentBytes + slotBytes*int64(len(g.refs))
@@ -106,19 +106,19 @@ func (s *SortedSet) checkRecords(refs map[uint32]bool) error {
 			})
 		}
 		if own != int(s.records.live[number]) {
-			return fmt.Errorf("records: page %d has %d units, counted %d", number, own, s.records.live[number])
+			return fmt.Errorf("records: page %d has %d live units, but its counter says %d", number, own, s.records.live[number])
 		}
 		live += own
 	}
 	listed := 0
 	for list, ref := range s.records.free {
 		if (ref != 0) != (s.records.filled>>list&1 != 0) {
-			return fmt.Errorf("records: the bit of list %d of room is wrong", list)
+			return fmt.Errorf("records: the bit in filled does not match free list %d", list)
 		}
 		for ref != 0 {
 			next, g := roomAt(s.records.at(ref))
 			if roomList(g) != list {
-				return fmt.Errorf("records: room of %d units in list %d", g, list)
+				return fmt.Errorf("records: free block of %d units is in the wrong list, %d", g, list)
 			}
 			listed += g
 			ref = next
@@ -126,7 +126,7 @@ func (s *SortedSet) checkRecords(refs map[uint32]bool) error {
 	}
 	r := &s.records
 	if live != r.liveUnits || free != r.freeUnits || listed != free || seen != len(refs) || memory != r.bytes {
-		return fmt.Errorf("records: live %d/%d free %d/%d listed %d records %d/%d bytes %d/%d",
+		return fmt.Errorf("records: totals disagree: live %d/%d free %d/%d listed %d records %d/%d bytes %d/%d",
 			live, r.liveUnits, free, r.freeUnits, listed, seen, len(refs), memory, r.bytes)
 	}
 	return nil

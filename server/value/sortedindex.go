@@ -19,7 +19,7 @@ type sortedIndex struct {
 }
 
 // sortedSegment is a part of the index. It contains all references whose hashes
-// have the same first bits. depth is the number of these bits.
+// share the same top depth bits.
 type sortedSegment struct {
 	tags  []uint16 // the lowest bits of the hashes
 	refs  []uint32 // 0: the slot is free
@@ -32,7 +32,7 @@ const (
 	maxSegment = 256
 	tagBits    = 16
 	// maxIndexDepth is the depth at which segments are no longer split. It
-	// limits the directory even if many hashes are similar.
+	// bounds the directory's size even if many hashes are similar.
 	maxIndexDepth = 32
 
 	indexSegmentBytes = 64 // size of a sortedSegment without its slots
@@ -80,8 +80,8 @@ func (g *sortedSegment) putAll(from *sortedSegment) {
 	}
 }
 
-// add adds a reference. hashOf returns the hash of the member with a reference;
-// add needs it when it splits a segment.
+// add adds a reference. To split a segment, it calls hashOf, which maps a
+// reference to the hash of its member.
 func (x *sortedIndex) add(hash uint64, ref uint32, hashOf func(ref uint32) uint64) {
 	g := x.segment(hash)
 	for g.n+1 > len(g.refs)*7/8 {
@@ -103,8 +103,8 @@ func (x *sortedIndex) resize(g *sortedSegment, slots int) {
 	g.putAll(&old)
 }
 
-// span returns the elements of the directory whose index begins with the same
-// bits as the hash. depth is the number of these bits.
+// span returns the directory elements whose index shares its top depth bits
+// with hash.
 func (x *sortedIndex) span(hash uint64, depth uint8) []*sortedSegment {
 	n := 1 << (x.depth - depth)
 	first := int(hash>>(64-x.depth)) &^ (n - 1)
@@ -211,18 +211,17 @@ func (x *sortedIndex) clone() sortedIndex {
 	return c
 }
 
-// The cursor of a scan is a position in the order of the hashes. It contains
-// the first bits of the hashes in a segment, the number of these bits at the
-// time of the last call, and a tag. The scan continues at this tag in the
-// segment.
+// The cursor of a scan is a position in the order of the hashes. It contains a
+// segment's hash prefix, the segment's depth at the last call, and the tag at
+// which the scan resumes.
 const (
 	prefixBits  = 32
 	prefixShift = tagBits
 	depthShift  = tagBits + prefixBits
 )
 
-// scan calls visit for some of the references; want is their approximate
-// number. It returns the next cursor, or 0 at the end.
+// scan calls visit for about want references. It returns the next cursor, or 0
+// at the end.
 //
 // The index may change between two calls. If the segment was split, the scan
 // continues at the tag in the first half, and later visits the whole second

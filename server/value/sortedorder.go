@@ -4,9 +4,9 @@ import "bytes"
 
 // sortedNode is a node of the tree that contains the members of a SortedSet in
 // order. A leaf has an entry for each of its members. An inner node has an
-// entry for each child: it contains the first member below the child, and the
-// number of all members below it. The rank of a member is the sum of such
-// numbers.
+// entry for each child: the entry holds the first member of the child's subtree
+// and the subtree's member count. A member's rank is computed by summing these
+// counts.
 //
 //	inner: score and reference of the first member, child, count
 //	leaf:  score and reference of the member
@@ -25,12 +25,12 @@ type sortedFan struct {
 
 const (
 	// nodeEntries is the largest number of entries in a node. With this number,
-	// a sortedNode and a sortedFan each fill nodeBytes, which is a size that
-	// Go's allocator provides.
+	// a sortedNode and a sortedFan each fill nodeBytes, which is a size class
+	// of Go's allocator.
 	nodeEntries = 126
 	nodeBytes   = 1536
 	// If a node has fewer than minEntries entries, it is merged with a
-	// neighbour. Both together must not have more than joinedEntries.
+	// neighbour, provided that the two have at most joinedEntries in total.
 	minEntries    = nodeEntries / 4
 	joinedEntries = nodeEntries * 3 / 4
 )
@@ -45,8 +45,8 @@ func (s *SortedSet) newNode(inner bool) *sortedNode {
 	return n
 }
 
-// freed must be called when a node was removed from the tree. It updates the
-// number of nodes.
+// freed must be called after a node is removed from the tree. It updates the
+// node counts.
 func (s *SortedSet) freed(n *sortedNode) {
 	s.nodes--
 	if n.fan != nil {
@@ -120,8 +120,8 @@ func (n *sortedNode) childAtRank(rank int) (i, within int) {
 }
 
 // countBefore returns the number of members before a position in the order. The
-// function before defines this position: it returns the number of entries in a
-// node that precede the position.
+// callback defines the position by returning how many of a node's entries
+// precede it.
 func (s *SortedSet) countBefore(before func(n *sortedNode) int) int {
 	n, count := s.root, 0
 	for n != nil {
@@ -138,7 +138,7 @@ func (s *SortedSet) countBefore(before func(n *sortedNode) int) int {
 	return count
 }
 
-// insert adds a member to the order.
+// insert adds a member to the tree.
 func (s *SortedSet) insert(score float64, ref uint32, member []byte) {
 	if s.root == nil {
 		s.root = s.newNode(false)
@@ -153,8 +153,8 @@ func (s *SortedSet) insert(score float64, ref uint32, member []byte) {
 	s.root = root
 }
 
-// insertUnder adds a member to the part of the tree below n. If this has split
-// n, it returns the second half as a new node.
+// insertUnder adds a member to the subtree rooted at n. If n has to be split,
+// insertUnder returns the second half as a new node.
 func (s *SortedSet) insertUnder(n *sortedNode, score float64, ref uint32, member []byte) (right *sortedNode) {
 	if n.fan == nil {
 		return s.placeIn(n, s.upTo(n, score, member), score, ref, nil)
@@ -208,8 +208,8 @@ func (n *sortedNode) place(at int, score float64, ref uint32, child *sortedNode)
 	}
 }
 
-// copyFrom copies the entries from[first:end] to n. They become the last
-// entries of n, and the first of them gets the index at.
+// copyFrom copies the entries from[first:end] to n. They are stored at n[at:]
+// and become the last entries of n.
 func (n *sortedNode) copyFrom(at int, from *sortedNode, first, end int) {
 	copy(n.scores[at:], from.scores[first:end])
 	copy(n.refs[at:], from.refs[first:end])
@@ -221,7 +221,7 @@ func (n *sortedNode) copyFrom(at int, from *sortedNode, first, end int) {
 	n.n = int32(at + end - first)
 }
 
-// cut removes k entries from a node. The first of them has the index at.
+// cut removes the entries [at, at+k) from a node.
 func (n *sortedNode) cut(at, k int) {
 	end := int(n.n)
 	copy(n.scores[at:], n.scores[at+k:end])
@@ -234,13 +234,13 @@ func (n *sortedNode) cut(at, k int) {
 	n.n -= int32(k)
 }
 
-// removeEntry removes a member from the order.
+// removeEntry removes a member from the tree.
 func (s *SortedSet) removeEntry(score float64, member []byte) {
 	s.removeUnder(s.root, score, member)
 	s.collapseRoot()
 }
 
-// removeUnder removes a member from the part of the tree below n.
+// removeUnder removes a member from the subtree rooted at n.
 func (s *SortedSet) removeUnder(n *sortedNode, score float64, member []byte) {
 	if n.fan == nil {
 		n.cut(s.upTo(n, score, member)-1, 1)
@@ -251,15 +251,15 @@ func (s *SortedSet) removeUnder(n *sortedNode, score float64, member []byte) {
 	s.shrunk(n, i, 1)
 }
 
-// removeRun removes k members from the order, beginning with the one at rank.
+// removeRun removes k members from the tree, beginning with the one at rank.
 // All of them must be in the same leaf.
 func (s *SortedSet) removeRun(rank, k int) {
 	s.removeRunUnder(s.root, rank, k)
 	s.collapseRoot()
 }
 
-// removeRunUnder removes k members from the part of the tree below n. rank is
-// the rank of the first one within this part.
+// removeRunUnder removes k members from the subtree rooted at n, starting at
+// the given rank within that subtree.
 func (s *SortedSet) removeRunUnder(n *sortedNode, rank, k int) {
 	if n.fan == nil {
 		n.cut(rank, k)
@@ -295,8 +295,8 @@ func (s *SortedSet) shrunk(n *sortedNode, i, k int) {
 	n.cut(left+1, 1)
 }
 
-// collapseRoot makes the tree less deep while its root has only one child. If
-// the tree is empty, collapseRoot removes the root.
+// collapseRoot removes levels from the tree as long as the root has only one
+// child. If the tree is empty, collapseRoot removes the root.
 func (s *SortedSet) collapseRoot() {
 	for s.root.fan != nil && s.root.n == 1 {
 		s.freed(s.root)

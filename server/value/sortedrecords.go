@@ -11,16 +11,16 @@ import (
 // in pages of bytes. The memory is counted in units of 8 bytes. The reference
 // of a record is the number of its first unit; 0 means that there is no record.
 //
-// When a record is removed, its place becomes free room, which later records
-// can use. If there is too much free room, SortedSet.tidy moves the records out
-// of the pages that have the most of it. These are the fields of a record and
-// of free room, with their lengths in bytes:
+// When a record is removed, it leaves a free block ("room" in identifiers),
+// which later records can use. If too much space is free, SortedSet.tidy moves
+// the records out of the emptiest pages. These are the fields of a record and
+// of a free block, with their lengths in bytes:
 //
-//	record: score (8) | length of the member (varint) | member | unused bytes up to a whole unit
+//	record: score (8) | length of the member (varint) | member | padding to a whole unit
 //	room:   previous room in its list (4) | roomMark (4) | next room (4) | units (4)
 type sortedRecords struct {
 	pages  [][]byte // page 0 is not used; a long record has a page of its own
-	live   []uint32 // number of units in each page that records use
+	live   []uint32 // for each page, how many units hold records
 	unused []uint32 // numbers of pages that have no memory
 	tail   uint32   // page to which new records are added; 0: there is none
 	free   [roomLists]uint32
@@ -36,7 +36,7 @@ const (
 	pageBytes        = pageUnits * unitBytes
 	minPageBytes     = 512
 	recordScoreBytes = 8
-	minUnits         = 2 // smallest size of a record; with it, the fields of free room fit into its place
+	minUnits         = 2 // minimum record size; large enough for the fields of a free block
 
 	// longUnits is the size of the longest record that shares a page with
 	// others.
@@ -46,17 +46,15 @@ const (
 	// of their own.
 	maxPages = (1 << 32) / pageUnits
 
-	// Free room is kept in lists by its size. There is a list for each size up
-	// to exactUnits. Above, there is one list between a power of two and the
-	// next.
+	// Free blocks are kept in lists by size. There is a list for each size up
+	// to exactUnits. Larger blocks share one list per power of two.
 	exactUnits = 32
 	roomLists  = exactUnits + 5
-	// maxRoomTries is the largest number of places that a search examines in
-	// one list.
+	// maxRoomTries is how many blocks of one list a search examines at most.
 	maxRoomTries = 8
 
-	// roomMark distinguishes free room from a record. It is the upper half of a
-	// NaN, which cannot be a score.
+	// roomMark distinguishes a free block from a record. It is the upper half
+	// of a NaN, which cannot be a score.
 	roomMark = 0xFFFC0000
 )
 
@@ -65,7 +63,8 @@ func (r *sortedRecords) init() {
 	r.bytes = 2 * pageNumberBytes
 }
 
-// pageNumberBytes is the size of the elements in pages and live for one page.
+// pageNumberBytes is the size of one page's entries in the pages and live
+// slices.
 const pageNumberBytes = 24 + 4
 
 // at returns the bytes from the beginning of a record to the end of its page.
@@ -110,15 +109,14 @@ func (r *sortedRecords) add(member []byte, score float64) uint32 {
 	return ref
 }
 
-// countLive adds to the number of units that records use in the page of ref. The
-// number may be negative.
+// countLive adds units, which may be negative, to the live count of ref's page.
 func (r *sortedRecords) countLive(ref uint32, units int) {
 	r.live[ref/pageUnits] += uint32(units)
 	r.liveUnits += units
 }
 
-// alloc returns the reference of free units, which the caller can use for a
-// record.
+// alloc allocates space for a record of the given size and returns its
+// reference.
 func (r *sortedRecords) alloc(units int) uint32 {
 	if units > longUnits {
 		return r.newPage(units*unitBytes) * pageUnits
@@ -157,7 +155,7 @@ func (r *sortedRecords) newPage(n int) uint32 {
 		return number
 	}
 	if len(r.pages) == maxPages {
-		panic("value: a sorted set of more than 32 GiB")
+		panic("value: sorted set exceeds 32 GiB")
 	}
 	had := cap(r.pages)
 	r.pages = append(r.pages, page)
@@ -166,7 +164,7 @@ func (r *sortedRecords) newPage(n int) uint32 {
 	return uint32(len(r.pages) - 1)
 }
 
-// release removes a record, and makes its place free.
+// release removes a record and frees its space.
 func (r *sortedRecords) release(ref uint32) {
 	units := unitsOf(len(r.member(ref)))
 	r.countLive(ref, -units)
@@ -184,7 +182,7 @@ func (r *sortedRecords) dropPage(number uint32) {
 	r.unused = append(r.unused, number)
 }
 
-// roomList returns the index of the list for free room of this size.
+// roomList returns the index of the list for free blocks of this size.
 func roomList(units int) int {
 	if units <= exactUnits {
 		return units
@@ -192,7 +190,7 @@ func roomList(units int) int {
 	return exactUnits + bits.Len(uint(units-1)/exactUnits)
 }
 
-// putRoom makes units free, and adds them to the list for their size.
+// putRoom marks a block as free and adds it to the list for its size.
 func (r *sortedRecords) putRoom(ref uint32, units int) {
 	list := roomList(units)
 	next := r.free[list]
@@ -209,17 +207,16 @@ func (r *sortedRecords) putRoom(ref uint32, units int) {
 	r.freeUnits += units
 }
 
-// isRoom reports whether b begins with free room. Otherwise, it begins with a
-// record.
+// isRoom reports whether b begins with a free block rather than a record.
 func isRoom(b []byte) bool { return binary.LittleEndian.Uint32(b[4:]) == roomMark }
 
-// roomAt returns two fields of free room: the next room in the same list, and
-// the number of units.
+// roomAt returns two fields of a free block: the next block in the same list,
+// and the number of units.
 func roomAt(b []byte) (next uint32, units int) {
 	return binary.LittleEndian.Uint32(b[8:]), int(binary.LittleEndian.Uint32(b[12:]))
 }
 
-// unlinkRoom removes free room from its list.
+// unlinkRoom removes a free block from its list.
 func (r *sortedRecords) unlinkRoom(ref uint32) {
 	b := r.at(ref)
 	before := binary.LittleEndian.Uint32(b)
@@ -239,8 +236,8 @@ func (r *sortedRecords) unlinkRoom(ref uint32) {
 	r.freeUnits -= units
 }
 
-// reuse finds free room with at least this many units. It returns the reference
-// of these units, and keeps the rest free. It returns 0 if it finds none.
+// reuse allocates units from a free block, whose remainder stays free. It
+// returns the reference of the allocation, or 0 if it finds no suitable block.
 func (r *sortedRecords) reuse(units int) uint32 {
 	for lists := r.filled >> roomList(units) << roomList(units); lists != 0; lists &= lists - 1 {
 		ref := r.free[bits.TrailingZeros64(lists)]
@@ -259,10 +256,10 @@ func (r *sortedRecords) reuse(units int) uint32 {
 	return 0
 }
 
-// A page is emptied if at least one in sparseShare units is free, and at least
-// minSparse units in all. A page with more than maxEmptied units in use is
-// never emptied, since moving its records would cost more than the free memory
-// is worth.
+// Pages are emptied when the free units make up at least 1/sparseShare of all
+// units and number at least minSparse. A page with more than maxEmptied units
+// in use is never emptied, since moving its records would cost more than the
+// free memory is worth.
 const (
 	sparseShare = 4
 	minSparse   = 2 * pageUnits
@@ -270,7 +267,7 @@ const (
 )
 
 // sparsest returns the page that should be emptied, which is the one with the
-// fewest units in use. It returns 0 if there is not much free room.
+// fewest units in use. It returns 0 if little space is free.
 func (r *sortedRecords) sparsest() (number uint32) {
 	if r.freeUnits < minSparse || r.freeUnits*sparseShare < r.liveUnits+r.freeUnits {
 		return 0
@@ -284,8 +281,8 @@ func (r *sortedRecords) sparsest() (number uint32) {
 	return number
 }
 
-// eachIn calls visit for everything in a page. room reports whether ref is free
-// room instead of a record.
+// eachIn calls visit for every record and free block in a page. room is true
+// for a free block.
 func (r *sortedRecords) eachIn(number uint32, visit func(ref uint32, room bool)) {
 	page := r.pages[number]
 	for at := 0; at < len(page); {

@@ -77,8 +77,8 @@ func (s *SortedSet) EachFrom(rank int, reverse bool, visit func(member []byte, s
 }
 
 // EachRefFrom works like EachFrom in ascending order, but passes references
-// instead of members. It is faster if visit needs only a few of the members,
-// which Member returns.
+// instead of members. It is faster if visit needs only a few of the members;
+// use Member to look them up.
 func (s *SortedSet) EachRefFrom(rank int, visit func(ref uint32, score float64) bool) {
 	for rank < s.count {
 		leaf, at := s.locate(rank)
@@ -114,17 +114,16 @@ func (s *SortedSet) Random(pick uint64) (member []byte, score float64) {
 	return s.records.member(leaf.refs[at]), leaf.scores[at]
 }
 
-// Scan calls visit for some of the members; want is their approximate number.
-// It returns the cursor for the next call, or 0 at the end. A scan begins with
-// cursor 0. It visits each member that exists during the whole scan at least
-// once, even if the set changes between the calls. visit must not change the
-// set.
+// Scan calls visit for about want members. It returns the cursor for the next
+// call, or 0 at the end. A scan begins with cursor 0. It visits each member
+// that exists during the whole scan at least once, even if the set changes
+// between the calls. visit must not change the set.
 func (s *SortedSet) Scan(cursor uint64, want int, visit func(member []byte, score float64)) uint64 {
 	return s.index.scan(cursor, want, func(ref uint32) { visit(s.records.member(ref), s.records.score(ref)) })
 }
 
-// tidy frees pages by moving their records to other pages. It does so while
-// there is too much free room.
+// tidy frees pages by moving their records to other pages. It does so as long
+// as too much space is free.
 func (s *SortedSet) tidy() {
 	for number := s.records.sparsest(); number != 0; number = s.records.sparsest() {
 		s.records.eachIn(number, func(ref uint32, room bool) {
@@ -150,9 +149,8 @@ func (s *SortedSet) moveRecord(ref uint32) {
 	s.records.countLive(ref, -unitsOf(len(member)))
 }
 
-// Chains counts the slots of the index by the number of members whose search
-// begins there. Element i of the result is the number of slots with i such
-// members.
+// Chains returns a histogram of the index's chain lengths: element i is the
+// number of slots that are the home of exactly i members.
 func (s *SortedSet) Chains() []int {
 	chains := make([]int, maxSegment+1)
 	for i, g := range s.index.directory {

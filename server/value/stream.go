@@ -9,12 +9,12 @@ import (
 	"slotbench/internal/redis/rdb"
 )
 
-// Stream is a stream: entries that are sorted by their IDs, and consumer
-// groups. It is divided into nodes in the same way as in Redis. This matters
-// because XTRIM with ~ removes only whole nodes.
+// Stream is a Redis stream: its entries, sorted by ID, and its consumer groups.
+// It is divided into nodes in the same way as in Redis. This matters because
+// XTRIM with ~ removes only whole nodes.
 type Stream struct {
-	// StreamHead holds the numbers that RDB files and XINFO contain. Only
-	// XSETID sets them directly.
+	// StreamHead holds the counters and IDs that appear in RDB files and XINFO.
+	// Only XSETID sets them directly.
 	rdb.StreamHead
 	nodes        []streamNode
 	droppedNodes int // number of removed nodes that still occupy memory before nodes[0]
@@ -29,8 +29,8 @@ const streamBytes = int64(unsafe.Sizeof(Stream{}))
 // allows more.
 const maxStreamNodeBytes = 1 << 30
 
-// These numbers decide how much memory the last node gets, to which entries are
-// added. If the stream has at least manyNodes nodes, a new node gets as much
+// These constants control the capacity of the last node, which receives new
+// entries. If the stream has at least manyNodes nodes, a new node gets as much
 // memory as the last one has used. In a short stream, the memory grows step by
 // step: up to nodeStepBytes, it doubles; then it grows by nodeStepBytes up to
 // firstNodeBytes. This costs more copies, but saves memory if there are many
@@ -41,7 +41,7 @@ const (
 	manyNodes      = 8
 )
 
-// NewStream returns a stream without entries.
+// NewStream returns an empty stream.
 func NewStream() *Stream { return new(Stream) }
 
 // Len returns the number of entries.
@@ -50,20 +50,20 @@ func (s *Stream) Len() int { return int(s.Length) }
 // Nodes returns the number of nodes.
 func (s *Stream) Nodes() int { return len(s.nodes) }
 
-// RadixNodes returns the number of nodes in a radix tree. It is the tree in
-// which Redis would keep the nodes of this stream.
+// RadixNodes returns how many radix tree nodes Redis would need to index this
+// stream.
 func (s *Stream) RadixNodes() int64 {
 	return int64(rdb.RadixNodes(len(s.nodes), func(i int) rdb.StreamID { return s.nodes[i].first }))
 }
 
-// Bytes returns the size of the stream's memory.
+// Bytes returns how much memory the stream uses.
 func (s *Stream) Bytes() int64 {
 	return streamBytes + s.bytes + int64(cap(s.nodes)+s.droppedNodes)*streamNodeBytes + int64(cap(s.groups))*pointerBytes
 }
 
 const pointerBytes = int64(unsafe.Sizeof(uintptr(0)))
 
-// Fits reports whether an entry can contain texts with this total length.
+// Fits reports whether fields and values totalling textBytes fit in one entry.
 func (s *Stream) Fits(textBytes int) bool { return textBytes <= maxStreamNodeBytes }
 
 // Add appends an entry. Its ID must be larger than s.Last. pairs contains each
@@ -92,8 +92,8 @@ func (s *Stream) Add(id rdb.StreamID, pairs [][]byte, l *Limits) {
 	}
 }
 
-// begin adds a node that contains one entry. The fields of this entry are the
-// names of the node; see streamNode.
+// begin adds a node that contains one entry. The entry's field names become the
+// node's shared names; see streamNode.
 func (s *Stream) begin(id rdb.StreamID, pairs [][]byte, textBytes int) {
 	need := max(2*textBytes, minStreamNodeBytes)
 	if last := len(s.nodes) - 1; last >= 0 {
@@ -125,11 +125,12 @@ func (s *Stream) fit(node int) {
 	}
 }
 
-// minStreamNodeBytes is the smallest size of the memory for a new node.
+// minStreamNodeBytes is the minimum capacity of a new node.
 const minStreamNodeBytes = 64
 
-// roomFor returns the listpack of a node. It has enough free memory for another
-// entry with these texts.
+// roomFor returns a node's listpack, grown if necessary to fit one more entry.
+// texts counts the entry's fields and values, and textBytes is their total
+// length.
 func (s *Stream) roomFor(node, textBytes, texts int) []byte {
 	const elementBytes = 4
 	lp := s.nodes[node].lp
@@ -194,8 +195,8 @@ func (s *Stream) Delete(id rdb.StreamID) bool {
 	return true
 }
 
-// countDeleted must be called after entries of a node were marked as deleted. It
-// updates the numbers of entries.
+// countDeleted must be called after entries of a node are marked as deleted. It
+// updates the entry counts.
 func (s *Stream) countDeleted(node int, entries int) {
 	s.Length -= uint64(entries)
 	h := s.nodes[node].head()
@@ -222,7 +223,8 @@ func (s *Stream) LastEntry() rdb.StreamID {
 
 // FirstKept returns the ID of the first entry in the first node, even if this
 // entry was deleted. If there are no nodes, it returns the largest ID. If a
-// replica runs XTRIM MINID with this ID, it has the same nodes afterwards.
+// replica runs XTRIM MINID with this ID, it ends up with the same nodes as this
+// stream.
 func (s *Stream) FirstKept() rdb.StreamID {
 	if len(s.nodes) == 0 {
 		return rdb.MaxStreamID

@@ -12,7 +12,7 @@ import (
 	"slotbench/server/store"
 )
 
-// entry is an entry in the model, which is a slice.
+// entry is a stream entry in the tests' slice-based model.
 type entry struct {
 	id    rdb.StreamID
 	pairs string
@@ -66,11 +66,11 @@ func (s *Stream) checkBytes(t *testing.T) {
 		sum += g.size()
 	}
 	if sum != s.bytes {
-		t.Fatalf("%d bytes are accounted, want %d", s.bytes, sum)
+		t.Fatalf("the stream accounts for %d bytes, want %d", s.bytes, sum)
 	}
 }
 
-// restored returns a copy of the stream that was made by DUMP and RESTORE.
+// restored returns a copy of s, made by a round trip through DUMP and RESTORE.
 func restored(t *testing.T, s *Stream) *Stream {
 	t.Helper()
 	e, err := ReadDump(AppendDump(nil, store.Entry{Type: store.Stream, Object: s}), new(Limits))
@@ -80,7 +80,7 @@ func restored(t *testing.T, s *Stream) *Stream {
 	return e.Object.(*Stream)
 }
 
-func TestStreamAsASlice(t *testing.T) {
+func TestStreamMatchesSliceModel(t *testing.T) {
 	for seed := range uint64(6) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		limits := &Limits{StreamNodeEntries: int(seed%3) * 70, StreamNodeBytes: int(seed%2) * 300}
@@ -106,7 +106,7 @@ func TestStreamAsASlice(t *testing.T) {
 			case 1:
 				from, to, reverse := some(), some(), r.IntN(2) == 0
 				if got, want := read(s, from, to, reverse), within(model, from, to, reverse); !slices.Equal(got, want) {
-					t.Fatalf("seed %d, step %d: from %v to %v, %v:\n%v, want\n%v", seed, step, from, to, reverse, got, want)
+					t.Fatalf("seed %d, step %d: Between(%v, %v, %v) =\n%v, want\n%v", seed, step, from, to, reverse, got, want)
 				}
 			case 2:
 				if r.IntN(20) > 0 {
@@ -120,7 +120,7 @@ func TestStreamAsASlice(t *testing.T) {
 					model = model[before-int(trim.Keep):]
 				}
 				if removed := s.Trim(trim); removed != before-len(model) {
-					t.Fatalf("seed %d, step %d: %+v removes %d, want %d", seed, step, trim, removed, before-len(model))
+					t.Fatalf("seed %d, step %d: Trim(%+v) = %d, want %d", seed, step, trim, removed, before-len(model))
 				}
 			case 3:
 				if r.IntN(50) == 0 {
@@ -147,13 +147,13 @@ func TestStreamAsASlice(t *testing.T) {
 				t.Fatalf("seed %d, step %d: %d entries, want %d", seed, step, s.Len(), len(model))
 			}
 			if len(model) > 0 && (s.First != model[0].id || s.LastEntry() != model[len(model)-1].id) {
-				t.Fatalf("seed %d, step %d: from %v to %v, want %v to %v", seed, step, s.First, s.LastEntry(), model[0].id, model[len(model)-1].id)
+				t.Fatalf("seed %d, step %d: IDs range from %v to %v, want %v to %v", seed, step, s.First, s.LastEntry(), model[0].id, model[len(model)-1].id)
 			}
 		}
 	}
 }
 
-func TestStreamGroupAsAMap(t *testing.T) {
+func TestStreamGroupMatchesMapModel(t *testing.T) {
 	type delivery struct {
 		to    string
 		count uint64
@@ -198,7 +198,7 @@ func TestStreamGroupAsAMap(t *testing.T) {
 		g.EachPending(rdb.StreamID{}, nil, func(d *Delivery) bool {
 			seqs = append(seqs, d.ID.Seq)
 			if want := model[d.ID.Seq]; want != (delivery{g.Owner(d).Name, d.Count}) {
-				t.Fatalf("step %d: %d is %v, want %v", step, d.ID.Seq, d, want)
+				t.Fatalf("step %d: pending entry %d is %v, want %v", step, d.ID.Seq, d, want)
 			}
 			return true
 		})
@@ -209,7 +209,7 @@ func TestStreamGroupAsAMap(t *testing.T) {
 		for _, c := range g.Consumers() {
 			g.EachPending(rdb.StreamID{Seq: seq}, c, func(d *Delivery) bool {
 				if g.Owner(d) != c || d.ID.Seq < seq {
-					t.Fatalf("step %d: %s has %v", step, c.Name, d)
+					t.Fatalf("step %d: EachPending for %s visited %v, which has a different owner or too low an ID", step, c.Name, d)
 				}
 				return true
 			})
@@ -221,8 +221,8 @@ func TestStreamGroupAsAMap(t *testing.T) {
 	}
 }
 
-// FuzzStream damages a stream in an RDB file. It must be refused, or reading it
-// must cause no error.
+// FuzzStream corrupts the DUMP payload of a stream. The payload must either be
+// rejected or yield a consistent stream.
 func FuzzStream(f *testing.F) {
 	s := NewStream()
 	for i := range uint64(5) {
@@ -246,7 +246,7 @@ func FuzzStream(f *testing.F) {
 		back := read(s, rdb.StreamID{}, rdb.MaxStreamID, true)
 		slices.Reverse(back)
 		if len(all) != s.Len() || !slices.Equal(all, back) {
-			t.Fatalf("%d entries, forwards %v, backwards %v", s.Len(), all, back)
+			t.Fatalf("Len and iteration disagree: Len is %d, forwards gives %v, backwards %v", s.Len(), all, back)
 		}
 		s.Trim(StreamTrim{Keep: 1})
 		s.Add(rdb.MaxStreamID, [][]byte{nil, nil}, new(Limits))

@@ -18,14 +18,14 @@ type StreamGroup struct {
 
 	stream    *Stream
 	consumers []*StreamConsumer // sorted by name
-	owners    []*StreamConsumer // a consumer's index is its number; nil: the number is free
+	owners    []*StreamConsumer // indexed by consumer number; nil for an unused number
 	pending   ordered[Delivery]
 }
 
 // StreamConsumer is a consumer in a group.
 type StreamConsumer struct {
 	Name         string
-	SeenAtMillis int64 // Unix milliseconds of its last command
+	SeenAtMillis int64 // time of its last command, in Unix milliseconds
 
 	number uint32
 	owned  ordered[ownedID]
@@ -34,7 +34,7 @@ type StreamConsumer struct {
 // Delivery is a pending entry of a group.
 type Delivery struct {
 	ID       rdb.StreamID
-	AtMillis int64 // Unix milliseconds of the last delivery
+	AtMillis int64 // time of the last delivery, in Unix milliseconds
 	Count    uint64
 	owner    uint32 // number of the consumer that has received the entry; see StreamGroup.owners
 }
@@ -88,7 +88,7 @@ func (s *Stream) RemoveGroup(name []byte) bool {
 	return found
 }
 
-// size returns the size of the group's memory.
+// size returns how much memory the group uses.
 func (g *StreamGroup) size() int64 {
 	bytes := streamGroupBytes + int64(len(g.Name)) + g.pending.bytes()
 	for _, c := range g.consumers {
@@ -148,8 +148,8 @@ func (g *StreamGroup) AddConsumer(name []byte, seenAtMillis int64) *StreamConsum
 	return c
 }
 
-// RemoveConsumer removes a consumer and its pending entries. It returns the
-// number of these entries.
+// RemoveConsumer removes a consumer and its pending entries. It returns how
+// many entries were removed.
 func (g *StreamGroup) RemoveConsumer(name []byte) (pending int) {
 	at, found := g.consumerAt(name)
 	if !found {
@@ -185,10 +185,9 @@ func (g *StreamGroup) NextDelivered(id rdb.StreamID) *Delivery { return g.pendin
 // have pending entries.
 func (g *StreamGroup) LastDelivered() *Delivery { return g.pending.last() }
 
-// EachPending calls visit for the pending entries whose ID is not less than
-// from, until visit returns false. If of is not nil, it visits only the entries
-// that this consumer has received. visit must not add or remove pending
-// entries.
+// EachPending calls visit for the pending entries with ID >= from, until visit
+// returns false. If a consumer is given, it visits only that consumer's
+// entries. visit must not add or remove pending entries.
 func (g *StreamGroup) EachPending(from rdb.StreamID, of *StreamConsumer, visit func(*Delivery) bool) {
 	if of == nil {
 		g.pending.each(from, visit)

@@ -22,8 +22,8 @@ func (s *Stream) Lag(g *StreamGroup) (lag int64, known bool) {
 	return int64(s.Added) - read, read != UnknownRead
 }
 
-// Advance must be called when a group has read the next entry. id is the ID of
-// this entry.
+// Advance must be called after group g has read its next entry, identified by
+// id.
 func (s *Stream) Advance(g *StreamGroup, id rdb.StreamID) {
 	if g.Read != UnknownRead && !s.gapsFrom(id) {
 		g.Read++

@@ -7,20 +7,20 @@ import (
 	"slotbench/internal/redis/rdb"
 )
 
-// streamNode holds some neighbouring entries of a stream in a listpack. The
-// format is the same as in Redis:
+// streamNode holds consecutive entries of a stream in a listpack. The format is
+// the same as in Redis:
 //
 //	entries | deleted entries | number of names | name … | 0 | entry …
 //
-// The names are the fields of the first entry. Another entry may have exactly
-// the same fields. It then contains only their values, as in the first of these
-// lines:
+// The names are the field names of the first entry. An entry with exactly these
+// fields stores only the values (first layout below). Any other entry also
+// stores its field names (second layout):
 //
 //	flags | ID - first (2 numbers) | value …                    | n
 //	flags | ID - first | number of fields | field | value | …   | n
 //
-// n is the number of elements in the entry before n. With it, the entries can
-// be read backwards.
+// The trailing n counts the entry's other elements, so that entries can be read
+// backwards.
 type streamNode struct {
 	first rdb.StreamID
 	lp    []byte
@@ -31,7 +31,7 @@ const streamNodeBytes = int64(unsafe.Sizeof(streamNode{}))
 // These flags are the first element of an entry.
 const (
 	entryDeleted    = 1 << iota
-	entrySameFields // the fields of the entry are the names of the node
+	entrySameFields // the entry uses the node's shared field names
 )
 
 // nodeHead holds the numbers at the beginning of a node, and the positions of
@@ -116,10 +116,9 @@ func (n *streamNode) add(lp []byte, id rdb.StreamID, pairs [][]byte) []byte {
 	return entry.Close()
 }
 
-// check checks a node that another program has written. All IDs must be larger
-// than after, and in ascending order. This does not apply to deleted entries.
-// check returns the ID of the last entry, and the number of entries that are
-// not deleted.
+// check validates a node written by another program. The IDs of live entries
+// must ascend and satisfy ID > after. check returns the ID of the last entry,
+// and the number of entries that are not deleted.
 func (n *streamNode) check(after rdb.StreamID) (last rdb.StreamID, live int, ok bool) {
 	if listpack.Validate(n.lp) != nil {
 		return last, 0, false
@@ -131,7 +130,7 @@ func (n *streamNode) check(after rdb.StreamID) (last rdb.StreamID, live int, ok 
 		return last, 0, false
 	}
 	last = after
-	found := [2]int{} // number of entries that are not deleted, and of deleted ones
+	found := [2]int{} // counts of live and deleted entries
 	for !r.bad && r.at < listpack.End(n.lp) {
 		before := r.read
 		flags := r.integer()
@@ -157,8 +156,8 @@ func (n *streamNode) check(after rdb.StreamID) (last rdb.StreamID, live int, ok 
 	return last, live, !r.bad && found == [2]int{live, deleted}
 }
 
-// elementReader reads the elements of a listpack that may not be a correct
-// node. It sets bad if an element is missing or has the wrong type.
+// elementReader reads the elements of a listpack that might not be a valid
+// node. It sets r.bad if an element is missing or has the wrong type.
 type elementReader struct {
 	lp   []byte
 	at   int

@@ -31,7 +31,7 @@ func (b *StreamBuilder) Stream() (*Stream, error) {
 	if b.bad {
 		return nil, rdb.ErrFormat
 	}
-	b.stream.Uncounted = false // Head and Group have computed the numbers that were missing in the file
+	b.stream.Uncounted = false // Head and Group have computed the counters that the file lacked
 	return b.stream, nil
 }
 
@@ -57,8 +57,8 @@ func (b *StreamBuilder) Node(first rdb.StreamID, entries []byte) {
 	b.stream.bytes += int64(cap(n.lp))
 }
 
-// Head adds the numbers that describe the whole stream. It is called after the
-// last node, and compares the numbers with the nodes.
+// Head sets the stream's metadata. It is called after the last node, and checks
+// the metadata against the nodes.
 func (b *StreamBuilder) Head(h rdb.StreamHead) {
 	b.bad = b.bad || h.Length != uint64(b.live) || h.Last.Compare(b.last) < 0
 	if b.bad {
@@ -88,7 +88,7 @@ func (b *StreamBuilder) Group(g rdb.StreamGroup) {
 	b.bad = b.group == nil
 }
 
-// endGroup ends the present group. It checks that each pending entry has a
+// endGroup ends the current group. It checks that each pending entry has a
 // consumer.
 func (b *StreamBuilder) endGroup() {
 	if b.bad || b.group == nil {
@@ -102,7 +102,7 @@ func (b *StreamBuilder) endGroup() {
 	b.group, b.consumer, b.owned = nil, nil, 0
 }
 
-// Pending adds a pending entry to the present group.
+// Pending adds a pending entry to the current group.
 func (b *StreamBuilder) Pending(p rdb.StreamPending) {
 	if !b.bad {
 		_, isNew := b.group.pending.add(Delivery{ID: p.ID, AtMillis: p.AtMillis, Count: p.Count, owner: noOwner})
@@ -110,7 +110,7 @@ func (b *StreamBuilder) Pending(p rdb.StreamPending) {
 	}
 }
 
-// Consumer adds a consumer to the present group.
+// Consumer adds a consumer to the current group.
 func (b *StreamBuilder) Consumer(name []byte, seenAtMillis int64) {
 	if !b.bad {
 		b.consumer = b.group.AddConsumer(name, seenAtMillis)

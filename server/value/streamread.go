@@ -18,10 +18,10 @@ type StreamIterator struct {
 	node     int
 	lp       []byte
 	head     nodeHead
-	border   int // position of the next entry; with reverse: position after it
+	border   int // start of the next entry, or its end when iterating in reverse
 	flagsAt  int
-	at       int // position of the next element of the present entry
-	nameAt   int // position of the next field's name, if the entry uses the names of the node; otherwise 0
+	at       int // position of the next element of the current entry
+	nameAt   int // position of the next field's name, if the entry uses the node's shared names; otherwise 0
 }
 
 // Between returns an iterator for the entries from one ID to another. Both IDs
@@ -97,7 +97,8 @@ func (i *StreamIterator) before(at int) int {
 	return at
 }
 
-// read reads the elements of an entry before its fields, and returns the flags.
+// read decodes an entry's header (everything before its fields) and returns the
+// flags.
 func (i *StreamIterator) read(at int) (flags int64) {
 	i.flagsAt = at
 	flags, at = integer(i.lp, at)
@@ -115,9 +116,9 @@ func (i *StreamIterator) read(at int) (flags int64) {
 	return flags
 }
 
-// skipFields sets border to the position after the present entry.
+// skipFields sets i.border to the position after the current entry.
 func (i *StreamIterator) skipFields() {
-	if i.at == 0 { // there is no present entry
+	if i.at == 0 { // there is no current entry
 		return
 	}
 	elements := i.Fields + 1
@@ -142,7 +143,7 @@ func (i *StreamIterator) Field() (name, value listpack.Value) {
 	return name, value
 }
 
-// markDeleted marks the present entry as deleted. The caller must then call
+// markDeleted marks the current entry as deleted. The caller must then call
 // Stream.countDeleted.
 func (i *StreamIterator) markDeleted() { i.lp[i.flagsAt] |= entryDeleted }
 

@@ -12,7 +12,7 @@ type StreamTrim struct {
 	Limit int64        // largest number of entries to remove; 0: no limit
 }
 
-// Trim removes entries and returns their number.
+// Trim removes entries and returns how many it removed.
 func (s *Stream) Trim(t StreamTrim) (removed int) {
 	for len(s.nodes) > 0 && (t.ByID || int64(s.Length) > t.Keep) {
 		h := s.nodes[0].head()

@@ -37,8 +37,7 @@ type table struct {
 	emptyingAt int // position in the slab that is being emptied
 }
 
-// segment contains the entries whose hashes begin with the same bits, the
-// prefix.
+// segment contains the entries whose hashes share a prefix.
 type segment struct {
 	groups []group
 	count  uint32
@@ -62,7 +61,7 @@ const (
 	groupSlots  = 10
 	firstTags   = 8
 	maxGroups   = 32 // largest number of groups in a segment, unless its depth is maxDepth
-	maxDepth    = 24 // largest number of bits in a prefix; the tag needs the last bits of the hash
+	maxDepth    = 24 // largest number of bits in a prefix; the tag needs the low bits of the hash
 	cursorShift = 64 - maxDepth - 32
 
 	tableBytes   = int64(unsafe.Sizeof(table{}))
@@ -81,13 +80,13 @@ func newTable(pairs bool) table { return table{slabs: newSlabs(), pairs: pairs, 
 // tagOf returns the tag of a hash: its last byte, or 1 if that is 0.
 func tagOf(hash uint64) uint8 { return uint8(hash) | uint8((uint64(uint8(hash))-1)>>63) }
 
-// match returns the slots with this tag as a set of bits. The set may contain
-// other slots too.
+// match returns the slots with this tag as a bit mask, which may include false
+// positives.
 func (g *group) match(tag uint8) uint64 {
 	const ones, tops = 0x0101010101010101, 0x8080808080808080
 	differ := g.tags ^ ones*uint64(tag)
 	found := (differ - ones) &^ differ & tops
-	found = found >> 7 * 0x0102040810204080 >> 56 // moves these bits together, so that there is one for each slot
+	found = found >> 7 * 0x0102040810204080 >> 56 // pack into one bit per slot
 	if uint8(g.moreTags) == tag {
 		found |= 1 << firstTags
 	}
@@ -144,8 +143,8 @@ func (s *segment) next(at int) int {
 	return at + 1
 }
 
-// insert adds an entry to its group or, if this is full, to the next group that
-// is not.
+// insert adds an entry to its group or, if that group is full, to the next one
+// with a free slot.
 func (s *segment) insert(hash uint64, r chunkRef) {
 	at := s.home(hash)
 	for s.groups[at].used == groupSlots {
@@ -255,7 +254,7 @@ func (t *table) remove(key []byte) bool {
 // tidyBytes is the approximate number of bytes that tidy handles in one call.
 const tidyBytes = 512
 
-// tidy reduces the memory of free chunks. If there are too many of them, it
+// tidy reclaims the memory of free chunks. If there are too many of them, it
 // chooses a slab and moves its entries to other slabs. Each call does a part of
 // this work.
 func (t *table) tidy() {
@@ -310,5 +309,5 @@ func (t *table) relink(hash uint64, from, to chunkRef) {
 		}
 		at = s.next(at)
 	}
-	panic("value: a chunk in use that no slot refers to")
+	panic("value: no slot refers to a chunk that is in use")
 }

@@ -47,7 +47,7 @@ func BenchmarkSetHas(b *testing.B) {
 	}
 	for i := 0; b.Loop(); i++ {
 		if !s.Has(texts[i*7919%benchMembers]) {
-			b.Fatal("a member is not found")
+			b.Fatal("an existing member was not found")
 		}
 	}
 }
@@ -60,12 +60,12 @@ func BenchmarkGoMapHas(b *testing.B) {
 	}
 	for i := 0; b.Loop(); i++ {
 		if _, ok := m[string(texts[i*7919%benchMembers])]; !ok {
-			b.Fatal("a member is not found")
+			b.Fatal("an existing member was not found")
 		}
 	}
 }
 
-// BenchmarkSetChurn removes one member and adds another one, again and again.
+// BenchmarkSetChurn repeatedly removes one member and adds another.
 func BenchmarkSetChurn(b *testing.B) {
 	texts := benchTexts()
 	s := NewSet()

@@ -32,29 +32,29 @@ func (t *table) check(tb testing.TB) {
 				inUse[r] = true
 				hash := hashOf(t.key(r))
 				if tagOf(hash) != tag || t.segmentOf(hash) != number || hash>>(64-s.depth) != uint64(s.prefix) {
-					tb.Fatal("an entry is not where its hash leads")
+					tb.Fatal("an entry's tag or segment does not match its hash")
 				}
 				for home := s.home(hash); home != at; home = (home + 1) % len(s.groups) {
 					overflow[home]++
 				}
 			}
 			if used != int(s.groups[at].used) {
-				tb.Fatalf("a group with %d entries counts %d", used, s.groups[at].used)
+				tb.Fatalf("a group has %d entries, but its counter says %d", used, s.groups[at].used)
 			}
 			entries += used
 		}
 		for at := range overflow {
 			if overflow[at] != int(s.groups[at].overflow) {
-				tb.Fatalf("%d entries passed a group, which counts %d", overflow[at], s.groups[at].overflow)
+				tb.Fatalf("%d entries overflowed past a group, but its counter says %d", overflow[at], s.groups[at].overflow)
 			}
 		}
 		if entries != int(s.count) {
-			tb.Fatalf("a segment with %d entries counts %d", entries, s.count)
+			tb.Fatalf("a segment has %d entries, but its counter says %d", entries, s.count)
 		}
 		count += entries
 	}
 	if count != t.count || len(inUse) != count || groups != t.groups {
-		tb.Fatalf("%d entries, %d chunks, Len %d; %d groups, counted as %d", count, len(inUse), t.count, groups, t.groups)
+		tb.Fatalf("found %d entries and %d chunks, Len says %d; found %d groups, the counter says %d", count, len(inUse), t.count, groups, t.groups)
 	}
 	deepest := 0
 	for i := range t.segments {
@@ -63,7 +63,7 @@ func (t *table) check(tb testing.TB) {
 		}
 	}
 	if deepest != t.deepest || count > 0 && len(t.directory) != 1<<t.depth {
-		tb.Fatalf("%d deepest segments, counted as %d", deepest, t.deepest)
+		tb.Fatalf("found %d segments at full depth, the counter says %d; if equal, the directory has the wrong length", deepest, t.deepest)
 	}
 	t.checkSlabs(tb, inUse)
 }
@@ -91,25 +91,25 @@ func (t *table) checkSlabs(tb testing.TB, inUse map[chunkRef]bool) {
 			if number == t.emptying && at < t.emptyingAt { // this entry has been moved, but its old bytes remain
 				own += t.chunkSize(chunk)
 			} else if !inUse[r] {
-				tb.Fatal("a chunk in use that no slot refers to")
+				tb.Fatal("no slot refers to a chunk that is in use")
 			}
 			at += t.chunkSize(chunk)
 		}
 		if own != sl.free {
-			tb.Fatalf("a slab with %d free bytes counts %d", own, sl.free)
+			tb.Fatalf("a slab has %d free bytes, but its counter says %d", own, sl.free)
 		}
 		free += int64(own)
 	}
 	if room != t.bytes || used != t.usedBytes || free != t.freeBytes {
-		tb.Fatalf("room %d used %d free %d, counted as %d %d %d", room, used, free, t.bytes, t.usedBytes, t.freeBytes)
+		tb.Fatalf("found %d bytes allocated, %d used, %d free; the counters say %d, %d, %d", room, used, free, t.bytes, t.usedBytes, t.freeBytes)
 	}
 	for class, r := range t.free {
 		if (r != noChunk) != (t.filled[class/64]>>(class%64)&1 != 0) {
-			tb.Fatal("the bits of filled are wrong")
+			tb.Fatal("the bitmap t.filled does not match the free lists")
 		}
 		for ; r != noChunk; r = getRef(t.at(r)[nextAt:]) {
 			if min(freeChunkBytes(t.at(r))/granuleBytes, lastClass) != class {
-				tb.Fatal("a free chunk in the list of another size")
+				tb.Fatal("a free chunk is in the list for a different size")
 			}
 			listed--
 		}
@@ -143,17 +143,17 @@ func TestHashAgainstModel(t *testing.T) {
 				value = make([]byte, ownSlabBytes+random.IntN(3)*slabBytes)
 			}
 			if h.Set(field, value) == present {
-				t.Fatalf("step %d: Set(%q) reports new: %v", step, field, !present)
+				t.Fatalf("step %d: Set(%q) returned the wrong result, want %v", step, field, !present)
 			}
 			model[string(field)] = value
 		case op < 9:
 			if h.Delete(field) != present {
-				t.Fatalf("step %d: Delete(%q) is not %v", step, field, present)
+				t.Fatalf("step %d: Delete(%q) returned the wrong result, want %v", step, field, present)
 			}
 			delete(model, string(field))
 		default:
 			if got, ok := h.Get(field); ok != present || !bytes.Equal(got, held) {
-				t.Fatalf("step %d: Get(%q) is %q %v", step, field, got, ok)
+				t.Fatalf("step %d: Get(%q) = %q, %v; the model disagrees", step, field, got, ok)
 			}
 		}
 		if step%500 == 499 {
@@ -175,7 +175,7 @@ func TestHashAgainstModel(t *testing.T) {
 		}
 	}
 	if h.Len() != 0 || h.Bytes() != NewHash().Bytes() {
-		t.Errorf("without its fields, the hash has length %d and %d bytes", h.Len(), h.Bytes())
+		t.Errorf("after deleting all fields, the hash has length %d and %d bytes; want those of a new hash", h.Len(), h.Bytes())
 	}
 }
 
@@ -257,7 +257,7 @@ func TestScanOnce(t *testing.T) {
 	}
 	for i := range 10_000 {
 		if n := seen[string(text(i))]; n != 1 {
-			t.Fatalf("%q was seen %d times", text(i), n)
+			t.Fatalf("%q was seen %d times, want once", text(i), n)
 		}
 	}
 	for shift := range 64 {
@@ -293,14 +293,14 @@ func TestRandomIsUniform(t *testing.T) {
 				sum += off * off / each
 			}
 			if limit := float64(size) + 8*float64(1+size)/float64(1+size/30); size > 1 && sum > max(limit, float64(size)*1.5) {
-				t.Errorf("%d members, shrunk %v: chi squared is %.0f", size, shrunk, sum)
+				t.Errorf("%d members, shrunk %v: chi-squared is %.0f, too high for a uniform distribution", size, shrunk, sum)
 			}
 		}
 	}
 }
 
-// TestRoomIsReused makes many changes to a hash. Afterwards, the hash must not
-// use more than a fifth more memory than a new one with the same content.
+// TestRoomIsReused makes many changes to a hash. Afterwards, the hash may use
+// at most 20% more memory than a new one with the same content.
 func TestRoomIsReused(t *testing.T) {
 	const fields, changes = 20_000, 200_000
 	random := rand.New(rand.NewPCG(5, 6))
@@ -309,7 +309,7 @@ func TestRoomIsReused(t *testing.T) {
 		name   string
 		change func(h *Hash, i int)
 	}{
-		{"values of other lengths", func(h *Hash, _ int) {
+		{"values that change length", func(h *Hash, _ int) {
 			h.Set(text(random.IntN(fields)), fill[:random.IntN(100)])
 		}},
 		{"values that grow", func(h *Hash, i int) {
@@ -319,7 +319,7 @@ func TestRoomIsReused(t *testing.T) {
 			h.Delete(text(i))
 			h.Set(text(i+fields), fill[:random.IntN(50)])
 		}},
-		{"deleted to a half", func(h *Hash, _ int) {
+		{"half of the fields deleted", func(h *Hash, _ int) {
 			if h.Len() > fields/2 {
 				h.Delete(text(random.IntN(fields)))
 			}
@@ -337,16 +337,15 @@ func TestRoomIsReused(t *testing.T) {
 			fresh := NewHash()
 			h.Each(func(field, value []byte) bool { return fresh.Set(field, value) })
 			ratio := float64(h.Bytes()) / float64(fresh.Bytes())
-			t.Logf("%d fields: %.3f of a new hash", h.Len(), ratio)
+			t.Logf("%d fields: %.3f times the size of a new hash", h.Len(), ratio)
 			if ratio > 1.2 {
-				t.Errorf("%d bytes, %.2f of a new hash", h.Bytes(), ratio)
+				t.Errorf("the hash uses %d bytes, %.2f times as much as a new one; want at most 1.2", h.Bytes(), ratio)
 			}
 		})
 	}
 }
 
-// TestMemoryPerMember checks how much memory a member uses in addition to its
-// text.
+// TestMemoryPerMember checks the memory overhead per member.
 func TestMemoryPerMember(t *testing.T) {
 	s, textBytes := NewSet(), 0
 	for _, size := range []int{200, 1000, 10_000, 100_000, 140_000, 200_000} {
@@ -356,9 +355,9 @@ func TestMemoryPerMember(t *testing.T) {
 			s.Add(member)
 		}
 		over := float64(s.Bytes()-int64(textBytes)) / float64(size)
-		t.Logf("%d members: %.1f bytes each beyond the text", size, over)
+		t.Logf("%d members: %.1f bytes of overhead each", size, over)
 		if over > 16 {
-			t.Errorf("%d members: %.1f bytes each", size, over)
+			t.Errorf("%d members: %.1f bytes of overhead each, want at most 16", size, over)
 		}
 	}
 }
@@ -379,6 +378,6 @@ func TestLookupsAllocateNothing(t *testing.T) {
 		h.Delete(field)
 		h.Set(field, value)
 	}); n != 0 {
-		t.Errorf("%v allocations", n)
+		t.Errorf("got %v allocations, want 0", n)
 	}
 }

@@ -7,7 +7,7 @@ import (
 
 // A chunk with an entry begins with the length of the key and, in a Hash, the
 // length of the value. The key and the value follow. A length below longLength
-// is stored in one byte. For a greater one, this byte is lengthMark, and the
+// is stored in one byte. For a greater length, this byte is lengthMark, and the
 // next four bytes contain the length.
 const (
 	longLength = 254

@@ -6,8 +6,8 @@ import (
 	"slotbench/internal/base/hash"
 )
 
-// This file contains the methods by which a table's index grows, shrinks and
-// visits entries.
+// This file contains the methods that grow, shrink and traverse a table's
+// index.
 
 // widths holds the possible numbers of groups in a segment.
 var widths = [...]int{1, 2, 3, 4, 6, 8, 10, 12, 16, 20, 24, maxGroups}
@@ -70,7 +70,7 @@ func (t *table) rebuild(number, width int) {
 	t.each(old, s.insert)
 }
 
-// each calls visit for all entries in some groups.
+// each calls visit for all entries in the given groups.
 func (t *table) each(groups []group, visit func(hash uint64, r chunkRef)) {
 	for i := range groups {
 		g := &groups[i]
@@ -132,8 +132,8 @@ func (t *table) point(number int) {
 	}
 }
 
-// double doubles the length of the directory. Its index then has one more bit
-// of the hash.
+// double doubles the length of the directory. Lookups then use one more bit of
+// the hash.
 func (t *table) double() {
 	n := len(t.directory)
 	t.directory = slices.Grow(t.directory, n)[:2*n]
@@ -144,8 +144,8 @@ func (t *table) double() {
 	t.deepest = 0
 }
 
-// halve halves the length of the directory. Call it if no segment needs the
-// last bit of the index.
+// halve halves the length of the directory. No segment may have the same depth
+// as the directory.
 func (t *table) halve() {
 	half := make([]uint32, len(t.directory)/2)
 	for i := range half {
@@ -162,7 +162,7 @@ func (t *table) halve() {
 }
 
 // shrinkSegment reduces the memory of a segment if most of its slots are free.
-// It merges the segment with its neighbour or, if both are too large for that,
+// It merges the segment with its neighbour or, if they cannot be merged,
 // rebuilds it with fewer groups.
 func (t *table) shrinkSegment(number int) {
 	s := &t.segments[number]
@@ -227,14 +227,13 @@ func (t *table) visitAll(visit func(key, value []byte) bool) {
 	}
 }
 
-// scanGroups limits the number of groups that scan examines. The limit is this
-// number for each entry that scan should visit.
+// scanGroups is how many groups scan examines, at most, per requested entry.
 const scanGroups = 10
 
-// scan calls visit for some of the entries; want is their approximate number.
-// It returns the next cursor, or 0 at the end. A cursor consists of the first
-// bits of a hash. The scan has visited all entries with lower hashes. This
-// remains true if the index grows or shrinks, since the hashes do not change.
+// scan calls visit for about want entries. It returns the next cursor, or 0 at
+// the end. A cursor consists of the first bits of a hash. The scan has visited
+// all entries with lower hashes. This remains true if the index grows or
+// shrinks, since the hashes do not change.
 func (t *table) scan(cursor uint64, want int, visit func(key, value []byte)) uint64 {
 	from := cursor << cursorShift
 	if t.count == 0 || from>>cursorShift != cursor {
@@ -259,8 +258,8 @@ func (t *table) scan(cursor uint64, want int, visit func(key, value []byte)) uin
 	return from >> cursorShift
 }
 
-// scanGroup calls visit for the entries that belong to one group, home, and
-// whose hash is not less than from. It returns the number of these entries.
+// scanGroup calls visit for the entries that belong to the group at index home
+// and have hash >= from. It returns how many it visited.
 func (t *table) scanGroup(s *segment, home int, from uint64, visit func(key, value []byte)) (seen int) {
 	at := home
 	for range s.groups {
@@ -306,7 +305,7 @@ func (t *table) random(pick uint64) chunkRef {
 // Len returns the number of fields or members.
 func (t *table) Len() int { return t.count }
 
-// Bytes returns the size of the table's memory.
+// Bytes returns how much memory the table uses.
 func (t *table) Bytes() int64 {
 	return tableBytes + t.bytes + int64(cap(t.list))*slabHead + int64(cap(t.vacant))*4 + int64(cap(t.free))*8 +
 		int64(cap(t.directory))*4 + int64(cap(t.segments))*segmentBytes + int64(t.groups)*groupBytes
@@ -324,8 +323,8 @@ func (t *table) clone() table {
 	return c
 }
 
-// Chains counts the groups of the index by the number of their entries. Element
-// i of the result is the number of groups with i entries.
+// Chains returns a histogram of group occupancy: element i is the number of
+// groups with i entries.
 func (t *table) Chains() []int {
 	chains := make([]int, groupSlots+1)
 	for i := range t.segments {

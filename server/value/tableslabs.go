@@ -28,7 +28,7 @@ type slabs struct {
 	usedBytes int64 // size of all chunks, including free ones
 	freeBytes int64 // size of all free chunks
 
-	free   []chunkRef               // the first free chunk of each size; noChunk: there is none; the slice is nil until a chunk is freed
+	free   []chunkRef               // head of the free list for each size, or noChunk; nil until a chunk is freed
 	filled [sizeClasses / 64]uint64 // a bit for each list in free, which is 1 if the list is not empty
 }
 
@@ -44,12 +44,12 @@ type chunkRef uint64
 
 const (
 	granuleBytes  = 4
-	minChunkBytes = 12 // smallest size of a chunk; a free chunk needs it for its fields
+	minChunkBytes = 12 // minimum chunk size; large enough for the fields of a free chunk
 	slabBytes     = 256 << 10
 	// ownSlabBytes is the largest size of a chunk that shares a slab with
 	// others.
 	ownSlabBytes = 64 << 10
-	firstBytes   = 256 // size of the first slab at the beginning; it grows later
+	firstBytes   = 256 // initial size of the first slab
 
 	granuleBits = 16 // slabBytes / granuleBytes
 	refBytes    = 5
@@ -123,8 +123,8 @@ func (s *slabs) cut(n int) chunkRef {
 }
 
 // piece allocates memory for a slab. Go's allocator rounds the size n up, and
-// piece makes the whole memory usable. A slab for several chunks never gets
-// more than slabBytes, since a chunkRef cannot refer to more.
+// piece keeps the extra capacity. A slab for several chunks never gets more
+// than slabBytes, since a chunkRef cannot refer to more.
 func piece(n int) []byte {
 	p := slices.Grow([]byte(nil), n)
 	if n <= slabBytes && cap(p) > slabBytes {
@@ -143,8 +143,8 @@ func (s *slabs) extend(number, n int) chunkRef {
 	return chunkRef(number)<<granuleBits | chunkRef(at/granuleBytes)
 }
 
-// add creates a slab, and returns its first chunk, which has n bytes. room is
-// the size of the slab.
+// add creates a slab with capacity room, and returns its first chunk, of n
+// bytes.
 func (s *slabs) add(n, room int) chunkRef {
 	sl := slab{data: piece(room)}
 	s.bytes += int64(cap(sl.data))
@@ -247,8 +247,8 @@ func (s *slabs) unlinkFree(chunk []byte) {
 }
 
 // reuse allocates n bytes in a free chunk. The chunk must either have this
-// size, or be so large that the rest is a chunk, too. reuse returns false if it
-// finds no such chunk.
+// size, or leave a remainder of at least minChunkBytes. reuse returns false if
+// it finds no such chunk.
 func (s *slabs) reuse(n int) (chunkRef, bool) {
 	class := n / granuleBytes
 	if class >= len(s.free) || s.free[class] == noChunk {
@@ -303,8 +303,8 @@ func (s *slabs) take(r chunkRef, chunk []byte, n int) {
 	}
 }
 
-// A slab is emptied if the free chunks are larger than holesMin, and larger
-// than one part in holesShare of the chunks in use.
+// A slab is emptied when the free bytes exceed both holesMin and 1/holesShare
+// of the bytes in use.
 const (
 	holesShare = 8
 	holesMin   = 1 << 10
@@ -316,10 +316,10 @@ func (s *slabs) fragmented() bool {
 	return s.freeBytes > holesMin && s.freeBytes > (s.usedBytes-s.freeBytes)/holesShare
 }
 
-// beginEmptying chooses the slab in which the largest part is free, and stores
-// its number in s.emptying. It removes the free chunks of this slab from their
-// lists, so that they are not used any more. chunkSize returns the size of a
-// chunk that contains an entry.
+// beginEmptying chooses the slab with the highest fraction of free space, and
+// stores its number in s.emptying. It removes the free chunks of this slab from
+// their lists, so that they are not used any more. chunkSize returns the size
+// of a chunk that contains an entry.
 func (s *slabs) beginEmptying(chunkSize func(chunk []byte) int) {
 	best, share := -1, 0.0
 	for i := range s.list {

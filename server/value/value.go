@@ -17,11 +17,10 @@ import (
 	"slotbench/server/store"
 )
 
-// Limits holds the largest sizes of packed collections. redis.conf has
-// parameters for them.
+// Limits holds the size limits of packed collections, as set in redis.conf.
 type Limits struct {
 	HashEntries, HashValueBytes           int
-	ListSize                              int // for each node of a list, -1 … -5: at most 4 … 64 KiB; above 0: number of elements
+	ListSize                              int // limit per list node: -1 to -5 mean 4 to 64 KiB; a positive value counts elements
 	SetIntsetEntries                      int
 	SetEntries, SetValueBytes             int
 	SortedSetEntries, SortedSetValueBytes int

@@ -21,8 +21,9 @@ type openMigration struct {
 	from, to int
 }
 
-// openMigrations returns the migrations that are not closed. Their sources
-// report them, or the destination if the source does not.
+// openMigrations returns the migrations that are not closed. It uses the
+// source's report of each migration, or the destination's if the source has
+// none.
 func (c *cluster) openMigrations(ctx context.Context, t *slot.Topology) ([]openMigration, error) {
 	indexOf := func(id string) int {
 		return slices.IndexFunc(t.Nodes, func(n slot.Node) bool { return n.ID == id && !n.Away })

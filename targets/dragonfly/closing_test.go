@@ -28,10 +28,10 @@ func TestClosingIsNeverUndone(t *testing.T) {
 		}
 	}})
 	if err == nil || moved != 10 {
-		t.Errorf("%d moved, %v: want ten, and that node 2 does not know it", moved, err)
+		t.Errorf("moved %d slots, error %v; want 10 slots, and an error because node 2 refused the configuration", moved, err)
 	}
 	if value, held := d.Value(1, tag0+"a"); !held || value != "old" {
-		t.Errorf("the destination holds %q, %v", value, held)
+		t.Errorf("the destination holds %q, %v; want \"old\", true", value, held)
 	}
 	if _, err := c.Command(context.Background(), 1, "GET", tag0+"a"); err != nil {
 		t.Errorf("the destination does not serve the slot: %v", err)
@@ -39,7 +39,7 @@ func TestClosingIsNeverUndone(t *testing.T) {
 }
 
 // TestWrongPort migrates through a port on which no node accepts migrations.
-// The error must name the flag for another port, and the slots must stay.
+// The error must name the flag that sets the port, and the slots must not move.
 func TestWrongPort(t *testing.T) {
 	d := start(t, 0)
 	c := open(t, d, scripted.AdminOffset+1).(*cluster)
@@ -53,14 +53,14 @@ func TestWrongPort(t *testing.T) {
 	var progress nodes.Progress
 	for asked := 0; !progress.Ended; asked++ {
 		if progress, err = m.Progress(ctx, b, task); err != nil || asked > maxErrors {
-			t.Fatalf("%+v, %v after %d questions", progress, err, asked)
+			t.Fatalf("Progress = %+v, %v after %d polls; want the migration to end without an error", progress, err, asked)
 		}
 	}
 	if progress.Moved || !strings.Contains(progress.Message, "Connection refused") || !strings.Contains(progress.Message, "--admin-port-offset") {
-		t.Errorf("%+v", progress)
+		t.Errorf("Progress = %+v, want a refused connection and a hint at --admin-port-offset", progress)
 	}
 	if err := c.checkClosed(ctx, m.before); err != nil {
-		t.Errorf("left open: %v", err)
+		t.Errorf("the migration was left open: %v", err)
 	}
 }
 
@@ -92,7 +92,7 @@ func TestConfigurationReplacedDuringMigration(t *testing.T) {
 		pushed := len(d.Accepted())
 		progress, err := m.Progress(ctx, b, task)
 		if err != nil || !progress.Ended || progress.Moved != closed || len(d.Accepted()) != pushed {
-			t.Errorf("closed %v: %+v, %v, %d configurations of ours", closed, progress, err, len(d.Accepted())-pushed)
+			t.Errorf("closed %v: Progress = %+v, %v, and pushed %d configurations; want the migration to end without a push", closed, progress, err, len(d.Accepted())-pushed)
 		}
 	}
 }
@@ -110,14 +110,14 @@ func TestCloseSlot(t *testing.T) {
 	}
 	from, to := d.Nodes[0].ID, d.Nodes[1].ID
 	if err := c.CloseSlot(ctx, 3, from, to); err == nil || !strings.Contains(err.Error(), "still on its way") {
-		t.Errorf("under way: %v", err)
+		t.Errorf("CloseSlot during the migration = %v, want a \"still on its way\" error", err)
 	}
 	members, err := c.Members(ctx)
 	if err != nil || len(members) != 2 || members[0].Open[3] != to || members[1].Open[9] != from || len(members[0].Open) != 10 {
-		t.Errorf("%+v, %v", members, err)
+		t.Errorf("Members = %+v, %v; want slots 0-9 open on both nodes", members, err)
 	}
 	if err := c.CloseSlot(ctx, 11, from, to); err == nil || !strings.Contains(err.Error(), "not closed") {
-		t.Errorf("a slot of another migration: %v", err)
+		t.Errorf("CloseSlot of a slot outside the migration = %v, want a \"not closed\" error", err)
 	}
 	for _, s := range []slot.Slot{3, 4} { // the first call also closes the second slot
 		if err := c.CloseSlot(ctx, s, from, to); err != nil {
@@ -126,7 +126,7 @@ func TestCloseSlot(t *testing.T) {
 	}
 	topology, err := c.Topology(ctx)
 	if err != nil || topology.Owner(0) != 1 || topology.Owner(9) != 1 || topology.Owner(10) != 0 {
-		t.Errorf("%v; the slots have not moved", err)
+		t.Errorf("node 1 does not own exactly the migrated slots (error: %v)", err)
 	}
 	if err := c.checkClosed(ctx, nodes.Pushed{Topology: topology}); err != nil {
 		t.Error(err)

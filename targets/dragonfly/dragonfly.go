@@ -1,8 +1,8 @@
 // Package dragonfly implements a target for Dragonfly. It attaches to running
-// servers, or launches them from a local binary. They are a cluster that is
-// configured from outside, or one node that emulates a cluster.
+// servers, or launches them from a local binary. The servers form either an
+// externally configured cluster or a single node that emulates a cluster.
 //
-// The tests use nodes that repeat the recorded replies of v1.40.1.
+// The tests use nodes that replay replies recorded from Dragonfly v1.40.1.
 package dragonfly
 
 import (
@@ -32,7 +32,7 @@ type Options struct {
 	Binary   string   // "": dragonfly, looked up in PATH
 	CPUs     []int    // the CPUs that all servers share; nil: any
 	Yield    bool     // the servers have a lower priority than this program, if both need a CPU
-	Args     []string // further options of the servers, after those that Launch sets
+	Args     []string // extra server arguments, appended to those that Launch sets
 }
 
 // Validate returns an error if the options are invalid.
@@ -68,10 +68,11 @@ func Launch(ctx context.Context, o Options) (targets.Cluster, error) {
 
 // spec returns the command line of a server on a port. memoryBytes is the
 // machine's memory. It is also the server's limit, because the default limit
-// depends on the free memory at the start, and so differs between runs.
+// depends on the free memory at startup, and so differs between runs.
 //
-// The log goes to stderr; the launcher keeps its end. The id depends only on
-// the port, so that the other nodes recognise the server after a restart.
+// The log goes to stderr; the launcher keeps its last lines. The id depends
+// only on the port, so that the other nodes recognise the server after a
+// restart.
 func (o Options) spec(port int, memoryBytes uint64) launch.Spec {
 	binary := cmp.Or(o.Binary, "dragonfly")
 	args := []string{
@@ -88,14 +89,14 @@ func (o Options) spec(port int, memoryBytes uint64) launch.Spec {
 	return launch.Spec{Path: binary, Args: append(args, o.Args...), CPUs: o.CPUs, Yield: o.Yield}
 }
 
-// Over returns a target for attached nodes of Dragonfly. Closing the target
-// closes the connections to the nodes. If migrations must use a node's admin
-// port, adminOffset is the difference between the admin port and the node's
-// port. Otherwise it is 0.
+// Over returns a target for attached Dragonfly nodes. Closing the target closes
+// the connections to the nodes. If migrations must use a node's admin port,
+// adminOffset is the difference between the admin port and the node's port.
+// Otherwise it is 0.
 func Over(ctx context.Context, n *nodes.Nodes, adminOffset int) (targets.Cluster, error) {
 	for _, node := range n.List() {
 		if port := node.Port + adminOffset; port < 1 || port > math.MaxUint16 {
-			return nil, errors.Join(fmt.Errorf("attach: an admin port %d above port %d: there is no port %d", adminOffset, node.Port, port), n.Close())
+			return nil, errors.Join(fmt.Errorf("attach: admin port offset %d added to port %d gives the invalid port %d", adminOffset, node.Port, port), n.Close())
 		}
 	}
 	c := &cluster{Cluster: pushed.Over(n), portOffset: adminOffset}
@@ -104,8 +105,8 @@ func Over(ctx context.Context, n *nodes.Nodes, adminOffset int) (targets.Cluster
 	return c, nil
 }
 
-// cluster is a launched or attached target. An emulated cluster has no
-// statistics by slot.
+// cluster is a launched or attached target. An emulated cluster has no per-slot
+// statistics.
 type cluster struct {
 	*pushed.Cluster
 	emulated   bool
@@ -173,8 +174,8 @@ func (c *cluster) CountKeys(ctx context.Context, node int, slots []slot.Slot) ([
 // scanCount is the number of keys that one SCAN looks at.
 const scanCount = 10_000
 
-// KeysInSlot returns names of keys that a node holds in a slot. limit is the
-// largest number of names. KeysInSlots is faster for several slots.
+// KeysInSlot returns the names of up to limit keys that a node holds in a slot.
+// KeysInSlots is faster for several slots.
 func (c *cluster) KeysInSlot(ctx context.Context, node int, s slot.Slot, limit int) ([]string, error) {
 	keys, err := c.KeysInSlots(ctx, node, []slot.Slot{s}, limit)
 	if err != nil {
@@ -183,10 +184,10 @@ func (c *cluster) KeysInSlot(ctx context.Context, node int, s slot.Slot, limit i
 	return keys[0], nil
 }
 
-// KeysInSlots returns names of keys that a node holds in each of the slots.
-// limit is the largest number of names for each slot. Dragonfly has no command
-// for this. KeysInSlots therefore scans all keys once, and stops when it has
-// found as many as the node counts.
+// KeysInSlots returns, for each slot, the names of up to limit keys that a node
+// holds in it. Dragonfly has no command for this. KeysInSlots therefore scans
+// all keys once, and stops when it has found as many as it expects from
+// CountKeys.
 func (c *cluster) KeysInSlots(ctx context.Context, node int, slots []slot.Slot, limit int) ([][]string, error) {
 	counts, err := c.CountKeys(ctx, node, slots)
 	if err != nil {
@@ -207,7 +208,7 @@ func (c *cluster) KeysInSlots(ctx context.Context, node int, slots []slot.Slot, 
 		}
 		pair, _ := answer.([]any)
 		if len(pair) != 2 {
-			return nil, fmt.Errorf("node %s: SCAN: the answer is not cursor and keys", c.List()[node].Addr())
+			return nil, fmt.Errorf("node %s: SCAN: the reply is not a cursor and a list of keys", c.List()[node].Addr())
 		}
 		page, _ := pair[1].([]any)
 		for _, key := range page {

@@ -54,17 +54,17 @@ func TestDescribe(t *testing.T) {
 	d, err := open(t, start(t, 0), 0).Describe(ctx)
 	if err != nil || d.Product != "dragonfly" || d.Version != "df-v1.40.1" || d.Mode != "cluster" || d.Launched ||
 		!d.Can.Migrate || !d.Can.SlotStats || d.Can.Failover || !slices.Equal(d.Can.Strategies, []targets.Strategy{targets.Pushed}) {
-		t.Errorf("%+v, %v", d, err)
+		t.Errorf("unexpected description: %+v, %v", d, err)
 	}
 	emulated := scripted.StartDragonfly(t, 1, 0)
 	emulated.Emulated = true
 	c := open(t, emulated, 0)
 	d, err = c.Describe(ctx)
 	if err != nil || d.Mode != "cluster" || d.Can.SlotStats || d.Can.Migrate {
-		t.Errorf("emulated: %+v, %v", d, err)
+		t.Errorf("unexpected description of an emulated cluster: %+v, %v", d, err)
 	}
 	if _, err := c.SlotStats(ctx); !errors.Is(err, targets.ErrUnsupported) {
-		t.Errorf("emulated: %v", err)
+		t.Errorf("SlotStats of an emulated cluster: got %v, want ErrUnsupported", err)
 	}
 }
 
@@ -86,10 +86,10 @@ func TestMigrate(t *testing.T) {
 			}
 			moved, err := c.Migrate(ctx, moves(0, 99), targets.Migration{Strategy: targets.Pushed})
 			if err != nil || len(moved) != 100 {
-				t.Fatalf("%d moved, %v", len(moved), err)
+				t.Fatalf("unexpected result of Migrate: %d slots moved, error %v", len(moved), err)
 			}
 			if moved[5].Keys != counts[0] || moved[6].Bytes != 36*counts[1] {
-				t.Errorf("%+v, %+v: want %v keys", moved[5], moved[6], counts)
+				t.Errorf("moves %+v and %+v do not match the key counts %v", moved[5], moved[6], counts)
 			}
 			if n := d.Refused(); n != 0 {
 				t.Errorf("the source was configured before the destination %d times: each costs half a second", n)
@@ -110,11 +110,11 @@ func checkMoved(t *testing.T, c targets.Cluster) {
 	ctx := context.Background()
 	topology, err := c.Topology(ctx)
 	if err != nil || topology.Owner(0) != 1 || topology.Owner(99) != 1 || topology.Owner(100) != 0 {
-		t.Errorf("%v", err)
+		t.Errorf("node 1 does not own exactly the migrated slots (error: %v)", err)
 	}
 	stats, err := c.SlotStats(ctx)
 	if err != nil || len(stats[0]) != 8192-100 || len(stats[1]) != 8192+100 {
-		t.Errorf("%v", err)
+		t.Errorf("SlotStats does not reflect the 100 migrated slots (error: %v)", err)
 	}
 	slots := slices.Collect(slot.In([]slot.Range{{First: 0, Last: 99}}))
 	keys, errKeys := c.(targets.SlotsLister).KeysInSlots(ctx, 1, slots, 10)
@@ -124,7 +124,7 @@ func checkMoved(t *testing.T, c targets.Cluster) {
 	}
 	for s, count := range counts {
 		if int64(len(keys[s])) != count {
-			t.Errorf("slot %d has %d keys, listed as %v", s, count, keys[s])
+			t.Errorf("slot %d has %d keys, but KeysInSlots lists %v", s, count, keys[s])
 		}
 	}
 	fullest := slices.Index(counts, slices.Max(counts))
@@ -132,12 +132,13 @@ func checkMoved(t *testing.T, c targets.Cluster) {
 		t.Errorf("slot %d: %v, %v; want %v", fullest, alone, err, keys[fullest])
 	}
 	if _, err := c.Migrate(ctx, moves(200, 201), targets.Migration{Strategy: targets.KeyByKey}); !errors.Is(err, targets.ErrUnsupported) {
-		t.Errorf("key by key: %v", err)
+		t.Errorf("key-by-key migration: got %v, want ErrUnsupported", err)
 	}
 }
 
-// TestMigrateFails checks that the slots stay if a migration fails, or is
-// cancelled before it has finished. A finished migration must always be closed.
+// TestMigrateFails checks that the slots do not move if a migration fails, or
+// is cancelled before it has finished. A finished migration must always be
+// closed.
 func TestMigrateFails(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -161,15 +162,15 @@ func TestMigrateFails(t *testing.T) {
 			target := open(t, d, 0)
 			moved, err := target.Migrate(ctx, moves(0, 9), targets.Migration{})
 			if err == nil || !strings.Contains(err.Error(), c.says) || len(moved) != c.moved {
-				t.Errorf("%d moved, %v", len(moved), err)
+				t.Errorf("unexpected result of Migrate: %d slots moved, error %v", len(moved), err)
 			}
 			told := d.Accepted()
 			if last := told[len(told)-1].Config; strings.Contains(last, "migrations") {
-				t.Errorf("the last configuration leaves a migration: %s", last)
+				t.Errorf("the last configuration still contains a migration: %s", last)
 			}
 			topology, err := target.Topology(context.Background())
 			if err != nil || topology.Owner(0) != c.moved/10 {
-				t.Errorf("slot 0 is node %d's, %v", topology.Owner(0), err)
+				t.Errorf("slot 0 has the wrong owner, node %d (error: %v)", topology.Owner(0), err)
 			}
 		})
 	}
@@ -187,12 +188,12 @@ func TestSpec(t *testing.T) {
 	} {
 		spec := c.options.spec(7001, 4096)
 		if got := strings.Join(spec.Args, " "); spec.Path != "dragonfly" || got != always+c.want {
-			t.Errorf("%s %s", spec.Path, got)
+			t.Errorf("unexpected command line: %s %s", spec.Path, got)
 		}
 	}
 	for _, o := range []Options{{}, {Nodes: 2, Emulated: true}, {Nodes: 1000}} {
 		if o.Validate() == nil {
-			t.Errorf("%+v is valid", o)
+			t.Errorf("Validate accepted %+v, want an error", o)
 		}
 	}
 }

@@ -37,9 +37,8 @@ func migrateByHand(t *testing.T, d *scripted.Dragonfly, c targets.Cluster) {
 // tag0 is a hash tag of slot 0.
 const tag0 = "{3560}"
 
-// TestForeignMigration checks operations during another user's migration that
-// is not closed. They must preserve the migrated keys, and later writes to the
-// destination.
+// TestForeignMigration checks that Migrate refuses to run while another user's
+// migration is still open, so that writes to its destination are not lost.
 func TestForeignMigration(t *testing.T) {
 	d := start(t, 0)
 	c := open(t, d, 0)
@@ -56,19 +55,19 @@ func TestForeignMigration(t *testing.T) {
 	}
 	moved, err := c.Migrate(ctx, moves(100, 101), targets.Migration{})
 	if err == nil || len(moved) != 0 {
-		t.Errorf("%d slots moved beside a migration that nobody closed, %v", len(moved), err)
+		t.Errorf("Migrate moved %d slots, error %v; want a refusal while another migration is open", len(moved), err)
 	}
 	if value, _ := d.Value(1, tag0+"a"); value != "new" {
 		t.Fatalf("an acknowledged write is gone: %q", value)
 	}
 	for _, word := range []string{"FINISHED", "0-9", d.Nodes[0].Addr(), d.Nodes[1].Addr(), "DFLYCLUSTER CONFIG"} {
 		if !strings.Contains(err.Error(), word) {
-			t.Errorf("%v: want %q in it", err, word)
+			t.Errorf("error %q does not contain %q", err, word)
 		}
 	}
 	about, err := c.Describe(ctx)
 	if err != nil || about.Can.Migrate || !strings.Contains(about.Can.Cannot["migrate"], "FINISHED") {
-		t.Errorf("a run is not refused before it begins: %+v, %v", about.Can, err)
+		t.Errorf("Describe = %+v, %v; want migration ruled out because of the open one", about.Can, err)
 	}
 }
 
@@ -84,7 +83,7 @@ func TestForeignMigrationClosed(t *testing.T) {
 	}
 	_, err := c.Migrate(ctx, moves(100, 101), targets.Migration{})
 	if err == nil {
-		t.Fatal("not refused")
+		t.Fatal("Migrate succeeded while another migration was open; want an error")
 	}
 	_, text, _ := strings.Cut(err.Error(), "DFLYCLUSTER CONFIG '")
 	config, _, found := strings.Cut(text, "'")
@@ -97,9 +96,9 @@ func TestForeignMigrationClosed(t *testing.T) {
 		}
 	}
 	if topology, err := c.Topology(ctx); err != nil || topology.Owner(9) != 1 || topology.Owner(10) != 0 {
-		t.Errorf("%v", err)
+		t.Errorf("node 1 does not own exactly the migrated slots (error: %v)", err)
 	}
 	if moved, err := c.Migrate(ctx, moves(100, 101), targets.Migration{}); err != nil || len(moved) != 2 {
-		t.Errorf("%d moved, %v", len(moved), err)
+		t.Errorf("Migrate moved %d slots, error %v; want 2 slots", len(moved), err)
 	}
 }

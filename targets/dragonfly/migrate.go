@@ -12,9 +12,9 @@ import (
 )
 
 // Migrate moves slots with Dragonfly's own migration. It pushes a configuration
-// that contains the migration to all nodes, and asks the source for the
-// progress. When the migration has finished, Migrate closes it: it pushes a
-// configuration with the new owners. The source then deletes the keys.
+// that contains the migration to all nodes, and polls the source for progress.
+// When the migration has finished, Migrate closes it: it pushes a configuration
+// with the new owners. The source then deletes the keys.
 //
 // Migrate returns an error if another migration is not closed.
 func (c *cluster) Migrate(ctx context.Context, moves []targets.Move, how targets.Migration) ([]targets.Moved, error) {
@@ -31,8 +31,8 @@ func (c *cluster) Migrate(ctx context.Context, moves []targets.Move, how targets
 }
 
 // maxErrors is the number of consecutive error replies after which Migrate
-// cancels a migration. Dragonfly would repeat it twice a second forever.
-// Migrate asks for the progress at most a hundred times a second.
+// cancels a migration. Dragonfly itself would retry the migration twice a
+// second forever. Migrate polls at most a hundred times a second.
 const maxErrors = 300
 
 // mover controls one migration at a time:
@@ -108,16 +108,16 @@ func (m *mover) Progress(ctx context.Context, b nodes.Batch, task string) (nodes
 	return progress, nil
 }
 
-// portAdvice returns a text with the port to which a migration was sent, and
-// the flag that changes the port.
+// portAdvice returns a hint that names the migration's destination port and the
+// flag that changes it.
 func (m *mover) portAdvice(b nodes.Batch) string {
 	to := m.before.Topology.Nodes[b.To]
 	to.Port += m.portOffset
-	return fmt.Sprintf("the source was to send the slots to %s: if that port is wrong, set --admin-port-offset to the distance between a node's port and its port for migrations", to.Addr())
+	return fmt.Sprintf("the source tried to send the slots to %s: if that port is wrong, set --admin-port-offset to the difference between a node's migration port and its client port", to.Addr())
 }
 
 // close pushes the configuration with the new owners. If the push fails at some
-// node, the migration still counts as closed if its source and destination have
+// node, the migration still counts as closed if its source and destination know
 // the new owner.
 func (m *mover) close(ctx context.Context, b nodes.Batch) (nodes.Progress, error) {
 	progress := nodes.Progress{State: pushed.Finished, Ended: true, Moved: true}
@@ -144,8 +144,8 @@ func (m *mover) hasArrived(ctx context.Context, b nodes.Batch) bool {
 	return true
 }
 
-// handleUnknown handles a migration that its source no longer reports. The
-// reason is that somebody pushed another configuration or restarted the source.
+// handleUnknown handles a migration that its source no longer reports. This
+// happens when somebody pushed another configuration or restarted the source.
 // If the destination has received everything, handleUnknown closes the
 // migration. If the destination still waits for keys, it undoes the migration.
 func (m *mover) handleUnknown(ctx context.Context, b nodes.Batch) (nodes.Progress, error) {
@@ -181,9 +181,9 @@ func (m *mover) after(b nodes.Batch) nodes.Pushed {
 	return after
 }
 
-// status returns the status of the migration that the source reports, and
-// whether it reports the migration at all. If the source does not answer,
-// status asks the destination whether the migration has finished.
+// status returns the migration's status according to the source, and whether
+// the source knows the migration at all. If the source does not answer, status
+// asks the destination whether the migration has finished.
 func (m *mover) status(ctx context.Context, b nodes.Batch, task string) (status pushed.Migration, known bool, err error) {
 	migrations, err := m.Migrations(ctx, b.From)
 	if err != nil {
@@ -206,7 +206,7 @@ func (m *mover) status(ctx context.Context, b nodes.Batch, task string) (status 
 // Cancel pushes the configuration from before the migration, unless the
 // migration has finished. The migration may still finish between the last check
 // and the push. The cluster then loses writes that the destination accepts in
-// that time. Dragonfly offers no way to prevent that.
+// between. Dragonfly offers no way to prevent that.
 func (m *mover) Cancel(ctx context.Context, b nodes.Batch, task string) error {
 	if !m.finished {
 		status, known, err := m.status(ctx, b, task)

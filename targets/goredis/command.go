@@ -39,7 +39,7 @@ func newCommand(ctx context.Context, run *run, r *request.Request) (*command, er
 	return &command{Cmd: cmd, request: r, run: run}, nil
 }
 
-// libraryCommand returns go-redis's command with the given words.
+// libraryCommand returns go-redis's command with the given arguments.
 func libraryCommand(ctx context.Context, args [][]byte) *redis.Cmd {
 	values := make([]any, len(args))
 	for i, arg := range args {

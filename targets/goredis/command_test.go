@@ -33,12 +33,12 @@ func TestErrorClassesAndRetries(t *testing.T) {
 		{nil, "", false},
 	} {
 		if c.err != nil && errorClass(c.err) != c.word {
-			t.Errorf("%v is %q, want %q", c.err, errorClass(c.err), c.word)
+			t.Errorf("errorClass(%v) = %q, want %q", c.err, errorClass(c.err), c.word)
 		}
 		cmd := &command{Cmd: &goredis.Cmd{}}
 		cmd.SetErr(c.err)
 		if cmd.NoRetry() == c.again {
-			t.Errorf("%v: sent again: %v, want %v", c.err, !cmd.NoRetry(), c.again)
+			t.Errorf("after error %v: retry allowed = %v, want %v", c.err, !cmd.NoRetry(), c.again)
 		}
 	}
 	for text, want := range map[string]string{
@@ -46,7 +46,7 @@ func TestErrorClassesAndRetries(t *testing.T) {
 		"\x01bad": targets.ClassOther, string(make([]byte, 100)): targets.ClassOther,
 	} {
 		if got := targets.AnswerClass(text); got != want {
-			t.Errorf("%q is %q, want %q", text, got, want)
+			t.Errorf("AnswerClass(%q) = %q, want %q", text, got, want)
 		}
 	}
 }

@@ -46,7 +46,7 @@ func newTransaction(ctx context.Context, run *run, r *request.Request) ([]*comma
 	for rest := r.Frame; len(rest) > 0; {
 		args, size, err := reader.Next(rest, nil)
 		if err != nil || size == 0 || len(args) == 0 {
-			return nil, errors.Join(errors.New("go-redis: a request's frame is not whole commands"), err)
+			return nil, errors.Join(errors.New("go-redis: a request's frame is not a sequence of complete commands"), err)
 		}
 		rest = rest[size:]
 		if name := string(args[0]); len(args) == 1 && (name == "MULTI" || name == "EXEC") {
@@ -74,7 +74,7 @@ func (c *logicalClient) settleForm(ctx context.Context, cmd *command) error {
 			return err
 		}
 		r.Err = ""
-		_ = c.run.client.Process(ctx, again) // again has the error
+		_ = c.run.client.Process(ctx, again) // the error is stored in the command
 		again.finish(c.run.now())
 		cmd = again
 	}

@@ -1,14 +1,15 @@
 // Package goredis is a driver that sends a load through the client library
-// go-redis. It shows the times that an application would see, which include the
-// library's own. It is therefore only for comparison; targets/wire is the
+// go-redis. It shows the latencies that an application would see, including the
+// library's overhead. It is therefore only for comparison; targets/wire is the
 // driver for measurements.
 //
-// Both drivers treat loads, times, outcomes and error classes in the same way.
-// Both wait for the last replies after the end of a load, which is called the
-// drain. In both, a request that was written to a lost connection is Unknown
-// and never sent again. go-redis would repeat it, but the driver prevents that.
+// Both drivers treat loads, timestamps, outcomes and error classes in the same
+// way. After a load ends, both wait for outstanding replies; this wait is
+// called the drain. In both, a request that was written to a lost connection is
+// Unknown and never sent again. go-redis would repeat it, but the driver
+// prevents that.
 //
-// They differ in these points:
+// This driver differs from wire as follows:
 //   - Each logical client is a goroutine. All of them share one go-redis client,
 //     which has as many connections to each node as there are logical clients.
 //   - In an open loop, a free logical client takes the next due request, whichever
@@ -51,14 +52,14 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// MaxConnections is the largest number of connections of a load.
+// MaxConnections is the maximum number of connections that a load may use.
 const MaxConnections = 1 << 16
 
 // Options configures the driver. The zero value is ready to use.
 type Options struct {
 	Timeout        time.Duration // longest wait for the reply to a written request; 0 means targets.DefaultTimeout
 	ConnectTimeout time.Duration // time limit for opening a connection; 0 means targets.DefaultConnectTimeout
-	GoneAfter      time.Duration // a phase ends if no node can be reached for this time; 0 means targets.DefaultGoneAfter
+	GoneAfter      time.Duration // a phase ends if no node is reachable for this long; 0 means targets.DefaultGoneAfter
 	Protocol       int           // RESP version, 2 or 3; 0 means go-redis's default
 }
 
@@ -75,7 +76,7 @@ type Driver struct {
 	pool    int                   // number of the client's connections to each node
 
 	seenMu sync.Mutex // guards the fields below
-	seen   []string   // addresses by index: first addrs, then the nodes that redirects named
+	seen   []string   // addresses by index: first addrs, then nodes discovered through redirects
 	// names maps other addresses of the target's own nodes to the nodes'
 	// indices.
 	names map[string]int16
@@ -85,9 +86,9 @@ type Driver struct {
 
 var _ request.Driver = (*Driver)(nil)
 
-// New returns a driver for a target with the given topology. The target is a
-// single server if the topology is nil, or if access is for a single server.
-// New opens no connection.
+// New returns a driver for a target with the given topology. The target is
+// treated as a standalone server if the topology is nil or access.Cluster is
+// false. New opens no connection.
 func New(access targets.Access, topology *slot.Topology, o Options) (*Driver, error) {
 	if o.Timeout < 0 || o.ConnectTimeout < 0 || o.GoneAfter < 0 {
 		return nil, errors.New("go-redis: a time limit is negative")
@@ -130,7 +131,7 @@ func (d *Driver) Workers() int { return len(d.recorders) }
 
 // Nodes returns the addresses of the nodes; request.Outcome.Node is an index in
 // this list. It begins with the target's own nodes, in the order of the
-// topology. The nodes that redirects named follow.
+// topology. Nodes discovered through redirects follow.
 func (d *Driver) Nodes() []string {
 	d.seenMu.Lock()
 	defer d.seenMu.Unlock()
@@ -158,7 +159,7 @@ func (d *Driver) index(addr string) int16 {
 	return int16(len(d.seen) - 1)
 }
 
-// Close closes the connections. It waits for a running phase.
+// Close closes the connections. It waits for a running phase to end.
 func (d *Driver) Close() error {
 	d.running.Lock()
 	defer d.running.Unlock()
@@ -166,7 +167,7 @@ func (d *Driver) Close() error {
 	return d.drop()
 }
 
-// drop closes the client, if there is one. The caller holds d.running.
+// drop closes the client, if there is one. The caller must hold d.running.
 func (d *Driver) drop() error {
 	if d.client == nil {
 		return nil

@@ -52,7 +52,7 @@ func (s *script) Next(r *request.Request) bool {
 	return true
 }
 
-// every is a schedule with a constant time between requests.
+// every is a schedule with a constant interval between requests.
 type every struct{ next, nanos int64 }
 
 func (e *every) Next() int64 {
@@ -82,12 +82,13 @@ func (b *outcomeLog) count(status request.Status) (n int) {
 	return n
 }
 
-// checkTimes checks that the times of every outcome are in the right order.
+// checkTimes checks that the timestamps of every outcome are in the right
+// order.
 func (b *outcomeLog) checkTimes(t testing.TB) {
 	t.Helper()
 	for _, r := range b.seen {
 		if r.Ready < r.Due || r.Done < r.Ready || r.Written != 0 && (r.Written < r.Ready || r.Done < r.Written) || r.FirstByte != 0 {
-			t.Fatalf("%v: due %d, ready %d, written %d, first byte %d, done %d",
+			t.Fatalf("%v: timestamps out of order: due %d, ready %d, written %d, first byte %d, done %d",
 				r.Status, r.Due, r.Ready, r.Written, r.FirstByte, r.Done)
 		}
 	}
@@ -135,7 +136,7 @@ func TestClosedLoop(t *testing.T) {
 		b := &outcomeLog{}
 		tally, err := d.Run(soon(t), closed(5, pipeline, 1003, mixed, b))
 		if err != nil || tally.Aborted != "" || tally.TargetGone || tally.Sent != 1003 {
-			t.Fatalf("%+v, %v", tally, err)
+			t.Fatalf("unexpected result of Run: %+v, %v", tally, err)
 		}
 		b.checkTimes(t)
 		misses, failures := 0, 0
@@ -146,19 +147,19 @@ func TestClosedLoop(t *testing.T) {
 			case r.Status == request.Failed:
 				failures++
 				if r.Err != "WRONGTYPE" {
-					t.Errorf("failed with %q", r.Err)
+					t.Errorf("a request failed with %q, want WRONGTYPE", r.Err)
 				}
 			case r.Status != request.OK:
-				t.Errorf("%v %q", r.Status, r.Err)
+				t.Errorf("unexpected status %v, error %q", r.Status, r.Err)
 			case r.Err != "" || r.BytesIn == 0 || r.Redirected():
-				t.Errorf("%+v", r.Outcome)
+				t.Errorf("unexpected outcome of a successful request: %+v", r.Outcome)
 			}
 			if r.Node != 0 {
-				t.Errorf("node %d", r.Node)
+				t.Errorf("a request went to node %d, want 0", r.Node)
 			}
 		}
 		if len(b.seen) != 1003 || misses < 200 || failures < 100 {
-			t.Errorf("%d requests, %d misses, %d failures", len(b.seen), misses, failures)
+			t.Errorf("got %d requests, %d misses, %d failures; want 1003, at least 200, at least 100", len(b.seen), misses, failures)
 		}
 	}
 }
@@ -173,11 +174,11 @@ func TestOpenLoop(t *testing.T) {
 	}
 	tally, err := d.Run(soon(t), load)
 	if err != nil || len(b.seen) != 1200 || tally.Sent != 1200 || tally.End != 399e6+2 || tally.DrainEnd < tally.End {
-		t.Errorf("%d requests, %+v, %v", len(b.seen), tally, err)
+		t.Errorf("got %d requests, tally %+v, error %v; want 1200 requests", len(b.seen), tally, err)
 	}
 	b.checkTimes(t)
 	if ended := b.count(request.OK) + b.count(request.Miss) + b.count(request.Failed); ended != 1200 {
-		t.Errorf("%d were answered", ended)
+		t.Errorf("%d requests were answered, want 1200", ended)
 	}
 }
 
@@ -219,7 +220,7 @@ func TestRedirectsAreSeen(t *testing.T) {
 		go func() {
 			moved, err := c.Migrate(ctx, moves, targets.Migration{Batch: 1})
 			if err == nil && len(moved) != len(moves) {
-				err = fmt.Errorf("%d moved", len(moved))
+				err = fmt.Errorf("only %d slots moved", len(moved))
 			}
 			stop()
 			ended <- err
@@ -229,13 +230,13 @@ func TestRedirectsAreSeen(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err != nil || tally.Aborted != "context canceled" || tally.Sent == 0 {
-			t.Errorf("%+v, %v", tally, err)
+			t.Errorf("unexpected result of Run: %+v, %v", tally, err)
 		}
 		b.checkTimes(t)
 		redirected := 0
 		for _, r := range b.seen {
 			if r.Status != request.OK || r.Node < 0 || int(r.Node) >= len(topology.Nodes) {
-				t.Errorf("%v %q at node %d", r.Status, r.Err, r.Node)
+				t.Errorf("got status %v, error %q at node %d; want OK at a known node", r.Status, r.Err, r.Node)
 			}
 			if r.Moved+r.Ask > 0 {
 				redirected++
@@ -277,11 +278,11 @@ func TestTargetGone(t *testing.T) {
 				t.Fatal(err)
 			}
 			if err != nil || !tally.TargetGone || tally.Aborted == "" {
-				t.Errorf("%+v, %v", tally, err)
+				t.Errorf("unexpected result of Run: %+v, %v", tally, err)
 			}
 			b.checkTimes(t)
 			if b.count(request.OK) < 50 || b.count(request.Failed)+b.count(request.Unknown) == 0 {
-				t.Errorf("%d ok, %d failed, %d unknown", b.count(request.OK), b.count(request.Failed), b.count(request.Unknown))
+				t.Errorf("got %d ok, %d failed, %d unknown; want at least 50 ok, and some failed or unknown", b.count(request.OK), b.count(request.Failed), b.count(request.Unknown))
 			}
 		})
 	}
@@ -308,12 +309,12 @@ func TestDrainGivesUp(t *testing.T) {
 	}
 	tally, err := d.Run(ctx, load)
 	if err != nil || tally.Aborted != "" || tally.TargetGone {
-		t.Errorf("%+v, %v", tally, err)
+		t.Errorf("unexpected result of Run: %+v, %v", tally, err)
 	}
 	b.checkTimes(t)
 	out := b.count(request.CutOff)
 	if len(b.seen) != 300 || out < 1 || out > 3 || out+b.count(request.Unsent) != 300 {
-		t.Errorf("%d requests: %d cut off, %d unsent", len(b.seen), out, b.count(request.Unsent))
+		t.Errorf("got %d requests, %d cut off, %d unsent; want 300, with 1 to 3 cut off and the rest unsent", len(b.seen), out, b.count(request.Unsent))
 	}
 	if err := c.Signal(ctx, 0, targets.Resume); err != nil {
 		t.Fatal(err)
@@ -333,34 +334,34 @@ func TestPasswordAndRefusals(t *testing.T) {
 	}
 	b := &outcomeLog{}
 	if _, err := d.Run(soon(t), closed(1, 1, 10, mixed, b)); err != nil || b.count(request.Failed) > 5 {
-		t.Errorf("%d failed, %v", b.count(request.Failed), err)
+		t.Errorf("%d requests failed, error %v; want at most 5 and no error", b.count(request.Failed), err)
 	}
 	ok := closed(1, 1, 1, mixed, b)
 	for name, spoil := range map[string]func(*request.Load){
-		"no streams":       func(l *request.Load) { l.Streams = nil },
-		"no sink":          func(l *request.Load) { l.Sink = nil },
-		"no connections":   func(l *request.Load) { l.Connections = 0 },
-		"one each":         func(l *request.Load) { l.Connections = 2 },
-		"negative":         func(l *request.Load) { l.Nanos = -1 },
-		"deep pipeline":    func(l *request.Load) { l.Pipeline = targets.MaxPipeline + 1 },
-		"half a schedule":  func(l *request.Load) { l.Streams = append(l.Streams, request.Stream{Schedule: &every{0, 1}}) },
-		"frame is no RESP": func(l *request.Load) { l.Streams[0].Source = broken{} },
+		"no streams":                func(l *request.Load) { l.Streams = nil },
+		"no sink":                   func(l *request.Load) { l.Sink = nil },
+		"no connections":            func(l *request.Load) { l.Connections = 0 },
+		"too few streams":           func(l *request.Load) { l.Connections = 2 },
+		"negative duration":         func(l *request.Load) { l.Nanos = -1 },
+		"deep pipeline":             func(l *request.Load) { l.Pipeline = targets.MaxPipeline + 1 },
+		"only one stream scheduled": func(l *request.Load) { l.Streams = append(l.Streams, request.Stream{Schedule: &every{0, 1}}) },
+		"incomplete frame":          func(l *request.Load) { l.Streams[0].Source = broken{} },
 	} {
 		load := ok
 		load.Streams = append([]request.Stream(nil), ok.Streams...)
 		spoil(&load)
 		if _, err := d.Run(soon(t), load); err == nil {
-			t.Errorf("%s: accepted", name)
+			t.Errorf("%s: Run accepted the load, want an error", name)
 		}
 	}
 	if err := d.Close(); err != nil {
 		t.Error(err)
 	}
 	if _, err := d.Run(soon(t), ok); err == nil {
-		t.Error("a closed driver ran")
+		t.Error("Run succeeded on a closed driver, want an error")
 	}
 	if _, err := New(targets.Access{}, nil, Options{}); err == nil {
-		t.Error("a driver without an address")
+		t.Error("New succeeded without an address, want an error")
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 type logicalClient struct {
 	run      *run
 	number   int
-	requests []*request.Request // reused for each batch; their number is the load's Pipeline
+	requests []*request.Request // reused for each batch; its length is the load's Pipeline
 	freeAt   int64              // time at which the last batch ended
 }
 
@@ -52,7 +52,7 @@ func (c *logicalClient) openLoop(ctx context.Context) error {
 			}
 		}
 		// The driver's own delay begins when this client becomes free.
-		// Before, the client was waiting for the target.
+		// Until then, the client was waiting for the target.
 		now := c.run.now()
 		for _, r := range batch {
 			lag := now - max(r.Due, c.freeAt)
@@ -65,8 +65,8 @@ func (c *logicalClient) openLoop(ctx context.Context) error {
 	return nil
 }
 
-// starvedWait is the time until the next attempt to get a request, if the
-// source had none ready.
+// starvedWait is how long to wait before polling again when the source had no
+// request ready.
 const starvedWait = 500 * time.Microsecond
 
 // awaitSource waits for starvedWait or until the phase ends.
@@ -89,7 +89,7 @@ func (c *logicalClient) giveUp(batch []*request.Request) {
 }
 
 // closedLoop sends the requests of a stream. It sends each batch as soon as the
-// last one is answered.
+// previous one is answered.
 func (c *logicalClient) closedLoop(ctx context.Context, s *request.Share) error {
 	for s.Left > 0 && !c.stopped() && (c.run.load.Nanos == 0 || c.run.now() < c.run.load.Nanos) {
 		n, starved := 0, false
@@ -154,7 +154,7 @@ func (c *logicalClient) send(ctx context.Context, batch []*request.Request) erro
 	switch len(commands) {
 	case 0:
 	case 1:
-		_ = c.run.client.Process(ctx, commands[0]) // commands[0] has the error
+		_ = c.run.client.Process(ctx, commands[0]) // the error is stored in the command
 	default:
 		sendPipeline(ctx, c.run.client.Pipeline(), commands)
 	}

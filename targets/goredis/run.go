@@ -42,13 +42,13 @@ type run struct {
 	lastDone atomic.Int64
 }
 
-// Run sends one phase of a load. The times in outcomes and in the tally count
-// from the start of the phase, so Tally.Origin is 0. In a closed loop, client i
-// sends the requests of stream i.
+// Run sends one phase of a load. Timestamps in outcomes and in the tally are
+// relative to the start of the phase, so Tally.Origin is 0. In a closed loop,
+// client i sends the requests of stream i.
 //
-// After the last request, Run waits for the missing replies, which is called
-// the drain. It waits at most DrainNanos, or targets.DefaultDrain if DrainNanos
-// is 0. If it is negative, Run does not wait. In a phase without Nanos, the
+// After the last request, Run waits for outstanding replies (the drain). It
+// waits at most DrainNanos, or targets.DefaultDrain if DrainNanos is 0. If
+// DrainNanos is negative, Run does not wait. In a phase without Nanos, the
 // drain begins when a client takes the last request.
 func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, error) {
 	d.running.Lock()
@@ -198,7 +198,7 @@ func (r *run) reach(ctx context.Context) (err error) {
 	return err
 }
 
-// record passes an ended request to the sink.
+// record passes a finished request to the sink.
 func (r *run) record(client int, q *request.Request) {
 	if q.Written != 0 {
 		r.sent.Add(1)
@@ -212,8 +212,8 @@ func (r *run) record(client int, q *request.Request) {
 	r.load.Sink.Record(worker, q)
 }
 
-// refill fills next with the write that follows a read without a result. It
-// returns false if there is none.
+// refill fills next with the write that follows a cache miss. It returns false
+// if there is none.
 func (r *run) refill(client int, missed, next *request.Request) bool {
 	if r.load.Refill == nil || missed.Status != request.Miss || missed.Write {
 		return false

@@ -60,8 +60,8 @@ func certificate(t *testing.T) (certFile, keyFile string, trust *x509.CertPool) 
 
 func TestTLS(t *testing.T) {
 	binary := peer.Binary(t)
-	// The certificate does not exist, so the server ends at once in any
-	// case. Its message shows whether it supports TLS.
+	// The certificate does not exist, so the server exits at once in any case.
+	// Its message shows whether it supports TLS.
 	out, _ := exec.Command(binary, "--port", "0", "--tls-port", "1", "--tls-cert-file", "/no/such/file").CombinedOutput()
 	if !strings.Contains(string(out), "TLS") {
 		t.Skipf("%s was built without TLS: %s", binary, out)
@@ -72,10 +72,10 @@ func TestTLS(t *testing.T) {
 		"--tls-cert-file", certFile, "--tls-key-file", keyFile, "--tls-ca-cert-file", certFile, "--tls-auth-clients", "no")
 	ctx := soon(t)
 	if _, err := redis.Attach(ctx, "rediss://"+node.Addr(), redis.AttachOptions{}); err == nil {
-		t.Error("a certificate that nobody trusts was trusted")
+		t.Error("Attach accepted an untrusted certificate, want an error")
 	}
 	if _, err := redis.Attach(ctx, "redis://"+node.Addr(), redis.AttachOptions{}); err == nil {
-		t.Error("attached without TLS")
+		t.Error("Attach without TLS succeeded on a TLS port, want an error")
 	}
 	c, err := redis.Attach(ctx, "rediss://"+node.Addr(), redis.AttachOptions{TLS: config})
 	if err != nil {
@@ -85,7 +85,7 @@ func TestTLS(t *testing.T) {
 	b := &outcomeLog{}
 	tally, err := driver(t, c, Options{}).Run(ctx, closed(2, 3, 100, mixed, b))
 	if err != nil || tally.Sent != 100 || b.count(request.OK) == 0 {
-		t.Errorf("%+v, %v", tally, err)
+		t.Errorf("unexpected result of Run: %+v, %v", tally, err)
 	}
 	own, err := wire.New(c.Access(), nil, wire.Options{Threads: 1, Protocol: 3})
 	if err != nil {
@@ -95,6 +95,6 @@ func TestTLS(t *testing.T) {
 	b = &outcomeLog{}
 	tally, err = own.Run(ctx, closed(2, 3, 100, mixed, b))
 	if err != nil || tally.Sent != 100 || b.count(request.OK) == 0 || tally.Aborted != "" {
-		t.Errorf("wire: %+v, %v", tally, err)
+		t.Errorf("unexpected result of wire's Run: %+v, %v", tally, err)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"syscall"
 )
 
-// Guard runs this process as a guard, which starts and ends one server. It
+// Guard runs this process as a guard, which starts and stops one server. It
 // returns the exit code.
 func Guard() int {
 	// Linux kills the server when the thread that started it ends. This
@@ -21,7 +21,7 @@ func Guard() int {
 	// a fixed thread because pinning to CPUs affects only one thread.
 	runtime.LockOSThread()
 	// The server must not inherit the pipes. Otherwise they would stay open
-	// after the guard's end.
+	// after the guard exits.
 	syscall.CloseOnExec(ordersFD)
 	syscall.CloseOnExec(reportsFD)
 	syscall.CloseOnExec(inputFD)
@@ -39,7 +39,7 @@ func Guard() int {
 	return 0
 }
 
-// readOrders returns a channel with the launcher's orders. The channel is
+// readOrders returns a channel of the launcher's commands. The channel is
 // closed when the launcher closes its end of the pipe. The goroutine ends with
 // the process.
 func readOrders(pipe *os.File) <-chan order {
@@ -65,8 +65,8 @@ type guard struct {
 	ended   chan error // receives the result of the running server when it ends
 }
 
-// serve carries out orders until the launcher closes the pipe or a signal
-// arrives. When serve returns, the server has ended.
+// serve executes the launcher's commands until the launcher closes the pipe or
+// a signal arrives. When serve returns, the server has ended.
 func (g *guard) serve(orders <-chan order, signals <-chan os.Signal) {
 	for {
 		select {
@@ -87,10 +87,10 @@ func (g *guard) serve(orders <-chan order, signals <-chan os.Signal) {
 }
 
 // report sends a report to the launcher. It ignores errors: if the launcher has
-// ended, the channel of orders is closed as well.
+// ended, the command channel is closed as well.
 func (g *guard) report(r report) { _ = g.reports.Encode(r) }
 
-// carryOut carries out one order: it starts the server or sends it a signal.
+// carryOut executes one command: it starts the server or sends it a signal.
 func (g *guard) carryOut(o order) report {
 	var err error
 	switch {
@@ -111,7 +111,7 @@ func (g *guard) carryOut(o order) report {
 
 func (g *guard) start(o order) error {
 	if len(o.CPUs) > 0 {
-		// This pins only the current thread. The server inherits it.
+		// This pins only the current thread. The server inherits the affinity.
 		if err := pinThread(o.CPUs); err != nil {
 			return fmt.Errorf("pin to CPUs %v: %w", o.CPUs, err)
 		}
@@ -140,7 +140,7 @@ func (g *guard) start(o order) error {
 	return nil
 }
 
-// kill kills the server if it runs, and waits for its end.
+// kill kills the server if it is running, and waits for it to exit.
 func (g *guard) kill() {
 	if g.server == nil {
 		return

@@ -1,12 +1,13 @@
 // Package launch runs server processes that end with the program that launched
-// them, even if that is killed.
+// them, even if that program is killed.
 //
 // Each server has a guard, which is another process of this program, started
 // with GuardArg. The guard creates the server's working folder, starts the
-// server in its own process group, and reads orders from a pipe. The pipe is
-// closed when the launcher ends for any reason. The guard then kills the
-// server, even if a signal has stopped it, and removes the folder. If the guard
-// itself is killed, Linux also kills the server, but the folder remains.
+// server in its own process group, and reads commands ("orders") from a pipe.
+// The pipe is closed when the launcher ends for any reason. The guard then
+// kills the server, even if a signal has stopped it, and removes the folder. If
+// the guard itself is killed, Linux also kills the server, but the folder
+// remains.
 //
 //	launcher ──orders──▶ guard ──starts, signals──▶ server
 //	         ◀─reports──       ◀──────ends─────────
@@ -33,9 +34,9 @@ import (
 //	}
 const GuardArg = "guard-a-launched-server"
 
-// The limits of launching servers.
+// Timeouts and retry limits for launched servers.
 const (
-	// DefaultGrace is the time that a server has to end after SIGTERM.
+	// DefaultGrace is how long a server is given to exit after SIGTERM.
 	DefaultGrace = 3 * time.Second
 	// guardPatience is the longest wait for a guard's reply.
 	guardPatience = 10 * time.Second
@@ -63,8 +64,8 @@ type Spec struct {
 	Path string   // path of the server, or a name to search in PATH
 	Args []string // arguments of the server
 	// Upgrade is the path of another server, which replaces the first one
-	// at every restart. "" means Path. The other server does not get the
-	// first Own arguments.
+	// at every restart. "" means Path. The replacement is started without
+	// Args[:Own].
 	Upgrade string
 	Own     int
 	CPUs    []int         // CPUs that the server may run on; nil means any
@@ -99,7 +100,7 @@ type report struct {
 	Error string `json:"error,omitempty"` // why the order failed
 }
 
-// The limits of a tail.
+// Limits on the output that a tail keeps.
 const (
 	maxTailLines = 40
 	maxTailBytes = 400 // largest stored length of a line

@@ -91,7 +91,7 @@ func lineOf(p *Process, prefix string) string {
 		case <-p.Ended():
 			panic("the server ended before it printed " + prefix + ": " + p.Explain())
 		case <-late:
-			panic("the server does not print " + prefix)
+			panic("timed out waiting for the server to print " + prefix)
 		case <-time.After(time.Millisecond):
 		}
 	}
@@ -104,13 +104,12 @@ func eventually(t *testing.T, what string, happened func() bool) {
 	t.Helper()
 	for start := time.Now(); !happened(); time.Sleep(time.Millisecond) {
 		if time.Since(start) > patience {
-			t.Fatalf("after %v still not: %s", patience, what)
+			t.Fatalf("timed out after %v waiting for condition %q", patience, what)
 		}
 	}
 }
 
-// gone reports whether a process has ended. It also returns true if the
-// process's parent has not waited for it yet.
+// gone reports whether a process has ended. A zombie counts as ended.
 func gone(pid int) bool {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
@@ -146,10 +145,10 @@ func TestCloseEndsServerAndRemovesFolder(t *testing.T) {
 				t.Fatal(err)
 			}
 			if want := "exit status 0"; kind == "polite" && !strings.Contains(p.Explain(), want) {
-				t.Errorf("want %q: %s", want, p.Explain())
+				t.Errorf("want %q in the explanation, got: %s", want, p.Explain())
 			}
 			if !gone(p.PID()) {
-				t.Error("the server still runs")
+				t.Error("the server is still running after Close")
 			}
 			if _, err := os.Stat(dir); !os.IsNotExist(err) {
 				t.Errorf("the folder is still there: %v", err)
@@ -165,8 +164,9 @@ func TestBinaryWithRelativePath(t *testing.T) {
 	lineOf(startServer(t, spec), "dir=")
 }
 
-// TestNothingOutlivesTheLauncher kills the launcher in several ways, also while
-// the server is stopped by a signal. No process or folder may remain.
+// TestNothingOutlivesTheLauncher kills the launcher, once while the server is
+// running and once while it is stopped by SIGSTOP. No process or folder may
+// remain.
 func TestNothingOutlivesTheLauncher(t *testing.T) {
 	for _, stopped := range []bool{false, true} {
 		self, _ := os.Executable()
@@ -191,7 +191,7 @@ func TestNothingOutlivesTheLauncher(t *testing.T) {
 			}
 		}
 		if gone(pid) || gone(guard) {
-			t.Fatal("ended too early")
+			t.Fatal("the server or its guard exited before the launcher was killed")
 		}
 		if err := launcher.Process.Kill(); err != nil {
 			t.Fatal(err)
@@ -218,7 +218,7 @@ func TestServerDiesWithItsGuard(t *testing.T) {
 	<-p.Ended()
 	eventually(t, "server ended", func() bool { return gone(p.PID()) })
 	if err := p.Signal(context.Background(), syscall.SIGCONT); err == nil {
-		t.Error("a signal through a guard that is gone succeeded")
+		t.Error("Signal succeeded after the guard was killed, want an error")
 	}
 }
 
@@ -229,7 +229,7 @@ func TestSignalsAndRestart(t *testing.T) {
 	group.Add("here", p)
 	first, dir := p.PID(), lineOf(p, "dir=")
 	if err := p.Restart(ctx); err == nil {
-		t.Error("a running server was started again")
+		t.Error("Restart of a running server succeeded, want an error")
 	}
 	state := func() string {
 		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.PID()))
@@ -250,25 +250,25 @@ func TestSignalsAndRestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !gone(first) {
-		t.Error("killed, but still there")
+		t.Error("the server is still running after Kill")
 	}
 	if err := group.Signal(ctx, "here", targets.Pause); err == nil {
-		t.Error("a process that is gone was stopped")
+		t.Error("Pause of a killed server succeeded, want an error")
 	}
 	if err := p.Restart(ctx); err != nil {
 		t.Fatal(err)
 	}
 	if p.PID() == first || gone(p.PID()) {
-		t.Errorf("pid %d after %d", p.PID(), first)
+		t.Errorf("pid after Restart is %d, was %d; want a new, running process", p.PID(), first)
 	}
 	eventually(t, "started in the same folder", func() bool {
 		return strings.Count(p.output.String(), "dir="+dir+"\n") == 2
 	})
 	if err := group.Signal(ctx, "here", "dance"); err == nil {
-		t.Error("an unknown signal was sent")
+		t.Error("Signal accepted an unknown signal, want an error")
 	}
 	if err := group.Signal(ctx, "elsewhere", targets.Kill); !errors.Is(err, targets.ErrUnsupported) {
-		t.Errorf("a node that was not launched: %v", err)
+		t.Errorf("Signal to a node that was not launched: got %v, want ErrUnsupported", err)
 	}
 }
 
@@ -284,7 +284,7 @@ func TestPinning(t *testing.T) {
 	}
 	spec.CPUs = []int{1 << 20}
 	if _, err := Start(context.Background(), spec); err == nil || !strings.Contains(err.Error(), "pin to CPUs") {
-		t.Errorf("pinned to a CPU that does not exist: %v", err)
+		t.Errorf("Start on a nonexistent CPU: got %v, want a pinning error", err)
 	}
 }
 
@@ -321,7 +321,7 @@ func priority(t *testing.T, pid int) int {
 func TestFailedStartExplainsItself(t *testing.T) {
 	ctx := context.Background()
 	if _, err := Start(ctx, Spec{Path: "no-such-server-anywhere"}); err == nil {
-		t.Error("started a binary that does not exist")
+		t.Error("Start of a nonexistent binary succeeded, want an error")
 	}
 	tries := 0
 	ports := map[int]bool{}
@@ -334,7 +334,7 @@ func TestFailedStartExplainsItself(t *testing.T) {
 		return ctx.Err()
 	})
 	if err == nil || !strings.Contains(err.Error(), "exit status 1") || !strings.Contains(err.Error(), "Address already in use") {
-		t.Errorf("does not say why: %v", err)
+		t.Errorf("got error %v, want one with the server's exit status and output", err)
 	}
 	if tries != portTries || len(ports) < 2 {
 		t.Errorf("%d tries on %d ports, want %d tries", tries, len(ports), portTries)
@@ -349,7 +349,7 @@ func TestFreePortIsNotTaken(t *testing.T) {
 	for _, free := range []int{port, port + BusOffset} {
 		listener, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(free)))
 		if err != nil {
-			t.Skip("another process has taken the port since: ", err)
+			t.Skip("another process has taken the port in the meantime: ", err)
 		}
 		defer listener.Close()
 	}
@@ -366,7 +366,7 @@ func TestTail(t *testing.T) {
 	fmt.Fprint(&out, strings.Repeat("x", 10*maxTailBytes))
 	lines := strings.Split(out.String(), "\n")
 	if len(lines) != maxTailLines+1 || lines[0] != "line 5" || len(lines[maxTailLines]) != maxTailBytes {
-		t.Errorf("%d lines from %q, last of %d bytes", len(lines), lines[0], len(lines[len(lines)-1]))
+		t.Errorf("wrong tail: got %d lines, the first is %q, the last has %d bytes", len(lines), lines[0], len(lines[len(lines)-1]))
 	}
 }
 
@@ -374,6 +374,6 @@ func TestGuardCannotBeFound(t *testing.T) {
 	spec := server("polite")
 	spec.guard = filepath.Join(t.TempDir(), "none")
 	if _, err := Start(context.Background(), spec); err == nil {
-		t.Error("started without a guard")
+		t.Error("Start succeeded although the guard's binary is missing, want an error")
 	}
 }

@@ -1,8 +1,8 @@
 // A Network can interrupt the connections between the servers of a launched
-// cluster. It needs no special rights. Each server has a proxy in this program,
-// and announces the proxy's two ports instead of its own: one for clients and
-// one for the cluster bus. During a partition, the proxy delays the data
-// between the two sides.
+// cluster. It needs no special privileges. Each server has a proxy in this
+// program, and announces the proxy's two ports instead of its own: one for
+// clients and one for the cluster bus. During a partition, the proxy delays the
+// data between the two sides.
 //
 //	server A ──from 127.18.0.1──▶ proxy of B ──▶ server B
 //	                                  │
@@ -14,8 +14,8 @@
 // both sides.
 //
 // As in a network that loses packets, servers are not notified of a partition:
-// their connections stay open without data, and continue afterwards. The
-// package does not interpret the protocol and starts no server.
+// their connections stay open but silent, and resume afterwards. The package
+// does not interpret the protocol and starts no server.
 
 package launch
 
@@ -61,7 +61,7 @@ type Proxy struct {
 	port         atomic.Int32 // port at which the server listens; 0 before Open and after close
 }
 
-// errClosed is the error of calls after Close.
+// errClosed is returned by calls after Close.
 var errClosed = errors.New("the network between the servers is closed")
 
 // NewNetwork returns a network on a loopback host. It has no servers yet. It
@@ -69,7 +69,7 @@ var errClosed = errors.New("the network between the servers is closed")
 func NewNetwork(host string) (*Network, error) {
 	probe, err := net.Listen("tcp", net.JoinHostPort(source(0), "0"))
 	if err != nil {
-		return nil, fmt.Errorf("partitions need a loopback address for each server, as Linux has them: %w", err)
+		return nil, fmt.Errorf("partitions need a loopback address for each server, which Linux provides: %w", err)
 	}
 	return &Network{host: host, done: make(chan struct{}), open: map[io.Closer]struct{}{}}, probe.Close()
 }
@@ -80,8 +80,8 @@ func source(i int) string {
 	return netip.AddrFrom4([4]byte{127, 18, byte(i / 250), byte(1 + i%250)}).String()
 }
 
-// Add opens the ports of a proxy for another server. Call Proxy.Open when the
-// server listens.
+// Add opens the ports of a proxy for another server. Call Proxy.Open once the
+// server is listening.
 func (n *Network) Add() (*Proxy, error) {
 	clients, bus, err := listenOnFreePort(n.host, true)
 	if err != nil {
@@ -135,8 +135,7 @@ func (n *Network) proxyOf(announced string) *Proxy {
 }
 
 // Cut separates the servers with the given announced addresses from all others,
-// until Heal or the next Cut. Servers that are added later are not on this
-// side.
+// until Heal or the next Cut. Servers added later join the others.
 func (n *Network) Cut(side []string) error {
 	next := &cut{side: map[*Proxy]bool{}, over: make(chan struct{})}
 	for _, addr := range side {
@@ -169,7 +168,7 @@ func (n *Network) Apart(a, b string) bool {
 // IsCut reports whether there is a partition.
 func (n *Network) IsCut() bool { return n.cut.Load() != nil }
 
-// close closes the ports of the proxy. Open connections continue.
+// close closes the ports of the proxy. Established connections are unaffected.
 func (p *Proxy) close() {
 	p.port.Store(0)
 	p.network.drop(p.clients)
@@ -208,7 +207,7 @@ func (n *Network) owner(conn net.Conn) *Proxy {
 const (
 	chunkBytes  = 64 << 10 // size of a read, and the largest amount of data that waits in each direction
 	dialLimit   = 3 * time.Second
-	acceptPause = 10 * time.Millisecond // wait after an error, for example if the process has no file descriptors left
+	acceptPause = 10 * time.Millisecond // pause after a failed Accept, for example if the process has no file descriptors left
 )
 
 // serve starts to accept connections, until the listener is closed. For each
@@ -254,9 +253,9 @@ func (n *Network) drop(conn io.Closer) {
 }
 
 // forward passes data between an accepted connection and a server, until either
-// side closes its connection. to is the server's proxy, and port the server's
-// own port. During a partition, forward waits before it connects: a real client
-// would send its packets again.
+// side closes its connection. The last two arguments are the server's proxy and
+// the server's own port. During a partition, forward delays connecting instead
+// of failing, as TCP retransmission would on a real network.
 func (n *Network) forward(conn net.Conn, to *Proxy, port int) {
 	from := n.owner(conn)
 	if !n.await(from, to) {
@@ -275,8 +274,8 @@ func (n *Network) forward(conn net.Conn, to *Proxy, port int) {
 }
 
 // copyData copies the data that arrives on one connection to the other, until
-// the first one ends. During a partition between the servers a and b, it delays
-// both the data and the end.
+// the source is closed. While servers a and b are partitioned, it delays both
+// the data and the close.
 func (n *Network) copyData(to, from net.Conn, a, b *Proxy) {
 	buffer := make([]byte, chunkBytes)
 	for {

@@ -94,7 +94,7 @@ func (k *lineClient) expect(want string) {
 	}
 }
 
-// TestCut checks that Cut delays only the data between servers of different
+// TestCut checks that Cut delays only the data between servers on different
 // sides, on existing and on new connections. Heal must deliver the data.
 func TestCut(t *testing.T) {
 	n := newNetwork(t)
@@ -108,7 +108,7 @@ func TestCut(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !n.IsCut() || !n.Apart(a.addr(), b.addr()) || n.Apart(b.addr(), c.addr()) {
-		t.Error("the sides are not those that were asked for")
+		t.Error("after Cut, IsCut or Apart does not report the requested partition")
 	}
 	old.send("held")
 	fresh := connect(t, a.Source, b)
@@ -129,10 +129,10 @@ func TestCut(t *testing.T) {
 	old.expect("b held")
 	fresh.expect("b fresh")
 	if n.IsCut() || n.Apart(a.addr(), b.addr()) {
-		t.Error("it has not healed")
+		t.Error("the network is still partitioned after Heal")
 	}
 	if err := n.Cut([]string{"127.0.0.1:1"}); err == nil {
-		t.Error("an unknown server can be cut off")
+		t.Error("Cut accepted an unknown server, want an error")
 	}
 }
 
@@ -163,10 +163,10 @@ func TestCloseWhileCut(t *testing.T) {
 	held.send("held")
 	n.Close()
 	if line, err := held.lines.ReadString('\n'); err == nil {
-		t.Errorf("received %q", line)
+		t.Errorf("received %q after Close, want an error", line)
 	}
 	if _, err := n.Add(); err == nil {
-		t.Error("a closed Network accepts another server")
+		t.Error("Add succeeded on a closed Network, want an error")
 	}
 }
 
@@ -179,12 +179,12 @@ func TestReach(t *testing.T) {
 	}
 	defer direct.Close()
 	if n.Reach(a.addr()) == a.addr() || n.Reach("10.0.0.1:1") != "10.0.0.1:1" {
-		t.Errorf("%s is reached at %s, an address outside the network at %s", a.addr(), n.Reach(a.addr()), n.Reach("10.0.0.1:1"))
+		t.Errorf("Reach(%s) = %s, want a different address; Reach of an outside address = %s, want it unchanged", a.addr(), n.Reach(a.addr()), n.Reach("10.0.0.1:1"))
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	cost, err := n.Cost(ctx)
 	if err != nil || cost.Direct <= 0 || cost.Proxied <= 0 {
-		t.Errorf("cost %+v, %v", cost, err)
+		t.Errorf("Cost = %+v, %v; want two positive durations", cost, err)
 	}
 }

@@ -85,8 +85,8 @@ func OnFreePort(ctx context.Context, host string, bus bool, spec func(port int) 
 	}
 }
 
-// await waits until the server is ready. It returns an error if the server ends
-// before.
+// await waits until the server is ready. It returns an error if the server
+// exits first.
 func (p *Process) await(ctx context.Context, port int, ready func(context.Context, *Process, int) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

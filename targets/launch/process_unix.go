@@ -18,16 +18,16 @@ import (
 	"slotbench/targets"
 )
 
-// Process is a launched server with its guard, the process that starts and ends
-// it. Its methods may be called from several goroutines.
+// Process is a launched server with its guard, the process that starts and
+// stops it. Its methods may be called from several goroutines.
 type Process struct {
 	spec   Spec
 	guard  *exec.Cmd
 	orders *os.File
 	output tail
 
-	asking  sync.Mutex  // held while one order is carried out
-	answers chan report // replies to orders; closed when the guard has ended
+	asking  sync.Mutex  // held while the guard executes a command
+	answers chan report // the guard's replies; closed when the guard has ended
 
 	mu    sync.Mutex // guards the fields below
 	pid   int
@@ -65,7 +65,7 @@ func locate(program string) (string, error) {
 	return filepath.Abs(path)
 }
 
-// startGuard starts the guard, with pipes for orders and reports.
+// startGuard starts the guard, with pipes for commands and reports.
 func (p *Process) startGuard() error {
 	self, err := os.Executable()
 	if err != nil {
@@ -143,15 +143,15 @@ func (p *Process) setEnded(how string) {
 	}
 }
 
-// ask sends an order to the guard and waits for its reply.
+// ask sends a command to the guard and waits for its reply.
 func (p *Process) ask(ctx context.Context, o order) error {
 	p.asking.Lock()
 	defer p.asking.Unlock()
 	if err := json.NewEncoder(p.orders).Encode(o); err != nil {
 		return fmt.Errorf("the guard is gone: %w", err)
 	}
-	// Do not stop waiting when ctx ends. Otherwise the next order would get
-	// this order's reply. Guards reply at once.
+	// Do not stop waiting when ctx ends. Otherwise the next command would get
+	// this command's reply. Guards reply at once.
 	select {
 	case r, open := <-p.answers:
 		switch {
@@ -162,7 +162,7 @@ func (p *Process) ask(ctx context.Context, o order) error {
 		}
 		return ctx.Err()
 	case <-time.After(guardPatience):
-		p.orders.Close() // no further orders are possible: end the guard and the server
+		p.orders.Close() // no further commands are possible: stop the guard and the server
 		return fmt.Errorf("the guard gave no answer within %v", guardPatience)
 	}
 }
@@ -222,8 +222,8 @@ func (p *Process) Signal(ctx context.Context, signal syscall.Signal) error {
 	}
 }
 
-// Explain returns a text on the state of the server: that it runs, or how it
-// ended. The last lines of its output follow.
+// Explain describes the server's state (running, or how it exited), followed by
+// the last lines of its output.
 func (p *Process) Explain() string { return p.explain(p.state()) }
 
 func (p *Process) explain(how string) string {
@@ -234,20 +234,19 @@ func (p *Process) explain(how string) string {
 	return fmt.Sprintf("%s: %s; its last lines:\n%s", p.spec.Path, how, text)
 }
 
-// state returns a text on the state of the server: that it runs, or how it
-// ended.
+// state describes whether the server is running, or how it exited.
 func (p *Process) state() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return cmp.Or(p.how, "it runs")
 }
 
-// Close ends the server with SIGTERM. If the server still runs after the grace
-// period, Close uses SIGKILL. Then it ends the guard. When Close returns, both
-// processes have ended and the folder is removed.
+// Close stops the server with SIGTERM. If the server is still running after the
+// grace period, Close uses SIGKILL. Then it stops the guard. When Close
+// returns, both processes have ended and the folder is removed.
 func (p *Process) Close() error {
 	p.terminate()
-	// The pipe may be closed already, after an order without a reply.
+	// The pipe may be closed already, if a command got no reply.
 	_ = p.orders.Close()
 	for range p.answers { // wait until listen has ended
 	}
@@ -258,8 +257,8 @@ func (p *Process) Close() error {
 }
 
 // terminate sends SIGTERM to the server and waits for the grace period. If the
-// server still runs then, the guard kills it when Close closes the guard's
-// pipe.
+// server is still running after that, the guard kills it when Close closes the
+// guard's pipe.
 func (p *Process) terminate() {
 	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(p.spec.Grace, DefaultGrace))
 	defer cancel()

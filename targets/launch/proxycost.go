@@ -12,12 +12,12 @@ import (
 )
 
 // costRounds is the number of round trips in each median. Direct round trips
-// and those through the proxy alternate, so that a busy moment of the machine
+// and those through the proxy alternate, so that a load spike on the machine
 // affects both.
 const costRounds = 500
 
-// Cost measures the time for sending one byte to a listener in this process and
-// getting it back, both directly and through the proxy.
+// Cost measures the round-trip time of one byte to a listener in this process,
+// both directly and through the proxy.
 func (n *Network) Cost(ctx context.Context) (targets.ProxyCost, error) {
 	p, err := n.Add()
 	if err != nil {
@@ -29,7 +29,7 @@ func (n *Network) Cost(ctx context.Context) (targets.ProxyCost, error) {
 		return targets.ProxyCost{}, err
 	}
 	defer responder.Close()
-	n.serve(responder, func(conn net.Conn) { _, _ = io.Copy(conn, conn) }) // returns every byte to its sender
+	n.serve(responder, func(conn net.Conn) { _, _ = io.Copy(conn, conn) }) // echo server
 	p.Open(responder.Addr().(*net.TCPAddr).Port)
 	var ways [2]net.Conn
 	for i, addr := range []string{responder.Addr().String(), p.clients.Addr().String()} {

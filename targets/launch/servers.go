@@ -21,7 +21,7 @@ const Host = "127.0.0.1"
 // The limits of a launched cluster.
 const (
 	MaxServers = 64               // primaries and replicas together
-	StartLimit = 30 * time.Second // longest time from the launch of a server to its first reply
+	StartLimit = 30 * time.Second // how long a launched server may take to send its first reply
 )
 
 // CheckSize returns an error if a cluster of this size cannot be launched.
@@ -92,7 +92,7 @@ func (s *Servers) stats(ctx context.Context, some *nodes.Nodes) ([]targets.NodeS
 	return some.Stats(ctx)
 }
 
-// Close closes the connections and ends the launched servers.
+// Close closes the connections and stops the launched servers.
 func (s *Servers) Close(context.Context) error {
 	return errors.Join(s.Nodes.Close(), s.Processes.Close())
 }
@@ -111,7 +111,7 @@ func StartServer(ctx context.Context, host string, bus bool, spec func(port int)
 	return p, slot.Node{Host: host, Port: port}, err
 }
 
-// Signal stops, continues or kills the server of a node.
+// Signal pauses, resumes or kills the server of a node.
 func (s *Servers) Signal(ctx context.Context, node int, signal targets.Signal) error {
 	addr, err := s.Addr(node)
 	if err != nil {
@@ -208,7 +208,7 @@ func (all *Processes) Signal(ctx context.Context, addr string, signal targets.Si
 	return p.Signal(ctx, number)
 }
 
-// Remove ends a server and removes it from the set.
+// Remove stops a server and removes it from the set.
 func (all *Processes) Remove(addr string) error {
 	p, err := all.Process(addr)
 	if err != nil {
@@ -220,7 +220,7 @@ func (all *Processes) Remove(addr string) error {
 	return p.Close()
 }
 
-// Close ends all servers, in parallel.
+// Close stops all servers, in parallel.
 func (all *Processes) Close() error {
 	all.mu.Lock()
 	defer all.mu.Unlock()

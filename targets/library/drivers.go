@@ -13,12 +13,12 @@ import (
 //go:embed drivers
 var sources embed.FS
 
-// Template is the name of the driver that users change to write a driver for
-// their own client.
+// Template is the name of the driver that users adapt to their own client
+// library.
 const Template = "template"
 
 // builtin is a driver that comes with this program. Its source consists of
-// several files. An interpreter gets the source as an argument.
+// several files. The source is passed to an interpreter on the command line.
 type builtin struct {
 	name  string
 	about string
@@ -30,7 +30,7 @@ type builtin struct {
 type interpreter struct {
 	variable string   // the environment variable that can name another interpreter
 	names    []string // file names to look for in PATH
-	flag     string   // the option before the source of a program
+	flag     string   // the option that takes the program's source, such as -c
 	install  string   // commands that install it
 }
 
@@ -56,7 +56,7 @@ func Names() (names, about []string) {
 	return names, about
 }
 
-// Source returns the source of a driver, or false if there is none of this name.
+// Source returns the source of a driver, or false if no driver has this name.
 func Source(name string) (string, bool) {
 	i := slices.IndexFunc(builtins, func(b builtin) bool { return b.name == name })
 	if i < 0 {

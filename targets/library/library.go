@@ -1,5 +1,5 @@
 // Package library is a driver that sends a load through client libraries of any
-// language, to show the times that an application would see. It runs small
+// language, to show the latencies that an application would see. It runs small
 // programs that call the library; these programs are also called drivers. It
 // exchanges messages with them over their standard input and output
 // (protocol.go):
@@ -10,16 +10,16 @@
 // This package makes every decision. It gives a driver a request when the
 // request is due and a client is free, and the driver calls the library at
 // once. Drivers therefore need no phases or rates. Several processes share one
-// load, since many languages use only one thread. The drivers measure the times,
-// on the clock that all processes of a machine share.
+// load, since many languages use only one thread. The drivers take their
+// timestamps from the clock that all processes of a machine share.
 //
-// The run ends if a driver ends, hangs, or writes impossible answers or times:
-// every later phase then fails with the same error. All drivers end with this
-// process (see targets/launch).
+// The run ends if a driver exits, hangs, or reports impossible answers or
+// timestamps: every later phase then fails with the same error. All drivers end
+// with this process (see targets/launch).
 //
-// The package differs from targets/wire in these points:
+// The package differs from targets/wire as follows:
 //   - One thread exchanges messages with all drivers and records all outcomes.
-//   - Libraries do not report which node answered. A request counts for the node
+//   - Libraries do not report which node answered. A request is attributed to the node
 //     that owned its slot before the run.
 //   - A library may repeat requests, even some that the server may have run.
 //   - Transactions are not supported.
@@ -42,13 +42,13 @@ import (
 // The limits of the driver.
 const (
 	MaxProcesses = 64
-	MaxClients   = 1 << 16 // of one process
+	MaxClients   = 1 << 16 // per process
 
-	startLimit  = 30 * time.Second       // longest time from a driver's start until it is connected
-	hangLimit   = 5 * time.Second        // longest wait for the answer to an empty request. A busy driver gets such a request if it has answered nothing for a fifth of this time
-	stuckFactor = 12                     // a driver that answers only empty requests for this multiple of hangLimit is unusable
-	starvedWait = 500 * time.Microsecond // time between two attempts to get a request from sources that have none yet
-	tick        = 100 * time.Millisecond // longest wait of the loop
+	startLimit  = 30 * time.Second       // how long a driver may take to start and connect
+	hangLimit   = 5 * time.Second        // timeout for a liveness probe (an empty request); a busy driver is probed after hangLimit/5 of silence
+	stuckFactor = 12                     // a driver that answers only probes for stuckFactor*hangLimit is unusable
+	starvedWait = 500 * time.Microsecond // polling interval while the sources have no request ready
+	tick        = 100 * time.Millisecond // how long one iteration of the event loop waits at most
 )
 
 // Options configures the driver.
@@ -58,7 +58,7 @@ type Options struct {
 	Dir       string   // working folder of the drivers
 	CPUs      []int    // CPUs that the drivers may run on; nil means any
 	Processes int      // number of drivers
-	Clients   int      // largest number of requests at the same time, in all drivers together
+	Clients   int      // maximum number of concurrent requests across all drivers
 	Settings  Settings // first message to the drivers; New sets Clients and Version
 	GoneAfter time.Duration
 	// Filler, if not nil, is another driver. It sends the loads whose only
@@ -91,7 +91,7 @@ var _ request.Driver = (*Driver)(nil)
 func New(topology *slot.Topology, o Options) (*Driver, error) {
 	switch {
 	case len(o.Command) == 0 || len(o.Settings.Addrs) == 0:
-		return nil, errors.New("a driver without a program, or without an address to connect to")
+		return nil, errors.New("a driver needs a program and an address to connect to")
 	case o.Processes < 1 || o.Processes > MaxProcesses:
 		return nil, fmt.Errorf("%d processes of a driver: want 1 to %d", o.Processes, MaxProcesses)
 	case o.Clients < 1 || (o.Clients+o.Processes-1)/o.Processes > MaxClients:
@@ -110,7 +110,7 @@ func New(topology *slot.Topology, o Options) (*Driver, error) {
 	return d, nil
 }
 
-// start starts all drivers that are not running. They start at the same time.
+// start starts all drivers that are not running. They start in parallel.
 func (d *Driver) start() error {
 	var starting sync.WaitGroup
 	errs := make([]error, len(d.processes))
@@ -149,7 +149,7 @@ func (d *Driver) Fault() error {
 }
 
 // Library returns the name and version of the library, and the CPU time that
-// its processes have used until now.
+// its processes have used so far.
 func (d *Driver) Library() targets.Library {
 	d.running.Lock()
 	defer d.running.Unlock()
@@ -170,7 +170,7 @@ func (d *Driver) Library() targets.Library {
 	return about
 }
 
-// Close ends the drivers. It waits for a running phase.
+// Close stops the drivers. It waits for a running phase to end.
 func (d *Driver) Close() error {
 	d.running.Lock()
 	defer d.running.Unlock()
@@ -196,8 +196,8 @@ func (d *Driver) node(s slot.Slot) int16 {
 	return int16(d.topology.Owner(s))
 }
 
-// reachable returns nil if a node accepts a connection. If all is true, every node
-// must accept one. Otherwise it returns the error of the last attempt.
+// reachable checks that some node accepts a connection or, if all is true, that
+// every node does. On failure it returns the error of the last attempt.
 func (d *Driver) reachable(all bool) (err error) {
 	for _, addr := range d.nodes {
 		addr = cmp.Or(d.options.Settings.Map[addr], addr)

@@ -77,7 +77,7 @@ func drive(fault string) int {
 				_ = os.Stdout.Close()
 				_, _ = io.Copy(io.Discard, in)
 				return 0
-			case "talks": // answers empty requests that it never got
+			case "talks": // answers liveness probes that were never sent
 				binary.LittleEndian.PutUint32(head[4:], aliveNumber)
 			case "keeps": // answers only empty requests
 				if binary.LittleEndian.Uint32(head[4:]) != aliveNumber {
@@ -197,17 +197,17 @@ func TestEveryRequestIsRecordedOnce(t *testing.T) {
 		}
 		tally, err := d.Run(context.Background(), load)
 		if err != nil || tally.Aborted != "" || tally.Sent != requests {
-			t.Fatalf("%s: %v, %+v", name, err, tally)
+			t.Fatalf("%s loop: unexpected result of Run: error %v, tally %+v", name, err, tally)
 		}
 		if all := seen.by[request.OK] + seen.by[request.Failed]; all != requests || seen.by[request.Failed] < requests/20 || len(seen.faults) > 0 {
-			t.Errorf("%s: %v; %v", name, seen.by, seen.faults)
+			t.Errorf("%s loop: got status counts %v and impossible outcomes %v; want each request recorded once, some as failed", name, seen.by, seen.faults)
 		}
 	}
 	if got := d.Quotes()["ERR"]; got != "ERR a test" {
-		t.Errorf("the first error was %q", got)
+		t.Errorf("the first ERR message is %q, want \"ERR a test\"", got)
 	}
 	if about := d.Library(); about.Version != "none 1" || len(about.CPU) != 3 {
-		t.Errorf("%+v", about)
+		t.Errorf("Library = %+v, want version \"none 1\" and 3 CPU times", about)
 	}
 }
 
@@ -227,14 +227,14 @@ func TestMissedKeysAreWritten(t *testing.T) {
 		},
 	})
 	if err != nil || seen.by[request.Miss] != 2*requests || tally.Sent != 2*requests {
-		t.Errorf("%v, %+v: %v", err, tally, seen.by)
+		t.Errorf("unexpected result of Run: error %v, tally %+v, status counts %v", err, tally, seen.by)
 	}
 }
 
 func TestFaultyDriversEndTheRun(t *testing.T) {
 	t.Parallel()
 	for fault, why := range map[string]string{
-		"dies": "out of luck", "prints": "no answer", "closes": "closed its standard output", "talks": "does not have", "lies": "CLOCK_MONOTONIC", "stops": "hangs", "repeats": "does not have", "keeps": "none of its 4 requests",
+		"dies": "out of luck", "prints": "not an answer", "closes": "closed its standard output", "talks": "does not have", "lies": "CLOCK_MONOTONIC", "stops": "hangs", "repeats": "does not have", "keeps": "none of its 4 requests",
 	} {
 		t.Run(fault, func(t *testing.T) {
 			t.Parallel()
@@ -249,7 +249,7 @@ func TestFaultyDriversEndTheRun(t *testing.T) {
 				t.Errorf("the load ended with %v, %q, want %q", err, tally.Aborted, why)
 			}
 			if _, err := d.Run(context.Background(), load); err == nil || d.Fault() == nil || err.Error() != d.Fault().Error() {
-				t.Errorf("the next load ended with %v, the fault is %v", err, d.Fault())
+				t.Errorf("the next Run returned %v and Fault returned %v; want the same non-nil error", err, d.Fault())
 			}
 			if seen.by[request.OK] < faultAfter/2 {
 				t.Errorf("the answers before the fault are missing: %v", seen.by)
@@ -270,7 +270,7 @@ func TestRequestsWithoutAnswerAreCutOff(t *testing.T) {
 			Streams: []request.Stream{{Source: &gets{}, Schedule: &every{nanos: 10_000}}}, Connections: 4, Nanos: requests * 10_000, DrainNanos: 1, Sink: &seen,
 		})
 		if err != nil || seen.by[request.OK]+seen.by[request.CutOff]+seen.by[request.Unsent] != requests || seen.by[request.CutOff] == 0 {
-			t.Errorf("%v, %+v: %v", err, tally, seen.by)
+			t.Errorf("unexpected result of Run: error %v, tally %+v, status counts %v", err, tally, seen.by)
 		}
 	}
 }
@@ -293,7 +293,7 @@ func TestSilentDriverIsNamed(t *testing.T) {
 		Streams: []request.Stream{{Source: &gets{}, Schedule: &every{nanos: 10_000}}}, Connections: 10, Nanos: 1_000_000, DrainNanos: 2 * int64(d.options.hangs), Sink: &counts{},
 	})
 	if err != nil || !strings.Contains(tally.Aborted, "none of its 10 requests") {
-		t.Errorf("%v, %q", err, tally.Aborted)
+		t.Errorf("got error %v, abort reason %q; want the driver reported as stuck", err, tally.Aborted)
 	}
 }
 
@@ -313,7 +313,7 @@ func (c *checked) Next(r *request.Request) bool {
 func TestRepliesAreChecked(t *testing.T) {
 	settings := Settings{Addrs: []string{"127.0.0.1:1"}, Replies: true}
 	if _, err := open(t, "old", 1, settings); err == nil || !strings.Contains(err.Error(), "passes replies on") {
-		t.Errorf("a driver that does not know replies: %v", err)
+		t.Errorf("New with a driver that cannot forward replies: got %v, want it rejected", err)
 	}
 	d, err := open(t, "mixes", 1, settings)
 	if err != nil {
@@ -323,13 +323,13 @@ func TestRepliesAreChecked(t *testing.T) {
 	var seen counts
 	_, err = d.Run(context.Background(), request.Load{Streams: []request.Stream{{Source: &checked{}}}, Connections: 1, Requests: requests, Sink: &seen})
 	if err != nil || seen.by[request.OK] != requests/2 || seen.by[request.Failed] != requests/2 {
-		t.Errorf("%v: %v", err, seen.by)
+		t.Errorf("got error %v, status counts %v; want half OK and half failed", err, seen.by)
 	}
 }
 
 func TestDriversOfAnotherVersionAreRefused(t *testing.T) {
 	if _, err := open(t, "version", 1); err == nil || !strings.Contains(err.Error(), "version 2") {
-		t.Errorf("got %v", err)
+		t.Errorf("got error %v, want one that mentions version 2", err)
 	}
 }
 
@@ -342,16 +342,16 @@ func FuzzReadAnswer(f *testing.F) {
 			return
 		}
 		if size > len(data) || len(a.text) > maxTextBytes {
-			t.Fatalf("%d of %d bytes, a text of %d", size, len(data), len(a.text))
+			t.Fatalf("out of bounds: consumed %d of %d bytes, text length %d", size, len(data), len(a.text))
 		}
 		if again, n, err := readAnswer(appendAnswer(nil, a), maxTextBytes); err != nil || n != size || again.number != a.number || again.done != a.done || string(again.text) != string(a.text) {
-			t.Fatalf("%+v is read as %+v, %v", a, again, err)
+			t.Fatalf("round trip of %+v gave %+v, %v", a, again, err)
 		}
 	})
 }
 
-// BenchmarkDriver measures the time of a request to a driver in Go that answers
-// at once.
+// BenchmarkDriver measures the cost of a request to a Go driver that answers at
+// once.
 func BenchmarkDriver(b *testing.B) {
 	b.Run("closed loop", func(b *testing.B) { benchmark(b, func() request.Schedule { return nil }) })
 	b.Run("50000 per second", func(b *testing.B) {

@@ -21,9 +21,9 @@ import (
 
 const (
 	readBytes     = 256 << 10
-	greetingBytes = 64 << 10  // the longest greeting
+	greetingBytes = 64 << 10  // maximum length of a greeting
 	indexBits     = 16        // in a request's number, the lowest bits hold the index in calls; the other bits count the uses of that index
-	aliveNumber   = 1<<32 - 1 // number of empty requests; they test whether the driver still works
+	aliveNumber   = 1<<32 - 1 // request number reserved for empty requests, which serve as liveness probes
 )
 
 // process is a running driver, with the requests that it has not answered yet.
@@ -37,11 +37,11 @@ type process struct {
 	longest     int    // largest length of an answer's text
 	calls       []call
 	free        []int         // indices of calls that are not in use
-	heard       int64         // time of the last answer; after a time without requests, the time of the next request
+	heard       int64         // when the driver last answered, or when it got its first request after being idle
 	worked      int64         // the same as heard, but ignoring answers to empty requests
 	countsSends bool          // the library reports how often it wrote a command
-	asked       int64         // time of the last empty request; 0: the driver has answered since
-	spent       time.Duration // CPU time of the driver at the time asked
+	asked       int64         // when the last empty request was sent; 0 if the driver has answered since
+	spent       time.Duration // the driver's CPU time when p.asked was set
 	empty       int           // number of empty requests without an answer
 }
 
@@ -50,7 +50,7 @@ type call struct {
 	request request.Request
 	number  uint32 // 0: none
 	given   int64  // time at which the driver got the request; 0: the call is not in use
-	start   int64  // time from which the request was due and a client was free
+	start   int64  // earliest instant at which the request was due and a client was free
 }
 
 // startProcess starts a driver and waits until it is connected.
@@ -118,7 +118,7 @@ func (p *process) greet(o *Options, clients int) error {
 	line, rest, _ := bytes.Cut(p.unread, []byte{'\n'})
 	p.unread = rest
 	if err := json.Unmarshal(line, &p.greeting); err != nil {
-		return p.broken(fmt.Errorf("its first line is no greeting, but %.100q (a driver may print only to its standard error)", line))
+		return p.broken(fmt.Errorf("its first line is not a greeting: %.100q (a driver may print only to its standard error)", line))
 	}
 	if p.greeting.Version != Version {
 		return p.broken(fmt.Errorf("it speaks version %d of the protocol, and this loadgen version %d", p.greeting.Version, Version))
@@ -170,8 +170,8 @@ func (p *process) await(deadline int64, what string) error {
 // poll returns the event for which await waits: output from the driver.
 func (p *process) poll() unix.PollFd { return unix.PollFd{Fd: int32(p.out), Events: unix.POLLIN} }
 
-// flush writes as many messages as fit into the pipe. It ignores that the
-// driver has ended, because read returns a better error for that.
+// flush writes as many messages as fit into the pipe. It ignores EPIPE, because
+// p.read gives a better error when the driver has exited.
 func (p *process) flush() error {
 	for len(p.unsent) > 0 {
 		n, err := unix.Write(p.in, p.unsent)
@@ -188,7 +188,7 @@ func (p *process) flush() error {
 	return nil
 }
 
-// read adds the new output of the driver to unread.
+// read adds the new output of the driver to p.unread.
 func (p *process) read(buffer []byte) error {
 	n, err := unix.Read(p.out, buffer)
 	switch {
@@ -197,7 +197,7 @@ func (p *process) read(buffer []byte) error {
 	case err != nil:
 		return p.broken(err)
 	case n == 0:
-		select { // the guard reports the driver's end a little later
+		select { // the guard reports the driver's exit a little later
 		case <-p.running.Ended():
 			return fmt.Errorf("it ended: %s", p.running.Explain())
 		case <-time.After(hangLimit):
@@ -208,14 +208,14 @@ func (p *process) read(buffer []byte) error {
 	return nil
 }
 
-// broken returns err together with the driver's last output. err makes the
-// driver unusable.
+// broken adds the driver's last output to err, an error that makes the driver
+// unusable.
 func (p *process) broken(err error) error {
 	return fmt.Errorf("%w\n%s", err, p.running.Explain())
 }
 
-// give sends a request to the driver. index is the request's position in calls,
-// which the caller took from free.
+// give sends a request to the driver. index is the request's position in
+// p.calls, which the caller took from p.free.
 func (p *process) give(index int, now int64, reader *resp.CommandReader, words [][]byte) ([][]byte, error) {
 	c := &p.calls[index]
 	words, size, err := reader.Next(c.request.Frame, words[:0])
@@ -251,7 +251,7 @@ func (p *process) checkAlive(now, limit int64) error {
 		p.unsent = appendRequest(p.unsent, aliveNumber, now, false, 0, nil)
 	case now-p.asked > limit:
 		if spent := p.cpu(); spent > p.spent && now-p.heard < stuckFactor*limit {
-			p.asked, p.spent = now, spent // the driver works, but other processes take its CPU
+			p.asked, p.spent = now, spent // the driver is running, but is starved of CPU
 			return nil
 		}
 		return p.broken(fmt.Errorf("it hangs: it has answered nothing for %.0f s, not even an empty request", float64(now-p.heard)/1e9))
@@ -267,8 +267,8 @@ func (p *process) stuck(now int64) error {
 // cpu returns the CPU time of the driver, or -1 if it is unknown.
 func (p *process) cpu() time.Duration { return nodes.ProcessCPU(p.running.PID()) }
 
-// close ends the driver. It first closes the driver's input, so that the driver
-// can end by itself.
+// close stops the driver. It first closes the driver's input, so that the
+// driver can exit on its own.
 func (p *process) close() error {
 	unix.Close(p.in)
 	defer unix.Close(p.out)
@@ -278,15 +278,15 @@ func (p *process) close() error {
 	return p.running.Close()
 }
 
-// began and beganAt are the same time on two clocks. The first clock is that of
-// package time, and the second is common to all processes of the machine.
+// began and beganAt are the same instant on two clocks. The first clock is that
+// of package time, and the second is common to all processes of the machine.
 // Reading the first clock needs no system call, so monotonic reads it and
 // converts the result.
 var began, beganAt = compareClocks()
 
 // compareClocks reads both clocks one after the other. The thread may be
 // interrupted between the two readings. compareClocks therefore reads them
-// several times, and returns the fastest pair.
+// several times, and returns the pair of readings taken closest together.
 func compareClocks() (own time.Time, shared int64) {
 	shortest := time.Hour
 	for range 10 {

@@ -22,13 +22,13 @@ type Settings struct {
 	Map       map[string]string `json:"map,omitempty"`       // maps each address that the cluster announces to one at which the node can be reached
 	ReadFrom  string            `json:"read_from,omitempty"` // "replica" or "any"; "" for primaries
 	RESP      int               `json:"resp"`                // 2 or 3
-	Clients   int               `json:"clients"`             // largest number of requests at the same time
+	Clients   int               `json:"clients"`             // maximum number of concurrent requests
 	TimeoutMS int64             `json:"timeout_ms"`          // longest wait for the reply to a request
 	Replies   bool              `json:"replies,omitempty"`   // whether answers must contain the server's replies, so that loadgen can check them
 	Options   map[string]any    `json:"options"`             // the user's options for the library
 }
 
-// TLS holds the files of a connection with TLS.
+// TLS holds the certificate files and options for TLS connections.
 type TLS struct {
 	CA         string `json:"ca,omitempty"` // "" for the system's certificates
 	Cert       string `json:"cert,omitempty"`
@@ -41,8 +41,8 @@ type TLS struct {
 // driver is connected.
 type Greeting struct {
 	Version int    `json:"version"`
-	Library string `json:"library"` // name and version, as "redis-py 7.4.0"
-	Runtime string `json:"runtime"` // of the language, as "Python 3.13.1"
+	Library string `json:"library"` // name and version, such as "redis-py 7.4.0"
+	Runtime string `json:"runtime"` // language runtime, such as "Python 3.13.1"
 	Replies bool   `json:"replies"` // whether the driver supports Settings.Replies
 }
 
@@ -60,16 +60,15 @@ const (
 const (
 	sizeBytes = 4
 	// A request: u32 size of the rest, u32 number, i64 due, u8 flags, u8
-	// index of the first key, u16 count of words. Each word follows as u32
-	// size and bytes. A request without words is empty: the driver must
-	// answer it at once.
+	// index of the first key, u16 argument count. Each argument follows as a
+	// u32 size and its bytes. A request without arguments is empty: the driver
+	// must answer it at once.
 	requestBytes = 16
 	flagWrite    = 1
 	// An answer: u32 size of the rest, u32 number, u8 outcome, u8 number of
 	// times that the library wrote the command, u16 zero, u32 size of the
-	// reply in bytes, and four times: i64 taken, written, answered, done.
-	// The times written and answered are 0 if the library does not report
-	// them.
+	// reply in bytes, and four i64 timestamps: taken, written, answered, done.
+	// The middle two are 0 if the library does not report them.
 	//
 	// The text of an error follows. With Settings.Replies, the reply in
 	// RESP2 follows instead; its strings may be cut after 64 bytes.
@@ -102,22 +101,22 @@ func appendRequest(dst []byte, number uint32, due int64, write bool, key int, wo
 	return dst
 }
 
-// answer is a driver's report on one request. Its times are on the clock that
-// all processes share.
+// answer is a driver's report on one request. Its timestamps come from the
+// clock that all processes share.
 type answer struct {
 	number                         uint32
 	ending                         uint8
 	sent                           uint8
 	bytes                          uint32
 	taken, written, answered, done int64
-	text                           []byte // part of the input's memory
+	text                           []byte // aliases the input buffer
 }
 
 // errNoAnswer is the error for output that is not an answer.
-var errNoAnswer = errors.New("it wrote something that is no answer (a driver may print only to its standard error)")
+var errNoAnswer = errors.New("it wrote something that is not an answer (a driver may print only to its standard error)")
 
-// readAnswer reads the answer at the start of data. longest is the largest
-// length of its text. size is the length of the whole answer, or 0 if the
+// readAnswer reads the answer at the start of data. Its text may be up to
+// longest bytes long. size is the length of the whole answer, or 0 if the
 // answer is incomplete.
 func readAnswer(data []byte, longest int) (a answer, size int, err error) {
 	if len(data) < sizeBytes {
@@ -137,7 +136,7 @@ func readAnswer(data []byte, longest int) (a answer, size int, err error) {
 		taken: at(16), written: at(24), answered: at(32), done: at(40), text: data[48:size],
 	}
 	if a.ending >= endings {
-		return a, 0, fmt.Errorf("%w: a request that ended in way %d of %d", errNoAnswer, a.ending, endings)
+		return a, 0, fmt.Errorf("%w: outcome code %d, want less than %d", errNoAnswer, a.ending, endings)
 	}
 	return a, size, nil
 }
@@ -146,7 +145,7 @@ func readAnswer(data []byte, longest int) (a answer, size int, err error) {
 // clock and ours that checkTimes accepts.
 const clockSlack = 100_000
 
-// checkTimes returns an error if an answer's times are impossible. The
+// checkTimes returns an error if an answer's timestamps are impossible. The
 // arguments are the time at which the driver got the request, and the time at
 // which its answer was read.
 func (a *answer) checkTimes(sent, now int64) error {
@@ -155,7 +154,7 @@ func (a *answer) checkTimes(sent, now int64) error {
 		earlier, later int64
 		text           string
 	}{
-		{sent, a.taken, "took a request %.3f ms before it was there"},
+		{sent, a.taken, "took a request %.3f ms before it was sent"},
 		{a.taken, written, "wrote a request %.3f ms before it took it"},
 		{written, answered, "was answered %.3f ms before it wrote the request"},
 		{answered, a.done, "was done with a request %.3f ms before its answer"},

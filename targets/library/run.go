@@ -19,8 +19,8 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// run is the state of one phase. Its times are on the clock that all processes
-// share. Only outcomes count their times from origin.
+// run is the state of one phase. Its timestamps come from the clock that all
+// processes share; those in outcomes are relative to r.origin.
 type run struct {
 	*Driver
 	load   request.Load
@@ -30,7 +30,7 @@ type run struct {
 	turn   int             // index of the share that makes the next request
 	next   int             // index of the first process to try for the next request
 
-	limit, busy int   // number of all clients, and of clients with a request
+	limit, busy int   // number of clients in total, and of those with a request in flight
 	freedAt     int64 // time at which a client became free while all others were busy
 	starved     int64 // no source had a request ready; try again at this time
 	stopped     bool  // no more requests are made
@@ -48,9 +48,9 @@ type run struct {
 	polling      []unix.PollFd
 }
 
-// Run sends one phase. The times in outcomes and in the tally count from the
-// start of the phase. After the last request, Run waits a limited time for the
-// missing answers (the drain). It then abandons unanswered requests, and
+// Run sends one phase. Timestamps in outcomes and in the tally are relative to
+// the start of the phase. After the last request, Run waits a limited time for
+// outstanding answers (the drain). It then abandons unanswered requests, and
 // restarts their drivers before the next phase.
 func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, error) {
 	d.running.Lock()
@@ -170,8 +170,8 @@ func (r *run) checkSilence(now int64) error {
 	return nil
 }
 
-// stop makes the phase send no further requests. The last argument is the
-// reason if the phase ends early. Only the first call has an effect.
+// stop prevents the phase from sending further requests. The last argument is
+// the reason if the phase ends early. Only the first call has an effect.
 func (r *run) stop(now int64, why string) {
 	if !r.stopped {
 		r.stopped, r.stoppedAt, r.tally.Aborted = true, now, why
@@ -384,8 +384,8 @@ func (r *run) settle(p *process, index int, a *answer, now int64) (again bool, e
 	return r.refill(p, index, now)
 }
 
-// refill gives the driver the write that follows a read that found no key. It
-// returns false if there is no such write.
+// refill gives the driver the write that follows a cache miss. It returns false
+// if there is no such write.
 func (r *run) refill(p *process, index int, now int64) (given bool, err error) {
 	c := &p.calls[index]
 	if r.load.Refill == nil || c.request.Status != request.Miss || c.request.Write || !r.load.Refill(0, &c.request, &r.filling) {
@@ -414,7 +414,7 @@ func (r *run) record(q *request.Request) {
 }
 
 // cutOff records the requests that have no answer yet, and the due requests for
-// which no client was free. It ends the drivers that still have requests.
+// which no client was free. It stops the drivers that still have requests.
 func (r *run) cutOff() {
 	now := monotonic()
 	for i, p := range r.processes {

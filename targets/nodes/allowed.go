@@ -19,9 +19,9 @@ import (
 const slotsAtOnce = 500
 
 // movingCommands returns the commands that a node receives when slots move.
-// Some come from this program, others from the other node's MIGRATE, as the
-// same user. Their arguments are invalid, so that they have no effect even if a
-// server carries them out.
+// Some come from this program, the rest from the peer's MIGRATE, which logs in
+// as the same user. Their arguments are invalid, so that they have no effect
+// even if a server carries them out.
 func movingCommands(to node) [][]any {
 	commands := [][]any{
 		{"MIGRATE", to.Host, to.Port, "", 0, 1, "KEYS"},
@@ -129,12 +129,11 @@ func (n node) queueAndDiscard(ctx context.Context, commands [][]any) ([]*redis.C
 // allKeys is the ACL rule that allows access to all keys.
 const allKeys = "~*"
 
-// refusedCommand finds the command's name in the error reply for a user that
-// may not run it.
+// refusedCommand finds the command's name in a NOPERM error reply.
 var refusedCommand = regexp.MustCompile(`run the '([^']+)' command`)
 
-// missingRule returns the ACL rule that would prevent an error reply. It
-// returns "" for other replies.
+// missingRule returns the ACL rule whose absence caused a NOPERM reply. It
+// returns "" for any other reply.
 func missingRule(answer *redis.Cmd) string {
 	err := answer.Err()
 	if err == nil || !strings.HasPrefix(err.Error(), "NOPERM") {

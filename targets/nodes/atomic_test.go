@@ -18,8 +18,8 @@ import (
 )
 
 // atomicFake simulates two nodes with the atomic migrations of Valkey 9 or
-// Redis 8.4, in which whole ranges of slots move at once. Each request for the
-// state of a task advances the task by one state.
+// Redis 8.4, in which whole ranges of slots move at once. Each status poll
+// advances the task by one state.
 type atomicFake struct {
 	*scripted.Cluster
 	valkey bool
@@ -31,7 +31,7 @@ type atomicFake struct {
 	task    *fakeTask
 	left    bool // Redis's source still lists a task that its destination has cancelled
 	started int
-	asked   func(times int) // called for each request for the state of a task
+	asked   func(times int) // called on each status poll
 	behind  int             // number of replies in which node 0 still claims the slots that it lost
 }
 
@@ -197,8 +197,8 @@ func (f *atomicFake) begin(from, to int, words []string) {
 	}
 }
 
-// step advances the task by one state. In the state that the parameter done
-// names, the slots have moved.
+// step advances the task by one state. When the state equals done, the slots
+// change owner.
 func (f *atomicFake) step(done string) {
 	if f.task.state != "cancelled" && f.task.state != "canceled" {
 		f.task.state = f.states[min(f.task.asked, len(f.states)-1)]
@@ -243,20 +243,20 @@ func TestMigrateAtomically(t *testing.T) {
 			moved, err := n.Migrate(context.Background(), atomicMoves(), targets.Migration{Strategy: targets.Atomic,
 				Begin: func(targets.Move) { begun++ }, End: func(targets.Moved) { ended++ }})
 			if err != nil || len(moved) != 5 || begun != 5 || ended != 5 {
-				t.Fatalf("%d moved, %d begun, %d ended, %v", len(moved), begun, ended, err)
+				t.Fatalf("%d slots moved, %d begun, %d ended, error %v; want 5 of each", len(moved), begun, ended, err)
 			}
 			if moved[0].Slot != 10 || moved[0].Keys != 7 || moved[4].Keys != 0 || moved[0].Took <= 0 || moved[0].Took != moved[3].Took {
-				t.Errorf("%+v", moved)
+				t.Errorf("wrong order, key counts or durations of the moves: %+v", moved)
 			}
 			if got := strings.Join(f.log, "\n"); got != c.log {
-				t.Errorf("was told\n%s\nwant\n%s", got, c.log)
+				t.Errorf("the nodes received\n%s\nwant\n%s", got, c.log)
 			}
 		})
 	}
 }
 
-// TestMigrateAtomicallyFails checks that the slots stay if a migration fails,
-// or if it is cancelled because ctx ends.
+// TestMigrateAtomicallyFails checks that the slots do not move if a migration
+// fails, or if it is cancelled because ctx ends.
 func TestMigrateAtomicallyFails(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -281,25 +281,25 @@ func TestMigrateAtomicallyFails(t *testing.T) {
 			}
 			moved, err := n.Migrate(ctx, atomicMoves()[:4], targets.Migration{Strategy: targets.Atomic})
 			if err == nil || len(moved) != 0 || errors.Is(err, context.Canceled) != c.cancel {
-				t.Fatalf("%d moved, %v", len(moved), err)
+				t.Fatalf("%d slots moved, error %v; want none moved, and an error that is context.Canceled only after a cancellation", len(moved), err)
 			}
 			for _, want := range c.says {
 				if !strings.Contains(err.Error(), want) {
-					t.Errorf("%v: want %q", err, want)
+					t.Errorf("error %q does not contain %q", err, want)
 				}
 			}
 			if f.owners[10] != 0 || f.owners[100] != 0 {
-				t.Error("a slot has moved")
+				t.Error("a slot changed owner although the migration did not complete")
 			}
 			if f.left {
-				t.Error("the source refuses CLUSTER SETSLOT: it was not told that the migration is cancelled")
+				t.Error("the source was not told of the cancellation, so it would refuse CLUSTER SETSLOT")
 			}
 		})
 	}
 }
 
 // TestFailedButMoved uses a source that reports a failure although the
-// destination has taken the slots. Migrate must ask both nodes until they
+// destination has taken the slots. Migrate must poll both nodes until they
 // agree.
 func TestFailedButMoved(t *testing.T) {
 	f, n := newAtomicFake(t, true, "failover-granted", "failed")
@@ -313,7 +313,7 @@ func TestFailedButMoved(t *testing.T) {
 	}
 	moved, err := n.Migrate(context.Background(), atomicMoves()[:4], targets.Migration{Strategy: targets.Atomic})
 	if err == nil || !strings.Contains(err.Error(), "told to fail; but the slots have moved") || len(moved) != 4 || f.behind != 0 {
-		t.Errorf("%d moved, %v; %d looks left", len(moved), err, f.behind)
+		t.Errorf("%d slots moved, error %v, %d stale replies left; want 4 moved, an error that says so, and none left", len(moved), err, f.behind)
 	}
 }
 
@@ -335,7 +335,7 @@ func TestUnclearOwner(t *testing.T) {
 			r := &rangeMigration{nodes: n.all(), by: valkeyMover{n}, patience: 2 * time.Second}
 			moved, where := r.findOwner(context.Background(), batches(atomicMoves())[0], "task-1")
 			if moved || !strings.Contains(where, "not certain") || !strings.Contains(where, c.want) || !strings.Contains(where, "GETSLOTMIGRATIONS") {
-				t.Errorf("%v, %s; want %q", moved, where, c.want)
+				t.Errorf("findOwner = %v, %s; want false and a message that contains %q", moved, where, c.want)
 			}
 		})
 	}
@@ -354,7 +354,7 @@ func TestMigrateAtomicallyCancelledTooLate(t *testing.T) {
 	}
 	moved, err := n.Migrate(ctx, atomicMoves()[:4], targets.Migration{Strategy: targets.Atomic})
 	if len(moved) != 4 || !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "had moved already") {
-		t.Errorf("%d moved, %v", len(moved), err)
+		t.Errorf("%d slots moved, error %v; want 4 moved, and a cancellation error that says so", len(moved), err)
 	}
 }
 
@@ -368,7 +368,7 @@ func TestMigrateRefusesStrategies(t *testing.T) {
 	} {
 		_, err := n.Migrate(context.Background(), atomicMoves(), targets.Migration{Strategy: strategy})
 		if !errors.Is(err, targets.ErrUnsupported) || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", strategy, err)
+			t.Errorf("strategy %s: got %v, want ErrUnsupported with the supported strategies", strategy, err)
 		}
 	}
 }
@@ -380,7 +380,7 @@ func TestBatches(t *testing.T) {
 	}
 	all := batches(append(moves, targets.Move{Slot: 1, From: 1, To: 0}))
 	if len(all) != 4 || len(all[0].Ranges) != maxBatchRanges || len(all[2].Moves) != 2 || all[3].From != 1 {
-		t.Errorf("%d batches", len(all))
+		t.Errorf("got %d batches; want 4, split by range limit and direction", len(all))
 	}
 	total := 0
 	for _, batch := range all {
