@@ -2,9 +2,10 @@ package workloads
 
 import "cmp"
 
-// gaussian draws key numbers from a normal distribution that ends at the first
-// and last key of the family, as memtier_benchmark does with --key-pattern=G:G.
-// The hot keys are neighbours. A draw between n and n+1 means key n.
+// gaussian draws key numbers from a normal distribution that is truncated at
+// the family's first and last keys, as memtier_benchmark does with
+// --key-pattern=G:G. The hot keys are neighbours. A draw between n and n+1
+// means key n.
 type gaussian struct {
 	mean, deviation float64 // in keys
 	keys            int64
@@ -45,7 +46,8 @@ func (g *gaussian) between(first, last int64) float64 {
 // follow.
 
 // middle returns the hottest key. up reports whether the second hottest key is
-// above it. both is the number of keys that exist on each side.
+// above it. both is the number of keys on the shorter side, which is how many
+// exist on both sides.
 func (g *gaussian) middle() (at int64, up bool, both int64) {
 	at = min(int64(g.mean), g.keys-1)
 	return at, g.mean-float64(at) > 0.5, min(at, g.keys-1-at)

@@ -22,7 +22,7 @@ func TestGaussianProbabilities(t *testing.T) {
 		probabilities := c.probabilities()
 		for n, probability := range probabilities {
 			if want := (normal.CDF(float64(n+1)) - normal.CDF(float64(n))) / all; math.Abs(probability-want) > 1e-12 {
-				t.Fatalf("%+v: key %d has %g, want %g", p, n, probability, want)
+				t.Fatalf("%+v: key %d has probability %g, want %g", p, n, probability, want)
 			}
 		}
 		// Sorted by rank, the probabilities must be the keys' probabilities in
@@ -37,11 +37,11 @@ func TestGaussianProbabilities(t *testing.T) {
 		hottest := 0.0
 		for rank := range byRank {
 			if math.Abs(byRank[rank]-sorted[rank]) > 1e-12 {
-				t.Fatalf("%+v: rank %d has %g, want %g", p, rank, byRank[rank], sorted[rank])
+				t.Fatalf("%+v: rank %d has probability %g, want %g", p, rank, byRank[rank], sorted[rank])
 			}
 			hottest += sorted[rank]
 			if got := c.gaussian.hottest(uint64(rank+1)) / all; math.Abs(got-hottest) > 1e-9 {
-				t.Fatalf("%+v: the first %d ranks have %g, want %g", p, rank+1, got, hottest)
+				t.Fatalf("%+v: the first %d ranks have a total probability of %g, want %g", p, rank+1, got, hottest)
 			}
 		}
 	}

@@ -9,8 +9,8 @@ import (
 )
 
 // Profile is an offered load that changes over time, in requests a second. It
-// consists of pieces. There are exact formulas for the integral of each piece
-// and for its inverse, so that schedules are exact.
+// consists of pieces. The integral of each piece and its inverse are computed
+// precisely, so schedules are exact.
 type Profile struct{ pieces []piece }
 
 // piece is a part of a profile in which the rate follows one formula. t is the
@@ -21,8 +21,8 @@ type Profile struct{ pieces []piece }
 type piece struct {
 	seconds     float64
 	from, to    float64 // for a line; equal if the rate is constant
-	swing       float64 // amplitude of a sine, whose mean is from
-	period      float64 // seconds; 0: a line
+	swing       float64 // amplitude of a sine; the from field holds its mean
+	period      float64 // period of a sine in seconds; 0 for a line
 	beginsAfter float64 // start of the piece, in seconds since the profile began
 }
 
@@ -191,23 +191,23 @@ func (w *Workload) PhaseSchedule(a Arrival, p Profile, phase, i, n int) request.
 
 // profileSchedule makes due times for a varying rate. First, it makes a
 // schedule with a constant rate of one request per unit. Then the inverse of
-// the profile's integral turns the units into times. This makes a Poisson
-// process of varying rate exact (Çinlar 1975: inversion of the cumulative
+// the profile's integral turns the units into times. The result is an exact
+// Poisson process of varying rate (Çinlar 1975: inversion of the cumulative
 // rate). Constant arrivals are spaced as evenly as the rate allows.
 type profileSchedule struct {
 	pieces   []piece
 	at       int     // index of the current piece
 	whole    float64 // number of requests in the piece
-	x        float64 // number of these that are due up to now, over all streams
+	x        float64 // how many of the piece's requests are due so far, over all streams
 	streams  float64
 	random   random
 	constant bool
-	gap      float64 // constant arrivals: number of requests of all streams from one request of this stream to its next
+	gap      float64 // for constant arrivals: distance to this stream's next request, counted in requests of all streams
 }
 
 func newProfileSchedule(a Arrival, p Profile, seed uint64, phase, i, n int) *profileSchedule {
 	if i < 0 || i >= n {
-		panic(fmt.Sprintf("workloads: schedule %d of %d", i, n))
+		panic(fmt.Sprintf("workloads: stream index %d is out of range for %d streams", i, n))
 	}
 	s := &profileSchedule{
 		pieces: p.pieces, streams: float64(n), constant: a == Constant, gap: float64(i),

@@ -9,7 +9,7 @@ import (
 // match parses a key of the family and returns the numbers of the key and of
 // its tag. ok is false if the key is not of this family. The result is
 // unambiguous: no two families make the same key, and the text after a number
-// never continues the number.
+// never starts with one of its digits.
 func (f *family) match(key []byte) (n, tag int64, ok bool) {
 	var id, member int64
 	product := int64(1)
@@ -78,7 +78,7 @@ func (f *family) matchTag(id, tag, member int64) (n, tagOfKey int64, ok bool) {
 }
 
 // matchPlaced returns the number and the tag of a key in a family whose spec
-// specifies the slots.
+// assigns keys to slots.
 func (f *family) matchPlaced(key []byte, id, rank, member int64) (n, tag int64, ok bool) {
 	tag, ok = f.tags.placed(slot.Of(key), rank)
 	if !ok {
@@ -91,7 +91,7 @@ func (f *family) matchPlaced(key []byte, id, rank, member int64) (n, tag int64, 
 	return first + member, tag, member < size
 }
 
-// readNumber parses the digits of a number. A filler counts as 0.
+// readNumber parses the digits of a number. It returns 0 for a padding field.
 func readNumber(digits []byte, p *part) (n int64) {
 	if p.kind == padField {
 		return 0

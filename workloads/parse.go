@@ -20,7 +20,7 @@ import (
 )
 
 // Parse reads a workload file. The error is a *Faults with the line and column
-// of each fault. file is the name that the error contains.
+// of each fault. file is the file name to use in the error.
 func Parse(file string, data []byte) (*Spec, error) {
 	refuse := func(fault Fault) (*Spec, error) { return nil, &Faults{File: file, List: []Fault{fault}} }
 	data = unpack.DecodeText(data)
@@ -58,7 +58,7 @@ func Parse(file string, data []byte) (*Spec, error) {
 }
 
 // textBytes returns the length of a file without its digits. It also leaves out
-// one character after each number, which separates the numbers of slots.
+// one separator after each number, as found in a list of slots.
 func textBytes(data []byte) int {
 	numbers, within := 0, false
 	for _, b := range data {
@@ -91,7 +91,8 @@ func parseTree(data []byte) (tree *ast.File, err error) {
 
 // maxNesting is the largest depth of brackets and dashes in one line. The
 // parser's time grows with the square of this depth. Nesting by indentation
-// needs no limit, because the file grows just as fast.
+// needs no limit, because the file's size also grows with the square of the
+// depth.
 const maxNesting = 32
 
 // tooDeep returns the first token whose depth exceeds maxNesting, or nil.
@@ -140,8 +141,9 @@ type visitor func(ast.Node)
 // Visit implements ast.Visitor.
 func (v visitor) Visit(n ast.Node) ast.Visitor { v(n); return v }
 
-// invisibleSpace looks in a line for a character that looks like a space, but
-// is not a space in YAML. It returns a description of the character, or "".
+// invisibleSpace searches the given line for a character that looks like a
+// space, but is not a space in YAML. It returns a description of the character,
+// or "".
 func invisibleSpace(data []byte, number int) string {
 	at := 0
 	for line := range bytes.Lines(data) {
@@ -176,7 +178,7 @@ func syntaxFault(body ast.Node, err error) Fault {
 	case errors.As(err, &unknown):
 		problem = unknownField(described.GetToken())
 	case errors.As(err, &mismatch):
-		problem = "is no " + kindName(mismatch.DstType)
+		problem = "is not a " + kindName(mismatch.DstType)
 	case errors.As(err, &overflow):
 		problem = fmt.Sprintf("%s does not fit a %s", overflow.SrcNum, kindName(overflow.DstType))
 	case errors.As(err, &unexpected):
@@ -185,7 +187,7 @@ func syntaxFault(body ast.Node, err error) Fault {
 	return faultAt(body, described.GetToken(), problem)
 }
 
-// kindName returns the name of a Go type for authors of workload files.
+// kindName describes a Go type in terms that authors of workload files know.
 func kindName(t reflect.Type) string {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -196,11 +198,11 @@ func kindName(t reflect.Type) string {
 	case reflect.Float64:
 		return "number"
 	case reflect.Bool:
-		return "true or false"
+		return "boolean (true or false)"
 	case reflect.Slice:
 		return "list"
 	case reflect.String:
-		return "text"
+		return "string"
 	}
 	return "group of fields"
 }

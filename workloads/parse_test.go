@@ -39,7 +39,7 @@ func TestParseAcceptsValidFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s.ValueSize != "100" || *s.Run.Rate != 1000 || s.Run.Length().Seconds() != 30 || *s.Families[0].Share != 2 {
-		t.Errorf("read as %+v", s)
+		t.Errorf("parsed spec differs from the file: %+v", s)
 	}
 }
 
@@ -55,12 +55,12 @@ func TestParseEncodings(t *testing.T) {
 		utf16 = append(utf16, b, 0)
 	}
 	for name, data := range map[string]string{
-		"marked": "\ufeff" + validFile, "UTF-16": string(utf16),
+		"byte order mark": "\ufeff" + validFile, "UTF-16": string(utf16),
 		"on Windows": strings.ReplaceAll(validFile, "\n", "\r\n"), "carriage returns": strings.ReplaceAll(validFile, "\n", "\r"),
 	} {
 		got, err := Parse("mine.yaml", []byte(data))
 		if err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s: %+v, %v", name, got, err)
+			t.Errorf("%s: got %+v, %v; want the same spec as from the plain file", name, got, err)
 		}
 	}
 }
@@ -73,7 +73,7 @@ func TestFaultsHavePositions(t *testing.T) {
 		{"keys: 1000", "keys:\u00a01000", "the line has a no-break space"},
 		{"weight: 90", "weigth: 90", `f.yaml:14:20: operations[0].weigth: there is no field "weigth"; did you mean "weight"?`},
 		{"run:\n", "frobnicate: 1\nrun:\n", `f.yaml:17:1: frobnicate: there is no field "frobnicate" here; ` + "`loadgen help workload-format` lists them"},
-		{"keys: 1000", "keys: lots", `f.yaml:2:7: keys: is no whole number in range`},
+		{"keys: 1000", "keys: lots", `f.yaml:2:7: keys: is not a whole number in range`},
 		{"keys: 1000", "keys: 0", `f.yaml:2:7: keys: is 0; want the number of keys`},
 		{"keys: 1000", "keys: [1]", `f.yaml:2:7: keys: `},
 		{"exponent: 0.99", "exponent: -1", `f.yaml:3:36: popularity.exponent: is -1; want a number from 0`},
@@ -82,7 +82,7 @@ func TestFaultsHavePositions(t *testing.T) {
 		{"kind: zipf, exponent: 0.99", "kind: gaussian, stddev: -1", `popularity.stddev: is -1`},
 		{"kind: zipf", "kind: zipfian", `f.yaml:3:20: popularity.kind: "zipfian" is unknown; want one of uniform, zipf`},
 		{"kind: zipf", "kind: uniform", `popularity.exponent: has no meaning for kind uniform`},
-		{"value_size: 100", "value_size: 1e3", `f.yaml:4:13: value_size: "1e3" is no size: want bytes`},
+		{"value_size: 100", "value_size: 1e3", `f.yaml:4:13: value_size: "1e3" is not a size: want bytes`},
 		{"value_size: 100", "value_size: 100-10", `runs backwards`},
 		{`"user:{%d}"`, `"user:{%s}"`, `f.yaml:7:10: families[0].key: has "%s}": want %d`},
 		{`"user:{%d}"`, `"user:{x}"`, `families[0].key: gives several keys of a tag the same name`},
@@ -102,14 +102,14 @@ func TestFaultsHavePositions(t *testing.T) {
 		{"share: 2", "share: 0", `f.yaml:9:12: families[0].share: is 0`},
 		{"command: GET", "command: GTE", `f.yaml:14:15: operations[0].command: "GTE" is unknown; did you mean GET?`},
 		{"command: GET", "command: INCR, families: [user]", `operations[0].families: INCR needs integers; add counter: true to family "user"`},
-		{"command: GET", "command: GET, families: [usr]", `f.yaml:14:31: operations[0].families[0]: "usr" is none of the families`},
-		{"command: GET", "command: GET, ttl: 5s", `f.yaml:14:25: operations[0].ttl: is no argument of GET`},
+		{"command: GET", "command: GET, families: [usr]", `f.yaml:14:31: operations[0].families[0]: "usr" is not a known family`},
+		{"command: GET", "command: GET, ttl: 5s", `f.yaml:14:25: operations[0].ttl: is not an argument of GET`},
 		{"command: GET", "command: SETEX", `f.yaml:14:6: operations[0].ttl: is missing; SETEX needs one`},
 		{"command: GET", "command: SETEX, ttl: 500ms", `SETEX takes whole seconds`},
 		{"command: GET", "command: MGET, keys: 3", `operations[0].families: the keys of one MGET must share a slot`},
 		{"command: GET", "command: SET", `operations[1].name: "SET" is already used`},
 		{"weight: 90", "weight: -1", `f.yaml:14:28: operations[0].weight: is -1`},
-		{"duration: 30s", "duration: soon", `f.yaml:19:13: run.duration: "soon" is no time`},
+		{"duration: 30s", "duration: soon", `f.yaml:19:13: run.duration: "soon" is not a duration`},
 		{"rate: 1000", "arrival: bursty", `f.yaml:18:12: run.arrival: arrival "bursty": want closed`},
 		{"name: mine\n", "", `name: is missing`},
 		{"name: mine\n", "slot: 20000\nname: mine\n", `f.yaml:1:7: slot: is 20000; slots are 0 to 16383`},
@@ -124,29 +124,29 @@ func TestFaultsHavePositions(t *testing.T) {
 		text := strings.Replace(validFile, test.from, test.to, 1)
 		_, err := Parse("f.yaml", []byte(text))
 		if err == nil || !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%q for %q:\n got %v\nwant %s", test.to, test.from, err, test.want)
+			t.Errorf("with %q in place of %q:\n got %v\nwant %s", test.to, test.from, err, test.want)
 		}
 	}
 }
 
-// TestParseRejectsHugeFiles parses files of the largest size and nesting, which must
-// not take long.
+// TestParseRejectsHugeFiles checks that files of the maximum size and nesting
+// depth are rejected, and quickly.
 func TestParseRejectsHugeFiles(t *testing.T) {
 	for _, unit := range []string{"[", "{", "- ", "a: ", "? ", "&a ", "*a ", "!t ", "|\n", "'", "- {a: [", "\t", "---\n", "a:\n ", "# \n", "families:\n", "%"} {
 		if _, err := Parse("f", []byte(strings.Repeat(unit, MaxFileBytes/len(unit)))); err == nil {
-			t.Errorf("%q over and over is accepted", unit)
+			t.Errorf("Parse accepted a file of repeated %q; want an error", unit)
 		}
 	}
 	for _, unit := range []string{"1 ", "1\n", "1", "a: 1\n", "1+1/"} {
 		if _, err := Parse("f", []byte(strings.Repeat(unit, (MaxNumberBytes+MaxFileBytes)/len(unit)))); err == nil {
-			t.Errorf("%q over and over is accepted", unit)
+			t.Errorf("Parse accepted a file of repeated %q; want an error", unit)
 		}
 	}
 }
 
 func TestMemoryIsBounded(t *testing.T) {
 	for _, test := range []struct{ from, to, want string }{
-		{"keys: 1000", "keys: 120000000", "families[0].tags: makes 20000000 tags together with those before, the limit is 16777216"},
+		{"keys: 1000", "keys: 120000000", "families[0].tags: makes 20000000 tags together with the earlier families, the limit is 16777216"},
 		{"value_size: 100", "value_size: 1MiB", "one call may hold 268435456 bytes"},
 	} {
 		text := strings.Replace(validFile, "{command: GET, weight: 90}", "{command: MSET, keys: 1000, families: [user]}", 1)
@@ -156,7 +156,7 @@ func TestMemoryIsBounded(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := Parse("f.yaml", []byte(strings.Replace(text, test.from, test.to, 1))); err == nil || !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%s: %v, want %s", test.to, err, test.want)
+			t.Errorf("%s: got error %v, want %s", test.to, err, test.want)
 		}
 	}
 }
@@ -165,7 +165,7 @@ func TestValidateNamesEveryFault(t *testing.T) {
 	s := Spec{Keys: -1, ValueSize: "x", Families: []Family{{}, {Key: "%"}}, Run: Suggestions{Pipeline: -1}}
 	var faults *Faults
 	if err := s.Validate(); !errors.As(err, &faults) {
-		t.Fatalf("%v", err)
+		t.Fatalf("got error %v, want a *Faults", err)
 	}
 	for _, field := range []string{"name", "keys", "value_size", "families[0].name", "families[1].key", "operations", "run.pipeline"} {
 		found := false
@@ -173,7 +173,7 @@ func TestValidateNamesEveryFault(t *testing.T) {
 			found = found || fault.Field == field
 		}
 		if !found {
-			t.Errorf("%s is not named in:\n%v", field, faults)
+			t.Errorf("field %s is missing from the error:\n%v", field, faults)
 		}
 	}
 }
@@ -198,16 +198,16 @@ func TestOptionsAreChecked(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := s.Compile(test.o); err == nil || !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%+v: %v, want %q", test.o, err, test.want)
+			t.Errorf("%+v: got error %v, want %q", test.o, err, test.want)
 		}
 	}
 	if w := mustLoad(t, "ycsb-c-strings", Options{Ratio: "1:3"}); len(w.Ops()) != 3 || w.Ops()[1].Command != "SET" || w.Ops()[1].Weight != 0.25 {
-		t.Errorf("a ratio where there was no SET: %+v", w.Ops())
+		t.Errorf("ratio 1:3 on a workload without SET: got %+v; want 3 operations, the second a SET of weight 0.25", w.Ops())
 	}
 	w := mustParse(t, everything, Options{Streams: 1, Ratio: "1:0"})
 	for _, op := range w.Ops() {
 		if op.Name == "GET" && op.Weight != 0 {
-			t.Errorf("1:0 leaves GET %v", op.Weight)
+			t.Errorf("with ratio 1:0, GET has weight %v, want 0", op.Weight)
 		}
 	}
 }
@@ -229,7 +229,7 @@ func FuzzParse(f *testing.F) {
 		if err != nil {
 			var faults *Faults
 			if !errors.As(err, &faults) || len(faults.List) == 0 || faults.Error() == "" {
-				t.Fatalf("no fault is named: %v", err)
+				t.Fatalf("error lists no faults: %v", err)
 			}
 			return
 		}
@@ -280,11 +280,11 @@ func FuzzForm(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		parsed, err := parseForm(text)
 		if err == nil && (parsed.name == "" || parsed.from > parsed.to || parsed.to > len(parsed.words)) {
-			t.Fatalf("%q is read as %+v", text, parsed)
+			t.Fatalf("%q was parsed into the inconsistent form %+v", text, parsed)
 		}
 		m := Mix{Command: text}
 		if c, err := m.call(); err == nil && !c.form.has(argKey, argKeys, argPairs) {
-			t.Fatalf("%q names no key", text)
+			t.Fatalf("%q was accepted although it has no key argument", text)
 		}
 	})
 }
@@ -312,12 +312,12 @@ func FuzzSlots(f *testing.F) {
 		for tag := range g.tags {
 			at, size := g.size(tag)
 			if back, ok := g.placed(g.slots[tag], g.shown(tag)); size < 1 || at != first || !ok || back != tag {
-				t.Fatalf("%q: tag %d from %d with %d keys, expected from %d, read back as %d, %v", text, tag, at, size, first, back, ok)
+				t.Fatalf("%q: tag %d starts at key %d and has %d keys, want a start at %d; placed returned %d, %v", text, tag, at, size, first, back, ok)
 			}
 			first += size
 		}
 		if first != total {
-			t.Fatalf("%q has %d keys for %d", text, first, total)
+			t.Fatalf("%q: the tags hold %d keys, want %d", text, first, total)
 		}
 	})
 }
@@ -334,7 +334,7 @@ func FuzzTTL(f *testing.F) {
 		r := newRandom(1, forRequests, 0)
 		for range 5 {
 			if ms := l.draw(&r, time.Millisecond); ms < uint64(l.low.Milliseconds()) || ms > uint64(l.high.Milliseconds()) || l.high > MaxTTL {
-				t.Fatalf("%q draws %d ms", text, ms)
+				t.Fatalf("%q: drew %d ms, which is out of range", text, ms)
 			}
 		}
 	})
@@ -359,7 +359,7 @@ func TestSizes(t *testing.T) {
 		for range draws {
 			size := s.draw(&r)
 			if size < 0 || size > s.high {
-				t.Fatalf("%s: %d", text, size)
+				t.Fatalf("%s: drew size %d, which is out of range", text, size)
 			}
 			sum += float64(size)
 		}
@@ -375,7 +375,7 @@ func TestSizes(t *testing.T) {
 		"gpareto:", "gpareto:location=5", "gpareto:scale=0", "gpareto:scale=-1", "gpareto:scale=NaN", "gpareto:scale=1,shape=99", "gev:scale=1,min=9,max=3", "gev:mode=1",
 		"histogram:", "histogram:5", "histogram:1-2:0", "1 5 | ", "5 | 5", "x 5 | 1 5", "1 histogram:1:1 | 1 5"} {
 		if s, err := parseSizes(text); err == nil {
-			t.Errorf("%q is read as %+v", text, s)
+			t.Errorf("%q was parsed as %+v; want an error", text, s)
 		}
 	}
 }
@@ -393,7 +393,7 @@ func FuzzSizes(f *testing.F) {
 		r := newRandom(1, forRequests, 0)
 		for range 20 {
 			if size := s.draw(&r); size < 0 || size > s.high || size > MaxValueBytes {
-				t.Fatalf("%q draws %d", text, size)
+				t.Fatalf("%q: drew size %d, which is out of range", text, size)
 			}
 		}
 	})
@@ -405,11 +405,11 @@ func TestScaledNumbers(t *testing.T) {
 	const rest = "\nfamilies: [{name: a, key: \"a:%d\"}]\noperations: [{command: GET}]\nvalue_size: \"10\"\nname: x\n"
 	spec, err := Parse("f.yaml", []byte("keys: 1.5M\nrun: {rate: 20k, requests: 2M}"+rest))
 	if err != nil || spec.Keys != 1_500_000 || *spec.Run.Rate != 20_000 || spec.Run.Requests != 2_000_000 {
-		t.Fatalf("%+v, %v", spec, err)
+		t.Fatalf("got %+v, %v; want 1.5M keys, a rate of 20k and 2M requests", spec, err)
 	}
 	for _, head := range []string{"keys: 1.2345k", "keys: manyk", "keys: 5\nrun: {rate: 50%}"} {
 		if spec, err := Parse("f.yaml", []byte(head+rest)); err == nil {
-			t.Errorf("%s: %+v", head, spec)
+			t.Errorf("%s: parsed as %+v; want an error", head, spec)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The kinds of phases in the order in which a run has them: load, then warmup,
+// The kinds of phases, in the order in which they run: load, then warmup,
 // then the measured ones in any order.
 const (
 	PhaseLoad   = "load"   // the preload, at a given rate or as fast as possible
@@ -29,19 +29,19 @@ const (
 	maxCapacityShare = 100 // largest rate, as a multiple of the probed capacity
 )
 
-// Phase is a part of a run with its own offered load. Rates are texts: "20000"
+// Phase is a part of a run with its own offered load. Rates are strings: "20000"
 // or "20k" requests a second, or "50%" of the probed capacity.
 type Phase struct {
 	Name   string `yaml:"name,omitempty" json:"name,omitempty"` // name in reports; default: the kind, with a number if there are several phases of this kind
 	Kind   string `yaml:"kind" json:"kind"`
-	For    string `yaml:"for,omitempty" json:"for,omitempty"`       // duration, as "30s"
+	For    string `yaml:"for,omitempty" json:"for,omitempty"`       // duration, such as "30s"
 	Rate   string `yaml:"rate,omitempty" json:"rate,omitempty"`     // load, warmup, steady; burst: between the bursts; sine: the mean
 	From   string `yaml:"from,omitempty" json:"from,omitempty"`     // ramp, step: the first rate
 	To     string `yaml:"to,omitempty" json:"to,omitempty"`         // ramp, step: the last rate
 	Steps  int    `yaml:"steps,omitempty" json:"steps,omitempty"`   // step: number of steps, at least 2
 	Peak   string `yaml:"peak,omitempty" json:"peak,omitempty"`     // burst: the rate in a burst
 	Every  string `yaml:"every,omitempty" json:"every,omitempty"`   // burst: time from the start of one burst to the start of the next
-	Length string `yaml:"length,omitempty" json:"length,omitempty"` // burst: duration of a burst, which is the last part of each interval of Every
+	Length string `yaml:"length,omitempty" json:"length,omitempty"` // burst: duration of a burst; each interval of length Every ends with one
 	Swing  string `yaml:"swing,omitempty" json:"swing,omitempty"`   // sine: amplitude around the mean
 	Period string `yaml:"period,omitempty" json:"period,omitempty"` // sine: duration of one oscillation
 }
@@ -75,7 +75,7 @@ func (p *Phase) text(field string) *string {
 }
 
 // phaseFieldNames holds the names of all fields except kind and name, in the
-// order of a file.
+// order in which a file lists them.
 var phaseFieldNames = []string{"for", "rate", "from", "to", "steps", "peak", "every", "length", "swing", "period"}
 
 func (p *Phase) has(field string) bool {
@@ -118,7 +118,7 @@ func ParseNumber(text string) (float64, error) {
 	}
 	value, err := strconv.ParseFloat(number, 64)
 	if err != nil {
-		return 0, fmt.Errorf("%q is no number: want one as 20000, 20k or 1.5M", text)
+		return 0, fmt.Errorf("%q is not a number: want one such as 20000, 20k or 1.5M", text)
 	}
 	return value * unit, nil
 }
@@ -132,7 +132,7 @@ func ParseRate(text string) (Rate, error) {
 		value, limit = value*0.01, maxCapacityShare
 	}
 	if err != nil || !(value >= 0 && value <= limit) {
-		return Rate{}, fmt.Errorf("%q is no rate: want requests a second as 20000 or 20k, or a share of the probed capacity as 50%%", text)
+		return Rate{}, fmt.Errorf("%q is not a rate: want requests a second, such as 20000 or 20k, or a share of the probed capacity, such as 50%%", text)
 	}
 	return Rate{Value: value, Share: share}, nil
 }
@@ -174,11 +174,11 @@ func ParsePhase(text string) (Phase, error) {
 		field := p.text(name)
 		switch {
 		case !ok || value == "":
-			return p, fmt.Errorf("phase %q: %q: want FIELD=VALUE, as for=30s", text, word)
+			return p, fmt.Errorf("phase %q: %q: want FIELD=VALUE, such as for=30s", text, word)
 		case name == "steps":
 			steps, err := strconv.Atoi(value)
 			if err != nil {
-				return p, fmt.Errorf("phase %q: steps %q is no number", text, value)
+				return p, fmt.Errorf("phase %q: steps %q is not a number", text, value)
 			}
 			p.Steps = steps
 		case field == nil:
@@ -234,7 +234,7 @@ func validatePhases(f *Faults, phases []Phase) {
 		p.validate(f, at+".")
 		switch {
 		case p.Kind == PhaseLoad && i > 0:
-			f.add(at+".kind", "load comes first and once: the run begins with it")
+			f.add(at+".kind", "load comes first and may occur only once")
 		case p.Kind == PhaseWarmup && measuring:
 			f.add(at+".kind", "%s comes before the measured phases; move it to the front, or make it a steady phase", p.Kind)
 		}
@@ -267,13 +267,13 @@ func (p *Phase) validate(f *Faults, at string) {
 	p.validateShape(f, at)
 }
 
-// validateText checks that the text of a field is a valid rate or time.
+// validateText checks that the text of a field is a valid rate or duration.
 func (p *Phase) validateText(f *Faults, at, field string) {
 	text := *p.text(field)
 	switch field {
 	case "for", "every", "length", "period":
 		if d, err := time.ParseDuration(text); err != nil || d <= 0 || d > MaxPhaseDuration {
-			f.add(at+field, `%q is no time from 1ns to %gh; want one as "30s"`, text, MaxPhaseDuration.Hours())
+			f.add(at+field, `%q is not a duration from 1ns to %gh; want one such as "30s"`, text, MaxPhaseDuration.Hours())
 		}
 	default:
 		_, err := ParseRate(text)
@@ -321,7 +321,7 @@ func (p *Phase) validateShape(f *Faults, at string) {
 		case errMean == nil && errSwing == nil && mean.Share != swing.Share:
 			// A share of the capacity and a rate cannot be compared before the
 			// capacity is known.
-			f.add(at+"swing", "%s and rate %s are of two kinds: write both as requests a second, or both as shares of the probed capacity", p.Swing, p.Rate)
+			f.add(at+"swing", "%s and rate %s have different units: write both as requests a second, or both as shares of the probed capacity", p.Swing, p.Rate)
 		case errMean == nil && errSwing == nil && swing.Value > mean.Value:
 			f.add(at+"swing", "%s is more than the mean rate %s: the rate would fall below 0", p.Swing, p.Rate)
 		}

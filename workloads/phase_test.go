@@ -9,8 +9,7 @@ import (
 	"gonum.org/v1/gonum/stat/distuv"
 )
 
-// phaseTexts holds a phase of each measured kind in the form of the command
-// line.
+// phaseTexts holds a phase of each measured kind in command-line syntax.
 var phaseTexts = []string{
 	"steady,for=20s,rate=1000",
 	"ramp,for=20s,from=0,to=2k",
@@ -59,12 +58,12 @@ func TestProfileIntegrates(t *testing.T) {
 			t.Errorf("%s: %v requests, want %v", text, got, want)
 		}
 		if p.Seconds() < 19.999999 || p.Seconds() > 20.000001 {
-			t.Errorf("%s: %v s", text, p.Seconds())
+			t.Errorf("%s: profile lasts %v s, want 20", text, p.Seconds())
 		}
 		low, high := p.RangePerSec()
 		for i := range 1000 {
 			if r := p.PerSec(20 * float64(i) / 1000); r < low-1e-9 || r > high+1e-9 {
-				t.Errorf("%s: a rate of %v outside %v … %v", text, r, low, high)
+				t.Errorf("%s: rate %v is outside the range %v to %v", text, r, low, high)
 			}
 		}
 	}
@@ -94,7 +93,7 @@ func TestConstantArrivalsFollowTheRate(t *testing.T) {
 		}
 		for k, due := range merged {
 			if k > 0 && due < merged[k-1] {
-				t.Fatalf("%s: goes back", text)
+				t.Fatalf("%s: due times are not in ascending order", text)
 			}
 			at := float64(due) / 1e9
 			before := 0.0
@@ -105,7 +104,7 @@ func TestConstantArrivalsFollowTheRate(t *testing.T) {
 			// Due times are rounded to nanoseconds; the tolerance is the number
 			// of requests in that time at the highest rate.
 			if math.Abs(before-float64(k)) > 10_000*3e-9+1e-6 {
-				t.Fatalf("%s: request %d is due at %.9f s, when %v are", text, k, at, before)
+				t.Fatalf("%s: request %d is due at %.9f s, where the integral of the rate is %v; want them equal", text, k, at, before)
 			}
 		}
 	}
@@ -113,7 +112,7 @@ func TestConstantArrivalsFollowTheRate(t *testing.T) {
 
 // TestPoissonPhaseByTimeChange replaces each due time with the integral of the
 // rate up to this time. The results must then be a Poisson process of rate 1,
-// with exponential gaps and a Poisson-distributed number.
+// with exponential gaps and a Poisson-distributed count.
 func TestPoissonPhaseByTimeChange(t *testing.T) {
 	for _, text := range phaseTexts {
 		p := profileOf(t, text)
@@ -138,7 +137,7 @@ func TestPoissonPhaseByTimeChange(t *testing.T) {
 				expected[i] = float64(len(merged)) / bins
 			}
 			if p := chiSquareP(counts, expected); p < leastP {
-				t.Errorf("%s, %d streams: gaps have p = %g", text, streams, p)
+				t.Errorf("%s, %d streams: gaps are not exponentially distributed (p = %g)", text, streams, p)
 			}
 		}
 	}
@@ -153,7 +152,7 @@ func TestSteadyPhaseIsTheStationarySchedule(t *testing.T) {
 			one, other := newProfileSchedule(a, p, 5, 0, i, 3), newSchedule(a, 5, i, 3, 1000)
 			for range 1000 {
 				if x, y := one.Next(), other.Next(); x-y > 1 || y-x > 1 {
-					t.Fatalf("%s, stream %d: due at %d and at %d", a, i, x, y)
+					t.Fatalf("%s, stream %d: due at %d with phases, but at %d without", a, i, x, y)
 				}
 			}
 		}
@@ -173,11 +172,11 @@ func TestPhasesHaveTheirOwnTimes(t *testing.T) {
 	}
 	base := next(1, 0, 0)
 	if next(1, 0, 0) != base {
-		t.Error("the same stream is due at other times")
+		t.Error("the same seed, phase and stream gave different due times")
 	}
 	for _, other := range [][3]int{{2, 0, 0}, {1, 1, 0}, {1, 0, 1}} {
 		if next(uint64(other[0]), other[1], other[2]) == base {
-			t.Errorf("seed, phase and stream %v are due as 1, 0, 0 is", other)
+			t.Errorf("seed, phase and stream %v gave the same due time as [1 0 0]", other)
 		}
 	}
 }
@@ -189,14 +188,14 @@ func TestPhaseFaults(t *testing.T) {
 		"steady":                                          "for: is missing",
 		"steady,for=3s":                                   "rate: is missing",
 		"steady,for=3s,rate=":                             "FIELD=VALUE",
-		"steady,for=3s,rate=-1":                           "is no rate",
-		"steady,for=3s,rate=NaN":                          "is no rate",
-		"steady,for=3s,rate=1e10":                         "is no rate",
+		"steady,for=3s,rate=-1":                           "is not a rate",
+		"steady,for=3s,rate=NaN":                          "is not a rate",
+		"steady,for=3s,rate=1e10":                         "is not a rate",
 		"steady,for=3s,rate=0":                            "nothing would be sent",
 		"steady,for=3s,rate=0%":                           "nothing would be sent",
-		"steady,for=3,rate=5":                             `"3" is no time`,
-		"steady,for=-3s,rate=5":                           "is no time",
-		"steady,for=9999h,rate=5":                         "is no time",
+		"steady,for=3,rate=5":                             `"3" is not a duration`,
+		"steady,for=-3s,rate=5":                           "is not a duration",
+		"steady,for=9999h,rate=5":                         "is not a duration",
 		"steady,for=3s,for=4s,rate=1":                     "for is given twice",
 		"steady,for=3s,rate=5,to=9":                       "to: has no meaning for kind steady",
 		"steady,for=3s,rates=5":                           `no field "rates"`,
@@ -204,19 +203,19 @@ func TestPhaseFaults(t *testing.T) {
 		"ramp,for=3s,from=0,to=0":                         "nothing would be sent",
 		"step,for=3s,from=1,to=5":                         "steps: is missing",
 		"step,for=3s,from=1,to=5,steps=1":                 "want 2 to",
-		"step,for=3s,from=1,to=5,steps=x":                 "no number",
+		"step,for=3s,from=1,to=5,steps=x":                 "not a number",
 		"burst,for=3s,rate=1,peak=5,every=1s,length=1s":   "one burst",
 		"burst,for=3h,rate=1,peak=5,every=1ms,length=1us": "the limit is",
 		"sine,for=3s,rate=5,swing=6,period=1s":            "below 0",
-		"sine,for=3s,rate=5,swing=50%,period=1s":          "of two kinds",
-		"sine,for=3s,rate=50%,swing=5,period=1s":          "of two kinds",
+		"sine,for=3s,rate=5,swing=50%,period=1s":          "have different units",
+		"sine,for=3s,rate=50%,swing=5,period=1s":          "have different units",
 	} {
 		if p, err := ParsePhase(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %+v, %v; want %q", text, p, err, want)
 		}
 	}
 	if _, err := (&Phase{Kind: PhaseSine, For: "1s", Rate: "10%", Swing: "6", Period: "1s"}).Profile(50); err == nil {
-		t.Error("a swing beyond the probed mean is accepted")
+		t.Error("Profile accepted a swing larger than the mean rate; want an error")
 	}
 }
 
@@ -232,10 +231,10 @@ func TestPhasesInAFile(t *testing.T) {
 		names = append(names, p.Name)
 	}
 	if got := strings.Join(names, ","); got != "load,warmup,steady 1,climb,steady 2" {
-		t.Errorf("names %s", got)
+		t.Errorf("unexpected phase names: %s", got)
 	}
 	if !NeedsCapacity(spec.Phases) || NeedsCapacity(spec.Phases[2:]) {
-		t.Error("only the first two phases need the capacity")
+		t.Error("want NeedsCapacity to be true for the whole list and false without its first two phases")
 	}
 	for text, want := range map[string]string{
 		"  - {kind: warmup, for: 1s, rate: 5}\n":                                                         "measure nothing",
@@ -270,7 +269,7 @@ func FuzzParsePhase(f *testing.F) {
 			for range 50 {
 				due := s.Next()
 				if due < last {
-					t.Fatalf("%q: due at %d after %d", text, due, last)
+					t.Fatalf("%q: due time %d is earlier than the previous one, %d", text, due, last)
 				}
 				last = due
 			}

@@ -46,8 +46,8 @@ func newPlacing() *placing {
 	return p
 }
 
-// place replaces the zeros at the given position by digits, so that hashed
-// belongs to the slot.
+// place replaces the zeros at hashed[at:] with digits such that hashed maps to
+// the given slot.
 func (p *placing) place(hashed []byte, at int, want slot.Slot) {
 	add := slot.CRC16(hashed) ^ uint16(want)
 	for range len(hashed) - at - placeDigits { // undo the effect of the bytes after the digits

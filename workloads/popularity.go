@@ -7,7 +7,7 @@ import (
 	"slotbench/internal/base/lists"
 )
 
-// popularity draws the key of a family for the next request. All streams share
+// popularity draws which key of a family the next request uses. All streams share
 // it, and it never changes; each stream keeps its position in a cursor.
 type popularity struct {
 	kind    popularityKind
@@ -63,8 +63,8 @@ func newPopularity(p Popularity, keys int64, seed, number uint64) popularity {
 			c.kind = uniformly // all keys are hot
 		}
 	case Exponential:
-		// As in YCSB, the first fraction·keys keys have percentile percent of
-		// the probability.
+		// As in YCSB, the first p.Fraction of the keys get p.Percentile percent of the
+		// requests.
 		percentile := cmp.Or(p.Percentile, DefaultPercentile) / 100
 		c.kind = byExponential
 		c.scale = -cmp.Or(p.Fraction, DefaultFraction) * float64(keys) / math.Log1p(-percentile)
@@ -78,8 +78,8 @@ func newPopularity(p Popularity, keys int64, seed, number uint64) popularity {
 	return c
 }
 
-// draw returns the number of a key in the family. i is the number of the
-// stream, and n the number of streams.
+// draw returns the number of a key in the family. i is the index of the stream,
+// and n the number of streams.
 func (p *popularity) draw(r *random, at *cursor, i, n int64) int64 {
 	switch p.kind {
 	case byZipf:
@@ -121,7 +121,7 @@ func (p *popularity) keyAtRank(rank uint64) int64 {
 }
 
 // insert returns the number of the next new key. The streams take turns: i is
-// the number of this stream, and n the number of streams.
+// the index of this stream, and n the number of streams.
 func (at *cursor) insert(keys, i, n int64) int64 {
 	key := keys + n*at.inserted + i
 	at.inserted++

@@ -9,8 +9,8 @@ import (
 	"slotbench/internal/redis/resp"
 )
 
-// preload makes the requests of one part of the preload. It writes each key
-// once.
+// preload generates the requests for one part of the initial data load. It
+// writes each key once.
 type preload struct {
 	writer
 	next, step int64
@@ -27,13 +27,13 @@ const preloadElements = 512
 // Preload returns the requests of one part of the preload. All parts together
 // write every key once. The value of a key depends on the seed, not on the
 // number of parts. A large collection takes several consecutive requests of the
-// same part, with preloadElements elements each. The operation of the requests
-// is the last one in Ops, and their stream is request.PreloadStream. The number
-// of a request is the number of its key, counted from 1. The source ends after
-// the last key.
+// same part, with preloadElements elements each. The requests use the last
+// operation in Ops and the stream request.PreloadStream. A request's sequence
+// number is its key's number, counted from 1. The source ends after the last
+// key.
 func (w *Workload) Preload(part, parts int) request.Source {
 	if part < 0 || part >= parts {
-		panic(fmt.Sprintf("workloads: preload %d of %d", part, parts))
+		panic(fmt.Sprintf("workloads: preload part %d is out of range for %d parts", part, parts))
 	}
 	return &preload{
 		writer: writer{w: w, stream: request.PreloadStream},
@@ -163,8 +163,8 @@ func (s *preload) bits(f *family) {
 // preloaded is true, it also returns false for keys that the preload does not
 // write.
 //
-// The operation of the requests is the last one in Ops, and their stream is
-// request.FillStream. Each worker must use its own number.
+// The requests use the last operation in Ops and the stream request.FillStream.
+// Each worker must pass its own index.
 func (w *Workload) Refill(workers int, preloaded bool) func(worker int, missed, next *request.Request) bool {
 	writers := make([]*writer, workers)
 	for i := range writers {

@@ -15,7 +15,7 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write testdata/presets.txt anew")
+var rewrite = flag.Bool("rewrite", false, "regenerate testdata/presets.txt")
 
 // TestPresetsGolden compares the presets' requests with stored ones, because
 // the same seed must give the same requests in every version.
@@ -47,7 +47,7 @@ func TestPresetsGolden(t *testing.T) {
 		t.Fatal(err)
 	}
 	if b.String() != string(want) {
-		t.Errorf("requests changed (explain the difference, then -rewrite):\n%s", b.String())
+		t.Errorf("requests changed (explain the difference, then run with -rewrite):\n%s", b.String())
 	}
 }
 
@@ -64,7 +64,7 @@ func TestPresetsAreComplete(t *testing.T) {
 	names := Names()
 	slices.Sort(names)
 	if !slices.Equal(stems, names) {
-		t.Errorf("files %q, names %q", stems, names)
+		t.Errorf("preset files %q differ from Names() = %q", stems, names)
 	}
 	for _, name := range Names() {
 		s, err := Load(name)
@@ -76,28 +76,28 @@ func TestPresetsAreComplete(t *testing.T) {
 		}
 		w := mustLoad(t, name, Options{Streams: 1})
 		if text := w.Describe(); !strings.Contains(text, name) || !strings.Contains(text, "operation") {
-			t.Errorf("described as %q", text)
+			t.Errorf("description lacks the workload's name or its operations: %q", text)
 		}
 	}
 	list, err := DescribeAll()
 	if lines := len(names) + 2*len(presetGroups) - 1; err != nil || strings.Count(list, "\n") != lines {
-		t.Errorf("list %q, %v", list, err)
+		t.Errorf("DescribeAll() = %q, %v; want a line for each preset, plus the group headings", list, err)
 	}
 }
 
-// TestEveryFrameIsACommand parses the frames and computes the slots of all keys
-// again.
+// TestEveryFrameIsACommand parses the frames and recomputes the slot of each
+// key.
 func TestEveryFrameIsACommand(t *testing.T) {
 	for _, name := range Names() {
 		w := mustLoad(t, name, Options{Seed: 7, Streams: 2, Keys: 500})
 		checkFrames(t, w, w.Stream(1), 600)
 		if preloaded := checkFrames(t, w, w.Preload(0, 1), 600); (w.Preloaded() == 0) != (preloaded == 0) {
-			t.Errorf("%s: %d keys preloaded", name, preloaded)
+			t.Errorf("%s: the preload made %d requests, which contradicts Preloaded()", name, preloaded)
 		}
 	}
 }
 
-// checkFrames checks up to n requests and returns their number.
+// checkFrames checks up to n requests and returns how many it checked.
 func checkFrames(t *testing.T, w *Workload, source request.Source, n int) int {
 	t.Helper()
 	var slotsOfRequests, slotsOfKeys [slot.DefaultCount]int
@@ -105,7 +105,7 @@ func checkFrames(t *testing.T, w *Workload, source request.Source, n int) int {
 	for i := range n {
 		if !source.Next(&r) {
 			if slotsOfRequests != slotsOfKeys {
-				t.Error("the slots of the requests are not those of their keys")
+				t.Error("the requests' slots differ from their keys' slots")
 			}
 			return i
 		}
@@ -113,10 +113,10 @@ func checkFrames(t *testing.T, w *Workload, source request.Source, n int) int {
 		commands := readCommands(t, r.Frame)
 		args := commands[0]
 		if op.Name != preloadName && args[0] != op.Command || r.Write != op.Write {
-			t.Fatalf("%s: frame %.200q, write %v", op.Name, r.Frame, r.Write)
+			t.Fatalf("%s: frame %.200q with Write = %v does not match the operation", op.Name, r.Frame, r.Write)
 		}
 		if answers := len(commands); r.Form != nil && r.Form.Answers != answers || r.Form == nil && answers != 1 {
-			t.Fatalf("%s: %d commands in %.200q", op.Name, answers, r.Frame)
+			t.Fatalf("%s: the %d commands in %.200q do not match the number of expected replies", op.Name, answers, r.Frame)
 		}
 		if !slices.ContainsFunc(commands, func(args []string) bool { return slices.Contains(args, string(r.Key())) }) {
 			t.Fatalf("%s: key %q is not in %.200q", op.Name, r.Key(), r.Frame)
@@ -134,7 +134,7 @@ func checkFrames(t *testing.T, w *Workload, source request.Source, n int) int {
 		}
 	}
 	if slotsOfRequests != slotsOfKeys {
-		t.Error("the slots of the requests are not those of their keys")
+		t.Error("the requests' slots differ from their keys' slots")
 	}
 	return n
 }
@@ -180,7 +180,7 @@ func TestSeedSlotFillsItsSlot(t *testing.T) {
 			}
 		}
 		if len(keys) != 1000 {
-			t.Errorf("%d keys", len(keys))
+			t.Errorf("got %d distinct keys, want 1000", len(keys))
 		}
 	}
 }
@@ -200,7 +200,7 @@ func TestLoadUnknown(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := Load(file); err == nil || !strings.Contains(err.Error(), "limit") {
-		t.Errorf("an oversized file: %v", err)
+		t.Errorf("oversized file: got error %v, want one that mentions the limit", err)
 	}
 }
 
@@ -225,10 +225,10 @@ func TestSpecInRecord(t *testing.T) {
 		t.Errorf("from the record: %d keys, %s; want %s", again.Keys(), again.Key(499), w.Key(499))
 	}
 	if ops := w.Ops(); ops[0].Weight != 0.75 || ops[1].Weight != 0.25 {
-		t.Errorf("1:3 gives %+v", ops)
+		t.Errorf("ratio 1:3 gave %+v; want weights 0.75 and 0.25", ops)
 	}
 	if got, want := frames(again.Stream(0), 50), frames(w.Stream(0), 50); got != want {
-		t.Error("the recorded spec makes other requests")
+		t.Error("the recorded spec generates different requests from the original")
 	}
 }
 
@@ -244,7 +244,7 @@ func mustParse(t testing.TB, text string, o Options) *Workload {
 	return mustCompile(t, s, err, o)
 }
 
-// mustCompile compiles a spec. err is the error of loading it.
+// mustCompile compiles a spec. err is the error from loading the spec.
 func mustCompile(t testing.TB, s *Spec, err error, o Options) *Workload {
 	t.Helper()
 	if err != nil {

@@ -20,7 +20,7 @@ type program struct {
 	follows bool // whether it is not the first step of its operation
 	calls   []callProgram
 	form    *request.Form // nil for one command whose answer is not checked
-	shared  int64         // number of key numbers that exist in the families of all its steps; 0 if no step needs them
+	shared  int64         // how many key numbers the families of all steps have in common; 0 if no step needs this
 	// transaction is true if MULTI and EXEC enclose the calls.
 	transaction bool
 }
@@ -92,8 +92,8 @@ func (s *Spec) newCall(m *Mix, family int) callProgram {
 	return p
 }
 
-// repeat returns the size form for the number of repetitions of the part in
-// brackets, or for the number of keys in a call.
+// repeat returns, in the syntax of sizes, how often the bracketed part repeats
+// or how many keys a call has.
 func (m *Mix) repeat() string {
 	if m.Keys > 0 {
 		return strconv.Itoa(m.Keys)

@@ -10,12 +10,12 @@ import (
 
 // random is the random generator of one stream: a PCG with methods for several
 // distributions. It does not use the methods of math/rand, for two reasons. A
-// seed must give the same bytes even if the library changes its algorithms. And
-// no call must go through an interface, which would be slower.
+// seed must give the same bytes even if the library changes its algorithms.
+// Also, math/rand calls its source through an interface, which is slower.
 type random struct{ pcg rand.PCG }
 
-// A generator has a purpose and a number. Different pairs have different
-// sequences.
+// A generator has a purpose and a number. Each combination of the two gives a
+// different sequence.
 const (
 	forRequests uint64 = 1 + iota
 	forArrivals
@@ -26,7 +26,7 @@ const (
 	forReceivers
 )
 
-// newRandom returns the generator of one purpose and number under a seed.
+// newRandom returns the generator for the given seed, purpose and number.
 func newRandom(seed, purpose, number uint64) random {
 	var r random
 	r.reset(seed, purpose, number)

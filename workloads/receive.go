@@ -12,14 +12,14 @@ import (
 
 // The limits of receivers, and their defaults.
 const (
-	MaxReceptions    = 16      // largest number of groups of subscribers, and of groups of consumers
+	MaxReceptions    = 16      // largest number of subscriber groups, and of consumer groups
 	MaxReceivers     = 100_000 // largest number of connections in a group
-	MaxSubscriptions = 1 << 20 // largest number of subscriptions of all connections in a group
+	MaxSubscriptions = 1 << 20 // largest total number of subscriptions in a group
 	MaxBatch         = 100_000 // largest number of entries in one XREADGROUP
 
 	DefaultBatch = 100
 	DefaultBlock = time.Second
-	maxBlock     = time.Minute // limit, because the end of a run may have to wait for it
+	maxBlock     = time.Minute // longest BLOCK timeout; the end of a run may have to wait this long
 )
 
 // The nodes to which subscribers connect.
@@ -34,7 +34,7 @@ type Subscribers struct {
 	Command     string `yaml:"command" json:"command"`               // SUBSCRIBE or SSUBSCRIBE
 	Family      string `yaml:"family,omitempty" json:"family,omitempty"`
 	Connections int    `yaml:"connections" json:"connections"`
-	Channels    int64  `yaml:"channels,omitempty" json:"channels,omitempty"` // number of channels of each connection; default 1
+	Channels    int64  `yaml:"channels,omitempty" json:"channels,omitempty"` // channels per connection; default 1
 	// Popularity decides which channels subscribers choose. Without it,
 	// subscribers take the channels in turn, so that each channel has the same
 	// number of subscribers.
@@ -66,7 +66,7 @@ func (c *Consumers) name() string {
 func (w *Workload) Receives() bool { return len(w.spec.Subscribers)+len(w.spec.Consumers) > 0 }
 
 // Receptions returns the workload's receivers: subscribers first, then
-// consumers. The same seed assigns the same channels and streams to each.
+// consumers. With the same seed, each receiver gets the same channels or streams.
 func (w *Workload) Receptions() []request.Reception {
 	var all []request.Reception
 	for i := range w.spec.Subscribers {
@@ -131,9 +131,9 @@ func (f *family) nameOf(n int64) string {
 	return string(key)
 }
 
-// receivedFamily returns the index of the family that receivers name. Without a
-// name, it returns the only family of the given type. If there are none or
-// several, it returns ownFamily.
+// receivedFamily returns the index of the named family. If name is empty, it
+// returns the only family of the given type. If there are none or several, it
+// returns ownFamily.
 func (s *Spec) receivedFamily(name string, kind Type) int {
 	if name != "" {
 		return s.familyNumber(name)
@@ -151,7 +151,7 @@ func (s *Spec) receivedFamily(name string, kind Type) int {
 	return found
 }
 
-// parseBlock reads the longest time that a read waits.
+// parseBlock parses the BLOCK timeout of a read.
 func parseBlock(text string) (time.Duration, error) {
 	if text == "" {
 		return DefaultBlock, nil
@@ -241,7 +241,7 @@ func (s *Spec) validateReceived(f *Faults, at, name string, kind Type, command s
 	n := s.receivedFamily(name, kind)
 	switch {
 	case n == ownFamily && name != "":
-		f.add(at+".family", "%q is none of the families", name)
+		f.add(at+".family", "%q is not a known family", name)
 		return n
 	case n == ownFamily:
 		f.add(at+".family", "is missing; name a family with type: %s", kind)
@@ -278,7 +278,7 @@ func (s *Spec) worksOn(m *Mix, own, family int) bool {
 
 // validateSender checks that a receiver can recognise each message. For this,
 // each message needs a separate request with a value that has a stamp. The
-// request's key must be a key that is received.
+// request's key must be one that has receivers.
 func (s *Spec) validateSender(f *Faults, at string, m, one *Mix, family int) {
 	c, _ := one.call()
 	switch {
@@ -295,7 +295,7 @@ func (s *Spec) validateSender(f *Faults, at string, m, one *Mix, family int) {
 		}
 		text := cmp.Or(w.text, s.valueSize(&s.Families[family]))
 		if sizes, err := parseSizes(text); err == nil && sizes.low < request.StampBytes {
-			f.add(at+".command", "sends messages of %d bytes to family %q; received ones need at least %d, for the stamp that identifies them: set value_size",
+			f.add(at+".command", "sends messages of %d bytes to family %q; messages with receivers need at least %d, for the stamp that identifies them: set value_size",
 				sizes.low, s.Families[family].Name, request.StampBytes)
 		}
 	}

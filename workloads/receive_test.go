@@ -43,10 +43,10 @@ func TestReceptions(t *testing.T) {
 	w := compiled(1)
 	all := w.Receptions()
 	if !reflect.DeepEqual(all, compiled(1).Receptions()) {
-		t.Error("the same seed gives other receivers")
+		t.Error("the same seed gave different receivers")
 	}
 	if other := compiled(2).Receptions(); !reflect.DeepEqual(all[0], other[0]) || reflect.DeepEqual(all[1], other[1]) {
-		t.Error("another seed must change what is drawn, and only that")
+		t.Error("want a different seed to change the randomly drawn channels, but not those assigned in turn")
 	}
 	for i, want := range []struct {
 		name            string
@@ -59,7 +59,7 @@ func TestReceptions(t *testing.T) {
 			mine := map[string]bool{}
 			for _, key := range own {
 				if mine[key] || !strings.HasPrefix(key, "run:") {
-					t.Errorf("%s: key %q of %q", got.Name, key, own)
+					t.Errorf("%s: key %q in %q is a duplicate or lacks the prefix", got.Name, key, own)
 				}
 				mine[key], distinct[key] = true, true
 				keys++
@@ -70,14 +70,14 @@ func TestReceptions(t *testing.T) {
 		}
 	}
 	if !all[0].AnyNode || all[1].AnyNode || all[2].Group != "run:few" || all[2].Batch != DefaultBatch || all[3].Batch != 7 || all[3].Block.Milliseconds() != 50 {
-		t.Errorf("%+v", all)
+		t.Errorf("receptions do not match the workload's settings: %+v", all)
 	}
 	want := "PUBLISH SPUBLISH SSUBSCRIBE SUBSCRIBE XACK XADD XGROUP XREADGROUP"
 	if got := strings.Join(w.Commands(), " "); got != want {
 		t.Errorf("commands %s, want %s", got, want)
 	}
 	if w.Preloaded() != 0 {
-		t.Errorf("%d keys are preloaded", w.Preloaded())
+		t.Errorf("%d keys are preloaded, want 0", w.Preloaded())
 	}
 }
 
@@ -98,10 +98,10 @@ func TestMessagesCarryStamps(t *testing.T) {
 		source.Next(&r)
 		value := r.Frame[len(r.Frame)-2-64 : len(r.Frame)-2]
 		if stream, seq, ok := request.ReadStamp(value, r.Key()); !ok || stream != 5 || seq != r.Seq {
-			t.Fatalf("%q carries stream %d, number %d, %v", r.Frame, stream, seq, ok)
+			t.Fatalf("%q has a wrong stamp: stream %d, sequence number %d, ok = %v", r.Frame, stream, seq, ok)
 		}
 		if r.Write != (w.Ops()[r.Op].Command == "XADD") {
-			t.Errorf("%s writes a key: %v", w.Ops()[r.Op].Name, r.Write)
+			t.Errorf("%s: Write = %v, want true only for XADD", w.Ops()[r.Op].Name, r.Write)
 		}
 	}
 }
@@ -113,7 +113,7 @@ func TestReceiverFaults(t *testing.T) {
 		{"connections: 7,", "connections: 0,", "subscribers[0].connections"},
 		{"channels: 2", "channels: 31", "want 1 to 30"},
 		{"channels: 2", "family: events", "needs one of type channel"},
-		{"channels: 2", "family: nothing", "none of the families"},
+		{"channels: 2", "family: nothing", "is not a known family"},
 		{"kind: zipf", "kind: latest", "does not apply to channels"},
 		{"name: hot,", "name: SUBSCRIBE,", "is already used"},
 		{"group: few,", "group: 'a b',", "consumers[0].group"},
@@ -131,10 +131,10 @@ func TestReceiverFaults(t *testing.T) {
 	} {
 		text := strings.Replace(messages, c.old, c.new, 1)
 		if text == messages {
-			t.Fatalf("%q is not there", c.old)
+			t.Fatalf("the workload text does not contain %q", c.old)
 		}
 		if _, err := Parse("messages", []byte(text)); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s in the place of %s: %v; want %q", c.new, c.old, err, c.want)
+			t.Errorf("%s in place of %s: got error %v; want %q", c.new, c.old, err, c.want)
 		}
 	}
 }

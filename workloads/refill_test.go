@@ -38,19 +38,19 @@ func TestRefill(t *testing.T) {
 		for n := 0; preload.Next(&stored); n++ {
 			missed := request.Request{Op: 0, Frame: stored.Frame, KeyAt: stored.KeyAt, KeyLen: stored.KeyLen, Slot: stored.Slot}
 			if !refill(0, &missed, &next) {
-				t.Fatalf("no write for %s", stored.Key())
+				t.Fatalf("refill made no SET for %s", stored.Key())
 			}
 			value, _, expires := strings.Cut(string(values(&next)), "\r\n$2\r\nPX\r\n$5\r\n60000")
 			if !bytes.Equal(next.Key(), stored.Key()) || next.Slot != stored.Slot || !next.Write || next.Stream != request.FillStream ||
 				!strings.HasPrefix(string(values(&stored)), strings.TrimSuffix(value, "\r\n")) || expires != (ttl != "") {
-				t.Fatalf("%q follows on a miss, the preload has %q", next.Frame, stored.Frame)
+				t.Fatalf("after a miss, refill made %q, which does not match the preload's %q", next.Frame, stored.Frame)
 			}
 		}
 		for _, other := range []request.Request{
 			{Op: 1, Frame: []byte("p:a:1"), KeyLen: 5}, {Op: 0, Frame: []byte("p:c:1"), KeyLen: 5}, {Op: 0, Frame: []byte("p:a:999999"), KeyLen: 10},
 		} {
 			if refill(0, &other, &next) {
-				t.Errorf("%q follows on operation %d of %s", next.Frame, other.Op, other.Frame)
+				t.Errorf("refill made %q for operation %d on key %s; want no request", next.Frame, other.Op, other.Frame)
 			}
 		}
 	}

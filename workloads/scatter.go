@@ -12,8 +12,8 @@ import (
 // power of two. That power is the smallest one that is at least n. In each
 // round, a multiplication by an odd number mixes the low bits into the high
 // bits. Then an exclusive or with a right shift mixes the high bits into the
-// low bits. While the result is n or above, the rounds are repeated, on average
-// less than once.
+// low bits. The rounds are repeated until the result is below n, which takes
+// fewer than two passes on average.
 type scatter struct {
 	hot   []uint32 // results for the first ranks, which are needed most often
 	n     uint64

@@ -11,7 +11,7 @@ import (
 type Sent struct {
 	OneIn      int   // one request in this many was examined
 	Samples    int64 // number of examined requests
-	Strange    int64 // number of examined requests whose key no family contains
+	Strange    int64 // number of examined requests whose key belongs to no family
 	Families   []FamilySent
 	Operations []OperationSent // operations that set a time to live
 }
@@ -20,7 +20,7 @@ type Sent struct {
 type FamilySent struct {
 	Name       string
 	Samples    int64
-	Popularity string // the specified popularity as a text
+	Popularity string // the specified popularity, as a string
 	Exponent   *ExponentSent
 	KeyBytes   *SizesSent
 	ValueBytes *SizesSent
@@ -86,8 +86,8 @@ func (c *Census) Sent() Sent {
 	return sent
 }
 
-// merge adds the counts of another worker and clears them, so that a second call
-// of Sent does not count them twice.
+// merge adds another worker's counts to s and clears the originals, so that a
+// second call of Sent does not count them twice.
 func (s *censusShard) merge(from *censusShard) {
 	s.Samples, s.Strange = s.Samples+from.Samples, s.Strange+from.Strange
 	for i := range s.Families {

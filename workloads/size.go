@@ -44,15 +44,15 @@ const (
 // sizeForms lists the ways to write a value size, for errors and help.
 const sizeForms = `want bytes ("100", "1KiB"), a range ("100-1000"), sizes with weights ("100:70,1000:30"), "lognormal:median=200,sigma=1,max=65536", "gpareto:location=15,scale=214,shape=0.35", "gev:…", "histogram:0-63:10,64-255:30", or a mixture, "0.4 2-14 | 0.6 gpareto:…"`
 
-// compileSizes returns the distribution of a validated size form, prepared for
-// fast draws.
+// compileSizes parses a validated size specification and prepares the
+// distribution for fast draws.
 func compileSizes(text string) sizes {
 	s, _ := parseSizes(text)
 	s.prepare()
 	return s
 }
 
-// parseSizes reads a value size in the form of --value-size and of workload
+// parseSizes reads a value size as written in --value-size and in workload
 // files.
 func parseSizes(text string) (sizes, error) {
 	text = strings.TrimSpace(text)
@@ -121,8 +121,8 @@ func parseWeight(text string) (weight float64, ok bool) {
 }
 
 // parseParameters reads the parameters of a distribution, such as
-// "scale=214,max=65536". It sets the limits of s from min and max, and passes
-// the other parameters to set.
+// "scale=214,max=65536". It takes the bounds of s from "min" and "max", and
+// calls set for each other parameter.
 func (s *sizes) parseParameters(distribution, text string, set func(name, value string) error) (err error) {
 	s.low, s.high = 1, MaxValueBytes
 	for entry := range strings.SplitSeq(text, ",") {
@@ -181,7 +181,7 @@ func parseBytes(text string) (int, error) {
 	}
 	n, err := strconv.ParseUint(strings.TrimSpace(digits), 10, 32)
 	if err != nil {
-		return 0, fmt.Errorf("%q is no size: %s", text, sizeForms)
+		return 0, fmt.Errorf("%q is not a size: %s", text, sizeForms)
 	}
 	if n*uint64(unit) > MaxValueBytes {
 		return 0, fmt.Errorf("%q is above the limit of %d bytes", text, MaxValueBytes)
@@ -223,9 +223,9 @@ func (s *sizes) mean() float64 {
 	return float64(s.low)
 }
 
-// lognormalMean returns the mean of the sizes, of which some were limited to
-// the bounds. It adds each bound times the probability of sizes beyond it, and
-// the partial expectation between the bounds.
+// lognormalMean returns the mean size after clamping to the bounds. This is the
+// partial expectation between the bounds, plus each bound multiplied by the
+// probability of a size beyond it.
 func (s *sizes) lognormalMean() float64 {
 	deviations := func(bound int) float64 {
 		return (math.Log(max(float64(bound), 0.5)) - math.Log(s.median)) / s.sigma
@@ -240,11 +240,12 @@ func (s *sizes) lognormalMean() float64 {
 // x.
 func normalBelow(x float64) float64 { return math.Erfc(-x/math.Sqrt2) / 2 }
 
-// heavyTailed is a distribution of sizes with a heavy tail. Sizes are drawn by its
-// quantile function. The function is computed once for evenly spaced
+// heavyTailed is a distribution of sizes with a heavy tail. Sizes are drawn
+// using its quantile function. The function is computed once for evenly spaced
 // probabilities, the knots. A draw interpolates between two knots, which is ten
 // times faster than computing the function. In the first and the last section,
-// the function may be infinitely steep, so a draw computes it.
+// the function may be infinitely steep, so a draw there evaluates the function
+// directly.
 type heavyTailed struct {
 	low, high float64 // sizes outside this range become low or high
 	quantile  func(u float64) float64
@@ -267,8 +268,8 @@ func (s *sizes) prepare() {
 	}
 }
 
-// at returns the quantile of u, limited to the range from low to high. 0 ≤ u <
-// 1.
+// at returns the quantile of u, clamped to [h.low, h.high]. u must be in [0,
+// 1).
 func (h *heavyTailed) at(u float64) float64 { return min(max(h.quantile(u), h.low), h.high) }
 
 func (h *heavyTailed) draw(r *random) int {
@@ -306,9 +307,8 @@ func paretoQuantile(location, scale, shape float64) func(float64) float64 {
 }
 
 // extremeQuantile returns the quantile function of the generalized extreme
-// value distribution (Jenkinson, QJRMS 81, 1955). The sign of the shape is that
-// of Atikoglu et al.: if the shape is positive, large values have the long
-// tail.
+// value distribution (Jenkinson, QJRMS 81, 1955). The sign of the shape follows
+// Atikoglu et al.: if the shape is positive, the long tail is on the right.
 func extremeQuantile(location, scale, shape float64) func(float64) float64 {
 	return func(u float64) float64 {
 		gumbel := math.Log(-math.Log(u))
@@ -319,7 +319,7 @@ func extremeQuantile(location, scale, shape float64) func(float64) float64 {
 	}
 }
 
-// heavyFamilies holds the distributions by their names in size forms.
+// heavyFamilies maps the names used in size specifications to the distributions.
 var heavyFamilies = map[string]func(location, scale, shape float64) func(float64) float64{
 	"gpareto": paretoQuantile,
 	"gev":     extremeQuantile,
@@ -372,8 +372,8 @@ func parseHistogram(text string) (sizes, error) {
 	})
 }
 
-// parseMixed reads size forms with weights, such as "0.56 gpareto:scale=214 |
-// 0.44 2-14".
+// parseMixed reads weighted size specifications, such as "0.56
+// gpareto:scale=214 | 0.44 2-14".
 func parseMixed(text string) (sizes, error) {
 	return parseMixture(strings.Split(text, "|"), func(entry string) (form, weight string) {
 		weight, form, _ = strings.Cut(strings.TrimSpace(entry), " ")
@@ -381,8 +381,8 @@ func parseMixed(text string) (sizes, error) {
 	})
 }
 
-// parseMixture reads several forms with weights. None of them may be a mixture
-// itself.
+// parseMixture reads several weighted size specifications. None of them may be
+// a mixture itself.
 func parseMixture(entries []string, split func(string) (form, weight string)) (sizes, error) {
 	if len(entries) > maxSizes {
 		return sizes{}, fmt.Errorf("more than %d sizes", maxSizes)
@@ -396,7 +396,7 @@ func parseMixture(entries []string, split func(string) (form, weight string)) (s
 			return sizes{}, fmt.Errorf("%q: the weight must be above 0 and at most %g", clip(entry), maxWeight)
 		}
 		if strings.Contains(form, "|") || strings.HasPrefix(strings.TrimSpace(form), "histogram:") {
-			return sizes{}, errors.New("a mixture of mixtures; write the parts out")
+			return sizes{}, errors.New("mixtures cannot be nested; list all parts in one mixture")
 		}
 		part, err := parseSizes(form)
 		if err != nil {

@@ -69,18 +69,19 @@ func parseSlots(text string) (terms []tagTerm, err error) {
 	return terms, nil
 }
 
-// countOf reads a whole number from least to MaxKeys.
+// countOf reads a whole number in the range [least, MaxKeys].
 func countOf(text string, least int64) (int64, error) {
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n < least || n > MaxKeys || text[0] == '+' {
-		return 0, errors.New("no such number")
+		return 0, errors.New("invalid count")
 	}
 	return n, nil
 }
 
 // placedTagging distributes the family's keys over the tags of the terms in
-// proportion to their numbers. If the family has as many keys as the terms,
-// each tag gets exactly the stated number. Tags without keys are left out.
+// proportion to the terms' key counts. If the family has as many keys as the
+// terms, each tag gets exactly the stated number. Tags without keys are left
+// out.
 func placedTagging(keys int64, terms []tagTerm) *tagging {
 	total := lists.SumOf(terms, func(t tagTerm) uint64 { return uint64(t.keys) })
 	g := &tagging{keys: keys, bySlot: make([]int64, int(slot.DefaultCount)+1)}

@@ -8,8 +8,8 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// TestDigitsReachEverySlot moves keys with different texts before and after the
-// digits to every slot.
+// TestDigitsReachEverySlot checks that the digits can move a key to any slot,
+// whatever text surrounds them.
 func TestDigitsReachEverySlot(t *testing.T) {
 	for _, after := range []string{"", "x", ":17:xxxxxxxxxxxxxxxxxxxxx"} {
 		for want := range slot.Slot(slot.DefaultCount) {
@@ -21,7 +21,7 @@ func TestDigitsReachEverySlot(t *testing.T) {
 			}
 			for _, digit := range text[at : at+placeDigits] {
 				if digit < '0' || digit > '7' {
-					t.Fatalf("%s: digit %q", text, digit)
+					t.Fatalf("%s: %q is not an octal digit", text, digit)
 				}
 			}
 		}
@@ -81,7 +81,7 @@ func TestKeysAreInTheirSlots(t *testing.T) {
 		}
 	}
 	if n := len(tags["cart"]); n != 2+3+1 {
-		t.Errorf("carts have %d tags: %v", n, tags["cart"])
+		t.Errorf("carts have %d tags, want 6: %v", n, tags["cart"])
 	}
 	shared := 0
 	for _, tag := range tags["order"] {
@@ -90,6 +90,6 @@ func TestKeysAreInTheirSlots(t *testing.T) {
 		}
 	}
 	if shared != 3 || len(tags["order"]) != 4 { // the second tag of slot 0 has no cart
-		t.Errorf("orders have %v, of which carts %v have %d", tags["order"], tags["cart"], shared)
+		t.Errorf("order tags %v and cart tags %v have %d in common; want 4 order tags, 3 of them shared", tags["order"], tags["cart"], shared)
 	}
 }

@@ -2,8 +2,8 @@ package workloads
 
 import "slotbench/internal/redis/slot"
 
-// maxExpectedKeys limits the size of families whose probabilities are computed
-// for each key. This takes about a second for the largest family.
+// maxExpectedKeys is the size of the largest family for which per-key
+// probabilities are computed. At this size, that takes about a second.
 const maxExpectedKeys = 4 << 20
 
 // probabilities returns the probability of each key of a family. It
@@ -17,8 +17,8 @@ func (f *family) probabilities() []float64 {
 }
 
 // SlotShares returns the expected share of the requests for each hash slot. If
-// the shares change during the load or take too long to compute, it returns
-// nil, and why is the reason.
+// the shares change during the load or take too long to compute, it returns nil
+// and the reason.
 func (w *Workload) SlotShares() (shares []float64, why string) {
 	if w.keys > maxExpectedKeys {
 		return nil, "more than 4 Mi keys"
@@ -65,9 +65,10 @@ func (w *Workload) StepsAtOnce() float64 {
 	return squares / requests
 }
 
-// addShares adds the requests of one step to the shares of the slots. In total,
-// it adds weight. probabilities holds the probability with which the operation
-// draws each key of f. The step uses the related key of the family to.
+// addShares adds the requests of one step to the shares of the slots. The added
+// amounts sum to weight. probabilities holds the probability with which the
+// operation draws each key of f. The step uses the corresponding key of the
+// family passed as "to".
 func (p *program) addShares(shares []float64, f, to *family, probabilities []float64, weight float64) {
 	slots := to.slots()
 	for n, probability := range probabilities {

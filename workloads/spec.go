@@ -30,7 +30,7 @@ const (
 	MaxScripts       = 32                 // largest number of scripts in a workload
 	MaxScriptBytes   = 16 << 10           // largest size of a script
 	MaxKeySize       = 4096               // largest size in bytes to which a key is padded
-	MaxKeyRanges     = 1 << 16            // largest number of ranges in the popularity key-range
+	MaxKeyRanges     = 1 << 16            // largest number of ranges for key-range popularity
 	maxWeight        = 1e12
 )
 
@@ -40,14 +40,14 @@ type Spec struct {
 	Name        string `yaml:"name" json:"name"`
 	Description string `yaml:"description,omitempty" json:"description,omitempty"`
 	// Source names the origin of the workload's numbers, such as a paper.
-	// Departs lists the differences from it.
+	// Departs lists how the workload differs from that source.
 	Source  string `yaml:"source,omitempty" json:"source,omitempty"`
 	Departs string `yaml:"departs,omitempty" json:"departs,omitempty"`
 
 	Keys       int64      `yaml:"keys" json:"keys"`                                   // total number of keys
 	StartEmpty bool       `yaml:"start_empty,omitempty" json:"start_empty,omitempty"` // whether the load begins without keys
 	Prefix     string     `yaml:"prefix,omitempty" json:"prefix,omitempty"`           // prefix of every key
-	Slot       *slot.Slot `yaml:"slot,omitempty" json:"slot,omitempty"`               // slot of the text for %[slot]s
+	Slot       *slot.Slot `yaml:"slot,omitempty" json:"slot,omitempty"`               // slot to which %[slot]s directs the keys
 	Popularity Popularity `yaml:"popularity,omitempty" json:"popularity,omitzero"`
 	ValueSize  string     `yaml:"value_size,omitempty" json:"value_size,omitempty"` // sizes in bytes; see docs/workload-format.md
 	Content    string     `yaml:"content,omitempty" json:"content,omitempty"`       // content of values: random, unique or compressible:RATIO
@@ -199,12 +199,12 @@ type Mix struct {
 	Families []string `yaml:"families,omitempty" json:"families,omitempty"` // default: all families that suit the command
 	Insert   bool     `yaml:"insert,omitempty" json:"insert,omitempty"`     // whether to write a new key instead of an existing one
 	Keys     int      `yaml:"keys,omitempty" json:"keys,omitempty"`         // for MGET and MSET: number of keys in a command, all with the same tag
-	TTL      string   `yaml:"ttl,omitempty" json:"ttl,omitempty"`           // as "60s", or "60s-120s" for a random time between the two
+	TTL      string   `yaml:"ttl,omitempty" json:"ttl,omitempty"`           // such as "60s", or "60s-120s" for a random duration in that range
 	Start    int64    `yaml:"start,omitempty" json:"start,omitempty"`       // for GETRANGE: position of the first byte
 	End      *int64   `yaml:"end,omitempty" json:"end,omitempty"`           // for GETRANGE: position of the last byte; default -1, the end of the value
 	By       int64    `yaml:"by,omitempty" json:"by,omitempty"`             // for INCRBY, DECRBY and HINCRBY; default 1
 	Count    string   `yaml:"count,omitempty" json:"count,omitempty"`       // number of repetitions of the part in [ ]; default 1
-	Expect   string   `yaml:"expect,omitempty" json:"expect,omitempty"`     // accepted answers, as "0|1"
+	Expect   string   `yaml:"expect,omitempty" json:"expect,omitempty"`     // accepted replies, such as "0|1"
 
 	// Steps replaces Command with several commands. They are sent one after the
 	// other, and use keys with the same number. If Transaction is set, they
@@ -232,12 +232,12 @@ func (s *Step) mix() Mix {
 	return Mix{Command: s.Command, Keys: s.Keys, TTL: s.TTL, Start: s.Start, End: s.End, By: s.By, Count: s.Count, Expect: s.Expect}
 }
 
-// Suggestions holds the recommended settings for a run of the workload. Flags of
-// the command line override them.
+// Suggestions holds the recommended settings for a run of the workload.
+// Command-line flags override them.
 type Suggestions struct {
 	Connections int      `yaml:"connections,omitempty" json:"connections,omitempty"` // total number of connections
 	Pipeline    int      `yaml:"pipeline,omitempty" json:"pipeline,omitempty"`       // largest number of requests in flight on one connection
-	Rate        *float64 `yaml:"rate,omitempty" json:"rate,omitempty"`               // requests per second of all connections; 0 means closed loop; nil means that the run measures a suitable rate
+	Rate        *float64 `yaml:"rate,omitempty" json:"rate,omitempty"`               // total requests per second; 0 means closed loop; nil means that the run measures a suitable rate
 	Requests    int64    `yaml:"requests,omitempty" json:"requests,omitempty"`       // total number of requests
 	Duration    string   `yaml:"duration,omitempty" json:"duration,omitempty"`       // such as "30s"
 	Arrival     Arrival  `yaml:"arrival,omitempty" json:"arrival,omitempty"`

@@ -3,9 +3,9 @@ package workloads
 import "math"
 
 // SpreadSent shows how requests spread over bins of values. Values below 16
-// have their own bin. Above, there are eight bins for each power of two. Tops
-// holds the last value of each bin. Asked and Sent are the expected and the
-// actual shares of the requests. Bins in which both are 0 are left out.
+// have their own bin. For larger values, there are eight bins for each power of
+// two. Tops holds the last value of each bin. Asked and Sent are the expected
+// and the actual shares of the requests. Bins in which both are 0 are left out.
 type SpreadSent struct {
 	Tops    []int64
 	Asked   []float64 // empty if unknown

@@ -16,8 +16,9 @@ func distanceOverChance(counts *binCounts, shares []float64) float64 {
 	return far / byChance
 }
 
-// TestSizesSpread checks that draws of every form of sizes match the expected
-// shares of the bins, and that draws of another form do not.
+// TestSizesSpread checks that draws from each kind of size distribution match
+// the expected shares of the bins, and do not match those of a different
+// distribution.
 func TestSizesSpread(t *testing.T) {
 	const draws = 500_000
 	forms := []string{
@@ -37,11 +38,11 @@ func TestSizesSpread(t *testing.T) {
 			c.add(s.draw(&r))
 		}
 		if far := distanceOverChance(&c.Bins, s.byBin()); far > 1.5 {
-			t.Errorf("%s: %.2f times as far as chance", form, far)
+			t.Errorf("%s: distance from the expected shares is %.2f times that expected by chance", form, far)
 		}
 		other, _ := parseSizes(strings.Replace(forms[(i+1)%len(forms)], "0-63:10", "0-63:12", 1))
 		if far := distanceOverChance(&c.Bins, other.byBin()); far < 3 {
-			t.Errorf("%s passes for another", form)
+			t.Errorf("draws from %s also match a different distribution", form)
 		}
 	}
 }
@@ -70,16 +71,16 @@ func TestRanksSpread(t *testing.T) {
 		shares := make([]float64, sizeBins)
 		copy(shares, s.Asked)
 		if far := distanceOverChance(&counts, shares); far > 1.5 {
-			t.Errorf("%+v: %.2f times as far as chance", p, far)
+			t.Errorf("%+v: distance from the expected shares is %.2f times that expected by chance", p, far)
 		}
 		if last := s.Tops[len(s.Tops)-1]; last > keys || s.Samples != draws {
-			t.Errorf("%+v: up to rank %d, %d samples", p, last, s.Samples)
+			t.Errorf("%+v: highest rank %d is too large, or sample count %d is wrong", p, last, s.Samples)
 		}
 	}
 	for _, p := range []Popularity{{Kind: Latest}, {Kind: Sequential}} {
 		c := newPopularity(p, keys, 9, 1)
 		if s := c.spread(&binCounts{3: 1}); s != nil {
-			t.Errorf("%s: keys have ranks: %+v", p.Kind, s)
+			t.Errorf("%s: spread returned %+v; want nil, because the keys have no fixed ranks", p.Kind, s)
 		}
 	}
 }

@@ -6,10 +6,10 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// stencil is the beginning of a frame up to the end of a key whose number
-// consists of zeros. In most families, the keys differ only in their own
-// number. Such a family has a stencil for each length of that number. To fill
-// in the digits takes a third of the time of writing the key part by part.
+// stencil is the start of a frame, up to and including the key, with zeros in
+// place of the key's number. In most families, the keys differ only in their
+// own number. Such a family has a stencil for each length of that number.
+// Filling in the digits is three times as fast as writing the key part by part.
 type stencil struct {
 	text          string // such as "*2\r\n$3\r\nGET\r\n$6\r\nkey:00\r\n"
 	digitsTo      int    // end of the number
@@ -21,7 +21,7 @@ type stencil struct {
 // linear: the effect of a pair of digits depends only on the digits and on
 // their distance from the end of the hashed part.
 type stencils struct {
-	of        []stencil // the stencils for numbers of minDigits digits, minDigits+1 digits, and so on
+	of        []stencil // indexed by the number of digits; entries below minDigits are unused
 	minDigits int
 	pairs     *crcPairs
 }

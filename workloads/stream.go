@@ -18,15 +18,15 @@ type stream struct {
 	next     request.Op
 	drawnKey drawn
 	call     callState
-	made     request.Request // last request of a batch
+	made     request.Request // the request most recently generated for a batch
 }
 
-// noStep means that all steps of the last operation were made.
+// noStep means that the previous operation has no steps left.
 const noStep = request.Op(request.MaxOps - 1)
 
-// drawn is a key, with the number that related keys of other families share.
-// This is the number of the key's tag if the family has tags, and otherwise the
-// key's own number.
+// drawn is a drawn key. Its shared field links it to related keys in other
+// families: it is the number of the key's tag if the family has tags, and
+// otherwise the key's own number.
 type drawn struct {
 	family         *family
 	n, tag, member int64
@@ -51,7 +51,7 @@ type callState struct {
 // used concurrently.
 func (w *Workload) Stream(i int) request.Source {
 	if i < 0 || w.needsStreams && i >= w.streams {
-		panic(fmt.Sprintf("workloads: stream %d of %d", i, w.streams))
+		panic(fmt.Sprintf("workloads: stream index %d is out of range for %d streams", i, w.streams))
 	}
 	return &stream{
 		writer:  writer{w: w, random: newRandom(w.seed, forRequests, uint64(i)), stream: int32(i)},
@@ -177,8 +177,8 @@ func (s *stream) command(r *request.Request, p *callProgram) {
 }
 
 // repeat draws the number of repetitions, and begins the array. The number is
-// limited, because a call cannot have more keys than the tag has, or contain
-// the same element twice.
+// capped, because a call cannot have more keys than the tag has, or contain the
+// same element twice.
 func (s *stream) repeat(p *callProgram, d *drawn) {
 	c := &s.call
 	c.count = max(int64(p.items.draw(&s.random)), 1)
@@ -258,8 +258,8 @@ func (s *stream) ownKey(r *request.Request, family int, d *drawn) {
 	}
 }
 
-// elementNumber draws the number of an element. The elements of a group follow
-// each other.
+// elementNumber draws the number of an element. The elements of a group have
+// consecutive numbers.
 func (s *stream) elementNumber(e *elements) int64 {
 	if !s.call.inGroup {
 		return int64(s.random.below(uint64(e.universe)))
@@ -271,8 +271,8 @@ func (s *stream) elementNumber(e *elements) int64 {
 	return n
 }
 
-// scoreParts is the number of equal parts of the range of all scores. A drawn
-// range of scores is as long as one part.
+// scoreParts sets the width of a drawn score range: 1/scoreParts of the full
+// range.
 const scoreParts = 10
 
 // drawNumber draws the number for a placeholder that stands for an index, a
@@ -323,9 +323,9 @@ func (s *stream) many(r *request.Request, values bool, d *drawn) {
 
 var _ request.BatchSource = (*stream)(nil)
 
-// NextBatch appends n requests to an empty batch. They equal the requests that
-// Next would make. NextBatch returns false if the workload checks the answers
-// of some operation, because such requests need Next.
+// NextBatch appends n requests to an empty batch. They are identical to the
+// requests that Next would make. NextBatch returns false if the workload checks
+// the answers of some operation, because such requests need Next.
 func (s *stream) NextBatch(b *request.Batch, n int) bool {
 	if s.w.hasForms {
 		return false

@@ -77,7 +77,7 @@ func TestCommandForms(t *testing.T) {
 		args := readCommand(t, r.Frame)
 		seen[op.Name]++
 		if slot.Of(r.Key()) != r.Slot {
-			t.Fatalf("%q is in slot %d, said %d", r.Key(), slot.Of(r.Key()), r.Slot)
+			t.Fatalf("%q is in slot %d, but the request has slot %d", r.Key(), slot.Of(r.Key()), r.Slot)
 		}
 		switch op.Command {
 		case "MGET", "MSET":
@@ -85,7 +85,7 @@ func TestCommandForms(t *testing.T) {
 			continue
 		}
 		if args[0] != op.Command || args[1] != string(r.Key()) {
-			t.Fatalf("%s: %q", op.Name, args)
+			t.Fatalf("%s: wrong command or key in %q", op.Name, args)
 		}
 		shape := shapes[op.Name]
 		if shape == "" {
@@ -100,7 +100,7 @@ func TestCommandForms(t *testing.T) {
 			case "K", "V":
 			case "N":
 				if arg == "" || strings.Trim(arg, "0123456789") != "" {
-					t.Fatalf("%s: %q is no number", op.Name, arg)
+					t.Fatalf("%s: %q is not a number", op.Name, arg)
 				}
 			default:
 				if arg != word {
@@ -111,7 +111,7 @@ func TestCommandForms(t *testing.T) {
 	}
 	for _, op := range w.Ops()[:len(w.Ops())-1] {
 		if share := float64(seen[op.Name]) / 20_000; share < op.Weight*0.7 || share > op.Weight*1.3 {
-			t.Errorf("%s: a share of %.4f, want %.4f", op.Name, share, op.Weight)
+			t.Errorf("%s: share of requests is %.4f, want %.4f", op.Name, share, op.Weight)
 		}
 	}
 }
@@ -132,12 +132,12 @@ func checkMany(t *testing.T, op Operation, args []string, want slot.Slot) {
 		}
 		if every == 2 {
 			if _, _, ok := request.ReadStamp([]byte(args[i+1]), []byte(args[i])); !ok {
-				t.Fatalf("%s: the value of %q has no stamp of it", op.Name, args[i])
+				t.Fatalf("%s: the value of %q lacks that key's stamp", op.Name, args[i])
 			}
 		}
 	}
 	if len(keys) != (len(args)-1)/every || len(keys) > op.Keys || len(keys) == 0 {
-		t.Fatalf("%s of %d: %d different keys in %q", op.Name, op.Keys, len(keys), args)
+		t.Fatalf("%s: want 1 to %d keys without duplicates, got %d distinct keys in %q", op.Name, op.Keys, len(keys), args)
 	}
 }
 
@@ -157,7 +157,7 @@ func checkStreams(t *testing.T, text string) {
 		alone[i] = frames(mustParse(t, text, options).Stream(i), requests)
 		for j := range i {
 			if alone[i] == alone[j] {
-				t.Fatalf("streams %d and %d send the same", i, j)
+				t.Fatalf("streams %d and %d send the same requests", i, j)
 			}
 		}
 	}
@@ -182,11 +182,11 @@ func checkStreams(t *testing.T, text string) {
 	}
 	for i := range alone {
 		if together[i] != alone[i] || inTurns[i].String() != alone[i] {
-			t.Errorf("stream %d depends on how it is run", i)
+			t.Errorf("stream %d sends different requests when run alone, interleaved or concurrently", i)
 		}
 	}
 	if other := mustParse(t, text, Options{Seed: 12, Streams: streams}); frames(other.Stream(0), 20) == frames(w.Stream(0), 20) {
-		t.Error("another seed sends the same")
+		t.Error("a different seed gave the same requests")
 	}
 }
 
@@ -207,19 +207,19 @@ func TestPreloadWritesEveryKeyOnce(t *testing.T) {
 				}
 				frameOf[key] = string(r.Frame)
 				if want := w.Key(int64(r.Seq - 1)); key != string(want) {
-					t.Fatalf("number %d is %s, Key says %s", r.Seq, key, want)
+					t.Fatalf("request %d has key %s, but Key returns %s", r.Seq, key, want)
 				}
 			}
 		}
 		if int64(len(frameOf)) != w.Keys() {
-			t.Fatalf("%d parts: %d keys of %d", parts, len(frameOf), w.Keys())
+			t.Fatalf("%d parts: wrote %d keys, want %d", parts, len(frameOf), w.Keys())
 		}
 		if whole == nil {
 			whole = frameOf
 		}
 		for key, frame := range frameOf {
 			if whole[key] != frame {
-				t.Fatalf("%d parts: %s differs", parts, key)
+				t.Fatalf("%d parts: the frame for %s differs from that of a single-part preload", parts, key)
 			}
 		}
 	}
@@ -229,12 +229,12 @@ func TestPreloadWritesEveryKeyOnce(t *testing.T) {
 		bytes += len(key) + len(args[2])
 	}
 	if estimate := w.DataBytes(); float64(estimate) < 0.9*float64(bytes) || float64(estimate) > 1.1*float64(bytes) {
-		t.Errorf("estimated %d bytes, are %d", estimate, bytes)
+		t.Errorf("estimated %d bytes, but the preload wrote %d", estimate, bytes)
 	}
 }
 
 // TestLatestReadsInsertedKeys runs all streams and checks that inserted
-// keys are new and consecutive, and that popularity latest reads them.
+// keys are new and consecutive, and that the "latest" popularity reads them.
 func TestLatestReadsInsertedKeys(t *testing.T) {
 	const streams, keys = 4, 1000
 	w := mustParse(t, `
@@ -259,13 +259,13 @@ operations: [{command: GET, weight: 80}, {command: SET, insert: true, weight: 20
 				continue
 			}
 			if n < keys || inserted[n] || (n-keys)%streams != int64(i) {
-				t.Fatalf("stream %d inserts key %d", i, n)
+				t.Fatalf("stream %d inserted key %d, which already exists or belongs to another stream", i, n)
 			}
 			inserted[n] = true
 		}
 	}
 	if newestRead < keys+3000 || newestRead > keys+5000 {
-		t.Errorf("the newest key read is %d", newestRead)
+		t.Errorf("the newest key read is %d, want 4000 to 6000", newestRead)
 	}
 }
 
@@ -275,7 +275,7 @@ func TestStreamsMustBeKnown(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := s.Compile(Options{}); err == nil || !strings.Contains(err.Error(), "Options.Streams") {
-		t.Errorf("sequential keys without Streams: %v", err)
+		t.Errorf("sequential keys without Streams: got error %v, want one that names Options.Streams", err)
 	}
 	w := mustLoad(t, "seed-write", Options{Streams: 50})
 	seen := map[string]bool{}
@@ -288,7 +288,7 @@ func TestStreamsMustBeKnown(t *testing.T) {
 		}
 	}
 	if len(seen) != 5000 {
-		t.Errorf("50 streams of 100 writes set %d keys", len(seen))
+		t.Errorf("50 streams of 100 writes set %d keys, want 5000", len(seen))
 	}
 }
 
@@ -304,11 +304,11 @@ func TestValuesDoNotCompress(t *testing.T) {
 	}
 	for b, count := range counts {
 		if count < 250 || count > 550 { // 390 on average, deviation 20
-			t.Errorf("byte %#x occurs %d times in %d", b, count, len(value))
+			t.Errorf("byte %#x occurs %d times in %d bytes, want 250 to 550", b, count, len(value))
 		}
 	}
 	if bytes.Equal(value[24:request.ChunkBytes], value[request.ChunkBytes+24:2*request.ChunkBytes]) {
-		t.Error("a long value repeats")
+		t.Error("the first two chunks of a long value are identical")
 	}
 }
 
@@ -329,7 +329,7 @@ func checkAllocations(t *testing.T, text string) {
 			poisson.Next()
 		}
 	}); n != 0 {
-		t.Errorf("%v allocations in 1000 requests", n)
+		t.Errorf("%v allocations in 1000 requests, want 0", n)
 	}
 	preload := w.Preload(0, 1)
 	if n := testing.AllocsPerRun(4, func() {
@@ -337,7 +337,7 @@ func checkAllocations(t *testing.T, text string) {
 			preload.Next(&r)
 		}
 	}); n != 0 {
-		t.Errorf("%v allocations in 300 preloads", n)
+		t.Errorf("%v allocations in 300 preload requests, want 0", n)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 type tagging struct {
 	keys  int64
 	tags  int64
-	equal int64 // if the exponent is 0: number of keys of every tag except the last; otherwise 0
+	equal int64 // if the exponent is 0: keys per tag (the last tag may have fewer); otherwise 0
 
 	// first[t] is the first key of tag t, and first[tags] = keys. guide[b] is
 	// the tag of key b<<shift; the search for the tag of a key begins there.
@@ -22,11 +22,10 @@ type tagging struct {
 	guide []uint32
 	shift uint
 
-	// These fields are used only if the family's spec specifies the slots.
-	// slots holds the slot of each tag. ranks holds the number of the tag
-	// within its slot, which the keys contain. bySlot holds the index of the
-	// first tag of each slot, with one more entry for the end. Empty tags are
-	// left out.
+	// These fields are used only if the family's spec assigns keys to slots.
+	// slots holds the slot of each tag. ranks holds each tag's index within its
+	// slot; this index appears in the keys. bySlot holds the index of the first tag
+	// of each slot, with one more entry for the end. Empty tags are left out.
 	slots  []slot.Slot
 	ranks  []uint32
 	bySlot []int64
@@ -93,7 +92,7 @@ func (g *tagging) tagOf(key int64) (tag, member int64) {
 	return low, key - g.first[low]
 }
 
-// shown returns the number of a tag that its keys contain.
+// shown returns the number that stands for the tag in its keys.
 func (g *tagging) shown(tag int64) int64 {
 	if g.slots == nil {
 		return tag

@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// A key template is a text with numbers in it:
+// A key template is a string with placeholders:
 //
 //	%d      the key's number in its family, from 0 (divided by the ranges)
 //	%08d    the same, padded with zeros to 8 digits; %x, %08x: hexadecimal
 //	%[N]d   the number named N: tag, member, or one of the family's ranges
-//	%[slot]s  a text that hashes to the spec's slot
-//	%[pad]s   as many x as fill the key up to its size, at least one
+//	%[slot]s  a string that hashes to the spec's slot
+//	%[pad]s   enough x characters to pad the key to its size, at least one
 //	%[pad]d   the same with zeros
 //	%%      a percent sign
 //
@@ -29,11 +29,11 @@ const (
 	tagField
 	memberField
 	rangeField // number of the key, divided by div, modulo mod
-	slotField  // compile replaces it by a text
+	slotField  // compile replaces it with a literal
 	padField   // x or zeros up to the size of the key
 )
 
-// part is a part of a template: a text or a number.
+// part is a part of a template: a literal or a number.
 type part struct {
 	text  string // for literalField
 	kind  fieldKind
@@ -46,8 +46,8 @@ type part struct {
 }
 
 // parseTemplate parses a template. It refuses a template if the text after a
-// number could continue the number, because two keys could then have the same
-// name.
+// number could be read as more digits of that number, because two keys could
+// then have the same name.
 func parseTemplate(text string) ([]part, error) {
 	if len(text) > MaxTemplateBytes {
 		return nil, fmt.Errorf("is %d bytes long, the limit is %d", len(text), MaxTemplateBytes)
@@ -86,7 +86,7 @@ func parseField(text string) (field part, rest string, err error) {
 	rest = rest[digits:]
 	if widthText != "" {
 		if widthText[0] != '0' || len(widthText) > 3 {
-			return part{}, "", fmt.Errorf("has %q: numbers are padded with zeros, as %%08d", clip(text))
+			return part{}, "", fmt.Errorf("has %q: numbers are padded with zeros, as in %%08d", clip(text))
 		}
 		field.width, _ = strconv.Atoi(widthText)
 		if field.width == 0 || field.width > MaxFieldWidth {
@@ -140,7 +140,8 @@ func clip(text string) string {
 	return text
 }
 
-// checkSeparated returns an error if the text after a number could continue it.
+// checkSeparated returns an error if the text after a number could be read as
+// more digits of that number.
 func checkSeparated(parts []part) error {
 	for i, p := range parts {
 		if p.kind == literalField || i+1 == len(parts) {
@@ -151,7 +152,7 @@ func checkSeparated(parts []part) error {
 			continue // a number next to x characters is unambiguous
 		}
 		if next.kind != literalField || p.holds(next.text[0]) {
-			return fmt.Errorf("has a number directly before a text that could continue it, so that two keys could be the same; put a sign such as ':' between them")
+			return fmt.Errorf("has a number directly before text that could be read as part of it, so two keys could be the same; put a separator such as ':' between them")
 		}
 	}
 	return nil
@@ -224,7 +225,8 @@ func (at position) step(parts []part, c byte) (position, bool) {
 
 // probeBytes returns a few bytes that together lead to every position which can
 // follow this one. One digit stands for all digits of a number. If the other
-// template has a text here, its own probeBytes add the digit of that text.
+// template has a literal here, its own probeBytes call supplies that literal's
+// digit.
 func (at position) probeBytes(parts []part) []byte {
 	if at.part == len(parts) {
 		return nil

@@ -44,7 +44,7 @@ func TestTemplates(t *testing.T) {
 	}
 	for _, template := range []string{"%", "%s", "%5d", "%021d", "%00d", "%[", "%[]d", "%[tag]s", "%[slot]d", "%[slot]04s", "%d%d", "%d0", "%xa", "%d%[tag]d", strings.Repeat("x", MaxTemplateBytes+1)} {
 		if _, err := parseTemplate(template); err == nil {
-			t.Errorf("%q is accepted", template)
+			t.Errorf("template %q was accepted; want an error", template)
 		}
 	}
 }
@@ -76,7 +76,7 @@ func TestStencilsMakeTheSameKeys(t *testing.T) {
 			t.Fatal(err)
 		}
 		if newStencils(f, "") != nil {
-			t.Errorf("%s has stencils", template)
+			t.Errorf("%s has stencils; want none", template)
 		}
 	}
 }
@@ -90,7 +90,7 @@ func TestDecimalDigits(t *testing.T) {
 	}
 	for _, n := range numbers {
 		if got, want := decimalDigits(n), len(strconv.FormatUint(n, 10)); got != want {
-			t.Errorf("%d has %d digits, not %d", n, want, got)
+			t.Errorf("%d has %d digits, but decimalDigits returned %d", n, want, got)
 		}
 	}
 }
@@ -124,7 +124,7 @@ func TestMayCollide(t *testing.T) {
 			t.Fatal(errA, errB)
 		}
 		if mayCollide(a, b) != test.want || mayCollide(b, a) != test.want {
-			t.Errorf("%q and %q: want %v", test.a, test.b, test.want)
+			t.Errorf("mayCollide(%q, %q): want %v in both argument orders", test.a, test.b, test.want)
 		}
 	}
 }
@@ -150,10 +150,10 @@ func FuzzTemplate(f *testing.F) {
 		for n := range int64(keys) {
 			key, s := a.appendKey(nil, n)
 			if s != slot.Of(key) {
-				t.Fatalf("%q: %q is in slot %d, said %d", one, key, slot.Of(key), s)
+				t.Fatalf("%q: %q is in slot %d, but appendKey returned %d", one, key, slot.Of(key), s)
 			}
 			if seen[string(key)] && shown[idField] {
-				t.Fatalf("%q: %q twice", one, key)
+				t.Fatalf("%q: key %q was generated twice", one, key)
 			}
 			seen[string(key)] = true
 		}
@@ -185,20 +185,20 @@ func TestTagSizes(t *testing.T) {
 		for tag := range g.tags {
 			first, size := g.size(tag)
 			if first != key || size < 1 {
-				t.Fatalf("%+v: tag %d has %d keys from %d, want from %d", test, tag, size, first, key)
+				t.Fatalf("%+v: tag %d has %d keys starting at %d, want at least one starting at %d", test, tag, size, first, key)
 			}
 			if want := 1 + float64(test.keys-g.tags)*math.Pow(float64(tag+1), -test.exponent)/sum; test.exponent > 0 && math.Abs(float64(size)-want) > 1.001 {
 				t.Fatalf("%+v: tag %d has %d keys, want %.2f", test, tag, size, want)
 			}
 			for _, member := range []int64{0, size / 2, size - 1} {
 				if gotTag, gotMember := g.tagOf(first + member); gotTag != tag || gotMember != member {
-					t.Fatalf("%+v: key %d is %d of tag %d, want %d of %d", test, first+member, gotMember, gotTag, member, tag)
+					t.Fatalf("%+v: key %d is member %d of tag %d, want member %d of tag %d", test, first+member, gotMember, gotTag, member, tag)
 				}
 			}
 			key += size
 		}
 		if key != test.keys {
-			t.Errorf("%+v: the tags hold %d keys", test, key)
+			t.Errorf("%+v: the tags hold %d keys, want all the keys", test, key)
 		}
 	}
 }
@@ -216,11 +216,11 @@ func TestApportion(t *testing.T) {
 		for _, count := range counts {
 			sum += count
 			if count < 1 {
-				t.Errorf("%+v: %v", test, counts)
+				t.Errorf("%+v: got %v, want every count to be at least 1", test, counts)
 			}
 		}
 		if sum != test.keys || test.want != "" && fmt.Sprint(counts) != test.want {
-			t.Errorf("%+v: %v", test, counts)
+			t.Errorf("%+v: wrong counts or total: %v", test, counts)
 		}
 	}
 }

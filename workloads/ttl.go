@@ -24,7 +24,7 @@ type lifetime struct {
 
 const ttlForms = `want "60s", "500ms", "2d", "60s-120s" or weights, "1d:65,14d:35"`
 
-// parseTTL reads "60s", "60s-120s" or "1d:65,14d:35". The empty text means no
+// parseTTL reads "60s", "60s-120s" or "1d:65,14d:35". An empty string means no
 // time to live.
 func parseTTL(text string) (lifetime, error) {
 	if !strings.ContainsAny(text, ":,") {
@@ -63,13 +63,13 @@ func parseOneTTL(text string) (lifetime, error) {
 	low, errLow := parseTime(first)
 	high, errHigh := parseTime(last)
 	if errLow != nil || errHigh != nil {
-		return lifetime{}, fmt.Errorf(`%q is no time: %s`, clip(text), ttlForms)
+		return lifetime{}, fmt.Errorf(`%q is not a duration: %s`, clip(text), ttlForms)
 	}
 	if low < time.Millisecond || high < low || high > MaxTTL {
-		return lifetime{}, fmt.Errorf("%q is not from 1ms to %s, the first not above the second", clip(text), MaxTTL)
+		return lifetime{}, fmt.Errorf("%q must be between 1ms and %s, with the lower bound first", clip(text), MaxTTL)
 	}
 	if low%time.Millisecond != 0 || high%time.Millisecond != 0 {
-		return lifetime{}, fmt.Errorf("%q is no whole number of milliseconds", clip(text))
+		return lifetime{}, fmt.Errorf("%q is not a whole number of milliseconds", clip(text))
 	}
 	return lifetime{low: low, high: high}, nil
 }
@@ -80,7 +80,7 @@ func parseTime(text string) (time.Duration, error) {
 	if days, ok := strings.CutSuffix(text, "d"); ok {
 		n, err := strconv.ParseUint(days, 10, 16)
 		if err != nil || n > uint64(MaxTTL/(24*time.Hour)) {
-			return 0, errors.New("no number of days")
+			return 0, errors.New("invalid number of days")
 		}
 		return time.Duration(n) * 24 * time.Hour, nil
 	}

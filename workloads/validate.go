@@ -21,7 +21,7 @@ func (s *Spec) Validate() error {
 		f.add("name", "is missing; give the workload a name")
 	}
 	f.addIf(s.Keys < 1 || s.Keys > MaxKeys, "keys", "is %d; want the number of keys, from 1 to %d", s.Keys, int64(MaxKeys))
-	f.addIf(strings.ContainsAny(s.Prefix, "{}"), "prefix", "%q has a brace, which would make a hash tag; take another sign", s.Prefix)
+	f.addIf(strings.ContainsAny(s.Prefix, "{}"), "prefix", "%q has a brace, which would make a hash tag; use a different character", s.Prefix)
 	f.addIf(len(s.Prefix) > MaxTemplateBytes, "prefix", "is %d bytes long, the limit is %d", len(s.Prefix), MaxTemplateBytes)
 	if s.Slot != nil && int(*s.Slot) >= int(slot.DefaultCount) {
 		f.add("slot", "is %d; slots are 0 to %d", *s.Slot, slot.DefaultCount-1)
@@ -129,7 +129,7 @@ func (s *Spec) validateFamilies(f *Faults) {
 	}
 	for i := range templates {
 		for j := range i {
-			f.addIf(mayCollide(templates[i], templates[j]), fmt.Sprintf("families[%d].key", i), "could make a key that family %q makes too; begin them differently", s.Families[j].Name)
+			f.addIf(mayCollide(templates[i], templates[j]), fmt.Sprintf("families[%d].key", i), "could make a key that family %q makes too; give them different prefixes", s.Families[j].Name)
 		}
 	}
 	s.validateTags(f)
@@ -146,7 +146,7 @@ func (s *Spec) validateTags(f *Faults) {
 		if t := s.Families[i].Tags; t != nil && t.Exponent > 0 {
 			tags += (keys-1)/t.KeysPerTag + 1
 			if tags > MaxTags {
-				f.add(at+".tags", "makes %d tags together with those before, the limit is %d where their sizes differ; raise keys_per_tag or leave out the exponent", tags, MaxTags)
+				f.add(at+".tags", "makes %d tags together with the earlier families, the limit is %d for tags of unequal size; raise keys_per_tag or leave out the exponent", tags, MaxTags)
 			}
 		}
 		if s.Families[i].Slots != "" {
@@ -154,7 +154,7 @@ func (s *Spec) validateTags(f *Faults) {
 			for _, t := range terms {
 				tags += t.tags
 			}
-			f.addIf(tags > MaxTags, at+".slots", "makes %d tags together with those before, the limit is %d", tags, MaxTags)
+			f.addIf(tags > MaxTags, at+".slots", "makes %d tags together with the earlier families, the limit is %d", tags, MaxTags)
 		}
 	}
 }
@@ -190,7 +190,7 @@ func namesEveryKey(parts []part) bool {
 	return hasField(parts, idField) || hasField(parts, tagField) && hasField(parts, memberField)
 }
 
-// validateSlots checks a family whose spec specifies the slots.
+// validateSlots checks a family whose spec assigns keys to slots.
 func validateSlots(f *Faults, at string, in *Family, parts []part) {
 	f.addIf(in.Tags != nil || len(in.Ranges) > 0, at+".slots", "can't be combined with tags or ranges; leave out one of them (slots define tags too)")
 	terms, err := parseSlots(in.Slots)
@@ -252,7 +252,7 @@ func (r *Suggestions) validate(f *Faults) {
 	}
 	if r.Duration != "" {
 		if d, err := time.ParseDuration(r.Duration); err != nil || d <= 0 {
-			f.add("run.duration", `%q is no time; want one as "30s"`, r.Duration)
+			f.add("run.duration", `%q is not a duration; want one such as "30s"`, r.Duration)
 		}
 	}
 	if r.Arrival != "" {
@@ -282,7 +282,7 @@ func validateCollection(f *Faults, at string, in *Family) {
 	only("universe", in.Universe != 0, Hash, List, Set, SortedSet, Bitmap, Stream)
 	only("scores", in.Scores != "", SortedSet)
 	only("counter", in.Counter, String, Hash)
-	f.addIf((kind == Stream || kind == Channel) && valueOr(in.Preload, false), at+".preload", "is true, but of type %s nothing is preloaded; leave it out", kind)
+	f.addIf((kind == Stream || kind == Channel) && valueOr(in.Preload, false), at+".preload", "is true, but for type %s nothing is preloaded; leave it out", kind)
 	_, _, err := parseContent(in.Content)
 	f.addError(at+".content", err)
 	_, err = parseElement(in.Element)
@@ -304,8 +304,8 @@ func validateElements(f *Faults, at string, in *Family) {
 	f.addIf(in.Universe > 0 && in.kind() != List && int64(elements) > in.Universe, at+".universe", "is %d, but a key has up to %d elements; want at least as many names", in.Universe, elements)
 }
 
-// validateAmount checks that a size form gives only numbers from 1 to most. It
-// returns the largest number that the form gives, or 0 after a fault.
+// validateAmount checks that a size specification yields only numbers in [1,
+// most]. It returns the largest such number, or 0 if the check fails.
 func validateAmount(f *Faults, field, form string, most int) (largest int) {
 	amount, err := parseSizes(form)
 	switch {
@@ -323,8 +323,8 @@ func joinTypes(all []Type) string {
 	return strings.Join(lists.Map(all, func(t Type) string { return string(t) }), ", ")
 }
 
-// validateKeySize checks the filler of a template. A template with a filler
-// needs a key size, and a key size needs a filler.
+// validateKeySize checks a template's padding. A template with %[pad] needs a
+// key size, and a key size needs %[pad].
 func validateKeySize(f *Faults, at string, in *Family, parts []part) {
 	fillers := 0
 	for _, p := range parts {
@@ -387,11 +387,11 @@ func (s *Spec) validateScripts(f *Faults) {
 		case name == "" || strings.ContainsAny(name, " {}[].:"):
 			f.add("scripts", "has the name %q; want one without spaces, dots, colons and brackets", clip(name))
 		case strings.TrimSpace(source) == "":
-			f.add("scripts."+name, "is empty; write Lua, as return redis.call('GET', KEYS[1])")
+			f.add("scripts."+name, "is empty; write Lua, such as return redis.call('GET', KEYS[1])")
 		case len(source) > MaxScriptBytes:
 			f.add("scripts."+name, "is %d bytes long, the limit is %d", len(source), MaxScriptBytes)
 		case !s.callsScript(name):
-			f.add("scripts."+name, "is called by no operation; call it by EVALSHA {script:%s} 1 {key}, or leave it out", name)
+			f.add("scripts."+name, "is not called by any operation; call it with EVALSHA {script:%s} 1 {key}, or leave it out", name)
 		}
 	}
 }

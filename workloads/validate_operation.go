@@ -14,7 +14,7 @@ func (s *Spec) validateOperations(f *Faults) {
 	}
 	switch {
 	case len(s.Operations) == 0:
-		f.add("operations", "is empty; add at least one command, as - {command: GET}")
+		f.add("operations", "is empty; add at least one command, such as - {command: GET}")
 		return
 	case requests > MaxOperations:
 		f.add("operations", "make %d kinds of requests, the limit is %d", requests, MaxOperations)
@@ -37,7 +37,7 @@ func (s *Spec) validateOperations(f *Faults) {
 		}
 		s.validateOperation(f, at, m)
 	}
-	f.addIf(sum == 0, "operations", "weigh 0 together; give one of them a weight")
+	f.addIf(sum == 0, "operations", "have a total weight of 0; give one of them a weight")
 }
 
 // validateOperation checks the command of an operation, or its steps.
@@ -66,7 +66,7 @@ func (s *Spec) validateForm(f *Faults, at string, m *Mix, c *call) {
 	for i, w := range c.form.words {
 		switch w.kind {
 		case argKey:
-			f.addIf(w.text != "" && s.familyNumber(w.text) == ownFamily, at+".command", "{key:%s} names none of the families", clip(w.text))
+			f.addIf(w.text != "" && s.familyNumber(w.text) == ownFamily, at+".command", "{key:%s} does not name a known family", clip(w.text))
 		case argValue:
 			if _, err := parseSizes(w.text); w.text != "" && err != nil {
 				f.add(at+".command", "{value:%s}: %v", clip(w.text), err)
@@ -93,7 +93,7 @@ func (s *Spec) validateForm(f *Faults, at string, m *Mix, c *call) {
 // validateScriptCall checks that EVALSHA has its keys in the right position.
 func validateScriptCall(f *Faults, at string, c *call) {
 	words := c.form.words
-	f.addIf(len(words) < 3 || words[0].kind != argScript || words[2].kind != argKey && words[2].kind != argKeys, at+".command", "is no call of a script; write EVALSHA {script:NAME} 1 {key} and its arguments, or {count} {keys}")
+	f.addIf(len(words) < 3 || words[0].kind != argScript || words[2].kind != argKey && words[2].kind != argKeys, at+".command", "is not a valid script call; write EVALSHA {script:NAME} 1 {key} and its arguments, or {count} {keys}")
 }
 
 // validateKeyOrder checks that a key comes before the value that is made for it.
@@ -113,7 +113,7 @@ func (s *Spec) validateKeyOrder(f *Faults, at string, c *call) {
 func (s *Spec) validateArguments(f *Faults, at string, m *Mix, c *call) {
 	name := c.form.name
 	only := func(field string, isSet, has bool) {
-		f.addIf(isSet && !has, at+"."+field, "is no argument of %s; leave it out", name)
+		f.addIf(isSet && !has, at+"."+field, "is not an argument of %s; leave it out", name)
 	}
 	only("keys", m.Keys != 0, c.many)
 	only("count", m.Count != "", c.form.repeats() && !c.many)
@@ -135,18 +135,18 @@ func (s *Spec) validateArguments(f *Faults, at string, m *Mix, c *call) {
 	case err != nil:
 		f.add(at+".ttl", "%v", err)
 	case m.TTL == "" && (c.ttl || c.form.has(argSeconds, argMillis)):
-		f.add(at+".ttl", `is missing; %s needs one, as "60s"`, name)
+		f.add(at+".ttl", `is missing; %s needs one, such as "60s"`, name)
 	case c.form.has(argSeconds) && !life.wholeSeconds():
 		f.add(at+".ttl", "%q: %s takes whole seconds", m.TTL, name)
 	}
-	f.addIf(m.Insert && (m.Command == "MSET" || !c.write || c.removes || !c.form.has(argKey)), at+".insert", "can't be done by %s; SET, SETEX, PSETEX, SETNX, HSET, RPUSH, SADD, ZADD and their like insert", name)
+	f.addIf(m.Insert && (m.Command == "MSET" || !c.write || c.removes || !c.form.has(argKey)), at+".insert", "can't be done by %s; SET, SETEX, PSETEX, SETNX, HSET, RPUSH, SADD, ZADD and similar commands can insert", name)
 }
 
 // validateTargets checks that the operation has families, and that its command
 // works on them.
 func (s *Spec) validateTargets(f *Faults, at string, m *Mix, c *call) {
 	for i, name := range m.Families {
-		f.addIf(s.familyNumber(name) == ownFamily, fmt.Sprintf("%s.families[%d]", at, i), "%q is none of the families", name)
+		f.addIf(s.familyNumber(name) == ownFamily, fmt.Sprintf("%s.families[%d]", at, i), "%q is not a known family", name)
 	}
 	targets := s.familiesOf(m)
 	sum := 0.0
@@ -156,12 +156,12 @@ func (s *Spec) validateTargets(f *Faults, at string, m *Mix, c *call) {
 		s.validateTarget(f, at+".families", m, c, in)
 		parts, _ := parseTemplate(in.Key)
 		fixedKeys := in.Tags != nil && in.Tags.Exponent > 0 || in.Slots != "" || !namesEveryKey(parts)
-		f.addIf(m.Insert && fixedKeys, at+".insert", "makes ever more keys, but family %q has a fixed number: it has tags of unequal size, or slots, or does not show %%d; name another in families", in.Name)
+		f.addIf(m.Insert && fixedKeys, at+".insert", "keeps adding keys, but family %q has a fixed number of keys: it has tags of unequal size, or slots, or no %%d in its key; list a different one in families", in.Name)
 	}
 	if len(targets) == 0 || sum == 0 {
 		hint := "give it one of type " + string(c.on)
 		if c.on == anyType || c.on == String {
-			hint = "all are counters or of another type, which it takes only if families names them"
+			hint = "all are counters or have a different type; to use them, list them in families"
 		}
 		if c.counter {
 			hint = "give it one with counter: true"
@@ -175,13 +175,13 @@ func (s *Spec) validateTarget(f *Faults, at string, m *Mix, c *call, in *Family)
 	name := c.form.name
 	switch {
 	case !c.suits(in) && !(c.on == String && in.kind() == Bitmap):
-		f.add(at, "%s works on type %s, but family %q is of type %s; take another", name, c.on, in.Name, in.kind())
+		f.add(at, "%s works on type %s, but family %q is of type %s; choose another family", name, c.on, in.Name, in.kind())
 	case c.counter && !in.Counter:
-		f.add(at, "%s needs integers; add counter: true to family %q or take another", name, in.Name)
+		f.add(at, "%s needs integers; add counter: true to family %q or choose another family", name, in.Name)
 	case c.text && in.Counter:
-		f.add(at, "%s would spoil the integers of family %q; take another", name, in.Name)
+		f.add(at, "%s would corrupt the integers of family %q; choose another family", name, in.Name)
 	}
-	f.addIf((in.kind() == String || in.kind() == Channel) && c.form.has(argElement, argScore, argLow, argHigh, argIndex), at, "%s draws an element, but family %q has none; give it a type that has", name, in.Name)
+	f.addIf((in.kind() == String || in.kind() == Channel) && c.form.has(argElement, argScore, argLow, argHigh, argIndex), at, "%s draws an element, but family %q has none; give it a type that has elements", name, in.Name)
 	f.addIf((in.kind() == List || in.kind() == Bitmap) && c.form.has(argElement), at, "%s draws the name of an element, but the elements of a %s have no names; take {index}", name, in.kind())
 	if c.form.has(argKeys, argPairs) {
 		s.validateMany(f, at, m, c, in)
@@ -216,7 +216,7 @@ func (s *Spec) validateMany(f *Faults, at string, m *Mix, c *call, in *Family) {
 	inserted := slices.ContainsFunc(s.Operations, func(other Mix) bool {
 		return other.Insert && slices.ContainsFunc(s.familiesOf(&other), func(i int) bool { return s.Families[i].Name == in.Name })
 	})
-	f.addIf(inserted && (in.Tags == nil || s.popularity(in).Kind == Latest), at, "%s takes its keys from a fixed number of them, but others insert into family %q", c.form.name, in.Name)
+	f.addIf(inserted && (in.Tags == nil || s.popularity(in).Kind == Latest), at, "%s needs a fixed set of keys, but other operations insert into family %q", c.form.name, in.Name)
 }
 
 // validateSteps checks an operation of several commands.
@@ -257,7 +257,7 @@ func (s *Spec) validateStep(f *Faults, at string, m *Mix, i int) {
 	f.addIf(m.Transaction && c.form.has(argScript), at+".command", "calls a script in a transaction; do all of it in the script")
 	if family := m.Steps[i].Family; family != "" {
 		if n := s.familyNumber(family); n == ownFamily {
-			f.add(at+".family", "%q is none of the families", family)
+			f.add(at+".family", "%q is not a known family", family)
 		} else {
 			s.validateTarget(f, at+".family", &step, &c, &s.Families[n])
 		}
@@ -293,9 +293,9 @@ func (s *Spec) validateOneSlot(f *Faults, at string, m *Mix) {
 }
 
 // hashedShape returns the text between the braces of a family's keys. The text
-// may contain only one number: the number that all families of an operation
-// share, which is the tag's or the key's own. If it contains another number,
-// hashedShape returns "".
+// may contain only one number: the one that all families of an operation share
+// (the tag's number, or the key's if there are no tags). If it contains another
+// number, hashedShape returns "".
 func (s *Spec) hashedShape(family int) string {
 	in := &s.Families[family]
 	parts, err := parseTemplate(in.Key)

@@ -79,16 +79,17 @@ func (w *Workload) Key(i int64) []byte { return w.AppendKey(nil, i) }
 // AppendKey appends the i-th key to dst.
 func (w *Workload) AppendKey(dst []byte, i int64) []byte {
 	if i < 0 || i >= w.keys {
-		panic(fmt.Sprintf("workloads: key %d of %d", i, w.keys))
+		panic(fmt.Sprintf("workloads: key index %d is out of range for %d keys", i, w.keys))
 	}
 	f := sort.Search(len(w.families), func(f int) bool { return i < w.families[f].first+w.families[f].keys })
 	dst, _ = w.families[f].appendKey(dst, i-w.families[f].first)
 	return dst
 }
 
-// Schedule returns the due times of stream i of n. All streams together make
-// rate requests a second. It returns nil for closed arrivals. Due times and
-// contents have separate random generators, so that neither affects the other.
+// Schedule returns the due times of stream i of n. rate is the total for all
+// streams, in requests a second. It returns nil for closed arrivals. Due times
+// and contents have separate random generators, so that neither affects the
+// other.
 func (w *Workload) Schedule(a Arrival, i, n int, rate float64) request.Schedule {
 	return newSchedule(a, w.seed, i, n, rate)
 }

@@ -1,8 +1,8 @@
 // Package workloads decides which requests a load sends, and when. Presets and
 // YAML files specify the keys, the values, the mix of operations and the
-// arrival times. The package makes complete commands. The same seed gives the
-// same bytes. The package opens no socket, reads no clock and starts no
-// goroutine.
+// arrival times. The package generates fully encoded commands. The same seed
+// gives the same bytes. The package opens no socket, reads no clock and starts
+// no goroutine.
 package workloads
 
 import (
@@ -55,7 +55,7 @@ const Default = "mixed"
 func Names() []string { return append([]string{}, presetNames...) }
 
 // Load returns the preset with the given name. If there is none, it reads the
-// file with that path. If there is no such file, either, the error lists the
+// file with that path. If there is no such file either, the error lists the
 // presets.
 func Load(nameOrFile string) (*Spec, error) {
 	file, data, err := Text(nameOrFile)

@@ -29,8 +29,8 @@ func (m *writer) key(f *family, n, tag, member int64) (at int, s slot.Slot) {
 		return at, s
 	}
 	// The length comes before the key, but is known only after the key is
-	// written. So leave a gap for the digits of the length. Most keys of a
-	// family have lengths with the same number of digits.
+	// written. So leave a gap for the digits of the length. Within a family, the
+	// number of digits is usually the same.
 	gap := 1 + f.lengthDigits + 2
 	start := len(m.frame)
 	m.frame = slices.Grow(m.frame, gap)[:start+gap]
@@ -53,7 +53,7 @@ func (m *writer) key(f *family, n, tag, member int64) (at int, s slot.Slot) {
 	return at, s
 }
 
-// length appends the first line of a bulk string.
+// length appends the length header of a bulk string.
 func (m *writer) length(n int) {
 	m.frame = append(m.frame, '$')
 	m.frame = appendNumber(m.frame, uint64(n), false, 0)
@@ -88,15 +88,16 @@ func (m *writer) value(f *family, own *sizes, keyAt, keyLen int) {
 	m.frame = append(m.frame, '\r', '\n')
 }
 
-// array appends the first line of a command with n words.
+// array appends the array header of a command with n words.
 func (m *writer) array(n int) {
 	m.frame = append(m.frame, '*')
 	m.frame = appendNumber(m.frame, uint64(n), false, 0)
 	m.frame = append(m.frame, '\r', '\n')
 }
 
-// unique appends a text that no other request of the run contains. It consists
-// of the stream, a separator, and the request's number in the stream.
+// unique appends a bulk string that no other request of the run contains. It
+// consists of the stream's number, a separator, and the request's number in the
+// stream.
 func (m *writer) unique() {
 	stream := uint64(m.stream)
 	m.length(decimalDigits(stream) + 1 + decimalDigits(m.seq))

@@ -7,12 +7,12 @@ import "math"
 // table with an entry for each key would cause a cache miss at each draw.
 //
 // Each of the first ranks has its own cell in an alias table. The other ranks
-// form blocks. Blocks of higher ranks are larger, so that the weights within a
-// block always differ by little. Within a block, all ranks are equally likely
-// at first. A drawn rank is then kept with a probability: its weight divided by
-// the weight of the block's first rank. If it is not kept, the draw is repeated
-// (rejection sampling). The formula of YCSB (Gray et al., SIGMOD 1994) is only
-// an approximation, and fails at exponents of 1 and above.
+// form blocks. Blocks grow in proportion to their ranks, so the weights within
+// a block stay close together. A rank is drawn uniformly from its block, and is
+// accepted with a probability equal to its weight divided by that of the
+// block's first rank. Otherwise the draw is repeated (rejection sampling). The
+// formula of YCSB (Gray et al., SIGMOD 1994) is only an approximation, and
+// fails at exponents of 1 and above.
 type zipf struct {
 	exponent float64
 	single   int    // number of ranks with their own cell
@@ -22,13 +22,13 @@ type zipf struct {
 
 type zipfBlock struct {
 	first, size uint64
-	lowestRatio float64 // weight of the last rank divided by the weight of the first; a random number below it keeps any rank
+	lowestRatio float64 // weight of the last rank divided by the weight of the first; any rank is accepted if the random number is below this
 }
 
 // The sizes of the table and of its blocks.
 const (
 	zipfSingles = 512 // each cell takes 8 bytes, so that the most frequent ones stay in the fastest cache
-	zipfGrowth  = 16  // each block has a 16th of the number of ranks before it
+	zipfGrowth  = 16  // a block's size is 1/16 of its first rank
 )
 
 // newZipf returns a distribution for n ≥ 1 ranks and a finite exponent ≥ 0.

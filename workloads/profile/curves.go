@@ -38,8 +38,7 @@ func zipfSum(n, s float64) float64 {
 	return sum + (math.Pow(to, 1-s)-math.Pow(from, 1-s))/(1-s)
 }
 
-// tagRanks is the number of tags that are used to fit an exponent: the largest
-// ones.
+// tagRanks is how many of the largest tags are used to fit an exponent.
 const tagRanks = 16
 
 // maxEqualRatio decides whether many tags count as equal in size: the largest tag
@@ -47,9 +46,9 @@ const tagRanks = 16
 // can arise by chance when all tags are equally likely.
 const maxEqualRatio = 3
 
-// tagsOf returns hash tags for the given number of keys. Their number is the
-// estimated number of the template's tags. Their exponent is the one that fits
-// the sizes of the largest tags best (least squares of the logarithms).
+// tagsOf returns hash tags for the given number of keys. There are as many tags
+// as the template is estimated to have. The exponent is the one that fits the
+// sizes of the largest tags best (least squares of the logarithms).
 func tagsOf(t *template.Stats, known map[sketch.ID]float64, keys, scale float64) *workloads.Tags {
 	many := max(1, min(t.Parts.Estimate(), keys))
 	tags := &workloads.Tags{KeysPerTag: max(1, int64(math.Round(keys/many)))}
@@ -78,9 +77,9 @@ func tagsOf(t *template.Stats, known map[sketch.ID]float64, keys, scale float64)
 	return tags
 }
 
-// popularity returns a popularity by Zipf's law that is as uneven as the
-// template's. Both have the same effective number of keys, (Σw)²/Σw². If the
-// input was a log, they have the same share of the hottest key instead.
+// popularity returns a Zipf popularity that is as skewed as the template's.
+// Both have the same effective number of keys, (Σw)²/Σw². If the input was a
+// log, the hottest key gets the same share in both instead.
 func popularity(t *template.Stats, s Shape, keys float64) workloads.Popularity {
 	if keys < 2 || t.Ops == 0 {
 		return workloads.Popularity{}

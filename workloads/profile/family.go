@@ -24,9 +24,9 @@ type familyMaker struct {
 	ops    uint64                // number of operations in all groups
 	scale  float64
 	mix    *mixture
-	// slotBytes is the room that is left in the workload for the slots of this
-	// group and later groups. spare is the number of families that the workload
-	// can have in addition to one for each group.
+	// slotBytes is how many bytes the workload has left for the slot lists of this
+	// group and later ones. spare is the number of families that the workload can
+	// have in addition to one for each group.
 	slotBytes, spare *int
 }
 
@@ -55,8 +55,8 @@ func (m *familyMaker) addFamilies() {
 	m.addTagged(keys)
 }
 
-// fewKeys decides whether a part of a template's keys is small: it has less
-// than one in fewKeys of the keys.
+// fewKeys sets the threshold for a small subset of a template's keys: at most
+// 1/fewKeys of them.
 const fewKeys = 1000
 
 // addTagged makes a family of the given number of keys with hash tags.
@@ -139,7 +139,7 @@ func (m *familyMaker) addFamily(in workloads.Family, keys float64) {
 // limit the sum.
 const maxWeightSum = 1e11
 
-// rounded returns a number with five significant digits.
+// rounded rounds x to five significant digits.
 func rounded(x float64) float64 {
 	if x <= 0 {
 		return 0
@@ -151,7 +151,7 @@ func rounded(x float64) float64 {
 	return math.Round(x/unit) / math.Round(1/unit)
 }
 
-// padKeys adds a filler, so that the keys have the same mean length as in the
+// padKeys adds padding, so that the keys have the same mean length as in the
 // template.
 func (m *familyMaker) padKeys(in *workloads.Family, keys float64) {
 	own := float64(len(in.Name)+len(":")) + digits(keys)

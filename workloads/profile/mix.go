@@ -24,7 +24,7 @@ type mixture struct {
 type typeMix struct {
 	families      []string
 	reads, writes float64
-	plain         []string // families of which some writes set no time to live
+	plain         []string // families that also get writes without a time to live
 }
 
 // commands holds the commands that read and write a type without changing its
@@ -83,8 +83,8 @@ func (m *mixture) expire(family, ttl string, part, weight float64) {
 	})
 }
 
-// ttls returns the times to live of a template with their weights, in the form
-// of workload files.
+// ttls returns the times to live of a template with their weights, in workload
+// file syntax.
 func ttls(t *template.Stats) string {
 	var parts []string
 	for class, keys := range t.TTLs {

@@ -54,7 +54,7 @@ type Fitted struct {
 const (
 	maxFamilies   = workloads.MaxFamilies
 	maxGroups     = 48 // largest number of groups; leaves room for groups with two families
-	maxSizeRanges = 24 // largest number of ranges of sizes in a family
+	maxSizeRanges = 24 // largest number of size ranges in a family
 )
 
 // assumedWrites is the share of writes if the input has no operations.
@@ -126,8 +126,8 @@ func Fit(s Shape) *Fitted {
 	return f
 }
 
-// taggedFirst returns the order in which the groups get room for their slots.
-// The groups with the most tagged keys come first.
+// taggedFirst returns the order in which the groups reserve room for their slot
+// lists. The groups with the most tagged keys come first.
 func taggedFirst(sums []template.Stats) []int {
 	order := make([]int, len(sums))
 	for i := range order {
@@ -155,7 +155,7 @@ func (f *Fitted) note(format string, args ...any) {
 
 // group puts each of the largest templates into a group of its own, and all
 // others into the last group. The size of a template is its share of the keys
-// or its share of the bytes.
+// or of the bytes, whichever is larger.
 func (f *Fitted) group(all []*template.Template) {
 	used := slices.DeleteFunc(slices.Clone(all), func(t *template.Template) bool { return t.Keys == 0 })
 	keys := lists.SumOf(used, func(t *template.Template) float64 { return float64(t.Keys) })
@@ -235,10 +235,10 @@ func (f *Fitted) setSizes(in *workloads.Family, t *template.Stats, s Shape) {
 	f.note("collections have the average number and size of elements of their template")
 }
 
-// sizes returns a histogram with as many ranges as a family may have. A
+// sizes returns a histogram with at most maxSizeRanges ranges. A
 // workload draws sizes evenly within a range, but in a real keyset larger
-// values are rarer. So sizes lowers the upper ends of the ranges until the
-// expected sum of all sizes is total.
+// values are rarer. The upper ends of the ranges are therefore lowered until
+// the expected sum of all sizes equals total.
 func sizes(counts map[uint16]uint64, overhead, total uint64) string {
 	type span struct{ least, most, keys uint64 }
 	var all []span

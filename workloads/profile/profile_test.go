@@ -34,9 +34,9 @@ func syntheticKeys(n int) []keyset.Key {
 	return all
 }
 
-// TestFit makes a workload from synthetic keys. For each kind, the new keys must
-// have the same numbers and lengths. They must not contain any of the old
-// words.
+// TestFit makes a workload from synthetic keys. For each kind, there must be as
+// many new keys as old ones, of the same length. They must not contain any of
+// the old words.
 func TestFit(t *testing.T) {
 	keys := syntheticKeys(10_000)
 	miner := template.New()
@@ -49,7 +49,7 @@ func TestFit(t *testing.T) {
 		t.Fatal(err)
 	}
 	if w.Keys() != int64(len(keys)) {
-		t.Errorf("%d keys for %d", w.Keys(), len(keys))
+		t.Errorf("workload has %d keys, want %d", w.Keys(), len(keys))
 	}
 	kinds, lengths := map[int]int{}, map[int]int{}
 	source := w.Preload(0, 1)
@@ -58,12 +58,12 @@ func TestFit(t *testing.T) {
 	for source.Next(&r) {
 		key := r.Key()
 		if seen[string(key)] {
-			t.Fatalf("%s is made twice", key)
+			t.Fatalf("key %s was generated twice", key)
 		}
 		seen[string(key)] = true
 		for _, word := range []string{"customer", "basket", "visit", "stock", "depot"} {
 			if bytes.Contains(key, []byte(word)) {
-				t.Fatalf("%s contains %q", key, word)
+				t.Fatalf("key %s contains %q, a word from the original keys", key, word)
 			}
 		}
 		for size, kind := range map[int]int{200: 0, 1000: 1, 40: 2} {
@@ -121,9 +121,9 @@ func TestTagsAreShared(t *testing.T) {
 		}
 	}
 	if !maps.Equal(oldSlots, newSlots) {
-		t.Errorf("%d slots for %d, or other numbers of keys in them", len(newSlots), len(oldSlots))
+		t.Errorf("per-slot key counts differ: the new keys use %d slots, the old ones %d", len(newSlots), len(oldSlots))
 	}
 	if a, b := slices.Sorted(maps.Values(oldTags)), slices.Sorted(maps.Values(newTags)); !slices.Equal(a, b) {
-		t.Errorf("tags of %v keys for %v", b, a)
+		t.Errorf("keys per tag: got %v, want %v", b, a)
 	}
 }

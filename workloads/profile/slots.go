@@ -15,15 +15,15 @@ import (
 	"slotbench/workloads"
 )
 
-// maxSlotBytes limits the length of all descriptions of slots in the workload.
+// maxSlotBytes limits the total length of the slot lists in the workload.
 // The templates with the most tagged keys are described first.
 const maxSlotBytes = workloads.MaxNumberBytes / 2
 
-// Two templates are assumed to use the same hash tags if the part that they
-// have in common reaches one of these limits. The first limit applies to the
-// keys on known tags. It is low, because the workload keeps different known
-// tags apart in any case. The second limit applies to the estimated number of
-// all tags, whose names are unknown.
+// Two templates are assumed to use the same hash tags if their overlap reaches
+// one of these thresholds. The first applies to the keys that have known tags.
+// It is low, because the workload keeps different known tags apart in any case.
+// The second applies to the estimated total number of tags, whose names are
+// unknown.
 const (
 	sharedKeysPart = 0.01
 	sharedTagsPart = 0.5
@@ -99,8 +99,8 @@ func layTags(groups []map[sketch.ID]float64) *tagLayout {
 	return l
 }
 
-// knownTags returns the number of keys of each known tag of a group. A tag is
-// known if its counted keys exceed twice the error of the sketch.
+// knownTags returns the key count for each known tag in a group. A tag is
+// known if its key count exceeds twice the sketch's error.
 func knownTags(t *template.Stats) map[sketch.ID]float64 {
 	known := map[sketch.ID]float64{}
 	if t.Spread == nil || t.Spread.Tags == nil {
@@ -191,8 +191,8 @@ const (
 	maxEmptyRun = 3 // largest number of consecutive slots without keys that are written one by one
 )
 
-// cell writes the number of keys of each tag in a slot. After these tags, it
-// writes restTags further tags that share rest keys.
+// cell writes the number of keys of each tag in a slot. It then writes restTags
+// more tags, whose key counts add up to rest.
 func (w *cellWriter) cell(s int, tags []uint64, rest, restTags uint64) {
 	var cell []byte
 	term := func(keys, tags uint64) {

@@ -18,7 +18,7 @@ type lines struct {
 	number int64
 }
 
-// next returns the next line without its end.
+// next returns the next line without its line terminator.
 func (l *lines) next() ([]byte, error) {
 	l.number++
 	line, err := l.in.ReadSlice('\n')

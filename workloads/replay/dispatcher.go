@@ -21,10 +21,10 @@ type dispatcher struct {
 	trace  *Trace
 	quit   <-chan struct{} // closed when the replay is stopped
 	random rand.PCG
-	seen   []uint64 // hashes of the keys that were written or read lately; nil if they are not needed
+	seen   []uint64 // hashes of the keys that were written or read recently; nil if they are not needed
 
 	begun       bool
-	first, last int64 // times of the first and the last operation on the trace's clock
+	first, last int64 // trace timestamps of the first and the latest operation
 	tick        int64
 
 	held    []held
@@ -33,11 +33,11 @@ type dispatcher struct {
 	bytes   []byte
 	offsets []int64
 
-	number       uint64 // number of the last request
+	number       uint64 // sequence number of the latest request
 	due          int64
 	batches      []*batch // one for each stream; nil if it is empty
 	pending      int      // number of requests since the last flush
-	pendingOwn   int      // number of these requests for streams of this machine
+	pendingOwn   int      // how many of the pending requests are for this machine's streams
 	pendingBytes int      // size of their commands in bytes
 
 	render renderer
@@ -57,8 +57,8 @@ type span struct{ from, to int }
 
 var errStopped = errors.New("stopped")
 
-// take holds an operation. If the operation begins a new tick, take first emits
-// the operations of the previous tick.
+// take buffers an operation in d.held. If the operation begins a new tick, take
+// first emits the operations of the previous tick.
 func (d *dispatcher) take(e *entry) error {
 	nanos := e.nanos
 	if !d.begun {
@@ -107,8 +107,8 @@ func (d *dispatcher) take(e *entry) error {
 	return nil
 }
 
-// emit makes the requests of all held operations. next is the time of the next
-// operation.
+// emit makes the requests of all held operations. next is the timestamp of the
+// next operation.
 func (d *dispatcher) emit(next int64) error {
 	if len(d.held) == 0 {
 		return nil
@@ -149,9 +149,9 @@ func (t *Trace) due(start, offset int64) int64 {
 	return min(after, maxNanos)
 }
 
-// spread distributes the held operations over their tick in their order, either
-// evenly or at the random times of independent arrivals. The random times are
-// the partial sums of exponential gaps, scaled to the tick.
+// spread distributes the held operations over their tick, keeping their order.
+// They are spaced either evenly or randomly, like independent arrivals. The
+// random times are the partial sums of exponential gaps, scaled to the tick.
 func (d *dispatcher) spread(length int64) {
 	n := len(d.held)
 	d.offsets = d.offsets[:0]
@@ -184,8 +184,8 @@ func (d *dispatcher) exponential() float64 {
 	return -math.Log(1 - float64(d.random.Uint64()>>11)*0x1p-53)
 }
 
-// dispatch makes the requests for one copy of an operation. number is the number of
-// the copy.
+// dispatch makes the requests for one copy of an operation. number is the
+// copy's index.
 func (d *dispatcher) dispatch(h *held, number int) error {
 	why := d.render.keysOf(d, h, number)
 	if why != "" {
@@ -235,15 +235,15 @@ func (d *dispatcher) remove(h *held) error {
 // remember adds a key to the table of recently seen keys. It reports whether
 // the key was already there.
 func (d *dispatcher) remember(key []byte) bool {
-	// The hash is mixed, because its low bits choose the place in the table.
-	mixed := hash.SplitMix(hash.FNV1a(key)) | 1 // 0 marks an empty place
+	// The hash is mixed, because its low bits select the table entry.
+	mixed := hash.SplitMix(hash.FNV1a(key)) | 1 // 0 marks an empty entry
 	place := &d.seen[mixed%seenKeys]
 	known := *place == mixed
 	*place = mixed
 	return known
 }
 
-// add adds a request to the batch of its stream, unless another machine makes
+// add adds a request to the batch of its stream, unless another machine runs
 // that stream. If h is not nil, add renders its command; otherwise the command
 // is already rendered.
 func (d *dispatcher) add(op uint8, write bool, h *held) error {
@@ -295,7 +295,8 @@ func (d *dispatcher) flush() error {
 	return nil
 }
 
-// read reads the trace until it ends or ctx does. It runs in its own goroutine.
+// read reads the trace until it ends or ctx is done. It runs in its own
+// goroutine.
 func (t *Trace) read(ctx context.Context) {
 	d := &dispatcher{trace: t, quit: ctx.Done(), batches: make([]*batch, len(t.streams))}
 	d.random.Seed(t.options.Seed, uint64(0x7265706C6179)) // the constant gives a random sequence that nothing else uses
@@ -321,7 +322,7 @@ func (t *Trace) read(ctx context.Context) {
 	t.becomeReady()
 }
 
-// readTrace reads one trace. It returns errEnough at Options.Limit.
+// readTrace reads one trace. It returns errEnough when it reaches Options.Limit.
 func (d *dispatcher) readTrace(in *input) error {
 	d.trace.mu.Lock()
 	d.trace.counts.Format = in.format

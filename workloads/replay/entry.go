@@ -8,7 +8,7 @@ import (
 
 // entry is one operation of a trace.
 type entry struct {
-	nanos  int64    // time on the trace's clock
+	nanos  int64    // timestamp in the trace
 	repeat int      // number of identical operations, at least 1
 	write  bool     // whether the operation changes a key
 	name   string   // name in reports
@@ -26,7 +26,7 @@ type entry struct {
 // next entry. Any other error ends the reading.
 type parser interface {
 	next(e *entry) error
-	// where returns the place of the last entry, such as "line 7".
+	// where returns the position of the last entry, such as "line 7".
 	where() string
 	// tickNanos returns the resolution of the trace's clock.
 	tickNanos() int64
@@ -75,8 +75,9 @@ type cacheOp struct {
 	value  bool   // whether the command has a value of the recorded size
 }
 
-// cacheOps maps the operations of cache traces. Redis has neither cas nor
-// prepend: a cas becomes a SET, and a prepend becomes an APPEND.
+// cacheOps maps the operations of cache traces to Redis commands. Redis has
+// neither cas nor prepend: a cas becomes a SET, and a prepend becomes an
+// APPEND.
 var cacheOps = [unpack.Ops]cacheOp{
 	unpack.Get:      {word: wordGet},
 	unpack.Gets:     {word: wordGet},

@@ -17,7 +17,7 @@ import (
 // The arguments are replayed as they are.
 type monitorTrace struct {
 	lines
-	begun bool   // whether a line was an operation, or should have been one
+	begun bool   // whether the preamble is over
 	text  []byte // text of the arguments
 	name  []byte
 
@@ -56,14 +56,14 @@ func (m *monitorTrace) parse(line []byte, e *entry) error {
 	}
 	nanos, ok := unpack.Nanos(l.Stamp)
 	if !ok {
-		return faultf("%s is no time in seconds", snippet(l.Stamp))
+		return faultf("%s is not a timestamp in seconds", snippet(l.Stamp))
 	}
 	e.nanos, e.repeat, e.value, e.valueBytes = nanos, 1, 0, 0
 	m.text = append(m.text[:0], l.Arguments...)
 	e.args, ok = resp.SplitWords(m.text, e.args[:0])
 	switch {
 	case !ok || len(e.args) == 0:
-		return faultf("a quote is not closed, or no space is behind it: %s", snippet(l.Arguments))
+		return faultf("a quote is not closed, or is not followed by a space: %s", snippet(l.Arguments))
 	case len(e.args) > MaxArguments:
 		return faultf("more than %d arguments", MaxArguments)
 	}
@@ -104,7 +104,8 @@ func (m *monitorTrace) fillEntry(l *unpack.Monitor, e *entry) error {
 	return nil
 }
 
-// refusedCommands holds commands that are not replayed, with the reasons.
+// refusedCommands maps each reason for not replaying a command to the commands
+// it applies to.
 var refusedCommands = map[string]string{
 	"blocks its connection": `BLPOP BRPOP BLMOVE BRPOPLPUSH BLMPOP BZPOPMIN BZPOPMAX BZMPOP XREAD XREADGROUP WAIT WAITAOF`,
 	"pub/sub":               `SUBSCRIBE UNSUBSCRIBE PSUBSCRIBE PUNSUBSCRIBE SSUBSCRIBE SUNSUBSCRIBE PUBLISH SPUBLISH PUBSUB`,
@@ -115,7 +116,7 @@ var refusedCommands = map[string]string{
 	"belongs to its connection": `ASKING AUTH CLIENT ECHO HELLO PING QUIT READONLY READWRITE RESET SELECT`,
 }
 
-// refusals holds all commands that are not replayed, with the reasons.
+// refusals maps each command that is not replayed to the reason.
 var refusals = func() map[string]string {
 	all := map[string]string{}
 	for why, names := range refusedCommands {
@@ -126,8 +127,9 @@ var refusals = func() map[string]string {
 	return all
 }()
 
-// keysOf looks up a command by its name, which is in capitals, and appends the
-// positions of its keys in ascending order. The error is a skip or a fault.
+// keysOf looks up a command by its name, which must be in upper case, and
+// appends the positions of its keys in ascending order. The error is a skip or
+// a fault.
 func keysOf(args [][]byte, found []keyspec.Key) (*keyspec.Command, []keyspec.Key, error) {
 	if why := refusals[string(args[0])]; why != "" {
 		return nil, found, skip(why)

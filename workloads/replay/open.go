@@ -15,8 +15,8 @@ import (
 	"slotbench/internal/keys/unpack"
 )
 
-// sniffBytes is the number of bytes from the beginning of a trace that are used
-// to recognise its format. It is small, because a pipe may be slow.
+// sniffBytes is how many leading bytes of a trace are used to recognise its
+// format. It is small, because a pipe may be slow.
 const sniffBytes = 4 << 10
 
 // input is one trace of a file. An archive may contain several.
@@ -24,10 +24,10 @@ type input struct {
 	parser
 	name    string
 	format  string
-	untimed bool // whether the trace contains no times, so that only the order of its operations is known
+	untimed bool // whether the trace contains no timestamps, so that only the order of its operations is known
 }
 
-// errUntimed is returned for a trace without times that should be replayed at
+// errUntimed is returned when a trace without timestamps is to be replayed at
 // its recorded speed.
 var errUntimed = errors.New("the trace has no times (Meta's have had them since 2024): send its operations in their order, as fast as possible, with --speed 0")
 
@@ -76,9 +76,10 @@ func (o *Options) eachTrace(ctx context.Context, name string, use func(*input) e
 	}
 }
 
-// interruptible returns a reader of in that returns errStopped when ctx ends,
-// even if in blocks forever, as a pipe or a terminal may. A goroutine reads in.
-// After the end of ctx, it exits as soon as its current read returns.
+// interruptible wraps a reader so that reads return errStopped once ctx is
+// done, even if the underlying reader blocks forever, as a pipe or a terminal
+// may. A goroutine does the reading. Once ctx is done, that goroutine exits as
+// soon as its current read returns.
 func interruptible(ctx context.Context, in io.Reader) io.Reader {
 	r, w := io.Pipe()
 	context.AfterFunc(ctx, func() { w.CloseWithError(errStopped) })
@@ -96,7 +97,7 @@ func (in *input) openParser(reader *bufio.Reader) error {
 	if len(head) == 0 && err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
-	if in.format == Oracle || in.format == Auto && looksOracle(in.name, head) {
+	if in.format == Oracle || in.format == Auto && looksLikeOracle(in.name, head) {
 		in.format, in.parser = Oracle, &oracleTrace{in: reader}
 		return nil
 	}
@@ -125,9 +126,9 @@ func (in *input) openParser(reader *bufio.Reader) error {
 	return nil
 }
 
-// looksOracle reports whether the name or the content indicates an oracleGeneral
-// trace.
-func looksOracle(name string, head []byte) bool {
+// looksLikeOracle reports whether the name or the content indicates an
+// oracleGeneral trace.
+func looksLikeOracle(name string, head []byte) bool {
 	return strings.Contains(strings.ToLower(filepath.Base(name)), "oraclegeneral") || unpack.IsOracleGeneral(head)
 }
 
@@ -157,8 +158,7 @@ func Rereadable(name string) bool {
 	return name != "-" && (err != nil || info.Mode().IsRegular() || info.IsDir())
 }
 
-// linesTried limits how many invalid lines may come first when the format of a
-// trace is recognised.
+// linesTried limits how many invalid leading lines format detection skips.
 const linesTried = 20
 
 // Recognised reports whether a file's name or content identifies it as a trace.
@@ -173,7 +173,7 @@ func Recognised(name string) bool {
 
 // maxChecked limits how much of a file Check reads: it looks for an operation
 // that can be replayed among the first maxChecked lines or operations. If the
-// file is longer, it assumes that one follows.
+// file is longer, it assumes that such an operation comes later.
 const maxChecked = 100_000
 
 // Check reads the beginning of every file that can be opened again. It returns

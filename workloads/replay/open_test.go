@@ -34,7 +34,7 @@ func TestCheckFindsTracesWithoutOperations(t *testing.T) {
 		o.Files = append(o.Files, good)
 		if c.format == Twitter {
 			if err := o.Check(); err != nil {
-				t.Errorf("%s beside a good one: %v", c.name, err)
+				t.Errorf("%s trace together with a valid trace: got error %v, want none", c.name, err)
 			}
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // a value that the stream makes when it sends the request, and a tail.
 type renderer struct {
 	slot       slot.Slot
-	keyBytes   []byte // keys of the copy, one after the other
+	keyBytes   []byte // keys of the current copy, concatenated
 	ends       []int
 	head, tail []byte
 	keyAt      int
@@ -21,7 +21,7 @@ type renderer struct {
 	valueBytes int // -1 if there is no value
 }
 
-// key returns the i-th key of the present copy.
+// key returns the i-th key of the current copy.
 func (r *renderer) key(i int) []byte {
 	from := 0
 	if i > 0 {

@@ -2,10 +2,10 @@
 // traces as CSV (Twitter's, Meta's), libCacheSim's oracleGeneral, and the
 // output of MONITOR. Files may be plain, gzip or zstd.
 //
-// A trace of any length needs the same memory: one goroutine reads the trace,
-// and waits while a queue of limited size is full. If the goroutine is too
-// slow, requests have due times in the past. The package opens no socket and
-// reads no clock.
+// Memory use does not depend on the length of the trace: one goroutine reads
+// the trace, and waits while a queue of limited size is full. If the goroutine
+// is too slow, requests have due times in the past. The package opens no socket
+// and reads no clock.
 package replay
 
 import (
@@ -39,10 +39,10 @@ const (
 	flushBytes      = 1 << 20
 	maxTickRecords  = 1 << 16 // largest number of operations that are spread over a tick together
 	maxTickBytes    = 16 << 20
-	maxCopyGapNanos = int64(1e9)     // longest time over which the copies of an operation are spread
-	pollNanos       = int64(1e6)     // time between two attempts of a stream that waits for the reader
-	maxNanos        = int64(1) << 61 // largest time in a trace: 73 years
-	seenKeys        = 1 << 20        // number of recently seen keys whose hashes are kept, so that each key is filled or removed only once
+	maxCopyGapNanos = int64(1e9)     // longest interval over which the copies of an operation are spread
+	pollNanos       = int64(1e6)     // polling interval of a stream that waits for the reader
+	maxNanos        = int64(1) << 61 // largest due time: 73 years
+	seenKeys        = 1 << 20        // how many hashes of recently seen keys are kept, so that each key is filled or removed only once
 )
 
 // The formats of traces.
@@ -57,9 +57,10 @@ const (
 // Formats returns the names of the formats.
 func Formats() []string { return []string{Auto, Twitter, Meta, Oracle, Monitor} }
 
-// Options configures a replay. Zero means the default that a field names.
+// Options configures a replay. A zero field means the default given in its
+// comment.
 type Options struct {
-	Files   []string  // in the order of their recorded times; "-" means Stdin
+	Files   []string  // in chronological order; "-" means Stdin
 	Stdin   io.Reader // read for the name "-"
 	Format  string    // default: Auto
 	Speed   float64   // factor for the recorded speed; 0 means as fast as possible
@@ -100,7 +101,7 @@ func (o *Options) Validate() error {
 	return nil
 }
 
-// Counts holds the progress and the faults of a replay.
+// Counts holds the progress and the error counts of a replay.
 type Counts struct {
 	Format     string           // recognised format
 	Read       int64            // number of operations in the trace, including skipped ones
@@ -108,10 +109,10 @@ type Counts struct {
 	Skipped    map[string]int64 // number of operations that are not replayed, by reason
 	Bad        int64            // number of invalid lines
 	Faults     []string         // file, line and reason of the first invalid lines
-	OutOfOrder int64            // number of operations with an earlier time than the previous operation; they are sent together with the previous one
+	OutOfOrder int64            // number of operations timestamped earlier than the previous operation; they are sent together with that operation
 	Crowded    int64            // number of ticks with too many operations to spread them evenly
 	Late       int64            // number of requests that were read after they were due
-	LateNanos  int64            // the largest delay of these requests was at least this long
+	LateNanos  int64            // longest delay of a late request (a lower bound)
 	SpanNanos  int64            // recorded time between the first and the last operation
 	Ended      bool             // whether the trace has reached its end or Limit
 }
@@ -121,8 +122,8 @@ type Trace struct {
 	options Options
 	cluster bool
 	removal bool // whether the replay deletes the keys that the trace writes, instead of writing them
-	index   int  // number of this machine, if several machines divide the streams
-	of      int  // number of machines that divide the streams; 0: this machine makes all streams
+	index   int  // index of this machine, if several machines divide the streams
+	of      int  // number of machines that divide the streams; 0: this machine runs all streams
 	taken   bool // whether Take was called
 	streams []*Stream
 
@@ -202,7 +203,7 @@ func (t *Trace) Stop() {
 	}
 }
 
-// Streams returns the logical streams that this machine makes. All operations on
+// Streams returns the logical streams that this machine runs. All operations on
 // a slot go to the same stream, so that operations on a key keep their order.
 func (t *Trace) Streams() []*Stream {
 	var own []*Stream

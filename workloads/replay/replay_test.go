@@ -49,7 +49,7 @@ func write(t *testing.T, name string, content []byte) string {
 }
 
 // play replays a trace like an open loop that is never late. It returns the
-// requests in the order of their due times. If the trace has no times, it
+// requests in the order of their due times. If the trace has no timestamps, it
 // returns them in the order of the operations.
 func play(t *testing.T, trace *Trace, streams int, cluster bool) []sent {
 	t.Helper()
@@ -79,7 +79,7 @@ func play(t *testing.T, trace *Trace, streams int, cluster bool) []sent {
 		if len(r.Frame) > 0 {
 			all = append(all, sent{dues[i], r.Seq, trace.Ops()[r.Op], string(r.Frame), string(r.Key()), r.Write, r.Stream})
 			if r.Slot != slot.Of(r.Key()) {
-				t.Fatalf("slot %d of key %q, want %d", r.Slot, r.Key(), slot.Of(r.Key()))
+				t.Fatalf("got slot %d for key %q, want %d", r.Slot, r.Key(), slot.Of(r.Key()))
 			}
 		}
 		if schedules[i] != nil {
@@ -96,7 +96,7 @@ func words(t *testing.T, frame string) []string {
 	var reader resp.CommandReader
 	args, size, err := reader.Next([]byte(frame), nil)
 	if err != nil || size != len(frame) {
-		t.Fatalf("frame %q: %d bytes, %v", frame, size, err)
+		t.Fatalf("frame %q is not exactly one command: parsed %d bytes, error %v", frame, size, err)
 	}
 	var all []string
 	for _, arg := range args {
@@ -128,7 +128,7 @@ func TestTwitterOperations(t *testing.T) {
 	for i, s := range play(t, trace, 4, true) {
 		got = append(got, short(words(t, s.frame)))
 		if tick := int64(i) * 1e9; s.due < tick || s.due >= tick+1e9 {
-			t.Errorf("%s is due at %d", got[i], s.due)
+			t.Errorf("%s is due at %d, outside its recorded second", got[i], s.due)
 		}
 	}
 	want := []string{"GET a", "SET b <30> EX 60", "SET b <30> NX", "SET b <30> XX EX 9", "SET b <30>", "APPEND b <30>", "APPEND b <30>",
@@ -137,15 +137,15 @@ func TestTwitterOperations(t *testing.T) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 	if c, err := trace.Counts(); err != nil || c.Read != 12 || c.Dealt != 12 || !c.Ended || c.Format != Twitter || c.SpanNanos != 11e9 {
-		t.Errorf("%+v, %v", c, err)
+		t.Errorf("unexpected counts or error: %+v, %v", c, err)
 	}
 }
 
 func TestMetaOperations(t *testing.T) {
 	for name, text := range map[string]string{
-		"with a header": "op_time,key,key_size,op,op_count,size,cache_hits,ttl,usecase,sub_usecase\n5,77,4,GET,2,10,1,0,3,4\n6,78,2,SET_LEASE,1,40,0,3600,3,4\n7,78,2,DELETE,1,0,0,0,3,4\n",
-		"without":       "5,77,4,GET,2,10,1,0,3,4\n6,78,2,SET_LEASE,1,40,0,3600,3,4\n7,78,2,DELETE,1,0,0,0,3,4\n",
-		"other columns": "op_time,op,key,size,key_size,op_count,ttl\n5,GET,77,10,4,2,0\n6,SET_LEASE,78,40,2,1,3600\n7,DELETE,78,0,2,1,0\n",
+		"with a header":     "op_time,key,key_size,op,op_count,size,cache_hits,ttl,usecase,sub_usecase\n5,77,4,GET,2,10,1,0,3,4\n6,78,2,SET_LEASE,1,40,0,3600,3,4\n7,78,2,DELETE,1,0,0,0,3,4\n",
+		"without a header":  "5,77,4,GET,2,10,1,0,3,4\n6,78,2,SET_LEASE,1,40,0,3600,3,4\n7,78,2,DELETE,1,0,0,0,3,4\n",
+		"different columns": "op_time,op,key,size,key_size,op_count,ttl\n5,GET,77,10,4,2,0\n6,SET_LEASE,78,40,2,1,3600\n7,DELETE,78,0,2,1,0\n",
 	} {
 		trace := New(Options{Files: []string{write(t, "t.csv", []byte(text))}, Speed: 2})
 		var got []string
@@ -156,22 +156,22 @@ func TestMetaOperations(t *testing.T) {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 		if c, _ := trace.Counts(); c.Format != Meta || c.Bad > 0 {
-			t.Errorf("%s: %+v", name, c)
+			t.Errorf("%s: got %+v, want format meta and no bad lines", name, c)
 		}
 	}
 }
 
-// TestUntimedTrace checks that the operations of a trace without times are sent
-// in order, as fast as possible.
+// TestUntimedTrace checks that the operations of a trace without timestamps are
+// sent in order, as fast as possible.
 func TestUntimedTrace(t *testing.T) {
 	for _, header := range []string{"", "key,op,size,op_count,key_size,ttl\n"} {
 		path := write(t, "t.csv", []byte(header+"77,GET,10,2,4,0\n78,SET,40,1,2,60\n78,DELETE,0,1,2,0\n"))
 		o := Options{Files: []string{path}, Speed: 1}
 		if err := o.Check(); err == nil || !strings.Contains(err.Error(), "--speed 0") {
-			t.Errorf("%q at its own speed: %v", header, err)
+			t.Errorf("header %q: Check at speed 1 returned %v; want an error that suggests --speed 0", header, err)
 		}
 		if err := New(o).Start(t.Context(), 1, false); err == nil || !strings.Contains(err.Error(), "--speed 0") {
-			t.Errorf("%q started: %v", header, err)
+			t.Errorf("header %q: Start at speed 1 returned %v; want an error that suggests --speed 0", header, err)
 		}
 		o.Speed = 0
 		if err := o.Check(); err != nil {
@@ -227,18 +227,18 @@ func TestCompressedOracle(t *testing.T) {
 			}
 		}
 		if len(got) != 3070 || fills != 70 {
-			t.Errorf("%s: %d requests, %d of them fill", name, len(got), fills)
+			t.Errorf("%s: %d requests, %d of them fills; want 3070 and 70", name, len(got), fills)
 		}
 		if first == nil {
 			first = got
 		} else if !slices.Equal(first, got) {
-			t.Errorf("%s: other requests", name)
+			t.Errorf("%s: requests differ from the first file's", name)
 		}
 	}
 }
 
 // TestSavedTraces checks that a trace is recognised by its content, even in an
-// archive, in UTF-16, or after messages of redis-cli.
+// archive, in UTF-16, or after messages from redis-cli.
 func TestSavedTraces(t *testing.T) {
 	log := "Warning: Using a password with '-a' is not safe.\nOK\n1.5 [0 a:1] \"SET\" \"k\" \"v\"\n2.5 [0 a:1] \"GET\" \"k\"\n"
 	utf16 := []byte("\xff\xfe")
@@ -274,11 +274,11 @@ func TestSavedTraces(t *testing.T) {
 		trace := New(Options{Files: []string{path}, Format: Auto, Seed: 4})
 		got := play(t, trace, 2, false)
 		if counts, _ := trace.Counts(); len(got) != test.requests || counts.Format != test.format || counts.Bad > 0 || !Recognised(path) {
-			t.Errorf("%s: %d requests of %d, %+v", test.name, len(got), test.requests, counts)
+			t.Errorf("%s: got %d requests, want %d and a recognised format without bad lines; counts: %+v", test.name, len(got), test.requests, counts)
 		}
 	}
 	if err := (&Options{Files: []string{write(t, "page", []byte("<html><title>Sign in</title>"))}}).Check(); err == nil || !strings.Contains(err.Error(), "Sign in") {
-		t.Errorf("a page: %v", err)
+		t.Errorf("HTML page: got error %v, want one that quotes the page", err)
 	}
 }
 
@@ -312,7 +312,7 @@ func TestMonitorArguments(t *testing.T) {
 	}
 	c, _ := trace.Counts()
 	if len(c.Skipped) != 7 || c.Bad != 1 || !strings.Contains(c.Faults[0], "line 12: a quote is not closed") {
-		t.Errorf("%+v", c)
+		t.Errorf("unexpected counts: %+v", c)
 	}
 }
 
@@ -338,7 +338,7 @@ func TestSameSeedSameBytes(t *testing.T) {
 		last := map[string]sent{}
 		for i, s := range all {
 			if before, ok := last[s.key]; ok && (before.stream != s.stream || before.due > s.due) {
-				t.Fatalf("key %s: request %d of stream %d at %d after one of stream %d at %d", s.key, s.seq, s.stream, s.due, before.stream, before.due)
+				t.Fatalf("key %s changed stream or order: request %d is on stream %d, due at %d; the previous one was on stream %d, due at %d", s.key, s.seq, s.stream, s.due, before.stream, before.due)
 			}
 			last[s.key] = s
 			all[i].stream = 0
@@ -347,10 +347,10 @@ func TestSameSeedSameBytes(t *testing.T) {
 	}
 	one := requests(7, 1)
 	if len(one) != 40_000 {
-		t.Fatalf("%d requests", len(one))
+		t.Fatalf("got %d requests, want 40000", len(one))
 	}
 	if !slices.Equal(one, requests(7, 64)) {
-		t.Error("other requests with 64 streams than with one")
+		t.Error("the requests with 64 streams differ from those with one stream")
 	}
 	other := requests(8, 64)
 	same := 0
@@ -360,23 +360,23 @@ func TestSameSeedSameBytes(t *testing.T) {
 		}
 	}
 	if same > len(one)/100 {
-		t.Errorf("%d of %d requests are the same under another seed", same, len(one))
+		t.Errorf("%d of %d requests are the same with a different seed", same, len(one))
 	}
 }
 
 // TestMoreThanTheQueueHolds replays a trace that is larger than the queue. One
 // of the streams gets all requests, the others none.
 func TestMoreThanTheQueueHolds(t *testing.T) {
-	for name, speed := range map[string]float64{"in time": 1, "as fast as possible": 0} {
+	for name, speed := range map[string]float64{"at recorded speed": 1, "as fast as possible": 0} {
 		lines := bytes.Repeat([]byte("0,{x}a,4,0,1,get,0\n"), queuedRecords+70_000)
 		trace := New(Options{Files: []string{write(t, "t.csv", lines)}, Speed: speed})
 		got := play(t, trace, 3, true)
 		if len(got) != queuedRecords+70_000 {
-			t.Errorf("%s: %d requests", name, len(got))
+			t.Errorf("%s: got %d requests, want one for each line", name, len(got))
 		}
 		for i := range got {
 			if got[i].due >= 1e9 || got[i].seq != uint64(i+1) {
-				t.Fatalf("%s: request %d is due at %d", name, got[i].seq, got[i].due)
+				t.Fatalf("%s: request %d, due at %d, is out of sequence or not within the first second", name, got[i].seq, got[i].due)
 			}
 		}
 	}
@@ -390,38 +390,38 @@ func TestLateReader(t *testing.T) {
 		t.Fatal(err)
 	}
 	trace.Stop()
-	trace.ended.Store(false) // as if the reader still waited for input
+	trace.ended.Store(false) // as if the reader were still waiting for input
 	s := trace.Streams()[0]
 	schedule := s.Schedule()
 	var r request.Request
 	first := schedule.Next()
 	if !s.Next(&r) || len(r.Frame) == 0 {
-		t.Fatal("no first request")
+		t.Fatal("Next did not return the first request")
 	}
 	polled := schedule.Next()
 	for range 5 {
 		if !s.Next(&r) || len(r.Frame) != 0 {
-			t.Fatal("a request that was not read")
+			t.Fatal("want an empty request from Next, because the reader has supplied no more")
 		}
 		polled = schedule.Next()
 	}
 	if polled < first+5*pollNanos {
-		t.Fatalf("asked again at %d", polled)
+		t.Fatalf("next poll is at %d, want at least 5 polling intervals after the first request", polled)
 	}
 	var late batch
 	late.add(&renderer{head: []byte("*1\r\n$4\r\nPING\r\n"), valueBytes: -1}, record{due: first + 1000, number: 2})
 	s.push(&late)
 	if !s.Next(&r) || len(r.Frame) != 0 {
-		t.Error("a request at a time that is not its own")
+		t.Error("want an empty request from Next until the schedule has returned the late request's due time")
 	}
 	if due := schedule.Next(); due != first+1000 {
-		t.Errorf("due at %d, want its own time %d", due, first+1000)
+		t.Errorf("due at %d, want the original due time %d", due, first+1000)
 	}
 	if !s.Next(&r) || len(r.Frame) == 0 {
-		t.Error("no late request")
+		t.Error("Next did not return the late request")
 	}
 	if c, _ := trace.Counts(); c.Late != 1 || c.LateNanos < 4*pollNanos {
-		t.Errorf("%+v", c)
+		t.Errorf("unexpected counts: %+v", c)
 	}
 }
 
@@ -429,11 +429,11 @@ func TestBadTraces(t *testing.T) {
 	bad := write(t, "t.csv", []byte("0,a,1,5,1,get,0\nx,a,1,5,1,get,0\n1,a,1,5,1,steal,0\n1,a,99999999,5,1,get,0\n2,a,1\n3,,0,5,1,get,0\n4,a,1,5,1,get,0\n1,a,1,5,1,get,0\n"))
 	trace := New(Options{Files: []string{bad}, Speed: 1})
 	if got := play(t, trace, 2, false); len(got) != 3 {
-		t.Errorf("%d requests", len(got))
+		t.Errorf("got %d requests, want 3", len(got))
 	}
 	c, err := trace.Counts()
 	if err != nil || c.Bad != 5 || c.OutOfOrder != 1 || len(c.Faults) != 5 {
-		t.Errorf("%+v, %v", c, err)
+		t.Errorf("unexpected counts or error: %+v, %v", c, err)
 	}
 	for i, want := range []string{`t.csv, line 2: "x" is no time`, `line 3: operation "steal"`, "line 4: key size 99999999, the limit", "line 5: 3 fields", "line 6: a key of 0 bytes"} {
 		if !strings.Contains(c.Faults[i], want) {
@@ -442,31 +442,31 @@ func TestBadTraces(t *testing.T) {
 	}
 	limited := New(Options{Files: []string{bad}, Speed: 1, MaxBad: 2})
 	if got := play(t, limited, 2, false); len(got) != 1 {
-		t.Errorf("%d requests before the limit of bad lines", len(got))
+		t.Errorf("got %d requests before the bad-line limit was exceeded, want 1", len(got))
 	}
 	if _, err := limited.Counts(); err == nil || !strings.Contains(err.Error(), "more than 2 bad lines") {
-		t.Errorf("%v", err)
+		t.Errorf("got error %v, want one about more than 2 bad lines", err)
 	}
 	header := New(Options{Files: []string{write(t, "t.csv", []byte("op_time,\n5,77,2,GET,1,10,1\n"))}, Format: Meta})
 	if got := play(t, header, 1, false); len(got) != 1 {
-		t.Errorf("%d requests behind a bad header", len(got))
+		t.Errorf("got %d requests after a bad header, want 1", len(got))
 	}
 	if c, _ := header.Counts(); c.Bad != 1 || !strings.Contains(c.Faults[0], "line 1: 2 fields") {
-		t.Errorf("%+v", c)
+		t.Errorf("unexpected counts: %+v", c)
 	}
 	torn := New(Options{Files: []string{write(t, "x.oracleGeneral", oracle(2, func(int) (uint32, uint64, uint32) { return 1, 2, 3 })[:40])}, Speed: 0})
 	if got := play(t, torn, 1, false); len(got) != 1 {
-		t.Errorf("%d requests of a torn trace", len(got))
+		t.Errorf("got %d requests from a truncated trace, want 1", len(got))
 	}
 	if c, _ := torn.Counts(); c.Bad != 1 || !strings.Contains(c.Faults[0], "offset 24: the last record has 16 bytes") {
-		t.Errorf("%+v", c)
+		t.Errorf("unexpected counts: %+v", c)
 	}
 	for want, file := range map[string]string{"no such file": "/none", "is not recognised": write(t, "p", []byte("hello\n")), "a directory": t.TempDir()} {
 		if err := New(Options{Files: []string{file}}).Start(t.Context(), 1, false); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", want, err)
+			t.Errorf("Start: want an error containing %q, got %v", want, err)
 		}
 		if err := (&Options{Files: []string{file}}).Check(); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: checked: %v", want, err)
+			t.Errorf("Check: want an error containing %q, got %v", want, err)
 		}
 	}
 }
@@ -479,7 +479,7 @@ func TestLimitAndSeveralFiles(t *testing.T) {
 		keys = append(keys, s.key)
 	}
 	if !slices.Equal(keys, []string{"a", "b", "c"}) {
-		t.Errorf("keys %q", keys)
+		t.Errorf("got keys %q, want a, b and c", keys)
 	}
 }
 
@@ -495,12 +495,12 @@ func TestRemovalCoversWrites(t *testing.T) {
 	}
 	for _, s := range play(t, trace.Removal(), 4, true) {
 		if args := words(t, s.frame); args[0] != "DEL" || len(args) != 2 || args[1] != s.key {
-			t.Fatalf("%q", args)
+			t.Fatalf("got %q, want a DEL of the request's key", args)
 		}
 		delete(written, s.key)
 	}
 	if len(written) > 0 {
-		t.Errorf("%d keys remain", len(written))
+		t.Errorf("%d written keys were not deleted", len(written))
 	}
 }
 
@@ -512,7 +512,7 @@ func TestStopWhileTheQueueIsFull(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c, _ := trace.Counts(); c.Ended {
-		t.Error("the whole trace is in the queue")
+		t.Error("the reader reached the end of the trace; want it blocked on a full queue")
 	}
 	trace.Stop()
 	trace.Stop()
@@ -528,11 +528,11 @@ func TestStopWhileAPipeIsIdle(t *testing.T) {
 	interrupted := errors.New("interrupted")
 	cancel(interrupted)
 	if err := trace.Start(ctx, 2, false); !errors.Is(err, interrupted) {
-		t.Errorf("%v", err)
+		t.Errorf("Start returned %v, want the cause of the cancellation", err)
 	}
 	trace.Stop()
 	if _, err := trace.Counts(); err != nil {
-		t.Errorf("%v", err)
+		t.Errorf("Counts returned error %v after Stop, want none", err)
 	}
 }
 
@@ -540,7 +540,7 @@ func TestOptionFaults(t *testing.T) {
 	err := (&Options{Format: "x", Speed: -1, Amplify: -1, Limit: -1, Prefix: "{"}).Validate()
 	for _, want := range []string{"no file", `format "x"`, "speed -1", "amplify -1", "limit -1", "brace"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v, want %q", err, want)
+			t.Errorf("got error %v, want %q", err, want)
 		}
 	}
 }
@@ -569,7 +569,7 @@ func FuzzTrace(f *testing.F) {
 			last := int64(0)
 			for r := s.head(); r != nil; r = s.head() {
 				if r.due < last {
-					t.Fatalf("due at %d after %d", r.due, last)
+					t.Fatalf("due time %d is earlier than the previous one, %d", r.due, last)
 				}
 				last = r.due
 				if r.valueBytes > 1<<16 {
@@ -578,7 +578,7 @@ func FuzzTrace(f *testing.F) {
 				}
 				var q request.Request
 				if !s.Next(&q) {
-					t.Fatal("no request")
+					t.Fatal("Next returned false although a request is queued")
 				}
 				args := words(t, string(q.Frame))
 				if !slices.Contains(args, string(q.Key())) {
@@ -614,16 +614,16 @@ func FuzzParsers(f *testing.F) {
 					continue
 				}
 				if e.repeat < 1 || e.repeat > MaxRepeat || e.nanos < 0 || e.valueBytes < 0 || len(e.keys) == 0 {
-					t.Fatalf("%T: %+v", p, e)
+					t.Fatalf("%T returned an invalid entry: %+v", p, e)
 				}
 				for _, k := range e.keys {
 					if k < 1 || k >= len(e.args) || k == e.value && e.value > 0 {
-						t.Fatalf("%T: key %d of %d arguments", p, k, len(e.args))
+						t.Fatalf("%T: invalid key index %d for %d arguments", p, k, len(e.args))
 					}
 				}
 			}
 			if err := p.next(&e); !errors.Is(err, io.EOF) {
-				t.Fatalf("%T does not end: %v", p, err)
+				t.Fatalf("%T: got %v after the end of the input, want io.EOF", p, err)
 			}
 		}
 	})

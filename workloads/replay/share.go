@@ -7,13 +7,13 @@ import (
 	"path/filepath"
 )
 
-// Share limits this trace to every of-th stream: the streams i with i modulo of
-// = index. Other machines make the other streams. Each machine reads the whole
-// trace, so that the requests do not depend on the number of machines. Call
-// Share before Start.
+// Share limits this trace to the streams i for which i%of == index. Other
+// machines run the other streams. Each machine reads the whole trace, so that
+// the requests do not depend on the number of machines. Call Share before
+// Start.
 func (t *Trace) Share(index, of int) { t.index, t.of = index, of }
 
-// owns reports whether this machine makes a stream.
+// owns reports whether this machine runs the given stream.
 func (t *Trace) owns(stream int) bool { return t.of == 0 || stream%t.of == t.index }
 
 // Reading holds the progress of a trace on one of the machines that share it.

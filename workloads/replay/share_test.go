@@ -24,19 +24,19 @@ func TestShare(t *testing.T) {
 				part.Share(index, of)
 				own := play(t, part, 64, true)
 				if len(own) == 0 || len(own) == len(want) || int(own[0].stream)%of != index {
-					t.Errorf("machine %d of %d sends %d of %d requests", index, of, len(own), len(want))
+					t.Errorf("machine %d of %d sends %d of %d requests; want some but not all, from its own streams", index, of, len(own), len(want))
 				}
 				got = append(got, own...)
 				all.Take(part.Reading())
 			}
 			slices.SortFunc(got, func(a, b sent) int { return cmp.Compare(a.seq, b.seq) })
 			if !slices.Equal(got, want) {
-				t.Errorf("speed %g: %d machines send other requests than one", speed, of)
+				t.Errorf("speed %g: the requests of %d machines differ from those of a single machine", speed, of)
 			}
 			ours, theirs := all.Reading(), alone.Reading()
 			ours.Counts.Late, ours.Counts.LateNanos, theirs.Counts.Late, theirs.Counts.LateNanos = 0, 0, 0, 0 // these depend on the speed of the reader
 			if !reflect.DeepEqual(ours, theirs) {
-				t.Errorf("%d machines have read %+v, one %+v", of, ours, theirs)
+				t.Errorf("%d machines together report %+v, but a single machine reports %+v", of, ours, theirs)
 			}
 		}
 	}
@@ -52,15 +52,15 @@ func TestFilesOfOtherMachines(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := Compare(files); err == nil || !strings.Contains(err.Error(), "has 7 bytes") {
-		t.Error(err)
+		t.Errorf("got error %v, want one about the different size", err)
 	}
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
 	if err := Compare(files); err == nil || !strings.Contains(err.Error(), "at the same path") {
-		t.Error(err)
+		t.Errorf("got error %v, want one about the missing file", err)
 	}
 	if _, err := (Options{Files: []string{"-"}}).Locate(); err == nil {
-		t.Error("other machines are to read this one's standard input")
+		t.Error("Locate accepted standard input; want an error, because other machines cannot read it")
 	}
 }

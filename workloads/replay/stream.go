@@ -62,13 +62,13 @@ type Stream struct {
 	number int32
 
 	mu    sync.Mutex
-	inbox []*batch // mu guards it
+	inbox []*batch // guarded by mu
 
 	batch       *batch
 	at          int
 	timed       bool  // whether the stream has a schedule
 	dueReturned bool  // whether the schedule has already returned the due time of the next request
-	polled      int64 // the last time at which the stream was told to try again later
+	polled      int64 // time of the latest poll that the schedule returned
 }
 
 var _ request.Source = (*Stream)(nil)
@@ -156,15 +156,15 @@ func (s *Stream) Next(r *request.Request) bool {
 	return true
 }
 
-// Values are parts of a pool of random bytes, as in other workloads.
+// Values are slices of a pool of random bytes, as in other workloads.
 const (
-	// maxNumberBytes is the largest length of values that are decimal numbers.
+	// maxNumberBytes is the size up to which values are generated as decimal numbers.
 	// The trace may increment such values, and any 18 digits fit into an
 	// integer.
 	maxNumberBytes = 18
-	// stampStream is the stream in the stamps of all values of a replay. The
-	// sequence in a stamp is the number of the request, so that stamps do not
-	// depend on the number of streams.
+	// stampStream is the stream number in every stamp of a replay. A stamp's
+	// sequence number is the request's number in the whole replay, so that stamps
+	// do not depend on the number of streams.
 	stampStream = 0
 )
 
