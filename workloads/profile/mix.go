@@ -45,8 +45,7 @@ func (m *mixture) add(in *workloads.Family, t *template.Stats, weight float64) {
 		m.order = append(m.order, in.Type)
 	}
 	writes := assumedWrites
-	if t.Writes > 0 {
-		m.split = true
+	if m.split && t.Ops > 0 {
 		writes = float64(t.Writes) / float64(t.Ops)
 	}
 	o.families = append(o.families, in.Name)

@@ -57,7 +57,7 @@ const (
 	maxSizeRanges = 24 // largest number of size ranges in a family
 )
 
-// assumedWrites is the share of writes if the input has no operations.
+// assumedWrites is the share of writes if the input shows no write.
 const assumedWrites = 0.1
 
 // overheadBytes is the approximate memory of a string in addition to its key and
@@ -95,6 +95,7 @@ func Fit(s Shape) *Fitted {
 		scale = float64(f.Spec.Keys) / float64(total)
 	}
 	mix := &mixture{ops: map[workloads.Type]*typeMix{}}
+	mix.split = slices.ContainsFunc(sums, func(t template.Stats) bool { return t.Writes > 0 })
 	known := lists.Map(sums, func(t template.Stats) map[sketch.ID]float64 { return knownTags(&t) })
 	spaces, layouts := tagSpaces(sums, known), map[int]*tagLayout{}
 	slotBytes, spare := maxSlotBytes, maxFamilies-len(sums)

@@ -127,3 +127,20 @@ func TestTagsAreShared(t *testing.T) {
 		t.Errorf("keys per tag: got %v, want %v", b, a)
 	}
 }
+
+// TestReadOnlyKeysGetNoWrites fits a log in which one kind of key is only read,
+// and another only written.
+func TestReadOnlyKeysGetNoWrites(t *testing.T) {
+	miner := template.New()
+	for i := range 1000 {
+		miner.Add(&keyset.Key{Text: fmt.Appendf(nil, "country:%d:name", i), Count: 1, HasOps: true, Ops: 3})
+		miner.Add(&keyset.Key{Text: fmt.Appendf(nil, "visit:%032x", uint64(i)*0x9E3779B97F4A7C15), Count: 1, HasOps: true, Ops: 1, Writes: 1})
+	}
+	weights := map[string]float64{}
+	for _, op := range Fit(Shape{Name: "fit", Templates: miner.Templates()}).Spec.Operations {
+		weights[op.Command] += *op.Weight
+	}
+	if share := weights["SET"] / (weights["SET"] + weights["GET"]); math.Abs(share-0.25) > 0.001 {
+		t.Errorf("%.3f of the operations are writes, want 0.25", share)
+	}
+}
