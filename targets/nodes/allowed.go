@@ -85,8 +85,11 @@ func (n node) missingRules(ctx context.Context, peer node, slots []slot.Slot) ([
 	}
 	for part := range slices.Chunk(slots, slotsAtOnce) {
 		commands, err := n.migrations(ctx, peer, part)
-		if err != nil || len(commands) == 0 {
+		if err != nil {
 			return nil, err
+		}
+		if len(commands) == 0 {
+			continue
 		}
 		if answers, err = n.queueAndDiscard(ctx, commands); err != nil {
 			return nil, err
