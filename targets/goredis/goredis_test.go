@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"sync"
 	"testing"
 	"time"
@@ -371,4 +372,19 @@ type broken struct{}
 func (broken) Next(r *request.Request) bool {
 	r.Frame, r.KeyAt, r.KeyLen = append(r.Frame[:0], "*2\r\n$3\r\nGET\r\n$1\r\n"...), 17, 0
 	return true
+}
+
+// TestReachMapsAddresses checks that a node whose announced address can't be
+// dialled does not count as gone while its mapped address accepts connections.
+func TestReachMapsAddresses(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	access := targets.Access{Reach: func(string) string { return listener.Addr().String() }}
+	r := &run{driver: &Driver{access: access, seen: []string{"an address without a port"}}}
+	if err := r.reach(soon(t)); err != nil {
+		t.Error(err)
+	}
 }

@@ -190,7 +190,7 @@ func (r *run) reach(ctx context.Context) (err error) {
 	dialer := net.Dialer{Timeout: r.driver.options.ConnectTimeout}
 	for _, addr := range r.driver.Nodes() {
 		var conn net.Conn
-		conn, err = dialer.DialContext(ctx, "tcp", addr)
+		conn, err = dialer.DialContext(ctx, "tcp", r.driver.access.Dial(addr))
 		if err == nil {
 			return conn.Close()
 		}
