@@ -2,6 +2,7 @@ package report
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 
@@ -31,14 +32,14 @@ const (
 
 // Files renders the record in every format: the HTML page, Markdown with its
 // pictures, and the formats of other tools. If some formats fail, it still
-// returns the other files, with an error that names the last failure.
+// returns the other files, with an error that names each failure.
 func Files(rec *results.Record, path string) ([]File, error) {
 	var files []File
 	var failed error
 	add := func(name string, write func(io.Writer) error) {
 		var out bytes.Buffer
 		if err := write(&out); err != nil {
-			failed = fmt.Errorf("%s: %w", name, err)
+			failed = errors.Join(failed, fmt.Errorf("%s: %w", name, err))
 			return
 		}
 		files = append(files, File{name, out.Bytes()})
@@ -60,7 +61,7 @@ func Files(rec *results.Record, path string) ([]File, error) {
 		}
 	}
 	if svg, err := slotMapFile(rec); err != nil {
-		failed = fmt.Errorf("slots.svg: %w", err)
+		failed = errors.Join(failed, fmt.Errorf("slots.svg: %w", err))
 	} else if svg != "" {
 		addPicture(sectionSkew, "slots", "Operations by slot", svg)
 	}
