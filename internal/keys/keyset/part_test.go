@@ -134,3 +134,24 @@ func TestPartOfABillionKeysIsSmall(t *testing.T) {
 		t.Errorf("the sums take %d bytes, want at most %d", packed.Len(), maxPartBytes)
 	}
 }
+
+// TestPartRankedByAnotherMeasure reads a part that had no room for all of its
+// hash tags. There must be a remark if the report ranks them differently.
+func TestPartRankedByAnotherMeasure(t *testing.T) {
+	s := readString(t, "{a}1\n{b}1\n", Options{})
+	s.Tags.most = 1 // as if a tag had been skipped
+	part, err := s.NewPart(true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var file strings.Builder
+	if err := partfile.Write(&file, part); err != nil {
+		t.Fatal(err)
+	}
+	for rank, want := range map[Measure]bool{Keys: false, Bytes: true} {
+		remarks := readString(t, file.String(), Options{RankTags: rank}).Remarks(5)
+		if got := strings.Contains(strings.Join(remarks, ""), "make it again with --by bytes"); got != want {
+			t.Errorf("ranked by %s: wrong remarks: %q", rank, remarks)
+		}
+	}
+}

@@ -161,6 +161,9 @@ func (s *Summary) addSums(p *partSums, partIDs *sketch.PartIDs) error {
 	if err != nil {
 		return err
 	}
+	if rank != s.Tags.rank && p.Tags.Error > 0 && len(notes) > 0 {
+		notes[0].Remark = fmt.Sprintf("a part keeps only its hash tags with the most %s, so tags with many %s may be missing: make it again with --by %[2]s", rank, s.Tags.rank)
+	}
 	p.Tags.Sums = reorder(reorder(p.Tags.Sums, rank), s.Tags.rank)
 	if err := p.Tags.AddTo(s.Tags.named, partIDs); err != nil {
 		return err
