@@ -205,8 +205,8 @@ func (c *foreignCluster) swap(state map[string]string, a, b int) {
 // them.
 func (c *foreignCluster) checkUserMoveKept(state map[string]string, s int) {
 	owner := c.view(0).Owner(slot.Slot(s))
-	if at := c.number(owner); at == "-1" || at == "2" {
-		c.t.Errorf("slot %d, which the user moved, is on server %s", s, at)
+	if at := c.number(owner); at != "1" {
+		c.t.Errorf("slot %d, which the user moved to server 1, is on server %s", s, at)
 	}
 	for i := range c.servers {
 		delete(state, fmt.Sprintf("server %d role", i))

@@ -70,7 +70,7 @@ func TestBusyScript(t *testing.T) {
 		t.Errorf("EVAL on the script's key replies %q, want BUSY", got)
 	}
 	if got := string(other.Do("KEYS", "*")); got != busy {
-		t.Logf("KEYS replies %q", got)
+		t.Errorf("KEYS replies %q, want BUSY", got)
 	}
 	if got := other.Text("SET", "elsewhere", "v"); got != "OK" {
 		t.Errorf("SET on another slot replies %q, want OK", got)

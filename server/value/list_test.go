@@ -59,7 +59,7 @@ func checkList(l *List, model []string) error {
 
 // listStep makes the same random change to a list and to its model, which is a
 // slice. It returns the new model, and a description of the change.
-func listStep(rnd *rand.Rand, l *List, model []string, text func() string) ([]string, string) {
+func listStep(t *testing.T, rnd *rand.Rand, l *List, model []string, text func() string) ([]string, string) {
 	n := len(model)
 	texts := func() (all [][]byte, want []string) {
 		for range 1 + rnd.IntN(4) {
@@ -110,7 +110,7 @@ func listStep(rnd *rand.Rand, l *List, model []string, text func() string) ([]st
 		removed := l.Remove([]byte(s), count)
 		left := removeFrom(model, s, count)
 		if removed != n-len(left) {
-			return left, fmt.Sprintf("Remove (returned %d, want %d)", removed, n-len(left))
+			t.Errorf("Remove returned %d, want %d", removed, n-len(left))
 		}
 		return left, "Remove"
 	}
@@ -158,7 +158,7 @@ func TestListAsASlice(t *testing.T) {
 		l, model := NewList(fill), []string{}
 		for step := range 600 {
 			var what string
-			model, what = listStep(rnd, l, model, text)
+			model, what = listStep(t, rnd, l, model, text)
 			if err := checkList(l, model); err != nil {
 				t.Fatalf("fill %d, seed %d, step %d, %s: %v", fill, seed, step, what, err)
 			}
