@@ -297,7 +297,7 @@ func (s *stream) drawNumber(kind argKind, e *elements) uint64 {
 }
 
 // many appends several keys of the drawn key's tag, each with a value if values
-// is true. It begins with the key after the drawn key. After the last key of
+// is true. It begins with the drawn key. After the last key of
 // the tag, it continues with the first.
 func (s *stream) many(r *request.Request, values bool, d *drawn) {
 	f := d.family

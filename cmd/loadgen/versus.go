@@ -55,7 +55,7 @@ func (o *versusOptions) register(f *pflag.FlagSet) {
 // its sides.
 func (o *versusOptions) registerComparison(f *pflag.FlagSet) {
 	o.registerNames(f)
-	f.DurationVar(&o.turns, "turns", 0, "with --vs, load the systems in turns of this length, as 50ms, so that the machine's noise meets all alike (default: whole runs take turns)")
+	f.DurationVar(&o.turns, "turns", 0, "with --vs, load the systems in turns of this length, as 50ms, so that the machine's noise affects all systems alike (default: whole runs take turns)")
 	f.StringVar(&o.primary, "primary", "", "with --vs, the `metric` that decides the conclusion (default: p99 of an open loop, throughput of a closed one)")
 	o.gateOptions.register(f)
 }

@@ -26,7 +26,7 @@ func newVersus(p *program) *cobra.Command {
 		Use:   "versus A B [C…]",
 		Short: "Compare systems in a minute, on a machine that others share",
 		Long: `versus loads two or more systems in turns of 10 ms, in random order, so that the
-noise of the machine meets all alike. It starts each of them again and again,
+machine's noise affects all of them alike. It restarts each of them many times,
 says how they differ and how sure that is, and ends early once that is clear.
 
 A system is a target as in "loadgen run --target", and may have flags of its own

@@ -32,7 +32,7 @@ func (in *input) readAOF(ctx context.Context, o *Options, workers []*worker) err
 		return err
 	}
 	p := &protocol{in: in.reader}
-	if looksRDB(head) {
+	if looksLikeRDB(head) {
 		if p.in, p.offset, err = in.preamble(ctx, o); err != nil {
 			return err
 		}
@@ -146,10 +146,10 @@ func (w *worker) countKeys(keys *aof.Keyspace) {
 // inlineTried is the largest number of lines that are checked for commands.
 const inlineTried = 50
 
-// looksInline reports whether every line is an inline command and most of the
+// looksLikeInline reports whether every line is an inline command and most of the
 // commands have keys. If there is only one line, the name of its command must
 // be in upper case, since "get well" may be a key.
-func looksInline(head []byte) bool {
+func looksLikeInline(head []byte) bool {
 	lines, wantedKey := 0, 0
 	var words [][]byte
 	for lines < inlineTried && len(head) > 0 {

@@ -103,25 +103,25 @@ type recogniser struct {
 // recognisers holds the formats in the order in which they are tried.
 var recognisers = []recogniser{
 	{Part, partfile.IsPart},
-	{AOF, looksPreamble},
-	{RDB, looksRDB},
-	{SlotStats, looksSlotStats},
-	{AOF, looksCommands},
+	{AOF, looksLikePreamble},
+	{RDB, looksLikeRDB},
+	{SlotStats, looksLikeSlotStats},
+	{AOF, looksLikeCommands},
 	{RESP, resp.LooksRESP},
-	{Monitor, looksMonitor},
+	{Monitor, looksLikeMonitor},
 	{Numbered, numberedLine.Match},
-	{JSON, looksJSON},
-	{JSONList, looksJSONList},
-	{Twitter, looksTwitter},
-	{Findings, looksFindings},
-	{Counted, looksCounted},
-	{Inline, looksInline},
-	{NUL, looksNUL},
+	{JSON, looksLikeJSON},
+	{JSONList, looksLikeJSONList},
+	{Twitter, looksLikeTwitter},
+	{Findings, looksLikeFindings},
+	{Counted, looksLikeCounted},
+	{Inline, looksLikeInline},
+	{NUL, looksLikeNUL},
 }
 
 // logs holds the formats that can be detected from any line. The second line is
 // used if the first is a header or was truncated by tail -c.
-var logs = []recogniser{{Monitor, looksMonitor}, {Numbered, numberedLine.Match}, {JSON, looksJSON}, {Twitter, looksTwitter}}
+var logs = []recogniser{{Monitor, looksLikeMonitor}, {Numbered, numberedLine.Match}, {JSON, looksLikeJSON}, {Twitter, looksLikeTwitter}}
 
 // recognition holds what was found out about an input from its beginning.
 type recognition struct {
@@ -181,7 +181,7 @@ func recognise(f Format, head []byte) (found recognition, err error) {
 	if err := found.table(f, head); err != nil || found.format != Lines {
 		return found, err
 	}
-	if looksAnswers(head) {
+	if looksLikeAnswers(head) {
 		found.format = Answers
 		if cursor := answeredCursor.FindSubmatch(head); cursor != nil {
 			found.skip(head, len(cursor[1]))
@@ -222,9 +222,9 @@ func (found *recognition) log(head []byte) bool {
 // like keys.
 func (found *recognition) lines(head []byte) (err error) {
 	switch {
-	case looksBinary(head):
+	case looksLikeBinary(head):
 		return notKeys(fmt.Sprintf("binary data of a kind that is not known (it begins with %s)", snippet(head[:min(len(head), 16)])))
-	case looksObject(head):
+	case looksLikeObject(head):
 		return notKeys(`JSON with no recognisable keys: want one object with a "key" per line, or a list of such objects (jq -c to_entries makes one from an object whose names are the keys)`)
 	}
 	if c, remark := oneColumn(head); c != nil {
@@ -240,12 +240,12 @@ func (found *recognition) lines(head []byte) (err error) {
 // number before each element.
 var printedAnswer = regexp.MustCompile(`^ *1\) (?:1\) )*[("]`)
 
-// looksNUL reports whether zero bytes separate the keys. Such files may also
+// looksLikeNUL reports whether zero bytes separate the keys. Such files may also
 // contain line ends, because people use this format for keys with line ends.
 // The separator is therefore the more frequent of the two. Keys that were
 // written by Java are an exception: they contain zero bytes and other control
 // characters, but are on separate lines.
-func looksNUL(head []byte) bool {
+func looksLikeNUL(head []byte) bool {
 	zeros := bytes.Count(head, []byte{0})
 	return zeros > bytes.Count(head, []byte{'\n'}) && 2*controls(head) < zeros && 2*bytes.Count(head, []byte{0, 0}) < zeros
 }
@@ -261,20 +261,20 @@ func controls(head []byte) (n int) {
 	return n
 }
 
-// looksBinary reports whether the data is binary, so that its lines cannot be
+// looksLikeBinary reports whether the data is binary, so that its lines cannot be
 // keys. Binary data has many zero bytes, or looks compressed: line ends occur
 // only by chance.
-func looksBinary(head []byte) bool {
+func looksLikeBinary(head []byte) bool {
 	const chanceLineBytes = 100
 	lines := bytes.Count(head, []byte{'\n'}) + 1
 	return 4*bytes.Count(head, []byte{0}) > len(head) ||
 		16*controls(head) > len(head) && len(head) > chanceLineBytes*lines
 }
 
-// looksObject reports whether the text begins like a JSON object, or like a
+// looksLikeObject reports whether the text begins like a JSON object, or like a
 // list of lists. A key can also begin with a brace, because of its hash tag,
 // but then no quote follows.
-func looksObject(head []byte) bool {
+func looksLikeObject(head []byte) bool {
 	rest := bytes.TrimLeft(head, " \t\r\n")
 	if len(rest) == 0 || rest[0] != '{' && rest[0] != '[' {
 		return false

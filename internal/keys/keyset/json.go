@@ -121,8 +121,8 @@ func (w *worker) addJSONEntry(k *jsonKey) error {
 	return w.addRow(&p, 1)
 }
 
-// looksJSON reports whether the text begins with an object that has a key.
-func looksJSON(head []byte) bool {
+// looksLikeJSON reports whether the text begins with an object that has a key.
+func looksLikeJSON(head []byte) bool {
 	line, _, _ := firstLine(head)
 	return isKeyObject(line)
 }
@@ -137,9 +137,9 @@ func isKeyObject(text []byte) bool {
 	return ok || k.Key != nil
 }
 
-// looksJSONObjects reports whether the text begins with an object that has a key
+// looksLikeJSONObjects reports whether the text begins with an object that has a key
 // and extends over several lines, as jq prints it.
-func looksJSONObjects(head []byte) bool {
+func looksLikeJSONObjects(head []byte) bool {
 	if rest := bytes.TrimLeft(head, " \t\r\n"); len(rest) == 0 || rest[0] != '{' {
 		return false
 	}
@@ -147,12 +147,12 @@ func looksJSONObjects(head []byte) bool {
 	return json.NewDecoder(bytes.NewReader(head)).Decode(&first) == nil && isKeyObject(first)
 }
 
-// looksJSONList reports whether the text begins like a JSON list of keys or
+// looksLikeJSONList reports whether the text begins like a JSON list of keys or
 // objects.
-func looksJSONList(head []byte) bool {
+func looksLikeJSONList(head []byte) bool {
 	rest, found := bytes.CutPrefix(bytes.TrimLeft(head, " \t\r\n"), []byte{'['})
 	rest = bytes.TrimLeft(rest, " \t\r\n")
-	return found && len(rest) > 0 && (rest[0] == '{' || rest[0] == '"') || looksJSONObjects(head)
+	return found && len(rest) > 0 && (rest[0] == '{' || rest[0] == '"') || looksLikeJSONObjects(head)
 }
 
 // readJSONList reads JSON lists of keys, or of objects with a key. There may be
@@ -162,7 +162,7 @@ func (in *input) readJSONList(ctx context.Context, _ *Options, workers []*worker
 	decoder := json.NewDecoder(in.reader)
 	head, _ := in.reader.Peek(sniffBytes)
 	scanned := scannedList.Match(head)
-	if looksJSONObjects(head) {
+	if looksLikeJSONObjects(head) {
 		return in.jsonValues(ctx, decoder, workers[0], false)
 	}
 	for {

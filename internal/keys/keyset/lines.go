@@ -144,7 +144,7 @@ func (w *worker) addLine(line []byte, at int, literal bool) {
 	case quoted:
 		var ok bool
 		if w.text, ok = resp.Unquote(w.text[:0], bytes.TrimRight(key, " ")); !ok {
-			w.addBad(number, at, line, "begins with a double quote and is no quoted key; --input raw takes lines as they are")
+			w.addBad(number, at, line, "begins with a double quote and is not a quoted key; --input raw takes lines as they are")
 			return
 		}
 		key = w.text

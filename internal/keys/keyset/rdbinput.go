@@ -195,10 +195,10 @@ func faultToError(fault any, err error) error {
 	}
 }
 
-// looksRDB reports whether the text begins with the magic number of an RDB
+// looksLikeRDB reports whether the text begins with the magic number of an RDB
 // file. A key could begin with the same text. To exclude that, there must be no
 // line end before the first opcode.
-func looksRDB(head []byte) bool {
+func looksLikeRDB(head []byte) bool {
 	const magicBytes = 9
 	if _, _, ok := rdb.Magic(head); !ok {
 		return false

@@ -26,7 +26,7 @@ var (
 	sampledKeys  = regexp.MustCompile(`^Sampled (\d+) keys in the keyspace`)
 )
 
-func looksFindings(head []byte) bool { return findingsHead.Match(head) }
+func looksLikeFindings(head []byte) bool { return findingsHead.Match(head) }
 
 // maxFindings is the maximum number of distinct keys in the output of one
 // redis-cli run. Real output names a few dozen.
@@ -150,9 +150,9 @@ var answerHead = regexp.MustCompile(`^"(?:[^"\\\n]|\\.)*","`)
 // A leading number is taken for a cursor if the next key is not a number.
 var answeredCursor = regexp.MustCompile(`^("\d+",)"[^"]*[^"0-9]`)
 
-// looksAnswers reports whether head is a single reply printed by redis-cli
+// looksLikeAnswers reports whether head is a single reply printed by redis-cli
 // --csv. Several such lines are a table, not a reply.
-func looksAnswers(head []byte) bool {
+func looksLikeAnswers(head []byte) bool {
 	_, length, _ := firstLine(head)
 	return answerHead.Match(head) && len(bytes.TrimSpace(head[length:])) == 0
 }

@@ -180,20 +180,20 @@ func (p *protocol) bytesToHold(length uint64) int {
 	return most
 }
 
-// looksPreamble reports whether the text begins like an append-only file of
+// looksLikePreamble reports whether the text begins like an append-only file of
 // Redis 4 to 6. Such a file begins with a dump that is marked as a preamble.
-func looksPreamble(head []byte) bool {
-	return looksRDB(head) && bytes.Contains(head[:min(len(head), maxPreambleHead)], []byte("aof-preamble\xc0\x01"))
+func looksLikePreamble(head []byte) bool {
+	return looksLikeRDB(head) && bytes.Contains(head[:min(len(head), maxPreambleHead)], []byte("aof-preamble\xc0\x01"))
 }
 
 // maxPreambleHead is how many bytes at the start of a dump are searched for the
 // preamble marker.
 const maxPreambleHead = 1 << 10
 
-// looksCommands reports whether a stream in the Redis protocol contains
+// looksLikeCommands reports whether a stream in the Redis protocol contains
 // commands rather than keys, that is, whether its first bulk string is a
 // command name.
-func looksCommands(head []byte) bool {
+func looksLikeCommands(head []byte) bool {
 	if bytes.HasPrefix(head, []byte("#TS:")) {
 		return true
 	}

@@ -130,9 +130,9 @@ func (w *worker) addSlotStat(s *slotStat) {
 	w.sums.opSquares.addEqual(ops, keys)
 }
 
-// looksSlotStats reports whether head begins like slot statistics: a slot
+// looksLikeSlotStats reports whether head begins like slot statistics: a slot
 // number followed by a key count.
-func looksSlotStats(head []byte) bool {
+func looksLikeSlotStats(head []byte) bool {
 	if separator, _ := slotTable(head); separator != 0 {
 		return true
 	}

@@ -80,15 +80,15 @@ func (w *worker) addCacheRow(line []byte) error {
 	return nil
 }
 
-// looksTwitter reports whether head begins like a Twitter or Meta cache trace.
-func looksTwitter(head []byte) bool {
+// looksLikeTwitter reports whether head begins like a Twitter or Meta cache trace.
+func looksLikeTwitter(head []byte) bool {
 	line, _, _ := firstLine(head)
 	_, err := unpack.ParseRow(line)
 	return err == nil
 }
 
-// looksMonitor reports whether the text begins like a MONITOR log.
-func looksMonitor(head []byte) bool {
+// looksLikeMonitor reports whether the text begins like a MONITOR log.
+func looksLikeMonitor(head []byte) bool {
 	line, length, _ := firstLine(head)
 	if unpack.IsMonitorReply(line) {
 		line, _, _ = firstLine(head[length:])
@@ -107,8 +107,8 @@ const (
 	countWidthBSD = 4
 )
 
-// looksCounted reports whether every line looks like a line of uniq -c.
-func looksCounted(head []byte) bool {
+// looksLikeCounted reports whether every line looks like a line of uniq -c.
+func looksLikeCounted(head []byte) bool {
 	lines, padded := 0, false
 	for len(head) > 0 {
 		line, length, ended := firstLine(head)

@@ -132,7 +132,7 @@ func (l *Layout) row(f *fields) (r Row, err error) {
 	if l.Timed() {
 		var ok bool
 		if r.Nanos, ok = Nanos(f[l.time]); !ok {
-			return r, fmt.Errorf("%.40q is no time in seconds", f[l.time])
+			return r, fmt.Errorf("%.40q is not a time in seconds", f[l.time])
 		}
 	}
 	r.Key, r.Op = f[l.key], parseOp(f[l.op])
