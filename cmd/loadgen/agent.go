@@ -73,7 +73,7 @@ func (o *agentOptions) run(ctx context.Context, progress *progressPrinter) error
 		o.name, _ = os.Hostname()
 	}
 	info := fleet.AgentInfo{ID: rand.Text(), Name: o.name, Version: process.Version(), CPUs: process.CPUs(), Network: network()}
-	progress.say("agent %s waits for runs", o.name)
+	progress.say("agent %s is waiting for runs", o.name)
 	return fleet.Serve(ctx, link, &agentWorker{progress: progress}, info, progress.say)
 }
 
@@ -187,7 +187,7 @@ func (s *setup) newFleetDriver(access targets.Access, t *slot.Topology) (_ reque
 	}
 	text, err := json.Marshal(&out)
 	if err != nil {
-		return nil, fmt.Errorf("the run cannot be described to agents: %w", err)
+		return nil, fmt.Errorf("encode the run's configuration for the agents: %w", err)
 	}
 	access.Reads = s.plan.Reads
 	local, err := wire.New(access, t, s.wireOptions(len(t.Nodes), engine.RolePause))

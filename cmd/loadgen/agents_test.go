@@ -24,7 +24,7 @@ func startAgents(t *testing.T, names ...string) (url string, agents []*loadgenPr
 			meet = []string{"--listen", "127.0.0.1:0"}
 		}
 		p := start(t, append([]string{"agent", "--name", name}, meet...)...)
-		p.reach("agent " + name + " waits for runs")
+		p.reach("agent " + name + " is waiting for runs")
 		if url == "" {
 			_, url, _ = strings.Cut(strings.SplitN(p.stderr.String(), "\n", 2)[0], "--join ")
 		}

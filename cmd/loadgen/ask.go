@@ -59,7 +59,7 @@ func (u inUse) warning(target string, probes bool) string {
 		parts = append(parts, fmt.Sprintf("%s holds %s, which the run will not touch.", target, human.Counted(u.keys, "key")))
 	}
 	if u.perSec >= busyServer {
-		text := fmt.Sprintf("Others send %s about %s requests a second, and will notice the load", target, human.Count(u.perSec))
+		text := fmt.Sprintf("%s gets about %s requests a second from other clients, which will notice the load", target, human.Count(u.perSec))
 		if probes {
 			text += fmt.Sprintf(": for %g seconds the probe takes all of the capacity, unless you give a --rate", engine.DefaultProbe.Seconds())
 		}

@@ -116,7 +116,7 @@ much more it could have sent.`,
 	o.registerWorkload(f)
 	o.registerClients(f)
 	o.registerOutput(f)
-	f.Lookup("out").Usage = "`file` to write (default: kept for this machine and these flags)"
+	f.Lookup("out").Usage = "`file` to write (default: in the user's cache folder)"
 	f.Lookup("format").Usage = "format of the results on stdout: table or json"
 	return cmd
 }

@@ -41,7 +41,7 @@ sent and answered without an error. Several searches give the median and an
 interval.
 
 With --during migrate, each search is followed by another one while slots
-migrate to and fro. The difference is the reshard tax: the capacity that
+migrate back and forth. The difference is the reshard tax: the capacity that
 migration costs.
 
 Objectives are limits on mean, p50, p90, p95, p99, p99.9, p99.99 or max, such as
@@ -58,8 +58,8 @@ p99<2ms; separate several with commas.`,
 	f := cmd.Flags()
 	f.SortFlags = false
 	f.StringVar(&o.slo, "slo", "p99<2ms", "`objective` that a rate must meet")
-	f.StringVar(&o.during, "during", "", "repeat each search during an operation; the only one is migrate")
-	f.IntVar(&o.searches, "searches", engine.DefaultSearches, "number of searches; their scatter gives the interval")
+	f.StringVar(&o.during, "during", "", "repeat each search during an operation; only migrate is supported")
+	f.IntVar(&o.searches, "searches", engine.DefaultSearches, "number of searches; their spread gives the interval")
 	f.Float64Var(&o.resolution, "resolution", engine.DefaultResolution, "largest difference between the highest passed and the lowest failed rate at the end of a search, as a share")
 	f.DurationVar(&o.trial, "trial", engine.DefaultTrial, "how long each load is measured")
 	o.targetOptions.register(f)

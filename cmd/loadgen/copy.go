@@ -60,7 +60,7 @@ live arrive as they are, also in a cluster with other nodes, and between Redis
 and Valkey.
 
 copy changes nothing on the source. On the target it overwrites nothing unless
-you ask for it: by default it ends at the first key that is there already.
+you ask for it: by default it stops at the first key that already exists.
 
 After an interruption, start the same command again in the same folder: copy
 learns from its log what it has written, and ends with the same result as a copy
@@ -81,7 +81,7 @@ could not be read.`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case o.undo != "" && len(args) > 1:
-				return misusef("copy --undo wants no source, and the target only if its URL has a password or begins with rediss://")
+				return misusef("copy --undo takes no source; name the target only if its URL has a password or begins with rediss://")
 			case o.undo == "" && len(args) != 2:
 				return misusef("copy wants a source and a target: see %s --help", cmd.CommandPath())
 			}
@@ -110,14 +110,14 @@ func (o *copyOptions) register(f *pflag.FlagSet) {
 	f.BoolVar(&o.options.DryRun, "dry-run", false, "read everything, and say what would be copied, but write nothing")
 	f.BoolVar(&o.options.Verify, "verify", false, "read the source again after the copy, and compare every copied value and expiry")
 	f.BoolVar(&o.follow, "follow", false, "keep copying the changes on the source until Ctrl-C")
-	f.BoolVar(&o.switches, "switch", false, "follow until clients may switch to the target, and hold the source's writes for that")
+	f.BoolVar(&o.switches, "switch", false, "follow changes, then pause the source's writes so that clients can switch to the target")
 	f.DurationVar(&o.switchLimits.MaxLag, "max-lag", time.Second, "with --switch: how far the target may be `behind` when the source's writes are held")
 	f.DurationVar(&o.switchLimits.Pause, "max-pause", 10*time.Second, "with --switch: `time` for which the source holds writes while the rest is copied, and again while clients switch")
 	f.StringSliceVar(&o.options.Without, "without", nil, "with --switch: `features` that the target lacks and that clients do not need: "+strings.Join(transfer.Needs(), ", "))
 	f.StringVar(&o.options.Snapshot, "snapshot", "", "with --on-conflict replace: `folder` in which to keep the replaced values")
 	f.StringVar(&o.binary, "binary", "", "server that loads an append-only file (default: redis-server or valkey-server)")
 	f.StringVar(&o.undo, "undo", "", "put back the replaced values from this `folder` of a copy with --snapshot")
-	f.StringVar(&o.options.Log, "log", "", "`file` in which copy notes what it writes (default: copy-SOURCE-TARGET.jsonl, with their first addresses)")
+	f.StringVar(&o.options.Log, "log", "", "`file` in which copy logs what it writes (default: copy-SOURCE-TARGET.jsonl, with their first addresses)")
 	f.StringVar(&o.format, "format", formatTable, "format of the summary on stdout: table or json")
 	o.progress.register(f)
 	o.maps.Register(f, "a cluster")
@@ -160,11 +160,11 @@ func (o *copyOptions) checkSourceAndTarget() (fromFile bool, err error) {
 func (o *copyOptions) checkCombination(fromFile bool, given func(string) bool) error {
 	switch {
 	case (o.follow || o.switches) && fromFile:
-		return misusef("--follow and --switch want a running source, not a file")
+		return misusef("--follow and --switch require a running source, not a file")
 	case (o.follow || o.switches) && o.options.DryRun:
-		return misusef("--dry-run reads once: leave out --follow and --switch")
+		return misusef("--dry-run cannot be combined with --follow or --switch")
 	case !o.switches && (given("max-lag") || given("max-pause") || given("without")):
-		return misusef("--max-lag, --max-pause and --without belong to --switch")
+		return misusef("--max-lag, --max-pause and --without require --switch")
 	case o.switches && (o.switchLimits.MaxLag <= 0 || o.switchLimits.Pause < time.Second):
 		return misusef("want a --max-lag above 0 and a --max-pause of 1s or more")
 	case o.options.Snapshot != "" && o.onConflict != string(transfer.Replace):
@@ -323,7 +323,7 @@ func (o *copyOptions) transfer(ctx context.Context, source transfer.Source, targ
 		return err
 	}
 	if err != nil && ctx.Err() != nil && o.options.Log != "" {
-		err = fmt.Errorf("%w; to go on, start the same command again: %s says what was written", err, o.options.Log)
+		err = fmt.Errorf("%w; to resume, start the same command again (%s records what was written)", err, o.options.Log)
 	}
 	if err := errors.Join(err, o.print(summary)); err != nil {
 		return err

@@ -56,7 +56,7 @@ func copyProgress(p *transfer.Progress, took time.Duration) string {
 	seconds := took.Seconds()
 	line := fmt.Sprintf("%s, %s, %s/s", human.Counted(keys, "key"), human.Bytes(bytes), human.Bytes(float64(bytes)/seconds))
 	if p.Following.Load() {
-		return fmt.Sprintf("following, less than %s behind; %s since everything was copied; Ctrl-C ends it",
+		return fmt.Sprintf("following, less than %s behind; %s since the initial copy; Ctrl-C ends it",
 			human.Seconds(max(time.Millisecond, time.Duration(p.LagNanos.Load())).Seconds()), human.Counted(p.Followed.Load(), "change"))
 	}
 	if p.Verifying.Load() {
@@ -126,12 +126,12 @@ func copySummary(s *transfer.Summary, dry bool) string {
 		copyLatency(&b, "target", l.Target)
 	}
 	if s.Followed > 0 {
-		fmt.Fprintf(&b, "%s followed since\n", human.Counted(s.Followed, "change"))
+		fmt.Fprintf(&b, "%s followed since the initial copy\n", human.Counted(s.Followed, "change"))
 	}
 	if v := s.Verified; v != nil {
 		fmt.Fprintf(&b, "verified: %s same, %s changed on the source since, %s different\n", human.Count(v.Same), human.Count(v.Changed), human.Count(v.Different))
 		if v.ButRead > 0 {
-			fmt.Fprintf(&b, "  of the same, %s: the target does not know how many entries each group has read (entries-read, lag)\n", human.Counted(v.ButRead, "stream"))
+			fmt.Fprintf(&b, "  counted as same, %s for which the target does not know how many entries each group has read (entries-read, lag)\n", human.Counted(v.ButRead, "stream"))
 		}
 		for _, name := range v.Examples {
 			fmt.Fprintf(&b, "  DIFFERENT %q\n", name)

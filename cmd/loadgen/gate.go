@@ -38,9 +38,9 @@ if all of the interval is within the limit, and fails (exit code 3) if all of
 it is beyond the limit. If the limit lies within the interval, the runs cannot
 tell (exit code 3 too, or the code of --cannot-tell-exit); nor can fewer than 5
 runs a side, or runs with errors.
-A single run has no interval, so its figure decides. But if the load generator
-was late, or its machine disturbed, so much that this alone may have broken the
-limit, the run cannot tell.
+A single run has no interval, so its figure decides. But the run cannot tell if
+lag in the load generator, or interference on its machine, was large enough to
+have broken the limit by itself.
 
 In CI use --cannot-tell-exit 4: then 3 is a regression, and 4 is noise.`
 
@@ -63,7 +63,7 @@ func (o *gateOptions) parseGates(given func(string) bool, relative bool) (err er
 	}
 	for _, g := range o.gates {
 		if g.Relative && !relative {
-			return misusef("--gate %q: a change needs something to compare with: add --vs TARGET, use loadgen compare, or give an absolute limit", g.Text)
+			return misusef("--gate %q: a relative limit needs something to compare with: add --vs TARGET, use loadgen compare, or give an absolute limit", g.Text)
 		}
 	}
 	return nil

@@ -40,7 +40,7 @@ func newGossip(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "gossip",
 		Short: "Measure the cluster bus, by number of nodes and slots",
-		Long: `gossip measures clusters that nobody uses: the messages and bytes that their
+		Long: `gossip measures idle clusters: the number of messages and bytes that their
 nodes exchange each second, the CPU time and the memory that this takes, and how
 long it takes until every node knows of a moved slot and of a dead node. It
 prints the figures beside those that are usually claimed.
@@ -86,7 +86,7 @@ func (o *gossipOptions) check() error {
 		}
 		for _, n := range *list.values {
 			if n < list.least || n > list.most {
-				return misusef("--%s %d: want %d to %d, or 0 alone for none", list.flag, n, list.least, list.most)
+				return misusef("--%s %d: want %d to %d, or a single 0 for none", list.flag, n, list.least, list.most)
 			}
 		}
 	}

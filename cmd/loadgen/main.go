@@ -134,7 +134,7 @@ func (p *program) part() *program {
 func ownCommand(arg string) ([]string, error) {
 	self, err := os.Executable()
 	if err != nil {
-		return nil, fmt.Errorf("find this program, to start servers with it: %w", err)
+		return nil, fmt.Errorf("locate the loadgen executable to start servers: %w", err)
 	}
 	return []string{self, arg}, nil
 }

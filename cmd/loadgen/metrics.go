@@ -53,12 +53,12 @@ type phaseCount struct {
 var (
 	phaseDesc    = prometheus.NewDesc("loadgen_phase", "1 for the phase that the run is in, 0 for earlier ones.", []string{"phase"}, nil)
 	shareDesc    = prometheus.NewDesc("loadgen_phase_progress_ratio", "How much of the phase is over, 0 to 1; absent where that is unknown.", nil, nil)
-	requestsDesc = prometheus.NewDesc("loadgen_requests_total", "Requests that ended, however they ended, by phase.", []string{"phase"}, nil)
+	requestsDesc = prometheus.NewDesc("loadgen_requests_total", "Finished requests, successful or not, by phase.", []string{"phase"}, nil)
 	errorsDesc   = prometheus.NewDesc("loadgen_request_errors_total", "Requests that ended in an error or without an answer, by phase.", []string{"phase"}, nil)
 	offeredDesc  = prometheus.NewDesc("loadgen_offered_requests_per_second", "The rate of the open loop; absent in a closed loop.", nil, nil)
 	responseDesc = prometheus.NewDesc("loadgen_response_duration_seconds", "Response time in the measurement, from when a request was due; covers completed intervals only.", nil, nil)
 	recentDesc   = prometheus.NewDesc("loadgen_interval_response_duration_seconds", "Response time in the last completed interval.", []string{"quantile"}, nil)
-	lagDesc      = prometheus.NewDesc("loadgen_pacing_lag_seconds", "How late the load generator turned to its requests in the measurement so far.", []string{"quantile"}, nil)
+	lagDesc      = prometheus.NewDesc("loadgen_pacing_lag_seconds", "How far the load generator lagged behind its schedule in the measurement so far.", []string{"quantile"}, nil)
 	verdictDesc  = prometheus.NewDesc("loadgen_verdict", "1 for the verdict that the measurement would get if it went on in the same way.", []string{"status"}, nil)
 )
 

@@ -183,10 +183,10 @@ func (o *migrateOptions) check() (sizes []int64, err error) {
 	}
 	for _, n := range sizes {
 		if n < int64(o.slots) {
-			return nil, misusef("%d keys are fewer than --slots %d", n, o.slots)
+			return nil, misusef("%d keys are fewer than --slots %d: each slot needs at least one key", n, o.slots)
 		}
 		if n*int64(o.valueBytes) > maxMigratedBytes {
-			return nil, misusef("%d keys of %d bytes are more than %d bytes", n, o.valueBytes, int64(maxMigratedBytes))
+			return nil, misusef("%d keys of %d bytes exceed the limit of %d bytes", n, o.valueBytes, int64(maxMigratedBytes))
 		}
 	}
 	return sizes, nil

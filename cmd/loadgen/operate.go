@@ -56,7 +56,7 @@ it, add a node and give it a share of the slots, remove one, move 100 slots,
 change a setting everywhere, restart the nodes one by one, and lose one. For
 each task it prints the commands that somebody has to type, the time until every
 node agrees and serves, and what clients saw meanwhile. It also measures what
-the cluster costs while nobody uses it.
+the cluster costs while it is idle.
 
 Every task is a run on a new cluster on this machine, whose record is kept. The
 reference server is measured under each of its control planes.`,
@@ -119,7 +119,7 @@ func (o *operateOptions) check() error {
 	}
 	switch {
 	case o.nodes < 3:
-		return misusef("--nodes %d: want 3 or more, so that the others can replace a dead one", o.nodes)
+		return misusef("--nodes %d: want 3 or more, so that the other nodes can replace a dead node", o.nodes)
 	case !(o.rate > 0):
 		return misusef("--rate %g: want more than 0", o.rate)
 	case o.timeout < minNodeTimeout || o.timeout > time.Minute:

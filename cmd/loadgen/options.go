@@ -126,7 +126,7 @@ func (o *runOptions) registerMeasurement(f *pflag.FlagSet) {
 		f.DurationVar(&o.duration, "duration", engine.DefaultDuration, "how long to measure")
 		f.Float64Var(&o.migrateAt, "migrate-at", engine.DefaultMigrateAt, "when to migrate, as a share of the measurement")
 		f.DurationVar(&o.interval, "interval", engine.DefaultInterval, "length of an interval in the record's time series")
-		f.StringVar(&o.calibration, "calibration", "", "`file` written by loadgen calibrate (default: the one kept for this machine and these flags, if any)")
+		f.StringVar(&o.calibration, "calibration", "", "`file` written by loadgen calibrate (default: the calibration saved for this machine and these flags, if any)")
 		f.StringVar(&o.metrics, "metrics", "", "during the run, serve Prometheus metrics at http://`HOST:PORT`/metrics, such as :9100 or 127.0.0.1:9100")
 		f.StringArrayVar(&o.eventTexts, "event", nil, "`event` on the timeline, such as 'at=5s migrate slots=100' or 'at=3s kill node=1 for=2s'; may be repeated; loadgen run --help lists the kinds")
 	})
@@ -137,7 +137,7 @@ func (o *runOptions) registerMeasurement(f *pflag.FlagSet) {
 func (o *runOptions) registerChanges(f *pflag.FlagSet) {
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		pointerFlag(f, &o.migrate, (*pflag.FlagSet).IntVar, "migrate", engine.DefaultMigrate, "number of slots to migrate under load (0 by default on attached targets and in runs with events)")
-		f.StringVar(&o.strategy, "strategy", "", "how slots move: key-by-key (SETSLOT and MIGRATE), atomic (by the servers: Valkey 9, Redis 8.4), pushed (Dragonfly's own) (default: the target's first)")
+		f.StringVar(&o.strategy, "strategy", "", "how slots move: key-by-key (SETSLOT and MIGRATE), atomic (by the servers: Valkey 9, Redis 8.4), pushed (Dragonfly's own) (default: the first that the target supports)")
 		f.StringVar(&o.readFrom, "read-from", string(targets.ReadPrimary), "which nodes of a cluster answer reads: primary, replica (the replicas of the slot's owner in turn), or any (both)")
 		f.BoolVar(&o.allowData, "allow-data", false, "run although the target holds keys; the run does not touch them, and needs memory beside them")
 		f.BoolVar(&o.keep, "keep", false, "leave the run's keys on an attached target")
@@ -234,7 +234,7 @@ func (s *setup) setRate() error {
 	case s.rate != nil && *s.rate < 0:
 		return misusef("--rate %g: want 0 (closed loop) or more", *s.rate)
 	case c.Rate == 0 && c.Arrival != workloads.Closed:
-		return misusef("--rate 0 is a closed loop, --arrival %s an open one: leave one of them out", c.Arrival)
+		return misusef("--rate 0 means a closed loop, but --arrival %s means an open loop: leave one of them out", c.Arrival)
 	case c.Rate != 0 && c.Arrival == workloads.Closed:
 		return misusef("--arrival closed has no rate: leave out --rate %g, or use --arrival constant or poisson", c.Rate)
 	}
@@ -289,7 +289,7 @@ func (s *setup) setMigration() error {
 	case s.keyPrefix != nil && (!s.attached() || !s.keep):
 		return misusef("--key-prefix requires an attached target and --keep: to remove its keys, the run must be able to distinguish them from others")
 	case s.keep && !s.attached():
-		return misusef("--keep: the servers of %s end with the run, and their keys with them", s.redacted())
+		return misusef("--keep: the servers of %s end with the run, so their keys cannot be kept", s.redacted())
 	case s.allowData && !s.attached():
 		return misusef("--allow-data: the servers of %s are new and empty", s.redacted())
 	case s.strategy != "" && c.Migrate == 0 && !s.migrates():
@@ -314,11 +314,11 @@ func (s *setup) checkDriver() error {
 	case s.waitFor > 0 && !s.attached() && s.waitFor > s.replicas:
 		return misusef("--wait-replicas %d: a node of %s has %d replicas; launch it with --replicas %d", s.waitFor, s.redacted(), s.replicas, s.waitFor)
 	case s.waitFor > 0 && s.driver == engine.DriverGoRedis:
-		return misusef("--wait-replicas with --driver go-redis: it sends WAIT to any node, not to the one that has the write")
+		return misusef("--wait-replicas with --driver go-redis: go-redis sends WAIT to any node, not to the node that received the write")
 	case s.fillMisses && len(s.traces) > 0:
-		return misusef("--fill-misses: a replay has --fill, which knows the recorded sizes")
+		return misusef("--fill-misses: for a replay, use --fill instead, which writes the recorded sizes")
 	case s.waitLimit != 0 && s.waitFor == 0:
-		return misusef("--wait-limit %s: nothing waits; add --wait-replicas 1", s.waitLimit)
+		return misusef("--wait-limit %s: no write waits for replicas; add --wait-replicas 1", s.waitLimit)
 	case !slices.Contains([]string{spinAuto, "on", "off"}, s.spin):
 		return misusef("--spin %q: want auto, on or off", s.spin)
 	case s.driver == engine.DriverGoRedis && s.spin == "on":

@@ -82,7 +82,7 @@ func (o *linkOptions) link() (fleet.LinkOptions, error) {
 	}
 	var certificates []tls.Certificate
 	if (o.cert == "") != (o.key == "") {
-		return link, misusef("--link-cert and --link-key go together")
+		return link, misusef("--link-cert and --link-key must be used together")
 	}
 	if o.cert != "" {
 		pair, err := tls.LoadX509KeyPair(o.cert, o.key)
@@ -140,7 +140,7 @@ func (o *agentsOptions) shared() bool { return o.join != "" || o.listen != "" }
 func (s *setup) checkAgents() error {
 	if !s.shared() {
 		if s.agentsOptions != (agentsOptions{}) {
-			return misusef("--agents, --token and --link-… are for several load machines: say where they meet, with --listen or --join")
+			return misusef("--agents, --token and --link-… are for several load machines: add --listen or --join to connect them")
 		}
 		return nil
 	}

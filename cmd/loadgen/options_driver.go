@@ -102,7 +102,7 @@ func (o *driverOptions) libraryOptions() (map[string]any, error) {
 // openLibrary returns a driver that sends the load through a client library.
 func (s *setup) openLibrary(access targets.Access, t *slot.Topology) (request.Driver, error) {
 	if access.Primary != nil {
-		return nil, engine.Refused{Err: errors.New("only wire and go-redis follow a Sentinel's primary")}
+		return nil, engine.Refused{Err: errors.New("only the wire and go-redis drivers support Sentinel targets")}
 	}
 	options := library.Options{
 		Name: s.driver, CPUs: s.clientCPUs, Processes: s.plan.Threads, Clients: s.plan.Connections * s.plan.Pipeline,

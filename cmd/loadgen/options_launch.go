@@ -54,7 +54,7 @@ func (o *serverOptions) args(target string) (args []string, err error) {
 			continue
 		}
 		if len(words) == 1 {
-			return nil, misusef("--server-arg %s: want its value too, such as 'io-threads 4'", name)
+			return nil, misusef("--server-arg %s: the option needs a value, such as 'io-threads 4'", name)
 		}
 		args = append(append(args, "--"+words[0]), words[1:]...)
 	}

@@ -28,7 +28,7 @@ type replayOptions struct {
 
 func (o *replayOptions) registerReplay(f *pflag.FlagSet) {
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
-		pointerFlag(f, &o.speed, (*pflag.FlagSet).Float64Var, "speed", 1, "`factor` of the recorded speed; 0: as fast as possible, in a closed loop")
+		pointerFlag(f, &o.speed, (*pflag.FlagSet).Float64Var, "speed", 1, "`factor` by which to speed up the trace; 0: as fast as possible, in a closed loop")
 		f.IntVar(&o.amplify, "amplify", 1, "send every operation this many times, each time with other keys: copy 2 of user:{7} is user:{2~7}, copy 2 of page is 2~page")
 		f.Var((*countValue)(&o.limit), "limit", "replay only this many operations, from the beginning (default: all)")
 		f.BoolVar(&o.fill, "fill", false, "write each key when it is first read, in the recorded size, as a cache does after a miss")
@@ -48,7 +48,7 @@ const replayExamples = `  # a Twitter cache trace on a reference cluster, ten ti
   redis-cli monitor > monitor.log
   loadgen replay monitor.log --amplify 3
 
-  # an oracleGeneral trace knows only reads: fill the cache as a client would
+  # an oracleGeneral trace has only reads: fill the cache as a client would
   loadgen replay w01.oracleGeneral.zst --fill --speed 100`
 
 func newReplay(p *program) *cobra.Command {
@@ -97,9 +97,9 @@ target and without a warm-up.`,
 	o.registerChanges(f)
 	o.registerReport(f)
 	o.versusOptions.register(f)
-	f.Lookup("duration").Usage = "end after this time (default: with the trace)"
+	f.Lookup("duration").Usage = "end after this time (default: at the end of the trace)"
 	f.Lookup("duration").DefValue = "0s"
-	f.Lookup("migrate").Usage = "slots to migrate in the replay; with --duration, which says when (default: none)"
+	f.Lookup("migrate").Usage = "slots to migrate during the replay; requires --duration (default: none)"
 	f.Lookup("migrate").DefValue = "0"
 	return cmd
 }

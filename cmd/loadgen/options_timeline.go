@@ -107,7 +107,7 @@ func (s *setup) setPhases() error {
 		return nil
 	}
 	if timed {
-		return misusef("--rate, --duration or --requests with --phase: each phase sets its own rate and time; leave out one of the two flags")
+		return misusef("--phase cannot be combined with --rate, --duration or --requests: each phase sets its own rate and duration")
 	}
 	if closed {
 		return misusef("--arrival closed with --phase: phases have rates of their own, a closed loop has none")

@@ -64,7 +64,7 @@ func parseOrder(text []byte) (*order, error) {
 		}
 	}
 	if runs > maxRunFolders {
-		return nil, fmt.Errorf("%d runs, at most %d are read", runs, maxRunFolders)
+		return nil, fmt.Errorf("%d runs exceed the limit of %d", runs, maxRunFolders)
 	}
 	return &o, nil
 }

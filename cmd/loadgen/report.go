@@ -55,7 +55,7 @@ func newReport(p *program) *cobra.Command {
 				return err
 			}
 			if !files && len(args) > 1 && slices.Contains(singleRunFormats, format) {
-				return misusef("--format %s holds one run: name one of the %d", format, len(args))
+				return misusef("--format %s holds one run, but %d were given: name only one", format, len(args))
 			}
 			runs, err := readRuns(args) // read all records first, to print nothing if one of them is invalid
 			if err != nil {

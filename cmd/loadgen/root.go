@@ -28,7 +28,7 @@ meanwhile, and reports throughput, p99, migration time and slot skew.
 
 Without a subcommand it does the same as "loadgen run": it starts a reference
 cluster of 3 nodes on this machine, fills it, finds its capacity, offers half of
-that as an open loop, migrates 100 slots at half-time, and stops the cluster.
+that as an open loop, migrates 100 slots midway, and stops the cluster.
 
 --connections and --requests are totals of the run, not of a thread or a client.`,
 		Example:       runExamples,

@@ -106,7 +106,7 @@ func newRun(p *program) *cobra.Command {
 		Short: "Run a benchmark and report it (also the default command)",
 		Long: `run checks the target, preloads the workload's keys, probes the capacity in a
 short closed loop, warms up, and measures an open loop at half of that capacity
-while slots migrate at half-time. Then it reads the migrated keys back.
+while slots migrate halfway through. Then it reads the migrated keys back.
 
 --connections and --requests are totals of the run, not of a thread or a client.
 

@@ -124,7 +124,7 @@ func readSide(word string) ([]compare.Run, error) {
 		return nil, usageError{err}
 	}
 	if len(paths) > maxRunFolders {
-		return nil, misusef("%s: %d runs, at most %d are read", word, len(paths), maxRunFolders)
+		return nil, misusef("%s: %d runs exceed the limit of %d", word, len(paths), maxRunFolders)
 	}
 	return readRuns(paths)
 }

@@ -84,7 +84,7 @@ func (o *targetOptions) registerNodes(f *pflag.FlagSet) {
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		f.IntVar(&o.nodes, "nodes", engine.DefaultNodes, "number of nodes to launch; attached targets have their own")
 		o.controlOptions.register(f)
-		f.StringVar(&o.serverCPUs, "server-cpus", "", "`CPUs` for launched servers, as 0,2-3 (default: not pinned)")
+		f.StringVar(&o.serverCPUs, "server-cpus", "", "`CPUs` for launched servers, such as 0,2-3 (default: not pinned)")
 		o.maps.Register(f, "the attached cluster")
 	})
 }
@@ -126,7 +126,7 @@ func (o *targetOptions) check() error {
 	case o.attached() && len(o.serverArgs) > 0:
 		return misusef("--server-arg configures launched servers, but the target %s is attached", o.redacted())
 	case o.binary != "" && !strings.HasPrefix(o.target, "local:"):
-		return misusef("--binary is the server of local:redis, local:valkey and local:dragonfly, not of %s", o.redacted())
+		return misusef("--binary applies only to local:redis, local:valkey and local:dragonfly, not to %s", o.redacted())
 	case o.emulated && (o.target != targetDragonfly || o.nodes > 1):
 		return misusef("--emulated is a mode of local:dragonfly, with one node")
 	case o.adminOffset != 0 && !o.attached():

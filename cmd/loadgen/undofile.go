@@ -143,7 +143,7 @@ func parseUndoFile(text []byte) (*undoFile, error) {
 func (f *undoFile) open(ctx context.Context) (targets.Cluster, error) {
 	password := os.Getenv(passwordVariable)
 	if f.Password && password == "" {
-		return nil, misusef("the target %s wants a password: export %s=…", f.Target, passwordVariable)
+		return nil, misusef("the target %s requires a password: export %s=…", f.Target, passwordVariable)
 	}
 	return f.attach(ctx, password, cli.TLS{
 		CA: f.TLSCA, Cert: f.TLSCert, Key: f.TLSKey, ServerName: f.TLSServerName, SkipVerify: f.TLSSkipVerify,

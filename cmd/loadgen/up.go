@@ -48,7 +48,7 @@ func (o *upOptions) up(ctx context.Context) (err error) {
 		return err
 	}
 	if o.attached() {
-		return misusef("up starts a cluster: --target %s runs already", o.redacted())
+		return misusef("up starts a cluster: --target %s is already running", o.redacted())
 	}
 	if err := checkTableFormat(o.format, formatTable, formatJSON); err != nil {
 		return err

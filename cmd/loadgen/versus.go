@@ -45,9 +45,9 @@ const defaultRuns = 10
 const maxRunsPerSide = 300
 
 func (o *versusOptions) register(f *pflag.FlagSet) {
-	f.StringArrayVar(&o.versus, "vs", nil, "`target` to compare with, and flags for it alone, as 'local:redis --binary /opt/redis-server'; may be repeated")
-	f.StringArrayVar(&o.versusFlags, "vs-flag", nil, "compare with the same target under other `flags`, as '--pipeline 16'; may be repeated")
-	f.IntVar(&o.runs, "runs", defaultRuns, "number of runs, in one folder for loadgen compare; with --vs, of each side, interleaved in random order")
+	f.StringArrayVar(&o.versus, "vs", nil, "`target` to compare with, with its own flags, such as 'local:redis --binary /opt/redis-server'; may be repeated")
+	f.StringArrayVar(&o.versusFlags, "vs-flag", nil, "compare with the same target under other `flags`, such as '--pipeline 16'; may be repeated")
+	f.IntVar(&o.runs, "runs", defaultRuns, "number of runs, saved in one folder for loadgen compare; with --vs, runs per side, interleaved in random order")
 	o.registerComparison(f)
 }
 
@@ -55,7 +55,7 @@ func (o *versusOptions) register(f *pflag.FlagSet) {
 // its sides.
 func (o *versusOptions) registerComparison(f *pflag.FlagSet) {
 	o.registerNames(f)
-	f.DurationVar(&o.turns, "turns", 0, "with --vs, load the systems in turns of this length, as 50ms, so that the machine's noise affects all systems alike (default: whole runs take turns)")
+	f.DurationVar(&o.turns, "turns", 0, "with --vs, load the systems in turns of this length, such as 50ms, so that the machine's noise affects all systems alike (default: whole runs take turns)")
 	f.StringVar(&o.primary, "primary", "", "with --vs, the `metric` that decides the conclusion (default: p99 of an open loop, throughput of a closed one)")
 	o.gateOptions.register(f)
 }

@@ -88,7 +88,7 @@ func (o *runCommand) versusArgs(cmd *cobra.Command, args []string) error {
 	return o.runVersus(cmd)
 }
 
-var errNoTurns = misusef("a trace, --phase and --requests have no turns: leave out --turns, and whole runs take turns (loadgen run --target A --vs B)")
+var errNoTurns = misusef("a trace, --phase and --requests cannot be split into turns: leave out --turns to alternate whole runs (loadgen run --target A --vs B)")
 
 // checkTurns returns an error for runs that can't be loaded in turns.
 func (o *runCommand) checkTurns(all []*setup) error {
@@ -105,11 +105,11 @@ func (o *runCommand) checkTurns(all []*setup) error {
 		c := &s.plan.Config
 		switch {
 		case c.Migrate > 0 || len(c.Events) > 0:
-			return misusef("events and migrations last longer than a turn of %s: leave out --turns, and whole runs take turns (loadgen run --target A --vs B)", o.turns)
+			return misusef("events and migrations last longer than a turn of %s: leave out --turns to alternate whole runs (loadgen run --target A --vs B)", o.turns)
 		case c.Replays || len(c.Phases) > 0 || c.Requests > 0:
 			return errNoTurns
 		case s.shared():
-			return misusef("--join, --listen: agents have no turns: leave out --turns, or the agents")
+			return misusef("--join, --listen: agents cannot take turns: leave out --turns, or run without agents")
 		}
 	}
 	var plans []*engine.Plan

@@ -117,7 +117,7 @@ func (s *series) checkSides(ctx context.Context, setups []*setup) error {
 			return fmt.Errorf("side %s: %w", c.name, err)
 		}
 		if found.keys > 0 && c.attached() && !c.allowData { // a launched server may have loaded keys itself, which does not matter
-			return misusef("side %s: %s holds %s: use an empty one, or add --allow-data to run beside them", c.name, c.redacted(), human.Counted(found.keys, "key"))
+			return misusef("side %s: %s holds %s: use an empty target, or add --allow-data to run beside them", c.name, c.redacted(), human.Counted(found.keys, "key"))
 		}
 	}
 	return nil
@@ -198,7 +198,7 @@ func remaining(elapsed time.Duration, made, total int) string {
 	return fmt.Sprintf(", about %s left", left.Round(time.Second))
 }
 
-// once makes one run, and writes its record. seat is set if the run sends its
+// once performs a single run and writes its record. seat is set if the run sends its
 // load in turns with others, otherwise nil.
 func (s *series) once(ctx context.Context, p *program, run runOptions, name string, seat *engine.Seat) (*results.Record, error) {
 	setup, err := run.prepare(p, time.Now())

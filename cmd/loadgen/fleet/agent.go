@@ -86,7 +86,7 @@ var errOrphaned = errors.New("the coordinator has vanished")
 
 // errGivenUp ends an agent's work if the coordinator has given up on the agent.
 // The agent may have written keys after the coordinator removed all other keys.
-var errGivenUp = errors.New("given up by the coordinator")
+var errGivenUp = errors.New("the coordinator gave up on this agent")
 
 // errEnding ends an agent's work because the agent's process is exiting.
 var errEnding = errors.New("the agent was ended")
@@ -154,7 +154,7 @@ func (a *Agent) tick(ctx context.Context) {
 	}
 	if a.givenUp {
 		a.mu.Unlock()
-		a.say("given up by the coordinator: stopping")
+		a.say("the coordinator gave up on this agent: stopping")
 		a.leave(ctx, errGivenUp)
 		return
 	}

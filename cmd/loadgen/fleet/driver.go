@@ -131,7 +131,7 @@ func (d *Driver) start(ctx context.Context, t engine.Task) error {
 	for i, m := range d.group.members {
 		best, ok := m.clock.best()
 		if !ok {
-			return fmt.Errorf("agent %s: its clock is not known", m.info.Name)
+			return fmt.Errorf("agent %s: its clock offset is not known", m.info.Name)
 		}
 		d.clocks[i].used = best
 		round = max(round, best.round)
