@@ -39,20 +39,20 @@ func (e *engine) whyIncomparable() string {
 		return "a trace's commands may have several keys"
 	}
 	if e.FillMisses {
-		return "writes after misses are counted apart"
+		return "writes after misses are counted separately"
 	}
 	if e.Seat != nil {
 		return "the beginnings of turns are not counted"
 	}
 	if e.Reads != nil {
-		return "replicas answered reads, and count them for themselves"
+		return "replicas answered reads, and keep their own counts"
 	}
 	for _, op := range e.Workload.Ops() {
 		switch {
 		case op.Command == "PUBLISH" || op.Command == "SPUBLISH":
 			return op.Name + " has no key by which the servers could assign it to a slot"
 		case op.Keys > 1:
-			return op.Name + " is one request of several keys"
+			return op.Name + " is a single request with several keys"
 		case strings.HasPrefix(op.Command, "EVAL") || strings.HasPrefix(op.Command, "FCALL"):
 			return op.Name + " is a script, and the servers count each of its calls"
 		}
@@ -209,7 +209,7 @@ func (e *engine) checkPlaced(ctx context.Context) {
 	k.Apart, k.SlotsApart = differingSlots(server, client)
 	e.accounts().Keys = k
 	if k.SlotsApart > 0 && !e.FillMisses { // with --fill-misses the target is a cache, which may have evicted keys
-		e.warn("after the preload %d slots hold other keys than were written to them (%d against %d; slot %d: %d against %d): somebody else uses the target, keys are evicted, or one of the two accounts is wrong",
+		e.warn("after the preload %d slots hold a different number of keys than were written (%d held, %d written; slot %d: %d held, %d written): somebody else uses the target, keys are evicted, or one of the two counts is wrong",
 			k.SlotsApart, k.Server, k.Client, k.Apart[0].Slot, k.Apart[0].Server, k.Apart[0].Client)
 	}
 }

@@ -94,7 +94,7 @@ func TestPlacedKeysDiffer(t *testing.T) {
 			k.Apart[0].Server != k.Apart[0].Client+1 {
 			t.Errorf("%+v", k)
 		}
-		if !warned(rec, "hold other keys than were written") {
+		if !warned(rec, "hold a different number of keys than were written") {
 			t.Errorf("no warning among %+v", rec.Checks)
 		}
 	})

@@ -147,7 +147,7 @@ func (e *engine) sendFromAgents(ctx context.Context, load request.Load) (request
 	t.order.LedgerSlack = slackOf(e.fleet.Agents())
 	t.add(load.Sink, 0)
 	if t.unknown != "" {
-		return request.Tally{}, fmt.Errorf("agents have no counterpart of the sink %s", t.unknown)
+		return request.Tally{}, fmt.Errorf("agents do not support the sink %s", t.unknown)
 	}
 	stop := func() error { return nil }
 	if t.deliveries != nil {

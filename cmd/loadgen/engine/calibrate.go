@@ -37,7 +37,7 @@ func Calibrate(ctx context.Context, s *Session, length time.Duration) (*results.
 		return nil, err
 	}
 	if closed.Totals.Errors > 0 {
-		return nil, fmt.Errorf("%d of %d requests failed (%s): the responder does not know the workload", closed.Totals.Errors, closed.Totals.Requests, verdict.ErrorKinds(closed.Totals.ErrorKinds))
+		return nil, fmt.Errorf("%d of %d requests failed (%s): the responder does not support the workload", closed.Totals.Errors, closed.Totals.Requests, verdict.ErrorKinds(closed.Totals.ErrorKinds))
 	}
 	out.CeilingPerSec = closed.Totals.OpsPerSec
 	if closed.CPUSeconds > 0 {

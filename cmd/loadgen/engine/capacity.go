@@ -50,7 +50,7 @@ func (p *CapacityPlan) Validate() error {
 	case p.Searches < 1 || p.Searches > MaxSearches:
 		return refusef("%d searches: want 1 to %d", p.Searches, MaxSearches)
 	case p.Trial <= 0 || p.Warmup < 0:
-		return refusef("trials of %s after %s: want a time above 0 and a warm-up of 0 or more", p.Trial, p.Warmup)
+		return refusef("trial duration %s, warm-up %s: want a duration above 0 and a warm-up of 0 or more", p.Trial, p.Warmup)
 	}
 	return nil
 }
@@ -140,7 +140,7 @@ func (p *CapacityPlan) searchAll(ctx context.Context, out *results.Capacity, gue
 	return err
 }
 
-// search makes one search and returns the rate that it found.
+// search runs a single search and returns the rate that it found.
 func (p *CapacityPlan) search(ctx context.Context, out *results.Capacity, number int, during bool, s *search, try trialFunc) (float64, error) {
 	for {
 		rate, ok := s.next()

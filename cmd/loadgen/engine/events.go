@@ -136,7 +136,7 @@ func (e *engine) planStep(m *moveModel, s *step) error {
 		return nil
 	case timeline.RemoveNode:
 		if n := m.Topology.Slots(s.node); n > 0 {
-			return fmt.Errorf("node %s still owns %d slots then: migrate them before, as with at=… migrate slots=all from=%s to=all", s.Node, n, s.Node)
+			return fmt.Errorf("node %s still owns %d slots then: migrate them first, such as with at=… migrate slots=all from=%s to=all", s.Node, n, s.Node)
 		}
 		m.Gone[s.node] = true
 		return nil
@@ -214,7 +214,7 @@ func (e *engine) checkSupport(m *moveModel, s *step) error {
 		}
 	case timeline.Partition:
 		if !can.Partition {
-			return refuse("partition", "cut nodes off", "; only launched nodes that gossip can be: reference with --control gossip, local:redis, local:valkey")
+			return refuse("partition", "cut nodes off", "; only launched nodes that gossip can be partitioned: reference with --control gossip, local:redis, local:valkey")
 		}
 	case timeline.Failover:
 		if !can.Failover {
@@ -228,7 +228,7 @@ func (e *engine) checkSupport(m *moveModel, s *step) error {
 		return e.canPersist(s)
 	case timeline.Command:
 		if e.attached() && s.Undo == nil && !s.NoUndo {
-			return fmt.Errorf("an attached target is left as it was: name the command that reverts this one, undo='…', or undo=none if there is nothing to revert")
+			return fmt.Errorf("an attached target must be left as it was: add undo='…' with the command that reverts this one, or undo=none if there is nothing to revert")
 		}
 	}
 	return nil

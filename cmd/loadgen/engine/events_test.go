@@ -125,7 +125,7 @@ func TestEventsAreRefusedBeforeTheRun(t *testing.T) {
 		"at=1s failover node=1":                   "cannot fail over",
 		"at=1s plan file=/nowhere/plan.json":      "no such file",
 		"at=1s migrate slots=0-5461 to=0":         "", // node 0 already owns all but one of these slots
-		"at=1s migrate slots=0-9 to=0":            "there already",
+		"at=1s migrate slots=0-9 to=0":            "already on the destination node",
 		"at=1s migrate slots=5 from=0 to=nowhere": "there is no node nowhere",
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -150,7 +150,7 @@ func TestAttachedTargetsRefuseIrreversibleEvents(t *testing.T) {
 		"at=1s kill node=1":                           "only launched nodes",
 		"at=1s stop node=1 for=1s":                    "only launched nodes",
 		"at=1s add-node":                              "cannot add and remove nodes",
-		"at=1s command node=0 run='CONFIG SET a b'":   "name the command that reverts this one",
+		"at=1s command node=0 run='CONFIG SET a b'":   "the command that reverts this one",
 		"at=1s save node=1":                           "add keep=yes",
 		"at=1s rewrite node=1":                        "add keep=yes",
 		"at=1s command node=0 run='PING' undo=none":   "",

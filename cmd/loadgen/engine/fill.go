@@ -274,10 +274,10 @@ func (e *engine) fillConnections(tally request.Tally) {
 	}
 	e.rec.Client.Connections, e.rec.Client.Dropped = &tally.Connections, &tally.Dropped
 	if tally.Dropped > 0 {
-		e.note("%d connections of the load ended in the measurement", tally.Dropped)
+		e.note("%d connections of the load were closed during the measurement", tally.Dropped)
 	}
 	if clients := e.Connections; tally.Connections < clients && !e.Closed() && e.rec.Totals.Requests > 0 {
-		e.warn("only %d of %d clients were connected at once: the target took no more (maxclients, its backlog), or the measurement was too short%s",
+		e.warn("only %d of %d clients were connected at once: the target accepted no more (maxclients or its listen backlog), or the measurement was too short%s",
 			tally.Connections, clients, e.errorTexts(e.rec.Totals.ErrorKinds))
 	}
 }

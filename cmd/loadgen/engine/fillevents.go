@@ -44,7 +44,7 @@ func (e *engine) fillEvents(m *measurement) {
 			if s.Kind == timeline.Migrate {
 				e.warn("nothing was migrated: the measurement ended before the migration was due")
 			} else {
-				e.warn("the event %q was not reached: the measurement ended before", s.Text)
+				e.warn("the event %q was not reached: the measurement ended before it was due", s.Text)
 			}
 			if !s.byFlag {
 				e.addEvent(s, event)

@@ -100,7 +100,7 @@ func (g *nodeGuard) check(now time.Time) error {
 			g.expect(i, stats)
 			g.hooks.back(i, now)
 		case now.Sub(absent.since) >= awayLimit && g.hooks.owns(i):
-			return fmt.Errorf("node %s ended in mid-run, was not back after %s, and no other serves its slots", absent.addr, awayLimit)
+			return fmt.Errorf("node %s ended in mid-run, was not back after %s, and no other node serves its slots", absent.addr, awayLimit)
 		}
 	}
 	return nil

@@ -62,7 +62,7 @@ func (e *engine) checkReceivers(ctx context.Context) error {
 		return err
 	}
 	if nodes.ParseInfo(info).Int("cluster_stats_messages_sent") <= 0 { // there is no cluster bus
-		return refusef("%s: nodes: any, but these nodes of %s pass no messages on to each other: leave it out, have them gossip (--control gossip), or take another target", in.Name, e.about.Product)
+		return refusef("%s: nodes: any, but these nodes of %s pass no messages on to each other: remove that setting, enable gossip (--control gossip), or use another target", in.Name, e.about.Product)
 	}
 	return nil
 }
@@ -141,7 +141,7 @@ func (e *engine) checkDelivery(d *results.Delivery) {
 		e.warn("%s: %d of %d entries had not been delivered when the run ended: the consumers do not keep up", d.Name, late, d.Expected)
 	}
 	if d.Untold > 0 {
-		e.warn("%s: %d messages were not followed: more than a million were in flight at once", d.Name, d.Untold)
+		e.warn("%s: %d messages were not tracked: more than a million were in flight at once", d.Name, d.Untold)
 	}
 	if d.Reconnects > 0 {
 		e.note("%s: %d connections of receivers had to be opened again", d.Name, d.Reconnects)

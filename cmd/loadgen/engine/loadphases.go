@@ -35,13 +35,13 @@ func (c *Config) validatePhases() error {
 	case len(c.Phases) == 0:
 		return nil
 	case c.Closed():
-		return errors.New("phases have rates of their own, a closed loop has none: leave out --rate 0 and --arrival closed")
+		return errors.New("phases have rates of their own and cannot run in a closed loop: leave out --rate 0 and --arrival closed")
 	case c.Rate != RateProbe && workloads.NeedsCapacity(c.Phases):
 		return errors.New("the rate of a phase is a share of the capacity, which only a probe finds: leave out --rate")
 	case c.Requests > 0:
-		return errors.New("phases end by time: leave out --requests")
+		return errors.New("phases end after their duration, not after a number of requests: leave out --requests")
 	case c.Duration != MeasuredDuration(c.Phases):
-		return fmt.Errorf("the phases take %s, the run %s: leave out --duration", MeasuredDuration(c.Phases), c.Duration)
+		return fmt.Errorf("the phases take %s, but the run's duration is %s: leave out --duration", MeasuredDuration(c.Phases), c.Duration)
 	}
 	return workloads.ValidatePhases(c.Phases)
 }
@@ -72,7 +72,7 @@ func (e *engine) profiles(phases []workloads.Phase) ([]workloads.Profile, error)
 			return nil, Refused{err}
 		}
 		if _, high := all[i].RangePerSec(); high > MaxRate {
-			return nil, refusef("phase %s: %.0f requests a second are more than %g", phases[i].Name, high, MaxRate)
+			return nil, refusef("phase %s: %.0f requests a second exceed the maximum of %g", phases[i].Name, high, MaxRate)
 		}
 	}
 	return all, nil

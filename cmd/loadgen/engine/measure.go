@@ -178,9 +178,9 @@ func (e *engine) closeMeasurement(ctx context.Context, m *measurement) {
 }
 
 // newRecorder returns a recorder for one phase. It passes a sample of the
-// requests to the given sink. The argument noisy, which may be nil, reports
+// requests to the given sink. If not nil, disturbances reports
 // when this machine was disturbed.
-func (e *engine) newRecorder(sampled request.Sink, noisy results.Moments) *results.Recorder {
+func (e *engine) newRecorder(sampled request.Sink, disturbances results.Moments) *results.Recorder {
 	names, workers := e.opNames(), e.driver.Workers()
 	if e.fleet != nil {
 		workers = 1 // a single worker adds up the reports of all agents
@@ -195,7 +195,7 @@ func (e *engine) newRecorder(sampled request.Sink, noisy results.Moments) *resul
 		Closed:        e.Closed(),
 		HideRedirects: e.HidesRedirects,
 		Sampled:       sampled,
-		Moments:       noisy,
+		Moments:       disturbances,
 		Fills:         e.FillMisses,
 	})
 }

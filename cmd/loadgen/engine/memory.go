@@ -92,7 +92,7 @@ func CheckTogether(plans []*Plan) error {
 		}
 	}
 	if free := machine.FreeBytes(os.Getpid()); free >= 0 && needed > float64(free) {
-		return refusef("this machine has %s of memory left, and %d systems at the same time need about %s: lower --keys or --value-size, or leave out --turns, and they run one after the other",
+		return refusef("this machine has %s of memory left, and %d systems at the same time need about %s: lower --keys or --value-size, or leave out --turns to run them one after the other",
 			tend.Mebibytes(float64(free)), len(plans), tend.Mebibytes(needed))
 	}
 	return nil
@@ -141,7 +141,7 @@ func (e *engine) checkMemory(stats []targets.NodeStats, preloaded bool) error {
 			continue
 		}
 		if free := machine.FreeBytes(node.PID); free >= 0 && machineNeed > float64(free) {
-			return refusef("this machine, on which the servers run, has %s of memory left, the run needs about %s: %s",
+			return refusef("this machine, on which the servers run, has %s of memory left, but the run needs about %s: %s",
 				tend.Mebibytes(float64(free)), tend.Mebibytes(machineNeed), e.lowerNeed(all, 1))
 		}
 	}
@@ -155,7 +155,7 @@ func (e *engine) tooLarge(n need, has float64, addr, where string) string {
 	if rest := has/memoryMargin - n.buffers - n.growth; rest > 0 && n.preload > 0 {
 		fits = rest / n.preload
 	}
-	return fmt.Sprintf("node %s has room for %s (%s), the run needs about %s there (keys %s, what it adds to them %s, connections %s, and a quarter more for safety): %s",
+	return fmt.Sprintf("node %s has room for %s (%s), the run needs about %s there (keys %s, growth during the run %s, connections %s, and a quarter more for safety): %s",
 		addr, tend.Mebibytes(has), where, tend.Mebibytes(n.total()), tend.Mebibytes(n.preload), tend.Mebibytes(n.growth), tend.Mebibytes(n.buffers), e.lowerNeed(n, fits))
 }
 
@@ -173,7 +173,7 @@ func (e *engine) lowerNeed(n need, fits float64) string {
 	if n.growth > n.preload {
 		options = []string{"--duration", "--rate", "--value-size", keys}
 	}
-	return "lower " + strings.Join(options[:len(options)-1], ", ") + " or " + options[len(options)-1] + ", or take a target with more memory"
+	return "lower " + strings.Join(options[:len(options)-1], ", ") + " or " + options[len(options)-1] + ", or use a target with more memory"
 }
 
 // checkGrowth calls checkMemory again, once the rate is known.
@@ -219,7 +219,7 @@ func (e *engine) reportEvictions(ctx context.Context) {
 	defer cancel()
 	stats, _ := e.Cluster.Stats(asking) // holds only the nodes that answer
 	e.evictions(stats, func(node targets.NodeStats, keys int64) {
-		e.recordHarm("node %s evicted %d keys in the run, perhaps of others (maxmemory-policy %s): its memory is too small for both",
+		e.recordHarm("node %s evicted %d keys in the run, perhaps of other applications (maxmemory-policy %s): its memory is too small for both",
 			node.Addr, keys, node.Policy)
 	})
 }

@@ -43,7 +43,7 @@ func (m *moveModel) Node(name string) (int, error) {
 			return i, nil
 		}
 	}
-	return 0, fmt.Errorf("there is no node %s: nodes are 0 to %d, host:port or id", name, len(m.Topology.Nodes)-1)
+	return 0, fmt.Errorf("there is no node %s: name a node by its index (0 to %d), host:port or id", name, len(m.Topology.Nodes)-1)
 }
 
 // liveNode is like Node, but returns an error for a node that is gone.
@@ -148,7 +148,7 @@ func (m *moveModel) Moves(event *timeline.Event) ([]targets.Move, error) {
 		if len(from) == 1 && event.From == "" {
 			return nil, fmt.Errorf("cannot migrate %d slots: no node owns more than %d", want, available)
 		}
-		return nil, fmt.Errorf("cannot migrate %d slots: the nodes that they may leave own %d", want, available)
+		return nil, fmt.Errorf("cannot migrate %d slots: the possible source nodes own only %d", want, available)
 	}
 	return targets.PlanBetween(m.Topology, from, to, want), nil
 }
@@ -205,7 +205,7 @@ func (m *moveModel) movesOf(event *timeline.Event) ([]targets.Move, error) {
 		moves = append(moves, targets.Move{Slot: s, From: from, To: destination})
 	}
 	if len(moves) == 0 {
-		return nil, fmt.Errorf("all these slots are there already")
+		return nil, fmt.Errorf("all these slots are already on the destination node")
 	}
 	return moves, nil
 }
@@ -234,7 +234,7 @@ func planFile(r io.Reader, m *moveModel) ([]targets.Move, error) {
 		return nil, err
 	}
 	if plan.Count != int(m.Topology.Count()) {
-		return nil, fmt.Errorf("it is for %d slots, the target has %d", plan.Count, m.Topology.Count())
+		return nil, fmt.Errorf("the plan is for %d slots, but the target has %d", plan.Count, m.Topology.Count())
 	}
 	nodes := make([]int, len(plan.Nodes))
 	for i, n := range plan.Nodes {
@@ -246,7 +246,7 @@ func planFile(r io.Reader, m *moveModel) ([]targets.Move, error) {
 	for move := range plan.Slots() {
 		owner := m.Topology.Owner(move.Slot)
 		if owner != nodes[move.From] {
-			return nil, fmt.Errorf("slot %d is not on node %d then: the plan was made for another layout", move.Slot, move.From)
+			return nil, fmt.Errorf("slot %d is not on node %d at that time: the plan was made for another layout", move.Slot, move.From)
 		}
 		moves = append(moves, targets.Move{Slot: move.Slot, From: owner, To: nodes[move.To]})
 	}

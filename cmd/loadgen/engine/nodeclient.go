@@ -64,7 +64,7 @@ func readyNode(ctx context.Context, client *redis.Client, ask bool, commands, sc
 	for _, script := range scripts {
 		switch err := client.ScriptLoad(ctx, script).Err(); {
 		case isReply(err):
-			return refusef("does not load a script of the workload: %w", err)
+			return refusef("cannot load a script of the workload: %w", err)
 		case err != nil:
 			return fmt.Errorf("load a script: %w", err)
 		}
@@ -82,7 +82,7 @@ func knowsCommands(ctx context.Context, client *redis.Client, commands []string)
 	}
 	reply, err := client.Do(ctx, question...).Result()
 	if err != nil && !isReply(err) {
-		return fmt.Errorf("ask for its commands: %w", err)
+		return fmt.Errorf("list the supported commands: %w", err)
 	}
 	answer, _ := reply.([]any) // the null responder of a calibration answers OK instead of a list
 	var missing []string
@@ -92,7 +92,7 @@ func knowsCommands(ctx context.Context, client *redis.Client, commands []string)
 		}
 	}
 	if len(missing) > 0 {
-		return refusef("the target has no %s, which the workload sends: take a target that has the type, or another workload", strings.Join(missing, ", no "))
+		return refusef("the target has no %s, which the workload sends: use a target that supports the data type, or another workload", strings.Join(missing, ", no "))
 	}
 	return nil
 }

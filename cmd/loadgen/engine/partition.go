@@ -195,7 +195,7 @@ func (e *engine) measureProxy(ctx context.Context) error {
 	}
 	micros := func(d time.Duration) float64 { return float64(d.Nanoseconds()) / 1e3 }
 	e.rec.Target.Proxy = &results.Proxy{DirectUS: micros(cost.Direct), RoundTripUS: micros(cost.Proxied)}
-	e.note("replication and the cluster bus pass a proxy of loadgen's, which makes the partition and adds %.0f µs to a round trip (%.0f µs directly, measured before the load); the load does not pass it",
+	e.note("replication and the cluster bus go through a loadgen proxy, which creates the partition and adds %.0f µs to a round trip (%.0f µs directly, measured before the load); the load bypasses the proxy",
 		micros(cost.Proxied-cost.Direct), micros(cost.Direct))
 	return nil
 }

@@ -50,7 +50,7 @@ func CheckPermissions(ctx context.Context, access targets.Access, t *slot.Topolo
 		err := lacks.ask(ctx, conn, commands, removes)
 		_ = errors.Join(conn.Close(), client.Close()) // a failure to close does not matter
 		if err != nil {
-			return fmt.Errorf("node %s: ask what the user may do: %w", node.Addr(), err)
+			return fmt.Errorf("node %s: check ACL permissions: %w", node.Addr(), err)
 		}
 		if lacks.here {
 			lacking = append(lacking, node.Addr())

@@ -49,7 +49,7 @@ func (e *engine) canPersist(s *step) error {
 		return fmt.Errorf("%s cannot write %s: %s", e.about.Product, persistences[s.Kind].what, why)
 	}
 	if s.Kind == timeline.Rewrite && e.about.Settings["appendonly"] == "no" {
-		return fmt.Errorf("the target has no append-only file (appendonly no); launched servers get one by --server-arg 'appendonly yes'")
+		return fmt.Errorf("the target has no append-only file (appendonly no); for launched servers, enable it with --server-arg 'appendonly yes'")
 	}
 	if e.attached() && !s.Keep {
 		return fmt.Errorf("the target is attached, and %s replaces files on its disk, which cannot be undone: add keep=yes to allow it", persistences[s.Kind].what)
@@ -70,7 +70,7 @@ func (s *eventRunner) persist(ctx context.Context, step *step) error {
 	for {
 		text, err := s.e.Cluster.Command(ctx, step.node, "INFO", "persistence")
 		if err != nil {
-			return fmt.Errorf("ask whether %s is finished: %w", p.what, err)
+			return fmt.Errorf("check whether %s is finished: %w", p.what, err)
 		}
 		if info := nodes.ParseInfo(text); !p.busy(info) {
 			if status := info[p.status]; status != "ok" {

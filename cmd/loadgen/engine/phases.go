@@ -102,7 +102,7 @@ func (e *engine) probe(ctx context.Context) error {
 		return e.checkGrowth(ctx)
 	}
 	e.rec.Config.RatePerSec, e.rec.Config.RateFrom = e.rate, from
-	e.Tell(fmt.Sprintf("offers %.0f requests a second: %s (--rate sets another)", e.rate, from))
+	e.Tell(fmt.Sprintf("offers %.0f requests a second: %s (use --rate to change it)", e.rate, from))
 	return e.checkGrowth(ctx)
 }
 

@@ -258,9 +258,9 @@ type Plan struct {
 	// runs.
 	Seat *Seat
 	// Calibration, if not nil, returns the calibration that matches the
-	// run's configuration (the argument own), and the path of its file. It
+	// run's configuration (runConfig), and the path of its file. It
 	// returns nil if there is none.
-	Calibration func(own *results.CalibrationFile) (c *results.CalibrationFile, path string)
+	Calibration func(runConfig *results.CalibrationFile) (c *results.CalibrationFile, path string)
 	// WatchNoise, if not nil, starts a Watch that finds disturbances by
 	// other users of this machine's CPUs, as machine.StartWatch does.
 	WatchNoise func(servers []int, interval time.Duration) *machine.Watch

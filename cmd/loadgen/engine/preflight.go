@@ -37,7 +37,7 @@ func (e *engine) preflight(ctx context.Context) error {
 	e.before, e.present = stats, max(0, totalKeys(stats)-int64(len(e.lockedKeys())))
 	switch {
 	case e.present > 0 && e.attached() && !e.AllowData:
-		return refusef("target %s holds %d keys: a benchmark would share it with them; use an empty one, or run beside them, with keys of its own: %s --allow-data",
+		return refusef("target %s holds %d keys: use an empty target, or let the benchmark write its own keys alongside them: %s --allow-data",
 			e.Target, e.present, strings.Join(e.Command, " "))
 	case e.present > 0:
 		e.note("the target held %d keys before the run", e.present)
@@ -46,7 +46,7 @@ func (e *engine) preflight(ctx context.Context) error {
 		return err
 	}
 	if ports := machine.LocalPorts(); ports > 0 && e.Connections > ports {
-		return refusef("%d connections to a node need as many local ports, %d are there (net.ipv4.ip_local_port_range)", e.Connections, ports)
+		return refusef("%d connections to a node need as many local ports, but only %d are available (net.ipv4.ip_local_port_range)", e.Connections, ports)
 	}
 	if err := e.checkMemory(stats, false); err != nil {
 		return err
@@ -55,7 +55,7 @@ func (e *engine) preflight(ctx context.Context) error {
 		e.rec.Environment.SharedHost = true
 		e.note("%s", machine.SharedNote(e.rec.Environment.CPUs))
 		if memory, err := mem.VirtualMemory(); err == nil && !e.attached() && float64(e.Workload.DataBytes()) > memoryShareLimit*float64(memory.Available) {
-			e.warn("the data are about %d MiB, %d MiB of memory are available", e.Workload.DataBytes()>>20, memory.Available>>20)
+			e.warn("the data set is about %d MiB, and %d MiB of memory are available", e.Workload.DataBytes()>>20, memory.Available>>20)
 		}
 	}
 	return nil
@@ -106,7 +106,7 @@ func (e *engine) checkFiles() error {
 		text = fmt.Sprintf(", and %d of the workload's receivers,", receiving)
 	}
 	if limit := machine.OpenFilesLimit(); limit > 0 && connections+receiving+spareFiles > limit {
-		return refusef("%d connections to each of %d nodes%s need %d open files, %d are allowed: raise the limit (ulimit -n) or lower --connections",
+		return refusef("%d connections to each of %d nodes%s need %d open files, but only %d are allowed: raise the limit (ulimit -n) or lower --connections",
 			e.Connections, nodes, text, connections+receiving+spareFiles, limit)
 	}
 	return nil

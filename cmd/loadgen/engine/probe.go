@@ -47,13 +47,12 @@ type pace struct {
 func (p pace) resolution() time.Duration { return 2 * p.interval }
 
 // paceFor returns the pace of the probes during a load. ratePerSec is the rate
-// of the load, or 0 for a closed loop. The argument asked is the user's choice
-// of interval. If it is 0, paceFor chooses as many slots and as short an
-// interval as probeShare allows.
-func paceFor(asked time.Duration, ratePerSec float64) pace {
+// of the load, or 0 for a closed loop. If userInterval is 0, paceFor chooses as
+// many slots and as short an interval as probeShare allows.
+func paceFor(userInterval time.Duration, ratePerSec float64) pace {
 	switch {
-	case asked > 0:
-		return pace{maxProbedSlots, asked}
+	case userInterval > 0:
+		return pace{maxProbedSlots, userInterval}
 	case ratePerSec <= 0:
 		return pace{maxProbedSlots, shortestInterval}
 	}

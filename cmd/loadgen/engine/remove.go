@@ -121,12 +121,11 @@ func (r *removal) Record(_ int, one *request.Request) {
 // lastingErrors lists the errors that a retry would not cure.
 var lastingErrors = []string{"NOPERM", "NOAUTH", "WRONGPASS"}
 
-// setAside keeps a key for the next pass. The argument why is the kind of
-// error.
-func (r *removal) setAside(key, why string) {
+// setAside keeps a key for the next pass, and counts its error under errorKind.
+func (r *removal) setAside(key, errorKind string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.kinds[why]++
+	r.kinds[errorKind]++
 	if len(r.failed) == maxKeptFailures {
 		r.overflow = true
 		return

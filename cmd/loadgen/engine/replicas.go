@@ -19,11 +19,11 @@ func (e *engine) findReplicas(ctx context.Context) error {
 	}
 	lister, ok := e.Cluster.(targets.ReplicasLister)
 	if !ok || e.about.Mode != modeCluster {
-		return refusef("target %s: reads cannot go to replicas: it is not a cluster that names them", e.Target)
+		return refusef("target %s: reads cannot go to replicas: it is not a cluster that lists its replicas", e.Target)
 	}
 	var err error
 	if e.Reads.Replicas, err = lister.Replicas(ctx); err != nil {
-		return fmt.Errorf("target %s: its replicas: %w", e.Target, err)
+		return fmt.Errorf("target %s: list replicas: %w", e.Target, err)
 	}
 	if len(e.Reads.Replicas) == 0 {
 		return refusef("target %s has no replicas to read from (launch it with --replicas 1)", e.Target)
@@ -106,7 +106,7 @@ func (e *engine) noteSwitches(end time.Time) {
 	}
 	for _, s := range cluster.Switches() {
 		if at := s.At.Sub(e.rec.Measured); at >= 0 && s.At.Before(end) {
-			e.note("%.2f s into the measurement the Sentinels appointed %s in the place of %s", at.Seconds(), s.To, s.From)
+			e.note("%.2f s into the measurement the Sentinels promoted %s to replace %s", at.Seconds(), s.To, s.From)
 		}
 	}
 }

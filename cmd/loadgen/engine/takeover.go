@@ -40,7 +40,7 @@ func (e *engine) extend() {
 		e.Duration = max(e.Duration, s.neededDuration(e.nodeTimeout(), e.Duration))
 	}
 	if e.Duration > planned {
-		e.Tell(fmt.Sprintf("the load takes %s instead of %s, since its events need that", e.Duration, planned))
+		e.Tell(fmt.Sprintf("the load takes %s instead of %s, to leave enough time for its events", e.Duration, planned))
 	}
 }
 
@@ -94,7 +94,7 @@ func (s *step) noTakeover(timeout, duration time.Duration) string {
 	left := duration - at
 	switch {
 	case s.Kind == timeline.Partition && s.For < needs:
-		return fmt.Sprintf("event %q: a replica takes over about %s after the cut (cluster-node-timeout %s and an election), the network heals after %s: no failover will be seen; make for= longer, or lower the timeout, as with --server-arg 'cluster-node-timeout 3000'",
+		return fmt.Sprintf("event %q: a replica takes over about %s after the cut (cluster-node-timeout %s and an election), the network heals after %s: no failover will be seen; make for= longer, or lower the timeout, such as with --server-arg 'cluster-node-timeout 3000'",
 			s.Text, needs, timeout, s.For)
 	case s.For > 0 && s.For < timeout:
 		return fmt.Sprintf("event %q: the node is back after %s, before the %s (cluster-node-timeout) after which its replica takes over: no failover will be seen; leave out for=, or make it longer than %s",

@@ -269,7 +269,7 @@ func sharedSlots(slots []slot.Slot, counts [][]int64) ([][][]slot.Slot, error) {
 			continue
 		}
 		if most > maxListed {
-			return nil, fmt.Errorf("several nodes hold keys of slot %d, one of them %d: at most %d can be listed", s, most, maxListed)
+			return nil, fmt.Errorf("several nodes hold keys of slot %d, and one holds %d: at most %d keys can be listed", s, most, maxListed)
 		}
 		held += keys
 		if held > maxListed {

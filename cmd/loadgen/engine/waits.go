@@ -59,9 +59,9 @@ func (p *Plan) validateWait() error {
 	case p.WaitReplicas < 0 || p.WaitLimit < time.Millisecond:
 		return fmt.Errorf("wait for %d replicas, for at most %s: want 1 replica or more, and 1ms or more", p.WaitReplicas, p.WaitLimit)
 	case p.Replays:
-		return fmt.Errorf("the writes of a trace do not wait for replicas")
+		return fmt.Errorf("the writes of a trace cannot wait for replicas")
 	case len(p.Workload.Scripts()) > 0:
-		return fmt.Errorf("workload %s has scripts, which do not wait for replicas", p.Name)
+		return fmt.Errorf("workload %s has scripts, which cannot wait for replicas", p.Name)
 	}
 	return nil
 }

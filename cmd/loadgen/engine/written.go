@@ -118,9 +118,9 @@ func (w *written) regenerators(workload *workloads.Workload) []regenerator {
 }
 
 // next generates the next request. The result ok is false once every request
-// that the run sent has been regenerated. The result writes reports whether the
+// that the run sent has been regenerated. wroteKeys reports whether the
 // request wrote keys that should be collected.
-func (w *regenerator) next(r *request.Request) (ok, writes bool) {
+func (w *regenerator) next(r *request.Request) (ok, wroteKeys bool) {
 	if w.made >= w.until || !w.source.Next(r) || r.Seq > w.until {
 		return false, false
 	}

@@ -57,14 +57,14 @@ type disruption struct {
 	slots     map[slot.Slot]stretch
 }
 
-// fail adds a failed request. The argument good is when the latest successful
+// fail adds a failed request. lastSuccess is when the latest successful
 // request ended.
-func (s *disruption) fail(r *request.Request, kind string, good int64) {
+func (s *disruption) fail(r *request.Request, kind string, lastSuccess int64) {
 	s.First, s.Last = min(s.First, r.Due), max(s.Last, r.Due)
 	if !s.Open {
 		s.Open, s.OpenSince = true, r.Due
 	}
-	s.OpenSince = max(min(s.OpenSince, r.Due), good)
+	s.OpenSince = max(min(s.OpenSince, r.Due), lastSuccess)
 	s.Failed++
 	if r.Status != request.Failed || r.Unreached() {
 		s.Unanswered++

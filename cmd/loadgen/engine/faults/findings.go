@@ -117,7 +117,7 @@ func (f *Findings) Note(dropped int64) string {
 	add(f.exempt, "%d keys were left out: the load deletes them or lets them expire")
 	add(f.evicted, "%d keys were left out: they are gone, and nodes have evicted keys")
 	add(f.unreadable, "%d keys could not be read: %v", f.firstError)
-	add(dropped, "%d writes to keys beyond the ledger's limit were not followed")
+	add(dropped, "%d writes to keys beyond the ledger's limit were not tracked")
 	return strings.Join(parts, "; ")
 }
 

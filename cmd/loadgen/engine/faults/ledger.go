@@ -32,15 +32,15 @@ const (
 type candidate struct {
 	Stream int32
 	Seq    uint64
-	Done   int64 // when the answer arrived; the constant never or givenUp if the outcome is unknown
+	Done   int64 // when the answer arrived; doneNever or doneGivenUp if the outcome is unknown
 }
 
 // These values replace the time of the answer if a write's outcome is unknown:
 // the server may have carried out the write although the client got no good
 // answer. Both are later than any real timestamp.
 const (
-	never   = 1<<63 - 1 // the write failed at the client
-	givenUp = never - 1 // the client stopped waiting at the end of the load
+	doneNever   = 1<<63 - 1     // the write failed at the client
+	doneGivenUp = doneNever - 1 // the client stopped waiting at the end of the load
 )
 
 // Account holds those writes to one key that may have set its final value.
@@ -139,9 +139,9 @@ func (l *Ledger) Record(worker int, r *request.Request) {
 	shard.last = max(shard.last, sent, done)
 	switch {
 	case unknown && r.Status == request.CutOff:
-		done = givenUp
+		done = doneGivenUp
 	case unknown:
-		done = never
+		done = doneNever
 	}
 	shard.written = appendWritten(shard.written[:0], r, &shard.args)
 	for _, w := range shard.written {
@@ -152,9 +152,9 @@ func (l *Ledger) Record(worker int, r *request.Request) {
 }
 
 // note adds a write to one key. If the write's outcome is unknown, done holds
-// one of the constants never and givenUp.
+// doneNever or doneGivenUp.
 func (s *ledgerShard) note(w written, sent, done int64) {
-	unknown := done >= givenUp
+	unknown := done >= doneGivenUp
 	a := s.keys[string(w.key)]
 	if a == nil {
 		if len(s.keys) >= s.limit {
@@ -289,7 +289,7 @@ func (a *Account) Judge(key string, value []byte, present bool) (Finding, string
 // the client.
 func (a *Account) Misreported(key string, value []byte) bool {
 	stream, seq, ok := request.ReadStamp(value, []byte(key))
-	return ok && slices.Contains(a.Candidates, candidate{stream, seq, never})
+	return ok && slices.Contains(a.Candidates, candidate{stream, seq, doneNever})
 }
 
 // Printable returns a key in a form that can be printed in a report.

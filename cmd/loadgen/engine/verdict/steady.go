@@ -124,7 +124,7 @@ func judgeDrift(rec *results.Record) []reason {
 		for _, drift := range []string{throughputDrift(quiet), slower} {
 			if drift != "" {
 				reasons = append(reasons, reason{results.Unsteady, fmt.Sprintf(
-					"%s %s: warm up longer (--warmup) or look for a neighbour on the machine", drift, where)})
+					"%s %s: warm up longer (--warmup) or look for other load on the machine", drift, where)})
 			}
 		}
 	}

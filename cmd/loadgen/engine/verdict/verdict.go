@@ -104,7 +104,7 @@ func judgeErrors(rec *results.Record) []reason {
 	if unexpected := rec.Totals.Errors - expected; unexpected > unsent {
 		beside := ""
 		if expected > 0 {
-			beside = fmt.Sprintf(", %d of them while no event makes requests fail", unexpected)
+			beside = fmt.Sprintf(", %d of them not explained by an event", unexpected)
 		}
 		reasons = append(reasons, reason{results.Errors, fmt.Sprintf("%d of %d requests failed (%s)%s",
 			rec.Totals.Errors, rec.Totals.Requests, ErrorKinds(rec.Totals.ErrorKinds), beside)})
@@ -192,7 +192,7 @@ func judgeLag(rec *results.Record) []reason {
 		}
 	}
 	if rec.Config.Driver == results.DriverGoRedis {
-		advice = "this driver paces by Go's timers, which are about a millisecond late; --driver wire is not"
+		advice = "this driver is paced by Go's timers, which fire about a millisecond late; --driver wire avoids this"
 	}
 	return []reason{{results.ClientBound, fmt.Sprintf(
 		"the load generator turned to its requests %s late (p99), more than %s: %s", human.Micros(lag), human.Micros(limit), advice)}}
@@ -273,7 +273,7 @@ func judgeOffered(rec *results.Record) []reason {
 	if rec.Partial == "" && rec.Config.Requests == 0 &&
 		float64(p.Offered) < offeredShare*due-scatterDeviations*math.Sqrt(due) {
 		reasons = append(reasons, reason{results.ShortOffered, fmt.Sprintf(
-			"%d requests were due where %.0f/s for %.1f s make %.0f", p.Offered, p.OfferedPerSec, rec.Config.DurationSeconds, due)})
+			"%d requests were due, but %.0f/s for %.1f s should give %.0f", p.Offered, p.OfferedPerSec, rec.Config.DurationSeconds, due)})
 	}
 	scatter := scatterDeviations * math.Sqrt(float64(rec.Totals.Requests)) / max(rec.Totals.Seconds, 1e-9)
 	answered := rec.Totals.OpsPerSec + float64(expected)/max(rec.Totals.Seconds, 1e-9)

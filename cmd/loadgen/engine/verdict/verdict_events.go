@@ -80,7 +80,7 @@ func judgeCalibration(rec *results.Record) []reason {
 	var reasons []reason
 	if c.HarnessShare != nil && *c.HarnessShare > harnessShareLimit {
 		reasons = append(reasons, reason{results.ClientBound, fmt.Sprintf(
-			"%.0f %% of the response p99 is the load generator's own and its machine's: against a responder that does nothing it is %s at %.0f/s",
+			"%.0f %% of the response p99 comes from the load generator and its machine: against a responder that does nothing it is %s at %.0f/s",
 			100**c.HarnessShare, human.Micros(c.FloorP99US), c.FloorRate)})
 	}
 	if c.Headroom > 0 && c.Headroom < headroomLimit {

@@ -15,10 +15,10 @@ func judgeLibrary(rec *results.Record) []reason {
 	if l == nil || rec.Totals.AtSaturation {
 		return nil
 	}
-	const advice = "offer less, or add --threads, each of which is a process"
+	const advice = "lower the rate, or add --threads (each thread is a process)"
 	for _, share := range l.BusyShare {
 		if share > busyLimit {
-			return []reason{{results.ClientBound, fmt.Sprintf("%s was the limit: a process of it used %s of a CPU; %s",
+			return []reason{{results.ClientBound, fmt.Sprintf("%s was the limit: one of its processes used %s of a CPU; %s",
 				l.Version, human.Percent(share), advice)}}
 		}
 	}

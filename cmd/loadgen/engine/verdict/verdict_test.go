@@ -126,7 +126,7 @@ var judgedErrors = map[string]judgeCase{
 	"errors outside an event": {goodRecord, func(r *results.Record) {
 		r.Totals.Errors, r.Totals.ErrorKinds = 10_001, map[string]int64{"conn-refused": 10_001}
 		r.Events = []results.Event{killed(10_000)}
-	}, results.Errors, "1 of them while no event"},
+	}, results.Errors, "1 of them not explained by an event"},
 	"an event that failed": {goodRecord, func(r *results.Record) {
 		r.Events = []results.Event{{Name: "failover", Target: "a:1", Outcome: results.EventFailed, Error: "no replica"}}
 	}, results.Errors, "failover a:1 failed: no replica"},
@@ -143,7 +143,7 @@ var judgedErrors = map[string]judgeCase{
 var judgedClients = map[string]judgeCase{
 	"library with a busy process": {goodRecord, func(r *results.Record) {
 		r.Library = &results.Library{Version: "redis-py 7", BusyShare: []float64{0.2, 0.95}}
-	}, results.ClientBound, "redis-py 7 was the limit: a process of it used 95.0 %"},
+	}, results.ClientBound, "redis-py 7 was the limit: one of its processes used 95.0 %"},
 	"library below the rate": {goodRecord, func(r *results.Record) {
 		r.Totals.OpsPerSec = 0.9 * r.Pacing.OfferedPerSec
 		r.Library = &results.Library{Version: "redis-py 7", Own: &results.LibraryCost{CeilingPerSec: r.Pacing.OfferedPerSec - 1}}
