@@ -23,7 +23,7 @@ import (
 	"slotbench/internal/text/human"
 )
 
-const anonymizeExamples = `  # keys that you can share; without --secret nobody can repeat the names
+const anonymizeExamples = `  # keys that you can share; without --secret the mapping cannot be reproduced
   redis-cli --scan | analyze anonymize - > shareable.txt
 
   # with a secret from a file, the same keys always get the same text
@@ -93,7 +93,7 @@ func (o *anonymizeOptions) validate(f *faults) {
 	}
 	switch {
 	case o.secretFile != "" && o.secret != "":
-		f.addf("--secret and --secret-file exclude each other")
+		f.addf("--secret cannot be combined with --secret-file")
 	case o.secretFile != "":
 		text, err := readFileStart(o.secretFile, maxSecretBytes)
 		o.secret = strings.TrimSpace(string(text))
@@ -177,7 +177,7 @@ func (d *anonymizingWriter) printLeaks(w io.Writer) {
 		}
 		why := fmt.Sprintf("no other text of that length and kind has the same CRC16; the longest has %s", human.Counted(l.Longest[kind], "byte"))
 		if template.Kind(kind) == template.Dates {
-			why = "dates never do"
+			why = "dates are always kept"
 		}
 		say("%s of %s did not change (%s).", human.Count(l.Left[kind]), human.Counted(l.Pieces[kind], name), why)
 	}

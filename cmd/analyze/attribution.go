@@ -270,7 +270,7 @@ func (a *attributionReport) section(node string) human.Section {
 		s.Notes = append(s.Notes, human.Item(fmt.Sprintf("hash noise is ± %s on a typical node (one standard deviation)", human.Percent(a.NoiseDeviation))))
 	}
 	if a.Floors {
-		s.Notes = append(s.Notes, human.Item("there were too many tags or keys to count each: hash noise includes what the lighter ones cause"))
+		s.Notes = append(s.Notes, human.Item("there were too many tags or keys to count each: hash noise includes the effect of the lighter ones"))
 	}
 	return s
 }

@@ -53,7 +53,7 @@ closes the open slot; the remaining slots move in the next window.
 
 Exit status: 0 if the cluster is balanced, or there is a plan for it; 1 if the
 cluster could not be read, no plan within the tolerance was found, or not all of
-it could be applied; 2 for a command line that makes no sense.`
+it could be applied; 2 for an invalid command line.`
 
 // balanceTolerance is the default of --tolerance: how far a node may exceed its
 // target. A smaller tolerance would move slots needlessly, since sizes change
@@ -120,7 +120,7 @@ func newBalance(p *program) *cobra.Command {
 	f.SortFlags = false
 	f.BoolVar(&o.apply, "apply", false, "move the slots")
 	o.times.add(f)
-	f.StringVar(&o.strategyName, "strategy", "auto", "how slots move: atomic, key-by-key, or auto, which is atomic where the servers can")
+	f.StringVar(&o.strategyName, "strategy", "auto", "how slots move: atomic, key-by-key, or auto (atomic if the servers support it)")
 	o.limitFlags.add(f)
 	f.StringVar(&o.log, "log", "", "`file` with the audit log of --apply (default: balance-HOST-PORT.jsonl, as in the URL)")
 	f.StringVar(&o.metricsAddr, "metrics", "", "serve Prometheus metrics at http://`HOST:PORT`/metrics, such as 127.0.0.1:9100")
@@ -128,7 +128,7 @@ func newBalance(p *program) *cobra.Command {
 	f.StringVar(&o.tolerance, "tolerance", balanceTolerance, "how far a node may end above its target; if given, slots move to meet it even if many moves gain little")
 	f.StringSliceVar(&o.weightTexts, "weights", nil, "weights of all nodes in order, or NODE=WEIGHT,... (default: 1)")
 	f.StringVar(&o.pin, "pin", "", "slots that must not move, such as 0-99,200")
-	f.StringVar(&o.contiguity, "contiguity", "0", "how much more may move than necessary, to keep ranges whole")
+	f.StringVar(&o.contiguity, "contiguity", "0", "how much extra data may move to keep slot ranges contiguous")
 	o.reading.live.add(f)
 	_ = f.MarkHidden("db") // a slot moves with the keys of all databases
 	addFormat(f, &o.format)
@@ -188,7 +188,7 @@ const unlimited = "off"
 
 func (b *limitFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&b.maxRate, "max-rate", unlimited, "move at most this many `bytes` a second, such as 50mb")
-	f.StringVar(&b.maxLatency, "max-latency", "150%", "slow down when 99 % of small requests take longer than this `time`, such as 5ms, or than this share of what they took before; off: never")
+	f.StringVar(&b.maxLatency, "max-latency", "150%", "slow down when the p99 of small requests exceeds this `time`, such as 5ms, or this percentage of the p99 before the moves; off: never")
 	f.StringVar(&b.maxLag, "max-lag", "64mb", "pause while a replica is this many `bytes` behind; off: never")
 	f.StringVar(&b.headroom, "headroom", "10%", "how much of a node's maxmemory stays free when it takes slots")
 }
@@ -216,7 +216,7 @@ func (b *limitFlags) parse(f *faults) (l tend.BalanceLimits) {
 		l.Latency, err = time.ParseDuration(b.maxLatency)
 	}
 	if err != nil || l.LatencyFactor == 0 && l.Latency <= 0 || l.LatencyFactor > 0 && l.LatencyFactor < 1 {
-		f.addf("--max-latency %q: want a time such as 5ms, a share from 100%% such as 150%%, or off", b.maxLatency)
+		f.addf("--max-latency %q: want a time such as 5ms, a percentage of at least 100%% such as 150%%, or off", b.maxLatency)
 	}
 	return l
 }

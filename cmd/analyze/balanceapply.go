@@ -77,10 +77,10 @@ func (p *program) apply(ctx context.Context, o *balanceOptions, until time.Time)
 	if open, dragonfly, err := p.openSlots(ctx, &o.planOptions); err != nil {
 		return err
 	} else if dragonfly {
-		return fmt.Errorf("--apply cannot move slots of Dragonfly, which takes its configuration from outside; analyze plan %s --emit dflycluster > plan.sh writes a script that does", endpoint.Redacted(o.url))
+		return fmt.Errorf("--apply cannot move slots of Dragonfly, whose cluster configuration is managed externally; analyze plan %s --emit dflycluster > plan.sh writes a script that does", endpoint.Redacted(o.url))
 	} else if len(open) == 0 && log.left.Step == nil {
 		if report, err = p.balancePlan(ctx, o); err != nil { // a plan based on a partial scan would ignore the unread keys
-			return fmt.Errorf("nothing was moved, because the cluster could not be read to its end: %w", err)
+			return fmt.Errorf("nothing was moved, because the cluster could not be read completely: %w", err)
 		}
 		if report.WhyNot != "" || report.Plan.SlotsMoved == 0 {
 			return errors.Join(p.print(o.format, report), report.toleranceError(&o.planOptions))
@@ -125,7 +125,7 @@ var errStopped = errors.New("stopped before the end of the plan: no slot is open
 // reason returns the reason for the moves, which the log records.
 func (o *balanceOptions) reason(r *balanceReport) string {
 	if r == nil {
-		return "an earlier start has left slots half moved"
+		return "an earlier run has left slots half moved"
 	}
 	return fmt.Sprintf("max/mean is %s by %s, and %s with the plan", formatRatio(r.Before.worst()), strings.Join(r.BalancedBy, " and "), formatRatio(r.Plan.worst()))
 }
@@ -147,7 +147,7 @@ func (o *balanceOptions) logPath() string {
 }
 
 // run executes the plan. If there is no plan yet because slots were open, run
-// makes one first.
+// computes the plan first.
 func (w *planExecutor) run(ctx context.Context) error {
 	if err := w.nodes.AwaitSettled(ctx); err != nil {
 		return err
@@ -158,7 +158,7 @@ func (w *planExecutor) run(ctx context.Context) error {
 		}
 		report, err := w.balancePlan(ctx, w.o)
 		if err != nil {
-			return fmt.Errorf("nothing was moved, because the cluster could not be read to its end: %w", err)
+			return fmt.Errorf("nothing was moved, because the cluster could not be read completely: %w", err)
 		}
 		w.report = report
 	}
@@ -204,7 +204,7 @@ func (w *planExecutor) nodeIndexes(ctx context.Context) ([]int, error) {
 			return !n.Away && (n.ID == planned.ID && n.ID != "" || n.Addr() == planned.Addr)
 		})
 		if index[i] < 0 {
-			return nil, fmt.Errorf("node %s %s of the plan is no longer a primary: start again", planned.Addr, planned.ID)
+			return nil, fmt.Errorf("node %s %s of the plan is no longer a primary: run the command again", planned.Addr, planned.ID)
 		}
 	}
 	return index, nil
@@ -223,8 +223,8 @@ func (w *planExecutor) steps(ctx context.Context) error {
 		}
 		next := rebalance.NextStep(w.left, w.size, rebalance.Limits{Bytes: w.stepBytes(), Slots: maxStepSlots, Light: lightSlotBytes, Room: room})
 		if len(next) == 0 {
-			w.report.Applied.Why = "no node that is to take slots has room for them below its maxmemory"
-			return fmt.Errorf("%s are left: %s (%s of it stay free); raise maxmemory, or lower --headroom", human.Counted(len(w.left), "slot"), w.report.Applied.Why, w.o.headroom)
+			w.report.Applied.Why = "no destination node has room for them below its maxmemory"
+			return fmt.Errorf("%s are left: %s (%s of it is kept free); raise maxmemory, or lower --headroom", human.Counted(len(w.left), "slot"), w.report.Applied.Why, w.o.headroom)
 		}
 		if err := w.step(ctx, next); err != nil {
 			return err
@@ -287,7 +287,7 @@ func (o *balanceOptions) refresh(ctx context.Context) error {
 		return err
 	}
 	if o.nodes != had {
-		return fmt.Errorf("%s has %s now and had %d a moment ago: start again", endpoint.Redacted(o.url), human.Counted(o.nodes, "primary node"), had)
+		return fmt.Errorf("%s has %s now and had %d a moment ago: run the command again", endpoint.Redacted(o.url), human.Counted(o.nodes, "primary node"), had)
 	}
 	return nil
 }
@@ -313,7 +313,7 @@ func openBalanceLog(path string) (l *balanceLog, err error) {
 		}
 	}()
 	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		return nil, errors.New("another analyze balance is writing it: wait for its end, or name another log")
+		return nil, errors.New("another analyze balance is writing it: wait for it to finish, or use a different log file")
 	}
 	left, size, err := tend.ReadMoveLog(file)
 	if err != nil {

@@ -46,7 +46,7 @@ func (p *program) accuratePlan(ctx context.Context, o *balanceOptions) (*balance
 		report, err = p.balancePlanOnce(ctx, o, report.sizeMismatch == "")
 	}
 	if report != nil && err == nil && report.sizeMismatch != "" {
-		err = fmt.Errorf("the sizes of the slots are not known: %s; --replication reads every key as a replica does, and balances by that", report.sizeMismatch)
+		err = fmt.Errorf("the sizes of the slots are not known: %s; --replication reads every key as a replica does, which gives exact sizes", report.sizeMismatch)
 	}
 	return report, err
 }
@@ -122,7 +122,7 @@ func sizeMismatch(nodes []keyset.NodeBytes) string {
 		byNode, keys := float64(n.Reported)/reported, float64(n.Summed)/max(summed, 1)
 		if off := math.Abs(byNode-keys) * many; off > furthest {
 			furthest = off
-			text = fmt.Sprintf("by INFO, the keys of %s take %s, %s of all nodes' bytes; by their own sizes they take %s, %s of all",
+			text = fmt.Sprintf("by INFO, the keys of %s take %s (%s of the cluster's total), but their sizes add up to %s (%s of the total)",
 				n.Addr, human.Bytes(n.Reported), human.Percent(byNode), human.Bytes(n.Summed), human.Percent(keys))
 		}
 	}
@@ -171,7 +171,7 @@ func (p *program) planWithoutGiants(ctx context.Context, o *balanceOptions, summ
 			}
 		}
 	}
-	return nil, errors.New("too many slots have keys that are too large to move: name those that are to stay with --pin")
+	return nil, errors.New("too many slots have keys that are too large to move: use --pin to keep those slots in place")
 }
 
 // giantsIn returns the keys in these slots that are too large to move. It

@@ -19,7 +19,7 @@ const (
 // sizeSources describes each method of measuring. The plan itself describes
 // the accuracy of a sample.
 var sizeSources = map[string]string{
-	measuredBySlotStats:   "The sizes are the servers' own accounts of their slots (CLUSTER SLOT-STATS, DFLYCLUSTER GETSLOTINFO).",
+	measuredBySlotStats:   "The slot sizes were reported by the servers (CLUSTER SLOT-STATS, DFLYCLUSTER GETSLOTINFO).",
 	measuredByReplication: "The sizes are exact: they were read as a replica reads them.",
 	measuredBySample:      "The servers do not report how large their slots are; --replication reads exact sizes.",
 }

@@ -33,7 +33,7 @@ const minEvery = time.Second
 
 func (b *balanceTimes) add(f *pflag.FlagSet) {
 	f.BoolVar(&b.dryRun, "dry-run", false, "move nothing, and say what --apply would do in the next window")
-	f.DurationVar(&b.every, "every", 0, "go on until Ctrl-C, and look at the cluster again after this `time`, such as 10m")
+	f.DurationVar(&b.every, "every", 0, "keep running until Ctrl-C, and check the cluster again after this `time`, such as 10m")
 	f.StringArrayVar(&b.windows, "window", nil, "when slots may move, such as 'Sat,Sun 02:00-05:00 Europe/Berlin'; may be repeated")
 	f.StringVar(&b.when, "when", "", "how uneven the cluster must be for slots to move (default with --every: '"+defaultWhen+"')")
 }
@@ -94,7 +94,7 @@ func (p *program) balance(ctx context.Context, flags *balanceOptions) (err error
 		case isMisuse(err), flags.times.dryRun, ctx.Err() != nil:
 			return err
 		case errors.Is(err, errWindow):
-			fmt.Fprintln(p.stderr, "analyze: the window ends: what is left moves in the next one")
+			fmt.Fprintln(p.stderr, "analyze: the window ends: the remaining slots move in the next one")
 		case flags.times.every == 0:
 			return err
 		case err != nil: // the next attempt may succeed
@@ -110,7 +110,7 @@ const longestSleep = time.Minute
 // await waits until a time span begins. It returns false if ctx has ended.
 func (p *program) await(ctx context.Context, span rebalance.Span) bool {
 	if wait := time.Until(span.Begin); wait > minEvery {
-		fmt.Fprintf(p.stderr, "analyze: the next look at the cluster is in %s, on %s\n", human.Seconds(wait.Seconds()), formatTime(span.Begin))
+		fmt.Fprintf(p.stderr, "analyze: the next check of the cluster is in %s, on %s\n", human.Seconds(wait.Seconds()), formatTime(span.Begin))
 	}
 	for ctx.Err() == nil && time.Until(span.Begin) > 0 {
 		select {

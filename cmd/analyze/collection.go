@@ -146,12 +146,12 @@ func (row *topRow) ranked() rankedKey {
 // keys and templates.
 func noNamesError(f *partfile.File) error {
 	if f.NamesLeftOut {
-		return errors.New("the part was made with --no-names, so that it says nothing of names: make it again without")
+		return errors.New("the part was made with --no-names, so it contains no names: create it again without that flag")
 	}
-	return errors.New("the part was made of slot statistics, which name no keys")
+	return errors.New("the part was made from slot statistics, which contain no key names")
 }
 
-var errTopTooLarge = errors.New("a part ranks only the first 256 keys: use --top 256 or less, or read the input that it was made of")
+var errTopTooLarge = errors.New("a part ranks only the first 256 keys: use --top 256 or less, or read the input that it was made from")
 
 // visitPart adds the ranked keys of a part.
 func (r *rankers) visitPart(f *partfile.File) error {
@@ -171,7 +171,7 @@ func (r *rankers) visitPart(f *partfile.File) error {
 	for i := range rows {
 		k := rows[i].ranked()
 		if int(k.slot) >= int(slot.DefaultCount) || !r.by.has(&k.Key) {
-			return partfile.Damaged(errors.New("a ranked key lacks the measure of its ranking"))
+			return partfile.Damaged(errors.New("a ranked key lacks the value that it is ranked by"))
 		}
 		k.weight = r.by.weight(&k.Key)
 		own.insert(k)

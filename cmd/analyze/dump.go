@@ -156,7 +156,7 @@ func rowWriter(out io.Writer, format string) (write func(*row) error, end func()
 	}, records.Flush
 }
 
-var errLogRows = errors.New("the input is a log of operations, which holds no keys to write a row for: want a dump, key lines, CSV, JSON or a running server; analyze top --by ops names the keys of a log")
+var errLogRows = errors.New("the input is a log of operations, not a list of keys: want a dump, key lines, CSV, JSON or a running server; analyze top --by ops lists the keys of a log")
 
 func (p *program) dump(ctx context.Context, o *dumpOptions, inputs []string) error {
 	topology, err := o.reading.owners(ctx, inputs)

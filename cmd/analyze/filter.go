@@ -73,7 +73,7 @@ func (p *filterFlags) validate(f *faults) {
 	for _, name := range p.kinds {
 		kind := rdb.ParseKind(strings.ToLower(name))
 		if kind == rdb.None {
-			f.addf("--type %q: want string, hash, list, set, zset, stream or a module's", name)
+			f.addf("--type %q: want string, hash, list, set, zset, stream or a module's type", name)
 		}
 		p.filter.Kinds = append(p.filter.Kinds, kind)
 	}

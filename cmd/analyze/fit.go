@@ -69,7 +69,7 @@ func newFit(p *program) *cobra.Command {
 	flags.StringVar(&o.name, "name", "fitted", "the workload's name")
 	flags.StringVarP(&o.output, "output", "o", "-", "file for the workload; -: standard output")
 	flags.Int64Var(&o.keys, "keys", 0, "number of keys of the workload (0: as many as the keyset has)")
-	flags.BoolVar(&o.bySlot, "by-slot", true, "put as many keys on every slot as the keyset has; false: a short file")
+	flags.BoolVar(&o.bySlot, "by-slot", true, "put as many keys on every slot as the keyset has; false gives a shorter file")
 	return cmd
 }
 

@@ -106,7 +106,7 @@ or be text in UTF-16. An input that looks like something else, such as an error
 page, is refused, unless --input names its format.
 
 The report begins with the kinds of keys that take the most (* stands for an
-id), and with what is worth a change. --prefix shop:cart: shows the kinds below
+id), and with suggested improvements. --prefix shop:cart: shows the kinds below
 a prefix, --format html draws them, and --details adds slots, hash tags, types
 and times to live.
 
@@ -126,7 +126,7 @@ lower bounds, and the report gives the error. Keys that occur twice count twice.
 
 Exit status: 0 if all input was read; 1 if an input failed or had bad lines
 (which are left out and reported), or if reading was interrupted (the report is
-then marked as partial); 2 for a command line that makes no sense.`
+then marked as partial); 2 for an invalid command line.`
 
 // keysOptions holds the flags of analyze keys.
 type keysOptions struct {
@@ -190,7 +190,7 @@ func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
 	flags.StringVar(&o.format, "format", formatTable, "table, csv, markdown, json, or html with a treemap")
 	o.reading.add(flags)
 	addSince(flags, &o.since)
-	flags.DurationVar(&o.monitor, "monitor", 0, "which keys of a running server are hot: read its commands (MONITOR) for this long, such as 10s; that costs the server up to half of its throughput")
+	flags.DurationVar(&o.monitor, "monitor", 0, "find the hot keys of a running server by reading its commands (MONITOR) for this long, such as 10s; this costs the server up to half of its throughput")
 	flags.StringVar(&o.topology, "topology", "", "owners of the slots: a file with the output of CLUSTER NODES, SLOTS or SHARDS, a nodes.conf, Dragonfly's JSON, or that of ElastiCache or MemoryDB; or the redis:// URL of a cluster")
 	flags.BoolVar(&o.templates, "templates", false, "also name the key templates that load the fullest node, and how many slots they can reach; several times slower on plain keys")
 	flags.BoolVar(&o.partial, "partial", false, "write a part instead of a report: a small file for analyze merge")
@@ -232,10 +232,10 @@ func (o *keysOptions) validate(inputs []string) error {
 		checkFormat(f, o.format)
 	}
 	if o.noNames && !o.partial {
-		f.addf("--no-names: it goes with --partial; a report of parts without names has none")
+		f.addf("--no-names needs --partial; reports on such a part then contain no names")
 	}
 	if o.partial && o.templates {
-		f.addf("--partial and --templates: leave out --templates; analyze templates reads parts")
+		f.addf("--partial cannot be combined with --templates; run analyze templates on the part instead")
 	}
 	return f.err()
 }
@@ -305,7 +305,7 @@ func (p *program) monitor(ctx context.Context, o *keysOptions, url string) (stop
 	if err != nil {
 		return nil, err
 	}
-	fmt.Fprintf(p.stderr, "analyze: MONITOR for %s: until then, the server sends each command here too, and may serve only half as many.\n", o.monitor)
+	fmt.Fprintf(p.stderr, "analyze: MONITOR for %s: during this time, the server sends analyze a copy of each command, which may halve its throughput.\n", o.monitor)
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)

@@ -168,7 +168,7 @@ func (r *kindsReport) section(top int) human.Section {
 	}
 	s := human.Section{Title: title}
 	if len(r.kinds) == 0 {
-		s.Lead = human.Say("No key begins like this.")
+		s.Lead = human.Say("No key has this prefix.")
 		return s
 	}
 	shown := map[*kindNode]bool{}

@@ -11,7 +11,7 @@ import (
 	"slotbench/internal/keys/partfile"
 )
 
-const mergeExamples = `  # on each machine, where its dump lies
+const mergeExamples = `  # on each machine, where its dump is stored
   analyze keys dump.rdb --partial > node7.part
 
   # anywhere: the report on all keys, as if it had read all dumps
@@ -20,12 +20,12 @@ const mergeExamples = `  # on each machine, where its dump lies
   # other commands read parts too
   analyze plan *.part --topology nodes.txt
 
-  # one part of several
+  # combine several parts into one
   analyze merge rack1-*.part --partial > rack1.part`
 
 const mergeLong = `merge adds up parts and reports on them as analyze keys does on the inputs that
-they were made of. A part is a small file with the sums of a keyset, which
-analyze keys --partial writes where the data lies.
+they were made from. A part is a small file with the sums of a keyset, which
+analyze keys --partial writes on the machine that has the data.
 
 Counts by slot, node, type and time to live are exact. So are hash tags, if no
 part has more than 32,768 different ones; beyond that, the report gives the
@@ -51,7 +51,7 @@ func newMerge(p *program) *cobra.Command {
 // refusePart rejects a part as an input when --templates is set, since a part
 // does not record each template's load per node.
 func refusePart(*partfile.File) error {
-	return errors.New("--templates: a part does not say how much of a template lies on which node; analyze templates reads parts")
+	return errors.New("--templates: a part does not say how a template's keys are spread over the nodes; run analyze templates on the parts instead")
 }
 
 // writePart reads the inputs, and writes the results to standard output as a

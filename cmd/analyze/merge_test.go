@@ -132,7 +132,7 @@ func TestPartsWithoutNames(t *testing.T) {
 		t.Errorf("the nodes differ:\n%s\n%s", a, b)
 	}
 	for _, command := range []string{"templates", "top", "fit"} {
-		if code, _, stderr := analyze(t, "", command, parts[0]); code != exitFailed || !strings.Contains(stderr, "make it again without") {
+		if code, _, stderr := analyze(t, "", command, parts[0]); code != exitFailed || !strings.Contains(stderr, "create it again without") {
 			t.Errorf("%s: exit %d: %s", command, code, stderr)
 		}
 	}
@@ -193,7 +193,7 @@ func TestUnusablePartsAreSkipped(t *testing.T) {
 		})
 	}
 	for command, wants := range map[string]string{
-		"dump": "sums and no keys", "anonymize": "sums and no keys", "schemes": "sums and no keys", "keys --templates": "analyze templates reads parts",
+		"dump": "sums and no keys", "anonymize": "sums and no keys", "schemes": "sums and no keys", "keys --templates": "run analyze templates on the part",
 		"top --top 300": "",
 	} {
 		code, _, stderr := analyze(t, "", append(strings.Fields(command), parts[0])...)

@@ -17,7 +17,7 @@ import (
 	"slotbench/internal/text/human"
 )
 
-const planExamples = `  # which slots to move so that 12 nodes hold as many bytes, and at what cost?
+const planExamples = `  # which slots to move to balance the bytes of 12 nodes, and at what cost?
   analyze plan keys.csv --nodes 12
 
   # with a thirteenth node; without the nodes 0 and 5; with two larger nodes
@@ -65,7 +65,7 @@ of its target, which is its share by weight. For comparison, the report shows
 count is the rule of valkey-cli itself. The cost is in bytes if the input has
 them, otherwise in keys.
 
---emit prints only what executes the plan:
+--emit prints only a file or script that executes the plan:
   plan              a plan file for loadgen
   redis-cli         a script with SETSLOT and MIGRATE, key by key; works
                     everywhere
@@ -77,8 +77,8 @@ every node before it changes anything, leaves no slot open if it can avoid that,
 and can be run again.
 
 Exit status: 0 if there is a plan; 1 if an input failed, or if no plan within
-the tolerance was found (the best one is printed); 2 for a command line that
-makes no sense.`
+the tolerance was found (the best one is printed); 2 for an invalid command
+line.`
 
 // planOptions holds the flags of analyze plan.
 type planOptions struct {
@@ -148,14 +148,14 @@ func newPlan(p *program) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.IntVar(&o.nodes, "nodes", 3, "number of nodes, with the slots divided evenly")
-	f.StringVar(&o.topology, "topology", "", "the present cluster: a file as for analyze keys, or a redis:// URL; primaries without slots get some")
+	f.StringVar(&o.topology, "topology", "", "the present cluster: a file as for analyze keys, or a redis:// URL; primaries without slots are given slots too")
 	f.IntVar(&o.add, "add", 0, "number of nodes to add")
 	f.StringSliceVar(&o.removeNames, "remove", nil, "nodes to remove, by number (from 0), address or id")
 	f.StringSliceVar(&o.weightTexts, "weights", nil, "weights of all nodes in order, added nodes last; or NODE=WEIGHT,... (default: 1)")
 	f.IntVar(&o.slots, "slots", int(slot.DefaultCount), "number of slots, a power of two from 1024 to 32768")
 	f.StringSliceVar(&o.by, "by", nil, "what to balance: bytes, keys, ops, slots, or several with commas; or count, as valkey-cli does (default: bytes if the input has them, else keys)")
 	f.StringVar(&o.tolerance, "tolerance", "1%", "how far a node may end above its target")
-	f.StringVar(&o.contiguity, "contiguity", "0.5%", "how much more may move than necessary, to keep ranges whole")
+	f.StringVar(&o.contiguity, "contiguity", "0.5%", "how much extra data may move to keep slot ranges contiguous")
 	f.StringVar(&o.pin, "pin", "", "slots that must not move, such as 0-99,200")
 	f.StringSliceVar(&o.addrs, "addrs", nil, "HOST:PORT of every node in order, added nodes last (with --topology, only of the added ones); scripts need them")
 	f.StringSliceVar(&o.ids, "ids", nil, "ids of the nodes in order (default: scripts ask the nodes)")

@@ -70,7 +70,7 @@ func (o *planOptions) validate(inputs []string, now time.Time) error {
 		f.addf("--emit %s: a script needs --addrs HOST:PORT,... of every node", o.emit)
 	}
 	if o.emit != "" && o.whatIf != "" {
-		f.addf("--emit and --what-if: there is one plan to emit, not several")
+		f.addf("--emit cannot be combined with --what-if: only a single plan can be emitted")
 	}
 	return f.err()
 }
@@ -114,7 +114,7 @@ func (o *planOptions) validateNodes(f *faults) {
 	o.validateNames(f)
 	for name, list := range map[string][]string{"addrs": o.addrs, "ids": o.ids} {
 		if len(list) > 0 && len(list) != all {
-			f.addf("--%s: %d of them for %d nodes", name, len(list), all)
+			f.addf("--%s: %d values for %d nodes", name, len(list), all)
 		}
 	}
 	for _, addr := range o.addrs {
@@ -135,10 +135,10 @@ func (o *planOptions) validateWhatIf(f *faults) {
 	from, errFrom := strconv.Atoi(first)
 	to, errTo := strconv.Atoi(last)
 	if errFrom != nil || errTo != nil || from < 1 || to < from || to > maxPlanNodes || to-from >= maxWhatIf {
-		f.addf("--what-if %q: want FROM..TO within 1 to %d, at most %d of them", o.whatIf, maxPlanNodes, maxWhatIf)
+		f.addf("--what-if %q: want FROM..TO within 1 to %d, at most %d cluster sizes", o.whatIf, maxPlanNodes, maxWhatIf)
 	}
 	if o.add > 0 || len(o.remove) > 0 || len(o.weights) > 0 {
-		f.addf("--what-if compares numbers of equal nodes: leave out --add, --remove and --weights")
+		f.addf("--what-if compares cluster sizes with equal nodes: leave out --add, --remove and --weights")
 	}
 	o.whatIfNodes = [2]int{from, to}
 }
@@ -162,7 +162,7 @@ func (o *planOptions) validateMeasures(f *faults) {
 		case name == "count" && len(o.by) == 1:
 			o.byCount = true
 		case name == "count":
-			f.addf("--by count is valkey-cli's rule and cannot be combined; to balance slot counts among others, use slots")
+			f.addf("--by count is valkey-cli's rule and cannot be combined; to balance slot counts together with other measures, use slots")
 		case m < 0:
 			f.addf("--by %q: want bytes, keys, ops, slots or count", name)
 		case !slices.Contains(o.measures, measure(m)):
@@ -180,7 +180,7 @@ func (o *planOptions) validateTimes(f *faults, now time.Time) {
 	}
 	if o.runFile != "" {
 		if o.rate != "" {
-			f.addf("--rate and --run: want one of them")
+			f.addf("--rate cannot be combined with --run: both set the migration rate")
 		} else if o.speed, err = speedOfRun(o.runFile); err != nil {
 			f.addf("--run: %w", err)
 		}

@@ -42,7 +42,7 @@ func (o *planOptions) findNode(name string, all int) (int, error) {
 		switch {
 		case name != "" && (name == addr || name == id):
 			if exact >= 0 {
-				return 0, fmt.Errorf("that names both node %d and node %d", exact, i)
+				return 0, fmt.Errorf("that matches both node %d and node %d", exact, i)
 			}
 			exact = i
 		case len(name) >= minIDPrefix && strings.HasPrefix(id, name):
@@ -58,7 +58,7 @@ func (o *planOptions) findNode(name string, all int) (int, error) {
 	case len(begins) == 1:
 		return begins[0], nil
 	case len(begins) > 1:
-		return 0, fmt.Errorf("the ids of %d nodes begin like that: give more characters", len(begins))
+		return 0, fmt.Errorf("the ids of %d nodes have this prefix: give more characters", len(begins))
 	case err == nil && number >= 0 && number < all:
 		return number, nil
 	case err == nil && len(name) < minIDPrefix:
@@ -108,14 +108,14 @@ func (o *planOptions) validateNames(f *faults) {
 	case named == len(o.weightTexts) && named > 0:
 		o.parseNamedWeights(f, all)
 	case named > 0:
-		f.addf("--weights: want a number for every node, or NODE=WEIGHT in all of them")
+		f.addf("--weights: want a number for every node, or NODE=WEIGHT in every entry")
 	}
 }
 
 // parseWeightList parses a list with a weight for every node, in order.
 func (o *planOptions) parseWeightList(f *faults, all int) {
 	if len(o.weightTexts) != all {
-		f.addf("--weights: %d of them for %d nodes%s", len(o.weightTexts), all, o.numbering(all))
+		f.addf("--weights: %d values for %d nodes%s", len(o.weightTexts), all, o.numbering(all))
 	}
 	for _, text := range o.weightTexts {
 		o.weights = append(o.weights, parseWeight(f, text, text))
@@ -145,7 +145,7 @@ func (o *planOptions) parseNamedWeights(f *faults, all int) {
 func parseWeight(f *faults, text, number string) float64 {
 	w, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
 	if err != nil || !(w >= 0) || math.IsInf(w, 1) {
-		f.addf("--weights %s: want numbers from 0", text)
+		f.addf("--weights %s: want numbers of 0 or more", text)
 		return 0
 	}
 	return w

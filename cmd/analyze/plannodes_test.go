@@ -65,10 +65,10 @@ func TestPlanRejectsInvalidNodeFlags(t *testing.T) {
 		{"--remove", "10.0.0.9:6379", "want a node's number, address or id: 0 10.0.0.2:6379 " + strings.Repeat("ab", 20) + ", 1 10.0.0.3:6379"},
 		{"--remove", "3", "nodes are numbered from 0 to 2"},
 		{"--remove", "a", "want a node's number, address or id"},
-		{"--weights", "1,0=2", "or NODE=WEIGHT in all of them"},
+		{"--weights", "1,0=2", "or NODE=WEIGHT in every entry"},
 		{"--weights", "0=2,10.0.0.2:6379=3", "node 0 has a weight already"},
-		{"--weights", "1=-1", "want numbers from 0"},
-		{"--weights", "1,2", "2 of them for 3 nodes: 0 10.0.0.2:6379"},
+		{"--weights", "1=-1", "want numbers of 0 or more"},
+		{"--weights", "1,2", "2 values for 3 nodes: 0 10.0.0.2:6379"},
 	} {
 		code, _, stderr := analyze(t, "", "plan", "testdata/shop.csv", "--topology", path, test.flag, test.value)
 		if code != exitUsage || !strings.Contains(stderr, test.want) {

@@ -26,7 +26,7 @@ func (r *planReport) headline() []human.Line {
 	}
 	by := strings.Join(r.BalancedBy, " and ")
 	if r.Plan.SlotsMoved == 0 && r.Plan.worst() > r.Tolerance+minReportedFloor {
-		say("No move pays: the fullest node by %s has %s times its target, because of slots that no other node could take without being as full, or that stay.", by, formatRatio(r.Plan.worst()))
+		say("No move helps: the fullest node by %s has %s times its target, because of slots that must stay or that would make any other node just as full.", by, formatRatio(r.Plan.worst()))
 	} else if r.Plan.SlotsMoved == 0 {
 		say("No slot has to move: the fullest node by %s has %s times its target, and %s is allowed.", by, formatRatio(r.Plan.worst()), r.allowed())
 	} else {
@@ -41,17 +41,17 @@ func (r *planReport) headline() []human.Line {
 		}
 		say("The fullest node by %s has %s times its target now, and %s times afterwards.", by, formatRatio(r.Before.worst()), formatRatio(r.Plan.worst()))
 		if len(r.BalancedBy) > 1 && !r.byCount {
-			say("For several measures, the least that a plan can move may be well above the bound: it is what overfull nodes must lose, whether or not other nodes have room for it.")
+			say("For several measures, even the best plan may move far more than the bound, which counts only what overfull nodes must lose, whether or not other nodes have room for it.")
 		}
 	}
 	if r.Tightened {
 		say("valkey-cli's rule ends more even than --tolerance asks for, so the plan aims for the same: %s.", percentOver(r.Tolerance))
 	}
 	if r.Stopped {
-		warn("ENDED EARLY: this is the best plan that was found until then.")
+		warn("ENDED EARLY: this is the best plan that was found so far.")
 	}
 	if !r.Within {
-		warn("NOT WITHIN THE TOLERANCE: no distribution within %s was found. The bound is for those within it.", percentOver(r.Tolerance))
+		warn("NOT WITHIN THE TOLERANCE: no distribution within %s was found. The bound applies only to plans within the tolerance.", percentOver(r.Tolerance))
 	}
 	for _, f := range r.Floors {
 		if text := f.describe(); text != "" {
@@ -59,10 +59,10 @@ func (r *planReport) headline() []human.Line {
 		}
 	}
 	if r.Whole != nil {
-		say("Moving more slots would bring little: it takes %s in %s (%s) to bring the fullest node to %s times its target. With --tolerance %s they move.",
+		say("Moving more slots would gain little: it takes %s in %s (%s) to bring the fullest node to %s times its target. With --tolerance %s they move.",
 			human.Counted(r.Whole.Slots, "slot"), human.Counted(r.Whole.Ranges, "range"), r.amount(r.Whole.Moved), formatRatio(r.Whole.Imbalance), r.Whole.tolerance)
 	} else if r.Spared > 0 {
-		say("To bring the fullest node within the tolerance, at least %s more would have to leave it. That would bring little, so they stay.", human.Counted(r.Spared, "slot"))
+		say("To bring the fullest node within the tolerance, at least %s more would have to leave it. That would gain little, so they stay.", human.Counted(r.Spared, "slot"))
 	}
 	if r.Sampled {
 		say("%s", describeSample(r.Measured, r.Bytes, r.BytesError))

@@ -46,7 +46,7 @@ func watchSearch(stderr io.Writer) *watcher {
 	begin := time.Now()
 	return newWatcher(stderr, func(w *watcher) {
 		for running := true; running; running = w.sleep(progressEvery) {
-			fmt.Fprintf(stderr, "\rsearching for a plan, %.0f s; Ctrl-C takes the best so far ", time.Since(begin).Seconds())
+			fmt.Fprintf(stderr, "\rsearching for a plan, %.0f s; Ctrl-C keeps the best so far ", time.Since(begin).Seconds())
 		}
 		fmt.Fprint(stderr, "\r\x1b[K")
 	})

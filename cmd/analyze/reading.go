@@ -109,7 +109,7 @@ func (o *readingOptions) validate(f *faults, inputs []string, topology ...string
 	o.live.validate(f, slices.Concat(inputs, topology, []string{o.topology}))
 	f.checkRange("--threads", o.threads, 0, maxThreads)
 	if given := o.filters.given(); o.wholeSlots && len(given) > 0 {
-		f.addf("%s: slots move with all their keys, so a plan for some keys would not hold; analyze keys takes it", strings.Join(given, ", "))
+		f.addf("%s: slots move with all their keys, so a plan for some keys would be wrong; filters work with analyze keys", strings.Join(given, ", "))
 	}
 	o.filters.validate(f)
 	stdins := 0
@@ -163,7 +163,7 @@ func (p *program) read(ctx context.Context, o *readingOptions, inputs []string, 
 		fmt.Fprintf(p.stderr, "analyze: %s without a size: counted as 0 bytes.\n", human.Counted(summary.Unsized, "key"))
 	}
 	if summary.NoSizes != "" {
-		fmt.Fprintf(p.stderr, "analyze: the server refuses MEMORY USAGE (%s): sizes are estimated from the lengths of strings and 64 bytes for each element of others.\n", summary.NoSizes)
+		fmt.Fprintf(p.stderr, "analyze: the server refuses MEMORY USAGE (%s): sizes are estimated from the lengths of strings and 64 bytes for each element of other types.\n", summary.NoSizes)
 	}
 	if summary.Undated > 0 {
 		fmt.Fprintf(p.stderr, "analyze: %s counted without the time to live: %s\n", human.Counted(summary.Undated, "key"), summary.UndatedText)
@@ -175,7 +175,7 @@ func (p *program) read(ctx context.Context, o *readingOptions, inputs []string, 
 		err = errors.Join(err, fmt.Errorf("%s left out, because the inputs do not have what %s needs", human.Counted(summary.Unjudged, "key"), strings.Join(o.filters.given(), " and ")))
 	}
 	if summary.BadLines > 0 {
-		err = errors.Join(err, fmt.Errorf("%s: left out, the first of them above", human.Counted(summary.BadLines, "bad line")))
+		err = errors.Join(err, fmt.Errorf("%s: left out; the first ones are shown above", human.Counted(summary.BadLines, "bad line")))
 	}
 	return summary, err
 }
@@ -185,7 +185,7 @@ func (p *program) read(ctx context.Context, o *readingOptions, inputs []string, 
 func (p *program) readWith(ctx context.Context, o *readingOptions, inputs []string, visit func() func(*keyset.Key), visitPart func(*partfile.File) error) (*keyset.Summary, error) {
 	summary, err := p.read(ctx, o, inputs, keyset.Options{Visit: visit, VisitPart: visitPart})
 	if summary != nil && summary.SlotsOnly {
-		return nil, errors.Join(err, errors.New("slot statistics name no keys; want an input that does"))
+		return nil, errors.Join(err, errors.New("slot statistics contain no key names; want an input that does"))
 	}
 	return summary, err
 }

@@ -33,7 +33,7 @@ INPUT is as for analyze keys. Without one, --pattern generates the keys. Keys
 are kept in memory; --keys limits how many are read. Hash slots use hash tags;
 the other schemes hash the whole key.
 
-Hash slots are scaled in the way of valkey-cli --cluster rebalance.`
+Hash slots are redistributed as valkey-cli --cluster rebalance does it.`
 
 // schemesOptions holds the flags of analyze schemes.
 type schemesOptions struct {
@@ -89,7 +89,7 @@ func (o *schemesOptions) validate(f *faults) {
 		}
 	}
 	if o.timing <= 0 || o.timing > maxTiming {
-		f.addf("--timing %v: want more than 0, to %v", o.timing, maxTiming)
+		f.addf("--timing %v: want more than 0 and at most %v", o.timing, maxTiming)
 	}
 	checkFormat(f, o.format)
 }

@@ -92,7 +92,7 @@ func (r *whatIfReport) document() *human.Document {
 	if !within {
 		notes = append(notes, human.Item("(!): no plan within the tolerance was found").As(human.Fair))
 	}
-	lead := human.Say(fmt.Sprintf("What if the %s became more or fewer?", human.Counted(r.From, "node")))
+	lead := human.Say(fmt.Sprintf("What if the %s were scaled up or down?", human.Counted(r.From, "node")))
 	return &human.Document{Title: "What if", Sections: []human.Section{{Lead: lead, Table: t, Notes: notes}}}
 }
 
