@@ -114,7 +114,7 @@ func (o *planOptions) validateNodes(f *faults) {
 	o.validateNames(f)
 	for name, list := range map[string][]string{"addrs": o.addrs, "ids": o.ids} {
 		if len(list) > 0 && len(list) != all {
-			f.addf("--%s: %d values for %d nodes", name, len(list), all)
+			f.addf("--%s: %d given for %d nodes", name, len(list), all)
 		}
 	}
 	for _, addr := range o.addrs {

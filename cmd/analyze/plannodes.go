@@ -115,7 +115,7 @@ func (o *planOptions) validateNames(f *faults) {
 // parseWeightList parses a list with a weight for every node, in order.
 func (o *planOptions) parseWeightList(f *faults, all int) {
 	if len(o.weightTexts) != all {
-		f.addf("--weights: %d values for %d nodes%s", len(o.weightTexts), all, o.numbering(all))
+		f.addf("--weights: %d given for %d nodes%s", len(o.weightTexts), all, o.numbering(all))
 	}
 	for _, text := range o.weightTexts {
 		o.weights = append(o.weights, parseWeight(f, text, text))

@@ -68,7 +68,7 @@ func TestPlanRejectsInvalidNodeFlags(t *testing.T) {
 		{"--weights", "1,0=2", "or NODE=WEIGHT in every entry"},
 		{"--weights", "0=2,10.0.0.2:6379=3", "node 0 has a weight already"},
 		{"--weights", "1=-1", "want numbers of 0 or more"},
-		{"--weights", "1,2", "2 values for 3 nodes: 0 10.0.0.2:6379"},
+		{"--weights", "1,2", "2 given for 3 nodes: 0 10.0.0.2:6379"},
 	} {
 		code, _, stderr := analyze(t, "", "plan", "testdata/shop.csv", "--topology", path, test.flag, test.value)
 		if code != exitUsage || !strings.Contains(stderr, test.want) {
