@@ -114,20 +114,20 @@ var commands = map[string]command{
 func refusal(name string) string {
 	switch name {
 	case "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "UNSUBSCRIBE", "PUNSUBSCRIBE", "SUNSUBSCRIBE", "PUBSUB":
-		return "gets messages without asking for them; use the subscribers section; subscribers receive what the PUBLISH or SPUBLISH operations send"
+		return "makes the server push messages; use the subscribers section; subscribers receive what the PUBLISH or SPUBLISH operations send"
 	case "XREAD", "XREADGROUP", "XGROUP", "XACK", "XCLAIM", "XAUTOCLAIM":
 		return "reads a stream for a consumer; use the consumers section; consumers receive what the XADD operations write"
 	case "BLPOP", "BRPOP", "BLMOVE", "BLMPOP", "BRPOPLPUSH", "BZPOPMIN", "BZPOPMAX", "BZMPOP", "WAIT", "WAITAOF":
 		return "may block its connection, and with it the requests behind it; use a non-blocking command"
 	case "MULTI", "EXEC", "DISCARD", "WATCH", "UNWATCH":
-		return "is half of a transaction; give the operation steps and transaction: true"
+		return "is only one part of a transaction; list the commands under steps, and set transaction: true"
 	case "EVAL", "EVAL_RO", "FCALL", "FCALL_RO", "SCRIPT", "FUNCTION":
 		return `cannot be used directly; write the script under scripts and call it by "EVALSHA {script:NAME} 1 {key}"`
 	case "AUTH", "HELLO", "RESET", "SELECT", "QUIT", "MONITOR", "SYNC", "PSYNC", "REPLCONF", "CLIENT", "ASKING", "READONLY", "READWRITE":
 		return "changes the state of its connection, which a workload may not do"
 	case "FLUSHALL", "FLUSHDB", "SWAPDB", "SHUTDOWN", "CONFIG", "CLUSTER", "DEBUG", "MIGRATE", "MODULE", "ACL", "REPLICAOF",
 		"SLAVEOF", "FAILOVER", "SAVE", "BGSAVE", "BGREWRITEAOF", "KEYS", "SCAN", "RANDOMKEY", "DBSIZE", "INFO", "COMMAND", "DFLYCLUSTER":
-		return "is about the server and not about a key; a workload may not send it"
+		return "acts on the server, not on a key; a workload may not send it"
 	}
 	return ""
 }

@@ -11,7 +11,7 @@ import (
 )
 
 func (w *Workload) compileOperations() {
-	// total is the weight of all requests. An operation makes one for each step.
+	// total is the weight of all requests. An operation makes one request per step.
 	total := lists.SumOf(w.spec.Operations, func(m Mix) float64 { return valueOr(m.Weight, 1) * float64(m.requests()) })
 	for i := range w.spec.Operations {
 		m := &w.spec.Operations[i]

@@ -79,11 +79,11 @@ func parseElement(text string) ([]part, error) {
 		case p.kind == idField:
 			numbers++
 		case p.kind != literalField:
-			return nil, fmt.Errorf("%q shows more than the element's number; write %%d, %%08d or %%x", clip(text))
+			return nil, fmt.Errorf("%q has a placeholder other than the element's number; use %%d, %%08d or %%x", clip(text))
 		}
 	}
 	if numbers != 1 {
-		return nil, fmt.Errorf("%q shows the element's number %d times; show it once, as in field%%d", clip(text), numbers)
+		return nil, fmt.Errorf("%q shows the element's number %d times; use it once, as in field%%d", clip(text), numbers)
 	}
 	return parts, nil
 }

@@ -13,11 +13,11 @@ import (
 
 // ksP returns the p value of a Kolmogorov-Smirnov test of draws against a
 // continuous distribution function.
-func ksP(draws []float64, below func(float64) float64) float64 {
+func ksP(draws []float64, cdf func(float64) float64) float64 {
 	slices.Sort(draws)
 	n, d := float64(len(draws)), 0.0
 	for i, x := range draws {
-		p := below(x)
+		p := cdf(x)
 		d = max(d, p-float64(i)/n, float64(i+1)/n-p)
 	}
 	lambda := (math.Sqrt(n) + 0.12 + 0.11/math.Sqrt(n)) * d
@@ -28,12 +28,12 @@ func ksP(draws []float64, below func(float64) float64) float64 {
 	return min(max(sum, 0), 1)
 }
 
-// sizeCases holds size distributions. The field below returns the probability
+// sizeCases holds size distributions. cdf returns the probability
 // that an unrounded draw is below x. For x+½, this is the probability that the
 // rounded draw is at most x.
 var sizeCases = []struct {
-	text  string
-	below func(x float64) float64
+	text string
+	cdf  func(x float64) float64
 }{
 	{"gpareto:location=15,scale=214.476,shape=0.348238,min=1,max=64MiB", func(x float64) float64 { return paretoBelow(x, 15, 214.476, 0.348238) }},
 	{"gpareto:scale=25.45,shape=0.2615,min=0", func(x float64) float64 { return paretoBelow(x, 0, 25.45, 0.2615) }},
@@ -100,20 +100,20 @@ func extremeBelow(x, location, scale, shape float64) float64 {
 func TestSizesFit(t *testing.T) {
 	for _, test := range sizeCases {
 		t.Run(test.text, func(t *testing.T) {
-			if p := sizeP(t, test.text, test.below); p < leastP {
+			if p := sizeP(t, test.text, test.cdf); p < leastP {
 				t.Errorf("the draws do not fit the distribution: p = %g", p)
 			}
 			if strings.HasPrefix(test.text, "10:1") {
 				return // there are only two sizes, which a factor of 0.9 would not change
 			}
-			if p := sizeP(t, test.text, func(x float64) float64 { return test.below(x * 0.9) }); p > leastP {
+			if p := sizeP(t, test.text, func(x float64) float64 { return test.cdf(x * 0.9) }); p > leastP {
 				t.Errorf("a distribution with sizes a tenth larger was not rejected: p = %g", p)
 			}
 		})
 	}
 }
 
-func sizeP(t *testing.T, text string, below func(float64) float64) float64 {
+func sizeP(t *testing.T, text string, cdf func(float64) float64) float64 {
 	t.Helper()
 	const draws, bins = 200_000, 400
 	s, err := parseSizes(text)
@@ -138,7 +138,7 @@ func sizeP(t *testing.T, text string, below func(float64) float64) float64 {
 		}
 		p := 1.0
 		if to < draws {
-			p = below(float64(all[to-1]) + 0.5)
+			p = cdf(float64(all[to-1]) + 0.5)
 		}
 		counts, expected = append(counts, to-from), append(expected, max(p-last, 1e-12)*draws)
 		last, from = p, to

@@ -164,12 +164,12 @@ func (w *Workload) growth(family int, p *program, c *callProgram, preloaded floa
 }
 
 // written returns the mean number of bytes of values and elements that a call
-// writes. The result times is the mean number of repetitions of the part in
+// writes. It also returns the mean number of repetitions of the part in
 // brackets.
-func (c *callProgram) written(f *family) (payload, times float64) {
-	times = 1
+func (c *callProgram) written(f *family) (payload, repeats float64) {
+	repeats = 1
 	if c.varies {
-		times = max(1, c.items.mean())
+		repeats = max(1, c.items.mean())
 	}
 	one := func(s *step) float64 {
 		switch s.kind {
@@ -179,7 +179,7 @@ func (c *callProgram) written(f *family) (payload, times float64) {
 			}
 			return valueSlack * f.valueBytes()
 		case argPairs:
-			return times * valueSlack * f.valueBytes()
+			return repeats * valueSlack * f.valueBytes()
 		case argElement:
 			return f.elementBytes(float64(f.elements.universe)) - valueSlack*f.valueBytes()
 		case argSeconds, argMillis:
@@ -191,12 +191,12 @@ func (c *callProgram) written(f *family) (payload, times float64) {
 		payload += max(0, one(&c.steps[i]))
 	}
 	for i := range c.group {
-		payload += times * max(0, one(&c.group[i]))
+		payload += repeats * max(0, one(&c.group[i]))
 	}
 	if f.elements.kind == List {
-		payload += times * listOverhead
+		payload += repeats * listOverhead
 	}
-	return payload, times
+	return payload, repeats
 }
 
 // constants returns the constant words outside the brackets, in capitals.

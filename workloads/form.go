@@ -90,7 +90,7 @@ func parseForm(text string) (form, error) {
 	for _, field := range fields[1:] {
 		if strings.HasPrefix(field, "[") {
 			if open || f.to > 0 {
-				return form{}, fmt.Errorf("has a second '[' at %q; one part of a command can be repeated", clip(field))
+				return form{}, fmt.Errorf("has a second '[' at %q; only one part of a command can be repeated", clip(field))
 			}
 			open, field, f.from = true, field[1:], len(f.words)
 		}
@@ -200,13 +200,13 @@ func (m *Mix) call() (call, error) {
 	if len(f.words) == 0 {
 		names := slices.Sorted(maps.Keys(commands))
 		if best := human.ClosestName(f.name, names); best != "" && best != m.Command {
-			return call{}, fmt.Errorf("%q is unknown; did you mean %s? `loadgen help workload-format` lists the commands; any other is written with its arguments, as in ZADD {key} {score} {member}",
+			return call{}, fmt.Errorf("%q is unknown; did you mean %s? `loadgen help workload-format` lists the commands; write any other command with its arguments, as in ZADD {key} {score} {member}",
 				clip(m.Command), best)
 		}
 		return call{}, fmt.Errorf("%q is unknown; want one of %s, or a command with its arguments, as in ZADD {key} {score} {member}", clip(m.Command), strings.Join(names, ", "))
 	}
 	if !f.has(argKey, argKeys, argPairs) {
-		return call{}, fmt.Errorf("%q has no key; put {key} in the place of the key", clip(m.Command))
+		return call{}, fmt.Errorf("%q has no key; write {key} where the key belongs", clip(m.Command))
 	}
 	// The arguments in a form can change the kind of answer, so the answer check
 	// of the known command does not apply.

@@ -154,7 +154,7 @@ func invisibleSpace(data []byte, number int) string {
 		indentation := line[:len(line)-len(bytes.TrimLeft(line, " \t"))]
 		switch {
 		case bytes.Contains(line, []byte("\u00a0")):
-			return "; the line has a no-break space, as web pages do: type a plain one"
+			return "; the line has a no-break space, perhaps copied from a web page: replace it with a normal space"
 		case bytes.IndexByte(indentation, '\t') >= 0:
 			return "; the line is indented with a tab: use spaces"
 		}

@@ -87,7 +87,7 @@ func TestFaultsHavePositions(t *testing.T) {
 		{`"user:{%d}"`, `"user:{%s}"`, `f.yaml:7:10: families[0].key: has "%s}": want %d`},
 		{`"user:{%d}"`, `"user:{x}"`, `families[0].key: gives several keys of a tag the same name`},
 		{`"hits:%d"`, `"hits:1"`, `f.yaml:11:10: families[1].key: makes only 1 different names, but the family has`},
-		{`"hits:%d"`, `"user:{%d}"`, `families[1].key: could make a key that family "user" makes too`},
+		{`"hits:%d"`, `"user:{%d}"`, `families[1].key: could produce the same key as family "user"`},
 		{`"hits:%d"`, `"hits:%[shop]d"`, `families[1].key: shows %[shop], but the family has no range of that name`},
 		{`"hits:%d"`, `"hits:%[slot]s:%d"`, `families[1].key: shows %[slot]s, but no slot is chosen`},
 		{`"hits:%d"`, "\"hits:%d\"\n    slots: \"1 2\"", `f.yaml:11:10: families[1].key: needs %[slot]s once in the hashed part`},
@@ -147,7 +147,7 @@ func TestParseRejectsHugeFiles(t *testing.T) {
 func TestMemoryIsBounded(t *testing.T) {
 	for _, test := range []struct{ from, to, want string }{
 		{"keys: 1000", "keys: 120000000", "families[0].tags: makes 20000000 tags together with the earlier families, the limit is 16777216"},
-		{"value_size: 100", "value_size: 1MiB", "one call may hold 268435456 bytes"},
+		{"value_size: 100", "value_size: 1MiB", "one call may total at most 268435456 bytes"},
 	} {
 		text := strings.Replace(validFile, "{command: GET, weight: 90}", "{command: MSET, keys: 1000, families: [user]}", 1)
 		text = strings.Replace(text, "{keys_per_tag: 4}", "{keys_per_tag: 4, exponent: 1}", 1)

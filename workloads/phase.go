@@ -296,16 +296,16 @@ func (p *Phase) validateShape(f *Faults, at string) {
 	case PhaseLoad, PhaseWarmup, PhaseSteady:
 		f.addIf(zero(p.Rate), at+"rate", "is 0: nothing would be sent")
 		if rate, err := ParseRate(p.Rate); err == nil && rate.Share && p.Kind == PhaseLoad {
-			f.add(at+"rate", "%s: the load comes before the probe of the capacity; want requests a second", p.Rate)
+			f.add(at+"rate", "%s: the load phase runs before the capacity is probed; want requests per second", p.Rate)
 		}
 	case PhaseRamp, PhaseStep:
-		f.addIf(zero(p.From, p.To), at+"to", "is 0, like from: nothing would be sent")
+		f.addIf(zero(p.From, p.To), at+"to", "is 0, and so is from: nothing would be sent")
 		f.addIf(p.Kind == PhaseStep && (p.Steps < 2 || p.Steps > MaxPhaseSteps), at+"steps", "is %d; want 2 to %d", p.Steps, MaxPhaseSteps)
 	case PhaseBurst:
 		every := length(p.Every)
 		switch {
 		case zero(p.Rate, p.Peak):
-			f.add(at+"peak", "is 0, like rate: nothing would be sent")
+			f.add(at+"peak", "is 0, and so is rate: nothing would be sent")
 		case every <= 0:
 		case length(p.Length) >= every:
 			f.add(at+"length", "%s must be shorter than every, which is %s: otherwise there is only one burst", p.Length, p.Every)

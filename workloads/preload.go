@@ -159,7 +159,7 @@ func (s *preload) bits(f *family) {
 // Refill imitates an application that fills its cache. It returns a function
 // that makes the SET for a key which a GET did not find. The key gets the value
 // that it has in the preload, with a time to live if the workload's own SETs
-// give it one. The function returns false if the read was not a GET. If
+// set a TTL. The function returns false if the read was not a GET. If
 // preloaded is true, it also returns false for keys that the preload does not
 // write.
 //

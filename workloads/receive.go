@@ -195,14 +195,14 @@ func (s *Spec) validateSubscribers(f *Faults, at string, in *Subscribers) {
 	}
 	validatePopularity(f, at+".popularity", &in.Popularity)
 	if k := in.Popularity.Kind; k == Latest || k == KeyRange {
-		f.add(at+".popularity.kind", "%q does not apply to channels; take %s, %s, %s, %s or %s", k, Uniform, Zipf, Hotspot, Exponential, Gaussian)
+		f.add(at+".popularity.kind", "%q does not apply to channels; use %s, %s, %s, %s or %s", k, Uniform, Zipf, Hotspot, Exponential, Gaussian)
 	}
 	validateConnections(f, at, in.Connections)
 	switch {
 	case in.Nodes != "" && in.Nodes != nodesOwner && in.Nodes != nodesAny:
 		f.add(at+".nodes", "is %q; want %s (of the channel's slot) or %s", in.Nodes, nodesOwner, nodesAny)
 	case in.Nodes == nodesAny && in.Command == request.ShardSubscribe:
-		f.add(at+".nodes", "is %s, but a sharded channel lives at its slot's owner; leave it out", nodesAny)
+		f.add(at+".nodes", "is %s, but a sharded channel is always served by its slot's owner; leave it out", nodesAny)
 	}
 	n := s.validateReceived(f, at, in.Family, Channel, in.Command)
 	if n == ownFamily {
@@ -211,7 +211,7 @@ func (s *Spec) validateSubscribers(f *Faults, at string, in *Subscribers) {
 	each, keys := max(in.Channels, 1), s.familyKeys()[n]
 	switch {
 	case in.Channels < 0 || each > keys:
-		f.add(at+".channels", "is %d; want 1 to %d, the channels of family %q", in.Channels, keys, s.Families[n].Name)
+		f.add(at+".channels", "is %d; want 1 to %d, the number of channels in family %q", in.Channels, keys, s.Families[n].Name)
 	case each*int64(max(in.Connections, 1)) > MaxSubscriptions:
 		f.add(at+".channels", "make %d subscriptions together, the limit is %d", each*int64(in.Connections), MaxSubscriptions)
 	}
@@ -247,7 +247,7 @@ func (s *Spec) validateReceived(f *Faults, at, name string, kind Type, command s
 		f.add(at+".family", "is missing; name a family with type: %s", kind)
 		return n
 	case s.Families[n].kind() != kind:
-		f.add(at+".family", "%q is of type %s; %s needs one of type %s", name, s.Families[n].kind(), command, kind)
+		f.add(at+".family", "%q is of type %s; %s needs a family of type %s", name, s.Families[n].kind(), command, kind)
 		return ownFamily
 	}
 	sends := false
@@ -283,7 +283,7 @@ func (s *Spec) validateSender(f *Faults, at string, m, one *Mix, family int) {
 	c, _ := one.call()
 	switch {
 	case m.Transaction:
-		f.add(at+".transaction", "sends a message whose delivery cannot be timed in a transaction; make %s an operation of its own", c.form.name)
+		f.add(at+".transaction", "sends a message whose delivery cannot be timed in a transaction; make %s a separate operation", c.form.name)
 	case m.Insert:
 		f.add(at+".insert", "sends to new keys of family %q, which have no receivers; leave it out", s.Families[family].Name)
 	case !c.form.has(argValue):

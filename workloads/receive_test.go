@@ -112,7 +112,7 @@ func TestReceiverFaults(t *testing.T) {
 		{"command: SSUBSCRIBE", "nodes: any, command: SSUBSCRIBE", "subscribers[1].nodes"},
 		{"connections: 7,", "connections: 0,", "subscribers[0].connections"},
 		{"channels: 2", "channels: 31", "want 1 to 30"},
-		{"channels: 2", "family: events", "needs one of type channel"},
+		{"channels: 2", "family: events", "needs a family of type channel"},
 		{"channels: 2", "family: nothing", "is not a known family"},
 		{"kind: zipf", "kind: latest", "does not apply to channels"},
 		{"name: hot,", "name: SUBSCRIBE,", "is already used"},

@@ -101,7 +101,7 @@ func parseSizeList(text string) (sizes, error) {
 		}
 		weight, ok := parseWeight(weightText)
 		if !ok {
-			return sizes{}, fmt.Errorf("%q: want SIZE:WEIGHT, the weight above 0 and at most %g", entry, maxWeight)
+			return sizes{}, fmt.Errorf("%q: want SIZE:WEIGHT, with a weight above 0 and at most %g", entry, maxWeight)
 		}
 		s.list, weights = append(s.list, size), append(weights, weight)
 	}

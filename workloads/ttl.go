@@ -43,7 +43,7 @@ func parseTTL(text string) (lifetime, error) {
 		}
 		weight, ok := parseWeight(weightText)
 		if !ok || one.high == 0 {
-			return lifetime{}, fmt.Errorf("%q: want TIME:WEIGHT, the weight above 0 and at most %g", clip(entry), maxWeight)
+			return lifetime{}, fmt.Errorf("%q: want TIME:WEIGHT, with a weight above 0 and at most %g", clip(entry), maxWeight)
 		}
 		all.list, weights = append(all.list, one), append(weights, weight)
 		all.low, all.high = min(all.low, one.low), max(all.high, one.high)

@@ -66,7 +66,7 @@ func validatePopularity(f *Faults, at string, p *Popularity) {
 	}
 	f.addIf(!(p.Percentile >= 0 && p.Percentile < 100), at+".percentile", "is %v; want above 0 and below 100", p.Percentile)
 	if m := valueOr(p.Mean, DefaultMean); !(m >= 0 && m <= 1) {
-		f.add(at+".mean", "is %v; want the place of the hottest key as a share of the keys, from 0 to 1", m)
+		f.add(at+".mean", "is %v; want the position of the hottest key as a share of the keys, from 0 to 1", m)
 	}
 	f.addIf(!(p.Deviation >= 0 && p.Deviation <= 1), at+".stddev", "is %v; want the standard deviation as a share of the keys, above 0 and at most 1", p.Deviation)
 	f.addIf(!(p.Fraction >= 0 && p.Fraction <= 1), at+".fraction", "is %v; want the share of the keys that gets the percentile of the requests, above 0 and at most 1", p.Fraction)
@@ -129,7 +129,7 @@ func (s *Spec) validateFamilies(f *Faults) {
 	}
 	for i := range templates {
 		for j := range i {
-			f.addIf(mayCollide(templates[i], templates[j]), fmt.Sprintf("families[%d].key", i), "could make a key that family %q makes too; give them different prefixes", s.Families[j].Name)
+			f.addIf(mayCollide(templates[i], templates[j]), fmt.Sprintf("families[%d].key", i), "could produce the same key as family %q; give them different prefixes", s.Families[j].Name)
 		}
 	}
 	s.validateTags(f)
@@ -166,7 +166,7 @@ func (s *Spec) validateKey(f *Faults, at string, in *Family, parts []part) {
 	for _, p := range parts {
 		if p.kind == rangeField {
 			shownRanges[p.name] = true
-			f.addIf(!slices.ContainsFunc(in.Ranges, func(r Range) bool { return r.Name == p.name }), at+".key", "shows %%[%s], but the family has no range of that name; add it to ranges, or show tag, member or slot", p.name)
+			f.addIf(!slices.ContainsFunc(in.Ranges, func(r Range) bool { return r.Name == p.name }), at+".key", "shows %%[%s], but the family has no range of that name; add it to ranges, or use tag, member or slot", p.name)
 		}
 	}
 	f.addIf((hasField(parts, tagField) || hasField(parts, memberField)) && in.Tags == nil && in.Slots == "", at+".key", "shows %%[tag] or %%[member], but the family has no tags; add tags: {keys_per_tag: …}")
@@ -210,7 +210,7 @@ func validateSlots(f *Faults, at string, in *Family, parts []part) {
 			}
 		}
 	}
-	f.addIf(places != 1, at+".key", "needs %%[slot]s once in the hashed part (the braces, or the whole key without them); it becomes digits that give the key its slot")
+	f.addIf(places != 1, at+".key", "needs %%[slot]s once in the hashed part (the braces, or the whole key without them); it is replaced by digits that put the key into its slot")
 }
 
 func (s *Spec) validateRanges(f *Faults, at string, in *Family, shown map[string]bool) {
@@ -221,11 +221,11 @@ func (s *Spec) validateRanges(f *Faults, at string, in *Family, shown map[string
 		f.addIf(r.Name == "" || strings.ContainsAny(r.Name, "[]") || names[r.Name], where+".name", "%q is already used, is empty, or has a bracket; choose another name", r.Name)
 		names[r.Name] = true
 		if r.Count < 1 || r.Count > MaxKeys/product {
-			f.add(where+".count", "is %d; want at least 1, and at most %d for all ranges multiplied", r.Count, int64(MaxKeys))
+			f.add(where+".count", "is %d; want at least 1, and at most %d for the product of all counts", r.Count, int64(MaxKeys))
 			return
 		}
 		product *= r.Count
-		f.addIf(!shown[r.Name], at+".key", "does not show %%[%s]d, a range of the family; put it in or drop the range", r.Name)
+		f.addIf(!shown[r.Name], at+".key", "does not show %%[%s]d, a range of the family; add it to the key, or remove the range", r.Name)
 	}
 }
 
@@ -342,7 +342,7 @@ func validateKeySize(f *Faults, at string, in *Family, parts []part) {
 		if sizes, err := parseSizes(in.KeySize); err != nil {
 			f.add(at+".key_size", "%v", err)
 		} else if sizes.high > MaxKeySize {
-			f.add(at+".key_size", "goes up to %d bytes, the limit is %d; give it a max", sizes.high, MaxKeySize)
+			f.add(at+".key_size", "goes up to %d bytes, the limit is %d; set a lower max", sizes.high, MaxKeySize)
 		}
 	}
 }
@@ -367,7 +367,7 @@ func validateKeyRange(f *Faults, at string, p *Popularity) {
 	f.addIf(!(first > 0) || math.IsInf(first, 1), at+".terms", "make the weight of the first range %v; want one above 0", first)
 	for _, weight := range rangeWeights(p.Terms, p.Ranges) {
 		if weight > maxWeight || math.IsNaN(weight) {
-			f.add(at+".terms", "make a range weigh %g, the limit is %g", weight, maxWeight)
+			f.add(at+".terms", "give a range a weight of %g, the limit is %g", weight, maxWeight)
 			return
 		}
 	}

@@ -46,7 +46,7 @@ func (s *Spec) validateOperation(f *Faults, at string, m *Mix) {
 		s.validateSteps(f, at, m)
 		return
 	}
-	f.addIf(m.Transaction, at+".transaction", "is for several commands; write them as steps: [{command: …}, …]")
+	f.addIf(m.Transaction, at+".transaction", "applies only to several commands; write them as steps: [{command: …}, …]")
 	if m.Command == "" {
 		f.add(at+".command", "is missing; write a command, or steps")
 		return
@@ -77,11 +77,11 @@ func (s *Spec) validateForm(f *Faults, at string, m *Mix, c *call) {
 			}
 		case argScript:
 			if _, known := s.Scripts[w.text]; !known {
-				f.add(at+".command", "{script:%s} names none of the scripts; write it under scripts", clip(w.text))
+				f.add(at+".command", "{script:%s} does not name a known script; define it under scripts", clip(w.text))
 			}
 			f.addIf(i != 0 || c.form.name != "EVALSHA" && c.form.name != "EVALSHA_RO", at+".command", "{script:%s} is not where the command takes a script; write EVALSHA {script:%s} 1 {key}", clip(w.text), clip(w.text))
 		}
-		f.addIf((w.kind == argKeys || w.kind == argPairs || w.kind == argKey && w.text == "") && c.form.repeated(i), at+".command", "repeats a key in brackets; {keys} stands for several keys of one tag")
+		f.addIf((w.kind == argKeys || w.kind == argPairs || w.kind == argKey && w.text == "") && c.form.repeated(i), at+".command", "has a key inside the repeated [...] part; to send several keys with the same tag, use {keys} without brackets")
 	}
 	f.addIf(c.form.to > 0 && c.form.has(argKeys, argPairs), at+".command", "has both brackets and {keys}; count can apply to only one of them")
 	if strings.HasPrefix(c.form.name, "EVALSHA") {
@@ -129,7 +129,7 @@ func (s *Spec) validateArguments(f *Faults, at string, m *Mix, c *call) {
 		}
 		validateAmount(f, at+".count", m.Count, most)
 	}
-	f.addIf(m.Start < 0 && name == "SETRANGE", at+".start", "is %d; SETRANGE wants an offset from 0", m.Start)
+	f.addIf(m.Start < 0 && name == "SETRANGE", at+".start", "is %d; SETRANGE needs an offset of 0 or more", m.Start)
 	life, err := parseTTL(m.TTL)
 	switch {
 	case err != nil:
@@ -156,17 +156,17 @@ func (s *Spec) validateTargets(f *Faults, at string, m *Mix, c *call) {
 		s.validateTarget(f, at+".families", m, c, in)
 		parts, _ := parseTemplate(in.Key)
 		fixedKeys := in.Tags != nil && in.Tags.Exponent > 0 || in.Slots != "" || !namesEveryKey(parts)
-		f.addIf(m.Insert && fixedKeys, at+".insert", "keeps adding keys, but family %q has a fixed number of keys: it has tags of unequal size, or slots, or no %%d in its key; list a different one in families", in.Name)
+		f.addIf(m.Insert && fixedKeys, at+".insert", "keeps adding keys, but family %q has a fixed number of keys: it has tags of unequal size, or slots, or no %%d in its key; list a different family in families", in.Name)
 	}
 	if len(targets) == 0 || sum == 0 {
-		hint := "give it one of type " + string(c.on)
+		hint := "add a family of type " + string(c.on)
 		if c.on == anyType || c.on == String {
 			hint = "all are counters or have a different type; to use them, list them in families"
 		}
 		if c.counter {
-			hint = "give it one with counter: true"
+			hint = "add a family with counter: true"
 		}
-		f.add(at+".families", "no family with a weight suits %s; %s", c.form.name, hint)
+		f.add(at+".families", "%s has no suitable family with a weight above 0; %s", c.form.name, hint)
 	}
 }
 
@@ -181,8 +181,8 @@ func (s *Spec) validateTarget(f *Faults, at string, m *Mix, c *call, in *Family)
 	case c.text && in.Counter:
 		f.add(at, "%s would corrupt the integers of family %q; choose another family", name, in.Name)
 	}
-	f.addIf((in.kind() == String || in.kind() == Channel) && c.form.has(argElement, argScore, argLow, argHigh, argIndex), at, "%s draws an element, but family %q has none; give it a type that has elements", name, in.Name)
-	f.addIf((in.kind() == List || in.kind() == Bitmap) && c.form.has(argElement), at, "%s draws the name of an element, but the elements of a %s have no names; take {index}", name, in.kind())
+	f.addIf((in.kind() == String || in.kind() == Channel) && c.form.has(argElement, argScore, argLow, argHigh, argIndex), at, "%s draws an element, but family %q has none; use a collection type, such as hash or list", name, in.Name)
+	f.addIf((in.kind() == List || in.kind() == Bitmap) && c.form.has(argElement), at, "%s draws the name of an element, but the elements of a %s have no names; use {index} instead", name, in.kind())
 	if c.form.has(argKeys, argPairs) {
 		s.validateMany(f, at, m, c, in)
 	}
@@ -196,7 +196,7 @@ func (s *Spec) validateTarget(f *Faults, at string, m *Mix, c *call, in *Family)
 		if c.many {
 			field = ".keys"
 		}
-		f.add(strings.TrimSuffix(at, ".families")+field, "is %s, with values of up to %d bytes in family %q; one call may hold %d bytes of them",
+		f.add(strings.TrimSuffix(at, ".families")+field, "is %s, with values of up to %d bytes in family %q; the values of one call may total at most %d bytes",
 			m.repeat(), sizes.high, in.Name, MaxCallBytes)
 	}
 }
@@ -212,7 +212,7 @@ func (s *Spec) validateMany(f *Faults, at string, m *Mix, c *call, in *Family) {
 	for _, p := range parts[from:max(from, to)] {
 		oneSlot = oneSlot && (p.kind == literalField || p.kind == slotField || p.kind == tagField)
 	}
-	f.addIf(!oneSlot, at, "the keys of one %s must share a slot, but those of family %q do not: give it tags and put %%[tag]d alone into braces", c.form.name, in.Name)
+	f.addIf(!oneSlot, at, "the keys of one %s must share a slot, but those of family %q do not: add tags to the family, and put only %%[tag]d inside the braces of its key", c.form.name, in.Name)
 	inserted := slices.ContainsFunc(s.Operations, func(other Mix) bool {
 		return other.Insert && slices.ContainsFunc(s.familiesOf(&other), func(i int) bool { return s.Families[i].Name == in.Name })
 	})
@@ -225,7 +225,7 @@ func (s *Spec) validateSteps(f *Faults, at string, m *Mix) {
 		return
 	}
 	only := func(field string, isSet bool) {
-		f.addIf(isSet, at+"."+field, "can't be combined with steps; move it into the step that it is for")
+		f.addIf(isSet, at+"."+field, "can't be combined with steps; move it into the step that it applies to")
 	}
 	only("command", m.Command != "")
 	only("insert", m.Insert)
@@ -254,7 +254,7 @@ func (s *Spec) validateStep(f *Faults, at string, m *Mix, i int) {
 	}
 	s.validateForm(f, at, &step, &c)
 	s.validateArguments(f, at, &step, &c)
-	f.addIf(m.Transaction && c.form.has(argScript), at+".command", "calls a script in a transaction; do all of it in the script")
+	f.addIf(m.Transaction && c.form.has(argScript), at+".command", "calls a script in a transaction; move the other commands into the script instead")
 	if family := m.Steps[i].Family; family != "" {
 		if n := s.familyNumber(family); n == ownFamily {
 			f.add(at+".family", "%q is not a known family", family)

@@ -95,7 +95,7 @@ func (c *Command) AwaitLogged(ctx context.Context, limit time.Duration, path str
 	return c.Await(ctx, limit, func() error {
 		logged, err := os.ReadFile(path)
 		if err == nil && !bytes.Contains(logged[min(skip, len(logged)):], []byte(text)) {
-			err = fmt.Errorf("%s has no new %s", path, text)
+			err = fmt.Errorf("%s has no new line containing %s", path, text)
 		}
 		return err
 	})

@@ -56,7 +56,7 @@ func Owners(addr string) ([]string, error) {
 		}
 	}
 	if s := slices.Index(owners, ""); s >= 0 {
-		return nil, fmt.Errorf("%s knows no owner of slot %d", addr, s)
+		return nil, fmt.Errorf("%s does not know the owner of slot %d", addr, s)
 	}
 	return owners, nil
 }

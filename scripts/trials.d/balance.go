@@ -21,7 +21,7 @@ few of its slots hold large values. Under load, the trial then checks that
   redis-cli --cluster rebalance does nothing,
   analyze balance --apply brings max/mean to 1.05 or to the floor that it prints,
   no key is lost, and
-  the 99th percentile of the load's latency is at most 1.5 times the one without moves.
+  the p99 latency of the load is at most 1.5 times the p99 without moves.
 
   scripts/balance                                    redis-server from PATH
   scripts/balance -server /opt/valkey/valkey-server  Valkey
@@ -29,7 +29,7 @@ few of its slots hold large values. Under load, the trial then checks that
   scripts/balance -kill 50                           kills the balancer 50 times
 
 With -kill, the balancer is killed (kill -9) at a random moment again and again, and
-each next start continues its work. Afterwards no slot may be open, no key lost, and
+resumes its work after each restart. Afterwards no slot may be open, no key lost, and
 the audit log must be complete.
 
 The exit code is 1 if any of these checks fails.

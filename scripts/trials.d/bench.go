@@ -140,7 +140,7 @@ func benchRun(ctx context.Context, o benchOptions) error {
 		}
 	}
 	if len(o.servers) == 1 {
-		return errors.New("no redis-server on PATH: scripts/peers installs it")
+		return errors.New("redis-server is not on PATH: install it with scripts/peers")
 	}
 	for _, part := range benchParts {
 		if !wanted(part) {

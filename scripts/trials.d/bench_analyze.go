@@ -43,7 +43,7 @@ func analyzeMain() {
 	flag.IntVar(&o.rounds, "rounds", 7, "number of rounds; the medians are printed")
 	flag.IntVar(&o.threads, "threads", runtime.NumCPU(), "largest number of threads; also measures 1, 2, 4 and so on")
 	flag.Uint64Var(&o.seed, "seed", 1, "seed for the keys")
-	flag.StringVar(&o.server, "server", "redis-server", "server that creates the RDB files; if it is not installed, there are none")
+	flag.StringVar(&o.server, "server", "redis-server", "server that creates the RDB files; if it is not installed, RDB files are skipped")
 	trial.MainWithArgs("bench-analyze", analyzeUsage, func(ctx context.Context, files []string) error {
 		for text := range strings.SplitSeq(*sizes, ",") {
 			n, err := strconv.Atoi(text)

@@ -84,7 +84,7 @@ func findClients(ctx context.Context, o benchOptions, s *benchServer) (found []g
 	add("valkey-benchmark", trial.Find("valkey-benchmark"), benchmarkArgs)
 	add("memtier_benchmark", trial.Find("memtier_benchmark"), memtierArgs)
 	if len(found) == 0 {
-		return nil, errors.New("no redis-benchmark, valkey-benchmark or memtier_benchmark on PATH: scripts/peers installs the first")
+		return nil, errors.New("no redis-benchmark, valkey-benchmark or memtier_benchmark on PATH: install redis-benchmark with scripts/peers")
 	}
 	found = append(found, generator{"loadgen", func(l clientLoad) (float64, error) { return loadgenRate(ctx, o, s.Addr, l) }})
 	itself, err := os.Executable()

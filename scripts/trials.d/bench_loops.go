@@ -93,7 +93,7 @@ func rawCall(call uintptr, fd int, p []byte) (int, error) {
 	return int(n), nil
 }
 
-var errGone = errors.New("the other side is gone")
+var errGone = errors.New("the peer closed the connection")
 
 // serveBare sends the same reply for every frameBytes bytes that it receives.
 func serveBare(port string, frameBytes, valueBytes int) error {

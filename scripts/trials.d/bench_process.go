@@ -73,7 +73,7 @@ func (s *benchServer) send(ctx context.Context, count int, command func(dst []by
 				return fmt.Errorf("fill %s: %w", s.name, err)
 			}
 			if reply.IsError() {
-				return fmt.Errorf("fill %s: it answers %q", s.name, reply.Text)
+				return fmt.Errorf("fill %s: unexpected reply %q", s.name, reply.Text)
 			}
 		}
 	}

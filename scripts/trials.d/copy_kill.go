@@ -62,7 +62,7 @@ func (o *copyOptions) kill(ctx context.Context, p [2]string) error {
 			return err
 		}
 		if run.EndsWithin(ctx, randomDuration(random, 2*whole)) {
-			return fmt.Errorf("copy %d ended by itself: %s", n+1, run.Output())
+			return fmt.Errorf("copy %d exited before it was killed: %s", n+1, run.Output())
 		}
 		run.Kill()
 	}
@@ -177,7 +177,7 @@ func (c *restartedCopy) checkLog() (keys int, err error) {
 	all := c.target.Ask("KEYS", "*").Elems
 	for _, key := range all {
 		if !written[key.Text] {
-			return 0, fmt.Errorf("it does not name %q", key.Text)
+			return 0, fmt.Errorf("key %q is missing from the log", key.Text)
 		}
 	}
 	return len(all), nil

@@ -55,7 +55,7 @@ func failoverMain() {
 	flag.DurationVar(&o.duration, "duration", 14*time.Second, "length of the measurement")
 	flag.DurationVar(&o.killAt, "kill-at", 3*time.Second, "time of the kill, from the start of the measurement")
 	flag.DurationVar(&o.restart, "restart-after", 7*time.Second, "time from the kill to the restart of the primary; 0 means no restart")
-	flag.DurationVar(&o.tolerance, "tolerance", 100*time.Millisecond, "largest difference between a time from loadgen and one from the logs")
+	flag.DurationVar(&o.tolerance, "tolerance", 100*time.Millisecond, "largest allowed difference between loadgen's times and those in the logs")
 	flag.StringVar(&o.loadgen, "loadgen", "", "path of loadgen (default: built from this repository)")
 	flag.StringVar(&o.driver, "driver", "wire", "driver of loadgen: wire or go-redis")
 	flag.BoolVar(&o.keep, "keep", false, "keep the logs and the record, and print their path")

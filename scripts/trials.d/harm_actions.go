@@ -62,7 +62,7 @@ func chooseActions(only string) ([]action, error) {
 	wanted := strings.Split(only, ",")
 	some := slices.DeleteFunc(all, func(t action) bool { return !slices.Contains(wanted, t.name) })
 	if len(some) != len(wanted) || !slices.ContainsFunc(some, func(t action) bool { return t.first }) {
-		return nil, fmt.Errorf("-only %s: want some of %s, and one of copy, balance, run and repair among them", only, strings.Join(actionNames(), ", "))
+		return nil, fmt.Errorf("-only %s: choose from %s, and include at least one of copy, balance, run and repair", only, strings.Join(actionNames(), ", "))
 	}
 	return some, nil
 }
@@ -131,7 +131,7 @@ func (r *harmRound) kill(ctx context.Context) error {
 		return err
 	}
 	away := randomDuration(r.random, 3*harmNodeTimeout)
-	r.note("%s is killed, and away for %v", addr, away)
+	r.note("%s is killed, and stays down for %v", addr, away)
 	return errors.Join(nodes.Pause(ctx, away), r.cluster.Start(ctx, number))
 }
 
@@ -151,7 +151,7 @@ func awaitReplica(ctx context.Context, primary string) error {
 		}
 		link, got, want := target["master_link_status"], target.Int("slave_repl_offset"), source.Int("master_repl_offset")
 		if link != "up" || got < want {
-			return fmt.Errorf("the replica %s (%s) is at %d of %d", replica, link, got, want)
+			return fmt.Errorf("the replica %s (link %s) is at offset %d of %d", replica, link, got, want)
 		}
 		return nil
 	})

@@ -43,7 +43,7 @@ func (r *harmRound) mend(ctx context.Context) error {
 		r.note("%d programs have left work to be done; the cluster: %v", len(programs), cmp.Or(broken, errWhole))
 		line := r.remedy(broken != nil, programs, tried)
 		if line == nil || len(tried) == maxRemedies {
-			return fmt.Errorf("no command that a program recommends repairs this: %w", cmp.Or(broken, errWhole))
+			return fmt.Errorf("the commands that the programs recommend did not repair this: %w", cmp.Or(broken, errWhole))
 		}
 		tried[strings.Join(line, " ")] = true
 		if err := r.start(ctx, command{}, line...); err != nil {
@@ -61,7 +61,7 @@ func (r *harmRound) mend(ctx context.Context) error {
 }
 
 // errWhole is the error to report when nothing is wrong with the cluster itself.
-var errWhole = errors.New("the cluster is whole, but a program has not finished its work")
+var errWhole = errors.New("the cluster is healthy, but a program has not finished its work")
 
 // remedy returns the next command line that may help and has not been tried.
 // The first choice is a command that a program's output recommends. The second

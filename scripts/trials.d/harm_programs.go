@@ -70,10 +70,10 @@ func (c *command) await(ctx context.Context) error {
 	}
 	c.Signal(syscall.SIGINT)
 	if c.EndsWithin(ctx, endLimit) {
-		return fmt.Errorf("it did not end within %v, but only after Ctrl-C: %v", commandLimit, c.Command)
+		return fmt.Errorf("the program did not end within %v, but only after Ctrl-C: %v", commandLimit, c.Command)
 	}
 	c.Signal(syscall.SIGKILL)
-	return fmt.Errorf("it ended neither within %v nor within %v after Ctrl-C: %v", commandLimit, endLimit, c.Command)
+	return fmt.Errorf("the program ended neither within %v nor within %v after Ctrl-C: %v", commandLimit, endLimit, c.Command)
 }
 
 // copy starts a copy of the cluster to a second cluster.

@@ -99,7 +99,7 @@ func (l *loss) print(out io.Writer, k kill) {
 	case k.cut:
 		fmt.Fprintf(out, "%d acknowledged writes were lost, up to %s after the cut", lost, millis(slices.Max(l.acknowledged)-k.dead))
 	default:
-		fmt.Fprintf(out, "%d acknowledged writes were lost, of the last %s", lost, millis(k.dead-slices.Min(l.acknowledged)))
+		fmt.Fprintf(out, "%d acknowledged writes were lost, all from the last %s before the kill", lost, millis(k.dead-slices.Min(l.acknowledged)))
 	}
 	if l.unconfirmed > 0 {
 		fmt.Fprintf(out, "; %d writes were lost that no replica had confirmed", l.unconfirmed)

@@ -48,9 +48,9 @@ func TestLostWrites(t *testing.T) {
 		broken  bool
 	}{
 		{"no write is lost", append(writes(1, 99), read(200, 99)), "no acknowledged write was lost\n", false},
-		{"the last three writes are lost", append(writes(1, 99), read(200, 96)), "3 acknowledged writes were lost, of the last 3.999 ms\n", false},
-		{"all writes are lost", append(writes(1, 99), read(200, 0)), "99 acknowledged writes were lost, of the last 99.999 ms\n", false},
-		{"one of two lost writes is unconfirmed", append(unconfirmed, read(200, 97)), "1 acknowledged writes were lost, of the last 2.999 ms; 1 writes were lost that no replica had confirmed\n", false},
+		{"the last three writes are lost", append(writes(1, 99), read(200, 96)), "3 acknowledged writes were lost, all from the last 3.999 ms before the kill\n", false},
+		{"all writes are lost", append(writes(1, 99), read(200, 0)), "99 acknowledged writes were lost, all from the last 99.999 ms before the kill\n", false},
+		{"one of two lost writes is unconfirmed", append(unconfirmed, read(200, 97)), "1 acknowledged writes were lost, all from the last 2.999 ms before the kill; 1 writes were lost that no replica had confirmed\n", false},
 		{"an unanswered write survives", append(writes(1, 99), unanswered, read(200, 500)), "no acknowledged write was lost\n", false},
 		{"an unanswered write is lost", append(writes(1, 99), unanswered, read(200, 99)), "no acknowledged write was lost\n", false},
 		{"a write sent to a dead node takes effect", append(writes(1, 99), undelivered, read(200, 501)), "NOT linearizable\n", true},

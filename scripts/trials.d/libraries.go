@@ -44,7 +44,7 @@ type librariesTrial struct {
 
 func librariesMain() {
 	var l librariesTrial
-	flag.StringVar(&l.programs, "programs", "", "folder that holds loadgen (default: it is built)")
+	flag.StringVar(&l.programs, "programs", "", "folder that holds loadgen (default: built from this repository)")
 	flag.StringVar(&l.out, "out", "runs/libraries", "folder of the runs")
 	flag.StringVar(&l.drivers, "drivers", "wire,go-redis,redis-py,node-redis,ioredis,valkey-glide", "names for loadgen run --driver, separated by commas")
 	flag.StringVar(&l.clusters, "targets", "local:redis,reference", "names for loadgen run --target, separated by commas")

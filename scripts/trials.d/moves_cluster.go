@@ -100,7 +100,7 @@ func (c *movesCluster) addReplica(ctx context.Context, name string) (*node, erro
 func (n *node) checkLinked() error {
 	text, err := n.ask("INFO", "replication")
 	if err == nil && !strings.Contains(text, "master_link_status:up") {
-		err = fmt.Errorf("%s does not follow its primary", n.name)
+		err = fmt.Errorf("%s is not replicating its primary", n.name)
 	}
 	return err
 }

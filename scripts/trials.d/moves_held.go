@@ -107,7 +107,7 @@ func (l *heldLoad) check(ctx context.Context, addrs []string, returning time.Tim
 		switch k.lostWrite(version, returning, !returning.IsZero() && k.slot < travelSlots) {
 		case lostHeld:
 			sums.lostHeld++
-			say("  slot %d: %s has version %d; a replica had confirmed %d, acknowledged was %d, tried %d", k.slot, k.name, version, k.held, k.acknowledged, k.tried)
+			say("  slot %d: %s has version %d; a replica had confirmed %d, the last acknowledged was %d, the last attempted %d", k.slot, k.name, version, k.held, k.acknowledged, k.tried)
 		case lostOther:
 			sums.lostOthers++
 		}

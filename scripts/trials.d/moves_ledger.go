@@ -84,8 +84,8 @@ func (k *movesKey) judge(found []string) (lost, doubled int, fault string) {
 			unsure = append(unsure, i)
 		}
 	}
-	for made := range 1 << len(unsure) {
-		if slices.Equal(found, k.after(unsure, made)) {
+	for mask := range 1 << len(unsure) {
+		if slices.Equal(found, k.after(unsure, mask)) {
 			k.known, k.since = found, nil
 			return 0, 0, ""
 		}
@@ -109,13 +109,12 @@ func (k *movesKey) judge(found []string) (lost, doubled int, fault string) {
 	return lost, doubled, fault
 }
 
-// after returns the expected entries of the key. The slice unsure holds the
-// indices of the unanswered changes, and the bit mask made selects which of them
-// to apply.
-func (k *movesKey) after(unsure []int, made int) []string {
+// after returns the expected entries of the key. unsure holds the indices of the
+// unanswered changes, and the bits of mask select which of them to apply.
+func (k *movesKey) after(unsure []int, mask int) []string {
 	entries := slices.Clone(k.known)
 	for i, c := range k.since {
-		if at := slices.Index(unsure, i); at >= 0 && made>>at&1 == 0 {
+		if at := slices.Index(unsure, i); at >= 0 && mask>>at&1 == 0 {
 			continue
 		}
 		if c.entry == "" {

@@ -52,7 +52,7 @@ func pairRows(pairs string) (rows []*pairRow, err error) {
 		}
 	}
 	if pairs != "all" && pairs != "mixed" && len(wanted) > 0 {
-		return nil, fmt.Errorf("-replicas %s: want PRIMARY-REPLICA of ours, redis8 and valkey with commas (redis8 and valkey cannot follow each other), mixed or all", pairs)
+		return nil, fmt.Errorf("-replicas %s: want mixed, all, or comma-separated PRIMARY-REPLICA pairs of ours, redis8 and valkey (redis8 and valkey cannot replicate each other)", pairs)
 	}
 	return rows, nil
 }

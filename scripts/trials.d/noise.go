@@ -181,7 +181,7 @@ func (n *noiseTrial) stop(ctx context.Context, run *trial.Command) error {
 	}
 	servers := serversOf(run.PID())
 	if len(servers) == 0 {
-		return fmt.Errorf("no server found below process %d", run.PID())
+		return fmt.Errorf("no server found among the descendants of process %d", run.PID())
 	}
 	if err := syscall.Kill(servers[0], syscall.SIGSTOP); err != nil {
 		return err

@@ -17,7 +17,7 @@ import (
 
 // divergence holds the difference between two distributions: their total
 // variation distance (see shareDistance). It holds both the measured value and
-// the one that analyze fit stated in its report.
+// the value that analyze fit stated in its report.
 type divergence struct{ measured, stated float64 }
 
 func (d divergence) String() string {

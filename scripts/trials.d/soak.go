@@ -28,7 +28,7 @@ checks every reply against a model, and watches memory.
   scripts/soak -for 2m -seed 7
 
 It fails if a reply is wrong. A trial of 10 minutes or more also fails if the resident
-memory of the nodes at the end is 10 % larger than after four tenths of the time.
+memory of the nodes at the end is 10 % larger than after 40 % of the trial.
 
 `
 
@@ -163,7 +163,7 @@ func (w *soakResults) verdict(ctx context.Context, length time.Duration) error {
 		err = errors.Join(err, fmt.Errorf("%d of %d replies were wrong", w.wrong.Load(), w.commands.Load()))
 	}
 	if length >= flatFrom && w.early > 0 && float64(w.late) > flatShare*float64(w.early) {
-		err = errors.Join(err, fmt.Errorf("memory is not flat: %d MB after four tenths of the time, %d MB at the end", w.early>>20, w.late>>20))
+		err = errors.Join(err, fmt.Errorf("memory is not flat: %d MB after 40 %% of the trial, %d MB at the end", w.early>>20, w.late>>20))
 	}
 	if err == nil && ctx.Err() == nil {
 		fmt.Printf("all %d replies are right, %d slots moved, and memory changed by a factor of %.2f after the first 40 %% of the trial\n",

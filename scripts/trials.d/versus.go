@@ -31,7 +31,7 @@ difference was shown, and beside it the same for whole runs in turns (loadgen ru
   scripts/calibrate-versus -comparisons 10
   scripts/calibrate-versus -only-print        the results so far, even during a run
 
-Each comparison is kept in the folder -out. Started again, the script goes on where it
+Each comparison is kept in the folder -out. Started again, the script resumes where it
 was stopped. Comparisons of other lengths (-time) need another folder.
 
 `
@@ -68,7 +68,7 @@ func versusMain() {
 	only := flag.Bool("only-print", false, "measure nothing")
 	kinds := flag.String("kinds", "", "measure only these kinds, such as 'equal;planted p99' (default: all)")
 	flag.StringVar(&v.dir, "out", "runs/calibrate-versus", "folder of the comparisons")
-	flag.StringVar(&v.programs, "programs", "", "folder that holds loadgen (default: it is built)")
+	flag.StringVar(&v.programs, "programs", "", "folder that holds loadgen (default: built from this repository)")
 	flag.StringVar(&v.target, "target", "local:redis", "target for both sides")
 	flag.StringVar(&v.seconds, "time", "60s", "duration of each comparison")
 	flag.IntVar(&v.loops, "count-to", 15_000, "the planted difference: how far the second server counts for one request in a hundred")

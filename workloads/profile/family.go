@@ -44,13 +44,13 @@ func (m *familyMaker) addFamilies() {
 	}
 	if 2*tagged <= keys {
 		if tagged > 0 {
-			m.f.note("of %d keys of a template, %d have a hash tag; in the workload none has", m.t.Keys, m.t.Tagged)
+			m.f.note("of %d keys of a template, %d have a hash tag; in the workload, no key has a tag", m.t.Keys, m.t.Tagged)
 		}
 		m.addPlain(keys)
 		return
 	}
 	if tagged < keys {
-		m.f.note("of %d keys of a template, %d have a hash tag; in the workload all have", m.t.Keys, m.t.Tagged)
+		m.f.note("of %d keys of a template, %d have a hash tag; in the workload, every key has a tag", m.t.Keys, m.t.Tagged)
 	}
 	m.addTagged(keys)
 }

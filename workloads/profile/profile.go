@@ -118,7 +118,7 @@ func Fit(s Shape) *Fitted {
 		f.note("only writes during the run set times to live, by class; preloaded keys never expire")
 	}
 	if s.MemoryBytes {
-		f.note("value sizes are the memory of a key less its length and %d bytes of overhead", overheadBytes)
+		f.note("value sizes are the memory of a key minus its length and %d bytes of overhead", overheadBytes)
 	}
 	if slices.ContainsFunc(f.Spec.Families, func(in workloads.Family) bool { return in.Slots == "" }) {
 		f.note("keys of families without slots lie in the slots to which their names hash")

@@ -77,7 +77,7 @@ func (m *monitorTrace) fillEntry(l *unpack.Monitor, e *entry) error {
 		return skip("called by a script, which is replayed itself")
 	}
 	if l.DB != 0 {
-		return skip("in another database than 0")
+		return skip("in a database other than 0")
 	}
 	m.name = append(m.name[:0], e.args[0]...)
 	e.args[0] = m.name
@@ -109,7 +109,7 @@ func (m *monitorTrace) fillEntry(l *unpack.Monitor, e *entry) error {
 var refusedCommands = map[string]string{
 	"blocks its connection": `BLPOP BRPOP BLMOVE BRPOPLPUSH BLMPOP BZPOPMIN BZPOPMAX BZMPOP XREAD XREADGROUP WAIT WAITAOF`,
 	"pub/sub":               `SUBSCRIBE UNSUBSCRIBE PSUBSCRIBE PUNSUBSCRIBE SSUBSCRIBE SUNSUBSCRIBE PUBLISH SPUBLISH PUBSUB`,
-	"frames a transaction, whose commands are replayed alone": `MULTI EXEC DISCARD WATCH UNWATCH`,
+	"delimits a transaction, whose commands are replayed singly": `MULTI EXEC DISCARD WATCH UNWATCH`,
 	"administers the server": `ACL BGREWRITEAOF BGSAVE CLUSTER CLUSTERSCAN COMMAND COMMANDLOG CONFIG DEBUG DFLYCLUSTER FAILOVER FLUSHALL FLUSHDB
 		FUNCTION INFO KEYS LASTSAVE LATENCY LOLWUT MEMORY MIGRATE MODULE MONITOR MOVE PFDEBUG PFSELFTEST PSYNC RANDOMKEY REPLCONF REPLICAOF
 		RESTORE-ASKING ROLE SAVE SCAN SCRIPT SHUTDOWN SLAVEOF SLOWLOG SWAPDB SYNC TRIMSLOTS XGROUP XINFO DBSIZE TIME`,
@@ -145,7 +145,7 @@ func keysOf(args [][]byte, found []keyspec.Key) (*keyspec.Command, []keyspec.Key
 	case len(found) == 0:
 		return nil, found, skip("without a key")
 	case bytes.HasPrefix(args[0], []byte("SORT")) && sortsByPattern(args):
-		return nil, found, skip("has keys that a pattern makes of the values")
+		return nil, found, skip("derives its keys from values by a pattern")
 	}
 	return c, found, nil
 }

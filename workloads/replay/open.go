@@ -29,7 +29,7 @@ type input struct {
 
 // errUntimed is returned when a trace without timestamps is to be replayed at
 // its recorded speed.
-var errUntimed = errors.New("the trace has no times (Meta's have had them since 2024): send its operations in their order, as fast as possible, with --speed 0")
+var errUntimed = errors.New("the trace has no times (Meta's traces have timestamps only since 2024): send its operations in their order, as fast as possible, with --speed 0")
 
 // errEnough ends eachTrace early without a failure.
 var errEnough = errors.New("enough was read")
@@ -105,7 +105,7 @@ func (in *input) openParser(reader *bufio.Reader) error {
 	if in.format == Auto {
 		head, _ = text.Peek(sniffBytes)
 		if len(head) == 0 {
-			return errors.New("nothing is in it: name a trace")
+			return errors.New("the input is empty: specify a trace")
 		}
 		in.format = recognise(head)
 	}
@@ -191,7 +191,7 @@ func (o *Options) Check() error {
 			if why == "" {
 				return errEnough
 			}
-			reasons = errors.Join(reasons, fmt.Errorf("%s: no operation of a %s trace is in it: %s", in.name, in.format, why))
+			reasons = errors.Join(reasons, fmt.Errorf("%s: found no operation in the %s trace format: %s", in.name, in.format, why))
 			return nil
 		})
 		switch {

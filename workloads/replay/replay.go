@@ -84,7 +84,7 @@ func (o *Options) Validate() error {
 		add("format %q: want one of %s", o.Format, strings.Join(Formats(), ", "))
 	}
 	if !(o.Speed >= 0 && o.Speed <= MaxSpeed) {
-		add("speed %g: want 0 (as fast as possible) to %g times the recorded", o.Speed, float64(MaxSpeed))
+		add("speed %g: want 0 (as fast as possible) to %g times the recorded speed", o.Speed, float64(MaxSpeed))
 	}
 	if o.Amplify < 0 || o.Amplify > MaxAmplify {
 		add("amplify %d: want 1 to %d", o.Amplify, MaxAmplify)

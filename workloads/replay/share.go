@@ -76,7 +76,7 @@ func (o Options) Locate() ([]File, error) {
 	for _, name := range o.Files {
 		info, err := os.Stat(name)
 		if name == "-" || err == nil && !info.Mode().IsRegular() {
-			return nil, fmt.Errorf("trace %s: several machines can only read a file", name)
+			return nil, fmt.Errorf("trace %s: a run on several machines needs the trace in a file", name)
 		}
 		if err != nil {
 			return nil, err
@@ -99,7 +99,7 @@ func Compare(files []File) error {
 		case err != nil:
 			return fmt.Errorf("each machine needs the trace at the same path: %w", err)
 		case info.Size() != f.Bytes:
-			return fmt.Errorf("%s has %d bytes, and %d on the machine that starts the run: all need the same trace", f.Path, info.Size(), f.Bytes)
+			return fmt.Errorf("%s has %d bytes here, but %d on the machine that starts the run: all need the same trace", f.Path, info.Size(), f.Bytes)
 		}
 	}
 	return nil
