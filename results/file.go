@@ -110,7 +110,7 @@ func Unmarshal(text []byte) (*Record, error) {
 	case head.Schema == nil:
 		return nil, errors.New(`not a run record: no "schema"`)
 	case *head.Schema < 1:
-		return nil, fmt.Errorf("schema %d: schemas begin at 1", *head.Schema)
+		return nil, fmt.Errorf("schema %d: schema versions begin at 1", *head.Schema)
 	case *head.Schema > Schema:
 		return nil, fmt.Errorf("schema %d is newer than this program, which reads up to %d: use a newer slotbench", *head.Schema, Schema)
 	}

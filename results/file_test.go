@@ -109,7 +109,7 @@ func TestUnmarshalErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		``:                                     "unexpected end",
 		`{}`:                                   `no "schema"`,
-		`{"schema": 0}`:                        "schemas begin at 1",
+		`{"schema": 0}`:                        "schema versions begin at 1",
 		`{"schema": 2, "totals": "other"}`:     "schema 2 is newer than this program",
 		"{\"schema\": 1,\n\"seconds\": \"x\"}": "line 2",
 		"{\n\n\"schema\": 1,,}":                "line 3",

@@ -220,7 +220,7 @@ type Phase struct {
 
 // Totals holds the figures of the whole measurement.
 type Totals struct {
-	Requests       int64            `json:"requests"`  // requests that ended in the measurement, with or without success
+	Requests       int64            `json:"requests"`  // requests that ended during the measurement, with or without success
 	Succeeded      int64            `json:"succeeded"` // answered without an error; these count as throughput
 	Errors         int64            `json:"errors"`    // all other requests
 	ErrorKinds     map[string]int64 `json:"error_kinds"`

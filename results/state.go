@@ -18,7 +18,7 @@ const stateVersion = 2
 const maxStateBytes = 1 << 30
 
 // errState is returned for input that is not a valid encoding of a recorder.
-var errState = errors.New("results: not the state of a recorder of this version")
+var errState = errors.New("results: not a recorder state of this version")
 
 // Options returns the options of the recorder.
 func (r *Recorder) Options() RecorderOptions { return r.options }

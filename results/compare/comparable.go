@@ -31,7 +31,7 @@ func checkSides(sides []Side) error {
 		case len(side.Runs) == 0:
 			return fmt.Errorf("side %s has no runs", side.Name)
 		case len(side.Runs) > MaxRuns:
-			return fmt.Errorf("side %s has %d runs: at most %d are compared", side.Name, len(side.Runs), MaxRuns)
+			return fmt.Errorf("side %s has %d runs; at most %d can be compared", side.Name, len(side.Runs), MaxRuns)
 		case names[side.Name]:
 			return fmt.Errorf("two sides are called %s", side.Name)
 		}
@@ -42,7 +42,7 @@ func checkSides(sides []Side) error {
 				id = run.Path
 			}
 			if other, twice := seen[id]; twice {
-				return fmt.Errorf("%s and %s are the same run: a run counts once", other, run.Path)
+				return fmt.Errorf("%s and %s are the same run: a run may be given only once", other, run.Path)
 			}
 			seen[id] = run.Path
 		}
@@ -68,8 +68,8 @@ func (c *Comparison) checkLoops() error {
 // kindWarnings maps each kind of property to the warning that is issued when
 // the sides differ in a property of that kind.
 var kindWarnings = map[facetKind]string{
-	ofLoad:    "the load differs between the sides; ignore this if it is what you compare",
-	ofClient:  "the load generator differs between the sides; ignore this if it is what you compare",
+	ofLoad:    "the load differs between the sides; ignore this if it is what you are comparing",
+	ofClient:  "the load generator differs between the sides; ignore this if it is what you are comparing",
 	ofMachine: "the sides ran on different machines",
 }
 
@@ -115,7 +115,7 @@ func (c *Comparison) findDifferences() {
 		}
 		for i, side := range c.Sides {
 			if len(s.values[i]) > 1 {
-				warnings = append(warnings, fmt.Sprintf("the runs of %s are not of one kind: %s is %s", side.Name, path, s.text(i)))
+				warnings = append(warnings, fmt.Sprintf("the runs of %s are not alike: %s is %s", side.Name, path, s.text(i)))
 			}
 		}
 	}
@@ -162,7 +162,7 @@ func (c *Comparison) rateWarnings() []string {
 	if high <= low*(1+rateScatter) {
 		return nil
 	}
-	return []string{fmt.Sprintf("each run offered a rate that it probed itself, %.0f/s to %.0f/s: latencies at different rates do not compare; give all runs one --rate", low, high)}
+	return []string{fmt.Sprintf("each run offered a rate that it probed itself, %.0f/s to %.0f/s: latencies at different rates are not comparable; use the same --rate for all runs", low, high)}
 }
 
 // seedWarnings returns a warning if the sides received different requests.
@@ -198,7 +198,7 @@ func (c *Comparison) verdictWarnings() (warnings []string) {
 }
 
 var verdictRemarks = map[string]string{
-	results.Errors:       ": nothing is claimed of them",
+	results.Errors:       ": no conclusion is drawn from them",
 	results.ClientBound:  ": the difference may come from the load generator",
 	results.ShortOffered: ": the target did not take the rate",
 }
@@ -216,7 +216,7 @@ func (c *Comparison) orderWarnings() (warnings []string) {
 		firstB, lastB := span(side)
 		if min(base.Runs, side.Runs) >= minOrderRuns && (lastA < firstB || lastB < firstA) {
 			warnings = append(warnings, fmt.Sprintf("%s and %s were measured one after the other: "+
-				"a drift of the machine looks the same as a difference; loadgen run --vs interleaves them", base.Name, side.Name))
+				"a drift of the machine's speed looks like a difference between them; loadgen run --vs interleaves them", base.Name, side.Name))
 		}
 	}
 	return warnings

@@ -192,7 +192,7 @@ func (c *Comparison) among(metrics []*Metric, primary *Metric, seed uint64) []Pa
 	pairs := []Pair{}
 	others := c.Sides[1:]
 	if len(others) > maxAmong {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("of the %d sides beside %s only the first %d are compared with each other",
+		c.Warnings = append(c.Warnings, fmt.Sprintf("of the %d sides other than %s, only the first %d are compared with each other",
 			len(others), c.Sides[0].Name, maxAmong))
 		others = others[:maxAmong]
 	}
@@ -260,8 +260,8 @@ func (c *Comparison) metrics(primary *Metric) []*Metric {
 }
 
 // logs returns a metric's values in a side's runs, and their logarithms. If a
-// value is missing or zero, the result why says so.
-func (s *Summary) logs(m *Metric) (values, logs []float64, why string) {
+// value is missing or zero, it also returns a note that says so.
+func (s *Summary) logs(m *Metric) (values, logs []float64, note string) {
 	missing, zero := 0, 0
 	for _, run := range s.runs {
 		v, ok := m.value(run.Record)
@@ -277,11 +277,11 @@ func (s *Summary) logs(m *Metric) (values, logs []float64, why string) {
 	}
 	switch {
 	case missing > 0:
-		why = fmt.Sprintf("%d of %d runs of %s have none", missing, s.Runs, s.Name)
+		note = fmt.Sprintf("%d of %d runs of %s have no value", missing, s.Runs, s.Name)
 	case zero > 0:
-		why = fmt.Sprintf("it is 0 in %d of %d runs of %s", zero, s.Runs, s.Name)
+		note = fmt.Sprintf("it is 0 in %d of %d runs of %s", zero, s.Runs, s.Name)
 	}
-	return values, logs, why
+	return values, logs, note
 }
 
 func (s *Summary) figures(metrics []*Metric, seed uint64) {

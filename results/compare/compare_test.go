@@ -217,7 +217,7 @@ func TestWarnings(t *testing.T) {
 	mixed.Runs[0].Record.Config.Pipeline = 16
 	mixed.Runs[1].Record.Partial = "interrupted"
 	text := strings.Join(comparison(t, side("A", 5, 1), mixed).Warnings, "\n")
-	for _, want := range []string{"not of one kind: pipeline", "1 of 5 runs are partial"} {
+	for _, want := range []string{"not alike: pipeline", "1 of 5 runs are partial"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("warnings %q, want %q", text, want)
 		}

@@ -87,7 +87,7 @@ func ParseGate(text string) (Gate, error) {
 	case !known:
 		return fault("%q is not a unit of %s: want %s, or a change such as +5%%", number[2], g.Metric.Name, unitExamples[g.Metric.Unit])
 	case value < 0:
-		return fault("%s is never below 0", g.Metric.Name)
+		return fault("%s cannot be negative", g.Metric.Name)
 	}
 	g.Limit = value * factor
 	return g, nil
@@ -208,7 +208,7 @@ func (r *GateResult) decide(g Gate, claim string) {
 	case !g.keeps(r.Interval.Low) && !g.keeps(r.Interval.High):
 		r.Outcome = Broken
 	default:
-		r.Why = "the limit lies within the interval, which more or longer runs make narrower"
+		r.Why = "the limit lies within the interval; more or longer runs would narrow it"
 	}
 }
 
@@ -234,7 +234,7 @@ func JudgeRun(gates []Gate, rec *results.Record) []GateResult {
 		value, ok := g.Metric.value(rec)
 		switch {
 		case g.Relative:
-			r.Why = "a change needs another side: run --vs, or loadgen compare"
+			r.Why = "a limit on a change needs another side: use loadgen run --vs or loadgen compare"
 		case !ok:
 			r.Why = "it was not measured"
 		case rec.Partial != "":

@@ -53,7 +53,7 @@ func TestInvalidGates(t *testing.T) {
 		"p99 < 5":                "needs a unit",
 		"p99 < 5 parsecs":        "not a unit",
 		"p99 < fast":             "not a limit",
-		"p99 < -2ms":             "below 0",
+		"p99 < -2ms":             "cannot be negative",
 		"throughput > -100%":     "cannot fall",
 		"errors < +5%":           "absolute limit",
 		"p99 < 1e999ms":          "not a number",

@@ -27,10 +27,10 @@ func Capacity(w io.Writer, c *results.Capacity, sentence string, o Options) erro
 	}
 	how := human.Section{Title: "How it was searched", Notes: []human.Line{
 		human.Item(fmt.Sprintf("to %s of the rate, in trials of %s; a closed loop reached %s", human.Percent(c.Resolution), human.Seconds(c.TrialSeconds), probe)),
-		human.Item("the interval holds the median of such searches"),
+		human.Item("confidence interval for the median of the searches"),
 	}}
 	if behind > 0 {
-		how.Notes = append(how.Notes, human.Item(fmt.Sprintf("in %d of %s the load generator itself was late: a faster client could find more",
+		how.Notes = append(how.Notes, human.Item(fmt.Sprintf("in %d of %s the load generator itself was late: a faster client might find a higher capacity",
 			behind, human.Counted(len(c.Trials), "trial"))).As(human.Fair))
 	}
 	if c.Environment.SharedHost {

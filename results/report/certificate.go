@@ -180,7 +180,7 @@ func (s distribution) sampledCumulated() chart.Area {
 // rankPanel shows the frequency of keys by rank on logarithmic axes, on which
 // Zipf's law is a straight line.
 func (s distribution) rankPanel(name string) chart.Lines {
-	p := chart.Lines{Title: name, Description: fmt.Sprintf("The share of the requests for a key by its rank of popularity, of %d requests that were looked at.", s.Samples),
+	p := chart.Lines{Title: name, Description: fmt.Sprintf("The share of the requests for a key by its rank of popularity, of %d sampled requests.", s.Samples),
 		X: chart.Axis{Label: "rank of the key", Log: true, Format: tickRate},
 		Y: chart.Axis{Label: "share of requests for one key", Log: true, Format: tickPower}}
 	asked, sent, area := chart.Line{Name: "requested"}, chart.Line{Name: "sent", Dots: true}, chart.Area{}

@@ -20,7 +20,7 @@ func clientSection(rec *results.Record) human.Section {
 	if n := rec.Client.Connections; n != nil {
 		text := fmt.Sprintf("%s at once, for %s", human.Counted(*n, "connection"), human.Counted(rec.Config.Connections, "client"))
 		if d := rec.Client.Dropped; d != nil && *d > 0 {
-			text += fmt.Sprintf("; %s ended in the measurement", human.Count(*d))
+			text += fmt.Sprintf("; %s ended during the measurement", human.Count(*d))
 		}
 		t.Add("connections", text)
 	}
@@ -131,10 +131,10 @@ func addLibrary(t *human.Table, l *results.Library) {
 	}
 	text := fmt.Sprintf("%s on %s, %s", human.Clean(l.Version), human.Clean(l.Runtime), human.Counted(len(l.BusyShare), "process"))
 	if l.CPUPerRequest != nil {
-		text += fmt.Sprintf(": %s of CPU time a request", human.Micros(*l.CPUPerRequest))
+		text += fmt.Sprintf(": %s of CPU time per request", human.Micros(*l.CPUPerRequest))
 	}
 	if l.Repeated != nil && *l.Repeated > 0 {
-		text += fmt.Sprintf("; it wrote %s again", human.Counted(*l.Repeated, "command"))
+		text += fmt.Sprintf("; it resent %s", human.Counted(*l.Repeated, "command"))
 	}
 	t.Add("library", text)
 	var parts []string
@@ -169,7 +169,7 @@ func CalibrationFile(w io.Writer, c *results.CalibrationFile, o Options) error {
 	}
 	latency := human.Section{Title: "Latency that is the load generator's own", Table: floors}
 	if c.BusyShare < busyAtCeiling {
-		latency.Notes = append(latency.Notes, human.Item("at the ceiling the client had time to spare: the responders or the machine were the limit, and the client can do more where they have CPUs of their own"))
+		latency.Notes = append(latency.Notes, human.Item("at the ceiling the client had time to spare: the responders or the machine were the limit; it can go faster if the responders have their own CPUs"))
 	}
 	if o.Path != "" {
 		latency.Notes = append(latency.Notes, human.Say("Saved as "+o.Path)...)

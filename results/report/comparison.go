@@ -104,14 +104,14 @@ func singleSideSection(side *compare.Summary) human.Section {
 // detectableText describes the smallest change that these runs can detect, and
 // how many runs would be needed to detect a change of 5 %.
 func detectableText(c *compare.Change) string {
-	text := fmt.Sprintf("Such runs show (in %.0f of 100 cases) if %s rises by %s or more.", 100*compare.Power, metricTitle(c.Metric), sizeText(*c.Detectable))
+	text := fmt.Sprintf("If %s rises by %s or more, runs like these detect it in %.0f of 100 cases.", metricTitle(c.Metric), sizeText(*c.Detectable), 100*compare.Power)
 	switch {
 	case *c.Power5 >= compare.Power:
 		return text
 	case *c.RunsFor5 >= compare.MaxRuns:
-		return text + " To show 5 %, more runs will not help; try a longer --duration."
+		return text + " More runs will not help to detect 5 %; try a longer --duration."
 	}
-	return text + fmt.Sprintf(" To show 5 %%, make about %d runs a side.", *c.RunsFor5)
+	return text + fmt.Sprintf(" To detect 5 %%, use about %d runs per side.", *c.RunsFor5)
 }
 
 // fullWidth is the width of the complete table of changes. On a narrower
@@ -146,7 +146,7 @@ func changesSection(c *compare.Comparison, p *compare.Pair, base, other *compare
 		t = t.Without(5, 6)
 	default:
 		notes = human.Say("* decides the conclusion. ~ no difference shown. p is corrected for the number of metrics (Holm).",
-			fmt.Sprintf("detectable: the smallest increase that runs like these show in %.0f of 100 cases.", 100*compare.Power))
+			fmt.Sprintf("detectable: the smallest increase that runs like these detect in %.0f of 100 cases.", 100*compare.Power))
 	}
 	if base.Runs < c.MinRuns || other.Runs < c.MinRuns {
 		notes = human.Say("* decides the conclusion.")
@@ -179,7 +179,7 @@ func amongSection(c *compare.Comparison) human.Section {
 		change := c.Among[i].Primary()
 		t.Add(versus(&c.Among[i]), shownChange(change), intervalText(change.Interval), pText(change.Corrected), outcomeText(change))
 	}
-	return human.Section{Title: "The other sides with each other: " + metricTitle(c.Primary), Table: t}
+	return human.Section{Title: "The other sides compared with each other: " + metricTitle(c.Primary), Table: t}
 }
 
 func warningsSection(c *compare.Comparison) human.Section {

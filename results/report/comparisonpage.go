@@ -138,7 +138,7 @@ func sidesFigure(sides []compare.Side) *figure {
 		}
 		all = append(all, namedHistogram{side.Name, sum})
 	}
-	return percentileFigure("sides", "Response time by percentile", "Response time by percentile, a line for each side, of all its runs together.", all)
+	return percentileFigure("sides", "Response time by percentile", "Response time by percentile, a line for each side, with all its runs combined.", all)
 }
 
 // overview is the first screen of a comparison's page. It has a sentence on the

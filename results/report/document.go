@@ -104,7 +104,7 @@ func loadText(rec *results.Record) string {
 		return "closed loop, " + clients
 	}
 	if rec.Replay != nil {
-		return fmt.Sprintf("%s in the mean (%s), %s", human.Rate(c.RatePerSec), c.RateFrom, clients)
+		return fmt.Sprintf("%s on average (%s), %s", human.Rate(c.RatePerSec), c.RateFrom, clients)
 	}
 	from := c.RateFrom
 	if rec.Probe != nil {

@@ -159,7 +159,7 @@ func failedText(o *results.Outage) string {
 		text += fmt.Sprintf("; %s got no answer: the response times above count them as at least as long as they waited", human.Count(o.Unanswered))
 	}
 	if refused := o.Requests - o.Unanswered; refused > 0 {
-		text += fmt.Sprintf("; %s were answered with an error: no response time counts them", human.Count(refused))
+		text += fmt.Sprintf("; %s were answered with an error: the response times exclude them", human.Count(refused))
 	}
 	return text
 }
@@ -175,7 +175,7 @@ func splitText(e results.Event) string {
 	if e.Successor == "" {
 		return text + "; no other node took their place, so these writes were kept"
 	}
-	return text + "; these are gone, since others took their place"
+	return text + "; these writes were lost because other nodes took over"
 }
 
 // aftermathText describes the lost writes, and says when and in which role the
@@ -185,12 +185,12 @@ func aftermathText(e results.Event) string {
 	if lost := e.Outage.LostWrites; lost != nil {
 		text = fmt.Sprintf("%s lost an acknowledged write", human.Counted(*lost, "key"))
 		if e.Outage.SplitWrites != nil && *lost > 0 {
-			text += " that no later one replaced"
+			text += " that no later write replaced"
 		}
 	}
 	switch {
 	case e.Outage.Returned == nil:
-		return text + "; the node did not come back in the measurement"
+		return text + "; the node did not come back during the measurement"
 	case e.Kind == "failover" && e.Outage.ReturnedAs == results.ReturnedReplica:
 		return text + fmt.Sprintf("; the node was a replica from %s on", human.Seconds(*e.Outage.Returned))
 	case e.Outage.ReturnedAs != "":

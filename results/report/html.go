@@ -122,7 +122,7 @@ func HTML(w io.Writer, records []*results.Record, paths []string) error {
 		p.Runs = append(p.Runs, newRunPage(rec, i, names[i], where))
 	}
 	if len(records) > 1 {
-		p.Title = fmt.Sprintf("%d runs beside each other", len(records))
+		p.Title = fmt.Sprintf("%d runs side by side", len(records))
 		p.Parts = []part{sideBySidePart(records, names)}
 	}
 	return writePage(w, p)

@@ -59,7 +59,7 @@ func outageFigures(e *results.Event) *human.Table {
 	t.Add("failed", human.Count(e.Outage.Requests), failed)
 	lost := "acknowledged writes: not read back"
 	if e.Outage.LostWrites != nil || e.Outage.SplitWrites != nil {
-		lost = cmp.Or(lostText(e), "no acknowledged write is gone")
+		lost = cmp.Or(lostText(e), "no acknowledged write was lost")
 	}
 	t.Add("lost", human.Optional(e.Outage.LostWrites, human.Count), lost)
 	t.Add("p99 latency", windowP99(e.During), fmt.Sprintf("meanwhile; before %s, after %s", windowP99(e.Before), windowP99(e.After)))
@@ -70,7 +70,7 @@ func capacitySentence(rec *results.Record) string {
 	text := fmt.Sprintf("%s, each waiting for its answer", human.Counted(rec.Config.Connections, "client"))
 	switch {
 	case rec.Probe.BusyShare > maxClientBusyShare:
-		text += "; loadgen itself was busy, so the target may take more"
+		text += "; loadgen itself was busy, so the target may handle more"
 	case rec.Environment.SharedHost:
 		text += "; loadgen shares the servers' CPUs"
 	}
@@ -80,9 +80,9 @@ func capacitySentence(rec *results.Record) string {
 // unmovedText returns the reason why no slot migrated.
 func unmovedText(rec *results.Record, slots int) string {
 	if rec.Partial != "" {
-		return fmt.Sprintf("%s were to move; the run ended first", human.Counted(slots, "slot"))
+		return fmt.Sprintf("%s were due to move; the run ended first", human.Counted(slots, "slot"))
 	}
-	return fmt.Sprintf("%s were to move; none did", human.Counted(slots, "slot"))
+	return fmt.Sprintf("%s were due to move; none did", human.Counted(slots, "slot"))
 }
 
 // minSucceededShare is the share of the offered requests that must succeed. If
@@ -98,7 +98,7 @@ func throughputRow(rec *results.Record) []string {
 	case rec.Verdict.NoClaim != "":
 		return []string{"throughput", human.None, fmt.Sprintf("none to quote: %s; %s", rec.Verdict.NoClaim, errorsText(t))}
 	case t.Requests == 0:
-		return []string{"throughput", reached, "no request ended in the measurement"}
+		return []string{"throughput", reached, "no request ended during the measurement"}
 	case closedLoop(rec):
 		return []string{"throughput", reached, fmt.Sprintf("the most that %s could get; %s", human.Counted(rec.Config.Connections, "client"), errorsText(t))}
 	case p == nil || p.Offered == 0:

@@ -62,7 +62,7 @@ func phasesSection(rec *results.Record) human.Section {
 			latencyText(response, response.P999), latencyText(response, response.Max),
 			latencyText(p.Totals.Service, p.Totals.Service.P99), steadyText(p.Steadiness))
 	}
-	return human.Section{ID: sectionPhases, Title: "Phases (each begins when the one before is answered)", Table: t, Notes: more(maxPhases, len(all), "phase")}
+	return human.Section{ID: sectionPhases, Title: "Phases (each begins when the previous phase is answered)", Table: t, Notes: more(maxPhases, len(all), "phase")}
 }
 
 func phaseName(p results.MeasuredPhase) string {

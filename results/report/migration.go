@@ -96,7 +96,7 @@ func movedText(m results.Migration) string {
 	}
 	text += " in " + human.Seconds(m.Seconds)
 	if m.Legs > 1 {
-		text += fmt.Sprintf(" (median of %d times, to and fro)", m.Legs)
+		text += fmt.Sprintf(" (median of %d times, back and forth)", m.Legs)
 	}
 	if m.Bytes >= 0 {
 		text += fmt.Sprintf(" (%s/s)", human.Bytes(m.MBPerSec*1e6))

@@ -87,7 +87,7 @@ func skewSection(rec *results.Record) human.Section {
 		case a.SlotsApart == 0:
 			agreement += ": the same in every slot"
 		case a.Explained:
-			agreement += fmt.Sprintf(": %s apart, as redirects and misses explain", human.Counted(a.SlotsApart, "slot"))
+			agreement += fmt.Sprintf(": %s apart, explained by redirects and misses", human.Counted(a.SlotsApart, "slot"))
 		default:
 			agreement += fmt.Sprintf(": %s apart, unexplained", human.Counted(a.SlotsApart, "slot"))
 		}
@@ -151,7 +151,7 @@ func unevenness(s results.NodeSkew) string {
 		return "more uneven than chance"
 	}
 	if s.MaxOverMean > maxEvenRatio {
-		return "uneven, but no more than chance makes it with so few keys"
+		return "uneven, but no more than expected by chance with so few keys"
 	}
 	return "good: as even as chance allows"
 }
@@ -180,7 +180,7 @@ func replicationLine(rec *results.Record) string {
 	if r == nil || len(r.Points) == 0 {
 		return ""
 	}
-	text := fmt.Sprintf("Replication: %s, %s behind in the median and %s at most", human.Counted(r.Replicas, "replica"),
+	text := fmt.Sprintf("Replication: %s, %s behind at the median and %s at most", human.Counted(r.Replicas, "replica"),
 		human.Bytes(r.BehindP50), human.Bytes(r.BehindMax))
 	if r.FullSyncs > 0 {
 		text += "; full syncs: " + human.Count(r.FullSyncs)

@@ -169,7 +169,7 @@ func (all *OperatingCosts) Write(w io.Writer, markdown bool, o Options) error {
 		idle.Add(systemText(r.Target, r.Control), human.Count(r.Servers), human.Optional(r.MessagesPerSec, human.Number), human.Optional(r.CPUShare, human.Percent), human.Optional(r.MemoryBytes, human.Bytes[float64]))
 	}
 	doc := human.Document{Sections: []human.Section{costs, {Title: "While nobody uses it", Table: idle, Notes: human.Say(
-		"Messages and CPU (of one core) are of all nodes together, memory is of one.")}}}
+		"Messages and CPU (of one core) are totals for all nodes, memory is per node.")}}}
 	if len(all.SlotCounts) > 0 {
 		doc.Sections = append(doc.Sections, slotCountSection(all.SlotCounts))
 	}

@@ -17,7 +17,7 @@ func TestReplicationIsShown(t *testing.T) {
 		rec.Replication.Add(results.ReplicationPoint{AtSeconds: float64(i), Replicas: 2, BehindBytes: int64(1000 * i), FullSyncs: int64(i / 4)})
 	}
 	rec.Replication.Close()
-	const want = "Replication: 2 replicas, 2.00 kB behind in the median and 4.00 kB at most; full syncs: 1"
+	const want = "Replication: 2 replicas, 2.00 kB behind at the median and 4.00 kB at most; full syncs: 1"
 	if lines := nodesSection(rec).Notes; len(lines) != 1 || lines[0].Text != want {
 		t.Errorf("%v, want %q", lines, want)
 	}

@@ -18,7 +18,7 @@ func sideBySidePart(records []*results.Record, names []string) part {
 		lines = append(lines, named(names[i], rec.Totals.ResponseHDR))
 	}
 	p := part{ID: "compare", Title: "Beside each other", Table: newPageTable("Runs beside each other", sideBySideTable(records, names))}
-	p.Lines = human.Say("In brackets: the ratio to the first run. Single runs also differ by chance: loadgen compare --format html shows from several runs of each which differences count.")
+	p.Lines = human.Say("In brackets: the ratio to the first run. Single runs also differ by chance: loadgen compare --format html uses several runs of each to show which differences are significant.")
 	if differ := differingSettings(records); len(differ) > 0 {
 		p.Lines = append(p.Lines, human.Item("These runs are not alike: they differ in "+strings.Join(differ, ", ")+".").As(human.Fair))
 	}

@@ -48,7 +48,7 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 // verdictMeanings explains what each verdict means for the figures.
 var verdictMeanings = map[string]string{
 	results.Valid:        "The figures can be trusted.",
-	results.Unsteady:     "Throughput or latency drifted while it was measured.",
+	results.Unsteady:     "Throughput or latency drifted during the measurement.",
 	results.ShortOffered: "The load did not reach the requested rate.",
 	results.ClientBound:  "The load generator was the bottleneck.",
 	results.Errors:       "Something failed: read the reasons before the figures.",
@@ -101,7 +101,7 @@ func harmOfOutage(e results.Event) string {
 		text = fmt.Sprintf("slots unavailable for %s, %s failed", human.Seconds(*e.Unavailable), human.Counted(e.Outage.Requests, "request"))
 	}
 	if split := e.Outage.SplitWrites; split != nil && *split > 0 && e.Successor != "" {
-		return text + fmt.Sprintf(", %s of the side that was cut off are gone", human.Counted(*split, "acknowledged write"))
+		return text + fmt.Sprintf(", %s on the side that was cut off were lost", human.Counted(*split, "acknowledged write"))
 	}
 	if lost := e.Outage.LostWrites; lost != nil {
 		text += fmt.Sprintf(", %s lost an acknowledged write", human.Counted(*lost, "key"))
@@ -147,13 +147,13 @@ func nextSteps(rec *results.Record, o Options) []human.Line {
 func verdictAdvice(rec *results.Record) string {
 	status := rec.Verdict.Status
 	if rec.Verdict.Cause != "" && (status == results.ClientBound || status == results.Unsteady) {
-		return "run again on a machine that is disturbed less, or at another time"
+		return "run again on a machine with less background load, or at another time"
 	}
 	return map[string]string{
 		results.Errors:       "find the cause of the errors: the report has them by kind and operation",
 		results.Unsteady:     "run again with a longer --warmup or --duration",
 		results.ClientBound:  "run again with a free CPU for the load generator, or with a lower " + rateFlag(rec),
-		results.ShortOffered: "run again with a lower " + rateFlag(rec) + "; loadgen capacity finds the highest rate that the target takes",
+		results.ShortOffered: "run again with a lower " + rateFlag(rec) + "; loadgen capacity finds the highest rate that the target sustains",
 		results.Valid:        "single runs differ by chance: repeat with --runs 10 before you compare",
 	}[status]
 }
