@@ -17,7 +17,7 @@ const (
 	refuseFull   = "-ERR max number of clients reached\r\n"
 	refuseRemote = "-DENIED The server is in protected mode: it has no password and serves this machine only. " +
 		"Set a password (--requirepass, or CONFIG SET requirepass from this machine), or switch the protection off " +
-		"(--protected-mode no) where no stranger can connect.\r\n"
+		"(--protected-mode no) if only trusted clients can connect.\r\n"
 )
 
 // arrive accepts or refuses a new connection.

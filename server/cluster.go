@@ -100,10 +100,10 @@ func setControl(c *Config, v string) error {
 // maxHostnameBytes is the maximum length of Hostname and of Nodename.
 const maxHostnameBytes = 255
 
-//lint:ignore ST1005 Redis's words
+//lint:ignore ST1005 the text must match Redis's error reply
 var errLongHostname = errors.New("Hostnames must be less than 256 characters")
 
-//lint:ignore ST1005 Redis's words
+//lint:ignore ST1005 the text must match Redis's error reply
 var errHostname = errors.New("Hostnames may only contain alphanumeric characters, hyphens or dots")
 
 func checkHostname(v string) error {

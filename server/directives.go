@@ -26,7 +26,7 @@ func (c *Config) SetDirective(name string, words []string) error {
 	switch {
 	case !ok:
 		if redisDefault, known := unsupported[strings.ToLower(name)]; known {
-			return fmt.Errorf("%s: the server does not have this, and takes only Redis's default, %q", name, redisDefault)
+			return fmt.Errorf("%s: the server does not have this setting, and accepts only Redis's default, %q", name, redisDefault)
 		}
 		return fmt.Errorf("unknown directive %q", name)
 	case len(words) == 0 && p.name == "save": // a line "save" without values changes nothing

@@ -24,9 +24,9 @@ const (
 	untilWoken waitLimit = 60_000 // for a loop without housekeeping to do
 )
 
-// gone is the result of socket.receive and socket.send when the connection has
+// connEnded is the result of socket.receive and socket.send when the connection has
 // ended.
-const gone = -1
+const connEnded = -1
 
 // engine is an event loop's access to the system's input and output.
 //
@@ -61,10 +61,10 @@ type engine interface {
 // socket sends and receives the data of a connection.
 type socket interface {
 	// receive reads the available bytes. It returns 0 if there are none now,
-	// and gone if no more will come.
+	// and connEnded if no more will come.
 	receive(into []byte) int
 	// send writes as many bytes as it can without blocking. It returns their
-	// number, or gone.
+	// number, or connEnded.
 	send(from []byte) int
 	// close closes the connection. The bytes that send accepted are still
 	// delivered if the peer reads them.

@@ -16,16 +16,16 @@ type governor struct {
 	saturated, relaxed int // how many checks in a row had this result
 }
 
-// decide returns the number of loops that should be active. The argument busy
-// is the combined utilization of the active loops since the last check, so it
+// decide returns the number of loops that should be active. utilization is
+// the sum over the active loops since the last check, so it
 // lies between 0 and the number of active loops.
-func (g *governor) decide(busy float64, active, limit int) int {
-	if busy >= saturatedShare*float64(active) && active < limit {
+func (g *governor) decide(utilization float64, active, limit int) int {
+	if utilization >= saturatedShare*float64(active) && active < limit {
 		g.saturated++
 	} else {
 		g.saturated = 0
 	}
-	if active > 1 && busy < relaxedShare*float64(active-1) {
+	if active > 1 && utilization < relaxedShare*float64(active-1) {
 		g.relaxed++
 	} else {
 		g.relaxed = 0

@@ -7,7 +7,7 @@ func (l *loop) fillIntake(c *conn) {
 	into = into[:min(len(into), maxIntakeReadBytes)]
 	switch n := c.socket.receive(into); n {
 	case 0:
-	case gone:
+	case connEnded:
 		l.close(c)
 	default:
 		l.bytesIn.Add(int64(n))

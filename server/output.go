@@ -80,13 +80,13 @@ func (l *loop) flush(c *conn) {
 
 // send writes as many bytes as the socket accepts, and returns their
 // number. If the socket accepts none, the loop writes again when the socket is
-// ready. If the connection has ended, send closes it and returns gone.
+// ready. If the connection has ended, send closes it and returns connEnded.
 func (l *loop) send(c *conn, from []byte) (n int) {
 	n = c.socket.send(from)
 	switch n {
 	case 0:
 		l.wantWrite(c, true)
-	case gone:
+	case connEnded:
 		l.close(c)
 	default:
 		l.bytesOut.Add(int64(n))

@@ -46,11 +46,11 @@ func custom(name string, mutable bool, get func(*Config) string, set func(*Confi
 }
 
 // fixed returns a parameter that accepts a single value, because this server
-// supports no other. The argument why is the error message for other values.
-func fixed(name string, mutable bool, value, why, help string) parameter {
+// supports no other. errText is the error message for other values.
+func fixed(name string, mutable bool, value, errText, help string) parameter {
 	set := func(_ *Config, v string) error {
 		if v != value {
-			return errors.New(why)
+			return errors.New(errText)
 		}
 		return nil
 	}

@@ -66,7 +66,7 @@ func addSavePoints(c *Config, v string) error {
 	return nil
 }
 
-//lint:ignore ST1005 Redis's words
+//lint:ignore ST1005 the text must match Redis's error reply
 var errSavePoints = errors.New("Invalid save parameters")
 
 func checkDBFilename(v string) error {

@@ -142,7 +142,7 @@ func (p *pipe) receive(into []byte) int {
 	p.taken += n
 	switch {
 	case n == 0 && p.state != 0:
-		return gone
+		return connEnded
 	case p.taken == len(p.in):
 		p.in, p.taken = kept(p.in), 0
 	}
@@ -154,7 +154,7 @@ func (p *pipe) send(from []byte) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.state&broken != 0 {
-		return gone
+		return connEnded
 	}
 	n := min(len(from), pipeBytes-len(p.out))
 	p.out = append(p.out, from[:n]...)

@@ -101,9 +101,9 @@ func (c *Config) edits(directives []configfile.Directive) (edits []configfile.Ed
 }
 
 // lines returns the text of the lines that set the parameter in a configuration
-// file, without the parameter's name. The argument included must be true if
+// file, without the parameter's name. setElsewhere must be true if
 // another file sets the parameter too.
-func (p parameter) lines(c *Config, included bool) (lines []string) {
+func (p parameter) lines(c *Config, setElsewhere bool) (lines []string) {
 	words := []string{p.get(c)}
 	size := 1 // number of words in a line
 	if severalWords[p.name] {
@@ -113,13 +113,13 @@ func (p parameter) lines(c *Config, included bool) (lines []string) {
 	switch p.name {
 	case "save":
 		size = 2
-		if included || len(words) == 0 { // save lines accumulate, so begin with one that clears the earlier save points
+		if setElsewhere || len(words) == 0 { // save lines accumulate, so begin with one that clears the earlier save points
 			lines = append(lines, `""`)
 		}
 	case "client-output-buffer-limit":
 		size = 4
 	case "replicaof":
-		if included && len(words) == 0 {
+		if setElsewhere && len(words) == 0 {
 			words = []string{"no", "one"}
 			size = 2
 		}
@@ -143,5 +143,5 @@ func (g grant) restore(c *Config) {
 	}
 }
 
-//lint:ignore ST1005 Redis's words
+//lint:ignore ST1005 the text must match Redis's error reply
 var errNoConfigFile = errors.New("The server is running without a config file")

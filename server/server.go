@@ -153,7 +153,7 @@ func (s *Server) fitDescriptors() {
 	if limit >= config.MaxClients+ownDescriptors {
 		return
 	}
-	s.log.Warn("maxclients is more than the process may open", "maxclients", config.MaxClients, "limit", limit)
+	s.log.Warn("maxclients exceeds the limit on open files", "maxclients", config.MaxClients, "limit", limit)
 	fitting := max(1, limit-ownDescriptors)
 	s.granted = append(s.granted, grant{"maxclients", strconv.Itoa(config.MaxClients), strconv.Itoa(fitting)})
 	config.MaxClients = fitting

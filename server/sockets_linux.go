@@ -161,7 +161,7 @@ func (k *rawSocket) receive(into []byte) int {
 		case errno == unix.EAGAIN:
 			return 0
 		case errno != unix.EINTR:
-			return gone
+			return connEnded
 		}
 	}
 }
@@ -177,7 +177,7 @@ func (k *rawSocket) send(from []byte) int {
 			return 0
 		case unix.EINTR:
 		default:
-			return gone
+			return connEnded
 		}
 	}
 }

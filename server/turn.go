@@ -125,7 +125,7 @@ func (l *loop) receive(c *conn, shared []byte) (used int) {
 	case 0:
 		c.turn = c.in
 		return 0
-	case gone:
+	case connEnded:
 		l.close(c)
 		return 0
 	}

@@ -201,7 +201,7 @@ func (i *Importer) Apply(args [][]byte, text []byte, mine func(slot.Slot) bool) 
 	cmd, _ := c.find(args)
 	switch {
 	case cmd == nil || cmd.Flags&(Admin|Alone|AllSlots) != 0:
-		return ImportError(fmt.Sprintf("the other node sent %s, which changes no keys of a slot here", excerpt(args[0])))
+		return ImportError(fmt.Sprintf("the source node sent %s, which is unknown or not allowed during a slot import", excerpt(args[0])))
 	case cmd.Name == "ping", cmd.Name == "select" && len(args) == 2 && isWord(args[1], "0"):
 		return nil
 	case cmd.Name == "select":
@@ -209,12 +209,12 @@ func (i *Importer) Apply(args [][]byte, text []byte, mine func(slot.Slot) bool) 
 	}
 	positions, ok := cmd.appendKeys(nil, args)
 	if !ok || len(positions) == 0 {
-		return ImportError("the other node sent a command without keys: " + cmd.full)
+		return ImportError("the source node sent a command without keys: " + cmd.full)
 	}
 	for _, at := range positions {
 		s := c.Store.Count().Of(args[at])
 		if !mine(s) {
-			return ImportError(fmt.Sprintf("the other node sent a key of slot %d, which is not imported", s))
+			return ImportError(fmt.Sprintf("the source node sent a key of slot %d, which is not being imported", s))
 		}
 		if c.Dispatcher.Store.Full(s, int64(len(text))) || c.alert.Load()&alertFull != 0 {
 			return ErrImportFull

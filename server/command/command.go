@@ -192,19 +192,19 @@ func (c *Command) appendKeys(positions []int, args [][]byte) ([]int, bool) {
 }
 
 // countedKeys returns a function for Command.Keys. The function expects the
-// number of keys in the argument at position `at`, and the keys after it. It
+// number of keys in args[countIndex], and the keys after it. It
 // returns false if there are fewer than minimum keys.
-func countedKeys(at int, minimum int64) func(positions []int, args [][]byte) ([]int, bool) {
+func countedKeys(countIndex int, minimum int64) func(positions []int, args [][]byte) ([]int, bool) {
 	return func(positions []int, args [][]byte) ([]int, bool) {
-		if at >= len(args) {
+		if countIndex >= len(args) {
 			return positions, false
 		}
-		n, ok := parseInt(args[at])
-		if !ok || n < minimum || n > int64(len(args)-at-1) {
+		n, ok := parseInt(args[countIndex])
+		if !ok || n < minimum || n > int64(len(args)-countIndex-1) {
 			return positions, false
 		}
 		for i := range int(n) {
-			positions = append(positions, at+1+i)
+			positions = append(positions, countIndex+1+i)
 		}
 		return positions, true
 	}

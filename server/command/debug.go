@@ -61,13 +61,13 @@ var debugVerbs = []debugVerb{
 var absentDebug = map[string]string{
 	"CHANGE-REPL-ID": "replication ids cannot be changed by hand",
 	"REPLICATE":      "replicas get only changes of keys",
-	"SEGFAULT":       "the server does not crash at will",
-	"PANIC":          "the server does not crash at will",
-	"OOM":            "the server does not crash at will",
+	"SEGFAULT":       "the server cannot be crashed on purpose",
+	"PANIC":          "the server cannot be crashed on purpose",
+	"OOM":            "the server cannot be crashed on purpose",
 	"JMAP":           "memory is not jemalloc's",
 	"MALLCTL":        "memory is not jemalloc's",
 	"MALLCTL-STR":    "memory is not jemalloc's",
-	"RESTART":        "start the process anew instead",
+	"RESTART":        "restart the process instead",
 	"HTSTATS":        "tables are laid out differently",
 }
 

@@ -62,7 +62,7 @@ func debugLoadAppendOnly(c *Context) {
 	case errors.Is(err, ErrNoAppendOnly):
 		c.Errorf("ERR %v", err)
 	case err != nil:
-		c.Errorf("ERR cannot load the append-only file, and the server ends: %v", err)
+		c.Errorf("ERR cannot load the append-only file, so the server is shutting down: %v", err)
 	default:
 		c.OK()
 	}

@@ -25,7 +25,7 @@ func latencyCommands() []Command {
 		{Name: "histogram", Arity: -2, Flags: flags, Run: latencyHistogram},
 		{Name: "doctor", Arity: 2, Flags: flags, Run: latencyDoctor},
 	}
-	return []Command{{Name: "latency", Arity: -2, Subcommands: subs, Absent: map[string]string{"graph": "LATENCY HISTORY has the figures"}}}
+	return []Command{{Name: "latency", Arity: -2, Subcommands: subs, Absent: map[string]string{"graph": "use LATENCY HISTORY instead"}}}
 }
 
 // latencySpikes is the number of spikes that are kept for each event. A spike

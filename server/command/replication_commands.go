@@ -203,7 +203,7 @@ func replicaof(c *Context) {
 		c.Error("ERR REPLICAOF not allowed in cluster mode.")
 		return
 	case c.Following == nil:
-		c.Error("ERR this server has no part that follows a primary")
+		c.Error("ERR this server cannot act as a replica")
 		return
 	case isWord(host, "no") && isWord(c.Args[2], "one"):
 		host = nil

@@ -32,11 +32,11 @@ const hasWork Flags = 1 << 31
 // workRow says how to estimate the work of some commands.
 type workRow struct {
 	commands string // full names of the commands, separated by spaces
-	steps    int    // the work is this number times the result of `of`
-	of       func(c *Context) int
+	steps    int    // the work is this number times the result of units
+	units    func(c *Context) int
 }
 
-// maxWorkUnits limits the result of workRow.of, so that the work cannot overflow.
+// maxWorkUnits limits the result of workRow.units, so that the work cannot overflow.
 const maxWorkUnits = 1 << 40
 
 // attachWork sets the Work field of the commands in rows.
@@ -47,7 +47,7 @@ func (t *table) attachWork(rows []workRow) {
 			if at < 0 || t.all[at].Work != nil {
 				panic("command: unknown or duplicate command in workRows: " + name)
 			}
-			t.all[at].Work = func(c *Context) int { return min(row.of(c), maxWorkUnits) * row.steps }
+			t.all[at].Work = func(c *Context) int { return min(row.units(c), maxWorkUnits) * row.steps }
 		}
 	}
 	for _, cmd := range t.all {

@@ -54,7 +54,7 @@ func (m *Machine) ChangeSlots(l Local, change func(*topology.Map) (*topology.Map
 	m.topologyChanged()
 	switch {
 	case had > 0 && m.self.owned == 0 && successor != nil && m.settings.ReplicaMigration:
-		m.note("The last slot here went to node %s: this node follows it.", successor.id)
+		m.note("This node's last slot went to node %s: this node becomes its replica.", successor.id)
 		m.follow(successor)
 	case imported:
 		m.announce() // the other nodes still have the old owner in their records

@@ -74,7 +74,7 @@ func (m *Machine) acceptClaim(claimer *node, epoch uint64, claimed *Slots) {
 		m.topologyChanged()
 	}
 	if taken > 0 && ours.owned == 0 && (m.settings.ReplicaMigration || total == taken) {
-		m.note("Node %s took over the last slot here: this node follows it.", claimer.id)
+		m.note("Node %s took over this node's last slot: this node becomes its replica.", claimer.id)
 		m.follow(claimer)
 		return
 	}

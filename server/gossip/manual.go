@@ -22,14 +22,14 @@ type handover struct {
 	until      int64 // deadline of the failover; 0: no failover is under way
 	replica    *node // for the primary: the replica that takes over
 	paused     bool  // for the primary: writes are held back and none is running, so the offset is final
-	offset     int64 // for the replica: the primary's final offset, or the constant unknown until it arrives
+	offset     int64 // for the replica: the primary's final offset, or offsetUnknown until it arrives
 	ready      bool  // for the replica: it may ask for votes
 	progressed bool  // a message has arrived that may make the replica ready
 }
 
-const unknown = -1
+const offsetUnknown = -1
 
-func (h *handover) reset() { *h = handover{offset: unknown} }
+func (h *handover) reset() { *h = handover{offset: offsetUnknown} }
 
 // FailoverMode selects how a replica replaces its primary in a manual failover.
 type FailoverMode uint8
@@ -82,7 +82,7 @@ func (m *Machine) abandonHandover() {
 // expireHandover ends a manual failover that takes too long.
 func (m *Machine) expireHandover() {
 	if m.handover.until != 0 && m.handover.until < m.now() {
-		m.note("The ordered failover took too long.")
+		m.note("The manual failover timed out.")
 		m.abandonHandover()
 	}
 }
@@ -96,7 +96,7 @@ func (m *Machine) pause(replica *node) {
 	m.abandonHandover()
 	m.handover.until, m.handover.replica = m.now()+handoverMillis, replica
 	m.effects.PauseMillis = pauseMillis
-	m.note("Writes wait: replica %s takes over, as ordered.", replica.id)
+	m.note("Writes are paused for a manual failover to replica %s.", replica.id)
 }
 
 // HandingOver reports whether a manual failover is under way at this node. If
@@ -127,7 +127,7 @@ func (m *Machine) advanceHandover() {
 			h.paused = true
 			m.ping(h.replica.out, Ping)
 		}
-	case !h.ready && h.offset != unknown && m.local.Linked && m.local.Offset >= h.offset:
+	case !h.ready && h.offset != offsetUnknown && m.local.Linked && m.local.Offset >= h.offset:
 		h.ready = true // it has applied all of its primary's changes
 	}
 }
@@ -142,7 +142,7 @@ func (m *Machine) repeatFinalOffset() {
 
 // learnFinalOffset records the offset at which the paused primary has stopped.
 func (m *Machine) learnFinalOffset(offset int64) {
-	if m.handover.until != 0 && m.handover.offset == unknown {
+	if m.handover.until != 0 && m.handover.offset == offsetUnknown {
 		m.handover.offset, m.handover.progressed = offset, true
 	}
 }

@@ -130,7 +130,7 @@ func TestBrokenFiles(t *testing.T) {
 		{strings.Replace(me, ":1@2", "", 1) + "\n", "line 1: address \"127.0.0.1\" has no port"},
 		{strings.Replace(me, ":1@2", ":1@70000", 1) + "\n", "line 1: port \"70000\": want 0-65535"},
 		{strings.Replace(me, "@2", "@2,,shard-id=5", 1) + "\n", "line 1: shard id \"5\": want 40 hex digits"},
-		{strings.Replace(me, "@2", "@2,,five", 1) + "\n", "line 1: \"five\" behind the address: want NAME=VALUE"},
+		{strings.Replace(me, "@2", "@2,,five", 1) + "\n", "line 1: \"five\" after the address: want NAME=VALUE"},
 		{strings.Replace(me, "master", "mister", 1) + "\n", "line 1: flag \"mister\" is not known"},
 		{strings.Replace(me, "master", "handshake", 1) + "\n", "line 1: node " + a + " is in handshake; no server keeps such a node"},
 		{strings.Replace(me, "- 0", "me 0", 1) + "\n", "line 1: primary's id \"me\": want 40 hex digits, or -"},

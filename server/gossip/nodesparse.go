@@ -187,7 +187,7 @@ func parseAddress(m *Member, text string) error {
 func parseAuxiliary(m *Member, field string) error {
 	name, value, ok := strings.Cut(field, "=")
 	if !ok {
-		return fmt.Errorf("%q behind the address: want NAME=VALUE", field)
+		return fmt.Errorf("%q after the address: want NAME=VALUE", field)
 	}
 	switch name {
 	case "shard-id":
@@ -206,7 +206,7 @@ func parseAuxiliary(m *Member, field string) error {
 			return err
 		}
 		m.TLSPort = port
-		if name == "tcp-port" && port != 0 { // the port in the address is then the one for TLS
+		if name == "tcp-port" && port != 0 { // the port in the address is then the TLS port
 			m.Port, m.TLSPort = port, m.Port
 		}
 	}

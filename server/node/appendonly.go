@@ -130,9 +130,9 @@ func (a *appendOnly) setFault(err error) {
 	a.node.control.refuseWrites(notAppended, why)
 }
 
-// Rewrite rewrites the file for the command BGREWRITEAOF. The result later
+// Rewrite rewrites the file for the command BGREWRITEAOF. scheduled
 // reports whether the rewrite must wait for a running save.
-func (a *appendOnly) Rewrite() (later bool, err error) {
+func (a *appendOnly) Rewrite() (scheduled bool, err error) {
 	ctx := a.running.Load()
 	if ctx == nil {
 		return false, errStillLoading

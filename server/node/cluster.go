@@ -39,7 +39,7 @@ type gossipRole struct{ *role }
 // HoldWrites holds back clients' writes until a Unix time. 0 ends the pause.
 func (r gossipRole) HoldWrites(untilMillis int64) {
 	if err := r.role.HoldWrites(untilMillis); err != nil {
-		r.node.config.Log.Warn("writes are not held back for a failover", "error", err)
+		r.node.config.Log.Warn("cannot pause writes for a failover", "error", err)
 	}
 }
 

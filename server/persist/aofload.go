@@ -82,7 +82,7 @@ func (l *aofLoader) loadFile(ctx context.Context, name string, last bool) error 
 	case !last:
 		return fmt.Errorf("%w: %s, offset %d: %w, and other files follow", ErrDamaged, name, whole, err)
 	case !l.cutTruncated:
-		return fmt.Errorf("%w: %s, offset %d: %w. aof-load-truncated yes cuts it off", ErrDamaged, name, whole, err)
+		return fmt.Errorf("%w: %s, offset %d: %w. Set aof-load-truncated to yes to discard the incomplete part", ErrDamaged, name, whole, err)
 	}
 	return l.cut(name, whole)
 }

@@ -231,7 +231,7 @@ func (s *Snapshotter) walk(ctx context.Context, n *snapshot, out *rdb.Writer) er
 // ErrEmptied ends a snapshot because FLUSHALL is about to delete all keys. To
 // save the old data, FLUSHALL would have to encode all remaining slots at once,
 // and no client would be served meanwhile.
-var ErrEmptied = errors.New("FLUSHALL emptied the data while they were written")
+var ErrEmptied = errors.New("FLUSHALL ran while the snapshot was being written")
 
 // replaceableSnapshot is a snapshot that FLUSHALL may end, since a new one can
 // be written instead. A base of an append-only file must be completed, since

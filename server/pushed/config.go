@@ -28,13 +28,13 @@ const (
 // ErrConfig is returned for an invalid configuration. The previous one stays
 // in effect. The message is Dragonfly's.
 //
-//lint:ignore ST1005 Dragonfly's words
+//lint:ignore ST1005 the text must match Dragonfly's error reply
 var ErrConfig = errors.New("Invalid cluster configuration.")
 
 // errMigrations is returned for a configuration with the field migrations.
 // Dragonfly supports this field, but this server does not.
 //
-//lint:ignore ST1005 an answer after "-ERR ", like ErrConfig
+//lint:ignore ST1005 sent to clients as an error reply, in the style of ErrConfig
 var errMigrations = errors.New("Invalid cluster configuration. Slots are migrated by CLUSTER SETSLOT and MIGRATE: migrations must be empty.")
 
 // A configuration is a list of shards in Dragonfly's JSON format. A pointer is

@@ -132,7 +132,7 @@ func (p *Plane) awaitCommands(slots []slot.Slot) {
 	}
 }
 
-//lint:ignore ST1005 an answer after "-ERR ", like ErrConfig
+//lint:ignore ST1005 sent to clients as an error reply, in the style of ErrConfig
 var errReplica = errors.New("Invalid cluster configuration. This node cannot be a replica.")
 
 // Configure replaces the topology with one in Dragonfly's JSON format. It

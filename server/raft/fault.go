@@ -39,7 +39,7 @@ func (m *Machine) giveUpOldMoves() {
 	for i := range m.state.Moves {
 		if move := &m.state.Moves[i]; move.Source == m.self.ID {
 			m.oldMoves[move.Name()] = true
-			m.propose(&Command{ID: m.newID(), GiveUp: &GiveUp{Move: move.Name(), Why: "the source has started again"}}, Forever)
+			m.propose(&Command{ID: m.newID(), GiveUp: &GiveUp{Move: move.Name(), Why: "the source has restarted"}}, Forever)
 		}
 	}
 }

@@ -140,16 +140,16 @@ func (m *Machine) decide() (c *Command, concerns string) {
 }
 
 // silent reports whether a node has no lease, and has not reported for
-// leaseNanos. The argument old is the time by which all leases of earlier
+// leaseNanos. oldLeasesEnd is the time by which all leases of earlier
 // leaders have ended.
-func (m *Machine) silent(id string, old int64) bool {
+func (m *Machine) silent(id string, oldLeasesEnd int64) bool {
 	if id == m.self.ID {
 		return false
 	}
 	r := m.report(id)
 	introduced := m.now-r.known >= introductionTicks*m.tickNanos()
 	heard := r.heard > 0 && m.now-r.heard < m.leaseNanos()
-	return introduced && !heard && m.now >= max(old, r.leased)
+	return introduced && !heard && m.now >= max(oldLeasesEnd, r.leased)
 }
 
 // needed reports whether a replica must not leave yet, because its primary may

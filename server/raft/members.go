@@ -112,17 +112,17 @@ func (m *Machine) leaves(number uint64) bool {
 }
 
 // spare returns the members that could vote but do not, in the order of their
-// numbers. The result left is a member that has left the cluster, or 0.
-func (m *Machine) spare(able map[uint64]bool) (fit []uint64, left uint64) {
+// numbers. exMember is a member that has left the cluster, or 0.
+func (m *Machine) spare(able map[uint64]bool) (fit []uint64, exMember uint64) {
 	m.node.WithProgress(func(number uint64, kind consensus.ProgressType, p tracker.Progress) {
 		if kind != consensus.ProgressTypeLearner {
 			return
 		}
 		if can, known := able[number]; !known {
-			left = number
+			exMember = number
 		} else if can && p.RecentActive && p.Match+keptEntries > m.applied {
 			fit = append(fit, number)
 		}
 	})
-	return fit, left
+	return fit, exMember
 }

@@ -102,9 +102,9 @@ func (s *State) operationOf(called string) uint64 {
 	return 0
 }
 
-// plan returns the moves that bring slots to new owners. The argument most
-// limits the number of slots per move.
-func (s *State) plan(to Owners, most int) (moves []Move) {
+// plan returns the moves that bring slots to new owners. Each move has at most
+// maxSlots slots.
+func (s *State) plan(to Owners, maxSlots int) (moves []Move) {
 	filling := map[[2]int16]int{} // by source and target: the index of the last move, which may have room
 	sizes := []int{}
 	for x, node := range to {
@@ -113,7 +113,7 @@ func (s *State) plan(to Owners, most int) (moves []Move) {
 		}
 		pair := [2]int16{s.Owners[x], node}
 		at, found := filling[pair]
-		if !found || sizes[at] == most {
+		if !found || sizes[at] == maxSlots {
 			at = len(moves)
 			filling[pair], sizes = at, append(sizes, 0)
 			moves = append(moves, Move{Source: s.Nodes[pair[0]].ID, Target: s.Nodes[pair[1]].ID})
@@ -266,7 +266,7 @@ func (s *State) reassign(r Reassign, atMillis int64) (operation uint64, refusal 
 	}
 	for _, m := range slices.Clone(s.Moves) {
 		if m.Source == r.Node {
-			s.fail(m.Operation, "node "+r.Node+" has failed, and others have its slots without their keys", atMillis)
+			s.fail(m.Operation, "node "+r.Node+" has failed; its slots were reassigned and their keys are lost", atMillis)
 		}
 	}
 	for x, node := range to {

@@ -290,7 +290,7 @@ func (p *Primary) State() command.ReplicationState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := command.ReplicationState{
-		History: p.lineage.id, Before: p.lineage.before, BeforeEnd: p.lineage.renamedAt,
+		History: p.lineage.id, Before: p.lineage.previousID, BeforeEnd: p.lineage.renamedAt,
 		Offset: p.config.Journal.End(), Backlog: p.kept,
 		BacklogBytes: settings.BacklogBytes, BacklogStart: p.config.Journal.Start(),
 		KeepingUp: -1, FullSyncs: p.full, PartialSyncs: p.partial, PartialRefused: p.refused,
@@ -382,20 +382,20 @@ func (p *Primary) disconnect() {
 // have the same id, their histories have the same bytes at the same offsets.
 type lineage struct {
 	id string
-	// The field before is the previous id of the history, or "" if there is none. It is
+	// previousID is the former id of the history, or "" if there is none. It is
 	// valid for the changes up to the offset renamedAt. After a failover, the
 	// other replicas of the old primary still use this id.
-	before    string
-	renamedAt int64
+	previousID string
+	renamedAt  int64
 }
 
 // renamed returns the lineage with a new id from offset on.
 func (l lineage) renamed(id string, offset int64) lineage {
-	return lineage{id: id, before: l.id, renamedAt: offset}
+	return lineage{id: id, previousID: l.id, renamedAt: offset}
 }
 
 // includes reports whether the history with the given id, up to offset, is a
 // prefix of this history.
 func (l lineage) includes(id string, offset int64) bool {
-	return id == l.id || l.before != "" && id == l.before && offset <= l.renamedAt
+	return id == l.id || l.previousID != "" && id == l.previousID && offset <= l.renamedAt
 }

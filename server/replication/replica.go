@@ -222,9 +222,9 @@ func (r *Replica) Received() int64 { return r.received.Load() }
 // functions of ReplicaConfig, which may take locks.
 func (r *Replica) Follows() bool { return r.read().host != "" }
 
-// never is the result of Age if the node has never received changes from its
+// ageNever is the result of Age if the node has never received changes from its
 // primary.
-const never = 100 * 365 * 24 * time.Hour
+const ageNever = 100 * 365 * 24 * time.Hour
 
 // Age reports whether changes can arrive from the primary now. If so, age is
 // the time since the last byte from the primary. Otherwise, it is the time
@@ -236,7 +236,7 @@ func (r *Replica) Age(now time.Time) (linked bool, age time.Duration) {
 		nanos = r.heardNanos.Load()
 	}
 	if nanos == 0 {
-		return linked, never
+		return linked, ageNever
 	}
 	return linked, max(0, now.Sub(time.Unix(0, nanos)))
 }

@@ -29,11 +29,10 @@ func (n *recorder) Expect([][][]byte) {}
 
 func (n *recorder) Together(do func()) { do() }
 
-// feed passes bytes to a stream, in randomly sized pieces; the parameter most
-// is the maximum size.
-func feed(s *stream, sent []byte, most int, random *rand.Rand) error {
+// feed passes bytes to a stream, in randomly sized pieces of at most maxBytes.
+func feed(s *stream, sent []byte, maxBytes int, random *rand.Rand) error {
 	for len(sent) > 0 {
-		n := copy(s.room(), sent[:min(len(sent), 1+random.IntN(most))])
+		n := copy(s.room(), sent[:min(len(sent), 1+random.IntN(maxBytes))])
 		sent = sent[n:]
 		if err := s.take(n); err != nil {
 			return err

@@ -74,8 +74,8 @@ func (f frame) appendPackedTable(b []byte, t *lua.LTable, depth int) []byte {
 }
 
 // shapeOf returns the number of items in a table. list reports whether all keys
-// are positive integers. If so, the result named most is the largest key.
-func shapeOf(t *lua.LTable) (items, most int, list bool) {
+// are positive integers. If so, maxKey is the largest key.
+func shapeOf(t *lua.LTable) (items, maxKey int, list bool) {
 	list = true
 	for key, _ := t.Next(lua.LNil); key != lua.LNil; key, _ = t.Next(key) {
 		items++
@@ -84,9 +84,9 @@ func shapeOf(t *lua.LTable) (items, most int, list bool) {
 			list = false
 			continue
 		}
-		most = max(most, int(n))
+		maxKey = max(maxKey, int(n))
 	}
-	return items, most, list
+	return items, maxKey, list
 }
 
 // appendPackedLength appends the header of a string, array or map of length n.

@@ -42,9 +42,8 @@ type rewriter struct {
 }
 
 // rewrite changes a parsed script in place. Error messages refer to the script
-// by the given name. The result arg reports whether the script uses Lua's "arg"
-// table.
-func rewrite(chunk []ast.Stmt, name string) (arg bool, err error) {
+// by the given name. usesArg reports whether the script uses Lua's "arg" table.
+func rewrite(chunk []ast.Stmt, name string) (usesArg bool, err error) {
 	w := &rewriter{name: name}
 	w.block(chunk)
 	return w.arg, w.err

@@ -10,10 +10,10 @@ import (
 )
 
 // shape describes a cluster. Its first nodes are primaries, and the others are
-// replicas. The field copies holds the index of each replica's primary.
+// replicas. primaryOf holds the index of each replica's primary.
 type shape struct {
 	primaries int
-	copies    []int
+	primaryOf []int
 }
 
 // draw returns a random shape with the given number of nodes; 0 means 4 to 9.
@@ -23,14 +23,14 @@ func (w *world) draw(nodes int) shape {
 	}
 	s := shape{primaries: min(nodes, 3+w.random.IntN(max(1, nodes/2-1)))}
 	for range nodes - s.primaries {
-		s.copies = append(s.copies, w.random.IntN(s.primaries))
+		s.primaryOf = append(s.primaryOf, w.random.IntN(s.primaries))
 	}
 	return s
 }
 
 // add adds the processes for a cluster of the given shape.
 func (w *world) add(s shape) {
-	nodes := s.primaries + len(s.copies)
+	nodes := s.primaries + len(s.primaryOf)
 	w.addresses = map[address]*process{}
 	w.blocked = make([][]bool, nodes)
 	for i := range nodes {
@@ -50,7 +50,7 @@ func (s shape) even() *slot.Topology {
 // not part of the shape are not started.
 func (w *world) restore(s shape) {
 	slots := s.even()
-	nodes := w.processes[:s.primaries+len(s.copies)]
+	nodes := w.processes[:s.primaries+len(s.primaryOf)]
 	members := make([]gossip.Member, len(nodes))
 	for i, p := range nodes {
 		m := &members[i]
@@ -58,7 +58,7 @@ func (w *world) restore(s shape) {
 		if i < s.primaries {
 			m.Flags, m.ConfigEpoch, m.Slots = gossip.Primary, uint64(i+1), slots.Owned(i)
 		} else {
-			m.Flags, m.Of = gossip.Replica, w.processes[s.copies[i-s.primaries]].identity.ID
+			m.Flags, m.Of = gossip.Replica, w.processes[s.primaryOf[i-s.primaries]].identity.ID
 		}
 	}
 	for i, p := range nodes {
@@ -92,7 +92,7 @@ func (w *world) create(s shape) bool {
 		return false
 	}
 	for i, p := range w.processes[s.primaries:] {
-		of := w.processes[s.copies[i]]
+		of := w.processes[s.primaryOf[i]]
 		w.order(p, "is told to copy "+of.String(), func(l gossip.Local) error { return p.machine.Replicate(l, of.identity.ID) })
 	}
 	return true

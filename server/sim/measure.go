@@ -56,10 +56,10 @@ func Measure(q Quiet) (Heartbeat, error) {
 	w.latency = 200 * time.Microsecond
 	members := shape{primaries: (q.Nodes + 1) / 2}
 	for i := range q.Nodes / 2 {
-		members.copies = append(members.copies, i)
+		members.primaryOf = append(members.primaryOf, i)
 	}
 	late := members
-	late.copies = append(late.copies, 0)
+	late.primaryOf = append(late.primaryOf, 0)
 	w.add(late)
 	newcomer := w.processes[q.Nodes]
 	w.restore(members)

@@ -56,13 +56,13 @@ func (w *raftWorld) delay() time.Duration {
 }
 
 // split partitions the network: messages from the nodes selected by apart to
-// the other nodes are lost. If the argument both is true, so are messages in
+// the other nodes are lost. If bothWays is true, so are messages in
 // the opposite direction.
-func (w *raftWorld) split(apart func(p *raftProcess) bool, both bool) {
+func (w *raftWorld) split(apart func(p *raftProcess) bool, bothWays bool) {
 	w.parted = true
 	for i, p := range w.processes {
 		for j, q := range w.processes {
-			w.blocked[i][j] = apart(p) && !apart(q) || both && !apart(p) && apart(q)
+			w.blocked[i][j] = apart(p) && !apart(q) || bothWays && !apart(p) && apart(q)
 		}
 	}
 }

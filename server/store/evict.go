@@ -137,9 +137,9 @@ func (v *Evictor) evictOne(nowMillis int64) bool {
 }
 
 // sample examines the keys of a random bucket, and offers them as candidates.
-// The result seen is how many it offered. anyKeys is false if the store has no
+// numOffered is how many it offered. anyKeys is false if the store has no
 // keys to choose from.
-func (v *Evictor) sample(nowMillis int64) (seen int, anyKeys bool) {
+func (v *Evictor) sample(nowMillis int64) (numOffered int, anyKeys bool) {
 	from := v.resume
 	v.resume.valid = false
 	if !from.valid {
@@ -163,13 +163,13 @@ func (v *Evictor) sample(nowMillis int64) (seen int, anyKeys bool) {
 		if !v.policy.Volatile || t.shard.mayExpire(chain) {
 			t.eachOf(chain, func(e entry, l layout) {
 				if !v.policy.Volatile || e.expiry(l) != 0 {
-					seen++
+					numOffered++
 					v.offer(v.rank(t, e, l), from.slot, e.key(l))
 				}
 			})
 		}
-		if seen > 0 {
-			return seen, true
+		if numOffered > 0 {
+			return numOffered, true
 		}
 		from.at++
 	}

@@ -35,9 +35,9 @@ func (a *Arena) Expire(nowMillis int64, limit int) (deleted int, more bool) {
 }
 
 // expireGroup deletes the expired keys in the rest of a group. It subtracts the
-// number of examined entries from limit. The result whole reports whether it
+// number of examined entries from limit. atEnd reports whether it
 // reached the end of the group.
-func (a *Arena) expireGroup(nowMillis int64, limit *int) (deleted int, whole bool) {
+func (a *Arena) expireGroup(nowMillis int64, limit *int) (deleted int, atEnd bool) {
 	for end := (a.sweepAt/GroupSlots + 1) * GroupSlots; a.sweepAt < end; a.sweepAt++ {
 		t := &a.tables[a.sweepAt]
 		for t.nextExpiry.Load() <= nowMillis {
@@ -48,9 +48,9 @@ func (a *Arena) expireGroup(nowMillis int64, limit *int) (deleted int, whole boo
 			if _, ok := a.TryLock(s, nowMillis); !ok {
 				break // the slot may stay locked for a long time; a later call returns to it
 			}
-			looked, n := t.sweep(min(*limit, sweepAtOnce))
+			numExamined, n := t.sweep(min(*limit, sweepAtOnce))
 			a.Unlock(s)
-			*limit -= looked
+			*limit -= numExamined
 			deleted += n
 		}
 	}
@@ -124,18 +124,18 @@ func (t *table) Expire(limit int) {
 }
 
 // sweep deletes expired keys of the slot. It continues where the previous call
-// stopped, and examines about limit entries. The result looked is how many
-// entries and buckets it examined.
-func (t *table) sweep(limit int) (looked, deleted int) {
+// stopped, and examines about limit entries. numExamined counts both
+// entries and buckets.
+func (t *table) sweep(limit int) (numExamined, deleted int) {
 	if t.sweepAt == 0 {
 		t.sweepMin = never
 	}
-	for looked < limit && t.buckets != 0 {
+	for numExamined < limit && t.buckets != 0 {
 		at := t.buckets.index(t.sweepAt)
 		next := nextPosition(t.sweepAt, t.buckets.mask(at))
 		chain := t.shard.bucketRef(t.buckets, at)
 		entries, n := t.sweepChain(chain)
-		looked += 1 + entries
+		numExamined += 1 + entries
 		if n > 0 {
 			deleted += n
 			t.contract(chain)
@@ -152,7 +152,7 @@ func (t *table) sweep(limit int) (looked, deleted int) {
 		t.nextExpiry.Store(t.sweepMin)
 	}
 	t.shard.arena.expired.Add(int64(deleted))
-	return looked, deleted
+	return numExamined, deleted
 }
 
 // sweepChain deletes the expired keys in a chain of buckets. It skips buckets

@@ -147,15 +147,15 @@ func (s *shard) continueRound(tables []table, step int, budget *int) {
 }
 
 // relocate moves the objects of a slot out of the chosen pages, as far as
-// budget allows. The result done reports whether all of them were moved. ok is
+// budget allows. allMoved reports whether all of them were moved. ok is
 // false if there is no room for them.
-func (t *table) relocate(r *reclaim, budget *int) (done, ok bool) {
+func (t *table) relocate(r *reclaim, budget *int) (allMoved, ok bool) {
 	if t.buckets == 0 {
 		return true, true
 	}
 	if r.at == 0 {
-		if done, ok := t.relocateBuckets(r, budget); !done || !ok {
-			return done, ok
+		if allMoved, ok := t.relocateBuckets(r, budget); !allMoved || !ok {
+			return allMoved, ok
 		}
 	}
 	for {

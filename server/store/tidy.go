@@ -16,11 +16,11 @@ func (d *clearedTable) rest() int64 {
 	return int64(float64(d.bytes) * float64(d.left) / float64(d.buckets.n()))
 }
 
-// discardTable frees the memory of a table and its entries. If the argument now
+// discardTable frees the memory of a table and its entries. If freeNow
 // is false, it leaves that to Tidy.
-func (s *shard) discardTable(b buckets, keys int, bytes int64, now bool) {
+func (s *shard) discardTable(b buckets, keys int, bytes int64, freeNow bool) {
 	d := clearedTable{b, b.n(), int64(keys), bytes}
-	if now {
+	if freeNow {
 		limit := math.MaxInt
 		s.freeTable(&d, &limit)
 		return

@@ -115,20 +115,20 @@ func (l *List) insertNode(node int, text []byte) {
 
 // insertBetween inserts a string once l.divide has split a full node. The node
 // argument is the index of the first half. The string becomes the last element of
-// this half or, if the argument after is true, the first element of the other
+// this half or, if inSecondHalf is true, the first element of the other
 // half. Finally, insertBetween merges neighbouring nodes that fit into one, as
 // Redis does.
-func (l *List) insertBetween(node int, after bool, text []byte) {
+func (l *List) insertBetween(node int, inSecondHalf bool, text []byte) {
 	if l.plain(text) {
 		l.insertNode(node+1, text)
 		l.shift(node+2, 1)
 		return
 	}
 	into := node
-	if after {
+	if inSecondHalf {
 		into = node + 1
 	}
-	l.put(&l.nodes()[into], [][]byte{text}, after)
+	l.put(&l.nodes()[into], [][]byte{text}, inSecondHalf)
 	l.shift(into+1, 1)
 	center := node + 1 - (into - node) // the half that does not contain the new string
 	l.join(center + 1)

@@ -90,17 +90,17 @@ func (l *List) PopTail() bool {
 	return true
 }
 
-// cutHead removes the first count elements of a node. The argument at is the
-// byte offset where they end.
-func (l *List) cutHead(n *listNode, at, count int) {
-	n.from = n.to - len(listpack.CutFirst(n.text(), at, count))
+// cutHead removes the first count elements of a node. They end at the given
+// byte offset.
+func (l *List) cutHead(n *listNode, offset, count int) {
+	n.from = n.to - len(listpack.CutFirst(n.text(), offset, count))
 	n.first += count
 }
 
-// cutTail removes the last count elements of a node. The argument at is the
-// byte offset where they begin.
-func (l *List) cutTail(n *listNode, at, count int) {
-	n.to = n.from + len(listpack.CutLast(n.text(), at, count))
+// cutTail removes the last count elements of a node. They begin at the given
+// byte offset.
+func (l *List) cutTail(n *listNode, offset, count int) {
+	n.to = n.from + len(listpack.CutLast(n.text(), offset, count))
 }
 
 // Trim removes all elements whose index is not in the range [from, to). The

@@ -166,7 +166,7 @@ func (s *source) handle(e Event, text string) {
 		return
 	}
 	if _, full := s.out.size(); e == Ticked && full {
-		e, text = Refused, "The target is too slow: too many changes wait for it"
+		e, text = Refused, "The target is too slow: too many changes are queued for it"
 	}
 	before := s.machine.state
 	action := s.machine.step(e, text, now.UnixMilli())

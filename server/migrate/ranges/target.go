@@ -110,7 +110,7 @@ func (t *target) refuse(err error) {
 	if errors.Is(err, command.ErrImportFull) {
 		text = err.Error()
 	}
-	t.moves.config.Log.Warn("an import of slots fails", "name", t.order.Name, "from", t.order.Source, "error", err)
+	t.moves.config.Log.Warn("a slot import failed", "name", t.order.Name, "from", t.order.Source, "error", err)
 	t.handle(Refused, text)
 }
 

@@ -184,7 +184,7 @@ func (k *link) dial() {
 		_, err = conn.Write(newFrame(helloFrame, text))
 	}
 	if err != nil {
-		l.log.Debug("a node's bus does not answer as it should", "addr", k.addr, "error", err)
+		l.log.Debug("unexpected reply from a node's cluster bus", "addr", k.addr, "error", err)
 		k.close()
 		return
 	}

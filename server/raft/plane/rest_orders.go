@@ -30,7 +30,7 @@ func read(r *http.Request, into any, example json.RawMessage) error {
 	err := decoder.Decode(into)
 	if err == nil {
 		if _, more := decoder.Token(); !errors.Is(more, io.EOF) {
-			err = errors.New("there is more after the first value")
+			err = errors.New("unexpected data after the first value")
 		}
 	}
 	var tooLarge *http.MaxBytesError
