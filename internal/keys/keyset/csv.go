@@ -201,7 +201,7 @@ func (c *columns) splitRecord(record []byte, fields []field, scratch []byte) ([]
 				rest = bytes.TrimLeft(rest, " ")
 			}
 			if len(rest) > 0 && rest[0] != c.separator {
-				return fields, fmt.Errorf("text after a quoted field: write its quotes twice")
+				return fields, fmt.Errorf("text after a quoted field: double any quotes inside the field")
 			}
 		} else if end := bytes.IndexByte(record, c.separator); end >= 0 {
 			f.text, rest = record[:end], record[end:]

@@ -195,7 +195,7 @@ func recognise(f Format, head []byte) (found recognition, err error) {
 // notKeys returns the error for an input that contains something other than
 // keys.
 func notKeys(what string) error {
-	return fmt.Errorf("looks like %s. If its lines are keys nevertheless, use --input lines", what)
+	return fmt.Errorf("looks like %s. If its lines really are keys, use --input lines", what)
 }
 
 // log detects a log format from the second line and, if present, the third.
@@ -223,7 +223,7 @@ func (found *recognition) log(head []byte) bool {
 func (found *recognition) lines(head []byte) (err error) {
 	switch {
 	case looksLikeBinary(head):
-		return notKeys(fmt.Sprintf("binary data of a kind that is not known (it begins with %s)", snippet(head[:min(len(head), 16)])))
+		return notKeys(fmt.Sprintf("binary data of an unknown format (it begins with %s)", snippet(head[:min(len(head), 16)])))
 	case looksLikeObject(head):
 		return notKeys(`JSON with no recognisable keys: want one object with a "key" per line, or a list of such objects (jq -c to_entries makes one from an object whose names are the keys)`)
 	}

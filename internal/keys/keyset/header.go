@@ -335,7 +335,7 @@ func isKeylessHeader(head, separators []byte) bool {
 func checkNotTable(head, separators []byte) error {
 	line, length, _ := firstLine(head)
 	if isKeylessHeader(head, allSeparators) {
-		return notKeys(fmt.Sprintf("CSV whose header, %s, names no column that is the key: call it key", snippet(line)))
+		return notKeys(fmt.Sprintf("CSV whose header, %s, has no key column: name that column key", snippet(line)))
 	}
 	for _, separator := range allSeparators {
 		if columns := countHeaderColumns(line, head[length:], separator); columns > 0 {

@@ -236,7 +236,7 @@ func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 		failures = append(failures, err)
 	}
 	if len(o.Since) > 0 && !s.SlotsOnly && len(failures) == 0 {
-		failures = append(failures, errors.New("there are earlier slot statistics, but the inputs are no slot statistics to compare with them"))
+		failures = append(failures, errors.New("cannot compare with the earlier slot statistics: the inputs are not slot statistics"))
 	}
 	s.Partial = s.Partial || len(failures) > 0
 	return s, errors.Join(failures...)
@@ -322,7 +322,7 @@ func (s *Summary) readInput(ctx context.Context, p member, file *unpack.File, o 
 	in.note.UnpackBusy = file.Waited()
 	if err == nil && in.note.Lines+counter.line == in.headerLines {
 		if strings.HasSuffix(p.name, "-summary.dfs") {
-			err = errors.New("the summary of a Dragonfly snapshot, which holds no keys: let Dragonfly write an RDB file with SAVE RDB")
+			err = errors.New("the summary of a Dragonfly snapshot, which holds no keys: have Dragonfly write an RDB file with SAVE RDB")
 		}
 		in.note.Remark = "holds no keys"
 	}

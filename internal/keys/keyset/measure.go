@@ -116,26 +116,26 @@ type sizeReplies struct {
 	life  *redis.DurationCmd
 }
 
-// measure reads the sizes of keys and their times to live. The argument whole
+// measure reads the sizes of keys and their times to live. maxElements
 // is the largest number of elements that the server may visit for a key. The
 // sizes of longer keys are estimates, and spread is the variance of the sum of
 // these estimates.
-func measure(ctx context.Context, client *redis.Client, keys []keyLength, whole uint64, now time.Time) (measured []Key, spread float64, err error) {
+func measure(ctx context.Context, client *redis.Client, keys []keyLength, maxElements uint64, now time.Time) (measured []Key, spread float64, err error) {
 	answers := make([]sizeReplies, len(keys))
 	for first := 0; first < len(keys); {
 		pipe, next, elements := client.Pipeline(), first, uint64(0)
 		for ; next < len(keys); next++ {
 			k := &keys[next]
-			walked := min(k.elements(), whole)
+			walked := min(k.elements(), maxElements)
 			elements += walked
 			if elements > maxVisitedElements && next > first {
 				break
 			}
 			a := &answers[next]
 			switch {
-			case k.elements() > whole:
-				a.some = pipe.MemoryUsage(ctx, k.key, int(whole/errorDivisor))
-				a.bytes = pipe.MemoryUsage(ctx, k.key, int(whole))
+			case k.elements() > maxElements:
+				a.some = pipe.MemoryUsage(ctx, k.key, int(maxElements/errorDivisor))
+				a.bytes = pipe.MemoryUsage(ctx, k.key, int(maxElements))
 			case k.kind == rdb.String:
 				a.bytes = pipe.MemoryUsage(ctx, k.key)
 			default:

@@ -38,7 +38,7 @@ func membersOf(name string) ([]member, error) {
 			return nil, errors.New("a directory: want files, or the folder of an append-only file with its *" + aof.ManifestSuffix)
 		}
 		if len(lists) > 1 {
-			return nil, fmt.Errorf("several lists of append-only files: name one of %s", strings.Join(lists, ", "))
+			return nil, fmt.Errorf("several append-only file manifests: name one of %s", strings.Join(lists, ", "))
 		}
 		name = lists[0]
 	case !info.Mode().IsRegular():

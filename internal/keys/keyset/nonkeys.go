@@ -26,9 +26,9 @@ var nonKeyPatterns = []nonKeyPattern{
 	{regexp.MustCompile(`^"[^"]*",?$`), regexp.MustCompile(`,$`), "a JSON list without its brackets: put [ above and ] below"},
 	{regexp.MustCompile(`^[^=]*\d[^=]*=\d+$`), nil, "keys with = and a number after each: put a comma in place of ="},
 	{regexp.MustCompile(`^\S.* \d[\d.,]* (?i:b|bytes?|[kmg]i?b)$`), nil, "keys with a size after each: put a comma between the two, and no blank within the size"},
-	{regexp.MustCompile(`^\d{4}-\d\d-\d\d[ T]`), nil, "lines that begin with a date: cut it off"},
-	{regexp.MustCompile(`^b?'.*'$`), nil, "keys in single quotes: remove these"},
-	{regexp.MustCompile(`^ *(?:- |\* |\d+[).] )`), nil, "items of a list: remove the marks before the keys"},
+	{regexp.MustCompile(`^\d{4}-\d\d-\d\d[ T]`), nil, "lines that begin with a date: remove the dates"},
+	{regexp.MustCompile(`^b?'.*'$`), nil, "keys in single quotes: remove the quotes"},
+	{regexp.MustCompile(`^ *(?:- |\* |\d+[).] )`), nil, "items of a list: remove the bullets or numbers before the keys"},
 }
 
 var typedCommand = regexp.MustCompile(`(?:^|[ /])(?:redis|valkey)-cli `)
@@ -79,7 +79,7 @@ func checkLines(head []byte) (remark string, err error) {
 		}
 	}
 	if lines == 1 && numbers == 1 {
-		return "", notKeys("a number alone, as DBSIZE answers, which names no key")
+		return "", notKeys("a number alone, such as the output of DBSIZE, which names no key")
 	}
 	if lines < 2 || length == len(head) {
 		return "", nil
@@ -133,7 +133,7 @@ func oneColumn(head []byte) (c *columns, remark string) {
 	c.withoutHeader(0)
 	switch {
 	case plain && quoted == lines:
-		return c, "backslashes within quotes are read as they stand, since redis-cli would write them twice"
+		return c, "backslashes within quotes are read literally, since redis-cli would have doubled them"
 	case lines > 1 && 2*blanks > lines && quoted == 0:
 		c.padded = true
 		return c, "blanks at line ends, which terminals add, are left out; --input lines keeps them"

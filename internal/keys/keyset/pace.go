@@ -63,13 +63,13 @@ func (p *pace) commands(ctx context.Context) int64 {
 	return n
 }
 
-// rest pauses the reading of a busy server. The argument worked is how long
+// rest pauses the reading of a busy server. workTime is how long
 // our last commands took.
-func (p *pace) rest(ctx context.Context, worked time.Duration) error {
+func (p *pace) rest(ctx context.Context, workTime time.Duration) error {
 	if !p.busy {
 		return nil
 	}
-	return wait(ctx, min(busyRest*worked, maxRest))
+	return wait(ctx, min(busyRest*workTime, maxRest))
 }
 
 // wait returns after the given duration, or with an error when ctx ends.

@@ -52,7 +52,7 @@ func (p *parts) checkRecipe(name string, r partfile.Recipe, o *Options) error {
 		return fmt.Errorf("made %s, and %s %s: make all parts with the same flags", made(r.Flags), p.from, made(p.recipe.Flags))
 	}
 	if r.Sample > 0 && p.recipe.Sample > 0 && r.Sample != p.recipe.Sample {
-		return fmt.Errorf("made with --sample %d, and the inputs before it with --sample %d: make all parts with the same", r.Sample, p.recipe.Sample)
+		return fmt.Errorf("made with --sample %d, and the inputs before it with --sample %d: make all parts with the same --sample", r.Sample, p.recipe.Sample)
 	}
 	p.recipe.Sample = max(p.recipe.Sample, r.Sample)
 	return nil
@@ -86,11 +86,11 @@ func (s *Summary) addPart(in *input, o *Options) error {
 		if same := s.parts.names[digest]; same == name {
 			return errors.New("the part was given twice, and counts once")
 		} else if same != "" {
-			return fmt.Errorf("%s holds the same keys: give each part once, and none that was merged into another", same)
+			return fmt.Errorf("%s holds the same keys: give each part once, and omit parts that were merged into another", same)
 		}
 	}
 	if o.Visit != nil && o.VisitPart == nil {
-		return errors.New("a part has sums and no keys: want the input that it was made of")
+		return errors.New("a part has sums and no keys: use the original input instead")
 	}
 	var p partSums
 	if err := partfile.Decode(f.Sums, &p); err != nil {
@@ -139,9 +139,9 @@ func remarkCluster(part string, notes []Note, cluster bool) {
 		if notes[i].Dump.Version == 0 || !notes[i].Dump.LinksSlots() {
 			continue
 		}
-		text := "%s was made without --topology. Its sizes lack the 16 bytes that each key takes in addition on a node of a cluster: make it again with --topology to count them"
+		text := "%s was made without --topology. Its sizes lack the 16 bytes of overhead per key on a cluster node: make it again with --topology to count them"
 		if !cluster {
-			text = "%s was made with --topology. Its sizes include the 16 bytes that each key takes in addition on a node of a cluster: use --topology here too"
+			text = "%s was made with --topology. Its sizes include the 16 bytes of overhead per key on a cluster node: use --topology here too"
 		}
 		notes[i].Remark = fmt.Sprintf(text, part)
 		return

@@ -232,7 +232,7 @@ func (p *partSums) check() error {
 		return errors.New("a sum of squares that does not have two halves")
 	}
 	if len(p.TTLs) > int(TTLClasses) {
-		return fmt.Errorf("%d classes of times to live", len(p.TTLs))
+		return fmt.Errorf("wrong number of TTL classes: %d", len(p.TTLs))
 	}
 	return nil
 }

@@ -274,7 +274,7 @@ type respKeys struct {
 // element reads the element whose first line is head.
 func (r *respKeys) element(head []byte) error {
 	if len(head) == 0 || bytes.IndexByte([]byte("*~>%$:+-_#,"), head[0]) < 0 {
-		return fmt.Errorf("no element of the Redis protocol begins with %s", snippet(head))
+		return fmt.Errorf("invalid RESP type byte %s", snippet(head))
 	}
 	if r.held && head[0] == '*' { // the pending element was a SCAN cursor; drop it
 		r.queue.current.text, r.held = r.queue.current.text[:r.committed()], false

@@ -43,8 +43,8 @@ func TestSince(t *testing.T) {
 	for _, test := range []struct {
 		before, now, want string
 	}{
-		{keys, writeFile(t, "now", first), "lines: an earlier snapshot can only be"},
-		{writeFile(t, "before", first), keys, "no slot statistics to compare"},
+		{keys, writeFile(t, "now", first), "lines: an earlier snapshot must contain"},
+		{writeFile(t, "before", first), keys, "the inputs are not slot statistics"},
 		{writeFile(t, "before", first[:40]), keys, "the earlier slot statistics"},
 	} {
 		if _, err := Read(context.Background(), []string{test.now}, Options{Since: []string{test.before}}); err == nil || !strings.Contains(err.Error(), test.want) {

@@ -38,7 +38,7 @@ var slotFields = map[string]string{
 // fields.
 func (in *input) readSlotStats(_ context.Context, o *Options, workers []*worker) error {
 	if o.Filter != nil && !o.Filter.bySlotAlone() {
-		return errors.New("slot statistics name no keys: they can be picked by slot and node alone")
+		return errors.New("slot statistics name no keys: they can only be filtered by slot and node")
 	}
 	stats, err := in.slotStats()
 	for _, s := range stats {
@@ -190,7 +190,7 @@ func (b snapshot) readFile(p member, file *unpack.File, o *Options) error {
 	}
 	defer in.close()
 	if in.note.Format != SlotStats {
-		return fmt.Errorf("%s: an earlier snapshot can only be of slot statistics", in.note.Format)
+		return fmt.Errorf("%s: an earlier snapshot must contain slot statistics", in.note.Format)
 	}
 	stats, err := in.slotStats()
 	for _, s := range stats {

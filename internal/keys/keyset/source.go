@@ -224,17 +224,17 @@ func (c *chunked) next(ctx context.Context, buffer *[]byte) (block, error) {
 }
 
 // fill reads the file from base to end into the buffer, and returns those
-// bytes. The argument held is how many of them the buffer already contains.
-func (c *chunked) fill(buffer *[]byte, held, base, end int) ([]byte, error) {
+// bytes. heldBytes is how many of them the buffer already contains.
+func (c *chunked) fill(buffer *[]byte, heldBytes, base, end int) ([]byte, error) {
 	if cap(*buffer) < end-base {
 		larger := make([]byte, max(end-base, 1+c.chunk+aheadBytes))
-		copy(larger, (*buffer)[:held])
+		copy(larger, (*buffer)[:heldBytes])
 		*buffer = larger
 	}
 	data := (*buffer)[:end-base]
-	n, err := c.file.ReadAt(data[held:], int64(base+held))
+	n, err := c.file.ReadAt(data[heldBytes:], int64(base+heldBytes))
 	switch {
-	case n == len(data)-held:
+	case n == len(data)-heldBytes:
 		return data, nil
 	case errors.Is(err, io.EOF):
 		return nil, errShrank

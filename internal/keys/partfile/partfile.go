@@ -129,7 +129,7 @@ func Read(r io.Reader) (*File, error) {
 		return nil, err
 	}
 	if version > Version {
-		return nil, fmt.Errorf("a part of version %d, and this analyze (%s) reads versions up to %d: update it, or make the part with this one", version, process.Version(), Version)
+		return nil, fmt.Errorf("a part of version %d, and this analyze (%s) reads versions up to %d: update analyze, or make the part again with this version", version, process.Version(), Version)
 	}
 	f := &File{}
 	var syntax *json.SyntaxError

@@ -56,7 +56,7 @@ func ParseCondition(text string) (Condition, error) {
 	}
 	above, err := strconv.ParseFloat(found[1], 64)
 	if err != nil || above < 1 {
-		return Condition{}, errors.New("no cluster is more even than max/mean 1: want a number of at least 1, such as 'max/mean > 1.15'")
+		return Condition{}, errors.New("max/mean is never below 1: want a number of at least 1, such as 'max/mean > 1.15'")
 	}
 	return Condition{above, text}, nil
 }

@@ -38,7 +38,7 @@ type LoadPart struct {
 	Mean  float64 `json:"of_mean"` // Load divided by the mean load; all parts add up to MaxOverMean - 1
 	// Without is the ratio of the largest load to the mean load, if only
 	// this part's load were spread evenly over all slots. The fullest node
-	// may then be a different one.
+	// may then be a different node.
 	Without float64 `json:"max_over_mean_without"`
 }
 

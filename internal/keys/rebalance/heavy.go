@@ -105,8 +105,8 @@ func newLightSlots(st *state, node int, heavy []bool) lightSlots {
 }
 
 // drain returns the cost of moving excess load (in measure m) off the node. If
-// the light slots carry less than that, the result lacking is the shortfall.
-func (w *lightSlots) drain(m int, excess float64) (cost, lacking float64) {
+// the light slots carry less than that, shortfall is the difference.
+func (w *lightSlots) drain(m int, excess float64) (cost, shortfall float64) {
 	loads, costs := w.loads[m], w.costs[m]
 	last := len(loads) - 1
 	if excess >= loads[last] {
@@ -117,11 +117,11 @@ func (w *lightSlots) drain(m int, excess float64) (cost, lacking float64) {
 	return costs[at] + part*(costs[at+1]-costs[at]), 0
 }
 
-// none is the slot index that means "no slot".
-const none = -1
+// noSlot is the slot index that means "no slot".
+const noSlot = -1
 
 // weigh returns a node's cost after it gives up one heavy slot (lost) and gains
-// another (received); either argument may be none. The cost consists of moving
+// another (received); either argument may be noSlot. The cost consists of moving
 // heavy slots here from other nodes, and of moving light slots away.
 func (h *heavySearch) weigh(node, lost, received int) float64 {
 	st := h.st
@@ -131,7 +131,7 @@ func (h *heavySearch) weigh(node, lost, received int) float64 {
 		if n < len(own) {
 			at = own[n]
 		}
-		if at != none && at != lost && st.home[h.slots[at]] != node {
+		if at != noSlot && at != lost && st.home[h.slots[at]] != node {
 			moved += st.p.Cost[h.slots[at]]
 		}
 	}
@@ -146,7 +146,7 @@ func (h *heavySearch) weigh(node, lost, received int) float64 {
 			if n < len(own) {
 				at = own[n]
 			}
-			if at == none || at == lost {
+			if at == noSlot || at == lost {
 				continue
 			}
 			one := loads[h.slots[at]]
@@ -171,7 +171,7 @@ func (h *heavySearch) weigh(node, lost, received int) float64 {
 func (h *heavySearch) reweigh(lackingPrice float64) {
 	h.penalty = lackingPrice * h.unit
 	for i := range h.cost {
-		h.cost[i] = h.weigh(i, none, none)
+		h.cost[i] = h.weigh(i, noSlot, noSlot)
 	}
 }
 
@@ -203,7 +203,7 @@ func (h *heavySearch) anneal(random *rand.Rand) {
 			break
 		}
 		heat *= cooling
-		a, b, to := random.IntN(len(h.slots)), none, random.IntN(len(h.on))
+		a, b, to := random.IntN(len(h.slots)), noSlot, random.IntN(len(h.on))
 		switch random.IntN(4) {
 		case 0:
 			b = random.IntN(len(h.slots))
@@ -212,7 +212,7 @@ func (h *heavySearch) anneal(random *rand.Rand) {
 			to = h.st.home[h.slots[a]]
 		}
 		from := h.at[a]
-		if from == to || h.st.leaves(to) || b != none && h.st.leaves(from) {
+		if from == to || h.st.leaves(to) || b != noSlot && h.st.leaves(from) {
 			continue
 		}
 		costFrom, costTo := h.weigh(from, a, b), h.weigh(to, b, a)
@@ -240,7 +240,7 @@ func (h *heavySearch) descend() {
 		changed = false
 		for a := range h.slots {
 			for to := range h.on {
-				changed = h.try(a, none, to) || changed
+				changed = h.try(a, noSlot, to) || changed
 			}
 			for b := range a {
 				changed = h.try(a, b, h.at[b]) || changed
@@ -250,11 +250,11 @@ func (h *heavySearch) descend() {
 }
 
 // try moves heavy slot a to another node. In exchange, slot b moves from there
-// to a's old node, unless b == none. The change is made only if it lowers the
+// to a's old node, unless b == noSlot. The change is made only if it lowers the
 // cost; try reports whether it was made.
 func (h *heavySearch) try(a, b, to int) bool {
 	from := h.at[a]
-	if from == to || h.st.leaves(to) || b != none && h.st.leaves(from) || h.cost[from]+h.cost[to] == 0 {
+	if from == to || h.st.leaves(to) || b != noSlot && h.st.leaves(from) || h.cost[from]+h.cost[to] == 0 {
 		return false
 	}
 	costFrom, costTo := h.weigh(from, a, b), h.weigh(to, b, a)
@@ -270,7 +270,7 @@ func (h *heavySearch) try(a, b, to int) bool {
 func (h *heavySearch) swap(a, b, to int, costFrom, costTo float64) {
 	from := h.at[a]
 	h.relocate(a, to)
-	if b != none {
+	if b != noSlot {
 		h.relocate(b, from)
 	}
 	h.cost[from], h.cost[to] = costFrom, costTo

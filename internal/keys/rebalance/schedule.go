@@ -65,7 +65,7 @@ func NewSchedule(costs []float64, perSecond float64, windows []Window, start tim
 			s.Spans = append(s.Spans, work)
 		}
 		if len(s.Spans) == maxSpans {
-			return nil, fmt.Errorf("the plan takes more than %d windows: want more or longer ones, or a higher rate", maxSpans)
+			return nil, fmt.Errorf("the plan takes more than %d windows: use more or longer windows, or a higher rate", maxSpans)
 		}
 		if open, err = nextSpan(windows, later(open.End, work.End)); err != nil {
 			return nil, err

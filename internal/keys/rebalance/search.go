@@ -71,10 +71,10 @@ var variants = []struct {
 }
 
 // repair moves slots away from overfull nodes, fullest first. It stops when no
-// node is overfull, or when it reaches its step limit. If the argument even is
+// node is overfull, or when it reaches its step limit. If fillEvenly is
 // true, it fills the receivers to a common fraction of their targets; otherwise
 // it fills them to their limits.
-func (st *state) repair(contiguity float64, even bool) {
+func (st *state) repair(contiguity float64, fillEvenly bool) {
 	best := st.clone()
 	limit := repairsPerNode*len(st.load) + 16
 	for range limit {
@@ -91,7 +91,7 @@ func (st *state) repair(contiguity float64, even bool) {
 			break
 		}
 		levels := st.caps()
-		if even {
+		if fillEvenly {
 			levels = st.levels()
 		}
 		c := st.chooseCover(from, contiguity)

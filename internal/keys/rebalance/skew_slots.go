@@ -136,7 +136,7 @@ func (s *SlotSkew) summary() string {
 	case s.ChiSquareZ < -oddScore:
 		return "evener than random hashing gives, as keys that count up often are"
 	case s.ChiSquareZ > oddScore:
-		return fmt.Sprintf("no slot is over the band, though χ² (z = %.0f) tells the keys from random ones: judge by the nodes", s.ChiSquareZ)
+		return fmt.Sprintf("no slot is over the band, though χ² (z = %.0f) shows that the keys are not random: judge by the nodes", s.ChiSquareZ)
 	}
 	return "within what random hashing gives"
 }

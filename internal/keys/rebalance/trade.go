@@ -15,7 +15,7 @@ func (c *crowd) over(node int, added []float64) float64 {
 // trade is an exchange between two nodes. Up to two slots move from one node to
 // the other, and up to two others move back.
 type trade struct {
-	there, back [2]int // the slots that move; unused entries hold the constant none
+	there, back [2]int // the slots that move; unused entries hold noSlot
 	from, to    int
 	gain        float64
 }
@@ -42,12 +42,12 @@ func (c *crowd) relieve() {
 		}
 		stuck[best.to] = false
 		for _, s := range best.there {
-			if s != none {
+			if s != noSlot {
 				c.move(s, best.to)
 			}
 		}
 		for _, s := range best.back {
-			if s != none {
+			if s != noSlot {
 				c.move(s, best.from)
 			}
 		}
@@ -77,10 +77,10 @@ type bundle struct {
 // bundles returns the bundles that a node can offer in a trade: an empty one,
 // followed by each slot alone. If pairs is set, there are also pairs of slots.
 func (c *crowd) bundles(node int, pairs bool) []bundle {
-	all := [][2]int{{none, none}}
+	all := [][2]int{{noSlot, noSlot}}
 	slots := c.movable(node)
 	for i, s := range slots {
-		all = append(all, [2]int{s, none})
+		all = append(all, [2]int{s, noSlot})
 		if pairs {
 			for _, other := range slots[:min(i, crowdPairs/len(slots))] {
 				all = append(all, [2]int{s, other})
@@ -92,7 +92,7 @@ func (c *crowd) bundles(node int, pairs bool) []bundle {
 	for i, slots := range all {
 		load := loads[i*len(c.st.mean) : (i+1)*len(c.st.mean)]
 		for _, s := range slots {
-			if s != none {
+			if s != noSlot {
 				for m := range load {
 					load[m] += c.st.p.Loads[m][s]
 				}
@@ -161,7 +161,7 @@ func (c *crowd) bestOf(from int, pairs bool) (best trade) {
 // is negative if slots return to their original node.
 func (c *crowd) price(all [2]int, from, to int) (cost float64) {
 	for _, s := range all {
-		if s == none {
+		if s == noSlot {
 			continue
 		}
 		if c.st.home[s] == from {

@@ -78,7 +78,7 @@ func (l *Listing) AddTo(n *Named, partIDs *PartIDs) error {
 		}
 	}
 	if len(l.Named) != len(l.Names) || slices.ContainsFunc(l.Named, func(row uint64) bool { return row >= uint64(len(ids)) }) {
-		return errors.New("names of items that are not listed")
+		return errors.New("the names do not match the listed items")
 	}
 	for i, id := range ids {
 		n.Add(partIDs.Of(ID(id)), [Measures]uint64{sums[0][i], sums[1][i], sums[2][i]})

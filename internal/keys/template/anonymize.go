@@ -186,8 +186,8 @@ type unit struct {
 	kind     Kind
 }
 
-// fixed is the pattern byte for a character that is not replaced.
-const fixed = '.'
+// keepChar is the pattern byte for a character that is not replaced.
+const keepChar = '.'
 
 // Kind is the kind of a piece of a key.
 type Kind int
@@ -204,7 +204,7 @@ const (
 // units finds the pieces of a key, appends them to dst, and returns the result.
 // The characters between pieces are delimiters. It also fills in pattern, which
 // has one byte per byte of the key: either the name of the alphabet that the
-// replacement is drawn from, or the constant fixed.
+// replacement is drawn from, or keepChar.
 func units(key, pattern []byte, dst []unit) []unit {
 	for at := 0; at < len(key); {
 		if !isWordByte(key[at]) {
@@ -256,7 +256,7 @@ func setUUID(pattern, text []byte) {
 	setAll(pattern, hexName(text))
 	for i, c := range text {
 		if c == '-' {
-			pattern[i] = fixed
+			pattern[i] = keepChar
 		}
 	}
 }
@@ -342,10 +342,10 @@ func setNumber(pattern, text []byte) Kind {
 	case IsCompactDate(text):
 		return Dates
 	case IsEpoch(text):
-		setAll(pattern[:epochDigits], fixed)
+		setAll(pattern[:epochDigits], keepChar)
 	case len(text) == 1:
 	case text[0] == '0':
-		pattern[0] = fixed
+		pattern[0] = keepChar
 	default:
 		pattern[0] = 'D'
 	}

@@ -50,7 +50,7 @@ func (a *Anonymizer) newPlan(pattern string, keepCRC bool) *plan {
 	end := len(pattern)
 	if keepCRC {
 		p.tailFrom = end
-		for size := uint64(1); size < tailTexts && p.tailFrom > 0 && pattern[p.tailFrom-1] != fixed; {
+		for size := uint64(1); size < tailTexts && p.tailFrom > 0 && pattern[p.tailFrom-1] != keepChar; {
 			p.tailFrom--
 			size *= uint64(len(alphabets[pattern[p.tailFrom]]))
 		}
@@ -61,7 +61,7 @@ func (a *Anonymizer) newPlan(pattern string, keepCRC bool) *plan {
 		end = p.headFrom
 	}
 	for end > 0 {
-		if pattern[end-1] == fixed {
+		if pattern[end-1] == keepChar {
 			end--
 			continue
 		}
@@ -77,7 +77,7 @@ func (a *Anonymizer) newPlan(pattern string, keepCRC bool) *plan {
 // start index and its number of texts.
 func chunk(pattern string, most uint64) (from int, size uint64) {
 	from, size = len(pattern), 1
-	for from > 0 && pattern[from-1] != fixed {
+	for from > 0 && pattern[from-1] != keepChar {
 		n := size * uint64(len(alphabets[pattern[from-1]]))
 		if n > most {
 			break

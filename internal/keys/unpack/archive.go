@@ -177,7 +177,7 @@ func refuseOffice(archive *zip.Reader) error {
 	for _, f := range archive.File {
 		switch {
 		case strings.HasPrefix(f.Name, "xl/"), f.Name == "content.xml":
-			return errors.New("a spreadsheet's own file: save the sheet as CSV (UTF-8)")
+			return errors.New("a spreadsheet file: save the sheet as CSV (UTF-8)")
 		case strings.HasPrefix(f.Name, "word/"), strings.HasPrefix(f.Name, "ppt/"):
 			return errors.New("an office document: save its text as a plain file")
 		}

@@ -31,8 +31,8 @@ func begins(expression, name, advice string) kind {
 var kinds = []kind{
 	begins(`(?i)<(?:\?xml|!doctype|html|head|body|error)\b(?:.*?<(?:code|title|message)>\s*([^<]{1,80}))?`,
 		"an XML or HTML page%s, which servers send in place of a file", "get the file again"),
-	begins(`version https://git-lfs\.github\.com/spec/`, "a Git LFS pointer, which stands in for the file", "git lfs pull fetches that"),
-	begins(`(?:\.\./)*(?:\.git)?/annex/objects/`, "a git-annex pointer, which stands in for the file", "git annex get fetches that"),
+	begins(`version https://git-lfs\.github\.com/spec/`, "a Git LFS pointer, which stands in for the file", "git lfs pull fetches the file"),
+	begins(`(?:\.\./)*(?:\.git)?/annex/objects/`, "a git-annex pointer, which stands in for the file", "git annex get fetches the file"),
 	begins(`((?:Could not connect|Error: |AUTH failed|curl: |wget: |ssh: |(?:/bin/)?[a-z]*sh: )[^\r\n]{0,80})`,
 		"a program's error%s", "run it again, and keep its errors apart from its output (2> errors.txt)"),
 	begins(`(?:\(error\) |-)?((?:ERR|NOAUTH|NOPERM|WRONGPASS|WRONGTYPE|LOADING|MASTERDOWN|CLUSTERDOWN|MOVED|ASK|DENIED|MISCONF|READONLY|OOM|BUSY|NOPROTO) [^\r\n]{1,80})`,
@@ -40,8 +40,8 @@ var kinds = []kind{
 	begins(`\((?:empty (?:array|list or set|list|set|hash)|nil)\)`, "redis-cli's output for an empty result", "there are no keys in it"),
 	begins(`(?:# [A-Z][a-z]+\r?\n[a-z_0-9]+:|redis_version:)`, "the output of INFO", "it names no keys"),
 	begins(`(?:vars currentEpoch |[0-9a-f]{40} \S*:\d+\S* \S*(?:master|slave|primary|replica|noaddr))`, "a cluster's topology", "it names no keys; --topology takes it"),
-	begins(`\S+:\d+ \([0-9a-f]{8}\.\.\.\) -> \d+ keys`, "the output of redis-cli --cluster", "it names no keys; --topology takes that of --cluster check"),
-	begins(`>>> Calling `, "the output of redis-cli --cluster call", "name one node of the cluster by its URL, and all are read"),
+	begins(`\S+:\d+ \([0-9a-f]{8}\.\.\.\) -> \d+ keys`, "the output of redis-cli --cluster", "it names no keys; --topology takes the output of --cluster check"),
+	begins(`>>> Calling `, "the output of redis-cli --cluster call", "name one node of the cluster by its URL to read all nodes"),
 	begins(`\(integer\) -?\d+\s*$`, "a number that redis-cli printed", "it names no keys"),
 	begins(`peak\.allocated\r?\n\d`, "the output of MEMORY STATS", "it names no keys"),
 	begins(`\{"log":"`, "a container's log as Docker stores it", "docker logs, or jq -j .log, prints its lines"),
@@ -58,7 +58,7 @@ var kinds = []kind{
 	begins(`------- data ------`, "the output of redis-cli --stat", "it names no keys"),
 	begins(`\s*# Scanning the entire keyspace to find the biggest keys and distribution`, "the output of redis-cli --keystats",
 		"it names only the largest keys, with rounded sizes; read a dump, or the server itself by its URL"),
-	begins(`\{\s*"schema":\s*\d+,\s*"slots":\s*\d+,\s*"nodes":`, "a plan file of analyze plan", "loadgen carries it out with --plan"),
+	begins(`\{\s*"schema":\s*\d+,\s*"slots":\s*\d+,\s*"nodes":`, "a plan file of analyze plan", "run it with loadgen's --plan"),
 	begins(`(?:--[^\n]*\n|/\*[^\n]*\n|\s)*(?i:create table|insert into|drop table|begin transaction)\b`, "an SQL dump", "export the table as CSV"),
 	begins(`(?:\+-[-+]+\+\r?\n\||[^\n]*\|[^\n]*\n[ |:]*-[-: ]*[+|][-+|: ]*\r?\n)`, "a table drawn with lines", "export it as CSV"),
 }
@@ -79,7 +79,7 @@ var magics = []struct{ magic, name string }{
 }
 
 // ForeignName returns the kind of a file that begins with head, and the remedy,
-// as in "a Git LFS pointer …: git lfs pull fetches that". It returns "" if it
+// as in "a Git LFS pointer …: git lfs pull fetches the file". It returns "" if it
 // does not recognise the file.
 func ForeignName(head []byte) string {
 	head = head[:min(len(head), headBytes)]

@@ -96,7 +96,7 @@ func (in *Input) unpack(f *File, r *bufio.Reader) error {
 	}
 	for _, other := range notUnpacked {
 		if bytes.HasPrefix(head, []byte(other.magic)) {
-			return fmt.Errorf("compressed with %s, which is not read: pipe it through %s and read -", other.name, other.command)
+			return fmt.Errorf("compressed with %s, which is not supported: pipe it through %s and use - as the input", other.name, other.command)
 		}
 	}
 	p := packingOf(head)

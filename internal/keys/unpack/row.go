@@ -21,27 +21,27 @@ type Row struct {
 // Layout holds the position of each field in the rows of a trace.
 type Layout struct {
 	least, most                                     int // minimum and maximum number of fields; extra fields belong to the key
-	time, key, keyBytes, valueBytes, op, times, ttl int // column of each field, or the constant absent
+	time, key, keyBytes, valueBytes, op, times, ttl int // column of each field, or noColumn
 }
 
-const absent = -1
+const noColumn = -1
 
 // The layouts of traces without a header.
 var (
 	// Twitter has the fields time,key,key size,value size,client,operation,TTL.
-	Twitter = &Layout{least: 7, most: 7, time: 0, key: 1, keyBytes: 2, valueBytes: 3, op: 5, times: absent, ttl: 6}
+	Twitter = &Layout{least: 7, most: 7, time: 0, key: 1, keyBytes: 2, valueBytes: 3, op: 5, times: noColumn, ttl: 6}
 	// Meta has the fields
 	// op_time,key,key_size,op,op_count,size,cache_hits,ttl,usecase,sub_usecase.
 	Meta = &Layout{least: 6, most: 10, time: 0, key: 1, keyBytes: 2, valueBytes: 5, op: 3, times: 4, ttl: 7}
 	// MetaUntimed has the fields key,op,size,op_count,key_size,ttl. Meta's
 	// traces from before 2024 use it.
-	MetaUntimed = &Layout{least: 5, most: 6, time: absent, key: 0, keyBytes: 4, valueBytes: 2, op: 1, times: 3, ttl: 5}
+	MetaUntimed = &Layout{least: 5, most: 6, time: noColumn, key: 0, keyBytes: 4, valueBytes: 2, op: 1, times: 3, ttl: 5}
 )
 
 var layouts = []*Layout{Twitter, Meta, MetaUntimed}
 
 // Timed reports whether the rows contain timestamps.
-func (l *Layout) Timed() bool { return l.time != absent }
+func (l *Layout) Timed() bool { return l.time != noColumn }
 
 // maxFields is the largest number of columns in a trace.
 const maxFields = 16
@@ -140,7 +140,7 @@ func (l *Layout) row(f *fields) (r Row, err error) {
 		return r, fmt.Errorf("operation %.40q is unknown", f[l.op])
 	}
 	number := func(what string, at int) uint64 {
-		if at == absent || len(f[at]) == 0 {
+		if at == noColumn || len(f[at]) == 0 {
 			return 0
 		}
 		n, ok := whole(f[at])
@@ -175,7 +175,7 @@ func whole(text []byte) (n int, ok bool) {
 // may be in any order. It returns nil if the line does not name both a key and
 // an operation.
 func Header(line []byte) *Layout {
-	l := &Layout{time: absent, key: absent, keyBytes: absent, valueBytes: absent, op: absent, times: absent, ttl: absent}
+	l := &Layout{time: noColumn, key: noColumn, keyBytes: noColumn, valueBytes: noColumn, op: noColumn, times: noColumn, ttl: noColumn}
 	names := strings.Split(strings.ToLower(string(line)), ",")
 	if len(names) > maxFields {
 		return nil
@@ -198,11 +198,11 @@ func Header(line []byte) *Layout {
 		case "ttl":
 			place = &l.ttl
 		}
-		if place != nil && *place == absent {
+		if place != nil && *place == noColumn {
 			*place = i
 		}
 	}
-	if min(l.key, l.op) == absent {
+	if min(l.key, l.op) == noColumn {
 		return nil
 	}
 	l.least, l.most = max(l.time, l.key, l.op)+1, len(names)

@@ -234,7 +234,7 @@ func (l *Load) Validate() error {
 	case l.Connections <= 0:
 		return fmt.Errorf("%d connections: must be at least 1", l.Connections)
 	case scheduled == 0 && len(l.Streams) != l.Connections:
-		return fmt.Errorf("closed loop: %d streams for %d connections: must be one each", len(l.Streams), l.Connections)
+		return fmt.Errorf("closed loop: %d streams for %d connections: must be one stream per connection", len(l.Streams), l.Connections)
 	case l.Requests < 0 || l.Nanos < 0:
 		return errors.New("a load's limit is negative")
 	}

@@ -106,11 +106,11 @@ attached target they return at the end of the run, unless keep=yes`},
 	{Start, options("node!"), "start a killed node"},
 	{Partition, options("nodes!", "for!", "replicas"), `cut launched nodes (such as 0,1) off for a time. Clients reach
 both sides. Replicas are on the side with most primaries, where they can
-take over, or with replicas=primary on that of their primary`},
+take over, or with replicas=primary on their primary's side`},
 	{Failover, options("node!"), "promote a replica of the node (CLUSTER FAILOVER, or through its Sentinels)"},
 	{AddNode, options(), "launch one more node, without slots; it gets the next number"},
 	{RemoveNode, options("node!"), "remove a node that owns no slots"},
-	{Save, options("node!", "keep"), `write a snapshot in the background (BGSAVE), until it is done. On an
+	{Save, options("node!", "keep"), `write a snapshot in the background (BGSAVE) and wait for it. On an
 attached target keep=yes is required, since it replaces the dump file`},
 	{Rewrite, options("node!", "keep"), "rewrite the append-only file (BGREWRITEAOF); keep= as for save"},
 	{Command, options("node!", "run!", "undo"), "run a command on a node; attached targets require undo='…' or undo=none"},
@@ -213,7 +213,7 @@ func (e *Event) setOptions(d *Description, parts [][]byte) error {
 func (e *Event) check() error {
 	switch {
 	case e.AllSlots && (e.From == "" || e.From == All):
-		return fmt.Errorf("slots=all wants from=NODE: all slots of that node move")
+		return fmt.Errorf("slots=all requires from=NODE, the node whose slots are to move")
 	case e.From != "" && e.From == e.To:
 		return fmt.Errorf("from and to are both %s", e.From)
 	case e.Ranges != nil && e.From != "":
@@ -300,7 +300,7 @@ func setUndo(e *Event, value string) (err error) {
 
 func setKeep(e *Event, value string) error {
 	if value != "yes" && value != "no" {
-		return fmt.Errorf("want yes (slots stay where they were moved to) or no")
+		return fmt.Errorf("want yes (slots stay on their new nodes) or no")
 	}
 	e.Keep = value == "yes"
 	return nil
@@ -321,7 +321,7 @@ func setNodes(e *Event, value string) error {
 
 func setReplicas(e *Event, value string) error {
 	if value != "majority" && value != "primary" {
-		return fmt.Errorf("want majority (where they can take over) or primary (on the side of their primary)")
+		return fmt.Errorf("want majority (replicas join the majority and can take over) or primary (replicas stay with their primary)")
 	}
 	e.Along = value == "primary"
 	return nil

@@ -53,7 +53,7 @@ func TestParseErrors(t *testing.T) {
 		"at=1s migrate slots=16385":                "want a number",
 		"at=1s migrate slots=9-1":                  "want a number",
 		"at=1s migrate slots=,":                    "want a number",
-		"at=1s migrate slots=all":                  "wants from",
+		"at=1s migrate slots=all":                  "requires from",
 		"at=1s migrate slots=1 slots=2":            "twice",
 		"at=1s migrate slots=1 from=1 to=1":        "both",
 		"at=1s migrate slots=1-2 from=1":           "leave out from",

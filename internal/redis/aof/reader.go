@@ -80,8 +80,8 @@ func (f *Reader) Next() (args [][]byte, size int, err error) {
 }
 
 // annotations returns the length of the lines at the start of p that begin with
-// #. The result whole is false if the last of them is incomplete.
-func annotations(p []byte) (size int, whole bool, err error) {
+// #. isComplete is false if the last of them is incomplete.
+func annotations(p []byte) (size int, isComplete bool, err error) {
 	for size < len(p) && p[size] == '#' {
 		line := p[size:min(len(p), size+maxAnnotationBytes)]
 		end := bytes.IndexByte(line, '\n')

@@ -111,11 +111,11 @@ func scores(low, high []byte) selection {
 }
 
 // beyond reports whether a score lies beyond one bound of a range: the upper
-// bound if the argument above is true, otherwise the lower.
-func beyond(value float64, end []byte, above bool) bool {
+// bound if isUpper is true, otherwise the lower.
+func beyond(value float64, end []byte, isUpper bool) bool {
 	text, open := strings.CutPrefix(string(end), "(")
 	limit := score([]byte(text))
-	if above {
+	if isUpper {
 		return value > limit || open && value == limit
 	}
 	return value < limit || open && value == limit

@@ -118,5 +118,5 @@ func Unreached(err error, announced, at string) error {
 	if at != announced {
 		return fmt.Errorf("%w (the cluster announces %s, which leads to %s from here; --map %s=HOST:PORT changes that)", err, announced, at, announced)
 	}
-	return fmt.Errorf("%w (the cluster announces this address; if this machine reaches it at another one, use --map %s=HOST:PORT)", err, announced)
+	return fmt.Errorf("%w (the cluster announces this address; if this machine reaches the node at another address, use --map %s=HOST:PORT)", err, announced)
 }

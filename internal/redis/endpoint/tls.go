@@ -34,7 +34,7 @@ func CheckTLS(ctx context.Context, addr string, config *tls.Config, patience tim
 	}
 	var distrusted *tls.CertificateVerificationError
 	if errors.As(err, &distrusted) {
-		return fmt.Errorf("%s: %w; --tls-ca FILE names the certificates to trust, --tls-server-name the name that they are for", addr, distrusted.Err)
+		return fmt.Errorf("%s: %w; --tls-ca FILE names the certificates to trust, --tls-server-name the host name to verify", addr, distrusted.Err)
 	}
 	if ctx.Err() == nil && speaksPlain(ctx, addr) {
 		return fmt.Errorf("%s speaks no TLS on this port: use redis:// (for Sentinels redis+sentinel://)", addr)

@@ -187,11 +187,11 @@ func (s *spec) keys(dst []Key, args [][]byte) ([]Key, error) {
 		}
 	case counted:
 		if first >= len(args) {
-			return dst, errors.New("no argument says how many keys follow")
+			return dst, errors.New("the numkeys argument is missing")
 		}
 		n, err := strconv.Atoi(string(args[first]))
 		if err != nil || n < 0 || n > (len(args)-1-first)/s.step {
-			return dst, fmt.Errorf("%.20q is not the number of the keys that follow", args[first])
+			return dst, fmt.Errorf("numkeys %.20q does not match the keys that follow", args[first])
 		}
 		first, last = first+1, first+n*s.step
 	default:
@@ -208,7 +208,7 @@ func (s *spec) keys(dst []Key, args [][]byte) ([]Key, error) {
 		}
 	}
 	if last >= len(args) {
-		return dst, fmt.Errorf("a key is missing at %d", last)
+		return dst, fmt.Errorf("a key is missing at argument %d", last)
 	}
 	for at := first; at <= last; at += s.step {
 		if s.maybeEmpty && len(args[at]) == 0 {

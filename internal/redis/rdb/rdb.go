@@ -96,7 +96,7 @@ const (
 // wrap ErrFormat.
 var (
 	ErrChecksum = errors.New("DUMP payload version or checksum are wrong")
-	//lint:ignore ST1005 Redis's words
+	//lint:ignore ST1005 the text must match Redis's error, which starts with a capital
 	ErrFormat = errors.New("Bad data format")
 
 	ErrStream          = unsupported("streams")

@@ -107,7 +107,7 @@ func (s *Skimmer) refuses(op byte) bool {
 		if s.info.Product == Valkey {
 			return false
 		}
-		w.fail(errors.New("data of a module about a key cannot be loaded: modules are not supported"))
+		w.fail(errors.New("a module's key metadata cannot be loaded: modules are not supported"))
 	default:
 		return false
 	}

@@ -133,7 +133,7 @@ func TestReaderNamesUnsupportedData(t *testing.T) {
 		{"a stream", file("0010", "\x0f\x01s"), `in the value of "s": Bad data format: streams`},
 		{"a module's value", file("0010", "\x07\x01m"), `in the value of "m": Bad data format: values of modules`},
 		{"a module's data", file("0010", "\xf7"+module), "data of the module"},
-		{"a module's data about a key", file("0014", "\xf3\x01abcd"), "data of a module about a key"},
+		{"a module's data about a key", file("0014", "\xf3\x01abcd"), "a module's key metadata"},
 		{"an array", file("0014", "\x1c\x01a"), `in the value of "a": Bad data format: arrays`},
 		{"a template-encoded hash", file("0015", "\xf2\x01\x02\x01f\x01g", "\x1e\x01h"), `in the value of "h": Bad data format: template-encoded hashes`},
 		{"a path hash", "VALKEY081\x17\x01p\xff12345678", `in the value of "p": Bad data format: path hashes`},

@@ -273,7 +273,7 @@ func (s *Skimmer) magic() {
 	}
 	s.model = newModel(&s.info, s.Cluster)
 	if newest := s.info.Product.newest(); s.whole && s.info.Version > newest {
-		s.w.fail(fmt.Errorf("the file has %s's format version %d, and versions up to %d can be loaded", s.info.Product, s.info.Version, newest))
+		s.w.fail(fmt.Errorf("the file has %s's format version %d, but only versions up to %d can be loaded", s.info.Product, s.info.Version, newest))
 	}
 }
 

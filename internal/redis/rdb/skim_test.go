@@ -248,7 +248,7 @@ func TestSkimErrors(t *testing.T) {
 		{head().op(byte(TypeListNodes)).texts("k").lengths(1, 7).end(), "node of kind 7"},
 		{head().op(byte(TypeString)).texts("k").lengths(1 << 60).end(), "ends early"},
 		{head().op(byte(TypeString)).lengths(1 << 60).end(), "a string longer than"},
-		{head().op(byte(TypeString)).op(encodedLZF).lengths(3, 1<<40).end(), "cannot be as long"},
+		{head().op(byte(TypeString)).op(encodedLZF).lengths(3, 1<<40).end(), "impossible declared length"},
 		{head().op(byte(TypeSet)).op(0xC5).end(), "invalid length encoding"},
 		{head().op(byte(TypeSet)).texts("k").op(encodedInt8).op(1).end(), "encoded string where a length"},
 		{head().op(byte(TypeSet)).texts("k").lengths(1 << 60).end(), "offset 9"},

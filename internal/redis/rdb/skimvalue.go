@@ -15,7 +15,7 @@ const firstOfSnapshot = 200
 // value reads a key and skips its value.
 func (s *Skimmer) value(t Type) {
 	if t >= firstOfSnapshot {
-		s.w.fail(fmt.Errorf("opcode %d, which only Dragonfly's own snapshots (.dfs) have: let it write an RDB file with SAVE RDB", t))
+		s.w.fail(fmt.Errorf("opcode %d, which only Dragonfly's own snapshots (.dfs) have: have Dragonfly write an RDB file with SAVE RDB", t))
 		return
 	}
 	s.key = append(s.key[:0], s.w.string()...)
@@ -222,7 +222,7 @@ func (s *Skimmer) nodes(encoding Encoding, marked bool) uint64 {
 		head, length := s.w.blob(&scratch)
 		entries, ok := packedEntries(encoding, head)
 		if !ok {
-			s.w.fail(errors.New("a list's node that is damaged"))
+			s.w.fail(errors.New("a damaged list node"))
 		}
 		elements += entries
 		bytes += allocated(length)

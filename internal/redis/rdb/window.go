@@ -230,7 +230,7 @@ func (w *window) integer(encoding byte) int64 {
 func (w *window) lzf() (compressed, length uint64) {
 	compressed, length = w.count(), w.count()
 	if w.err == nil && (compressed == 0 || length/maxLZFGrowth > compressed) {
-		w.fail(errors.New("a compressed string that cannot be as long as it says"))
+		w.fail(errors.New("a compressed string with an impossible declared length"))
 	}
 	return compressed, length
 }

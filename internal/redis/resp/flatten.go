@@ -64,7 +64,7 @@ func protocolWords(data []byte) (words []string, err error) {
 			words = append(words, text[min(len("txt:"), len(text)):])
 		case Array, Map, Set:
 		default:
-			return words, fmt.Errorf("offset %d: no part of a reply begins with %q", at, data[at])
+			return words, fmt.Errorf("offset %d: invalid RESP type byte %q", at, data[at])
 		}
 		at = next
 	}

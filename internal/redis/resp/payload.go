@@ -56,7 +56,7 @@ func OpenSyncPayload(r *bufio.Reader) (data io.Reader, bytes int64, err error) {
 		}
 	}
 	if strings.HasPrefix(head, "-") {
-		return nil, 0, fmt.Errorf("the primary gives up the full sync: %q", head)
+		return nil, 0, fmt.Errorf("the primary aborted the full sync: %q", head)
 	}
 	return nil, 0, fmt.Errorf("the primary sends %q in place of its data", head)
 }

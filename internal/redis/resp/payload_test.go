@@ -47,7 +47,7 @@ func TestPayload(t *testing.T) {
 
 func TestInvalidPayloads(t *testing.T) {
 	for sent, want := range map[string]string{
-		"-ERR bgsave failed\r\n":              "gives up the full sync",
+		"-ERR bgsave failed\r\n":              "aborted the full sync",
 		"$-1\r\n":                             "in place of its data",
 		"$EOF:short\r\n":                      "in place of its data",
 		"*1\r\n":                              "in place of its data",

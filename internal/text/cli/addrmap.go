@@ -36,7 +36,7 @@ func (m AddressRules) Reach() (func(addr string) string, error) {
 		case from.host == "" || to.host == "":
 			return nil, fmt.Errorf("--map %q: want ANNOUNCED=REACHABLE, such as 10.0.0.5=127.0.0.1 or 10.0.0.5:6379=127.0.0.1:7001", rule)
 		case (from.port == "") != (to.port == ""):
-			return nil, fmt.Errorf("--map %q: one side has a port and the other has none: want both or neither", rule)
+			return nil, fmt.Errorf("--map %q: one side has a port and the other has none: give a port on both sides or on neither", rule)
 		}
 		reachable[from] = to
 	}

@@ -44,7 +44,7 @@ func (o *TLS) Config() (*tls.Config, error) {
 		}
 	}
 	if (o.Cert == "") != (o.Key == "") {
-		return nil, errors.New("--tls-cert and --tls-key go together")
+		return nil, errors.New("--tls-cert and --tls-key must be used together")
 	}
 	if o.Cert != "" {
 		pair, err := tls.LoadX509KeyPair(o.Cert, o.Key)

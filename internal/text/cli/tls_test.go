@@ -18,7 +18,7 @@ func TestConfig(t *testing.T) {
 	}{
 		{TLS{CA: empty + ".gone"}, "--tls-ca: open"},
 		{TLS{CA: empty}, "no certificate in it"},
-		{TLS{Cert: empty}, "--tls-cert and --tls-key go together"},
+		{TLS{Cert: empty}, "--tls-cert and --tls-key must be used together"},
 		{TLS{Cert: empty, Key: empty}, "--tls-cert, --tls-key: "},
 	} {
 		if _, err := c.flags.Config(); err == nil || !strings.Contains(err.Error(), c.want) {
