@@ -103,7 +103,7 @@ func (c *cluster) checkClosed(ctx context.Context, p nodes.Pushed) error {
 
 func addrOf(t *slot.Topology, node int) string {
 	if node < 0 {
-		return "a node that the configuration does not have"
+		return "a node that is not in the configuration"
 	}
 	return t.Nodes[node].Addr()
 }
@@ -175,7 +175,7 @@ func (c *cluster) CloseSlot(ctx context.Context, s slot.Slot, from, to string) e
 		}
 	case "ERROR", "FATAL":
 	default:
-		return fmt.Errorf("slot %d is still on its way from %s to %s (%s)", s, addrOf(config.Topology, one.from), addrOf(config.Topology, one.to), one.State)
+		return fmt.Errorf("slot %d is still migrating from %s to %s (%s)", s, addrOf(config.Topology, one.from), addrOf(config.Topology, one.to), one.State)
 	}
 	return c.Push(ctx, config)
 }

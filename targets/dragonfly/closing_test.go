@@ -109,8 +109,8 @@ func TestCloseSlot(t *testing.T) {
 		t.Fatal(err)
 	}
 	from, to := d.Nodes[0].ID, d.Nodes[1].ID
-	if err := c.CloseSlot(ctx, 3, from, to); err == nil || !strings.Contains(err.Error(), "still on its way") {
-		t.Errorf("CloseSlot during the migration = %v, want a \"still on its way\" error", err)
+	if err := c.CloseSlot(ctx, 3, from, to); err == nil || !strings.Contains(err.Error(), "still migrating") {
+		t.Errorf("CloseSlot during the migration = %v, want a \"still migrating\" error", err)
 	}
 	members, err := c.Members(ctx)
 	if err != nil || len(members) != 2 || members[0].Open[3] != to || members[1].Open[9] != from || len(members[0].Open) != 10 {

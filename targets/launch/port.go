@@ -23,7 +23,7 @@ const (
 	pickTries = 200
 )
 
-var errEnded = errors.New("the server ended instead of serving")
+var errEnded = errors.New("the server exited before it was ready")
 
 // freePort returns a free port of a host. If bus is true, the port for the
 // cluster bus is free as well. Another process may take the port before the

@@ -12,7 +12,7 @@ import (
 	"slotbench/targets"
 )
 
-var errSystem = errors.New("launching servers needs a Unix system; attach to one that runs instead")
+var errSystem = errors.New("launching servers needs a Unix system; attach to a running server instead")
 
 // Guard returns an error code, because this system is not supported.
 func Guard() int {

@@ -185,7 +185,7 @@ func (p *Process) Restart(ctx context.Context) error {
 		}
 		return p.start(ctx)
 	default:
-		return fmt.Errorf("start %s: process %d runs already", p.spec.Path, p.PID())
+		return fmt.Errorf("start %s: process %d is already running", p.spec.Path, p.PID())
 	}
 }
 

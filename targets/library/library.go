@@ -95,7 +95,7 @@ func New(topology *slot.Topology, o Options) (*Driver, error) {
 	case o.Processes < 1 || o.Processes > MaxProcesses:
 		return nil, fmt.Errorf("%d processes of a driver: want 1 to %d", o.Processes, MaxProcesses)
 	case o.Clients < 1 || (o.Clients+o.Processes-1)/o.Processes > MaxClients:
-		return nil, fmt.Errorf("%d clients in %d processes of a driver: want 1 to %d in each", o.Clients, o.Processes, MaxClients)
+		return nil, fmt.Errorf("%d clients in %d driver processes: want 1 to %d per process", o.Clients, o.Processes, MaxClients)
 	}
 	o.hangs, o.GoneAfter = cmp.Or(o.hangs, hangLimit), cmp.Or(o.GoneAfter, targets.DefaultGoneAfter)
 	o.Processes = min(o.Processes, o.Clients)

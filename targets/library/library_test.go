@@ -234,7 +234,7 @@ func TestMissedKeysAreWritten(t *testing.T) {
 func TestFaultyDriversEndTheRun(t *testing.T) {
 	t.Parallel()
 	for fault, why := range map[string]string{
-		"dies": "out of luck", "prints": "not an answer", "closes": "closed its standard output", "talks": "does not have", "lies": "CLOCK_MONOTONIC", "stops": "hangs", "repeats": "does not have", "keeps": "none of its 4 requests",
+		"dies": "out of luck", "prints": "not an answer", "closes": "closed its standard output", "talks": "is not pending", "lies": "CLOCK_MONOTONIC", "stops": "hangs", "repeats": "is not pending", "keeps": "none of its 4 requests",
 	} {
 		t.Run(fault, func(t *testing.T) {
 			t.Parallel()
@@ -312,7 +312,7 @@ func (c *checked) Next(r *request.Request) bool {
 
 func TestRepliesAreChecked(t *testing.T) {
 	settings := Settings{Addrs: []string{"127.0.0.1:1"}, Replies: true}
-	if _, err := open(t, "old", 1, settings); err == nil || !strings.Contains(err.Error(), "passes replies on") {
+	if _, err := open(t, "old", 1, settings); err == nil || !strings.Contains(err.Error(), "must forward replies") {
 		t.Errorf("New with a driver that cannot forward replies: got %v, want it rejected", err)
 	}
 	d, err := open(t, "mixes", 1, settings)

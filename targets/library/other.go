@@ -10,7 +10,7 @@ import (
 	"slotbench/internal/load/request"
 )
 
-var errSystem = errors.New("drivers in processes of their own need a Unix system; use --driver go-redis")
+var errSystem = errors.New("drivers that run as separate processes need a Unix system; use --driver go-redis")
 
 type process struct{ greeting Greeting }
 

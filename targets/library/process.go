@@ -125,7 +125,7 @@ func (p *process) greet(o *Options, clients int) error {
 	}
 	if settings.Replies {
 		if !p.greeting.Replies {
-			return errors.New(`the workload checks what commands return, which needs a driver that passes replies on: one with "replies": true in its first line`)
+			return errors.New(`the workload checks what commands return, so the driver must forward replies and declare "replies": true in its first line`)
 		}
 		p.longest = maxReplyBytes
 	}

@@ -316,7 +316,7 @@ func (r *run) answers(p *process) error {
 		p.worked = now
 		index := int(a.number & (1<<indexBits - 1))
 		if index >= len(p.calls) || p.calls[index].number != a.number || p.calls[index].given == 0 {
-			return fmt.Errorf("%w: an answer to request %d, which it does not have", errNoAnswer, a.number)
+			return fmt.Errorf("%w: an answer to request %d, which is not pending", errNoAnswer, a.number)
 		}
 		c := &p.calls[index]
 		if err := a.checkTimes(c.given, now); err != nil {

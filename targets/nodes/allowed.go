@@ -58,7 +58,7 @@ func (n *Nodes) checkAllowed(ctx context.Context, nodes []node, moves []targets.
 		}
 		if len(rules) > 0 {
 			user := cmp.Or(n.options.Username, "default")
-			errs = append(errs, fmt.Errorf("node %s: user %s may not do what moving slots needs; on every node: ACL SETUSER %s %s",
+			errs = append(errs, fmt.Errorf("node %s: user %s lacks the permissions to move slots; run this on every node: ACL SETUSER %s %s",
 				nodes[i].Addr(), user, user, strings.Join(rules, " ")))
 		}
 	}

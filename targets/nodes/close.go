@@ -223,7 +223,7 @@ func (m *mover) manualCommands(move targets.Move) string {
 	line := func(n node, format string, args ...any) {
 		fmt.Fprintf(&text, "  %s %s\n", m.all.cli(n), fmt.Sprintf(format, args...))
 	}
-	text.WriteString("When both nodes answer, these lines close it, and keep the source's value of a key that both have")
+	text.WriteString("When both nodes answer, run these commands to close the slot; if a key is on both nodes, the source's value is kept")
 	if m.auth != nil {
 		text.WriteString(" (with the password in the environment: export REDISCLI_AUTH)")
 	}

@@ -51,7 +51,7 @@ func (g Giant) String() string {
 	if g.Elements > 0 {
 		what += " with " + human.Counted(g.Elements, "element")
 	}
-	return fmt.Sprintf("slot %d has the key %s, a %s of %s: while it moved, %s would not answer for about %s, too near its cluster-node-timeout of %s, after which a replica takes over",
+	return fmt.Sprintf("slot %d has the key %s, a %s of %s: while it moved, %s would not answer for about %s, too close to its cluster-node-timeout of %s, after which a replica takes over",
 		g.Slot, strconv.Quote(g.Key), what, human.Bytes(g.Bytes), g.Node, human.Seconds(g.Takes.Seconds()), human.Seconds(g.Timeout.Seconds()))
 }
 
@@ -95,7 +95,7 @@ func (n *Nodes) refuseGiants(ctx context.Context, moves []targets.Move, bytes ma
 	if err != nil || len(giants) == 0 {
 		return err
 	}
-	return fmt.Errorf("migrate: nothing was moved: %s; leave slot %d where it is, or raise cluster-node-timeout on all nodes meanwhile", giants[0], giants[0].Slot)
+	return fmt.Errorf("migrate: nothing was moved: %s; leave slot %d where it is, or raise cluster-node-timeout on all nodes during the move", giants[0], giants[0].Slot)
 }
 
 // giants returns the keys in the given slots of a node that are too large to

@@ -194,7 +194,7 @@ func (n *Nodes) checkMoves(ctx context.Context, moves []targets.Move) ([]node, e
 			}
 			if peer, open := views[i].Open[move.Slot]; open {
 				return nil, fmt.Errorf("migrate: slot %d is open already at %s, with %s: "+
-					"another migration runs, or one was left unfinished (redis-cli --cluster fix %s)",
+					"another migration is running, or one was left unfinished (redis-cli --cluster fix %s)",
 					move.Slot, nodes[i].Addr(), peer, nodes[i].Addr())
 			}
 		}

@@ -159,7 +159,7 @@ func (m *mover) handleReplies(p *movingSlot, from node, migrated, listed *redis.
 	case strings.Contains(answer, "BUSYKEY"): // it follows "ERR Target instance replied with error:"
 		p.busy = true
 		return fmt.Errorf("the destination already has a key of the same name, "+
-			"which is not replaced since it may be the newer one: %s", answer)
+			"which is not replaced because it may be newer: %s", answer)
 	case strings.HasPrefix(answer, "MOVED ") || strings.HasPrefix(answer, "ASK "):
 		return fmt.Errorf("%w: %s", errTaken, answer)
 	default:

@@ -19,7 +19,7 @@ import (
 // opens the slot, and before it gives the slot to the destination.
 
 // errTaken means that another tool is moving the slot.
-var errTaken = errors.New("somebody else moves the slot")
+var errTaken = errors.New("another tool is moving the slot")
 
 // checkUnmoved checks that the source still owns each slot in moves and has it
 // open towards the node with the given id. If the id is "", the slots must not
@@ -125,18 +125,18 @@ func (n *Nodes) markAbandoned(one openSlot) {
 }
 
 // newOwner returns the id of a third node to which another tool is moving or
-// has moved a slot. The parameter own is the source's view. newOwner returns ""
-// if there is no such node. A slot may also be open towards a dead node that
-// the source or destination has replaced; such a node does not count.
-func newOwner(own View, s slot.Slot, from, to node) string {
-	if own.IsReplica() {
+// has moved a slot, according to sourceView. It returns "" if there is no such
+// node. A slot may also be open towards a dead node that the source or
+// destination has replaced; such a node does not count.
+func newOwner(sourceView View, s slot.Slot, from, to node) string {
+	if sourceView.IsReplica() {
 		return "" // the node that replaced the source has the slot
 	}
 	third := func(id string) bool { return id != "" && id != from.ID && id != to.ID }
-	if peer, isPrimary := own.Primary(own.Open[s]); isPrimary && third(peer.ID) {
+	if peer, isPrimary := sourceView.Primary(sourceView.Open[s]); isPrimary && third(peer.ID) {
 		return peer.ID
 	}
-	if id := own.Owner(s); third(id) {
+	if id := sourceView.Owner(s); third(id) {
 		return id
 	}
 	return ""

@@ -319,7 +319,7 @@ func (r *rangeMigration) hasMoved(ctx context.Context, b Batch) (bool, error) {
 			return false, fmt.Errorf("%s still imports slot %d", to.Addr(), s)
 		}
 		if a, b := own.Owner(s), theirs.Owner(s); a != b || b != owner || owner != from.ID && owner != to.ID {
-			return false, fmt.Errorf("slot %d belongs to %q for %s, and to %q for %s", s, a, from.Addr(), b, to.Addr())
+			return false, fmt.Errorf("slot %d belongs to %q according to %s, but to %q according to %s", s, a, from.Addr(), b, to.Addr())
 		}
 	}
 	return owner == to.ID, nil

@@ -26,7 +26,7 @@ func (m valkeyMover) Begin(ctx context.Context, b Batch) (string, error) {
 	for _, job := range before {
 		known[job["name"]] = true
 		if progress := exportProgress(job); !progress.Ended {
-			return "", fmt.Errorf("node %s: another migration runs there: slots %s, %s", from.Addr(), job["slot_ranges"], progress.State)
+			return "", fmt.Errorf("node %s: another migration is running there: slots %s, %s", from.Addr(), job["slot_ranges"], progress.State)
 		}
 	}
 	order := append(b.bounds("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"), "NODE", to.ID)

@@ -90,24 +90,24 @@ func newResponder(valueBytes, port int) *responder {
 	return &responder{port: port, value: resp.AppendBulk(nil, bytes.Repeat([]byte{'v'}, valueBytes)), queued: -1}
 }
 
-// serve appends the reply to every complete command in data. The result taken
-// is the number of bytes consumed.
-func (r *responder) serve(out, data []byte) (_ []byte, taken int, err error) {
-	for taken < len(data) {
-		args, size, err := r.input.Next(data[taken:], r.args[:0])
+// serve appends the reply to every complete command in data. It also returns
+// the number of bytes consumed.
+func (r *responder) serve(out, data []byte) (_ []byte, consumed int, err error) {
+	for consumed < len(data) {
+		args, size, err := r.input.Next(data[consumed:], r.args[:0])
 		r.args = args[:0]
 		if err != nil {
-			return resp.AppendError(out, "ERR "+err.Error()), taken, err
+			return resp.AppendError(out, "ERR "+err.Error()), consumed, err
 		}
 		if size == 0 {
 			break
 		}
-		taken += size
+		consumed += size
 		if len(args) > 0 {
 			out = r.answer(out, args)
 		}
 	}
-	return out, taken, nil
+	return out, consumed, nil
 }
 
 // answer appends the reply to a command.

@@ -102,11 +102,11 @@ func (c *Cluster) replicas(ctx context.Context, node int) ([]nodes.PushedReplica
 }
 
 // addHidden returns the known replicas and the hidden ones, which only their
-// primary reports. The parameter connected holds the addresses of the primary's
-// replicas. addHidden leaves out replicas that do not answer, because their id
-// is unknown.
-func (c *Cluster) addHidden(ctx context.Context, known []nodes.PushedReplica, primary slot.Node, connected []slot.Node) []nodes.PushedReplica {
-	for _, found := range connected {
+// primary reports. replicaAddrs lists the replicas connected to the primary.
+// addHidden leaves out replicas that do not answer, because their id is
+// unknown.
+func (c *Cluster) addHidden(ctx context.Context, known []nodes.PushedReplica, primary slot.Node, replicaAddrs []slot.Node) []nodes.PushedReplica {
+	for _, found := range replicaAddrs {
 		if slices.ContainsFunc(known, func(r nodes.PushedReplica) bool { return r.Addr() == found.Addr() }) {
 			continue
 		}

@@ -51,7 +51,7 @@ func Launch(ctx context.Context, o Options) (*Cluster, error) {
 		}
 	}
 	if o.Emulated {
-		c.FixedSize = "its one node has all slots"
+		c.FixedSize = "its only node owns all slots"
 		return c, nil
 	}
 	replicas, err := c.startReplicas(ctx)

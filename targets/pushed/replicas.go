@@ -50,7 +50,7 @@ func (c *Cluster) awaitCopies(ctx context.Context, replicas []nodes.PushedReplic
 	for _, replica := range replicas {
 		beside := c.Beside(replica.Node)
 		if err := errors.Join(nodes.Until(ctx, copyPoll, beside.CheckLink), beside.Close()); err != nil {
-			return fmt.Errorf("the replica %s does not copy its primary: %w", replica.Addr(), err)
+			return fmt.Errorf("the replica %s is not replicating from its primary: %w", replica.Addr(), err)
 		}
 	}
 	return nil

@@ -35,7 +35,7 @@ var errNoGroup = errors.New("no such stream or group")
 
 // errAgain means that the slot is moving, so that the consumer must ask the
 // same node again.
-var errAgain = errors.New("the slot is on its way")
+var errAgain = errors.New("the slot is being migrated")
 
 // transientErrors holds the first words of errors that a migration or an
 // election causes. Such errors soon go away on their own.

@@ -110,7 +110,7 @@ func Open(ctx context.Context, access targets.Access, t *slot.Topology, receptio
 	case <-ctx.Done():
 		err = context.Cause(ctx)
 	case <-time.After(OpenTimeout):
-		err = fmt.Errorf("%d channels or consumers did not listen within %s", r.waiting.Load(), OpenTimeout)
+		err = fmt.Errorf("%d channels or consumers were not ready to receive within %s", r.waiting.Load(), OpenTimeout)
 	}
 	r.Close()
 	return nil, err

@@ -202,10 +202,10 @@ func checkServes(ctx context.Context, all *nodes.Nodes) error {
 		if state["cluster_state"] != "ok" {
 			if t, err := all.Topology(ctx); err == nil {
 				if missing, err := all.Unserved(ctx, t, nil); err == nil && len(missing) > 0 {
-					return fmt.Errorf("the cluster does not serve: %w", nodes.UnservedError(missing))
+					return fmt.Errorf("the cluster is not serving requests: %w", nodes.UnservedError(missing))
 				}
 			}
-			return fmt.Errorf("node %s: the cluster does not serve: cluster_state:%s, %s of %d slots assigned",
+			return fmt.Errorf("node %s: the cluster is not serving requests: cluster_state:%s, %s of %d slots assigned",
 				node.Addr(), state["cluster_state"], state["cluster_slots_assigned"], slot.DefaultCount)
 		}
 	}
@@ -292,14 +292,14 @@ func (a *address) readSentinel(u endpoint.URL) error {
 		case name == "sentinel_password":
 			a.sentinelPassword = values[0]
 		case u.Query.Has("sentinel_password"): // do not print the unknown parameter: it may be the rest of a password
-			return fmt.Errorf("target URL: unknown parameter beside sentinel_username and sentinel_password; in a password write & as %%26")
+			return fmt.Errorf("target URL: unknown parameter: want sentinel_username or sentinel_password; in a password, write & as %%26")
 		default:
 			return fmt.Errorf("target URL: unknown parameter %q: want sentinel_username or sentinel_password", name)
 		}
 	}
 	switch rest := path[1:]; {
 	case a.master == "":
-		return fmt.Errorf("target URL: no name of a primary: want redis+sentinel://host:port/NAME")
+		return fmt.Errorf("target URL: the primary's name is missing: want redis+sentinel://host:port/NAME")
 	case len(rest) > 1 || len(rest) == 1 && rest[0] != "" && rest[0] != "0":
 		return fmt.Errorf("target URL: path %q: only database 0 can be measured", u.Path)
 	}

@@ -96,7 +96,7 @@ func formByConsensus(ctx context.Context, n *nodes.Nodes) (*slot.Topology, error
 		for _, r := range share {
 			give = append(give, int(r.First), int(r.Last))
 		}
-		if err := until(ctx, "the first node gives no slots away", func(ctx context.Context) error {
+		if err := until(ctx, "the first node did not hand over its slots", func(ctx context.Context) error {
 			// If the leader changes, a command may have an effect
 			// although its reply is an error.
 			if view, err := n.View(ctx, 0); err == nil && view.Owner(share[0].First) == node.ID {

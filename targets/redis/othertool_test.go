@@ -94,7 +94,7 @@ func TestMigrateBesideAnotherTool(t *testing.T) {
 				}
 				return nil
 			}})
-		if err == nil || !strings.Contains(err.Error(), "somebody else moves the slot") || len(moved) != one.moved {
+		if err == nil || !strings.Contains(err.Error(), "another tool is moving the slot") || len(moved) != one.moved {
 			t.Errorf("%s: %d slots moved, %v", one.name, len(moved), err)
 		}
 		one.after(a)

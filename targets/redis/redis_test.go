@@ -435,7 +435,7 @@ func TestMigrateKeepsAKeyOfTheDestination(t *testing.T) {
 			t.Error(err)
 		}
 	}})
-	for _, want := range []string{"a key of the same name", "could not be closed", "these lines close it"} {
+	for _, want := range []string{"a key of the same name", "could not be closed", "commands to close the slot"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got error %v, want it to contain %q", err, want)
 		}

@@ -44,7 +44,7 @@ func (c *cluster) awaitReplica(ctx context.Context, node slot.Node) error {
 	defer cancel()
 	replica := c.Beside(node)
 	defer replica.Close()
-	return until(ctx, fmt.Sprintf("the replica %s does not serve", node.Addr()), func(ctx context.Context) error {
+	return until(ctx, fmt.Sprintf("the replica %s is not ready", node.Addr()), func(ctx context.Context) error {
 		state, err := replica.Fields(ctx, 0, "CLUSTER", "INFO")
 		if err == nil && state["cluster_state"] != "ok" {
 			err = fmt.Errorf("cluster_state:%s", state["cluster_state"])
@@ -97,13 +97,13 @@ func (c *cluster) addReplica(ctx context.Context, primary slot.Node) error {
 	if _, err := replica.Do(ctx, 0, "CLUSTER", "MEET", primary.Host, primary.Port); err != nil {
 		return err
 	}
-	if err := until(ctx, "it does not learn of its primary", func(ctx context.Context) error {
+	if err := until(ctx, "it has not discovered its primary", func(ctx context.Context) error {
 		_, err := replica.Do(ctx, 0, "CLUSTER", "REPLICATE", primary.ID)
 		return err
 	}); err != nil {
 		return err
 	}
-	if err := until(ctx, "it does not copy its primary", replica.CheckLink); err != nil {
+	if err := until(ctx, "it is not replicating from its primary", replica.CheckLink); err != nil {
 		return err
 	}
 	return c.setServing(ctx, replica, 0)

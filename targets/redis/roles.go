@@ -84,7 +84,7 @@ func (c *cluster) Follow(ctx context.Context, id, of string) error {
 		if _, err := one.Do(ctx, 0, "CLUSTER", "REPLICATE", of); err != nil {
 			return err
 		}
-		return until(ctx, fmt.Sprintf("%s does not become a replica again", replica.Addr()), func(ctx context.Context) error {
+		return until(ctx, fmt.Sprintf("%s did not become a replica again", replica.Addr()), func(ctx context.Context) error {
 			return c.checkSeenAs(ctx, id, of)
 		})
 	}
@@ -96,7 +96,7 @@ func (c *cluster) Follow(ctx context.Context, id, of string) error {
 			return err
 		}
 	}
-	return until(ctx, fmt.Sprintf("%s does not become a primary again", replica.Addr()), func(ctx context.Context) error {
+	return until(ctx, fmt.Sprintf("%s did not become a primary again", replica.Addr()), func(ctx context.Context) error {
 		view, err := one.View(ctx, 0)
 		if err != nil {
 			return err
@@ -115,7 +115,7 @@ func (c *cluster) Follow(ctx context.Context, id, of string) error {
 func resetSoftly(ctx context.Context, one *nodes.Nodes, replica targets.Member, members []targets.Member) error {
 	i := slices.IndexFunc(members, func(m targets.Member) bool { return m.ID != replica.ID && m.Of == "" })
 	if i < 0 {
-		return fmt.Errorf("%s is a replica, and no primary answers whose cluster it could join", replica.Addr())
+		return fmt.Errorf("%s is a replica, and cannot rejoin the cluster because no primary answers", replica.Addr())
 	}
 	meet := []any{"CLUSTER", "MEET", members[i].Host, members[i].Port}
 	view, _ := one.View(ctx, 0) // without a view, the server uses the default bus port
@@ -291,7 +291,7 @@ func (c *cluster) failBack(ctx context.Context) error {
 			err = c.promote(ctx, back)
 		}
 		if err != nil {
-			errs = append(errs, fmt.Errorf("%s is not the primary again: %w; to take it back by hand: redis-cli -h %s -p %d CLUSTER FAILOVER",
+			errs = append(errs, fmt.Errorf("%s is not the primary again: %w; to restore its role by hand: redis-cli -h %s -p %d CLUSTER FAILOVER",
 				back.to.Addr(), err, back.to.Host, back.to.Port))
 		}
 	}

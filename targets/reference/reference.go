@@ -47,9 +47,9 @@ type Options struct {
 func (o Options) Validate() error {
 	switch {
 	case len(o.Command) == 0:
-		return errors.New("launch: the reference cluster needs the command of a node")
+		return errors.New("launch: the reference cluster needs the command that starts a node")
 	case o.Partitions && !o.Gossip && !o.Consensus:
-		return errors.New("launch: nodes that are configured from outside have no cluster bus to be cut off from")
+		return errors.New("launch: partitions need a cluster bus, and externally configured nodes have none")
 	}
 	return launch.CheckSize(o.Nodes, o.Replicas)
 }

@@ -146,8 +146,8 @@ func (b *Balancer) checkNothingMoves(ctx context.Context) error {
 		return fmt.Errorf("slots %s are moving from %s to %s by atomic migration %s, which this balancer did not start: start again when it has ended",
 			slot.Text(t.Slots), b.name(t.From), b.name(t.To), t.Task)
 	}
-	return fmt.Errorf("slot %s is open between %s and %s, and this balancer did not open it: another program moves it, or has left it half moved; "+
-		"if no program moves it, close it: redis-cli --cluster fix %s", t.Slots[0], b.name(t.From), b.name(t.To), b.name(t.From))
+	return fmt.Errorf("slot %s is open between %s and %s, and this balancer did not open it: another program is moving it, or has left it half moved; "+
+		"if no program is moving it, close it: redis-cli --cluster fix %s", t.Slots[0], b.name(t.From), b.name(t.To), b.name(t.From))
 }
 
 // name returns a node's address, or its id if the address is unknown.
@@ -310,7 +310,7 @@ func (b *Balancer) closeLeft(ctx context.Context, left LeftOpen) error {
 
 // awaitTasks waits until no atomic migration contains any of the slots.
 func (b *Balancer) awaitTasks(ctx context.Context, slots []slot.Slot) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, taskPatience, errors.New("an atomic migration that the last run began does not end: see CLUSTER GETSLOTMIGRATIONS, or CLUSTER MIGRATION STATUS ALL"))
+	ctx, cancel := context.WithTimeoutCause(ctx, taskPatience, errors.New("an atomic migration that the last run started has not finished: see CLUSTER GETSLOTMIGRATIONS, or CLUSTER MIGRATION STATUS ALL"))
 	defer cancel()
 	for said := false; ; said = true {
 		transits, err := b.nodes.Transits(ctx)
@@ -322,7 +322,7 @@ func (b *Balancer) awaitTasks(ctx context.Context, slots []slot.Slot) error {
 			return nil
 		}
 		if !said {
-			b.options.Say(fmt.Sprintf("the servers still move slots %s for the last run: waiting until they have finished", slot.Text(transits[running].Slots)))
+			b.options.Say(fmt.Sprintf("the servers are still moving slots %s for the last run: waiting until they have finished", slot.Text(transits[running].Slots)))
 		}
 		if err := nodes.Pause(ctx, taskPoll); err != nil {
 			return err

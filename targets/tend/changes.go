@@ -85,7 +85,7 @@ func ReadRunChanges(text []byte) (*RunChanges, error) {
 		return nil, fmt.Errorf("not the changes of a run: %w", err)
 	}
 	if c.Schema != ChangesSchema {
-		return nil, fmt.Errorf("changes of schema %d: this program reads %d", c.Schema, ChangesSchema)
+		return nil, fmt.Errorf("the changes have schema %d, but this program reads schema %d", c.Schema, ChangesSchema)
 	}
 	for _, u := range c.Commands {
 		if len(u.Words) == 0 {

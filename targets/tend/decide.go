@@ -153,7 +153,7 @@ func (v *clusterView) slots(c *RunChanges, leftover, lost map[slot.Slot]bool, p 
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(missing)) {
-		p.stuck = append(p.stuck, fmt.Sprintf("no primary answers in the place of %s: %s", v.name(id), ShortSlots(missing[id])))
+		p.stuck = append(p.stuck, fmt.Sprintf("no reachable primary has taken over from %s: %s", v.name(id), ShortSlots(missing[id])))
 	}
 	for _, id := range slices.Sorted(maps.Keys(theirs)) {
 		p.theirs = append(p.theirs, fmt.Sprintf("%s stay on %s, where somebody else moved them", ShortSlots(theirs[id]), v.name(id)))

@@ -35,7 +35,7 @@ func BytesLeft(n targets.NodeStats) (bytes float64, ok bool) {
 // reaches its memory limit.
 func AtLimit(policy string) string {
 	if policy == "noeviction" || policy == "" {
-		return "beyond which it refuses everybody's writes"
+		return "beyond which it refuses all writes"
 	}
 	return "beyond which it evicts keys: " + policy
 }

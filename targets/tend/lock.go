@@ -205,7 +205,7 @@ func (l *Lock) take(ctx context.Context) (dead Holder, err error) {
 		case err != nil:
 			return dead, fmt.Errorf("the lock %s: %w", l.o.Key, err)
 		case life == -1: // PTTL returns -1 for a key that never expires
-			return dead, l.foreign("a lock that never expires, of " + dead.By)
+			return dead, l.foreign("a lock that never expires, set by " + dead.By)
 		case left >= 0 && life > left:
 			return dead, Busy{dead, l.o.What}
 		case left < 0:
@@ -256,7 +256,7 @@ func (l *Lock) Note(ctx context.Context, change func(*Holder)) error {
 
 // errNoAnswer means that the server does not answer now, but may store the lock
 // later.
-var errNoAnswer = errors.New("the server of the lock does not answer")
+var errNoAnswer = errors.New("the server that stores the lock does not answer")
 
 // set writes the lock. If another program holds it, set returns that program.
 // If the server cannot store the lock, set warns the user and returns no error.

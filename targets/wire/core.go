@@ -303,7 +303,7 @@ func (c *core) assign(now int64) {
 		c.waiting = c.waiting[:last]
 	}
 	if c.queuedBytes > c.limits.queueBytes && c.stage != stageEnded {
-		c.abort(fmt.Sprintf("%s: the requests that are due and not sent take more than %d bytes on worker %d",
+		c.abort(fmt.Sprintf("%s: the backlog of unsent requests exceeds %d bytes on worker %d",
 			targets.ClassQueue, c.limits.queueBytes, c.worker), now)
 	}
 }

@@ -194,7 +194,7 @@ func (d *Driver) check(load request.Load) error {
 	case load.Pipeline < 0 || load.Pipeline > targets.MaxPipeline:
 		return fmt.Errorf("wire: pipeline %d: must be 1 to %d", load.Pipeline, targets.MaxPipeline)
 	case load.Slots != 0 && d.target.topology != nil && load.Slots != int(d.target.topology.Count()):
-		return fmt.Errorf("wire: a load for %d slots on a target of %d", load.Slots, d.target.topology.Count())
+		return fmt.Errorf("wire: the load is for %d slots, but the target has %d", load.Slots, d.target.topology.Count())
 	}
 	return nil
 }

@@ -12,10 +12,10 @@ type pages struct {
 	current *page
 	idle    []*page
 	// longest is the length of the longest request since the current page was
-	// started. The field before is the same for the previous page. The next page
-	// has room for several requests of this length, so that few requests need their
-	// own memory.
-	longest, before int
+	// started. prevLongest is the same for the previous page. The next page
+	// has room for several requests of this length, so that few requests need
+	// their own memory.
+	longest, prevLongest int
 }
 
 const (
@@ -29,7 +29,7 @@ const (
 // allocates separate memory for it.
 func (r *pages) room() []byte {
 	c := r.current
-	if c == nil || cap(c.bytes)-len(c.bytes) < max(r.longest, r.before) {
+	if c == nil || cap(c.bytes)-len(c.bytes) < max(r.longest, r.prevLongest) {
 		c = r.begin()
 	}
 	return c.bytes[len(c.bytes):]
@@ -38,8 +38,8 @@ func (r *pages) room() []byte {
 // begin starts another page. It reuses the current page if no request is in it
 // any more, or takes an unused or a new one.
 func (r *pages) begin() *page {
-	need := max(pageBytes, pageFrames*max(r.longest, r.before))
-	r.before, r.longest = r.longest, 0
+	need := max(pageBytes, pageFrames*max(r.longest, r.prevLongest))
+	r.prevLongest, r.longest = r.longest, 0
 	last := r.current
 	r.current = nil
 	if last != nil && last.held == 0 {

@@ -94,7 +94,7 @@ func (o Options) Validate() error {
 		errs = append(errs, errors.New("a time limit is negative"))
 	}
 	if o.QueueBytes < 0 {
-		errs = append(errs, fmt.Errorf("%d bytes of queue: must not be negative", o.QueueBytes))
+		errs = append(errs, fmt.Errorf("queue size of %d bytes: must not be negative", o.QueueBytes))
 	}
 	if o.Protocol != 0 && o.Protocol != 2 && o.Protocol != 3 {
 		errs = append(errs, fmt.Errorf("protocol %d: must be 2 or 3", o.Protocol))

@@ -53,15 +53,15 @@ func (c *changes) add(names [][]byte) {
 }
 
 // take removes and returns the names of the keys that are due to be copied at
-// time now, or all names if now is zero. The result left reports whether any
-// names remain.
-func (c *changes) take(now time.Time) (names []string, left bool) {
+// time now, or all names if now is zero. hasMore reports whether any names
+// remain.
+func (c *changes) take(now time.Time) (names []string, hasMore bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for name := range c.names {
 		if due, heavy := c.heavy[name]; heavy && !now.IsZero() {
 			if now.Before(due) {
-				left = true
+				hasMore = true
 				continue
 			}
 			delete(c.heavy, name)
@@ -70,7 +70,7 @@ func (c *changes) take(now time.Time) (names []string, left bool) {
 		delete(c.names, name)
 	}
 	c.room.Broadcast()
-	return names, left
+	return names, hasMore
 }
 
 // putBack adds the names of keys that could not be copied.

@@ -107,7 +107,7 @@ func (c *copying) warnAboutEviction(ctx context.Context, source running, from []
 			if strings.Contains(err.Error(), "NOPERM") {
 				why = "the user may not send CLIENT NO-TOUCH (ACL SETUSER USER +client|no-touch)"
 			}
-			c.warn(fmt.Sprintf("the source evicts keys by their last use or its frequency (%s), and counts the copy as a use of every key, since %s", policy, why))
+			c.warn(fmt.Sprintf("the source evicts keys by LRU or LFU (%s), and the copy will count as an access to every key, because %s", policy, why))
 			return
 		}
 	}

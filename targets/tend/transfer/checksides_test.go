@@ -243,7 +243,7 @@ func TestFindLog(t *testing.T) {
 		t.Errorf("FindLog = %s, %v; want the file named \"found\"", got, err)
 	}
 	mustCopy(t, Running(source.nodes()), target.nodes(), Options{Log: got})
-	refused(t, Running(source.nodes()), target.nodes(), Options{Log: filepath.Join(dir, "former")}, "is of a copy from x:1")
+	refused(t, Running(source.nodes()), target.nodes(), Options{Log: filepath.Join(dir, "former")}, "belongs to a copy from x:1")
 }
 
 // TestKeysOfRuns copies a server while a run of loadgen uses it. The copy must

@@ -93,7 +93,7 @@ func (c *copying) compareClocks(ctx context.Context, from Source) (changed bool)
 		return false
 	}
 	if differ != "" {
-		c.warn(differ + ". Keys keep the time that they have left. Once the clocks are right, start the same command again, which corrects the expiries")
+		c.warn(differ + ". Keys keep their remaining TTL. Once the clocks are right, start the same command again, which corrects the expiries")
 	}
 	changed = !k.same(&c.clocks, to.Nodes)
 	c.clocks = k

@@ -43,7 +43,7 @@ type FeedOptions struct {
 }
 
 // errRefused means that the server does not support something in the file.
-var errRefused = errors.New("the server that loads the file does not support everything in it: choose one of the product and version that wrote the file")
+var errRefused = errors.New("the server that loads the file does not support everything in it: use the same product and version that wrote the file")
 
 // Into loads the file into a server. The server must be empty and not part of a
 // cluster. Afterwards it is a primary, and deletes keys that have expired.
@@ -86,7 +86,7 @@ func watchMemory(ctx context.Context, cancel context.CancelCauseFunc, server *no
 	for most > 0 && nodes.Pause(ctx, memoryCheckEvery) == nil {
 		info, _ := server.Info(ctx, 0) // a server that does not answer is busy
 		if info.Int("used_memory") > most {
-			cancel(fmt.Errorf("its keys take more than the %d MB of memory that may be used for them here", most>>20))
+			cancel(fmt.Errorf("its keys need more than the memory limit of %d MB for loading the file", most>>20))
 			return
 		}
 	}

@@ -72,7 +72,7 @@ func (c *copying) follow(ctx context.Context, source running) (err error) {
 	defer cancel(nil)
 	f := &follower{c: c, source: source, changed: newChanges(), counts: c.count, watchers: map[string]*watcher{}, troubles: map[string]string{}}
 	c.prober.enter(before)
-	c.tell("the source is asked for its changes, which it may send after some seconds")
+	c.tell("asking the source for its changes; it may take a few seconds to start sending them")
 	defer context.AfterFunc(ctx, func() {
 		if f.counts.Following.Load() { // let the current round end
 			time.AfterFunc(lastRoundLimit, func() { cancel(context.Cause(ctx)) })
@@ -147,7 +147,7 @@ func (f *follower) step(ctx context.Context) (done bool, err error) {
 			f.copied = true
 			f.counts.Following.Store(true)
 			f.c.recordEnd()
-			f.c.tell("everything is copied, and the copy goes on with what changes")
+			f.c.tell("everything is copied, and new changes are copied as they happen")
 			if f.c.Verify {
 				f.c.verified, err = f.c.verify(ctx, f.source)
 			}
@@ -311,10 +311,9 @@ func (f *follower) copy(ctx context.Context, names []string) error {
 	return err
 }
 
-// round copies the changed keys. The argument due is the current time; large
-// values that were copied shortly before it are postponed. If due is zero, no
-// key is postponed.
-func (f *follower) round(ctx context.Context, due time.Time) error {
+// round copies the changed keys. It postpones large values that were copied
+// shortly before now. If now is zero, no key is postponed.
+func (f *follower) round(ctx context.Context, now time.Time) error {
 	if f.mark.at.IsZero() {
 		f.mark = f.measure(ctx)
 	}
@@ -322,7 +321,7 @@ func (f *follower) round(ctx context.Context, due time.Time) error {
 	if err := f.copyFlushed(ctx); err != nil {
 		return err
 	}
-	names, left := f.changed.take(due)
+	names, left := f.changed.take(now)
 	if err := f.copy(ctx, names); err != nil {
 		f.changed.putBack(names)
 		return err

@@ -307,7 +307,7 @@ func TestSwitchTakesTooLong(t *testing.T) {
 		case strings.Contains(text, "holds writes"):
 			onSource.Text("SET", "rest", "v")
 			onTarget.Text("CLIENT", "PAUSE", "3000", "WRITE")
-		case strings.Contains(text, "writes go on"):
+		case strings.Contains(text, "accepts writes again"):
 			once.Do(func() { close(resumed) })
 		}
 	}}

@@ -45,7 +45,7 @@ func openJournal(path string, source, target []string, o *owned, dry bool) (j *j
 	r := resumeState{owned: o}
 	j, err = openLog(path, flags, r.line)
 	if err == nil && r.begin != nil && !isOf(r.begin, source, target) {
-		err = errors.Join(fmt.Errorf("log %s is of a copy from %s to %s: name another one with --log", path, strings.Join(r.begin.Source, ", "), strings.Join(r.begin.Target, ", ")),
+		err = errors.Join(fmt.Errorf("log %s belongs to a copy from %s to %s: choose another log with --log", path, strings.Join(r.begin.Source, ", "), strings.Join(r.begin.Target, ", ")),
 			j.file.Close())
 	}
 	switch {

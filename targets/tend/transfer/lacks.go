@@ -185,17 +185,17 @@ func (from *inventory) compare(to *inventory) (lacks []Lack) {
 		add(Users, "users that may log in: %s (see ACL LIST)", names)
 	}
 	if from.usesEvalSHA && from.scripts > to.scripts && to.scripts >= 0 {
-		add(Scripts, "%s that EVALSHA finds, and %s on the target: clients that do not send EVAL after NOSCRIPT need SCRIPT LOAD there",
+		add(Scripts, "%s for EVALSHA, but %s on the target: clients that do not send EVAL after NOSCRIPT need SCRIPT LOAD there",
 			human.Counted(from.scripts, "cached script"), human.Count(to.scripts))
 	}
 	if events := without(from.events, to.events); events != "" && to.unknown[Settings] == nil {
-		add(Settings, "events of keys that clients may listen to: notify-keyspace-events is %q, and %q on the target", from.events, to.events)
+		add(Settings, "keyspace notifications: notify-keyspace-events is %q, and %q on the target", from.events, to.events)
 	}
 	if from.evicts == "" && to.evicts != "" {
-		add(Settings, "a memory that keeps all keys: the target evicts some at its limit (maxmemory-policy %s)", to.evicts)
+		add(Settings, "a no-eviction policy: the target evicts keys at its memory limit (maxmemory-policy %s)", to.evicts)
 	}
 	if to.room > 0 && from.clients > to.room {
-		add(Settings, "room for %s, of which the target takes %s (maxclients)", human.Counted(from.clients, "connection"), human.Count(to.room))
+		add(Settings, "room for %s, but the target accepts only %s (maxclients)", human.Counted(from.clients, "connection"), human.Count(to.room))
 	}
 	for _, what := range Needs() {
 		if err := cmp.Or(from.unknown[what], to.unknown[what]); err != nil {

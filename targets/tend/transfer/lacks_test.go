@@ -54,7 +54,7 @@ func TestInventory(t *testing.T) {
 	for _, l := range from.compare(&to) {
 		got = append(got, l.What+" "+l.Text)
 	}
-	want := []string{"functions functions of f", "scripts 3 cached scripts", "settings a memory that keeps all keys", "settings room for 20 connections"}
+	want := []string{"functions functions of f", "scripts 3 cached scripts", "settings a no-eviction policy", "settings room for 20 connections"}
 	if !slices.EqualFunc(got, want, strings.HasPrefix) {
 		t.Errorf("compare = %q, want the prefixes %q", got, want)
 	}

@@ -123,7 +123,7 @@ func TestLogOfAnotherCopy(t *testing.T) {
 	source, target, other := start(t), start(t), start(t)
 	o := Options{Log: filepath.Join(t.TempDir(), "log")}
 	mustCopy(t, Running(source.nodes()), target.nodes(), o)
-	if _, err := Copy(context.Background(), Running(source.nodes()), other.nodes(), o); err == nil || !strings.Contains(err.Error(), "another one with --log") {
+	if _, err := Copy(context.Background(), Running(source.nodes()), other.nodes(), o); err == nil || !strings.Contains(err.Error(), "another log with --log") {
 		t.Errorf("Copy with the log of another copy: got %v, want a refusal", err)
 	}
 }

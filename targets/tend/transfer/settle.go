@@ -109,7 +109,7 @@ func (c *copying) settle(ctx context.Context, from Source) error {
 			left, deadline = left-1, time.Now().Add(redirectLimit)
 		}
 	}
-	return errors.New("nodes of the target fail again and again while keys are written: see their logs, then start the copy again")
+	return errors.New("nodes of the target keep failing while keys are written: see their logs, then start the copy again")
 }
 
 // copyFailedAgain recopies the slots of nodes that may have lost data, and
@@ -127,7 +127,7 @@ func (c *copying) copyFailedAgain(ctx context.Context, from Source) (copiedAgain
 		c.histories = now
 		return false, nil
 	}
-	c.tell(fmt.Sprintf("%s took over or was restarted, and may have lost keys: those of its slots are copied again", strings.Join(addrs, ", ")))
+	c.tell(fmt.Sprintf("%s took over or was restarted, and may have lost keys: the keys in its slots are copied again", strings.Join(addrs, ", ")))
 	count, picked := c.count, c.Slots
 	c.count, c.Slots = new(Progress), slots
 	defer func() {

@@ -23,7 +23,7 @@ var answersLarge = []string{answerMemory, answerCloses, answerTooLong, "exceeds 
 
 // answerCloses stands in for the reply when the server closes the connection,
 // as servers do when a client exceeds certain limits.
-const answerCloses = "the target closes the connection when it is written: client-query-buffer-limit or maxmemory-clients may be too low"
+const answerCloses = "the target closes the connection when the key is written: client-query-buffer-limit or maxmemory-clients may be too low"
 
 // wholeTries is the number of attempts to send a value to a server that closes
 // the connection each time.

@@ -178,7 +178,7 @@ func (s snapshot) read(ctx context.Context, c *copying) error {
 	sink, first := c.newSink(ctx), newOwned()
 	err := s.lines(func(l *LogLine) error {
 		if l.Event == EventBegin && !overlap(l.Target, to) {
-			return fmt.Errorf("the snapshot is of %s, not of this target", strings.Join(l.Target, ", "))
+			return fmt.Errorf("the snapshot was taken from %s, not from this target", strings.Join(l.Target, ", "))
 		}
 		if l.Event != EventReplaced {
 			return nil

@@ -262,7 +262,7 @@ func (r running) readMoved(ctx context.Context, c *copying, from *route, before 
 		}
 		before = after
 	}
-	return errors.New("slots of the source move all the time: copy again when they have stopped")
+	return errors.New("the source's slots keep moving: copy again when they have stopped")
 }
 
 // scanSlots does the same as listSlots, for servers that can only list all of

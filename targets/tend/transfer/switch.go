@@ -57,7 +57,7 @@ func (f *follower) switchOver(ctx context.Context) (done bool, err error) {
 	}
 	f.reportTrouble("slots", nil)
 	f.tries++
-	f.c.tell("the source holds writes while the rest is copied")
+	f.c.tell("the source holds writes while the remaining changes are copied")
 	begun, before, pause := time.Now(), f.counts.Followed.Load(), f.c.Switch.Pause
 	defer func() {
 		if done {
@@ -65,7 +65,7 @@ func (f *follower) switchOver(ctx context.Context) (done bool, err error) {
 		}
 		f.tried = time.Now()
 		if err = errors.Join(err, f.release(ctx)); err == nil {
-			f.c.tell(fmt.Sprintf("the rest was not copied within %v: writes go on, and so does the copy", pause))
+			f.c.tell(fmt.Sprintf("the remaining changes were not copied within %v; the source accepts writes again and copying continues", pause))
 		}
 	}()
 	owners := f.from.now.Load()

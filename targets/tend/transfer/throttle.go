@@ -112,7 +112,7 @@ func (t *throttle) wait(ctx context.Context, keys, bytes int) error {
 		}
 		t.mu.Unlock()
 		if why != "" && tell != nil {
-			tell("other clients use the source, and their small requests take longer than the limit allows, so the copy reads more slowly; --max-latency sets the limit, or off removes it")
+			tell("other clients use the source, and their small requests take longer than the limit allows, so the copy reads more slowly; --max-latency sets the limit, and --max-latency off removes it")
 		}
 		if left == 0 {
 			return nil

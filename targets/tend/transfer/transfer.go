@@ -119,10 +119,10 @@ func (o *Options) Validate() error {
 		errs = append(errs, fmt.Errorf("match: longer than %d bytes", resp.MaxPatternBytes))
 	}
 	if o.Follow && o.DryRun {
-		errs = append(errs, errors.New("follow: a dry run reads once"))
+		errs = append(errs, errors.New("follow: cannot be combined with a dry run"))
 	}
 	if o.Switch != nil && (!o.Follow || o.Switch.MaxLag <= 0 || o.Switch.Pause <= 0) {
-		errs = append(errs, errors.New("switch: want a copy that follows, and a lag and a pause above 0"))
+		errs = append(errs, errors.New("switch: needs follow mode, and a maximum lag and a pause above 0"))
 	}
 	for _, what := range o.Without {
 		if !slices.Contains(Needs(), what) {

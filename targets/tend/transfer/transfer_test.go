@@ -276,7 +276,7 @@ func TestConflicts(t *testing.T) {
 	if _, err := Copy(context.Background(), from, to, Options{Log: log}); err == nil || !strings.Contains(err.Error(), "has the key") {
 		t.Errorf("copy over restored keys returned %v, want a conflict", err)
 	}
-	if _, err := Copy(context.Background(), before, source.nodes(), Options{OnConflict: Replace}); err == nil || !strings.Contains(err.Error(), "not of this target") {
+	if _, err := Copy(context.Background(), before, source.nodes(), Options{OnConflict: Replace}); err == nil || !strings.Contains(err.Error(), "not from this target") {
 		t.Errorf("restore to a different server returned %v, want a refusal", err)
 	}
 }

@@ -43,7 +43,7 @@ type watcher struct {
 }
 
 // errNoPSYNC is the error for a server that accepts no replicas.
-var errNoPSYNC = errors.New("the source does not let others follow its changes, as is usual for managed services. " +
+var errNoPSYNC = errors.New("the source does not allow replication of its changes, as is usual for managed services. " +
 	"Copy without --follow, and repeat the same command: each run brings the target up to date. Stop the writers before the last run")
 
 // run reads the changes of the primary until ctx ends.
