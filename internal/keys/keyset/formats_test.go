@@ -119,7 +119,7 @@ func TestDamaged(t *testing.T) {
 		{`["a","b"] more`, 2, "JSON at offset 9"},
 		{`["a","b"]{"key":"c"}`, 2, "JSON at offset 9: want a list"},
 		{"*2\r\n$1\r\na\r\n", 1, "offset 11: the input ends in the middle of an array: 1 elements are missing"},
-		{"5\nkey_count\n3\ntotal_reads\n", 3, `"total_reads" ends it`},
+		{"5\nkey_count\n3\ntotal_reads\n", 3, `ends unexpectedly after "total_reads"`},
 		{"5\nkey_count\n3\n20000\nkey_count\n3\n", 3, `"20000" where the number of a slot`},
 	} {
 		for _, threads := range []int{1, 2} {
