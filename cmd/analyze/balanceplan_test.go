@@ -18,7 +18,7 @@ func TestSizeMismatchNamesTheNode(t *testing.T) {
 	}{
 		{[]keyset.NodeBytes{{Addr: "a", Summed: 50 * mb, Reported: 55 * mb}, {Addr: "b", Summed: 52 * mb, Reported: 53 * mb}}, ""},
 		{[]keyset.NodeBytes{{Addr: "a", Summed: 50 * mb, Reported: 150 * mb}, {Addr: "b", Summed: 50 * mb, Reported: 150 * mb}}, ""},
-		{[]keyset.NodeBytes{{Addr: "a", Summed: 1 * mb, Reported: 30 * mb}, {Addr: "b", Summed: 1 * mb, Reported: 1 * mb}}, "the keys of a take 31.5 MB, 96.8 % of all"},
+		{[]keyset.NodeBytes{{Addr: "a", Summed: 1 * mb, Reported: 30 * mb}, {Addr: "b", Summed: 1 * mb, Reported: 1 * mb}}, "the keys of a take 31.5 MB (96.8 % of the cluster"},
 		{[]keyset.NodeBytes{{Addr: "a", Summed: 0, Reported: 30 * mb}, {Addr: "b", Summed: 0, Reported: 1 * mb}}, "the keys of a"},
 		{[]keyset.NodeBytes{{Addr: "a", Summed: 1 * mb, Reported: 3 * mb}, {Addr: "b", Summed: 1 * mb, Reported: 1 * mb}}, ""},
 		{[]keyset.NodeBytes{{Addr: "a", Summed: 1 * mb, Reported: 90 * mb}, {Addr: "b", Summed: 1 * mb}}, ""},

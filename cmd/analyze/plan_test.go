@@ -167,7 +167,7 @@ func TestPlanUsage(t *testing.T) {
 		{[]string{"plan", "x", "--emit", "redis-cli"}, []string{"needs --addrs"}},
 		{[]string{"plan", "x", "--window", "02:00-03:00"}, []string{"needs a --rate"}},
 		{[]string{"plan", "x", "--what-if", "5..3", "--add", "1", "--emit", "plan"}, []string{`--what-if "5..3"`, "leave out --add", "only a single plan"}},
-		{[]string{"plan", "x", "--run", "testdata/none", "--rate", "1B/s"}, []string{"--rate and --run"}},
+		{[]string{"plan", "x", "--run", "testdata/none", "--rate", "1B/s"}, []string{"--rate cannot be combined with --run"}},
 		{[]string{"plan", "x", "--run", "testdata/none"}, []string{"testdata/none"}},
 		{[]string{"schemes", "--nodes", "0", "--keys", "0", "--pattern", "x", "--virtual", "0", "--format", "xml"}, []string{"--nodes 0", "--keys 0", `--pattern "x"`, "--virtual 0", `--format "xml"`}},
 		{[]string{"claims", "x"}, []string{"takes no INPUT"}},

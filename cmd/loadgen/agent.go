@@ -38,7 +38,7 @@ func newAgent(p *program) *cobra.Command {
 	o := &agentOptions{}
 	cmd := &cobra.Command{
 		Use:   "agent",
-		Short: "Generate part of the load for runs started on another machine",
+		Short: "Send part of the load of a run on another machine",
 		Long: `agent makes this machine one of several that send one load. It waits for runs
 that are started with --join or --listen, sends its part, and waits for the next
 one until it is interrupted.

@@ -88,7 +88,7 @@ func TestDamagedFilesAreRefused(t *testing.T) {
 		{[]string{first, first + commands("select 1")}, true, 1, `"select" is answered`},
 		{[]string{first + "*3\r\n$3\r\nset", first}, true, 0, "other files follow"},
 		{[]string{first + commands("MULTI") + first, first}, true, 0, "other files follow"},
-		{[]string{first + "*3\r\n$3\r\nset"}, false, 0, fmt.Sprintf("offset %d: the file ends within a command. aof-load-truncated", len(first))},
+		{[]string{first + "*3\r\n$3\r\nset"}, false, 0, fmt.Sprintf("offset %d: the file ends within a command. Set aof-load-truncated", len(first))},
 		{[]string{"#" + strings.Repeat("x", 2000) + "\r\n"}, true, 0, "annotation"},
 	} {
 		dir, names := writeAOF(t, c.files...)

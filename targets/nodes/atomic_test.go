@@ -323,7 +323,7 @@ func TestUnclearOwner(t *testing.T) {
 	for _, c := range []struct {
 		name, want string
 		leave      int
-	}{{"they disagree", `slot 10 belongs to "node-0" for `, -1}, {"destination away", "refused", 1}, {"source away", "refused", 0}} {
+	}{{"they disagree", `slot 10 belongs to "node-0" according to `, -1}, {"destination away", "refused", 1}, {"source away", "refused", 0}} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			f, n := newAtomicFake(t, true, "failed")
