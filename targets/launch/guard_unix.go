@@ -78,6 +78,7 @@ func (g *guard) serve(orders <-chan order, signals <-chan os.Signal) {
 			g.report(g.carryOut(o))
 		case err := <-g.ended:
 			g.clear()
+			fmt.Print("\n" + endMark + "\n")
 			g.report(report{Ended: true, Text: endText(err)})
 		case <-signals:
 			g.kill()

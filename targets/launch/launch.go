@@ -109,9 +109,15 @@ const (
 // tail is a writer that stores the last lines of its input.
 type tail struct {
 	mu      sync.Mutex
-	lines   []string // complete lines with their newlines, the oldest first
-	partial []byte   // the last, incomplete line
+	lines   []string      // complete lines with their newlines, the oldest first
+	partial []byte        // the last, incomplete line
+	marked  chan struct{} // receives a value for each endMark; may be nil
 }
+
+// endMark is the line that the guard adds to the output when the server has
+// ended. Output and reports travel through different pipes, so only the mark
+// tells the launcher that it has read the server's last words.
+const endMark = "\x00slotbench: the server has ended"
 
 // Write adds output. It never fails.
 func (t *tail) Write(p []byte) (int, error) {
@@ -121,13 +127,29 @@ func (t *tail) Write(p []byte) (int, error) {
 		line, after, whole := bytes.Cut(rest, []byte{'\n'})
 		room := maxTailBytes - len(t.partial)
 		t.partial = append(t.partial, line[:min(len(line), room)]...)
-		if whole {
+		switch {
+		case whole && string(t.partial) == endMark:
+			t.mark()
+		case whole:
 			t.lines = append(t.lines, strings.TrimRight(string(t.partial), "\r")+"\n")
 			t.lines, t.partial = t.lines[max(0, len(t.lines)-maxTailLines):], t.partial[:0]
 		}
 		rest = after
 	}
 	return len(p), nil
+}
+
+// mark drops an endMark and reports it. The guard begins a new line before the
+// mark, which leaves an empty line if the server had ended its last one.
+func (t *tail) mark() {
+	t.partial = t.partial[:0]
+	if n := len(t.lines); n > 0 && t.lines[n-1] == "\n" {
+		t.lines = t.lines[:n-1]
+	}
+	select {
+	case t.marked <- struct{}{}:
+	default:
+	}
 }
 
 // String returns the stored lines. They include the last line, even if it is

@@ -377,3 +377,18 @@ func TestGuardCannotBeFound(t *testing.T) {
 		t.Error("Start succeeded although the guard's binary is missing, want an error")
 	}
 }
+
+func TestTailReportsTheEndMark(t *testing.T) {
+	for output, want := range map[string]string{"": "", "bye\n": "bye\n", "bye": "bye\n"} {
+		lines := tail{marked: make(chan struct{}, 1)}
+		for _, b := range []byte(output + "\n" + endMark + "\n") {
+			if len(lines.marked) != 0 {
+				t.Fatalf("%q: the mark was reported before its line was complete", output)
+			}
+			_, _ = lines.Write([]byte{b})
+		}
+		if got := lines.String(); got != want || len(lines.marked) != 1 {
+			t.Errorf("%q: kept %q and reported %d marks, want %q and 1", output, got, len(lines.marked), want)
+		}
+	}
+}

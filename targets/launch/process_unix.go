@@ -18,6 +18,10 @@ import (
 	"slotbench/targets"
 )
 
+// outputPatience limits the wait for the end of a server's output, since another
+// process may keep the pipe open or write to it.
+const outputPatience = time.Second
+
 // Process is a launched server with its guard, the process that starts and
 // stops it. Its methods may be called from several goroutines.
 type Process struct {
@@ -46,6 +50,7 @@ func Start(ctx context.Context, spec Spec) (_ *Process, err error) {
 		return nil, fmt.Errorf("launch: %w", err)
 	}
 	p := &Process{spec: spec, answers: make(chan report), ended: make(chan struct{})}
+	p.output.marked = make(chan struct{}, 1)
 	if err := p.startGuard(); err != nil {
 		return nil, fmt.Errorf("launch %s: start its guard: %w", spec.Path, err)
 	}
@@ -88,7 +93,7 @@ func (p *Process) startGuard() error {
 		guard.ExtraFiles = append(guard.ExtraFiles, p.spec.Input, p.spec.Output) // inputFD, outputFD
 	}
 	guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	guard.WaitDelay = time.Second // limits the wait for the end of the output, in case another process keeps it open
+	guard.WaitDelay = outputPatience
 	err = guard.Start()
 	theirOrders.Close()
 	theirReports.Close()
@@ -113,6 +118,10 @@ func (p *Process) listen(reports *os.File) {
 			return
 		}
 		if r.Ended {
+			select {
+			case <-p.output.marked:
+			case <-time.After(outputPatience):
+			}
 			p.setEnded(r.Text)
 			continue
 		}
