@@ -61,9 +61,10 @@ const (
 const disturbingShare = 0.005
 
 // busyOthersShare is the share of CPU time above which other processes count
-// as a disturbance. Smaller shares are uncertain, since the
-// kernel counts this time in whole ticks.
-const busyOthersShare = 0.05
+// as a disturbance. It is small because the measured share is some points too
+// low: the kernel charges the run's own threads for the time that an idle CPU
+// takes to wake up.
+const busyOthersShare = 0.01
 
 // Disturber returns the main cause of thread delays on the load generator's
 // machine, or "" if there was no significant disturbance. The kernel

@@ -85,7 +85,7 @@ func TestSuffices(t *testing.T) {
 }
 
 func TestDisturber(t *testing.T) {
-	idle := &Record{Environment: Environment{OthersShare: 0.04, LateShare: 0.1}} // the host does not report the CPU time that it takes
+	idle := &Record{Environment: Environment{OthersShare: 0.004, LateShare: 0.1}} // the host does not report the CPU time that it takes
 	if got := idle.Disturber(); got != "" {
 		t.Errorf("Disturber() = %q for an idle machine, want none", got)
 	}

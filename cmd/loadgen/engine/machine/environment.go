@@ -58,6 +58,7 @@ func Describe(affinity string) results.Environment {
 type Usage struct {
 	at           time.Time
 	ticks        cpuTicks
+	cpus         int           // number of CPUs over which ticks is summed
 	stalledMicro int64         // total time that at least one task spent waiting for a CPU; -1: unknown
 	throttled    time.Duration // how long a CPU quota has throttled this process in total
 	selfCPU      time.Duration
@@ -89,19 +90,24 @@ func (u Usage) ThrottledSince(before Usage) time.Duration { return u.throttled -
 // OthersSince returns the share of all CPU time that other processes have used
 // since an earlier reading. It excludes the CPU time passed as known, such as
 // that of the servers under test.
+//
+// Most kernels measure idle time exactly, but only sample busy time at their
+// timer ticks, and so miss short bursts. Busy time is therefore computed as the
+// time in which the CPUs were neither idle nor taken by the host.
 func (u Usage) OthersSince(before Usage, known time.Duration) float64 {
-	total := u.ticks.total - before.ticks.total
-	if total <= 0 {
+	all := u.at.Sub(before.at) * time.Duration(u.cpus)
+	if all <= 0 || u.ticks.total <= before.ticks.total {
 		return 0
 	}
-	exempt := float64(u.SelfSince(before)+known) / float64(tick)
-	return max(0, (float64(u.ticks.busy-before.ticks.busy)-exempt)/float64(total))
+	busy := all - time.Duration(u.ticks.idle-before.ticks.idle+u.ticks.steal-before.ticks.steal)*tick
+	return max(0, float64(busy-u.SelfSince(before)-known)/float64(all))
 }
 
 // ReadUsage reads the current counters of the machine and of this process.
 func ReadUsage() Usage {
 	usage := Usage{at: time.Now(), stalledMicro: -1, throttled: process.Throttled(), selfCPU: selfCPU()}
-	usage.ticks = parseCPUTicks(firstLine("/proc/stat"))
+	sums, byCPU, _ := strings.Cut(wholeFile("/proc/stat"), "\n")
+	usage.ticks, usage.cpus = parseCPUTicks(sums), strings.Count("\n"+byCPU, "\ncpu")
 	if text, err := os.ReadFile("/proc/pressure/cpu"); err == nil {
 		usage.stalledMicro = parsePressure(string(text))
 	}
@@ -122,17 +128,18 @@ func parseCPUModel(text string) string {
 // tick is the time unit of /proc/stat.
 const tick = 10 * time.Millisecond
 
-// cpuTicks holds CPU times, summed over all CPUs. The total field covers all
-// states; busy is the time spent running processes, including the kernel's work
-// for them; and steal is the time this virtual machine spent waiting for its
-// host. All are 0 if they are unknown.
-type cpuTicks struct{ total, busy, steal int64 }
+// cpuTicks holds CPU times, summed over all CPUs. All are 0 if they are unknown.
+type cpuTicks struct {
+	total int64 // in all states
+	idle  int64 // with nothing to run, also while waiting for a disk
+	steal int64 // in which this virtual machine waited for its host
+}
 
 // parseCPUTicks parses the first line of /proc/stat, "cpu user nice system idle
 // iowait irq softirq steal guest guest_nice". It ignores the last two fields,
 // since user and nice already include them.
 func parseCPUTicks(line string) (t cpuTicks) {
-	const systemField, stealField = 3, 8
+	const idleField, ioWaitField, stealField = 4, 5, 8
 	fields := strings.Fields(line)
 	if len(fields) <= stealField || fields[0] != "cpu" {
 		return cpuTicks{}
@@ -143,8 +150,8 @@ func parseCPUTicks(line string) (t cpuTicks) {
 			return cpuTicks{}
 		}
 		t.total += ticks
-		if i < systemField {
-			t.busy += ticks
+		if i+1 == idleField || i+1 == ioWaitField {
+			t.idle += ticks
 		}
 		t.steal = ticks // steal is the last of the fields that are read
 	}

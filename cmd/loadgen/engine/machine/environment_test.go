@@ -23,8 +23,8 @@ func TestParsePressure(t *testing.T) {
 
 func TestParseCPUTicks(t *testing.T) {
 	for line, want := range map[string]cpuTicks{
-		"cpu  100 2 30 4000 5 6 7 8 99 1": {100 + 2 + 30 + 4000 + 5 + 6 + 7 + 8, 132, 8},
-		"cpu 1 1 1 1 1 1 1 1":             {8, 3, 1},
+		"cpu  100 2 30 4000 5 6 7 8 99 1": {100 + 2 + 30 + 4000 + 5 + 6 + 7 + 8, 4005, 8},
+		"cpu 1 1 1 1 1 1 1 1":             {8, 2, 1},
 		"cpu 1 1 1 1 1 1 1":               {},
 		"cpu0 1 1 1 1 1 1 1 1":            {},
 		"cpu 1 1 x 1 1 1 1 1":             {},
@@ -55,7 +55,7 @@ func FuzzParsers(f *testing.F) {
 		if got := parsePressure(text); got < -1 {
 			t.Errorf("parsePressure = %d, want at least -1", got)
 		}
-		if ticks := parseCPUTicks(text); ticks.steal < 0 || ticks.busy+ticks.steal > ticks.total {
+		if ticks := parseCPUTicks(text); ticks.steal < 0 || ticks.idle+ticks.steal > ticks.total {
 			t.Errorf("parseCPUTicks returned inconsistent counts: %v", ticks)
 		}
 		if got := localPorts(text); got < 0 {
@@ -76,13 +76,18 @@ func TestLocalPorts(t *testing.T) {
 func TestFillUsage(t *testing.T) {
 	at := time.Now()
 	before := Usage{at: at, ticks: cpuTicks{1000, 100, 10}, stalledMicro: 1_000_000, selfCPU: time.Second}
-	after := Usage{at: at.Add(10 * time.Second), ticks: cpuTicks{2000, 700, 60}, stalledMicro: 3_500_000, selfCPU: 3 * time.Second}
+	after := Usage{at: at.Add(10 * time.Second), cpus: 1, ticks: cpuTicks{2000, 450, 60}, stalledMicro: 3_500_000, selfCPU: 3 * time.Second}
 	before.gcPauses.NumGC, after.gcPauses.NumGC = 4, 6
 	after.gcPauses.Pause = []time.Duration{50 * time.Microsecond, 120 * time.Microsecond, time.Second}
 	rec := &results.Record{Totals: results.Totals{Requests: 100_000}}
 	FillUsage(rec, before, after)
 	if others := after.OthersSince(before, time.Second); others != 0.3 { // 6 s of 10 s were busy: 2 s by this process, 1 s by the servers, 3 s by others
 		t.Errorf("OthersSince = %g, want 0.3", others)
+	}
+	sampled := after
+	sampled.ticks.total -= 400 // the kernel's ticks missed most of the busy time
+	if others := sampled.OthersSince(before, time.Second); others != 0.3 {
+		t.Errorf("with missed ticks: OthersSince = %g, want 0.3", others)
 	}
 	if rec.Environment.StealShare != 0.05 || rec.Environment.PressureShare != 0.25 {
 		t.Errorf("got steal %g and pressure %g, want 0.05 and 0.25", rec.Environment.StealShare, rec.Environment.PressureShare)

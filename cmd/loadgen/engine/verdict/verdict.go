@@ -182,7 +182,7 @@ func judgeLag(rec *results.Record) []reason {
 	}
 	if u := rec.Undisturbed; u.Suffices() && u.Prompt() {
 		return []reason{{results.Valid, fmt.Sprintf("the load generator was late by %s (p99), but only by %s in the undisturbed %s of the time: %s",
-			human.Micros(lag), human.Micros(u.Lag.P99), human.Percent(u.Share), cmp.Or(disturbance(rec), "something that this system does not report took its CPUs"))}}
+			human.Micros(lag), human.Micros(u.Lag.P99), human.Percent(u.Share), cmp.Or(disturbance(rec), "other processes or the host took its CPUs; this system does not report which"))}}
 	}
 	advice := disturbedAdvice(rec)
 	if advice == "" {

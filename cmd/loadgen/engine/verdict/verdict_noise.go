@@ -27,7 +27,7 @@ func disturbance(rec *results.Record) string {
 	case results.DisturbedByHost:
 		return fmt.Sprintf("the host of this virtual machine took %s of its CPU time", human.Percent(env.StealShare))
 	case results.DisturbedByOthers:
-		return fmt.Sprintf("other processes used %s of this machine's CPU time", human.Percent(env.OthersShare))
+		return fmt.Sprintf("other processes used at least %s of this machine's CPU time", human.Percent(env.OthersShare))
 	}
 	return ""
 }

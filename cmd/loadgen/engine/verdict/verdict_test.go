@@ -165,7 +165,7 @@ var judgedClients = map[string]judgeCase{
 	"lag at the allowed share of p99": {goodRecord, func(r *results.Record) { r.Totals.Response.P99 = 5000; r.Pacing.Error.P99 = 500 }, results.Valid, ""},
 	"lag caused by other processes": {goodRecord, func(r *results.Record) {
 		r.Pacing.Error.P99, r.Environment.OthersShare, r.Environment.LateShare = 2000, 0.6, 0.1
-	}, results.ClientBound, "other processes used 60.0 %"},
+	}, results.ClientBound, "other processes used at least 60.0 %"},
 	"lag in disturbed moments": {goodRecord, func(r *results.Record) {
 		r.Pacing.Error.P99, r.Environment.StealShare, r.Undisturbed = 2000, 0.05, undisturbed(0.91, 350, 90)
 	}, results.Valid, "late by 2.00 ms (p99), but only by 90.0 µs in the undisturbed 91.0 % of the time: the host"},
@@ -182,7 +182,7 @@ var judgedClients = map[string]judgeCase{
 	}, results.ShortOffered, "a machine disturbed by other processes did not take the rate"},
 	"mostly disturbed": {goodRecord, func(r *results.Record) {
 		r.Environment.OthersShare, r.Environment.LateShare, r.Undisturbed = 0.8, 0.1, undisturbed(0.49, 350, 90)
-	}, results.Unsteady, "undisturbed for only 49.0 % of the time: other processes used 80.0 %"},
+	}, results.Unsteady, "undisturbed for only 49.0 % of the time: other processes used at least 80.0 %"},
 	"mostly disturbed, cause unknown": {goodRecord, func(r *results.Record) {
 		r.Undisturbed = undisturbed(0.49, 350, 90)
 	}, results.Valid, ""},
