@@ -22,10 +22,10 @@ import (
 const versusUsage = `Measures how far "loadgen versus" can be trusted on this machine: it compares real
 servers with each other while other processes take CPU time at random. Some pairs
 are equal. In others, one request in a hundred makes the second server count to a
-number, which lowers its throughput by some 3 %. In a third kind, slow commands
-decide p99, and those of the second server take 10 % longer. It prints how often a
-difference was shown, and beside it the same for whole runs in turns (loadgen run
---vs).
+number, which lowers its throughput by some 3 %; the exact share depends on the
+machine, so adjust -count-to. In a third kind, slow commands decide p99, and those
+of the second server take 10 % longer. It prints how often a difference was shown,
+and the same for whole runs in turns (loadgen run --vs).
 
   scripts/calibrate-versus                    a hundred comparisons of each kind, some hours
   scripts/calibrate-versus -comparisons 10
@@ -71,7 +71,7 @@ func versusMain() {
 	flag.StringVar(&v.programs, "programs", "", "folder that holds loadgen (default: built from this repository)")
 	flag.StringVar(&v.target, "target", "local:redis", "target for both sides")
 	flag.StringVar(&v.seconds, "time", "60s", "duration of each comparison")
-	flag.IntVar(&v.loops, "count-to", 15_000, "the planted difference: how far the second server counts for one request in a hundred")
+	flag.IntVar(&v.loops, "count-to", 8000, "the planted difference: how far the second server counts for one request in a hundred")
 	flag.DurationVar(&v.wait, "wait", 5*time.Millisecond, "duration of the slow commands that determine p99; 10 % longer on the second server")
 	flag.Float64Var(&v.noise, "noise", 0.2, "share of each of two CPUs that other processes take")
 	trial.Main("calibrate-versus", versusUsage, func(ctx context.Context) error {
