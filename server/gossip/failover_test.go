@@ -243,6 +243,9 @@ func TestRank(t *testing.T) {
 func TestElectionsOfSeveralPrimaries(t *testing.T) {
 	w := cluster(t, 5, 1)
 	first, second := w.nodes[5], w.nodes[6]
+	w.until("both replicas know the shard id of the other's primary", func() bool {
+		return first.byID[w.nodes[1].id()].shardID == second.self.of.shardID && second.byID[w.nodes[0].id()].shardID == first.self.of.shardID
+	})
 	if first.self.of.shardID > second.self.of.shardID {
 		first, second = second, first
 	}

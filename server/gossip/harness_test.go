@@ -1,8 +1,8 @@
 package gossip
 
 import (
+	"flag"
 	"fmt"
-	"math/rand/v2"
 	"testing"
 
 	"slotbench/internal/redis/slot"
@@ -46,8 +46,10 @@ type end struct {
 	link Link
 }
 
+var worldSeed = flag.Uint64("seed", 1, "seed of the nodes' random choices; scripts/simulate tries many")
+
 func newWorld(t testing.TB, nodes int) *world {
-	w := &world{t: t, seed: rand.Uint64(), now: 1_700_000_000_000}
+	w := &world{t: t, seed: *worldSeed, now: 1_700_000_000_000}
 	t.Cleanup(func() {
 		for _, s := range w.nodes {
 			if err := s.audit(); err != nil {
