@@ -11,7 +11,7 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// partTop is how many of the heaviest keys a part lists for each
+// partTop is the number of heaviest keys that a part lists for each
 // measure. A part is a file with the results of reading some inputs. Other
 // commands can read and combine several parts.
 const partTop = 256

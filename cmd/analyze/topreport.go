@@ -17,7 +17,7 @@ type topReport struct {
 	Partial  bool     `json:"partial"`
 	RankedBy string   `json:"ranked_by"`
 	Keys     uint64   `json:"keys"` // the number of compared keys
-	// Measured is how many keys had their size measured on running servers.
+	// Measured counts the keys whose size was measured on running servers.
 	// Exact reports whether the ranking is certain to be complete.
 	Measured uint64 `json:"measured_keys,omitempty"`
 	Exact    bool   `json:"exact"`

@@ -31,7 +31,7 @@ const (
 	briefDuration   = 2 * time.Second
 )
 
-// claimedPerNode is how many messages per second a Redis Cluster node is
+// claimedPerNode is the number of messages per second that a Redis Cluster node is
 // commonly said to send.
 const claimedPerNode = 10
 

@@ -164,7 +164,7 @@ func (s *facetValues) differs() bool {
 	return slices.ContainsFunc(s.values[1:], func(values []string) bool { return !slices.Equal(values, s.values[0]) })
 }
 
-// maxFacetText is how many characters of a value are shown at most.
+// maxFacetText is the largest number of characters shown of a value.
 const maxFacetText = 40
 
 func (s *facetValues) text(side int) string {

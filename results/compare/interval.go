@@ -20,14 +20,14 @@ const (
 	Confidence = 0.95
 	// Power is the probability of detecting the minimum detectable difference.
 	Power = 0.80
-	// MinRuns is how many runs each side needs for a conclusion.
+	// MinRuns is the number of runs that each side needs for a conclusion.
 	MinRuns = 5
 	// MaxRuns limits the number of runs per side, since every run of one side is
 	// compared with every run of the other.
 	MaxRuns = 300
 
 	replicates = 10_000 // number of bootstrap resamples
-	// minTail is how many bootstrap estimates must lie in the tail beyond 0 for
+	// minTail is the number of bootstrap estimates that must lie in the tail beyond 0 for
 	// p to be computed from their count. If there are fewer, p is computed from
 	// the standard error.
 	minTail = 25

@@ -223,7 +223,7 @@ func (c *Comparison) disturbance() string {
 // turns mentions.
 const disturbedLimit = 0.05
 
-// awayLimit is how many CPUs a system may use during other systems' turns
+// awayLimit is the number of CPUs that a system may use during other systems' turns
 // without a warning.
 const awayLimit = 0.05
 

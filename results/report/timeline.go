@@ -187,7 +187,7 @@ func quantilesTable(rec *results.Record) *human.Table {
 	return t
 }
 
-// minIntervalSamples is how many requests an interval needs for its p99 to be
+// minIntervalSamples is the number of requests that an interval needs for its p99 to be
 // drawn. With fewer, the p99 would simply be the slowest request.
 const minIntervalSamples = 100
 

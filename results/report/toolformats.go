@@ -35,7 +35,7 @@ func RedisBenchmarkCSV(w io.Writer, rec *results.Record) error {
 	return err
 }
 
-// ticksPerHalf is how many lines an .hgrm file has for each halving of the
+// ticksPerHalf is the number of lines in an .hgrm file for each halving of the
 // distance to 100 %, as in wrk2 and memtier_benchmark.
 const ticksPerHalf = 5
 

@@ -71,7 +71,7 @@ type movesChange struct {
 	unsure bool // no answer came, so the change may or may not have been executed
 }
 
-// maxUnsure is how many unanswered changes judge considers per key. Each may or
+// maxUnsure is the number of unanswered changes that judge considers per key. Each may or
 // may not have been executed, so judge tries up to 2^maxUnsure combinations.
 const maxUnsure = 12
 

@@ -118,7 +118,7 @@ for i = 1, 1e5 do
 end
 return redis.error_reply('TIME stands still in the scripts of this server')`
 
-// versusFailures is how many comparisons must fail in a row to end the trial.
+// versusFailures is the number of consecutive failed comparisons that end the trial.
 const versusFailures = 3
 
 // measure makes the comparisons that are missing from the folder.

@@ -85,7 +85,7 @@ func valueSteps(c *Context) int {
 	return len(e.Value) / stepBytes
 }
 
-// scannedBytes is how many bytes BITCOUNT scans in one step.
+// scannedBytes is the number of bytes that BITCOUNT scans in one step.
 const scannedBytes = 8 * stepBytes
 
 // bitCountSteps returns the number of steps that BITCOUNT needs for the value.
@@ -245,7 +245,7 @@ func bitOpSteps(c *Context) (steps int) {
 	return steps
 }
 
-// cellsPerStep is how many table cells LCS computes in one step.
+// cellsPerStep is the number of table cells that LCS computes in one step.
 const cellsPerStep = 1 << 11
 
 // lcsWork returns the number of steps that LCS needs.

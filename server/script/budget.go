@@ -13,7 +13,7 @@ const (
 	checkEvery = 64
 	// A Redis command counts as callInstructions instructions.
 	callInstructions = 16
-	// grownBytes is how many bytes of new strings a script may create before
+	// grownBytes is the number of bytes of new strings that a script may create before
 	// budget.measure checks the heap.
 	grownBytes = 16 << 20
 	// heapEveryNanos is the interval at which budget.measure checks the heap during a

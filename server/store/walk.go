@@ -7,7 +7,7 @@ import "slotbench/internal/redis/slot"
 // slot's table.
 const cursorSlotBits = 15
 
-// expiredPerKey is how many keys Scan checks for expiry, per key that it is
+// expiredPerKey is the number of keys that Scan checks for expiry, per key that it is
 // asked to visit.
 const expiredPerKey = 4
 

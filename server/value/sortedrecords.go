@@ -50,7 +50,7 @@ const (
 	// to exactUnits. Larger blocks share one list per power of two.
 	exactUnits = 32
 	roomLists  = exactUnits + 5
-	// maxRoomTries is how many blocks of one list a search examines at most.
+	// maxRoomTries is the largest number of blocks of one list that a search examines.
 	maxRoomTries = 8
 
 	// roomMark distinguishes a free block from a record. It is the upper half

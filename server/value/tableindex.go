@@ -227,7 +227,7 @@ func (t *table) visitAll(visit func(key, value []byte) bool) {
 	}
 }
 
-// scanGroups is how many groups scan examines, at most, per requested entry.
+// scanGroups is the largest number of groups that scan examines per requested entry.
 const scanGroups = 10
 
 // scan calls visit for about want entries. It returns the next cursor, or 0 at

@@ -221,7 +221,7 @@ func moveLatency(l *Latencies) *MoveLatency {
 	return &MoveLatency{Probes: q.Probes, P50Millis: millis(q.P50), P99Millis: millis(q.P99)}
 }
 
-// slotKeyTags is how many hash tags slotTags tries, enough to find one for each
+// slotKeyTags is the number of hash tags that slotTags tries, enough to find one for each
 // slot.
 const slotKeyTags = 1 << 20
 

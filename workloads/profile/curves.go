@@ -38,7 +38,7 @@ func zipfSum(n, s float64) float64 {
 	return sum + (math.Pow(to, 1-s)-math.Pow(from, 1-s))/(1-s)
 }
 
-// tagRanks is how many of the largest tags are used to fit an exponent.
+// tagRanks is the number of largest tags that are used to fit an exponent.
 const tagRanks = 16
 
 // maxEqualRatio decides whether many tags count as equal in size: the largest tag

@@ -24,7 +24,7 @@ type familyMaker struct {
 	ops    uint64                // number of operations in all groups
 	scale  float64
 	mix    *mixture
-	// slotBytes is how many bytes the workload has left for the slot lists of this
+	// slotBytes is the number of bytes that the workload has left for the slot lists of this
 	// group and later ones. spare is the number of families that the workload can
 	// have in addition to one for each group.
 	slotBytes, spare *int

@@ -15,7 +15,7 @@ import (
 	"slotbench/internal/keys/unpack"
 )
 
-// sniffBytes is how many leading bytes of a trace are used to recognise its
+// sniffBytes is the number of leading bytes of a trace that are used to recognise its
 // format. It is small, because a pipe may be slow.
 const sniffBytes = 4 << 10
 

@@ -191,7 +191,7 @@ func (e *engine) failBack(ctx context.Context) {
 	}
 }
 
-// maxFailBacks is how many failovers reappoint requests at most.
+// maxFailBacks is the largest number of failovers that reappoint requests.
 const maxFailBacks = 2
 
 // reappoint makes a node the primary again. That may take several failovers,

@@ -10,7 +10,7 @@ import (
 // programs that "go build" or "go install" made.
 var stamped string
 
-// revisionLength is how many digits of the commit hash a version contains.
+// revisionLength is the number of digits of the commit hash in a version.
 const revisionLength = 12
 
 // Version returns the version of this program: the version of its release or

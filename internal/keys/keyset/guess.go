@@ -106,7 +106,7 @@ func guessColumns(head []byte, separators []byte) (_ *columns, records int) {
 	for _, separator := range separators {
 		c := noColumns(separator)
 		c.padded = separator == ' '
-		numbers, most, full := 0, 2, 0 // most is how many numeric fields every record has, including missing ones
+		numbers, most, full := 0, 2, 0 // most is the number of numeric fields in every record, including missing ones
 		unfilled := 0                  // the number of records that lack only their last number
 		records = 0
 		for record := range c.records(head) {

@@ -14,7 +14,7 @@ import (
 // heavyKeys is the number of keys in a ranking of the heaviest ones.
 const heavyKeys = 256
 
-// loggedCounters is how many distinct keys from logs each reading goroutine can
+// loggedCounters is the number of distinct keys from logs that each reading goroutine can
 // count.
 const loggedCounters = 1 << 16
 

@@ -186,7 +186,7 @@ func looksLikePreamble(head []byte) bool {
 	return looksLikeRDB(head) && bytes.Contains(head[:min(len(head), maxPreambleHead)], []byte("aof-preamble\xc0\x01"))
 }
 
-// maxPreambleHead is how many bytes at the start of a dump are searched for the
+// maxPreambleHead is the number of leading bytes of a dump that are searched for the
 // preamble marker.
 const maxPreambleHead = 1 << 10
 

@@ -80,7 +80,7 @@ func (s *stream) next(ctx context.Context, buffer *[]byte) (block, error) {
 	return b, s.err
 }
 
-// maxEmptyReads is how many consecutive reads may return neither data nor an
+// maxEmptyReads is the number of consecutive reads that may return neither data nor an
 // error.
 const maxEmptyReads = 100
 
@@ -164,7 +164,7 @@ type chunked struct {
 	at        atomic.Int64 // the number of the next chunk
 }
 
-// aheadBytes is how many extra bytes are read with each chunk to find the end
+// aheadBytes is the number of extra bytes that are read with each chunk to find the end
 // of its last line. If the line is longer, chunked.next reads again.
 const aheadBytes = 4 << 10
 

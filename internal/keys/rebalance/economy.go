@@ -14,7 +14,7 @@ const (
 	slotPrice  = 1e-4 // as a share of an average node's load: moving 100 slots must improve the balance by 1%
 	rangePrice = 8    // as a multiple of slotPrice
 	loadPrice  = 0.1  // for moving the load of an average node
-	// fewSlots is how many slots can be relied on to move within seconds. A
+	// fewSlots is the number of slots that can be relied on to move within seconds. A
 	// larger group is worth moving only if it holds enough data: the mean cost
 	// of its slots must be at least 1.5 times Problem.SlotPrice.
 	fewSlots = 500

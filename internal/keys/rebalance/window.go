@@ -122,7 +122,7 @@ func parseClock(text string) (c clock, ok bool) {
 	return c, errHour == nil && errMinute == nil && len(hour) <= 2 && len(minute) == 2 && m < 60 && c.minutes() <= 24*60
 }
 
-// maxIdleDays is how many days ahead Window.Next looks for the start of a
+// maxIdleDays is the number of days that Window.Next searches for the start of a
 // window.
 const maxIdleDays = 15
 

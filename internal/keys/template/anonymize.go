@@ -330,7 +330,7 @@ func setWord(pattern, text []byte) {
 	}
 }
 
-// epochDigits is how many leading digits of a Unix timestamp are kept, so that
+// epochDigits is the number of leading digits of a Unix timestamp that are kept, so that
 // the result is still a plausible timestamp.
 const epochDigits = 2
 

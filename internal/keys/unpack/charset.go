@@ -48,7 +48,7 @@ func detect(head []byte) (_ encoding.Encoding, markBytes int) {
 	return unmarked(head), 0
 }
 
-// fewestUnits is how many two-byte units a text without a byte-order mark needs
+// fewestUnits is the number of two-byte units that a text without a byte-order mark needs
 // in order to count as UTF-16. A shorter text may be a list of one-letter keys,
 // each with a zero byte after it.
 const fewestUnits = 8

@@ -17,7 +17,7 @@ const (
 	// clients.
 	busOffset = 10000
 	maxPort   = 65535
-	// freeTries is how many system-chosen ports Listen tries at most. A port that
+	// freeTries is the largest number of system-chosen ports that Listen tries. A port that
 	// is free on the first address may be in use on another one.
 	freeTries = 20
 	// acceptPause is the time to wait after a failed accept, for example when

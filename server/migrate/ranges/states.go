@@ -87,7 +87,7 @@ const (
 	CancelOrdered // an operator cancels the migration
 )
 
-// Action is what a state machine tells its caller to do.
+// Action is an instruction from a state machine to its caller.
 type Action uint8
 
 // The actions.

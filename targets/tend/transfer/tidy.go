@@ -58,7 +58,7 @@ func (c *copying) tidy(ctx context.Context, from Source) error {
 	return err
 }
 
-// fewKeys is how many keys may be missing without suggesting data loss,
+// fewKeys is the number of keys that may be missing without suggesting data loss,
 // provided that the source still has some keys.
 const fewKeys = 1000
 

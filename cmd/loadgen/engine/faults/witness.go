@@ -36,7 +36,7 @@ const (
 	// keeps for each part. Beyond that, a longer disruption replaces the
 	// shortest one.
 	maxDisruptions = 32
-	// maxKinds is how many error kinds, at most, a disruption counts
+	// maxKinds is the largest number of error kinds that a disruption counts
 	// separately.
 	maxKinds = 16
 )

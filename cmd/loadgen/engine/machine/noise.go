@@ -18,7 +18,7 @@ const (
 	// A Watch divides time into moments of this length. It marks each
 	// moment as disturbed or undisturbed.
 	momentNanos = 250_000
-	// keptMoments is how many moments a Watch remembers: the last two
+	// keptMoments is the number of moments that a Watch remembers: the last two
 	// seconds. An older moment counts as undisturbed.
 	keptMoments = 1 << 13
 	// wakeNanos is how long a waker thread sleeps.

@@ -19,7 +19,7 @@ type serverClock struct {
 	skipped int   // number of calls to the note method since the last measurement
 }
 
-// notedAtOnce is how many servers serverClock.note can measure on every call
+// notedAtOnce is the number of servers that serverClock.note can measure on every call
 // without taking too long. With more servers, it skips some calls. A waker
 // calls it before each sleep, so the result of serverClock.ran may then include
 // some time before the sleep.
