@@ -1,0 +1,27 @@
+// Package suite lets a test declare in which runs of scripts/test it takes part.
+// Only tests import it.
+package suite
+
+import "testing"
+
+// LongReason is what a test says when Long skips it. scripts/test counts such
+// tests apart from those that lack a program.
+const LongReason = "a long test, which -short leaves out"
+
+// Long skips the test under -short, as scripts/test runs it without --all.
+// Call it first in a test that takes more than about half a second of CPU time,
+// or waits for more than two seconds.
+func Long(t testing.TB) {
+	t.Helper()
+	if testing.Short() && !raceDetector {
+		t.Skip(LongReason)
+	}
+}
+
+// Race declares that goroutines share memory in this test, so that
+// scripts/test --all repeats it under the race detector. That run uses -short
+// for smaller inputs, and Long does not skip there.
+//
+// The call does nothing. scripts/test finds it in the source, so it must stand
+// in the Test function itself, outside of subtests and helpers.
+func Race(*testing.T) {}
