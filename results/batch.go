@@ -17,7 +17,7 @@ type groups struct {
 // groupOf returns the index of a request's group in groups.counts.
 func groupOf(e *request.Item) uint16 {
 	group := uint16(e.Op) << 2
-	if e.Write {
+	if e.Write || e.Lookups != 0 { // RecordBatch counts such lookups itself, so the group must count none
 		group |= 2
 	}
 	if e.Status == request.Miss {
@@ -55,10 +55,14 @@ func (r *Recorder) RecordBatch(worker int, b *request.Batch) {
 	r.settle(s)
 	a, g := &s.pending, &s.groups
 	a.bytesOut, a.bytesIn = 0, 0
+	var inspected reads
 	for i := range b.Items {
 		e := &b.Items[i]
 		a.bytesOut += int64(e.End - e.At)
 		a.bytesIn += int64(e.BytesIn)
+		if e.Lookups != 0 {
+			inspected.merge(lookedUp(e.Lookups, 1))
+		}
 		group := groupOf(e)
 		g.counts[group]++
 		if g.counts[group] == 1 {
@@ -74,6 +78,9 @@ func (r *Recorder) RecordBatch(worker int, b *request.Batch) {
 		a.bytesOut, a.bytesIn = 0, 0 // the first group has recorded all bytes of the batch
 	}
 	g.present = g.present[:0]
+	if inspected != (reads{}) {
+		s.read(s.segment(r.windows.segment(b.Due)), inspected)
+	}
 }
 
 // countBatch adds requests whose answers arrived together.

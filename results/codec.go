@@ -170,7 +170,7 @@ func (c *codec) kinds(kinds map[string]int64) {
 }
 
 func (c *codec) shard(s *shard) {
-	c.int(&s.requests, &s.errors, &s.sent, &s.bytesOut, &s.bytesIn, &s.atLeast, &s.reads.hits, &s.reads.misses, &s.lastAnswer)
+	c.int(&s.requests, &s.errors, &s.sent, &s.bytesOut, &s.bytesIn, &s.atLeast, &s.reads.hits, &s.reads.misses, &s.reads.undecided, &s.lastAnswer)
 	c.kinds(s.kinds)
 	if c.size(len(s.ops), maxStateOps) != len(s.ops) {
 		c.bad = true
@@ -195,7 +195,7 @@ func (c *codec) shard(s *shard) {
 		s.segment(segments - 1)
 	}
 	for _, segment := range s.segments {
-		c.int(&segment.requests, &segment.errors, &segment.reads.hits, &segment.reads.misses)
+		c.int(&segment.requests, &segment.errors, &segment.reads.hits, &segment.reads.misses, &segment.reads.undecided)
 		c.dist(segment.response)
 		c.redirects(&segment.redirects)
 	}
@@ -244,7 +244,7 @@ func (c *codec) series(t *series) {
 	}
 	c.coarse(t.total)
 	for _, s := range t.spans[:t.used] {
-		c.int(&s.succeeded, &s.errors, &s.redirected, &s.bytesOut, &s.bytesIn, &s.lag, &s.reads.hits, &s.reads.misses)
+		c.int(&s.succeeded, &s.errors, &s.redirected, &s.bytesOut, &s.bytesIn, &s.lag, &s.reads.hits, &s.reads.misses, &s.reads.undecided)
 		c.coarse(s.response)
 		for i := range c.size(len(s.ops), MaxSeriesOps) {
 			has := i < len(s.ops) && s.ops[i] != nil

@@ -224,9 +224,10 @@ type Totals struct {
 	Succeeded      int64            `json:"succeeded"` // answered without an error; these count as throughput
 	Errors         int64            `json:"errors"`    // all other requests
 	ErrorKinds     map[string]int64 `json:"error_kinds"`
-	Hits           int64            `json:"hits"`      // reads that found their key
-	Misses         int64            `json:"misses"`    // reads that found no key
-	HitRatio       *float64         `json:"hit_ratio"` // share of reads that found their key; null: there were no reads
+	Hits           int64            `json:"hits"`                // keys that were read and existed
+	Misses         int64            `json:"misses"`              // keys that were read and did not exist
+	Undecided      int64            `json:"undecided,omitempty"` // keys that were read, with an answer that fits a hit and a miss
+	HitRatio       *float64         `json:"hit_ratio"`           // share of hits; null: no reads, too many undecided, or the servers disagree
 	Unknown        int64            `json:"unknown"`
 	Seconds        float64          `json:"seconds"`     // from the first request's due time to the last answer
 	OpsPerSec      float64          `json:"ops_per_sec"` // Succeeded / Seconds

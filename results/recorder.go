@@ -169,15 +169,11 @@ func (r *Recorder) settle(s *shard) {
 	}
 	switch q.Status {
 	case request.OK:
-		if !q.Write {
-			s.read(segment, reads{hits: n})
-		}
+		s.read(segment, readsOf(q, n))
 		s.answered(q, n)
 	case request.Miss:
 		op.misses += n
-		if !q.Write {
-			s.read(segment, reads{misses: n})
-		}
+		s.read(segment, readsOf(q, n))
 		s.answered(q, n)
 	case request.Failed:
 		if !q.Unreached() {
@@ -225,7 +221,7 @@ func (a *requestGroup) accepts(q *request.Request) bool {
 	f := &a.q
 	return a.n > 0 && q.Done == f.Done && q.Due == f.Due && q.Written == f.Written && q.Ready == f.Ready &&
 		q.Op == f.Op && q.Status == f.Status && q.Node == f.Node && q.Write == f.Write &&
-		q.Err == f.Err && !q.Redirected() && !f.Redirected()
+		q.Lookups == f.Lookups && q.Err == f.Err && !q.Redirected() && !f.Redirected()
 }
 
 func (a *requestGroup) begin(q *request.Request) {

@@ -174,14 +174,13 @@ func (p *pacingShard) merge(from *pacingShard) {
 }
 
 func (r *Recorder) totals(m *shard, seconds float64) Totals {
-	response, service, misses := newDist(), newDist(), int64(0)
+	response, service := newDist(), newDist()
 	for i := range m.ops {
 		if r.isFill(request.Op(i)) {
 			continue
 		}
 		response.merge(m.ops[i].response)
 		service.merge(m.ops[i].service)
-		misses += m.ops[i].misses
 	}
 	t := Totals{
 		Requests:       m.requests,
@@ -190,7 +189,8 @@ func (r *Recorder) totals(m *shard, seconds float64) Totals {
 		ErrorKinds:     maps.Clone(m.kinds),
 		Hits:           m.reads.hits,
 		HitRatio:       m.reads.ratio(),
-		Misses:         misses,
+		Misses:         m.reads.misses,
+		Undecided:      m.reads.undecided,
 		Unknown:        m.kinds[request.Unknown.String()],
 		AtLeast:        m.atLeast,
 		Seconds:        max(0, seconds),

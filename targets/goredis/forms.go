@@ -3,6 +3,7 @@ package goredis
 import (
 	"context"
 	"errors"
+	"math"
 
 	"github.com/redis/go-redis/v9"
 
@@ -33,6 +34,7 @@ func (c *logicalClient) transact(ctx context.Context, r *request.Request) error 
 	if r.Status.Succeeded() {
 		r.Status, r.BytesIn = request.OK, payloadBytes(values)
 		checkAnswer(r, values)
+		c.inspect(r, values)
 	}
 	c.run.record(c.number, r)
 	return nil
@@ -90,16 +92,30 @@ func checkAnswer(r *request.Request, value any) {
 	if r.Form.Check == nil {
 		return
 	}
-	if class := r.Form.Check(r, appendValue(nil, value)); class != "" {
+	if class := r.Form.Check(r, appendValue(nil, value, math.MaxInt)); class != "" {
 		r.Status, r.Err = request.Failed, class
 	}
 }
 
-// appendValue appends the RESP encoding of a value from go-redis to dst.
-func appendValue(dst []byte, value any) []byte {
+// inspectedBytes is the length to which inspect cuts strings. It is enough to
+// tell "none" from the name of a type.
+const inspectedBytes = 8
+
+// inspect sets the lookups of a request that succeeded.
+func (c *logicalClient) inspect(r *request.Request, value any) {
+	if request.Plain(r.Frame) || !r.Status.Succeeded() {
+		return
+	}
+	c.answer = appendValue(c.answer[:0], value, inspectedBytes)
+	c.inspector.Inspect(r, c.answer)
+}
+
+// appendValue appends the RESP encoding of a value from go-redis to dst. It cuts
+// strings after longest bytes.
+func appendValue(dst []byte, value any, longest int) []byte {
 	switch v := value.(type) {
 	case string:
-		return resp.AppendBulk(dst, v)
+		return resp.AppendBulk(dst, v[:min(len(v), longest)])
 	case int64:
 		return resp.AppendInt(dst, v)
 	case bool:
@@ -109,13 +125,13 @@ func appendValue(dst []byte, value any) []byte {
 	case []any:
 		dst = resp.AppendArray(dst, len(v))
 		for _, element := range v {
-			dst = appendValue(dst, element)
+			dst = appendValue(dst, element, longest)
 		}
 		return dst
 	case map[any]any:
 		dst = resp.AppendArray(dst, 2*len(v))
 		for key, element := range v {
-			dst = appendValue(appendValue(dst, key), element)
+			dst = appendValue(appendValue(dst, key, longest), element, longest)
 		}
 		return dst
 	case error:

@@ -18,6 +18,9 @@ type logicalClient struct {
 	number   int
 	requests []*request.Request // reused for each batch; its length is the load's Pipeline
 	freeAt   int64              // time at which the last batch ended
+
+	inspector request.Inspector
+	answer    []byte // memory for the answer that the inspector reads
 }
 
 func newLogicalClient(r *run, number int) *logicalClient {
@@ -164,6 +167,7 @@ func (c *logicalClient) send(ctx context.Context, batch []*request.Request) erro
 		if err := c.settleForm(ctx, cmd); err != nil {
 			return err
 		}
+		c.inspect(cmd.request, cmd.Val())
 		c.run.record(c.number, cmd.request)
 	}
 	for _, r := range batch {

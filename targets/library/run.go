@@ -46,6 +46,8 @@ type run struct {
 	words        [][]byte
 	buffer       []byte
 	polling      []unix.PollFd
+
+	inspector request.Inspector
 }
 
 // Run sends one phase. Timestamps in outcomes and in the tally are relative to
@@ -380,9 +382,26 @@ func (r *run) settle(p *process, index int, a *answer, now int64) (again bool, e
 		r.quotes.Note(q.Err, string(a.text))
 		r.reachability.Suspect()
 	}
+	r.inspect(q, a)
 	r.record(q)
 	return r.refill(p, index, now)
 }
+
+// inspect sets the lookups of a request that succeeded. Unless the driver
+// forwards replies, all that is known of a reply is whether it was null.
+func (r *run) inspect(q *request.Request, a *answer) {
+	switch {
+	case request.Plain(q.Frame) || !q.Status.Succeeded():
+	case a.ending == endedNull:
+		r.inspector.Inspect(q, nullReply)
+	case r.options.Settings.Replies:
+		r.inspector.Inspect(q, a.text)
+	default:
+		r.inspector.Inspect(q, nil)
+	}
+}
+
+var nullReply = resp.AppendNull(nil, 2)
 
 // refill gives the driver the write that follows a cache miss. It returns false
 // if there is no such write.

@@ -58,6 +58,7 @@ func (c *core) checkAnswer(f *flight, reply *resp.Reply) {
 // beforeWait handles the reply of a write that is followed by a WAIT. The reply
 // to WAIT comes next.
 func (c *core) beforeWait(f *flight, reply *resp.Reply) {
+	c.inspector.Inspect(&f.Request, reply.Raw)
 	if reply.Kind == resp.Null {
 		f.Status = request.Miss
 		return

@@ -207,6 +207,9 @@ func (c *core) bundleAnswers(k *conn, data []byte, now int64) (consumed int) {
 		}
 		e := &b.all[at]
 		e.BytesIn, e.Status = int32(min(size, math.MaxInt32)), status
+		if frame := b.Frames[e.At:e.End]; !request.Plain(frame) {
+			e.Lookups, e.Status = c.inspector.Outcome(frame, e.Write, status, data[consumed-size:consumed])
+		}
 		at++
 	}
 	k.firstAt = 0

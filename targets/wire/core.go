@@ -53,19 +53,20 @@ type core struct {
 	greeting greeting
 	book     *addressBook
 
-	nodes    []*node // indexed as in the address book
-	conns    []*conn // indexed by id
-	known    map[string]int32
-	owners   []int16       // owner of each slot; nil: standalone
-	readers  []readers     // by owner; nil: owners answer all reads
-	alone    int16         // standalone: the node that receives all requests
-	primary  func() string // standalone: returns the current primary; nil: it never changes
-	count    slot.Count
-	shift    uint // right shift from a protocol slot to a target slot, if the target has fewer slots
-	classes  errorClasses
-	pool     flightPool
-	bundles  *bundle // unused bundles
-	answered answerPattern
+	nodes     []*node // indexed as in the address book
+	conns     []*conn // indexed by id
+	known     map[string]int32
+	owners    []int16       // owner of each slot; nil: standalone
+	readers   []readers     // by owner; nil: owners answer all reads
+	alone     int16         // standalone: the node that receives all requests
+	primary   func() string // standalone: returns the current primary; nil: it never changes
+	count     slot.Count
+	shift     uint // right shift from a protocol slot to a target slot, if the target has fewer slots
+	classes   errorClasses
+	pool      flightPool
+	bundles   *bundle // unused bundles
+	answered  answerPattern
+	inspector request.Inspector
 
 	// Work for the caller, which empties these lists.
 	dial    []*conn

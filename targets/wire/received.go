@@ -9,6 +9,10 @@ import (
 	"slotbench/targets"
 )
 
+// emptyBulkBytes is the size of an empty string in RESP. A read that is answered
+// with a longer string has found its key.
+const emptyBulkBytes = len("$0\r\n\r\n")
+
 // received handles data from a connection's socket. It returns the number of
 // bytes that it has handled: everything except an incomplete reply at the end.
 // In the next call, data must begin with these remaining bytes.
@@ -27,7 +31,7 @@ func (c *core) received(k *conn, data []byte, now int64) (consumed int) {
 	for consumed < len(data) {
 		if k.head != k.sent && k.state == connOpen {
 			f := k.at(k.head)
-			if size := k.reader.Bulk(data[consumed:]); size > 0 && !f.skip && f.Form == nil {
+			if size := k.reader.Bulk(data[consumed:]); size > emptyBulkBytes && !f.skip && !f.Write && f.Form == nil {
 				consumed += size
 				k.head++
 				c.heard(k, now)
@@ -103,6 +107,9 @@ func (c *core) answer(k *conn, reply *resp.Reply, first, now int64) {
 		if f.Form != nil {
 			c.checkAnswer(f, reply)
 		}
+	}
+	if !request.Plain(f.Frame) && f.Status.Succeeded() && f.Lookups == 0 { // beforeWait may have set the lookups
+		c.inspector.Inspect(&f.Request, reply.Raw)
 	}
 	c.settle(k, f, len(reply.Raw), first, now)
 }

@@ -27,6 +27,7 @@ type Item struct {
 	KeyLen  uint32
 	BytesIn int32
 	Nth     uint32 // the request's Seq minus the batch's
+	Lookups Lookups
 	Slot    slot.Slot
 	Op      Op
 	Write   bool
@@ -91,7 +92,7 @@ func (b *Batch) Request(i int) *Request {
 	r.Frame, r.KeyAt, r.KeyLen = b.Frames[e.At:e.End:e.End], int(e.KeyAt), int(e.KeyLen)
 	r.Due, r.Form = b.Due, nil
 	r.Outcome = Outcome{
-		Status: e.Status, Node: b.Node, BytesIn: e.BytesIn,
+		Status: e.Status, Node: b.Node, BytesIn: e.BytesIn, Lookups: e.Lookups,
 		Ready: b.Ready, Written: b.Written, FirstByte: b.FirstByte, Done: b.Done,
 	}
 	return r

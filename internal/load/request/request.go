@@ -66,7 +66,7 @@ type Status uint8
 // The ways in which a request ends.
 const (
 	OK       Status = iota // answered; a read found its key
-	Miss                   // answered with null: the key does not exist
+	Miss                   // answered with null, or a read found none of its keys
 	Failed                 // answered with an error, which Outcome.Err holds
 	TimedOut               // no answer within the timeout
 	Unknown                // the connection was lost after the write; the server may have run the command
@@ -87,18 +87,19 @@ func (s Status) Succeeded() bool { return s == OK || s == Miss }
 // Outcome is the result of a request.
 type Outcome struct {
 	Status    Status
-	Node      int16  // index of the node that answered last, or -1
-	Moved     uint8  // number of MOVED answers
-	Ask       uint8  // number of ASK answers
-	TryAgain  uint8  // number of TRYAGAIN answers
-	Sent      uint8  // number of times that a client library wrote the request; 0 means unknown
-	Err       string // first word of the error, or ""; never aliases a buffer
-	Taken     int64  // when a client library was called with the request; 0 if the driver uses none
-	Ready     int64  // when the driver began to handle the request; Ready-Due is the driver's own delay
-	Written   int64  // when the request's bytes were last given to the kernel
-	FirstByte int64  // when the first byte of the answer was read
-	Done      int64  // when the answer was complete, or when the driver gave up
-	BytesIn   int32  // size of the answer
+	Node      int16   // index of the node that answered last, or -1
+	Moved     uint8   // number of MOVED answers
+	Ask       uint8   // number of ASK answers
+	TryAgain  uint8   // number of TRYAGAIN answers
+	Sent      uint8   // number of times that a client library wrote the request; 0 means unknown
+	Err       string  // first word of the error, or ""; never aliases a buffer
+	Taken     int64   // when a client library was called with the request; 0 if the driver uses none
+	Ready     int64   // when the driver began to handle the request; Ready-Due is the driver's own delay
+	Written   int64   // when the request's bytes were last given to the kernel
+	FirstByte int64   // when the first byte of the answer was read
+	Done      int64   // when the answer was complete, or when the driver gave up
+	BytesIn   int32   // size of the answer
+	Lookups   Lookups // the keys that the request read
 }
 
 // Redirected reports whether the request was sent more than once, because of a
