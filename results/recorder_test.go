@@ -128,7 +128,7 @@ func TestResultAgainstBruteForce(t *testing.T) {
 		service += float64(q.ServiceNanos()) / 1e3
 		succeeded++
 		switch {
-		case q.Status == request.Miss:
+		case q.Status == request.Miss && !q.Write:
 			misses++
 		case !q.Write:
 			hits++
