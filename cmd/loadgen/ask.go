@@ -8,9 +8,11 @@ import (
 	"io"
 	"os"
 	"strings"
+	"time"
 
 	"slotbench/cmd/loadgen/engine"
 	"slotbench/internal/text/human"
+	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
 
@@ -48,7 +50,37 @@ func (o *targetOptions) askUse(ctx context.Context) (found inUse, err error) {
 		}
 		found.perSec += max(0, nodes.ParseInfo(info).Int("instantaneous_ops_per_sec"))
 	}
-	return found, nil
+	if found.perSec < busyServer {
+		return found, nil
+	}
+	// The servers' own rate is the mean of the last seconds, which may be those
+	// of a run that has ended. Only their counters show what goes on now.
+	began := time.Now()
+	if err := nodes.Pause(ctx, useSample); err != nil {
+		return found, err
+	}
+	later, err := cluster.Stats(ctx)
+	if err == nil {
+		found.perSec = othersPerSec(stats, later, time.Since(began))
+	}
+	return found, err
+}
+
+// useSample is the time for which askUse counts the commands of a target that
+// seems busy.
+const useSample = 400 * time.Millisecond
+
+// othersPerSec returns the rate of commands on the primaries between two
+// readings of their statistics, without those that askUse sent.
+func othersPerSec(before, after []targets.NodeStats, elapsed time.Duration) int64 {
+	const own = 2 // INFO twice
+	commands := int64(0)
+	for i, node := range before[:min(len(before), len(after))] {
+		if !node.Replica && node.Commands >= 0 {
+			commands += max(0, after[i].Commands-node.Commands-own)
+		}
+	}
+	return int64(float64(commands) / elapsed.Seconds())
 }
 
 // warning returns a warning for a target that others use, or "" if nobody does.
