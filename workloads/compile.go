@@ -87,6 +87,7 @@ func (s *Spec) Compile(o Options) (*Workload, error) {
 		return nil, fmt.Errorf("workload %s: inserts and sequential keys are divided among the streams; set Options.Streams to their number", s.Name)
 	}
 	w.compileOperations()
+	w.compileLives()
 	return w, nil
 }
 

@@ -31,6 +31,7 @@ type family struct {
 	hashFrom, hashTo int
 
 	popularity popularity
+	lives      *lives // nil if the preload gives the keys no time to live
 }
 
 // maxTagTries limits how many tags slotTag tries when it looks for one in a

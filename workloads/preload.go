@@ -18,6 +18,7 @@ type preload struct {
 	// total and written count the elements of a collection that is too large for
 	// one request.
 	total, written int64
+	ratePerSec     float64 // of the load that follows; 0: unknown
 }
 
 // preloadElements is the largest number of elements in one request of the
@@ -31,13 +32,23 @@ const preloadElements = 512
 // operation in Ops and the stream request.PreloadStream. A request's sequence
 // number is its key's number, counted from 1. The source ends after the last
 // key.
-func (w *Workload) Preload(part, parts int) request.Source {
+//
+// If the workload's writes give keys a time to live, each of these keys is at a
+// random point of its life. A collection is then written in a transaction with
+// PEXPIRE.
+func (w *Workload) Preload(part, parts int) request.Source { return w.PreloadFor(0, part, parts) }
+
+// PreloadFor is Preload for a load whose rate is known. It gives the keys the
+// lives that they would have after a long time at that rate. A key that would
+// have expired gets one millisecond.
+func (w *Workload) PreloadFor(ratePerSec float64, part, parts int) request.Source {
 	if part < 0 || part >= parts {
 		panic(fmt.Sprintf("workloads: preload part %d is out of range for %d parts", part, parts))
 	}
 	return &preload{
 		writer: writer{w: w, stream: request.PreloadStream},
 		next:   int64(part), step: int64(parts),
+		ratePerSec: ratePerSec,
 	}
 }
 
@@ -58,9 +69,17 @@ func (s *preload) Next(r *request.Request) bool {
 	}
 	r.Op, r.Write, r.Stream, r.Seq, r.Form = s.w.preloadOp(), true, s.stream, s.seq, nil
 	s.frame = r.Frame[:0]
-	if f.elements.kind == String || f.elements.kind == Bitmap {
+	life := s.life(f, n)
+	isString := f.elements.kind == String || f.elements.kind == Bitmap
+	switch {
+	case isString && life == forever:
 		s.frame = append(s.frame, setHead...)
-	} else {
+	case isString:
+		s.frame = append(s.frame, expiringSetHead...)
+	case life == forever:
+		s.begin(f)
+	default:
+		s.frame = append(s.frame, multi...)
 		s.begin(f)
 	}
 	r.KeyAt, r.Slot = s.key(f, n, tag, member)
@@ -73,6 +92,9 @@ func (s *preload) Next(r *request.Request) bool {
 	default:
 		s.fill(f, r)
 	}
+	if life != forever {
+		s.expire(r, life, isString)
+	}
 	r.Frame = s.frame
 	s.frame = nil
 	if s.written >= s.total {
@@ -80,6 +102,38 @@ func (s *preload) Next(r *request.Request) bool {
 		s.written, s.total = 0, 0
 	}
 	return true
+}
+
+// life returns the time that key n of a family has left to live. It has its own
+// generator, so that the key's value does not depend on it.
+func (s *preload) life(f *family, n int64) time.Duration {
+	if f.lives == nil {
+		return forever
+	}
+	random := newRandom(s.w.seed, forLives, uint64(f.first+n))
+	return f.lives.remaining(&random, n, s.ratePerSec)
+}
+
+// expiringCollection is the form of MULTI, a write, PEXPIRE and EXEC.
+var expiringCollection = &request.Form{
+	Answers: 4,
+	Check:   func(r *request.Request, raw []byte) string { return checkExec(r, raw, make([]check, 2)) },
+}
+
+// expire ends a frame with the time to live of its key.
+func (s *preload) expire(r *request.Request, life time.Duration, isString bool) {
+	millis := uint64(max(1, life.Milliseconds()))
+	if isString {
+		s.frame = resp.AppendBulk(s.frame, "PX")
+		s.number(millis)
+		return
+	}
+	s.array(3)
+	s.frame = resp.AppendBulk(s.frame, "PEXPIRE")
+	s.frame = resp.AppendBulk(s.frame, s.frame[r.KeyAt:r.KeyAt+r.KeyLen])
+	s.number(millis)
+	s.frame = append(s.frame, exec...)
+	r.Form = expiringCollection
 }
 
 // current returns the family of the next key to preload, or nil at the end.

@@ -24,6 +24,7 @@ const (
 	forScatter
 	forKeySizes
 	forReceivers
+	forLives
 )
 
 // newRandom returns the generator for the given seed, purpose and number.

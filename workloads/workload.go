@@ -38,6 +38,9 @@ func (w *Workload) Commands() []string {
 			names = append(names, "SET")
 		default:
 			names = append(names, preloadNames[f.elements.kind])
+			if f.lives != nil {
+				names = append(names, "EXEC", "MULTI", "PEXPIRE")
+			}
 		}
 	}
 	for i := range w.programs {

@@ -110,7 +110,7 @@ func generateKeys(f *profile.Fitted, w *workloads.Workload) *generated {
 	}
 	source := w.Preload(0, int(max(1, w.Keys()/sampledKeys)))
 	for r, left := (request.Request{}), sampledBytes; left > 0 && source.Next(&r); left -= len(r.Frame) {
-		if !bytes.HasPrefix(r.Frame, []byte("*3\r\n$3\r\nSET\r\n")) {
+		if !bytes.HasPrefix(r.Frame[len("*3\r\n"):], []byte("$3\r\nSET\r\n")) { // with or without a time to live
 			continue
 		}
 		family := f.Of[familyOf(names, r.Frame[r.KeyAt:r.KeyAt+r.KeyLen])]

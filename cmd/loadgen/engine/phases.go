@@ -33,6 +33,9 @@ func (e *engine) preload(ctx context.Context) error {
 		return nil
 	}
 	parts := recipe{Preload: true, Streams: e.preloaders(), Rate: e.preloadRate(), Arrival: workloads.Constant}
+	if len(e.Phases) == 0 && !e.FillMisses { // otherwise e.rate is not the rate at which keys are written
+		parts.SteadyRate = e.rate
+	}
 	load := e.loadOf(parts, parts.Streams, preloadPipeline)
 	load.Fills = true
 	phase, err := e.unmeasured(ctx, phasePreload, e.Workload.Preloaded(), load)
@@ -62,7 +65,7 @@ func (e *engine) countPreloaded(ctx context.Context) error {
 		tell = e.note // the target is used as a cache, which may drop keys
 	}
 	held, want := totalKeys(stats), e.present+e.Workload.Preloaded()+int64(len(e.lockedKeys()))
-	if held != want {
+	if held > want || held < want && !e.Workload.PreloadExpires() {
 		tell("after the preload the nodes hold %d keys, not %d", held, want)
 	}
 	e.evictions(stats, func(node targets.NodeStats, keys int64) {

@@ -13,8 +13,10 @@ import (
 // streams among themselves.
 type recipe struct {
 	Preload bool // use the preload's streams instead of the workload's
-	First   int  // index of the first stream
-	Streams int  // number of streams on all machines
+	// SteadyRate is the rate of the load that follows a preload; 0: unknown.
+	SteadyRate float64
+	First      int // index of the first stream
+	Streams    int // number of streams on all machines
 	// Measured is the number of streams in the measurement. It matters if
 	// the workload gives each stream its own keys.
 	Measured int
@@ -87,7 +89,7 @@ func (m *streamMaker) streams(r *recipe, index, agents int) ([]request.Stream, e
 // requests as the measurement.
 func (m *streamMaker) source(r *recipe, i int) request.Source {
 	if r.Preload {
-		return m.workload.Preload(i, r.Streams)
+		return m.workload.PreloadFor(r.SteadyRate, i, r.Streams)
 	}
 	i += r.First
 	if m.workload.DealsOut() {

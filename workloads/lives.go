@@ -1,0 +1,217 @@
+package workloads
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/keyspec"
+)
+
+// This file finds the time that a preloaded key has left to live. The keys
+// should be as a load would leave them that has run for a long time. If the
+// rate of the load is known, the last writes of each key are simulated. If it
+// is not, each key is at a random point of its life.
+
+const (
+	// forever is the remaining life of a key without a time to live.
+	forever = time.Duration(1<<63 - 1)
+	// simulatedWrites is the number of writes that are simulated for a key.
+	simulatedWrites = 16
+	// maxWeighedKeys is the size of the largest family whose keys get their own
+	// rates of writes; each takes 8 bytes.
+	maxWeighedKeys = 1 << 24
+	// maxLifeDraws limits the draws for one key in lives.anyMoment.
+	maxLifeDraws = 64
+)
+
+// lifeChange is the effect of one command on the life of its key.
+type lifeChange struct {
+	ifAbsent, ifPresent bool      // whether it acts on a missing key, which it creates, and on an existing key
+	ttl                 *lifetime // the life that it gives; nil: forever
+}
+
+// lives describes the operations that change the lives of one family's keys.
+type lives struct {
+	changes [][]lifeChange // for each operation, in the order of its commands
+	choice  choice         // draws an operation
+	share   float64        // number of these operations for each request of the workload
+	longest time.Duration
+	creates bool             // some operation creates missing keys
+	shares  func() []float64 // popularity of each key; it returns nil if that is unknown
+}
+
+// compileLives sets the lives of the preloaded families whose keys get a time to
+// live from some operation.
+func (w *Workload) compileLives() {
+	for i := range w.families {
+		f := &w.families[i]
+		l := &lives{}
+		var weights []float64
+		for j := range w.picks {
+			if changes := w.lifeChanges(&w.picks[j], i); len(changes) > 0 && w.weights[j] > 0 {
+				l.add(changes)
+				weights = append(weights, w.weights[j])
+			}
+		}
+		if l.longest == 0 || f.absent || w.spec.StartEmpty {
+			continue
+		}
+		l.choice = newChoice(weights)
+		l.share = lists.Sum(weights)
+		l.shares = sync.OnceValue(func() []float64 {
+			if f.keys > maxWeighedKeys {
+				return nil
+			}
+			return f.popularity.probabilities()
+		})
+		f.lives = l
+	}
+}
+
+func (l *lives) add(changes []lifeChange) {
+	l.changes = append(l.changes, changes)
+	for _, c := range changes {
+		l.creates = l.creates || c.ifAbsent
+		if c.ttl != nil {
+			l.longest = max(l.longest, c.ttl.high)
+		}
+	}
+}
+
+// lifeChanges returns what an operation does to the life of a key in a family.
+// Inserts do nothing, since they write other keys.
+func (w *Workload) lifeChanges(p *pick, family int) (changes []lifeChange) {
+	for _, program := range w.programsOf(p) {
+		for i := range program.calls {
+			call := &program.calls[i]
+			if c := call.lifeChange(); !program.insert && call.familyOr(p.family) == family && (c.ifAbsent || c.ifPresent) {
+				changes = append(changes, c)
+			}
+		}
+	}
+	return changes
+}
+
+// lifeChange returns the effect of a command on the life of its key. What a
+// script does is unknown, so it has none.
+func (p *callProgram) lifeChange() lifeChange {
+	switch p.verb {
+	case "SET":
+		ttl := p.keyTTL()
+		return lifeChange{ifAbsent: p.option("XX") < 0, ifPresent: p.option("NX") < 0 && p.option("KEEPTTL") < 0, ttl: ttl}
+	case "SETEX", "PSETEX", "MSET", "GETSET":
+		return lifeChange{ifAbsent: true, ifPresent: true, ttl: p.keyTTL()}
+	case "EXPIRE", "PEXPIRE", "GETEX":
+		ttl := p.keyTTL()
+		return lifeChange{ifPresent: ttl != nil || p.option("PERSIST") >= 0, ttl: ttl}
+	case "PERSIST":
+		return lifeChange{ifPresent: true}
+	}
+	known := keyspec.Named(p.verb)
+	return lifeChange{ifAbsent: known != nil && known.Makes()}
+}
+
+// option returns the index of the step that writes a word, or -1.
+func (p *callProgram) option(word string) int {
+	return slices.IndexFunc(p.steps, func(s step) bool { return s.kind == argText && strings.EqualFold(s.word, word) })
+}
+
+// keyTTL returns the time to live that a command sets, whether the operation's
+// ttl gives it or a number in the command. It returns nil if there is none.
+func (p *callProgram) keyTTL() *lifetime {
+	if p.ttl != nil {
+		return p.ttl
+	}
+	at, unit := 1, time.Second // the number follows the key or an option
+	switch {
+	case p.verb == "SETEX" || p.verb == "EXPIRE":
+	case p.verb == "PSETEX" || p.verb == "PEXPIRE":
+		unit = time.Millisecond
+	case p.option("EX") >= 0:
+		at = p.option("EX") + 1
+	case p.option("PX") >= 0:
+		at, unit = p.option("PX")+1, time.Millisecond
+	default:
+		return nil
+	}
+	if at >= len(p.steps) {
+		return nil
+	}
+	low, span := p.steps[at].low, p.steps[at].span
+	if p.steps[at].kind == argText {
+		low, _ = strconv.ParseUint(p.steps[at].word, 10, 64) // what is no number gives no time to live
+	}
+	if low+span == 0 || low+span > uint64(MaxTTL/unit) {
+		return nil
+	}
+	return &lifetime{low: time.Duration(low) * unit, high: time.Duration(low+span) * unit}
+}
+
+// remaining returns the time that key n has left to live, or forever. It is 0
+// if the key has expired. ratePerSec is the rate of the whole load, or 0 if that
+// is unknown.
+func (l *lives) remaining(r *random, n int64, ratePerSec float64) time.Duration {
+	left := l.anyMoment(r)
+	if ratePerSec <= 0 || !l.creates || l.shares() == nil { // if nothing creates keys, a long load would leave none
+		return left
+	}
+	meanGap := float64(time.Second) / (ratePerSec * l.share * l.shares()[n])
+	for range simulatedWrites {
+		left = l.write(r, left)
+		if gap := r.exponential() * meanGap; left != forever {
+			left -= time.Duration(min(gap, float64(left)))
+		}
+	}
+	return left
+}
+
+// write returns the life of a key after a random operation.
+func (l *lives) write(r *random, left time.Duration) time.Duration {
+	for _, c := range l.changes[l.choice.draw(r)] {
+		switch {
+		case left <= 0 && !c.ifAbsent, left > 0 && !c.ifPresent:
+		case c.ttl == nil:
+			left = forever
+		default:
+			left = time.Duration(c.ttl.draw(r, time.Millisecond)) * time.Millisecond
+		}
+	}
+	return left
+}
+
+// anyMoment returns the remaining life of an existing key at a random moment. A
+// long life is more likely to include that moment than a short one.
+func (l *lives) anyMoment(r *random) time.Duration {
+	const unchanged = forever - 1
+	life := time.Duration(0)
+	for range maxLifeDraws {
+		drawn := l.write(r, unchanged)
+		if drawn == unchanged { // the operation acts only on missing keys
+			if drawn = l.write(r, 0); drawn == forever || drawn == 0 {
+				continue
+			}
+		}
+		if drawn == forever && life == 0 {
+			return forever
+		}
+		if drawn != forever {
+			life = drawn
+			if left := 1 + time.Duration(r.below(uint64(l.longest))); left <= life {
+				return left
+			}
+		}
+	}
+	if life == 0 {
+		life = l.longest
+	}
+	return 1 + time.Duration(r.below(uint64(life)))
+}
+
+// PreloadExpires reports whether the preload gives keys a time to live.
+func (w *Workload) PreloadExpires() bool {
+	return slices.ContainsFunc(w.families, func(f family) bool { return f.lives != nil })
+}

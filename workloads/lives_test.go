@@ -1,0 +1,66 @@
+package workloads
+
+import (
+	"math"
+	"strconv"
+	"testing"
+
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
+)
+
+// preloadedLives returns the share of keys that live longer than a millisecond,
+// and their mean remaining life in seconds. A key without an end counts as +Inf.
+func preloadedLives(t *testing.T, w *Workload, ratePerSec float64) (alive, meanSeconds float64) {
+	t.Helper()
+	var r request.Request
+	for source := w.PreloadFor(ratePerSec, 0, 1); source.Next(&r); {
+		millis := math.Inf(1)
+		for rest := r.Frame; len(rest) > 0; {
+			args, size, err := new(resp.CommandReader).Next(rest, nil)
+			if err != nil || size == 0 {
+				t.Fatalf("%q: %v", r.Frame, err)
+			}
+			if string(args[0]) == "PEXPIRE" || string(args[0]) == "SET" && len(args) == 5 {
+				millis, _ = strconv.ParseFloat(string(args[len(args)-1]), 64)
+			}
+			rest = rest[size:]
+		}
+		if millis > 1 {
+			alive++
+			meanSeconds += millis / 1000
+		}
+	}
+	return alive / float64(w.Keys()), meanSeconds / alive
+}
+
+func TestThePreloadLeavesTheSteadyState(t *testing.T) {
+	const keys = 5000
+	// With one write in 10 s for each key, and a life of 10 s:
+	alive, left := 1-math.Exp(-1), 10/(1-math.Exp(-1))-10
+	for name, c := range map[string]struct {
+		kind              Type
+		op                Mix
+		rate, alive, left float64
+	}{
+		"unknown rate":     {String, Mix{Command: "SET", TTL: "10s"}, 0, 1, 5},
+		"two lives":        {String, Mix{Command: "SET", TTL: "10s:1,30s:1"}, 0, 1, 12.5},
+		"known rate":       {String, Mix{Command: "SET", TTL: "10s"}, keys / 10, alive, left},
+		"literal":          {String, Mix{Command: "SET {key} {value} EX 10"}, keys / 10, alive, left},
+		"only if absent":   {String, Mix{Command: "SET {key} {value} NX PX 10000"}, keys / 10, 0.5, 5},
+		"nothing creates":  {String, Mix{Command: "GETEX", TTL: "10s"}, 1, 1, 5},
+		"hash with EXPIRE": {Hash, Mix{Steps: []Step{{Command: "HSET"}, {Command: "EXPIRE", TTL: "10s"}}}, 2 * keys / 10, alive, left},
+	} {
+		spec := Spec{Name: "w", Keys: keys, Families: []Family{{Name: "k", Key: "k:%d", Type: c.kind}}, Operations: []Mix{c.op}}
+		if c.kind == Hash {
+			spec.Families[0].Elements = "2"
+		}
+		w, err := spec.Compile(Options{Seed: 1})
+		if err != nil {
+			t.Fatal(name, err)
+		}
+		if alive, left := preloadedLives(t, w, c.rate); math.Abs(alive-c.alive) > 0.025 || math.Abs(left/c.left-1) > 0.05 {
+			t.Errorf("%s: %.3f of the keys live, for %.2f s; want %.3f, %.2f s", name, alive, left, c.alive, c.left)
+		}
+	}
+}
