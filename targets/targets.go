@@ -176,6 +176,10 @@ type NodeStats struct {
 	FullSyncs      int64  // full synchronisations of replicas since the node started
 	AOFRewrites    int64  // rewrites of the append-only file since the node started
 	Rejected       int64  // connections rejected since the node started
+	Accepted       int64  // connections accepted since the node started
+	Hits           int64  // keys that reads found since the node started
+	Misses         int64  // keys that reads did not find
+	Expiring       int64  // keys that have a time to live
 }
 
 // SlotStats holds the figures that a node reports for one slot that it serves.

@@ -24,6 +24,8 @@ func figuresTable(rec *results.Record) *human.Table {
 	t.Add("p99 latency", latencyText(rec.Totals.Response, rec.Totals.Response.P99), latencySentence(rec))
 	if hasMisses(rec) {
 		t.Add("hit ratio", human.Percent(*rec.Totals.HitRatio), hitsSentence(rec))
+	} else if row := unknownHitsRow(rec); row != nil {
+		t.Add(row...)
 	}
 	if len(rec.Migrations) > 0 {
 		m := worstMigration(rec.Migrations)

@@ -38,12 +38,15 @@ func (f Info) Int(name string) int64 {
 }
 
 // Keys returns the number of keys in all databases.
-func (f Info) Keys() int64 {
+func (f Info) Keys() int64 { return f.inDatabases("keys") }
+
+// inDatabases returns the sum of a count over all databases.
+func (f Info) inDatabases(count string) int64 {
 	keys := int64(0)
 	for name, value := range f {
 		number, isDB := strings.CutPrefix(name, "db")
 		if _, err := strconv.ParseUint(number, 10, 16); isDB && err == nil {
-			keys += max(0, subfields(value).Int("keys"))
+			keys += max(0, subfields(value).Int(count))
 		}
 	}
 	return keys

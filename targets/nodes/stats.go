@@ -101,6 +101,10 @@ func fromInfo(info Info) targets.NodeStats {
 		FullSyncs:      info.Int("sync_full"),
 		AOFRewrites:    info.Int("aof_rewrites"),
 		Rejected:       info.Int("rejected_connections"),
+		Accepted:       info.Int("total_connections_received"),
+		Hits:           info.Int("keyspace_hits"),
+		Misses:         info.Int("keyspace_misses"),
+		Expiring:       info.inDatabases("expires"),
 	}
 }
 

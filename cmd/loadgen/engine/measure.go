@@ -173,6 +173,7 @@ func (e *engine) closeMeasurement(ctx context.Context, m *measurement) {
 	}
 	e.nameOps(m.result.Operations)
 	e.fill(m)
+	e.checkCounters(asking, m)
 	e.noteSwitches(time.Now())
 	e.fillDeliveries(asking)
 }

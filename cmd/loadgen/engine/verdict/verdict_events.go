@@ -62,6 +62,8 @@ func noClaim(rec *results.Record) string {
 		return "nothing was measured"
 	case rec.Preload != nil && rec.Preload.Errors > 0:
 		return "the preload failed"
+	case rec.Counters.Dispute(results.FigureRequests) != "":
+		return rec.Counters.Dispute(results.FigureRequests)
 	case tooFew(t):
 		return fmt.Sprintf("%d requests in %.3g s are too few to state a rate", t.Requests, t.Seconds)
 	case float64(failed) > claimErrorShare*float64(t.Requests):

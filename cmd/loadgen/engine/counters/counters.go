@@ -1,0 +1,180 @@
+// Package counters holds the figures of a measurement against the servers' own
+// counters. Its functions are pure.
+//
+// Other clients can only add to a counter. So servers that counted less than the
+// run did contradict it. Servers that counted more contradict it only if they
+// ran no commands but the run's. A counter that a server lacks, or that started
+// again, is unknown and proves nothing.
+package counters
+
+import (
+	"fmt"
+
+	"slotbench/internal/text/human"
+	"slotbench/results"
+	"slotbench/targets"
+)
+
+// Two counts agree if they differ by no more than this share, plus a few.
+const (
+	toleratedShare = 0.01
+	toleratedCount = 5
+)
+
+// Claim is what a run knows of its own measurement.
+type Claim struct {
+	Succeeded int64 // requests
+	// Commands is the largest number of commands that the run can have caused,
+	// including those for its connections and statistics.
+	Commands                int64
+	Hits, Misses, Undecided int64
+	Failed                  int64 // requests whose lookups are unknown
+	// Open is true if the run caused commands that it cannot count, such as
+	// those in scripts and migrations.
+	Open bool
+	// OtherLookups is true if the servers may count other commands as hits and
+	// misses than the run does.
+	OtherLookups bool
+	Removes      bool // the run may have deleted keys or moved them
+	Expires      bool // the run may have given keys a time to live
+}
+
+// Compare holds a claim against the statistics of the same servers before and
+// after the measurement. It returns nil if the servers' counts are unknown.
+func Compare(c Claim, before, after []targets.NodeStats) *results.Counters {
+	if !continuous(before, after) {
+		return nil
+	}
+	growth := func(count func(targets.NodeStats) int64) *int64 { return grown(before, after, count) }
+	out := &results.Counters{
+		Commands: growth(func(n targets.NodeStats) int64 { return n.Commands }),
+		Expired:  growth(func(n targets.NodeStats) int64 { return n.Expired }),
+	}
+	if out.Commands == nil {
+		return nil
+	}
+	if sum(after, func(n targets.NodeStats) int64 { return n.Hits + n.Misses }) > 0 { // some products always report 0
+		out.Hits = growth(func(n targets.NodeStats) int64 { return n.Hits })
+		out.Misses = growth(func(n targets.NodeStats) int64 { return n.Misses })
+	}
+	alone := !c.Open && *out.Commands <= c.Commands
+	out.Findings = append(out.Findings, requests(c, *out.Commands))
+	if out.Hits != nil && out.Misses != nil && !c.OtherLookups && c.Hits+c.Misses+c.Undecided > 0 {
+		out.Findings = append(out.Findings, hits(c, *out.Hits, *out.Misses, alone))
+	}
+	if out.Expired == nil {
+		return out
+	}
+	if evicted := growth(func(n targets.NodeStats) int64 { return n.Evicted }); evicted != nil && !c.Removes {
+		out.Findings = append(out.Findings, keys(primaryKeys(before), primaryKeys(after), *out.Expired+*evicted))
+	}
+	if !c.Expires {
+		expiring := sum(before, func(n targets.NodeStats) int64 { return n.Expiring })
+		out.Findings = append(out.Findings, expirations(expiring, *out.Expired, alone))
+	}
+	return out
+}
+
+// continuous reports whether both readings are of the same servers in the same
+// roles, and none has restarted or reset its statistics in between.
+func continuous(before, after []targets.NodeStats) bool {
+	if len(before) == 0 || len(before) != len(after) {
+		return false
+	}
+	for i, b := range before {
+		a := after[i]
+		if a.Addr != b.Addr || a.PID != b.PID || a.Replica != b.Replica || a.Commands <= 0 || a.Accepted < b.Accepted {
+			return false
+		}
+	}
+	return true
+}
+
+// grown returns the growth of a counter on all servers, or nil if it is unknown
+// for one of them.
+func grown(before, after []targets.NodeStats, count func(targets.NodeStats) int64) *int64 {
+	for i := range before {
+		if count(before[i]) < 0 || count(after[i]) < count(before[i]) {
+			return nil
+		}
+	}
+	return new(sum(after, count) - sum(before, count))
+}
+
+func sum(nodes []targets.NodeStats, count func(targets.NodeStats) int64) (total int64) {
+	for _, n := range nodes {
+		total += count(n)
+	}
+	return total
+}
+
+func primaryKeys(nodes []targets.NodeStats) (total int64) {
+	for _, n := range nodes {
+		if !n.Replica {
+			total += n.Keys
+		}
+	}
+	return total
+}
+
+// exceeds reports whether a is larger than b by more than is tolerated of whole.
+func exceeds(a, b, whole int64) bool {
+	return float64(a-b) > toleratedShare*float64(whole)+toleratedCount
+}
+
+func requests(c Claim, commands int64) results.Finding {
+	f := results.Finding{Figure: results.FigureRequests, Outcome: results.Agrees}
+	switch {
+	case exceeds(c.Succeeded, commands, c.Succeeded):
+		f.Outcome = results.Disagrees
+		f.Text = fmt.Sprintf("%s requests succeeded, but the servers counted only %s commands", human.Count(c.Succeeded), human.Count(commands))
+	case !c.Open && exceeds(commands, c.Commands, c.Commands):
+		f.Outcome = results.Others
+		f.Text = fmt.Sprintf("the servers counted %s commands for %s requests: other clients used them, or a proxy repeats requests",
+			human.Count(commands), human.Count(c.Succeeded))
+	}
+	return f
+}
+
+func hits(c Claim, hits, misses int64, alone bool) results.Finding {
+	f := results.Finding{Figure: results.FigureHits, Outcome: results.Agrees}
+	own := c.Hits + c.Misses + c.Undecided
+	fewer := exceeds(c.Hits, hits, own) || exceeds(c.Misses, misses, own) || exceeds(own, hits+misses, own)
+	more := exceeds(hits+misses, own, own)
+	switch {
+	case fewer || more && alone && c.Failed == 0:
+		f.Outcome = results.Disagrees
+	case more:
+		f.Outcome = results.Others
+	default:
+		return f
+	}
+	f.Text = fmt.Sprintf("the replies show %s hits and %s misses, but the servers counted %s and %s",
+		human.Count(c.Hits), human.Count(c.Misses), human.Count(hits), human.Count(misses))
+	return f
+}
+
+// keys looks for keys that vanished. One command of another client can remove
+// all of them, so the finding is the same with and without other clients.
+func keys(before, after, expiredOrEvicted int64) results.Finding {
+	f := results.Finding{Figure: results.FigureKeys, Outcome: results.Agrees}
+	if exceeds(before, after+expiredOrEvicted, before) {
+		f.Outcome = results.Disagrees
+		f.Text = fmt.Sprintf("the servers held %s keys before the measurement and %s after it, but the run deleted none, and %s expired or were evicted",
+			human.Count(before), human.Count(after), human.Count(expiredOrEvicted))
+	}
+	return f
+}
+
+func expirations(expiring, expired int64, alone bool) results.Finding {
+	f := results.Finding{Figure: results.FigureExpirations, Outcome: results.Agrees}
+	if !exceeds(expired, expiring, expiring) {
+		return f
+	}
+	f.Outcome = results.Others
+	if alone {
+		f.Outcome = results.Disagrees
+	}
+	f.Text = fmt.Sprintf("%s keys expired, but only %s had a time to live, and the run set none", human.Count(expired), human.Count(expiring))
+	return f
+}

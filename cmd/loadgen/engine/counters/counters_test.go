@@ -1,0 +1,47 @@
+package counters
+
+import (
+	"strings"
+	"testing"
+
+	"slotbench/results"
+	"slotbench/targets"
+)
+
+func TestCompare(t *testing.T) {
+	type stats = targets.NodeStats
+	for name, c := range map[string]struct {
+		change func(*Claim, *stats)
+		want   string // the findings that do not agree
+	}{
+		"ordinary":         {func(*Claim, *stats) {}, ""},
+		"a proxy answers":  {func(_ *Claim, s *stats) { s.Commands, s.Hits = 600, 200 }, "requests disagrees, hits disagrees"},
+		"misses as hits":   {func(c *Claim, _ *stats) { c.Hits, c.Misses = 1000, 0 }, "hits disagrees"},
+		"undecided":        {func(c *Claim, _ *stats) { c.Misses, c.Undecided = 0, 300 }, ""},
+		"more misses":      {func(_ *Claim, s *stats) { s.Misses = 900 }, "hits disagrees"},
+		"another client":   {func(_ *Claim, s *stats) { s.Commands, s.Misses = 1700, 900 }, "requests others, hits others"},
+		"scripts":          {func(c *Claim, s *stats) { c.Open, s.Commands, s.Misses = true, 1700, 900 }, "hits others"},
+		"hits unknown":     {func(_ *Claim, s *stats) { s.Hits, s.Misses = -1, -1 }, ""},
+		"hits always zero": {func(_ *Claim, s *stats) { s.Hits, s.Misses = 0, 0 }, ""},
+		"reset":            {func(_ *Claim, s *stats) { s.Commands, s.Accepted = 500, 0 }, "unknown"},
+		"flushed":          {func(_ *Claim, s *stats) { s.Keys = 0 }, "keys disagrees"},
+		"evicted":          {func(_ *Claim, s *stats) { s.Keys, s.Evicted = 0, 500 }, ""},
+		"expired":          {func(_ *Claim, s *stats) { s.Keys, s.Expired = 0, 500 }, "expirations disagrees"},
+	} {
+		claim := Claim{Succeeded: 1000, Commands: 1050, Hits: 700, Misses: 300}
+		after := stats{Commands: 1110, Hits: 700, Misses: 300, Keys: 500, Accepted: 9}
+		c.change(&claim, &after)
+		got := []string{"unknown"}
+		if out := Compare(claim, []stats{{Commands: 100, Keys: 500, Accepted: 5}}, []stats{after}); out != nil {
+			got = nil
+			for _, f := range out.Findings {
+				if f.Outcome != results.Agrees {
+					got = append(got, f.Figure+" "+f.Outcome)
+				}
+			}
+		}
+		if text := strings.Join(got, ", "); text != c.want {
+			t.Errorf("%s: %q, want %q", name, text, c.want)
+		}
+	}
+}
