@@ -203,7 +203,14 @@ func TestPreloadOfEveryType(t *testing.T) {
 		source := w.Preload(part, 3)
 		var r request.Request
 		for source.Next(&r) {
-			args := readCommands(t, r.Frame)[0]
+			commands := readCommands(t, r.Frame)
+			args := commands[0]
+			switch {
+			case args[0] == "MULTI": // the key gets a time to live
+				args = commands[1]
+			case args[0] == "SET":
+				args = args[:3]
+			}
 			at := keys[string(r.Key())]
 			if at == nil {
 				at = &written{command: args[0]}
