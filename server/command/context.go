@@ -120,10 +120,11 @@ func (c *Context) Lookup(key []byte) (store.Entry, bool) {
 	return e, found
 }
 
-// countLookup counts a hit or a miss if the command only reads.
+// countLookup counts a hit or a miss if the command only reads. As in Redis,
+// the writes that return a string's value count too.
 func (c *Context) countLookup(found bool) {
 	switch {
-	case c.Command.Flags&ReadOnly == 0:
+	case c.Command.Flags&ReadOnly == 0 && c.Command.full != "getex" && c.Command.full != "getdel" && c.Command.full != "getset":
 	case found:
 		c.hits++
 	default:
