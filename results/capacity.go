@@ -18,6 +18,7 @@ type Capacity struct {
 	Objective    string          `json:"objective"` // such as p99<2ms
 	Resolution   float64         `json:"resolution"`
 	TrialSeconds float64         `json:"trial_seconds"`
+	HoldSeconds  float64         `json:"hold_seconds,omitempty"` // length of the loads that confirmed the result; 0: there were none
 	Config       Config          `json:"config"`
 	Environment  Environment     `json:"environment"`
 	Target       Target          `json:"target"`
@@ -38,6 +39,10 @@ type CapacityFinding struct {
 	High       float64   `json:"high"`
 	Confidence float64   `json:"confidence"`
 	Searches   []float64 `json:"searches"` // the result of each search, in order
+	// BriefPerSec is the median of the searches if the target did not hold that
+	// rate for longer, and otherwise 0. PerSec and Low are then the highest rate
+	// that it held, High is the lowest that it did not, and Confidence is 0.
+	BriefPerSec float64 `json:"brief_per_sec,omitempty"`
 }
 
 // CapacityTax compares each search during a migration with the search before
@@ -56,6 +61,7 @@ type CapacityTax struct {
 // CapacityTrial is one load at a fixed rate, as part of a search.
 type CapacityTrial struct {
 	Search       int     `json:"search"`
+	Hold         bool    `json:"hold,omitempty"` // a long load after the searches
 	During       bool    `json:"during"`
 	RatePerSec   float64 `json:"rate_per_sec"`
 	Passed       bool    `json:"passed"`

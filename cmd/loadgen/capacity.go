@@ -27,6 +27,7 @@ type capacityOptions struct {
 	searches   int
 	resolution float64
 	trial      time.Duration
+	hold       time.Duration
 }
 
 func newCapacity(p *program) *cobra.Command {
@@ -38,7 +39,8 @@ func newCapacity(p *program) *cobra.Command {
 meets the objective. Each search is a bisection over short trials. A trial
 passes if its response time meets the objective, and if every due request was
 sent and answered without an error. Several searches give the median and an
-interval.
+interval. Short trials miss rare stalls and queues that grow slowly, so the
+median is then held for longer, and lowered until it lasts.
 
 With --during migrate, each search is followed by another one while slots
 migrate back and forth. The difference is the reshard tax: the capacity that
@@ -53,7 +55,12 @@ p99<2ms; separate several with commas.`,
   loadgen capacity --target local:redis --slo 'p99<5ms' \
     --during migrate --searches 10`,
 		Args: noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if !cmd.Flags().Changed("hold") {
+				o.hold = engine.HoldTrials * o.trial
+			}
+			return o.run(cmd)
+		},
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
@@ -62,6 +69,7 @@ p99<2ms; separate several with commas.`,
 	f.IntVar(&o.searches, "searches", engine.DefaultSearches, "number of searches; their spread gives the interval")
 	f.Float64Var(&o.resolution, "resolution", engine.DefaultResolution, "largest difference between the highest passed and the lowest failed rate at the end of a search, as a share")
 	f.DurationVar(&o.trial, "trial", engine.DefaultTrial, "how long each load is measured")
+	f.DurationVar(&o.hold, "hold", 0, "how long the rate that was found must last; 0: do not check (default: ten times --trial)")
 	o.targetOptions.register(f)
 	o.registerWorkload(f)
 	o.registerClients(f)
@@ -106,7 +114,7 @@ func (o *capacityOptions) plan() (*setup, engine.CapacityPlan, error) {
 		return nil, plan, misusef("workload %s has events: a search cannot repeat them", setup.workload)
 	}
 	plan = engine.CapacityPlan{
-		Objectives: objectives, Resolution: o.resolution, Searches: o.searches, Trial: o.trial,
+		Objectives: objectives, Resolution: o.resolution, Searches: o.searches, Trial: o.trial, Hold: o.hold,
 		Warmup: valueOr(o.warmup, engine.DefaultTrialWarmup), Strategy: setup.plan.Strategy,
 	}
 	if o.during != "" {
@@ -156,6 +164,9 @@ func (s *setup) searchCapacity(ctx context.Context, plan engine.CapacityPlan) (f
 		verdict, load := "meets it", "idle"
 		if !t.Passed {
 			verdict = "does not: " + t.Why
+		}
+		if t.Hold {
+			verdict += fmt.Sprintf(" (held for %s)", plan.Hold)
 		}
 		if t.During {
 			load = "migrating"

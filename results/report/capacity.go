@@ -20,6 +20,7 @@ func Capacity(w io.Writer, c *results.Capacity, sentence string, o Options) erro
 	if sentence != "" {
 		found.Notes = human.Say(sentence)
 	}
+	found.Notes = slices.Concat(holdNotes(c, "idle", &c.Idle), holdNotes(c, "while slots migrate", c.During), found.Notes)
 	behind := countTrials(c.Trials, func(t results.CapacityTrial) bool { return t.ClientBehind })
 	probe := "not known"
 	if c.ProbePerSec > 0 {
@@ -29,6 +30,9 @@ func Capacity(w io.Writer, c *results.Capacity, sentence string, o Options) erro
 		human.Item(fmt.Sprintf("to %s of the rate, in trials of %s; a closed loop reached %s", human.Percent(c.Resolution), human.Seconds(c.TrialSeconds), probe)),
 		human.Item("confidence interval for the median of the searches"),
 	}}
+	if c.HoldSeconds > 0 && c.Partial == "" && c.Idle.PerSec > 0 {
+		how.Notes = append(how.Notes, human.Item("the rate also met the objective in a load of "+human.Seconds(c.HoldSeconds)))
+	}
 	if behind > 0 {
 		how.Notes = append(how.Notes, human.Item(fmt.Sprintf("in %d of %s the load generator itself was late: a faster client might find a higher capacity",
 			behind, human.Counted(len(c.Trials), "trial"))).As(human.Fair))
@@ -49,6 +53,16 @@ func Capacity(w io.Writer, c *results.Capacity, sentence string, o Options) erro
 	return doc.Terminal(w, o.style())
 }
 
+// holdNotes explains a finding that long loads have lowered. f may be nil.
+func holdNotes(c *results.Capacity, name string, f *results.CapacityFinding) []human.Line {
+	if f == nil || f.BriefPerSec == 0 {
+		return nil
+	}
+	return []human.Line{human.Item(fmt.Sprintf(
+		"%s: trials of %s found %s, which did not last. The row is from loads of %s; its interval ends at the lowest rate that failed",
+		name, human.Seconds(c.TrialSeconds), human.Rate(f.BriefPerSec), human.Seconds(c.HoldSeconds))).As(human.Fair)}
+}
+
 func capacityRow(t *human.Table, name string, f results.CapacityFinding, trials []results.CapacityTrial, during bool) {
 	tried := countTrials(trials, func(t results.CapacityTrial) bool { return t.During == during })
 	figure, interval, sure := human.Rate(f.PerSec), human.Rate(f.Low)+" … "+human.Rate(f.High), human.Percent(f.Confidence)
@@ -57,6 +71,9 @@ func capacityRow(t *human.Table, name string, f results.CapacityFinding, trials 
 		figure, interval, sure = human.None, human.None, human.None
 	case f.PerSec == 0:
 		figure = "never met"
+	}
+	if f.BriefPerSec > 0 {
+		sure = human.None
 	}
 	t.Add(name, figure, interval, sure, human.Count(len(f.Searches)), human.Count(tried))
 }

@@ -33,6 +33,7 @@ type CapacityPlan struct {
 	Resolution float64 // a search ends when the lowest failed rate is within this fraction of the highest passed rate
 	Searches   int
 	Trial      time.Duration // duration of one trial's load
+	Hold       time.Duration // duration of the loads that confirm the result; 0: none
 	Warmup     time.Duration // duration of the warm-up before each trial
 	Migrate    int           // number of slots that migrate during every other search; 0: no search has migrations
 	Strategy   targets.Strategy
@@ -51,6 +52,8 @@ func (p *CapacityPlan) Validate() error {
 		return refusef("%d searches: want 1 to %d", p.Searches, MaxSearches)
 	case p.Trial <= 0 || p.Warmup < 0:
 		return refusef("trial duration %s, warm-up %s: want a duration above 0 and a warm-up of 0 or more", p.Trial, p.Warmup)
+	case p.Hold != 0 && p.Hold < p.Trial:
+		return refusef("hold %s: want 0 (none), or at least the %s of a trial", p.Hold, p.Trial)
 	}
 	return nil
 }
@@ -74,7 +77,7 @@ func Capacity(ctx context.Context, s *Session, p CapacityPlan) (*results.Capacit
 	}
 	out := &results.Capacity{
 		Schema: results.Schema, Name: s.e.Name, Started: time.Now(), Command: s.e.Command,
-		Resolution: p.Resolution, TrialSeconds: p.Trial.Seconds(),
+		Resolution: p.Resolution, TrialSeconds: p.Trial.Seconds(), HoldSeconds: p.Hold.Seconds(),
 		Objective: strings.Join(lists.Map(p.Objectives, Objective.String), ","),
 		Config:    s.e.rec.Config, Environment: s.e.rec.Environment, Target: s.e.rec.Target, Trials: []results.CapacityTrial{},
 	}
@@ -84,6 +87,9 @@ func Capacity(ctx context.Context, s *Session, p CapacityPlan) (*results.Capacit
 		err = p.searchAll(ctx, out, ProbeShare*out.ProbePerSec, func(ctx context.Context, rate float64, during bool) (results.CapacityTrial, error) {
 			return p.trial(ctx, s, rate, during)
 		})
+	}
+	if err == nil && p.Hold > 0 {
+		err = p.holdAll(ctx, s, out)
 	}
 	if err != nil {
 		out.Partial = err.Error()
@@ -153,10 +159,15 @@ func (p *CapacityPlan) search(ctx context.Context, out *results.Capacity, number
 		}
 		trial.Search = number
 		s.tell(rate, trial.Passed)
-		out.Trials = append(out.Trials, trial)
-		if p.Tell != nil {
-			p.Tell(trial)
-		}
+		p.add(out, trial)
+	}
+}
+
+// add adds a trial to the results, and tells of it.
+func (p *CapacityPlan) add(out *results.Capacity, trial results.CapacityTrial) {
+	out.Trials = append(out.Trials, trial)
+	if p.Tell != nil {
+		p.Tell(trial)
 	}
 }
 
@@ -202,12 +213,18 @@ func TaxSentence(c *results.Capacity) string {
 	if c.Tax == nil || c.During == nil {
 		return ""
 	}
+	idle := cmp.Or(c.Idle.BriefPerSec, c.Idle.PerSec) // the tax compares searches, not holds
+	during := cmp.Or(c.During.BriefPerSec, c.During.PerSec)
+	objective := c.Objective
+	if c.Idle.BriefPerSec+c.During.BriefPerSec > 0 {
+		objective += fmt.Sprintf(", in trials of %g s,", c.TrialSeconds)
+	}
 	if c.Tax.Low <= 0 && c.Tax.High >= 0 {
 		return fmt.Sprintf("No cost of resharding was shown: at %s the target takes %.0f/s idle and %.0f/s while slots migrate (difference %.1f %%, interval %.1f … %.1f %% with %.0f %% confidence).",
-			c.Objective, c.Idle.PerSec, c.During.PerSec, 100*c.Tax.Share, 100*c.Tax.Low, 100*c.Tax.High, 100*c.Tax.Confidence)
+			objective, idle, during, 100*c.Tax.Share, 100*c.Tax.Low, 100*c.Tax.High, 100*c.Tax.Confidence)
 	}
 	return fmt.Sprintf("Resharding costs %.1f %% of the capacity (interval %.1f … %.1f %% with %.0f %% confidence): at %s the target takes %.0f/s idle and %.0f/s while slots migrate (%.0f slots, %.0f keys a second).",
-		100*c.Tax.Share, 100*c.Tax.Low, 100*c.Tax.High, 100*c.Tax.Confidence, c.Objective, c.Idle.PerSec, c.During.PerSec, c.Tax.SlotsPerSec, c.Tax.KeysPerSec)
+		100*c.Tax.Share, 100*c.Tax.Low, 100*c.Tax.High, 100*c.Tax.Confidence, objective, idle, during, c.Tax.SlotsPerSec, c.Tax.KeysPerSec)
 }
 
 // Objective is an upper limit for one metric of the response time.
