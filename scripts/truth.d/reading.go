@@ -1,0 +1,103 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"slotbench/results"
+	"slotbench/results/compare"
+)
+
+// reading is what an instrument reported.
+type reading struct {
+	stated map[string]stated
+	doubt  string // why the report says that it cannot be trusted; "": it says no such thing
+}
+
+// stated is a figure of a report with its interval. Without an interval, low and
+// high equal the value.
+type stated struct{ value, low, high float64 }
+
+func exactly(value float64) stated { return stated{value, value, value} }
+
+const microsecond = 1e-6
+
+// readRun returns the headline figures of a run.
+func readRun(rec *results.Record) reading {
+	t := rec.Totals
+	r := reading{stated: map[string]stated{
+		throughput: exactly(t.OpsPerSec),
+		p50:        exactly(t.Response.P50 * microsecond),
+		p99:        exactly(t.Response.P99 * microsecond),
+	}}
+	if t.HitRatio != nil {
+		r.stated[hitRatio] = exactly(*t.HitRatio)
+	}
+	var failedInOutage int64
+	for _, e := range rec.Events { // the summary has the longest outage
+		if e.Outage != nil && e.Unavailable != nil && *e.Unavailable > r.stated[unavailable].value {
+			r.stated[unavailable] = stated{*e.Unavailable, *e.Unavailable - e.Outage.Resolution, *e.Unavailable + e.Outage.Resolution}
+			failedInOutage = e.Outage.Requests
+		}
+	}
+	r.doubt = cmp.Or(rec.Partial, rec.Verdict.NoClaim)
+	// Failed requests make the verdict ERRORS. If they are those of the outage, the
+	// report states its cost as a fact, and must be right about it.
+	explained := rec.Partial == "" && t.Errors > 0 && failedInOutage == t.Errors
+	if explained {
+		r.doubt = ""
+	}
+	if v := rec.Verdict; v.Status != results.Valid && !explained && len(v.Reasons) > 0 {
+		r.doubt = v.Status + ": " + v.Reasons[0]
+	}
+	return r
+}
+
+// readCapacity returns the result of a search for the capacity.
+func readCapacity(c *results.Capacity) reading {
+	r := reading{stated: map[string]stated{capacity: {c.Idle.PerSec, c.Idle.Low, c.Idle.High}}, doubt: c.Partial}
+	if slices.ContainsFunc(c.Trials, func(t results.CapacityTrial) bool { return t.ClientBehind && !t.Passed }) {
+		r.doubt = cmp.Or(r.doubt, "the load generator itself was late: a faster client might find a higher capacity")
+	}
+	return r
+}
+
+// readVersus returns the figures of both sides of a comparison, and their ratios.
+// A warning alone is no doubt: most warnings leave the figures standing.
+func readVersus(c *compare.Comparison) (reading, error) {
+	if len(c.Sides) != 2 || len(c.Against) != 1 {
+		return reading{}, fmt.Errorf("the comparison has %d sides, want 2", len(c.Sides))
+	}
+	r := reading{stated: map[string]stated{}, doubt: c.Against[0].Claim}
+	for i, prefix := range []string{ofFirst, ofSecond} {
+		side := c.Sides[i]
+		for _, f := range side.Figures {
+			unit := microsecond
+			if f.Metric == throughput {
+				unit = 1
+			}
+			r.stated[prefix+f.Metric] = within(f.Center, f.Interval, unit)
+		}
+		for _, status := range slices.Sorted(maps.Keys(side.Verdicts)) {
+			if status != results.Valid {
+				r.doubt = cmp.Or(r.doubt, fmt.Sprintf("%d of %d runs of %s are %s", side.Verdicts[status], side.Runs, side.Name, status))
+			}
+		}
+	}
+	for _, change := range c.Against[0].Changes {
+		r.stated[ofRatio+change.Metric] = within(change.Ratio, change.Interval, 1)
+		if change.Primary && slices.Contains([]string{compare.TooFew, compare.NoClaim, compare.NotMeasured}, change.Outcome) {
+			r.doubt = cmp.Or(r.doubt, change.Outcome)
+		}
+	}
+	return r, nil
+}
+
+func within(value float64, interval *compare.Interval, unit float64) stated {
+	if interval == nil {
+		return exactly(value * unit)
+	}
+	return stated{value * unit, interval.Low * unit, interval.High * unit}
+}

@@ -1,0 +1,261 @@
+package main
+
+import (
+	"container/heap"
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"slotbench/cmd/loadgen/engine"
+	"slotbench/internal/base/suite"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
+	"slotbench/targets"
+	"slotbench/workloads"
+)
+
+// These tests let loadgen's engine, recorder and verdict measure the situations
+// of the trial on the simulated clock of a synctest bubble. Only the driver and
+// the server are stand-ins.
+
+func TestOpenLoopsOfAllPairs(t *testing.T) {
+	suite.Long(t)
+	measureSimulated(t, byOpen, len(allPairs()))
+}
+
+func TestClosedLoopsOfTenPairs(t *testing.T) {
+	suite.Long(t)
+	measureSimulated(t, byClosed, 10)
+}
+
+func TestCapacityOfAllPairs(t *testing.T) {
+	suite.Long(t)
+	measureSimulated(t, byCapacity, len(allPairs()))
+}
+
+// measureSimulated measures the draws that a list names, and judges them as the
+// trial does.
+func measureSimulated(t *testing.T, only string, draws int) {
+	const seed = 1
+	situations, err := drawAll(seed, only, draws)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var all []result
+	for _, s := range situations {
+		synctest.Test(t, func(t *testing.T) { all = append(all, result{situation: s, reading: readSimulated(t, s)}) })
+	}
+	var table strings.Builder
+	if err := printTable(&table, all).check(); err != nil {
+		t.Errorf("seed %d: %v", seed, err)
+	}
+	t.Log("\n" + table.String())
+}
+
+func readSimulated(t *testing.T, s *situation) reading {
+	plan := simulatedPlan(t, s)
+	if s.instrument != byCapacity {
+		rec, err := engine.Run(t.Context(), plan)
+		if err != nil {
+			t.Fatalf("%s: %v", s.name(), err)
+		}
+		return readRun(rec)
+	}
+	session, err := engine.Open(t.Context(), plan, true)
+	if err != nil {
+		t.Fatalf("%s: %v", s.name(), err)
+	}
+	defer session.Close(t.Context())
+	found, err := engine.Capacity(t.Context(), session, engine.CapacityPlan{
+		Objectives: []engine.Objective{{Metric: p99, Limit: s.objective}}, Resolution: engine.DefaultResolution,
+		Searches: engine.DefaultSearches, Trial: engine.DefaultTrial, Warmup: engine.DefaultTrialWarmup,
+		Hold: engine.HoldTrials * engine.DefaultTrial,
+	})
+	if err != nil {
+		t.Fatalf("%s: %v", s.name(), err)
+	}
+	return readCapacity(found)
+}
+
+// simulatedPlan returns the plan that loadgen makes of the trial's arguments.
+func simulatedPlan(t *testing.T, s *situation) engine.Plan {
+	config := engine.DefaultConfig(1)
+	config.Connections = s.load.clients
+	config.Warmup = warmup
+	config.Duration = runLength
+	config.Seed = s.seed
+	config.Keep = true
+	config.Arrival = workloads.Arrival(s.arrival())
+	if s.instrument != byCapacity {
+		config.Rate = s.load.rate
+	}
+	if config.Closed() {
+		config.Arrival = workloads.Closed
+	}
+	path := filepath.Join(t.TempDir(), "truth.yaml")
+	if err := os.WriteFile(path, []byte(workload), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	spec, err := workloads.Load(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	compiled, err := spec.Compile(workloads.Options{Seed: s.seed, Streams: config.Streams()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &simulated{plant: plant{behaviour: s.planted}}
+	server.plant.delay = max(server.plant.delay, loopback)
+	return engine.Plan{
+		Config: config, Name: spec.Name, Target: "simulated", Driver: "simulated", Workload: compiled,
+		Cluster:   simulatedTarget{},
+		NewDriver: func(*slot.Topology, engine.Role) (request.Driver, error) { return server, nil },
+	}
+}
+
+// simulatedTarget is an attached standalone server that tells nothing of itself.
+type simulatedTarget struct{ targets.Cluster }
+
+var simulatedNode = slot.Node{ID: "0", Host: "simulated", Port: 1}
+
+func (simulatedTarget) Access() targets.Access { return targets.Access{} }
+
+func (simulatedTarget) Describe(context.Context) (targets.Description, error) {
+	return targets.Description{Product: "simulated", Mode: "standalone"}, nil
+}
+
+func (simulatedTarget) Topology(context.Context) (*slot.Topology, error) {
+	return slot.Even(slot.DefaultCount, []slot.Node{simulatedNode}), nil
+}
+
+func (simulatedTarget) Stats(context.Context) ([]targets.NodeStats, error) {
+	return []targets.NodeStats{{Addr: simulatedNode.Addr()}}, nil
+}
+
+func (simulatedTarget) Command(context.Context, int, ...string) (string, error) {
+	return "", targets.ErrUnsupported
+}
+
+func (simulatedTarget) CountKeys(context.Context, int, []slot.Slot) ([]int64, error) {
+	return nil, targets.ErrUnsupported
+}
+
+// simulated is a driver with a planted server behind it.
+type simulated struct {
+	plant  plant
+	origin time.Time // of the plant's clock; zero in the preload
+}
+
+func (*simulated) Workers() int { return 1 }
+func (*simulated) Close() error { return nil }
+
+const (
+	loopback   = 200 * time.Microsecond // no answer is faster
+	retryAfter = 10 * time.Millisecond  // how long a request takes to fail in an outage
+)
+
+// answer sets the outcome of a request that was written just now.
+func (d *simulated) answer(r *request.Request) {
+	r.Status = request.OK
+	r.Done = r.Written + int64(time.Millisecond)
+	if d.origin.IsZero() {
+		return
+	}
+	now := time.Since(d.origin)
+	took := retryAfter
+	if !d.plant.broken(now, now) {
+		answered, miss := d.plant.serve(now, !r.Write)
+		took = answered - now
+		if miss {
+			r.Status = request.Miss
+		}
+	}
+	if d.plant.broken(now, now+took) {
+		r.Status = request.Unknown
+		took = max(d.plant.outageAt-now, retryAfter)
+	}
+	r.Done = r.Written + int64(took)
+}
+
+// Run sends a load. Each client has one request under way, and a request that
+// is due waits for the next free client.
+func (d *simulated) Run(ctx context.Context, l request.Load) (request.Tally, error) {
+	start := time.Now()
+	if !l.Fills && d.origin.IsZero() {
+		d.origin = start
+	}
+	if l.Began != nil {
+		l.Began(start)
+	}
+	now := func() int64 { return int64(time.Since(start)) }
+	var flying flights
+	land := func() { // waits for the next answer
+		r := heap.Pop(&flying).(*request.Request)
+		time.Sleep(time.Duration(r.Done - now()))
+		l.Sink.Record(0, r)
+	}
+	var tally request.Tally
+	streams := slices.Clone(l.Streams)
+	due := make([]int64, len(streams))
+	for i, s := range streams {
+		if s.Schedule != nil {
+			due[i] = s.Schedule.Next()
+		}
+	}
+	for len(streams) > 0 && ctx.Err() == nil {
+		i := slices.Index(due, slices.Min(due))
+		for len(flying) == l.Connections || len(flying) > 0 && flying[0].Done <= due[i] {
+			land()
+		}
+		r := &request.Request{Due: due[i]}
+		if streams[i].Schedule == nil {
+			r.Due = now()
+			due[i] = r.Due
+		} else {
+			due[i] = streams[i].Schedule.Next()
+		}
+		if l.Nanos > 0 && r.Due >= l.Nanos || !streams[i].Source.Next(r) {
+			streams = slices.Delete(streams, i, i+1)
+			due = slices.Delete(due, i, i+1)
+			continue
+		}
+		time.Sleep(time.Duration(r.Due - now()))
+		r.Ready = r.Due
+		tally.End = r.Due
+		if l.Nanos > 0 && now() > l.Nanos+l.DrainNanos {
+			r.Status, r.Done = request.Unsent, now()
+			l.Sink.Record(0, r)
+			continue
+		}
+		r.Written = max(now(), 1) // 0 would mean never
+		d.answer(r)
+		r.FirstByte = r.Done
+		tally.Sent++
+		heap.Push(&flying, r)
+	}
+	for len(flying) > 0 {
+		land()
+	}
+	tally.DrainEnd = now()
+	tally.BusyShare = []float64{0}
+	return tally, nil
+}
+
+// flights is a heap of requests, the first to be answered first.
+type flights []*request.Request
+
+func (f flights) Len() int           { return len(f) }
+func (f flights) Less(i, j int) bool { return f[i].Done < f[j].Done }
+func (f flights) Swap(i, j int)      { f[i], f[j] = f[j], f[i] }
+func (f *flights) Push(r any)        { *f = append(*f, r.(*request.Request)) }
+
+func (f *flights) Pop() any {
+	last := (*f)[len(*f)-1]
+	*f = (*f)[:len(*f)-1]
+	return last
+}

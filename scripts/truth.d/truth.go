@@ -1,0 +1,98 @@
+package main
+
+import (
+	"math"
+	"math/rand/v2"
+	"time"
+)
+
+// A figure of a run also depends on chance: on the arrivals, and on where the run
+// begins and ends between two stalls. A percentile on the edge between fast and
+// slow requests can even jump. Such a figure has no truth to hold it against. So
+// a situation is only used if the model hits each truth in every rehearsal, within
+// a part of the tolerance. loadgen has no say in that.
+const (
+	rehearsals     = 20
+	rehearsalError = 0.6 * tolerance
+	rehearsalBlur  = 2 * time.Millisecond
+)
+
+// The prefixes of the figures of versus.
+const (
+	ofFirst  = "A "
+	ofSecond = "B "
+	ofRatio  = "B/A "
+)
+
+// findTruth sets the true figures, and reports whether all of them are sharp.
+func (s *situation) findTruth(random *rand.Rand) (sharp bool) {
+	lasting := s.planted // capacity and versus report no outage
+	lasting.outage = 0
+	switch s.instrument {
+	case byCapacity:
+		rate := highestRate(lasting, s.load.clients, s.objective, random)
+		again := highestRate(lasting, s.load.clients, s.objective, random)
+		s.truth = figures{capacity: (rate + again) / 2}
+		return math.Abs(rate-again) <= rehearsalError*rate
+	case byVersus:
+		s.base = behaviour{delay: min(distance, s.planted.delay)}
+		first, _ := runTruth(s.base, s.load, false, random)
+		second, sharp := runTruth(lasting, s.load, s.overloaded, random)
+		s.truth = sideBySide(first, second)
+		return sharp
+	}
+	s.truth, sharp = runTruth(s.planted, s.load, s.overloaded, random)
+	return sharp
+}
+
+// runTruth returns the true headline figures of a run, and whether they are sharp.
+func runTruth(b behaviour, l load, overloaded bool, random *rand.Rand) (truth figures, sharp bool) {
+	truth = simulate(b, l, longRun, random)
+	switch {
+	case b.outage > 0: // the report has other figures, and the driver decides whether a request waits or fails
+		truth = figures{}
+	case overloaded: // latencies grow for as long as the load lasts
+		truth = figures{throughput: truth[throughput]}
+	default:
+		for _, name := range []string{p50, p99} {
+			if truth[name] < shortestJudged.Seconds() {
+				delete(truth, name)
+			}
+		}
+	}
+	for range rehearsals {
+		w := window{warmup + seconds(4*random.Float64()), runLength, time.Duration(random.Int64N(int64(rehearsalBlur)))}
+		seen := simulate(b, l, w, random)
+		for name, value := range truth {
+			if math.Abs(seen[name]-value) > rehearsalError*value {
+				return truth, false
+			}
+		}
+	}
+	if b.outage > 0 {
+		// The figure is the time without a success, and the first answer takes a round trip.
+		truth[unavailable] = (b.outage + b.delay).Seconds()
+	}
+	if b.missShare > 0 {
+		truth[hitRatio] = 1 - b.missShare
+	}
+	return truth, true
+}
+
+// sideBySide returns the figures of two servers, and their ratios.
+func sideBySide(first, second figures) figures {
+	both := figures{}
+	for _, name := range []string{throughput, p50, p99} {
+		a, b := first[name], second[name]
+		if a > 0 {
+			both[ofFirst+name] = a
+		}
+		if b > 0 {
+			both[ofSecond+name] = b
+		}
+		if a > 0 && b > 0 {
+			both[ofRatio+name] = b / a
+		}
+	}
+	return both
+}
