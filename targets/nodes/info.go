@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -126,11 +128,13 @@ var settings = []string{
 	"maxmemory", "maxmemory-policy", "proactor_threads", "repl-diskless-sync-delay", "save", "tls-port",
 }
 
-// Settings returns the configuration parameters of the first node that can
-// affect a run's results. If the server forbids CONFIG, the result has one
+// Settings returns the configuration parameters that can affect a run's
+// results, from the first node that answers. If the server forbids CONFIG, the result has one
 // entry that says so.
 func (n *Nodes) Settings(ctx context.Context) (map[string]string, error) {
-	answers, err := forEach(ctx, n.node(0), settings, func(name string) []any { return []any{"CONFIG", "GET", name} })
+	answers, err := askAny(ctx, n.all(), func(ctx context.Context, asked node) ([]*redis.Cmd, error) {
+		return forEach(ctx, asked, settings, func(name string) []any { return []any{"CONFIG", "GET", name} })
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -150,7 +154,7 @@ func (n *Nodes) Settings(ctx context.Context) (map[string]string, error) {
 // Describe returns the description of the nodes. The caller adds whether they
 // were launched or attached.
 func (n *Nodes) Describe(ctx context.Context) (targets.Description, error) {
-	info, err := n.Info(ctx, 0)
+	info, err := n.anyFields(ctx, "INFO")
 	if err != nil {
 		return targets.Description{}, err
 	}

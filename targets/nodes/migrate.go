@@ -343,11 +343,20 @@ func (n *Nodes) strategies(ctx context.Context, wanted targets.Strategy) ([]targ
 }
 
 // atomicMover returns the RangeMover for the nodes' atomic migration. It
-// returns nil unless all nodes support the same kind.
+// returns nil unless all primaries support the same kind.
 func (n *Nodes) atomicMover(ctx context.Context) (RangeMover, error) {
+	if _, err := n.Topology(ctx); err != nil { // finds the nodes that have failed or become replicas
+		return nil, err
+	}
 	all := n.all()
 	can := make([][2]bool, len(all))
+	for i := range can {
+		can[i] = [2]bool{true, true} // only primaries have a say
+	}
 	err := n.each(func(i int, node node) error {
+		if node.passive || i >= len(can) {
+			return nil
+		}
 		answers, err := node.pipeline(ctx, CallTimeout, listMigrations)
 		if err != nil {
 			return err

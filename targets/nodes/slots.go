@@ -77,7 +77,9 @@ func (n node) listKeys(ctx context.Context, slots []slot.Slot, limit int) ([]*re
 
 // hasSlotStats reports whether the nodes keep statistics by slot.
 func (n *Nodes) hasSlotStats(ctx context.Context) (bool, error) {
-	answers, err := n.node(0).pipeline(ctx, CallTimeout, [][]any{{"CLUSTER", "SLOT-STATS", "SLOTSRANGE", 0, 0}})
+	answers, err := askAny(ctx, n.all(), func(ctx context.Context, asked node) ([]*redis.Cmd, error) {
+		return asked.pipeline(ctx, CallTimeout, [][]any{{"CLUSTER", "SLOT-STATS", "SLOTSRANGE", 0, 0}})
+	})
 	if err != nil {
 		return false, err
 	}

@@ -1,7 +1,6 @@
 package nodes
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -227,7 +226,7 @@ func (n node) view(ctx context.Context) (View, error) {
 // OwnSlots returns the number of slots into which the cluster divides its keys.
 // Only the reference server can differ from the protocol's slot count.
 func (n *Nodes) OwnSlots(ctx context.Context) (slot.Count, error) {
-	info, err := n.Fields(ctx, 0, "CLUSTER", "INFO")
+	info, err := n.anyFields(ctx, "CLUSTER", "INFO")
 	if err != nil {
 		return 0, err
 	}
@@ -259,18 +258,7 @@ func (n *Nodes) Topology(ctx context.Context) (*slot.Topology, error) {
 
 // FirstView returns the view of the first node that answers.
 func (n *Nodes) FirstView(ctx context.Context) (View, error) {
-	var errs []error
-	for _, node := range n.all() {
-		if node.gone {
-			continue
-		}
-		view, err := node.view(ctx)
-		if err == nil {
-			return view, nil
-		}
-		errs = append(errs, err)
-	}
-	return View{}, cmp.Or(errors.Join(errs...), errors.New("the cluster has no nodes left"))
+	return askAny(ctx, n.all(), func(ctx context.Context, asked node) (View, error) { return asked.view(ctx) })
 }
 
 // TopologyOf returns the owner of each slot, as one node reports it.
