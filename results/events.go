@@ -24,9 +24,9 @@ type Event struct {
 	During *Window `json:"during"`
 	After  *Window `json:"after"`
 
-	// FirstFailed and LastFailed are the due times of the first and the last
-	// request that failed because a slot had no server. They are null if no
-	// request failed.
+	// FirstFailed and LastFailed are the times at which the first and the last
+	// request were sent that failed because a slot had no server. They are null
+	// if no request failed.
 	FirstFailed *float64 `json:"first_failed_seconds"`
 	LastFailed  *float64 `json:"last_failed_seconds"`
 	Unavailable *float64 `json:"unavailable_seconds"` // longest outage of any one slot
@@ -51,7 +51,10 @@ type Outage struct {
 	// Resolution is the uncertainty of the client-side timings: the mean
 	// interval between two requests to one node's slots.
 	Resolution float64       `json:"resolution_seconds"`
-	Ranges     []OutageRange `json:"ranges"` // one for each node that initially owned slots; empty: no request failed or waited
+	Ranges     []OutageRange `json:"ranges"` // by the node that initially owned the slots; empty: no request failed or waited
+	// Unfinished reports whether the load ended before a request to the node's
+	// slots succeeded again. The length of the outage is then a lower bound.
+	Unfinished bool `json:"unfinished,omitempty"`
 
 	Requests   int64            `json:"requests_failed"`
 	ErrorKinds map[string]int64 `json:"error_kinds"`
@@ -82,7 +85,8 @@ type Outage struct {
 	SplitUntil  *float64 `json:"split_until_seconds,omitempty"` // time of the last of these writes; null: there was none
 }
 
-// OutageRange describes how clients saw the slots that one node initially owned.
+// OutageRange describes how clients saw slots that one node initially owned.
+// Slots that events move have entries of their own.
 type OutageRange struct {
 	Node        string      `json:"node"` // its address
 	Slots       []SlotRange `json:"slots"`

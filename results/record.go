@@ -218,6 +218,11 @@ type Phase struct {
 	Seconds    float64          `json:"seconds"`
 	OpsPerSec  float64          `json:"ops_per_sec"`
 	BusyShare  float64          `json:"busy_share"` // utilisation of the load generator's busiest thread; if it is near 1, the target may have more capacity
+
+	// LowPerSec and HighPerSec enclose the rate to expect from the probe of
+	// another run. They are 0 in other phases.
+	LowPerSec  float64 `json:"low_per_sec,omitempty"`
+	HighPerSec float64 `json:"high_per_sec,omitempty"`
 }
 
 // Totals holds the figures of the whole measurement.

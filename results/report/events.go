@@ -118,7 +118,7 @@ func clientsText(e results.Event) string {
 	} else {
 		text += "requests waited, none failed; "
 	}
-	text += fmt.Sprintf("slots were unavailable for %s (± %s)", human.Seconds(*e.Unavailable), human.Seconds(e.Outage.Resolution))
+	text += fmt.Sprintf("slots were unavailable for %s (± %s)", unavailableText(&e), human.Seconds(e.Outage.Resolution))
 	if whole := e.Outage.ClusterUnavailable; whole > 0 {
 		text += fmt.Sprintf(", the whole target for %s", human.Seconds(whole))
 	}

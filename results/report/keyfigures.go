@@ -14,7 +14,7 @@ import (
 // down during the run, the figures describe that outage instead.
 func figuresTable(rec *results.Record) *human.Table {
 	if e := worstOutage(rec); e != nil {
-		return outageFigures(e)
+		return withMigration(outageFigures(e), rec)
 	}
 	t := human.Figures()
 	if p := rec.Probe; p != nil && p.OpsPerSec > 0 {
@@ -27,14 +27,20 @@ func figuresTable(rec *results.Record) *human.Table {
 	} else if row := unknownHitsRow(rec); row != nil {
 		t.Add(row...)
 	}
+	withMigration(t, rec)
+	if rec.Skew.Ops.Nodes > 1 {
+		t.Add("slot skew", overMean(rec.Skew.Ops), skewSentence(rec))
+	}
+	return t
+}
+
+// withMigration adds a row for the run's worst migration, if it has one.
+func withMigration(t *human.Table, rec *results.Record) *human.Table {
 	if len(rec.Migrations) > 0 {
 		m := worstMigration(rec.Migrations)
 		t.Add("migration", human.Seconds(m.Seconds), migrationSentence(rec, m))
 	} else if n := rec.Config.MigrateSlots; n > 0 {
 		t.Add("migration", human.None, unmovedText(rec, n))
-	}
-	if rec.Skew.Ops.Nodes > 1 {
-		t.Add("slot skew", overMean(rec.Skew.Ops), skewSentence(rec))
 	}
 	return t
 }
@@ -46,6 +52,9 @@ func outageFigures(e *results.Event) *human.Table {
 	if e.Unavailable != nil {
 		without, by = human.Seconds(*e.Unavailable), "the longest time without a success on one of its slots"
 	}
+	if e.Outage.Unfinished {
+		by = "at least: the run ended before a request to its slots succeeded again"
+	}
 	if e.Successor != "" {
 		by += "; " + e.Successor + " took over"
 	}
@@ -55,13 +64,13 @@ func outageFigures(e *results.Event) *human.Table {
 	t.Add("unavailable", without, by)
 	during := cmp.Or(e.During, &results.Window{})
 	failed := "requests"
-	if during.Requests > 0 {
+	if during.Requests > 0 && during.Errors >= e.Outage.Requests {
 		failed = fmt.Sprintf("of the %s meanwhile", human.Counted(during.Requests, "request"))
 	}
 	t.Add("failed", human.Count(e.Outage.Requests), failed)
 	lost := "acknowledged writes: not read back"
 	if e.Outage.LostWrites != nil || e.Outage.SplitWrites != nil {
-		lost = cmp.Or(lostText(e), "no acknowledged write was lost")
+		lost = cmp.Or(lostText(e), "no key lacks its last acknowledged write")
 	}
 	t.Add("lost", human.Optional(e.Outage.LostWrites, human.Count), lost)
 	t.Add("p99 latency", windowP99(e.During), fmt.Sprintf("meanwhile; before %s, after %s", windowP99(e.Before), windowP99(e.After)))
@@ -69,7 +78,7 @@ func outageFigures(e *results.Event) *human.Table {
 }
 
 func capacitySentence(rec *results.Record) string {
-	text := fmt.Sprintf("%s, each waiting for its answer", human.Counted(rec.Config.Connections, "client"))
+	text := "with " + clientsAndPipeline(rec) + "; " + spreadText(rec.Probe)
 	switch {
 	case rec.Probe.BusyShare > maxClientBusyShare:
 		text += "; loadgen itself was busy, so the target may handle more"
@@ -102,7 +111,7 @@ func throughputRow(rec *results.Record) []string {
 	case t.Requests == 0:
 		return []string{"throughput", reached, "no request ended during the measurement"}
 	case closedLoop(rec):
-		return []string{"throughput", reached, fmt.Sprintf("the most that %s could get; %s", human.Counted(rec.Config.Connections, "client"), errorsText(t))}
+		return []string{"throughput", reached, fmt.Sprintf("with %s; %s", clientsAndPipeline(rec), errorsText(t))}
 	case p == nil || p.Offered == 0:
 		return []string{"throughput", reached, errorsText(t)}
 	}
@@ -142,7 +151,7 @@ func latencySentence(rec *results.Record) string {
 		return fmt.Sprintf("a long tail: 1 of 100 requests took longer than this, which is %s times the median of %s",
 			human.Significant(response.P99/response.P50, 2), human.Micros(response.P50))
 	}
-	return fmt.Sprintf("good: 99 of 100 requests took at most this, not far from the median of %s", human.Micros(response.P50))
+	return fmt.Sprintf("99 of 100 requests took at most this, and half at most %s", human.Micros(response.P50))
 }
 
 // worstMigration returns the migration with the most lost or duplicated keys,
@@ -158,6 +167,14 @@ func worstMigration(all []results.Migration) results.Migration {
 }
 
 func migrationSentence(rec *results.Record, m results.Migration) string {
+	if n := len(rec.Migrations); n > 1 {
+		return fmt.Sprintf("%s; one of %d migrations", migrationCost(rec, m), n)
+	}
+	return migrationCost(rec, m)
+}
+
+// migrationCost describes what a migration moved, and what it cost.
+func migrationCost(rec *results.Record, m results.Migration) string {
 	text := fmt.Sprintf("%s moved under load", human.Counted(m.Slots, "slot"))
 	switch {
 	case m.Error != "":
@@ -169,16 +186,13 @@ func migrationSentence(rec *results.Record, m results.Migration) string {
 	case m.Unknown > 0:
 		text += fmt.Sprintf(", no key lost or doubled, %s unknown", human.Count(m.Unknown))
 	default:
-		text = "good: " + text + ", no key lost or doubled"
+		text += ", no key lost or doubled"
 	}
 	if m.PauseMillis != nil {
 		text += "; longest pause of a slot " + pauseText(m)
 		if m.PauseBefore != nil {
 			text += fmt.Sprintf(" (before it %s)", human.Millis(*m.PauseBefore))
 		}
-	}
-	if n := len(rec.Migrations); n > 1 {
-		text += fmt.Sprintf("; one of %d migrations", n)
 	}
 	return text
 }
@@ -217,11 +231,11 @@ func answerText(rec *results.Record) string {
 		return fmt.Sprintf("No figure of %s can be quoted: %s", name, rec.Verdict.NoClaim)
 	case closedLoop(rec):
 		return fmt.Sprintf("%s takes %s a second from %s; p99 is then %s", name, capacityText(t.OpsPerSec, busiest(rec.Client.BusyShare)),
-			human.Counted(rec.Config.Connections, "client"), p99)
+			clientsAndPipeline(rec), p99)
 	case rec.Probe != nil && len(rec.Phases) > 0:
-		return fmt.Sprintf("%s takes %s a second; over all phases, p99 is %s", name, capacityText(rec.Probe.OpsPerSec, rec.Probe.BusyShare), p99)
+		return fmt.Sprintf("%s takes %s; over all phases, p99 is %s", name, probeText(rec), p99)
 	case rec.Probe != nil:
-		return fmt.Sprintf("%s takes %s a second; at %s a second, p99 is %s", name, capacityText(rec.Probe.OpsPerSec, rec.Probe.BusyShare), rateNumber(t.OpsPerSec), p99)
+		return fmt.Sprintf("%s takes %s; at %s a second, p99 is %s", name, probeText(rec), rateNumber(t.OpsPerSec), p99)
 	default:
 		return fmt.Sprintf("%s answered %s requests a second; p99 is %s", name, rateNumber(t.OpsPerSec), p99)
 	}
@@ -289,7 +303,7 @@ func outageAnswer(e *results.Event) string {
 	act := cmp.Or(outageVerbs[e.Kind], "Losing") + " " + cmp.Or(e.Target, "a node")
 	var costs []string
 	if e.Unavailable != nil {
-		costs = append(costs, human.Seconds(*e.Unavailable)+" without its slots")
+		costs = append(costs, unavailableText(e)+" without its slots")
 	}
 	if n := e.Outage.Requests; n > 0 {
 		costs = append(costs, human.Counted(n, "failed request"))
@@ -298,9 +312,18 @@ func outageAnswer(e *results.Event) string {
 		costs = append(costs, text)
 	}
 	if len(costs) == 0 {
-		return act + " cost clients nothing: no request failed or waited long"
+		return act + " made no request fail or wait long"
 	}
 	return act + " cost " + enumerated(costs)
+}
+
+// unavailableText returns the length of an outage. It is only a lower bound if
+// the run ended first.
+func unavailableText(e *results.Event) string {
+	if e.Outage.Unfinished {
+		return "at least " + human.Seconds(*e.Unavailable)
+	}
+	return human.Seconds(*e.Unavailable)
 }
 
 // lostText describes the acknowledged writes that were lost. It returns "" if no

@@ -153,7 +153,7 @@ func unevenness(s results.NodeSkew) string {
 	if s.MaxOverMean > maxEvenRatio {
 		return "uneven, but no more than expected by chance with so few keys"
 	}
-	return "good: as even as chance allows"
+	return "as even as chance allows"
 }
 
 // evenSpreadText says how far the busiest node's load would exceed the mean if

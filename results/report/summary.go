@@ -20,12 +20,11 @@ const summaryWidth = 80
 const (
 	summaryReasons  = 3 // exceeded if needed to list all lasting changes to the target
 	summaryWarnings = 2
-	summaryOutages  = 3
 )
 
 // Summary writes the facts that a person needs right after a run: the answer in
 // one sentence, the verdict with its reasons, the headline figures with an
-// explanation, outages and harm, the next steps, and the paths of the full
+// explanation, the events, the next steps, and the paths of the full
 // reports.
 func Summary(w io.Writer, rec *results.Record, o Options) error {
 	if o.Width <= 0 || o.Width > summaryWidth {
@@ -36,7 +35,7 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 		Sections: []human.Section{
 			briefVerdictSection(rec),
 			{Title: headline(rec), Table: figuresTable(rec)},
-			{Title: "Outages and failed events", Notes: briefEvents(rec)},
+			{Title: "Events", Notes: briefEvents(rec)},
 			{Title: "Warnings", Notes: briefWarnings(rec)},
 			{Title: "Next", Notes: nextSteps(rec, o)},
 			{Notes: pathLines(o)},
@@ -75,30 +74,62 @@ func briefVerdictSection(rec *results.Record) human.Section {
 	return s
 }
 
-// briefEvents lists the nodes that were down, and the events that failed.
+// briefEvents lists every event that the table of figures does not describe.
 func briefEvents(rec *results.Record) []human.Line {
 	var lines []human.Line
 	worst := worstOutage(rec)
 	for i, e := range rec.Events {
-		if &rec.Events[i] == worst {
-			continue // the table of figures is about this outage
+		if &rec.Events[i] == worst || e.Error == "" && len(rec.Migrations) == 1 && migrationOf(rec, e) != nil {
+			continue
 		}
-		name := fmt.Sprintf("%s at %s", strings.TrimSpace(e.Name+" "+e.Target), human.Seconds(e.AtSeconds))
-		switch {
+		name := strings.TrimSpace(e.Name + " " + e.Target)
+		if e.Outcome == results.EventNotReached {
+			lines = append(lines, human.Item(name+": not reached before the run ended"))
+			continue
+		}
+		name += " at " + human.Seconds(e.AtSeconds)
+		switch m := migrationOf(rec, e); {
 		case e.Error != "":
 			lines = append(lines, human.Item(name+" FAILED: "+e.Error).As(human.Bad))
-		case e.Outage != nil && e.Outcome != results.EventNotReached:
+		case e.Outage != nil:
 			lines = append(lines, human.Item(name+": "+harmOfOutage(e)))
+		case m != nil:
+			lines = append(lines, human.Item(fmt.Sprintf("%s: took %s; %s", name, human.Seconds(m.Seconds), migrationCost(rec, *m))))
+		default:
+			lines = append(lines, human.Item(name+": "+costOfEvent(e)))
 		}
 	}
-	return atMost(summaryOutages, lines, "event")
+	return lines
+}
+
+// migrationOf returns the migration that an event made, or nil.
+func migrationOf(rec *results.Record, e results.Event) *results.Migration {
+	if e.Kind != "migrate" && e.Kind != "plan" && e.Kind != "" || e.Outcome == results.EventNotReached {
+		return nil
+	}
+	return lists.Find(rec.Migrations, func(m *results.Migration) bool { return m.AtSeconds == e.AtSeconds })
+}
+
+// costOfEvent describes an event that takes no node away and moves no slots.
+func costOfEvent(e results.Event) string {
+	text := "took " + human.Seconds(e.Seconds)
+	if w := e.During; w != nil && w.P99US != nil {
+		text += fmt.Sprintf("; p99 %s meanwhile", human.Micros(*w.P99US))
+		if e.Before != nil && e.Before.P99US != nil {
+			text += fmt.Sprintf(", %s before", human.Micros(*e.Before.P99US))
+		}
+	}
+	if w := e.During; w != nil && w.Errors > 0 {
+		text += fmt.Sprintf("; %s failed", human.Counted(w.Errors, "request"))
+	}
+	return text
 }
 
 // harmOfOutage describes how a node's outage affected clients.
 func harmOfOutage(e results.Event) string {
 	text := "no request failed or waited long"
 	if e.Unavailable != nil {
-		text = fmt.Sprintf("slots unavailable for %s, %s failed", human.Seconds(*e.Unavailable), human.Counted(e.Outage.Requests, "request"))
+		text = fmt.Sprintf("slots unavailable for %s, %s failed", unavailableText(&e), human.Counted(e.Outage.Requests, "request"))
 	}
 	if split := e.Outage.SplitWrites; split != nil && *split > 0 && e.Successor != "" {
 		return text + fmt.Sprintf(", %s on the side that was cut off were lost", human.Counted(*split, "acknowledged write"))

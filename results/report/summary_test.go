@@ -61,7 +61,7 @@ func TestUnevenness(t *testing.T) {
 		"far more uneven than chance":                 {Nodes: 3, MaxOverMean: 1.121, BandLow: 1, BandHigh: 1.011},
 		"more uneven than chance":                     {Nodes: 3, MaxOverMean: 1.02, BandLow: 1, BandHigh: 1.011},
 		"uneven, but no more than expected by chance": {Nodes: 3, MaxOverMean: 3, BandLow: 3, BandHigh: 3},
-		"good: as even":                               {Nodes: 3, MaxOverMean: 1.011, BandLow: 1, BandHigh: 1.011},
+		"as even":                               {Nodes: 3, MaxOverMean: 1.011, BandLow: 1, BandHigh: 1.011},
 	} {
 		if got := unevenness(skew); !strings.HasPrefix(got, want) {
 			t.Errorf("%+v: %q, want %q", skew, got, want)

@@ -59,6 +59,7 @@ type order struct {
 	Edges    []int64                  // times at which the recorder's windows have opened and closed so far
 	Census   bool
 	Witness  bool
+	Moving   [][]slot.Slot // for the witness: the slots that events move
 	Digest   bool
 	// Ledger lists the slots in which agents record the last write to each
 	// key. The integrity check reads these records; nil means no slots.
@@ -96,7 +97,7 @@ type report struct {
 type agentProgress struct {
 	Ended, Errors int64
 	Recorder      []byte
-	Since         []int64 // for each part of faults.Witness, when its requests began to fail; 0 if they are not failing
+	Health        []faults.Health // of each part of the witness
 	Failures      []failure
 	Removal       removalProgress
 }
@@ -199,6 +200,7 @@ func (t *task) add(sink request.Sink, shift int64) {
 		t.census, t.order.Census = s.Sampled().(*workloads.Census)
 	case *faults.Witness:
 		t.witness, t.order.Witness = s, true
+		t.order.Moving = s.Moving()
 	case *clock:
 		t.clock = s
 	case *splits: // agents do not support partitions, so there is nothing to count
@@ -263,7 +265,7 @@ func (t *task) AddProgress(agent int, text []byte) error {
 		}
 	}
 	if t.witness != nil {
-		t.witness.SetSince(agent, n.Since)
+		t.witness.SetHealth(agent, n.Health)
 		for _, f := range n.Failures {
 			t.witness.AddFailure(f.Due, f.Done)
 		}

@@ -167,7 +167,7 @@ func (st *PhaseRun) sinks() request.Sink {
 		all = append(all, st.removal)
 	}
 	if o.Witness {
-		st.witness = faults.NewWitness(s.topology, workers, st.requestsFail)
+		st.witness = faults.NewWitness(s.topology, workers, st.requestsFail, o.Moving...)
 		measured = append(measured, st.witness)
 	}
 	if o.Recorder != nil {
@@ -252,7 +252,7 @@ func (st *PhaseRun) Progress() []byte {
 		n.Recorder = st.recorder.News()
 	}
 	if st.witness != nil {
-		n.Since = st.witness.Since()
+		n.Health = st.witness.Health()
 		st.mu.Lock()
 		n.Failures, st.failures = st.failures, nil
 		st.mu.Unlock()

@@ -49,7 +49,8 @@ type outcome struct {
 	lasts        bool  // the step affects the cluster even after it was carried out
 	openAt       int64 // start of the step on the load driver's clock
 	haveClock    bool
-	window       int // number of the step's window in the recorder, or results.NoWindow
+	shutAt       int64 // when the clients had recovered from the step, on that clock; 0: they have not
+	window       int   // number of the step's window in the recorder, or results.NoWindow
 	survey       survey
 	split        *split // counts the writes that nodes acknowledged while a partition cut them off; nil without a partition
 	processEnded bool   // the node's process has ended; set in an outage only
@@ -83,6 +84,7 @@ type eventRunner struct {
 	alarm    atomic.Pointer[alarm]
 	alarms   atomic.Int32
 	expected atomic.Int32 // number of current events and outages that make requests fail
+	shutAt   atomic.Int64 // when the clients had recovered from the latest of these
 	observe  func(*step)  // called for each node that goes down
 }
 
@@ -93,7 +95,7 @@ func (e *engine) newEventRunner(recorder *results.Recorder, clock *clock) (*even
 	for _, step := range e.steps {
 		step.window = results.NoWindow
 		watched := step.moves
-		for _, risked := range step.risked {
+		for _, risked := range step.telling {
 			watched = append(watched, targets.Move{Slot: risked})
 		}
 		if len(watched) == 0 || step.Kind == timeline.Command || e.about.Mode != modeCluster || probed == maxProbedEvents || e.PauseProbe == NoPauseProbes {
@@ -164,6 +166,7 @@ func (s *eventRunner) runStep(ctx context.Context, start time.Time, step *step) 
 	if step.probe == nil {
 		if s.await(ctx, start, at, timed, requests) {
 			s.carryOut(ctx, step)
+			s.awaitServed(ctx, step)
 		}
 		return
 	}
@@ -240,12 +243,18 @@ func (s *eventRunner) carryOut(ctx context.Context, step *step) {
 // awaitServed is called after a step that takes slots out of service. It waits
 // until requests to every probed slot succeed again, or until the load ends. If
 // the step's node stays down, other nodes serve its slots by then, and
-// awaitServed concludes the step.
+// awaitServed concludes the step. Without a probe, the load's own requests tell.
 func (s *eventRunner) awaitServed(ctx context.Context, step *step) {
-	if !step.expectsErrors() || step.err != nil {
+	if !step.expectsErrors() || step.err != nil || step.probe == nil && !step.lasts {
 		return
 	}
-	served := s.poll(ctx, servePoll, func() bool { return step.probe.during.served(int64(probeTail)) })
+	acted, _ := s.clock.at(time.Now())
+	served := s.poll(ctx, servePoll, func() bool {
+		if step.probe == nil {
+			return s.serves(step, acted)
+		}
+		return step.probe.during.served(max(int64(probeTail), acted-step.openAt))
+	})
 	if served && step.lasts {
 		s.conclude(ctx, step)
 	}
@@ -254,15 +263,16 @@ func (s *eventRunner) awaitServed(ctx context.Context, step *step) {
 // conclude records the end of a step, and closes its window in the recorder.
 func (s *eventRunner) conclude(ctx context.Context, step *step) {
 	step.ended = time.Now()
-	if step.haveClock {
-		if step.expectsErrors() && step.err == nil {
+	switch {
+	case !step.haveClock:
+	case step.expectsErrors():
+		if step.err == nil {
 			s.wait(ctx, errorTail)
 		}
+		s.shutWhenRecovered(step, time.Now())
+	default:
 		shut, _ := s.clock.at(time.Now())
 		s.recorder.CloseWindow(step.window, shut)
-		if step.expectsErrors() {
-			s.expected.Add(-1)
-		}
 	}
 	select {
 	case <-s.loadOver:

@@ -21,6 +21,7 @@ type step struct {
 	strategy targets.Strategy // how the slots are moved
 	node     int              // the node that the event affects; -1: none, or the node does not exist yet
 	risked   []slot.Slot      // the slots of that node, which may go out of service
+	telling  []slot.Slot      // those of risked that show whether that node serves; see tellingSlots
 	named    []int            // the nodes that a partition event names
 	cutOff   []int            // in a partition, the nodes without a majority, whose writes may be lost
 	probe    *probing         // measures how long slots go unserved; nil: not measured
@@ -96,6 +97,9 @@ func (e *engine) planEvents(context.Context) error {
 		return Refused{errors.Join(faults...)}
 	}
 	e.watched = e.watchedSlots()
+	for _, s := range e.steps {
+		s.telling = tellingSlots(s.risked, e.steps)
+	}
 	return nil
 }
 

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"slotbench/cmd/loadgen/engine/faults"
@@ -83,10 +84,37 @@ func (m *measurement) span(s *step) (from, to int64) {
 	if s.Kind == timeline.Outage {
 		from = s.openAt - int64(noticeLimit)
 	}
-	if !s.ended.IsZero() {
-		to, _ = m.runner.clock.at(s.ended.Add(errorTail))
+	switch {
+	case s.shutAt != 0:
+		to = s.shutAt
+	case m.tally.DrainEnd > to:
+		to = m.tally.DrainEnd
 	}
 	return from, to
+}
+
+// partOf returns the index in m.clients of the part whose node a step takes
+// away, or slot.NoOwner if there is none.
+func (m *measurement) partOf(s *step) int {
+	if len(s.telling) == 0 || m.runner.witness == nil {
+		return slot.NoOwner
+	}
+	return m.runner.witness.PartOf(s.telling[0])
+}
+
+// partsOfOthers returns the parts that other steps take away at the same time
+// as s. Their failures belong to these steps.
+func (m *measurement) partsOfOthers(s *step, steps []*step) (parts []int) {
+	from, to := m.span(s)
+	for _, other := range steps {
+		if other == s || !other.interruptsService() || !other.haveClock {
+			continue
+		}
+		if begun, ended := m.span(other); begun <= to && from <= ended {
+			parts = append(parts, m.partOf(other))
+		}
+	}
+	return parts
 }
 
 // fillClients records how an outage affected requests. It covers requests to
@@ -94,22 +122,32 @@ func (m *measurement) span(s *step) (from, to int64) {
 // time.
 func (e *engine) fillClients(m *measurement, s *step, event *results.Event) {
 	out := event.Outage
-	own := slot.NoOwner
-	if len(s.risked) > 0 && m.runner.witness != nil {
-		own = m.runner.witness.Node(s.risked[0])
-	}
+	own := m.partOf(s)
 	from, to := m.span(s)
+	others := m.partsOfOthers(s, slices.Concat(e.steps, e.outages))
 	first, last, longest := int64(math.MaxInt64), int64(math.MinInt64), int64(0)
-	var all []faults.Disruption // one disruption for each node that received requests
+	var all []faults.Disruption // one disruption for each part that received requests
 	everywhere := true          // false if at least one node answered all of its requests
 	for i, part := range m.clients {
 		seen, found := part.Within(from, to)
+		moved := i >= len(e.topology.Nodes) && i != own // such a part may get too few requests to show anything
 		if !found || seen.Failed == 0 && i != own {
-			everywhere = everywhere && part.Spacing == 0
+			everywhere = everywhere && (part.Spacing == 0 || moved)
 			continue
 		}
-		all = append(all, seen)
-		one := results.OutageRange{Node: e.topology.Nodes[i].Addr(), Unavailable: float64(seen.Nanos()) / 1e9, Failed: seen.Failed, Slots: rangesOf(e.topology, i)}
+		if i != own {
+			seen = seen.WhileFailing()
+		}
+		if !moved {
+			all = append(all, seen)
+		}
+		if i != own && slices.Contains(others, i) {
+			continue
+		}
+		one := results.OutageRange{Node: e.topology.Nodes[part.Node].Addr(), Unavailable: float64(seen.Nanos()) / 1e9, Failed: seen.Failed}
+		for _, r := range part.Slots {
+			one.Slots = append(one.Slots, results.SlotRange{int(r.First), int(r.Last)})
+		}
 		if seen.Failed > 0 {
 			one.FirstFailed, one.LastFailed = m.seconds(seen.First), m.seconds(seen.Last)
 			first, last = min(first, seen.First), max(last, seen.Last)
@@ -120,16 +158,21 @@ func (e *engine) fillClients(m *measurement, s *step, event *results.Event) {
 		for kind, n := range seen.Kinds {
 			out.ErrorKinds[kind] += n
 		}
-		out.Resolution = max(out.Resolution, float64(part.Spacing)/1e9)
-		if i == own && seen.Until < m.tally.End {
-			out.Served = m.seconds(seen.Until)
+		if !moved {
+			out.Resolution = max(out.Resolution, float64(part.Spacing)/1e9)
+		}
+		if i == own {
+			out.Unfinished = seen.Unfinished
+			if !seen.Unfinished && seen.Until != 0 {
+				out.Served = m.seconds(seen.Until)
+			}
 		}
 		out.Ranges = append(out.Ranges, one)
 	}
-	if len(all) == 0 {
+	if len(out.Ranges) == 0 {
 		return
 	}
-	if everywhere {
+	if everywhere && len(all) > 0 {
 		out.ClusterUnavailable = float64(faults.Common(all)) / 1e9
 	}
 	event.Unavailable = new(float64(longest) / 1e9)

@@ -51,7 +51,7 @@ type measurement struct {
 	traceErr      error // set if the trace could not be read to its end
 	standby       []targets.NodeStats
 	topology      *slot.Topology // the owners of the slots at the end; nil: unknown
-	clients       []faults.Part  // for each node, the availability of its slots as clients saw it; nil: not recorded
+	clients       []faults.Part  // the availability of the slots as clients saw it; nil: not recorded
 	sent          digestSum
 	noise         *machine.Watch // finds disturbances on this machine; nil: not watched
 	library       *libraryUse    // nil: the load was not sent through a client library
@@ -81,7 +81,7 @@ func (e *engine) measure(ctx context.Context) error {
 	}
 	defer m.runner.close()
 	if e.watchesClients() {
-		m.runner.witness = faults.NewWitness(e.topology, e.driver.Workers(), m.runner.requestsFail)
+		m.runner.witness = faults.NewWitness(e.topology, e.driver.Workers(), m.runner.requestsFail, movingSlots(e.steps)...)
 	}
 	runtime.GC() // collect the garbage of the preparations now, not during the load
 	if err := e.readNodes(ctx, &m.before); err != nil {

@@ -70,11 +70,12 @@ func (e *engine) nodeAway(node int, at time.Time, processEnded bool) {
 	outage := &step{Event: timeline.Event{Kind: timeline.Outage}, node: node}
 	outage.begun, outage.window, outage.processEnded = at, results.NoWindow, processEnded
 	outage.risked = ownedSlots(e.topology, node)
+	outage.telling = tellingSlots(outage.risked, e.steps)
 	if s := e.runner; s != nil {
 		outage.openAt, outage.haveClock = s.clock.at(at)
 		if outage.haveClock {
 			if raised := s.alarm.Swap(nil); raised != nil {
-				outage.window, outage.openAt = raised.window, min(outage.openAt, raised.due)
+				outage.window, outage.openAt = raised.window, min(outage.openAt, raised.sent)
 			} else {
 				outage.window = s.recorder.OpenWindow(outage.openAt, int64(guardEvery+errorLead))
 			}
@@ -128,9 +129,7 @@ func (e *engine) endOutage(outage *step, at time.Time) {
 		if now := time.Now(); end.Before(now) { // include all requests that have already ended
 			end = now
 		}
-		shut, _ := s.clock.at(end)
-		s.recorder.CloseWindow(outage.window, shut)
-		s.expected.Add(-1)
+		s.shutWhenRecovered(outage, end)
 	}
 }
 
@@ -215,7 +214,7 @@ const (
 // was known. The recorder keeps separate results for each window.
 type alarm struct {
 	window int
-	due    int64 // time at which the first failed request was due
+	sent   int64 // time at which the first failed request was sent
 	raised time.Time
 }
 
@@ -232,11 +231,11 @@ func (e *engine) watchesClients() bool {
 // request fails after a period without failures. The window must cover the
 // whole outage, so it can't wait for other checks, which notice an outage
 // later.
-func (s *eventRunner) requestsFail(due, done int64) {
+func (s *eventRunner) requestsFail(sent, done int64) {
 	if s.expected.Load() > 0 || s.alarms.Add(1) > maxAlarms {
 		return
 	}
-	raised := &alarm{s.recorder.OpenWindow(done, done-due+int64(errorLead)), due, time.Now()}
+	raised := &alarm{s.recorder.OpenWindow(done, done-sent+int64(errorLead)), sent, time.Now()}
 	if old := s.alarm.Swap(raised); old != nil {
 		s.recorder.DropWindow(old.window)
 	}
@@ -251,12 +250,13 @@ func (s *eventRunner) watchClients(ctx context.Context) {
 		if !ok {
 			continue
 		}
-		failing := s.witness.Failing(now, unservedLeast)
+		expected := s.expected.Load() // read before shutAt, which is set first
+		failing := s.witness.Failing(s.shutAt.Load(), unservedLeast)
 		if raised := s.alarm.Load(); raised != nil && len(failing) == 0 && time.Since(raised.raised) > faults.Quiet &&
 			s.alarm.CompareAndSwap(raised, nil) {
 			s.recorder.DropWindow(raised.window) // requests succeed again, so there was no outage
 		}
-		if len(failing) == 0 || s.expected.Load() > 0 {
+		if len(failing) == 0 || expected > 0 || s.expected.Load() > 0 {
 			continue
 		}
 		failed, since := slot.NoOwner, now
@@ -277,15 +277,4 @@ func (s *eventRunner) goesOn(ctx context.Context) bool {
 	default:
 		return ctx.Err() == nil
 	}
-}
-
-// served reports whether requests now succeed at the node that owned the slot
-// when the run began. It returns true if that is unknown.
-func (s *eventRunner) served(wanted slot.Slot) bool {
-	now, ok := s.clock.at(time.Now())
-	if !ok || s.witness == nil {
-		return true
-	}
-	_, failing := s.witness.Failing(now, 0)[s.witness.Node(wanted)]
-	return !failing
 }

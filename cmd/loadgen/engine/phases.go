@@ -85,11 +85,18 @@ func (e *engine) probe(ctx context.Context) error {
 	}
 	load := e.loadOf(recipe{First: 2 * OpenStreams, Streams: e.Connections}, e.Connections, e.Pipeline)
 	load.Nanos = int64(e.Probe)
-	phase, err := e.unmeasured(ctx, phaseProbe, 0, load)
+	count := newCounter(e.driver.Workers())
+	stop := sliceRates(e.Probe, count)
+	phase, err := e.counted(ctx, phaseProbe, 0, load, count)
+	rates := stop()
 	e.rec.Probe = phase
 	if err != nil || ctx.Err() != nil {
 		return err
 	}
+	if e.fleet != nil {
+		rates = nil // agents report their counts too rarely
+	}
+	phase.LowPerSec, phase.HighPerSec = probeRange(phase.OpsPerSec, rates, e.rec.Environment.SharedHost)
 	if phase.Errors > 0 {
 		e.warn("%d of %d requests of the probe failed", phase.Errors, phase.Requests)
 	}
@@ -155,7 +162,11 @@ func (e *engine) load(first int) request.Load {
 
 // unmeasured sends a load and only counts its requests.
 func (e *engine) unmeasured(ctx context.Context, name string, total int64, load request.Load) (*results.Phase, error) {
-	count := newCounter(e.driver.Workers())
+	return e.counted(ctx, name, total, load, newCounter(e.driver.Workers()))
+}
+
+// counted is like unmeasured, with a counter that the caller can read meanwhile.
+func (e *engine) counted(ctx context.Context, name string, total int64, load request.Load, count *counter) (*results.Phase, error) {
 	e.watch.enter(name, time.Duration(load.Nanos), total, func() State {
 		ended, failed := count.sums()
 		return State{Requests: ended, Errors: failed}

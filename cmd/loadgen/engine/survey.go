@@ -78,7 +78,7 @@ func (v *survey) take(seen targets.Sighting, now time.Time) {
 // follow observes a node that is or may be down. It ends when the node is back
 // and its slots are served, or when the load ends.
 func (s *eventRunner) follow(ctx context.Context, away *step) {
-	lost := away.risked
+	lost := away.telling
 	if len(lost) == 0 {
 		topology, err := s.e.Cluster.Topology(ctx)
 		if err != nil || away.node >= len(topology.Nodes) {
@@ -94,7 +94,7 @@ func (s *eventRunner) follow(ctx context.Context, away *step) {
 	var servedSince time.Time // when requests began to succeed again; zero while they fail
 	for s.goesOn(ctx) {
 		v := s.e.surveyOf(away)
-		served := s.served(lost[0])
+		served := s.servesSlot(lost[0], away.openAt+int64(errorLead))
 		if canObserve && v.successor == "" && (v.returned.IsZero() || !served) && time.Since(begun) < surveyLimit {
 			asking, cancel := context.WithTimeout(ctx, askLimit)
 			seen, err := others.Observe(asking, away.node, lost[0])
@@ -110,7 +110,7 @@ func (s *eventRunner) follow(ctx context.Context, away *step) {
 		v = s.e.surveyOf(away)
 		isBack := !v.returned.IsZero()
 		switch {
-		case !s.served(lost[0]):
+		case !s.servesSlot(lost[0], away.openAt+int64(errorLead)):
 			servedSince = time.Time{}
 		case servedSince.IsZero():
 			servedSince = time.Now()

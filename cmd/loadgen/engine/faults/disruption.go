@@ -5,20 +5,19 @@ import (
 	"maps"
 	"slices"
 
-	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 )
 
 // Disruption is a period in which requests to the slots of a Part failed or had
-// to wait. Its timestamps are the requests' due times, unless a field's comment
-// says otherwise.
+// to wait.
 type Disruption struct {
-	First, Last int64 // first and last failed request; not valid if no request failed
+	First, Last int64 // when the first and the last failed request were sent; not valid if none failed
 	// From and Until are the start and end of the longest gap without a
 	// successful request. The gap begins at the end of the previous
-	// successful request, or when the next request was due if that is
-	// later. It ends when a request succeeds again.
+	// successful request, or when a request began to wait if that is later.
+	// It ends when a request succeeds again. Both are 0 if there is no gap.
 	From, Until int64
+	Unfinished  bool  // the load ended before the gap did
 	SlotNanos   int64 // longest outage of any one slot (a lower bound)
 	Failed      int64
 	Unanswered  int64 // number of failed requests that no server answered
@@ -29,10 +28,22 @@ type Disruption struct {
 // failed, it returns the longest outage of any one slot.
 func (s *Disruption) Nanos() int64 { return max(s.Until-s.From, s.SlotNanos) }
 
+// weight returns the length by which disruptions compete for a place in a track.
+// One with failed requests outweighs short waits.
+func (s *Disruption) weight() int64 {
+	if s.Failed == 0 {
+		return s.Nanos()
+	}
+	return int64(Quiet) + s.Last - s.First
+}
+
 // begun and ended return the start and end of the whole disruption.
 func (s *Disruption) begun() int64 {
-	if s.Failed == 0 {
+	switch {
+	case s.Failed == 0:
 		return s.From
+	case s.Until == 0:
+		return s.First
 	}
 	return min(s.First, s.From)
 }
@@ -44,89 +55,52 @@ func (s *Disruption) ended() int64 {
 	return max(s.Last, s.Until)
 }
 
-// stretch is a series of failed requests to one slot, with no successful
-// request between them.
-type stretch struct{ first, last int64 }
-
-// disruption is a Disruption that a worker is still recording. State encodes
-// its exported fields.
-type disruption struct {
-	Disruption
-	Open      bool  // no request has succeeded since the last failure
-	OpenSince int64 // start of the current gap between successes
-	slots     map[slot.Slot]stretch
+// WhileFailing returns the disruption with its gap limited to the time in which
+// requests failed. Clients that all wait for one node send nothing to the
+// others, so only failures show that another node was unavailable too.
+func (s Disruption) WhileFailing() Disruption {
+	s.From = max(s.From, s.First)
+	s.Until = max(s.From, min(s.Until, s.Last))
+	return s
 }
 
-// fail adds a failed request. lastSuccess is when the latest successful
-// request ended.
-func (s *disruption) fail(r *request.Request, kind string, lastSuccess int64) {
-	s.First, s.Last = min(s.First, r.Due), max(s.Last, r.Due)
-	if !s.Open {
-		s.Open, s.OpenSince = true, r.Due
-	}
-	s.OpenSince = max(min(s.OpenSince, r.Due), lastSuccess)
-	s.Failed++
-	if r.Status != request.Failed || r.Unreached() {
-		s.Unanswered++
-	}
-	if _, known := s.Kinds[kind]; !known && len(s.Kinds) >= maxKinds {
-		kind = "other"
-	}
-	s.Kinds[kind]++
-	one, known := s.slots[r.Slot]
-	if !known {
-		one = stretch{r.Due, r.Due}
-	}
-	one.first, one.last = min(one.first, r.Due), max(one.last, r.Due)
-	s.slots[r.Slot] = one
-	s.SlotNanos = max(s.SlotNanos, one.last-one.first)
-}
-
-// succeed adds a successful request.
-func (s *disruption) succeed(r *request.Request) {
-	s.close(r.Done)
-	delete(s.slots, r.Slot)
-}
-
-// close ends the current gap between successful requests.
-func (s *disruption) close(at int64) {
-	if s.Open && at-s.OpenSince > s.Until-s.From {
-		s.From, s.Until = s.OpenSince, at
-	}
-	s.Open = false
-}
-
-// Part holds what clients saw of the slots that one node owned when the load
-// began.
+// Part holds what clients saw of slots that fail and recover together: those
+// that one node owned when the load began, or those among them that events move
+// to the same node.
 type Part struct {
+	Node        int // the owner of the slots when the load began
+	Slots       []slot.Range
 	Disruptions []Disruption // in chronological order
 	Spacing     int64        // mean time between two requests; 0: there were fewer than two
 }
 
-// Parts combines the records of all workers, and returns a Part for each node.
-// If requests to a node's slots still fail, their disruption lasts until end.
-// Call Parts only after all workers have stopped recording.
+// Parts combines the records of all workers. It returns a Part for each node,
+// and then the parts of the slots that move. If requests to a part still fail,
+// their disruption lasts at least until end. Call Parts only after all workers
+// have stopped recording.
 func (w *Witness) Parts(end int64) []Part {
-	parts := make([]Part, w.parts-1)
-	for i := range parts {
+	var parts []Part
+	for number, slots := range w.slotsByPart() {
+		if number == unownedPart {
+			continue
+		}
 		var all []Disruption
 		var requests int64
 		for worker := range w.shards {
-			t := &w.shards[worker].tracks[i+1]
+			t := &w.shards[worker].tracks[number]
 			requests += t.requests
-			if t.now != nil {
-				t.now.close(max(end, t.now.Last))
-				t.end()
-			}
-			for _, s := range t.disruptions {
-				s.close(max(end, s.Last)) // an agent's last disruption may still be open
-				all = append(all, s.Disruption)
+			all = append(all, t.all()...)
+		}
+		for i := range all {
+			if all[i].Unfinished {
+				all[i].Until = max(all[i].Until, end)
 			}
 		}
-		parts[i].Disruptions = join(all)
+		part := Part{Node: w.owner[number], Slots: slot.Ranges(slots), Disruptions: join(all)}
 		if requests > 1 {
-			parts[i].Spacing = end / requests
+			part.Spacing = end / requests
 		}
+		parts = append(parts, part)
 	}
 	return parts
 }
@@ -150,15 +124,16 @@ func join(all []Disruption) []Disruption {
 // the period in which neither disruption had a successful request. If there is
 // no such period, they enclose the longer of the two gaps.
 func (s Disruption) with(other Disruption) Disruption {
-	from, until := max(s.From, other.From), min(s.Until, other.Until)
-	if from >= until {
-		from, until = s.From, s.Until
-		if other.Until-other.From > until-from {
-			from, until = other.From, other.Until
-		}
-	}
 	both := s
-	both.From, both.Until, both.SlotNanos = from, until, max(s.SlotNanos, other.SlotNanos)
+	switch from, until := max(s.From, other.From), min(s.Until, other.Until); {
+	case from < until:
+		both.From, both.Until = from, until
+		both.Unfinished = s.Unfinished && other.Unfinished
+	case s.Until == 0 || other.Until-other.From > s.Until-s.From:
+		both.From, both.Until = other.From, other.Until
+		both.Unfinished = other.Unfinished
+	}
+	both.SlotNanos = max(s.SlotNanos, other.SlotNanos)
 	switch {
 	case s.Failed == 0:
 		both.First, both.Last = other.First, other.Last

@@ -2,11 +2,13 @@
 // failed because no server served their slots. It looks at each request of the
 // load after the request has ended.
 //
-// The slots that a node owns at the start form a part, because they usually
-// fail and recover together. A part receives more requests than a single slot
-// does. So its requests show the start and end of an outage more exactly. If
-// only some slots of a part fail, the Witness also looks at each of these
-// slots.
+// It looks at parts, which are groups of slots that usually fail and recover
+// together. A part receives more requests than a single slot does. So its
+// requests show the start and end of an outage more exactly. If only some slots
+// of a part fail, the Witness also looks at each of these slots.
+//
+// An outage never begins before the part's latest successful request ended,
+// however long its victims had been waiting in the client by then.
 
 package faults
 
@@ -14,7 +16,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/gob"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -30,7 +31,7 @@ const (
 	Quiet = time.Second
 	// shortestWait is the shortest gap between successful requests that
 	// counts as a disruption even if no request failed. Requests that were
-	// due during the gap had to wait.
+	// sent during the gap had to wait.
 	shortestWait = 50 * time.Millisecond
 	// maxDisruptions is the largest number of disruptions that a worker
 	// keeps for each part. Beyond that, a longer disruption replaces the
@@ -41,20 +42,17 @@ const (
 	maxKinds = 16
 )
 
-// unownedPart is the index of the part that holds the unowned slots.
-const unownedPart = 0
-
 // Witness is a sink for requests that detects when slots fail and recover.
-// Record takes no lock. The Failing method may be called while workers record,
-// but Parts only after they have stopped. All timestamps come from the recorded
-// requests.
+// Record takes no lock. The methods that read the Health of parts may be called
+// while workers record, but Parts only after they have stopped. All timestamps
+// come from the recorded requests.
 type Witness struct {
-	part   []uint16 // for each slot, the number of its part: 1 + the index of its owner
-	parts  int
+	division
+	moving [][]slot.Slot
 	sole   int // the part that holds all slots; 0 if there are several
 	shards []shard
 	latest atomic.Int64 // when the latest failed request ended, across all workers
-	begins func(due, done int64)
+	begins func(sent, done int64)
 }
 
 type shard struct {
@@ -62,32 +60,22 @@ type shard struct {
 	_      [64]byte // keeps the workers' tracks on separate cache lines
 }
 
-// track holds what one worker has seen of one part.
-type track struct {
-	good        int64 // time when the latest successful request ended
-	requests    int64
-	now         *disruption  // the disruption that is not over yet; nil if requests succeed
-	disruptions []disruption // the disruptions that are over, and all that agents reported
-	since       atomic.Int64 // start of the current failure; 0: none
-}
-
 // NewWitness returns a Witness for the slots of a topology. If begins is not
 // nil, Record calls it for each failed request that comes more than Quiet after
-// the previous failure.
-func NewWitness(t *slot.Topology, workers int, begins func(due, done int64)) *Witness {
-	w := &Witness{part: make([]uint16, slot.MaxCount), parts: len(t.Nodes) + 1, shards: make([]shard, workers), begins: begins}
-	for s := range int(t.Count()) {
-		w.part[s] = uint16(t.Owner(slot.Slot(s)) + 1)
-	}
-	if all := w.part[:t.Count()]; len(all) > 0 && slices.Min(all) == slices.Max(all) {
-		w.sole = int(all[0])
-	}
+// the previous failure. Each list in moving holds slots that will move to one
+// node.
+func NewWitness(t *slot.Topology, workers int, begins func(sent, done int64), moving ...[]slot.Slot) *Witness {
+	w := &Witness{division: divide(t, moving), moving: moving, shards: make([]shard, workers), begins: begins}
+	w.sole = w.solePart()
 	w.latest.Store(-int64(2 * Quiet))
 	for i := range w.shards {
-		w.shards[i].tracks = make([]track, w.parts)
+		w.shards[i].tracks = make([]track, len(w.owner))
 	}
 	return w
 }
+
+// Moving returns the lists of moving slots with which the Witness was created.
+func (w *Witness) Moving() [][]slot.Slot { return w.moving }
 
 // Record adds a request that has ended.
 func (w *Witness) Record(worker int, r *request.Request) {
@@ -97,7 +85,7 @@ func (w *Witness) Record(worker int, r *request.Request) {
 		w.failed(t, r)
 		return
 	}
-	if t.now != nil || r.Done-t.good > int64(shortestWait) {
+	if !t.routine(r.Due, r.Done) {
 		t.succeeded(r)
 	}
 	t.good = max(t.good, r.Done)
@@ -107,7 +95,7 @@ func (w *Witness) Record(worker int, r *request.Request) {
 func (w *Witness) RecordBatch(worker int, b *request.Batch) {
 	tracks := w.shards[worker].tracks
 	if w.sole > 0 {
-		if t := &tracks[w.sole]; t.now == nil && b.Done-t.good <= int64(shortestWait) {
+		if t := &tracks[w.sole]; t.routine(b.Due, b.Done) {
 			t.requests += int64(len(b.Items))
 			t.good = max(t.good, b.Done)
 			return
@@ -116,7 +104,7 @@ func (w *Witness) RecordBatch(worker int, b *request.Batch) {
 	for i := range b.Items {
 		t := &tracks[w.part[b.Items[i].Slot]]
 		t.requests++
-		if t.now != nil || b.Done-t.good > int64(shortestWait) {
+		if !t.routine(b.Due, b.Done) {
 			t.succeeded(b.Request(i))
 		}
 		t.good = max(t.good, b.Done)
@@ -127,61 +115,29 @@ func (w *Witness) RecordBatch(worker int, b *request.Batch) {
 // unserved slot.
 func (w *Witness) failed(t *track, r *request.Request) {
 	kind := unserved(r)
-	if kind == "" || r.Status == request.Unsent && (t.now == nil || !t.now.Open) {
-		return // requests that still waited in a queue at the end do not show an outage
+	if kind == "" || leftOver(t, r) {
+		return
 	}
 	latest := w.latest.Load()
 	afterQuiet := r.Done-latest > int64(Quiet) && r.Status != request.CutOff
 	if afterQuiet && w.latest.CompareAndSwap(latest, r.Done) && w.begins != nil { // only one worker wins the swap
-		w.begins(r.Due, r.Done)
+		w.begins(t.sentAt(r), r.Done)
 	} else if r.Done > latest {
 		w.latest.Store(r.Done)
 	}
-	if t.now != nil && !t.now.Open && r.Due-t.now.Last > int64(Quiet) {
-		t.end()
-	}
-	if t.now == nil {
-		t.now = &disruption{Disruption: Disruption{First: r.Due, Last: r.Due, Kinds: map[string]int64{}}, slots: map[slot.Slot]stretch{}}
-	}
-	t.now.fail(r, kind, t.good)
-	if t.since.Load() == 0 {
-		t.since.Store(max(1, t.now.OpenSince))
-	}
+	t.fail(r, kind)
 }
 
-// succeeded handles a successful request after a failure or a long wait. It
-// closes the current gap between successes.
-func (t *track) succeeded(r *request.Request) {
-	if t.now == nil {
-		if from := max(t.good, r.Due); t.good != 0 && r.Done-from > int64(shortestWait) {
-			t.now = &disruption{Disruption: Disruption{From: from, Until: r.Done}}
-			t.end()
-		}
-		return
+// leftOver reports whether a request failed only because the load ended while
+// its part was still working through a backlog. That is no outage.
+func leftOver(t *track, r *request.Request) bool {
+	switch r.Status {
+	case request.Unsent:
+		return !t.refused
+	case request.CutOff:
+		return !t.refused && r.Done-max(t.good, offeredAt(r)) <= int64(shortestWait) && r.Done-t.sentAt(r) <= int64(Quiet)
 	}
-	t.now.succeed(r)
-	t.since.Store(0)
-	if r.Due-t.now.Last > int64(Quiet) {
-		t.end()
-	}
-}
-
-// end stores the current disruption, because it is over.
-func (t *track) end() {
-	if len(t.disruptions) < maxDisruptions {
-		t.disruptions = append(t.disruptions, *t.now)
-	} else {
-		shortest := 0
-		for i := range t.disruptions {
-			if t.disruptions[i].Nanos() < t.disruptions[shortest].Nanos() {
-				shortest = i
-			}
-		}
-		if t.now.Nanos() > t.disruptions[shortest].Nanos() {
-			t.disruptions[shortest] = *t.now
-		}
-	}
-	t.now = nil
+	return false
 }
 
 // unserved returns the kind of a failure if no server served the slot. For
@@ -202,75 +158,35 @@ func unserved(r *request.Request) string {
 	return ""
 }
 
-// Failing returns the nodes whose slots have served no request for at least the
-// given duration, although requests were sent. It maps each node's index to the
-// start of the failure.
-func (w *Witness) Failing(now int64, least time.Duration) map[int]int64 {
-	var failing map[int]int64
-	for part, since := range w.Since() {
-		if part != unownedPart && since != 0 && now-since >= int64(least) {
-			if failing == nil {
-				failing = map[int]int64{}
-			}
-			failing[part-1] = since
-		}
-	}
-	return failing
-}
+// PartOf returns the index of a slot's part in the result of Parts, or
+// slot.NoOwner if the slot had no owner.
+func (w *Witness) PartOf(s slot.Slot) int { return int(w.part[s]) - 1 }
 
-// Node returns the index of the node that owned a slot when the Witness was
-// created.
-func (w *Witness) Node(s slot.Slot) int { return int(w.part[s]) - 1 }
-
-// trackState is the encoded form of what all workers saw of a part (the slots
-// of one node). An agent sends it to the process that started the run.
+// trackState is the encoded form of what all workers saw of a part. An agent
+// sends it to the process that started the run.
 type trackState struct {
 	Requests    int64
-	Disruptions []disruption
-}
-
-// Since returns for each part when its requests began to fail, or 0 if they
-// succeed. If workers disagree, it returns the latest time. It may be called
-// while workers record.
-func (w *Witness) Since() []int64 {
-	since := make([]int64, w.parts)
-	for i := range w.shards {
-		for part := range since {
-			since[part] = max(since[part], w.shards[i].tracks[part].since.Load())
-		}
-	}
-	return since
-}
-
-// SetSince stores what Since returned in another process, under the given
-// worker.
-func (w *Witness) SetSince(worker int, since []int64) {
-	for part := range min(len(since), w.parts) {
-		w.shards[worker].tracks[part].since.Store(since[part])
-	}
+	Disruptions []Disruption
 }
 
 // AddFailure adds a failure that another process saw after a period without
 // failures.
-func (w *Witness) AddFailure(due, done int64) {
+func (w *Witness) AddFailure(sent, done int64) {
 	latest := w.latest.Load()
 	if done-latest > int64(Quiet) && w.latest.CompareAndSwap(latest, done) && w.begins != nil {
-		w.begins(due, done)
+		w.begins(sent, done)
 	}
 }
 
 // State encodes all records; Add reads them in another process. Call State only
 // after all workers have stopped recording.
 func (w *Witness) State() ([]byte, error) {
-	tracks := make([]trackState, w.parts)
+	tracks := make([]trackState, len(w.owner))
 	for i := range w.shards {
 		for part := range tracks {
 			t, into := &w.shards[i].tracks[part], &tracks[part]
 			into.Requests += t.requests
-			into.Disruptions = append(into.Disruptions, t.disruptions...)
-			if t.now != nil {
-				into.Disruptions = append(into.Disruptions, *t.now)
-			}
+			into.Disruptions = append(into.Disruptions, t.all()...)
 		}
 	}
 	return encode(tracks)
@@ -283,7 +199,7 @@ func (w *Witness) Add(worker int, text []byte) error {
 	if err := gob.NewDecoder(bytes.NewReader(text)).Decode(&tracks); err != nil {
 		return err
 	}
-	for part := range min(len(tracks), w.parts) {
+	for part := range min(len(tracks), len(w.owner)) {
 		t, from := &w.shards[worker].tracks[part], &tracks[part]
 		t.since.Store(0)
 		t.requests += from.Requests

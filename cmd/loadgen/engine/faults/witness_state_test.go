@@ -19,9 +19,9 @@ func TestAddedWitnesses(t *testing.T) {
 		l.send(1, 1500, 2600, request.OK, "")
 		l.send(1, 2600, 3000, request.Failed, targets.ClassRefused)
 	}
-	all.w.SetSince(1, a.w.Since())
-	if failing := all.w.Failing(3000*ms, 0); len(failing) != 1 || failing[1] == 0 {
-		t.Errorf("after SetSince: Failing = %v, want only node 1", failing)
+	all.w.SetHealth(1, a.w.Health())
+	if failing := all.w.Failing(0, 0); len(failing) != 1 || failing[1] == 0 {
+		t.Errorf("after SetHealth: Failing = %v, want only node 1", failing)
 	}
 	state, err := a.w.State()
 	if err != nil {

@@ -39,12 +39,12 @@ func TestOutageOfOneNode(t *testing.T) {
 	l.send(1, 0, 2000, request.OK, "")
 	l.send(1, 2000, 2002, request.Unknown, targets.ClassReset)
 	l.send(1, 2002, 3000, request.Failed, targets.ClassRefused)
-	if failing := l.w.Failing(3000*ms, 300*time.Millisecond); len(failing) != 1 || failing[1]/ms > 2001 {
+	if failing := l.w.Failing(0, 300*time.Millisecond); len(failing) != 1 || failing[1]/ms > 2001 {
 		t.Errorf("during the outage: Failing = %v, want only node 1, since about 2000 ms", failing)
 	}
 	l.send(1, 3000, 3500, request.Failed, "CLUSTERDOWN")
 	l.send(1, 3500, 5000, request.OK, "")
-	if failing := l.w.Failing(5000*ms, 0); failing != nil {
+	if failing := l.w.Failing(0, 0); failing != nil {
 		t.Errorf("still failing: %v", failing)
 	}
 	parts := l.w.Parts(5000 * ms)

@@ -8,13 +8,34 @@ import (
 	"slotbench/results"
 )
 
+// errorsOf returns how many requests failed during an event. If the client has
+// a backlog, an outage also hits requests that were due before its window.
+func errorsOf(e results.Event) (failed int64) {
+	if e.During != nil {
+		failed = e.During.Errors
+	}
+	if e.Outage != nil {
+		failed = max(failed, e.Outage.Requests)
+	}
+	return failed
+}
+
+// failedText says how many requests failed during an event, and of how many if
+// that is known.
+func failedText(e results.Event) string {
+	if failed := errorsOf(e); e.During == nil || failed > e.During.Errors {
+		return fmt.Sprintf("%d requests failed", failed)
+	}
+	return fmt.Sprintf("%d of %d requests failed", e.During.Errors, e.During.Requests)
+}
+
 // expectedErrors returns how many requests failed during events that are
 // expected to cause failures.
 func expectedErrors(rec *results.Record) int64 {
 	var expected int64
 	for _, e := range rec.Events {
-		if e.ToBeExpected && e.During != nil {
-			expected += e.During.Errors
+		if e.ToBeExpected {
+			expected += errorsOf(e)
 		}
 	}
 	return min(expected, rec.Totals.Errors)
@@ -25,8 +46,8 @@ func expectedErrors(rec *results.Record) int64 {
 func explainedErrors(rec *results.Record) int64 {
 	explained := expectedErrors(rec)
 	for _, e := range rec.Events {
-		if e.Kind == string(timeline.Outage) && e.During != nil {
-			explained += e.During.Errors
+		if e.Kind == string(timeline.Outage) {
+			explained += errorsOf(e)
 		}
 	}
 	return min(explained, rec.Totals.Errors)
@@ -41,12 +62,12 @@ func judgeEvents(rec *results.Record) []reason {
 		switch {
 		case e.Outcome == results.EventFailed && !isMigration: // failed migrations are reported elsewhere
 			reasons = append(reasons, reason{results.Errors, fmt.Sprintf("%s %s failed: %s", e.Name, e.Target, e.Error)})
-		case e.Kind == string(timeline.Outage) && e.During != nil && e.During.Errors > 0:
-			reasons = append(reasons, reason{results.Errors, fmt.Sprintf("%d of %d requests failed while %s was down, from %.3g s on, although no event stopped it",
-				e.During.Errors, e.During.Requests, e.Target, e.AtSeconds)})
-		case e.ToBeExpected && e.During != nil && e.During.Errors > 0:
-			reasons = append(reasons, reason{results.Valid, fmt.Sprintf("%d of %d requests failed because of an event: %s, %s, from %.3g s on",
-				e.During.Errors, e.During.Requests, e.Name, e.Target, e.AtSeconds)})
+		case e.Kind == string(timeline.Outage) && errorsOf(e) > 0:
+			reasons = append(reasons, reason{results.Errors, fmt.Sprintf("%s while %s was down, from %.3g s on, although no event stopped it",
+				failedText(e), e.Target, e.AtSeconds)})
+		case e.ToBeExpected && errorsOf(e) > 0:
+			reasons = append(reasons, reason{results.Valid, fmt.Sprintf("%s during an event: %s, %s, from %.3g s on",
+				failedText(e), e.Name, e.Target, e.AtSeconds)})
 		}
 	}
 	return reasons

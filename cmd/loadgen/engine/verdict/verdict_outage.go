@@ -22,7 +22,7 @@ func judgeOutages(rec *results.Record) []reason {
 	var reasons []reason
 	for _, e := range rec.Events {
 		asked := e.Kind != string(timeline.Outage)
-		if e.Outage == nil || e.During != nil && e.During.Errors > 0 || asked && e.Unavailable == nil {
+		if e.Outage == nil || errorsOf(e) > 0 || asked && e.Unavailable == nil {
 			continue
 		}
 		text := fmt.Sprintf("%s, %s, from %.3g s on", e.Name, e.Target, e.AtSeconds)

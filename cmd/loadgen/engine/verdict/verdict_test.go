@@ -122,7 +122,7 @@ var judgedErrors = map[string]judgeCase{
 		r.Totals.Errors, r.Totals.ErrorKinds, r.Totals.OpsPerSec = 10_000, map[string]int64{"conn-refused": 10_000}, 9000
 		r.Pacing.Sent = 90_000
 		r.Events = []results.Event{killed(10_000)}
-	}, results.Valid, "10000 of 20000 requests failed because of an event: node killed"},
+	}, results.Valid, "10000 of 20000 requests failed during an event: node killed"},
 	"errors outside an event": {goodRecord, func(r *results.Record) {
 		r.Totals.Errors, r.Totals.ErrorKinds = 10_001, map[string]int64{"conn-refused": 10_001}
 		r.Events = []results.Event{killed(10_000)}
