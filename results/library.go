@@ -34,42 +34,69 @@ type LibraryCost struct {
 }
 
 // Stages is a request sink that breaks a client library's request latency down
-// into stages. It accepts requests from one worker.
-type Stages struct {
+// into stages.
+type Stages struct{ workers []*workerStages }
+
+// workerStages holds the stages of one worker's requests.
+type workerStages struct {
 	taken, written, answered, delivered *coarseDist
 	shown, repeated                     int64
 }
 
-// NewStages returns an empty sink.
-func NewStages() *Stages {
-	return &Stages{newCoarseDist(), newCoarseDist(), newCoarseDist(), newCoarseDist(), 0, 0}
+func newWorkerStages() *workerStages {
+	return &workerStages{newCoarseDist(), newCoarseDist(), newCoarseDist(), newCoarseDist(), 0, 0}
+}
+
+// NewStages returns an empty sink for one worker.
+func NewStages() *Stages { return NewStagesFor(1) }
+
+// NewStagesFor returns an empty sink for a number of workers.
+func NewStagesFor(workers int) *Stages {
+	s := &Stages{}
+	for range max(1, workers) {
+		s.workers = append(s.workers, newWorkerStages())
+	}
+	return s
 }
 
 // Record adds a request.
-func (s *Stages) Record(_ int, r *request.Request) {
+func (s *Stages) Record(worker int, r *request.Request) {
+	w := s.workers[worker%len(s.workers)]
 	if r.Sent > 0 {
-		s.shown++
-		s.repeated += int64(r.Sent) - 1
+		w.shown++
+		w.repeated += int64(r.Sent) - 1
 	}
 	if r.Taken == 0 || !r.Status.Succeeded() {
 		return
 	}
-	s.taken.record(max(0, r.Taken-r.Due), 1)
+	w.taken.record(max(0, r.Taken-r.Due), 1)
 	if r.Written > r.Taken { // otherwise the library does not report when it wrote the command
-		s.written.record(r.Written-r.Taken, 1)
+		w.written.record(r.Written-r.Taken, 1)
 		if r.FirstByte > r.Written {
-			s.answered.record(r.FirstByte-r.Written, 1)
+			w.answered.record(r.FirstByte-r.Written, 1)
 		}
 	}
 	if r.FirstByte > 0 {
-		s.delivered.record(max(0, r.Done-r.FirstByte), 1)
+		w.delivered.record(max(0, r.Done-r.FirstByte), 1)
 	}
 }
 
 // Fill stores the results in l.
 func (s *Stages) Fill(l *Library) {
-	l.Taken, l.Written, l.Answered, l.Delivered = s.taken.latency(), s.written.latency(), s.answered.latency(), s.delivered.latency()
-	if s.shown > 0 {
-		l.Repeated = &s.repeated
+	all := newWorkerStages()
+	for _, w := range s.workers {
+		all.taken.merge(w.taken)
+		all.written.merge(w.written)
+		all.answered.merge(w.answered)
+		all.delivered.merge(w.delivered)
+		all.shown += w.shown
+		all.repeated += w.repeated
+	}
+	l.Taken = all.taken.latency()
+	l.Written = all.written.latency()
+	l.Answered = all.answered.latency()
+	l.Delivered = all.delivered.latency()
+	if all.shown > 0 {
+		l.Repeated = &all.repeated
 	}
 }

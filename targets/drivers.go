@@ -113,11 +113,12 @@ func (q *Quotes) All() map[string]string {
 	return maps.Clone(q.first)
 }
 
-// Library describes the client library that sends a load in separate processes.
+// Library describes the client library that sends a load.
 type Library struct {
 	Name    string // name of the driver, such as "redis-py"
 	Version string // name and version of the library, as the driver reports them
 	Runtime string // version of the language's runtime
 	// CPU is the CPU time of each process since it started, negative if unknown.
+	// It is empty for a library that runs within this process.
 	CPU []time.Duration
 }

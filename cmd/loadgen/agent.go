@@ -103,6 +103,7 @@ type agentSetup struct {
 	Protocol     int
 	WaitReplicas int
 	WaitLimit    time.Duration
+	GoRedis      goredis.Options
 }
 
 // agentTLS holds the TLS options for the target. It contains the certificates
@@ -163,7 +164,7 @@ func (s *setup) newFleetDriver(access targets.Access, t *slot.Topology) (_ reque
 		Maps: mapRules(access, t, s.plan.Reads), Reads: s.plan.Reads, Topology: topologyOf(t),
 		Driver: s.driver, Threads: s.threads, ClientCPUs: s.runOptions.clientCPUs, Spin: s.spin, Local: !s.attached(),
 		Timeout: s.timeout, GoneAfter: s.goneAfter() + s.failoverPatience, Protocol: s.resp,
-		WaitReplicas: s.plan.WaitReplicas, WaitLimit: s.plan.WaitLimit,
+		WaitReplicas: s.plan.WaitReplicas, WaitLimit: s.plan.WaitLimit, GoRedis: s.goRedisOptions(),
 	}
 	out.Options.Prefix, out.Options.Streams = s.plan.Prefix, s.plan.Streams()
 	if access.Primary != nil {
@@ -262,7 +263,7 @@ func (w *agentWorker) Prepare(ctx context.Context, text []byte, index, agents in
 // open returns a driver that uses the threads and CPUs of this machine.
 func (s *agentSetup) open(access targets.Access, t *slot.Topology) (request.Driver, error) {
 	if s.Driver == engine.DriverGoRedis {
-		return goredis.New(access, t, goredis.Options{Timeout: s.Timeout, GoneAfter: s.GoneAfter, Protocol: s.Protocol})
+		return openGoRedis(access, t, s.GoRedis)
 	}
 	own := &setup{runOptions: runOptions{threads: s.Threads, spin: s.Spin, clientCPUs: s.ClientCPUs}}
 	if err := own.setClientCPUs(); err != nil {

@@ -181,6 +181,7 @@ func (s *setup) calibrate(ctx context.Context, trial time.Duration) (c *results.
 func (s *setup) libraryCost(ctx context.Context, rate float64) (cost *results.LibraryCost, err error) {
 	own := *s
 	own.targetOptions, own.readFrom = targetOptions{target: targetReference, nodes: 1}, ""
+	own.costsLibrary, own.standalone = true, !s.plan.Cluster.Access().Cluster
 	p := &own.plan
 	p.Rate, p.Arrival, p.Probe = engine.RateProbe, workloads.Poisson, engine.DefaultProbe // only valid values are needed here, since the session sets the rates
 	p.Duration, p.Phases, p.Requests, p.Events, p.Migrate, p.Reads, p.Seat = engine.DefaultDuration, nil, 0, nil, 0, nil, nil

@@ -36,7 +36,7 @@ func TestLibrariesSendTheSameRequests(t *testing.T) {
 	t.Parallel()
 	findClients()
 	run := func(driver string, more ...string) (*results.Record, error) {
-		p := start(t, append([]string{"run", "--driver", driver, "-w", "session", "--rate", "400", "--requests", "400", "--warmup", "0s", "--keys", "2000", "--migrate", "0", "--files=false", "--format", "json"}, more...)...)
+		p := start(t, append([]string{"run", "--driver", driver, "-w", "session", "--rate", "400", "--requests", "400", "--warmup", "0s", "--keys", "2000", "--migrate", "0", "--timeout", "30s", "--files=false", "--format", "json"}, more...)...)
 		if code := p.wait(); code != exitOK {
 			return nil, errors.New(p.stderr.String())
 		}
@@ -113,6 +113,7 @@ func TestDriverFlags(t *testing.T) {
 		"--driver exec:":                         "want a command",
 		"--driver redis-py --driver-option x":    "NAME=VALUE",
 		"--driver-option x=1":                    "client libraries",
+		"--driver go-redis --driver-option x=1":  "no such field",
 		"--driver ioredis --spin on":             "wire driver spins",
 		"--driver ioredis --join nats://x:1":     "agents",
 		"--driver ioredis -w cart --requests 10": "transactions",

@@ -105,9 +105,9 @@ func (o *runOptions) registerClients(f *pflag.FlagSet) {
 		f.DurationVar(&o.waitLimit, "wait-limit", engine.DefaultWaitLimit, "with --wait-replicas, how long a write waits at most")
 		f.BoolVar(&o.fillMisses, "fill-misses", false, "SET a key after each GET that did not find it, as applications with a cache do; these writes are counted separately")
 		o.driverOptions.register(f)
-		f.IntVar(&o.resp, "resp", defaultRESP, "protocol of the load: 2 or 3 (every connection begins with HELLO 3)")
+		f.IntVar(&o.resp, "resp", defaultRESP, "protocol of the load: 2 or 3 (every connection begins with HELLO 3); without this flag, a client library keeps its own default")
 		f.StringVar(&o.spin, "spin", spinAuto, "spin instead of sleeping before a request is due: on, off, or auto (if a CPU is free)")
-		f.DurationVar(&o.timeout, "timeout", engine.DefaultTimeout, "how long to wait for an answer")
+		f.DurationVar(&o.timeout, "timeout", engine.DefaultTimeout, "how long to wait for an answer; without this flag, a client library keeps its own default")
 		f.StringVar(&o.clientCPUs, "client-cpus", "", "`CPUs` for the threads, such as 0,2-3 (default: not pinned)")
 		f.StringVar(&o.probes, "pause-probes", "auto", "how often to probe the slots of an event, to measure their pause: auto (with at most a tenth of the offered rate), off, or the `time` between two probes of a slot, such as 1ms")
 		o.agentsOptions.register(f)
@@ -153,7 +153,7 @@ func defaultThreads() int { return max(1, min(8, process.CPUs()/4)) }
 // defaults. Options take precedence over suggestions, and suggestions over
 // defaults. It returns an error if options contradict each other.
 func (o runOptions) resolve(p *program) (*setup, error) {
-	s := &setup{program: p, runOptions: o}
+	s := &setup{program: p, runOptions: o, typed: o}
 	for _, step := range []func() error{
 		s.targetOptions.check, s.loadSpec, s.setWorkload, s.setClientCPUs, s.setRate, s.setLength, s.setEvents, s.setPhases,
 		s.setReplay, s.setMigration, s.checkDriver, s.checkAgents, s.attachCalibration,

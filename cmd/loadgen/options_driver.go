@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/cmd/loadgen/engine"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -44,13 +45,16 @@ func (o *driverOptions) external() bool {
 
 // checkLibrary returns an error for options that client libraries do not
 // support.
-func (s *setup) checkLibrary() error {
+func (s *setup) checkLibrary() (err error) {
 	names, _ := library.Names()
 	switch {
-	case !s.external() && len(s.driverArgs) > 0:
+	case s.driver == engine.DriverWire && len(s.driverArgs) > 0:
 		return misusef("--driver-option is for client libraries, not for --driver %s", s.driver)
-	case !s.external():
+	case s.driver == engine.DriverWire:
 		return nil
+	case s.driver == engine.DriverGoRedis:
+		s.plan.LibraryOptions, err = s.libraryOptions()
+		return err
 	case strings.HasPrefix(s.driver, execDriver) && len(sideWords(s.driver[len(execDriver):])) == 0:
 		return misusef("--driver %s: want a command, such as 'exec:node mine.js'", s.driver)
 	case !strings.HasPrefix(s.driver, execDriver) && !slices.Contains(names, s.driver):
@@ -62,7 +66,6 @@ func (s *setup) checkLibrary() error {
 	case s.shared():
 		return misusef("--join, --listen with --driver %s: agents use wire or go-redis", s.driver)
 	}
-	var err error
 	s.plan.LibraryOptions, err = s.libraryOptions()
 	s.plan.HidesRedirects = true
 	if s.plan.Trace == nil {
@@ -108,8 +111,9 @@ func (s *setup) openLibrary(access targets.Access, t *slot.Topology) (request.Dr
 		Name: s.driver, CPUs: s.clientCPUs, Processes: s.plan.Threads, Clients: s.plan.Connections * s.plan.Pipeline,
 		GoneAfter: s.goneAfter(),
 		Settings: library.Settings{
-			Addrs: access.Addrs, Cluster: access.Cluster, Username: access.Username, Password: access.Password,
-			RESP: s.resp, TimeoutMS: s.timeout.Milliseconds(), Map: map[string]string{},
+			Addrs: access.Addrs, Cluster: access.Cluster && !s.standalone, Username: access.Username, Password: access.Password,
+			RESP: s.resp, TimeoutMS: max(1, s.timeout.Milliseconds()), Pipeline: s.plan.Pipeline,
+			Given: givenFlags(&s.typed, s.plan.Pipeline, access),
 		},
 	}
 	set := &options.Settings
@@ -126,9 +130,11 @@ func (s *setup) openLibrary(access targets.Access, t *slot.Topology) (request.Dr
 	if access.Reads != nil {
 		set.ReadFrom = string(access.Reads.From)
 	}
-	for _, rule := range mapRules(access, t, access.Reads) {
-		from, to, _ := strings.Cut(rule, "=")
-		set.Map[from] = to
+	if set.Map, err = addressMap(s.plan.Cluster, access, t); err != nil {
+		return nil, err
+	}
+	if !access.Cluster {
+		set.Addrs = lists.Map(access.Addrs, access.Dial)
 	}
 	if access.TLS != nil {
 		files, err := absoluteFiles(s.tls)
@@ -140,7 +146,18 @@ func (s *setup) openLibrary(access targets.Access, t *slot.Topology) (request.Dr
 	if options.Filler, err = wire.New(access, t, s.wireOptions(len(t.Nodes), engine.RolePause)); err != nil {
 		return nil, err
 	}
-	return library.New(t, options)
+	driver, err := library.New(t, options)
+	if _, refused := errors.AsType[library.Refusal](err); refused {
+		return nil, engine.Refused{Err: err}
+	}
+	if err != nil {
+		return nil, err
+	}
+	if flags := driver.Unconfirmed(); len(flags) > 0 && !s.costsLibrary {
+		s.progress.say(`warning: the driver may ignore %s: its first line has no "follows" (see loadgen help client-libraries)`,
+			strings.Join(flags, ", "))
+	}
+	return driver, nil
 }
 
 func newDrivers(p *program) *cobra.Command {

@@ -9,7 +9,6 @@ import (
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
-	"slotbench/targets/goredis"
 	"slotbench/targets/receive"
 	"slotbench/targets/tend"
 	"slotbench/targets/wire"
@@ -20,12 +19,16 @@ import (
 // the workload and the defaults.
 type setup struct {
 	*program
-	runOptions       // all options, including the defaults
+	runOptions                  // all options, including the defaults
+	typed            runOptions // the options as the user gave them
 	spec             *workloads.Spec
 	options          workloads.Options
 	clientCPUs       []int
 	plan             engine.Plan
 	failoverPatience time.Duration // how much longer a server may be down while Sentinels replace it
+	// costsLibrary is true while a client library's own cost is measured. If
+	// standalone is true too, the library treats the responder as no cluster.
+	costsLibrary, standalone bool
 }
 
 // sentinelPatience is how much longer a run waits for a server that Sentinels
@@ -74,8 +77,8 @@ func (s *setup) connect(cluster targets.Cluster) {
 		if s.external() && role == engine.RoleLoad {
 			return s.openLibrary(access, t)
 		}
-		if s.driver == engine.DriverGoRedis {
-			return goredis.New(access, t, goredis.Options{Timeout: s.timeout, GoneAfter: s.goneAfter() + s.failoverPatience, Protocol: s.resp})
+		if s.driver == engine.DriverGoRedis && role == engine.RoleLoad {
+			return openGoRedis(access, t, s.goRedisOptions())
 		}
 		return wire.New(access, t, s.wireOptions(len(t.Nodes), role))
 	}

@@ -129,7 +129,10 @@ func addLibrary(t *human.Table, l *results.Library) {
 	if l == nil {
 		return
 	}
-	text := fmt.Sprintf("%s on %s, %s", human.Clean(l.Version), human.Clean(l.Runtime), human.Counted(len(l.BusyShare), "process"))
+	text := fmt.Sprintf("%s on %s", human.Clean(l.Version), human.Clean(l.Runtime))
+	if len(l.BusyShare) > 0 {
+		text += ", " + human.Counted(len(l.BusyShare), "process")
+	}
 	if l.CPUPerRequest != nil {
 		text += fmt.Sprintf(": %s of CPU time per request", human.Micros(*l.CPUPerRequest))
 	}

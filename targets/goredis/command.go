@@ -19,6 +19,9 @@ type command struct {
 	*redis.Cmd
 	request *request.Request
 	run     *run
+
+	last     watchedWord // the last argument
+	refusals uint8       // number of the command's writes that a server answered with an error
 }
 
 // maxKeyPosition is the largest position of a command's first key that go-redis
@@ -32,36 +35,64 @@ func newCommand(ctx context.Context, run *run, r *request.Request) (*command, er
 	if err != nil || size != len(r.Frame) || len(args) == 0 {
 		return nil, errors.Join(errors.New("go-redis: a request's frame is not one command"), err)
 	}
-	cmd := libraryCommand(ctx, args)
+	cmd := wrap(ctx, run, r, args)
+	cmd.watchWrites()
 	if position := r.KeyPosition(args); position > 0 && position <= maxKeyPosition {
 		cmd.SetFirstKeyPos(int8(position))
 	}
-	return &command{Cmd: cmd, request: r, run: run}, nil
+	return cmd, nil
 }
 
-// libraryCommand returns go-redis's command with the given arguments.
-func libraryCommand(ctx context.Context, args [][]byte) *redis.Cmd {
+// wrap returns the command with the given arguments, which belongs to r.
+func wrap(ctx context.Context, run *run, r *request.Request, args [][]byte) *command {
 	values := make([]any, len(args))
 	for i, arg := range args {
 		values[i] = arg
 	}
 	values[0] = string(args[0])
-	return redis.NewCmd(ctx, values...)
+	if r.Taken == 0 {
+		r.Taken = run.now()
+	}
+	return &command{Cmd: redis.NewCmd(ctx, values...), request: r, run: run}
 }
 
-// NoRetry reports whether go-redis must not repeat the command, because it may
-// have been executed. go-redis calls NoRetry after a failed attempt. It repeats
-// a pipeline only if NoRetry returns false for all of its commands.
-func (c *command) NoRetry() bool {
-	err := c.Err()
-	return !nodes.IsAnswer(err) && !neverSent(err)
+// watchWrites makes the request count how often go-redis writes the command.
+// Hooks cannot tell: a client repeats commands below them. But go-redis encodes
+// the arguments anew for each write. A client with a cache also encodes them to
+// look up the reply, so its writes stay unknown.
+func (c *command) watchWrites() {
+	if c.run.driver.caches {
+		return
+	}
+	last := &c.Args()[len(c.Args())-1]
+	word, ok := (*last).([]byte)
+	if !ok {
+		word = []byte(c.Args()[0].(string))
+	}
+	c.last = watchedWord{word, c}
+	*last = &c.last
 }
 
-// neverSent reports whether an attempt failed before it had a connection.
-func neverSent(err error) bool {
+// watchedWord is an argument that notes when it is written.
+type watchedWord struct {
+	word []byte
+	of   *command
+}
+
+// MarshalBinary returns the argument for go-redis to write.
+func (w *watchedWord) MarshalBinary() ([]byte, error) {
+	w.of.request.Written = w.of.run.now()
+	increment(&w.of.request.Sent)
+	return w.word, nil
+}
+
+// String returns the argument for go-redis to compute its slot.
+func (w *watchedWord) String() string { return string(w.word) }
+
+// isDialError reports whether an attempt failed because it got no connection.
+func isDialError(err error) bool {
 	var op *net.OpError
-	return errors.As(err, &op) && op.Op == "dial" ||
-		errors.Is(err, redis.ErrClosed) || errors.Is(err, redis.ErrPoolTimeout) || errors.Is(err, redis.ErrPoolExhausted)
+	return errors.As(err, &op) && op.Op == "dial"
 }
 
 // hook records each attempt by go-redis to send a command to one node.
@@ -77,7 +108,6 @@ func (h hook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 		if !ours {
 			return next(ctx, cmd)
 		}
-		c.begin()
 		err := next(ctx, cmd)
 		c.end(h.node, err)
 		return err
@@ -91,7 +121,6 @@ func (h hook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessP
 		for _, cmd := range cmds {
 			if c, ours := cmd.(*command); ours {
 				c.SetErr(nil) // remove the error of the previous attempt
-				c.begin()
 			}
 		}
 		err := next(ctx, cmds)
@@ -104,18 +133,13 @@ func (h hook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessP
 	}
 }
 
-func (c *command) begin() { c.request.Written = c.run.now() }
-
 // end records the result of an attempt to send the command to a node.
 func (c *command) end(node int16, err error) {
-	if neverSent(err) {
-		c.request.Written = 0
-		return
-	}
 	c.request.Node = node
 	if !nodes.IsAnswer(err) {
 		return
 	}
+	c.refusals = min(c.refusals+1, c.request.Sent)
 	switch word, _, _ := strings.Cut(err.Error(), " "); word {
 	case "MOVED":
 		increment(&c.request.Moved)

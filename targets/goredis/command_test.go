@@ -13,32 +13,24 @@ import (
 	"slotbench/targets"
 )
 
-func TestErrorClassesAndRetries(t *testing.T) {
+func TestErrorClasses(t *testing.T) {
 	dial := &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
 	for _, c := range []struct {
-		err   error
-		word  string
-		again bool // whether go-redis may send the command again
+		err  error
+		word string
 	}{
-		{dial, targets.ClassRefused, true},
-		{fmt.Errorf("redis: %w", dial), targets.ClassRefused, true},
-		{&net.OpError{Op: "read", Err: syscall.ECONNRESET}, targets.ClassReset, false},
-		{&net.OpError{Op: "write", Err: syscall.EPIPE}, targets.ClassReset, false},
-		{io.EOF, targets.ClassClosed, false},
-		{&net.OpError{Op: "read", Err: timeout{}}, targets.ClassConnTimeout, false},
-		{&net.OpError{Op: "dial", Err: errors.New("no route")}, targets.ClassConnFailed, true},
-		{errors.New("something"), targets.ClassOther, false},
-		{goredis.ErrPoolTimeout, targets.ClassOther, true},
-		{goredis.Nil, targets.ClassOther, true},
-		{nil, "", false},
+		{dial, targets.ClassRefused},
+		{fmt.Errorf("redis: %w", dial), targets.ClassRefused},
+		{&net.OpError{Op: "read", Err: syscall.ECONNRESET}, targets.ClassReset},
+		{&net.OpError{Op: "write", Err: syscall.EPIPE}, targets.ClassReset},
+		{io.EOF, targets.ClassClosed},
+		{&net.OpError{Op: "read", Err: timeout{}}, targets.ClassConnTimeout},
+		{&net.OpError{Op: "dial", Err: errors.New("no route")}, targets.ClassConnFailed},
+		{errors.New("something"), targets.ClassOther},
+		{goredis.ErrPoolTimeout, targets.ClassOther},
 	} {
-		if c.err != nil && errorClass(c.err) != c.word {
+		if errorClass(c.err) != c.word {
 			t.Errorf("errorClass(%v) = %q, want %q", c.err, errorClass(c.err), c.word)
-		}
-		cmd := &command{Cmd: &goredis.Cmd{}}
-		cmd.SetErr(c.err)
-		if cmd.NoRetry() == c.again {
-			t.Errorf("after error %v: retry allowed = %v, want %v", c.err, !cmd.NoRetry(), c.again)
 		}
 	}
 	for text, want := range map[string]string{

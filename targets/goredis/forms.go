@@ -19,7 +19,7 @@ func (c *logicalClient) transact(ctx context.Context, r *request.Request) error 
 		c.run.end(err.Error(), false)
 		return err
 	}
-	sendPipeline(ctx, c.run.client.TxPipeline(), commands)
+	c.run.processAll(ctx, c.run.client.TxPipeline(), commands)
 	c.freeAt = c.run.now()
 	worst := commands[0]
 	values := make([]any, len(commands))
@@ -54,11 +54,12 @@ func newTransaction(ctx context.Context, run *run, r *request.Request) ([]*comma
 		if name := string(args[0]); len(args) == 1 && (name == "MULTI" || name == "EXEC") {
 			continue
 		}
-		commands = append(commands, &command{Cmd: libraryCommand(ctx, args), request: r, run: run})
+		commands = append(commands, wrap(ctx, run, r, args))
 	}
 	if len(commands) == 0 {
 		return nil, errors.New("go-redis: a transaction without a command")
 	}
+	commands[0].watchWrites()
 	return commands, nil
 }
 
@@ -71,12 +72,13 @@ func (c *logicalClient) settleForm(ctx context.Context, cmd *command) error {
 		return nil
 	}
 	if r.Form.Script != "" && r.Status == request.Failed && request.NoScript([]byte(r.Err)) && r.Eval() {
+		r.Sent = 0 // this is another command, not a repetition
 		again, err := newCommand(ctx, c.run, r)
 		if err != nil {
 			return err
 		}
 		r.Err = ""
-		_ = c.run.client.Process(ctx, again) // the error is stored in the command
+		c.run.process(ctx, again)
 		again.finish(c.run.now())
 		cmd = again
 	}

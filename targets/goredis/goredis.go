@@ -3,29 +3,24 @@
 // library's overhead. It is therefore only for comparison; targets/wire is the
 // driver for measurements.
 //
+// go-redis keeps its defaults, except for what Options sets (client.go). It
+// therefore has a pool of its own size, dials several times, and repeats a
+// command whose connection was lost, although the server may have run it.
+//
 // Both drivers treat loads, timestamps, outcomes and error classes in the same
 // way. After a load ends, both wait for outstanding replies; this wait is
-// called the drain. In both, a request that was written to a lost connection is
-// Unknown and never sent again. go-redis would repeat it, but the driver
-// prevents that.
-//
-// This driver differs from wire as follows:
-//   - Each logical client is a goroutine. All of them share one go-redis client,
-//     which has as many connections to each node as there are logical clients.
+// called the drain. This driver differs from wire as follows:
+//   - Each logical client is a goroutine. All of them share one go-redis client.
 //   - In an open loop, a free logical client takes the next due request, whichever
 //     node it goes to. In wire, a free connection to that node takes it. If no
 //     client is free when a request is due, the request is made later.
-//   - Go's timers are inaccurate, so that requests are a little late. Ready is the
-//     due time plus this delay. If no client was free at the due time, the delay
-//     counts from the time at which one became free. As in wire, the wait for a
-//     free client is part of the system's response time.
-//   - Written is the time at which go-redis received the request for the node
-//     that answered. A wait within the library is therefore part of the service
-//     time. FirstByte is unknown and always 0. BytesIn is the size of the reply's
-//     content, without the protocol.
-//   - go-redis itself follows redirects, up to the limit in its options (3). The
-//     driver counts them with a hook. go-redis also repeats requests after the
-//     replies TRYAGAIN, CLUSTERDOWN and LOADING.
+//   - Ready is the due time plus the driver's own delay. If no client was free at
+//     the due time, the delay counts from the time at which one became free. As
+//     in wire, the wait for a free client is part of the system's response time.
+//   - Taken is the time at which go-redis was called, and Written the time at
+//     which it last wrote the command. FirstByte is unknown and always 0. BytesIn
+//     is the size of the reply's content, without the protocol.
+//   - go-redis itself follows redirects. The driver counts them with a hook.
 //   - In a cluster, go-redis splits a pipeline by node and sends the parts at
 //     the same time. All requests in a pipeline end when the last one does.
 //   - The CPU time and busy share of a worker are unknown.
@@ -33,20 +28,17 @@ package goredis
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"net"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
-	"github.com/redis/go-redis/v9/maintnotifications"
 
 	"slotbench/internal/load/request"
-	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -57,10 +49,10 @@ const MaxConnections = 1 << 16
 
 // Options configures the driver. The zero value is ready to use.
 type Options struct {
-	Timeout        time.Duration // longest wait for the reply to a written request; 0 means targets.DefaultTimeout
-	ConnectTimeout time.Duration // time limit for opening a connection; 0 means targets.DefaultConnectTimeout
-	GoneAfter      time.Duration // a phase ends if no node is reachable for this long; 0 means targets.DefaultGoneAfter
-	Protocol       int           // RESP version, 2 or 3; 0 means go-redis's default
+	Timeout   time.Duration  // longest call of go-redis, with all its attempts; 0 means go-redis's own limits
+	GoneAfter time.Duration  // a phase ends if no node is reachable for this long; 0 means targets.DefaultGoneAfter
+	Protocol  int            // RESP version, 2 or 3; 0 means go-redis's default
+	Library   map[string]any // values for the fields of redis.Options or redis.ClusterOptions, by name
 }
 
 // Driver sends loads through go-redis.
@@ -72,8 +64,8 @@ type Driver struct {
 
 	running sync.Mutex // held during a phase; guards the fields below
 	closed  bool
-	client  redis.UniversalClient // nil before the first phase, and after a phase whose last requests were abandoned
-	pool    int                   // number of the client's connections to each node
+	client  redis.UniversalClient // nil after a phase whose last requests were abandoned
+	caches  bool                  // whether the client answers reads from a cache of its own
 
 	seenMu sync.Mutex // guards the fields below
 	seen   []string   // addresses by index: first addrs, then nodes discovered through redirects
@@ -88,13 +80,15 @@ var _ request.Driver = (*Driver)(nil)
 
 // New returns a driver for a target with the given topology. The target is
 // treated as a standalone server if the topology is nil or access.Cluster is
-// false. New opens no connection.
+// false. New opens no connection. It returns an *OptionError if go-redis cannot
+// be given one of o.Library.
 func New(access targets.Access, topology *slot.Topology, o Options) (*Driver, error) {
-	if o.Timeout < 0 || o.ConnectTimeout < 0 || o.GoneAfter < 0 {
+	if o.Timeout < 0 || o.GoneAfter < 0 {
 		return nil, errors.New("go-redis: a time limit is negative")
 	}
 	nodes.Silence()
-	d := &Driver{options: o.withDefaults(), access: access, addrs: access.Addrs}
+	o.GoneAfter = cmp.Or(o.GoneAfter, targets.DefaultGoneAfter)
+	d := &Driver{options: o, access: access, addrs: access.Addrs}
 	if topology != nil && len(topology.Nodes) > 0 {
 		d.addrs = nil
 		d.names = make(map[string]int16)
@@ -116,14 +110,20 @@ func New(access targets.Access, topology *slot.Topology, o Options) (*Driver, er
 	}
 	d.seen = append(d.seen, d.addrs...)
 	d.recorders = make([]recorder, runtime.GOMAXPROCS(0))
+	if err := d.open(); err != nil {
+		return nil, err
+	}
 	return d, nil
 }
 
-func (o Options) withDefaults() Options {
-	o.Timeout = cmp.Or(o.Timeout, targets.DefaultTimeout)
-	o.ConnectTimeout = cmp.Or(o.ConnectTimeout, targets.DefaultConnectTimeout)
-	o.GoneAfter = cmp.Or(o.GoneAfter, targets.DefaultGoneAfter)
-	return o
+// Library returns the version of go-redis. It runs within this process, so its
+// CPU time is unknown.
+func (d *Driver) Library() targets.Library {
+	return targets.Library{
+		Name:    "go-redis",
+		Version: "go-redis " + redis.Version(),
+		Runtime: "Go " + strings.TrimPrefix(runtime.Version(), "go"),
+	}
 }
 
 // Workers returns the number of workers that record outcomes.
@@ -175,56 +175,6 @@ func (d *Driver) drop() error {
 	err := d.client.Close()
 	d.client = nil
 	return err
-}
-
-// open creates a client with the given number of connections to each node. It
-// does nothing if the current client has the same number.
-func (d *Driver) open(connections int) {
-	if d.client != nil && d.pool == connections {
-		return
-	}
-	_ = d.drop() // errors of idle connections do not matter
-	d.pool = connections
-	tlsConfig := d.access.TLS.Clone() // nil without TLS
-	common := redis.UniversalOptions{
-		Addrs: d.addrs, Username: d.access.Username, Password: d.access.Password, TLSConfig: tlsConfig,
-		OnConnect:   endpoint.Login(d.access.Username, d.access.Password, d.options.Protocol),
-		DialTimeout: d.options.ConnectTimeout, DialerRetries: 1,
-		ReadTimeout: d.options.Timeout, WriteTimeout: d.options.Timeout, Protocol: d.options.Protocol,
-		PoolSize: connections, MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
-	}
-	if !d.access.Cluster {
-		options := common.Simple()
-		options.Addr, options.MaxRetries = d.access.Dial(d.addrs[0]), -1
-		if primary := d.access.Primary; primary != nil {
-			dial := redis.NewDialer(options)
-			options.Dialer = func(ctx context.Context, network, _ string) (net.Conn, error) {
-				return dial(ctx, network, d.access.Dial(primary()))
-			}
-		}
-		alone := redis.NewClient(options)
-		alone.AddHook(hook{node: 0})
-		d.client = alone
-		return
-	}
-	options := common.Cluster()
-	// Send each request to one node as a single command. go-redis would
-	// split some requests by their keys.
-	options.DisableRoutingPolicies = true
-	if reads := d.access.Reads; reads != nil {
-		options.ReadOnly, options.RouteRandomly = true, reads.From == targets.ReadAny
-	}
-	if d.access.Reach != nil {
-		dial := redis.NewDialer(&redis.Options{TLSConfig: tlsConfig, DialTimeout: d.options.ConnectTimeout})
-		options.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
-			return dial(ctx, network, d.access.Dial(addr))
-		}
-	}
-	cluster := redis.NewClusterClient(options)
-	cluster.OnNewNode(func(node *redis.Client) {
-		node.AddHook(hook{node: d.index(node.Options().Addr)})
-	})
-	d.client = cluster
 }
 
 // recorder passes outcomes to the sink under the number of one worker. Several

@@ -33,26 +33,10 @@ func newLogicalClient(r *run, number int) *logicalClient {
 
 // openLoop sends each request when it is due, until there are no more.
 func (c *logicalClient) openLoop(ctx context.Context) error {
-	wake := time.NewTimer(0)
-	defer wake.Stop()
-	for !c.stopped() {
-		n := c.run.feed.Take(c.requests, c.run.now())
-		if n == 0 {
+	for {
+		batch := c.awaitBatch()
+		if len(batch) == 0 {
 			return nil
-		}
-		if n == request.NotYet {
-			c.awaitSource()
-			continue
-		}
-		batch := c.requests[:n]
-		if wait := batch[0].Due - c.run.now(); wait > 0 {
-			wake.Reset(time.Duration(wait))
-			select {
-			case <-wake.C:
-			case <-c.run.stop:
-				c.giveUp(batch)
-				return nil
-			}
 		}
 		// The driver's own delay begins when this client becomes free.
 		// Until then, the client was waiting for the target.
@@ -64,6 +48,37 @@ func (c *logicalClient) openLoop(ctx context.Context) error {
 		if err := c.send(ctx, batch); err != nil {
 			return err
 		}
+	}
+}
+
+// longestSleep is how long a client sleeps at most before it checks whether the
+// phase has ended.
+const longestSleep = 20 * time.Millisecond
+
+// awaitBatch waits for the client's turn, and then until the next requests are
+// due. It returns none if there are no more, or if the phase has ended.
+func (c *logicalClient) awaitBatch() []*request.Request {
+	c.run.turn <- struct{}{}
+	defer func() { <-c.run.turn }()
+	for !c.stopped() {
+		n := c.run.feed.Take(c.requests, c.run.now())
+		if n == request.NotYet {
+			c.awaitSource()
+			continue
+		}
+		batch := c.requests[:n]
+		for n > 0 {
+			wait := time.Duration(batch[0].Due - c.run.now())
+			if wait <= 0 {
+				break
+			}
+			if c.stopped() {
+				c.giveUp(batch)
+				return nil
+			}
+			c.run.alarm.sleep(min(wait, longestSleep))
+		}
+		return batch
 	}
 	return nil
 }
@@ -157,9 +172,9 @@ func (c *logicalClient) send(ctx context.Context, batch []*request.Request) erro
 	switch len(commands) {
 	case 0:
 	case 1:
-		_ = c.run.client.Process(ctx, commands[0]) // the error is stored in the command
+		c.run.process(ctx, commands[0])
 	default:
-		sendPipeline(ctx, c.run.client.Pipeline(), commands)
+		c.run.processAll(ctx, c.run.client.Pipeline(), commands)
 	}
 	c.freeAt = c.run.now()
 	for _, cmd := range commands {
@@ -187,18 +202,19 @@ func (c *logicalClient) send(ctx context.Context, batch []*request.Request) erro
 	return nil
 }
 
-// sendPipeline sends commands together, and waits for their replies.
-func sendPipeline(ctx context.Context, pipe redis.Pipeliner, commands []*command) {
-	for _, cmd := range commands {
-		_ = pipe.Process(ctx, cmd) // only adds the command to the pipeline
-	}
-	_, _ = pipe.Exec(ctx) // each command has its own error
-}
-
 // finish sets the request's outcome from the result of go-redis.
 func (c *command) finish(now int64) {
 	r, err := c.request, c.Err()
 	r.Done = now
+	answered := err == nil || err == redis.Nil || nodes.IsAnswer(err)
+	switch {
+	case c.run.driver.caches: // go-redis does not show its writes
+		r.Written = r.Taken
+	case answered: // go-redis may have failed to log in, and written nothing
+		r.Written = max(r.Written, r.Taken)
+	case r.Sent == c.refusals: // no server can have run the command
+		r.Written = 0
+	}
 	switch {
 	case err == nil:
 		r.Status, r.BytesIn = request.OK, payloadBytes(c.Val())
@@ -209,13 +225,14 @@ func (c *command) finish(now int64) {
 		c.run.driver.quotes.Note(r.Err, err.Error())
 	case r.Written == 0 && c.run.wasCut.Load():
 		r.Status = request.Unsent
-	case r.Written == 0:
+	case r.Written == 0 && (!isTimeout(err) || isDialError(err)):
 		r.Status, r.Err, r.Node = request.Failed, errorClass(err), -1
 		c.run.reachability.Suspect()
 	case c.run.wasCut.Load():
 		r.Status = request.CutOff
 	case isTimeout(err):
 		r.Status, r.Err = request.TimedOut, targets.ClassTimeout
+		c.run.reachability.Suspect()
 	default:
 		r.Status, r.Err = request.Unknown, errorClass(err)
 		c.run.reachability.Suspect()

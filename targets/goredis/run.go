@@ -25,6 +25,11 @@ type run struct {
 	feed   *request.Feed // nil in a closed loop
 	start  time.Time
 
+	// In an open loop, the free clients take turns to wait for the next request.
+	// A client has the turn while its token is in the channel.
+	turn  chan struct{}
+	alarm *alarm // belongs to the client that has the turn
+
 	cut          context.CancelFunc // cancels all calls to go-redis
 	wasCut       atomic.Bool
 	reachability nodes.GoneWatch
@@ -59,7 +64,9 @@ func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, err
 	if err := d.check(load); err != nil {
 		return request.Tally{}, err
 	}
-	d.open(load.Connections)
+	if err := d.open(); err != nil {
+		return request.Tally{}, err
+	}
 	if cluster, ok := d.client.(*redis.ClusterClient); ok && d.access.Reads != nil {
 		cluster.ReloadState(ctx) // at first, a new cluster does not list its replicas
 	}
@@ -75,7 +82,13 @@ func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, err
 		load.Began(r.start)
 	}
 	if load.Streams[0].Schedule != nil {
+		var err error
+		if r.alarm, err = newAlarm(); err != nil {
+			return request.Tally{}, err
+		}
+		defer r.alarm.close()
 		r.feed = request.NewFeed(load)
+		r.turn = make(chan struct{}, 1)
 	}
 	faults := r.runClients(ctx)
 	if r.wasCut.Load() {
@@ -133,6 +146,34 @@ func (r *run) giveUpOverdue() {
 
 func (r *run) now() int64 { return int64(time.Since(r.start)) }
 
+// call calls go-redis with a context that ends after the user's timeout, if
+// there is one.
+func (r *run) call(ctx context.Context, library func(context.Context)) {
+	if limit := r.driver.options.Timeout; limit > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, limit)
+		defer cancel()
+	}
+	library(ctx)
+}
+
+// process sends one command, and waits for its reply.
+func (r *run) process(ctx context.Context, cmd *command) {
+	r.call(ctx, func(ctx context.Context) {
+		_ = r.client.Process(ctx, cmd) // the error is stored in the command
+	})
+}
+
+// processAll sends commands together, and waits for their replies.
+func (r *run) processAll(ctx context.Context, pipe redis.Pipeliner, commands []*command) {
+	r.call(ctx, func(ctx context.Context) {
+		for _, cmd := range commands {
+			_ = pipe.Process(ctx, cmd) // only adds the command to the pipeline
+		}
+		_, _ = pipe.Exec(ctx) // each command has its own error
+	})
+}
+
 // end stops the sending of requests. If the phase ends early, the first
 // argument is the reason. Only the first call has an effect.
 func (r *run) end(why string, gone bool) {
@@ -187,7 +228,7 @@ func (r *run) watchTarget(watch context.Context) {
 // reach tries to connect to the nodes until one accepts. If none does, it
 // returns the error of the last attempt.
 func (r *run) reach(ctx context.Context) (err error) {
-	dialer := net.Dialer{Timeout: r.driver.options.ConnectTimeout}
+	dialer := net.Dialer{Timeout: targets.DefaultConnectTimeout}
 	for _, addr := range r.driver.Nodes() {
 		var conn net.Conn
 		conn, err = dialer.DialContext(ctx, "tcp", r.driver.access.Dial(addr))

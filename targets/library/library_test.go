@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -50,7 +51,14 @@ func drive(fault string) int {
 	if fault == "version" {
 		version++
 	}
-	greeting, _ := json.Marshal(Greeting{Version: version, Library: "none 1", Runtime: "Go", Replies: fault != "old"})
+	hello := Greeting{Version: version, Library: "none 1", Runtime: "Go", Replies: fault != "old"}
+	switch fault {
+	case "follows":
+		hello.Follows = []string{"--resp"}
+	case "refuses":
+		hello.Refused = "it cannot"
+	}
+	greeting, _ := json.Marshal(hello)
 	out.Write(append(greeting, '\n'))
 	out.Flush()
 	var head [sizeBytes + requestBytes]byte
@@ -324,6 +332,25 @@ func TestRepliesAreChecked(t *testing.T) {
 	_, err = d.Run(context.Background(), request.Load{Streams: []request.Stream{{Source: &checked{}}}, Connections: 1, Requests: requests, Sink: &seen})
 	if err != nil || seen.by[request.OK] != requests/2 || seen.by[request.Failed] != requests/2 {
 		t.Errorf("got error %v, status counts %v; want half OK and half failed", err, seen.by)
+	}
+}
+
+func TestGivenFlagsAreFollowedOrRefused(t *testing.T) {
+	given := func(flags ...string) Settings { return Settings{Addrs: []string{"127.0.0.1:1"}, Given: flags} }
+	for fault, want := range map[string]string{"refuses": "it cannot", "follows": "--timeout: not among"} {
+		_, err := open(t, fault, 1, given("--resp", "--timeout"))
+		if refusal, _ := errors.AsType[Refusal](err); !strings.HasPrefix(string(refusal), want) {
+			t.Errorf("a driver that %s: got %v, want a refusal that begins with %q", fault, err, want)
+		}
+	}
+	for fault, want := range map[string]int{"follows": 0, "old": 1} {
+		d, err := open(t, fault, 1, given("--resp"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := d.Unconfirmed(); len(got) != want {
+			t.Errorf("driver %q: the unconfirmed flags are %v, want %d", fault, got, want)
+		}
 	}
 }
 

@@ -101,6 +101,9 @@ func (p *process) greet(o *Options, clients int) error {
 	if settings.Options == nil {
 		settings.Options = map[string]any{}
 	}
+	if settings.Given == nil {
+		settings.Given = []string{}
+	}
 	text, err := json.Marshal(&settings)
 	if err != nil {
 		return err
@@ -122,6 +125,9 @@ func (p *process) greet(o *Options, clients int) error {
 	}
 	if p.greeting.Version != Version {
 		return p.broken(fmt.Errorf("it speaks version %d of the protocol, and this loadgen version %d", p.greeting.Version, Version))
+	}
+	if err := p.greeting.refusal(settings.Given); err != nil {
+		return err
 	}
 	if settings.Replies {
 		if !p.greeting.Replies {
@@ -261,7 +267,8 @@ func (p *process) checkAlive(now, limit int64) error {
 
 // stuck returns the error for a driver that answers only empty requests.
 func (p *process) stuck(now int64) error {
-	return p.broken(fmt.Errorf("it has answered none of its %d requests for %.0f s", len(p.calls)-len(p.free), float64(now-p.worked)/1e9))
+	return p.broken(fmt.Errorf("it has answered none of its %d requests for %.0f s (without --timeout, some libraries wait for ever)",
+		len(p.calls)-len(p.free), float64(now-p.worked)/1e9))
 }
 
 // cpu returns the CPU time of the driver, or -1 if it is unknown.

@@ -26,6 +26,13 @@ type Settings struct {
 	TimeoutMS int64             `json:"timeout_ms"`          // longest wait for the reply to a request
 	Replies   bool              `json:"replies,omitempty"`   // whether answers must contain the server's replies, so that loadgen can check them
 	Options   map[string]any    `json:"options"`             // the user's options for the library
+	// Given lists the flags that the user gave, such as "--resp". Without its
+	// flag, RESP or TimeoutMS holds loadgen's default, and a driver should keep
+	// that of its library.
+	Given []string `json:"given"`
+	// Pipeline is the number of requests that may share a connection. Clients
+	// includes this factor.
+	Pipeline int `json:"pipeline,omitempty"`
 }
 
 // TLS holds the certificate files and options for TLS connections.
@@ -44,6 +51,11 @@ type Greeting struct {
 	Library string `json:"library"` // name and version, such as "redis-py 7.4.0"
 	Runtime string `json:"runtime"` // language runtime, such as "Python 3.13.1"
 	Replies bool   `json:"replies"` // whether the driver supports Settings.Replies
+	// Follows lists the flags that the driver can follow. It is nil if the driver
+	// does not say.
+	Follows []string `json:"follows"`
+	// Refused, if not "", says why the driver did not connect.
+	Refused string `json:"refused,omitempty"`
 }
 
 // The outcomes of a request that a driver can report.

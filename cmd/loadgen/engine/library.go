@@ -9,8 +9,7 @@ import (
 	"slotbench/targets"
 )
 
-// libraryDriver is a driver that sends the load through a client library in
-// separate processes.
+// libraryDriver is a driver that sends the load through a client library.
 type libraryDriver interface {
 	request.Driver
 	Library() targets.Library
@@ -34,7 +33,7 @@ func (e *engine) watchLibrary() *libraryUse {
 	if !ok {
 		return nil
 	}
-	return &libraryUse{driver: driver, stages: results.NewStages(), before: driver.Library(), begun: time.Now()}
+	return &libraryUse{driver: driver, stages: results.NewStagesFor(driver.Workers()), before: driver.Library(), begun: time.Now()}
 }
 
 // end stops the measurement. u may be nil.

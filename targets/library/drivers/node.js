@@ -52,10 +52,12 @@ async function serve() {
 
   const settings = JSON.parse(await new Promise(resolve => process.stdin.once('data', resolve))) // requests follow the greeting
   process.stdin.pause()
-  const { client, library } = await connect(settings)
-  fs.writeSync(1, JSON.stringify({ version: 1, library, runtime: 'Node ' + process.versions.node, replies: true }) + '\n')
+  const { client, library, follows } = await connect(settings)
+  greet({ library, runtime: 'Node ' + process.versions.node, replies: true, follows })
   process.stdin.on('data', read).on('end', () => process.exit()).resume() // the input ends when loadgen does
 }
+
+const greet = greeting => fs.writeSync(1, JSON.stringify({ version: 1, ...greeting }) + '\n')
 
 // encode returns a reply in RESP, for loadgen to check. Long strings are cut.
 const encode = reply => {
@@ -72,8 +74,10 @@ const encode = reply => {
 
 class ServerError extends Error {} // the server answered with this error
 class TimeoutError extends Error {}
+class Refusal extends Error {} // the library cannot do what the user asks for
 
 serve().catch(error => {
-  console.error(error)
+  if (error instanceof Refusal) greet({ refused: error.message })
+  else console.error(error)
   process.exit(1)
 })

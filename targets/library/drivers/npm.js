@@ -1,24 +1,53 @@
 // load returns an npm package of the current folder or of NODE_PATH, or a global
-// one, and its version.
-function load(name) {
+// one, and its version. Its function declared returns the names of the
+// properties in some .d.ts files of the package, or of its dependency core.
+function load(name, leastMajor, core) {
   const { join, dirname } = require('node:path')
   const { existsSync, readFileSync } = require('node:fs')
   const paths = [...require.resolve.paths(name), join(dirname(process.execPath), '../lib/node_modules'), '/usr/local/lib/node_modules']
-  for (const folder of paths.map(path => join(path, name))) {
-    if (existsSync(join(folder, 'package.json'))) {
-      return { library: require(folder), version: JSON.parse(readFileSync(join(folder, 'package.json'))).version }
-    }
+  const folder = paths.map(path => join(path, name)).find(folder => existsSync(join(folder, 'package.json')))
+  const version = folder && JSON.parse(readFileSync(join(folder, 'package.json'))).version
+  if (!folder || parseInt(version) < leastMajor) {
+    const found = folder ? `${name} ${version}, and the driver needs ${leastMajor} or newer` : `no package ${name}`
+    console.error(`${process.execPath} finds ${found}. To install it: npm install ${name}@latest`)
+    process.exit(1)
   }
-  console.error(`${process.execPath} finds no package ${name}. To install it: npm install ${name}`)
-  process.exit(1)
+  const declared = (...files) => {
+    const root = core ? dirname(require.resolve(core + '/package.json', { paths: [folder] })) : folder
+    files = files.map(file => join(root, file + '.d.ts'))
+    if (!files.every(existsSync)) return Object.assign(new Set(), { has: () => true }) // another layout: nothing is known
+    return new Set(files.flatMap(file => [...readFileSync(file, 'utf8').matchAll(/^\s+(\w+)\??:/gm)].map(match => match[1])))
+  }
+  return { library: require(folder), version, declared }
 }
 
-// merge returns the settings with the user's options, which may be nested.
-const merge = (own, more) => {
-  for (const [name, value] of Object.entries(more)) {
-    own[name] = value?.constructor === Object ? merge({ ...own[name] }, value) : value
+// checkNames refuses options that the library does not declare, since it would
+// ignore them. instead may return the name that the user probably means.
+function checkNames(options, known, library, instead) {
+  for (const name of Object.keys(options ?? {}).filter(name => !known.has(name))) {
+    const other = instead?.(name)
+    throw new Refusal(`--driver-option ${name}: ${library} has no such option` + (other ? `; use ${other}` : ''))
   }
-  return own
+}
+
+// given returns value if the user gave the flag. Otherwise it returns undefined,
+// and the library keeps its default.
+const given = (settings, flag, value) => settings.given?.includes(flag) ? value : undefined
+
+const tlsFlags = ['--tls-ca', '--tls-cert', '--tls-server-name', '--tls-skip-verify']
+
+// configure returns the library's options: the driver's own, the user's, and
+// those that follow from flags. The user's may not contradict a flag.
+function configure(own, options, flags) {
+  const merge = (into, more, replace) => {
+    for (const [name, value] of Object.entries(more).filter(([, value]) => value !== undefined)) {
+      if (value?.constructor === Object) into[name] = merge({ ...into[name] }, value, replace)
+      else if (replace || [undefined, value].includes(into[name])) into[name] = value
+      else throw new Refusal(`--driver-option ${name}: a flag sets it too: leave one of them out`)
+    }
+    return into
+  }
+  return merge(merge({}, own, true), merge(merge({}, options), flags), true)
 }
 
 // certificates returns the options of Node's tls for a connection with TLS.

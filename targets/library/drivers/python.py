@@ -22,12 +22,23 @@ class ServerError(Exception):
     """An error that the server answered with, such as "ERR unknown command"."""
 
 
+class Refusal(Exception):
+    """The library cannot do what the user asks for."""
+
+
 async def serve():
     answers = os.dup(1)
     os.dup2(2, 1)  # what a library prints must not mix with the answers
+
+    def greet(**greeting):
+        os.write(answers, json.dumps({"version": 1, **greeting}).encode() + b"\n")
+
     settings = json.loads(sys.stdin.buffer.readline())
-    client, library = await connect(settings)
-    os.write(answers, json.dumps({"version": 1, "library": library, "runtime": "Python " + platform.python_version(), "replies": True}).encode() + b"\n")
+    try:
+        client, library, *follows = await connect(settings)
+    except Refusal as refusal:
+        return greet(refused=str(refusal))
+    greet(library=library, runtime="Python " + platform.python_version(), replies=True, follows=follows[0] if follows else None)
     loop, now, inbox, outbox, running = asyncio.get_running_loop(), time.monotonic_ns, bytearray(), bytearray(), set()
 
     async def answer(number, words, key, write):

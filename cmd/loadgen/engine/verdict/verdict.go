@@ -191,8 +191,8 @@ func judgeLag(rec *results.Record) []reason {
 			advice += "; this machine was overloaded"
 		}
 	}
-	if rec.Config.Driver == results.DriverGoRedis {
-		advice = "this driver is paced by Go's timers, which fire about a millisecond late; --driver wire avoids this"
+	if rec.Config.Driver == results.DriverGoRedis && !strings.EqualFold(rec.Environment.OS, "linux") {
+		advice = "outside Linux this driver is paced by Go's timers, which may fire late; --driver wire avoids this"
 	}
 	return []reason{{results.ClientBound, fmt.Sprintf(
 		"the load generator turned to its requests %s late (p99), more than %s: %s", human.Micros(lag), human.Micros(limit), advice)}}

@@ -158,6 +158,7 @@ var judgedClients = map[string]judgeCase{
 	"lag above the floor": {goodRecord, func(r *results.Record) { r.Pacing.Error.P99 = 100.1 }, results.ClientBound, "100 µs late"},
 	"lag of Go's timers": {goodRecord, func(r *results.Record) {
 		r.Pacing.Error.P99, r.Config.Driver = 1100, results.DriverGoRedis
+		r.Environment.OS = "darwin"
 	}, results.ClientBound, "Go's timers"},
 	"lag under pressure": {goodRecord, func(r *results.Record) {
 		r.Pacing.Error.P99, r.Environment.PressureShare = 1100, 0.8
