@@ -38,6 +38,7 @@ const (
 	kindHello               // the reply to HELLO
 	kindCluster             // the reply to CLUSTER SLOTS and similar commands, which says that this node has all slots
 	kindCommand             // the reply to COMMAND
+	kindInfo                // the reply to INFO, from which client libraries learn that this node is a primary
 )
 
 // listLength is the number of values in a list reply. On a real server the
@@ -49,7 +50,8 @@ var kinds = table(map[kind]string{
 	kindInt: "APPEND BITCOUNT BITPOS COPY DECR DECRBY DEL EXISTS EXPIRE EXPIREAT GEOADD GETBIT HDEL HEXISTS HINCRBY HLEN HSET HSETNX HSTRLEN INCR " +
 		"INCRBY LINSERT LLEN LPUSH LPUSHX LREM MSETNX PERSIST PEXPIRE PEXPIREAT PFADD PFCOUNT PTTL PUBLISH RPUSH RPUSHX SADD SCARD SETBIT SETNX SETRANGE " +
 		"SISMEMBER SMOVE SREM STRLEN TOUCH TTL UNLINK XADD XLEN ZADD ZCARD ZCOUNT ZLEXCOUNT ZRANK ZREM ZREMRANGEBYRANK ZREMRANGEBYSCORE ZREVRANK DBSIZE EVAL EVALSHA",
-	kindBulk:    "GET GETDEL GETEX GETRANGE GETSET SUBSTR HGET LINDEX LPOP RPOP LMOVE RPOPLPUSH SPOP SRANDMEMBER HRANDFIELD ECHO DUMP TYPE INFO",
+	kindBulk:    "GET GETDEL GETEX GETRANGE GETSET SUBSTR HGET LINDEX LPOP RPOP LMOVE RPOPLPUSH SPOP SRANDMEMBER HRANDFIELD ECHO DUMP TYPE",
+	kindInfo:    "INFO",
 	kindNumber:  "ZSCORE ZINCRBY INCRBYFLOAT HINCRBYFLOAT",
 	kindMany:    "HMGET SMISMEMBER ZMSCORE",
 	kindEach:    "MGET",
@@ -132,6 +134,8 @@ func (r *responder) answer(out []byte, args [][]byte) []byte {
 		return r.list(out, listLength)
 	case kindScan:
 		return resp.AppendArray(resp.AppendBulk(resp.AppendArray(out, 2), "0"), 0)
+	case kindInfo:
+		return resp.AppendBulk(out, "role:master\r\nloading:0\r\n")
 	case kindPong:
 		return resp.AppendSimple(out, "PONG")
 	case kindMulti:
