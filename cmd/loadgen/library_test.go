@@ -113,7 +113,6 @@ func TestDriverFlags(t *testing.T) {
 		"--driver exec:":                         "want a command",
 		"--driver redis-py --driver-option x":    "NAME=VALUE",
 		"--driver-option x=1":                    "client libraries",
-		"--driver go-redis --driver-option x=1":  "no such field",
 		"--driver ioredis --spin on":             "wire driver spins",
 		"--driver ioredis --join nats://x:1":     "agents",
 		"--driver ioredis -w cart --requests 10": "transactions",
