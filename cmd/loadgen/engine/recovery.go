@@ -59,14 +59,15 @@ func (s *eventRunner) servesSlot(wanted slot.Slot, after int64) bool {
 }
 
 // recovered reports whether clients no longer feel a step that has ended: the
-// slots of its node are served, and no request has failed for errorTail.
+// slots of its node are served, so are all nodes whose requests failed, and no
+// request has failed for errorTail.
 func (s *eventRunner) recovered(away *step) bool {
 	if s.witness == nil || away.err != nil {
 		return true
 	}
 	now, _ := s.clock.at(time.Now())
 	ended, _ := s.clock.at(away.ended)
-	return s.serves(away, ended) && now-s.witness.LastFailure() >= int64(errorTail)
+	return s.serves(away, ended) && len(s.witness.Failing(0, 0)) == 0 && now-s.witness.LastFailure() >= int64(errorTail)
 }
 
 // shutWhenRecovered closes the window of a step that has ended and made requests
