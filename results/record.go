@@ -160,6 +160,9 @@ type Turns struct {
 	// other than the load and the systems competed for this machine's CPUs. It
 	// is null if the run did not monitor disturbances.
 	DisturbedShare *float64 `json:"disturbed_share"`
+	Forks          int64    `json:"forks,omitempty"`      // child processes that its servers started, for example for snapshots
+	Lengthened     string   `json:"lengthened,omitempty"` // why shorter turns were given up
+	TooShort       string   `json:"too_short,omitempty"`  // why these turns, whose length the user chose, give wrong figures
 }
 
 // Environment describes the machine that sent the load.
@@ -376,6 +379,7 @@ type Node struct {
 	OpsShare    float64     `json:"ops_share"` // share of all operations
 	CPUSeconds  *float64    `json:"cpu_seconds"`
 	RSSBytes    *int64      `json:"rss_bytes"`
+	Growth      *Growth     `json:"growth,omitempty"` // null: unknown
 	Response    Latency     `json:"response_us"`
 	Service     Latency     `json:"service_us"`
 	ResponseHDR string      `json:"response_hdr"` // whole histograms with two significant digits
@@ -383,6 +387,15 @@ type Node struct {
 	ServerOps   *int64      `json:"server_ops"`        // commands in the measurement, as the node counts them
 	Ranges      []SlotRange `json:"slot_ranges"`       // slots at the end of the run
 	RangesStart []SlotRange `json:"slot_ranges_start"` // slots at the start of the run
+}
+
+// Growth is what a node gained from before the preload to the end of the run.
+type Growth struct {
+	Keys int64 `json:"keys"`
+	// Bytes is resident memory if the node was launched. An attached node may
+	// reuse memory that earlier keys left, so its own count of used memory is
+	// taken.
+	Bytes int64 `json:"bytes"`
 }
 
 // Replica is a replica that answered reads.

@@ -154,16 +154,17 @@ type Switch struct {
 // NodeStats holds the figures that a node reports about itself, and those that
 // the operating system reports about its process. Unknown figures are negative.
 type NodeStats struct {
-	Addr      string
-	PID       int           // 0 if the process is not on this machine
-	Replica   bool          // the node is currently a replica, so that its keys are copies
-	Keys      int64         // DBSIZE
-	Commands  int64         // commands processed since the node started
-	Evicted   int64         // keys evicted since the node started
-	Expired   int64         // keys expired since the node started
-	CPU       time.Duration // user and system time of its process
-	RSSBytes  int64         // resident memory of its process
-	UsedBytes int64         // used memory that the node reports
+	Addr        string
+	PID         int           // 0 if the process is not on this machine
+	Replica     bool          // the node is currently a replica, so that its keys are copies
+	Keys        int64         // DBSIZE
+	Commands    int64         // commands processed since the node started
+	Evicted     int64         // keys evicted since the node started
+	Expired     int64         // keys expired since the node started
+	CPU         time.Duration // user and system time of its process and of that process's children
+	ChildrenCPU time.Duration // the part of CPU that children used, for example to write snapshots; 0 if unknown
+	RSSBytes    int64         // resident memory of its process
+	UsedBytes   int64         // used memory that the node reports
 	// The node's memory limit, and its behaviour when the limit is reached.
 	LimitBytes     int64  // maxmemory; 0 means no limit
 	UncountedBytes int64  // part of UsedBytes that does not count towards the limit

@@ -6,49 +6,70 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"slotbench/cmd/loadgen/engine"
+	"slotbench/cmd/loadgen/engine/machine"
+	"slotbench/internal/base/lists"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
 
 // takeTurns launches the servers of all sides and loads them in turns. It
 // repeats this with newly launched servers, until time runs out or more
-// repetitions would hardly change the result.
+// repetitions would hardly change the result or decide a gate. If the turns
+// prove too short, it begins again with longer ones.
 func (s *series) takeTurns(ctx context.Context, primary *compare.Metric) error {
 	for _, c := range s.all {
 		c.program = s.part()
 	}
+	plan := engine.TurnPlan{
+		Sides:  lists.Map(s.all, func(c *sideOptions) string { return c.name }),
+		Length: s.turns, Measured: cmp.Or(s.duration, engine.DefaultDuration), Fixed: !s.adapts, WatchHoldup: machine.WatchHoldup,
+	}
 	var turns *engine.Turns
 	began, most := time.Now(), s.runs
+	kept := began // when the first start began that has not been dropped
 	interim := ""
-	for n := range s.runs {
+	for n, made := 0, 0; made < s.runs; n++ {
 		seed := s.order.Seed + uint64(n)
-		s.progress.beginRun("start %d%s%s", n+1, s.timeLeft(began, n, most), interim)
-		turns = turns.Next(len(s.all), s.turns, cmp.Or(s.duration, engine.DefaultDuration), seed)
+		s.progress.beginRun("start %d%s%s", made+1, s.timeLeft(began, kept, made, most), interim)
+		turns = turns.Next(plan, seed)
 		if err := s.startAll(ctx, turns, n, seed); err != nil {
-			return fmt.Errorf("start %d: %w", n+1, err)
+			return fmt.Errorf("start %d: %w", made+1, err)
 		}
 		if ctx.Err() != nil {
-			return fmt.Errorf("%w after %d complete starts", context.Cause(ctx), n)
+			return fmt.Errorf("%w after %d complete starts", context.Cause(ctx), made)
 		}
+		if misfit := turns.Misfit(); misfit != nil && s.adapts && !s.interrupted() {
+			plan = lengthened(plan, misfit, s.most-time.Since(began))
+			s.progress.say("%s", plan.Why)
+			if err := s.dropRuns(); err != nil {
+				return err
+			}
+			made = 0
+			kept = time.Now()
+			interim = ""
+			continue
+		}
+		made++
 		if s.partial > 0 {
 			return nil // the next repetition would fail too
 		}
-		s.lengthen()
 		if s.most == 0 {
 			continue
 		}
-		each := time.Since(began) / time.Duration(n+1)
-		most = min(s.runs, max(compare.MinRuns, int(s.most/each)))
-		c, err := compare.Compare(s.sides, compare.Options{Primary: primary, OnlyPrimary: true})
-		if err == nil && n+1 >= compare.MinRuns {
+		each := time.Since(kept) / time.Duration(made)
+		most = min(s.runs, max(compare.MinRuns, int((s.most-kept.Sub(began))/each)))
+		c, err := compare.Compare(s.sides, compare.Options{Primary: primary, OnlyPrimary: true, Gates: s.gates})
+		if err == nil && made >= compare.MinRuns {
 			interim = "; " + interimChanges(c)
-			if n+1 >= most || c.Decided(most) {
+			if made >= most || c.Decided(most) && c.GatesDecided(s.gates) {
 				s.longer = longerTime(c, time.Since(began))
 				return nil
 			}
@@ -57,26 +78,54 @@ func (s *series) takeTurns(ctx context.Context, primary *compare.Metric) error {
 	return nil
 }
 
-// A turn should span many response times, so that the few responses near its
-// boundaries have little effect.
+// The limits of lengthened turns, and of the whole runs that replace them.
 const (
-	fewResponses  = 5  // a turn is too short if it spans fewer median response times than this
-	manyResponses = 10 // a lengthened turn spans this many median response times
-	longestTurn   = 250 * time.Millisecond
-	turnUnit      = 10 * time.Millisecond
+	turnUnit       = 10 * time.Millisecond
+	longestTurn    = 500 * time.Millisecond // longer turns share too little of the machine's noise to be worth their edges
+	wholeUnit      = time.Second
+	stallsInWhole  = 8               // a whole run is this many times as long as the longest stall,
+	wholeForStalls = 5 * time.Second // but stalls alone make it no longer than this
 )
 
-// lengthen makes the next turns longer if responses take too long for the
-// current length. That happens on a machine without a free CPU.
-func (s *series) lengthen() {
-	slowest := time.Duration(0)
-	for _, side := range s.sides {
-		slowest = max(slowest, time.Duration(side.Runs[len(side.Runs)-1].Record.Totals.Response.P50*1e3))
+// lengthened returns the plan that replaces one whose turns were too short. It
+// has longer turns or whole runs. left is the time that the comparison still
+// has.
+func lengthened(plan engine.TurnPlan, misfit *engine.Misfit, left time.Duration) engine.TurnPlan {
+	why := misfit.Sentence(&plan)
+	if needs := max(misfit.Needs, 2*plan.Length); needs <= longestTurn {
+		plan.Length = needs.Round(turnUnit)
+		plan.Why = fmt.Sprintf("%s: using longer turns of %s instead", why, plan.Length)
+		return plan
 	}
-	if s.adapts && s.turns < longestTurn && slowest*fewResponses > s.turns {
-		s.turns = min(longestTurn, (manyResponses * slowest).Round(turnUnit))
-		s.progress.say("half of the responses take more than %s: the next turns take %s", slowest.Round(time.Millisecond), s.turns)
+	share := left / time.Duration((compare.MinRuns+1)*len(plan.Sides)) // one more, for the time between the runs
+	length := max(versusStart, share, min(stallsInWhole*misfit.Stall, wholeForStalls))
+	plan.Length = min(length, engine.MaxTurn).Round(wholeUnit)
+	plan.Measured = plan.Length
+	plan.Why = fmt.Sprintf("%s: using whole runs of %s instead", why, plan.Length)
+	return plan
+}
+
+// interrupted reports whether the last run of any side is partial.
+func (s *series) interrupted() bool {
+	return slices.ContainsFunc(s.sides, func(side compare.Side) bool { return side.Runs[len(side.Runs)-1].Record.Partial != "" })
+}
+
+// dropRuns forgets all runs so far, because their turns were too short. Earlier
+// starts go too: keeping those that happened to meet no stall would flatter the
+// system.
+func (s *series) dropRuns() error {
+	for i := range s.sides {
+		for _, run := range s.sides[i].Runs {
+			if err := os.Remove(filepath.Join(run.Path, results.RunFile)); err != nil {
+				return fmt.Errorf("drop a run whose turns were too short: %w", err)
+			}
+			_ = os.Remove(run.Path) // the folder stays if it says what is left to undo on a target
+		}
+		s.sides[i].Runs = nil
+		s.order.Sides[i].Runs = []string{}
 	}
+	s.partial = 0
+	return s.order.write(s.folder)
 }
 
 // longerTime describes how small a difference a longer comparison could show.
@@ -95,14 +144,14 @@ func longerTime(c *compare.Comparison, took time.Duration) string {
 }
 
 // timeLeft formats the estimated remaining time. made is the number of finished
-// repetitions, and most is the planned number.
-func (s *series) timeLeft(began time.Time, made, most int) string {
+// repetitions since the time kept, and most is the planned number.
+func (s *series) timeLeft(began, kept time.Time, made, most int) string {
 	if s.most == 0 {
 		return fmt.Sprintf(" of %d%s", most, remaining(time.Since(began), made, most))
 	}
 	left := s.most - time.Since(began)
 	if made > 0 { // at least MinRuns repetitions are necessary
-		left = max(left, time.Since(began)/time.Duration(made)*time.Duration(compare.MinRuns-made))
+		left = max(left, time.Since(kept)/time.Duration(made)*time.Duration(compare.MinRuns-made))
 	}
 	return fmt.Sprintf(", at most %s left", max(0, left).Round(time.Second))
 }

@@ -32,7 +32,7 @@ type versusOptions struct {
 	versusFlags []string
 	runs        int
 	turns       time.Duration // length of a turn, if the systems are loaded in turns; 0: runs are not split into turns
-	adapts      bool          // turns become longer if responses take too long for them
+	adapts      bool          // turns that prove too short give way to longer ones, or to whole runs
 	most        time.Duration // time budget, after which no new run starts; 0: no limit
 	common      *runOptions   // base options that each --vs side extends; nil: use the first side's options
 }

@@ -28,6 +28,8 @@ func newVersus(p *program) *cobra.Command {
 		Long: `versus loads two or more systems in turns of 10 ms, in random order, so that the
 machine's noise affects all of them alike. It restarts each of them many times,
 says how they differ and how sure that is, and ends early once that is clear.
+If a system stalls, answers slowly or does not keep up, versus begins again with
+longer turns or whole runs.
 
 A system is a target as in "loadgen run --target", and may have flags of its own
 in quotes. Launched systems have one node; --nodes sets another number. The load
@@ -50,7 +52,7 @@ is a closed loop; --rate offers an open one.`,
 	o.registerOutput(f)
 	o.registerComparison(f)
 	f.Lookup("turns").DefValue = versusTurn.String()
-	f.Lookup("duration").Usage = "longest time that the comparison may take"
+	f.Lookup("duration").Usage = "longest time that the comparison may take, unless five starts need more"
 	f.Lookup("duration").DefValue = versusTime.String()
 	return cmd
 }

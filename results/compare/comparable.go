@@ -95,7 +95,8 @@ func (d Difference) sentence(sides []Summary) string {
 // findDifferences finds the differences between the sides, and adds a warning
 // for each that makes the comparison doubtful.
 func (c *Comparison) findDifferences() {
-	warnings := []string{}
+	warnings := append([]string{}, c.lengthWarnings()...)
+	warnings = append(warnings, c.launchWarnings()...)
 	c.Differs, c.Differences = []string{}, []Difference{}
 	all := collectFacets(c.Sides)
 	kinds := map[facetKind][]string{}

@@ -45,6 +45,9 @@ type Options struct {
 	// OnlyPrimary leaves out all other metrics. Use it for interim results,
 	// since it takes a fraction of the time.
 	OnlyPrimary bool
+	// Gates names gates that the caller will pass to Judge. OnlyPrimary keeps
+	// their metrics.
+	Gates []Gate
 }
 
 // Comparison is the result of Compare. Its JSON is the output of --format json.
@@ -160,9 +163,11 @@ func Compare(sides []Side, o Options) (*Comparison, error) {
 	primary := cmp.Or(o.Primary, c.usualPrimary())
 	c.Primary = primary.Name
 	c.findDifferences()
-	shown := []*Metric{primary}
-	if !o.OnlyPrimary {
-		shown = c.metrics(primary)
+	shown := c.metrics(primary)
+	if o.OnlyPrimary {
+		shown = slices.DeleteFunc(shown, func(m *Metric) bool {
+			return m != primary && !slices.ContainsFunc(o.Gates, func(g Gate) bool { return g.Metric == m })
+		})
 	}
 	for i := range c.Sides {
 		c.Sides[i].figures(shown, o.Seed)
@@ -290,12 +295,17 @@ func (s *Summary) figures(metrics []*Metric, seed uint64) {
 		if len(values) == 0 {
 			continue
 		}
-		f := newFigure(m, values, logs, why == "", seed)
-		if why == "" {
-			s.pooled(m, &f, seed)
-		}
-		s.Figures = append(s.Figures, f)
+		s.Figures = append(s.Figures, s.estimate(m, values, logs, why == "", seed))
 	}
+}
+
+// estimate returns the side's figure of a metric, given its values by run.
+func (s *Summary) estimate(m *Metric, values, logs []float64, allPositive bool, seed uint64) Figure {
+	f := newFigure(m, values, logs, allPositive, seed)
+	if allPositive {
+		s.pooled(m, &f, seed)
+	}
+	return f
 }
 
 // newFigure estimates the location of a metric's values, with a confidence

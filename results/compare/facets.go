@@ -73,6 +73,13 @@ func facets(rec *results.Record) []facet {
 		{"server options", strings.Join(c.ServerArgs, ", "), ofTarget},
 		{"placement", t.Placement, ofTarget},
 	}
+	if knowsGrowth(rec) {
+		kind := "used by the server's count"
+		if t.Launched {
+			kind = "resident"
+		}
+		all = append(all, facet{"memory per key", kind, ofClient})
+	}
 	if len(rec.Migrations) > 0 {
 		all = append(all, facet{"strategy", rec.Migrations[0].Strategy, ofLoad})
 	}

@@ -182,8 +182,11 @@ func judge(g Gate, p *Pair, s *Summary) GateResult {
 			r.Why = "it was not measured: " + why
 			return r
 		}
-		f := newFigure(g.Metric, values, logs, why == "", 0)
-		r.Value, r.Interval = &f.Center, f.Interval
+		f := s.Figure(g.Metric.Name)
+		if f == nil || len(f.Values) < s.Runs { // the table does not show the metric
+			f = new(s.estimate(g.Metric, values, logs, why == "", 0))
+		}
+		r.Value, r.Interval = new(f.Center), f.Interval
 		if why != "" && len(values) >= MinRuns { // zeros have no logarithm, so there is no interval: all runs must agree
 			r.Interval = &Interval{slices.Min(values), slices.Max(values)}
 		}
@@ -194,6 +197,15 @@ func judge(g Gate, p *Pair, s *Summary) GateResult {
 	}
 	r.decide(g, claim)
 	return r
+}
+
+// whyWithin is the reason why a gate that more runs could decide cannot tell.
+const whyWithin = "the limit lies within the interval; more or longer runs would narrow it"
+
+// GatesDecided reports whether further runs could not decide any of the gates
+// that cannot tell yet.
+func (c *Comparison) GatesDecided(gates []Gate) bool {
+	return !slices.ContainsFunc(c.Judge(gates), func(r GateResult) bool { return r.Why == whyWithin })
 }
 
 // decide compares the interval with the limit.
@@ -208,7 +220,7 @@ func (r *GateResult) decide(g Gate, claim string) {
 	case !g.keeps(r.Interval.Low) && !g.keeps(r.Interval.High):
 		r.Outcome = Broken
 	default:
-		r.Why = "the limit lies within the interval; more or longer runs would narrow it"
+		r.Why = whyWithin
 	}
 }
 

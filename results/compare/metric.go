@@ -205,9 +205,35 @@ func memory(r *results.Record) (float64, bool) {
 	return float64(bytes), bytes > 0
 }
 
-// memoryPerKey returns the resident memory divided by the number of keys at the
-// end of the run. The baseline memory of an empty server is not subtracted.
+// memoryPerKey returns the memory that the nodes gained in a run, divided by the
+// keys that they gained. That leaves out the memory of the empty processes.
 func memoryPerKey(r *results.Record) (float64, bool) {
+	if !knowsGrowth(r) {
+		return wholeMemoryPerKey(r)
+	}
+	var sum results.Growth
+	for _, node := range r.Nodes {
+		if node.Growth == nil {
+			return 0, false
+		}
+		sum.Keys += node.Growth.Keys
+		sum.Bytes += node.Growth.Bytes
+	}
+	if sum.Keys <= 0 || sum.Bytes <= 0 {
+		return 0, false
+	}
+	return float64(sum.Bytes) / float64(sum.Keys), true
+}
+
+// knowsGrowth reports whether a record says what its nodes gained. Older records
+// do not.
+func knowsGrowth(r *results.Record) bool {
+	return slices.ContainsFunc(r.Nodes, func(n results.Node) bool { return n.Growth != nil })
+}
+
+// wholeMemoryPerKey returns the resident memory divided by the number of keys at
+// the end of the run.
+func wholeMemoryPerKey(r *results.Record) (float64, bool) {
 	bytes, ok := memory(r)
 	var keys int64
 	for _, node := range r.Nodes {

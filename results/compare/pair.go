@@ -28,6 +28,9 @@ func (s *Summary) noClaim() string {
 	if n := s.Verdicts[results.Errors]; n > 0 {
 		return fmt.Sprintf("%d of %d runs of %s have the verdict %s", n, s.Runs, s.Name, results.Errors)
 	}
+	if why := s.tooShort(); why != "" {
+		return why + "; leave out --turns"
+	}
 	return ""
 }
 

@@ -13,6 +13,7 @@ import (
 	"gonum.org/v1/gonum/stat/distuv"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 
@@ -145,7 +146,68 @@ func together(a, b pool, groups int, seed uint64) shift {
 		estimates[i] = math.Log(b(times) / a(times))
 	}
 	all := ones(groups)
-	return expanded(math.Log(b(all)/a(all)), estimates, float64(groups), float64(groups-1))
+	return stretched(math.Log(b(all)/a(all)), estimates, groups)
+}
+
+// spentFreedom is the number of degrees of freedom that an interval in turns
+// gives up: one for the estimate, the others for the early end. A comparison
+// ends early just when its first starts happen to scatter little, so their
+// scatter understates the true one. The correction fades as starts are added.
+const spentFreedom = 3
+
+// stretched computes the interval and p value from the bootstrap estimates for
+// a few groups. It sorts the estimates.
+//
+// Percentiles alone cannot give the interval, because no estimate lies beyond
+// the most extreme group. So stretched takes the plain percentile interval, and
+// widens each of its arms by Student's t over the normal distribution.
+func stretched(estimate float64, estimates []float64, groups int) shift {
+	slices.Sort(estimates)
+	n := float64(groups)
+	s := shift{estimate: estimate, freedom: max(1, n-spentFreedom)}
+	t := s.student().Quantile((1 + Confidence) / 2)
+	factor := math.Sqrt(n/(n-1)) * t / distuv.UnitNormal.Quantile((1+Confidence)/2)
+	at := int((1 - Confidence) / 2 * float64(len(estimates)))
+	below := factor * max(0, estimate-estimates[at])
+	above := factor * max(0, estimates[len(estimates)-1-at]-estimate)
+	s.interval = Interval{estimate - below, estimate + above}
+	s.half = (below + above) / 2
+	towardsZero := below
+	if estimate < 0 {
+		towardsZero = above
+	}
+	switch {
+	case estimate == 0:
+		s.p = 1
+	case towardsZero == 0:
+		s.p = leastP(groups, groups)
+	default:
+		s.p = 2 * s.student().CDF(-t*math.Abs(estimate)/towardsZero)
+	}
+	return s
+}
+
+// tooShort returns why the turns of a side were too short, or "".
+func (s *Summary) tooShort() string {
+	for _, run := range s.runs {
+		if t := run.Record.Turns; t != nil && t.TooShort != "" {
+			return t.TooShort
+		}
+	}
+	return ""
+}
+
+// lengthWarnings returns a warning if turns were too short. The runs of all
+// sides say the same about that.
+func (c *Comparison) lengthWarnings() []string {
+	base := &c.Sides[0]
+	if why := base.tooShort(); why != "" {
+		return []string{why + ": the figures leave that out; without --turns, loadgen chooses longer turns or whole runs"}
+	}
+	if t := base.runs[0].Record.Turns; t != nil && t.Lengthened != "" {
+		return []string{t.Lengthened}
+	}
+	return nil
 }
 
 // pooled sets f to the figure for the turns of all runs combined, provided that
@@ -172,9 +234,11 @@ func (c *Comparison) turnWarnings() (warnings []string) {
 	var attached []string
 	for _, side := range c.Sides {
 		var away, runs float64
+		var forks int64
 		for _, run := range side.runs {
 			if run.Record.Turns != nil {
 				away, runs = away+run.Record.Turns.AwayCPUs, runs+1
+				forks += run.Record.Turns.Forks
 			}
 		}
 		if runs == 0 {
@@ -183,7 +247,10 @@ func (c *Comparison) turnWarnings() (warnings []string) {
 		away /= runs
 		if away > awayLimit {
 			warnings = append(warnings, fmt.Sprintf("%s used %.0f %% of a CPU outside its turns (for example for snapshots, expiry or replicas): "+
-				"this slows the others down and is missing from its own figures; turn that off, or compare without turns", side.Name, 100*away))
+				"this slows the others down, not only itself; turn that off, or launch one system at a time with loadgen run --vs", side.Name, 100*away))
+		} else if forks > 0 {
+			warnings = append(warnings, fmt.Sprintf("%s forked %s, for snapshots or the like: its child processes also work in the turns of the others",
+				side.Name, human.Counted(forks, "time")))
 		}
 		if !side.runs[0].Record.Target.Launched {
 			attached = append(attached, side.Name)

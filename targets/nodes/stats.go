@@ -46,7 +46,8 @@ func (n *Nodes) Stats(ctx context.Context) ([]targets.NodeStats, error) {
 		}
 		stats[i].PID = int(proc.Pid)
 		if cpu := cpuTime(proc); cpu >= 0 {
-			stats[i].CPU = cpu
+			stats[i].ChildrenCPU = childrenCPU(int(proc.Pid), stats[i].ChildrenCPU)
+			stats[i].CPU = cpu + stats[i].ChildrenCPU
 		}
 		if memory, err := proc.MemoryInfoWithContext(ctx); err == nil {
 			stats[i].RSSBytes = int64(memory.RSS)
@@ -80,13 +81,19 @@ func fromInfo(info Info) targets.NodeStats {
 	if info["role"] == "slave" {
 		primary, offset = net.JoinHostPort(info["master_host"], info["master_port"]), "slave_repl_offset"
 	}
+	cpu, children := info.CPU(), time.Duration(0)
+	if cpu >= 0 {
+		children = max(0, info.seconds("used_cpu_user_children")) + max(0, info.seconds("used_cpu_sys_children"))
+	}
 	return targets.NodeStats{
+		ChildrenCPU: children,
+
 		Replica:   info["role"] == "slave",
 		Keys:      info.Keys(),
 		Commands:  info.Int("total_commands_processed"),
 		Evicted:   info.Int("evicted_keys"),
 		Expired:   info.Int("expired_keys"),
-		CPU:       info.CPU(),
+		CPU:       cpu + children,
 		RSSBytes:  info.Int("used_memory_rss"),
 		UsedBytes: info.Int("used_memory"),
 

@@ -190,6 +190,7 @@ type fakeDriver struct {
 	fail    func(r *request.Request) string // returns the error of a request, or ""
 	begins  func(load request.Load)         // called at the beginning of each phase
 	closed  *int
+	stall   func() time.Duration // returns how much longer the next request takes
 }
 
 func (d *fakeDriver) Workers() int { return 1 }
@@ -243,6 +244,9 @@ func (d *fakeDriver) Run(ctx context.Context, load request.Load) (request.Tally,
 	d.cluster.note("load of %d streams", len(load.Streams))
 	d.cluster.mu.Unlock()
 	f := &fakePhase{fakeDriver: d, ctx: ctx, load: load, start: time.Now(), tally: request.Tally{BusyShare: []float64{0.1}}}
+	if !load.Start.IsZero() {
+		f.start = load.Start
+	}
 	if load.Streams[0].Schedule == nil {
 		f.closedLoop()
 	} else {
@@ -272,6 +276,9 @@ func (f *fakePhase) over(at int64) bool {
 
 func (f *fakePhase) finish(r *request.Request, due int64) {
 	r.Due, r.Ready, r.Written = due, due, max(due, f.now())
+	if f.stall != nil {
+		time.Sleep(f.stall())
+	}
 	time.Sleep(f.service)
 	f.serve(r)
 	r.FirstByte, r.Done = f.now(), f.now()

@@ -87,6 +87,7 @@ func (e *engine) fillNodes(m *measurement) {
 		}
 		if i < len(m.after.nodes) && m.after.nodes[i].Addr != "" {
 			fillNode(n, before, m.after.nodes[i])
+			n.Growth = growth(e.before, m.after.nodes[i], e.about.Launched)
 		} else {
 			n.Keys = -1
 		}

@@ -2,84 +2,122 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/workloads"
 )
 
-// idleUse adds up the CPU time that the servers of a system use while the other
-// systems have their turns.
-type idleUse struct {
-	cpu, wall time.Duration
-	measured  time.Time     // time of the last measurement; zero if there was none since the last turn
-	before    time.Duration // the servers' CPU time at that measurement
+// maxBacklog limits how far behind an open loop may begin a turn. Turns are too
+// short for a system long before it gets there.
+const maxBacklog = time.Second
+
+// sideTurns is the state of one side while it takes its turns.
+type sideTurns struct {
+	*Seat
+	closed  bool
+	servers []int // pids of the side's servers
+	window  turnWindow
+	idle    idleUse
+
+	leftOut time.Duration // the cold beginning of a measured turn
+	fastest time.Duration // shortest response time so far
+	backlog time.Duration // how far an open loop was behind at the end of its last turn
+
+	count          int             // number of measured turns so far
+	elapsed        time.Duration   // the sum of their measured parts
+	overhangs      []time.Duration // for each of them; see sideTurns.seconds
+	response       mean            // in the measured turns
+	ended, counted int64           // number of requests in all turns, and of those that were passed on
+
+	// These are known after the last turn of all sides.
+	disturbed *float64 // share of the time in which the machine was disturbed
+	tooShort  string   // why the turns were too short, or ""
 }
 
-// Once every idleEvery turns, the run measures how much CPU time the servers
-// use while waiting for their next turn.
-const idleEvery = 8
+// turnKind is the purpose of a turn.
+type turnKind int
+
+const (
+	coldTurn      turnKind = iota // the whole system is still cold, so the turn shows nothing about later ones
+	warmupTurn                    // shows the cold beginning of a turn
+	measuredTurn                  // counts
+	enduranceTurn                 // shows whether the system gains from its rests
+)
+
+// kind returns the purpose and the length of a side's turn number n.
+func (t *Turns) kind(n int) (turnKind, time.Duration) {
+	warmups, length := t.plan.warmups()
+	switch {
+	case n < warmups/2, n < warmups && t.plan.Whole():
+		return coldTurn, length
+	case n < warmups:
+		return warmupTurn, length
+	case n < warmups+t.plan.count():
+		return measuredTurn, t.plan.Length
+	}
+	return enduranceTurn, t.fit.enduranceLength()
+}
 
 // sendTurns sends the measured load in turns with other systems. The times in
 // the record count only this system's own turns. They leave out the cold
 // beginning of each turn, when requests take longer than usual.
-func (e *engine) sendTurns(ctx context.Context, sink request.Sink) (request.Tally, error) {
-	var total request.Tally
-	var idle idleUse
-	seat, set := e.Seat, e.newSet()
-	length := int64(seat.length)
-	window := &turnWindow{sink: sink, length: length, workers: make([]turnCount, e.driver.Workers())}
-	seat.ready(serverProcesses(e.before), e.startWatch)
-	for n := -warmupTurns; seat.left > 0; n++ {
-		if err := seat.take(ctx); err != nil {
-			if ctx.Err() != nil {
-				err = nil // an interrupted run returns the results so far
+func (e *engine) sendTurns(ctx context.Context, sink request.Sink) (total request.Tally, err error) {
+	s := &sideTurns{
+		Seat: e.Seat, closed: e.Closed(), servers: serverProcesses(e.before),
+		window: turnWindow{sink: sink, workers: make([]turnCount, e.driver.Workers())},
+	}
+	defer s.describe(e.rec)
+	set := e.newSet()
+	idleTurns := max(1, int(idleEvery/s.plan.Length))
+	s.ready(s.servers, e.startWatch)
+	for n := 0; s.left > 0; n++ {
+		if err := s.take(ctx); err != nil {
+			if ctx.Err() != nil || errors.Is(err, errTooShort) {
+				err = nil // the run returns the results so far
 			}
 			return total, err
 		}
-		if !idle.measured.IsZero() {
-			idle.cpu += e.serversCPU(ctx) - idle.before
-			idle.wall += time.Since(idle.measured)
-			idle.measured = time.Time{}
-		}
-		if n == 0 {
-			window.cold = seat.cold.nanos()
-		}
-		window.counts = n >= 0
-		window.shift = max(0, int64(n))*(length-window.cold) - window.cold
-		load := e.turnLoad(set, n+warmupTurns)
-		load.Nanos = length
-		if window.counts && seat.noise != nil {
-			seat.moments.watch, seat.moments.nanos = seat.noise, length-window.cold
-			load.Began = func(origin time.Time) { seat.moments.begin(origin.Sub(seat.began) + time.Duration(window.cold)) }
-		}
-		tally, err := e.send(ctx, load, window)
-		seen := window.positions()
-		if n < 0 && n >= -warmupTurns/2 { // in the first turns the whole system is still cold, so they show nothing about later turns
-			seat.cold.sides[seat.side].merge(seen)
-		}
-		if (n+warmupTurns)%idleEvery == idleEvery-1 {
-			idle.before, idle.measured = e.serversCPU(ctx), time.Now()
-		}
-		seat.pass()
+		asking := time.Now()
+		s.idle.resume(ctx, e.Cluster)
+		asked := time.Since(asking)
+
+		kind, length := s.kind(n)
+		s.open(kind, length)
+		load := e.turnLoad(set, n, time.Duration(s.window.length))
+		endHoldup := s.begin(&load, length)
+		tally, err := e.send(ctx, load, &s.window)
+		end := turnEnd{overrun: time.Duration(max(0, tally.DrainEnd-s.window.length)), holdup: endHoldup()}
 		if err != nil {
 			return total, err
 		}
-		if n >= 0 || tally.Aborted != "" {
-			tally.End, tally.DrainEnd = length, max(length, tally.DrainEnd)
-			total = joinTallies(total, tally, window.shift)
+		if kind == measuredTurn || tally.Aborted != "" {
+			tally.End, tally.DrainEnd = s.window.length, max(s.window.length, tally.DrainEnd)
+			total = joinTallies(total, tally, s.window.shift)
 		}
 		if tally.Aborted != "" || ctx.Err() != nil {
 			return total, nil
 		}
-		e.noteTurns(n+1, window, idle)
+		if asked >= longStall+4*s.fastest { // the question met a stall, and spared the turn
+			end.overrun += asked
+		}
+		s.close(kind, end)
+		if (n+1)%idleTurns == 0 {
+			s.idle.rest(ctx, e.Cluster)
+		}
+		s.pass()
 	}
-	if noise := seat.watched(ctx); noise != nil && e.rec.Turns != nil {
+	noise, complete := s.watched(ctx)
+	if complete && s.misfit != nil {
+		s.tooShort = s.misfit.Sentence(&s.plan)
+	}
+	if noise != nil {
 		if share, ok := noise.Share(); ok {
-			disturbed := 1 - share
-			e.rec.Turns.DisturbedShare = &disturbed
+			s.disturbed = new(1 - share)
 		}
 		e.rec.Environment.OthersShare, e.rec.Environment.LateShare = noise.Others(), noise.Late()
 	}
@@ -89,54 +127,144 @@ func (e *engine) sendTurns(ctx context.Context, sink request.Sink) (request.Tall
 // turnLoad returns the load of one turn. Its requests continue those of the
 // previous turn. In an open loop, requests are due at the same times for all
 // systems.
-func (e *engine) turnLoad(set, number int) request.Load {
-	if e.Closed() {
-		return e.loadOf(recipe{Set: set, Streams: e.Connections}, e.Connections, e.Pipeline)
+func (e *engine) turnLoad(set, number int, length time.Duration) request.Load {
+	parts := recipe{Set: set, Streams: e.Connections}
+	if !e.Closed() {
+		phase := workloads.Phase{Kind: workloads.PhaseSteady, For: length.String(), Rate: fmt.Sprintf("%f", e.rate)}
+		parts = recipe{Set: set, Streams: OpenStreams, Arrival: e.Arrival, Phase: &phase, Number: number}
 	}
-	phase := workloads.Phase{Kind: workloads.PhaseSteady, For: e.Seat.length.String(), Rate: fmt.Sprintf("%f", e.rate)}
-	return e.loadOf(recipe{Set: set, Streams: OpenStreams, Arrival: e.Arrival, Phase: &phase, Number: number}, e.Connections, e.Pipeline)
+	load := e.loadOf(parts, e.Connections, e.Pipeline)
+	load.Nanos = int64(length)
+	return load
 }
 
-// serversCPU returns how much CPU time all servers have used since they
-// started.
-func (e *engine) serversCPU(ctx context.Context) (sum time.Duration) {
-	asking, cancel := context.WithTimeout(ctx, statsTimeout)
-	defer cancel()
-	stats, err := e.Cluster.Stats(asking)
-	if err != nil {
-		return 0 // an error will be reported at the end of the measurement
+// open sets the window for the next turn. An open loop that overran its last
+// turn keeps its backlog: this turn begins with the requests that fell due
+// meanwhile, and their response times count from then.
+func (s *sideTurns) open(kind turnKind, length time.Duration) {
+	if kind == measuredTurn && s.count == 0 {
+		s.leftOut = time.Duration(s.cold.nanos())
 	}
-	for _, node := range stats {
-		sum += max(0, node.CPU)
+	var backlog, cold time.Duration
+	switch {
+	case kind == enduranceTurn:
+		cold = length / 2 // a system needs time to tire
+	case kind != measuredTurn:
+	case s.backlog > 0:
+		backlog = s.backlog
+	default:
+		cold = s.leftOut
 	}
-	return sum
+	w := &s.window
+	w.counts = kind == measuredTurn
+	w.backlog = int64(backlog)
+	w.cold = int64(cold)
+	w.length = int64(backlog + length)
+	w.shift = int64(s.elapsed - cold)
 }
 
-// noteTurns updates the description of the turns in the record. count is the
-// number of measured turns so far.
-func (e *engine) noteTurns(count int, window *turnWindow, idle idleUse) {
-	if count <= 0 {
+// begin is called just before a turn's load is sent. The function that it
+// returns reports for how long the machine held up the turn's last answers.
+func (s *sideTurns) begin(load *request.Load, length time.Duration) (endHoldup func() time.Duration) {
+	w := &s.window
+	if w.counts && s.noise != nil {
+		s.moments.watch = s.noise
+		load.Began = func(origin time.Time) { s.moments.begin(s.elapsed, origin.Sub(s.began)+time.Duration(w.cold)) }
+	}
+	endHoldup = func() time.Duration { return 0 }
+	if s.plan.WatchHoldup != nil && !s.plan.Whole() {
+		endHoldup = s.plan.WatchHoldup(s.servers, length)
+	}
+	if w.backlog > 0 {
+		load.Start = time.Now().Add(-time.Duration(w.backlog))
+	}
+	return endHoldup
+}
+
+// close evaluates a turn that has ended.
+func (s *sideTurns) close(kind turnKind, end turnEnd) {
+	sums, seen := s.window.take()
+	s.ended += sums.ended
+	s.counted += sums.counted
+	s.fastest = time.Duration(shorter(int64(s.fastest), sums.fastest))
+	end.fastest = s.fastest
+	switch kind {
+	case warmupTurn:
+		s.cold.sides[s.side].merge(&seen)
+		s.fit.add(s.side, s.closed, end)
+	case measuredTurn:
+		s.fit.add(s.side, s.closed, end)
+		s.count++
+		s.elapsed += time.Duration(s.window.length - s.window.cold)
+		s.response.merge(sums.warm)
+		if s.closed {
+			s.overhangs = append(s.overhangs, sums.pastEnd.value()-sums.pastCold.value())
+		} else {
+			s.backlog = s.behind(time.Duration(sums.lastDone-s.window.length) - end.holdup)
+		}
+	case enduranceTurn:
+		side := &s.fit.sides[s.side]
+		side.fatigue = append(side.fatigue, fatigue(sums, s.response))
+	}
+}
+
+// fatigue returns the mean response time in an endurance turn, divided by that
+// in the measured turns.
+func fatigue(endurance turnSums, measured mean) float64 {
+	long := endurance.warm.value()
+	if endurance.warm.count == 0 { // all clients waited for the whole second half
+		long = endurance.pastCold.value()
+	}
+	return float64(long) / float64(max(1, measured.value()))
+}
+
+// behind returns the backlog of an open loop whose last request was answered by
+// the given time after the end of the turn. Other requests do not count, since
+// one that is slow need not hold up those after it.
+func (s *sideTurns) behind(late time.Duration) time.Duration {
+	backlog := late - s.fastest
+	switch {
+	case backlog < max(leastStall, s.fastest):
+		return 0
+	case s.plan.Whole():
+		return backlog
+	case s.misfit != nil: // the backlog might grow without end, and the record says that it is no measurement
+		return 0
+	}
+	return min(backlog, maxBacklog)
+}
+
+// seconds returns the time in which the system answered the measured requests.
+//
+// In an open loop, that includes the last backlog. In a closed loop, a client's
+// measured requests reach from its first answer after the cold beginning to its
+// first answer after the turn. That differs from the measured part by up to a
+// response time. The median difference corrects for it, and ignores the turns
+// that the machine held up.
+func (s *sideTurns) seconds() float64 {
+	overhang := time.Duration(s.count) * lists.Median(s.overhangs)
+	return max(s.elapsed+s.backlog+overhang, s.elapsed/2).Seconds()
+}
+
+// describe adds the turns to the record, if any was measured.
+func (s *sideTurns) describe(rec *results.Record) {
+	if s.count == 0 {
 		return
 	}
-	ended, counted := int64(0), int64(0)
-	for i := range window.workers {
-		ended, counted = ended+window.workers[i].ended, counted+window.workers[i].counted
+	rec.Turns = &results.Turns{
+		Millis: millis(s.plan.Length), Count: s.count, ColdMillis: millis(s.leftOut), AwayCPUs: s.idle.cpus(),
+		CountedShare: float64(s.counted) / float64(max(1, s.ended)), DisturbedShare: s.disturbed, Lengthened: s.plan.Why,
 	}
-	turns := &results.Turns{Millis: float64(window.length) / 1e6, Count: count, ColdMillis: float64(window.cold) / 1e6}
-	if ended > 0 {
-		turns.CountedShare = float64(counted) / float64(ended)
-	}
-	if idle.wall > 0 {
-		turns.AwayCPUs = max(0, float64(idle.cpu)/float64(idle.wall))
-	}
-	e.rec.Turns = turns
-	e.rec.Config.WarmupSeconds = warmupTurns * float64(window.length) / 1e9
-	e.rec.Config.DurationSeconds = float64(count) * float64(window.length-window.cold) / 1e9
+	rec.Turns.TooShort = s.tooShort
+	warmups, length := s.plan.warmups()
+	rec.Config.WarmupSeconds = (time.Duration(warmups) * length).Seconds()
+	rec.Config.DurationSeconds = s.elapsed.Seconds()
+	s.measured = s.seconds()
 }
 
 // fillTurns corrects the results of a measurement in turns. Rates are based on
-// the measured part of each turn, excluding the wait for its last answers. The
-// servers' CPU time is scaled to the share of requests that were measured.
+// the measured part of each turn. The servers' CPU time is scaled to the share
+// of requests that were measured.
 func (e *engine) fillTurns(m *measurement) {
 	rec := e.rec
 	if rec.Turns == nil {
@@ -146,8 +274,13 @@ func (e *engine) fillTurns(m *measurement) {
 		rec.Undisturbed = m.result.Undisturbed
 		rec.Undisturbed.Share = 1 - *disturbed
 	}
-	factor := rec.Totals.Seconds / rec.Config.DurationSeconds
-	rec.Totals.Seconds = rec.Config.DurationSeconds
+	for i, before := range m.before.nodes[:min(len(m.before.nodes), len(m.after.nodes))] {
+		if before.ForkedSaves >= 0 {
+			rec.Turns.Forks += max(0, m.after.nodes[i].ForkedSaves-before.ForkedSaves)
+		}
+	}
+	factor := rec.Totals.Seconds / e.Seat.measured
+	rec.Totals.Seconds = e.Seat.measured
 	rec.Totals.OpsPerSec *= factor
 	for i := range rec.Operations {
 		rec.Operations[i].OpsPerSec *= factor
@@ -157,78 +290,4 @@ func (e *engine) fillTurns(m *measurement) {
 			*seconds *= rec.Turns.CountedShare
 		}
 	}
-}
-
-// turnWindow is a sink that forwards requests to another sink. It leaves out
-// successful requests that were due in the cold beginning of a turn. It shifts
-// all timestamps as if the measured parts of the turns followed each other
-// without a gap.
-type turnWindow struct {
-	sink                request.Sink
-	length, cold, shift int64
-	counts              bool // false in the first turns, which only warm the system up; their requests are not passed on
-	workers             []turnCount
-}
-
-// turnCount holds what one worker has counted in all turns: the requests that
-// ended, and those that were passed on.
-type turnCount struct {
-	ended, counted int64
-	positions      positions
-	_              [64]byte // keeps the workers' counters on separate cache lines
-}
-
-// Record passes a request on, unless it succeeded and was due in the cold
-// beginning.
-//
-// In a closed loop, a client sends each request when it receives the previous
-// answer. So the number of requests that are passed on also equals the number
-// of answers after the cold beginning.
-func (w *turnWindow) Record(worker int, r *request.Request) {
-	count := &w.workers[worker]
-	count.ended++
-	if !w.counts {
-		count.positions.add(w.length, r)
-		return
-	}
-	if r.Status.Succeeded() && r.Due < w.cold {
-		return
-	}
-	count.counted++
-	(&shifted{w.sink, w.shift}).Record(worker, r)
-}
-
-// RecordBatch passes on the requests of a batch by the same rule as Record.
-func (w *turnWindow) RecordBatch(worker int, b *request.Batch) {
-	count := &w.workers[worker]
-	count.ended += int64(len(b.Items))
-	switch {
-	case !w.counts:
-		if b.Due >= 0 && b.Due < w.length {
-			piece := &count.positions[b.Due*pieces/w.length]
-			piece.nanos += float64(b.Done-b.Due) * float64(len(b.Items))
-			piece.requests += float64(len(b.Items))
-		}
-	case b.Due >= w.cold:
-		count.counted += int64(len(b.Items))
-		times := [...]*int64{&b.Due, &b.Ready, &b.Written, &b.FirstByte, &b.Done}
-		for _, at := range times {
-			*at += w.shift
-		}
-		request.RecordBatch(w.sink, worker, b)
-		for _, at := range times {
-			*at -= w.shift
-		}
-	}
-}
-
-// positions returns the response times that all workers have measured since the
-// last call, grouped by position within the turn.
-func (w *turnWindow) positions() *positions {
-	var sum positions
-	for i := range w.workers {
-		sum.merge(&w.workers[i].positions)
-		w.workers[i].positions = positions{}
-	}
-	return &sum
 }

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"slices"
 	"time"
 
 	"slotbench/results"
@@ -15,14 +16,15 @@ import (
 // runs.
 type turnNoise struct {
 	watch   results.Moments // nil until the first measured turn, and if the machine is not watched
-	nanos   int64           // length of the measured part of a turn
+	starts  []int64         // for each turn so far, when its measured part began on the recorder's clock
 	offsets []int64         // for each turn so far, the Watch's clock minus the recorder's
 }
 
-// begin notes that the measured part of the side's next turn begins at the
-// given time on the Watch's clock.
-func (t *turnNoise) begin(at time.Duration) {
-	t.offsets = append(t.offsets, int64(at)-int64(len(t.offsets))*t.nanos)
+// begin notes when the measured part of the side's next turn begins, on the
+// recorder's clock and on the Watch's.
+func (t *turnNoise) begin(recorded, watched time.Duration) {
+	t.starts = append(t.starts, int64(recorded))
+	t.offsets = append(t.offsets, int64(watched-recorded))
 }
 
 // Known implements results.Moments.
@@ -38,6 +40,6 @@ func (t *turnNoise) Disturbed(at int64) bool {
 	if len(t.offsets) == 0 {
 		return false
 	}
-	turn := min(max(0, int(at/t.nanos)), len(t.offsets)-1)
-	return t.watch.Disturbed(at + t.offsets[turn])
+	begun, _ := slices.BinarySearch(t.starts, at+1)
+	return t.watch.Disturbed(at + t.offsets[max(0, begun-1)])
 }

@@ -23,9 +23,9 @@ func TestTurnNoise(t *testing.T) {
 	// The measured parts of the side's turns start at 100, 125 and 150 ms,
 	// and last 9 ms each. The disturbance begins in another side's turn,
 	// and ends 3 ms into this side's second turn.
-	noise = turnNoise{watch: oneDisturbance{115 * ms, 128 * ms, 154 * ms}, nanos: int64(9 * ms)}
-	for _, at := range []time.Duration{100 * ms, 125 * ms, 150 * ms} {
-		noise.begin(at)
+	noise = turnNoise{watch: oneDisturbance{115 * ms, 128 * ms, 154 * ms}}
+	for i, at := range []time.Duration{100 * ms, 125 * ms, 150 * ms} {
+		noise.begin(time.Duration(i)*9*ms, at)
 	}
 	for at, want := range map[time.Duration]bool{-ms: false, 8 * ms: false, 9 * ms: true, 11 * ms: true, 12 * ms: false, 17 * ms: false, 30 * ms: false} {
 		if got := noise.Disturbed(int64(at)); got != want {

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine/machine"
-	"slotbench/internal/base/lists"
-	"slotbench/internal/load/request"
 )
 
 // The limits of a turn.
@@ -18,22 +16,65 @@ const (
 	MaxTurn = 10 * time.Second
 )
 
-// warmupTurns is the number of turns at the beginning that do not count. They warm
-// up the systems, and show how long the cold beginning of a turn lasts.
-const warmupTurns = 8
+// The turns at the beginning do not count. They warm up the systems, and show
+// how long the cold beginning of a turn lasts.
+const (
+	warmupTurns     = 8
+	warmupTime      = 400 * time.Millisecond // long turns need fewer, but at least fewWarmups
+	fewWarmups      = 2
+	wholeWarmupTurn = 250 * time.Millisecond // the length of these turns before whole runs
+)
+
+// TurnPlan describes the turns of one start.
+type TurnPlan struct {
+	Sides    []string      // the names of the sides
+	Length   time.Duration // of a turn
+	Measured time.Duration // the sum of a side's measured turns; if that is one turn, it is a whole run
+	// Fixed is true if the user chose the length. Turns that prove too short
+	// then go on, and the records say so. Otherwise they end at once.
+	Fixed bool
+	Why   string // why shorter turns were given up, or ""
+	// WatchHoldup is called when a turn begins. The function that it returns
+	// reports for how long the machine held up the turn's last answers. If it
+	// is nil, the system is blamed for every delay.
+	WatchHoldup func(servers []int, length time.Duration) (end func() time.Duration)
+}
+
+// count returns the number of measured turns of a side.
+func (p *TurnPlan) count() int { return max(1, int((p.Measured+p.Length/2)/p.Length)) }
+
+// Whole reports whether each side is measured in one piece.
+func (p *TurnPlan) Whole() bool { return p.count() == 1 }
+
+// warmups returns the number and the length of the turns that warm a side up.
+func (p *TurnPlan) warmups() (int, time.Duration) {
+	if p.Whole() {
+		return fewWarmups, min(p.Length, wholeWarmupTurn)
+	}
+	return min(warmupTurns, max(fewWarmups, int(warmupTime/p.Length))), p.Length
+}
 
 // Turns lets several runs send their measured loads in turns. On a shared
 // machine, disturbances then affect all of them alike. Each run is a side. The
 // turns form groups: in each group, every side has one turn, in a random order.
 // The first turn begins when all sides are ready.
+//
+//	warm-up turns ─▶ measured turns ─▶ an endurance turn, if one is needed
+//
+// Turns are valid only if they are long enough for every system: see turnFit.
 type Turns struct {
-	length time.Duration
+	plan   TurnPlan
 	order  []int           // the side that has each turn
 	starts []chan struct{} // a channel for each side; it receives a message when the side's turn begins
-	broken chan struct{}   // closed if a side leaves before its last turn
+	broken chan struct{}   // closed if the turns end early
 	over   chan struct{}   // closed after the last turn of all sides
-	at     int             // index of the current turn; only the side that has the turn changes it
+
+	// Only the side that has the turn uses these fields.
+	at     int // index of the current turn
 	cold   *coldStart
+	fit    *turnFit
+	misfit *Misfit
+	cut    bool // the misfit has ended the turns; set before broken is closed
 
 	mu      sync.Mutex
 	missing int            // number of sides that are not ready yet
@@ -42,27 +83,41 @@ type Turns struct {
 	began   time.Time      // when the first turn began; the origin of the noise Watch's timestamps
 }
 
-// errLeft ends a run because another side left before its last turn.
-var errLeft = errors.New("the other system's run ended early")
+// These errors end a side's turns early.
+var (
+	errLeft     = errors.New("the other system's run ended early")
+	errTooShort = errors.New("the turns are too short")
+)
 
-// Next returns the turns for the next runs. Each turn lasts length, and each
-// side measures for the duration given by measured. Next carries over what
-// earlier runs learned about the cold beginning of a turn. For the first runs,
-// t is nil.
-func (t *Turns) Next(sides int, length, measured time.Duration, seed uint64) *Turns {
+// Next returns the turns for the next runs. It carries over what earlier runs
+// learned about turns of the same length. For the first runs, t is nil.
+func (t *Turns) Next(plan TurnPlan, seed uint64) *Turns {
+	sides := len(plan.Sides)
 	next := &Turns{
-		length: length, missing: sides, broken: make(chan struct{}), over: make(chan struct{}),
-		order: turnOrder(sides, warmupTurns+max(1, int((measured+length/2)/length)), seed),
-		cold:  &coldStart{length: int64(length), sides: make([]positions, sides)},
+		plan: plan, missing: sides, broken: make(chan struct{}), over: make(chan struct{}),
+		cold: &coldStart{length: int64(plan.Length), sides: make([]positions, sides)},
+		fit:  &turnFit{length: plan.Length, sides: make([]sideFit, sides)},
 	}
-	if t != nil && t.length == length {
+	if t != nil && t.plan.Length == plan.Length {
 		next.cold = t.cold
+		next.fit = t.fit
+		next.misfit = t.misfit
 	}
+	groups, _ := plan.warmups()
+	groups += plan.count()
+	if !plan.Whole() && !plan.Fixed && next.fit.doubtsEndurance() {
+		groups++
+	}
+	next.order = turnOrder(sides, groups, seed)
 	for range sides {
 		next.starts = append(next.starts, make(chan struct{}, 1))
 	}
 	return next
 }
+
+// Misfit returns why the turns were too short, or nil if they were long
+// enough. Call it after all runs have ended.
+func (t *Turns) Misfit() *Misfit { return t.misfit }
 
 // turnOrder returns the side that has each turn. Each group contains all sides,
 // in a new random order.
@@ -82,9 +137,10 @@ const turnStream = 0x7475726e
 // Seat lets one side take part in the turns.
 type Seat struct {
 	*Turns
-	side    int
-	left    int       // number of turns that this side still has
-	moments turnNoise // when this side's turns were disturbed
+	side     int
+	left     int       // number of turns that this side still has
+	moments  turnNoise // when this side's turns were disturbed
+	measured float64   // seconds in which the side answered its measured requests; set after its last turn
 }
 
 // Seat returns the Seat of a side. The caller must call Leave after the run.
@@ -116,118 +172,65 @@ func (s *Seat) take(ctx context.Context) error {
 	case <-s.starts[s.side]:
 		return nil
 	case <-s.broken:
+		if s.cut {
+			return errTooShort
+		}
 		return errLeft
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
 }
 
-// pass ends the side's turn and begins the next one.
+// pass ends the side's turn and begins the next one. If the turns have proved
+// too short, it ends them instead.
 func (s *Seat) pass() {
 	s.left--
 	s.at++
-	if s.at < len(s.order) {
-		s.starts[s.order[s.at]] <- struct{}{}
-		return
+	last := s.at == len(s.order)
+	if s.at%len(s.starts) == 0 && s.misfit == nil && !s.plan.Whole() {
+		s.misfit = s.fit.judge(last)
 	}
-	s.noise.End()
-	close(s.over)
+	switch {
+	case last:
+		s.noise.End()
+		close(s.over)
+	case s.misfit != nil && !s.plan.Fixed:
+		s.breakOff(true)
+	default:
+		s.starts[s.order[s.at]] <- struct{}{}
+	}
 }
 
 // watched waits for the last turn of all sides, and returns the Watch that ran
-// during the turns. It returns nil if there was none, or if a side left early.
-func (s *Seat) watched(ctx context.Context) *machine.Watch {
+// during the turns. noise is nil if there was none. complete is false if the
+// turns ended early.
+func (s *Seat) watched(ctx context.Context) (noise *machine.Watch, complete bool) {
 	select {
 	case <-s.over:
-		return s.noise
+		return s.noise, true
 	case <-s.broken:
 	case <-ctx.Done():
 	}
-	return nil
+	return nil, false
 }
 
 // Leave reports that a side's run has ended. If the side still had turns left,
 // Leave ends the turns of all sides.
 func (s *Seat) Leave() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.left == 0 {
-		return
+	if s.left > 0 {
+		s.breakOff(false)
 	}
+}
+
+// breakOff ends the turns of all sides, unless they have ended already.
+func (t *Turns) breakOff(tooShort bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	select {
-	case <-s.broken:
+	case <-t.broken:
 	default:
-		s.noise.End()
-		close(s.broken)
+		t.cut = tooShort
+		t.noise.End()
+		close(t.broken)
 	}
-}
-
-// coldStart collects response times by their position in a turn. Requests take
-// longer at the beginning of a turn, because caches are cold and connections
-// were idle.
-type coldStart struct {
-	length int64       // length of a turn in nanoseconds
-	sides  []positions // one for each side; only the side that has the turn changes its own
-}
-
-// positions divides a turn into pieces, and adds up the response times of the
-// requests that were due in each piece.
-type positions [pieces]struct{ nanos, requests float64 }
-
-// merge adds the response times of another distribution.
-func (p *positions) merge(from *positions) {
-	for i := range p {
-		p[i].nanos += from[i].nanos
-		p[i].requests += from[i].requests
-	}
-}
-
-// The division of a turn into pieces, and the limits for finding its cold
-// beginning.
-const (
-	pieces      = 50
-	coldExcess  = 0.10 // a piece is cold if its response time exceeds the usual one by more than this share
-	coldAtMost  = 0.20 // the cold beginning is at most this share of the turn
-	fewInPieces = 20   // a piece with fewer requests is ignored
-)
-
-// add adds the response time of a request. length is the length of the turn.
-func (p *positions) add(length int64, r *request.Request) {
-	if r.Due < 0 || r.Due >= length || !r.Status.Succeeded() {
-		return
-	}
-	piece := &p[r.Due*pieces/length]
-	piece.nanos += float64(r.ResponseNanos())
-	piece.requests++
-}
-
-// nanos returns how long the cold beginning of a turn lasts. It takes the
-// maximum over all sides, so that every side leaves out the same amount.
-func (c *coldStart) nanos() int64 {
-	longest := 1
-	for i := range c.sides {
-		longest = max(longest, c.sides[i].cold())
-	}
-	return int64(longest) * c.length / pieces
-}
-
-// cold returns the number of pieces that form the cold beginning. In these
-// pieces, requests took longer than the median of the pieces in the second half
-// of the turn. The result is at least 1, because in a closed loop all clients
-// begin at the same time.
-func (p *positions) cold() int {
-	var warm []float64
-	for _, piece := range p[pieces/2:] {
-		if piece.requests >= fewInPieces {
-			warm = append(warm, piece.nanos/piece.requests)
-		}
-	}
-	usual := lists.Median(warm)
-	n := 1
-	for ; n < int(coldAtMost*pieces); n++ {
-		if p[n].requests < fewInPieces || p[n].nanos/p[n].requests <= (1+coldExcess)*usual {
-			break
-		}
-	}
-	return n
 }

@@ -59,12 +59,13 @@ func takeTurns(turns *Turns, sides int, leaves func(side, turn int) bool) (order
 
 func TestSidesTakeTurns(t *testing.T) {
 	var none *Turns
-	turns := none.Next(3, time.Millisecond, 20*time.Millisecond, 5)
+	plan := TurnPlan{Sides: []string{"a", "b", "c"}, Length: time.Millisecond, Measured: 20 * time.Millisecond}
+	turns := none.Next(plan, 5)
 	order, errs := takeTurns(turns, 3, func(int, int) bool { return false })
 	if !slices.Equal(order, turns.order) || errors.Join(errs...) != nil {
 		t.Errorf("turns %v, want %v; %v", order, turns.order, errs)
 	}
-	turns = turns.Next(3, time.Millisecond, 20*time.Millisecond, 6)
+	turns = turns.Next(plan, 6)
 	_, errs = takeTurns(turns, 3, func(side, turn int) bool { return side == 1 && turn == 4 })
 	if !errors.Is(errs[0], errLeft) || !errors.Is(errs[2], errLeft) || errs[1] != nil {
 		t.Errorf("after side 1 left: got errors %v, want errLeft for sides 0 and 2 only", errs)

@@ -1,0 +1,93 @@
+package machine
+
+import (
+	"sync"
+	"time"
+)
+
+// The times of a holdup's watch, relative to the end of the load.
+const (
+	holdupLead  = 10 * time.Millisecond // an earlier wait for a CPU did not delay the last answers
+	holdupGrace = 2 * time.Millisecond  // most loads have their last answers by then, and are never disturbed by the watch
+	holdupTick  = 5 * time.Millisecond
+	timerSlack  = time.Millisecond // Go's timers may fire this late on an idle machine
+)
+
+// holdup watches the end of a load.
+type holdup struct {
+	threads []string // the files in which the kernel counts the waits of the servers' threads
+
+	mu     sync.Mutex
+	timer  *time.Timer
+	due    time.Time       // when the timer should fire
+	waited []time.Duration // for each thread, its waits until shortly before the end of the load
+	stolen []time.Duration // for each CPU, what the host had taken when the last answers became late; nil: they are not late
+	frozen time.Duration   // the longest delay of the timer since the load ended
+	ended  bool
+}
+
+// WatchHoldup finds out how much this machine delays the last answers to a load
+// that begins now and lasts for length. The caller passes the pids of the
+// servers, and calls end when the last answer has come. The result adds up the
+// longest time that a thread of the servers waited for a CPU, and the longest
+// time for which the host took a CPU or this process did not run.
+func WatchHoldup(servers []int, length time.Duration) (end func() time.Duration) {
+	h := &holdup{threads: threadFiles(servers)}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	late := time.Now().Add(length + holdupGrace)
+	h.waited = runDelays(h.threads)
+	if length <= holdupLead {
+		h.at(late, h.tick)
+		return h.end
+	}
+	h.at(late.Add(-holdupGrace-holdupLead), func() {
+		if time.Now().Before(late) { // otherwise the holdup has begun already
+			h.waited = runDelays(h.threads)
+		}
+		h.at(late, h.tick)
+	})
+	return h.end
+}
+
+// at calls f at the given time, with the lock held, unless the watch has ended.
+func (h *holdup) at(due time.Time, f func()) {
+	h.due = due
+	h.timer = time.AfterFunc(time.Until(due), func() {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		if !h.ended {
+			f()
+		}
+	})
+}
+
+// tick shows that this process runs while the last answers are late.
+func (h *holdup) tick() {
+	h.frozen = max(h.frozen, time.Since(h.due)-timerSlack)
+	next := time.Now().Add(holdupTick)
+	if h.stolen == nil {
+		h.stolen = stealByCPU()
+	}
+	h.at(next, h.tick)
+}
+
+func (h *holdup) end() time.Duration {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.ended = true
+	h.timer.Stop()
+	taken := max(h.frozen, time.Since(h.due)-timerSlack)
+	if h.stolen != nil {
+		taken = max(taken, largestGrowth(h.stolen, stealByCPU()))
+	}
+	return taken + largestGrowth(h.waited, runDelays(h.threads))
+}
+
+// largestGrowth returns the most that any counter has grown.
+func largestGrowth(before, after []time.Duration) (most time.Duration) {
+	for i := range min(len(before), len(after)) {
+		most = max(most, after[i]-before[i])
+	}
+	return most
+}
