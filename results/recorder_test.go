@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 )
@@ -353,6 +354,7 @@ func TestOddOptionsAndOutcomes(t *testing.T) {
 // TestConcurrentUse uses workers, windows and Live at the same time, for the
 // race detector.
 func TestConcurrentUse(t *testing.T) {
+	suite.Race(t)
 	const workers, each = 4, 5000
 	r := NewRecorder(RecorderOptions{Workers: workers, Ops: []string{"GET"}, Interval: time.Millisecond})
 	var group sync.WaitGroup
@@ -383,6 +385,7 @@ func TestConcurrentUse(t *testing.T) {
 }
 
 func TestLive(t *testing.T) {
+	suite.Race(t)
 	r := NewRecorder(RecorderOptions{Ops: []string{"GET"}, Interval: time.Second})
 	if live := r.Live(); live != (Live{}) {
 		t.Errorf("before the first request: %+v", live)

@@ -1,10 +1,15 @@
 package server
 
-import "testing"
+import (
+	"testing"
+
+	"slotbench/internal/base/suite"
+)
 
 // TestIdleClockPauses checks that an idle server ticks only rarely until a loop
 // has work again.
 func TestIdleClockPauses(t *testing.T) {
+	suite.Race(t)
 	s := &Server{loops: []*loop{{}, {}}, clockWoken: make(chan struct{}, 1)}
 	w := &clockwork{Server: s, govern: newGovernTicker(s)}
 	defer w.govern.Stop()

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/server/command"
 )
@@ -157,6 +158,7 @@ func transfers(t *testing.T, use []mover) (wrong int) {
 }
 
 func TestTransfersAreAtomic(t *testing.T) {
+	suite.Race(t)
 	var whole []mover
 	for _, m := range movers {
 		if !m.torn {
@@ -183,6 +185,7 @@ func TestTornTransfersAreSeen(t *testing.T) {
 // SET in a transaction. At the same time, scripts and plain commands increment
 // the same key.
 func TestWatchedIncrementsLoseNothing(t *testing.T) {
+	suite.Race(t)
 	addr := startAtomic(t)
 	if n := countUp(t, addr, true); n != atomicClients*atomicRounds {
 		t.Errorf("counted to %d, want %d", n, atomicClients*atomicRounds)

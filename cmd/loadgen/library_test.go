@@ -4,6 +4,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"os"
@@ -16,14 +17,15 @@ import (
 	"slotbench/targets/library"
 )
 
-// clientsFolder is the folder in which scripts/peers installs client libraries.
-const clientsFolder = "/opt/slotbench-peers/clients"
+// peersFolder is the folder in which scripts/peers installs, unless the variable
+// SLOTBENCH_PEERS names another.
+const peersFolder = "/opt/slotbench-peers"
 
 // findClients makes drivers use the client libraries that scripts/peers has
 // installed, unless environment variables name others.
 func findClients() {
 	for name, path := range map[string]string{"PYTHON": "bin/python3", "NODE": "bin/node", "NODE_PATH": "lib/node_modules"} {
-		path = filepath.Join(clientsFolder, path)
+		path = filepath.Join(cmp.Or(os.Getenv("SLOTBENCH_PEERS"), peersFolder), "clients", path)
 		if _, err := os.Stat(path); err == nil && os.Getenv(name) == "" {
 			_ = os.Setenv(name, path)
 		}

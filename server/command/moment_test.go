@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
 	commands "slotbench/server/command"
@@ -91,6 +92,7 @@ func (p *keySnapshot) Preserve(s slot.Slot, t store.Table) {
 // the journal has recorded since. The resulting data must match the original's
 // final data.
 func TestSnapshotAndJournalGiveAllKeys(t *testing.T) {
+	suite.Race(t)
 	const loops = 3
 	steps, snapshots := 1500, 6
 	if testing.Short() {

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 )
 
@@ -81,6 +82,7 @@ func TestBusyScript(t *testing.T) {
 // same value. Other clients must never see different values. The scripts and
 // other clients also increment a counter, which must not lose any increment.
 func TestScriptsAreAtomic(t *testing.T) {
+	suite.Race(t)
 	for _, cluster := range []bool{false, true} {
 		addr := startNode(t, cluster)
 		if cluster {
@@ -146,6 +148,7 @@ return n`
 // keys in two slots without declaring them. Half of the scripts use them in the
 // opposite order, which must not cause a deadlock.
 func TestScriptsWithUndeclaredKeys(t *testing.T) {
+	suite.Race(t)
 	addr := startNode(t, false)
 	const text = `
 local from, to = ARGV[1], ARGV[2]

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 )
 
@@ -14,6 +15,7 @@ import (
 // changes all of them together. SORT must never see a mixture of old and new
 // values.
 func TestSortSeesOneMoment(t *testing.T) {
+	suite.Race(t)
 	b := newTestContext(t, nil)
 	const elements, rounds = 20, 300
 	var push strings.Builder

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 	"slotbench/server/value"
@@ -175,6 +176,7 @@ func TestLightCommandsStayOnTheLoop(t *testing.T) {
 // TestManyArgumentsLeaveTheLoop checks that commands with very many arguments
 // run off the event loop.
 func TestManyArgumentsLeaveTheLoop(t *testing.T) {
+	suite.Race(t)
 	b := newTestContext(t, nil)
 	many := strings.Repeat(" {k}x v", 2500)
 	for _, line := range []string{"MSET" + many, "DEL" + many, "MGET" + many, "HSET {k}h" + many, "WATCH" + many,

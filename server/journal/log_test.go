@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"sync"
 	"testing"
+
+	"slotbench/internal/base/suite"
 )
 
 // drain reads all bytes that are available now.
@@ -26,6 +28,7 @@ func pattern(offset int64, n int) []byte {
 }
 
 func TestReadersSeeEveryByteOnce(t *testing.T) {
+	suite.Race(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	const begin = 12345
 	l := New(begin, 0)
@@ -101,6 +104,7 @@ func TestNextUntilStopsAtEnd(t *testing.T) {
 }
 
 func TestWritersAndReadersAtOnce(t *testing.T) {
+	suite.Race(t)
 	l := New(0, 0)
 	const writers, each = 4, 2000
 	reader := l.ReadOn()

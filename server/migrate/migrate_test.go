@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/rdb"
 	"slotbench/server/command"
@@ -229,6 +230,7 @@ func TestDeadIdleLink(t *testing.T) {
 // opposite orders. Each key must be moved once, and the migrations must not
 // block each other for ever.
 func TestTwoMigrationsOfTheSameKeys(t *testing.T) {
+	suite.Race(t)
 	var mu sync.Mutex
 	restored := make(map[string]int)
 	s := newSource(t, script(t, func(words []string) string {
@@ -269,6 +271,7 @@ func TestTwoMigrationsOfTheSameKeys(t *testing.T) {
 }
 
 func TestCloseEndsTransfers(t *testing.T) {
+	suite.Race(t)
 	asked := make(chan struct{})
 	never := make(chan struct{})
 	t.Cleanup(func() { close(never) })

@@ -12,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 )
 
@@ -90,6 +91,7 @@ func TestRedisCLI(t *testing.T) {
 // Meanwhile, the source must answer a read of the key. A write to the key must
 // wait, and must run after the migration has failed.
 func TestWritesOfKeysInFlightWait(t *testing.T) {
+	suite.Race(t)
 	ours := startNode(t, false)
 	target := newSilent(t)
 	ours.conn.Text("SET", "k", "old")

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/server"
 )
 
@@ -38,6 +39,7 @@ var conformance = []struct {
 }
 
 func TestEngines(t *testing.T) {
+	suite.Race(t)
 	for _, engine := range server.Engines() {
 		start := func(t *testing.T, change func(*server.Config), log ...*slog.Logger) string {
 			t.Helper()

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/server"
 )
@@ -50,6 +51,7 @@ func change(c *peer.Conn, load *peer.Load, steps int) {
 // change, and breaks their connections several times. In the end, the replicas
 // must have the node's data, after a single full sync.
 func TestFollowersHaveTheSameData(t *testing.T) {
+	suite.Race(t)
 	eachRealServer(t, func(t *testing.T) {
 		for name, parameters := range map[string][]string{
 			"marked": {"repl-diskless-sync", "yes"}, "by length": {"repl-diskless-sync", "no"},

@@ -14,6 +14,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
 	"slotbench/server"
@@ -95,6 +96,7 @@ var libraryUses = []struct {
 // TestGoRedis runs the typical uses of go-redis on one node and on a cluster of
 // three nodes, with RESP2 and RESP3.
 func TestGoRedis(t *testing.T) {
+	suite.Race(t)
 	useLibrary(t, map[string][]string{"node": {startNode(t, nil)}, "cluster": startCluster(t, 3)})
 }
 

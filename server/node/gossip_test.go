@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/server"
 )
@@ -136,6 +137,7 @@ func TestPushedConfigurationEndsGossip(t *testing.T) {
 // across a restart, even on another port. A second node must not be able to use
 // the same file.
 func TestGossipingNodeRestarts(t *testing.T) {
+	suite.Race(t)
 	t.Parallel()
 	config := server.DefaultConfig(1)
 	config.Bind, config.Port, config.Dir, config.ClusterEnabled, config.Cluster.File = []string{"127.0.0.1"}, 0, t.TempDir(), true, "nodes.conf"

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"slotbench/internal/base/suite"
 )
 
 // TestMain runs a node instead of the tests if NODE_TEST_CHILD is set. So the
@@ -171,6 +173,7 @@ func TestPortInUse(t *testing.T) {
 }
 
 func TestMainEndsWithItsContext(t *testing.T) {
+	suite.Race(t)
 	ctx, cancel := context.WithCancel(context.Background())
 	out, in := io.Pipe()
 	code := make(chan int, 1)

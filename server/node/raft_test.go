@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
 	"slotbench/server"
@@ -41,6 +42,7 @@ func startRaft(t *testing.T, nodes int, change func(*server.Config)) []string {
 // MIGRATESLOTS, and then key by key with redis-cli. redis-cli must find no
 // error in the cluster.
 func TestRaftCluster(t *testing.T) {
+	suite.Race(t)
 	t.Parallel()
 	addrs := startRaft(t, 3, nil)
 	a, b := dial(t, addrs[0]), dial(t, addrs[1])
@@ -139,6 +141,7 @@ func TestRaftKeepsReplicatedKeys(t *testing.T) {
 // TestRaftOverHTTP forms a cluster of two nodes through the HTTP interface,
 // and gives some slots to the second node.
 func TestRaftOverHTTP(t *testing.T) {
+	suite.Race(t)
 	t.Parallel()
 	var addrs []string
 	for range 2 {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/server"
@@ -223,6 +224,7 @@ func TestRedisAnswersWait(t *testing.T) {
 // TestWritesNeedReplicas checks the parameter min-replicas-to-write: a node
 // must refuse writes if too few replicas are connected.
 func TestWritesNeedReplicas(t *testing.T) {
+	suite.Race(t)
 	t.Parallel()
 	addr := startNode(t, func(c *server.Config) {
 		c.Primary.MinReplicas, c.Primary.MinReplicasLag = 1, 1
@@ -257,6 +259,7 @@ func TestChangesBeginWithSelect(t *testing.T) {
 // In TestReplicasShareASnapshot, three replicas request a full sync. The node
 // must wait for the third one, and then send the same snapshot to all of them.
 func TestReplicasShareASnapshot(t *testing.T) {
+	suite.Race(t)
 	addr := startNode(t, func(c *server.Config) { c.Primary.DelaySeconds, c.Primary.DelayReplicas = 10000, 3 })
 	var replicas [3]*fakeReplica
 	for i := range replicas {

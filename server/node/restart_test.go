@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/server"
 )
@@ -45,6 +46,7 @@ func TestReplicaContinuesAfterRestart(t *testing.T) {
 // must continue without a full sync, and must delete the keys that have expired
 // meanwhile.
 func TestReplicasContinueAfterPrimaryRestart(t *testing.T) {
+	peer.Binary(t) // skips here, since the subtest cannot skip its parent
 	dir, addr := t.TempDir(), ""
 	configure := func(c *server.Config) {
 		saveAtEnd(dir, c)
@@ -81,6 +83,7 @@ func TestReplicasContinueAfterPrimaryRestart(t *testing.T) {
 // has not acknowledged all changes. After SHUTDOWN ABORT, the node must
 // continue.
 func TestShutdownWaitsForReplicas(t *testing.T) {
+	suite.Race(t)
 	dir := t.TempDir()
 	t.Chdir(dir) // Main changes the working directory; this restores it after the test
 	addr, code := runMain(t, t.Context(), "--dir", dir, "--shutdown-timeout", "1000000", "--repl-diskless-sync-delay", "0")

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/server"
 	"slotbench/server/command"
 )
@@ -48,6 +49,7 @@ func awaitKeys(t *testing.T, c *client, keys int) {
 // TestCancelledMovesLeaveAllKeys cancels migrations after varying delays.
 // Afterwards, each key must be on the node that owns its slot, and only there.
 func TestCancelledMovesLeaveAllKeys(t *testing.T) {
+	suite.Race(t)
 	t.Parallel()
 	const keys = 2000
 	from, to, target := startFilledPair(t, keys)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
@@ -91,6 +92,7 @@ var unpredictable = []string{"ZINCRBY", "SPOP", "EVAL", "PEXPIRE", "EXPIRE", "PX
 // slot moves back and forth. A single server gets the same commands. All
 // replies and the final data must be the same.
 func TestClientsDoNotNoticeThatSlotsMove(t *testing.T) {
+	suite.Race(t)
 	t.Parallel()
 	changeWhileSlotsMove(t, startPair(t, func(c *server.Config) { c.Loops = 2 }))
 }
@@ -209,6 +211,7 @@ func cancelledMove(t *testing.T, from, to *client, ranges string, checks int) (m
 // while keys of all types change. In the end, the target's replica must have
 // the same data as the target.
 func TestReplicasFollowSlotsThatMove(t *testing.T) {
+	suite.Race(t)
 	t.Parallel()
 	addrs := startPair(t, func(c *server.Config) { c.Debug = "yes" })
 	replicas := startGossiping(t, 2, func(c *server.Config) { c.Debug = "yes" })

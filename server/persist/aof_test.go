@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"slotbench/internal/base/suite"
 )
 
 func (m *model) must(err error) {
@@ -153,6 +155,7 @@ func TestOldSingleFile(t *testing.T) {
 }
 
 func TestRewritesBeginByThemselves(t *testing.T) {
+	suite.Race(t)
 	for _, c := range []struct {
 		bytes, base, min int64
 		percent          int

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/resp"
 	"slotbench/server/command"
 	"slotbench/server/journal"
@@ -150,6 +151,7 @@ func TestFullDiskWithAlways(t *testing.T) {
 // TestGroupCommit checks that event loops that wait during a sync share the
 // next sync.
 func TestGroupCommit(t *testing.T) {
+	suite.Race(t)
 	w := newTestWriter(FsyncAlways)
 	const loops = 8
 	begun, release := make(chan struct{}), make(chan struct{})
@@ -184,6 +186,7 @@ func TestGroupCommit(t *testing.T) {
 // TestWritesWaitForASync checks that a write waits for a running sync, but for
 // no more than two seconds.
 func TestWritesWaitForASync(t *testing.T) {
+	suite.Race(t)
 	w := newTestWriter(FsyncEverySecond)
 	release := make(chan struct{})
 	begun := make(chan struct{}, 1)

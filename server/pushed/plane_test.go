@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 	"slotbench/server/store"
 	"slotbench/server/topology"
@@ -177,6 +178,7 @@ func TestAssignIgnoresExpiredKeys(t *testing.T) {
 // Meanwhile, commands lock the slot, check its owner, and write if this node
 // owns it. When the slot has another owner, no command may write any more.
 func TestChangesMeetCommands(t *testing.T) {
+	suite.Race(t)
 	p, st := newPlane(t, 0)
 	configure(t, p, shardJSON("a", 1, low), shardJSON("b", 2, high))
 	var group sync.WaitGroup

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 )
 
@@ -204,6 +205,7 @@ func TestKeysThatMustStay(t *testing.T) {
 // TestEvictionUnderLoad evicts keys while other goroutines use the store, and
 // while the policy changes.
 func TestEvictionUnderLoad(t *testing.T) {
+	suite.Race(t)
 	c := newCache(t)
 	c.Evictor = NewEvictor(c.Arena, rand.Uint64, func(slot.Slot, []byte) bool { return true })
 	const steps, keep = 20_000, 1 << 20

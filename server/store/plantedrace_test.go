@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 )
 
@@ -17,6 +18,7 @@ const plantVariable = "SLOTBENCH_PLANT_RACE"
 // It starts another process, which reads a value after Unlock while another
 // goroutine writes the value.
 func TestPlantedRace(t *testing.T) {
+	suite.Race(t)
 	if os.Getenv(plantVariable) != "" {
 		plantRace()
 		return

@@ -3,6 +3,7 @@ package store
 import (
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 )
 
@@ -35,6 +36,7 @@ func TestSweepDeletesMarkedForeignSlots(t *testing.T) {
 }
 
 func TestSweepWaitsForHandover(t *testing.T) {
+	suite.Race(t)
 	st := NewArena(slot.DefaultCount, 1)
 	asked, swept := 0, make(chan struct{})
 	w := StartSweeper(st, func() int64 { return 0 }, func() bool {

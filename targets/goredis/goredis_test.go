@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
@@ -131,6 +132,7 @@ func driver(t testing.TB, c targets.Cluster, o Options) *Driver {
 }
 
 func TestClosedLoop(t *testing.T) {
+	suite.Race(t)
 	c := redistest.Launch(t, 1)
 	d := driver(t, c, Options{})
 	for _, pipeline := range []int{0, 1, 7} {
@@ -166,6 +168,7 @@ func TestClosedLoop(t *testing.T) {
 }
 
 func TestOpenLoop(t *testing.T) {
+	suite.Race(t)
 	c := redistest.Launch(t, 1)
 	d := driver(t, c, Options{})
 	b := &outcomeLog{}

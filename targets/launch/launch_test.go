@@ -21,6 +21,7 @@ import (
 
 	"github.com/shirou/gopsutil/v3/process"
 
+	"slotbench/internal/base/suite"
 	"slotbench/targets"
 )
 
@@ -223,6 +224,7 @@ func TestServerDiesWithItsGuard(t *testing.T) {
 }
 
 func TestSignalsAndRestart(t *testing.T) {
+	suite.Race(t)
 	ctx := context.Background()
 	p := startServer(t, server("stubborn"))
 	group := &Processes{}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/redis"
@@ -30,6 +31,7 @@ func slotsOf(t testing.TB, c targets.Cluster) []int {
 // primary again. No acknowledged write may be lost. Afterwards, slots must
 // still be able to move between the other nodes.
 func TestFailover(t *testing.T) {
+	suite.Race(t)
 	t.Parallel()
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1})
 	ctx := soon(t)

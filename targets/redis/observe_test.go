@@ -3,6 +3,7 @@ package redis
 import (
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -11,6 +12,7 @@ import (
 // TestSightings parses the replies of a server while node "a" has failed and
 // its replica "r" replaces it.
 func TestSightings(t *testing.T) {
+	suite.Race(t)
 	const (
 		b = "b 127.0.0.1:2@12 myself,master - 0 0 2 connected 8192-16383\n"
 		r = "r 127.0.0.1:3@13 slave a 0 0 1 connected\n"

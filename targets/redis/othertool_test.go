@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/redis/redistest"
@@ -68,6 +69,7 @@ func (a otherTool) finish(keys int) {
 // TestMigrateBesideAnotherTool moves a slot while another tool moves the same
 // slot. The other tool must succeed, and the slot must keep all of its keys.
 func TestMigrateBesideAnotherTool(t *testing.T) {
+	suite.Race(t)
 	t.Parallel()
 	const keys = 30
 	c := redistest.Launch(t, 3)

@@ -1,6 +1,10 @@
 package wire
 
-import "testing"
+import (
+	"testing"
+
+	"slotbench/internal/base/suite"
+)
 
 // portableByDefault makes the function drive return drivers that use netLoop.
 var portableByDefault bool
@@ -9,6 +13,7 @@ var portableByDefault bool
 // tests in which connections end between phases, because netLoop may detect
 // that too late.
 func TestPortableEngine(t *testing.T) {
+	suite.Race(t)
 	portableByDefault = true
 	defer func() { portableByDefault = false }()
 	for _, test := range []struct {

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/slot"
@@ -41,6 +42,7 @@ func eventPlan(t *testing.T, c *fakeCluster, texts ...string) *Plan {
 }
 
 func TestKilledNodeComesBack(t *testing.T) {
+	suite.Race(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster(3, true)
 		plan := eventPlan(t, c, "at=500ms kill node=1 for=400ms")
@@ -171,6 +173,7 @@ func TestAttachedTargetsRefuseIrreversibleEvents(t *testing.T) {
 // moments. Each time, the slots must return to their owners, and the effects of
 // commands must be undone.
 func TestAttachedTargetIsLeftAsItWasAfterEvents(t *testing.T) {
+	suite.Race(t)
 	for _, interruptAt := range []time.Duration{0, 300 * time.Millisecond, 700 * time.Millisecond, 1250 * time.Millisecond, 1900 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newFakeCluster(3, false)

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
@@ -80,6 +81,7 @@ func (r *replaced) die() {
 // another machine. The record must hold the times at which clients and the
 // remaining nodes noticed it.
 func TestFailoverAsClientsSawIt(t *testing.T) {
+	suite.Race(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := &replaced{
 			fakeCluster: newFakeCluster(3, false), suspected: 600 * time.Millisecond, agreed: 700 * time.Millisecond,

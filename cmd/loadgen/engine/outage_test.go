@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine/verdict"
+	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
@@ -48,6 +49,7 @@ func (a *guardedNodes) guard(returns bool) *nodeGuard {
 func (a *guardedNodes) name(node int) string { return string(rune('a' + node)) }
 
 func TestGuardOfLaunchedNodes(t *testing.T) {
+	suite.Race(t)
 	var a guardedNodes
 	g := a.guard(false)
 	if err := g.check(time.Time{}); err != nil {

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
@@ -76,6 +77,7 @@ func TestRunOfALaunchedCluster(t *testing.T) {
 // TestNodeJoinsDuringThePreload adds a node during the preload, as happens when
 // a replica is promoted.
 func TestNodeJoinsDuringThePreload(t *testing.T) {
+	suite.Race(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster(3, true)
 		plan, driver := fakePlan(t, c)

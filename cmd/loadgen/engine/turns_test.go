@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"slotbench/cmd/loadgen/engine/machine"
+	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 )
 
@@ -58,6 +59,7 @@ func takeTurns(turns *Turns, sides int, leaves func(side, turn int) bool) (order
 }
 
 func TestSidesTakeTurns(t *testing.T) {
+	suite.Race(t)
 	var none *Turns
 	plan := TurnPlan{Sides: []string{"a", "b", "c"}, Length: time.Millisecond, Measured: 20 * time.Millisecond}
 	turns := none.Next(plan, 5)

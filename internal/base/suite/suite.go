@@ -23,5 +23,5 @@ func Long(t testing.TB) {
 // for smaller inputs, and Long does not skip there.
 //
 // The call does nothing. scripts/test finds it in the source, so it must stand
-// in the Test function itself, outside of subtests and helpers.
+// in the Test function itself, not in a function that the test calls.
 func Race(*testing.T) {}

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/unpack"
 )
 
@@ -158,6 +159,7 @@ func TestFileShrinksWhileRead(t *testing.T) {
 // lines that were read before. These must be complete lines from the beginning
 // of the input.
 func TestCancelKeepsWhatWasRead(t *testing.T) {
+	suite.Race(t)
 	ctx, cancel := context.WithCancel(context.Background())
 	cause := errors.New("interrupted")
 	stdin := readerFunc(func(p []byte) (int, error) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
@@ -16,6 +17,7 @@ import (
 // TestOpenSlotsAsksEveryPrimary opens a slot between two nodes, neither of
 // which is in the URL. OpenSlots finds the slot only if it asks every primary.
 func TestOpenSlotsAsksEveryPrimary(t *testing.T) {
+	suite.Race(t)
 	t.Parallel()
 	var conns []*peer.Conn
 	topology := slot.NewTopology(slot.DefaultCount, nil)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 	"slotbench/server/gossip"
 	"slotbench/server/store"
@@ -113,6 +114,7 @@ func TestAssignKeepsSlotWithKeys(t *testing.T) {
 // step waits for that lock. The goroutine must still be able to publish a
 // message and to read the members.
 func TestCommandsDoNotWaitForSteps(t *testing.T) {
+	suite.Race(t)
 	p := openPair(t)
 	p.config.Store.Lock(5, 0)
 	done := make(chan error, 1)

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+
+	"slotbench/internal/base/suite"
 )
 
 // world simulates a migration with a source and a target, in which random
@@ -192,6 +194,7 @@ func (w *world) randomStep() {
 // In the end, one node must own the slots, and must have every acknowledged
 // write.
 func TestNoAcknowledgedWriteIsLost(t *testing.T) {
+	suite.Race(t)
 	t.Parallel()
 	ends := map[string]int{}
 	for seed := range uint64(5000) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -98,6 +99,7 @@ func TestDeadShard(t *testing.T) {
 
 // TestShardDies kills a node of the source during a copy.
 func TestShardDies(t *testing.T) {
+	suite.Race(t)
 	t.Parallel()
 	cluster, target := redistest.Launch(t, 3), start(t)
 	n, err := redis.Connect(t.Context(), "redis://"+cluster.Access().Addrs[0], redis.AttachOptions{})

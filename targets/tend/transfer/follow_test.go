@@ -15,6 +15,7 @@ import (
 
 	goredis "github.com/redis/go-redis/v9"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
@@ -145,6 +146,7 @@ func awaitLastChange(t *testing.T, source, target *server) {
 // TestFollow changes keys of all types during and after the copy. It also
 // interrupts the connection.
 func TestFollow(t *testing.T) {
+	suite.Race(t)
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t)
 	source.fill(11)
@@ -195,6 +197,7 @@ func (s *server) infoField(name string) string {
 // TestSwitch writes to the source until the copy pauses its writes for the
 // switch. All acknowledged writes must be on the target.
 func TestSwitch(t *testing.T) {
+	suite.Race(t)
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t)
 	source.fill(13)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 )
 
@@ -18,6 +19,7 @@ import (
 // end, the source no longer changes. After one more copy, source and target
 // must be equal.
 func TestResume(t *testing.T) {
+	suite.Race(t)
 	t.Parallel()
 	source, target := start(t), start(t)
 	source.fill(4)

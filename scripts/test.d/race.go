@@ -1,0 +1,64 @@
+package main
+
+import (
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// printRaceTests prints a line "./FOLDER NAME" for each test in the files that
+// calls suite.Race.
+func printRaceTests(out io.Writer, paths []string) error {
+	for _, path := range paths {
+		source, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		names, err := raceTests(path, source)
+		if err != nil {
+			return err
+		}
+		for _, name := range names {
+			fmt.Fprintf(out, "./%s %s\n", filepath.Dir(path), name)
+		}
+	}
+	return nil
+}
+
+// raceTests returns the names of the tests in a file that call suite.Race. A
+// call outside a test is an error, since it would have no effect.
+func raceTests(path string, source []byte) ([]string, error) {
+	positions := token.NewFileSet()
+	file, err := parser.ParseFile(positions, path, source, parser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, declaration := range file.Decls {
+		if !mentionsRace(declaration) {
+			continue
+		}
+		function, ok := declaration.(*ast.FuncDecl)
+		if !ok || function.Recv != nil || !strings.HasPrefix(function.Name.Name, "Test") {
+			return nil, fmt.Errorf("%s: suite.Race has no effect here: call it in the Test function", positions.Position(declaration.Pos()))
+		}
+		names = append(names, function.Name.Name)
+	}
+	return names, nil
+}
+
+func mentionsRace(root ast.Node) bool {
+	for node := range ast.Preorder(root) {
+		if selector, ok := node.(*ast.SelectorExpr); ok && selector.Sel.Name == "Race" {
+			if name, ok := selector.X.(*ast.Ident); ok && name.Name == "suite" {
+				return true
+			}
+		}
+	}
+	return false
+}
