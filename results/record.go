@@ -187,6 +187,9 @@ type Environment struct {
 	// LateShare is the share of the measurement for which a test thread
 	// waited for its CPU, although no server used this CPU.
 	LateShare float64 `json:"late_share,omitempty"`
+	// NoWakers says why the run had no such threads, and hence has no
+	// Undisturbed figures: one of the constants whose names begin with NoWakers.
+	NoWakers string `json:"no_wakers,omitempty"`
 	// ThrottledSeconds is how long a CPU quota stopped threads during the
 	// measurement, summed over CPUs.
 	ThrottledSeconds float64 `json:"throttled_seconds,omitempty"`

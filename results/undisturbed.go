@@ -48,6 +48,30 @@ func (u *Undisturbed) Prompt() bool {
 	return u.Lag.P99 <= LagLimitMicros(u.Response.P99) || u.Response.P99 <= promptRatio*u.PromptP99US
 }
 
+// The values of Environment.NoWakers.
+const (
+	NoWakersClosedLoop   = "closed loop"
+	NoWakersUnseenServer = "unseen server"
+	NoWakersAsked        = "asked"
+)
+
+// WhyNoUndisturbed says why a run has no Undisturbed figures. It returns "" if
+// the run has them.
+func (r *Record) WhyNoUndisturbed() string {
+	switch {
+	case r.Undisturbed != nil:
+		return ""
+	case r.Environment.NoWakers == NoWakersClosedLoop:
+		return "a closed loop has no undisturbed figures, since finding them would slow it down: set a --rate"
+	case r.Environment.NoWakers == NoWakersUnseenServer:
+		return "loadgen cannot see the process of a server that may share its machine, as in a container, " +
+			"so it cannot tell that server's work from a disturbance"
+	case r.Environment.NoWakers == NoWakersAsked:
+		return "the run had --no-wakers"
+	}
+	return "only an open loop that one Linux machine sends has undisturbed figures"
+}
+
 // The possible results of Record.Disturber.
 const (
 	DisturbedByHost   = "the host"        // of a virtual machine
@@ -71,16 +95,13 @@ const busyOthersShare = 0.01
 // reports the time that the host and a CPU quota took. If other processes were
 // busy, the remaining delay of threads is attributed to them.
 func (r *Record) Disturber() (by string) {
-	env, most := &r.Environment, disturbingShare
-	quota := 0.0
-	if r.Totals.Seconds > 0 {
-		quota = env.ThrottledSeconds / r.Totals.Seconds / float64(max(1, env.CPUs))
-	}
-	if others := env.LateShare - env.StealShare - quota; others > most && env.OthersShare > busyOthersShare {
+	host, quota, others := r.takenShares()
+	most := disturbingShare
+	if others > most {
 		by, most = DisturbedByOthers, others
 	}
-	if env.StealShare > most {
-		by, most = DisturbedByHost, env.StealShare
+	if host > most {
+		by, most = DisturbedByHost, host
 	}
 	if quota > most {
 		by = DisturbedByQuota
@@ -88,10 +109,41 @@ func (r *Record) Disturber() (by string) {
 	return by
 }
 
+// TakenShare returns the share of the CPU time of the load generator's machine
+// that the host, a CPU quota and other processes took from the run.
+func (r *Record) TakenShare() float64 {
+	host, quota, others := r.takenShares()
+	return min(1, host+quota+others)
+}
+
+func (r *Record) takenShares() (host, quota, others float64) {
+	env := &r.Environment
+	host = env.StealShare
+	if r.Totals.Seconds > 0 {
+		quota = env.ThrottledSeconds / r.Totals.Seconds / float64(max(1, env.CPUs))
+	}
+	switch {
+	case env.OthersShare <= busyOthersShare:
+	case env.NoWakers == "":
+		others = env.LateShare - host - quota
+	default: // other processes delay a run no longer than they ran, and no longer than any thread waited
+		others = min(env.OthersShare, env.PressureShare)
+	}
+	return host, quota, max(0, others)
+}
+
+// heavilyTakenShare is the TakenShare from which a run without Undisturbed
+// figures counts as mostly disturbed. A closed loop loses about that share of
+// its throughput.
+const heavilyTakenShare = 0.1
+
 // MostlyDisturbed reports whether the load generator's machine was disturbed
 // for most of the measurement, so that the rest is too short to describe the
-// target.
+// target. A run without wakers is judged by the kernel's counters.
 func (r *Record) MostlyDisturbed() bool {
+	if r.Environment.NoWakers != "" {
+		return r.TakenShare() >= heavilyTakenShare
+	}
 	return r.Undisturbed != nil && r.Undisturbed.Share < leastUndisturbedShare && r.Disturber() != ""
 }
 

@@ -52,6 +52,7 @@ type runOptions struct {
 	fillMisses  bool
 	resp        int
 	spin        string
+	noWakers    bool
 	timeout     time.Duration
 	interval    time.Duration
 	clientCPUs  string
@@ -107,6 +108,7 @@ func (o *runOptions) registerClients(f *pflag.FlagSet) {
 		o.driverOptions.register(f)
 		f.IntVar(&o.resp, "resp", defaultRESP, "protocol of the load: 2 or 3 (every connection begins with HELLO 3); without this flag, a client library keeps its own default")
 		f.StringVar(&o.spin, "spin", spinAuto, "spin instead of sleeping before a request is due: on, off, or auto (if a CPU is free)")
+		f.BoolVar(&o.noWakers, "no-wakers", false, "start no threads that look for disturbances of this machine; the run then has no undisturbed figures")
 		f.DurationVar(&o.timeout, "timeout", engine.DefaultTimeout, "how long to wait for an answer; without this flag, a client library keeps its own default")
 		f.StringVar(&o.clientCPUs, "client-cpus", "", "`CPUs` for the threads, such as 0,2-3 (default: not pinned)")
 		f.StringVar(&o.probes, "pause-probes", "auto", "how often to probe the slots of an event, to measure their pause: auto (with at most a tenth of the offered rate), off, or the `time` between two probes of a slot, such as 1ms")

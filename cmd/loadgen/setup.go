@@ -66,6 +66,7 @@ func (s *setup) connect(cluster targets.Cluster) {
 		return receive.Open(ctx, access, t, all, sink)
 	}
 	s.plan.WatchNoise = machine.StartWatch
+	s.plan.NoWakers = s.noWakers
 	s.plan.NewDriver = func(t *slot.Topology, role engine.Role) (request.Driver, error) {
 		if role == engine.RoleLoad && s.joined != nil {
 			return s.newFleetDriver(access, t)

@@ -268,11 +268,13 @@ func (c *Comparison) metrics(primary *Metric) []*Metric {
 // value is missing or zero, it also returns a note that says so.
 func (s *Summary) logs(m *Metric) (values, logs []float64, note string) {
 	missing, zero := 0, 0
+	var lacking *results.Record // the last run without a value
 	for _, run := range s.runs {
 		v, ok := m.value(run.Record)
 		switch {
 		case !ok || math.IsNaN(v) || math.IsInf(v, 0) || v < 0:
 			missing++
+			lacking = run.Record
 			continue
 		case v == 0:
 			zero++
@@ -282,7 +284,7 @@ func (s *Summary) logs(m *Metric) (values, logs []float64, note string) {
 	}
 	switch {
 	case missing > 0:
-		note = fmt.Sprintf("%d of %d runs of %s have no value", missing, s.Runs, s.Name)
+		note = m.explained(fmt.Sprintf("%d of %d runs of %s have no value", missing, s.Runs, s.Name), lacking)
 	case zero > 0:
 		note = fmt.Sprintf("it is 0 in %d of %d runs of %s", zero, s.Runs, s.Name)
 	}

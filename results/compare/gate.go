@@ -248,7 +248,7 @@ func JudgeRun(gates []Gate, rec *results.Record) []GateResult {
 		case g.Relative:
 			r.Why = "a limit on a change needs another side: use loadgen run --vs or loadgen compare"
 		case !ok:
-			r.Why = "it was not measured"
+			r.Why = g.Metric.explained("it was not measured", rec)
 		case rec.Partial != "":
 			r.Why = "the run is partial: " + rec.Partial
 		case rec.Verdict.Status == results.Errors && g.Metric.Unit != Share:
@@ -260,7 +260,7 @@ func JudgeRun(gates []Gate, rec *results.Record) []GateResult {
 		case g.brokenByNoise(rec):
 			r.Why = fmt.Sprintf("the figure is within the limit in the %.0f %% of the time in which nothing disturbed this machine", 100*rec.Undisturbed.Share)
 		case rec.MostlyDisturbed() && slices.Contains([]Unit{Micros, Millis, Seconds, PerSecond}, g.Metric.Unit):
-			r.Why = "this machine was disturbed most of the time by " + rec.Disturber()
+			r.Why = "this machine was heavily disturbed by " + rec.Disturber()
 		default:
 			r.Outcome = Broken
 		}

@@ -174,3 +174,22 @@ func TestGatesOfOneRun(t *testing.T) {
 		t.Errorf("Worst = %s, want broken", got)
 	}
 }
+
+// TestGateWithoutUndisturbedFigures checks that a gate on a figure that only
+// wakers can give says why a run has none.
+func TestGateWithoutUndisturbedFigures(t *testing.T) {
+	gates, err := ParseGates([]string{"undisturbed.p99 < 1s"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for why, want := range map[string]string{
+		results.NoWakersClosedLoop:   "set a --rate",
+		results.NoWakersUnseenServer: "as in a container",
+		results.NoWakersAsked:        "--no-wakers",
+	} {
+		rec := &results.Record{Environment: results.Environment{NoWakers: why}}
+		if got := JudgeRun(gates, rec)[0]; got.Outcome != CannotTell || !strings.Contains(got.Why, want) {
+			t.Errorf("%s: got %q because %q; want %q, and a reason with %q", why, got.Outcome, got.Why, CannotTell, want)
+		}
+	}
+}

@@ -36,6 +36,8 @@ type Metric struct {
 	// is shown if it is of interest for any run. Nil means that it is of
 	// interest for every run that has a value.
 	shows func(*results.Record) bool
+	// whyNone says why a run has no value. It is nil if the record does not tell.
+	whyNone func(*results.Record) string
 	// responseQuantile selects the metric's quantile from a latency. It is nil
 	// unless the metric is a quantile of the response time.
 	responseQuantile func(results.Latency) float64
@@ -43,6 +45,14 @@ type Metric struct {
 
 // Value returns the metric's value in a run, and whether the run has one.
 func (m *Metric) Value(rec *results.Record) (float64, bool) { return m.value(rec) }
+
+// explained adds to a text the reason why the run has no value, if it is known.
+func (m *Metric) explained(text string, rec *results.Record) string {
+	if m.whyNone == nil || m.whyNone(rec) == "" {
+		return text
+	}
+	return text + ": " + m.whyNone(rec)
+}
 
 // Metrics holds all known metrics, in the order in which they are shown.
 var Metrics = buildMetrics()
@@ -77,7 +87,10 @@ func buildMetrics() []*Metric {
 		all = append(all, &Metric{
 			Name: "undisturbed." + q.name, Title: "undisturbed " + q.name, Unit: Micros,
 			value: func(r *results.Record) (float64, bool) { return undisturbed(r, q.of) },
-			shows: func(r *results.Record) bool { return q.name == "p99" && r.Turns != nil && r.Disturber() != "" },
+			shows: func(r *results.Record) bool {
+				return q.name == "p99" && r.Turns != nil && r.Undisturbed != nil && r.Disturber() != ""
+			},
+			whyNone: (*results.Record).WhyNoUndisturbed,
 		})
 	}
 	for _, q := range quantiles {

@@ -20,20 +20,25 @@ func (e *engine) watchNoise(standby []targets.NodeStats) *machine.Watch {
 }
 
 // startWatch starts a Watch on this machine if the plan asks for it, otherwise
-// it returns nil.
+// it returns nil. A closed loop gets no wakers: it keeps the CPUs busy, so they
+// would cost it a tenth of its throughput.
 func (e *engine) startWatch(servers []int) *machine.Watch {
 	if e.WatchNoise == nil {
 		return nil
 	}
-	return e.WatchNoise(servers, e.Interval)
+	return e.WatchNoise(machine.WatchOptions{Servers: servers, Interval: e.Interval, Wakers: !e.Closed() && !e.NoWakers})
 }
 
-// serverProcesses returns the pids of the nodes that run on this machine.
+// serverProcesses returns the pids of the nodes that run on this machine, and
+// machine.Unseen for each that may do so but has no process that we can find.
 func serverProcesses(all ...[]targets.NodeStats) (servers []int) {
 	for _, stats := range all {
 		for _, node := range stats {
-			if node.PID > 0 {
+			switch {
+			case node.PID > 0:
 				servers = append(servers, node.PID)
+			case node.Addr != "" && machine.MayHost(node.Addr, node.SystemBytes):
+				servers = append(servers, machine.Unseen)
 			}
 		}
 	}
@@ -54,25 +59,38 @@ func (e *engine) fillNoise(m *measurement) {
 	if m.noise == nil {
 		return
 	}
-	e.rec.Environment.OthersShare, e.rec.Environment.LateShare = m.noise.Others(), m.noise.Late()
-	share, ok := m.noise.Share()
-	if !ok { // the driver does not report when its clock began
-		return
-	}
+	noteNoise(&e.rec.Environment, m.noise, e.Closed())
 	m.noise.Fill(e.rec.Intervals)
-	e.rec.Undisturbed = m.result.Undisturbed
-	e.rec.Undisturbed.Share = share
+	if share, ok := m.noise.Share(); ok {
+		e.rec.Undisturbed = m.result.Undisturbed
+		e.rec.Undisturbed.Share = share
+	}
+}
+
+// noteNoise records what a Watch found in its whole time. If it had no wakers,
+// noteNoise records why.
+func noteNoise(env *results.Environment, w *machine.Watch, closed bool) {
+	env.OthersShare = w.Others()
+	env.LateShare = w.Late()
+	switch {
+	case w.HasWakers():
+	case closed:
+		env.NoWakers = results.NoWakersClosedLoop
+	case w.MissesServer():
+		env.NoWakers = results.NoWakersUnseenServer
+	default:
+		env.NoWakers = results.NoWakersAsked
+	}
 }
 
 // moments returns the source that tells the recorder when the machine was
 // disturbed, or nil if there is none. w is the run's own Watch, which may be
-// nil. A closed loop that runs in turns has no such source: it keeps the CPUs
-// busy itself, and its latencies are mostly queueing.
+// nil.
 func (e *engine) moments(w *machine.Watch) results.Moments {
 	switch {
-	case w != nil:
+	case w.HasWakers():
 		return w
-	case e.Seat != nil && !e.Closed():
+	case e.Seat != nil && !e.Closed() && !e.NoWakers:
 		return &e.Seat.moments
 	}
 	return nil

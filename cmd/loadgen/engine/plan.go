@@ -263,7 +263,9 @@ type Plan struct {
 	Calibration func(runConfig *results.CalibrationFile) (c *results.CalibrationFile, path string)
 	// WatchNoise, if not nil, starts a Watch that finds disturbances by
 	// other users of this machine's CPUs, as machine.StartWatch does.
-	WatchNoise func(servers []int, interval time.Duration) *machine.Watch
+	WatchNoise func(machine.WatchOptions) *machine.Watch
+	// NoWakers keeps the Watch from starting wakers in an open loop too.
+	NoWakers bool
 	// LibraryCost, if not nil, measures the cost of the client library
 	// itself, with servers that do no work. LibraryOptions are the options
 	// that the user gave to the library.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -51,7 +52,7 @@ func (e *engine) preflight(ctx context.Context) error {
 	if err := e.checkMemory(stats, false); err != nil {
 		return err
 	}
-	if len(serverProcesses(stats)) > 0 {
+	if slices.ContainsFunc(stats, func(node targets.NodeStats) bool { return node.PID > 0 }) {
 		e.rec.Environment.SharedHost = true
 		e.note("%s", machine.SharedNote(e.rec.Environment.CPUs))
 		if memory, err := mem.VirtualMemory(); err == nil && !e.attached() && float64(e.Workload.DataBytes()) > memoryShareLimit*float64(memory.Available) {

@@ -119,7 +119,7 @@ func (e *engine) sendTurns(ctx context.Context, sink request.Sink) (total reques
 		if share, ok := noise.Share(); ok {
 			s.disturbed = new(1 - share)
 		}
-		e.rec.Environment.OthersShare, e.rec.Environment.LateShare = noise.Others(), noise.Late()
+		noteNoise(&e.rec.Environment, noise, e.Closed())
 	}
 	return total, nil
 }

@@ -130,16 +130,17 @@ const tick = 10 * time.Millisecond
 
 // cpuTicks holds CPU times, summed over all CPUs. All are 0 if they are unknown.
 type cpuTicks struct {
-	total int64 // in all states
-	idle  int64 // with nothing to run, also while waiting for a disk
-	steal int64 // in which this virtual machine waited for its host
+	total      int64 // in all states
+	idle       int64 // with nothing to run, also while waiting for a disk
+	steal      int64 // in which this virtual machine waited for its host
+	interrupts int64 // in hard and soft interrupts
 }
 
 // parseCPUTicks parses the first line of /proc/stat, "cpu user nice system idle
 // iowait irq softirq steal guest guest_nice". It ignores the last two fields,
 // since user and nice already include them.
 func parseCPUTicks(line string) (t cpuTicks) {
-	const idleField, ioWaitField, stealField = 4, 5, 8
+	const idleField, ioWaitField, irqField, softIRQField, stealField = 4, 5, 6, 7, 8
 	fields := strings.Fields(line)
 	if len(fields) <= stealField || fields[0] != "cpu" {
 		return cpuTicks{}
@@ -150,10 +151,14 @@ func parseCPUTicks(line string) (t cpuTicks) {
 			return cpuTicks{}
 		}
 		t.total += ticks
-		if i+1 == idleField || i+1 == ioWaitField {
+		switch i + 1 {
+		case idleField, ioWaitField:
 			t.idle += ticks
+		case irqField, softIRQField:
+			t.interrupts += ticks
+		case stealField:
+			t.steal = ticks
 		}
-		t.steal = ticks // steal is the last of the fields that are read
 	}
 	return t
 }

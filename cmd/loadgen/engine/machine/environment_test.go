@@ -23,8 +23,8 @@ func TestParsePressure(t *testing.T) {
 
 func TestParseCPUTicks(t *testing.T) {
 	for line, want := range map[string]cpuTicks{
-		"cpu  100 2 30 4000 5 6 7 8 99 1": {100 + 2 + 30 + 4000 + 5 + 6 + 7 + 8, 4005, 8},
-		"cpu 1 1 1 1 1 1 1 1":             {8, 2, 1},
+		"cpu  100 2 30 4000 5 6 7 8 99 1": {100 + 2 + 30 + 4000 + 5 + 6 + 7 + 8, 4005, 8, 6 + 7},
+		"cpu 1 1 1 1 1 1 1 1":             {8, 2, 1, 2},
 		"cpu 1 1 1 1 1 1 1":               {},
 		"cpu0 1 1 1 1 1 1 1 1":            {},
 		"cpu 1 1 x 1 1 1 1 1":             {},
@@ -75,8 +75,8 @@ func TestLocalPorts(t *testing.T) {
 
 func TestFillUsage(t *testing.T) {
 	at := time.Now()
-	before := Usage{at: at, ticks: cpuTicks{1000, 100, 10}, stalledMicro: 1_000_000, selfCPU: time.Second}
-	after := Usage{at: at.Add(10 * time.Second), cpus: 1, ticks: cpuTicks{2000, 450, 60}, stalledMicro: 3_500_000, selfCPU: 3 * time.Second}
+	before := Usage{at: at, ticks: cpuTicks{1000, 100, 10, 0}, stalledMicro: 1_000_000, selfCPU: time.Second}
+	after := Usage{at: at.Add(10 * time.Second), cpus: 1, ticks: cpuTicks{2000, 450, 60, 0}, stalledMicro: 3_500_000, selfCPU: 3 * time.Second}
 	before.gcPauses.NumGC, after.gcPauses.NumGC = 4, 6
 	after.gcPauses.Pause = []time.Duration{50 * time.Microsecond, 120 * time.Microsecond, time.Second}
 	rec := &results.Record{Totals: results.Totals{Requests: 100_000}}

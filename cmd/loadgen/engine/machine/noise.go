@@ -7,6 +7,8 @@ package machine
 
 import (
 	"math"
+	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -37,6 +39,9 @@ const (
 // threads that only sleep and wake up, one on each CPU. If a waker wakes up
 // late, something else used its CPU. If that was not a server under test, the
 // period counts as disturbed.
+//
+// Wakers take CPU time from a load that could use all of it. A Watch without
+// them only reads the kernel's counters, and cannot tell moments apart.
 type Watch struct {
 	started time.Time
 	origin  atomic.Int64 // start of the load, in nanoseconds since started; 0: not yet begun
@@ -51,8 +56,9 @@ type Watch struct {
 	late      atomic.Int64              // sum of all delays of wakers
 	before    int64                     // number of disturbed moments before the load began
 	series    series
-	servers   []int         // pids of the servers under test
-	used      time.Duration // CPU time of the servers during the watch
+	ours      []int         // pids of the servers under test, and of this process's descendants
+	used      time.Duration // their CPU time during the watch
+	unseen    bool          // a server's CPU time is missing from used
 }
 
 var _ results.Moments = (*Watch)(nil)
@@ -60,23 +66,48 @@ var _ results.Moments = (*Watch)(nil)
 // Threads returns the number of threads that a Watch needs for its wakers.
 func Threads() int { return len(wakerCPUs()) }
 
-// StartWatch starts a Watch. The caller passes the pids of the servers under
-// test on this machine. The Watch reads the machine's counters once per
-// interval. StartWatch returns nil if threads on this operating system cannot
-// be woken precisely enough. The caller must call End.
-func StartWatch(servers []int, interval time.Duration) *Watch {
+// Unseen takes the place of a pid for a server that may run on this machine, but
+// whose process cannot be found, as in a container. Its work would look like that
+// of a stranger, so a Watch then starts no wakers and blames no other process.
+const Unseen = -1
+
+// WatchOptions configures a Watch.
+type WatchOptions struct {
+	Servers  []int         // pids of the servers under test on this machine, or Unseen
+	Interval time.Duration // between two readings of the machine's counters
+	Wakers   bool
+}
+
+// StartWatch starts a Watch. It returns nil on an operating system that does not
+// support one. The caller must call End.
+func StartWatch(o WatchOptions) *Watch {
 	cpus := wakerCPUs()
 	if len(cpus) == 0 {
 		return nil
 	}
-	w := &Watch{started: time.Now(), ends: make(chan struct{}), woken: make([]atomic.Int64, len(cpus)), servers: servers}
-	w.used = -serversCPU(servers)
-	for i, cpu := range cpus {
-		w.threads.Go(func() { w.wake(i, cpu, newServerClock(servers)) })
+	w := &Watch{started: time.Now(), ends: make(chan struct{}), unseen: slices.Contains(o.Servers, Unseen)}
+	for _, pid := range slices.Concat(o.Servers, descendants(os.Getpid())) { // the drivers of client libraries are no strangers either
+		if pid != Unseen && !slices.Contains(w.ours, pid) {
+			w.ours = append(w.ours, pid)
+		}
 	}
-	w.threads.Go(func() { w.sample(interval) })
+	w.used = -serversCPU(w.ours)
+	if o.Wakers && !w.unseen {
+		w.woken = make([]atomic.Int64, len(cpus))
+		for i, cpu := range cpus {
+			w.threads.Go(func() { w.wake(i, cpu, newServerClock(w.ours)) })
+		}
+	}
+	w.threads.Go(func() { w.sample(o.Interval) })
 	return w
 }
+
+// HasWakers reports whether the Watch tells disturbed moments from others. A nil
+// Watch does not.
+func (w *Watch) HasWakers() bool { return w != nil && len(w.woken) > 0 }
+
+// MissesServer reports whether a server was Unseen.
+func (w *Watch) MissesServer() bool { return w != nil && w.unseen }
 
 // Begin sets the origin of the load's timestamps. The first call marks the
 // start of the load. Later calls only move the origin.
@@ -89,7 +120,7 @@ func (w *Watch) Begin(origin time.Time) {
 // End stops the Watch. It may be called several times.
 func (w *Watch) End() {
 	if w != nil && w.ended.CompareAndSwap(0, w.now()) {
-		w.used += serversCPU(w.servers)
+		w.used += serversCPU(w.ours)
 		close(w.ends)
 		w.threads.Wait()
 	}
@@ -145,10 +176,20 @@ func (w *Watch) mark(from, to int64) {
 }
 
 // Others returns the share of this machine's CPU time that other processes used
-// during the watch. It leaves out this process and the servers under test.
+// during the watch. It leaves out this process, its descendants and the servers
+// under test. It returns 0 if a server was Unseen.
 func (w *Watch) Others() float64 {
-	all := w.series.samples
-	return all[len(all)-1].usage.OthersSince(all[0].usage, max(0, w.used))
+	if w.unseen {
+		return 0
+	}
+	first, last := w.series.samples[0].usage, w.series.samples[len(w.series.samples)-1].usage
+	known := max(0, w.used)
+	if !w.HasWakers() {
+		// A closed loop spends much time in the interrupts of the network, which
+		// some kernels charge to no process.
+		known += time.Duration(last.ticks.interrupts-first.ticks.interrupts) * tick
+	}
+	return last.OthersSince(first, known)
 }
 
 // Late returns the share of their time that wakers spent waiting for a CPU.
@@ -157,10 +198,10 @@ func (w *Watch) Late() float64 {
 }
 
 // Share returns the share of the load's time that was undisturbed. ok is false
-// if it is unknown when the load began.
+// without wakers, and if it is unknown when the load began.
 func (w *Watch) Share() (share float64, ok bool) {
 	origin, ended := w.origin.Load(), w.ended.Load()
-	if origin == 0 || ended <= origin {
+	if !w.HasWakers() || origin == 0 || ended <= origin {
 		return 0, false
 	}
 	disturbed := float64(w.disturbed.Load()-w.before) * momentNanos

@@ -61,9 +61,12 @@ func (s *series) thin() {
 
 // Fill adds the disturbances to the intervals of the load. If a sample covers
 // several intervals, Fill divides its values among them in proportion to their
-// overlap.
+// overlap. Fill does nothing if it is unknown when the load began.
 func (w *Watch) Fill(intervals []results.Interval) {
 	origin := float64(w.origin.Load())
+	if origin == 0 {
+		return
+	}
 	for i := range intervals {
 		interval := &intervals[i]
 		from := origin + interval.AtSeconds*1e9

@@ -98,7 +98,7 @@ func TestSeries(t *testing.T) {
 // TestWatch starts a Watch on this machine, and waits until its wakers have
 // woken up.
 func TestWatch(t *testing.T) {
-	w := StartWatch(nil, time.Second)
+	w := StartWatch(WatchOptions{Interval: time.Second, Wakers: true})
 	if w == nil {
 		t.Skip("this system cannot wake threads precisely enough")
 	}
@@ -113,5 +113,21 @@ func TestWatch(t *testing.T) {
 	}
 	if others := w.Others(); others < 0 || others > 1 {
 		t.Errorf("Others() = %g, want 0 to 1", others)
+	}
+}
+
+// TestWatchWithoutWakers checks that a Watch states no undisturbed share if it
+// may not start wakers, or cannot see a server.
+func TestWatchWithoutWakers(t *testing.T) {
+	for _, o := range []WatchOptions{{}, {Wakers: true, Servers: []int{Unseen}}} {
+		w := StartWatch(o)
+		if w == nil {
+			t.Skip("this system has no Watch")
+		}
+		w.Begin(w.started)
+		w.End()
+		if _, ok := w.Share(); ok || w.HasWakers() || w.Late() != 0 || w.MissesServer() != o.Wakers {
+			t.Errorf("%+v: share known %t, wakers %t, late %g, server missed %t", o, ok, w.HasWakers(), w.Late(), w.MissesServer())
+		}
 	}
 }

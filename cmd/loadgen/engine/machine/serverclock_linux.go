@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -49,14 +51,34 @@ func (o *serverClock) sum() (nanos int64) {
 func (o *serverClock) ran() int64 {
 	nanos := o.sum() - o.before
 	for _, pid := range o.servers {
-		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/children", pid, pid))
-		for _, child := range strings.Fields(string(text)) {
-			if pid, err := strconv.Atoi(child); err == nil {
-				nanos += cpuNanos(pid)
+		for _, child := range pidsIn(fmt.Sprintf("/proc/%d/task/%d/children", pid, pid)) {
+			if !slices.Contains(o.servers, child) {
+				nanos += cpuNanos(child)
 			}
 		}
 	}
 	return nanos
+}
+
+// descendants returns the pids of a process's children, of their children, and so on.
+func descendants(pid int) (all []int) {
+	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
+	for _, file := range files {
+		for _, child := range pidsIn(file) {
+			all = append(append(all, child), descendants(child)...)
+		}
+	}
+	return all
+}
+
+// pidsIn returns the pids that a file of /proc lists.
+func pidsIn(path string) (pids []int) {
+	for _, field := range strings.Fields(wholeFile(path)) {
+		if pid, err := strconv.Atoi(field); err == nil {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
 }
 
 // serversCPU returns the CPU time that the given processes have used, including

@@ -10,6 +10,8 @@ func wakerCPUs() []int { return nil }
 
 func serversCPU([]int) time.Duration { return 0 }
 
+func descendants(int) []int { return nil }
+
 type serverClock struct{}
 
 func newServerClock([]int) *serverClock { return nil }

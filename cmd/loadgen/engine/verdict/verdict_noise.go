@@ -13,6 +13,9 @@ func judgeNoise(rec *results.Record) []reason {
 	if !rec.MostlyDisturbed() || len(judgeLag(rec))+len(judgeStarved(rec)) > 0 {
 		return nil
 	}
+	if rec.Undisturbed == nil {
+		return []reason{{results.Unsteady, "the figures are partly those of this machine, because " + disturbedAdvice(rec)}}
+	}
 	return []reason{{results.Unsteady, fmt.Sprintf("latencies are partly those of this machine, which was undisturbed for only %s of the time: %s",
 		human.Percent(rec.Undisturbed.Share), disturbedAdvice(rec))}}
 }

@@ -184,6 +184,18 @@ var judgedClients = map[string]judgeCase{
 	"mostly disturbed": {goodRecord, func(r *results.Record) {
 		r.Environment.OthersShare, r.Environment.LateShare, r.Undisturbed = 0.8, 0.1, undisturbed(0.49, 350, 90)
 	}, results.Unsteady, "undisturbed for only 49.0 % of the time: other processes used at least 80.0 %"},
+	"a closed loop beside busy processes": {closedRecord, func(r *results.Record) {
+		r.Environment = results.Environment{NoWakers: results.NoWakersClosedLoop, OthersShare: 0.3, PressureShare: 0.5}
+	}, results.Unsteady, "because other processes used at least 30.0 %"},
+	"a closed loop beside processes that had CPUs of their own": {closedRecord, func(r *results.Record) {
+		r.Environment = results.Environment{NoWakers: results.NoWakersClosedLoop, OthersShare: 0.3, PressureShare: 0.01}
+	}, results.Valid, ""},
+	"a closed loop whose threads waited for each other": {closedRecord, func(r *results.Record) {
+		r.Environment = results.Environment{NoWakers: results.NoWakersClosedLoop, OthersShare: 0.02, PressureShare: 0.5}
+	}, results.Valid, ""},
+	"a closed loop on a crowded host": {closedRecord, func(r *results.Record) {
+		r.Environment = results.Environment{NoWakers: results.NoWakersClosedLoop, StealShare: 0.1}
+	}, results.Unsteady, "because the host of this virtual machine took 10.0 %"},
 	"mostly disturbed, cause unknown": {goodRecord, func(r *results.Record) {
 		r.Undisturbed = undisturbed(0.49, 350, 90)
 	}, results.Valid, ""},
