@@ -11,11 +11,14 @@ import (
 	"testing"
 
 	"golang.org/x/tools/go/packages"
+
+	"slotbench/internal/base/suite"
 )
 
 // TestCompilesForMacOS type-checks every package as it would be built for
 // macOS. A build would find the same errors but take ten times as long.
 func TestCompilesForMacOS(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	readAllFolders(t)
 	here, err := os.Getwd()

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"slotbench/internal/base/suite"
 )
 
 var rewrite = flag.Bool("rewrite", false, "regenerate the golden files; commit only a difference that you can explain")
@@ -35,6 +37,7 @@ func analyze(t *testing.T, stdin string, args ...string) (code int, stdout, stde
 }
 
 func TestGolden(t *testing.T) {
+	suite.Long(t)
 	for _, test := range []struct {
 		name string
 		code int

@@ -6,11 +6,14 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"slotbench/internal/base/suite"
 )
 
 // TestAnonymize checks that the output has the same histograms of keys, bytes
 // and operations as the original, and none of the original's words.
 func TestAnonymize(t *testing.T) {
+	suite.Long(t)
 	var text strings.Builder
 	text.WriteString("key,bytes,ops,type,ttl\n")
 	for i := range 2000 {

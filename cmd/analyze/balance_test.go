@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes/scripted"
 )
@@ -29,6 +30,7 @@ func unbalancedKeys() []liveKey {
 // slots with large keys must move, and the report must say how the sizes were
 // measured.
 func TestBalanceReports(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	for _, useSlotStats := range []bool{true, false} {
 		url := startServers(t, 3, unbalancedKeys(), useSlotStats)
@@ -54,6 +56,7 @@ func TestBalanceReports(t *testing.T) {
 // of a single very heavy slot. The node's other heavy slot must move. Its many
 // light slots must move only if --tolerance is set.
 func TestBalanceSkipsMovesWithLittleEffect(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	keys := someKeys(6000)
 	for i := range keys {
@@ -121,6 +124,7 @@ func TestLimitFlags(t *testing.T) {
 // TestBalanceDryRun checks that the plan is divided over the time windows, and
 // that --when decides whether anything would move.
 func TestBalanceDryRun(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	url := startServers(t, 3, unbalancedKeys(), true)
 	args := []string{"balance", url, "--apply", "--dry-run", "--window", "Mon 02:00-02:10 Europe/Berlin", "--max-rate", "1kb", "--log", filepath.Join(t.TempDir(), "none")}
@@ -138,6 +142,7 @@ func TestBalanceDryRun(t *testing.T) {
 // per-slot counters. With --apply, balance must fail at once and name the
 // command that can move the slots.
 func TestBalanceOfDragonfly(t *testing.T) {
+	suite.Long(t)
 	url := "redis://" + scripted.StartDragonfly(t, 2, 0).Nodes[0].Addr()
 	if code, _, stderr := analyze(t, "", "balance", url, "--apply", "--log", filepath.Join(t.TempDir(), "log")); code != exitFailed || !strings.Contains(stderr, "--emit dflycluster") {
 		t.Errorf("exit %d: %s", code, stderr)

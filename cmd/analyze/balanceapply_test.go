@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
@@ -55,6 +56,7 @@ func unbalancedCluster(t *testing.T) (url string, n *nodes.Nodes, keys int) {
 // TestBalanceApplies checks that slots with large values leave the node that
 // holds them all. No key may be lost. A second run must have nothing to move.
 func TestBalanceApplies(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	url, n, keys := unbalancedCluster(t)
 	path := filepath.Join(t.TempDir(), "log.jsonl")
@@ -112,6 +114,7 @@ func TestBalanceApplies(t *testing.T) {
 // TestPlanFailsIfAPrimaryBecomesAReplica turns one of the plan's primaries into a
 // replica. Once the nodes agree on that change, the plan must not be executed.
 func TestPlanFailsIfAPrimaryBecomesAReplica(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	n, err := redis.Connect(t.Context(), "redis://"+redistest.Launch(t, 2).Access().Addrs[0], redis.AttachOptions{})
 	if err != nil {

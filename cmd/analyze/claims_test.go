@@ -6,10 +6,13 @@ import (
 	"math"
 	"reflect"
 	"testing"
+
+	"slotbench/internal/base/suite"
 )
 
 // The wanted figures come from formulas and from an independent simulation.
 func TestClaimFigures(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	got := map[string]float64{}
 	verdicts := map[claimVerdict]int{}
@@ -76,6 +79,7 @@ func TestClaimsAreReproducible(t *testing.T) {
 }
 
 func TestClaimsStopWhenInterrupted(t *testing.T) {
+	suite.Long(t)
 	ctx, cancel := context.WithCancelCause(context.Background())
 	stop := errors.New("stop")
 	n := 0

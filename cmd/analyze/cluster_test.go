@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
@@ -136,6 +137,7 @@ func someKeys(number int) []liveKey {
 // TestManyNodesAtOnce runs every command on a cluster whose nodes all answer at
 // the same time. It is most useful with -race.
 func TestManyNodesAtOnce(t *testing.T) {
+	suite.Long(t)
 	url := startCluster(t, 3, someKeys(3000))
 	for _, command := range []string{"keys", "keys --templates", "top", "dump", "plan", "templates", "anonymize", "fit", "schemes --keys 2000 --timing 1ms"} {
 		t.Run(command, func(t *testing.T) {

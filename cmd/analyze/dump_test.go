@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"slotbench/internal/base/suite"
 )
 
 // oddKeys is CSV with keys that need quotes or escapes in another format.
@@ -58,6 +60,7 @@ func TestDumpOfPlainKeys(t *testing.T) {
 // TestFilters checks that every command reads exactly the keys that the filters
 // select, from files and from servers.
 func TestFilters(t *testing.T) {
+	suite.Long(t)
 	const input = "key,type,bytes,ttl\nuser:1,string,10,-1\nuser:2,hash,2000,60\ncart:1,hash,3000,8640000\n"
 	url := startCluster(t, 2, []liveKey{{"user:1", "string", 10, 1, -1, 0}, {"user:2", "hash", 2000, 3, 60_000, 0}, {"cart:1", "hash", 3000, 3, 8_640_000_000, 0}})
 	path := filepath.Join(t.TempDir(), "nodes.txt")

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 	"slotbench/workloads"
@@ -39,6 +40,7 @@ func shopKeyset() string {
 // TestFitRoundTrip fits a workload, generates its keys and values, and checks
 // that they resemble the original keyset.
 func TestFitRoundTrip(t *testing.T) {
+	suite.Long(t)
 	keyset := shopKeyset()
 	file := filepath.Join(t.TempDir(), "fitted.yaml")
 	code, _, stderr := analyze(t, keyset, "fit", "-", "-o", file)
@@ -89,6 +91,7 @@ func TestShortFit(t *testing.T) {
 // TestFitFewerKeys fits a tenth of the keys, and checks that slots keep their
 // shares.
 func TestFitFewerKeys(t *testing.T) {
+	suite.Long(t)
 	code, stdout, stderr := analyze(t, shopKeyset(), "fit", "-", "--keys", "2700")
 	if code != exitOK || !strings.Contains(stderr, "made from 27,000 keys") || !strings.Contains(stdout, "keys: 2700\n") {
 		t.Fatalf("exit %d: %s", code, stderr)

@@ -12,11 +12,13 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/slot"
 )
 
 func TestPlanGolden(t *testing.T) {
+	suite.Long(t)
 	when := []string{"--start", "2026-03-27T00:00:00Z"}
 	for _, test := range []struct {
 		name string
@@ -58,6 +60,7 @@ func TestPlanGolden(t *testing.T) {
 // TestPlanFileMatchesReport checks that the plan file leads to the
 // distribution that the report predicts.
 func TestPlanFileMatchesReport(t *testing.T) {
+	suite.Long(t)
 	_, file, stderr := analyze(t, "", "plan", "testdata/shop.csv", "--nodes", "2", "--add", "2", "--emit", "plan")
 	if !strings.Contains(stderr, "No plan moves less than") {
 		t.Errorf("stderr lacks the plan's summary: %q", stderr)
@@ -96,6 +99,7 @@ func TestPlanFileMatchesReport(t *testing.T) {
 // TestPlanOfATopology checks that the plan uses the owners, addresses and ids of
 // a topology, and gives slots to a primary that has none.
 func TestPlanOfATopology(t *testing.T) {
+	suite.Long(t)
 	a, b := strings.Repeat("a", 40), strings.Repeat("b", 40)
 	path := filepath.Join(t.TempDir(), "nodes.txt")
 	text := a + " 10.0.0.1:6379@16379 myself,master - 0 0 1 connected 0-16383\n" + b + " 10.0.0.2:6379@16379 master - 0 0 2 connected\n"
@@ -249,6 +253,7 @@ func TestRateOfARun(t *testing.T) {
 }
 
 func TestSchemesAndClaimsPrint(t *testing.T) {
+	suite.Long(t)
 	for _, args := range [][]string{{"schemes", "--keys", "20000", "--nodes", "3", "--to", "6", "--timing", "1ms"}, {"schemes", "-", "--timing", "1ms"}} {
 		for _, format := range []string{"table", "csv", "markdown", "json"} {
 			code, stdout, stderr := analyze(t, "a\nb\r\n\n", append(args, "--format", format)...)

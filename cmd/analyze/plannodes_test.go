@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"slotbench/internal/base/suite"
 )
 
 // nodesFile writes the output of CLUSTER NODES for three primaries. The lines
@@ -26,6 +28,7 @@ func nodesFile(t *testing.T, open string) string {
 // TestPlanNamesNodes checks that flags accept a node's number, address, id or
 // id prefix, and that the report shows the number of each node.
 func TestPlanNamesNodes(t *testing.T) {
+	suite.Long(t)
 	path := nodesFile(t, "")
 	for _, test := range []struct {
 		args []string

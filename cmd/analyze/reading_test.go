@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"slotbench/internal/base/suite"
 )
 
 // damagedDump is an RDB file with one key and a wrong checksum.
@@ -13,6 +15,7 @@ const damagedDump = "REDIS0011\xfe\x00\x00\x01a\x01b\xff12345678"
 // TestReadingFlags checks that the flags for reading work in every command that
 // reads.
 func TestReadingFlags(t *testing.T) {
+	suite.Long(t)
 	path := filepath.Join(t.TempDir(), "dump.rdb")
 	if err := os.WriteFile(path, []byte(damagedDump), 0o600); err != nil {
 		t.Fatal(err)

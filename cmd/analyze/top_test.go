@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/keyset"
 )
 
@@ -29,6 +30,7 @@ func rankedBy(t *testing.T, stdin string, args ...string) topReport {
 // several threads matches the start of a sorted list of all keys. A second copy
 // of the input must not change the ranking.
 func TestTopEqualsAFullSort(t *testing.T) {
+	suite.Long(t)
 	random := rand.New(rand.NewPCG(4, 0))
 	type key struct {
 		name    string
@@ -80,6 +82,7 @@ func TestTopOfALog(t *testing.T) {
 // TestTopOfAClusterFindsTheLongest checks that the only large key is found,
 // although it is not in the sample.
 func TestTopOfAClusterFindsTheLongest(t *testing.T) {
+	suite.Long(t)
 	keys := someKeys(3000)
 	for i := range keys {
 		keys[i].kind = "hash"

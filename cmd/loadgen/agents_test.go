@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/results"
 )
 
@@ -36,6 +37,7 @@ func startAgents(t *testing.T, names ...string) (url string, agents []*loadgenPr
 // TestAgents checks that two agents send the same requests as a single process,
 // and that the run merges their records into one.
 func TestAgents(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	url, agents := startAgents(t, "a", "b")
 	shared := start(t, briefly("--join", url, "--agents", "2", "--migrate", "10")...)
@@ -84,6 +86,7 @@ func TestAgents(t *testing.T) {
 // TestAgentsOnAttachedCluster checks that agents replay a trace on an attached
 // cluster as a single process does, and remove the keys that they wrote.
 func TestAgentsOnAttachedCluster(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	url, _ := startAgents(t, "a", "b")
 	_, up := bringUp(t, "--nodes", "2")
@@ -119,6 +122,7 @@ func TestAgentsOnAttachedCluster(t *testing.T) {
 // TestAgentsSendMessages checks that messages published by agents all reach the
 // process that started the run, and that none is counted as lost.
 func TestAgentsSendMessages(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	url, _ := startAgents(t, "a", "b")
 	p := start(t, briefly("--join", url, "--agents", "2", "--migrate", "0", "--keys", "100", "--rate", "500", "-w", "pubsub")...)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 )
 
@@ -218,6 +219,7 @@ func (c *foreignCluster) checkUserMoveKept(state map[string]string, s int) {
 // ways. After each run, the cluster must be as before. Otherwise the run must
 // say so, exit with 1, and print a command that restores the cluster.
 func TestAttachedClusterStaysAsItWas(t *testing.T) {
+	suite.Long(t)
 	realServer(t)
 	all := os.Getenv("ATTACHED") != ""
 	if !all {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -39,6 +40,7 @@ func writeRuns(t *testing.T, folder, target string, n int, slower float64) (path
 }
 
 func TestCompareExits(t *testing.T) {
+	suite.Long(t)
 	dir := t.TempDir()
 	a, b := filepath.Join(dir, "a"), filepath.Join(dir, "bb")
 	as, bs := writeRuns(t, a, "one", 6, 1), writeRuns(t, b, "another", 6, 1.3)

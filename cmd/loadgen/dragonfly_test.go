@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 	"slotbench/targets/nodes/scripted"
@@ -17,6 +18,7 @@ import (
 // a migration is unfinished, and must print the command that ends the
 // migration.
 func TestAttachedDragonfly(t *testing.T) {
+	suite.Long(t)
 	d := scripted.StartDragonfly(t, 2, 1)
 	run := func(args ...string) (code int, text string) {
 		var stdout, stderr bytes.Buffer

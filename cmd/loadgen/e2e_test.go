@@ -22,6 +22,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/results"
 	"slotbench/targets/launch"
 )
@@ -231,6 +232,7 @@ func TestRunWithMigration(t *testing.T) {
 }
 
 func TestGoRedisDriver(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	p := start(t, briefly("--driver", "go-redis", "--migrate", "20")...)
 	if code := p.wait(); code != exitOK {
@@ -243,6 +245,7 @@ func TestGoRedisDriver(t *testing.T) {
 }
 
 func TestSignals(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	for _, test := range []struct {
 		signal syscall.Signal
@@ -294,6 +297,7 @@ func TestSignals(t *testing.T) {
 // with "2>&1 | head -1". The run must continue to its end, and must leave
 // nothing on the attached server.
 func TestClosedOutputPipe(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	_, up := bringUp(t, "--nodes", "1")
 	out := filepath.Join(t.TempDir(), "run")
@@ -319,6 +323,7 @@ func TestClosedOutputPipe(t *testing.T) {
 }
 
 func TestNodeDiesMidRun(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	for _, nodes := range []string{"3", "1"} {
 		t.Run(nodes+" nodes", func(t *testing.T) {
@@ -375,6 +380,7 @@ func bringUp(t *testing.T, args ...string) (*loadgenProcess, upAddrs) {
 }
 
 func TestUp(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	_, up := bringUp(t, "--nodes", "2")
 	if len(up.Addrs) != 2 || up.Nodes[0].Slots != "0-8191" || up.Nodes[1].Slots != "8192-16383" || len(up.Nodes[0].ID) != 40 {

@@ -3,6 +3,7 @@ package main
 import (
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/results"
 )
 
@@ -11,6 +12,7 @@ import (
 // Meanwhile, slots move. The run must not count evicted keys as errors or
 // losses.
 func TestCacheAtItsLimit(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	p := start(t, "run", "--workload", "twitter-52", "--keys", "20000", "--value-size", "2000", "--fill-misses", "--nodes", "2", "--migrate", "200",
 		"--server-arg", "maxmemory 18mb", "--server-arg", "maxmemory-policy allkeys-lru",

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/results/report"
 	"slotbench/targets/redis"
 	"slotbench/targets/redis/redistest"
@@ -53,6 +54,7 @@ func TestGossipWithSlots(t *testing.T) {
 }
 
 func TestGossipOfProcesses(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	const timeout = time.Second
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 4, Args: []string{"--cluster-node-timeout", "1000"}})

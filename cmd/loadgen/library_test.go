@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/results"
 	"slotbench/targets/library"
 )
@@ -35,6 +36,7 @@ func findClients() {
 // TestLibrariesSendTheSameRequests sends the same load with every installed client
 // library. The values that reads return are checked.
 func TestLibrariesSendTheSameRequests(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	findClients()
 	run := func(driver string, more ...string) (*results.Record, error) {
@@ -73,6 +75,7 @@ func TestLibrariesSendTheSameRequests(t *testing.T) {
 // TestLostDriverLeavesTheTargetAsItWas kills the driver during a run on an
 // attached server.
 func TestLostDriverLeavesTheTargetAsItWas(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	python, err := exec.LookPath("python3")
 	if err != nil {

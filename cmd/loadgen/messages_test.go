@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"slotbench/cmd/loadgen/engine"
+	"slotbench/internal/base/suite"
 )
 
 // A workload that publishes messages, and two lists of receivers for it.
@@ -44,6 +45,7 @@ consumers:
 // TestMessagesArrive counts messages of every kind while slots move. It uses
 // the reference cluster and a real one, each with both drivers.
 func TestMessagesArrive(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	const gossiping = "gossiping"
 	for _, target := range []string{targetReference, gossiping, targetRedis} {
@@ -106,6 +108,7 @@ func workloadFile(t *testing.T, text string) string {
 // node. The run must be refused if the nodes of the reference cluster do not
 // gossip, because they then do not forward messages to each other.
 func TestReceiversAreRefused(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	text := messages + strings.Replace(referenceReceivers, "channels: 4", "channels: 4, nodes: any", 1)
 	p := start(t, "run", "-w", workloadFile(t, text), "--rate", "500", "--duration", "500ms", "--nodes", "2")

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/results/report"
 )
 
@@ -39,6 +40,7 @@ func TestOperatorCommands(t *testing.T) {
 
 // TestOperate carries out a quick task with two control planes.
 func TestOperate(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	for control, tasks := range map[string]string{controlGossip: "configure", controlPushed: "move"} {
 		t.Run(control, func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"slotbench/cmd/loadgen/engine"
+	"slotbench/internal/base/suite"
 )
 
 // kinds is a workload with every type of value and every kind of operation.
@@ -64,6 +65,7 @@ operations:
 // fail, and no read may return the value of another key. The certificate in the
 // record must show that the load matched the plan.
 func TestEveryKindOfOperation(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "kinds.yaml")
 	if err := os.WriteFile(file, []byte(kinds), 0o600); err != nil {
@@ -98,6 +100,7 @@ func TestEveryKindOfOperation(t *testing.T) {
 // TestForeignValuesAreFound overwrites the workload's values, and checks that
 // the run reports them as foreign when it reads them.
 func TestForeignValuesAreFound(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	_, up := bringUp(t, "--target", targetRedis, "--binary", realServer(t), "--nodes", "1")
 	c := client(t, up.Addrs[0])
@@ -124,6 +127,7 @@ func TestForeignValuesAreFound(t *testing.T) {
 // TestUnknownCommandIsRefused runs a workload with a command that the reference
 // server does not support.
 func TestUnknownCommandIsRefused(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "lacking.yaml")
 	text := "name: lacking\nkeys: 50\nfamilies: [{name: s, key: \"s:%d\"}]\noperations: [{command: \"DELEX {key}\"}]\n"

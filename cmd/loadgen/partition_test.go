@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/results"
 )
 
@@ -14,6 +15,7 @@ import (
 // the primary acknowledges writes, which are lost afterwards. If each write
 // waits for a replica, no write may be lost.
 func TestPartition(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	server := realServer(t)
 	for name, flags := range map[string][]string{
@@ -48,6 +50,7 @@ func TestPartition(t *testing.T) {
 // TestPartitionIsRefused checks partitions that can't work. Some must be
 // refused before any server is launched, and others when the target is known.
 func TestPartitionIsRefused(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	unused, err := net.Listen("tcp", "127.0.0.1:0") // reserves an address that the run should never connect to
 	if err != nil {

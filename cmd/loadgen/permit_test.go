@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 )
 
@@ -13,6 +14,7 @@ import (
 // permission. The run must be refused before it writes anything. The error must
 // list the missing ACL rules.
 func TestPermissionsAreNamed(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	addr := peer.Start(t)
 	admin := client(t, addr)

@@ -16,6 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"slotbench/cmd/loadgen/engine"
+	"slotbench/internal/base/suite"
 )
 
 // realServer returns the path of a redis-server. If none is installed, it skips
@@ -42,6 +43,7 @@ func client(t *testing.T, addr string) *redis.Client {
 // TestAttachedRedisStaysAsItWas runs on targets that hold another user's keys:
 // a single server and a cluster, each with both drivers.
 func TestAttachedRedisStaysAsItWas(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	server := realServer(t)
 	for _, test := range []struct {
@@ -99,6 +101,7 @@ func TestAttachedRedisStaysAsItWas(t *testing.T) {
 // least until the stall ends. The upper bound needs a quiet machine, so a
 // separate script checks it.
 func TestStallShowsInResponseTimes(t *testing.T) {
+	suite.Long(t)
 	server := realServer(t)
 	_, up := bringUp(t, "--target", targetRedis, "--binary", server, "--nodes", "1")
 	info := client(t, up.Addrs[0]).InfoMap(t.Context(), "server").Val()
@@ -141,6 +144,7 @@ func TestStallShowsInResponseTimes(t *testing.T) {
 // TestReadsFromReplicas checks that replicas answer all reads, and primaries
 // all writes.
 func TestReadsFromReplicas(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	p := start(t, "run", "--target", targetRedis, "--binary", realServer(t), "--nodes", "2", "--replicas", "1", "--migrate", "0",
 		"--read-from", "replica", "--keys", "500", "--rate", "1000", "--duration", "500ms", "--warmup", "0s", "--format", "json", "--out", "run")

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/results/report"
 )
 
@@ -15,6 +16,7 @@ import (
 // report, so that the report can't be written. The run must still write its
 // record. It must then report the error and fail.
 func TestReportFilesThatCannotBeWritten(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	out := filepath.Join(t.TempDir(), "run")
 	if err := os.MkdirAll(filepath.Join(out, report.FileHTML), 0o700); err != nil {

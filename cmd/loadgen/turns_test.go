@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/results"
 )
 
@@ -15,6 +16,7 @@ import (
 // and the same seeds. Only an open loop reports statistics for the undisturbed
 // periods.
 func TestTurns(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	for _, rate := range []string{"0", "1000"} {
 		t.Run("rate "+rate, func(t *testing.T) { checkTurns(t, rate) })

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -31,6 +32,7 @@ func (p *loadgenProcess) comparison() *compare.Comparison {
 }
 
 func TestVersus(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	p := start(t, quickly("--rate", "500", "--vs", "reference", "--vs-flag", "--pipeline 2", "--runs", "2", "--seed", "9",
 		"--name", "Reference 1", "--gate", "p99 < 100s", "--cannot-tell-exit", "0")...)
@@ -72,6 +74,7 @@ func TestVersus(t *testing.T) {
 // TestVersusPilots compares systems without giving a rate. All sides must get
 // the same rate.
 func TestVersusPilots(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	p := start(t, quickly("--vs", "reference", "--runs", "1")...)
 	if code := p.wait(); code != exitOK {
@@ -91,6 +94,7 @@ func TestVersusPilots(t *testing.T) {
 // TestVersusInterrupted interrupts a comparison. It must keep the finished
 // runs, and compare them.
 func TestVersusInterrupted(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	p := start(t, quickly("--rate", "500", "--vs", "reference", "--runs", "50")...)
 	for line := range p.phases {
@@ -113,6 +117,7 @@ func TestVersusInterrupted(t *testing.T) {
 }
 
 func TestGateOfOneRun(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	for gate, want := range map[string]int{"p99 < 100s": exitOK, "throughput > 1M": exitGate, "pause < 1s": exitGate} {
 		p := start(t, quickly("--rate", "500", "--gate", gate)...)
@@ -162,6 +167,7 @@ func TestVersusUsage(t *testing.T) {
 // TestVersusHidesPasswords checks that the output hides the passwords of both
 // sides.
 func TestVersusHidesPasswords(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	_, up := bringUp(t, "--nodes", "1")
 	one, other := "redis://:secret1@"+up.Addrs[0], "redis://:secret2@"+up.Addrs[0]

@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"slotbench/internal/base/suite"
 )
 
 // world simulates runs of two sides that are the same system. It returns the
@@ -100,6 +102,7 @@ func TestSameSystemsRarelyDiffer(t *testing.T) {
 // claim to detect, and one of 5 %. Each must be detected about as often as the
 // printed probability says.
 func TestPowerIsAsPrinted(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	const cases, tolerance = 300, 0.06
 	for _, n := range []int{5, 10, 20} {

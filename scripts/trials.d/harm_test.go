@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/scripts/trial"
 )
@@ -17,6 +18,7 @@ const harmTestLimit = 7 * time.Minute
 // half an hour. With this seed, analyze balance starts while loadgen run is
 // migrating, and that migration covers only about a hundred slots.
 func TestNothingIsLost(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	peer.CLI(t)
 	var out strings.Builder

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/scripts/trial"
 	"slotbench/targets/launch"
 )
@@ -48,6 +49,7 @@ const historiesTestLimit = time.Minute
 // while slots move and a replica takes over: each must behave as if there were
 // only one copy of it.
 func TestClusterIsLinearizable(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), historiesTestLimit)
 	defer cancel()

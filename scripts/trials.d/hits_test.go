@@ -3,12 +3,15 @@ package main
 import (
 	"os/exec"
 	"testing"
+
+	"slotbench/internal/base/suite"
 )
 
 // TestHitsAsRedis compares the hit ratios of the reference server and
 // redis-server under a short load. It leaves out the LRU policies: they record
 // access times only in whole seconds, which is too coarse for a short load.
 func TestHitsAsRedis(t *testing.T) {
+	suite.Long(t)
 	redis, err := exec.LookPath("redis-server")
 	if err != nil {
 		t.Skipf("%v; install it with scripts/peers", err)

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"slotbench/internal/base/suite"
 )
 
 func TestBitmapsAsRedis(t *testing.T) {
@@ -23,6 +25,7 @@ func TestBitmapsAsRedis(t *testing.T) {
 }
 
 func TestBitmapsInClusterAsRedis(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	oracle(t, true, `
 		~CLUSTER ADDSLOTSRANGE 0 16383

@@ -1,6 +1,10 @@
 package command_test
 
-import "testing"
+import (
+	"testing"
+
+	"slotbench/internal/base/suite"
+)
 
 // TestBlockingAnswersAsRedis runs conversations in which some clients wait
 // until others change a key. oracleWithClients describes the format.
@@ -170,6 +174,7 @@ func TestUnblocking(t *testing.T) {
 }
 
 func TestBlockingInAClusterAnswersAsRedis(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	oracleWithClients(t, true, `
 		a! BLPOP {x}1 {x}2 0

@@ -1,12 +1,17 @@
 package command_test
 
-import "testing"
+import (
+	"testing"
+
+	"slotbench/internal/base/suite"
+)
 
 // awaitOK is a line of a conversation. It makes the test wait until the cluster
 // is up, since redis-server needs a moment to get there.
 const awaitOK = "!cluster_state:ok\n"
 
 func TestClusterAsRedis(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	oracle(t, true, `
 		CLUSTER
@@ -113,6 +118,7 @@ func TestClusterAsRedis(t *testing.T) {
 // supports. It uses a single node. The tests of server/node check the effects
 // between several nodes.
 func TestGossipCommandsAsRedis(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	oracle(t, true, `
 		CLUSTER MEET

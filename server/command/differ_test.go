@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 )
@@ -51,6 +52,7 @@ func forms() (all []*form) {
 }
 
 func TestDifferential(t *testing.T) {
+	suite.Long(t)
 	seeds, steps := shortSeeds, shortSteps
 	if text := os.Getenv(stepsVariable); text != "" {
 		seed := rand.Uint64()

@@ -1,6 +1,10 @@
 package command_test
 
-import "testing"
+import (
+	"testing"
+
+	"slotbench/internal/base/suite"
+)
 
 // The tests do not compare OBJECT HELP, since its text differs from Redis's on
 // purpose.
@@ -33,6 +37,7 @@ func TestGenericAsRedis(t *testing.T) {
 }
 
 func TestGenericInClusterAsRedis(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	oracle(t, true, `
 		~CLUSTER ADDSLOTSRANGE 0 16383

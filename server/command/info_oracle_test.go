@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 )
 
@@ -17,6 +18,7 @@ var measured = regexp.MustCompile(`usec=\d+,usec_per_call=[\d.]+`)
 // TestCountersAsRedis compares the command and error counts in INFO
 // with Redis's.
 func TestCountersAsRedis(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	commands := [][]string{
 		{"GET", "k"}, {"GET", "k"}, {"SET", "k", "v"}, {"GET"}, {"LPUSH", "k", "x"}, {"NOSUCH"},

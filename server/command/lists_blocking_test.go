@@ -1,6 +1,10 @@
 package command_test
 
-import "testing"
+import (
+	"testing"
+
+	"slotbench/internal/base/suite"
+)
 
 // TestBlockingListCommandsAsRedis runs blocking list commands that need not
 // wait. Each one finds an element, gets an error, or is part of a transaction.
@@ -77,6 +81,7 @@ func TestWaitingForListsAsRedis(t *testing.T) {
 }
 
 func TestWaitingForListsInClusterAsRedis(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	oracleWithClients(t, true, waitingForLists)
 }

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"slotbench/internal/base/suite"
 )
 
 func TestListsAsRedis(t *testing.T) {
@@ -13,6 +15,7 @@ func TestListsAsRedis(t *testing.T) {
 }
 
 func TestListsInClusterAsRedis(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	oracle(t, true, `
 		~CLUSTER ADDSLOTSRANGE 0 16383

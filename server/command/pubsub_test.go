@@ -1,6 +1,10 @@
 package command_test
 
-import "testing"
+import (
+	"testing"
+
+	"slotbench/internal/base/suite"
+)
 
 func TestPubsubAnswersAsRedis(t *testing.T) {
 	oracleWithClients(t, false, `
@@ -117,6 +121,7 @@ func TestPubsubAnswersAsRedisInRESP3(t *testing.T) {
 }
 
 func TestShardedPubsubAnswersAsRedis(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	oracleWithClients(t, true, `
 		~a: HELLO 3

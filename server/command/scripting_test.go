@@ -5,12 +5,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"slotbench/internal/base/suite"
 )
 
 // TestScriptsLikeRedis compares the replies to the commands in testdata/scripts
 // with Redis's. For a file whose name ends in cluster.txt, both servers run in
 // cluster mode.
 func TestScriptsLikeRedis(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	files, err := filepath.Glob("testdata/scripts/*.txt")
 	if err != nil || len(files) == 0 {

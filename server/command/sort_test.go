@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"slotbench/internal/base/suite"
 )
 
 func TestSortAsRedis(t *testing.T) {
@@ -22,6 +24,7 @@ func TestSortAsRedis(t *testing.T) {
 }
 
 func TestSortInClusterAsRedis(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	oracle(t, true, `
 		~CLUSTER ADDSLOTSRANGE 0 16383

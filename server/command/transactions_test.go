@@ -1,6 +1,10 @@
 package command_test
 
-import "testing"
+import (
+	"testing"
+
+	"slotbench/internal/base/suite"
+)
 
 // TestTransactionsAnswerAsRedis checks that whole transactions get the same
 // replies as in Redis.
@@ -144,6 +148,7 @@ func TestTransactionsAnswerAsRedis(t *testing.T) {
 }
 
 func TestTransactionsAnswerAsRedisInACluster(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	oracle(t, true, `
 		~CLUSTER ADDSLOTSRANGE 0 16383

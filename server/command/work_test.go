@@ -143,6 +143,7 @@ func (b *testContext) finish(line string) string {
 const largeSize = 100_000
 
 func TestHeavyCommandsLeaveTheLoop(t *testing.T) {
+	suite.Long(t)
 	b := newTestContext(t, nil)
 	b.fill(largeSize)
 	for line := range strings.Lines(strings.TrimSpace(heavyLines)) {

@@ -212,6 +212,7 @@ func TestAppendOnlyAtRunTime(t *testing.T) {
 // snapshot. DEBUG LOADAOF must load the file even if appendonly is no. If there
 // is no file, it must keep the keys.
 func TestRewriteAfterSave(t *testing.T) {
+	suite.Long(t)
 	suite.Race(t)
 	t.Parallel()
 	c := peer.Dial(t, startNode(t, func(c *server.Config) { c.Debug, c.Saving.SavePauseMicros = "yes", 1_000_000 }))

@@ -39,6 +39,7 @@ var conformance = []struct {
 }
 
 func TestEngines(t *testing.T) {
+	suite.Long(t)
 	suite.Race(t)
 	for _, engine := range server.Engines() {
 		start := func(t *testing.T, change func(*server.Config), log ...*slog.Logger) string {

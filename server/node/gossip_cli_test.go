@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 )
 
@@ -68,6 +69,7 @@ func idOf(t *testing.T, addr string) string {
 // TestRedisCLIManagesACluster moves slots, adds nodes and removes them, all
 // with redis-cli. No key may be lost.
 func TestRedisCLIManagesACluster(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	all := startGossiping(t, 5, nil)
 	addrs := all[:3]
@@ -117,6 +119,7 @@ func TestRedisCLIManagesACluster(t *testing.T) {
 // In TestRedisCLIRepairsACluster, a cluster has interrupted migrations and
 // slots without an owner. redis-cli must be able to repair it.
 func TestRedisCLIRepairsACluster(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	addrs := startGossiping(t, 3, nil)
 	createCluster(t, addrs, 0)
@@ -141,6 +144,7 @@ func TestRedisCLIRepairsACluster(t *testing.T) {
 // TestRedisCLIImportsAServer copies the keys of a single server into a cluster
 // with redis-cli.
 func TestRedisCLIImportsAServer(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	alone := startNode(t, nil)
 	c := dial(t, alone)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/server"
 )
@@ -13,6 +14,7 @@ import (
 // replica replaces the slotbench primary. Each election needs votes from both
 // kinds of server. No key may be lost.
 func TestFailoverAmongRealServers(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	const timeoutMillis = 3000
 	real := func() string {

@@ -60,6 +60,7 @@ func awaitReply(t testing.TB, c *client, line, want string) {
 // TestRedisCLICreatesACluster uses redis-cli to create a cluster with replicas.
 // The key that it writes must be readable at one replica.
 func TestRedisCLICreatesACluster(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	addrs := startGossiping(t, 6, nil)
 	createCluster(t, addrs, 1)
@@ -174,6 +175,7 @@ func TestGossipingNodeRestarts(t *testing.T) {
 // TestConfigSetDuringFailovers sends CONFIG SET continuously while a replica
 // and its primary swap roles.
 func TestConfigSetDuringFailovers(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	addrs := startGossiping(t, 4, nil)
 	createCluster(t, addrs[:3], 0)

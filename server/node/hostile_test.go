@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/resp"
 	"slotbench/server"
 )
@@ -163,6 +164,7 @@ var bombs = []struct{ text, want string }{
 // TestScriptBombs runs each script in the bombs table while another client is
 // being served. It kills scripts that do not end by themselves.
 func TestScriptBombs(t *testing.T) {
+	suite.Long(t)
 	addr := startNode(t, func(c *server.Config) { c.BusyMillis = 0 }) // allow SCRIPT KILL at once, even on a slow machine
 	for _, bomb := range bombs {
 		runner, other := dial(t, addr), dial(t, addr)
@@ -191,6 +193,7 @@ func TestScriptBombs(t *testing.T) {
 // TestMillionArguments sends commands with up to a million arguments.
 // While such a command runs, other clients must be served.
 func TestMillionArguments(t *testing.T) {
+	suite.Long(t)
 	for _, cluster := range []bool{false, true} {
 		addr := startNode(t, func(c *server.Config) { c.ClusterEnabled = cluster })
 		giant, other := dial(t, addr), dial(t, addr)

@@ -97,6 +97,7 @@ func TestRaftNodeRestarts(t *testing.T) {
 // TestRaftKeepsReplicatedKeys restarts a primary that has stored no data. Its
 // replica still has the keys, and must become the primary.
 func TestRaftKeepsReplicatedKeys(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	config := testConfig(t)
 	config.ClusterEnabled, config.Cluster.Control, config.Cluster.File, config.Cluster.TimeoutMillis = true, server.ControlRaft, "raft.db", 3000

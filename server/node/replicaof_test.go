@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/server"
 )
@@ -41,6 +42,7 @@ const linked = "master_link_status:up"
 // data change. A second node replicates the first. All three must end up with
 // the same data. Broken connections must not cause another full sync.
 func TestNodeFollowsRedis(t *testing.T) {
+	suite.Long(t)
 	eachRealServer(t, func(t *testing.T) {
 		for _, diskless := range []string{"yes", "no"} {
 			t.Run("diskless "+diskless, func(t *testing.T) {
@@ -144,6 +146,7 @@ func TestReplicaLeavesExpiryToItsPrimary(t *testing.T) {
 // which slotbench does not support. The replica must name the library in its
 // log, and must keep its old data.
 func TestReplicaRefusesFunctionLibraries(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	addr := startReal(t)
 	theirs := peer.Dial(t, addr)
@@ -188,6 +191,7 @@ func TestParametersOfReplicas(t *testing.T) {
 // TestKilledLink checks that CLIENT KILL can close a replica's connection to
 // its primary, as in Redis. The replica must then continue without a full sync.
 func TestKilledLink(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	addr := startReal(t)
 	theirs, ours := peer.Dial(t, addr), peer.Dial(t, startReplica(t, addr, nil))

@@ -49,6 +49,7 @@ func awaitKeys(t *testing.T, c *client, keys int) {
 // TestCancelledMovesLeaveAllKeys cancels migrations after varying delays.
 // Afterwards, each key must be on the node that owns its slot, and only there.
 func TestCancelledMovesLeaveAllKeys(t *testing.T) {
+	suite.Long(t)
 	suite.Race(t)
 	t.Parallel()
 	const keys = 2000
@@ -75,6 +76,7 @@ func TestCancelledMovesLeaveAllKeys(t *testing.T) {
 // TestTargetsAskForSlots moves slots with CLUSTER MIGRATION IMPORT, the command
 // of Redis 8.4, which is sent to the target.
 func TestTargetsAskForSlots(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	const keys = 200
 	from, to, _ := startFilledPair(t, keys)
@@ -112,6 +114,7 @@ func TestTargetsAskForSlots(t *testing.T) {
 // TestMovesEndWithTheirNodes interrupts migrations: the target or the source
 // shuts down, the target runs out of memory, or FLUSHALL deletes the keys.
 func TestMovesEndWithTheirNodes(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	const keys = 2000
 	begin := func(t *testing.T) (from, to *client) {
@@ -170,6 +173,7 @@ func TestMovesEndWithTheirNodes(t *testing.T) {
 // does not own their slots yet. After a restart, the node must have neither the
 // keys nor the slots.
 func TestKilledTargetDeletesReceivedKeys(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	start := func(port string) (*exec.Cmd, string) {

@@ -92,6 +92,7 @@ var unpredictable = []string{"ZINCRBY", "SPOP", "EVAL", "PEXPIRE", "EXPIRE", "PX
 // slot moves back and forth. A single server gets the same commands. All
 // replies and the final data must be the same.
 func TestClientsDoNotNoticeThatSlotsMove(t *testing.T) {
+	suite.Long(t)
 	suite.Race(t)
 	t.Parallel()
 	changeWhileSlotsMove(t, startPair(t, func(c *server.Config) { c.Loops = 2 }))
@@ -101,6 +102,7 @@ func TestClientsDoNotNoticeThatSlotsMove(t *testing.T) {
 // TestClientsDoNotNoticeThatSlotsMove, but the second node is a real
 // valkey-server. It also compares the errors of the two nodes.
 func TestSlotsMoveToValkeyAndBack(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	real := peer.StartValkey(t, []string{"cluster|migrateslots"}, "--cluster-enabled", "yes")
 	addrs := append(startGossiping(t, 1, nil), real)
@@ -211,6 +213,7 @@ func cancelledMove(t *testing.T, from, to *client, ranges string, checks int) (m
 // while keys of all types change. In the end, the target's replica must have
 // the same data as the target.
 func TestReplicasFollowSlotsThatMove(t *testing.T) {
+	suite.Long(t)
 	suite.Race(t)
 	t.Parallel()
 	addrs := startPair(t, func(c *server.Config) { c.Debug = "yes" })

@@ -4,6 +4,8 @@ import (
 	"runtime"
 	"sync"
 	"testing"
+
+	"slotbench/internal/base/suite"
 )
 
 // seedsTested is the number of seeds to run, which takes about five seconds of
@@ -13,10 +15,8 @@ const seedsTested = 300
 // TestInvariants runs many seeds; scripts/simulate runs more. The runs must contain
 // enough failovers and lost writes to test the invariants.
 func TestInvariants(t *testing.T) {
+	suite.Long(t)
 	results := make([]Result, seedsTested) // results[i] belongs to seed i+1
-	if testing.Short() {
-		results = results[:seedsTested/5]
-	}
 	var running sync.WaitGroup
 	workers := runtime.GOMAXPROCS(0)
 	for first := range workers {

@@ -189,6 +189,7 @@ func TestOpenLoop(t *testing.T) {
 // TestRedirectsAreSeen moves slots, which must cause redirects. No request may
 // be lost or executed twice.
 func TestRedirectsAreSeen(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	ctx := soon(t)
@@ -296,6 +297,7 @@ func TestTargetGone(t *testing.T) {
 // the last replies. The phase must still end, and every request that was due
 // must have an outcome.
 func TestDrainGivesUp(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 1)
 	d := driver(t, c, Options{})

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
@@ -240,6 +241,7 @@ func TestMissedKeysAreWritten(t *testing.T) {
 }
 
 func TestFaultyDriversEndTheRun(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	for fault, why := range map[string]string{
 		"dies": "out of luck", "prints": "not an answer", "closes": "closed its standard output", "talks": "is not pending", "lies": "CLOCK_MONOTONIC", "stops": "hangs", "repeats": "is not pending", "keeps": "none of its 4 requests",

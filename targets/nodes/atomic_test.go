@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -320,6 +321,7 @@ func TestFailedButMoved(t *testing.T) {
 // TestUnclearOwner uses two nodes that do not agree on the owner of the slots.
 // The error must not name an owner.
 func TestUnclearOwner(t *testing.T) {
+	suite.Long(t)
 	for _, c := range []struct {
 		name, want string
 		leave      int

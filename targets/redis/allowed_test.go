@@ -6,6 +6,7 @@ import (
 
 	goredis "github.com/redis/go-redis/v9"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/redis/redistest"
@@ -14,6 +15,7 @@ import (
 // TestForbiddenKeyAfterEmptySlots checks that no slot moves if the ACL forbids a
 // key of the last one, however many empty slots come before it.
 func TestForbiddenKeyAfterEmptySlots(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c, ctx := redistest.Launch(t, 2), soon(t)
 	topology, err := c.Topology(ctx)

@@ -31,6 +31,7 @@ func slotsOf(t testing.TB, c targets.Cluster) []int {
 // primary again. No acknowledged write may be lost. Afterwards, slots must
 // still be able to move between the other nodes.
 func TestFailover(t *testing.T) {
+	suite.Long(t)
 	suite.Race(t)
 	t.Parallel()
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1})
@@ -83,6 +84,7 @@ func TestFailover(t *testing.T) {
 // TestFailoverOfAKilledNode forces the promotion of a killed primary's replica.
 // The old primary must return as a replica.
 func TestFailoverOfAKilledNode(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1})
 	ctx := soon(t)
@@ -104,6 +106,7 @@ func TestFailoverOfAKilledNode(t *testing.T) {
 // TestFailoverOfAnAttachedCluster checks that Close restores the roles in an
 // attached cluster.
 func TestFailoverOfAnAttachedCluster(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	launched := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1})
 	ctx := soon(t)
@@ -131,6 +134,7 @@ func TestFailoverOfAnAttachedCluster(t *testing.T) {
 }
 
 func TestAddAndRemoveNode(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1})
 	ctx := soon(t)

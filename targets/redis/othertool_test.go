@@ -69,6 +69,7 @@ func (a otherTool) finish(keys int) {
 // TestMigrateBesideAnotherTool moves a slot while another tool moves the same
 // slot. The other tool must succeed, and the slot must keep all of its keys.
 func TestMigrateBesideAnotherTool(t *testing.T) {
+	suite.Long(t)
 	suite.Race(t)
 	t.Parallel()
 	const keys = 30
@@ -112,6 +113,7 @@ func TestMigrateBesideAnotherTool(t *testing.T) {
 // our source or destination. Our slot must not change its owner before that
 // move ends.
 func TestOwnerChangeAwaitsOtherMoves(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	for from, theirs := range []slot.Slot{7, 8000} {
 		t.Run(strconv.Itoa(from), func(t *testing.T) {

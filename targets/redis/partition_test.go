@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/redis"
@@ -35,6 +36,7 @@ func eventually(ctx context.Context, t *testing.T, ask func() error) {
 // accepts writes until it detects that the others do not answer. Then a replica
 // on their side replaces it. The writes are lost when the old primary returns.
 func TestSplitBrain(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1, Partitions: true, Args: []string{"--cluster-node-timeout", "1000"}})
 	ctx := soon(t)

@@ -17,6 +17,7 @@ import (
 
 	goredis "github.com/redis/go-redis/v9"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -236,6 +237,7 @@ func plan(t testing.TB, c targets.Cluster, n int) ([]targets.Move, []slot.Slot) 
 }
 
 func TestMigrateUnderWrites(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	ctx := soon(t)
@@ -307,6 +309,7 @@ func checkCounts(t testing.TB, c targets.Cluster, node int, slots []slot.Slot, w
 // TestMigrateInterrupted interrupts a migration. No slot may stay marked as
 // moving, and no key may be lost.
 func TestMigrateInterrupted(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	moves, slots := plan(t, c, 3)
@@ -342,6 +345,7 @@ func TestMigrateInterrupted(t *testing.T) {
 // arrived. The migration must be completed, because the destination may already
 // have changed these keys.
 func TestMigrateInterruptedWithinASlot(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	moves, slots := plan(t, c, 2)
@@ -378,6 +382,7 @@ func TestMigrateInterruptedWithinASlot(t *testing.T) {
 // TestMigrateRefusesLeftovers uses a destination that still has keys of another
 // migration. These keys must not change.
 func TestMigrateRefusesLeftovers(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	moves, slots := plan(t, c, 1)
@@ -414,6 +419,7 @@ func TestMigrateRefusesLeftovers(t *testing.T) {
 // the migration has counted the keys there. The migration must not overwrite
 // the key, not even while it ends the move after the failure.
 func TestMigrateKeepsAKeyOfTheDestination(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	moves, slots := plan(t, c, 1)
@@ -470,6 +476,7 @@ func checkNothingOpen(t testing.TB, c targets.Cluster) {
 // stays marked as moving, and the error must contain the commands that end the
 // move.
 func TestMigrateToAKilledNode(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	moves, slots := plan(t, c, 1)
@@ -502,6 +509,7 @@ func TestMigrateToAKilledNode(t *testing.T) {
 }
 
 func TestMigrateRefuses(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	moves, slots := plan(t, c, 2)
@@ -534,6 +542,7 @@ func TestMigrateRefuses(t *testing.T) {
 }
 
 func TestAttachToCluster(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	launched := redistest.Launch(t, 3)
 	ctx := soon(t)
@@ -604,6 +613,7 @@ func beLauncher(binary string) {
 }
 
 func TestServersEndWithAKilledLauncher(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	binary := peer.Binary(t)
 	self, err := os.Executable()

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/redis"
@@ -30,6 +31,7 @@ func memberOf(t *testing.T, c targets.Cluster, id string) targets.Member {
 // the node stays a primary. Otherwise it becomes a replica, as is usual in
 // Redis, and can be made a primary again.
 func TestEmptiedNode(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 2)
 	ctx := soon(t)
@@ -74,6 +76,7 @@ func TestEmptiedNode(t *testing.T) {
 // TestCloseSlot ends the move of a slot that a killed program left unfinished.
 // All of the slot's keys must then be on one node.
 func TestCloseSlot(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 2)
 	ctx := soon(t)
@@ -103,6 +106,7 @@ func TestCloseSlot(t *testing.T) {
 // each node may name another one as the owner. The node with a slot's keys must
 // get the slot.
 func TestCloseSlotWithoutOwner(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	ctx := soon(t)
@@ -141,6 +145,7 @@ func TestCloseSlotWithoutOwner(t *testing.T) {
 // migrations need. The error must name the missing rule, and no slot may be
 // marked as moving.
 func TestMissingPermissionIsNamed(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	launched := redistest.Launch(t, 2)
 	ctx := soon(t)

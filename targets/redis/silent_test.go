@@ -7,6 +7,7 @@ import (
 
 	goredis "github.com/redis/go-redis/v9"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -20,6 +21,7 @@ import (
 // that timeout only once. Slots that were not yet marked as moving need no
 // cleanup.
 func TestMigrateWithASilentReplica(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Product: "valkey", Nodes: 2, Replicas: 1})
 	ctx := soon(t)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/targets"
 )
 
@@ -35,6 +36,7 @@ func eventually(t *testing.T, ask func() error) {
 // themselves, and accept it as a replica when it returns. No acknowledged write
 // may be lost.
 func TestGossipingNodesElect(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := start(t, Options{Nodes: 3, Replicas: 1, Gossip: true, Args: []string{"--cluster-node-timeout", "1000"}})
 	ctx := soon(t)
@@ -95,6 +97,7 @@ func TestGossipingNodesElect(t *testing.T) {
 // TestFailoverAndResizeWithGossip checks that manual failover and adding and
 // removing nodes work as they do with real servers.
 func TestFailoverAndResizeWithGossip(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := start(t, Options{Nodes: 3, Replicas: 1, Gossip: true})
 	ctx := soon(t)
@@ -118,6 +121,7 @@ func TestFailoverAndResizeWithGossip(t *testing.T) {
 // accept writes until it detects that the others do not answer. The others must
 // replace it.
 func TestGossipingNodesArePartitioned(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := start(t, Options{Nodes: 3, Replicas: 1, Gossip: true, Partitions: true, Args: []string{"--cluster-node-timeout", "1000"}})
 	ctx := soon(t)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/targets"
 	"slotbench/targets/redis/redistest"
 )
@@ -75,6 +76,7 @@ func (c *cluster) free(what string) {
 }
 
 func TestLock(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := launch(t)
 	c.free("unlocked cluster")
@@ -116,6 +118,7 @@ func TestLock(t *testing.T) {
 // TestForeignKey checks that the error names a key that is not a lock, and the
 // command that removes it.
 func TestForeignKey(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := launch(t)
 	for _, words := range [][]string{
@@ -131,6 +134,7 @@ func TestForeignKey(t *testing.T) {
 
 // TestUnwritable checks that work continues if a server cannot store the lock.
 func TestUnwritable(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := launch(t)
 	c.do(c.at, "CONFIG", "SET", "maxmemory", "1")
@@ -169,6 +173,7 @@ func TestUnwritable(t *testing.T) {
 // TestLockMoves checks that the lock is renewed while the slot of its key
 // moves, and also after that.
 func TestLockMoves(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	c := launch(t)
 	l, said, err := c.take(Options{}, c.Access())

@@ -13,6 +13,7 @@ var portableByDefault bool
 // tests in which connections end between phases, because netLoop may detect
 // that too late.
 func TestPortableEngine(t *testing.T) {
+	suite.Long(t)
 	suite.Race(t)
 	portableByDefault = true
 	defer func() { portableByDefault = false }()

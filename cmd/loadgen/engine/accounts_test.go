@@ -6,6 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
@@ -78,6 +79,7 @@ func TestPlacedKeysAgree(t *testing.T) {
 // TestPlacedKeysDiffer adds a key that the run did not write, and checks that
 // the record names its slot.
 func TestPlacedKeysDiffer(t *testing.T) {
+	suite.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster(3, true)
 		plan, d := fakePlan(t, c)

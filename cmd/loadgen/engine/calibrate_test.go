@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/results"
 )
 
@@ -44,6 +45,7 @@ func TestCalibrated(t *testing.T) {
 // TestRunUsesItsCalibration checks that a run finds the calibration for its
 // configuration, and uses it in its record and verdict.
 func TestRunUsesItsCalibration(t *testing.T) {
+	suite.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		plan, _ := fakePlan(t, newFakeCluster(3, true))
 		plan.Rate, plan.Migrate = 2000, 0
@@ -65,6 +67,7 @@ func TestRunUsesItsCalibration(t *testing.T) {
 // TestCalibrate calibrates on the fake cluster, which can serve 5000 requests a
 // second.
 func TestCalibrate(t *testing.T) {
+	suite.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		plan, _ := fakePlan(t, newFakeCluster(3, true))
 		s, err := Open(t.Context(), *plan, false)

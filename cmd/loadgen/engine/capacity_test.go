@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
 )
@@ -175,6 +176,7 @@ func TestCapacityKeepsWhatItFound(t *testing.T) {
 // is 5000 requests a second. Afterwards every slot must be back at its owner,
 // and an attached target must be empty again.
 func TestCapacityOfASession(t *testing.T) {
+	suite.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster(3, false)
 		before := c.topology.Clone()

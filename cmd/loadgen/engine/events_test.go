@@ -148,6 +148,7 @@ func TestEventsAreRefusedBeforeTheRun(t *testing.T) {
 }
 
 func TestAttachedTargetsRefuseIrreversibleEvents(t *testing.T) {
+	suite.Long(t)
 	for text, want := range map[string]string{
 		"at=1s kill node=1":                           "only launched nodes",
 		"at=1s stop node=1 for=1s":                    "only launched nodes",
@@ -173,6 +174,7 @@ func TestAttachedTargetsRefuseIrreversibleEvents(t *testing.T) {
 // moments. Each time, the slots must return to their owners, and the effects of
 // commands must be undone.
 func TestAttachedTargetIsLeftAsItWasAfterEvents(t *testing.T) {
+	suite.Long(t)
 	suite.Race(t)
 	for _, interruptAt := range []time.Duration{0, 300 * time.Millisecond, 700 * time.Millisecond, 1250 * time.Millisecond, 1900 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
@@ -209,6 +211,7 @@ func TestAttachedTargetIsLeftAsItWasAfterEvents(t *testing.T) {
 // target. Slots that moved with keep=yes must stay at their new owner, and all
 // others must return.
 func TestKeptSlotsStay(t *testing.T) {
+	suite.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster(3, false)
 		want := c.topology.Clone()
@@ -251,6 +254,7 @@ func TestPlanFile(t *testing.T) {
 // earlier migration is unfinished, even if only one of the two nodes reports
 // it.
 func TestPlanFileOverAnOpenSlot(t *testing.T) {
+	suite.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "plan.json")
 		if err := os.WriteFile(path, []byte(goodPlan), 0o644); err != nil {

@@ -81,6 +81,7 @@ func (r *replaced) die() {
 // another machine. The record must hold the times at which clients and the
 // remaining nodes noticed it.
 func TestFailoverAsClientsSawIt(t *testing.T) {
+	suite.Long(t)
 	suite.Race(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := &replaced{

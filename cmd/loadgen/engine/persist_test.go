@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/results"
 )
 
@@ -44,6 +45,7 @@ func (w *writer) Command(ctx context.Context, node int, args ...string) (string,
 }
 
 func TestSnapshotsAndRewritesLastUntilTheyAreWritten(t *testing.T) {
+	suite.Long(t)
 	for text, want := range map[string]string{"at=500ms save node=1": "BGSAVE", "at=500ms rewrite node=1": "BGREWRITEAOF"} {
 		for _, status := range []string{"ok", "err"} {
 			synctest.Test(t, func(t *testing.T) {
@@ -74,6 +76,7 @@ func TestASnapshotOfDragonflyEnds(t *testing.T) {
 }
 
 func TestASnapshotThatNeverEnds(t *testing.T) {
+	suite.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster(3, true)
 		plan := eventPlan(t, c, "at=500ms save node=1")

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/targets"
 	"slotbench/workloads"
@@ -48,6 +49,7 @@ func TestRemovalFollowsTheWrites(t *testing.T) {
 // TestRemovalAwaitsNodes stops a node during the measurement, either for a
 // while or for good.
 func TestRemovalAwaitsNodes(t *testing.T) {
+	suite.Long(t)
 	for _, test := range []struct {
 		back time.Duration // how long after the start of the run the node returns
 		left bool

@@ -121,6 +121,7 @@ func TestRunFindsLostAndDoubledKeys(t *testing.T) {
 // TestEachMigrationHasItsOwnLosses loses a key in the first of two migrations,
 // and checks that only this migration counts it.
 func TestEachMigrationHasItsOwnLosses(t *testing.T) {
+	suite.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster(3, true)
 		plan := eventPlan(t, c, "at=500ms migrate slots=0-999 to=1", "at=1s migrate slots=1000-1999 to=1")
@@ -166,6 +167,7 @@ func keysIn(w *workloads.Workload, moves []targets.Move) []string {
 }
 
 func TestAttachedTargetIsLeftAsItWas(t *testing.T) {
+	suite.Long(t)
 	for _, interruptAt := range []time.Duration{
 		0, 100 * time.Millisecond, 500 * time.Millisecond, time.Second, 1900 * time.Millisecond,
 		1950 * time.Millisecond, 2500 * time.Millisecond,
@@ -300,6 +302,7 @@ func TestRefusals(t *testing.T) {
 }
 
 func TestFailuresMarkTheRecord(t *testing.T) {
+	suite.Long(t)
 	for name, test := range map[string]struct {
 		arrange func(*Plan, *fakeDriver)
 		partial string // text that the record's field Partial must contain
@@ -440,6 +443,7 @@ operations:
 `
 
 func TestInsertedKeysAreRemoved(t *testing.T) {
+	suite.Long(t)
 	for _, closed := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newFakeCluster(3, false)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/results"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"
@@ -53,6 +54,7 @@ func traceText() string {
 }
 
 func TestReplayRun(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	for _, speed := range []float64{10, 0} {
 		plan, c := tracePlan(t, traceText(), func(o *replay.Options) { o.Speed = speed })
@@ -86,6 +88,7 @@ func TestReplayRun(t *testing.T) {
 }
 
 func TestReplayOfABadTrace(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	plan, c := tracePlan(t, traceText()+strings.Repeat("bad\n", 9), func(o *replay.Options) { o.MaxBad = 5 })
 	rec, err := Run(context.Background(), *plan)
@@ -120,6 +123,7 @@ func TestReplayRefusesOtherTimes(t *testing.T) {
 // reads from an empty cache. If the replay fills the cache, there must be no
 // note.
 func TestReplayNotesAnEmptyCache(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	text := strings.ReplaceAll(strings.ReplaceAll(traceText(), "set", "get"), "delete", "get")
 	for _, fill := range []bool{false, true} {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 )
 
@@ -289,6 +290,7 @@ func TestProgressAndUpdatesArrive(t *testing.T) {
 // TestCutLink cuts the connection of one agent. This agent must stop by itself,
 // and the others must stop when the coordinator notices the loss.
 func TestCutLink(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	f := gather(t, quick, 0, 0)
 	driver := f.drive(t)
@@ -317,6 +319,7 @@ func TestCutLink(t *testing.T) {
 // TestSilentAgent checks that an agent counts as lost if it is reserved but never
 // sends its state.
 func TestSilentAgent(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	pace := quick
 	pace.Status = time.Hour
@@ -356,6 +359,7 @@ func TestStalledLink(t *testing.T) {
 // TestVanishedCoordinator stops the messages of a coordinator. Its agent must
 // stop, clean up, and then work for the next coordinator.
 func TestVanishedCoordinator(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	f := gather(t, quick, 0)
 	driver := f.drive(t)
@@ -410,6 +414,7 @@ func TestAgentsAreRefused(t *testing.T) {
 // another token, as after a restart with an old configuration. When the right
 // server is back, the agent must connect again.
 func TestAnAgentOutlivesRefusals(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	f := gather(t, quick, 0)
 	if err := f.group.Close(); err != nil {

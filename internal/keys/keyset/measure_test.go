@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/rdb"
 )
 
@@ -16,6 +17,7 @@ import (
 // keys that are much longer than others with similar names, and keys with large
 // elements.
 func TestSizesOfUnevenCollections(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	client, port := realServer(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
@@ -74,6 +76,7 @@ func TestSizesOfUnevenCollections(t *testing.T) {
 // TestLongCollectionsAreEstimated measures a sample of a long hash. The
 // estimate must be within 10 %, and must have a variance unless it is exact.
 func TestLongCollectionsAreEstimated(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	client, _ := realServer(t)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
@@ -46,6 +47,7 @@ func realServer(t *testing.T) (client *redis.Client, port string) {
 // that a real server reports. The keys are read in two forms: unquoted, and
 // quoted as redis-cli prints them on a terminal.
 func TestSlotsOfARealServer(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	client, port := realServer(t)
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
@@ -98,6 +100,7 @@ func TestSlotsOfARealServer(t *testing.T) {
 // append-only directory, its replication stream, and SCAN. In each case, the
 // key count of every slot must match the server's.
 func TestEveryFormatOfARealServer(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	client, port := realServer(t)
 	ctx, cancel := context.WithTimeout(context.Background(), 60*time.Second)

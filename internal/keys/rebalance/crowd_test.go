@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 )
 
@@ -12,6 +13,7 @@ import (
 // within the limits, be close to the bound, and respect weights and pinned
 // slots.
 func TestCrowds(t *testing.T) {
+	suite.Long(t)
 	for _, test := range []struct {
 		nodes, more int
 		sigma, gap  float64

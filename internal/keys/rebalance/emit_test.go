@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 )
 
@@ -116,6 +117,7 @@ func runScript(t *testing.T, text, end string, before func(log string)) (output,
 // TestScriptsWait checks the scripts for servers that are not available in
 // tests. They must wait until a migration has ended, and report a failed one.
 func TestScriptsWait(t *testing.T) {
+	suite.Long(t)
 	for _, test := range []struct {
 		emitter, end, said, asked string
 		fails                     bool

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
 )
@@ -115,6 +116,7 @@ func uneven() *slot.Topology {
 // TestByCountIsRedisCLI compares the result of ByCount with that of the real
 // tool, slot by slot.
 func TestByCountIsRedisCLI(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	cli := peer.CLI(t)
 	before := uneven()
@@ -136,6 +138,7 @@ func TestByCountIsRedisCLI(t *testing.T) {
 // TestScriptOnARealCluster checks that an emitted script leads to the planned
 // owners, and moves every key, whatever bytes it contains.
 func TestScriptOnARealCluster(t *testing.T) {
+	suite.Long(t)
 	cli := peer.CLI(t)
 	before := uneven()
 	c := startLive(t, before)
@@ -193,6 +196,7 @@ func sh(t *testing.T, script string, environment ...string) *exec.Cmd {
 // first finish these slots and then the others. It must stop if another program
 // has opened other slots.
 func TestScriptWithPasswordKilledAndRunAgain(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	cli := peer.CLI(t)
 	before := slot.Even(slot.DefaultCount, make([]slot.Node, 2))

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 )
 
@@ -56,6 +57,7 @@ func grown(nodes, more int) *slot.Topology {
 // TestSolveNearTheBound checks the figures that the project promises: a cost
 // within 2 % of the bound, and a result at least as even as that of valkey-cli.
 func TestSolveNearTheBound(t *testing.T) {
+	suite.Long(t)
 	type shape struct{ nodes, more int }
 	for _, test := range []struct {
 		name   string

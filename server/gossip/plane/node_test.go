@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
 	"slotbench/server/gossip"
@@ -180,6 +181,7 @@ func await(t testing.TB, view string, line func(id string) string, id string, wa
 // ways: first the slotbench node starts the handshake, then the real server
 // does.
 func TestClusterWithARealServer(t *testing.T) {
+	suite.Long(t)
 	for _, ours := range []bool{true, false} {
 		theirs := startReal(t, "100", "199")
 		n := startNode(t, nodeTimeoutMillis)
@@ -224,6 +226,7 @@ func TestClusterWithARealServer(t *testing.T) {
 // for it to detect a failure itself. It must mark a peer as failed when the
 // real servers report the failure.
 func TestRealServersReportAFailure(t *testing.T) {
+	suite.Long(t)
 	a, b, c := startReal(t, "0", "99"), startReal(t, "100", "199"), startReal(t, "200", "299")
 	n := startNode(t, time.Minute.Milliseconds())
 	for _, other := range []real{b, c} {

@@ -45,6 +45,7 @@ func TestSameServer(t *testing.T) {
 // slots unserved. An earlier copy wrote keys of those slots to the target,
 // where they must stay.
 func TestDeadShard(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	cluster, target := redistest.Launch(t, 3, "--cluster-require-full-coverage", "no"), start(t)
 	fill := func(value string) {
@@ -99,6 +100,7 @@ func TestDeadShard(t *testing.T) {
 
 // TestShardDies kills a node of the source during a copy.
 func TestShardDies(t *testing.T) {
+	suite.Long(t)
 	suite.Race(t)
 	t.Parallel()
 	cluster, target := redistest.Launch(t, 3), start(t)
@@ -130,6 +132,7 @@ func TestShardDies(t *testing.T) {
 // TestDeadPrimary copies from a cluster with a dead primary. The primary's
 // replica is not allowed to replace it. The copy must read from the replica.
 func TestDeadPrimary(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	cluster := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1,
 		Args: []string{"--cluster-require-full-coverage", "no", "--cluster-replica-no-failover", "yes", "--repl-diskless-sync-delay", "0"}})

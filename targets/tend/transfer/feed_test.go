@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
@@ -88,6 +89,7 @@ func same(t *testing.T, a, b *peer.Conn) {
 
 // TestLoadFiles loads the files of real servers in all formats.
 func TestLoadFiles(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	for name, args := range map[string][]string{
 		"commands": {"--aof-use-rdb-preamble", "no"}, "dump": {"--aof-timestamp-enabled", "yes"},
@@ -108,6 +110,7 @@ func TestLoadFiles(t *testing.T) {
 // TestLoadOldFile loads a file as servers before Redis 7.0 write it: a dump
 // followed by commands. The last transaction is incomplete.
 func TestLoadOldFile(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	written := write(t, dir, false)

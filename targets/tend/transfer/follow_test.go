@@ -146,6 +146,7 @@ func awaitLastChange(t *testing.T, source, target *server) {
 // TestFollow changes keys of all types during and after the copy. It also
 // interrupts the connection.
 func TestFollow(t *testing.T) {
+	suite.Long(t)
 	suite.Race(t)
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t)
@@ -197,6 +198,7 @@ func (s *server) infoField(name string) string {
 // TestSwitch writes to the source until the copy pauses its writes for the
 // switch. All acknowledged writes must be on the target.
 func TestSwitch(t *testing.T) {
+	suite.Long(t)
 	suite.Race(t)
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t)
@@ -233,6 +235,7 @@ func TestSwitch(t *testing.T) {
 // TestFollowFlushedSlot empties a slot of the source. The replication stream
 // then contains only one command.
 func TestFollowFlushedSlot(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	addr := peer.StartValkey(t, nil, append(quickReplicas, "--cluster-enabled", "yes")...)
 	source, target := &server{peer.Dial(t, addr), addr, t}, start(t)
@@ -270,6 +273,7 @@ func TestFollowWithoutPSYNC(t *testing.T) {
 // TestFollowFailover promotes a replica that lacks a write. That write is
 // already on the target, and must disappear there too.
 func TestFollowFailover(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	first, second, target := start(t, quickReplicas...), start(t, quickReplicas...), start(t)
 	first.Text("MSET", "a", "1", "b", "1")
@@ -297,6 +301,7 @@ func TestFollowFailover(t *testing.T) {
 // TestSwitchTakesTooLong stalls the target while writes to the source are
 // paused. The source must accept writes again, and the copy must continue.
 func TestSwitchTakesTooLong(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t)
 	source.Text("SET", "a", "1")
@@ -336,6 +341,7 @@ func TestSwitchTakesTooLong(t *testing.T) {
 // TestFollowMovingSlots copies from a cluster whose slots move, while clients
 // write to it.
 func TestFollowMovingSlots(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	cluster, target := redistest.Launch(t, 3, quickReplicas...), start(t)
 	addr := cluster.Access().Addrs[0]

@@ -19,6 +19,7 @@ import (
 // end, the source no longer changes. After one more copy, source and target
 // must be equal.
 func TestResume(t *testing.T) {
+	suite.Long(t)
 	suite.Race(t)
 	t.Parallel()
 	source, target := start(t), start(t)

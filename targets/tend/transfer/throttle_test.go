@@ -3,11 +3,14 @@ package transfer
 import (
 	"slices"
 	"testing"
+
+	"slotbench/internal/base/suite"
 )
 
 // TestOtherClientsAreCounted checks that the commands of other clients are
 // counted, but not the copy's own.
 func TestOtherClientsAreCounted(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	source := start(t)
 	source.fill(4)

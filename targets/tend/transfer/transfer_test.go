@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
@@ -146,6 +147,7 @@ func mustCopy(t *testing.T, from Source, to *nodes.Nodes, o Options) *Summary {
 // TestProducts copies between every pair of available servers: redis-server,
 // and the server in VALKEY_SERVER if that variable is set.
 func TestProducts(t *testing.T) {
+	suite.Long(t)
 	binaries := []string{peer.Binary(t)}
 	if other := os.Getenv("VALKEY_SERVER"); other != "" {
 		binaries = append(binaries, other)
@@ -172,6 +174,7 @@ func TestProducts(t *testing.T) {
 // TestClusters copies from a server to a cluster, and from the cluster to
 // another server.
 func TestClusters(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	source, target := start(t), start(t)
 	source.fill(2)
@@ -188,6 +191,7 @@ func TestClusters(t *testing.T) {
 }
 
 func TestFile(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	source, target := start(t, "--dir", dir), start(t)

@@ -4,12 +4,14 @@ import (
 	"slices"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/resp"
 )
 
 // TestVerify changes keys on both sides after the copy. The next run must
 // report them.
 func TestVerify(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	source, target := start(t), start(t)
 	source.fill(5)
