@@ -9,6 +9,8 @@ type Counters struct {
 	Expired  *int64 `json:"expired"`
 	// Findings has an entry for each figure that could be compared.
 	Findings []Finding `json:"findings"`
+	// NotCompared says why nothing could be compared; the other fields are then empty.
+	NotCompared string `json:"not_compared,omitempty"`
 }
 
 // Finding is the result of holding one figure against the servers' counters.

@@ -62,6 +62,7 @@ type csvRow struct {
 // cells are empty.
 func rowOf[T any](v *T) (row csvRow) {
 	row.object(reflect.ValueOf(v).Elem(), reflect.TypeFor[T](), "")
+	row.moveToEnd(addedColumns[reflect.TypeFor[T]()])
 	return row
 }
 

@@ -1,0 +1,35 @@
+package report
+
+import (
+	"reflect"
+	"slices"
+
+	"slotbench/results"
+)
+
+// addedColumns lists, for each type of row, the columns that came after its
+// first release. They follow the others in this order, wherever their fields
+// stand, because scripts read columns by position. Only append to these lists.
+var addedColumns = map[reflect.Type][]string{
+	reflect.TypeFor[results.Record](): {
+		"environment.no_wakers",
+		"preload.low_per_sec", "preload.high_per_sec", "probe.low_per_sec", "probe.high_per_sec",
+		"totals.undecided",
+		"events.0.outage.unfinished",
+		"counters.commands", "counters.hits", "counters.misses", "counters.expired",
+		"turns.forks", "turns.lengthened", "turns.too_short",
+		"counters.not_compared",
+	},
+	reflect.TypeFor[results.Event](): {"outage.unfinished"},
+	reflect.TypeFor[results.Node]():  {"growth.keys", "growth.bytes"},
+}
+
+// moveToEnd moves the named columns behind all others, in the given order.
+func (r *csvRow) moveToEnd(names []string) {
+	for _, name := range names {
+		i := slices.Index(r.names, name)
+		cell := r.cells[i]
+		r.names = append(slices.Delete(r.names, i, i+1), name)
+		r.cells = append(slices.Delete(r.cells, i, i+1), cell)
+	}
+}

@@ -1,0 +1,49 @@
+package report
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// csvTables holds the functions that write the header of each table whose
+// columns come from the fields of a struct.
+var csvTables = map[string]func(io.Writer) error{
+	"runs":       func(w io.Writer) error { return CSV(w) },
+	"events":     func(w io.Writer) error { return EventsCSV(w) },
+	"nodes":      func(w io.Writer) error { return NodesCSV(w) },
+	"operations": func(w io.Writer) error { return OperationsCSV(w) },
+	"metrics":    func(w io.Writer) error { return MetricsCSV(w) },
+	"intervals":  func(w io.Writer) error { return IntervalsCSV(w) },
+	"migrations": func(w io.Writer) error { return MigrationsCSV(w, nil) },
+	"gossip":     func(w io.Writer) error { return GossipCSV(w, nil) },
+	"tasks":      func(w io.Writer) error { return OperatorTasksCSV(w, nil) },
+}
+
+// TestCSVColumnsKeepTheirPositions holds each header against the columns in
+// testdata/columns. These files are only appended to, and only by hand.
+func TestCSVColumnsKeepTheirPositions(t *testing.T) {
+	for name, write := range csvTables {
+		path := filepath.Join("testdata", "columns", name+".txt")
+		pinned, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var header bytes.Buffer
+		if err := write(&header); err != nil {
+			t.Fatal(err)
+		}
+		got, want := strings.Split(strings.TrimSpace(header.String()), ","), strings.Fields(string(pinned))
+		same := 0
+		for same < min(len(got), len(want)) && got[same] == want[same] {
+			same++
+		}
+		if same < max(len(got), len(want)) {
+			t.Errorf("%s: column %d is %q, want %q; append a new column to addedColumns and to %s",
+				name, same+1, got[same:min(same+1, len(got))], want[same:min(same+1, len(want))], path)
+		}
+	}
+}
