@@ -55,7 +55,7 @@ type Record struct {
 	// Accounts compares the servers' counts by slot with the load
 	// generator's. It is null if nothing could be compared.
 	Accounts *Accounts `json:"accounts"`
-	// Counters is absent if the servers' counters in INFO are unknown.
+	// Counters is absent if nothing was measured, and in older records.
 	Counters *Counters `json:"counters,omitempty"`
 
 	Phases []MeasuredPhase `json:"phases"` // empty: the measurement is one steady phase

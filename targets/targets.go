@@ -156,6 +156,7 @@ type Switch struct {
 type NodeStats struct {
 	Addr        string
 	PID         int           // 0 if the process is not on this machine
+	RunID       string        // differs between server processes; "" if the node reports none
 	Replica     bool          // the node is currently a replica, so that its keys are copies
 	Keys        int64         // DBSIZE
 	Commands    int64         // commands processed since the node started

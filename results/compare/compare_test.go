@@ -265,6 +265,16 @@ func TestErrorsMakeNoClaim(t *testing.T) {
 	}
 }
 
+func TestUncountedRequestsMakeNoClaim(t *testing.T) {
+	b := side("B", 10, 0.5)
+	b.Runs[3].Record.Counters = &results.Counters{Findings: []results.Finding{
+		{Figure: results.FigureRequests, Outcome: results.Disagrees, Text: "too few were counted"},
+	}}
+	if pair := comparison(t, side("A", 10, 1), b).Against[0]; pair.Primary().Outcome != NoClaim {
+		t.Errorf("%+v, claim %q; want the outcome NoClaim", pair.Primary(), pair.Claim)
+	}
+}
+
 // TestMedianOfPairs checks medianOf against the median of an explicit list of
 // all resampled pairs.
 func TestMedianOfPairs(t *testing.T) {

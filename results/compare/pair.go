@@ -31,6 +31,11 @@ func (s *Summary) noClaim() string {
 	if why := s.tooShort(); why != "" {
 		return why + "; leave out --turns"
 	}
+	for _, run := range s.runs {
+		if why := run.Record.Counters.Dispute(results.FigureRequests); why != "" {
+			return fmt.Sprintf("in a run of %s, %s", s.Name, why)
+		}
+	}
 	return ""
 }
 

@@ -88,6 +88,7 @@ func fromInfo(info Info) targets.NodeStats {
 	return targets.NodeStats{
 		ChildrenCPU: children,
 
+		RunID:     info["run_id"],
 		Replica:   info["role"] == "slave",
 		Keys:      info.Keys(),
 		Commands:  info.Int("total_commands_processed"),

@@ -70,11 +70,12 @@ type (
 	switcher interface{ Switches() []targets.Switch }
 )
 
-// standby returns the statistics of replicas that may become primaries during
-// the run. It skips servers that do not answer.
+// standby returns the statistics of the replicas, which may answer reads or
+// become primaries during the run. It skips servers that do not answer.
 func (e *engine) standby(ctx context.Context) []targets.NodeStats {
 	cluster, ok := e.Cluster.(standbys)
-	if !ok || !e.about.Can.Failover {
+	replicated := slices.ContainsFunc(e.before, func(n targets.NodeStats) bool { return n.Copies > 0 })
+	if !ok || !e.about.Can.Failover && !replicated {
 		return nil
 	}
 	stats, _ := cluster.Standby(ctx)

@@ -2,9 +2,10 @@
 // counters. Its functions are pure.
 //
 // Other clients can only add to a counter. So servers that counted less than the
-// run did contradict it. Servers that counted more contradict it only if they
-// ran no commands but the run's. A counter that a server lacks, or that started
-// again, is unknown and proves nothing.
+// run did contradict it, unless they are not all that answered. Servers that
+// counted more contradict it only if they ran no commands but the run's. A
+// counter that a server lacks, or that started again, is unknown and proves
+// nothing.
 package counters
 
 import (
@@ -40,18 +41,15 @@ type Claim struct {
 }
 
 // Compare holds a claim against the statistics of the same servers before and
-// after the measurement. It returns nil if the servers' counts are unknown.
+// after the measurement. If the servers' counts are unknown, the result says why.
 func Compare(c Claim, before, after []targets.NodeStats) *results.Counters {
-	if !continuous(before, after) {
-		return nil
+	if why := discontinuity(before, after); why != "" {
+		return NotCompared(why)
 	}
 	growth := func(count func(targets.NodeStats) int64) *int64 { return grown(before, after, count) }
 	out := &results.Counters{
 		Commands: growth(func(n targets.NodeStats) int64 { return n.Commands }),
 		Expired:  growth(func(n targets.NodeStats) int64 { return n.Expired }),
-	}
-	if out.Commands == nil {
-		return nil
 	}
 	if sum(after, func(n targets.NodeStats) int64 { return n.Hits + n.Misses }) > 0 { // some products always report 0
 		out.Hits = growth(func(n targets.NodeStats) int64 { return n.Hits })
@@ -75,19 +73,34 @@ func Compare(c Claim, before, after []targets.NodeStats) *results.Counters {
 	return out
 }
 
-// continuous reports whether both readings are of the same servers in the same
-// roles, and none has restarted or reset its statistics in between.
-func continuous(before, after []targets.NodeStats) bool {
+// NotCompared returns the result for a run whose figures the servers cannot
+// witness.
+func NotCompared(why string) *results.Counters {
+	return &results.Counters{Findings: []results.Finding{}, NotCompared: why}
+}
+
+// discontinuity returns why the difference of two readings is not what the
+// servers did in between, or "" if it is.
+func discontinuity(before, after []targets.NodeStats) string {
+	const changed = "servers joined, left or changed roles"
 	if len(before) == 0 || len(before) != len(after) {
-		return false
+		return changed
 	}
 	for i, b := range before {
-		a := after[i]
-		if a.Addr != b.Addr || a.PID != b.PID || a.Replica != b.Replica || a.Commands <= 0 || a.Accepted < b.Accepted {
-			return false
+		switch a := after[i]; {
+		case a.Addr != b.Addr || a.Replica != b.Replica:
+			return changed
+		case a.PID != b.PID || a.RunID != b.RunID:
+			return fmt.Sprintf("another process answered INFO at %s afterwards", a.Addr)
+		case b.Commands < 0 || a.Commands <= 0:
+			return fmt.Sprintf("%s reports no count of its commands", a.Addr)
+		case a.Commands < b.Commands || a.Accepted < b.Accepted || a.Hits >= 0 && a.Hits < b.Hits:
+			return fmt.Sprintf("the statistics of %s were reset", a.Addr)
+		case a.Commands == b.Commands: // a live count includes the first INFO
+			return fmt.Sprintf("INFO of %s did not change, as if it were cached", a.Addr)
 		}
 	}
-	return true
+	return ""
 }
 
 // grown returns the growth of a counter on all servers, or nil if it is unknown

@@ -12,7 +12,7 @@ func TestCompare(t *testing.T) {
 	type stats = targets.NodeStats
 	for name, c := range map[string]struct {
 		change func(*Claim, *stats)
-		want   string // the findings that do not agree
+		want   string // the findings that do not agree, or why there are none
 	}{
 		"ordinary":         {func(*Claim, *stats) {}, ""},
 		"a proxy answers":  {func(_ *Claim, s *stats) { s.Commands, s.Hits = 600, 200 }, "requests disagrees, hits disagrees"},
@@ -23,24 +23,26 @@ func TestCompare(t *testing.T) {
 		"scripts":          {func(c *Claim, s *stats) { c.Open, s.Commands, s.Misses = true, 1700, 900 }, "hits others"},
 		"hits unknown":     {func(_ *Claim, s *stats) { s.Hits, s.Misses = -1, -1 }, ""},
 		"hits always zero": {func(_ *Claim, s *stats) { s.Hits, s.Misses = 0, 0 }, ""},
-		"reset":            {func(_ *Claim, s *stats) { s.Commands, s.Accepted = 500, 0 }, "unknown"},
+		"reset":            {func(_ *Claim, s *stats) { s.Commands, s.Accepted = 500, 0 }, "the statistics of a:1 were reset"},
+		"cached INFO":      {func(_ *Claim, s *stats) { s.Commands = 100 }, "INFO of a:1 did not change, as if it were cached"},
+		"another backend":  {func(_ *Claim, s *stats) { s.Commands, s.RunID = 600, "b" }, "another process answered INFO at a:1 afterwards"},
+		"demoted":          {func(_ *Claim, s *stats) { s.Commands, s.Replica = 600, true }, "servers joined, left or changed roles"},
+		"no commands":      {func(_ *Claim, s *stats) { s.Commands = -1 }, "a:1 reports no count of its commands"},
 		"flushed":          {func(_ *Claim, s *stats) { s.Keys = 0 }, "keys disagrees"},
 		"evicted":          {func(_ *Claim, s *stats) { s.Keys, s.Evicted = 0, 500 }, ""},
 		"expired":          {func(_ *Claim, s *stats) { s.Keys, s.Expired = 0, 500 }, "expirations disagrees"},
 	} {
 		claim := Claim{Succeeded: 1000, Commands: 1050, Hits: 700, Misses: 300}
-		after := stats{Commands: 1110, Hits: 700, Misses: 300, Keys: 500, Accepted: 9}
+		after := stats{Addr: "a:1", Commands: 1110, Hits: 700, Misses: 300, Keys: 500, Accepted: 9}
 		c.change(&claim, &after)
-		got := []string{"unknown"}
-		if out := Compare(claim, []stats{{Commands: 100, Keys: 500, Accepted: 5}}, []stats{after}); out != nil {
-			got = nil
-			for _, f := range out.Findings {
-				if f.Outcome != results.Agrees {
-					got = append(got, f.Figure+" "+f.Outcome)
-				}
+		out := Compare(claim, []stats{{Addr: "a:1", Commands: 100, Keys: 500, Accepted: 5}}, []stats{after})
+		var got []string
+		for _, f := range out.Findings {
+			if f.Outcome != results.Agrees {
+				got = append(got, f.Figure+" "+f.Outcome)
 			}
 		}
-		if text := strings.Join(got, ", "); text != c.want {
+		if text := out.NotCompared + strings.Join(got, ", "); text != c.want {
 			t.Errorf("%s: %q, want %q", name, text, c.want)
 		}
 	}

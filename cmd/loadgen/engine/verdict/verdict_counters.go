@@ -2,16 +2,13 @@ package verdict
 
 import "slotbench/results"
 
-// judgeCounters reports the figures that the servers' own counters contradict.
-// Requests that no server counted put every figure in doubt. The record holds no
-// disputed hit ratio, so its other figures stand.
+// judgeCounters reports keys that vanished according to the servers' counters.
+// Other disputes leave the status alone. Too few commands are no proof of an
+// error, since INFO behind a proxy may be that of one server: noClaim withholds
+// the throughput then. And the record holds no disputed hit ratio.
 func judgeCounters(rec *results.Record) []reason {
-	var reasons []reason
-	if text := rec.Counters.Dispute(results.FigureRequests); text != "" {
-		reasons = append(reasons, reason{results.Errors, text + ": something else answered, or INFO is not that of all servers"})
-	}
 	if text := rec.Counters.Dispute(results.FigureKeys); text != "" {
-		reasons = append(reasons, reason{results.Unsteady, text})
+		return []reason{{results.Unsteady, text}}
 	}
-	return reasons
+	return nil
 }
