@@ -35,6 +35,11 @@ func (o *targetOptions) askUse(ctx context.Context) (found inUse, err error) {
 		return found, err
 	}
 	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
+	return useOf(ctx, cluster)
+}
+
+// useOf returns what other users have on a cluster.
+func useOf(ctx context.Context, cluster targets.Cluster) (found inUse, err error) {
 	stats, err := cluster.Stats(ctx)
 	if err != nil {
 		return found, err
@@ -66,12 +71,12 @@ func (o *targetOptions) askUse(ctx context.Context) (found inUse, err error) {
 	return found, err
 }
 
-// useSample is the time for which askUse counts the commands of a target that
+// useSample is the time for which useOf counts the commands of a target that
 // seems busy.
 const useSample = 400 * time.Millisecond
 
 // othersPerSec returns the rate of commands on the primaries between two
-// readings of their statistics, without those that askUse sent.
+// readings of their statistics, without those that useOf sent.
 func othersPerSec(before, after []targets.NodeStats, elapsed time.Duration) int64 {
 	const own = 2 // INFO twice
 	commands := int64(0)

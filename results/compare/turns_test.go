@@ -160,6 +160,17 @@ func TestTurnWarnings(t *testing.T) {
 	}
 }
 
+func TestWarningAboutForks(t *testing.T) {
+	side := func(name string, forks int64) Summary {
+		rec := &results.Record{Turns: &results.Turns{Forks: forks}, Target: results.Target{Launched: true}}
+		return Summary{Name: name, runs: []Run{{Record: rec}, {Record: rec}}}
+	}
+	c := &Comparison{Sides: []Summary{side("quiet", 0), side("saving", 3)}}
+	if warnings := c.turnWarnings(); len(warnings) != 1 || !strings.HasPrefix(warnings[0], "saving forked 6 times") {
+		t.Errorf("warnings = %q, want one about the forks of both runs of saving", warnings)
+	}
+}
+
 // timedRun returns a run whose requests have the given latencies. All requests
 // count as undisturbed.
 func timedRun(t *testing.T, nanos []int64) *results.Record {

@@ -61,7 +61,7 @@ func TestUnevenness(t *testing.T) {
 		"far more uneven than chance":                 {Nodes: 3, MaxOverMean: 1.121, BandLow: 1, BandHigh: 1.011},
 		"more uneven than chance":                     {Nodes: 3, MaxOverMean: 1.02, BandLow: 1, BandHigh: 1.011},
 		"uneven, but no more than expected by chance": {Nodes: 3, MaxOverMean: 3, BandLow: 3, BandHigh: 3},
-		"as even":                               {Nodes: 3, MaxOverMean: 1.011, BandLow: 1, BandHigh: 1.011},
+		"as even": {Nodes: 3, MaxOverMean: 1.011, BandLow: 1, BandHigh: 1.011},
 	} {
 		if got := unevenness(skew); !strings.HasPrefix(got, want) {
 			t.Errorf("%+v: %q, want %q", skew, got, want)
@@ -87,5 +87,45 @@ func TestLatencyOfALateLoadGenerator(t *testing.T) {
 	rec.Pacing.Error.P99 = rec.Totals.Response.P99 / 2
 	if got := latencySentence(rec); !strings.HasPrefix(got, "partly the load generator's own") {
 		t.Errorf("latencySentence = %q, want it to blame the load generator", got)
+	}
+}
+
+// TestSummaryHasEveryEvent checks a run with two outages, two migrations and
+// other events. The table describes the worse outage, and each other event has a
+// line.
+func TestSummaryHasEveryEvent(t *testing.T) {
+	rec := outage()
+	rec.Migrations = []results.Migration{{AtSeconds: 7, Seconds: 0.4, Slots: 100}, {AtSeconds: 8, Seconds: 0.2, Slots: 30, Lost: 2}}
+	rec.Events = append(rec.Events,
+		results.Event{Name: "failover", Kind: "failover", Target: "b:2", AtSeconds: 1, Unavailable: new(0.25), Outage: &results.Outage{Requests: 7}},
+		results.Event{Name: "migration", Kind: "migrate", AtSeconds: 7},
+		results.Event{Name: "migration", Kind: "migrate", AtSeconds: 8},
+		results.Event{Name: "snapshot", Kind: "save", AtSeconds: 8, Seconds: 1.5, During: &results.Window{P99US: new(900.0), Errors: 3}},
+		results.Event{Name: "command", Kind: "command", AtSeconds: 9, Error: "ERR no"},
+		results.Event{Name: "node added", Kind: "add-node", Outcome: results.EventNotReached},
+	)
+	text := strings.Join(strings.Fields(summary(t, rec, Options{})), " ")
+	for _, want := range []string{
+		"Losing 127.0.0.1:7001 cost 3.84 s",
+		"failover b:2 at 1.00 s: slots unavailable for 250 ms, 7 requests failed",
+		"migration at 7.00 s: took 400 ms; 100 slots moved under load, no key lost",
+		"migration at 8.00 s: took 200 ms; HARM: 30 slots moved under load",
+		"snapshot at 8.00 s: took 1.50 s; p99 900 µs meanwhile; 3 requests failed",
+		"command at 9.00 s FAILED: ERR no",
+		"node added: not reached",
+		"one of 2 migrations",
+	} {
+		if strings.Count(text, want) != 1 {
+			t.Errorf("want %q once in:\n%s", want, text)
+		}
+	}
+}
+
+func TestSummaryHasTheMigrationBesideAnOutage(t *testing.T) {
+	rec := outage()
+	rec.Migrations = full().Migrations
+	rec.Events = append(rec.Events, results.Event{Name: "migration", Kind: "migrate", AtSeconds: rec.Migrations[0].AtSeconds})
+	if text := summary(t, rec, Options{}); strings.Count(text, "100 slots moved") != 1 {
+		t.Errorf("want the migration once in:\n%s", text)
 	}
 }

@@ -15,7 +15,8 @@ const (
 
 // holdup watches the end of a load.
 type holdup struct {
-	threads []string // the files in which the kernel counts the waits of the servers' threads
+	threads []string               // the files in which the kernel counts the waits of the servers' threads
+	steal   func() []time.Duration // returns what the host has taken from each CPU
 
 	mu     sync.Mutex
 	timer  *time.Timer
@@ -32,7 +33,12 @@ type holdup struct {
 // longest time that a thread of the servers waited for a CPU, and the longest
 // time for which the host took a CPU or this process did not run.
 func WatchHoldup(servers []int, length time.Duration) (end func() time.Duration) {
-	h := &holdup{threads: threadFiles(servers)}
+	return watchHoldup(threadFiles(servers), stealByCPU, length)
+}
+
+// watchHoldup is WatchHoldup for the given sources of the kernel's counters.
+func watchHoldup(threads []string, steal func() []time.Duration, length time.Duration) (end func() time.Duration) {
+	h := &holdup{threads: threads, steal: steal}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	late := time.Now().Add(length + holdupGrace)
@@ -67,7 +73,7 @@ func (h *holdup) tick() {
 	h.frozen = max(h.frozen, time.Since(h.due)-timerSlack)
 	next := time.Now().Add(holdupTick)
 	if h.stolen == nil {
-		h.stolen = stealByCPU()
+		h.stolen = h.steal()
 	}
 	h.at(next, h.tick)
 }
@@ -79,7 +85,7 @@ func (h *holdup) end() time.Duration {
 	h.timer.Stop()
 	taken := max(h.frozen, time.Since(h.due)-timerSlack)
 	if h.stolen != nil {
-		taken = max(taken, largestGrowth(h.stolen, stealByCPU()))
+		taken = max(taken, largestGrowth(h.stolen, h.steal()))
 	}
 	return taken + largestGrowth(h.waited, runDelays(h.threads))
 }

@@ -1,0 +1,51 @@
+package nodes
+
+import (
+	"bufio"
+	"os"
+	"os/exec"
+	"testing"
+	"time"
+)
+
+// TestChildrenCPU has a shell start a child that works, and then waits for its
+// input to end. The child's time must count once, before and after it ends.
+func TestChildrenCPU(t *testing.T) {
+	if _, err := os.Stat("/proc/thread-self/children"); err != nil {
+		t.Skip("this system does not list the children of a process")
+	}
+	const (
+		least = 30 * time.Millisecond
+		work  = `while read -r _ _ _ _ _ _ _ _ _ _ _ _ _ user system _ </proc/self/stat; [ $((user + system)) -lt 5 ]; do :; done`
+	)
+	shell := exec.CommandContext(t.Context(), "sh", "-c", "("+work+"; echo worked; read -r _); echo ended; read -r _")
+	input, _ := shell.StdinPipe()
+	output, _ := shell.StdoutPipe()
+	if err := shell.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer func() {
+		_ = input.Close()
+		_ = shell.Wait()
+	}()
+	lines := bufio.NewScanner(output)
+	lines.Scan()
+	running := childrenCPU(shell.Process.Pid, 0)
+	if _, err := input.Write([]byte("\n")); err != nil {
+		t.Fatal(err)
+	}
+	lines.Scan()
+	if ended := childrenCPU(shell.Process.Pid, 0); running < least || ended < running || ended >= 2*running {
+		t.Errorf("%s while the child runs and %s after its end; want about 50 ms both times", running, ended)
+	}
+}
+
+func TestChildrenCPUWithoutAProcess(t *testing.T) {
+	if got := childrenCPU(-1, time.Second); got != time.Second {
+		t.Errorf("%s, want the server's own figure", got)
+	}
+	stats := fromInfo(ParseInfo("used_cpu_user:1\r\nused_cpu_sys:2\r\nused_cpu_user_children:4\r\nused_cpu_sys_children:8\r\n"))
+	if stats.CPU != 15*time.Second || stats.ChildrenCPU != 12*time.Second {
+		t.Errorf("%s, of which %s in children; want 15s and 12s", stats.CPU, stats.ChildrenCPU)
+	}
+}
