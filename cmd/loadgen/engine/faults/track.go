@@ -205,11 +205,17 @@ func (f *failures) add(r *request.Request, kind string, sent, good int64) {
 		kind = "other"
 	}
 	f.Kinds[kind]++
+	// A slow request may have been under way long before its slot failed. As long
+	// as others succeeded, only a timeout shows that it waited in vain.
+	begun := sent
+	if r.Status != request.TimedOut {
+		begun = max(sent, min(good, r.Done))
+	}
 	one, known := f.slots[r.Slot]
 	if !known || good > one.last && sent-one.last > int64(Quiet) { // the slot may have been served meanwhile
-		one = stretch{sent, sent}
+		one = stretch{begun, sent}
 	}
-	one = stretch{min(one.first, sent), max(one.last, sent)}
+	one = stretch{min(one.first, begun), max(one.last, sent)}
 	f.slots[r.Slot] = one
 	f.SlotNanos = max(f.SlotNanos, one.last-one.first)
 }
