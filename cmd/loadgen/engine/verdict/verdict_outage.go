@@ -47,7 +47,8 @@ func judgeLeftChanged(rec *results.Record) []reason {
 }
 
 // judgeSwing reports a median response time that swung widely during a steady
-// load. The trend tests do not find such a change if it is temporary.
+// load. The trend tests do not find such a change if it is temporary. Stalls
+// that keep coming are the steady state of a target, so they only get a note.
 func judgeSwing(rec *results.Record) []reason {
 	if len(judgeOffered(rec))+len(judgePhases(rec)) > 0 && len(rec.Events) == 0 {
 		return nil // the queue grew, which another rule reports
@@ -55,11 +56,13 @@ func judgeSwing(rec *results.Record) []reason {
 	var reasons []reason
 	for _, s := range steadyStretches(rec) {
 		low, high := math.Inf(1), results.Interval{}
+		var inner []results.Interval
 		for i, interval := range rec.Intervals {
 			edge := i == 0 || i == len(rec.Intervals)-1
 			if edge || interval.P50US <= 0 || interval.AtSeconds < s.start || interval.AtSeconds+interval.Seconds > s.end {
 				continue
 			}
+			inner = append(inner, interval)
 			low = min(low, interval.P50US)
 			if interval.P50US > high.P50US {
 				high = interval
@@ -71,6 +74,9 @@ func judgeSwing(rec *results.Record) []reason {
 		found := reason{results.Unsteady, fmt.Sprintf("the response p50 swung between %s and %s, peaking at %.3g s", human.Micros(low), human.Micros(high.P50US), high.AtSeconds)}
 		if nearEvent(high, rec.Events) {
 			found.status, found.text = results.Valid, found.text+", in an event"
+		} else if stalls := findStalls(inner, low); regular(stalls, inner) {
+			found.status = results.Valid
+			found.text += fmt.Sprintf(": %d stalls are spread over the load, and the figures include them", len(stalls))
 		}
 		if !slices.ContainsFunc(rec.Events, func(e results.Event) bool { // if there was an outage, another rule has already reported it
 			return e.Outage != nil && nearEvent(high, []results.Event{e})

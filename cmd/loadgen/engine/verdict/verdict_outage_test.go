@@ -19,7 +19,19 @@ func TestJudgeOutages(t *testing.T) {
 			}
 		}
 	}
+	stalls := func(at ...int) func(*results.Record) {
+		return func(r *results.Record) {
+			p50(r, 0, 0, 0)
+			for _, i := range at {
+				r.Intervals[i].P50US = 90_000
+			}
+		}
+	}
 	for name, test := range map[string]judgeCase{
+		"regular stalls":              {goodRecord, stalls(4, 12, 20, 28, 36), results.Valid, "5 stalls are spread over the load"},
+		"stalls that end":             {goodRecord, stalls(4, 8, 12, 16, 20), results.Unsteady, "swung"},
+		"too few stalls":              {goodRecord, stalls(4, 20, 36), results.Unsteady, "swung"},
+		"a long stall among the rest": {goodRecord, stalls(4, 12, 19, 20, 21, 28, 36), results.Unsteady, "swung"},
 		"an unplanned outage without errors": {goodRecord, func(r *results.Record) {
 			r.Events = []results.Event{{Kind: "outage", Name: "node away", Target: "a:1", AtSeconds: 4, Seconds: 2, Outage: &results.Outage{}}}
 		}, results.Valid, "no event asked for"},
