@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
+	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/workloads"
 )
@@ -28,14 +29,29 @@ func TestOpenLoopsOfAllPairs(t *testing.T) {
 	measureSimulated(t, byOpen, len(allPairs()))
 }
 
-func TestClosedLoopsOfTenPairs(t *testing.T) {
+func TestClosedLoopsOfAllPairs(t *testing.T) {
 	suite.Long(t)
-	measureSimulated(t, byClosed, 10)
+	measureSimulated(t, byClosed, len(allPairs()))
 }
 
 func TestCapacityOfAllPairs(t *testing.T) {
 	suite.Long(t)
 	measureSimulated(t, byCapacity, len(allPairs()))
+}
+
+// A loose objective leaves room for a queue that grows for a whole short trial.
+func TestCapacityIsNotAboveARateLimit(t *testing.T) {
+	suite.Long(t)
+	const limit = 300
+	s := &situation{
+		instrument: byCapacity, seed: 1, objective: time.Second,
+		planted: behaviour{delay: distance, limit: limit}, load: load{clients: 30, poisson: true},
+	}
+	synctest.Test(t, func(t *testing.T) {
+		if found := searchSimulated(t, s, 0).Idle.PerSec; found < 0.95*limit || found > 1.2*limit {
+			t.Errorf("short trials found %.0f/s for a server that answers %d/s", found, limit)
+		}
+	})
 }
 
 // measureSimulated measures the draws that a list names, and judges them as the
@@ -58,15 +74,18 @@ func measureSimulated(t *testing.T, only string, draws int) {
 }
 
 func readSimulated(t *testing.T, s *situation) reading {
-	plan := simulatedPlan(t, s)
-	if s.instrument != byCapacity {
-		rec, err := engine.Run(t.Context(), plan)
-		if err != nil {
-			t.Fatalf("%s: %v", s.name(), err)
-		}
-		return readRun(rec)
+	if s.instrument == byCapacity {
+		return readCapacity(searchSimulated(t, s, engine.HoldTrials*engine.DefaultTrial))
 	}
-	session, err := engine.Open(t.Context(), plan, true)
+	rec, err := engine.Run(t.Context(), simulatedPlan(t, s))
+	if err != nil {
+		t.Fatalf("%s: %v", s.name(), err)
+	}
+	return readRun(rec)
+}
+
+func searchSimulated(t *testing.T, s *situation, hold time.Duration) *results.Capacity {
+	session, err := engine.Open(t.Context(), simulatedPlan(t, s), true)
 	if err != nil {
 		t.Fatalf("%s: %v", s.name(), err)
 	}
@@ -74,12 +93,12 @@ func readSimulated(t *testing.T, s *situation) reading {
 	found, err := engine.Capacity(t.Context(), session, engine.CapacityPlan{
 		Objectives: []engine.Objective{{Metric: p99, Limit: s.objective}}, Resolution: engine.DefaultResolution,
 		Searches: engine.DefaultSearches, Trial: engine.DefaultTrial, Warmup: engine.DefaultTrialWarmup,
-		Hold: engine.HoldTrials * engine.DefaultTrial,
+		Hold: hold,
 	})
 	if err != nil {
 		t.Fatalf("%s: %v", s.name(), err)
 	}
-	return readCapacity(found)
+	return found
 }
 
 // simulatedPlan returns the plan that loadgen makes of the trial's arguments.
@@ -121,7 +140,7 @@ func simulatedPlan(t *testing.T, s *situation) engine.Plan {
 // simulatedTarget is an attached standalone server that tells nothing of itself.
 type simulatedTarget struct{ targets.Cluster }
 
-var simulatedNode = slot.Node{ID: "0", Host: "simulated", Port: 1}
+var simulatedNode = slot.Node{ID: "0", Host: "127.0.0.1", Port: 1} // never contacted; a name would be looked up
 
 func (simulatedTarget) Access() targets.Access { return targets.Access{} }
 

@@ -107,7 +107,7 @@ func (p *CapacityPlan) trial(ctx context.Context, s *Session, rate float64, duri
 	} else {
 		t, err = s.trial(ctx, rate, p.Warmup, p.Trial)
 	}
-	why := judgeTrial(p.Objectives, t.Totals, t.Pacing)
+	why := judgeTrial(p.Objectives, t.Totals, t.Pacing, t.Intervals)
 	return results.CapacityTrial{
 		During: during, RatePerSec: rate, Passed: why == "" && err == nil, Why: why,
 		Requests: t.Totals.Requests, Errors: t.Totals.Errors, OpsPerSec: t.Totals.OpsPerSec, Response: t.Totals.Response,
@@ -275,9 +275,9 @@ func ParseObjectives(text string) ([]Objective, error) {
 func (o Objective) String() string { return fmt.Sprintf("%s<%s", o.Metric, o.Limit) }
 
 // judgeTrial returns the reason why a trial fails, or "" if it meets the
-// objectives. A trial also fails because of errors, and because of requests
-// that were not sent or not answered in time.
-func judgeTrial(objectives []Objective, t results.Totals, p *results.Pacing) string {
+// objectives. A trial also fails because of errors, because of requests that
+// were not sent or not answered in time, and because of a queue that keeps growing.
+func judgeTrial(objectives []Objective, t results.Totals, p *results.Pacing, intervals []results.Interval) string {
 	switch {
 	case t.Requests == 0:
 		return "no request ended"
@@ -285,7 +285,7 @@ func judgeTrial(objectives []Objective, t results.Totals, p *results.Pacing) str
 		return fmt.Sprintf("%d of %d requests failed (%s)", t.Errors, t.Requests, verdict.ErrorKinds(t.ErrorKinds))
 	case p != nil && p.Sent < p.Offered:
 		return fmt.Sprintf("%d of %d due requests were sent", p.Sent, p.Offered)
-	case p != nil && t.OpsPerSec < verdict.KeptUpShare*float64(p.Offered)/max(t.Seconds, 1e-9):
+	case verdict.QueueGrows(intervals):
 		return "the target did not keep up"
 	}
 	for _, o := range objectives {

@@ -52,12 +52,11 @@ func TestJudgeTrial(t *testing.T) {
 		"slow":    {func(r *results.Totals, _ *results.Pacing) { r.Response.P99 = 2000 }, "p99 was 2ms"},
 		"errors":  {func(r *results.Totals, _ *results.Pacing) { r.Errors = 1 }, "1 of 1000 requests failed"},
 		"unsent":  {func(_ *results.Totals, p *results.Pacing) { p.Sent = 999 }, "999 of 1000"},
-		"behind":  {func(r *results.Totals, _ *results.Pacing) { r.OpsPerSec = 900 }, "did not keep up"},
 		"nothing": {func(r *results.Totals, _ *results.Pacing) { r.Requests = 0 }, "no request"},
 	} {
 		totals, p := good, pacing
 		test.change(&totals, &p)
-		if got := judgeTrial(objectives, totals, &p); (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
+		if got := judgeTrial(objectives, totals, &p, nil); (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
 			t.Errorf("%s: %q, want %q", name, got, test.want)
 		}
 	}
