@@ -31,9 +31,10 @@ const (
 	// during which the event runs. errorLead and errorTail extend the window of
 	// an event that makes requests fail. errorLead covers requests that were in
 	// flight when the event began. errorTail covers requests that still wait
-	// for a connection when the event is over.
+	// for a connection when the event is over. Later failures are a new outage,
+	// so the witness must begin a new disruption after the same time.
 	errorLead = 100 * time.Millisecond
-	errorTail = 500 * time.Millisecond
+	errorTail = faults.Quiet
 )
 
 // outcome holds the results of a step, which is one event of the run. Read it
@@ -50,6 +51,7 @@ type outcome struct {
 	openAt       int64 // start of the step on the load driver's clock
 	haveClock    bool
 	shutAt       int64 // when the clients had recovered from the step, on that clock; 0: they have not
+	notBefore    int64 // in an outage: failures before this time belong to an earlier step
 	window       int   // number of the step's window in the recorder, or results.NoWindow
 	survey       survey
 	split        *split // counts the writes that nodes acknowledged while a partition cut them off; nil without a partition

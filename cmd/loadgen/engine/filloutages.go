@@ -82,7 +82,7 @@ func (m *measurement) seconds(at int64) *float64 {
 func (m *measurement) span(s *step) (from, to int64) {
 	from, to = s.openAt-int64(errorLead), m.tally.End
 	if s.Kind == timeline.Outage {
-		from = s.openAt - int64(noticeLimit)
+		from = max(s.notBefore, s.openAt-int64(noticeLimit))
 	}
 	switch {
 	case s.shutAt != 0:

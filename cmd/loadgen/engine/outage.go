@@ -74,6 +74,7 @@ func (e *engine) nodeAway(node int, at time.Time, processEnded bool) {
 	if s := e.runner; s != nil {
 		outage.openAt, outage.haveClock = s.clock.at(at)
 		if outage.haveClock {
+			outage.notBefore = min(outage.openAt, s.shutAt.Load())
 			if raised := s.alarm.Swap(nil); raised != nil {
 				outage.window, outage.openAt = raised.window, min(outage.openAt, raised.sent)
 			} else {
@@ -252,7 +253,7 @@ func (s *eventRunner) watchClients(ctx context.Context) {
 		}
 		expected := s.expected.Load() // read before shutAt, which is set first
 		failing := s.witness.Failing(s.shutAt.Load(), unservedLeast)
-		if raised := s.alarm.Load(); raised != nil && len(failing) == 0 && time.Since(raised.raised) > faults.Quiet &&
+		if raised := s.alarm.Load(); raised != nil && len(failing) == 0 && time.Since(raised.raised) > faults.Patience &&
 			s.alarm.CompareAndSwap(raised, nil) {
 			s.recorder.DropWindow(raised.window) // requests succeed again, so there was no outage
 		}

@@ -115,7 +115,7 @@ func (s *eventRunner) follow(ctx context.Context, away *step) {
 		case servedSince.IsZero():
 			servedSince = time.Now()
 		}
-		isServed := !servedSince.IsZero() && time.Since(servedSince) >= faults.Quiet // wait a little longer, since some clients find the new primary late
+		isServed := !servedSince.IsZero() && time.Since(servedSince) >= faults.Patience // wait a little longer, since some clients find the new primary late
 		if away.Kind == timeline.Outage && (v.successor != "" || isBack) && isServed {
 			s.e.endOutage(away, servedSince)
 		}

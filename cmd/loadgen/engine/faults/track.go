@@ -118,7 +118,7 @@ func (t *track) fail(r *request.Request, kind string) {
 	switch {
 	case t.refused:
 		t.wanted = min(t.wanted, from)
-	case sent >= t.good || r.Done-t.good > int64(Quiet): // otherwise it is a late report of an outage that is over
+	case sent >= t.good || r.Done-t.good > int64(Patience): // otherwise it is a late report of an outage that is over
 		t.refused = true
 		t.wanted = from
 		t.since.Store(max(1, from))

@@ -28,7 +28,10 @@ import (
 const (
 	// Quiet is how long a part must go without failures for a disruption to
 	// be over.
-	Quiet = time.Second
+	Quiet = 500 * time.Millisecond
+	// Patience is how long a client may take to report a failure, or to follow
+	// other clients to a new primary.
+	Patience = time.Second
 	// shortestWait is the shortest gap between successful requests that
 	// counts as a disruption even if no request failed. Requests that were
 	// sent during the gap had to wait.
@@ -135,7 +138,7 @@ func leftOver(t *track, r *request.Request) bool {
 	case request.Unsent:
 		return !t.refused
 	case request.CutOff:
-		return !t.refused && r.Done-max(t.good, offeredAt(r)) <= int64(shortestWait) && r.Done-t.sentAt(r) <= int64(Quiet)
+		return !t.refused && r.Done-max(t.good, offeredAt(r)) <= int64(shortestWait) && r.Done-t.sentAt(r) <= int64(Patience)
 	}
 	return false
 }
