@@ -33,6 +33,10 @@ type AgentLoad struct {
 	Throttled     float64   `json:"throttled_seconds"` // seconds for which a CPU quota stopped its threads
 	BytesOut      int64     `json:"bytes_out"`
 	BytesIn       int64     `json:"bytes_in"`
+	// OthersShare is the share of its machine's CPU time that all other processes
+	// used. An agent cannot tell servers and other agents from strangers.
+	OthersShare   float64 `json:"others_share,omitempty"`
+	PressureShare float64 `json:"pressure_share,omitempty"` // share of the time in which some task of its machine waited for a CPU
 }
 
 // SentDigest identifies a set of requests. It does not depend on their order,
@@ -57,6 +61,8 @@ func (l *AgentLoad) Add(next AgentLoad) {
 	l.ResponseP99US, l.LagP99US = max(l.ResponseP99US, next.ResponseP99US), max(l.LagP99US, next.LagP99US)
 	l.CPUSeconds, l.Throttled = l.CPUSeconds+next.CPUSeconds, l.Throttled+next.Throttled
 	l.StealShare = max(l.StealShare, next.StealShare)
+	l.OthersShare = max(l.OthersShare, next.OthersShare)
+	l.PressureShare = max(l.PressureShare, next.PressureShare)
 	l.BytesOut, l.BytesIn = l.BytesOut+next.BytesOut, l.BytesIn+next.BytesIn
 }
 
@@ -64,12 +70,27 @@ func (l *AgentLoad) Add(next AgentLoad) {
 // host or a CPU quota. It returns "" if there was no significant disturbance.
 func (l *AgentLoad) Disturber() string {
 	switch {
+	case l.crowded():
+		return DisturbedByOthers
 	case l.CPUSeconds > 0 && l.Throttled > disturbingShare*l.CPUSeconds:
 		return DisturbedByQuota
 	case l.StealShare > disturbingShare:
 		return DisturbedByHost
 	}
 	return ""
+}
+
+// crowded reports whether other processes overloaded the agent's machine.
+func (l *AgentLoad) crowded() bool { return min(l.OthersShare, l.PressureShare) >= OverloadedShare }
+
+// MostlyDisturbed reports whether the agent's machine was so disturbed that the
+// figures do not describe the target. seconds is the length of the load.
+func (a *Agent) MostlyDisturbed(seconds float64) bool {
+	taken := a.Load.StealShare
+	if seconds > 0 {
+		taken += a.Load.Throttled / seconds / float64(max(1, a.CPUs))
+	}
+	return taken >= heavilyTakenShare || a.Load.crowded()
 }
 
 // AgentLoad returns the load that this agent sent in the phase with tally t.

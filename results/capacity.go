@@ -43,6 +43,9 @@ type CapacityFinding struct {
 	// rate for longer, and otherwise 0. PerSec and Low are then the highest rate
 	// that it held, High is the lowest that it did not, and Confidence is 0.
 	BriefPerSec float64 `json:"brief_per_sec,omitempty"`
+	// Disturbed is not "" if the deciding trials failed on a disturbed machine, so
+	// that the capacity may be higher. It says what disturbed one of them.
+	Disturbed string `json:"disturbed,omitempty"`
 }
 
 // CapacityTax compares each search during a migration with the search before
@@ -70,7 +73,8 @@ type CapacityTrial struct {
 	Errors       int64   `json:"errors"`
 	OpsPerSec    float64 `json:"ops_per_sec"`
 	Response     Latency `json:"response_us"`
-	ClientBehind bool    `json:"client_behind"` // the load generator itself was late
+	ClientBehind bool    `json:"client_behind"`       // the load generator itself was late
+	Disturbed    string  `json:"disturbed,omitempty"` // what took the machine's CPUs
 	MovedSlots   int     `json:"moved_slots"`
 	MovedKeys    int64   `json:"moved_keys"`
 }

@@ -184,6 +184,9 @@ type Environment struct {
 	// OthersShare is the share of all CPU time during the measurement that went
 	// to processes other than the servers and the load generator.
 	OthersShare float64 `json:"others_share,omitempty"`
+	// OwnCPUs is the number of CPUs that the load generator and the servers on its
+	// machine kept busy.
+	OwnCPUs float64 `json:"own_cpus,omitempty"`
 	// LateShare is the share of the measurement for which a test thread
 	// waited for its CPU, although no server used this CPU.
 	LateShare float64 `json:"late_share,omitempty"`

@@ -126,10 +126,29 @@ func (r *Record) takenShares() (host, quota, others float64) {
 	case env.OthersShare <= busyOthersShare:
 	case env.NoWakers == "":
 		others = env.LateShare - host - quota
+	case r.hardlyNeedsCPUs():
 	default: // other processes delay a run no longer than they ran, and no longer than any thread waited
 		others = min(env.OthersShare, env.PressureShare)
 	}
 	return host, quota, max(0, others)
+}
+
+// OverloadedShare is the share of the time in which tasks wait for a CPU from
+// which a machine is overloaded. Below it, a thread that wakes up waits for a few
+// milliseconds at most.
+const OverloadedShare = 0.5
+
+// The limits of a load that such waits do not change.
+const (
+	lightCPUs     = 0.25
+	patientMicros = 50_000 // the median response time
+)
+
+// hardlyNeedsCPUs reports whether a run mostly waited for a distant or slow
+// target, on a machine that had CPU time left for the rest.
+func (r *Record) hardlyNeedsCPUs() bool {
+	env := &r.Environment
+	return env.PressureShare < OverloadedShare && env.OwnCPUs < lightCPUs && r.Totals.Response.P50 >= patientMicros
 }
 
 // heavilyTakenShare is the TakenShare from which a run without Undisturbed

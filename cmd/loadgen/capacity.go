@@ -37,10 +37,10 @@ func newCapacity(p *program) *cobra.Command {
 		Short: "Find the highest rate that meets a latency objective",
 		Long: `capacity fills the target and searches for the highest rate of an open loop that
 meets the objective. Each search is a bisection over short trials. A trial
-passes if its response time meets the objective, and if every due request was
-sent and answered without an error. Several searches give the median and an
-interval. Short trials miss rare stalls and queues that grow slowly, so the
-median is then held for longer, and lowered until it lasts.
+passes if its response time meets the objective and does not keep growing, and
+if every due request was sent and answered without an error. Several searches
+give the median and an interval. Short trials miss rare stalls and queues that
+grow slowly, so the median is then held for longer, and lowered until it lasts.
 
 With --during migrate, each search is followed by another one while slots
 migrate back and forth. The difference is the reshard tax: the capacity that
@@ -69,7 +69,7 @@ p99<2ms; separate several with commas.`,
 	f.IntVar(&o.searches, "searches", engine.DefaultSearches, "number of searches; their spread gives the interval")
 	f.Float64Var(&o.resolution, "resolution", engine.DefaultResolution, "largest difference between the highest passed and the lowest failed rate at the end of a search, as a share")
 	f.DurationVar(&o.trial, "trial", engine.DefaultTrial, "how long each load is measured")
-	f.DurationVar(&o.hold, "hold", 0, "how long the rate that was found must last; 0: do not check (default: ten times --trial)")
+	f.DurationVar(&o.hold, "hold", 0, "how long the rate that was found must last, or 0 for no check (default: ten times --trial)")
 	o.targetOptions.register(f)
 	o.registerWorkload(f)
 	o.registerClients(f)
@@ -164,6 +164,9 @@ func (s *setup) searchCapacity(ctx context.Context, plan engine.CapacityPlan) (f
 		verdict, load := "meets it", "idle"
 		if !t.Passed {
 			verdict = "does not: " + t.Why
+		}
+		if !t.Passed && t.Disturbed != "" {
+			verdict += ", on a disturbed machine"
 		}
 		if t.Hold {
 			verdict += fmt.Sprintf(" (held for %s)", plan.Hold)

@@ -20,7 +20,7 @@ func Capacity(w io.Writer, c *results.Capacity, sentence string, o Options) erro
 	if sentence != "" {
 		found.Notes = human.Say(sentence)
 	}
-	found.Notes = slices.Concat(holdNotes(c, "idle", &c.Idle), holdNotes(c, "while slots migrate", c.During), found.Notes)
+	found.Notes = slices.Concat(disturbedNotes(c), holdNotes(c, "idle", &c.Idle), holdNotes(c, "while slots migrate", c.During), found.Notes)
 	behind := countTrials(c.Trials, func(t results.CapacityTrial) bool { return t.ClientBehind })
 	probe := "not known"
 	if c.ProbePerSec > 0 {
@@ -51,6 +51,22 @@ func Capacity(w io.Writer, c *results.Capacity, sentence string, o Options) erro
 		doc.Sections = slices.Insert(doc.Sections, 0, human.Section{Lead: []human.Line{partial}})
 	}
 	return doc.Terminal(w, o.style())
+}
+
+// disturbedNotes warns of findings that a disturbed machine may have lowered.
+func disturbedNotes(c *results.Capacity) []human.Line {
+	name, why := "idle", c.Idle.Disturbed
+	switch {
+	case c.During == nil || c.During.Disturbed == "":
+	case why == "":
+		name, why = "while slots migrate", c.During.Disturbed
+	default:
+		name = "both rows"
+	}
+	if why == "" {
+		return nil
+	}
+	return []human.Line{human.Item(name + ": do not quote this. The capacity may be higher, since trials failed while " + why).As(human.Bad)}
 }
 
 // holdNotes explains a finding that long loads have lowered. f may be nil.

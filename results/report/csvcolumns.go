@@ -19,6 +19,7 @@ var addedColumns = map[reflect.Type][]string{
 		"counters.commands", "counters.hits", "counters.misses", "counters.expired",
 		"turns.forks", "turns.lengthened", "turns.too_short",
 		"counters.not_compared",
+		"environment.own_cpus",
 	},
 	reflect.TypeFor[results.Event](): {"outage.unfinished"},
 	reflect.TypeFor[results.Node]():  {"growth.keys", "growth.bytes"},

@@ -57,7 +57,7 @@ func readRun(rec *results.Record) reading {
 
 // readCapacity returns the result of a search for the capacity.
 func readCapacity(c *results.Capacity) reading {
-	r := reading{stated: map[string]stated{capacity: {c.Idle.PerSec, c.Idle.Low, c.Idle.High}}, doubt: c.Partial}
+	r := reading{stated: map[string]stated{capacity: {c.Idle.PerSec, c.Idle.Low, c.Idle.High}}, doubt: cmp.Or(c.Partial, c.Idle.Disturbed)}
 	if slices.ContainsFunc(c.Trials, func(t results.CapacityTrial) bool { return t.ClientBehind && !t.Passed }) {
 		r.doubt = cmp.Or(r.doubt, "the load generator itself was late: a faster client might find a higher capacity")
 	}

@@ -316,5 +316,7 @@ func (st *PhaseRun) summary() *results.AgentLoad {
 	now := machine.ReadUsage()
 	load.CPUSeconds, load.Throttled = now.SelfSince(st.before).Seconds(), now.ThrottledSince(st.before).Seconds()
 	load.StealShare = now.StealSince(st.before)
+	load.OthersShare = now.OthersSince(st.before, 0)
+	load.PressureShare, _ = now.PressureSince(st.before)
 	return &load
 }

@@ -94,6 +94,10 @@ func Capacity(ctx context.Context, s *Session, p CapacityPlan) (*results.Capacit
 	if err != nil {
 		out.Partial = err.Error()
 	}
+	out.Idle.Disturbed = disturbedFinding(out.Trials, false)
+	if out.During != nil {
+		out.During.Disturbed = disturbedFinding(out.Trials, true)
+	}
 	out.Seconds = time.Since(out.Started).Seconds()
 	return out, nil
 }
@@ -102,6 +106,7 @@ func Capacity(ctx context.Context, s *Session, p CapacityPlan) (*results.Capacit
 func (p *CapacityPlan) trial(ctx context.Context, s *Session, rate float64, during bool) (results.CapacityTrial, error) {
 	var t Trial
 	var err error
+	disturbed := s.watchTrial(ctx)
 	if during {
 		t, err = s.trialWithMigration(ctx, rate, p.Warmup, p.Trial, p.Migrate, p.Strategy)
 	} else {
@@ -111,7 +116,7 @@ func (p *CapacityPlan) trial(ctx context.Context, s *Session, rate float64, duri
 	return results.CapacityTrial{
 		During: during, RatePerSec: rate, Passed: why == "" && err == nil, Why: why,
 		Requests: t.Totals.Requests, Errors: t.Totals.Errors, OpsPerSec: t.Totals.OpsPerSec, Response: t.Totals.Response,
-		ClientBehind: t.ClientBehind, MovedSlots: t.MovedSlots, MovedKeys: t.MovedKeys,
+		ClientBehind: t.ClientBehind, Disturbed: disturbed(t.Totals), MovedSlots: t.MovedSlots, MovedKeys: t.MovedKeys,
 	}, err
 }
 

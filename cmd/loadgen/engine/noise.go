@@ -71,6 +71,7 @@ func (e *engine) fillNoise(m *measurement) {
 // noteNoise records why.
 func noteNoise(env *results.Environment, w *machine.Watch, closed bool) {
 	env.OthersShare = w.Others()
+	env.OwnCPUs = w.OwnCPUs()
 	env.LateShare = w.Late()
 	switch {
 	case w.HasWakers():

@@ -87,6 +87,17 @@ func (u Usage) StealSince(before Usage) float64 {
 // earlier reading.
 func (u Usage) ThrottledSince(before Usage) time.Duration { return u.throttled - before.throttled }
 
+// PressureSince returns the share of the time since an earlier reading in which
+// some task waited for a CPU.
+func (u Usage) PressureSince(before Usage) (share float64, known bool) {
+	elapsed := u.at.Sub(before.at)
+	if elapsed <= 0 || before.stalledMicro < 0 || u.stalledMicro < before.stalledMicro {
+		return 0, false
+	}
+	stalled := time.Duration(u.stalledMicro-before.stalledMicro) * time.Microsecond
+	return min(1, stalled.Seconds()/elapsed.Seconds()), true // at most 1, since the kernel updates the total with a delay
+}
+
 // OthersSince returns the share of all CPU time that other processes have used
 // since an earlier reading. It excludes the CPU time passed as known, such as
 // that of the servers under test.
@@ -195,9 +206,8 @@ func parseCount(digits string) int64 {
 // two readings.
 func FillUsage(rec *results.Record, before, after Usage) {
 	rec.Environment.StealShare = after.StealSince(before)
-	if elapsed := after.at.Sub(before.at); elapsed > 0 && before.stalledMicro >= 0 && after.stalledMicro >= before.stalledMicro {
-		stalled := time.Duration(after.stalledMicro-before.stalledMicro) * time.Microsecond
-		rec.Environment.PressureShare = min(1, stalled.Seconds()/elapsed.Seconds()) // at most 1, since the kernel updates the total with a delay
+	if share, known := after.PressureSince(before); known {
+		rec.Environment.PressureShare = share
 	}
 	rec.Environment.ThrottledSeconds = after.ThrottledSince(before).Seconds()
 	rec.Client.CPUSeconds = (after.selfCPU - before.selfCPU).Seconds()

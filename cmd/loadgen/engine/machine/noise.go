@@ -192,6 +192,13 @@ func (w *Watch) Others() float64 {
 	return last.OthersSince(first, known)
 }
 
+// OwnCPUs returns how many CPUs this process, its descendants and the servers
+// under test kept busy during the watch.
+func (w *Watch) OwnCPUs() float64 {
+	first, last := w.series.samples[0].usage, w.series.samples[len(w.series.samples)-1].usage
+	return float64(last.SelfSince(first)+max(0, w.used)) / float64(max(1, w.ended.Load()))
+}
+
 // Late returns the share of their time that wakers spent waiting for a CPU.
 func (w *Watch) Late() float64 {
 	return float64(w.late.Load()) / float64(max(1, w.ended.Load())) / float64(max(1, len(w.woken)))

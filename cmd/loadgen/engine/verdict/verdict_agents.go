@@ -8,7 +8,8 @@ import (
 	"slotbench/results"
 )
 
-// judgeAgents reports the agents that sent their part of the load late.
+// judgeAgents reports the agents that sent their part of the load late, or
+// from a disturbed machine.
 func judgeAgents(rec *results.Record) []reason {
 	var reasons []reason
 	limit := results.LagLimitMicros(rec.Totals.Response.P99)
@@ -25,18 +26,24 @@ func judgeAgents(rec *results.Record) []reason {
 			reasons = append(reasons, reason{results.ClientBound, fmt.Sprintf(
 				"a worker of agent %s was busy %.0f %% of the time, more than %.0f %%: add --threads where CPUs are free, or share the load among more agents",
 				a.Name, 100*busiest, 100*busyLimit)})
+		case a.MostlyDisturbed(rec.Totals.Seconds):
+			reasons = append(reasons, reason{results.Unsteady, fmt.Sprintf(
+				"the figures are partly those of the machine of agent %s, because %s", a.Name, agentAdvice(&a.Load))})
 		}
 	}
 	return reasons
 }
 
-// agentAdvice says what the user can do about a late agent.
+// agentAdvice says what the user can do about a late or disturbed agent.
 func agentAdvice(l *results.AgentLoad) string {
 	switch l.Disturber() {
 	case results.DisturbedByQuota:
 		return fmt.Sprintf("a CPU quota held its threads back for %s: raise the container's limit", human.Seconds(l.Throttled))
 	case results.DisturbedByHost:
 		return fmt.Sprintf("the host of its virtual machine took %s of the CPU time: repeat the run, or use a machine with CPUs of its own", human.Percent(l.StealShare))
+	case results.DisturbedByOthers:
+		return fmt.Sprintf("other processes used %s of its machine's CPU time: give each agent CPUs of its own, apart from the servers",
+			human.Percent(l.OthersShare))
 	}
 	return "give it a free CPU, or share the load among more agents"
 }

@@ -20,6 +20,11 @@ func TestTheSlowestAgentIsNamed(t *testing.T) {
 		r.Agents[1].Load.CPUSeconds, r.Agents[1].Load.StealShare, r.Agents[1].Load.Throttled = 1, steal, throttled
 		return r
 	}
+	shared := func(load results.AgentLoad) *results.Record {
+		r := rec(150, 0.5, "")
+		r.Agents[0].Load = load
+		return r
+	}
 	for _, test := range []struct {
 		rec              *results.Record
 		status, by, text string
@@ -28,6 +33,11 @@ func TestTheSlowestAgentIsNamed(t *testing.T) {
 		{rec(900, 0.5, ""), results.ClientBound, "b", "agent b turned to its requests 900 µs late"},
 		{disturbed(0.09, 0), results.ClientBound, "b", "took 9.0 % of the CPU time"},
 		{disturbed(0.09, 0.5), results.ClientBound, "b", "a CPU quota held its threads back for 500 ms"},
+		{shared(results.AgentLoad{OthersShare: 0.95, PressureShare: 0.99}), results.Unsteady, "", "agent a, because other processes used 95.0 %"},
+		{shared(results.AgentLoad{OthersShare: 0.4, PressureShare: 0.4}), results.Valid, "", ""},
+		{shared(results.AgentLoad{OthersShare: 0.8, PressureShare: 0.1}), results.Valid, "", ""},
+		{shared(results.AgentLoad{StealShare: 0.2}), results.Unsteady, "", "took 20.0 % of the CPU time"},
+		{shared(results.AgentLoad{CPUSeconds: 0.5, Throttled: 0.3}), results.Unsteady, "", "a CPU quota"},
 		{rec(150, 0.95, ""), results.ClientBound, "c", "a worker of agent c was busy 95 %"},
 		{rec(900, 0.95, ""), results.ClientBound, "b", "agent c"},
 		{rec(150, 0.5, "agent c was ended"), results.ShortOffered, "", "agent c was ended: its share"},

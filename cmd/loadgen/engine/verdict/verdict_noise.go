@@ -20,6 +20,20 @@ func judgeNoise(rec *results.Record) []reason {
 		human.Percent(rec.Undisturbed.Share), disturbedAdvice(rec))}}
 }
 
+// Disturbed says why the figures of a load without wakers are partly those of
+// this machine, and what to do about it. It returns "" if they are not.
+func Disturbed(rec *results.Record) string {
+	env := &rec.Environment
+	switch {
+	case rec.MostlyDisturbed():
+		return disturbedAdvice(rec)
+	case env.NoWakers == results.NoWakersUnseenServer && env.PressureShare >= results.OverloadedShare:
+		return fmt.Sprintf("tasks waited for a CPU %s of the time, behind other processes or a server whose process loadgen cannot see: "+
+			"repeat the run with more free CPUs", human.Percent(env.PressureShare))
+	}
+	return ""
+}
+
 // disturbance describes what took the most CPU time away from the run. It
 // returns "" if nothing did.
 func disturbance(rec *results.Record) string {

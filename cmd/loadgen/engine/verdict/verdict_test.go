@@ -32,6 +32,14 @@ func closedRecord() *results.Record {
 	return rec
 }
 
+// distant gives a closed loop a long round trip, and busy neighbours.
+func distant(pressure, ownCPUs float64) func(*results.Record) {
+	return func(r *results.Record) {
+		r.Totals.Response = results.Latency{P50: 60_000, P99: 61_000}
+		r.Environment = results.Environment{NoWakers: results.NoWakersClosedLoop, OthersShare: 0.3, PressureShare: pressure, OwnCPUs: ownCPUs}
+	}
+}
+
 // setIntervals sets the number of requests in each interval i with from ≤ i <
 // to.
 func setIntervals(rec *results.Record, from, to int, requests int64) {
@@ -193,6 +201,9 @@ var judgedClients = map[string]judgeCase{
 	"a closed loop whose threads waited for each other": {closedRecord, func(r *results.Record) {
 		r.Environment = results.Environment{NoWakers: results.NoWakersClosedLoop, OthersShare: 0.02, PressureShare: 0.5}
 	}, results.Valid, ""},
+	"a light closed loop to a distant server":    {closedRecord, distant(0.3, 0.05), results.Valid, ""},
+	"the same on an overloaded machine":          {closedRecord, distant(0.9, 0.05), results.Unsteady, "because other processes"},
+	"a closed loop that is slow for want of CPU": {closedRecord, distant(0.3, 1), results.Unsteady, "because other processes"},
 	"a closed loop on a crowded host": {closedRecord, func(r *results.Record) {
 		r.Environment = results.Environment{NoWakers: results.NoWakersClosedLoop, StealShare: 0.1}
 	}, results.Unsteady, "because the host of this virtual machine took 10.0 %"},
