@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/targets"
@@ -39,6 +40,7 @@ func (c *counting) Standby(context.Context) ([]targets.NodeStats, error) {
 // TestServersCountTooFewCommands checks situations in which the primaries count
 // only half of the requests. None is an error.
 func TestServersCountTooFewCommands(t *testing.T) {
+	suite.Long(t)
 	for name, c := range map[string]struct {
 		replicas             int
 		options              map[string]any

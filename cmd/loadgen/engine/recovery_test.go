@@ -49,6 +49,7 @@ func runWithRefusals(t *testing.T, event string, refusals []refusal) (rec *resul
 }
 
 func TestEventLastsUntilClientsRecover(t *testing.T) {
+	suite.Long(t)
 	suite.Race(t)
 	const (
 		kill   = "at=1s kill node=1 for=500ms"
