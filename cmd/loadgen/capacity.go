@@ -69,7 +69,7 @@ p99<2ms; separate several with commas.`,
 	f.IntVar(&o.searches, "searches", engine.DefaultSearches, "number of searches; their spread gives the interval")
 	f.Float64Var(&o.resolution, "resolution", engine.DefaultResolution, "largest difference between the highest passed and the lowest failed rate at the end of a search, as a share")
 	f.DurationVar(&o.trial, "trial", engine.DefaultTrial, "how long each load is measured")
-	f.DurationVar(&o.hold, "hold", 0, "how long the rate that was found must last, or 0 for no check (default: ten times --trial)")
+	f.DurationVar(&o.hold, "hold", 0, "how long the rate that was found must last, by default ten times --trial, or 0 for no check")
 	o.targetOptions.register(f)
 	o.registerWorkload(f)
 	o.registerClients(f)
