@@ -23,6 +23,7 @@ type RecorderOptions struct {
 	HideRedirects bool          // the driver does not report redirects: their figures are null
 	Moments       Moments       // reports which periods were disturbed; may be nil
 	Fills         bool          // the last operation writes keys after cache misses: its requests are left out of the totals
+	PlainSeries   bool          // the time series gets no histograms and no operations, which take long to encode
 }
 
 // Defaults and limits of a Recorder.

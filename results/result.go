@@ -64,13 +64,15 @@ func (r *Recorder) Result(t request.Tally, ratePerSec float64) Result {
 	result := Result{
 		Totals:      r.totals(m, seconds),
 		Operations:  r.operations(m, seconds),
-		Intervals:   r.series.intervals(t.Origin),
+		Intervals:   r.series.intervals(t.Origin, r.options.PlainSeries),
 		Nodes:       nodeResults(m.nodes),
 		Undisturbed: m.calm.result(),
 		Windows:     r.windowResults(m.segments, t.Origin, t.End),
 	}
 	for i := range result.Operations {
-		result.Operations[i].Intervals = r.series.operation(i)
+		if !r.options.PlainSeries {
+			result.Operations[i].Intervals = r.series.operation(i)
+		}
 	}
 	result.Slots, result.BySlot = m.slots.results(r.options.Slots)
 	if p := m.pacing; p != nil && ratePerSec > 0 {

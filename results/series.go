@@ -121,26 +121,28 @@ func (t *series) coarsen() {
 }
 
 // intervals returns the intervals for the run record. Their timestamps are
-// relative to origin, an instant on the run clock.
-func (t *series) intervals(origin int64) []Interval {
+// relative to origin, an instant on the run clock. Plain ones have no histograms.
+func (t *series) intervals(origin int64, plain bool) []Interval {
 	all := make([]Interval, 0, t.used)
 	for i, s := range t.spans[:t.used] {
 		all = append(all, Interval{
-			AtSeconds:   float64(t.begin+int64(i)*t.width-origin) / 1e9,
-			Seconds:     float64(t.width) / 1e9,
-			Requests:    s.succeeded,
-			Errors:      s.errors,
-			Redirected:  s.redirected,
-			BytesOut:    s.bytesOut,
-			BytesIn:     s.bytesIn,
-			LagMaxUS:    float64(s.lag) / 1e3,
-			HitRatio:    s.reads.ratio(),
-			P50US:       s.response.micros(50),
-			P99US:       s.response.micros(99),
-			P999US:      s.response.micros(99.9),
-			MaxUS:       float64(s.response.max) / 1e3,
-			ResponseHDR: s.response.hdr(),
+			AtSeconds:  float64(t.begin+int64(i)*t.width-origin) / 1e9,
+			Seconds:    float64(t.width) / 1e9,
+			Requests:   s.succeeded,
+			Errors:     s.errors,
+			Redirected: s.redirected,
+			BytesOut:   s.bytesOut,
+			BytesIn:    s.bytesIn,
+			LagMaxUS:   float64(s.lag) / 1e3,
+			HitRatio:   s.reads.ratio(),
+			P50US:      s.response.micros(50),
+			P99US:      s.response.micros(99),
+			P999US:     s.response.micros(99.9),
+			MaxUS:      float64(s.response.max) / 1e3,
 		})
+		if !plain {
+			all[i].ResponseHDR = s.response.hdr()
+		}
 	}
 	return all
 }

@@ -71,7 +71,7 @@ func (e *engine) measure(ctx context.Context) error {
 	m.standby = e.standby(ctx)
 	m.noise = e.watchNoise(m.standby)
 	defer m.noise.End()
-	m.recorder = e.newRecorder(sampled, e.moments(m.noise))
+	m.recorder = results.NewRecorder(e.recorderOptions(sampled, e.moments(m.noise)))
 	load := e.load(0)
 	load.Began = m.startNoiseClock(0)
 	e.limit(&load)
@@ -178,15 +178,15 @@ func (e *engine) closeMeasurement(ctx context.Context, m *measurement) {
 	e.fillDeliveries(asking)
 }
 
-// newRecorder returns a recorder for one phase. It passes a sample of the
+// recorderOptions describes a recorder for one phase. It passes a sample of the
 // requests to the given sink. If not nil, disturbances reports
 // when this machine was disturbed.
-func (e *engine) newRecorder(sampled request.Sink, disturbances results.Moments) *results.Recorder {
+func (e *engine) recorderOptions(sampled request.Sink, disturbances results.Moments) results.RecorderOptions {
 	names, workers := e.opNames(), e.driver.Workers()
 	if e.fleet != nil {
 		workers = 1 // a single worker adds up the reports of all agents
 	}
-	return results.NewRecorder(results.RecorderOptions{
+	return results.RecorderOptions{
 		Workers:       workers,
 		Ops:           names,
 		Nodes:         len(e.topology.Nodes),
@@ -198,7 +198,7 @@ func (e *engine) newRecorder(sampled request.Sink, disturbances results.Moments)
 		Sampled:       sampled,
 		Moments:       disturbances,
 		Fills:         e.FillMisses,
-	})
+	}
 }
 
 // sureDeviations is a safety margin, in standard deviations. dueTime assumes that

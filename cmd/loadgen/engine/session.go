@@ -103,7 +103,9 @@ func (s *Session) trial(ctx context.Context, rate float64, warmup, length time.D
 		}
 	}
 	e.freshDeliveries(ctx)
-	recorder := e.newRecorder(nil, nil)
+	options := e.recorderOptions(nil, nil)
+	options.PlainSeries = true
+	recorder := results.NewRecorder(options)
 	load := e.load(0)
 	load.Nanos = int64(length)
 	e.watch.enter(phaseTrial, length, 0, func() State {
