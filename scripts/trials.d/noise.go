@@ -31,6 +31,8 @@ requests and of the undisturbed time. It fails if the share of VALID runs is bel
                                        p99.9 must show
   scripts/noise -above ...             the run itself has real-time priority, so that
                                        ordinary processes do not count (as root)
+  scripts/noise -cost 5000,25000       instead measures what the wakers cost p50 and p99
+                                       at these rates, in -runs pairs of runs
 
 `
 
@@ -50,6 +52,7 @@ type noiseTrial struct {
 	stall      time.Duration
 	above      bool
 	loadgen    string
+	cost       string
 }
 
 func noiseMain() {
@@ -61,6 +64,7 @@ func noiseMain() {
 	flag.DurationVar(&n.burst, "burst", 3*time.Millisecond, "mean length of a burst")
 	flag.DurationVar(&n.stall, "stall", 0, "stop a server for this time in each run")
 	flag.BoolVar(&n.above, "above", false, "give the run real-time priority")
+	flag.StringVar(&n.cost, "cost", "", "compare runs with and without wakers at these `rates`, separated by commas")
 	flag.StringVar(&n.loadgen, "loadgen", "", "path of loadgen (default: built from this repository)")
 	trial.Main("noise", noiseUsage, func(ctx context.Context) error {
 		switch {
@@ -99,6 +103,9 @@ func (n *noiseTrial) run(ctx context.Context) error {
 			return err
 		}
 		n.loadgen = filepath.Join(dir, "loadgen")
+	}
+	if n.cost != "" {
+		return printWakersCost(ctx, n.loadgen, dir, strings.Split(n.cost, ","), n.runs)
 	}
 	if n.neighbours > 0 {
 		itself, err := os.Executable()

@@ -55,7 +55,7 @@ func awaitInfo(conn *peer.Conn, section, line string) {
 // TestRefusalsByNodeStateAsRedis brings both servers into each state in which
 // commands are refused. Both must refuse the same commands with the same errors.
 func TestRefusalsByNodeStateAsRedis(t *testing.T) {
-	peer.Binary(t) // skips here, since the subtests cannot skip their parent
+	peer.Binary(t)                                  // skips here, since the subtests cannot skip their parent
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // acts as a primary that never replies
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -60,6 +61,12 @@ func (o *serverClock) ran() int64 {
 	return nanos
 }
 
+// ranFor reports whether o.ran is at least the given time. It looks for child
+// processes only if it must, because that takes long.
+func (o *serverClock) ranFor(nanos int64) bool {
+	return o.sum()-o.before >= nanos || o.ran() >= nanos
+}
+
 // descendants returns the pids of a process's children, of their children, and so on.
 func descendants(pid int) (all []int) {
 	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
@@ -101,7 +108,8 @@ func serversCPU(servers []int) (sum time.Duration) {
 func cpuNanos(pid int) int64 {
 	const schedulerClock = 2 // the kernel's CPUCLOCK_SCHED
 	var t unix.Timespec
-	if unix.ClockGettime(int32(^pid)<<3|schedulerClock, &t) != nil {
+	clock := int32(^pid)<<3 | schedulerClock
+	if _, _, errno := unix.RawSyscall(unix.SYS_CLOCK_GETTIME, uintptr(clock), uintptr(unsafe.Pointer(&t)), 0); errno != 0 { // raw, as in sleep
 		return 0
 	}
 	return t.Nano()

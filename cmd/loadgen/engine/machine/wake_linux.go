@@ -2,6 +2,7 @@ package machine
 
 import (
 	"runtime"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -40,11 +41,18 @@ func (w *Watch) wake(waker, cpu int, servers *serverClock) {
 		servers.note()
 		due := from + wakeNanos
 		for now := w.now(); now < due; now = w.now() { // signals of the Go runtime may end a sleep early
-			pause := unix.NsecToTimespec(due - now)
-			_ = unix.Nanosleep(&pause, nil)
+			sleep(due - now)
 		}
 		to := w.now()
-		w.woke(waker, from, to, to-due, func() bool { return servers.ran() >= (to-due)/2 })
+		w.woke(waker, from, to, to-due, func() bool { return servers.ranFor((to - due) / 2) })
 		from = to
 	}
+}
+
+// sleep suspends the thread without telling Go's scheduler. Otherwise each sleep
+// would keep the runtime's monitor thread awake, which costs as much again. The
+// thread keeps its processor, so GOMAXPROCS must include Threads.
+func sleep(nanos int64) {
+	pause := unix.NsecToTimespec(nanos)
+	_, _, _ = unix.RawSyscall(unix.SYS_NANOSLEEP, uintptr(unsafe.Pointer(&pause)), 0, 0)
 }
