@@ -119,32 +119,40 @@ func detectableText(c *compare.Change) string {
 // columns.
 const fullWidth = 116
 
-// maxNarrowNames is the maximum combined length of two sides' names that leaves
-// room for the intervals in an 80-column table.
-const maxNarrowNames = 26
+// maxNarrowName is the longest name of a side that leaves room for the intervals
+// in an 80-column table.
+const maxNarrowName = 12
 
 // changesSection returns a table of every metric of a pair, in the layout of
 // benchstat.
 func changesSection(c *compare.Comparison, p *compare.Pair, base, other *compare.Summary, o Options) human.Section {
 	interval := fmt.Sprintf("%.0f %% interval", 100*c.Confidence)
 	narrow := o.Width > 0 && o.Width < fullWidth
-	t := human.NewTable("", p.Base, p.Other, "change", interval, "p", "detectable", "").Texts(7)
+	baseHead, otherHead := p.Base, p.Other
+	var below []string // what has no room in a narrow table
+	if narrow && max(utf8.RuneCountInString(p.Base), utf8.RuneCountInString(p.Other)) > maxNarrowName {
+		baseHead, otherHead = "A", "B"
+		below = append(below, fmt.Sprintf("A: %s. B: %s.", p.Base, p.Other))
+	}
+	t := human.NewTable("", baseHead, otherHead, "change", interval, "p", "detectable", "").Texts(7)
 	for i := range p.Changes {
 		change := &p.Changes[i]
 		title := metricTitle(change.Metric)
 		if change.Primary {
 			title += " *"
 		}
+		outcome := outcomeText(change)
+		if narrow && outcome != "" && outcome != compare.Better && outcome != compare.Worse {
+			below = append(below, fmt.Sprintf("%s: %s.", upperFirst(metricTitle(change.Metric)), outcome))
+			outcome = ""
+		}
 		t.Add(title, figureText(base.Figure(change.Metric), narrow), figureText(other.Figure(change.Metric), narrow),
-			shownChange(change), intervalText(change.Interval), pText(change.Corrected)+countText(change, base, other), human.Optional(change.Detectable, sizeText), outcomeText(change))
+			shownChange(change), intervalText(change.Interval), pText(change.Corrected)+countText(change, base, other), human.Optional(change.Detectable, sizeText), outcome)
 	}
 	notes := human.Say("* decides the conclusion. ~ no difference shown.")
-	switch {
-	case narrow && utf8.RuneCountInString(p.Base+p.Other) > maxNarrowNames:
-		t = t.Without(4, 5, 6)
-	case narrow:
+	if narrow {
 		t = t.Without(5, 6)
-	default:
+	} else {
 		notes = human.Say("* decides the conclusion. ~ no difference shown. p is corrected for the number of metrics (Holm).",
 			fmt.Sprintf("detectable: the smallest increase that runs like these detect in %.0f of 100 cases.", 100*compare.Power))
 	}
@@ -153,7 +161,7 @@ func changesSection(c *compare.Comparison, p *compare.Pair, base, other *compare
 	} else if primary := p.Primary(); primary.Detectable != nil {
 		notes = append(notes, human.Say(detectableText(primary))...)
 	}
-	return human.Section{Title: p.Other + " vs " + p.Base, Table: t, Notes: notes}
+	return human.Section{Title: p.Other + " vs " + p.Base, Table: t, Notes: append(human.Say(below...), notes...)}
 }
 
 // outcomeText returns the outcome of a change, or "" if the other cells already
