@@ -155,7 +155,7 @@ func preloaded(w *workloads.Workload) string {
 	for r := (request.Request{}); source.Next(&r); {
 		rest := string(r.Frame[r.KeyAt+r.KeyLen+2:])
 		size := len(rest)
-		if strings.HasPrefix(string(r.Frame), "*3\r\n$3\r\nSET") {
+		if request.Plain(r.Frame) { // SET, with or without a time to live
 			length, _, _ := strings.Cut(rest[1:], "\r\n")
 			size, _ = strconv.Atoi(length)
 		}

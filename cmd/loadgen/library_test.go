@@ -114,13 +114,15 @@ async def call(client, words, key, write, marks):
 
 func TestDriverFlags(t *testing.T) {
 	for text, want := range map[string]string{
-		"--driver jedis":                         "want wire",
-		"--driver exec:":                         "want a command",
-		"--driver redis-py --driver-option x":    "NAME=VALUE",
-		"--driver-option x=1":                    "client libraries",
-		"--driver ioredis --spin on":             "wire driver spins",
-		"--driver ioredis --join nats://x:1":     "agents",
-		"--driver ioredis -w cart --requests 10": "transactions",
+		"--driver jedis":                                "want wire",
+		"--driver exec:":                                "want a command",
+		"--driver redis-py --driver-option x":           "NAME=VALUE",
+		"--driver-option x=1":                           "client libraries",
+		"--driver redis-py --driver-option db=3":        "only database 0",
+		"--driver ioredis --driver-option keyPrefix=x:": "--key-prefix",
+		"--driver ioredis --spin on":                    "wire driver spins",
+		"--driver ioredis --join nats://x:1":            "agents",
+		"--driver ioredis -w cart --requests 10":        "transactions",
 	} {
 		var stdout, stderr bytes.Buffer
 		if code := execute(append([]string{"run", "--nodes", "1"}, strings.Fields(text)...), &stdout, &stderr); code != exitUsage || !strings.Contains(stderr.String(), want) {

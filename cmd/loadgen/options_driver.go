@@ -74,6 +74,17 @@ func (s *setup) checkLibrary() (err error) {
 	return err
 }
 
+// refusedOptions holds the options with which a library would use other keys than
+// those that loadgen preloads, checks and removes.
+var refusedOptions = map[string]string{
+	"db":         onlyDatabaseZero,
+	"database":   onlyDatabaseZero,
+	"databaseId": onlyDatabaseZero,
+	"keyPrefix":  "loadgen makes the keys itself: use --key-prefix",
+}
+
+const onlyDatabaseZero = "loadgen uses only database 0"
+
 // libraryOptions returns the options for the client library. If a value is not
 // valid JSON, it is taken as a string. A dotted name sets a nested option.
 func (o *driverOptions) libraryOptions() (map[string]any, error) {
@@ -82,6 +93,9 @@ func (o *driverOptions) libraryOptions() (map[string]any, error) {
 		name, value, ok := strings.Cut(text, "=")
 		if !ok || name == "" {
 			return nil, misusef("--driver-option %q: want NAME=VALUE", text)
+		}
+		if why := refusedOptions[name]; why != "" && value != "0" && value != "" {
+			return nil, misusef("--driver-option %s: %s", text, why)
 		}
 		var parsed any = value
 		if json.Unmarshal([]byte(value), &parsed) != nil {

@@ -196,6 +196,10 @@ func judge(g Gate, p *Pair, s *Summary) GateResult {
 		claim = p.Claim
 	}
 	r.decide(g, claim)
+	if r.Outcome == Held && g.Metric.queues && s.mostlyFellBehind() {
+		r.Outcome = CannotTell
+		r.Why = whyBehind
+	}
 	return r
 }
 
@@ -253,6 +257,8 @@ func JudgeRun(gates []Gate, rec *results.Record) []GateResult {
 			r.Why = "the run is partial: " + rec.Partial
 		case rec.Verdict.Status == results.Errors && g.Metric.Unit != Share:
 			r.Why = "the verdict of the run is " + results.Errors
+		case g.keeps(value) && g.Metric.queues && fellBehind(rec):
+			r.Why = whyBehind
 		case g.keeps(value):
 			r.Outcome = Held
 		case g.brokenByClient(rec, value):

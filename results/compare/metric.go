@@ -36,6 +36,8 @@ type Metric struct {
 	// is shown if it is of interest for any run. Nil means that it is of
 	// interest for every run that has a value.
 	shows func(*results.Record) bool
+	// queues is true for a time that includes the wait in the load's own queue.
+	queues bool
 	// whyNone says why a run has no value. It is nil if the record does not tell.
 	whyNone func(*results.Record) string
 	// responseQuantile selects the metric's quantile from a latency. It is nil
@@ -73,7 +75,7 @@ func buildMetrics() []*Metric {
 	all := []*Metric{{Name: "throughput", Title: "throughput", Unit: PerSecond, Higher: true, value: throughput}}
 	for _, q := range quantiles {
 		all = append(all, &Metric{
-			Name: q.name, Title: "response " + q.name, Unit: Micros, responseQuantile: q.of,
+			Name: q.name, Title: "response " + q.name, Unit: Micros, responseQuantile: q.of, queues: true,
 			value: func(r *results.Record) (float64, bool) { return q.of(r.Totals.Response), r.Totals.Response.Count > 0 },
 		})
 	}
@@ -85,7 +87,7 @@ func buildMetrics() []*Metric {
 	}
 	for _, q := range quantiles {
 		all = append(all, &Metric{
-			Name: "undisturbed." + q.name, Title: "undisturbed " + q.name, Unit: Micros,
+			Name: "undisturbed." + q.name, Title: "undisturbed " + q.name, Unit: Micros, queues: true,
 			value: func(r *results.Record) (float64, bool) { return undisturbed(r, q.of) },
 			shows: func(r *results.Record) bool {
 				return q.name == "p99" && r.Turns != nil && r.Undisturbed != nil && r.Disturber() != ""

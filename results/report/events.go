@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"slotbench/internal/text/human"
@@ -49,6 +50,9 @@ func eventsSection(rec *results.Record) human.Section {
 		}
 		s.Notes = append(s.Notes, outageLines(e)...)
 	}
+	if slices.ContainsFunc(rec.Events, func(e results.Event) bool { return e.Outage != nil }) {
+		s.Notes = append(s.Notes, human.Item("a request counts in the period in which it was due, however late it was answered"))
+	}
 	s.Notes = append(s.Notes, more(maxEvents, len(rec.Events), "event")...)
 	return s
 }
@@ -67,7 +71,7 @@ func windowP99(w *results.Window) string {
 	case w == nil, w.Seconds < shortestWindow:
 		return human.None
 	case w.P99US == nil:
-		return "too short"
+		return "few requests"
 	}
 	return human.Micros(*w.P99US)
 }

@@ -333,7 +333,7 @@ func lostText(e *results.Event) string {
 		return human.Counted(*split, "acknowledged write")
 	}
 	if lost := orZero(e.Outage.LostWrites); lost > 0 {
-		return "an acknowledged write of " + human.Counted(lost, "key")
+		return "the last acknowledged write of " + human.Counted(lost, "key")
 	}
 	return ""
 }

@@ -24,7 +24,7 @@ func TestAnswer(t *testing.T) {
 		{nothing(), "Nothing was measured on redis://10.0.0.5:6379"},
 		{change(full, func(r *results.Record) { r.Verdict.NoClaim = "half of it failed" }),
 			"No figure of slotbench reference 0.1 (3 nodes) can be quoted: half of it failed"},
-		{outage(), "Losing 127.0.0.1:7001 cost 3.84 s without its slots, 4,244 failed requests and an acknowledged write of 2 keys"},
+		{outage(), "Losing 127.0.0.1:7001 cost 3.84 s without its slots, 4,244 failed requests and the last acknowledged write of 2 keys"},
 		{change(outage, func(r *results.Record) {
 			r.Events[0].Kind, r.Events[0].Unavailable, r.Events[0].Outage = "failover", nil, &results.Outage{LostWrites: new(int64(0))}
 		}), "Failing over 127.0.0.1:7001 made no request fail or wait long"},

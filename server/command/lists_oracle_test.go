@@ -79,15 +79,15 @@ func TestLargeListsAsRedis(t *testing.T) {
 		RPOPLPUSH {l}other {l}big
 		LRANGE {l}other 0 -1
 		LMPOP 2 {l}none {l}big RIGHT COUNT 3
-		EXPIRE {l}big 1000
+		EXPIREAT {l}big 4000000000
 		LTRIM {l}big 100 -100
-		TTL {l}big
+		EXPIRETIME {l}big
 		LLEN {l}big
 		`
 	small := `
 		LTRIM {l}big 10 12
 		LRANGE {l}big 0 -1
-		TTL {l}big
+		EXPIRETIME {l}big
 		OBJECT ENCODING {l}big
 		LTRIM {l}big 5 4
 		EXISTS {l}big

@@ -22,6 +22,10 @@ const (
 // reports the differences, and withholds a hit ratio that the servers dispute.
 func (e *engine) checkCounters(ctx context.Context, m *measurement) {
 	e.rec.Counters = e.compareCounters(ctx, m)
+	if e.Seat != nil && e.rec.Totals.HitRatio != nil && claimOf(e.rec, m.result.Operations, e.Workload, 0).Expires {
+		e.rec.WithholdHitRatios()
+		e.warn("no hit ratio is stated, because keys go on expiring during the turns of other systems: use loadgen run for it")
+	}
 	for _, f := range e.rec.Counters.Findings {
 		switch {
 		case f.Outcome == results.Disagrees && f.Figure == results.FigureHits:

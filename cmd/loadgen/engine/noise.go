@@ -16,7 +16,7 @@ func (e *engine) watchNoise(standby []targets.NodeStats) *machine.Watch {
 	if e.fleet != nil || e.Seat != nil {
 		return nil
 	}
-	return e.startWatch(serverProcesses(e.before, standby))
+	return e.startWatch(e.serverProcesses(e.before, standby))
 }
 
 // startWatch starts a Watch on this machine if the plan asks for it, otherwise
@@ -31,13 +31,13 @@ func (e *engine) startWatch(servers []int) *machine.Watch {
 
 // serverProcesses returns the pids of the nodes that run on this machine, and
 // machine.Unseen for each that may do so but has no process that we can find.
-func serverProcesses(all ...[]targets.NodeStats) (servers []int) {
+func (e *engine) serverProcesses(all ...[]targets.NodeStats) (servers []int) {
 	for _, stats := range all {
 		for _, node := range stats {
 			switch {
 			case node.PID > 0:
 				servers = append(servers, node.PID)
-			case node.Addr != "" && machine.MayHost(node.Addr, node.SystemBytes):
+			case e.WatchNoise != nil && node.Addr != "" && machine.MayHost(node.Addr, node.SystemBytes):
 				servers = append(servers, machine.Unseen)
 			}
 		}

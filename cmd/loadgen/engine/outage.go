@@ -184,7 +184,7 @@ func (s *step) describeEnd(end time.Time) string {
 	v, after := &s.survey, func(at time.Time) float64 { return at.Sub(s.begun).Seconds() }
 	back := fmt.Sprintf("the node was not back %.3g s later", after(end))
 	if !v.returned.IsZero() {
-		back = fmt.Sprintf("the node answered again %.3g s later", after(v.returned))
+		back = fmt.Sprintf("the node answered again within %.3g s", after(v.returned))
 		if v.returnedAs != "" {
 			back += ", as a " + v.returnedAs
 		}

@@ -145,7 +145,7 @@ func TestOutageIsAnEvent(t *testing.T) {
 	if event.During == nil || event.During.Errors != 300 || event.After == nil || event.After.Errors != 0 {
 		t.Errorf("during %+v, after %+v", event.During, event.After)
 	}
-	for i, want := range []string{"in the measurement, and the node answered again 3 s later", "after the measurement, and the node was not back 1 s later"} {
+	for i, want := range []string{"in the measurement, and the node answered again within 3 s", "after the measurement, and the node was not back 1 s later"} {
 		if i >= len(e.rec.Checks) || !strings.Contains(e.rec.Checks[i].Text, want) {
 			t.Errorf("%+v, want %q", e.rec.Checks, want)
 		}

@@ -68,7 +68,7 @@ func (t *Turns) kind(n int) (turnKind, time.Duration) {
 // beginning of each turn, when requests take longer than usual.
 func (e *engine) sendTurns(ctx context.Context, sink request.Sink) (total request.Tally, err error) {
 	s := &sideTurns{
-		Seat: e.Seat, closed: e.Closed(), servers: serverProcesses(e.before),
+		Seat: e.Seat, closed: e.Closed(), servers: e.serverProcesses(e.before),
 		window: turnWindow{sink: sink, workers: make([]turnCount, e.driver.Workers())},
 	}
 	defer s.describe(e.rec)

@@ -16,7 +16,7 @@ func (s *Session) watchTrial(ctx context.Context) (end func(results.Totals) stri
 	e := s.e
 	var watch *machine.Watch
 	if e.WatchNoise != nil {
-		watch = e.WatchNoise(machine.WatchOptions{Servers: serverProcesses(e.before, e.standby(ctx)), Interval: DefaultTrial})
+		watch = e.WatchNoise(machine.WatchOptions{Servers: e.serverProcesses(e.before, e.standby(ctx)), Interval: DefaultTrial})
 	}
 	if watch == nil {
 		return func(results.Totals) string { return "" }

@@ -262,7 +262,7 @@ func judgeOffered(rec *results.Record) []reason {
 	expected := explainedErrors(rec)
 	cause := "the target"
 	if rec.MostlyDisturbed() {
-		cause = "a machine disturbed by " + rec.Disturber()
+		cause = "the target or a machine disturbed by " + rec.Disturber()
 	}
 	if rec.Partial == "" && p.Sent+expected < p.Offered { // an interrupted run always leaves requests unsent
 		reasons = append(reasons, reason{results.ShortOffered, fmt.Sprintf(
@@ -278,8 +278,11 @@ func judgeOffered(rec *results.Record) []reason {
 	scatter := scatterDeviations * math.Sqrt(float64(rec.Totals.Requests)) / max(rec.Totals.Seconds, 1e-9)
 	answered := rec.Totals.OpsPerSec + float64(expected)/max(rec.Totals.Seconds, 1e-9)
 	if len(rec.Phases) == 0 && answered < KeptUpShare*p.OfferedPerSec-scatter { // judgePhases applies this check to runs with phases
-		reasons = append(reasons, reason{results.ShortOffered, fmt.Sprintf(
-			"%.0f requests a second were answered of %.0f offered: %s did not keep up", rec.Totals.OpsPerSec, p.OfferedPerSec, cause)})
+		text := fmt.Sprintf("%.0f requests a second were answered of %.0f offered: %s did not keep up", rec.Totals.OpsPerSec, p.OfferedPerSec, cause)
+		if slices.ContainsFunc(rec.Events, func(e results.Event) bool { return e.Outage != nil }) {
+			text += ", or the requests that queued up in an outage were not answered by the end"
+		}
+		reasons = append(reasons, reason{results.ShortOffered, text})
 	}
 	return reasons
 }

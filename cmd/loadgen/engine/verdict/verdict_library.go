@@ -22,6 +22,9 @@ func judgeLibrary(rec *results.Record) []reason {
 				l.Version, human.Percent(share), advice)}}
 		}
 	}
+	if own := l.Own; own != nil && own.CeilingPerSec < rec.Totals.OpsPerSec*KeptUpShare {
+		return nil // the run itself disproves the ceiling
+	}
 	if own := l.Own; own != nil && rec.Pacing != nil && max(own.CeilingPerSec, rec.Totals.OpsPerSec/KeptUpShare) < rec.Pacing.OfferedPerSec {
 		return []reason{{results.ClientBound, fmt.Sprintf("%s was the limit: it sends %.0f requests a second to servers that do no work, and %.0f were offered; %s",
 			l.Version, own.CeilingPerSec, rec.Pacing.OfferedPerSec, advice)}}
