@@ -21,7 +21,7 @@ func TestPrint(t *testing.T) {
 		t.Fatal(err)
 	}
 	const detail = "\nLoad generator\n"
-	page := "\nReport: " + filepath.Join(out, report.FileHTML) + " (data: run.json)\n"
+	page := "Report: " + filepath.Join(out, report.FileHTML) + " (data: run.json)"
 	for _, c := range []struct {
 		args       string
 		want, lack string
@@ -39,7 +39,9 @@ func TestPrint(t *testing.T) {
 		if err := o.print(record, filepath.Join(out, results.RunFile)); err != nil {
 			t.Fatal(err)
 		}
-		if text := stdout.String(); !strings.Contains(text, c.want) || strings.Contains(text, c.lack) {
+		text := stdout.String()
+		unwrapped := strings.Join(strings.Fields(text), " ") // where a line breaks depends on the length of TMPDIR
+		if !strings.Contains(text+unwrapped, c.want) || strings.Contains(text, c.lack) {
 			t.Errorf("%q: want %q, not %q:\n%s", c.args, c.want, c.lack, text)
 		}
 	}
