@@ -272,10 +272,18 @@ func (c *Comparison) disturbance() string {
 	causes := map[string]int{}
 	for _, side := range c.Sides {
 		for _, run := range side.runs {
-			if t := run.Record.Turns; t != nil && t.DisturbedShare != nil {
-				share, watched = share+*t.DisturbedShare, watched+1
-				causes[run.Record.Disturber()]++
+			switch rec := run.Record; {
+			case rec.Turns == nil:
+				continue
+			case rec.Turns.DisturbedShare != nil:
+				share += *rec.Turns.DisturbedShare
+			case rec.Environment.NoWakers != "": // a closed loop has only the kernel's counters
+				share += rec.TakenShare()
+			default:
+				continue
 			}
+			watched++
+			causes[run.Record.Disturber()]++
 		}
 	}
 	delete(causes, "") // "" stands for turns without a long disturbance

@@ -160,6 +160,15 @@ func TestTurnWarnings(t *testing.T) {
 	}
 }
 
+// TestDisturbedTurnsOfAClosedLoop checks the warning for turns without wakers.
+func TestDisturbedTurnsOfAClosedLoop(t *testing.T) {
+	rec := &results.Record{Turns: &results.Turns{}, Environment: results.Environment{NoWakers: results.NoWakersClosedLoop, StealShare: 0.08}}
+	c := &Comparison{Sides: []Summary{{runs: []Run{{Record: rec}}}}}
+	if got, want := c.disturbance(), "the host took CPUs of this machine in 8 % of the time"; !strings.HasPrefix(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestWarningAboutForks(t *testing.T) {
 	side := func(name string, forks int64) Summary {
 		rec := &results.Record{Turns: &results.Turns{Forks: forks}, Target: results.Target{Launched: true}}
