@@ -27,7 +27,9 @@ func TestReportFilesThatCannotBeWritten(t *testing.T) {
 		!strings.Contains(p.stderr.String(), "loadgen report --files "+out) {
 		t.Errorf("exit %d:\n%s", code, p.stderr.String())
 	}
-	if text := p.stdout.String(); !strings.HasSuffix(text, "\nRecord: "+filepath.Join(out, "run.json")+"\n") { // the summary must not mention the missing HTML page
+	text := p.stdout.String()
+	unwrapped := strings.Join(strings.Fields(text), " ")                           // where a line breaks depends on the length of TMPDIR
+	if !strings.HasSuffix(unwrapped, " Record: "+filepath.Join(out, "run.json")) { // the summary must not mention the missing HTML page
 		t.Errorf("the summary does not end with a line that names only the record:\n%s", text)
 	}
 	for _, name := range []string{"run.json", "report.md"} {
