@@ -135,6 +135,9 @@ func (e *engine) turnLoad(set, number int, length time.Duration) request.Load {
 	}
 	load := e.loadOf(parts, e.Connections, e.Pipeline)
 	load.Nanos = int64(length)
+	if !e.Closed() && e.Arrival == workloads.Constant {
+		offsetTurn(load.Streams, number, e.rate)
+	}
 	return load
 }
 

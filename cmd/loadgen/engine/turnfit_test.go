@@ -65,7 +65,7 @@ func tokenBucket(each, burst time.Duration) behaviour {
 // simulateTurns compares a system without faults with a second one, on a
 // simulated clock. It stops after the given number of starts, or at a misfit.
 // It returns the second system's last record.
-func simulateTurns(t *testing.T, plan TurnPlan, rate float64, second behaviour, starts int) (rec *results.Record, misfit *Misfit) {
+func simulateTurns(t *testing.T, plan TurnPlan, rate float64, second behaviour, starts int, changes ...func(*Plan)) (rec *results.Record, misfit *Misfit) {
 	plan.Sides = []string{"first", "second"}
 	synctest.Test(t, func(t *testing.T) {
 		var turns *Turns
@@ -80,6 +80,9 @@ func simulateTurns(t *testing.T, plan TurnPlan, rate float64, second behaviour, 
 				run.Seat = turns.Seat(side)
 				if rate == 0 {
 					run.Arrival = workloads.Closed
+				}
+				for _, change := range changes {
+					change(run)
 				}
 				driver.stall = stall
 				sides.Go(func() {
@@ -126,6 +129,18 @@ func TestTurnsThatAreTooShort(t *testing.T) {
 				t.Errorf("misfit %+v, want %q of the second side", misfit, c.reason)
 			}
 		})
+	}
+}
+
+// TestConstantArrivalsInTurns offers rates that give no whole number of requests
+// in a turn.
+func TestConstantArrivalsInTurns(t *testing.T) {
+	for _, rate := range []float64{30, 170, 1050} {
+		plan := TurnPlan{Length: 10 * time.Millisecond, Measured: 2 * time.Second}
+		rec, _ := simulateTurns(t, plan, rate, slowBy(0), 1, func(p *Plan) { p.Arrival = workloads.Constant })
+		if got := rec.Totals.OpsPerSec; math.Abs(got/rate-1) > 0.03 {
+			t.Errorf("%g requests a second were offered, and %g measured", rate, got)
+		}
 	}
 }
 
