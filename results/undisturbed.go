@@ -52,6 +52,7 @@ func (u *Undisturbed) Prompt() bool {
 const (
 	NoWakersClosedLoop   = "closed loop"
 	NoWakersUnseenServer = "unseen server"
+	NoWakersHighRate     = "high rate"
 	NoWakersAsked        = "asked"
 )
 
@@ -66,6 +67,8 @@ func (r *Record) WhyNoUndisturbed() string {
 	case r.Environment.NoWakers == NoWakersUnseenServer:
 		return "loadgen cannot see the process of a server that may share its machine, as in a container, " +
 			"so it cannot tell that server's work from a disturbance"
+	case r.Environment.NoWakers == NoWakersHighRate:
+		return "at this rate, finding the undisturbed moments would raise the latencies: lower --rate, or use more CPUs"
 	case r.Environment.NoWakers == NoWakersAsked:
 		return "the run had --no-wakers"
 	}

@@ -216,7 +216,8 @@ func TestRunWithMigration(t *testing.T) {
 	if len(r.Nodes) != 3 || keys != 5000 || r.Nodes[0].CPUSeconds == nil {
 		t.Errorf("nodes = %+v; want 3, with CPU times and 5000 keys in total", r.Nodes)
 	}
-	if u := r.Undisturbed; runtime.GOOS == "linux" && (u == nil || u.Response.Count > r.Totals.Response.Count || len(r.Intervals) < 2 || r.Intervals[1].Noise == nil) {
+	watched := runtime.GOOS == "linux" && r.Environment.NoWakers != results.NoWakersHighRate // a fast machine gets a high rate
+	if u := r.Undisturbed; watched && (u == nil || u.Response.Count > r.Totals.Response.Count || len(r.Intervals) < 2 || r.Intervals[1].Noise == nil) {
 		t.Errorf("undisturbed %+v, intervals %+v", u, r.Intervals)
 	}
 	stored, err := os.ReadFile(filepath.Join(p.dir, "run", results.RunFile))

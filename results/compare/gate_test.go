@@ -185,6 +185,7 @@ func TestGateWithoutUndisturbedFigures(t *testing.T) {
 	for why, want := range map[string]string{
 		results.NoWakersClosedLoop:   "set a --rate",
 		results.NoWakersUnseenServer: "as in a container",
+		results.NoWakersHighRate:     "lower --rate",
 		results.NoWakersAsked:        "--no-wakers",
 	} {
 		rec := &results.Record{Environment: results.Environment{NoWakers: why}}

@@ -31,7 +31,7 @@ requests and of the undisturbed time. It fails if the share of VALID runs is bel
                                        p99.9 must show
   scripts/noise -above ...             the run itself has real-time priority, so that
                                        ordinary processes do not count (as root)
-  scripts/noise -cost 5000,25000       instead measures what the wakers cost p50 and p99
+  scripts/noise -cost 2000,5000        instead measures what the wakers cost p50 and p99
                                        at these rates, in -runs pairs of runs
 
 `

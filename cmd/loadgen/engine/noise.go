@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"runtime"
 	"time"
 
 	"slotbench/cmd/loadgen/engine/machine"
@@ -20,13 +21,35 @@ func (e *engine) watchNoise(standby []targets.NodeStats) *machine.Watch {
 }
 
 // startWatch starts a Watch on this machine if the plan asks for it, otherwise
-// it returns nil. A closed loop gets no wakers: it keeps the CPUs busy, so they
-// would cost it a tenth of its throughput.
+// it returns nil.
 func (e *engine) startWatch(servers []int) *machine.Watch {
 	if e.WatchNoise == nil {
 		return nil
 	}
-	return e.WatchNoise(machine.WatchOptions{Servers: servers, Interval: e.Interval, Wakers: !e.Closed() && !e.NoWakers})
+	return e.WatchNoise(machine.WatchOptions{Servers: servers, Interval: e.Interval, Wakers: e.whyNoWakers() == ""})
+}
+
+// maxWatchedRate is the highest number of requests a second for each CPU beside
+// which wakers run. At four times this rate they multiplied p99, since they then
+// often find the load's or a server's thread on their CPU.
+const maxWatchedRate = 3000
+
+func (e *engine) whyNoWakers() string {
+	return whyNoWakers(e.Closed(), e.NoWakers, e.rate/float64(runtime.NumCPU()))
+}
+
+// whyNoWakers returns the reason why a load gets no wakers, or "". They would cost
+// a closed loop a tenth of its throughput.
+func whyNoWakers(closed, asked bool, ratePerCPU float64) string {
+	switch {
+	case closed:
+		return results.NoWakersClosedLoop
+	case asked:
+		return results.NoWakersAsked
+	case ratePerCPU > maxWatchedRate:
+		return results.NoWakersHighRate
+	}
+	return ""
 }
 
 // serverProcesses returns the pids of the nodes that run on this machine, and
@@ -59,7 +82,7 @@ func (e *engine) fillNoise(m *measurement) {
 	if m.noise == nil {
 		return
 	}
-	noteNoise(&e.rec.Environment, m.noise, e.Closed())
+	noteNoise(&e.rec.Environment, m.noise, e.whyNoWakers())
 	m.noise.Fill(e.rec.Intervals)
 	if share, ok := m.noise.Share(); ok {
 		e.rec.Undisturbed = m.result.Undisturbed
@@ -68,15 +91,15 @@ func (e *engine) fillNoise(m *measurement) {
 }
 
 // noteNoise records what a Watch found in its whole time. If it had no wakers,
-// noteNoise records why.
-func noteNoise(env *results.Environment, w *machine.Watch, closed bool) {
+// noteNoise records why: the load's reason, if it has one.
+func noteNoise(env *results.Environment, w *machine.Watch, why string) {
 	env.OthersShare = w.Others()
 	env.OwnCPUs = w.OwnCPUs()
 	env.LateShare = w.Late()
 	switch {
 	case w.HasWakers():
-	case closed:
-		env.NoWakers = results.NoWakersClosedLoop
+	case why != "":
+		env.NoWakers = why
 	case w.MissesServer():
 		env.NoWakers = results.NoWakersUnseenServer
 	default:
@@ -91,7 +114,7 @@ func (e *engine) moments(w *machine.Watch) results.Moments {
 	switch {
 	case w.HasWakers():
 		return w
-	case e.Seat != nil && !e.Closed() && !e.NoWakers:
+	case e.Seat != nil && e.whyNoWakers() == "":
 		return &e.Seat.moments
 	}
 	return nil

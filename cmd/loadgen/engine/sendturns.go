@@ -119,7 +119,7 @@ func (e *engine) sendTurns(ctx context.Context, sink request.Sink) (total reques
 		if share, ok := noise.Share(); ok {
 			s.disturbed = new(1 - share)
 		}
-		noteNoise(&e.rec.Environment, noise, e.Closed())
+		noteNoise(&e.rec.Environment, noise, e.whyNoWakers())
 	}
 	return total, nil
 }

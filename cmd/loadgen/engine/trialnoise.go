@@ -26,7 +26,7 @@ func (s *Session) watchTrial(ctx context.Context) (end func(results.Totals) stri
 		watch.End()
 		rec := results.Record{Totals: totals, Environment: e.rec.Environment}
 		machine.FillUsage(&rec, before, machine.ReadUsage())
-		noteNoise(&rec.Environment, watch, false)
+		noteNoise(&rec.Environment, watch, "")
 		return verdict.Disturbed(&rec)
 	}
 }
