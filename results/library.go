@@ -34,69 +34,71 @@ type LibraryCost struct {
 }
 
 // Stages is a request sink that breaks a client library's request latency down
-// into stages.
-type Stages struct{ workers []*workerStages }
-
-// workerStages holds the stages of one worker's requests.
-type workerStages struct {
+// into stages. It accepts requests from one worker.
+type Stages struct {
 	taken, written, answered, delivered *coarseDist
 	shown, repeated                     int64
 }
 
-func newWorkerStages() *workerStages {
-	return &workerStages{newCoarseDist(), newCoarseDist(), newCoarseDist(), newCoarseDist(), 0, 0}
-}
-
-// NewStages returns an empty sink for one worker.
-func NewStages() *Stages { return NewStagesFor(1) }
-
-// NewStagesFor returns an empty sink for a number of workers.
-func NewStagesFor(workers int) *Stages {
-	s := &Stages{}
-	for range max(1, workers) {
-		s.workers = append(s.workers, newWorkerStages())
-	}
-	return s
+// NewStages returns an empty sink.
+func NewStages() *Stages {
+	return &Stages{newCoarseDist(), newCoarseDist(), newCoarseDist(), newCoarseDist(), 0, 0}
 }
 
 // Record adds a request.
-func (s *Stages) Record(worker int, r *request.Request) {
-	w := s.workers[worker%len(s.workers)]
+func (s *Stages) Record(_ int, r *request.Request) {
 	if r.Sent > 0 {
-		w.shown++
-		w.repeated += int64(r.Sent) - 1
+		s.shown++
+		s.repeated += int64(r.Sent) - 1
 	}
 	if r.Taken == 0 || !r.Status.Succeeded() {
 		return
 	}
-	w.taken.record(max(0, r.Taken-r.Due), 1)
+	s.taken.record(max(0, r.Taken-r.Due), 1)
 	if r.Written > r.Taken { // otherwise the library does not report when it wrote the command
-		w.written.record(r.Written-r.Taken, 1)
+		s.written.record(r.Written-r.Taken, 1)
 		if r.FirstByte > r.Written {
-			w.answered.record(r.FirstByte-r.Written, 1)
+			s.answered.record(r.FirstByte-r.Written, 1)
 		}
 	}
 	if r.FirstByte > 0 {
-		w.delivered.record(max(0, r.Done-r.FirstByte), 1)
+		s.delivered.record(max(0, r.Done-r.FirstByte), 1)
 	}
 }
 
 // Fill stores the results in l.
 func (s *Stages) Fill(l *Library) {
-	all := newWorkerStages()
-	for _, w := range s.workers {
-		all.taken.merge(w.taken)
-		all.written.merge(w.written)
-		all.answered.merge(w.answered)
-		all.delivered.merge(w.delivered)
-		all.shown += w.shown
-		all.repeated += w.repeated
+	l.Taken, l.Written, l.Answered, l.Delivered = s.taken.latency(), s.written.latency(), s.answered.latency(), s.delivered.latency()
+	if s.shown > 0 {
+		l.Repeated = &s.repeated
 	}
-	l.Taken = all.taken.latency()
-	l.Written = all.written.latency()
-	l.Answered = all.answered.latency()
-	l.Delivered = all.delivered.latency()
-	if all.shown > 0 {
-		l.Repeated = &all.repeated
+}
+
+// StagesByWorker is like Stages for several workers. It has one element for each.
+type StagesByWorker []*Stages
+
+// NewStagesFor returns an empty sink for a number of workers.
+func NewStagesFor(workers int) StagesByWorker {
+	all := make(StagesByWorker, max(1, workers))
+	for i := range all {
+		all[i] = NewStages()
 	}
+	return all
+}
+
+// Record adds a request.
+func (s StagesByWorker) Record(worker int, r *request.Request) { s[worker%len(s)].Record(worker, r) }
+
+// Fill stores the results of all workers in l.
+func (s StagesByWorker) Fill(l *Library) {
+	sum := NewStages()
+	for _, one := range s {
+		sum.taken.merge(one.taken)
+		sum.written.merge(one.written)
+		sum.answered.merge(one.answered)
+		sum.delivered.merge(one.delivered)
+		sum.shown += one.shown
+		sum.repeated += one.repeated
+	}
+	sum.Fill(l)
 }

@@ -19,7 +19,7 @@ type libraryDriver interface {
 // measurement, and how long the stages of its requests take.
 type libraryUse struct {
 	driver libraryDriver
-	stages *results.Stages
+	stages results.StagesByWorker
 	before targets.Library
 	after  targets.Library
 	begun  time.Time
