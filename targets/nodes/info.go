@@ -11,6 +11,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"slotbench/internal/base/known"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -30,7 +31,31 @@ func ParseInfo(text string) Info {
 	return info
 }
 
-// Int returns a field as an integer, or -1 if it is missing.
+// Text returns a field. It is unknown if the server does not report it.
+func (f Info) Text(name string) known.Value[string] {
+	text, reported := f[name]
+	if !reported {
+		return known.Not[string](fmt.Errorf("its INFO has no %s", name))
+	}
+	return known.Is(text)
+}
+
+// Number returns a field as an integer. It is unknown if the server reports
+// none.
+func (f Info) Number(name string) known.Value[int64] {
+	text, err := f.Text(name).Get()
+	if err != nil {
+		return known.Not[int64](err)
+	}
+	n, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		return known.Not[int64](fmt.Errorf("its INFO has %s:%q, which is no integer", name, text))
+	}
+	return known.Is(n)
+}
+
+// Int returns a field as an integer, or -1 if it is missing. It is for figures
+// that are only shown; a decision reads [Info.Number].
 func (f Info) Int(name string) int64 {
 	n, err := strconv.ParseInt(f[name], 10, 64)
 	if err != nil {
@@ -187,8 +212,8 @@ const maxReplicas = 1000
 //	slave0:ip=127.0.0.1,port=6380,state=online,offset=14,lag=1
 func (f Info) replicaLines() (lines []Info) {
 	for i := range maxReplicas {
-		text, known := f[fmt.Sprintf("slave%d", i)]
-		if !known {
+		text, listed := f[fmt.Sprintf("slave%d", i)]
+		if !listed {
 			break
 		}
 		lines = append(lines, subfields(text))
