@@ -32,6 +32,21 @@ func eventually(t *testing.T, ask func() error) {
 	}
 }
 
+// awaitTakeover waits until a cluster of three primaries has a fourth that owns
+// slots. A primary that is marked as failed has no slots in the topology either,
+// but it keeps them if it returns before the election.
+func awaitTakeover(t *testing.T, c targets.Cluster) {
+	t.Helper()
+	ctx := soon(t)
+	eventually(t, func() error {
+		topology, err := c.Topology(ctx)
+		if err == nil && (len(topology.Nodes) != 4 || topology.Slots(3) == 0) {
+			err = errors.New("no replica has taken over yet")
+		}
+		return err
+	})
+}
+
 // TestGossipingNodesElect kills a primary. The other nodes must replace it by
 // themselves, and accept it as a replica when it returns. No acknowledged write
 // may be lost.
@@ -65,13 +80,7 @@ func TestGossipingNodesElect(t *testing.T) {
 	if err := c.Signal(ctx, 0, targets.Kill); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, func() error {
-		topology, err := c.Topology(ctx)
-		if err == nil && (topology.Slots(0) > 0 || len(topology.Nodes) != 4) {
-			err = errors.New("no replica has taken over yet")
-		}
-		return err
-	})
+	awaitTakeover(t, c)
 	if err := c.Start(ctx, 0); err != nil {
 		t.Fatal(err)
 	}
@@ -129,13 +138,7 @@ func TestGossipingNodesArePartitioned(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, func() error {
-		topology, err := c.Topology(ctx)
-		if err == nil && topology.Slots(2) > 0 {
-			err = errors.New("no replica has taken over yet")
-		}
-		return err
-	})
+	awaitTakeover(t, c)
 	heal()
 	eventually(t, func() error {
 		stats, err := c.Stats(ctx)
