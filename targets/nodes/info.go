@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"slotbench/internal/base/known"
+	"slotbench/internal/redis/keyspace"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -19,17 +20,9 @@ import (
 // Info holds the fields of INFO by name.
 type Info map[string]string
 
-// ParseInfo parses the text of INFO. It ignores lines that are not fields.
-func ParseInfo(text string) Info {
-	info := Info{}
-	for line := range strings.Lines(text) {
-		line = strings.TrimRight(line, "\r\n")
-		if name, value, ok := strings.Cut(line, ":"); ok && !strings.HasPrefix(line, "#") {
-			info[name] = value
-		}
-	}
-	return info
-}
+// ParseInfo parses the text of INFO. It ignores lines that are not fields,
+// except the heading of the keyspace section.
+func ParseInfo(text string) Info { return keyspace.Fields(text) }
 
 // Text returns a field. It is unknown if the server does not report it.
 func (f Info) Text(name string) known.Value[string] {
@@ -64,19 +57,15 @@ func (f Info) Int(name string) int64 {
 	return n
 }
 
-// Keys returns the number of keys in all databases.
-func (f Info) Keys() int64 { return f.inDatabases("keys") }
-
-// inDatabases returns the sum of a count over all databases.
-func (f Info) inDatabases(count string) int64 {
-	keys := int64(0)
-	for name, value := range f {
-		number, isDB := strings.CutPrefix(name, "db")
-		if _, err := strconv.ParseUint(number, 10, 16); isDB && err == nil {
-			keys += max(0, subfields(value).Int(count))
-		}
+// inDatabases returns the sum of a figure over all databases, or -1 if INFO does
+// not give it. It is for figures that are only shown; a decision asks
+// [Nodes.Keyspace].
+func (f Info) inDatabases(figure string) int64 {
+	sum, err := keyspace.Sum(f, figure)
+	if err != nil {
+		return -1
 	}
-	return keys
+	return sum
 }
 
 // CPU returns the user and system time of the server's process. It is negative

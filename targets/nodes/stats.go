@@ -25,14 +25,14 @@ func (n *Nodes) Stats(ctx context.Context) ([]targets.NodeStats, error) {
 	for i, node := range n.all() {
 		if node.gone {
 			stats[i] = fromInfo(Info{})
-			stats[i].Addr, stats[i].Keys = node.Addr(), -1
+			stats[i].Addr = node.Addr()
 		}
 	}
 	err := n.each(func(i int, node node) error {
 		info, err := node.fields(ctx, "INFO")
 		if err != nil && node.passive && !n.options.Cluster { // this server was replaced, perhaps because it died
 			stats[i] = fromInfo(Info{})
-			stats[i].Addr, stats[i].Keys, stats[i].Replica = node.Addr(), -1, true
+			stats[i].Addr, stats[i].Replica = node.Addr(), true
 			return nil
 		}
 		if err != nil {
@@ -90,7 +90,7 @@ func fromInfo(info Info) targets.NodeStats {
 
 		RunID:     info["run_id"],
 		Replica:   info["role"] == "slave",
-		Keys:      info.Keys(),
+		Keys:      info.inDatabases("keys"),
 		Commands:  info.Int("total_commands_processed"),
 		Evicted:   info.Int("evicted_keys"),
 		Expired:   info.Int("expired_keys"),

@@ -80,12 +80,12 @@ func inventoryOf(ctx context.Context, n *nodes.Nodes, all []nodes.Info, isSource
 func nodeInventory(ctx context.Context, n *nodes.Nodes, i int, info nodes.Info) *inventory {
 	h := &inventory{keys: map[string]int64{}, functions: map[string]string{}, users: map[string]bool{}, unknown: map[string]error{},
 		scripts: info.Int("number_of_cached_scripts"), clients: info.Int("connected_clients"), room: info.Int("maxclients")}
-	for name, value := range info {
-		if number, isDB := strings.CutPrefix(name, "db"); isDB && number != "0" {
-			if _, err := strconv.Atoi(number); err == nil {
-				h.keys[number] = nodes.Info{name: value}.Keys()
-			}
-		}
+	held := n.Keyspace(ctx, i)
+	others, unlisted := held.Others().Get()
+	for _, db := range others {
+		keys, err := held.Keys(db).Get()
+		h.keys[strconv.Itoa(db)] = keys
+		unlisted = cmp.Or(unlisted, err)
 	}
 	if policy := info["maxmemory_policy"]; info.Int("maxmemory") > 0 && policy != "noeviction" {
 		h.evicts = policy
@@ -101,6 +101,7 @@ func nodeInventory(ctx context.Context, n *nodes.Nodes, i int, info nodes.Info) 
 	var err error
 	h.events, err = n.Setting(ctx, i, "notify-keyspace-events")
 	note(Settings, err)
+	note(Databases, unlisted)
 	note(Functions, askFunctions(ctx, n, i, h.functions))
 	note(Users, askUsers(ctx, n, i, h.users))
 	return h

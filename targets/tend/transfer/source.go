@@ -91,13 +91,9 @@ func (r running) expect(ctx context.Context, from *route, count *Progress) error
 		if err != nil {
 			return err
 		}
-		info, err := r.nodes.Info(ctx, i)
-		if err != nil {
-			return err
-		}
 		keys, _ := size.(int64)
 		count.Expected.Add(keys)
-		count.OtherDBs.Add(max(0, info.Keys()-keys))
+		count.OtherDBs.Add(max(0, r.nodes.Keyspace(ctx, i).AtLeast()-keys))
 	}
 	return nil
 }

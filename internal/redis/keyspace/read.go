@@ -1,0 +1,201 @@
+package keyspace
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"slotbench/internal/base/known"
+)
+
+// The limits for asking a server.
+const (
+	replyTimeout = 10 * time.Second
+	pageKeys     = 1000   // COUNT of one SCAN
+	maxCounted   = 20_000 // keys that SCAN counts in one database; beyond them, "at least" must do
+	maxPages     = 10_000 // pages of one SCAN, which may be empty
+	maxSelected  = 1024   // databases that are tried with SELECT
+)
+
+// Doer sends a command. Clients and connections of go-redis are Doers.
+type Doer interface {
+	Do(ctx context.Context, args ...any) *redis.Cmd
+}
+
+// Read finds out what the server of a client holds. The client must use database
+// 0, and stays there. A server that counts its keys and holds some is asked one
+// command.
+func Read(ctx context.Context, client *redis.Client) Keyspace {
+	text, err := ask(ctx, client, "INFO").Text()
+	if err != nil && !isReply(err) {
+		return Unknown(fmt.Errorf("INFO: %w", err))
+	}
+	fields := Fields(text)
+	byDB, unlisted := listed(fields, "keys")
+	if err != nil {
+		unlisted = fmt.Errorf("INFO: %w", err)
+	}
+	inFirst, hasLine := byDB[0]
+	_, dragonfly := fields["dragonfly_version"]
+	// Redis lists no database with 0 keys. Of the servers that do, only
+	// Dragonfly is known to mean it.
+	doubted := countsOnDemand(fields) || hasLine && inFirst == 0 && !dragonfly
+
+	first, err := countKeys(ctx, client, known.Of(inFirst, unlisted), doubted)
+	k := Keyspace{first: known.Of(first, err)}
+	if unlisted == nil && first.keys > 0 && !hasLine {
+		unlisted = errors.New("its INFO leaves out a database that holds keys")
+	}
+	if unlisted != nil {
+		others, err := selectEach(ctx, client, doubted)
+		if err != nil {
+			err = fmt.Errorf("%w; %w", unlisted, err)
+		}
+		k.others = known.Of(others, err)
+		return k
+	}
+	others := map[int]count{}
+	for db, keys := range byDB {
+		if db != 0 && keys > 0 {
+			others[db] = count{keys: keys, more: countsOnDemand(fields)}
+		}
+	}
+	k.others = known.Is(others)
+	return k
+}
+
+// countKeys counts the keys of the database that a connection uses. inInfo is
+// the number that INFO gave. If doubted, neither it nor DBSIZE is believed.
+func countKeys(ctx context.Context, to Doer, inInfo known.Value[int64], doubted bool) (count, error) {
+	keys, uncounted := inInfo.Get()
+	if doubted {
+		keys = 0
+		uncounted = errOldCounts
+	}
+	if keys == 0 && !doubted {
+		size, err := ask(ctx, to, "DBSIZE").Int64()
+		switch {
+		case err == nil && size >= 0:
+			keys = size
+			uncounted = nil
+		case err != nil && !isReply(err):
+			return count{}, fmt.Errorf("DBSIZE: %w", err)
+		case uncounted != nil:
+			uncounted = fmt.Errorf("%w; DBSIZE: %v", uncounted, err)
+		}
+	}
+	if keys > 0 {
+		return count{keys: keys}, nil
+	}
+
+	seen := map[string]bool{} // SCAN may return a key twice
+	unscanned := Scan(ctx, to, "", maxPages, func(key string) bool {
+		seen[key] = true
+		return len(seen) <= maxCounted
+	})
+	if unscanned == nil || len(seen) > 0 {
+		return count{keys: int64(len(seen)), more: unscanned != nil || len(seen) > maxCounted}, nil
+	}
+	switch err := ask(ctx, to, "RANDOMKEY").Err(); {
+	case err == nil:
+		return count{keys: 1, more: true}, nil
+	case errors.Is(err, redis.Nil):
+		return count{}, nil
+	case !isReply(err):
+		return count{}, fmt.Errorf("RANDOMKEY: %w", err)
+	case uncounted != nil:
+		return count{}, fmt.Errorf("%w; %w", uncounted, unscanned)
+	}
+	return count{}, nil // the server counted none, and nothing speaks against it
+}
+
+// selectEach counts the keys of each database after 0, until the server says
+// that there is no further one. It uses a connection of its own, so that none of
+// the client's is left in another database.
+func selectEach(ctx context.Context, like *redis.Client, doubted bool) (map[int]count, error) {
+	options := *like.Options()
+	client := redis.NewClient(&options)
+	defer client.Close()
+	conn := client.Conn()
+	defer conn.Close()
+	others := map[int]count{}
+	for db := 1; db <= maxSelected; db++ {
+		if err := ask(ctx, conn, "SELECT", db).Err(); isLastDatabase(err) {
+			return others, nil
+		} else if err != nil {
+			return nil, fmt.Errorf("SELECT: %w", err)
+		}
+		c, err := countKeys(ctx, conn, known.Not[int64](fmt.Errorf("database %d", db)), doubted)
+		if err != nil {
+			return nil, err
+		}
+		if c.keys > 0 {
+			others[db] = c
+		}
+	}
+	return nil, fmt.Errorf("it has more than %d databases", maxSelected)
+}
+
+// isLastDatabase reports whether an answer to SELECT says that the database does
+// not exist. A refusal of the user, or of a command that may only be renamed,
+// does not say that.
+func isLastDatabase(err error) bool {
+	if !isReply(err) {
+		return false
+	}
+	text := strings.ToLower(err.Error())
+	return strings.Contains(text, "out of range") || strings.Contains(text, "cluster mode") || strings.Contains(text, "invalid db index")
+}
+
+// Scan calls visit with each key that matches a pattern ("" for all keys), until
+// visit returns false. An empty page is not the end. Scan fails if it has not
+// reached the end after the given number of pages.
+func Scan(ctx context.Context, to Doer, pattern string, pages int, visit func(key string) bool) error {
+	cursor := "0" // text, because not every server's cursor is a small number
+	for range pages {
+		args := []any{"SCAN", cursor, "COUNT", pageKeys}
+		if pattern != "" {
+			args = append(args, "MATCH", pattern)
+		}
+		page, err := ask(ctx, to, args...).Slice()
+		if err != nil {
+			return fmt.Errorf("SCAN: %w", err)
+		}
+		if len(page) != 2 {
+			return errNoPage
+		}
+		keys, isList := page[1].([]any)
+		if !isList {
+			return errNoPage
+		}
+		for _, key := range keys {
+			if !visit(fmt.Sprint(key)) {
+				return nil
+			}
+		}
+		if cursor = fmt.Sprint(page[0]); cursor == "0" {
+			return nil
+		}
+	}
+	return fmt.Errorf("SCAN has not ended after %d pages", pages)
+}
+
+var errNoPage = errors.New("SCAN: the reply is not a cursor and a list of keys")
+
+// ask sends a command, and waits for its reply for a limited time.
+func ask(ctx context.Context, to Doer, args ...any) *redis.Cmd {
+	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
+	defer cancel()
+	return to.Do(ctx, args...)
+}
+
+// isReply reports whether an error is a server's reply, rather than a failure to
+// get one.
+func isReply(err error) bool {
+	_, is := errors.AsType[redis.Error](err)
+	return is
+}

@@ -1,0 +1,19 @@
+package nodes
+
+import (
+	"context"
+
+	"slotbench/internal/redis/keyspace"
+)
+
+// Keyspace finds out whether a node holds keys, how many, and in which
+// databases. Every decision that depends on this asks here, because INFO alone
+// may say nothing, or say 0 of a full server. The reason of an unknown value does
+// not name the node.
+func (n *Nodes) Keyspace(ctx context.Context, i int) keyspace.Keyspace {
+	asked := n.node(i)
+	if asked.err != nil {
+		return keyspace.Unknown(asked.err)
+	}
+	return keyspace.Read(ctx, asked.client)
+}
