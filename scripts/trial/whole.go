@@ -1,12 +1,17 @@
 package trial
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"slotbench/internal/redis/slot"
 )
+
+// ErrOpenSlots is among the reasons why a cluster is not whole. Unlike the
+// others, it does not pass by itself.
+var ErrOpenSlots = errors.New("open slots")
 
 // Whole returns nil if the cluster is whole: every node serves requests, all
 // nodes agree on the owner of each slot, and no slot is open.
@@ -47,7 +52,7 @@ func Owners(addr string) ([]string, error) {
 		return nil, err
 	}
 	for s := range view.Open {
-		return nil, fmt.Errorf("%s has %d open slots, such as %d", addr, len(view.Open), s)
+		return nil, fmt.Errorf("%s has %d %w, such as %d", addr, len(view.Open), ErrOpenSlots, s)
 	}
 	owners := make([]string, slot.DefaultCount)
 	for _, p := range view.Primaries {

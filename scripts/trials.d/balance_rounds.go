@@ -15,6 +15,9 @@ import (
 	"slotbench/targets/tend"
 )
 
+// firstMoveLimit is the longest wait for a balancer to begin a move.
+const firstMoveLimit = 3 * time.Minute
+
 // The limits that a trial checks.
 const (
 	maxImbalance = 1.05             // the bytes of the largest node, divided by the mean
@@ -109,7 +112,7 @@ func (c *balanceCluster) balanceWithKills(ctx context.Context) error {
 		wait := randomDuration(random, longest)
 		if i%2 == 1 {
 			wait = randomDuration(random, longestMoving)
-			_ = balancer.AwaitLogged(ctx, commandLimit, c.log, size, `"event"`) // it may end without a move
+			_ = balancer.AwaitLogged(ctx, firstMoveLimit, c.log, size, `"event"`) // it may end without a move
 		}
 		balancer.EndsWithin(ctx, wait)
 		balancer.Kill()

@@ -24,7 +24,6 @@ var trials = map[string]func(){
 	"check-rdb":         checkRDBMain,
 	"copy":              copyMain,
 	"failover":          failoverMain,
-	"harm":              harmMain,
 	"histories":         historiesMain,
 	"hits":              hitsMain,
 	"libraries":         librariesMain,

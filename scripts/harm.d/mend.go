@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"slotbench/scripts/trial"
 )
@@ -19,45 +20,78 @@ const maxRemedies = 8
 // mend repairs the cluster with the commands that the programs recommend. It
 // returns an error if these commands do not help. It also returns an error if a
 // program has ended with exit code 0, but has not done its work.
-func (r *harmRound) mend(ctx context.Context) error {
+func (r *round) mend(ctx context.Context) error {
 	for _, c := range r.commands {
-		if c.Code() != 0 {
-			continue
+		if err := c.checkSuccess(ctx); err != nil {
+			return err
 		}
-		if c.unfinished() {
-			return fmt.Errorf("exit code 0, but the program has left work to be done: %v", c.Command)
-		}
-		if c.check != nil {
-			if err := c.check(ctx); err != nil {
-				return fmt.Errorf("exit code 0, but %w: %v", err, c.Command)
-			}
+	}
+	if r.target != nil {
+		if err := trial.Await(ctx, wholeLimit, r.target.Whole); err != nil {
+			return err
 		}
 	}
 	programs, tried := slices.Clone(r.commands), map[string]bool{}
 	for {
 		programs = slices.DeleteFunc(programs, func(c *command) bool { return !c.unfinished() })
-		broken := trial.Await(ctx, harmWholeLimit, r.cluster.Whole)
+		broken := awaitWhole(ctx, r.cluster)
 		if broken == nil && len(programs) == 0 {
 			return nil
 		}
 		r.note("%d programs have left work to be done; the cluster: %v", len(programs), cmp.Or(broken, errWhole))
 		line := r.remedy(broken != nil, programs, tried)
+		if line == nil && broken == nil && r.mayRefuse(programs) {
+			return nil
+		}
 		if line == nil || len(tried) == maxRemedies {
 			return fmt.Errorf("the commands that the programs recommend did not repair this: %w", cmp.Or(broken, errWhole))
 		}
 		tried[strings.Join(line, " ")] = true
-		if err := r.start(ctx, command{}, line...); err != nil {
+		if err := r.runRemedy(ctx, line); err != nil {
 			return err
 		}
-		last := r.commands[len(r.commands)-1]
-		if err := last.await(ctx); err != nil {
-			return err
-		}
-		if last.Code() == 0 {
+		if r.last().Code() == 0 {
 			programs = slices.DeleteFunc(programs, func(c *command) bool { return slices.Equal(c.again, line) })
 			tried = map[string]bool{strings.Join(line, " "): true} // commands that failed before may succeed now
 		}
 	}
+}
+
+// awaitWhole waits until a side is whole. It gives up early on open slots, when
+// the nodes have had the time to close those that a failover has left.
+func awaitWhole(ctx context.Context, s *side) error {
+	began := time.Now()
+	var last error
+	err := trial.Await(ctx, wholeLimit, func() error {
+		if last = s.Whole(); errors.Is(last, trial.ErrOpenSlots) && time.Since(began) > nodeTimeout {
+			return nil
+		}
+		return last
+	})
+	return cmp.Or(err, last)
+}
+
+// runRemedy runs a command line to its end. A repeated --switch is judged like
+// the first one.
+func (r *round) runRemedy(ctx context.Context, line []string) error {
+	var remedy command
+	if slices.Contains(line, "--switch") {
+		remedy.check = r.checkTarget
+	}
+	if err := r.start(ctx, remedy, line...); err != nil {
+		return err
+	}
+	if err := r.last().await(ctx); err != nil {
+		return err
+	}
+	return r.last().checkSuccess(ctx)
+}
+
+// mayRefuse reports whether programs have a reason to leave their work undone
+// for good: a copy whose source has lost keys needs a person's decision. A run
+// must always put back what it has changed.
+func (r *round) mayRefuse(unfinished []*command) bool {
+	return r.clusterLoses() && !slices.ContainsFunc(unfinished, func(c *command) bool { return c.name() != "loadgen copy" })
 }
 
 // errWhole is the error to report when nothing is wrong with the cluster itself.
@@ -66,9 +100,10 @@ var errWhole = errors.New("the cluster is healthy, but a program has not finishe
 // remedy returns the next command line that may help and has not been tried.
 // The first choice is a command that a program's output recommends. The second
 // choice is the command that the program's manual recommends. The last choice
-// is redis-cli --cluster fix, but only if redis-cli moved slots or a signal
-// killed a program.
-func (r *harmRound) remedy(broken bool, unfinished []*command, tried map[string]bool) []string {
+// is redis-cli --cluster fix, but only if redis-cli moved slots, a signal killed
+// a program, or a node opened slots by itself for the keys in its older files.
+// It would lose the keys of a second database.
+func (r *round) remedy(broken bool, unfinished []*command, tried map[string]bool) []string {
 	var lines [][]string
 	for _, c := range slices.Backward(r.commands) {
 		if broken || slices.Contains(unfinished, c) {
@@ -81,7 +116,8 @@ func (r *harmRound) remedy(broken bool, unfinished []*command, tried map[string]
 	needsFix := func(c *command) bool { // c was killed by a signal, or is redis-cli's reshard or rebalance
 		return c.Code() == -1 || strings.Contains(c.String(), "redis-cli --cluster re")
 	}
-	if fix, err := trial.CLI("--cluster", "fix", r.cluster.Addrs[0]); err == nil && broken && slices.ContainsFunc(r.commands, needsFix) {
+	fixable := r.condition != database && (r.second.name == "older" || slices.ContainsFunc(r.commands, needsFix))
+	if fix, err := trial.CLI("--cluster", "fix", r.cluster.Addrs[0]); err == nil && broken && fixable {
 		lines = append(lines, shell(strings.Join(fix, " ")))
 	}
 	for _, line := range lines {

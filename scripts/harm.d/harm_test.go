@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -9,7 +11,15 @@ import (
 	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/scripts/trial"
+	"slotbench/targets/launch"
 )
+
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == launch.GuardArg {
+		os.Exit(launch.Guard())
+	}
+	os.Exit(m.Run())
+}
 
 // harmTestLimit is the timeout for the whole test.
 const harmTestLimit = 7 * time.Minute
@@ -22,7 +32,7 @@ func TestNothingIsLost(t *testing.T) {
 	t.Parallel()
 	peer.CLI(t)
 	var out strings.Builder
-	o := harmOptions{servers: "redis7", rounds: 1, first: 1, seed: 4882, only: "run,balance", dir: t.TempDir(), out: &out}
+	o := options{servers: "redis7", rounds: 1, firstRound: 1, seed: 13281, only: "run,balance", dir: t.TempDir(), out: &out}
 	if err := trial.Build(t.Context(), o.dir, "slotbench/cmd/loadgen", "slotbench/cmd/analyze"); err != nil {
 		t.Fatal(err)
 	}
@@ -47,21 +57,19 @@ func TestCommandsInReport(t *testing.T) {
 	}
 }
 
-// TestSeedRepeats checks that the same seed chooses the same actions.
-func TestSeedRepeats(t *testing.T) {
-	choice, err := chooseActions("")
-	if err != nil {
-		t.Fatal(err)
-	}
-	titles := map[string]bool{}
-	for n := range 100 {
-		title := newRound(harmOptions{seed: 7}, n, "redis7", choice).title()
-		if again := newRound(harmOptions{seed: 7}, n, "redis7", choice).title(); title != again {
-			t.Errorf("round %d: the same seed chose %q and then %q", n, title, again)
+// TestEveryFaultIsDrawn checks that the same seed chooses the same situations,
+// and that all actions and conditions are among them.
+func TestEveryFaultIsDrawn(t *testing.T) {
+	all := everything()
+	missing := all.names()
+	for n := range 120 {
+		d := all.draw(7, n, "valkey")
+		if again := all.draw(7, n, "valkey"); d.title() != again.title() {
+			t.Errorf("round %d: the same seed chose %q and then %q", n, d.title(), again.title())
 		}
-		titles[title] = true
+		missing = slices.DeleteFunc(missing, func(name string) bool { return name == d.second.name || name == d.first.name || name == d.condition })
 	}
-	if len(titles) < 30 {
-		t.Errorf("got %d distinct action pairs in 100 rounds, want at least 30", len(titles))
+	if len(missing) > 0 {
+		t.Errorf("120 rounds drew no %v", missing)
 	}
 }

@@ -1,0 +1,116 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"syscall"
+	"time"
+
+	"slotbench/targets/nodes"
+)
+
+// maxRate limits the speed of the programs, so that the second action happens
+// while they work.
+const maxRate = "4mb"
+
+// copyLine returns the command line of a copy from the cluster to the target.
+func (r *round) copyLine(flags ...string) []string {
+	line := []string{r.program("loadgen"), "copy", r.cluster.url(), r.target.url(), "--quiet", "--log", r.path("copy.jsonl")}
+	return slices.Concat(line, flags, r.cluster.mapFlags(), r.target.mapFlags())
+}
+
+func (r *round) startCopy(ctx context.Context, line, again []string, check func(context.Context, versions) error) error {
+	return r.start(ctx, command{again: again, log: r.path("copy.jsonl"), word: `"event":"write"`, check: check}, line...)
+}
+
+// copy starts a copy of the cluster. It promises nothing about the counters,
+// since they change while it runs.
+func (r *round) copy(ctx context.Context) error {
+	line := r.copyLine("--max-rate", maxRate)
+	return r.startCopy(ctx, line, line, func(ctx context.Context, _ versions) error { return r.checkTarget(ctx, versions{}) })
+}
+
+// copyAndSwitch starts a copy that promises every acknowledged write.
+func (r *round) copyAndSwitch(ctx context.Context) error {
+	line := r.copyLine("--max-rate", maxRate, "--switch", "--max-pause", "4s")
+	if r.condition != database {
+		return r.startCopy(ctx, line, line, r.checkTarget)
+	}
+	again := slices.Concat(line, []string{"--without", "databases"})
+	return r.startCopy(ctx, line, again, func(context.Context, versions) error { return errors.New("the target lacks database 1") })
+}
+
+// copyOnceMore repeats the copy when nothing changes any more. It must bring the
+// target up to date. If the cluster has lost keys, it may refuse instead.
+func (r *round) copyOnceMore(ctx context.Context) error {
+	if err := r.startCopy(ctx, r.copyLine(), nil, r.checkTarget); err != nil {
+		return err
+	}
+	if err := r.last().await(ctx); err != nil {
+		return err
+	}
+	if code := r.last().Code(); code != 0 && !r.clusterLoses() {
+		return fmt.Errorf("the last copy ended with exit code %d, although both sides are healthy", code)
+	}
+	return r.last().checkSuccess(ctx)
+}
+
+// balance starts analyze balance, which evens out the memory of the nodes.
+func (r *round) balance(ctx context.Context) error {
+	log := r.path("balance.jsonl")
+	line := []string{r.program("analyze"), "balance", r.cluster.url(), "--apply", "--max-rate", maxRate, "--log", log}
+	line = append(line, r.cluster.mapFlags()...)
+	return r.start(ctx, command{again: line, log: log, word: `"event":"move"`}, line...)
+}
+
+// startRun starts a short loadgen run. It has begun to change the cluster when
+// owed.json contains word.
+func (r *round) startRun(ctx context.Context, word string, flags ...string) error {
+	out := r.path("run-" + strconv.Itoa(len(r.commands)))
+	line := []string{
+		r.program("loadgen"), "run", "--target", r.cluster.url(), "--rate", "200", "--connections", "4",
+		"--warmup", "0s", "--duration", "4s", "--out", out, "--files=false", "--quiet",
+	}
+	run := command{log: filepath.Join(out, "owed.json"), word: word, deletesLog: true}
+	return r.start(ctx, run, slices.Concat(line, flags, r.cluster.mapFlags())...)
+}
+
+// migrate starts a loadgen run that moves slots to other nodes, and moves them
+// back when it ends.
+func (r *round) migrate(ctx context.Context) error {
+	slots := strconv.Itoa(100 + r.random.IntN(900))
+	return r.startRun(ctx, `"slots"`, "--allow-data", "--keys", "500", "--migrate", slots, "--migrate-at", "0.2")
+}
+
+// crowd makes a cache of the cluster, and starts a run whose keys would evict
+// the cluster's own.
+func (r *round) crowd(ctx context.Context) error {
+	const roomBytes = 8 << 20
+	for _, addr := range r.cluster.Addrs {
+		if err := r.limitMemory(addr, roomBytes, "allkeys-lru"); err != nil {
+			return err
+		}
+	}
+	allowed := strconv.FormatBool(r.random.IntN(2) == 0)
+	return r.startRun(ctx, "{", "--allow-data="+allowed, "--keys", "12000", "--value-size", "4000")
+}
+
+// repair kills a loadgen run while its slots are on other nodes. Then it starts
+// loadgen repair, which moves the slots back.
+func (r *round) repair(ctx context.Context) error {
+	if err := r.migrate(ctx); err != nil {
+		return err
+	}
+	run := r.last()
+	run.awaitChange(ctx)
+	if err := nodes.Pause(ctx, r.upTo(time.Second)); err != nil {
+		return err
+	}
+	r.signal(run, syscall.SIGKILL)
+	<-run.Ended
+	return r.start(ctx, command{log: run.log, deletesLog: true, again: run.again}, run.again...)
+}
