@@ -190,7 +190,7 @@ func (b *limitFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&b.maxRate, "max-rate", unlimited, "move at most this many `bytes` a second, such as 50mb")
 	f.StringVar(&b.maxLatency, "max-latency", "150%", "slow down when the p99 of small requests exceeds this `time`, such as 5ms, or this percentage of the p99 before the moves; off: never")
 	f.StringVar(&b.maxLag, "max-lag", "64mb", "pause while a replica is this many `bytes` behind; off: never")
-	f.StringVar(&b.headroom, "headroom", "10%", "how much of a node's maxmemory stays free when it takes slots")
+	f.StringVar(&b.headroom, "headroom", "10%", "how much of a node's maxmemory stays free when it takes slots; off: none, and a node that does not report its memory takes slots too")
 }
 
 // parse returns the limits that the flags set.
@@ -204,7 +204,8 @@ func (b *limitFlags) parse(f *faults) (l tend.BalanceLimits) {
 		f.addf("--max-lag %q: %w", b.maxLag, err)
 	}
 	l.LagBytes = int64(lag)
-	if l.Free, err = parseShare(b.headroom, maxHeadroom); err != nil {
+	l.AnyRoom = b.headroom == unlimited
+	if l.Free, err = parseShare(b.headroom, maxHeadroom); err != nil && !l.AnyRoom {
 		f.addf("--headroom %q: %w", b.headroom, err)
 	}
 	if b.maxLatency == unlimited {

@@ -273,7 +273,10 @@ func (w *planExecutor) room(ctx context.Context) ([]float64, error) {
 	}
 	room := make([]float64, len(w.index))
 	for i, at := range w.index {
-		room[i] = tend.Room(stats[at].LimitBytes, stats[at].UsedBytes, stats[at].UncountedBytes, w.o.limits.Free)
+		receives := slices.ContainsFunc(w.left, func(m rebalance.SlotMove) bool { return m.To == i })
+		if room[i], err = w.o.limits.Room(stats[at]).Get(); err != nil && receives {
+			return nil, fmt.Errorf("%w, so it might evict keys: if you know that it has room, add --headroom off", err)
+		}
 	}
 	return room, nil
 }

@@ -38,6 +38,7 @@ func (n *Nodes) Stats(ctx context.Context) ([]targets.NodeStats, error) {
 		if err != nil {
 			return err
 		}
+		node.addMemory(ctx, info)
 		stats[i] = fromInfo(info)
 		stats[i].Addr = node.Addr()
 		proc := node.process(info)
@@ -55,6 +56,20 @@ func (n *Nodes) Stats(ctx context.Context) ([]targets.NodeStats, error) {
 		return nil
 	})
 	return stats, err
+}
+
+// InfoStats returns the statistics that one node reports, without those of the
+// operating system.
+func (n *Nodes) InfoStats(ctx context.Context, i int) (targets.NodeStats, error) {
+	asked := n.node(i)
+	info, err := asked.fields(ctx, "INFO")
+	if err != nil {
+		return fromInfo(Info{}), err
+	}
+	asked.addMemory(ctx, info)
+	stats := fromInfo(info)
+	stats.Addr = asked.Addr()
+	return stats, nil
 }
 
 // ProcessCPU returns the CPU time of a process on this machine, or -1 if it is

@@ -160,15 +160,21 @@ func inspect(ctx context.Context, asked *nodes.Nodes) (isCluster bool, err error
 	if err != nil {
 		return false, err
 	}
-	isCluster = info["cluster_enabled"] == "1"
-	switch {
-	case info["redis_mode"] == "sentinel", info["server_mode"] == "sentinel": // the first is Redis's field, the second Valkey's
+	if info["redis_mode"] == "sentinel" || info["server_mode"] == "sentinel" { // the first is Redis's field, the second Valkey's
 		return false, fmt.Errorf("the server is a Sentinel, which holds no keys: to measure the servers that it watches, use redis+sentinel://host:port/NAME")
-	case !isCluster && info["role"] == "slave":
-		return false, fmt.Errorf("the server is a replica of %s:%s: attach to its primary",
-			info["master_host"], info["master_port"])
 	}
-	return isCluster, nil
+	if isCluster, err = asked.InCluster(ctx, 0, info).Get(); err != nil || isCluster {
+		return isCluster, err
+	}
+	// A server of unknown role is accepted, because a replica refuses writes.
+	if primary, err := asked.IsPrimary(ctx, 0, info).Get(); err == nil && !primary {
+		of := "another server"
+		if host := info["master_host"]; host != "" {
+			of = host + ":" + info["master_port"]
+		}
+		return false, fmt.Errorf("the server is a replica of %s: attach to its primary", of)
+	}
+	return false, nil
 }
 
 // primaries returns the primaries in a view, in the order of their first slots.

@@ -49,7 +49,8 @@ func (c *cluster) Describe(ctx context.Context) (targets.Description, error) {
 		if err != nil {
 			return d, err
 		}
-		d.Can.Failover = info.Int("connected_slaves") > 0
+		replicas, unknown := info.Number("connected_slaves").Get()
+		d.Can.Failover = replicas > 0 || unknown != nil // the failover itself insists on a replica that is up to date
 		if !d.Can.Failover {
 			d.Can.Cannot["failover"] = "the server has no replicas"
 		}

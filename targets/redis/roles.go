@@ -92,6 +92,9 @@ func (c *cluster) Follow(ctx context.Context, id, of string) error {
 		return nil
 	}
 	if _, err := one.Do(ctx, 0, "CLUSTER", "REPLICATE", "NO", "ONE"); err != nil {
+		if !nodes.IsAnswer(err) { // the command may have worked
+			return err
+		}
 		if err := resetSoftly(ctx, one, replica, members); err != nil {
 			return err
 		}
@@ -146,7 +149,7 @@ type handover struct{ from, to slot.Node }
 
 // Failover promotes a replica of a node: the first replica that answers. It
 // returns when all nodes report that the replica serves the slots. If the
-// primary does not answer, Failover forces the promotion.
+// primary is down, Failover forces the promotion.
 //
 // The promoted replica becomes a new node at the end of the list. The old
 // primary keeps its index, and becomes a replica of the new one. On an attached
@@ -213,10 +216,6 @@ func (c *cluster) promote(ctx context.Context, h handover) error {
 	defer cancel()
 	replica := c.Beside(h.to)
 	defer replica.Close()
-	order := []any{"CLUSTER", "FAILOVER"}
-	if _, err := c.Ask(ctx, h.from, "PING"); err != nil {
-		order = append(order, "FORCE")
-	}
 	var ordered time.Time
 	return until(ctx, fmt.Sprintf("failover from %s to %s", h.from.Addr(), h.to.Addr()), func(ctx context.Context) error {
 		serves, err := c.isPromoted(ctx, replica, h)
@@ -227,6 +226,10 @@ func (c *cluster) promote(ctx context.Context, h handover) error {
 			return err
 		}
 		if time.Since(ordered) > failoverAgain {
+			order, err := c.failoverOrder(ctx, replica, h)
+			if err != nil {
+				return err
+			}
 			if _, err := replica.Do(ctx, 0, order...); err != nil && !strings.Contains(err.Error(), "to a replica") {
 				return err
 			}

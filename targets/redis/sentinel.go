@@ -131,8 +131,12 @@ func (w *watch) failover(ctx context.Context) error {
 // Sentinels could then promote a lagging replica, and recent writes would be
 // lost.
 func (w *watch) checkReplicas(ctx context.Context, addr string) error {
-	info, err := w.info(ctx, addr)
-	if err == nil && !info.ReplicaWithin(maxBehindBytes) {
+	at, err := w.index(addr)
+	if err != nil {
+		return err
+	}
+	lags, err := w.servers.ReplicaLags(ctx, at).Get()
+	if err == nil && (len(lags) == 0 || slices.Min(lags) > maxBehindBytes) {
 		err = fmt.Errorf("%s has no replica that is up to date", addr)
 	}
 	return err
@@ -141,20 +145,28 @@ func (w *watch) checkReplicas(ctx context.Context, addr string) error {
 // checkPrimary returns an error if the new primary does not yet report itself
 // as a primary.
 func (w *watch) checkPrimary(ctx context.Context, addr string) error {
-	info, err := w.info(ctx, addr)
-	if err == nil && info["role"] != "master" {
+	at, err := w.index(addr)
+	if err != nil {
+		return err
+	}
+	info, err := w.servers.Info(ctx, at)
+	if err != nil {
+		return err
+	}
+	primary, err := w.servers.IsPrimary(ctx, at, info).Get()
+	if err == nil && !primary {
 		err = fmt.Errorf("%s is not a primary yet", addr)
 	}
 	return err
 }
 
-// info returns the INFO of the server at an address.
-func (w *watch) info(ctx context.Context, addr string) (nodes.Info, error) {
+// index returns the index of the server at an address.
+func (w *watch) index(addr string) (int, error) {
 	at := slices.IndexFunc(w.servers.List(), func(node slot.Node) bool { return node.Addr() == addr })
 	if at < 0 {
-		return nil, fmt.Errorf("%s is not known", addr)
+		return 0, fmt.Errorf("%s is not known", addr)
 	}
-	return w.servers.Info(ctx, at)
+	return at, nil
 }
 
 // close stops following the Sentinels.

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
+	"slotbench/internal/base/known"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
@@ -25,6 +27,17 @@ type BalanceLimits struct {
 	LagBytes      int64 // how far a replica of the source or destination may lag, in bytes
 	// Free is the fraction of the destination's maxmemory that must stay free.
 	Free float64
+	// AnyRoom lets slots move to a node whose room is unknown.
+	AnyRoom bool
+}
+
+// Room returns the number of bytes that may still move to a node.
+func (l BalanceLimits) Room(n targets.NodeStats) known.Value[float64] {
+	room, err := SafeRoom(n, l.Free).Get()
+	if err != nil && l.AnyRoom {
+		return known.Is(math.Inf(1))
+	}
+	return known.Of(room, err)
 }
 
 // Durations of measurements and pauses.
@@ -47,6 +60,8 @@ type clusterBrake struct {
 	before float64 // p99 of the latency before anything moved, in milliseconds
 	stop   context.CancelFunc
 	group  sync.WaitGroup
+
+	unknownLag sync.Once // tells the user that a lag is unknown
 
 	mu        sync.Mutex
 	brake     *Brake
@@ -117,17 +132,30 @@ func (b *clusterBrake) watch(ctx context.Context) {
 // itself will then fail.
 func (b *clusterBrake) obstacle(ctx context.Context, from, to int) string {
 	for _, i := range []int{from, to} {
-		info, err := b.nodes.Info(ctx, i)
-		if err != nil {
-			continue
+		if b.limits.LagBytes == 0 {
+			break
 		}
 		addr, _ := b.nodes.Addr(i)
-		if behind := info.Behind(); b.limits.LagBytes > 0 && behind > b.limits.LagBytes {
+		lags, err := b.nodes.ReplicaLags(ctx, i).Get()
+		if err != nil && ctx.Err() == nil { // a lag loses no key by itself, so the moves go on
+			b.unknownLag.Do(func() { b.say(fmt.Sprintf("the lag of the replicas of %s is not watched: %v", addr, err)) })
+		}
+		if behind := slices.Max(append(lags, 0)); behind > b.limits.LagBytes {
 			return fmt.Sprintf("a replica of %s is %s behind", addr, human.Bytes(behind))
 		}
-		if i == to && Room(info.Int("maxmemory"), info.Int("used_memory"), max(0, info.Int("mem_not_counted_for_evict")), b.limits.Free) < 0 {
-			return fmt.Sprintf("the memory of %s is full", addr)
-		}
+	}
+	stats, err := b.nodes.InfoStats(ctx, to)
+	if err != nil && !nodes.IsAnswer(err) {
+		return ""
+	}
+	if err != nil {
+		return err.Error()
+	}
+	switch room, err := b.limits.Room(stats).Get(); {
+	case err != nil:
+		return err.Error()
+	case room < 0:
+		return fmt.Sprintf("the memory of %s is full", stats.Addr)
 	}
 	return ""
 }
@@ -178,16 +206,6 @@ func (b *clusterBrake) latency() *MoveLatency {
 func (b *clusterBrake) end() {
 	b.stop()
 	b.group.Wait()
-}
-
-// Room returns the number of bytes that a node can still receive. free is the
-// share of its maxmemory that must stay free. Without a maxmemory, Room returns
-// +Inf.
-func Room(maxmemory, used, uncounted int64, free float64) float64 {
-	if maxmemory <= 0 {
-		return math.Inf(1)
-	}
-	return float64(maxmemory)*(1-free) - float64(used-uncounted)
 }
 
 // nextTarget returns the node and slot for the next probe. The lane is the

@@ -119,13 +119,9 @@ func (e *engine) checkMemory(stats []targets.NodeStats, preloaded bool) error {
 			all.preload, all.growth = all.preload+needs[i].preload, all.growth+needs[i].growth
 			machineNeed += needs[i].total() * float64(1+stats[i].Copies)
 		}
-		has, limited := tend.BytesLeft(stats[i])
-		where := fmt.Sprintf("maxmemory of %s, %s", tend.Mebibytes(float64(stats[i].LimitBytes)), tend.AtLimit(stats[i].Policy))
-		if !limited && stats[i].SystemBytes > 0 && stats[i].RSSBytes >= 0 {
-			has, limited = float64(max(0, stats[i].SystemBytes-stats[i].RSSBytes)), true
-			where = "memory of its machine"
-		}
-		if !limited || needs[i].total() <= has {
+		left, where := tend.BytesLeft(stats[i])
+		has, err := left.Get()
+		if err != nil || needs[i].total() <= has { // checkRoomKnown has dealt with an unknown room
 			continue
 		}
 		text := e.tooLarge(needs[i], has, stats[i].Addr, where)

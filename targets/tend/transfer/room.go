@@ -95,13 +95,8 @@ func (c *copying) tooLarge(t *slot.Topology, from []nodes.Info, share []float64)
 	}
 	for i := range min(len(needs), len(c.before)) {
 		node := c.before[i]
-		has, limited := tend.BytesLeft(node)
-		where := fmt.Sprintf("maxmemory of %s, %s", tend.Mebibytes(float64(node.LimitBytes)), tend.AtLimit(node.Policy))
-		if !limited && node.SystemBytes > 0 && node.RSSBytes >= 0 {
-			has, limited = float64(max(0, node.SystemBytes-node.RSSBytes)), true
-			where = "memory of its machine"
-		}
-		if limited && needs[i] > has {
+		left, where := tend.BytesLeft(node)
+		if has, err := left.Get(); err == nil && needs[i] > has {
 			return fmt.Errorf("the target's node %s has room for %s (%s), and what is to be copied takes about %s there: "+
 				"give it more memory, or copy less with --match, --type or --slot", node.Addr, tend.Mebibytes(has), where, tend.Mebibytes(needs[i]))
 		}
