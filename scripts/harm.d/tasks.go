@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -45,8 +46,12 @@ func (r *round) copyAndSwitch(ctx context.Context) error {
 }
 
 // copyOnceMore repeats the copy when nothing changes any more. It must bring the
-// target up to date. If the cluster has lost keys, it may refuse instead.
+// target up to date. If the cluster has lost keys, it may refuse instead. After
+// the all-clear of --switch, the target belongs to the clients.
 func (r *round) copyOnceMore(ctx context.Context) error {
+	if slices.ContainsFunc(r.commands, func(c *command) bool { return c.Code() == 0 && strings.Contains(c.String(), " --switch ") }) {
+		return nil
+	}
 	if err := r.startCopy(ctx, r.copyLine(), nil, r.checkTarget); err != nil {
 		return err
 	}
