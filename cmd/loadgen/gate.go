@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/text/human"
 	"slotbench/results/compare"
 	"slotbench/results/report"
 )
@@ -19,20 +21,11 @@ type gateOptions struct {
 	cannotTellExit int
 }
 
-const gateHelp = `A gate is METRIC < LIMIT or METRIC > LIMIT. A limit written as +N% or -N%
+var gateHelp = `A gate is METRIC < LIMIT or METRIC > LIMIT. A limit written as +N% or -N%
 applies to the change against the first side ('p99 < +5%', 'throughput > -3%').
 Any other limit is absolute and has a unit ('p99 < 2ms', 'throughput > 20k',
 'errors < 0.1%'). The metrics are
-  throughput, capacity, migration, pause, errors
-  p50, p90, p99, p99.9                    response time
-  service.p50 … service.p99.9             service time
-  undisturbed.p50 … undisturbed.p99.9     response time while nothing else took
-                                          this machine's CPUs
-  delivery.p50 … delivery.p99.9, lost     messages: until a receiver had read
-                                          them (the slowest group); lost ones
-  cpu                                     CPU time of the servers per operation
-  memory, memory.key                      resident memory: all servers, per key
-
+` + metricsHelp() + `
 With several runs the 95 % interval decides, not the estimate. The gate passes
 if all of the interval is within the limit, and fails (exit code 3) if all of
 it is beyond the limit. If the limit lies within the interval, the runs cannot
@@ -43,6 +36,28 @@ lag in the load generator, or interference on its machine, was large enough to
 have broken the limit by itself.
 
 In CI use --cannot-tell-exit 4: then 3 is a regression, and 4 is noise.`
+
+// metricsHelp lists the metrics, with one entry for the quantiles of a time.
+func metricsHelp() string {
+	const nameColumns, helpColumns = 38, 38
+	var text strings.Builder
+	for rest := compare.Metrics; len(rest) > 0; {
+		first, alike := rest[0], 1
+		for alike < len(rest) && rest[alike].Help == first.Help {
+			alike++
+		}
+		name := first.Name
+		if alike > 1 {
+			name += " … " + rest[alike-1].Name
+		}
+		for _, line := range human.Wrap(first.Help, helpColumns) {
+			fmt.Fprintf(&text, "  %-*s%s\n", nameColumns, name, line)
+			name = ""
+		}
+		rest = rest[alike:]
+	}
+	return text.String()
+}
 
 func (o *gateOptions) register(f *pflag.FlagSet) {
 	f.StringArrayVar(&o.gateTexts, "gate", nil, "`limit` that must hold, such as 'p99 < 2ms'; may be repeated; exit code 3 if one fails")

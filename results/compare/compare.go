@@ -249,19 +249,13 @@ func (c *Comparison) usualPrimary() *Metric {
 
 // metrics returns the metrics that at least one run has, and the primary one.
 func (c *Comparison) metrics(primary *Metric) []*Metric {
-	var shown []*Metric
-	for _, m := range Metrics {
-		has := slices.ContainsFunc(c.Sides, func(s Summary) bool {
-			return slices.ContainsFunc(s.runs, func(run Run) bool {
-				_, ok := m.value(run.Record)
-				return ok && (m.shows == nil || m.shows(run.Record))
-			})
-		})
-		if m == primary || has && !m.gateOnly {
-			shown = append(shown, m)
+	var records []*results.Record
+	for _, side := range c.Sides {
+		for _, run := range side.runs {
+			records = append(records, run.Record)
 		}
 	}
-	return shown
+	return slices.DeleteFunc(slices.Clone(Metrics), func(m *Metric) bool { return m != primary && !m.ShownFor(records) })
 }
 
 // logs returns a metric's values in a side's runs, and their logarithms. If a

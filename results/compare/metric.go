@@ -29,6 +29,11 @@ type Metric struct {
 	Title  string // in reports
 	Unit   Unit
 	Higher bool // higher is better; otherwise lower is
+	// Help says in a few words what the metric is. The quantiles of one time
+	// share it.
+	Help string
+	// Meaning is a sentence that explains a title which only experts know, or "".
+	Meaning string
 	// value returns the metric of a run; ok is false if the run has none.
 	value    func(*results.Record) (float64, bool)
 	gateOnly bool // only gates use the metric, because it does not compare the speed of systems
@@ -59,60 +64,80 @@ func (m *Metric) explained(text string, rec *results.Record) string {
 // Metrics holds all known metrics, in the order in which they are shown.
 var Metrics = buildMetrics()
 
-// quantiles holds the quantiles of a latency that are compared.
-var quantiles = []struct {
-	name  string
-	share float64
-	of    func(results.Latency) float64
-}{
-	{"p50", 0.5, func(l results.Latency) float64 { return l.P50 }},
-	{"p90", 0.9, func(l results.Latency) float64 { return l.P90 }},
-	{"p99", 0.99, func(l results.Latency) float64 { return l.P99 }},
-	{"p99.9", 0.999, func(l results.Latency) float64 { return l.P999 }},
+// buildMetrics returns the table of metrics. Comparisons, gates, their help and
+// the pages of several runs all read it, so a new metric is one row here.
+func buildMetrics() []*Metric {
+	return slices.Concat(
+		[]*Metric{{Name: "throughput", Title: "throughput", Unit: PerSecond, Higher: true, Help: "operations a second", value: throughput}},
+		perQuantile("", "response", "response time", "requests were answered", func(m *Metric, q quantile) {
+			m.queues = true
+			m.responseQuantile = q.of
+			m.value = func(r *results.Record) (float64, bool) { return q.of(r.Totals.Response), r.Totals.Response.Count > 0 }
+		}),
+		perQuantile("service.", "service", "service time", "requests were answered", func(m *Metric, q quantile) {
+			m.value = func(r *results.Record) (float64, bool) { return q.of(r.Totals.Service), r.Totals.Service.Count > 0 }
+		}),
+		perQuantile("undisturbed.", "undisturbed", "response time while nothing else took this machine's CPUs",
+			"requests were answered while nothing else took this machine's CPUs", func(m *Metric, q quantile) {
+				m.queues = true
+				m.whyNone = (*results.Record).WhyNoUndisturbed
+				m.value = func(r *results.Record) (float64, bool) { return undisturbed(r, q.of) }
+				m.shows = func(r *results.Record) bool {
+					return q.name == "p99" && r.Turns != nil && r.Undisturbed != nil && r.Disturber() != ""
+				}
+			}),
+		perQuantile("delivery.", "delivery", "time until a receiver had read a message (the slowest group)",
+			"messages were delivered", func(m *Metric, q quantile) {
+				m.value = func(r *results.Record) (float64, bool) { return delivery(r, q.of) }
+			}),
+		[]*Metric{
+			{Name: "cpu", Title: "server CPU", Unit: CPUMicros, Help: "CPU time of the servers per operation", value: serverCPU,
+				Meaning: "Server CPU is the CPU time that the servers take for an operation."},
+			{Name: "memory", Title: "server memory", Unit: Bytes, Help: "resident memory of all servers", value: memory},
+			{Name: "memory.key", Title: "memory per key", Unit: Bytes, Help: "memory gained per key gained", value: memoryPerKey},
+			{Name: "capacity", Title: "probed capacity", Unit: PerSecond, Higher: true, Help: "operations a second in the probe", value: capacity},
+			{Name: "hits", Title: "hit ratio", Unit: Share, Higher: true, Help: "share of the reads that found their key", value: hits,
+				shows: func(r *results.Record) bool { ratio, ok := hits(r); return ok && ratio < 1 }},
+			{Name: "migration", Title: "migration", Unit: Seconds, Help: "time of all migrations together", value: migration},
+			{Name: "pause", Title: "pause", Unit: Millis, Help: "longest pause of a migrating slot", value: pause},
+			{Name: "errors", Title: "errors", Unit: Share, Help: "share of the requests that failed", value: failures, gateOnly: true},
+			{Name: "lost", Title: "messages lost", Unit: Share, Help: "share of the messages that were lost", value: undelivered, gateOnly: true},
+		},
+	)
 }
 
-func buildMetrics() []*Metric {
-	all := []*Metric{{Name: "throughput", Title: "throughput", Unit: PerSecond, Higher: true, value: throughput}}
-	for _, q := range quantiles {
-		all = append(all, &Metric{
-			Name: q.name, Title: "response " + q.name, Unit: Micros, responseQuantile: q.of, queues: true,
-			value: func(r *results.Record) (float64, bool) { return q.of(r.Totals.Response), r.Totals.Response.Count > 0 },
-		})
-	}
-	for _, q := range quantiles {
-		all = append(all, &Metric{
-			Name: "service." + q.name, Title: "service " + q.name, Unit: Micros,
-			value: func(r *results.Record) (float64, bool) { return q.of(r.Totals.Service), r.Totals.Service.Count > 0 },
-		})
-	}
-	for _, q := range quantiles {
-		all = append(all, &Metric{
-			Name: "undisturbed." + q.name, Title: "undisturbed " + q.name, Unit: Micros, queues: true,
-			value: func(r *results.Record) (float64, bool) { return undisturbed(r, q.of) },
-			shows: func(r *results.Record) bool {
-				return q.name == "p99" && r.Turns != nil && r.Undisturbed != nil && r.Disturber() != ""
-			},
-			whyNone: (*results.Record).WhyNoUndisturbed,
-		})
-	}
-	for _, q := range quantiles {
-		all = append(all, &Metric{
-			Name: "delivery." + q.name, Title: "delivery " + q.name, Unit: Micros,
-			value: func(r *results.Record) (float64, bool) { return delivery(r, q.of) },
-		})
-	}
-	return append(all,
-		&Metric{Name: "cpu", Title: "server CPU", Unit: CPUMicros, value: serverCPU},
-		&Metric{Name: "memory", Title: "server memory", Unit: Bytes, value: memory},
-		&Metric{Name: "memory.key", Title: "memory per key", Unit: Bytes, value: memoryPerKey},
-		&Metric{Name: "capacity", Title: "probed capacity", Unit: PerSecond, Higher: true, value: capacity},
-		&Metric{Name: "hits", Title: "hit ratio", Unit: Share, Higher: true, value: hits,
-			shows: func(r *results.Record) bool { ratio, ok := hits(r); return ok && ratio < 1 }},
-		&Metric{Name: "migration", Title: "migration", Unit: Seconds, value: migration},
-		&Metric{Name: "pause", Title: "pause", Unit: Millis, value: pause},
-		&Metric{Name: "errors", Title: "errors", Unit: Share, value: failures, gateOnly: true},
-		&Metric{Name: "lost", Title: "messages lost", Unit: Share, value: undelivered, gateOnly: true},
-	)
+// quantile is a quantile of a latency that is compared.
+type quantile struct {
+	name  string
+	share float64
+	words string
+	of    func(results.Latency) float64
+}
+
+var quantiles = []quantile{
+	{"p50", 0.5, "half", func(l results.Latency) float64 { return l.P50 }},
+	{"p90", 0.9, "90 %", func(l results.Latency) float64 { return l.P90 }},
+	{"p99", 0.99, "99 %", func(l results.Latency) float64 { return l.P99 }},
+	{"p99.9", 0.999, "99.9 %", func(l results.Latency) float64 { return l.P999 }},
+}
+
+// perQuantile returns a metric for each quantile of a time. ends says what has
+// happened when the time is over, and complete adds how the metric is read.
+func perQuantile(prefix, title, help, ends string, complete func(*Metric, quantile)) []*Metric {
+	return lists.Map(quantiles, func(q quantile) *Metric {
+		m := &Metric{Name: prefix + q.name, Title: title + " " + q.name, Unit: Micros, Help: help}
+		m.Meaning = fmt.Sprintf("%s is the time within which %s of the %s.", strings.ToUpper(m.Title[:1])+m.Title[1:], q.words, ends)
+		complete(m, q)
+		return m
+	})
+}
+
+// ShownFor reports whether a table of these runs has a row for the metric.
+func (m *Metric) ShownFor(records []*results.Record) bool {
+	return !m.gateOnly && slices.ContainsFunc(records, func(rec *results.Record) bool {
+		_, has := m.value(rec)
+		return has && (m.shows == nil || m.shows(rec))
+	})
 }
 
 // MetricNamed finds a metric by the name that gates use. It also accepts

@@ -187,23 +187,6 @@ const (
 // overviewMetrics holds the metrics that are shown as bars after the primary one.
 var overviewMetrics = []string{"capacity", "throughput", "p50", "p99", "cpu", "memory"}
 
-// metricMeaning explains a metric whose name only experts know, such as p99.
-func metricMeaning(m *compare.Metric) string {
-	quantile := strings.NewReplacer("service.", "", "undisturbed.", "", "delivery.", "").Replace(m.Name)
-	share := map[string]string{"p50": "half", "p90": "90 %", "p99": "99 %", "p99.9": "99.9 %"}[quantile]
-	switch {
-	case m.Name == "cpu":
-		return "Server CPU is the CPU time that the servers take for an operation."
-	case share == "":
-		return ""
-	case strings.HasPrefix(m.Name, "undisturbed."):
-		return fmt.Sprintf("%s is the time within which %s of the requests were answered while nothing else took this machine's CPUs.", upperFirst(m.Title), share)
-	case strings.HasPrefix(m.Name, "delivery."):
-		return fmt.Sprintf("%s is the time within which %s of the messages were delivered.", upperFirst(m.Title), share)
-	}
-	return fmt.Sprintf("%s is the time within which %s of the requests were answered.", upperFirst(m.Title), share)
-}
-
 // newOverview returns the overview, or nil if there is only one side.
 func newOverview(c *compare.Comparison) *overview {
 	if len(c.Against) == 0 {
@@ -250,7 +233,7 @@ func basis(c *compare.Comparison) string {
 	}
 	meaning := ""
 	if m, err := compare.MetricNamed(c.Primary); err == nil {
-		meaning = metricMeaning(m)
+		meaning = m.Meaning
 	}
 	return strings.TrimSpace(meaning + " " + upperFirst(text) + ".")
 }

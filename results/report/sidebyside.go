@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/compare"
 )
 
 // sideBySidePart shows several records side by side. It gives ratios but draws no
@@ -79,32 +80,16 @@ func sideBySideTable(records []*results.Record, names []string) *human.Table {
 	words("target", func(r *results.Record) string { return strings.TrimSpace(r.Target.Product + " " + r.Target.Version) })
 	words("workload", func(r *results.Record) string { return r.Name })
 	add("offered", func(r *results.Record) (float64, bool) { return r.Config.RatePerSec, !closedLoop(r) }, human.Rate)
-	add("throughput", func(r *results.Record) (float64, bool) { return r.Totals.OpsPerSec, r.Totals.Requests > 0 }, human.Rate)
 	add("errors", func(r *results.Record) (float64, bool) { return float64(r.Totals.Errors), true }, func(v float64) string { return human.Count(int64(v)) })
-	for _, q := range []struct {
-		name string
-		of   func(results.Latency) float64
-	}{
-		{"p50", func(l results.Latency) float64 { return l.P50 }}, {"p99", func(l results.Latency) float64 { return l.P99 }},
-		{"p99.9", func(l results.Latency) float64 { return l.P999 }},
-	} {
-		add("response "+q.name, func(r *results.Record) (float64, bool) { return q.of(r.Totals.Response), r.Totals.Response.Count > 0 }, human.Micros)
-		add("service "+q.name, func(r *results.Record) (float64, bool) { return q.of(r.Totals.Service), r.Totals.Service.Count > 0 }, human.Micros)
+	for _, m := range compare.Metrics {
+		if m.ShownFor(records) {
+			add(m.Title, m.Value, func(v float64) string { return unitText(v, m.Unit) })
+		}
 	}
 	add("node skew by operations", func(r *results.Record) (float64, bool) { return r.Skew.Ops.MaxOverMean, r.Skew.Ops.Nodes > 1 }, human.Ratio)
 	add("requests per client CPU second", func(r *results.Record) (float64, bool) {
 		return r.Client.RequestsPerCPUSecond, r.Client.CPUSeconds > 0
 	}, human.Number)
-	first := func(r *results.Record) *results.Migration {
-		if len(r.Migrations) == 0 {
-			return &results.Migration{}
-		}
-		return &r.Migrations[0]
-	}
-	add("migration", func(r *results.Record) (float64, bool) { return first(r).Seconds, len(r.Migrations) > 0 }, human.Seconds)
-	add("pause", func(r *results.Record) (float64, bool) {
-		return orZero(first(r).PauseMillis), first(r).PauseMillis != nil
-	}, human.Millis)
 	return t
 }
 
