@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/size"
 )
 
 // MaxValueBytes is the size of the longest value that a workload makes.
@@ -170,23 +171,17 @@ func parseLognormal(text string) (sizes, error) {
 	return s, err
 }
 
-// parseBytes reads a whole number of bytes, or one followed by KiB or MiB.
+// parseBytes reads the size of one value.
 func parseBytes(text string) (int, error) {
 	text = strings.TrimSpace(text)
-	digits, unit := text, 1
-	if rest, ok := strings.CutSuffix(text, "KiB"); ok {
-		digits, unit = rest, 1<<10
-	} else if rest, ok := strings.CutSuffix(text, "MiB"); ok {
-		digits, unit = rest, 1<<20
-	}
-	n, err := strconv.ParseUint(strings.TrimSpace(digits), 10, 32)
+	n, err := size.Whole(text)
 	if err != nil {
 		return 0, fmt.Errorf("%q is not a size: %s", text, sizeForms)
 	}
-	if n*uint64(unit) > MaxValueBytes {
+	if n > MaxValueBytes {
 		return 0, fmt.Errorf("%q is above the limit of %d bytes", text, MaxValueBytes)
 	}
-	return int(n) * unit, nil
+	return int(n), nil
 }
 
 func (s *sizes) draw(r *random) int {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/base/size"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
@@ -196,10 +197,10 @@ func (b *limitFlags) add(f *pflag.FlagSet) {
 // parse returns the limits that the flags set.
 func (b *limitFlags) parse(f *faults) (l tend.BalanceLimits) {
 	var err error
-	if l.BytesPerSecond, err = parseBytes(strings.TrimSuffix(b.maxRate, "/s")); err != nil {
+	if l.BytesPerSecond, err = parseLimit(b.maxRate); err != nil {
 		f.addf("--max-rate %q: %w", b.maxRate, err)
 	}
-	lag, err := parseBytes(b.maxLag)
+	lag, err := parseLimit(b.maxLag)
 	if err != nil {
 		f.addf("--max-lag %q: %w", b.maxLag, err)
 	}
@@ -226,20 +227,14 @@ func (b *limitFlags) parse(f *faults) (l tend.BalanceLimits) {
 // 100 %.
 const maxLatencyFactor = 1000
 
-// parseBytes parses a number of bytes such as 50mb or 64MiB. "off" gives 0.
-func parseBytes(text string) (float64, error) {
+// parseLimit parses bytes, or bytes a second. "off" gives 0.
+func parseLimit(text string) (float64, error) {
 	if text == unlimited {
 		return 0, nil
 	}
-	for suffix, unit := range map[string]string{"kb": "kB", "mb": "MB", "gb": "GB", "b": "B"} { // the units that loadgen copy accepts
-		if number, ok := strings.CutSuffix(strings.ToLower(text), suffix); ok && strings.Trim(number, "0123456789. ") == "" {
-			text = number + unit
-			break
-		}
+	bytes, err := size.PerSecond(text)
+	if err != nil {
+		return 0, fmt.Errorf("%w, or %s", size.ErrForm, unlimited)
 	}
-	s, err := parseSpeed(text)
-	if err != nil || s.unit != byBytes {
-		return 0, fmt.Errorf("want bytes with a unit, such as 500kb, 50mb or 1gb, or %s", unlimited)
-	}
-	return s.perSecond, nil
+	return bytes, nil
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/base/size"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
@@ -163,14 +163,11 @@ func parseLifetimes(text string) (*keyset.Lifetimes, error) {
 	return &keyset.Lifetimes{Over: limit, Under: math.MaxInt64}, nil
 }
 
-// parseSize parses a number of bytes, with or without a unit.
+// parseSize parses the size of a key.
 func parseSize(text string) (uint64, error) {
-	if n, err := strconv.ParseUint(text, 10, 64); err == nil && n <= keyset.MaxAmount {
-		return n, nil
+	n, err := size.Whole(text)
+	if err != nil || uint64(n) > keyset.MaxAmount {
+		return 0, size.ErrForm
 	}
-	size, err := parseSpeed(text)
-	if err != nil || size.unit != byBytes || size.perSecond > keyset.MaxAmount || strings.Contains(text, "/") {
-		return 0, fmt.Errorf("want a number of bytes, such as 1000, 10KB or 1MiB")
-	}
-	return uint64(size.perSecond), nil
+	return uint64(n), nil
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 	_ "time/tzdata" // --window can name a time zone, and some machines lack the zone database
 
+	"slotbench/internal/base/size"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/slot"
@@ -229,32 +230,17 @@ type speed struct {
 	from      string  // the source of the figure
 }
 
-// speedUnits holds the units of a rate. If one unit is a suffix of another, as
-// B is of kB, the longer one comes first.
-var speedUnits = []struct {
-	suffix string
-	times  float64
-	unit   measure
-}{
-	{"keys", 1, byKeys},
-	{"KiB", 1 << 10, byBytes}, {"MiB", 1 << 20, byBytes}, {"GiB", 1 << 30, byBytes},
-	{"kB", 1e3, byBytes}, {"KB", 1e3, byBytes}, {"MB", 1e6, byBytes}, {"GB", 1e9, byBytes}, {"B", 1, byBytes},
-}
-
+// parseSpeed parses bytes or keys a second.
 func parseSpeed(text string) (speed, error) {
-	number := strings.TrimSuffix(strings.TrimSpace(text), "/s")
-	for _, unit := range speedUnits {
-		rest, ok := strings.CutSuffix(number, unit.suffix)
-		if !ok {
-			continue
-		}
-		x, err := strconv.ParseFloat(strings.TrimSpace(rest), 64)
-		if err != nil || !(x > 0) || math.IsInf(x*unit.times, 1) {
-			break
-		}
-		return speed{x * unit.times, unit.unit, "given"}, nil
+	if bytes, err := size.PerSecond(text); err == nil {
+		return speed{bytes, byBytes, "given"}, nil
 	}
-	return speed{}, errors.New("want a number with a unit, such as 50MB/s, 8MiB/s or 20000keys/s")
+	number, inKeys := strings.CutSuffix(strings.TrimSuffix(strings.TrimSpace(text), "/s"), "keys")
+	keys, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
+	if !inKeys || err != nil || !(keys > 0) || math.IsInf(keys, 1) {
+		return speed{}, errors.New("want a number with a unit, such as 50MB/s, 8MiB/s or 20000keys/s")
+	}
+	return speed{keys, byKeys, "given"}, nil
 }
 
 // speedOfRun returns the speed of the migrations in a run record of loadgen.

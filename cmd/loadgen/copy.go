@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"os/exec"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/cmd/loadgen/engine/machine"
+	"slotbench/internal/base/size"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
@@ -202,9 +204,11 @@ func (o *copyOptions) check(given func(string) bool) error {
 		return err
 	}
 	if o.maxRate != "" {
-		if o.options.MaxRate, err = parseScaled(strings.TrimSuffix(o.maxRate, "/s"), byteUnits); err != nil {
-			return misusef("--max-rate %q: want bytes per second, such as 500kb, 50mb or 1gb", o.maxRate)
+		rate, err := size.PerSecond(o.maxRate)
+		if err != nil {
+			return misusef("--max-rate %q: %w", o.maxRate, err)
 		}
+		o.options.MaxRate = int64(math.Ceil(min(rate, size.MaxWhole)))
 	}
 	if err := o.options.Validate(); err != nil {
 		return misusef("--%w", err)

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -15,12 +16,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/size"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/results/report"
 	"slotbench/targets"
 	"slotbench/targets/redis"
+	"slotbench/workloads"
 )
 
 // Load settings and size limits of the migrate command.
@@ -168,15 +171,15 @@ func (o *migrateOptions) check() (sizes []int64, err error) {
 		}
 	}
 	for _, text := range o.sizes {
-		n, err := parseScaled(text, map[string]int64{"k": 1e3, "m": 1e6})
-		if err != nil || n > maxMigratedKeys {
+		n, err := workloads.ParseNumber(strings.TrimSpace(text))
+		if err != nil || !(n >= 1 && n <= maxMigratedKeys) {
 			return nil, misusef("--sizes %q: want keys from 1 to %d, such as 100 or 10k", text, maxMigratedKeys)
 		}
-		sizes = append(sizes, n)
+		sizes = append(sizes, int64(math.Round(n)))
 	}
 	for _, text := range o.bytes {
-		n, err := parseScaled(text, byteUnits)
-		if err != nil || n > maxMigratedBytes {
+		n, err := size.Whole(text)
+		if err != nil || n < 1 || n > maxMigratedBytes {
 			return nil, misusef("--bytes %q: want bytes from 1 to %d, such as 10mb or 1gb", text, int64(maxMigratedBytes))
 		}
 		sizes = append(sizes, max(1, n/int64(o.valueBytes)))
@@ -190,28 +193,6 @@ func (o *migrateOptions) check() (sizes []int64, err error) {
 		}
 	}
 	return sizes, nil
-}
-
-// byteUnits holds the size suffixes for parseScaled.
-var byteUnits = map[string]int64{"b": 1, "kb": 1e3, "mb": 1e6, "gb": 1e9}
-
-// parseScaled parses a whole number above 0 that may end in a unit. units maps
-// each unit to its factor.
-func parseScaled(text string, units map[string]int64) (int64, error) {
-	text = strings.ToLower(strings.TrimSpace(text))
-	digits := strings.TrimRight(text, "abcdefghijklmnopqrstuvwxyz")
-	unit := text[len(digits):]
-	scale, known := units[unit]
-	if !known && unit != "" {
-		return 0, fmt.Errorf("unknown unit %q", unit)
-	}
-	scale = max(1, scale)
-	const most = 1 << 40
-	n, err := strconv.ParseInt(digits, 10, 64)
-	if err != nil || n < 1 || n > most/scale {
-		return 0, fmt.Errorf("%q is not a number in range", digits)
-	}
-	return n * scale, nil
 }
 
 // strategiesOf returns the migration strategies to measure on a target: those

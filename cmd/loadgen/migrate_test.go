@@ -61,12 +61,3 @@ func TestMigrateWorkloadOfManySlots(t *testing.T) {
 		}
 	}
 }
-
-func TestParseScaled(t *testing.T) {
-	units := map[string]int64{"k": 1000, "mb": 1_000_000}
-	for text, want := range map[string]int64{"1": 1, "5K": 5000, " 2mb ": 2_000_000, "": 0, "k": 0, "-1": 0, "0": 0, "1.5k": 0, "9g": 0, "9999999999999999mb": 0} {
-		if got, err := parseScaled(text, units); got != want || (err == nil) != (want > 0) {
-			t.Errorf("parseScaled(%q) = %d, %v; want %d", text, got, err, want)
-		}
-	}
-}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"slotbench/internal/base/size"
 	"slotbench/results"
 )
 
@@ -30,6 +31,7 @@ var (
 )
 
 // unitFactors converts the units that a gate can use to the metric's own unit.
+// Those of bytes are the same as in flags.
 var unitFactors = map[Unit]map[string]float64{
 	Micros:    {"ns": 1e-3, "us": 1, "µs": 1, "μs": 1, "ms": 1e3, "s": 1e6},
 	CPUMicros: {"ns": 1e-3, "us": 1, "µs": 1, "μs": 1, "ms": 1e3},
@@ -37,8 +39,6 @@ var unitFactors = map[Unit]map[string]float64{
 	Seconds:   {"us": 1e-6, "µs": 1e-6, "μs": 1e-6, "ms": 1e-3, "s": 1, "m": 60},
 	PerSecond: {"": 1, "/s": 1, "k": 1e3, "k/s": 1e3, "M": 1e6, "M/s": 1e6, "op/s": 1, "ops/s": 1},
 	Share:     {"": 1, "%": 0.01},
-	Bytes: {"B": 1, "kB": 1e3, "KB": 1e3, "MB": 1e6, "GB": 1e9, "TB": 1e12,
-		"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "TiB": 1 << 40},
 }
 
 // unitExamples holds example limits for each unit, for use in error messages.
@@ -81,6 +81,9 @@ func ParseGate(text string) (Gate, error) {
 		return g.relative(value, signed, fault)
 	}
 	factor, known := unitFactors[g.Metric.Unit][number[2]]
+	if g.Metric.Unit == Bytes {
+		factor, known = size.Unit(number[2])
+	}
 	switch {
 	case !known && number[2] == "":
 		return fault("the limit of %s needs a unit, such as %s", g.Metric.Name, unitExamples[g.Metric.Unit])
@@ -94,12 +97,12 @@ func ParseGate(text string) (Gate, error) {
 }
 
 func (g Gate) relative(percent float64, signed bool, fault func(string, ...any) (Gate, error)) (Gate, error) {
-	size := strconv.FormatFloat(math.Abs(percent), 'g', -1, 64)
+	amount := strconv.FormatFloat(math.Abs(percent), 'g', -1, 64)
 	switch {
 	case !signed:
-		return fault("a change needs a sign: +%s%% or -%s%%", size, size)
+		return fault("a change needs a sign: +%s%% or -%s%%", amount, amount)
 	case percent <= -100:
-		return fault("a metric cannot fall by %s%%", size)
+		return fault("a metric cannot fall by %s%%", amount)
 	case g.Metric.gateOnly:
 		return fault("%s is a share: want an absolute limit, such as %s", g.Metric.Name, unitExamples[g.Metric.Unit])
 	}

@@ -9,10 +9,10 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/size"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/text/human"
 	"slotbench/scripts/trial"
@@ -93,15 +93,11 @@ func printP99(side string, l *transfer.Latency) {
 }
 
 func parseBytes(text string) (int64, error) {
-	for unit, factor := range map[string]int64{"mb": 1e6, "gb": 1e9} {
-		if digits, ok := strings.CutSuffix(strings.ToLower(text), unit); ok {
-			n, err := strconv.ParseFloat(digits, 64)
-			if size := int64(n * float64(factor)); err == nil && size >= 1e6 && size <= 1e9 {
-				return size, nil
-			}
-		}
+	bytes, err := size.Whole(text)
+	if err != nil || bytes < 1e6 || bytes > 1e9 {
+		return 0, fmt.Errorf("-bytes %q: want 1mb to 1gb", text)
 	}
-	return 0, fmt.Errorf("-bytes %q: want 1mb to 1gb", text)
+	return bytes, nil
 }
 
 // fillMixed writes keys of five types with about size bytes of data in total.
