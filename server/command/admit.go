@@ -78,9 +78,15 @@ func (c *Context) divert(cmd *Command) (o Outcome, diverted bool) {
 		return Done, true
 	case tx != nil && cmd.Flags&AtOnce == 0 && !c.queueable(cmd):
 		return c.lockFailed(cmd), true
-	case alert&alertFull != 0 && c.outOfMemory(cmd), alert&alertStanding != 0 && c.refusedByStanding(cmd):
-		c.reject(cmd)
-		return Done, true
+	case alert&alertFull != 0 && c.outOfMemory(cmd):
+		return c.refuse(cmd, errOOM), true
+	}
+	if alert&alertStanding != 0 {
+		if refusal := c.refusalByStanding(cmd); refusal != "" {
+			return c.refuse(cmd, refusal), true
+		}
+	}
+	switch {
 	case cmd.Flags&WhenSubscribed == 0 && client.Proto == 2 && c.Subscribed(client):
 		c.Errorf("ERR Can't execute '%s': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context", cmd.full)
 		c.reject(cmd)
@@ -96,6 +102,17 @@ func (c *Context) divert(cmd *Command) (o Outcome, diverted bool) {
 		return Parked, true
 	}
 	return Done, false
+}
+
+// refuse replies to a command with an error, unless the command belongs to
+// another node.
+func (c *Context) refuse(cmd *Command, refusal string) Outcome {
+	if o, elsewhere := c.redirected(cmd); elsewhere {
+		return o
+	}
+	c.Error(refusal)
+	c.reject(cmd)
+	return Done
 }
 
 // awaitOccupied reports whether the command needs slots that are locked by a
@@ -133,6 +150,7 @@ func (c *Context) queueable(cmd *Command) bool {
 	if !c.lockSlots(cmd) {
 		return false
 	}
+	c.takeFooting()
 	here := len(c.positions) == 0 || c.routeHere(cmd, c.Client.tx.asking)
 	c.release()
 	return here

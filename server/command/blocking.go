@@ -139,6 +139,9 @@ func (c *Context) park() Outcome {
 	if w.replicas > 0 {
 		c.awaitReplicas(w)
 	}
+	if len(w.keys) > 0 && c.Router != nil && waitRouting(c.Router.Route(w.keys[0].slot)) != runHere {
+		c.topologyChanged() // followTopology may have run since the command was routed, and missed the client
+	}
 	return Blocked
 }
 

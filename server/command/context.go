@@ -74,6 +74,9 @@ type Context struct {
 	unit          *unit // the unit that records the command's effects for the journal
 	ownUnit       unit  // value of unit if no outer Context has one
 
+	footing    *footing // what the running script or transaction knows of the node
+	ownFooting footing  // value of footing if no outer Context has one
+
 	changesBefore int64 // change count of the command's tables before the command ran
 
 	postponed []func() // functions to call after the transaction, when no slot is locked
@@ -85,6 +88,7 @@ type Context struct {
 func (d *Dispatcher) NewContext(stats *Stats) *Context {
 	c := &Context{Dispatcher: d, Store: d.Config.Store, Random: rand.Uint64, stats: stats, sample: 1}
 	c.unit = &c.ownUnit
+	c.footing = &c.ownFooting
 	c.brief = briefs{get: d.byName["get"], set: d.byName["set"]}
 	c.brief.arena = d.arena
 	return c

@@ -1,7 +1,5 @@
 package command
 
-import "time"
-
 // SetBytesIn sets the size of the received command. Call it before RunDetached.
 func (c *Context) SetBytesIn(bytesIn int) { c.bytesIn = bytesIn }
 
@@ -55,6 +53,7 @@ func (c *Context) runHolding() {
 			c.reject(cmd)
 			return
 		}
+		c.takeFooting()
 		if c.Router != nil && len(c.positions) > 0 && !c.routeHere(cmd, c.asking) {
 			c.reject(cmd)
 			break
@@ -80,10 +79,7 @@ func (c *Context) runHolding() {
 		break
 	}
 	c.release()
-	if c.Lease != nil && cmd.Flags&(Write|MayWrite) != 0 && !c.Lease(time.Now()) {
-		c.Out = c.Out[:c.replyAt]
-		c.Error("CLUSTERDOWN This node lost contact with the cluster during the command, whose changes may be lost")
-	}
+	c.confirmLease(cmd.Flags)
 }
 
 // await waits until ready is closed. It blocks the goroutine, so do not call it

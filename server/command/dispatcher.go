@@ -126,6 +126,7 @@ func NewDispatcher(config Config) *Dispatcher {
 		config.NowMillis = func() int64 { return time.Now().UnixMilli() }
 	}
 	d := &Dispatcher{Config: config, table: newTable(append(groups(), config.Commands)), applying: make(chan struct{}, 1)}
+	d.Flights.count = config.Store.Count()
 	d.blocked.queues = make(map[string]*waitQueue)
 	d.blocked.waiters = make(map[int64]*Waiter)
 	d.localKeys.names = make(map[string]struct{})

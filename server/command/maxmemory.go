@@ -109,8 +109,8 @@ func (d *Dispatcher) enforceLimit(nowMillis int64) {
 }
 
 // outOfMemory reports whether a client's command must be refused because of
-// maxmemory. If so, it has replied with an error. After MULTI, it also refuses
-// commands without DenyOOM, since queueing a command needs memory.
+// maxmemory. After MULTI, this also holds for commands without DenyOOM, since
+// queueing a command needs memory.
 func (c *Context) outOfMemory(cmd *Command) bool {
 	flags := c.flagsFor(cmd, c.Args)
 	if tx := c.Client.tx; tx != nil {
@@ -120,11 +120,7 @@ func (c *Context) outOfMemory(cmd *Command) bool {
 			flags |= DenyOOM
 		}
 	}
-	if flags&DenyOOM == 0 || !c.overMaxMemory() || c.willRedirect(cmd, flags) {
-		return false
-	}
-	c.Error(errOOM)
-	return true
+	return flags&DenyOOM != 0 && c.overMaxMemory()
 }
 
 // overMaxMemory reports whether the memory in use exceeds maxmemory and no key

@@ -62,6 +62,7 @@ func (c *Context) Inner(mode Mode, client *Client) *Context {
 	inner.Client, inner.mode, inner.Store = client, mode, c.view()
 	inner.NowMillis, inner.Random, inner.detached, inner.asking = c.NowMillis, c.Random, c.detached, c.asking
 	inner.unit, inner.trusted = c.unit, c.trusted
+	inner.footing = c.footing
 	return inner
 }
 
@@ -123,6 +124,11 @@ func (c *Context) admitInner() *Command {
 			return nil
 		}
 	}
+	standing := c.footing.standing
+	if !c.Store.(*heldSlots).any() { // nothing waits for a script without slots, so the node's role may have changed
+		standing = c.standing.Load()
+	}
+	restricted := c.mode >= InScript && standing != nil && !c.trusted
 	message := ""
 	switch {
 	case c.prepared.container != nil && c.prepared.container.Absent[lowerName(c.Args[1])] != "":
@@ -135,7 +141,7 @@ func (c *Context) admitInner() *Command {
 		message = "ERR Wrong number of args calling Redis command from script"
 	case c.mode != InTransaction && cmd.Flags&NoScript != 0 && !(cmd.Name == "debug" && c.scripting.allowDebug.Load()):
 		message = "ERR This Redis command is not allowed from script"
-	case c.mode >= InScript && cmd.Flags&Stale == 0 && c.alert.Load()&alertStanding != 0 && !c.trusted && c.standing.Load().stale():
+	case restricted && cmd.Flags&Stale == 0 && standing.stale():
 		message = "ERR Can not execute the command on a stale replica"
 	case c.mode == InReadOnlyScript && cmd.Flags&(Write|MayWrite) != 0:
 		message = "ERR Write commands are not allowed from read-only scripts."
@@ -143,8 +149,8 @@ func (c *Context) admitInner() *Command {
 		message = errOOM
 	case cmd.Flags&Alone != 0 && c.Store.(*heldSlots).any():
 		message = "ERR " + cmd.full + " cannot run together with commands that have keys, in one transaction or script"
-	case c.mode >= InScript && cmd.Flags&Write != 0 && c.alert.Load()&alertStanding != 0 && !c.trusted:
-		if message = c.standing.Load().refusal(Write, Stale|Loading, false); message == "" {
+	case restricted && cmd.Flags&Write != 0:
+		if message = standing.refusal(Write, Stale|Loading, false); message == "" {
 			return cmd
 		}
 	default:
@@ -201,6 +207,10 @@ func (c *Context) findHeldSlots(cmd *Command) Called {
 	if c.mode >= InScript && c.Router != nil && len(c.positions) > 0 && !c.hasKeysHere(cmd) {
 		return Refused
 	}
+	if c.mode >= InScript && cmd.Flags&Write != 0 && c.anyKeyInFlight() { // the script has waited only for its declared slots
+		c.Error(c.notLockedError())
+		return Refused
+	}
 	if cmd.Flags&DenyOOM != 0 && c.slotFull() {
 		return Refused
 	}
@@ -216,20 +226,24 @@ func (c *Context) notLockedError() string {
 	return "ERR Script attempted to access a key that it did not declare"
 }
 
-// hasKeysHere reports whether this node has the keys of a command that a script
-// calls. It may lack them while the slot is moving to another node. On a
-// replica, hasKeysHere always returns true, since the script was checked when it
-// began, and it cannot write.
+// hasKeysHere reports whether this node runs a command that a script calls. If
+// not, it has replied with Redis's error. The node may lack the keys while the
+// slot is moving, and the script may not have declared them.
 func (c *Context) hasKeysHere(cmd *Command) bool {
-	route := c.route(c.Slot, cmd.Flags)
-	if route.Kind == topology.Mine || route.Kind == topology.Copied || c.decideHere(cmd, route, c.asking) == runHere {
+	route := c.routeOnFooting(c.Slot, cmd.Flags)
+	if route.Kind == topology.Mine || c.trusted || c.readsCopy(route, cmd.Flags) {
 		return true
 	}
-	if route.Kind == topology.DownToWrites {
-		c.Error(errDownToWrites)
-		return false
+	switch c.decideHere(cmd, route, c.asking) {
+	case runHere:
+		return true
+	case replyReadsOnly:
+		c.Error("ERR Script attempted to execute a write command while the cluster is down and readonly")
+	case replyDown:
+		c.Error("ERR Script attempted to execute a command while the cluster is down")
+	default:
+		c.Error(c.notLockedError())
 	}
-	c.Error(c.notLockedError())
 	return false
 }
 
@@ -252,6 +266,7 @@ func (c *Context) HoldAll() bool {
 		return false
 	}
 	c.positions = wanted
+	c.takeFooting()
 	if c.Router != nil && len(wanted) > 0 {
 		c.Table = c.view().table(c.Slot)
 		here := c.routeHere(c.Command, c.asking)

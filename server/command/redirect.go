@@ -158,28 +158,43 @@ func (c *Context) route(s slot.Slot, flags Flags) topology.Route {
 	if route.Kind != topology.Down || c.Cluster == nil {
 		return route
 	}
-	use := topology.Reads
+	return c.Cluster.Map().RouteDown(s, useOf(flags))
+}
+
+// useOf returns the purpose for which a command needs its slot.
+func useOf(flags Flags) topology.Use {
 	switch {
 	case flags&Write != 0:
-		use = topology.Writes
+		return topology.Writes
 	case flags&Pubsub != 0:
-		use = topology.Channels
+		return topology.Channels
 	}
-	return c.Cluster.Map().RouteDown(s, use)
+	return topology.Reads
 }
 
 // routeHere reports whether this node runs the command. If not, it has replied
-// with a redirection or an error. The caller must hold the slot's lock.
+// with a redirection or an error. The caller must hold the slot's lock. For a
+// script, it must have called takeFooting.
 func (c *Context) routeHere(cmd *Command, asking bool) bool {
 	if c.trusted {
 		return true
 	}
 	flags := cmd.Flags
-	if flags&Holding != 0 { // the flags of a script may say that it only reads
-		flags = c.flagsFor(cmd, c.Args)
+	var route topology.Route
+	if flags&Holding == 0 {
+		route = c.route(c.Slot, flags)
+	} else {
+		flags = c.flagsFor(cmd, c.Args) // the flags of a script may say that it only reads
+		route = c.routeOnFooting(c.Slot, flags)
 	}
-	route := c.route(c.Slot, flags)
-	if route.Kind == topology.Mine || c.readsCopy(route, flags) {
+	return route.Kind == topology.Mine || c.follow(cmd, flags, route, asking)
+}
+
+// follow reports whether the route lets this node run the command. If not, it
+// has replied with a redirection or an error. If the slot is moving, the caller
+// must hold its lock.
+func (c *Context) follow(cmd *Command, flags Flags, route topology.Route, asking bool) bool {
+	if c.readsCopy(route, flags) {
 		return true
 	}
 	decided := c.decideHere(cmd, route, asking)
@@ -190,11 +205,54 @@ func (c *Context) routeHere(cmd *Command, asking bool) bool {
 	return false
 }
 
+// moving reports whether a route depends on which keys of the slot are here.
+func moving(route topology.Route) bool {
+	return route.Kind == topology.Migrating || route.Kind == topology.Importing
+}
+
+// redirected must be called before a command gets an error such as READONLY,
+// OOM or NOSCRIPT. As in Redis, a node gives these only for commands that it
+// would otherwise run. Cluster clients repeat a command after MOVED, ASK,
+// TRYAGAIN and CLUSTERDOWN, but pass other errors on to the application.
+//
+// If elsewhere is true, the command has been answered or parked, and o is its
+// outcome. No slot may be locked.
+func (c *Context) redirected(cmd *Command) (o Outcome, elsewhere bool) {
+	switch tx := c.Client.tx; {
+	case c.Router == nil || c.trusted:
+		return Done, false
+	case tx != nil && cmd == c.execCommand:
+		return Done, c.redirectedTransaction(tx)
+	case cmd.First == 0 && cmd.Keys == nil, tx != nil && cmd.Flags&AtOnce == 0: // queueable has routed the latter
+		return Done, false
+	}
+	if !c.findSlots(cmd) {
+		c.reject(cmd)
+		return Done, true
+	}
+	if len(c.slots) == 0 {
+		return Done, false
+	}
+	flags := c.flagsFor(cmd, c.Args)
+	route := c.route(c.Slot, flags)
+	if !moving(route) {
+		c.slots = c.slots[:0]
+	} else if !c.holdUnlessBusy() {
+		return c.lockFailed(cmd), true
+	}
+	here := c.follow(cmd, flags, route, c.asking)
+	c.release()
+	if !here {
+		c.reject(cmd)
+	}
+	return Done, !here
+}
+
 // decideHere calls decide. If the slot is moving, it first counts the keys that
 // this node lacks.
 func (c *Context) decideHere(cmd *Command, route topology.Route, asking bool) routing {
 	var here keysHere
-	if route.Kind == topology.Migrating || route.Kind == topology.Importing {
+	if moving(route) {
 		if cmd.Flags&AnyPlace != 0 {
 			return runHere
 		}

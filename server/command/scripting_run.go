@@ -66,8 +66,7 @@ type scriptRun struct {
 func (c *Context) startScript(cmd *Command) Outcome {
 	job, ready, ok := c.scriptJob()
 	if ready && !ok {
-		c.failUnstarted()
-		return Done
+		return c.failUnstarted()
 	}
 	if !ready || job.Script.Wide.Load() {
 		return Detached
@@ -87,13 +86,21 @@ func (c *Context) startScript(cmd *Command) Outcome {
 	return c.startRun(r, job)
 }
 
-// failUnstarted counts a script that could not begin, and shows it to MONITOR.
-// As in Redis, the call counts as failed.
-func (c *Context) failUnstarted() {
+// failUnstarted must be called when scriptJob has replied with an error. If the
+// script's keys are on another node, a redirection replaces the error.
+// Otherwise, the call counts as failed and MONITOR shows it, as in Redis.
+func (c *Context) failUnstarted() Outcome {
+	refusal := c.errorText
+	c.Out = c.Out[:c.replyAt]
+	if o, elsewhere := c.redirected(c.Command); elsewhere {
+		return o
+	}
+	c.Error(refusal)
 	c.feedMonitorsAlways(c.Command)
 	c.commands++
 	c.stats.calls[c.Command.id].Calls.Add(1)
 	c.stats.calls[c.Command.id].Failed.Add(1)
+	return Done
 }
 
 // roams reports whether a script may use keys that it does not declare. It then
@@ -109,6 +116,7 @@ func (c *Context) prepareRun(cmd *Command) (r *scriptRun, o Outcome) {
 	if !c.lockSlots(cmd) {
 		return nil, c.lockFailed(cmd)
 	}
+	c.takeFooting()
 	if c.Router != nil && len(c.positions) > 0 && !c.routeHere(cmd, c.asking) {
 		c.reject(cmd)
 		c.release()
@@ -125,6 +133,7 @@ func (c *Context) prepareRun(cmd *Command) (r *scriptRun, o Outcome) {
 	owner := r.loopOwner
 	owner.stats, owner.NowMillis, owner.Random, owner.asking, owner.detached = c.stats, c.NowMillis, c.Random, c.asking, false
 	owner.Client, owner.Command, owner.slots = c.Client, cmd, append(owner.slots[:0], c.slots...)
+	owner.ownFooting = *c.footing
 	return r, Done
 }
 
@@ -161,7 +170,9 @@ func (c *Context) finishScript() {
 	c.release()
 	if needsMoreSlots {
 		c.runScript()
+		return
 	}
+	c.confirmLease(c.Command.Flags)
 }
 
 // runScript runs a whole script off the event loop. If the script needs more
@@ -412,6 +423,7 @@ func (r *scriptRun) reach(s slot.Slot, key []byte) store.Table {
 		backOff(tries)
 		t, ok = o.Store.TryLock(s, o.NowMillis)
 	}
+	o.extendFooting(s)
 	more := lockedSlot{s, t}
 	if r.inner.detached {
 		o.occupy([]lockedSlot{more})

@@ -1,7 +1,5 @@
 package command
 
-import "slotbench/server/topology"
-
 // Standing says which commands the node must refuse because of its role and its
 // state. The zero value means none.
 type Standing struct {
@@ -66,10 +64,9 @@ func (s *Standing) refusal(some, every Flags, ping bool) string {
 	return ""
 }
 
-// refusedByStanding reports whether a command must be refused because of the
-// node's Standing. If so, refusedByStanding has replied with an error. It
-// returns false for a command that will be redirected to another node.
-func (c *Context) refusedByStanding(cmd *Command) bool {
+// refusalByStanding returns the error for a command that the node's Standing
+// forbids, or "" if the command may run.
+func (c *Context) refusalByStanding(cmd *Command) string {
 	some := c.flagsFor(cmd, c.Args)
 	every := some
 	if tx := c.Client.tx; tx != nil && cmd == c.execCommand {
@@ -78,34 +75,11 @@ func (c *Context) refusedByStanding(cmd *Command) bool {
 			every &= tx.every
 		}
 	}
-	refusal := c.standing.Load().refusal(some, every, cmd.Name == "ping")
-	if refusal == "" || c.willRedirect(cmd, some) {
-		return false
-	}
-	c.Error(refusal)
-	return true
-}
-
-// willRedirect reports whether a command will be redirected to another node.
-// The caller passes the command's effective flags; see flagsFor.
-func (c *Context) willRedirect(cmd *Command, flags Flags) (elsewhere bool) {
-	if c.Router == nil || cmd.First == 0 && cmd.Keys == nil {
-		return false
-	}
-	c.withoutReply(func() {
-		elsewhere = !c.findSlots(cmd)
-		if elsewhere || len(c.slots) == 0 {
-			return
-		}
-		route := c.route(c.Slot, flags)
-		elsewhere = route.Kind == topology.Moved || route.Kind == topology.Copied && !c.readsCopy(route, flags)
-	})
-	c.slots = c.slots[:0]
-	return elsewhere
+	return c.standing.Load().refusal(some, every, cmd.Name == "ping")
 }
 
 // becameReplica reports whether the node has become a replica since
-// refusedByStanding checked the command. The command is a write, and its
+// refusalByStanding checked the command. The command is a write, and its
 // slots are locked. If becameReplica returns true, it has replied with an
 // error, since the change would not be on the primary.
 func (c *Context) becameReplica() bool {

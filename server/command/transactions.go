@@ -3,8 +3,6 @@ package command
 import (
 	"slices"
 	"strings"
-
-	"slotbench/server/topology"
 )
 
 // transactionCommands returns the transaction commands. After MULTI, the
@@ -109,7 +107,8 @@ func (c *Context) exec() Outcome {
 		if c.detached {
 			resume = func() { close(ready) }
 		}
-		if !slices.ContainsFunc(tx.written, func(key []byte) bool { return c.Flights.Await(key, resume) }) && !c.awaitLateHold(tx.flags, resume) {
+		inFlight := func(key []byte) bool { return c.Flights.awaitFor(tx.flags, key, resume) }
+		if !slices.ContainsFunc(tx.written, inFlight) && !c.awaitLateHold(tx.flags, resume) {
 			break
 		}
 		c.release()
@@ -178,6 +177,8 @@ func (c *Context) transactionSlots(tx *transaction) {
 // locked.
 func (c *Context) runTransaction(tx *transaction) {
 	c.endTransaction()
+	c.takeFooting()
+	c.asking = tx.asking // ASKING before MULTI also holds for the commands that scripts call
 	held := c.view()
 	here := c.routeTransaction(tx, held)
 	touched := c.watchedChanged(held)
@@ -195,6 +196,9 @@ func (c *Context) runTransaction(tx *transaction) {
 		c.stats.calls[c.execCommand.id].Failed.Add(1)
 	default:
 		c.runQueue(tx.queue)
+		if c.detached {
+			c.confirmLease(tx.flags)
+		}
 	}
 	c.feedMonitors(c.execCommand)
 	c.commands++
@@ -226,7 +230,8 @@ func (c *Context) runQueue(queue []queued) {
 }
 
 // routeTransaction reports whether this node has all keys of the transaction.
-// If not, it has replied with an error or a redirection.
+// If not, it has replied with an error or a redirection. If held is nil, no slot
+// is locked, and the keys of a moving slot count as present.
 func (c *Context) routeTransaction(tx *transaction, held *heldSlots) bool {
 	names := slices.Concat(tx.keys, tx.channels)
 	if c.Router == nil || len(names) == 0 {
@@ -234,7 +239,7 @@ func (c *Context) routeTransaction(tx *transaction, held *heldSlots) bool {
 	}
 	n := c.Store.Count()
 	c.Slot = n.Of(names[0])
-	route := c.route(c.Slot, tx.flags)
+	route := c.routeOnFooting(c.Slot, tx.flags)
 	for _, key := range names[1:] {
 		if n.Of(key) != c.Slot {
 			c.crossSlot(c.Slot)
@@ -242,7 +247,7 @@ func (c *Context) routeTransaction(tx *transaction, held *heldSlots) bool {
 		}
 	}
 	var here keysHere
-	if route.Kind == topology.Migrating || route.Kind == topology.Importing {
+	if moving(route) && held != nil {
 		t := held.table(c.Slot)
 		for _, key := range tx.keys {
 			here.add(t, key)
@@ -254,4 +259,17 @@ func (c *Context) routeTransaction(tx *transaction, held *heldSlots) bool {
 	}
 	c.redirect(decided, route.Addr)
 	return false
+}
+
+// redirectedTransaction does the work of redirected for EXEC. A redirection
+// ends the transaction.
+func (c *Context) redirectedTransaction(tx *transaction) bool {
+	c.takeFooting()
+	if c.routeTransaction(tx, nil) {
+		return false
+	}
+	c.stats.calls[c.execCommand.id].Rejected.Add(1)
+	c.endTransaction()
+	c.unwatch()
+	return true
 }

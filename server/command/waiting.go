@@ -325,25 +325,32 @@ func (c *Context) followTopology() {
 			continue
 		}
 		s := w.keys[0].slot
-		route, decided := c.Router.Route(s), runHere
-		switch route.Kind {
-		case topology.Moved:
-			decided = replyMoved
-		case topology.Unbound:
-			decided = replyDown
-			if c.Cluster != nil && c.Cluster.Map().Serves() {
-				decided = replyUnbound
-			}
-		case topology.Down:
-			decided = replyDown
-		}
+		route := c.Router.Route(s)
+		decided := waitRouting(route)
 		if decided == runHere {
 			continue
+		}
+		if decided == replyUnbound && (c.Cluster == nil || !c.Cluster.Map().Serves()) {
+			decided = replyDown
 		}
 		x := Context{Dispatcher: c.Dispatcher, Slot: s}
 		x.redirect(decided, route.Addr)
 		w.cancel(x.Out)
 	}
+}
+
+// waitRouting returns what becomes of a client that waits for a key with the
+// given route. With runHere, it continues to wait.
+func waitRouting(route topology.Route) routing {
+	switch route.Kind {
+	case topology.Moved:
+		return replyMoved
+	case topology.Unbound:
+		return replyUnbound
+	case topology.Down:
+		return replyDown
+	}
+	return runHere
 }
 
 // waitReplicas handles WAIT. It replies with the number of replicas that have

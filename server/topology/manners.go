@@ -63,11 +63,24 @@ const (
 	Channels
 )
 
-// RouteDown returns where a command must run if Route has returned Down. With
-// some settings, commands are served even while the cluster is down.
+// ServingAs returns the same topology, in which the cluster serves clients if
+// and only if it does so in other.
+func (m *Map) ServingAs(other *Map) *Map {
+	if m.Serves() == other.Serves() {
+		return m
+	}
+	next := *m
+	next.downIsSet = true
+	next.down = !other.Serves()
+	return &next
+}
+
+// RouteDown returns where a command must run. It differs from Route only if
+// that returns Down: with some settings, commands are served even while the
+// cluster is down.
 func (m *Map) RouteDown(s slot.Slot, use Use) Route {
 	c := m.cells.at(s)
-	if m.Serves() || c.owner == none { // the topology has changed since Route returned Down
+	if m.Serves() || c.owner == none {
 		return m.Route(s)
 	}
 	allowed := m.manners.ReadsWhenDown
